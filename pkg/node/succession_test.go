@@ -29,11 +29,12 @@ func leads(leader ident.NodeID) *metadata.PartitionChangeRecord {
 	return &metadata.PartitionChangeRecord{PartitionID: 0, TopicID: ordersID, Leader: leader}
 }
 
-// later has something happen while the test waits. The test ends after it.
-func (b *testBroker) later(after time.Duration, happen func()) {
-	done := make(chan struct{})
-	time.AfterFunc(after, func() { defer close(done); happen() })
-	b.t.Cleanup(func() { <-done })
+// later has something happen while the test waits for an answer. The answer comes in the middle of it, so the test
+// receives from done before it goes on.
+func later(after time.Duration, happen func()) (done <-chan struct{}) {
+	over := make(chan struct{})
+	time.AfterFunc(after, func() { defer close(over); happen() })
+	return over
 }
 
 // wrote says what became of a produce to orders-0 and how long it took.
@@ -58,12 +59,13 @@ const (
 func TestProduceThatComesBeforeTheNewsOfTheElectionIsTaken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := successionBroker(t, 1, 0, 2)
-		b.later(20*time.Millisecond, func() {
+		done := later(20*time.Millisecond, func() {
 			b.apply(topicRecords("other", ident.UUID{0: 1, 15: 3}, 1, nil)...)
 			time.Sleep(20 * time.Millisecond)
 			b.apply(leads(0))
 		})
 		b.expectWrite("before the election is known", 0, noHint, 40*time.Millisecond)
+		<-done
 		b.expectWrite("at the leader", 0, noHint, 0)
 		// Leadership goes on. Clients that ask here still are behind, and told so at once; the idle ones a while later.
 		b.apply(leads(2))
@@ -82,8 +84,9 @@ func TestProduceToTheWrongNodeWaitsOnceAndShortly(t *testing.T) {
 			b.expectWrite("one more", notLeader, 1, 0)
 		}
 		time.Sleep(successionRow + time.Millisecond)
-		b.later(30*time.Millisecond, func() { b.apply(leads(2)) })
+		done := later(30*time.Millisecond, func() { b.apply(leads(2)) })
 		b.expectWrite("while another is elected", notLeader, 2, 30*time.Millisecond)
+		<-done
 
 		time.Sleep(successionRow + time.Millisecond)
 		req := kmsg.NewPtrProduceRequest()
@@ -115,8 +118,9 @@ func TestProduceWaitsOnlyWhereALeaderCanBe(t *testing.T) {
 	})
 	synctest.Test(t, func(t *testing.T) {
 		b := successionBroker(t, 1, 0, 2)
-		b.later(10*time.Millisecond, func() { b.apply(&metadata.RemoveTopicRecord{TopicID: ordersID}) })
+		done := later(10*time.Millisecond, func() { b.apply(&metadata.RemoveTopicRecord{TopicID: ordersID}) })
 		b.expectWrite("of a topic that goes", notLeader, noHint, 10*time.Millisecond)
+		<-done
 	})
 }
 
@@ -132,7 +136,8 @@ func TestProduceWaitsForAReplicaThatIsBehindItsNodesImage(t *testing.T) {
 		}
 		image := delta.Image(b.offset+1, 1)
 		b.current.Store(image)
-		b.later(25*time.Millisecond, func() { b.metadataChanged(delta, image) })
+		done := later(25*time.Millisecond, func() { b.metadataChanged(delta, image) })
 		b.expectWrite("while the image is taken over", 0, noHint, 25*time.Millisecond)
+		<-done
 	})
 }
