@@ -95,7 +95,7 @@ func TestReadySaysWhomALeaderlessPartitionWaitsFor(t *testing.T) {
 	}
 }
 
-// E-52: only what may have lost records is called unclean, and the last leader is told apart; also when its mark is gone
+// KAFKA-18940: only what may have lost records is called unclean, and the last leader is told apart; also when its mark is gone
 // again before anybody looks.
 func TestUncleanElectionsAreToldApart(t *testing.T) {
 	for name, c := range map[string]struct {

@@ -155,7 +155,7 @@ func TestSessionTellsAHighWatermarkThatMoved(t *testing.T) {
 	}
 }
 
-// KAFKA-9338 (E-27) on a node: the request that waits, and every later one, hears that the leader epoch is over.
+// KAFKA-9338 on a node: the request that waits, and every later one, hears that the leader epoch is over.
 func TestSessionHearsOfANewLeaderEpoch(t *testing.T) {
 	s := newSessionTest(t, 4, 1)
 	answers := s.ask(t.Context(), s.fetch, s.request(time.Hour, nil))

@@ -104,7 +104,7 @@ func (c *testCluster) readNumbered(client *kgo.Client, from, to int) {
 }
 
 // A consumer that says where it is reads from the replica that is there (KIP-392), and from the leader as soon as that
-// replica is not in sync any more (E-19).
+// replica is not in sync any more (KAFKA-14372).
 func TestConsumerReadsFromTheReplicaInItsRackWhileThatIsInSync(t *testing.T) {
 	c := rackedCluster(t, func(*Config) {})
 	state := c.wholeISR(3)

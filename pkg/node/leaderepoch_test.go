@@ -130,7 +130,7 @@ func TestLeaderSendsAConsumerToItsRack(t *testing.T) {
 			t.Errorf("version %d, rack %q: sent to %d, want %d", c.version, c.rack, got, c.want)
 		}
 	}
-	// E-19 (KAFKA-15390)
+	// KAFKA-15390
 	fenced := &metadata.BrokerRegistrationChangeRecord{BrokerID: 1, BrokerEpoch: 101, Fenced: 1}
 	if got := asked(16, "b", fenced); got != -1 {
 		t.Errorf("sent to %d, which is fenced", got)

@@ -136,8 +136,8 @@ func (c *testCluster) addVoter(ask, id ident.NodeID) {
 	})
 }
 
-// E-79 (KAFKA-16530, KAFKA-16531, KAFKA-17608): the leader removes itself, with the consent of two of the new three, and
-// goes; E-80 (KAFKA-19850): it runs on and stays removed until somebody asks for it.
+// KAFKA-16530, KAFKA-16531, KAFKA-17608: the leader removes itself, with the consent of two of the new three, and
+// goes; KAFKA-19850: it runs on and stays removed until somebody asks for it.
 func TestVoterIsAddedAndTheLeaderRemoved(t *testing.T) {
 	c := newCluster(t, 3, 1)
 	c.waitReady(1000, 1001, 1002, 0)

@@ -6,7 +6,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
-// E-52: an election from the ELR is no unclean one, and one of the last leader is. See TestElectionsAreToldApart for what
+// KAFKA-18940: an election from the ELR is no unclean one, and one of the last leader is. See TestElectionsAreToldApart for what
 // each is called.
 func TestElectionsAreCountedByWhatMayBeLost(t *testing.T) {
 	m := newMetrics()

@@ -14,7 +14,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
-// suspects finds out which brokers are gone before their sessions end (DESIGN: a session is shortened for a node whose
+// suspects finds out which brokers are gone before their sessions end (docs/adr/0020: a session is shortened for a node whose
 // connection was reset and that refuses a new one). The connection of a broker's heartbeats ended: its INTERNAL
 // endpoint is dialed. When it refuses, a few times within a moment, and nothing is heard of the broker meanwhile, the
 // controller is told. A controller that has just begun to lead dials all of them: it had no connection that could break.

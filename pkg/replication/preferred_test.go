@@ -18,7 +18,7 @@ func (b *bench) racks(one, two, three string) {
 	b.cluster[1], b.cluster[2], b.cluster[3] = Broker{Epoch: 101, Rack: one}, Broker{Epoch: 102, Rack: two}, Broker{Epoch: 103, Rack: three}
 }
 
-// E-19 (KAFKA-14372, KAFKA-15390): consumers were sent to replicas that lagged or were fenced.
+// KAFKA-14372, KAFKA-15390: consumers were sent to replicas that lagged or were fenced.
 func TestConsumerIsSentToAReplicaOfItsRackOnlyWhenThatIsFit(t *testing.T) {
 	for _, c := range []struct {
 		name   string

@@ -243,7 +243,7 @@ func TestSessionLooksOnlyAtWhatHasNews(t *testing.T) {
 	}
 }
 
-// KAFKA-9338 (E-27): an incremental fetch that names no partition is refused for the one whose leader epoch is over.
+// KAFKA-9338: an incremental fetch that names no partition is refused for the one whose leader epoch is over.
 func TestSessionChecksLeaderEpochsOnEveryFetch(t *testing.T) {
 	b := newSessionBench(3, 1, 2)
 	for i := range b.cores {
@@ -265,7 +265,7 @@ func TestSessionChecksLeaderEpochsOnEveryFetch(t *testing.T) {
 	}
 }
 
-// KAFKA-15510 (E-25): empty answers take nothing from what a session's question is compared by.
+// KAFKA-15510: empty answers take nothing from what a session's question is compared by.
 func TestSessionKeepsTheDivergenceCheck(t *testing.T) {
 	b := newSessionBench(1, 1, 2)
 	core := b.cores[0]

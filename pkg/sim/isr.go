@@ -26,7 +26,7 @@ type ISROptions struct {
 // DiskMode says what is flushed when, and which crashes may happen under it.
 type DiskMode string
 
-// The modes of DESIGN's first invariant.
+// The modes under which no acknowledged record may be lost (docs/storage.md).
 const (
 	// PageCache with process crashes: the page cache survives each of them.
 	PageCache DiskMode = "page-cache"

@@ -72,7 +72,7 @@ func (s *quorumSim) unavailable(t *testing.T, hint bool) time.Duration {
 	return s.w.Now().Sub(start)
 }
 
-// From the death of the leader to metadata that can be written: under 1.5 s in the middle (DESIGN, section 5).
+// From the death of the leader to metadata that can be written: under 1.5 s in the middle (docs/benchmarks.md).
 func TestQuorumLeaderKilledToWritable(t *testing.T) {
 	for _, c := range []struct {
 		name        string

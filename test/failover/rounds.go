@@ -12,7 +12,7 @@ import (
 	"github.com/highwater-io/highwater/test/nodes"
 )
 
-// The goals of the design.
+// What a fail-over may cost a client.
 const (
 	leaderGoal = 3 * time.Second
 	bothGoal   = 5 * time.Second

@@ -107,7 +107,7 @@ func TestTheEffectiveMinISRIsThePartitionsOwn(t *testing.T) {
 	}
 }
 
-// E-50, KAFKA-16540: who was eligible by the old min ISR is not by the new one, from the same batch on.
+// KAFKA-16540: who was eligible by the old min ISR is not by the new one, from the same batch on.
 func TestChangingTheMinISRClearsTheELR(t *testing.T) {
 	for what, c := range map[string]struct {
 		request *kmsg.IncrementalAlterConfigsRequest
@@ -184,7 +184,7 @@ func TestChangingTheMinISRKeepsWhoCanBringALeaderlessPartitionBack(t *testing.T)
 	}
 }
 
-// E-51, KAFKA-19522.
+// KAFKA-19522.
 func TestLastKnownLeaderLeadsWhenItIsUnfencedAndNotBefore(t *testing.T) {
 	h := newHarness(t, testConfig())
 	h.trio("2")
@@ -200,7 +200,7 @@ func TestLastKnownLeaderLeadsWhenItIsUnfencedAndNotBefore(t *testing.T) {
 	h.want("a", 0, "leader 1 le 2 pe 6 isr [1] recovering") // marked: it may lack what 2 had acknowledged with it
 }
 
-// E-52, KAFKA-18940: an election is unclean when records may be lost by it, whatever list the leader comes from. See
+// KAFKA-18940: an election is unclean when records may be lost by it, whatever list the leader comes from. See
 // also metrics_elections of the node, which counts by the same.
 func TestOnlyLossyElectionsAreMarked(t *testing.T) {
 	for what, c := range map[string]struct {
@@ -225,7 +225,7 @@ func TestOnlyLossyElectionsAreMarked(t *testing.T) {
 	}
 }
 
-// E-53, KAFKA-18635.
+// KAFKA-18635.
 func TestRestartThatMayHaveLostRecordsLeavesISRAndELR(t *testing.T) {
 	for what, c := range map[string]struct {
 		clean bool

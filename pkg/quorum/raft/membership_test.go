@@ -210,7 +210,7 @@ func TestChangeThatIsNotCommittedInTimeIsAnsweredAndGoesOn(t *testing.T) {
 	}
 }
 
-// The voters in a snapshot count, and those of the log behind it as well (E-99: older configuration never replaces
+// The voters in a snapshot count, and those of the log behind it as well (older configuration never replaces
 // newer).
 func TestVotersComeFromTheSnapshotAndTheLogBehindIt(t *testing.T) {
 	log := trimmed(10, 10)

@@ -406,7 +406,7 @@ func TestDownloadIsNotContinuedElsewhere(t *testing.T) {
 	}
 }
 
-// A snapshot that holds less than this node knows to be committed is an old one (E-99 of many systems).
+// A snapshot that holds less than this node knows to be committed is an old one.
 func TestStaleOfferIsRefused(t *testing.T) {
 	p, s := follower(t, logOf(1, 1, 1))
 	p.step(1, raft.Response{From: 1, Correlation: s.Correlation, Msg: &raft.FetchResponse{Current: leader1, HighWatermark: 3}})
