@@ -217,7 +217,7 @@ func (b *testBroker) runTimers() {
 	b.t.Cleanup(func() { cancel(); running.Wait() })
 }
 
-// KAFKA-8442: a partition without a leader shows the last ISR it had, not none.
+// KAFKA-8442: a partition without a leader shows the ISR that metadata has for it. Without ELR that is the last one it had.
 func TestMetadataOfALeaderlessPartitionShowsItsLastISR(t *testing.T) {
 	b := newTestBroker(t, vfs.NewMem())
 	b.register()

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/quorum/raft"
 	"github.com/highwater-io/highwater/pkg/vfs"
 	"github.com/highwater-io/highwater/pkg/wire"
@@ -43,8 +44,8 @@ const (
 	requestLate // by 150 ms
 )
 
-// start runs it in a bubble until the broker is unfenced.
-func (h *heartbeatTest) start(loop *loopTest) {
+// register runs it in a bubble until the broker has asked to be registered.
+func (h *heartbeatTest) register(loop *loopTest) {
 	h.t.Helper()
 	server, err := wire.NewServer(wire.ServerConfig{Listener: wire.Controller, Handler: wire.HandlerFunc(func(req *wire.Request) {
 		if heartbeat, ok := req.Body.(*kmsg.BrokerHeartbeatRequest); ok {
@@ -96,6 +97,12 @@ func (h *heartbeatTest) start(loop *loopTest) {
 		server.Close()
 	}
 	synctest.Wait()
+}
+
+// start runs it in a bubble until the broker is unfenced.
+func (h *heartbeatTest) start(loop *loopTest) {
+	h.t.Helper()
+	h.register(loop)
 	h.lifecycle.mu.Lock()
 	h.caughtUp, h.applied = true, 1000
 	h.lifecycle.mu.Unlock()
@@ -131,6 +138,47 @@ func loopOf(t *testing.T) *loopTest {
 	return loop
 }
 
+// appended is the controller's image once what is queued is done.
+func (l *loopTest) appended() *metadata.Image {
+	image := make(chan *metadata.Image, 1)
+	l.enqueue(func() { image <- l.exec.Appended() })
+	return <-image
+}
+
+// KAFKA-13959: it is its own registration that a broker has to have applied, not the log's end, which moves on.
+func TestBrokerAsksToBeUnfencedTheMomentItHasAppliedItsRegistration(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		loop := loopOf(t)
+		h := &heartbeatTest{t: t}
+		h.register(loop)
+		defer h.stop()
+		registered := loop.appended()
+		time.Sleep(10*time.Second + time.Millisecond) // between two heartbeats
+		if !h.isFenced() {
+			t.Fatal("unfenced before it has applied anything")
+		}
+		h.metadataApplied(registered, true)
+		synctest.Wait()
+		if h.isFenced() {
+			t.Fatal("still fenced")
+		}
+	})
+}
+
+func TestControllerThatWasBusyForTwoSessionsFencesNobody(t *testing.T) { // KAFKA-15019
+	synctest.Test(t, func(t *testing.T) {
+		loop := loopOf(t)
+		h := &heartbeatTest{t: t}
+		h.start(loop)
+		defer h.stop()
+		loop.enqueue(func() { time.Sleep(2 * DefaultTiming().SessionTimeout) })
+		// It is next in the queue: no heartbeat that came meanwhile could take a fencing back before it.
+		if b, _ := loop.appended().Broker(1); b.Fenced {
+			t.Fatal("the controller has fenced it")
+		}
+	})
+}
+
 func TestLostHeartbeatsDoNotFenceALiveBroker(t *testing.T) { // KAFKA-19294
 	for name, meet := range map[string]func(n int) fate{
 		"every second answer":         func(n int) fate { return fate(n % 2) },
@@ -150,9 +198,7 @@ func TestLostHeartbeatsDoNotFenceALiveBroker(t *testing.T) { // KAFKA-19294
 				h.from(meet)
 				for range 600 {
 					time.Sleep(100 * time.Millisecond)
-					fenced := make(chan bool, 1)
-					loop.enqueue(func() { b, _ := loop.exec.Appended().Broker(1); fenced <- b.Fenced })
-					if <-fenced {
+					if b, _ := loop.appended().Broker(1); b.Fenced {
 						t.Fatal("the controller has fenced it")
 					}
 				}

@@ -122,17 +122,15 @@ func TestPartitionIsMovedUnderItsClients(t *testing.T) {
 			})
 		}
 	})
-	written := 200
-	var mu sync.Mutex
+	var written atomic.Int64
+	written.Store(200)
 	running.Go(func() {
 		for i := 200; reading.Err() == nil; i++ {
 			if err := client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: fmt.Appendf(nil, "record-%d", i)}).FirstErr(); err != nil {
 				t.Errorf("record %d: %v", i, err)
 				return
 			}
-			mu.Lock()
-			written = i + 1
-			mu.Unlock()
+			written.Add(1)
 		}
 	})
 	epoch := int32(-1)
@@ -145,6 +143,13 @@ func TestPartitionIsMovedUnderItsClients(t *testing.T) {
 			t.Errorf("%v: leader epoch %d, it was %d", step, p.LeaderEpoch, epoch)
 		}
 		epoch = p.LeaderEpoch
+		before := written.Load() + 1 // one may be on its way
+		c.eventually("the reader gets what is written after the move", func() error {
+			if got := read.Load(); got <= before {
+				return fmt.Errorf("it has %d records, and %d are older", got, before)
+			}
+			return nil
+		})
 		for id := range ident.NodeID(3) {
 			if !slices.Contains(step, int32(id)) {
 				c.gone(id, "orders")
@@ -153,12 +158,7 @@ func TestPartitionIsMovedUnderItsClients(t *testing.T) {
 	}
 	stop()
 	running.Wait()
-	mu.Lock()
-	defer mu.Unlock()
-	c.consume("orders", written)
-	if read.Load() < 200 {
-		t.Errorf("the reader read %d records of %d", read.Load(), written)
-	}
+	c.consume("orders", int(written.Load()))
 	if gap := time.Duration(longest.Load()); gap > testscale.Duration(5*time.Second) {
 		t.Errorf("the reader stood still for %s", gap)
 	}
@@ -266,4 +266,34 @@ func TestRemovalOfOneReplicaStopsNoOtherFetch(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(c.nodes[1].config.DataDir, "orders-0")); err != nil {
 		t.Error(err)
 	}
+}
+
+// A topic is deleted and made again while one of its nodes is down. The first image that the node sees has the namesake,
+// whose directory is taken: it copies the new topic's records, and leads with those alone.
+func TestNodeThatMissedADeletionCopiesTheNamesake(t *testing.T) {
+	c := newCluster(t, 1, 2)
+	c.waitReady(1000, 0, 1)
+	c.createOn("orders", 0, 1)
+	c.moved("orders", 0, 1)
+	client := c.client()
+	for range 5 {
+		if err := client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: []byte("of the old topic")}).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := c.stop(1); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := kadm.NewClient(c.client()).DeleteTopic(t.Context(), "orders"); err != nil {
+		t.Fatal(err)
+	}
+	c.gone(0, "orders")
+	c.createOn("orders", 0)
+	c.produce(c.client(), "orders", 0, 10)
+	if err := c.reassign(c.client(), "orders", 1); err != nil {
+		t.Fatal(err)
+	}
+	c.start(1)
+	c.moved("orders", 1)
+	c.consume("orders", 10)
 }

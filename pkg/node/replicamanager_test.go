@@ -19,6 +19,15 @@ import (
 )
 
 func TestNamesakeOfATopicDeletedWhileTheNodeWasDownBeginsAnew(t *testing.T) {
+	t.Run("in the first image", func(t *testing.T) {
+		namesakeBeginsAnew(t, func(b *testBroker, topic []metadata.Record) { b.apply(append(b.registrations(), topic...)...) })
+	})
+	t.Run("after the strays are cleared", func(t *testing.T) {
+		namesakeBeginsAnew(t, func(b *testBroker, topic []metadata.Record) { b.register(); b.apply(topic...) })
+	})
+}
+
+func namesakeBeginsAnew(t *testing.T, hear func(b *testBroker, topic []metadata.Record)) {
 	fsys := vfs.NewMem()
 	before := newTestBroker(t, fsys)
 	before.register()
@@ -35,8 +44,7 @@ func TestNamesakeOfATopicDeletedWhileTheNodeWasDownBeginsAnew(t *testing.T) {
 
 	namesake := ident.UUID{0: 3, 15: 2}
 	b := newTestBroker(t, fsys)
-	b.register()
-	b.apply(topicRecords("orders", namesake, 1, nil)...)
+	hear(b, topicRecords("orders", namesake, 1, nil))
 	l := b.hostedReplica(namesake, 0).partition.Log()
 	if l.StartOffset() != 0 || l.EndOffset() != 0 {
 		t.Fatalf("the new topic's log holds %d to %d", l.StartOffset(), l.EndOffset())

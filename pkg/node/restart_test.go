@@ -152,7 +152,10 @@ func TestKillWhileLogsAreLoadedIsNotClean(t *testing.T) {
 	var killed atomic.Bool
 	loading := newTestBroker(t, vfs.Inject(fsys, func(_, path string) error {
 		if strings.HasSuffix(path, ".log") {
-			killed.Store(true) // and here it ends
+			killed.Store(true) // it could end here
+			if _, err := fsys.Stat(filepath.Join(testDataDir, log.CleanShutdownFile)); err == nil {
+				t.Errorf("the mark of a clean stop is still there when %s is touched", path)
+			}
 		}
 		return nil
 	}))

@@ -128,19 +128,22 @@ func TestIdleFollowerAtTheEndIsNeverALaggard(t *testing.T) { // KAFKA-7152
 	b.wantProposal(t, 1)
 }
 
-func TestFollowerOneFetchBehindABusyLeaderJoins(t *testing.T) { // KAFKA-4485
+func TestFollowerOneFetchBehindABusyLeaderJoinsAndStays(t *testing.T) { // KAFKA-4485
 	b := newBench(Config{})
 	b.lead(1, 1, 2)
-	joined := false
-	for i := range ident.Offset(20) {
+	var changes [][]ident.NodeID
+	for i := range ident.Offset(100) {
 		b.produce(Token(i), 1, 100)
 		b.fetch(2, (i+1)*100)
 		b.fetch(3, i*100)
-		joined = joined || b.out.Proposal != nil
-		b.now += second
+		b.wait(time.Second)
+		if b.r.Pending() {
+			b.commit()
+			changes = append(changes, b.r.Metadata().ISR)
+		}
 	}
-	if !joined {
-		t.Fatal("3 kept pace one fetch behind and was never proposed")
+	if len(changes) != 1 || !slices.Equal(changes[0], []ident.NodeID{1, 2, 3}) {
+		t.Fatalf("3 kept pace one fetch behind, and the ISR became %v", changes)
 	}
 }
 
@@ -362,9 +365,13 @@ func TestLateAnswerOfAnEarlierLeadershipIsIgnored(t *testing.T) { // KAFKA-12686
 	b.fetch(3, 0)
 	old := AlterPartitionDone{LeaderEpoch: 5, PartitionEpoch: 20, NowLeader: 1, NowLeaderEpoch: 5, NowPartitionEpoch: 21, NowISR: []ident.NodeID{1, 2, 3}}
 	b.step(MetadataChanged{Leader: 1, LeaderEpoch: 6, PartitionEpoch: 22, Replicas: []ident.NodeID{1, 2, 3}, ISR: []ident.NodeID{1}, MinISR: 1})
-	b.step(old)
-	if m := b.r.Metadata(); m.PartitionEpoch != 22 || !slices.Equal(m.ISR, []ident.NodeID{1}) {
-		t.Fatalf("state is %+v", m)
+	b.fetch(2, 0)
+	b.wantProposal(t, 1, 2)
+	for _, old.Code = range []Code{None, IneligibleReplica} {
+		b.step(old)
+		if m := b.r.Metadata(); m.PartitionEpoch != 22 || !slices.Equal(m.ISR, []ident.NodeID{1}) || !b.r.Pending() {
+			t.Fatalf("after %v the state is %+v, pending: %v", old.Code, m, b.r.Pending())
+		}
 	}
 }
 
