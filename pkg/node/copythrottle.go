@@ -8,7 +8,7 @@ import (
 )
 
 // copyThrottle holds back what this node fetches for replicas that a reassignment adds to it, all of them together. They
-// fetch in a lane of their own until they are in the ISR, so nobody else waits for it.
+// fetch in a lane of their own until they have caught up, so nobody else waits for it.
 type copyThrottle struct {
 	settings *liveConfig
 	clock    clock

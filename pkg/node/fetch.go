@@ -12,8 +12,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
-// fetchMaxBytesDefault is the limit of a fetch whose version has none (up to version 2, which nobody sends).
-const fetchMaxBytesDefault = 50 << 20
+// fetchMaxBytes bounds the records of an answer, whatever is asked for: Kafka's fetch.max.bytes.
+const fetchMaxBytes = 55 << 20
 
 // fetchOp is one Fetch request of a follower or a consumer. The partitions of its reader that have news are looked at,
 // the others are parked at their replicas, and it is evaluated again when one of them wakes it or its time is over. At
@@ -48,8 +48,8 @@ func (b *broker) fetch(req *wire.Request) {
 		req:        req, minBytes: int(body.MinBytes), maxBytes: int(body.MaxBytes),
 		deadline: b.clock.now().Add(time.Duration(body.MaxWaitMillis) * time.Millisecond),
 	}
-	if op.maxBytes <= 0 {
-		op.maxBytes = fetchMaxBytesDefault
+	if op.maxBytes <= 0 || op.maxBytes > fetchMaxBytes {
+		op.maxBytes = fetchMaxBytes
 	}
 	// Kafka's bound, too: more than may be sent is never there.
 	op.minBytes = min(op.minBytes, op.maxBytes)
@@ -202,7 +202,7 @@ func (op *fetchOp) finish(enough bool) {
 		op.release()
 		op.req.ReplyRaw(wire.EncodeFetch(op.req.Version, &resp))
 	} else {
-		if !r.consumer && r.byID {
+		if !r.consumer && r.byID && op.req.Context().Err() == nil {
 			r.broker.slowLeader.sent(r.replica, answers)
 		}
 		op.reply(&resp, answers)

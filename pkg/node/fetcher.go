@@ -39,7 +39,7 @@ type fetchLane string
 const (
 	laneInSync  fetchLane = "in-sync"  // acks=all waits for these
 	laneCatchUp fetchLane = "catch-up" // not in the ISR: large answers, cold data
-	laneCopy    fetchLane = "copy"     // that a reassignment adds here, until in the ISR: throttled
+	laneCopy    fetchLane = "copy"     // that a reassignment adds here, until they have caught up: throttled
 )
 
 func newFetchers(b *broker, dialer *wire.Dialer, settings *liveConfig) *fetchers {
@@ -74,7 +74,7 @@ func (r *replica) route() fetchRoute {
 	self := r.broker.cfg.NodeID
 	if !slices.Contains(core.Metadata().ISR, self) {
 		route.lane = laneCatchUp
-		if p, ok := r.broker.image().Partition(r.id); ok && slices.Contains(p.Adding, self) {
+		if p, ok := r.broker.image().Partition(r.id); ok && slices.Contains(p.Adding, self) && !core.ReachedLeader() {
 			route.lane = laneCopy
 		}
 	}

@@ -1,6 +1,8 @@
 package node
 
 import (
+	"time"
+
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -40,13 +42,17 @@ func (op *fetchOp) verdict(i int) replication.Verdict {
 	switch {
 	case !op.answered && op.full || op.overtaken:
 		return replication.Waiting
-	case l.idle():
+	case l.idle() && !op.round[i].Tells(l.result, false):
 		return replication.Parked
 	case op.answered && (l.bytes > 0 || l.tells()):
 		return replication.Served
 	}
-	return replication.Waiting // for enough, or for room for its records
+	return replication.Waiting // for enough, for room for its records, or for the answer that tells its news
 }
+
+// lookLimit is for how long a request of a session goes from replica to replica when it has enough. A replica that writes
+// to a slow disk keeps it waiting, and many of them would until the reader gives up.
+const lookLimit = 500 * time.Millisecond
 
 // look asks the replicas of all partitions that have news, in the order of their turns, and says whether there is enough
 // to answer: records, an error, or a divergence.
@@ -61,15 +67,28 @@ func (op *fetchOp) look() bool {
 	}
 	op.looked = op.looked[:len(op.round)]
 	// A fetch of nothing waits for nothing: no partition could ever wake it.
-	total, enough := 0, empty
+	total, enough := 0, empty || op.minBytes <= 0
 	image := r.broker.image()
+	limit := r.broker.clock.now().Add(lookLimit)
 	for i, p := range op.round {
 		l := &op.looked[i]
 		op.lookAt(image, p, l, total)
-		enough = enough || l.tells()
 		total += l.bytes
+		enough = enough || l.tells() || total >= op.minBytes
+		if enough && !op.full && r.broker.clock.now() >= limit {
+			op.endRound(i + 1)
+			break
+		}
 	}
-	return enough || total >= op.minBytes
+	return enough
+}
+
+// endRound leaves all but the first n partitions of the round to the next request, where they come first.
+func (op *fetchOp) endRound(n int) {
+	op.reader.mu.Lock()
+	defer op.reader.mu.Unlock()
+	op.reader.parts.Return(op.round[n:], func(int) replication.Verdict { return replication.Waiting })
+	op.round, op.looked = op.round[:n], op.looked[:n]
 }
 
 // lookAt asks the replica of one partition. One of a session that has nothing is parked at once.

@@ -30,6 +30,8 @@ const (
 	overtakePause = 2 * time.Millisecond
 	// flushLinger is how long a request waits for replicas whose log is being flushed, to ask for them too.
 	flushLinger = 2 * time.Millisecond
+	// replicaFetchPatience is the longest that an answer is waited for: Kafka's replica.socket.timeout.ms.
+	replicaFetchPatience = 30 * time.Second
 )
 
 // fetchLoop fetches on one route, in a session. The leader holds a request back while it has nothing new. Where a new
@@ -52,10 +54,11 @@ type fetchLoop struct {
 	current  *fetchFlight      // the one of them that was not overtaken
 	results  chan fetchResult
 	lastSent time.Time
-	linger   time.Time // until when a request waits for flushes
-	pause    time.Time // no request before
-	declined bool      // the leader keeps no session for this node
-	lost     int       // sessions in a row
+	linger   time.Time     // until when a request waits for flushes
+	pause    time.Time     // no request before
+	patience time.Duration // what the last answers suggest to wait for the next, see timeout
+	declined bool          // the leader keeps no session for this node
+	lost     int           // sessions in a row
 	trouble  string
 }
 
@@ -165,11 +168,22 @@ func (l *fetchLoop) send(ctx context.Context) time.Duration {
 	flight := &fetchFlight{connection: connection, request: l.session.Next()}
 	l.flights[connection], l.current, l.lastSent = flight, flight, now
 	request := l.message(&flight.request, maxBytes)
+	timeout := l.timeout()
 	l.owner.running.Go(func() {
+		ctx, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
 		answer, release, err := l.ask(ctx, connection, request)
 		l.results <- fetchResult{flight, answer, release, err} // there is room for one of each connection
 	})
 	return never
+}
+
+// timeout is short while answers are quick, so that a dead connection holds acks=all up for seconds only. It grows with
+// what requests take, those that were given up too: over a thin link or from a slow disk a large answer would else be
+// asked for and thrown away for ever.
+func (l *fetchLoop) timeout() time.Duration {
+	timing := l.owner.broker.cfg.Timing
+	return timing.FetchMaxWait + max(timing.RequestTimeout, l.patience)
 }
 
 func (l *fetchLoop) ask(ctx context.Context, connection int, request *kmsg.FetchRequest) (*kmsg.FetchResponse, func(), error) {
@@ -182,9 +196,6 @@ func (l *fetchLoop) ask(ctx context.Context, connection int, request *kmsg.Fetch
 	if !ok {
 		return nil, nil, errors.New("the leading node has no INTERNAL listener")
 	}
-	timing := b.cfg.Timing
-	ctx, cancel := context.WithTimeout(ctx, timing.FetchMaxWait+timing.RequestTimeout)
-	defer cancel()
 	address := net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port)))
 	lane := wire.LaneFetch + "/" + string(l.route.lane) + "/" + strconv.Itoa(connection)
 	answer, release, err := l.owner.pool.Peer(address, lane).RequestPooled(ctx, request)
@@ -252,6 +263,7 @@ func (l *fetchLoop) handle(result fetchResult) {
 	l.flights[flight.connection] = nil
 	if l.current == flight {
 		l.current = nil
+		l.patience = min(max(2*time.Since(l.lastSent), l.patience/2), replicaFetchPatience)
 	}
 	if result.err != nil {
 		l.owner.broker.missing.failed(l.route.leader, result.err)

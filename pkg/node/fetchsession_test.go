@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -20,9 +21,9 @@ import (
 // sessionTest is a reader with a session at a broker that leads all partitions of a topic.
 type sessionTest struct {
 	*testBroker
-	replica    int32
-	id, epoch  int32
-	brokerEpoc int64
+	replica     int32
+	id, epoch   int32
+	brokerEpoch int64
 }
 
 // newSessionTest makes the session with a full fetch of all partitions at offset 0.
@@ -36,9 +37,9 @@ func newSessionTest(t testing.TB, partitions int, replica int32) *sessionTest {
 			p.ISR = []ident.NodeID{0, 2}
 		}
 	})...)
-	s := &sessionTest{testBroker: b, replica: replica, brokerEpoc: -1}
+	s := &sessionTest{testBroker: b, replica: replica, brokerEpoch: -1}
 	if replica >= 0 {
-		s.brokerEpoc = 100 + int64(replica)
+		s.brokerEpoch = 100 + int64(replica)
 	}
 	s.establish(t, partitions)
 	return s
@@ -47,7 +48,7 @@ func newSessionTest(t testing.TB, partitions int, replica int32) *sessionTest {
 func (s *sessionTest) establish(t testing.TB, partitions int) {
 	t.Helper()
 	req := fetchRequest(ordersID, 0, 1, make([]int64, partitions)...)
-	wire.SetFetchReplica(req, s.replica, s.brokerEpoc)
+	wire.SetFetchReplica(req, s.replica, s.brokerEpoch)
 	req.SessionID, req.SessionEpoch = 0, 0
 	for i := range req.Topics[0].Partitions {
 		req.Topics[0].Partitions[i].CurrentLeaderEpoch = 1
@@ -62,7 +63,7 @@ func (s *sessionTest) establish(t testing.TB, partitions int) {
 // request is the next one of the session, which asks for the given offsets of some partitions anew.
 func (s *sessionTest) request(wait time.Duration, offsets map[int32]int64) *kmsg.FetchRequest {
 	req := fetchRequest(ordersID, wait, 1)
-	wire.SetFetchReplica(req, s.replica, s.brokerEpoc)
+	wire.SetFetchReplica(req, s.replica, s.brokerEpoch)
 	req.SessionID, req.SessionEpoch = s.id, s.epoch
 	s.epoch++
 	if len(offsets) > 0 {
@@ -138,20 +139,94 @@ func TestFetchInASessionCostsWhatHasNewsWhateverItsSize(t *testing.T) {
 	}
 }
 
+// withAndWithoutWait runs a test for requests that are answered at once, and for those that are held back as a follower's.
+func withAndWithoutWait(t *testing.T, test func(t *testing.T, wait time.Duration)) {
+	for _, wait := range []time.Duration{0, DefaultTiming().FetchMaxWait} {
+		t.Run(wait.String(), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { test(t, wait) }) })
+	}
+}
+
+// poll makes the session's next request and lists what is answered.
+func (s *sessionTest) poll(wait time.Duration, offsets map[int32]int64) map[int32]kmsg.FetchResponseTopicPartition {
+	s.t.Helper()
+	return answered(s.t, <-s.ask(s.t.Context(), s.fetch, s.request(wait, offsets)))
+}
+
+// fetchAs is a follower's fetch outside of the session.
+func (s *sessionTest) fetchAs(replica int32, offsets ...int64) {
+	req := fetchRequest(ordersID, 0, 1, offsets...)
+	wire.SetFetchReplica(req, replica, 100+int64(replica))
+	<-s.ask(s.t.Context(), s.fetch, req)
+}
+
 // A high watermark that moves wakes no follower, but the next answer tells it.
 func TestSessionTellsAHighWatermarkThatMoved(t *testing.T) {
+	withAndWithoutWait(t, func(t *testing.T, wait time.Duration) {
+		s := newSessionTest(t, 3, 1)
+		s.mustWrite("orders", 2, ordersID, "v")
+		s.poll(wait, nil)
+		if p := s.poll(wait, map[int32]int64{2: 1})[2]; p.HighWatermark != 0 {
+			t.Fatalf("before the other follower has it: %+v", p)
+		}
+		s.fetchAs(2, 0, 0, 1)
+		parts := s.poll(wait, nil)
+		if p := parts[2]; len(parts) != 1 || p.HighWatermark != 1 || len(p.RecordBatches) != 0 {
+			t.Fatalf("%+v", parts)
+		}
+	})
+}
+
+func TestSessionAnswersOnceAboutAnIdlePartitionThatIsAddedToIt(t *testing.T) {
+	withAndWithoutWait(t, func(t *testing.T, wait time.Duration) {
+		s := newSessionTest(t, 3, 1)
+		s.establish(t, 1)
+		if _, ok := s.poll(wait, map[int32]int64{2: 0})[2]; !ok {
+			t.Fatal("no answer")
+		}
+		before := s.looked(t)
+		if parts := s.poll(wait, nil); len(parts) != 0 || s.looked(t) != before {
+			t.Fatalf("afterwards %d partitions are answered, %d looked at", len(parts), s.looked(t)-before)
+		}
+	})
+}
+
+// A replica that joins the ISR changes its lane, and a request of the old one may reach the partition after the new one's.
+func TestLateFetchOfAnotherSessionDoesNotHoldTheHighWatermarkForGood(t *testing.T) {
+	withAndWithoutWait(t, func(t *testing.T, wait time.Duration) {
+		s := newSessionTest(t, 1, 1)
+		s.mustWrite("orders", 0, ordersID, "v")
+		s.poll(wait, map[int32]int64{0: 1})
+		waiting := s.ask(t.Context(), s.fetch, s.request(wait, nil))
+		synctest.Wait()
+		began := time.Now()
+		s.fetchAs(1, 0)
+		s.fetchAs(2, 1)
+		if <-waiting; time.Since(began) != 0 {
+			t.Errorf("the follower can say again where it is only after %s", time.Since(began))
+		}
+		if p := s.poll(wait, nil)[0]; p.HighWatermark != 1 {
+			t.Fatalf("all have the record: %+v", p)
+		}
+	})
+}
+
+func TestRequestThatHasNotBegunIsNotOvertaken(t *testing.T) {
 	s := newSessionTest(t, 3, 1)
-	s.mustWrite("orders", 2, ordersID, "v")
-	<-s.ask(t.Context(), s.fetch, s.request(0, nil))
-	if p := answered(t, <-s.ask(t.Context(), s.fetch, s.request(0, map[int32]int64{2: 1})))[2]; p.HighWatermark != 0 {
-		t.Fatalf("before the other follower has it: %+v", p)
+	s.establish(t, 1)
+	s.mustWrite("orders", 1, ordersID, "v")
+	busy := s.hostedReplica(ordersID, 0)
+	busy.mu.Lock()
+	var answers []<-chan kmsg.Response
+	for index := range int32(3) {
+		answers = append(answers, s.ask(t.Context(), s.fetch, s.request(0, map[int32]int64{index: 0})))
 	}
-	other := fetchRequest(ordersID, 0, 1, 0, 0, 1)
-	wire.SetFetchReplica(other, 2, 102)
-	<-s.ask(t.Context(), s.fetch, other)
-	parts := answered(t, <-s.ask(t.Context(), s.fetch, s.request(0, nil)))
-	if p := parts[2]; len(parts) != 1 || p.HighWatermark != 1 || len(p.RecordBatches) != 0 {
-		t.Fatalf("%+v", parts)
+	busy.mu.Unlock()
+	<-answers[0]
+	if p := answered(t, <-answers[1])[1]; len(p.RecordBatches) == 0 {
+		t.Errorf("what the second request asks: %+v", p)
+	}
+	if got := (<-answers[2]).(*kmsg.FetchResponse).ErrorCode; got != kerr.InvalidFetchSessionEpoch.Code {
+		t.Errorf("the third request: code %d", got)
 	}
 }
 
@@ -272,7 +347,7 @@ func TestNextRequestOfASessionOvertakesTheOneThatWaits(t *testing.T) {
 // A follower that has registered anew goes on in its session, and is then known by its new epoch at every partition.
 func TestSessionTakesItsFollowersNewBrokerEpoch(t *testing.T) {
 	s := newSessionTest(t, 3, 1)
-	s.brokerEpoc = 201
+	s.brokerEpoch = 201
 	<-s.ask(t.Context(), s.fetch, s.request(0, nil))
 	s.eachReplica(func(r *replica) {
 		r.mu.Lock()

@@ -97,6 +97,9 @@ func (s *fetchSessions) resume(op *fetchOp, body *kmsg.FetchRequest) {
 		code = kerr.FetchSessionIDNotFound
 	case body.SessionEpoch != r.parts.Epoch:
 		code = kerr.InvalidFetchSessionEpoch
+	case r.next != nil:
+		// The one before has not begun, and what it changes must not be passed over. The reader starts anew.
+		code = kerr.InvalidFetchSessionEpoch
 	case r.byID != (body.Version >= 13):
 		code = kerr.FetchSessionTopicIDError
 	}
@@ -112,12 +115,8 @@ func (s *fetchSessions) resume(op *fetchOp, body *kmsg.FetchRequest) {
 		op.begin(body)
 		return
 	}
-	overtaken := r.next
 	r.next = op
 	r.op.overtaken = true
 	r.op.wakeLocked()
 	r.mu.Unlock()
-	if overtaken != nil {
-		overtaken.refuse(kerr.InvalidFetchSessionEpoch)
-	}
 }

@@ -38,12 +38,15 @@ type followTest struct {
 	hold     func(*kmsg.FetchRequest) <-chan struct{} // a request is held until this is closed
 }
 
-func newFollowTest(t *testing.T) *followTest {
+func newFollowTest(t *testing.T) *followTest { return newFollowTestWith(t, time.Hour) }
+
+// newFollowTestWith is newFollowTest with fetches that are held back for another time.
+func newFollowTestWith(t *testing.T, maxWait time.Duration) *followTest {
 	f := &followTest{t: t, address: testaddr.Free(t)}
 	f.leader = newTestBroker(t, vfs.NewMem())
 	f.follower = newTestBrokerWith(t, vfs.NewMem(), func(c *Config) {
 		c.NodeID, c.DirectoryID = 1, testUUID(9, 1)
-		c.Timing.FetchMaxWait = time.Hour
+		c.Timing.FetchMaxWait = maxWait
 	})
 	bound, err := net.Listen("tcp", f.address)
 	if err != nil {
@@ -395,6 +398,33 @@ func TestCopiesKeepToTheirLimitAndNobodyElseDoes(t *testing.T) {
 	if got := copied(); got < records*size {
 		t.Fatalf("%v bytes counted", got)
 	}
+}
+
+// The leader's high watermark waits for a copy that has caught up, before metadata has it in the ISR.
+func TestCopyThatHasCaughtUpIsNotThrottled(t *testing.T) {
+	f := newFollowTest(t)
+	f.follower.fetchers.copies.settings.now.Store(&liveSettings{Reassignment: Reassignment{MaxBytesPerSecond: 1}})
+	topic := f.topic("audit", auditID, 1, func(p *metadata.PartitionRecord) {
+		p.ISR, p.AddingReplicas = []ident.NodeID{0}, []ident.NodeID{1}
+	})
+	anHoursWorth := string(make([]byte, 3600))
+	f.leader.apply(topic...)
+	f.leader.mustWrite("audit", 0, auditID, anHoursWorth)
+	f.follower.apply(topic...)
+	f.waitFollowed(auditID, 0, 1)
+	f.leader.mustWrite("audit", 0, auditID, anHoursWorth)
+	f.waitFollowed(auditID, 0, 2)
+}
+
+func TestFollowerGetsRecordsThoughEveryAnswerTakesLongerThanItWaitsAtFirst(t *testing.T) {
+	timing := DefaultTiming()
+	f := newFollowTestWith(t, timing.FetchMaxWait)
+	f.hold = func(*kmsg.FetchRequest) <-chan struct{} {
+		return later(timing.FetchMaxWait+timing.RequestTimeout+200*time.Millisecond, func() {})
+	}
+	f.apply(f.topic("orders", ordersID, 1, nil)...)
+	f.leader.mustWrite("orders", 0, ordersID, "v")
+	f.waitFollowed(ordersID, 0, 1)
 }
 
 // Whatever interrupts a follower (elections that one of the two hears of first, lost sessions and connections, replicas that

@@ -57,6 +57,13 @@ func (s *slowLeader) end(t replication.DiskTicket, counts bool) {
 	s.core.End(s.broker.clock.now(), t, counts)
 }
 
+// inSync says whether a follower is in the ISR of a partition that this node leads. Others can't take the leadership, and
+// are slow for reasons of their own: throttled, catching up, or dead.
+func (s *slowLeader) inSync(id ident.TopicPartition, follower ident.NodeID) bool {
+	p, ok := s.broker.image().Partition(id)
+	return ok && p.Leader == s.broker.cfg.NodeID && slices.Contains(p.ISR, follower)
+}
+
 // sent notes which records a follower is about to be sent.
 func (s *slowLeader) sent(follower ident.NodeID, answers []*lookedAt) {
 	if !s.on() {
@@ -66,7 +73,7 @@ func (s *slowLeader) sent(follower ident.NodeID, answers []*lookedAt) {
 	defer s.mu.Unlock()
 	now := s.broker.clock.now()
 	for _, l := range answers {
-		if l.bytes > 0 {
+		if l.bytes > 0 && s.inSync(l.id, follower) {
 			s.core.Sent(now, follower, l.id, l.ask.Offset)
 		}
 	}
@@ -102,16 +109,11 @@ func (s *slowLeader) run(ctx context.Context) { every(ctx, slowLeaderInterval, s
 // shall know by then.
 func (s *slowLeader) look() {
 	b := s.broker
-	image := b.image()
-	leads := func(id ident.TopicPartition) bool {
-		p, ok := image.Partition(id)
-		return ok && p.Leader == b.cfg.NodeID
-	}
 	on := s.on()
 	s.mu.Lock()
 	var v replication.SlowLeaderVerdict
 	if on {
-		v = s.core.Look(b.clock.now(), leads)
+		v = s.core.Look(b.clock.now(), s.inSync)
 	} else {
 		v.Changed = s.slow
 		s.core = replication.NewSlowLeader() // what it knows is of no use by the time that it is on again

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync"
@@ -117,10 +118,10 @@ func TestSlowLeaderDetectionIsTakenFromTheFile(t *testing.T) {
 	}
 }
 
-// slowDisk has each flush of a partition's log take so long.
-func slowDisk(took time.Duration) func(op, path string) error {
+// slowDisk has one kind of operation on a partition's log take so long.
+func slowDisk(slow string, took time.Duration) func(op, path string) error {
 	return func(op, path string) error {
-		if op == vfs.OpSync && strings.HasSuffix(path, ".log") {
+		if op == slow && strings.HasSuffix(path, ".log") {
 			<-time.After(took)
 		}
 		return nil
@@ -151,7 +152,7 @@ func TestLeadershipLeavesASlowDiskBeforeTheISRShrinks(t *testing.T) {
 	defer producing.Wait()
 	defer cancel()
 
-	disks.breaks(old, slowDisk(800*time.Millisecond))
+	disks.breaks(old, slowDisk(vfs.OpSync, 800*time.Millisecond))
 	began := time.Now()
 	moved := before
 	c.eventually("another leader", func() error {
@@ -194,4 +195,52 @@ func TestLeadershipLeavesASlowDiskBeforeTheISRShrinks(t *testing.T) {
 		}
 		return err
 	})
+}
+
+// A write holds its replica's mutex, which a flush does not: a fetch for many partitions meets one after the other.
+func TestSlowWritesToManyPartitionsAreNoticed(t *testing.T) {
+	const partitions = 24
+	c := emptyCluster(t)
+	c.shared.Defaults.ReplicaLagTimeMax = Duration(30 * time.Second)
+	disks := c.onMemory(false, 2)
+	ctx, cancel := context.WithCancel(t.Context())
+	var producing sync.WaitGroup
+	defer producing.Wait()
+	defer cancel()
+	var topics []string
+	for i := range partitions {
+		topics = append(topics, fmt.Sprint("orders-", i))
+		c.createOn(topics[i], 0, 1)
+	}
+	for _, topic := range topics {
+		c.moved(topic, 0, 1)
+	}
+	disks.breaks(0, func(op, path string) error { // not all in step
+		return slowDisk(vfs.OpWrite, 600*time.Millisecond+rand.N(400*time.Millisecond))(op, path)
+	})
+	for _, topic := range topics {
+		client := c.client(kgo.ProducerLinger(0), kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite())
+		producing.Go(func() {
+			for ctx.Err() == nil {
+				_ = client.ProduceSync(ctx, &kgo.Record{Topic: topic, Value: []byte("more")}).FirstErr()
+			}
+		})
+	}
+	c.eventually("node 0 asks to lead nothing", func() error {
+		if got, err := c.metric(0, "highwater_slow_leader"); err != nil || got != 1 {
+			return fmt.Errorf("highwater_slow_leader is %v: %w", got, err)
+		}
+		return nil
+	})
+	cancel()
+	for _, topic := range topics {
+		c.eventually("node 1 leads "+topic, func() error {
+			p, err := c.partition(topic)
+			if err == nil && p.Leader != 1 {
+				err = fmt.Errorf("leader %d, ISR %v", p.Leader, p.ISR)
+			}
+			return err
+		})
+	}
+	disks.breaks(0, nil)
 }

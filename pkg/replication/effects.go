@@ -84,6 +84,9 @@ type FetchAnswer struct {
 	Preferred ident.NodeID
 	// Serves: consumers read from the follower that asks. It is told of a high watermark without delay.
 	Serves bool
+	// Superseded: since this fetch was first looked at, another one of the follower has named a lower offset, which counts
+	// now. It is answered without delay, so that the follower says again where it is.
+	Superseded bool
 }
 
 // Proposal is one AlterPartition of this partition: the in-sync replicas that the leader wants. The recovery state

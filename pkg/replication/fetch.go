@@ -114,10 +114,15 @@ func (r *Replica) readRange(now ident.Instant, f Fetch, a *FetchAnswer, out *Eff
 		return
 	}
 	a.Below = r.log.EndOffset()
+	fol := r.follower(f.Replica)
 	if f.Again {
+		a.Superseded = fol.end < f.Offset
 		return
 	}
-	r.follower(f.Replica).fetched(now, f, r.log.EndOffset())
+	// Either the follower has cut its log, or this fetch is older than the one that is parked, in another session. Only
+	// the follower knows, and a parked fetch would never be looked at again.
+	r.wake(now, out, func(p parkedFetch) bool { return p.replica == f.Replica && p.offset > f.Offset })
+	fol.fetched(now, f, r.log.EndOffset())
 	r.completeDeletions(now, out)
 	r.maybeExpand(now, out)
 	r.advanceHighWatermark(now, out)

@@ -29,6 +29,8 @@ type fetcherState struct {
 	heard bool
 	// What the last such answer said, also while its batches are being appended.
 	leaderHW, leaderLogStart ident.Offset
+	// reached: see ReachedLeader.
+	reached bool
 }
 
 func (f *fetcherState) retryAt() ident.Instant {
@@ -57,6 +59,11 @@ func (r *Replica) NextFetch() (FetchPosition, bool) {
 	}
 	return r.fetchPosition(), true
 }
+
+// ReachedLeader says whether this follower has, in this leader epoch, once had all that its leader called committed. From
+// then on the leader's high watermark may wait for it, though it is not in the ISR yet, so it must not be throttled
+// (KIP-73 exempts it as well). Effects.Fetcher tells when to ask again.
+func (r *Replica) ReachedLeader() bool { return r.role == Follower && r.fetcher.reached }
 
 func (r *Replica) fetchPosition() FetchPosition {
 	p := FetchPosition{
@@ -134,6 +141,7 @@ func (r *Replica) fetchedAppended(now ident.Instant, out *Effects) {
 // followLeader takes over the leader's high watermark, as far as this log goes. It never goes back by it: a leader
 // that has just been elected lags behind what is known to be committed.
 func (r *Replica) followLeader(now ident.Instant, out *Effects) {
+	r.fetcher.reached = r.fetcher.reached || r.log.EndOffset() >= r.fetcher.leaderHW
 	if hw := min(r.fetcher.leaderHW, r.log.EndOffset()); hw > r.hw {
 		r.hw = hw
 		out.HighWatermark = true

@@ -80,7 +80,7 @@ func (s *FetchSession[P]) Ready() int { return s.ready.size }
 func (s *FetchSession[P]) Put(key FetchKey, ask Fetch, maxBytes int) (p *SessionPartition[P], added bool) {
 	p = s.partitions[key]
 	if p == nil {
-		p, added = &SessionPartition[P]{Key: key}, true
+		p, added = &SessionPartition[P]{Key: key, hw: ident.UnknownOffset}, true
 		s.partitions[key] = p
 	}
 	ask.Again = false
@@ -166,10 +166,10 @@ func (p *SessionPartition[P]) Tells(a FetchAnswer, records bool) bool {
 	return records || a.Code != None || a.Redirect || a.Diverging != NoEpochEnd || !p.told || a.HighWatermark != p.hw || a.LogStart != p.logStart
 }
 
-// Urgent says whether the reader, a follower that serves consumers, does not know the high watermark yet: it is told
-// without waiting for records.
+// Urgent says whether the reader is answered without waiting for records: a follower that serves consumers and does not
+// know the high watermark yet, or one that has to ask again.
 func (p *SessionPartition[P]) Urgent(a FetchAnswer) bool {
-	return a.Code == None && a.Serves && a.HighWatermark > p.hw
+	return a.Code == None && (a.Superseded || a.Serves && a.HighWatermark > p.hw)
 }
 
 // Told notes that the reader is told. After an error it is told of whatever comes, so that it knows that the error is over.

@@ -118,10 +118,10 @@ func (s *SlowLeader) Sent(now ident.Instant, follower ident.NodeID, id ident.Top
 func (s *SlowLeader) Asked(now ident.Instant, follower ident.NodeID, id ident.TopicPartition, at ident.Offset) {
 	to := sentTo{follower, id}
 	sent, waits := s.sent[to]
-	if !waits || at <= sent.from {
+	delete(s.sent, to)
+	if !waits || at <= sent.from { // the answer never came, which says nothing of the follower's disk
 		return
 	}
-	delete(s.sent, to)
 	w := s.followers[follower]
 	if w == nil {
 		fresh := newMeanWindow(slowLeaderMemory)
@@ -138,10 +138,11 @@ type SlowLeaderVerdict struct {
 	Own, Followers time.Duration
 }
 
-// Look says whether the node is slow. It is to be called every second; leads says what the node leads by metadata.
-func (s *SlowLeader) Look(now ident.Instant, leads func(ident.TopicPartition) bool) SlowLeaderVerdict {
+// Look says whether the node is slow. It is to be called every second; inSync says whether, by metadata, the node leads a
+// partition and the follower is in its ISR.
+func (s *SlowLeader) Look(now ident.Instant, inSync func(ident.TopicPartition, ident.NodeID) bool) SlowLeaderVerdict {
 	for to, sent := range s.sent {
-		if !leads(to.id) || now.Sub(sent.at) > slowLeaderMemory*time.Second {
+		if !inSync(to.id, to.follower) || now.Sub(sent.at) > slowLeaderMemory*time.Second {
 			delete(s.sent, to)
 		}
 	}

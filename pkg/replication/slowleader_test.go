@@ -49,8 +49,13 @@ func (w *slowWorld) append(write, flush time.Duration, leads bool) time.Duration
 }
 
 func (w *slowWorld) look() {
-	w.v = w.s.Look(w.now, func(id ident.TopicPartition) bool { return id == slowPartition })
+	w.v = w.s.Look(w.now, func(id ident.TopicPartition, follower ident.NodeID) bool {
+		return id == slowPartition && follower != outOfSync
+	})
 }
+
+// outOfSync is a follower that is not in the ISR.
+const outOfSync = 9
 
 const ms = time.Millisecond
 
@@ -193,4 +198,23 @@ func TestSlowLeaderStaysOneForFiveMinutes(t *testing.T) {
 		t.Error("a follower's append counts for a node that is well")
 	}
 	becomes()
+}
+
+func TestRecordsThatNobodyIsAppendingHideNoSlowLeader(t *testing.T) {
+	for name, send := range map[string]func(w *slowWorld){
+		"the answer was lost": func(w *slowWorld) {
+			w.s.Sent(w.now, 2, slowPartition, w.next)
+			w.s.Asked(w.now, 2, slowPartition, w.next)
+		},
+		"the follower has left the ISR": func(w *slowWorld) { w.s.Sent(w.now, outOfSync, slowPartition, w.next) },
+	} {
+		w := newSlowWorld()
+		send(w)
+		for range 15 {
+			w.second(time.Second, 0, 2*ms)
+		}
+		if !w.v.Slow {
+			t.Errorf("%s: %+v", name, w.v)
+		}
+	}
 }
