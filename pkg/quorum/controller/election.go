@@ -30,10 +30,13 @@ func (ch *change) elect() (ident.NodeID, electedFrom) {
 		}
 	}
 	if len(ch.isr) == 0 {
-		for _, may := range []func(ident.NodeID) bool{ch.lead, ch.leadDamaged} {
-			if id := ch.electAmong(ch.elr, may); id != ident.NoNode {
-				return id, fromELR
-			}
+		id := ch.electAmong(ch.elr, ch.lead)
+		// A damaged member may lack its log's end, and a whole one that comes back later would be cut to that.
+		if id == ident.NoNode && (!slices.ContainsFunc(ch.elr, ch.online) || ch.election == electUnclean) {
+			id = ch.electAmong(ch.elr, ch.leadDamaged)
+		}
+		if id != ident.NoNode {
+			return id, fromELR
 		}
 	}
 	if id := ch.electLastKnown(); id != ident.NoNode {
@@ -84,6 +87,7 @@ func (ch *change) install(leader ident.NodeID, from electedFrom) {
 	switch {
 	case from == fromELR:
 		ch.isr = []ident.NodeID{leader}
+		ch.completeReassignment() // to this replica alone: no change of the ISR is going to follow
 	case from.lossy():
 		ch.isr = []ident.NodeID{leader}
 		ch.elr = nil

@@ -388,3 +388,46 @@ func TestAtLevel0TheLastMemberStaysInTheISR(t *testing.T) {
 		t.Error("a new leader of an old log changed its level")
 	}
 }
+
+func TestDamagedEligibleReplicaLeadsOnlyWhenNoWholeOneCanComeBack(t *testing.T) {
+	for whole, want := range map[bool]ident.NodeID{true: 1, false: 2} {
+		h := newHarness(t, testConfig())
+		h.trio("2")
+		h.fence(3, 2, 1)
+		h.crash(2, 2, true)
+		h.assign(2, ident.LostDirectory, h.tp("a", 0))
+		h.unfence(2)
+		if p := h.partition("a", 0); p.Leader != ident.NoNode {
+			t.Fatalf("while 1 is away: %s", show(p))
+		}
+		h.crash(1, 2, whole)
+		h.unfence(1)
+		if p := h.partition("a", 0); p.Leader != want {
+			t.Errorf("1 is back, whole: %v: %s", whole, show(p))
+		}
+	}
+}
+
+func TestElectionOfTheOnlyTargetCompletesAReassignment(t *testing.T) {
+	h := newHarness(t, testConfig())
+	h.trio("2")
+	h.fence(3, 2, 1)
+	h.reassign(reassignRequest("a", 0, []int32{1}))
+	h.unfence(1)
+	if p := h.partition("a", 0); p.Leader != 1 || len(p.Replicas) != 1 || p.Reassigning() || len(p.ELR) > 0 {
+		t.Error(show(p))
+	}
+}
+
+func TestIndexEndsAtTheLargestBrokerID(t *testing.T) {
+	const largest = 1<<31 - 1
+	h := newHarness(t, testConfig())
+	h.start(largest)
+	h.create("a", []int32{largest})
+	seen := 0
+	for id := range h.c.appended.index.nodes() {
+		if seen++; seen > 1 || id != largest {
+			t.Fatalf("broker %d is number %d", id, seen)
+		}
+	}
+}

@@ -48,13 +48,15 @@ func (c *Controller) UpdateFeatures(now ident.Instant, request *kmsg.UpdateFeatu
 	defer c.plan()
 	t := c.begin()
 	var changes []string
+	seen := map[string]bool{}
 	for i := range request.FeatureUpdates {
 		update := &request.FeatureUpdates[i]
 		from := c.appended.image.Feature(update.Feature)
 		why := t.updateFeature(update, request.Version)
-		if slices.ContainsFunc(request.FeatureUpdates[:i], func(o kmsg.UpdateFeaturesRequestFeatureUpdate) bool { return o.Feature == update.Feature }) {
+		if seen[update.Feature] {
 			why = refuse(kerr.InvalidRequest, *text("The feature %s stands there twice.", update.Feature))
 		}
+		seen[update.Feature] = true
 		if code, reason := t.refused(); why == nil && code != nil {
 			why = refuse(code, reason)
 		}

@@ -189,7 +189,7 @@ func (x index) leads(node ident.NodeID) bool {
 // nodes goes through the brokers that lead, are in sync or eligible for something, in the order of their ids.
 func (x index) nodes() iter.Seq[ident.NodeID] {
 	return func(yield func(ident.NodeID) bool) {
-		for from := ident.NodeID(0); ; from++ {
+		for from := ident.NodeID(0); from >= 0; from++ { // it wraps behind the largest id
 			var ok bool
 			if from, ok = x.nodeFrom(from); !ok {
 				return

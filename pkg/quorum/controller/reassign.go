@@ -103,11 +103,12 @@ func (c *Controller) ListPartitionReassignments(now ident.Instant, request *kmsg
 	}
 	c.enter(now)
 	defer c.plan()
-	list := func(topic *metadata.Topic, wanted func(int32) bool) {
+	list := func(topic *metadata.Topic, indexes []int32) {
 		answer := kmsg.NewListPartitionReassignmentsResponseTopic()
 		answer.Topic = topic.Name
-		for index, p := range topic.Partitions() {
-			if !p.Reassigning() || !wanted(index) {
+		for _, index := range indexes {
+			p, ok := topic.Partition(index)
+			if !ok || !p.Reassigning() {
 				continue
 			}
 			partition := kmsg.NewListPartitionReassignmentsResponseTopicPartition()
@@ -121,12 +122,16 @@ func (c *Controller) ListPartitionReassignments(now ident.Instant, request *kmsg
 	}
 	if request.Topics == nil {
 		for topic := range c.appended.image.Topics() {
-			list(topic, func(int32) bool { return true })
+			var all []int32
+			for index := range topic.Partitions() {
+				all = append(all, index)
+			}
+			list(topic, all)
 		}
 	}
 	for i := range request.Topics {
 		if topic, ok := c.appended.image.Topic(request.Topics[i].Topic); ok {
-			list(topic, func(index int32) bool { return slices.Contains(request.Topics[i].Partitions, index) })
+			list(topic, slices.Compact(slices.Sorted(slices.Values(request.Topics[i].Partitions))))
 		}
 	}
 	return c.answer(response)

@@ -45,15 +45,15 @@ func (c *Controller) BrokerRegistration(now ident.Instant, request *kmsg.BrokerR
 	case request.IsMigratingZkBroker:
 		return refuse(kerr.BrokerIDNotRegistered)
 	}
+	record := registrationRecord(request)
+	if probe := c.begin(); !probe.fits(maxRegistration, record) { // first: it bounds what the other checks cost
+		return refuse(kerr.InvalidRequest)
+	}
 	if code := c.checkDirectories(id, request.LogDirs); code != nil {
 		return refuse(code)
 	}
-	record := registrationRecord(request)
 	if code := c.checkFeatures(record.Features); code != nil {
 		return refuse(code)
-	}
-	if probe := c.begin(); !probe.fits(maxRegistration, record) {
-		return refuse(kerr.InvalidRequest)
 	}
 	t := c.begin()
 	if amends {
