@@ -1,8 +1,6 @@
 package node
 
 import (
-	"slices"
-
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -39,20 +37,22 @@ func (b *broker) listOffsets(req *wire.Request) {
 		topic := kmsg.NewListOffsetsResponseTopic()
 		topic.Topic = asked.Topic
 		found, code := b.topicFor(req, wire.OpDescribe, image, false, asked.Topic, [16]byte{})
-		for i, p := range asked.Partitions {
+		seen := map[int32]bool{}
+		for _, p := range asked.Partitions {
 			part := kmsg.NewListOffsetsResponseTopicPartition()
 			part.Partition, part.Offset, part.Timestamp, part.LeaderEpoch = p.Partition, -1, -1, -1
 			since, special := timestampSince[p.Timestamp]
 			switch {
 			case code != nil:
 				part.ErrorCode = code.Code
-			case slices.ContainsFunc(asked.Partitions[:i], func(q kmsg.ListOffsetsRequestTopicPartition) bool { return q.Partition == p.Partition }):
+			case seen[p.Partition]:
 				part.ErrorCode = kerr.InvalidRequest.Code
 			case p.Timestamp < 0 && (!special || body.Version < since):
 				part.ErrorCode = kerr.UnsupportedVersion.Code
 			default:
 				part.ErrorCode = b.listOffset(found, p, body.ReplicaID < 0, &part)
 			}
+			seen[p.Partition] = true
 			topic.Partitions = append(topic.Partitions, part)
 		}
 		resp.Topics = append(resp.Topics, topic)

@@ -44,6 +44,25 @@ func (b *broker) describeTopics(req *wire.Request) {
 	req.Reply(resp)
 }
 
+// distinctTopics drops repetitions, as Kafka does: each costs a client three bytes, and this node all of the topic's
+// partitions. Null stays null, and an empty list empty.
+func distinctTopics(topics []kmsg.MetadataRequestTopic) []kmsg.MetadataRequestTopic {
+	type key struct {
+		name string
+		id   [16]byte
+	}
+	seen := map[key]bool{}
+	return slices.DeleteFunc(topics, func(t kmsg.MetadataRequestTopic) bool {
+		k := key{id: t.TopicID}
+		if t.Topic != nil {
+			k.name = *t.Topic
+		}
+		again := seen[k]
+		seen[k] = true
+		return again
+	})
+}
+
 func (b *broker) describeAsked(req *wire.Request, image *metadata.Image, asked *kmsg.MetadataRequestTopic) kmsg.MetadataResponseTopic {
 	failed := func(code *kerr.Error) kmsg.MetadataResponseTopic {
 		t := kmsg.NewMetadataResponseTopic()

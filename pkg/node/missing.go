@@ -103,7 +103,9 @@ func (m *missing) wait(image *metadata.Image, body *kmsg.MetadataRequest) (atMos
 // metadataRequest answers Metadata, now or when it is known who leads, see missing.
 func (b *broker) metadataRequest(req *wire.Request) {
 	body := req.Body.(*kmsg.MetadataRequest)
-	if atMost, _ := b.missing.wait(b.image(), body); atMost <= 0 {
+	body.Topics = distinctTopics(body.Topics)
+	// Answers leave in order: records of healthy partitions must not wait behind this one.
+	if atMost, _ := b.missing.wait(b.image(), body); atMost <= 0 || req.BesideRecords {
 		b.describeTopics(req)
 		return
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/vfs"
+	"github.com/highwater-io/highwater/pkg/wire"
 )
 
 // heldBroker has a topic that node 2 leads and one that it leads itself. Nothing of it runs but what a request begins.
@@ -104,4 +105,26 @@ func TestMetadataIsToldWhenTheLeaderAnswersAgain(t *testing.T) {
 		leave()
 		synctest.Wait() // the bubble ends only when nothing waits any more
 	})
+}
+
+func TestMetadataDoesNotWaitWhereRecordsWouldWaitBehindIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := heldBroker(t)
+		b.missing.failed(2, io.EOF)
+		req := &kmsg.MetadataRequest{Version: 12, Topics: []kmsg.MetadataRequestTopic{{Topic: new("theirs")}}}
+		if _, took := told(b.ask(t.Context(), func(r *wire.Request) { r.BesideRecords = true; b.metadataRequest(r) }, req)); took != 0 {
+			t.Errorf("told after %v", took)
+		}
+	})
+}
+
+func TestMetadataDescribesATopicOnceHoweverOftenItIsNamed(t *testing.T) {
+	b := heldBroker(t)
+	req := &kmsg.MetadataRequest{Version: 12}
+	for range 100 {
+		req.Topics = append(req.Topics, kmsg.MetadataRequestTopic{Topic: new("theirs")}, kmsg.MetadataRequestTopic{Topic: new("own")})
+	}
+	if got := (<-b.ask(t.Context(), b.metadataRequest, req)).(*kmsg.MetadataResponse).Topics; len(got) != 2 {
+		t.Errorf("%d topics", len(got))
+	}
 }

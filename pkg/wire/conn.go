@@ -24,6 +24,7 @@ type conn struct {
 	net       net.Conn
 	log       *slog.Logger
 	principal Principal
+	records   bool // see Request.BesideRecords; the reading goroutine's
 
 	// ctx ends when the connection is gone; readCtx also when the server drains.
 	ctx      context.Context
@@ -213,9 +214,10 @@ func (c *conn) readOne(in *bufio.Reader) (CloseReason, error) {
 	}
 
 	h, body, err := ParseRequest(frame.B, cfg.Versions)
+	c.records = c.records || key == int16(kmsg.Produce) || key == int16(kmsg.Fetch)
 	r := &Request{
 		Header: h, Listener: cfg.Listener, Principal: c.principal, RemoteAddr: c.net.RemoteAddr(), Body: body,
-		Received: received, ctx: c.ctx, authorizer: cfg.Authorizer, bodySize: held,
+		Received: received, BesideRecords: c.records, ctx: c.ctx, authorizer: cfg.Authorizer, bodySize: held,
 		giveBack: c.server.budget.Release, finish: c.finish, frameSize: int64(size) + 4,
 	}
 	if pooled {

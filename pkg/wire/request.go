@@ -39,6 +39,8 @@ type Request struct {
 	Body kmsg.Request
 	// Received is when the request's first bytes were there.
 	Received time.Time
+	// BesideRecords says that the connection has carried a Produce or a Fetch. The next ones wait for this answer.
+	BesideRecords bool
 
 	ctx        context.Context
 	authorizer Authorizer

@@ -201,6 +201,19 @@ func TestProduceWithoutAcksGetsNoAnswerAndKeepsTheOrder(t *testing.T) {
 	}
 }
 
+func TestRequestKnowsWhetherItsConnectionCarriesRecords(t *testing.T) {
+	requests := make(parked, 3)
+	_, addr := startServer(t, ServerConfig{Listener: External, Handler: requests})
+	dialRaw(t, addr).send(1, describeCluster(), fetchRequest(16), describeCluster())
+	for i, want := range []bool{false, true, true} {
+		r := requests.next(t)
+		if r.BesideRecords != want {
+			t.Errorf("request %d: %v", i, r.BesideRecords)
+		}
+		r.Reply(r.Body.ResponseKind())
+	}
+}
+
 func TestSecondAnswerIsABug(t *testing.T) {
 	r := NewRequest(context.Background(), Header{Key: int16(kmsg.DescribeCluster)}, describeCluster(), Anonymous, nil, func([]byte, error) {})
 	r.NoReply()
