@@ -276,7 +276,7 @@ func (b *broker) offlineLoop(ctx context.Context) {
 	case <-b.dir.down:
 	}
 	failure := b.dir.offline()
-	if !failure.comesBack() {
+	if failure.mayHaveLost() {
 		b.keptEpoch.forget()
 	}
 	b.lifecycle.wake()

@@ -39,9 +39,6 @@ func newTestBroker(t testing.TB, fsys vfs.FS) *testBroker {
 // newTestBrokerWith is newTestBroker with another configuration.
 func newTestBrokerWith(t testing.TB, fsys vfs.FS, change func(*Config)) *testBroker {
 	t.Helper()
-	if err := fsys.MkdirAll(testDataDir, 0o755); err != nil {
-		t.Fatal(err)
-	}
 	cfg := Config{
 		NodeID: 0, Data: true, DirectoryID: testUUID(9, 0), DataDir: testDataDir, Timing: DefaultTiming(),
 		Shared: SharedConfig{ClusterID: ident.UUID{0: 7, 15: 200}, Defaults: Defaults{
@@ -49,11 +46,14 @@ func newTestBrokerWith(t testing.TB, fsys vfs.FS, change func(*Config)) *testBro
 		}},
 	}
 	change(&cfg)
+	if err := fsys.MkdirAll(cfg.DataDir, 0o755); err != nil {
+		t.Fatal(err)
+	}
 	dialer := &wire.Dialer{Timeout: cfg.Timing.RequestTimeout}
 	controllers := newControllerChannel(&wire.Pool{Dialer: dialer}, cfg.Timing.RequestTimeout)
 	controllers.setLeader(raft.Leadership{Leader: ident.NoNode, Epoch: ident.UnknownEpoch})
 	incarnation := ident.UUID{0: 1, 15: 99}
-	b, err := newBroker(cfg, slog.New(slog.DiscardHandler), newClock(), newLogDir(fsys, testDataDir, 0), incarnation, controllers, dialer,
+	b, err := newBroker(cfg, slog.New(slog.DiscardHandler), newClock(), newLogDir(fsys, cfg.DataDir, 0), incarnation, controllers, dialer,
 		newFactStream(incarnation), newMetrics(), newLiveConfig(&cfg, slog.New(slog.DiscardHandler)), func(err error) { t.Errorf("the broker stops: %v", err) })
 	if err != nil {
 		t.Fatal(err)

@@ -104,21 +104,17 @@ func (c *checkpoints) reached(topic string, index int32) ident.Offset {
 	return point
 }
 
-// forgetOthers drops all partitions that keep does not want.
-func (c *checkpoints) forgetOthers(keep func(log.TopicIndex) bool) {
+// partitions are those that any of the checkpoints names.
+func (c *checkpoints) partitions() map[log.TopicIndex]bool {
 	c.mu.Lock()
-	others := map[log.TopicIndex]bool{}
+	defer c.mu.Unlock()
+	all := map[log.TopicIndex]bool{}
 	for _, name := range checkpointFiles {
 		for key := range c.files[name] {
-			others[key] = true
+			all[key] = true
 		}
 	}
-	c.mu.Unlock()
-	for key := range others {
-		if !keep(key) {
-			c.forget(key.Topic, key.Index)
-		}
-	}
+	return all
 }
 
 // noteClean takes over up to where a log is compacted.

@@ -151,6 +151,7 @@ func (h *heartbeats) note(err error) (pause time.Duration) {
 func (l *lifecycle) heartbeatRequest() *kmsg.BrokerHeartbeatRequest {
 	b := l.broker
 	failure, installing, slow := b.dir.offline(), l.installing(), l.slow()
+	untold := b.assigner.count() > 0
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	req := kmsg.NewPtrBrokerHeartbeatRequest()
@@ -158,9 +159,11 @@ func (l *lifecycle) heartbeatRequest() *kmsg.BrokerHeartbeatRequest {
 	req.CurrentMetadataOffset = int64(l.applied) - 1
 	req.WantShutdown = l.stopping
 	// Without its only directory a node has nothing left to serve: fenced, it leads nothing and is in no ISR.
-	req.WantFence = (!l.caughtUp || failure != nil || installing) && !l.stopping
+	// Nor does it come back while metadata calls a replica whole or eligible that is not: that one could be elected.
+	short := len(l.short) > 0
+	req.WantFence = (!l.caughtUp || failure != nil || installing || short || l.fenced && untold) && !l.stopping
 	// What a failed disk was given may be lost; a full one lost nothing, and stays eligible.
-	if failure != nil && !failure.comesBack() {
+	if failure != nil && failure.mayHaveLost() || short {
 		req.OfflineLogDirs = [][16]byte{b.cfg.DirectoryID}
 	}
 	if slow {

@@ -84,7 +84,7 @@ func (h *heartbeatTest) register(loop *loopTest) {
 			AdvertisedExternal: "one:1", AdvertisedInternal: "one:2"},
 		logger: slog.New(slog.DiscardHandler), dir: newLogDir(vfs.NewMem(), "/data", 0), incarnation: ident.UUID{1: 5, 15: 1}, controllers: controllers,
 	}
-	b.keptEpoch = openKeptEpoch(b.dir, "", b.logger)
+	b.keptEpoch, b.assigner = openKeptEpoch(b.dir, "", b.logger), newAssigner(b)
 	h.lifecycle = newLifecycle(b, -1)
 	b.lifecycle = h.lifecycle
 	ctx, cancel := context.WithCancel(h.t.Context())

@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
@@ -116,8 +117,12 @@ func (k *keptEpoch) keep(brokerEpoch int64) {
 // write is called with the mutex held. What it can't write it does not remember.
 func (k *keptEpoch) write(epoch int64, flushed bool) {
 	data, err := json.Marshal(keptEpochFile{BrokerEpoch: epoch, BootID: k.bootID, Flushed: flushed})
+	var disk vfs.FS = k.dir
+	if failure := k.dir.offline(); failure != nil && !failure.mayHaveLost() {
+		disk = k.dir.under // full: what is kept free has room for it, and the node stays eligible over a restart
+	}
 	if err == nil {
-		err = vfs.WriteFileAtomic(k.dir, k.file(), data)
+		err = vfs.WriteFileAtomic(disk, k.file(), data)
 	}
 	if err != nil {
 		k.logger.Warn("the broker epoch can't be kept", "file", KeptEpochFile, "error", err)
@@ -151,25 +156,35 @@ func (b *broker) allFlushed() {
 	if k.flushed || k.epoch < 0 || k.epoch != b.epoch() || !b.following || !b.openings.firstDone() || len(b.openings.underWay) > 0 || b.dir.offline() != nil {
 		return
 	}
-	ends, always, flushed := map[*replica]ident.Offset{}, true, k.ends != nil
+	if !b.allFlushAlways() {
+		k.ends = nil
+		return
+	}
+	ends, flushed := map[*replica]ident.Offset{}, k.ends != nil
 	b.eachReplica(func(r *replica) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		l := r.partition.Log()
 		end, known := k.ends[r]
-		flushed = flushed && known && l.FlushedOffset() >= end
-		always = always && !r.closed && r.partition.Core().FlushAlways()
+		flushed = flushed && known && !r.closed && l.FlushedOffset() >= end
 		ends[r] = l.EndOffset()
 	})
-	switch {
-	case !always:
-		k.ends = nil
-	case flushed:
+	if k.ends = ends; flushed {
 		k.ends = nil
 		k.write(k.epoch, true)
-	default:
-		k.ends = ends
 	}
+}
+
+// allFlushAlways goes by metadata and asks no replica: one that is in a slow write would hold broker.applying up.
+func (b *broker) allFlushAlways() bool {
+	always, image := true, b.image()
+	b.eachReplica(func(r *replica) {
+		if always {
+			values, _ := b.defaults.Values(topicconfig.In(image, r.topic)) // applyPartition tells of the error
+			always = flushPolicy(values).Always
+		}
+	})
+	return always
 }
 
 // forget is for a disk that failed: what was written to it may not be there, whatever the machine.

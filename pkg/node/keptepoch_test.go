@@ -21,6 +21,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/testscale"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
@@ -81,7 +82,7 @@ func TestEpochIsKeptForAsLongAsNothingWasLost(t *testing.T) {
 }
 
 func TestFailedDiskIsNotedOnItAndAFullOneIsNot(t *testing.T) {
-	for _, failure := range []error{syscall.EIO, syscall.ENOSPC} {
+	for _, failure := range []error{syscall.EIO, syscall.EROFS, syscall.ENOSPC} {
 		boot := filepath.Join(t.TempDir(), "boot")
 		if err := os.WriteFile(boot, []byte("first"), 0o644); err != nil {
 			t.Fatal(err)
@@ -91,8 +92,16 @@ func TestFailedDiskIsNotedOnItAndAFullOneIsNot(t *testing.T) {
 		b.keptEpoch.keep(5)
 		b.takeOffline(&fs.PathError{Op: vfs.OpWrite, Path: testDataDir, Err: failure})
 		b.offlineLoop(t.Context())
-		if got, want := b.keptEpoch.read(), map[error]int64{syscall.EIO: -1, syscall.ENOSPC: 5}[failure]; got != want {
+		full := errors.Is(failure, syscall.ENOSPC)
+		if got, want := b.keptEpoch.read(), map[bool]int64{false: -1, true: 5}[full]; got != want {
 			t.Errorf("after %v: %d, want %d", failure, got, want)
+		}
+		b.keptEpoch.keep(6)
+		if got, want := b.keptEpoch.read(), map[bool]int64{false: -1, true: 6}[full]; got != want {
+			t.Errorf("registered anew after %v: %d, want %d", failure, got, want)
+		}
+		if told := b.lifecycle.heartbeatRequest().OfflineLogDirs; (len(told) == 0) != full {
+			t.Errorf("after %v the controller is told of %v", failure, told)
 		}
 	}
 }
@@ -300,4 +309,33 @@ func TestOnlyANodeThatLostNothingLeadsAgain(t *testing.T) {
 			c.consume("orders", 60)
 		})
 	}
+}
+
+// A file system that fails is unmounted, checked and mounted again: the machine's boot is the same, its page cache is not.
+func TestVolumeThatLostRecordsInTheSameBootDoesNotLead(t *testing.T) {
+	c, disks := crashCluster(t)
+	two := "2"
+	c.createTopic("orders", 1, 2, map[string]*string{"min.insync.replicas": &two})
+	c.produce(c.client(kgo.RequiredAcks(kgo.AllISRAcks())), "orders", 0, 50)
+	c.eventually("node 0 has checkpointed its high watermark", func() error {
+		data, err := vfs.ReadFile(disks[0].CrashClone(rand.New(rand.NewPCG(1, 2)), 0), filepath.Join(c.nodes[0].config.DataDir, log.HighWatermarkCheckpointFile))
+		if err != nil || !strings.Contains(string(data), "orders 0 50") {
+			return fmt.Errorf("%q, %w", data, err)
+		}
+		return nil
+	})
+	disks[0] = disks[0].CrashClone(rand.New(rand.NewPCG(1, 2)), 0)
+	c.kill(0, disks, false)
+	c.kill(1, disks, false)
+	c.start(0)
+	c.waitReady(0)
+	c.eventually("the partition waits for node 1", func() error {
+		if p, err := c.elrOf("orders"); err != nil || p.LeaderID != -1 || !slices.Equal(p.EligibleLeaderReplicas, []int32{1}) {
+			return fmt.Errorf("leader %d, ELR %v, %w", p.LeaderID, p.EligibleLeaderReplicas, err)
+		}
+		return nil
+	})
+	c.start(1)
+	c.inSync("orders", 2)
+	c.consume("orders", 50)
 }

@@ -90,6 +90,10 @@ func (f *logDirFailure) comesBack() bool {
 	return f.reason == nodefact.DiskFull || f.reason == nodefact.ReadOnly
 }
 
+// mayHaveLost says whether what was written and not synced may never reach the disk. A file system that turns read-only
+// under open files has done so for an error of its own (errors=remount-ro).
+func (f *logDirFailure) mayHaveLost() bool { return f.reason != nodefact.DiskFull }
+
 // Error says what failed and what to do about it.
 func (f *logDirFailure) Error() string {
 	return fmt.Sprintf("%s is offline (%s): %v; %s", f.dir, f.reason, f.err, f.whatToDo())

@@ -300,8 +300,7 @@ func TestDeletedTopicLeavesAFullDiskOnWhichItsLogsWereNotOpened(t *testing.T) {
 	fsys.SetCapacity(testDataDir, 1)
 	b := newTestBroker(t, fsys)
 	_ = b.dir.fail(vfs.OpWrite, syscall.ENOSPC) // as openVolumes finds it
-	b.register(1)
-	b.apply(topicRecords("orders", ordersID, 3, nil)...)
+	b.apply(append(b.registrations(1), topicRecords("orders", ordersID, 3, nil)...)...)
 	b.apply(&metadata.PartitionChangeRecord{PartitionID: 1, TopicID: ordersID, Leader: 1, Replicas: []ident.NodeID{1}, ISR: []ident.NodeID{1}})
 	b.removals.working.Wait()
 	for i, want := range []bool{true, false, true} {

@@ -265,5 +265,10 @@ func (b *broker) openReplica(o *opening, progress func(bytes int64) error) (*rep
 			Replica: b.cfg.NodeID, Message: fmt.Sprint(recovery.Repairs),
 		})
 	}
+	if end, committed := partition.Log().EndOffset(), b.checkpoints.highWatermark(o.topic, o.id.Index); end < committed && b.isEligible(b.image(), o.id) {
+		b.logger.Error("a log ends below its high watermark: the volume has lost records, and this node leads nothing before it has caught up",
+			"topic", o.topic, "index", o.id.Index, "end", end, "highWatermark", committed)
+		b.lifecycle.foundShort(o.id)
+	}
 	return newReplica(b, o.topic, o.dir, partition), nil
 }

@@ -100,10 +100,11 @@ func TestPartitionIsMovedUnderItsClients(t *testing.T) {
 	c := newCluster(t, 1, 3)
 	c.waitReady(1000, 0, 1, 2)
 	c.createOn("orders", 0, 1)
-	client := c.client(kgo.RequiredAcks(kgo.AllISRAcks()))
+	soon := kgo.MetadataMinAge(100 * time.Millisecond) // else the clients themselves wait five seconds between two moves
+	client := c.client(soon, kgo.RequiredAcks(kgo.AllISRAcks()))
 	c.produce(client, "orders", 0, 200)
 
-	reader := c.client(kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{"orders": {0: kgo.NewOffset().At(0)}}))
+	reader := c.client(soon, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{"orders": {0: kgo.NewOffset().At(0)}}))
 	var read atomic.Int64
 	var longest, last atomic.Int64
 	last.Store(time.Now().UnixNano())

@@ -65,7 +65,7 @@ func (b *broker) doomReplica(r *replica, reason string) {
 
 // deleteDirectory renames a replica's directory, so that another may take its place, and has it deleted.
 func (b *broker) deleteDirectory(dir, topic string, id ident.TopicPartition, reason string) error {
-	name, err := b.doom(dir, id, doomedSuffix)
+	name, err := b.doom(topic, id, doomedSuffix)
 	if err == nil {
 		b.removals.add(removal{name: name, topic: topic, id: id, reason: reason, epoch: b.partitionEpoch(id)})
 		return nil
@@ -104,9 +104,10 @@ func (b *broker) removeUnopened(image *metadata.Image, topic string, id ident.To
 
 // doom renames a replica's directory: <topic>-<index>.<topic id>-delete, or with a number behind the id while the
 // copy of an earlier stay here is still being deleted.
-func (b *broker) doom(dir string, id ident.TopicPartition, suffix string) (string, error) {
+func (b *broker) doom(topic string, id ident.TopicPartition, suffix string) (string, error) {
+	dir := filepath.Join(b.cfg.DataDir, log.DirName(topic, id.Index))
 	for n := 0; ; n++ {
-		name := doomedName(filepath.Base(dir), id.Topic, n, suffix)
+		name := doomedName(doomedStem(topic, id.Index), id.Topic, n, suffix)
 		if _, err := b.dir.Stat(filepath.Join(b.cfg.DataDir, name)); err == nil {
 			continue
 		} else if !errors.Is(err, fs.ErrNotExist) {
@@ -114,6 +115,15 @@ func (b *broker) doom(dir string, id ident.TopicPartition, suffix string) (strin
 		}
 		return name, b.dir.Rename(dir, filepath.Join(b.cfg.DataDir, name))
 	}
+}
+
+// maxDoomedTopic is how much of a topic's name, which may have 249 bytes, stands in a doomed one: with all that follows
+// it must fit the 255 of a file's name (KAFKA-4893).
+const maxDoomedTopic = 200
+
+// doomedStem is how the doomed names of a partition's directory begin.
+func doomedStem(topic string, index int32) string {
+	return log.DirName(topic[:min(len(topic), maxDoomedTopic)], index)
 }
 
 func doomedName(dir string, topic ident.UUID, n int, suffix string) string {
@@ -314,14 +324,24 @@ func (b *broker) finishRemovals() error {
 	for _, entry := range entries {
 		there[entry.Name()] = true
 	}
+	absent := map[string][]string{} // by doomedStem, the whole names of topics that have checkpoints and no directory
+	for key := range b.checkpoints.partitions() {
+		if stem := doomedStem(key.Topic, key.Index); !there[log.DirName(key.Topic, key.Index)] {
+			absent[stem] = append(absent[stem], key.Topic)
+		}
+	}
 	for _, entry := range entries {
 		topic, id, ok := parseDoomed(entry.Name(), doomedSuffix)
 		aside, stray, isStray := parseDoomed(entry.Name(), straySuffix)
 		if isStray {
 			topic, id = aside, stray
 		}
-		if (ok || isStray) && !there[log.DirName(topic, id.Index)] {
-			b.checkpoints.forget(topic, id.Index)
+		if !ok && !isStray {
+			continue
+		}
+		for _, whole := range absent[doomedStem(topic, id.Index)] {
+			b.checkpoints.forget(whole, id.Index)
+			topic = whole
 		}
 		if !ok || !entry.IsDir() {
 			continue

@@ -162,7 +162,11 @@ func (n *Node) watchDataDir(ctx context.Context) {
 	case <-n.dataDir.down:
 	}
 	told := n.dataDir.offline() // by the broker
-	if n.backoff.await(ctx, n.stillOffline, n.dataDir) {
+	usable := n.backoff.await(ctx, n.stillOffline, n.dataDir)
+	if n.dataDir.offline().mayHaveLost() {
+		n.broker.keptEpoch.forget() // a read-only disk did not take it before, and a full one may have broken since
+	}
+	if usable {
 		n.logger.Info("the data directory can be used again", "dir", n.dataDir.path)
 		n.stop(errComeBack)
 	} else {

@@ -8,6 +8,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodefact"
+	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
 // straySuffix marks the directories of replicas of a topic that metadata does not have, as Kafka marks them.
@@ -18,8 +19,8 @@ const straySuffix = "-stray"
 // deleted after a while: then somebody has had time to see that the metadata is not what it should be. A directory that
 // does not say whose it is stays. broker.applying is held.
 func (b *broker) clearStrays(image *metadata.Image) {
-	if b.dir.offline() != nil {
-		return // the others are not open
+	if failure := b.dir.offline(); failure != nil && !failure.allows(vfs.OpRename) {
+		return // on a disk that is only full, this is what makes room
 	}
 	entries, err := b.dir.ReadDir(b.cfg.DataDir)
 	if err != nil {
@@ -56,10 +57,11 @@ func (b *broker) forgetAbsent(entries []fs.DirEntry) {
 	for _, entry := range entries {
 		there[entry.Name()] = true
 	}
-	b.checkpoints.forgetOthers(func(key log.TopicIndex) bool {
-		name := log.DirName(key.Topic, key.Index)
-		return there[name] || b.openings.underWay[filepath.Join(b.cfg.DataDir, name)] != nil
-	})
+	for key := range b.checkpoints.partitions() {
+		if name := log.DirName(key.Topic, key.Index); !there[name] && b.openings.underWay[filepath.Join(b.cfg.DataDir, name)] == nil {
+			b.checkpoints.forget(key.Topic, key.Index)
+		}
+	}
 }
 
 // clearStray deals with the directory of a partition that is not open here. It returns one that is to be deleted later.
@@ -67,7 +69,9 @@ func (b *broker) clearStray(image *metadata.Image, dir, topic string, index int3
 	found, err := log.ReadPartitionMetadata(b.dir, dir)
 	id := ident.TopicPartition{Topic: found, Index: index}
 	if err != nil || b.isAssigned(image, id) {
-		b.logger.Warn("a partition directory belongs to no replica of this node, and stays", "dir", dir, "error", err)
+		if b.dir.offline() == nil { // else no replica is open
+			b.logger.Warn("a partition directory belongs to no replica of this node, and stays", "dir", dir, "error", err)
+		}
 		return stray, false
 	}
 	b.checkpoints.forget(topic, index)
@@ -87,7 +91,7 @@ func (b *broker) clearStray(image *metadata.Image, dir, topic string, index int3
 // moveAside renames the directory of a replica whose topic metadata does not have.
 func (b *broker) moveAside(topic string, id ident.TopicPartition) (removal, error) {
 	dir := filepath.Join(b.cfg.DataDir, log.DirName(topic, id.Index))
-	name, err := b.doom(dir, id, straySuffix)
+	name, err := b.doom(topic, id, straySuffix)
 	if err == nil {
 		b.logger.Warn("a directory of a topic that is gone is moved aside, to be deleted later", "dir", dir, "topicId", id.Topic, "to", name, "after", b.cfg.Timing.StrayDelay)
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -165,5 +166,67 @@ func TestRemovalDuringALongFsyncHoldsUpNoMetadata(t *testing.T) {
 	}
 	if dirs := partitionDirs(t, mem); !slices.Equal(dirs, []string{"orders-0"}) {
 		t.Fatalf("directories %q", dirs)
+	}
+}
+
+func TestNodeThatStartsOnAFullDiskDeletesWhatWasGivenAway(t *testing.T) {
+	fsys := whileDown(t)
+	b := newTestBroker(t, fsys)
+	b.takeOffline(syscall.ENOSPC)
+	b.apply(append(b.registrations(1), topicRecords("orders", ordersID, 2, func(p *metadata.PartitionRecord) {
+		if p.PartitionID == 1 {
+			p.Replicas, p.ISR, p.Leader = []ident.NodeID{1}, []ident.NodeID{1}, 1
+		}
+	})...)...)
+	b.removals.working.Wait()
+	if dirs := partitionDirs(t, fsys); !slices.Equal(dirs, []string{"orders-0"}) {
+		t.Fatalf("directories %q are left", dirs)
+	}
+}
+
+func TestNodeStaysFencedUntilItHasToldOfADirectoryThatIsGone(t *testing.T) {
+	fsys := whileDown(t)
+	if err := fsys.RemoveAll(filepath.Join(testDataDir, "orders-0")); err != nil {
+		t.Fatal(err)
+	}
+	b := newTestBroker(t, fsys)
+	b.apply(append(b.registrations(), topicRecords("orders", ordersID, 2, nil)...)...)
+	if !b.lifecycle.heartbeatRequest().WantFence {
+		t.Fatal("it may be elected as a whole one")
+	}
+	for _, told := range b.assigner.wishes()[ident.LostDirectory] {
+		b.assigner.settled(told)
+	}
+	if b.lifecycle.heartbeatRequest().WantFence {
+		t.Fatal("it stays fenced")
+	}
+}
+
+// KAFKA-4893. The node stops between renaming and deleting, so the next one has only the shortened name to go by.
+func TestTopicWithTheLongestNameIsDeleted(t *testing.T) {
+	name := strings.Repeat("x", 249)
+	dir := t.TempDir()
+	open := func() *testBroker {
+		return newTestBrokerWith(t, vfs.OS(), func(c *Config) { c.DataDir = dir })
+	}
+	b := open()
+	b.register()
+	b.apply(topicRecords(name, ordersID, 1, nil)...)
+	b.mustWrite(name, 0, ordersID, "v")
+	if err := b.checkpoint(); err != nil {
+		t.Fatal(err)
+	}
+	b.removals.stop()
+	b.apply(&metadata.RemoveTopicRecord{TopicID: ordersID})
+	if failure := b.dir.offline(); failure != nil {
+		t.Fatal(failure)
+	}
+	b = open()
+	b.removals.working.Wait()
+	if left, err := filepath.Glob(filepath.Join(dir, "xxx*")); err != nil || len(left) > 0 {
+		t.Errorf("left: %q, %v", left, err)
+	}
+	if left := open().checkpoints.partitions(); len(left) > 0 {
+		t.Errorf("the checkpoints name %v", left)
 	}
 }
