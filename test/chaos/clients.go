@@ -36,6 +36,7 @@ type clients struct {
 
 	mu    sync.Mutex
 	conns map[net.Conn]struct{}
+	tails map[string]map[int32]int64 // their next offsets, by name and partition
 }
 
 // options of every client: a lost connection is noticed and made anew soon.
@@ -87,7 +88,7 @@ func (c *clients) reset() (n int) {
 }
 
 func startClients(ctx context.Context, seeds []string, seed uint64, record *recorder) (*clients, error) {
-	c := &clients{seeds: seeds, record: record, seen: newLeaders(), random: rand.New(rand.NewPCG(seed, 2)), conns: map[net.Conn]struct{}{}}
+	c := &clients{seeds: seeds, record: record, seen: newLeaders(), random: rand.New(rand.NewPCG(seed, 2)), conns: map[net.Conn]struct{}{}, tails: map[string]map[int32]int64{}}
 	var err error
 	if c.admin, err = kgo.NewClient(append(c.options(), kgo.RequestRetries(0), kgo.RetryTimeout(10*time.Second))...); err != nil {
 		return nil, err

@@ -4,10 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/highwater-io/highwater/internal/testscale"
 	"github.com/highwater-io/highwater/test/history"
 )
 
@@ -36,7 +39,7 @@ func (c *clients) consume(ctx context.Context, name string, stop func(next map[i
 		fetches.EachPartition(func(p kgo.FetchTopicPartition) {
 			// What the client tries again by itself it does not say; losses it does.
 			var lost *kgo.ErrDataLoss
-			if errors.As(p.Err, &lost) {
+			if errors.As(p.Err, &lost) || errors.Is(p.Err, kerr.OffsetOutOfRange) {
 				c.record.complain("%s: %v", name, p.Err)
 			}
 			op := history.Op{Kind: history.Poll, Client: name, Partition: p.Partition, Begin: begin, End: end}
@@ -52,9 +55,45 @@ func (c *clients) consume(ctx context.Context, name string, stop func(next map[i
 	return ctx.Err()
 }
 
-// tail reads until the end of everything.
+// tail reads until the end of everything, and notes how far it is.
 func (c *clients) tail(ctx context.Context, name string) {
-	_ = c.consume(ctx, name, func(map[int32]int64) bool { return false }) // it ends with ctx
+	_ = c.consume(ctx, name, func(next map[int32]int64) bool { // it ends with ctx
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.tails[name] = maps.Clone(next)
+		return false
+	})
+}
+
+// awaitTails waits until the consumers that lived through all faults have what is committed now. One that is stuck reads
+// nothing wrong, so no history would show it.
+func (c *clients) awaitTails(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(30*time.Second))
+	defer cancel()
+	ends := c.seen.highest()
+	for {
+		var stuck error
+		c.mu.Lock()
+		for name, next := range c.tails {
+			if !reached(next, ends) {
+				stuck = fmt.Errorf("%s stands at %v, and %v was committed long ago", name, next, ends)
+			}
+		}
+		c.mu.Unlock()
+		if stuck == nil || !rest(ctx, 100*time.Millisecond) {
+			return stuck
+		}
+	}
+}
+
+// reached says whether a consumer's next offsets are at the given ends, or beyond.
+func reached(next, ends map[int32]int64) bool {
+	for p, end := range ends {
+		if next[p] < end {
+			return false
+		}
+	}
+	return true
 }
 
 // again reads everything from the beginning, one consumer after the other.
@@ -62,14 +101,7 @@ func (c *clients) again(ctx context.Context, every time.Duration) {
 	for round := 1; rest(ctx, every); round++ {
 		limited, cancel := context.WithTimeout(ctx, every)
 		ends := c.seen.highest()
-		_ = c.consume(limited, fmt.Sprintf("reader %d", round), func(next map[int32]int64) bool {
-			for p, end := range ends {
-				if next[p] < end {
-					return false
-				}
-			}
-			return true
-		})
+		_ = c.consume(limited, fmt.Sprintf("reader %d", round), func(next map[int32]int64) bool { return reached(next, ends) })
 		cancel()
 	}
 }

@@ -219,6 +219,9 @@ func (c *chaos) recovers(ctx context.Context) error {
 // finish reads everything back and says what all of it shows.
 func (c *chaos) finish(ctx context.Context, notRun []string) error {
 	err := c.heal(ctx) // a step that failed may have left something
+	if !c.unsafe {     // there the logs were set back under them
+		err = errors.Join(err, c.clients.awaitTails(ctx))
+	}
 	c.Say("stop writing and read everything back")
 	limited, cancel := context.WithTimeout(ctx, testscale.Duration(2*time.Minute))
 	defer cancel()

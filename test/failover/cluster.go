@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -18,12 +17,11 @@ import (
 // cluster is three data nodes and a quorum of three, with a topic for each data node whose preferred leader it is.
 type cluster struct {
 	*nodes.Cluster
-	data      []*nodes.Node
-	links     *fault.Table // of proxied
-	client    *kgo.Client
-	admin     *kadm.Client
-	seeds     []string
-	producers map[int32]*producer // that write all the time, by the preferred leader
+	data   []*nodes.Node
+	links  *fault.Table // of proxied
+	client *kgo.Client
+	admin  *kadm.Client
+	seeds  []string
 }
 
 func topicOf(id int32) string { return fmt.Sprintf("led-by-%d", id) }
@@ -87,7 +85,7 @@ func start(ctx context.Context, c *cluster) (*cluster, error) {
 		c.close()
 		return nil, err
 	}
-	c.client, c.admin, c.producers = client, kadm.NewClient(client), map[int32]*producer{}
+	c.client, c.admin = client, kadm.NewClient(client)
 	err = nodes.WaitFor(ctx, 30*time.Second, func(ctx context.Context) error {
 		brokers, err := c.admin.ListBrokers(ctx)
 		if err == nil && len(brokers) != len(c.data) {
@@ -134,11 +132,6 @@ func (c *cluster) addTopic(ctx context.Context, id int32) error {
 }
 
 func (c *cluster) close() {
-	for _, p := range c.producers {
-		if err := p.stop(); err != nil {
-			fmt.Fprintln(os.Stderr, "a producer gave up on:", err)
-		}
-	}
 	if c.admin != nil {
 		c.admin.Close()
 	}

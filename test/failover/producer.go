@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -61,7 +60,7 @@ func (p *producer) run(ctx context.Context) {
 			case err == nil:
 				p.acks = append(p.acks, ack{written, now})
 			case ctx.Err() == nil:
-				p.failed = errors.Join(p.failed, err)
+				p.failed = fmt.Errorf("the producer of %s gave a record up: %w", p.topic, err)
 			}
 		})
 	}

@@ -2,8 +2,8 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"time"
 
@@ -33,7 +33,7 @@ const (
 // round does something to a data node that leads a topic, measures the topic's gap, and brings the node back. The
 // producer is a new one: another's connections to nodes that were restarted meanwhile are dead, which it finds out when
 // it needs them, and waits for its own back-off of a quarter of a second.
-func (b *bench) round(ctx context.Context, c *cluster, n *nodes.Node, before time.Duration, do func()) (time.Duration, error) {
+func (b *bench) round(ctx context.Context, c *cluster, n *nodes.Node, before time.Duration, do func()) (gap time.Duration, err error) {
 	if err := c.healthy(ctx); err != nil {
 		return 0, err
 	}
@@ -41,28 +41,24 @@ func (b *bench) round(ctx context.Context, c *cluster, n *nodes.Node, before tim
 	if err != nil {
 		return 0, err
 	}
-	defer func() {
-		if err := p.stop(); err != nil {
-			fmt.Fprintln(os.Stderr, "the producer gave up on:", err)
-		}
-	}()
+	defer func() { err = errors.Join(err, p.stop()) }()
 	b.moment(ctx, before)
 	began := time.Now()
 	do()
-	var gap time.Duration
+	if n.Process != nil {
+		<-n.Done()
+		n.Process = nil
+	}
+	ended := time.Now()
 	// The work on the client's side is as the client has it; here it is only looked at.
 	if err := nodes.WaitFor(ctx, 60*time.Second, func(context.Context) error {
 		var over bool
-		if gap, over = p.gap(began, steadyFor); !over || time.Since(began) < time.Second {
+		if gap, over = p.gap(began, steadyFor); !over || time.Since(ended) < time.Second {
 			return fmt.Errorf("%s: nothing comes steadily yet", p.topic)
 		}
 		return nil
 	}); err != nil {
 		return 0, err
-	}
-	if n.Process != nil {
-		<-n.Done()
-		n.Process = nil
 	}
 	return gap, n.Start()
 }
@@ -187,15 +183,22 @@ func (c *cluster) alter(ctx context.Context, i int) error {
 
 // resetConnections resets every connection between the nodes, again and again. A node that was fenced for it has lost
 // its leadership, which the leader epoch tells for ever.
-func (b *bench) resetConnections(ctx context.Context, c *cluster) error {
+func (b *bench) resetConnections(ctx context.Context, c *cluster) (err error) {
 	if err := c.healthy(ctx); err != nil {
 		return err
 	}
+	var producers []*producer
+	defer func() {
+		for _, p := range producers {
+			err = errors.Join(err, p.stop())
+		}
+	}()
 	for _, n := range c.data {
-		var err error
-		if c.producers[n.ID], err = startProducer(ctx, c.seeds, topicOf(n.ID)); err != nil {
+		p, err := startProducer(ctx, c.seeds, topicOf(n.ID))
+		if err != nil {
 			return err
 		}
+		producers = append(producers, p)
 	}
 	before, err := c.epochs(ctx)
 	if err != nil {
@@ -208,7 +211,7 @@ func (b *bench) resetConnections(ctx context.Context, c *cluster) error {
 		c.links.Reset("*", "*", "*", false)
 		if err := nodes.WaitFor(ctx, 30*time.Second, func(context.Context) error {
 			longest := time.Duration(0)
-			for _, p := range c.producers {
+			for _, p := range producers {
 				gap, over := p.gap(began, steadyFor)
 				if !over || time.Since(began) < time.Second {
 					return fmt.Errorf("%s: nothing comes steadily yet", p.topic)

@@ -36,10 +36,44 @@ func (p *proof) delayMetadata(ctx context.Context, delay time.Duration, nodes ..
 	return nil
 }
 
-// moveIdle moves the idle partition while its leader and those who leave hear of it late, so that these fetch on. When
-// the move is committed, fetches of them, made here, come on, and so do proposals of the leader that name one: by
+// moveIdle moves the idle partition. Those who come get no bytes at first, which holds the move open for what is to happen
+// in the middle of it.
+func (p *proof) moveIdle(ctx context.Context, replicas []int32, inTheMiddle func(context.Context) error) error {
+	original := int32s(p.watch.partition(idle).Replicas)
+	coming := without(replicas, original)
+	if err := p.setFetchLinks(ctx, "cut", coming...); err != nil {
+		return err
+	}
+	return p.move(ctx, idle, replicas, func(ctx context.Context) error {
+		open := func(now metadata.Partition) bool {
+			return now.Reassigning() && len(without(original, int32s(now.ISR))) == 0
+		}
+		if err := p.awaitIdle(ctx, open); err != nil {
+			return err
+		}
+		if inTheMiddle != nil {
+			if err := errors.Join(inTheMiddle(ctx), p.awaitIdle(ctx, open)); err != nil {
+				return err
+			}
+		}
+		return p.completeIdle(ctx, replicas, coming)
+	})
+}
+
+// awaitIdle waits for a committed state of the idle partition.
+func (p *proof) awaitIdle(ctx context.Context, such func(metadata.Partition) bool) error {
+	return p.Eventually(ctx, 60*time.Second, func(context.Context) error {
+		if now := p.watch.partition(idle); !such(now) {
+			return fmt.Errorf("committed is %s", show(&now))
+		}
+		return nil
+	})
+}
+
+// completeIdle lets the move end while the leader and those who leave hear of it late, so that these fetch on. When
+// the end is committed, fetches of them, made here, come on, and so do proposals of the leader that name one: by
 // the epochs of before, by the partition epoch of before, and by the newest.
-func (p *proof) moveIdle(ctx context.Context, replicas []int32) error {
+func (p *proof) completeIdle(ctx context.Context, replicas, coming []int32) error {
 	image, _ := p.watch.now()
 	before, topic := committedOf(image, idle)
 	var late []int32
@@ -56,26 +90,26 @@ func (p *proof) moveIdle(ctx context.Context, replicas []int32) error {
 		return err
 	}
 	defer func() { _ = p.delayMetadata(context.WithoutCancel(ctx), 0, late...) }()
-	return p.move(ctx, idle, replicas, func(ctx context.Context) error {
-		if err := p.Eventually(ctx, 30*time.Second, func(context.Context) error {
-			if now := p.watch.partition(idle); now.Reassigning() || !slices.Equal(int32s(now.Replicas), replicas) {
-				return fmt.Errorf("committed is %s", show(&now))
-			}
-			return nil
+	if err := p.setFetchLinks(ctx, "heal", coming...); err != nil {
+		return err
+	}
+	if err := p.awaitIdle(ctx, func(now metadata.Partition) bool {
+		return !now.Reassigning() && slices.Equal(int32s(now.Replicas), replicas)
+	}); err != nil {
+		return err
+	}
+	for _, id := range left {
+		if err := p.lateFetches(ctx, topic, id, image, before, p.watch.partition(idle)); err != nil {
+			return err
+		}
+		// The controller may change meanwhile, or the preferred leader be elected.
+		if err := p.Eventually(ctx, 20*time.Second, func(ctx context.Context) error {
+			return p.lateProposal(ctx, topic, id, before, p.watch.partition(idle))
 		}); err != nil {
 			return err
 		}
-		after := p.watch.partition(idle)
-		for _, id := range left {
-			if err := p.lateFetches(ctx, topic, id, image, before, after); err != nil {
-				return err
-			}
-			if err := p.lateProposal(ctx, topic, id, before, after); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
+	}
+	return nil
 }
 
 // lateProposal proposes an ISR with a replica that has left.
@@ -93,41 +127,35 @@ func (p *proof) lateProposal(ctx context.Context, topic ident.UUID, left ident.N
 		{"the partition epoch of before", after.Leader, after.LeaderEpoch, before.PartitionEpoch, withLeft, kerr.InvalidUpdateVersion},
 		{"the newest epochs", after.Leader, after.LeaderEpoch, after.PartitionEpoch, withLeft, kerr.InvalidRequest},
 	} {
-		err := p.Eventually(ctx, 20*time.Second, func(ctx context.Context) error {
-			image, quorumLeader := p.watch.now()
-			sender, ok := image.Broker(c.sender)
-			if !ok || quorumLeader < 0 {
-				return errors.New("no controller")
+		image, quorumLeader := p.watch.now()
+		sender, ok := image.Broker(c.sender)
+		if !ok || quorumLeader < 0 {
+			return errors.New("no controller")
+		}
+		request := kmsg.NewPtrAlterPartitionRequest()
+		request.BrokerID, request.BrokerEpoch = int32(c.sender), sender.Epoch
+		t, part := kmsg.NewAlterPartitionRequestTopic(), kmsg.NewAlterPartitionRequestTopicPartition()
+		part.LeaderEpoch, part.PartitionEpoch = int32(c.leaderEpoch), c.partitionEpoch
+		for _, id := range c.isr {
+			member := kmsg.NewAlterPartitionRequestTopicPartitionNewEpochISR()
+			member.BrokerID = int32(id)
+			if b, ok := image.Broker(id); ok {
+				member.BrokerEpoch = b.Epoch
 			}
-			request := kmsg.NewPtrAlterPartitionRequest()
-			request.BrokerID, request.BrokerEpoch = int32(c.sender), sender.Epoch
-			t, part := kmsg.NewAlterPartitionRequestTopic(), kmsg.NewAlterPartitionRequestTopicPartition()
-			part.LeaderEpoch, part.PartitionEpoch = int32(c.leaderEpoch), c.partitionEpoch
-			for _, id := range c.isr {
-				member := kmsg.NewAlterPartitionRequestTopicPartitionNewEpochISR()
-				member.BrokerID = int32(id)
-				if b, ok := image.Broker(id); ok {
-					member.BrokerEpoch = b.Epoch
-				}
-				part.NewEpochISR = append(part.NewEpochISR, member)
-			}
-			t.TopicID, t.Partitions = topic, append(t.Partitions, part)
-			request.Topics = append(request.Topics, t)
-			answer, err := p.ask(ctx, int32(quorumLeader), "controller", request, 3)
-			if err != nil {
-				return err
-			}
-			response := answer.(*kmsg.AlterPartitionResponse)
-			if response.ErrorCode != 0 {
-				return kerr.ErrorForCode(response.ErrorCode) // it does not lead any more
-			}
-			if got := response.Topics[0].Partitions[0].ErrorCode; got != c.want.Code {
-				return fmt.Errorf("a proposal with %d by %s is answered with code %d, want %s", left, c.what, got, c.want.Message)
-			}
-			return nil
-		})
+			part.NewEpochISR = append(part.NewEpochISR, member)
+		}
+		t.TopicID, t.Partitions = topic, append(t.Partitions, part)
+		request.Topics = append(request.Topics, t)
+		answer, err := p.ask(ctx, int32(quorumLeader), "controller", request, 3)
 		if err != nil {
 			return err
+		}
+		response := answer.(*kmsg.AlterPartitionResponse)
+		if response.ErrorCode != 0 {
+			return kerr.ErrorForCode(response.ErrorCode) // it does not lead any more
+		}
+		if got := response.Topics[0].Partitions[0].ErrorCode; got != c.want.Code {
+			return fmt.Errorf("a proposal with %d by %s is answered with code %d, want %s", left, c.what, got, c.want.Message)
 		}
 		p.lateProposals++
 	}

@@ -91,7 +91,7 @@ func (p *proof) run(ctx context.Context) (err error) {
 	for i := range p.kills {
 		seed := p.seed + uint64(i)
 		if err := p.killRound(ctx, i+1, seed); err != nil {
-			return fmt.Errorf("kill %d of %d: %w\n  again: make e2e-reassign SEED=%d KILLS=1 REASSIGN_ARGS=-only-kills", i+1, p.kills, err, seed)
+			return fmt.Errorf("round %d of %d: %w\n  again: make e2e-reassign SEED=%d KILLS=%d REASSIGN_ARGS=-only-kills", i+1, p.kills, err, p.seed, i+1)
 		}
 	}
 	if err := p.WaitHealthy(ctx, 120*time.Second); err != nil {
@@ -107,8 +107,14 @@ func (p *proof) run(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	stuck := p.Eventually(ctx, 30*time.Second, func(context.Context) error {
+		if at := consumer.Next(); at < int64(len(report.Records)) {
+			return fmt.Errorf("the consumer that reads along stands at offset %d of %d", at, len(report.Records))
+		}
+		return nil
+	})
 	read, err := consumer.Stop(report.Records)
-	if err = errors.Join(err, report.Err(), report.Failed); err != nil {
+	if err = errors.Join(err, stuck, report.Err(), report.Failed); err != nil {
 		return err
 	}
 	if records, err := workload.ReadAll(stopping, seeds, idle); err != nil || len(records) != idleRecords {
@@ -121,8 +127,8 @@ func (p *proof) run(ctx context.Context) (err error) {
 	switch {
 	case err != nil:
 		return err
-	case p.killed < p.kills:
-		return fmt.Errorf("%d were killed, want %d", p.killed, p.kills)
+	case p.killed < 2*p.kills:
+		return fmt.Errorf("%d were killed, want %d", p.killed, 2*p.kills)
 	case report.Acked < 1000 || read < 1000:
 		return fmt.Errorf("%d records were acknowledged and %d read: too few to show anything", report.Acked, read)
 	case !p.onlyKills && (p.lateProposals < 9 || p.lateFetch < 100 || p.raced < 5 || p.moves < 10 || p.cancels < 1):
@@ -135,9 +141,9 @@ func (p *proof) run(ctx context.Context) (err error) {
 
 // parts are the moves in which nobody is killed.
 func (p *proof) parts(ctx context.Context) error {
-	for _, replicas := range [][]int32{{0, 2}, {3, 2}, {3, 1, 0}, {0, 1}} {
+	for _, replicas := range [][]int32{{0, 2}, {3, 2}, {3, 1, 0}, {2}, {0, 1}} {
 		p.Say("the idle partition goes to %v while its leader and who leaves hear of metadata late", replicas)
-		if err := p.moveIdle(ctx, replicas); err != nil {
+		if err := p.moveIdle(ctx, replicas, nil); err != nil {
 			return fmt.Errorf("%s to %v: %w", idle, replicas, err)
 		}
 	}

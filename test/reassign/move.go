@@ -196,15 +196,22 @@ func (p *proof) told(ctx context.Context, before *hwv1alpha1.Partition, replicas
 	return nil
 }
 
+// setFetchLinks cuts or heals the links by which nodes fetch from leaders.
+func (p *proof) setFetchLinks(ctx context.Context, action string, nodes ...int32) error {
+	for _, id := range nodes {
+		if err := p.remote.Fault(ctx, localkube.FaultRequest{Action: action, From: devcluster.SamplePod(id), To: "*", Listener: "INTERNAL"}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // cancel begins to move the busy partition to a node that gets no bytes, and takes that back.
 func (p *proof) cancel(ctx context.Context) error {
-	link := localkube.FaultRequest{Action: "cut", From: devcluster.SamplePod(3), To: "*", Listener: "INTERNAL"}
-	if err := p.remote.Fault(ctx, link); err != nil {
+	if err := p.setFetchLinks(ctx, "cut", 3); err != nil {
 		return err
 	}
-	healed := link
-	healed.Action = "heal"
-	defer func() { _ = p.remote.Fault(context.WithoutCancel(ctx), healed) }()
+	defer func() { _ = p.setFetchLinks(context.WithoutCancel(ctx), "heal", 3) }()
 	state := p.watch.partition(busy)
 	original := int32s(state.Replicas)
 	before, err := p.edit(ctx, busy, func(s *hwv1alpha1.PartitionSpec) { s.Assignment = []int32{original[0], 3} })
@@ -264,3 +271,7 @@ func (p *proof) refactor(ctx context.Context, factor int32) error {
 }
 
 func sorted(ids []int32) []int32 { return slices.Sorted(slices.Values(ids)) }
+
+func without(ids, drop []int32) []int32 {
+	return slices.DeleteFunc(slices.Clone(ids), func(id int32) bool { return slices.Contains(drop, id) })
+}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -15,6 +16,7 @@ type Consumer struct {
 	client *kgo.Client
 	cancel context.CancelFunc
 	done   chan struct{}
+	next   atomic.Int64
 
 	// These belong to run until done is closed.
 	values [][]byte // by offset
@@ -39,6 +41,7 @@ func (c *Consumer) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		fetches := c.client.PollFetches(ctx)
 		fetches.EachRecord(func(r *kgo.Record) { c.note(r) })
+		c.next.Store(int64(len(c.values)))
 		fetches.EachError(func(_ string, _ int32, err error) {
 			// The client itself tries again after what passes; data loss it reports.
 			var lost *kgo.ErrDataLoss
@@ -63,6 +66,9 @@ func (c *Consumer) note(r *kgo.Record) {
 		c.err = errors.Join(c.err, fmt.Errorf("a consumer was given offset %d twice, with different records", r.Offset))
 	}
 }
+
+// Next is the offset up to which it has read.
+func (c *Consumer) Next() int64 { return c.next.Load() }
 
 // Stop ends reading and says how many records were read and which of them are not in the partition now, whose
 // content is given.
