@@ -9,10 +9,10 @@ const (
 	EventISRExpanded = "ISRExpanded"
 	// EventISRFlapping (Partition, Warning): a replica has left the ISR for the third time within ten minutes; the message
 	// tells which, how often, in what time and why. From here on its exits and returns have no events of their own and
-	// are written to the status every half minute, until EventISRSettled. One for each such episode.
+	// are written to the status every half minute, until ISRSettled. One for each such episode.
 	EventISRFlapping = "ISRFlapping"
 	// EventISRSettled (Partition, Normal): the ISR has not changed for ten minutes since a replica was flapping; the
-	// message tells how often it left, and how it stands now. One for each EventISRFlapping.
+	// message tells how often it left, and how it stands now. One for each ISRFlapping.
 	EventISRSettled = "ISRSettled"
 	// EventUnderMinISR (Partition, Warning): writes with acks=all are refused from here on.
 	EventUnderMinISR = "UnderMinISR"

@@ -41,7 +41,8 @@ type PartitionSpec struct {
 	Index int32 `json:"index"`
 
 	// replicationFactor is the number of replicas; the cluster chooses the nodes. When it is changed, replicas are added,
-	// which copy the partition first, or removed; it belongs to the topic, so that the other indexes follow.
+	// which copy the partition first, or removed; it belongs to the topic, so that the other indexes follow which set
+	// neither this nor assignment.
 	// +optional
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=32

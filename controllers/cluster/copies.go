@@ -38,6 +38,7 @@ func (c copies) add(node ident.NodeID, f nodefact.Fact) bool {
 		return !known || before != f.Percent
 	case nodefact.ReplicaDeleted:
 		key := replicaKey{tp, node}
+		delete(c.progress, key)
 		makeRoom(c.deleted, key) // what a node has still to delete says so too
 		c.deleted[key] = max(c.deleted[key], f.PartitionEpoch)
 		return true

@@ -10,7 +10,7 @@ import (
 func TestWhatIsKnownOfCopiesIsBoundedAndTheNewestIsKept(t *testing.T) {
 	book := NewFactBook()
 	for i := range int32(maxPartitions + 10) {
-		for _, kind := range []string{nodefact.ReplicaCopying, nodefact.ReplicaDeleted} {
+		for _, kind := range []string{nodefact.ReplicaDeleted, nodefact.ReplicaCopying} {
 			book.Add(7, ident.UUID{}, nodefact.Fact{Kind: kind, Index: i, Replica: 7, Percent: 30, PartitionEpoch: 5})
 		}
 		tp := ident.TopicPartition{Index: i}

@@ -100,6 +100,7 @@ func leaderEvents(before, after *hwv1alpha1.PartitionStatus, partition *metadata
 	epoch := fmt.Sprint(*after.LeaderEpoch)
 	switch {
 	case sameLeader(before, after):
+	case is == was && len(without(before.Assignment, after.Assignment)) > 0: // the epoch rose to fence who left
 	case is < 0 && was >= 0:
 		add(hwv1alpha1.EventLeaderLost, true, epoch, "node %d no longer leads: %s", was, awaited(partition))
 	case is >= 0:

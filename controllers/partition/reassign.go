@@ -24,39 +24,63 @@ func target(p *metadata.Partition) []ident.NodeID {
 	return without(p.Replicas, p.Removing)
 }
 
-// planMove says which replicas an existing partition is to have, nil when it has them or is on its way there. mayHold
-// says which nodes replicas are given to where the spec leaves the choice; tooFew, that there are fewer than it wants.
-func (f family) planMove(p *hwv1alpha1.Partition, image *metadata.Image, mayHold func(ident.NodeID) bool) (replicas []int32, tooFew error) {
+// wantedFactor is how many replicas p is to have, 0 when nobody says. It is inherited only from an index 0 that is accepted
+// and names a factor: an assignment speaks of its own partition, and must not have the copies of others deleted.
+func (f family) wantedFactor(p *hwv1alpha1.Partition, image *metadata.Image) int {
+	own, authority := p.WantedReplicationFactor(), f.claims[0]
+	if own != 0 || authority == nil || authority.Spec.ReplicationFactor == nil || !f.judge(authority, image).accepted() {
+		return int(own)
+	}
+	return int(*authority.Spec.ReplicationFactor)
+}
+
+// wantsMove says whether an existing partition neither has the replicas that p asks for nor is on its way there.
+func (f family) wantsMove(p *hwv1alpha1.Partition, image *metadata.Image) bool {
 	partition := f.partition(p.Spec.Index)
 	if partition == nil {
-		return nil, nil
+		return false
 	}
-	now := toInts(target(partition))
+	now := target(partition)
 	if wanted := p.Spec.Assignment; len(wanted) > 0 {
-		if slices.Equal(now, wanted) {
-			return nil, nil
-		}
-		return wanted, nil
+		return !slices.Equal(toInts(now), wanted)
 	}
-	factor := p.WantedReplicationFactor()
-	if factor == 0 { // it is the topic's to say
-		factor = f.settings.replicationFactor
-	}
-	gone := func(id ident.NodeID) bool {
+	factor := f.wantedFactor(p, image)
+	return factor != 0 && (factor != len(now) || partition.Reassigning() && len(registeredOf(image, now)) < len(now))
+}
+
+// registeredOf leaves out the nodes that are not registered: the controller takes no assignment that names one, and a
+// move that waits for one never ends.
+func registeredOf(image *metadata.Image, nodes []ident.NodeID) []ident.NodeID {
+	return slices.DeleteFunc(slices.Clone(nodes), func(id ident.NodeID) bool {
 		_, registered := image.Broker(id)
 		return !registered
-	}
-	if factor == 0 || int(factor) == len(now) && !slices.ContainsFunc(partition.Adding, gone) {
+	})
+}
+
+// planMove says which replicas an existing partition is to have, nil when it wants no move. mayHold says which nodes
+// replicas are given to where the spec leaves the choice; tooFew, that there are fewer than it wants.
+func (f family) planMove(p *hwv1alpha1.Partition, image *metadata.Image, mayHold func(ident.NodeID) bool) (replicas []int32, tooFew error) {
+	switch {
+	case !f.wantsMove(p, image):
 		return nil, nil
+	case len(p.Spec.Assignment) > 0:
+		return p.Spec.Assignment, nil
+	}
+	partition, factor := f.partition(p.Spec.Index), f.wantedFactor(p, image)
+	from := registeredOf(image, target(partition))
+	switch original := registeredOf(image, without(partition.Replicas, partition.Adding)); {
+	case len(original) == factor: // the move is taken back
+		from = original
+	case len(from) < factor: // who was to leave has a copy already
+		from = registeredOf(image, partition.Replicas)
 	}
 	key := fnv.New32a()
 	fmt.Fprintf(key, "%s-%d", f.topic, p.Spec.Index) // never fails
 	nodes := ring(image, mayHold, int(key.Sum32()))
 	chosen := toInts(placement.Change(nodes, placement.Partition{
-		// The controller takes no assignment that names a node that is not registered, and a copy to one never ends.
-		Replicas: slices.DeleteFunc(target(partition), gone), Adding: partition.Adding, ISR: partition.ISR, Leader: partition.Leader,
-	}, int(factor)))
-	if len(chosen) != int(factor) {
+		Replicas: from, Adding: partition.Adding, ISR: partition.ISR, Leader: partition.Leader,
+	}, factor))
+	if len(chosen) != factor {
 		return nil, &cluster.RefusedError{Code: kerr.InvalidReplicationFactor, Message: fmt.Sprintf(
 			"a replication factor of %d can't be reached with the %d data nodes that are registered and stay", factor, len(nodes))}
 	}
@@ -129,6 +153,14 @@ func setReassigning(c *report.Conditions, f facts, partition *metadata.Partition
 			return
 		}
 		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonMoving, text)
+		return
+	}
+	if f.family.wantsMove(f.p, f.state.Image) { // False would tell whoever waits for this generation that it is done
+		if !f.verdict.accepted() {
+			c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonNotAccepted, "the Partition is not accepted")
+		} else {
+			c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, "the move that the spec asks for has not begun; Accepted tells of a refusal")
+		}
 		return
 	}
 	switch ended(&f.p.Status, partition) {

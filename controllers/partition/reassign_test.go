@@ -24,6 +24,7 @@ func observed(t *testing.T, book *cluster.FactBook, states ...metadata.Partition
 	t.Helper()
 	p := member(0, nil)
 	for i, state := range states {
+		p.Spec.ReplicationFactor, p.Spec.Assignment = nil, toInts(target(&state))
 		delta := metadata.NewDelta(image(1, nil))
 		change := &metadata.PartitionChangeRecord{
 			TopicID: topicID, Replicas: state.Replicas, ISR: state.ISR, AddingReplicas: state.Adding, RemovingReplicas: state.Removing,
@@ -311,5 +312,89 @@ func TestUnregisteredNodesAreNotWaitedForWhereTheSpecLeavesTheChoice(t *testing.
 	im := image(1, nil)
 	if _, tooFew := newFamily("t", []hwv1alpha1.Partition{p}, im).planMove(&p, im, func(id ident.NodeID) bool { return id < 2 }); tooFew == nil || !strings.Contains(tooFew.Error(), "5 can't be reached with the 2 data nodes that are registered and stay") {
 		t.Errorf("two of the three nodes stay: %v", tooFew)
+	}
+}
+
+// placed is an image of five nodes and two partitions, of which the first is as said. Its leader stays, in a new epoch.
+func placed(t *testing.T, state metadata.Partition) *metadata.Image {
+	t.Helper()
+	delta := metadata.NewDelta(image(2, nil))
+	for _, r := range []metadata.Record{
+		&metadata.RegisterBrokerRecord{BrokerID: 3, BrokerEpoch: 1}, &metadata.RegisterBrokerRecord{BrokerID: 4, BrokerEpoch: 1},
+		&metadata.PartitionChangeRecord{
+			TopicID: topicID, Replicas: state.Replicas, ISR: state.ISR, AddingReplicas: state.Adding, RemovingReplicas: state.Removing,
+			Directories: make([]ident.UUID, len(state.Replicas)), LeaderRecoveryState: metadata.NoLeaderRecoveryChanged,
+		},
+	} {
+		metadata.Pinned.Stamp(r)
+		if err := delta.Replay(r); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return delta.Image(100, 1)
+}
+
+func TestFactorThatChangesInAMoveKeepsTheCopiesThatAreThere(t *testing.T) {
+	type ids = []ident.NodeID
+	for name, c := range map[string]struct {
+		state metadata.Partition
+		want  []int32
+	}{
+		"back from two":                  {metadata.Partition{Replicas: ids{0, 1, 2}, ISR: ids{0}, Removing: ids{2}}, []int32{0, 1, 2}},
+		"back from five":                 {metadata.Partition{Replicas: ids{0, 1, 2, 3, 4}, ISR: ids{0, 1, 2, 3}, Adding: ids{3, 4}}, []int32{0, 1, 2}},
+		"not as few":                     {metadata.Partition{Replicas: ids{0, 1, 2, 3}, ISR: ids{0, 2, 3}, Removing: ids{2, 3}}, []int32{0, 2, 3}},
+		"one that stays is unregistered": {metadata.Partition{Replicas: ids{0, 9, 2, 1}, ISR: ids{0, 1, 2}, Adding: ids{2}, Removing: ids{1}}, []int32{0, 2, 1}},
+	} {
+		p, im := member(0, nil), placed(t, c.state)
+		if got, err := newFamily("t", []hwv1alpha1.Partition{p}, im).planMove(&p, im, anyNode); err != nil || !slices.Equal(got, c.want) {
+			t.Errorf("%s: %v, %v, want %v", name, got, err, c.want)
+		}
+	}
+}
+
+func TestOnlyTheFactorOfAnAcceptedIndexZeroMovesOthers(t *testing.T) {
+	for name, c := range map[string]struct {
+		edit  func(*hwv1alpha1.Partition)
+		moves bool
+	}{
+		"a factor":           {func(*hwv1alpha1.Partition) {}, true},
+		"an assignment":      {func(p *hwv1alpha1.Partition) { p.Spec.ReplicationFactor, p.Spec.Assignment = nil, []int32{0} }, false},
+		"of a deleted topic": {func(p *hwv1alpha1.Partition) { p.Status.TopicID = "another" }, false},
+		"an invalid spec":    {func(p *hwv1alpha1.Partition) { p.Spec.Config = map[string]hwv1alpha1.ConfigValue{"no.such": "1"} }, false},
+	} {
+		all := []hwv1alpha1.Partition{member(0, func(p *hwv1alpha1.Partition) { p.Spec.ReplicationFactor = ptr(int32(1)); c.edit(p) }), member(1, nil)}
+		im := image(2, nil)
+		if got := newFamily("t", all, im).planFor(&all[1], im, anyNode).move; (got != nil) != c.moves {
+			t.Errorf("%s: index 1 plans %+v", name, got)
+		}
+	}
+}
+
+// Scripts wait for Reassigning=False and then take the old node away.
+func TestReassigningIsNotFalseBetweenTheSpecAndItsMove(t *testing.T) {
+	for name, known := range map[string]*metadata.Image{"metadata is known": image(1, nil), "it is not": nil} {
+		w := watch(t)
+		w.image = known
+		w.p.Generation++
+		w.p.Spec.ReplicationFactor = ptr(int32(2))
+		if w.pass(); conditionStatus(&w.p.Status, hwv1alpha1.PartitionReassigning) != metav1.ConditionUnknown {
+			t.Errorf("%s: %+v", name, w.p.Status.Conditions)
+		}
+		w.image = placed(t, metadata.Partition{Replicas: []ident.NodeID{0, 1}, ISR: []ident.NodeID{0, 1}})
+		if w.pass(); conditionStatus(&w.p.Status, hwv1alpha1.PartitionReassigning) != metav1.ConditionFalse {
+			t.Errorf("%s, moved: %+v", name, w.p.Status.Conditions)
+		}
+		if w.count(hwv1alpha1.EventLeaderElected) > 0 {
+			t.Errorf("%s: the leader stayed: %v", name, w.events)
+		}
+	}
+}
+
+func TestProgressOfACopyEndsWithIt(t *testing.T) {
+	book := cluster.NewFactBook()
+	book.Add(0, ident.UUID{}, nodefact.Fact{Kind: nodefact.ReplicaCopying, TopicID: topicID, Replica: 2, Percent: 90})
+	book.Add(2, ident.UUID{}, nodefact.Fact{Kind: nodefact.ReplicaDeleted, TopicID: topicID, Replica: 2, PartitionEpoch: 5})
+	if percent, known := book.Copied(ident.TopicPartition{Topic: topicID}, 2); known {
+		t.Errorf("%d%% of a deleted copy", percent)
 	}
 }

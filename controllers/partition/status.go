@@ -333,7 +333,9 @@ func setAll(c *report.Conditions, f facts) {
 		reason, message = hwv1alpha1.ReasonMetadataUnavailable, "the metadata was not read yet"
 	}
 	for _, condition := range []string{hwv1alpha1.PartitionInSync, hwv1alpha1.PartitionMinISRSatisfied, hwv1alpha1.PartitionIntact, hwv1alpha1.PartitionReassigning} {
-		if f.verdict.accepted() && f.state.Image == nil && c.Keep(condition) {
+		// A spec that was never compared with metadata may ask for a move.
+		outdated := condition == hwv1alpha1.PartitionReassigning && f.p.Status.ObservedGeneration != f.p.Generation
+		if f.verdict.accepted() && f.state.Image == nil && !outdated && c.Keep(condition) {
 			continue
 		}
 		c.Set(condition, metav1.ConditionUnknown, reason, message)
@@ -366,13 +368,16 @@ func setAccepted(c *report.Conditions, f facts, partition *metadata.Partition) {
 
 // awaited says whom a partition without a leader waits for: somebody at night must know which node to bring back.
 func awaited(partition *metadata.Partition) string {
+	whole := slices.DeleteFunc(slices.Clone(partition.ELR), func(id ident.NodeID) bool { return isDamaged(partition, id) })
 	switch {
 	case len(partition.ISR) > 0:
 		return fmt.Sprintf("none of the last replicas in sync (%s) serves", list(partition.ISR))
-	case len(partition.ELR) == 1:
-		return fmt.Sprintf("nobody is in sync; node %s leads without loss as soon as it is back", list(partition.ELR))
-	case len(partition.ELR) > 1:
-		return fmt.Sprintf("nobody is in sync; any of the nodes %s leads without loss as soon as it is back", list(partition.ELR))
+	case len(whole) == 1:
+		return fmt.Sprintf("nobody is in sync; node %s leads without loss as soon as it is back", list(whole))
+	case len(whole) > 1:
+		return fmt.Sprintf("nobody is in sync; any of the nodes %s leads without loss as soon as it is back", list(whole))
+	case len(partition.ELR) > 0:
+		return fmt.Sprintf("nobody is in sync, and who is eligible (%s) is damaged: the first that is back leads with what is whole", list(partition.ELR))
 	case len(partition.LastKnownELR) > 0:
 		return fmt.Sprintf("nobody is in sync or eligible; node %s, which led last, leads as soon as it is back, and records may be lost", list(partition.LastKnownELR))
 	}

@@ -155,7 +155,8 @@ spec:
               replicationFactor:
                 description: |-
                   replicationFactor is the number of replicas; the cluster chooses the nodes. When it is changed, replicas are added,
-                  which copy the partition first, or removed; it belongs to the topic, so that the other indexes follow.
+                  which copy the partition first, or removed; it belongs to the topic, so that the other indexes follow which set
+                  neither this nor assignment.
                 format: int32
                 maximum: 32
                 minimum: 1
