@@ -52,6 +52,10 @@ sim-mutants: ## Show that the simulator catches each of 58 broken rules of quoru
 isr-load: ## A controller that takes a second for each AlterPartition, 2,000 partitions, a node that restarts: ISRs are full after a few rounds.
 	go test -count=1 -timeout 10m ./pkg/node -run TestISRsAreFullAFewRoundsAfterARestart -v -isr-partitions=2000
 
+.PHONY: alerts-test
+alerts-test: ## Prometheus reads our alerts, and fires those that it should (needs promtool).
+	hack/alerts-test.sh
+
 .PHONY: bench-log
 bench-log: ## Append, read, look up, roll, recover, send and flush: a table, and a failure when one allocates too much.
 	go test -count=1 -run Allocations ./pkg/log ./pkg/wire ./pkg/node/exec
@@ -190,7 +194,7 @@ e2e-snapshot: build ## Nodes that were away install a snapshot of the metadata; 
 	$(BIN)/proofs/snapshot -kills $(KILLS) -seed $(SEED) $(SNAPSHOT_ARGS)
 
 .PHONY: e2e-reassign
-e2e-reassign: build ## Partitions move by their objects, idle (KAFKA-1097) and under clients, cancelled and with KILLS=20 in the middle; SEED=n.
+e2e-reassign: build ## Partitions move by their objects, idle (KAFKA-1097) and under clients, cancelled, and in KILLS=20 rounds with kills in the middle; SEED=n.
 	go build -o $(BIN)/proofs/ ./test/reassign
 	$(BIN)/proofs/reassign -kills $(KILLS) -seed $(SEED) $(REASSIGN_ARGS)
 

@@ -8,9 +8,11 @@ import (
 	"k8s.io/client-go/rest"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/healthz"
+	"sigs.k8s.io/controller-runtime/pkg/metrics"
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/partition"
 	"github.com/highwater-io/highwater/controllers/setup"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
@@ -54,6 +56,9 @@ func newManager(ctx context.Context, config *rest.Config, o options) (ctrl.Manag
 		if err := add("ping", healthz.Ping); err != nil {
 			return nil, fmt.Errorf("health check: %w", err)
 		}
+	}
+	if err := metrics.Registry.Register(partition.FlappingCollector{Cache: mgr.GetCache()}); err != nil {
+		return nil, fmt.Errorf("register the metrics: %w", err)
 	}
 	open := cluster.OpenLive(hosts, ctrl.Log.WithName("cluster"))
 	if err := setup.Controllers(ctx, mgr, open, setup.Options{NodeImage: o.nodeImage}); err != nil {

@@ -1,50 +1,54 @@
-# Alerts for Prometheus on the metrics that nodes serve at /metrics of their port "http" (9095). Give every target the
-# labels namespace and pod, as service discovery for Kubernetes does. Each metric is described in docs/reference.md; a test
-# compares this file with what nodes serve.
+# Alerts for Prometheus on the metrics of nodes and of the operator. They want the labels namespace, replicaset and pod on
+# every node, and the job highwater-nodes, as scrape.yaml gives them. Each metric is described in docs/reference.md.
 groups:
   - name: highwater-partitions
     rules:
       - alert: HighwaterOfflinePartitions
-        expr: max by (namespace) (highwater_controller_offline_partitions) > 0
+        expr: max by (namespace, replicaset) (highwater_controller_offline_partitions) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} partitions have no leader"
           description: Nothing can be written to them or read from them. `kubectl get hwp` shows which (READY is False), and their Ready condition which nodes have to come back.
       - alert: HighwaterUnderMinISR
-        expr: sum by (namespace) (highwater_under_min_isr_partitions) > 0
+        expr: sum by (namespace, replicaset) (highwater_under_min_isr_partitions) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} partitions have fewer replicas in sync than min.insync.replicas"
           description: Writes with acks=all are refused. MinISRSatisfied is False on their Partitions, and InSync tells which replicas are missing and why.
       - alert: HighwaterUncleanElection
-        expr: max by (namespace) (increase(highwater_controller_leader_elections_total{from=~"last_known|unclean"}[10m])) > 0
+        # After a loss of power the election comes before a voter's first scrape: such a series never increases.
+        expr: |
+          max by (namespace, replicaset) (
+            increase(highwater_controller_leader_elections_total{from=~"last_known|unclean"}[10m]) > 0
+            or last_over_time(highwater_controller_leader_elections_total{from=~"last_known|unclean"}[10m]) > 0
+              unless last_over_time(highwater_controller_leader_elections_total{from=~"last_known|unclean"}[10m] offset 10m)
+          )
         labels: {severity: critical}
         annotations:
           summary: "leaders were elected that may lack records that had been acknowledged"
           description: The Partitions' events UncleanLeaderElected say which and why.
       - alert: HighwaterAtMinISR
-        expr: sum by (namespace) (highwater_at_min_isr_partitions) > 0 and sum by (namespace) (highwater_under_replicated_partitions) > 0
+        expr: sum by (namespace, replicaset) (highwater_at_min_isr_partitions) > 0 and sum by (namespace, replicaset) (highwater_under_replicated_partitions) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} partitions have just min.insync.replicas in sync, and replicas are missing"
           description: The loss of one more replica stops writes with acks=all.
       - alert: HighwaterUnderReplicated
-        expr: sum by (namespace) (highwater_under_replicated_partitions) > 0
+        expr: sum by (namespace, replicaset) (highwater_under_replicated_partitions) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} partitions have replicas out of sync"
           description: highwater_out_of_sync_replicas tells on which node, InSync of the Partitions why.
       - alert: HighwaterReplicasFlap
-        expr: sum by (namespace) (increase(highwater_isr_shrinks_total{reason="LagTimeExceeded"}[10m])) >= 3 and sum by (namespace) (increase(highwater_isr_expands_total{reason="CaughtUp"}[10m])) >= 3
-        for: 10m
+        expr: max by (namespace, replicaset, node_id) (highwater_operator_flapping_replicas) > 0
         labels: {severity: warning}
         annotations:
-          summary: "replicas left ISRs {{ $value }} times in ten minutes because they lagged, and came back"
-          description: A follower is just too slow, its disk or its network. `kubectl get events` has ISRFlapping of the Partitions concerned.
+          summary: "{{ $value }} replicas on node {{ $labels.node_id }} leave their ISRs and return again and again"
+          description: Its disk or its network is just too slow, or it restarts. The Partitions' events ISRFlapping say which it is.
       - alert: HighwaterHighWatermarkStands
         expr: max by (namespace, pod) (highwater_high_watermark_stall_seconds) > 60
         labels: {severity: warning}
@@ -78,7 +82,7 @@ groups:
           summary: "{{ $value }} replicas on {{ $labels.pod }} have damaged records"
           description: They are fetched again from other replicas, if one has them. Intact of the Partitions says what is missing; look at the disk.
       - alert: HighwaterLeadersImbalanced
-        expr: max by (namespace) (highwater_controller_preferred_replica_imbalance) > 0
+        expr: max by (namespace, replicaset) (highwater_controller_preferred_replica_imbalance) > 0
         for: 30m
         labels: {severity: info}
         annotations:
@@ -86,8 +90,15 @@ groups:
           description: Leadership goes back every five minutes where the preferred replica is in sync.
   - name: highwater-nodes
     rules:
+      - alert: HighwaterNodeDown
+        expr: max by (namespace, replicaset, pod) (up{job="highwater-nodes"}) == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.pod }} can't be scraped"
+          description: No other alert knows of it meanwhile. See `kubectl describe pod` and the ReplicaSet's conditions.
       - alert: HighwaterNodesFenced
-        expr: max by (namespace) (highwater_controller_brokers{state="fenced"}) > 0
+        expr: max by (namespace, replicaset) (highwater_controller_brokers{state="fenced"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -116,7 +127,8 @@ groups:
   - name: highwater-quorum
     rules:
       - alert: HighwaterNoActiveController
-        expr: sum by (namespace) (highwater_controller_active) != 1
+        # Voters that are down have no series: then any pod of the ReplicaSet, up or not, makes it 0.
+        expr: (sum by (namespace, replicaset) (highwater_controller_active) or 0 * count by (namespace, replicaset) (up{job="highwater-nodes"})) != 1
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -130,7 +142,7 @@ groups:
           summary: "{{ $labels.pod }} has applied no metadata of the last {{ $value }} s"
           description: It can't reach the quorum, or installs a snapshot (highwater_metadata_snapshot_installing).
       - alert: HighwaterControllerBusy
-        expr: histogram_quantile(0.99, sum by (namespace, le) (rate(highwater_controller_queue_seconds_bucket[5m]))) > 1
+        expr: histogram_quantile(0.99, sum by (namespace, replicaset, le) (rate(highwater_controller_queue_seconds_bucket[5m]))) > 1
         for: 5m
         labels: {severity: warning}
         annotations:

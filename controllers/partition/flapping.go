@@ -59,7 +59,7 @@ func countExits(f facts, partition *metadata.Partition, next *hwv1alpha1.Partiti
 		case partition.PartitionEpoch != after:
 			n := int32(len(exits))
 			if *before.LeaderEpoch == int32(partition.LeaderEpoch) && alone(before, next, is.ID) {
-				n = max(n, exitsWithin(partition.PartitionEpoch-after, inSync(was.State)))
+				n = max(n, exitsWithin(partition.PartitionEpoch-after, inSync(was.State), inSync(is.State)))
 			}
 			is.Flapping.Exits += n
 			is.Flapping.LastChange = f.now
@@ -116,12 +116,15 @@ func alone(before, next *hwv1alpha1.PartitionStatus, id int32) bool {
 	return len(before.Replicas) == len(next.Replicas)
 }
 
-// exitsWithin is how often a replica left in so many changes that each took it out of the ISR or into it.
-func exitsWithin(changes int32, wasIn bool) int32 {
-	if wasIn {
+// exitsWithin is how often a replica left in so many changes, of which all but one at most took it out of the ISR or into it.
+func exitsWithin(changes int32, wasIn, isIn bool) int32 {
+	switch {
+	case wasIn == isIn:
+		return changes / 2
+	case wasIn:
 		return (changes + 1) / 2
 	}
-	return changes / 2
+	return (changes - 1) / 2
 }
 
 // hold says for how long a status may stay unwritten that differs from the one before in nothing but the ISR, while a

@@ -1,15 +1,18 @@
 package partition
 
 import (
+	"context"
 	"maps"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"pgregory.net/rapid"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
@@ -329,4 +332,59 @@ func TestAFlappingReplicaThatIsBeingAddedIsWrittenSeldom(t *testing.T) {
 	if n := len(w.written); n > 8+3 {
 		t.Errorf("%d writes in a minute", n)
 	}
+}
+
+// flapThrice begins an episode of replica 2.
+func (w *watched) flapThrice() {
+	for range 3 {
+		w.commit(metadata.NoLeaderChange, 0, 1)
+		w.after(time.Second)
+		w.commit(metadata.NoLeaderChange, 0, 1, 2)
+		w.after(time.Minute)
+	}
+}
+
+func TestChangeThatLeavesTheISRAsItIsIsNoExit(t *testing.T) {
+	w := watch(t)
+	w.flapThrice()
+	w.commit(metadata.NoLeaderChange, 0, 1, 2)
+	w.after(time.Minute)
+	if got := w.replica(2).Flapping.Exits; got != 3 {
+		t.Errorf("%d exits", got)
+	}
+}
+
+// cacheOf is a cache with one Partition.
+type cacheOf struct {
+	client.Reader
+	p *hwv1alpha1.Partition
+}
+
+func (c cacheOf) List(_ context.Context, into client.ObjectList, _ ...client.ListOption) error {
+	into.(*hwv1alpha1.PartitionList).Items = []hwv1alpha1.Partition{*c.p}
+	return nil
+}
+
+func TestMetricShowsWhoFlapsUntilItHasSettled(t *testing.T) {
+	w := watch(t)
+	registry := prometheus.NewPedanticRegistry()
+	registry.MustRegister(FlappingCollector{cacheOf{p: &w.p}})
+	expect := func(byNode ...float64) {
+		t.Helper()
+		families, err := registry.Gather()
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got []float64
+		for _, m := range families[0].GetMetric() {
+			got = append(got, m.GetGauge().GetValue())
+		}
+		if !slices.Equal(got, byNode) {
+			t.Errorf("%v, want %v", got, byNode)
+		}
+	}
+	w.flapThrice()
+	expect(0, 0, 1)
+	w.after(DefaultFlapping.Calm)
+	expect(0, 0, 0)
 }

@@ -16,7 +16,10 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/partition"
 	"github.com/highwater-io/highwater/pkg/node"
 )
 
@@ -90,7 +93,7 @@ func docOf(constants []constant, prefix, value string) string {
 }
 
 func writeConditions(out *bytes.Buffer, constants []constant) {
-	out.WriteString("## Conditions\n\nEvery condition stands on every object from the first pass on. Healthy is `True`, except for `Progressing`.\n")
+	out.WriteString("## Conditions\n\nEvery condition stands on every object from the first pass on. Healthy is `True`, except for those that say that something is under way: `Reassigning`, `Progressing`, `SnapshotInstalling`.\n")
 	for _, kind := range []string{hwv1alpha1.KindPartition, hwv1alpha1.KindReplicaSet} {
 		fmt.Fprintf(out, "\n### %s\n\n", kind)
 		for _, condition := range hwv1alpha1.ConditionTypes(kind) {
@@ -115,14 +118,21 @@ func writeEvents(out *bytes.Buffer, constants []constant) {
 	out.WriteString("\n")
 }
 
-var description = regexp.MustCompile(`fqName: "([^"]*)", help: "((?:[^"\\]|\\.)*)"`)
+var description = regexp.MustCompile(`fqName: "([^"]*)", help: "((?:[^"\\]|\\.)*)".*variableLabels: \{([^}]*)\}`)
 
 func writeMetrics(out *bytes.Buffer) {
-	out.WriteString("## Metrics of a node\n\nServed at `/metrics` of the HTTP listener, beside Go's and the process's own. No label grows with the number of partitions.\n\n| metric | meaning |\n|---|---|\n")
+	out.WriteString("## Metrics of a node\n\nServed at `/metrics` of the HTTP listener, beside Go's and the process's own. No label grows with the number of partitions.\n\n")
+	writeMetricTable(out, node.MetricDescriptions()...)
+	out.WriteString("## Metrics of the operator\n\nServed at `/metrics` of `--metrics-bind-address`, beside controller-runtime's own.\n\n")
+	writeMetricTable(out, partition.FlappingMetric)
+}
+
+func writeMetricTable(out *bytes.Buffer, metrics ...*prometheus.Desc) {
+	out.WriteString("| metric | labels | meaning |\n|---|---|---|\n")
 	var rows []string
-	for _, d := range node.MetricDescriptions() {
+	for _, d := range metrics {
 		if m := description.FindStringSubmatch(d.String()); m != nil && strings.HasPrefix(m[1], "highwater_") {
-			rows = append(rows, fmt.Sprintf("| `%s` | %s |\n", m[1], m[2]))
+			rows = append(rows, fmt.Sprintf("| `%s` | %s | %s |\n", m[1], strings.ReplaceAll(m[3], ",", ", "), m[2]))
 		}
 	}
 	slices.Sort(rows)

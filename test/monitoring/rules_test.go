@@ -1,4 +1,4 @@
-package node
+package monitoring
 
 import (
 	"encoding/json"
@@ -9,14 +9,17 @@ import (
 	"testing"
 
 	"sigs.k8s.io/yaml"
+
+	"github.com/highwater-io/highwater/controllers/partition"
+	"github.com/highwater-io/highwater/pkg/node"
 )
 
-// served has the labels of every metric that nodes describe.
+// served has the labels of every metric that nodes and the operator describe, and of Prometheus' own up.
 func served(t *testing.T) map[string][]string {
 	t.Helper()
 	form := regexp.MustCompile(`fqName: "([a-z_]+)".*variableLabels: \{([^}]*)\}`)
-	all := map[string][]string{}
-	for _, d := range MetricDescriptions() {
+	all := map[string][]string{"up": {"job"}}
+	for _, d := range append(node.MetricDescriptions(), partition.FlappingMetric) {
 		found := form.FindStringSubmatch(d.String())
 		if found == nil {
 			if !strings.Contains(d.String(), `fqName: "go_`) && !strings.Contains(d.String(), `fqName: "process_`) {
@@ -30,10 +33,10 @@ func served(t *testing.T) map[string][]string {
 }
 
 // targetLabels are those of where a metric was scraped, and le of histograms.
-var targetLabels = []string{"namespace", "pod", "le"}
+var targetLabels = []string{"namespace", "replicaset", "pod", "le"}
 
 var (
-	selector   = regexp.MustCompile(`(highwater_[a-z_]+)(?:\{([^}]*)\})?(\[[0-9a-z_$]+\])?`)
+	selector   = regexp.MustCompile(`(highwater_[a-z_]+|\bup\b)(?:\{([^}]*)\})?(\[[0-9a-z_$]+\])?`)
 	grouping   = regexp.MustCompile(`\bby \(([^)]*)\)`)
 	matcher    = regexp.MustCompile(`^([a-z_]+)(?:=|=~|!=|!~)"[^"]*"$`)
 	histograms = regexp.MustCompile(`_(bucket|sum|count)$`)
@@ -95,7 +98,7 @@ func TestAlertsUseMetricsThatNodesServe(t *testing.T) {
 			Rules []struct {
 				Alert       string            `json:"alert"`
 				Expr        string            `json:"expr"`
-				For         Duration          `json:"for"`
+				For         node.Duration     `json:"for"`
 				Labels      map[string]string `json:"labels"`
 				Annotations map[string]string `json:"annotations"`
 			} `json:"rules"`
@@ -161,7 +164,7 @@ func TestWhatIsWrongWithAnExpressionIsFound(t *testing.T) {
 		`highwater_isr_shrinks_total > 3`:                                             "a counter is used with a range",
 		`rate(highwater_under_min_isr_partitions[5m])`:                                "a counter is used with a range",
 		`sum(highwater_under_min_isr_partitions`:                                      "brackets are open",
-		`up == 0`:                                                                     "no metric is used",
+		`vector(1)`:                                                                   "no metric is used",
 		`rate(highwater_high_watermark_seconds_sum[5m])`:                              "",
 		`sum by (follower, pod) (highwater_replica_lag_records{namespace="$ns"}) > 1`: "",
 	} {
