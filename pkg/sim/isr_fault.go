@@ -275,13 +275,14 @@ func (s *isrSim) alone(n *isrNode) bool {
 	return slices.ContainsFunc(s.parts, func(p *isrPartition) bool { return slices.Equal(s.partition(p).Replicas, []ident.NodeID{n.id}) })
 }
 
-// fragile says whether the node that has lost something is still in an ISR by the life that had it.
+// fragile says whether the node that has lost something is still in an ISR or an ELR by the life that had it: from
+// either it may be elected.
 func (s *isrSim) fragile() bool {
 	if b, ok := s.image.Broker(s.lost.id); !ok || b.Incarnation != s.lostLife {
 		return false
 	}
 	for _, p := range s.parts {
-		if slices.Contains(s.partition(p).ISR, s.lost.id) {
+		if state := s.partition(p); slices.Contains(state.ISR, s.lost.id) || slices.Contains(state.ELR, s.lost.id) {
 			return true
 		}
 	}

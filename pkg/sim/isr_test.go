@@ -48,6 +48,17 @@ func TestISRHolds(t *testing.T) {
 	}
 }
 
+// Schedules that once failed. A change of what a seed draws makes them ordinary ones.
+func TestISRSchedulesThatOnceFailed(t *testing.T) {
+	for seed, what := range map[uint64]string{
+		133756200382: "the min ISR was lowered to 1 while a node without its disk was the last in sync, which nothing survives",
+	} {
+		if r := RunISR(ISROptions{Seed: seed}); r.Violation != "" {
+			t.Errorf("seed %d (%s): %s", seed, what, r.Violation)
+		}
+	}
+}
+
 // A failure is shrunk to a schedule that is smaller, fails by the same invariant, and is played again by what the
 // command says.
 func TestISRFailureIsShrunkAndReplayed(t *testing.T) {
