@@ -8,8 +8,11 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// recallBytes is how far back recall looks.
-const recallBytes = 64 << 20
+// How far back recall looks: at first, and at most.
+const (
+	recallFirstBytes = 16 << 10
+	recallBytes      = 64 << 20
+)
 
 // recall is for batches of l.headers that seem to be out of order. A snapshot has only the last batch of each producer,
 // Kafka's form has no more; the ones before it, which a client may have in flight too, stand in the log. They are looked
@@ -43,7 +46,18 @@ func (l *Log) recall() (more bool, err error) {
 // batchesOf finds up to n batches of a producer's epoch that lie right before those that are remembered. Where the log is
 // damaged it finds fewer.
 func (l *Log) batchesOf(s *producer, n int) (older []producerBatch, err error) {
-	before, budget := s.batches[0].first, int64(recallBytes)
+	// What was in flight together lies close together, and all writers of the partition wait meanwhile.
+	for budget := int64(recallFirstBytes); ; budget *= 8 {
+		older, err = l.batchesWithin(s, n, budget)
+		if err != nil || len(older) == n || len(older) > 0 && older[0].firstSequence == 0 || budget >= min(recallBytes, l.Size()) {
+			return older, err
+		}
+	}
+}
+
+// batchesWithin is batchesOf for about so many bytes of the log.
+func (l *Log) batchesWithin(s *producer, n int, budget int64) (older []producerBatch, err error) {
+	before := s.batches[0].first
 	for i := len(l.segments) - 1; i >= 0 && n > 0 && budget > 0; i-- {
 		segment := l.segments[i]
 		if segment.base >= before || segment.lost(segment.size) {

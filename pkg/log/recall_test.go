@@ -20,6 +20,7 @@ func TestRepeatOfAnyOfFiveBatchesIsKnownAfterARestart(t *testing.T) {
 		reopen  func(l *Log, m *vfs.Mem, cfg Config) *Log
 	}{
 		{"stopped", 1 << 20, 0, stopped(t)}, {"stopped, among others", 1 << 20, 7, stopped(t)}, {"stopped, over segments", 300, 3, stopped(t)},
+		{"stopped, far apart", 1 << 20, 600, stopped(t)},
 		{"killed", 1 << 20, 3, killed(t)}, {"killed, over segments", 300, 3, killed(t)},
 	} {
 		t.Run(c.name, func(t *testing.T) {
