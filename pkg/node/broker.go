@@ -112,7 +112,7 @@ func newBroker(cfg Config, logger *slog.Logger, c clock, dir *logDir, incarnatio
 	b.lifecycle.slow = b.slowLeader.asking
 	b.producerIDs = newProducerIDs(b)
 	b.cleaner = newCleaner(b)
-	metrics.registry.MustRegister(b.cleaner.metrics, partitionCollector{b}, lifecycleCollector{b.lifecycle}, recoveryCollector{b.openings.progress}, logDirCollector{dir}, logCollector{b.files}, damageCollector{b},
+	metrics.registry.MustRegister(b.cleaner.metrics, bounded(partitionCollector{b}, damageCollector{b}), lifecycleCollector{b.lifecycle}, recoveryCollector{b.openings.progress}, logDirCollector{dir}, logCollector{b.files},
 		b.sessions, b.fetchers.copies.metrics.bytes, b.fetchers.copies.metrics.throttled, fetchFailuresCollector{b.fetchers})
 	metrics.registry.MustRegister(b.slowLeader.metrics.collectors()...)
 	return b, nil

@@ -9,7 +9,7 @@ type copyMetrics struct {
 
 func newCopyMetrics() copyMetrics {
 	return copyMetrics{
-		bytes:     newCounter("reassignment_bytes_in_total", "Bytes fetched for replicas that a reassignment adds to this node, until they are in the ISR."),
+		bytes:     newCounter("reassignment_bytes_in_total", "Bytes fetched for replicas that a reassignment adds to this node, until they have caught up."),
 		throttled: newCounter("reassignment_throttled_seconds_total", "How long reassignment.maxBytesPerSecond has held such copies back."),
 	}
 }

@@ -31,6 +31,8 @@ var (
 	lagSecondsDesc      = partitionDesc("replica_lag_seconds", "Time since a node last had all of a partition that this node leads, of the partition where that is longest, 0 where it has all; of a partition of which it never had all in this leadership, the time since this node has led it.", "follower")
 	stallDesc           = partitionDesc("high_watermark_stall_seconds", "For how long an append has waited for the high watermark, of the partition that this node leads where that is longest; 0 when all is committed.")
 	producerIDsDesc     = partitionDesc("producer_ids", "Idempotent producers that this node's partitions remember, one in several partitions as often.")
+	logBytesDesc        = partitionDesc("log_bytes", "Bytes of records in the logs of this node's replicas.")
+	logSegmentsDesc     = partitionDesc("log_segments", "Segments of the logs of this node's replicas.")
 	assignmentsDesc     = partitionDesc("directory_assignments_waiting", "Replicas whose directory the controller is still to be told.")
 )
 
@@ -38,7 +40,7 @@ var (
 func (c partitionCollector) Describe(out chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		hostedDesc, offlineReplicasDesc, underReplicatedDesc, underMinISRDesc, atMinISRDesc, reassigningDesc, isrChangesDesc, isrChangeDesc,
-		outOfSyncDesc, lagRecordsDesc, lagSecondsDesc, stallDesc, producerIDsDesc, assignmentsDesc,
+		outOfSyncDesc, lagRecordsDesc, lagSecondsDesc, stallDesc, producerIDsDesc, logBytesDesc, logSegmentsDesc, assignmentsDesc,
 	} {
 		out <- d
 	}
@@ -57,6 +59,7 @@ type partitionsSeen struct {
 	roles                                             map[replication.Role]int
 	underReplicated, underMinISR, atMinISR, moving    int
 	changes, producerIDs, offline, assignmentsWaiting int
+	bytes, segments                                   int64
 	oldestChange, stall                               time.Duration
 	followers                                         map[ident.NodeID]*followerSeen
 }
@@ -73,6 +76,8 @@ func (c partitionCollector) see() partitionsSeen {
 		core := r.partition.Core()
 		s.roles[core.Role()]++
 		s.producerIDs += r.partition.Log().Producers().Len()
+		s.bytes += r.partition.Log().Size()
+		s.segments += int64(len(r.partition.Log().Segments()))
 		if core.Role() != replication.Leader {
 			return
 		}
@@ -153,6 +158,8 @@ func (c partitionCollector) Collect(out chan<- prometheus.Metric) {
 	gauge(isrChangeDesc, s.oldestChange.Seconds())
 	gauge(stallDesc, s.stall.Seconds())
 	gauge(producerIDsDesc, float64(s.producerIDs))
+	gauge(logBytesDesc, float64(s.bytes))
+	gauge(logSegmentsDesc, float64(s.segments))
 	gauge(assignmentsDesc, float64(s.assignmentsWaiting))
 	for id, f := range s.followers {
 		follower := strconv.Itoa(int(id))

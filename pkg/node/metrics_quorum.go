@@ -40,6 +40,7 @@ var (
 	descMetadataSnapshotAge = metadataDesc("snapshot_age_seconds", "Age of the latest snapshot on this node's disk, by the last record in it; 0 when there is none.")
 	descMetadataApplied     = metadataDesc("applied_offset", "Last offset of the metadata log that this node has applied, -1 when none.")
 	descMetadataAppliedAge  = metadataDesc("applied_age_seconds", "Age of the last record of the metadata log that this node has applied. The quorum writes one every half second.")
+	descMetadataELR         = metadataDesc("eligible_leader_replicas_version", "Level of eligible.leader.replicas.version that the cluster works at: 1 with eligible leader replicas (KIP-966), 0 without.")
 	descMetadataVersion     = metadataDesc("version", "Level of metadata.version that the cluster works at, 0 before this node knows it.")
 	descInstalling          = metadataDesc("snapshot_installing", "1 while this node fetches and installs a snapshot of its leader's, else 0.")
 	descInstallBytes        = metadataDesc("snapshot_install_bytes", "Bytes that are here of the snapshot that is being installed.")
@@ -72,7 +73,7 @@ const stateObserver = "observer"
 func (c quorumCollector) Describe(out chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		descMetadataStart, descMetadataEnd, descMetadataEndEpoch, descMetadataCommitted, descMetadataBytes, descMetadataSnapshots, descMetadataSnapshotEnd,
-		descMetadataSnapshotLen, descMetadataSnapshotAge, descMetadataApplied, descMetadataAppliedAge, descMetadataVersion,
+		descMetadataSnapshotLen, descMetadataSnapshotAge, descMetadataApplied, descMetadataAppliedAge, descMetadataVersion, descMetadataELR,
 		descInstalling, descInstallBytes, descInstallSize, descInstalls, descSnapshotReceived, descSnapshotsSent, descSnapshotServed,
 		descQuorumState, descQuorumEpoch, descQuorumLeader, descQuorumVoted, descQuorumVoters, descQuorumUnsettled, descQuorumObservers,
 		descQuorumLag, descQuorumMargin,
@@ -134,6 +135,7 @@ func (c quorumCollector) Collect(out chan<- prometheus.Metric) {
 	gauge(descMetadataApplied, float64(applied))
 	gauge(descMetadataAppliedAge, ageSeconds(c.publisher.applied.Load()))
 	gauge(descMetadataVersion, float64(image.Feature(metadata.FeatureMetadataVersion)))
+	gauge(descMetadataELR, float64(image.Feature(metadata.FeatureELR)))
 	if !s.install.Active {
 		s.install.Bytes, s.install.Size = 0, 0
 	}

@@ -86,6 +86,7 @@ func TestQuorumMetricsOfAClusterFitTogether(t *testing.T) {
 		c.wantMetric(id, "highwater_quorum_voters", 3)
 		c.wantMetric(id, "highwater_quorum_uncommitted_voter_change", 0)
 		c.wantMetric(id, "highwater_metadata_version", 27)
+		c.wantMetric(id, "highwater_metadata_eligible_leader_replicas_version", 1)
 		for name, ok := range map[string]func(float64) bool{
 			"highwater_quorum_epoch":                  func(v float64) bool { return v >= 1 },
 			"highwater_quorum_election_seconds_count": func(v float64) bool { return v >= 1 },
