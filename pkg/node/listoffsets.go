@@ -32,27 +32,28 @@ func (b *broker) listOffsets(req *wire.Request) {
 	body := req.Body.(*kmsg.ListOffsetsRequest)
 	image := b.image()
 	resp := kmsg.NewPtrListOffsetsResponse()
+	seen := map[log.TopicIndex]bool{}
 	for t := range body.Topics {
 		asked := &body.Topics[t]
 		topic := kmsg.NewListOffsetsResponseTopic()
 		topic.Topic = asked.Topic
 		found, code := b.topicFor(req, wire.OpDescribe, image, false, asked.Topic, [16]byte{})
-		seen := map[int32]bool{}
 		for _, p := range asked.Partitions {
 			part := kmsg.NewListOffsetsResponseTopicPartition()
 			part.Partition, part.Offset, part.Timestamp, part.LeaderEpoch = p.Partition, -1, -1, -1
+			key := log.TopicIndex{Topic: asked.Topic, Index: p.Partition}
 			since, special := timestampSince[p.Timestamp]
 			switch {
 			case code != nil:
 				part.ErrorCode = code.Code
-			case seen[p.Partition]:
+			case seen[key]:
 				part.ErrorCode = kerr.InvalidRequest.Code
 			case p.Timestamp < 0 && (!special || body.Version < since):
 				part.ErrorCode = kerr.UnsupportedVersion.Code
 			default:
 				part.ErrorCode = b.listOffset(found, p, body.ReplicaID < 0, &part)
 			}
-			seen[p.Partition] = true
+			seen[key] = true
 			topic.Partitions = append(topic.Partitions, part)
 		}
 		resp.Topics = append(resp.Topics, topic)

@@ -219,7 +219,7 @@ func (r *Replica) truncate(t Truncation, out *Effects) {
 			LagTime: -1, From: r.hw, To: t.To,
 		})
 	}
-	r.fetcher.state = truncating
+	r.fetcher.state, r.fetcher.reached = truncating, false
 	out.Truncate = &t
 	out.Fetcher = true
 }

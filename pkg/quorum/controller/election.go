@@ -30,13 +30,16 @@ func (ch *change) elect() (ident.NodeID, electedFrom) {
 		}
 	}
 	if len(ch.isr) == 0 {
-		id := ch.electAmong(ch.elr, ch.lead)
-		// A damaged member may lack its log's end, and a whole one that comes back later would be cut to that.
-		if id == ident.NoNode && (!slices.ContainsFunc(ch.elr, ch.online) || ch.election == electUnclean) {
-			id = ch.electAmong(ch.elr, ch.leadDamaged)
-		}
-		if id != ident.NoNode {
+		if id := ch.electAmong(ch.elr, ch.lead); id != ident.NoNode {
 			return id, fromELR
+		}
+		// A damaged member may lack its log's end, and a whole one that comes back later would be cut to that.
+		switch id := ch.electAmong(ch.elr, ch.leadDamaged); {
+		case id == ident.NoNode:
+		case !slices.ContainsFunc(ch.elr, ch.online):
+			return id, fromELR
+		case ch.election == electUnclean:
+			return id, fromUnclean
 		}
 	}
 	if id := ch.electLastKnown(); id != ident.NoNode {
