@@ -187,7 +187,10 @@ func (c *checkpoints) lower(topic string, index int32, recoveryPoint, logStart i
 	for _, lowered := range []struct {
 		file string
 		to   ident.Offset
-	}{{log.RecoveryPointCheckpointFile, recoveryPoint}, {log.CleanerCheckpointFile, recoveryPoint}, {log.LogStartCheckpointFile, logStart}} {
+	}{
+		{log.RecoveryPointCheckpointFile, recoveryPoint}, {log.CleanerCheckpointFile, recoveryPoint}, {log.LogStartCheckpointFile, logStart},
+		{log.HighWatermarkCheckpointFile, recoveryPoint}, // a log that ends below it would count as one that lost records
+	} {
 		c.mu.Lock()
 		higher := c.files[lowered.file][log.TopicIndex{Topic: topic, Index: index}] > lowered.to
 		if higher {

@@ -151,7 +151,6 @@ func (h *heartbeats) note(err error) (pause time.Duration) {
 func (l *lifecycle) heartbeatRequest() *kmsg.BrokerHeartbeatRequest {
 	b := l.broker
 	failure, installing, slow := b.dir.offline(), l.installing(), l.slow()
-	untold := b.assigner.count() > 0
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	req := kmsg.NewPtrBrokerHeartbeatRequest()
@@ -160,10 +159,10 @@ func (l *lifecycle) heartbeatRequest() *kmsg.BrokerHeartbeatRequest {
 	req.WantShutdown = l.stopping
 	// Without its only directory a node has nothing left to serve: fenced, it leads nothing and is in no ISR.
 	// Nor does it come back while metadata calls a replica whole or eligible that is not: that one could be elected.
-	short := len(l.short) > 0
-	req.WantFence = (!l.caughtUp || failure != nil || installing || short || l.fenced && untold) && !l.stopping
+	untold := b.keptEpoch.lost.Load() || l.fenced && b.assigner.count() > 0
+	req.WantFence = (!l.caughtUp || failure != nil || installing || untold) && !l.stopping
 	// What a failed disk was given may be lost; a full one lost nothing, and stays eligible.
-	if failure != nil && failure.mayHaveLost() || short {
+	if failure != nil && failure.mayHaveLost() {
 		req.OfflineLogDirs = [][16]byte{b.cfg.DirectoryID}
 	}
 	if slow {

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -33,6 +34,9 @@ type keptEpoch struct {
 	dir    *logDir
 	bootID string // empty: not known, and nothing is kept
 	logger *slog.Logger
+
+	// lost says that this life of the node vouches for nothing any more: see forget.
+	lost atomic.Bool
 
 	mu      sync.Mutex
 	epoch   int64 // that the file has, -1 when it has none that counts
@@ -111,7 +115,9 @@ func (k *keptEpoch) keep(brokerEpoch int64) {
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.write(brokerEpoch, k.flushed)
+	if !k.lost.Load() {
+		k.write(brokerEpoch, k.flushed)
+	}
 }
 
 // write is called with the mutex held. What it can't write it does not remember.
@@ -189,6 +195,7 @@ func (b *broker) allFlushAlways() bool {
 
 // forget is for a disk that failed: what was written to it may not be there, whatever the machine.
 func (k *keptEpoch) forget() {
+	k.lost.Store(true)
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.epoch, k.flushed = -1, false

@@ -23,6 +23,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/nodefact"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
@@ -328,6 +329,34 @@ func TestVolumeThatLostRecordsInTheSameBootDoesNotLead(t *testing.T) {
 	c.kill(0, disks, false)
 	c.kill(1, disks, false)
 	c.start(0)
+	c.onlyNodeOneLeads()
+}
+
+// The metadata lies on the same volume, and may be the first to find it read-only: no heartbeat tells of it then.
+func TestVolumeThatWasReadOnlyDoesNotLead(t *testing.T) {
+	c, disks := crashCluster(t)
+	two := "2"
+	c.createTopic("orders", 1, 2, map[string]*string{"min.insync.replicas": &two})
+	c.produce(c.client(kgo.RequiredAcks(kgo.AllISRAcks())), "orders", 0, 50)
+	c.kill(1, disks, false)
+	if err := c.stop(0); err != nil { // all is flushed, so that no sync is going to fail
+		t.Fatal(err)
+	}
+	c.start(0)
+	c.waitReady(0)
+	readOnly := func(on bool) {
+		disks[0].SetReadOnly(c.nodes[0].config.DataDir, on)
+		disks[0].SetReadOnly(c.nodes[0].config.MetadataDir, on)
+	}
+	readOnly(true)
+	c.waitOffline(0, nodefact.ReadOnly)
+	readOnly(false)
+	c.onlyNodeOneLeads()
+}
+
+// onlyNodeOneLeads sees that node 0 serves and does not lead orders, whose 50 records come back with node 1.
+func (c *testCluster) onlyNodeOneLeads() {
+	c.t.Helper()
 	c.waitReady(0)
 	c.eventually("the partition waits for node 1", func() error {
 		if p, err := c.elrOf("orders"); err != nil || p.LeaderID != -1 || !slices.Equal(p.EligibleLeaderReplicas, []int32{1}) {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
@@ -42,7 +41,6 @@ type lifecycle struct {
 	stopping    bool
 	released    chan struct{} // closed when the controller lets a stopping broker go
 	lastError   error
-	short       []ident.TopicPartition // see foundShort
 }
 
 func newLifecycle(b *broker, previousEpoch int64) *lifecycle {
@@ -67,7 +65,6 @@ func (l *lifecycle) metadataApplied(image *metadata.Image, opened bool) {
 	l.mu.Lock()
 	offset, _ := image.Position()
 	l.applied = offset + 1
-	l.short = slices.DeleteFunc(l.short, func(id ident.TopicPartition) bool { return !l.broker.isEligible(image, id) })
 	before := l.caughtUp
 	registered, ok := image.Broker(l.broker.cfg.NodeID)
 	l.registered = ok && registered.Incarnation == l.broker.incarnation
@@ -84,15 +81,6 @@ func (l *lifecycle) metadataApplied(image *metadata.Image, opened bool) {
 	if changed {
 		l.wake()
 	}
-}
-
-// foundShort is told of a replica that is eligible by metadata and lacks records that it knew to be committed. So the
-// volume has lost what was not flushed though the machine ran on, and the registration claimed too much: heartbeats
-// report the directory as failed, which ends the eligibility of all its replicas, until metadata shows that.
-func (l *lifecycle) foundShort(id ident.TopicPartition) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.short = append(l.short, id)
 }
 
 // ready says why clients should not come here yet, nil when they may.

@@ -191,7 +191,7 @@ func breakChange(t *testing.T, at int, errno syscall.Errno) {
 	for _, change := range disk.after {
 		op, _, _ := strings.Cut(change, " ")
 		// What was written to a failed disk may not be there, so the node forgets that it lost nothing.
-		if forgets := change == "remove /"+KeptEpochFile; want == nodefact.IOError && (forgets || forgot && change == "syncdir ") {
+		if forgets := change == "remove /"+KeptEpochFile; want != nodefact.DiskFull && (forgets || forgot && change == "syncdir ") {
 			forgot = forgets
 			continue
 		}
@@ -200,8 +200,8 @@ func breakChange(t *testing.T, at int, errno syscall.Errno) {
 		}
 	}
 	req := b.lifecycle.heartbeatRequest()
-	lost := 0 // a disk that is full or takes no writes has all that it had
-	if want == nodefact.IOError {
+	lost := 0 // a disk that is full has all that it had
+	if want != nodefact.DiskFull {
 		lost = 1
 	}
 	if len(req.OfflineLogDirs) != lost || !req.WantFence || b.lifecycle.ready() == nil {

@@ -378,5 +378,8 @@ func (n *Node) closeBroker() error {
 	if epoch < 0 {
 		epoch = b.lifecycle.previousEpoch // it was not registered since
 	}
+	if b.keptEpoch.lost.Load() {
+		epoch = -1 // the logs are in order, but shorter than they were
+	}
 	return log.WriteCleanShutdown(b.dir, n.cfg.DataDir, epoch)
 }

@@ -227,6 +227,7 @@ func (b *broker) openReplica(o *opening, progress func(bytes int64) error) (*rep
 	}
 	values, _ := b.defaults.Values(topicconfig.In(b.image(), o.topic))
 	recoveryPoint, known := b.checkpoints.recoveryPointOf(o.topic, o.id.Index)
+	committed := b.checkpoints.highWatermark(o.topic, o.id.Index)
 	partition, recovery, err := exec.OpenPartition(exec.PartitionConfig{
 		FS: b.dir, Dir: o.dir, Topic: o.topic, ID: o.id,
 		Log: log.Config{
@@ -247,7 +248,7 @@ func (b *broker) openReplica(o *opening, progress func(bytes int64) error) (*rep
 		},
 		Replication: replication.Config{
 			Self: b.cfg.NodeID, LagTimeMax: time.Duration(b.cfg.Shared.Defaults.ReplicaLagTimeMax),
-			HighWatermark: b.checkpoints.highWatermark(o.topic, o.id.Index),
+			HighWatermark: committed,
 		},
 		Cluster: b, MaxMessageBytes: int(values.MaxMessageBytes), Flush: flushPolicy(values), FlushApart: true, ScrubApart: true,
 		ChoresApart:         true,
@@ -265,10 +266,13 @@ func (b *broker) openReplica(o *opening, progress func(bytes int64) error) (*rep
 			Replica: b.cfg.NodeID, Message: fmt.Sprint(recovery.Repairs),
 		})
 	}
-	if end, committed := partition.Log().EndOffset(), b.checkpoints.highWatermark(o.topic, o.id.Index); end < committed && b.isEligible(b.image(), o.id) {
-		b.logger.Error("a log ends below its high watermark: the volume has lost records, and this node leads nothing before it has caught up",
+	// Under flush: Always a follower may know of a high watermark beyond what it has flushed, and never answered for that.
+	if end := partition.Log().EndOffset(); end < committed && b.lifecycle.previousEpoch >= 0 && !flushPolicy(values).Always {
+		// The volume has lost its page cache though the machine ran on, so any other log may lack its end too.
+		b.logger.Error("a log ends below its high watermark: the node starts anew, as one whose machine died",
 			"topic", o.topic, "index", o.id.Index, "end", end, "highWatermark", committed)
-		b.lifecycle.foundShort(o.id)
+		b.keptEpoch.forget()
+		b.stop(errComeBack)
 	}
 	return newReplica(b, o.topic, o.dir, partition), nil
 }

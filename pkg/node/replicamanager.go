@@ -87,12 +87,6 @@ func (b *broker) isAssigned(image *metadata.Image, id ident.TopicPartition) bool
 	return ok && slices.Contains(state.Replicas, b.cfg.NodeID)
 }
 
-// isEligible says whether the image has this node in the partition's ELR.
-func (b *broker) isEligible(image *metadata.Image, id ident.TopicPartition) bool {
-	state, ok := image.Partition(id)
-	return ok && slices.Contains(state.ELR, b.cfg.NodeID)
-}
-
 // applyPartition makes what this node does for one partition what the image says.
 func (b *broker) applyPartition(image *metadata.Image, id ident.TopicPartition) {
 	topic, exists := image.TopicByID(id.Topic)

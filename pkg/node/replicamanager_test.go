@@ -299,7 +299,7 @@ func TestCheckpointsAreLoweredBeforeATruncation(t *testing.T) {
 	}
 	for file, want := range map[string][2]ident.Offset{
 		log.RecoveryPointCheckpointFile: {8, 0}, log.CleanerCheckpointFile: {8, 0},
-		log.LogStartCheckpointFile: {7, 3}, log.HighWatermarkCheckpointFile: {9, 9},
+		log.LogStartCheckpointFile: {7, 3}, log.HighWatermarkCheckpointFile: {8, 0},
 	} {
 		offsets, err := log.ReadOffsetCheckpoint(fsys, testDataDir, file)
 		if got := [2]ident.Offset{offsets[log.TopicIndex{Topic: "orders"}], offsets[log.TopicIndex{Topic: "orders", Index: 1}]}; err != nil || got != want {

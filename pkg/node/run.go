@@ -13,8 +13,9 @@ import (
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
-// errComeBack ends a node that another one in the same process follows: its data directory can be used again.
-var errComeBack = errors.New("the data directory can be used again: the node opens it anew")
+// errComeBack ends a node that another one in the same process follows: its data directory can be used again, or holds
+// less than its registration claimed.
+var errComeBack = errors.New("the node opens its data directory anew")
 
 // Run runs a node until ctx ends, and then stops it in order: leaders move away, logs are closed, the directory is
 // marked clean. It returns early, with the reason, when the node can't go on: a *VolumeError when the volume is not
@@ -50,9 +51,19 @@ func runOn(ctx context.Context, cfg Config, logger *slog.Logger, disk vfs.FS) er
 		case n.blockedBy() == nil:
 			return err
 		}
-		if err := n.wait(ctx, n.blockedBy()); err != nil || ctx.Err() != nil {
+		err = n.wait(ctx, n.blockedBy())
+		n.noteLoss()
+		if err != nil || ctx.Err() != nil {
 			return err
 		}
+	}
+}
+
+// noteLoss is for the end of a wait for a disk. One that was read-only could not be told before that it may have lost
+// records, and one that was full may have broken since.
+func (n *Node) noteLoss() {
+	if failure := n.dataDir.offline(); n.broker != nil && failure != nil && failure.mayHaveLost() {
+		n.broker.keptEpoch.forget()
 	}
 }
 
@@ -163,9 +174,7 @@ func (n *Node) watchDataDir(ctx context.Context) {
 	}
 	told := n.dataDir.offline() // by the broker
 	usable := n.backoff.await(ctx, n.stillOffline, n.dataDir)
-	if n.dataDir.offline().mayHaveLost() {
-		n.broker.keptEpoch.forget() // a read-only disk did not take it before, and a full one may have broken since
-	}
+	n.noteLoss()
 	if usable {
 		n.logger.Info("the data directory can be used again", "dir", n.dataDir.path)
 		n.stop(errComeBack)
