@@ -145,8 +145,8 @@ func (r *Replica) followLeader(now ident.Instant, out *Effects) {
 	if hw := min(r.fetcher.leaderHW, r.log.EndOffset()); hw > r.hw {
 		r.hw = hw
 		out.HighWatermark = true
-		r.wakeConsumers(now, out)
 	}
+	r.wakeConsumers(now, out)
 	if start := r.fetcher.leaderLogStart; start > r.log.StartOffset() && start <= r.hw {
 		out.RaiseLogStart = &start
 	}

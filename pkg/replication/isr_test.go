@@ -510,3 +510,12 @@ func TestReplicaThatIsBeingAddedIsNotMissed(t *testing.T) {
 		t.Fatal("misses a replica that is in sync")
 	}
 }
+
+func TestLeaderElectedOutOfSyncServesOnlyWhatItHasFlushed(t *testing.T) {
+	b := newBench(Config{FlushAlways: true})
+	b.follow(5, 20)
+	b.leaderSays(10, 10)
+	b.wantHW(t, 10)
+	b.step(MetadataChanged{Leader: 1, LeaderEpoch: 6, PartitionEpoch: 21, Replicas: []ident.NodeID{1, 2, 3}, ISR: []ident.NodeID{1}, MinISR: 1, Recovering: true})
+	b.wantHW(t, 0)
+}

@@ -71,6 +71,10 @@ func (r *Replica) becomeLeader(now ident.Instant, m MetadataChanged, out *Effect
 	}
 	r.role = Leader
 	r.meta = m
+	if vouched := max(r.acked(), r.log.StartOffset()); m.Recovering && r.hw > vouched {
+		// Out of sync it heard of what others had flushed. They are gone, and its own flush is still under way.
+		r.hw, out.HighWatermark = vouched, true
+	}
 	start := r.log.EndOffset()
 	if r.log.LatestEpoch() < m.LeaderEpoch {
 		epoch := m.LeaderEpoch

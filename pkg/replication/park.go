@@ -44,7 +44,16 @@ func (r *Replica) readable(p parkedFetch) ident.Offset {
 
 // consumable is up to where a consumer at an offset may read.
 func (r *Replica) consumable(from ident.Offset) ident.Offset {
-	return max(from, min(r.hw, r.log.EndOffset()))
+	return max(from, min(r.visible(), r.log.EndOffset()))
+}
+
+// visible is the high watermark for consumers. A follower's own may stem from before an unclean election, and cover records
+// that its leader has and has not committed again.
+func (r *Replica) visible() ident.Offset {
+	if r.role == Follower {
+		return min(r.hw, r.fetcher.leaderHW)
+	}
+	return r.hw
 }
 
 // startsHigher says whether this log starts above that of the follower that waits.

@@ -59,7 +59,7 @@ func (r *Replica) serveAsFollower(f Fetch, a *FetchAnswer) {
 	if a.Code != None {
 		return
 	}
-	a.LogStart, a.HighWatermark = r.log.StartOffset(), r.hw
+	a.LogStart, a.HighWatermark = r.log.StartOffset(), r.visible()
 	if a.Diverging == NoEpochEnd && !a.Redirect {
 		a.Below = r.consumable(f.Offset)
 		if r.cfg.Mutant == FollowerServesAll {

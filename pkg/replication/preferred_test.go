@@ -225,7 +225,7 @@ func TestFollowerThatServesConsumersHearsOfTheHighWatermarkAtOnce(t *testing.T) 
 	}
 }
 
-// Whatever happens to a replica, consumers read below its high watermark alone, and what one of them read below a
+// Whatever happens to a replica, consumers read below its high watermark and its leader's alone, and what one of them read below a
 // high watermark is below all later ones unless the log was cut.
 func TestConsumersReadCommittedRecordsAlone(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
@@ -233,11 +233,15 @@ func TestConsumersReadCommittedRecordsAlone(t *testing.T) {
 		b.racks("a", "b", "c")
 		epoch, change := ident.Epoch(5), int32(20)
 		b.follow(epoch, change)
+		said := ident.Offset(0) // last, by its leader
 		read := func(t *rapid.T) {
 			asked := epoch - ident.Epoch(rapid.SampledFrom([]int{0, 0, 0, 1, -1}).Draw(t, "behind"))
 			offset := ident.Offset(rapid.IntRange(0, int(b.log.end)+2).Draw(t, "offset"))
 			a := b.consume(asked, offset, rapid.SampledFrom([]string{"", "a", "b", "c"}).Draw(t, "rack"))
 			hw := b.r.HighWatermark()
+			if b.r.Role() == Follower {
+				hw = min(hw, said)
+			}
 			switch {
 			case a.Code == None && asked != epoch:
 				t.Fatalf("epoch %d of %d is served", asked, epoch)
@@ -290,7 +294,9 @@ func TestConsumersReadCommittedRecordsAlone(t *testing.T) {
 				case 1, 2:
 					r.Batches = []Batch{{p.Offset, p.Offset + 4, epoch}}
 				}
-				b.step(r)
+				if b.step(r); r.Diverging == NoEpochEnd {
+					said = r.HighWatermark
+				}
 			},
 		})
 	})
