@@ -268,7 +268,7 @@ func (c *isrChecker) elected(n *isrNode, l *isrLog) {
 		return // it leads by metadata of the past; nothing can be committed by it
 	}
 	if c.rebase {
-		c.begin(l)
+		c.begin(n.replicas[c.p.index], l)
 		return
 	}
 	if len(l.entries) < len(c.truth) {
@@ -278,10 +278,13 @@ func (c *isrChecker) elected(n *isrNode, l *isrLog) {
 	c.compare(n, l, len(c.truth))
 }
 
-// begin takes what a leader after an unclean election has of what was committed.
-func (c *isrChecker) begin(l *isrLog) {
-	common := 0
-	for common < min(len(l.entries), len(c.truth)) && l.entries[common] == c.truth[common] {
+// begin takes what a leader after an unclean election has of what was committed, on its disk where that is what counts.
+func (c *isrChecker) begin(r *isrReplica, l *isrLog) {
+	common, holds := 0, len(l.entries)
+	if r.part.Core().FlushAlways() {
+		holds = int(r.part.Log().FlushedOffset())
+	}
+	for common < min(holds, len(c.truth)) && l.entries[common] == c.truth[common] {
 		common++
 	}
 	c.s.w.Trace("partition %d: %d of %d committed records are left", c.p.index, common, len(c.truth))
@@ -352,7 +355,7 @@ func (c *isrChecker) minISR(r *isrReplica, hw ident.Offset) {
 		c.s.fail("ValidEpochs: node %d goes by partition epoch %d of leader epoch %d, which was never committed", r.n.id, core.Metadata().PartitionEpoch, core.LeaderEpoch())
 		return
 	}
-	if least := state.EffectiveMinISR(isrMinISR(r.n.image, c.p)); len(state.ISR) < least {
+	if least := state.EffectiveMinISR(r.minISR); len(state.ISR) < least {
 		c.s.fail("MinISR: leader %d of partition %d moves its high watermark to %d with the ISR %v; %d are wanted", r.n.id, c.p.index, hw, state.ISR, least)
 	}
 }

@@ -131,7 +131,8 @@ func (n *isrNode) applyPartition(p *isrPartition) {
 	}
 	r.part.SetFlushPolicy(n.now(), n.flushPolicy(p))
 	r.settle() // the checker looks at what the old leadership has committed by it
-	r.part.ApplyMetadata(n.now(), metadataOf(state, state.EffectiveMinISR(isrMinISR(n.image, p))))
+	r.minISR = isrMinISR(n.image, p)
+	r.part.ApplyMetadata(n.now(), metadataOf(state, state.EffectiveMinISR(r.minISR)))
 	r.settle()
 }
 

@@ -18,6 +18,7 @@ type isrReplica struct {
 	p *isrPartition
 
 	part     *exec.Partition
+	minISR   int // of its topic, as it was told last: its node may know of a newer one a step earlier
 	out      exec.Output
 	timer    *Timer
 	fetchNo  int  // names the fetch under way

@@ -109,6 +109,9 @@ func (s *isrSim) rotOver(p *isrPartition) {
 	if r.part.Core().Damage() != (replication.DamageChanged{}) || lostIn(state, n.id) {
 		return
 	}
+	if n.points[p.index].logStart < r.part.Log().StartOffset() {
+		return // what is deleted, damaged or not, is there again after a crash until the checkpoint says so
+	}
 	// A copy that was damaged counts again when it has joined the ISR.
 	if rot.known && slices.Contains(state.ISR, n.id) || !rot.known && r.passes > rot.passes+1 {
 		p.rotten = nil

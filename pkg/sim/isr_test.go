@@ -51,7 +51,11 @@ func TestISRHolds(t *testing.T) {
 // Schedules that once failed. A change of what a seed draws makes them ordinary ones.
 func TestISRSchedulesThatOnceFailed(t *testing.T) {
 	for seed, what := range map[uint64]string{
-		133756200382: "the min ISR was lowered to 1 while a node without its disk was the last in sync, which nothing survives",
+		133756200382:    "the min ISR was lowered to 1 while a node without its disk was the last in sync, which nothing survives",
+		251913805822560: "after two unclean elections a follower served what its leader had not committed again",
+		7000030693:      "a leader that was elected out of sync under flush: Always served what it had not flushed",
+		7000001114:      "the checker went by a min ISR that the replica had not been told yet",
+		7000008919:      "damaged records were deleted, and back after a crash before the checkpoint",
 	} {
 		if r := RunISR(ISROptions{Seed: seed}); r.Violation != "" {
 			t.Errorf("seed %d (%s): %s", seed, what, r.Violation)
