@@ -16,8 +16,8 @@ type Event interface{ event() }
 // Tick says that time has passed; every other event does so as well.
 type Tick struct{}
 
-// MetadataChanged is the partition as a committed metadata record has it. The same state may come again (it
-// changes nothing then but MinISR); one with a lower partition epoch than the known one is ignored.
+// MetadataChanged is the partition as a committed metadata record has it. The same state may come again, or an
+// earlier one of the same leader epoch: it changes nothing then but MinISR. One of an earlier leader epoch is ignored.
 type MetadataChanged struct {
 	Leader         ident.NodeID // ident.NoNode: nobody leads
 	LeaderEpoch    ident.Epoch

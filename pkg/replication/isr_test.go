@@ -519,3 +519,14 @@ func TestLeaderElectedOutOfSyncServesOnlyWhatItHasFlushed(t *testing.T) {
 	b.step(MetadataChanged{Leader: 1, LeaderEpoch: 6, PartitionEpoch: 21, Replicas: []ident.NodeID{1, 2, 3}, ISR: []ident.NodeID{1}, MinISR: 1, Recovering: true})
 	b.wantHW(t, 0)
 }
+
+func TestMinISRCountsThoughItComesWithAnISRThatAnAnswerHasOvertaken(t *testing.T) {
+	b := newBench(Config{})
+	b.lead(1, 1)
+	b.fetch(2, 0)
+	b.accept()
+	b.lead(3, 1)
+	if m := b.r.Metadata(); m.MinISR != 3 || len(m.ISR) != 2 {
+		t.Fatalf("state is %+v", m)
+	}
+}

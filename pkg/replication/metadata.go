@@ -8,11 +8,13 @@ import (
 
 // metadataChanged takes over a committed state of the partition.
 func (r *Replica) metadataChanged(now ident.Instant, m MetadataChanged, out *Effects) {
-	if r.role == Gone || m.PartitionEpoch < r.meta.PartitionEpoch || m.LeaderEpoch < r.meta.LeaderEpoch {
+	switch {
+	case r.role == Gone || m.LeaderEpoch < r.meta.LeaderEpoch:
 		return
-	}
-	if m.PartitionEpoch == r.meta.PartitionEpoch && m.LeaderEpoch == r.meta.LeaderEpoch {
-		r.minISRChanged(now, m.MinISR, out)
+	case m.LeaderEpoch == r.meta.LeaderEpoch && m.PartitionEpoch <= r.meta.PartitionEpoch:
+		r.minISRChanged(now, m.MinISR, out) // also where the controller's answer has brought a later ISR already
+		return
+	case m.PartitionEpoch < r.meta.PartitionEpoch:
 		return
 	}
 	if r.role == Failed {
