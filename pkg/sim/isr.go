@@ -80,6 +80,8 @@ type isrPartition struct {
 	rotten  *isrRot // nil: all records are whole
 	// forgot are the nodes that have lost records and have not joined the ISR again, with the life that had them.
 	forgot map[ident.NodeID]ident.UUID
+	// tracked says that ISR and ELR name all who hold what is committed. Who left before there was an ELR is in neither.
+	tracked bool
 	// asked is when its last reassignment was asked for: it may take effect for a while from then on.
 	asked ident.Instant
 }

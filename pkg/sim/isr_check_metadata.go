@@ -46,6 +46,7 @@ func (c *clusterChecker) committed(before, image *metadata.Image) {
 			p.check.committed(old, now, image)
 		}
 		c.members(p, now, image)
+		p.tracked = image.ELR() && (p.tracked || len(now.ISR) > 1)
 	}
 	s.flushCommitted()
 	if s.lost != nil && !s.fragile() {

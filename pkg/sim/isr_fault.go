@@ -212,6 +212,9 @@ func (s *isrSim) mayForget(n *isrNode) bool {
 		if !slices.Contains(state.Replicas, n.id) && !n.hasDirectory(p) {
 			continue
 		}
+		if s.image.ELR() && !p.tracked {
+			return false
+		}
 		if p.rotten != nil && p.rotten.node != n {
 			return false // a damaged copy is one less, too
 		}

@@ -85,6 +85,7 @@ func (n *isrNode) serveFetch(index int, f exec.Fetch, reply func(exec.FetchResul
 // answer evaluates a fetch that was woken and answers it in any case.
 func (r *isrReplica) answer(f exec.Fetch, reply func(exec.FetchResult, []byte)) {
 	res := r.read(f)
+	r.p.check.stepped(r) // with any event a timer may move the high watermark, below which the next one that is woken reads
 	reply(res.FetchResult, res.records)
 }
 

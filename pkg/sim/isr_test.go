@@ -56,6 +56,9 @@ func TestISRSchedulesThatOnceFailed(t *testing.T) {
 		7000030693:      "a leader that was elected out of sync under flush: Always served what it had not flushed",
 		7000001114:      "the checker went by a min ISR that the replica had not been told yet",
 		7000008919:      "damaged records were deleted, and back after a crash before the checkpoint",
+		7000016859:      "a leader that was ahead of metadata by the controller's answer dropped a higher min ISR",
+		8000020636:      "the checker had not seen the high watermark move between two fetches that were woken together",
+		8000037474:      "ELR was turned on under an ISR of one, whose machine then died",
 	} {
 		if r := RunISR(ISROptions{Seed: seed}); r.Violation != "" {
 			t.Errorf("seed %d (%s): %s", seed, what, r.Violation)
