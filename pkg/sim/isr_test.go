@@ -59,6 +59,7 @@ func TestISRSchedulesThatOnceFailed(t *testing.T) {
 		7000016859:      "a leader that was ahead of metadata by the controller's answer dropped a higher min ISR",
 		8000020636:      "the checker had not seen the high watermark move between two fetches that were woken together",
 		8000037474:      "ELR was turned on under an ISR of one, whose machine then died",
+		9000013409:      "a proposal was refused at the instant of a deadline, which the checker took for a hot loop",
 	} {
 		if r := RunISR(ISROptions{Seed: seed}); r.Violation != "" {
 			t.Errorf("seed %d (%s): %s", seed, what, r.Violation)

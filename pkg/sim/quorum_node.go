@@ -204,7 +204,8 @@ func (n *quorumNode) do(what string, f func(now ident.Instant) error) {
 	if n.q == nil {
 		return
 	}
-	if n.q.NextDeadline() <= n.now() {
+	// Another turn may come at the very instant of a deadline, before its timer, and be refused without a step.
+	if due := n.q.NextDeadline(); due < n.now() || due == n.now() && what == "tick" {
 		n.s.check.fail("Timers: node %d (%s) wants to be woken at once, again and again", n.id, n.q.Core().Role())
 		return
 	}
