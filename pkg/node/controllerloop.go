@@ -135,6 +135,11 @@ func (c *controllerLoop) stop() {
 
 // handle decides a request; send gets the answer, once.
 func (c *controllerLoop) handle(request kmsg.Request, send func(kmsg.Response)) {
+	c.decide(request, func(response kmsg.Response, _ bool) { send(response) })
+}
+
+// decide is handle for a caller that has to know whether the request may be repeated.
+func (c *controllerLoop) decide(request kmsg.Request, send exec.Send) {
 	if heartbeat, ok := request.(*kmsg.BrokerHeartbeatRequest); ok {
 		// It counts from now on, however long it waits in the queue.
 		id := ident.NodeID(heartbeat.BrokerID)
@@ -151,7 +156,7 @@ func (c *controllerLoop) handle(request kmsg.Request, send func(kmsg.Response)) 
 		c.exec.Handle(c.clock.now(), request, send)
 	})
 	if !queued {
-		send(exec.NotController(request))
+		send(exec.NotController(request), false)
 	}
 }
 

@@ -124,7 +124,13 @@ func (h *controllerRouter) envelope(req *wire.Request, body *kmsg.EnvelopeReques
 			req.Reply(resp)
 			return
 		}
-		h.controller.handle(inner, answer)
+		h.controller.decide(inner, func(decided kmsg.Response, inDoubt bool) {
+			if inDoubt { // for the client: repeated behind its back, a CreateTopics would be told that its own topic exists
+				embedded.Reply(decided)
+				return
+			}
+			answer(decided)
+		})
 	}
 }
 

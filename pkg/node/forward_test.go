@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/node/exec"
+	"github.com/highwater-io/highwater/pkg/quorum/raft"
 	"github.com/highwater-io/highwater/pkg/vfs"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
@@ -113,5 +114,31 @@ func TestForwardedRequestWithoutAControllerIsAnsweredInTime(t *testing.T) {
 	cancel()
 	for req := range forwardedRequests() {
 		<-b.ask(gone, b.forward, req)
+	}
+}
+
+// A data node repeats a request whose envelope says NOT_CONTROLLER.
+func TestRequestThatAFormerControllerHasAppendedIsNotRepeated(t *testing.T) {
+	l := newLoopTest(t)
+	l.lead(3)
+	l.ask(l.registration(0))
+	router, b := &controllerRouter{controller: l.controllerLoop}, &testBroker{t: t}
+	forward := func() chan kmsg.Response {
+		body := kmsg.NewPtrUnregisterBrokerRequest()
+		envelope := wire.NewEnvelope(wire.Header{Key: body.Key()}, body, wire.Anonymous, nil)
+		return b.ask(t.Context(), func(r *wire.Request) { router.envelope(r, envelope) }, envelope)
+	}
+	appended, refused := forward(), forward() // the second finds no such broker, and writes nothing
+	l.mustWait(appended)
+	l.leadership(raft.Leadership{Leader: 1001, Epoch: 4})
+
+	outer, inner := (<-appended).(*kmsg.EnvelopeResponse), kmsg.NewPtrUnregisterBrokerResponse()
+	if _, err := wire.ParseResponse(outer.ResponseData, inner); err != nil || outer.ErrorCode != 0 || inner.ErrorCode != kerr.NotController.Code {
+		t.Errorf("appended: the envelope says %d, the answer in it %d, %v", outer.ErrorCode, inner.ErrorCode, err)
+	}
+	for what, answers := range map[string]chan kmsg.Response{"without records": refused, "too late": forward()} {
+		if code := (<-answers).(*kmsg.EnvelopeResponse).ErrorCode; code != kerr.NotController.Code {
+			t.Errorf("%s: the envelope says %d", what, code)
+		}
 	}
 }

@@ -108,7 +108,7 @@ func (c *isrController) handle(req kmsg.Request, send func(kmsg.Response)) {
 			c.sessions.heard(c, at, ident.NodeID(heartbeat.BrokerID), heartbeat.BrokerEpoch)
 			c.x.Core().Contact(at, ident.NodeID(heartbeat.BrokerID), heartbeat.BrokerEpoch)
 		}
-		c.x.Handle(c.n.now(), req, send)
+		c.x.Handle(c.n.now(), req, func(resp kmsg.Response, _ bool) { send(resp) })
 		if r, ok := req.(*kmsg.BrokerRegistrationRequest); ok && c.x.Core().Active() {
 			if b, ok := c.x.Appended().Broker(ident.NodeID(r.BrokerID)); ok && b.Incarnation == r.IncarnationID {
 				c.sessions.heard(c, c.n.now(), b.ID, b.Epoch) // another copy of it is a word of that life too

@@ -53,11 +53,16 @@ type Controller struct {
 	waiting     []waitingAnswer // in the order of their offsets, all of them above committedTo
 }
 
+// Send takes the answer to a request. inDoubt comes with a NOT_CONTROLLER for one whose records may be in the log: the next
+// leader may commit them, so whoever repeats the request may have it carried out twice.
+type Send func(response kmsg.Response, inDoubt bool)
+
 // waitingAnswer waits for its commit; NOT_CONTROLLER is sent in its place when the leadership ends before.
 type waitingAnswer struct {
 	offset   ident.Offset
 	response kmsg.Response
-	send     func(kmsg.Response)
+	send     Send
+	wrote    bool // records of its own
 	request  kmsg.Request
 }
 
@@ -86,19 +91,19 @@ func (c *Controller) CommittedTo() ident.Offset { return c.committedTo }
 func (c *Controller) NextDeadline() ident.Instant { return c.core.NextDeadline() }
 
 // Handle decides a request; send gets the answer, once.
-func (c *Controller) Handle(now ident.Instant, request kmsg.Request, send func(kmsg.Response)) {
+func (c *Controller) Handle(now ident.Instant, request kmsg.Request, send Send) {
 	for {
 		decision, ok := c.core.Handle(now, request)
 		if !ok {
-			send(NotController(request))
+			send(NotController(request), false)
 			return
 		}
 		switch err := c.append(decision); {
 		case err == nil:
-			c.await(waitingAnswer{offset: decision.CommitOffset, response: decision.Response, send: send, request: request})
+			c.await(waitingAnswer{offset: decision.CommitOffset, response: decision.Response, send: send, wrote: len(decision.Records) > 0, request: request})
 			return
 		case !c.decideAnew(err):
-			send(NotController(request))
+			send(NotController(request), !errors.Is(err, raft.ErrNotLeader))
 			return
 		}
 	}
@@ -156,7 +161,7 @@ func (c *Controller) append(decision controller.Decision) error {
 // await sends the answer when what it rests on is committed: now, if nothing new is below it.
 func (c *Controller) await(a waitingAnswer) {
 	if !c.core.Active() || a.offset <= c.committedTo {
-		a.send(a.response)
+		a.send(a.response, false)
 		return
 	}
 	c.waiting = append(c.waiting, a)
@@ -167,7 +172,7 @@ func (c *Controller) Committed(highWatermark ident.Offset) {
 	c.committedTo = max(c.committedTo, highWatermark)
 	n := 0
 	for n < len(c.waiting) && c.waiting[n].offset <= c.committedTo {
-		c.waiting[n].send(c.waiting[n].response)
+		c.waiting[n].send(c.waiting[n].response, false)
 		c.waiting[n] = waitingAnswer{}
 		n++
 	}
@@ -221,7 +226,7 @@ func (c *Controller) Stop() {
 func (c *Controller) resigned() {
 	c.core.Resign()
 	for _, a := range c.waiting {
-		a.send(NotController(a.request))
+		a.send(NotController(a.request), a.wrote)
 	}
 	c.waiting = nil
 }
