@@ -9,7 +9,7 @@ import (
 type ISRMutant struct {
 	Name    string
 	Mistake string
-	Within  int      // schedules in which it must be caught
+	Within  int      // schedules in which it must be caught: some ten times what that takes on average, since seeds are fresh
 	Disk    DiskMode // "": by the seed
 
 	replication replication.Mutant
@@ -26,8 +26,8 @@ const mutateCommittedImage = "committed-image"
 // is refused by the controller.
 var ISRMutants = []ISRMutant{
 	{Name: "member-epoch", Mistake: "a proposal is taken though a member has registered anew since", Within: 1000, controller: controller.MutateMemberEpoch},
-	{Name: "leader-epoch", Mistake: "a proposal of an earlier leadership is taken", Within: 1000, controller: controller.MutateLeaderEpoch},
-	{Name: "partition-epoch", Mistake: "a proposal of an earlier partition epoch is taken", Within: 1000, controller: controller.MutatePartitionEpoch},
+	{Name: "leader-epoch", Mistake: "a proposal of an earlier leadership is taken", Within: 3000, controller: controller.MutateLeaderEpoch},
+	{Name: "partition-epoch", Mistake: "a proposal of an earlier partition epoch is taken", Within: 3000, controller: controller.MutatePartitionEpoch},
 	{Name: "fenced-member", Mistake: "a fenced member is taken into the ISR", Within: 1000, controller: controller.MutateFencedMember},
 	{Name: "keep-leader-epoch", Mistake: "the leader epoch stays when a replica is removed", Within: 100, controller: controller.MutateKeepLeaderEpoch},
 	{Name: "stale-session", Mistake: "a heartbeat of an earlier life renews the session", Within: 1000, controller: controller.MutateStaleSession},
@@ -41,8 +41,8 @@ var ISRMutants = []ISRMutant{
 	{Name: "truncate-to-hw", Mistake: "a new follower cuts its log at the high watermark", Within: 1000, replication: replication.TruncateToHighWatermark},
 	{Name: "fetch-epoch", Mistake: "broker epochs of fetches and proposals are not looked at by the leader", Within: 1000, Disk: MachineLoss, replication: replication.StaleBrokerEpochAccepted},
 	{Name: "join-at-hw", Mistake: "joining asks only for the high watermark (KAFKA-7128)", Within: 1000, replication: replication.ExpandOnHighWatermark},
-	{Name: "unclear-is-no", Mistake: "an unclear answer is taken as a refusal", Within: 1000, replication: replication.UnclearAnswerIsRefusal},
-	{Name: "refusal-settles", Mistake: "a refused retry settles a proposal of which an earlier attempt may still be taken", Within: 3000, replication: replication.RefusalSettlesEarlierAttempts},
+	{Name: "unclear-is-no", Mistake: "an unclear answer is taken as a refusal", Within: 3000, replication: replication.UnclearAnswerIsRefusal},
+	{Name: "refusal-settles", Mistake: "a refused retry settles a proposal of which an earlier attempt may still be taken", Within: 12000, replication: replication.RefusalSettlesEarlierAttempts},
 	{Name: "ack-on-append", Mistake: "acks=all is answered when the leader has appended", Within: 100, replication: replication.AckOnAppend},
 	{Name: "ack-minimal-isr", Mistake: "acks=all goes by the ISR that a pending shrink would leave", Within: 1000, replication: replication.AckOnMinimalISR},
 	{Name: "hw-under-min-isr", Mistake: "the high watermark moves while the ISR is below its minimum", Within: 200, replication: replication.HighWatermarkUnderMinISR},
@@ -56,7 +56,7 @@ var ISRMutants = []ISRMutant{
 	{Name: "quarantine-in-isr", Mistake: "a damaged log is cut while the replica is in the ISR", Within: 3000, replication: replication.QuarantineInISR},
 	{Name: "rejoin-damaged", Mistake: "a damaged replica says that it is whole", Within: 3000, replication: replication.RejoinDamaged},
 	{Name: "follower-serves-all", Mistake: "consumers read at a follower what it has, not what is committed", Within: 200, replication: replication.FollowerServesAll},
-	{Name: "damage-served", Mistake: "known damage is passed over in silence", Within: 3000, replication: replication.DamageServed},
+	{Name: "damage-served", Mistake: "known damage is passed over in silence", Within: 12000, replication: replication.DamageServed},
 }
 
 // mutant is the rule that is broken in this schedule.

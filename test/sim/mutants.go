@@ -53,7 +53,7 @@ func (p *proof) hunt(only []string) int {
 			fmt.Printf("  SURVIVED %-20s %s: not caught within %d schedules\n", m.name, m.mistake, m.within)
 			continue
 		}
-		fmt.Printf("  caught   %-20s by %-27s schedule %4d of at most %4d: %s\n           %s\n", m.name, sim.InvariantOf(violation), n, m.within, m.mistake, m.replay(seed))
+		fmt.Printf("  caught   %-20s by %-27s schedule %5d of at most %5d: %s\n           %s\n", m.name, sim.InvariantOf(violation), n, m.within, m.mistake, m.replay(seed))
 	}
 	fmt.Printf("sim: %d of %d mutants caught in %s\n", tried-survivors, tried, time.Since(started).Round(time.Second))
 	if survivors > 0 || tried == 0 {
