@@ -13,7 +13,7 @@ import (
 //	ValidControllerState  nobody is in an ISR who is fenced or shutting down, but for the last one where nobody leads
 //	ValidISR              the ISR and the ELR are apart and within the replicas; the leader is in the ISR; only who may joins
 //	ValidEpochs           epochs only rise, the leader epoch with each change of the leader and each replica that leaves
-//	ValidReassignment     replicas leave when all that stay are in sync
+//	ValidReassignment     replicas leave when all that stay are in sync; a move that is given up leaves min ISR whole copies
 //	ValidLeader           a leader was in the ISR or the ELR, or the election is marked unclean and was allowed
 //	UncleanExclusion      a life of a node that may have lost records is in no ISR before it has joined again
 type clusterChecker struct {
@@ -134,6 +134,7 @@ func (c *isrChecker) committed(before, p *metadata.Partition, image *metadata.Im
 	}
 	c.epochs(before, p)
 	c.replaced(before, p)
+	c.givenUp(before, p, image)
 	c.leader(before, p)
 	c.tally(before, p, image)
 	c.returns(before, p)
@@ -166,6 +167,20 @@ func (c *isrChecker) replaced(before, p *metadata.Partition) {
 				c.s.fail("ValidReassignment: node %d leaves the replicas of partition %d, and of those that stay, %v, node %d is not in sync", id, c.p.index, p.Replicas, stays)
 				return
 			}
+		}
+	}
+}
+
+// givenUp: a replica that was being added and holds all that is committed is dropped only while enough others do. The
+// loss itself would show only when their machines die next, which few schedules bring about.
+func (c *isrChecker) givenUp(before, p *metadata.Partition, image *metadata.Image) {
+	whole := slices.Concat(p.ISR, p.ELR)
+	if c.p.unclean || len(whole) >= min(isrMinISR(image, c.p), len(p.Replicas)-len(p.Adding)) {
+		return
+	}
+	for _, id := range slices.Concat(before.ISR, before.ELR) {
+		if slices.Contains(before.Adding, id) && !slices.Contains(p.Replicas, id) {
+			c.s.fail("ValidReassignment: node %d is dropped from partition %d, and only %v hold what is committed", id, c.p.index, whole)
 		}
 	}
 }
