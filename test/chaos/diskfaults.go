@@ -58,6 +58,9 @@ func (c *chaos) openDisks(ctx context.Context) error {
 			return err
 		}
 	}
+	if c.unsafe { // nothing is filled, and every disk is to be set back
+		return nil
+	}
 	if c.disks.cannot = loopvolume.Usable(ctx); c.disks.cannot != nil {
 		return nil
 	}
@@ -205,8 +208,20 @@ func (p *player) again(pod string) error {
 }
 
 // oldDisk gives a node back what its disk held some time ago: its log is shorter than what it has acknowledged since.
-func (p *player) oldDisk() error {
-	pod := p.victim()
+func (p *player) oldDisk() error { return p.setBack(p.victim()) }
+
+// onlyCopies sets back the disk of every node in turn, where each holds the only copy of its partitions. Drawn nodes
+// might all miss the small topic.
+func (p *player) onlyCopies() error {
+	for _, pod := range p.dataPods {
+		if err := p.setBack(pod); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p *player) setBack(pod string) error {
 	p.note("%s", pod)
 	if p.harsh {
 		if err := p.again(pod); err != nil {

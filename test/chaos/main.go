@@ -43,7 +43,8 @@ func main() {
 	p := &devcluster.Proof{Name: "chaos", Samples: "test/chaos/cluster", Options: devcluster.Options{MaxBackoff: 2 * time.Second}}
 	p.Ready = func(context.Context) (err error) {
 		if c.unsafe {
-			p.Samples, *faults = "test/chaos/unsafe", "old-disk"
+			p.Samples, c.chosen = "test/chaos/unsafe", []kind{{name: "old-disk", loss: true, play: (*player).onlyCopies}}
+			return nil
 		}
 		c.chosen, err = choose(*faults)
 		return err
