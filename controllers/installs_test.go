@@ -112,7 +112,7 @@ var _ = Describe("The install of a metadata snapshot", func() {
 			f.cluster.Begin(1)
 			f.cluster.Tell(1, start(second), end(second), current)
 		})
-		Expect(f.cluster.Acknowledged(1)).To(BeEquivalentTo(2))
+		Eventually(f.cluster.Acknowledged).WithArguments(ident.NodeID(1)).Should(BeEquivalentTo(2))
 		f.silent(ctx, f.cluster.StartOperator)
 	})
 
@@ -126,7 +126,7 @@ var _ = Describe("The install of a metadata snapshot", func() {
 		expire(ctx)
 		f.cluster.Deafen(false)
 		f.silent(ctx, f.cluster.StartOperator)
-		Expect(f.cluster.Acknowledged(1)).To(BeEquivalentTo(3))
+		Eventually(f.cluster.Acknowledged).WithArguments(ident.NodeID(1)).Should(BeEquivalentTo(3))
 
 		By("another one is another one, also of a voter")
 		install = ident.UUID{0: 0xac, 15: 200}
@@ -134,6 +134,18 @@ var _ = Describe("The install of a metadata snapshot", func() {
 		f.cluster.Tell(1001, start(second), end(second), current)
 		Eventually(told(ctx, hwv1alpha1.EventSnapshotInstalled)).Should(ConsistOf(HavePrefix("node 1 "), HavePrefix("node 1001 (pod logs-1001) ")))
 		Expect(told(ctx, hwv1alpha1.EventSnapshotInstallStarted)()).To(HaveLen(2))
+	})
+
+	It("goes on when a node that starts tells the end of an earlier one again", func(ctx SpecContext) {
+		later := start(second)
+		later.Install = ident.UUID{0: 0xad, 15: 200}
+		f.cluster.Deafen(true)
+		f.cluster.Tell(1, start(first), end(first), behind, later)
+		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetSnapshotInstalling, metav1.ConditionTrue, hwv1alpha1.ReasonInstalling)
+		f.silent(ctx, func() {
+			f.cluster.Begin(1)
+			f.cluster.Tell(1, start(first), end(first))
+		})
 	})
 
 	It("that fails says why, once for each reason, and goes on", func(ctx SpecContext) {

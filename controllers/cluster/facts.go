@@ -42,10 +42,20 @@ func NewFactBook() *FactBook {
 	return &FactBook{facts: map[ident.TopicPartition][]nodefact.Fact{}, disks: newDisks(), copies: newCopies(), slow: map[ident.NodeID]nodefact.Fact{}, metadata: map[ident.NodeID]*NodeMetadata{}, opened: map[ident.NodeID]ident.UUID{}}
 }
 
-// Add keeps a fact that a node told in one of its incarnations, and says whether it is one that somebody may wait for.
-func (b *FactBook) Add(node ident.NodeID, incarnation ident.UUID, f nodefact.Fact) bool {
+// Add keeps the facts that a node told with one answer, in one of its incarnations, and says whether somebody may wait
+// for any of them. Readers see all of them or none: an operator that starts is told the node's past, and a part of that
+// (the start of an install without its end) would be shown as the present.
+func (b *FactBook) Add(node ident.NodeID, incarnation ident.UUID, facts ...nodefact.Fact) (news bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	for _, f := range facts {
+		news = b.add(node, incarnation, f) || news
+	}
+	return news
+}
+
+// add keeps one fact. The lock is held.
+func (b *FactBook) add(node ident.NodeID, incarnation ident.UUID, f nodefact.Fact) bool {
 	switch f.Kind {
 	case nodefact.ISRChange:
 		b.addISRChange(f)

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"time"
 
@@ -36,7 +37,8 @@ type factReader struct {
 	began func(incarnation ident.UUID)
 	// opened is told of the directory that the node has, with each answer.
 	opened func(directory ident.UUID)
-	take   func(incarnation ident.UUID, f nodefact.Fact)
+	// take is given the new facts of an answer together.
+	take func(incarnation ident.UUID, facts []nodefact.Fact)
 	// settled is told of what the node has still to delete, after the facts of each answer.
 	settled func(asOf ident.Offset, left []nodefact.Leftover)
 
@@ -110,11 +112,9 @@ func (r *factReader) read(ctx context.Context) error {
 		}
 	}
 	r.opened(page.DirectoryID)
-	for _, fact := range page.Facts {
-		if fact.Seq > r.after {
-			r.after = fact.Seq
-			r.take(page.Incarnation, fact)
-		}
+	if facts := slices.DeleteFunc(page.Facts, func(f nodefact.Fact) bool { return f.Seq <= r.after }); len(facts) > 0 {
+		r.after = facts[len(facts)-1].Seq
+		r.take(page.Incarnation, facts)
 	}
 	r.settled(page.MetadataOffset, page.Leftovers)
 	return nil

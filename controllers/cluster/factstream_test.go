@@ -67,8 +67,12 @@ func TestFactReaderResumesAndBeginsAnewWithAnotherProcess(t *testing.T) {
 				got = append(got, fmt.Sprintf("%d/%d", asOf, len(left)))
 			}
 		},
-		take: func(incarnation ident.UUID, f nodefact.Fact) {
-			got = append(got, strconv.Itoa(int(incarnation[0]))+"/"+strconv.FormatInt(f.Seq, 10))
+		take: func(incarnation ident.UUID, facts []nodefact.Fact) {
+			var seqs []int64
+			for _, f := range facts {
+				seqs = append(seqs, f.Seq)
+			}
+			got = append(got, fmt.Sprintf("%d/%v", incarnation[0], seqs))
 		},
 	}
 	read := func(want string) {
@@ -82,10 +86,10 @@ func TestFactReaderResumesAndBeginsAnewWithAnotherProcess(t *testing.T) {
 		}
 	}
 	node.become(1, 2)
-	read("began/1 1/1 1/2")
+	read("began/1 1/[1 2]")
 	read("")
 	node.become(1, 3)
-	read("1/3")
+	read("1/[3]")
 	node.mu.Lock()
 	node.asOf, node.left = 7, []nodefact.Leftover{{}}
 	node.mu.Unlock()
@@ -96,7 +100,7 @@ func TestFactReaderResumesAndBeginsAnewWithAnotherProcess(t *testing.T) {
 	// Another process with more facts than were read of the first: what lies below the old number must not be missed.
 	node.become(2, 5)
 	read("began/2")
-	read("2/1 2/2 2/3 2/4 2/5")
+	read("2/[1 2 3 4 5]")
 
 	node.mu.Lock()
 	node.broken = true

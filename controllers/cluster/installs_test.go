@@ -128,3 +128,22 @@ func TestFailuresAreKeptByReasonTheNewestLast(t *testing.T) {
 		t.Error(diff)
 	}
 }
+
+func TestNobodyReadsAPartOfWhatANodeToldAtOnce(t *testing.T) {
+	past := []nodefact.Fact{installFact(nodefact.SnapshotInstallStarted, 1, 1)}
+	for seq := range int64(4000) {
+		past = append(past, installFact(nodefact.SnapshotInstallProgress, 1, 2+seq))
+	}
+	past = append(past, installFact(nodefact.SnapshotInstalled, 1, 4002))
+	for range 50 {
+		book := cluster.NewFactBook()
+		go book.Add(3, life, past...)
+		var read cluster.NodeMetadata
+		for len(read.Installs) == 0 {
+			read = book.Metadata(3)
+		}
+		if read.UnderWay() != nil {
+			t.Fatal("an install that was told with its end is read as under way")
+		}
+	}
+}

@@ -113,7 +113,7 @@ func (l *live) listenTo(node ident.NodeID, address string) *teller {
 				l.notify(Change{ReplicaSet: l.replicaSet})
 			}
 		},
-		take: func(incarnation ident.UUID, f nodefact.Fact) { l.takeFact(node, incarnation, f) },
+		take: func(incarnation ident.UUID, facts []nodefact.Fact) { l.takeFacts(node, incarnation, facts) },
 		settled: func(asOf ident.Offset, left []nodefact.Leftover) {
 			for _, partition := range l.facts.Settled(node, asOf, left) {
 				l.concerns(partition.Topic)
@@ -301,19 +301,20 @@ func (f *following) stateChanged(s observer.State) {
 	l.notify(Change{ReplicaSet: l.replicaSet, Everything: true})
 }
 
-func (l *live) takeFact(node ident.NodeID, incarnation ident.UUID, fact nodefact.Fact) {
-	if !l.facts.Add(node, incarnation, fact) {
+func (l *live) takeFacts(node ident.NodeID, incarnation ident.UUID, facts []nodefact.Fact) {
+	if !l.facts.Add(node, incarnation, facts...) {
 		return
 	}
-	switch {
-	case fact.Kind == nodefact.LogDirOffline:
-		l.notify(Change{ReplicaSet: l.replicaSet, Everything: true})
-		return
-	case fact.TopicID.IsZero(): // of the node alone: no Partition is concerned
-		l.notify(Change{ReplicaSet: l.replicaSet})
-		return
+	for _, fact := range facts {
+		switch {
+		case fact.Kind == nodefact.LogDirOffline:
+			l.notify(Change{ReplicaSet: l.replicaSet, Everything: true})
+		case fact.TopicID.IsZero(): // of the node alone: no Partition is concerned
+			l.notify(Change{ReplicaSet: l.replicaSet})
+		default:
+			l.concerns(fact.TopicID)
+		}
 	}
-	l.concerns(fact.TopicID)
 }
 
 // concerns tells those who ask for a topic that something changed.

@@ -1,6 +1,7 @@
 package clustertest
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/highwater-io/highwater/controllers/cluster"
@@ -36,7 +37,7 @@ func (c *Cluster) newBook() *cluster.FactBook {
 	return book
 }
 
-// Tell lets a node tell facts of itself, which it keeps until they are acknowledged.
+// Tell lets a node tell facts of itself with one answer, which it keeps until they are acknowledged.
 func (c *Cluster) Tell(node ident.NodeID, facts ...nodefact.Fact) {
 	c.mu.Lock()
 	t := c.tellings[node]
@@ -48,8 +49,8 @@ func (c *Cluster) Tell(node ident.NodeID, facts ...nodefact.Fact) {
 		t.next++
 		f.Seq, f.Index, f.Replica = t.next, -1, node
 		t.facts = append(t.facts, f)
-		c.facts.Add(node, c.incarnation(node), f)
 	}
+	c.facts.Add(node, c.incarnation(node), t.facts[len(t.facts)-len(facts):]...)
 	c.mu.Unlock()
 	c.tell(nil, false)
 }
@@ -72,7 +73,7 @@ func (c *Cluster) Deafen(deaf bool) {
 }
 
 // StartOperator is what a start of the operator does: it knows nothing at first, then it reads the metadata, and then
-// what the nodes have to tell, one after the other.
+// what the nodes have to tell, one node after the other.
 func (c *Cluster) StartOperator() {
 	c.mu.Lock()
 	now := c.state
@@ -82,14 +83,11 @@ func (c *Cluster) StartOperator() {
 	c.tell(nil, true)
 	c.Follow(now.Leader, now.Epoch)
 	c.mu.Lock()
-	var all []nodefact.Fact
-	for _, t := range c.tellings {
-		all = append(all, t.facts...)
-	}
+	tellings := maps.Clone(c.tellings)
 	c.mu.Unlock()
-	for _, f := range all {
+	for node, t := range tellings {
 		c.mu.Lock()
-		c.facts.Add(f.Replica, c.incarnation(f.Replica), f)
+		c.facts.Add(node, c.incarnation(node), t.facts...)
 		c.mu.Unlock()
 		c.tell(nil, false)
 	}

@@ -46,6 +46,8 @@ func setMetadata(next *hwv1alpha1.NodeStatus, told cluster.NodeMetadata, before 
 			}
 		}
 	}
+	// An end that a node tells again after its restart says nothing of a later install, of which it has yet to tell.
+	ended := next.LastSnapshotInstall != nil && (before.LastSnapshotInstall == nil || before.LastSnapshotInstall.ID != next.LastSnapshotInstall.ID)
 	underWay := told.UnderWay()
 	switch {
 	case underWay != nil:
@@ -57,7 +59,7 @@ func setMetadata(next *hwv1alpha1.NodeStatus, told cluster.NodeMetadata, before 
 		} else if was := before.SnapshotInstall; was != nil && was.ID == next.SnapshotInstall.ID {
 			next.SnapshotInstall.LastFailure = was.LastFailure
 		}
-	case len(told.Installs) > 0 || told.Told == nodefact.MetadataCurrent:
+	case ended || told.Told == nodefact.MetadataCurrent:
 		next.SnapshotInstall = nil
 	}
 	switch {
