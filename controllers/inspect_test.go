@@ -54,20 +54,45 @@ func (f *fixture) versions(ctx context.Context) map[string]string {
 	return all
 }
 
-// silent says that something makes the operator write nothing, once it has written all of what was before.
-func (f *fixture) silent(ctx context.Context, something func()) {
+// silent says that something makes the operator write nothing, once it has written all of what was before. The
+// exceptions are keys of versions.
+func (f *fixture) silent(ctx context.Context, something func(), except ...string) {
 	GinkgoHelper()
+	versions := func() map[string]string {
+		all := f.versions(ctx)
+		for _, key := range except {
+			delete(all, key)
+		}
+		return all
+	}
 	var before map[string]string
 	same := 0
 	Eventually(func() int {
-		now := f.versions(ctx)
+		now := versions()
 		if same++; !maps.Equal(before, now) {
 			before, same = now, 0
 		}
 		return same
 	}).Should(BeNumerically(">=", 15))
 	something()
-	Consistently(func() map[string]string { return f.versions(ctx) }).Should(Equal(before))
+	Consistently(versions).Should(Equal(before))
+}
+
+// restartOperator has the operator start anew and look at the set before it knows anything of the cluster. It can't say
+// then that a pod can be spared, so it closes the disruption budget.
+func (f *fixture) restartOperator(ctx SpecContext) {
+	GinkgoHelper()
+	f.cluster.StartOperator(func() { Eventually(minAvailable(ctx, f)).Should(Equal(len(f.pods(ctx)))) })
+}
+
+// restartOperatorSilently says that a restart writes nothing but the budget, which ends as it was.
+func (f *fixture) restartOperatorSilently(ctx SpecContext) {
+	GinkgoHelper()
+	f.silent(ctx, func() {
+		before := minAvailable(ctx, f)()
+		f.restartOperator(ctx)
+		Eventually(minAvailable(ctx, f)).Should(Equal(before))
+	}, "*v1.PodDisruptionBudget logs-nodes")
 }
 
 func nodes(ids ...ident.NodeID) []ident.NodeID { return ids }

@@ -83,7 +83,7 @@ var _ = Describe("The install of a metadata snapshot", func() {
 
 		By("an operator that starts writes nothing, not even events that are long gone")
 		expire(ctx)
-		f.silent(ctx, f.cluster.StartOperator)
+		f.restartOperatorSilently(ctx)
 		f.silent(ctx, f.cluster.ForgetFacts)
 
 		By("a node that starts goes on with it, here with a newer snapshot")
@@ -113,7 +113,7 @@ var _ = Describe("The install of a metadata snapshot", func() {
 			f.cluster.Tell(1, start(second), end(second), current)
 		})
 		Eventually(f.cluster.Acknowledged).WithArguments(ident.NodeID(1)).Should(BeEquivalentTo(2))
-		f.silent(ctx, f.cluster.StartOperator)
+		f.restartOperatorSilently(ctx)
 	})
 
 	It("that was over before an operator looked is told whole, and acknowledged", func(ctx SpecContext) {
@@ -125,7 +125,7 @@ var _ = Describe("The install of a metadata snapshot", func() {
 		// The operator dies before the node has heard that it is written down.
 		expire(ctx)
 		f.cluster.Deafen(false)
-		f.silent(ctx, f.cluster.StartOperator)
+		f.restartOperatorSilently(ctx)
 		Eventually(f.cluster.Acknowledged).WithArguments(ident.NodeID(1)).Should(BeEquivalentTo(3))
 
 		By("another one is another one, also of a voter")
@@ -170,7 +170,7 @@ var _ = Describe("The install of a metadata snapshot", func() {
 		Expect(f.eventuallySet(ctx, hwv1alpha1.ReplicaSetSnapshotInstalling, metav1.ConditionTrue, hwv1alpha1.ReasonInstalling).Message).To(
 			HaveSuffix(", begun anew after LeaderLost"))
 		expire(ctx)
-		f.silent(ctx, f.cluster.StartOperator)
+		f.restartOperatorSilently(ctx)
 		f.silent(ctx, func() {
 			f.cluster.Begin(1001)
 			f.cluster.Tell(1001, behind, start(first))

@@ -103,6 +103,18 @@ var _ = Describe("A Partition", func() {
 			Eventually(func() *int32 { return f.getPartition(ctx, "t-1").Status.OwnedPartitions }).Should(HaveValue(BeEquivalentTo(3)))
 		})
 
+		It("is asked for once, and is its own, when the answer comes before the metadata", func(ctx SpecContext) {
+			f.start(ctx, nil)
+			for index, name := range []string{"t-0", "t-1"} {
+				catchUp := f.cluster.Lag()
+				create(ctx, name, ofTopic(int32(index)))
+				Eventually(calls).Should(HaveLen(index + 1))
+				Consistently(calls).Should(HaveLen(index + 1))
+				catchUp()
+				Expect(ready(ctx, name).Status.Origin).To(Equal(hwv1alpha1.OriginCreated))
+			}
+		})
+
 		It("is made with its assignment", func(ctx SpecContext) {
 			f.start(ctx, nil)
 			create(ctx, "t-0", func(p *hwv1alpha1.Partition) {

@@ -123,14 +123,14 @@ var _ = Describe("A Partition that moves", func() {
 	It("is told once, however often the operator restarts in the middle", func(ctx SpecContext) {
 		assign(ctx, 2, 1)
 		reassigning(ctx, hwv1alpha1.ReasonMoving)
-		f.cluster.StartOperator()
+		f.restartOperator(ctx)
 		reassigning(ctx, hwv1alpha1.ReasonMoving)
 		quiet(ctx, 0)
 		f.cluster.Join("orders", 0, 2)
-		f.cluster.StartOperator()
+		f.restartOperator(ctx)
 		reassigning(ctx, hwv1alpha1.ReasonReassigned)
 		Expect(f.getPartition(ctx, "orders").Status.PendingDeletion).To(HaveLen(1))
-		f.cluster.StartOperator()
+		f.restartOperator(ctx)
 		quiet(ctx, 1)
 		// The node has been restarted, and its fact is lost: what it has still to delete says that the copy is gone.
 		f.cluster.Begin(0)

@@ -3,6 +3,7 @@
 package clustertest
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
@@ -37,6 +38,7 @@ type Cluster struct {
 	calls    []string
 	refuse   error
 	made     func()
+	lagging  *cluster.State // what the operator sees instead of state
 }
 
 // New returns a cluster whose metadata can be read and is empty. It is quiet until Follow.
@@ -71,7 +73,7 @@ func (c *Cluster) Open(target cluster.Target, notify func(cluster.Change)) clust
 func (k *connection) State() cluster.State {
 	k.cluster.mu.Lock()
 	defer k.cluster.mu.Unlock()
-	return k.cluster.state
+	return *cmp.Or(k.cluster.lagging, &k.cluster.state)
 }
 func (k *connection) Retarget(target cluster.Target) {
 	k.cluster.mu.Lock()
@@ -89,6 +91,20 @@ func (k *connection) Close() {
 	k.cluster.mu.Lock()
 	defer k.cluster.mu.Unlock()
 	delete(k.cluster.open, k)
+}
+
+// Lag keeps what is committed from now on from the operator, until catchUp is called.
+func (c *Cluster) Lag() (catchUp func()) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	now := c.state
+	c.lagging = &now
+	return func() {
+		c.mu.Lock()
+		c.lagging = nil
+		c.mu.Unlock()
+		c.tell(nil, true)
+	}
 }
 
 // Connections is how many are open.
@@ -435,13 +451,18 @@ func (a admin) GrowTopic(_ context.Context, topic string, count int32, assignmen
 	t, _ := a.image.Topic(topic)
 	now := int32(t.NumPartitions())
 	a.mu.Unlock()
+	if count <= now {
+		return &cluster.RefusedError{Code: kerr.InvalidPartitions}
+	}
+	var records []metadata.Record
 	for index := now; index < count; index++ {
 		replicas := first.Replicas
 		if len(assignments) > 0 {
 			replicas = toIDs(assignments[index-now])
 		}
-		a.Commit(partitionRecord(t.ID, index, replicas))
+		records = append(records, partitionRecord(t.ID, index, replicas))
 	}
+	a.Commit(records...)
 	return nil
 }
 

@@ -73,14 +73,15 @@ func (c *Cluster) Deafen(deaf bool) {
 }
 
 // StartOperator is what a start of the operator does: it knows nothing at first, then it reads the metadata, and then
-// what the nodes have to tell, one node after the other.
-func (c *Cluster) StartOperator() {
+// what the nodes have to tell, one node after the other. beforeMetadata is called while it knows nothing.
+func (c *Cluster) StartOperator(beforeMetadata func()) {
 	c.mu.Lock()
 	now := c.state
 	c.state = cluster.State{Leader: ident.NoNode, Epoch: ident.UnknownEpoch}
 	c.facts = c.newBook()
 	c.mu.Unlock()
 	c.tell(nil, true)
+	beforeMetadata()
 	c.Follow(now.Leader, now.Epoch)
 	c.mu.Lock()
 	tellings := maps.Clone(c.tellings)

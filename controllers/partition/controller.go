@@ -130,8 +130,7 @@ func (r *Reconciler) keep(ctx context.Context, p *hwv1alpha1.Partition, set *hwv
 		asked = carryOut(ctx, connection.Admin(), f.family.topic, f.family.planFor(p, f.state.Image, mayHold(set)))
 		f.refused, f.asked, f.foreign, f.unasked = asked.refused, asked.made, asked.exists, asked.unanswered
 		if asked.made || asked.exists {
-			// The answer came after the commit, which may be here already.
-			f.state = connection.State()
+			f.state = awaitPartition(ctx, connection, f.family.topic, p.Spec.Index)
 			f.judge(siblings, true)
 		}
 	} else {
