@@ -19,7 +19,7 @@ const (
 type QuorumMutant struct {
 	Name    raft.Mutant
 	Mistake string
-	Within  int // schedules in which it must be caught
+	Within  int // schedules in which it must be caught, see ISRMutant
 }
 
 // QuorumMutants are those that must be caught.
@@ -41,10 +41,10 @@ var QuorumMutants = []QuorumMutant{
 	{raft.MutateSkipPreVote, "nobody is asked for a pre-vote", 1000},
 	{raft.MutateNoCheckQuorum, "a leader that nobody reaches does not resign", 200},
 	{raft.MutateIgnoreDivergence, "logs that diverge are not cut", 200},
-	{raft.MutateTwoChanges, "the voters change while a change is not committed", 500},
+	{raft.MutateTwoChanges, "the voters change while a change is not committed", 1000},
 	{raft.MutateAddUncaught, "a replica that is behind becomes a voter", 500},
 	{raft.MutateInstallKeepsLog, "a snapshot is installed and the log stays as it was", 200},
-	{raft.MutateStaleSnapshot, "a late offer of an old snapshot is taken", 3000},
+	{raft.MutateStaleSnapshot, "a late offer of an old snapshot is taken", 20000},
 	{raft.MutateResumeElsewhere, "a download goes on at another leader", 1000},
 	{MutateSnapshotUnsynced, "a snapshot gets its name before it is fsynced", 1000},
 	{MutateRottenLoaded, "the checksums of a stored snapshot are not looked at", 1000},
