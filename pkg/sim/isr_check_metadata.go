@@ -174,7 +174,7 @@ func (c *isrChecker) replaced(before, p *metadata.Partition) {
 // givenUp: a replica that was being added and holds all that is committed is dropped only while enough others do. The
 // loss itself would show only when their machines die next, which few schedules bring about.
 func (c *isrChecker) givenUp(before, p *metadata.Partition, image *metadata.Image) {
-	whole := slices.Concat(p.ISR, p.ELR)
+	whole := slices.DeleteFunc(slices.Concat(p.ISR, p.ELR), func(id ident.NodeID) bool { return lostIn(p, id) })
 	if c.p.unclean || len(whole) >= min(isrMinISR(image, c.p), len(p.Replicas)-len(p.Adding)) {
 		return
 	}

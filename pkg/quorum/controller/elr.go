@@ -77,13 +77,16 @@ func (ch *change) thins() bool {
 	if ch.election == electUnclean || ch.mutant == MutateGiveUpThin {
 		return false
 	}
-	stay, all := 0, append(slices.Clone(ch.old.ISR), ch.old.ELR...)
-	for _, id := range all {
-		if slices.Contains(ch.replicas, id) {
-			stay++
+	whole, drops := 0, false
+	for _, id := range slices.Concat(ch.old.ISR, ch.old.ELR) {
+		switch {
+		case !slices.Contains(ch.replicas, id):
+			drops = true
+		case !ch.damaged(id):
+			whole++
 		}
 	}
-	return stay < len(all) && stay < ch.effectiveMinISR()
+	return drops && whole < ch.effectiveMinISR()
 }
 
 // strands says whether a change that leaves nobody in sync leaves a partition without a leader that has one, or takes away

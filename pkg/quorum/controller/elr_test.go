@@ -351,6 +351,24 @@ func TestCancelWaitsForThoseThatStay(t *testing.T) {
 	}
 }
 
+func TestCancelDoesNotCountADamagedReplicaAsACopy(t *testing.T) {
+	h := newHarness(t, testConfig())
+	h.start(1, 2, 3, 4)
+	id := h.createTopics(createRequest(manualWith("a", "min.insync.replicas", "2", []int32{1, 2})))[0].TopicID
+	h.reassign(reassignRequest("a", 0, []int32{1, 2, 3, 4}))
+	h.alter(h.proposal(1, id, 0, 1, 2, 3))
+	h.alter(h.proposal(1, id, 0, 1))
+	h.fence(3, 2, 1)
+	h.crash(2, 2, true)
+	h.assign(2, ident.LostDirectory, h.tp("a", 0))
+	if p := h.partition("a", 0); len(p.ELR) != 3 || !damagedIn(p, 2) {
+		t.Fatal(show(p))
+	}
+	if code, _ := h.reassign(reassignRequest("a", 0, nil)); code != "INVALID_REPLICA_ASSIGNMENT" {
+		t.Errorf("without 3 only 1 is whole: %s, %s", code, show(h.partition("a", 0)))
+	}
+}
+
 // A damaged replica cuts its log when it is out of the ISR under a live leader, so it must not be eligible then.
 func TestDamagedReplicaIsNotEligibleWhileSomebodyLeads(t *testing.T) {
 	h := newHarness(t, testConfig())
