@@ -78,8 +78,8 @@ func (f *fixture) silent(ctx context.Context, something func(), except ...string
 	Consistently(versions).Should(Equal(before))
 }
 
-// restartOperator has the operator start anew and look at the set before it knows anything of the cluster. It can't say
-// then that a pod can be spared, so it closes the disruption budget.
+// restartOperator has the operator start anew. While it knows nothing of the cluster it can't say that a pod can be
+// spared, so the disruption budget must close.
 func (f *fixture) restartOperator(ctx SpecContext) {
 	GinkgoHelper()
 	f.cluster.StartOperator(func() { Eventually(minAvailable(ctx, f)).Should(Equal(len(f.pods(ctx)))) })

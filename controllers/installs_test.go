@@ -198,10 +198,14 @@ var _ = Describe("The install of a metadata snapshot", func() {
 		}
 		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetSnapshotInstalling, metav1.ConditionTrue, hwv1alpha1.ReasonInstalling)
 		f.silent(ctx, func() {})
-		writes := map[string]bool{}
+		writes, shown := map[string]bool{}, f.getSet(ctx).ResourceVersion
 		for i := range 300 { // every 2 s of ten minutes
 			for _, id := range ids {
 				f.cluster.Tell(id, progress(int64(i)*(40<<20)/300, 1<<20, time.Duration(2*i)*time.Second))
+			}
+			if i%40 == 39 { // progress is shown on the way, however fast this loop is
+				Eventually(func() string { return f.getSet(ctx).ResourceVersion }).ShouldNot(Equal(shown))
+				shown = f.getSet(ctx).ResourceVersion
 			}
 			writes[fmt.Sprint(f.getSet(ctx).ResourceVersion)] = true
 		}

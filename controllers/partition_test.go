@@ -260,8 +260,8 @@ var _ = Describe("A Partition", func() {
 			Consistently(func() error {
 				return api.Get(ctx, client.ObjectKey{Namespace: f.namespace, Name: "t-0"}, &hwv1alpha1.Partition{})
 			}).Should(Succeed())
-			f.cluster.Refuse(nil) // not before: a pass that does not know of the deletion yet may ask again
 			f.cluster.MakeTopic(cluster.NewTopic{Name: "t", Partitions: 1, ReplicationFactor: 3})
+			f.cluster.Refuse(nil) // not before: a pass that does not know of the deletion yet may ask again
 			gone(ctx, "t-0")
 			Expect(calls()).To(ContainElement(HavePrefix("delete ")))
 		})
@@ -282,8 +282,8 @@ var _ = Describe("A Partition", func() {
 			create(ctx, "t-0", policy(0, hwv1alpha1.DeletionDelete))
 			Eventually(calls).Should(ContainElement(HavePrefix("create t")))
 			remove(ctx, "t-0")
-			f.cluster.Refuse(nil)
 			f.cluster.MakeTopic(cluster.NewTopic{Name: "t", Partitions: 2, ReplicationFactor: 3})
+			f.cluster.Refuse(nil)
 			gone(ctx, "t-0")
 			Expect(calls()).NotTo(ContainElement(HavePrefix("delete ")))
 			Expect(events(ctx, "t-0", hwv1alpha1.EventTopicKept)()).To(HaveLen(1))
@@ -387,12 +387,17 @@ var _ = Describe("A Partition", func() {
 
 		It("does not wait with the status for a reason that comes late, and tells it in the event", func(ctx SpecContext) {
 			start(ctx)
+			began := time.Now()
 			f.cluster.ISR("orders", 0, metadata.NoLeaderChange, 0, 1)
 			after, _ := f.cluster.Partition("orders", 0)
 			f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionInSync, metav1.ConditionFalse, hwv1alpha1.ReasonOutOfSync)
 			f.cluster.Fact(0, "orders", nodefact.Fact{Replica: 2, PartitionEpoch: after.PartitionEpoch, Reason: cluster.ReasonLagTimeExceeded, LagOffsets: 1, LagMillis: 4000})
+			told := Equal("ISR is 0, 1: 2 left, LagTimeExceeded: 4s and 1 records behind")
+			if time.Since(began) >= 500*time.Millisecond { // this test was held up for longer than the event waits
+				told = Or(told, Equal("ISR is 0, 1: 2 left, OutOfSync"))
+			}
 			f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionInSync, metav1.ConditionFalse, hwv1alpha1.ReasonLagTimeExceeded)
-			Eventually(events(ctx, "orders", hwv1alpha1.EventISRShrunk)).Should(ConsistOf("ISR is 0, 1: 2 left, LagTimeExceeded: 4s and 1 records behind"))
+			Eventually(events(ctx, "orders", hwv1alpha1.EventISRShrunk)).Should(ConsistOf(told))
 		})
 
 		It("tells of a shrink without a reason after half a second", func(ctx SpecContext) {
@@ -471,13 +476,13 @@ var _ = Describe("A Partition", func() {
 
 		It("is silent when nothing changes", func(ctx SpecContext) {
 			start(ctx)
-			Eventually(minAvailable(ctx, f)).Should(Equal(5))
-			before := f.versions(ctx)
-			for range 20 {
-				f.cluster.Commit(&metadata.NoOpRecord{})
-				f.cluster.Follow(1000, 1)
-			}
-			Consistently(func() map[string]string { return f.versions(ctx) }).Should(Equal(before))
+			Eventually(func() *hwv1alpha1.PartitionCounts { return f.getSet(ctx).Status.Partitions }).Should(HaveValue(HaveField("Total", BeEquivalentTo(1))))
+			f.silent(ctx, func() {
+				for range 20 {
+					f.cluster.Commit(&metadata.NoOpRecord{})
+					f.cluster.Follow(1000, 1)
+				}
+			})
 			Expect(calls()).To(HaveLen(1))
 		})
 	})

@@ -373,10 +373,10 @@ var _ = Describe("A ReplicaSet", func() {
 	It("is silent when nothing changes", func(ctx SpecContext) {
 		f.start(ctx, nil)
 		Eventually(minAvailable(ctx, f)).Should(Equal(5))
-		before := f.versions(ctx)
-		for range 20 {
-			f.cluster.Follow(1000, 1)
-		}
-		Consistently(func() map[string]string { return f.versions(ctx) }).Should(Equal(before))
+		f.silent(ctx, func() {
+			for range 20 {
+				f.cluster.Follow(1000, 1)
+			}
+		})
 	})
 })

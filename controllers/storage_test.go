@@ -70,8 +70,9 @@ var _ = Describe("The volumes of a ReplicaSet", func() {
 		for id := range rs.Spec.Replicas {
 			Eventually(f.request(ctx, id)).Should(Equal("2Gi"))
 		}
-		condition := f.eventuallySet(ctx, hwv1alpha1.ReplicaSetProgressing, metav1.ConditionTrue, hwv1alpha1.ReasonVolumesGrowing)
-		Expect(condition.Message).To(Equal("volumes that grow: data-logs-0 to 2Gi, data-logs-1 to 2Gi, data-logs-2 to 2Gi"))
+		Eventually(func() string {
+			return f.eventuallySet(ctx, hwv1alpha1.ReplicaSetProgressing, metav1.ConditionTrue, hwv1alpha1.ReasonVolumesGrowing).Message
+		}).Should(Equal("volumes that grow: data-logs-0 to 2Gi, data-logs-1 to 2Gi, data-logs-2 to 2Gi"))
 		f.provision(ctx, 0, "2Gi")
 		f.provision(ctx, 1, "1Gi", corev1.PersistentVolumeClaimCondition{Type: corev1.PersistentVolumeClaimFileSystemResizePending, Status: corev1.ConditionTrue})
 		f.provision(ctx, 2, "2Gi")
@@ -111,16 +112,17 @@ var _ = Describe("The volumes of a ReplicaSet", func() {
 	It("stay as they are where the storage class lets none grow, and the set says so and goes on", func(ctx SpecContext) {
 		rs := start(ctx, false)
 		change(ctx, rs, sized("2Gi"))
-		condition := f.eventuallySet(ctx, hwv1alpha1.ReplicaSetProgressing, metav1.ConditionTrue, hwv1alpha1.ReasonVolumeExpansionRefused)
-		Expect(condition.Message).To(And(
+		Eventually(func() string {
+			return f.eventuallySet(ctx, hwv1alpha1.ReplicaSetProgressing, metav1.ConditionTrue, hwv1alpha1.ReasonVolumeExpansionRefused).Message
+		}).Should(And(
 			ContainSubstring("data-logs-0, data-logs-1, data-logs-2"), ContainSubstring("storageclass that provisions the pvc must support resize"),
 			ContainSubstring("Set allowVolumeExpansion")))
 		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetReady, metav1.ConditionTrue, hwv1alpha1.ReasonAllServing)
-		before := f.versions(ctx)
-		for range 20 {
-			f.cluster.Follow(1000, 1)
-		}
-		Consistently(func() map[string]string { return f.versions(ctx) }).Should(Equal(before))
+		f.silent(ctx, func() {
+			for range 20 {
+				f.cluster.Follow(1000, 1)
+			}
+		})
 		f.removePod(ctx, "logs-1")
 		Eventually(func() map[string]corev1.Pod { return f.pods(ctx) }).Should(HaveKey("logs-1"), "a refusal holds nothing else up")
 	})
@@ -129,8 +131,9 @@ var _ = Describe("The volumes of a ReplicaSet", func() {
 		class := f.storageClass(ctx, true)
 		rs := f.start(ctx, func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Storage.StorageClassName = &class.Name })
 		change(ctx, rs, sized("2Gi"))
-		condition := f.eventuallySet(ctx, hwv1alpha1.ReplicaSetProgressing, metav1.ConditionTrue, hwv1alpha1.ReasonVolumesGrowing)
-		Expect(condition.Message).To(ContainSubstring("data-logs-0 to 2Gi (not bound to a volume yet)"))
+		Eventually(func() string {
+			return f.eventuallySet(ctx, hwv1alpha1.ReplicaSetProgressing, metav1.ConditionTrue, hwv1alpha1.ReasonVolumesGrowing).Message
+		}).Should(ContainSubstring("data-logs-0 to 2Gi (not bound to a volume yet)"))
 		f.provision(ctx, 0, "1Gi")
 		Eventually(f.request(ctx, 0)).Should(Equal("2Gi"))
 	})

@@ -151,7 +151,7 @@ var _ = Describe("The voters of a ReplicaSet", func() {
 		f.eventuallyGone(ctx, "logs-1001", "logs-1002")
 		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetProgressing, metav1.ConditionFalse, hwv1alpha1.ReasonSettled)
 		Expect(f.events(ctx, kindSet, "logs", hwv1alpha1.EventVoterRemoved)).To(ConsistOf(
-			"node 1001 votes in the metadata quorum no more, which has the voters 1000, 1002",
+			MatchRegexp("^node 1001 votes in the metadata quorum no more, which has the voters 1000(, 1002)?$"), // both may be seen at once
 			"node 1002 votes in the metadata quorum no more, which has the voters 1000"))
 		Expect(f.events(ctx, kindSet, "logs", hwv1alpha1.EventNodeRetired)).To(HaveLen(2))
 		Expect(directoryOf(f.claim(ctx, 1001))).To(Equal(directory), "under Retain the volume stays")
