@@ -63,6 +63,8 @@ type broker struct {
 	// cleared says that the data directory was looked through for what metadata puts elsewhere; guarded by applying.
 	cleared bool
 
+	rackConsumers rackConsumers
+
 	// replies are those that wait for the disk, beside whoever found out what they say.
 	replies sync.WaitGroup
 

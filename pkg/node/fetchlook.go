@@ -118,6 +118,9 @@ func (op *fetchOp) lookAt(image *metadata.Image, p *readerPart, l *lookedAt, tot
 		l.refuse(kerr.NotLeaderForPartition)
 		return
 	}
+	if l.result.AtFollower {
+		r.broker.rackConsumers.seen(r.broker.clock.now())
+	}
 	l.fill(result.Records)
 }
 

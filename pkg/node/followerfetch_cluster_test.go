@@ -123,6 +123,18 @@ func TestConsumerReadsFromTheReplicaInItsRackWhileThatIsInSync(t *testing.T) {
 		t.Errorf("bytes fetched by node: %v; leader %d, in the consumer's rack %d", got, state.Leader, near)
 	}
 
+	// The node is told to stop while the consumer is between two fetches: it asks again when it has been polled.
+	n = c.writeNumbered(producer, n, 1)
+	c.eventually("the consumer holds a record", func() error {
+		if consumer.BufferedFetchRecords() == 0 {
+			return errors.New("none yet")
+		}
+		return nil
+	})
+	c.nodes[ident.NodeID(near)].cancel()
+	c.wholeISR(2)
+	n = c.writeNumbered(producer, n, 1)
+	c.readNumbered(consumer, n-2, n)
 	if err := c.stop(ident.NodeID(near)); err != nil {
 		t.Fatal(err)
 	}

@@ -214,6 +214,7 @@ func (n *Node) serve(ctx context.Context) (err error) {
 		if err := n.broker.lifecycle.leave(stopping); err != nil {
 			n.logger.Warn("stopping without having handed leadership over", "error", err)
 		}
+		n.broker.rackConsumers.sendBack(stopping, n.clock.now(), n.logger)
 	}
 	n.quorum.leave(stopping)
 	n.drainServers()

@@ -82,6 +82,8 @@ type FetchAnswer struct {
 	// Redirect: the consumer is to read from Preferred, and nothing here.
 	Redirect  bool
 	Preferred ident.NodeID
+	// AtFollower: a consumer has asked this replica, which does not lead.
+	AtFollower bool
 	// Serves: consumers read from the follower that asks. It is told of a high watermark without delay.
 	Serves bool
 	// Superseded: since this fetch was first looked at, another one of the follower has named a lower offset, which counts

@@ -51,6 +51,7 @@ func (r *Replica) servesConsumers() bool {
 // clients understand in different ways), and all of them when this replica is not fit to serve. Epochs are compared only
 // below the high watermark, for what lies above may not be the leader's.
 func (r *Replica) serveAsFollower(f Fetch, a *FetchAnswer) {
+	a.AtFollower = true
 	if !r.servesConsumers() || f.Offset < r.log.StartOffset() || f.Offset > r.log.EndOffset() {
 		a.Redirect, a.Preferred = true, r.meta.Leader
 	} else if f.Offset <= r.hw {
