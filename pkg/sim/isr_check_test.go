@@ -66,6 +66,7 @@ func TestEachBrokenInvariantIsSeen(t *testing.T) {
 		{"a leader from nowhere", "ValidLeader: ", func(j judged) {
 			j.change(func(p *metadata.Partition) {
 				p.Leader, p.Replicas, p.ISR = j.other(), append(p.Replicas, j.other()), []ident.NodeID{j.other()}
+				p.Directories = append(slices.Clone(p.Directories), ident.UUID{})
 				p.LeaderEpoch++
 			})
 		}},
