@@ -387,17 +387,12 @@ var _ = Describe("A Partition", func() {
 
 		It("does not wait with the status for a reason that comes late, and tells it in the event", func(ctx SpecContext) {
 			start(ctx)
-			began := time.Now()
 			f.cluster.ISR("orders", 0, metadata.NoLeaderChange, 0, 1)
 			after, _ := f.cluster.Partition("orders", 0)
 			f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionInSync, metav1.ConditionFalse, hwv1alpha1.ReasonOutOfSync)
 			f.cluster.Fact(0, "orders", nodefact.Fact{Replica: 2, PartitionEpoch: after.PartitionEpoch, Reason: cluster.ReasonLagTimeExceeded, LagOffsets: 1, LagMillis: 4000})
-			told := Equal("ISR is 0, 1: 2 left, LagTimeExceeded: 4s and 1 records behind")
-			if time.Since(began) >= 500*time.Millisecond { // this test was held up for longer than the event waits
-				told = Or(told, Equal("ISR is 0, 1: 2 left, OutOfSync"))
-			}
 			f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionInSync, metav1.ConditionFalse, hwv1alpha1.ReasonLagTimeExceeded)
-			Eventually(events(ctx, "orders", hwv1alpha1.EventISRShrunk)).Should(ConsistOf(told))
+			Eventually(events(ctx, "orders", hwv1alpha1.EventISRShrunk)).Should(ConsistOf("ISR is 0, 1: 2 left, LagTimeExceeded: 4s and 1 records behind"))
 		})
 
 		It("tells of a shrink without a reason after half a second", func(ctx SpecContext) {
@@ -476,6 +471,7 @@ var _ = Describe("A Partition", func() {
 
 		It("is silent when nothing changes", func(ctx SpecContext) {
 			start(ctx)
+			Eventually(minAvailable(ctx, f)).Should(Equal(5))
 			Eventually(func() *hwv1alpha1.PartitionCounts { return f.getSet(ctx).Status.Partitions }).Should(HaveValue(HaveField("Total", BeEquivalentTo(1))))
 			f.silent(ctx, func() {
 				for range 20 {
