@@ -63,7 +63,9 @@ type broker struct {
 	// cleared says that the data directory was looked through for what metadata puts elsewhere; guarded by applying.
 	cleared bool
 
-	rackConsumers rackConsumers
+	// readAsFollower says that a consumer has read from a follower here (KIP-392). It stays set: the idle partitions of a
+	// fetch session are not looked at, so silence does not say that the consumer is gone.
+	readAsFollower atomic.Bool
 
 	// replies are those that wait for the disk, beside whoever found out what they say.
 	replies sync.WaitGroup

@@ -119,7 +119,7 @@ func (op *fetchOp) lookAt(image *metadata.Image, p *readerPart, l *lookedAt, tot
 		return
 	}
 	if l.result.AtFollower {
-		r.broker.rackConsumers.seen(r.broker.clock.now())
+		r.broker.readAsFollower.Store(true)
 	}
 	l.fill(result.Records)
 }

@@ -214,11 +214,27 @@ func (n *Node) serve(ctx context.Context) (err error) {
 		if err := n.broker.lifecycle.leave(stopping); err != nil {
 			n.logger.Warn("stopping without having handed leadership over", "error", err)
 		}
-		n.broker.rackConsumers.sendBack(stopping, n.clock.now(), n.logger)
+		n.sendConsumersBack(stopping)
 	}
 	n.quorum.leave(stopping)
 	n.drainServers()
 	return nil
+}
+
+// rackConsumerGrace is how long a node that stops stays for consumers that read from its followers.
+const rackConsumerGrace = 5 * time.Second
+
+// sendConsumersBack keeps a node that has left its ISRs answering for a while, so that a consumer that is between two
+// fetches is sent to the leader too. No leader has changed for it, and some clients would dial this node for half an hour.
+func (n *Node) sendConsumersBack(ctx context.Context) {
+	if !n.broker.readAsFollower.Load() {
+		return
+	}
+	n.logger.Info("staying to send the consumers of this rack back to the leaders", "for", rackConsumerGrace)
+	select {
+	case <-ctx.Done():
+	case <-time.After(rackConsumerGrace):
+	}
 }
 
 // drainTimeout is how long clients get to receive the answers that are under way when a node stops.
