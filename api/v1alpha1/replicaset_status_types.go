@@ -292,6 +292,10 @@ type ReplicaSetStatus struct {
 	// +kubebuilder:validation:MaxItems=8
 	Listeners []ListenerStatus `json:"listeners,omitempty"`
 
+	// tls describes mutual TLS among the nodes. It is absent if no node uses it.
+	// +optional
+	TLS *TLSStatus `json:"tls,omitempty"`
+
 	// nodes has one entry for each node.
 	// +optional
 	// +listType=map

@@ -54,6 +54,29 @@ type ReplicaSetSpec struct {
 	// +optional
 	Rack *RackSpec `json:"rack,omitempty"`
 
+	// listeners lists the ports on which the brokers serve clients. Defaults to one plaintext listener without
+	// authentication, named internal, on port 9092. A change starts a rolling update.
+	// +optional
+	// +listType=map
+	// +listMapKey=name
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=8
+	Listeners []Listener `json:"listeners,omitempty"`
+
+	// tls enables mutual TLS among the nodes and with the operator. Adding it to or removing it from a running cluster
+	// takes 3 rolling updates.
+	// +optional
+	TLS *TLSSpec `json:"tls,omitempty"`
+
+	// authorization enables ACLs: a client may do only what an ACL allows. It requires tls. A change starts a rolling
+	// update.
+	// +optional
+	Authorization *AuthorizationSpec `json:"authorization,omitempty"`
+
+	// networkPolicy makes the operator maintain a NetworkPolicy that restricts access to the nodes.
+	// +optional
+	NetworkPolicy *NetworkPolicySpec `json:"networkPolicy,omitempty"`
+
 	// updateStrategy configures rolling updates.
 	// +optional
 	UpdateStrategy *UpdateStrategy `json:"updateStrategy,omitempty"`

@@ -36,6 +36,9 @@ type Config struct {
 	AdvertisedController string
 	AdvertisedInternal   string
 	AdvertisedExternal   string
+	// ClientListeners, if not empty, replaces the plaintext listener of ExternalListener and AdvertisedExternal.
+	ClientListeners []ClientListener
+	Security        Security
 
 	Rack             string
 	FormatPermitFile string

@@ -98,6 +98,30 @@ spec:
                 required:
                 - clusterId
                 type: object
+              authorization:
+                description: |-
+                  authorization enables ACLs: a client may do only what an ACL allows. It requires tls. A change starts a rolling
+                  update.
+                properties:
+                  mode:
+                    description: |-
+                      mode is Enforce to reject the requests that no ACL allows, or Audit to log, count and serve them. Defaults to
+                      Enforce.
+                    enum:
+                    - Enforce
+                    - Audit
+                    type: string
+                  superUsers:
+                    description: superUsers lists the principals that ACLs do not
+                      restrict, such as User:admin or User:CN=admin.
+                    items:
+                      maxLength: 512
+                      pattern: ^User:.+$
+                      type: string
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-type: set
+                type: object
               defaults:
                 description: |-
                   defaults holds cluster-wide replication and topic creation settings. A topic can override minInSyncReplicas and
@@ -177,6 +201,99 @@ spec:
                 minLength: 1
                 pattern: ^\S+$
                 type: string
+              listeners:
+                description: |-
+                  listeners lists the ports on which the brokers serve clients. Defaults to one plaintext listener without
+                  authentication, named internal, on port 9092. A change starts a rolling update.
+                items:
+                  description: Listener is a port on which the brokers serve Kafka
+                    clients.
+                  properties:
+                    authentication:
+                      description: |-
+                        authentication lists the methods that clients may use. Without any, every client is User:ANONYMOUS. Certificate
+                        cannot be combined with other methods. Certificate, Plain and ServiceAccount require tls.
+                      items:
+                        description: AuthenticationMethod is a way in which a client
+                          proves its identity.
+                        enum:
+                        - ScramSHA512
+                        - ScramSHA256
+                        - Plain
+                        - ServiceAccount
+                        - Certificate
+                        type: string
+                      maxItems: 4
+                      type: array
+                      x-kubernetes-list-type: set
+                    certificate:
+                      description: |-
+                        certificate names a Secret with tls.crt and tls.key that the brokers present on this listener, in place of the
+                        certificates that the operator issues. A change of its content applies without a restart.
+                      properties:
+                        name:
+                          description: name of the Secret.
+                          maxLength: 253
+                          minLength: 1
+                          pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*)?$
+                          type: string
+                      required:
+                      - name
+                      type: object
+                    clientCA:
+                      description: |-
+                        clientCA names a Secret whose ca.crt holds further CAs that may issue client certificates. A change of its content
+                        applies without a restart.
+                      properties:
+                        name:
+                          description: name of the Secret.
+                          maxLength: 253
+                          minLength: 1
+                          pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*)?$
+                          type: string
+                      required:
+                      - name
+                      type: object
+                    name:
+                      description: name identifies the listener in the status and
+                        in the names of its Services.
+                      maxLength: 11
+                      pattern: ^[a-z]([a-z0-9]*)$
+                      type: string
+                    port:
+                      description: port is the port on the pods and Services. The
+                        nodes use 9093 to 9095 themselves.
+                      format: int32
+                      maximum: 65535
+                      minimum: 1024
+                      type: integer
+                    tls:
+                      description: tls encrypts the listener's connections. It requires
+                        spec.tls.
+                      type: boolean
+                    type:
+                      description: type selects how clients reach the listener. Defaults
+                        to Internal.
+                      enum:
+                      - Internal
+                      - NodePort
+                      - LoadBalancer
+                      type: string
+                  required:
+                  - name
+                  - port
+                  - tls
+                  type: object
+                maxItems: 8
+                minItems: 1
+                type: array
+                x-kubernetes-list-map-keys:
+                - name
+                x-kubernetes-list-type: map
+              networkPolicy:
+                description: networkPolicy makes the operator maintain a NetworkPolicy
+                  that restricts access to the nodes.
+                type: object
               paused:
                 description: |-
                   paused suspends rolling updates, scale-downs, rebalancing, voter changes and the restarts that release deleted
@@ -1874,6 +1991,11 @@ spec:
                 - message: storage.storageClassName is immutable
                   rule: has(self.storageClassName) == has(oldSelf.storageClassName)
                     && (!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)
+              tls:
+                description: |-
+                  tls enables mutual TLS among the nodes and with the operator. Adding it to or removing it from a running cluster
+                  takes 3 rolling updates.
+                type: object
               updateStrategy:
                 description: updateStrategy configures rolling updates.
                 properties:
@@ -2362,6 +2484,21 @@ spec:
                 description: selector is the label selector of the broker pods.
                 maxLength: 512
                 type: string
+              tls:
+                description: tls describes mutual TLS among the nodes. It is absent
+                  if no node uses it.
+                properties:
+                  stage:
+                    description: stage is the stage in which new pods start.
+                    enum:
+                    - "Off"
+                    - Accept
+                    - Prefer
+                    - Require
+                    type: string
+                required:
+                - stage
+                type: object
             type: object
         required:
         - spec
