@@ -13,11 +13,19 @@ const (
 	CAFile = "ca.crt"
 )
 
+const (
+	certificateSuffix = ".crt"
+	keySuffix         = ".key"
+	clientCASuffix    = "-clients.crt"
+)
+
 // ListenerCertificateFile is the optional certificate chain of a client listener, given by its Kafka name.
-func ListenerCertificateFile(listener string) string { return strings.ToLower(listener) + ".crt" }
+func ListenerCertificateFile(listener string) string {
+	return strings.ToLower(listener) + certificateSuffix
+}
 
 // ListenerKeyFile is the key of ListenerCertificateFile.
-func ListenerKeyFile(listener string) string { return strings.ToLower(listener) + ".key" }
+func ListenerKeyFile(listener string) string { return strings.ToLower(listener) + keySuffix }
 
 // ListenerClientCAFile holds the CAs whose client certificates a listener accepts.
-func ListenerClientCAFile(listener string) string { return strings.ToLower(listener) + "-clients.crt" }
+func ListenerClientCAFile(listener string) string { return strings.ToLower(listener) + clientCASuffix }

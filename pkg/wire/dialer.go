@@ -24,6 +24,9 @@ type Dialer struct {
 	Hosts *HostTable
 	// TLS, when not nil, is used for every connection; ServerName is set from the address when empty.
 	TLS *tls.Config
+	// Secure, when not nil, replaces TLS: it performs the handshake on a new connection to addr, which Hosts has not
+	// mapped. If the result has a method Stale() bool, a Pool replaces the connection once that returns true.
+	Secure func(ctx context.Context, conn net.Conn, addr string) (net.Conn, error)
 	// Timeout bounds connecting, the TLS handshake and ApiVersions together.
 	Timeout time.Duration
 	// ClientID goes into every request's header.
@@ -54,25 +57,33 @@ func (d *Dialer) Dial(ctx context.Context, addr string) (*Conn, error) {
 	if err != nil {
 		return nil, fmt.Errorf("connect to %s: %w", describeTarget(addr, target), err)
 	}
-	if d.TLS != nil {
-		cfg := d.TLS
-		if cfg.ServerName == "" {
-			cfg = cfg.Clone()
-			cfg.ServerName, _, _ = net.SplitHostPort(addr)
-		}
-		secured := tls.Client(nc, cfg)
-		if err := secured.HandshakeContext(ctx); err != nil {
-			nc.Close()
-			return nil, fmt.Errorf("TLS handshake with %s: %w", describeTarget(addr, target), err)
-		}
-		nc = secured
+	secured, err := d.secure(ctx, nc, addr)
+	if err != nil {
+		nc.Close()
+		return nil, fmt.Errorf("TLS handshake with %s: %w", describeTarget(addr, target), err)
 	}
-	c := newClientConn(nc, addr, d)
+	c := newClientConn(secured, addr, d)
 	if err := c.negotiate(ctx, d); err != nil {
 		c.Close()
 		return nil, fmt.Errorf("ApiVersions with %s: %w", describeTarget(addr, target), err)
 	}
 	return c, nil
+}
+
+func (d *Dialer) secure(ctx context.Context, nc net.Conn, addr string) (net.Conn, error) {
+	if d.Secure != nil {
+		return d.Secure(ctx, nc, addr)
+	}
+	if d.TLS == nil {
+		return nc, nil
+	}
+	cfg := d.TLS
+	if cfg.ServerName == "" {
+		cfg = cfg.Clone()
+		cfg.ServerName, _, _ = net.SplitHostPort(addr)
+	}
+	secured := tls.Client(nc, cfg)
+	return secured, secured.HandshakeContext(ctx)
 }
 
 func describeTarget(addr, target string) string {
