@@ -318,9 +318,9 @@ func (c *Config) Validate() error {
 	}
 	if c.Data {
 		addresses = append(addresses, []struct{ flag, address string }{
-			{"--listener-internal", c.InternalListener}, {"--advertised-internal", c.AdvertisedInternal},
-			{"--listener-external", c.ExternalListener}, {"--advertised-external", c.AdvertisedExternal}}...)
+			{"--listener-internal", c.InternalListener}, {"--advertised-internal", c.AdvertisedInternal}}...)
 	}
+	errs = append(errs, c.validateClientListeners())
 	for _, a := range addresses {
 		if _, _, err := config.SplitAddress(a.address); err != nil {
 			bad("%s: %w", a.flag, err)

@@ -31,6 +31,7 @@ func (n *Node) applyHostTable() {
 			*l.advertiseAs = address
 		}
 	}
+	n.applyHostTableToClients()
 }
 
 // drainTimeout is how long clients get to receive the answers that are under way when a node stops.
@@ -66,33 +67,38 @@ func (n *Node) listen(ctx context.Context, started <-chan struct{}) error {
 	})
 	peers := admission.NewGate(n.memory.Peers)
 	if n.cfg.Voter {
-		if err := n.listenKafka(ctx, wire.Controller, n.cfg.ControllerListener, peers, started); err != nil {
+		if err := n.listenKafka(ctx, n.serverConfig(wire.Controller, wire.Controller, peers), n.cfg.ControllerListener, started); err != nil {
 			return err
 		}
 	}
 	if n.cfg.Data {
 		caughtUp := n.broker.session.CaughtUp()
-		if err := n.listenKafka(ctx, wire.Internal, n.cfg.InternalListener, peers, caughtUp); err != nil {
+		if err := n.listenKafka(ctx, n.serverConfig(wire.Internal, wire.Internal, peers), n.cfg.InternalListener, caughtUp); err != nil {
 			return err
 		}
-		return n.listenKafka(ctx, wire.External, n.cfg.ExternalListener, admission.NewGate(n.memory.Clients), caughtUp)
+		return n.listenForClients(ctx, caughtUp)
 	}
 	return nil
 }
 
-// listenKafka binds now and accepts once open is closed. Connections wait in the backlog until then.
-func (n *Node) listenKafka(ctx context.Context, listener wire.Listener, address string, gate *admission.Gate, open <-chan struct{}) error {
-	server, err := wire.NewServer(wire.ServerConfig{
-		Listener: listener, Handler: n.router, Authorizer: n.authorizer, Features: n.quorum.Features, Log: n.logger,
-		Metrics: listenerMetrics{n.metrics, string(listener)},
+// serverConfig returns the settings that all Kafka listeners have in common.
+func (n *Node) serverConfig(listener, name wire.Listener, gate *admission.Gate) wire.ServerConfig {
+	return wire.ServerConfig{
+		Listener: listener, Name: name, Handler: n.router, Authorizer: n.authorizer, Features: n.quorum.Features, Log: n.logger,
+		Metrics: listenerMetrics{n.metrics, string(name)},
 		Gate:    gate, MaxRequestBytes: int32(min(wire.DefaultMaxRequestBytes, gate.Budget().Bodies.Largest())),
-	})
+	}
+}
+
+// listenKafka binds now and accepts once open is closed. Connections wait in the backlog until then.
+func (n *Node) listenKafka(ctx context.Context, cfg wire.ServerConfig, address string, open <-chan struct{}) error {
+	server, err := wire.NewServer(cfg)
 	if err != nil {
 		return err
 	}
 	bound, err := net.Listen("tcp", address)
 	if err != nil {
-		return fmt.Errorf("listener %s: %w", listener, err)
+		return fmt.Errorf("listener %s: %w", cfg.Name, err)
 	}
 	n.servers = append(n.servers, server)
 	n.running.Go(func() {

@@ -16,7 +16,8 @@ func (c *Config) resolve() config.Config {
 	return config.Config{
 		NodeID: c.NodeID, DirectoryID: c.DirectoryID, Voter: c.Voter, Data: c.Data, Rack: c.Rack,
 		AdvertisedController: c.AdvertisedController, AdvertisedInternal: c.AdvertisedInternal, AdvertisedExternal: c.AdvertisedExternal,
-		DataDir: c.DataDir, MetadataDir: c.MetadataDir,
+		ClientListeners: c.advertisedListeners(),
+		DataDir:         c.DataDir, MetadataDir: c.MetadataDir,
 		FormatPermitFile: c.FormatPermitFile, TerminationLog: c.TerminationLog, BootIDFile: c.BootIDFile,
 		MinFreeBytes: c.MinFreeBytes, MemoryLimitBytes: c.MemoryLimitBytes, RecoveryThreads: c.RecoveryThreads,
 		CleanerIOBytes: c.CleanerIOBytes, CleanerMapBytes: c.CleanerMapBytes, ScrubInterval: c.ScrubInterval,

@@ -115,6 +115,15 @@ func (o *outgoing) release() {
 // context.AfterFunc on it is the way to drop a parked fetch early.
 func (r *Request) Context() context.Context { return r.ctx }
 
+// ListenerName returns ServerConfig.Name of the listener that received the request, or Listener for a request without
+// a connection.
+func (r *Request) ListenerName() Listener {
+	if r.conn == nil {
+		return r.Listener
+	}
+	return r.conn.server.cfg.Name
+}
+
 // Authorize asks the listener's Authorizer about the request's principal.
 func (r *Request) Authorize(op Operation, on Resource) bool {
 	return r.authorizer.Authorize(r.Principal, op, on)

@@ -69,7 +69,9 @@ func (NoMetrics) RequestDone(_, _ int16, _, _ int64, _ time.Duration) {}
 // ServerConfig is what a Server is made of. Handler and Listener are required.
 type ServerConfig struct {
 	Listener Listener
-	Handler  Handler
+	// Name distinguishes several listeners of the same kind, as in a broker's registration. It defaults to Listener.
+	Name    Listener
+	Handler Handler
 	// Versions defaults to TableFor(Listener).
 	Versions VersionTable
 	// Features is asked for each ApiVersions request; nil: no features.
@@ -153,7 +155,10 @@ func NewServer(cfg ServerConfig) (*Server, error) {
 	if cfg.Log == nil {
 		cfg.Log = slog.Default()
 	}
-	cfg.Log = cfg.Log.With("listener", string(cfg.Listener))
+	if cfg.Name == "" {
+		cfg.Name = cfg.Listener
+	}
+	cfg.Log = cfg.Log.With("listener", string(cfg.Name))
 	if cfg.OnPanic == nil {
 		log := cfg.Log
 		cfg.OnPanic = func(r *Request, value any, stack []byte) {

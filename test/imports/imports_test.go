@@ -66,7 +66,7 @@ var mayKnow = map[string][]string{
 	"pkg/replication":            {"pkg/ident", "pkg/epoch"},
 	"pkg/node/exec":              {"internal/compression", "pkg/ident", "pkg/vfs", "pkg/batch", "pkg/epoch", "pkg/log", "pkg/metadata", "pkg/quorum/raft", "pkg/quorum/controller", "pkg/replication"},
 	"pkg/sim":                    {"pkg/ident", "pkg/vfs", "pkg/batch", "pkg/epoch", "pkg/log", "pkg/metadata", "pkg/quorum/raft", "pkg/quorum/controller", "pkg/replication", "pkg/node/exec", "pkg/topicconfig", "pkg/group", "pkg/sim"},
-	"pkg/node":                   {"pkg/", "internal/compression", "internal/admission", "internal/brokerconfig", "internal/buildinfo", "internal/journal", "internal/topicname", "internal/membudget", "internal/requestcost", "internal/replicaview", "internal/identity", "internal/login", "internal/mtls"},
+	"pkg/node":                   {"pkg/", "internal/addressfile", "internal/compression", "internal/admission", "internal/brokerconfig", "internal/buildinfo", "internal/journal", "internal/topicname", "internal/membudget", "internal/requestcost", "internal/replicaview", "internal/identity", "internal/login", "internal/mtls"},
 	"pkg/node/internal/nodetest": {"pkg/", "internal/testscale"},
 	"internal/membudget":         {},
 	"internal/admission":         {"internal/membudget"},
@@ -74,12 +74,13 @@ var mayKnow = map[string][]string{
 	"api":                        {},
 	"internal/gate":              {"pkg/ident", "pkg/metadata", "pkg/topicconfig"},
 	"internal/roll":              {"internal/gate", "pkg/ident"},
+	"internal/addressfile":       {},
 	"internal/rackfile":          {},
 	"internal/identity":          {"pkg/ident"},
 	"internal/login":             {"pkg/metadata"},
 	"internal/replicaview":       {"pkg/ident"},
 	"internal/rebalance":         {"pkg/ident"},
-	"controllers":                {"api", "controllers", "internal/brokerconfig", "internal/topicname", "internal/gate", "internal/rackfile", "internal/rebalance", "internal/roll", "internal/identity", "internal/login", "internal/mtls", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/placement", "pkg/quorum/observer", "pkg/topicconfig", "pkg/wire"},
+	"controllers":                {"api", "controllers", "internal/addressfile", "internal/brokerconfig", "internal/topicname", "internal/gate", "internal/rackfile", "internal/rebalance", "internal/roll", "internal/identity", "internal/login", "internal/mtls", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/placement", "pkg/quorum/observer", "pkg/topicconfig", "pkg/wire"},
 	"internal/localkube":         {"internal/localkube", "internal/procs", "internal/buildinfo", "hack/kube", "config"},
 }
 

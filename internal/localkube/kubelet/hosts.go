@@ -22,9 +22,11 @@ const (
 	clockVariable = "HIGHWATER_CLOCK_OFFSET_FILE"
 )
 
-// clientListener is the listener that clients outside of the cluster dial: its address is advertised as it is,
+// servesClients reports whether clients outside of the cluster dial a listener. Its address is advertised as it is,
 // without a fault proxy, since clients are no participants.
-const clientListener = "EXTERNAL"
+func servesClients(listener string) bool {
+	return listener == "EXTERNAL" || strings.HasPrefix(listener, "CLIENT_")
+}
 
 // endpoint is what the hosts files say of one pod.
 type endpoint struct {
@@ -126,9 +128,9 @@ func (k *Kubelet) writeHosts(e endpoint) error {
 	fmt.Fprintf(&out, "# How %s finds and is found, written by the local cluster.\n", e.participant)
 	for _, listener := range sortedKeys(e.addresses) {
 		fmt.Fprintf(&out, "listen %s %s\n", listener, e.addresses[listener])
-	}
-	if addr, ok := e.addresses[clientListener]; ok {
-		fmt.Fprintf(&out, "advertise %s %s\n", clientListener, addr)
+		if servesClients(listener) {
+			fmt.Fprintf(&out, "advertise %s %s\n", listener, e.addresses[listener])
+		}
 	}
 	for _, name := range sortedKeys(k.endpoints) {
 		other := k.endpoints[name]
@@ -169,4 +171,4 @@ func sortedKeys[V any](m map[string]V) []string {
 }
 
 // listenerName is the name of a port in hosts files and fault rules.
-func listenerName(port string) string { return strings.ToUpper(port) }
+func listenerName(port string) string { return strings.ReplaceAll(strings.ToUpper(port), "-", "_") }

@@ -21,6 +21,7 @@ type Config struct {
 	Voters      []Voter
 
 	AdvertisedController, AdvertisedInternal, AdvertisedExternal string
+	ClientListeners                                              []ClientListener
 
 	DataDir, MetadataDir                         string
 	FormatPermitFile, TerminationLog, BootIDFile string

@@ -50,7 +50,7 @@ func (b *Broker) coordinatorOf(req *wire.Request, keyType int8, key string) kmsg
 	}
 	image := b.replicas.Image()
 	if leader, ok := b.groups.Find(image, key); ok {
-		for _, e := range endpointsOf(image, req.Listener, map[ident.NodeID]bool{leader: true}) {
+		for _, e := range endpointsOf(image, req.ListenerName(), map[ident.NodeID]bool{leader: true}) {
 			return kmsg.FindCoordinatorResponseCoordinator{Key: key, NodeID: int32(e.id), Host: e.host, Port: e.port}
 		}
 	}

@@ -30,7 +30,7 @@ func (b *Broker) describeTopics(req *wire.Request) {
 	cluster := b.cfg.ClusterID.String()
 	resp.ClusterID = &cluster
 	resp.ControllerID = -1
-	for _, e := range endpointsOf(image, req.Listener, nil) {
+	for _, e := range endpointsOf(image, req.ListenerName(), nil) {
 		broker := kmsg.NewMetadataResponseBroker()
 		broker.NodeID, broker.Host, broker.Port, broker.Rack = int32(e.id), e.host, e.port, e.rack
 		resp.Brokers = append(resp.Brokers, broker)
@@ -58,6 +58,7 @@ func (b *Broker) describeTopics(req *wire.Request) {
 			resp.Topics = append(resp.Topics, b.describeByName(req, image, *asked.Topic))
 		}
 	}
+	restrictMetadata(image, req, resp)
 	if body.IncludeClusterAuthorizedOperations {
 		resp.AuthorizedOperations = clusterOperations(req)
 	}
@@ -206,7 +207,7 @@ func ints(ids []ident.NodeID) []int32 {
 // describeCluster answers DescribeCluster (KIP-700) about brokers. Controllers are asked at the controllers.
 func (b *Broker) describeCluster(req *wire.Request) {
 	body := req.Body.(*kmsg.DescribeClusterRequest)
-	resp := describeBrokers(b.replicas.Image(), b.cfg.ClusterID, req.Listener, body)
+	resp := describeBrokers(b.replicas.Image(), b.cfg.ClusterID, req.ListenerName(), body)
 	if resp.ErrorCode == 0 {
 		resp.ControllerID = int32(b.cfg.NodeID)
 		if body.IncludeClusterAuthorizedOperations {

@@ -18,7 +18,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/internal/logdir"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
 	"github.com/highwater-io/highwater/pkg/quorum/raft"
-	"github.com/highwater-io/highwater/pkg/wire"
 )
 
 // Controller sends requests to the active controller.
@@ -67,6 +66,8 @@ type Session struct {
 	installing  func() bool
 	stop        func(error)
 	activity    loop.Activity
+	// addressDeadline is when the broker registers even if a listener has no address.
+	addressDeadline time.Time
 
 	kick chan struct{}
 	// caughtUpOnce is closed when this node has applied its own registration for the first time.
@@ -83,6 +84,8 @@ type Session struct {
 	lastError   error
 	// registerAfter delays the next registration of a broker that was unregistered.
 	registerAfter time.Time
+	// advertised has the endpoints of the registration in the applied metadata.
+	advertised []metadata.Endpoint
 }
 
 // CaughtUp returns a channel that is closed once the broker has applied its registration and opened its logs.
@@ -93,6 +96,7 @@ func New(o Options) *Session {
 	return &Session{
 		cfg: o.Config, logger: o.Logger, dir: o.Dir, incarnation: o.Incarnation, controllers: o.Controller, installing: o.Installing, stop: o.Stop,
 		kick: make(chan struct{}, 1), caughtUpOnce: make(chan struct{}), brokerEpoch: -1, fenced: true, released: make(chan struct{}),
+		addressDeadline: time.Now().Add(addressTimeout),
 	}
 }
 
@@ -127,6 +131,9 @@ func (l *Session) MetadataApplied(image *metadata.Image, opened bool) {
 	before := l.caughtUp
 	registered, ok := image.Broker(l.cfg.NodeID)
 	l.registered = ok && registered.Incarnation == l.incarnation
+	if l.registered {
+		l.advertised = registered.Endpoints
+	}
 	l.caughtUp = l.registered && opened
 	changed := l.caughtUp != before
 	if l.caughtUp {
@@ -173,6 +180,9 @@ func orUnknown(err error) error {
 // Run registers the broker and sends heartbeats until ctx ends. The heartbeat of a running broker never waits for the
 // response to an earlier one.
 func (l *Session) Run(ctx context.Context) {
+	var following sync.WaitGroup
+	defer following.Wait()
+	following.Go(func() { l.followAddresses(ctx) })
 	beats := newHeartbeats(l)
 	defer beats.flying.Wait()
 	timer := time.NewTimer(0)
@@ -201,6 +211,25 @@ func (l *Session) mayRegister() bool {
 
 // Register makes one attempt to register the broker.
 func (l *Session) Register(ctx context.Context) error {
+	endpoints, err := l.endpoints()
+	if err != nil && time.Now().Before(l.addressDeadline) {
+		return err
+	}
+	epoch, err := l.register(ctx, ctrlclient.LaneHeartbeat, endpoints)
+	if err != nil {
+		return err
+	}
+	l.storage.SaveEpoch(epoch)
+	l.mu.Lock()
+	l.brokerEpoch, l.fenced = epoch, true
+	l.mu.Unlock()
+	l.logger.Info("registered", "brokerEpoch", epoch)
+	l.Wake()
+	return nil
+}
+
+// register sends a registration and returns the broker epoch.
+func (l *Session) register(ctx context.Context, lane string, endpoints []metadata.Endpoint) (int64, error) {
 	req := kmsg.NewPtrBrokerRegistrationRequest()
 	req.BrokerID = int32(l.cfg.NodeID)
 	req.ClusterID = l.cfg.ClusterID.String()
@@ -210,16 +239,9 @@ func (l *Session) Register(ctx context.Context) error {
 	if l.cfg.Rack != "" {
 		req.Rack = &l.cfg.Rack
 	}
-	for _, listener := range []struct {
-		name    wire.Listener
-		address string
-	}{{wire.External, l.cfg.AdvertisedExternal}, {wire.Internal, l.cfg.AdvertisedInternal}} {
-		host, port, err := config.SplitAddress(listener.address)
-		if err != nil {
-			return err
-		}
+	for _, endpoint := range endpoints {
 		e := kmsg.NewBrokerRegistrationRequestListener()
-		e.Name, e.Host, e.Port = string(listener.name), host, port
+		e.Name, e.Host, e.Port, e.SecurityProtocol = endpoint.Name, endpoint.Host, endpoint.Port, endpoint.SecurityProtocol
 		req.Listeners = append(req.Listeners, e)
 	}
 	for _, f := range config.SupportedFeatures() {
@@ -227,27 +249,21 @@ func (l *Session) Register(ctx context.Context) error {
 		feature.Name, feature.MinSupportedVersion, feature.MaxSupportedVersion = f.Name, f.Min, f.Max
 		req.Features = append(req.Features, feature)
 	}
-	answer, err := l.controllers.Request(ctx, ctrlclient.LaneHeartbeat, req)
+	answer, err := l.controllers.Request(ctx, lane, req)
 	if err != nil {
-		return fmt.Errorf("registration: %w", err)
+		return 0, fmt.Errorf("registration: %w", err)
 	}
 	resp, ok := answer.(*kmsg.BrokerRegistrationResponse)
 	if !ok {
-		return errors.New("unexpected response type for BrokerRegistration")
+		return 0, errors.New("unexpected response type for BrokerRegistration")
 	}
 	if err := kerr.ErrorForCode(resp.ErrorCode); err != nil {
 		if errors.Is(err, kerr.InconsistentClusterID) {
 			l.stop(fmt.Errorf("the quorum does not belong to cluster %s; check clusterId and voters in --config: %w", l.cfg.ClusterID, err))
 		}
-		return fmt.Errorf("registration: %w", err)
+		return 0, fmt.Errorf("registration: %w", err)
 	}
-	l.storage.SaveEpoch(resp.BrokerEpoch)
-	l.mu.Lock()
-	l.brokerEpoch, l.fenced = resp.BrokerEpoch, true
-	l.mu.Unlock()
-	l.logger.Info("registered", "brokerEpoch", resp.BrokerEpoch)
-	l.Wake()
-	return nil
+	return resp.BrokerEpoch, nil
 }
 
 // Shutdown requests a controlled shutdown, and waits until the controller has moved the leaderships away or ctx ends.

@@ -1,0 +1,55 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/highwater-io/highwater/internal/admission"
+	"github.com/highwater-io/highwater/pkg/wire"
+)
+
+// listenForClients binds the client listeners, which share one memory budget and connection limit.
+func (n *Node) listenForClients(ctx context.Context, open <-chan struct{}) error {
+	gate := admission.NewGate(n.memory.Clients)
+	for _, l := range n.cfg.clientListeners() {
+		cfg, err := n.clientServerConfig(l, gate)
+		if err != nil {
+			return fmt.Errorf("listener %s: %w", l.Name, err)
+		}
+		if err := n.listenKafka(ctx, cfg, l.Address, open); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// clientServerConfig configures the server of a client listener. It fails rather than provide less security than the
+// listener specifies.
+func (n *Node) clientServerConfig(l ClientListener, gate *admission.Gate) (wire.ServerConfig, error) {
+	cfg := n.serverConfig(wire.External, wire.Listener(l.Name), gate)
+	if l.TLS {
+		return cfg, errors.New("this build does not support TLS on client listeners")
+	}
+
+	// Authentication.
+	if l.ClientCertificates || len(l.Mechanisms) > 0 {
+		return cfg, errors.New("this build does not support client authentication")
+	}
+	return cfg, nil
+}
+
+// applyHostTableToClients is applyHostTable for Config.ClientListeners.
+func (n *Node) applyHostTableToClients() {
+	n.cfg.ClientListeners = slices.Clone(n.cfg.ClientListeners) // The caller of Run owns the original.
+	for i := range n.cfg.ClientListeners {
+		l := &n.cfg.ClientListeners[i]
+		if address, ok := n.hosts.Listen(wire.Listener(l.Name)); ok {
+			l.Address = address
+		}
+		if address, ok := n.hosts.Advertise(wire.Listener(l.Name)); ok {
+			l.Advertised, l.AdvertisedFile = address, ""
+		}
+	}
+}
