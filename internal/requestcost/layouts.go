@@ -59,6 +59,12 @@ var layouts = map[kmsg.Key]layout{
 	kmsg.AddRaftVoter:               versions(0, 1).of(str, i32, i32, uuid, array(str, str, i16), i8.from(1)),
 	kmsg.RemoveRaftVoter:            versions(0, 0).of(str, i32, uuid),
 
+	// Quotas and SCRAM credentials.
+	kmsg.DescribeClientQuotas:         versions(0, 1).flexible(1).of(array(str, i8, str), i8),
+	kmsg.AlterClientQuotas:            versions(0, 1).flexible(1).of(array(array(str, str), array(str, i64, i8)), i8),
+	kmsg.DescribeUserSCRAMCredentials: versions(0, 0).of(array(str)),
+	kmsg.AlterUserSCRAMCredentials:    versions(0, 0).of(array(str, i8), array(str, i8, i32, rawBytes, rawBytes)),
+
 	// The metadata quorum.
 	kmsg.Vote: versions(0, 2).of(str, i32.from(1),
 		array(str, array(i32, i32, i32, uuid.from(1), uuid.from(1), i32, i64, i8.from(2)))),

@@ -169,6 +169,14 @@ func (c *Controller) Handle(now ident.Instant, request kmsg.Request) (Decision, 
 		return c.AlterConfigs(now, r), true
 	case *kmsg.IncrementalAlterConfigsRequest:
 		return c.IncrementalAlterConfigs(now, r), true
+	case *kmsg.AlterClientQuotasRequest:
+		return c.alterQuotas(now, r), true
+	case *kmsg.DescribeClientQuotasRequest:
+		return c.describeQuotas(r), true
+	case *kmsg.AlterUserSCRAMCredentialsRequest:
+		return c.alterScram(now, r), true
+	case *kmsg.DescribeUserSCRAMCredentialsRequest:
+		return c.describeScram(r), true
 	case *kmsg.UpdateFeaturesRequest:
 		return c.UpdateFeatures(now, r), true
 	case *kmsg.ElectLeadersRequest:

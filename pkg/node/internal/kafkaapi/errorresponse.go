@@ -54,6 +54,14 @@ func errorCodes(resp kmsg.Response) []*int16 {
 		for i := range a.Resources {
 			codes = append(codes, &a.Resources[i].ErrorCode)
 		}
+	case *kmsg.AlterClientQuotasResponse:
+		for i := range a.Entries {
+			codes = append(codes, &a.Entries[i].ErrorCode)
+		}
+	case *kmsg.AlterUserSCRAMCredentialsResponse:
+		for i := range a.Results {
+			codes = append(codes, &a.Results[i].ErrorCode)
+		}
 	default: // kmsg has no accessor for the top-level error code
 		if field := reflect.ValueOf(resp).Elem().FieldByName("ErrorCode"); field.IsValid() {
 			codes = append(codes, field.Addr().Interface().(*int16))

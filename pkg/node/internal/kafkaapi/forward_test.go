@@ -33,6 +33,8 @@ func forwardedRequests() map[kmsg.Request]func(kmsg.Response) int16 {
 	elect := kmsg.NewPtrElectLeadersRequest()
 	elect.Topics = append(elect.Topics, kmsg.ElectLeadersRequestTopic{Topic: "orders", Partitions: []int32{0}})
 	reassign, moving := nodetest.Reassignment("orders", 0, 1, 2), kmsg.NewPtrListPartitionReassignmentsRequest()
+	quotas := &kmsg.AlterClientQuotasRequest{Entries: make([]kmsg.AlterClientQuotasRequestEntry, 1)}
+	scram := &kmsg.AlterUserSCRAMCredentialsRequest{Deletions: make([]kmsg.AlterUserSCRAMCredentialsRequestDeletion, 1)}
 	update := kmsg.NewPtrUpdateFeaturesRequest()
 	unregister := kmsg.NewPtrUnregisterBrokerRequest()
 	describe := kmsg.NewPtrDescribeQuorumRequest()
@@ -43,6 +45,8 @@ func forwardedRequests() map[kmsg.Request]func(kmsg.Response) int16 {
 		grow:       func(r kmsg.Response) int16 { return r.(*kmsg.CreatePartitionsResponse).Topics[0].ErrorCode },
 		alter:      func(r kmsg.Response) int16 { return r.(*kmsg.IncrementalAlterConfigsResponse).Resources[0].ErrorCode },
 		replace:    func(r kmsg.Response) int16 { return r.(*kmsg.AlterConfigsResponse).Resources[0].ErrorCode },
+		quotas:     func(r kmsg.Response) int16 { return r.(*kmsg.AlterClientQuotasResponse).Entries[0].ErrorCode },
+		scram:      func(r kmsg.Response) int16 { return r.(*kmsg.AlterUserSCRAMCredentialsResponse).Results[0].ErrorCode },
 		elect:      func(r kmsg.Response) int16 { return r.(*kmsg.ElectLeadersResponse).ErrorCode },
 		reassign:   func(r kmsg.Response) int16 { return r.(*kmsg.AlterPartitionAssignmentsResponse).ErrorCode },
 		moving:     func(r kmsg.Response) int16 { return r.(*kmsg.ListPartitionReassignmentsResponse).ErrorCode },

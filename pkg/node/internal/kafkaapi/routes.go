@@ -80,6 +80,14 @@ func (r *Router) table() []route {
 		{key: kmsg.AddRaftVoter, on: voters, rule: onCluster(wire.OpAlter), forwarded: r.raft},
 		{key: kmsg.RemoveRaftVoter, on: voters, rule: onCluster(wire.OpAlter), forwarded: r.raft},
 
+		// Quotas and SCRAM credentials.
+		{key: kmsg.DescribeClientQuotas, on: brokers, rule: onCluster(wire.OpDescribeConfigs), handle: b.describeClientQuotas},
+		{key: kmsg.DescribeClientQuotas, on: voters, rule: onCluster(wire.OpDescribeConfigs), handle: direct(r.decide)},
+		{key: kmsg.AlterClientQuotas, on: voters, rule: onCluster(wire.OpAlterConfigs), forwarded: r.decide},
+		{key: kmsg.DescribeUserSCRAMCredentials, on: brokers, rule: onCluster(wire.OpDescribe), handle: b.describeScramCredentials},
+		{key: kmsg.DescribeUserSCRAMCredentials, on: voters, rule: onCluster(wire.OpDescribe), handle: direct(r.decide)},
+		{key: kmsg.AlterUserSCRAMCredentials, on: voters, rule: onCluster(wire.OpAlter), forwarded: r.decide},
+
 		// Requests from brokers to the controller.
 		{key: kmsg.Envelope, on: voters, rule: clusterAction, handle: r.envelope},
 		{key: kmsg.BrokerRegistration, on: voters, rule: clusterAction, handle: direct(r.decide)},
