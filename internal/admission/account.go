@@ -44,10 +44,11 @@ type Conn interface {
 
 // Account tracks the memory and the progress of one connection. It is safe for concurrent use.
 type Account struct {
-	gate   *Gate
-	conn   Conn
-	held   [stages]atomic.Int64
-	unsent atomic.Int64
+	gate          *Gate
+	conn          Conn
+	authenticated bool
+	held          [stages]atomic.Int64
+	unsent        atomic.Int64
 
 	mu           sync.Mutex
 	lastActive   time.Time

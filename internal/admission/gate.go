@@ -19,6 +19,7 @@ const reclaimInterval = StallTimeout / 10
 // Gate admits the connections of one or more listeners to a share of the memory budget. It is safe for concurrent use.
 type Gate struct {
 	budget membudget.Traffic
+	lobby  *Lobby
 	pools  [stages]*membudget.Pool
 	// waiting counts a request from before it schedules reclaim, which Pool.Waiting would not.
 	waiting [stages]atomic.Int32
@@ -32,6 +33,7 @@ type Gate struct {
 func NewGate(budget membudget.Traffic) *Gate {
 	return &Gate{
 		budget:   budget,
+		lobby:    newLobby(budget.MaxConnections),
 		pools:    [stages]*membudget.Pool{Body: budget.Bodies, Decoded: budget.Decoded, DecodedFetch: budget.Fetches, Response: budget.Responses},
 		accounts: map[*Account]struct{}{},
 	}
@@ -40,15 +42,18 @@ func NewGate(budget membudget.Traffic) *Gate {
 // Budget returns the share that the gate guards.
 func (g *Gate) Budget() membudget.Traffic { return g.budget }
 
+// Lobby returns the place for connections that are still authenticating. It holds a quarter as many as the gate.
+func (g *Gate) Lobby() *Lobby { return g.lobby }
+
 // Open admits a connection. At the connection limit it evicts the least recently active one, unless all were active
-// within StallTimeout.
-func (g *Gate) Open(conn Conn) (*Account, error) {
+// within StallTimeout. Anonymous connections always yield to an authenticated one, and never evict one.
+func (g *Gate) Open(conn Conn, authenticated bool) (*Account, error) {
 	now := time.Now()
-	account := &Account{gate: g, conn: conn, lastActive: now}
+	account := &Account{gate: g, conn: conn, authenticated: authenticated, lastActive: now}
 	g.mu.Lock()
 	var victim *Account
 	if len(g.accounts) >= g.budget.MaxConnections {
-		if victim = g.leastActive(now.Add(-StallTimeout)); victim == nil {
+		if victim = g.victimFor(account); victim == nil {
 			g.mu.Unlock()
 			return nil, fmt.Errorf("%w: all %d connections are in use", ErrOverloaded, g.budget.MaxConnections)
 		}
@@ -62,9 +67,20 @@ func (g *Gate) Open(conn Conn) (*Account, error) {
 	return account, nil
 }
 
-func (g *Gate) leastActive(before time.Time) (oldest *Account) {
+func (g *Gate) victimFor(newcomer *Account) *Account {
+	now := newcomer.lastActive
+	if !newcomer.authenticated {
+		return g.leastActive(false, now.Add(-StallTimeout))
+	}
+	if anonymous := g.leastActive(false, now); anonymous != nil {
+		return anonymous
+	}
+	return g.leastActive(true, now.Add(-StallTimeout))
+}
+
+func (g *Gate) leastActive(authenticated bool, before time.Time) (oldest *Account) {
 	for a := range g.accounts {
-		if active := a.activeAt(); !active.After(before) {
+		if active := a.activeAt(); a.authenticated == authenticated && !active.After(before) {
 			oldest, before = a, active
 		}
 	}

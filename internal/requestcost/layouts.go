@@ -19,6 +19,8 @@ var layouts = map[kmsg.Key]layout{
 	kmsg.InitProducerID:       versions(0, 5).flexible(2).of(str, i32, i64.from(3), i16.from(3)),
 	kmsg.FindCoordinator:      versions(0, 6).flexible(3).of(str.upTo(3), i8.from(1), scalars(str).from(4).costing(entryBytes)),
 	kmsg.ApiVersions:          versions(0, 4).flexible(3).of(str.from(3), str.from(3)),
+	kmsg.SASLHandshake:        versions(0, 1).flexible(2).of(str),
+	kmsg.SASLAuthenticate:     versions(0, 2).flexible(2).of(rawBytes),
 
 	// Groups.
 	kmsg.JoinGroup:              versions(0, 9).flexible(6).of(str, i32, i32.from(1), str, str.from(5), str, array(str, rawBytes), str.from(8)),

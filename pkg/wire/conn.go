@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -24,6 +25,11 @@ type conn struct {
 	principal Principal
 	account   *admission.Account
 	records   bool // see Request.BesideRecords; the reading goroutine's
+
+	socket  net.Conn // as accepted, below TLS
+	session atomic.Pointer[Session]
+	expiry  *time.Timer // of the session; the reading goroutine's
+	sasl    *saslState  // nil on a listener without SASL; the reading goroutine's
 
 	// ctx ends when the connection is gone; readCtx also when the server drains.
 	ctx      context.Context
@@ -57,7 +63,7 @@ type exchange struct {
 
 func newConn(s *Server, nc net.Conn) *conn {
 	c := &conn{
-		server: s, net: nc, log: s.cfg.Log.With("remote", nc.RemoteAddr().String()), principal: Anonymous,
+		server: s, net: nc, socket: nc, log: s.cfg.Log.With("remote", nc.RemoteAddr().String()), principal: Anonymous,
 		slots: make(chan struct{}, s.cfg.MaxInFlight), wake: make(chan struct{}, 1),
 	}
 	c.ctx, c.cancel = context.WithCancel(context.WithValue(context.Background(), socketKey{}, nc))
@@ -68,18 +74,12 @@ func newConn(s *Server, nc net.Conn) *conn {
 // run serves the connection until it ends.
 func (c *conn) run() {
 	defer c.cancel()
-	var err error
-	if c.account, err = c.server.cfg.Gate.Open(c); err != nil {
-		c.close(ClosedOverloaded, err)
+	defer c.stopExpiry()
+	if err := c.admit(); err != nil {
 		c.ended()
 		return
 	}
 	defer c.account.Close()
-	if err := c.open(); err != nil {
-		c.close(ClosedAuthentication, err)
-		c.ended()
-		return
-	}
 	var writing sync.WaitGroup
 	writing.Go(func() {
 		c.writeLoop()
@@ -148,9 +148,12 @@ func (c *conn) closeDrained() {
 	c.mu.Lock()
 	cause := c.drainCause
 	c.mu.Unlock()
-	if cause != nil {
+	switch {
+	case isSASLError(cause):
+		c.close(ClosedAuthentication, cause)
+	case cause != nil:
 		c.close(ClosedByHandler, cause)
-	} else {
+	default:
 		c.close(ClosedShutdown, nil)
 	}
 }
@@ -176,6 +179,9 @@ func (c *conn) close(reason CloseReason, err error) {
 	dropped := c.queue
 	c.queue = nil
 	nc := c.net
+	if reason == ClosedRevoked || reason == ClosedExpired {
+		nc = c.socket // closing TLS can block for seconds if the client does not read
+	}
 	var ready []outgoing
 	for _, r := range dropped {
 		if r.ready {
@@ -192,6 +198,10 @@ func (c *conn) close(reason CloseReason, err error) {
 
 func (c *conn) ended() {
 	c.server.cfg.Metrics.ConnectionClosed(c.reason)
+	if c.account == nil && c.err != nil {
+		c.server.rejections.write(c.log, c.reason, c.err)
+		return
+	}
 	level := slog.LevelDebug
 	if c.err != nil {
 		level = slog.LevelInfo

@@ -103,6 +103,8 @@ var (
 
 	externalTable = NewVersionTable(slices.Concat(admin, records, []KeyVersions{
 		rowProduce,
+		row(kmsg.SASLHandshake, 0, 1),
+		row(kmsg.SASLAuthenticate, 0, 2),
 		row(kmsg.Fetch, 4, 18),
 		row(kmsg.InitProducerID, 0, 5),
 		row(kmsg.FindCoordinator, 0, 6),

@@ -70,6 +70,10 @@ func (c *conn) readOne(in *bufio.Reader) (CloseReason, error) {
 	}
 	c.enqueue(r.exchange)
 
+	if c.isSASL(r) {
+		c.serveSASL(r)
+		return "", nil
+	}
 	switch b := r.Body.(type) {
 	case *kmsg.ApiVersionsRequest:
 		if newerAPIVersions {

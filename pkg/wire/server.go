@@ -26,6 +26,8 @@ const (
 	DefaultMaxInFlight      = 16
 	DefaultIdleTimeout      = 10 * time.Minute // connections.max.idle.ms
 	DefaultBodyTimeout      = 30 * time.Second
+
+	DefaultAuthenticationTimeout = 10 * time.Second
 )
 
 // CloseReason says in a word why a connection ended; metrics count by it.
@@ -43,6 +45,8 @@ const (
 	ClosedWriteFailed    CloseReason = "write"
 	ClosedShutdown       CloseReason = "shutdown"
 	ClosedOverloaded     CloseReason = "overloaded"
+	ClosedRevoked        CloseReason = "revoked"
+	ClosedExpired        CloseReason = "expired"
 )
 
 // Metrics is told what happens on a listener, from many goroutines.
@@ -83,6 +87,15 @@ type ServerConfig struct {
 	Authorizer Authorizer
 	Metrics    Metrics
 	Log        *slog.Logger
+	// Session replaces Principal for credentials that can expire or be revoked. It is called after the TLS handshake.
+	Session func(net.Conn) (Session, error)
+	// SASL lists the mechanisms with one of which each client must authenticate. It excludes Session.
+	SASL []SASLMechanism
+	// AuthenticationTimeout bounds the TLS handshake and the SASL exchange together.
+	AuthenticationTimeout time.Duration
+	// OnAuthentication is called, concurrently, with the result of each authentication and re-authentication. The
+	// mechanism is empty unless the client has selected one of SASL. Anonymous connections are not reported.
+	OnAuthentication func(mechanism string, err error)
 	// MaxRequestBytes bounds one request, MaxPlainBytes one that carries no records (all but Produce).
 	MaxRequestBytes int32
 	MaxPlainBytes   int32
@@ -106,8 +119,9 @@ type ServerConfig struct {
 
 // Server serves one listener.
 type Server struct {
-	cfg      ServerConfig
-	stopping chan struct{}
+	cfg        ServerConfig
+	stopping   chan struct{}
+	rejections *rejectionLog
 
 	mu        sync.Mutex
 	stopped   bool
@@ -132,7 +146,12 @@ func NewServer(cfg ServerConfig) (*Server, error) {
 	setDefault(&cfg.MaxInFlight, DefaultMaxInFlight)
 	setDefault(&cfg.IdleTimeout, DefaultIdleTimeout)
 	setDefault(&cfg.BodyTimeout, DefaultBodyTimeout)
-	if cfg.MaxRequestBytes < 0 || cfg.MaxPlainBytes < 0 || cfg.MaxBufferedBytes < 0 || cfg.MaxInFlight < 0 || cfg.IdleTimeout < 0 || cfg.BodyTimeout < 0 {
+	setDefault(&cfg.AuthenticationTimeout, DefaultAuthenticationTimeout)
+	if cfg.Session != nil && len(cfg.SASL) > 0 {
+		return nil, fmt.Errorf("wire server %s: Session and SASL exclude each other", cfg.Listener)
+	}
+	if cfg.MaxRequestBytes < 0 || cfg.MaxPlainBytes < 0 || cfg.MaxBufferedBytes < 0 || cfg.MaxInFlight < 0 || cfg.IdleTimeout < 0 || cfg.BodyTimeout < 0 ||
+		cfg.AuthenticationTimeout < 0 {
 		return nil, fmt.Errorf("wire server %s: a limit is negative", cfg.Listener)
 	}
 	if cfg.Gate == nil {
@@ -168,7 +187,7 @@ func NewServer(cfg ServerConfig) (*Server, error) {
 		}
 	}
 	return &Server{
-		cfg: cfg, stopping: make(chan struct{}),
+		cfg: cfg, stopping: make(chan struct{}), rejections: newRejectionLog(),
 		listeners: map[net.Listener]struct{}{}, conns: map[*conn]struct{}{},
 	}, nil
 }

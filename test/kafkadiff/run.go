@@ -122,6 +122,6 @@ func (e *executor) run(ctx context.Context, r *scenarioRun, index int) {
 }
 
 func scenarios() []scenario {
-	return slices.Concat(framingScenarios, produceScenarios, fetchScenarios, offsetScenarios, metadataScenarios, topicScenarios,
+	return slices.Concat(framingScenarios, saslScenarios, produceScenarios, fetchScenarios, offsetScenarios, metadataScenarios, topicScenarios,
 		configScenarios, quotaScenarios, scramScenarios, clusterScenarios, classicScenarios, commitScenarios, consumerScenarios)
 }

@@ -68,7 +68,7 @@ func newRouter(backends Backends, table func(*Router) []route) (*Router, error) 
 		errs = append(errs, r.add(entry))
 	}
 	for _, listener := range slices.Concat(brokers, voters) {
-		for _, api := range wire.TableFor(listener).Without(kmsg.ApiVersions.Int16()) {
+		for _, api := range wire.TableFor(listener).Without(kmsg.ApiVersions.Int16(), kmsg.SASLHandshake.Int16(), kmsg.SASLAuthenticate.Int16()) {
 			if key := (routeKey{listener, kmsg.Key(api.Key)}); r.routes[key].handle == nil {
 				errs = append(errs, fmt.Errorf("%s has no handler", key))
 			}

@@ -25,7 +25,8 @@ var (
 	voters   = []wire.Listener{wire.Controller}
 )
 
-// table lists every API except ApiVersions, which wire.Server handles. The supported versions are in wire.TableFor.
+// table lists every API except ApiVersions and the SASL requests, which wire.Server handles. The supported
+// versions are in wire.TableFor.
 func (r *Router) table() []route {
 	b := r.backends.Broker
 	return []route{

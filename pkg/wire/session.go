@@ -1,0 +1,74 @@
+package wire
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+)
+
+// Session is the result of authentication: a principal, and the conditions under which it keeps its connection.
+type Session struct {
+	Principal Principal
+	// Expires is when the server closes the connection, unless the client has re-authenticated. Zero means never.
+	Expires time.Time
+	// Check returns an error once the credential is no longer valid. The server calls it when the session begins and
+	// on each Revalidate, possibly concurrently. It must not block. Nil means that the session cannot be revoked.
+	Check func() error
+}
+
+// Revalidate closes the connections whose Session.Check fails, and drops their pending responses. Call it after
+// changing what Check reads. A connection that is authenticating meanwhile cannot escape: its session is stored first
+// and checked second, so either Revalidate sees the session or that check sees the change.
+func (s *Server) Revalidate() {
+	s.mu.Lock()
+	conns := slices.Collect(maps.Keys(s.conns))
+	s.mu.Unlock()
+	for _, c := range conns {
+		_ = c.revalidate() // the connection logs the error
+	}
+}
+
+// beginSession replaces the connection's session. After an error the connection is closed.
+func (c *conn) beginSession(session Session) error {
+	c.session.Store(&session)
+	c.stopExpiry()
+	if !session.Expires.IsZero() {
+		lifetime := time.Until(session.Expires)
+		if lifetime <= 0 {
+			return c.expire(session)
+		}
+		c.expiry = time.AfterFunc(lifetime, func() { _ = c.expire(session) })
+	}
+	return c.revalidate()
+}
+
+func (c *conn) stopExpiry() {
+	if c.expiry != nil {
+		c.expiry.Stop()
+	}
+}
+
+var errExpired = errors.New("the credential expired")
+
+func (c *conn) expire(session Session) error {
+	return c.endSession(ClosedExpired, session.Principal, errExpired)
+}
+
+func (c *conn) revalidate() error {
+	session := c.session.Load()
+	if session == nil || session.Check == nil {
+		return nil
+	}
+	if err := session.Check(); err != nil {
+		return c.endSession(ClosedRevoked, session.Principal, err)
+	}
+	return nil
+}
+
+func (c *conn) endSession(reason CloseReason, principal Principal, cause error) error {
+	err := fmt.Errorf("ended the session of %s: %w", principal, cause)
+	c.close(reason, err)
+	return err
+}
