@@ -61,6 +61,14 @@ const (
 	TopicReassigning = "Reassigning"
 )
 
+// Condition types of a User. Every status has all of them.
+const (
+	// UserAccepted indicates whether this object manages the principal, and its credentials, ACLs and quotas are committed.
+	UserAccepted = "Accepted"
+	// UserReady indicates whether the User is accepted and its Secret has everything that a client needs to connect.
+	UserReady = "Ready"
+)
+
 // Condition types of all kinds, for tools that use kstatus, such as Flux. They are derived from the other conditions,
 // and at most one of them is True.
 const (
@@ -72,18 +80,19 @@ const (
 
 // Condition reasons. ConditionTable lists the condition types and statuses that use each one.
 const (
-	// ReasonAccepted: this object manages the partition, and the topic configs match the spec.
+	// ReasonAccepted: this object manages its partition, topic or principal, and the cluster matches the spec.
 	ReasonAccepted = "Accepted"
 	// ReasonPending: the requested change is not committed yet.
 	ReasonPending = "Pending"
-	// ReasonNotAccepted: the Partition is not accepted; see the Accepted condition.
+	// ReasonNotAccepted: the object is not accepted; see the Accepted condition.
 	ReasonNotAccepted = "NotAccepted"
 	// ReasonInvalidSpec: the spec has an invalid or conflicting value; the message names the field.
 	ReasonInvalidSpec = "InvalidSpec"
 	// ReasonReplicaSetNotFound: the referenced ReplicaSet does not exist in this namespace or is being deleted.
 	ReasonReplicaSetNotFound = "ReplicaSetNotFound"
 	// ReasonAlreadyClaimed: another object manages the topic or partition: a Topic, or an older Partition with the same
-	// index. A Topic also has this reason while standalone Partitions name its Kafka topic.
+	// index. A Topic also has this reason while standalone Partitions name its Kafka topic, and a User while an older
+	// User has the same principal.
 	ReasonAlreadyClaimed = "AlreadyClaimed"
 	// ReasonTooManyPartitions: the Kafka topic has more partitions than spec.partitions, and Kafka cannot remove any.
 	ReasonTooManyPartitions = "TooManyPartitions"
@@ -223,6 +232,20 @@ const (
 	// ReasonNamespaceTerminating: the namespace is being deleted, so the operator cannot create objects in it.
 	ReasonNamespaceTerminating = "NamespaceTerminating"
 
+	// ReasonPasswordUnavailable: the Secret in passwordSecretRef is missing, lacks the password-source label or has no
+	// valid password. A password that is already in force stays in force.
+	ReasonPasswordUnavailable = "PasswordUnavailable"
+	// ReasonCertificateUnavailable: the operator cannot issue a certificate, for example because the ReplicaSet has no
+	// spec.tls.
+	ReasonCertificateUnavailable = "CertificateUnavailable"
+	// ReasonCredentialExists: the principal has a password that no User manages, and a generated one would lock its
+	// clients out.
+	ReasonCredentialExists = "CredentialExists"
+	// ReasonListenerUnavailable: no listener accepts the User's credentials, or the listener has no address yet.
+	ReasonListenerUnavailable = "ListenerUnavailable"
+	// ReasonAccessGranted: clients can connect as the User.
+	ReasonAccessGranted = "AccessGranted"
+
 	// ReasonInProgress: the spec is being applied; the message names the condition with the details.
 	ReasonInProgress = "InProgress"
 	// ReasonNotReconciling: the spec is applied, or the object is stalled.
@@ -236,7 +259,7 @@ const (
 
 // ConditionRow is a valid combination of kind, condition type, status and reason.
 type ConditionRow struct {
-	// Kind is KindPartition, KindReplicaSet or KindTopic.
+	// Kind is KindPartition, KindReplicaSet, KindTopic or KindUser.
 	Kind string
 	// Type of the condition.
 	Type string
@@ -422,6 +445,31 @@ var ConditionTable = []ConditionRow{
 
 	{KindTopic, ConditionStalled, no, ReasonNotStalled},
 	{KindTopic, ConditionStalled, yes, ReasonActionRequired},
+
+	{KindUser, UserAccepted, yes, ReasonAccepted},
+	{KindUser, UserAccepted, no, ReasonInvalidSpec},
+	{KindUser, UserAccepted, no, ReasonReplicaSetNotFound},
+	{KindUser, UserAccepted, no, ReasonAlreadyClaimed},
+	{KindUser, UserAccepted, no, ReasonCredentialExists},
+	{KindUser, UserAccepted, no, ReasonPasswordUnavailable},
+	{KindUser, UserAccepted, no, ReasonCertificateUnavailable},
+	{KindUser, UserAccepted, no, ReasonNameTaken},
+	{KindUser, UserAccepted, no, ReasonResourceRejected},
+	{KindUser, UserAccepted, no, ReasonRefused},
+	{KindUser, UserAccepted, unknown, ReasonPending},
+	{KindUser, UserAccepted, unknown, ReasonMetadataUnavailable},
+
+	{KindUser, UserReady, yes, ReasonAccessGranted},
+	{KindUser, UserReady, no, ReasonNotAccepted},
+	{KindUser, UserReady, no, ReasonListenerUnavailable},
+	{KindUser, UserReady, unknown, ReasonPending},
+	{KindUser, UserReady, unknown, ReasonMetadataUnavailable},
+
+	{KindUser, ConditionReconciling, no, ReasonNotReconciling},
+	{KindUser, ConditionReconciling, yes, ReasonInProgress},
+
+	{KindUser, ConditionStalled, no, ReasonNotStalled},
+	{KindUser, ConditionStalled, yes, ReasonActionRequired},
 }
 
 // ConditionTypes returns the condition types of a kind, in the order of ConditionTable.

@@ -22,7 +22,7 @@ func TestConditionTableHasEachRowOnceAndTypesInOnePlace(t *testing.T) {
 			t.Errorf("%v: types and reasons are CamelCase", row)
 		}
 	}
-	for _, kind := range []string{hwv1alpha1.KindPartition, hwv1alpha1.KindReplicaSet, hwv1alpha1.KindTopic} {
+	for _, kind := range []string{hwv1alpha1.KindPartition, hwv1alpha1.KindReplicaSet, hwv1alpha1.KindTopic, hwv1alpha1.KindUser} {
 		types := hwv1alpha1.ConditionTypes(kind)
 		sorted := slices.Sorted(slices.Values(types))
 		if len(slices.Compact(sorted)) != len(types) {
@@ -32,7 +32,7 @@ func TestConditionTableHasEachRowOnceAndTypesInOnePlace(t *testing.T) {
 }
 
 func TestEveryConditionCanBeHealthyAndUnhealthy(t *testing.T) {
-	for _, kind := range []string{hwv1alpha1.KindPartition, hwv1alpha1.KindReplicaSet, hwv1alpha1.KindTopic} {
+	for _, kind := range []string{hwv1alpha1.KindPartition, hwv1alpha1.KindReplicaSet, hwv1alpha1.KindTopic, hwv1alpha1.KindUser} {
 		for _, conditionType := range hwv1alpha1.ConditionTypes(kind) {
 			for _, status := range []metav1.ConditionStatus{metav1.ConditionTrue, metav1.ConditionFalse} {
 				found := slices.ContainsFunc(hwv1alpha1.ConditionTable, func(row hwv1alpha1.ConditionRow) bool {

@@ -11,6 +11,7 @@ const (
 	KindPartition  = "Partition"
 	KindReplicaSet = "ReplicaSet"
 	KindTopic      = "Topic"
+	KindUser       = "User"
 )
 
 var (
@@ -24,7 +25,7 @@ var (
 )
 
 func addTypes(scheme *runtime.Scheme) error {
-	scheme.AddKnownTypes(GroupVersion, &Partition{}, &PartitionList{}, &ReplicaSet{}, &ReplicaSetList{}, &Topic{}, &TopicList{})
+	scheme.AddKnownTypes(GroupVersion, &Partition{}, &PartitionList{}, &ReplicaSet{}, &ReplicaSetList{}, &Topic{}, &TopicList{}, &User{}, &UserList{})
 	metav1.AddToGroupVersion(scheme, GroupVersion)
 	return nil
 }

@@ -40,8 +40,9 @@ data:
       if progressing.status == "True" then
         return health("Progressing", progressing)
       end
-      return health("Progressing", get("Accepted").status == "True" and get("Reassigning") or get("Accepted"))
+      return health("Progressing", get("Accepted").status == "True" and (conditions["Reassigning"] or ready) or get("Accepted"))
     end
     return health(ready.status == "True" and "Healthy" or "Progressing", ready)
   resource.customizations.health.replication.highwater.dev_Topic: *health
   resource.customizations.health.replication.highwater.dev_Partition: *health
+  resource.customizations.health.replication.highwater.dev_User: *health

@@ -5,7 +5,7 @@ metadata:
   name: highwater-cli-view
 rules:
   - apiGroups: [replication.highwater.dev]
-    resources: [hwreplicasets, topics, partitions]
+    resources: [hwreplicasets, topics, partitions, hwusers]
     verbs: [get, list]
   - apiGroups: [""]
     resources: [pods, persistentvolumeclaims]

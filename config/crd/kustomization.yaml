@@ -4,3 +4,4 @@ resources:
 - bases/replication.highwater.dev_hwreplicasets.yaml
 - bases/replication.highwater.dev_partitions.yaml
 - bases/replication.highwater.dev_topics.yaml
+- bases/replication.highwater.dev_hwusers.yaml

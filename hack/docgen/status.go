@@ -20,7 +20,7 @@ func writeConditions(out *markdown) error {
 	}
 	out.block("Every object has all the conditions of its kind. `True` is healthy, except that `Reassigning`, `Progressing`, " +
 		"`SnapshotInstalling` and `Reconciling` report work in progress, and `Stalled` reports an obstacle.")
-	for _, kind := range []string{hwv1alpha1.KindPartition, hwv1alpha1.KindReplicaSet, hwv1alpha1.KindTopic} {
+	for _, kind := range []string{hwv1alpha1.KindPartition, hwv1alpha1.KindReplicaSet, hwv1alpha1.KindTopic, hwv1alpha1.KindUser} {
 		out.block("## " + kind)
 		for _, condition := range hwv1alpha1.ConditionTypes(kind) {
 			out.block("### " + condition)
@@ -39,7 +39,7 @@ func writeConditions(out *markdown) error {
 var eventComment = regexp.MustCompile(`^\(([^,]+), ([^)]+)\):? (.+)$`)
 
 func writeEvents(out *markdown) error {
-	constants, err := readConstants("api/v1alpha1/events.go", "api/v1alpha1/events_groups.go")
+	constants, err := readConstants("api/v1alpha1/events.go", "api/v1alpha1/events_groups.go", "api/v1alpha1/events_users.go")
 	if err != nil {
 		return err
 	}

@@ -76,5 +76,8 @@ func conditionsOf(actual any) (metav1.Object, []metav1.Condition, error) {
 	if t, ok := actual.(*hwv1alpha1.Topic); ok && t != nil {
 		return t, t.Status.Conditions, nil
 	}
-	return nil, nil, fmt.Errorf("cannot match conditions of %T; pass a non-nil Highwater *ReplicaSet, *Topic or *Partition", actual)
+	if u, ok := actual.(*hwv1alpha1.User); ok && u != nil {
+		return u, u.Status.Conditions, nil
+	}
+	return nil, nil, fmt.Errorf("cannot match conditions of %T; pass a non-nil Highwater *ReplicaSet, *Topic, *Partition or *User", actual)
 }

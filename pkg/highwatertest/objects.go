@@ -53,6 +53,17 @@ func NewPartition(rs *hwv1alpha1.ReplicaSet, name string, replicationFactor int3
 	}
 }
 
+// NewUser returns the User name on rs, with a generated password and no ACLs. Edit it as needed before creating it.
+func NewUser(rs *hwv1alpha1.ReplicaSet, name string) *hwv1alpha1.User {
+	return &hwv1alpha1.User{
+		ObjectMeta: metav1.ObjectMeta{Namespace: rs.Namespace, Name: name},
+		Spec: hwv1alpha1.UserSpec{
+			ReplicaSetRef:  hwv1alpha1.ReplicaSetReference{Name: rs.Name},
+			Authentication: hwv1alpha1.UserAuthentication{Type: hwv1alpha1.UserPassword},
+		},
+	}
+}
+
 // CreateReplicaSet creates rs and waits, as WaitFor does, until it is Ready.
 func (c *Cluster) CreateReplicaSet(ctx context.Context, rs *hwv1alpha1.ReplicaSet) error {
 	if err := c.client.Create(ctx, rs); err != nil {
@@ -78,8 +89,17 @@ func (c *Cluster) CreatePartition(ctx context.Context, p *hwv1alpha1.Partition) 
 		HaveCondition(hwv1alpha1.PartitionReady, metav1.ConditionTrue), HaveCondition(hwv1alpha1.PartitionInSync, metav1.ConditionTrue))
 }
 
-// WaitFor refreshes a ReplicaSet, Topic or Partition in place until all conditions match. It waits until the deadline of
-// ctx, or for 2 minutes if there is none. The error reports the last mismatch.
+// CreateUser creates u and waits, as WaitFor does, until it is Ready. The ReplicaSet needs a listener that accepts its
+// credentials.
+func (c *Cluster) CreateUser(ctx context.Context, u *hwv1alpha1.User) error {
+	if err := c.client.Create(ctx, u); err != nil {
+		return err
+	}
+	return c.WaitFor(ctx, u, HaveCondition(hwv1alpha1.UserReady, metav1.ConditionTrue))
+}
+
+// WaitFor refreshes a ReplicaSet, Topic, Partition or User in place until all conditions match. It waits until the deadline
+// of ctx, or for 2 minutes if there is none. The error reports the last mismatch.
 func (c *Cluster) WaitFor(ctx context.Context, object client.Object, conditions ...Condition) error {
 	if _, _, err := conditionsOf(object); err != nil {
 		return err

@@ -1,0 +1,29 @@
+package v1alpha1
+
+import "cmp"
+
+// EffectiveUsername is spec.username or its default.
+func (u *User) EffectiveUsername() string { return cmp.Or(u.Spec.Username, u.Name) }
+
+// Principal returns the User's Kafka principal, such as User:orders or User:CN=orders.
+func (u *User) Principal() string {
+	switch auth := u.Spec.Authentication; {
+	case auth.Type == UserCertificate:
+		return "User:CN=" + u.EffectiveUsername()
+	case auth.Type == UserServiceAccount && auth.ServiceAccountRef != nil:
+		account := auth.ServiceAccountRef
+		return "User:system:serviceaccount:" + cmp.Or(account.Namespace, u.Namespace) + ":" + string(account.Name)
+	}
+	return "User:" + u.EffectiveUsername()
+}
+
+// SecretName returns the name of the User's Secret, or "" for a User of type External.
+func (u *User) SecretName() string {
+	switch {
+	case u.Spec.Authentication.Type == UserExternal:
+		return ""
+	case u.Spec.Secret != nil && u.Spec.Secret.Name != "":
+		return string(u.Spec.Secret.Name)
+	}
+	return u.Name
+}

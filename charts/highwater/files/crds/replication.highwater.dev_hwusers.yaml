@@ -1,0 +1,513 @@
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  annotations:
+    controller-gen.kubebuilder.io/version: v0.23.0
+  name: hwusers.replication.highwater.dev
+spec:
+  group: replication.highwater.dev
+  names:
+    categories:
+    - highwater
+    kind: User
+    listKind: UserList
+    plural: hwusers
+    shortNames:
+    - hwu
+    singular: hwuser
+  scope: Namespaced
+  versions:
+  - additionalPrinterColumns:
+    - jsonPath: .spec.replicaSetRef.name
+      name: Cluster
+      type: string
+    - jsonPath: .spec.authentication.type
+      name: Type
+      type: string
+    - jsonPath: .status.principal
+      name: Principal
+      type: string
+    - jsonPath: .status.secretName
+      name: Secret
+      type: string
+    - jsonPath: .status.listener
+      name: Listener
+      priority: 1
+      type: string
+    - jsonPath: .status.certificateNotAfter
+      name: Expires
+      priority: 1
+      type: string
+    - jsonPath: .status.conditions[?(@.type=="Ready")].status
+      name: Ready
+      type: string
+    - jsonPath: .status.conditions[?(@.type=="Accepted")].reason
+      name: Accepted
+      type: string
+    - jsonPath: .metadata.creationTimestamp
+      name: Age
+      type: date
+    name: v1alpha1
+    schema:
+      openAPIV3Schema:
+        description: User is a Kafka principal of a ReplicaSet, with its credentials,
+          ACLs and quotas. Deleting it ends its access.
+        properties:
+          apiVersion:
+            description: |-
+              APIVersion defines the versioned schema of this representation of an object.
+              Servers should convert recognized schemas to the latest internal value, and
+              may reject unrecognized values.
+              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources
+            type: string
+          kind:
+            description: |-
+              Kind is a string value representing the REST resource this object represents.
+              Servers may infer this from the endpoint the client submits requests to.
+              Cannot be updated.
+              In CamelCase.
+              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds
+            type: string
+          metadata:
+            type: object
+          spec:
+            description: spec is the desired state of the User.
+            properties:
+              acls:
+                description: |-
+                  acls is the complete list of the principal's ACLs; the operator removes any others. They apply if the ReplicaSet
+                  has spec.authorization.
+                items:
+                  description: ACLRule allows or denies operations on resources. It
+                    becomes one Kafka ACL for each operation.
+                  properties:
+                    host:
+                      description: host restricts the rule to clients with this IP
+                        address, as the broker sees it. Defaults to *, which is any
+                        address.
+                      maxLength: 45
+                      type: string
+                      x-kubernetes-validations:
+                      - message: 'host must be * or an IP address: Kafka''s ACLs match
+                          neither DNS names nor CIDR ranges'
+                        rule: self == '*' || isIP(self)
+                    operations:
+                      description: |-
+                        operations lists the operations. A producer needs Write on its topics. A consumer needs Read on its topics and on
+                        its group.
+                      items:
+                        description: ACLOperation is an operation on a Kafka resource.
+                        enum:
+                        - All
+                        - Read
+                        - Write
+                        - Create
+                        - Delete
+                        - Alter
+                        - Describe
+                        - ClusterAction
+                        - DescribeConfigs
+                        - AlterConfigs
+                        - IdempotentWrite
+                        maxLength: 15
+                        type: string
+                      maxItems: 11
+                      minItems: 1
+                      type: array
+                      x-kubernetes-list-type: set
+                    permission:
+                      description: permission is Allow or Deny. Deny takes precedence.
+                        Defaults to Allow.
+                      enum:
+                      - Allow
+                      - Deny
+                      type: string
+                    resource:
+                      description: resource selects the resources.
+                      properties:
+                        name:
+                          description: name is the name or prefix of the resources,
+                            or * for all. The type Cluster has no name.
+                          maxLength: 255
+                          minLength: 1
+                          pattern: ^[^\x00-\x1f\x7f]+$
+                          type: string
+                        patternType:
+                          description: patternType is Literal or Prefixed. Defaults
+                            to Literal.
+                          enum:
+                          - Literal
+                          - Prefixed
+                          type: string
+                        type:
+                          description: type is Topic, Group, Cluster or TransactionalID.
+                          enum:
+                          - Topic
+                          - Group
+                          - Cluster
+                          - TransactionalID
+                          maxLength: 15
+                          type: string
+                      required:
+                      - type
+                      type: object
+                      x-kubernetes-validations:
+                      - message: set name, except for the type Cluster, which takes
+                          neither name nor patternType
+                        rule: 'self.type == ''Cluster'' ? !has(self.name) && !has(self.patternType)
+                          : has(self.name)'
+                      - message: '* is a wildcard only as the whole name of a Literal
+                          pattern; for a prefix, remove the * and set patternType
+                          to Prefixed'
+                        rule: '!has(self.name) || !self.name.endsWith(''*'') || (self.name
+                          == ''*'' && !(has(self.patternType) && self.patternType
+                          == ''Prefixed''))'
+                      - message: a topic name consists of letters, digits and . _
+                          -
+                        rule: self.type != 'Topic' || !has(self.name) || self.name.matches('^([a-zA-Z0-9._-]+|.*[*])$')
+                  required:
+                  - operations
+                  - resource
+                  type: object
+                  x-kubernetes-validations:
+                  - fieldPath: .operations
+                    message: ClusterAction and IdempotentWrite apply only to the resource
+                      type Cluster
+                    rule: self.resource.type != 'Topic' || self.operations.all(o,
+                      o != 'ClusterAction' && o != 'IdempotentWrite')
+                  - fieldPath: .operations
+                    message: the operations on a Group are All, Read, Delete, Describe,
+                      DescribeConfigs and AlterConfigs
+                    rule: self.resource.type != 'Group' || self.operations.all(o,
+                      o in ['All', 'Read', 'Delete', 'Describe', 'DescribeConfigs',
+                      'AlterConfigs'])
+                  - fieldPath: .operations
+                    message: Read, Write and Delete do not apply to the Cluster; for
+                      all topics, use the resource type Topic with the name *
+                    rule: self.resource.type != 'Cluster' || self.operations.all(o,
+                      !(o in ['Read', 'Write', 'Delete']))
+                  - fieldPath: .operations
+                    message: the operations on a TransactionalID are All, Write and
+                      Describe
+                    rule: self.resource.type != 'TransactionalID' || self.operations.all(o,
+                      o in ['All', 'Write', 'Describe'])
+                maxItems: 256
+                type: array
+                x-kubernetes-list-type: atomic
+              authentication:
+                description: authentication selects the credentials.
+                properties:
+                  passwordSecretRef:
+                    description: |-
+                      passwordSecretRef references the password. The Secret must be in the same namespace and have the label
+                      replication.highwater.dev/password-source=true. Without it, the operator generates a password.
+                    properties:
+                      key:
+                        description: key that holds the password. Defaults to password.
+                        maxLength: 253
+                        pattern: ^[-._a-zA-Z0-9]+$
+                        type: string
+                      name:
+                        description: name of the Secret.
+                        maxLength: 253
+                        minLength: 1
+                        pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*)?$
+                        type: string
+                    required:
+                    - name
+                    type: object
+                  serviceAccountRef:
+                    description: serviceAccountRef references the ServiceAccount whose
+                      tokens are accepted. Immutable.
+                    properties:
+                      name:
+                        description: name of the ServiceAccount.
+                        maxLength: 253
+                        minLength: 1
+                        pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*)?$
+                        type: string
+                      namespace:
+                        description: namespace of the ServiceAccount. Defaults to
+                          that of the User.
+                        maxLength: 63
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                        type: string
+                    required:
+                    - name
+                    type: object
+                    x-kubernetes-validations:
+                    - message: 'serviceAccountRef is immutable: create another User,
+                        move the clients to it and delete this one'
+                      rule: self == oldSelf
+                  type:
+                    description: |-
+                      type is Password (SCRAM-SHA-512, SCRAM-SHA-256 and PLAIN), Certificate (issued by the operator), ServiceAccount
+                      (OAUTHBEARER with a Kubernetes token), or External to manage only ACLs and quotas. Immutable.
+                    enum:
+                    - Password
+                    - Certificate
+                    - ServiceAccount
+                    - External
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'type is immutable: create another User, move the clients
+                        to it and delete this one'
+                      rule: self == oldSelf
+                required:
+                - type
+                type: object
+                x-kubernetes-validations:
+                - message: passwordSecretRef requires the type Password
+                  rule: '!has(self.passwordSecretRef) || self.type == ''Password'''
+                - message: set serviceAccountRef for the type ServiceAccount, and
+                    for no other type
+                  rule: has(self.serviceAccountRef) == (self.type == 'ServiceAccount')
+              quotas:
+                description: quotas limits the byte rates of all of the principal's
+                  clients together, on each broker.
+                properties:
+                  consumerByteRate:
+                    description: |-
+                      consumerByteRate is the maximum of bytes per second that the principal fetches from each broker
+                      (consumer_byte_rate).
+                    maxLength: 32
+                    x-kubernetes-int-or-string: true
+                    x-kubernetes-validations:
+                    - message: 'consumerByteRate must be between 1Ki and 1Ti: write
+                        a size like 20Mi or 20M (no trailing B; m means thousandths
+                        of a byte)'
+                      rule: (type(self) == int || self.matches('^[+0-9.]+([kMGTPE]|[KMGTPE]i|[eE][+]?[0-9]{1,2}|[0-9]{9}m)?$'))
+                        && isQuantity(string(self)) && !quantity(string(self)).isLessThan(quantity('1Ki'))
+                        && !quantity(string(self)).isGreaterThan(quantity('1Ti'))
+                  producerByteRate:
+                    description: |-
+                      producerByteRate is the maximum of bytes per second that the principal produces to each broker
+                      (producer_byte_rate).
+                    maxLength: 32
+                    x-kubernetes-int-or-string: true
+                    x-kubernetes-validations:
+                    - message: 'producerByteRate must be between 1Ki and 1Ti: write
+                        a size like 20Mi or 20M (no trailing B; m means thousandths
+                        of a byte)'
+                      rule: (type(self) == int || self.matches('^[+0-9.]+([kMGTPE]|[KMGTPE]i|[eE][+]?[0-9]{1,2}|[0-9]{9}m)?$'))
+                        && isQuantity(string(self)) && !quantity(string(self)).isLessThan(quantity('1Ki'))
+                        && !quantity(string(self)).isGreaterThan(quantity('1Ti'))
+                type: object
+              replicaSetRef:
+                description: replicaSetRef references the ReplicaSet in the same namespace
+                  that the User connects to. Immutable.
+                properties:
+                  name:
+                    description: name of the ReplicaSet. Immutable.
+                    maxLength: 50
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: replicaSetRef.name is immutable
+                      rule: self == oldSelf
+                required:
+                - name
+                type: object
+              secret:
+                description: secret configures the Secret with the credentials and
+                  the client configuration.
+                properties:
+                  annotations:
+                    additionalProperties:
+                      description: AnnotationText is the value of an annotation.
+                      maxLength: 4096
+                      type: string
+                    description: annotations to add to the Secret, for example for
+                      a tool that copies it to other namespaces.
+                    maxProperties: 32
+                    type: object
+                    x-kubernetes-validations:
+                    - message: annotations replication.highwater.dev/* are reserved,
+                        and keys are limited to 317 characters
+                      rule: self.all(k, size(k) <= 317 && !k.startsWith('replication.highwater.dev/'))
+                  labels:
+                    additionalProperties:
+                      description: LabelText is the value of a label or node selector.
+                      maxLength: 63
+                      pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                      type: string
+                    description: labels to add to the Secret.
+                    maxProperties: 32
+                    type: object
+                    x-kubernetes-validations:
+                    - message: labels app.kubernetes.io/managed-by and replication.highwater.dev/*
+                        are reserved, and keys are limited to 317 characters
+                      rule: self.all(k, size(k) <= 317 && k != 'app.kubernetes.io/managed-by'
+                        && !k.startsWith('replication.highwater.dev/'))
+                  listener:
+                    description: |-
+                      listener is the name of the ReplicaSet's listener that the Secret describes. Defaults to the first one that accepts
+                      the User's credentials. The credentials are valid on every such listener.
+                    maxLength: 11
+                    pattern: ^[a-z]([a-z0-9]*)$
+                    type: string
+                  name:
+                    description: |-
+                      name of the Secret. Defaults to the name of the User object. A change moves the credentials to the new Secret and
+                      deletes the old one.
+                    maxLength: 253
+                    pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*)?$
+                    type: string
+                  tokenPath:
+                    description: |-
+                      tokenPath is the file in which client.properties expects the ServiceAccount token. Defaults to
+                      /var/run/secrets/highwater/token.
+                    maxLength: 256
+                    pattern: ^(/[-._a-zA-Z0-9]+)+$
+                    type: string
+                type: object
+              username:
+                description: |-
+                  username is the name in Kafka. Defaults to the name of the User object. Set it for names that Kubernetes does not
+                  allow, such as those with capitals or underscores. For the type External, it is a SCRAM user name or a
+                  certificate's subject in RFC 2253 form. Immutable.
+                maxLength: 500
+                minLength: 1
+                pattern: ^[^\x00-\x20\x7f]([^\x00-\x1f\x7f]*[^\x00-\x20\x7f])?$
+                type: string
+                x-kubernetes-validations:
+                - message: username must not be ANONYMOUS or *, which stand for many
+                    clients; set their ACLs with kafka-acls
+                  rule: self != 'ANONYMOUS' && self != '*'
+                - message: 'username must not name a ServiceAccount: use the authentication
+                    type ServiceAccount'
+                  rule: '!self.startsWith(''system:serviceaccount:'')'
+                - message: 'username must not start with a principal type such as
+                    User: remove the prefix'
+                  rule: '!self.matches(''^(User|Node|Operator|Viewer):'')'
+            required:
+            - authentication
+            - replicaSetRef
+            type: object
+            x-kubernetes-validations:
+            - message: 'username is immutable: create another User, move the clients
+                to it and delete this one'
+              rule: has(self.username) == has(oldSelf.username) && (!has(self.username)
+                || self.username == oldSelf.username)
+            - fieldPath: .username
+              message: 'the ServiceAccount determines the principal: remove username'
+              rule: '!has(self.username) || self.authentication.type != ''ServiceAccount'''
+            - fieldPath: .username
+              message: username must consist of letters, digits and _ . @ / -, and
+                start with a letter, a digit or _; for the subject of a certificate
+                from another CA, use the authentication type External
+              rule: '!has(self.username) || self.authentication.type == ''External''
+                || self.username.matches(''^[a-zA-Z0-9_][a-zA-Z0-9_.@/-]*$'')'
+            - fieldPath: .secret
+              message: 'a User of type External has no Secret: remove secret'
+              rule: '!has(self.secret) || self.authentication.type != ''External'''
+            - fieldPath: .secret.tokenPath
+              message: tokenPath requires the authentication type ServiceAccount
+              rule: '!has(self.secret) || !has(self.secret.tokenPath) || self.authentication.type
+                == ''ServiceAccount'''
+          status:
+            default:
+              observedGeneration: 0
+            description: status is the observed state of the User.
+            properties:
+              certificateNotAfter:
+                description: certificateNotAfter is the time at which the certificate
+                  in the Secret expires. The operator renews it earlier.
+                format: date-time
+                type: string
+              conditions:
+                description: conditions has the types Accepted, Ready, Reconciling
+                  and Stalled.
+                items:
+                  description: Condition contains details for one aspect of the current
+                    state of this API Resource.
+                  properties:
+                    lastTransitionTime:
+                      description: |-
+                        lastTransitionTime is the last time the condition transitioned from one status to another.
+                        This should be when the underlying condition changed.  If that is not known, then using the time when the API field changed is acceptable.
+                      format: date-time
+                      type: string
+                    message:
+                      description: |-
+                        message is a human readable message indicating details about the transition.
+                        This may be an empty string.
+                      maxLength: 32768
+                      type: string
+                    observedGeneration:
+                      description: |-
+                        observedGeneration represents the .metadata.generation that the condition was set based upon.
+                        For instance, if .metadata.generation is currently 12, but the .status.conditions[x].observedGeneration is 9, the condition is out of date
+                        with respect to the current state of the instance.
+                      format: int64
+                      minimum: 0
+                      type: integer
+                    reason:
+                      description: |-
+                        reason contains a programmatic identifier indicating the reason for the condition's last transition.
+                        Producers of specific condition types may define expected values and meanings for this field,
+                        and whether the values are considered a guaranteed API.
+                        The value should be a CamelCase string.
+                        This field may not be empty.
+                      maxLength: 1024
+                      minLength: 1
+                      pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
+                      type: string
+                    status:
+                      description: status of the condition, one of True, False, Unknown.
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
+                      type: string
+                    type:
+                      description: type of condition in CamelCase or in foo.example.com/CamelCase.
+                      maxLength: 316
+                      pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
+                      type: string
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
+                  type: object
+                maxItems: 16
+                type: array
+                x-kubernetes-list-map-keys:
+                - type
+                x-kubernetes-list-type: map
+              listener:
+                description: listener is the name of the listener that the Secret
+                  describes.
+                maxLength: 63
+                type: string
+              observedGeneration:
+                description: observedGeneration is the metadata.generation that this
+                  status reflects.
+                format: int64
+                type: integer
+              principal:
+                description: principal is the name that ACLs, superUsers and the brokers'
+                  logs use, such as User:CN=orders.
+                maxLength: 512
+                type: string
+              secretName:
+                description: secretName is the name of the Secret, once the operator
+                  has written it.
+                maxLength: 253
+                type: string
+            type: object
+        required:
+        - spec
+        type: object
+        x-kubernetes-validations:
+        - message: 'a certificate''s common name has at most 64 characters: set a
+            shorter spec.username'
+          rule: 'self.spec.authentication.type != ''Certificate'' || size(has(self.spec.username)
+            ? self.spec.username : self.metadata.name) <= 64'
+    served: true
+    storage: true
+    subresources:
+      status: {}
