@@ -31,6 +31,8 @@ type Budget struct {
 	// MaxReplicasPerBroker and MaxConfigBytes bound the metadata that the active controller lets clients create.
 	MaxReplicasPerBroker int
 	MaxConfigBytes       int64
+	// MaxACLBytes bounds the ACLs in the metadata and their index.
+	MaxACLBytes int64
 }
 
 // Traffic is the part of a Budget for one group of listeners.
@@ -89,5 +91,6 @@ func New(limit int64) *Budget {
 
 		MaxReplicasPerBroker: int(limit / 8 / replicaBytes),
 		MaxConfigBytes:       limit / 64,
+		MaxACLBytes:          limit / 32,
 	}
 }

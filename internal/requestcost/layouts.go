@@ -67,6 +67,11 @@ var layouts = map[kmsg.Key]layout{
 	kmsg.DescribeUserSCRAMCredentials: versions(0, 0).of(array(str)),
 	kmsg.AlterUserSCRAMCredentials:    versions(0, 0).of(array(str, i8), array(str, i8, i32, rawBytes, rawBytes)),
 
+	// ACLs.
+	kmsg.DescribeACLs: versions(1, 3).flexible(2).of(i8, str, i8, str, str, i8, i8),
+	kmsg.CreateACLs:   versions(1, 3).flexible(2).of(array(i8, str, i8, str, str, i8, i8)),
+	kmsg.DeleteACLs:   versions(1, 3).flexible(2).of(array(i8, str, i8, str, str, i8, i8)),
+
 	// The metadata quorum.
 	kmsg.Vote: versions(0, 2).of(str, i32.from(1),
 		array(str, array(i32, i32, i32, uuid.from(1), uuid.from(1), i32, i64, i8.from(2)))),

@@ -121,14 +121,11 @@ func (d *Delta) Replay(record Record) error {
 	case *ClientQuotaRecord:
 		d.setQuota(r)
 	case *AccessControlEntryRecord:
-		d.otherChanges = true
-		d.next.acls = d.next.acls.set(r.ID, r)
+		d.setACL(r)
 	case *RemoveAccessControlEntryRecord:
-		if _, ok := d.next.acls.get(r.ID); !ok {
+		if !d.removeACL(r.ID) {
 			return misfit("remove ACL %s: there is none", r.ID)
 		}
-		d.otherChanges = true
-		d.next.acls = d.next.acls.delete(r.ID)
 	case *UserScramCredentialRecord:
 		d.otherChanges = true
 		d.next.scram = d.next.scram.set(scramKey{r.Mechanism, r.Name}, r)

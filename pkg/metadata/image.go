@@ -21,6 +21,7 @@ type Image struct {
 	configs     sorted[ConfigResource, Config]
 	quotas      sorted[string, quota]
 	acls        sorted[ident.UUID, *AccessControlEntryRecord]
+	aclIndex    aclIndex
 	scram       sorted[scramKey, *UserScramCredentialRecord]
 	tokens      sorted[string, *DelegationTokenRecord]
 
@@ -38,6 +39,7 @@ var empty = &Image{
 	configs:        newSorted[ConfigResource, Config](ConfigResource.Compare),
 	quotas:         ordered[string, quota](),
 	acls:           newSorted[ident.UUID, *AccessControlEntryRecord](ident.UUID.Compare),
+	aclIndex:       newACLIndex(),
 	scram:          newSorted[scramKey, *UserScramCredentialRecord](scramKey.compare),
 	tokens:         ordered[string, *DelegationTokenRecord](),
 	nextProducerID: -1,

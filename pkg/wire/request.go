@@ -36,6 +36,8 @@ type Request struct {
 	Listener   Listener
 	Principal  Principal
 	RemoteAddr net.Addr
+	// Forwarded is set for a request from an Envelope. Principal and RemoteAddr are the original caller's.
+	Forwarded bool
 	// Body is valid until the request is answered or ReleaseBody is called: byte slices in it alias the
 	// connection's buffer.
 	Body kmsg.Request
@@ -122,11 +124,6 @@ func (r *Request) ListenerName() Listener {
 		return r.Listener
 	}
 	return r.conn.server.cfg.Name
-}
-
-// Authorize asks the listener's Authorizer about the request's principal.
-func (r *Request) Authorize(op Operation, on Resource) bool {
-	return r.authorizer.Authorize(r.Principal, op, on)
 }
 
 // Reply answers with a message, whose version is set to the request's. The message is encoded before Reply

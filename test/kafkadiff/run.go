@@ -123,5 +123,5 @@ func (e *executor) run(ctx context.Context, r *scenarioRun, index int) {
 
 func scenarios() []scenario {
 	return slices.Concat(framingScenarios, saslScenarios, produceScenarios, fetchScenarios, offsetScenarios, metadataScenarios, topicScenarios,
-		configScenarios, quotaScenarios, scramScenarios, clusterScenarios, classicScenarios, commitScenarios, consumerScenarios)
+		configScenarios, quotaScenarios, scramScenarios, clusterScenarios, classicScenarios, commitScenarios, consumerScenarios, aclScenarios)
 }

@@ -32,6 +32,8 @@ type Config struct {
 	// metadata. Zero is no limit.
 	MaxReplicasPerBroker int
 	MaxConfigBytes       int64
+	// MaxACLBytes bounds the memory of all ACLs in the same way.
+	MaxACLBytes int64
 
 	// Mutant breaks one rule on purpose. Only the simulator's mutation check sets it.
 	Mutant Mutant

@@ -177,6 +177,12 @@ func (c *Controller) Handle(now ident.Instant, request kmsg.Request) (Decision, 
 		return c.alterScram(now, r), true
 	case *kmsg.DescribeUserSCRAMCredentialsRequest:
 		return c.describeScram(r), true
+	case *kmsg.CreateACLsRequest:
+		return c.CreateACLs(now, r), true
+	case *kmsg.DeleteACLsRequest:
+		return c.DeleteACLs(now, r), true
+	case *kmsg.DescribeACLsRequest:
+		return c.DescribeACLs(now, r), true
 	case *kmsg.UpdateFeaturesRequest:
 		return c.UpdateFeatures(now, r), true
 	case *kmsg.ElectLeadersRequest:

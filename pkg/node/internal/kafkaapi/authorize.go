@@ -18,6 +18,8 @@ type rule struct {
 	resource wire.Operation
 	// public APIs need no permission.
 	public bool
+	// acls marks the ACL APIs. While authorization is off, only peers can use them, to prepare ACLs.
+	acls bool
 }
 
 func onCluster(op wire.Operation) rule   { return rule{cluster: op} }
@@ -26,6 +28,8 @@ func perResource(op wire.Operation) rule { return rule{resource: op} }
 var (
 	public        = rule{public: true}
 	clusterAction = onCluster(wire.OpClusterAction)
+	describeACLs  = rule{cluster: wire.OpDescribe, acls: true}
+	alterACLs     = rule{cluster: wire.OpAlter, acls: true}
 	// A replica fetch reads uncommitted records and moves the high watermark, so permission to read the topic is not enough.
 	fetchRule = rule{cluster: wire.OpClusterAction, when: isReplicaFetch, resource: wire.OpRead}
 )
@@ -41,6 +45,10 @@ func (r rule) complete() bool { return r.public || r.resource != 0 || r.cluster 
 
 // admit applies the cluster check. If it fails, admit responds to the request and returns false.
 func (r rule) admit(req *wire.Request) bool {
+	if r.acls && req.Listener == wire.External && !req.AuthorizationEnabled() {
+		req.Reply(securityDisabled(req.Body))
+		return false
+	}
 	if r.cluster == 0 || r.when != nil && !r.when(req) || req.Authorize(r.cluster, wire.ClusterResource) {
 		return true
 	}

@@ -62,6 +62,14 @@ func errorCodes(resp kmsg.Response) []*int16 {
 		for i := range a.Results {
 			codes = append(codes, &a.Results[i].ErrorCode)
 		}
+	case *kmsg.CreateACLsResponse:
+		for i := range a.Results {
+			codes = append(codes, &a.Results[i].ErrorCode)
+		}
+	case *kmsg.DeleteACLsResponse:
+		for i := range a.Results {
+			codes = append(codes, &a.Results[i].ErrorCode)
+		}
 	default: // kmsg has no accessor for the top-level error code
 		if field := reflect.ValueOf(resp).Elem().FieldByName("ErrorCode"); field.IsValid() {
 			codes = append(codes, field.Addr().Interface().(*int16))

@@ -39,6 +39,8 @@ func forwardedRequests() map[kmsg.Request]func(kmsg.Response) int16 {
 	unregister := kmsg.NewPtrUnregisterBrokerRequest()
 	describe := kmsg.NewPtrDescribeQuorumRequest()
 	addVoter, removeVoter := kmsg.NewPtrAddRaftVoterRequest(), kmsg.NewPtrRemoveRaftVoterRequest()
+	createACLs := &kmsg.CreateACLsRequest{Creations: make([]kmsg.CreateACLsRequestCreation, 1)}
+	deleteACLs := &kmsg.DeleteACLsRequest{Filters: make([]kmsg.DeleteACLsRequestFilter, 1)}
 	all := map[kmsg.Request]func(kmsg.Response) int16{
 		create:     func(r kmsg.Response) int16 { return r.(*kmsg.CreateTopicsResponse).Topics[0].ErrorCode },
 		remove:     func(r kmsg.Response) int16 { return r.(*kmsg.DeleteTopicsResponse).Topics[0].ErrorCode },
@@ -53,6 +55,9 @@ func forwardedRequests() map[kmsg.Request]func(kmsg.Response) int16 {
 		update:     func(r kmsg.Response) int16 { return r.(*kmsg.UpdateFeaturesResponse).ErrorCode },
 		unregister: func(r kmsg.Response) int16 { return r.(*kmsg.UnregisterBrokerResponse).ErrorCode },
 		describe:   func(r kmsg.Response) int16 { return r.(*kmsg.DescribeQuorumResponse).ErrorCode },
+
+		createACLs: func(r kmsg.Response) int16 { return r.(*kmsg.CreateACLsResponse).Results[0].ErrorCode },
+		deleteACLs: func(r kmsg.Response) int16 { return r.(*kmsg.DeleteACLsResponse).Results[0].ErrorCode },
 
 		addVoter:    func(r kmsg.Response) int16 { return r.(*kmsg.AddRaftVoterResponse).ErrorCode },
 		removeVoter: func(r kmsg.Response) int16 { return r.(*kmsg.RemoveRaftVoterResponse).ErrorCode },

@@ -89,6 +89,12 @@ func (r *Router) table() []route {
 		{key: kmsg.DescribeUserSCRAMCredentials, on: voters, rule: onCluster(wire.OpDescribe), handle: direct(r.decide)},
 		{key: kmsg.AlterUserSCRAMCredentials, on: voters, rule: onCluster(wire.OpAlter), forwarded: r.decide},
 
+		// ACLs.
+		{key: kmsg.DescribeACLs, on: brokers, rule: describeACLs, handle: b.describeACLs},
+		{key: kmsg.DescribeACLs, on: voters, rule: describeACLs, handle: direct(r.decide)},
+		{key: kmsg.CreateACLs, on: voters, rule: alterACLs, forwarded: r.decide},
+		{key: kmsg.DeleteACLs, on: voters, rule: alterACLs, forwarded: r.decide},
+
 		// Requests from brokers to the controller.
 		{key: kmsg.Envelope, on: voters, rule: clusterAction, handle: r.envelope},
 		{key: kmsg.BrokerRegistration, on: voters, rule: clusterAction, handle: direct(r.decide)},

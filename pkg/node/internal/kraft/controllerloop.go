@@ -73,6 +73,7 @@ func newControllerLoop(cfg config.Config, logger *slog.Logger, c loop.Clock, log
 		DefaultNumPartitions:     cfg.DefaultPartitions,
 		MaxReplicasPerBroker:     budget.MaxReplicasPerBroker,
 		MaxConfigBytes:           budget.MaxConfigBytes,
+		MaxACLBytes:              budget.MaxACLBytes,
 		TopicDefaults:            cfg.TopicDefaults,
 	}})
 	if err != nil {
