@@ -75,6 +75,10 @@ type clientConn struct {
 	server   *Credential
 }
 
+// Close omits the close_notify alert, whose write blocks for seconds if the server has stopped reading. Kafka's and
+// HTTP's framing detect truncation without it.
+func (c *clientConn) Close() error { return c.NetConn().Close() }
+
 // Stale reports whether the connection should be replaced before the next request: the Store has changed, so the server
 // will eventually reject the certificate that it saw, or the server's certificate is no longer valid.
 func (c *clientConn) Stale() bool {

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
 	"sync"
@@ -26,7 +27,8 @@ type conn struct {
 	account   *admission.Account
 	records   bool // see Request.BesideRecords; the reading goroutine's
 
-	socket  net.Conn // as accepted, below TLS
+	socket  net.Conn  // as accepted, below TLS
+	in      io.Reader // net, preceded by any bytes that the handshake has read
 	session atomic.Pointer[Session]
 	expiry  *time.Timer // of the session; the reading goroutine's
 	sasl    *saslState  // nil on a listener without SASL; the reading goroutine's
@@ -63,7 +65,7 @@ type exchange struct {
 
 func newConn(s *Server, nc net.Conn) *conn {
 	c := &conn{
-		server: s, net: nc, socket: nc, log: s.cfg.Log.With("remote", nc.RemoteAddr().String()), principal: Anonymous,
+		server: s, net: nc, socket: nc, in: nc, log: s.cfg.Log.With("remote", nc.RemoteAddr().String()), principal: Anonymous,
 		slots: make(chan struct{}, s.cfg.MaxInFlight), wake: make(chan struct{}, 1),
 	}
 	c.ctx, c.cancel = context.WithCancel(context.WithValue(context.Background(), socketKey{}, nc))
@@ -113,28 +115,6 @@ func (c *conn) CompleteDelayed() {
 	}
 }
 
-// open does the TLS handshake and finds out who is there.
-func (c *conn) open() error {
-	cfg := &c.server.cfg
-	if cfg.TLS != nil {
-		secured := tls.Server(c.net, cfg.TLS)
-		ctx, cancel := context.WithTimeout(c.readCtx, cfg.BodyTimeout)
-		defer cancel()
-		if err := secured.HandshakeContext(ctx); err != nil {
-			return fmt.Errorf("TLS handshake: %w", err)
-		}
-		c.mu.Lock()
-		c.net = secured
-		c.mu.Unlock()
-	}
-	p, err := cfg.Principal(c.net)
-	if err != nil {
-		return fmt.Errorf("authenticate: %w", err)
-	}
-	c.principal = p
-	return nil
-}
-
 // drain ends reading; answers still go out.
 func (c *conn) drain() {
 	c.stopRead()
@@ -178,10 +158,7 @@ func (c *conn) close(reason CloseReason, err error) {
 	c.closed, c.reason, c.err = true, reason, err
 	dropped := c.queue
 	c.queue = nil
-	nc := c.net
-	if reason == ClosedRevoked || reason == ClosedExpired {
-		nc = c.socket // closing TLS can block for seconds if the client does not read
-	}
+	secured, isTLS := c.net.(*tls.Conn)
 	var ready []outgoing
 	for _, r := range dropped {
 		if r.ready {
@@ -189,7 +166,10 @@ func (c *conn) close(reason CloseReason, err error) {
 		}
 	}
 	c.mu.Unlock()
-	nc.Close()
+	if isTLS && len(dropped) == 0 { // with responses pending, the alert would hide the reset of Request.ResetOnClose
+		c.notifyClose(secured)
+	}
+	c.socket.Close()
 	c.cancel()
 	for i := range ready {
 		ready[i].release()

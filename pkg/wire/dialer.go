@@ -65,6 +65,10 @@ func (d *Dialer) Dial(ctx context.Context, addr string) (*Conn, error) {
 	c := newClientConn(secured, addr, d)
 	if err := c.negotiate(ctx, d); err != nil {
 		c.Close()
+		if secured != nc && errors.Is(err, ErrConnClosed) {
+			// The server has proved that it is alive, so callers must not see the reset that means "nobody listens".
+			err = fmt.Errorf("%w after the TLS handshake; check the server's log for a rejected certificate (%s)", ErrConnClosed, err.Error())
+		}
 		return nil, fmt.Errorf("ApiVersions with %s: %w", describeTarget(addr, target), err)
 	}
 	return c, nil

@@ -204,7 +204,23 @@ func (p *Peer) current() (*Conn, error) {
 		p.conn = nil
 		return nil, nil
 	}
+	if secured, ok := p.conn.net.(interface{ Stale() bool }); ok && secured.Stale() {
+		p.retire(p.conn)
+		p.conn = nil
+	}
 	return p.conn, nil
+}
+
+// retirementGrace is how long the requests on a replaced connection have to complete.
+const retirementGrace = 30 * time.Second
+
+// retire closes a connection later. Closing it once it is idle would fail a caller that has it but has not sent yet.
+func (p *Peer) retire(conn *Conn) {
+	ctx, cancel := context.WithTimeout(p.ctx, retirementGrace)
+	context.AfterFunc(ctx, func() {
+		cancel()
+		conn.Close()
+	})
 }
 
 func (p *Peer) dialed(conn *Conn, err error) error {

@@ -30,7 +30,7 @@ const (
 
 // readLoop returns an empty reason when the server drains.
 func (c *conn) readLoop() (CloseReason, error) {
-	in := bufio.NewReaderSize(c.net, readBufferBytes)
+	in := bufio.NewReaderSize(c.in, readBufferBytes)
 	for {
 		if reason, err := c.readOne(in); reason != "" || err != nil || c.readCtx.Err() != nil {
 			if c.ctx.Err() == nil && c.readCtx.Err() != nil {

@@ -82,6 +82,9 @@ type ServerConfig struct {
 	Features func() Features
 	// TLS, when not nil, makes every connection a TLS one.
 	TLS *tls.Config
+	// AllowPlaintext also accepts connections without TLS, which it detects by their first byte. Principal and Session
+	// get a *tls.Conn for the others. It cannot be combined with SASL.
+	AllowPlaintext bool
 	// Principal defaults to Anonymous for everybody, Authorizer to AllowAll.
 	Principal  PrincipalFunc
 	Authorizer Authorizer
@@ -134,6 +137,9 @@ type Server struct {
 func NewServer(cfg ServerConfig) (*Server, error) {
 	if cfg.Handler == nil {
 		return nil, errors.New("wire server: no handler")
+	}
+	if cfg.AllowPlaintext && len(cfg.SASL) > 0 {
+		return nil, errors.New("wire server: AllowPlaintext cannot be combined with SASL")
 	}
 	if cfg.Versions == nil {
 		if cfg.Versions = TableFor(cfg.Listener); cfg.Versions == nil {

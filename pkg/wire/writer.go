@@ -1,7 +1,6 @@
 package wire
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -111,7 +110,6 @@ const (
 type sender struct {
 	net     net.Conn
 	tcp     *net.TCPConn // nil when neither writev nor sendfile is there: TLS, pipes
-	plain   *bufio.Writer
 	timeout time.Duration
 	// buffers bounds the small file ranges that are copied although sendfile could send them.
 	buffers *membudget.Quota
@@ -123,15 +121,12 @@ type sender struct {
 	scratch  []*buffer.Buffer
 	reserved int64 // of buffers
 	corked   bool
+	staging  *buffer.Buffer // replaces parts and scratch when tcp is nil
 }
 
 func newSender(nc net.Conn, timeout time.Duration) *sender {
 	s := &sender{net: nc, timeout: timeout, buffers: membudget.NewQuota(math.MaxInt64), progress: func() {}}
-	if tcp, ok := nc.(*net.TCPConn); ok {
-		s.tcp = tcp
-	} else {
-		s.plain = bufio.NewWriterSize(nc, 64<<10)
-	}
+	s.tcp, _ = nc.(*net.TCPConn)
 	return s
 }
 
@@ -147,7 +142,9 @@ func (s *sender) add(prefix []byte, body *Response) error {
 		switch {
 		case part.File == nil:
 			err = s.bytes(part.Bytes)
-		case s.tcp != nil && part.osFile() != nil && (part.Length >= sendfileMin || !s.reserveCopy(part)):
+		case s.tcp == nil:
+			err = s.stage(part)
+		case part.osFile() != nil && (part.Length >= sendfileMin || !s.reserveCopy(part)):
 			if err = s.flush(true); err == nil {
 				err = s.sendFile(part)
 			}
@@ -178,6 +175,9 @@ func (s *sender) beginWrite() {
 }
 
 func (s *sender) bytes(b []byte) error {
+	if s.tcp == nil {
+		return s.stage(Segment{Bytes: b})
+	}
 	for part := range slices.Chunk(b, maxGatherBytes) { // each part that the client reads counts as progress
 		s.parts = append(s.parts, part)
 		s.gather += int64(len(part))
@@ -214,7 +214,11 @@ func (s *sender) fileBytes(part Segment) error {
 // flush writes what was gathered. more says that further bytes follow at once, so that a small head doesn't go
 // out in a packet of its own.
 func (s *sender) flush(more bool) error {
-	if s.tcp != nil && more != s.corked {
+	if s.tcp == nil {
+		defer s.reset()
+		return s.writeStaged()
+	}
+	if more != s.corked {
 		if more {
 			setCork(s.tcp, true)
 			s.corked = true
@@ -223,27 +227,13 @@ func (s *sender) flush(more bool) error {
 		}
 	}
 	s.beginWrite()
-	if len(s.parts) > 0 {
-		var err error
-		if s.tcp != nil {
-			parts := s.parts // WriteTo consumes its receiver.
-			_, err = parts.WriteTo(s.tcp)
-		} else {
-			for _, b := range s.parts {
-				if _, err = s.plain.Write(b); err != nil {
-					break
-				}
-			}
-		}
-		s.reset()
-		if err != nil {
-			return err
-		}
+	if len(s.parts) == 0 {
+		return nil
 	}
-	if s.plain != nil && !more {
-		return s.plain.Flush()
-	}
-	return nil
+	parts := s.parts // WriteTo consumes its receiver.
+	_, err := parts.WriteTo(s.tcp)
+	s.reset()
+	return err
 }
 
 // reset forgets what was gathered and gives its memory back.
@@ -255,6 +245,10 @@ func (s *sender) reset() {
 		s.scratch[i] = nil
 	}
 	s.scratch = s.scratch[:0]
+	if s.staging != nil {
+		s.staging.Release()
+		s.staging = nil
+	}
 	s.buffers.Release(s.reserved)
 	s.reserved = 0
 }
