@@ -297,6 +297,7 @@ func (c *Config) Validate() error {
 	if err := c.validateRecovery(); err != nil {
 		bad("--recover-quorum-from: %w", err)
 	}
+	errs = append(errs, c.Security.validate())
 	seen := map[ident.NodeID]bool{}
 	for i, v := range c.Shared.Voters {
 		switch {

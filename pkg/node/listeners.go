@@ -60,6 +60,7 @@ func (n *Node) listen(ctx context.Context, started <-chan struct{}) error {
 	if n.broker != nil {
 		server.WithReplicas(n.broker.replicas)
 	}
+	n.tls.secureHTTP(server)
 	n.running.Go(func() {
 		if err := server.Serve(ctx, http); err != nil {
 			n.stop(err)
@@ -67,17 +68,20 @@ func (n *Node) listen(ctx context.Context, started <-chan struct{}) error {
 	})
 	peers := admission.NewGate(n.memory.Peers)
 	if n.cfg.Voter {
-		if err := n.listenKafka(ctx, n.serverConfig(wire.Controller, wire.Controller, peers), n.cfg.ControllerListener, started); err != nil {
+		if err := n.listenKafka(ctx, n.tls.securePeerListener(n.serverConfig(wire.Controller, wire.Controller, peers)), n.cfg.ControllerListener, started); err != nil {
 			return err
 		}
 	}
 	if n.cfg.Data {
 		caughtUp := n.broker.session.CaughtUp()
-		if err := n.listenKafka(ctx, n.serverConfig(wire.Internal, wire.Internal, peers), n.cfg.InternalListener, caughtUp); err != nil {
+		if err := n.listenKafka(ctx, n.tls.securePeerListener(n.serverConfig(wire.Internal, wire.Internal, peers)), n.cfg.InternalListener, caughtUp); err != nil {
 			return err
 		}
-		return n.listenForClients(ctx, caughtUp)
+		if err := n.listenForClients(ctx, caughtUp); err != nil {
+			return err
+		}
 	}
+	n.running.Go(func() { n.tls.watch(ctx, server, n.servers) })
 	return nil
 }
 

@@ -29,8 +29,8 @@ func (n *Node) listenForClients(ctx context.Context, open <-chan struct{}) error
 // listener specifies.
 func (n *Node) clientServerConfig(l ClientListener, gate *admission.Gate) (wire.ServerConfig, error) {
 	cfg := n.serverConfig(wire.External, wire.Listener(l.Name), gate)
-	if l.TLS {
-		return cfg, errors.New("this build does not support TLS on client listeners")
+	if err := n.tls.secureClientListener(&cfg, l); err != nil {
+		return cfg, err
 	}
 
 	// Authentication.

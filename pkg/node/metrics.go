@@ -27,6 +27,7 @@ type nodeMetrics struct {
 	replicas    *replicas.Metrics
 	api         *kafkaapi.Metrics
 	groups      *coordinator.Metrics
+	tls         *tlsMetrics
 	requests    *prometheus.HistogramVec
 	connections *prometheus.GaugeVec
 	closed      *prometheus.CounterVec
@@ -40,6 +41,7 @@ func newMetrics() *nodeMetrics {
 		replicas: replicas.NewMetrics(registry),
 		api:      kafkaapi.NewMetrics(registry),
 		groups:   coordinator.NewMetrics(registry),
+		tls:      newTLSMetrics(registry),
 		requests: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Namespace: "highwater", Name: "request_seconds", Help: "Time from a request's first byte until its response is written.",
 			Buckets: prometheus.ExponentialBuckets(0.0005, 4, 9),

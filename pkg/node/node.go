@@ -38,6 +38,7 @@ type Node struct {
 	incarnation ident.UUID
 	hosts       *wire.HostTable
 	dialer      *wire.Dialer
+	tls         *nodeTLS
 	metrics     *nodeMetrics
 	facts       *facts.Stream
 	memory      *membudget.Budget
@@ -68,6 +69,10 @@ func newNode(cfg Config, logger *slog.Logger, fsys vfs.FS, backoff *logdir.Probe
 	if _, err := rand.Read(n.incarnation[:]); err != nil {
 		return nil, fmt.Errorf("generate an incarnation id: %w", err)
 	}
+	var err error
+	if n.tls, err = newNodeTLS(cfg.NodeID, cfg.Security, n.clock.Wall, n.logger, n.metrics.tls); err != nil {
+		return nil, err
+	}
 	n.facts = facts.NewStream(n.incarnation, reportedDefaults(cfg.Shared.Defaults))
 	n.watchdog, n.watchdogTicks = loop.NewWatchdog(n.logger), time.Tick(loop.WatchdogInterval)
 	n.settings = config.NewLive(cfg.Shared.settings())
@@ -83,6 +88,7 @@ func (n *Node) open() error {
 		Hosts: n.hosts, Timeout: n.cfg.Timing.RequestTimeout, ClientID: fmt.Sprintf("highwater-node-%d", n.cfg.NodeID),
 		SoftwareName: "highwater-node", SoftwareVersion: softwareVersion(),
 	}
+	n.tls.secureDialer(n.dialer)
 	n.controllers = ctrlclient.New(ctrlclient.NewPool(n.dialer), n.cfg.Timing.RequestTimeout)
 	n.quorum, err = kraft.Open(kraft.Options{
 		Config: n.cfg.resolve(), Logger: n.logger, Clock: n.clock, Dir: n.metadataDir, Incarnation: n.incarnation, Dialer: n.dialer,
@@ -103,6 +109,7 @@ func (n *Node) open() error {
 		}
 		backends.Broker = n.broker.api
 	}
+	backends.OnPeerRejected = n.tls.peerRejected
 	n.router, err = kafkaapi.NewRouter(backends)
 	return err
 }

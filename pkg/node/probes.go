@@ -31,6 +31,8 @@ func (n *Node) serveProbes(ctx context.Context, server *httpapi.Server) (stop fu
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	var serving sync.WaitGroup
+	n.tls.secureHTTP(server)
+	serving.Go(func() { n.tls.watch(ctx, server, nil) })
 	serving.Go(func() {
 		if err := server.Serve(ctx, listener); err != nil {
 			n.logger.Error("failed to serve probes", "error", err)
@@ -42,6 +44,9 @@ func (n *Node) serveProbes(ctx context.Context, server *httpapi.Server) (stop fu
 // ready backs /readyz. Losing the quorum leader does not fail it: Kubernetes can evict unready pods regardless of their
 // disruption budget, and the remaining voters are needed for the next election.
 func (n *Node) ready() error {
+	if err := n.tls.check(); err != nil {
+		return err
+	}
 	if n.quorum.Installing() {
 		received, total := n.quorum.InstallProgress()
 		return fmt.Errorf("installing a metadata snapshot: received %d of %d bytes", received, total)

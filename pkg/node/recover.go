@@ -40,7 +40,7 @@ func (n *Node) recoverQuorum(ctx context.Context, cfg *config.Config) error {
 	}
 	defer stop()
 	n.logger.Info("recovering the metadata quorum", "from", n.cfg.RecoverQuorumFrom)
-	client := recovery.NewClient(n.hosts)
+	client := recovery.NewClient(n.hosts, n.tls.forDialing())
 	var logged time.Time
 	for {
 		plan, image, err := client.Recover(ctx, cfg.ClusterID, cfg.NodeID, n.cfg.RecoverQuorumFrom)

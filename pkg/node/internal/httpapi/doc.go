@@ -1,2 +1,2 @@
-// Package httpapi serves a node's HTTP listener: /livez, /readyz, /metrics and /facts.
+// Package httpapi serves a node's HTTP listener. Package nodehttp lists its routes and who may call them.
 package httpapi

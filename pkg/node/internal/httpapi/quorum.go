@@ -20,12 +20,12 @@ type MetadataLog interface {
 
 // WithMetadataLog adds the routes from which a voter recovers a lost quorum to a server from New.
 func (s *Server) WithMetadataLog(log MetadataLog) *Server {
-	s.mux.HandleFunc("GET "+recovery.PositionPath, func(w http.ResponseWriter, _ *http.Request) {
+	s.handle("GET "+recovery.PositionPath, func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		_ = json.NewEncoder(w).Encode(log.Position())
 	})
 	var busy atomic.Bool
-	s.mux.HandleFunc("GET "+recovery.SnapshotPath, func(w http.ResponseWriter, _ *http.Request) {
+	s.handle("GET "+recovery.SnapshotPath, func(w http.ResponseWriter, _ *http.Request) {
 		if !busy.CompareAndSwap(false, true) {
 			http.Error(w, "another snapshot download is in progress; try again", http.StatusTooManyRequests)
 			return

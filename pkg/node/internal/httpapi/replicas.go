@@ -20,7 +20,7 @@ type Replicas interface {
 // WithReplicas adds replicaview.Path to a server from New.
 func (s *Server) WithReplicas(replicas Replicas) *Server {
 	slots := make(chan struct{}, maxReplicaViews)
-	s.mux.HandleFunc("GET "+replicaview.Path, func(w http.ResponseWriter, r *http.Request) {
+	s.handle("GET "+replicaview.Path, func(w http.ResponseWriter, r *http.Request) {
 		select {
 		case slots <- struct{}{}:
 			defer func() { <-slots }()

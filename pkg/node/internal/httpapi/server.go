@@ -24,6 +24,7 @@ type Server struct {
 	server      *http.Server
 	mux         *http.ServeMux
 	connections *httpConnections
+	tls         TLS
 }
 
 // Probe returns nil if a check passes, and otherwise the reason.
@@ -31,23 +32,28 @@ type Probe func() error
 
 // New returns a server with the probes, metrics and facts.
 func New(livez, readyz Probe, facts *facts.Stream, registry *prometheus.Registry) *Server {
-	mux := http.NewServeMux()
-	mux.HandleFunc("GET /livez", probe(livez))
-	mux.HandleFunc("GET /readyz", probe(readyz))
-	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{MaxRequestsInFlight: maxScrapes}))
-	mux.HandleFunc("GET /facts", func(w http.ResponseWriter, r *http.Request) { serveFacts(w, r, facts) })
-	mux.HandleFunc("POST /facts/acknowledged", func(w http.ResponseWriter, r *http.Request) { acknowledgeFacts(w, r, facts) })
-	server := newLimitedHTTPServer(mux)
-	server.mux = mux
-	return server
+	s := newServer()
+	s.handle("GET /livez", probe(livez))
+	s.handle("GET /readyz", probe(readyz))
+	s.handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{MaxRequestsInFlight: maxScrapes}).ServeHTTP)
+	s.handle("GET /facts", func(w http.ResponseWriter, r *http.Request) { serveFacts(w, r, facts) })
+	s.handle("POST /facts/acknowledged", func(w http.ResponseWriter, r *http.Request) { acknowledgeFacts(w, r, facts) })
+	return s
 }
 
 // NewStartup serves /livez and responds to every other request with 503 and the reason.
 func NewStartup(livez Probe, reason error) *Server {
+	s := newServer()
+	s.handle("GET /livez", probe(livez))
+	s.mux.HandleFunc("/", probe(func() error { return reason }))
+	return s
+}
+
+func newServer() *Server {
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /livez", probe(livez))
-	mux.HandleFunc("/", probe(func() error { return reason }))
-	return newLimitedHTTPServer(mux)
+	s := newLimitedHTTPServer(mux)
+	s.mux = mux
+	return s
 }
 
 // Serve accepts connections until ctx ends. It returns once no handler is running.
@@ -59,6 +65,9 @@ func (s *Server) Serve(ctx context.Context, listener net.Listener) error {
 		_ = s.server.Close() // the listener may have failed instead
 		s.connections.serving.Wait()
 	}()
+	if s.tls.Config != nil {
+		listener = mixedListener{listener, &s.tls}
+	}
 	if err := s.server.Serve(listener); err != nil && ctx.Err() == nil {
 		return fmt.Errorf("HTTP listener %s: %w", listener.Addr(), err)
 	}

@@ -38,6 +38,8 @@ type Backends struct {
 	Broker     *Broker
 	// Authorizer checks the principals of forwarded requests. It must be the one that the listeners use.
 	Authorizer wire.Authorizer
+	// OnPeerRejected, if set, is called for each request that a peer rule rejects.
+	OnPeerRejected func(*wire.Request, error)
 }
 
 // Router is the wire.Handler of all listeners. It authorizes each request and calls its handler.
@@ -89,6 +91,9 @@ func (r *Router) add(entry route) error {
 		if _, duplicate := r.routes[key]; duplicate {
 			return fmt.Errorf("%s has 2 routes", key)
 		}
+		if listener != wire.External && peerRules[entry.key] == nil {
+			return fmt.Errorf("%s has no peer rule", key)
+		}
 		r.routes[key] = entry
 	}
 	if !entry.rule.complete() {
@@ -102,7 +107,7 @@ func (r *Router) Handle(req *wire.Request) {
 	key := routeKey{req.Listener, kmsg.Key(req.Key)}
 	if entry, ok := r.routes[key]; !ok {
 		req.Fail(fmt.Errorf("%s has no route", key))
-	} else if entry.rule.admit(req) {
+	} else if r.admitPeer(req) && entry.rule.admit(req) {
 		entry.handle(req)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/mtls"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/wire"
@@ -31,18 +32,24 @@ const (
 // Client reads the metadata logs of survivors.
 type Client struct {
 	http             *http.Client
+	scheme           string
 	maxSnapshotBytes int64
 }
 
-// NewClient returns a client that resolves names through hosts, which may be nil, and then DNS.
-func NewClient(hosts *wire.HostTable) *Client {
-	return &Client{maxSnapshotBytes: maxSnapshotBytes, http: &http.Client{
-		Transport: &http.Transport{
-			DisableKeepAlives: true, DisableCompression: true, MaxResponseHeaderBytes: maxPositionBytes,
-			DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
-				return (&net.Dialer{Timeout: positionTimeout}).DialContext(ctx, network, hosts.Dial(address))
-			},
+// NewClient returns a client that resolves names through hosts, which may be nil, and then DNS. It uses mutual TLS
+// unless certificates is nil.
+func NewClient(hosts *wire.HostTable, certificates *mtls.Store) *Client {
+	scheme, transport := "http", &http.Transport{
+		DisableKeepAlives: true, DisableCompression: true, MaxResponseHeaderBytes: maxPositionBytes,
+		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
+			return (&net.Dialer{Timeout: positionTimeout}).DialContext(ctx, network, hosts.Dial(address))
 		},
+	}
+	if certificates != nil {
+		scheme, transport.DialTLSContext = "https", certificates.Dial(transport.DialContext)
+	}
+	return &Client{maxSnapshotBytes: maxSnapshotBytes, scheme: scheme, http: &http.Client{
+		Transport:     transport,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
 }
@@ -143,7 +150,7 @@ type snapshotWriter struct{ reader *metadata.SnapshotReader }
 func (w snapshotWriter) Write(b []byte) (int, error) { return len(b), w.reader.Append(b) }
 
 func (c *Client) get(ctx context.Context, address, path string) (*http.Response, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+path, nil)
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.scheme+"://"+address+path, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -68,7 +68,7 @@ func TestClientValidatesWhatItDownloads(t *testing.T) {
 			}
 			server := httptest.NewUnstartedServer(fake)
 			defer server.Close()
-			client := NewClient(hostTable(t, "node-0:9095", server.Listener.Addr().String()))
+			client := NewClient(hostTable(t, "node-0:9095", server.Listener.Addr().String()), nil)
 			test.change(fake, client)
 			server.Start()
 

@@ -1,0 +1,163 @@
+package kafkaapi
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/internal/identity"
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+// peerRule returns an error if a peer must not send a request. It applies before the authorizer, and also when
+// authorization is off.
+type peerRule func(from peer, body kmsg.Request) error
+
+// peerRules has an entry for every API of the CONTROLLER and INTERNAL listeners; NewRouter fails otherwise.
+var peerRules = map[kmsg.Key]peerRule{
+	// Logs.
+	kmsg.Fetch:                typed(peerFetch),
+	kmsg.FetchSnapshot:        typed(func(from peer, r *kmsg.FetchSnapshotRequest) error { return from.readsAs(r.ReplicaID) }),
+	kmsg.ListOffsets:          typed(func(from peer, r *kmsg.ListOffsetsRequest) error { return from.queriesAs(r.ReplicaID) }),
+	kmsg.OffsetForLeaderEpoch: typed(func(from peer, r *kmsg.OffsetForLeaderEpochRequest) error { return from.queriesAs(r.ReplicaID) }),
+
+	// Requests that change nothing.
+	kmsg.Metadata:                     typed(peerMetadata),
+	kmsg.DescribeACLs:                 anyPeer,
+	kmsg.DescribeClientQuotas:         anyPeer,
+	kmsg.DescribeCluster:              anyPeer,
+	kmsg.DescribeConfigs:              anyPeer,
+	kmsg.DescribeLogDirs:              anyPeer,
+	kmsg.DescribeProducers:            anyPeer,
+	kmsg.DescribeQuorum:               anyPeer,
+	kmsg.DescribeTopicPartitions:      anyPeer,
+	kmsg.DescribeUserSCRAMCredentials: anyPeer,
+	kmsg.ListConfigResources:          anyPeer,
+	kmsg.ListPartitionReassignments:   anyPeer,
+
+	// Administration. The node ids in these requests name their subject, not their sender.
+	kmsg.AddRaftVoter:              administrator,
+	kmsg.AlterClientQuotas:         administrator,
+	kmsg.AlterConfigs:              administrator,
+	kmsg.AlterPartitionAssignments: administrator,
+	kmsg.AlterReplicaLogDirs:       administrator,
+	kmsg.AlterUserSCRAMCredentials: administrator,
+	kmsg.CreateACLs:                administrator,
+	kmsg.CreatePartitions:          administrator,
+	kmsg.CreateTopics:              administrator,
+	kmsg.DeleteACLs:                administrator,
+	kmsg.DeleteRecords:             administrator,
+	kmsg.DeleteTopics:              administrator,
+	kmsg.ElectLeaders:              administrator,
+	kmsg.IncrementalAlterConfigs:   administrator,
+	kmsg.RemoveRaftVoter:           administrator,
+	kmsg.UnregisterBroker:          administrator,
+	kmsg.UpdateFeatures:            administrator,
+
+	// Requests from brokers to the controller. An Envelope asserts a principal, which only a node is trusted to do.
+	kmsg.Envelope:               func(from peer, _ kmsg.Request) error { return from.isNode() },
+	kmsg.AllocateProducerIDs:    typed(func(from peer, r *kmsg.AllocateProducerIDsRequest) error { return from.isNode(r.BrokerID) }),
+	kmsg.AlterPartition:         typed(func(from peer, r *kmsg.AlterPartitionRequest) error { return from.isNode(r.BrokerID) }),
+	kmsg.AssignReplicasToDirs:   typed(func(from peer, r *kmsg.AssignReplicasToDirsRequest) error { return from.isNode(r.BrokerID) }),
+	kmsg.BrokerHeartbeat:        typed(func(from peer, r *kmsg.BrokerHeartbeatRequest) error { return from.isNode(r.BrokerID) }),
+	kmsg.BrokerRegistration:     typed(func(from peer, r *kmsg.BrokerRegistrationRequest) error { return from.isNode(r.BrokerID) }),
+	kmsg.ControllerRegistration: typed(func(from peer, r *kmsg.ControllerRegistrationRequest) error { return from.isNode(r.ControllerID) }),
+
+	// Raft. The VoterID of Vote and BeginQuorumEpoch is the receiver.
+	kmsg.Vote:             typed(peerVote),
+	kmsg.BeginQuorumEpoch: typed(peerBeginQuorumEpoch),
+	kmsg.EndQuorumEpoch:   typed(peerEndQuorumEpoch),
+	kmsg.UpdateRaftVoter:  typed(func(from peer, r *kmsg.UpdateRaftVoterRequest) error { return from.isNode(r.VoterID) }),
+}
+
+func typed[R kmsg.Request](check func(peer, R) error) peerRule {
+	return func(from peer, body kmsg.Request) error { return check(from, body.(R)) }
+}
+
+var (
+	errReadOnly  = errors.New("the viewer may not change the cluster")
+	errNodesOnly = errors.New("only a node may send this request")
+	errNoRecords = errors.New("only a node may fetch anything but the metadata log")
+)
+
+func anyPeer(peer, kmsg.Request) error { return nil }
+
+func administrator(from peer, _ kmsg.Request) error {
+	if from.role == identity.Viewer {
+		return errReadOnly
+	}
+	return nil
+}
+
+// isNode requires a node, with the id that the request gives for its sender.
+func (p peer) isNode(senders ...int32) error {
+	if p.role != identity.Node {
+		return errNodesOnly
+	}
+	for _, sender := range senders {
+		if ident.NodeID(sender) != p.id {
+			return fmt.Errorf("the request claims to come from node %d", sender)
+		}
+	}
+	return nil
+}
+
+// readsAs allows the replica id of a consumer, and a node's own. It rejects Kafka's debugging replica, -2.
+func (p peer) readsAs(replica int32) error {
+	if ident.NodeID(replica) == ident.NoNode {
+		return nil
+	}
+	return p.isNode(replica)
+}
+
+// queriesAs is readsAs for offsets. It allows -2, which versions without a replica id decode to.
+func (p peer) queriesAs(replica int32) error { return p.readsAs(max(replica, int32(ident.NoNode))) }
+
+func peerFetch(from peer, r *kmsg.FetchRequest) error {
+	// A fetch without topics could continue a session.
+	if from.role != identity.Node && (len(r.Topics) != 1 || !fetchesMetadataLog(r)) {
+		return errNoRecords
+	}
+	// The field that a version does not have decodes to -1.
+	return errors.Join(from.readsAs(r.ReplicaID), from.readsAs(r.ReplicaState.ID))
+}
+
+func peerMetadata(from peer, r *kmsg.MetadataRequest) error {
+	byName := func(t kmsg.MetadataRequestTopic) bool { return t.Topic != nil }
+	if (r.AllowAutoTopicCreation || r.Version < autoCreateFlagVersion) && slices.ContainsFunc(r.Topics, byName) {
+		return administrator(from, r)
+	}
+	return nil
+}
+
+func peerVote(from peer, r *kmsg.VoteRequest) error {
+	var senders []int32
+	for _, t := range r.Topics {
+		for _, p := range t.Partitions {
+			senders = append(senders, p.CandidateID)
+		}
+	}
+	return from.isNode(senders...)
+}
+
+func peerBeginQuorumEpoch(from peer, r *kmsg.BeginQuorumEpochRequest) error {
+	var senders []int32
+	for _, t := range r.Topics {
+		for _, p := range t.Partitions {
+			senders = append(senders, p.LeaderID)
+		}
+	}
+	return from.isNode(senders...)
+}
+
+func peerEndQuorumEpoch(from peer, r *kmsg.EndQuorumEpochRequest) error {
+	var senders []int32
+	for _, t := range r.Topics {
+		for _, p := range t.Partitions {
+			senders = append(senders, p.LeaderID)
+		}
+	}
+	return from.isNode(senders...)
+}
