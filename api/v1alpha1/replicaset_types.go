@@ -9,6 +9,7 @@ import (
 //
 // +kubebuilder:validation:XValidation:rule="self.quorum.mode != 'Combined' || self.quorum.voters <= self.replicas",message="replicas must be at least quorum.voters when quorum.mode is Combined"
 // +kubebuilder:validation:XValidation:rule="self.?defaults.?replicationFactor.orValue(self.replicas) <= self.replicas",message="defaults.replicationFactor must not exceed replicas"
+// +kubebuilder:validation:XValidation:rule="!has(self.authorization) || has(self.tls)",message="authorization requires tls, because any pod could otherwise pose as a node: add tls: {}"
 type ReplicaSetSpec struct {
 	// replicas is the number of brokers. After a decrease, the operator reassigns the replicas of the brokers with the
 	// highest IDs and removes those brokers one at a time.

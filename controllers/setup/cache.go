@@ -36,6 +36,7 @@ func CacheOptions(namespaces []string) cache.Options {
 			&corev1.PersistentVolumeClaim{}: ours,
 			&corev1.Service{}:               ours,
 			&corev1.ConfigMap{}:             ours,
+			&corev1.Secret{}:                ours,
 			&policyv1.PodDisruptionBudget{}: ours,
 		},
 	}

@@ -1995,7 +1995,183 @@ spec:
                 description: |-
                   tls enables mutual TLS among the nodes and with the operator. Adding it to or removing it from a running cluster
                   takes 3 rolling updates.
+                properties:
+                  certificateLifetime:
+                    description: |-
+                      certificateLifetime is the lifetime of the certificates of the nodes, the operator and the viewer. The operator
+                      renews a certificate when a third of it is left. Defaults to 90d.
+                    maxLength: 32
+                    minLength: 2
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'certificateLifetime must be between 1h and 3650d:
+                        write whole days and hours, like 90d or 12h'
+                      rule: 'self != '''' && self.matches(''^([0-9]{1,5}d)?([0-9]{1,6}h)?$'')
+                        && duration(self.replace(''d'', ''h'')).getHours() + (self.contains(''d'')
+                        ? int(self.split(''d'')[0]) : 0) * 23 >= 1 && duration(self.replace(''d'',
+                        ''h'')).getHours() + (self.contains(''d'') ? int(self.split(''d'')[0])
+                        : 0) * 23 <= 3650 * 24'
+                  clientsCA:
+                    description: clientsCA configures the CA of the Users' certificates.
+                    properties:
+                      lifetime:
+                        description: |-
+                          lifetime is the lifetime of a CA that the operator generates. The operator replaces the CA when a third of it is
+                          left. Defaults to 3650d.
+                        maxLength: 32
+                        minLength: 2
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'lifetime must be between 1d and 7300d: write whole
+                            days and hours, like 90d or 12h'
+                          rule: 'self != '''' && self.matches(''^([0-9]{1,5}d)?([0-9]{1,6}h)?$'')
+                            && duration(self.replace(''d'', ''h'')).getHours() + (self.contains(''d'')
+                            ? int(self.split(''d'')[0]) : 0) * 23 >= 24 && duration(self.replace(''d'',
+                            ''h'')).getHours() + (self.contains(''d'') ? int(self.split(''d'')[0])
+                            : 0) * 23 <= 7300 * 24'
+                      revokeAt:
+                        description: |-
+                          revokeAt is rotateAt for a compromised CA. In addition, the nodes promptly stop trusting the replaced CAs that
+                          were created up to that time, which disconnects the clients that still use certificates from them.
+                        format: date-time
+                        type: string
+                      rotateAt:
+                        description: |-
+                          rotateAt requests a rotation: set it to the current time, or to a later one to schedule it. The operator replaces
+                          a CA that it generated up to that time, and the certificates that the CA issued.
+                        format: date-time
+                        type: string
+                      secret:
+                        description: |-
+                          secret names a Secret with a CA's tls.crt and tls.key, and optionally its root in ca.crt, to use in place of a
+                          generated CA. The operator never modifies it.
+                        properties:
+                          name:
+                            description: name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*)?$
+                            type: string
+                        required:
+                        - name
+                        type: object
+                    type: object
+                    x-kubernetes-validations:
+                    - message: 'set secret or lifetime, not both: a supplied CA has
+                        its own lifetime'
+                      rule: '!has(self.secret) || !has(self.lifetime)'
+                  clusterCA:
+                    description: clusterCA configures the CA of the nodes, the operator
+                      and the viewer. Clients verify the brokers with it.
+                    properties:
+                      lifetime:
+                        description: |-
+                          lifetime is the lifetime of a CA that the operator generates. The operator replaces the CA when a third of it is
+                          left. Defaults to 3650d.
+                        maxLength: 32
+                        minLength: 2
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'lifetime must be between 1d and 7300d: write whole
+                            days and hours, like 90d or 12h'
+                          rule: 'self != '''' && self.matches(''^([0-9]{1,5}d)?([0-9]{1,6}h)?$'')
+                            && duration(self.replace(''d'', ''h'')).getHours() + (self.contains(''d'')
+                            ? int(self.split(''d'')[0]) : 0) * 23 >= 24 && duration(self.replace(''d'',
+                            ''h'')).getHours() + (self.contains(''d'') ? int(self.split(''d'')[0])
+                            : 0) * 23 <= 7300 * 24'
+                      revokeAt:
+                        description: |-
+                          revokeAt is rotateAt for a compromised CA. In addition, the nodes promptly stop trusting the replaced CAs that
+                          were created up to that time, which disconnects the clients that still use certificates from them.
+                        format: date-time
+                        type: string
+                      rotateAt:
+                        description: |-
+                          rotateAt requests a rotation: set it to the current time, or to a later one to schedule it. The operator replaces
+                          a CA that it generated up to that time, and the certificates that the CA issued.
+                        format: date-time
+                        type: string
+                      secret:
+                        description: |-
+                          secret names a Secret with a CA's tls.crt and tls.key, and optionally its root in ca.crt, to use in place of a
+                          generated CA. The operator never modifies it.
+                        properties:
+                          name:
+                            description: name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*)?$
+                            type: string
+                        required:
+                        - name
+                        type: object
+                    type: object
+                    x-kubernetes-validations:
+                    - message: 'set secret or lifetime, not both: a supplied CA has
+                        its own lifetime'
+                      rule: '!has(self.secret) || !has(self.lifetime)'
+                  secrets:
+                    description: secrets names ready-made certificates, such as those
+                      of cert-manager, to use in place of a cluster CA.
+                    properties:
+                      nodePrefix:
+                        description: |-
+                          nodePrefix, followed by a node's ID, is the name of the node's Secret. The certificate needs the URI
+                          highwater://NAMESPACE/REPLICASET/node/ID, the pod's DNS name, and the usages server auth and client auth.
+                        maxLength: 240
+                        pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?\.)*[a-z0-9][-a-z0-9]*$
+                        type: string
+                      operator:
+                        description: operator names the Secret with the certificate
+                          for the URI highwater://NAMESPACE/REPLICASET/operator.
+                        properties:
+                          name:
+                            description: name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*)?$
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      viewer:
+                        description: viewer names the Secret with the certificate
+                          for the URI highwater://NAMESPACE/REPLICASET/viewer.
+                        properties:
+                          name:
+                            description: name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*)?$
+                            type: string
+                        required:
+                        - name
+                        type: object
+                    required:
+                    - nodePrefix
+                    - operator
+                    - viewer
+                    type: object
+                  userCertificateLifetime:
+                    description: |-
+                      userCertificateLifetime is the lifetime of the Users' certificates. A client must load its renewed Secret within
+                      the last third of it. Defaults to 365d.
+                    maxLength: 32
+                    minLength: 2
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'userCertificateLifetime must be between 1h and 3650d:
+                        write whole days and hours, like 90d or 12h'
+                      rule: 'self != '''' && self.matches(''^([0-9]{1,5}d)?([0-9]{1,6}h)?$'')
+                        && duration(self.replace(''d'', ''h'')).getHours() + (self.contains(''d'')
+                        ? int(self.split(''d'')[0]) : 0) * 23 >= 1 && duration(self.replace(''d'',
+                        ''h'')).getHours() + (self.contains(''d'') ? int(self.split(''d'')[0])
+                        : 0) * 23 <= 3650 * 24'
                 type: object
+                x-kubernetes-validations:
+                - message: 'tls.secrets excludes tls.clusterCA and tls.certificateLifetime:
+                    the issuer of those Secrets controls both'
+                  rule: '!has(self.secrets) || !has(self.clusterCA) && !has(self.certificateLifetime)'
               updateStrategy:
                 description: updateStrategy configures rolling updates.
                 properties:
@@ -2028,6 +2204,9 @@ spec:
               rule: self.quorum.mode != 'Combined' || self.quorum.voters <= self.replicas
             - message: defaults.replicationFactor must not exceed replicas
               rule: self.?defaults.?replicationFactor.orValue(self.replicas) <= self.replicas
+            - message: 'authorization requires tls, because any pod could otherwise
+                pose as a node: add tls: {}'
+              rule: '!has(self.authorization) || has(self.tls)'
           status:
             default:
               observedGeneration: 0
@@ -2488,6 +2667,36 @@ spec:
                 description: tls describes mutual TLS among the nodes. It is absent
                   if no node uses it.
                 properties:
+                  certificates:
+                    description: certificates lists the validity of the certificates
+                      in the operator's Secrets.
+                    items:
+                      description: CertificateStatus is the validity of a certificate.
+                      properties:
+                        name:
+                          description: |-
+                            name is cluster-ca, clients-ca, node, operator, viewer, listener/NAME or listener/NAME/client-ca. Of the nodes'
+                            certificates, the entry describes the first to expire; of a listener's client CAs, the last.
+                          maxLength: 64
+                          type: string
+                        notAfter:
+                          description: notAfter is the end of the validity.
+                          format: date-time
+                          type: string
+                        notBefore:
+                          description: notBefore is the start of the validity.
+                          format: date-time
+                          type: string
+                      required:
+                      - name
+                      - notAfter
+                      - notBefore
+                      type: object
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
                   stage:
                     description: stage is the stage in which new pods start.
                     enum:

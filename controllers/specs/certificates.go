@@ -1,0 +1,99 @@
+package specs
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/identity"
+	"github.com/highwater-io/highwater/internal/mtls"
+)
+
+// NodeSecretName is the name of the Secret that a node mounts.
+func NodeSecretName(rs *hwv1alpha1.ReplicaSet, id int32) string { return PodName(rs, id) + "-tls" }
+
+// OperatorSecretName is the name of the Secret with the operator's certificate.
+func OperatorSecretName(rs *hwv1alpha1.ReplicaSet) string { return rs.Name + "-operator-tls" }
+
+// ViewerSecretName is the name of the Secret with the viewer's certificate.
+func ViewerSecretName(rs *hwv1alpha1.ReplicaSet) string { return rs.Name + "-viewer-tls" }
+
+// ClusterCASecretName is the name of the Secret with the CA of the nodes, the operator and the viewer.
+func ClusterCASecretName(rs *hwv1alpha1.ReplicaSet) string { return rs.Name + "-cluster-ca" }
+
+// ClientsCASecretName is the name of the Secret with the CA of the Users' certificates.
+func ClientsCASecretName(rs *hwv1alpha1.ReplicaSet) string { return rs.Name + "-clients-ca" }
+
+// CAConfigMapName is the name of the ConfigMap whose ca.crt holds the CAs with which clients verify the brokers.
+func CAConfigMapName(rs *hwv1alpha1.ReplicaSet) string { return rs.Name + "-ca" }
+
+// Scope is the scope of the identities in a ReplicaSet's certificates.
+func Scope(rs *hwv1alpha1.ReplicaSet) identity.Scope {
+	return identity.Scope{Namespace: rs.Namespace, Name: rs.Name}
+}
+
+// NodeHosts returns the names under which a node is reached inside the Kubernetes cluster, starting with Host.
+func NodeHosts(rs *hwv1alpha1.ReplicaSet, node Node) []string {
+	hosts := []string{Host(rs, node.ID), Host(rs, node.ID) + ".cluster.local"}
+	if node.Role.HoldsData() {
+		for _, service := range []string{BootstrapServiceName(rs), NodesServiceName(rs)} {
+			qualified := fmt.Sprintf("%s.%s", service, rs.Namespace)
+			hosts = append(hosts, service, qualified, qualified+".svc", qualified+".svc.cluster.local")
+		}
+	}
+	return hosts
+}
+
+// TLS returns spec.tls, or its zero value.
+func TLS(rs *hwv1alpha1.ReplicaSet) *hwv1alpha1.TLSSpec {
+	return cmp.Or(rs.Spec.TLS, &hwv1alpha1.TLSSpec{})
+}
+
+// CertificateLifetime is the lifetime of the certificates of the nodes, the operator and the viewer.
+func CertificateLifetime(rs *hwv1alpha1.ReplicaSet) time.Duration {
+	return lifetime(TLS(rs).CertificateLifetime, 90)
+}
+
+// UserCertificateLifetime is the lifetime of the Users' certificates.
+func UserCertificateLifetime(rs *hwv1alpha1.ReplicaSet) time.Duration {
+	return lifetime(TLS(rs).UserCertificateLifetime, 365)
+}
+
+// CALifetime is the lifetime of a generated CA.
+func CALifetime(ca *hwv1alpha1.CertificateAuthority) time.Duration {
+	return lifetime(ca.Lifetime, 3650)
+}
+
+func lifetime(specified *hwv1alpha1.Duration, defaultDays time.Duration) time.Duration {
+	if specified == nil {
+		return defaultDays * 24 * time.Hour
+	}
+	parsed, _ := specified.Parse() // The schema admits only valid durations.
+	return parsed
+}
+
+// CertificateSecret builds the Secret of a node, the operator or the viewer.
+func CertificateSecret(rs *hwv1alpha1.ReplicaSet, name string, data map[string][]byte) *corev1.Secret {
+	return &corev1.Secret{ObjectMeta: childMeta(rs, name), Type: corev1.SecretTypeTLS, Data: data}
+}
+
+// CASecret builds the Secret of a CA. Like a PVC, it has no owner reference and can outlive the ReplicaSet.
+func CASecret(rs *hwv1alpha1.ReplicaSet, name string, data map[string][]byte) *corev1.Secret {
+	secret := CertificateSecret(rs, name, data)
+	secret.OwnerReferences = nil
+	return secret
+}
+
+// OwnsCASecret reports whether the operator created the Secret for a ReplicaSet with the name of rs.
+func OwnsCASecret(rs *hwv1alpha1.ReplicaSet, secret *corev1.Secret) bool {
+	return CreatedFor(rs, secret) && metav1.GetControllerOf(secret) == nil
+}
+
+// CAConfigMap builds the ConfigMap with the CAs that clients trust.
+func CAConfigMap(rs *hwv1alpha1.ReplicaSet, bundle []byte) *corev1.ConfigMap {
+	return &corev1.ConfigMap{ObjectMeta: childMeta(rs, CAConfigMapName(rs)), Data: map[string]string{mtls.CAFile: string(bundle)}}
+}

@@ -1,0 +1,2 @@
+// Package trust gives other controllers the CAs that the ReplicaSet controller maintains.
+package trust

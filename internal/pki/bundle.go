@@ -1,0 +1,94 @@
+package pki
+
+import (
+	"bytes"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+)
+
+const certificateBlock = "CERTIFICATE"
+
+// Bundle is a list of certificates. Its methods do not modify it.
+type Bundle []*x509.Certificate
+
+// ParseBundle parses at least 1 PEM certificate. It skips blocks of other types, but not malformed ones.
+func ParseBundle(text []byte) (Bundle, error) {
+	var b Bundle
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+		if block.Type != certificateBlock {
+			continue
+		}
+		parsed, err := x509.ParseCertificate(block.Bytes)
+		if err != nil {
+			return nil, fmt.Errorf("has an invalid certificate at position %d: %w", len(b)+1, err)
+		}
+		b = append(b, parsed)
+	}
+	if len(b) != bytes.Count(text, []byte("-----BEGIN "+certificateBlock+"-----")) {
+		return nil, errors.New("has a truncated or malformed PEM block")
+	}
+	if len(b) == 0 {
+		return nil, errors.New("is missing or has no PEM certificate")
+	}
+	return b, nil
+}
+
+// PEM encodes the certificates in order.
+func (b Bundle) PEM() []byte {
+	var text []byte
+	for _, c := range b {
+		text = append(text, pem.EncodeToMemory(&pem.Block{Type: certificateBlock, Bytes: c.Raw})...)
+	}
+	return text
+}
+
+// Has reports whether b contains the certificate.
+func (b Bundle) Has(c *x509.Certificate) bool { return slices.ContainsFunc(b, c.Equal) }
+
+// Equal reports whether both have the same certificates in the same order.
+func (b Bundle) Equal(other Bundle) bool {
+	return slices.EqualFunc(b, other, (*x509.Certificate).Equal)
+}
+
+// Union returns each certificate of the bundles once, newest first. The order does not depend on that of the input.
+func Union(bundles ...Bundle) Bundle {
+	all := slices.Concat(bundles...)
+	slices.SortFunc(all, func(a, b *x509.Certificate) int {
+		if order := b.NotBefore.Compare(a.NotBefore); order != 0 {
+			return order
+		}
+		return bytes.Compare(a.Raw, b.Raw)
+	})
+	return slices.CompactFunc(all, (*x509.Certificate).Equal)
+}
+
+// Unexpired returns the certificates that have not expired.
+func (b Bundle) Unexpired(now time.Time) Bundle {
+	return b.filter(func(c *x509.Certificate) bool { return !now.After(c.NotAfter) })
+}
+
+func (b Bundle) filter(keep func(*x509.Certificate) bool) (kept Bundle) {
+	for _, c := range b {
+		if keep(c) {
+			kept = append(kept, c)
+		}
+	}
+	return kept
+}
+
+// pool never returns nil, which would select the system's CAs.
+func (b Bundle) pool() *x509.CertPool {
+	pool := x509.NewCertPool()
+	for _, c := range b {
+		pool.AddCert(c)
+	}
+	return pool
+}
+
+func isRoot(c *x509.Certificate) bool {
+	return bytes.Equal(c.RawSubject, c.RawIssuer) && c.CheckSignatureFrom(c) == nil
+}
