@@ -178,6 +178,8 @@ const (
 	// ReasonResourceRejected: the API server rejected a write to a pod, PVC, Service, ConfigMap, PodDisruptionBudget or
 	// Partition.
 	ReasonResourceRejected = "ResourceRejected"
+	// ReasonAddressPending: a Service of an external listener has no address yet. The brokers serve their other listeners.
+	ReasonAddressPending = "AddressPending"
 	// ReasonSpecNotApplied: a field of the spec is not in force; the message names the field and the cause.
 	ReasonSpecNotApplied = "SpecNotApplied"
 	// ReasonSettled: the cluster matches the spec.
@@ -370,6 +372,7 @@ var ConditionTable = []ConditionRow{
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonCreating},
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonResourceRejected},
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonSpecNotApplied},
+	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonAddressPending},
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonScaleDownBlocked},
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonVotersChanging},
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonVoterCatchingUp},

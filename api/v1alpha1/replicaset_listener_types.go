@@ -1,12 +1,15 @@
 package v1alpha1
 
 // ListenerType selects how clients reach a listener.
-// +kubebuilder:validation:Enum=Internal;NodePort;LoadBalancer
+// +kubebuilder:validation:Enum=Internal;ClusterIP;NodePort;LoadBalancer
 type ListenerType string
 
 const (
 	// ListenerInternal is reachable inside the Kubernetes cluster, by the pods' DNS names.
 	ListenerInternal ListenerType = "Internal"
+	// ListenerClusterIP has a ClusterIP Service for each broker and one for bootstrapping, as backends of an ingress
+	// controller or a Gateway.
+	ListenerClusterIP ListenerType = "ClusterIP"
 	// ListenerNodePort has a NodePort Service for each broker and one for bootstrapping.
 	ListenerNodePort ListenerType = "NodePort"
 	// ListenerLoadBalancer has a LoadBalancer Service for each broker and one for bootstrapping.
@@ -30,15 +33,27 @@ const (
 	AuthenticationCertificate AuthenticationMethod = "Certificate"
 )
 
-// Listener is a port on which the brokers serve Kafka clients.
+// Listener is a port on which the brokers serve Kafka clients. A change of port, tls or authentication, or between
+// Internal and another type, starts a rolling update. Other changes apply without a restart.
+//
+// +kubebuilder:validation:XValidation:rule="self.port < 9093 || self.port > 9095",message="ports 9093 to 9095 are reserved for the nodes: use 9092, or 9096 and above"
+// +kubebuilder:validation:XValidation:rule="self.tls || !has(self.authentication) || self.authentication.all(m, m.startsWith('Scram'))",message="authentication methods Plain, ServiceAccount and Certificate require encryption: set tls to true"
+// +kubebuilder:validation:XValidation:rule="!has(self.authentication) || size(self.authentication) == 1 || !('Certificate' in self.authentication)",message="authentication method Certificate cannot be combined with others: add a second listener for them"
+// +kubebuilder:validation:XValidation:rule="self.tls || !has(self.certificate)",message="certificate is only used with encryption: set tls to true or remove certificate"
+// +kubebuilder:validation:XValidation:rule="!has(self.clientCA) || has(self.authentication) && 'Certificate' in self.authentication",message="clientCA is only used for client certificates: set authentication to [Certificate] or remove clientCA"
+// +kubebuilder:validation:XValidation:rule="has(self.type) && self.type != 'Internal' || !has(self.service) && !has(self.advertised) && !has(self.bootstrap) && !has(self.brokers)",message="service, advertised, bootstrap and brokers do not apply to an Internal listener: set type to ClusterIP, NodePort or LoadBalancer"
+// +kubebuilder:validation:XValidation:rule="has(self.type) && self.type == 'LoadBalancer' || !self.?service.loadBalancerClass.hasValue() && !self.?service.loadBalancerSourceRanges.hasValue() && !self.?service.allocateLoadBalancerNodePorts.hasValue() && !self.?bootstrap.loadBalancerIP.hasValue() && (!has(self.brokers) || self.brokers.all(b, !has(b.loadBalancerIP)))",message="loadBalancerClass, loadBalancerSourceRanges, allocateLoadBalancerNodePorts and loadBalancerIP require type LoadBalancer: change the type or remove them"
+// +kubebuilder:validation:XValidation:rule="!has(self.type) || self.type != 'ClusterIP' || !self.?service.externalTrafficPolicy.hasValue() && !self.?service.firstNodePort.hasValue() && !self.?bootstrap.nodePort.hasValue() && (!has(self.brokers) || self.brokers.all(b, !has(b.nodePort)))",message="externalTrafficPolicy, firstNodePort and nodePort require type NodePort or LoadBalancer: change the type or remove them"
+// +kubebuilder:validation:XValidation:rule="has(self.type) && self.type == 'NodePort' || !self.?advertised.nodeAddressType.hasValue()",message="advertised.nodeAddressType requires type NodePort: change the type or remove the field"
+// +kubebuilder:validation:XValidation:rule="!self.?advertised.host.hasValue() || !has(self.type) || self.advertised.host.contains('{') || has(self.advertised.firstPort) || self.type == 'NodePort' && !has(self.advertised.port) || has(self.brokers)",message="all brokers would advertise the same address: put {nodeId} into advertised.host, or set advertised.firstPort"
 type Listener struct {
-	// name identifies the listener in the status and in the names of its Services.
+	// name identifies the listener in the status and in the labels of its Services.
 	// +required
 	// +kubebuilder:validation:MaxLength=11
 	// +kubebuilder:validation:Pattern=`^[a-z]([a-z0-9]*)$`
 	Name string `json:"name"`
 
-	// port is the port on the pods and Services. The nodes use 9093 to 9095 themselves.
+	// port is the port on the pods and Services, and part of the Services' names. The nodes use 9093 to 9095 themselves.
 	// +required
 	// +kubebuilder:validation:Minimum=1024
 	// +kubebuilder:validation:Maximum=65535
@@ -68,7 +83,59 @@ type Listener struct {
 	// applies without a restart.
 	// +optional
 	ClientCA *SecretReference `json:"clientCA,omitempty"`
+
+	// service configures all Services of the listener.
+	// +optional
+	Service *ListenerService `json:"service,omitempty"`
+
+	// advertised overrides the addresses that the brokers give to clients.
+	// +optional
+	Advertised *AdvertisedAddress `json:"advertised,omitempty"`
+
+	// bootstrap configures the bootstrap Service and its address.
+	// +optional
+	Bootstrap *ListenerBootstrap `json:"bootstrap,omitempty"`
+
+	// brokers configures the Services and addresses of single brokers. It takes precedence over service and advertised.
+	// +optional
+	// +listType=map
+	// +listMapKey=id
+	// +kubebuilder:validation:MaxItems=256
+	Brokers []ListenerBroker `json:"brokers,omitempty"`
+
+	// networkPolicyPeers lists the sources that may connect to the listener. It requires spec.networkPolicy. Defaults to
+	// all sources.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=32
+	NetworkPolicyPeers []NetworkPolicyPeer `json:"networkPolicyPeers,omitempty"`
 }
 
-// NetworkPolicySpec configures the NetworkPolicy of the nodes.
-type NetworkPolicySpec struct{}
+// ListenerState indicates whether the brokers serve a listener as specified.
+// +kubebuilder:validation:Enum=Ready;Pending;Changing;Removing
+type ListenerState string
+
+const (
+	// ListenerReady means that all brokers serve the listener and have an address.
+	ListenerReady ListenerState = "Ready"
+	// ListenerPending means that a broker does not serve the listener yet, or that an address is not assigned yet.
+	ListenerPending ListenerState = "Pending"
+	// ListenerChanging means that a broker still serves the listener with previous settings, which the status shows.
+	ListenerChanging ListenerState = "Changing"
+	// ListenerRemoving means that a broker still serves a listener that the spec no longer has.
+	ListenerRemoving ListenerState = "Removing"
+)
+
+// ListenerSecurity describes how clients must connect to a listener.
+type ListenerSecurity struct {
+	// tls indicates whether connections are encrypted.
+	// +required
+	TLS bool `json:"tls"`
+
+	// authentication lists the methods that clients may use.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MaxItems=4
+	Authentication []AuthenticationMethod `json:"authentication,omitempty"`
+}

@@ -217,10 +217,28 @@ type ListenerStatus struct {
 	// +kubebuilder:validation:MaxLength=63
 	Name string `json:"name"`
 
-	// bootstrap is the host:port to use as bootstrap.servers.
+	// bootstrap is the comma-separated host:port list to use as bootstrap.servers. It is empty until all brokers serve
+	// the listener and it has an address.
 	// +required
-	// +kubebuilder:validation:MaxLength=300
+	// +kubebuilder:validation:MaxLength=1024
 	Bootstrap string `json:"bootstrap"`
+
+	// port is the listener's port on the pods. Like the following fields, it is omitted without spec.listeners.
+	// +optional
+	Port int32 `json:"port,omitempty"`
+
+	// type is how clients reach the listener.
+	// +optional
+	Type ListenerType `json:"type,omitempty"`
+
+	// state is Ready, Pending until all brokers serve the listener and have an address, Changing while a broker serves
+	// it with the previous settings, or Removing.
+	// +optional
+	State ListenerState `json:"state,omitempty"`
+
+	// security is how clients must connect. It is omitted for plaintext without authentication.
+	// +optional
+	Security *ListenerSecurity `json:"security,omitempty"`
 }
 
 // PartitionCounts counts all partitions in the cluster, including those of topics created by clients. Counts that
@@ -289,7 +307,7 @@ type ReplicaSetStatus struct {
 	// +optional
 	// +listType=map
 	// +listMapKey=name
-	// +kubebuilder:validation:MaxItems=8
+	// +kubebuilder:validation:MaxItems=16
 	Listeners []ListenerStatus `json:"listeners,omitempty"`
 
 	// tls describes mutual TLS among the nodes. It is absent if no node uses it.

@@ -10,6 +10,8 @@ import (
 // +kubebuilder:validation:XValidation:rule="self.quorum.mode != 'Combined' || self.quorum.voters <= self.replicas",message="replicas must be at least quorum.voters when quorum.mode is Combined"
 // +kubebuilder:validation:XValidation:rule="self.?defaults.?replicationFactor.orValue(self.replicas) <= self.replicas",message="defaults.replicationFactor must not exceed replicas"
 // +kubebuilder:validation:XValidation:rule="!has(self.authorization) || has(self.tls)",message="authorization requires tls, because any pod could otherwise pose as a node: add tls: {}"
+// +kubebuilder:validation:XValidation:rule="has(self.tls) || !has(self.listeners) || self.listeners.all(l, !l.tls)",message="a listener with tls requires spec.tls: add tls: {} to the spec"
+// +kubebuilder:validation:XValidation:rule="has(self.networkPolicy) || !has(self.listeners) || self.listeners.all(l, !has(l.networkPolicyPeers))",message="networkPolicyPeers of a listener require spec.networkPolicy: add networkPolicy: {} to the spec"
 type ReplicaSetSpec struct {
 	// replicas is the number of brokers. After a decrease, the operator reassigns the replicas of the brokers with the
 	// highest IDs and removes those brokers one at a time.
@@ -56,12 +58,13 @@ type ReplicaSetSpec struct {
 	Rack *RackSpec `json:"rack,omitempty"`
 
 	// listeners lists the ports on which the brokers serve clients. Defaults to one plaintext listener without
-	// authentication, named internal, on port 9092. A change starts a rolling update.
+	// authentication, named internal, on port 9092. Adding or removing one starts a rolling update.
 	// +optional
 	// +listType=map
 	// +listMapKey=name
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=8
+	// +kubebuilder:validation:XValidation:rule="self.all(a, self.exists_one(b, a.port == b.port))",message="two listeners have the same port: give each its own"
 	Listeners []Listener `json:"listeners,omitempty"`
 
 	// tls enables mutual TLS among the nodes and with the operator. Adding it to or removing it from a running cluster

@@ -79,9 +79,13 @@ func newManager(ctx context.Context, config *rest.Config, scheme *runtime.Scheme
 	if err != nil {
 		return nil, err
 	}
+	own, err := ownPods(ownNamespace(), o.ownLabels)
+	if err != nil {
+		return nil, err
+	}
 	ctrl.Log.Info("pod defaults", "image", o.nodeImage, "platformAssignsIDs", platformIDs, "minReady", o.minReady())
 	open := cluster.OpenLive(hosts, ctrl.Log.WithName("cluster"))
-	if err := setup.Controllers(ctx, mgr, open, setup.Options{NodeImage: o.nodeImage, PlatformAssignsIDs: platformIDs, MinReady: o.minReady()}); err != nil {
+	if err := setup.Controllers(ctx, mgr, open, setup.Options{NodeImage: o.nodeImage, PlatformAssignsIDs: platformIDs, MinReady: o.minReady(), Operator: own}); err != nil {
 		return nil, err
 	}
 	return mgr, nil

@@ -27,11 +27,13 @@ func namespacesAtRisk(watched []string) []string {
 	if len(watched) > 0 {
 		return watched
 	}
-	own, err := os.ReadFile(ownNamespaceFile)
-	if err != nil {
-		return nil // not in a pod
-	}
-	return strings.Fields(string(own))
+	return strings.Fields(ownNamespace())
+}
+
+// ownNamespace returns the namespace of the operator's pod, or "" outside a pod.
+func ownNamespace() string {
+	own, _ := os.ReadFile(ownNamespaceFile)
+	return strings.TrimSpace(string(own))
 }
 
 // splitByAccess separates the namespaces in which the operator has no permissions, usually because they were deleted.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"log/slog"
@@ -30,6 +31,7 @@ type options struct {
 	hostsFile               string
 	nodeImage               string
 	podIDs                  string
+	ownLabels               string
 	logLevel                string
 }
 
@@ -48,6 +50,8 @@ func (o *options) bind(flags *flag.FlagSet) {
 		"node image for ReplicaSets without spec.image; required (env HIGHWATER_NODE_IMAGE)")
 	flags.StringVar(&o.podIDs, "pod-ids", podIDsAuto,
 		"default user and group IDs of node pods: fixed (65532), platform (assigned by admission), or auto (platform on OpenShift, otherwise fixed)")
+	flags.StringVar(&o.ownLabels, "operator-labels", cmp.Or(os.Getenv("HIGHWATER_OPERATOR_LABELS"), defaultOwnLabels),
+		"comma-separated key=value labels of the operator's pods, which NetworkPolicies admit (env HIGHWATER_OPERATOR_LABELS)")
 	flags.StringVar(&o.logLevel, "log-level", "info", "log level: debug, info, warn or error")
 }
 

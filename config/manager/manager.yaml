@@ -38,6 +38,9 @@ spec:
         # The default node image. The kustomization sets it to the operator's image.
         - name: HIGHWATER_NODE_IMAGE
           value: highwater:latest
+        # The labels by which the NetworkPolicies of ReplicaSets admit this pod.
+        - name: HIGHWATER_OPERATOR_LABELS
+          value: app.kubernetes.io/name=highwater,app.kubernetes.io/component=operator
         ports:
         - name: metrics
           containerPort: 8080

@@ -17,8 +17,9 @@ import (
 )
 
 // ensureServices makes both Services and puts right what somebody changed.
-func (r *Reconciler) ensureServices(ctx context.Context, rs *hwv1alpha1.ReplicaSet, p *problems) error {
-	for _, wanted := range []*corev1.Service{specs.NodesService(rs), specs.BootstrapService(rs)} {
+func (r *Reconciler) ensureServices(ctx context.Context, f *facts) error {
+	rs, p := f.rs, &f.problems
+	for _, wanted := range specs.SharedServices(rs, f.servedPorts()) {
 		_, err := ensure(ctx, r, rs, wanted, &corev1.Service{}, p, func(existing *corev1.Service) bool {
 			selector := change(&existing.Spec.Selector, wanted.Spec.Selector)
 			publish := change(&existing.Spec.PublishNotReadyAddresses, wanted.Spec.PublishNotReadyAddresses)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -45,12 +46,15 @@ type Reconciler struct {
 	PlatformAssignsIDs bool
 	// MinReady is the default of spec.updateStrategy.minReadySeconds.
 	MinReady time.Duration
+	// Operator identifies the operator in NetworkPolicies. It is nil outside the Kubernetes cluster.
+	Operator *specs.OperatorPods
 
 	// Pace is the time between writes of what may wait, see DefaultPace.
 	Pace time.Duration
 
-	histories histories
-	paces     paces
+	nodeAddresses nodeAddresses
+	histories     histories
+	paces         paces
 }
 
 // +kubebuilder:rbac:groups=replication.highwater.dev,resources=hwreplicasets,verbs=get;list;watch;patch
@@ -77,6 +81,7 @@ func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEv
 		Owns(&corev1.Pod{}).
 		Owns(&corev1.Service{}).
 		Owns(&corev1.ConfigMap{}).
+		Owns(&networkingv1.NetworkPolicy{}).
 		Owns(&policyv1.PodDisruptionBudget{}).
 		Watches(&corev1.PersistentVolumeClaim{}, handler.EnqueueRequestsFromMapFunc(func(_ context.Context, object client.Object) []reconcile.Request {
 			return toReplicaSet(object.GetNamespace(), object.GetLabels()[specs.LabelReplicaSet])

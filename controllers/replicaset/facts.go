@@ -33,6 +33,8 @@ type facts struct {
 	// managed has the partitions with a Partition object, and pinned the objects with an explicit assignment.
 	managed map[topicIndex]bool
 	pinned  map[topicIndex]*hwv1alpha1.Partition
+	// external has the Services of external listeners that follow the spec.
+	external map[endpoint]external
 
 	observed
 

@@ -35,6 +35,7 @@ var progressOrder = []string{
 	hwv1alpha1.ReasonNodesRejoining,
 	hwv1alpha1.ReasonVolumeExpansionRefused,
 	hwv1alpha1.ReasonVolumesGrowing,
+	hwv1alpha1.ReasonAddressPending,
 	hwv1alpha1.ReasonRebalancing,
 	hwv1alpha1.ReasonSpecNotApplied,
 }
@@ -46,7 +47,7 @@ func setProgressing(c *report.Conditions, f facts, nodes []hwv1alpha1.NodeStatus
 		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonNamespaceTerminating, "the namespace is being deleted, so no objects can be created")
 		return hwv1alpha1.ReasonNamespaceTerminating
 	}
-	all := slices.Concat(f.ops.progress, childProgress(f, nodes))
+	all := slices.Concat(f.ops.progress, childProgress(f, nodes), listenerProgress(f))
 	if text := staleDefaultsText(f, nodes); len(all) == 0 && text != "" {
 		all = append(all, progress{reason: hwv1alpha1.ReasonPodsOutdated, message: text})
 	}

@@ -24,7 +24,7 @@ func (r *Reconciler) reconcileResources(ctx context.Context, f *facts, past *his
 	if err := r.discover(ctx, f); err != nil || f.clusterID.IsZero() {
 		return err
 	}
-	if err := errors.Join(r.ensureServices(ctx, rs, p), r.releaseStuckPods(ctx, f), r.hibernate(ctx, f)); err != nil {
+	if err := errors.Join(r.ensureServices(ctx, f), r.reconcileListeners(ctx, f), r.releaseStuckPods(ctx, f), r.hibernate(ctx, f)); err != nil {
 		return err
 	}
 	if f.ops.hibernating {
@@ -65,7 +65,7 @@ func (r *Reconciler) reconcileResources(ctx context.Context, f *facts, past *his
 			return err
 		}
 	}
-	return errors.Join(r.assignRacks(ctx, f), o.removeRetired(ctx))
+	return errors.Join(r.assignRacks(ctx, f), r.advertiseAddresses(ctx, f), o.removeRetired(ctx))
 }
 
 // configure updates the nodes' configuration if all voters are known, and reports whether one exists.

@@ -24,7 +24,7 @@ func status(f facts) hwv1alpha1.ReplicaSetStatus {
 	next := hwv1alpha1.ReplicaSetStatus{
 		ObservedGeneration: f.rs.Generation,
 		Selector:           specs.DataNodesSelector(f.rs),
-		Listeners:          []hwv1alpha1.ListenerStatus{{Name: "internal", Bootstrap: specs.BootstrapAddress(f.rs)}},
+		Listeners:          listenerStatuses(f),
 		Nodes:              nodeStatuses(f),
 		Quorum:             quorumStatus(f),
 		Partitions:         before.Partitions,

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -35,6 +36,7 @@ func CacheOptions(namespaces []string) cache.Options {
 			&corev1.Pod{}:                   ours,
 			&corev1.PersistentVolumeClaim{}: ours,
 			&corev1.Service{}:               ours,
+			&networkingv1.NetworkPolicy{}:   ours,
 			&corev1.ConfigMap{}:             ours,
 			&corev1.Secret{}:                ours,
 			&policyv1.PodDisruptionBudget{}: ours,

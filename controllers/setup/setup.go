@@ -37,6 +37,8 @@ type Options struct {
 	PlatformAssignsIDs bool
 	// MinReady is the default of spec.updateStrategy.minReadySeconds.
 	MinReady time.Duration
+	// Operator identifies the operator in NetworkPolicies. It is nil outside the Kubernetes cluster.
+	Operator *specs.OperatorPods
 }
 
 // Controllers adds the controllers and the connections to the clusters that they share. open makes a connection. ctx
@@ -58,7 +60,7 @@ func Controllers(ctx context.Context, mgr ctrl.Manager, open cluster.Opener, o O
 	events := report.NewEvents(mgr.GetClient())
 	sets := &replicaset.Reconciler{
 		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Clusters: clusters, DefaultImage: o.NodeImage, Pace: o.Pace,
-		PlatformAssignsIDs: o.PlatformAssignsIDs, MinReady: o.MinReady,
+		PlatformAssignsIDs: o.PlatformAssignsIDs, MinReady: o.MinReady, Operator: o.Operator,
 		Events: events, Statuses: report.NewStatuses(hwv1alpha1.KindReplicaSet, mgr.GetClient()),
 	}
 	if err := sets.SetUp(mgr, clusters.Subscribe(ctx)); err != nil {

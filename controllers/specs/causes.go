@@ -42,6 +42,7 @@ func RestartCauses(before *hwv1alpha1.ReplicaSet, was Node, after *hwv1alpha1.Re
 	for _, key := range slices.Compact(keys) {
 		add("spec.pods."+key, !reflect.DeepEqual(oldPods[key], newPods[key]))
 	}
+	add("spec.listeners", !slices.EqualFunc(a.Listeners, b.Listeners, ServedListener.Equal))
 	add("spec.rack", a.RackKey != b.RackKey)
 	add("spec.defaults.flush", a.Flush != b.Flush)
 	add("spec.defaults.replicaLagTimeMax", a.ReplicaLagTimeMax != b.ReplicaLagTimeMax)

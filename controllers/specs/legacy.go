@@ -25,7 +25,7 @@ import (
 // hasLegacyRevision reports whether the first release created the pod from a spec equal to the current one.
 func hasLegacyRevision(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity, pod *corev1.Pod) bool {
 	recorded := pod.Annotations[AnnotationRevision]
-	if strings.HasPrefix(recorded, revisionPrefix) || usesNewerSettings(rs) {
+	if strings.HasPrefix(recorded, revisionPrefix) || usesNewerSettings(rs) || customListeners(rs, node) != nil {
 		return false
 	}
 	for _, image := range legacyImages(rs, pod) {

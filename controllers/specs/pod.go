@@ -64,6 +64,7 @@ func (d Defaults) Pod(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity) (
 	if hasRack(rs, node) {
 		pod.Annotations[AnnotationRackKey] = rackKey(rs)
 	}
+	recordListeners(rs, node, pod)
 	if !identity.Formatted {
 		pod.Annotations[AnnotationFormatPermit] = identity.DirectoryID.String()
 	}
@@ -147,7 +148,7 @@ func (d Defaults) container(rs *hwv1alpha1.ReplicaSet, node Node, identity Ident
 		ImagePullPolicy:          cmp.Or(p.ImagePullPolicy, corev1.PullIfNotPresent),
 		Command:                  append([]string{"/highwater-node", "run"}, flags(rs, node, identity)...),
 		Env:                      env,
-		Ports:                    containerPorts(node),
+		Ports:                    containerPorts(rs, node),
 		Resources:                containerResources(rs, node),
 		StartupProbe:             startupProbe(),
 		LivenessProbe:            livenessProbe(),
@@ -190,20 +191,19 @@ func flags(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity) []string {
 	}
 	if node.Role.HoldsData() {
 		listener("internal", PortInternal)
-		listener("external", PortExternal)
+		args = append(args, listenerFlags(rs, node)...)
 	}
 	return args
 }
 
-func containerPorts(node Node) []corev1.ContainerPort {
+func containerPorts(rs *hwv1alpha1.ReplicaSet, node Node) []corev1.ContainerPort {
 	ports := []corev1.ContainerPort{{Name: "http", ContainerPort: PortHTTP, Protocol: corev1.ProtocolTCP}}
 	if node.Role.Votes() {
 		ports = append(ports, corev1.ContainerPort{Name: "controller", ContainerPort: PortController, Protocol: corev1.ProtocolTCP})
 	}
 	if node.Role.HoldsData() {
-		ports = append(ports,
-			corev1.ContainerPort{Name: "internal", ContainerPort: PortInternal, Protocol: corev1.ProtocolTCP},
-			corev1.ContainerPort{Name: "external", ContainerPort: PortExternal, Protocol: corev1.ProtocolTCP})
+		ports = append(ports, corev1.ContainerPort{Name: "internal", ContainerPort: PortInternal, Protocol: corev1.ProtocolTCP})
+		ports = append(ports, listenerContainerPorts(rs)...)
 	}
 	return ports
 }
@@ -213,6 +213,7 @@ func volumes(rs *hwv1alpha1.ReplicaSet, node Node) []corev1.Volume {
 	if hasRack(rs, node) {
 		podInfo = append(podInfo, annotationFile(rackFile, AnnotationRack))
 	}
+	podInfo = append(podInfo, advertisedFiles(rs, node)...)
 	return []corev1.Volume{
 		{Name: "data", VolumeSource: corev1.VolumeSource{
 			PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: ClaimName(rs, node.ID)},

@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -34,6 +35,7 @@ func UpToDate(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity, pod *core
 // the role label, which describes the running process.
 func Repair(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity, pod *corev1.Pod) (changed bool) {
 	labels := operatorLabels(rs, node)
+	maps.Copy(labels, listenerLabels(pod))
 	delete(labels, LabelRole)
 	labels[labelComponent] = cmp.Or(pod.Labels[LabelRole], pod.Labels[labelComponent], labels[labelComponent])
 	for key, value := range labels {
@@ -67,6 +69,7 @@ type nodeSettings struct {
 	Limits            map[corev1.ResourceName]string `json:"limits,omitempty"`
 	Pods              hwv1alpha1.PodsSpec            `json:"pods"`
 	RackKey           string                         `json:"rackKey,omitempty"`
+	Listeners         []ServedListener               `json:"listeners,omitempty"`
 	Flush             hwv1alpha1.FlushPolicy         `json:"flush,omitempty"`
 	ReplicaLagTimeMax time.Duration                  `json:"replicaLagTimeMax,omitempty"`
 }
@@ -100,6 +103,7 @@ func settingsOf(rs *hwv1alpha1.ReplicaSet, node Node) nodeSettings {
 		}
 	}
 	if node.Role.HoldsData() {
+		s.Listeners = customListeners(rs, node)
 		s.Flush = Flush(rs)
 		s.ReplicaLagTimeMax, _ = hwv1alpha1.Duration(ReplicaLagTimeMax(rs)).Parse() // The schema admits only valid durations.
 		dropDefault(&s.Flush, hwv1alpha1.FlushPageCache)

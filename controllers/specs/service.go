@@ -11,34 +11,53 @@ import (
 // NodesService builds the headless Service under which each pod has a DNS name. Pods that are not ready have one
 // too: a node becomes ready by talking to others.
 func NodesService(rs *hwv1alpha1.ReplicaSet) *corev1.Service {
+	return nodesService(rs, listenerPorts(rs))
+}
+
+// BootstrapService builds the Service that clients are given. It leads to any data node that is ready.
+func BootstrapService(rs *hwv1alpha1.ReplicaSet) *corev1.Service {
+	return bootstrapService(rs, listenerPorts(rs))
+}
+
+// SharedServices builds NodesService and BootstrapService. They keep the ports that existing pods still serve.
+func SharedServices(rs *hwv1alpha1.ReplicaSet, served []int32) []*corev1.Service {
+	ports := listenerPorts(rs, served...)
+	return []*corev1.Service{nodesService(rs, ports), bootstrapService(rs, ports)}
+}
+
+func nodesService(rs *hwv1alpha1.ReplicaSet, clientPorts []int32) *corev1.Service {
+	ports := []corev1.ServicePort{servicePort("controller", PortController), servicePort("internal", PortInternal)}
+	for _, port := range clientPorts {
+		ports = append(ports, servicePort(ListenerPortName(port), port))
+	}
 	return &corev1.Service{
 		ObjectMeta: childMeta(rs, NodesServiceName(rs)),
 		Spec: corev1.ServiceSpec{
 			ClusterIP:                corev1.ClusterIPNone,
 			PublishNotReadyAddresses: true,
 			Selector:                 AllNodesSelector(rs),
-			Ports: []corev1.ServicePort{
-				servicePort("controller", PortController),
-				servicePort("internal", PortInternal),
-				servicePort("external", PortExternal),
-				servicePort("http", PortHTTP),
-			},
+			Ports:                    append(ports, servicePort("http", PortHTTP)),
 		},
 	}
 }
 
-// BootstrapService builds the Service that clients are given. It leads to any data node that is ready.
-func BootstrapService(rs *hwv1alpha1.ReplicaSet) *corev1.Service {
+func bootstrapService(rs *hwv1alpha1.ReplicaSet, clientPorts []int32) *corev1.Service {
 	selector := AllNodesSelector(rs)
 	// A Service selects by equality only, so the nodes that hold data carry a label of their own.
 	selector[LabelServes] = "clients"
-	return &corev1.Service{
-		ObjectMeta: childMeta(rs, BootstrapServiceName(rs)),
-		Spec: corev1.ServiceSpec{
-			Selector: selector,
-			Ports:    []corev1.ServicePort{servicePort("kafka", PortExternal)},
-		},
+	service := &corev1.Service{ObjectMeta: childMeta(rs, BootstrapServiceName(rs)), Spec: corev1.ServiceSpec{Selector: selector}}
+	for _, number := range clientPorts {
+		port := servicePort(ListenerPortName(number), number)
+		if number == PortExternal {
+			port.Name = "kafka"
+		}
+		if len(clientPorts) > 1 {
+			// A named port leads only to the pods that have it, which matters while a listener is added or removed.
+			port.TargetPort = intstr.FromString(ListenerPortName(number))
+		}
+		service.Spec.Ports = append(service.Spec.Ports, port)
 	}
+	return service
 }
 
 // LabelServes is on the pods of nodes that clients connect to.

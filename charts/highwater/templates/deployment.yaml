@@ -57,6 +57,8 @@ spec:
         env:
         - name: HIGHWATER_NODE_IMAGE
           value: {{ default (include "highwater.image" .) .Values.nodeImage | quote }}
+        - name: HIGHWATER_OPERATOR_LABELS
+          value: {{ include "highwater.selector" . | replace ": " "=" | replace "\n" "," | quote }}
         ports:
         {{- if .Values.metrics.port }}
         - name: metrics

@@ -204,11 +204,59 @@ spec:
               listeners:
                 description: |-
                   listeners lists the ports on which the brokers serve clients. Defaults to one plaintext listener without
-                  authentication, named internal, on port 9092. A change starts a rolling update.
+                  authentication, named internal, on port 9092. Adding or removing one starts a rolling update.
                 items:
-                  description: Listener is a port on which the brokers serve Kafka
-                    clients.
+                  description: |-
+                    Listener is a port on which the brokers serve Kafka clients. A change of port, tls or authentication, or between
+                    Internal and another type, starts a rolling update. Other changes apply without a restart.
                   properties:
+                    advertised:
+                      description: advertised overrides the addresses that the brokers
+                        give to clients.
+                      properties:
+                        firstPort:
+                          description: firstPort gives each broker the port firstPort
+                            + ID, for a proxy that routes by port.
+                          format: int32
+                          maximum: 65535
+                          minimum: 1
+                          type: integer
+                          x-kubernetes-validations:
+                          - message: 'firstPort must leave room for 1000 brokers:
+                              use at most 64536'
+                            rule: self <= 64536
+                        host:
+                          description: host is a DNS name or IP address in which {nodeId}
+                            stands for the broker's ID, such as kafka-{nodeId}.example.com.
+                          maxLength: 253
+                          type: string
+                          x-kubernetes-validations:
+                          - message: host must be a lowercase DNS name or an IP address,
+                              without a port; the only placeholder is {nodeId}
+                            rule: self.replace('{nodeId}', '0').matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*|[0-9a-f]*:[0-9a-f]*:[0-9a-f:.]*)$')
+                        nodeAddressType:
+                          description: |-
+                            nodeAddressType is the preferred address of the Kubernetes node. Without one of this type, the order is
+                            ExternalDNS, ExternalIP, InternalDNS, InternalIP, Hostname.
+                          enum:
+                          - ExternalDNS
+                          - ExternalIP
+                          - InternalDNS
+                          - InternalIP
+                          - Hostname
+                          type: string
+                        port:
+                          description: port is the port of all brokers, such as 443
+                            behind an ingress controller that routes by TLS server
+                            name.
+                          format: int32
+                          maximum: 65535
+                          minimum: 1
+                          type: integer
+                      type: object
+                      x-kubernetes-validations:
+                      - message: 'port and firstPort are alternatives: remove one'
+                        rule: '!has(self.port) || !has(self.firstPort)'
                     authentication:
                       description: |-
                         authentication lists the methods that clients may use. Without any, every client is User:ANONYMOUS. Certificate
@@ -226,6 +274,131 @@ spec:
                       maxItems: 4
                       type: array
                       x-kubernetes-list-type: set
+                    bootstrap:
+                      description: bootstrap configures the bootstrap Service and
+                        its address.
+                      properties:
+                        alternativeNames:
+                          description: alternativeNames lists further DNS names and
+                            IP addresses for the certificates of all brokers.
+                          items:
+                            description: HostText is a DNS name or an IP address.
+                            maxLength: 253
+                            pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*|[0-9a-f]*:[0-9a-f]*:[0-9a-f:.]*)$
+                            type: string
+                          maxItems: 16
+                          type: array
+                          x-kubernetes-list-type: set
+                        annotations:
+                          additionalProperties:
+                            description: AnnotationText is the value of an annotation.
+                            maxLength: 4096
+                            type: string
+                          description: annotations to add to the Service. In a value,
+                            {nodeId} stands for the broker's ID or for "bootstrap".
+                          maxProperties: 32
+                          type: object
+                        host:
+                          description: host is the DNS name or IP address at which
+                            clients reach the Service.
+                          maxLength: 253
+                          pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*|[0-9a-f]*:[0-9a-f]*:[0-9a-f:.]*)$
+                          type: string
+                        labels:
+                          additionalProperties:
+                            description: LabelText is the value of a label or node
+                              selector.
+                            maxLength: 63
+                            pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                            type: string
+                          description: labels to add to the Service.
+                          maxProperties: 32
+                          type: object
+                        loadBalancerIP:
+                          description: loadBalancerIP requests an address, if the
+                            load balancer implementation supports this field.
+                          maxLength: 45
+                          pattern: ^[0-9a-f:.]+$
+                          type: string
+                        nodePort:
+                          description: nodePort is the Service's node port.
+                          format: int32
+                          maximum: 65535
+                          minimum: 1
+                          type: integer
+                        port:
+                          description: port is the port at which clients reach the
+                            Service.
+                          format: int32
+                          maximum: 65535
+                          minimum: 1
+                          type: integer
+                      type: object
+                    brokers:
+                      description: brokers configures the Services and addresses of
+                        single brokers. It takes precedence over service and advertised.
+                      items:
+                        description: ListenerBroker configures the Service of one
+                          broker.
+                        properties:
+                          annotations:
+                            additionalProperties:
+                              description: AnnotationText is the value of an annotation.
+                              maxLength: 4096
+                              type: string
+                            description: annotations to add to the Service. In a value,
+                              {nodeId} stands for the broker's ID or for "bootstrap".
+                            maxProperties: 32
+                            type: object
+                          host:
+                            description: host is the DNS name or IP address at which
+                              clients reach the Service.
+                            maxLength: 253
+                            pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*|[0-9a-f]*:[0-9a-f]*:[0-9a-f:.]*)$
+                            type: string
+                          id:
+                            description: id is the broker's node ID.
+                            format: int32
+                            maximum: 999
+                            minimum: 0
+                            type: integer
+                          labels:
+                            additionalProperties:
+                              description: LabelText is the value of a label or node
+                                selector.
+                              maxLength: 63
+                              pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                              type: string
+                            description: labels to add to the Service.
+                            maxProperties: 32
+                            type: object
+                          loadBalancerIP:
+                            description: loadBalancerIP requests an address, if the
+                              load balancer implementation supports this field.
+                            maxLength: 45
+                            pattern: ^[0-9a-f:.]+$
+                            type: string
+                          nodePort:
+                            description: nodePort is the Service's node port.
+                            format: int32
+                            maximum: 65535
+                            minimum: 1
+                            type: integer
+                          port:
+                            description: port is the port at which clients reach the
+                              Service.
+                            format: int32
+                            maximum: 65535
+                            minimum: 1
+                            type: integer
+                        required:
+                        - id
+                        type: object
+                      maxItems: 256
+                      type: array
+                      x-kubernetes-list-map-keys:
+                      - id
+                      x-kubernetes-list-type: map
                     certificate:
                       description: |-
                         certificate names a Secret with tls.crt and tls.key that the brokers present on this listener, in place of the
@@ -256,17 +429,250 @@ spec:
                       type: object
                     name:
                       description: name identifies the listener in the status and
-                        in the names of its Services.
+                        in the labels of its Services.
                       maxLength: 11
                       pattern: ^[a-z]([a-z0-9]*)$
                       type: string
+                    networkPolicyPeers:
+                      description: |-
+                        networkPolicyPeers lists the sources that may connect to the listener. It requires spec.networkPolicy. Defaults to
+                        all sources.
+                      items:
+                        description: NetworkPolicyPeer is a source of connections,
+                          as in a NetworkPolicy.
+                        properties:
+                          ipBlock:
+                            description: ipBlock selects addresses.
+                            properties:
+                              cidr:
+                                description: cidr is the range, such as 192.0.2.0/24.
+                                format: cidr
+                                maxLength: 49
+                                type: string
+                              except:
+                                description: except lists ranges within cidr that
+                                  are not selected.
+                                items:
+                                  description: CIDRText is a range of IP addresses,
+                                    such as 192.0.2.0/24.
+                                  format: cidr
+                                  maxLength: 49
+                                  type: string
+                                maxItems: 32
+                                type: array
+                                x-kubernetes-list-type: atomic
+                            required:
+                            - cidr
+                            type: object
+                          namespaceSelector:
+                            description: namespaceSelector selects namespaces. An
+                              empty selector selects all.
+                            properties:
+                              matchExpressions:
+                                description: matchExpressions lists requirements on
+                                  labels.
+                                items:
+                                  description: LabelSelectorRequirement compares a
+                                    label with values.
+                                  properties:
+                                    key:
+                                      description: key is the label.
+                                      maxLength: 317
+                                      minLength: 1
+                                      type: string
+                                    operator:
+                                      description: operator is In, NotIn, Exists or
+                                        DoesNotExist.
+                                      enum:
+                                      - In
+                                      - NotIn
+                                      - Exists
+                                      - DoesNotExist
+                                      type: string
+                                    values:
+                                      description: values to compare with.
+                                      items:
+                                        description: LabelText is the value of a label
+                                          or node selector.
+                                        maxLength: 63
+                                        pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                                        type: string
+                                      maxItems: 128
+                                      type: array
+                                      x-kubernetes-list-type: atomic
+                                  required:
+                                  - key
+                                  - operator
+                                  type: object
+                                  x-kubernetes-validations:
+                                  - message: operators Exists and DoesNotExist take
+                                      no values, and the others require values
+                                    rule: (has(self.values) && size(self.values) >
+                                      0) != (self.operator in ['Exists', 'DoesNotExist'])
+                                maxItems: 16
+                                type: array
+                                x-kubernetes-list-type: atomic
+                              matchLabels:
+                                additionalProperties:
+                                  description: LabelText is the value of a label or
+                                    node selector.
+                                  maxLength: 63
+                                  pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                                  type: string
+                                description: matchLabels lists required labels.
+                                maxProperties: 32
+                                type: object
+                            type: object
+                          podSelector:
+                            description: podSelector selects pods in the ReplicaSet's
+                              namespace, or in the namespaces of namespaceSelector.
+                            properties:
+                              matchExpressions:
+                                description: matchExpressions lists requirements on
+                                  labels.
+                                items:
+                                  description: LabelSelectorRequirement compares a
+                                    label with values.
+                                  properties:
+                                    key:
+                                      description: key is the label.
+                                      maxLength: 317
+                                      minLength: 1
+                                      type: string
+                                    operator:
+                                      description: operator is In, NotIn, Exists or
+                                        DoesNotExist.
+                                      enum:
+                                      - In
+                                      - NotIn
+                                      - Exists
+                                      - DoesNotExist
+                                      type: string
+                                    values:
+                                      description: values to compare with.
+                                      items:
+                                        description: LabelText is the value of a label
+                                          or node selector.
+                                        maxLength: 63
+                                        pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                                        type: string
+                                      maxItems: 128
+                                      type: array
+                                      x-kubernetes-list-type: atomic
+                                  required:
+                                  - key
+                                  - operator
+                                  type: object
+                                  x-kubernetes-validations:
+                                  - message: operators Exists and DoesNotExist take
+                                      no values, and the others require values
+                                    rule: (has(self.values) && size(self.values) >
+                                      0) != (self.operator in ['Exists', 'DoesNotExist'])
+                                maxItems: 16
+                                type: array
+                                x-kubernetes-list-type: atomic
+                              matchLabels:
+                                additionalProperties:
+                                  description: LabelText is the value of a label or
+                                    node selector.
+                                  maxLength: 63
+                                  pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                                  type: string
+                                description: matchLabels lists required labels.
+                                maxProperties: 32
+                                type: object
+                            type: object
+                        type: object
+                        x-kubernetes-validations:
+                        - message: 'a peer needs either ipBlock, or podSelector or
+                            namespaceSelector: list an ipBlock as a peer of its own'
+                          rule: has(self.ipBlock) != (has(self.podSelector) || has(self.namespaceSelector))
+                      maxItems: 32
+                      minItems: 1
+                      type: array
+                      x-kubernetes-list-type: atomic
                     port:
-                      description: port is the port on the pods and Services. The
-                        nodes use 9093 to 9095 themselves.
+                      description: port is the port on the pods and Services, and
+                        part of the Services' names. The nodes use 9093 to 9095 themselves.
                       format: int32
                       maximum: 65535
                       minimum: 1024
                       type: integer
+                    service:
+                      description: service configures all Services of the listener.
+                      properties:
+                        allocateLoadBalancerNodePorts:
+                          description: allocateLoadBalancerNodePorts can be false
+                            for load balancers that route directly to pods. Defaults
+                            to true.
+                          type: boolean
+                        annotations:
+                          additionalProperties:
+                            description: AnnotationText is the value of an annotation.
+                            maxLength: 4096
+                            type: string
+                          description: annotations to add to the Service. In a value,
+                            {nodeId} stands for the broker's ID or for "bootstrap".
+                          maxProperties: 32
+                          type: object
+                        externalTrafficPolicy:
+                          description: externalTrafficPolicy is Cluster, or Local
+                            to preserve the clients' addresses. Defaults to Cluster.
+                          enum:
+                          - Cluster
+                          - Local
+                          type: string
+                        firstNodePort:
+                          description: firstNodePort gives each broker the node port
+                            firstNodePort + ID. By default Kubernetes allocates node
+                            ports.
+                          format: int32
+                          maximum: 65535
+                          minimum: 1
+                          type: integer
+                          x-kubernetes-validations:
+                          - message: 'firstNodePort must leave room for 1000 brokers:
+                              use at most 64536'
+                            rule: self <= 64536
+                        ipFamilyPolicy:
+                          description: ipFamilyPolicy selects single-stack or dual-stack
+                            Services. Defaults to SingleStack.
+                          enum:
+                          - SingleStack
+                          - PreferDualStack
+                          - RequireDualStack
+                          type: string
+                        labels:
+                          additionalProperties:
+                            description: LabelText is the value of a label or node
+                              selector.
+                            maxLength: 63
+                            pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                            type: string
+                          description: labels to add to the Service.
+                          maxProperties: 32
+                          type: object
+                        loadBalancerClass:
+                          description: loadBalancerClass selects the load balancer
+                            implementation. Kubernetes cannot change it on an existing
+                            Service.
+                          maxLength: 317
+                          minLength: 1
+                          type: string
+                        loadBalancerSourceRanges:
+                          description: loadBalancerSourceRanges lists the client addresses
+                            that the load balancers admit. Defaults to all.
+                          items:
+                            description: CIDRText is a range of IP addresses, such
+                              as 192.0.2.0/24.
+                            format: cidr
+                            maxLength: 49
+                            type: string
+                          maxItems: 128
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-type: atomic
+                      type: object
                     tls:
                       description: tls encrypts the listener's connections. It requires
                         spec.tls.
@@ -276,6 +682,7 @@ spec:
                         to Internal.
                       enum:
                       - Internal
+                      - ClusterIP
                       - NodePort
                       - LoadBalancer
                       type: string
@@ -284,15 +691,377 @@ spec:
                   - port
                   - tls
                   type: object
+                  x-kubernetes-validations:
+                  - message: 'ports 9093 to 9095 are reserved for the nodes: use 9092,
+                      or 9096 and above'
+                    rule: self.port < 9093 || self.port > 9095
+                  - message: 'authentication methods Plain, ServiceAccount and Certificate
+                      require encryption: set tls to true'
+                    rule: self.tls || !has(self.authentication) || self.authentication.all(m,
+                      m.startsWith('Scram'))
+                  - message: 'authentication method Certificate cannot be combined
+                      with others: add a second listener for them'
+                    rule: '!has(self.authentication) || size(self.authentication)
+                      == 1 || !(''Certificate'' in self.authentication)'
+                  - message: 'certificate is only used with encryption: set tls to
+                      true or remove certificate'
+                    rule: self.tls || !has(self.certificate)
+                  - message: 'clientCA is only used for client certificates: set authentication
+                      to [Certificate] or remove clientCA'
+                    rule: '!has(self.clientCA) || has(self.authentication) && ''Certificate''
+                      in self.authentication'
+                  - message: 'service, advertised, bootstrap and brokers do not apply
+                      to an Internal listener: set type to ClusterIP, NodePort or
+                      LoadBalancer'
+                    rule: has(self.type) && self.type != 'Internal' || !has(self.service)
+                      && !has(self.advertised) && !has(self.bootstrap) && !has(self.brokers)
+                  - message: 'loadBalancerClass, loadBalancerSourceRanges, allocateLoadBalancerNodePorts
+                      and loadBalancerIP require type LoadBalancer: change the type
+                      or remove them'
+                    rule: has(self.type) && self.type == 'LoadBalancer' || !self.?service.loadBalancerClass.hasValue()
+                      && !self.?service.loadBalancerSourceRanges.hasValue() && !self.?service.allocateLoadBalancerNodePorts.hasValue()
+                      && !self.?bootstrap.loadBalancerIP.hasValue() && (!has(self.brokers)
+                      || self.brokers.all(b, !has(b.loadBalancerIP)))
+                  - message: 'externalTrafficPolicy, firstNodePort and nodePort require
+                      type NodePort or LoadBalancer: change the type or remove them'
+                    rule: '!has(self.type) || self.type != ''ClusterIP'' || !self.?service.externalTrafficPolicy.hasValue()
+                      && !self.?service.firstNodePort.hasValue() && !self.?bootstrap.nodePort.hasValue()
+                      && (!has(self.brokers) || self.brokers.all(b, !has(b.nodePort)))'
+                  - message: 'advertised.nodeAddressType requires type NodePort: change
+                      the type or remove the field'
+                    rule: has(self.type) && self.type == 'NodePort' || !self.?advertised.nodeAddressType.hasValue()
+                  - message: 'all brokers would advertise the same address: put {nodeId}
+                      into advertised.host, or set advertised.firstPort'
+                    rule: '!self.?advertised.host.hasValue() || !has(self.type) ||
+                      self.advertised.host.contains(''{'') || has(self.advertised.firstPort)
+                      || self.type == ''NodePort'' && !has(self.advertised.port) ||
+                      has(self.brokers)'
                 maxItems: 8
                 minItems: 1
                 type: array
                 x-kubernetes-list-map-keys:
                 - name
                 x-kubernetes-list-type: map
+                x-kubernetes-validations:
+                - message: 'two listeners have the same port: give each its own'
+                  rule: self.all(a, self.exists_one(b, a.port == b.port))
               networkPolicy:
                 description: networkPolicy makes the operator maintain a NetworkPolicy
                   that restricts access to the nodes.
+                properties:
+                  adminPeers:
+                    description: |-
+                      adminPeers lists further sources that may connect to ports 9093 to 9095, such as an operator that runs outside the
+                      Kubernetes cluster. Without spec.tls they have full control of the cluster.
+                    items:
+                      description: NetworkPolicyPeer is a source of connections, as
+                        in a NetworkPolicy.
+                      properties:
+                        ipBlock:
+                          description: ipBlock selects addresses.
+                          properties:
+                            cidr:
+                              description: cidr is the range, such as 192.0.2.0/24.
+                              format: cidr
+                              maxLength: 49
+                              type: string
+                            except:
+                              description: except lists ranges within cidr that are
+                                not selected.
+                              items:
+                                description: CIDRText is a range of IP addresses,
+                                  such as 192.0.2.0/24.
+                                format: cidr
+                                maxLength: 49
+                                type: string
+                              maxItems: 32
+                              type: array
+                              x-kubernetes-list-type: atomic
+                          required:
+                          - cidr
+                          type: object
+                        namespaceSelector:
+                          description: namespaceSelector selects namespaces. An empty
+                            selector selects all.
+                          properties:
+                            matchExpressions:
+                              description: matchExpressions lists requirements on
+                                labels.
+                              items:
+                                description: LabelSelectorRequirement compares a label
+                                  with values.
+                                properties:
+                                  key:
+                                    description: key is the label.
+                                    maxLength: 317
+                                    minLength: 1
+                                    type: string
+                                  operator:
+                                    description: operator is In, NotIn, Exists or
+                                      DoesNotExist.
+                                    enum:
+                                    - In
+                                    - NotIn
+                                    - Exists
+                                    - DoesNotExist
+                                    type: string
+                                  values:
+                                    description: values to compare with.
+                                    items:
+                                      description: LabelText is the value of a label
+                                        or node selector.
+                                      maxLength: 63
+                                      pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                                      type: string
+                                    maxItems: 128
+                                    type: array
+                                    x-kubernetes-list-type: atomic
+                                required:
+                                - key
+                                - operator
+                                type: object
+                                x-kubernetes-validations:
+                                - message: operators Exists and DoesNotExist take
+                                    no values, and the others require values
+                                  rule: (has(self.values) && size(self.values) > 0)
+                                    != (self.operator in ['Exists', 'DoesNotExist'])
+                              maxItems: 16
+                              type: array
+                              x-kubernetes-list-type: atomic
+                            matchLabels:
+                              additionalProperties:
+                                description: LabelText is the value of a label or
+                                  node selector.
+                                maxLength: 63
+                                pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                                type: string
+                              description: matchLabels lists required labels.
+                              maxProperties: 32
+                              type: object
+                          type: object
+                        podSelector:
+                          description: podSelector selects pods in the ReplicaSet's
+                            namespace, or in the namespaces of namespaceSelector.
+                          properties:
+                            matchExpressions:
+                              description: matchExpressions lists requirements on
+                                labels.
+                              items:
+                                description: LabelSelectorRequirement compares a label
+                                  with values.
+                                properties:
+                                  key:
+                                    description: key is the label.
+                                    maxLength: 317
+                                    minLength: 1
+                                    type: string
+                                  operator:
+                                    description: operator is In, NotIn, Exists or
+                                      DoesNotExist.
+                                    enum:
+                                    - In
+                                    - NotIn
+                                    - Exists
+                                    - DoesNotExist
+                                    type: string
+                                  values:
+                                    description: values to compare with.
+                                    items:
+                                      description: LabelText is the value of a label
+                                        or node selector.
+                                      maxLength: 63
+                                      pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                                      type: string
+                                    maxItems: 128
+                                    type: array
+                                    x-kubernetes-list-type: atomic
+                                required:
+                                - key
+                                - operator
+                                type: object
+                                x-kubernetes-validations:
+                                - message: operators Exists and DoesNotExist take
+                                    no values, and the others require values
+                                  rule: (has(self.values) && size(self.values) > 0)
+                                    != (self.operator in ['Exists', 'DoesNotExist'])
+                              maxItems: 16
+                              type: array
+                              x-kubernetes-list-type: atomic
+                            matchLabels:
+                              additionalProperties:
+                                description: LabelText is the value of a label or
+                                  node selector.
+                                maxLength: 63
+                                pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                                type: string
+                              description: matchLabels lists required labels.
+                              maxProperties: 32
+                              type: object
+                          type: object
+                      type: object
+                      x-kubernetes-validations:
+                      - message: 'a peer needs either ipBlock, or podSelector or namespaceSelector:
+                          list an ipBlock as a peer of its own'
+                        rule: has(self.ipBlock) != (has(self.podSelector) || has(self.namespaceSelector))
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  metricsPeers:
+                    description: metricsPeers lists further sources that may connect
+                      to the HTTP port 9095, such as Prometheus.
+                    items:
+                      description: NetworkPolicyPeer is a source of connections, as
+                        in a NetworkPolicy.
+                      properties:
+                        ipBlock:
+                          description: ipBlock selects addresses.
+                          properties:
+                            cidr:
+                              description: cidr is the range, such as 192.0.2.0/24.
+                              format: cidr
+                              maxLength: 49
+                              type: string
+                            except:
+                              description: except lists ranges within cidr that are
+                                not selected.
+                              items:
+                                description: CIDRText is a range of IP addresses,
+                                  such as 192.0.2.0/24.
+                                format: cidr
+                                maxLength: 49
+                                type: string
+                              maxItems: 32
+                              type: array
+                              x-kubernetes-list-type: atomic
+                          required:
+                          - cidr
+                          type: object
+                        namespaceSelector:
+                          description: namespaceSelector selects namespaces. An empty
+                            selector selects all.
+                          properties:
+                            matchExpressions:
+                              description: matchExpressions lists requirements on
+                                labels.
+                              items:
+                                description: LabelSelectorRequirement compares a label
+                                  with values.
+                                properties:
+                                  key:
+                                    description: key is the label.
+                                    maxLength: 317
+                                    minLength: 1
+                                    type: string
+                                  operator:
+                                    description: operator is In, NotIn, Exists or
+                                      DoesNotExist.
+                                    enum:
+                                    - In
+                                    - NotIn
+                                    - Exists
+                                    - DoesNotExist
+                                    type: string
+                                  values:
+                                    description: values to compare with.
+                                    items:
+                                      description: LabelText is the value of a label
+                                        or node selector.
+                                      maxLength: 63
+                                      pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                                      type: string
+                                    maxItems: 128
+                                    type: array
+                                    x-kubernetes-list-type: atomic
+                                required:
+                                - key
+                                - operator
+                                type: object
+                                x-kubernetes-validations:
+                                - message: operators Exists and DoesNotExist take
+                                    no values, and the others require values
+                                  rule: (has(self.values) && size(self.values) > 0)
+                                    != (self.operator in ['Exists', 'DoesNotExist'])
+                              maxItems: 16
+                              type: array
+                              x-kubernetes-list-type: atomic
+                            matchLabels:
+                              additionalProperties:
+                                description: LabelText is the value of a label or
+                                  node selector.
+                                maxLength: 63
+                                pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                                type: string
+                              description: matchLabels lists required labels.
+                              maxProperties: 32
+                              type: object
+                          type: object
+                        podSelector:
+                          description: podSelector selects pods in the ReplicaSet's
+                            namespace, or in the namespaces of namespaceSelector.
+                          properties:
+                            matchExpressions:
+                              description: matchExpressions lists requirements on
+                                labels.
+                              items:
+                                description: LabelSelectorRequirement compares a label
+                                  with values.
+                                properties:
+                                  key:
+                                    description: key is the label.
+                                    maxLength: 317
+                                    minLength: 1
+                                    type: string
+                                  operator:
+                                    description: operator is In, NotIn, Exists or
+                                      DoesNotExist.
+                                    enum:
+                                    - In
+                                    - NotIn
+                                    - Exists
+                                    - DoesNotExist
+                                    type: string
+                                  values:
+                                    description: values to compare with.
+                                    items:
+                                      description: LabelText is the value of a label
+                                        or node selector.
+                                      maxLength: 63
+                                      pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                                      type: string
+                                    maxItems: 128
+                                    type: array
+                                    x-kubernetes-list-type: atomic
+                                required:
+                                - key
+                                - operator
+                                type: object
+                                x-kubernetes-validations:
+                                - message: operators Exists and DoesNotExist take
+                                    no values, and the others require values
+                                  rule: (has(self.values) && size(self.values) > 0)
+                                    != (self.operator in ['Exists', 'DoesNotExist'])
+                              maxItems: 16
+                              type: array
+                              x-kubernetes-list-type: atomic
+                            matchLabels:
+                              additionalProperties:
+                                description: LabelText is the value of a label or
+                                  node selector.
+                                maxLength: 63
+                                pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                                type: string
+                              description: matchLabels lists required labels.
+                              maxProperties: 32
+                              type: object
+                          type: object
+                      type: object
+                      x-kubernetes-validations:
+                      - message: 'a peer needs either ipBlock, or podSelector or namespaceSelector:
+                          list an ipBlock as a peer of its own'
+                        rule: has(self.ipBlock) != (has(self.podSelector) || has(self.namespaceSelector))
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-type: atomic
                 type: object
               paused:
                 description: |-
@@ -2207,6 +2976,14 @@ spec:
             - message: 'authorization requires tls, because any pod could otherwise
                 pose as a node: add tls: {}'
               rule: '!has(self.authorization) || has(self.tls)'
+            - message: 'a listener with tls requires spec.tls: add tls: {} to the
+                spec'
+              rule: has(self.tls) || !has(self.listeners) || self.listeners.all(l,
+                !l.tls)
+            - message: 'networkPolicyPeers of a listener require spec.networkPolicy:
+                add networkPolicy: {} to the spec'
+              rule: has(self.networkPolicy) || !has(self.listeners) || self.listeners.all(l,
+                !has(l.networkPolicyPeers))
           status:
             default:
               observedGeneration: 0
@@ -2344,18 +3121,69 @@ spec:
                   description: ListenerStatus describes a client listener.
                   properties:
                     bootstrap:
-                      description: bootstrap is the host:port to use as bootstrap.servers.
-                      maxLength: 300
+                      description: |-
+                        bootstrap is the comma-separated host:port list to use as bootstrap.servers. It is empty until all brokers serve
+                        the listener and it has an address.
+                      maxLength: 1024
                       type: string
                     name:
                       description: name of the listener.
                       maxLength: 63
                       type: string
+                    port:
+                      description: port is the listener's port on the pods. Like the
+                        following fields, it is omitted without spec.listeners.
+                      format: int32
+                      type: integer
+                    security:
+                      description: security is how clients must connect. It is omitted
+                        for plaintext without authentication.
+                      properties:
+                        authentication:
+                          description: authentication lists the methods that clients
+                            may use.
+                          items:
+                            description: AuthenticationMethod is a way in which a
+                              client proves its identity.
+                            enum:
+                            - ScramSHA512
+                            - ScramSHA256
+                            - Plain
+                            - ServiceAccount
+                            - Certificate
+                            type: string
+                          maxItems: 4
+                          type: array
+                          x-kubernetes-list-type: set
+                        tls:
+                          description: tls indicates whether connections are encrypted.
+                          type: boolean
+                      required:
+                      - tls
+                      type: object
+                    state:
+                      description: |-
+                        state is Ready, Pending until all brokers serve the listener and have an address, Changing while a broker serves
+                        it with the previous settings, or Removing.
+                      enum:
+                      - Ready
+                      - Pending
+                      - Changing
+                      - Removing
+                      type: string
+                    type:
+                      description: type is how clients reach the listener.
+                      enum:
+                      - Internal
+                      - ClusterIP
+                      - NodePort
+                      - LoadBalancer
+                      type: string
                   required:
                   - bootstrap
                   - name
                   type: object
-                maxItems: 8
+                maxItems: 16
                 type: array
                 x-kubernetes-list-map-keys:
                 - name

@@ -8,7 +8,6 @@ rules:
   - ""
   resources:
   - configmaps
-  - services
   verbs:
   - create
   - get
@@ -55,6 +54,7 @@ rules:
   - ""
   resources:
   - secrets
+  - services
   verbs:
   - create
   - delete
@@ -68,6 +68,17 @@ rules:
   - events
   verbs:
   - create
+- apiGroups:
+  - networking.k8s.io
+  resources:
+  - networkpolicies
+  verbs:
+  - create
+  - delete
+  - get
+  - list
+  - update
+  - watch
 - apiGroups:
   - policy
   resources:

@@ -287,7 +287,7 @@ func (op *fetchOp) reply(resp *wire.FetchResult, answers []*partitionFetchResult
 		topic.Partitions = append(topic.Partitions, *a)
 	}
 	if op.req.Version >= 16 {
-		for _, e := range hintedEndpoints(image, hinted) {
+		for _, e := range leaderEndpoints(image, op.req, hinted) {
 			broker := kmsg.NewFetchResponseBroker()
 			broker.NodeID, broker.Host, broker.Port, broker.Rack = int32(e.id), e.host, e.port, e.rack
 			resp.Brokers = append(resp.Brokers, broker)

@@ -97,6 +97,7 @@ func (op *fetchOp) lookAt(image *metadata.Image, p *readerPart, l *partitionFetc
 	r := op.reader
 	*l = partitionFetchResult{key: p.Key, answer: wire.NewFetchPartition(p.Key.Index)}
 	l.ask = exec.Fetch{Fetch: p.Look(), MaxBytes: max(0, min(p.MaxBytes, op.maxBytes-total)), MinOne: total == 0}
+	l.ask.Rack = readableRack(image, l.ask.Rack, op.req.ListenerName())
 	replica, code := op.find(image, p, l)
 	if code != nil {
 		l.refuse(code)

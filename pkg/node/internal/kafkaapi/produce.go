@@ -174,7 +174,7 @@ func (op *produceOp) reply() {
 		topic := &op.resp.Topics[entry.topic]
 		topic.Partitions = append(topic.Partitions, entry.part)
 	}
-	for _, e := range hintedEndpoints(image, hinted) {
+	for _, e := range leaderEndpoints(image, op.req, hinted) {
 		broker := kmsg.NewProduceResponseBroker()
 		broker.NodeID, broker.Host, broker.Port, broker.Rack = int32(e.id), e.host, e.port, e.rack
 		op.resp.Brokers = append(op.resp.Brokers, broker)
