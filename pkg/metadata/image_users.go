@@ -19,7 +19,3 @@ func (im *Image) QuotasOf(entity []QuotaEntity) []QuotaValue {
 	}
 	return values
 }
-
-// SharesQuotas reports in constant time whether one image derives from the other without a change of quotas. If it returns
-// false, the quotas may still be equal.
-func (im *Image) SharesQuotas(other *Image) bool { return im.quotas.m == other.quotas.m }

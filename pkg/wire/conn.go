@@ -33,6 +33,8 @@ type conn struct {
 	expiry  *time.Timer // of the session; the reading goroutine's
 	sasl    *saslState  // nil on a listener without SASL; the reading goroutine's
 
+	mutedUntil atomic.Pointer[time.Time] // see Request.Mute
+
 	// ctx ends when the connection is gone; readCtx also when the server drains.
 	ctx      context.Context
 	cancel   context.CancelFunc

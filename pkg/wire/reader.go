@@ -48,6 +48,9 @@ func (c *conn) readOne(in *bufio.Reader) (CloseReason, error) {
 	if err != nil {
 		return reasonOf(err), quiet(err)
 	}
+	if !c.awaitUnmuted() {
+		return ClosedShutdown, nil
+	}
 	r := &Request{
 		Listener: cfg.Listener, Principal: c.principal, RemoteAddr: c.net.RemoteAddr(), Received: time.Now(),
 		ctx: c.ctx, authorizer: cfg.Authorizer, conn: c,

@@ -101,6 +101,7 @@ var nodeLayers = map[string][]string{
 	"facts":       {},
 	"checkpoint":  {},
 	"ctrlclient":  {},
+	"quota":       {},
 	"recovery":    {},
 	"coordinator": {"loop", "metric"},
 	"httpapi":     {"facts", "recovery"},
@@ -108,7 +109,7 @@ var nodeLayers = map[string][]string{
 	"lifecycle":   {"config", "ctrlclient", "logdir", "loop"},
 	"kraft":       {"config", "ctrlclient", "facts", "logdir", "loop", "recovery"},
 	"replicas":    {"checkpoint", "config", "ctrlclient", "facts", "logdir", "loop", "metric"},
-	"kafkaapi":    {"config", "ctrlclient", "loop", "metric", "replicas"},
+	"kafkaapi":    {"config", "ctrlclient", "loop", "metric", "replicas", "quota"},
 	"nodetest":    {"config"},
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
 	"github.com/highwater-io/highwater/pkg/node/internal/ctrlclient"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
+	"github.com/highwater-io/highwater/pkg/node/internal/quota"
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -76,6 +77,7 @@ type Broker struct {
 	settings    *config.Live
 
 	sessions       *fetchSessions
+	quotas         *quota.Limiter
 	producerIDs    *producerIDs
 	creator        *topicCreator
 	readAsFollower atomic.Bool
@@ -87,15 +89,16 @@ func NewBroker(o BrokerOptions) *Broker {
 		cfg: o.Config, logger: o.Logger, clock: o.Clock, defaults: o.Config.TopicDefaults, memory: o.Memory, metrics: o.Metrics,
 		controllers: o.Controller, replicas: o.Replicas, followers: o.Followers, unreachable: o.Unreachable, epoch: o.Epoch,
 		groups: o.Groups, settings: cmp.Or(o.Settings, config.NewLive(config.Settings{})),
-		sessions: newFetchSessions(o.Clock), creator: newTopicCreator(o),
+		sessions: newFetchSessions(o.Clock), creator: newTopicCreator(o), quotas: quota.NewLimiter(o.Clock.Now, o.Logger),
 	}
 	b.producerIDs = newProducerIDs(b)
 	return b
 }
 
-// MetadataChanged records which producer ids the controller has allocated.
+// MetadataChanged records which producer ids the controller has allocated, and applies the client quotas.
 func (b *Broker) MetadataChanged(_ *metadata.Delta, image *metadata.Image) {
 	b.producerIDs.allocated.advance(image.NextProducerID())
+	b.quotas.Update(image)
 }
 
 // ServedFollowerRead reports whether a consumer has ever read from a follower on this broker (KIP-392). It never resets:

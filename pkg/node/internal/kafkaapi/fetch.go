@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/node/internal/quota"
 	"github.com/highwater-io/highwater/pkg/replication"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
@@ -46,6 +47,7 @@ type fetchOp struct {
 	answered   bool
 	expired    bool // before its deadline, to free memory
 	overtaken  bool // by the reader's next request
+	withheld   bool // the response is empty, because its records exceed the consumer's quota
 }
 
 // fetch starts a Fetch request: in the session that it names, in a new one, or outside of any (KIP-227).
@@ -55,7 +57,8 @@ func (b *Broker) fetch(req *wire.Request) {
 		req.Reply(rejectedFetch(body, kerr.InvalidRequest))
 		return
 	}
-	if follower, _ := wire.FetchReplica(body); follower >= 0 && body.Version >= 13 {
+	follower, _ := wire.FetchReplica(body)
+	if follower >= 0 && body.Version >= 13 {
 		b.followers.FollowerRequested(ident.NodeID(follower), body)
 	}
 	op := &fetchOp{
@@ -63,6 +66,9 @@ func (b *Broker) fetch(req *wire.Request) {
 		req:        req, minBytes: int(body.MinBytes), maxBytes: min(max(int(body.MaxBytes), 0), fetchMaxBytes),
 		readCommitted: body.IsolationLevel == readCommitted,
 		deadline:      b.clock.Now().Add(time.Duration(body.MaxWaitMillis) * time.Millisecond),
+	}
+	if limit, ok := b.quotaOf(req, quota.Fetch); ok && follower < 0 {
+		op.maxBytes = limit.CapBytes(op.maxBytes)
 	}
 	// Kafka's bound, too: more than may be sent is never there.
 	op.minBytes = min(op.minBytes, op.maxBytes)
@@ -200,8 +206,16 @@ func (op *fetchOp) finish(enough bool) {
 	case !r.closed:
 		resp.SessionID = r.id
 	}
+	if resp.ErrorCode == 0 && r.consumer {
+		resp.ThrottleMillis = op.throttleFetch()
+	}
+	// Clients accept an empty response to a full fetch only without a session, and then repeat the full fetch.
+	abandoned := op.withheld && op.full && r.session
+	if abandoned {
+		r.closed, resp.SessionID = true, replication.NoSession
+	}
 	var answers []*partitionFetchResult
-	if resp.ErrorCode == 0 {
+	if resp.ErrorCode == 0 && !op.withheld {
 		for i, p := range op.round {
 			l := &op.looked[i]
 			if op.full || p.Tells(l.result, l.bytes > 0) {
@@ -215,6 +229,9 @@ func (op *fetchOp) finish(enough bool) {
 	r.op, r.next = next, nil
 	ended := r.closed || !r.session
 	r.mu.Unlock()
+	if abandoned {
+		r.broker.sessions.abandon(r)
+	}
 	if ended {
 		r.unparkAll()
 	}
@@ -223,7 +240,7 @@ func (op *fetchOp) finish(enough bool) {
 		r.broker.metrics.copied(r.broker.replicas.Image(), r.replica, answers)
 	}
 
-	if resp.ErrorCode != 0 {
+	if resp.ErrorCode != 0 || op.withheld {
 		op.release()
 		op.req.ReplyRaw(wire.EncodeFetch(op.req.Version, &resp))
 	} else {

@@ -41,7 +41,7 @@ func (l *partitionFetchResult) tells() bool {
 func (op *fetchOp) verdict(i int) replication.Verdict {
 	l := &op.looked[i]
 	switch {
-	case !op.answered && op.full || op.overtaken:
+	case !op.answered && op.full || op.overtaken || op.withheld:
 		return replication.Waiting
 	case l.idle() && !op.round[i].Tells(l.result, false):
 		return replication.Parked

@@ -83,6 +83,15 @@ func (s *fetchSessions) reserve(r *fetchReader, body *kmsg.FetchRequest, partiti
 	return r.memory.grow(body, partitions), evicted
 }
 
+// abandon frees a session whose ID the client never learns.
+func (s *fetchSessions) abandon(r *fetchReader) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.cache.Get(r.id) == r.cached {
+		s.remove(r)
+	}
+}
+
 // remove frees a session's slot and memory. The mutex is held.
 func (s *fetchSessions) remove(r *fetchReader) {
 	s.cache.Remove(r.cached)

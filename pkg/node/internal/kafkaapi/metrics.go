@@ -11,6 +11,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
 	"github.com/highwater-io/highwater/pkg/node/internal/metric"
+	"github.com/highwater-io/highwater/pkg/node/internal/quota"
 )
 
 // Metrics are the counters and gauges of the request handlers.
@@ -115,10 +116,12 @@ func (m *Metrics) copied(image *metadata.Image, follower ident.NodeID, answers [
 	}
 }
 
-// Collectors returns the metrics of the broker's fetch sessions.
-func (b *Broker) Collectors() []prometheus.Collector { return []prometheus.Collector{b.sessions} }
+// Collectors returns the metrics of the broker's fetch sessions and client quotas.
+func (b *Broker) Collectors() []prometheus.Collector {
+	return []prometheus.Collector{b.sessions, b.quotas}
+}
 
 // Describers returns a broker's collectors in a form that supports only Describe.
 func Describers() []prometheus.Collector {
-	return []prometheus.Collector{newFetchSessions(loop.Clock{})}
+	return []prometheus.Collector{newFetchSessions(loop.Clock{}), new(quota.Limiter)}
 }

@@ -50,6 +50,7 @@ type producePart struct {
 func (b *Broker) produce(req *wire.Request) {
 	body := req.Body.(*kmsg.ProduceRequest)
 	op := &produceOp{broker: b, req: req, acks: body.Acks, resp: kmsg.NewPtrProduceResponse(), remaining: 1}
+	op.resp.ThrottleMillis = b.throttleProduce(req)
 	timeout := time.Duration(body.TimeoutMillis) * time.Millisecond
 	image := b.replicas.Image()
 	partitions := 0

@@ -1,0 +1,92 @@
+package quota
+
+import (
+	"fmt"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+// logInterval spaces the log lines that name a throttled client.
+const logInterval = 10 * time.Second
+
+// Limiter enforces the quotas of the latest metadata. It is safe for concurrent use, and a client without a quota takes no lock.
+type Limiter struct {
+	now    func() ident.Instant
+	logger *slog.Logger
+	// rules has nil for a kind without quotas.
+	rules [kinds]atomic.Pointer[rules]
+	// image is the argument of the last Update.
+	image *metadata.Image
+
+	mu      sync.Mutex
+	buckets buckets
+	counts  [kinds]counts
+	nextLog ident.Instant
+}
+
+// NewLimiter returns a Limiter without quotas that reads monotonic time from now.
+func NewLimiter(now func() ident.Instant, logger *slog.Logger) *Limiter {
+	return &Limiter{now: now, logger: logger, image: metadata.Empty(), buckets: newBuckets()}
+}
+
+// Update applies the quotas of an image. Buckets keep the bytes that they have counted. Calls must not overlap.
+func (q *Limiter) Update(image *metadata.Image) {
+	previous := q.image
+	if q.image = image; image.SameQuotas(previous) {
+		return
+	}
+	for kind := range kinds {
+		if r := newRules(image, kind); len(r) > 0 {
+			q.rules[kind].Store(&r)
+		} else {
+			q.rules[kind].Store(nil)
+		}
+	}
+}
+
+// Lookup returns the quota of a client, if it has one. user is the principal's name.
+func (q *Limiter) Lookup(kind Kind, user, clientID string) (Limit, bool) {
+	r := q.rules[kind].Load()
+	if r == nil {
+		return Limit{}, false
+	}
+	return r.lookup(kind, user, clientID)
+}
+
+// Charge counts bytes that were transferred already, and returns for how long to throttle the client, in whole milliseconds.
+func (q *Limiter) Charge(l Limit, bytes int64) time.Duration {
+	return q.decide(l, func(now ident.Instant, w *window) time.Duration { return w.charge(now, bytes, l.bytesPerSecond) })
+}
+
+// Admit decides whether bytes may be transferred, and counts them if so. It also returns for how long to throttle the client,
+// in whole milliseconds, which is above 0 if they may not.
+func (q *Limiter) Admit(l Limit, bytes int64) (throttle time.Duration, admitted bool) {
+	throttle = q.decide(l, func(now ident.Instant, w *window) (d time.Duration) {
+		d, admitted = w.admit(now, bytes, l.bytesPerSecond)
+		return d
+	})
+	return throttle, admitted
+}
+
+func (q *Limiter) decide(l Limit, throttleOf func(ident.Instant, *window) time.Duration) time.Duration {
+	now := q.now()
+	q.mu.Lock()
+	w, overflow := q.buckets.find(now, l)
+	throttle := (throttleOf(now, w) + time.Millisecond - 1).Truncate(time.Millisecond)
+	q.counts[l.kind].add(throttle, overflow)
+	report := throttle > 0 && now >= q.nextLog
+	if report {
+		q.nextLog = now.Add(logInterval)
+	}
+	q.mu.Unlock()
+	if report {
+		q.logger.Info("throttled a client that exceeds its quota", "quota", l.kind.String(), "bytesPerSecond", int64(l.bytesPerSecond),
+			"user", l.user, "clientID", fmt.Sprintf("%.128s", l.clientID), "throttle", throttle)
+	}
+	return throttle
+}
