@@ -8,6 +8,7 @@ package login
 
 import (
 	"iter"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -50,4 +51,20 @@ func Grants(image *metadata.Image) iter.Seq[Grant] {
 			}
 		}
 	}
+}
+
+// In reports whether the grant exists in an image.
+func (g Grant) In(image *metadata.Image) bool { return image.HasACL(g.ACL()) }
+
+// HasAny reports whether a principal, in Kafka's notation, has a grant for any credential. A wildcard ACL is not a
+// grant for other principals.
+func HasAny(image *metadata.Image, principal string) bool {
+	subject := metadata.ACLSubject{ResourceType: int8(kmsg.ACLResourceTypeUser)}
+	subject.PrincipalType, subject.PrincipalName, _ = strings.Cut(principal, ":")
+	for acl := range image.ACLSet(subject).All() {
+		if _, ok := GrantOf(acl); ok {
+			return true
+		}
+	}
+	return false
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/node/internal/authn"
 	"github.com/highwater-io/highwater/pkg/node/internal/coordinator"
 	"github.com/highwater-io/highwater/pkg/node/internal/kafkaapi"
 	"github.com/highwater-io/highwater/pkg/node/internal/lifecycle"
@@ -22,11 +23,17 @@ type broker struct {
 	lag      *coordinator.LagMonitor
 	leaders  *wire.Pool // the lag monitor's connections
 	api      *kafkaapi.Broker
+	// authenticator is nil unless a client listener authenticates.
+	authenticator *authn.Authenticator
 }
 
 // openBroker creates the components of the data role and connects them to the quorum, the watchdog and the metrics.
 func (n *Node) openBroker() (*broker, error) {
 	cfg := n.cfg.resolve()
+	authenticator, err := n.openAuthenticator()
+	if err != nil {
+		return nil, err
+	}
 	session := lifecycle.New(lifecycle.Options{
 		Config: cfg, Logger: n.logger, Dir: n.dataDir, Incarnation: n.incarnation,
 		Controller: n.controllers, Installing: n.quorum.Installing, Stop: n.stop,
@@ -64,7 +71,7 @@ func (n *Node) openBroker() (*broker, error) {
 	session.WatchLoops(n.watchdog)
 	n.metrics.registry.MustRegister(lifecycle.NewCollector(session), logdir.NewCollector(n.dataDir), lag)
 	n.metrics.registry.MustRegister(append(manager.Collectors(), api.Collectors()...)...)
-	return &broker{session: session, replicas: manager, groups: groups, lag: lag, leaders: leaders, api: api}, nil
+	return &broker{session: session, replicas: manager, groups: groups, lag: lag, leaders: leaders, api: api, authenticator: authenticator}, nil
 }
 
 // rackConsumerGrace is how long a node that stops stays for consumers that read from its followers.

@@ -96,6 +96,9 @@ func (n *Node) serverConfig(listener, name wire.Listener, gate *admission.Gate) 
 
 // listenKafka binds now and accepts once open is closed. Connections wait in the backlog until then.
 func (n *Node) listenKafka(ctx context.Context, cfg wire.ServerConfig, address string, open <-chan struct{}) error {
+	if cfg.TLS != nil || len(cfg.SASL) > 0 {
+		cfg.OnAuthentication = n.metrics.authentications.Observer(string(cfg.Name), cfg.SASL)
+	}
 	server, err := wire.NewServer(cfg)
 	if err != nil {
 		return err

@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -22,6 +21,7 @@ func (n *Node) listenForClients(ctx context.Context, open <-chan struct{}) error
 			return err
 		}
 	}
+	n.followServiceAccountKeys(ctx)
 	return nil
 }
 
@@ -33,11 +33,8 @@ func (n *Node) clientServerConfig(l ClientListener, gate *admission.Gate) (wire.
 		return cfg, err
 	}
 
-	// Authentication.
-	if l.ClientCertificates || len(l.Mechanisms) > 0 {
-		return cfg, errors.New("this build does not support client authentication")
-	}
-	return cfg, nil
+	err := n.requireAuthentication(&cfg, l)
+	return cfg, err
 }
 
 // applyHostTableToClients is applyHostTable for Config.ClientListeners.

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/buildinfo"
+	"github.com/highwater-io/highwater/pkg/node/internal/authn"
 	"github.com/highwater-io/highwater/pkg/node/internal/coordinator"
 	"github.com/highwater-io/highwater/pkg/node/internal/kafkaapi"
 	"github.com/highwater-io/highwater/pkg/node/internal/kraft"
@@ -31,6 +32,8 @@ type nodeMetrics struct {
 	requests    *prometheus.HistogramVec
 	connections *prometheus.GaugeVec
 	closed      *prometheus.CounterVec
+
+	authentications *authn.Metrics
 }
 
 func newMetrics() *nodeMetrics {
@@ -53,6 +56,7 @@ func newMetrics() *nodeMetrics {
 			Namespace: "highwater", Name: "connections_closed_total", Help: "Closed connections, by reason.",
 		}, []string{"listener", "reason"}),
 	}
+	m.authentications = authn.NewMetrics(registry)
 	build := prometheus.NewGauge(prometheus.GaugeOpts{
 		Namespace: "highwater", Name: "build_info", Help: "Always 1; the label is the version.",
 		ConstLabels: prometheus.Labels{"version": buildinfo.Version},

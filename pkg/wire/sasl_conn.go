@@ -37,7 +37,7 @@ func (c *conn) authenticateSASL(ctx context.Context) error {
 }
 
 func (c *conn) serveSASLMessage(ctx context.Context) (done bool, err error) {
-	frame, err := readSASLFrame(c.net)
+	frame, err := readSASLFrame(c.in)
 	if err != nil {
 		return false, err
 	}

@@ -103,6 +103,7 @@ var nodeLayers = map[string][]string{
 	"ctrlclient":  {},
 	"quota":       {},
 	"recovery":    {},
+	"authn":       {},
 	"coordinator": {"loop", "metric"},
 	"httpapi":     {"facts", "recovery"},
 	"logdir":      {"config", "facts"},

@@ -1,0 +1,75 @@
+package node
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"net"
+	"slices"
+	"time"
+
+	"github.com/highwater-io/highwater/internal/identity"
+	"github.com/highwater-io/highwater/pkg/node/internal/authn"
+	"github.com/highwater-io/highwater/pkg/node/internal/loop"
+	"github.com/highwater-io/highwater/pkg/wire"
+)
+
+// serviceAccountKeysInterval is how often a broker reads Security.ServiceAccountKeysFile.
+const serviceAccountKeysInterval = time.Second
+
+// openAuthenticator returns nil if no client listener authenticates. Call it before other components subscribe to
+// metadata, so that credentials are current when the listeners open and are revoked without waiting for those.
+func (n *Node) openAuthenticator() (*authn.Authenticator, error) {
+	if !slices.ContainsFunc(n.cfg.clientListeners(), ClientListener.authenticates) {
+		return nil, nil
+	}
+	options := authn.Options{Now: time.Now, Revalidate: func() {
+		for _, server := range n.servers { // complete before the quorum starts
+			server.Revalidate()
+		}
+	}}
+	if slices.ContainsFunc(n.cfg.clientListeners(), ClientListener.acceptsTokens) {
+		var err error
+		if options.Scope, err = identity.ParseScope(n.cfg.Security.ReplicaSet); err != nil {
+			return nil, err
+		}
+	}
+	authenticator := authn.New(options)
+	n.quorum.Subscribe(authenticator)
+	return authenticator, nil
+}
+
+func (l ClientListener) authenticates() bool { return l.ClientCertificates || len(l.Mechanisms) > 0 }
+
+func (l ClientListener) acceptsTokens() bool { return slices.Contains(l.Mechanisms, "OAUTHBEARER") }
+
+// requireAuthentication configures the authentication of a client listener whose TLS is already configured.
+func (n *Node) requireAuthentication(cfg *wire.ServerConfig, l ClientListener) (err error) {
+	if err := errors.Join(l.securityProblems(n.cfg.Security)...); err != nil {
+		return err
+	}
+	if !l.authenticates() {
+		return nil
+	}
+	authenticator := n.broker.authenticator
+	if l.ClientCertificates {
+		cfg.Session = func(conn net.Conn) (wire.Session, error) {
+			credential, err := n.tls.store.VerifyClient(l.Name, conn.(*tls.Conn).ConnectionState().PeerCertificates)
+			if err != nil {
+				return wire.Session{}, err
+			}
+			return authenticator.Certificate(credential)
+		}
+	}
+	cfg.SASL, err = authenticator.Mechanisms(l.Mechanisms)
+	return err
+}
+
+// followServiceAccountKeys loads the keys, and reloads them until ctx ends. Call it once all listeners are bound.
+func (n *Node) followServiceAccountKeys(ctx context.Context) {
+	if slices.ContainsFunc(n.cfg.clientListeners(), ClientListener.acceptsTokens) {
+		file := n.broker.authenticator.KeyFile(n.cfg.Security.ServiceAccountKeysFile, n.logger)
+		file.Reload()
+		n.running.Go(func() { loop.Every(ctx, serviceAccountKeysInterval, file.Reload) })
+	}
+}
