@@ -99,6 +99,9 @@ func (n *Node) open() error {
 	}
 	n.metrics.registry.MustRegister(append(n.quorum.Collectors(), memoryCollector{n.memory}, logdir.NewMetadataCollector(n.metadataDir))...)
 	n.quorum.WatchLoops(n.watchdog)
+	if err := n.openAuthorizer(); err != nil {
+		return err
+	}
 	// A restart would reopen a failed disk.
 	n.watchdog.SuspendWhile(func() bool { return n.dataDir.Offline() != nil })
 

@@ -19,9 +19,21 @@ type Access struct {
 	Resource  Resource
 	// AnyResource asks whether the operation is allowed on at least one resource of the type. Resource has no name.
 	AnyResource bool
-	// Probe is set if a denial does not fail anything that the caller asked for, as when a list is filtered.
-	Probe bool
+	Purpose     Purpose
 }
+
+// Purpose is the consequence of a denial. It matters to an authorizer that reports denials, or reports them instead of
+// enforcing them.
+type Purpose int8
+
+const (
+	// Require means that a denial fails something that the caller has asked for.
+	Require Purpose = iota
+	// Filter means that a denial omits something from a response, which is routine.
+	Filter
+	// Shortcut means that a denial leads to a narrower check. It is never reported or waived.
+	Shortcut
+)
 
 // AccessAuthorizer is an Authorizer that needs more than the principal. Requests call AuthorizeAccess instead of Authorize.
 type AccessAuthorizer interface {
@@ -30,18 +42,18 @@ type AccessAuthorizer interface {
 }
 
 // Authorize asks the listener's Authorizer whether the request's principal may perform an operation that it has requested.
-func (r *Request) Authorize(op Operation, on Resource) bool {
-	if a, ok := r.authorizer.(AccessAuthorizer); ok {
-		return a.AuthorizeAccess(r.access(op, on))
-	}
-	return r.authorizer.Authorize(r.Principal, op, on)
-}
+func (r *Request) Authorize(op Operation, on Resource) bool { return r.check(Require, op, on) }
 
-// Permits is Authorize for a check whose denial is routine and must not be reported.
-func (r *Request) Permits(op Operation, on Resource) bool {
+// Permits is Authorize for the purpose Filter.
+func (r *Request) Permits(op Operation, on Resource) bool { return r.check(Filter, op, on) }
+
+// Holds is Authorize for the purpose Shortcut.
+func (r *Request) Holds(op Operation, on Resource) bool { return r.check(Shortcut, op, on) }
+
+func (r *Request) check(purpose Purpose, op Operation, on Resource) bool {
 	if a, ok := r.authorizer.(AccessAuthorizer); ok {
 		access := r.access(op, on)
-		access.Probe = true
+		access.Purpose = purpose
 		return a.AuthorizeAccess(access)
 	}
 	return r.authorizer.Authorize(r.Principal, op, on)

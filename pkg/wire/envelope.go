@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"net"
@@ -45,4 +46,12 @@ func OpenEnvelope(env *kmsg.EnvelopeRequest, table VersionTable) (Header, kmsg.R
 	}
 	h, body, err := ParseRequest(env.RequestData, table)
 	return h, body, Principal{Type: data.Type, Name: data.Name}, err
+}
+
+// EnvelopeClientAddr returns the address of the client whose request an Envelope holds. It has no port.
+func EnvelopeClientAddr(env *kmsg.EnvelopeRequest) (net.Addr, error) {
+	if n := len(env.ClientHostAddress); n != net.IPv4len && n != net.IPv6len {
+		return nil, fmt.Errorf("%w: client address of %d bytes in an envelope, want 4 or 16", ErrMalformed, n)
+	}
+	return &net.TCPAddr{IP: bytes.Clone(env.ClientHostAddress)}, nil
 }

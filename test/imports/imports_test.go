@@ -99,6 +99,7 @@ var nodeLayers = map[string][]string{
 	"metric":      {},
 	"config":      {},
 	"facts":       {},
+	"authz":       {},
 	"checkpoint":  {},
 	"ctrlclient":  {},
 	"quota":       {},

@@ -98,7 +98,8 @@ func (m *groupMachine) Start(now group.Time, image *metadata.Image) {
 }
 
 func (m *groupMachine) MetadataChanged(now group.Time, delta *metadata.Delta, image *metadata.Image) {
-	if changed, deleted := group.ChangesTopics(m.image, image, delta); changed {
+	// ACLs decide which topics a regular expression matches.
+	if changed, deleted := group.ChangesTopics(m.image, image, delta); changed || !image.SameACLs(m.image) {
 		m.image = image
 		m.TopicsChanged(now, group.TopicsOf(image), deleted)
 	}

@@ -20,6 +20,10 @@ type rule struct {
 	public bool
 	// acls marks the ACL APIs. While authorization is off, only peers can use them, to prepare ACLs.
 	acls bool
+	// forwarding is set where a broker only forwards the request. The controller repeats the check, and reports what it waives.
+	forwarding bool
+	// anyTopic, if set, is an operation that replaces the cluster check if it is allowed on at least one topic.
+	anyTopic wire.Operation
 }
 
 func onCluster(op wire.Operation) rule   { return rule{cluster: op} }
@@ -30,6 +34,8 @@ var (
 	clusterAction = onCluster(wire.OpClusterAction)
 	describeACLs  = rule{cluster: wire.OpDescribe, acls: true}
 	alterACLs     = rule{cluster: wire.OpAlter, acls: true}
+	// A producer that may write to a topic may also be idempotent (KIP-679).
+	producerIDRule = rule{cluster: wire.OpIdempotentWrite, anyTopic: wire.OpWrite}
 	// A replica fetch reads uncommitted records and moves the high watermark, so permission to read the topic is not enough.
 	fetchRule = rule{cluster: wire.OpClusterAction, when: isReplicaFetch, resource: wire.OpRead}
 )
@@ -49,9 +55,23 @@ func (r rule) admit(req *wire.Request) bool {
 		req.Reply(securityDisabled(req.Body))
 		return false
 	}
-	if r.cluster == 0 || r.when != nil && !r.when(req) || req.Authorize(r.cluster, wire.ClusterResource) {
+	if r.cluster == 0 || r.when != nil && !r.when(req) || r.allows(req) {
 		return true
 	}
 	req.Reply(errorResponse(req.Body, kerr.ClusterAuthorizationFailed))
 	return false
+}
+
+func (r rule) allows(req *wire.Request) bool {
+	if r.anyTopic != 0 {
+		return req.Holds(r.cluster, wire.ClusterResource) || req.AuthorizeAny(r.anyTopic, wire.ResourceTopic)
+	}
+	return r.forwarding && req.Permits(r.cluster, wire.ClusterResource) || req.Authorize(r.cluster, wire.ClusterResource)
+}
+
+// atForwarder returns the rule for a broker that forwards the API. It keeps requests away from the controller that fail
+// as a whole; checks per resource are left to the controller.
+func (r rule) atForwarder() rule {
+	r.forwarding = true
+	return r
 }

@@ -81,6 +81,7 @@ type Broker struct {
 	producerIDs    *producerIDs
 	creator        *topicCreator
 	readAsFollower atomic.Bool
+	aclChanges     atomic.Uint64
 }
 
 // NewBroker returns the handlers of a broker. They are served through a Router.
@@ -95,9 +96,12 @@ func NewBroker(o BrokerOptions) *Broker {
 	return b
 }
 
-// MetadataChanged records which producer ids the controller has allocated, and applies the client quotas.
-func (b *Broker) MetadataChanged(_ *metadata.Delta, image *metadata.Image) {
+// MetadataChanged records which producer ids the controller has allocated, and that ACLs have changed, and applies the client quotas.
+func (b *Broker) MetadataChanged(delta *metadata.Delta, image *metadata.Image) {
 	b.producerIDs.allocated.advance(image.NextProducerID())
+	if !image.SameACLs(delta.Base()) {
+		b.aclChanges.Add(1)
+	}
 	b.quotas.Update(image)
 }
 

@@ -60,16 +60,21 @@ func rejectDescribeConfigs(req *wire.Request) {
 }
 
 // envelope handles a request that a broker forwarded (KIP-590). The router has authorized the broker; the embedded
-// request is authorized for the client's principal, by the same rule as a direct request.
+// request is authorized for the client's principal and address, by the same rule as a direct request.
 func (r *Router) envelope(req *wire.Request) {
 	header, body, principal, err := wire.OpenEnvelope(req.Body.(*kmsg.EnvelopeRequest), wire.TableFor(wire.Controller))
+	client, addressErr := wire.EnvelopeClientAddr(req.Body.(*kmsg.EnvelopeRequest))
 	inner := r.routes[routeKey{wire.Controller, kmsg.Key(header.Key)}]
 	switch {
 	case errors.Is(err, wire.ErrUnsupportedVersion):
 		req.Reply(&kmsg.EnvelopeResponse{ErrorCode: kerr.UnsupportedVersion.Code})
 		return
-	case err != nil, inner.forwarded == nil:
+	case err != nil, addressErr != nil, inner.forwarded == nil:
 		req.Reply(&kmsg.EnvelopeResponse{ErrorCode: kerr.InvalidRequest.Code})
+		return
+	case req.AuthorizationEnabled() && !r.backends.Controller.ControllerActive():
+		// Any other voter may be missing ACL changes, even if it becomes active before it would decide this request.
+		req.Reply(&kmsg.EnvelopeResponse{ErrorCode: kerr.NotController.Code})
 		return
 	}
 	embedded := wire.NewRequest(req.Context(), header, body, principal, r.backends.Authorizer, func(raw []byte, err error) {
@@ -79,7 +84,7 @@ func (r *Router) envelope(req *wire.Request) {
 		}
 		req.Reply(resp)
 	})
-	embedded.Listener, embedded.RemoteAddr, embedded.Received = req.Listener, req.RemoteAddr, req.Received
+	embedded.Listener, embedded.RemoteAddr, embedded.Received, embedded.Forwarded = req.Listener, client, req.Received, true
 	if !inner.rule.admit(embedded) {
 		return
 	}

@@ -67,7 +67,7 @@ func (b *Broker) describeResource(req *wire.Request, image *metadata.Image, aske
 	if len(asked.ConfigNames) > 0 { // as in Kafka, an empty list selects all configs, like null
 		query.Names = asked.ConfigNames
 	}
-	if resource, denied := configPermission(asked); !req.Authorize(wire.OpDescribeConfigs, resource) {
+	if resource, denied := configPermission(asked.ResourceType, asked.ResourceName); !req.Authorize(wire.OpDescribeConfigs, resource) {
 		return rejectedResource(asked, denied, "not authorized to describe the resource's configs")
 	}
 	described := kmsg.DescribeConfigsResponseResource{ResourceType: asked.ResourceType, ResourceName: asked.ResourceName}
@@ -98,12 +98,12 @@ func (b *Broker) describeResource(req *wire.Request, image *metadata.Image, aske
 }
 
 // configPermission returns the resource that guards a config resource, and the error if access is denied.
-func configPermission(asked kmsg.DescribeConfigsRequestResource) (wire.Resource, *kerr.Error) {
-	switch asked.ResourceType {
+func configPermission(kind kmsg.ConfigResourceType, name string) (wire.Resource, *kerr.Error) {
+	switch kind {
 	case kmsg.ConfigResourceTypeTopic:
-		return wire.Resource{Type: wire.ResourceTopic, Name: asked.ResourceName}, kerr.TopicAuthorizationFailed
+		return topicResource(name), kerr.TopicAuthorizationFailed
 	case kmsg.ConfigResourceTypeGroupConfig:
-		return wire.Resource{Type: wire.ResourceGroup, Name: asked.ResourceName}, kerr.GroupAuthorizationFailed
+		return groupResource(name), kerr.GroupAuthorizationFailed
 	default:
 		return wire.ClusterResource, kerr.ClusterAuthorizationFailed
 	}

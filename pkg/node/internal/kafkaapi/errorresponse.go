@@ -18,6 +18,10 @@ func errorResponse(body kmsg.Request, code *kerr.Error) kmsg.Response {
 		return replicaLogDirsResponse(body, func(string, string, int32) *kerr.Error { return code })
 	case *kmsg.FetchRequest:
 		return rejectedFetch(body, code)
+	case *kmsg.ElectLeadersRequest:
+		return rejectedElections(body, code)
+	case *kmsg.AlterPartitionAssignmentsRequest:
+		return rejectedReassignments(body, code)
 	case *kmsg.InitProducerIDRequest:
 		return &kmsg.InitProducerIDResponse{ErrorCode: code.Code, ProducerID: -1, ProducerEpoch: -1}
 	}
@@ -110,6 +114,33 @@ func rejectedFetch(body *kmsg.FetchRequest, code *kerr.Error) kmsg.Response {
 			part := kmsg.NewFetchResponseTopicPartition()
 			part.Partition, part.ErrorCode, part.HighWatermark = p.Partition, code.Code, -1
 			topic.Partitions = append(topic.Partitions, part)
+		}
+		resp.Topics = append(resp.Topics, topic)
+	}
+	return resp
+}
+
+// rejectedElections repeats the code for each partition, because version 0 has no top-level code.
+func rejectedElections(body *kmsg.ElectLeadersRequest, code *kerr.Error) kmsg.Response {
+	resp := &kmsg.ElectLeadersResponse{ErrorCode: code.Code}
+	for _, t := range body.Topics {
+		topic := kmsg.ElectLeadersResponseTopic{Topic: t.Topic}
+		for _, index := range t.Partitions {
+			topic.Partitions = append(topic.Partitions, kmsg.ElectLeadersResponseTopicPartition{Partition: index, ErrorCode: code.Code})
+		}
+		resp.Topics = append(resp.Topics, topic)
+	}
+	return resp
+}
+
+// rejectedReassignments repeats the code for each partition, as Kafka does.
+func rejectedReassignments(body *kmsg.AlterPartitionAssignmentsRequest, code *kerr.Error) kmsg.Response {
+	resp := kmsg.NewPtrAlterPartitionAssignmentsResponse()
+	resp.ErrorCode = code.Code
+	for _, t := range body.Topics {
+		topic := kmsg.AlterPartitionAssignmentsResponseTopic{Topic: t.Topic}
+		for _, p := range t.Partitions {
+			topic.Partitions = append(topic.Partitions, kmsg.AlterPartitionAssignmentsResponseTopicPartition{Partition: p.Partition, ErrorCode: code.Code})
 		}
 		resp.Topics = append(resp.Topics, topic)
 	}

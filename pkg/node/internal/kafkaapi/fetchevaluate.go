@@ -124,9 +124,12 @@ func (op *fetchOp) lookAt(image *metadata.Image, p *readerPart, l *partitionFetc
 // find resolves the partition by today's metadata: a topic may have been made, deleted or made anew since it was asked for.
 func (op *fetchOp) find(image *metadata.Image, p *readerPart, l *partitionFetchResult) (*replicas.Replica, *kerr.Error) {
 	r := op.reader
-	topic, code := resolveTopic(image, r.byID, p.Key.Name, p.Key.Topic)
-	if code == nil && r.consumer && !mayUseTopic(op.req, wire.OpRead, topic.Name) {
-		code = kerr.TopicAuthorizationFailed
+	var topic *metadata.Topic
+	var code *kerr.Error
+	if r.consumer {
+		topic, code = authorizedTopic(op.req, wire.OpRead, image, r.byID, p.Key.Name, p.Key.Topic)
+	} else {
+		topic, code = resolveTopic(image, r.byID, p.Key.Name, p.Key.Topic)
 	}
 	if code != nil {
 		return nil, code

@@ -32,6 +32,7 @@ type fetchReader struct {
 	mu          sync.Mutex // taken after a replica's, never before
 	parts       *replication.FetchSession[readerSlot]
 	brokerEpoch int64
+	aclChanges  uint64   // the broker's count when the last request began
 	op          *fetchOp // under way
 	next        *fetchOp // that overtook it, and begins when it has ended
 	closed      bool     // the session is over
@@ -88,6 +89,11 @@ func (r *fetchReader) update(body *kmsg.FetchRequest) (forgotten []*readerPart) 
 			p.Ask.BrokerEpoch = epoch
 			r.parts.News(p)
 		})
+	}
+	if changes := r.broker.aclChanges.Load(); r.consumer && changes != r.aclChanges {
+		// Idle partitions are not evaluated, so the consumer would not learn that it has lost access to them.
+		r.aclChanges = changes
+		r.parts.All(r.parts.News)
 	}
 	for i := range body.Topics {
 		t := &body.Topics[i]

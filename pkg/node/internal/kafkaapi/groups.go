@@ -31,9 +31,17 @@ func (b *Broker) withGroup(req *wire.Request, op wire.Operation, id string, f fu
 	return b.groups.Do(id, f)
 }
 
+// groupBytes returns the size of what a response will disclose about a group.
+func (b *Broker) groupBytes(req *wire.Request, id string, size func(*group.Shard) int64) (bytes int64) {
+	if req.Permits(wire.OpDescribe, groupResource(id)) {
+		_ = b.groups.Do(id, func(s *group.Shard, _ group.Time) { bytes = size(s) }) // the response reports the error
+	}
+	return bytes
+}
+
 // groupClient describes the sender as Kafka does: the host is a slash and the IP address.
 func groupClient(req *wire.Request) group.Client {
-	client := group.Client{Host: "/", CanDescribe: func(topic string) bool { return mayUseTopic(req, wire.OpDescribe, topic) }}
+	client := group.Client{Host: "/", CanDescribe: func(topic string) bool { return maySeeTopic(req, topic) }}
 	if req.ClientID != nil {
 		client.ID = *req.ClientID
 	}

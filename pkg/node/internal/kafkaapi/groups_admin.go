@@ -24,9 +24,9 @@ func (b *Broker) listGroups(req *wire.Request) {
 		req.Reply(&kmsg.ListGroupsResponse{ErrorCode: kerr.CoordinatorLoadInProgress.Code})
 		return
 	}
-	all, states, types := req.Authorize(wire.OpDescribe, wire.ClusterResource), newNameFilter(body.StatesFilter), newNameFilter(body.TypesFilter)
+	all, states, types := req.Permits(wire.OpDescribe, wire.ClusterResource), newNameFilter(body.StatesFilter), newNameFilter(body.TypesFilter)
 	resp.Groups = slices.DeleteFunc(resp.Groups, func(g kmsg.ListGroupsResponseGroup) bool {
-		return !states.matches(g.GroupState) || !types.matches(g.GroupType) || !all && !req.Authorize(wire.OpDescribe, groupResource(g.Group))
+		return !states.matches(g.GroupState) || !types.matches(g.GroupType) || !all && !req.Permits(wire.OpDescribe, groupResource(g.Group))
 	})
 	req.Reply(resp)
 }
@@ -47,7 +47,7 @@ func (f nameFilter) matches(name string) bool { return len(f) == 0 || f[strings.
 func (b *Broker) reserveDescriptions(req *wire.Request, ids []string) bool {
 	var bytes int64
 	for _, id := range ids {
-		_ = b.withGroup(req, wire.OpDescribe, id, func(s *group.Shard, _ group.Time) { bytes += s.DescribeBytes(id) })
+		bytes += b.groupBytes(req, id, func(s *group.Shard) int64 { return s.DescribeBytes(id) })
 	}
 	return reserveForGroups(req, bytes)
 }

@@ -65,10 +65,16 @@ func (b *Broker) consumerGroupHeartbeat(req *wire.Request) {
 	reply := replyOr(req, func(code int16) *kmsg.ConsumerGroupHeartbeatResponse {
 		return &kmsg.ConsumerGroupHeartbeatResponse{ErrorCode: code}
 	})
-	client := groupClient(req)
-	if slices.ContainsFunc(body.SubscribedTopicNames, func(topic string) bool { return !client.CanDescribe(topic) }) {
-		reply(nil, kerr.TopicAuthorizationFailed)
-	} else if code := b.withGroup(req, wire.OpRead, body.Group, func(s *group.Shard, now group.Time) { s.ConsumerGroupHeartbeat(now, client, body, reply) }); code != nil {
+	var code *kerr.Error
+	switch {
+	case !req.Authorize(wire.OpRead, groupResource(body.Group)):
+		code = kerr.GroupAuthorizationFailed
+	case slices.ContainsFunc(body.SubscribedTopicNames, func(topic string) bool { return !mayUseTopic(req, wire.OpDescribe, topic) }):
+		code = kerr.TopicAuthorizationFailed
+	default:
+		code = b.groups.Do(body.Group, func(s *group.Shard, now group.Time) { s.ConsumerGroupHeartbeat(now, groupClient(req), body, reply) })
+	}
+	if code != nil {
 		reply(nil, code)
 	}
 }

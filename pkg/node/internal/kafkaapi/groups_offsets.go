@@ -12,13 +12,14 @@ import (
 
 // splitTopics separates the topics of a request on which the client may perform op from the others.
 func splitTopics[T any](req *wire.Request, op wire.Operation, topics []T, name func(*T) string) (allowed, denied []T) {
-	isDenied := func(t T) bool { return !mayUseTopic(req, op, name(&t)) }
-	for _, t := range topics {
-		if isDenied(t) {
-			denied = append(denied, t)
+	allowed = slices.DeleteFunc(topics, func(t T) bool {
+		if mayUseTopic(req, op, name(&t)) {
+			return false
 		}
-	}
-	return slices.DeleteFunc(topics, isDenied), denied
+		denied = append(denied, t)
+		return true
+	})
+	return allowed, denied
 }
 
 func (b *Broker) offsetCommit(req *wire.Request) {
@@ -84,7 +85,7 @@ func (b *Broker) offsetFetch(req *wire.Request) {
 	}
 	var bytes int64
 	for i := range groups {
-		_ = b.withGroup(req, wire.OpDescribe, groups[i].Group, func(s *group.Shard, _ group.Time) { bytes += s.OffsetFetchBytes(&groups[i]) })
+		bytes += b.groupBytes(req, groups[i].Group, func(s *group.Shard) int64 { return s.OffsetFetchBytes(&groups[i]) })
 	}
 	if !reserveForGroups(req, bytes) {
 		return
@@ -111,7 +112,7 @@ func (b *Broker) fetchGroupOffsets(req *wire.Request, asked *kmsg.OffsetFetchReq
 			result.ErrorCode = code.Code
 			return
 		}
-		result.Topics, _ = splitTopics(req, wire.OpDescribe, fetched.Topics, func(t *kmsg.OffsetFetchResponseGroupTopic) string { return t.Topic })
+		result.Topics = slices.DeleteFunc(fetched.Topics, func(t kmsg.OffsetFetchResponseGroupTopic) bool { return !maySeeTopic(req, t.Topic) })
 		for _, t := range denied {
 			result.Topics = append(result.Topics, unfetched(t.Topic, t.Partitions, kerr.TopicAuthorizationFailed.Code))
 		}

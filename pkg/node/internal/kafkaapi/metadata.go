@@ -40,7 +40,7 @@ func (b *Broker) describeTopics(req *wire.Request) {
 	}
 	if requestsAllTopics(body) {
 		for topic := range image.Topics() {
-			if mayUseTopic(req, wire.OpDescribe, topic.Name) {
+			if maySeeTopic(req, topic.Name) {
 				resp.Topics = append(resp.Topics, b.describeTopic(image, topic))
 			}
 		}
@@ -157,7 +157,7 @@ func (b *Broker) describeByID(req *wire.Request, image *metadata.Image, id [16]b
 // describeByName starts the automatic creation of an unknown topic. As in Kafka, it does not wait: the client gets
 // UNKNOWN_TOPIC_OR_PARTITION and retries.
 func (b *Broker) describeByName(req *wire.Request, image *metadata.Image, name string) kmsg.MetadataResponseTopic {
-	resource := wire.Resource{Type: wire.ResourceTopic, Name: name}
+	resource := topicResource(name)
 	if !req.Authorize(wire.OpDescribe, resource) {
 		return failedTopic(&name, ident.ZeroUUID, kerr.TopicAuthorizationFailed)
 	}
@@ -169,7 +169,7 @@ func (b *Broker) describeByName(req *wire.Request, image *metadata.Image, name s
 	t := failedTopic(&name, ident.ZeroUUID, kerr.UnknownTopicOrPartition)
 	t.IsInternal = topicname.IsInternal(name)
 	switch {
-	case create && !req.Authorize(wire.OpCreate, wire.ClusterResource) && !req.Authorize(wire.OpCreate, resource):
+	case create && !req.Holds(wire.OpCreate, wire.ClusterResource) && !req.Authorize(wire.OpCreate, resource):
 		t.ErrorCode = kerr.TopicAuthorizationFailed.Code
 	case topicname.Check(name) != nil:
 		t.ErrorCode = kerr.InvalidTopicException.Code
@@ -252,10 +252,14 @@ func (b *Broker) offsetForLeaderEpoch(req *wire.Request) {
 	body := req.Body.(*kmsg.OffsetForLeaderEpochRequest)
 	image := b.replicas.Image()
 	resp := kmsg.NewPtrOffsetForLeaderEpochResponse()
+	replica := req.Holds(wire.OpClusterAction, wire.ClusterResource)
 	for _, askedTopic := range body.Topics {
 		topic := kmsg.NewOffsetForLeaderEpochResponseTopic()
 		topic.Topic = askedTopic.Topic
-		found, code := authorizedTopic(req, wire.OpDescribe, image, false, askedTopic.Topic, [16]byte{})
+		found, code := resolveTopic(image, false, askedTopic.Topic, [16]byte{})
+		if !replica && !mayUseTopic(req, wire.OpDescribe, askedTopic.Topic) {
+			code = kerr.TopicAuthorizationFailed
+		}
 		for _, asked := range askedTopic.Partitions {
 			part := kmsg.NewOffsetForLeaderEpochResponseTopicPartition()
 			part.Partition, part.EndOffset, part.LeaderEpoch = asked.Partition, -1, -1

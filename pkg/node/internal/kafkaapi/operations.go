@@ -4,14 +4,14 @@ import "github.com/highwater-io/highwater/pkg/wire"
 
 // topicOperations returns the operations that the request's principal may perform on a topic (KIP-430).
 func topicOperations(req *wire.Request, name string) int32 {
-	return operationBits(req, wire.Resource{Type: wire.ResourceTopic, Name: name},
+	return operationBits(req, topicResource(name),
 		wire.OpRead, wire.OpWrite, wire.OpCreate, wire.OpDelete, wire.OpAlter, wire.OpDescribe, wire.OpDescribeConfigs, wire.OpAlterConfigs)
 }
 
 // clusterOperations returns the operations that the request's principal may perform on the cluster, or none if it may
 // not describe the cluster.
 func clusterOperations(req *wire.Request) int32 {
-	if !req.Authorize(wire.OpDescribe, wire.ClusterResource) {
+	if !req.Permits(wire.OpDescribe, wire.ClusterResource) {
 		return 0
 	}
 	return operationBits(req, wire.ClusterResource,
@@ -26,7 +26,7 @@ func groupOperations(req *wire.Request, id string) int32 {
 // operationBits has a bit, at the operation's code, for each of the candidates that is allowed.
 func operationBits(req *wire.Request, resource wire.Resource, candidates ...wire.Operation) (bits int32) {
 	for _, op := range candidates {
-		if req.Authorize(op, resource) {
+		if req.Permits(op, resource) {
 			bits |= 1 << op
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/exec"
 	"github.com/highwater-io/highwater/pkg/quorum/raft"
 	"github.com/highwater-io/highwater/pkg/wire"
@@ -27,6 +28,9 @@ type Quorum interface {
 type Controller interface {
 	// HandleController calls send once. conn ends with the request's connection.
 	HandleController(conn context.Context, request kmsg.Request, send exec.Send)
+	// ControllerActive reports whether this is the active controller. If so, DecidedImage is up to date.
+	ControllerActive() bool
+	DecidedImage() *metadata.Image
 }
 
 // Backends are the components that a Router dispatches to.
@@ -65,7 +69,7 @@ func newRouter(backends Backends, table func(*Router) []route) (*Router, error) 
 	for _, entry := range table(r) {
 		if entry.forwarded != nil {
 			entry.handle = direct(entry.forwarded)
-			errs = append(errs, r.add(route{key: entry.key, on: brokers, rule: entry.rule, handle: backends.Broker.forward}))
+			errs = append(errs, r.add(route{key: entry.key, on: brokers, rule: entry.rule.atForwarder(), handle: backends.Broker.forward}))
 		}
 		errs = append(errs, r.add(entry))
 	}

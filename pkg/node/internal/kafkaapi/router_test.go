@@ -43,6 +43,9 @@ func TestInvalidRouteTableFailsAtStartup(t *testing.T) {
 type denied wire.Operation
 
 func (d denied) Authorize(p wire.Principal, op wire.Operation, _ wire.Resource) bool {
+	if op == wire.OpClusterAction && wire.Operation(d) == wire.OpDescribe {
+		op = wire.OpDescribe // it replaces Describe in OffsetForLeaderEpoch
+	}
 	return p != wire.Anonymous || op != wire.Operation(d)
 }
 
@@ -100,7 +103,14 @@ func sampleRequest(key routeKey) kmsg.Request {
 	return req
 }
 
-// There is no quorum or controller behind the router, so a request that got past its rule would panic.
+// checkedBy returns the operation that a rule requires of a sample request, and the error without it.
+func checkedBy(r rule) (wire.Operation, *kerr.Error) {
+	if r.resource != 0 {
+		return r.resource, kerr.TopicAuthorizationFailed
+	}
+	return r.cluster, kerr.ClusterAuthorizationFailed
+}
+
 func TestEveryRouteEnforcesItsRule(t *testing.T) {
 	b := newFetchTest(t)
 	var open []string
@@ -112,11 +122,11 @@ func TestEveryRouteEnforcesItsRule(t *testing.T) {
 		if key.key == kmsg.ListGroups {
 			continue // it filters instead: see TestListGroupsOmitsWhatTheClientMayNotDescribe
 		}
-		op, want := entry.rule.cluster, kerr.ClusterAuthorizationFailed
-		if entry.rule.resource != 0 {
-			op, want = entry.rule.resource, kerr.TopicAuthorizationFailed
+		if entry.rule.forwarding && entry.rule.resource != 0 {
+			continue // the controller checks: see TestForwardedRequestIsAuthorizedForTheClient
 		}
-		if resp := roundTrip(t, Backends{Broker: b.Broker, Authorizer: denied(op)}, key.listener, wire.Anonymous, sampleRequest(key)); !hasCode(resp, want) &&
+		op, want := checkedBy(entry.rule)
+		if resp := roundTrip(t, Backends{Broker: b.Broker, Controller: newTestController(t), Authorizer: denied(op)}, key.listener, wire.Anonymous, sampleRequest(key)); !hasCode(resp, want) &&
 			(entry.rule.resource == 0 || !hasCode(resp, kerr.GroupAuthorizationFailed)) {
 			t.Errorf("%s: %+v, want %s", key, resp, want.Message)
 		}
@@ -170,7 +180,8 @@ func TestForwardedRequestIsAuthorizedForTheClient(t *testing.T) {
 		body := sampleRequest(key)
 		envelope := wire.NewEnvelope(wire.Header{Key: body.Key(), Version: body.GetVersion()}, body, wire.Anonymous, nil)
 		broker := wire.Principal{Type: "User", Name: "broker"}
-		outer := roundTrip(t, Backends{Authorizer: denied(entry.rule.cluster)}, wire.Controller, broker, envelope).(*kmsg.EnvelopeResponse)
+		op, want := checkedBy(entry.rule)
+		outer := roundTrip(t, Backends{Controller: newTestController(t), Authorizer: denied(op)}, wire.Controller, broker, envelope).(*kmsg.EnvelopeResponse)
 		if entry.forwarded == nil {
 			if outer.ErrorCode != kerr.InvalidRequest.Code {
 				t.Errorf("%s cannot be forwarded, but got error code %d", key, outer.ErrorCode)
@@ -178,7 +189,7 @@ func TestForwardedRequestIsAuthorizedForTheClient(t *testing.T) {
 			continue
 		}
 		inner := body.ResponseKind()
-		if _, err := wire.ParseResponse(outer.ResponseData, inner); err != nil || !hasCode(inner, kerr.ClusterAuthorizationFailed) {
+		if _, err := wire.ParseResponse(outer.ResponseData, inner); err != nil || !hasCode(inner, want) {
 			t.Errorf("%s: %+v, %v", key, inner, err)
 		}
 	}

@@ -29,7 +29,7 @@ func (b *Broker) identityConfigs() []brokerconfig.Static {
 	if absolute, err := filepath.Abs(dir); err == nil {
 		dir = absolute
 	}
-	listeners := string(wire.Internal) + "://" + b.cfg.AdvertisedInternal + "," + string(wire.External) + "://" + b.cfg.AdvertisedExternal
+	listeners := b.advertisedListeners()
 	return []brokerconfig.Static{
 		brokerconfig.Int("node.id", b.cfg.NodeID, -1, "The id of this node."),
 		brokerconfig.Int("broker.id", b.cfg.NodeID, -1, "The same as node.id."),

@@ -20,8 +20,8 @@ const maxDescribedPartitions = 2000
 // page, with eligible leader replicas and last known leaders. Without topics it is about all that the caller may see. The
 // next page begins at NextCursor, which may be of a topic that is gone by then: those after it follow.
 //
-// Per topic: INVALID_REQUEST for a cursor below partition 0 or outside the named topics, INVALID_TOPIC_EXCEPTION,
-// TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION.
+// Per topic: INVALID_REQUEST for a cursor below partition 0 or outside the named topics, TOPIC_AUTHORIZATION_FAILED,
+// INVALID_TOPIC_EXCEPTION, UNKNOWN_TOPIC_OR_PARTITION.
 func (b *Broker) describeTopicPartitions(req *wire.Request) {
 	body := req.Body.(*kmsg.DescribeTopicPartitionsRequest)
 	if _, err := req.ReserveResponse(maxDescribedPartitions * describedEntryBytes); err != nil {
@@ -43,10 +43,11 @@ func (b *Broker) describeTopicPartitions(req *wire.Request) {
 	}
 	if len(body.Topics) == 0 {
 		for topic := range image.Topics() {
-			if topic.Name >= page.from && mayUseTopic(req, wire.OpDescribe, topic.Name) && !page.add(topic) {
+			if topic.Name >= page.from && maySeeTopic(req, topic.Name) && !page.add(topic) {
 				break
 			}
 		}
+		restrictTopicPartitions(image, req, resp)
 		req.Reply(resp)
 		return
 	}
@@ -60,7 +61,7 @@ func (b *Broker) describeTopicPartitions(req *wire.Request) {
 			continue
 		}
 		topic, code := authorizedTopic(req, wire.OpDescribe, image, false, name, [16]byte{})
-		if topicname.Check(name) != nil {
+		if code == kerr.UnknownTopicOrPartition && topicname.Check(name) != nil {
 			code = kerr.InvalidTopicException
 		}
 		if code != nil {
@@ -69,6 +70,7 @@ func (b *Broker) describeTopicPartitions(req *wire.Request) {
 			break
 		}
 	}
+	restrictTopicPartitions(image, req, resp)
 	req.Reply(resp)
 }
 

@@ -22,14 +22,27 @@ func resolveTopic(image *metadata.Image, byID bool, name string, id [16]byte) (*
 	return nil, kerr.UnknownTopicOrPartition
 }
 
-func mayUseTopic(req *wire.Request, op wire.Operation, name string) bool {
-	return req.Authorize(op, wire.Resource{Type: wire.ResourceTopic, Name: name})
+func topicResource(name string) wire.Resource {
+	return wire.Resource{Type: wire.ResourceTopic, Name: name}
 }
 
-// authorizedTopic resolves a topic and checks that the request's principal may perform op on it.
+func mayUseTopic(req *wire.Request, op wire.Operation, name string) bool {
+	return req.Authorize(op, topicResource(name))
+}
+
+// maySeeTopic reports whether a listing includes a topic that the client has not named.
+func maySeeTopic(req *wire.Request, name string) bool {
+	return req.Permits(wire.OpDescribe, topicResource(name))
+}
+
+// authorizedTopic resolves a topic and checks that the request's principal may perform op on it. The error does not reveal
+// whether a name exists that the principal may not use.
 func authorizedTopic(req *wire.Request, op wire.Operation, image *metadata.Image, byID bool, name string, id [16]byte) (*metadata.Topic, *kerr.Error) {
 	topic, code := resolveTopic(image, byID, name, id)
-	if code == nil && !mayUseTopic(req, op, topic.Name) {
+	if code == nil {
+		name = topic.Name
+	}
+	if (code == nil || !byID) && !mayUseTopic(req, op, name) {
 		return nil, kerr.TopicAuthorizationFailed
 	}
 	return topic, code
@@ -41,14 +54,6 @@ type endpoint struct {
 	host string
 	port int32
 	rack *string
-}
-
-// hintedEndpoints lists where clients reach the given nodes, in the order of their ids: nearly always none.
-func hintedEndpoints(image *metadata.Image, hinted map[ident.NodeID]bool) []endpoint {
-	if len(hinted) == 0 {
-		return nil
-	}
-	return endpointsOf(image, wire.External, hinted)
 }
 
 // endpointsOf lists where the given nodes are reached, in the order of their ids; nil means every live one.

@@ -45,7 +45,11 @@ type controllerLoop struct {
 	contacts  map[contact]ident.Instant
 	heard     map[ident.NodeID]ident.Instant // when a registered broker's heartbeat came last; for the metrics
 
-	active   atomic.Bool // for the metrics
+	// active and decided are published after each event. They are outdated while leadership changes are queued.
+	active            atomic.Bool
+	decided           atomic.Pointer[metadata.Image]
+	leadershipChanges atomic.Int32
+
 	metrics  controllerMetrics
 	activity loop.Activity
 }
@@ -92,7 +96,7 @@ func (c *controllerLoop) run(ctx context.Context) {
 	defer timer.Stop()
 	for {
 		c.turned()
-		c.active.Store(c.exec.Core().Active())
+		c.publish()
 		timer.Reset(max(0, c.clock.Until(c.exec.NextDeadline())))
 		c.activity.Idle()
 		select {
@@ -132,6 +136,7 @@ func (c *controllerLoop) workOff() {
 		began := c.clock.Now()
 		c.activity.Begin()
 		q.work()
+		c.publish()
 		c.metrics.queueSeconds.Observe(began.Sub(q.at).Seconds())
 		c.metrics.workSeconds.Observe(c.clock.Now().Sub(began).Seconds())
 	}
@@ -217,5 +222,10 @@ func (c *controllerLoop) unreachable(who contact, since ident.Instant) {
 }
 
 func (c *controllerLoop) leadership(l raft.Leadership) {
-	c.enqueue(func() { c.exec.Leadership(l) })
+	c.leadershipChanges.Add(1)
+	c.enqueue(func() {
+		c.exec.Leadership(l)
+		c.publish()
+		c.leadershipChanges.Add(-1)
+	})
 }
