@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/sniff"
+	"github.com/highwater-io/highwater/internal/tlsaccept"
 )
 
 // open performs the TLS handshake, if any, and determines the principal.
@@ -30,7 +30,7 @@ func (c *conn) handshake() error {
 	cfg := &c.server.cfg
 	stream := c.socket
 	if cfg.AllowPlaintext {
-		replay, isTLS, err := sniff.TLS(c.socket) // AuthenticationTimeout bounds the wait
+		replay, isTLS, err := tlsaccept.Sniff(c.socket) // AuthenticationTimeout bounds the wait
 		if err != nil {
 			return err
 		}
@@ -40,10 +40,10 @@ func (c *conn) handshake() error {
 		}
 		stream = replay
 	}
-	secured := tls.Server(stream, cfg.TLS)
 	ctx, cancel := context.WithTimeout(c.readCtx, cfg.BodyTimeout)
 	defer cancel()
-	if err := secured.HandshakeContext(ctx); err != nil {
+	secured, err := tlsaccept.Handshake(ctx, stream, cfg.TLS)
+	if err != nil {
 		return err
 	}
 	c.mu.Lock()

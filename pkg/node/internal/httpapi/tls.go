@@ -14,7 +14,7 @@ import (
 	"syscall"
 
 	"github.com/highwater-io/highwater/internal/mtls"
-	"github.com/highwater-io/highwater/internal/sniff"
+	"github.com/highwater-io/highwater/internal/tlsaccept"
 )
 
 // TLS configures the certificates of a Server. The port always serves plaintext too, for the kubelet and Prometheus.
@@ -93,21 +93,30 @@ type mixedConn struct {
 }
 
 func (c *mixedConn) open(t *TLS) (net.Conn, error) {
-	replay, isTLS, err := sniff.TLS(c.Conn)
+	replay, isTLS, err := tlsaccept.Sniff(c.Conn)
 	if err != nil || !isTLS {
 		return replay, err
 	}
-	secured := tls.Server(replay, t.Config)
-	err = secured.Handshake()
-	if chain := secured.ConnectionState().PeerCertificates; err == nil && len(chain) > 0 {
-		var credential *mtls.Credential
-		credential, err = t.Store.VerifyPeer(chain)
-		c.credential.Store(credential)
-	}
+	secured, err := c.handshake(replay, t)
 	if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, net.ErrClosed) && !errors.Is(err, syscall.ECONNRESET) {
 		t.OnHandshakeFailed(c.RemoteAddr().String(), err)
 	}
 	return secured, err
+}
+
+func (c *mixedConn) handshake(replay net.Conn, t *TLS) (net.Conn, error) {
+	secured, err := tlsaccept.Handshake(context.Background(), replay, t.Config)
+	if err != nil {
+		return nil, err
+	}
+	if chain := secured.ConnectionState().PeerCertificates; len(chain) > 0 {
+		credential, err := t.Store.VerifyPeer(chain)
+		if err != nil {
+			return nil, err
+		}
+		c.credential.Store(credential)
+	}
+	return secured, nil
 }
 
 func (c *mixedConn) Read(b []byte) (int, error) {

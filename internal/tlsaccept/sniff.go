@@ -1,5 +1,4 @@
-// Package sniff tells TLS from plaintext on a port that serves both.
-package sniff
+package tlsaccept
 
 import (
 	"io"
@@ -13,9 +12,9 @@ const (
 	headBytes       = 512
 )
 
-// TLS waits for the client's first bytes and reports whether they start a TLS handshake. Reading from replay returns
+// Sniff waits for the client's first bytes and reports whether they start a TLS handshake. Reading from replay returns
 // these bytes and then the rest. Writers can keep using conn, which for a *net.TCPConn retains sendfile and writev.
-func TLS(conn net.Conn) (replay net.Conn, isTLS bool, err error) {
+func Sniff(conn net.Conn) (replay net.Conn, isTLS bool, err error) {
 	head := make([]byte, headBytes)
 	n, err := io.ReadAtLeast(conn, head, 1)
 	if err != nil {
