@@ -16,6 +16,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/mtls/mtlstest"
 	"github.com/highwater-io/highwater/internal/procs"
 	"github.com/highwater-io/highwater/internal/scrape"
 	"github.com/highwater-io/highwater/internal/testscale"
@@ -60,6 +61,8 @@ type Node struct {
 	Controller, Internal, External, HTTP string
 	// BindController and BindInternal are where it listens in their place when something stands between.
 	BindController, BindInternal string
+	// Flags are added to its command line.
+	Flags []string
 
 	cluster *Cluster
 	dir     string
@@ -78,6 +81,8 @@ type Cluster struct {
 	Voters, Data []*Node
 	// Addresses are the nodes', and those of whoever else joins them.
 	*Addresses
+
+	ca *mtlstest.CA // see Secure
 }
 
 // New prepares a cluster with voters of these ids, of which none runs.
@@ -217,7 +222,11 @@ func (n *Node) Start() error {
 			"--listener-external="+n.External, "--advertised-external="+n.External)
 	}
 	args = append(args, "--roles="+strings.Join(roles, ","))
-	command := slices.Concat(n.cluster.Launcher, []string{filepath.Join(n.cluster.Bin, "highwater-node")}, args)
+	security, err := n.securityFlags()
+	if err != nil {
+		return err
+	}
+	command := slices.Concat(n.cluster.Launcher, []string{filepath.Join(n.cluster.Bin, "highwater-node")}, args, security, n.Flags)
 	n.Process, err = procs.Start(procs.Spec{
 		Path: command[0], Args: command[1:], Env: os.Environ(), Stdout: output, Stderr: output,
 		PidFile: filepath.Join(n.dir, "node"+procs.Suffix),

@@ -1,0 +1,40 @@
+package nodes
+
+import (
+	"fmt"
+	"path/filepath"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/highwater-io/highwater/internal/mtls/mtlstest"
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+// Secure makes the nodes that start afterwards require mutual TLS, as the ReplicaSet mtlstest.Scope. It returns the CA
+// that clients of TLS listeners must trust.
+func (c *Cluster) Secure() *mtlstest.CA {
+	c.ca = mtlstest.NewCA("cluster")
+	return c.ca
+}
+
+// AsOperator returns the options with which a client connects to the CONTROLLER and INTERNAL listeners.
+func (c *Cluster) AsOperator() []kgo.Opt {
+	if c.ca == nil {
+		return nil
+	}
+	return []kgo.Opt{kgo.DialTLSConfig(c.ca.Issue(mtlstest.Request{Identity: mtlstest.Operator}).ClientConfig(c.ca))}
+}
+
+// securityFlags issues the node's certificate, if the cluster is secured.
+func (n *Node) securityFlags() ([]string, error) {
+	ca := n.cluster.ca
+	if ca == nil {
+		return nil, nil
+	}
+	dir := filepath.Join(n.dir, "tls")
+	pair := ca.Issue(mtlstest.Request{Identity: mtlstest.Node(ident.NodeID(n.ID)), Hosts: []string{n.cluster.Host}})
+	if err := mtlstest.WriteVolume(dir, pair.Files(ca)); err != nil {
+		return nil, fmt.Errorf("write the certificate of node %d: %w", n.ID, err)
+	}
+	return []string{"--replicaset=" + mtlstest.Scope.String(), "--tls-dir=" + dir, "--peer-tls=require"}, nil
+}
