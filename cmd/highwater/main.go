@@ -69,6 +69,7 @@ func run(ctx context.Context, argv []string, streams genericiooptions.IOStreams)
 	for line := range strings.Lines(strings.ReplaceAll(err.Error(), "\t", "  ")) {
 		fmt.Fprintln(streams.ErrOut, session.Text(strings.TrimSuffix(line, "\n")))
 	}
+	fmt.Fprint(streams.ErrOut, session.Remedy(err))
 	if code == session.ExitUsage {
 		fmt.Fprintf(streams.ErrOut, "See '%s --help'.\n", cmd.CommandPath())
 	} else if errors.Is(err, context.DeadlineExceeded) && cmd.Flag("timeout") != nil {

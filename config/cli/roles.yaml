@@ -14,8 +14,9 @@ rules:
     resources: [events]
     verbs: [list]
 ---
-# Reaches the nodes. This is not read-only: it opens every port of every pod in the namespace, including Kafka's
-# produce and admin APIs.
+# Reaches the nodes, and reads the ConfigMap with their CA. This is not read-only: it opens every port of every pod in the
+# namespace, including listeners without authentication. No role here grants access to a Secret: with spec.tls, add a Role
+# for the viewer's Secret, as docs/cli.md shows.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -24,6 +25,9 @@ rules:
   - apiGroups: [""]
     resources: [pods/portforward]
     verbs: [get, create]
+  - apiGroups: [""]
+    resources: [configmaps]
+    verbs: [get]
 ---
 # Changes specs, for restart and rebalance. The server-side dry runs of plan -f need the same verbs as an apply.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -32,7 +36,7 @@ metadata:
   name: highwater-cli-operate
 rules:
   - apiGroups: [replication.highwater.dev]
-    resources: [hwreplicasets, topics, partitions]
+    resources: [hwreplicasets, topics, partitions, hwusers]
     verbs: [create, patch]
   - apiGroups: [""]
     resources: [services, configmaps]

@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
 )
 
@@ -29,12 +30,34 @@ type observation struct {
 	ends      kadm.ListedOffsets
 	// unlisted has the reasons why listed may lack groups.
 	unlisted []string
+	// denied has the groups and topics that the client has learned of, but may not describe.
+	denied []hwv1alpha1.ACLResource
+}
+
+// withoutDenied calls request for names. kadm fails a request as a whole if the client may not describe one of its
+// resources, so it then repeats the request for each name.
+func (o *observation) withoutDenied(resource hwv1alpha1.ACLResourceType, names []string, request func(...string) error) {
+	if len(names) == 0 {
+		return
+	}
+	switch denied := session.DeniedResource(request(names...)); {
+	case denied != "" && len(names) > 1:
+		for _, name := range names {
+			o.withoutDenied(resource, []string{name}, request)
+		}
+	case denied == resource:
+		o.denied = append(o.denied, hwv1alpha1.ACLResource{Type: resource, Name: names[0]})
+	}
+}
+
+func (o *observation) isDenied(resource hwv1alpha1.ACLResourceType, name string) bool {
+	return slices.Contains(o.denied, hwv1alpha1.ACLResource{Type: resource, Name: name})
 }
 
 // collect observes the named groups, or all groups if names is empty. It lists the groups first, because looking up
 // the coordinator of an unknown group would create the offsets topic.
 func collect(ctx context.Context, admin *kadm.Client, names []string) (*observation, error) {
-	o := &observation{classic: kadm.DescribedGroups{}, consumer: kadm.DescribedConsumerGroups{}, committed: kadm.FetchOffsetsResponses{}}
+	o := &observation{classic: kadm.DescribedGroups{}, consumer: kadm.DescribedConsumerGroups{}, committed: kadm.FetchOffsetsResponses{}, ends: kadm.ListedOffsets{}}
 	if err := o.list(ctx, admin); err != nil {
 		return nil, err
 	}
@@ -47,13 +70,23 @@ func collect(ctx context.Context, admin *kadm.Client, names []string) (*observat
 	// report names each group and partition that is missing from the responses, so partial failures need no handling.
 	for batch := range slices.Chunk(o.listed.Groups(), groupsPerRequest) {
 		isConsumer := func(name string) bool { return o.listed[name].GroupType == consumerProtocol }
-		if classic := slices.DeleteFunc(slices.Clone(batch), isConsumer); len(classic) > 0 {
-			described, _ := admin.DescribeGroups(ctx, classic...)
+		o.withoutDenied(hwv1alpha1.ResourceGroup, slices.DeleteFunc(slices.Clone(batch), isConsumer), func(names ...string) error {
+			described, err := admin.DescribeGroups(ctx, names...)
 			maps.Copy(o.classic, described)
-		}
-		if consumer := slices.DeleteFunc(slices.Clone(batch), func(name string) bool { return !isConsumer(name) }); len(consumer) > 0 {
-			described, _ := admin.DescribeConsumerGroups(ctx, consumer...)
+			return err
+		})
+		consumers := slices.DeleteFunc(slices.Clone(batch), func(name string) bool { return !isConsumer(name) })
+		o.withoutDenied(hwv1alpha1.ResourceGroup, consumers, func(names ...string) error {
+			described, err := admin.DescribeConsumerGroups(ctx, names...)
 			maps.Copy(o.consumer, described)
+			if len(names) == 1 && session.DeniedResource(err) == hwv1alpha1.ResourceTopic {
+				o.consumer[names[0]] = kadm.DescribedConsumerGroup{Err: errors.New(notAllowed + " on a topic that they consume")}
+			}
+			return err
+		})
+		batch = slices.DeleteFunc(batch, func(name string) bool { return o.isDenied(hwv1alpha1.ResourceGroup, name) })
+		if len(batch) == 0 {
+			continue
 		}
 		maps.Copy(o.committed, admin.FetchManyOffsets(ctx, batch...))
 	}
@@ -61,9 +94,11 @@ func collect(ctx context.Context, admin *kadm.Client, names []string) (*observat
 	partitions := o.committed.CommittedPartitions()
 	partitions.Merge(o.classic.AssignedPartitions())
 	partitions.Merge(o.consumer.AssignedPartitions())
-	if len(partitions) > 0 {
-		o.ends, _ = admin.ListEndOffsets(ctx, partitions.Topics()...)
-	}
+	o.withoutDenied(hwv1alpha1.ResourceTopic, partitions.Topics(), func(topics ...string) error {
+		ends, err := admin.ListEndOffsets(ctx, topics...)
+		maps.Copy(o.ends, ends)
+		return err
+	})
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return nil, ctx.Err()
 	}
@@ -72,7 +107,7 @@ func collect(ctx context.Context, admin *kadm.Client, names []string) (*observat
 
 func (o *observation) list(ctx context.Context, admin *kadm.Client) error {
 	metadata, err := admin.Metadata(ctx, offsetsTopic)
-	if err != nil {
+	if err != nil && session.DeniedResource(err) == "" { // Few principals may describe it, and it only adds a warning.
 		return fmt.Errorf("read the metadata of %s: %w", offsetsTopic, err)
 	}
 	leaderless := 0

@@ -4,11 +4,13 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
 )
 
@@ -28,7 +30,7 @@ The exit code is 4 if the report is incomplete because a coordinator or a partit
 		Example: fmt.Sprintf("  %[1]s groups\n  %[1]s groups billing -o json", s.Program),
 		Args:    cobra.MaximumNArgs(1),
 		ValidArgsFunction: session.FirstArg(s.Complete(func(ctx context.Context) (names []string, err error) {
-			err = withAdmin(ctx, s, func(admin *kadm.Client) error {
+			err = withAdmin(ctx, s, func(_ *session.Cluster, admin *kadm.Client) error {
 				listed, err := admin.ListGroups(ctx)
 				names = listed.Groups()
 				return err
@@ -38,14 +40,14 @@ The exit code is 4 if the report is incomplete because a coordinator or a partit
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, cancel := s.WithTimeout(cmd.Context())
 			defer cancel()
-			return withAdmin(ctx, s, func(admin *kadm.Client) error { return run(ctx, s, admin, args, format) })
+			return withAdmin(ctx, s, func(c *session.Cluster, admin *kadm.Client) error { return run(ctx, s, c, admin, args, format) })
 		},
 	}
 	format.AddFlag(cmd)
-	return s.Bind(cmd)
+	return s.BindClient(cmd)
 }
 
-func withAdmin(ctx context.Context, s *session.Session, use func(*kadm.Client) error) error {
+func withAdmin(ctx context.Context, s *session.Session, use func(*session.Cluster, *kadm.Client) error) error {
 	cluster, err := s.Connect(ctx, "")
 	if err != nil {
 		return err
@@ -56,11 +58,11 @@ func withAdmin(ctx context.Context, s *session.Session, use func(*kadm.Client) e
 		return err
 	}
 	defer client.Close()
-	return use(kadm.NewClient(client))
+	return use(cluster, kadm.NewClient(client))
 }
 
 // run reports on the group in names, or on all groups if names is empty.
-func run(ctx context.Context, s *session.Session, admin *kadm.Client, names []string, format session.Format) error {
+func run(ctx context.Context, s *session.Session, c *session.Cluster, admin *kadm.Client, names []string, format session.Format) error {
 	observed, err := collect(ctx, admin, names)
 	if err != nil {
 		return err
@@ -70,6 +72,8 @@ func run(ctx context.Context, s *session.Session, admin *kadm.Client, names []st
 	if len(names) > 0 {
 		if len(report.Groups) == 0 && len(report.Problems) > 0 {
 			return fmt.Errorf("group %q was not found, but %s\nFor the cause, run: %s", names[0], report.Problems[0], s.Suggest("status"))
+		} else if len(report.Groups) == 0 && c.EnforcesACLs() {
+			return fmt.Errorf("group %q does not exist, or %w", names[0], c.MissingACL(hwv1alpha1.OperationDescribe, hwv1alpha1.ResourceGroup, names[0]))
 		} else if len(report.Groups) == 0 {
 			return fmt.Errorf("group %q does not exist; to list the groups, run: %s", names[0], s.Suggest("groups"))
 		}
@@ -80,6 +84,14 @@ func run(ctx context.Context, s *session.Session, admin *kadm.Client, names []st
 	}
 	for _, problem := range report.Problems {
 		fmt.Fprintln(s.ErrOut, "warning:", session.Text(problem))
+	}
+	for _, resource := range observed.denied {
+		for line := range strings.SplitSeq(c.MissingACL(hwv1alpha1.OperationDescribe, resource.Type, resource.Name).Error(), "\n") {
+			fmt.Fprintln(s.ErrOut, session.Text(line))
+		}
+	}
+	if c.EnforcesACLs() && format == "" {
+		fmt.Fprintln(s.ErrOut, "ACLs apply: groups and topics that the client may not Describe are omitted.")
 	}
 	if len(report.Problems) > 0 {
 		return session.ErrProblem

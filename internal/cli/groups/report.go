@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"k8s.io/utils/ptr"
 
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
 )
 
@@ -58,6 +59,8 @@ type Partition struct {
 	Member string `json:"member,omitempty"`
 }
 
+const notAllowed = "no ACL allows Describe"
+
 var errNoResponse = errors.New("no response from its coordinator")
 
 func (o *observation) report() Report {
@@ -65,6 +68,11 @@ func (o *observation) report() Report {
 	var withoutEnd kadm.TopicsSet
 	for _, listed := range o.listed.Sorted() {
 		g := Group{Name: listed.Group, Protocol: listed.GroupType, State: listed.State, Coordinator: listed.Coordinator, Members: []Member{}}
+		if o.isDenied(hwv1alpha1.ResourceGroup, g.Name) {
+			g.Partitions = []Partition{}
+			r.Groups, r.Problems = append(r.Groups, g), append(r.Problems, fmt.Sprintf("the members and offsets of group %q are unknown: %s", g.Name, notAllowed))
+			continue
+		}
 		if err := o.addMembers(&g); err != nil {
 			r.Problems = append(r.Problems, fmt.Sprintf("the members of group %q are unknown: %v", g.Name, err))
 		}
@@ -79,7 +87,11 @@ func (o *observation) report() Report {
 		r.Groups = append(r.Groups, g)
 	}
 	for _, topic := range withoutEnd.Sorted() {
-		r.Problems = append(r.Problems, fmt.Sprintf("the lag of %s:%s is unknown: no leader returned an end offset", topic.Topic, session.IDs(topic.Partitions)))
+		cause := "no leader returned an end offset"
+		if o.isDenied(hwv1alpha1.ResourceTopic, topic.Topic) {
+			cause = notAllowed
+		}
+		r.Problems = append(r.Problems, fmt.Sprintf("the lag of %s:%s is unknown: %s", topic.Topic, session.IDs(topic.Partitions), cause))
 	}
 	return r
 }

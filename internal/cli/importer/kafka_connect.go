@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/highwater-io/highwater/internal/cli/importer/clientconfig"
+	"github.com/highwater-io/highwater/internal/cli/clientconfig"
 	"github.com/highwater-io/highwater/internal/cli/session"
 )
 

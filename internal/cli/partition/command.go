@@ -1,6 +1,7 @@
 package partition
 
 import (
+	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
@@ -38,6 +39,7 @@ Exits with 4 if the partition has a problem.`,
 			if err := format.Print(s.Out, report, func(w io.Writer) { render(w, report, all) }); err != nil {
 				return err
 			}
+			fmt.Fprint(s.ErrOut, observed.remedy)
 			if len(report.Problems) > 0 {
 				return session.ErrProblem
 			}

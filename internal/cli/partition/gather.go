@@ -44,6 +44,8 @@ type observed struct {
 	events  []eventsv1.Event
 	// gaps describe what could not be read.
 	gaps []string
+	// remedy explains how to grant a permission that was missing.
+	remedy string
 }
 
 func gather(ctx context.Context, s *session.Session, arg string) (*observed, error) {
@@ -124,6 +126,7 @@ func (o *observed) readState(ctx context.Context, c *session.Cluster, key partit
 			return fmt.Errorf("neither an object nor a broker reports partition %s, and the metadata cannot be read: %w", key, metadataErr)
 		}
 		o.noteGap("The metadata cannot be read", metadataErr)
+		o.remedy = session.Remedy(metadataErr)
 	}
 	lagging := slices.DeleteFunc(slices.Clone(o.state.Assignment), func(id int32) bool {
 		return slices.Contains(o.state.ISR, id) || viewOf(o.views, id) == nil

@@ -70,7 +70,8 @@ func printChange(ctx context.Context, s *session.Session, format session.Format,
 	applied := map[client.ObjectKey][]client.Object{}
 	for _, o := range outcomes {
 		report.Objects, report.Blocked = append(report.Objects, o.Object), report.Blocked || o.Result == Rejected
-		if o.after == nil {
+		// A User affects no node and no partition, so its dry run is its whole plan.
+		if _, isUser := o.after.(*hwv1alpha1.User); isUser || o.after == nil {
 			continue
 		}
 		key := client.ObjectKey{Namespace: o.Namespace, Name: forecast.ReplicaSetOf(o.after)}

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
 )
 
@@ -65,7 +66,7 @@ Control characters and invalid UTF-8 are escaped unless you pass --raw. With -o 
 	for flag, values := range map[string][]string{"show": fieldNames, "group-protocol": {classicProtocol, consumerProtocol}} {
 		utilruntime.Must(cmd.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp)))
 	}
-	return s.Bind(cmd)
+	return s.BindClient(cmd)
 }
 
 func (o *consumeOptions) joins() bool { return o.group != "" && o.follow }
@@ -113,5 +114,5 @@ func (o *consumeOptions) run(ctx context.Context, s *session.Session, name strin
 	if err == nil && c.printed == 0 {
 		fmt.Fprintln(s.ErrOut, "No records; --follow waits for new ones.")
 	}
-	return err
+	return t.explain(err, hwv1alpha1.OperationRead, o.group)
 }

@@ -30,9 +30,16 @@ func (c *consumer) poll(ctx context.Context, client *kgo.Client) ([]*kgo.Record,
 	bounded, cancel := context.WithTimeout(ctx, stallInterval)
 	defer cancel()
 	fetches := client.PollFetches(bounded)
+	if fetches.NumRecords() == 0 {
+		if err := c.topic.cluster.CheckLogin(ctx); err != nil {
+			return nil, err
+		}
+	}
 	for _, failure := range fetches.Errors() {
 		switch err := failure.Err; {
 		case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
+		case session.DeniedResource(err) != "":
+			return nil, err
 		case errors.Is(err, kerr.UnknownTopicOrPartition), errors.Is(err, kerr.UnknownTopicID):
 			// The topic was deleted, or a broker's metadata is behind.
 			if _, err := c.topic.partitions(ctx, unset); err != nil {

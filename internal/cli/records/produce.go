@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/internal/topicname"
 )
@@ -33,6 +34,7 @@ func ProduceCommand(s *session.Session) *cobra.Command {
 		Long: `Write each line of stdin to an existing topic as one record, with acks=all and idempotence, and print the offsets.
 A key selects the same partition as in the Java client. The command stops at the first record that fails.`,
 		Example: fmt.Sprintf(`  %[1]s produce orders --value hello
+  %[1]s produce orders --value hello --user checkout
   printf 'a:1\nb:2\n' | %[1]s produce orders --key-separator : --header source=test`, s.Program),
 		Args:              topicArgument,
 		ValidArgsFunction: completeTopic(s),
@@ -58,7 +60,7 @@ A key selects the same partition as in the Java client. The command stops at the
 	flags.VarP(newOptionalNumber(&o.partition), "partition", "p", "partition of all records (default: chosen by key)")
 	cmd.MarkFlagsMutuallyExclusive("key", "key-separator")
 	o.format.AddFlag(cmd)
-	return s.Bind(cmd)
+	return s.BindClient(cmd)
 }
 
 func (o *produceOptions) run(ctx context.Context, s *session.Session, name string) error {
@@ -69,7 +71,7 @@ func (o *produceOptions) run(ctx context.Context, s *session.Session, name strin
 	defer t.close()
 	p, err := newProducer(ctx, t, o.partition)
 	if err != nil {
-		return err
+		return t.explain(err, hwv1alpha1.OperationWrite, "")
 	}
 	defer p.client.Close()
 	source := literals(o.values)
@@ -82,6 +84,9 @@ func (o *produceOptions) run(ctx context.Context, s *session.Session, name strin
 	reading, stop := context.WithCancel(ctx)
 	defer stop()
 	err = p.produce(ctx, o.line.parse(reading, source))
+	if session.DeniedResource(err) != "" {
+		err = errors.Join(err, t.explain(err, hwv1alpha1.OperationWrite, ""))
+	}
 	// The summary also follows an error, to show what was written before it.
 	if summary := p.summary(); err == nil || summary.Records > 0 {
 		err = errors.Join(err, o.format.Print(s.Out, summary, summary.render))

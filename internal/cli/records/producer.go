@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/highwater-io/highwater/internal/cli/session"
@@ -45,6 +46,8 @@ type producer struct {
 	config      topicconfig.Values
 	partitioner partitioner
 	written     map[int32]Written
+	// assumed is set if config has the built-in defaults, because the client may not read the topic's configs.
+	assumed bool
 }
 
 // newProducer checks that the topic and the partition exist. The caller must close the client.
@@ -54,7 +57,11 @@ func newProducer(ctx context.Context, t *topic, partition int32) (*producer, err
 		return nil, err
 	}
 	p := &producer{topic: t, partitioner: partitioner{selected: partition, sticky: rand.N(len(partitions))}, written: map[int32]Written{}}
-	if p.config, err = t.config(ctx); err != nil {
+	if p.config, err = t.config(ctx); errors.Is(err, kerr.TopicAuthorizationFailed) {
+		// A producer needs only Write. The leader still checks the records.
+		p.config, _ = topicconfig.Defaults{}.Values(topicconfig.Set{})
+		p.assumed = true
+	} else if err != nil {
 		return nil, err
 	}
 	p.client, err = t.newClient(ctx,
@@ -98,7 +105,9 @@ func (p *producer) nextChunk(ctx context.Context, inputs <-chan input) (chunk []
 				return chunk, false, nil
 			}
 			if in.err == nil {
-				in.err = checkRecord(in.record, p.config)
+				if in.err = checkRecord(in.record, p.config); in.err != nil && p.assumed {
+					in.err = fmt.Errorf("%w by default; to use its actual value, allow DescribeConfigs on the topic", in.err)
+				}
 			}
 			if in.err != nil {
 				return chunk, false, fmt.Errorf("line %d and the lines after it were not written: %w", in.line, in.err)
@@ -142,6 +151,9 @@ func (p *producer) send(ctx context.Context, chunk []input) error {
 				rejected = &result
 			}
 		case <-stalled.C:
+			if cause := p.topic.cluster.CheckLogin(deadline); cause != nil {
+				return p.unacknowledged(pending, cause)
+			}
 			if current, err := p.topic.partitions(deadline, unset); err == nil {
 				partitions = current
 			}

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -73,7 +74,7 @@ func (t *topic) partitions(ctx context.Context, selected int32) (kadm.PartitionD
 		detail := metadata.Topics[t.name]
 		switch count := len(detail.Partitions); {
 		case err != nil:
-			return nil, fmt.Errorf("read the metadata of topic %s: %w", t.name, err)
+			return nil, cmp.Or(t.cluster.CheckLogin(ctx), fmt.Errorf("read the metadata of topic %s: %w", t.name, err))
 		case count > 0 && int(selected) >= count:
 			return nil, fmt.Errorf("topic %s has no partition %d; its partitions are 0 to %d", t.name, selected, count-1)
 		case count > 0:
@@ -108,6 +109,18 @@ func (t *topic) notFound(ctx context.Context) error {
 		message += "\nExisting topics: " + strings.Join(names, ", ")
 	}
 	return errors.New(message)
+}
+
+// explain replaces an authorization failure with the missing ACL. operation is what the command does with the topic; it
+// implies Describe.
+func (t *topic) explain(err error, operation hwv1alpha1.ACLOperation, group string) error {
+	switch resource := session.DeniedResource(err); resource {
+	case hwv1alpha1.ResourceTopic:
+		return t.cluster.MissingACL(operation, resource, t.name)
+	case hwv1alpha1.ResourceGroup:
+		return t.cluster.MissingACL(hwv1alpha1.OperationRead, resource, group)
+	}
+	return err
 }
 
 // statusHint is the remedy for a partition that is unavailable.

@@ -1,14 +1,11 @@
 package session
 
 import (
-	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kgo"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -28,7 +25,7 @@ type Cluster struct {
 	ReplicaSet *hwv1alpha1.ReplicaSet
 	// Kube is the Session's client.
 	Kube client.WithWatch
-	// Dialer opens Kafka protocol connections to single listeners.
+	// Dialer opens Kafka protocol connections to the CONTROLLER and INTERNAL listeners, as the viewer.
 	Dialer *wire.Dialer
 
 	// names provides the name and namespace to connections, which run concurrently with Update.
@@ -36,6 +33,13 @@ type Cluster struct {
 	config   *rest.Config
 	local    LocalCluster
 	follower *follower
+
+	peerTLS atomic.Bool
+	viewer  viewer
+
+	flags     clientFlags
+	connector *connector // set by Kafka
+	logins    loginFailures
 }
 
 // Connect reads a ReplicaSet as Session.ReplicaSet does. It contacts no node yet. The caller must call Close.
@@ -57,12 +61,14 @@ func (s *Session) ConnectTo(ctx context.Context, rs *hwv1alpha1.ReplicaSet) (*Cl
 	if err != nil {
 		return nil, err
 	}
-	c := &Cluster{ReplicaSet: rs, Kube: kube, names: rs.DeepCopy(), config: config}
+	c := &Cluster{ReplicaSet: rs, Kube: kube, names: rs.DeepCopy(), config: config, flags: s.clientFlags}
+	c.peerTLS.Store(peersUseTLS(rs))
 	if s.FindLocal != nil {
 		c.local = s.FindLocal(ctx, s.kubeconfigOf(config.Host), config.Host)
 	}
 	c.Dialer = &wire.Dialer{
-		DialContext: c.DialContext, Timeout: NodeTimeout, ClientID: clientID, SoftwareName: clientID, SoftwareVersion: buildinfo.Version,
+		DialContext: c.DialContext, Secure: c.securePeer, Timeout: NodeTimeout,
+		ClientID: clientID, SoftwareName: clientID, SoftwareVersion: buildinfo.Version,
 	}
 	return c, nil
 }
@@ -82,8 +88,9 @@ func (s *Session) kubeconfigOf(server string) string {
 func (c *Cluster) Update(rs *hwv1alpha1.ReplicaSet) {
 	old := c.ReplicaSet
 	c.ReplicaSet = rs
-	if rs.Status.ClusterID != old.Status.ClusterID || rs.Spec.Quorum.Voters != old.Spec.Quorum.Voters {
-		c.Close() // The next call of Metadata starts over with the new voters.
+	useTLS := peersUseTLS(rs)
+	if c.peerTLS.Swap(useTLS) != useTLS || rs.Status.ClusterID != old.Status.ClusterID || rs.Spec.Quorum.Voters != old.Spec.Quorum.Voters {
+		c.Close() // The next call of Metadata starts over.
 	}
 }
 
@@ -93,33 +100,6 @@ func (c *Cluster) Close() {
 		c.follower.stop()
 		c.follower = nil
 	}
-}
-
-// Kafka returns a client of the brokers' client listeners; wrap it with kadm.NewClient for admin requests. It fails
-// with the cause if no broker responds, instead of retrying until ctx ends. ctx bounds only this check.
-func (c *Cluster) Kafka(ctx context.Context, options ...kgo.Opt) (*kgo.Client, error) {
-	// The client keeps returning to each of its seeds, so a broker that hangs must not be one. It discovers the others.
-	seed, err := c.firstReachable(ctx, c.addresses(hwv1alpha1.NodeRole.HoldsData, specs.PortExternal))
-	if err != nil {
-		return nil, fmt.Errorf("no broker of ReplicaSet %s is reachable: %w", c.ReplicaSet.Name, err)
-	}
-	base := []kgo.Opt{kgo.SeedBrokers(seed), kgo.Dialer(c.DialContext), kgo.ClientID(clientID)}
-	return kgo.NewClient(append(base, options...)...)
-}
-
-func (c *Cluster) firstReachable(ctx context.Context, addresses []string) (string, error) {
-	var firstErr error
-	for _, address := range addresses {
-		conn, err := c.Dialer.Dial(ctx, address)
-		if err == nil {
-			conn.Close()
-			return address, nil
-		} else if errors.Is(err, ErrForbidden) {
-			return "", ErrForbidden
-		}
-		firstErr = cmp.Or(firstErr, err)
-	}
-	return "", cmp.Or(firstErr, errors.New("it has no brokers"))
 }
 
 // addresses returns a port's address on each node that has a role, ready nodes first. The status knows the nodes that

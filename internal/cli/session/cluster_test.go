@@ -24,21 +24,26 @@ func (r runningPods) PodAddress(_ context.Context, _, pod, _ string) (string, er
 	return "", errors.New("the pod is down")
 }
 
-func TestOnlyABrokerThatRespondsIsASeed(t *testing.T) {
+// startServer returns the address of a server that runs until the test ends.
+func startServer(t *testing.T, config wire.ServerConfig) string {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	server, err := wire.NewServer(wire.ServerConfig{Listener: wire.External, Handler: wire.HandlerFunc(func(*wire.Request) {})})
+	server, err := wire.NewServer(config)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer server.Close()
+	t.Cleanup(func() { server.Close() })
 	go func() { _ = server.Serve(listener) }()
+	return listener.Addr().String()
+}
 
+func TestOnlyABrokerThatRespondsIsASeed(t *testing.T) {
+	address := startServer(t, wire.ServerConfig{Listener: wire.External, Handler: wire.HandlerFunc(func(*wire.Request) {})})
 	rs := replicaSet("logs")
 	rs.Spec.Replicas = 3
-	c := &Cluster{ReplicaSet: rs, names: rs, local: runningPods{"logs-1": listener.Addr().String()}}
+	c := &Cluster{ReplicaSet: rs, names: rs, local: runningPods{"logs-1": address}}
 	c.Dialer = &wire.Dialer{DialContext: c.DialContext, Timeout: time.Hour}
 	client, err := c.Kafka(t.Context())
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -22,12 +23,18 @@ type LocalCluster interface {
 	PodAddress(ctx context.Context, namespace, pod, port string) (string, error)
 }
 
-// portNames are the ports that may be dialed, with their names in the pod spec.
-var portNames = map[int32]string{
-	specs.PortExternal: "external", specs.PortController: "controller", specs.PortInternal: "internal", specs.PortHTTP: "http",
+// peerPorts maps the ports that every node can have to their names in the pod spec.
+var peerPorts = map[int32]string{specs.PortController: "controller", specs.PortInternal: "internal", specs.PortHTTP: "http"}
+
+// portName returns the name of a port in the pod spec, or "" if the port must not be dialed.
+func portName(rs *hwv1alpha1.ReplicaSet, port int32) string {
+	if slices.ContainsFunc(listenersOf(rs), func(l listener) bool { return l.port == port }) {
+		return specs.ListenerPortName(port)
+	}
+	return peerPorts[port]
 }
 
-// Address returns the address that a node advertises for one of the ports in package specs.
+// Address returns the address that a node advertises for one of its ports.
 func (c *Cluster) Address(node, port int32) string {
 	return net.JoinHostPort(specs.Host(c.names, node), strconv.Itoa(int(port)))
 }
@@ -42,7 +49,7 @@ func (c *Cluster) DialContext(ctx context.Context, _, address string) (net.Conn,
 		return forward(ctx, c.config, rs.Namespace, pod, port)
 	case found:
 		var err error
-		if address, err = c.local.PodAddress(ctx, rs.Namespace, pod, portNames[port]); err != nil {
+		if address, err = c.local.PodAddress(ctx, rs.Namespace, pod, portName(rs, port)); err != nil {
 			return nil, err
 		}
 	}
@@ -62,7 +69,7 @@ func podOf(rs *hwv1alpha1.ReplicaSet, address string) (pod string, port int32, f
 	pod, _, _ = strings.Cut(host, ".")
 	id, idErr := strconv.ParseUint(strings.TrimPrefix(pod, rs.Name+"-"), 10, 31)
 	number, portErr := strconv.ParseUint(portText, 10, 16)
-	if idErr != nil || portErr != nil || host != specs.Host(rs, int32(id)) || portNames[int32(number)] == "" {
+	if idErr != nil || portErr != nil || host != specs.Host(rs, int32(id)) || portName(rs, int32(number)) == "" {
 		return "", 0, false
 	}
 	return pod, int32(number), true

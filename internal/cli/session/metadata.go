@@ -15,7 +15,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/quorum/observer"
 )
 
-// Errors of Cluster.Metadata, besides ErrForbidden.
+// Errors of Cluster.Metadata, besides ErrForbidden and those of reading the viewer certificate.
 var (
 	ErrNoQuorumLeader = errors.New("the metadata quorum has no leader")
 	ErrNoVoter        = errors.New("no voter is reachable")
@@ -40,6 +40,10 @@ type Metadata struct {
 // later calls need only the new records. It is not safe for concurrent use.
 func (c *Cluster) Metadata(ctx context.Context) (*Metadata, error) {
 	if c.follower == nil {
+		// The observer would retry without a certificate, and report that no voter is reachable.
+		if _, err := c.peerStore(ctx); err != nil {
+			return nil, err
+		}
 		if err := c.follow(); err != nil {
 			return nil, err
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -36,10 +37,11 @@ type Session struct {
 	// FindLocal recognizes a local cluster, which has no port forwarding. If it is nil, every cluster is remote.
 	FindLocal LocalFinder
 
-	kube       *genericclioptions.ConfigFlags
-	replicaSet string
-	timeout    time.Duration
-	client     client.WithWatch
+	kube        *genericclioptions.ConfigFlags
+	replicaSet  string
+	timeout     time.Duration
+	clientFlags clientFlags
+	client      client.WithWatch
 }
 
 // New returns a Session. It reads no file and opens no connection until a command needs one.
@@ -109,14 +111,17 @@ func (s *Session) Suggest(args ...string) string {
 			args = append(args, flag[0], flag[1])
 		}
 	}
-	line := s.Program
-	for _, arg := range args {
-		if !plainWord.MatchString(arg) {
-			arg = "'" + strings.ReplaceAll(arg, "'", `'\''`) + "'"
+	return s.Program + " " + shellLine(args)
+}
+
+func shellLine(args []string) string {
+	words := slices.Clone(args)
+	for i, word := range words {
+		if !plainWord.MatchString(word) {
+			words[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 		}
-		line += " " + arg
 	}
-	return line
+	return strings.Join(words, " ")
 }
 
 var plainWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)

@@ -62,8 +62,16 @@ type Views = map[int32]NodeResult[replicaview.Broker]
 // Views queries brokers for the replicas that query selects; see replicaview.Path. It does not need the quorum.
 func (c *Cluster) Views(ctx context.Context, brokers []int32, query url.Values) Views {
 	transport := &http.Transport{DialContext: c.DialContext, DisableKeepAlives: true}
+	scheme := "http"
+	store, storeErr := c.peerStore(ctx)
+	if store != nil {
+		scheme, transport.DialTLSContext = "https", store.Dial(c.DialContext)
+	}
 	return EachNode(ctx, brokers, func(ctx context.Context, broker int32) (view replicaview.Broker, err error) {
-		target := url.URL{Scheme: "http", Host: c.Address(broker, specs.PortHTTP), Path: replicaview.Path, RawQuery: query.Encode()}
+		if storeErr != nil {
+			return view, storeErr
+		}
+		target := url.URL{Scheme: scheme, Host: c.Address(broker, specs.PortHTTP), Path: replicaview.Path, RawQuery: query.Encode()}
 		request, err := http.NewRequestWithContext(ctx, http.MethodGet, target.String(), nil)
 		if err != nil {
 			return view, err

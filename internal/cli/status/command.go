@@ -2,6 +2,7 @@ package status
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"time"
 
@@ -70,6 +71,7 @@ func (o *options) run(ctx context.Context, s *session.Session, name string) erro
 	if err := o.format.Print(s.Out, report, func(w io.Writer) { layout.render(w, report) }); err != nil {
 		return err
 	}
+	fmt.Fprint(s.ErrOut, session.Remedy(observed.metadataErr))
 	if len(report.Problems) > 0 {
 		return session.ErrProblem
 	}

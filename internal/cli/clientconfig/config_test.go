@@ -113,7 +113,7 @@ func TestErrorsNameThePropertyButNoSecret(t *testing.T) {
 	for properties, want := range map[string]string{
 		"sasl.password=" + secret:                                                      "without security.protocol",
 		"security.protocol=" + secret:                                                  "must be PLAINTEXT",
-		"security.protocol=SASL_SSL\nsasl.mechanism=OAUTHBEARER":                       "not supported",
+		"security.protocol=SASL_SSL\nsasl.mechanism=OAUTHBEARER":                       "needs a token in a file",
 		"security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.password=" + secret:    "no SASL credentials",
 		"config.providers=file":                                                        "not supported",
 		"sasl.password=" + secret + `\uZZZZ`:                                           "not a properties file",

@@ -1,0 +1,41 @@
+package session
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+)
+
+// DeniedResource returns the type of the resource to which a broker denied access, or "" for any other error.
+func DeniedResource(err error) hwv1alpha1.ACLResourceType {
+	switch {
+	case errors.Is(err, kerr.GroupAuthorizationFailed):
+		return hwv1alpha1.ResourceGroup
+	// An idempotent producer gets the second error if it may write to no topic at all.
+	case errors.Is(err, kerr.TopicAuthorizationFailed), errors.Is(err, kerr.ClusterAuthorizationFailed):
+		return hwv1alpha1.ResourceTopic
+	}
+	return ""
+}
+
+// MissingACL returns an error that names an ACL which the principal of Kafka's clients lacks, and how to add it.
+func (c *Cluster) MissingACL(operation hwv1alpha1.ACLOperation, resource hwv1alpha1.ACLResourceType, name string) error {
+	missing := fmt.Sprintf("is not allowed to %s the %s %q", operation, resource, name)
+	switch credentials := c.connector.credentials; {
+	case credentials.user != nil:
+		return fmt.Errorf("%s %s. Unless a Deny rule applies, add this to spec.acls of %s:\n  {resource: {type: %s, name: %q}, operations: [%s]}",
+			credentials.user.Principal(), missing, credentials.source, resource, name, operation)
+	case len(credentials.methods) > 0:
+		return fmt.Errorf("the principal of %s %s; allow it in spec.acls of its User, or with kafka-acls", credentials.source, missing)
+	}
+	return fmt.Errorf("an anonymous client %s; pass --user with a name from kubectl get hwu -n %s", missing, c.names.Namespace)
+}
+
+// EnforcesACLs reports whether the brokers can hide topics and groups from a client.
+func (c *Cluster) EnforcesACLs() bool {
+	authorization := c.names.Spec.Authorization
+	return authorization != nil && authorization.Mode != hwv1alpha1.AuthorizationAudit
+}
