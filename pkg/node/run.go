@@ -146,6 +146,7 @@ func (n *Node) wait(ctx context.Context, dir *logdir.Dir) error {
 	told := dir.Offline()
 	logdir.ReportOffline(n.logger, n.facts, n.cfg.NodeID, told)
 	metrics := newMetrics()
+	metrics.tls.store = n.tls.store
 	metrics.registry.MustRegister(logdir.NewCollector(dir))
 	stop, err := n.serveProbes(ctx, httpapi.New(n.live, func() error { return dir.Offline() }, n.facts, metrics.registry))
 	if err != nil {
