@@ -41,6 +41,12 @@ const (
 	// ReplicaSetBalanced indicates whether replicas and preferred leaders are spread evenly over the brokers and racks.
 	// It does not affect readiness.
 	ReplicaSetBalanced = "Balanced"
+	// ReplicaSetSecured indicates whether all connections are encrypted and authenticated, and ACLs are enforced. Its
+	// message lists every gap. It does not affect readiness.
+	ReplicaSetSecured = "Secured"
+	// ReplicaSetCertificatesValid indicates whether all certificates are valid and renewed in time. It does not affect
+	// readiness.
+	ReplicaSetCertificatesValid = "CertificatesValid"
 )
 
 // Condition types of a Topic. Every status has all of them. Each summarizes the condition of the same type of the
@@ -223,6 +229,30 @@ const (
 	ReasonBalanced = "Balanced"
 	// ReasonImbalanced: replicas or preferred leaders are spread unevenly; spec.rebalance corrects that.
 	ReasonImbalanced = "Imbalanced"
+	// ReasonFullySecured: the nodes require mutual TLS, every listener has TLS and authentication, and ACLs are enforced.
+	ReasonFullySecured = "FullySecured"
+	// ReasonTLSDisabled: spec.tls is not set.
+	ReasonTLSDisabled = "TLSDisabled"
+	// ReasonTLSMigrating: rolling updates are turning mutual TLS on or off.
+	ReasonTLSMigrating = "TLSMigrating"
+	// ReasonPlaintextListener: a client listener does not use TLS.
+	ReasonPlaintextListener = "PlaintextListener"
+	// ReasonAnonymousListener: a client listener has no authentication.
+	ReasonAnonymousListener = "AnonymousListener"
+	// ReasonAuthorizationDisabled: spec.authorization is not set, or not in force on all nodes yet.
+	ReasonAuthorizationDisabled = "AuthorizationDisabled"
+	// ReasonAuthorizationAuditing: the nodes log the requests that no ACL allows, but serve them.
+	ReasonAuthorizationAuditing = "AuthorizationAuditing"
+	// ReasonCertificatesCurrent: all certificates are valid, and none is overdue for renewal.
+	ReasonCertificatesCurrent = "CertificatesCurrent"
+	// ReasonCARotating: the cluster CA is changing; the message says what the operator is waiting for.
+	ReasonCARotating = "CARotating"
+	// ReasonCertificateExpiring: a certificate has less than 30 days and less than a fifth of its validity left.
+	ReasonCertificateExpiring = "CertificateExpiring"
+	// ReasonCertificateExpired: a certificate has expired, and the operator cannot replace it.
+	ReasonCertificateExpired = "CertificateExpired"
+	// ReasonCertificateNotLoaded: a running node has not loaded its Secret within 5 minutes.
+	ReasonCertificateNotLoaded = "CertificateNotLoaded"
 	// ReasonHibernating: spec.hibernate is true, and some pods are still running.
 	ReasonHibernating = "Hibernating"
 	// ReasonHibernated: spec.hibernate is true, and all pods have stopped.
@@ -237,8 +267,8 @@ const (
 	// ReasonPasswordUnavailable: the Secret in passwordSecretRef is missing, lacks the password-source label or has no
 	// valid password. A password that is already in force stays in force.
 	ReasonPasswordUnavailable = "PasswordUnavailable"
-	// ReasonCertificateUnavailable: the operator cannot issue a certificate, for example because the ReplicaSet has no
-	// spec.tls.
+	// ReasonCertificateUnavailable: the operator cannot issue a certificate, or a Secret that should hold one is missing or
+	// invalid. The message has the cause.
 	ReasonCertificateUnavailable = "CertificateUnavailable"
 	// ReasonCredentialExists: the principal has a password that no User manages, and a generated one would lock its
 	// clients out.
@@ -341,6 +371,7 @@ var ConditionTable = []ConditionRow{
 	{KindReplicaSet, ReplicaSetReady, no, ReasonVolumeLost},
 	{KindReplicaSet, ReplicaSetReady, no, ReasonNameTaken},
 	{KindReplicaSet, ReplicaSetReady, no, ReasonResourceRejected},
+	{KindReplicaSet, ReplicaSetReady, no, ReasonCertificateUnavailable},
 	{KindReplicaSet, ReplicaSetReady, no, ReasonStarting},
 	{KindReplicaSet, ReplicaSetReady, no, ReasonHibernated},
 	{KindReplicaSet, ReplicaSetReady, unknown, ReasonMetadataUnavailable},
@@ -396,6 +427,23 @@ var ConditionTable = []ConditionRow{
 	{KindReplicaSet, ReplicaSetBalanced, yes, ReasonBalanced},
 	{KindReplicaSet, ReplicaSetBalanced, no, ReasonImbalanced},
 	{KindReplicaSet, ReplicaSetBalanced, unknown, ReasonStarting},
+
+	{KindReplicaSet, ReplicaSetSecured, yes, ReasonFullySecured},
+	{KindReplicaSet, ReplicaSetSecured, no, ReasonTLSDisabled},
+	{KindReplicaSet, ReplicaSetSecured, no, ReasonTLSMigrating},
+	{KindReplicaSet, ReplicaSetSecured, no, ReasonPlaintextListener},
+	{KindReplicaSet, ReplicaSetSecured, no, ReasonAnonymousListener},
+	{KindReplicaSet, ReplicaSetSecured, no, ReasonAuthorizationDisabled},
+	{KindReplicaSet, ReplicaSetSecured, no, ReasonAuthorizationAuditing},
+
+	{KindReplicaSet, ReplicaSetCertificatesValid, yes, ReasonCertificatesCurrent},
+	{KindReplicaSet, ReplicaSetCertificatesValid, yes, ReasonCARotating},
+	{KindReplicaSet, ReplicaSetCertificatesValid, yes, ReasonTLSDisabled},
+	{KindReplicaSet, ReplicaSetCertificatesValid, no, ReasonCertificateExpired},
+	{KindReplicaSet, ReplicaSetCertificatesValid, no, ReasonCertificateUnavailable},
+	{KindReplicaSet, ReplicaSetCertificatesValid, no, ReasonCertificateNotLoaded},
+	{KindReplicaSet, ReplicaSetCertificatesValid, no, ReasonCertificateExpiring},
+	{KindReplicaSet, ReplicaSetCertificatesValid, unknown, ReasonStarting},
 
 	{KindReplicaSet, ConditionReconciling, no, ReasonNotReconciling},
 	{KindReplicaSet, ConditionReconciling, yes, ReasonInProgress},

@@ -282,7 +282,7 @@ type ReplicaSetStatus struct {
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
 	// conditions has the types Ready, QuorumAvailable, ReplicasAvailable, PartitionsInSync, Progressing,
-	// SnapshotInstalling, Balanced, Reconciling and Stalled.
+	// SnapshotInstalling, Balanced, Secured, CertificatesValid, Reconciling and Stalled.
 	// +optional
 	// +listType=map
 	// +listMapKey=type

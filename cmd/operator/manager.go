@@ -16,6 +16,7 @@ import (
 
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/partition"
+	"github.com/highwater-io/highwater/controllers/replicaset"
 	"github.com/highwater-io/highwater/controllers/setup"
 	"github.com/highwater-io/highwater/internal/teardown"
 	"github.com/highwater-io/highwater/pkg/wire"
@@ -73,6 +74,9 @@ func newManager(ctx context.Context, config *rest.Config, scheme *runtime.Scheme
 		}
 	}
 	if err := metrics.Registry.Register(partition.FlappingCollector{Cache: mgr.GetCache()}); err != nil {
+		return nil, fmt.Errorf("register the metrics: %w", err)
+	}
+	if err := metrics.Registry.Register(replicaset.CertificateCollector{Cache: mgr.GetCache()}); err != nil {
 		return nil, fmt.Errorf("register the metrics: %w", err)
 	}
 	platformIDs, err := platformAssignsIDs(config, o.podIDs)

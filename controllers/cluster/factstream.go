@@ -48,14 +48,19 @@ type factReader struct {
 	after       int64
 }
 
-// newFactClient returns a client that finds nodes by the host table.
-func newFactClient(hosts *wire.HostTable) *http.Client {
+// newFactClient returns a client that finds nodes by the host table. secure decides on TLS for each connection, so the
+// scheme of a URL is always http.
+func newFactClient(hosts *wire.HostTable, secure func(context.Context, net.Conn, string) (net.Conn, error)) *http.Client {
 	dialer := &net.Dialer{Timeout: 5 * time.Second}
 	return &http.Client{
 		Timeout: factWait + 10*time.Second,
 		Transport: &http.Transport{
 			DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
-				return dialer.DialContext(ctx, network, hosts.Dial(address))
+				conn, err := dialer.DialContext(ctx, network, hosts.Dial(address))
+				if err != nil {
+					return nil, err
+				}
+				return secure(ctx, conn, address)
 			},
 			MaxIdleConnsPerHost: 1,
 			IdleConnTimeout:     2 * factWait,

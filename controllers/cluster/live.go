@@ -9,12 +9,14 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-logr/logr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/highwater-io/highwater/internal/mtls"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodefact"
@@ -40,7 +42,6 @@ func OpenLive(hosts *wire.HostTable, log logr.Logger) Opener {
 			notify:     notify,
 			dialer:     dialer,
 			pool:       &wire.Pool{Dialer: dialer},
-			factClient: newFactClient(hosts),
 			log:        log.WithValues("replicaSet", target.ReplicaSet.String()),
 			facts:      NewFactBook(),
 			ctx:        ctx,
@@ -48,6 +49,7 @@ func OpenLive(hosts *wire.HostTable, log logr.Logger) Opener {
 			tellers:    map[ident.NodeID]*teller{},
 			state:      State{Leader: ident.NoNode, Epoch: ident.UnknownEpoch, Since: time.Now()},
 		}
+		dialer.Secure, l.factClient = l.secure, newFactClient(hosts, l.secure)
 		l.facts.OnWrittenDown(l.writtenDown)
 		l.Retarget(target)
 		l.running.Go(func() { l.observe(ctx) })
@@ -63,6 +65,7 @@ type live struct {
 	dialer     *wire.Dialer
 	pool       *wire.Pool
 	factClient *http.Client
+	tls        atomic.Pointer[mtls.Store]
 	log        logr.Logger
 	facts      *FactBook
 	ctx        context.Context //nolint:containedctx // of the connection: it bounds what Retarget starts
@@ -80,6 +83,7 @@ type live struct {
 type teller struct {
 	address      string
 	acknowledger *factAcknowledger
+	certificates *certificateReader
 	stop         context.CancelFunc
 }
 
@@ -87,6 +91,7 @@ type teller struct {
 func (l *live) Retarget(target Target) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	l.tls.Store(target.TLS)
 	l.voters = slices.Sorted(maps.Values(target.Voters))
 	for node, t := range l.tellers {
 		if address, stays := target.Facts[node]; !stays || address != t.address {
@@ -127,7 +132,7 @@ func (l *live) listenTo(node ident.NodeID, address string) *teller {
 	}
 	l.running.Go(func() { acknowledger.run(ctx) })
 	l.running.Go(func() { reader.run(ctx) })
-	return &teller{address, acknowledger, stop}
+	return &teller{address, acknowledger, l.readCertificates(ctx, address), stop}
 }
 
 // writtenDown tells a node what it need not keep any more.

@@ -6,6 +6,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/highwater-io/highwater/internal/mtls"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -112,4 +113,6 @@ type Target struct {
 	Voters map[ident.NodeID]string
 	// Facts are the addresses, host:port, of the nodes' HTTP listeners.
 	Facts map[ident.NodeID]string
+	// TLS has the operator's certificate for new connections. They use plaintext if it is nil.
+	TLS *mtls.Store
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -48,11 +49,14 @@ type Reconciler struct {
 	MinReady time.Duration
 	// Operator identifies the operator in NetworkPolicies. It is nil outside the Kubernetes cluster.
 	Operator *specs.OperatorPods
+	// AssumeCertificates skips all Secrets, for a simulation that may not read them. Pods still go through the TLS stages.
+	AssumeCertificates bool
 
 	// Pace is the time between writes of what may wait, see DefaultPace.
 	Pace time.Duration
 
 	nodeAddresses nodeAddresses
+	keyrings      keyrings
 	histories     histories
 	paces         paces
 }
@@ -75,6 +79,9 @@ func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEv
 		}
 		return []reconcile.Request{{NamespacedName: types.NamespacedName{Namespace: namespace, Name: name}}}
 	}
+	byLabel := handler.EnqueueRequestsFromMapFunc(func(_ context.Context, object client.Object) []reconcile.Request {
+		return toReplicaSet(object.GetNamespace(), object.GetLabels()[specs.LabelReplicaSet])
+	})
 	err := ctrl.NewControllerManagedBy(mgr).
 		Named("replicaset").
 		For(&hwv1alpha1.ReplicaSet{}).
@@ -83,9 +90,8 @@ func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEv
 		Owns(&corev1.ConfigMap{}).
 		Owns(&networkingv1.NetworkPolicy{}).
 		Owns(&policyv1.PodDisruptionBudget{}).
-		Watches(&corev1.PersistentVolumeClaim{}, handler.EnqueueRequestsFromMapFunc(func(_ context.Context, object client.Object) []reconcile.Request {
-			return toReplicaSet(object.GetNamespace(), object.GetLabels()[specs.LabelReplicaSet])
-		})).
+		Watches(&corev1.PersistentVolumeClaim{}, byLabel).
+		Watches(&corev1.Secret{}, byLabel).
 		Watches(&hwv1alpha1.Partition{}, handler.EnqueueRequestsFromMapFunc(func(_ context.Context, object client.Object) []reconcile.Request {
 			if partition, ok := object.(*hwv1alpha1.Partition); ok {
 				return toReplicaSet(partition.Namespace, partition.Spec.ReplicaSetRef.Name)
@@ -115,6 +121,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 			r.Clusters.Close(request.NamespacedName)
 			r.paces.forget(request.NamespacedName)
 			r.histories.forget(request.NamespacedName)
+			r.keyrings.forget(request.NamespacedName)
 		}
 		return ctrl.Result{}, client.IgnoreNotFound(err)
 	}
@@ -191,7 +198,7 @@ func (r *Reconciler) writeStatus(ctx context.Context, f facts) (later time.Durat
 		offset, epoch := f.state.Image.Position()
 		next.AsOf = &hwv1alpha1.MetadataPosition{Epoch: int32(epoch), Offset: int64(offset)}
 	}
-	if err := r.Events.Write(ctx, hwv1alpha1.KindReplicaSet, f.rs, append(events(before, &next, f.offline, f.metadata), operationEvents(f, &next)...)...); err != nil {
+	if err := r.Events.Write(ctx, hwv1alpha1.KindReplicaSet, f.rs, slices.Concat(events(before, &next, f.offline, f.metadata), operationEvents(f, &next), stageEvents(f, &next))...); err != nil {
 		return 0, err
 	}
 	if err := r.Statuses.Apply(ctx, f.rs, &next); err != nil {

@@ -100,6 +100,7 @@ func (r *Reconciler) findUnidentifiedClaims(ctx context.Context, f *facts) error
 func (f *facts) observe(ctx context.Context, connection cluster.Connection) {
 	f.admin, f.book = connection.Admin(), connection.Facts()
 	f.state, f.quorum = confirmState(ctx, connection)
+	f.certificateReports, _ = connection.(cluster.CertificateReports)
 	var supported bool
 	if f.maintenance, supported = cluster.MaintenanceOf(connection); !supported {
 		f.maintenance = noMaintenance{}

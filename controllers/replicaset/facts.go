@@ -39,6 +39,7 @@ type facts struct {
 	observed
 
 	problems problems
+	tls      tlsFacts
 	growth   growth
 	voters   voterStep
 	ops      operations
@@ -52,6 +53,8 @@ type observed struct {
 	admin       cluster.Admin
 	maintenance cluster.Maintenance
 	book        *cluster.FactBook
+	// certificateReports is nil for a custom connection without them, whose nodes count as up to date.
+	certificateReports cluster.CertificateReports
 	// running has the startup settings of the nodes that have responded.
 	running map[ident.NodeID]nodefact.Defaults
 	// offline has the nodes whose data directory is offline.

@@ -25,7 +25,7 @@ func (r *Reconciler) ensurePods(ctx context.Context, f *facts, needsPod func(id 
 		var err error
 		switch pod := f.found.pods[node.ID]; {
 		case pod == nil:
-			if c.DeletionTimestamp.IsZero() && !f.problems.namespaceTerminating && needsPod(node.ID) {
+			if c.DeletionTimestamp.IsZero() && !f.problems.namespaceTerminating && needsPod(node.ID) && !f.awaitsCertificate(node.ID) {
 				err = r.startNode(ctx, f, node)
 			}
 		case !isLive(pod):
@@ -45,10 +45,14 @@ func (r *Reconciler) ensurePods(ctx context.Context, f *facts, needsPod func(id 
 func (r *Reconciler) buildPod(f *facts, node specs.Node) (*corev1.Pod, error) {
 	c := f.found.claims[node.ID]
 	pod, err := specs.Defaults{Image: r.DefaultImage, PlatformAssignsIDs: r.PlatformAssignsIDs}.Pod(f.rs, node, c.Identity)
-	if err == nil && c.recovers() {
+	if err != nil {
+		return nil, err
+	}
+	f.stampSecretVersion(node.ID, pod)
+	if c.recovers() {
 		pod.Spec.Containers[0].Command = append(pod.Spec.Containers[0].Command, recoveryArgument(f, c))
 	}
-	return pod, err
+	return pod, nil
 }
 
 func (r *Reconciler) startNode(ctx context.Context, f *facts, node specs.Node) error {
@@ -74,7 +78,7 @@ func (r *Reconciler) repairPod(ctx context.Context, f *facts, node specs.Node, p
 		delete(changed.Annotations, specs.AnnotationFormatPermit)
 		repaired = true
 	}
-	if !repaired {
+	if stamped := f.stampSecretVersion(node.ID, changed); !repaired && !stamped {
 		return nil
 	}
 	// The lock keeps a patch that is based on a cached pod from applying to its replacement.

@@ -24,7 +24,15 @@ func (r *Reconciler) reconcileResources(ctx context.Context, f *facts, past *his
 	if err := r.discover(ctx, f); err != nil || f.clusterID.IsZero() {
 		return err
 	}
+	restoreStatus, err := r.chooseStage(ctx, f)
+	if err != nil {
+		return err
+	}
+	defer restoreStatus()
 	if err := errors.Join(r.ensureServices(ctx, f), r.reconcileListeners(ctx, f), r.releaseStuckPods(ctx, f), r.hibernate(ctx, f)); err != nil {
+		return err
+	}
+	if err := r.reconcileCertificates(ctx, f); err != nil {
 		return err
 	}
 	if f.ops.hibernating {
@@ -106,7 +114,7 @@ func (r *Reconciler) connect(f *facts, configured bool) (cluster.Connection, boo
 		return r.Clusters.Get(key)
 	}
 	target := cluster.Target{
-		ReplicaSet: key, UID: f.rs.UID, ClusterID: f.clusterID,
+		ReplicaSet: key, UID: f.rs.UID, ClusterID: f.clusterID, TLS: f.tls.dialStore(),
 		Voters: map[ident.NodeID]string{}, Facts: map[ident.NodeID]string{},
 	}
 	for _, voter := range voters {

@@ -69,6 +69,11 @@ func (r *Reconciler) finalize(ctx context.Context, rs *hwv1alpha1.ReplicaSet, p 
 			return err
 		}
 	}
+	if deletesVolumes(rs) && !orphaned {
+		if err := r.deleteCASecrets(ctx, rs, p); err != nil {
+			return err
+		}
+	}
 	return r.setFinalizer(ctx, rs, !release, p)
 }
 

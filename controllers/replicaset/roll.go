@@ -43,6 +43,8 @@ func (o *operator) roll(ctx context.Context) error {
 		return nil
 	case !f.configCurrent:
 		return nil // A restarted node would read the previous configuration. The cause is reported as a rejected write.
+	case f.certificatesHoldRoll():
+		return nil
 	case step.Blocked != nil:
 		f.ops.report(hwv1alpha1.ReasonRollBlocked, "Blocked", "cannot restart node %d yet: %s", step.Blocked.ID, step.Verdict.Obstacle())
 		f.ops.recheckAfter(activePoll)

@@ -25,6 +25,7 @@ func status(f facts) hwv1alpha1.ReplicaSetStatus {
 		ObservedGeneration: f.rs.Generation,
 		Selector:           specs.DataNodesSelector(f.rs),
 		Listeners:          listenerStatuses(f),
+		TLS:                tlsStatus(f),
 		Nodes:              nodeStatuses(f),
 		Quorum:             quorumStatus(f),
 		Partitions:         before.Partitions,
@@ -56,6 +57,8 @@ func status(f facts) hwv1alpha1.ReplicaSetStatus {
 	next.Progress = setProgressing(conditions, f, next.Nodes)
 	setSnapshotInstalling(conditions, f, next.Nodes)
 	setBalanced(conditions, f)
+	setSecured(conditions, f)
+	setCertificatesValid(conditions, f)
 	setReady(conditions, f)
 	if f.hibernated() {
 		setHibernated(conditions)

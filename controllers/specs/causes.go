@@ -43,6 +43,8 @@ func RestartCauses(before *hwv1alpha1.ReplicaSet, was Node, after *hwv1alpha1.Re
 		add("spec.pods."+key, !reflect.DeepEqual(oldPods[key], newPods[key]))
 	}
 	add("spec.listeners", !slices.EqualFunc(a.Listeners, b.Listeners, ServedListener.Equal))
+	add("spec.tls", a.Stage != b.Stage)
+	add("spec.authorization", a.Authorization != b.Authorization || !slices.Equal(a.SuperUsers, b.SuperUsers))
 	add("spec.rack", a.RackKey != b.RackKey)
 	add("spec.defaults.flush", a.Flush != b.Flush)
 	add("spec.defaults.replicaLagTimeMax", a.ReplicaLagTimeMax != b.ReplicaLagTimeMax)

@@ -97,3 +97,8 @@ func OwnsCASecret(rs *hwv1alpha1.ReplicaSet, secret *corev1.Secret) bool {
 func CAConfigMap(rs *hwv1alpha1.ReplicaSet, bundle []byte) *corev1.ConfigMap {
 	return &corev1.ConfigMap{ObjectMeta: childMeta(rs, CAConfigMapName(rs)), Data: map[string]string{mtls.CAFile: string(bundle)}}
 }
+
+// BootstrapHost is the DNS name in the bootstrap address of an internal listener.
+func BootstrapHost(rs *hwv1alpha1.ReplicaSet) string {
+	return fmt.Sprintf("%s.%s.svc", BootstrapServiceName(rs), rs.Namespace)
+}

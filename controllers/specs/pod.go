@@ -128,6 +128,7 @@ func (d Defaults) podSpec(rs *hwv1alpha1.ReplicaSet, node Node, identity Identit
 	for _, secret := range p.ImagePullSecrets {
 		spec.ImagePullSecrets = append(spec.ImagePullSecrets, corev1.LocalObjectReference{Name: string(secret.Name)})
 	}
+	addTLS(rs, node, &spec)
 	spec.Affinity, err = affinity(rs, node)
 	return spec, err
 }

@@ -72,6 +72,7 @@ type nodeSettings struct {
 	Listeners         []ServedListener               `json:"listeners,omitempty"`
 	Flush             hwv1alpha1.FlushPolicy         `json:"flush,omitempty"`
 	ReplicaLagTimeMax time.Duration                  `json:"replicaLagTimeMax,omitempty"`
+	tlsSettings
 }
 
 func revision(rs *hwv1alpha1.ReplicaSet, node Node) (string, error) {
@@ -94,7 +95,7 @@ func revision(rs *hwv1alpha1.ReplicaSet, node Node) (string, error) {
 func settingsOf(rs *hwv1alpha1.ReplicaSet, node Node) nodeSettings {
 	resources, _ := specifiedResources(rs, node)
 	s := nodeSettings{
-		Role: node.Role, Image: rs.Spec.Image, Pods: canonicalPods(rs), RackKey: rackKey(rs),
+		Role: node.Role, Image: rs.Spec.Image, Pods: canonicalPods(rs), RackKey: rackKey(rs), tlsSettings: tlsSettingsOf(rs),
 		Requests: canonicalQuantities(resources.Requests), Limits: canonicalQuantities(resources.Limits),
 	}
 	for name, limit := range s.Limits {

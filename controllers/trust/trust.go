@@ -15,8 +15,6 @@ import (
 	"github.com/highwater-io/highwater/internal/pki"
 )
 
-// +kubebuilder:rbac:groups="",resources=secrets,verbs=get;list;watch;create;update;delete
-
 // ErrUnavailable means that the ReplicaSet controller has not provided a CA. Its CertificatesValid condition has the
 // cause.
 var ErrUnavailable = errors.New("the CA is not available")

@@ -72,7 +72,10 @@ func (s *simulation) stop(pod *corev1.Pod, step int) {
 func (s *simulation) onPodCreated(pod *corev1.Pod) {
 	s.starting[pod.Name] = true
 	rs, id := s.replicaSet(), nodeID(pod)
-	node := specs.NodeOf(rs, id, pod)
+	node, stage := specs.NodeOf(rs, id, pod), specs.StageOf(pod)
+	if stage != hwv1alpha1.TLSOff {
+		s.rec.assume("the certificates and any Secrets that the spec names are valid: a plan reads no Secrets")
+	}
 	previous, replaces := s.stopped[pod.Name]
 	if !replaces || previous.step < 0 {
 		s.rec.step(AddPod, pod.Name, roleNames[node.Role])
@@ -82,6 +85,9 @@ func (s *simulation) onPodCreated(pod *corev1.Pod) {
 	step.Action = RestartPod
 	if causes := specs.RestartCauses(s.current, specs.NodeOf(rs, id, previous.pod), rs, node); len(causes) > 0 {
 		step.Detail = strings.Join(causes, ", ") + " changed"
+	}
+	if stage != specs.StageOf(previous.pod) {
+		step.Detail += fmt.Sprintf(" (TLS stage %s)", stage)
 	}
 }
 

@@ -3014,7 +3014,7 @@ spec:
               conditions:
                 description: |-
                   conditions has the types Ready, QuorumAvailable, ReplicasAvailable, PartitionsInSync, Progressing,
-                  SnapshotInstalling, Balanced, Reconciling and Stalled.
+                  SnapshotInstalling, Balanced, Secured, CertificatesValid, Reconciling and Stalled.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.

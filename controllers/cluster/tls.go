@@ -1,0 +1,103 @@
+package cluster
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"reflect"
+	"sync/atomic"
+	"time"
+
+	"github.com/highwater-io/highwater/internal/mtls"
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+// maxCertificateStatus bounds a node's response. It has about 120 bytes per certificate.
+const maxCertificateStatus = 1 << 20
+
+// secure performs the TLS handshake on a new connection to a node, unless the target uses plaintext.
+func (l *live) secure(ctx context.Context, conn net.Conn, address string) (net.Conn, error) {
+	if store := l.tls.Load(); store != nil {
+		return store.Secure(ctx, conn, address)
+	}
+	return conn, nil
+}
+
+// CertificateReports is the optional part of a Connection that reports the certificates which the nodes have loaded.
+type CertificateReports interface {
+	// LoadedCertificates returns a node's last report, or nil if it has sent none.
+	LoadedCertificates(node ident.NodeID) *mtls.Status
+	// RefreshCertificates requests a report and does not wait. A different report is announced as a Change.
+	RefreshCertificates(node ident.NodeID)
+}
+
+func (l *live) LoadedCertificates(node ident.NodeID) *mtls.Status {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if t := l.tellers[node]; t != nil {
+		return t.certificates.last.Load()
+	}
+	return nil
+}
+
+func (l *live) RefreshCertificates(node ident.NodeID) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if t := l.tellers[node]; t != nil {
+		select {
+		case t.certificates.requested <- struct{}{}:
+		default:
+		}
+	}
+}
+
+// certificateReader fetches one node's report on request, at most once per factPause.
+type certificateReader struct {
+	requested chan struct{}
+	last      atomic.Pointer[mtls.Status]
+}
+
+func (l *live) readCertificates(ctx context.Context, address string) *certificateReader {
+	r := &certificateReader{requested: make(chan struct{}, 1)}
+	l.running.Go(func() {
+		for {
+			select {
+			case <-ctx.Done():
+				return
+			case <-r.requested:
+			}
+			if status, err := fetchCertificates(ctx, l.factClient, address); err != nil {
+				l.log.V(1).Info("failed to read a node's certificates", "address", address, "error", err.Error())
+			} else if !reflect.DeepEqual(r.last.Swap(status), status) {
+				l.notify(Change{ReplicaSet: l.replicaSet})
+			}
+			select {
+			case <-ctx.Done():
+			case <-time.After(factPause):
+			}
+		}
+	})
+	return r
+}
+
+func fetchCertificates(ctx context.Context, client *http.Client, address string) (*mtls.Status, error) {
+	where := url.URL{Scheme: "http", Host: address, Path: mtls.StatusPath}
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, where.String(), http.NoBody)
+	if err != nil {
+		return nil, err
+	}
+	response, err := client.Do(request)
+	if err != nil {
+		return nil, err
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("GET %s: %s", where.String(), response.Status)
+	}
+	status := &mtls.Status{}
+	return status, json.NewDecoder(io.LimitReader(response.Body, maxCertificateStatus)).Decode(status)
+}

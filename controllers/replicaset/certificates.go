@@ -1,0 +1,220 @@
+package replicaset
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"sync"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/identity"
+	"github.com/highwater-io/highwater/internal/mtls"
+	"github.com/highwater-io/highwater/internal/pki"
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+const (
+	// certificatePoll is how often certificates are checked for renewal, and supplied Secrets are read.
+	certificatePoll = 30 * time.Second
+	// problemPoll replaces certificatePoll while a certificate is missing or invalid.
+	problemPoll = 5 * time.Second
+
+	// annotationSecretVersion is the resource version of a pod's Secret. A change makes the kubelet update the pod's
+	// volumes immediately instead of within a minute or two.
+	annotationSecretVersion = "replication.highwater.dev/tls-secret-version"
+)
+
+// keyring is what the operator keeps in memory of a ReplicaSet's certificates. No decision depends on it for safety.
+type keyring struct {
+	uid   types.UID
+	store *mtls.Store
+	// remembered has the last stored CAs by Secret name. They cross-sign the successor of a deleted one.
+	remembered map[string]*pki.Authority
+	supplied   suppliedSecrets
+
+	// report was computed from inputs. Verifying all certificates in each reconciliation would be too slow.
+	report  *certificateReport
+	inputs  [sha256.Size]byte
+	expires time.Time
+}
+
+// keyrings holds the keyring of each ReplicaSet. The zero value is ready for concurrent use.
+type keyrings struct{ all sync.Map }
+
+// of returns the keyring of rs. Only the reconciliation of rs may use it.
+func (k *keyrings) of(rs *hwv1alpha1.ReplicaSet) *keyring {
+	key := client.ObjectKeyFromObject(rs)
+	if last, found := k.all.Load(key); found && last.(*keyring).uid == rs.UID {
+		return last.(*keyring)
+	}
+	ring := &keyring{uid: rs.UID, store: mtls.NewStore(identity.Identity{Scope: specs.Scope(rs), Role: identity.Operator}, time.Now)}
+	k.all.Store(key, ring)
+	return ring
+}
+
+func (k *keyrings) forget(key types.NamespacedName) { k.all.Delete(key) }
+
+// reconcileCertificates maintains the CAs, the Secrets of the nodes, the operator and the viewer, and the clients'
+// trust bundle.
+func (r *Reconciler) reconcileCertificates(ctx context.Context, f *facts) error {
+	if r.AssumeCertificates {
+		return nil
+	}
+	secrets, err := listSecrets(ctx, r.Client, f.rs)
+	if err != nil {
+		return err
+	}
+	if err := r.deleteUnusedSecrets(ctx, f, secrets); err != nil || !f.tls.inUse {
+		return err
+	}
+	ring, now := r.keyrings.of(f.rs), f.problems.now
+	in := certificateInput{rs: f.rs, now: now, holders: holdersOf(f), secrets: secrets, remembered: ring.remembered}
+	if err := ring.supplied.refresh(ctx, r.Live, in, ring.report); err != nil {
+		return err
+	}
+	in.supplied = ring.supplied.byName
+	if inputs := in.fingerprint(ring.supplied.readAt); ring.report == nil || inputs != ring.inputs || !now.Before(ring.expires) {
+		ring.report = nil
+		report, final, err := r.settleCertificates(ctx, f, in)
+		if err != nil {
+			return err
+		}
+		ring.adopt(report, inputs, now)
+		if final {
+			ring.expires = nextCheck(f.rs, report, now)
+		}
+	}
+	f.tls.certificates, f.tls.store = ring.report, ring.store
+	f.ops.recheckAfter(nextCheck(f.rs, ring.report, now).Sub(now))
+	f.ops.events = append(f.ops.events, ring.report.warnings()...)
+	requestReports(f)
+	return r.publishBundle(ctx, f)
+}
+
+// settleCertificates writes what is due. final means that nothing was, so the report holds until its inputs change.
+func (r *Reconciler) settleCertificates(ctx context.Context, f *facts, in certificateInput) (_ *certificateReport, final bool, err error) {
+	plan := planCertificates(in)
+	if len(plan.writes) == 0 && !plan.blocked {
+		return plan.report, true, nil
+	}
+	// An optimistic lock protects only the Secret that is written, but each write depends on all of them.
+	if err := r.checkCurrent(ctx, f.rs); err != nil {
+		return nil, false, err
+	}
+	if in.secrets, err = r.readSecrets(ctx, f, in); err != nil {
+		return nil, false, err
+	}
+	if plan = planCertificates(in); len(plan.writes) == 0 {
+		return plan.report, !plan.blocked, nil
+	}
+	if err := r.writeSecrets(ctx, f, plan.writes, in.secrets); err != nil {
+		return nil, false, err
+	}
+	return planCertificates(in).report, false, nil
+}
+
+func (k *keyring) adopt(report *certificateReport, inputs [sha256.Size]byte, now time.Time) {
+	k.report, k.inputs, k.expires = report, inputs, now
+	if k.remembered == nil {
+		k.remembered = map[string]*pki.Authority{}
+	}
+	maps.Copy(k.remembered, report.authorities)
+	if report.operator != nil {
+		// The report already describes a certificate that the store rejects.
+		_, _ = k.store.Set(report.operator)
+	}
+}
+
+// fingerprint covers everything except the time.
+func (in certificateInput) fingerprint(suppliedAt time.Time) (sum [sha256.Size]byte) {
+	hash := sha256.New()
+	fmt.Fprintln(hash, in.rs.Generation, suppliedAt.UnixNano())
+	for _, name := range sortedIDs(in.secrets) {
+		fmt.Fprintln(hash, name, in.secrets[name].ResourceVersion)
+	}
+	for _, h := range in.holders {
+		fmt.Fprintf(hash, "%s %v %v %v %v %t %p\n", h.secret, h.request.Hosts, h.dialed, h.listenerHosts, h.served, h.observed, h.loaded)
+	}
+	return [sha256.Size]byte(hash.Sum(nil))
+}
+
+// nextCheck returns when the passing of time may next require an action.
+func nextCheck(rs *hwv1alpha1.ReplicaSet, report *certificateReport, now time.Time) time.Time {
+	next := now.Add(certificatePoll)
+	if len(report.problems) > 0 {
+		next = now.Add(problemPoll)
+	}
+	for _, ca := range []*hwv1alpha1.CertificateAuthority{specs.TLS(rs).ClusterCA, specs.TLS(rs).ClientsCA} {
+		schedule := scheduleOf(ca)
+		for _, at := range []time.Time{schedule.RotateAt, schedule.RevokeAt} {
+			if at = at.Add(time.Second); at.After(now) && at.Before(next) {
+				next = at
+			}
+		}
+	}
+	return next
+}
+
+// requestReports polls the nodes that have not confirmed their Secrets.
+func requestReports(f *facts) {
+	for _, id := range f.tls.certificates.lagging {
+		if f.certificateReports != nil {
+			f.certificateReports.RefreshCertificates(ident.NodeID(id))
+		}
+		f.ops.recheckAfter(activePoll)
+	}
+}
+
+func (r *Reconciler) publishBundle(ctx context.Context, f *facts) error {
+	if len(f.tls.certificates.bundle) == 0 {
+		return nil
+	}
+	wanted := specs.CAConfigMap(f.rs, f.tls.certificates.bundle)
+	_, err := ensure(ctx, r, f.rs, wanted, &corev1.ConfigMap{}, &f.problems, func(existing *corev1.ConfigMap) bool {
+		return change(&existing.Data, wanted.Data)
+	})
+	return err
+}
+
+// stampSecretVersion annotates a pod that mounts a Secret, and reports whether that changed it.
+func (f *facts) stampSecretVersion(id int32, pod *corev1.Pod) bool {
+	if f.tls.certificates == nil || specs.StageOf(pod) == hwv1alpha1.TLSOff {
+		return false
+	}
+	version := f.tls.certificates.versions[id]
+	if version == "" || pod.Annotations[annotationSecretVersion] == version {
+		return false
+	}
+	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, annotationSecretVersion, version)
+	return true
+}
+
+// awaitsCertificate reports a node whose pod cannot be created because it has no Secret to mount.
+func (f *facts) awaitsCertificate(id int32) bool {
+	c := f.tls.certificates
+	if c == nil || f.tls.stage == hwv1alpha1.TLSOff || c.versions[id] != "" {
+		return false
+	}
+	if len(c.problems) > 0 { // Otherwise the cause is a rejected write.
+		f.problems.add(hwv1alpha1.ReasonCertificateUnavailable, "pod %s waits for its certificate: %s", specs.PodName(f.rs, id), c.problems[0])
+	}
+	return true
+}
+
+// certificatesHoldRoll reports outdated pods whose replacements would lack a certificate.
+func (f *facts) certificatesHoldRoll() bool {
+	c := f.tls.certificates
+	if c == nil || f.tls.stage == hwv1alpha1.TLSOff || len(c.unfit) == 0 {
+		return false
+	}
+	f.problems.skip("no pod is restarted while Secrets %s lack valid certificates; see the %s condition", abridge(c.unfit, ", "), hwv1alpha1.ReplicaSetCertificatesValid)
+	return true
+}

@@ -1,0 +1,130 @@
+package replicaset
+
+import (
+	"crypto/x509"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/mtls"
+	"github.com/highwater-io/highwater/internal/pki"
+)
+
+// listenerFileNames are the files of one client listener in a broker's Secret. The node does not read the last two,
+// which keep the ca.crt of the listener's Secrets for the time in which those are missing or invalid.
+type listenerFileNames struct{ certificate, key, clientCAs, issuers, suppliedClientCAs string }
+
+func fileNamesOf(port int32) listenerFileNames {
+	name := specs.KafkaListenerName(port)
+	return listenerFileNames{
+		certificate: mtls.ListenerCertificateFile(name), key: mtls.ListenerKeyFile(name), clientCAs: mtls.ListenerClientCAFile(name),
+		issuers: strings.ToLower(name) + "-ca.crt", suppliedClientCAs: strings.ToLower(name) + "-client-ca.crt",
+	}
+}
+
+// listenerFiles are the files for the listeners of the spec. They are the same for all brokers.
+type listenerFiles struct {
+	listeners []hwv1alpha1.Listener
+	data      map[string][]byte
+	// required names the files without which a new pod would not serve the listeners as specified.
+	required []string
+}
+
+func (p *certificatePlan) listenerFiles(clientsCAs pki.Bundle) listenerFiles {
+	files := listenerFiles{listeners: specs.Listeners(p.rs), data: map[string][]byte{}}
+	for _, l := range files.listeners {
+		names := fileNamesOf(l.Port)
+		if l.Certificate != nil {
+			files.required = append(files.required, names.certificate)
+			if pair, issuers := p.listenerCertificate(l, names); pair != nil {
+				data := pair.Data()
+				files.data[names.certificate], files.data[names.key], files.data[names.issuers] = data[mtls.CertificateFile], data[mtls.KeyFile], issuers.PEM()
+			}
+		}
+		if slices.Contains(l.Authentication, hwv1alpha1.AuthenticationCertificate) {
+			var supplied pki.Bundle
+			if files.required = append(files.required, names.clientCAs); l.ClientCA != nil {
+				files.required, supplied = append(files.required, names.suppliedClientCAs), p.listenerClientCAs(l, names)
+			}
+			files.data[names.clientCAs], files.data[names.suppliedClientCAs] = pki.Union(clientsCAs, supplied).PEM(), supplied.PEM()
+		}
+	}
+	maps.DeleteFunc(files.data, func(_ string, content []byte) bool { return len(content) == 0 })
+	return files
+}
+
+// listenerCertificate returns the supplied certificate or, if that is unusable, the last one that the brokers were given.
+func (p *certificatePlan) listenerCertificate(l hwv1alpha1.Listener, names listenerFileNames) (pair *pki.KeyPair, issuers pki.Bundle) {
+	var hosts []string
+	for _, h := range p.holders {
+		hosts = append(hosts, h.listenerHosts[l.Port]...)
+		if files := p.files(h); pair == nil {
+			pair, _ = pki.ParseKeyPair(map[string][]byte{mtls.CertificateFile: files[names.certificate], mtls.KeyFile: files[names.key]})
+		}
+	}
+	slices.Sort(hosts)
+	if issuers = p.published(names.issuers); pair != nil {
+		p.report.list("listener/"+l.Name, pair.Certificate())
+		p.report.clientTrust = pki.Union(p.report.clientTrust, issuers)
+	}
+	p.validate(fmt.Sprintf("certificate of listener %s", l.Name), l.Certificate, func(data map[string][]byte) error {
+		supplied, cas, err := pki.ParseSuppliedServer(p.now, data)
+		if err != nil {
+			return err
+		}
+		missing, err := p.checkHosts(supplied, pair, slices.Compact(hosts))
+		if err != nil {
+			return err
+		}
+		if len(missing) > 0 {
+			p.report.notices = append(p.report.notices, fmt.Sprintf(
+				"Secret %s lacks the names %s, so clients that verify host names cannot use listener %s", l.Certificate.Name, abridge(missing, ", "), l.Name))
+		}
+		pair, issuers = supplied, cas
+		return nil
+	})
+	return pair, issuers
+}
+
+// listenerClientCAs returns the supplied CAs or, if those are unusable, the last ones that the brokers were given.
+func (p *certificatePlan) listenerClientCAs(l hwv1alpha1.Listener, names listenerFileNames) pki.Bundle {
+	cas := p.published(names.suppliedClientCAs)
+	if len(cas) > 0 {
+		p.report.list("listener/"+l.Name+"/client-ca", slices.MaxFunc(cas, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }))
+	}
+	p.validate(fmt.Sprintf("clientCA of listener %s", l.Name), l.ClientCA, func(data map[string][]byte) error {
+		supplied, err := pki.ParseSuppliedCAs(p.now, data)
+		if err == nil {
+			cas = supplied
+		}
+		return err
+	})
+	return cas
+}
+
+// complete reports whether a holder's Secret has the required files.
+func (f listenerFiles) complete(h holder, existing map[string][]byte) bool {
+	return h.listenerHosts == nil || !slices.ContainsFunc(f.required, func(name string) bool { return len(existing[name]) == 0 })
+}
+
+// addTo adds a broker's files to data. It keeps the existing ones of a listener that the pod serves in an earlier form.
+func (f listenerFiles) addTo(data map[string][]byte, h holder, existing map[string][]byte) {
+	if h.listenerHosts == nil {
+		return
+	}
+	for _, served := range h.served {
+		if slices.ContainsFunc(f.listeners, func(l hwv1alpha1.Listener) bool { return specs.Served(l).Equal(served) }) {
+			continue
+		}
+		names := fileNamesOf(served.Port)
+		for _, name := range []string{names.certificate, names.key, names.clientCAs} {
+			if content := existing[name]; len(content) > 0 {
+				data[name] = content
+			}
+		}
+	}
+	maps.Copy(data, f.data)
+}
