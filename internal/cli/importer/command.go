@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/util/validation"
@@ -24,33 +25,36 @@ type options struct {
 // Command returns the import command.
 func Command(s *session.Session) *cobra.Command {
 	var o options
+	var users bool
 	cmd := &cobra.Command{
 		Use:   "import [FILE|DIRECTORY|-]...",
-		Short: "Print Topic manifests for Strimzi KafkaTopics or the topics of a Kafka cluster",
-		Long: `Print Topic manifests for Strimzi KafkaTopics, or for the topics of a running Kafka cluster. The command changes nothing
-and needs no kubeconfig. It names whatever it cannot carry over on stderr.
+		Short: "Print Topic and User manifests for Strimzi objects or a running Kafka cluster",
+		Long: `Print Topic and User manifests for Strimzi KafkaTopics and KafkaUsers, or for the topics, ACLs, SCRAM users and quotas of a
+running Kafka cluster. The command changes nothing and needs no kubeconfig. It names whatever it cannot carry over on stderr.
 
-Exit codes: 0 everything was imported, 4 there are warnings, 1 the input could not be read or has no importable topic.`,
+Exit codes: 0 everything was imported, 4 there are warnings, 1 the input could not be read or has nothing to import.`,
 		Example: fmt.Sprintf(`  %[1]s import -r logs topics/ > topics.yaml
-  kubectl get kafkas,kafkatopics -o yaml | %[1]s import -r logs -
+  kubectl get kafkas,kafkatopics,kafkausers -o yaml | %[1]s import -r logs -
   %[1]s import -r logs --bootstrap-server kafka:9093 --command-config client.properties`, s.Program),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			o.files = append(o.files, args...)
+			o.files, o.target.skipUsers = append(o.files, args...), !users
 			return o.run(cmd.Context(), s)
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringArrayVarP(&o.files, "filename", "f", nil, "file or directory with KafkaTopics, or - for stdin; the same as an argument")
-	flags.StringVar(&o.bootstrapServer, "bootstrap-server", "", "comma-separated addresses of the Kafka cluster to read topics from")
+	flags.StringArrayVarP(&o.files, "filename", "f", nil, "file or directory with KafkaTopics and KafkaUsers, or - for stdin; the same as an argument")
+	flags.StringVar(&o.bootstrapServer, "bootstrap-server", "", "comma-separated addresses of the Kafka cluster to read from")
 	flags.StringVar(&o.commandConfig, "command-config", "", "Kafka client properties file with the TLS and SASL settings of that cluster")
-	flags.StringVarP(&o.target.replicaSet, "replicaset", "r", "", "ReplicaSet that hosts the Topics (default: each KafkaTopic's "+clusterLabel+" label)")
-	flags.StringVarP(&o.target.namespace, "namespace", "n", "", "namespace of the Topics (default: that of each KafkaTopic, or none)")
+	flags.StringVarP(&o.target.replicaSet, "replicaset", "r", "", "ReplicaSet that hosts the Topics and Users (default: each object's "+clusterLabel+" label)")
+	flags.StringVarP(&o.target.namespace, "namespace", "n", "", "namespace of the Topics and Users (default: that of each object, or none)")
 	flags.StringVar(&o.include, "include", "", "import only the topics whose whole name matches this regular expression")
 	flags.StringVar(&o.exclude, "exclude", "", "skip the topics whose whole name matches this regular expression")
 	flags.Int64Var(&o.target.defaultPartitions, "default-partitions", 0, "partitions of a KafkaTopic without spec.partitions, if the input has no Kafka resource")
 	flags.Int64Var(&o.target.defaultReplicationFactor, "default-replication-factor", 0, "replication factor of a KafkaTopic without spec.replicas, if the input has no Kafka resource")
 	flags.BoolVar(&o.target.keepBrokerDefaults, "keep-broker-defaults", false, "set the source brokers' defaults on each Topic where Highwater's differ")
 	flags.StringVar((*string)(&o.target.deletionPolicy), "deletion-policy", "", "deletionPolicy of the Topics: Retain, or Delete as in Strimzi (default: unset, which means Retain)")
+	flags.BoolVar(&users, "users", true, "import users with their ACLs and quotas; --users=false imports only topics")
+	flags.BoolVar(&o.target.generatePasswords, "generate-passwords", false, "let the operator generate new passwords, instead of referencing the existing ones")
 	o.format.AddFlag(cmd)
 	flags.Lookup("output").Usage = "output format: yaml or json (default: yaml)"
 	return s.Bind(cmd)
@@ -87,14 +91,21 @@ func (o *options) run(ctx context.Context, s *session.Session) error {
 		return err
 	}
 	var r report
-	sources, err := o.read(ctx, s, selection{include, exclude}, &r)
+	sources, accounts, err := o.read(ctx, s, selection{include, exclude}, &r)
 	if err != nil {
 		return err
 	}
-	topics := convert(sources, o.target, &r)
+	topics, users := convert(sources, o.target, &r), convertUsers(accounts, o.target, &r)
+	var converted []string
+	if len(topics) > 0 {
+		converted = append(converted, session.Count(len(topics), "topic"))
+	}
+	if len(users) > 0 {
+		converted = append(converted, session.Count(len(users), "user"))
+	}
 	failed := r.count(failure) > 0
-	if !failed && len(topics) > 0 {
-		if err := render(s.Out, o.format, topics); err != nil {
+	if !failed && len(converted) > 0 {
+		if err := render(s.Out, o.format, topics, users); err != nil {
 			return err
 		}
 	}
@@ -104,28 +115,35 @@ func (o *options) run(ctx context.Context, s *session.Session) error {
 	switch {
 	case failed:
 		return errors.New("nothing was imported, because some input could not be read")
-	case len(topics) == 0:
-		return errors.New("found no topic that can be imported")
+	case len(converted) == 0:
+		return errors.New("found no topic or user that can be imported")
 	}
-	fmt.Fprintf(s.ErrOut, "Converted %s with %s.\n", session.Count(len(topics), "topic"), session.Count(r.count(warning), "warning"))
+	fmt.Fprintf(s.ErrOut, "Converted %s with %s.\n", strings.Join(converted, " and "), session.Count(r.count(warning), "warning"))
 	if r.count(warning) > 0 {
 		return session.ErrProblem
 	}
 	return nil
 }
 
-func (o *options) read(ctx context.Context, s *session.Session, selected selection, r *report) ([]source, error) {
+func (o *options) read(ctx context.Context, s *session.Session, selected selection, r *report) (sources []source, accounts []account, err error) {
 	if !o.live() {
-		return fromStrimzi(readPaths(o.files, s.In, r), selected, r), nil
+		sources, accounts = fromStrimzi(readPaths(o.files, s.In, r), selected, o.target, r)
+		return sources, accounts, nil
 	}
 	ctx, cancel := s.WithTimeout(ctx)
 	defer cancel()
 	client, err := connect(ctx, o.bootstrapServer, o.commandConfig)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	defer client.Close()
-	return fromKafka(ctx, client, selected, r)
+	if sources, err = fromKafka(ctx, client, selected, r); err == nil && !o.target.skipUsers {
+		accounts = usersFromKafka(ctx, client, o.target, r)
+	}
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return nil, nil, ctx.Err()
+	}
+	return sources, accounts, err
 }
 
 // wholeName compiles a flag's regular expression so that it matches whole names, as in Kafka's tools. It returns nil

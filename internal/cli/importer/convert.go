@@ -26,13 +26,28 @@ const (
 	minRetentionSize     = 1 << 10
 )
 
-// target holds what the user specifies about the Topics. A zero field is unset.
+// target holds what the user specifies about the Topics and Users. A zero field is unset.
 type target struct {
 	replicaSet, namespace string
 	// defaultPartitions and defaultReplicationFactor apply where the source has no value.
 	defaultPartitions, defaultReplicationFactor int64
 	keepBrokerDefaults                          bool
 	deletionPolicy                              hwv1alpha1.DeletionPolicy
+	skipUsers, generatePasswords                bool
+}
+
+// locate returns where the copy of an object belongs.
+func (to target) locate(sourceCluster, sourceNamespace string) (replicaSet, namespace string, err error) {
+	replicaSet, namespace = cmp.Or(to.replicaSet, sourceCluster), cmp.Or(to.namespace, sourceNamespace)
+	switch {
+	case replicaSet == "":
+		err = fmt.Errorf("no %s label names the cluster; pass --replicaset", clusterLabel)
+	case !validReplicaSetName(replicaSet):
+		err = fmt.Errorf("%.100q is not a valid ReplicaSet name; pass --replicaset", replicaSet)
+	case namespace != "" && len(validation.IsDNS1123Label(namespace)) > 0:
+		err = fmt.Errorf("%.100q is not a valid namespace; pass --namespace", namespace)
+	}
+	return replicaSet, namespace, err
 }
 
 // imported is a Topic and its source.
@@ -56,18 +71,14 @@ func convert(sources []source, to target, r *report) []*hwv1alpha1.Topic {
 }
 
 func convertOne(s source, to target, r *report) (*hwv1alpha1.Topic, error) {
-	replicaSet, namespace := cmp.Or(to.replicaSet, s.cluster), cmp.Or(to.namespace, s.namespace)
+	replicaSet, namespace, err := to.locate(s.cluster, s.namespace)
 	partitions, replicationFactor := cmp.Or(s.partitions, to.defaultPartitions), cmp.Or(s.replicationFactor, to.defaultReplicationFactor)
 	if err := topicname.Check(s.topic); err != nil {
 		return nil, fmt.Errorf("invalid topic name: %w", err)
 	}
 	switch {
-	case replicaSet == "":
-		return nil, fmt.Errorf("no %s label names the cluster; pass --replicaset", clusterLabel)
-	case !validReplicaSetName(replicaSet):
-		return nil, fmt.Errorf("%.100q is not a valid ReplicaSet name; pass --replicaset", replicaSet)
-	case namespace != "" && len(validation.IsDNS1123Label(namespace)) > 0:
-		return nil, fmt.Errorf("%.100q is not a valid namespace; pass --namespace", namespace)
+	case err != nil:
+		return nil, err
 	case partitions == 0:
 		return nil, errors.New("spec.partitions is unset and the brokers' num.partitions is unknown; add the Kafka resource to the input or pass --default-partitions")
 	case replicationFactor == 0:

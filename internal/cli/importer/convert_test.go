@@ -52,15 +52,23 @@ func TestDerivedNamesAreValidAndDistinct(t *testing.T) {
 	}
 }
 
-// FuzzImport checks that any input gives only Topics with valid names and configs.
+// FuzzImport checks that any input gives only objects with valid names, and Topics with valid configs.
 func FuzzImport(f *testing.F) {
 	f.Add([]byte(plainTopic))
 	f.Add([]byte(jsonTopic))
+	f.Add([]byte(`{apiVersion: kafka.strimzi.io/v1, kind: KafkaUser, metadata: {name: a, labels: {strimzi.io/cluster: b}}, spec: {authentication: {type: tls},
+  authorization: {type: simple, acls: [{resource: {type: topic, name: c}, operations: [Read]}]}, quotas: {producerByteRate: 1}}}`))
 	f.Add([]byte("a: &a [*a]"))
 	f.Add([]byte("? [a]\n: {<<: 1}"))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		var r report
-		for _, topic := range convert(fromStrimzi(decode("fuzz", data, &r), selection{}, &r), target{}, &r) {
+		sources, accounts := fromStrimzi(decode("fuzz", data, &r), selection{}, target{}, &r)
+		for _, user := range convertUsers(accounts, target{}, &r) {
+			if problems := validation.IsDNS1123Subdomain(user.Name); len(problems) > 0 {
+				t.Errorf("name %q: %v", user.Name, problems)
+			}
+		}
+		for _, topic := range convert(sources, target{}, &r) {
 			if problems := validation.IsDNS1123Subdomain(topic.Name); len(problems) > 0 {
 				t.Errorf("name %q: %v", topic.Name, problems)
 			}

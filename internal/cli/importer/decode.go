@@ -43,6 +43,27 @@ func (o object) mapping(path ...string) map[string]any {
 	return m
 }
 
+// checkMappings returns an error if one of the dotted paths has a value that is not a mapping.
+func (o object) checkMappings(paths ...string) error {
+	for _, path := range paths {
+		if names := strings.Split(path, "."); o.get(names...) != nil && o.mapping(names...) == nil {
+			return fmt.Errorf("%s is not a mapping", path)
+		}
+	}
+	return nil
+}
+
+// checkStrings is checkMappings for strings.
+func (o object) checkStrings(paths ...string) error {
+	for _, path := range paths {
+		value := o.get(strings.Split(path, ".")...)
+		if _, isText := value.(string); value != nil && !isText {
+			return fmt.Errorf("%s is not a string; put it in quotes", path)
+		}
+	}
+	return nil
+}
+
 // String identifies the object in messages.
 func (o object) String() string {
 	if o.text("kind") == "" {

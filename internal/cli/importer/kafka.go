@@ -50,11 +50,7 @@ func fromKafka(ctx context.Context, client *kgo.Client, selected selection, r *r
 			sources = append(sources, s)
 		}
 	}
-	reportSecurity(ctx, client, r)
 	r.add(note, "cluster", "records and committed offsets are not copied; use MirrorMaker 2")
-	if errors.Is(ctx.Err(), context.Canceled) {
-		return nil, ctx.Err()
-	}
 	return sources, nil
 }
 

@@ -9,19 +9,22 @@ import (
 	"github.com/highwater-io/highwater/internal/cli/session"
 )
 
-// manifest is a Topic without a status.
+// manifest is a Topic or User without a status.
 type manifest struct {
 	metav1.TypeMeta `json:",inline"`
-	Metadata        metav1.ObjectMeta    `json:"metadata"`
-	Spec            hwv1alpha1.TopicSpec `json:"spec"`
+	Metadata        metav1.ObjectMeta `json:"metadata"`
+	Spec            any               `json:"spec"`
 }
 
 // render writes a JSON List, or else YAML documents. Each document starts with a separator, so that the outputs of
 // several runs can be concatenated.
-func render(w io.Writer, format session.Format, topics []*hwv1alpha1.Topic) error {
-	manifests := make([]manifest, len(topics))
-	for i, topic := range topics {
-		manifests[i] = manifest{topic.TypeMeta, topic.ObjectMeta, topic.Spec}
+func render(w io.Writer, format session.Format, topics []*hwv1alpha1.Topic, users []*hwv1alpha1.User) error {
+	var manifests []manifest
+	for _, topic := range topics {
+		manifests = append(manifests, manifest{topic.TypeMeta, topic.ObjectMeta, topic.Spec})
+	}
+	for _, user := range users {
+		manifests = append(manifests, manifest{user.TypeMeta, user.ObjectMeta, user.Spec})
 	}
 	if format == session.JSON {
 		return format.Print(w, map[string]any{"apiVersion": "v1", "kind": "List", "items": manifests}, nil)

@@ -17,36 +17,47 @@ const (
 	importLiveRemedy = "import it with --bootstrap-server"
 )
 
-// strimziVersions are the API versions of KafkaTopic. They have the same spec.
+// strimziVersions are the API versions of KafkaTopic and KafkaUser. Their specs are compatible.
 var strimziVersions = []string{"v1alpha1", "v1beta1", "v1beta2", "v1"}
 
-// fromStrimzi describes the KafkaTopics among objects, and reports every other object.
-func fromStrimzi(objects []object, selected selection, r *report) []source {
+// fromStrimzi describes the KafkaTopics and KafkaUsers among objects, and reports every other object.
+func fromStrimzi(objects []object, selected selection, to target, r *report) ([]source, []account) {
 	var topics []object
+	var accounts []account
 	var clusters strimziClusters
 	for _, o := range objects {
 		group, version, _ := strings.Cut(o.text("apiVersion"), "/")
 		switch kind := o.text("kind"); {
-		case kind == "KafkaTopic" && group == strimziGroup:
+		case kind == "KafkaUser" && to.skipUsers:
+			r.add(note, o.String(), "skipped because of --users=false")
+		case (kind == "KafkaTopic" || kind == "KafkaUser") && group == strimziGroup:
 			if !slices.Contains(strimziVersions, version) {
 				r.add(warning, o.String(), "unknown API version %q; read as v1", version)
 			}
-			topics = append(topics, o)
-		case strings.EqualFold(kind, "KafkaTopic"), kind == "" && group == strimziGroup:
-			r.add(warning, o.String(), "skipped: expected apiVersion %s/VERSION and kind KafkaTopic, found %q and %q", strimziGroup, o.text("apiVersion"), kind)
+			if kind == "KafkaTopic" {
+				topics = append(topics, o)
+			} else if a, err := readKafkaUser(o, to, r); err != nil {
+				r.add(warning, o.String(), "skipped: %v", err)
+			} else {
+				accounts = append(accounts, a)
+			}
+		case strings.EqualFold(kind, "KafkaTopic"), strings.EqualFold(kind, "KafkaUser"), kind == "" && group == strimziGroup:
+			r.add(warning, o.String(), "skipped: expected apiVersion %s/VERSION and kind KafkaTopic or KafkaUser, found %q and %q", strimziGroup, o.text("apiVersion"), kind)
 		case kind == "":
 			r.add(note, o.position, "ignored: not a Kubernetes object")
 		case kind == "Kafka" && group == strimziGroup:
 			clusters = append(clusters, o)
 			r.add(note, o.String(), "read only for its topic defaults; write a ReplicaSet to replace it")
-		case kind == "KafkaUser" && group == strimziGroup:
-			r.add(warning, o.String(), "not imported: Highwater has no users, ACLs or quotas")
+			if superUsers := o.get("spec", "kafka", "authorization", "superUsers"); superUsers != nil && !to.skipUsers {
+				names, _ := valueText(superUsers)
+				r.add(warning, o.String(), "add its super users (%.200s) to the ReplicaSet's spec.authorization.superUsers, each as User:NAME", names)
+			}
 		case kind != "KafkaNodePool" && group == strimziGroup:
 			r.add(warning, o.String(), "not imported: Highwater has no equivalent of the Strimzi kind %.100q", kind)
 		case kind == "Template" && o.get("objects") != nil:
 			r.add(warning, o.String(), "not imported: render the template first with oc process")
 		default:
-			r.add(note, o.String(), "ignored: not a KafkaTopic")
+			r.add(note, o.String(), "ignored: not a KafkaTopic or KafkaUser")
 		}
 	}
 	var sources []source
@@ -63,7 +74,7 @@ func fromStrimzi(objects []object, selected selection, r *report) []source {
 		clusters.applyDefaults(&s, r)
 		sources = append(sources, s)
 	}
-	return sources
+	return sources, accounts
 }
 
 func readKafkaTopic(o object, r *report) (source, error) {
@@ -96,22 +107,16 @@ func readKafkaTopic(o object, r *report) (source, error) {
 	}
 	reportUnknownFields(o, "", o.fields, r, "apiVersion", "kind", "metadata", "spec", "status")
 	reportUnknownFields(o, "spec.", o.mapping("spec"), r, "topicName", "partitions", "replicas", "config")
-	reportDivergence(o, r)
+	reportDivergence(o, "topic", r)
 	s.labels, s.annotations = portableMetadata(o, r)
 	return s, nil
 }
 
 // checkKafkaTopic rejects an object that is malformed or does not define its topic.
 func checkKafkaTopic(o object) error {
-	for _, path := range [][]string{{"metadata"}, {"metadata", "labels"}, {"metadata", "annotations"}, {"spec"}, {"spec", "config"}} {
-		if o.get(path...) != nil && o.mapping(path...) == nil {
-			return fmt.Errorf("%s is not a mapping", strings.Join(path, "."))
-		}
-	}
-	for _, path := range [][]string{{"metadata", "name"}, {"metadata", "namespace"}, {"spec", "topicName"}} {
-		if _, isText := o.get(path...).(string); o.get(path...) != nil && !isText {
-			return fmt.Errorf("%s is not a string; put it in quotes", strings.Join(path, "."))
-		}
+	mappings := o.checkMappings("metadata", "metadata.labels", "metadata.annotations", "spec", "spec.config")
+	if err := cmp.Or(mappings, o.checkStrings("metadata.name", "metadata.namespace", "spec.topicName")); err != nil {
+		return err
 	}
 	switch {
 	case o.text("metadata", "name") == "" && o.text("spec", "topicName") == "":
@@ -139,22 +144,22 @@ func count(value any) (int64, error) {
 func reportUnknownFields(o object, prefix string, fields map[string]any, r *report, known ...string) {
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
 		if !slices.Contains(known, name) {
-			r.add(warning, o.String(), "dropped %q, which is not a field of KafkaTopic; check its spelling and indentation", prefix+name)
+			r.add(warning, o.String(), "dropped %q, which is not a field of %s; check its spelling and indentation", prefix+name, o.text("kind"))
 		}
 	}
 }
 
-// reportDivergence warns if Strimzi has not applied the spec.
-func reportDivergence(o object, r *report) {
+// reportDivergence warns if Strimzi has not applied the spec to the topic or user.
+func reportDivergence(o object, what string, r *report) {
 	if fmt.Sprint(o.get("metadata", "annotations", pausedKey)) == "true" {
-		r.add(warning, o.String(), "reconciliation is paused, so the topic may differ from the spec; to get its actual settings, %s", importLiveRemedy)
+		r.add(warning, o.String(), "reconciliation is paused, so the %s may differ from the spec; to get its actual settings, %s", what, importLiveRemedy)
 	}
 	conditions, _ := o.get("status", "conditions").([]any)
 	for _, condition := range conditions {
 		c, _ := condition.(map[string]any)
 		if c["type"] == "Ready" && c["status"] == "False" || c["type"] == "NotReady" && c["status"] == "True" {
-			r.add(warning, o.String(), "not ready in Strimzi (%.200q), so the topic may differ from the spec; to get its actual settings, %s",
-				object{fields: c}.text("message"), importLiveRemedy)
+			r.add(warning, o.String(), "not ready in Strimzi (%.200q), so the %s may differ from the spec; to get its actual settings, %s",
+				object{fields: c}.text("message"), what, importLiveRemedy)
 		}
 	}
 }

@@ -16,10 +16,14 @@ var ownershipKeys = []string{
 	"kustomize.toolkit.fluxcd.io/name", "helm.toolkit.fluxcd.io/name",
 }
 
+func isOwnershipKey(key string) bool {
+	return slices.ContainsFunc(ownershipKeys, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
+}
+
 // argoTrackingLabel is an ordinary label in a manifest, but Argo CD 2 sets it on the live objects that it owns.
 const argoTrackingLabel = "app.kubernetes.io/instance"
 
-// portableMetadata returns the labels and annotations that belong on the Topic.
+// portableMetadata returns the labels and annotations that belong on the Topic or User.
 func portableMetadata(o object, r *report) (labels, annotations map[string]string) {
 	reportUnknownFields(o, "metadata.", o.mapping("metadata"), r, "name", "generateName", "namespace", "labels", "annotations",
 		"uid", "resourceVersion", "generation", "creationTimestamp", "managedFields", "finalizers", "ownerReferences", "selfLink")
@@ -31,11 +35,10 @@ func portableMetadata(o object, r *report) (labels, annotations map[string]strin
 		kept, all := map[string]string{}, o.mapping("metadata", field+"s")
 		for _, key := range slices.Sorted(maps.Keys(all)) {
 			value, isText := all[key].(string)
-			owned := slices.ContainsFunc(ownershipKeys, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
 			switch {
 			case key == clusterLabel && isText: // It becomes spec.replicaSetRef.
-			case owned || exported && key == argoTrackingLabel:
-				r.add(note, o.String(), "dropped the %s %s, which belongs to the tool that manages the KafkaTopic", field, key)
+			case isOwnershipKey(key) || exported && key == argoTrackingLabel:
+				r.add(note, o.String(), "dropped the %s %s, which belongs to the tool that manages the %s", field, key, o.text("kind"))
 			case !isText:
 				r.add(warning, o.String(), "dropped the %s %q, whose value is not a string; put it in quotes", field, key)
 			case len(validation.IsQualifiedName(key)) > 0 || !validValue(value):
