@@ -12,8 +12,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
-// aclOverheadBytes is the memory of an ACL and its share of the index, without its text, if its principal has no other.
-const aclOverheadBytes = 512
+// aclOverheadBytes is the memory of an ACL and its share of the indexes, without its text, if its principal has no other.
+const aclOverheadBytes = 640
 
 // maxACLComparisons bounds the filters of a DeleteAcls request times the ACLs, and so how long it occupies the controller.
 const maxACLComparisons = 50_000_000

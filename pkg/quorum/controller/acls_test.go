@@ -82,7 +82,7 @@ func TestOversizedACLRequestsChangeNothing(t *testing.T) {
 	h.createACLs(readACLs("User:a", 20)...)
 	h.createACLs(readACLs("User:b", 10)...)
 	result = h.createACLs(readACLs("User:c", 5)...)[0]
-	wantPolicyViolation(t, result.ErrorCode, result.ErrorMessage, "above the limit of 16372")
+	wantPolicyViolation(t, result.ErrorCode, result.ErrorMessage, "above the limit of 20340")
 	deleted := h.deleteACLs(aclFilter(nil, nil))[0]
 	if deleted.ErrorCode != kerr.InvalidRequest.Code || !strings.Contains(*deleted.ErrorMessage, "more than 20 ACLs") || deleted.MatchingACLs != nil {
 		t.Errorf("got %+v", deleted)

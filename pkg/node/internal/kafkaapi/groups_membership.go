@@ -17,6 +17,9 @@ func (b *Broker) joinGroup(req *wire.Request) {
 	body := req.Body.(*kmsg.JoinGroupRequest)
 	memberID := body.MemberID
 	reply := replyOr(req, func(code int16) *kmsg.JoinGroupResponse {
+		if code == kerr.GroupAuthorizationFailed.Code { // Kafka omits the member id here
+			return &kmsg.JoinGroupResponse{ErrorCode: code, Generation: -1}
+		}
 		return &kmsg.JoinGroupResponse{ErrorCode: code, Generation: -1, MemberID: memberID}
 	})
 	if code := b.withGroup(req, wire.OpRead, body.Group, func(s *group.Shard, now group.Time) { s.JoinGroup(now, groupClient(req), body, reply) }); code != nil {
