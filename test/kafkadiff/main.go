@@ -9,7 +9,10 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"syscall"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/test/kafkajars"
 )
@@ -22,10 +25,11 @@ const (
 )
 
 type options struct {
-	bin     string
-	seed    uint64
-	apis    apiSet
-	verbose bool
+	bin         string
+	seed        uint64
+	apis        apiSet
+	verbose     bool
+	securedOnly bool
 }
 
 func main() {
@@ -34,6 +38,7 @@ func main() {
 	flag.Uint64Var(&o.seed, "seed", 0, "seed of the generated requests; 0 picks one")
 	flag.Var(&o.apis, "api", "comma-separated APIs to compare, such as Fetch,JoinGroup (default all)")
 	flag.BoolVar(&o.verbose, "v", false, "also print the listed differences")
+	flag.BoolVar(&o.securedOnly, "secured", false, "compare only authentication and authorization")
 	flag.Parse()
 	if flag.NArg() > 0 {
 		fmt.Fprintf(os.Stderr, "kafka-diff: unexpected argument %q; select APIs with -api\n", flag.Arg(0))
@@ -77,14 +82,27 @@ func run(o options) int {
 }
 
 func diff(ctx context.Context, o options, listed []listing, dir string) error {
-	servers, err := startServers(ctx, o.bin, dir)
-	if err != nil {
-		return err
+	var runs []*scenarioRun
+	var servers pair
+	for _, secured := range []bool{false, true} {
+		selected := slices.DeleteFunc(scenarios(), func(s scenario) bool { return s.secured != secured || o.securedOnly && !secured })
+		if len(selected) == 0 {
+			continue
+		}
+		var err error
+		if servers, err = startServers(ctx, o.bin, filepath.Join(dir, fmt.Sprint("secured-", secured)), secured); err != nil {
+			return err
+		}
+		planned := plan(selected, servers.highwater.versions, o.apis)
+		err = execute(ctx, servers, planned, o.seed)
+		servers.stop()
+		if err != nil {
+			return err
+		}
+		runs = append(runs, planned...)
 	}
-	defer servers.stop()
-	runs := plan(scenarios(), servers.highwater.versions, o.apis)
-	if err := execute(ctx, servers, runs, o.seed); err != nil {
-		return err
+	if o.securedOnly && len(o.apis) == 0 {
+		o.apis = slices.DeleteFunc(servers.highwater.versions.keys(), func(key kmsg.Key) bool { return key == kmsg.ApiVersions })
 	}
 	if err := writeTranscripts(filepath.Join(dir, "transcripts.txt"), runs); err != nil {
 		return err

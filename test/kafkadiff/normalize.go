@@ -39,7 +39,7 @@ type normalizer struct {
 
 func newNormalizer(prefix string, start time.Time, s *server) *normalizer {
 	n := &normalizer{prefix: prefix, start: start, ports: map[string]string{}, aliases: map[string]string{}}
-	for address, alias := range map[string]string{s.client: "<client port>", s.controller: "<controller port>"} {
+	for address, alias := range map[string]string{s.client: "<client port>", s.sasl: "<SASL port>", s.controller: "<controller port>"} {
 		if _, port, err := net.SplitHostPort(address); err == nil {
 			n.ports[port] = alias
 		}
@@ -234,6 +234,8 @@ func (n *normalizer) blob(field string, b []byte) *value {
 	switch {
 	case b == nil:
 		return leaf("null")
+	case field == "SASLAuthBytes" && len(b) > 0:
+		return leaf("<token>")
 	case field == "RecordBatches":
 		return n.batches(b)
 	case field == "MemberAssignment" || field == "ProtocolMetadata":

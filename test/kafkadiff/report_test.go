@@ -97,3 +97,11 @@ func TestEveryClientAPIVersionHasAScenario(t *testing.T) {
 		}
 	}
 }
+
+func TestEveryClientAPIIsComparedUnderACLs(t *testing.T) {
+	for _, api := range wire.TableFor(wire.External).Without(kmsg.ApiVersions.Int16(), kmsg.SASLHandshake.Int16(), kmsg.SASLAuthenticate.Int16()) {
+		if key := kmsg.Key(api.Key); probes[key] == nil {
+			t.Errorf("%s has no entry in probes", apiName(key))
+		}
+	}
+}

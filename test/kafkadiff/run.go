@@ -22,6 +22,8 @@ type scenario struct {
 	since map[kmsg.Key]int16
 	// exclusive scenarios change cluster-wide state and run alone.
 	exclusive bool
+	// secured scenarios run on servers that enforce ACLs and have a second listener with SCRAM.
+	secured bool
 	// generic scenarios know nothing about the API. They do not count as its cases.
 	generic bool
 	play    func(*session)
@@ -123,5 +125,5 @@ func (e *executor) run(ctx context.Context, r *scenarioRun, index int) {
 
 func scenarios() []scenario {
 	return slices.Concat(framingScenarios, saslScenarios, produceScenarios, fetchScenarios, offsetScenarios, metadataScenarios, topicScenarios,
-		configScenarios, quotaScenarios, scramScenarios, clusterScenarios, classicScenarios, commitScenarios, consumerScenarios, aclScenarios)
+		configScenarios, quotaScenarios, scramScenarios, clusterScenarios, classicScenarios, commitScenarios, consumerScenarios, aclScenarios, authenticationScenarios, authorizationScenarios)
 }

@@ -21,6 +21,7 @@ const nodeID = 1
 type server struct {
 	name               string
 	client, controller string // host:port
+	sasl               string // of a secured server
 	log                string
 	process            *procs.Process
 	versions           versionTable
@@ -29,7 +30,7 @@ type server struct {
 // pair is the 2 servers. They share the cluster id, node id, directory id and host.
 type pair struct{ kafka, highwater *server }
 
-func startServers(ctx context.Context, bin, dir string) (p pair, err error) {
+func startServers(ctx context.Context, bin, dir string, secured bool) (p pair, err error) {
 	defer func() {
 		if err != nil {
 			p.stop()
@@ -39,10 +40,10 @@ func startServers(ctx context.Context, bin, dir string) (p pair, err error) {
 	if err != nil {
 		return p, err
 	}
-	if p.highwater, err = startHighwater(cluster); err != nil {
+	if p.highwater, err = startHighwater(cluster, secured); err != nil {
 		return p, err
 	}
-	if p.kafka, err = startKafka(ctx, cluster.Addresses, dir); err != nil {
+	if p.kafka, err = startKafka(ctx, cluster.Addresses, dir, secured); err != nil {
 		return p, err
 	}
 	if err := p.highwater.waitReady(ctx); err != nil {
@@ -60,15 +61,28 @@ func (p pair) stop() {
 	}
 }
 
-func startHighwater(cluster *nodes.Cluster) (*server, error) {
+func startHighwater(cluster *nodes.Cluster, secured bool) (s *server, err error) {
 	if err := cluster.Configure("defaults: {autoCreateTopics: true}\n"); err != nil {
 		return nil, err
+	}
+	n := cluster.Voters[0]
+	s = &server{name: "Highwater", client: n.External, controller: n.Controller, log: n.Log()}
+	if secured {
+		if s.sasl, err = cluster.Free(); err != nil {
+			return nil, err
+		}
+		cluster.Secure()
+		n.Flags = []string{
+			"--authorization=enforce", "--super-user=User:ANONYMOUS",
+			fmt.Sprintf("--client-listener=name=EXTERNAL,address=%s,advertised=%[1]s", s.client),
+			fmt.Sprintf("--client-listener=name=SASL,address=%s,advertised=%[1]s,mechanism=%s", s.sasl, scramMechanism),
+		}
 	}
 	if err := cluster.StartVoters(); err != nil {
 		return nil, err
 	}
-	n := cluster.Voters[0]
-	return &server{name: "Highwater", client: n.External, controller: n.Controller, log: n.Log(), process: n.Process}, nil
+	s.process = n.Process
+	return s, nil
 }
 
 // kafkaProperties keeps Kafka's defaults, except where a single node needs another value.
@@ -87,7 +101,16 @@ share.coordinator.state.topic.replication.factor=1
 share.coordinator.state.topic.min.isr=1
 `
 
-func startKafka(ctx context.Context, addresses *nodes.Addresses, dir string) (s *server, err error) {
+// securedKafkaProperties follow kafkaProperties, and replace those of the same name.
+const securedKafkaProperties = `listeners=EXTERNAL://%s,CONTROLLER://%s,SASL://%s
+listener.security.protocol.map=CONTROLLER:PLAINTEXT,EXTERNAL:PLAINTEXT,SASL:SASL_PLAINTEXT
+sasl.enabled.mechanisms=SCRAM-SHA-256
+listener.name.sasl.scram-sha-256.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;
+authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
+super.users=User:ANONYMOUS
+`
+
+func startKafka(ctx context.Context, addresses *nodes.Addresses, dir string, secured bool) (s *server, err error) {
 	s = &server{name: "Kafka", log: filepath.Join(dir, "kafka.log")}
 	if s.client, err = addresses.Free(); err != nil {
 		return nil, err
@@ -96,7 +119,14 @@ func startKafka(ctx context.Context, addresses *nodes.Addresses, dir string) (s 
 		return nil, err
 	}
 	properties := filepath.Join(dir, "server.properties")
-	if err := os.WriteFile(properties, fmt.Appendf(nil, kafkaProperties, nodeID, s.controller, s.client, filepath.Join(dir, "kafka")), 0o644); err != nil {
+	text := fmt.Appendf(nil, kafkaProperties, nodeID, s.controller, s.client, filepath.Join(dir, "kafka"))
+	if secured {
+		if s.sasl, err = addresses.Free(); err != nil {
+			return nil, err
+		}
+		text = fmt.Appendf(text, securedKafkaProperties, s.client, s.controller, s.sasl)
+	}
+	if err := os.WriteFile(properties, text, 0o644); err != nil {
 		return nil, err
 	}
 	format := exec.CommandContext(ctx, "hack/kafka/run.sh", "kafka.tools.StorageTool", "format", "-t", nodes.ClusterID.String(), "-c", properties,

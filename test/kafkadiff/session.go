@@ -42,6 +42,7 @@ type session struct {
 	unsettled bool
 
 	conn     conn
+	users    []*user
 	calls    []*call
 	inFlight sync.WaitGroup
 }
@@ -74,7 +75,12 @@ func (s *session) play(scenario func(*session)) (t transcript) {
 	s.ctx, cancel = context.WithCancel(s.ctx)
 	defer cancel()
 	s.conn.address = s.server.client
-	defer s.conn.close()
+	defer func() {
+		s.conn.close()
+		for _, u := range s.users {
+			u.conn.close()
+		}
+	}()
 	defer func() {
 		switch r := recover().(type) {
 		case nil:
