@@ -57,7 +57,7 @@ func (c *conn) authenticateInLobby() error {
 		if c.authenticated() {
 			c.reportAuthentication(nil)
 		}
-	case c.readCtx.Err() != nil: // the server is stopping, or the connection was closed for another reason
+	case c.readCtx.Err() != nil || c.isClosed(): // the server is stopping, or the connection was closed for another reason
 		c.close(ClosedShutdown, nil)
 	case errors.Is(err, admission.ErrOverloaded):
 		c.close(ClosedOverloaded, err)
@@ -87,6 +87,12 @@ func (c *conn) authenticate(ctx context.Context) error {
 		return c.beginSession(session)
 	}
 	return nil
+}
+
+func (c *conn) isClosed() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.closed
 }
 
 func (c *conn) authenticated() bool { return c.sasl != nil || c.principal != Anonymous }
