@@ -150,7 +150,11 @@ crash-log-mutants: ## Check that crash-log catches deliberate bugs, such as a mi
 
 .PHONY: fuzz-log
 fuzz-log: ## Fuzz the file decoders and log recovery; FUZZTIME=30s each.
-	hack/fuzz-log.sh
+	hack/fuzz.sh $@ ./pkg/batch ./pkg/log ./pkg/metadata ./pkg/node/exec
+
+.PHONY: fuzz-sasl
+fuzz-sasl: ## Fuzz the request decoders, the SASL exchange and its mechanisms; FUZZTIME=30s each.
+	hack/fuzz.sh $@ ./pkg/wire ./pkg/node/internal/authn
 
 .PHONY: kafka-data
 kafka-data: build ## Start Apache Kafka and Highwater on each other's data directories (needs Java and Maven).
