@@ -4,6 +4,9 @@ package v1alpha1
 // create Users from becoming a permission to read every Secret in the namespace.
 const PasswordSourceLabel = "replication.highwater.dev/password-source"
 
+// UserTypeLabel is on the Secret of a User. Its value is the authentication type.
+const UserTypeLabel = "replication.highwater.dev/user-type"
+
 // DefaultTokenPath is the default of a User's spec.secret.tokenPath.
 const DefaultTokenPath = "/var/run/secrets/highwater/token"
 

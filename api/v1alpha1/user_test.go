@@ -34,6 +34,7 @@ func init() {
 		{rule: "an external subject", spec: externalUser + "username: 'CN=a,O=Example Inc'"},
 		{rule: "no line break", spec: externalUser + `username: "a\nb"`, wantError: "spec.username"},
 		{rule: "a common name is short", name: strings.Repeat("a", 65), spec: certificateUser, wantError: "at most 64"},
+		{rule: "a SCRAM name is short", spec: passwordUser + "username: " + strings.Repeat("a", 256), wantError: "at most 255"},
 		{rule: "a long object name", name: strings.Repeat("a", 65), spec: certificateUser + "username: a"},
 		{rule: "a ServiceAccount has no username", spec: accountUser + "username: a", wantError: "remove username"},
 		{rule: "a ServiceAccount is named", spec: partition + "authentication: {type: ServiceAccount}", wantError: "set serviceAccountRef"},

@@ -25,6 +25,7 @@ const (
 // +kubebuilder:validation:XValidation:rule="has(self.username) == has(oldSelf.username) && (!has(self.username) || self.username == oldSelf.username)",message="username is immutable: create another User, move the clients to it and delete this one"
 // +kubebuilder:validation:XValidation:rule="!has(self.username) || self.authentication.type != 'ServiceAccount'",fieldPath=".username",message="the ServiceAccount determines the principal: remove username"
 // +kubebuilder:validation:XValidation:rule="!has(self.username) || self.authentication.type == 'External' || self.username.matches('^[a-zA-Z0-9_][a-zA-Z0-9_.@/-]*$')",fieldPath=".username",message="username must consist of letters, digits and _ . @ / -, and start with a letter, a digit or _; for the subject of a certificate from another CA, use the authentication type External"
+// +kubebuilder:validation:XValidation:rule="!has(self.username) || self.authentication.type != 'Password' || size(self.username) <= 255",fieldPath=".username",message="a SCRAM user name has at most 255 characters"
 // +kubebuilder:validation:XValidation:rule="!has(self.secret) || self.authentication.type != 'External'",fieldPath=".secret",message="a User of type External has no Secret: remove secret"
 // +kubebuilder:validation:XValidation:rule="!has(self.secret) || !has(self.secret.tokenPath) || self.authentication.type == 'ServiceAccount'",fieldPath=".secret.tokenPath",message="tokenPath requires the authentication type ServiceAccount"
 type UserSpec struct {

@@ -313,20 +313,23 @@ func TestSamplesAreTaken(t *testing.T) {
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no samples: %v", err)
 	}
-	files = append(files, filepath.Join(testenv.Root(), "config", "samples", "topics", "payments.yaml"))
+	nested, _ := filepath.Glob(filepath.Join(testenv.Root(), "config", "samples", "*", "*.yaml"))
+	files = append(files, nested...)
 	strict := client.WithFieldValidation(api, metav1.FieldValidationStrict)
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
 		}
-		sample := &unstructured.Unstructured{}
-		if err := yaml.Unmarshal(text, &sample.Object); err != nil {
-			t.Fatal(err)
-		}
-		sample.SetNamespace("default")
-		if err := strict.Create(t.Context(), sample, client.DryRunAll); err != nil {
-			t.Errorf("%s: %v", filepath.Base(file), err)
+		for document := range strings.SplitSeq(string(text), "\n---\n") {
+			sample := &unstructured.Unstructured{}
+			if err := yaml.Unmarshal([]byte(document), &sample.Object); err != nil {
+				t.Fatal(err)
+			}
+			sample.SetNamespace("default")
+			if err := strict.Create(t.Context(), sample, client.DryRunAll); err != nil {
+				t.Errorf("%s: %v", filepath.Base(file), err)
+			}
 		}
 	}
 }

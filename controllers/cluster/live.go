@@ -253,7 +253,7 @@ func (f *following) step(s observer.Step) {
 
 // changeOf tells which topics a step concerns. Most steps concern nothing: they are the quorum's sign of life.
 func changeOf(replicaSet types.NamespacedName, s observer.Step) (Change, bool) {
-	change := Change{ReplicaSet: replicaSet, Everything: len(s.Delta.ChangedBrokers()) > 0}
+	change := Change{ReplicaSet: replicaSet, Principals: s.Delta.ChangedPrincipals(), Everything: len(s.Delta.ChangedBrokers()) > 0}
 	for _, id := range s.Delta.ChangedTopics() {
 		if topic, found := s.New.TopicByID(id); found {
 			change.Topics = append(change.Topics, topic.Name)

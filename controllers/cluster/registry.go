@@ -151,8 +151,9 @@ func (s *subscriber) add(change Change) {
 	merged.ReplicaSet = change.ReplicaSet
 	merged.Everything = merged.Everything || change.Everything
 	if merged.Everything {
-		merged.Topics = nil
+		merged.Topics, merged.Principals = nil, nil
 	} else {
+		merged.Principals = append(merged.Principals, change.Principals...)
 		merged.Topics = slices.Compact(slices.Sorted(slices.Values(slices.Concat(merged.Topics, change.Topics))))
 	}
 	s.pending[change.ReplicaSet] = merged

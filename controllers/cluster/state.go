@@ -99,6 +99,8 @@ type Change struct {
 	ReplicaSet types.NamespacedName
 	// Topics are the names of the topics that changed.
 	Topics []string
+	// Principals are those whose ACLs, credentials or quotas changed. The list may contain repetitions.
+	Principals []string
 	// Everything says that any Partition of the ReplicaSet may be concerned: a node was fenced, the quorum was lost
 	// or found, the metadata was read anew.
 	Everything bool

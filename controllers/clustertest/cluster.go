@@ -305,11 +305,11 @@ func (c *Cluster) Commit(records ...metadata.Record) {
 	everything := len(delta.ChangedBrokers()) > 0
 	c.mu.Unlock()
 	if delta.Changed() {
-		c.tell(topics, everything)
+		c.tell(topics, everything, delta.ChangedPrincipals()...)
 	}
 }
 
-func (c *Cluster) tell(topics []string, everything bool) {
+func (c *Cluster) tell(topics []string, everything bool, principals ...string) {
 	c.mu.Lock()
 	c.notifications++
 	notify := map[*connection]cluster.Target{}
@@ -318,7 +318,7 @@ func (c *Cluster) tell(topics []string, everything bool) {
 	}
 	c.mu.Unlock()
 	for k, target := range notify {
-		k.notify(cluster.Change{ReplicaSet: target.ReplicaSet, Topics: topics, Everything: everything})
+		k.notify(cluster.Change{ReplicaSet: target.ReplicaSet, Topics: topics, Principals: principals, Everything: everything})
 	}
 }
 

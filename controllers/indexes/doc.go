@@ -1,2 +1,2 @@
-// Package indexes defines the cache index for listing Partitions by ReplicaSet.
+// Package indexes lists Partitions, Topics and Users by what they reference, with cache indexes where that matters.
 package indexes

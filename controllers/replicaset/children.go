@@ -13,7 +13,6 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 // ensureServices makes both Services and puts right what somebody changed.
@@ -48,12 +47,15 @@ func changePorts(existing, wanted *corev1.Service) bool {
 }
 
 // ensureConfigMap makes the nodes' configuration, and says whether it is there.
-func (r *Reconciler) ensureConfigMap(ctx context.Context, rs *hwv1alpha1.ReplicaSet, clusterID ident.UUID, voters []specs.Identity, p *problems) (bool, error) {
-	wanted, err := specs.ConfigMap(rs, clusterID, voters)
+func (r *Reconciler) ensureConfigMap(ctx context.Context, f *facts, voters []specs.Identity) (bool, error) {
+	wanted, err := specs.ConfigMap(f.rs, f.clusterID, voters)
 	if err != nil {
 		return false, err
 	}
-	return ensure(ctx, r, rs, wanted, &corev1.ConfigMap{}, p, func(existing *corev1.ConfigMap) bool {
+	addKeys := r.serviceAccountKeys(ctx, f)
+	addKeys(wanted, &corev1.ConfigMap{})
+	return ensure(ctx, r, f.rs, wanted, &corev1.ConfigMap{}, &f.problems, func(existing *corev1.ConfigMap) bool {
+		addKeys(wanted, existing)
 		return change(&existing.Data, wanted.Data)
 	})
 }

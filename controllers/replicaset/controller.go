@@ -28,6 +28,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/controllers/tokenkeys"
 )
 
 // Reconciler keeps the nodes of each ReplicaSet in being and its status true.
@@ -41,6 +42,8 @@ type Reconciler struct {
 	Statuses *report.Statuses
 	// Clusters are the connections to the clusters.
 	Clusters *cluster.Registry
+	// TokenKeys provides the keys of ServiceAccount tokens. If it is nil, the brokers keep those that they have.
+	TokenKeys *tokenkeys.Source
 	// DefaultImage is what nodes run when the spec names no image.
 	DefaultImage string
 	// PlatformAssignsIDs omits the user and group IDs from pods, for OpenShift.

@@ -83,7 +83,7 @@ func (r *Reconciler) configure(ctx context.Context, f *facts) (configured bool, 
 		return r.hasConfigMap(ctx, f.rs)
 	}
 	rejected := len(f.problems.rejected)
-	configured, err = r.ensureConfigMap(ctx, f.rs, f.clusterID, voters, &f.problems)
+	configured, err = r.ensureConfigMap(ctx, f, voters)
 	f.configCurrent = configured && len(f.problems.rejected) == rejected
 	return configured, err
 }

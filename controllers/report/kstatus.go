@@ -19,6 +19,7 @@ var stallingReasons = []string{
 	hwv1alpha1.ReasonTooManyPartitions,
 	hwv1alpha1.ReasonTopicDeletedElsewhere,
 	hwv1alpha1.ReasonNameTaken,
+	hwv1alpha1.ReasonCredentialExists,
 	hwv1alpha1.ReasonResourceRejected,
 	hwv1alpha1.ReasonVolumeIdentityMismatch,
 	hwv1alpha1.ReasonVolumeLost,
@@ -54,6 +55,21 @@ func (c *Conditions) SummarizeAccepted(clusterSettled bool) {
 	case reassigning.Status != metav1.ConditionFalse:
 		reassigning.Reason = reassigning.Type // Its own reason alternates while a replica flaps.
 		c.summarize(nil, &reassigning)
+	default:
+		c.summarize(nil, nil)
+	}
+}
+
+// SummarizeUser derives Reconciling and Stalled of a User from Accepted and Ready.
+func (c *Conditions) SummarizeUser() {
+	accepted, ready := c.Get(hwv1alpha1.UserAccepted), c.Get(hwv1alpha1.UserReady)
+	switch {
+	case slices.Contains(stallingReasons, accepted.Reason), accepted.Reason == hwv1alpha1.ReasonRefused:
+		c.summarize(&accepted, nil)
+	case accepted.Status != metav1.ConditionTrue:
+		c.summarize(nil, &accepted)
+	case ready.Status != metav1.ConditionTrue:
+		c.summarize(nil, &ready)
 	default:
 		c.summarize(nil, nil)
 	}

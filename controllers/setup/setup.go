@@ -14,7 +14,9 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/controllers/tokenkeys"
 	"github.com/highwater-io/highwater/controllers/topic"
+	"github.com/highwater-io/highwater/controllers/user"
 )
 
 // The operator releases its finalizers when its own or a watched namespace is deleted.
@@ -58,10 +60,14 @@ func Controllers(ctx context.Context, mgr ctrl.Manager, open cluster.Opener, o O
 		return fmt.Errorf("add the cluster connections: %w", err)
 	}
 	events := report.NewEvents(mgr.GetClient())
+	tokenKeys, err := tokenkeys.New(mgr.GetConfig())
+	if err != nil {
+		return err
+	}
 	sets := &replicaset.Reconciler{
 		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Clusters: clusters, DefaultImage: o.NodeImage, Pace: o.Pace,
 		PlatformAssignsIDs: o.PlatformAssignsIDs, MinReady: o.MinReady, Operator: o.Operator,
-		Events: events, Statuses: report.NewStatuses(hwv1alpha1.KindReplicaSet, mgr.GetClient()),
+		Events: events, Statuses: report.NewStatuses(hwv1alpha1.KindReplicaSet, mgr.GetClient()), TokenKeys: tokenKeys,
 	}
 	if err := sets.SetUp(mgr, clusters.Subscribe(ctx)); err != nil {
 		return err
@@ -71,6 +77,10 @@ func Controllers(ctx context.Context, mgr ctrl.Manager, open cluster.Opener, o O
 		Events: events, Statuses: report.NewStatuses(hwv1alpha1.KindPartition, mgr.GetClient()),
 	}
 	if err := partitions.SetUp(mgr, clusters.Subscribe(ctx)); err != nil {
+		return err
+	}
+	startUsers := func() error { return user.New(mgr, clusters, events).SetUp(ctx, mgr, clusters.Subscribe(ctx)) }
+	if err := whenServed(mgr, hwv1alpha1.KindUser, startUsers); err != nil {
 		return err
 	}
 	topics := &topic.Reconciler{

@@ -193,6 +193,7 @@ func flags(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity) []string {
 	if node.Role.HoldsData() {
 		listener("internal", PortInternal)
 		args = append(args, listenerFlags(rs, node)...)
+		args = append(args, serviceAccountFlags(rs, node)...)
 	}
 	return args
 }

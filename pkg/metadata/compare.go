@@ -33,6 +33,9 @@ func Compare(base, next *Image) *Delta {
 	})
 	differing(base.features, next.features, d.features, func(a, b int16) bool { return a == b })
 	d.otherChanges = !sameRecords(base.quotaRecords(), next.quotaRecords()) || !sameRecords(base.securityRecords(), next.securityRecords())
+	if d.otherChanges {
+		d.changeAllPrincipals()
+	}
 	return d
 }
 

@@ -21,6 +21,7 @@ type Delta struct {
 	controllers  map[ident.NodeID]struct{}
 	configs      map[ConfigResource]struct{}
 	features     map[string]struct{}
+	principals   []string // with repetitions
 	otherChanges bool
 	elections    []Election
 
@@ -121,16 +122,18 @@ func (d *Delta) Replay(record Record) error {
 	case *ClientQuotaRecord:
 		d.setQuota(r)
 	case *AccessControlEntryRecord:
+		d.indexByPrincipal(r.ID, r)
 		d.setACL(r)
 	case *RemoveAccessControlEntryRecord:
+		d.indexByPrincipal(r.ID, nil)
 		if !d.removeACL(r.ID) {
 			return misfit("remove ACL %s: there is none", r.ID)
 		}
 	case *UserScramCredentialRecord:
-		d.otherChanges = true
+		d.changePrincipal(userPrefix + r.Name)
 		d.next.scram = d.next.scram.set(scramKey{r.Mechanism, r.Name}, r)
 	case *RemoveUserScramCredentialRecord:
-		d.otherChanges = true
+		d.changePrincipal(userPrefix + r.Name)
 		d.next.scram = d.next.scram.delete(scramKey{r.Mechanism, r.Name})
 	case *DelegationTokenRecord:
 		d.otherChanges = true
@@ -172,7 +175,7 @@ func (d *Delta) setFeature(r *FeatureLevelRecord) error {
 }
 
 func (d *Delta) setQuota(r *ClientQuotaRecord) {
-	d.otherChanges = true
+	d.changeQuotaEntity(r.Entity)
 	entity, key := quotaKey(r.Entity)
 	q, ok := d.next.quotas.get(key)
 	if !ok {

@@ -25,6 +25,8 @@ type Image struct {
 	scram       sorted[scramKey, *UserScramCredentialRecord]
 	tokens      sorted[string, *DelegationTokenRecord]
 
+	principalACLs sorted[principalKey, *AccessControlEntryRecord]
+
 	nextProducerID int64
 }
 
@@ -42,6 +44,7 @@ var empty = &Image{
 	aclIndex:       newACLIndex(),
 	scram:          newSorted[scramKey, *UserScramCredentialRecord](scramKey.compare),
 	tokens:         ordered[string, *DelegationTokenRecord](),
+	principalACLs:  newSorted[principalKey, *AccessControlEntryRecord](principalKey.compare),
 	nextProducerID: -1,
 }
 

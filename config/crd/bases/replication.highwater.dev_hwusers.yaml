@@ -399,6 +399,10 @@ spec:
                 from another CA, use the authentication type External
               rule: '!has(self.username) || self.authentication.type == ''External''
                 || self.username.matches(''^[a-zA-Z0-9_][a-zA-Z0-9_.@/-]*$'')'
+            - fieldPath: .username
+              message: a SCRAM user name has at most 255 characters
+              rule: '!has(self.username) || self.authentication.type != ''Password''
+                || size(self.username) <= 255'
             - fieldPath: .secret
               message: 'a User of type External has no Secret: remove secret'
               rule: '!has(self.secret) || self.authentication.type != ''External'''

@@ -93,6 +93,7 @@ rules:
   - replication.highwater.dev
   resources:
   - hwreplicasets
+  - hwusers
   - topics
   verbs:
   - get
@@ -103,6 +104,7 @@ rules:
   - replication.highwater.dev
   resources:
   - hwreplicasets/finalizers
+  - hwusers/finalizers
   - topics/finalizers
   verbs:
   - update
@@ -110,6 +112,7 @@ rules:
   - replication.highwater.dev
   resources:
   - hwreplicasets/status
+  - hwusers/status
   - partitions/status
   - topics/status
   verbs:

@@ -18,7 +18,10 @@ import (
 )
 
 // CRDs are kubectl's names for the Highwater CRDs.
-var CRDs = []string{"crd/hwreplicasets.replication.highwater.dev", "crd/partitions.replication.highwater.dev", "crd/topics.replication.highwater.dev"}
+var CRDs = []string{
+	"crd/hwreplicasets.replication.highwater.dev", "crd/hwusers.replication.highwater.dev",
+	"crd/partitions.replication.highwater.dev", "crd/topics.replication.highwater.dev",
+}
 
 // keptInstallation is set once this run has installed Highwater with -keep.
 var keptInstallation bool

@@ -1,0 +1,164 @@
+package user
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/acl"
+	"github.com/highwater-io/highwater/internal/clientquota"
+	"github.com/highwater-io/highwater/internal/login"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+// rule is an ACL of a known principal, without its ID.
+type rule struct {
+	resourceType, patternType, operation, permission int8
+	name, host                                       string
+}
+
+func ruleOf(e *acl.Entry) rule {
+	return rule{e.ResourceType, e.PatternType, e.Operation, e.PermissionType, e.ResourceName, e.Host}
+}
+
+func (r rule) entry(principal string) acl.Entry {
+	return acl.Entry{
+		ResourceType: r.resourceType, PatternType: r.patternType, Operation: r.operation, PermissionType: r.permission,
+		ResourceName: r.name, Host: r.host, Principal: principal,
+	}
+}
+
+// rules are the ACLs of a principal, grouped by the effect of adding one.
+type rules struct {
+	grants, allows, denies []rule
+}
+
+func (rs *rules) add(e *acl.Entry) {
+	_, isGrant := login.GrantOf(e)
+	switch {
+	case isGrant:
+		rs.grants = append(rs.grants, ruleOf(e))
+	case e.PermissionType == int8(kmsg.ACLPermissionTypeDeny):
+		rs.denies = append(rs.denies, ruleOf(e))
+	default:
+		rs.allows = append(rs.allows, ruleOf(e))
+	}
+}
+
+// without returns the rules of a that are not in b, each once.
+func without(a, b []rule) (rest []rule) {
+	seen := make(map[rule]bool, len(b))
+	for _, r := range b {
+		seen[r] = true
+	}
+	for _, r := range a {
+		if !seen[r] {
+			seen[r], rest = true, append(rest, r)
+		}
+	}
+	return rest
+}
+
+// stored is what the metadata holds for a principal.
+type stored struct {
+	rules
+	// holders are the Users that the grants name. There are 2 only while one replaces the other.
+	holders     []holder
+	quotas      map[string]float64
+	credentials map[int8]*metadata.UserScramCredentialRecord
+}
+
+// nameOf returns the name under which Kafka stores a principal's SCRAM credentials and quotas.
+func nameOf(principal string) string { return strings.TrimPrefix(principal, "User:") }
+
+func readStored(image *metadata.Image, principal string) stored {
+	s := stored{quotas: map[string]float64{}, credentials: map[int8]*metadata.UserScramCredentialRecord{}}
+	for e := range image.ACLsOfPrincipal(principal) {
+		s.add(e)
+		if grant, ok := login.GrantOf(e); ok {
+			if h, ours := parseHolder(grant); ours {
+				s.holders = append(s.holders, h)
+			}
+		}
+	}
+	name := nameOf(principal)
+	for _, quota := range image.QuotasOf([]metadata.QuotaEntity{{EntityType: clientquota.User, EntityName: &name}}) {
+		s.quotas[quota.Key] = quota.Value
+	}
+	for _, mechanism := range mechanisms {
+		if credential, ok := image.ScramCredential(mechanism, name); ok {
+			s.credentials[mechanism] = credential
+		}
+	}
+	return s
+}
+
+func (s stored) heldBy(u *hwv1alpha1.User) bool { return slices.Contains(s.holders, holderOf(u)) }
+
+// managesCredentials reports whether a User controls, or controlled, the principal's SCRAM credentials.
+func (s stored) managesCredentials() bool {
+	return slices.ContainsFunc(s.holders, func(h holder) bool { return h.kind != hwv1alpha1.UserExternal })
+}
+
+var (
+	resourceTypes = map[hwv1alpha1.ACLResourceType]kmsg.ACLResourceType{
+		hwv1alpha1.ResourceTopic:           kmsg.ACLResourceTypeTopic,
+		hwv1alpha1.ResourceGroup:           kmsg.ACLResourceTypeGroup,
+		hwv1alpha1.ResourceCluster:         kmsg.ACLResourceTypeCluster,
+		hwv1alpha1.ResourceTransactionalID: kmsg.ACLResourceTypeTransactionalId,
+	}
+	operations = map[hwv1alpha1.ACLOperation]kmsg.ACLOperation{
+		hwv1alpha1.OperationAll:             kmsg.ACLOperationAll,
+		hwv1alpha1.OperationRead:            kmsg.ACLOperationRead,
+		hwv1alpha1.OperationWrite:           kmsg.ACLOperationWrite,
+		hwv1alpha1.OperationCreate:          kmsg.ACLOperationCreate,
+		hwv1alpha1.OperationDelete:          kmsg.ACLOperationDelete,
+		hwv1alpha1.OperationAlter:           kmsg.ACLOperationAlter,
+		hwv1alpha1.OperationDescribe:        kmsg.ACLOperationDescribe,
+		hwv1alpha1.OperationClusterAction:   kmsg.ACLOperationClusterAction,
+		hwv1alpha1.OperationDescribeConfigs: kmsg.ACLOperationDescribeConfigs,
+		hwv1alpha1.OperationAlterConfigs:    kmsg.ACLOperationAlterConfigs,
+		hwv1alpha1.OperationIdempotentWrite: kmsg.ACLOperationIdempotentWrite,
+	}
+)
+
+// wantedRules returns the User's grant and the ACLs of its spec.
+func wantedRules(u *hwv1alpha1.User) (wanted rules) {
+	wanted.add(new(login.Grant{Credential: holderOf(u).credential()}.ACL()))
+	for _, r := range u.Spec.ACLs {
+		e := acl.Entry{
+			ResourceType: int8(resourceTypes[r.Resource.Type]), ResourceName: r.Resource.Name, Host: cmp.Or(r.Host, metadata.ACLWildcard),
+			PatternType: int8(kmsg.ACLResourcePatternTypeLiteral), PermissionType: int8(kmsg.ACLPermissionTypeAllow),
+		}
+		if r.Resource.Type == hwv1alpha1.ResourceCluster {
+			e.ResourceName = acl.ClusterName
+		}
+		if r.Resource.PatternType == hwv1alpha1.PatternPrefixed {
+			e.PatternType = int8(kmsg.ACLResourcePatternTypePrefixed)
+		}
+		if r.Permission == hwv1alpha1.PermissionDeny {
+			e.PermissionType = int8(kmsg.ACLPermissionTypeDeny)
+		}
+		for _, operation := range r.Operations {
+			e.Operation = int8(operations[operation])
+			wanted.add(&e)
+		}
+	}
+	return wanted
+}
+
+func wantedQuotas(u *hwv1alpha1.User) map[string]float64 {
+	wanted := map[string]float64{}
+	if q := u.Spec.Quotas; q != nil {
+		if q.ProducerByteRate != nil {
+			wanted[clientquota.ProducerByteRate] = float64(q.ProducerByteRate.Value())
+		}
+		if q.ConsumerByteRate != nil {
+			wanted[clientquota.ConsumerByteRate] = float64(q.ConsumerByteRate.Value())
+		}
+	}
+	return wanted
+}

@@ -1,0 +1,70 @@
+package user
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/wait"
+
+	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/internal/acl"
+)
+
+// awaitTimeout bounds the wait for metadata that the controller has already committed.
+const awaitTimeout = 10 * time.Second
+
+var errNotObserved = errors.New("the metadata does not show the change yet")
+
+// converge sends the steps that planner returns, and waits until it returns none for the current metadata. Without the
+// wait, the next reconciliation could replace a credential again and close the connections that already use it.
+func (o *observed) converge(ctx context.Context, password string, planner func(stored) plan) (sent plan, err error) {
+	if sent = planner(o.stored); len(sent) == 0 {
+		return nil, nil
+	}
+	admin, ok := cluster.AccessOf(o.connection)
+	if !ok {
+		return nil, errors.New("the connection to the cluster cannot change ACLs")
+	}
+	for _, s := range sent {
+		if err := send(ctx, admin, o.principal, password, s); err != nil {
+			return nil, err
+		}
+	}
+	err = wait.PollUntilContextTimeout(ctx, 2*time.Millisecond, awaitTimeout, true, func(context.Context) (bool, error) {
+		before := o.state.Image
+		if o.readMetadata(); !o.reachable() {
+			return false, errNotObserved
+		}
+		return o.state.Image != before && len(planner(o.stored)) == 0, nil
+	})
+	if err != nil {
+		return sent, errNotObserved
+	}
+	return sent, nil
+}
+
+func send(ctx context.Context, admin cluster.Access, principal, password string, s step) error {
+	entries := func(rules []rule) (all []acl.Entry) {
+		for _, r := range rules {
+			all = append(all, r.entry(principal))
+		}
+		return all
+	}
+	switch name := nameOf(principal); {
+	case len(s.create) > 0:
+		return admin.CreateACLs(ctx, entries(s.create))
+	case len(s.remove) > 0:
+		return admin.DeleteACLs(ctx, entries(s.remove))
+	case s.setCredential != 0:
+		credential, err := newCredential(name, password, s.setCredential)
+		if err != nil {
+			return err
+		}
+		return admin.SetScramCredential(ctx, credential)
+	case s.removeCredential != 0:
+		return admin.DeleteScramCredential(ctx, name, s.removeCredential)
+	default:
+		return admin.AlterUserQuotas(ctx, name, s.setQuotas, s.removeQuotas)
+	}
+}

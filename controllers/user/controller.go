@@ -1,0 +1,184 @@
+package user
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/cache"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/report"
+)
+
+// finalizer keeps a deleted User until its access has ended.
+const finalizer = "replication.highwater.dev/user"
+
+// Delays before the next reconciliation, unless a watch triggers it earlier.
+const (
+	afterRace      = 50 * time.Millisecond
+	afterFailure   = 2 * time.Second
+	afterRejection = 10 * time.Second
+)
+
+// Request identifies a principal of a ReplicaSet.
+type Request struct {
+	ReplicaSet types.NamespacedName
+	Principal  string
+}
+
+func requestFor(u *hwv1alpha1.User) Request {
+	return Request{types.NamespacedName{Namespace: u.Namespace, Name: u.Spec.ReplicaSetRef.Name}, u.Principal()}
+}
+
+// Reconciler reconciles Users. Create it with New.
+type Reconciler struct {
+	// client reads from the cache, and live from the API server.
+	client   client.Client
+	live     client.Reader
+	events   *report.Events
+	statuses *report.Statuses
+	clusters *cluster.Registry
+
+	sources     *passwordSources
+	derivations derivations
+	restores    restores
+	// listenerCAs holds the ca.crt of the listeners' own certificates, by Secret.
+	listenerCAs *cache.Expiring
+	// started returns the time of the first reconciliation.
+	started func() time.Time
+}
+
+// New returns a Reconciler that reads and writes through mgr.
+func New(mgr ctrl.Manager, clusters *cluster.Registry, events *report.Events) *Reconciler {
+	return &Reconciler{
+		client: mgr.GetClient(), live: mgr.GetAPIReader(), clusters: clusters,
+		events: events, statuses: report.NewStatuses(hwv1alpha1.KindUser, mgr.GetClient()),
+		derivations: newDerivations(), listenerCAs: cache.NewExpiring(), started: sync.OnceValue(time.Now),
+	}
+}
+
+// +kubebuilder:rbac:groups=replication.highwater.dev,resources=hwusers,verbs=get;list;watch;patch
+// +kubebuilder:rbac:groups=replication.highwater.dev,resources=hwusers/status,verbs=patch
+// +kubebuilder:rbac:groups=replication.highwater.dev,resources=hwusers/finalizers,verbs=update
+// +kubebuilder:rbac:groups="",resources=secrets,verbs=get;list;watch;create;update;delete
+
+// Reconcile reconciles one principal and the Users that have it.
+func (r *Reconciler) Reconcile(ctx context.Context, request Request) (ctrl.Result, error) {
+	r.started()
+	o, err := r.observe(ctx, request)
+	if err == nil {
+		err = r.reconcile(ctx, o)
+	}
+	switch {
+	case apierrors.IsConflict(err), apierrors.IsAlreadyExists(err):
+		return ctrl.Result{RequeueAfter: afterRace}, nil
+	case err != nil:
+		return ctrl.Result{}, err
+	}
+	return ctrl.Result{RequeueAfter: o.again}, nil
+}
+
+func (r *Reconciler) reconcile(ctx context.Context, o *observed) error {
+	for _, u := range o.deleted {
+		if done, err := r.finalize(ctx, o, u); err != nil || !done {
+			return err
+		}
+	}
+	if slices.ContainsFunc(o.users, func(u *hwv1alpha1.User) bool { return r.statuses.Behind(u) }) {
+		o.recheckAfter(afterRace)
+		return nil
+	}
+	var errs []error
+	for i, u := range o.users {
+		var result outcome
+		var err error
+		switch {
+		case o.set == nil:
+			result = unchanged(u, reject(hwv1alpha1.ReasonReplicaSetNotFound, "ReplicaSet %s does not exist in this namespace or is being deleted", u.Spec.ReplicaSetRef.Name))
+		case i > 0:
+			result.rejected = reject(hwv1alpha1.ReasonAlreadyClaimed, "User %s manages the principal %s; delete one of the two", o.users[0].Name, o.principal)
+		default:
+			result, err = r.manage(ctx, o, u)
+		}
+		if err == nil {
+			err = r.writeStatus(ctx, u, result)
+		}
+		errs = append(errs, err)
+	}
+	return cmp.Or(r.removeOrphan(ctx, o), errors.Join(errs...))
+}
+
+// manage writes the Secret of the User that manages the principal, and then makes the cluster match it.
+func (r *Reconciler) manage(ctx context.Context, o *observed, u *hwv1alpha1.User) (result outcome, err error) {
+	if !controllerutil.ContainsFinalizer(u, finalizer) {
+		if err := r.editFinalizers(ctx, u, controllerutil.AddFinalizer); err != nil {
+			return result, err
+		}
+	}
+	// Only the metadata can confirm a new User's claim, but an existing Secret is kept current without it.
+	if u.SecretName() != "" && (o.reachable() || u.Status.SecretName != "") {
+		if result, err = r.reconcileSecret(ctx, o, u); err != nil {
+			return result, err
+		}
+	}
+	if !o.reachable() {
+		result.unreachable = true
+		return result, nil
+	}
+	// A problem with the credentials must not keep a permission from being withdrawn. It does keep a User from taking
+	// over the principal, whose present credentials would gain the User's permissions.
+	before := o.stored
+	if result.rejected.reason != "" && !before.heldBy(u) {
+		return result, nil
+	}
+	verify := r.derivations.verifier(result.password)
+	sent, err := o.converge(ctx, result.password, func(have stored) plan { return planApply(have, u, verify) })
+	result.events = append(result.events, accessEvents(o, u, before, sent)...)
+	var refused *cluster.RefusedError
+	switch {
+	case errors.As(err, &refused):
+		result.rejected = reject(hwv1alpha1.ReasonRefused, "%v", refused)
+		o.recheckAfter(afterRejection)
+	case err != nil:
+		log.FromContext(ctx).Info("failed to apply a User; retrying", "user", u.Name, "error", err.Error())
+		result.pending = "the cluster has not confirmed the change; if this lasts, check the operator's log and that the nodes' image supports Users"
+		o.recheckAfter(afterFailure)
+	}
+	return result, nil
+}
+
+func (r *Reconciler) writeStatus(ctx context.Context, u *hwv1alpha1.User, result outcome) error {
+	u.Status.Conditions = report.OwnConditions(hwv1alpha1.KindUser, u.Status.Conditions)
+	next := status(u, result, metav1.NewTime(time.Now().Truncate(time.Second)))
+	if err := r.events.Write(ctx, hwv1alpha1.KindUser, u, append(result.events, statusEvents(u, &next)...)...); err != nil {
+		return err
+	}
+	if equality.Semantic.DeepEqual(u.Status, next) {
+		return nil
+	}
+	return r.statuses.Apply(ctx, u, &next)
+}
+
+// editFinalizers updates u in place.
+func (r *Reconciler) editFinalizers(ctx context.Context, u *hwv1alpha1.User, edit func(client.Object, string) bool) error {
+	before := u.DeepCopy()
+	edit(u, finalizer)
+	err := r.client.Patch(ctx, u, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}))
+	if apierrors.IsNotFound(err) {
+		return apierrors.NewConflict(hwv1alpha1.GroupVersion.WithResource("hwusers").GroupResource(), u.Name, err)
+	}
+	return err
+}

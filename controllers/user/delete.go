@@ -1,0 +1,84 @@
+package user
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/report"
+)
+
+// deletePatience bounds how long an unavailable cluster delays the removal of the finalizer. Operator downtime does not
+// count towards it.
+const deletePatience = 30 * time.Second
+
+// finalize ends the access of a deleted User, and reports whether the finalizer is gone. If the cluster is unavailable,
+// it leaves the revocation to removeOrphan. The garbage collector deletes the Secret.
+func (r *Reconciler) finalize(ctx context.Context, o *observed, u *hwv1alpha1.User) (done bool, err error) {
+	if !controllerutil.ContainsFinalizer(u, finalizer) {
+		return true, nil
+	}
+	revoked := o.reachable()
+	var events []report.Event
+	if revoked && o.stored.heldBy(u) {
+		events, revoked = o.revoke(ctx, u.Name)
+	}
+	if !revoked && o.set != nil {
+		waited := min(time.Since(u.DeletionTimestamp.Time), time.Since(r.started()))
+		if !o.set.Spec.Hibernate && waited < deletePatience {
+			o.recheckAfter(afterFailure)
+			return false, nil
+		}
+		events = []report.Event{{
+			Reason: hwv1alpha1.EventRevocationDeferred, Warning: true,
+			Message: fmt.Sprintf("ReplicaSet %s is unavailable; the operator ends the access of %s when it is back", o.set.Name, o.principal),
+		}}
+	}
+	if err := r.events.Write(ctx, hwv1alpha1.KindUser, u, events...); err != nil {
+		return false, err
+	}
+	return true, r.editFinalizers(ctx, u, controllerutil.RemoveFinalizer)
+}
+
+// removeOrphan ends the access of a principal whose grant names only Users that no longer exist. The cache can lack a
+// User, so the API server has to confirm that.
+func (r *Reconciler) removeOrphan(ctx context.Context, o *observed) error {
+	if !o.reachable() || len(o.stored.holders) == 0 || slices.ContainsFunc(o.users, o.stored.heldBy) {
+		return nil
+	}
+	for _, h := range o.stored.holders {
+		if delay := r.restores.delay(time.Now(), o.set, h); delay > 0 {
+			log.FromContext(ctx).Info("keeping the access of a missing User, which may still be restored", "user", h.name, "for", delay.Round(time.Second).String())
+			o.recheckAfter(delay)
+			return nil
+		}
+		u := &hwv1alpha1.User{}
+		if err := r.live.Get(ctx, client.ObjectKey{Namespace: o.set.Namespace, Name: h.name}, u); client.IgnoreNotFound(err) != nil {
+			return fmt.Errorf("read User %s: %w", h.name, err)
+		}
+		if u.UID == h.uid && u.DeletionTimestamp.IsZero() && requestFor(u) == (Request{client.ObjectKeyFromObject(o.set), o.principal}) {
+			return nil // The watch delivers it.
+		}
+	}
+	events, _ := o.revoke(ctx, o.stored.holders[0].name)
+	return r.events.Write(ctx, hwv1alpha1.KindReplicaSet, o.set, events...)
+}
+
+// revoke removes everything that the metadata holds for the principal of the named User. It schedules a retry if it fails.
+func (o *observed) revoke(ctx context.Context, name string) (events []report.Event, ok bool) {
+	sent, err := o.converge(ctx, "", planRevoke)
+	if err != nil {
+		log.FromContext(ctx).Info("failed to end the access of a deleted User; retrying", "user", name, "error", err.Error())
+		o.recheckAfter(afterFailure)
+		return nil, false
+	}
+	return []report.Event{{
+		Reason: hwv1alpha1.EventAccessRevoked, Key: o.eventKey(), Message: fmt.Sprintf("ended the access of the deleted User %s (%s): %s", name, o.principal, sent),
+	}}, true
+}

@@ -1,0 +1,11 @@
+// Package user reconciles Users: it writes their Secrets, and keeps the credentials, ACLs and quotas of their principals
+// in the cluster's metadata.
+//
+// The unit of work is a principal of a ReplicaSet, not a User object. Users with the same principal are therefore never
+// reconciled concurrently, and a principal whose User is gone still gets a reconciliation that ends its access. The
+// login grant (grant.go) records in the cluster which User manages a principal.
+//
+// A reconciliation selects the managing User (observe.go), resolves its credentials (credentials.go), writes the Secret
+// (secret.go, clientconfig.go), plans the admin requests (plan.go), sends them (act.go) and writes the status
+// (status.go). delete.go handles deleted Users.
+package user

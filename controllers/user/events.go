@@ -1,0 +1,40 @@
+package user
+
+import (
+	"fmt"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/report"
+)
+
+// accessEvents reports the steps that were sent for a principal whose state was before.
+func accessEvents(o *observed, u *hwv1alpha1.User, before stored, sent plan) []report.Event {
+	if len(sent) == 0 {
+		return nil
+	}
+	event := report.Event{Reason: hwv1alpha1.EventAccessChanged, Key: o.eventKey(), Message: fmt.Sprintf("%s: %s", o.principal, sent)}
+	existed := len(before.allows)+len(before.denies)+len(before.quotas) > 0 ||
+		len(before.credentials) > 0 && u.Spec.Authentication.Type != hwv1alpha1.UserExternal
+	if existed && !before.heldBy(u) {
+		event.Reason, event.Warning = hwv1alpha1.EventPrincipalAdopted, true
+		event.Message = fmt.Sprintf("%s already existed and now follows this User: %s", o.principal, sent)
+	}
+	return []report.Event{event}
+}
+
+// statusEvents reports a new rejection.
+func statusEvents(u *hwv1alpha1.User, next *hwv1alpha1.UserStatus) []report.Event {
+	before := meta.FindStatusCondition(u.Status.Conditions, hwv1alpha1.UserAccepted)
+	accepted := meta.FindStatusCondition(next.Conditions, hwv1alpha1.UserAccepted)
+	if accepted.Status != metav1.ConditionFalse || accepted.Reason == hwv1alpha1.ReasonReplicaSetNotFound ||
+		before != nil && before.Reason == accepted.Reason && before.ObservedGeneration == u.Generation {
+		return nil
+	}
+	return []report.Event{{
+		Reason: hwv1alpha1.EventSpecNotApplied, Warning: true,
+		Key: fmt.Sprint(u.Generation, accepted.Reason, accepted.LastTransitionTime.Unix()), Message: accepted.Reason + ": " + accepted.Message,
+	}}
+}

@@ -1,0 +1,39 @@
+package user
+
+import (
+	"strings"
+
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/login"
+)
+
+// holder identifies a User in the credential ID of its login grant. The UID keeps a recreated User from admitting the
+// certificates of its predecessor. The type and the name let the operator clean up after a User that no longer exists.
+type holder struct {
+	kind hwv1alpha1.UserAuthenticationType
+	name string
+	uid  types.UID
+}
+
+// credentialPrefix tells the operator's grants from similar ACLs. No part of a credential ID contains an underscore.
+const credentialPrefix = "hwuser_"
+
+func holderOf(u *hwv1alpha1.User) holder {
+	return holder{kind: u.Spec.Authentication.Type, name: u.Name, uid: u.UID}
+}
+
+func (h holder) credential() string {
+	return credentialPrefix + string(h.kind) + "_" + h.name + "_" + string(h.uid)
+}
+
+func parseHolder(grant login.Grant) (holder, bool) {
+	rest, ours := strings.CutPrefix(grant.Credential, credentialPrefix)
+	parts := strings.Split(rest, "_")
+	if !ours || len(parts) != 3 || len(validation.IsDNS1123Subdomain(parts[1])) > 0 {
+		return holder{}, false
+	}
+	return holder{kind: hwv1alpha1.UserAuthenticationType(parts[0]), name: parts[1], uid: types.UID(parts[2])}, true
+}

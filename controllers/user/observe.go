@@ -1,0 +1,97 @@
+package user
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/indexes"
+)
+
+// observed is what one reconciliation knows about a principal.
+type observed struct {
+	principal string
+	now       time.Time
+	// users starts with the User that manages the principal. deleted are the Users that are being deleted.
+	users, deleted []*hwv1alpha1.User
+	// set is nil if the ReplicaSet is absent or being deleted, and connection also while the operator has not opened one.
+	set        *hwv1alpha1.ReplicaSet
+	connection cluster.Connection
+	state      cluster.State
+	stored     stored
+	// again is the delay before the next reconciliation, or 0 to wait for a change.
+	again time.Duration
+}
+
+func (r *Reconciler) observe(ctx context.Context, request Request) (*observed, error) {
+	users, err := indexes.UsersOfPrincipal(ctx, r.client, request.ReplicaSet, request.Principal)
+	if err != nil {
+		return nil, err
+	}
+	o := &observed{principal: request.Principal, now: time.Now()}
+	set := &hwv1alpha1.ReplicaSet{}
+	switch err := r.client.Get(ctx, request.ReplicaSet, set, client.UnsafeDisableDeepCopy); {
+	case client.IgnoreNotFound(err) != nil:
+		return nil, fmt.Errorf("read ReplicaSet %s: %w", request.ReplicaSet, err)
+	case err == nil && set.DeletionTimestamp.IsZero():
+		o.set = set
+		if connection, _, found := r.clusters.Lookup(request.ReplicaSet, set.UID); found {
+			o.connection = connection
+			o.readMetadata()
+		}
+	}
+	for i := range users {
+		if u := &users[i]; u.DeletionTimestamp.IsZero() {
+			o.users = append(o.users, u)
+		} else {
+			o.deleted = append(o.deleted, u)
+		}
+	}
+	slices.SortFunc(o.users, o.precedence)
+	if o.state.Image != nil {
+		r.restores.observe(o.now, set, o.state.Image, users)
+	}
+	return o, nil
+}
+
+func (o *observed) readMetadata() {
+	if o.state = o.connection.State(); o.state.Image != nil {
+		o.stored = readStored(o.state.Image, o.principal)
+	}
+}
+
+func (o *observed) reachable() bool {
+	return o.state.Image != nil && o.state.Reach == cluster.Following
+}
+
+// precedence orders Users by age. Timestamps have a resolution of 1 s, so a User that already manages the principal goes
+// first in any case.
+func (o *observed) precedence(a, b *hwv1alpha1.User) int {
+	rank := func(u *hwv1alpha1.User) int {
+		if o.stored.heldBy(u) || o.state.Image == nil && meta.IsStatusConditionTrue(u.Status.Conditions, hwv1alpha1.UserAccepted) {
+			return 0
+		}
+		return 1
+	}
+	return cmp.Or(rank(a)-rank(b), a.CreationTimestamp.Compare(b.CreationTimestamp.Time), strings.Compare(a.Name, b.Name))
+}
+
+func (o *observed) recheckAfter(delay time.Duration) {
+	if delay = max(delay, afterRace); o.again == 0 || delay < o.again {
+		o.again = delay
+	}
+}
+
+// eventKey tells the events about one change of the metadata from those about another.
+func (o *observed) eventKey() string {
+	offset, epoch := o.state.Image.Position()
+	return fmt.Sprintf("%s/%d/%d", o.principal, epoch, offset)
+}

@@ -1,0 +1,129 @@
+package user
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+// step is one admin call. The steps of a plan are sent in order, and the first failure ends the plan.
+type step struct {
+	create, remove []rule
+	setQuotas      map[string]float64
+	removeQuotas   []string
+	// setCredential and removeCredential are SCRAM mechanisms.
+	setCredential, removeCredential int8
+}
+
+type plan []step
+
+func (p *plan) create(rules ...[]rule) {
+	if all := slices.Concat(rules...); len(all) > 0 {
+		*p = append(*p, step{create: all})
+	}
+}
+
+func (p *plan) remove(rules ...[]rule) {
+	if all := slices.Concat(rules...); len(all) > 0 {
+		*p = append(*p, step{remove: all})
+	}
+}
+
+func (p *plan) alterQuotas(have, want map[string]float64) {
+	s := step{setQuotas: maps.Clone(want)}
+	maps.DeleteFunc(s.setQuotas, func(key string, value float64) bool { return have[key] == value })
+	for _, key := range slices.Sorted(maps.Keys(have)) {
+		if _, wanted := want[key]; !wanted {
+			s.removeQuotas = append(s.removeQuotas, key)
+		}
+	}
+	if len(s.setQuotas)+len(s.removeQuotas) > 0 {
+		*p = append(*p, s)
+	}
+}
+
+func (p *plan) removeCredentials(have stored) {
+	for _, mechanism := range slices.Sorted(maps.Keys(have.credentials)) {
+		*p = append(*p, step{removeCredential: mechanism})
+	}
+}
+
+// verifier reports whether a stored credential was derived from the User's password.
+type verifier func(*metadata.UserScramCredentialRecord) bool
+
+// planApply returns the steps that make the cluster match u. verify is nil if the password is unknown, which leaves the
+// stored one in force.
+//
+// After every step, a request is allowed only if the old or the new ACLs allow it, and is allowed if both do. A replaced
+// credential never gains a permission. The grant is part of the first step, so that the operator finds everything that it
+// has written even if the User disappears.
+func planApply(have stored, u *hwv1alpha1.User, verify verifier) (p plan) {
+	want := wantedRules(u)
+	p.create(without(want.denies, have.denies), without(want.grants, have.grants))
+	p.alterQuotas(have.quotas, wantedQuotas(u))
+	switch kind := u.Spec.Authentication.Type; {
+	case kind == hwv1alpha1.UserPassword:
+		for _, mechanism := range mechanisms {
+			if credential := have.credentials[mechanism]; verify != nil && (credential == nil || !verify(credential)) {
+				p = append(p, step{setCredential: mechanism})
+			}
+		}
+	case kind != hwv1alpha1.UserExternal || have.managesCredentials():
+		// A SCRAM user with the name of a subject or a ServiceAccount would share its principal.
+		p.removeCredentials(have)
+	}
+	p.remove(without(have.grants, want.grants))
+	p.create(without(want.allows, have.allows))
+	p.remove(without(have.allows, want.allows))
+	p.remove(without(have.denies, want.denies))
+	return p
+}
+
+// planRevoke returns the steps that end a principal's access. The grant stays until the last step, so that an interrupted
+// revocation is resumed. The denials follow it, because they restrict what ACLs for User:* allow.
+func planRevoke(have stored) (p plan) {
+	if have.managesCredentials() {
+		p.removeCredentials(have)
+	}
+	p.remove(have.allows)
+	p.alterQuotas(have.quotas, nil)
+	p.remove(have.grants, have.denies)
+	return p
+}
+
+// String summarizes the plan for an event.
+func (p plan) String() string {
+	var total step
+	var parts []string
+	for _, s := range p {
+		total.create, total.remove = append(total.create, s.create...), append(total.remove, s.remove...)
+		switch {
+		case s.setCredential != 0:
+			parts = append(parts, "set the password")
+		case s.removeCredential != 0:
+			parts = append(parts, "removed the password")
+		case len(s.setQuotas)+len(s.removeQuotas) > 0:
+			parts = append(parts, "changed the quotas")
+		}
+	}
+	for _, change := range []struct {
+		verb  string
+		rules []rule
+	}{{"added", total.create}, {"removed", total.remove}} {
+		var grouped rules
+		for _, r := range change.rules {
+			grouped.add(new(r.entry("")))
+		}
+		if len(grouped.grants) > 0 {
+			parts = append(parts, change.verb+" a login grant")
+		}
+		if n := len(grouped.allows) + len(grouped.denies); n > 0 {
+			parts = append(parts, fmt.Sprintf("%s ACLs (%d)", change.verb, n))
+		}
+	}
+	return strings.Join(slices.Compact(parts), ", ")
+}

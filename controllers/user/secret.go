@@ -1,0 +1,170 @@
+package user
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/indexes"
+	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/specs"
+)
+
+// These annotations list the keys that came from the spec, so that removing one there does not remove those of other tools.
+const (
+	annotationOwnLabels      = "replication.highwater.dev/user-labels"
+	annotationOwnAnnotations = "replication.highwater.dev/user-annotations"
+)
+
+// reservedSuffix matches what follows a ReplicaSet's name in the names of its own Secrets.
+var reservedSuffix = regexp.MustCompile(`^-((\d+|operator|viewer)-tls|(cluster|clients)-ca)$`)
+
+func secretSpec(u *hwv1alpha1.User) hwv1alpha1.UserSecret {
+	return *cmp.Or(u.Spec.Secret, &hwv1alpha1.UserSecret{})
+}
+
+// reconcileSecret resolves the User's credentials and stores them. A password is in the outcome only once it is in the Secret.
+func (r *Reconciler) reconcileSecret(ctx context.Context, o *observed, u *hwv1alpha1.User) (result outcome, err error) {
+	owned, obstacle, err := r.findSecrets(ctx, o, u)
+	if err != nil {
+		return result, err
+	}
+	name, current := u.SecretName(), &corev1.Secret{}
+	if len(owned) > 0 {
+		current = &owned[0]
+	}
+	if result.rejected = obstacle; obstacle.reason != "" {
+		o.recheckAfter(afterRejection) // Other Secrets are not watched.
+		if name = current.Name; name == "" {
+			return result, nil
+		}
+	}
+	c, err := r.resolve(ctx, o, u, current.Data)
+	if err != nil {
+		return result, err
+	}
+	if result.rejected = cmp.Or(obstacle, c.rejected); c.rejected.reason != "" && c.credentials == (credentials{}) {
+		return result, nil
+	}
+	e, problem, err := r.endpoint(ctx, o, u, current.Data)
+	if err != nil {
+		return result, err
+	}
+	next := wantedSecret(u, name, current, secretData(u, c.credentials, e))
+	switch {
+	case next.UID == "":
+		err = r.client.Create(ctx, next)
+	case !equality.Semantic.DeepEqual(current, next):
+		err = r.client.Update(ctx, next)
+	}
+	if apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) {
+		o.recheckAfter(afterRejection)
+		return unchanged(u, reject(hwv1alpha1.ReasonResourceRejected, "the API server rejected Secret %s: %v", name, err)), nil
+	}
+	if err != nil {
+		return result, fmt.Errorf("write Secret %s: %w", name, err)
+	}
+	result.secretName, result.listener, result.noEndpoint, result.notAfter = name, e.listener, problem, c.notAfter
+	result.password, result.newPassword = c.password, c.password != "" && c.issued != ""
+	if c.issued != "" {
+		result.events = append(result.events, report.Event{
+			Reason: hwv1alpha1.EventCredentialsIssued, Key: next.ResourceVersion, Message: fmt.Sprintf("wrote %s to Secret %s", c.issued, name),
+		})
+	}
+	for _, old := range owned {
+		if old.Name != name {
+			if err := r.client.Delete(ctx, &old, client.Preconditions{UID: &old.UID}); client.IgnoreNotFound(err) != nil {
+				return result, fmt.Errorf("delete Secret %s: %w", old.Name, err)
+			}
+		}
+	}
+	return result, nil
+}
+
+// findSecrets returns the Secrets that the User controls, starting with the one that has the wanted name, and what keeps
+// it from having that name.
+func (r *Reconciler) findSecrets(ctx context.Context, o *observed, u *hwv1alpha1.User) (owned []corev1.Secret, obstacle rejection, err error) {
+	if owned, err = indexes.SecretsOf(ctx, r.client, u); err != nil {
+		return nil, obstacle, err
+	}
+	name := u.SecretName()
+	if i := slices.IndexFunc(owned, func(s corev1.Secret) bool { return s.Name == name }); i >= 0 {
+		owned[0], owned[i] = owned[i], owned[0]
+		return owned, obstacle, nil
+	}
+	if suffix, ok := strings.CutPrefix(name, o.set.Name); ok && reservedSuffix.MatchString(suffix) {
+		return owned, reject(hwv1alpha1.ReasonInvalidSpec, "the Secret name %s is reserved for ReplicaSet %s; set spec.secret.name", name, o.set.Name), nil
+	}
+	// The cache lacks the Secrets of others, and one that was just created.
+	var existing corev1.Secret
+	if err := r.live.Get(ctx, client.ObjectKey{Namespace: u.Namespace, Name: name}, &existing); apierrors.IsNotFound(err) {
+		return owned, obstacle, nil
+	} else if err != nil {
+		return nil, obstacle, fmt.Errorf("read Secret %s: %w", name, err)
+	}
+	switch owner := owningUser(&existing); {
+	case owner != nil && owner.UID == u.UID:
+		owned = slices.Insert(owned, 0, existing)
+	case owner != nil && owner.Name == u.Name:
+		obstacle = reject(hwv1alpha1.ReasonPending, "waiting for Kubernetes to delete Secret %s of the previous User with this name", name)
+	default:
+		obstacle = reject(hwv1alpha1.ReasonNameTaken, "Secret %s exists and does not belong to this User; set spec.secret.name to another name, or delete the Secret", name)
+	}
+	return owned, obstacle, nil
+}
+
+// owningUser returns the reference to the User that controls a Secret, or nil.
+func owningUser(secret metav1.Object) *metav1.OwnerReference {
+	owner := metav1.GetControllerOfNoCopy(secret)
+	if owner == nil || owner.Kind != hwv1alpha1.KindUser || !strings.HasPrefix(owner.APIVersion, hwv1alpha1.GroupVersion.Group+"/") {
+		return nil
+	}
+	return owner
+}
+
+// wantedSecret returns current with the User's data, labels and annotations, or a new Secret if current has another name.
+func wantedSecret(u *hwv1alpha1.User, name string, current *corev1.Secret, data map[string][]byte) *corev1.Secret {
+	next := current.DeepCopy()
+	if current.Name != name {
+		next = &corev1.Secret{Type: corev1.SecretTypeOpaque, ObjectMeta: metav1.ObjectMeta{
+			Namespace: u.Namespace, Name: name,
+			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(u, hwv1alpha1.GroupVersion.WithKind(hwv1alpha1.KindUser))},
+		}}
+	}
+	spec := secretSpec(u)
+	next.Data = data
+	labels, labelKeys := merge(next.Labels, next.Annotations[annotationOwnLabels], spec.Labels)
+	annotations, annotationKeys := merge(next.Annotations, next.Annotations[annotationOwnAnnotations], spec.Annotations)
+	labels["app.kubernetes.io/managed-by"], labels[hwv1alpha1.UserTypeLabel] = specs.ManagedBy, string(u.Spec.Authentication.Type)
+	for annotation, keys := range map[string]string{annotationOwnLabels: labelKeys, annotationOwnAnnotations: annotationKeys} {
+		if annotations[annotation] = keys; keys == "" {
+			delete(annotations, annotation)
+		}
+	}
+	next.Labels, next.Annotations = labels, annotations
+	return next
+}
+
+// merge replaces the entries with the previous keys by wanted, and returns the result and the keys of wanted.
+func merge[T ~string](have map[string]string, previous string, wanted map[string]T) (merged map[string]string, keys string) {
+	merged = map[string]string{}
+	maps.Copy(merged, have)
+	for key := range strings.SplitSeq(previous, ",") {
+		delete(merged, key)
+	}
+	for key, value := range wanted {
+		merged[key] = string(value)
+	}
+	return merged, strings.Join(slices.Sorted(maps.Keys(wanted)), ",")
+}

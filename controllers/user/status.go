@@ -1,0 +1,75 @@
+package user
+
+import (
+	"fmt"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/report"
+)
+
+// rejection is a reason for Accepted to be False. The zero value is none.
+type rejection struct{ reason, message string }
+
+func reject(reason, format string, args ...any) rejection {
+	return rejection{reason, fmt.Sprintf(format, args...)}
+}
+
+// outcome is the result of reconciling one User.
+type outcome struct {
+	rejected rejection
+	// pending describes what the operator waits for.
+	pending string
+	// unreachable means that the cluster could not be compared with the spec.
+	unreachable bool
+
+	secretName, listener string
+	notAfter             *metav1.Time
+	// noEndpoint is the cause if the Secret does not describe a usable listener.
+	noEndpoint string
+	// password is the one in the Secret. newPassword means that this reconciliation put it there.
+	password    string
+	newPassword bool
+
+	events []report.Event
+}
+
+// unchanged is the outcome for a User whose Secret was left as it is.
+func unchanged(u *hwv1alpha1.User, rejected rejection) outcome {
+	return outcome{rejected: rejected, secretName: u.Status.SecretName, listener: u.Status.Listener, notAfter: u.Status.CertificateNotAfter}
+}
+
+// status is a pure function of the outcome. A User that was accepted stays so while the metadata is unavailable, so that
+// an election or a restart of the operator does not rewrite every User.
+func status(u *hwv1alpha1.User, result outcome, now metav1.Time) hwv1alpha1.UserStatus {
+	c := report.NewConditions(hwv1alpha1.KindUser, u.Generation, u.Status.Conditions, now)
+	undecided := func(reason, message string) {
+		c.Set(hwv1alpha1.UserAccepted, metav1.ConditionUnknown, reason, message)
+		c.Set(hwv1alpha1.UserReady, metav1.ConditionUnknown, reason, message)
+	}
+	applied := u.Status.ObservedGeneration == u.Generation && meta.IsStatusConditionTrue(u.Status.Conditions, hwv1alpha1.UserAccepted)
+	switch {
+	case result.rejected.reason == hwv1alpha1.ReasonPending:
+		undecided(hwv1alpha1.ReasonPending, result.rejected.message)
+	case result.rejected.reason != "":
+		c.Set(hwv1alpha1.UserAccepted, metav1.ConditionFalse, result.rejected.reason, result.rejected.message)
+		c.Set(hwv1alpha1.UserReady, metav1.ConditionFalse, hwv1alpha1.ReasonNotAccepted, result.rejected.message)
+	case result.unreachable && (!applied || result.newPassword):
+		undecided(hwv1alpha1.ReasonMetadataUnavailable, "the metadata quorum has no leader or is unreachable; see the ReplicaSet")
+	case result.pending != "":
+		undecided(hwv1alpha1.ReasonPending, result.pending)
+	case result.noEndpoint != "":
+		c.Set(hwv1alpha1.UserAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonAccepted, "")
+		c.Set(hwv1alpha1.UserReady, metav1.ConditionFalse, hwv1alpha1.ReasonListenerUnavailable, result.noEndpoint)
+	default:
+		c.Set(hwv1alpha1.UserAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonAccepted, "")
+		c.Set(hwv1alpha1.UserReady, metav1.ConditionTrue, hwv1alpha1.ReasonAccessGranted, "")
+	}
+	c.SummarizeUser()
+	return hwv1alpha1.UserStatus{
+		ObservedGeneration: u.Generation, Conditions: c.Done(), Principal: u.Principal(),
+		SecretName: result.secretName, Listener: result.listener, CertificateNotAfter: result.notAfter,
+	}
+}

@@ -1,0 +1,131 @@
+package controllers_test
+
+import (
+	"fmt"
+	"time"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+var _ = Describe("A User", func() {
+	var f *fixture
+	BeforeEach(func(ctx SpecContext) { f = newUserFixture(ctx) })
+
+	It("gets a Secret and access, keeps both against drift, and loses access when it is deleted", func(ctx SpecContext) {
+		u := eventuallyGranted(ctx, f.createUser(ctx, "orders", func(s *hwv1alpha1.UserSpec) {
+			s.Secret = &hwv1alpha1.UserSecret{Labels: map[string]hwv1alpha1.LabelText{"team": "shop"}}
+		}))
+		Expect(u.Status).To(And(HaveField("Principal", "User:orders"), HaveField("SecretName", "orders"), HaveField("Listener", "scram")))
+		secret, credential := f.userSecret(ctx, "orders"), f.credentialOf("orders")
+		password := string(secret.Data[hwv1alpha1.UserKeyPassword])
+		Expect(string(secret.Data[hwv1alpha1.UserKeyBootstrapServers])).To(Equal(f.getSet(ctx).Status.Listeners[0].Bootstrap))
+		Expect(secret.Labels).To(HaveKeyWithValue("team", "shop"))
+		Expect(f.aclsOf("User:orders")).To(Equal([]string{"grant", "orders"}))
+		Expect(credential).NotTo(BeNil())
+
+		By("writing nothing when nothing has changed, also across a restart")
+		f.reconcilePrincipal("User:orders")
+		calls := f.cluster.Calls()
+		f.cluster.StartOperator(func() { f.reconcilePrincipal("User:orders") })
+		f.reconcilePrincipal("User:orders")
+		Expect(f.cluster.Calls()).To(Equal(calls))
+		Expect(f.userSecret(ctx, "orders").ResourceVersion).To(Equal(secret.ResourceVersion))
+		Expect(eventuallyGranted(ctx, u.DeepCopy()).ResourceVersion).To(Equal(u.ResourceVersion))
+
+		By("reverting an ACL of its principal only")
+		extra := metadata.AccessControlEntryRecord{ResourceType: 2, ResourceName: "extra", PatternType: 3, Principal: "User:orders", Host: "*", Operation: 3, PermissionType: 3}
+		foreign := extra
+		foreign.Principal = "User:other"
+		Expect(f.cluster.Access().CreateACLs(ctx, []metadata.AccessControlEntryRecord{extra, foreign})).To(Succeed())
+		Eventually(f.aclsOf).WithArguments("User:orders").Should(Equal([]string{"grant", "orders"}))
+
+		By("moving the password to a renamed Secret")
+		change(ctx, u, func(u *hwv1alpha1.User) { u.Spec.Secret = &hwv1alpha1.UserSecret{Name: "renamed"} })
+		Expect(eventuallyGranted(ctx, u).Status.SecretName).To(Equal("renamed"))
+		Expect(api.Get(ctx, client.ObjectKeyFromObject(secret), secret)).NotTo(Succeed())
+		secret = f.userSecret(ctx, "renamed")
+		Expect(string(secret.Data[hwv1alpha1.UserKeyPassword])).To(Equal(password))
+		Expect(f.credentialOf("orders")).To(BeIdenticalTo(credential))
+
+		By("replacing the password of a deleted Secret")
+		Eventually(func() error {
+			return operator.Get(ctx, client.ObjectKey{Namespace: f.namespace, Name: "orders"}, &corev1.Secret{})
+		}).ShouldNot(Succeed())
+		Expect(api.Delete(ctx, secret)).To(Succeed())
+		Expect(string(f.userSecret(ctx, "renamed").Data[hwv1alpha1.UserKeyPassword])).NotTo(Equal(password))
+		Eventually(f.credentialOf).WithArguments("orders").ShouldNot(BeIdenticalTo(credential))
+
+		deleteUser(ctx, u)
+		Expect(f.aclsOf("User:orders")).To(BeEmpty())
+		Expect(f.credentialOf("orders")).To(BeNil())
+		Expect(f.aclsOf("User:other")).To(Equal([]string{"extra"}))
+		Expect(fmt.Sprint(f.allEvents(ctx), u.Status)).NotTo(ContainSubstring(password))
+	})
+
+	It("reads and writes only the Secrets that are meant for it", func(ctx SpecContext) {
+		foreign := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: f.namespace, Name: "foreign"}, Data: map[string][]byte{"password": []byte("first")}}
+		Expect(api.Create(ctx, foreign)).To(Succeed())
+		eventuallyUser(ctx, eventuallyUser(ctx, f.createUser(ctx, "foreign"), hwv1alpha1.UserAccepted, hwv1alpha1.ReasonNameTaken),
+			hwv1alpha1.ConditionStalled, hwv1alpha1.ReasonActionRequired)
+		Expect(f.userSecret(ctx, "foreign")).To(Equal(foreign))
+		Expect(f.aclsOf("User:foreign")).To(BeEmpty())
+		eventuallyUser(ctx, f.createUser(ctx, "logs-cluster-ca"), hwv1alpha1.UserAccepted, hwv1alpha1.ReasonInvalidSpec)
+
+		u := f.createUser(ctx, "orders", func(s *hwv1alpha1.UserSpec) {
+			s.Authentication.PasswordSecretRef = &hwv1alpha1.PasswordSecretReference{Name: "foreign"}
+		})
+		eventuallyUser(ctx, u, hwv1alpha1.UserAccepted, hwv1alpha1.ReasonPasswordUnavailable)
+		Expect(api.Get(ctx, client.ObjectKeyFromObject(u), &corev1.Secret{})).NotTo(Succeed())
+
+		By("following a labelled source")
+		change(ctx, foreign, func(s *corev1.Secret) { s.Labels = map[string]string{hwv1alpha1.PasswordSourceLabel: "true"} })
+		eventuallyGranted(ctx, u)
+		first := f.credentialOf("orders")
+		change(ctx, foreign, func(s *corev1.Secret) { s.Data["password"] = []byte("second") })
+		Eventually(f.credentialOf).WithArguments("orders").ShouldNot(BeIdenticalTo(first))
+		Expect(f.userSecret(ctx, "orders").Data).To(HaveKeyWithValue("password", []byte("second")))
+
+		By("withdrawing an ACL even without the source")
+		Expect(api.Delete(ctx, foreign)).To(Succeed())
+		eventuallyUser(ctx, u, hwv1alpha1.UserAccepted, hwv1alpha1.ReasonPasswordUnavailable)
+		change(ctx, u, func(u *hwv1alpha1.User) { u.Spec.ACLs = nil })
+		Eventually(f.aclsOf).WithArguments("User:orders").Should(Equal([]string{"grant"}))
+		Expect(f.credentialOf("orders")).NotTo(BeNil())
+	})
+
+	It("leaves a principal to the older User", func(ctx SpecContext) {
+		shared := func(s *hwv1alpha1.UserSpec) { s.Username = "Shared" }
+		winner := eventuallyGranted(ctx, f.createUser(ctx, "winner", shared))
+		calls := f.cluster.Calls()
+		deleteUser(ctx, eventuallyUser(ctx, f.createUser(ctx, "loser", shared), hwv1alpha1.UserAccepted, hwv1alpha1.ReasonAlreadyClaimed))
+		successor := eventuallyUser(ctx, f.createUser(ctx, "successor", shared), hwv1alpha1.UserAccepted, hwv1alpha1.ReasonAlreadyClaimed)
+		Expect(f.cluster.Calls()).To(Equal(calls))
+
+		deleteUser(ctx, winner)
+		eventuallyGranted(ctx, successor)
+		Expect(f.aclsOf("User:Shared")).To(Equal([]string{"grant", "successor"}))
+	})
+
+	It("loses access after it disappeared while the cluster was unavailable", func(ctx SpecContext) {
+		gone, kept := eventuallyGranted(ctx, f.createUser(ctx, "gone")), eventuallyGranted(ctx, f.createUser(ctx, "kept"))
+		change(ctx, f.getSet(ctx), func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Hibernate = true })
+		f.cluster.Lose(cluster.Disconnected, time.Now())
+		deleteUser(ctx, gone)
+		Expect(f.events(ctx, hwv1alpha1.KindUser, "gone", hwv1alpha1.EventRevocationDeferred)).To(HaveLen(1))
+		Expect(f.aclsOf("User:gone")).NotTo(BeEmpty())
+
+		change(ctx, f.getSet(ctx), func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Hibernate = false })
+		f.cluster.Follow(0, 2)
+		Eventually(f.aclsOf).WithArguments("User:gone").Should(BeEmpty())
+		Expect(f.credentialOf("gone")).To(BeNil())
+		Expect(f.aclsOf(kept.Principal())).To(Equal([]string{"grant", "kept"}))
+	})
+})
