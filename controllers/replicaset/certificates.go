@@ -141,7 +141,10 @@ func (in certificateInput) fingerprint(suppliedAt time.Time) (sum [sha256.Size]b
 		fmt.Fprintln(hash, name, in.secrets[name].ResourceVersion)
 	}
 	for _, h := range in.holders {
-		fmt.Fprintf(hash, "%s %v %v %v %v %t %p\n", h.secret, h.request.Hosts, h.dialed, h.listenerHosts, h.served, h.observed, h.loaded)
+		fmt.Fprintln(hash, h.secret, h.request.Hosts, h.dialed, h.hasPod, h.listenerHosts, h.served, h.observed)
+		if h.loaded != nil {
+			fmt.Fprintln(hash, h.loaded.Certificate, h.loaded.CAs, h.loaded.Error)
+		}
 	}
 	return [sha256.Size]byte(hash.Sum(nil))
 }

@@ -27,14 +27,15 @@ func fileNamesOf(port int32) listenerFileNames {
 
 // listenerFiles are the files for the listeners of the spec. They are the same for all brokers.
 type listenerFiles struct {
-	listeners []hwv1alpha1.Listener
-	data      map[string][]byte
+	listeners  []hwv1alpha1.Listener
+	clientsCAs pki.Bundle
+	data       map[string][]byte
 	// required names the files without which a new pod would not serve the listeners as specified.
 	required []string
 }
 
 func (p *certificatePlan) listenerFiles(clientsCAs pki.Bundle) listenerFiles {
-	files := listenerFiles{listeners: specs.Listeners(p.rs), data: map[string][]byte{}}
+	files := listenerFiles{listeners: specs.Listeners(p.rs), clientsCAs: clientsCAs, data: map[string][]byte{}}
 	for _, l := range files.listeners {
 		names := fileNamesOf(l.Port)
 		if l.Certificate != nil {
@@ -120,10 +121,14 @@ func (f listenerFiles) addTo(data map[string][]byte, h holder, existing map[stri
 			continue
 		}
 		names := fileNamesOf(served.Port)
-		for _, name := range []string{names.certificate, names.key, names.clientCAs} {
+		for _, name := range []string{names.certificate, names.key, names.suppliedClientCAs} {
 			if content := existing[name]; len(content) > 0 {
 				data[name] = content
 			}
+		}
+		supplied, _ := pki.ParseBundle(existing[names.suppliedClientCAs])
+		if cas := pki.Union(f.clientsCAs, supplied); len(cas) > 0 && slices.Contains(served.Authentication, hwv1alpha1.AuthenticationCertificate) {
+			data[names.clientCAs] = cas.PEM()
 		}
 	}
 	maps.Copy(data, f.data)

@@ -86,7 +86,8 @@ var mayKnow = map[string][]string{
 	"internal/clientquota":       {"pkg/metadata"},
 	"internal/scramcred":         {"pkg/metadata"},
 	"internal/rebalance":         {"pkg/ident"},
-	"controllers":                {"internal/acl", "api", "controllers", "internal/addressfile", "internal/brokerconfig", "internal/topicname", "internal/gate", "internal/rackfile", "internal/rebalance", "internal/roll", "internal/identity", "internal/login", "internal/mtls", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/placement", "pkg/quorum/observer", "pkg/topicconfig", "pkg/wire", "internal/clientquota", "internal/scramcred"},
+	"internal/pki":               {"internal/identity", "internal/mtls"},
+	"controllers":                {"internal/pki", "internal/acl", "api", "controllers", "internal/addressfile", "internal/brokerconfig", "internal/topicname", "internal/gate", "internal/rackfile", "internal/rebalance", "internal/roll", "internal/identity", "internal/login", "internal/mtls", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/placement", "pkg/quorum/observer", "pkg/topicconfig", "pkg/wire", "internal/clientquota", "internal/scramcred"},
 	"internal/localkube":         {"internal/localkube", "internal/procs", "internal/buildinfo", "hack/kube", "config"},
 }
 

@@ -175,3 +175,37 @@ tests:
       - expr: count(ALERTS{alertname="HighwaterOperatorDown", alertstate="firing"})
         eval_time: 33m
         exp_samples: [{labels: '{}', value: 1}]
+  - name: a certificate alerts when its renewal is overdue, also without the operator
+    interval: 1m
+    input_series:
+      # Lifetimes of 90 days with 20 and 17 days left, and of 10 years with 31 days left.
+      - {series: 'highwater_operator_certificate_expiry_timestamp_seconds{namespace="n", replicaset="a", certificate="node"}', values: 1728000+0x20}
+      - {series: 'highwater_operator_certificate_lifetime_seconds{namespace="n", replicaset="a", certificate="node"}', values: 7776000+0x20}
+      - {series: 'highwater_operator_certificate_expiry_timestamp_seconds{namespace="n", replicaset="a", certificate="viewer"}', values: 1468800+0x20}
+      - {series: 'highwater_operator_certificate_lifetime_seconds{namespace="n", replicaset="a", certificate="viewer"}', values: 7776000+0x20}
+      - {series: 'highwater_operator_certificate_expiry_timestamp_seconds{namespace="n", replicaset="a", certificate="cluster-ca"}', values: 2678400+0x20}
+      - {series: 'highwater_operator_certificate_lifetime_seconds{namespace="n", replicaset="a", certificate="cluster-ca"}', values: 315360000+0x20}
+      # A lifetime of 1 day that has just begun.
+      - {series: 'highwater_operator_certificate_expiry_timestamp_seconds{namespace="n", replicaset="short", certificate="node"}', values: 86400+0x20}
+      - {series: 'highwater_operator_certificate_lifetime_seconds{namespace="n", replicaset="short", certificate="node"}', values: 86400+0x20}
+      - {series: 'highwater_certificate_expiry_timestamp_seconds{namespace="n", replicaset="short", pod="short-0", use="node"}', values: 86400+0x20}
+      - {series: 'highwater_certificate_expiry_timestamp_seconds{namespace="n", replicaset="alone", pod="alone-0", use="node"}', values: 600+0x20}
+    promql_expr_test:
+      - expr: count by (alertname, replicaset, certificate) (ALERTS{alertname=~"HighwaterCertificate.*", alertstate="firing"})
+        eval_time: 7m
+        exp_samples:
+          - {labels: '{alertname="HighwaterCertificateExpiring", replicaset="a", certificate="viewer"}', value: 1}
+          - {labels: '{alertname="HighwaterCertificateExpiring", replicaset="alone", certificate="node"}', value: 1}
+      - expr: count by (alertname) (ALERTS{replicaset="alone", alertstate="firing"})
+        eval_time: 13m
+        exp_samples: [{labels: '{alertname="HighwaterCertificateExpired"}', value: 1}]
+  - name: only a node that keeps its old certificate alerts after a renewal
+    interval: 1m
+    input_series:
+      - {series: 'highwater_operator_certificate_expiry_timestamp_seconds{namespace="n", replicaset="a", certificate="node"}', values: 7776000+0x20}
+      - {series: 'highwater_certificate_expiry_timestamp_seconds{namespace="n", replicaset="a", pod="a-0", use="node"}', values: 2592000+0x2 7776000+0x17}
+      - {series: 'highwater_certificate_expiry_timestamp_seconds{namespace="n", replicaset="a", pod="a-1", use="node"}', values: 2592000+0x20}
+    promql_expr_test:
+      - expr: count by (alertname, pod) (ALERTS{alertname=~"HighwaterCertificate.*", alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{labels: '{alertname="HighwaterCertificateNotLoaded", pod="a-1"}', value: 1}]

@@ -277,6 +277,46 @@ groups:
           summary: "Metadata snapshots on {{ $labels.pod }} are failing or corrupt"
           description: Check the node's volume for free space and I/O errors.
           runbook_url: docs/runbooks.md#highwatermetadatasnapshotsfail
+  - name: highwater-certificates
+    rules:
+      - alert: HighwaterCertificateExpiring
+        # The first part is the rule of the CertificatesValid condition. The second covers an operator that is down.
+        expr: |
+          min by (namespace, replicaset, certificate) (
+            highwater_operator_certificate_expiry_timestamp_seconds - time() > 0
+              < clamp_max(highwater_operator_certificate_lifetime_seconds / 5, 30 * 86400)
+            or label_replace(highwater_certificate_expiry_timestamp_seconds - time() > 0 < 14 * 86400, "certificate", "$1", "use", "(.*)")
+              unless on (namespace, replicaset) highwater_operator_certificate_expiry_timestamp_seconds
+          )
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The {{ $labels.certificate }} certificate expires in {{ $value | humanizeDuration }}"
+          description: Its renewal is overdue. Check that the operator runs, and read the ReplicaSet's CertificatesValid condition.
+          runbook_url: docs/runbooks.md#highwatercertificateexpiring
+      - alert: HighwaterCertificateExpired
+        expr: |
+          min by (namespace, replicaset, certificate) (
+            highwater_operator_certificate_expiry_timestamp_seconds
+            or label_replace(highwater_certificate_expiry_timestamp_seconds, "certificate", "$1", "use", "(.*)")
+          ) < time()
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The {{ $labels.certificate }} certificate has expired"
+          description: Connections that depend on it fail. Check that the operator runs, and read the ReplicaSet's CertificatesValid condition.
+          runbook_url: docs/runbooks.md#highwatercertificateexpired
+      - alert: HighwaterCertificateNotLoaded
+        expr: |
+          min by (namespace, replicaset, pod) (highwater_certificate_expiry_timestamp_seconds{use="node"})
+            < on (namespace, replicaset) group_left ()
+          min by (namespace, replicaset) (highwater_operator_certificate_expiry_timestamp_seconds{certificate="node"})
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.pod }} has not loaded its renewed certificate"
+          description: The kubelet has not updated the volume, or the node rejects the files. See GET /certificates on the pod's port 9095.
+          runbook_url: docs/runbooks.md#highwatercertificatenotloaded
   - name: highwater-operator
     rules:
       - alert: HighwaterOperatorDown

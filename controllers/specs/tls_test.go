@@ -1,0 +1,79 @@
+package specs
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+)
+
+func TestTheNextStageIsAdjacentToEveryPod(t *testing.T) {
+	const off, accept, prefer, require = hwv1alpha1.TLSOff, hwv1alpha1.TLSAccept, hwv1alpha1.TLSPrefer, hwv1alpha1.TLSRequire
+	type pods = []hwv1alpha1.TLSStage
+	on := &hwv1alpha1.ReplicaSet{Spec: hwv1alpha1.ReplicaSetSpec{TLS: &hwv1alpha1.TLSSpec{}}}
+	for _, c := range []struct {
+		existing       pods
+		withTLS, noTLS hwv1alpha1.TLSStage
+	}{
+		{nil, require, off},
+		{pods{off}, accept, off},
+		{pods{off, accept}, accept, off},
+		{pods{accept}, prefer, off},
+		{pods{prefer, accept}, prefer, accept},
+		{pods{prefer}, require, accept},
+		{pods{prefer, require}, require, prefer},
+		{pods{require}, require, prefer},
+	} {
+		if up, down := NextStage(on, c.existing), NextStage(&hwv1alpha1.ReplicaSet{}, c.existing); up != c.withTLS || down != c.noTLS {
+			t.Errorf("%v: got %s with spec.tls and %s without; want %s and %s", c.existing, up, down, c.withTLS, c.noTLS)
+		}
+	}
+}
+
+func TestPodsGetTheFlagsOfTheirStage(t *testing.T) {
+	rs := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "logs"}, Spec: hwv1alpha1.ReplicaSetSpec{Replicas: 1}}
+	node := Node{Role: hwv1alpha1.RoleData}
+	build := func(d Defaults) *corev1.Pod {
+		pod, err := d.Pod(rs, node, Identity{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return pod
+	}
+	plain := build(Defaults{})
+	rs.Spec.TLS, rs.Spec.Authorization = &hwv1alpha1.TLSSpec{}, &hwv1alpha1.AuthorizationSpec{SuperUsers: []string{"User:CN=b,O=$(X)", "User:a"}}
+	const common = "--replicaset=shop/logs --tls-dir=/etc/highwater-tls --peer-tls="
+	for stage, want := range map[hwv1alpha1.TLSStage]string{
+		hwv1alpha1.TLSOff:     "",
+		hwv1alpha1.TLSAccept:  common + "accept",
+		hwv1alpha1.TLSPrefer:  common + "prefer",
+		hwv1alpha1.TLSRequire: common + "require --authorization=enforce --super-user=User:CN=b,O=$$(X) --super-user=User:a",
+	} {
+		rs.Status.TLS = &hwv1alpha1.TLSStatus{Stage: stage}
+		pod := build(Defaults{})
+		if got := strings.Join(pod.Spec.Containers[0].Command[len(plain.Spec.Containers[0].Command):], " "); got != want || StageOf(pod) != stage {
+			t.Errorf("%s: got the flags %q and the stage %s; want %q", stage, got, StageOf(pod), want)
+		}
+		if got := UpToDate(rs, node, Identity{}, plain); got != (stage == hwv1alpha1.TLSOff) {
+			t.Errorf("%s: a plaintext pod is up to date: %t", stage, got)
+		}
+	}
+
+	rs.Status.TLS = nil
+	secured := build(Defaults{})
+	slices.Reverse(rs.Spec.Authorization.SuperUsers)
+	rs.Spec.Authorization.Mode, rs.Spec.TLS.CertificateLifetime = hwv1alpha1.AuthorizationEnforce, new(hwv1alpha1.Duration("1d"))
+	if !UpToDate(rs, node, Identity{}, secured) {
+		t.Error("a change that does not affect the flags restarts the pod")
+	}
+	for platform, want := range map[bool]int32{false: 0o440, true: 0o444} {
+		volumes := build(Defaults{PlatformAssignsIDs: platform}).Spec.Volumes
+		if secret := volumes[len(volumes)-1].Secret; secret.SecretName != "logs-0-tls" || *secret.DefaultMode != want {
+			t.Errorf("platform assigns IDs=%t: got the volume %+v, want the mode %o", platform, secret, want)
+		}
+	}
+}
