@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/magiconair/properties"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl"
 )
 
@@ -25,6 +26,18 @@ type Config struct {
 	SASL sasl.Mechanism
 }
 
+// Options returns the options of a client that connects directly, without the seeds.
+func (c Config) Options() []kgo.Opt {
+	var options []kgo.Opt
+	if c.TLS != nil {
+		options = append(options, kgo.DialTLSConfig(c.TLS))
+	}
+	if c.SASL != nil {
+		options = append(options, kgo.SASL(c.SASL))
+	}
+	return options
+}
+
 // settings are the properties of a file.
 type settings map[string]string
 
@@ -35,14 +48,15 @@ func Load(path string) (Config, error) {
 	if err != nil {
 		return Config{}, err
 	}
-	config, err := parse(data)
+	config, err := Parse(data)
 	if err != nil {
 		return Config{}, fmt.Errorf("%s: %w", path, err)
 	}
 	return config, nil
 }
 
-func parse(data []byte) (Config, error) {
+// Parse is Load for the content of a file.
+func Parse(data []byte) (Config, error) {
 	loader := properties.Loader{Encoding: properties.UTF8, DisableExpansion: true}
 	// The parser does not continue a line that ends in a backslash and CRLF, as Java does.
 	loaded, err := loader.LoadBytes([]byte(strings.ReplaceAll(string(data), "\r\n", "\n") + "\n"))

@@ -69,7 +69,7 @@ func TestCertificatesLoadFromEveryFormat(t *testing.T) {
 		"inline": "ssl.truststore.certificates=" + inline("user.crt") + "\nssl.keystore.certificate.chain=" + inline("user.crt") +
 			"\nssl.keystore.key=" + inline("user.key"),
 	} {
-		config, err := parse([]byte("\ufeffsecurity.protocol=ssl\nssl.truststore.password=" + secret + "\nssl.keystore.password=" + secret + "\n" + properties))
+		config, err := Parse([]byte("\ufeffsecurity.protocol=ssl\nssl.truststore.password=" + secret + "\nssl.keystore.password=" + secret + "\n" + properties))
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
@@ -84,7 +84,7 @@ func TestCertificatesLoadFromEveryFormat(t *testing.T) {
 func TestTheChainIsVerifiedWithoutHostNameVerification(t *testing.T) {
 	trusted := writeStores(t)
 	_, other := selfSigned("kafka")
-	verify := must(parse([]byte("security.protocol=SSL\nssl.truststore.location=user.crt\nssl.endpoint.identification.algorithm="))).TLS.VerifyConnection
+	verify := must(Parse([]byte("security.protocol=SSL\nssl.truststore.location=user.crt\nssl.endpoint.identification.algorithm="))).TLS.VerifyConnection
 	if err := verify(tls.ConnectionState{PeerCertificates: []*x509.Certificate{trusted}}); err != nil {
 		t.Error(err)
 	}
@@ -100,7 +100,7 @@ func TestCredentialsKeepSpecialCharacters(t *testing.T) {
 		`sasl.jaas.config=a.PlainLoginModule required username=u password="a\\"b\\\\c";`:             `a"b\c`,
 		"sasl.username=u\nsasl.password=p#1":                                                         "p#1",
 	} {
-		config := must(parse([]byte("security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n" + properties)))
+		config := must(Parse([]byte("security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n" + properties)))
 		if _, message, err := config.SASL.Authenticate(t.Context(), ""); err != nil || string(message) != "\x00u\x00"+password || config.TLS != nil {
 			t.Errorf("%s: sent %q, %v", properties, message, err)
 		}
@@ -126,7 +126,7 @@ func TestErrorsNameThePropertyButNoSecret(t *testing.T) {
 		ssl + "ssl.key.location=-----BEGIN PRIVATE KEY----- " + secret:                 "expected a path",
 		ssl + "ssl.keystore.key=-----BEGIN ENCRYPTED PRIVATE KEY----- " + secret + " ": "decrypt the key",
 	} {
-		if _, err := parse([]byte(properties)); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), secret) {
+		if _, err := Parse([]byte(properties)); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), secret) {
 			t.Errorf("%q: got %v, want an error with %q", properties, err, want)
 		}
 	}

@@ -41,13 +41,7 @@ func connect(ctx context.Context, bootstrapServers, propertiesFile string) (*kgo
 		return nil, session.Usagef("no broker address; pass --bootstrap-server HOST:PORT or set bootstrap.servers")
 	}
 	options := []kgo.Opt{kgo.SeedBrokers(seeds...), kgo.ClientID("highwater-import"), kgo.RequestRetries(3), kgo.DisableClientMetrics()}
-	if config.TLS != nil {
-		options = append(options, kgo.DialTLSConfig(config.TLS))
-	}
-	if config.SASL != nil {
-		options = append(options, kgo.SASL(config.SASL))
-	}
-	client, err := kgo.NewClient(options...)
+	client, err := kgo.NewClient(append(options, config.Options()...)...)
 	if err != nil {
 		return nil, session.Usagef("invalid broker address: %w", err)
 	}

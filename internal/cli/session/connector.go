@@ -47,10 +47,16 @@ func (c *Cluster) newConnector(ctx context.Context) (*connector, error) {
 
 // roots returns the CAs that come with the credentials, or else those that the operator publishes.
 func (k *connector) roots(ctx context.Context) (*x509.CertPool, error) {
-	if c := k.credentials; c.roots != nil && (c.rootsFor == "" || c.rootsFor == k.listener.name) {
+	c, rs, kube := k.credentials, k.cluster.names, k.cluster.Kube
+	// A User with a token needs its Secret only for the CA of a listener's own certificate.
+	if c.user != nil && c.user.Spec.Authentication.ServiceAccountRef != nil && k.listener.ownCertificate {
+		if _, err := c.readSecret(ctx, kube); err != nil {
+			return nil, err
+		}
+	}
+	if c.roots != nil && (c.rootsFor == "" || c.rootsFor == k.listener.name) {
 		return c.roots, nil
 	}
-	rs, kube := k.cluster.names, k.cluster.Kube
 	key, published := client.ObjectKey{Namespace: rs.Namespace, Name: specs.CAConfigMapName(rs)}, &corev1.ConfigMap{}
 	if err := kube.Get(ctx, key, published); err != nil {
 		return nil, permission{"get", "configmaps", key}.explain(ctx, kube, "reading the brokers' CA", err)

@@ -135,24 +135,34 @@ func userCredentials(ctx context.Context, kube client.Client, rs *hwv1alpha1.Rep
 		}))
 		return c, nil
 	}
-	return c, c.readSecret(ctx, kube)
+	secret, err := c.readSecret(ctx, kube)
+	if err != nil {
+		return nil, err
+	}
+	return c, c.takeFrom(secret)
 }
 
-func (c *credentials) readSecret(ctx context.Context, kube client.Client) error {
+// readSecret reads the User's Secret, and keeps the CAs in it.
+func (c *credentials) readSecret(ctx context.Context, kube client.Client) (*corev1.Secret, error) {
 	u := c.user
 	if u.Status.SecretName == "" {
-		return fmt.Errorf("%s has no Secret yet; %s", c.source, c.describeUser())
+		return nil, fmt.Errorf("%s has no Secret yet; %s", c.source, c.describeUser())
 	}
 	secret, err := readSecret(ctx, kube, client.ObjectKey{Namespace: u.Namespace, Name: u.Status.SecretName}, "reading the credentials of "+c.source)
 	if err != nil {
-		return err
+		return nil, err
 	} else if !metav1.IsControlledBy(secret, u) {
 		// Its password may be that of some other system, and must not be sent to the brokers.
-		return fmt.Errorf("%s does not own Secret %s; %s", c.source, secret.Name, c.describeUser())
+		return nil, fmt.Errorf("%s does not own Secret %s; %s", c.source, secret.Name, c.describeUser())
 	}
 	if roots := x509.NewCertPool(); roots.AppendCertsFromPEM(secret.Data[hwv1alpha1.UserKeyCA]) {
 		c.roots, c.rootsFor = roots, u.Status.Listener
 	}
+	return secret, nil
+}
+
+func (c *credentials) takeFrom(secret *corev1.Secret) error {
+	u := c.user
 	if u.Spec.Authentication.Type == hwv1alpha1.UserCertificate {
 		certificate, err := tls.X509KeyPair(secret.Data[hwv1alpha1.UserKeyCertificate], secret.Data[hwv1alpha1.UserKeyPrivateKey])
 		if err != nil {

@@ -29,6 +29,7 @@ func evaluate(o *observed) *Report {
 	r := &Report{
 		Namespace: o.rs.Namespace, Name: o.rs.Name, ObservedAt: o.now, Health: Healthy, Live: o.metadata != nil,
 		ClusterID: status.ClusterID, Quorum: quorum(o), Operations: operations(o.rs), Rejected: rejections(o), Nodes: []Node{},
+		Listeners: status.Listeners, Security: security(o.rs),
 	}
 	if len(status.Listeners) > 0 {
 		r.Bootstrap = status.Listeners[0].Bootstrap
@@ -148,6 +149,9 @@ func degradations(o *observed, r *Report) []string {
 	}
 	if c := condition(o.rs, hwv1alpha1.ReplicaSetQuorumAvailable); r.Live && c.Reason == hwv1alpha1.ReasonObserverDisconnected {
 		problems = append(problems, "The quorum has a leader, but the operator cannot reach it. Check NetworkPolicies and cluster DNS.")
+	}
+	if c := r.Security.CertificatesValid; c.Status == metav1.ConditionFalse {
+		problems = append(problems, fmt.Sprintf("A certificate needs attention (%s): %s", c.Reason, c.Message))
 	}
 	if n := r.Counts.Damaged; n > 0 {
 		problems = append(problems, session.Count(n, "partition")+" with a corrupt replica.")

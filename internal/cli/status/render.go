@@ -35,7 +35,7 @@ func (l layout) render(w io.Writer, r *Report) {
 		session.Section(w, "Notes", r.Notes)
 		return
 	}
-	session.Field(w, "Bootstrap", cmp.Or(r.Bootstrap, session.None))
+	l.access(w, r)
 	session.Field(w, "Quorum", quorumSummary(r.Quorum))
 	session.Field(w, "Brokers", brokerSummary(r.Nodes))
 	session.Field(w, "Partitions", partitionSummary(r.Counts))

@@ -29,9 +29,11 @@ type Report struct {
 	ObservedAt time.Time `json:"observedAt"`
 	Health     Health    `json:"health"`
 	// Live is false if the committed metadata was unavailable, so that the report rests on the status of the objects.
-	Live      bool   `json:"live"`
-	ClusterID string `json:"clusterId,omitempty"`
-	Bootstrap string `json:"bootstrap,omitempty"`
+	Live      bool                        `json:"live"`
+	ClusterID string                      `json:"clusterId,omitempty"`
+	Bootstrap string                      `json:"bootstrap,omitempty"`
+	Listeners []hwv1alpha1.ListenerStatus `json:"listeners,omitempty"`
+	Security  Security                    `json:"security"`
 	// Problems are the reasons why the ReplicaSet is not Healthy, the most severe first.
 	Problems []string `json:"problems,omitempty"`
 	// Notes qualify the report and do not affect Health.
