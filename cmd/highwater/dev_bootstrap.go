@@ -2,28 +2,32 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/internal/localkube"
 )
 
-// Labels and the port by which the pods that serve clients are known.
+// Labels by which the pods of nodes are known.
 const (
 	nameLabel     = "app.kubernetes.io/name"
 	instanceLabel = "app.kubernetes.io/instance"
 	productName   = "highwater"
-	clientPort    = "external"
 )
 
 func bootstrapCommand(dir *string) *cobra.Command {
-	var namespace string
+	var namespace, listener string
 	cmd := &cobra.Command{
 		Use:   "bootstrap REPLICASET",
 		Short: "Print the bootstrap servers for local Kafka clients",
@@ -34,56 +38,78 @@ func bootstrapCommand(dir *string) *cobra.Command {
 			if err != nil {
 				return fmt.Errorf("no local cluster in %s: %w", *dir, err)
 			}
-			k, err := client.New(config, client.Options{})
+			scheme := runtime.NewScheme()
+			if err := errors.Join(corev1.AddToScheme(scheme), hwv1alpha1.AddToScheme(scheme)); err != nil {
+				return err
+			}
+			k, err := client.New(config, client.Options{Scheme: scheme})
 			if err != nil {
 				return err
 			}
-			addresses, err := bootstrapOf(cmd.Context(), k, namespace, args[0], func(ctx context.Context, pod string) (string, error) {
-				return remote.PodAddress(ctx, namespace, pod, clientPort)
-			})
+			rs := &hwv1alpha1.ReplicaSet{}
+			if err := k.Get(cmd.Context(), client.ObjectKey{Namespace: namespace, Name: args[0]}, rs); err != nil {
+				return err
+			}
+			l, err := listenerNamed(rs, listener)
+			if err != nil {
+				return err
+			}
+			addresses, err := bootstrapOf(cmd.Context(), k, remote, rs, l.Port)
 			if err != nil {
 				return err
 			}
 			fmt.Fprintln(cmd.OutOrStdout(), strings.Join(addresses, ","))
+			if l.TLS {
+				fmt.Fprintf(cmd.ErrOrStderr(), "Listener %s%s. The certificates lack these addresses: verify only the CA, with ssl.endpoint.identification.algorithm empty (Java) or none (librdkafka).\n",
+					l.Name, describeSecurity(specs.Served(l)))
+			}
 			return nil
 		},
 	}
 	cmd.Flags().StringVarP(&namespace, "namespace", "n", "default", "namespace of the ReplicaSet")
+	cmd.Flags().StringVar(&listener, "listener", "", "name of the listener (default: the first)")
 	return cmd
 }
 
-// bootstrapOf returns the client addresses of a ReplicaSet's data nodes.
-func bootstrapOf(ctx context.Context, k client.Client, namespace, name string, address func(ctx context.Context, pod string) (string, error)) ([]string, error) {
-	var pods corev1.PodList
-	err := k.List(ctx, &pods, client.InNamespace(namespace), client.MatchingLabels{nameLabel: productName, instanceLabel: name})
+func listenerNamed(rs *hwv1alpha1.ReplicaSet, name string) (hwv1alpha1.Listener, error) {
+	var names []string
+	for _, l := range specs.Listeners(rs) {
+		if name == "" || l.Name == name {
+			return l, nil
+		}
+		names = append(names, l.Name)
+	}
+	return hwv1alpha1.Listener{}, session.Usagef("ReplicaSet %s has no listener %q; it has %s", rs.Name, name, strings.Join(names, ", "))
+}
+
+// describeSecurity returns a remark in parentheses, or "" for plaintext without authentication.
+func describeSecurity(l specs.ServedListener) string {
+	if !l.TLS && len(l.Authentication) == 0 {
+		return ""
+	}
+	return " (" + session.DescribeSecurity(&hwv1alpha1.ListenerSecurity{TLS: l.TLS, Authentication: l.Authentication}) + ")"
+}
+
+// bootstrapOf returns the local addresses of the brokers that serve a listener.
+func bootstrapOf(ctx context.Context, k client.Client, local session.LocalCluster, rs *hwv1alpha1.ReplicaSet, port int32) ([]string, error) {
+	pods, err := session.Pods(ctx, k, rs)
 	if err != nil {
 		return nil, err
 	}
 	var out []string
-	for i := range pods.Items {
-		if !servesClients(&pods.Items[i]) {
+	for i := range pods {
+		if !slices.ContainsFunc(specs.ServedListeners(&pods[i]), func(l specs.ServedListener) bool { return l.Port == port }) {
 			continue
 		}
-		addr, err := address(ctx, pods.Items[i].Name)
+		addr, err := local.PodAddress(ctx, rs.Namespace, pods[i].Name, specs.ListenerPortName(port))
 		if err != nil {
 			return nil, err
 		}
 		out = append(out, addr)
 	}
 	if len(out) == 0 {
-		return nil, fmt.Errorf("ReplicaSet %s/%s has no broker pods", namespace, name)
+		return nil, fmt.Errorf("ReplicaSet %s/%s has no broker pods that serve port %d", rs.Namespace, rs.Name, port)
 	}
 	slices.Sort(out)
 	return out, nil
-}
-
-func servesClients(pod *corev1.Pod) bool {
-	for _, c := range pod.Spec.Containers {
-		for _, p := range c.Ports {
-			if p.Name == clientPort {
-				return true
-			}
-		}
-	}
-	return false
 }

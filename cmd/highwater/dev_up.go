@@ -18,6 +18,7 @@ import (
 	"k8s.io/klog/v2"
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
+	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/localkube"
 	"github.com/highwater-io/highwater/internal/localkube/install"
 	"github.com/highwater-io/highwater/internal/localkube/kubelet"
@@ -179,9 +180,15 @@ func clientAddresses(ctx context.Context, k kubernetes.Interface, cluster *local
 	found := map[string][]string{}
 	for i := range pods.Items {
 		pod := &pods.Items[i]
-		if addr, ok := cluster.PodAddress(pod.Namespace, pod.Name, clientPort); ok && pod.DeletionTimestamp == nil {
-			name := pod.Namespace + "/" + pod.Labels[instanceLabel]
-			found[name] = append(found[name], addr)
+		for _, l := range specs.ServedListeners(pod) {
+			if addr, ok := cluster.PodAddress(pod.Namespace, pod.Name, specs.ListenerPortName(l.Port)); ok && pod.DeletionTimestamp == nil {
+				name := pod.Namespace + "/" + pod.Labels[instanceLabel]
+				if l.Port != specs.PortExternal {
+					name += fmt.Sprintf(" on port %d", l.Port)
+				}
+				name += describeSecurity(l)
+				found[name] = append(found[name], addr)
+			}
 		}
 	}
 	out := map[string]string{}
