@@ -30,6 +30,8 @@ func runHook(ctx context.Context, args []string) error {
 	test := charthook.SmokeTest{Out: os.Stdout}
 	flags.StringVar(&test.Namespace, "namespace", "default", "test: a namespace that the operator watches")
 	flags.StringVar(&test.ReplicaSet, "replicaset", "", "test: the ReplicaSet to produce to and consume from; if empty, only the operator is tested")
+	flags.StringVar((*string)(&test.ServiceAccount.Name), "service-account", "", "test: the pod's ServiceAccount, for a listener that accepts only tokens")
+	flags.StringVar(&test.ServiceAccount.Namespace, "service-account-namespace", "", "test: the namespace of --service-account")
 	if err := flags.Parse(args[1:]); err != nil {
 		return err
 	}

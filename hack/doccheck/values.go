@@ -16,7 +16,7 @@ func checkValues(example, defaults []byte) error {
 	return unknownValues("", given, known)
 }
 
-// unknownValues accepts any key below a default that is an empty map, such as labels.
+// unknownValues accepts any key below a default that is an empty map, such as labels, and below replicaSet.spec.
 func unknownValues(prefix string, given, known map[string]any) (err error) {
 	for key, value := range given {
 		fallback, exists := known[key]
@@ -24,7 +24,7 @@ func unknownValues(prefix string, given, known map[string]any) (err error) {
 			err = errors.Join(err, fmt.Errorf("the chart has no value %s%s", prefix, key))
 		}
 		nested, _ := value.(map[string]any)
-		if nestedKnown, _ := fallback.(map[string]any); len(nestedKnown) > 0 {
+		if nestedKnown, _ := fallback.(map[string]any); len(nestedKnown) > 0 && prefix+key != "replicaSet.spec" {
 			err = errors.Join(err, unknownValues(prefix+key+".", nested, nestedKnown))
 		}
 	}

@@ -3,19 +3,23 @@ package charthook
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/highwater-io/highwater/internal/cli/clientconfig"
 )
 
 const roundTripTimeout = 20 * time.Second
 
 // roundTrip produces a record to an otherwise unused topic and consumes it.
-func roundTrip(ctx context.Context, bootstrap, topic string) error {
+func roundTrip(ctx context.Context, config clientconfig.Config, topic string) error {
 	ctx, cancel := context.WithTimeout(ctx, roundTripTimeout)
 	defer cancel()
-	kafka, err := kgo.NewClient(kgo.SeedBrokers(bootstrap), kgo.ClientID(testName), kgo.ConsumeTopics(topic),
-		kgo.DisableIdempotentWrite()) // an idempotent producer does not abandon a request when its context ends
+	bootstrap := config.BootstrapServers
+	kafka, err := kgo.NewClient(append(config.Options(), kgo.SeedBrokers(strings.Split(bootstrap, ",")...), kgo.ClientID(testName), kgo.ConsumeTopics(topic),
+		kgo.DisableIdempotentWrite())...) // an idempotent producer does not abandon a request when its context ends
 	if err != nil {
 		return err
 	}

@@ -14,25 +14,29 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/cli/clientconfig"
 )
 
 const (
 	testName       = "highwater-helm-test"
-	cleanupTimeout = 30 * time.Second
+	cleanupTimeout = 25 * time.Second
 )
 
-// SmokeTest checks an installation with a temporary Partition.
+// SmokeTest checks an installation with a temporary Partition and, on a listener with authentication, a temporary User.
 type SmokeTest struct {
 	Client client.Client
 	// Namespace must be watched by the operator.
 	Namespace string
 	// ReplicaSet receives a record in a temporary topic. If it is empty, only the operator is checked.
 	ReplicaSet string
+	// ServiceAccount is that of the test's pod, which has a token at hwv1alpha1.DefaultTokenPath. It is used on a
+	// listener that accepts nothing else.
+	ServiceAccount hwv1alpha1.ServiceAccountReference
 	// Out receives a line for each check that passes.
 	Out io.Writer
 }
 
-// Run deletes the Partition and its topic even if a check fails or ctx ends.
+// Run deletes the Partition, its topic and the User even if a check fails or ctx ends.
 func (t SmokeTest) Run(ctx context.Context) (err error) {
 	p := &hwv1alpha1.Partition{
 		ObjectMeta: metav1.ObjectMeta{Namespace: t.Namespace, GenerateName: testName + "-"},
@@ -58,7 +62,7 @@ func (t SmokeTest) Run(ctx context.Context) (err error) {
 	if err := t.check(ctx, "the API server accepts a Partition", func(ctx context.Context) error { return t.Client.Create(ctx, p) }); err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, t.remove(ctx, p)) }()
+	defer func() { err = errors.Join(err, t.remove(ctx, hwv1alpha1.KindPartition, p)) }()
 
 	if err := t.check(ctx, "the operator reconciles Partition "+p.Name, func(ctx context.Context) error {
 		if err := t.Client.Get(ctx, client.ObjectKeyFromObject(p), p); err != nil {
@@ -74,19 +78,48 @@ func (t SmokeTest) Run(ctx context.Context) (err error) {
 	}); err != nil || t.ReplicaSet == "" {
 		return err
 	}
-	return t.check(ctx, "a record is produced with acks=all and consumed", func(ctx context.Context) error {
-		if len(set.Status.Listeners) == 0 {
-			return errors.New("the ReplicaSet reports no listener")
+	return t.checkTraffic(ctx, &set, p.EffectiveTopic())
+}
+
+func (t SmokeTest) checkTraffic(ctx context.Context, set *hwv1alpha1.ReplicaSet, topic string) (err error) {
+	var listener hwv1alpha1.ListenerStatus
+	if err := t.check(ctx, "a listener is usable", func(ctx context.Context) (err error) {
+		if err = t.Client.Get(ctx, client.ObjectKeyFromObject(set), set); err == nil {
+			listener, err = testListener(set)
 		}
-		return roundTrip(ctx, set.Status.Listeners[0].Bootstrap, p.EffectiveTopic())
+		return err
+	}); err != nil {
+		return err
+	}
+	configure := func(ctx context.Context) (clientconfig.Config, error) { return t.anonymousConfig(ctx, set, listener) }
+	if userType(listener) != "" {
+		u := t.testUser(listener, topic)
+		if err := t.check(ctx, "the API server accepts a User", func(ctx context.Context) error {
+			err := t.Client.Create(ctx, u)
+			if apierrors.IsAlreadyExists(err) { // A test that was killed has left it.
+				err = errors.Join(err, t.Client.Delete(ctx, u))
+			}
+			return err
+		}); err != nil {
+			return err
+		}
+		defer func() { err = errors.Join(err, t.remove(ctx, hwv1alpha1.KindUser, u)) }()
+		configure = func(ctx context.Context) (clientconfig.Config, error) { return t.userConfig(ctx, u) }
+	}
+	return t.check(ctx, "a record is produced with acks=all and consumed on listener "+listener.Name, func(ctx context.Context) error {
+		config, err := configure(ctx)
+		if err != nil {
+			return fmt.Errorf("configure the client: %w", err)
+		}
+		return roundTrip(ctx, config, topic)
 	})
 }
 
-func (t SmokeTest) remove(ctx context.Context, p *hwv1alpha1.Partition) error {
+func (t SmokeTest) remove(ctx context.Context, kind string, object client.Object) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
-	return t.check(ctx, "Partition "+p.Name+" is deleted", func(ctx context.Context) error {
-		err := t.Client.Delete(ctx, p)
+	return t.check(ctx, kind+" "+object.GetName()+" is deleted", func(ctx context.Context) error {
+		err := t.Client.Delete(ctx, object)
 		if apierrors.IsNotFound(err) {
 			return nil
 		}

@@ -62,10 +62,15 @@ subjects:
 {{- end }}
 {{- end -}}
 
+{{- define "highwater.hook.serviceAccount" -}}
+{{- .root.Values.rbac.create | ternary (include "highwater.hook.name" .) (include "highwater.serviceAccount" .root) -}}
+{{- end -}}
+
+{{/* With an audience, the pod gets a token for the brokers. */}}
 {{- define "highwater.hook.podSpec" -}}
 {{- $values := .root.Values -}}
 restartPolicy: Never
-serviceAccountName: {{ $values.rbac.create | ternary (include "highwater.hook.name" .) (include "highwater.serviceAccount" .root) }}
+serviceAccountName: {{ include "highwater.hook.serviceAccount" . }}
 securityContext:
   {{- toYaml $values.podSecurityContext | nindent 2 }}
 containers:
@@ -82,6 +87,15 @@ containers:
   {{- end }}
   securityContext:
     {{- toYaml $values.securityContext | nindent 4 }}
+{{- with .audience }}
+  volumeMounts:
+  - {name: token, mountPath: /var/run/secrets/highwater, readOnly: true}
+volumes:
+- name: token
+  projected:
+    sources:
+    - serviceAccountToken: {path: token, audience: {{ quote . }}, expirationSeconds: 600}
+{{- end }}
 {{- range $key := list "imagePullSecrets" "nodeSelector" "tolerations" }}
 {{- with get $values $key }}
 {{ $key }}:
