@@ -6,13 +6,10 @@ import (
 	"fmt"
 	"maps"
 	"net"
-	"os"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/addressfile"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
 	"github.com/highwater-io/highwater/pkg/wire"
@@ -28,47 +25,43 @@ const (
 	laneAmend = "amend-registration"
 )
 
-var errNoAddress = errors.New("the file is empty; check that the operator is running")
-
 // endpoints returns what the broker can advertise now. The error explains each omitted listener, unless the operator has
 // declared its address pending.
 func (l *Session) endpoints() ([]metadata.Endpoint, error) {
 	var endpoints []metadata.Endpoint
 	var errs []error
-	for _, listener := range append(slices.Clip(l.cfg.ClientListeners), config.ClientListener{Name: string(wire.Internal), Advertised: l.cfg.AdvertisedInternal}) {
-		host, port, err := l.addressOf(listener)
+	internal := config.ClientListener{Name: string(wire.Internal), Advertised: l.cfg.AdvertisedInternal}
+	for _, listener := range append(slices.Clip(l.cfg.ClientListeners), internal) {
+		host, port, err := config.SplitAddress(listener.Advertised)
+		if file := l.addressFiles[listener.Name]; file != nil {
+			if host, port, err = file.read(time.Now()); err == nil && host == "" {
+				continue
+			}
+		}
 		if err != nil {
 			errs = append(errs, fmt.Errorf("listener %s has no advertised address: %w", listener.Name, err))
-		} else if host != "" || listener.AdvertisedFile == "" {
-			endpoints = append(endpoints, metadata.Endpoint{Name: listener.Name, Host: host, Port: port, SecurityProtocol: int16(listener.SecurityProtocol)})
+			continue
 		}
+		endpoints = append(endpoints, metadata.Endpoint{Name: listener.Name, Host: host, Port: port, SecurityProtocol: int16(listener.SecurityProtocol)})
 	}
 	return endpoints, errors.Join(errs...)
 }
 
-// addressOf returns no host and no error for a pending address.
-func (l *Session) addressOf(listener config.ClientListener) (host string, port uint16, err error) {
-	if listener.AdvertisedFile == "" {
-		return config.SplitAddress(listener.Advertised)
+// addressFilesOf returns the address files by listener name.
+func addressFilesOf(listeners []config.ClientListener) map[string]*addressFile {
+	files := map[string]*addressFile{}
+	for _, l := range listeners {
+		if l.AdvertisedFile != "" {
+			files[l.Name] = newAddressFile(l)
+		}
 	}
-	content, err := os.ReadFile(listener.AdvertisedFile)
-	if err != nil {
-		return "", 0, err
-	}
-	switch address := strings.TrimSpace(string(content)); address {
-	case "":
-		return "", 0, errNoAddress
-	case addressfile.Pending:
-		return "", 0, nil
-	default:
-		return config.SplitAdvertised(address)
-	}
+	return files
 }
 
 // followAddresses amends the broker's registration whenever it differs from the address files, until ctx ends. An
 // amendment keeps the broker epoch, the leaderships and all connections (KAFKA-16952).
 func (l *Session) followAddresses(ctx context.Context) {
-	if !slices.ContainsFunc(l.cfg.ClientListeners, func(c config.ClientListener) bool { return c.AdvertisedFile != "" }) {
+	if len(l.addressFiles) == 0 {
 		return
 	}
 	ticker := time.NewTicker(addressPollInterval)

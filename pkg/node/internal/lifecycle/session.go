@@ -68,6 +68,7 @@ type Session struct {
 	activity    loop.Activity
 	// addressDeadline is when the broker registers even if a listener has no address.
 	addressDeadline time.Time
+	addressFiles    map[string]*addressFile
 
 	kick chan struct{}
 	// caughtUpOnce is closed when this node has applied its own registration for the first time.
@@ -96,7 +97,7 @@ func New(o Options) *Session {
 	return &Session{
 		cfg: o.Config, logger: o.Logger, dir: o.Dir, incarnation: o.Incarnation, controllers: o.Controller, installing: o.Installing, stop: o.Stop,
 		kick: make(chan struct{}, 1), caughtUpOnce: make(chan struct{}), brokerEpoch: -1, fenced: true, released: make(chan struct{}),
-		addressDeadline: time.Now().Add(addressTimeout),
+		addressDeadline: time.Now().Add(addressTimeout), addressFiles: addressFilesOf(o.Config.ClientListeners),
 	}
 }
 

@@ -1,0 +1,68 @@
+package v1alpha1_test
+
+import (
+	"strings"
+	"testing"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+func TestListenersAreValidated(t *testing.T) {
+	listener := func(fields string) string {
+		return "tls: {}, networkPolicy: {}, listeners: [{name: a, port: 9096, " + fields + "}]"
+	}
+	typed := func(kind, fields string) string { return listener("tls: true, type: " + kind + ", " + fields) }
+	// The expected error by spec fields; empty if they are valid.
+	cases := [][2]string{
+		{"listeners: [{name: a, port: 9092, tls: false}, {name: b, port: 9096, tls: false, authentication: [ScramSHA512]}]", ""},
+		{"listeners: []", "listeners"},
+		{"listeners: [{name: a, port: 9096, tls: false}, {name: b, port: 9096, tls: false}]", "the same port"},
+		{"listeners: [{name: a, port: 9093, tls: false}]", "reserved"},
+		{"listeners: [{name: a, port: 9095, tls: false}]", "reserved"},
+		{"listeners: [{name: a, port: 9096, tls: true}]", "requires spec.tls"},
+		{"listeners: [{name: a, port: 9096, tls: false, networkPolicyPeers: [{podSelector: {}}]}]", "require spec.networkPolicy"},
+		{"pods: {env: [{name: HIGHWATER_CLIENT_LISTENER, value: a}]}", "reserved"},
+
+		{listener("tls: true, authentication: [ScramSHA512, ScramSHA256, Plain, ServiceAccount], certificate: {name: a}"), ""},
+		{listener("tls: true, authentication: [Certificate], clientCA: {name: a}"), ""},
+		{listener("tls: false, authentication: [Plain]"), "require encryption"},
+		{listener("tls: false, authentication: [ScramSHA512, ServiceAccount]"), "require encryption"},
+		{listener("tls: false, authentication: [Certificate]"), "require encryption"},
+		{listener("tls: true, authentication: [Certificate, Plain]"), "cannot be combined"},
+		{listener("tls: false, certificate: {name: a}"), "only used with encryption"},
+		{listener("tls: true, clientCA: {name: a}"), "only used for client certificates"},
+		{listener("tls: true, bootstrap: {host: a}"), "do not apply to an Internal listener"},
+
+		{typed("LoadBalancer", "service: {loadBalancerClass: a/b, loadBalancerSourceRanges: [192.0.2.0/24, '2001:db8::/32'], externalTrafficPolicy: Local}, "+
+			"bootstrap: {host: '2001:db8::1', alternativeNames: [a.example], loadBalancerIP: 192.0.2.1}, brokers: [{id: 0, annotations: {a: b}}]"), ""},
+		{typed("NodePort", "service: {firstNodePort: 31000}, advertised: {host: localhost}"), ""},
+		{typed("ClusterIP", "advertised: {host: 'kafka-{nodeId}.example.com', port: 443}"), ""},
+		{typed("ClusterIP", "advertised: {host: 192.0.2.1, firstPort: 9000}"), ""},
+		{typed("ClusterIP", "advertised: {host: kafka.example.com, port: 443}"), "the same address"},
+		{typed("ClusterIP", "advertised: {host: 'kafka-{id}.example.com'}"), "the only placeholder"},
+		{typed("NodePort", "advertised: {host: 'kafka:9092'}"), "without a port"},
+		{typed("NodePort", "bootstrap: {host: 'a,b'}"), "bootstrap.host"},
+		{typed("NodePort", "advertised: {port: 1, firstPort: 2}"), "alternatives"},
+		{typed("NodePort", "advertised: {firstPort: 65000}"), "leave room"},
+		{typed("NodePort", "service: {loadBalancerSourceRanges: [192.0.2.0/24]}"), "require type LoadBalancer"},
+		{typed("NodePort", "brokers: [{id: 0, loadBalancerIP: 192.0.2.1}]"), "require type LoadBalancer"},
+		{typed("ClusterIP", "brokers: [{id: 0, nodePort: 31000}]"), "require type NodePort or LoadBalancer"},
+		{typed("LoadBalancer", "advertised: {nodeAddressType: InternalIP}"), "requires type NodePort"},
+		{typed("LoadBalancer", "service: {loadBalancerSourceRanges: [192.0.2.1]}"), "loadBalancerSourceRanges[0]"},
+
+		{listener("tls: true, networkPolicyPeers: [{namespaceSelector: {}, podSelector: {matchLabels: {a: b}}}, {ipBlock: {cidr: 192.0.2.0/24}}]"), ""},
+		{listener("tls: true, networkPolicyPeers: []"), "networkPolicyPeers"},
+		{listener("tls: true, networkPolicyPeers: [{}]"), "a peer needs"},
+		{"networkPolicy: {metricsPeers: [{podSelector: {}, ipBlock: {cidr: 192.0.2.0/24}}]}", "a peer needs"},
+	}
+	strict := client.WithFieldValidation(api, metav1.FieldValidationStrict)
+	for _, c := range cases {
+		fields, want := c[0], c[1]
+		err := strict.Create(t.Context(), object(t, "ReplicaSet", "listeners", replicaSet+", "+fields), client.DryRunAll)
+		if want == "" && err != nil || want != "" && (!apierrors.IsInvalid(err) || !strings.Contains(err.Error(), want)) {
+			t.Errorf("%s: got %v, want error %q", fields, err, want)
+		}
+	}
+}
