@@ -13,7 +13,7 @@ for package in "${packages[@]}"; do
 	names=$(go test -list '^Fuzz' "$package" | grep '^Fuzz') || { echo "$label: no fuzz target in $package" >&2; exit 1; }
 	for name in $names; do
 		targets=$((targets + 1))
-		if go test -run '^$' -fuzz "^$name\$" -fuzztime "$time" -parallel "${FUZZPARALLEL:-2}" "$package" >"$output" 2>&1; then
+		if go test -run '^$' -fuzz "^$name\$" -fuzztime "$time" -fuzzminimizetime 100x -parallel "${FUZZPARALLEL:-2}" "$package" >"$output" 2>&1; then
 			verdict=ok
 		else
 			verdict=FAILED failed=$((failed + 1))
