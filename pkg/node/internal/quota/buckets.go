@@ -53,7 +53,7 @@ func (b *buckets) find(now ident.Instant, l Limit) (w *window, overflow bool) {
 		key = bucketKey{kind: l.kind, overflow: true}
 	}
 	if w = b.windows[key]; w == nil {
-		w = &window{newest: sampleAt(now)}
+		w = &window{}
 		b.windows[key] = w
 	}
 	return w, key.overflow
@@ -63,6 +63,6 @@ func (b *buckets) find(now ident.Instant, l Limit) (w *window, overflow bool) {
 func (b *buckets) sweep(now ident.Instant) {
 	if now >= b.nextSweep {
 		b.nextSweep = now.Add(minSpan)
-		maps.DeleteFunc(b.windows, func(_ bucketKey, w *window) bool { return w.expired(now) })
+		maps.DeleteFunc(b.windows, func(_ bucketKey, w *window) bool { return w.used(now) == 0 })
 	}
 }

@@ -74,8 +74,8 @@ func (q *Limiter) Admit(l Limit, bytes int64) (throttle time.Duration, admitted 
 }
 
 func (q *Limiter) decide(l Limit, throttleOf func(ident.Instant, *window) time.Duration) time.Duration {
-	now := q.now()
 	q.mu.Lock()
+	now := q.now()
 	w, overflow := q.buckets.find(now, l)
 	throttle := (throttleOf(now, w) + time.Millisecond - 1).Truncate(time.Millisecond)
 	q.counts[l.kind].add(throttle, overflow)

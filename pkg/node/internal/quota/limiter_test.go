@@ -129,12 +129,12 @@ func TestProduceThrottleTime(t *testing.T) {
 		{0, 500, 500 * time.Millisecond},
 		{700 * time.Millisecond, 200, 0},
 		{3 * time.Second, 2000, 2700 * time.Millisecond},
-		{2900 * time.Millisecond, 300, 3 * time.Second}, // a caller that was overtaken
-		{11*time.Second - time.Millisecond, 0, 2001 * time.Millisecond},
-		{11 * time.Second, burst - 2300, 0}, // the first sample has expired
-		{11 * time.Second, 1, time.Millisecond},
+		{3 * time.Second, 300, 3 * time.Second},
+		{11699 * time.Millisecond, 0, 1301 * time.Millisecond},
+		{11700 * time.Millisecond, burst + 700 - 2300, 0}, // the first sample has expired
+		{11700 * time.Millisecond, 1, time.Millisecond},
 		{time.Hour, burst, 0},
-		{time.Hour, math.MaxInt32, MaxThrottle},
+		{time.Hour, math.MaxInt32, maxThrottle},
 	} {
 		b.elapsed = step.at
 		if got := b.produce("alice", "app", step.bytes); got != step.want {
@@ -226,7 +226,7 @@ func TestManyClientIDsNeitherResetNorTakeTheBucketsOfOthers(t *testing.T) {
 		t.Error("a new client shares its bucket with another user's")
 	}
 
-	b.elapsed += samples * sampleSpan
+	b.elapsed += retention
 	if b.produce("mallory", "a", burst) > 0 || b.produce("mallory", "b", burst) > 0 || len(b.buckets.windows) != 2 {
 		t.Errorf("%d buckets remain after they expired", len(b.buckets.windows))
 	}

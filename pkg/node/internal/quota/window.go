@@ -1,57 +1,61 @@
 package quota
 
 import (
+	"slices"
 	"time"
 
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 const (
-	// samples and sampleSpan are Kafka's defaults for quota.window.num and quota.window.size.seconds.
-	samples    = 11
+	// sampleSpan and retention follow from Kafka's defaults for quota.window.size.seconds and quota.window.num.
 	sampleSpan = time.Second
-	// minSpan is the time that a window covers when its newest sample begins.
-	minSpan = (samples - 1) * sampleSpan
+	retention  = 11 * sampleSpan
+	// minSpan is the shortest time over which a rate is averaged. It allows an idle client a burst of that length.
+	minSpan = retention - sampleSpan
 
-	// MaxThrottle bounds one throttle time, so that clients recover soon after a mistaken quota is corrected.
-	MaxThrottle = 5 * time.Minute
+	// maxThrottle bounds one throttle time, so that clients recover soon after a mistaken quota is corrected.
+	maxThrottle = 5 * time.Minute
 )
 
-// window counts bytes in the current sample and the 10 before it.
+// sample counts the bytes of up to sampleSpan. It expires when its last bytes are older than retention.
+type sample struct {
+	start, expiry ident.Instant
+	bytes         int64
+}
+
+// span returns the time over which a window is averaged whose oldest sample is s. As in Kafka, whole samples are added to a
+// window that is too short.
+func (s sample) span(now ident.Instant) time.Duration {
+	age := now.Sub(s.start)
+	return max(age, minSpan+age%sampleSpan)
+}
+
+// window measures a byte rate. The times that it is given must not decrease.
 type window struct {
-	newest int64 // the number of the current sample, counted from the clock's zero
-	bytes  [samples]int64
+	samples []sample // oldest first
 }
 
-func sampleAt(now ident.Instant) int64 { return int64(now) / int64(sampleSpan) }
-
-// advance drops the samples that have expired, and returns the age of the current one.
-func (w *window) advance(now ident.Instant) time.Duration {
-	current := sampleAt(now)
-	for n := max(w.newest+1, current-samples+1); n <= current; n++ {
-		w.bytes[n%samples] = 0
+// used drops the samples that have expired, and returns the bytes of the others.
+func (w *window) used(now ident.Instant) (bytes int64) {
+	w.samples = slices.DeleteFunc(w.samples, func(s sample) bool { return s.expiry <= now })
+	for _, s := range w.samples {
+		bytes += s.bytes
 	}
-	// Concurrent callers read the clock before they take their turn, so now may lie in an earlier sample.
-	w.newest = max(w.newest, current)
-	return max(0, time.Duration(now)-time.Duration(w.newest)*sampleSpan)
-}
-
-// expired reports whether the window is equivalent to a new one.
-func (w *window) expired(now ident.Instant) bool { return sampleAt(now)-w.newest >= samples }
-
-func (w *window) total() (n int64) {
-	for _, b := range w.bytes {
-		n += b
-	}
-	return n
+	return bytes
 }
 
 // charge counts n bytes. It returns Kafka's throttle time: by how much the window would have to be longer for its rate to
 // equal the quota.
 func (w *window) charge(now ident.Instant, n int64, bytesPerSecond float64) time.Duration {
-	age := w.advance(now)
-	w.bytes[w.newest%samples] += n
-	return min(max(0, timeFor(w.total(), bytesPerSecond)-minSpan-age), MaxThrottle)
+	used := w.used(now)
+	if len(w.samples) == 0 || now.Sub(w.samples[len(w.samples)-1].start) >= sampleSpan {
+		w.samples = append(w.samples, sample{start: now})
+	}
+	current := &w.samples[len(w.samples)-1]
+	current.bytes += n
+	current.expiry = now.Add(retention)
+	return min(max(0, timeFor(used+n, bytesPerSecond)-w.samples[0].span(now)), maxThrottle)
 }
 
 // admit counts n bytes if they are within the quota. Otherwise it returns the time until they will be.
@@ -59,24 +63,27 @@ func (w *window) charge(now ident.Instant, n int64, bytesPerSecond float64) time
 // An empty window admits any size and returns the throttle time for it, so that a batch above the quota of a whole window is
 // delayed but not unreadable.
 func (w *window) admit(now ident.Instant, n int64, bytesPerSecond float64) (throttle time.Duration, admitted bool) {
-	age := w.advance(now)
-	used := w.total()
-	if used == 0 || timeFor(used+n, bytesPerSecond) <= minSpan+age {
-		return w.charge(now, n, bytesPerSecond), true
-	}
-	for ahead := int64(0); ; ahead++ {
-		start := time.Duration(ahead)*sampleSpan - age
-		if used == 0 {
-			return start, false
+	used, at := w.used(now), now
+	for _, oldest := range w.samples {
+		// The span grows with time: up to retention within each sampleSpan, and beyond it only with the age of the window.
+		needed := timeFor(used+n, bytesPerSecond)
+		fits := oldest.start.Add(needed)
+		if needed < retention {
+			fits = at.Add(needed - oldest.span(at))
 		}
-		if excess := timeFor(used+n, bytesPerSecond) - minSpan; excess < sampleSpan {
-			return start + max(0, excess), false
+		if fits < oldest.expiry {
+			at = max(at, fits)
+			break
 		}
-		used -= w.bytes[(w.newest+1+ahead)%samples] // the oldest sample expires
+		used, at = used-oldest.bytes, oldest.expiry
 	}
+	if at > now {
+		return at.Sub(now), false
+	}
+	return w.charge(now, n, bytesPerSecond), true
 }
 
-// timeFor returns the time in which a quota allows n bytes, up to a bound that is above all that matter.
+// timeFor returns the time in which a quota allows n bytes. The bound prevents an overflow.
 func timeFor(n int64, bytesPerSecond float64) time.Duration {
-	return time.Duration(min(float64(n)*float64(time.Second)/bytesPerSecond, float64(2*MaxThrottle)))
+	return time.Duration(min(float64(n)*float64(time.Second)/bytesPerSecond, float64(2*maxThrottle)))
 }
