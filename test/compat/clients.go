@@ -6,7 +6,7 @@ type client struct {
 	runtime string
 	driver  func(*trial) []string
 	options []string // further arguments of consume
-	lacks   []string // driver commands for which the library has no API
+	lacks   []string // driver commands and SASL mechanisms for which the library has no API
 	static  bool     // gives each member a group.instance.id
 	// extraName names extra, a step that runs while the group has 2 members.
 	extraName string
@@ -29,14 +29,14 @@ var clients = []client{
 		extraName: "new matching topic", extra: (*quickStart).addMatchingTopic},
 	{name: "java-migration", runtime: "java", driver: javaDriver,
 		extraName: "rolling migration and rollback", extra: (*quickStart).migrate},
-	{name: "kcat", runtime: "kcat", driver: kcatDriver, lacks: []string{"create", "list", "describe", "delete"}},
+	{name: "kcat", runtime: "kcat", driver: kcatDriver, lacks: []string{"create", "list", "describe", "delete", oauthBearer}},
 	{name: "confluent-kafka", runtime: "python", driver: pythonDriver("confluent_kafka")},
 	{name: "confluent-kafka-consumer", runtime: "python", driver: pythonDriver("confluent_kafka"), options: []string{consumerProtocol}},
 	{name: "kafka-python", runtime: "python", driver: pythonDriver("kafka_python")},
 	{name: "aiokafka", runtime: "python", driver: pythonDriver("aiokafka"), lacks: []string{"delete"}},
 	{name: "kafkajs", runtime: "node", driver: kafkajsDriver},
 	{name: "sarama", runtime: "go", driver: goDriver("github.com/IBM/sarama")},
-	{name: "kafka-go", runtime: "go", driver: goDriver("github.com/segmentio/kafka-go")},
+	{name: "kafka-go", runtime: "go", driver: goDriver("github.com/segmentio/kafka-go"), lacks: []string{oauthBearer}},
 	{name: "franz-go", runtime: "go", driver: goDriver(franzModule)},
 }
 

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -26,6 +25,7 @@ type cluster struct {
 	brokers   map[int32]broker
 	seeds     []string
 	isKafka   bool
+	security  *security // nil if the cluster is not secured
 	addresses *nodes.Addresses
 	client    *kgo.Client
 	admin     *kadm.Client
@@ -34,7 +34,7 @@ type cluster struct {
 // highwaterDefaults are those of config/samples.
 const highwaterDefaults = "defaults: {replicationFactor: 3, minInSyncReplicas: 2, autoCreateTopics: true}\n"
 
-func startHighwater(ctx context.Context, bin, dir string) (*cluster, error) {
+func startHighwater(ctx context.Context, bin, dir string, secured bool) (*cluster, error) {
 	bin, err := filepath.Abs(bin)
 	if err != nil {
 		return nil, err
@@ -47,7 +47,17 @@ func startHighwater(ctx context.Context, bin, dir string) (*cluster, error) {
 		return nil, err
 	}
 	c := &cluster{brokers: map[int32]broker{}, addresses: highwater.Addresses}
-	for _, n := range highwater.Voters {
+	if secured {
+		if c.security, err = newSecurity(dir, highwater.Secure(), c.addresses, len(highwater.Voters)); err != nil {
+			return nil, err
+		}
+	}
+	for i, n := range highwater.Voters {
+		if secured {
+			if err := c.security.secureNode(i, n); err != nil {
+				return nil, err
+			}
+		}
 		c.brokers[n.ID] = n
 		c.seeds = append(c.seeds, n.External)
 	}
@@ -56,7 +66,8 @@ func startHighwater(ctx context.Context, bin, dir string) (*cluster, error) {
 
 // start starts the brokers and waits until each knows all the others.
 func (c *cluster) start(ctx context.Context) (err error) {
-	c.client, err = c.connect(kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	// Some clients need a further library for franz-go's default, snappy.
+	c.client, err = c.connect(kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchCompression(kgo.NoCompression()))
 	if err != nil {
 		return err
 	}
@@ -83,8 +94,6 @@ func (c *cluster) stop() {
 func (c *cluster) connect(options ...kgo.Opt) (*kgo.Client, error) {
 	return kgo.NewClient(append(options, kgo.SeedBrokers(c.seeds...), kgo.MetadataMinAge(100*time.Millisecond))...)
 }
-
-func (c *cluster) bootstrap() string { return strings.Join(c.seeds, ",") }
 
 // healthy checks that every broker reports all brokers, the given topics, and a full ISR for every partition.
 func (c *cluster) healthy(ctx context.Context, topics ...string) error {

@@ -28,19 +28,25 @@ type suite struct {
 	name     string   // selects the suite, and prefixes its topics and groups
 	runtimes []string // arguments of clients/install.sh
 	run      func(*trial)
+	secured  bool // see security
 }
 
 func allSuites() []suite {
 	all := []suite{
-		{"tools", []string{"java"}, runTools},
-		{"streams", []string{"java"}, runStreams},
-		{"connect", []string{"java"}, runConnect},
-		{"mirrormaker", []string{"java"}, runMirrorMaker},
-		{"franz-go-tests", []string{"go"}, runFranzTests},
-		{"unsupported", []string{"java", "python"}, runUnsupported},
+		{name: "tools", runtimes: []string{"java"}, run: runTools},
+		{name: "security-tools", runtimes: []string{"java"}, run: runSecurityTools, secured: true},
+		{name: "quota-rates", runtimes: []string{"java", "kcat"}, run: runQuotaRates},
+		{name: "streams", runtimes: []string{"java"}, run: runStreams},
+		{name: "connect", runtimes: []string{"java"}, run: runConnect},
+		{name: "mirrormaker", runtimes: []string{"java"}, run: runMirrorMaker},
+		{name: "franz-go-tests", runtimes: []string{"go"}, run: runFranzTests},
+		{name: "unsupported", runtimes: []string{"java", "python"}, run: runUnsupported},
 	}
 	for _, c := range clients {
-		all = append(all, suite{c.name, []string{c.runtime}, c.runQuickStart})
+		all = append(all, suite{name: c.name, runtimes: []string{c.runtime}, run: c.runQuickStart})
+		if c.extra == nil { // the others repeat a client for a step about groups
+			all = append(all, suite{name: c.name + securedSuffix, runtimes: []string{c.runtime}, run: c.runSecured, secured: true})
+		}
 	}
 	return all
 }
@@ -146,10 +152,10 @@ func install(ctx context.Context, suites []suite, kafka bool) (map[string]string
 }
 
 func runSuites(ctx context.Context, o options, suites []suite, installed map[string]string, dir string) ([]*trial, error) {
-	var shared *cluster // A single Kafka node is never killed, so the suites can share it.
-	if o.kafka == 1 {
+	var shared *cluster // A single Kafka node is never killed, so the unsecured suites can share it.
+	if o.kafka == 1 && slices.ContainsFunc(suites, func(s suite) bool { return !s.secured }) {
 		var err error
-		if shared, err = startKafka(ctx, filepath.Join(dir, "kafka"), 1); err != nil {
+		if shared, err = startKafka(ctx, filepath.Join(dir, "kafka"), 1, false); err != nil {
 			return nil, err
 		}
 		defer shared.stop()
@@ -159,20 +165,23 @@ func runSuites(ctx context.Context, o options, suites []suite, installed map[str
 	var group errgroup.Group
 	group.SetLimit(o.parallel)
 	for _, s := range suites {
-		t := &trial{ctx: ctx, name: s.name, dir: filepath.Join(dir, s.name), installed: installed, cluster: shared}
+		t := &trial{ctx: ctx, name: s.name, dir: filepath.Join(dir, s.name), installed: installed}
+		if !s.secured {
+			t.cluster = shared
+		}
 		trials = append(trials, t)
 		group.Go(func() error {
 			err := errors.Join(ctx.Err(), os.Mkdir(t.dir, 0o755))
 			switch {
 			case err == nil && o.kafka == 0:
-				t.cluster, err = startHighwater(ctx, o.bin, t.dir)
-			case err == nil && shared == nil:
-				t.cluster, err = startKafka(ctx, t.dir, o.kafka)
+				t.cluster, err = startHighwater(ctx, o.bin, t.dir, s.secured)
+			case err == nil && t.cluster == nil:
+				t.cluster, err = startKafka(ctx, t.dir, o.kafka, s.secured)
 			}
 			if err != nil {
 				return fmt.Errorf("start a cluster for %s: %w", s.name, err)
 			}
-			if shared == nil {
+			if t.cluster != shared {
 				defer t.stop()
 			}
 			defer t.killProcesses()

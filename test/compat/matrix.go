@@ -33,15 +33,14 @@ func updateMatrix(page string, t *trial) (string, error) {
 	if !found {
 		return "", fmt.Errorf("%s lacks the markers %q and %q; restore them", matrixPage, matrixBegin, matrixEnd)
 	}
-	columns := []string{"Client", "Version"}
-	for _, step := range quickStartSteps {
-		columns = append(columns, step.name)
-	}
-	quickStarts, others := header(append(columns, "Extra step")...), header("Suite", "Version", "Passed", "Failed")
+	quickStarts, secured := header(append(clientColumns(quickStartSteps), "Extra step")...), header(clientColumns(securedSteps)...)
+	others := header("Suite", "Version", "Passed", "Failed")
 	for _, s := range allSuites() {
 		table, format := &others, suiteRow
 		if slices.ContainsFunc(clients, func(c client) bool { return c.name == s.name }) {
 			table, format = &quickStarts, clientRow
+		} else if strings.HasSuffix(s.name, securedSuffix) {
+			table, format = &secured, securedRow
 		}
 		if s.name == t.name {
 			*table += format(t)
@@ -53,7 +52,15 @@ func updateMatrix(page string, t *trial) (string, error) {
 			}
 		}
 	}
-	return before + matrixBegin + "\n" + quickStarts + "\n" + others + "\n" + matrixEnd + after, nil
+	return before + matrixBegin + "\n" + quickStarts + "\n" + secured + "\n" + others + "\n" + matrixEnd + after, nil
+}
+
+func clientColumns(steps []quickStartStep) []string {
+	columns := []string{"Client", "Version"}
+	for _, step := range steps {
+		columns = append(columns, step.name)
+	}
+	return columns
 }
 
 func header(columns ...string) string {
@@ -72,6 +79,14 @@ func clientRow(t *trial) string {
 		}
 	}
 	return row(append(cells, extra)...)
+}
+
+func securedRow(t *trial) string {
+	cells := []string{"`" + t.name + "`", t.version}
+	for _, r := range t.results {
+		cells = append(cells, string(r.outcome))
+	}
+	return row(cells...)
 }
 
 func suiteRow(t *trial) string {

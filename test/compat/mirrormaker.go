@@ -51,7 +51,7 @@ func runMirrorMaker(t *trial) {
 
 // startSource starts a Kafka whose topic no longer has its first records, so that its offsets differ from the target's.
 func (m *mirrorTrial) startSource() error {
-	kafka, err := startKafka(m.ctx, m.dir+"/source", 1)
+	kafka, err := startKafka(m.ctx, m.dir+"/source", 1, false)
 	if err != nil {
 		return err
 	}

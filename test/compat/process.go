@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"time"
@@ -57,10 +58,14 @@ func (p *process) lines(prefix string) []string {
 	return found
 }
 
+func (p *process) errorOutput() string {
+	output, _ := os.ReadFile(p.path + ".err") // as in output
+	return string(output)
+}
+
 func (p *process) exitError() error {
 	_, code, _ := p.Ended()
-	stderr, _ := os.ReadFile(p.path + ".err") // only for the message
-	return fmt.Errorf("%s exited with %d:\n%s", filepath.Base(p.path), code, tail(string(stderr)))
+	return fmt.Errorf("%s exited with %d:\n%s", filepath.Base(p.path), code, tail(p.errorOutput()))
 }
 
 func (p *process) unexpectedExit() error {
@@ -104,6 +109,22 @@ func (t *trial) start(name string, command ...string) (*process, error) {
 	return p, err
 }
 
+// awaitComplaint runs a command until either of its outputs matches a regular expression. It may exit with any code.
+func (t *trial) awaitComplaint(command []string, want string) error {
+	p, err := t.start("rejected", command...)
+	if err != nil {
+		return err
+	}
+	defer p.kill()
+	p.stopping = true
+	return t.await("an error", func(context.Context) error {
+		if output := p.output() + p.errorOutput(); !regexp.MustCompile(want).MatchString(output) {
+			return fmt.Errorf("the output of %s does not match %q:\n%s", strings.Join(command, " "), want, tail(output))
+		}
+		return nil
+	})
+}
+
 func (t *trial) killProcesses() {
 	for _, p := range t.processes {
 		p.kill()
@@ -126,7 +147,7 @@ func (t *trial) execute(stdin string, command ...string) (string, error) {
 }
 
 func (t *trial) environment() []string {
-	return append(os.Environ(), "NODE_PATH="+filepath.Join(t.installed["node"], "node_modules"), "PYTHONDONTWRITEBYTECODE=1")
+	return append(append(os.Environ(), t.variables...), "NODE_PATH="+filepath.Join(t.installed["node"], "node_modules"), "PYTHONDONTWRITEBYTECODE=1")
 }
 
 // java returns the command that runs a class of Kafka or of clients/java.

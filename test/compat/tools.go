@@ -11,6 +11,7 @@ import (
 
 // toolClasses maps the scripts in Kafka's bin directory to their classes.
 var toolClasses = map[string]string{
+	"kafka-acls":                      "org.apache.kafka.tools.AclCommand",
 	"kafka-broker-api-versions":       "org.apache.kafka.tools.BrokerApiVersionsCommand",
 	"kafka-cluster":                   "org.apache.kafka.tools.ClusterTool",
 	"kafka-configs":                   "kafka.admin.ConfigCommand",

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/highwater-io/highwater/test/nodes"
@@ -39,6 +40,17 @@ type trial struct {
 	version   string            // of the software under test
 	results   []result
 	processes []*process
+	// target and variables are set by logIn.
+	target, variables []string
+	barriers          int // see settle
+}
+
+// bootstrap returns the addresses for the programs under test.
+func (t *trial) bootstrap() string {
+	if t.target != nil {
+		return strings.Join(t.target, ",")
+	}
+	return strings.Join(t.seeds, ",")
 }
 
 // step runs a step that depends on all earlier steps.

@@ -63,6 +63,8 @@ type Node struct {
 	BindController, BindInternal string
 	// Flags are added to its command line.
 	Flags []string
+	// TLSFiles are added to its TLS directory in a secured cluster.
+	TLSFiles map[string][]byte
 
 	cluster *Cluster
 	dir     string

@@ -2,6 +2,7 @@ package nodes
 
 import (
 	"fmt"
+	"maps"
 	"path/filepath"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -33,7 +34,9 @@ func (n *Node) securityFlags() ([]string, error) {
 	}
 	dir := filepath.Join(n.dir, "tls")
 	pair := ca.Issue(mtlstest.Request{Identity: mtlstest.Node(ident.NodeID(n.ID)), Hosts: []string{n.cluster.Host}})
-	if err := mtlstest.WriteVolume(dir, pair.Files(ca)); err != nil {
+	files := pair.Files(ca)
+	maps.Copy(files, n.TLSFiles)
+	if err := mtlstest.WriteVolume(dir, files); err != nil {
 		return nil, fmt.Errorf("write the certificate of node %d: %w", n.ID, err)
 	}
 	return []string{"--replicaset=" + mtlstest.Scope.String(), "--tls-dir=" + dir, "--peer-tls=require"}, nil

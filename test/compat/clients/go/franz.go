@@ -6,16 +6,29 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl"
+	"github.com/twmb/franz-go/pkg/sasl/oauth"
+	"github.com/twmb/franz-go/pkg/sasl/plain"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
 )
 
 type franzClient []string
 
 func (brokers franzClient) connect(options ...kgo.Opt) *kgo.Client {
-	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(brokers...))...)
+	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(brokers...), kgo.DialTLSConfig(tlsConfig()), kgo.SASL(franzMechanisms()...))...)
 	if err != nil {
 		log.Fatal(err)
 	}
 	return client
+}
+
+func franzMechanisms() []sasl.Mechanism {
+	return map[string][]sasl.Mechanism{
+		"SCRAM-SHA-512": {scram.Auth{User: user, Pass: secret}.AsSha512Mechanism()},
+		"SCRAM-SHA-256": {scram.Auth{User: user, Pass: secret}.AsSha256Mechanism()},
+		"PLAIN":         {plain.Auth{User: user, Pass: secret}.AsMechanism()},
+		"OAUTHBEARER":   {oauth.Auth{Token: secret}.AsMechanism()},
+	}[mechanism]
 }
 
 func (brokers franzClient) admin() *kadm.Client { return kadm.NewClient(brokers.connect()) }
@@ -30,7 +43,11 @@ func (brokers franzClient) produce(ctx context.Context, topic string, values []s
 	for _, value := range values {
 		records = append(records, kgo.KeyStringRecord(value, value))
 	}
-	return brokers.connect(kgo.DefaultProduceTopic(topic)).ProduceSync(ctx, records...).FirstErr()
+	client := brokers.connect(kgo.DefaultProduceTopic(topic))
+	if err := client.Ping(ctx); err != nil { // ProduceSync would retry a rejected login silently
+		return err
+	}
+	return client.ProduceSync(ctx, records...).FirstErr()
 }
 
 func (brokers franzClient) consume(ctx context.Context, topic, group string, handle func([]byte)) error {

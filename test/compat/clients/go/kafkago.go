@@ -6,9 +6,31 @@ import (
 	"log"
 
 	"github.com/segmentio/kafka-go"
+	"github.com/segmentio/kafka-go/sasl"
+	"github.com/segmentio/kafka-go/sasl/plain"
+	"github.com/segmentio/kafka-go/sasl/scram"
 )
 
 type kafkaGoClient []string
+
+func kafkaGoMechanism() sasl.Mechanism {
+	switch mechanism {
+	case "SCRAM-SHA-512":
+		return must(scram.Mechanism(scram.SHA512, user, secret))
+	case "SCRAM-SHA-256":
+		return must(scram.Mechanism(scram.SHA256, user, secret))
+	case "PLAIN":
+		return plain.Mechanism{Username: user, Password: secret}
+	}
+	return nil
+}
+
+// init configures the defaults that every Client, Writer and Reader uses.
+func init() {
+	transport := kafka.DefaultTransport.(*kafka.Transport)
+	transport.TLS, transport.SASL = tlsConfig(), kafkaGoMechanism()
+	kafka.DefaultDialer.TLS, kafka.DefaultDialer.SASLMechanism = transport.TLS, transport.SASL
+}
 
 func (brokers kafkaGoClient) admin() *kafka.Client { return &kafka.Client{Addr: kafka.TCP(brokers...)} }
 

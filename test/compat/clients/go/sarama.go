@@ -8,12 +8,43 @@ import (
 	"slices"
 
 	"github.com/IBM/sarama"
+	"github.com/xdg-go/scram"
 )
 
 type saramaClient []string
 
+func saramaConfig() *sarama.Config {
+	config := sarama.NewConfig()
+	config.Net.TLS.Config = tlsConfig()
+	config.Net.TLS.Enable = config.Net.TLS.Config != nil
+	if login := &config.Net.SASL; mechanism != "" {
+		login.Enable, login.Mechanism, login.User, login.Password = true, sarama.SASLMechanism(mechanism), user, secret
+		login.SCRAMClientGeneratorFunc = func() sarama.SCRAMClient { return &saramaSCRAM{} }
+		login.TokenProvider = saramaToken{}
+	}
+	return config
+}
+
+// saramaSCRAM is the SCRAM implementation that sarama leaves to its users.
+type saramaSCRAM struct{ *scram.ClientConversation }
+
+func (s *saramaSCRAM) Begin(user, password, authorizationID string) error {
+	hash := map[string]scram.HashGeneratorFcn{"SCRAM-SHA-256": scram.SHA256, "SCRAM-SHA-512": scram.SHA512}[mechanism]
+	client, err := hash.NewClient(user, password, authorizationID)
+	if err == nil {
+		s.ClientConversation = client.NewConversation()
+	}
+	return err
+}
+
+type saramaToken struct{}
+
+func (saramaToken) Token() (*sarama.AccessToken, error) {
+	return &sarama.AccessToken{Token: secret}, nil
+}
+
 func (brokers saramaClient) withAdmin(use func(sarama.ClusterAdmin) error) error {
-	admin, err := sarama.NewClusterAdmin(brokers, sarama.NewConfig())
+	admin, err := sarama.NewClusterAdmin(brokers, saramaConfig())
 	if err != nil {
 		return err
 	}
@@ -27,7 +58,9 @@ func (brokers saramaClient) create(_ context.Context, topic string, replicas int
 }
 
 func (brokers saramaClient) produce(_ context.Context, topic string, values []string) error {
-	producer, err := sarama.NewSyncProducer(brokers, nil)
+	config := saramaConfig()
+	config.Producer.Return.Successes = true // required by a SyncProducer
+	producer, err := sarama.NewSyncProducer(brokers, config)
 	if err != nil {
 		return err
 	}
@@ -39,7 +72,7 @@ func (brokers saramaClient) produce(_ context.Context, topic string, values []st
 }
 
 func (brokers saramaClient) consume(ctx context.Context, topic, group string, handle func([]byte)) error {
-	config := sarama.NewConfig()
+	config := saramaConfig()
 	config.Consumer.Offsets.Initial = sarama.OffsetOldest
 	consumer, err := sarama.NewConsumerGroup(brokers, group, config)
 	if err != nil {

@@ -16,6 +16,8 @@ public class QuickStart {
     public static void main(String[] args) throws Exception {
         var config = new Properties();
         config.put("bootstrap.servers", args[1]);
+        var login = System.getenv("LOGIN_PROPERTIES");
+        if (login != null) config.putAll(org.apache.kafka.common.utils.Utils.loadProps(login));
         switch (args[0]) {
             case "version" -> System.out.println(org.apache.kafka.common.utils.AppInfoParser.getVersion());
             case "produce" -> produce(config, args[2], Integer.parseInt(args[3]), Integer.parseInt(args[4]));

@@ -1,8 +1,18 @@
 // The kafkajs driver; see ../README.md.
+const fs = require('fs')
 const { Kafka } = require('kafkajs')
 
 const [command, bootstrap, ...args] = process.argv.slice(2)
-const kafka = new Kafka({ brokers: bootstrap.split(',') })
+const kafka = new Kafka({ brokers: bootstrap.split(','), ...login(process.env) })
+
+function login({ LOGIN_CA, LOGIN_KEY_PAIR, LOGIN_MECHANISM, LOGIN_USER: username, LOGIN_SECRET: secret }) {
+  if (!LOGIN_CA) return {}
+  const ca = fs.readFileSync(LOGIN_CA)
+  if (LOGIN_KEY_PAIR) return { ssl: { ca, cert: fs.readFileSync(LOGIN_KEY_PAIR), key: fs.readFileSync(LOGIN_KEY_PAIR) } }
+  const credential =
+    LOGIN_MECHANISM === 'OAUTHBEARER' ? { oauthBearerProvider: async () => ({ value: secret }) } : { username, password: secret }
+  return { ssl: { ca }, sasl: { mechanism: LOGIN_MECHANISM.toLowerCase(), ...credential } }
+}
 
 async function connected(client, use) {
   await client.connect()

@@ -1,10 +1,29 @@
-"""Command dispatch and SIGTERM handling for the Python drivers; see ../README.md."""
+"""Command dispatch, the login and SIGTERM handling for the Python drivers; see ../README.md."""
 
 import asyncio
+import logging
+import os
 import signal
+import ssl
 import sys
 
 stopping = False
+
+ca, key_pair, mechanism, user, secret = (os.getenv("LOGIN_" + name) for name in ("CA", "KEY_PAIR", "MECHANISM", "USER", "SECRET"))
+
+
+def login(token_provider):
+    """Returns the security settings of kafka-python and aiokafka, which have the same names."""
+    if not ca:
+        return {}
+    context = ssl.create_default_context(cafile=ca)
+    if key_pair:
+        context.load_cert_chain(key_pair)
+        return {"security_protocol": "SSL", "ssl_context": context}
+    settings = {"security_protocol": "SASL_SSL", "ssl_context": context, "sasl_mechanism": mechanism}
+    if mechanism == "OAUTHBEARER":
+        return settings | {"sasl_oauth_token_provider": token_provider}
+    return settings | {"sasl_plain_username": user, "sasl_plain_password": secret}
 
 
 def stop(*_):
@@ -14,6 +33,7 @@ def stop(*_):
 
 def main(commands):
     """Calls the function named by the first argument with the other arguments."""
+    logging.basicConfig()
     sys.stdout.reconfigure(line_buffering=True)
     if sys.argv[1] == "consume":
         signal.signal(signal.SIGTERM, stop)

@@ -3,14 +3,24 @@
 import contextlib
 
 import aiokafka
+from aiokafka.abc import AbstractTokenProvider
 from aiokafka.admin import AIOKafkaAdminClient, NewTopic
 
 import driver
 
 
+class Token(AbstractTokenProvider):
+    async def token(self):
+        return driver.secret
+
+
+def connection(bootstrap):
+    return {"bootstrap_servers": bootstrap} | driver.login(Token())
+
+
 @contextlib.asynccontextmanager
 async def connect_admin(bootstrap):
-    admin = AIOKafkaAdminClient(bootstrap_servers=bootstrap)
+    admin = AIOKafkaAdminClient(**connection(bootstrap))
     await admin.start()
     yield admin
     await admin.close()
@@ -26,13 +36,13 @@ async def create(bootstrap, topic, replicas):
 
 
 async def produce(bootstrap, topic, first, end):
-    async with aiokafka.AIOKafkaProducer(bootstrap_servers=bootstrap) as producer:
+    async with aiokafka.AIOKafkaProducer(**connection(bootstrap)) as producer:
         for n in range(int(first), int(end)):
             await producer.send_and_wait(topic, key=b"%d" % n, value=b"%d" % n)
 
 
 async def consume(bootstrap, topic, group):
-    async with aiokafka.AIOKafkaConsumer(topic, bootstrap_servers=bootstrap, group_id=group, auto_offset_reset="earliest") as consumer:
+    async with aiokafka.AIOKafkaConsumer(topic, **connection(bootstrap), group_id=group, auto_offset_reset="earliest") as consumer:
         while not driver.stopping:
             for messages in (await consumer.getmany(timeout_ms=500)).values():
                 for message in messages:

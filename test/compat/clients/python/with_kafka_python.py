@@ -2,12 +2,22 @@
 
 import kafka
 from kafka.admin import NewTopic
+from kafka.net.sasl.oauth import AbstractTokenProvider
 
 import driver
 
 
+class Token(AbstractTokenProvider):
+    def token(self):
+        return driver.secret
+
+
+def connection(bootstrap):
+    return {"bootstrap_servers": bootstrap.split(",")} | driver.login(Token())
+
+
 def admin(bootstrap):
-    return kafka.KafkaAdminClient(bootstrap_servers=bootstrap.split(","))
+    return kafka.KafkaAdminClient(**connection(bootstrap))
 
 
 def version(_):
@@ -19,7 +29,7 @@ def create(bootstrap, topic, replicas):
 
 
 def produce(bootstrap, topic, first, end):
-    producer = kafka.KafkaProducer(bootstrap_servers=bootstrap.split(","))
+    producer = kafka.KafkaProducer(**connection(bootstrap))
     sent = [producer.send(topic, key=b"%d" % n, value=b"%d" % n) for n in range(int(first), int(end))]
     for result in sent:
         result.get()
@@ -27,7 +37,7 @@ def produce(bootstrap, topic, first, end):
 
 
 def consume(bootstrap, topic, group):
-    consumer = kafka.KafkaConsumer(topic, bootstrap_servers=bootstrap.split(","), group_id=group, auto_offset_reset="earliest")
+    consumer = kafka.KafkaConsumer(topic, **connection(bootstrap), group_id=group, auto_offset_reset="earliest")
     while not driver.stopping:
         for messages in consumer.poll(timeout_ms=500).values():
             for message in messages:

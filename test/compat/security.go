@@ -1,0 +1,123 @@
+package main
+
+import (
+	"crypto/rand"
+	"crypto/x509/pkix"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/highwater-io/highwater/internal/mtls"
+	"github.com/highwater-io/highwater/internal/mtls/mtlstest"
+	"github.com/highwater-io/highwater/internal/tokentest"
+	"github.com/highwater-io/highwater/test/nodes"
+)
+
+// The SASL mechanisms.
+const (
+	scram512    = "SCRAM-SHA-512"
+	scram256    = "SCRAM-SHA-256"
+	plain       = "PLAIN"
+	oauthBearer = "OAUTHBEARER"
+)
+
+// The application of the secured suites has one name for each kind of credential.
+const (
+	passwordUser    = "app"
+	certificateUser = "CN=app"
+	tokenUser       = "system:serviceaccount:shop:app"
+)
+
+// security describes a cluster that enforces ACLs and has 2 more listeners with TLS: one for SASL and one for client
+// certificates. The plaintext listener remains for the checks, whose principal User:ANONYMOUS is a super user.
+type security struct {
+	dir                         string
+	password, token             string
+	saslSeeds, certificateSeeds []string
+}
+
+// The files in a security's directory.
+const (
+	caFile       = "ca.pem"
+	clientCAFile = "client-ca.pem"
+	clientFile   = "client.pem" // key and certificate, like serverFile
+	serverFile   = "server.pem"
+	keysFile     = "keys.json"
+	tokenFile    = "token"
+)
+
+func (s *security) path(file string) string { return filepath.Join(s.dir, file) }
+
+// newSecurity generates the credentials, and chooses the addresses of the listeners of count brokers.
+func newSecurity(dir string, ca *mtlstest.CA, addresses *nodes.Addresses, count int) (*security, error) {
+	s := &security{dir: filepath.Join(dir, "credentials"), password: rand.Text()}
+	for range count {
+		sasl, err1 := addresses.Free()
+		certificate, err2 := addresses.Free()
+		if err := errors.Join(err1, err2); err != nil {
+			return nil, err
+		}
+		s.saslSeeds, s.certificateSeeds = append(s.saslSeeds, sasl), append(s.certificateSeeds, certificate)
+	}
+	issuer := tokentest.NewIssuer("1")
+	s.token = issuer.Sign(tokentest.Claims(tokenUser, mtlstest.Scope.Audience(), time.Now()))
+	clientCA := mtlstest.NewCA("clients")
+	client := clientCA.Issue(mtlstest.Request{Subject: pkix.Name{CommonName: passwordUser}})
+	server := ca.Issue(mtlstest.Request{Subject: pkix.Name{CommonName: "broker"}, Hosts: []string{addresses.Host}})
+	err := os.MkdirAll(s.dir, 0o700)
+	for file, content := range map[string][]byte{
+		caFile: mtlstest.Bundle(ca), clientCAFile: mtlstest.Bundle(clientCA), keysFile: tokentest.KeyFile(issuer), tokenFile: []byte(s.token),
+		clientFile: slices.Concat(client.KeyPEM, client.CertificatePEM), serverFile: slices.Concat(server.KeyPEM, server.CertificatePEM),
+	} {
+		err = errors.Join(err, os.WriteFile(s.path(file), content, 0o600))
+	}
+	return s, err
+}
+
+// secureNode configures the i-th Highwater node. It uses its own certificate on the listeners.
+func (s *security) secureNode(i int, n *nodes.Node) error {
+	listener := func(name, address string, options ...string) string {
+		return "--client-listener=" + strings.Join(append([]string{"name=" + name, "address=" + address, "advertised=" + address}, options...), ",")
+	}
+	n.Flags = []string{
+		listener("EXTERNAL", n.External),
+		listener("CLIENT_1", s.saslSeeds[i], "tls=true", "mechanism="+scram512, "mechanism="+scram256, "mechanism="+plain, "mechanism="+oauthBearer),
+		listener("CLIENT_2", s.certificateSeeds[i], "tls=true", "client-certificates=true"),
+		"--listener-external=", "--advertised-external=",
+		"--authorization=enforce", "--super-user=User:ANONYMOUS", "--service-account-keys=" + s.path(keysFile),
+	}
+	clientCA, err := os.ReadFile(s.path(clientCAFile))
+	n.TLSFiles = map[string][]byte{mtls.ListenerClientCAFile("CLIENT_2"): clientCA}
+	return err
+}
+
+// kafkaProperties configures the i-th Kafka node like secureNode. It overrides the property listeners, whose value it is given.
+func (s *security) kafkaProperties(i int, listeners string) string {
+	const modules = "org.apache.kafka.common.security."
+	return strings.Join([]string{
+		fmt.Sprintf("listeners=%s,SASL_SSL://%s,SSL://%s", listeners, s.saslSeeds[i], s.certificateSeeds[i]),
+		"listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL_SSL:SASL_SSL,SSL:SSL",
+		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+		"super.users=User:ANONYMOUS",
+		"ssl.keystore.type=PEM", "ssl.keystore.location=" + s.path(serverFile),
+		"ssl.truststore.type=PEM", "ssl.truststore.location=" + s.path(clientCAFile),
+		"listener.name.ssl.ssl.client.auth=required",
+		"sasl.enabled.mechanisms=" + strings.Join([]string{scram512, scram256, plain, oauthBearer}, ","),
+		"listener.name.sasl_ssl.scram-sha-512.sasl.jaas.config=" + modules + "scram.ScramLoginModule required;",
+		"listener.name.sasl_ssl.scram-sha-256.sasl.jaas.config=" + modules + "scram.ScramLoginModule required;",
+		fmt.Sprintf("listener.name.sasl_ssl.plain.sasl.jaas.config=%splain.PlainLoginModule required user_%s=%q;", modules, passwordUser, s.password),
+		"listener.name.sasl_ssl.oauthbearer.sasl.jaas.config=" + modules + `oauthbearer.OAuthBearerLoginModule required unsecuredLoginStringClaim_sub="unused";`,
+		"listener.name.sasl_ssl.oauthbearer.sasl.server.callback.handler.class=" + modules + "oauthbearer.OAuthBearerValidatorCallbackHandler",
+		"sasl.oauthbearer.jwks.endpoint.url=file:" + s.path(keysFile),
+		"sasl.oauthbearer.expected.audience=" + mtlstest.Scope.Audience(),
+	}, "\n") + "\n"
+}
+
+// javaEnvironment lets Kafka's classes read the token and its keys.
+func (s *security) javaEnvironment() string {
+	return fmt.Sprintf("JAVA_TOOL_OPTIONS=-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=file:%s,file:%s", s.path(tokenFile), s.path(keysFile))
+}
