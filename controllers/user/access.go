@@ -2,6 +2,7 @@ package user
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -65,6 +66,8 @@ func without(a, b []rule) (rest []rule) {
 // stored is what the metadata holds for a principal.
 type stored struct {
 	rules
+	// position identifies the metadata. It keys the events about the changes that follow.
+	position string
 	// holders are the Users that the grants name. There are 2 only while one replaces the other.
 	holders     []holder
 	quotas      map[string]float64
@@ -76,6 +79,8 @@ func nameOf(principal string) string { return strings.TrimPrefix(principal, "Use
 
 func readStored(image *metadata.Image, principal string) stored {
 	s := stored{quotas: map[string]float64{}, credentials: map[int8]*metadata.UserScramCredentialRecord{}}
+	offset, epoch := image.Position()
+	s.position = fmt.Sprintf("%s/%d/%d", principal, epoch, offset)
 	for e := range image.ACLsOfPrincipal(principal) {
 		s.add(e)
 		if grant, ok := login.GrantOf(e); ok {

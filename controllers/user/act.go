@@ -26,8 +26,10 @@ func (o *observed) converge(ctx context.Context, password string, planner func(s
 	if !ok {
 		return nil, errors.New("the connection to the cluster cannot change ACLs")
 	}
-	for _, s := range sent {
+	for i, s := range sent {
 		if err := send(ctx, admin, o.principal, password, s); err != nil {
+			var refused *cluster.RefusedError
+			o.outdated = i > 0 || !errors.As(err, &refused)
 			return nil, err
 		}
 	}
@@ -38,7 +40,7 @@ func (o *observed) converge(ctx context.Context, password string, planner func(s
 		}
 		return o.state.Image != before && len(planner(o.stored)) == 0, nil
 	})
-	if err != nil {
+	if o.outdated = err != nil; o.outdated {
 		return sent, errNotObserved
 	}
 	return sent, nil

@@ -146,7 +146,7 @@ func (r *Reconciler) manage(ctx context.Context, o *observed, u *hwv1alpha1.User
 	}
 	verify := r.derivations.verifier(result.password)
 	sent, err := o.converge(ctx, result.password, func(have stored) plan { return planApply(have, u, verify) })
-	result.events = append(result.events, accessEvents(o, u, before, sent)...)
+	result.events = append(result.events, accessEvents(u, before, sent)...)
 	var refused *cluster.RefusedError
 	switch {
 	case errors.As(err, &refused):

@@ -49,7 +49,7 @@ func (r *Reconciler) finalize(ctx context.Context, o *observed, u *hwv1alpha1.Us
 // removeOrphan ends the access of a principal whose grant names only Users that no longer exist. The cache can lack a
 // User, so the API server has to confirm that.
 func (r *Reconciler) removeOrphan(ctx context.Context, o *observed) error {
-	if !o.reachable() || len(o.stored.holders) == 0 || slices.ContainsFunc(o.users, o.stored.heldBy) {
+	if !o.reachable() || o.outdated || len(o.stored.holders) == 0 || slices.ContainsFunc(o.users, o.stored.heldBy) {
 		return nil
 	}
 	for _, h := range o.stored.holders {
@@ -72,6 +72,7 @@ func (r *Reconciler) removeOrphan(ctx context.Context, o *observed) error {
 
 // revoke removes everything that the metadata holds for the principal of the named User. It schedules a retry if it fails.
 func (o *observed) revoke(ctx context.Context, name string) (events []report.Event, ok bool) {
+	key := o.stored.position
 	sent, err := o.converge(ctx, "", planRevoke)
 	if err != nil {
 		log.FromContext(ctx).Info("failed to end the access of a deleted User; retrying", "user", name, "error", err.Error())
@@ -79,6 +80,6 @@ func (o *observed) revoke(ctx context.Context, name string) (events []report.Eve
 		return nil, false
 	}
 	return []report.Event{{
-		Reason: hwv1alpha1.EventAccessRevoked, Key: o.eventKey(), Message: fmt.Sprintf("ended the access of the deleted User %s (%s): %s", name, o.principal, sent),
+		Reason: hwv1alpha1.EventAccessRevoked, Key: key, Message: fmt.Sprintf("ended the access of the deleted User %s (%s): %s", name, o.principal, sent),
 	}}, true
 }

@@ -11,16 +11,16 @@ import (
 )
 
 // accessEvents reports the steps that were sent for a principal whose state was before.
-func accessEvents(o *observed, u *hwv1alpha1.User, before stored, sent plan) []report.Event {
+func accessEvents(u *hwv1alpha1.User, before stored, sent plan) []report.Event {
 	if len(sent) == 0 {
 		return nil
 	}
-	event := report.Event{Reason: hwv1alpha1.EventAccessChanged, Key: o.eventKey(), Message: fmt.Sprintf("%s: %s", o.principal, sent)}
+	event := report.Event{Reason: hwv1alpha1.EventAccessChanged, Key: before.position, Message: fmt.Sprintf("%s: %s", u.Principal(), sent)}
 	existed := len(before.allows)+len(before.denies)+len(before.quotas) > 0 ||
 		len(before.credentials) > 0 && u.Spec.Authentication.Type != hwv1alpha1.UserExternal
 	if existed && !before.heldBy(u) {
 		event.Reason, event.Warning = hwv1alpha1.EventPrincipalAdopted, true
-		event.Message = fmt.Sprintf("%s already existed and now follows this User: %s", o.principal, sent)
+		event.Message = fmt.Sprintf("%s already existed and now follows this User: %s", u.Principal(), sent)
 	}
 	return []report.Event{event}
 }

@@ -27,6 +27,8 @@ type observed struct {
 	connection cluster.Connection
 	state      cluster.State
 	stored     stored
+	// outdated means that a request may have changed the principal since stored was read.
+	outdated bool
 	// again is the delay before the next reconciliation, or 0 to wait for a change.
 	again time.Duration
 }
@@ -88,10 +90,4 @@ func (o *observed) recheckAfter(delay time.Duration) {
 	if delay = max(delay, afterRace); o.again == 0 || delay < o.again {
 		o.again = delay
 	}
-}
-
-// eventKey tells the events about one change of the metadata from those about another.
-func (o *observed) eventKey() string {
-	offset, epoch := o.state.Image.Position()
-	return fmt.Sprintf("%s/%d/%d", o.principal, epoch, offset)
 }
