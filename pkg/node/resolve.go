@@ -15,7 +15,7 @@ func (c *Config) resolve() config.Config {
 	}
 	return config.Config{
 		NodeID: c.NodeID, DirectoryID: c.DirectoryID, Voter: c.Voter, Data: c.Data, Rack: c.Rack,
-		AdvertisedController: c.AdvertisedController, AdvertisedInternal: c.AdvertisedInternal, AdvertisedExternal: c.AdvertisedExternal,
+		AdvertisedController: c.AdvertisedController, AdvertisedInternal: c.AdvertisedInternal,
 		ClientListeners: c.advertisedListeners(),
 		DataDir:         c.DataDir, MetadataDir: c.MetadataDir,
 		FormatPermitFile: c.FormatPermitFile, TerminationLog: c.TerminationLog, BootIDFile: c.BootIDFile,

@@ -20,8 +20,8 @@ type Config struct {
 	Rack        string
 	Voters      []Voter
 
-	AdvertisedController, AdvertisedInternal, AdvertisedExternal string
-	ClientListeners                                              []ClientListener
+	AdvertisedController, AdvertisedInternal string
+	ClientListeners                          []ClientListener
 
 	DataDir, MetadataDir                         string
 	FormatPermitFile, TerminationLog, BootIDFile string

@@ -20,7 +20,7 @@ var Incarnation = ident.UUID{0: 1, 15: 99}
 func BrokerConfig() config.Config {
 	return config.Config{
 		NodeID: 0, Data: true, DirectoryID: UUID(9, 0), DataDir: DataDir, Timing: config.DefaultTiming(),
-		AdvertisedExternal: "broker.invalid:1", AdvertisedInternal: "broker.invalid:2",
+		ClientListeners: []config.ClientListener{{Name: "EXTERNAL", Advertised: "broker.invalid:1"}}, AdvertisedInternal: "broker.invalid:2",
 		ClusterID: ident.UUID{0: 7, 15: 200}, ReplicaLagTimeMax: time.Hour,
 		TopicDefaults: config.TopicDefaults(1, false), DefaultReplicationFactor: 1, DefaultPartitions: 1,
 	}
