@@ -115,7 +115,7 @@ func advertises(address string, want map[int32]string) error {
 		second[b.NodeID] = hostPort(b.Host, b.Port)
 	}
 	if !maps.Equal(first, want) || !maps.Equal(second, want) {
-		return fmt.Errorf("Metadata has %v and DescribeCluster %v, want %v", first, second, want)
+		return fmt.Errorf("got %v from Metadata and %v from DescribeCluster, want %v", first, second, want)
 	}
 	return nil
 }

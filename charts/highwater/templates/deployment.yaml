@@ -58,7 +58,7 @@ spec:
         - name: HIGHWATER_NODE_IMAGE
           value: {{ default (include "highwater.image" .) .Values.nodeImage | quote }}
         - name: HIGHWATER_OPERATOR_LABELS
-          value: {{ include "highwater.selector" . | replace ": " "=" | replace "\n" "," | quote }}
+          value: app.kubernetes.io/name={{ get (include "highwater.selector" . | fromYaml) "app.kubernetes.io/name" }},app.kubernetes.io/component=operator
         ports:
         {{- if .Values.metrics.port }}
         - name: metrics
