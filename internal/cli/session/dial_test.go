@@ -74,13 +74,17 @@ func TestLoopbackIsDialedOnlyForALocalCluster(t *testing.T) {
 	}
 }
 
-// forwardingCluster has an API server without WebSockets whose pod logs-0 runs serve. logs-1 is forbidden.
 func forwardingCluster(t *testing.T, serve func(data, failures httpstream.Stream)) *Cluster {
+	return &Cluster{names: replicaSet("logs"), config: forwardingServer(t, "kafka", "9092", serve)}
+}
+
+// forwardingServer is an API server without WebSockets whose pod logs-0 runs serve. logs-1 is forbidden.
+func forwardingServer(t *testing.T, namespace, wantPort string, serve func(data, failures httpstream.Stream)) *rest.Config {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.Contains(r.URL.Path, "logs-1") {
 			http.Error(w, "", http.StatusForbidden)
 			return
-		} else if r.URL.Path != "/prefix/api/v1/namespaces/kafka/pods/logs-0/portforward" {
+		} else if r.URL.Path != "/prefix/api/v1/namespaces/"+namespace+"/pods/logs-0/portforward" {
 			http.Error(w, `{"apiVersion": "v1", "kind": "Status", "message": "no such pod", "code": 404}`, http.StatusNotFound)
 			return
 		}
@@ -98,8 +102,8 @@ func forwardingCluster(t *testing.T, serve func(data, failures httpstream.Stream
 		failures, data := <-streams, <-streams
 		<-<-replies
 		<-<-replies
-		if port := data.Headers().Get(corev1.PortHeader); port != "9092" {
-			t.Errorf("forwarded to port %s, want 9092", port)
+		if port := data.Headers().Get(corev1.PortHeader); port != wantPort {
+			t.Errorf("forwarded to port %s, want %s", port, wantPort)
 		}
 		serve(data, failures)
 		data.Close()
@@ -107,7 +111,7 @@ func forwardingCluster(t *testing.T, serve func(data, failures httpstream.Stream
 		<-tunnel.CloseChan()
 	}))
 	t.Cleanup(server.Close)
-	return &Cluster{names: replicaSet("logs"), config: &rest.Config{Host: server.URL + "/prefix"}}
+	return &rest.Config{Host: server.URL + "/prefix"}
 }
 
 func dialBroker(t *testing.T, c *Cluster) net.Conn {

@@ -11,6 +11,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -24,6 +25,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/streaming/pkg/httpstream"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
@@ -129,6 +131,22 @@ func (s *secured) serve(config *tls.Config) {
 	s.local = localAt(startServer(s.t, server))
 }
 
+// tunnel makes the broker reachable only by port forwarding.
+func (s *secured) tunnel() {
+	address := string(s.local.(localAt))
+	s.local, s.config = nil, forwardingServer(s.t, s.names.Namespace, strconv.Itoa(clientPort), func(data, _ httpstream.Stream) {
+		broker, err := net.Dial("tcp", address)
+		if err != nil {
+			return
+		}
+		go func() {
+			defer broker.Close()
+			_, _ = io.Copy(broker, data)
+		}()
+		_, _ = io.Copy(data, broker)
+	})
+}
+
 // addUser creates the User billing and its Secret, and selects it.
 func (s *secured) addUser(kind hwv1alpha1.UserAuthenticationType, data map[string][]byte) *hwv1alpha1.User {
 	u := &hwv1alpha1.User{ObjectMeta: metav1.ObjectMeta{Namespace: s.names.Namespace, Name: "billing", UID: "user"}}
@@ -164,7 +182,7 @@ func withPassword(text string) map[string][]byte {
 	return map[string][]byte{hwv1alpha1.UserKeyPassword: []byte(text)}
 }
 
-func TestEachKindOfUserLogsInUntilItIsRevoked(t *testing.T) {
+func TestEachKindOfUserLogsInThroughATunnelUntilItIsRevoked(t *testing.T) {
 	for kind, method := range map[hwv1alpha1.UserAuthenticationType]hwv1alpha1.AuthenticationMethod{
 		hwv1alpha1.UserPassword: hwv1alpha1.AuthenticationPlain, hwv1alpha1.UserCertificate: hwv1alpha1.AuthenticationCertificate,
 		hwv1alpha1.UserServiceAccount: hwv1alpha1.AuthenticationServiceAccount,
@@ -172,6 +190,7 @@ func TestEachKindOfUserLogsInUntilItIsRevoked(t *testing.T) {
 		t.Run(string(kind), func(t *testing.T) {
 			s := newSecured(t, method)
 			s.serve(s.nodeCertificate(s.ca, 0))
+			s.tunnel()
 			data := s.ca.Issue(mtlstest.Request{}).Files(s.ca)
 			data[hwv1alpha1.UserKeyPassword] = []byte(password)
 			s.addUser(kind, data)

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
 	"time"
 
@@ -27,6 +28,14 @@ var _ = Describe("import", Ordered, Label("cli", "cli-data"), func() {
 		Expect(r.Code).To(Equal(session.ExitProblem), r.String())
 		Expect(r.Stderr).To(And(ContainSubstring("raised segment.bytes"), HaveSuffix("Converted 30 topics with 1 warning.\n")))
 		applyTopics(ctx, c, r.Stdout)
+	})
+
+	It("prints Users that the API server accepts", fw.Limit(time.Minute), func(ctx SpecContext) {
+		stories := string(fw.Must(os.ReadFile(fw.Path("internal/cli/importer/testdata/users"))))
+		users := regexp.MustCompile(`(?m)^apiVersion: replication.*\nkind: User\nmetadata:\n(?:(?:  .*|spec:)\n)+`).FindAllString(stories, -1)
+		Expect(users).NotTo(BeEmpty())
+		manifests := regexp.MustCompile(`(?m)^  namespace: .*\n`).ReplaceAllString(strings.Join(users, "---\n"), "")
+		fw.Must(c.KubectlWithInput(ctx, manifests, "create", "-n", c.Namespace, "--dry-run=server", "-f", "-"))
 	})
 
 	It("reads the same specs back from the running cluster", fw.NeedsLocal, fw.Limit(time.Minute), func(ctx SpecContext) {
