@@ -83,6 +83,24 @@ var _ = Describe("A cluster with mutual TLS", Ordered, label, Label("recovery"),
 		Expect(clusterCA(ctx, c).Chain.PEM()).To(Equal(ca.Chain.PEM()))
 	}, fw.Limit(8*time.Minute))
 
+	It("recovers its quorum from the remaining node", func(ctx SpecContext) {
+		pods, directory := c.NodePods(ctx), c.NodeStatus(ctx, 1).DirectoryID
+		editReplicaSet(ctx, c, func(spec *hwv1alpha1.ReplicaSetSpec) { spec.Paused = true }) // Otherwise it replaces the first volume.
+		Eventually(ctx, c.Healthy).Should(Succeed())
+		for _, id := range []int32{1, 2} {
+			Expect(c.Client.Delete(ctx, fw.Must(c.Claim(ctx, id)))).To(Succeed())
+		}
+		for _, id := range []int32{1, 2} {
+			fw.Must(c.Local.KillProcess(pods[id].Name))
+			c.DeletePod(ctx, pods[id])
+		}
+		editReplicaSet(ctx, c, func(spec *hwv1alpha1.ReplicaSetSpec) { spec.Paused = false })
+		Eventually(ctx, c.ReplicaSet).Should(fw.HaveFalse(hwv1alpha1.ReplicaSetReady).WithReason(hwv1alpha1.ReasonVolumeLost))
+		fw.Must(c.Kubectl(ctx, "-n", c.Namespace, "annotate", "hwrs", fw.ReplicaSetName, hwv1alpha1.AnnotationRecoverQuorum+"="+directory))
+		expectRecovered(ctx)
+		Expect(c.Events(ctx, hwv1alpha1.EventQuorumRecoveryStarted)).To(HaveLen(1))
+	}, fw.Limit(8*time.Minute))
+
 	It("wakes from a hibernation in which the CA expired too", func(ctx SpecContext) {
 		editReplicaSet(ctx, c, func(spec *hwv1alpha1.ReplicaSetSpec) { spec.Hibernate = true })
 		Eventually(ctx, c.ReplicaSet).Within(fw.Seconds(180)).Should(fw.HaveFalse(hwv1alpha1.ReplicaSetReady).WithReason(hwv1alpha1.ReasonHibernated))
