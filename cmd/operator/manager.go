@@ -14,9 +14,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
+	"github.com/highwater-io/highwater/controllers/certificates"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/partition"
-	"github.com/highwater-io/highwater/controllers/replicaset"
 	"github.com/highwater-io/highwater/controllers/setup"
 	"github.com/highwater-io/highwater/internal/teardown"
 	"github.com/highwater-io/highwater/pkg/wire"
@@ -38,6 +38,9 @@ func newManager(ctx context.Context, config *rest.Config, scheme *runtime.Scheme
 		return nil, fmt.Errorf("create a client: %w", err)
 	}
 	namespaces, denied := splitByAccess(ctx, live, o.namespaces())
+	if err := setup.CheckPermissions(ctx, live, namespaces); err != nil {
+		return nil, err
+	}
 	hosts, err := wire.OpenHostTable(o.hostsFile)
 	if err != nil {
 		return nil, fmt.Errorf("--hosts-file: %w", err)
@@ -76,7 +79,7 @@ func newManager(ctx context.Context, config *rest.Config, scheme *runtime.Scheme
 	if err := metrics.Registry.Register(partition.FlappingCollector{Cache: mgr.GetCache()}); err != nil {
 		return nil, fmt.Errorf("register the metrics: %w", err)
 	}
-	if err := metrics.Registry.Register(replicaset.CertificateCollector{Cache: mgr.GetCache()}); err != nil {
+	if err := metrics.Registry.Register(certificates.Collector{Cache: mgr.GetCache()}); err != nil {
 		return nil, fmt.Errorf("register the metrics: %w", err)
 	}
 	platformIDs, err := platformAssignsIDs(config, o.podIDs)

@@ -3,7 +3,6 @@ package replicaset
 import (
 	"context"
 	"crypto/sha256"
-	"fmt"
 	"maps"
 	"sync"
 	"time"
@@ -14,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/certificates"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/identity"
 	"github.com/highwater-io/highwater/internal/mtls"
@@ -21,16 +21,9 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-const (
-	// certificatePoll is how often certificates are checked for renewal, and supplied Secrets are read.
-	certificatePoll = 30 * time.Second
-	// problemPoll replaces certificatePoll while a certificate is missing or invalid.
-	problemPoll = 5 * time.Second
-
-	// annotationSecretVersion is the resource version of a pod's Secret. A change makes the kubelet update the pod's
-	// volumes immediately instead of within a minute or two.
-	annotationSecretVersion = "replication.highwater.dev/tls-secret-version"
-)
+// annotationSecretVersion is the resource version of a pod's Secret. A change makes the kubelet update the pod's volumes
+// immediately instead of within a minute or two.
+const annotationSecretVersion = "replication.highwater.dev/tls-secret-version"
 
 // keyring is what the operator keeps in memory of a ReplicaSet's certificates. No decision depends on it for safety.
 type keyring struct {
@@ -41,7 +34,7 @@ type keyring struct {
 	supplied   suppliedSecrets
 
 	// report was computed from inputs. Verifying all certificates in each reconciliation would be too slow.
-	report  *certificateReport
+	report  *certificates.Report
 	inputs  [sha256.Size]byte
 	expires time.Time
 }
@@ -76,12 +69,12 @@ func (r *Reconciler) reconcileCertificates(ctx context.Context, f *facts) error 
 		return err
 	}
 	ring, now := r.keyrings.of(f.rs), f.problems.now
-	in := certificateInput{rs: f.rs, now: now, holders: holdersOf(f), secrets: secrets, remembered: ring.remembered}
+	in := certificates.Input{ReplicaSet: f.rs, Now: now, Holders: certificates.Holders(f.rs, certificateNodes(f)), Secrets: secrets, Remembered: ring.remembered}
 	if err := ring.supplied.refresh(ctx, r.Live, in, ring.report); err != nil {
 		return err
 	}
-	in.supplied = ring.supplied.byName
-	if inputs := in.fingerprint(ring.supplied.readAt); ring.report == nil || inputs != ring.inputs || !now.Before(ring.expires) {
+	in.Supplied = ring.supplied.byName
+	if inputs := in.Fingerprint(ring.supplied.readAt); ring.report == nil || inputs != ring.inputs || !now.Before(ring.expires) {
 		ring.report = nil
 		report, final, err := r.settleCertificates(ctx, f, in)
 		if err != nil {
@@ -89,86 +82,83 @@ func (r *Reconciler) reconcileCertificates(ctx context.Context, f *facts) error 
 		}
 		ring.adopt(report, inputs, now)
 		if final {
-			ring.expires = nextCheck(f.rs, report, now)
+			ring.expires = report.NextCheck(f.rs, now)
 		}
 	}
 	f.tls.certificates, f.tls.store = ring.report, ring.store
-	f.ops.recheckAfter(nextCheck(f.rs, ring.report, now).Sub(now))
-	f.ops.events = append(f.ops.events, ring.report.warnings()...)
+	f.ops.recheckAfter(ring.report.NextCheck(f.rs, now).Sub(now))
+	f.ops.events = append(f.ops.events, ring.report.Warnings()...)
 	requestReports(f)
 	return r.publishBundle(ctx, f)
 }
 
+func certificateNodes(f *facts) (nodes []certificates.Node) {
+	for _, node := range f.nodes {
+		n := certificates.Node{Node: node, Pod: f.found.pods[node.ID], ExternalHosts: map[int32][]string{}}
+		if node.Role.HoldsData() {
+			n.ClientHosts = f.clientHosts(node.ID)
+			for _, l := range specs.Listeners(f.rs) {
+				bootstrap := f.external[endpoint{l.Port, specs.Bootstrap}]
+				n.ExternalHosts[l.Port] = append([]string{f.external[endpoint{l.Port, node.ID}].host, bootstrap.host}, bootstrap.nodes...)
+			}
+		}
+		if runsWithSecret(n.Pod) {
+			n.Observed = f.certificateReports != nil || f.book == nil // The connection may not be open yet.
+			if f.certificateReports != nil {
+				n.Loaded = f.certificateReports.LoadedCertificates(ident.NodeID(node.ID))
+			}
+		}
+		nodes = append(nodes, n)
+	}
+	return nodes
+}
+
+// runsWithSecret is false for a container that is not running: it will start with the current Secret.
+func runsWithSecret(pod *corev1.Pod) bool {
+	if pod == nil || specs.StageOf(pod) == hwv1alpha1.TLSOff {
+		return false
+	}
+	container := containerStatus(pod)
+	return container != nil && container.State.Running != nil
+}
+
 // settleCertificates writes what is due. final means that nothing was, so the report holds until its inputs change.
-func (r *Reconciler) settleCertificates(ctx context.Context, f *facts, in certificateInput) (_ *certificateReport, final bool, err error) {
-	plan := planCertificates(in)
-	if len(plan.writes) == 0 && !plan.blocked {
-		return plan.report, true, nil
+func (r *Reconciler) settleCertificates(ctx context.Context, f *facts, in certificates.Input) (_ *certificates.Report, final bool, err error) {
+	plan := certificates.Next(in)
+	if len(plan.Writes) == 0 && !plan.Blocked {
+		return plan.Report, true, nil
 	}
 	// An optimistic lock protects only the Secret that is written, but each write depends on all of them.
 	if err := r.checkCurrent(ctx, f.rs); err != nil {
 		return nil, false, err
 	}
-	if in.secrets, err = r.readSecrets(ctx, f, in); err != nil {
+	if in.Secrets, err = r.readSecrets(ctx, f, in); err != nil {
 		return nil, false, err
 	}
-	if plan = planCertificates(in); len(plan.writes) == 0 {
-		return plan.report, !plan.blocked, nil
+	if plan = certificates.Next(in); len(plan.Writes) == 0 {
+		return plan.Report, !plan.Blocked, nil
 	}
-	if err := r.writeSecrets(ctx, f, plan.writes, in.secrets); err != nil {
+	if err := r.writeSecrets(ctx, f, plan.Writes, in.Secrets); err != nil {
 		return nil, false, err
 	}
-	return planCertificates(in).report, false, nil
+	return certificates.Next(in).Report, false, nil
 }
 
-func (k *keyring) adopt(report *certificateReport, inputs [sha256.Size]byte, now time.Time) {
+func (k *keyring) adopt(report *certificates.Report, inputs [sha256.Size]byte, now time.Time) {
 	k.report, k.inputs, k.expires = report, inputs, now
 	if k.remembered == nil {
 		k.remembered = map[string]*pki.Authority{}
 	}
-	maps.Copy(k.remembered, report.authorities)
-	if report.operator != nil {
+	maps.Copy(k.remembered, report.Authorities)
+	if report.Operator != nil {
 		// The report already describes a certificate that the store rejects.
-		_, _ = k.store.Set(report.operator)
+		_, _ = k.store.Set(report.Operator)
 	}
-}
-
-// fingerprint covers everything except the time.
-func (in certificateInput) fingerprint(suppliedAt time.Time) (sum [sha256.Size]byte) {
-	hash := sha256.New()
-	fmt.Fprintln(hash, in.rs.Generation, suppliedAt.UnixNano())
-	for _, name := range sortedIDs(in.secrets) {
-		fmt.Fprintln(hash, name, in.secrets[name].ResourceVersion)
-	}
-	for _, h := range in.holders {
-		fmt.Fprintln(hash, h.secret, h.request.Hosts, h.dialed, h.hasPod, h.listenerHosts, h.served, h.observed)
-		if h.loaded != nil {
-			fmt.Fprintln(hash, h.loaded.Certificate, h.loaded.CAs, h.loaded.Error)
-		}
-	}
-	return [sha256.Size]byte(hash.Sum(nil))
-}
-
-// nextCheck returns when the passing of time may next require an action.
-func nextCheck(rs *hwv1alpha1.ReplicaSet, report *certificateReport, now time.Time) time.Time {
-	next := now.Add(certificatePoll)
-	if len(report.problems) > 0 {
-		next = now.Add(problemPoll)
-	}
-	for _, ca := range []*hwv1alpha1.CertificateAuthority{specs.TLS(rs).ClusterCA, specs.TLS(rs).ClientsCA} {
-		schedule := scheduleOf(ca)
-		for _, at := range []time.Time{schedule.RotateAt, schedule.RevokeAt} {
-			if at = at.Add(time.Second); at.After(now) && at.Before(next) {
-				next = at
-			}
-		}
-	}
-	return next
 }
 
 // requestReports polls the nodes that have not confirmed their Secrets.
 func requestReports(f *facts) {
-	for _, id := range f.tls.certificates.lagging {
+	for _, id := range f.tls.certificates.Lagging {
 		if f.certificateReports != nil {
 			f.certificateReports.RefreshCertificates(ident.NodeID(id))
 		}
@@ -177,10 +167,10 @@ func requestReports(f *facts) {
 }
 
 func (r *Reconciler) publishBundle(ctx context.Context, f *facts) error {
-	if len(f.tls.certificates.bundle) == 0 {
+	if len(f.tls.certificates.Bundle) == 0 {
 		return nil
 	}
-	wanted := specs.CAConfigMap(f.rs, f.tls.certificates.bundle)
+	wanted := specs.CAConfigMap(f.rs, f.tls.certificates.Bundle)
 	_, err := ensure(ctx, r, f.rs, wanted, &corev1.ConfigMap{}, &f.problems, func(existing *corev1.ConfigMap) bool {
 		return change(&existing.Data, wanted.Data)
 	})
@@ -192,7 +182,7 @@ func (f *facts) stampSecretVersion(id int32, pod *corev1.Pod) bool {
 	if f.tls.certificates == nil || specs.StageOf(pod) == hwv1alpha1.TLSOff {
 		return false
 	}
-	version := f.tls.certificates.versions[id]
+	version := f.tls.certificates.Versions[id]
 	if version == "" || pod.Annotations[annotationSecretVersion] == version {
 		return false
 	}
@@ -203,11 +193,11 @@ func (f *facts) stampSecretVersion(id int32, pod *corev1.Pod) bool {
 // awaitsCertificate reports a node whose pod cannot be created because it has no Secret to mount.
 func (f *facts) awaitsCertificate(id int32) bool {
 	c := f.tls.certificates
-	if c == nil || f.tls.stage == hwv1alpha1.TLSOff || c.versions[id] != "" {
+	if c == nil || f.tls.stage == hwv1alpha1.TLSOff || c.Versions[id] != "" {
 		return false
 	}
-	if len(c.problems) > 0 { // Otherwise the cause is a rejected write.
-		f.problems.add(hwv1alpha1.ReasonCertificateUnavailable, "pod %s waits for its certificate: %s", specs.PodName(f.rs, id), c.problems[0])
+	if len(c.Problems) > 0 { // Otherwise the cause is a rejected write.
+		f.problems.add(hwv1alpha1.ReasonCertificateUnavailable, "pod %s waits for its certificate: %s", specs.PodName(f.rs, id), c.Problems[0])
 	}
 	return true
 }
@@ -215,9 +205,9 @@ func (f *facts) awaitsCertificate(id int32) bool {
 // certificatesHoldRoll reports outdated pods whose replacements would lack a certificate.
 func (f *facts) certificatesHoldRoll() bool {
 	c := f.tls.certificates
-	if c == nil || f.tls.stage == hwv1alpha1.TLSOff || len(c.unfit) == 0 {
+	if c == nil || f.tls.stage == hwv1alpha1.TLSOff || c.Unfit() == "" {
 		return false
 	}
-	f.problems.skip("no pod is restarted while Secrets %s lack valid certificates; see the %s condition", abridge(c.unfit, ", "), hwv1alpha1.ReplicaSetCertificatesValid)
+	f.problems.skip("no pod is restarted while Secrets %s lack valid certificates; see the %s condition", c.Unfit(), hwv1alpha1.ReplicaSetCertificatesValid)
 	return true
 }

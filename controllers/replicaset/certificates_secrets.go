@@ -16,14 +16,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/certificates"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
 // +kubebuilder:rbac:groups="",resources=secrets,verbs=get;list;watch;create;update;delete
-
-// annotationUpdatedAt is when the operator last changed a Secret.
-const annotationUpdatedAt = "replication.highwater.dev/updated-at"
 
 func caSecretNames(rs *hwv1alpha1.ReplicaSet) []string {
 	return []string{specs.ClusterCASecretName(rs), specs.ClientsCASecretName(rs)}
@@ -53,7 +51,7 @@ func getSecret(ctx context.Context, reader client.Reader, rs *hwv1alpha1.Replica
 
 // readSecrets reads the operator's Secrets from the API server, together with any others that have their names. It
 // adopts those that were orphaned or restored from a backup.
-func (r *Reconciler) readSecrets(ctx context.Context, f *facts, in certificateInput) (map[string]*corev1.Secret, error) {
+func (r *Reconciler) readSecrets(ctx context.Context, f *facts, in certificates.Input) (map[string]*corev1.Secret, error) {
 	secrets, err := listSecrets(ctx, r.Live, f.rs)
 	if err != nil {
 		return nil, err
@@ -71,12 +69,12 @@ func (r *Reconciler) readSecrets(ctx context.Context, f *facts, in certificateIn
 			return nil, err
 		}
 	}
-	for _, h := range in.holders {
-		secret, err := read(h.secret)
+	for _, h := range in.Holders {
+		secret, err := read(h.Secret)
 		if secret != nil && !specs.IsOwner(f.rs, secret) {
 			adopted, done := secret.DeepCopy(), false
-			if done, err = r.adoptChild(ctx, f.rs, specs.CertificateSecret(f.rs, h.secret, nil), adopted, &f.problems); done {
-				secrets[h.secret] = adopted
+			if done, err = r.adoptChild(ctx, f.rs, specs.CertificateSecret(f.rs, h.Secret, nil), adopted, &f.problems); done {
+				secrets[h.Secret] = adopted
 			}
 		}
 		if err != nil {
@@ -87,27 +85,24 @@ func (r *Reconciler) readSecrets(ctx context.Context, f *facts, in certificateIn
 }
 
 // writeSecrets performs the writes in order and records the results in secrets.
-func (r *Reconciler) writeSecrets(ctx context.Context, f *facts, writes []secretWrite, secrets map[string]*corev1.Secret) (err error) {
+func (r *Reconciler) writeSecrets(ctx context.Context, f *facts, writes []certificates.Write, secrets map[string]*corev1.Secret) (err error) {
 	var events []report.Event
-	var renewed []string
+	var renewed []*corev1.Secret
 	for _, w := range writes {
 		var stored *corev1.Secret
-		if stored, err = r.writeSecret(ctx, f, w.secret, secrets[w.secret.Name]); stored != nil {
-			secrets[stored.Name], events = stored, append(events, w.events...)
-			if w.renews {
-				renewed = append(renewed, stored.Name)
+		if stored, err = r.writeSecret(ctx, f, w.Secret, secrets[w.Secret.Name]); stored != nil {
+			secrets[stored.Name], events = stored, append(events, w.Events...)
+			if w.Renews {
+				renewed = append(renewed, stored)
 			}
 		}
 		// The remaining writes may have certificates from a CA that was not stored.
-		if err != nil || stored == nil && slices.Contains(caSecretNames(f.rs), w.secret.Name) {
+		if err != nil || stored == nil && slices.Contains(caSecretNames(f.rs), w.Secret.Name) {
 			break
 		}
 	}
 	if len(renewed) > 0 {
-		events = append(events, report.Event{
-			Reason: hwv1alpha1.EventCertificatesRenewed, Key: secrets[renewed[0]].ResourceVersion,
-			Message: "replaced the certificates in Secrets " + abridge(renewed, ", "),
-		})
+		events = append(events, certificates.RenewalEvent(renewed))
 	}
 	return errors.Join(err, r.Events.Write(ctx, hwv1alpha1.KindReplicaSet, f.rs, events...))
 }
@@ -120,7 +115,7 @@ func (r *Reconciler) writeSecret(ctx context.Context, f *facts, wanted, existing
 		secret.Data = wanted.Data
 		changeLabels(secret, wanted.Labels)
 	}
-	metav1.SetMetaDataAnnotation(&secret.ObjectMeta, annotationUpdatedAt, f.now.UTC().Format(time.RFC3339))
+	metav1.SetMetaDataAnnotation(&secret.ObjectMeta, certificates.AnnotationUpdatedAt, f.now.UTC().Format(time.RFC3339))
 	done, err := f.problems.attempt(v, secret, func() error { return send(secret) })
 	switch {
 	case apierrors.IsAlreadyExists(err):
@@ -184,46 +179,19 @@ type suppliedSecrets struct {
 }
 
 // refresh reads the Secrets if they are due or the ReplicaSet was edited or annotated. last is the previous report.
-func (s *suppliedSecrets) refresh(ctx context.Context, live client.Reader, in certificateInput, last *certificateReport) error {
-	names, interval := in.suppliedNames(), certificatePoll
-	if last != nil && len(last.problems) > 0 {
-		interval = problemPoll
-	}
-	if in.now.Before(s.readAt.Add(interval)) && s.generation == in.rs.Generation && maps.Equal(s.annotations, in.rs.Annotations) &&
-		slices.Equal(names, sortedIDs(s.byName)) {
+func (s *suppliedSecrets) refresh(ctx context.Context, live client.Reader, in certificates.Input, last *certificates.Report) error {
+	names := in.SuppliedNames()
+	if last != nil && in.Now.Before(s.readAt.Add(last.PollInterval())) && s.generation == in.ReplicaSet.Generation &&
+		maps.Equal(s.annotations, in.ReplicaSet.Annotations) && slices.Equal(names, sortedIDs(s.byName)) {
 		return nil
 	}
 	byName := map[string]*corev1.Secret{}
 	for _, name := range names {
 		var err error
-		if byName[name], err = getSecret(ctx, live, in.rs, name); err != nil {
+		if byName[name], err = getSecret(ctx, live, in.ReplicaSet, name); err != nil {
 			return err
 		}
 	}
-	*s = suppliedSecrets{byName: byName, readAt: in.now, generation: in.rs.Generation, annotations: in.rs.Annotations}
+	*s = suppliedSecrets{byName: byName, readAt: in.Now, generation: in.ReplicaSet.Generation, annotations: in.ReplicaSet.Annotations}
 	return nil
-}
-
-// suppliedNames returns the names of the Secrets that the spec refers to, in order.
-func (in certificateInput) suppliedNames() (names []string) {
-	add := func(references ...*hwv1alpha1.SecretReference) {
-		for _, reference := range references {
-			if reference != nil {
-				names = append(names, string(reference.Name))
-			}
-		}
-	}
-	for _, ca := range []*hwv1alpha1.CertificateAuthority{specs.TLS(in.rs).ClusterCA, specs.TLS(in.rs).ClientsCA} {
-		if ca != nil {
-			add(ca.Secret)
-		}
-	}
-	for _, l := range specs.Listeners(in.rs) {
-		add(l.Certificate, l.ClientCA)
-	}
-	for _, h := range in.holders {
-		add(h.source)
-	}
-	slices.Sort(names)
-	return slices.Compact(names)
 }

@@ -60,3 +60,16 @@ func portsWhere(listeners []specs.ServedListener, match func(specs.ServedListene
 	}
 	return listIDs(ports)
 }
+
+func setCertificatesValid(c *report.Conditions, f facts) {
+	const condition = hwv1alpha1.ReplicaSetCertificatesValid
+	switch {
+	case f.tls.certificates != nil:
+		status, reason, message := f.tls.certificates.Condition()
+		c.Set(condition, status, reason, message)
+	case specs.FinalStage(f.rs) == hwv1alpha1.TLSOff && tlsStatus(f) == nil:
+		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonTLSDisabled, "the cluster uses no certificates")
+	default:
+		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonStarting, "the certificates have not been checked yet")
+	}
+}

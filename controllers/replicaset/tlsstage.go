@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/certificates"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/mtls"
@@ -20,7 +21,7 @@ type tlsFacts struct {
 	// inUse means that new or existing pods need certificates.
 	inUse bool
 	// certificates is nil if they are not in use or were not examined.
-	certificates *certificateReport
+	certificates *certificates.Report
 	// store has the operator's certificate.
 	store *mtls.Store
 }
@@ -78,4 +79,16 @@ func stageEvents(f facts, next *hwv1alpha1.ReplicaSetStatus) []report.Event {
 		Reason: hwv1alpha1.EventTLSStageChanged, Key: fmt.Sprint(f.rs.Generation, to),
 		Message: fmt.Sprintf("new pods start in the TLS stage %s instead of %s", to, from),
 	}}
+}
+
+func tlsStatus(f facts) *hwv1alpha1.TLSStatus {
+	switch {
+	case f.tls.stage == "":
+		return f.rs.Status.TLS
+	case !f.tls.inUse:
+		return nil
+	case f.tls.certificates == nil:
+		return &hwv1alpha1.TLSStatus{Stage: f.tls.stage}
+	}
+	return &hwv1alpha1.TLSStatus{Stage: f.tls.stage, Certificates: f.tls.certificates.Statuses()}
 }

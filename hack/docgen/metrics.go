@@ -10,8 +10,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/highwater-io/highwater/controllers/certificates"
 	"github.com/highwater-io/highwater/controllers/partition"
-	"github.com/highwater-io/highwater/controllers/replicaset"
 	"github.com/highwater-io/highwater/pkg/node"
 )
 
@@ -22,7 +22,7 @@ func writeMetrics(out *markdown) error {
 		return err
 	}
 	out.block("## Operator")
-	return writeMetricTable(out, append(replicaset.CertificateMetrics(), partition.FlappingMetric)...)
+	return writeMetricTable(out, append(certificates.Metrics(), partition.FlappingMetric)...)
 }
 
 // descFields parses the string form of a prometheus.Desc, which has no accessors.

@@ -1,4 +1,4 @@
-package replicaset
+package certificates
 
 import (
 	"crypto/x509"
@@ -15,9 +15,25 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// holder is a node, the operator or the viewer, as far as its certificate is concerned.
-type holder struct {
-	secret  string
+// Node is what the reconciler knows of a node.
+type Node struct {
+	specs.Node
+	// Pod is nil if the node has none.
+	Pod *corev1.Pod
+	// ClientHosts has further names for a broker's certificate. ExternalHosts has those that clients are given for each
+	// external listener now, by port.
+	ClientHosts   []string
+	ExternalHosts map[int32][]string
+	// Observed means that the node runs with a Secret and can report what it has loaded. Loaded is its last report.
+	Observed bool
+	Loaded   *mtls.Status
+}
+
+// Holder is a node, the operator or the viewer, as far as its certificate is concerned.
+type Holder struct {
+	// Secret is the name of its Secret.
+	Secret string
+
 	request pki.Request
 	// source is its ready-made Secret, if the spec has those.
 	source *hwv1alpha1.SecretReference
@@ -29,69 +45,51 @@ type holder struct {
 	// listenerHosts has a broker's hosts on each TLS listener of the spec, by port. It is nil for other holders.
 	listenerHosts map[int32][]string
 	served        []specs.ServedListener
-	// observed means that the node runs with a Secret and can report what it has loaded. loaded is its last report.
-	observed bool
-	loaded   *mtls.Status
+	observed      bool
+	loaded        *mtls.Status
 }
 
-func (h holder) role() identity.Role { return h.request.Identity.Role }
-func (h holder) nodeID() int32       { return int32(h.request.Identity.NodeID) }
+func (h Holder) role() identity.Role { return h.request.Identity.Role }
+func (h Holder) nodeID() int32       { return int32(h.request.Identity.NodeID) }
 
-// holdersOf returns the operator, the viewer and the nodes.
-func holdersOf(f *facts) []holder {
-	rs := f.rs
-	newHolder := func(role identity.Role, secret string) holder {
-		return holder{secret: secret, request: pki.Request{
+// Holders returns the operator, the viewer and the nodes.
+func Holders(rs *hwv1alpha1.ReplicaSet, nodes []Node) []Holder {
+	newHolder := func(role identity.Role, secret string) Holder {
+		return Holder{Secret: secret, request: pki.Request{
 			Identity: identity.Identity{Scope: specs.Scope(rs), Role: role}, CommonName: string(role), Lifetime: specs.CertificateLifetime(rs),
 		}}
 	}
-	all := []holder{newHolder(identity.Operator, specs.OperatorSecretName(rs)), newHolder(identity.Viewer, specs.ViewerSecretName(rs))}
+	all := []Holder{newHolder(identity.Operator, specs.OperatorSecretName(rs)), newHolder(identity.Viewer, specs.ViewerSecretName(rs))}
 	sources := specs.TLS(rs).Secrets
 	if sources != nil {
 		all[0].source, all[1].source = &sources.Operator, &sources.Viewer
 	}
-	for _, node := range f.nodes {
-		h, pod := newHolder(identity.Node, specs.NodeSecretName(rs, node.ID)), f.found.pods[node.ID]
+	for _, node := range nodes {
+		h := newHolder(identity.Node, specs.NodeSecretName(rs, node.ID))
 		h.request.Identity.NodeID, h.request.CommonName = ident.NodeID(node.ID), specs.PodName(rs, node.ID)
-		h.request.Hosts, h.dialed = specs.NodeHosts(rs, node), []string{specs.Host(rs, node.ID)}
-		h.hasPod, h.served = pod != nil, specs.ServedListeners(pod)
+		h.request.Hosts, h.dialed = specs.NodeHosts(rs, node.Node), []string{specs.Host(rs, node.ID)}
+		h.hasPod, h.served, h.observed, h.loaded = node.Pod != nil, specs.ServedListeners(node.Pod), node.Observed, node.Loaded
 		if sources != nil {
 			h.source = &hwv1alpha1.SecretReference{Name: hwv1alpha1.ObjectName(fmt.Sprint(sources.NodePrefix, node.ID))}
 		}
 		if node.Role.HoldsData() {
-			h.addListeners(f)
-		}
-		if runsWithSecret(pod) {
-			h.observed = f.certificateReports != nil || f.book == nil // The connection may not be open yet.
-			if f.certificateReports != nil {
-				h.loaded = f.certificateReports.LoadedCertificates(ident.NodeID(node.ID))
-			}
+			h.addListeners(rs, node)
 		}
 		all = append(all, h)
 	}
 	return all
 }
 
-// runsWithSecret is false for a container that is not running: it will start with the current Secret.
-func runsWithSecret(pod *corev1.Pod) bool {
-	if pod == nil || specs.StageOf(pod) == hwv1alpha1.TLSOff {
-		return false
-	}
-	container := containerStatus(pod)
-	return container != nil && container.State.Running != nil
-}
-
-func (h *holder) addListeners(f *facts) {
+func (h *Holder) addListeners(rs *hwv1alpha1.ReplicaSet, node Node) {
 	h.listenerHosts = map[int32][]string{}
-	h.request.Hosts = append(h.request.Hosts, f.clientHosts(h.nodeID())...)
-	for _, l := range specs.Listeners(f.rs) {
+	h.request.Hosts = append(h.request.Hosts, node.ClientHosts...)
+	for _, l := range specs.Listeners(rs) {
 		if !l.TLS {
 			continue
 		}
-		hosts := []string{specs.Host(f.rs, h.nodeID()), specs.BootstrapHost(f.rs)}
+		hosts := []string{specs.Host(rs, h.nodeID()), specs.BootstrapHost(rs)}
 		if specs.Served(l).External {
-			bootstrap := f.external[endpoint{l.Port, specs.Bootstrap}]
-			hosts = append([]string{f.external[endpoint{l.Port, h.nodeID()}].host, bootstrap.host}, bootstrap.nodes...)
+			hosts = slices.Clone(node.ExternalHosts[l.Port])
 		}
 		h.listenerHosts[l.Port] = slices.DeleteFunc(hosts, func(host string) bool { return host == "" })
 		if l.Certificate == nil {
@@ -103,7 +101,7 @@ func (h *holder) addListeners(f *facts) {
 }
 
 // hasLoaded reports whether a node's last report shows the certificate and the CAs.
-func (h holder) hasLoaded(pair *pki.KeyPair, cas pki.Bundle) bool {
+func (h Holder) hasLoaded(pair *pki.KeyPair, cas pki.Bundle) bool {
 	if pair == nil || h.loaded == nil || h.loaded.Certificate == nil || h.loaded.Error != "" {
 		return false
 	}

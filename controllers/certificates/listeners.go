@@ -1,4 +1,4 @@
-package replicaset
+package certificates
 
 import (
 	"crypto/x509"
@@ -34,8 +34,8 @@ type listenerFiles struct {
 	required []string
 }
 
-func (p *certificatePlan) listenerFiles(clientsCAs pki.Bundle) listenerFiles {
-	files := listenerFiles{listeners: specs.Listeners(p.rs), clientsCAs: clientsCAs, data: map[string][]byte{}}
+func (p *planner) listenerFiles(clientsCAs pki.Bundle) listenerFiles {
+	files := listenerFiles{listeners: specs.Listeners(p.ReplicaSet), clientsCAs: clientsCAs, data: map[string][]byte{}}
 	for _, l := range files.listeners {
 		names := fileNamesOf(l.Port)
 		if l.Certificate != nil {
@@ -58,9 +58,9 @@ func (p *certificatePlan) listenerFiles(clientsCAs pki.Bundle) listenerFiles {
 }
 
 // listenerCertificate returns the supplied certificate or, if that is unusable, the last one that the brokers were given.
-func (p *certificatePlan) listenerCertificate(l hwv1alpha1.Listener, names listenerFileNames) (pair *pki.KeyPair, issuers pki.Bundle) {
+func (p *planner) listenerCertificate(l hwv1alpha1.Listener, names listenerFileNames) (pair *pki.KeyPair, issuers pki.Bundle) {
 	var hosts []string
-	for _, h := range p.holders {
+	for _, h := range p.Holders {
 		hosts = append(hosts, h.listenerHosts[l.Port]...)
 		if files := p.files(h); pair == nil {
 			pair, _ = pki.ParseKeyPair(map[string][]byte{mtls.CertificateFile: files[names.certificate], mtls.KeyFile: files[names.key]})
@@ -68,11 +68,11 @@ func (p *certificatePlan) listenerCertificate(l hwv1alpha1.Listener, names liste
 	}
 	slices.Sort(hosts)
 	if issuers = p.published(names.issuers); pair != nil {
-		p.report.list("listener/"+l.Name, pair.Certificate())
-		p.report.clientTrust = pki.Union(p.report.clientTrust, issuers)
+		p.Report.list("listener/"+l.Name, pair.Certificate())
+		p.Report.clientTrust = pki.Union(p.Report.clientTrust, issuers)
 	}
 	p.validate(fmt.Sprintf("certificate of listener %s", l.Name), l.Certificate, func(data map[string][]byte) error {
-		supplied, cas, err := pki.ParseSuppliedServer(p.now, data)
+		supplied, cas, err := pki.ParseSuppliedServer(p.Now, data)
 		if err != nil {
 			return err
 		}
@@ -81,7 +81,7 @@ func (p *certificatePlan) listenerCertificate(l hwv1alpha1.Listener, names liste
 			return err
 		}
 		if len(missing) > 0 {
-			p.report.notices = append(p.report.notices, fmt.Sprintf(
+			p.Report.notices = append(p.Report.notices, fmt.Sprintf(
 				"Secret %s lacks the names %s, so clients that verify host names cannot use listener %s", l.Certificate.Name, abridge(missing, ", "), l.Name))
 		}
 		pair, issuers = supplied, cas
@@ -91,13 +91,13 @@ func (p *certificatePlan) listenerCertificate(l hwv1alpha1.Listener, names liste
 }
 
 // listenerClientCAs returns the supplied CAs or, if those are unusable, the last ones that the brokers were given.
-func (p *certificatePlan) listenerClientCAs(l hwv1alpha1.Listener, names listenerFileNames) pki.Bundle {
+func (p *planner) listenerClientCAs(l hwv1alpha1.Listener, names listenerFileNames) pki.Bundle {
 	cas := p.published(names.suppliedClientCAs)
 	if len(cas) > 0 {
-		p.report.list("listener/"+l.Name+"/client-ca", slices.MaxFunc(cas, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }))
+		p.Report.list("listener/"+l.Name+"/client-ca", slices.MaxFunc(cas, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }))
 	}
 	p.validate(fmt.Sprintf("clientCA of listener %s", l.Name), l.ClientCA, func(data map[string][]byte) error {
-		supplied, err := pki.ParseSuppliedCAs(p.now, data)
+		supplied, err := pki.ParseSuppliedCAs(p.Now, data)
 		if err == nil {
 			cas = supplied
 		}
@@ -107,12 +107,12 @@ func (p *certificatePlan) listenerClientCAs(l hwv1alpha1.Listener, names listene
 }
 
 // complete reports whether a holder's Secret has the required files.
-func (f listenerFiles) complete(h holder, existing map[string][]byte) bool {
+func (f listenerFiles) complete(h Holder, existing map[string][]byte) bool {
 	return h.listenerHosts == nil || !slices.ContainsFunc(f.required, func(name string) bool { return len(existing[name]) == 0 })
 }
 
 // addTo adds a broker's files to data. It keeps the existing ones of a listener that the pod serves in an earlier form.
-func (f listenerFiles) addTo(data map[string][]byte, h holder, existing map[string][]byte) {
+func (f listenerFiles) addTo(data map[string][]byte, h Holder, existing map[string][]byte) {
 	if h.listenerHosts == nil {
 		return
 	}

@@ -1,4 +1,4 @@
-package replicaset
+package certificates
 
 import (
 	"context"
@@ -19,26 +19,26 @@ var (
 		"Length of the validity of a certificate in a ReplicaSet's status.tls.certificates.", certificateLabels, nil)
 )
 
-// CertificateMetrics describes the metrics of a CertificateCollector.
-func CertificateMetrics() []*prometheus.Desc {
+// Metrics describes the metrics of a Collector.
+func Metrics() []*prometheus.Desc {
 	return []*prometheus.Desc{certificateExpiry, certificateLifetime}
 }
 
-// CertificateCollector exports the validity of certificates from the ReplicaSets' statuses.
-type CertificateCollector struct {
+// Collector exports the validity of certificates from the ReplicaSets' statuses.
+type Collector struct {
 	// Cache is the manager's.
 	Cache client.Reader
 }
 
 // Describe implements prometheus.Collector.
-func (CertificateCollector) Describe(out chan<- *prometheus.Desc) {
-	for _, desc := range CertificateMetrics() {
+func (Collector) Describe(out chan<- *prometheus.Desc) {
+	for _, desc := range Metrics() {
 		out <- desc
 	}
 }
 
 // Collect implements prometheus.Collector. It exports nothing until the cache has synced.
-func (c CertificateCollector) Collect(out chan<- prometheus.Metric) {
+func (c Collector) Collect(out chan<- prometheus.Metric) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	var all hwv1alpha1.ReplicaSetList
