@@ -117,12 +117,14 @@ var _ = Describe("A User", func() {
 	It("loses access after it disappeared while the cluster was unavailable", func(ctx SpecContext) {
 		gone, kept := eventuallyGranted(ctx, f.createUser(ctx, "gone")), eventuallyGranted(ctx, f.createUser(ctx, "kept"))
 		change(ctx, f.getSet(ctx), func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Hibernate = true })
+		Eventually(f.cluster.Connections).Should(BeZero())
 		f.cluster.Lose(cluster.Disconnected, time.Now())
 		deleteUser(ctx, gone)
 		Expect(f.events(ctx, hwv1alpha1.KindUser, "gone", hwv1alpha1.EventRevocationDeferred)).To(HaveLen(1))
 		Expect(f.aclsOf("User:gone")).NotTo(BeEmpty())
 
 		change(ctx, f.getSet(ctx), func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Hibernate = false })
+		Eventually(f.cluster.Connections).Should(Equal(1))
 		f.cluster.Follow(0, 2)
 		Eventually(f.aclsOf).WithArguments("User:gone").Should(BeEmpty())
 		Expect(f.credentialOf("gone")).To(BeNil())
