@@ -59,7 +59,7 @@ func (a *apiServer) lookup(ctx context.Context, key client.ObjectKey, like clien
 		case err == nil:
 			a.load(object)
 		case apierrors.IsForbidden(err):
-			a.rec.assume("%ss are as the operator expects: you may not read them", kindOf(like))
+			a.rec.assume("the %s objects are as the operator expects: you may not read them", kindOf(like))
 		case !apierrors.IsNotFound(err):
 			return nil, err
 		}

@@ -60,6 +60,7 @@ func (s *simulation) runKubelets() error {
 		}
 	}
 	s.provisionVolumes()
+	s.assignAddresses()
 	return nil
 }
 
