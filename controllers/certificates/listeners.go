@@ -13,15 +13,15 @@ import (
 	"github.com/highwater-io/highwater/internal/pki"
 )
 
-// listenerFileNames are the files of one client listener in a broker's Secret. The node does not read the last two,
-// which keep the ca.crt of the listener's Secrets for the time in which those are missing or invalid.
+// listenerFileNames are the files of one client listener in a broker's Secret. The last two also keep the ca.crt of
+// the listener's Secrets for the time in which those are missing or invalid. The node does not read issuers.
 type listenerFileNames struct{ certificate, key, clientCAs, issuers, suppliedClientCAs string }
 
 func fileNamesOf(port int32) listenerFileNames {
 	name := specs.KafkaListenerName(port)
 	return listenerFileNames{
 		certificate: mtls.ListenerCertificateFile(name), key: mtls.ListenerKeyFile(name), clientCAs: mtls.ListenerClientCAFile(name),
-		issuers: strings.ToLower(name) + "-ca.crt", suppliedClientCAs: strings.ToLower(name) + "-client-ca.crt",
+		issuers: strings.ToLower(name) + "-ca.crt", suppliedClientCAs: mtls.ListenerExternalCAFile(name),
 	}
 }
 

@@ -63,10 +63,17 @@ func (s *Store) VerifyPeer(chain []*x509.Certificate) (*Credential, error) {
 	return s.verify(chain, x509.ExtKeyUsageClientAuth, peerCAs, s.peerIdentity)
 }
 
-// VerifyClient verifies the certificates that the client of a client listener presented. It accepts certificates
-// without an identity, and those of the Users of the Store's ReplicaSet. It does not check a User's login grant.
+// VerifyClient verifies the certificates that the client of a client listener presented. It accepts those of the
+// Users of the Store's ReplicaSet, and those without an identity from the listener's external CAs. It does not check a
+// User's login grant.
 func (s *Store) VerifyClient(listener string, chain []*x509.Certificate) (*Credential, error) {
 	cas := func(m *material) (*bundle, error) { return m.listenerCAs(listener) }
+	if len(chain) > 0 {
+		// Such a certificate needs no grant, so a clients CA that also has other uses must not vouch for it.
+		if _, err := identity.Of(chain[0]); errors.Is(err, identity.ErrNone) {
+			cas = func(m *material) (*bundle, error) { return m.listenerExternalCAs(listener) }
+		}
+	}
 	return s.verify(chain, x509.ExtKeyUsageClientAuth, cas, s.clientIdentity)
 }
 
@@ -93,6 +100,14 @@ func (m *material) listenerCAs(listener string) (*bundle, error) {
 		return cas, nil
 	}
 	return nil, fmt.Errorf("listener %s trusts no client certificate because %s is missing", listener, name)
+}
+
+func (m *material) listenerExternalCAs(listener string) (*bundle, error) {
+	name := ListenerExternalCAFile(listener)
+	if cas := m.externalCAs[name]; cas != nil {
+		return cas, nil
+	}
+	return nil, fmt.Errorf("%w: it does not belong to a User, and listener %s has no clientCA (%s)", ErrIdentity, listener, name)
 }
 
 func (s *Store) peerIdentity(leaf *x509.Certificate) (identity.Identity, error) {

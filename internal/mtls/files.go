@@ -17,6 +17,7 @@ const (
 	certificateSuffix = ".crt"
 	keySuffix         = ".key"
 	clientCASuffix    = "-clients.crt"
+	externalCASuffix  = "-client-ca.crt"
 )
 
 // ListenerCertificateFile is the optional certificate chain of a client listener, given by its Kafka name.
@@ -29,3 +30,8 @@ func ListenerKeyFile(listener string) string { return strings.ToLower(listener) 
 
 // ListenerClientCAFile holds the CAs whose client certificates a listener accepts.
 func ListenerClientCAFile(listener string) string { return strings.ToLower(listener) + clientCASuffix }
+
+// ListenerExternalCAFile optionally holds those CAs of ListenerClientCAFile whose certificates need no identity.
+func ListenerExternalCAFile(listener string) string {
+	return strings.ToLower(listener) + externalCASuffix
+}

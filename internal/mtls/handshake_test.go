@@ -73,6 +73,7 @@ func TestListenersAcceptOnlyTheirOwnRoles(t *testing.T) {
 	ca, other := mtlstest.NewCA("cluster"), mtlstest.NewCA("other")
 	files := filesOf(ca, node1)
 	files[mtls.ListenerClientCAFile("EXTERNAL")] = mtlstest.Bundle(ca)
+	files[mtls.ListenerExternalCAFile("EXTERNAL")] = mtlstest.Bundle(ca)
 	store := set(t, mtls.NewStore(node1, atStart), files)
 	for name, test := range map[string]struct {
 		issuer       *mtlstest.CA
@@ -107,6 +108,22 @@ func TestListenersAcceptOnlyTheirOwnRoles(t *testing.T) {
 			wantError(t, err, test.client)
 		})
 	}
+}
+
+func TestOnlyAnExternalCAVouchesForACertificateWithoutAnIdentity(t *testing.T) {
+	cluster, clients, external := mtlstest.NewCA("cluster"), mtlstest.NewCA("clients"), mtlstest.NewCA("external")
+	files := filesOf(cluster, node1)
+	files[mtls.ListenerClientCAFile("OWN")] = mtlstest.Bundle(clients)
+	files[mtls.ListenerClientCAFile("SHARED")] = mtlstest.Bundle(clients, external)
+	files[mtls.ListenerExternalCAFile("SHARED")] = mtlstest.Bundle(external)
+	store := set(t, mtls.NewStore(node1, atStart), files)
+	verify := func(listener string, issuer *mtlstest.CA) error {
+		_, err := store.VerifyClient(listener, []*x509.Certificate{issuer.Issue(mtlstest.Request{}).TLS().Leaf})
+		return err
+	}
+	wantError(t, verify("OWN", clients), "has no clientCA")
+	wantError(t, verify("SHARED", clients), "unknown authority")
+	wantError(t, verify("SHARED", external), "")
 }
 
 func TestProtocolRequirements(t *testing.T) {

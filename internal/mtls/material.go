@@ -22,9 +22,10 @@ type material struct {
 	certificate *tls.Certificate
 	chain       []*x509.Certificate // of certificate
 	cas         *bundle
-	// Both maps are keyed by file name.
+	// The maps are keyed by file name.
 	listenerCertificates map[string]*tls.Certificate
 	clientCAs            map[string]*bundle
+	externalCAs          map[string]*bundle
 }
 
 // bundle is a set of trusted CAs. Its pool is never nil, which would select the system's CAs.
@@ -34,7 +35,9 @@ type bundle struct {
 }
 
 func parseMaterial(files map[string][]byte) (*material, error) {
-	m := &material{files: maps.Clone(files), listenerCertificates: map[string]*tls.Certificate{}, clientCAs: map[string]*bundle{}}
+	m := &material{
+		files: maps.Clone(files), listenerCertificates: map[string]*tls.Certificate{}, clientCAs: map[string]*bundle{}, externalCAs: map[string]*bundle{},
+	}
 	var err error
 	if m.certificate, m.chain, err = parseKeyPair(files, CertificateFile); err != nil {
 		return nil, err
@@ -50,6 +53,8 @@ func parseMaterial(files map[string][]byte) (*material, error) {
 		case name == CertificateFile || name == CAFile:
 		case strings.HasSuffix(name, clientCASuffix):
 			m.clientCAs[name], err = parseBundle(files, name)
+		case strings.HasSuffix(name, externalCASuffix):
+			m.externalCAs[name], err = parseBundle(files, name)
 		case strings.HasSuffix(name, certificateSuffix) && files[keyFileOf(name)] != nil:
 			m.listenerCertificates[name], _, err = parseKeyPair(files, name)
 		}

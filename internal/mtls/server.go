@@ -18,7 +18,7 @@ func (s *Store) peerConfig(auth tls.ClientAuthType) *tls.Config {
 }
 
 // ListenerConfig returns the server configuration of a client listener, given by its Kafka name. It requires TLS 1.2
-// or later and, with clientCertificates, a certificate that VerifyClient accepts.
+// or later and, with clientCertificates, a certificate from the listener's CAs, which the caller must pass to VerifyClient.
 func (s *Store) ListenerConfig(listener string, clientCertificates bool) *tls.Config {
 	return s.serverConfig(func(m *material, cfg *tls.Config) error {
 		if own := m.listenerCertificates[ListenerCertificateFile(listener)]; own != nil {

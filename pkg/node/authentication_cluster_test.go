@@ -56,6 +56,7 @@ func newAuthenticatingNode(t *testing.T) *authenticatingNode {
 	}
 	files := n.cluster.Issue(mtlstest.Request{Identity: mtlstest.Node(0)}).Files(n.cluster)
 	files[mtls.ListenerClientCAFile("CERTIFICATE")] = mtlstest.Bundle(n.clients)
+	files[mtls.ListenerExternalCAFile("CERTIFICATE")] = mtlstest.Bundle(n.clients)
 	if err := mtlstest.WriteVolume(cfg.Security.TLSDir, files); err != nil {
 		t.Fatal(err)
 	}

@@ -19,6 +19,7 @@ func TestCertificatesNeedAGrantOnlyWithAnIdentity(t *testing.T) {
 	trust := func(ca *mtlstest.CA) {
 		files := cluster.Issue(mtlstest.Request{Identity: mtlstest.Node(0)}).Files(cluster)
 		files[mtls.ListenerClientCAFile("EXTERNAL")] = mtlstest.Bundle(ca)
+		files[mtls.ListenerExternalCAFile("EXTERNAL")] = mtlstest.Bundle(ca)
 		if _, err := store.Set(files); err != nil {
 			t.Fatal(err)
 		}
