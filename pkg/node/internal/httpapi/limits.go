@@ -29,8 +29,8 @@ func newLimitedHTTPServer(handler http.Handler) *Server {
 	}}
 }
 
-// httpConnections closes the least recently used connection past the limit. Rejecting the newest instead would let any
-// client fail the liveness probe.
+// httpConnections closes the least recently used connection past the limit, and one with a certificate only if all others
+// have one too. Rejecting the newest instead would let any client fail the liveness probe.
 type httpConnections struct {
 	serving sync.WaitGroup // counts a connection, evicted or not, until its last handler has returned
 
@@ -56,7 +56,8 @@ func (h *httpConnections) track(conn net.Conn, state http.ConnState) {
 		h.open = append(h.open, conn)
 	}
 	if len(h.open) > maxHTTPConnections {
-		h.open[0].Close()
-		h.open = slices.Delete(h.open, 0, 1)
+		victim := max(0, slices.IndexFunc(h.open[:maxHTTPConnections], func(c net.Conn) bool { return credentialOn(c) == nil }))
+		h.open[victim].Close()
+		h.open = slices.Delete(h.open, victim, victim+1)
 	}
 }

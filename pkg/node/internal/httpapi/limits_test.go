@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/highwater-io/highwater/internal/mtls"
 )
 
 func TestProbeSucceedsWhileOtherClientsHoldAllHTTPConnections(t *testing.T) {
@@ -39,5 +41,39 @@ func TestProbeSucceedsWhileOtherClientsHoldAllHTTPConnections(t *testing.T) {
 	_ = idle[0].SetReadDeadline(time.Now().Add(time.Minute))
 	if _, err := idle[0].Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
 		t.Errorf("oldest connection: %v, want it closed", err)
+	}
+}
+
+type closeRecorder struct {
+	net.Conn
+	closed bool
+}
+
+func (c *closeRecorder) Close() error {
+	c.closed = true
+	return nil
+}
+
+func TestConnectionsWithoutACertificateAreEvictedFirst(t *testing.T) {
+	var connections httpConnections
+	open := func(credential *mtls.Credential) *closeRecorder {
+		socket := new(closeRecorder)
+		conn := &mixedConn{Conn: socket}
+		connections.track(conn, http.StateNew)
+		conn.credential.Store(credential)
+		return socket
+	}
+	operator, stranger := open(new(mtls.Credential)), open(nil)
+	for range 2 * maxHTTPConnections {
+		open(nil)
+	}
+	if operator.closed || !stranger.closed {
+		t.Fatalf("closed the operator's connection: %t; closed the stranger's: %t", operator.closed, stranger.closed)
+	}
+	for range maxHTTPConnections - 1 {
+		open(new(mtls.Credential))
+	}
+	if kubelet := open(nil); kubelet.closed || !operator.closed {
+		t.Errorf("among connections with certificates, closed the probe: %t; closed the oldest: %t", kubelet.closed, operator.closed)
 	}
 }
