@@ -71,9 +71,10 @@ func (op *fetchOp) look() bool {
 	total, enough := 0, empty || op.minBytes <= 0
 	image := r.broker.replicas.Image()
 	limit := r.broker.clock.Now().Add(lookLimit)
+	rack := readableRack(image, r.rack, op.req.ListenerName())
 	for i, p := range op.round {
 		l := &op.looked[i]
-		op.lookAt(image, p, l, total)
+		op.lookAt(image, rack, p, l, total)
 		total += l.bytes
 		enough = enough || l.tells() || total >= op.minBytes
 		if enough && !op.full && r.broker.clock.Now() >= limit {
@@ -93,11 +94,11 @@ func (op *fetchOp) endRound(n int) {
 }
 
 // lookAt asks the replica of one partition. One of a session that has nothing is parked at once.
-func (op *fetchOp) lookAt(image *metadata.Image, p *readerPart, l *partitionFetchResult, total int) {
+func (op *fetchOp) lookAt(image *metadata.Image, rack string, p *readerPart, l *partitionFetchResult, total int) {
 	r := op.reader
 	*l = partitionFetchResult{key: p.Key, answer: wire.NewFetchPartition(p.Key.Index)}
 	l.ask = exec.Fetch{Fetch: p.Look(), MaxBytes: max(0, min(p.MaxBytes, op.maxBytes-total)), MinOne: total == 0}
-	l.ask.Rack = readableRack(image, l.ask.Rack, op.req.ListenerName())
+	l.ask.Rack = rack
 	replica, code := op.find(image, p, l)
 	if code != nil {
 		l.refuse(code)
