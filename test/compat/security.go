@@ -91,7 +91,7 @@ func (s *security) secureNode(i int, n *nodes.Node) error {
 		"--authorization=enforce", "--super-user=User:ANONYMOUS", "--service-account-keys=" + s.path(keysFile),
 	}
 	clientCA, err := os.ReadFile(s.path(clientCAFile))
-	n.TLSFiles = map[string][]byte{mtls.ListenerClientCAFile("CLIENT_2"): clientCA}
+	n.TLSFiles = map[string][]byte{mtls.ListenerClientCAFile("CLIENT_2"): clientCA, mtls.ListenerExternalCAFile("CLIENT_2"): clientCA}
 	return err
 }
 
