@@ -242,10 +242,11 @@ func TestNodeRecoversFromMissingExpiredAndInvalidCertificates(t *testing.T) {
 	c.install(certificates, 0, expiring(5e9), ca)
 	c.waitReady(0)
 
-	failures, err := c.metric(0, "highwater_certificate_reload_failures_total")
-	if err != nil {
-		t.Fatal(err)
-	}
+	var failures float64
+	c.eventually("read the reload failures", func() (err error) {
+		failures, err = c.metric(0, "highwater_certificate_reload_failures_total")
+		return err
+	})
 	certificates.Write(0, certificates.Files(1))
 	c.waitCertificates(0, "another node's certificate is rejected", func(status mtls.Status) bool { return strings.Contains(status.Error, "node/1") })
 	c.waitMetric(0, "highwater_certificate_reload_failures_total", atLeast(failures+1))
