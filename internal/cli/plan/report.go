@@ -65,11 +65,14 @@ func (o *Object) setChanges(before, after map[string]any) {
 	}
 }
 
-// diff returns the leaves that differ. A list is a leaf.
+// switches are the objects whose presence turns a feature on, whatever their fields.
+var switches = []string{"spec.tls", "spec.authorization", "spec.networkPolicy"}
+
+// diff returns the leaves that differ. A list is a leaf, and so is a switch that is added or removed.
 func diff(path string, from, to any) (changes []FieldChange) {
 	fromMap, _ := from.(map[string]any)
 	toMap, _ := to.(map[string]any)
-	if fromMap == nil && toMap == nil {
+	if fromMap == nil && toMap == nil || (from == nil || to == nil) && slices.Contains(switches, path) {
 		if reflect.DeepEqual(from, to) {
 			return nil
 		}

@@ -12,8 +12,8 @@ import (
 func TestChangeText(t *testing.T) {
 	changed := Object{Kind: "ReplicaSet", Name: "logs"}
 	changed.setChanges(
-		map[string]any{"spec": map[string]any{"replicas": 5, "rack": map[string]any{"topologyKey": "zone"}}},
-		map[string]any{"spec": map[string]any{"replicas": 3}, "metadata": map[string]any{"labels": map[string]any{"a\x1b": "b"}}})
+		map[string]any{"spec": map[string]any{"replicas": 5, "rack": map[string]any{"topologyKey": "zone"}, "networkPolicy": map[string]any{}}},
+		map[string]any{"spec": map[string]any{"replicas": 3, "tls": map[string]any{}}, "metadata": map[string]any{"labels": map[string]any{"a\x1b": "b"}}})
 	var out strings.Builder
 	writeChange(&out, ChangeReport{
 		Objects: []Object{changed, {APIVersion: "v1", Kind: "Secret", Name: "x\n", Result: Skipped}, {Kind: "Topic", Name: "t", Result: Rejected, Message: "no"}},
@@ -27,8 +27,10 @@ func TestChangeText(t *testing.T) {
 	})
 	want := `ReplicaSet/logs: configured
   metadata.labels.a\x1b: unset -> "b"
+  spec.networkPolicy: {} -> unset
   spec.rack.topologyKey: "zone" -> unset
   spec.replicas: 5 -> 3
+  spec.tls: unset -> {}
 Secret/x\n: skipped (v1 is not a Highwater API)
 Topic/t: rejected: no
 
