@@ -59,6 +59,7 @@ var _ = Describe("A User", func() {
 		Eventually(func() error {
 			return operator.Get(ctx, client.ObjectKey{Namespace: f.namespace, Name: "orders"}, &corev1.Secret{})
 		}).ShouldNot(Succeed())
+		f.reconcilePrincipal("User:orders") // A reconciliation in flight could still copy the password from the previous Secret.
 		Expect(api.Delete(ctx, secret)).To(Succeed())
 		Expect(string(f.userSecret(ctx, "renamed").Data[hwv1alpha1.UserKeyPassword])).NotTo(Equal(password))
 		Eventually(f.credentialOf).WithArguments("orders").ShouldNot(BeIdenticalTo(credential))
