@@ -221,5 +221,6 @@ func (p *planner) write(w Write) {
 
 func (p *planner) nameTaken(secret string) {
 	p.Blocked = true
-	p.Report.problem("Secret %s does not belong to this ReplicaSet, and the operator needs that name: use another name for it", secret)
+	p.Report.problem("Secret %s does not belong to this ReplicaSet, and the operator needs that name: "+
+		"if another cluster uses it, such as Strimzi's, give the ReplicaSet another name or namespace; otherwise rename the Secret", secret)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -196,8 +197,9 @@ func (f *facts) awaitsCertificate(id int32) bool {
 	if c == nil || f.tls.stage == hwv1alpha1.TLSOff || c.Versions[id] != "" {
 		return false
 	}
-	if len(c.Problems) > 0 { // Otherwise the cause is a rejected write.
-		f.problems.add(hwv1alpha1.ReasonCertificateUnavailable, "pod %s waits for its certificate: %s", specs.PodName(f.rs, id), c.Problems[0])
+	reported := slices.ContainsFunc(f.problems.all, func(p problem) bool { return p.reason == hwv1alpha1.ReasonCertificateUnavailable })
+	if len(c.Problems) > 0 && !reported { // Without a problem, the cause is a rejected write.
+		f.problems.add(hwv1alpha1.ReasonCertificateUnavailable, "new pods wait for their certificates: %s", c.Problems[0])
 	}
 	return true
 }
