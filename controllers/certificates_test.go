@@ -72,7 +72,9 @@ var _ = Describe("The certificates of a ReplicaSet", func() {
 		ca, err := pki.NewAuthority(time.Now(), "own", 1000*time.Hour)
 		Expect(err).NotTo(HaveOccurred())
 		Expect(api.Create(ctx, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: f.namespace, Name: "own"}, Data: ca.Data()})).To(Succeed())
-		change(ctx, f.getSet(ctx), func(rs *hwv1alpha1.ReplicaSet) { metav1.SetMetaDataAnnotation(&rs.ObjectMeta, "example.com/reread", "1") })
+		change(ctx, f.getSet(ctx), func(rs *hwv1alpha1.ReplicaSet) {
+			metav1.SetMetaDataAnnotation(&rs.ObjectMeta, "example.com/reread", "1")
+		})
 		Eventually(func() []hwv1alpha1.TLSStage {
 			var stages []hwv1alpha1.TLSStage
 			for _, pod := range f.pods(ctx) {

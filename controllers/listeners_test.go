@@ -77,13 +77,13 @@ var _ = Describe("An external listener", func() {
 		By("changing the type")
 		nodePort := f.externalServices(ctx)["logs-9097-1"].Spec.Ports[0].NodePort
 		f.edit(ctx, func(spec *hwv1alpha1.ReplicaSetSpec) {
-			l := &spec.Listeners[1]
+			l := &spec.DeclaredListeners()[1]
 			l.Type, l.Service, l.Advertised = hwv1alpha1.ListenerNodePort, nil, &hwv1alpha1.AdvertisedAddress{Host: "nodes.example"}
 		})
 		Eventually(advertised).WithArguments(ctx).Should(ContainElement(fmt.Sprint("nodes.example:", nodePort)))
 		f.edit(ctx, func(spec *hwv1alpha1.ReplicaSetSpec) {
-			spec.Listeners[1].Type = hwv1alpha1.ListenerClusterIP
-			spec.Listeners[1].Advertised = nil
+			spec.DeclaredListeners()[1].Type = hwv1alpha1.ListenerClusterIP
+			spec.DeclaredListeners()[1].Advertised = nil
 		})
 		Eventually(advertised).WithArguments(ctx).Should(ContainElement("logs-9097-1." + f.namespace + ".svc:9097"))
 		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetProgressing, metav1.ConditionFalse, hwv1alpha1.ReasonSettled)
@@ -101,7 +101,9 @@ var _ = Describe("An external listener", func() {
 			err := readPolicy()
 			return policy.Spec.Ingress, err
 		}
-		f.edit(ctx, func(spec *hwv1alpha1.ReplicaSetSpec) { spec.Paused, spec.Listeners = true, spec.Listeners[:1] })
+		f.edit(ctx, func(spec *hwv1alpha1.ReplicaSetSpec) {
+			spec.Paused, spec.Listeners = true, new(spec.DeclaredListeners()[:1])
+		})
 		Eventually(listeners).WithArguments(ctx).Should(ContainElement(And(HaveField("Name", "outside"), HaveField("State", hwv1alpha1.ListenerRemoving))))
 		Expect(f.externalServices(ctx)).To(HaveLen(4))
 		Expect(rules()).To(HaveLen(3))

@@ -65,7 +65,7 @@ type ReplicaSetSpec struct {
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=8
 	// +kubebuilder:validation:XValidation:rule="self.all(a, self.exists_one(b, a.port == b.port))",message="two listeners have the same port: give each its own"
-	Listeners []Listener `json:"listeners,omitempty"`
+	Listeners *[]Listener `json:"listeners,omitempty"`
 
 	// tls enables mutual TLS among the nodes and with the operator. Adding it to or removing it from a running cluster
 	// takes 3 rolling updates.

@@ -116,7 +116,7 @@ func TestForeignAndCorruptSecretsAreNeverOverwritten(t *testing.T) {
 
 func TestReadyMadeCertificatesReplaceIssuedOnesOnlyIfValid(t *testing.T) {
 	c := newFixture(t)
-	c.ReplicaSet.Spec.Listeners = []hwv1alpha1.Listener{{Name: "tls", Port: 9096, TLS: true}}
+	c.ReplicaSet.Spec.Listeners = &[]hwv1alpha1.Listener{{Name: "tls", Port: 9096, TLS: true}}
 	c.settle(hwv1alpha1.ReasonCertificatesCurrent, "")
 	before, ca := maps.Clone(c.Secrets), c.newCA()
 	c.ReplicaSet.Spec.TLS.Secrets = &hwv1alpha1.CertificateSecrets{NodePrefix: "node-", Operator: hwv1alpha1.SecretReference{Name: "op"}, Viewer: hwv1alpha1.SecretReference{Name: "view"}}
@@ -157,7 +157,7 @@ func TestCertificatesAreKeptAndRenewedWhileTLSIsTurnedOff(t *testing.T) {
 
 func TestListenerFilesOutlastTheirSecretsAndTheirListener(t *testing.T) {
 	c := newFixture(t)
-	c.ReplicaSet.Spec.Listeners = []hwv1alpha1.Listener{{
+	c.ReplicaSet.Spec.Listeners = &[]hwv1alpha1.Listener{{
 		Name: "own", Port: 9096, TLS: true, Authentication: []hwv1alpha1.AuthenticationMethod{hwv1alpha1.AuthenticationCertificate},
 		Certificate: &hwv1alpha1.SecretReference{Name: "server"}, ClientCA: &hwv1alpha1.SecretReference{Name: "partners"},
 	}}
@@ -189,7 +189,7 @@ func TestListenerFilesOutlastTheirSecretsAndTheirListener(t *testing.T) {
 
 func TestThePreviousClientsCAIsTrustedUntilItIsRevoked(t *testing.T) {
 	c := newFixture(t)
-	c.ReplicaSet.Spec.Listeners = []hwv1alpha1.Listener{{Name: "tls", Port: 9096, TLS: true, Authentication: []hwv1alpha1.AuthenticationMethod{hwv1alpha1.AuthenticationCertificate}}}
+	c.ReplicaSet.Spec.Listeners = &[]hwv1alpha1.Listener{{Name: "tls", Port: 9096, TLS: true, Authentication: []hwv1alpha1.AuthenticationMethod{hwv1alpha1.AuthenticationCertificate}}}
 	c.settle(hwv1alpha1.ReasonCertificatesCurrent, "")
 	old, created := string(c.file("logs-clients-ca", "tls.crt")), metav1.NewTime(c.Now)
 	delete(c.Secrets, "logs-clients-ca")

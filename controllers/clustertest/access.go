@@ -35,7 +35,7 @@ func (a admin) CreateACLs(_ context.Context, acls []metadata.AccessControlEntryR
 	var records []metadata.Record
 	for _, acl := range acls {
 		if !a.Image().HasACL(acl) {
-			rand.Read(acl.ID[:]) //nolint:errcheck // it never fails
+			rand.Read(acl.ID[:])
 			records = append(records, &acl)
 		}
 	}

@@ -72,7 +72,8 @@ func (r *Reconciler) readSecrets(ctx context.Context, f *facts, in certificates.
 	for _, h := range in.Holders {
 		secret, err := read(h.Secret)
 		if secret != nil && !specs.IsOwner(f.rs, secret) {
-			adopted, done := secret.DeepCopy(), false
+			adopted := secret.DeepCopy()
+			var done bool
 			if done, err = r.adoptChild(ctx, f.rs, specs.CertificateSecret(f.rs, h.Secret, nil), adopted, &f.problems); done {
 				secrets[h.Secret] = adopted
 			}

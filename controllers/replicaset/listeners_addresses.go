@@ -80,7 +80,7 @@ func (r *Reconciler) nodeAddress(ctx context.Context, f *facts, l hwv1alpha1.Lis
 // advertiseAddresses passes each pod the addresses of its external listeners. It must follow the certificates, which
 // have to be valid for an address before a client learns of it.
 func (r *Reconciler) advertiseAddresses(ctx context.Context, f *facts) error {
-	if slices.ContainsFunc(f.rs.Spec.Listeners, func(l hwv1alpha1.Listener) bool { return l.Type == hwv1alpha1.ListenerNodePort }) {
+	if slices.ContainsFunc(f.rs.Spec.DeclaredListeners(), func(l hwv1alpha1.Listener) bool { return l.Type == hwv1alpha1.ListenerNodePort }) {
 		f.ops.recheckAfter(nodeAddressTTL)
 	}
 	for _, id := range sortedIDs(f.found.pods) {

@@ -30,7 +30,7 @@ func listenerStatuses(f facts) []hwv1alpha1.ListenerStatus {
 		}
 		all = append(all, s)
 	}
-	if len(f.rs.Spec.Listeners) == 0 && len(all) == 1 && all[0].State == hwv1alpha1.ListenerReady {
+	if len(f.rs.Spec.DeclaredListeners()) == 0 && len(all) == 1 && all[0].State == hwv1alpha1.ListenerReady {
 		return []hwv1alpha1.ListenerStatus{{Name: all[0].Name, Bootstrap: all[0].Bootstrap}}
 	}
 	// Tools and the Bootstrap column read the first entry.

@@ -87,13 +87,13 @@ func TestNodeAddressIsTheHostIPWithoutAccessToNodes(t *testing.T) {
 	pod.Spec.NodeName, pod.Status.HostIP = "host", "192.0.2.7"
 	node := &oneNode{err: apierrors.NewServiceUnavailable("try again")}
 	r := &Reconciler{Live: node}
-	if got := r.nodeAddress(t.Context(), f, f.rs.Spec.Listeners[0], pod); got != "" {
+	if got := r.nodeAddress(t.Context(), f, f.rs.Spec.DeclaredListeners()[0], pod); got != "" {
 		t.Errorf("got %q after a transient error", got)
 	}
 	node.err, node.reads = apierrors.NewForbidden(corev1.Resource("nodes"), "host", errors.New("denied")), 0
 	for _, elapsed := range []time.Duration{0, nodeAddressTTL - 1, nodeAddressTTL} {
 		f.problems = problems{now: time.Unix(1e9, 0).Add(elapsed)}
-		if got := r.nodeAddress(t.Context(), f, f.rs.Spec.Listeners[0], pod); got != pod.Status.HostIP || len(f.problems.skipped) != 1 {
+		if got := r.nodeAddress(t.Context(), f, f.rs.Spec.DeclaredListeners()[0], pod); got != pod.Status.HostIP || len(f.problems.skipped) != 1 {
 			t.Errorf("got %q and the reports %q", got, f.problems.skipped)
 		}
 	}
@@ -124,8 +124,8 @@ func TestMovedBrokerAdvertisesItsNewNodeAndKeepsItsOldName(t *testing.T) {
 		pod := f.found.pods[0]
 		pod.Spec.NodeName = step.node
 		ctx := t.Context()
-		if err := errors.Join(api.Create(ctx, pod), r.ensureExternal(ctx, f, f.rs.Spec.Listeners[0], 0),
-			r.ensureExternal(ctx, f, f.rs.Spec.Listeners[0], specs.Bootstrap), r.advertiseAddresses(ctx, f),
+		if err := errors.Join(api.Create(ctx, pod), r.ensureExternal(ctx, f, f.rs.Spec.DeclaredListeners()[0], 0),
+			r.ensureExternal(ctx, f, f.rs.Spec.DeclaredListeners()[0], specs.Bootstrap), r.advertiseAddresses(ctx, f),
 			api.Get(ctx, client.ObjectKeyFromObject(pod), pod), api.Delete(ctx, pod)); err != nil {
 			t.Fatal(err)
 		}

@@ -15,7 +15,7 @@ func TestSecuredIsTrueOnlyWhenEveryProtectionIsInForce(t *testing.T) {
 	type spec = hwv1alpha1.ReplicaSetSpec
 	secure := func(s *spec) {
 		s.TLS, s.Authorization = &hwv1alpha1.TLSSpec{}, &hwv1alpha1.AuthorizationSpec{}
-		s.Listeners = []hwv1alpha1.Listener{{Name: "tls", Port: 9096, TLS: true, Authentication: []hwv1alpha1.AuthenticationMethod{hwv1alpha1.AuthenticationPlain}}}
+		s.Listeners = &[]hwv1alpha1.Listener{{Name: "tls", Port: 9096, TLS: true, Authentication: []hwv1alpha1.AuthenticationMethod{hwv1alpha1.AuthenticationPlain}}}
 	}
 	none := func(s *spec) { s.TLS, s.Authorization, s.Listeners = nil, nil, nil }
 	check := func(pods, wanted func(*spec), reason string) {
@@ -38,8 +38,8 @@ func TestSecuredIsTrueOnlyWhenEveryProtectionIsInForce(t *testing.T) {
 	check(none, none, hwv1alpha1.ReasonTLSDisabled)
 	for reason, weaken := range map[string]func(*spec){
 		hwv1alpha1.ReasonTLSMigrating:          none,
-		hwv1alpha1.ReasonPlaintextListener:     func(s *spec) { s.Listeners = append(s.Listeners, hwv1alpha1.Listener{Name: "old", Port: 9092}) },
-		hwv1alpha1.ReasonAnonymousListener:     func(s *spec) { s.Listeners[0].Authentication = nil },
+		hwv1alpha1.ReasonPlaintextListener:     func(s *spec) { s.Listeners = new(append(s.DeclaredListeners(), hwv1alpha1.Listener{Name: "old", Port: 9092})) },
+		hwv1alpha1.ReasonAnonymousListener:     func(s *spec) { s.DeclaredListeners()[0].Authentication = nil },
 		hwv1alpha1.ReasonAuthorizationDisabled: func(s *spec) { s.Authorization = nil },
 		hwv1alpha1.ReasonAuthorizationAuditing: func(s *spec) { s.Authorization.Mode = hwv1alpha1.AuthorizationAudit },
 	} {

@@ -68,9 +68,9 @@ func CALifetime(ca *hwv1alpha1.CertificateAuthority) time.Duration {
 	return lifetime(ca.Lifetime, 3650)
 }
 
-func lifetime(specified *hwv1alpha1.Duration, defaultDays time.Duration) time.Duration {
+func lifetime(specified *hwv1alpha1.Duration, defaultDays int) time.Duration {
 	if specified == nil {
-		return defaultDays * 24 * time.Hour
+		return time.Duration(defaultDays) * 24 * time.Hour
 	}
 	parsed, _ := specified.Parse() // The schema admits only valid durations.
 	return parsed

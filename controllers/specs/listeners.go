@@ -28,10 +28,10 @@ func externalLabel(port int32) string { return fmt.Sprintf("%sexternal-%d", labe
 
 // Listeners returns the client listeners of the spec, with defaults applied.
 func Listeners(rs *hwv1alpha1.ReplicaSet) []hwv1alpha1.Listener {
-	if len(rs.Spec.Listeners) == 0 {
+	if len(rs.Spec.DeclaredListeners()) == 0 {
 		return []hwv1alpha1.Listener{{Name: "internal", Port: PortExternal, Type: hwv1alpha1.ListenerInternal}}
 	}
-	listeners := slices.Clone(rs.Spec.Listeners)
+	listeners := slices.Clone(rs.Spec.DeclaredListeners())
 	for i := range listeners {
 		listeners[i].Type = cmp.Or(listeners[i].Type, hwv1alpha1.ListenerInternal)
 	}

@@ -65,7 +65,7 @@ func TestExternalServicesSelectOnlyPodsWithTheExternalListener(t *testing.T) {
 	clear(repaired.Labels)
 	specs.Repair(rs, nodeOf(rs, 1), identity(1, true), repaired)
 	for id, want := range map[int32]string{0: "[true false false false]", 1: "[false true false false]", specs.Bootstrap: "[true true false false]"} {
-		selector := labels.SelectorFromSet(specs.ExternalService(rs, rs.Spec.Listeners[0], id).Spec.Selector)
+		selector := labels.SelectorFromSet(specs.ExternalService(rs, rs.Spec.DeclaredListeners()[0], id).Spec.Selector)
 		var got []bool
 		for _, p := range []*corev1.Pod{pod(t, rs, 0, true), repaired, pod(t, internal, 0, true), pod(t, rs, 1000, true)} {
 			got = append(got, selector.Matches(labels.Set(p.Labels)))
@@ -102,9 +102,9 @@ func TestExternalAddress(t *testing.T) {
 		{"type: LoadBalancer, advertised: {host: 'k{nodeId}.example'}", 2, balanced, "k2.example:9096"},
 	} {
 		rs := with(t, set(nil), "listeners: [{name: a, port: 9096, tls: true, "+c.fields+"}]")
-		service := specs.ExternalService(rs, rs.Spec.Listeners[0], c.id)
+		service := specs.ExternalService(rs, rs.Spec.DeclaredListeners()[0], c.id)
 		service.Status.LoadBalancer.Ingress = c.ingress
-		if got := specs.JoinAddress(specs.ExternalAddress(rs.Spec.Listeners[0], c.id, service)); got != c.want {
+		if got := specs.JoinAddress(specs.ExternalAddress(rs.Spec.DeclaredListeners()[0], c.id, service)); got != c.want {
 			t.Errorf("%s, ID %d: got %q, want %q", c.fields, c.id, got, c.want)
 		}
 	}
@@ -113,7 +113,7 @@ func TestExternalAddress(t *testing.T) {
 func TestMergeRemovesOnlyWhatTheSpecHadSet(t *testing.T) {
 	build := func(fields string) *corev1.Service {
 		rs := with(t, set(nil), "listeners: [{name: a, port: 9096, tls: true, type: LoadBalancer, "+fields+"}]")
-		return specs.ExternalService(rs, rs.Spec.Listeners[0], 1)
+		return specs.ExternalService(rs, rs.Spec.DeclaredListeners()[0], 1)
 	}
 	byOthers := func(s *corev1.Service) *corev1.Service {
 		s.Labels["other"], s.Annotations["other"] = "a", "b"

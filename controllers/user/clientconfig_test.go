@@ -65,7 +65,7 @@ func TestConfigurationsPreserveEveryCharacter(t *testing.T) {
 func TestSelectListener(t *testing.T) {
 	set := &hwv1alpha1.ReplicaSet{}
 	add := func(name, bootstrap string, methods ...hwv1alpha1.AuthenticationMethod) {
-		set.Spec.Listeners = append(set.Spec.Listeners, hwv1alpha1.Listener{Name: name, TLS: true, Authentication: methods})
+		set.Spec.Listeners = new(append(set.Spec.DeclaredListeners(), hwv1alpha1.Listener{Name: name, TLS: true, Authentication: methods}))
 		set.Status.Listeners = append(set.Status.Listeners, hwv1alpha1.ListenerStatus{
 			Name: name, Bootstrap: bootstrap, Security: &hwv1alpha1.ListenerSecurity{TLS: true, Authentication: methods},
 		})

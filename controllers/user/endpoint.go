@@ -50,14 +50,14 @@ func mechanismFor(u *hwv1alpha1.User, offered []hwv1alpha1.AuthenticationMethod)
 // endpoint has no CA, and is zero while the brokers do not serve the listener.
 func selectListener(set *hwv1alpha1.ReplicaSet, u *hwv1alpha1.User) (*hwv1alpha1.Listener, endpoint) {
 	wanted := secretSpec(u).Listener
-	i := slices.IndexFunc(set.Spec.Listeners, func(l hwv1alpha1.Listener) bool {
+	i := slices.IndexFunc(set.Spec.DeclaredListeners(), func(l hwv1alpha1.Listener) bool {
 		_, accepted := mechanismFor(u, l.Authentication)
 		return accepted && (wanted == "" || l.Name == wanted)
 	})
 	if i < 0 {
 		return nil, endpoint{}
 	}
-	listener := &set.Spec.Listeners[i]
+	listener := &set.Spec.DeclaredListeners()[i]
 	for _, s := range set.Status.Listeners {
 		if s.Name == listener.Name && s.Bootstrap != "" && s.Security != nil && s.State != hwv1alpha1.ListenerRemoving {
 			if mechanism, accepted := mechanismFor(u, s.Security.Authentication); accepted {

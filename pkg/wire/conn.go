@@ -168,7 +168,7 @@ func (c *conn) close(reason CloseReason, err error) {
 		}
 	}
 	c.mu.Unlock()
-	c.stopRead() // a revoked client must not be served while the alert is written
+	c.stopRead()                    // a revoked client must not be served while the alert is written
 	if isTLS && len(dropped) == 0 { // with responses pending, the alert would hide the reset of Request.ResetOnClose
 		c.notifyClose(secured)
 	}

@@ -55,7 +55,7 @@ type secured struct {
 func newSecured(t *testing.T, accepted ...hwv1alpha1.AuthenticationMethod) *secured {
 	rs := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: mtlstest.Scope.Namespace, Name: mtlstest.Scope.Name, UID: "set"}}
 	rs.Spec.Replicas, rs.Status.TLS = 1, &hwv1alpha1.TLSStatus{Stage: hwv1alpha1.TLSRequire}
-	rs.Spec.Listeners = []hwv1alpha1.Listener{{Name: "tls", Port: clientPort, TLS: true, Authentication: accepted}}
+	rs.Spec.Listeners = &[]hwv1alpha1.Listener{{Name: "tls", Port: clientPort, TLS: true, Authentication: accepted}}
 	s := &secured{t: t, ca: mtlstest.NewCA("cluster")}
 	scheme := runtime.NewScheme()
 	if err := errors.Join(corev1.AddToScheme(scheme), hwv1alpha1.AddToScheme(scheme)); err != nil {
@@ -117,7 +117,7 @@ func (s *secured) serve(config *tls.Config) {
 			}
 		}}
 	}
-	if s.names.Spec.Listeners[0].Authentication[0] == hwv1alpha1.AuthenticationCertificate {
+	if s.names.Spec.DeclaredListeners()[0].Authentication[0] == hwv1alpha1.AuthenticationCertificate {
 		config.ClientAuth = tls.RequireAndVerifyClientCert
 		server.Session = func(net.Conn) (wire.Session, error) {
 			if s.revoked.Load() {

@@ -55,7 +55,7 @@ func (f *externalFixture) create(ctx context.Context) {
 	rs := newReplicaSet(f.Cluster)
 	rs.Spec.Storage.StorageClassName = new("shared")
 	rs.Spec.NetworkPolicy = &hwv1alpha1.NetworkPolicySpec{}
-	rs.Spec.Listeners = []hwv1alpha1.Listener{
+	rs.Spec.Listeners = &[]hwv1alpha1.Listener{
 		{
 			Name: "scram", Port: scramPort, Type: hwv1alpha1.ListenerNodePort, TLS: true,
 			Authentication: []hwv1alpha1.AuthenticationMethod{hwv1alpha1.AuthenticationScramSHA512},

@@ -81,7 +81,7 @@ type matrix struct {
 func (m *matrix) start(ctx context.Context) {
 	rs := newReplicaSet(m.Cluster)
 	rs.Spec.Authorization = &hwv1alpha1.AuthorizationSpec{SuperUsers: []string{"User:" + superUser, "User:CN=" + superUser + certificateSuffix}}
-	rs.Spec.Listeners = []hwv1alpha1.Listener{
+	rs.Spec.Listeners = &[]hwv1alpha1.Listener{
 		{Name: saslListener.name, Port: saslPort, TLS: true, Authentication: []hwv1alpha1.AuthenticationMethod{
 			hwv1alpha1.AuthenticationScramSHA512, hwv1alpha1.AuthenticationPlain, hwv1alpha1.AuthenticationServiceAccount,
 		}},

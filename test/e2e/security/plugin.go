@@ -72,7 +72,7 @@ var _ = Describe("the plugin, with the documented roles on a cluster without a p
 	BeforeAll(func(ctx SpecContext) {
 		rs := newReplicaSet(c)
 		rs.Spec.Authorization = &hwv1alpha1.AuthorizationSpec{}
-		rs.Spec.Listeners = []hwv1alpha1.Listener{
+		rs.Spec.Listeners = &[]hwv1alpha1.Listener{
 			{Name: "sasl", Port: 9096, TLS: true, Authentication: []hwv1alpha1.AuthenticationMethod{hwv1alpha1.AuthenticationScramSHA512, hwv1alpha1.AuthenticationServiceAccount}},
 			{Name: "outside", Port: 9097, Type: hwv1alpha1.ListenerNodePort, TLS: true, Authentication: []hwv1alpha1.AuthenticationMethod{hwv1alpha1.AuthenticationCertificate}},
 		}

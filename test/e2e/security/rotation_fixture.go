@@ -27,7 +27,7 @@ const encryptedPort = 9096
 
 // withEncryptedListener keeps the default listener, through which the specs read records back.
 func withEncryptedListener(rs *hwv1alpha1.ReplicaSet) *hwv1alpha1.ReplicaSet {
-	rs.Spec.Listeners = []hwv1alpha1.Listener{{Name: "plain", Port: specs.PortExternal}, {Name: "tls", Port: encryptedPort, TLS: true}}
+	rs.Spec.Listeners = &[]hwv1alpha1.Listener{{Name: "plain", Port: specs.PortExternal}, {Name: "tls", Port: encryptedPort, TLS: true}}
 	return rs
 }
 

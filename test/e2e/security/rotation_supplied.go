@@ -165,7 +165,7 @@ var _ = Describe("Secrets in cert-manager's format, under a producer", Ordered, 
 			server := newManaged(newManagedCA(nil, "public"), &x509.Certificate{DNSNames: []string{"*.logs-nodes." + c.Namespace + ".svc", "logs-bootstrap." + c.Namespace + ".svc"}})
 			store(ctx, "server", server)
 			editReplicaSet(ctx, c, func(spec *hwv1alpha1.ReplicaSetSpec) {
-				spec.Listeners[1].Certificate = &hwv1alpha1.SecretReference{Name: "server"}
+				spec.DeclaredListeners()[1].Certificate = &hwv1alpha1.SecretReference{Name: "server"}
 			})
 			awaitPresented(ctx, server)
 		}, fw.Limit(4*time.Minute))

@@ -34,7 +34,7 @@ func newUserCluster(authorization *hwv1alpha1.AuthorizationSpec) userCluster {
 	BeforeAll(func(ctx SpecContext) {
 		rs := newReplicaSet(c.Cluster)
 		rs.Spec.Authorization = authorization
-		rs.Spec.Listeners = []hwv1alpha1.Listener{
+		rs.Spec.Listeners = &[]hwv1alpha1.Listener{
 			{Name: "sasl", Port: 9096, TLS: true, Authentication: []hwv1alpha1.AuthenticationMethod{
 				hwv1alpha1.AuthenticationScramSHA512, hwv1alpha1.AuthenticationScramSHA256, hwv1alpha1.AuthenticationPlain, hwv1alpha1.AuthenticationServiceAccount,
 			}},

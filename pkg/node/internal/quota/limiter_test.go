@@ -170,7 +170,8 @@ func TestSustainedRateIsNearTheQuota(t *testing.T) {
 			b := newBench(t, "user")
 			var sent int64
 			for b.elapsed < time.Hour {
-				throttle, admitted := time.Duration(0), true
+				var throttle time.Duration
+				admitted := true
 				if kind == Produce {
 					throttle = b.produce("alice", "app", size)
 				} else {
