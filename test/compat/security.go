@@ -83,7 +83,7 @@ func (s *security) secureNode(i int, n *nodes.Node) error {
 	listener := func(name, address string, options ...string) string {
 		return "--client-listener=" + strings.Join(append([]string{"name=" + name, "address=" + address, "advertised=" + address}, options...), ",")
 	}
-	n.Flags = []string{
+	n.Extra.Flags = []string{
 		listener("EXTERNAL", n.External),
 		listener("CLIENT_1", s.saslSeeds[i], "tls=true", "mechanism="+scram512, "mechanism="+scram256, "mechanism="+plain, "mechanism="+oauthBearer),
 		listener("CLIENT_2", s.certificateSeeds[i], "tls=true", "client-certificates=true"),
@@ -91,7 +91,7 @@ func (s *security) secureNode(i int, n *nodes.Node) error {
 		"--authorization=enforce", "--super-user=User:ANONYMOUS", "--service-account-keys=" + s.path(keysFile),
 	}
 	clientCA, err := os.ReadFile(s.path(clientCAFile))
-	n.TLSFiles = map[string][]byte{mtls.ListenerClientCAFile("CLIENT_2"): clientCA, mtls.ListenerExternalCAFile("CLIENT_2"): clientCA}
+	n.Extra.TLSFiles = map[string][]byte{mtls.ListenerClientCAFile("CLIENT_2"): clientCA, mtls.ListenerExternalCAFile("CLIENT_2"): clientCA}
 	return err
 }
 

@@ -72,7 +72,7 @@ func startHighwater(cluster *nodes.Cluster, secured bool) (s *server, err error)
 			return nil, err
 		}
 		cluster.Secure()
-		n.Flags = []string{
+		n.Extra.Flags = []string{
 			"--authorization=enforce", "--super-user=User:ANONYMOUS",
 			fmt.Sprintf("--client-listener=name=EXTERNAL,address=%s,advertised=%[1]s", s.client),
 			fmt.Sprintf("--client-listener=name=SASL,address=%s,advertised=%[1]s,mechanism=%s", s.sasl, scramMechanism),

@@ -61,10 +61,8 @@ type Node struct {
 	Controller, Internal, External, HTTP string
 	// BindController and BindInternal are where it listens in their place when something stands between.
 	BindController, BindInternal string
-	// Flags are added to its command line.
-	Flags []string
-	// TLSFiles are added to its TLS directory in a secured cluster.
-	TLSFiles map[string][]byte
+	// Extra is never nil.
+	Extra *Extra
 
 	cluster *Cluster
 	dir     string
@@ -121,7 +119,7 @@ func (c *Cluster) AddData(id int32) (*Node, error) {
 }
 
 func (c *Cluster) add(id int32, voter, data bool) (*Node, error) {
-	n := &Node{ID: id, Voter: voter, Data: data, cluster: c, dir: filepath.Join(c.Dir, fmt.Sprintf("node-%d", id))}
+	n := &Node{ID: id, Voter: voter, Data: data, Extra: &Extra{}, cluster: c, dir: filepath.Join(c.Dir, fmt.Sprintf("node-%d", id))}
 	for _, address := range []*string{&n.Controller, &n.Internal, &n.External, &n.HTTP} {
 		var err error
 		if *address, err = c.Free(); err != nil {
@@ -228,7 +226,7 @@ func (n *Node) Start() error {
 	if err != nil {
 		return err
 	}
-	command := slices.Concat(n.cluster.Launcher, []string{filepath.Join(n.cluster.Bin, "highwater-node")}, args, security, n.Flags)
+	command := slices.Concat(n.cluster.Launcher, []string{filepath.Join(n.cluster.Bin, "highwater-node")}, args, security, n.Extra.Flags)
 	n.Process, err = procs.Start(procs.Spec{
 		Path: command[0], Args: command[1:], Env: os.Environ(), Stdout: output, Stderr: output,
 		PidFile: filepath.Join(n.dir, "node"+procs.Suffix),

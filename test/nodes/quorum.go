@@ -17,7 +17,9 @@ import (
 type Conn struct{ client *kgo.Client }
 
 // Connect makes a connection to host:port, when the first request is sent.
-func Connect(address string, options ...kgo.Opt) (*Conn, error) {
+func Connect(address string) (*Conn, error) { return connect(address, nil) }
+
+func connect(address string, options []kgo.Opt) (*Conn, error) {
 	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(address), kgo.DialTimeout(2*time.Second), kgo.RequestRetries(0), kgo.DisableClientMetrics())...)
 	return &Conn{client}, err
 }
@@ -53,7 +55,7 @@ func (c *Cluster) Quorum(ctx context.Context) (Quorum, error) {
 }
 
 func (n *Node) describeQuorum(ctx context.Context) (Quorum, error) {
-	conn, err := Connect(n.Controller, n.cluster.AsOperator()...)
+	conn, err := connect(n.Controller, n.cluster.AsOperator())
 	if err != nil {
 		return Quorum{}, err
 	}

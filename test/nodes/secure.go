@@ -11,6 +11,14 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
+// Extra is what a node starts with in addition to its defaults.
+type Extra struct {
+	// Flags are added to its command line.
+	Flags []string
+	// TLSFiles are added to its TLS directory in a secured cluster.
+	TLSFiles map[string][]byte
+}
+
 // Secure makes the nodes that start afterwards require mutual TLS, as the ReplicaSet mtlstest.Scope. It returns the CA
 // that clients of TLS listeners must trust.
 func (c *Cluster) Secure() *mtlstest.CA {
@@ -35,7 +43,7 @@ func (n *Node) securityFlags() ([]string, error) {
 	dir := filepath.Join(n.dir, "tls")
 	pair := ca.Issue(mtlstest.Request{Identity: mtlstest.Node(ident.NodeID(n.ID)), Hosts: []string{n.cluster.Host}})
 	files := pair.Files(ca)
-	maps.Copy(files, n.TLSFiles)
+	maps.Copy(files, n.Extra.TLSFiles)
 	if err := mtlstest.WriteVolume(dir, files); err != nil {
 		return nil, fmt.Errorf("write the certificate of node %d: %w", n.ID, err)
 	}
