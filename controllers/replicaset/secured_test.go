@@ -37,8 +37,10 @@ func TestSecuredIsTrueOnlyWhenEveryProtectionIsInForce(t *testing.T) {
 	check(secure, secure, hwv1alpha1.ReasonFullySecured)
 	check(none, none, hwv1alpha1.ReasonTLSDisabled)
 	for reason, weaken := range map[string]func(*spec){
-		hwv1alpha1.ReasonTLSMigrating:          none,
-		hwv1alpha1.ReasonPlaintextListener:     func(s *spec) { s.Listeners = new(append(s.DeclaredListeners(), hwv1alpha1.Listener{Name: "old", Port: 9092})) },
+		hwv1alpha1.ReasonTLSMigrating: none,
+		hwv1alpha1.ReasonPlaintextListener: func(s *spec) {
+			s.Listeners = new(append(s.DeclaredListeners(), hwv1alpha1.Listener{Name: "old", Port: 9092}))
+		},
 		hwv1alpha1.ReasonAnonymousListener:     func(s *spec) { s.DeclaredListeners()[0].Authentication = nil },
 		hwv1alpha1.ReasonAuthorizationDisabled: func(s *spec) { s.Authorization = nil },
 		hwv1alpha1.ReasonAuthorizationAuditing: func(s *spec) { s.Authorization.Mode = hwv1alpha1.AuthorizationAudit },

@@ -28,7 +28,7 @@ import (
 func spellings(secret []byte) []string {
 	quoted := fmt.Sprintf("%q", secret)
 	// Base64 ends in a group that depends on what follows.
-	return []string{quoted[1 : len(quoted)-1], hex.EncodeToString(secret), strings.Trim(fmt.Sprint(secret), "[]"), base64.StdEncoding.EncodeToString(secret[:len(secret)/3*3])}
+	return []string{quoted[1 : len(quoted)-1], hex.EncodeToString(secret), strings.Trim(fmt.Sprintf("%d", secret), "[]"), base64.StdEncoding.EncodeToString(secret[:len(secret)/3*3])}
 }
 
 // secrets returns the text that must not appear, by its origin.
