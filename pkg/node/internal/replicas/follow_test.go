@@ -349,8 +349,11 @@ func TestFailureOfAReplicaThatIsNotFollowedAnyMoreIsNotNoted(t *testing.T) {
 	}
 	fetchers.failed(newFetchLoop(fetchers, loop.route), r, kerr.UnknownLeaderEpoch.Code)
 	want("by another loop", 0)
-	fetchers.failed(loop, r, kerr.UnknownLeaderEpoch.Code)
-	want("followed", 1)
+	// The loop keeps fetching, and each successful response clears the failure.
+	nodetest.Eventually(t, "the failure of a followed replica is counted", func() bool {
+		fetchers.failed(loop, r, kerr.UnknownLeaderEpoch.Code)
+		return f.follower.counter("highwater_replica_fetch_failing_partitions", "") == 1
+	})
 	if err := r.close(); err != nil {
 		t.Fatal(err)
 	}
