@@ -12,7 +12,7 @@ import (
 // sites are the statements that get a delay in front of them.
 var sites = []struct{ pkg, file, statement string }{
 	{"wire", "pkg/wire/client.go", "deadline, ok := ctx.Deadline()\n\tif !ok {\n\t\tdeadline = time.Now().Add(writeTimeout)"},
-	{"wire", "pkg/wire/writer.go", "if s.tcp != nil && more != s.corked {"},
+	{"wire", "pkg/wire/writer.go", "if more != s.corked {"},
 	{"vfs", "pkg/vfs/os.go", "if err := datasync(f.File); err != nil {"},
 	{"loop", "pkg/node/internal/loop/wake.go", "return true"},
 }
