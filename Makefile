@@ -113,7 +113,14 @@ monitoring-test: ## Check the chart's dashboards and alerts against a cluster un
 	hack/monitoring-test.sh $(MONITORING_ARGS)
 
 .PHONY: bench
-bench: bench-log bench-quorum bench-failover ## Run every benchmark.
+bench: ## Run the Kafka, log, quorum and failover benchmarks, and fail at the end if any failed.
+	$(MAKE) -k -j1 bench-kafka bench-log bench-quorum bench-failover
+
+.PHONY: bench-kafka
+bench-kafka: ## Compare CPU, latency, memory and failover with Apache Kafka (needs Java and Maven; 20 minutes).
+	go build -ldflags '$(LDFLAGS)' -o $(BIN)/highwater-node ./cmd/node
+	go build -o $(BIN)/proofs/bench-kafka ./hack/benchkafka
+	$(BIN)/proofs/bench-kafka $(BENCH_ARGS)
 
 .PHONY: bench-log
 bench-log: ## Benchmark the log and check its allocation bounds.

@@ -1,0 +1,64 @@
+package cluster
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509/pkix"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/highwater-io/highwater/internal/kafkacluster"
+	"github.com/highwater-io/highwater/internal/mtls/mtlstest"
+	"github.com/highwater-io/highwater/test/nodes"
+)
+
+// kafkaProperties give replication its own listener, as in Highwater. The delays free a deleted topic's disk space
+// before the next round instead of a minute later.
+const kafkaProperties = `listeners=EXTERNAL://%[1]s,INTERNAL://%[2]s,CONTROLLER://%[3]s
+listener.security.protocol.map=EXTERNAL:%[4]s,INTERNAL:%[4]s,CONTROLLER:%[4]s
+inter.broker.listener.name=INTERNAL
+log.segment.delete.delay.ms=200
+log.initial.task.delay.ms=1000
+`
+
+const kafkaTLSProperties = `ssl.keystore.type=PEM
+ssl.keystore.location=%s
+ssl.truststore.type=PEM
+ssl.truststore.location=%s
+listener.name.internal.ssl.client.auth=required
+listener.name.controller.ssl.client.auth=required
+`
+
+func (c *Cluster) configureKafka(ctx context.Context) error {
+	free := nodes.NewAddresses()
+	addresses, internal := make([]kafkacluster.Addresses, Size), make([]string, Size)
+	for i := range Size {
+		if err := freeAddresses(free, &addresses[i].Client, &addresses[i].Controller, &internal[i]); err != nil {
+			return err
+		}
+	}
+	protocol, security := "PLAINTEXT", ""
+	if c.TLS {
+		ca := mtlstest.NewCA("cluster")
+		pair := ca.Issue(mtlstest.Request{Subject: pkix.Name{CommonName: "broker"}, Hosts: []string{free.Host}})
+		keystore, truststore := filepath.Join(c.Dir, "broker.pem"), filepath.Join(c.Dir, "ca.pem")
+		if err := errors.Join(
+			os.WriteFile(keystore, slices.Concat(pair.KeyPEM, pair.CertificatePEM), 0o600),
+			os.WriteFile(truststore, mtlstest.Bundle(ca), 0o600),
+		); err != nil {
+			return err
+		}
+		protocol, security = "SSL", fmt.Sprintf(kafkaTLSProperties, keystore, truststore)
+		c.clientTLS = &tls.Config{RootCAs: ca.Pool()}
+	}
+	combined := kafkacluster.Combined(c.Dir, addresses)
+	for i, n := range combined {
+		n.Properties += fmt.Sprintf(kafkaProperties, addresses[i].Client, internal[i], addresses[i].Controller, protocol) + security
+		n.Env = []string{"KAFKA_JVM=server"}
+		c.Nodes = append(c.Nodes, Node{Process: n, ID: int32(i + 1), Address: addresses[i].Client})
+	}
+	return kafkacluster.Format(ctx, combined, nodes.ClusterID.String())
+}

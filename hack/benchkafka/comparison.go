@@ -1,0 +1,119 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/highwater-io/highwater/hack/benchkafka/cluster"
+	"github.com/highwater-io/highwater/hack/benchkafka/load"
+	"github.com/highwater-io/highwater/hack/benchkafka/report"
+)
+
+// comparison runs one workload on several systems in turns.
+type comparison struct {
+	options    options
+	workload   load.Workload
+	contenders []*contender
+	// running includes the clusters that do not take part.
+	running []*cluster.Cluster
+}
+
+type contender struct {
+	cluster *cluster.Cluster
+	session load.Session
+	series  report.Series
+}
+
+// roundTimeout ends a round that hangs.
+const roundTimeout = 5 * time.Minute
+
+func (c comparison) run(ctx context.Context) (report.Workload, error) {
+	began := time.Now()
+	if err := inTurn(ctx, c.contenders, c.prepare); err != nil {
+		return nil, err
+	}
+	order := slices.Clone(c.contenders)
+	for round := range c.options.rounds {
+		err := inTurn(ctx, order, func(ctx context.Context, who *contender) error {
+			sample, err := c.round(ctx, who, fmt.Sprintf("round %d", round+1), false)
+			who.series.Rounds = append(who.series.Rounds, sample)
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+		slices.Reverse(order)
+	}
+	if err := inTurn(ctx, c.contenders, c.finish); err != nil {
+		return nil, err
+	}
+	result := report.Workload{}
+	for _, who := range c.contenders {
+		result[who.cluster.System] = who.series
+	}
+	fmt.Printf("%-11s took %v\n", c.workload.Name, time.Since(began).Round(time.Second))
+	return result, nil
+}
+
+func inTurn(ctx context.Context, contenders []*contender, step func(context.Context, *contender) error) error {
+	for _, who := range contenders {
+		if err := step(ctx, who); err != nil {
+			return fmt.Errorf("%s: %w", who.cluster.System, err)
+		}
+	}
+	return nil
+}
+
+// prepare opens the session, and warms the system up until it is stable or the time is up. The floor gets one round.
+func (c comparison) prepare(ctx context.Context, who *contender) (err error) {
+	if who.session, err = c.workload.Open(ctx, load.Target{Cluster: who.cluster, Scale: c.options.scale}); err != nil {
+		return err
+	}
+	for began := time.Now(); c.workload.Metered && time.Since(began) < c.options.warmup; {
+		sample, err := c.round(ctx, who, "warm-up", false)
+		who.series.Warmup = append(who.series.Warmup, sample)
+		if err != nil || report.Stable(who.series.Warmup) || who.cluster.System == report.Floor {
+			return err
+		}
+	}
+	return nil
+}
+
+// finish runs the rounds whose instruments would distort the measured ones, and closes the session.
+func (c comparison) finish(ctx context.Context, who *contender) error {
+	if c.workload.Counted {
+		sample, err := c.round(ctx, who, "counting", true)
+		if err != nil {
+			return err
+		}
+		who.series.Counted = &sample
+	}
+	if who.cluster.Profiling && c.workload.Metered {
+		err := profile(ctx, who.cluster, c.options.profile, c.workload.Name, func() error {
+			_, err := c.round(ctx, who, "profiling", false)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return who.session.Close(ctx)
+}
+
+func (c comparison) round(ctx context.Context, who *contender, label string, count bool) (report.Sample, error) {
+	ctx, cancel := context.WithTimeout(ctx, roundTimeout)
+	defer cancel()
+	meter := &load.Meter{Servers: who.cluster.Pids(), Count: count}
+	for _, other := range c.running {
+		if other != who.cluster {
+			meter.Idle = append(meter.Idle, other.Pids()...)
+		}
+	}
+	sample, err := who.session.Round(ctx, meter)
+	if err == nil {
+		fmt.Printf("%-11s %-9s %-9s %v\n", c.workload.Name, label, who.cluster.System, sample)
+	}
+	return sample, err
+}

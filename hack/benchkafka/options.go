@@ -1,0 +1,123 @@
+package main
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/highwater-io/highwater/hack/benchkafka/load"
+	"github.com/highwater-io/highwater/hack/benchkafka/report"
+	"github.com/highwater-io/highwater/internal/benchpage"
+)
+
+type options struct {
+	workloads []load.Workload
+	systems   []report.System
+	rounds    int
+	scale     float64
+	warmup    time.Duration
+
+	node, kafka       string
+	profile           string
+	json, from, chart string
+	write             bool
+}
+
+const (
+	// publishedRounds is the default number of rounds, and the least that -write accepts.
+	publishedRounds    = 5
+	maxRounds          = 50
+	minScale, maxScale = 0.01, 2.0
+	maxWarmup          = 10 * time.Minute
+)
+
+var versionPattern = regexp.MustCompile(`^\d+\.\d+\.\d+$`)
+
+func parseOptions(args []string, usage io.Writer) (options, error) {
+	var o options
+	workloadName := func(w load.Workload) string { return w.Name }
+	systemName := func(s report.System) string { return string(s) }
+	flags := flag.NewFlagSet("bench-kafka", flag.ContinueOnError)
+	flags.SetOutput(usage)
+	only := flags.String("only", names(load.Workloads(), workloadName), "workloads to run")
+	systems := flags.String("systems", names(report.Systems(), systemName), "systems to run")
+	flags.IntVar(&o.rounds, "rounds", publishedRounds, fmt.Sprintf("measured rounds of each workload, 1 to %d", maxRounds))
+	flags.Float64Var(&o.scale, "scale", 1, fmt.Sprintf("factor for the length of a round, %v to %v", minScale, maxScale))
+	flags.DurationVar(&o.warmup, "warmup", 40*time.Second, fmt.Sprintf("start no warm-up round of a workload on a system after this time, 0 to %v", maxWarmup))
+	flags.StringVar(&o.node, "node", "bin/highwater-node", "Highwater's executable")
+	flags.StringVar(&o.kafka, "kafka", kafkaVersion, "version of Apache Kafka")
+	flags.StringVar(&o.profile, "profile", "", "save CPU profiles of Highwater's nodes in this directory, from extra rounds")
+	flags.StringVar(&o.json, "json", "bin/bench-kafka.json", "save every round in this file")
+	flags.StringVar(&o.from, "from", "", "report the results in this file of -json instead of measuring")
+	flags.StringVar(&o.chart, "chart", "", "save the chart in this SVG file")
+	flags.BoolVar(&o.write, "write", false, "replace the tables and the chart of "+benchpage.Page)
+	if err := flags.Parse(args); err != nil {
+		return o, err
+	}
+	var errs [3]error
+	o.workloads, errs[0] = choose("-only", *only, load.Workloads(), workloadName)
+	o.systems, errs[1] = choose("-systems", *systems, report.Systems(), systemName)
+	o.node, errs[2] = filepath.Abs(o.node)
+	if err := errors.Join(errs[:]...); err != nil {
+		return o, err
+	}
+	if flags.NArg() > 0 {
+		return o, fmt.Errorf("unexpected argument %q; select workloads with -only", flags.Arg(0))
+	}
+	return o, o.validate()
+}
+
+func (o options) validate() error {
+	complete := len(o.workloads) == len(load.Workloads()) && len(o.systems) == len(report.Systems()) && o.rounds >= publishedRounds && o.scale >= 1
+	switch {
+	case o.rounds < 1 || o.rounds > maxRounds:
+		return fmt.Errorf("-rounds is %d; use 1 to %d", o.rounds, maxRounds)
+	case !(o.scale >= minScale && o.scale <= maxScale):
+		return fmt.Errorf("-scale is %v; use %v to %v", o.scale, minScale, maxScale)
+	case o.warmup < 0 || o.warmup > maxWarmup:
+		return fmt.Errorf("-warmup is %v; use 0 to %v", o.warmup, maxWarmup)
+	case !versionPattern.MatchString(o.kafka):
+		return fmt.Errorf("-kafka is %q; use a version such as %s", o.kafka, kafkaVersion)
+	case !slices.ContainsFunc(o.workloads, func(w load.Workload) bool { return len(o.systemsFor(w)) > 0 }):
+		return errors.New("the floor runs none of these workloads; add highwater or kafka to -systems")
+	case o.profile != "" && !slices.Contains(o.systems, report.Highwater):
+		return errors.New("-profile needs highwater in -systems")
+	case o.write && !complete:
+		return fmt.Errorf("-write needs every workload and system, and at least %d full-length rounds; remove -only, -systems, -rounds and -scale", publishedRounds)
+	}
+	return nil
+}
+
+// systemsFor returns the selected systems that can run a workload.
+func (o options) systemsFor(w load.Workload) []report.System {
+	return slices.DeleteFunc(slices.Clone(o.systems), func(s report.System) bool { return s == report.Floor && !w.Floor })
+}
+
+func (o options) needsJavaClient() bool {
+	return slices.ContainsFunc(o.workloads, func(w load.Workload) bool { return w.Java })
+}
+
+// choose returns the items that a comma-separated list names, in the order of all.
+func choose[T any](flagName, list string, all []T, name func(T) string) ([]T, error) {
+	wanted := strings.Split(list, ",")
+	for _, want := range wanted {
+		if !slices.ContainsFunc(all, func(item T) bool { return name(item) == want }) {
+			return nil, fmt.Errorf("%s has the unknown name %q; choose from %s", flagName, want, names(all, name))
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(item T) bool { return !slices.Contains(wanted, name(item)) }), nil
+}
+
+func names[T any](all []T, name func(T) string) string {
+	var list []string
+	for _, item := range all {
+		list = append(list, name(item))
+	}
+	return strings.Join(list, ",")
+}

@@ -1,0 +1,62 @@
+package main
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/highwater-io/highwater/hack/benchkafka/report"
+	"github.com/highwater-io/highwater/internal/benchpage"
+)
+
+// chartFile is next to benchpage.Page.
+const chartFile = "docs/benchmarks-kafka.svg"
+
+func writeResults(path string, results report.Results) error {
+	text, err := json.MarshalIndent(results, "", " ")
+	if err != nil {
+		return err
+	}
+	return writeFile(path, text)
+}
+
+func readResults(path string) (report.Results, error) {
+	var results report.Results
+	text, err := os.ReadFile(path)
+	if err == nil {
+		err = json.Unmarshal(text, &results)
+	}
+	if err == nil && len(results.Workloads) == 0 {
+		err = errors.New("it has no workloads")
+	}
+	if err != nil {
+		return report.Results{}, fmt.Errorf("read %s: %w; -from takes a file that -json has saved", path, err)
+	}
+	return results, nil
+}
+
+// publish writes the chart and the page, if the options request them. Missed goals are published as such.
+func publish(results report.Results, o options) error {
+	if o.chart != "" {
+		if err := writeFile(o.chart, []byte(results.Chart())); err != nil {
+			return err
+		}
+	}
+	if !o.write {
+		return nil
+	}
+	if err := results.Complete(publishedRounds); err != nil {
+		return fmt.Errorf("-write needs a complete run, but %w", err)
+	}
+	image := fmt.Sprintf("![Ratios of Highwater to Apache Kafka](%s)\n\n", filepath.Base(chartFile))
+	return errors.Join(benchpage.Write("bench-kafka", image+results.Markdown()), writeFile(chartFile, []byte(results.Chart())))
+}
+
+func writeFile(path string, content []byte) error {
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return err
+	}
+	return os.WriteFile(path, content, 0o644)
+}

@@ -1,0 +1,78 @@
+package report
+
+import (
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+)
+
+// metric is a figure of a round.
+type metric struct {
+	value          func(Sample) float64
+	format         func(float64) string
+	higherIsBetter bool
+	// noFloor is set if the floor does not minimize the figure.
+	noFloor bool
+}
+
+var (
+	cpu        = metric{value: Sample.cpuPerRecord, format: formatNanoseconds}
+	p50        = metric{value: func(s Sample) float64 { return float64(s.P50) }, format: formatNanoseconds}
+	p99        = metric{value: func(s Sample) float64 { return float64(s.P99) }, format: formatNanoseconds}
+	elapsed    = metric{value: func(s Sample) float64 { return float64(s.Elapsed) }, format: formatNanoseconds}
+	rss        = metric{value: func(s Sample) float64 { return float64(s.PeakRSS) }, format: formatBytes, noFloor: true}
+	throughput = metric{value: Sample.perSecond, format: formatRate, higherIsBetter: true}
+)
+
+// significant formats a value with the given number of significant digits, or more if its integer part is longer.
+func significant(value float64, digits int) string {
+	if value <= 0 {
+		return "0"
+	}
+	return strconv.FormatFloat(value, 'f', max(0, digits-1-int(math.Floor(math.Log10(value)))), 64)
+}
+
+func formatNanoseconds(value float64) string {
+	switch {
+	case value >= 1e9:
+		return significant(value/1e9, 3) + " s"
+	case value >= 1e6:
+		return significant(value/1e6, 3) + " ms"
+	}
+	return significant(value/1e3, 3) + " µs"
+}
+
+func formatBytes(value float64) string { return fmt.Sprintf("%.0f MB", value/1e6) }
+
+func formatRate(value float64) string { return significant(value/1e3, 3) + "k/s" }
+
+func formatPercent(fraction float64) string { return fmt.Sprintf("%.0f%%", 100*fraction) }
+
+// formatRatio keeps 2 decimals, and 2 significant digits below 0.1.
+func formatRatio(value float64) string {
+	if value < 0.1 {
+		return significant(value, 2)
+	}
+	return strconv.FormatFloat(value, 'f', 2, 64)
+}
+
+// String summarizes a round for progress output.
+func (s Sample) String() string {
+	parts := []string{formatNanoseconds(float64(s.Elapsed))}
+	if s.CPU > 0 {
+		parts = append(parts, formatNanoseconds(s.cpuPerRecord())+" CPU/record", formatRate(s.perSecond()), "RSS "+formatBytes(float64(s.PeakRSS)))
+	}
+	if s.P99 > 0 {
+		parts = append(parts, "p50 "+formatNanoseconds(float64(s.P50)), "p99 "+formatNanoseconds(float64(s.P99)))
+	}
+	if s.Requests > 0 {
+		parts = append(parts, significant(recordsPerRequest(s), 3)+" records/request")
+	}
+	if s.CompilerCPU > 0 {
+		parts = append(parts, "JIT "+formatPercent(s.compilerShare()))
+	}
+	return strings.Join(parts, ", ")
+}
+
+func recordsPerRequest(s Sample) float64 { return float64(s.Records) / float64(s.Requests) }

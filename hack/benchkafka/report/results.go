@@ -1,0 +1,75 @@
+// Package report holds the benchmark's raw results, and turns them into ratios, verdicts, tables and a chart. It
+// measures nothing.
+package report
+
+import "time"
+
+// System names what is measured.
+type System string
+
+// The systems.
+const (
+	Highwater System = "highwater"
+	Kafka     System = "kafka"
+	Floor     System = "floor"
+)
+
+// Systems returns all systems.
+func Systems() []System { return []System{Highwater, Kafka, Floor} }
+
+// Results is everything that a run measured. Durations are nanoseconds in JSON.
+type Results struct {
+	// Measured is a sentence with the date and the machine.
+	Measured string `json:"measured"`
+	// Peer names the versions of Kafka and Java.
+	Peer string `json:"peer,omitempty"`
+	// Scale is the length of the rounds relative to the default.
+	Scale     float64             `json:"scale"`
+	Workloads map[string]Workload `json:"workloads"`
+}
+
+// Workload has the results of each system that ran it.
+type Workload map[System]Series
+
+// Series is one system's results for one workload.
+type Series struct {
+	Warmup []Sample `json:"warmup,omitempty"`
+	// Rounds with the same index ran one after the other on all systems.
+	Rounds []Sample `json:"rounds"`
+	// Counted is a further round with Syscalls and Switches, whose times are distorted.
+	Counted *Sample `json:"counted,omitempty"`
+}
+
+// Sample is one round on one system. Server figures are sums over its 3 nodes, except PeakRSS.
+type Sample struct {
+	Records  int64         `json:"records,omitempty"`
+	Requests int64         `json:"requests,omitempty"`
+	Elapsed  time.Duration `json:"elapsed"`
+	// ClientRate, in records per second, replaces Records/Elapsed for a client whose start is part of Elapsed.
+	ClientRate float64       `json:"clientRate,omitempty"`
+	P50        time.Duration `json:"p50,omitempty"`
+	P99        time.Duration `json:"p99,omitempty"`
+	CPU        time.Duration `json:"cpu,omitempty"`
+	// CompilerCPU is the JIT compiler's part of CPU.
+	CompilerCPU time.Duration `json:"compilerCPU,omitempty"`
+	// IdleCPU is what the other systems used meanwhile.
+	IdleCPU time.Duration `json:"idleCPU,omitempty"`
+	// PeakRSS is that of the largest node, in bytes.
+	PeakRSS       int64  `json:"peakRSS,omitempty"`
+	Switches      int64  `json:"switches,omitempty"`
+	Syscalls      int64  `json:"syscalls,omitempty"`
+	SyscallSource string `json:"syscallSource,omitempty"`
+}
+
+func (s Sample) perRecord(total int64) float64 { return float64(total) / float64(s.Records) }
+
+func (s Sample) cpuPerRecord() float64 { return s.perRecord(int64(s.CPU)) }
+
+func (s Sample) compilerShare() float64 { return float64(s.CompilerCPU) / float64(s.CPU) }
+
+func (s Sample) perSecond() float64 {
+	if s.ClientRate > 0 {
+		return s.ClientRate
+	}
+	return float64(s.Records) / s.Elapsed.Seconds()
+}

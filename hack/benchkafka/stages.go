@@ -1,0 +1,71 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"github.com/highwater-io/highwater/hack/benchkafka/cluster"
+	"github.com/highwater-io/highwater/hack/benchkafka/load"
+	"github.com/highwater-io/highwater/hack/benchkafka/report"
+)
+
+// runStages adds each selected workload to results.
+func runStages(ctx context.Context, o options, dir string, results map[string]report.Workload) error {
+	for _, stage := range []load.Stage{load.Plaintext, load.TLS, load.Unstarted} {
+		if err := runStage(ctx, o, stage, filepath.Join(dir, fmt.Sprint("stage-", stage)), results); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// runStage starts one cluster of each system, and runs the stage's workloads on them.
+func runStage(ctx context.Context, o options, stage load.Stage, dir string, results map[string]report.Workload) (err error) {
+	workloads := slices.DeleteFunc(slices.Clone(o.workloads), func(w load.Workload) bool { return w.Stage != stage })
+	clusters := map[report.System]*cluster.Cluster{}
+	var running []*cluster.Cluster
+	defer func() {
+		for _, c := range running {
+			c.Stop()
+			if err == nil {
+				err = c.Remove()
+			}
+		}
+	}()
+	for _, system := range o.systems {
+		if !slices.ContainsFunc(workloads, func(w load.Workload) bool { return slices.Contains(o.systemsFor(w), system) }) {
+			continue
+		}
+		options := cluster.Options{
+			System: system, Dir: filepath.Join(dir, string(system)), Node: o.node, TLS: stage == load.TLS,
+			Profiling: o.profile != "" && system == report.Highwater,
+		}
+		if stage == load.Unstarted {
+			clusters[system] = &cluster.Cluster{Options: options}
+			continue
+		}
+		fmt.Printf("Starting %s\n", system)
+		c, err := cluster.New(ctx, options)
+		if err != nil {
+			return err
+		}
+		clusters[system], running = c, append(running, c)
+		if err := c.Start(ctx); err != nil {
+			return err
+		}
+	}
+	for _, w := range workloads {
+		comparison := comparison{options: o, workload: w, running: running}
+		for _, system := range o.systemsFor(w) {
+			comparison.contenders = append(comparison.contenders, &contender{cluster: clusters[system]})
+		}
+		result, err := comparison.run(ctx)
+		if err != nil {
+			return fmt.Errorf("%s: %w", w.Name, err)
+		}
+		results[w.Name] = result
+	}
+	return nil
+}

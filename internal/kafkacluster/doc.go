@@ -1,0 +1,3 @@
+// Package kafkacluster formats and runs Apache Kafka nodes for tests and benchmarks. It uses hack/kafka/run.sh, so the
+// working directory must be the root of the repository.
+package kafkacluster

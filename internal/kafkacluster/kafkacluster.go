@@ -1,0 +1,113 @@
+package kafkacluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/highwater-io/highwater/internal/procs"
+)
+
+const runScript = "hack/kafka/run.sh"
+
+// Command returns the command that runs one of Kafka's classes, with env added to this process's environment.
+func Command(ctx context.Context, env []string, class string, args ...string) *exec.Cmd {
+	command := exec.CommandContext(ctx, runScript, append([]string{class}, args...)...)
+	command.Env = append(os.Environ(), env...)
+	return command
+}
+
+// Node is a Kafka node, of which one process runs at a time.
+type Node struct {
+	// Dir holds the node's configuration, output and data.
+	Dir string
+	// Properties is the text of server.properties. Format adds log.dirs. Of 2 lines with the same key, the later applies.
+	Properties string
+	// Env is added to the environment of the server process.
+	Env []string
+	// Process is nil before Start and after Crash.
+	*procs.Process
+}
+
+// Addresses are the host:port of a combined node's listeners.
+type Addresses struct{ Client, Controller string }
+
+// Combined returns nodes with ids from 1 that are both brokers and voters of a static quorum, and have the plaintext
+// listeners PLAINTEXT and CONTROLLER.
+func Combined(dir string, addresses []Addresses) []*Node {
+	var voters []string
+	for i, a := range addresses {
+		voters = append(voters, fmt.Sprintf("%d@%s", i+1, a.Controller))
+	}
+	var nodes []*Node
+	for i, a := range addresses {
+		nodes = append(nodes, &Node{
+			Dir: filepath.Join(dir, fmt.Sprintf("kafka-%d", i+1)),
+			Properties: fmt.Sprintf(`process.roles=broker,controller
+node.id=%d
+listeners=PLAINTEXT://%s,CONTROLLER://%s
+controller.listener.names=CONTROLLER
+controller.quorum.voters=%s
+`, i+1, a.Client, a.Controller, strings.Join(voters, ",")),
+		})
+	}
+	return nodes
+}
+
+// Format writes the configuration of each node and formats its data directory. The arguments go to StorageTool.
+func Format(ctx context.Context, nodes []*Node, clusterID string, args ...string) error {
+	var group errgroup.Group
+	for _, n := range nodes {
+		group.Go(func() error { return n.format(ctx, clusterID, args) })
+	}
+	return group.Wait()
+}
+
+func (n *Node) format(ctx context.Context, clusterID string, args []string) error {
+	properties := "log.dirs=" + n.DataDir() + "\n" + n.Properties
+	if err := errors.Join(os.MkdirAll(n.Dir, 0o755), os.WriteFile(n.propertiesFile(), []byte(properties), 0o600)); err != nil {
+		return err
+	}
+	args = append([]string{"format", "-t", clusterID, "-c", n.propertiesFile()}, args...)
+	if output, err := Command(ctx, nil, "kafka.tools.StorageTool", args...).CombinedOutput(); err != nil {
+		return fmt.Errorf("format %s: %w: %s", n.Dir, err, output)
+	}
+	return nil
+}
+
+// Start starts the process of a formatted node, and does not wait until it serves.
+func (n *Node) Start() error {
+	output, err := os.OpenFile(n.Log(), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
+	if err != nil {
+		return err
+	}
+	defer output.Close()
+	n.Process, err = procs.Start(procs.Spec{
+		Path: runScript, Args: []string{"kafka.Kafka", n.propertiesFile()}, Env: append(os.Environ(), n.Env...),
+		Stdout: output, Stderr: output,
+	})
+	return err
+}
+
+// Crash kills the node's process, if one runs, and waits until it has exited.
+func (n *Node) Crash() {
+	if n.Process != nil {
+		n.Kill()
+		<-n.Done()
+		n.Process = nil
+	}
+}
+
+// DataDir is the node's log directory.
+func (n *Node) DataDir() string { return filepath.Join(n.Dir, "data") }
+
+// Log is the file with the output of the node's processes.
+func (n *Node) Log() string { return filepath.Join(n.Dir, "kafka.log") }
+
+func (n *Node) propertiesFile() string { return filepath.Join(n.Dir, "server.properties") }
