@@ -16,6 +16,7 @@ type comparison struct {
 	options    options
 	workload   load.Workload
 	contenders []*contender
+	warmup     time.Duration // the limit for each system
 	// running includes the clusters that do not take part.
 	running []*cluster.Cluster
 }
@@ -71,7 +72,7 @@ func (c comparison) prepare(ctx context.Context, who *contender) (err error) {
 	if who.session, err = c.workload.Open(ctx, load.Target{Cluster: who.cluster, Scale: c.options.scale}); err != nil {
 		return err
 	}
-	for began := time.Now(); c.workload.Metered && time.Since(began) < c.options.warmup; {
+	for began := time.Now(); c.workload.Metered && time.Since(began) < c.warmup; {
 		sample, err := c.round(ctx, who, "warm-up", false)
 		who.series.Warmup = append(who.series.Warmup, sample)
 		if err != nil || report.Stable(who.series.Warmup) || who.cluster.System == report.Floor {

@@ -56,8 +56,11 @@ func runStage(ctx context.Context, o options, stage load.Stage, dir string, resu
 			return err
 		}
 	}
-	for _, w := range workloads {
-		comparison := comparison{options: o, workload: w, running: running}
+	for i, w := range workloads {
+		comparison := comparison{options: o, workload: w, running: running, warmup: o.warmup}
+		if i > 0 {
+			comparison.warmup /= 5 // a JVM has compiled most of its code by now
+		}
 		for _, system := range o.systemsFor(w) {
 			comparison.contenders = append(comparison.contenders, &contender{cluster: clusters[system]})
 		}

@@ -32,11 +32,15 @@ const (
 
 const maxFrameBytes = 128 << 20
 
+// spareBuffers passes read buffers on to later connections, which then cause no page faults. Unlike a sync.Pool, it
+// survives garbage collections.
+var spareBuffers = make(chan []byte, 8)
+
 // Main runs a node as the only work of this process, until its listener fails.
 func Main(config Config) error {
 	// With spare Ps the scheduler leaves a thread in a blocking system call alone.
 	runtime.GOMAXPROCS(32)
-	debug.SetGCPercent(800)
+	debug.SetGCPercent(400)
 	listener, err := net.Listen("tcp", config.Addresses[config.ID])
 	if err != nil {
 		return err
@@ -67,6 +71,16 @@ func serveConn(conn net.Conn, config Config) error {
 	s := &session{config: config, socket: socket, files: map[partition]*os.File{}}
 	defer s.close()
 	frames := frameReader{from: socket}
+	select {
+	case frames.buffer = <-spareBuffers:
+	default:
+	}
+	defer func() {
+		select {
+		case spareBuffers <- frames.buffer:
+		default:
+		}
+	}()
 	for yielded := time.Now(); ; {
 		// The runtime preempts a goroutine that has not yielded for 10 ms, and then polls every 20 µs for a while.
 		if time.Since(yielded) > 7*time.Millisecond {

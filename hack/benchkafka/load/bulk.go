@@ -2,45 +2,70 @@ package load
 
 import (
 	"context"
-	"errors"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/highwater-io/highwater/hack/benchkafka/cluster"
 	"github.com/highwater-io/highwater/hack/benchkafka/report"
 )
 
-// bulk produces as fast as possible. Each round has its own topic, which bounds disk use.
+// bulk produces as fast as possible. It deletes its topic after each round, before the kernel writes the data back.
 type bulk struct {
 	partitions, records int
 	values              func() [][]byte
 	lz4                 bool
+	// keepTopic reuses a topic that takes long to create, while it stays below maxTopicBytes.
+	keepTopic bool
 
-	target Target
+	target   Target
+	producer *producer
 }
+
+// maxTopicBytes counts all replicas, and keeps the disk use of both systems and the floor below 10 GB.
+const maxTopicBytes = 4_500_000_000
 
 func (b bulk) open(_ context.Context, target Target) (Session, error) {
-	b.target = target
-	return b, nil
+	b.target, b.records = target, target.scaled(b.records)
+	b.keepTopic = b.keepTopic && target.System != report.Floor
+	return &b, nil
 }
 
-func (b bulk) Round(ctx context.Context, meter *Meter) (sample report.Sample, err error) {
+func (b *bulk) Round(ctx context.Context, meter *Meter) (report.Sample, error) {
+	if b.producer == nil {
+		if err := b.createTopic(ctx); err != nil {
+			return report.Sample{}, err
+		}
+	}
+	p := b.producer
+	sample, err := p.measure(ctx, meter, b.records, func() (int, error) { return b.records, p.sendAll(ctx, b.records) })
+	if err == nil && (!b.keepTopic || int64(p.sent+b.records)*int64(len(p.values[0]))*cluster.Size > maxTopicBytes) {
+		err = b.Close(ctx)
+	}
+	return sample, err
+}
+
+func (b *bulk) createTopic(ctx context.Context) (err error) {
 	var options []kgo.Opt
 	if b.lz4 {
 		options = append(options, kgo.ProducerBatchCompression(kgo.Lz4Compression()))
 	}
-	p, err := newProducer(ctx, b.target, b.partitions, b.values(), options...)
-	if err != nil {
-		return sample, err
+	if b.producer, err = newProducer(ctx, b.target, b.partitions, b.values(), options...); err != nil {
+		return err
 	}
-	defer func() { err = errors.Join(err, p.Close(ctx)) }()
 	// A log creates its indexes after the first few KiB, which is not a cost per record.
 	for range 3 {
-		if err := p.sendAll(ctx, 5*b.partitions); err != nil {
-			return sample, err
+		if err := b.producer.sendAll(ctx, 5*b.partitions); err != nil {
+			return err
 		}
 	}
-	records := b.target.scaled(b.records)
-	return p.measure(ctx, meter, records, func() (int, error) { return records, p.sendAll(ctx, records) })
+	return nil
 }
 
-func (bulk) Close(context.Context) error { return nil }
+func (b *bulk) Close(ctx context.Context) error {
+	p := b.producer
+	if p == nil {
+		return nil
+	}
+	b.producer = nil
+	return p.Close(ctx)
+}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"sync/atomic"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"golang.org/x/sync/errgroup"
 
@@ -96,8 +97,11 @@ func poll(ctx context.Context, client *kgo.Client, records int) error {
 	var next [groupPartitions]int64
 	for records > 0 {
 		fetches := client.PollFetches(ctx)
-		if err := fetches.Err(); err != nil {
-			return fmt.Errorf("consume with %d records left: %w", records, err)
+		for _, failure := range fetches.Errors() {
+			// A member also reports the errors that it retried while it joined.
+			if !kerr.IsRetriable(failure.Err) {
+				return fmt.Errorf("consume with %d records left: %w", records, failure.Err)
+			}
 		}
 		for r := range fetches.RecordsAll() {
 			if r.Offset != next[r.Partition] || len(r.Value) != largeValueBytes {

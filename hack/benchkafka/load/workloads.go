@@ -59,20 +59,20 @@ const steadyRate = 5000
 // Workloads returns all workloads in the order in which they run. Small requests come first because they warm up a JVM
 // fastest. Groups leave the partitions of __consumer_offsets behind and faults restart nodes, so those come last.
 func Workloads() []Workload {
-	large := bulk{partitions: 12, records: 250_000, values: randomValues}
-	wide := bulk{partitions: 500, records: 250_000, values: randomValues}
-	small := bulk{partitions: 12, records: 1_500_000, values: textValues, lz4: true}
+	large := bulk{partitions: 12, records: 200_000, values: randomValues}
+	wide := bulk{partitions: 500, records: 100_000, values: randomValues, keepTopic: true}
+	small := bulk{partitions: 12, records: 1_200_000, values: textValues, lz4: true}
 	paced := steady{partitions: 12, records: 3 * steadyRate}
 	return []Workload{
 		{Name: "steady", Floor: true, Metered: true, Counted: true, Open: paced.open},
-		{Name: "single", Floor: true, Metered: true, Counted: true, Open: single{duration: 2 * time.Second}.open},
+		{Name: "single", Floor: true, Metered: true, Counted: true, Open: single{duration: 1500 * time.Millisecond}.open},
 		{Name: "bulk", Floor: true, Metered: true, Open: large.open},
 		{Name: "bulk-lz4", Floor: true, Metered: true, Open: small.open},
 		{Name: "bulk-500", Floor: true, Metered: true, Open: wide.open},
-		{Name: "consume", Floor: true, Metered: true, Open: consume{records: 400_000, passes: 4}.open},
-		{Name: "java-bulk", Java: true, Metered: true, Open: javaProducer{records: 150_000}.open},
-		{Name: "java-steady", Java: true, Metered: true, Open: javaProducer{records: 4 * steadyRate, paced: true}.open},
-		{Name: "group", Metered: true, Open: consume{records: 400_000, passes: 4, members: 3}.open},
+		{Name: "consume", Floor: true, Metered: true, Open: consume{records: 240_000, passes: 5}.open},
+		{Name: "java-bulk", Java: true, Metered: true, Open: javaProducer{client: new(javaClient), records: 100_000}.open},
+		{Name: "java-steady", Java: true, Metered: true, Open: javaProducer{client: new(javaClient), records: 3 * steadyRate, paced: true}.open},
+		{Name: "group", Metered: true, Open: consume{records: 240_000, passes: 5, members: 3}.open},
 		{Name: "rebalance", Open: openRebalance},
 		{Name: "freeze", Open: failover{freeze: true}.open},
 		{Name: "kill", Open: failover{}.open},

@@ -45,7 +45,7 @@ type Sample struct {
 	Records  int64         `json:"records,omitempty"`
 	Requests int64         `json:"requests,omitempty"`
 	Elapsed  time.Duration `json:"elapsed"`
-	// ClientRate, in records per second, replaces Records/Elapsed for a client whose start is part of Elapsed.
+	// ClientRate, in records per second, replaces Records/Elapsed for a client that connects during Elapsed.
 	ClientRate float64       `json:"clientRate,omitempty"`
 	P50        time.Duration `json:"p50,omitempty"`
 	P99        time.Duration `json:"p99,omitempty"`
@@ -63,7 +63,8 @@ type Sample struct {
 
 func (s Sample) perRecord(total int64) float64 { return float64(total) / float64(s.Records) }
 
-func (s Sample) cpuPerRecord() float64 { return s.perRecord(int64(s.CPU)) }
+// cpuPerRecord leaves out the JIT compiler, whose work ends in a long-running JVM.
+func (s Sample) cpuPerRecord() float64 { return s.perRecord(int64(s.CPU - s.CompilerCPU)) }
 
 func (s Sample) compilerShare() float64 { return float64(s.CompilerCPU) / float64(s.CPU) }
 

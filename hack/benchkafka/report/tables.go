@@ -129,7 +129,7 @@ func (r Results) warmup(system System) string {
 		}
 		text := "`" + name + "`"
 		if share := spreadOf(each(series.Rounds, Sample.compilerShare)); share != nil && share.median > 0 {
-			text += fmt.Sprintf(" (JIT: %s of the measured CPU)", formatPercent(share.median))
+			text += fmt.Sprintf(" (JIT share %s)", formatPercent(share.median))
 		}
 		unstable = append(unstable, text)
 	}

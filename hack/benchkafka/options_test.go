@@ -1,0 +1,77 @@
+package main
+
+import (
+	"io"
+	"path/filepath"
+	"reflect"
+	"strings"
+	"testing"
+
+	"github.com/highwater-io/highwater/hack/benchkafka/load"
+	"github.com/highwater-io/highwater/hack/benchkafka/report"
+)
+
+func TestBadOptionsNameTheRemedy(t *testing.T) {
+	for args, want := range map[string]string{
+		"-only=steady,fast":               `unknown name "fast"; choose from steady,`,
+		"-systems=":                       "choose from highwater,kafka,floor",
+		"-rounds=0":                       "use 1 to 50",
+		"-scale=NaN":                      "use 0.01 to",
+		"-warmup=1h":                      "use 0 to",
+		"-kafka=../4":                     "use a version such as",
+		"-systems=floor -only=kill":       "add highwater or kafka",
+		"-systems=kafka -profile=x":       "needs highwater",
+		"-write -only=steady":             "-write needs every workload",
+		"-write -rounds=4":                "-write needs every workload",
+		"-write -scale=0.5":               "-write needs every workload",
+		"-write -systems=highwater,kafka": "-write needs every workload",
+		"steady":                          "select workloads with -only",
+	} {
+		if _, err := parseOptions(strings.Fields(args), io.Discard); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want an error with %q", args, err, want)
+		}
+	}
+}
+
+func TestWorkloadsRunInTheirOwnOrder(t *testing.T) {
+	o, err := parseOptions([]string{"-only=kill,steady,kill"}, io.Discard)
+	if got := names(o.workloads, func(w load.Workload) string { return w.Name }); err != nil || got != "steady,kill" {
+		t.Errorf("got %s, %v", got, err)
+	}
+}
+
+// allWorkloads returns results in which Highwater and Kafka ran every workload.
+func allWorkloads() report.Results {
+	series := report.Series{Rounds: make([]report.Sample, publishedRounds)}
+	for i := range series.Rounds {
+		series.Rounds[i] = report.Sample{Records: 1, Elapsed: 2, CPU: 3, P50: 4, P99: 5, PeakRSS: 6}
+	}
+	results := report.Results{Scale: 1, Workloads: map[string]report.Workload{}}
+	for _, w := range load.Workloads() {
+		results.Workloads[w.Name] = report.Workload{report.Highwater: series, report.Kafka: series}
+	}
+	return results
+}
+
+func TestRowsAndWorkloadsMatch(t *testing.T) {
+	if err := allWorkloads().Complete(publishedRounds); err != nil {
+		t.Errorf("a row has no workload: %v", err)
+	}
+	for _, w := range load.Workloads() {
+		results := allWorkloads()
+		delete(results.Workloads, w.Name)
+		if results.Complete(publishedRounds) == nil {
+			t.Errorf("no row reports the workload %s", w.Name)
+		}
+	}
+}
+
+func TestSavedResultsReadBackUnchanged(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "bin", "results.json")
+	if err := writeResults(path, allWorkloads()); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := readResults(path); err != nil || !reflect.DeepEqual(got, allWorkloads()) {
+		t.Errorf("got %+v, %v", got, err)
+	}
+}

@@ -1,0 +1,132 @@
+package report
+
+import (
+	"encoding/xml"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// costs returns rounds of 1,000 records in 1 s with the given µs of CPU per record.
+func costs(micros ...time.Duration) Series {
+	var s Series
+	for _, cost := range micros {
+		s.Rounds = append(s.Rounds, Sample{Records: 1000, Elapsed: time.Second, CPU: cost * time.Millisecond})
+	}
+	return s
+}
+
+func durations(seconds ...time.Duration) Series {
+	var s Series
+	for _, d := range seconds {
+		s.Rounds = append(s.Rounds, Sample{Elapsed: d * time.Second})
+	}
+	return s
+}
+
+func TestGoalAppliesToTheMedianOfTheRoundsRatios(t *testing.T) {
+	for name, c := range map[string]struct {
+		workload Workload
+		want     []string
+	}{
+		"exactly the goal": {workload: Workload{Highwater: costs(20), Kafka: costs(100)}},
+		"one bad round":    {workload: Workload{Highwater: costs(10, 90, 10), Kafka: costs(100, 100, 100)}},
+		"without Kafka":    {workload: Workload{Highwater: costs(90)}},
+		"the ratio of the medians would pass": {
+			Workload{Highwater: costs(3, 10, 50), Kafka: costs(10, 100, 200), Floor: costs(1, 10, 20)},
+			[]string{"CPU per record, consume: 0.250 of Kafka's against a goal of 0.2; the floor is at 0.10"},
+		},
+	} {
+		if got := (Results{Workloads: map[string]Workload{"consume": c.workload}}).Missed(); !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestWorstRSSTakesEachRoundsHighestWorkload(t *testing.T) {
+	r := Results{Workloads: map[string]Workload{
+		"a": {Kafka: {Rounds: []Sample{{PeakRSS: 1}, {PeakRSS: 8}}}},
+		"b": {Kafka: {Rounds: []Sample{{PeakRSS: 5}, {PeakRSS: 2}}}},
+	}}
+	if got := r.rounds(row{workloads: of("a", "b"), metric: rss}, Kafka); !slices.Equal(got, []float64{5, 8}) {
+		t.Errorf("got %v", got)
+	}
+	if got := r.rounds(row{workloads: of("a", "absent"), metric: rss}, Kafka); got != nil {
+		t.Errorf("got %v although a workload did not run", got)
+	}
+}
+
+func example() Results {
+	highwater, kafka := costs(30, 40, 50), costs(100, 100, 100)
+	highwater.Warmup, kafka.Warmup = costs(30, 30, 30).Rounds, costs(300, 200, 100).Rounds
+	highwater.Counted = &Sample{Records: 10, Requests: 5, Syscalls: 123, Switches: 45, SyscallSource: "all"}
+	for i := range kafka.Rounds {
+		kafka.Rounds[i].Elapsed /= 2
+		kafka.Rounds[i].CompilerCPU = 25 * time.Millisecond
+		kafka.Rounds[i].CPU += kafka.Rounds[i].CompilerCPU
+		highwater.Rounds[i].IdleCPU = time.Duration(i+1) * 10 * time.Millisecond
+	}
+	return Results{Measured: "Measured here.", Peer: "Apache Kafka 4.", Scale: 1, Workloads: map[string]Workload{
+		"consume": {Highwater: highwater, Kafka: kafka, Floor: costs(20, 20, 20)},
+		"kill":    {Highwater: durations(1, 3, 3), Kafka: durations(2, 2, 2)},
+		"freeze":  {Highwater: durations(1, 1, 1), Kafka: durations(20, 20, 20)},
+	}}
+}
+
+func TestMarkdown(t *testing.T) {
+	want := strings.ReplaceAll(`Measured here. Apache Kafka 4.
+
+| Measurement | Highwater | Kafka | Ratio (min–max) | Goal | Floor | Ratio to floor |
+|---|---:|---:|---:|---:|---:|---:|
+| CPU per record, consume | 40.0 µs | 100 µs | 0.40 (0.30–0.50) | 0.2 **missed** | 20.0 µs | 2.00 |
+| Failover after kill -9 | 3.00 s | 2.00 s | 1.50 (0.50–1.50) |  |  |  |
+| Failover after SIGSTOP | 1.00 s | 20.0 s | 0.050 (0.050–0.050) |  |  |  |
+| Throughput, consume | 1.00k/s | 2.00k/s | 0.50 (0.50–0.50) |  | 1.00k/s | 1.00 |
+
+**Missed goals:**
+
+- CPU per record, consume: 0.400 of Kafka's against a goal of 0.2; the floor is at 0.20
+
+**Kafka wins:**
+
+- Failover after kill -9 (not in every round)
+- Throughput, consume
+
+| Per record, 3 nodes together | Produce requests | System calls | Context switches |
+|---|---:|---:|---:|
+| ~consume~, Highwater | 0.50 | 12.3 | 4.5 |
+
+System calls counted: all.
+
+Highwater was stable after every warm-up.
+Kafka reached the warm-up limit before it was stable in ~consume~ (JIT share 20%).
+The idle systems used a median of 2% of a core during a round, and at most 3%.
+
+`, "~", "`")
+	if got := example().Markdown(); got != want {
+		t.Errorf("got:\n%s\nwant:\n%s", got, want)
+	}
+}
+
+func TestChartPlacesEachRatioAndMarksLosses(t *testing.T) {
+	type dot struct {
+		X     string `xml:"cx,attr"`
+		Color string `xml:"fill,attr"`
+	}
+	var chart struct {
+		Dots []dot `xml:"circle"`
+	}
+	if err := xml.Unmarshal([]byte(example().Chart()), &chart); err != nil {
+		t.Fatal(err)
+	}
+	at := func(ratio float64) string { return fmt.Sprintf("%.1f", position(ratio)) }
+	want := []dot{{at(0.4), colorBad}, {at(1.5), colorBad}, {at(0.05), colorRatio}, {at(0.5), colorBad}}
+	if !slices.Equal(chart.Dots, want) {
+		t.Errorf("got %v, want %v", chart.Dots, want)
+	}
+	if position(0) != plotLeft || position(1000) != plotRight {
+		t.Errorf("ratios outside the axis are at %v and %v", position(0), position(1000))
+	}
+}
