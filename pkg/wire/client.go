@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
@@ -49,8 +50,22 @@ type call struct {
 	correlationID int32
 	resp          kmsg.Response
 	pooled        bool
-	frame         *buffer.Buffer // of a pooled call's answer, once there is a result
-	result        chan error     // gets one value; room for it is there
+	frame         *buffer.Buffer  // of a pooled call's answer, once there is a result
+	result        chan error      // gets one value; room for it is there
+	handler       ResponseHandler // if set, replaces result
+}
+
+// finish reports the outcome of a call, once.
+func (k *call) finish(err error) {
+	switch {
+	case k.handler == nil:
+		k.result <- err
+	case err != nil:
+		go k.handler(nil, err) // the goroutine that closes the connection may hold locks
+	default:
+		k.handler(k.resp, nil)
+		k.frame.Release()
+	}
 }
 
 func newClientConn(nc net.Conn, addr string, d *Dialer) *Conn {
@@ -141,7 +156,12 @@ func (c *Conn) roundTrip(ctx context.Context, req kmsg.Request) (kmsg.Response, 
 // call makes a request and waits for its answer. A buffer whose call was given up is the garbage collector's.
 func (c *Conn) call(ctx context.Context, req kmsg.Request, pooled bool) (*call, error) {
 	name := kmsg.NameForKey(req.Key())
-	call, err := c.send(ctx, req, pooled)
+	deadline, ok := ctx.Deadline()
+	if !ok {
+		deadline = time.Now().Add(writeTimeout)
+	}
+	call := &call{pooled: pooled, result: make(chan error, 1)}
+	err := c.send(ctx, req, call, deadline)
 	if err != nil {
 		return nil, fmt.Errorf("%s to %s: %w", name, c.addr, err)
 	}
@@ -163,10 +183,10 @@ func (c *Conn) call(ctx context.Context, req kmsg.Request, pooled bool) (*call, 
 const writeTimeout = 30 * time.Second
 
 // send writes a request and queues its call, both under one lock: answers come in the order of the writes.
-func (c *Conn) send(ctx context.Context, req kmsg.Request, pooled bool) (*call, error) {
-	resp := req.ResponseKind()
-	resp.SetVersion(req.GetVersion())
-	k := &call{resp: resp, pooled: pooled, result: make(chan error, 1)}
+// After an error the call is not queued.
+func (c *Conn) send(ctx context.Context, req kmsg.Request, k *call, deadline time.Time) error {
+	k.resp = req.ResponseKind()
+	k.resp.SetVersion(req.GetVersion())
 
 	buf := buffer.Get(0)
 	defer buf.Release()
@@ -180,7 +200,7 @@ func (c *Conn) send(ctx context.Context, req kmsg.Request, pooled bool) (*call, 
 	c.sending.Lock()
 	defer c.sending.Unlock()
 	if err := ctx.Err(); err != nil {
-		return nil, err
+		return err
 	}
 	k.correlationID = c.next
 	c.next++
@@ -188,20 +208,16 @@ func (c *Conn) send(ctx context.Context, req kmsg.Request, pooled bool) (*call, 
 	c.mu.Lock()
 	if c.err != nil {
 		defer c.mu.Unlock()
-		return nil, c.err
+		return c.err
 	}
 	c.pending = append(c.pending, k)
 	c.mu.Unlock()
 
-	deadline, ok := ctx.Deadline()
-	if !ok {
-		deadline = time.Now().Add(writeTimeout)
-	}
 	_ = c.net.SetWriteDeadline(deadline) // fails only on a closed connection, which the write then tells
 	if _, err := c.net.Write(buf.B); err != nil {
 		c.fail(fmt.Errorf("write: %w", err)) // A part may be on the wire: nothing can follow it.
 	}
-	return k, nil
+	return nil
 }
 
 // fail ends the connection and everything that waits on it; the first reason counts.
@@ -219,7 +235,7 @@ func (c *Conn) fail(reason error) {
 	c.mu.Unlock()
 	c.net.Close()
 	for _, k := range pending {
-		k.result <- err
+		k.finish(err)
 	}
 }
 
@@ -267,15 +283,14 @@ func (c *Conn) deliver(buf *buffer.Buffer) error {
 		return errors.New("a response without a request")
 	}
 	k := c.pending[0]
-	c.pending[0] = nil
-	c.pending = c.pending[1:]
+	c.pending = slices.Delete(c.pending, 0, 1)
 	c.mu.Unlock()
 	k.frame = buf
 	frame := buf.B
 
 	if got := int32(binary.BigEndian.Uint32(frame)); got != k.correlationID {
 		err := fmt.Errorf("response has correlation id %d, want %d", got, k.correlationID)
-		k.result <- fmt.Errorf("%w: %w", ErrConnClosed, err)
+		k.finish(fmt.Errorf("%w: %w", ErrConnClosed, err))
 		return err
 	}
 	// ApiVersions answers in version 0 when it doesn't know the version asked in (KIP-511).
@@ -283,10 +298,10 @@ func (c *Conn) deliver(buf *buffer.Buffer) error {
 		k.resp.SetVersion(0)
 	}
 	if _, err := ParseResponse(frame, k.resp); err != nil {
-		k.result <- fmt.Errorf("%w: %w", ErrConnClosed, err)
+		k.finish(fmt.Errorf("%w: %w", ErrConnClosed, err))
 		return err
 	}
-	k.result <- nil
+	k.finish(nil)
 	return nil
 }
 

@@ -16,8 +16,9 @@ import (
 // sync, one for what catches up and one for what a reassignment copies here: each with a session, connections and byte
 // limits of its own, so that a slow leader holds back nobody else's partitions, and large answers no small ones.
 type fetchers struct {
-	manager *Manager
-	pool    *wire.Pool
+	manager   *Manager
+	pool      *wire.Pool
+	clusterID string
 
 	mu      sync.Mutex
 	ctx     context.Context
@@ -54,7 +55,7 @@ const (
 
 func newFetchers(m *Manager, dialer *wire.Dialer) *fetchers {
 	return &fetchers{
-		manager: m, pool: &wire.Pool{Dialer: dialer},
+		manager: m, pool: &wire.Pool{Dialer: dialer}, clusterID: m.cfg.ClusterID.String(),
 		loops: map[fetchRoute]*fetchLoop{}, of: map[*Replica]*fetchLoop{}, failing: map[*Replica]*fetchFailure{},
 	}
 }
@@ -123,7 +124,16 @@ func (l *fetchLoop) change(r *Replica) {
 		l.isChanged[r] = true
 		l.changed = append(l.changed, r)
 	}
-	loop.Wake(l.kick)
+	if !l.handling {
+		loop.Wake(l.kick)
+	}
+}
+
+// suspendKicks spares the loop's goroutine the changes that a response causes. The caller calls changes afterward.
+func (l *fetchLoop) suspendKicks() {
+	l.owner.mu.Lock()
+	defer l.owner.mu.Unlock()
+	l.handling = true
 }
 
 // changes are the replicas of which change was told since; those that the loop does not fetch for any more come apart.
@@ -140,7 +150,7 @@ func (l *fetchLoop) changes() (changed, left []*Replica) {
 	}
 	clear(l.changed)
 	clear(l.isChanged)
-	l.changed = l.changed[:0]
+	l.changed, l.handling = l.changed[:0], false
 	return changed, left
 }
 

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"strconv"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/exec"
+	"github.com/highwater-io/highwater/pkg/node/internal/loop"
 	"github.com/highwater-io/highwater/pkg/replication"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
@@ -38,10 +40,12 @@ const (
 // question comes up meanwhile, the next request of the session overtakes that one, on the other of two connections: the
 // answers of one come in order.
 //
-// Its goroutine alone touches what stands below the blank line.
+// The goroutine that reads a response also appends it and sends the next request. The loop's own goroutine runs only
+// for timers and for changes from elsewhere.
 type fetchLoop struct {
 	owner *fetchers
 	route fetchRoute
+	lanes [2]string // of the two connections in the pool
 	kick  chan struct{}
 	// throttles all limit the route.
 	throttles []*throttle
@@ -49,12 +53,14 @@ type fetchLoop struct {
 	// Guarded by the owner's mutex: the replicas that the loop has to ask for their next question.
 	changed   []*Replica
 	isChanged map[*Replica]bool
+	handling  bool // a response is being handled, after which changed is read without a kick
 
+	mu       sync.Mutex // taken before a replica's
+	stopped  bool
 	session  *replication.ReaderSession[*Replica]
 	flushing map[*Replica]bool // without a question until their log is flushed
 	flights  [2]*fetchFlight   // under way, one for each connection
 	current  *fetchFlight      // the one of them that was not overtaken
-	results  chan fetchResult
 	lastSent time.Time
 	linger   time.Time     // until when a request waits for flushes
 	pause    time.Time     // no request before
@@ -69,19 +75,17 @@ type fetchFlight struct {
 	connection int
 	request    replication.ReaderRequest[*Replica]
 	overtaken  bool
-}
 
-type fetchResult struct {
-	flight  *fetchFlight
-	answer  *kmsg.FetchResponse
-	release func()
-	err     error
+	message *kmsg.FetchRequest
+	timeout time.Duration
+	peer    *wire.Peer
 }
 
 func newFetchLoop(f *fetchers, route fetchRoute) *fetchLoop {
+	lane := wire.LaneFetch + "/" + route.String()
 	return &fetchLoop{
 		owner: f, route: route, throttles: f.manager.throttles.on(route), kick: make(chan struct{}, 1), isChanged: map[*Replica]bool{},
-		session: replication.NewReaderSession[*Replica](), flushing: map[*Replica]bool{}, results: make(chan fetchResult, 2),
+		session: replication.NewReaderSession[*Replica](), flushing: map[*Replica]bool{}, lanes: [2]string{lane + "/0", lane + "/1"},
 	}
 }
 
@@ -89,15 +93,43 @@ func (l *fetchLoop) run(ctx context.Context) {
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
 	for ctx.Err() == nil {
-		l.learn()
-		timer.Reset(l.send(ctx))
+		l.mu.Lock()
+		flight, wait := l.next()
+		l.mu.Unlock()
+		l.send(ctx, flight)
+		timer.Reset(wait)
 		select {
 		case <-ctx.Done():
 		case <-l.kick:
 		case <-timer.C:
-		case result := <-l.results:
-			l.handle(result)
 		}
+	}
+	l.mu.Lock() // waits for a response that is being appended
+	defer l.mu.Unlock()
+	l.stopped = true
+}
+
+// send starts a request, unless flight is nil. The mutex is not held.
+func (l *fetchLoop) send(ctx context.Context, flight *fetchFlight) {
+	if flight != nil {
+		flight.peer.Start(ctx, flight.message, flight.timeout, func(resp kmsg.Response, err error) { l.completed(ctx, flight, resp, err) })
+	}
+}
+
+// completed handles the outcome of a request and sends the next one.
+func (l *fetchLoop) completed(ctx context.Context, flight *fetchFlight, resp kmsg.Response, err error) {
+	l.mu.Lock()
+	if l.stopped {
+		l.mu.Unlock()
+		return
+	}
+	l.suspendKicks()
+	l.handle(flight, resp, err)
+	next, wait := l.next()
+	l.mu.Unlock()
+	l.send(ctx, next)
+	if wait != never {
+		loop.Wake(l.kick)
 	}
 }
 
@@ -133,34 +165,35 @@ func (l *fetchLoop) learn() {
 
 const never = time.Duration(1<<63 - 1)
 
-// send sends the next request if it is time for one, and returns when to see again.
-func (l *fetchLoop) send(ctx context.Context) time.Duration {
+// next returns the request to send now, or else how long to wait for one.
+func (l *fetchLoop) next() (*fetchFlight, time.Duration) {
+	l.learn()
 	now := time.Now()
 	wait := l.pause.Sub(now)
 	switch {
 	case l.session.Len() == 0 && l.current == nil:
-		return never
+		return nil, never
 	case l.current == nil && len(l.flushing) > 0:
 		wait = max(wait, l.linger.Sub(now))
 	case l.current == nil:
 	case !l.current.request.Full() && l.session.Established() && l.session.Changed():
 		wait = max(wait, l.lastSent.Add(overtakePause).Sub(now))
 	default:
-		return never
+		return nil, never
 	}
 	if wait > 0 {
-		return wait
+		return nil, wait
 	}
 	maxBytes := replicaFetchResponseMaxBytes
 	for _, t := range l.throttles {
 		if maxBytes, wait = t.allow(l.owner.manager.clock.Now(), maxBytes); wait > 0 {
-			return wait
+			return nil, wait
 		}
 	}
 	connection := 0
 	for l.flights[connection] != nil {
 		if connection++; connection == len(l.flights) {
-			return never // until one of them is answered
+			return nil, never // until one of them is answered
 		}
 	}
 	if l.current != nil {
@@ -168,15 +201,13 @@ func (l *fetchLoop) send(ctx context.Context) time.Duration {
 	}
 	flight := &fetchFlight{connection: connection, request: l.session.Next()}
 	l.flights[connection], l.current, l.lastSent = flight, flight, now
-	request := l.message(&flight.request, maxBytes)
-	timeout := l.timeout()
-	l.owner.running.Go(func() {
-		ctx, cancel := context.WithTimeout(ctx, timeout)
-		defer cancel()
-		answer, release, err := l.ask(ctx, connection, request)
-		l.results <- fetchResult{flight, answer, release, err} // there is room for one of each connection
-	})
-	return never
+	var err error
+	if flight.peer, err = l.peer(connection); err != nil {
+		l.handle(flight, nil, err)
+		return nil, time.Until(l.pause)
+	}
+	flight.message, flight.timeout = l.message(&flight.request, maxBytes), l.timeout()
+	return flight, never
 }
 
 // timeout is short while answers are quick, so that a dead connection holds acks=all up for seconds only. It grows with
@@ -187,36 +218,25 @@ func (l *fetchLoop) timeout() time.Duration {
 	return timing.FetchMaxWait + max(timing.RequestTimeout, l.patience)
 }
 
-func (l *fetchLoop) ask(ctx context.Context, connection int, request *kmsg.FetchRequest) (*kmsg.FetchResponse, func(), error) {
-	m := l.owner.manager
-	registered, ok := m.Image().Broker(l.route.leader)
+// peer returns one of the connections to the leader's current address.
+func (l *fetchLoop) peer(connection int) (*wire.Peer, error) {
+	registered, ok := l.owner.manager.Image().Broker(l.route.leader)
 	if !ok {
-		return nil, nil, errors.New("the leader is not registered")
+		return nil, errors.New("the leader is not registered")
 	}
 	e, ok := registered.Endpoint(string(wire.Internal))
 	if !ok {
-		return nil, nil, errors.New("the leader has no INTERNAL listener")
+		return nil, errors.New("the leader has no INTERNAL listener")
 	}
 	address := net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port)))
-	lane := wire.LaneFetch + "/" + l.route.String() + "/" + strconv.Itoa(connection)
-	answer, release, err := l.owner.pool.Peer(address, lane).RequestPooled(ctx, request)
-	if err != nil {
-		return nil, nil, err
-	}
-	resp, ok := answer.(*kmsg.FetchResponse)
-	if !ok {
-		release()
-		return nil, nil, errors.New("unexpected response type for Fetch")
-	}
-	return resp, release, nil
+	return l.owner.pool.Peer(address, l.lanes[connection]), nil
 }
 
 // message is the request as it is sent. One that makes a session is answered at once, so that nothing waits for it.
 func (l *fetchLoop) message(r *replication.ReaderRequest[*Replica], maxBytes int) *kmsg.FetchRequest {
 	m := l.owner.manager
 	req := kmsg.NewPtrFetchRequest()
-	cluster := m.cfg.ClusterID.String()
-	req.ClusterID = &cluster
+	req.ClusterID = &l.owner.clusterID
 	wire.SetFetchReplica(req, int32(m.cfg.NodeID), m.epoch())
 	if !r.Full() || l.declined {
 		req.MaxWaitMillis = int32(m.cfg.Timing.FetchMaxWait.Milliseconds())
@@ -259,23 +279,21 @@ func (l *fetchLoop) message(r *replication.ReaderRequest[*Replica], maxBytes int
 }
 
 // handle takes an answer, or learns that there is none.
-func (l *fetchLoop) handle(result fetchResult) {
-	flight := result.flight
+func (l *fetchLoop) handle(flight *fetchFlight, answer kmsg.Response, err error) {
 	l.flights[flight.connection] = nil
 	if l.current == flight {
 		l.current = nil
 		l.patience = min(max(2*time.Since(l.lastSent), l.patience/2), replicaFetchPatience)
 	}
-	if result.err != nil {
-		l.owner.manager.leaders.FetchFailed(l.route.leader, result.err)
+	if err != nil {
+		l.owner.manager.leaders.FetchFailed(l.route.leader, err)
 		if !flight.overtaken { // one that was says nothing of the session
-			l.failed(flight, result.err)
+			l.failed(flight, err)
 		}
 		return
 	}
-	defer result.release() // appended by then
 	l.owner.manager.leaders.FetchSucceeded(l.route.leader)
-	resp := result.answer
+	resp := answer.(*kmsg.FetchResponse)
 	if resp.ErrorCode != 0 {
 		if !flight.overtaken {
 			l.refused(flight, kafkaError(resp.ErrorCode))
