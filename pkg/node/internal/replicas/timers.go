@@ -19,6 +19,7 @@ type timers struct {
 	mu    sync.Mutex
 	heap  deadlineHeap
 	byRep map[*Replica]*deadline
+	armed ident.Instant // when run wakes up by itself
 	kick  chan struct{}
 }
 
@@ -29,7 +30,7 @@ type deadline struct {
 }
 
 func newTimers(c loop.Clock) *timers {
-	return &timers{clock: c, byRep: map[*Replica]*deadline{}, kick: make(chan struct{}, 1)}
+	return &timers{clock: c, armed: ident.Never, byRep: map[*Replica]*deadline{}, kick: make(chan struct{}, 1)}
 }
 
 // set replaces the replica's deadline; ident.Never removes it.
@@ -54,7 +55,8 @@ func (t *timers) set(r *Replica, at ident.Instant) {
 		entry.at = at
 		heap.Fix(&t.heap, entry.index)
 	}
-	if t.heap[0] == entry {
+	if at < t.armed { // for a later deadline, one early wake-up is cheaper than a wake-up for each change
+		t.armed = at
 		loop.Wake(t.kick)
 	}
 }
@@ -69,10 +71,10 @@ func (t *timers) due() (due []*Replica, next ident.Instant) {
 		delete(t.byRep, entry.replica)
 		due = append(due, entry.replica)
 	}
-	if len(t.heap) == 0 {
-		return due, ident.Never
+	if t.armed = ident.Never; len(t.heap) > 0 {
+		t.armed = t.heap[0].at
 	}
-	return due, t.heap[0].at
+	return due, t.armed
 }
 
 func (t *timers) run(ctx context.Context) {

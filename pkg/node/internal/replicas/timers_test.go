@@ -1,0 +1,32 @@
+package replicas
+
+import (
+	"testing"
+	"time"
+
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/node/internal/loop"
+)
+
+func TestTimerLoopIsWokenOnlyForAnEarlierDeadline(t *testing.T) {
+	timers, r := newTimers(loop.NewClock()), new(Replica)
+	for _, step := range []struct {
+		at    time.Duration
+		woken bool
+	}{{2 * time.Hour, true}, {3 * time.Hour, false}, {2 * time.Hour, false}, {time.Hour, true}} {
+		timers.set(r, ident.Instant(step.at))
+		if woken := len(timers.kick) > 0; woken != step.woken {
+			t.Fatalf("deadline %v: woken %t", step.at, woken)
+		} else if woken {
+			<-timers.kick
+		}
+	}
+	// After waking up early, the loop sleeps until the real deadline and must be woken for anything before that.
+	timers.set(r, ident.Instant(5*time.Hour))
+	if due, next := timers.due(); len(due) > 0 || next != ident.Instant(5*time.Hour) {
+		t.Fatalf("%d replicas are due, and the next at %v", len(due), next)
+	}
+	if timers.set(r, ident.Instant(4*time.Hour)); len(timers.kick) == 0 {
+		t.Fatal("the loop would sleep through a deadline")
+	}
+}
