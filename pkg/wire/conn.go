@@ -43,8 +43,12 @@ type conn struct {
 	slots    chan struct{} // one element for each request in flight
 	wake     chan struct{}
 
+	socketWriter socketWriter // used by the goroutine that has set writing
+
 	mu         sync.Mutex
 	queue      []*exchange // unanswered or unwritten, in order of arrival
+	batch      []*exchange // taken from the queue by the goroutine that has set writing
+	writing    bool
 	readerDone bool
 	drainCause error // see Request.CloseAfterReply
 	closed     bool
@@ -61,6 +65,7 @@ type exchange struct {
 
 	// Guarded by the connection's mutex.
 	out      outgoing
+	sent     int64 // bytes of out that Request.Flush has written
 	ready    bool
 	complete func() // see Request.OnMemoryPressure
 }
@@ -192,8 +197,8 @@ func (c *conn) ended() {
 	c.log.Log(context.Background(), level, "connection closed", "reason", string(c.reason), "error", c.err)
 }
 
-// finish puts a response into its place; what is ready at the head is written.
-func (c *conn) finish(e *exchange, out outgoing) {
+// finish puts a response into its place. Unless it is held, what is ready at the head is written.
+func (c *conn) finish(e *exchange, out outgoing, held bool) {
 	if out.failure == nil {
 		out.failure = out.chargeTo(c.account)
 	}
@@ -215,7 +220,7 @@ func (c *conn) finish(e *exchange, out outgoing) {
 	e.out, e.ready, e.complete = out, true, nil
 	atHead := len(c.queue) > 0 && c.queue[0] == e
 	c.mu.Unlock()
-	if atHead {
+	if atHead && !held {
 		c.signal()
 	}
 }

@@ -68,7 +68,7 @@ func (c *conn) readOne(in *bufio.Reader) (CloseReason, error) {
 	r.BesideRecords = c.records
 	r.exchange = &exchange{key: r.Key, version: r.Version, received: r.Received, requestBytes: int64(size) + 4}
 	r.finish = func(r *Request, out outgoing) {
-		r.conn.finish(r.exchange, out)
+		r.conn.finish(r.exchange, out, r.held)
 		r.releaseWorkingMemory()
 	}
 	c.enqueue(r.exchange)

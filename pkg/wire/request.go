@@ -49,6 +49,7 @@ type Request struct {
 	ctx        context.Context
 	authorizer Authorizer
 	answered   atomic.Bool
+	held       bool // see HoldResponse
 	// finish takes the response: to the connection, or to the request that this one was embedded in.
 	finish func(*Request, outgoing)
 

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net"
 	"os"
+	"syscall"
 
 	"golang.org/x/sys/unix"
 )
@@ -49,6 +50,30 @@ func sendFileRange(conn *net.TCPConn, file *os.File, offset, length int64) error
 		return held
 	}
 	return failed
+}
+
+// socketWriter writes to one socket without waiting for room. Its fields spare an allocation for each write.
+type socketWriter struct {
+	socket  syscall.RawConn
+	write   func(fd uintptr)
+	bytes   []byte
+	written int
+}
+
+// tryWrite returns the number of bytes that the socket has accepted, which is 0 after any error. No other goroutine may
+// write to conn meanwhile.
+func (w *socketWriter) tryWrite(conn *net.TCPConn, b []byte) int {
+	if w.socket == nil {
+		socket, err := conn.SyscallConn()
+		if err != nil {
+			return 0
+		}
+		w.socket, w.write = socket, func(fd uintptr) { w.written, _ = syscall.Write(int(fd), w.bytes) }
+	}
+	w.bytes, w.written = b, 0
+	_ = w.socket.Control(w.write) // unlike Write, it ignores the deadline of an earlier write
+	w.bytes = nil
+	return max(w.written, 0)
 }
 
 // setCork holds back partly filled packets, or lets them go. It is a matter of speed only, so that an error

@@ -28,3 +28,8 @@ func sendFileRange(conn *net.TCPConn, file *os.File, offset, length int64) error
 }
 
 func setCork(*net.TCPConn, bool) {}
+
+// socketWriter leaves every write to the connection's writing goroutine.
+type socketWriter struct{}
+
+func (*socketWriter) tryWrite(*net.TCPConn, []byte) int { return 0 }

@@ -23,28 +23,22 @@ func (c *conn) writeLoop() {
 	out := newSender(c.net, c.server.cfg.IdleTimeout)
 	out.buffers = c.server.cfg.Gate.Budget().SendBuffers
 	out.progress = func() { c.account.Begin(admission.Sending) }
-	var batch []*exchange
 	for {
+		var batch []*exchange
 		c.mu.Lock()
-		n := 0
-		for n < len(c.queue) && c.queue[n].ready {
-			n++
+		if n, _ := c.readyResponses(); n > 0 && !c.writing {
+			batch = c.takeBatch(n)
 		}
-		batch = append(batch[:0], c.queue[:n]...)
-		c.queue = append(c.queue[:0], c.queue[n:]...)
-		clear(c.queue[len(c.queue):cap(c.queue)])
-		if n > 0 {
-			c.headChanged()
-		}
-		last := c.readerDone && len(c.queue) == 0
+		last := c.readerDone && len(c.queue) == 0 && !c.writing
 		c.mu.Unlock()
-		if n > 0 {
-			err := c.writeAll(out, batch)
-			clear(batch)
-			if err != nil {
+		if len(batch) > 0 {
+			if err := c.writeAll(out, batch); err != nil {
 				c.close(ClosedWriteFailed, quietWrite(err))
 				return
 			}
+			c.mu.Lock()
+			c.endBatch()
+			c.mu.Unlock()
 			continue
 		}
 		if last {
@@ -58,11 +52,33 @@ func (c *conn) writeLoop() {
 	}
 }
 
+// readyResponses counts the responses that can be written now, and their unsent bytes. The mutex is held.
+func (c *conn) readyResponses() (n int, size int64) {
+	for ; n < len(c.queue) && c.queue[n].ready; n++ {
+		size += c.queue[n].unsent()
+	}
+	return n, size
+}
+
+// takeBatch gives the caller the first n responses, and the socket until endBatch. The mutex is held.
+func (c *conn) takeBatch(n int) []*exchange {
+	c.writing, c.batch = true, append(c.batch, c.queue[:n]...)
+	c.queue = slices.Delete(c.queue, 0, n)
+	c.headChanged()
+	return c.batch
+}
+
+// endBatch frees the socket for the next batch. The mutex is held.
+func (c *conn) endBatch() {
+	clear(c.batch)
+	c.writing, c.batch = false, c.batch[:0]
+}
+
 // writeAll writes the answers of a batch and releases them also when that fails.
 func (c *conn) writeAll(out *sender, batch []*exchange) (err error) {
 	for _, r := range batch {
 		if err == nil && !r.out.silent {
-			err = out.add(r.out.prefix, r.out.body)
+			err = out.add(r.remainder())
 		}
 	}
 	if err == nil {
@@ -70,22 +86,23 @@ func (c *conn) writeAll(out *sender, batch []*exchange) (err error) {
 	}
 	out.reset()
 	c.account.End(admission.Sending)
-	now := time.Now()
-	for _, r := range batch {
-		size := r.out.size()
-		if r.out.silent {
-			size = 0
-		}
-		r.out.release()
-		<-c.slots
-		if err == nil {
-			c.server.cfg.Metrics.RequestDone(r.key, r.version, r.requestBytes, size, now.Sub(r.received))
-		}
-	}
+	c.completeAll(batch, err == nil)
 	if err != nil {
 		return fmt.Errorf("write %d responses, the first to %s: %w", len(batch), kmsg.NameForKey(batch[0].key), err)
 	}
 	return nil
+}
+
+// completeAll releases responses and makes room for further requests.
+func (c *conn) completeAll(batch []*exchange, written bool) {
+	for _, r := range batch {
+		size := r.out.size()
+		r.out.release()
+		<-c.slots
+		if written {
+			c.server.cfg.Metrics.RequestDone(r.key, r.version, r.requestBytes, size, time.Since(r.received))
+		}
+	}
 }
 
 // quietWrite drops the errors of a client that went away.

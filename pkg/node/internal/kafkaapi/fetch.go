@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/node/internal/loop"
 	"github.com/highwater-io/highwater/pkg/node/internal/quota"
 	"github.com/highwater-io/highwater/pkg/replication"
 	"github.com/highwater-io/highwater/pkg/wire"
@@ -62,7 +63,7 @@ func (b *Broker) fetch(req *wire.Request) {
 		b.followers.FollowerRequested(ident.NodeID(follower), body)
 	}
 	op := &fetchOp{
-		evaluating: true, // begin does
+		evaluating: true, // from the start, see begin
 		req:        req, minBytes: int(body.MinBytes), maxBytes: min(max(int(body.MaxBytes), 0), fetchMaxBytes),
 		readCommitted: body.IsolationLevel == readCommitted,
 		deadline:      b.clock.Now().Add(time.Duration(body.MaxWaitMillis) * time.Millisecond),
@@ -86,6 +87,7 @@ func (b *Broker) fetch(req *wire.Request) {
 		b.sessions.add(reader, body, partitions)
 	}
 	op.begin(body)
+	loop.Run(op)
 }
 
 func countPartitions(body *kmsg.FetchRequest) (n int) {
@@ -95,7 +97,7 @@ func countPartitions(body *kmsg.FetchRequest) (n int) {
 	return n
 }
 
-// begin takes over what the request asks and starts the first evaluation.
+// begin takes over what the request asks. The caller then runs the first evaluation.
 func (op *fetchOp) begin(body *kmsg.FetchRequest) {
 	r := op.reader
 	r.lastAsked.Store(int64(r.broker.clock.Now()))
@@ -116,7 +118,6 @@ func (op *fetchOp) begin(body *kmsg.FetchRequest) {
 		r.broker.sessions.used(r, body, size)
 	}
 	op.req.OnMemoryPressure(op.expire)
-	go op.evaluate()
 }
 
 // expire ends the wait for records.
@@ -124,40 +125,38 @@ func (op *fetchOp) expire() {
 	op.reader.mu.Lock()
 	defer op.reader.mu.Unlock()
 	op.expired = true
-	op.wakeLocked()
+	op.wakeLocked(nil)
 }
 
-// wake has the fetch evaluated again, in a goroutine of its own: whoever wakes it is in the middle of a produce.
+// wake has the fetch evaluated again in a new goroutine.
 func (op *fetchOp) wake() {
 	op.reader.mu.Lock()
 	defer op.reader.mu.Unlock()
-	op.wakeLocked()
+	op.wakeLocked(nil)
 }
 
-// wakeLocked is wake with the reader's mutex held.
-func (op *fetchOp) wakeLocked() {
+// wakeLocked schedules another evaluation on in, which may be nil. The reader's mutex is held.
+func (op *fetchOp) wakeLocked(in *loop.Inline) {
 	switch {
 	case op.answered:
 	case op.evaluating:
 		op.again = true
 	default:
 		op.evaluating = true
-		go op.evaluate()
+		in.Go(op)
 	}
 }
 
-func (op *fetchOp) evaluate() {
-	for {
-		enough := op.look()
-		if enough || op.over() {
-			op.finish(enough)
-			return
-		}
-		op.release()
-		op.park()
-		if op.wait() {
-			return
-		}
+// Run evaluates the fetch once. It implements loop.Task.
+func (op *fetchOp) Run(in *loop.Inline) {
+	if enough := op.look(in); enough || op.over() {
+		op.finish(enough, in)
+		return
+	}
+	op.release()
+	op.park()
+	if !op.wait() {
+		in.Go(op)
 	}
 }
 
@@ -189,7 +188,7 @@ func (op *fetchOp) wait() bool {
 }
 
 // finish answers, and lets the reader's next request begin if that has come already.
-func (op *fetchOp) finish(enough bool) {
+func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 	op.stopGone()
 	if op.timer != nil {
 		op.timer.Stop()
@@ -240,6 +239,7 @@ func (op *fetchOp) finish(enough bool) {
 		r.broker.metrics.copied(r.broker.replicas.Image(), r.replica, answers)
 	}
 
+	op.req.HoldResponse()
 	if resp.ErrorCode != 0 || op.withheld {
 		op.release()
 		op.req.ReplyRaw(wire.EncodeFetch(op.req.Version, &resp))
@@ -253,12 +253,14 @@ func (op *fetchOp) finish(enough bool) {
 		}
 		op.reply(&resp, answers)
 	}
+	op.req.Flush()
 	switch {
 	case next == nil:
 	case ended:
 		next.refuse(kerr.FetchSessionIDNotFound)
 	default:
 		next.begin(next.req.Body.(*kmsg.FetchRequest))
+		in.Go(next)
 	}
 }
 

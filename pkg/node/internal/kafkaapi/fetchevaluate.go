@@ -9,6 +9,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/exec"
+	"github.com/highwater-io/highwater/pkg/node/internal/loop"
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas"
 	"github.com/highwater-io/highwater/pkg/replication"
 	"github.com/highwater-io/highwater/pkg/wire"
@@ -57,7 +58,7 @@ const lookLimit = 500 * time.Millisecond
 
 // look asks the replicas of all partitions that have news, in the order of their turns, and says whether there is enough
 // to answer: records, an error, or a divergence.
-func (op *fetchOp) look() bool {
+func (op *fetchOp) look(in *loop.Inline) bool {
 	r := op.reader
 	r.mu.Lock()
 	op.round = r.parts.Take(op.round[:0])
@@ -74,7 +75,7 @@ func (op *fetchOp) look() bool {
 	rack := readableRack(image, r.rack, op.req.ListenerName())
 	for i, p := range op.round {
 		l := &op.looked[i]
-		op.lookAt(image, rack, p, l, total)
+		op.lookAt(image, rack, p, l, total, in)
 		total += l.bytes
 		enough = enough || l.tells() || total >= op.minBytes
 		if enough && !op.full && r.broker.clock.Now() >= limit {
@@ -94,7 +95,7 @@ func (op *fetchOp) endRound(n int) {
 }
 
 // lookAt asks the replica of one partition. One of a session that has nothing is parked at once.
-func (op *fetchOp) lookAt(image *metadata.Image, rack string, p *readerPart, l *partitionFetchResult, total int) {
+func (op *fetchOp) lookAt(image *metadata.Image, rack string, p *readerPart, l *partitionFetchResult, total int, in *loop.Inline) {
 	r := op.reader
 	*l = partitionFetchResult{key: p.Key, answer: wire.NewFetchPartition(p.Key.Index)}
 	l.ask = exec.Fetch{Fetch: p.Look(), MaxBytes: max(0, min(p.MaxBytes, op.maxBytes-total)), MinOne: total == 0}
@@ -108,7 +109,7 @@ func (op *fetchOp) lookAt(image *metadata.Image, rack string, p *readerPart, l *
 	if slot.reader == nil {
 		slot.reader, slot.part = r, p
 	}
-	result, open := slot.watch.Fetch(replica, l.ask, slot, func(result replication.FetchAnswer) bool {
+	result, open := slot.watch.Fetch(replica, l.ask, slot, in, func(result replication.FetchAnswer) bool {
 		l.result, l.urgent = result, r.session && p.Urgent(result)
 		return r.session && l.idle()
 	})
@@ -193,7 +194,7 @@ func (op *fetchOp) park() {
 			continue // lookAt has parked the idle ones of a session
 		}
 		if !p.Of.watch.Delay(l.ask, l.result.Below, &p.Of) {
-			op.reader.news(p, true)
+			op.reader.news(p, true, nil)
 		}
 	}
 }

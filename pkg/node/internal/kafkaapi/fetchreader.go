@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/node/internal/loop"
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas"
 	"github.com/highwater-io/highwater/pkg/replication"
 	"github.com/highwater-io/highwater/pkg/wire"
@@ -49,7 +50,7 @@ type readerSlot struct {
 }
 
 // Changed implements replicas.Watcher.
-func (s *readerSlot) Changed(wake bool) { s.reader.news(s.part, wake) }
+func (s *readerSlot) Changed(wake bool, in *loop.Inline) { s.reader.news(s.part, wake, in) }
 
 // Session implements replicas.Watcher.
 func (s *readerSlot) Session() replication.Reader {
@@ -115,12 +116,15 @@ func optionalEpoch(epoch int32) ident.Epoch { return max(ident.Epoch(epoch), ide
 
 // news is told by a replica at which a partition is parked. With wake the request that waits is evaluated; else, for a
 // high watermark or a log start that moved, the next answer tells it.
-func (r *fetchReader) news(p *readerPart, wake bool) {
+func (r *fetchReader) news(p *readerPart, wake bool, in *loop.Inline) {
+	if r.consumer {
+		in = nil // a consumer chooses how much its evaluation costs, so it must not delay replication
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.parts.News(p)
 	if wake && r.op != nil {
-		r.op.wakeLocked()
+		r.op.wakeLocked(in)
 	}
 }
 
@@ -130,7 +134,7 @@ func (r *fetchReader) close() {
 	r.closed = true
 	busy := r.op != nil
 	if busy {
-		r.op.wakeLocked() // finish does the rest
+		r.op.wakeLocked(nil) // finish does the rest
 	}
 	r.mu.Unlock()
 	if !busy {

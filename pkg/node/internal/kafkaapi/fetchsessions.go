@@ -164,10 +164,11 @@ func (s *fetchSessions) resume(op *fetchOp, body *kmsg.FetchRequest) {
 		r.op = op
 		r.mu.Unlock()
 		op.begin(body)
+		loop.Run(op)
 		return
 	}
 	r.next = op
 	r.op.overtaken = true
-	r.op.wakeLocked()
+	r.op.wakeLocked(nil)
 	r.mu.Unlock()
 }

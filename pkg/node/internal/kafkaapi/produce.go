@@ -8,10 +8,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/compression"
 	"github.com/highwater-io/highwater/internal/topicname"
+	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/exec"
+	"github.com/highwater-io/highwater/pkg/node/internal/loop"
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas"
 	"github.com/highwater-io/highwater/pkg/replication"
 	"github.com/highwater-io/highwater/pkg/wire"
@@ -19,9 +22,11 @@ import (
 
 // produceOp is one Produce request on its way: its partitions complete one by one.
 type produceOp struct {
-	broker *Broker
-	req    *wire.Request
-	acks   int16
+	broker  *Broker
+	req     *wire.Request
+	acks    int16
+	timeout time.Duration
+	job     *compression.Job
 	// resp is begun with the topics; the request's body is gone by the time it is sent.
 	resp *kmsg.ProduceResponse
 
@@ -41,7 +46,7 @@ type producePart struct {
 
 	// What is to be appended where, until it is.
 	replica *replicas.Replica
-	records []byte
+	valid   batch.Validated
 }
 
 // produce appends what it may before it returns, so that requests of one connection are appended in their order;
@@ -51,7 +56,9 @@ func (b *Broker) produce(req *wire.Request) {
 	body := req.Body.(*kmsg.ProduceRequest)
 	op := &produceOp{broker: b, req: req, acks: body.Acks, resp: kmsg.NewPtrProduceResponse(), remaining: 1}
 	op.resp.ThrottleMillis = b.throttleProduce(req)
-	timeout := time.Duration(body.TimeoutMillis) * time.Millisecond
+	op.timeout = time.Duration(body.TimeoutMillis) * time.Millisecond
+	op.job = b.replicas.DecompressionJob(req.Context())
+	b.metrics.produces.Inc()
 	image := b.replicas.Image()
 	partitions := 0
 	for t := range body.Topics {
@@ -71,6 +78,7 @@ func (b *Broker) produce(req *wire.Request) {
 			part.Partition = asked.Partition
 			part.BaseOffset, part.LogStartOffset = -1, -1
 			entry := producePart{topic: t, part: part}
+			var invalid error
 			switch {
 			case code != nil:
 				entry.part.ErrorCode = code.Code
@@ -87,44 +95,64 @@ func (b *Broker) produce(req *wire.Request) {
 					entry.part.ErrorCode = code.Code
 					entry.hasHint = code == kerr.NotLeaderForPartition
 				} else {
-					entry.replica, entry.records = r, asked.Records
 					op.remaining++
+					if entry.valid, invalid = op.validate(r, asked.Records); invalid == nil {
+						entry.replica = r
+					}
 				}
 			}
 			op.parts = append(op.parts, entry)
+			if invalid != nil {
+				op.reject(len(op.parts)-1, invalid)
+			}
 		}
 	}
-	b.metrics.produces.Inc()
-	opts := replicas.AppendOptions{Acks: body.Acks, Timeout: timeout}
-	job := b.replicas.DecompressionJob(req.Context())
+	loop.Run(op)
+}
+
+// coalesceBytes is how much a request appends before the followers that it has woken are served concurrently.
+const coalesceBytes = 1 << 20
+
+// Run appends the validated batches. It implements loop.Task. The followers are served after the last append, so that
+// they receive all partitions in one response; validation, which can take long, must therefore be complete.
+func (op *produceOp) Run(in *loop.Inline) {
+	opts := replicas.AppendOptions{Acks: op.acks, Timeout: op.timeout, Inline: in}
+	bytes := 0
 	for i := range op.parts {
-		r, records := op.parts[i].replica, op.parts[i].records
+		r, valid := op.parts[i].replica, op.parts[i].valid
 		if r == nil {
 			continue
 		}
-		op.parts[i].replica, op.parts[i].records = nil, nil // another request's, once the body is released
-		if valid, err := op.validate(r, records, job); err != nil {
-			op.reject(i, err)
-		} else {
-			if r.Append(req.Context(), &opts, valid, op, i) {
-				b.metrics.appended(valid)
-			}
-			valid.Release()
+		op.parts[i].replica, op.parts[i].valid = nil, batch.Validated{} // another request's, once the body is released
+		rules := r.ProduceRules()
+		if bytes >= coalesceBytes || rules.Compression.Enabled && rules.Compression.Codec != valid.Header().Compression() {
+			in.Spill()
 		}
+		valid, err := valid.Recompress(rules, op.job)
+		if err != nil {
+			op.reject(i, err)
+			continue
+		}
+		if r.Append(op.req.Context(), &opts, valid, op, i) {
+			op.broker.metrics.appended(valid)
+			bytes += len(valid.Bytes())
+		}
+		valid.Release()
 	}
-	req.ReleaseBody()
-	op.finishOne()
+	op.req.ReleaseBody()
+	op.finishOne(in)
+	op.req.Flush() // with acks=1, the response does not wait until the followers are served
 }
 
 // Appended implements replicas.AppendWaiter.
-func (op *produceOp) Appended(index int, result exec.Produced) {
+func (op *produceOp) Appended(index int, result exec.Produced, in *loop.Inline) {
 	if result.Code == replication.RequestTimedOut {
 		op.broker.metrics.produceExpired.Inc()
 	}
-	op.complete(index, result)
+	op.complete(index, result, in)
 }
 
-func (op *produceOp) complete(index int, result exec.Produced) {
+func (op *produceOp) complete(index int, result exec.Produced, in *loop.Inline) {
 	op.mu.Lock()
 	entry := &op.parts[index]
 	entry.part.ErrorCode = int16(result.Code)
@@ -136,20 +164,20 @@ func (op *produceOp) complete(index int, result exec.Produced) {
 	}
 	entry.hasHint = result.Code == replication.NotLeaderOrFollower
 	op.mu.Unlock()
-	op.finishOne()
+	op.finishOne(in)
 }
 
-func (op *produceOp) finishOne() {
+func (op *produceOp) finishOne(in *loop.Inline) {
 	op.mu.Lock()
 	op.remaining--
 	last := op.remaining == 0
 	op.mu.Unlock()
 	if last {
-		op.reply()
+		op.reply(in)
 	}
 }
 
-func (op *produceOp) reply() {
+func (op *produceOp) reply(in *loop.Inline) {
 	op.broker.metrics.produced(op.parts)
 	if op.acks == 0 {
 		// Nobody reads an answer; a producer learns of a failure only by losing its connection, as in Kafka.
@@ -180,8 +208,18 @@ func (op *produceOp) reply() {
 		broker.NodeID, broker.Host, broker.Port, broker.Rack = int32(e.id), e.host, e.port, e.rack
 		op.resp.Brokers = append(op.resp.Brokers, broker)
 	}
+	if in != nil { // one follower fetch often completes several requests of a connection, which then share a write
+		op.req.HoldResponse()
+		defer in.Go(flushResponse{op.req})
+	}
 	op.req.Reply(op.resp)
 }
+
+// flushResponse is the task of sending a held response.
+type flushResponse struct{ req *wire.Request }
+
+// Run implements loop.Task.
+func (f flushResponse) Run(*loop.Inline) { f.req.Flush() }
 
 // leaderOf returns who leads a partition by an image (KIP-951).
 func leaderOf(image *metadata.Image, id ident.TopicPartition) (ident.NodeID, ident.Epoch, bool) {

@@ -7,7 +7,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/compression"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/node/exec"
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas"
@@ -25,11 +24,9 @@ type produceError struct {
 
 func (e *produceError) Error() string { return e.message }
 
-// validate checks the batch of one partition and converts it to the topic's codec. It may block. The caller releases the
-// result.
-func (op *produceOp) validate(r *replicas.Replica, records []byte, job *compression.Job) (batch.Validated, error) {
-	rules := r.ProduceRules()
-	valid, err := batch.Validate(records, rules, job)
+// validate checks the batch of one partition. It may block.
+func (op *produceOp) validate(r *replicas.Replica, records []byte) (batch.Validated, error) {
+	valid, err := batch.Validate(records, r.ProduceRules(), op.job)
 	switch h := valid.Header(); {
 	case err != nil:
 	case h.Compression() == batch.Zstd && op.req.Version < zstdProduceVersion:
@@ -43,10 +40,10 @@ func (op *produceOp) validate(r *replicas.Replica, records []byte, job *compress
 	if err != nil {
 		return batch.Validated{}, err
 	}
-	return valid.Recompress(rules, job)
+	return valid, nil
 }
 
-// reject completes a partition with an error of validate.
+// reject completes a partition with an error of validation or recompression.
 func (op *produceOp) reject(index int, err error) {
 	result := exec.Rejected(err)
 	if e, ok := errors.AsType[*produceError](err); ok {
@@ -67,5 +64,5 @@ func (op *produceOp) reject(index int, err error) {
 		op.req.CloseAfterReply(err)
 	}
 	op.broker.metrics.rejected.WithLabelValues(kerr.TypedErrorForCode(int16(result.Code)).Message).Inc()
-	op.complete(index, result)
+	op.complete(index, result, nil)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/exec"
+	"github.com/highwater-io/highwater/pkg/node/internal/loop"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
@@ -18,6 +19,8 @@ type AppendOptions struct {
 	Acks int16
 	// Timeout limits the wait for acknowledgements.
 	Timeout time.Duration
+	// Inline, if set, receives the tasks of the requests that an append completes or wakes.
+	Inline *loop.Inline
 
 	leaderEpoch *ident.Epoch  // if set, the append fails in any other epoch
 	waitUntil   ident.Instant // the end of the wait for leadership; 0 before the first wait
@@ -26,8 +29,9 @@ type AppendOptions struct {
 // AppendWaiter receives the results of appends. It is an interface with a slot number, rather than a closure, so that an
 // append allocates nothing.
 type AppendWaiter interface {
-	// Appended is called once per append, from any goroutine, with no replica locked.
-	Appended(slot int, result exec.Produced)
+	// Appended is called once per append, from any goroutine, with no replica locked. in belongs to that goroutine and
+	// may be nil.
+	Appended(slot int, result exec.Produced, in *loop.Inline)
 }
 
 type produceWaiter struct {
@@ -50,7 +54,7 @@ func (r *Replica) Append(ctx context.Context, opts *AppendOptions, records batch
 	r.awaitLeadership(ctx, opts)
 	if r.closed || opts.leaderEpoch != nil && *opts.leaderEpoch != r.partition.Core().LeaderEpoch() {
 		r.mu.Unlock()
-		w.Appended(slot, exec.Produced{Code: replication.NotLeaderOrFollower, Base: -1, LogStart: -1, LogAppendTime: -1})
+		w.Appended(slot, exec.Produced{Code: replication.NotLeaderOrFollower, Base: -1, LogStart: -1, LogAppendTime: -1}, opts.Inline)
 		return false
 	}
 	now := r.manager.clock.Now()
@@ -63,7 +67,7 @@ func (r *Replica) Append(ctx context.Context, opts *AppendOptions, records batch
 	r.manager.slowLeader.end(work, appended)
 	after := r.drain(now)
 	r.mu.Unlock()
-	r.act(after)
+	r.act(after, opts.Inline)
 	return appended
 }
 
@@ -101,4 +105,4 @@ func (r *Replica) Write(ctx context.Context, epoch ident.Epoch, records []byte, 
 
 type appendResult chan exec.Produced
 
-func (c appendResult) Appended(_ int, result exec.Produced) { c <- result }
+func (c appendResult) Appended(_ int, result exec.Produced, _ *loop.Inline) { c <- result }

@@ -27,7 +27,7 @@ func (r *Replica) flush(begin func(*exec.Partition, ident.Instant) (*log.Pending
 	role, waited := r.partition.Core().Role(), r.partition.Core().FlushAlways()
 	after := r.drain(now)
 	r.mu.Unlock()
-	r.act(after)
+	r.act(after, nil)
 	if !ok {
 		return
 	}
@@ -44,7 +44,7 @@ func (r *Replica) flush(begin func(*exec.Partition, ident.Instant) (*log.Pending
 	r.partition.EndFlush(now, pending, err) // also when it was closed meanwhile: files are held by it
 	after = r.drain(now)
 	r.mu.Unlock()
-	r.act(after)
+	r.act(after, nil)
 }
 
 // flushSealed makes durable what was written when a segment was sealed since the last time.

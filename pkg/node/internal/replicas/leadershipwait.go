@@ -80,6 +80,7 @@ func (r *Replica) awaitLeadership(ctx context.Context, opts *AppendOptions) {
 		}
 		told, timer := r.leadershipWait.told, time.NewTimer(until.Sub(now))
 		r.mu.Unlock()
+		opts.Inline.Spill()
 		select {
 		case <-told:
 		case <-timer.C:

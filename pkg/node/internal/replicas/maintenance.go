@@ -92,7 +92,7 @@ func (r *Replica) runChores() {
 	r.partition.EndChores(now, chores, err) // also when it was closed meanwhile
 	after := r.drain(now)
 	r.mu.Unlock()
-	r.act(after)
+	r.act(after, nil)
 }
 
 // choreMetrics count the runs of chores.

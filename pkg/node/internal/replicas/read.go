@@ -3,6 +3,7 @@ package replicas
 import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/exec"
+	"github.com/highwater-io/highwater/pkg/node/internal/loop"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
@@ -10,7 +11,8 @@ import (
 type Watcher interface {
 	// Changed is called with no replica locked. With wake, the delay is over and the fetch should be evaluated again.
 	// Without it, only the high watermark or log start offset moved; only watchers with a session receive these calls.
-	Changed(wake bool)
+	// in belongs to the calling goroutine and may be nil.
+	Changed(wake bool, in *loop.Inline)
 	// Session returns the watcher's fetch session, or nil. It is called with the replica locked and must not block.
 	Session() replication.Reader
 }
@@ -25,13 +27,14 @@ type Watch struct {
 }
 
 // Fetch reads from r, and returns false if r is closed. The caller releases the records. idle is called with r locked; if
-// it returns true, the fetch is delayed on behalf of the watcher's session within the same critical section.
-func (w *Watch) Fetch(r *Replica, request exec.Fetch, watcher Watcher, idle func(replication.FetchAnswer) bool) (result exec.FetchResult, open bool) {
+// it returns true, the fetch is delayed on behalf of the watcher's session within the same critical section. in receives
+// the tasks of the requests that the fetch completes or wakes.
+func (w *Watch) Fetch(r *Replica, request exec.Fetch, watcher Watcher, in *loop.Inline, idle func(replication.FetchAnswer) bool) (result exec.FetchResult, open bool) {
 	if w.replica != r {
 		w.Cancel()
 		w.replica = r
 	}
-	open = r.do(func(now ident.Instant, p *exec.Partition) {
+	open = r.doInline(in, func(now ident.Instant, p *exec.Partition) {
 		result = r.throttledFetch(now, request)
 		if idle(result.FetchAnswer) {
 			request.Reader = watcher.Session()

@@ -24,16 +24,17 @@ func TestRequestThatHasNotBegunIsNotOvertaken(t *testing.T) {
 	b.MustWrite("orders", 1, nodetest.OrdersID, "v")
 	busy := b.hostedReplica(nodetest.OrdersID, 0)
 	busy.mu.Lock()
-	var answers []<-chan kmsg.Response
-	for index := range int32(3) {
-		answers = append(answers, b.Send(t.Context(), session.Request(0, map[int32]int64{index: 0})))
-	}
+	first, firstDone := session.Request(0, map[int32]int64{0: 0}), make(chan kmsg.Response)
+	go func() { firstDone <- <-b.Send(t.Context(), first) }() // its handler waits for the replica
+	nodetest.Eventually(t, "the first request begins", func() bool { return b.counter("highwater_purgatory_size", "Fetch") == 1 })
+	second := b.Send(t.Context(), session.Request(0, map[int32]int64{1: 0}))
+	third := b.Send(t.Context(), session.Request(0, map[int32]int64{2: 0}))
 	busy.mu.Unlock()
-	<-answers[0]
-	if p := nodetest.FetchedPartitions(t, <-answers[1])[1]; len(p.RecordBatches) == 0 {
+	<-firstDone
+	if p := nodetest.FetchedPartitions(t, <-second)[1]; len(p.RecordBatches) == 0 {
 		t.Errorf("what the second request asks: %+v", p)
 	}
-	if got := (<-answers[2]).(*kmsg.FetchResponse).ErrorCode; got != kerr.InvalidFetchSessionEpoch.Code {
+	if got := (<-third).(*kmsg.FetchResponse).ErrorCode; got != kerr.InvalidFetchSessionEpoch.Code {
 		t.Errorf("the third request: code %d", got)
 	}
 }

@@ -74,7 +74,10 @@ func (a *deferredEffects) forget() {
 
 // do calls f under the mutex and then acts on what it brought about. It returns false, without calling f, when
 // the replica is closed.
-func (r *Replica) do(f func(now ident.Instant, p *exec.Partition)) bool {
+func (r *Replica) do(f func(now ident.Instant, p *exec.Partition)) bool { return r.doInline(nil, f) }
+
+// doInline is do for a caller that runs the tasks of the requests that f completes or wakes.
+func (r *Replica) doInline(in *loop.Inline, f func(now ident.Instant, p *exec.Partition)) bool {
 	r.mu.Lock()
 	if r.closed {
 		r.mu.Unlock()
@@ -84,7 +87,7 @@ func (r *Replica) do(f func(now ident.Instant, p *exec.Partition)) bool {
 	f(now, r.partition)
 	after := r.drain(now)
 	r.mu.Unlock()
-	r.act(after)
+	r.act(after, in)
 	return true
 }
 
@@ -95,7 +98,7 @@ func (r *Replica) doEvenIfClosed(f func(now ident.Instant, p *exec.Partition)) {
 	f(now, r.partition)
 	after := r.drain(now)
 	r.mu.Unlock()
-	r.act(after)
+	r.act(after, nil)
 }
 
 // drain collects the executor's output and passes on what must not be overtaken. The mutex is held.
@@ -163,8 +166,8 @@ func (r *Replica) drain(now ident.Instant) *deferredEffects {
 	return after
 }
 
-// act runs without the mutex, once for each drain.
-func (r *Replica) act(after *deferredEffects) {
+// act runs without the mutex, once for each drain. in may be nil.
+func (r *Replica) act(after *deferredEffects, in *loop.Inline) {
 	defer after.forget()
 	for _, f := range after.facts {
 		r.manager.noteFact(r, f)
@@ -177,16 +180,16 @@ func (r *Replica) act(after *deferredEffects) {
 		r.manager.takeOffline(after.failed)
 	}
 	for _, c := range after.completed {
-		c.waiter.Appended(c.waiter.slot, c.result)
+		c.waiter.Appended(c.waiter.slot, c.result, in)
 	}
 	for _, d := range after.deleted {
 		d.done(d.result)
 	}
 	for _, w := range after.news {
-		w.Changed(false)
+		w.Changed(false, in)
 	}
 	for _, w := range after.woken {
-		w.Changed(true)
+		w.Changed(true, in)
 	}
 }
 
@@ -239,7 +242,7 @@ func (r *Replica) end(how func(now ident.Instant, p *exec.Partition)) {
 	after := r.drain(now)
 	r.manager.fetchers.follow(r, r.route())
 	r.mu.Unlock()
-	r.act(after)
+	r.act(after, nil)
 }
 
 // failDir tells the replica that its directory is lost.

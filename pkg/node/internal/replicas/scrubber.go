@@ -138,6 +138,6 @@ func (r *Replica) scrub(limitBytes int64) int64 {
 	r.partition.EndScrub(now, s, err) // also when it was closed meanwhile: a file is held by it
 	after := r.drain(now)
 	r.mu.Unlock()
-	r.act(after)
+	r.act(after, nil)
 	return s.Bytes
 }
