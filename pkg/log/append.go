@@ -245,6 +245,7 @@ func (l *Log) write(batches []byte) (AppendInfo, error) {
 	pos = a.size
 	for _, h := range l.headers {
 		a.note(x, h, pos)
+		l.tail = l.tail.with(h.BaseOffset, pos)
 		pos += int64(h.Size())
 	}
 	l.publish(false)

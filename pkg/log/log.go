@@ -45,6 +45,7 @@ type Log struct {
 	syncs          syncs
 	err            error
 	headers        []batch.Header // scratch of append
+	tail           tail
 
 	seals    []*seal   // of sealed segments, in offset order, to be written
 	doomed   []*doomed // dropped segments, to be unlinked
@@ -71,6 +72,7 @@ type segmentView struct {
 	*segment
 	size int64
 	next ident.Offset
+	tail tail // empty unless the segment is active
 }
 
 func (v *view) count() int { return len(v.sealed) + 1 }
@@ -89,16 +91,19 @@ func (v *view) find(o ident.Offset) int {
 
 func (l *Log) active() *segment { return l.segments[len(l.segments)-1] }
 
-// publish shows the log's state to readers. sealedChanged says that more than the active segment has changed.
+// publish shows the log's state to readers. sealedChanged is set for any change but an append.
 func (l *Log) publish(sealedChanged bool) {
 	a := l.active()
-	v := &view{active: segmentView{a, a.size, a.next}, start: l.start, end: a.next}
+	if sealedChanged {
+		l.tail = nil
+	}
+	v := &view{active: segmentView{a, a.size, a.next, l.tail}, start: l.start, end: a.next}
 	if old := l.view.Load(); old != nil && !sealedChanged {
 		v.sealed, v.damage = old.sealed, old.damage
 	} else {
 		v.damage = l.allDamage()
 		for _, s := range l.segments[:len(l.segments)-1] {
-			v.sealed = append(v.sealed, segmentView{s, s.size, s.next})
+			v.sealed = append(v.sealed, segmentView{s, s.size, s.next, nil})
 		}
 	}
 	l.view.Store(v)

@@ -180,7 +180,11 @@ type piece struct {
 
 func (p *piece) findStart(from ident.Offset) error {
 	var err error
-	p.start, p.first, err = p.locate(p.size, from)
+	if pos, ok := p.tail.position(from); ok {
+		p.start, p.first = pos, from
+	} else {
+		p.start, p.first, err = p.locate(p.size, from)
+	}
 	p.end, p.next = p.start, from
 	return err
 }
@@ -189,6 +193,10 @@ func (p *piece) findStart(from ident.Offset) error {
 func (p *piece) findEnd() error {
 	if p.below >= p.segmentView.next && p.size-p.start <= p.maxBytes {
 		p.end, p.next = p.size, p.segmentView.next
+		return nil
+	}
+	if end, ok := p.tail.position(p.below); ok && end > p.start && end-p.start <= p.maxBytes && len(p.damage()) == 0 {
+		p.end, p.next = end, p.below
 		return nil
 	}
 	return p.lookUp(p.size, p.findEndBy)

@@ -1,0 +1,37 @@
+package log
+
+import (
+	"slices"
+
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+// tailBatches is how many of the latest batches a tail has at least, once that many were appended.
+const tailBatches = 8
+
+// tail lists where the latest batches of the active segment start, so that readers who keep up need no index lookup and
+// read no headers. Views share its array, in which no entry ever changes.
+type tail []batchStart
+
+type batchStart struct {
+	base ident.Offset
+	pos  int64
+}
+
+// with returns the tail after a batch was appended.
+func (t tail) with(base ident.Offset, pos int64) tail {
+	if len(t) == cap(t) {
+		t = append(make(tail, 0, 2*tailBatches), t[max(0, len(t)-tailBatches):]...)
+	}
+	return append(t, batchStart{base, pos})
+}
+
+// position returns the position of the batch whose base offset is o.
+func (t tail) position(o ident.Offset) (pos int64, ok bool) {
+	for _, b := range slices.Backward(t) {
+		if b.base <= o {
+			return b.pos, b.base == o
+		}
+	}
+	return 0, false
+}
