@@ -213,7 +213,7 @@ func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 	if abandoned {
 		r.closed, resp.SessionID = true, replication.NoSession
 	}
-	var answers []*partitionFetchResult
+	answers := make([]*partitionFetchResult, 0, len(op.round))
 	if resp.ErrorCode == 0 && !op.withheld {
 		for i, p := range op.round {
 			l := &op.looked[i]
@@ -278,6 +278,7 @@ func (op *fetchOp) reply(resp *wire.FetchResult, answers []*partitionFetchResult
 	image := b.replicas.Image()
 	hinted := map[ident.NodeID]bool{}
 	var last replication.FetchKey
+	partitions := make([]wire.FetchPartition, 0, len(answers)) // of all topics
 	for _, l := range answers {
 		a := &l.answer
 		switch a.ErrorCode {
@@ -300,10 +301,11 @@ func (op *fetchOp) reply(resp *wire.FetchResult, answers []*partitionFetchResult
 		}
 		if n := len(resp.Topics); n == 0 || l.key.Topic != last.Topic || l.key.Name != last.Name {
 			resp.Topics = append(resp.Topics, wire.FetchTopic{Topic: l.key.Name, TopicID: l.key.Topic})
+			partitions = partitions[len(partitions):]
 		}
 		last = l.key
-		topic := &resp.Topics[len(resp.Topics)-1]
-		topic.Partitions = append(topic.Partitions, *a)
+		partitions = append(partitions, *a)
+		resp.Topics[len(resp.Topics)-1].Partitions = partitions
 	}
 	if op.req.Version >= 16 {
 		for _, e := range leaderEndpoints(image, op.req, hinted) {
