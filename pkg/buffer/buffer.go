@@ -3,7 +3,6 @@ package buffer
 import (
 	"fmt"
 	"math/bits"
-	"sync"
 	"sync/atomic"
 )
 
@@ -12,9 +11,8 @@ import (
 const (
 	minBits = 12 // 4 KiB
 	maxBits = 24 // 16 MiB
+	classes = maxBits - minBits + 1
 )
-
-var pools [maxBits - minBits + 1]sync.Pool
 
 // Buffer is bytes with owners. Its content is its owners' until the last of them releases it.
 type Buffer struct {
@@ -27,7 +25,7 @@ type Buffer struct {
 
 // Capacity is the number of bytes that Get allocates for n.
 func Capacity(n int) int {
-	if class := classOf(n); class < len(pools) {
+	if class := classOf(n); class < classes {
 		return 1 << (class + minBits)
 	}
 	return n
@@ -38,10 +36,10 @@ func classOf(n int) int { return max(0, bits.Len(uint(max(n, 1)-1))-minBits) }
 // Get returns a buffer of length 0 and a capacity of at least n bytes, with one owner.
 func Get(n int) *Buffer {
 	class := classOf(n)
-	if class >= len(pools) {
+	if class >= classes {
 		return New(n)
 	}
-	b, _ := pools[class].Get().(*Buffer)
+	b := takeIdle(class)
 	if b == nil {
 		b = &Buffer{B: make([]byte, 0, 1<<(class+minBits))}
 	} else if poison.Load() {
@@ -89,7 +87,7 @@ func (b *Buffer) Release() {
 	b.B = b.B[:0]
 	// By the array that it has now, of which at least the class's size is there.
 	class := bits.Len(uint(cap(b.B))) - 1 - minBits
-	if class >= 0 && class < len(pools) {
-		pools[class].Put(b)
+	if class >= 0 && class < classes {
+		putIdle(class, b)
 	}
 }
