@@ -20,10 +20,13 @@ import (
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
-// Limits of a replica fetch, Kafka's defaults (replica.fetch.max.bytes, replica.fetch.response.max.bytes).
+// Limits of a replica fetch.
 const (
-	replicaFetchMaxBytes         = 1 << 20
-	replicaFetchResponseMaxBytes = 10 << 20
+	// replicaFetchMaxBytes is Kafka's default of replica.fetch.max.bytes.
+	replicaFetchMaxBytes = 1 << 20
+	// replicaFetchResponseMaxBytes leaves room for the partition headers in a buffer of 4 MiB. A follower holds one response
+	// for each leader, and Kafka's 10 MiB would take buffers of 16 MiB.
+	replicaFetchResponseMaxBytes = 4<<20 - 128<<10
 )
 
 const (
