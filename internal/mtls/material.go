@@ -1,10 +1,8 @@
 package mtls
 
 import (
-	"bytes"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"maps"
@@ -91,36 +89,13 @@ func parseBundle(files map[string][]byte, name string) (*bundle, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &bundle{certificates: certificates, pool: poolOf(certificates)}, nil
+	return &bundle{certificates: certificates, pool: PoolOf(certificates)}, nil
 }
 
-func poolOf(certificates []*x509.Certificate) *x509.CertPool {
-	pool := x509.NewCertPool()
-	for _, certificate := range certificates {
-		pool.AddCert(certificate)
-	}
-	return pool
-}
-
-// parseCertificates returns at least 1 certificate. Unlike the standard library, it does not skip a malformed block: a
-// truncated bundle would silently drop a CA.
 func parseCertificates(files map[string][]byte, name string) ([]*x509.Certificate, error) {
-	var certificates []*x509.Certificate
-	for block, rest := pem.Decode(files[name]); block != nil; block, rest = pem.Decode(rest) {
-		if block.Type != "CERTIFICATE" {
-			continue
-		}
-		certificate, err := x509.ParseCertificate(block.Bytes)
-		if err != nil {
-			return nil, fmt.Errorf("%s: certificate %d: %w", name, len(certificates)+1, err)
-		}
-		certificates = append(certificates, certificate)
-	}
-	switch {
-	case len(certificates) != bytes.Count(files[name], []byte("-----BEGIN CERTIFICATE-----")):
-		return nil, fmt.Errorf("%s has a truncated or malformed PEM block", name)
-	case len(certificates) == 0:
-		return nil, fmt.Errorf("%s is missing or has no PEM certificate", name)
+	certificates, err := ParseCertificates(files[name])
+	if err != nil {
+		return nil, fmt.Errorf("%s %w", name, err)
 	}
 	return certificates, nil
 }
@@ -145,7 +120,7 @@ func (b *bundle) verify(chain []*x509.Certificate, usage x509.ExtKeyUsage, now t
 		return time.Time{}, errors.New("no certificate was presented")
 	}
 	paths, err := chain[0].Verify(x509.VerifyOptions{
-		Roots: b.pool, Intermediates: poolOf(chain[1:]), KeyUsages: []x509.ExtKeyUsage{usage}, CurrentTime: now,
+		Roots: b.pool, Intermediates: PoolOf(chain[1:]), KeyUsages: []x509.ExtKeyUsage{usage}, CurrentTime: now,
 	})
 	var until time.Time
 	for _, path := range paths {

@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"crypto/x509"
 	"encoding/pem"
-	"errors"
-	"fmt"
 	"slices"
 	"time"
+
+	"github.com/highwater-io/highwater/internal/mtls"
 )
 
 const certificateBlock = "CERTIFICATE"
@@ -15,27 +15,8 @@ const certificateBlock = "CERTIFICATE"
 // Bundle is a list of certificates. Its methods do not modify it.
 type Bundle []*x509.Certificate
 
-// ParseBundle parses at least 1 PEM certificate. It skips blocks of other types, but not malformed ones.
-func ParseBundle(text []byte) (Bundle, error) {
-	var b Bundle
-	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
-		if block.Type != certificateBlock {
-			continue
-		}
-		parsed, err := x509.ParseCertificate(block.Bytes)
-		if err != nil {
-			return nil, fmt.Errorf("has an invalid certificate at position %d: %w", len(b)+1, err)
-		}
-		b = append(b, parsed)
-	}
-	if len(b) != bytes.Count(text, []byte("-----BEGIN "+certificateBlock+"-----")) {
-		return nil, errors.New("has a truncated or malformed PEM block")
-	}
-	if len(b) == 0 {
-		return nil, errors.New("is missing or has no PEM certificate")
-	}
-	return b, nil
-}
+// ParseBundle parses at least 1 PEM certificate, by the rules with which nodes load it.
+func ParseBundle(text []byte) (Bundle, error) { return mtls.ParseCertificates(text) }
 
 // PEM encodes the certificates in order.
 func (b Bundle) PEM() []byte {
@@ -81,14 +62,6 @@ func (b Bundle) filter(keep func(*x509.Certificate) bool) (kept Bundle) {
 }
 
 // pool never returns nil, which would select the system's CAs.
-func (b Bundle) pool() *x509.CertPool {
-	pool := x509.NewCertPool()
-	for _, c := range b {
-		pool.AddCert(c)
-	}
-	return pool
-}
-
 func isRoot(c *x509.Certificate) bool {
 	return bytes.Equal(c.RawSubject, c.RawIssuer) && c.CheckSignatureFrom(c) == nil
 }

@@ -70,7 +70,7 @@ func (p *KeyPair) Verify(now time.Time, cas Bundle, usages ...x509.ExtKeyUsage) 
 	if len(usages) == 0 {
 		usages = []x509.ExtKeyUsage{x509.ExtKeyUsageAny}
 	}
-	options := x509.VerifyOptions{Roots: cas.pool(), Intermediates: p.Chain[1:].pool(), CurrentTime: now}
+	options := x509.VerifyOptions{Roots: mtls.PoolOf(cas), Intermediates: mtls.PoolOf(p.Chain[1:]), CurrentTime: now}
 	for _, usage := range usages { // A list would accept any one of them.
 		options.KeyUsages = []x509.ExtKeyUsage{usage}
 		if _, err := p.Certificate().Verify(options); err != nil {
