@@ -71,7 +71,7 @@ func (e *usageError) Unwrap() error { return e.err }
 type flags struct {
 	node.Config
 	config, roles, directoryID, logLevel, rackFile string
-	pprofListener                                  string
+	pprofAddress                                   string
 	nodeID                                         int32
 }
 
@@ -98,8 +98,8 @@ func runCommand() *cobra.Command {
 				}
 				return err
 			}
-			if f.pprofListener != "" {
-				profiles, err := serveProfiles(f.pprofListener)
+			if f.pprofAddress != "" {
+				profiles, err := serveProfiles(f.pprofAddress)
 				if err != nil {
 					return err
 				}
@@ -122,7 +122,7 @@ func runCommand() *cobra.Command {
 	s.StringVar(&f.InternalListener, "listener-internal", "0.0.0.0:9094", "address of the INTERNAL listener (replication)")
 	s.StringVar(&f.ExternalListener, "listener-external", "0.0.0.0:9092", "address of the EXTERNAL listener (clients)")
 	s.StringVar(&f.HTTPListener, "listener-http", "0.0.0.0:9095", "address of the HTTP listener (probes, metrics and /facts)")
-	s.StringVar(&f.pprofListener, "listener-pprof", "", "loopback address at which /debug/pprof/ serves runtime profiles, such as 127.0.0.1:6060; disabled by default")
+	s.StringVar(&f.pprofAddress, "pprof-address", "", "loopback address at which /debug/pprof/ serves runtime profiles, such as 127.0.0.1:6060; disabled by default")
 	s.StringVar(&f.AdvertisedController, "advertised-controller", "", "host:port at which other nodes reach the CONTROLLER listener")
 	s.StringVar(&f.AdvertisedInternal, "advertised-internal", "", "host:port at which other nodes reach the INTERNAL listener")
 	s.StringVar(&f.AdvertisedExternal, "advertised-external", "", "host:port at which clients reach the EXTERNAL listener")

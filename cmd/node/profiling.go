@@ -14,11 +14,11 @@ import (
 func serveProfiles(address string) (*http.Server, error) {
 	parsed, err := netip.ParseAddrPort(address)
 	if err != nil || !parsed.Addr().IsLoopback() {
-		return nil, &usageError{fmt.Errorf("--listener-pprof: %q is not a loopback IP address with a port; use for example 127.0.0.1:6060", address)}
+		return nil, &usageError{fmt.Errorf("--pprof-address: %q is not a loopback IP address with a port; use for example 127.0.0.1:6060", address)}
 	}
 	listener, err := net.ListenTCP("tcp", net.TCPAddrFromAddrPort(parsed))
 	if err != nil {
-		return nil, fmt.Errorf("--listener-pprof: %w", err)
+		return nil, fmt.Errorf("--pprof-address: %w", err)
 	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /debug/pprof/", pprof.Index)

@@ -32,7 +32,7 @@ func (c *Cluster) configureHighwater() error {
 			if node.Pprof, err = combined.Free(); err != nil {
 				return err
 			}
-			n.Extra.Flags = append(n.Extra.Flags, "--listener-pprof="+node.Pprof)
+			n.Extra.Flags = append(n.Extra.Flags, "--pprof-address="+node.Pprof)
 		}
 		c.Nodes = append(c.Nodes, node)
 	}
