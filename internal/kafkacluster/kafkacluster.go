@@ -38,8 +38,12 @@ type Node struct {
 // Addresses are the host:port of a combined node's listeners.
 type Addresses struct{ Client, Controller string }
 
-// Combined returns nodes with ids from 1 that are both brokers and voters of a static quorum, and have the plaintext
-// listeners PLAINTEXT and CONTROLLER.
+// Listeners returns the addresses as a value of the property listeners.
+func (a Addresses) Listeners() string {
+	return fmt.Sprintf("PLAINTEXT://%s,CONTROLLER://%s", a.Client, a.Controller)
+}
+
+// Combined returns nodes with ids from 1 that are both brokers and voters of a static quorum.
 func Combined(dir string, addresses []Addresses) []*Node {
 	var voters []string
 	for i, a := range addresses {
@@ -51,25 +55,26 @@ func Combined(dir string, addresses []Addresses) []*Node {
 			Dir: filepath.Join(dir, fmt.Sprintf("kafka-%d", i+1)),
 			Properties: fmt.Sprintf(`process.roles=broker,controller
 node.id=%d
-listeners=PLAINTEXT://%s,CONTROLLER://%s
+listeners=%s
 controller.listener.names=CONTROLLER
 controller.quorum.voters=%s
-`, i+1, a.Client, a.Controller, strings.Join(voters, ",")),
+`, i+1, a.Listeners(), strings.Join(voters, ",")),
 		})
 	}
 	return nodes
 }
 
-// Format writes the configuration of each node and formats its data directory. The arguments go to StorageTool.
-func Format(ctx context.Context, nodes []*Node, clusterID string, args ...string) error {
+// Format formats the nodes of a static quorum concurrently.
+func Format(ctx context.Context, nodes []*Node, clusterID string) error {
 	var group errgroup.Group
 	for _, n := range nodes {
-		group.Go(func() error { return n.format(ctx, clusterID, args) })
+		group.Go(func() error { return n.Format(ctx, clusterID) })
 	}
 	return group.Wait()
 }
 
-func (n *Node) format(ctx context.Context, clusterID string, args []string) error {
+// Format writes the node's configuration and formats its data directory. The arguments go to StorageTool.
+func (n *Node) Format(ctx context.Context, clusterID string, args ...string) error {
 	properties := "log.dirs=" + n.DataDir() + "\n" + n.Properties
 	if err := errors.Join(os.MkdirAll(n.Dir, 0o755), os.WriteFile(n.propertiesFile(), []byte(properties), 0o600)); err != nil {
 		return err

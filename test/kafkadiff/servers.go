@@ -4,13 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/kafkacluster"
 	"github.com/highwater-io/highwater/internal/procs"
 	"github.com/highwater-io/highwater/test/nodes"
 )
@@ -93,7 +92,6 @@ controller.listener.names=CONTROLLER
 inter.broker.listener.name=EXTERNAL
 listeners=EXTERNAL://%[3]s,CONTROLLER://%[2]s
 listener.security.protocol.map=CONTROLLER:PLAINTEXT,EXTERNAL:PLAINTEXT
-log.dirs=%[4]s
 offsets.topic.replication.factor=1
 transaction.state.log.replication.factor=1
 transaction.state.log.min.isr=1
@@ -111,42 +109,31 @@ super.users=User:ANONYMOUS
 `
 
 func startKafka(ctx context.Context, addresses *nodes.Addresses, dir string, secured bool) (s *server, err error) {
-	s = &server{name: "Kafka", log: filepath.Join(dir, "kafka.log")}
+	n := &kafkacluster.Node{Dir: filepath.Join(dir, "kafka"), Env: []string{"KAFKA_HEAP=768m"}}
+	s = &server{name: "Kafka", log: n.Log()}
 	if s.client, err = addresses.Free(); err != nil {
 		return nil, err
 	}
 	if s.controller, err = addresses.Free(); err != nil {
 		return nil, err
 	}
-	properties := filepath.Join(dir, "server.properties")
-	text := fmt.Appendf(nil, kafkaProperties, nodeID, s.controller, s.client, filepath.Join(dir, "kafka"))
+	n.Properties = fmt.Sprintf(kafkaProperties, nodeID, s.controller, s.client)
 	if secured {
 		if s.sasl, err = addresses.Free(); err != nil {
 			return nil, err
 		}
-		text = fmt.Appendf(text, securedKafkaProperties, s.client, s.controller, s.sasl)
+		n.Properties += fmt.Sprintf(securedKafkaProperties, s.client, s.controller, s.sasl)
 	}
-	if err := os.WriteFile(properties, text, 0o644); err != nil {
-		return nil, err
-	}
-	format := exec.CommandContext(ctx, "hack/kafka/run.sh", "kafka.tools.StorageTool", "format", "-t", nodes.ClusterID.String(), "-c", properties,
+	err = n.Format(ctx, nodes.ClusterID.String(),
 		"--initial-controllers", fmt.Sprintf("%d@%s:%s", nodeID, s.controller, nodes.Directory(nodeID)),
 		"--release-version", "4.1-IV1", "--feature", "transaction.version=0")
-	if out, err := format.CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("formatting Kafka's directory: %w: %s", err, out)
-	}
-	output, err := os.Create(s.log)
 	if err != nil {
 		return nil, err
 	}
-	defer output.Close()
-	s.process, err = procs.Start(procs.Spec{
-		Path: "hack/kafka/run.sh", Args: []string{"kafka.Kafka", properties}, Env: append(os.Environ(), "KAFKA_HEAP=768m"),
-		Stdout: output, Stderr: output,
-	})
-	if err != nil {
+	if err := n.Start(); err != nil {
 		return nil, err
 	}
+	s.process = n.Process
 	return s, nil
 }
 

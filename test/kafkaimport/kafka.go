@@ -5,15 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/highwater-io/highwater/internal/kafkacluster"
 	"github.com/highwater-io/highwater/internal/procs"
 	"github.com/highwater-io/highwater/internal/testscale"
 )
@@ -79,7 +78,6 @@ controller.quorum.bootstrap.servers=%[1]s
 controller.listener.names=CONTROLLER
 listeners=%[2]s
 listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_SSL:SASL_SSL
-log.dirs=%[3]s/data
 ssl.keystore.location=%[3]s/key.p12
 ssl.keystore.password=%[4]s
 ssl.truststore.location=%[3]s/ca.p12
@@ -105,23 +103,16 @@ func startKafka(ctx context.Context, dir string) (k *kafka, err error) {
 	if k.addresses, err = freeAddresses(); err != nil {
 		return nil, err
 	}
-	properties := filepath.Join(dir, "server.properties")
-	if err := os.WriteFile(properties, []byte(k.properties()), 0o600); err != nil {
-		return nil, err
-	}
-	format := []string{"kafka.tools.StorageTool", "format", "--standalone", "-t", "aGlnaHdhdGVyLWltcG9ydA", "-c", properties}
+	args := []string{"--standalone"}
 	for _, mechanism := range []string{"SCRAM-SHA-256", "SCRAM-SHA-512"} {
-		format = append(format, "--add-scram", mechanism+"=[name=admin,password="+password+"]")
+		args = append(args, "--add-scram", mechanism+"=[name=admin,password="+password+"]")
 	}
-	if err := runIn(ctx, "", "hack/kafka/run.sh", format...); err != nil {
+	n := &kafkacluster.Node{Dir: dir, Properties: k.properties()}
+	if err := n.Format(ctx, "aGlnaHdhdGVyLWltcG9ydA", args...); err != nil {
 		return nil, err
 	}
-	log, err := os.Create(filepath.Join(dir, "kafka.log"))
-	if err != nil {
-		return nil, err
-	}
-	defer log.Close()
-	k.process, err = procs.Start(procs.Spec{Path: "hack/kafka/run.sh", Args: []string{"kafka.Kafka", properties}, Env: os.Environ(), Stdout: log, Stderr: log})
+	err = n.Start()
+	k.process = n.Process
 	return k, err
 }
 
