@@ -30,15 +30,14 @@ const kafkaVersion = "4.4.0"
 var errNotLinux = errors.New("the benchmark reads process statistics that only Linux provides")
 
 func main() {
-	ctx, stop := context.Background(), func() {}
 	var err error
 	if len(os.Args) == 3 && os.Args[1] == cluster.FloorCommand {
 		err = runFloorNode(os.Args[2])
 	} else {
-		ctx, stop = signal.NotifyContext(ctx, syscall.SIGINT, syscall.SIGTERM)
+		ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 		err = run(ctx, os.Args[1:])
+		stop()
 	}
-	stop()
 	switch {
 	case err == nil, errors.Is(err, flag.ErrHelp):
 	case errors.Is(err, kafkajars.ErrMissing): // fetch.sh has printed NOT RUN
@@ -67,7 +66,7 @@ func run(ctx context.Context, args []string) error {
 	}
 	var results report.Results
 	if o.from != "" {
-		results, err = readResults(o.from)
+		results, err = readRuns(strings.Split(o.from, ","))
 	} else {
 		results, err = measure(ctx, o)
 	}

@@ -54,7 +54,7 @@ func parseOptions(args []string, usage io.Writer) (options, error) {
 	flags.StringVar(&o.kafka, "kafka", kafkaVersion, "version of Apache Kafka")
 	flags.StringVar(&o.profile, "profile", "", "save CPU profiles of Highwater's nodes in this directory, from extra rounds")
 	flags.StringVar(&o.json, "json", "bin/bench-kafka.json", "save every round in this file")
-	flags.StringVar(&o.from, "from", "", "report the results in this file of -json instead of measuring")
+	flags.StringVar(&o.from, "from", "", "instead of measuring, report these comma-separated files that -json has saved")
 	flags.StringVar(&o.chart, "chart", "", "save the chart in this SVG file")
 	flags.BoolVar(&o.write, "write", false, "replace the tables and the chart of "+benchpage.Page)
 	if err := flags.Parse(args); err != nil {

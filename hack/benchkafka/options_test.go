@@ -75,3 +75,24 @@ func TestSavedResultsReadBackUnchanged(t *testing.T) {
 		t.Errorf("got %+v, %v", got, err)
 	}
 }
+
+func TestALaterRunCompletesAnEarlierOneOfTheSamePeer(t *testing.T) {
+	interrupted, remainder := allWorkloads(), allWorkloads()
+	delete(interrupted.Workloads, "kill")
+	delete(remainder.Workloads, "steady")
+	other := allWorkloads()
+	other.Peer = "Apache Kafka 3.9.0."
+	var paths []string
+	for _, run := range []report.Results{interrupted, remainder, other} {
+		paths = append(paths, filepath.Join(t.TempDir(), "run.json"))
+		if err := writeResults(paths[len(paths)-1], run); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got, err := readRuns(paths[:2]); err != nil || !reflect.DeepEqual(got, allWorkloads()) {
+		t.Errorf("got %+v, %v", got, err)
+	}
+	if _, err := readRuns(paths); err == nil {
+		t.Error("runs against different versions of Kafka were combined")
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 
@@ -20,6 +21,26 @@ func writeResults(path string, results report.Results) error {
 		return err
 	}
 	return writeFile(path, text)
+}
+
+// readRuns combines saved runs, such as an interrupted one and its remainder. A later run replaces a workload of an
+// earlier one.
+func readRuns(paths []string) (report.Results, error) {
+	var combined report.Results
+	for i, path := range paths {
+		run, err := readResults(path)
+		switch {
+		case err != nil:
+			return report.Results{}, err
+		case i == 0:
+			combined = run
+		case run.Peer != combined.Peer || run.Scale != combined.Scale:
+			return report.Results{}, fmt.Errorf("%s and %s differ in the Kafka version, JVM or -scale; report them separately", paths[0], path)
+		default:
+			maps.Copy(combined.Workloads, run.Workloads)
+		}
+	}
+	return combined, nil
 }
 
 func readResults(path string) (report.Results, error) {

@@ -3,6 +3,7 @@ package floor
 import (
 	"context"
 	"encoding/binary"
+	"errors"
 	"io"
 	"net"
 
@@ -33,7 +34,7 @@ func Download(ctx context.Context, address, topic string) (int64, error) {
 	for {
 		n, err := conn.Read(buffer)
 		total += int64(n)
-		if err == io.EOF {
+		if errors.Is(err, io.EOF) {
 			return total, nil
 		} else if err != nil {
 			return 0, err
@@ -53,7 +54,7 @@ func (s *session) sendFiles(topic string) error {
 		}
 		for position, sent := int64(0), -1; sent != 0; {
 			sent, err = unix.Sendfile(int(s.socket.Fd()), int(file.Fd()), &position, chunkBytes)
-			if err != nil && err != unix.EINTR { //nolint:errorlint // a system call returns a bare errno
+			if err != nil && !errors.Is(err, unix.EINTR) {
 				return err
 			}
 		}

@@ -84,7 +84,8 @@ func parseJavaSummary(output string) (javaSummary, error) {
 		return javaSummary{}, fmt.Errorf("ProducerPerformance printed no summary: %s", output)
 	}
 	var s javaSummary
-	_, err := fmt.Sscan(total[1]+" "+strings.Join(steady[1:], " "), &s.records, &s.perSecond, &s.p50, &s.p99)
-	s.p50, s.p99 = s.p50*time.Millisecond, s.p99*time.Millisecond
+	var p50, p99 int
+	_, err := fmt.Sscan(total[1]+" "+strings.Join(steady[1:], " "), &s.records, &s.perSecond, &p50, &p99)
+	s.p50, s.p99 = time.Duration(p50)*time.Millisecond, time.Duration(p99)*time.Millisecond
 	return s, err
 }

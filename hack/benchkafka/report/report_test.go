@@ -10,18 +10,18 @@ import (
 )
 
 // costs returns rounds of 1,000 records in 1 s with the given µs of CPU per record.
-func costs(micros ...time.Duration) Series {
+func costs(micros ...int) Series {
 	var s Series
 	for _, cost := range micros {
-		s.Rounds = append(s.Rounds, Sample{Records: 1000, Elapsed: time.Second, CPU: cost * time.Millisecond})
+		s.Rounds = append(s.Rounds, Sample{Records: 1000, Elapsed: time.Second, CPU: time.Duration(cost) * time.Millisecond})
 	}
 	return s
 }
 
-func durations(seconds ...time.Duration) Series {
+func durations(seconds ...int) Series {
 	var s Series
 	for _, d := range seconds {
-		s.Rounds = append(s.Rounds, Sample{Elapsed: d * time.Second})
+		s.Rounds = append(s.Rounds, Sample{Elapsed: time.Duration(d) * time.Second})
 	}
 	return s
 }
