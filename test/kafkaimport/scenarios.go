@@ -37,15 +37,50 @@ spec:
   retention:
     time: 1d
 `
+	users = `---
+apiVersion: replication.highwater.dev/v1alpha1
+kind: User
+metadata:
+  name: admin
+spec:
+  authentication:
+    passwordSecretRef:
+      name: admin-password
+    type: Password
+  replicaSetRef:
+    name: logs
+---
+apiVersion: replication.highwater.dev/v1alpha1
+kind: User
+metadata:
+  name: viewer
+spec:
+  acls:
+  - operations:
+    - Describe
+    resource:
+      name: '*'
+      type: Topic
+  - operations:
+    - DescribeConfigs
+    resource:
+      name: orders
+      type: Topic
+  authentication:
+    type: External
+  replicaSetRef:
+    name: logs
+`
 	findings = `note: topic __strimzi_store_topic: skipped: the topic is internal to the source cluster
 note: cluster: records and committed offsets are not copied; use MirrorMaker 2
 note: topic Audit_Log: the name is not a valid and unique object name, so the Topic has a derived name and sets spec.topic
-warning: User:viewer: ACLs are not imported: Highwater does not support them
-warning: User:admin: SCRAM credentials are not imported: Highwater does not support them
-warning: client-id=batch: client quotas are not imported: Highwater does not support them
+note: User:admin: it has no ACLs; with spec.authorization, the ReplicaSet allows it nothing unless it is one of the superUsers
+warning: client-id=batch: the quota is not imported, because it is not that of one user; set it with kafka-configs
 warning: topic Audit_Log: dropped a config: invalid value "true" for configuration preallocate: preallocation of segment files is not supported; remove the config or set it to false
 warning: topic Audit_Log: the source brokers default to retention.ms=2592000000, Highwater to 604800000: records would be deleted sooner; --keep-broker-defaults sets it on the Topic
-Converted 2 topics with 5 warnings.
+warning: User:admin: Kafka does not disclose passwords; put it into the key password of the Secret in passwordSecretRef, with the label replication.highwater.dev/password-source=true, or pass --generate-passwords
+warning: User:viewer: the User has the type External, so it needs credentials: a certificate from a listener's clientCA, a password from kafka-configs, or another type before you apply it
+Converted 2 topics and 2 users with 5 warnings.
 `
 )
 
@@ -58,12 +93,12 @@ func saslOverTLS(mechanism, user, password string) string {
 }
 
 var scenarios = []scenario{
-	{"plaintext", "PLAINTEXT", "", auditLog + orders, findings, 4},
-	{"mutual TLS with PKCS12", "SSL", mutualTLS("p12"), auditLog + orders, findings, 4},
-	{"mutual TLS with JKS", "SSL", mutualTLS("jks"), auditLog + orders, findings, 4},
-	{"PLAIN", "SASL_SSL", saslOverTLS("PLAIN", "admin", password), auditLog + orders, findings, 4},
-	{"SCRAM-SHA-256", "SASL_SSL", saslOverTLS("SCRAM-SHA-256", "admin", password), auditLog + orders, findings, 4},
-	{"SCRAM-SHA-512", "SASL_SSL", saslOverTLS("SCRAM-SHA-512", "admin", password), auditLog + orders, findings, 4},
+	{"plaintext", "PLAINTEXT", "", auditLog + orders + users, findings, 4},
+	{"mutual TLS with PKCS12", "SSL", mutualTLS("p12"), auditLog + orders + users, findings, 4},
+	{"mutual TLS with JKS", "SSL", mutualTLS("jks"), auditLog + orders + users, findings, 4},
+	{"PLAIN", "SASL_SSL", saslOverTLS("PLAIN", "admin", password), auditLog + orders + users, findings, 4},
+	{"SCRAM-SHA-256", "SASL_SSL", saslOverTLS("SCRAM-SHA-256", "admin", password), auditLog + orders + users, findings, 4},
+	{"SCRAM-SHA-512", "SASL_SSL", saslOverTLS("SCRAM-SHA-512", "admin", password), auditLog + orders + users, findings, 4},
 	{"missing permission", "SASL_SSL", saslOverTLS("PLAIN", "viewer", password), orders, "topic Audit_Log: skipped: not authorized to read its configs", 4},
 	{"wrong password", "SASL_SSL", saslOverTLS("SCRAM-SHA-512", "admin", password+"2"), "", "Check the user name, the password", 1},
 	{"unknown CA", "SSL", "security.protocol=SSL", "", "has the cluster's CA certificate", 1},
