@@ -3,6 +3,8 @@ package specs
 import (
 	"cmp"
 	"fmt"
+	"regexp"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -27,6 +29,15 @@ func ClusterCASecretName(rs *hwv1alpha1.ReplicaSet) string { return rs.Name + "-
 
 // ClientsCASecretName is the name of the Secret with the CA of the Users' certificates.
 func ClientsCASecretName(rs *hwv1alpha1.ReplicaSet) string { return rs.Name + "-clients-ca" }
+
+// reservedSuffix matches what follows a ReplicaSet's name in the Secret names above.
+var reservedSuffix = regexp.MustCompile(`^-((\d+|operator|viewer)-tls|(cluster|clients)-ca)$`)
+
+// IsReservedSecretName reports whether a ReplicaSet uses a Secret name, or would with another node.
+func IsReservedSecretName(rs *hwv1alpha1.ReplicaSet, name string) bool {
+	suffix, ok := strings.CutPrefix(name, rs.Name)
+	return ok && reservedSuffix.MatchString(suffix)
+}
 
 // CAConfigMapName is the name of the ConfigMap whose ca.crt holds the CAs with which clients verify the brokers.
 func CAConfigMapName(rs *hwv1alpha1.ReplicaSet) string { return rs.Name + "-ca" }

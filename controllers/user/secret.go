@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -26,9 +25,6 @@ const (
 	annotationOwnLabels      = "replication.highwater.dev/user-labels"
 	annotationOwnAnnotations = "replication.highwater.dev/user-annotations"
 )
-
-// reservedSuffix matches what follows a ReplicaSet's name in the names of its own Secrets.
-var reservedSuffix = regexp.MustCompile(`^-((\d+|operator|viewer)-tls|(cluster|clients)-ca)$`)
 
 func secretSpec(u *hwv1alpha1.User) hwv1alpha1.UserSecret {
 	return *cmp.Or(u.Spec.Secret, &hwv1alpha1.UserSecret{})
@@ -103,7 +99,7 @@ func (r *Reconciler) findSecrets(ctx context.Context, o *observed, u *hwv1alpha1
 		owned[0], owned[i] = owned[i], owned[0]
 		return owned, obstacle, nil
 	}
-	if suffix, ok := strings.CutPrefix(name, o.set.Name); ok && reservedSuffix.MatchString(suffix) {
+	if specs.IsReservedSecretName(o.set, name) {
 		return owned, reject(hwv1alpha1.ReasonInvalidSpec, "the Secret name %s is reserved for ReplicaSet %s; set spec.secret.name", name, o.set.Name), nil
 	}
 	// The cache lacks the Secrets of others, and one that was just created.
