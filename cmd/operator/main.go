@@ -45,6 +45,7 @@ func run(ctx context.Context, o options) error {
 	ctrl.SetLogger(log)
 	klog.SetLogger(log)
 	log.Info("highwater-operator", "version", buildinfo.Version)
+	boundHeap(log)
 
 	config, err := ctrl.GetConfig()
 	if err != nil {

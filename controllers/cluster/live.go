@@ -31,6 +31,9 @@ const clientID = "highwater-operator"
 // not be followed any more.
 const restartPause = 10 * time.Second
 
+// fetchBytes bounds a fetch of the metadata log. Its records take about 6 times as much memory once they are decoded.
+const fetchBytes = 512 << 10
+
 // OpenLive returns an Opener of connections to real nodes. hosts, which may be nil, says where names are.
 func OpenLive(hosts *wire.HostTable, log logr.Logger) Opener {
 	return func(target Target, notify func(Change)) Connection {
@@ -199,6 +202,7 @@ func (l *live) follow(ctx context.Context) error {
 		},
 		ClusterID: l.clusterID,
 		Dialer:    l.dialer,
+		MaxBytes:  fetchBytes,
 		OnStep:    run.step,
 		OnState:   run.stateChanged,
 		Log:       slog.New(logr.ToSlogHandler(l.log)),
