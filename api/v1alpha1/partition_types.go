@@ -423,6 +423,7 @@ type PartitionStatus struct {
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:path=partitions,singular=partition,shortName=hwp,categories=highwater
 // +kubebuilder:subresource:status
+// +kubebuilder:selectablefield:JSONPath=`.spec.topic`
 // +kubebuilder:printcolumn:name="Topic",type=string,JSONPath=`.status.topic`
 // +kubebuilder:printcolumn:name="Index",type=integer,JSONPath=`.spec.index`
 // +kubebuilder:printcolumn:name="Leader",type=integer,JSONPath=`.status.leader`

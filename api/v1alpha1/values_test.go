@@ -126,7 +126,8 @@ func storeUnvalidated(t *testing.T, plural string, stored *unstructured.Unstruct
 		}
 	}
 	relaxed := crd.DeepCopy()
-	const dropSchema = `[{"op":"replace","path":"/spec/versions/0/schema/openAPIV3Schema","value":{"type":"object","x-kubernetes-preserve-unknown-fields":true}}]`
+	const dropSchema = `[{"op":"replace","path":"/spec/versions/0/schema/openAPIV3Schema","value":{"type":"object","x-kubernetes-preserve-unknown-fields":true}},
+		{"op":"add","path":"/spec/versions/0/selectableFields","value":[]}]`
 	if err := api.Patch(t.Context(), relaxed, client.RawPatch(types.JSONPatchType, []byte(dropSchema))); err != nil {
 		t.Fatal(err)
 	}

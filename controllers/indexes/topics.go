@@ -10,11 +10,35 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 )
 
+// AddTopics registers the index of Topics. Call it once, when their CRD is served.
+func AddTopics(ctx context.Context, indexer client.FieldIndexer) error {
+	err := indexer.IndexField(ctx, &hwv1alpha1.Topic{}, topicField, func(object client.Object) []string {
+		return []string{object.(*hwv1alpha1.Topic).EffectiveTopic()}
+	})
+	if err != nil {
+		return fmt.Errorf("index Topics by %s: %w", topicField, err)
+	}
+	return nil
+}
+
 // TopicsOf lists the Topics of a ReplicaSet that name a Kafka topic, or all of them if topic is empty. It uses no field
 // index, so reader may be the cache or the API server. Do not modify the results.
 func TopicsOf(ctx context.Context, reader client.Reader, replicaSet types.NamespacedName, topic string) ([]*hwv1alpha1.Topic, error) {
+	return listTopics(ctx, reader, replicaSet, topic)
+}
+
+// CachedTopicsOf lists the cached Topics of a ReplicaSet that name a Kafka topic. Do not modify the results.
+func CachedTopicsOf(ctx context.Context, cache client.Reader, replicaSet types.NamespacedName, topic string) ([]*hwv1alpha1.Topic, error) {
+	if topics, err := listTopics(ctx, cache, replicaSet, topic, client.MatchingFields{topicField: topic}); err == nil {
+		return topics, nil
+	}
+	// The Partitions of a Topic can be reconciled before AddTopics has run. Any other failure recurs here.
+	return listTopics(ctx, cache, replicaSet, topic)
+}
+
+func listTopics(ctx context.Context, reader client.Reader, replicaSet types.NamespacedName, topic string, options ...client.ListOption) ([]*hwv1alpha1.Topic, error) {
 	var list hwv1alpha1.TopicList
-	if err := reader.List(ctx, &list, client.InNamespace(replicaSet.Namespace), client.UnsafeDisableDeepCopy); err != nil {
+	if err := reader.List(ctx, &list, append(options, client.InNamespace(replicaSet.Namespace), client.UnsafeDisableDeepCopy)...); err != nil {
 		return nil, fmt.Errorf("list Topics of ReplicaSet %s: %w", replicaSet, err)
 	}
 	var topics []*hwv1alpha1.Topic

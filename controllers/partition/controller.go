@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"hash/fnv"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -16,12 +15,13 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller"
-	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 	"sigs.k8s.io/controller-runtime/pkg/event"
+	"sigs.k8s.io/controller-runtime/pkg/manager"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/indexes"
+	"github.com/highwater-io/highwater/controllers/internal/fairqueue"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -43,6 +43,8 @@ type Reconciler struct {
 
 	apiReader client.Reader
 	shrinks   shrinks
+	arrivals  arrivals
+	summaries summaries
 	// deletionStarts maps the UID of a terminating Partition to the time of the first attempt to finalize it.
 	deletionStarts sync.Map
 	controller     controller.Controller
@@ -56,14 +58,18 @@ type Reconciler struct {
 // SetUp registers the reconciler with the manager.
 func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEvent[cluster.Change]) error {
 	r.apiReader = mgr.GetAPIReader()
+	requests := fairqueue.New(workersPerReplicaSet, r.classify)
+	r.summaries.backlog = requests.Backlog
+	if err := mgr.Add(manager.RunnableFunc(r.writeSummaries)); err != nil {
+		return fmt.Errorf("add the writer of event summaries: %w", err)
+	}
 	var err error
 	r.controller, err = ctrl.NewControllerManagedBy(mgr).
 		Named("partition").
-		For(&hwv1alpha1.Partition{}).
-		Watches(&hwv1alpha1.Partition{}, r.siblings()).
+		Watches(&hwv1alpha1.Partition{}, r.ofPartition()).
 		Watches(&hwv1alpha1.ReplicaSet{}, r.ofReplicaSet()).
 		WatchesRawSource(r.ofChange(changes)).
-		WithOptions(controller.Options{MaxConcurrentReconciles: 8, ReconciliationTimeout: time.Minute}).
+		WithOptions(requests.Options()).
 		Build(r)
 	if err != nil {
 		return fmt.Errorf("set up the Partition controller: %w", err)
@@ -80,26 +86,25 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	if r.Statuses.Behind(&p) {
 		return ctrl.Result{RequeueAfter: 50 * time.Millisecond}, nil
 	}
+	if needsFinalizer(&p) {
+		if wait := r.arrivals.wait(&p, time.Now()); wait > 0 {
+			return ctrl.Result{RequeueAfter: wait}, nil
+		}
+	}
 	p.Status.Conditions = report.OwnConditions(hwv1alpha1.KindPartition, p.Status.Conditions)
 	set, err := r.replicaSet(ctx, &p)
 	if err != nil {
 		return ctrl.Result{}, err
 	}
-	siblings, err := indexes.PartitionsOf(ctx, r.Client, types.NamespacedName{Namespace: p.Namespace, Name: p.Spec.ReplicaSetRef.Name})
+	siblings, err := r.siblings(ctx, &p)
 	if err != nil {
 		return ctrl.Result{}, err
 	}
 	var result ctrl.Result
-	switch {
-	case !p.DeletionTimestamp.IsZero():
-		result, err = r.finish(ctx, &p, set, siblings)
-	case !controllerutil.ContainsFinalizer(&p, finalizer) && p.OwningTopic() == nil:
-		// The watch brings the object back with it.
-		changed := p.DeepCopy()
-		controllerutil.AddFinalizer(changed, finalizer)
-		err = client.IgnoreNotFound(r.Client.Patch(ctx, changed, client.MergeFromWithOptions(&p, client.MergeFromWithOptimisticLock{})))
-	default:
+	if p.DeletionTimestamp.IsZero() {
 		result, err = r.keep(ctx, &p, set, siblings)
+	} else {
+		result, err = r.finish(ctx, &p, set, siblings)
 	}
 	if apierrors.IsConflict(err) {
 		return ctrl.Result{RequeueAfter: 50 * time.Millisecond}, nil
@@ -107,10 +112,29 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	return result, err
 }
 
-// replicaSet returns nil when there is none, or it is being deleted: neither holds a Partition up.
+func replicaSetKey(p *hwv1alpha1.Partition) types.NamespacedName {
+	return types.NamespacedName{Namespace: p.Namespace, Name: p.Spec.ReplicaSetRef.Name}
+}
+
+// siblings returns the cached Partitions that p's reconciliation depends on, including p. For a Topic's Partition, those
+// are only index 0 and its own index, so the cost does not grow with the Topic.
+func (r *Reconciler) siblings(ctx context.Context, p *hwv1alpha1.Partition) ([]hwv1alpha1.Partition, error) {
+	set, topic := replicaSetKey(p), p.EffectiveTopic()
+	if p.OwningTopic() == nil || !p.DeletionTimestamp.IsZero() {
+		return indexes.PartitionsOfTopic(ctx, r.Client, set, topic)
+	}
+	first, err := indexes.PartitionsAt(ctx, r.Client, set, topic, 0)
+	if err != nil || p.Spec.Index == 0 {
+		return first, err
+	}
+	own, err := indexes.PartitionsAt(ctx, r.Client, set, topic, p.Spec.Index)
+	return append(first, own...), err
+}
+
+// replicaSet returns nil when there is none, or it is being deleted: neither holds a Partition up. Do not modify the result.
 func (r *Reconciler) replicaSet(ctx context.Context, p *hwv1alpha1.Partition) (*hwv1alpha1.ReplicaSet, error) {
 	var set hwv1alpha1.ReplicaSet
-	err := r.Client.Get(ctx, types.NamespacedName{Namespace: p.Namespace, Name: p.Spec.ReplicaSetRef.Name}, &set)
+	err := r.Client.Get(ctx, replicaSetKey(p), &set, client.UnsafeDisableDeepCopy)
 	if apierrors.IsNotFound(err) || err == nil && !set.DeletionTimestamp.IsZero() {
 		return nil, nil
 	}
@@ -127,6 +151,7 @@ func (r *Reconciler) keep(ctx context.Context, p *hwv1alpha1.Partition, set *hwv
 	if f.owner, err = r.claimingTopic(ctx, p); err != nil {
 		return ctrl.Result{}, err
 	}
+	var planned plan
 	var asked outcome
 	connection, connected := cluster.Connection(nil), false
 	if set != nil {
@@ -139,11 +164,14 @@ func (r *Reconciler) keep(ctx context.Context, p *hwv1alpha1.Partition, set *hwv
 		f.state, f.told = connection.State(), connection.Facts()
 	}
 	f.judge(siblings, set != nil)
+	if needsFinalizer(p) {
+		return ctrl.Result{}, r.addFinalizer(ctx, &f)
+	}
 	if f.stale() {
 		return ctrl.Result{RequeueAfter: time.Second}, nil
 	}
-	if connected && f.state.Image != nil && f.state.Reach == cluster.Following {
-		planned := f.planRetentionRepair()
+	if f.following() {
+		planned = f.planRetentionRepair()
 		if f.verdict.accepted() {
 			planned = f.family.planFor(p, f.state.Image, r.withVolume(ctx, set, mayHold(set)))
 		}
@@ -161,6 +189,9 @@ func (r *Reconciler) keep(ctx context.Context, p *hwv1alpha1.Partition, set *hwv
 		f.unasked = true
 	}
 	again := earliest(asked.again, f.checkAvailable(time.Now()))
+	if wait := f.deferFirstStatus(planned); wait > 0 {
+		return ctrl.Result{RequeueAfter: earliest(again, wait)}, nil
+	}
 	wait, err := r.tell(ctx, &f)
 	return ctrl.Result{RequeueAfter: earliest(again, wait)}, err
 }
@@ -254,14 +285,14 @@ func (r *Reconciler) tell(ctx context.Context, f *facts) (wait time.Duration, er
 		offset, epoch := f.state.Image.Position()
 		next.AsOf = &hwv1alpha1.MetadataPosition{Epoch: int32(epoch), Offset: int64(offset)}
 	}
-	if err := r.Events.Write(ctx, hwv1alpha1.KindPartition, p, append(events(&p.Status, &next, partition, f), specWarnings(f, &next)...)...); err != nil {
+	if err := r.writeEvents(ctx, p, append(events(&p.Status, &next, partition, f), specWarnings(f, &next)...)...); err != nil {
 		return 0, err
 	}
 	return wait, r.Statuses.Apply(ctx, p, &next)
 }
 
 func (r *Reconciler) writeShrink(ctx context.Context, p *hwv1alpha1.Partition, topicID string, s shrink, replicas []hwv1alpha1.ReplicaStatus) error {
-	if err := r.Events.Write(ctx, hwv1alpha1.KindPartition, p, shrinkEvent(topicID, s, replicas)); err != nil {
+	if err := r.writeEvents(ctx, p, shrinkEvent(topicID, s, replicas)); err != nil {
 		return err
 	}
 	r.shrinks.drop(p.UID)
@@ -274,9 +305,4 @@ func earliest(a, b time.Duration) time.Duration {
 		return max(a, b)
 	}
 	return min(a, b)
-}
-
-// concerns says whether a change of a cluster may change what is told of p.
-func concerns(change cluster.Change, p *hwv1alpha1.Partition) bool {
-	return change.Everything || slices.Contains(change.Topics, p.EffectiveTopic())
 }

@@ -14,6 +14,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/indexes"
 )
 
 // finalizer lets the operator delete the topic with its last Partition.
@@ -96,16 +97,17 @@ func (r *Reconciler) deleteTopic(ctx context.Context, p *hwv1alpha1.Partition, s
 	if planned := d.plan(); planned.topic == nil {
 		return planned, nil
 	}
-	var live hwv1alpha1.PartitionList
-	if err := r.liveReader().List(ctx, &live, client.InNamespace(p.Namespace)); err != nil {
-		return deletionPlan{}, fmt.Errorf("list the Partitions of topic %s: %w", p.EffectiveTopic(), err)
+	// One snapshot: between two reads, a sibling could hand over Retain and disappear.
+	live, err := indexes.ScanPartitionsOfTopic(ctx, r.liveReader(), replicaSetKey(p), p.EffectiveTopic())
+	if err != nil {
+		return deletionPlan{}, err
 	}
-	d.members = membersOf(p, live.Items)
+	d.members = membersOf(p, live)
 	planned := d.plan()
 	if planned.topic == nil {
 		return planned, nil
 	}
-	topics, err := r.topicsNaming(ctx, r.liveReader(), p)
+	topics, err := r.topicsNaming(ctx, indexes.TopicsOf, r.liveReader(), p)
 	if err != nil {
 		return deletionPlan{}, err
 	}

@@ -96,7 +96,7 @@ func (d deletion) planUnrecorded() deletionPlan {
 func (d deletion) createdForMembers(topic *metadata.Topic) bool {
 	creators := map[int32]*hwv1alpha1.Partition{}
 	for _, m := range d.members {
-		if m.Status.Origin == hwv1alpha1.OriginCreated && !refusedLast(m) && (m.Status.TopicID == "" || m.Status.TopicID == topic.ID.String()) {
+		if !refusedLast(m) && (intends(m) || m.Status.Origin == hwv1alpha1.OriginCreated && m.Status.TopicID == topic.ID.String()) {
 			creators[m.Spec.Index] = m
 		}
 	}

@@ -6,4 +6,7 @@
 // Partition passes its deletion policy to its siblings (policy.go), and the last one may delete the topic
 // (deleteplan.go). A Partition that belongs to a Topic is configured, reassigned and reported in the same way, but never
 // creates or deletes anything (owner.go).
+//
+// Outages are reconciled first (rank.go), the events of a mass change are summarized on the ReplicaSet (summary.go), and a
+// new Partition gets its finalizer and its status in one write each (creation.go).
 package partition

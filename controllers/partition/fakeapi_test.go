@@ -106,8 +106,9 @@ func (c fakeClient) Get(_ context.Context, key client.ObjectKey, into client.Obj
 	return nil
 }
 
-func (c fakeClient) List(_ context.Context, into client.ObjectList, _ ...client.ListOption) (err error) {
-	into.(*hwv1alpha1.PartitionList).Items, err = c.read()
+func (c fakeClient) List(_ context.Context, into client.ObjectList, _ ...client.ListOption) error {
+	all, err := c.read()
+	into.(*hwv1alpha1.PartitionList).Items = slices.Clone(all)
 	return err
 }
 
@@ -122,7 +123,12 @@ func (c fakeClient) Patch(_ context.Context, object client.Object, patch client.
 	if err := errors.Join(err, json.Unmarshal(data, &sent)); err != nil {
 		return err
 	}
-	return c.api.write(object.GetName(), sent.ResourceVersion, func(p *hwv1alpha1.Partition) { p.Finalizers = sent.Finalizers })
+	return c.api.write(object.GetName(), sent.ResourceVersion, func(p *hwv1alpha1.Partition) {
+		p.Finalizers = sent.Finalizers
+		if sent.Annotations != nil {
+			p.Annotations = sent.Annotations
+		}
+	})
 }
 
 func (c fakeClient) Status() client.SubResourceWriter { return fakeStatusWriter{api: c.api} }

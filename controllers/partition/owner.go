@@ -25,8 +25,7 @@ import (
 // WatchTopics makes the reconciler take Topics into account. Call it after SetUp, once the Topic CRD is installed.
 func (r *Reconciler) WatchTopics(informers cache.Cache) error {
 	members := func(ctx context.Context, t *hwv1alpha1.Topic, q queue) {
-		r.enqueue(ctx, types.NamespacedName{Namespace: t.Namespace, Name: t.Spec.ReplicaSetRef.Name}, q,
-			func(p *hwv1alpha1.Partition) bool { return p.EffectiveTopic() == t.EffectiveTopic() })
+		r.enqueueTopics(ctx, types.NamespacedName{Namespace: t.Namespace, Name: t.Spec.ReplicaSetRef.Name}, q, t.EffectiveTopic())
 	}
 	r.TopicsServed.Store(true)
 	err := r.controller.Watch(source.Kind(informers, &hwv1alpha1.Topic{}, handler.TypedFuncs[*hwv1alpha1.Topic, reconcile.Request]{
@@ -48,12 +47,14 @@ func (r *Reconciler) WatchTopics(informers cache.Cache) error {
 	return nil
 }
 
+type topicLister func(context.Context, client.Reader, types.NamespacedName, string) ([]*hwv1alpha1.Topic, error)
+
 // topicsNaming returns the Topics that name p's Kafka topic.
-func (r *Reconciler) topicsNaming(ctx context.Context, reader client.Reader, p *hwv1alpha1.Partition) ([]*hwv1alpha1.Topic, error) {
+func (r *Reconciler) topicsNaming(ctx context.Context, list topicLister, reader client.Reader, p *hwv1alpha1.Partition) ([]*hwv1alpha1.Topic, error) {
 	if !r.TopicsServed.Load() && p.OwningTopic() == nil {
 		return nil, nil
 	}
-	topics, err := indexes.TopicsOf(ctx, reader, types.NamespacedName{Namespace: p.Namespace, Name: p.Spec.ReplicaSetRef.Name}, p.EffectiveTopic())
+	topics, err := list(ctx, reader, replicaSetKey(p), p.EffectiveTopic())
 	if apierrors.IsNotFound(err) || meta.IsNoMatchError(err) {
 		return nil, nil // The CRD has been removed, which must not block a Partition's finalizer.
 	}
@@ -63,7 +64,7 @@ func (r *Reconciler) topicsNaming(ctx context.Context, reader client.Reader, p *
 // claimingTopic returns the Topic that has claimed p's Kafka topic by recording an origin, or nil. A second claim
 // exists only briefly, and never has a topic ID.
 func (r *Reconciler) claimingTopic(ctx context.Context, p *hwv1alpha1.Partition) (owner *hwv1alpha1.Topic, err error) {
-	topics, err := r.topicsNaming(ctx, r.Client, p)
+	topics, err := r.topicsNaming(ctx, indexes.CachedTopicsOf, r.Client, p)
 	for _, t := range topics {
 		if t.Status.Origin != "" && (owner == nil || t.Status.TopicID != "") {
 			owner = t

@@ -15,7 +15,7 @@ type plan struct {
 	move   *move
 	// impossible is what the controller would say.
 	impossible error
-	// unready means that the request must wait until a Partition has recorded its intent in its status.
+	// unready means that the request must wait until a Partition has recorded its intent.
 	unready bool
 }
 
@@ -71,7 +71,7 @@ func (f family) planMissing(first int32, image *metadata.Image) plan {
 	end := first
 	for ; ; end++ {
 		claim := f.claims[end]
-		if claim == nil || (len(claim.Spec.Assignment) > 0) != explicit || !f.judge(claim, image).accepted() {
+		if claim == nil || (len(claim.Spec.Assignment) > 0) != explicit || !f.offline(claim).accepted() || f.vanished(claim, image) {
 			break
 		}
 		if !intends(claim) {
@@ -91,10 +91,4 @@ func (f family) planMissing(first int32, image *metadata.Image) plan {
 		Name: f.topic, Partitions: end, ReplicationFactor: f.settings.replicationFactor,
 		Assignments: assignments, Configs: f.settings.configs,
 	}}
-}
-
-// intends says whether it is on record that the partition is to be made for p. Without that record an operator that
-// died after the request would take the partition for one that was there before.
-func intends(p *hwv1alpha1.Partition) bool {
-	return p.Status.Origin == hwv1alpha1.OriginCreated && p.Status.TopicID == ""
 }

@@ -81,6 +81,9 @@ func status(f facts) hwv1alpha1.PartitionStatus {
 	next := *before.DeepCopy()
 	next.ObservedGeneration = f.p.Generation
 	next.Topic = f.family.topic
+	if intends(f.p) {
+		next.Origin = hwv1alpha1.OriginCreated
+	}
 	conditions := report.NewConditions(hwv1alpha1.KindPartition, f.p.Generation, before.Conditions, f.now)
 	if f.verdict.reason == hwv1alpha1.ReasonReplicaSetNotFound || f.otherCluster() {
 		// A position in the log of a cluster that is gone. One of the same name that comes later counts from 0, and
@@ -223,7 +226,8 @@ func owned(f facts, next *hwv1alpha1.PartitionStatus) *int32 {
 		case claim.Status.TopicID != "" && claim.Status.Origin != hwv1alpha1.OriginCreated:
 			return nil
 		case claim.Status.TopicID == "":
-			whole = false
+			// origin will report Created for a sibling with the intent. Only index 0 can learn that the topic is another client's.
+			whole = whole && index > 0 && intends(claim) && !refusedLast(claim)
 		}
 	}
 	if before := f.p.Status.OwnedPartitions; whole || before != nil && *before == n {

@@ -2,6 +2,7 @@ package partition
 
 import (
 	"context"
+	"time"
 
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/types"
@@ -20,25 +21,40 @@ import (
 
 type queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
 
-// siblings brings the other Partitions of a topic when one of them changes in a way that they are judged by. An ISR
-// that changes is not one, or a topic with a thousand partitions would be judged a million times.
-func (r *Reconciler) siblings() handler.EventHandler {
+// ofPartition enqueues a changed Partition, and the others of its topic if they are judged by what changed. The ISR is
+// not among that, or a topic with 1,000 partitions would be judged a million times.
+func (r *Reconciler) ofPartition() handler.EventHandler {
 	return handler.Funcs{
-		CreateFunc: func(ctx context.Context, e event.CreateEvent, q queue) { r.enqueueSiblings(ctx, e.Object, q) },
+		CreateFunc: func(ctx context.Context, e event.CreateEvent, q queue) {
+			p := e.Object.(*hwv1alpha1.Partition)
+			if needsFinalizer(p) {
+				r.arrivals.note(p, time.Now())
+			}
+			q.Add(requestFor(p))
+			if !e.IsInInitialList {
+				r.enqueueSiblings(ctx, p, q)
+			}
+		},
 		DeleteFunc: func(ctx context.Context, e event.DeleteEvent, q queue) {
 			// A Topic's Partitions have no finalizer, so no reconciliation sees their deletion.
-			r.shrinks.drop(e.Object.GetUID())
-			r.Statuses.Forget(e.Object.GetUID())
-			r.enqueueSiblings(ctx, e.Object, q)
+			p := e.Object.(*hwv1alpha1.Partition)
+			r.shrinks.drop(p.UID)
+			r.Statuses.Forget(p.UID)
+			r.arrivals.forget(p)
+			r.enqueueSiblings(ctx, p, q)
 		},
 		UpdateFunc: func(ctx context.Context, e event.UpdateEvent, q queue) {
-			before, isOld := e.ObjectOld.(*hwv1alpha1.Partition)
-			after, isNew := e.ObjectNew.(*hwv1alpha1.Partition)
-			if isOld && isNew && judgedBy(before) != judgedBy(after) {
+			before, after := e.ObjectOld.(*hwv1alpha1.Partition), e.ObjectNew.(*hwv1alpha1.Partition)
+			q.Add(requestFor(after))
+			if judgedBy(before) != judgedBy(after) {
 				r.enqueueSiblings(ctx, after, q)
 			}
 		},
 	}
+}
+
+func requestFor(p *hwv1alpha1.Partition) reconcile.Request {
+	return reconcile.Request{NamespacedName: client.ObjectKeyFromObject(p)}
 }
 
 // judged is what of a Partition its siblings are judged by.
@@ -54,21 +70,16 @@ func judgedBy(p *hwv1alpha1.Partition) judged {
 	return judged{p.Generation, !p.DeletionTimestamp.IsZero(), p.OwningTopic() == nil, p.Status.Origin, p.Status.TopicID}
 }
 
-func (r *Reconciler) enqueueSiblings(ctx context.Context, object client.Object, q queue) {
-	p, ok := object.(*hwv1alpha1.Partition)
-	if !ok || p.OwningTopic() != nil { // The Partitions of a Topic do not depend on each other.
-		return
+func (r *Reconciler) enqueueSiblings(ctx context.Context, p *hwv1alpha1.Partition, q queue) {
+	if p.OwningTopic() == nil { // The Partitions of a Topic do not depend on each other.
+		r.enqueueTopics(ctx, replicaSetKey(p), q, p.EffectiveTopic())
 	}
-	topic := p.EffectiveTopic()
-	r.enqueue(ctx, types.NamespacedName{Namespace: p.Namespace, Name: p.Spec.ReplicaSetRef.Name}, q, func(sibling *hwv1alpha1.Partition) bool {
-		return sibling.UID != p.UID && sibling.EffectiveTopic() == topic
-	})
 }
 
 // ofReplicaSet brings the Partitions of a ReplicaSet that comes, goes or changes its spec.
 func (r *Reconciler) ofReplicaSet() handler.EventHandler {
 	all := func(ctx context.Context, object client.Object, q queue) {
-		r.enqueue(ctx, client.ObjectKeyFromObject(object), q, func(*hwv1alpha1.Partition) bool { return true })
+		r.enqueueAll(ctx, client.ObjectKeyFromObject(object), q)
 	}
 	return handler.Funcs{
 		CreateFunc: func(ctx context.Context, e event.CreateEvent, q queue) { all(ctx, e.Object, q) },
@@ -87,23 +98,33 @@ func (r *Reconciler) ofReplicaSet() handler.EventHandler {
 func (r *Reconciler) ofChange(changes <-chan event.TypedGenericEvent[cluster.Change]) source.Source {
 	return source.TypedChannel(changes, handler.TypedFuncs[cluster.Change, reconcile.Request]{
 		GenericFunc: func(ctx context.Context, e event.TypedGenericEvent[cluster.Change], q queue) {
-			if !e.Object.Everything && len(e.Object.Topics) == 0 {
-				return
+			if e.Object.Everything {
+				r.enqueueAll(ctx, e.Object.ReplicaSet, q)
+			} else {
+				r.enqueueTopics(ctx, e.Object.ReplicaSet, q, e.Object.Topics...)
 			}
-			r.enqueue(ctx, e.Object.ReplicaSet, q, func(p *hwv1alpha1.Partition) bool { return concerns(e.Object, p) })
 		},
 	})
 }
 
-func (r *Reconciler) enqueue(ctx context.Context, replicaSet types.NamespacedName, q queue, which func(*hwv1alpha1.Partition) bool) {
-	all, err := indexes.PartitionsOf(ctx, r.Client, replicaSet)
-	if err != nil {
+func (r *Reconciler) enqueueAll(ctx context.Context, set types.NamespacedName, q queue) {
+	b := batch{image: r.image(set)}
+	if err := indexes.EachPartitionOf(ctx, r.Client, set, b.add); err != nil {
 		log.FromContext(ctx).Error(err, "failed to enqueue Partitions")
-		return
 	}
-	for i := range all {
-		if which(&all[i]) {
-			q.Add(reconcile.Request{NamespacedName: client.ObjectKeyFromObject(&all[i])})
+	b.enqueue(q)
+}
+
+func (r *Reconciler) enqueueTopics(ctx context.Context, set types.NamespacedName, q queue, topics ...string) {
+	b := batch{image: r.image(set)}
+	for _, topic := range topics {
+		members, err := indexes.PartitionsOfTopic(ctx, r.Client, set, topic)
+		if err != nil {
+			log.FromContext(ctx).Error(err, "failed to enqueue Partitions", "topic", topic)
+		}
+		for i := range members {
+			b.add(&members[i])
 		}
 	}
+	b.enqueue(q)
 }

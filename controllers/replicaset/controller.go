@@ -14,6 +14,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/util/workqueue"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -30,6 +31,15 @@ import (
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/controllers/tokenkeys"
 )
+
+const (
+	// workers is how many ReplicaSets are reconciled concurrently. One whose nodes do not respond holds a worker for seconds.
+	workers = 16
+	// partitionDelay batches changes of partitions, because each reconciliation reads all of them.
+	partitionDelay = 200 * time.Millisecond
+)
+
+type queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
 
 // Reconciler keeps the nodes of each ReplicaSet in being and its status true.
 type Reconciler struct {
@@ -85,9 +95,18 @@ func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEv
 	byLabel := handler.EnqueueRequestsFromMapFunc(func(_ context.Context, object client.Object) []reconcile.Request {
 		return toReplicaSet(object.GetNamespace(), object.GetLabels()[specs.LabelReplicaSet])
 	})
+	ofPartition := func(p client.Object, q queue) {
+		set := types.NamespacedName{Namespace: p.GetNamespace(), Name: p.(*hwv1alpha1.Partition).Spec.ReplicaSetRef.Name}
+		q.AddAfter(reconcile.Request{NamespacedName: set}, partitionDelay)
+	}
 	err := ctrl.NewControllerManagedBy(mgr).
 		Named("replicaset").
-		For(&hwv1alpha1.ReplicaSet{}).
+		For(&hwv1alpha1.ReplicaSet{}, builder.WithPredicates(predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool { return !recounted(e) }})).
+		Watches(&hwv1alpha1.ReplicaSet{}, handler.Funcs{UpdateFunc: func(_ context.Context, e event.UpdateEvent, q queue) {
+			if recounted(e) {
+				q.AddAfter(reconcile.Request{NamespacedName: client.ObjectKeyFromObject(e.ObjectNew)}, partitionDelay)
+			}
+		}}).
 		Owns(&corev1.Pod{}).
 		Owns(&corev1.Service{}).
 		Owns(&corev1.ConfigMap{}).
@@ -95,25 +114,38 @@ func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEv
 		Owns(&policyv1.PodDisruptionBudget{}).
 		Watches(&corev1.PersistentVolumeClaim{}, byLabel).
 		Watches(&corev1.Secret{}, byLabel).
-		Watches(&hwv1alpha1.Partition{}, handler.EnqueueRequestsFromMapFunc(func(_ context.Context, object client.Object) []reconcile.Request {
-			if partition, ok := object.(*hwv1alpha1.Partition); ok {
-				return toReplicaSet(partition.Namespace, partition.Spec.ReplicaSetRef.Name)
-			}
-			return nil
-		}), builder.WithPredicates(predicate.Funcs{
-			// Only the spec matters here: an assignment can block a scale-down.
-			UpdateFunc: func(e event.UpdateEvent) bool { return e.ObjectOld.GetGeneration() != e.ObjectNew.GetGeneration() },
+		Watches(&hwv1alpha1.Partition{}, handler.Funcs{
+			CreateFunc: func(_ context.Context, e event.CreateEvent, q queue) { ofPartition(e.Object, q) },
+			DeleteFunc: func(_ context.Context, e event.DeleteEvent, q queue) { ofPartition(e.Object, q) },
+			UpdateFunc: func(_ context.Context, e event.UpdateEvent, q queue) {
+				// Only the spec matters here: an assignment can block a scale-down.
+				if e.ObjectOld.GetGeneration() != e.ObjectNew.GetGeneration() {
+					ofPartition(e.ObjectNew, q)
+				}
+			},
+		}).
+		WatchesRawSource(source.TypedChannel(changes, handler.TypedFuncs[cluster.Change, reconcile.Request]{
+			GenericFunc: func(_ context.Context, e event.TypedGenericEvent[cluster.Change], q queue) {
+				if request := (reconcile.Request{NamespacedName: e.Object.ReplicaSet}); e.Object.Everything || len(e.Object.Topics) == 0 {
+					q.Add(request)
+				} else {
+					q.AddAfter(request, partitionDelay)
+				}
+			},
 		})).
-		WatchesRawSource(source.TypedChannel(changes, handler.TypedEnqueueRequestsFromMapFunc(
-			func(_ context.Context, change cluster.Change) []reconcile.Request {
-				return toReplicaSet(change.ReplicaSet.Namespace, change.ReplicaSet.Name)
-			}))).
-		WithOptions(controller.Options{MaxConcurrentReconciles: 4, ReconciliationTimeout: time.Minute}).
+		WithOptions(controller.Options{MaxConcurrentReconciles: workers, ReconciliationTimeout: time.Minute}).
 		Complete(r)
 	if err != nil {
 		return fmt.Errorf("set up the ReplicaSet controller: %w", err)
 	}
 	return nil
+}
+
+// recounted reports whether an update wrote new partition counts. Reconciling it immediately would write again for as
+// long as the counts keep changing.
+func recounted(e event.UpdateEvent) bool {
+	before, after := e.ObjectOld.(*hwv1alpha1.ReplicaSet), e.ObjectNew.(*hwv1alpha1.ReplicaSet)
+	return before.Generation == after.Generation && !equality.Semantic.DeepEqual(before.Status.Partitions, after.Status.Partitions)
 }
 
 // Reconcile makes what is missing and writes what is.
@@ -190,8 +222,8 @@ func (r *Reconciler) writeStatus(ctx context.Context, f facts) (later time.Durat
 	}
 	next := status(f)
 	same := equality.Semantic.DeepEqual(*before, next)
-	if !same && mayWait(before, &next) {
-		later = r.paces.wait(client.ObjectKeyFromObject(f.rs), r.Pace, time.Now())
+	if !same {
+		later = r.paces.delay(client.ObjectKeyFromObject(f.rs), before, &next, r.Pace, time.Now())
 	}
 	if same || later > 0 {
 		writtenDown(f)

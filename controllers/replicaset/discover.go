@@ -33,20 +33,14 @@ func (r *Reconciler) discover(ctx context.Context, f *facts) error {
 	}
 	f.nodes, f.surplus = f.found.nodes(f.rs, f.state)
 	f.readNodeFacts()
-	partitions, err := indexes.PartitionsOf(ctx, r.Client, key)
-	if err != nil {
-		return err
-	}
 	f.managed, f.pinned = map[topicIndex]bool{}, map[topicIndex]*hwv1alpha1.Partition{}
-	for i := range partitions {
-		p := &partitions[i]
+	return indexes.EachPartitionOf(ctx, r.Client, key, func(p *hwv1alpha1.Partition) {
 		index := topicIndex{p.EffectiveTopic(), p.Spec.Index}
 		f.managed[index] = true
 		if other := f.pinned[index]; len(p.Spec.Assignment) > 0 && (other == nil || p.Name < other.Name) {
-			f.pinned[index] = p
+			f.pinned[index] = new(*p) // A pointer to p would keep its whole list in memory.
 		}
-	}
-	return nil
+	})
 }
 
 // findChildren lists the pods and PVCs. It bypasses the cache if this reconciliation may delete a running pod.

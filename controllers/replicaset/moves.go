@@ -63,7 +63,7 @@ func (o *operator) canReceive(id int32) bool {
 
 // placementInput describes the cluster to the planner. Partitions with an explicit assignment are always fixed.
 func placementInput(f *facts, sizes map[cluster.PartitionRef]int64, receives func(broker int32) bool, fixed func(gate.Replica) bool) rebalance.Cluster {
-	c := rebalance.Cluster{Racks: map[ident.NodeID]string{}}
+	c := rebalance.Cluster{Racks: map[ident.NodeID]string{}, Partitions: make([]rebalance.Partition, 0, len(f.managed))}
 	own := f.brokers()
 	for broker := range f.state.Image.Brokers() {
 		rack := rackOf(f.state.Image, int32(broker.ID))

@@ -23,6 +23,44 @@ const atOnce = 10
 type paces struct {
 	mu  sync.Mutex
 	all map[types.NamespacedName]*rate.Limiter
+	// recovering has the ReplicaSets whose last change of counts only lowered them.
+	recovering map[types.NamespacedName]bool
+}
+
+// delay returns how long a changed status has to wait. The steps of one recovery count as one write: when a broker with
+// thousands of replicas returns, they would use up the burst, and the last step would be late.
+func (p *paces) delay(set types.NamespacedName, before, next *hwv1alpha1.ReplicaSetStatus, pace time.Duration, now time.Time) time.Duration {
+	falls := recovers(before.Partitions, next.Partitions)
+	if mayWait(before, next) && (!falls || !p.isRecovering(set)) {
+		if wait := p.wait(set, pace, now); wait > 0 {
+			return wait
+		}
+	}
+	if !equality.Semantic.DeepEqual(before.Partitions, next.Partitions) {
+		p.setRecovering(set, falls)
+	}
+	return 0
+}
+
+func (p *paces) isRecovering(set types.NamespacedName) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.recovering[set]
+}
+
+func (p *paces) setRecovering(set types.NamespacedName, recovering bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.recovering == nil {
+		p.recovering = map[types.NamespacedName]bool{}
+	}
+	p.recovering[set] = recovering
+}
+
+// recovers reports whether the counts changed and no count of unhealthy or moving partitions rose.
+func recovers(was, is *hwv1alpha1.PartitionCounts) bool {
+	return was != nil && is != nil && *was != *is && is.UnderReplicated <= was.UnderReplicated && is.UnderMinISR <= was.UnderMinISR &&
+		is.Offline <= was.Offline && is.Damaged <= was.Damaged && is.Reassigning <= was.Reassigning
 }
 
 // wait is how long the next write has to wait, 0 when it may be made now.
@@ -47,6 +85,7 @@ func (p *paces) forget(set types.NamespacedName) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	delete(p.all, set)
+	delete(p.recovering, set)
 }
 
 // mayWait says whether a status differs from the one before in nothing but counts of partitions that came back or that

@@ -78,3 +78,28 @@ func TestCountsThatFlapAreWrittenSeldom(t *testing.T) {
 		t.Errorf("%d are remembered", len(p.all))
 	}
 }
+
+func TestARecoveryCountsAsOneWrite(t *testing.T) {
+	var p paces
+	shown := &hwv1alpha1.ReplicaSetStatus{Partitions: &hwv1alpha1.PartitionCounts{UnderReplicated: 100}}
+	write := func(underReplicated int32) bool {
+		next := &hwv1alpha1.ReplicaSetStatus{Partitions: &hwv1alpha1.PartitionCounts{UnderReplicated: underReplicated}}
+		written := p.delay(types.NamespacedName{Name: "logs"}, shown, next, DefaultPace, time.Unix(1000, 0)) == 0
+		if written {
+			shown = next
+		}
+		return written
+	}
+	for n := int32(99); n >= 0; n-- {
+		if !write(n) {
+			t.Fatalf("the step to %d was delayed", n)
+		}
+	}
+	flaps := 0
+	for flaps < 100 && write(1-shown.Partitions.UnderReplicated) {
+		flaps++
+	}
+	if flaps != atOnce-1 {
+		t.Errorf("%d changes of a flapping replica were written, want %d", flaps, atOnce-1)
+	}
+}

@@ -59,7 +59,7 @@ func Controllers(ctx context.Context, mgr ctrl.Manager, open cluster.Opener, o O
 	if err := mgr.Add(clusters); err != nil {
 		return fmt.Errorf("add the cluster connections: %w", err)
 	}
-	events := report.NewEvents(mgr.GetClient())
+	events, statuses := report.NewEvents(mgr.GetClient()), leanStatuses{mgr.GetClient().Status()}
 	tokenKeys, err := tokenkeys.New(mgr.GetConfig())
 	if err != nil {
 		return err
@@ -67,14 +67,14 @@ func Controllers(ctx context.Context, mgr ctrl.Manager, open cluster.Opener, o O
 	sets := &replicaset.Reconciler{
 		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Clusters: clusters, DefaultImage: o.NodeImage, Pace: o.Pace,
 		PlatformAssignsIDs: o.PlatformAssignsIDs, MinReady: o.MinReady, Operator: o.Operator,
-		Events: events, Statuses: report.NewStatuses(hwv1alpha1.KindReplicaSet, mgr.GetClient()), TokenKeys: tokenKeys,
+		Events: events, Statuses: report.NewStatuses(hwv1alpha1.KindReplicaSet, statuses), TokenKeys: tokenKeys,
 	}
 	if err := sets.SetUp(mgr, clusters.Subscribe(ctx)); err != nil {
 		return err
 	}
 	partitions := &partition.Reconciler{
 		Client: mgr.GetClient(), Clusters: clusters, Flapping: o.Flapping,
-		Events: events, Statuses: report.NewStatuses(hwv1alpha1.KindPartition, mgr.GetClient()),
+		Events: events, Statuses: report.NewStatuses(hwv1alpha1.KindPartition, statuses),
 	}
 	if err := partitions.SetUp(mgr, clusters.Subscribe(ctx)); err != nil {
 		return err
@@ -85,9 +85,12 @@ func Controllers(ctx context.Context, mgr ctrl.Manager, open cluster.Opener, o O
 	}
 	topics := &topic.Reconciler{
 		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Clusters: clusters,
-		Events: events, Statuses: report.NewStatuses(hwv1alpha1.KindTopic, mgr.GetClient()),
+		Events: events, Statuses: report.NewStatuses(hwv1alpha1.KindTopic, statuses),
 	}
 	return whenServed(mgr, hwv1alpha1.KindTopic, func() error {
+		if err := indexes.AddTopics(ctx, mgr.GetFieldIndexer()); err != nil {
+			return err
+		}
 		if err := partitions.WatchTopics(mgr.GetCache()); err != nil {
 			return err
 		}

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -51,47 +50,31 @@ func (r *Reconciler) observe(ctx context.Context, t *hwv1alpha1.Topic) (o observ
 	if connection != nil {
 		o.state = connection.State()
 	}
-	partitions, err := indexes.PartitionsOf(ctx, r.Client, replicaSetKey(t))
+	partitions, err := indexes.PartitionsOfTopic(ctx, r.Client, replicaSetKey(t), t.EffectiveTopic())
 	if err != nil {
 		return o, nil, err
 	}
 	o.setPartitions(partitions)
-	return o, connection, r.readRivals(ctx, r.Client, &o)
+	topics, err := indexes.CachedTopicsOf(ctx, r.Client, replicaSetKey(t), t.EffectiveTopic())
+	o.setRivals(topics)
+	return o, connection, err
 }
 
-// observeLive replaces the Partitions and rivals with those of the API server. Partitions with another Topic's label
-// can be thousands, so it takes the standalone ones among them, such as orphans and copies, from the cache.
+// observeLive replaces the Partitions and rivals with those of the API server.
 func (r *Reconciler) observeLive(ctx context.Context, o *observed) error {
-	cached, err := indexes.PartitionsOf(ctx, r.Client, replicaSetKey(o.t))
+	partitions, err := indexes.LivePartitionsOfTopic(ctx, r.Live, replicaSetKey(o.t), o.t.EffectiveTopic())
 	if err != nil {
 		return err
 	}
-	var partitions []hwv1alpha1.Partition
-	for i := range cached {
-		if label, labeled := cached[i].Labels[hwv1alpha1.TopicLabel]; labeled && label != labelValue(o.t) && cached[i].OwningTopic() == nil {
-			partitions = append(partitions, cached[i])
-		}
-	}
-	for _, text := range []string{selector(o.t), "!" + hwv1alpha1.TopicLabel} {
-		matching, err := labels.Parse(text)
-		if err != nil {
-			return fmt.Errorf("parse selector %q: %w", text, err)
-		}
-		var list hwv1alpha1.PartitionList
-		if err := r.Live.List(ctx, &list, client.InNamespace(o.t.Namespace), client.MatchingLabelsSelector{Selector: matching}); err != nil {
-			return fmt.Errorf("list the Partitions of topic %s: %w", o.t.EffectiveTopic(), err)
-		}
-		partitions = append(partitions, list.Items...)
-	}
 	o.setPartitions(partitions)
-	return r.readRivals(ctx, r.Live, o)
+	topics, err := indexes.TopicsOf(ctx, r.Live, replicaSetKey(o.t), o.t.EffectiveTopic())
+	o.setRivals(topics)
+	return err
 }
 
-func (r *Reconciler) readRivals(ctx context.Context, reader client.Reader, o *observed) error {
-	topics, err := indexes.TopicsOf(ctx, reader, replicaSetKey(o.t), o.t.EffectiveTopic())
+func (o *observed) setRivals(topics []*hwv1alpha1.Topic) {
 	o.rivals = slices.DeleteFunc(topics, func(t *hwv1alpha1.Topic) bool { return t.UID == o.t.UID })
 	slices.SortFunc(o.rivals, func(a, b *hwv1alpha1.Topic) int { return strings.Compare(a.Name, b.Name) })
-	return err
 }
 
 // setPartitions sorts the Partitions of o.t's Kafka topic into children, duplicates and foreign.

@@ -11,7 +11,6 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/log"
@@ -22,11 +21,15 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/indexes"
+	"github.com/highwater-io/highwater/controllers/internal/fairqueue"
 	"github.com/highwater-io/highwater/controllers/report"
 )
 
 // childDelay batches the status changes of a Topic's Partitions, such as those of a broker restart, into few writes.
-const childDelay = 200 * time.Millisecond
+const childDelay = 500 * time.Millisecond
+
+// workersPerReplicaSet is how many Topics of one ReplicaSet are reconciled concurrently.
+const workersPerReplicaSet = 4
 
 type queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
 
@@ -47,12 +50,21 @@ func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEv
 			return r.requests(ctx, cluster.Change{ReplicaSet: client.ObjectKeyFromObject(set), Everything: true})
 		}), builder.WithPredicates(predicate.Funcs{UpdateFunc: replicaSetChanged})).
 		WatchesRawSource(source.TypedChannel(changes, handler.TypedEnqueueRequestsFromMapFunc(r.requests))).
-		WithOptions(controller.Options{MaxConcurrentReconciles: 4, ReconciliationTimeout: time.Minute}).
+		WithOptions(fairqueue.New(workersPerReplicaSet, r.classify).Options()).
 		Complete(r)
 	if err != nil {
 		return fmt.Errorf("set up the Topic controller: %w", err)
 	}
 	return nil
+}
+
+// classify returns the ReplicaSet of a request, for the work queue.
+func (r *Reconciler) classify(request reconcile.Request) (types.NamespacedName, fairqueue.Rank) {
+	var t hwv1alpha1.Topic
+	if err := r.Client.Get(context.Background(), request.NamespacedName, &t, client.UnsafeDisableDeepCopy); err != nil {
+		return types.NamespacedName{}, fairqueue.Recheck
+	}
+	return replicaSetKey(&t), fairqueue.Changed
 }
 
 // topicChanged ignores updates of the summary. A rejection whose text varies would otherwise trigger its own retry.
@@ -85,17 +97,20 @@ func (r *Reconciler) partitionChanged(ctx context.Context, object client.Object,
 
 // requests returns the Topics that a change affects.
 func (r *Reconciler) requests(ctx context.Context, change cluster.Change) (requests []reconcile.Request) {
-	if !change.Everything && len(change.Topics) == 0 {
-		return nil
-	}
-	topics, err := indexes.TopicsOf(ctx, r.Client, change.ReplicaSet, "")
-	if err != nil {
-		log.FromContext(ctx).Error(err, "failed to enqueue Topics")
-	}
-	for _, t := range topics {
-		if change.Everything || slices.Contains(change.Topics, t.EffectiveTopic()) {
+	add := func(topics []*hwv1alpha1.Topic, err error) {
+		if err != nil {
+			log.FromContext(ctx).Error(err, "failed to enqueue Topics")
+		}
+		for _, t := range topics {
 			requests = append(requests, reconcile.Request{NamespacedName: client.ObjectKeyFromObject(t)})
 		}
+	}
+	if change.Everything {
+		add(indexes.TopicsOf(ctx, r.Client, change.ReplicaSet, ""))
+		return requests
+	}
+	for _, topic := range change.Topics {
+		add(indexes.CachedTopicsOf(ctx, r.Client, change.ReplicaSet, topic))
 	}
 	return requests
 }

@@ -3,7 +3,6 @@ package user
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
@@ -14,7 +13,6 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/log"
@@ -24,9 +22,13 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/indexes"
+	"github.com/highwater-io/highwater/controllers/internal/fairqueue"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/login"
 )
+
+// workersPerReplicaSet is how many principals of one ReplicaSet are reconciled concurrently.
+const workersPerReplicaSet = 8
 
 type queue = workqueue.TypedRateLimitingInterface[Request]
 
@@ -70,7 +72,9 @@ func (r *Reconciler) SetUp(ctx context.Context, mgr ctrl.Manager, changes <-chan
 			}
 			return logger.WithValues("replicaSet", request.ReplicaSet.String(), "principal", request.Principal)
 		}).
-		WithOptions(controller.TypedOptions[Request]{MaxConcurrentReconciles: 8, ReconciliationTimeout: time.Minute}).
+		WithOptions(fairqueue.New(workersPerReplicaSet, func(request Request) (types.NamespacedName, fairqueue.Rank) {
+			return request.ReplicaSet, fairqueue.Changed
+		}).Options()).
 		Complete(r)
 	if err != nil {
 		return fmt.Errorf("set up the User controller: %w", err)

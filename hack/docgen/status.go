@@ -43,7 +43,8 @@ func writeEvents(out *markdown) error {
 	if err != nil {
 		return err
 	}
-	out.block("The operator emits events on transitions and does not repeat them after a restart.")
+	out.block("The operator emits events on transitions and does not repeat them after a restart. " +
+		"In a [mass change](../monitoring.md#mass-changes), it summarizes most Partition events on the ReplicaSet.")
 	out.table("Reason", "Object", "Type", "Meaning")
 	for _, c := range constants {
 		if !strings.HasPrefix(c.name, "Event") {

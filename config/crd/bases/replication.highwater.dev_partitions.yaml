@@ -651,6 +651,8 @@ spec:
         - message: 'the topic name must have at most 249 characters: set spec.topic
             or shorten metadata.name'
           rule: has(self.spec.topic) || size(self.metadata.name) <= 249
+    selectableFields:
+    - jsonPath: .spec.topic
     served: true
     storage: true
     subresources:

@@ -1,0 +1,114 @@
+package fairqueue
+
+import (
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/util/workqueue"
+)
+
+// newQueue returns a queue of requests such as "a1", whose first letter is the ReplicaSet. The default rank is Changed.
+func newQueue(t *testing.T, share int, rankOf map[string]Rank) (*Queue[string], workqueue.TypedRateLimitingInterface[string]) {
+	q := New(share, func(request string) (types.NamespacedName, Rank) {
+		rank, set := rankOf[request]
+		if !set {
+			rank = Changed
+		}
+		return types.NamespacedName{Name: request[:1]}, rank
+	})
+	work := q.Options().NewQueue("", workqueue.DefaultTypedControllerRateLimiter[string]())
+	t.Cleanup(work.ShutDown)
+	return q, work
+}
+
+func add(work workqueue.TypedInterface[string], requests string) {
+	for request := range strings.FieldsSeq(requests) {
+		work.Add(request)
+	}
+}
+
+func drain(work workqueue.TypedInterface[string]) string {
+	var order []string
+	for work.Len() > 0 {
+		request, _ := work.Get()
+		order = append(order, request)
+		work.Done(request)
+	}
+	return strings.Join(order, " ")
+}
+
+func TestRanksComeBeforeArrival(t *testing.T) {
+	rankOf := map[string]Rank{"a1": Recheck, "a4": Critical}
+	q, work := newQueue(t, 1, rankOf)
+	add(work, "a1 a2 a3 a4 a5 a6")
+	rankOf["a5"], rankOf["a2"] = Critical, Recheck
+	add(work, "a5 a2 a3")
+	if n := q.Backlog(types.NamespacedName{Name: "a"}); n != 5 {
+		t.Errorf("backlog %d, want 5", n)
+	}
+	if got, want := drain(work), "a4 a5 a2 a3 a6 a1"; got != want {
+		t.Errorf("order %q, want %q", got, want)
+	}
+	if len(q.sets)+len(q.turns)+len(q.waiting)+len(q.active) > 0 {
+		t.Error("an empty queue retains state")
+	}
+}
+
+func TestReplicaSetsTakeTurnsWhateverTheRank(t *testing.T) {
+	_, work := newQueue(t, 1, map[string]Rank{"a1": Critical, "a2": Critical, "a3": Critical, "b1": Recheck})
+	add(work, "a1 a2 a3 b1 c1 c2")
+	if got, want := drain(work), "a1 b1 c1 a2 c2 a3"; got != want {
+		t.Errorf("order %q, want %q", got, want)
+	}
+}
+
+func TestRequestAddedDuringItsReconciliationRunsAgain(t *testing.T) {
+	_, work := newQueue(t, 2, nil)
+	work.Add("a1")
+	request, _ := work.Get()
+	work.Add("a1")
+	if work.Len() != 0 {
+		t.Fatal("the request would run twice concurrently")
+	}
+	work.Done(request)
+	if got := drain(work); got != "a1" {
+		t.Errorf("got %q, want a1", got)
+	}
+}
+
+func TestBlockedReplicaSetHoldsOnlyItsShare(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q, work := newQueue(t, 2, nil)
+		var mu sync.Mutex
+		var started []string
+		unblock := make(chan struct{})
+		for range q.Options().MaxConcurrentReconciles {
+			go func() {
+				for request, stop := work.Get(); !stop; request, stop = work.Get() {
+					mu.Lock()
+					started = append(started, request)
+					mu.Unlock()
+					if request[0] == 'a' {
+						<-unblock
+					}
+					work.Done(request)
+				}
+			}()
+		}
+		expect := func(want string) {
+			t.Helper()
+			synctest.Wait()
+			if got := strings.Join(slices.Sorted(slices.Values(started)), " "); got != want {
+				t.Errorf("started %q, want %q", got, want)
+			}
+		}
+		add(work, "a1 a2 a3 a4 a5 a6 a7 a8 a9 b1 b2 b3")
+		expect("a1 a2 b1 b2 b3")
+		close(unblock)
+		expect("a1 a2 a3 a4 a5 a6 a7 a8 a9 b1 b2 b3")
+	})
+}

@@ -1,0 +1,115 @@
+package partition
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/cluster"
+)
+
+// intentAnnotation records, in the same write as the finalizer, that the partition did not exist and is to be created for
+// the Partition. Its value is the Partition's UID, so it has no effect on a copy or a restored object. The first status
+// supersedes it.
+const intentAnnotation = "replication.highwater.dev/create-for"
+
+// firstStatusPatience bounds how long a new Partition stays without a status while it waits for its siblings.
+const firstStatusPatience = 2 * time.Minute
+
+// intends reports whether it is on record that the partition is to be created for p. Without that record, an operator
+// that crashed after the request would treat the partition as adopted.
+func intends(p *hwv1alpha1.Partition) bool {
+	if unreported(p) {
+		uid, annotated := p.Annotations[intentAnnotation]
+		return annotated && uid == string(p.UID)
+	}
+	return p.Status.Origin == hwv1alpha1.OriginCreated && p.Status.TopicID == ""
+}
+
+// unreported reports whether p has no status yet.
+func unreported(p *hwv1alpha1.Partition) bool {
+	return p.Status.ObservedGeneration == 0 && p.Status.Origin == "" && p.Status.TopicID == ""
+}
+
+// addFinalizer also records the intent to create a missing partition. The watch delivers the changed object.
+func (r *Reconciler) addFinalizer(ctx context.Context, f *facts) error {
+	changed := f.p.DeepCopy()
+	controllerutil.AddFinalizer(changed, finalizer)
+	if unreported(f.p) && f.following() && f.verdict.accepted() && f.committed() == nil {
+		metav1.SetMetaDataAnnotation(&changed.ObjectMeta, intentAnnotation, string(f.p.UID))
+	}
+	return client.IgnoreNotFound(r.Client.Patch(ctx, changed, client.MergeFromWithOptions(f.p, client.MergeFromWithOptimisticLock{})))
+}
+
+func (f *facts) following() bool { return f.state.Image != nil && f.state.Reach == cluster.Following }
+
+// deferFirstStatus returns how long the first status may wait because a creation in progress would replace it, or 0.
+// It waits until the Partition that sends the request has reported the result.
+func (f *facts) deferFirstStatus(planned plan) time.Duration {
+	if !unreported(f.p) || !intends(f.p) || !f.following() || !f.verdict.accepted() {
+		return 0
+	}
+	requester, exists := f.family.claims[0], f.committed() != nil
+	if !exists {
+		requester = f.family.claims[f.family.count()]
+	}
+	switch {
+	case requester == nil || !unreported(requester):
+		return 0
+	case requester.UID == f.p.UID && (exists || !planned.unready):
+		return 0
+	}
+	return max(0, f.p.CreationTimestamp.Add(firstStatusPatience).Sub(f.now.Time))
+}
+
+// arrivals has, for each topic, when a new standalone Partition last appeared. Partitions that are applied together are
+// then created by one request: growing a topic step by step would rewrite every sibling's status at each step.
+type arrivals struct {
+	mu   sync.Mutex
+	last map[topicKey]time.Time
+}
+
+type topicKey struct {
+	set   types.NamespacedName
+	topic string
+}
+
+func topicKeyOf(p *hwv1alpha1.Partition) topicKey {
+	return topicKey{replicaSetKey(p), p.EffectiveTopic()}
+}
+
+func needsFinalizer(p *hwv1alpha1.Partition) bool {
+	return p.DeletionTimestamp.IsZero() && p.OwningTopic() == nil && !controllerutil.ContainsFinalizer(p, finalizer)
+}
+
+func (a *arrivals) note(p *hwv1alpha1.Partition, now time.Time) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.last == nil {
+		a.last = map[topicKey]time.Time{}
+	}
+	a.last[topicKeyOf(p)] = now
+}
+
+// wait returns how much longer more siblings of p are expected, or 0.
+func (a *arrivals) wait(p *hwv1alpha1.Partition, now time.Time) time.Duration {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if last, found := a.last[topicKeyOf(p)]; found && now.Sub(last) < forSiblings {
+		return forSiblings - now.Sub(last)
+	}
+	delete(a.last, topicKeyOf(p))
+	return 0
+}
+
+func (a *arrivals) forget(p *hwv1alpha1.Partition) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	delete(a.last, topicKeyOf(p))
+}

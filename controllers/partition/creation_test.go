@@ -1,0 +1,120 @@
+package partition
+
+import (
+	"errors"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/cluster"
+)
+
+// addNew adds Partitions whose firstStatusPatience cannot expire during the test.
+func (h *harness) addNew(indexes ...int32) {
+	for _, index := range indexes {
+		h.api.add(member(index, func(p *hwv1alpha1.Partition) { p.CreationTimestamp = metav1.NewTime(time.Now().Add(time.Hour)) }))
+	}
+}
+
+func (h *harness) step(names ...string) {
+	for _, name := range names {
+		h.api.cached = len(h.api.revisions) - 1
+		h.reconcile(name)
+	}
+}
+
+func (h *harness) expectOrigin(want hwv1alpha1.Origin) {
+	h.t.Helper()
+	for _, p := range h.api.latest() {
+		if p.Status.Origin != want || p.Status.TopicID == "" {
+			h.t.Errorf("%s has origin %q and topic id %q, want origin %s", p.Name, p.Status.Origin, p.Status.TopicID, want)
+		}
+	}
+}
+
+func TestCreationTakesTwoWritesAndOneEventInAnyOrder(t *testing.T) {
+	for _, order := range [][]int32{{0}, {0, 1, 2, 3}, {3, 2, 1, 0}, {2, 0, 3, 1}} {
+		h := newHarness(t)
+		h.addNew(order...)
+		before := len(h.api.revisions)
+		h.settle()
+		if writes := len(h.api.revisions) - before; writes != 2*len(order) || len(h.api.events) != len(order) || len(h.cluster.Calls()) != 1 {
+			t.Errorf("order %v: %d writes, %d events, requests %q", order, writes, len(h.api.events), h.cluster.Calls())
+		}
+		h.expectOrigin(hwv1alpha1.OriginCreated)
+		for _, p := range h.api.latest() {
+			if owned := p.Status.OwnedPartitions; owned == nil || int(*owned) != len(order) {
+				t.Errorf("order %v: %s has ownedPartitions %v", order, p.Name, owned)
+			}
+		}
+	}
+}
+
+func TestIntentSurvivesACrashAfterTheRequest(t *testing.T) {
+	h := newHarness(t)
+	h.addNew(0, 1)
+	h.step("t-0", "t-1")
+	h.api.beforeRequest = func() error { return errCrash }
+	h.step("t-0")
+	if !h.topicExists() || !unreported(&h.api.latest()[0]) {
+		t.Fatal("want a topic that no status records")
+	}
+	h.api.beforeRequest = func() error { return nil }
+	h.cluster.StartOperator(h.settle) // The first status is written without metadata.
+	h.settle()
+	h.expectOrigin(hwv1alpha1.OriginCreated)
+}
+
+func TestCopiedIntentAdopts(t *testing.T) {
+	h := newHarness(t)
+	h.cluster.MakeTopic(cluster.NewTopic{Name: "t", Partitions: 1, ReplicationFactor: 3})
+	h.api.add(member(0, func(p *hwv1alpha1.Partition) {
+		p.Annotations, p.Finalizers = map[string]string{intentAnnotation: "uid-of-the-original"}, []string{finalizer}
+	}))
+	h.settle()
+	h.expectOrigin(hwv1alpha1.OriginAdopted)
+}
+
+func TestFailedCreationIsReportedOnEveryPartition(t *testing.T) {
+	for _, err := range []error{&cluster.RefusedError{Code: kerr.PolicyViolation}, errors.New("timeout")} {
+		h := newHarness(t)
+		h.cluster.Refuse(err)
+		h.addNew(1, 0)
+		h.settle()
+		if slices.ContainsFunc(h.api.latest(), func(p hwv1alpha1.Partition) bool { return unreported(&p) }) {
+			t.Errorf("%v: a Partition has no status", err)
+		}
+	}
+}
+
+func TestFirstStatusWaitsOnlyForALimitedTime(t *testing.T) {
+	h := newHarness(t)
+	h.addNew(0, 1)
+	h.step("t-0", "t-0") // t-1 never records its intent.
+	if !unreported(&h.api.latest()[0]) {
+		t.Fatal("the status did not wait")
+	}
+	h.api.edit("t-0", func(p *hwv1alpha1.Partition) { p.CreationTimestamp.Time = time.Now().Add(-2 * firstStatusPatience) })
+	if h.step("t-0"); unreported(&h.api.latest()[0]) {
+		t.Error("the status still waits")
+	}
+}
+
+func TestEachArrivalExtendsTheWaitOfItsTopic(t *testing.T) {
+	var a arrivals
+	first, second, start := member(0, nil), member(1, nil), time.Unix(1000, 0)
+	other := member(0, func(p *hwv1alpha1.Partition) { p.Spec.Topic = "other" })
+	a.note(&first, start)
+	a.note(&second, start.Add(forSiblings/2))
+	now := start.Add(forSiblings)
+	if own, unrelated := a.wait(&first, now), a.wait(&other, now); own != forSiblings/2 || unrelated != 0 {
+		t.Errorf("the topic waits %s, another one %s", own, unrelated)
+	}
+	if wait := a.wait(&first, now.Add(forSiblings/2)); wait != 0 || len(a.last) > 0 {
+		t.Errorf("after the wait: %s, %d entries", wait, len(a.last))
+	}
+}
