@@ -140,6 +140,12 @@ bench-failover: build ## Measure client pauses after leader kills, shutdowns and
 	go build -o $(BIN)/proofs/bench-failover ./test/failover
 	$(BIN)/proofs/bench-failover -kills=$(KILLS) -seed=$(SEED) $(BENCH_ARGS)
 
+.PHONY: bench-operator
+bench-operator: build ## Measure status delays, API writes and operator memory with 1,000 and 10,000 Partitions.
+	@mkdir -p $(BIN)/proofs
+	go build -o $(BIN)/proofs/bench-operator ./test/benchoperator
+	$(BIN)/proofs/bench-operator -bin=$(BIN) $(BENCH_ARGS)
+
 .PHONY: kafka-decode
 kafka-decode: build ## Apache Kafka's own decoder reads our metadata log, snapshots and segments (needs Java and Maven).
 	hack/kafka/verify.sh

@@ -1,0 +1,87 @@
+package main
+
+import (
+	"errors"
+	"maps"
+	"math"
+	"strings"
+	"testing"
+	"time"
+)
+
+func at(seconds int64) time.Time { return time.Unix(seconds, 0) }
+
+func state(seconds int64, offline int32) healthAt {
+	return healthAt{at(seconds), health{offline: offline}}
+}
+
+func TestWorstDelay(t *testing.T) {
+	for name, c := range map[string]struct {
+		committed, shown []healthAt
+		want             float64
+	}{
+		"each step is shown":               {[]healthAt{state(10, 1), state(20, 2)}, []healthAt{state(0, 0), state(11, 1), state(23, 2)}, 3},
+		"a later state covers a step":      {[]healthAt{state(10, 1), state(11, 2)}, []healthAt{state(0, 0), state(12, 2)}, 2},
+		"a commit changes no count":        {[]healthAt{state(10, 0)}, []healthAt{state(0, 0)}, 0},
+		"an old status does not count":     {[]healthAt{state(10, 0)}, []healthAt{state(0, 0), state(5, 1), state(14, 0)}, 4},
+		"a future state does not count":    {[]healthAt{state(10, 1), state(20, 0)}, []healthAt{state(0, 0), state(15, 1), state(21, 0)}, 5},
+		"commits after the end are exempt": {[]healthAt{state(10, 1), state(200, 2)}, []healthAt{state(11, 1)}, 1},
+		"the status stays wrong":           {[]healthAt{state(10, 1)}, []healthAt{state(11, 2)}, math.Inf(1)},
+		"nothing was committed":            {nil, []healthAt{state(11, 2)}, math.Inf(1)},
+	} {
+		if got := worstDelay(c.committed, c.shown, at(100)); got != c.want {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+func TestMostOvertaken(t *testing.T) {
+	others := []update{{at(0), at(1), false}, {at(0), at(3), false}, {at(0), at(4), false}, {at(0), at(9), false}}
+	if got := mostOvertaken(others); !math.IsInf(got, 1) {
+		t.Errorf("without a critical Partition: got %v", got)
+	}
+	if got := mostOvertaken(append(others, update{at(0), at(2), true}, update{at(2), at(5), true})); got != 2 {
+		t.Errorf("got %v, want 2", got)
+	}
+}
+
+func TestCountWrites(t *testing.T) {
+	line := func(user, verb, namespace string) string {
+		return `{"verb":"` + verb + `","user":{"username":"` + user + `"},"objectRef":{"namespace":"` + namespace +
+			`","resource":"partitions","subresource":"status"},"responseStatus":{"code":409}}` + "\n"
+	}
+	complete := line(operatorUser, "patch", "n") + line(operatorUser, "get", "n") + line(operatorUser, "patch", "other") + line("admin", "patch", "n")
+	got, read, err := countWrites(strings.NewReader(complete+`{"verb":`), "n")
+	if err != nil || read != int64(len(complete)) || !maps.Equal(got, writes{"patch partitions/status 409": 1}) {
+		t.Errorf("got %v after %d bytes, error %v", got, read, err)
+	}
+	if _, _, err := countWrites(strings.NewReader(line("admin", "patch", "n")), "n"); !errors.Is(err, errNoRequests) {
+		t.Errorf("a log without the operator: got error %v", err)
+	}
+}
+
+func TestMissedGoalsAreReported(t *testing.T) {
+	met := results{partitions: 1000, mass: 5, bare: 4, creation: 900}
+	slow := results{partitions: 2000, mass: 6, bare: 4, idleWrites: 1}
+	if _, missed := tabulate([]results{met}); len(missed) > 0 {
+		t.Errorf("missed %q", missed)
+	}
+	table, missed := tabulate([]results{met, slow})
+	if len(missed) != 2 || !strings.Contains(table.String(), "| 1.25 | 1.50 | 1.25 | MISSED |") {
+		t.Errorf("missed %q in\n%s", missed, table.String())
+	}
+	if _, missed := tabulate([]results{{partitions: 1000}}); len(missed) != 1 {
+		t.Errorf("a ratio that was not measured: missed %q", missed)
+	}
+}
+
+func TestParseSizes(t *testing.T) {
+	if sizes, err := parseSizes("1000, 10000"); err != nil || len(sizes) != 2 || sizes[1] != 10000 {
+		t.Errorf("got %v, %v", sizes, err)
+	}
+	for _, text := range []string{"", "0", "1500", "21000", "many"} {
+		if _, err := parseSizes(text); err == nil {
+			t.Errorf("%q was accepted", text)
+		}
+	}
+}

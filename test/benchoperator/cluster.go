@@ -1,0 +1,142 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/wait"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/highwater-io/highwater/controllers/setup"
+	"github.com/highwater-io/highwater/internal/localkube"
+	"github.com/highwater-io/highwater/internal/localkube/install"
+	"github.com/highwater-io/highwater/internal/localkube/kubelet"
+)
+
+// patience bounds every wait.
+const patience = 15 * time.Minute
+
+// bench is one local cluster and what has been observed on it.
+type bench struct {
+	*localkube.Cluster
+	client client.Client
+	audit  auditLog
+	began  time.Time
+
+	operatorSpec   localkube.ChildSpec
+	operator       *localkube.Child
+	metricsAddress string
+
+	statuses *statuses
+	metadata *metadataLog
+	results  results
+}
+
+// measure runs all phases on a new cluster. After a failure, the cluster's directory is kept for its logs.
+func measure(ctx context.Context, bin string, partitions int) (_ results, err error) {
+	if bin, err = filepath.Abs(bin); err != nil {
+		return results{}, err
+	}
+	dir, err := os.MkdirTemp("", "benchoperator-")
+	if err != nil {
+		return results{}, err
+	}
+	defer func() {
+		if err != nil {
+			err = fmt.Errorf("%w (the logs are in %s)", err, dir)
+		} else {
+			err = os.RemoveAll(dir)
+		}
+	}()
+	b := &bench{audit: auditLog{path: filepath.Join(dir, "audit.log")}, began: time.Now(), results: results{partitions: partitions}}
+	b.Cluster, err = localkube.Start(ctx, localkube.Options{
+		Dir: dir, AuditLog: b.audit.path, DirectPeers: true, Images: kubelet.Images{kubelet.AnyImage: {Dir: bin}},
+		// A container restarts immediately after its first crash. After its second, it stays down until its pod is deleted.
+		Backoff: kubelet.Backoff{Initial: time.Hour, Max: time.Hour},
+	})
+	if err != nil {
+		return results{}, err
+	}
+	defer b.Stop()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if err := b.install(ctx, bin); err != nil {
+		return results{}, err
+	}
+	err = b.runPhases(ctx)
+	return b.results, err
+}
+
+// install starts the operator with the arguments and permissions of the shipped Deployment.
+func (b *bench) install(ctx context.Context, bin string) error {
+	scheme, err := setup.Scheme()
+	if err != nil {
+		return err
+	}
+	config := b.Config()
+	config.QPS = -1
+	if b.client, err = client.New(config, client.Options{Scheme: scheme}); err != nil {
+		return err
+	}
+	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", net.JoinHostPort(b.Host(), "0"))
+	if err != nil {
+		return err
+	}
+	b.metricsAddress = listener.Addr().String()
+	if err := listener.Close(); err != nil {
+		return err
+	}
+	b.operatorSpec, err = install.Apply(ctx, b.Cluster, install.Options{BinDir: bin, OperatorArgs: []string{"--metrics-bind-address=" + b.metricsAddress}})
+	if err != nil {
+		return err
+	}
+	if b.statuses, err = watchStatuses(ctx, config, scheme); err != nil {
+		return err
+	}
+	return b.startOperator(ctx)
+}
+
+func (b *bench) startOperator(ctx context.Context) (err error) {
+	b.operator, err = b.StartChild(ctx, b.operatorSpec)
+	return err
+}
+
+// stopOperator records the process's peak memory first.
+func (b *bench) stopOperator() error {
+	peak, err := peakRSS(b.operator.Pid())
+	b.results.peakMB = max(b.results.peakMB, peak/1e6)
+	b.operator.Stop()
+	return err
+}
+
+func (b *bench) kill(set string, broker int) error {
+	_, err := localkube.Signal(b.Dir(), fmt.Sprintf("%s/%s", set, podName(set, broker)), localkube.Kill)
+	return err
+}
+
+func (b *bench) logf(format string, args ...any) {
+	fmt.Printf("%5.0f s  %s\n", time.Since(b.began).Seconds(), fmt.Sprintf(format, args...))
+}
+
+// await polls until done. It only decides when to continue: times come from the watches and the metadata log.
+func await(ctx context.Context, what string, done func() bool) error {
+	err := wait.PollUntilContextTimeout(ctx, 200*time.Millisecond, patience, true, func(context.Context) (bool, error) { return done(), nil })
+	if err != nil {
+		return fmt.Errorf("wait for %s: %w", what, errors.Join(err, context.Cause(ctx)))
+	}
+	return nil
+}
+
+func pause(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(d):
+		return nil
+	}
+}

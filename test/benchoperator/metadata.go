@@ -1,0 +1,76 @@
+package main
+
+import (
+	"context"
+	"log/slog"
+	"net"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/quorum/observer"
+	"github.com/highwater-io/highwater/pkg/wire"
+)
+
+// commit is a committed state, dated to when the quorum leader appended its last record.
+type commit struct {
+	at    time.Time
+	image *metadata.Image
+}
+
+// metadataLog records the changes of a ReplicaSet's metadata with an observer of its own.
+type metadataLog struct {
+	*observer.Observer
+
+	mu      sync.Mutex
+	commits []commit
+}
+
+// voters returns a dialer that resolves pod names as the operator does, and the addresses of a ReplicaSet's voters.
+func (b *bench) voters(name string) (dialer *wire.Dialer, addresses []string, _ error) {
+	set := b.statuses.latest(name)
+	for _, id := range set.Status.Quorum.Voters {
+		addresses = append(addresses, net.JoinHostPort(specs.Host(set, id), strconv.Itoa(int(specs.PortController))))
+	}
+	hosts, err := wire.OpenHostTable(filepath.Join(b.Dir(), "hosts", b.operatorSpec.Name))
+	return &wire.Dialer{Hosts: hosts, ClientID: "benchoperator"}, addresses, err
+}
+
+func (b *bench) observe(ctx context.Context, set string) (*metadataLog, error) {
+	dialer, addresses, err := b.voters(set)
+	if err != nil {
+		return nil, err
+	}
+	l := &metadataLog{}
+	l.Observer, err = observer.New(observer.Config{
+		Bootstrap: func() []string { return addresses }, Dialer: dialer, Log: slog.New(slog.DiscardHandler),
+		OnStep: func(s observer.Step) {
+			if s.Delta.Changed() {
+				l.mu.Lock()
+				defer l.mu.Unlock()
+				l.commits = append(l.commits, commit{time.UnixMilli(s.Timestamp), s.New})
+			}
+		},
+	})
+	if err != nil {
+		return nil, err
+	}
+	go func() {
+		if err := l.Run(ctx); ctx.Err() == nil {
+			b.logf("the metadata observer failed: %v", err)
+		}
+	}()
+	return l, nil
+}
+
+// since returns the commits from a time on, and forgets earlier ones.
+func (l *metadataLog) since(start time.Time) []commit {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.commits = slices.DeleteFunc(l.commits, func(c commit) bool { return c.at.Before(start.Truncate(time.Millisecond)) })
+	return slices.Clone(l.commits)
+}

@@ -1,0 +1,94 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/highwater-io/highwater/controllers/cluster"
+)
+
+const (
+	probeTopic    = "probe"
+	probeInterval = time.Second
+)
+
+// probe changes the neighbor's metadata until the returned function is called. That returns the longest time, in seconds,
+// from a request until the status showed its result.
+func (b *bench) probe(ctx context.Context) (stop func() (float64, error)) {
+	var worst time.Duration
+	stopping, result := make(chan struct{}), make(chan error, 1)
+	go func() {
+		result <- b.withNeighborAdmin(ctx, func(admin cluster.Admin) error {
+			for {
+				for _, change := range []func(context.Context, cluster.Admin) (time.Duration, error){b.probePartition, b.probeReplicaSet} {
+					delay, err := change(ctx, admin)
+					if err != nil {
+						return fmt.Errorf("probe ReplicaSet %s: %w", neighbor, err)
+					}
+					worst = max(worst, delay)
+					select {
+					case <-stopping:
+						return nil
+					case <-time.After(probeInterval):
+					}
+				}
+			}
+		})
+	}()
+	return func() (float64, error) {
+		close(stopping)
+		err := <-result
+		return worst.Seconds(), err
+	}
+}
+
+func (b *bench) withNeighborAdmin(ctx context.Context, use func(cluster.Admin) error) error {
+	dialer, voters, err := b.voters(neighbor)
+	if err != nil {
+		return err
+	}
+	conn, err := dialer.Dial(ctx, voters[0])
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	return use(cluster.Requester(conn.Request).Admin())
+}
+
+// probePartition reverses the order of a partition's replicas, which is one metadata record and moves no data.
+func (b *bench) probePartition(ctx context.Context, admin cluster.Admin) (delay time.Duration, _ error) {
+	const name = probeTopic + "-0"
+	reversed := slices.Clone(b.statuses.partitionsOf(neighbor)[name].object.Status.Assignment)
+	slices.Reverse(reversed)
+	sent := time.Now()
+	if err := admin.Reassign(ctx, probeTopic, 0, reversed); err != nil {
+		return 0, err
+	}
+	err := await(ctx, "the Partition's assignment", func() bool {
+		p := b.statuses.partitionsOf(neighbor)[name]
+		delay = p.at.Sub(sent)
+		return slices.Equal(p.object.Status.Assignment, reversed)
+	})
+	return delay, err
+}
+
+// probeReplicaSet creates a topic, which changes the ReplicaSet's counts.
+func (b *bench) probeReplicaSet(ctx context.Context, admin cluster.Admin) (delay time.Duration, _ error) {
+	sent := time.Now()
+	total := shownHealth(b.statuses.latest(neighbor)).total
+	if err := admin.CreateTopic(ctx, cluster.NewTopic{Name: fmt.Sprint(probeTopic, total), Partitions: 1, ReplicationFactor: 1}); err != nil {
+		return 0, err
+	}
+	err := await(ctx, "the ReplicaSet's counts", func() bool {
+		for _, set := range b.statuses.history(neighbor) {
+			if shownHealth(set.object).total > total {
+				delay = set.at.Sub(sent)
+				return true
+			}
+		}
+		return false
+	})
+	return delay, err
+}

@@ -1,0 +1,100 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/rest"
+	toolscache "k8s.io/client-go/tools/cache"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+)
+
+// seen is a version of an object and when the watch delivered it.
+type seen[T any] struct {
+	at     time.Time
+	object *T
+}
+
+// statuses records what watches deliver: the latest version of each Partition and every version of each ReplicaSet.
+type statuses struct {
+	mu         sync.Mutex
+	partitions map[string]map[string]seen[hwv1alpha1.Partition] // by namespace and name
+	sets       map[string][]seen[hwv1alpha1.ReplicaSet]
+}
+
+func watchStatuses(ctx context.Context, config *rest.Config, scheme *runtime.Scheme) (*statuses, error) {
+	s := &statuses{partitions: map[string]map[string]seen[hwv1alpha1.Partition]{}, sets: map[string][]seen[hwv1alpha1.ReplicaSet]{}}
+	informers, err := cache.New(config, cache.Options{Scheme: scheme, DefaultTransform: cache.TransformStripManagedFields()})
+	if err != nil {
+		return nil, err
+	}
+	for _, kind := range []client.Object{&hwv1alpha1.Partition{}, &hwv1alpha1.ReplicaSet{}} {
+		informer, err := informers.GetInformer(ctx, kind)
+		if err != nil {
+			return nil, err
+		}
+		if _, err := informer.AddEventHandler(toolscache.ResourceEventHandlerFuncs{AddFunc: s.note, UpdateFunc: func(_, object any) { s.note(object) }}); err != nil {
+			return nil, err
+		}
+	}
+	go informers.Start(ctx) //nolint:errcheck // it fails only if it was started before
+	if !informers.WaitForCacheSync(ctx) {
+		return nil, errors.New("the watches did not start")
+	}
+	return s, nil
+}
+
+func (s *statuses) note(object any) {
+	now := time.Now()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch o := object.(type) {
+	case *hwv1alpha1.Partition:
+		if s.partitions[o.Namespace] == nil {
+			s.partitions[o.Namespace] = map[string]seen[hwv1alpha1.Partition]{}
+		}
+		s.partitions[o.Namespace][o.Name] = seen[hwv1alpha1.Partition]{now, o}
+	case *hwv1alpha1.ReplicaSet:
+		s.sets[o.Name] = append(s.sets[o.Name], seen[hwv1alpha1.ReplicaSet]{now, o})
+	}
+}
+
+func (s *statuses) partitionsOf(set string) map[string]seen[hwv1alpha1.Partition] {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return maps.Clone(s.partitions[set])
+}
+
+// count returns how many Partitions of a ReplicaSet match.
+func (s *statuses) count(set string, matches func(seen[hwv1alpha1.Partition]) bool) (n int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, p := range s.partitions[set] {
+		if matches(p) {
+			n++
+		}
+	}
+	return n
+}
+
+func (s *statuses) history(set string) []seen[hwv1alpha1.ReplicaSet] {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clip(s.sets[set])
+}
+
+// latest returns an empty ReplicaSet if the watch has delivered none.
+func (s *statuses) latest(set string) *hwv1alpha1.ReplicaSet {
+	if history := s.history(set); len(history) > 0 {
+		return history[len(history)-1].object
+	}
+	return &hwv1alpha1.ReplicaSet{}
+}

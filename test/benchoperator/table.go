@@ -1,0 +1,80 @@
+package main
+
+import (
+	"fmt"
+
+	"github.com/highwater-io/highwater/internal/benchpage"
+)
+
+// results are the figures of one cluster. Times are in seconds.
+type results struct {
+	partitions int
+
+	standaloneWrites, ownedWrites, creation float64
+	idleWrites, restartWrites               float64
+
+	setDelay, setDelayInBacklog, setDelayInRecovery float64
+	overtaken, massWrites                           float64
+	mass, bare                                      float64
+	operatorCPU, serverCPU, bareServerCPU           float64
+
+	neighborDelayInBacklog, neighborDelayWhileDead float64
+	peakMB                                         float64
+}
+
+// row is a figure and its goal. A negative limit means that there is no goal.
+type row struct {
+	name, format string
+	limit        float64
+	value        func(results) float64
+}
+
+const noGoal = -1
+
+var rows = []row{
+	{"ReplicaSet status after a broker is killed", "%.2f s", 1, func(r results) float64 { return r.setDelay }},
+	{"the same for a second broker, during the backlog", "%.2f s", 1, func(r results) float64 { return r.setDelayInBacklog }},
+	{"the same while both brokers recover, worst step", "%.2f s", 1, func(r results) float64 { return r.setDelayInRecovery }},
+	// Writes that are in flight when the metadata changes cannot be recalled. In arrival order, nearly all others would be first.
+	{"Other Partitions written ahead of an offline or under-min-ISR one", "%.0f", 4 * concurrency, func(r results) float64 { return r.overtaken }},
+	{"Mass change: writes per Partition", "%.3f", 1.1, func(r results) float64 { return r.massWrites }},
+	{"Mass change: time relative to the bare client", "%.2f", 1.25, func(r results) float64 { return r.mass / r.bare }},
+	{"Creation: writes per standalone Partition", "%.2f", 3, func(r results) float64 { return r.standaloneWrites }},
+	{"Creation: writes per Partition of a Topic", "%.2f", 3, func(r results) float64 { return r.ownedWrites }},
+	{"Writes when idle", "%.0f", 0, func(r results) float64 { return r.idleWrites }},
+	{"Writes after an operator restart", "%.0f", 0, func(r results) float64 { return r.restartWrites }},
+	{"Operator's peak RSS", "%.0f MB", 200, func(r results) float64 { return r.peakMB }},
+	{"Another ReplicaSet's status during the backlog, worst probe", "%.2f s", 1, func(r results) float64 { return r.neighborDelayInBacklog }},
+	{"the same while a third ReplicaSet is frozen", "%.2f s", 1, func(r results) float64 { return r.neighborDelayWhileDead }},
+	{"Creation: time for all Partitions", "%.1f s", noGoal, func(r results) float64 { return r.creation }},
+	{"Mass change: time until all statuses agree", "%.1f s", noGoal, func(r results) float64 { return r.mass }},
+	{"Bare client: time for as many patches", "%.1f s", noGoal, func(r results) float64 { return r.bare }},
+	{"Mass change: operator CPU per Partition", "%.2f ms", noGoal, func(r results) float64 { return 1000 * r.operatorCPU / float64(r.partitions) }},
+	{"Mass change: API server CPU per Partition", "%.2f ms", noGoal, func(r results) float64 { return 1000 * r.serverCPU / float64(r.partitions) }},
+	{"Bare client: API server CPU per patch", "%.2f ms", noGoal, func(r results) float64 { return 1000 * r.bareServerCPU / float64(r.partitions) }},
+}
+
+// tabulate returns a table with a column for each cluster, and the goals that were missed.
+func tabulate(all []results) (table benchpage.Table, missed []string) {
+	table.Columns = []string{"Partitions"}
+	for _, r := range all {
+		table.Columns = append(table.Columns, fmt.Sprint(r.partitions))
+	}
+	table.Columns = append(table.Columns, "goal, at most", "verdict")
+	for _, row := range rows {
+		cells, goal, verdict := []string{row.name}, "", ""
+		if row.limit != noGoal {
+			goal, verdict = fmt.Sprintf(row.format, row.limit), "met"
+		}
+		for _, r := range all {
+			value := row.value(r)
+			cells = append(cells, fmt.Sprintf(row.format, value))
+			if met := value <= row.limit; row.limit != noGoal && !met {
+				verdict = "MISSED"
+				missed = append(missed, fmt.Sprintf("%s, %d Partitions: "+row.format+", goal %s", row.name, r.partitions, value, goal))
+			}
+		}
+		table.Add(append(cells, goal, verdict)...)
+	}
+	return table, missed
+}

@@ -1,0 +1,44 @@
+package main
+
+import (
+	"errors"
+	"path/filepath"
+
+	"github.com/prometheus/procfs"
+
+	"github.com/highwater-io/highwater/internal/procs"
+)
+
+// peakRSS returns the highest resident set size of a process, in bytes.
+func peakRSS(pid int) (float64, error) {
+	process, err := procfs.NewProc(pid)
+	if err != nil {
+		return 0, err
+	}
+	status, err := process.NewStatus()
+	return float64(status.VmHWM), err
+}
+
+// cpuMeter measures the CPU time of a process from its creation on. An error is reported by seconds.
+type cpuMeter struct {
+	pid   int
+	start float64
+	err   error
+}
+
+// meter starts measuring a process of the cluster, by the name of its pid file.
+func (b *bench) meter(name string) cpuMeter {
+	ref, err := procs.ReadPidFile(filepath.Join(b.Dir(), "pids", name+procs.Suffix))
+	m := cpuMeter{pid: ref.Pid, err: err}
+	m.start, m.err = m.seconds()
+	return m
+}
+
+func (m cpuMeter) seconds() (float64, error) {
+	process, err := procfs.NewProc(m.pid)
+	if err != nil {
+		return 0, errors.Join(m.err, err)
+	}
+	stat, err := process.Stat()
+	return stat.CPUTime() - m.start, errors.Join(m.err, err)
+}
