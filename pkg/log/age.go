@@ -35,7 +35,7 @@ func (s *segmentView) verifyUntil(cutoffMs int64, job *compression.Job) error {
 // newestRecord returns the largest record timestamp of a segment, or -1 if it has none. If a record is, or may be,
 // after cutoffMs, the result is only guaranteed to be after cutoffMs too.
 func (l *Log) newestRecord(s *segment, cutoffMs int64) (int64, error) {
-	v := segmentView{s, s.size, s.next, nil}
+	v := segmentView{s, s.size, s.next}
 	if !l.cfg.VerifyTimestampsApart {
 		if err := v.verifyUntil(cutoffMs, nil); err != nil {
 			return 0, l.readError(s, err)

@@ -66,13 +66,15 @@ type view struct {
 	start  ident.Offset
 	end    ident.Offset
 	damage []Damage
+
+	tail       tail  // of the active segment
+	appendedMs int64 // Config.WallMillis when the tail last grew
 }
 
 type segmentView struct {
 	*segment
 	size int64
 	next ident.Offset
-	tail tail // empty unless the segment is active
 }
 
 func (v *view) count() int { return len(v.sealed) + 1 }
@@ -97,13 +99,16 @@ func (l *Log) publish(sealedChanged bool) {
 	if sealedChanged {
 		l.tail = nil
 	}
-	v := &view{active: segmentView{a, a.size, a.next, l.tail}, start: l.start, end: a.next}
+	v := &view{active: segmentView{a, a.size, a.next}, start: l.start, end: a.next, tail: l.tail}
+	if l.tail != nil && l.cfg.WallMillis != nil {
+		v.appendedMs = l.cfg.WallMillis()
+	}
 	if old := l.view.Load(); old != nil && !sealedChanged {
 		v.sealed, v.damage = old.sealed, old.damage
 	} else {
 		v.damage = l.allDamage()
 		for _, s := range l.segments[:len(l.segments)-1] {
-			v.sealed = append(v.sealed, segmentView{s, s.size, s.next, nil})
+			v.sealed = append(v.sealed, segmentView{s, s.size, s.next})
 		}
 	}
 	l.view.Store(v)

@@ -126,6 +126,9 @@ func (l *Log) read(v *view, from ident.Offset, maxBytes int64, below ident.Offse
 		}
 		piece := piece{segmentView: s, below: below,
 			maxBytes: maxBytes - int64(c.Bytes), minOne: minOne && c.Bytes == 0}
+		if s == &v.active {
+			piece.tail = l.recentTail(v)
+		}
 		if len(c.Ranges) == 0 {
 			err = piece.findStart(from)
 		} else {
@@ -170,6 +173,7 @@ func (l *Log) readError(s *segment, err error) error {
 // piece is what one segment gives to a chunk.
 type piece struct {
 	*segmentView
+	tail       tail
 	below      ident.Offset
 	maxBytes   int64
 	minOne     bool

@@ -9,6 +9,10 @@ import (
 // tailBatches is how many of the latest batches a tail has at least, once that many were appended.
 const tailBatches = 8
 
+// tailLifeMs is how long after the last append readers use the tail. Older batches may have left the page cache, and
+// reading their headers is what detects corruption or a failing disk in the active segment, which no scrub covers.
+const tailLifeMs = 1000
+
 // tail lists where the latest batches of the active segment start, so that readers who keep up need no index lookup and
 // read no headers. Views share its array, in which no entry ever changes.
 type tail []batchStart
@@ -16,6 +20,16 @@ type tail []batchStart
 type batchStart struct {
 	base ident.Offset
 	pos  int64
+}
+
+// recentTail returns the view's tail, or nil if it has expired. Without a clock it never does.
+func (l *Log) recentTail(v *view) tail {
+	if wall := l.cfg.WallMillis; wall != nil && v.tail != nil {
+		if age := wall() - v.appendedMs; age < 0 || age > tailLifeMs {
+			return nil
+		}
+	}
+	return v.tail
 }
 
 // with returns the tail after a batch was appended.

@@ -2,6 +2,7 @@ package log
 
 import (
 	"bytes"
+	"errors"
 	"testing"
 
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -33,6 +34,27 @@ func TestLatestBatchesAreLocatedWithoutReadingTheFile(t *testing.T) {
 	}
 }
 
+func TestCorruptHeaderAtTheEndOfAnIdleLogIsDetected(t *testing.T) {
+	for _, elapsedMs := range []int64{tailLifeMs + 1, -1} {
+		nowMs := int64(1_000_000)
+		l, _ := newLog(t, Config{WallMillis: func() int64 { return nowMs }})
+		mustAppend(t, l, 0, 3, 10)
+		if len(l.recentTail(l.view.Load())) != 1 {
+			t.Error("the tail is not used immediately after an append")
+		}
+		if _, err := l.active().file().WriteAt(make([]byte, 32), 0); err != nil {
+			t.Fatal(err)
+		}
+		nowMs += elapsedMs
+		c, err := l.Read(0, 1<<20, l.EndOffset(), true)
+		if !errors.Is(err, ErrCorrupt) {
+			t.Errorf("after %d ms: got %d bytes and %v, want ErrCorrupt", elapsedMs, c.Bytes, err)
+		}
+		c.Release()
+		mustClose(t, l)
+	}
+}
+
 // The tail must give the results of the index, also where a truncation has replaced the batches.
 func TestTailAgreesWithTheIndex(t *testing.T) {
 	l, _ := newLog(t, Config{})
@@ -46,7 +68,7 @@ func TestTailAgreesWithTheIndex(t *testing.T) {
 	}
 	withTail := l.view.Load()
 	indexed := *withTail
-	indexed.active.tail = nil
+	indexed.tail = nil
 	read := func(v *view, from, below ident.Offset, maxBytes int64, minOne bool) (raw []byte, first, next ident.Offset) {
 		c, err := l.read(v, from, maxBytes, below, minOne)
 		if err == nil {
