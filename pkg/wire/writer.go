@@ -24,31 +24,35 @@ func (c *conn) writeLoop() {
 	out.buffers = c.server.cfg.Gate.Budget().SendBuffers
 	out.progress = func() { c.account.Begin(admission.Sending) }
 	for {
-		var batch []*exchange
-		c.mu.Lock()
-		if n, _ := c.readyResponses(); n > 0 && !c.writing {
-			batch = c.takeBatch(n)
-		}
-		last := c.readerDone && len(c.queue) == 0 && !c.writing
-		c.mu.Unlock()
-		if len(batch) > 0 {
-			if err := c.writeAll(out, batch); err != nil {
-				c.close(ClosedWriteFailed, quietWrite(err))
-				return
-			}
-			c.mu.Lock()
-			c.endBatch()
-			c.mu.Unlock()
-			continue
-		}
-		if last {
-			return
-		}
 		select {
 		case <-c.wake:
 		case <-c.ctx.Done():
 			return
 		}
+		if ended := c.writeReady(out); ended {
+			return
+		}
+	}
+}
+
+// writeReady writes until no response is ready, and reports whether the connection has failed or drained.
+func (c *conn) writeReady(out *sender) (ended bool) {
+	c.mu.Lock()
+	for {
+		n, _ := c.readyResponses()
+		if n == 0 || c.writing {
+			ended = c.readerDone && len(c.queue) == 0 && !c.writing
+			c.mu.Unlock()
+			return ended
+		}
+		batch := c.takeBatch(n)
+		c.mu.Unlock()
+		if err := c.writeAll(out, batch); err != nil {
+			c.close(ClosedWriteFailed, quietWrite(err))
+			return true
+		}
+		c.mu.Lock()
+		c.endBatch()
 	}
 }
 
