@@ -34,6 +34,8 @@ type produceOp struct {
 	remaining int
 	parts     []producePart
 
+	// validated is the number of leading parts whose batches are validated before the first append.
+	validated int
 	// timedOut is set by the handler once a batch was rejected after a wait. Later batches do not wait for metadata.
 	timedOut bool
 }
@@ -46,8 +48,12 @@ type producePart struct {
 
 	// What is to be appended where, until it is.
 	replica *replicas.Replica
+	records []byte
 	valid   batch.Validated
 }
+
+// forgetBatch drops the references to the request's body, which serves another request once it is released.
+func (p *producePart) forgetBatch() { p.replica, p.records, p.valid = nil, nil, batch.Validated{} }
 
 // produce appends what it may before it returns, so that requests of one connection are appended in their order;
 // with acks=all the answer comes when the in-sync replicas have the records. At a node that may be about to lead it waits
@@ -78,7 +84,6 @@ func (b *Broker) produce(req *wire.Request) {
 			part.Partition = asked.Partition
 			part.BaseOffset, part.LogStartOffset = -1, -1
 			entry := producePart{topic: t, part: part}
-			var invalid error
 			switch {
 			case code != nil:
 				entry.part.ErrorCode = code.Code
@@ -95,43 +100,40 @@ func (b *Broker) produce(req *wire.Request) {
 					entry.part.ErrorCode = code.Code
 					entry.hasHint = code == kerr.NotLeaderForPartition
 				} else {
+					entry.replica, entry.records = r, asked.Records
 					op.remaining++
-					if entry.valid, invalid = op.validate(r, asked.Records); invalid == nil {
-						entry.replica = r
-					}
 				}
 			}
 			op.parts = append(op.parts, entry)
-			if invalid != nil {
-				op.reject(len(op.parts)-1, invalid)
-			}
 		}
 	}
+	op.validateAhead()
 	loop.Run(op)
 }
 
 // coalesceBytes is how much a request appends before the followers that it has woken are served concurrently.
 const coalesceBytes = 1 << 20
 
-// Run appends the validated batches. It implements loop.Task. The followers are served after the last append, so that
-// they receive all partitions in one response; validation, which can take long, must therefore be complete.
+// Run appends the batches. It implements loop.Task. The followers are served after the last append, so that they receive
+// all partitions in one response, unless they would have to wait for a validation, which can take long.
 func (op *produceOp) Run(in *loop.Inline) {
 	opts := replicas.AppendOptions{Acks: op.acks, Timeout: op.timeout, Inline: in}
 	bytes := 0
 	for i := range op.parts {
-		r, valid := op.parts[i].replica, op.parts[i].valid
+		r, records, valid := op.parts[i].replica, op.parts[i].records, op.parts[i].valid
 		if r == nil {
 			continue
 		}
-		op.parts[i].replica, op.parts[i].valid = nil, batch.Validated{} // another request's, once the body is released
-		rules := r.ProduceRules()
-		if bytes >= coalesceBytes || rules.Compression.Enabled && rules.Compression.Codec != valid.Header().Compression() {
+		op.parts[i].forgetBatch()
+		if bytes >= coalesceBytes || i >= op.validated {
 			in.Spill()
 		}
-		valid, err := valid.Recompress(rules, op.job)
-		if err != nil {
-			op.reject(i, err)
-			continue
+		if i >= op.validated {
+			var err error
+			if valid, err = op.validate(records, r.ProduceRules()); err != nil {
+				op.reject(i, err)
+				continue
+			}
 		}
 		if r.Append(op.req.Context(), &opts, valid, op, i) {
 			op.broker.metrics.appended(valid)

@@ -1,16 +1,19 @@
 package kafkaapi
 
 import (
+	"context"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/nodetest"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
 // produceTo returns an acks=1 request with one record for each partition of a topic.
@@ -26,6 +29,10 @@ func produceTo(topic ident.UUID, partitions int32) *kmsg.ProduceRequest {
 }
 
 func TestFollowerReceivesAllPartitionsOfAProduceInOneResponse(t *testing.T) {
+	synctest.Test(t, testFollowerReceivesAllPartitions) // in real time, a stall could reach lookLimit
+}
+
+func testFollowerReceivesAllPartitions(t *testing.T) {
 	s := newSessionTest(t, 50, 1)
 	fetched := s.Send(t.Context(), s.session.Request(time.Hour, nil))
 	s.Send(t.Context(), produceTo(nodetest.OrdersID, 50))
@@ -58,6 +65,22 @@ func TestFollowerIsServedWhileAProduceWaitsForLeadership(t *testing.T) {
 		<-fetched
 		if fetch, produce := time.Since(start), <-produced; fetch != 0 || produce == 0 {
 			t.Fatalf("the fetch waited %v and the produce %v; want only the produce to wait", fetch, produce)
+		}
+	})
+}
+
+func TestLaterBatchesDoNotUseUpTheBudgetForARecompression(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newFetchTest(t)
+		b.configureOrders(topicconfig.CompressionType, "gzip")
+		req := produceTo(nodetest.OrdersID, 2)
+		req.Topics[0].Partitions[1].Records = gzipped(t, nodetest.FirstBatchOf(7)) // waits for its producer id
+		// The request's decompression job ends during that wait.
+		ctx, cancel := context.WithTimeout(t.Context(), producerIDWait/2)
+		defer cancel()
+		parts := (<-b.Send(ctx, req)).(*kmsg.ProduceResponse).Topics[0].Partitions
+		if parts[0].ErrorCode != 0 || parts[1].ErrorCode != kerr.RequestTimedOut.Code {
+			t.Fatalf("error codes %d and %d, want only the second batch to time out", parts[0].ErrorCode, parts[1].ErrorCode)
 		}
 	})
 }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/node/exec"
-	"github.com/highwater-io/highwater/pkg/node/internal/replicas"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
@@ -24,9 +23,38 @@ type produceError struct {
 
 func (e *produceError) Error() string { return e.message }
 
-// validate checks the batch of one partition. It may block.
-func (op *produceOp) validate(r *replicas.Replica, records []byte) (batch.Validated, error) {
-	valid, err := batch.Validate(records, r.ProduceRules(), op.job)
+// validateAhead validates the batches up to the first that needs recompression, whose result holds memory until it is
+// appended. Later batches must not use up the request's decompression budget first, or no retry would append anything.
+func (op *produceOp) validateAhead() {
+	for ; op.validated < len(op.parts); op.validated++ {
+		p := &op.parts[op.validated]
+		if p.replica == nil {
+			continue
+		}
+		rules := p.replica.ProduceRules()
+		if needsRecompression(p.records, rules.Compression) {
+			return
+		}
+		var err error
+		if p.valid, err = op.validate(p.records, rules); err != nil {
+			p.forgetBatch()
+			op.reject(op.validated, err)
+		}
+	}
+}
+
+func needsRecompression(records []byte, target batch.Target) bool {
+	if !target.Enabled {
+		return false
+	}
+	h, err := batch.ParseHeader(records)
+	return err == nil && h.Compression() != target.Codec
+}
+
+// validate checks the batch of one partition and converts it to the topic's codec. It may block. The caller releases the
+// result.
+func (op *produceOp) validate(records []byte, rules batch.Rules) (batch.Validated, error) {
+	valid, err := batch.Validate(records, rules, op.job)
 	switch h := valid.Header(); {
 	case err != nil:
 	case h.Compression() == batch.Zstd && op.req.Version < zstdProduceVersion:
@@ -40,10 +68,10 @@ func (op *produceOp) validate(r *replicas.Replica, records []byte) (batch.Valida
 	if err != nil {
 		return batch.Validated{}, err
 	}
-	return valid, nil
+	return valid.Recompress(rules, op.job)
 }
 
-// reject completes a partition with an error of validation or recompression.
+// reject completes a partition with an error of validate.
 func (op *produceOp) reject(index int, err error) {
 	result := exec.Rejected(err)
 	if e, ok := errors.AsType[*produceError](err); ok {
