@@ -88,6 +88,8 @@ func (o options) validate() error {
 		return errors.New("the floor runs none of these workloads; add highwater or kafka to -systems")
 	case o.profile != "" && !slices.Contains(o.systems, report.Highwater):
 		return errors.New("-profile needs highwater in -systems")
+	case o.write && o.warmup == 0:
+		return errors.New("-write does not publish results of a cold JVM; remove -warmup")
 	case o.write && !complete:
 		return fmt.Errorf("-write needs every workload and system, and at least %d full-length rounds; remove -only, -systems, -rounds and -scale", publishedRounds)
 	}

@@ -17,6 +17,7 @@ func TestBadOptionsNameTheRemedy(t *testing.T) {
 		"-systems=":                       "choose from highwater,kafka,floor",
 		"-rounds=0":                       "use 1 to 50",
 		"-scale=NaN":                      "use 0.01 to",
+		"-write -warmup=0":                "remove -warmup",
 		"-warmup=1h":                      "use 0 to",
 		"-kafka=../4":                     "use a version such as",
 		"-systems=floor -only=kill":       "add highwater or kafka",

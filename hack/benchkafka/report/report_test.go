@@ -130,3 +130,10 @@ func TestChartPlacesEachRatioAndMarksLosses(t *testing.T) {
 		t.Errorf("ratios outside the axis are at %v and %v", position(0), position(1000))
 	}
 }
+
+func TestRunWithoutWarmupIsReportedAsUnstable(t *testing.T) {
+	r := Results{Workloads: map[string]Workload{"bulk": {Kafka: costs(100)}, "kill": {Kafka: durations(9)}}}
+	if got, want := r.warmup(Kafka), "Kafka reached the warm-up limit before it was stable in `bulk`."; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -116,14 +116,14 @@ func (r Results) conditions() string {
 }
 
 func (r Results) warmup(system System) string {
-	var warmed int
+	var metered int
 	var unstable []string
 	for _, name := range slices.Sorted(maps.Keys(r.Workloads)) {
 		series := r.Workloads[name][system]
-		if len(series.Warmup) == 0 {
+		if len(series.Rounds) == 0 || series.Rounds[0].CPU == 0 { // only workloads that measure CPU are warmed up
 			continue
 		}
-		warmed++
+		metered++
 		if Stable(series.Warmup) {
 			continue
 		}
@@ -134,7 +134,7 @@ func (r Results) warmup(system System) string {
 		unstable = append(unstable, text)
 	}
 	switch {
-	case warmed == 0:
+	case metered == 0:
 		return ""
 	case len(unstable) == 0:
 		return fmt.Sprintf("%s was stable after every warm-up.", systemTitles[system])
