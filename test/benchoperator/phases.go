@@ -78,7 +78,7 @@ func (b *bench) startReplicaSets(ctx context.Context) (err error) {
 func (b *bench) spendRestart(ctx context.Context, broker int) error {
 	epoch := func() int64 {
 		if registered, found := b.metadata.Image().Broker(ident.NodeID(broker)); found && !registered.Fenced && report.Settled(b.statuses.latest(large)) {
-			return int64(registered.Epoch)
+			return registered.Epoch
 		}
 		return -1
 	}
