@@ -193,7 +193,15 @@ func (r *Reconciler) keep(ctx context.Context, p *hwv1alpha1.Partition, set *hwv
 		return ctrl.Result{RequeueAfter: earliest(again, wait)}, nil
 	}
 	wait, err := r.tell(ctx, &f)
+	if err == nil {
+		err = r.withdrawIntent(ctx, &f)
+	}
 	return ctrl.Result{RequeueAfter: earliest(again, wait)}, err
+}
+
+// patch writes a change of p's metadata. It fails with a conflict if p is outdated.
+func (r *Reconciler) patch(ctx context.Context, p, changed *hwv1alpha1.Partition) error {
+	return client.IgnoreNotFound(r.Client.Patch(ctx, changed, client.MergeFromWithOptions(p, client.MergeFromWithOptimisticLock{})))
 }
 
 // stale says that what is known of the cluster is older than what the status tells already. Nothing is asked for by it,

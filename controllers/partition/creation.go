@@ -7,7 +7,6 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -26,10 +25,14 @@ const firstStatusPatience = 2 * time.Minute
 // that crashed after the request would treat the partition as adopted.
 func intends(p *hwv1alpha1.Partition) bool {
 	if unreported(p) {
-		uid, annotated := p.Annotations[intentAnnotation]
-		return annotated && uid == string(p.UID)
+		return hasIntentAnnotation(p)
 	}
 	return p.Status.Origin == hwv1alpha1.OriginCreated && p.Status.TopicID == ""
+}
+
+func hasIntentAnnotation(p *hwv1alpha1.Partition) bool {
+	uid, annotated := p.Annotations[intentAnnotation]
+	return annotated && uid == string(p.UID)
 }
 
 // unreported reports whether p has no status yet.
@@ -44,7 +47,19 @@ func (r *Reconciler) addFinalizer(ctx context.Context, f *facts) error {
 	if unreported(f.p) && f.following() && f.verdict.accepted() && f.committed() == nil {
 		metav1.SetMetaDataAnnotation(&changed.ObjectMeta, intentAnnotation, string(f.p.UID))
 	}
-	return client.IgnoreNotFound(r.Client.Patch(ctx, changed, client.MergeFromWithOptions(f.p, client.MergeFromWithOptimisticLock{})))
+	return r.patch(ctx, f.p, changed)
+}
+
+// withdrawIntent removes the annotation once the topic of that name is not, or no longer, the one created for the
+// Partition. Otherwise, clearing the status would make another client's topic count as created, and deletable.
+func (r *Reconciler) withdrawIntent(ctx context.Context, f *facts) error {
+	foreign := f.p.Status.Origin == hwv1alpha1.OriginAdopted || f.family.vanished(f.p, f.state.Image)
+	if !foreign || !hasIntentAnnotation(f.p) {
+		return nil
+	}
+	changed := f.p.DeepCopy()
+	delete(changed.Annotations, intentAnnotation)
+	return r.patch(ctx, f.p, changed)
 }
 
 func (f *facts) following() bool { return f.state.Image != nil && f.state.Reach == cluster.Following }

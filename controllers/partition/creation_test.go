@@ -79,6 +79,36 @@ func TestCopiedIntentAdopts(t *testing.T) {
 	h.expectOrigin(hwv1alpha1.OriginAdopted)
 }
 
+func TestClearedStatusDoesNotClaimAnotherClientsTopic(t *testing.T) {
+	foreign := cluster.NewTopic{Name: "t", Partitions: 1, ReplicationFactor: 3}
+	for name, arrange := range map[string]func(*harness){
+		"recreated": func(h *harness) {
+			h.settle()
+			h.cluster.RemoveTopic(h.cluster.TopicID("t"))
+		},
+		"created after a rejection": func(h *harness) {
+			h.cluster.Refuse(&cluster.RefusedError{Code: kerr.PolicyViolation})
+			h.settle()
+			h.cluster.Refuse(nil)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := newHarness(t)
+			h.api.add(withSpec(t, 0, "deletionPolicy: Delete"))
+			arrange(h)
+			h.cluster.MakeTopic(foreign)
+			h.settle()
+			h.api.edit("t-0", func(p *hwv1alpha1.Partition) { p.Status = hwv1alpha1.PartitionStatus{} })
+			h.settle()
+			h.expectOrigin(hwv1alpha1.OriginAdopted)
+			h.remove("t-0")
+			if h.settle(); !h.topicExists() {
+				t.Error("the topic was deleted")
+			}
+		})
+	}
+}
+
 func TestFailedCreationIsReportedOnEveryPartition(t *testing.T) {
 	for _, err := range []error{&cluster.RefusedError{Code: kerr.PolicyViolation}, errors.New("timeout")} {
 		h := newHarness(t)

@@ -51,7 +51,7 @@ func (r *Reconciler) finish(ctx context.Context, cached *hwv1alpha1.Partition, s
 	// The optimistic lock repeats the handover if the policy was edited meanwhile.
 	changed := p.DeepCopy()
 	controllerutil.RemoveFinalizer(changed, finalizer)
-	if err := r.Client.Patch(ctx, changed, client.MergeFromWithOptions(p, client.MergeFromWithOptimisticLock{})); client.IgnoreNotFound(err) != nil {
+	if err := r.patch(ctx, p, changed); err != nil {
 		return ctrl.Result{}, err
 	}
 	r.deletionStarts.Delete(p.UID)

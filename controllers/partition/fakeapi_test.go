@@ -124,10 +124,7 @@ func (c fakeClient) Patch(_ context.Context, object client.Object, patch client.
 		return err
 	}
 	return c.api.write(object.GetName(), sent.ResourceVersion, func(p *hwv1alpha1.Partition) {
-		p.Finalizers = sent.Finalizers
-		if sent.Annotations != nil {
-			p.Annotations = sent.Annotations
-		}
+		p.Finalizers, p.Annotations = object.GetFinalizers(), object.GetAnnotations()
 	})
 }
 
