@@ -23,44 +23,64 @@ const atOnce = 10
 type paces struct {
 	mu  sync.Mutex
 	all map[types.NamespacedName]*rate.Limiter
-	// recovering has the ReplicaSets whose last change of counts only lowered them.
-	recovering map[types.NamespacedName]bool
+	// trends has the direction of each ReplicaSet's last change of counts.
+	trends map[types.NamespacedName]trend
 }
 
-// delay returns how long a changed status has to wait. The steps of one recovery count as one write: when a broker with
-// thousands of replicas returns, they would use up the burst, and the last step would be late.
+// trend is the direction in which the counts of unhealthy or moving partitions change.
+type trend int
+
+const (
+	noTrend trend = iota
+	rising
+	falling
+)
+
+func trendOf(was, is *hwv1alpha1.PartitionCounts) trend {
+	if was == nil || is == nil {
+		return noTrend
+	}
+	steps := []int32{
+		is.UnderReplicated - was.UnderReplicated, is.UnderMinISR - was.UnderMinISR, is.Offline - was.Offline,
+		is.Damaged - was.Damaged, is.Reassigning - was.Reassigning,
+	}
+	switch rose, fell := slices.Max(steps) > 0, slices.Min(steps) < 0; {
+	case rose == fell:
+		return noTrend
+	case rose:
+		return rising
+	}
+	return falling
+}
+
+// delay returns how long a changed status has to wait. Consecutive steps in one direction count as one write: when a broker
+// with thousands of replicas falls behind or returns, they would use up the burst, and the last step would be late.
 func (p *paces) delay(set types.NamespacedName, before, next *hwv1alpha1.ReplicaSetStatus, pace time.Duration, now time.Time) time.Duration {
-	falls := recovers(before.Partitions, next.Partitions)
-	if mayWait(before, next) && (!falls || !p.isRecovering(set)) {
+	direction := trendOf(before.Partitions, next.Partitions)
+	if mayWait(before, next) && !p.continues(set, direction) {
 		if wait := p.wait(set, pace, now); wait > 0 {
 			return wait
 		}
 	}
 	if !equality.Semantic.DeepEqual(before.Partitions, next.Partitions) {
-		p.setRecovering(set, falls)
+		p.setTrend(set, direction)
 	}
 	return 0
 }
 
-func (p *paces) isRecovering(set types.NamespacedName) bool {
+func (p *paces) continues(set types.NamespacedName, direction trend) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.recovering[set]
+	return direction != noTrend && p.trends[set] == direction
 }
 
-func (p *paces) setRecovering(set types.NamespacedName, recovering bool) {
+func (p *paces) setTrend(set types.NamespacedName, direction trend) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.recovering == nil {
-		p.recovering = map[types.NamespacedName]bool{}
+	if p.trends == nil {
+		p.trends = map[types.NamespacedName]trend{}
 	}
-	p.recovering[set] = recovering
-}
-
-// recovers reports whether the counts changed and no count of unhealthy or moving partitions rose.
-func recovers(was, is *hwv1alpha1.PartitionCounts) bool {
-	return was != nil && is != nil && *was != *is && is.UnderReplicated <= was.UnderReplicated && is.UnderMinISR <= was.UnderMinISR &&
-		is.Offline <= was.Offline && is.Damaged <= was.Damaged && is.Reassigning <= was.Reassigning
+	p.trends[set] = direction
 }
 
 // wait is how long the next write has to wait, 0 when it may be made now.
@@ -85,7 +105,7 @@ func (p *paces) forget(set types.NamespacedName) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	delete(p.all, set)
-	delete(p.recovering, set)
+	delete(p.trends, set)
 }
 
 // mayWait says whether a status differs from the one before in nothing but counts of partitions that came back or that

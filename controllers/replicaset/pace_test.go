@@ -79,9 +79,9 @@ func TestCountsThatFlapAreWrittenSeldom(t *testing.T) {
 	}
 }
 
-func TestARecoveryCountsAsOneWrite(t *testing.T) {
+func TestStepsInOneDirectionCountAsOneWrite(t *testing.T) {
 	var p paces
-	shown := &hwv1alpha1.ReplicaSetStatus{Partitions: &hwv1alpha1.PartitionCounts{UnderReplicated: 100}}
+	shown := &hwv1alpha1.ReplicaSetStatus{Partitions: &hwv1alpha1.PartitionCounts{}}
 	write := func(underReplicated int32) bool {
 		next := &hwv1alpha1.ReplicaSetStatus{Partitions: &hwv1alpha1.PartitionCounts{UnderReplicated: underReplicated}}
 		written := p.delay(types.NamespacedName{Name: "logs"}, shown, next, DefaultPace, time.Unix(1000, 0)) == 0
@@ -90,16 +90,16 @@ func TestARecoveryCountsAsOneWrite(t *testing.T) {
 		}
 		return written
 	}
-	for n := int32(99); n >= 0; n-- {
-		if !write(n) {
-			t.Fatalf("the step to %d was delayed", n)
+	for step := int32(1); step <= 200; step++ {
+		if n := min(step, 200-step); !write(n) {
+			t.Fatalf("step %d, to %d, was delayed", step, n)
 		}
 	}
 	flaps := 0
 	for flaps < 100 && write(1-shown.Partitions.UnderReplicated) {
 		flaps++
 	}
-	if flaps != atOnce-1 {
-		t.Errorf("%d changes of a flapping replica were written, want %d", flaps, atOnce-1)
+	if flaps != atOnce-2 {
+		t.Errorf("%d changes of a flapping replica were written, want %d", flaps, atOnce-2)
 	}
 }
