@@ -83,7 +83,7 @@ var _ = Describe("The reconcile loop", func() {
 		})
 	})
 
-	It("serves a ReplicaSet while more clusters than it has workers cannot confirm their metadata", func(ctx SpecContext) {
+	It("serves a ReplicaSet while several other clusters cannot confirm their metadata", func(ctx SpecContext) {
 		single := func(rs *hwv1alpha1.ReplicaSet) {
 			rs.Spec.Replicas, rs.Spec.Quorum = 1, hwv1alpha1.QuorumSpec{Voters: 1, Mode: hwv1alpha1.QuorumCombined}
 		}
