@@ -16,6 +16,7 @@ import (
 	"github.com/highwater-io/highwater/internal/benchload"
 	"github.com/highwater-io/highwater/internal/benchpage"
 	"github.com/highwater-io/highwater/internal/bigcluster"
+	"github.com/highwater-io/highwater/internal/procs"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/test/nodes"
 )
@@ -258,7 +259,7 @@ func (r *imageRun) install(ctx context.Context) error {
 	if loadErr != nil {
 		return loadErr
 	}
-	peak, err := peakBytes(n.Process)
+	peak, err := procs.PeakRSS(n.Pid())
 	if err != nil {
 		return err
 	}
@@ -306,7 +307,7 @@ func (r *imageRun) emptyNode(ctx context.Context) (int64, error) {
 	}); err != nil {
 		return 0, err
 	}
-	return peakBytes(n.Process)
+	return procs.PeakRSS(n.Pid())
 }
 
 func sameFile(a, b string) error {

@@ -1,10 +1,8 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"os"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -13,20 +11,6 @@ import (
 )
 
 // The kernel's own account of a process, in /proc.
-
-// peakBytes is the most memory that a process has had resident.
-func peakBytes(p *procs.Process) (int64, error) {
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.Pid()))
-	if err != nil {
-		return 0, err
-	}
-	m := regexp.MustCompile(`(?m)^VmHWM:\s+(\d+) kB$`).FindSubmatch(status)
-	if m == nil {
-		return 0, errors.New("/proc has no VmHWM")
-	}
-	kib, err := strconv.ParseInt(string(m[1]), 10, 64)
-	return kib << 10, err
-}
 
 // clockTick is the unit of times in /proc/<pid>/stat; it is the same on every Linux.
 const clockTick = 10 * time.Millisecond

@@ -16,6 +16,7 @@ import (
 	"github.com/highwater-io/highwater/internal/localkube"
 	"github.com/highwater-io/highwater/internal/localkube/install"
 	"github.com/highwater-io/highwater/internal/localkube/kubelet"
+	"github.com/highwater-io/highwater/internal/procs"
 )
 
 // patience bounds every wait.
@@ -108,8 +109,8 @@ func (b *bench) startOperator(ctx context.Context) (err error) {
 
 // stopOperator records the process's peak memory first.
 func (b *bench) stopOperator() error {
-	peak, err := peakRSS(b.operator.Pid())
-	b.results.peakMB = max(b.results.peakMB, peak/1e6)
+	peak, err := procs.PeakRSS(b.operator.Pid())
+	b.results.peakMB = max(b.results.peakMB, float64(peak)/1e6)
 	b.operator.Stop()
 	return err
 }

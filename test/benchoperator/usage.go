@@ -9,16 +9,6 @@ import (
 	"github.com/highwater-io/highwater/internal/procs"
 )
 
-// peakRSS returns the highest resident set size of a process, in bytes.
-func peakRSS(pid int) (float64, error) {
-	process, err := procfs.NewProc(pid)
-	if err != nil {
-		return 0, err
-	}
-	status, err := process.NewStatus()
-	return float64(status.VmHWM), err
-}
-
 // cpuMeter measures the CPU time of a process from its creation on. An error is reported by seconds.
 type cpuMeter struct {
 	pid   int

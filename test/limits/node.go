@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/highwater-io/highwater/internal/procs"
 	"github.com/highwater-io/highwater/test/nodes"
 )
 
@@ -111,15 +112,14 @@ func createTopic(ctx context.Context, address, topic string, partitions int32) e
 
 // peakRSS fails if the node has stopped or has exceeded the limit.
 func peakRSS(node *nodes.Node) (int64, error) {
-	text, err := findInFile(fmt.Sprintf("/proc/%d/status", node.Pid()), `VmHWM:\s*(\d+) kB`)
+	peak, err := procs.PeakRSS(node.Pid())
 	if err != nil {
 		return 0, fmt.Errorf("the node has stopped: %w", err)
 	}
-	kib, err := strconv.ParseInt(text, 10, 64)
-	if err == nil && kib<<10 > limitBytes {
+	if peak > limitBytes {
 		err = errors.New("peak RSS exceeds the limit")
 	}
-	return kib << 10, err
+	return peak, err
 }
 
 // awaitReleased waits until the requests of all closed connections have returned their memory.

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/highwater-io/highwater/internal/procs"
 )
 
 // CPU returns the user and system time of the processes, with nanosecond resolution.
@@ -68,11 +70,11 @@ func ResetPeakRSS(pids []int) error {
 func PeakRSS(pids []int) (int64, error) {
 	var highest int64
 	for _, pid := range pids {
-		kib, err := readFields(procPath(pid, "status"), "VmHWM")
+		peak, err := procs.PeakRSS(pid)
 		if err != nil {
 			return 0, err
 		}
-		highest = max(highest, kib<<10)
+		highest = max(highest, peak)
 	}
 	return highest, nil
 }
