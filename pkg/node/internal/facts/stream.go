@@ -74,30 +74,50 @@ func (s *Stream) Add(f nodefact.Fact) int64 {
 	defer s.mu.Unlock()
 	f.Seq = s.next
 	s.next++
-	s.facts = slices.DeleteFunc(s.facts, func(old nodefact.Fact) bool { return replaces(&f, &old) })
+	if superseded := supersededBy(&f); superseded != nil {
+		s.removeFirst(superseded)
+	}
 	if len(s.facts) >= Capacity {
-		if oldest := slices.IndexFunc(s.facts, func(old nodefact.Fact) bool { return !held(&old) }); oldest >= 0 {
-			s.facts = slices.Delete(s.facts, oldest, oldest+1)
-		}
+		s.removeFirst(func(old *nodefact.Fact) bool { return !held(old) })
 	}
 	s.facts = append(s.facts, f)
 	s.wake()
 	return f.Seq
 }
 
-// replaces says whether nobody needs an older fact any more who reads a newer one.
-func replaces(f, old *nodefact.Fact) bool {
+// removeFirst removes the oldest matching fact. It moves only older ones, so a full stream adds a fact in constant time.
+func (s *Stream) removeFirst(matches func(*nodefact.Fact) bool) {
+	for i := range s.facts {
+		if matches(&s.facts[i]) {
+			copy(s.facts[1:], s.facts[:i])
+			s.facts[0] = nodefact.Fact{}
+			s.facts = s.facts[1:]
+			return
+		}
+	}
+}
+
+// supersededBy matches the fact that f makes obsolete, of which a stream has at most one. It is nil for other kinds.
+func supersededBy(f *nodefact.Fact) func(old *nodefact.Fact) bool {
 	switch f.Kind {
 	case nodefact.SnapshotInstallProgress, nodefact.SnapshotInstalled:
-		return old.Kind == nodefact.SnapshotInstallProgress && old.Install == f.Install
+		return func(old *nodefact.Fact) bool {
+			return old.Kind == nodefact.SnapshotInstallProgress && old.Install == f.Install
+		}
 	case nodefact.ReplicaCopying:
-		return old.Kind == nodefact.ReplicaCopying && old.TopicID == f.TopicID && old.Index == f.Index && old.Replica == f.Replica
+		return func(old *nodefact.Fact) bool {
+			return old.Kind == nodefact.ReplicaCopying && old.TopicID == f.TopicID && old.Index == f.Index && old.Replica == f.Replica
+		}
 	case nodefact.LeaderSlow, nodefact.LeaderSlowOver:
-		return old.Kind == nodefact.LeaderSlow || old.Kind == nodefact.LeaderSlowOver
+		return func(old *nodefact.Fact) bool {
+			return old.Kind == nodefact.LeaderSlow || old.Kind == nodefact.LeaderSlowOver
+		}
 	case nodefact.MetadataCurrent, nodefact.MetadataBehind:
-		return old.Kind == nodefact.MetadataCurrent || old.Kind == nodefact.MetadataBehind
+		return func(old *nodefact.Fact) bool {
+			return old.Kind == nodefact.MetadataCurrent || old.Kind == nodefact.MetadataBehind
+		}
 	}
-	return false
+	return nil
 }
 
 // held says whether a fact is kept however many came since: whoever told it drops it, or another one replaces it.

@@ -31,6 +31,21 @@ func TestFactsAreNumberedAndTheOldestGo(t *testing.T) {
 	}
 }
 
+func TestFullStreamKeepsHeldFactsAndDropsSupersededOnes(t *testing.T) {
+	s := NewStream(nodetest.UUID(1, 1), nodefact.Defaults{})
+	s.Add(nodefact.Fact{Kind: nodefact.MetadataBehind})
+	s.Add(nodefact.Fact{Kind: nodefact.LeaderSlow})
+	for range 2 * Capacity {
+		s.Add(nodefact.Fact{Kind: nodefact.ISRChange})
+	}
+	oldest := s.After(t.Context(), 0).Facts[2].Seq
+	last := s.Add(nodefact.Fact{Kind: nodefact.LeaderSlowOver})
+	facts := s.After(t.Context(), 0).Facts
+	if len(facts) != Capacity || facts[0].Kind != nodefact.MetadataBehind || facts[1].Seq != oldest || facts[Capacity-1].Seq != last {
+		t.Errorf("%d facts, starting with %+v", len(facts), facts[:2])
+	}
+}
+
 func TestReaderOfFactsWaitsForTheNext(t *testing.T) {
 	s := NewStream(nodetest.UUID(1, 1), nodefact.Defaults{})
 	s.Add(nodefact.Fact{Kind: nodefact.ISRChange})
