@@ -146,15 +146,18 @@ type subscriber struct {
 }
 
 func (s *subscriber) add(change Change) {
+	topics := slices.Sorted(slices.Values(change.Topics)) // so that a long list is appended rather than inserted
 	s.mu.Lock()
 	merged := s.pending[change.ReplicaSet]
 	merged.ReplicaSet = change.ReplicaSet
 	merged.Everything = merged.Everything || change.Everything
-	if merged.Everything {
-		merged.Topics, merged.Principals = nil, nil
-	} else {
-		merged.Principals = append(merged.Principals, change.Principals...)
-		merged.Topics = slices.Compact(slices.Sorted(slices.Values(slices.Concat(merged.Topics, change.Topics))))
+	for _, topic := range topics {
+		if i, found := slices.BinarySearch(merged.Topics, topic); !found {
+			merged.Topics = slices.Insert(merged.Topics, i, topic)
+		}
+	}
+	if merged.Principals = append(merged.Principals, change.Principals...); merged.Everything {
+		merged.Principals = nil
 	}
 	s.pending[change.ReplicaSet] = merged
 	s.mu.Unlock()

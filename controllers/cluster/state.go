@@ -97,7 +97,7 @@ type Voter struct {
 // Change tells that something in a ReplicaSet's cluster changed.
 type Change struct {
 	ReplicaSet types.NamespacedName
-	// Topics are the names of the topics that changed.
+	// Topics are the names of the topics that changed. With Everything, they are the most urgent.
 	Topics []string
 	// Principals are those whose ACLs, credentials or quotas changed. The list may contain repetitions.
 	Principals []string

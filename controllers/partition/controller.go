@@ -22,6 +22,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/indexes"
 	"github.com/highwater-io/highwater/controllers/internal/fairqueue"
+	"github.com/highwater-io/highwater/controllers/internal/precedence"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -36,12 +37,15 @@ type Reconciler struct {
 	Statuses *report.Statuses
 	// Clusters are the connections to the clusters.
 	Clusters *cluster.Registry
+	// Precedence, if set, lets the reconciliation of the ReplicaSet go first, except before an outage is written.
+	Precedence *precedence.Table
 	// Flapping is when a replica counts as flapping.
 	Flapping FlappingRule
 	// TopicsServed indicates whether the Topic CRD is installed. WatchTopics sets it.
 	TopicsServed atomic.Bool
 
 	apiReader client.Reader
+	requests  *fairqueue.Queue[ctrl.Request]
 	shrinks   shrinks
 	arrivals  arrivals
 	summaries summaries
@@ -58,8 +62,8 @@ type Reconciler struct {
 // SetUp registers the reconciler with the manager.
 func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEvent[cluster.Change]) error {
 	r.apiReader = mgr.GetAPIReader()
-	requests := fairqueue.New(workersPerReplicaSet, r.classify)
-	r.summaries.backlog = requests.Backlog
+	r.requests = fairqueue.New(workersPerReplicaSet, r.classify)
+	r.summaries.backlog = r.requests.Backlog
 	if err := mgr.Add(manager.RunnableFunc(r.writeSummaries)); err != nil {
 		return fmt.Errorf("add the writer of event summaries: %w", err)
 	}
@@ -69,7 +73,7 @@ func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEv
 		Watches(&hwv1alpha1.Partition{}, r.ofPartition()).
 		Watches(&hwv1alpha1.ReplicaSet{}, r.ofReplicaSet()).
 		WatchesRawSource(r.ofChange(changes)).
-		WithOptions(requests.Options()).
+		WithOptions(r.requests.Options()).
 		Build(r)
 	if err != nil {
 		return fmt.Errorf("set up the Partition controller: %w", err)
@@ -79,6 +83,11 @@ func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEv
 
 // Reconcile is one pass over one Partition.
 func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.Result, error) {
+	if r.Precedence != nil {
+		if set, rank := r.classify(request); rank != fairqueue.Critical {
+			r.Precedence.Yield(set)
+		}
+	}
 	var p hwv1alpha1.Partition
 	if err := r.Client.Get(ctx, request.NamespacedName, &p); err != nil {
 		return ctrl.Result{}, client.IgnoreNotFound(err)

@@ -65,6 +65,7 @@ func queueRank(p *hwv1alpha1.Partition, image *metadata.Image) fairqueue.Rank {
 // batch collects the requests that one change causes.
 type batch struct {
 	image    *metadata.Image
+	waiting  func(reconcile.Request, fairqueue.Rank) bool
 	requests []rankedRequest
 }
 
@@ -75,8 +76,14 @@ type rankedRequest struct {
 	index int32
 }
 
+func (r *Reconciler) newBatch(set types.NamespacedName) *batch {
+	return &batch{image: r.image(set), waiting: r.requests.Waiting}
+}
+
 func (b *batch) add(p *hwv1alpha1.Partition) {
-	b.requests = append(b.requests, rankedRequest{requestFor(p), queueRank(p, b.image), p.EffectiveTopic(), p.Spec.Index})
+	if rank := queueRank(p, b.image); !b.waiting(requestFor(p), rank) {
+		b.requests = append(b.requests, rankedRequest{requestFor(p), rank, p.EffectiveTopic(), p.Spec.Index})
+	}
 }
 
 // enqueue adds the requests by rank, because idle workers start with the first one. Within a rank it goes topic by topic,

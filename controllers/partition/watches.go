@@ -6,6 +6,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/client-go/util/workqueue"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/event"
@@ -94,29 +95,35 @@ func (r *Reconciler) ofReplicaSet() handler.EventHandler {
 	}
 }
 
-// ofChange brings just the Partitions whose topics a step of the metadata log touched.
+// ofChange enqueues the Partitions that a change of the metadata affects, starting with the topics that it names. The
+// source has no buffer, so that changes are merged while the handler is busy.
 func (r *Reconciler) ofChange(changes <-chan event.TypedGenericEvent[cluster.Change]) source.Source {
 	return source.TypedChannel(changes, handler.TypedFuncs[cluster.Change, reconcile.Request]{
 		GenericFunc: func(ctx context.Context, e event.TypedGenericEvent[cluster.Change], q queue) {
+			r.Precedence.Yield(e.Object.ReplicaSet)
+			r.enqueueTopics(ctx, e.Object.ReplicaSet, q, e.Object.Topics...)
 			if e.Object.Everything {
-				r.enqueueAll(ctx, e.Object.ReplicaSet, q)
-			} else {
-				r.enqueueTopics(ctx, e.Object.ReplicaSet, q, e.Object.Topics...)
+				r.enqueueAll(ctx, e.Object.ReplicaSet, q, e.Object.Topics...)
 			}
 		},
-	})
+	}, source.WithBufferSize[cluster.Change, reconcile.Request](0))
 }
 
-func (r *Reconciler) enqueueAll(ctx context.Context, set types.NamespacedName, q queue) {
-	b := batch{image: r.image(set)}
-	if err := indexes.EachPartitionOf(ctx, r.Client, set, b.add); err != nil {
+func (r *Reconciler) enqueueAll(ctx context.Context, set types.NamespacedName, q queue, exceptTopics ...string) {
+	b, except := r.newBatch(set), sets.New(exceptTopics...)
+	err := indexes.EachPartitionOf(ctx, r.Client, set, func(p *hwv1alpha1.Partition) {
+		if !except.Has(p.EffectiveTopic()) {
+			b.add(p)
+		}
+	})
+	if err != nil {
 		log.FromContext(ctx).Error(err, "failed to enqueue Partitions")
 	}
 	b.enqueue(q)
 }
 
 func (r *Reconciler) enqueueTopics(ctx context.Context, set types.NamespacedName, q queue, topics ...string) {
-	b := batch{image: r.image(set)}
+	b := r.newBatch(set)
 	for _, topic := range topics {
 		members, err := indexes.PartitionsOfTopic(ctx, r.Client, set, topic)
 		if err != nil {

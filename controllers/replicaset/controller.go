@@ -27,6 +27,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/internal/precedence"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/controllers/tokenkeys"
@@ -52,6 +53,8 @@ type Reconciler struct {
 	Statuses *report.Statuses
 	// Clusters are the connections to the clusters.
 	Clusters *cluster.Registry
+	// Precedence, if set, pauses the Partitions and Topics of a ReplicaSet while it is reconciled.
+	Precedence *precedence.Table
 	// TokenKeys provides the keys of ServiceAccount tokens. If it is nil, the brokers keep those that they have.
 	TokenKeys *tokenkeys.Source
 	// DefaultImage is what nodes run when the spec names no image.
@@ -68,10 +71,11 @@ type Reconciler struct {
 	// Pace is the time between writes of what may wait, see DefaultPace.
 	Pace time.Duration
 
-	nodeAddresses nodeAddresses
-	keyrings      keyrings
-	histories     histories
-	paces         paces
+	nodeAddresses  nodeAddresses
+	keyrings       keyrings
+	histories      histories
+	paces          paces
+	partitionSpecs partitionSpecCache
 }
 
 // +kubebuilder:rbac:groups=replication.highwater.dev,resources=hwreplicasets,verbs=get;list;watch;patch
@@ -95,10 +99,6 @@ func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEv
 	byLabel := handler.EnqueueRequestsFromMapFunc(func(_ context.Context, object client.Object) []reconcile.Request {
 		return toReplicaSet(object.GetNamespace(), object.GetLabels()[specs.LabelReplicaSet])
 	})
-	ofPartition := func(p client.Object, q queue) {
-		set := types.NamespacedName{Namespace: p.GetNamespace(), Name: p.(*hwv1alpha1.Partition).Spec.ReplicaSetRef.Name}
-		q.AddAfter(reconcile.Request{NamespacedName: set}, partitionDelay)
-	}
 	err := ctrl.NewControllerManagedBy(mgr).
 		Named("replicaset").
 		For(&hwv1alpha1.ReplicaSet{}, builder.WithPredicates(predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool { return !recounted(e) }})).
@@ -114,16 +114,7 @@ func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEv
 		Owns(&policyv1.PodDisruptionBudget{}).
 		Watches(&corev1.PersistentVolumeClaim{}, byLabel).
 		Watches(&corev1.Secret{}, byLabel).
-		Watches(&hwv1alpha1.Partition{}, handler.Funcs{
-			CreateFunc: func(_ context.Context, e event.CreateEvent, q queue) { ofPartition(e.Object, q) },
-			DeleteFunc: func(_ context.Context, e event.DeleteEvent, q queue) { ofPartition(e.Object, q) },
-			UpdateFunc: func(_ context.Context, e event.UpdateEvent, q queue) {
-				// Only the spec matters here: an assignment can block a scale-down.
-				if e.ObjectOld.GetGeneration() != e.ObjectNew.GetGeneration() {
-					ofPartition(e.ObjectNew, q)
-				}
-			},
-		}).
+		Watches(&hwv1alpha1.Partition{}, r.partitionSpecs.watch()).
 		WatchesRawSource(source.TypedChannel(changes, handler.TypedFuncs[cluster.Change, reconcile.Request]{
 			GenericFunc: func(_ context.Context, e event.TypedGenericEvent[cluster.Change], q queue) {
 				if request := (reconcile.Request{NamespacedName: e.Object.ReplicaSet}); e.Object.Everything || len(e.Object.Topics) == 0 {
@@ -155,6 +146,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		if apierrors.IsNotFound(err) {
 			r.Clusters.Close(request.NamespacedName)
 			r.paces.forget(request.NamespacedName)
+			r.partitionSpecs.forget(request.NamespacedName)
 			r.histories.forget(request.NamespacedName)
 			r.keyrings.forget(request.NamespacedName)
 		}
@@ -163,6 +155,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	if r.Statuses.Behind(&rs) {
 		return ctrl.Result{RequeueAfter: 100 * time.Millisecond}, nil
 	}
+	defer r.Precedence.Take(ctx, request.NamespacedName)()
 	rs.Status.Conditions = report.OwnConditions(hwv1alpha1.KindReplicaSet, rs.Status.Conditions)
 	again, err := r.reconcile(ctx, &rs)
 	if apierrors.IsConflict(err) || errors.Is(err, errStale) {
@@ -199,6 +192,7 @@ func (r *Reconciler) reconcile(ctx context.Context, rs *hwv1alpha1.ReplicaSet) (
 	if deleted {
 		return again, warnErr
 	}
+	f.imbalance = past.balance.imbalance(&f)
 	later, err := r.writeStatus(ctx, f)
 	return earliest(again, later), errors.Join(err, warnErr)
 }

@@ -11,7 +11,6 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/controllers/indexes"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -33,14 +32,9 @@ func (r *Reconciler) discover(ctx context.Context, f *facts) error {
 	}
 	f.nodes, f.surplus = f.found.nodes(f.rs, f.state)
 	f.readNodeFacts()
-	f.managed, f.pinned = map[topicIndex]bool{}, map[topicIndex]*hwv1alpha1.Partition{}
-	return indexes.EachPartitionOf(ctx, r.Client, key, func(p *hwv1alpha1.Partition) {
-		index := topicIndex{p.EffectiveTopic(), p.Spec.Index}
-		f.managed[index] = true
-		if other := f.pinned[index]; len(p.Spec.Assignment) > 0 && (other == nil || p.Name < other.Name) {
-			f.pinned[index] = new(*p) // A pointer to p would keep its whole list in memory.
-		}
-	})
+	var err error
+	f.partitionSpecs, err = r.partitionSpecs.get(ctx, r.Client, key)
+	return err
 }
 
 // findChildren lists the pods and PVCs. It bypasses the cache if this reconciliation may delete a running pod.

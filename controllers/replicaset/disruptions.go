@@ -61,9 +61,7 @@ func (o *operator) finishDisruptions(ctx context.Context) {
 			return awaited == "" // It may have replaced the record of a node that is still rejoining.
 		}
 		if awaited == "" {
-			if err := o.restoreLeaders(ctx, ident.NodeID(d.NodeID)); err != nil {
-				awaited = fmt.Sprintf("broker %d to regain its preferred leaderships: %s", d.NodeID, lasting(err))
-			}
+			awaited = o.awaitedLeaderships(ctx, ident.NodeID(d.NodeID))
 		}
 		if awaited != "" && d.Reason != hwv1alpha1.DisruptionScaleDown {
 			f.ops.report(hwv1alpha1.ReasonNodesRejoining, fmt.Sprintf("Restarting %d", d.NodeID), "waiting for %s", awaited)
@@ -112,20 +110,6 @@ func (o *operator) awaited(id int32) string {
 		}
 	}
 	return ""
-}
-
-// restoreLeaders elects the broker for the partitions that prefer it, unless its disk is slow.
-func (o *operator) restoreLeaders(ctx context.Context, broker ident.NodeID) error {
-	if _, slow := o.f.book.LeaderSlow(broker); slow {
-		return nil
-	}
-	var partitions []cluster.PartitionRef
-	for _, r := range o.view.Hosted(broker) {
-		if r.Replicas[0] == broker && r.Leader != broker && slices.Contains(r.ISR, broker) {
-			partitions = append(partitions, refOf(r))
-		}
-	}
-	return o.f.maintenance.ElectPreferred(ctx, partitions)
 }
 
 func refOf(r gate.Replica) cluster.PartitionRef {

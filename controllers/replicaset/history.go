@@ -28,6 +28,9 @@ type history struct {
 	emptyAt map[int32]ident.Offset
 	sizes   map[cluster.PartitionRef]int64
 	sizesAt time.Time
+	balance balanceCheck
+	// electionPostponed has the brokers whose preferred leader election has waited for one reconciliation.
+	electionPostponed map[ident.NodeID]bool
 }
 
 // histories holds the history of each ReplicaSet. The zero value is ready for concurrent use.
@@ -45,7 +48,7 @@ func (h *histories) of(rs *hwv1alpha1.ReplicaSet) *history {
 	}
 	key := client.ObjectKeyFromObject(rs)
 	if last := h.all[key]; last == nil || last.uid != rs.UID || last.generation != rs.Generation {
-		h.all[key] = &history{uid: rs.UID, generation: rs.Generation, emptyAt: map[int32]ident.Offset{}}
+		h.all[key] = &history{uid: rs.UID, generation: rs.Generation, emptyAt: map[int32]ident.Offset{}, electionPostponed: map[ident.NodeID]bool{}}
 	}
 	return h.all[key]
 }

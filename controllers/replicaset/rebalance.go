@@ -5,10 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/internal/gate"
 	"github.com/highwater-io/highwater/internal/rebalance"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -76,7 +73,7 @@ func (o *operator) rebalanceStep(ctx context.Context) string {
 		return "waiting for the reassignments in progress"
 	}
 	for _, id := range sortedIDs(own) {
-		if err := o.restoreLeaders(ctx, id); err != nil {
+		if err := f.maintenance.ElectPreferred(ctx, o.preferring(id)); err != nil {
 			return fmt.Sprintf("electing preferred leaders on broker %d failed: %s", id, lasting(err))
 		}
 	}
@@ -100,23 +97,4 @@ func (o *operator) startMoves(ctx context.Context) (started bool, err error) {
 		f.ops.rebalance.StartedAt = &f.now
 	}
 	return len(moves) > 0, o.reassign(ctx, moves)
-}
-
-func setBalanced(c *report.Conditions, f facts) {
-	const condition = hwv1alpha1.ReplicaSetBalanced
-	if f.state.Image == nil {
-		if !c.Keep(condition) {
-			c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonStarting, "the metadata has not been read yet")
-		}
-		return
-	}
-	wanted := func(id int32) bool { return id < f.rs.Spec.Replicas }
-	imbalance := rebalance.Imbalance(placementInput(&f, nil, wanted, func(r gate.Replica) bool {
-		return slices.ContainsFunc(r.Target(), func(id ident.NodeID) bool { return !wanted(int32(id)) })
-	}))
-	if imbalance == "" {
-		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonBalanced, "replicas and preferred leaders are spread evenly")
-		return
-	}
-	c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonImbalanced, imbalance+"; to rebalance, set spec.rebalance.requestedAt to the current time")
 }

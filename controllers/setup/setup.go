@@ -12,6 +12,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/indexes"
 	"github.com/highwater-io/highwater/controllers/partition"
 	"github.com/highwater-io/highwater/controllers/replicaset"
+	"github.com/highwater-io/highwater/controllers/internal/precedence"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/controllers/tokenkeys"
@@ -64,16 +65,17 @@ func Controllers(ctx context.Context, mgr ctrl.Manager, open cluster.Opener, o O
 	if err != nil {
 		return err
 	}
+	first := &precedence.Table{}
 	sets := &replicaset.Reconciler{
 		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Clusters: clusters, DefaultImage: o.NodeImage, Pace: o.Pace,
 		PlatformAssignsIDs: o.PlatformAssignsIDs, MinReady: o.MinReady, Operator: o.Operator,
-		Events: events, Statuses: report.NewStatuses(hwv1alpha1.KindReplicaSet, statuses), TokenKeys: tokenKeys,
+		Events: events, Statuses: report.NewStatuses(hwv1alpha1.KindReplicaSet, statuses), TokenKeys: tokenKeys, Precedence: first,
 	}
 	if err := sets.SetUp(mgr, clusters.Subscribe(ctx)); err != nil {
 		return err
 	}
 	partitions := &partition.Reconciler{
-		Client: mgr.GetClient(), Clusters: clusters, Flapping: o.Flapping,
+		Client: mgr.GetClient(), Clusters: clusters, Flapping: o.Flapping, Precedence: first,
 		Events: events, Statuses: report.NewStatuses(hwv1alpha1.KindPartition, statuses),
 	}
 	if err := partitions.SetUp(mgr, clusters.Subscribe(ctx)); err != nil {
@@ -84,7 +86,7 @@ func Controllers(ctx context.Context, mgr ctrl.Manager, open cluster.Opener, o O
 		return err
 	}
 	topics := &topic.Reconciler{
-		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Clusters: clusters,
+		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Clusters: clusters, Precedence: first,
 		Events: events, Statuses: report.NewStatuses(hwv1alpha1.KindTopic, statuses),
 	}
 	return whenServed(mgr, hwv1alpha1.KindTopic, func() error {

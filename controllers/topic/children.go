@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"reflect"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -45,7 +46,9 @@ func newChild(t *hwv1alpha1.Topic, index int32, name string) *hwv1alpha1.Partiti
 }
 
 func inStep(t *hwv1alpha1.Topic, p *hwv1alpha1.Partition) bool {
-	return p.Labels[hwv1alpha1.TopicLabel] == labelValue(t) && equality.Semantic.DeepEqual(p.Spec, partition.DesiredSpec(t, p))
+	desired := partition.DesiredSpec(t, p)
+	// The strict comparison is several times faster, and usually suffices.
+	return p.Labels[hwv1alpha1.TopicLabel] == labelValue(t) && (reflect.DeepEqual(p.Spec, desired) || equality.Semantic.DeepEqual(p.Spec, desired))
 }
 
 // syncChildren creates missing Partitions, updates the others and deletes duplicates. It returns the first obstacle that

@@ -15,6 +15,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/internal/precedence"
 	"github.com/highwater-io/highwater/controllers/report"
 )
 
@@ -38,6 +39,8 @@ type Reconciler struct {
 	Statuses *report.Statuses
 	// Clusters are the connections to the clusters.
 	Clusters *cluster.Registry
+	// Precedence, if set, lets the reconciliation of the ReplicaSet go first.
+	Precedence *precedence.Table
 
 	// deletionStarts maps the UID of a terminating Topic to the time of the first attempt to finalize it.
 	deletionStarts sync.Map
@@ -50,6 +53,10 @@ type Reconciler struct {
 
 // Reconcile reconciles one Topic.
 func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.Result, error) {
+	if r.Precedence != nil {
+		set, _ := r.classify(request)
+		r.Precedence.Yield(set)
+	}
 	t := &hwv1alpha1.Topic{}
 	err := r.Client.Get(ctx, request.NamespacedName, t)
 	var again time.Duration

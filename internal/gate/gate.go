@@ -2,6 +2,7 @@ package gate
 
 import (
 	"slices"
+	"sync"
 
 	"k8s.io/apimachinery/pkg/types"
 
@@ -57,11 +58,13 @@ type Cluster struct {
 // Gate answers questions about one state of a cluster.
 type Gate struct {
 	cluster Cluster
-	hosted  map[ident.NodeID][]Replica
+	hosted  func() map[ident.NodeID][]Replica
 }
 
-// New indexes the cluster's partitions by broker.
-func New(c Cluster) *Gate { return &Gate{cluster: c, hosted: indexPartitions(c)} }
+// New returns the gate of a cluster. The partitions are indexed by broker when a question first needs them.
+func New(c Cluster) *Gate {
+	return &Gate{cluster: c, hosted: sync.OnceValue(func() map[ident.NodeID][]Replica { return indexPartitions(c) })}
+}
 
 // Stop decides whether the nodes may be stopped at the same time.
 func (g *Gate) Stop(ids ...ident.NodeID) Verdict {

@@ -52,7 +52,7 @@ func indexPartitions(c Cluster) map[ident.NodeID][]Replica {
 }
 
 // Hosted returns a broker's replicas, ordered by topic and index. The caller must not modify them.
-func (g *Gate) Hosted(broker ident.NodeID) []Replica { return g.hosted[broker] }
+func (g *Gate) Hosted(broker ident.NodeID) []Replica { return g.hosted()[broker] }
 
 // inSync counts the in-sync replicas that remain after some nodes have been stopped.
 func (g *Gate) inSync(r Replica, stopped []ident.NodeID) (n int) {
@@ -65,7 +65,7 @@ func (g *Gate) inSync(r Replica, stopped []ident.NodeID) (n int) {
 }
 
 func (g *Gate) isrObstacle(broker ident.NodeID, stopped []ident.NodeID) string {
-	for _, r := range g.hosted[broker] {
+	for _, r := range g.Hosted(broker) {
 		// Stopping a replica that is out of sync makes nothing worse, and may be what repairs it. But it could join the
 		// ISR and complete a reassignment just before it stops, so the target is checked in any case.
 		if left, need := g.inSync(r, stopped), r.required(r.established()); slices.Contains(r.ISR, broker) && left < need {
@@ -91,7 +91,7 @@ func (g *Gate) OnlyCopies(broker ident.NodeID, stopped ...ident.NodeID) []Replic
 	node := g.cluster.Nodes[broker]
 	running := node.Pod != "" && node.Health != Broken
 	var only []Replica
-	for _, r := range g.hosted[broker] {
+	for _, r := range g.Hosted(broker) {
 		mayLead := slices.Contains(r.ISR, broker) || slices.Contains(r.ELR, broker) || slices.Contains(r.LastKnownELR, broker)
 		// A running broker can complete a reassignment before it stops, and the other brokers then delete their copies.
 		takesOver := running && slices.Contains(r.Adding, broker) && len(without(r.Target(), stopped)) == 0
@@ -122,7 +122,7 @@ func (g *Gate) Outages(id ident.NodeID) []string {
 	if g.votes(id) && g.soleVoter() {
 		outages = append(outages, "the metadata quorum has no other voter, so no leader can be elected; use 3 voters")
 	}
-	intolerant := slices.DeleteFunc(slices.Clone(g.hosted[id]), func(r Replica) bool {
+	intolerant := slices.DeleteFunc(slices.Clone(g.Hosted(id)), func(r Replica) bool {
 		return r.established() > r.minISR || slices.Contains(r.Adding, id)
 	})
 	if len(intolerant) > 0 {

@@ -1,6 +1,11 @@
 package rebalance
 
-import "github.com/highwater-io/highwater/pkg/ident"
+import (
+	"maps"
+	"slices"
+
+	"github.com/highwater-io/highwater/pkg/ident"
+)
 
 // Broker is a broker that may receive replicas.
 type Broker struct {
@@ -28,6 +33,14 @@ type Cluster struct {
 	// Racks has the racks of the other brokers that hold replicas.
 	Racks      map[ident.NodeID]string
 	Partitions []Partition
+}
+
+// Equal reports whether two inputs have the same contents in the same order.
+func (c Cluster) Equal(other Cluster) bool {
+	return slices.Equal(c.Brokers, other.Brokers) && maps.Equal(c.Racks, other.Racks) &&
+		slices.EqualFunc(c.Partitions, other.Partitions, func(a, b Partition) bool {
+			return a.Topic == b.Topic && a.Index == b.Index && a.Bytes == b.Bytes && a.Fixed == b.Fixed && slices.Equal(a.Replicas, b.Replicas)
+		})
 }
 
 // Move is the new assignment of a partition. A move of Plan or Evacuate replaces at most 1 replica.

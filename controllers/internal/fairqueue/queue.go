@@ -135,6 +135,14 @@ func (q *Queue[T]) Pop() T {
 	return request
 }
 
+// Waiting reports whether a request is waiting with this rank or a more urgent one, so that adding it would change nothing.
+func (q *Queue[T]) Waiting(request T, rank Rank) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	at, found := q.waiting[request]
+	return found && at.rank <= rank
+}
+
 // Backlog returns the number of a ReplicaSet's waiting requests that are known to need a write.
 func (q *Queue[T]) Backlog(name types.NamespacedName) int {
 	q.mu.Lock()

@@ -50,6 +50,9 @@ func TestRanksComeBeforeArrival(t *testing.T) {
 	if n := q.Backlog(types.NamespacedName{Name: "a"}); n != 5 {
 		t.Errorf("backlog %d, want 5", n)
 	}
+	if !q.Waiting("a4", Changed) || !q.Waiting("a3", Changed) || q.Waiting("a3", Critical) || q.Waiting("a7", Recheck) {
+		t.Error("Waiting must be true only if adding the request would neither queue nor promote it")
+	}
 	if got, want := drain(work), "a4 a5 a2 a3 a6 a1"; got != want {
 		t.Errorf("order %q, want %q", got, want)
 	}
