@@ -58,6 +58,11 @@ func (s *scanner) close() {
 
 // next parses a record. It returns false after the last one or after an error.
 func (s *scanner) next() bool {
+	return s.err == nil && !s.readKeys && s.index+1 != s.header.NumRecords && s.nextShort() || s.nextGeneral()
+}
+
+// nextGeneral is next for any record.
+func (s *scanner) nextGeneral() bool {
 	if !s.nextPrefix() {
 		return false
 	}
