@@ -4,8 +4,6 @@ import (
 	"errors"
 	"path/filepath"
 
-	"github.com/prometheus/procfs"
-
 	"github.com/highwater-io/highwater/internal/procs"
 )
 
@@ -25,10 +23,6 @@ func (b *bench) meter(name string) cpuMeter {
 }
 
 func (m cpuMeter) seconds() (float64, error) {
-	process, err := procfs.NewProc(m.pid)
-	if err != nil {
-		return 0, errors.Join(m.err, err)
-	}
-	stat, err := process.Stat()
-	return stat.CPUTime() - m.start, errors.Join(m.err, err)
+	used, err := procs.CPUTime(m.pid)
+	return used.Seconds() - m.start, errors.Join(m.err, err)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/highwater-io/highwater/hack/benchkafka/cluster"
 	"github.com/highwater-io/highwater/hack/benchkafka/report"
 	"github.com/highwater-io/highwater/hack/benchkafka/usage"
+	"github.com/highwater-io/highwater/internal/procs"
 )
 
 // Meter measures what server processes use for a piece of work.
@@ -69,8 +70,8 @@ type counters struct {
 
 func (m *Meter) read() (c counters, err error) {
 	var errs [4]error
-	c.cpu, errs[0] = usage.CPU(m.Servers)
-	c.idle, errs[1] = usage.CPU(m.Idle)
+	c.cpu, errs[0] = procs.CPUTime(m.Servers...)
+	c.idle, errs[1] = procs.CPUTime(m.Idle...)
 	c.compiler, errs[2] = usage.CompilerCPU(m.Servers)
 	if m.Count {
 		c.switches, errs[3] = usage.Switches(m.Servers)
@@ -85,8 +86,8 @@ func (m *Meter) settle(ctx context.Context) error {
 	unix.Sync()
 	var previous time.Duration
 	for attempt := range attempts {
-		servers, err1 := usage.CPU(m.Servers)
-		idle, err2 := usage.CPU(m.Idle)
+		servers, err1 := procs.CPUTime(m.Servers...)
+		idle, err2 := procs.CPUTime(m.Idle...)
 		if err := errors.Join(err1, err2, ctx.Err()); err != nil || attempt > 0 && servers+idle-previous < quiet {
 			return err
 		}

@@ -1,4 +1,4 @@
-// Package usage reads the Linux kernel's accounting of other processes: CPU time, memory, context switches and
+// Package usage reads the Linux kernel's accounting of other processes: JIT compiler time, memory, context switches and
 // system calls.
 package usage
 
@@ -17,22 +17,7 @@ import (
 	"github.com/highwater-io/highwater/internal/procs"
 )
 
-// CPU returns the user and system time of the processes, with nanosecond resolution.
-func CPU(pids []int) (time.Duration, error) {
-	var total time.Duration
-	for _, pid := range pids {
-		// This is the clock id that clock_getcpuclockid(3) returns.
-		const schedulerClock = 2
-		var t unix.Timespec
-		if err := unix.ClockGettime(int32(^pid<<3|schedulerClock), &t); err != nil {
-			return 0, fmt.Errorf("read the CPU clock of process %d, which may have exited: %w", pid, err)
-		}
-		total += time.Duration(t.Nano())
-	}
-	return total, nil
-}
-
-// CompilerCPU returns the part of CPU that the JIT compiler threads of JVMs have used.
+// CompilerCPU returns the CPU time that the JIT compiler threads of JVMs have used.
 func CompilerCPU(pids []int) (time.Duration, error) {
 	total, err := sumThreads(pids, func(dir string) (int64, error) {
 		name, err := os.ReadFile(filepath.Join(dir, "comm"))
