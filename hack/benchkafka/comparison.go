@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -85,11 +86,9 @@ func (c comparison) prepare(ctx context.Context, who *contender) (err error) {
 // finish runs the rounds whose instruments would distort the measured ones, and closes the session.
 func (c comparison) finish(ctx context.Context, who *contender) error {
 	if c.workload.Counted {
-		sample, err := c.round(ctx, who, "counting", true)
-		if err != nil {
+		if err := c.count(ctx, who); err != nil {
 			return err
 		}
-		who.series.Counted = &sample
 	}
 	if who.cluster.Profiling && c.workload.Metered {
 		err := profile(ctx, who.cluster, c.options.profile, c.workload.Name, func() error {
@@ -101,6 +100,14 @@ func (c comparison) finish(ctx context.Context, who *contender) error {
 		}
 	}
 	return who.session.Close(ctx)
+}
+
+func (c comparison) count(ctx context.Context, who *contender) error {
+	before, beforeErr := who.cluster.ReplicaFetches(ctx)
+	sample, err := c.round(ctx, who, "counting", true)
+	after, afterErr := who.cluster.ReplicaFetches(ctx)
+	sample.ReplicaFetches, who.series.Counted = after-before, &sample
+	return errors.Join(beforeErr, err, afterErr)
 }
 
 func (c comparison) round(ctx context.Context, who *contender, label string, count bool) (report.Sample, error) {

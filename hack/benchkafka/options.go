@@ -49,7 +49,7 @@ func parseOptions(args []string, usage io.Writer) (options, error) {
 	systems := flags.String("systems", names(report.Systems(), systemName), "systems to run")
 	flags.IntVar(&o.rounds, "rounds", publishedRounds, fmt.Sprintf("measured rounds of each workload, 1 to %d", maxRounds))
 	flags.Float64Var(&o.scale, "scale", 1, fmt.Sprintf("factor for the length of a round, %v to %v", minScale, maxScale))
-	flags.DurationVar(&o.warmup, "warmup", 3*time.Minute, fmt.Sprintf("limit of a cluster's first warm-up, 0 to %v; later workloads get a fifth", maxWarmup))
+	flags.DurationVar(&o.warmup, "warmup", 3*time.Minute, fmt.Sprintf("limit of a cluster's first warm-up, 0 to %v; later workloads get half", maxWarmup))
 	flags.StringVar(&o.node, "node", "bin/highwater-node", "Highwater's executable")
 	flags.StringVar(&o.kafka, "kafka", kafkaVersion, "version of Apache Kafka")
 	flags.StringVar(&o.profile, "profile", "", "save CPU profiles of Highwater's nodes in this directory, from extra rounds")

@@ -59,7 +59,7 @@ func runStage(ctx context.Context, o options, stage load.Stage, dir string, resu
 	for i, w := range workloads {
 		comparison := comparison{options: o, workload: w, running: running, warmup: o.warmup}
 		if i > 0 {
-			comparison.warmup /= 5 // a JVM has compiled most of its code by now
+			comparison.warmup /= 2 // a JVM has compiled most of its code by now
 		}
 		for _, system := range o.systemsFor(w) {
 			comparison.contenders = append(comparison.contenders, &contender{cluster: clusters[system]})

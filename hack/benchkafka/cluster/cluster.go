@@ -48,8 +48,8 @@ type Process interface {
 type Node struct {
 	Process
 	ID int32
-	// Address is the listener for clients. Pprof is set with Options.Profiling.
-	Address, Pprof string
+	// Address is the listener for clients. Pprof is set with Options.Profiling, and Metrics only for Highwater.
+	Address, Pprof, Metrics string
 }
 
 // Cluster is a set of nodes that are both brokers and voters.

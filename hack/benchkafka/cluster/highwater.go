@@ -1,11 +1,14 @@
 package cluster
 
 import (
+	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 
+	"github.com/highwater-io/highwater/internal/scrape"
 	"github.com/highwater-io/highwater/test/nodes"
 )
 
@@ -27,7 +30,7 @@ func (c *Cluster) configureHighwater() error {
 				"--listener-external=", "--advertised-external=",
 			}
 		}
-		node := Node{Process: n, ID: n.ID, Address: n.External}
+		node := Node{Process: n, ID: n.ID, Address: n.External, Metrics: n.HTTP}
 		if c.Profiling {
 			if node.Pprof, err = combined.Free(); err != nil {
 				return err
@@ -37,4 +40,19 @@ func (c *Cluster) configureHighwater() error {
 		c.Nodes = append(c.Nodes, node)
 	}
 	return combined.Configure("")
+}
+
+// ReplicaFetches returns how many fetches of followers the nodes have served. It is 0 for other systems than Highwater.
+func (c *Cluster) ReplicaFetches(ctx context.Context) (total int64, _ error) {
+	for _, n := range c.Nodes {
+		if n.Metrics == "" {
+			continue
+		}
+		served, err := scrape.Value(ctx, n.Metrics, `highwater_request_seconds_count{api="Fetch",listener="INTERNAL"}`)
+		if err != nil && !errors.Is(err, scrape.ErrAbsent) { // A node that has led nothing has no such series.
+			return 0, err
+		}
+		total += int64(served)
+	}
+	return total, nil
 }

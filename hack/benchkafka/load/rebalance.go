@@ -12,6 +12,9 @@ import (
 // rebalance measures the time from the start of a fourth member until it has its share of the partitions.
 type rebalance struct{ *group }
 
+// warmupRounds lets a JVM compile the coordinator. A rebalance uses too little CPU for the usual test of stability.
+const warmupRounds = 20
+
 func openRebalance(ctx context.Context, target Target) (Session, error) {
 	topic, err := target.CreateTopic(ctx, groupPartitions)
 	if err != nil {
@@ -22,8 +25,12 @@ func openRebalance(ctx context.Context, target Target) (Session, error) {
 	if err := r.grow(ctx, 3); err != nil {
 		return nil, err
 	}
-	_, err = r.Round(ctx, nil) // warm-up
-	return r, err
+	for range target.scaled(warmupRounds) {
+		if _, err := r.Round(ctx, nil); err != nil {
+			return nil, err
+		}
+	}
+	return r, nil
 }
 
 // Round returns the mean of 10 rebalances.

@@ -61,7 +61,7 @@ func TestWorstRSSTakesEachRoundsHighestWorkload(t *testing.T) {
 func example() Results {
 	highwater, kafka := costs(30, 40, 50), costs(100, 100, 100)
 	highwater.Warmup, kafka.Warmup = costs(30, 30, 30).Rounds, costs(300, 200, 100).Rounds
-	highwater.Counted = &Sample{Records: 10, Requests: 5, Syscalls: 123, Switches: 45, SyscallSource: "all"}
+	highwater.Counted = &Sample{Records: 10, Requests: 5, ReplicaFetches: 8, Syscalls: 123, Switches: 45, SyscallSource: "all"}
 	for i := range kafka.Rounds {
 		kafka.Rounds[i].Elapsed /= 2
 		kafka.Rounds[i].CompilerCPU = 25 * time.Millisecond
@@ -94,9 +94,9 @@ func TestMarkdown(t *testing.T) {
 - Failover after kill -9 (not in every round)
 - Throughput, consume
 
-| Per record, 3 nodes together | Produce requests | System calls | Context switches |
-|---|---:|---:|---:|
-| ~consume~, Highwater | 0.50 | 12.3 | 4.5 |
+| Per record, 3 nodes together | Produce requests | Replica fetches | System calls | Context switches |
+|---|---:|---:|---:|---:|
+| ~consume~, Highwater | 0.50 | 0.80 | 12.3 | 4.5 |
 
 System calls counted: all.
 

@@ -59,6 +59,8 @@ type Sample struct {
 	Switches      int64  `json:"switches,omitempty"`
 	Syscalls      int64  `json:"syscalls,omitempty"`
 	SyscallSource string `json:"syscallSource,omitempty"`
+	// ReplicaFetches is known only for Highwater.
+	ReplicaFetches int64 `json:"replicaFetches,omitempty"`
 }
 
 func (s Sample) perRecord(total int64) float64 { return float64(total) / float64(s.Records) }

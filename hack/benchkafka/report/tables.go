@@ -70,13 +70,17 @@ func list(heading string, items []string) string {
 
 // countTable shows what the servers do per record in the workloads that have a counted round.
 func (r Results) countTable() string {
-	table := benchpage.Table{Columns: []string{"Per record, 3 nodes together", "Produce requests", "System calls", "Context switches"}}
+	table := benchpage.Table{Columns: []string{"Per record, 3 nodes together", "Produce requests", "Replica fetches", "System calls", "Context switches"}}
 	var source string
 	for _, name := range slices.Sorted(maps.Keys(r.Workloads)) {
 		for _, system := range Systems() {
 			if s := r.Workloads[name][system].Counted; s != nil {
 				source = s.SyscallSource
-				table.Add(fmt.Sprintf("`%s`, %s", name, systemTitles[system]), fmt.Sprintf("%.2f", s.perRecord(s.Requests)),
+				var fetches string
+				if s.ReplicaFetches > 0 {
+					fetches = fmt.Sprintf("%.2f", s.perRecord(s.ReplicaFetches))
+				}
+				table.Add(fmt.Sprintf("`%s`, %s", name, systemTitles[system]), fmt.Sprintf("%.2f", s.perRecord(s.Requests)), fetches,
 					fmt.Sprintf("%.1f", s.perRecord(s.Syscalls)), fmt.Sprintf("%.1f", s.perRecord(s.Switches)))
 			}
 		}
