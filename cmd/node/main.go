@@ -106,6 +106,7 @@ func runCommand() *cobra.Command {
 				defer profiles.Close()
 			}
 			config.MemoryLimitBytes = applyMemoryLimit(config.MemoryLimitBytes, logger)
+			tuneCollector()
 			return node.Run(command.Context(), config, logger)
 		},
 	}
