@@ -52,6 +52,7 @@ func (f *facts) record(id int32, reason hwv1alpha1.DisruptionReason) (persisted 
 // is still wanted. It adds pods that something else has deleted.
 func (o *operator) finishDisruptions(ctx context.Context) {
 	f := o.f
+	o.elections = map[int32]string{}
 	f.ops.disruptions = slices.DeleteFunc(f.ops.disruptions, func(d hwv1alpha1.Disruption) bool {
 		if _, exists := f.node(d.NodeID); !exists {
 			return true
@@ -62,6 +63,7 @@ func (o *operator) finishDisruptions(ctx context.Context) {
 		}
 		if awaited == "" {
 			awaited = o.awaitedLeaderships(ctx, ident.NodeID(d.NodeID))
+			o.elections[d.NodeID] = awaited
 		}
 		if awaited != "" && d.Reason != hwv1alpha1.DisruptionScaleDown {
 			f.ops.report(hwv1alpha1.ReasonNodesRejoining, fmt.Sprintf("Restarting %d", d.NodeID), "waiting for %s", awaited)
@@ -109,7 +111,7 @@ func (o *operator) awaited(id int32) string {
 			return fmt.Sprintf("broker %d to rejoin the ISR of partition %s", id, r)
 		}
 	}
-	return ""
+	return o.elections[id]
 }
 
 func refOf(r gate.Replica) cluster.PartitionRef {

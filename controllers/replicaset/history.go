@@ -29,8 +29,8 @@ type history struct {
 	sizes   map[cluster.PartitionRef]int64
 	sizesAt time.Time
 	balance balanceCheck
-	// electionPostponed has the brokers whose preferred leader election has waited for one reconciliation.
-	electionPostponed map[ident.NodeID]bool
+	// unelected is how many preferred leaderships each rejoining broker lacked before its last step of elections.
+	unelected map[ident.NodeID]int
 }
 
 // histories holds the history of each ReplicaSet. The zero value is ready for concurrent use.
@@ -48,7 +48,7 @@ func (h *histories) of(rs *hwv1alpha1.ReplicaSet) *history {
 	}
 	key := client.ObjectKeyFromObject(rs)
 	if last := h.all[key]; last == nil || last.uid != rs.UID || last.generation != rs.Generation {
-		h.all[key] = &history{uid: rs.UID, generation: rs.Generation, emptyAt: map[int32]ident.Offset{}, electionPostponed: map[ident.NodeID]bool{}}
+		h.all[key] = &history{uid: rs.UID, generation: rs.Generation, emptyAt: map[int32]ident.Offset{}, unelected: map[ident.NodeID]int{}}
 	}
 	return h.all[key]
 }

@@ -4,27 +4,39 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// quickElections is the number of partitions up to which an election does not noticeably delay the status.
-const quickElections = 200
+const (
+	// electionStep is how many preferred leaders one reconciliation elects for a broker, so that the status is written in between.
+	electionStep = 500
+	// electionPause is the time between two steps.
+	electionPause = 10 * time.Millisecond
+)
 
-// awaitedLeaderships elects a broker that has rejoined. It completes the sentence "waiting for ...", and is empty once that
-// has succeeded. A large election waits for the next reconciliation, so that the status shows the recovery first.
+// awaitedLeaderships elects the next preferred leaders of a broker that has rejoined. It completes the sentence
+// "waiting for ...", and is empty after the last step.
 func (o *operator) awaitedLeaderships(ctx context.Context, broker ident.NodeID) string {
 	awaited, partitions := fmt.Sprintf("broker %d to regain its preferred leaderships", broker), o.preferring(broker)
-	if len(partitions) > quickElections && !o.past.electionPostponed[broker] {
-		o.past.electionPostponed[broker] = true
-		return awaited
+	step := partitions
+	// The controller may decline to elect the broker. After a step without progress, one request for the rest ends the wait.
+	if before, started := o.past.unelected[broker]; !started || len(partitions) < before {
+		step = partitions[:min(len(partitions), electionStep)]
 	}
-	if err := o.f.maintenance.ElectPreferred(ctx, partitions); err != nil {
+	if err := o.f.maintenance.ElectPreferred(ctx, step); err != nil {
+		o.f.ops.recheckAfter(activePoll)
 		return awaited + ": " + lasting(err)
 	}
-	delete(o.past.electionPostponed, broker)
-	return ""
+	if len(step) == len(partitions) {
+		delete(o.past.unelected, broker)
+		return ""
+	}
+	o.past.unelected[broker] = len(partitions)
+	o.f.ops.recheckAfter(electionPause)
+	return awaited
 }
 
 // preferring returns the partitions that the broker should and can lead, but does not. A slow disk should lead none.

@@ -61,6 +61,8 @@ type operator struct {
 	view      view
 	past      *history
 	scaleDown scaleDownPlan
+	// elections has the results of awaitedLeaderships, by broker.
+	elections map[int32]string
 	// rollAwaits is what the roll is waiting for, if it waits for a node.
 	rollAwaits string
 	// raisingOffsets is true while the offsets topic has too few replicas.

@@ -299,8 +299,10 @@ func (b *bench) recoverBrokers(ctx context.Context) error {
 		}
 	}
 	err := await(ctx, "the brokers' recovery", func() bool {
-		shown := shownHealth(b.statuses.latest(large))
-		return shown.partitionsInSync && shown.replicasAvailable && shown == committedHealth(b.metadata.Image())
+		set := b.statuses.latest(large)
+		shown := shownHealth(set)
+		// A disruption ends when its broker has regained its preferred leaderships.
+		return shown.partitionsInSync && shown.replicasAvailable && shown == committedHealth(b.metadata.Image()) && len(set.Status.Disruptions) == 0
 	})
 	b.results.setDelayInRecovery = b.setDelay(began, time.Now())
 	b.logf("recovered both brokers in %.1f s", time.Since(began).Seconds())
