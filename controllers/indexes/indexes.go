@@ -17,6 +17,8 @@ const (
 	replicaSetField = "spec.replicaSetRef.name"
 	// shardField is the ReplicaSet and a hash of the object's name.
 	shardField = "shard"
+	// pinnedField is the ReplicaSet of a Partition with an explicit assignment.
+	pinnedField = "pinned"
 	// topicField is the effective topic in the cache. The API server selects by the field as it is written.
 	topicField = "spec.topic"
 	// blockField is the effective topic and the index divided by blockSize.
@@ -46,6 +48,15 @@ func Add(ctx context.Context, indexer client.FieldIndexer) error {
 			return fmt.Errorf("index Partitions by %s: %w", field, err)
 		}
 	}
+	err := indexer.IndexField(ctx, &hwv1alpha1.Partition{}, pinnedField, func(object client.Object) []string {
+		if p := object.(*hwv1alpha1.Partition); len(p.Spec.Assignment) > 0 {
+			return []string{p.Spec.ReplicaSetRef.Name}
+		}
+		return nil
+	})
+	if err != nil {
+		return fmt.Errorf("index Partitions by %s: %w", pinnedField, err)
+	}
 	return nil
 }
 
@@ -71,6 +82,11 @@ func EachPartitionOf(ctx context.Context, reader client.Reader, replicaSet types
 		}
 	}
 	return nil
+}
+
+// PinnedPartitionsOf lists the cached Partitions of a ReplicaSet that have an explicit assignment. Do not modify the results.
+func PinnedPartitionsOf(ctx context.Context, reader client.Reader, replicaSet types.NamespacedName) ([]hwv1alpha1.Partition, error) {
+	return cachedPartitions(ctx, reader, replicaSet, pinnedField, replicaSet.Name)
 }
 
 // PartitionsOfTopic lists the cached Partitions of a ReplicaSet that name a Kafka topic. Do not modify the results.

@@ -37,7 +37,7 @@ type Reconciler struct {
 	Statuses *report.Statuses
 	// Clusters are the connections to the clusters.
 	Clusters *cluster.Registry
-	// Precedence, if set, lets the reconciliation of the ReplicaSet go first, except before an outage is written.
+	// Precedence, if set, lets the ReplicaSet's status go first.
 	Precedence *precedence.Table
 	// Flapping is when a replica counts as flapping.
 	Flapping FlappingRule
@@ -84,9 +84,8 @@ func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEv
 // Reconcile is one pass over one Partition.
 func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.Result, error) {
 	if r.Precedence != nil {
-		if set, rank := r.classify(request); rank != fairqueue.Critical {
-			r.Precedence.Yield(set)
-		}
+		set, _ := r.classify(request)
+		r.Precedence.Yield(set)
 	}
 	var p hwv1alpha1.Partition
 	if err := r.Client.Get(ctx, request.NamespacedName, &p); err != nil {

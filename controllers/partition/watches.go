@@ -100,7 +100,6 @@ func (r *Reconciler) ofReplicaSet() handler.EventHandler {
 func (r *Reconciler) ofChange(changes <-chan event.TypedGenericEvent[cluster.Change]) source.Source {
 	return source.TypedChannel(changes, handler.TypedFuncs[cluster.Change, reconcile.Request]{
 		GenericFunc: func(ctx context.Context, e event.TypedGenericEvent[cluster.Change], q queue) {
-			r.Precedence.Yield(e.Object.ReplicaSet)
 			r.enqueueTopics(ctx, e.Object.ReplicaSet, q, e.Object.Topics...)
 			if e.Object.Everything {
 				r.enqueueAll(ctx, e.Object.ReplicaSet, q, e.Object.Topics...)

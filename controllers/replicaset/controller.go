@@ -53,7 +53,7 @@ type Reconciler struct {
 	Statuses *report.Statuses
 	// Clusters are the connections to the clusters.
 	Clusters *cluster.Registry
-	// Precedence, if set, pauses the Partitions and Topics of a ReplicaSet while it is reconciled.
+	// Precedence, if set, pauses the Partitions and Topics of a ReplicaSet while its status is computed and written.
 	Precedence *precedence.Table
 	// TokenKeys provides the keys of ServiceAccount tokens. If it is nil, the brokers keep those that they have.
 	TokenKeys *tokenkeys.Source
@@ -71,11 +71,11 @@ type Reconciler struct {
 	// Pace is the time between writes of what may wait, see DefaultPace.
 	Pace time.Duration
 
-	nodeAddresses  nodeAddresses
-	keyrings       keyrings
-	histories      histories
-	paces          paces
-	partitionSpecs partitionSpecCache
+	nodeAddresses nodeAddresses
+	keyrings      keyrings
+	histories     histories
+	paces         paces
+	managed       managedCache
 }
 
 // +kubebuilder:rbac:groups=replication.highwater.dev,resources=hwreplicasets,verbs=get;list;watch;patch
@@ -114,7 +114,7 @@ func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEv
 		Owns(&policyv1.PodDisruptionBudget{}).
 		Watches(&corev1.PersistentVolumeClaim{}, byLabel).
 		Watches(&corev1.Secret{}, byLabel).
-		Watches(&hwv1alpha1.Partition{}, r.partitionSpecs.watch()).
+		Watches(&hwv1alpha1.Partition{}, r.managed.watch()).
 		WatchesRawSource(source.TypedChannel(changes, handler.TypedFuncs[cluster.Change, reconcile.Request]{
 			GenericFunc: func(_ context.Context, e event.TypedGenericEvent[cluster.Change], q queue) {
 				if request := (reconcile.Request{NamespacedName: e.Object.ReplicaSet}); e.Object.Everything || len(e.Object.Topics) == 0 {
@@ -146,7 +146,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		if apierrors.IsNotFound(err) {
 			r.Clusters.Close(request.NamespacedName)
 			r.paces.forget(request.NamespacedName)
-			r.partitionSpecs.forget(request.NamespacedName)
+			r.managed.forget(request.NamespacedName)
 			r.histories.forget(request.NamespacedName)
 			r.keyrings.forget(request.NamespacedName)
 		}
@@ -155,7 +155,6 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	if r.Statuses.Behind(&rs) {
 		return ctrl.Result{RequeueAfter: 100 * time.Millisecond}, nil
 	}
-	defer r.Precedence.Take(ctx, request.NamespacedName)()
 	rs.Status.Conditions = report.OwnConditions(hwv1alpha1.KindReplicaSet, rs.Status.Conditions)
 	again, err := r.reconcile(ctx, &rs)
 	if apierrors.IsConflict(err) || errors.Is(err, errStale) {
@@ -192,6 +191,8 @@ func (r *Reconciler) reconcile(ctx context.Context, rs *hwv1alpha1.ReplicaSet) (
 	if deleted {
 		return again, warnErr
 	}
+	// Precedence starts here, because pausing other work does not shorten a wait for the cluster.
+	defer r.Precedence.Take(ctx, client.ObjectKeyFromObject(rs))()
 	f.imbalance = past.balance.imbalance(&f)
 	later, err := r.writeStatus(ctx, f)
 	return earliest(again, later), errors.Join(err, warnErr)

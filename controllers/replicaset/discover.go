@@ -33,7 +33,10 @@ func (r *Reconciler) discover(ctx context.Context, f *facts) error {
 	f.nodes, f.surplus = f.found.nodes(f.rs, f.state)
 	f.readNodeFacts()
 	var err error
-	f.partitionSpecs, err = r.partitionSpecs.get(ctx, r.Client, key)
+	if f.pinned, err = pinnedPartitions(ctx, r.Client, key); err != nil {
+		return err
+	}
+	f.managed, err = r.managed.get(ctx, r.Client, key)
 	return err
 }
 

@@ -30,13 +30,15 @@ type facts struct {
 	evictionsExcluded bool
 	// configCurrent means that a node that starts now reads the current configuration.
 	configCurrent bool
+	// managed has the partitions with a Partition object, and pinned the objects with an explicit assignment.
+	managed map[topicIndex]bool
+	pinned  map[topicIndex]*hwv1alpha1.Partition
 	// imbalance describes an uneven placement, and is empty for an even one.
 	imbalance string
 	// external has the Services of external listeners that follow the spec.
 	external map[endpoint]external
 
 	observed
-	partitionSpecs
 
 	problems problems
 	tls      tlsFacts

@@ -14,67 +14,65 @@ import (
 	"github.com/highwater-io/highwater/controllers/indexes"
 )
 
-// partitionSpecs is what a ReplicaSet needs from its Partition objects. Its maps are shared and must not be modified.
-type partitionSpecs struct {
-	// managed has the partitions with a Partition object.
-	managed map[topicIndex]bool
-	// pinned has the objects with an explicit assignment. Only their names and specs are current.
-	pinned map[topicIndex]*hwv1alpha1.Partition
-}
-
-func readPartitionSpecs(ctx context.Context, reader client.Reader, set types.NamespacedName) (partitionSpecs, error) {
-	s := partitionSpecs{managed: map[topicIndex]bool{}, pinned: map[topicIndex]*hwv1alpha1.Partition{}}
-	return s, indexes.EachPartitionOf(ctx, reader, set, func(p *hwv1alpha1.Partition) {
-		index := topicIndex{p.EffectiveTopic(), p.Spec.Index}
-		s.managed[index] = true
-		if other := s.pinned[index]; len(p.Spec.Assignment) > 0 && (other == nil || p.Name < other.Name) {
-			s.pinned[index] = new(*p) // A pointer to p would keep its whole list in memory.
+// pinnedPartitions returns the Partitions with an explicit assignment. Of several for one partition, the first by name counts.
+func pinnedPartitions(ctx context.Context, reader client.Reader, set types.NamespacedName) (map[topicIndex]*hwv1alpha1.Partition, error) {
+	all, err := indexes.PinnedPartitionsOf(ctx, reader, set)
+	pinned := make(map[topicIndex]*hwv1alpha1.Partition, len(all))
+	for i := range all {
+		p := &all[i]
+		if index := (topicIndex{p.EffectiveTopic(), p.Spec.Index}); pinned[index] == nil || p.Name < pinned[index].Name {
+			pinned[index] = p
 		}
-	})
+	}
+	return pinned, err
 }
 
-// partitionSpecCache keeps each ReplicaSet's partitionSpecs until a watch reports a change of one of them. An outage
-// changes only statuses, so its reconciliations read no Partition. Without a watch, the cache keeps nothing.
-type partitionSpecCache struct {
+// managedCache keeps each ReplicaSet's set of partitions with a Partition object, until a watch reports a change of a spec.
+// An outage changes only statuses, so its reconciliations need not read every Partition. The set can be slightly older than
+// the client's cache, so it is only for counting. Without a watch, nothing is kept.
+type managedCache struct {
 	mu  sync.Mutex
-	all map[types.NamespacedName]*partitionSpecs // nil without a watch
+	all map[types.NamespacedName]*managedEntry // nil without a watch
 }
 
-// get must not be called concurrently for one ReplicaSet.
-func (c *partitionSpecCache) get(ctx context.Context, reader client.Reader, set types.NamespacedName) (partitionSpecs, error) {
+type managedEntry struct{ partitions map[topicIndex]bool }
+
+// get must not be called concurrently for one ReplicaSet. Do not modify the result.
+func (c *managedCache) get(ctx context.Context, reader client.Reader, set types.NamespacedName) (map[topicIndex]bool, error) {
 	// The entry is added before it is filled, so a change during the read discards it.
 	entry := c.entry(set)
-	if entry.managed == nil {
-		specs, err := readPartitionSpecs(ctx, reader, set)
+	if entry.partitions == nil {
+		partitions := map[topicIndex]bool{}
+		err := indexes.EachPartitionOf(ctx, reader, set, func(p *hwv1alpha1.Partition) { partitions[topicIndex{p.EffectiveTopic(), p.Spec.Index}] = true })
 		if err != nil {
-			return partitionSpecs{}, err
+			return nil, err
 		}
-		*entry = specs
+		entry.partitions = partitions
 	}
-	return *entry, nil
+	return entry.partitions, nil
 }
 
-func (c *partitionSpecCache) entry(set types.NamespacedName) *partitionSpecs {
+func (c *managedCache) entry(set types.NamespacedName) *managedEntry {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.all == nil {
-		return &partitionSpecs{}
+		return &managedEntry{}
 	}
 	if c.all[set] == nil {
-		c.all[set] = &partitionSpecs{}
+		c.all[set] = &managedEntry{}
 	}
 	return c.all[set]
 }
 
-func (c *partitionSpecCache) forget(set types.NamespacedName) {
+func (c *managedCache) forget(set types.NamespacedName) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	delete(c.all, set)
 }
 
 // watch returns the handler of Partition events, which also enqueues the ReplicaSet. Call it before the first get.
-func (c *partitionSpecCache) watch() handler.EventHandler {
-	c.all = map[types.NamespacedName]*partitionSpecs{}
+func (c *managedCache) watch() handler.EventHandler {
+	c.all = map[types.NamespacedName]*managedEntry{}
 	changed := func(p client.Object, q queue) {
 		set := types.NamespacedName{Namespace: p.GetNamespace(), Name: p.(*hwv1alpha1.Partition).Spec.ReplicaSetRef.Name}
 		c.forget(set)

@@ -26,7 +26,7 @@ func (c emptyCache) List(context.Context, client.ObjectList, ...client.ListOptio
 }
 
 func TestPartitionsAreReadAgainOnlyAfterASpecChange(t *testing.T) {
-	var cache partitionSpecCache
+	var cache managedCache
 	expect := func(step string, want bool, during func()) {
 		t.Helper()
 		read := false

@@ -39,7 +39,7 @@ type Reconciler struct {
 	Statuses *report.Statuses
 	// Clusters are the connections to the clusters.
 	Clusters *cluster.Registry
-	// Precedence, if set, lets the reconciliation of the ReplicaSet go first.
+	// Precedence, if set, lets the ReplicaSet's status go first.
 	Precedence *precedence.Table
 
 	// deletionStarts maps the UID of a terminating Topic to the time of the first attempt to finalize it.

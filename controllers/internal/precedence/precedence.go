@@ -1,5 +1,5 @@
-// Package precedence lets a ReplicaSet's reconciliation go ahead of those of its Partitions and Topics. They share the
-// operator's CPU and the API server, and a backlog would otherwise delay the status that reports the outage.
+// Package precedence lets a ReplicaSet's status go ahead of those of its Partitions and Topics. They share the operator's
+// CPU and the API server, and a backlog would otherwise delay the counts that summarize it.
 package precedence
 
 import (
@@ -10,10 +10,10 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// limit is how long one reconciliation can delay others. A longer one is waiting for something other than the CPU.
+// limit is how long one status can delay others. A write that takes longer may be hanging.
 const limit = time.Second
 
-// Table records the ReplicaSets that are being reconciled. It is safe for concurrent use. A nil Table delays nothing.
+// Table records the ReplicaSets whose status is being written. It is safe for concurrent use. A nil Table delays nothing.
 type Table struct {
 	active sync.Map // types.NamespacedName to a channel that is closed when the precedence ends
 }
@@ -31,7 +31,7 @@ func (t *Table) Take(ctx context.Context, set types.NamespacedName) (release fun
 	}
 }
 
-// Yield waits for the ReplicaSet's current reconciliation. It does not wait for later ones, so they cannot starve the caller.
+// Yield waits until the ReplicaSet's current precedence ends. It does not wait for later ones, so they cannot starve it.
 func (t *Table) Yield(set types.NamespacedName) {
 	if t == nil {
 		return

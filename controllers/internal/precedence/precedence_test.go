@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-func TestYieldWaitsForOneReconciliationOfItsReplicaSet(t *testing.T) {
+func TestYieldWaitsForOneWriteOfItsReplicaSet(t *testing.T) {
 	set := types.NamespacedName{Name: "a"}
 	for name, c := range map[string]struct {
 		taken      types.NamespacedName
