@@ -68,9 +68,7 @@ var _ = It("A backlog delays neither outages nor counts nor other ReplicaSets, a
 	f.cluster.Commit(records...)
 	Eventually(func() *hwv1alpha1.PartitionCounts { return f.getSet(ctx).Status.Partitions }).
 		Should(HaveValue(Equal(hwv1alpha1.PartitionCounts{Total: partitions, UnderReplicated: partitions, UnderMinISR: 3})))
-	// Changes are handled in batches. Once the second of these has been handled, so has the one above.
-	other.reconcile(ctx)
-	other.reconcile(ctx)
+	f.awaitEnqueued()
 	other.cluster.ISR("orders", 0, 0, 0, 1)
 	other.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionInSync, metav1.ConditionFalse, hwv1alpha1.ReasonOutOfSync)
 	Expect(started).To(BeEmpty(), "the ReplicaSet has exceeded its share of the workers")

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -61,6 +62,22 @@ type observedClient struct {
 	// finished has, for each object, the value of started at the start of its last finished reconciliation.
 	finished map[reconcileKey]int
 	hooks    map[reconcileKey]func(context.Context)
+	// markers counts the lookups of markerTopic.
+	markers atomic.Int64
+}
+
+// markerTopic has no objects.
+const markerTopic = "no such topic"
+
+// awaitEnqueued waits until the Partitions that earlier metadata changes affect are in the work queue. A ReplicaSet's
+// changes are handled in order, but the first marker may be merged with them.
+func (f *fixture) awaitEnqueued() {
+	GinkgoHelper()
+	for range 2 {
+		before := operator.markers.Load()
+		clusters.notify(cluster.Change{ReplicaSet: client.ObjectKey{Namespace: f.namespace, Name: setName.name}, Topics: []string{markerTopic}})
+		Eventually(operator.markers.Load).Should(BeNumerically(">", before))
+	}
 }
 
 func (c *observedClient) Get(ctx context.Context, key client.ObjectKey, object client.Object, options ...client.GetOption) error {

@@ -20,12 +20,18 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
-// List records the reconciliations of principals, which start by listing the principal's Users.
+// List records the reconciliations of principals, which start by listing the principal's Users. It also counts the
+// lookups of markerTopic.
 func (c *observedClient) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
 	o := (&client.ListOptions{}).ApplyOptions(options)
 	if id := controller.ReconcileIDFromContext(ctx); id != "" && o.FieldSelector != nil {
 		if principal, ok := o.FieldSelector.RequiresExactMatch("principal"); ok {
 			c.observe(ctx, id, reconcileKey{o.Namespace, nameOf(list, principal)})
+		}
+	}
+	if _, partitions := list.(*hwv1alpha1.PartitionList); partitions && o.FieldSelector != nil {
+		if topic, _ := o.FieldSelector.RequiresExactMatch("spec.topic"); topic == markerTopic {
+			c.markers.Add(1)
 		}
 	}
 	return c.Client.List(ctx, list, options...)

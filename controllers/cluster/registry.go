@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"maps"
-	"slices"
 	"sync"
 
 	"k8s.io/apimachinery/pkg/types"
@@ -146,19 +145,9 @@ type subscriber struct {
 }
 
 func (s *subscriber) add(change Change) {
-	topics := slices.Sorted(slices.Values(change.Topics)) // so that a long list is appended rather than inserted
 	s.mu.Lock()
 	merged := s.pending[change.ReplicaSet]
-	merged.ReplicaSet = change.ReplicaSet
-	merged.Everything = merged.Everything || change.Everything
-	for _, topic := range topics {
-		if i, found := slices.BinarySearch(merged.Topics, topic); !found {
-			merged.Topics = slices.Insert(merged.Topics, i, topic)
-		}
-	}
-	if merged.Principals = append(merged.Principals, change.Principals...); merged.Everything {
-		merged.Principals = nil
-	}
+	merged.Merge(change)
 	s.pending[change.ReplicaSet] = merged
 	s.mu.Unlock()
 	select {

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"maps"
+	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
@@ -104,6 +105,19 @@ type Change struct {
 	// Everything says that any Partition of the ReplicaSet may be concerned: a node was fenced, the quorum was lost
 	// or found, the metadata was read anew.
 	Everything bool
+}
+
+// Merge adds a later change of the same ReplicaSet. c must be zero or come from Subscribe, whose Topics are sorted.
+func (c *Change) Merge(later Change) {
+	c.ReplicaSet, c.Everything = later.ReplicaSet, c.Everything || later.Everything
+	for _, topic := range slices.Sorted(slices.Values(later.Topics)) { // so that a long list is appended, not inserted
+		if i, found := slices.BinarySearch(c.Topics, topic); !found {
+			c.Topics = slices.Insert(c.Topics, i, topic)
+		}
+	}
+	if c.Principals = append(c.Principals, later.Principals...); c.Everything {
+		c.Principals = nil
+	}
 }
 
 // Target is where the nodes of a ReplicaSet are.

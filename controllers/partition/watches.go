@@ -95,17 +95,21 @@ func (r *Reconciler) ofReplicaSet() handler.EventHandler {
 	}
 }
 
-// ofChange enqueues the Partitions that a change of the metadata affects, starting with the topics that it names. The
-// source has no buffer, so that changes are merged while the handler is busy.
+// ofChange enqueues the Partitions that a change of the metadata affects, starting with the topics that it names.
 func (r *Reconciler) ofChange(changes <-chan event.TypedGenericEvent[cluster.Change]) source.Source {
+	var d dispatcher
 	return source.TypedChannel(changes, handler.TypedFuncs[cluster.Change, reconcile.Request]{
 		GenericFunc: func(ctx context.Context, e event.TypedGenericEvent[cluster.Change], q queue) {
-			r.enqueueTopics(ctx, e.Object.ReplicaSet, q, e.Object.Topics...)
-			if e.Object.Everything {
-				r.enqueueAll(ctx, e.Object.ReplicaSet, q, e.Object.Topics...)
-			}
+			ctx = context.WithoutCancel(ctx) // It ends when this function returns.
+			d.dispatch(e.Object, func(change cluster.Change) {
+				r.Precedence.Yield(change.ReplicaSet)
+				r.enqueueTopics(ctx, change.ReplicaSet, q, change.Topics...)
+				if change.Everything {
+					r.enqueueAll(ctx, change.ReplicaSet, q, change.Topics...)
+				}
+			})
 		},
-	}, source.WithBufferSize[cluster.Change, reconcile.Request](0))
+	})
 }
 
 func (r *Reconciler) enqueueAll(ctx context.Context, set types.NamespacedName, q queue, exceptTopics ...string) {
