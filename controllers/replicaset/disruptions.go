@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -70,6 +71,8 @@ func (o *operator) finishDisruptions(ctx context.Context) {
 		}
 		return awaited == ""
 	})
+	// A broker that fails between two steps starts over.
+	maps.DeleteFunc(o.past.unelected, func(broker ident.NodeID, _ int) bool { return o.elections[int32(broker)] == "" })
 	for _, node := range f.nodes {
 		if f.podDeleted(node.ID) && disruptionOf(f.ops.disruptions, node.ID) == nil {
 			f.record(node.ID, hwv1alpha1.DisruptionPodDeleted)

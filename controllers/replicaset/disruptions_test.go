@@ -16,7 +16,7 @@ func TestAPodThatDisappearedUnobservedIsADisruption(t *testing.T) {
 	f.rs.Status.Nodes = []hwv1alpha1.NodeStatus{{ID: 0, PodReady: true}, {ID: 1, PodReady: true}, {ID: 2}}
 	f.found.pods = map[int32]*corev1.Pod{0: {}}
 
-	(&operator{f: f}).finishDisruptions(context.Background())
+	(&operator{f: f, past: &history{}}).finishDisruptions(context.Background())
 
 	want := hwv1alpha1.Disruption{NodeID: 1, Reason: hwv1alpha1.DisruptionPodDeleted}
 	if got := f.ops.disruptions; len(got) != 1 || got[0] != want {

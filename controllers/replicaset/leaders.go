@@ -31,7 +31,6 @@ func (o *operator) awaitedLeaderships(ctx context.Context, broker ident.NodeID) 
 		return awaited + ": " + lasting(err)
 	}
 	if len(step) == len(partitions) {
-		delete(o.past.unelected, broker)
 		return ""
 	}
 	o.past.unelected[broker] = len(partitions)

@@ -47,6 +47,8 @@ func TestRejoinedBrokerIsElectedInSteps(t *testing.T) {
 			f.commit(&metadata.PartitionRecord{TopicID: ident.UUID{5}, PartitionID: 1 + index, Replicas: replicas, ISR: replicas, Directories: make([]ident.UUID, 2)})
 		}
 		past := new(histories).of(f.rs)
+		past.unelected[1] = 1 // from an election that a failure of the broker has interrupted
+		(&operator{f: &f, past: past}).finishDisruptions(t.Context())
 		for step := range c.want {
 			f.ops = operations{disruptions: []hwv1alpha1.Disruption{{NodeID: 1, PodUID: "deleted"}}}
 			o := &operator{f: &f, view: newView(&f), past: past}
