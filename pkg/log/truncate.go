@@ -24,9 +24,7 @@ func (l *Log) Truncate(to ident.Offset) error {
 	}
 	if to >= l.active().next {
 		// Also now, or an epoch without records would make the search for the divergence endless (KAFKA-10706).
-		if l.epochs.TruncateFromEnd(to) {
-			return l.writeEpochs()
-		}
+		l.dropEmptyEpochs(to)
 		return nil
 	}
 	keep := len(l.segments)
@@ -107,6 +105,22 @@ func (l *Log) Truncate(to ident.Offset) error {
 	return l.settle()
 }
 
+// dropEmptyEpochs removes the leader epochs that start at the log's end. The checkpoint file can wait for the next flush,
+// because recovery drops such epochs too and trusts the file only for flushed offsets. A former leader does this for every
+// idle partition, and syncing each file would stall its replication of the busy ones (KAFKA-15046).
+func (l *Log) dropEmptyEpochs(end ident.Offset) {
+	if l.epochs.TruncateFromEnd(end) {
+		l.epochsDirty = true
+	}
+}
+
+// durablyEmptyAt reports whether a full truncation to start has nothing to remove except leader epochs.
+func (l *Log) durablyEmptyAt(start ident.Offset) bool {
+	s := l.segments[0]
+	return s == l.active() && s.base == start && s.size == 0 && len(s.damage()) == 0 && l.producers.Len() == 0 &&
+		l.durable == start && l.FlushedOffset() == start
+}
+
 // pinAgain opens the file of a segment that is to be the active one again. One that has vanished is damage; what is
 // appended goes to a new one.
 func (l *Log) pinAgain(s *segment) error {
@@ -162,6 +176,10 @@ func (l *Log) TruncateFully(start ident.Offset) error {
 	}
 	if start < 0 {
 		return fmt.Errorf("log %s: %w: truncation to %d", l.dir, ErrOffsetOutOfRange, start)
+	}
+	if l.durablyEmptyAt(start) {
+		l.dropEmptyEpochs(start)
+		return nil
 	}
 	// A crash on the way may leave it empty from any older start on.
 	if err := l.lower(0, start); err != nil {
