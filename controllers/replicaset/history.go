@@ -31,6 +31,8 @@ type history struct {
 	balance balanceCheck
 	// unelected is how many preferred leaderships each rejoining broker lacked before its last step of elections.
 	unelected map[ident.NodeID]int
+	// unelectedInRebalance is the same for all brokers together, at the end of a rebalance.
+	unelectedInRebalance int
 }
 
 // histories holds the history of each ReplicaSet. The zero value is ready for concurrent use.

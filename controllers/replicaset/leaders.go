@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// electionStep is how many preferred leaders one reconciliation elects for a broker, so that the status is written in between.
+	// electionStep is how many preferred leaders one request elects, so that the status is written in between.
 	electionStep = 500
 	// electionPause is the time between two steps.
 	electionPause = 10 * time.Millisecond
@@ -20,22 +20,35 @@ const (
 // awaitedLeaderships elects the next preferred leaders of a broker that has rejoined. It completes the sentence
 // "waiting for ...", and is empty after the last step.
 func (o *operator) awaitedLeaderships(ctx context.Context, broker ident.NodeID) string {
-	awaited, partitions := fmt.Sprintf("broker %d to regain its preferred leaderships", broker), o.preferring(broker)
+	awaited := fmt.Sprintf("broker %d to regain its preferred leaderships", broker)
+	unelected, err := o.electStep(ctx, o.preferring(broker), o.past.unelected[broker])
+	o.past.unelected[broker] = unelected
+	switch {
+	case err != nil:
+		return awaited + ": " + lasting(err)
+	case unelected > 0:
+		return awaited
+	}
+	return ""
+}
+
+// electStep elects the preferred leaders of some of the partitions. before is its previous result, or 0 for the first step.
+// It returns 0 after the last step, and otherwise schedules the next one.
+func (o *operator) electStep(ctx context.Context, partitions []cluster.PartitionRef, before int) (unelected int, _ error) {
 	step := partitions
-	// The controller may decline to elect the broker. After a step without progress, one request for the rest ends the wait.
-	if before, started := o.past.unelected[broker]; !started || len(partitions) < before {
+	// The controller may decline an election. After a step without progress, one request for the rest ends the wait.
+	if before == 0 || len(partitions) < before {
 		step = partitions[:min(len(partitions), electionStep)]
 	}
 	if err := o.f.maintenance.ElectPreferred(ctx, step); err != nil {
 		o.f.ops.recheckAfter(activePoll)
-		return awaited + ": " + lasting(err)
+		return before, err
 	}
 	if len(step) == len(partitions) {
-		return ""
+		return 0, nil
 	}
-	o.past.unelected[broker] = len(partitions)
 	o.f.ops.recheckAfter(electionPause)
-	return awaited
+	return len(partitions), nil
 }
 
 // preferring returns the partitions that the broker should and can lead, but does not. A slow disk should lead none.

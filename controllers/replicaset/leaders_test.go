@@ -29,24 +29,50 @@ func (e *elector) ElectPreferred(_ context.Context, partitions []cluster.Partiti
 	return nil
 }
 
-func TestRejoinedBrokerIsElectedInSteps(t *testing.T) {
-	for name, c := range map[string]struct {
-		partitions int32
-		declines   bool
-		want       []int
-	}{
-		"one step": {electionStep, false, []int{electionStep}},
-		"3 steps":  {2*electionStep + 1, false, []int{electionStep, electionStep, 1}},
-		"declined": {electionStep + 1, true, []int{electionStep, electionStep + 1}},
-	} {
+var electionCases = map[string]struct {
+	partitions int32
+	declines   bool
+	want       []int
+}{
+	"one step": {electionStep, false, []int{electionStep}},
+	"3 steps":  {2*electionStep + 1, false, []int{electionStep, electionStep, 1}},
+	"declined": {electionStep + 1, true, []int{electionStep, electionStep + 1}},
+}
+
+// newElector adds partitions to f that broker 0 leads in place of broker 1.
+func newElector(f *facts, partitions int32, declines bool) *elector {
+	e := &elector{f: f, declines: declines}
+	f.book, f.maintenance = cluster.NewFactBook(), e
+	for index := range partitions {
+		replicas := []ident.NodeID{1, 0}
+		f.commit(&metadata.PartitionRecord{TopicID: ident.UUID{5}, PartitionID: 1 + index, Replicas: replicas, ISR: replicas, Directories: make([]ident.UUID, 2)})
+	}
+	return e
+}
+
+func TestRebalanceElectsLeadersInSteps(t *testing.T) {
+	for name, c := range electionCases {
 		f := healthy()
-		e := &elector{f: &f, declines: c.declines}
-		f.book, f.maintenance = cluster.NewFactBook(), e
-		for index := range c.partitions {
-			replicas := []ident.NodeID{1, 0}
-			f.commit(&metadata.PartitionRecord{TopicID: ident.UUID{5}, PartitionID: 1 + index, Replicas: replicas, ISR: replicas, Directories: make([]ident.UUID, 2)})
+		e, past := newElector(&f, c.partitions, c.declines), new(histories).of(f.rs)
+		for step := range c.want {
+			f.ops = operations{}
+			o := &operator{f: &f, view: newView(&f), past: past}
+			o.finishDisruptions(t.Context())
+			activity := o.restoreLeaders(t.Context())
+			if more := step < len(c.want)-1; (activity != "") != more || (f.ops.again > 0) != more {
+				t.Errorf("%s, step %d: activity %q, next in %s", name, step, activity, f.ops.again)
+			}
 		}
-		past := new(histories).of(f.rs)
+		if !slices.Equal(e.sizes, c.want) {
+			t.Errorf("%s: elections of %v partitions, want %v", name, e.sizes, c.want)
+		}
+	}
+}
+
+func TestRejoinedBrokerIsElectedInSteps(t *testing.T) {
+	for name, c := range electionCases {
+		f := healthy()
+		e, past := newElector(&f, c.partitions, c.declines), new(histories).of(f.rs)
 		past.unelected[1] = 1 // from an election that a failure of the broker has interrupted
 		(&operator{f: &f, past: past}).finishDisruptions(t.Context())
 		for step := range c.want {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/internal/gate"
 	"github.com/highwater-io/highwater/internal/rebalance"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -72,10 +73,21 @@ func (o *operator) rebalanceStep(ctx context.Context) string {
 	if started || reassigning(f.state.Image, anyReplica) > 0 {
 		return "waiting for the reassignments in progress"
 	}
-	for _, id := range sortedIDs(own) {
-		if err := f.maintenance.ElectPreferred(ctx, o.preferring(id)); err != nil {
-			return fmt.Sprintf("electing preferred leaders on broker %d failed: %s", id, lasting(err))
-		}
+	return o.restoreLeaders(ctx)
+}
+
+// restoreLeaders elects the next preferred leaders of all brokers, and returns "" after the last step.
+func (o *operator) restoreLeaders(ctx context.Context) string {
+	var partitions []cluster.PartitionRef
+	for _, id := range sortedIDs(o.f.brokers()) {
+		partitions = append(partitions, o.preferring(id)...)
+	}
+	var err error
+	switch o.past.unelectedInRebalance, err = o.electStep(ctx, partitions, o.past.unelectedInRebalance); {
+	case err != nil:
+		return "electing preferred leaders failed: " + lasting(err)
+	case o.past.unelectedInRebalance > 0:
+		return "electing preferred leaders"
 	}
 	return ""
 }
