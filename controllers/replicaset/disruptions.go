@@ -67,7 +67,7 @@ func (o *operator) finishDisruptions(ctx context.Context) {
 			o.elections[d.NodeID] = awaited
 		}
 		if awaited != "" && d.Reason != hwv1alpha1.DisruptionScaleDown {
-			f.ops.report(hwv1alpha1.ReasonNodesRejoining, fmt.Sprintf("Restarting %d", d.NodeID), "waiting for %s", awaited)
+			f.ops.reportRejoining(d.NodeID, awaited)
 		}
 		return awaited == ""
 	})
@@ -76,6 +76,7 @@ func (o *operator) finishDisruptions(ctx context.Context) {
 	for _, node := range f.nodes {
 		if f.podDeleted(node.ID) && disruptionOf(f.ops.disruptions, node.ID) == nil {
 			f.record(node.ID, hwv1alpha1.DisruptionPodDeleted)
+			f.ops.reportRejoining(node.ID, o.awaited(node.ID))
 		}
 	}
 }

@@ -22,4 +22,7 @@ func TestAPodThatDisappearedUnobservedIsADisruption(t *testing.T) {
 	if got := f.ops.disruptions; len(got) != 1 || got[0] != want {
 		t.Errorf("got disruptions %+v, want only %+v", got, want)
 	}
+	if got := f.ops.progress; len(got) != 1 || got[0].reason != hwv1alpha1.ReasonNodesRejoining {
+		t.Errorf("got progress %+v, want %s in the same status", got, hwv1alpha1.ReasonNodesRejoining)
+	}
 }

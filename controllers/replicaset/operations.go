@@ -52,6 +52,10 @@ func (o *operations) reportPaused(what string) {
 	o.report(hwv1alpha1.ReasonRollPaused, "Paused", "spec.paused holds back %s; set it to false to continue", what)
 }
 
+func (o *operations) reportRejoining(id int32, awaited string) {
+	o.report(hwv1alpha1.ReasonNodesRejoining, fmt.Sprintf("Restarting %d", id), "waiting for %s", awaited)
+}
+
 func (o *operations) recheckAfter(delay time.Duration) { o.again = earliest(o.again, delay) }
 
 // operator runs the operations of one reconciliation.
