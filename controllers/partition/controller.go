@@ -44,11 +44,12 @@ type Reconciler struct {
 	// TopicsServed indicates whether the Topic CRD is installed. WatchTopics sets it.
 	TopicsServed atomic.Bool
 
-	apiReader client.Reader
-	requests  *fairqueue.Queue[ctrl.Request]
-	shrinks   shrinks
-	arrivals  arrivals
-	summaries summaries
+	apiReader  client.Reader
+	requests   *fairqueue.Queue[ctrl.Request]
+	dispatcher dispatcher
+	shrinks    shrinks
+	arrivals   arrivals
+	summaries  summaries
 	// deletionStarts maps the UID of a terminating Partition to the time of the first attempt to finalize it.
 	deletionStarts sync.Map
 	controller     controller.Controller

@@ -80,7 +80,7 @@ func (r *Reconciler) enqueueSiblings(ctx context.Context, p *hwv1alpha1.Partitio
 // ofReplicaSet brings the Partitions of a ReplicaSet that comes, goes or changes its spec.
 func (r *Reconciler) ofReplicaSet() handler.EventHandler {
 	all := func(ctx context.Context, object client.Object, q queue) {
-		r.enqueueAll(ctx, client.ObjectKeyFromObject(object), q)
+		r.enqueueChange(ctx, cluster.Change{ReplicaSet: client.ObjectKeyFromObject(object), Everything: true}, q)
 	}
 	return handler.Funcs{
 		CreateFunc: func(ctx context.Context, e event.CreateEvent, q queue) { all(ctx, e.Object, q) },
@@ -95,20 +95,24 @@ func (r *Reconciler) ofReplicaSet() handler.EventHandler {
 	}
 }
 
-// ofChange enqueues the Partitions that a change of the metadata affects, starting with the topics that it names.
+// ofChange enqueues the Partitions that a change of the metadata affects.
 func (r *Reconciler) ofChange(changes <-chan event.TypedGenericEvent[cluster.Change]) source.Source {
-	var d dispatcher
 	return source.TypedChannel(changes, handler.TypedFuncs[cluster.Change, reconcile.Request]{
 		GenericFunc: func(ctx context.Context, e event.TypedGenericEvent[cluster.Change], q queue) {
-			ctx = context.WithoutCancel(ctx) // It ends when this function returns.
-			d.dispatch(e.Object, func(change cluster.Change) {
-				r.Precedence.Yield(change.ReplicaSet)
-				r.enqueueTopics(ctx, change.ReplicaSet, q, change.Topics...)
-				if change.Everything {
-					r.enqueueAll(ctx, change.ReplicaSet, q, change.Topics...)
-				}
-			})
+			r.enqueueChange(ctx, e.Object, q)
 		},
+	})
+}
+
+// enqueueChange starts with the topics that the change names. It does not wait, because all ReplicaSets share a handler.
+func (r *Reconciler) enqueueChange(ctx context.Context, change cluster.Change, q queue) {
+	ctx = context.WithoutCancel(ctx) // It ends when the handler returns.
+	r.dispatcher.dispatch(change, func(change cluster.Change) {
+		r.Precedence.Yield(change.ReplicaSet)
+		r.enqueueTopics(ctx, change.ReplicaSet, q, change.Topics...)
+		if change.Everything {
+			r.enqueueAll(ctx, change.ReplicaSet, q, change.Topics...)
+		}
 	})
 }
 
