@@ -243,21 +243,21 @@ func (b *bench) killBrokers(ctx context.Context) (err error) {
 
 // killBoth returns when every status agrees with the metadata. second is when it killed the second broker.
 func (b *bench) killBoth(ctx context.Context, first time.Time) (second time.Time, _ error) {
-	changed := func() int {
-		image := b.metadata.Image()
-		return b.statuses.count(large, func(p seen[hwv1alpha1.Partition]) bool { return p.at.After(first) && agrees(image, p.object) })
-	}
+	written := func(p seen[hwv1alpha1.Partition]) bool { return p.at.After(first) }
 	if err := b.kill(large, sharedBroker); err != nil {
 		return second, err
 	}
-	if err := await(ctx, "a quarter of the statuses", func() bool { return changed() >= b.results.partitions/4 }); err != nil {
+	if err := await(ctx, "a quarter of the statuses", func() bool { return b.statuses.count(large, written) >= b.results.partitions/4 }); err != nil {
 		return second, err
 	}
 	second = time.Now()
 	if err := b.kill(large, soleBroker); err != nil {
 		return second, err
 	}
-	return second, await(ctx, "all statuses", func() bool { return changed() == b.results.partitions })
+	return second, await(ctx, "all statuses", func() bool {
+		image := b.metadata.Image()
+		return b.statuses.all(large, func(p seen[hwv1alpha1.Partition]) bool { return written(p) && agrees(image, p.object) })
+	})
 }
 
 // updates pairs each Partition's last write with the first commit that it agrees with.

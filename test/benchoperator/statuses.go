@@ -85,6 +85,18 @@ func (s *statuses) count(set string, matches func(seen[hwv1alpha1.Partition]) bo
 	return n
 }
 
+// all reports whether every Partition of a ReplicaSet matches. Unlike count, it takes almost no CPU from a backlog.
+func (s *statuses) all(set string, matches func(seen[hwv1alpha1.Partition]) bool) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, p := range s.partitions[set] {
+		if !matches(p) {
+			return false
+		}
+	}
+	return true
+}
+
 func (s *statuses) history(set string) []seen[hwv1alpha1.ReplicaSet] {
 	s.mu.Lock()
 	defer s.mu.Unlock()
