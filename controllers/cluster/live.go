@@ -18,7 +18,6 @@ import (
 
 	"github.com/highwater-io/highwater/internal/mtls"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodefact"
 	"github.com/highwater-io/highwater/pkg/quorum/observer"
 	"github.com/highwater-io/highwater/pkg/wire"
@@ -253,28 +252,6 @@ func (f *following) step(s observer.Step) {
 	if change, changed := changeOf(f.live.replicaSet, s); changed {
 		f.live.notify(change)
 	}
-}
-
-// changeOf tells which topics a step concerns. Most steps concern nothing: they are the quorum's sign of life.
-func changeOf(replicaSet types.NamespacedName, s observer.Step) (Change, bool) {
-	change := Change{ReplicaSet: replicaSet, Principals: s.Delta.ChangedPrincipals(), Everything: len(s.Delta.ChangedBrokers()) > 0}
-	for _, id := range s.Delta.ChangedTopics() {
-		if topic, found := s.New.TopicByID(id); found {
-			change.Topics = append(change.Topics, topic.Name)
-		}
-	}
-	for _, topic := range s.Delta.DeletedTopics() {
-		change.Topics = append(change.Topics, topic.Name)
-	}
-	for _, resource := range s.Delta.ChangedConfigs() {
-		switch resource.Type {
-		case metadata.ResourceTopic:
-			change.Topics = append(change.Topics, resource.Name)
-		case metadata.ResourceBroker: // what holds for topics that don't say
-			change.Everything = true
-		}
-	}
-	return change, s.Delta.Changed() || s.VotersChanged
 }
 
 func voterSet(voters []observer.Voter) []Voter {

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"maps"
-	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
@@ -93,31 +92,6 @@ func (s State) WithElections(d *metadata.Delta) State {
 type Voter struct {
 	ID          ident.NodeID
 	DirectoryID ident.UUID
-}
-
-// Change tells that something in a ReplicaSet's cluster changed.
-type Change struct {
-	ReplicaSet types.NamespacedName
-	// Topics are the names of the topics that changed. With Everything, they are the most urgent.
-	Topics []string
-	// Principals are those whose ACLs, credentials or quotas changed. The list may contain repetitions.
-	Principals []string
-	// Everything says that any Partition of the ReplicaSet may be concerned: a node was fenced, the quorum was lost
-	// or found, the metadata was read anew.
-	Everything bool
-}
-
-// Merge adds a later change of the same ReplicaSet. c must be zero or come from Subscribe, whose Topics are sorted.
-func (c *Change) Merge(later Change) {
-	c.ReplicaSet, c.Everything = later.ReplicaSet, c.Everything || later.Everything
-	for _, topic := range slices.Sorted(slices.Values(later.Topics)) { // so that a long list is appended, not inserted
-		if i, found := slices.BinarySearch(c.Topics, topic); !found {
-			c.Topics = slices.Insert(c.Topics, i, topic)
-		}
-	}
-	if c.Principals = append(c.Principals, later.Principals...); c.Everything {
-		c.Principals = nil
-	}
 }
 
 // Target is where the nodes of a ReplicaSet are.

@@ -47,9 +47,11 @@ type Reconciler struct {
 	apiReader  client.Reader
 	requests   *fairqueue.Queue[ctrl.Request]
 	dispatcher dispatcher
-	shrinks    shrinks
-	arrivals   arrivals
-	summaries  summaries
+	// ranking has the ReplicaSets for which a mass change is being enqueued.
+	ranking   precedence.Table
+	shrinks   shrinks
+	arrivals  arrivals
+	summaries summaries
 	// deletionStarts maps the UID of a terminating Partition to the time of the first attempt to finalize it.
 	deletionStarts sync.Map
 	controller     controller.Controller
@@ -84,9 +86,9 @@ func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEv
 
 // Reconcile is one pass over one Partition.
 func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.Result, error) {
-	if r.Precedence != nil {
-		set, _ := r.classify(request)
+	if set, active := r.requests.ReplicaSetOf(request); active {
 		r.Precedence.Yield(set)
+		r.ranking.Yield(set)
 	}
 	var p hwv1alpha1.Partition
 	if err := r.Client.Get(ctx, request.NamespacedName, &p); err != nil {

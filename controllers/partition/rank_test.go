@@ -2,8 +2,12 @@ package partition
 
 import (
 	"testing"
+	"testing/synctest"
+
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/internal/fairqueue"
 )
 
@@ -29,5 +33,41 @@ func TestOutagesRankFirstUntilTheStatusShowsThem(t *testing.T) {
 		if got := queueRank(&h.api.latest()[0], h.cluster.Image()); got != fairqueue.Recheck {
 			t.Errorf("%s: rank %d after the write", name, got)
 		}
+	}
+}
+
+// slowQueue blocks in Add until proceed is closed.
+type slowQueue struct {
+	queue
+	proceed chan struct{}
+}
+
+func (q slowQueue) Add(reconcile.Request) { <-q.proceed }
+
+func TestWorkersWaitWhileAMassChangeIsRanked(t *testing.T) {
+	for partitions, waits := range map[int]bool{massChange: false, massChange + 1: true} {
+		synctest.Test(t, func(t *testing.T) {
+			h := newHarness(t)
+			p := member(0, nil)
+			h.api.add(p)
+			h.settle()
+			r, q := h.reconciler, slowQueue{proceed: make(chan struct{})}
+			r.requests = fairqueue.New(workersPerReplicaSet, r.classify)
+			r.requests.Push(requestFor(&p))
+			request, done := r.requests.Pop(), make(chan struct{})
+			h.cluster.ISR("t", 0, 0, 0)
+			r.enqueueChange(t.Context(), cluster.Change{ReplicaSet: replicaSetKey(&p), Topics: []string{"t"}, Partitions: partitions}, q)
+			synctest.Wait()
+			go func() {
+				defer close(done)
+				h.reconcile(request.Name)
+			}()
+			synctest.Wait()
+			if written := len(h.api.latest()[0].Status.ISR) == 1; written == waits {
+				t.Errorf("%d changed partitions: status written %t, want %t", partitions, written, !waits)
+			}
+			close(q.proceed)
+			<-done
+		})
 	}
 }

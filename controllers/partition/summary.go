@@ -14,13 +14,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/internal/precedence"
 	"github.com/highwater-io/highwater/controllers/report"
 )
 
 const (
 	// massChange is the number of changed Partitions of one ReplicaSet, in one window or still queued, above which their
 	// events are summarized on the ReplicaSet.
-	massChange = 100
+	massChange = precedence.MassChange
 	// summaryWindow is the period that one summary covers.
 	summaryWindow = 10 * time.Second
 )

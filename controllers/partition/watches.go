@@ -109,6 +109,9 @@ func (r *Reconciler) enqueueChange(ctx context.Context, change cluster.Change, q
 	ctx = context.WithoutCancel(ctx) // It ends when the handler returns.
 	r.dispatcher.dispatch(change, func(change cluster.Change) {
 		r.Precedence.Yield(change.ReplicaSet)
+		if change.Partitions > massChange { // Workers would continue with an older backlog until the ranks are updated.
+			defer r.ranking.Take(ctx, change.ReplicaSet)()
+		}
 		r.enqueueTopics(ctx, change.ReplicaSet, q, change.Topics...)
 		if change.Everything {
 			r.enqueueAll(ctx, change.ReplicaSet, q, change.Topics...)

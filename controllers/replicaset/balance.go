@@ -25,7 +25,7 @@ func (b *balanceCheck) imbalance(f *facts) string {
 	}
 	wanted := func(id int32) bool { return id < f.rs.Spec.Replicas }
 	input := placementInput(f, nil, wanted, func(r gate.Replica) bool {
-		return slices.ContainsFunc(r.Target(), func(id ident.NodeID) bool { return !wanted(int32(id)) })
+		return slices.ContainsFunc(targetOf(r.Partition), func(id ident.NodeID) bool { return !wanted(int32(id)) })
 	})
 	if !input.Equal(b.input) {
 		b.input, b.result = input, rebalance.Imbalance(input)

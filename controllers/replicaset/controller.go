@@ -117,11 +117,7 @@ func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEv
 		Watches(&hwv1alpha1.Partition{}, r.managed.watch()).
 		WatchesRawSource(source.TypedChannel(changes, handler.TypedFuncs[cluster.Change, reconcile.Request]{
 			GenericFunc: func(_ context.Context, e event.TypedGenericEvent[cluster.Change], q queue) {
-				if request := (reconcile.Request{NamespacedName: e.Object.ReplicaSet}); e.Object.Everything || len(e.Object.Topics) == 0 {
-					q.Add(request)
-				} else {
-					q.AddAfter(request, partitionDelay)
-				}
+				q.AddAfter(reconcile.Request{NamespacedName: e.Object.ReplicaSet}, batchingDelay(e.Object))
 			},
 		})).
 		WithOptions(controller.Options{MaxConcurrentReconciles: workers, ReconciliationTimeout: time.Minute}).
@@ -130,6 +126,14 @@ func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEv
 		return fmt.Errorf("set up the ReplicaSet controller: %w", err)
 	}
 	return nil
+}
+
+// batchingDelay returns how long a change can wait for more. Only a few partitions at a time are worth batching.
+func batchingDelay(change cluster.Change) time.Duration {
+	if change.Everything || len(change.Topics) == 0 || change.Partitions > precedence.MassChange {
+		return 0
+	}
+	return partitionDelay
 }
 
 // recounted reports whether an update wrote new partition counts. Reconciling it immediately would write again for as

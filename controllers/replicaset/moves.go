@@ -77,12 +77,20 @@ func placementInput(f *facts, sizes map[cluster.PartitionRef]int64, receives fun
 		for index, p := range topic.Partitions() {
 			r := gate.Replica{Topic: topic.Name, Index: index, Partition: p}
 			c.Partitions = append(c.Partitions, rebalance.Partition{
-				Topic: topic.Name, Index: index, Replicas: p.Target(), Bytes: sizes[refOf(r)],
+				Topic: topic.Name, Index: index, Replicas: targetOf(p), Bytes: sizes[refOf(r)],
 				Fixed: f.pinned[topicIndex{topic.Name, index}] != nil || fixed(r),
 			})
 		}
 	}
 	return c
+}
+
+// targetOf is p.Target without a copy in the common case. Do not modify the result.
+func targetOf(p *metadata.Partition) []ident.NodeID {
+	if len(p.Removing) == 0 {
+		return p.Replicas
+	}
+	return p.Target()
 }
 
 // partitionBytes returns recent partition sizes. They are nil if a broker's version does not report them.

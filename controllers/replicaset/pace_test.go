@@ -8,6 +8,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/internal/precedence"
 )
 
 func TestCountsOfPartitionsMayWaitButWhatHurtsMayNot(t *testing.T) {
@@ -101,5 +103,22 @@ func TestStepsInOneDirectionCountAsOneWrite(t *testing.T) {
 	}
 	if flaps != atOnce-2 {
 		t.Errorf("%d changes of a flapping replica were written, want %d", flaps, atOnce-2)
+	}
+}
+
+func TestOnlySmallChangesOfPartitionsAreBatched(t *testing.T) {
+	topics := []string{"t"}
+	for name, c := range map[string]struct {
+		change cluster.Change
+		want   time.Duration
+	}{
+		"a few partitions": {cluster.Change{Topics: topics, Partitions: precedence.MassChange}, partitionDelay},
+		"a mass change":    {cluster.Change{Topics: topics, Partitions: precedence.MassChange + 1}, 0},
+		"a broker":         {cluster.Change{Topics: topics, Everything: true}, 0},
+		"a node event":     {cluster.Change{}, 0},
+	} {
+		if got := batchingDelay(c.change); got != c.want {
+			t.Errorf("%s: waits %s, want %s", name, got, c.want)
+		}
 	}
 }

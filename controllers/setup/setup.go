@@ -56,7 +56,8 @@ func Controllers(ctx context.Context, mgr ctrl.Manager, open cluster.Opener, o O
 	if err := indexes.Add(ctx, mgr.GetFieldIndexer()); err != nil {
 		return err
 	}
-	clusters := cluster.NewRegistry(open)
+	first := &precedence.Table{}
+	clusters := cluster.NewRegistry(withPrecedence(open, first))
 	if err := mgr.Add(clusters); err != nil {
 		return fmt.Errorf("add the cluster connections: %w", err)
 	}
@@ -65,7 +66,6 @@ func Controllers(ctx context.Context, mgr ctrl.Manager, open cluster.Opener, o O
 	if err != nil {
 		return err
 	}
-	first := &precedence.Table{}
 	sets := &replicaset.Reconciler{
 		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Clusters: clusters, DefaultImage: o.NodeImage, Pace: o.Pace,
 		PlatformAssignsIDs: o.PlatformAssignsIDs, MinReady: o.MinReady, Operator: o.Operator,
@@ -98,4 +98,14 @@ func Controllers(ctx context.Context, mgr ctrl.Manager, open cluster.Opener, o O
 		}
 		return topics.SetUp(mgr, clusters.Subscribe(ctx))
 	})
+}
+
+// withPrecedence reports each change to the table before any controller can react to it.
+func withPrecedence(open cluster.Opener, table *precedence.Table) cluster.Opener {
+	return func(target cluster.Target, notify func(cluster.Change)) cluster.Connection {
+		return open(target, func(change cluster.Change) {
+			table.Changed(change.ReplicaSet, change.Partitions)
+			notify(change)
+		})
+	}
 }

@@ -143,6 +143,19 @@ func (q *Queue[T]) Waiting(request T, rank Rank) bool {
 	return found && at.rank <= rank
 }
 
+// ReplicaSetOf returns the ReplicaSet of a request that a worker is handling. A nil Queue has none.
+func (q *Queue[T]) ReplicaSetOf(request T) (name types.NamespacedName, active bool) {
+	if q == nil {
+		return name, false
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if set := q.active[request]; set != nil {
+		return set.name, true
+	}
+	return name, false
+}
+
 // Backlog returns the number of a ReplicaSet's waiting requests that are known to need a write.
 func (q *Queue[T]) Backlog(name types.NamespacedName) int {
 	q.mu.Lock()

@@ -10,33 +10,60 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// limit is how long one status can delay others. A write that takes longer may be hanging.
-const limit = time.Second
+// MassChange is the number of changed partitions above which a ReplicaSet's status matters more than theirs.
+const MassChange = 100
 
-// Table records the ReplicaSets whose status is being written. It is safe for concurrent use. A nil Table delays nothing.
+const (
+	// limit is the longest wait in Yield. A write that takes longer may be hanging.
+	limit = time.Second
+	// pausePerPartition keeps a pause short compared with the writes that follow it.
+	pausePerPartition = time.Millisecond
+)
+
+// Table records the ReplicaSets whose status has precedence. It is safe for concurrent use. A nil Table delays nothing.
 type Table struct {
-	active sync.Map // types.NamespacedName to a channel that is closed when the precedence ends
+	writing sync.Map // types.NamespacedName to a channel that is closed when the write ends
+	paused  sync.Map // types.NamespacedName to the time.Time at which the pause ends
 }
 
-// Take gives a ReplicaSet precedence until release is called, for at most 1 s. Calls for one ReplicaSet must not overlap.
+// Take gives a ReplicaSet precedence until release is called. Calls for one ReplicaSet must not overlap.
 func (t *Table) Take(ctx context.Context, set types.NamespacedName) (release func()) {
 	if t == nil {
 		return func() {}
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
-	t.active.Store(set, ctx.Done())
+	t.writing.Store(set, ctx.Done())
 	return func() {
-		t.active.Delete(set)
+		t.writing.Delete(set)
 		cancel()
 	}
 }
 
-// Yield waits until the ReplicaSet's current precedence ends. It does not wait for later ones, so they cannot starve it.
+// Changed gives a ReplicaSet precedence for a while after many of its partitions have changed. A returning broker changes
+// them in waves, and writes that start after one wave would both delay reading the next and be outdated by it. Calls for
+// one ReplicaSet must not overlap.
+func (t *Table) Changed(set types.NamespacedName, partitions int) {
+	if t == nil || partitions <= MassChange {
+		return
+	}
+	until := time.Now().Add(min(time.Duration(partitions)*pausePerPartition, limit))
+	if before, found := t.paused.Load(set); !found || until.After(before.(time.Time)) {
+		t.paused.Store(set, until)
+	}
+}
+
+// Yield waits until the ReplicaSet's current precedence ends, for at most 1 s. It does not wait for later ones, so they
+// cannot starve it.
 func (t *Table) Yield(set types.NamespacedName) {
 	if t == nil {
 		return
 	}
-	if ended, found := t.active.Load(set); found {
+	ended, writing := t.writing.Load(set)
+	if until, found := t.paused.Load(set); found {
+		time.Sleep(time.Until(until.(time.Time)))
+		t.paused.CompareAndDelete(set, until)
+	}
+	if writing {
 		<-ended.(<-chan struct{})
 	}
 }

@@ -32,3 +32,47 @@ func TestYieldWaitsForOneWriteOfItsReplicaSet(t *testing.T) {
 		})
 	}
 }
+
+func TestMassChangePausesInProportion(t *testing.T) {
+	set := types.NamespacedName{Name: "a"}
+	for name, c := range map[string]struct {
+		changed types.NamespacedName
+		waves   []int
+		want    time.Duration
+	}{
+		"few partitions":     {set, []int{MassChange, MassChange}, 0},
+		"one wave":           {set, []int{300}, 300 * time.Millisecond},
+		"a larger wave":      {set, []int{300, 500}, 500 * time.Millisecond},
+		"a smaller wave":     {set, []int{500, 300}, 500 * time.Millisecond},
+		"a broker failure":   {set, []int{10000}, limit},
+		"another ReplicaSet": {types.NamespacedName{Name: "b"}, []int{10000}, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var table Table
+			began := time.Now()
+			for _, partitions := range c.waves {
+				table.Changed(c.changed, partitions)
+			}
+			table.Yield(set)
+			table.Yield(set)
+			if waited := time.Since(began); waited != c.want {
+				t.Errorf("%s: waited %s, want %s", name, waited, c.want)
+			}
+		})
+	}
+}
+
+func TestEndlessWavesDelayOneYieldByAtMostTheLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var table Table
+		set, began := types.NamespacedName{Name: "a"}, time.Now()
+		table.Changed(set, 10000)
+		table.Take(t.Context(), set)
+		time.AfterFunc(limit/2, func() { table.Changed(set, 10000) })
+		for _, want := range []time.Duration{limit, limit + limit/2} {
+			if table.Yield(set); time.Since(began) != want {
+				t.Errorf("waited until %s, want %s", time.Since(began), want)
+			}
+		}
+	})
+}

@@ -1,0 +1,85 @@
+package cluster
+
+import (
+	"slices"
+
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/quorum/observer"
+)
+
+// Change tells that something in a ReplicaSet's cluster changed.
+type Change struct {
+	ReplicaSet types.NamespacedName
+	// Topics are the names of the topics that changed. With Everything, they are the most urgent.
+	Topics []string
+	// Partitions is the number of partitions that changed, or are about to because their broker was unfenced. One
+	// partition can count more than once.
+	Partitions int
+	// Principals are those whose ACLs, credentials or quotas changed. The list may contain repetitions.
+	Principals []string
+	// Everything says that any Partition of the ReplicaSet may be concerned: a node was fenced, the quorum was lost
+	// or found, the metadata was read anew.
+	Everything bool
+}
+
+// Merge adds a later change of the same ReplicaSet. c must be zero or come from Subscribe, whose Topics are sorted.
+func (c *Change) Merge(later Change) {
+	c.ReplicaSet, c.Everything = later.ReplicaSet, c.Everything || later.Everything
+	c.Partitions += later.Partitions
+	for _, topic := range slices.Sorted(slices.Values(later.Topics)) { // so that a long list is appended, not inserted
+		if i, found := slices.BinarySearch(c.Topics, topic); !found {
+			c.Topics = slices.Insert(c.Topics, i, topic)
+		}
+	}
+	if c.Principals = append(c.Principals, later.Principals...); c.Everything {
+		c.Principals = nil
+	}
+}
+
+// changeOf tells which topics a step concerns. Most steps concern nothing: they are the quorum's sign of life.
+func changeOf(replicaSet types.NamespacedName, s observer.Step) (Change, bool) {
+	change := Change{
+		ReplicaSet: replicaSet, Partitions: len(s.Delta.ChangedPartitions()) + rejoining(s), Principals: s.Delta.ChangedPrincipals(),
+		Everything: len(s.Delta.ChangedBrokers()) > 0,
+	}
+	for _, id := range s.Delta.ChangedTopics() {
+		if topic, found := s.New.TopicByID(id); found {
+			change.Topics = append(change.Topics, topic.Name)
+		}
+	}
+	for _, topic := range s.Delta.DeletedTopics() {
+		change.Topics = append(change.Topics, topic.Name)
+	}
+	for _, resource := range s.Delta.ChangedConfigs() {
+		switch resource.Type {
+		case metadata.ResourceTopic:
+			change.Topics = append(change.Topics, resource.Name)
+		case metadata.ResourceBroker: // what holds for topics that don't say
+			change.Everything = true
+		}
+	}
+	return change, s.Delta.Changed() || s.VotersChanged
+}
+
+// rejoining counts the partitions with a replica on a broker that the step unfences.
+func rejoining(s observer.Step) (n int) {
+	unfenced := slices.DeleteFunc(s.Delta.ChangedBrokers(), func(id ident.NodeID) bool {
+		before, existed := s.Old.Broker(id)
+		after, exists := s.New.Broker(id)
+		return !exists || after.Fenced || existed && !before.Fenced
+	})
+	if len(unfenced) == 0 {
+		return 0
+	}
+	for topic := range s.New.Topics() {
+		for _, p := range topic.Partitions() {
+			if slices.ContainsFunc(p.Replicas, func(id ident.NodeID) bool { return slices.Contains(unfenced, id) }) {
+				n++
+			}
+		}
+	}
+	return n
+}

@@ -1,0 +1,56 @@
+package cluster
+
+import (
+	"testing"
+
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/quorum/observer"
+)
+
+func TestChangeCountsChangedAndRejoiningPartitions(t *testing.T) {
+	topic := ident.UUID{5}
+	register := func(id ident.NodeID) metadata.Record {
+		return &metadata.RegisterBrokerRecord{BrokerID: id, BrokerEpoch: 1, IncarnationID: ident.UUID{1}}
+	}
+	partition := func(index int32, replicas ...ident.NodeID) metadata.Record {
+		return &metadata.PartitionRecord{TopicID: topic, PartitionID: index, Replicas: replicas, ISR: replicas, Directories: make([]ident.UUID, len(replicas))}
+	}
+	fencing := func(change int8) metadata.Record {
+		return &metadata.BrokerRegistrationChangeRecord{BrokerID: 1, BrokerEpoch: 1, Fenced: change}
+	}
+	image, total := metadata.Empty(), Change{}
+	for offset, c := range []struct {
+		name    string
+		records []metadata.Record
+		want    int
+	}{
+		{"brokers register", []metadata.Record{register(0), register(1)}, 0},
+		{"a topic is created", []metadata.Record{&metadata.TopicRecord{Name: "t", TopicID: topic}, partition(0, 0), partition(1, 0, 1), partition(2, 1)}, 3},
+		{"a broker is fenced", []metadata.Record{fencing(metadata.Fence)}, 0},
+		{"it is unfenced", []metadata.Record{fencing(metadata.Unfence)}, 2},
+		{"it starts to shut down", []metadata.Record{&metadata.BrokerRegistrationChangeRecord{
+			BrokerID: 1, BrokerEpoch: 1, InControlledShutdown: metadata.ControlledShutdown,
+		}}, 0},
+	} {
+		delta := metadata.NewDelta(image)
+		for _, record := range c.records {
+			metadata.Pinned.Stamp(record)
+			if err := delta.Replay(record); err != nil {
+				t.Fatal(c.name, err)
+			}
+		}
+		step := observer.Step{Old: image, New: delta.Image(ident.Offset(offset), 1), Delta: delta}
+		change, _ := changeOf(types.NamespacedName{Name: "logs"}, step)
+		if change.Partitions != c.want {
+			t.Errorf("%s: %d partitions, want %d", c.name, change.Partitions, c.want)
+		}
+		image = step.New
+		total.Merge(change)
+	}
+	if total.Partitions != 5 {
+		t.Errorf("the merged change has %d partitions, want 5", total.Partitions)
+	}
+}
