@@ -212,6 +212,9 @@ func (l *Log) write(batches []byte) (AppendInfo, error) {
 	for i := range l.headers {
 		info.MaxTimestamp = max(info.MaxTimestamp, l.headers[i].MaxTimestamp)
 	}
+	if err := l.admitEpoch(first.LeaderEpoch); err != nil {
+		return AppendInfo{}, err
+	}
 	if err := l.rollFor(int64(len(batches)), info.Last, max(info.MaxTimestamp, headerTimestamp(last))); err != nil {
 		return AppendInfo{}, err
 	}

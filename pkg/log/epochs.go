@@ -48,10 +48,30 @@ func (l *Log) AssignEpoch(e ident.Epoch) error {
 	return nil
 }
 
+// dropEmptyEpochs removes the leader epochs that start at the log's end. The checkpoint file can wait for the next flush,
+// because recovery drops such epochs too. A former leader does this for every idle partition, and syncing each file would
+// stall its replication of the busy ones (KAFKA-15046).
+func (l *Log) dropEmptyEpochs(end ident.Offset) {
+	latest := l.LatestEpoch()
+	if l.epochs.TruncateFromEnd(end) {
+		l.epochsDirty, l.droppedEpoch = true, max(l.droppedEpoch, latest)
+	}
+}
+
+// admitEpoch prepares for appending records of epoch e. If the file may still list a higher epoch that was dropped, it is
+// rewritten first: after a crash, recovery would take those records for corrupt.
+func (l *Log) admitEpoch(e ident.Epoch) error {
+	if e < 0 || e >= l.droppedEpoch {
+		return nil
+	}
+	return l.writeEpochs()
+}
+
 func (l *Log) writeEpochs() error {
 	l.syncs.mu.Lock()
 	defer l.syncs.mu.Unlock()
 	l.syncs.epochsOf = l.flushes
+	l.droppedEpoch = 0
 	l.epochsDirty, l.dirDirty = false, false // the file's directory is synced with it
 	if err := vfs.WriteFileAtomic(l.fsys, filepath.Join(l.dir, EpochCheckpointFile), encodeEpochs(l.epochs.Entries())); err != nil {
 		return l.poison("write leader epochs", err)

@@ -14,7 +14,8 @@ import (
 // lower; so it is where to lies in a gap that compaction left: the log ends behind its last batch, as it will after
 // a restart. Below the log's start it is TruncateFully(to); at or beyond the end only the leader epochs that start
 // there go. Where what lies right before is damaged, that goes as well, and the log is Refilling up to the offset. It is
-// durable when it returns. FlushedOffset may fall, see Config.LowerCheckpoints.
+// durable when it returns; if no record goes, it does not use the disk. FlushedOffset may fall, see
+// Config.LowerCheckpoints.
 func (l *Log) Truncate(to ident.Offset) error {
 	if l.err != nil {
 		return l.err
@@ -105,22 +106,6 @@ func (l *Log) Truncate(to ident.Offset) error {
 	return l.settle()
 }
 
-// dropEmptyEpochs removes the leader epochs that start at the log's end. The checkpoint file can wait for the next flush,
-// because recovery drops such epochs too and trusts the file only for flushed offsets. A former leader does this for every
-// idle partition, and syncing each file would stall its replication of the busy ones (KAFKA-15046).
-func (l *Log) dropEmptyEpochs(end ident.Offset) {
-	if l.epochs.TruncateFromEnd(end) {
-		l.epochsDirty = true
-	}
-}
-
-// durablyEmptyAt reports whether a full truncation to start has nothing to remove except leader epochs.
-func (l *Log) durablyEmptyAt(start ident.Offset) bool {
-	s := l.segments[0]
-	return s == l.active() && s.base == start && s.size == 0 && len(s.damage()) == 0 && l.producers.Len() == 0 &&
-		l.durable == start && l.FlushedOffset() == start
-}
-
 // pinAgain opens the file of a segment that is to be the active one again. One that has vanished is damage; what is
 // appended goes to a new one.
 func (l *Log) pinAgain(s *segment) error {
@@ -176,10 +161,6 @@ func (l *Log) TruncateFully(start ident.Offset) error {
 	}
 	if start < 0 {
 		return fmt.Errorf("log %s: %w: truncation to %d", l.dir, ErrOffsetOutOfRange, start)
-	}
-	if l.durablyEmptyAt(start) {
-		l.dropEmptyEpochs(start)
-		return nil
 	}
 	// A crash on the way may leave it empty from any older start on.
 	if err := l.lower(0, start); err != nil {

@@ -296,7 +296,8 @@ func (p *Partition) collect(e *replication.Effects) {
 }
 
 func (p *Partition) truncate(t replication.Truncation) error {
-	if t.Full {
+	// A log that is durably empty at that offset has only leader epochs to drop, which needs no disk.
+	if t.Full && (p.log.DurableStartOffset() != t.To || p.log.EndOffset() != t.To) {
 		return p.log.TruncateFully(t.To)
 	}
 	return p.log.Truncate(t.To)

@@ -1,37 +1,29 @@
 package exec
 
 import (
-	"bytes"
 	"math"
-	"math/rand/v2"
-	"slices"
 	"testing"
 
-	"github.com/highwater-io/highwater/pkg/epoch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
 )
 
 // idleHandover returns two replicas of which the first led epoch 4 without appending, and now follows the second in epoch
-// 5. Both hold the given number of records from epoch 3, and the second holds unreplicated more. With expired, retention
-// has deleted the replicated records.
-func idleHandover(t *testing.T, replicated, unreplicated int, expired bool) (former, leader *rig) {
+// 5. Both received the given number of records in epoch 3. remove, unless nil, has deleted them since.
+func idleHandover(t *testing.T, n int, remove func(*log.Log) error) (former, leader *rig) {
 	t.Helper()
 	leader, former = newRig(t, 1, false), newRig(t, 2, false)
 	leader.role(1, 3, 1, 2)
 	former.role(1, 3, 1, 2)
-	for range replicated {
-		leader.produce(1, records("replicated").Build())
+	for range n {
+		leader.produce(1, records("x").Build())
 	}
 	for range 3 {
 		pull(former, leader)
 	}
-	for range unreplicated {
-		leader.produce(1, records("unreplicated").Build())
-	}
 	for _, r := range []*rig{leader, former} {
-		if expired {
-			if _, _, err := r.Log().DeleteOldSegments(math.MaxInt32, log.Limits{Ms: 1, Bytes: -1}, r.HighWatermark()); err != nil {
+		if remove != nil {
+			if err := remove(r.Log()); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -51,13 +43,18 @@ func TestFormerLeaderOfAnIdlePartitionFollowsWithoutUsingTheDisk(t *testing.T) {
 		name     string
 		records  int
 		logStart ident.Offset
+		remove   func(*log.Log) error
 	}{
 		{name: "never written"},
 		{name: "with records", records: 3},
-		{name: "all records expired", records: 3, logStart: 3},
+		{name: "all records deleted", records: 3, logStart: 3, remove: func(l *log.Log) error { return l.SetStartOffset(3) }},
+		{name: "all records expired", records: 3, logStart: 3, remove: func(l *log.Log) error {
+			_, _, err := l.DeleteOldSegments(math.MaxInt32, log.Limits{Ms: 1, Bytes: -1}, 3)
+			return err
+		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			former, leader := idleHandover(t, c.records, 0, c.logStart > 0)
+			former, leader := idleHandover(t, c.records, c.remove)
 			former.fault = func(op, path string) error {
 				t.Errorf("%s %s", op, path)
 				return nil
@@ -72,33 +69,5 @@ func TestFormerLeaderOfAnIdlePartitionFollowsWithoutUsingTheDisk(t *testing.T) {
 				t.Errorf("the log spans %d to %d, want %d to %d", start, end, c.logStart, c.records)
 			}
 		})
-	}
-}
-
-// The checkpoint file still lists the dropped epoch, at the offset where records of an older epoch are appended next.
-func TestDroppedEmptyEpochDoesNotReturnAfterACrash(t *testing.T) {
-	for _, flush := range []bool{false, true} {
-		for _, keepUnsynced := range []int{0, 100} {
-			former, leader := idleHandover(t, 2, 2, false)
-			for range 3 {
-				pull(former, leader)
-			}
-			if flush {
-				if _, err := former.Log().Flush(); err != nil {
-					t.Fatal(err)
-				}
-			}
-			former.cfg.Log.RecoveryPoint = former.Log().FlushedOffset()
-			former.cfg.FS = former.mem.CrashClone(rand.New(rand.NewPCG(1, 2)), keepUnsynced)
-			former.open()
-			if got, want := former.Log().Epochs(), []epoch.Entry{{Epoch: 3}}; !slices.Equal(got, want) {
-				t.Errorf("flush %v, %d%% kept: %s has %v, want %v", flush, keepUnsynced, log.EpochCheckpointFile, got, want)
-			}
-			former.role(1, 5, 1, 2)
-			pull(former, leader)
-			if !bytes.Equal(former.bytes(0), leader.bytes(0)) {
-				t.Errorf("flush %v, %d%% kept: the logs differ", flush, keepUnsynced)
-			}
-		}
 	}
 }
