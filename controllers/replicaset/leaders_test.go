@@ -54,13 +54,17 @@ func TestRebalanceElectsLeadersInSteps(t *testing.T) {
 	for name, c := range electionCases {
 		f := healthy()
 		e, past := newElector(&f, c.partitions, c.declines), new(histories).of(f.rs)
+		past.unelectedInRebalance = 1 // from elections that a pause interrupts
+		f.rs.Spec.Rebalance, f.rs.Spec.Paused = &hwv1alpha1.RebalanceSpec{AfterScaleUp: true}, true
+		(&operator{f: &f, past: past}).rebalance(t.Context())
+		f.rs.Spec.Paused, f.rs.Spec.Reassignment = false, &hwv1alpha1.ReassignmentSpec{MaxConcurrent: new(int32(0))}
 		for step := range c.want {
 			f.ops = operations{}
 			o := &operator{f: &f, view: newView(&f), past: past}
 			o.finishDisruptions(t.Context())
-			activity := o.restoreLeaders(t.Context())
-			if more := step < len(c.want)-1; (activity != "") != more || (f.ops.again > 0) != more {
-				t.Errorf("%s, step %d: activity %q, next in %s", name, step, activity, f.ops.again)
+			o.rebalance(t.Context())
+			if more := step < len(c.want)-1; (len(f.ops.progress) > 0) != more || (f.ops.again == electionPause) != more {
+				t.Errorf("%s, step %d: progress %v, next in %s", name, step, f.ops.progress, f.ops.again)
 			}
 		}
 		if !slices.Equal(e.sizes, c.want) {

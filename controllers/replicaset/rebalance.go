@@ -15,6 +15,8 @@ import (
 // rebalance advances a rebalance that the spec asks for. It plans only the next moves, from the current metadata.
 func (o *operator) rebalance(ctx context.Context) {
 	f, spec := o.f, o.f.rs.Spec.Rebalance
+	unelected := o.past.unelectedInRebalance
+	o.past.unelectedInRebalance = 0 // Elections that are interrupted start over.
 	if spec == nil {
 		if f.ops.rebalance != nil {
 			f.ops.rebalance.StartedAt = nil
@@ -35,7 +37,7 @@ func (o *operator) rebalance(ctx context.Context) {
 		f.ops.reportPaused("a rebalance")
 		return
 	}
-	if activity := o.rebalanceStep(ctx); activity != "" {
+	if activity := o.rebalanceStep(ctx, unelected); activity != "" {
 		f.ops.report(hwv1alpha1.ReasonRebalancing, "Rebalancing", "rebalancing: %s", activity)
 		f.ops.recheckAfter(blockedPoll)
 		return
@@ -47,7 +49,7 @@ func (o *operator) rebalance(ctx context.Context) {
 }
 
 // rebalanceStep describes what the rebalance is doing, and returns "" once it is complete.
-func (o *operator) rebalanceStep(ctx context.Context) string {
+func (o *operator) rebalanceStep(ctx context.Context, unelected int) string {
 	f := o.f
 	switch {
 	case !f.confirmed():
@@ -73,17 +75,17 @@ func (o *operator) rebalanceStep(ctx context.Context) string {
 	if started || reassigning(f.state.Image, anyReplica) > 0 {
 		return "waiting for the reassignments in progress"
 	}
-	return o.restoreLeaders(ctx)
+	return o.restoreLeaders(ctx, unelected)
 }
 
 // restoreLeaders elects the next preferred leaders of all brokers, and returns "" after the last step.
-func (o *operator) restoreLeaders(ctx context.Context) string {
+func (o *operator) restoreLeaders(ctx context.Context, unelected int) string {
 	var partitions []cluster.PartitionRef
 	for _, id := range sortedIDs(o.f.brokers()) {
 		partitions = append(partitions, o.preferring(id)...)
 	}
 	var err error
-	switch o.past.unelectedInRebalance, err = o.electStep(ctx, partitions, o.past.unelectedInRebalance); {
+	switch o.past.unelectedInRebalance, err = o.electStep(ctx, partitions, unelected); {
 	case err != nil:
 		return "electing preferred leaders failed: " + lasting(err)
 	case o.past.unelectedInRebalance > 0:
