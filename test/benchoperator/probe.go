@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 )
 
@@ -23,10 +24,12 @@ func (b *bench) probe(ctx context.Context) (stop func() (float64, error)) {
 		result <- b.withNeighborAdmin(ctx, func(admin cluster.Admin) error {
 			for {
 				for _, change := range []func(context.Context, cluster.Admin) (time.Duration, error){b.probePartition, b.probeReplicaSet} {
+					sent := time.Now()
 					delay, err := change(ctx, admin)
 					if err != nil {
 						return fmt.Errorf("probe ReplicaSet %s: %w", neighbor, err)
 					}
+					b.logSlowProbe(sent, delay)
 					worst = max(worst, delay)
 					select {
 					case <-stopping:
@@ -41,6 +44,14 @@ func (b *bench) probe(ctx context.Context) (stop func() (float64, error)) {
 		close(stopping)
 		err := <-result
 		return worst.Seconds(), err
+	}
+}
+
+// logSlowProbe helps to distinguish a stall of the API server or the host, which stops all statuses, from unfair scheduling.
+func (b *bench) logSlowProbe(sent time.Time, delay time.Duration) {
+	if delay > time.Second {
+		others := b.statuses.count(large, func(p seen[hwv1alpha1.Partition]) bool { return p.at.After(sent) && p.at.Before(sent.Add(delay)) })
+		b.logf("a probe took %.2f s; %d statuses of the large ReplicaSet arrived meanwhile", delay.Seconds(), others)
 	}
 }
 

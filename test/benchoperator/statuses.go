@@ -85,7 +85,7 @@ func (s *statuses) count(set string, matches func(seen[hwv1alpha1.Partition]) bo
 	return n
 }
 
-// all reports whether every Partition of a ReplicaSet matches. Unlike count, it takes almost no CPU from a backlog.
+// all reports whether every Partition of a ReplicaSet matches. It stops at the first mismatch, so polling it is cheap.
 func (s *statuses) all(set string, matches func(seen[hwv1alpha1.Partition]) bool) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
