@@ -3,12 +3,15 @@ package partition
 import (
 	"testing"
 	"testing/synctest"
+	"time"
 
+	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/internal/fairqueue"
+	"github.com/highwater-io/highwater/controllers/internal/precedence"
 )
 
 func TestOutagesRankFirstUntilTheStatusShowsThem(t *testing.T) {
@@ -36,13 +39,13 @@ func TestOutagesRankFirstUntilTheStatusShowsThem(t *testing.T) {
 	}
 }
 
-// slowQueue blocks in Add until proceed is closed.
+// slowQueue blocks in Add until the request is received from added.
 type slowQueue struct {
 	queue
-	proceed chan struct{}
+	added chan reconcile.Request
 }
 
-func (q slowQueue) Add(reconcile.Request) { <-q.proceed }
+func (q slowQueue) Add(request reconcile.Request) { q.added <- request }
 
 func TestWorkersWaitWhileAMassChangeIsRanked(t *testing.T) {
 	for partitions, waits := range map[int]bool{massChange: false, massChange + 1: true} {
@@ -51,7 +54,7 @@ func TestWorkersWaitWhileAMassChangeIsRanked(t *testing.T) {
 			p := member(0, nil)
 			h.api.add(p)
 			h.settle()
-			r, q := h.reconciler, slowQueue{proceed: make(chan struct{})}
+			r, q := h.reconciler, slowQueue{added: make(chan reconcile.Request)}
 			r.requests = fairqueue.New(workersPerReplicaSet, r.classify)
 			r.requests.Push(requestFor(&p))
 			request, done := r.requests.Pop(), make(chan struct{})
@@ -66,8 +69,40 @@ func TestWorkersWaitWhileAMassChangeIsRanked(t *testing.T) {
 			if written := len(h.api.latest()[0].Status.ISR) == 1; written == waits {
 				t.Errorf("%d changed partitions: status written %t, want %t", partitions, written, !waits)
 			}
-			close(q.proceed)
+			<-q.added
 			<-done
 		})
 	}
+}
+
+func TestWorkersYieldToTheirReplicaSet(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h, p := newHarness(t), member(0, nil)
+		h.api.add(p)
+		h.settle()
+		r, began := h.reconciler, time.Now()
+		r.Precedence, r.requests = &precedence.Table{}, fairqueue.New(workersPerReplicaSet, r.classify)
+		r.Precedence.Changed(replicaSetKey(&p), 2000)
+		r.requests.Push(requestFor(&p))
+		if h.reconcile(r.requests.Pop().Name); time.Since(began) != 500*time.Millisecond {
+			t.Errorf("the reconciliation waited %s, want 500ms", time.Since(began))
+		}
+	})
+}
+
+func TestReplicaSetHandlerDoesNotWaitForTheQueue(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h, p := newHarness(t), member(0, nil)
+		h.api.add(p)
+		h.settle()
+		r, q := h.reconciler, slowQueue{added: make(chan reconcile.Request)}
+		r.requests = fairqueue.New(workersPerReplicaSet, r.classify)
+		r.ofReplicaSet().Create(t.Context(), event.CreateEvent{Object: h.api.set}, q)
+		if got := <-q.added; got != requestFor(&p) {
+			t.Errorf("enqueued %v, want %v", got, requestFor(&p))
+		}
+		for synctest.Wait(); len(r.dispatcher.busy) > 0; synctest.Wait() {
+			<-q.added // The fake client returns the Partition for every part of the index.
+		}
+	})
 }

@@ -15,7 +15,7 @@ func TestMassChangeHasPrecedenceBeforeControllersSeeIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var table precedence.Table
 		open := withPrecedence(func(target cluster.Target, notify func(cluster.Change)) cluster.Connection {
-			notify(cluster.Change{ReplicaSet: target.ReplicaSet, Partitions: 500})
+			notify(cluster.Change{ReplicaSet: target.ReplicaSet, Partitions: 2000})
 			return nil
 		}, &table)
 		began := time.Now()

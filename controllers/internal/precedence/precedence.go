@@ -17,7 +17,7 @@ const (
 	// limit is the longest wait in Yield. A write that takes longer may be hanging.
 	limit = time.Second
 	// pausePerPartition keeps a pause short compared with the writes that follow it.
-	pausePerPartition = time.Millisecond
+	pausePerPartition = 250 * time.Microsecond
 )
 
 // Table records the ReplicaSets whose status has precedence. It is safe for concurrent use. A nil Table delays nothing.
@@ -52,18 +52,21 @@ func (t *Table) Changed(set types.NamespacedName, partitions int) {
 	}
 }
 
-// Yield waits until the ReplicaSet's current precedence ends, for at most 1 s. It does not wait for later ones, so they
-// cannot starve it.
+// Yield waits for the end of the ReplicaSet's current pause and then of its current write, for at most 1 s in total. It
+// does not wait for later ones, so they cannot starve it.
 func (t *Table) Yield(set types.NamespacedName) {
 	if t == nil {
 		return
 	}
-	ended, writing := t.writing.Load(set)
+	deadline := time.Now().Add(limit)
 	if until, found := t.paused.Load(set); found {
 		time.Sleep(time.Until(until.(time.Time)))
 		t.paused.CompareAndDelete(set, until)
 	}
-	if writing {
-		<-ended.(<-chan struct{})
+	if ended, found := t.writing.Load(set); found {
+		select {
+		case <-ended.(<-chan struct{}):
+		case <-time.After(time.Until(deadline)):
+		}
 	}
 }

@@ -41,9 +41,9 @@ func TestMassChangePausesInProportion(t *testing.T) {
 		want    time.Duration
 	}{
 		"few partitions":     {set, []int{MassChange, MassChange}, 0},
-		"one wave":           {set, []int{300}, 300 * time.Millisecond},
-		"a larger wave":      {set, []int{300, 500}, 500 * time.Millisecond},
-		"a smaller wave":     {set, []int{500, 300}, 500 * time.Millisecond},
+		"one wave":           {set, []int{1200}, 300 * time.Millisecond},
+		"a larger wave":      {set, []int{1200, 2000}, 500 * time.Millisecond},
+		"a smaller wave":     {set, []int{2000, 1200}, 500 * time.Millisecond},
 		"a broker failure":   {set, []int{10000}, limit},
 		"another ReplicaSet": {types.NamespacedName{Name: "b"}, []int{10000}, 0},
 	} {
@@ -57,6 +57,20 @@ func TestMassChangePausesInProportion(t *testing.T) {
 			table.Yield(set)
 			if waited := time.Since(began); waited != c.want {
 				t.Errorf("%s: waited %s, want %s", name, waited, c.want)
+			}
+		})
+	}
+}
+
+func TestYieldWaitsForTheWriteThatStartsDuringAPause(t *testing.T) {
+	for held, want := range map[time.Duration]time.Duration{300 * time.Millisecond: 400 * time.Millisecond, time.Minute: limit} {
+		synctest.Test(t, func(t *testing.T) {
+			var table Table
+			set, began := types.NamespacedName{Name: "a"}, time.Now()
+			table.Changed(set, 800)
+			time.AfterFunc(100*time.Millisecond, func() { time.AfterFunc(held, table.Take(t.Context(), set)) })
+			if table.Yield(set); time.Since(began) != want {
+				t.Errorf("waited %s for a write of %s, want %s", time.Since(began), held, want)
 			}
 		})
 	}
