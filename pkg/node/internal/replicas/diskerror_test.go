@@ -36,8 +36,20 @@ type faultyDisk struct {
 	seen   []string // changes until the one that failed
 	failed string
 	after  []string // changes that reached the disk though its directory was offline
+	// excused is true once a change that may have raced with the failure was left out of after.
+	excused bool
 
 	dir atomic.Pointer[logdir.Dir] // once it is known; until then nobody works side by side
+}
+
+// replicaDir returns the replica's directory of a change such as "write /orders-0/x", or "" for other files.
+func replicaDir(change string) string {
+	_, path, _ := strings.Cut(change, " /")
+	dir, _, inside := strings.Cut(path, "/")
+	if !inside && !strings.HasPrefix(change, "syncdir ") {
+		return ""
+	}
+	return dir
 }
 
 func (d *faultyDisk) hook(op, path string) error {
@@ -52,7 +64,10 @@ func (d *faultyDisk) hook(op, path string) error {
 	}
 	what := op + " " + strings.TrimPrefix(path, nodetest.DataDir)
 	if d.failed != "" {
-		if offline {
+		// A replica's flush and its chores run concurrently, so one change may have been admitted just before the failure.
+		if offline && !d.excused && replicaDir(what) != "" && replicaDir(what) == replicaDir(d.failed) {
+			d.excused = true
+		} else if offline {
 			d.after = append(d.after, what)
 		}
 		return nil
