@@ -20,8 +20,8 @@ type Change struct {
 	Partitions int
 	// Principals are those whose ACLs, credentials or quotas changed. The list may contain repetitions.
 	Principals []string
-	// Everything says that any Partition of the ReplicaSet may be concerned: a node was fenced, the quorum was lost
-	// or found, the metadata was read anew.
+	// Everything indicates that any Partition of the ReplicaSet may be affected: a broker was fenced, the quorum was lost
+	// or found, or the metadata was reloaded.
 	Everything bool
 }
 
