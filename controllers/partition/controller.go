@@ -65,7 +65,7 @@ type Reconciler struct {
 // SetUp registers the reconciler with the manager.
 func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEvent[cluster.Change]) error {
 	r.apiReader = mgr.GetAPIReader()
-	r.requests = fairqueue.New(workersPerReplicaSet, r.classify)
+	r.requests = r.newQueue()
 	r.summaries.backlog = r.requests.Backlog
 	if err := mgr.Add(manager.RunnableFunc(r.writeSummaries)); err != nil {
 		return fmt.Errorf("add the writer of event summaries: %w", err)
@@ -86,10 +86,6 @@ func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEv
 
 // Reconcile is one pass over one Partition.
 func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.Result, error) {
-	if set, active := r.requests.ReplicaSetOf(request); active {
-		r.Precedence.Yield(set)
-		r.ranking.Yield(set)
-	}
 	var p hwv1alpha1.Partition
 	if err := r.Client.Get(ctx, request.NamespacedName, &p); err != nil {
 		return ctrl.Result{}, client.IgnoreNotFound(err)

@@ -17,6 +17,10 @@ import (
 // workersPerReplicaSet is how many Partitions of one ReplicaSet are reconciled concurrently.
 const workersPerReplicaSet = 8
 
+func (r *Reconciler) newQueue() *fairqueue.Queue[reconcile.Request] {
+	return fairqueue.New(workersPerReplicaSet, r.classify, r.Precedence.Yield, r.ranking.Yield)
+}
+
 // classify returns the ReplicaSet and the rank of a request, for the work queue.
 func (r *Reconciler) classify(request reconcile.Request) (types.NamespacedName, fairqueue.Rank) {
 	var p hwv1alpha1.Partition

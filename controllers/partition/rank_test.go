@@ -5,6 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"k8s.io/client-go/util/workqueue"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
@@ -47,6 +48,15 @@ type slowQueue struct {
 
 func (q slowQueue) Add(request reconcile.Request) { q.added <- request }
 
+// workQueue gives r the queue that SetUp would, and returns it as the workers see it.
+func workQueue(t *testing.T, r *Reconciler) queue {
+	t.Helper()
+	r.requests = r.newQueue()
+	work := r.requests.Options().NewQueue("", workqueue.DefaultTypedControllerRateLimiter[reconcile.Request]())
+	t.Cleanup(work.ShutDown)
+	return work
+}
+
 func TestWorkersWaitWhileAMassChangeIsRanked(t *testing.T) {
 	for partitions, waits := range map[int]bool{massChange: false, massChange + 1: true} {
 		synctest.Test(t, func(t *testing.T) {
@@ -55,14 +65,14 @@ func TestWorkersWaitWhileAMassChangeIsRanked(t *testing.T) {
 			h.api.add(p)
 			h.settle()
 			r, q := h.reconciler, slowQueue{added: make(chan reconcile.Request)}
-			r.requests = fairqueue.New(workersPerReplicaSet, r.classify)
-			r.requests.Push(requestFor(&p))
-			request, done := r.requests.Pop(), make(chan struct{})
+			work, done := workQueue(t, r), make(chan struct{})
 			h.cluster.ISR("t", 0, 0, 0)
 			r.enqueueChange(t.Context(), cluster.Change{ReplicaSet: replicaSetKey(&p), Topics: []string{"t"}, Partitions: partitions}, q)
 			synctest.Wait()
 			go func() {
 				defer close(done)
+				work.Add(requestFor(&p))
+				request, _ := work.Get()
 				h.reconcile(request.Name)
 			}()
 			synctest.Wait()
@@ -81,11 +91,12 @@ func TestWorkersYieldToTheirReplicaSet(t *testing.T) {
 		h.api.add(p)
 		h.settle()
 		r, began := h.reconciler, time.Now()
-		r.Precedence, r.requests = &precedence.Table{}, fairqueue.New(workersPerReplicaSet, r.classify)
+		r.Precedence = &precedence.Table{}
+		work := workQueue(t, r)
 		r.Precedence.Changed(replicaSetKey(&p), 2000)
-		r.requests.Push(requestFor(&p))
-		if h.reconcile(r.requests.Pop().Name); time.Since(began) != 500*time.Millisecond {
-			t.Errorf("the reconciliation waited %s, want 500ms", time.Since(began))
+		work.Add(requestFor(&p))
+		if work.Get(); time.Since(began) != 500*time.Millisecond {
+			t.Errorf("the worker waited %s, want 500ms", time.Since(began))
 		}
 	})
 }
@@ -96,7 +107,7 @@ func TestReplicaSetHandlerDoesNotWaitForTheQueue(t *testing.T) {
 		h.api.add(p)
 		h.settle()
 		r, q := h.reconciler, slowQueue{added: make(chan reconcile.Request)}
-		r.requests = fairqueue.New(workersPerReplicaSet, r.classify)
+		r.requests = r.newQueue()
 		r.ofReplicaSet().Create(t.Context(), event.CreateEvent{Object: h.api.set}, q)
 		if got := <-q.added; got != requestFor(&p) {
 			t.Errorf("enqueued %v, want %v", got, requestFor(&p))

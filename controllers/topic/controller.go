@@ -53,10 +53,6 @@ type Reconciler struct {
 
 // Reconcile reconciles one Topic.
 func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.Result, error) {
-	if r.Precedence != nil {
-		set, _ := r.classify(request)
-		r.Precedence.Yield(set)
-	}
 	t := &hwv1alpha1.Topic{}
 	err := r.Client.Get(ctx, request.NamespacedName, t)
 	var again time.Duration

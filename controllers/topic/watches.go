@@ -50,12 +50,16 @@ func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEv
 			return r.requests(ctx, cluster.Change{ReplicaSet: client.ObjectKeyFromObject(set), Everything: true})
 		}), builder.WithPredicates(predicate.Funcs{UpdateFunc: replicaSetChanged})).
 		WatchesRawSource(source.TypedChannel(changes, handler.TypedEnqueueRequestsFromMapFunc(r.requests))).
-		WithOptions(fairqueue.New(workersPerReplicaSet, r.classify).Options()).
+		WithOptions(r.newQueue().Options()).
 		Complete(r)
 	if err != nil {
 		return fmt.Errorf("set up the Topic controller: %w", err)
 	}
 	return nil
+}
+
+func (r *Reconciler) newQueue() *fairqueue.Queue[reconcile.Request] {
+	return fairqueue.New(workersPerReplicaSet, r.classify, r.Precedence.Yield)
 }
 
 // classify returns the ReplicaSet of a request, for the work queue.

@@ -24,20 +24,26 @@ const (
 	ranks
 )
 
-// busyReplicaSets is how many ReplicaSets can use their whole share of workers simultaneously. Beyond that, they take turns.
-const busyReplicaSets = 4
+const (
+	// busyReplicaSets is how many ReplicaSets can use their whole share of workers simultaneously. Beyond that, they take turns.
+	busyReplicaSets = 4
+	// reservedWorkers serve only ReplicaSets that have no other worker, so at least that many must be blocked to delay another.
+	reservedWorkers = 32
+)
 
 // Queue schedules the requests of one controller. client-go's work queue wraps it and provides deduplication, delays,
 // retries and metrics. It is safe for concurrent use.
 type Queue[T comparable] struct {
 	share    int
 	classify func(T) (types.NamespacedName, Rank)
+	waits    []func(types.NamespacedName)
 
 	mu      sync.Mutex
 	sets    map[types.NamespacedName]*replicaSet
 	turns   []*replicaSet // the one that was served longest ago is first
 	waiting map[T]position
 	active  map[T]*replicaSet
+	shared  int // how many of the shared workers are busy
 }
 
 type replicaSet struct {
@@ -53,34 +59,49 @@ type position struct {
 }
 
 // New returns a queue that gives a ReplicaSet at most share workers. classify returns the ReplicaSet and the rank of a
-// request. It runs under the work queue's lock whenever the request is added, so it may only read from memory.
-func New[T comparable](share int, classify func(T) (types.NamespacedName, Rank)) *Queue[T] {
+// request. It runs under the work queue's lock whenever the request is added, so it may only read from memory. A worker
+// calls waits with the ReplicaSet before it starts a reconciliation; they may block.
+func New[T comparable](share int, classify func(T) (types.NamespacedName, Rank), waits ...func(types.NamespacedName)) *Queue[T] {
 	return &Queue[T]{
-		share: share, classify: classify,
+		share: share, classify: classify, waits: waits,
 		sets: map[types.NamespacedName]*replicaSet{}, waiting: map[T]position{}, active: map[T]*replicaSet{},
 	}
 }
 
 // Options returns the options of the controller that uses q.
 func (q *Queue[T]) Options() controller.TypedOptions[T] {
-	return controller.TypedOptions[T]{MaxConcurrentReconciles: busyReplicaSets * q.share, ReconciliationTimeout: time.Minute, NewQueue: q.workQueue}
+	return controller.TypedOptions[T]{MaxConcurrentReconciles: reservedWorkers + q.sharedWorkers(), ReconciliationTimeout: time.Minute, NewQueue: q.workQueue}
 }
 
+// sharedWorkers is the number of workers for requests whose ReplicaSet already has one.
+func (q *Queue[T]) sharedWorkers() int { return busyReplicaSets * (q.share - 1) }
+
 func (q *Queue[T]) workQueue(name string, limiter workqueue.TypedRateLimiter[T]) workqueue.TypedRateLimitingInterface[T] {
-	plain := releasing[T]{workqueue.NewTypedWithConfig(workqueue.TypedQueueConfig[T]{Name: name, Queue: q}), q}
+	plain := workers[T]{workqueue.NewTypedWithConfig(workqueue.TypedQueueConfig[T]{Name: name, Queue: q}), q}
 	delaying := workqueue.NewTypedDelayingQueueWithConfig(workqueue.TypedDelayingQueueConfig[T]{Name: name, Queue: plain})
 	return workqueue.NewTypedRateLimitingQueueWithConfig(limiter, workqueue.TypedRateLimitingQueueConfig[T]{DelayingQueue: delaying})
 }
 
-// releasing reports finished requests to the Queue. No idle worker needs waking: the worker that calls Done calls Get next.
-type releasing[T comparable] struct {
+// workers is the work queue as the controller's workers use it.
+type workers[T comparable] struct {
 	workqueue.TypedInterface[T]
 	queue *Queue[T]
 }
 
-func (r releasing[T]) Done(request T) {
-	r.queue.release(request)
-	r.TypedInterface.Done(request)
+func (w workers[T]) Get() (request T, shutdown bool) {
+	if request, shutdown = w.TypedInterface.Get(); !shutdown {
+		set := w.queue.replicaSetOf(request)
+		for _, wait := range w.queue.waits {
+			wait(set)
+		}
+	}
+	return request, shutdown
+}
+
+// Done wakes no idle worker: it lets at most one more request start, and its caller calls Get next.
+func (w workers[T]) Done(request T) {
+	w.queue.release(request)
+	w.TypedInterface.Done(request)
 }
 
 // Push implements workqueue.Queue.
@@ -107,7 +128,7 @@ func (q *Queue[T]) Touch(request T) {
 	}
 }
 
-// Len implements workqueue.Queue. It counts only requests that may start now, so workers wait rather than exceed a share.
+// Len implements workqueue.Queue. It is positive only if a request may start now, so workers wait rather than exceed a share.
 func (q *Queue[T]) Len() (n int) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -131,7 +152,9 @@ func (q *Queue[T]) Pop() T {
 	request := set.waiting[rank].Remove(set.waiting[rank].Front()).(T)
 	delete(q.waiting, request)
 	q.active[request] = set
-	set.active++
+	if set.active++; set.active > 1 {
+		q.shared++
+	}
 	return request
 }
 
@@ -141,19 +164,6 @@ func (q *Queue[T]) Waiting(request T, rank Rank) bool {
 	defer q.mu.Unlock()
 	at, found := q.waiting[request]
 	return found && at.rank <= rank
-}
-
-// ReplicaSetOf returns the ReplicaSet of a request that a worker is handling. A nil Queue has none.
-func (q *Queue[T]) ReplicaSetOf(request T) (name types.NamespacedName, active bool) {
-	if q == nil {
-		return name, false
-	}
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	if set := q.active[request]; set != nil {
-		return set.name, true
-	}
-	return name, false
 }
 
 // Backlog returns the number of a ReplicaSet's waiting requests that are known to need a write.
@@ -166,19 +176,32 @@ func (q *Queue[T]) Backlog(name types.NamespacedName) int {
 	return 0
 }
 
+// replicaSetOf returns the ReplicaSet of a request that a worker has taken.
+func (q *Queue[T]) replicaSetOf(request T) types.NamespacedName {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.active[request].name
+}
+
 func (q *Queue[T]) release(request T) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	set := q.active[request]
 	delete(q.active, request)
-	if set.active--; set.active == 0 && q.startable(set) == 0 {
+	if set.active--; set.active > 0 {
+		q.shared--
+	} else if q.startable(set) == 0 {
 		delete(q.sets, set.name)
 		q.turns = slices.DeleteFunc(q.turns, func(other *replicaSet) bool { return other == set })
 	}
 }
 
 func (q *Queue[T]) startable(set *replicaSet) int {
-	return min(q.share-set.active, set.backlog()+set.waiting[Recheck].Len())
+	free := q.sharedWorkers() - q.shared
+	if set.active == 0 {
+		free++
+	}
+	return min(free, q.share-set.active, set.backlog()+set.waiting[Recheck].Len())
 }
 
 func (s *replicaSet) backlog() int { return s.waiting[Critical].Len() + s.waiting[Changed].Len() }

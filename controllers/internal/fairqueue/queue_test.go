@@ -1,6 +1,7 @@
 package fairqueue
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -83,35 +84,70 @@ func TestRequestAddedDuringItsReconciliationRunsAgain(t *testing.T) {
 	}
 }
 
+// startWorkers runs a controller's workers, which block in requests that do not start with z until unblock is closed.
+// started waits until all of them are blocked or idle.
+func startWorkers(q *Queue[string], work workqueue.TypedInterface[string], unblock <-chan struct{}) (started func() []string) {
+	var mu sync.Mutex
+	var requests []string
+	for range q.Options().MaxConcurrentReconciles {
+		go func() {
+			for request, stop := work.Get(); !stop; request, stop = work.Get() {
+				mu.Lock()
+				requests = append(requests, request)
+				mu.Unlock()
+				if request[0] != 'z' {
+					<-unblock
+				}
+				work.Done(request)
+			}
+		}()
+	}
+	return func() []string {
+		synctest.Wait()
+		return slices.Sorted(slices.Values(requests))
+	}
+}
+
 func TestBlockedReplicaSetHoldsOnlyItsShare(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q, work := newQueue(t, 2, nil)
-		var mu sync.Mutex
-		var started []string
 		unblock := make(chan struct{})
-		for range q.Options().MaxConcurrentReconciles {
-			go func() {
-				for request, stop := work.Get(); !stop; request, stop = work.Get() {
-					mu.Lock()
-					started = append(started, request)
-					mu.Unlock()
-					if request[0] == 'a' {
-						<-unblock
-					}
-					work.Done(request)
-				}
-			}()
-		}
+		started := startWorkers(q, work, unblock)
 		expect := func(want string) {
 			t.Helper()
-			synctest.Wait()
-			if got := strings.Join(slices.Sorted(slices.Values(started)), " "); got != want {
+			if got := strings.Join(started(), " "); got != want {
 				t.Errorf("started %q, want %q", got, want)
 			}
 		}
-		add(work, "a1 a2 a3 a4 a5 a6 a7 a8 a9 b1 b2 b3")
-		expect("a1 a2 b1 b2 b3")
+		add(work, "a1 a2 a3 a4 a5 a6 a7 a8 a9 z1 z2 z3")
+		expect("a1 a2 z1 z2 z3")
 		close(unblock)
-		expect("a1 a2 a3 a4 a5 a6 a7 a8 a9 b1 b2 b3")
+		expect("a1 a2 a3 a4 a5 a6 a7 a8 a9 z1 z2 z3")
+	})
+}
+
+func TestManyBlockedReplicaSetsLeaveAWorkerForAnother(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const share, blocked, each = 8, reservedWorkers - 1, 10
+		q, work := newQueue(t, share, nil)
+		unblock := make(chan struct{})
+		started := startWorkers(q, work, unblock)
+		for set := range blocked {
+			for i := range each {
+				work.Add(fmt.Sprintf("%c%d", 'A'+set, i))
+			}
+			if got, want := len(started()), min(set+1, busyReplicaSets)*(share-1)+set+1; got != want {
+				t.Errorf("%d ReplicaSets have %d workers, want %d", set+1, got, want)
+			}
+		}
+		before := len(started())
+		add(work, "z1 z2 z3")
+		if got := strings.Join(started()[before:], " "); got != "z1 z2 z3" {
+			t.Errorf("started %q, want all requests of the healthy ReplicaSet", got)
+		}
+		close(unblock)
+		if got, want := len(started()), blocked*each+3; got != want || q.shared != 0 {
+			t.Errorf("started %d of %d requests; %d shared workers count as busy", got, want, q.shared)
+		}
 	})
 }

@@ -1,0 +1,40 @@
+package topic
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/util/workqueue"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/internal/precedence"
+)
+
+func TestWorkersYieldOnlyToTheirOwnReplicaSet(t *testing.T) {
+	scheme := runtime.NewScheme()
+	if err := hwv1alpha1.AddToScheme(scheme); err != nil {
+		t.Fatal(err)
+	}
+	orders := &hwv1alpha1.Topic{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "orders"}}
+	orders.Spec.ReplicaSetRef.Name = "own"
+	cache := fake.NewClientBuilder().WithScheme(scheme).WithObjects(orders).Build()
+	for changed, want := range map[string]time.Duration{"own": 500 * time.Millisecond, "other": 0} {
+		synctest.Test(t, func(t *testing.T) {
+			r, began := &Reconciler{Client: cache, Precedence: &precedence.Table{}}, time.Now()
+			work := r.newQueue().Options().NewQueue("", workqueue.DefaultTypedControllerRateLimiter[reconcile.Request]())
+			defer work.ShutDown()
+			r.Precedence.Changed(types.NamespacedName{Namespace: "shop", Name: changed}, 2000)
+			work.Add(reconcile.Request{NamespacedName: client.ObjectKeyFromObject(orders)})
+			if work.Get(); time.Since(began) != want {
+				t.Errorf("after a mass change of ReplicaSet %s, the worker waited %s, want %s", changed, time.Since(began), want)
+			}
+		})
+	}
+}
