@@ -36,20 +36,8 @@ type faultyDisk struct {
 	seen   []string // changes until the one that failed
 	failed string
 	after  []string // changes that reached the disk though its directory was offline
-	// excused is true once a change that may have raced with the failure was left out of after.
-	excused bool
 
 	dir atomic.Pointer[logdir.Dir] // once it is known; until then nobody works side by side
-}
-
-// replicaDir returns the replica's directory of a change such as "write /orders-0/x", or "" for other files.
-func replicaDir(change string) string {
-	_, path, _ := strings.Cut(change, " /")
-	dir, _, inside := strings.Cut(path, "/")
-	if !inside && !strings.HasPrefix(change, "syncdir ") {
-		return ""
-	}
-	return dir
 }
 
 func (d *faultyDisk) hook(op, path string) error {
@@ -64,10 +52,7 @@ func (d *faultyDisk) hook(op, path string) error {
 	}
 	what := op + " " + strings.TrimPrefix(path, nodetest.DataDir)
 	if d.failed != "" {
-		// A replica's flush and its chores run concurrently, so one change may have been admitted just before the failure.
-		if offline && !d.excused && replicaDir(what) != "" && replicaDir(what) == replicaDir(d.failed) {
-			d.excused = true
-		} else if offline {
+		if offline {
 			d.after = append(d.after, what)
 		}
 		return nil
@@ -102,9 +87,21 @@ func diskWork(b *testBroker) map[string]int {
 			b.T.Errorf("produce: code %d", p.ErrorCode)
 		}
 	}
-	// What is done apart is waited for, so that each run makes the same changes.
-	b.maintenance.limit = 1
+	// Flushes and maintenance run one at a time and only in rest. Otherwise a change could pass the directory's check
+	// just before another one fails, and reach the disk after it.
+	var turn sync.Mutex
+	turn.Lock()
+	for _, q := range []*replicaQueue{b.maintenance, b.flusher} {
+		do := q.do
+		q.limit, q.do = 1, func(r *Replica) {
+			turn.Lock()
+			defer turn.Unlock()
+			do(r)
+		}
+	}
 	rest := func() {
+		turn.Unlock()
+		defer turn.Lock()
 		b.maintenance.running.Wait() // size retention may request a flush
 		b.flusher.running.Wait()     // of a log whose start has moved
 		b.maintenance.running.Wait()
@@ -147,6 +144,7 @@ func diskWork(b *testBroker) map[string]int {
 	b.Apply(&metadata.RemoveTopicRecord{TopicID: gone})
 	rest()
 	delete(acked, "gone-0")
+	turn.Unlock()
 	_ = b.Close()
 	return acked
 }
