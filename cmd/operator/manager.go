@@ -48,6 +48,7 @@ func newManager(ctx context.Context, config *rest.Config, scheme *runtime.Scheme
 	mgr, err := ctrl.NewManager(config, ctrl.Options{
 		Scheme:                        scheme,
 		Cache:                         setup.CacheOptions(namespaces),
+		MapperProvider:                newMapper,
 		Metrics:                       metricsserver.Options{BindAddress: o.metricsAddress},
 		HealthProbeBindAddress:        o.healthAddress,
 		LeaderElection:                o.leaderElect,
