@@ -4,9 +4,12 @@ import (
 	"errors"
 	"maps"
 	"math"
+	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 )
 
 func at(seconds int64) time.Time { return time.Unix(seconds, 0) }
@@ -61,8 +64,8 @@ func TestCountWrites(t *testing.T) {
 }
 
 func TestMissedGoalsAreReported(t *testing.T) {
-	met := results{partitions: 1000, mass: 5, bare: 4, creation: 900}
-	slow := results{partitions: 2000, mass: 6, bare: 4, idleWrites: 1}
+	met := results{partitions: 1000, operator: cost{time: 5}, bare: cost{time: 4}, creation: 900}
+	slow := results{partitions: 2000, operator: cost{time: 6}, bare: cost{time: 4}, idleWrites: 1}
 	if _, missed := tabulate([]results{met}); len(missed) > 0 {
 		t.Errorf("missed %q", missed)
 	}
@@ -72,6 +75,19 @@ func TestMissedGoalsAreReported(t *testing.T) {
 	}
 	if _, missed := tabulate([]results{{partitions: 1000}}); len(missed) != 1 {
 		t.Errorf("a ratio that was not measured: missed %q", missed)
+	}
+}
+
+func TestBarePatchesAlternate(t *testing.T) {
+	if got := wrapAround([]string{"change", "undo"}, 3, 3); !slices.Equal(got, []string{"undo", "change", "undo"}) {
+		t.Errorf("got %q", got)
+	}
+	withISR := func(isr ...int32) snapshot {
+		return snapshot{"p": {object: &hwv1alpha1.Partition{Status: hwv1alpha1.PartitionStatus{Topic: "t", ISR: isr}}}}
+	}
+	got, err := patches(copies, []string{"p"}, withISR(0, 1), withISR(0))
+	if err != nil || len(got) != 1 || got[0].name.String() != "copies/p" || string(got[0].body) != `{"status":{"isr":[0]}}` {
+		t.Errorf("got %v, error %v", got, err)
 	}
 }
 

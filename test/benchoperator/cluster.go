@@ -26,6 +26,7 @@ const patience = 15 * time.Minute
 type bench struct {
 	*localkube.Cluster
 	client client.Client
+	bare   bareClient
 	audit  auditLog
 	began  time.Time
 
@@ -94,6 +95,9 @@ func (b *bench) install(ctx context.Context, bin string) error {
 	}
 	b.operatorSpec, err = install.Apply(ctx, b.Cluster, install.Options{BinDir: bin, OperatorArgs: []string{"--metrics-bind-address=" + b.metricsAddress}})
 	if err != nil {
+		return err
+	}
+	if b.bare, err = b.newBareClient(ctx); err != nil {
 		return err
 	}
 	if b.statuses, err = watchStatuses(ctx, config, scheme); err != nil {

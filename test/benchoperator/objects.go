@@ -34,6 +34,8 @@ const (
 	strictEvery = 10
 	// sharedBroker has a replica of every partition, except those of the one topic that is only on soleBroker.
 	sharedBroker, soleBroker = 2, 3
+	// timedBroker has the same partitions as sharedBroker. Its failure is timed against the bare client.
+	timedBroker = 1
 )
 
 func podName(set string, broker int) string { return fmt.Sprintf("%s-%d", set, broker) }

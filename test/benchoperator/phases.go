@@ -37,13 +37,17 @@ func (b *bench) runPhases(ctx context.Context) error {
 	if err := b.killBrokers(ctx); err != nil {
 		return err
 	}
+	degraded := b.statuses.partitionsOf(large)
 	if err := b.stopOperator(); err != nil {
 		return err
 	}
-	if err := b.barePatches(ctx, healthy); err != nil {
+	if err := b.revertStatuses(ctx, healthy, degraded); err != nil {
 		return err
 	}
 	if err := b.recoverBrokers(ctx); err != nil {
+		return err
+	}
+	if err := b.compareWithBareClient(ctx, healthy, degraded); err != nil {
 		return err
 	}
 	return b.stopOperator()
@@ -71,6 +75,9 @@ func (b *bench) startReplicaSets(ctx context.Context) (err error) {
 		return err
 	}
 	b.logf("started the cluster for %d Partitions", b.results.partitions)
+	if err := b.spendRestart(ctx, timedBroker); err != nil {
+		return err
+	}
 	return b.spendRestart(ctx, sharedBroker)
 }
 
@@ -140,7 +147,7 @@ func (b *bench) createCounted(ctx context.Context, kind string, objects []client
 func (b *bench) awaitHealthy(ctx context.Context, partitions int) error {
 	return await(ctx, fmt.Sprintf("%d healthy Partitions", partitions), func() bool {
 		image := b.metadata.Image()
-		return partitions == b.statuses.count(large, func(p seen[hwv1alpha1.Partition]) bool {
+		return partitions == b.statuses.count(large, func(p seenPartition) bool {
 			is := func(condition string) bool { return meta.IsStatusConditionTrue(p.object.Status.Conditions, condition) }
 			return is(hwv1alpha1.PartitionAccepted) && is(hwv1alpha1.PartitionReady) && is(hwv1alpha1.PartitionInSync) && agrees(image, p.object)
 		})
@@ -157,14 +164,7 @@ func (b *bench) endPhase(ctx context.Context, what string, wait time.Duration) (
 	return counted.total(), err
 }
 
-func (b *bench) lastWrite() (last time.Time) {
-	for _, p := range b.statuses.partitionsOf(large) {
-		if p.at.After(last) {
-			last = p.at
-		}
-	}
-	return last
-}
+func (b *bench) lastWrite() time.Time { return b.statuses.updatesOf(large).last }
 
 func (b *bench) stayIdle(ctx context.Context) (err error) {
 	b.results.idleWrites, err = b.endPhase(ctx, "idle", quietTime)
@@ -209,7 +209,7 @@ func (b *bench) freezeReplicaSet(ctx context.Context) (err error) {
 		return err
 	}
 	err = await(ctx, "the frozen ReplicaSet's recovery", func() bool {
-		return len(stuck) == b.statuses.count(frozen, func(p seen[hwv1alpha1.Partition]) bool { return p.object.Status.TopicID != "" })
+		return len(stuck) == b.statuses.count(frozen, func(p seenPartition) bool { return p.object.Status.TopicID != "" })
 	})
 	if err != nil {
 		return err
@@ -221,14 +221,11 @@ func (b *bench) freezeReplicaSet(ctx context.Context) (err error) {
 // killBrokers causes the mass change: every Partition changes once. The second broker is killed during the backlog.
 func (b *bench) killBrokers(ctx context.Context) (err error) {
 	r := &b.results
-	operator, server, stopProbe := b.meter(b.operatorSpec.Name), b.meter("kube-apiserver"), b.probe(ctx)
+	stopProbe := b.probe(ctx)
 	first := time.Now()
 	second, killErr := b.killBoth(ctx, first)
-	var operatorErr, serverErr error
-	r.operatorCPU, operatorErr = operator.seconds()
-	r.serverCPU, serverErr = server.seconds()
-	if r.neighborDelayInBacklog, err = stopProbe(); errors.Join(err, killErr, operatorErr, serverErr) != nil {
-		return errors.Join(err, killErr, operatorErr, serverErr)
+	if r.neighborDelayInBacklog, err = stopProbe(); err != nil || killErr != nil {
+		return errors.Join(err, killErr)
 	}
 	total, err := b.endPhase(ctx, "killed 2 brokers", summaryWait)
 	r.massWrites = total / float64(r.partitions)
@@ -243,7 +240,7 @@ func (b *bench) killBrokers(ctx context.Context) (err error) {
 
 // killBoth returns when every status agrees with the metadata. second is when it killed the second broker.
 func (b *bench) killBoth(ctx context.Context, first time.Time) (second time.Time, _ error) {
-	written := func(p seen[hwv1alpha1.Partition]) bool { return p.at.After(first) }
+	written := func(p seenPartition) bool { return p.at.After(first) }
 	if err := b.kill(large, sharedBroker); err != nil {
 		return second, err
 	}
@@ -256,7 +253,7 @@ func (b *bench) killBoth(ctx context.Context, first time.Time) (second time.Time
 	}
 	return second, await(ctx, "all statuses", func() bool {
 		image := b.metadata.Image()
-		return b.statuses.all(large, func(p seen[hwv1alpha1.Partition]) bool { return written(p) && agrees(image, p.object) })
+		return b.statuses.all(large, func(p seenPartition) bool { return written(p) && agrees(image, p.object) })
 	})
 }
 
@@ -285,10 +282,10 @@ func (b *bench) setDelay(start, end time.Time) float64 {
 
 // recoverBrokers restarts the killed brokers. The bare client has left every status wrong, so there is a backlog throughout.
 func (b *bench) recoverBrokers(ctx context.Context) error {
-	restarted := time.Now()
 	if err := b.startOperator(ctx); err != nil {
 		return err
 	}
+	restarted := time.Now()
 	if err := await(ctx, "the operator's first write", func() bool { return b.lastWrite().After(restarted) }); err != nil {
 		return err
 	}

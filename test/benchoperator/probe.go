@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 )
 
@@ -50,7 +49,7 @@ func (b *bench) probe(ctx context.Context) (stop func() (float64, error)) {
 // logSlowProbe helps to distinguish a stall of the API server or the host, which stops all statuses, from unfair scheduling.
 func (b *bench) logSlowProbe(sent time.Time, delay time.Duration) {
 	if delay > time.Second {
-		others := b.statuses.count(large, func(p seen[hwv1alpha1.Partition]) bool { return p.at.After(sent) && p.at.Before(sent.Add(delay)) })
+		others := b.statuses.count(large, func(p seenPartition) bool { return p.at.After(sent) && p.at.Before(sent.Add(delay)) })
 		b.logf("a probe took %.2f s; %d statuses of the large ReplicaSet arrived meanwhile", delay.Seconds(), others)
 	}
 }

@@ -23,15 +23,28 @@ type seen[T any] struct {
 	object *T
 }
 
+type (
+	seenPartition = seen[hwv1alpha1.Partition]
+	// snapshot has the Partitions of one namespace by name.
+	snapshot map[string]seenPartition
+)
+
+// updates is how many versions of a namespace's Partitions the watch has delivered, and when the last one.
+type updates struct {
+	n    int
+	last time.Time
+}
+
 // statuses records what watches deliver: the latest version of each Partition and every version of each ReplicaSet.
 type statuses struct {
 	mu         sync.Mutex
-	partitions map[string]map[string]seen[hwv1alpha1.Partition] // by namespace and name
+	partitions map[string]snapshot // by namespace
+	updates    map[string]updates  // by namespace
 	sets       map[string][]seen[hwv1alpha1.ReplicaSet]
 }
 
 func watchStatuses(ctx context.Context, config *rest.Config, scheme *runtime.Scheme) (*statuses, error) {
-	s := &statuses{partitions: map[string]map[string]seen[hwv1alpha1.Partition]{}, sets: map[string][]seen[hwv1alpha1.ReplicaSet]{}}
+	s := &statuses{partitions: map[string]snapshot{}, updates: map[string]updates{}, sets: map[string][]seen[hwv1alpha1.ReplicaSet]{}}
 	informers, err := cache.New(config, cache.Options{Scheme: scheme, DefaultTransform: cache.TransformStripManagedFields()})
 	if err != nil {
 		return nil, err
@@ -59,22 +72,23 @@ func (s *statuses) note(object any) {
 	switch o := object.(type) {
 	case *hwv1alpha1.Partition:
 		if s.partitions[o.Namespace] == nil {
-			s.partitions[o.Namespace] = map[string]seen[hwv1alpha1.Partition]{}
+			s.partitions[o.Namespace] = snapshot{}
 		}
-		s.partitions[o.Namespace][o.Name] = seen[hwv1alpha1.Partition]{now, o}
+		s.partitions[o.Namespace][o.Name] = seenPartition{now, o}
+		s.updates[o.Namespace] = updates{s.updates[o.Namespace].n + 1, now}
 	case *hwv1alpha1.ReplicaSet:
 		s.sets[o.Name] = append(s.sets[o.Name], seen[hwv1alpha1.ReplicaSet]{now, o})
 	}
 }
 
-func (s *statuses) partitionsOf(set string) map[string]seen[hwv1alpha1.Partition] {
+func (s *statuses) partitionsOf(set string) snapshot {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return maps.Clone(s.partitions[set])
 }
 
 // count returns how many Partitions of a ReplicaSet match.
-func (s *statuses) count(set string, matches func(seen[hwv1alpha1.Partition]) bool) (n int) {
+func (s *statuses) count(set string, matches func(seenPartition) bool) (n int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, p := range s.partitions[set] {
@@ -85,8 +99,14 @@ func (s *statuses) count(set string, matches func(seen[hwv1alpha1.Partition]) bo
 	return n
 }
 
+func (s *statuses) updatesOf(namespace string) updates {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.updates[namespace]
+}
+
 // all reports whether every Partition of a ReplicaSet matches. It stops at the first mismatch, so polling it is cheap.
-func (s *statuses) all(set string, matches func(seen[hwv1alpha1.Partition]) bool) bool {
+func (s *statuses) all(set string, matches func(seenPartition) bool) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, p := range s.partitions[set] {

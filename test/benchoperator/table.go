@@ -14,9 +14,11 @@ type results struct {
 	idleWrites, restartWrites               float64
 
 	setDelay, setDelayInBacklog, setDelayInRecovery float64
-	overtaken, massWrites                           float64
-	mass, bare                                      float64
-	operatorCPU, serverCPU, bareServerCPU           float64
+	overtaken, massWrites, mass                     float64
+
+	// The operator and the bare client each made timedWrites status writes in turns.
+	operator, bare           cost
+	timedWrites, operatorCPU float64
 
 	neighborDelayInBacklog, neighborDelayWhileDead float64
 	peakMB                                         float64
@@ -38,7 +40,7 @@ var rows = []row{
 	// Writes that are in flight when the metadata changes cannot be recalled. In arrival order, nearly all others would be first.
 	{"Other Partitions written ahead of an offline or under-min-ISR one", "%.0f", 4 * concurrency, func(r results) float64 { return r.overtaken }},
 	{"Mass change: writes per Partition", "%.3f", 1.1, func(r results) float64 { return r.massWrites }},
-	{"Mass change: time relative to the bare client", "%.2f", 1.25, func(r results) float64 { return r.mass / r.bare }},
+	{"Mass change: time relative to the bare client", "%.2f", 1.25, func(r results) float64 { return r.operator.time / r.bare.time }},
 	{"Creation: writes per standalone Partition", "%.2f", 3, func(r results) float64 { return r.standaloneWrites }},
 	{"Creation: writes per Partition of a Topic", "%.2f", 3, func(r results) float64 { return r.ownedWrites }},
 	{"Writes when idle", "%.0f", 0, func(r results) float64 { return r.idleWrites }},
@@ -48,10 +50,11 @@ var rows = []row{
 	{"the same while a third ReplicaSet is frozen", "%.2f s", 1, func(r results) float64 { return r.neighborDelayWhileDead }},
 	{"Creation: time for all Partitions", "%.1f s", noGoal, func(r results) float64 { return r.creation }},
 	{"Mass change: time until all statuses agree", "%.1f s", noGoal, func(r results) float64 { return r.mass }},
-	{"Bare client: time for as many patches", "%.1f s", noGoal, func(r results) float64 { return r.bare }},
-	{"Mass change: operator CPU per Partition", "%.2f ms", noGoal, func(r results) float64 { return 1000 * r.operatorCPU / float64(r.partitions) }},
-	{"Mass change: API server CPU per Partition", "%.2f ms", noGoal, func(r results) float64 { return 1000 * r.serverCPU / float64(r.partitions) }},
-	{"Bare client: API server CPU per patch", "%.2f ms", noGoal, func(r results) float64 { return 1000 * r.bareServerCPU / float64(r.partitions) }},
+	{"In turns: operator's time", "%.1f s", noGoal, func(r results) float64 { return r.operator.time }},
+	{"In turns: bare client's time", "%.1f s", noGoal, func(r results) float64 { return r.bare.time }},
+	{"In turns: operator CPU per status", "%.2f ms", noGoal, func(r results) float64 { return 1000 * r.operatorCPU / r.timedWrites }},
+	{"In turns: API server CPU per status, operator", "%.2f ms", noGoal, func(r results) float64 { return 1000 * r.operator.serverCPU / r.timedWrites }},
+	{"In turns: API server CPU per status, bare client", "%.2f ms", noGoal, func(r results) float64 { return 1000 * r.bare.serverCPU / r.timedWrites }},
 }
 
 // tabulate returns a table with a column for each cluster, and the goals that were missed.

@@ -14,9 +14,13 @@ type cpuMeter struct {
 	err   error
 }
 
-// meter starts measuring a process of the cluster, by the name of its pid file.
+// process finds a process of the cluster by the name of its pid file.
+func (b *bench) process(name string) (procs.Ref, error) {
+	return procs.ReadPidFile(filepath.Join(b.Dir(), "pids", name+procs.Suffix))
+}
+
 func (b *bench) meter(name string) cpuMeter {
-	ref, err := procs.ReadPidFile(filepath.Join(b.Dir(), "pids", name+procs.Suffix))
+	ref, err := b.process(name)
 	m := cpuMeter{pid: ref.Pid, err: err}
 	m.start, m.err = m.seconds()
 	return m
