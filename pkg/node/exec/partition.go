@@ -296,8 +296,9 @@ func (p *Partition) collect(e *replication.Effects) {
 }
 
 func (p *Partition) truncate(t replication.Truncation) error {
-	// A log that is durably empty at that offset has only leader epochs to drop, which needs no disk.
-	if t.Full && (p.log.DurableStartOffset() != t.To || p.log.EndOffset() != t.To) {
+	// A log that is durably empty at that offset has only leader epochs to drop, which needs no disk. Deleted records that
+	// remain in a segment must be removed, because the next records may have a lower epoch.
+	if t.Full && (p.log.Size() > 0 || p.log.DurableStartOffset() != t.To || p.log.EndOffset() != t.To) {
 		return p.log.TruncateFully(t.To)
 	}
 	return p.log.Truncate(t.To)

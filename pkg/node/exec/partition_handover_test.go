@@ -2,10 +2,12 @@ package exec
 
 import (
 	"math"
+	"math/rand/v2"
 	"testing"
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
+	"github.com/highwater-io/highwater/pkg/replication"
 )
 
 // idleHandover returns two replicas of which the first led epoch 4 without appending, and now follows the second in epoch
@@ -47,7 +49,6 @@ func TestFormerLeaderOfAnIdlePartitionFollowsWithoutUsingTheDisk(t *testing.T) {
 	}{
 		{name: "never written"},
 		{name: "with records", records: 3},
-		{name: "all records deleted", records: 3, logStart: 3, remove: func(l *log.Log) error { return l.SetStartOffset(3) }},
 		{name: "all records expired", records: 3, logStart: 3, remove: func(l *log.Log) error {
 			_, _, err := l.DeleteOldSegments(math.MaxInt32, log.Limits{Ms: 1, Bytes: -1}, 3)
 			return err
@@ -69,5 +70,42 @@ func TestFormerLeaderOfAnIdlePartitionFollowsWithoutUsingTheDisk(t *testing.T) {
 				t.Errorf("the log spans %d to %d, want %d to %d", start, end, c.logStart, c.records)
 			}
 		})
+	}
+}
+
+// After unclean elections, the leader's records can have a lower epoch than deleted ones that a segment still holds.
+// Recovery would take them for corrupt if they followed in that segment.
+func TestFullTruncationRemovesDeletedRecordsFromTheSegment(t *testing.T) {
+	leader, follower := newRig(t, 1, false), newRig(t, 2, false)
+	for r, own := range map[*rig]struct {
+		id      ident.NodeID
+		epoch   ident.Epoch
+		records int
+	}{leader: {1, 4, 4}, follower: {2, 5, 2}} {
+		r.role(own.id, own.epoch, own.id)
+		for range own.records {
+			r.produce(1, records("x").Build())
+		}
+		if err := r.Log().SetStartOffset(2); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := r.Log().Flush(); err != nil {
+			t.Fatal(err)
+		}
+		r.role(1, 6, 1)
+	}
+	if err := follower.truncate(replication.Truncation{To: 2, Full: true}); err != nil {
+		t.Fatal(err)
+	}
+	for range 3 {
+		pull(follower, leader)
+	}
+	if _, err := follower.Log().Flush(); err != nil {
+		t.Fatal(err)
+	}
+	follower.cfg.FS = follower.mem.CrashClone(rand.New(rand.NewPCG(1, 2)), 100)
+	follower.open()
+	if end := follower.Log().EndOffset(); end != 4 {
+		t.Errorf("after recovery, the log ends at %d, want 4", end)
 	}
 }
