@@ -64,8 +64,12 @@ func TestCountWrites(t *testing.T) {
 }
 
 func TestMissedGoalsAreReported(t *testing.T) {
-	met := results{partitions: 1000, operator: cost{time: 5}, bare: cost{time: 4}, creation: 900}
-	slow := results{partitions: 2000, operator: cost{time: 6}, bare: cost{time: 4}, idleWrites: 1}
+	met := results{partitions: 1000, operator: cost{5, 8}, bare: cost{4, 8}, timedWrites: 950, creation: 900}
+	slow := results{partitions: 2000, operator: cost{6, 8}, bare: cost{4, 8}, timedWrites: 1950, idleWrites: 1}
+	unfair := results{partitions: 1000, operator: cost{4, 6}, bare: cost{4, 8}, timedWrites: 1900, lateWrites: 100}
+	if _, missed := tabulate([]results{unfair}); len(missed) != 3 {
+		t.Errorf("a comparison that fails its 3 controls: missed %q", missed)
+	}
 	if _, missed := tabulate([]results{met}); len(missed) > 0 {
 		t.Errorf("missed %q", missed)
 	}
@@ -73,7 +77,7 @@ func TestMissedGoalsAreReported(t *testing.T) {
 	if len(missed) != 2 || !strings.Contains(table.String(), "| 1.25 | 1.50 | 1.25 | MISSED |") {
 		t.Errorf("missed %q in\n%s", missed, table.String())
 	}
-	if _, missed := tabulate([]results{{partitions: 1000}}); len(missed) != 1 {
+	if _, missed := tabulate([]results{{partitions: 1000}}); len(missed) == 0 || !strings.Contains(missed[0], "time relative") {
 		t.Errorf("a ratio that was not measured: missed %q", missed)
 	}
 }

@@ -19,6 +19,8 @@ type results struct {
 	// The operator and the bare client each made timedWrites status writes in turns.
 	operator, bare           cost
 	timedWrites, operatorCPU float64
+	// lateWrites are the operator's that arrived in a turn of the bare client.
+	lateWrites float64
 
 	neighborDelayInBacklog, neighborDelayWhileDead float64
 	peakMB                                         float64
@@ -48,13 +50,16 @@ var rows = []row{
 	{"Operator's peak RSS", "%.0f MB", 200, func(r results) float64 { return r.peakMB }},
 	{"Another ReplicaSet's status during the backlog, worst probe", "%.2f s", 1, func(r results) float64 { return r.neighborDelayInBacklog }},
 	{"the same while a third ReplicaSet is frozen", "%.2f s", 1, func(r results) float64 { return r.neighborDelayWhileDead }},
+	// These fail a run in which the comparison with the bare client could have favored the operator.
+	{"Control: statuses in turns per changed Partition", "%.3f", 1.01, func(r results) float64 { return r.timedWrites / float64(r.partitions-topicSize) }},
+	{"Control: operator's statuses that arrived after its turn", "%.1f%%", 2, func(r results) float64 { return 100 * r.lateWrites / r.timedWrites }},
+	{"Control: API server CPU for the bare client relative to the operator", "%.2f", 1.15, func(r results) float64 { return r.bare.serverCPU / r.operator.serverCPU }},
 	{"Creation: time for all Partitions", "%.1f s", noGoal, func(r results) float64 { return r.creation }},
 	{"Mass change: time until all statuses agree", "%.1f s", noGoal, func(r results) float64 { return r.mass }},
 	{"In turns: operator's time", "%.1f s", noGoal, func(r results) float64 { return r.operator.time }},
 	{"In turns: bare client's time", "%.1f s", noGoal, func(r results) float64 { return r.bare.time }},
 	{"In turns: operator CPU per status", "%.2f ms", noGoal, func(r results) float64 { return 1000 * r.operatorCPU / r.timedWrites }},
-	{"In turns: API server CPU per status, operator", "%.2f ms", noGoal, func(r results) float64 { return 1000 * r.operator.serverCPU / r.timedWrites }},
-	{"In turns: API server CPU per status, bare client", "%.2f ms", noGoal, func(r results) float64 { return 1000 * r.bare.serverCPU / r.timedWrites }},
+	{"In turns: API server CPU per status", "%.2f ms", noGoal, func(r results) float64 { return 1000 * r.operator.serverCPU / r.timedWrites }},
 }
 
 // tabulate returns a table with a column for each cluster, and the goals that were missed.

@@ -15,8 +15,8 @@ import (
 const (
 	// turnTime is short compared with a garbage collection in the API server, so that both sides share each of them.
 	turnTime = 250 * time.Millisecond
-	// settleTime without a status means that the suspended operator has no more writes in flight.
-	settleTime = 30 * time.Millisecond
+	// settleTime without a status ends the operator's turn. Writes that are still in flight then are counted as late.
+	settleTime = 50 * time.Millisecond
 )
 
 // cost is what one side needed for its writes, in seconds.
@@ -78,6 +78,7 @@ func (b *bench) takeTurns(ctx context.Context, committed time.Time, before int, 
 		if err != nil {
 			return err
 		}
+		r.lateWrites += float64(b.statuses.updatesOf(large).n - before - written)
 		r.operator.add(own)
 		r.bare.add(bare)
 		if sent = written; done {
