@@ -116,6 +116,7 @@ func (b *bench) stopOperator() error {
 	peak, err := procs.PeakRSS(b.operator.Pid())
 	b.results.peakMB = max(b.results.peakMB, float64(peak)/1e6)
 	b.operator.Stop()
+	b.logf("stopped the operator; its peak RSS was %d MB", peak/1e6)
 	return err
 }
 

@@ -16,7 +16,7 @@ const (
 	// turnTime is short compared with a garbage collection in the API server, so that both sides share each of them.
 	turnTime = 250 * time.Millisecond
 	// settleTime without a status ends the operator's turn. Writes that are still in flight then are counted as late.
-	settleTime = 50 * time.Millisecond
+	settleTime = 100 * time.Millisecond
 )
 
 // cost is what one side needed for its writes, in seconds.
