@@ -2,6 +2,7 @@ package partition
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -361,7 +362,11 @@ type cacheOf struct {
 }
 
 func (c cacheOf) List(_ context.Context, into client.ObjectList, _ ...client.ListOption) error {
-	into.(*hwv1alpha1.PartitionList).Items = []hwv1alpha1.Partition{*c.p}
+	partitions, ok := into.(*hwv1alpha1.PartitionList)
+	if !ok {
+		return errors.ErrUnsupported
+	}
+	partitions.Items = []hwv1alpha1.Partition{*c.p}
 	return nil
 }
 

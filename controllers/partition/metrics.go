@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/indexes"
 )
 
 // FlappingMetric describes what a FlappingCollector shows.
@@ -31,27 +32,58 @@ func (FlappingCollector) Describe(out chan<- *prometheus.Desc) { out <- Flapping
 func (c FlappingCollector) Collect(out chan<- prometheus.Metric) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	var all hwv1alpha1.PartitionList
-	if err := c.Cache.List(ctx, &all, client.UnsafeDisableDeepCopy); err != nil {
+	flapping, err := c.countBySet(ctx)
+	if err != nil { // The reader may lack the manager's indexes.
+		flapping, err = c.countAll(ctx)
+	}
+	if err != nil {
 		log.Log.Info("failed to count flapping replicas", "error", err.Error())
 		return
 	}
-	type node struct {
-		namespace, set string
-		id             int32
-	}
-	flapping := map[node]float64{}
-	for i := range all.Items {
-		p := &all.Items[i]
-		for _, replica := range p.Status.Replicas {
-			n := 0.0
-			if replica.Flapping != nil {
-				n = 1
-			}
-			flapping[node{p.Namespace, p.Spec.ReplicaSetRef.Name, replica.ID}] += n
-		}
-	}
 	for at, n := range flapping {
 		out <- prometheus.MustNewConstMetric(FlappingMetric, prometheus.GaugeValue, n, at.namespace, at.set, fmt.Sprint(at.id))
+	}
+}
+
+// countBySet copies few Partitions at a time, so that a scrape does not raise the operator's peak memory.
+func (c FlappingCollector) countBySet(ctx context.Context) (flappingCounts, error) {
+	var sets hwv1alpha1.ReplicaSetList
+	if err := c.Cache.List(ctx, &sets, client.UnsafeDisableDeepCopy); err != nil {
+		return nil, err
+	}
+	counts := flappingCounts{}
+	for i := range sets.Items {
+		if err := indexes.EachPartitionOf(ctx, c.Cache, client.ObjectKeyFromObject(&sets.Items[i]), counts.add); err != nil {
+			return nil, err
+		}
+	}
+	return counts, nil
+}
+
+func (c FlappingCollector) countAll(ctx context.Context) (flappingCounts, error) {
+	var all hwv1alpha1.PartitionList
+	err := c.Cache.List(ctx, &all, client.UnsafeDisableDeepCopy)
+	counts := flappingCounts{}
+	for i := range all.Items {
+		counts.add(&all.Items[i])
+	}
+	return counts, err
+}
+
+// flappingCounts has an entry for each broker with a replica.
+type flappingCounts map[brokerOfSet]float64
+
+type brokerOfSet struct {
+	namespace, set string
+	id             int32
+}
+
+func (counts flappingCounts) add(p *hwv1alpha1.Partition) {
+	for _, replica := range p.Status.Replicas {
+		n := 0.0
+		if replica.Flapping != nil {
+			n = 1
+		}
+		counts[brokerOfSet{p.Namespace, p.Spec.ReplicaSetRef.Name, replica.ID}] += n
 	}
 }

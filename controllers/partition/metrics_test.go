@@ -1,0 +1,58 @@
+package partition
+
+import (
+	"context"
+	"testing"
+
+	"github.com/prometheus/client_golang/prometheus"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/indexes"
+)
+
+type builderIndexer struct{ *fake.ClientBuilder }
+
+func (b builderIndexer) IndexField(_ context.Context, object client.Object, field string, values client.IndexerFunc) error {
+	b.WithIndex(object, field, values)
+	return nil
+}
+
+func TestScrapeDoesNotListAllPartitionsAtOnce(t *testing.T) {
+	scheme := runtime.NewScheme()
+	if err := hwv1alpha1.AddToScheme(scheme); err != nil {
+		t.Fatal(err)
+	}
+	builder := fake.NewClientBuilder().WithScheme(scheme).WithObjects(&hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "logs"}})
+	if err := indexes.Add(t.Context(), builderIndexer{builder}); err != nil {
+		t.Fatal(err)
+	}
+	const partitions = 10
+	for index := range int32(partitions) {
+		p := member(index, nil)
+		p.Status.Replicas = []hwv1alpha1.ReplicaStatus{{Flapping: &hwv1alpha1.ReplicaFlapping{}}}
+		builder.WithObjects(&p)
+	}
+	cache := interceptor.NewClient(builder.Build(), interceptor.Funcs{
+		List: func(ctx context.Context, c client.WithWatch, list client.ObjectList, options ...client.ListOption) error {
+			err := c.List(ctx, list, options...)
+			if listed, ok := list.(*hwv1alpha1.PartitionList); ok && len(listed.Items) == partitions {
+				t.Error("one list had all Partitions")
+			}
+			return err
+		},
+	})
+	registry := prometheus.NewPedanticRegistry()
+	registry.MustRegister(FlappingCollector{Cache: cache})
+	families, err := registry.Gather()
+	if err != nil || len(families) != 1 {
+		t.Fatalf("gathered %v, error %v", families, err)
+	}
+	if got := families[0].GetMetric()[0].GetGauge().GetValue(); got != partitions {
+		t.Errorf("%v replicas flap, want %d", got, partitions)
+	}
+}
