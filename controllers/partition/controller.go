@@ -49,6 +49,7 @@ type Reconciler struct {
 	dispatcher dispatcher
 	// ranking has the ReplicaSets for which a mass change is being enqueued.
 	ranking   precedence.Table
+	unseen    unseenWrites
 	shrinks   shrinks
 	arrivals  arrivals
 	summaries summaries
@@ -303,7 +304,11 @@ func (r *Reconciler) tell(ctx context.Context, f *facts) (wait time.Duration, er
 	if err := r.writeEvents(ctx, p, append(events(&p.Status, &next, partition, f), specWarnings(f, &next)...)...); err != nil {
 		return 0, err
 	}
-	return wait, r.Statuses.Apply(ctx, p, &next)
+	if err := r.Statuses.Apply(ctx, p, &next); err != nil {
+		return 0, err
+	}
+	r.unseen.add(p)
+	return wait, nil
 }
 
 func (r *Reconciler) writeShrink(ctx context.Context, p *hwv1alpha1.Partition, topicID string, s shrink, replicas []hwv1alpha1.ReplicaStatus) error {

@@ -18,7 +18,7 @@ import (
 const workersPerReplicaSet = 8
 
 func (r *Reconciler) newQueue() *fairqueue.Queue[reconcile.Request] {
-	return fairqueue.New(workersPerReplicaSet, r.classify, r.Precedence.Yield, r.ranking.Yield)
+	return fairqueue.New(workersPerReplicaSet, r.classify, r.awaitWatch, r.Precedence.Yield, r.ranking.Yield)
 }
 
 // classify returns the ReplicaSet and the rank of a request, for the work queue.

@@ -1,0 +1,58 @@
+package partition
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/report"
+)
+
+// versionedWriter returns the new resourceVersion, as the API server does.
+type versionedWriter struct{ fakeStatusWriter }
+
+func (w versionedWriter) Status() client.SubResourceWriter { return w }
+
+func (w versionedWriter) Apply(ctx context.Context, applied runtime.ApplyConfiguration, options ...client.SubResourceApplyOption) error {
+	err := w.fakeStatusWriter.Apply(ctx, applied, options...)
+	object, stored := applied.(client.Object), w.api.latest()
+	object.SetResourceVersion(stored[indexOf(stored, object.GetName())].ResourceVersion)
+	return err
+}
+
+func TestWorkersWaitWhileTheWatchIsFarBehind(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newHarness(t)
+		for index := range int32(maxUnseenWrites) {
+			h.api.add(member(index, nil))
+		}
+		h.settle()
+		h.reconciler.Statuses = report.NewStatuses(hwv1alpha1.KindPartition, versionedWriter{fakeStatusWriter{api: h.api}})
+		all, work := h.api.latest(), workQueue(t, h.reconciler)
+		expectWait := func(when string, want time.Duration) {
+			t.Helper()
+			began := time.Now()
+			work.Add(requestFor(&all[0]))
+			request, _ := work.Get()
+			if work.Done(request); time.Since(began) != want {
+				t.Errorf("%s, a worker waited %s, want %s", when, time.Since(began), want)
+			}
+		}
+		for _, p := range all { // The harness's cache does not advance.
+			expectWait("with few unseen writes", 0)
+			h.cluster.ISR("t", p.Spec.Index, 0, 0)
+			h.reconcile(p.Name)
+		}
+		expectWait("while the watch is interrupted", watchPatience)
+		h.api.cached = len(h.api.revisions) - 1
+		expectWait("after the watch has caught up", 0)
+		if len(h.reconciler.unseen.all) > 0 {
+			t.Errorf("remembered %v", h.reconciler.unseen.all)
+		}
+	})
+}
