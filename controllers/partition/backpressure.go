@@ -18,29 +18,36 @@ const (
 	// watchPatience is the longest wait for the watch, so that statuses are still written while it is interrupted.
 	watchPatience = time.Second
 	watchPoll     = 10 * time.Millisecond
+	// unseenExpiry keeps a write that the cache will never show, as after a restore of etcd, from delaying all later ones.
+	unseenExpiry = 10 * time.Second
 )
 
 // unseenWrites has each ReplicaSet's status writes that the cache may not show yet, oldest first. It is safe for concurrent use.
 type unseenWrites struct {
 	mu  sync.Mutex
-	all map[types.NamespacedName][]types.NamespacedName
+	all map[types.NamespacedName][]unseenWrite
+}
+
+type unseenWrite struct {
+	name types.NamespacedName
+	at   time.Time
 }
 
 func (u *unseenWrites) add(p *hwv1alpha1.Partition) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if u.all == nil {
-		u.all = map[types.NamespacedName][]types.NamespacedName{}
+		u.all = map[types.NamespacedName][]unseenWrite{}
 	}
-	u.all[replicaSetKey(p)] = append(u.all[replicaSetKey(p)], client.ObjectKeyFromObject(p))
+	u.all[replicaSetKey(p)] = append(u.all[replicaSetKey(p)], unseenWrite{client.ObjectKeyFromObject(p), time.Now()})
 }
 
-// count forgets the oldest writes as long as they have been seen, and returns the number of the others.
+// count forgets the oldest writes as long as they have been seen or have expired, and returns the number of the others.
 func (u *unseenWrites) count(set types.NamespacedName, seen func(types.NamespacedName) bool) int {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	writes := u.all[set]
-	for len(writes) > 0 && seen(writes[0]) {
+	for len(writes) > 0 && (time.Since(writes[0].at) >= unseenExpiry || seen(writes[0].name)) {
 		writes = writes[1:]
 	}
 	if len(writes) == 0 {
@@ -61,5 +68,5 @@ func (r *Reconciler) awaitWatch(set types.NamespacedName) {
 // cacheIsCurrent reports whether the cache has a Partition's last written status, or no longer has the Partition.
 func (r *Reconciler) cacheIsCurrent(name types.NamespacedName) bool {
 	var p hwv1alpha1.Partition
-	return r.Client.Get(context.Background(), name, &p, client.UnsafeDisableDeepCopy) != nil || !r.Statuses.Behind(&p)
+	return r.Client.Get(context.Background(), name, &p, client.UnsafeDisableDeepCopy) != nil || !r.Statuses.Outdated(&p)
 }

@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/internal/fairqueue"
 	"github.com/highwater-io/highwater/controllers/report"
 )
 
@@ -26,33 +27,42 @@ func (w versionedWriter) Apply(ctx context.Context, applied runtime.ApplyConfigu
 }
 
 func TestWorkersWaitWhileTheWatchIsFarBehind(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		h := newHarness(t)
-		for index := range int32(maxUnseenWrites) {
-			h.api.add(member(index, nil))
-		}
-		h.settle()
-		h.reconciler.Statuses = report.NewStatuses(hwv1alpha1.KindPartition, versionedWriter{fakeStatusWriter{api: h.api}})
-		all, work := h.api.latest(), workQueue(t, h.reconciler)
-		expectWait := func(when string, want time.Duration) {
-			t.Helper()
-			began := time.Now()
-			work.Add(requestFor(&all[0]))
-			request, _ := work.Get()
-			if work.Done(request); time.Since(began) != want {
-				t.Errorf("%s, a worker waited %s, want %s", when, time.Since(began), want)
+	for name, end := range map[string]func(*harness){
+		"the watch catches up": func(h *harness) { h.api.cached = len(h.api.revisions) - 1 },
+		"the writes expire":    func(*harness) { time.Sleep(unseenExpiry) },
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			h := newHarness(t)
+			for index := range int32(maxUnseenWrites) {
+				h.api.add(member(index, nil))
 			}
-		}
-		for _, p := range all { // The harness's cache does not advance.
-			expectWait("with few unseen writes", 0)
-			h.cluster.ISR("t", p.Spec.Index, 0, 0)
-			h.reconcile(p.Name)
-		}
-		expectWait("while the watch is interrupted", watchPatience)
-		h.api.cached = len(h.api.revisions) - 1
-		expectWait("after the watch has caught up", 0)
-		if len(h.reconciler.unseen.all) > 0 {
-			t.Errorf("remembered %v", h.reconciler.unseen.all)
-		}
-	})
+			h.settle()
+			r := h.reconciler
+			r.Statuses = report.NewStatuses(hwv1alpha1.KindPartition, versionedWriter{fakeStatusWriter{api: h.api}})
+			all, work := h.api.latest(), workQueue(t, r)
+			expectWait := func(when string, want time.Duration) {
+				t.Helper()
+				began := time.Now()
+				work.Add(requestFor(&all[0]))
+				request, _ := work.Get()
+				if work.Done(request); time.Since(began) != want {
+					t.Errorf("%s, a worker waited %s, want %s", when, time.Since(began), want)
+				}
+			}
+			for _, p := range all { // The harness's cache does not advance.
+				expectWait("with few unseen writes", 0)
+				h.cluster.ISR("t", p.Spec.Index, 0, 0)
+				h.reconcile(p.Name)
+			}
+			expectWait("while the watch is interrupted", watchPatience)
+			if _, rank := r.classify(requestFor(&all[0])); rank != fairqueue.Recheck {
+				t.Errorf("a Partition that waits for the watch has rank %d, so it would delay those that can be written", rank)
+			}
+			end(h)
+			expectWait("after "+name, 0)
+			if len(r.unseen.all) > 0 {
+				t.Errorf("after %s: remembered %v", name, r.unseen.all)
+			}
+		})
+	}
 }

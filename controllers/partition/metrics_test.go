@@ -37,10 +37,13 @@ func TestScrapeDoesNotListAllPartitionsAtOnce(t *testing.T) {
 		p.Status.Replicas = []hwv1alpha1.ReplicaStatus{{Flapping: &hwv1alpha1.ReplicaFlapping{}}}
 		builder.WithObjects(&p)
 	}
+	orphan := member(partitions, func(p *hwv1alpha1.Partition) { p.Spec.ReplicaSetRef.Name = "deleted" })
+	orphan.Status.Replicas = []hwv1alpha1.ReplicaStatus{{}}
+	builder.WithObjects(&orphan)
 	cache := interceptor.NewClient(builder.Build(), interceptor.Funcs{
 		List: func(ctx context.Context, c client.WithWatch, list client.ObjectList, options ...client.ListOption) error {
 			err := c.List(ctx, list, options...)
-			if listed, ok := list.(*hwv1alpha1.PartitionList); ok && len(listed.Items) == partitions {
+			if listed, ok := list.(*hwv1alpha1.PartitionList); ok && len(listed.Items) >= partitions {
 				t.Error("one list had all Partitions")
 			}
 			return err
@@ -49,8 +52,8 @@ func TestScrapeDoesNotListAllPartitionsAtOnce(t *testing.T) {
 	registry := prometheus.NewPedanticRegistry()
 	registry.MustRegister(FlappingCollector{Cache: cache})
 	families, err := registry.Gather()
-	if err != nil || len(families) != 1 {
-		t.Fatalf("gathered %v, error %v", families, err)
+	if err != nil || len(families) != 1 || len(families[0].GetMetric()) != 1 {
+		t.Fatalf("gathered %v, error %v; want only the existing ReplicaSet's series", families, err)
 	}
 	if got := families[0].GetMetric()[0].GetGauge().GetValue(); got != partitions {
 		t.Errorf("%v replicas flap, want %d", got, partitions)

@@ -27,6 +27,9 @@ func (r *Reconciler) classify(request reconcile.Request) (types.NamespacedName, 
 	if err := r.Client.Get(context.Background(), request.NamespacedName, &p, client.UnsafeDisableDeepCopy); err != nil {
 		return types.NamespacedName{}, fairqueue.Recheck
 	}
+	if r.Statuses.Outdated(&p) { // It cannot be reconciled until the watch delivers its status, which ranks it again.
+		return replicaSetKey(&p), fairqueue.Recheck
+	}
 	return replicaSetKey(&p), queueRank(&p, r.image(replicaSetKey(&p)))
 }
 

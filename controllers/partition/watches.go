@@ -42,6 +42,7 @@ func (r *Reconciler) ofPartition() handler.EventHandler {
 			r.shrinks.drop(p.UID)
 			r.Statuses.Forget(p.UID)
 			r.arrivals.forget(p)
+			r.unseen.count(replicaSetKey(p), r.cacheIsCurrent) // It may have been the ReplicaSet's last Partition.
 			r.enqueueSiblings(ctx, p, q)
 		},
 		UpdateFunc: func(ctx context.Context, e event.UpdateEvent, q queue) {

@@ -34,16 +34,27 @@ func NewStatuses(kind string, writer client.StatusClient) *Statuses {
 func (s *Statuses) Behind(object client.Object) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	behind := s.outdated(object)
+	if !behind {
+		delete(s.written, object.GetUID())
+	}
+	return behind
+}
+
+// Outdated is Behind for callers other than the object's reconciliation: it does not forget the write once it is cached.
+func (s *Statuses) Outdated(object client.Object) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.outdated(object)
+}
+
+func (s *Statuses) outdated(object client.Object) bool {
 	last, has := s.written[object.GetUID()]
 	if !has {
 		return false
 	}
 	order, err := resourceversion.CompareResourceVersion(object.GetResourceVersion(), last)
-	if err == nil && order < 0 {
-		return true
-	}
-	delete(s.written, object.GetUID())
-	return false
+	return err == nil && order < 0
 }
 
 // Forget is for an object that is gone.
