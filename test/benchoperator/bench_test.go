@@ -74,7 +74,7 @@ func TestMissedGoalsAreReported(t *testing.T) {
 		t.Errorf("missed %q", missed)
 	}
 	table, missed := tabulate([]results{met, slow})
-	if len(missed) != 2 || !strings.Contains(table.String(), "| 1.25 | 1.50 | 1.25 | MISSED |") {
+	if len(missed) != 3 || !strings.Contains(table.String(), "bare client | 1.25 | 1.50 | 1.25 | MISSED |") {
 		t.Errorf("missed %q in\n%s", missed, table.String())
 	}
 	if _, missed := tabulate([]results{{partitions: 1000}}); len(missed) == 0 || !strings.Contains(missed[0], "time relative") {
