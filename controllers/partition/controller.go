@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"hash/fnv"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -107,6 +108,10 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	siblings, err := r.siblings(ctx, &p)
 	if err != nil {
 		return ctrl.Result{}, err
+	}
+	// The cache may have changed since p was read. A newer spec must not be applied on the strength of p's validation.
+	if i := slices.IndexFunc(siblings, func(s hwv1alpha1.Partition) bool { return s.UID == p.UID }); i >= 0 {
+		siblings[i] = p
 	}
 	var result ctrl.Result
 	if p.DeletionTimestamp.IsZero() {
