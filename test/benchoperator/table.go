@@ -53,7 +53,7 @@ var rows = []row{
 	// These fail a run in which the comparison with the bare client could have favored the operator.
 	{"Control: statuses in turns per changed Partition", "%.3f", 1.01, func(r results) float64 { return r.timedWrites / float64(r.partitions-topicSize) }},
 	{"Control: operator's statuses that arrived after its turn", "%.1f%%", 2, func(r results) float64 { return 100 * r.lateWrites / r.timedWrites }},
-	{"Control: relative time, if the bare client's writes cost the API server no more", "%.2f", 1.25, func(r results) float64 {
+	{"Control: relative time, corrected for API server CPU", "%.2f", 1.25, func(r results) float64 {
 		return r.operator.time / r.bare.time * max(1, r.bare.serverCPU/r.operator.serverCPU)
 	}},
 	{"Creation: time for all Partitions", "%.1f s", noGoal, func(r results) float64 { return r.creation }},
