@@ -44,7 +44,8 @@ func (d *Delta) noteElection(id ident.TopicPartition, old, next *Partition) {
 	}
 	e := Election{Partition: id, Leader: next.Leader, LeaderEpoch: next.LeaderEpoch}
 	switch {
-	case slices.Contains(old.ISR, e.Leader):
+	// Without an ELR, the last in-sync replica stays in the ISR even if it returns with an empty volume.
+	case slices.Contains(old.ISR, e.Leader) && (next.RecoveryState != Recovering || old.RecoveryState == Recovering):
 	case slices.Contains(old.ELR, e.Leader) && next.RecoveryState == old.RecoveryState:
 		e.Kind = ElectedEligible
 	case next.RecoveryState != Recovering:

@@ -39,6 +39,8 @@ func TestElectionsAreToldApart(t *testing.T) {
 		change(ident.NoNode, Recovered, nodes(), nodes(), nodes(3)),
 		change(2, Recovering, nodes(2), nil, nodes()), // out of sync
 		change(1, Recovered, nodes(2, 1), nil, nil),   // joins and leads: a reassignment that ends
+		change(ident.NoNode, same, nodes(1), nil, nil),
+		change(1, Recovering, nodes(1), nil, nil), // the last member of the ISR, with an empty volume
 	)
 	var got []string
 	for _, e := range delta.Elections() {
@@ -47,7 +49,7 @@ func TestElectionsAreToldApart(t *testing.T) {
 			t.Errorf("got %+v", e)
 		}
 	}
-	if want := []string{"isr", "elr", "last_known", "unclean", "unclean", "isr"}; !slices.Equal(got, want) {
+	if want := []string{"isr", "elr", "last_known", "unclean", "unclean", "isr", "unclean"}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -27,6 +27,7 @@ import (
 //	MinISR               the high watermark stands while the ISR is below the effective min ISR
 //	ReplicationQuorumSuperset  the maximal ISR of a leader that is not stale contains the controller's ISR
 //	ValidISR, ValidLeader, ValidEpochs, UncleanExclusion  of what is committed of it: isr_check_metadata.go
+//	LongestLog           an unclean election passes over no live replica that reported a longer log: isr_positions.go
 //	Deletions, Compaction, Damage, Truncation  of what is deleted, compacted, and not whole
 //
 // An unclean election, which must say so, decides anew what is committed: what the first leader from then on has of it.

@@ -211,10 +211,10 @@ func (c *isrChecker) leader(before, p *metadata.Partition) {
 		c.s.fail("ValidLeader: leader %d of partition %d was not in the ISR %v nor the ELR %v, and the election is not marked as unclean", p.Leader, c.p.index, before.ISR, before.ELR)
 		return
 	}
-	if slices.Equal(before.LastKnownELR, p.ISR) {
+	if slices.Equal(before.LastKnownELR, p.ISR) || len(before.LastKnownELR) == 1 && len(before.ISR)+len(before.ELR) == 0 {
 		c.s.counts.LastKnown++
 		if !c.p.unclean {
-			return // it led last; that it has everything is checked as of any other
+			return // it led last or has a longer log than the last leader; its completeness is checked like any leader's
 		}
 	}
 	if !c.p.unclean {

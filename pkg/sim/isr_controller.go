@@ -25,6 +25,7 @@ type isrController struct {
 	leading   *raft.EpochStart // it will be active when it has applied all before that
 	committed *metadata.Image  // as far as the node knows
 	sessions  sessionWatch
+	positions positionWatch
 }
 
 func newISRController(n *isrNode) *isrController {
@@ -67,6 +68,7 @@ func (c *isrController) workOff() {
 		}
 		c.tick()
 		work()
+		c.positions.decided(c)
 	}
 	c.arm()
 }
@@ -79,6 +81,7 @@ func (c *isrController) tick() {
 		}
 		c.x.Tick(c.n.now())
 		c.sessions.ticked(c)
+		c.positions.decided(c)
 	}
 	c.n.s.fail("Timers: the controller of node %d wants to be woken at once, again and again", c.n.id)
 }
@@ -107,6 +110,7 @@ func (c *isrController) handle(req kmsg.Request, send func(kmsg.Response)) {
 			// It counts from when it came.
 			c.sessions.heard(c, at, ident.NodeID(heartbeat.BrokerID), heartbeat.BrokerEpoch)
 			c.x.Core().Contact(at, ident.NodeID(heartbeat.BrokerID), heartbeat.BrokerEpoch)
+			c.positions.heard(c, heartbeat)
 		}
 		c.x.Handle(c.n.now(), req, func(resp kmsg.Response, _ bool) { send(resp) })
 		if r, ok := req.(*kmsg.BrokerRegistrationRequest); ok && c.x.Core().Active() {
@@ -151,7 +155,7 @@ func (c *isrController) published(image *metadata.Image, next ident.Offset, open
 		c.leading = nil
 		c.enqueue(func() {
 			c.x.BecomeLeader(c.n.now(), start.Epoch, image, next, openTransaction)
-			c.sessions = sessionWatch{}
+			c.sessions, c.positions = sessionWatch{}, positionWatch{}
 			c.n.s.counts.Controllers++
 		})
 	}

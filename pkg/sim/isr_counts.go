@@ -6,6 +6,7 @@ type ISRCounts struct {
 	ReadAtFollowers, SentAway                                int // records; consumers that were sent to another replica
 	QuorumLeaders, Controllers, Metadata, Decisions          int // epochs of the quorum; active controllers; batches committed, decided
 	Leaderships, Elections, Leaderless                       int // begun by a replica; leaders that changed; partitions that lost theirs
+	LogsCompared                                             int // unclean elections among replicas that reported different positions
 	UncleanElections, LastKnown, UncleanLosses, ElectLeaders int // with the records that they lost; elections asked for
 	Joined, Left, Shrinks, Expands, Refusals                 int // of ISRs, by anybody; by leaders; proposals refused
 	Fences, Unfences, Shutdowns, Stops                       int

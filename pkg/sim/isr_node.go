@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/logposition"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/quorum/controller"
@@ -226,11 +227,12 @@ func (n *isrNode) heartbeat(epoch int64) {
 	n.after(isrHeartbeat, func() { n.heartbeat(epoch) })
 }
 
-func (n *isrNode) sendHeartbeat() {
+func (n *isrNode) sendHeartbeat(reports ...logposition.Report) {
 	req := kmsg.NewPtrBrokerHeartbeatRequest()
 	req.BrokerID, req.BrokerEpoch, req.CurrentMetadataOffset = int32(n.id), n.brokerEpoch, int64(n.known())
 	req.WantShutdown = n.stopping
 	req.WantFence = (!n.following || n.meta.q != nil && n.meta.q.Core().Install().Active) && !n.stopping
+	logposition.SetReports(req, reports)
 	n.ask(req, func(r kmsg.Response) { n.heard(req.BrokerEpoch, r.(*kmsg.BrokerHeartbeatResponse)) })
 	n.lastHeartbeat = req
 }
@@ -249,6 +251,8 @@ func (n *isrNode) heard(epoch int64, resp *kmsg.BrokerHeartbeatResponse) {
 		n.register(-1)
 	case resp.ErrorCode == 0 && resp.ShouldShutdown && n.stopping:
 		n.stop()
+	default:
+		n.reportPositions(logposition.Queries(resp))
 	}
 }
 

@@ -59,14 +59,14 @@ var mayKnow = map[string][]string{
 	"pkg/log":                    {"internal/compression", "internal/membudget", "pkg/ident", "pkg/vfs", "pkg/batch", "pkg/epoch"},
 	"pkg/quorum/raft":            {"pkg/ident", "pkg/epoch", "pkg/batch", "pkg/quorum/raft"},
 	"pkg/placement":              {"pkg/ident"},
-	"pkg/quorum/controller":      {"internal/acl", "pkg/ident", "pkg/metadata", "pkg/placement", "pkg/topicconfig", "pkg/quorum/controller", "internal/brokerconfig", "internal/topicname", "internal/clientquota", "internal/scramcred"},
+	"pkg/quorum/controller":      {"internal/logposition", "internal/acl", "pkg/ident", "pkg/metadata", "pkg/placement", "pkg/topicconfig", "pkg/quorum/controller", "internal/brokerconfig", "internal/topicname", "internal/clientquota", "internal/scramcred"},
 	"pkg/quorum/observer":        {"pkg/ident", "pkg/batch", "pkg/metadata", "pkg/wire"},
 	"pkg/group":                  {"internal/journal", "pkg/batch", "pkg/ident", "pkg/metadata"},
 	"internal/journal":           {"pkg/batch", "pkg/ident"},
 	"pkg/replication":            {"pkg/ident", "pkg/epoch"},
-	"pkg/node/exec":              {"internal/compression", "pkg/ident", "pkg/vfs", "pkg/batch", "pkg/epoch", "pkg/log", "pkg/metadata", "pkg/quorum/raft", "pkg/quorum/controller", "pkg/replication"},
-	"pkg/sim":                    {"pkg/ident", "pkg/vfs", "pkg/batch", "pkg/epoch", "pkg/log", "pkg/metadata", "pkg/quorum/raft", "pkg/quorum/controller", "pkg/replication", "pkg/node/exec", "pkg/topicconfig", "pkg/group", "pkg/sim"},
-	"pkg/node":                   {"internal/acl", "pkg/", "internal/addressfile", "internal/compression", "internal/admission", "internal/brokerconfig", "internal/buildinfo", "internal/journal", "internal/topicname", "internal/membudget", "internal/requestcost", "internal/replicaview", "internal/identity", "internal/login", "internal/mtls", "internal/clientquota", "internal/scramcred", "internal/nodehttp", "internal/tlsaccept"},
+	"pkg/node/exec":              {"internal/logposition", "internal/compression", "pkg/ident", "pkg/vfs", "pkg/batch", "pkg/epoch", "pkg/log", "pkg/metadata", "pkg/quorum/raft", "pkg/quorum/controller", "pkg/replication"},
+	"pkg/sim":                    {"internal/logposition", "pkg/ident", "pkg/vfs", "pkg/batch", "pkg/epoch", "pkg/log", "pkg/metadata", "pkg/quorum/raft", "pkg/quorum/controller", "pkg/replication", "pkg/node/exec", "pkg/topicconfig", "pkg/group", "pkg/sim"},
+	"pkg/node":                   {"internal/logposition", "internal/acl", "pkg/", "internal/addressfile", "internal/compression", "internal/admission", "internal/brokerconfig", "internal/buildinfo", "internal/journal", "internal/topicname", "internal/membudget", "internal/requestcost", "internal/replicaview", "internal/identity", "internal/login", "internal/mtls", "internal/clientquota", "internal/scramcred", "internal/nodehttp", "internal/tlsaccept"},
 	"pkg/node/internal/nodetest": {"pkg/", "internal/testscale", "internal/identity", "internal/mtls"},
 	"internal/membudget":         {},
 	"internal/admission":         {"internal/membudget"},
@@ -82,12 +82,13 @@ var mayKnow = map[string][]string{
 	"internal/tlsaccept":         {},
 	"internal/identity":          {"pkg/ident"},
 	"internal/login":             {"pkg/metadata"},
-	"internal/replicaview":       {"pkg/ident"},
+	"internal/logposition":       {"pkg/ident", "pkg/epoch", "pkg/metadata"},
+	"internal/replicaview":       {"pkg/ident", "pkg/epoch", "internal/logposition"},
 	"internal/clientquota":       {"pkg/metadata"},
 	"internal/scramcred":         {"pkg/metadata"},
 	"internal/rebalance":         {"pkg/ident"},
 	"internal/pki":               {"internal/identity", "internal/mtls"},
-	"controllers":                {"internal/pki", "internal/acl", "api", "controllers", "internal/addressfile", "internal/brokerconfig", "internal/topicname", "internal/gate", "internal/rackfile", "internal/rebalance", "internal/roll", "internal/identity", "internal/login", "internal/mtls", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/placement", "pkg/quorum/observer", "pkg/topicconfig", "pkg/wire", "internal/clientquota", "internal/scramcred"},
+	"controllers":                {"internal/logposition", "internal/replicaview", "internal/pki", "internal/acl", "api", "controllers", "internal/addressfile", "internal/brokerconfig", "internal/topicname", "internal/gate", "internal/rackfile", "internal/rebalance", "internal/roll", "internal/identity", "internal/login", "internal/mtls", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/placement", "pkg/quorum/observer", "pkg/topicconfig", "pkg/wire", "internal/clientquota", "internal/scramcred"},
 	"internal/localkube":         {"internal/localkube", "internal/procs", "internal/buildinfo", "hack/kube", "config"},
 }
 
@@ -217,7 +218,7 @@ func TestCoresImportNothingThatMovesByItself(t *testing.T) {
 	for _, p := range list(t) {
 		path := strings.TrimPrefix(p.ImportPath, module)
 		switch {
-		case within(path, "pkg/quorum/raft"), within(path, "pkg/quorum/controller"), within(path, "pkg/replication"), path == "pkg/epoch", path == "pkg/metadata":
+		case within(path, "pkg/quorum/raft"), within(path, "pkg/quorum/controller"), within(path, "pkg/replication"), path == "pkg/epoch", path == "internal/logposition", path == "pkg/metadata":
 			for _, imported := range p.Imports {
 				if forbidden[imported] {
 					t.Errorf("%s imports %s", path, imported)

@@ -42,10 +42,15 @@ func main() {
 		os.Exit(2)
 	case *replay != 0:
 		os.Exit(play(sim.QuorumOptions{Seed: *replay, Skip: left, Mutant: raft.Mutant(*mutant), Verbose: true}))
+	case *replayISR != 0 && findOverlay(isrMutants, *mutant) != nil:
+		os.Exit(findOverlay(isrMutants, *mutant).replay(fmt.Sprint("-replay-isr=", *replayISR), "-disk="+*disk, "-skip="+*skip))
 	case *replayISR != 0:
 		os.Exit(playISR(sim.ISROptions{Seed: *replayISR, Skip: left, Disk: sim.DiskMode(*disk), Mutant: *mutant, Verbose: true}))
+	case *replayGroups != 0 && findOverlay(groupMutants, *mutant) != nil:
+		os.Exit(findOverlay(groupMutants, *mutant).replay(fmt.Sprint("-replay-groups=", *replayGroups), "-skip="+*skip))
 	case *replayGroups != 0 && *mutant != "":
-		os.Exit(replayOverlay(*mutant, sim.GroupOptions{Seed: *replayGroups, Skip: left}))
+		fmt.Fprintf(os.Stderr, "sim: -mutant: %q is not a mutant of consumer groups; test/sim/groupmutants.go lists them\n", *mutant)
+		os.Exit(2)
 	case *replayGroups != 0:
 		os.Exit(playGroups(sim.GroupOptions{Seed: *replayGroups, Skip: left, Verbose: true}))
 	}

@@ -17,6 +17,7 @@ type mutant struct {
 	play          func(seed uint64) (violation string)
 	replay        func(seed uint64) string
 	overlay       *overlay // replaces play
+	schedules     string   // the flag that selects the overlay's kind of schedule
 }
 
 // mutants are all of them, the quorum's first.
@@ -25,19 +26,23 @@ func mutants() (list []mutant) {
 		opts := func(seed uint64) sim.QuorumOptions { return sim.QuorumOptions{Seed: seed, Mutant: m.Name} }
 		list = append(list, mutant{
 			string(m.Name), m.Mistake, m.Within, func(seed uint64) string { return sim.RunQuorum(opts(seed)).Violation },
-			func(seed uint64) string { return sim.ReplayQuorum(opts(seed)) }, nil,
+			func(seed uint64) string { return sim.ReplayQuorum(opts(seed)) }, nil, "",
 		})
 	}
 	for _, m := range sim.ISRMutants {
 		opts := func(seed uint64) sim.ISROptions { return sim.ISROptions{Seed: seed, Mutant: m.Name, Disk: m.Disk} }
 		list = append(list, mutant{
 			m.Name, m.Mistake, m.Within, func(seed uint64) string { return sim.RunISR(opts(seed)).Violation },
-			func(seed uint64) string { return sim.ReplayISR(opts(seed)) }, nil,
+			func(seed uint64) string { return sim.ReplayISR(opts(seed)) }, nil, "",
 		})
+	}
+	for _, m := range isrMutants {
+		replay := func(seed uint64) string { return sim.ReplayISR(sim.ISROptions{Seed: seed, Mutant: m.name}) }
+		list = append(list, mutant{name: m.name, mistake: m.mistake, within: m.within, replay: replay, overlay: &m, schedules: "-isr"})
 	}
 	for _, m := range groupMutants {
 		replay := func(seed uint64) string { return sim.ReplayGroups(sim.GroupOptions{Seed: seed}) + " -mutant=" + m.name }
-		list = append(list, mutant{name: m.name, mistake: m.mistake, within: m.within, replay: replay, overlay: &m})
+		list = append(list, mutant{name: m.name, mistake: m.mistake, within: m.within, replay: replay, overlay: &m, schedules: "-groups"})
 	}
 	return list
 }
@@ -45,7 +50,7 @@ func mutants() (list []mutant) {
 // hunt plays schedules against each mutant until one catches it, and fails when one survives.
 func (p *proof) hunt(only []string) int {
 	fmt.Printf("sim: %d mutants of the quorum, %d of partitions and controllers and %d of consumer groups, SEED=%d\n",
-		len(sim.QuorumMutants), len(sim.ISRMutants), len(groupMutants), p.seed)
+		len(sim.QuorumMutants), len(sim.ISRMutants)+len(isrMutants), len(groupMutants), p.seed)
 	started := time.Now()
 	survivors, tried := 0, 0
 	for _, m := range mutants() {
@@ -76,7 +81,7 @@ func (p *proof) hunt(only []string) int {
 // find is catch for any mutant.
 func (p *proof) find(m mutant) (seed uint64, violation string, n int, err error) {
 	if m.overlay != nil {
-		return p.catchOverlay(m.overlay)
+		return p.catchOverlay(m.overlay, m.schedules)
 	}
 	seed, violation, n = p.catch(m)
 	return seed, violation, n, nil

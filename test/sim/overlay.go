@@ -10,7 +10,6 @@ import (
 	"strconv"
 
 	sourceoverlay "github.com/highwater-io/highwater/internal/overlay"
-	"github.com/highwater-io/highwater/pkg/sim"
 )
 
 // overlay is a mutant that is compiled into a copy of this program, so that the product needs no switch for it.
@@ -22,12 +21,13 @@ type overlay struct {
 	file, from, to string
 }
 
-var failedLine = regexp.MustCompile(`(?m)^FAILED: seed (\d+): (.*)$`)
+var failedLine = regexp.MustCompile(`(?m)^FAILED: seed (\d+)[^:]*: (.*)$`)
 
-// catchOverlay returns a schedule of consumer groups that catches the mutant, and its position from 1 on.
-func (p *proof) catchOverlay(m *overlay) (seed uint64, violation string, n int, err error) {
-	out, failed, err := m.run("-quorum=0", "-isr=0", "-twice=0", "-shrink=0",
-		fmt.Sprint("-groups=", m.within), fmt.Sprint("-seed=", p.seed), fmt.Sprint("-workers=", p.workers))
+// catchOverlay returns a schedule that catches the mutant, and its position from 1 on. schedules is the flag that selects
+// their kind.
+func (p *proof) catchOverlay(m *overlay, schedules string) (seed uint64, violation string, n int, err error) {
+	out, failed, err := m.run("-quorum=0", "-isr=0", "-groups=0", "-twice=0", "-shrink=0",
+		fmt.Sprint(schedules, "=", m.within), fmt.Sprint("-seed=", p.seed), fmt.Sprint("-workers=", p.workers))
 	if err != nil || !failed {
 		return 0, "", 0, err
 	}
@@ -39,14 +39,17 @@ func (p *proof) catchOverlay(m *overlay) (seed uint64, violation string, n int, 
 	return seed, string(match[2]), int(seed-p.seed) + 1, err
 }
 
-// replayOverlay prints the trace of one schedule with a mutant, and returns the exit code.
-func replayOverlay(name string, opts sim.GroupOptions) int {
-	i := slices.IndexFunc(groupMutants, func(m overlay) bool { return m.name == name })
-	if i < 0 {
-		fmt.Fprintf(os.Stderr, "sim: -mutant: %q is not a mutant of consumer groups; test/sim/groupmutants.go lists them\n", name)
-		return 2
+// findOverlay returns nil if no mutant has the name.
+func findOverlay(list []overlay, name string) *overlay {
+	if i := slices.IndexFunc(list, func(m overlay) bool { return m.name == name }); i >= 0 {
+		return &list[i]
 	}
-	out, failed, err := groupMutants[i].run(fmt.Sprint("-replay-groups=", opts.Seed), "-skip="+opts.Skip.String())
+	return nil
+}
+
+// replay prints the trace of one schedule with the mutant, and returns the exit code.
+func (m *overlay) replay(args ...string) int {
+	out, failed, err := m.run(args...)
 	fmt.Printf("%s", out)
 	switch {
 	case err != nil:

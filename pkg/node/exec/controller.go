@@ -51,6 +51,7 @@ type Controller struct {
 	end         ident.Offset    // where the log ends by what was proposed
 	committedTo ident.Offset
 	waiting     []waitingAnswer // in the order of their offsets, all of them above committedTo
+	delayed     []delayedElection
 }
 
 // Send takes the answer to a request. inDoubt comes with a NOT_CONTROLLER for one whose records may be in the log: the next
@@ -92,6 +93,16 @@ func (c *Controller) NextDeadline() ident.Instant { return c.core.NextDeadline()
 
 // Handle decides a request; send gets the answer, once.
 func (c *Controller) Handle(now ident.Instant, request kmsg.Request, send Send) {
+	if c.delayElection(now, request, send) {
+		return
+	}
+	c.decide(now, request, send)
+	if _, ok := request.(*kmsg.BrokerHeartbeatRequest); ok {
+		c.resumeElections(now)
+	}
+}
+
+func (c *Controller) decide(now ident.Instant, request kmsg.Request, send Send) {
 	for {
 		decision, ok := c.core.Handle(now, request)
 		if !ok {
@@ -110,7 +121,10 @@ func (c *Controller) Handle(now ident.Instant, request kmsg.Request, send Send) 
 }
 
 // Tick decides what time alone brings.
-func (c *Controller) Tick(now ident.Instant) { c.appendAll(c.core.Tick(now)) }
+func (c *Controller) Tick(now ident.Instant) {
+	c.resumeElections(now) // first, because the core discards the positions of a survey that has ended
+	c.appendAll(c.core.Tick(now))
+}
 
 // Unreachable is the core's.
 func (c *Controller) Unreachable(now ident.Instant, id ident.NodeID, brokerEpoch int64, since ident.Instant) {
@@ -228,7 +242,10 @@ func (c *Controller) resigned() {
 	for _, a := range c.waiting {
 		a.send(NotController(a.request), a.wrote)
 	}
-	c.waiting = nil
+	for _, d := range c.delayed {
+		d.send(NotController(d.request), false)
+	}
+	c.waiting, c.delayed = nil, nil
 }
 
 // NotController answers a request that only the active controller decides with NOT_CONTROLLER, in the request's form.

@@ -12,7 +12,7 @@ type election int8
 const (
 	electOnline    election = iota // keep the leader while it is valid, else the first valid replica
 	electPreferred                 // the first replica when it is valid, else as electOnline
-	electUnclean                   // as electOnline, and when nobody is valid the first live replica, which may lose records
+	electUnclean                   // as electOnline, and when nobody is valid the live replica with the longest log, which may lose records
 )
 
 // A change is what a decision wants of one partition. record works out what must be written for it: the leader
@@ -25,6 +25,8 @@ type change struct {
 	online   func(ident.NodeID) bool // whose replica is in a directory that its broker has, and not damaged
 	dir      func(ident.NodeID) ident.UUID
 	election election
+	// designated is the replica that an unclean election must choose, or NoNode.
+	designated ident.NodeID
 
 	keepsELR bool         // eligible.leader.replicas.version 1
 	minISR   int          // as set; see effectiveMinISR
@@ -37,7 +39,8 @@ type change struct {
 	// What follows from them.
 	elr, lastKnown []ident.NodeID
 
-	mutant Mutant
+	controller *Controller
+	mutant     Mutant
 }
 
 // change begins a change of the partition. excluded may neither lead nor, where the caller drops it from isr, stay
@@ -45,12 +48,12 @@ type change struct {
 func (s *state) change(tp ident.TopicPartition, p *metadata.Partition, excluded ident.NodeID) *change {
 	ch := &change{
 		tp: tp, old: p,
-		alive:    func(id ident.NodeID) bool { return id != excluded && s.active(id) },
-		unclean:  ident.NoNode,
+		alive:   func(id ident.NodeID) bool { return id != excluded && s.active(id) },
+		unclean: ident.NoNode, designated: ident.NoNode,
 		keepsELR: s.image.ELR(), minISR: s.minISR(tp.Topic),
 		dir:      s.defaultDir,
 		replicas: p.Replicas, isr: p.ISR, adding: p.Adding, removing: p.Removing,
-		directories: p.Directories, recovery: p.RecoveryState, mutant: s.mutant,
+		directories: p.Directories, recovery: p.RecoveryState, controller: s.controller, mutant: s.mutant,
 	}
 	ch.online = func(id ident.NodeID) bool {
 		dir, ok := ch.directory(id)
@@ -107,7 +110,7 @@ func (s *state) hasDirectory(id ident.NodeID, dir ident.UUID) bool {
 }
 
 // record returns what must be written, nil when nothing changes. The partition and leader epochs follow from the
-// record when it is replayed.
+// record when it is replayed. An election that waits for log positions starts their survey.
 func (ch *change) record() *metadata.PartitionChangeRecord {
 	r := metadata.NewPartitionChange(0)
 	r.TopicID, r.PartitionID = ch.tp.Topic, ch.tp.Index
@@ -115,6 +118,11 @@ func (ch *change) record() *metadata.PartitionChangeRecord {
 	ch.completeReassignment()
 	ch.elr = ch.eligible()
 	leader, from := ch.elect()
+	if from == afterSurvey {
+		ch.controller.startSurvey(ch.tp)
+	} else if leader != ident.NoNode {
+		delete(ch.controller.surveys, ch.tp)
+	}
 	if leader != ch.old.Leader {
 		r.Leader = leader
 	}

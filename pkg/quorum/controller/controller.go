@@ -31,6 +31,9 @@ type Controller struct {
 	lastRecord  ident.Instant // when a record was last decided
 	nextBalance ident.Instant
 	unsettled   bool // settle has something to look at
+
+	surveys    map[ident.TopicPartition]*survey
+	nextSurvey ident.Instant // no survey has an earlier deadline
 }
 
 // New returns a controller that is not active.
@@ -71,6 +74,7 @@ func (c *Controller) BecomeLeader(now ident.Instant, epoch ident.Epoch, committe
 		c.nextBalance = now.Add(c.cfg.BalanceInterval)
 	}
 	c.sessions = map[ident.NodeID]*session{}
+	c.surveys, c.nextSurvey = map[ident.TopicPartition]*survey{}, ident.Never
 	for b := range committed.Brokers() {
 		c.startSession(b.ID)
 	}
@@ -205,6 +209,7 @@ func (c *Controller) enter(now ident.Instant) {
 	if c.active && c.now > c.deadline.Add(c.cfg.HeartbeatInterval) {
 		c.resumed = c.now
 		c.extendSessions(lastCall)
+		c.extendSurveys(c.now.Sub(c.deadline))
 	}
 }
 
@@ -218,7 +223,7 @@ func (c *Controller) plan() {
 		c.deadline = c.now
 		return
 	}
-	c.deadline = max(c.now, min(c.lastRecord.Add(c.cfg.MaxIdleInterval), c.nextBalance, c.nextExpiry()))
+	c.deadline = max(c.now, min(c.lastRecord.Add(c.cfg.MaxIdleInterval), c.nextBalance, c.nextSurvey, c.nextExpiry()))
 }
 
 // NextDeadline returns when Tick is due, ident.Never while the controller is not active.
@@ -233,6 +238,7 @@ func (c *Controller) Tick(now ident.Instant) []Decision {
 	c.enter(now)
 	defer c.plan()
 	decisions := c.expire()
+	decisions = append(decisions, c.endSurveys()...)
 	decisions = append(decisions, c.settle()...)
 	decisions = append(decisions, c.balance()...)
 	if c.now >= c.lastRecord.Add(c.cfg.MaxIdleInterval) {

@@ -83,6 +83,9 @@ func (t *tx) assign(sender ident.NodeID, dir ident.UUID, tp ident.TopicPartition
 	case !t.room():
 		return kerr.RequestTimedOut
 	}
+	if v := t.c.surveys[tp]; v != nil {
+		delete(v.reports, sender) // it may predate the corruption
+	}
 	excluded := ident.NoNode
 	offline := dir != ident.LostDirectory && !s.hasDirectory(sender, dir)
 	if offline {

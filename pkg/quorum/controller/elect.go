@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/logposition"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -18,10 +19,11 @@ const (
 	uncleanElection   int8 = 1
 )
 
-// ElectLeaders (43) elects preferred leaders, which never loses records, or, for partitions without a leader, any
-// live replica, which may. Per partition: UNKNOWN_TOPIC_OR_PARTITION, ELECTION_NOT_NEEDED,
+// ElectLeaders (43) elects preferred leaders, which never loses records, or, for partitions without a leader, the
+// live replica with the longest log, which may; see PrepareElections. Per partition: UNKNOWN_TOPIC_OR_PARTITION, ELECTION_NOT_NEEDED,
 // PREFERRED_LEADER_NOT_AVAILABLE, ELIGIBLE_LEADERS_NOT_AVAILABLE. With null topics all partitions are asked for and
-// those that need no election are left out of the answer.
+// those that need no election are left out of the answer. A logposition.DesignatedElection can also fail with
+// INVALID_UPDATE_VERSION.
 func (c *Controller) ElectLeaders(now ident.Instant, request *kmsg.ElectLeadersRequest) Decision {
 	response := request.ResponseKind().(*kmsg.ElectLeadersResponse)
 	if !c.active {
@@ -33,6 +35,10 @@ func (c *Controller) ElectLeaders(now ident.Instant, request *kmsg.ElectLeadersR
 	kind := request.ElectionType
 	if request.Version < 1 {
 		kind = preferredElection
+	}
+	var designation *logposition.Designation
+	if d, ok := logposition.DesignationOf(request); ok {
+		kind, designation = uncleanElection, &d
 	}
 	if kind != preferredElection && kind != uncleanElection {
 		response.ErrorCode = kerr.InvalidRequest.Code
@@ -51,7 +57,7 @@ func (c *Controller) ElectLeaders(now ident.Instant, request *kmsg.ElectLeadersR
 			answer := kmsg.NewElectLeadersResponseTopic()
 			answer.Topic = topic.Name
 			for index := range topic.Partitions() {
-				if p := t.elect(topic.Name, index, kind); p.ErrorCode != kerr.ElectionNotNeeded.Code {
+				if p := t.elect(topic.Name, index, kind, designation); p.ErrorCode != kerr.ElectionNotNeeded.Code {
 					answer.Partitions = append(answer.Partitions, p)
 				}
 			}
@@ -64,7 +70,7 @@ func (c *Controller) ElectLeaders(now ident.Instant, request *kmsg.ElectLeadersR
 		answer := kmsg.NewElectLeadersResponseTopic()
 		answer.Topic = topic.Topic
 		for _, index := range topic.Partitions {
-			answer.Partitions = append(answer.Partitions, t.elect(topic.Topic, index, kind))
+			answer.Partitions = append(answer.Partitions, t.elect(topic.Topic, index, kind, designation))
 		}
 		response.Topics = append(response.Topics, answer)
 	}
@@ -72,7 +78,7 @@ func (c *Controller) ElectLeaders(now ident.Instant, request *kmsg.ElectLeadersR
 }
 
 // elect decides one partition of an ElectLeaders request.
-func (t *tx) elect(name string, index int32, kind int8) kmsg.ElectLeadersResponseTopicPartition {
+func (t *tx) elect(name string, index int32, kind int8, designation *logposition.Designation) kmsg.ElectLeadersResponseTopicPartition {
 	answer := kmsg.NewElectLeadersResponseTopicPartition()
 	answer.Partition = index
 	refuse := func(code *kerr.Error, message *string) kmsg.ElectLeadersResponseTopicPartition {
@@ -96,8 +102,14 @@ func (t *tx) elect(name string, index int32, kind int8) kmsg.ElectLeadersRespons
 		return refuse(kerr.PolicyViolation, text("Too many elections in one request; retry this partition"))
 	case kind == preferredElection:
 		ch.election = electPreferred
-	default:
+	case designation == nil:
 		ch.election = electUnclean
+	case !designation.Current(s.image, ch.tp):
+		return refuse(kerr.InvalidUpdateVersion, text("The candidates of %s-%d have changed since the leader was chosen; compare them again", name, index))
+	case !slices.Contains(p.Replicas, designation.Leader) || !ch.alive(designation.Leader):
+		return refuse(kerr.EligibleLeadersNotAvailable, text("Broker %d is not a live replica of %s-%d", designation.Leader, name, index))
+	default:
+		ch.election, ch.designated = electUnclean, designation.Leader
 	}
 	r := ch.record()
 	switch {
@@ -106,8 +118,47 @@ func (t *tx) elect(name string, index int32, kind int8) kmsg.ElectLeadersRespons
 		return answer
 	case kind == preferredElection:
 		return refuse(kerr.PreferredLeaderNotAvailable, nil)
+	case t.c.surveys[ch.tp] != nil:
+		return refuse(kerr.EligibleLeadersNotAvailable, text("The replicas of %s-%d have not reported their log positions yet; retry the election", name, index))
 	}
 	return refuse(kerr.EligibleLeadersNotAvailable, nil)
+}
+
+// PrepareElections starts collecting the log positions that a request for unclean elections needs, and reports whether
+// the request can be decided now. Until then, which is at most PositionTimeout, ElectLeaders rejects the partitions
+// that wait.
+func (c *Controller) PrepareElections(now ident.Instant, request *kmsg.ElectLeadersRequest) (ready bool) {
+	if !c.active || request.Version < 1 || request.ElectionType != uncleanElection {
+		return true
+	}
+	c.enter(now)
+	defer c.plan()
+	s := &c.appended
+	var partitions []ident.TopicPartition
+	if request.Topics == nil {
+		partitions = s.index.of(ident.NoNode)
+	}
+	for _, wanted := range request.Topics {
+		if topic, ok := s.image.Topic(wanted.Topic); ok {
+			for _, index := range wanted.Partitions {
+				partitions = append(partitions, ident.TopicPartition{Topic: topic.ID, Index: index})
+			}
+		}
+	}
+	ready = true
+	for _, tp := range partitions {
+		p, ok := s.image.Partition(tp)
+		if !ok || p.Leader != ident.NoNode {
+			continue
+		}
+		ch := s.change(tp, p, ident.NoNode)
+		ch.election, ch.elr = electUnclean, p.ELR
+		if _, from := ch.elect(); from == afterSurvey {
+			c.startSurvey(tp)
+			ready = false
+		}
+	}
+	return ready
 }
 
 // preferred is the replica that should lead; ident.NoNode in a partition without replicas, which only a foreign

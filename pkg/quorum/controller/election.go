@@ -11,16 +11,12 @@ import (
 type electedFrom int8
 
 const (
-	fromNobody    electedFrom = iota // there is no leader
-	fromISR                          // it is in sync
-	fromELR                          // it left the ISR and holds all that is committed
-	fromLastKnown                    // it led last, and may have lost records since
-	fromUnclean                      // it may lack any of them; somebody allowed that
+	fromNobody  electedFrom = iota // there is no leader
+	fromISR                        // it is in sync
+	fromELR                        // it left the ISR and holds all that is committed
+	fromUnclean                    // it may lack committed records, even if it led last
+	afterSurvey                    // there is no leader until the replicas have reported their log positions
 )
-
-// lossy says whether records that were acknowledged may be gone: the election counts as unclean, and the partition is
-// RECOVERING until its leader says otherwise (KAFKA-18940).
-func (f electedFrom) lossy() bool { return f == fromLastKnown || f == fromUnclean }
 
 // elect returns who leads after the change, and by what right. Nothing is changed by it.
 func (ch *change) elect() (ident.NodeID, electedFrom) {
@@ -34,25 +30,11 @@ func (ch *change) elect() (ident.NodeID, electedFrom) {
 			return id, fromELR
 		}
 		// A damaged member may lack its log's end, and a whole one that comes back later would be cut to that.
-		switch id := ch.electAmong(ch.elr, ch.leadDamaged); {
-		case id == ident.NoNode:
-		case !slices.ContainsFunc(ch.elr, ch.online):
+		if id := ch.electAmong(ch.elr, ch.leadDamaged); id != ident.NoNode && !slices.ContainsFunc(ch.elr, ch.online) {
 			return id, fromELR
-		case ch.election == electUnclean:
-			return id, fromUnclean
 		}
 	}
-	if id := ch.electLastKnown(); id != ident.NoNode {
-		return id, fromLastKnown
-	}
-	if ch.election == electUnclean {
-		for _, may := range []func(ident.NodeID) bool{ch.lead, ch.leadDamaged, ch.alive} {
-			if i := slices.IndexFunc(ch.replicas, may); i >= 0 {
-				return ch.replicas[i], fromUnclean
-			}
-		}
-	}
-	return ident.NoNode, fromNobody
+	return ch.electLongestLog()
 }
 
 // electAmong returns the member that leads: the preferred replica where it is asked for, who leads already, else the
@@ -71,27 +53,13 @@ func (ch *change) electAmong(members []ident.NodeID, may func(ident.NodeID) bool
 	return ident.NoNode
 }
 
-// electLastKnown returns who led last, when it may lead (KAFKA-19522) and nobody is known to hold all that is
-// committed: of those that may lack some of it, it had all when it last led. Asking for preferred leaders never loses
-// anything.
-func (ch *change) electLastKnown() ident.NodeID {
-	known := ch.old.LastKnownELR
-	if !ch.keepsELR || ch.election == electPreferred || len(ch.isr) > 0 || len(ch.elr) > 0 || len(known) != 1 || !slices.Contains(ch.replicas, known[0]) {
-		return ident.NoNode
-	}
-	if id := known[0]; ch.lead(id) || ch.leadDamaged(id) {
-		return id
-	}
-	return ident.NoNode
-}
-
 // install sets the targets to what the election makes of them.
 func (ch *change) install(leader ident.NodeID, from electedFrom) {
 	switch {
 	case from == fromELR:
 		ch.isr = []ident.NodeID{leader}
 		ch.completeReassignment() // to this replica alone: no change of the ISR is going to follow
-	case from.lossy():
+	case from == fromUnclean: // the partition is RECOVERING until its leader reports otherwise (KAFKA-18940)
 		ch.isr = []ident.NodeID{leader}
 		ch.elr = nil
 		if ch.mutant != MutateUnmarkedUnclean {

@@ -96,9 +96,9 @@ func (ch *change) strands() bool {
 		return false
 	}
 	ch.elr = ch.eligible()
-	leader, _ := ch.elect()
+	leader, from := ch.elect()
 	switch {
-	case leader != ident.NoNode:
+	case leader != ident.NoNode, from == afterSurvey && ch.keepsELR: // at level 0 the ISR can't be empty meanwhile
 		return false
 	case !ch.keepsELR || ch.old.Leader != ident.NoNode:
 		return true

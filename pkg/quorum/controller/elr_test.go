@@ -209,7 +209,7 @@ func TestOnlyLossyElectionsAreMarked(t *testing.T) {
 	}{
 		"from the ISR": {func(h *harness) { h.fence(1) }, "leader 2 le 1 pe 1 isr [2 3]"},
 		"from the ELR": {func(h *harness) { h.fence(3, 2, 1); h.unfence(2) }, "leader 2 le 2 pe 4 isr [2] elr [1]"},
-		"last known":   {func(h *harness) { h.fence(3); h.crash(2, 2, false); h.crash(1, 2, false); h.unfence(1) }, "leader 1 le 2 pe 6 isr [1] recovering"},
+		"last known":   {func(h *harness) { h.fence(3); h.crash(2, 2, false); h.crash(1, 2, false); h.unfence(2, 1) }, "leader 1 le 2 pe 6 isr [1] recovering"},
 		"unclean": {func(h *harness) {
 			h.fence(3, 2, 1)
 			h.unfence(3)

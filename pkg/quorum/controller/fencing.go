@@ -50,12 +50,14 @@ func (t *tx) leaveAll(id ident.NodeID, how departure) (done bool) {
 
 // fence writes that the broker is fenced, and before it what follows for its partitions.
 func (t *tx) fence(b *metadata.Broker) {
+	t.c.stopAwaiting()
 	t.leaveAll(b.ID, wholeDeparture)
 	t.add(&metadata.BrokerRegistrationChangeRecord{BrokerID: b.ID, BrokerEpoch: b.Epoch, Fenced: metadata.Fence})
 }
 
 // unfence writes that the broker is unfenced and elects leaders for the partitions that have none.
 func (t *tx) unfence(b *metadata.Broker) {
+	t.c.sessions[b.ID].starting = false
 	t.add(&metadata.BrokerRegistrationChangeRecord{BrokerID: b.ID, BrokerEpoch: b.Epoch, Fenced: metadata.Unfence})
 	t.electLeaderless()
 }

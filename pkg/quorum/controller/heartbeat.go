@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/logposition"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -53,6 +54,11 @@ func (c *Controller) BrokerHeartbeat(now ident.Instant, request *kmsg.BrokerHear
 	if SaysSlow(request) {
 		s.slowUntil = c.now.Add(c.cfg.SessionTimeout)
 	}
+	reports, supported := logposition.Reports(request)
+	if !supported && !s.neverReports {
+		c.stopAwaiting()
+	}
+	s.neverReports = !supported
 	caughtUp := request.CurrentMetadataOffset >= b.Epoch // the offset of its registration, not a moving end (KAFKA-13959)
 
 	t := c.begin()
@@ -73,8 +79,12 @@ func (c *Controller) BrokerHeartbeat(now ident.Instant, request *kmsg.BrokerHear
 	case next == unfenced && c.slow(id):
 		relieved = t.relieve(id)
 	}
+	t.acceptReports(id, reports)
 	response.IsCaughtUp, response.IsFenced, response.ShouldShutdown = caughtUp, next == fenced || next == shutdownNow, next == shutdownNow
 	d := t.commit(response)
+	if supported {
+		logposition.SetQueries(response, c.queries(id))
+	}
 	switch {
 	case relieved > 0:
 		d.Reason = fmt.Sprintf("leadership of %d partitions moves away from broker %d: its disk is slow", relieved, id)

@@ -80,6 +80,7 @@ func (c *Controller) BrokerRegistration(now ident.Instant, request *kmsg.BrokerR
 		c.renew(c.sessions[id], c.now)
 	} else {
 		c.startSession(id)
+		c.sessions[id].starting = true
 		c.sessions[id].newUntil = c.now.Add(min(balanceDelay, c.cfg.BalanceInterval))
 	}
 	return d

@@ -15,6 +15,8 @@ type state struct {
 	footprint footprint
 	defaults  topicconfig.Defaults
 	mutant    Mutant
+	// controller has what unclean elections need and no record holds: sessions and surveys.
+	controller *Controller
 }
 
 func newState(image *metadata.Image, defaults topicconfig.Defaults) state {
@@ -24,7 +26,7 @@ func newState(image *metadata.Image, defaults topicconfig.Defaults) state {
 // begun is the state that a controller begins with, or goes back to.
 func (c *Controller) begun(image *metadata.Image) state {
 	s := newState(image, c.cfg.TopicDefaults)
-	s.mutant = c.cfg.Mutant
+	s.mutant, s.controller = c.cfg.Mutant, c
 	return s
 }
 
@@ -41,7 +43,8 @@ func (s state) with(records []metadata.Record, last ident.Offset, epoch ident.Ep
 		}
 	}
 	image := delta.Image(last, epoch)
-	return state{image: image, index: s.index.after(image, delta), footprint: s.footprint.after(image, delta), defaults: s.defaults, mutant: s.mutant}
+	s.image, s.index, s.footprint = image, s.index.after(image, delta), s.footprint.after(image, delta)
+	return s
 }
 
 func (s *state) broker(id ident.NodeID) *metadata.Broker {

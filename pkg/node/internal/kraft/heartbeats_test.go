@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/logposition"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
 	"github.com/highwater-io/highwater/pkg/node/internal/ctrlclient"
@@ -37,10 +38,13 @@ type heartbeatTest struct {
 
 type healthyStorage struct{}
 
-func (healthyStorage) PreviousEpoch() int64     { return -1 }
-func (healthyStorage) SaveEpoch(int64)          {}
-func (healthyStorage) NeedsFence(bool) bool     { return false }
-func (healthyStorage) SlowDisk() bool           { return false }
+func (healthyStorage) PreviousEpoch() int64 { return -1 }
+func (healthyStorage) SaveEpoch(int64)      {}
+func (healthyStorage) NeedsFence(bool) bool { return false }
+func (healthyStorage) SlowDisk() bool       { return false }
+
+func (healthyStorage) Positions([]logposition.Query) []logposition.Report { return nil }
+
 func (healthyStorage) RecoveryProgress() string { return "" }
 
 type seenHeartbeat struct {

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/logposition"
 	"github.com/highwater-io/highwater/pkg/node/internal/ctrlclient"
 	"github.com/highwater-io/highwater/pkg/quorum/controller"
 )
@@ -181,6 +182,8 @@ func (l *Session) HeartbeatRequest() *kmsg.BrokerHeartbeatRequest {
 	if slow {
 		controller.SaySlow(req)
 	}
+	logposition.SetReports(req, l.positionReports)
+	l.positionReports = nil
 	return req
 }
 
@@ -205,6 +208,7 @@ func (l *Session) heartbeatAnswered(resp *kmsg.BrokerHeartbeatResponse) error {
 		l.logger.Info("fencing changed", "fenced", resp.IsFenced)
 	}
 	l.fenced = resp.IsFenced
+	l.queuePositionQueries(logposition.Queries(resp))
 	if resp.ShouldShutdown {
 		l.releaseIfStopping()
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/logposition"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
@@ -37,6 +38,8 @@ type Storage interface {
 	NeedsFence(fenced bool) bool
 	// SlowDisk reports whether the broker should give up its leaderships.
 	SlowDisk() bool
+	// Positions returns the log positions of leaderless replicas. It may block on the disk.
+	Positions([]logposition.Query) []logposition.Report
 	// RecoveryProgress describes how many logs have been opened.
 	RecoveryProgress() string
 }
@@ -70,7 +73,8 @@ type Session struct {
 	addressDeadline time.Time
 	addressFiles    map[string]*addressFile
 
-	kick chan struct{}
+	kick            chan struct{}
+	positionQueries chan []logposition.Query
 	// caughtUpOnce is closed when this node has applied its own registration for the first time.
 	caughtUpOnce chan struct{}
 
@@ -87,6 +91,8 @@ type Session struct {
 	registerAfter time.Time
 	// advertised has the endpoints of the registration in the applied metadata.
 	advertised []metadata.Endpoint
+	// positionReports go out with the next heartbeat.
+	positionReports []logposition.Report
 }
 
 // CaughtUp returns a channel that is closed once the broker has applied its registration and opened its logs.
@@ -98,6 +104,7 @@ func New(o Options) *Session {
 		cfg: o.Config, logger: o.Logger, dir: o.Dir, incarnation: o.Incarnation, controllers: o.Controller, installing: o.Installing, stop: o.Stop,
 		kick: make(chan struct{}, 1), caughtUpOnce: make(chan struct{}), brokerEpoch: -1, fenced: true, released: make(chan struct{}),
 		addressDeadline: time.Now().Add(addressTimeout), addressFiles: addressFilesOf(o.Config.ClientListeners),
+		positionQueries: make(chan []logposition.Query, 1),
 	}
 }
 
@@ -184,6 +191,7 @@ func (l *Session) Run(ctx context.Context) {
 	var following sync.WaitGroup
 	defer following.Wait()
 	following.Go(func() { l.followAddresses(ctx) })
+	following.Go(func() { l.reportPositions(ctx) })
 	beats := newHeartbeats(l)
 	defer beats.flying.Wait()
 	timer := time.NewTimer(0)
