@@ -39,6 +39,13 @@ func newController(image *metadata.Image, defaultMinISR int32) (*activeControlle
 	}
 	c := &activeController{core: core, image: image}
 	c.commit(decisions...)
+	// A plan knows no log positions. These heartbeats offer none, so unclean elections do not wait for them.
+	for broker := range image.Brokers() {
+		if broker.Active() {
+			decision := core.BrokerHeartbeat(instant, &kmsg.BrokerHeartbeatRequest{BrokerID: int32(broker.ID), BrokerEpoch: broker.Epoch, CurrentMetadataOffset: -1})
+			c.commit(decision)
+		}
+	}
 	return c, nil
 }
 

@@ -49,6 +49,15 @@ func TestOnlyEligibleReplicasLeadUnlessUncleanElectionIsEnabled(t *testing.T) {
 		"eligible UnderMinISR leader 1 ISR [1] already true")
 }
 
+func TestUncleanElectionAmongSeveralReplicasIsNotAnOutage(t *testing.T) {
+	unclean := pinned("unclean", 0, 1, 2)
+	unclean.Spec.MinInSyncReplicas, unclean.Spec.UncleanLeaderElection = new(int32(1)), new(true)
+	f := newFixture(t, newReplicaSet(3), unclean)
+	f.lag(1)
+	f.lag(2)
+	f.expectLoss([]int32{0}, false, true, "unclean UncleanElection leader 1 ISR [1] already false")
+}
+
 func TestInternalTopicsAreListedLast(t *testing.T) {
 	f := &fixture{TB: t}
 	topics := []string{"orders", "__consumer_offsets", "_schemas", "Audit"}

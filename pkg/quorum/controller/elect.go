@@ -118,15 +118,15 @@ func (t *tx) elect(name string, index int32, kind int8, designation *logposition
 		return answer
 	case kind == preferredElection:
 		return refuse(kerr.PreferredLeaderNotAvailable, nil)
-	case t.c.surveys[ch.tp] != nil:
-		return refuse(kerr.EligibleLeadersNotAvailable, text("The replicas of %s-%d have not reported their log positions yet; retry the election", name, index))
+	case slices.ContainsFunc(p.Replicas, ch.alive): // callers must not conclude that there is no candidate
+		return refuse(kerr.RequestTimedOut, text("The replicas of %s-%d have not reported their log positions yet; retry the election", name, index))
 	}
 	return refuse(kerr.EligibleLeadersNotAvailable, nil)
 }
 
 // PrepareElections starts collecting the log positions that a request for unclean elections needs, and reports whether
-// the request can be decided now. Until then, which is at most PositionTimeout, ElectLeaders rejects the partitions
-// that wait.
+// the request can be decided now. Until then, which is at most PositionTimeout, ElectLeaders responds with
+// REQUEST_TIMED_OUT for the partitions that wait.
 func (c *Controller) PrepareElections(now ident.Instant, request *kmsg.ElectLeadersRequest) (ready bool) {
 	if !c.active || request.Version < 1 || request.ElectionType != uncleanElection {
 		return true

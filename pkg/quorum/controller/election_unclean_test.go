@@ -109,7 +109,7 @@ func TestElectLeadersWaitsForPositions(t *testing.T) {
 		t.Fatalf("queries %v without an election", queries)
 	}
 	request := electRequest(uncleanElection, "a", 0)
-	if got := h.elect(request); h.c.PrepareElections(h.now, request) || !slices.Equal(got, []string{"a-0=ELIGIBLE_LEADERS_NOT_AVAILABLE"}) {
+	if got := h.elect(request); h.c.PrepareElections(h.now, request) || !slices.Equal(got, []string{"a-0=REQUEST_TIMED_OUT"}) {
 		t.Fatalf("decided without positions: %v", got)
 	}
 	h.report(2, logAt(10, 0, 0))
