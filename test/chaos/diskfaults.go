@@ -137,10 +137,9 @@ func (c *chaos) keep(ctx context.Context, pod string) error {
 		return err
 	}
 	c.disks.epochs[pod] = epoch
-	if _, err := pause(c.Dir, pod); err != nil {
-		return err
+	if err = c.freeze(ctx, pod); err == nil {
+		_, err = loopvolume.Run(ctx, "cp", "-a", c.disks.claims[pod]+"/.", to)
 	}
-	_, err = loopvolume.Run(ctx, "cp", "-a", c.disks.claims[pod]+"/.", to)
 	_, resumeErr := resume(c.Dir, pod)
 	return errors.Join(err, resumeErr)
 }
@@ -158,21 +157,33 @@ func (c *chaos) keepAll(ctx context.Context) error {
 	return nil
 }
 
-// replace takes everything away that is on a node's disk, while its process stands still, puts what from holds in its
-// place (nothing, for an empty one), and kills the process.
+// replace puts a copy of the directory from in place of a node's volume, or empties the volume if from is "", and kills
+// the node.
 func (p *player) replace(pod, from string) error {
 	if err := p.remember(pod); err != nil {
 		return err
 	}
-	if err := p.signal(pod, pause); err != nil {
+	staged, err := stage(p.ctx, from, p.disks.claims[pod])
+	if err != nil {
 		return err
 	}
-	dir := p.disks.claims[pod]
-	_, err := loopvolume.Run(p.ctx, "find", dir, "-mindepth", "1", "-delete")
-	if err == nil && from != "" {
-		_, err = loopvolume.Run(p.ctx, "cp", "-a", from+"/.", dir)
+	if err = p.freeze(p.ctx, pod); err == nil {
+		err = swapIn(staged, p.disks.claims[pod])
 	}
 	return errors.Join(err, p.strike(pod))
+}
+
+// restore gives a node that restarts repeatedly on a wiped volume its old volume back.
+func (p *player) restore(pod string) error {
+	staged, err := stage(p.ctx, filepath.Join(p.disks.copies, pod), p.disks.claims[pod])
+	if err != nil {
+		return err
+	}
+	// A process that is starting now must not see both volumes. Usually none is running.
+	_, _ = pause(p.Dir, pod)
+	err = swapIn(staged, p.disks.claims[pod])
+	_, _ = kill(p.Dir, pod)
+	return err
 }
 
 // strike kills the node whose disk was changed, and in the same moment perhaps all other data nodes: then everybody has
@@ -265,7 +276,7 @@ func (p *player) backAndKept(pod string) error {
 // wipedDisk takes everything from a node's disk. It must not come up on that, whatever it is asked; then it gets back
 // what the disk held some time ago.
 func (p *player) wipedDisk() error {
-	pod := p.victim()
+	pod, began := p.victim(), time.Now().Truncate(time.Second)
 	p.note("%s", pod)
 	if err := p.replace(pod, ""); err != nil {
 		return err
@@ -276,8 +287,9 @@ func (p *player) wipedDisk() error {
 			return err
 		}
 		for _, s := range got.Status.ContainerStatuses {
-			for _, ended := range []string{terminated(s.State.Terminated), terminated(s.LastTerminationState.Terminated)} {
-				if strings.HasPrefix(ended, "VolumeLost") {
+			for _, ended := range []*corev1.ContainerStateTerminated{s.State.Terminated, s.LastTerminationState.Terminated} {
+				// The status can still show the result of an earlier wipe.
+				if ended != nil && !ended.FinishedAt.Time.Before(began) && strings.HasPrefix(ended.Message, "VolumeLost") {
 					return nil
 				}
 			}
@@ -297,7 +309,7 @@ func (p *player) wipedDisk() error {
 		return err
 	}
 	p.note("%s stops with VolumeLost; it gets its old disk back", pod)
-	if _, err := loopvolume.Run(p.ctx, "cp", "-a", filepath.Join(p.disks.copies, pod)+"/.", p.disks.claims[pod]); err != nil {
+	if err := p.restore(pod); err != nil {
 		return err
 	}
 	return p.backAndKept(pod)
@@ -321,7 +333,7 @@ func (p *player) emptiedLogs() error {
 	if err := p.remember(pod); err != nil {
 		return err
 	}
-	if err := p.signal(pod, pause); err != nil {
+	if err := p.freeze(p.ctx, pod); err != nil {
 		return err
 	}
 	taken := 0
@@ -346,12 +358,4 @@ func (p *player) emptiedLogs() error {
 		return fmt.Errorf("%w: %s holds no partition", errSkipped, pod)
 	}
 	return p.backAndKept(pod)
-}
-
-// terminated is the message of a container that ended.
-func terminated(state *corev1.ContainerStateTerminated) string {
-	if state == nil {
-		return ""
-	}
-	return state.Message
 }
