@@ -69,8 +69,12 @@ type shown struct {
 type audit struct {
 	observer *observer.Observer
 	client   client.WithWatch
+	topics   []string // whose data must survive the faults
 	cancel   context.CancelFunc
 	running  sync.WaitGroup
+
+	// recording keeps what finishAudit compares, which grows with the length of the run.
+	recording bool
 
 	mu         sync.Mutex
 	seen       []position         // of the committed metadata
@@ -90,31 +94,39 @@ type position struct {
 // hit is for how long the operator, or the quorum that it follows, may have been away.
 type hit struct{ from, until time.Time }
 
-// startAudit begins to follow; addresses are where the voters listen.
-func startAudit(ctx context.Context, c *devcluster.Cluster, addresses []string) (*audit, error) {
-	a := &audit{objects: map[string][]shown{}, of: map[string]ident.TopicPartition{}}
+// startAudit begins to follow the metadata and the pods.
+func (c *chaos) startAudit(ctx context.Context, recording bool, topics ...string) (*audit, error) {
+	a := &audit{topics: topics, recording: recording, objects: map[string][]shown{}, of: map[string]ident.TopicPartition{}}
 	var err error
 	if a.client, err = c.NewClient(); err != nil {
 		return nil, err
 	}
+	ctx, a.cancel = context.WithCancel(ctx)
+	voters := func() (addresses []string) { // a recreated pod has a new address
+		for _, pod := range c.voterPods {
+			if address, err := c.remote.PodAddress(ctx, devcluster.Namespace, pod, "controller"); err == nil {
+				addresses = append(addresses, address)
+			}
+		}
+		return addresses
+	}
 	a.observer, err = observer.New(observer.Config{
-		Bootstrap: func() []string { return addresses }, OnStep: a.step, Log: slog.New(slog.DiscardHandler),
+		Bootstrap: voters, OnStep: a.step, Log: slog.New(slog.DiscardHandler),
 	})
 	if err != nil {
 		return nil, err
 	}
-	ctx, a.cancel = context.WithCancel(ctx)
-	a.running.Go(func() {
-		if err := a.observer.Run(ctx); ctx.Err() == nil {
-			a.fail(fmt.Errorf("the committed metadata can't be followed: %w", err))
-		}
-	})
-	for what, watch := range map[string]func(context.Context) error{"Partitions": a.watch, "pods": a.watchPods} {
+	follow := func(what string, run func(context.Context) error) {
 		a.running.Go(func() {
-			if err := watch(ctx); err != nil {
-				a.fail(fmt.Errorf("the %s can't be watched: %w", what, err))
+			if err := run(ctx); ctx.Err() == nil {
+				a.fail(fmt.Errorf("the %s can't be followed: %w", what, err))
 			}
 		})
+	}
+	follow("committed metadata", a.observer.Run)
+	follow("pods", a.watchPods)
+	if recording {
+		follow("Partitions", a.watch)
 	}
 	return a, nil
 }
@@ -124,7 +136,9 @@ func (a *audit) watchPods(ctx context.Context) error {
 	return devcluster.Watch(ctx, a.client, &corev1.PodList{}, func(pod *corev1.Pod, _ bool) error {
 		for _, s := range pod.Status.ContainerStatuses {
 			for _, ended := range []*corev1.ContainerStateTerminated{s.State.Terminated, s.LastTerminationState.Terminated} {
-				a.noteEnd(pod.Name, ended)
+				if stopped := ended != nil && ended.ExitCode == 0 && pod.DeletionTimestamp != nil; !stopped {
+					a.noteEnd(pod.Name, ended)
+				}
 			}
 		}
 		return nil
@@ -165,6 +179,9 @@ func (a *audit) fail(err error) {
 }
 
 func (a *audit) step(s observer.Step) {
+	if !a.recording {
+		return
+	}
 	offset, _ := s.New.Position()
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -206,6 +223,9 @@ func (a *audit) note(p *hwv1alpha1.Partition, now time.Time) {
 // disturbed notes that the operator, or the quorum that it follows, is hit just now. What was committed a moment ago may
 // not have been written yet.
 func (a *audit) disturbed(felt time.Duration) {
+	if !a.recording {
+		return
+	}
 	now := time.Now()
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -233,11 +253,11 @@ func (a *audit) current() (*metadata.Image, error) {
 }
 
 // watchedTopics returns the topics whose data must survive the faults.
-func watchedTopics(image *metadata.Image) []string {
+func (a *audit) watchedTopics(image *metadata.Image) []string {
 	if _, exists := image.Topic(group.OffsetsTopic); exists {
-		return []string{ordersTopic, smallTopic, group.OffsetsTopic}
+		return append(slices.Clone(a.topics), group.OffsetsTopic)
 	}
-	return []string{ordersTopic, smallTopic}
+	return a.topics
 }
 
 // whole is nil when by the committed metadata every node serves and every replica of the topics is in sync, with nothing
@@ -256,7 +276,7 @@ func (a *audit) whole(nodes int) error {
 	if active != nodes {
 		return fmt.Errorf("%d of %d nodes are unfenced", active, nodes)
 	}
-	for _, name := range watchedTopics(image) {
+	for _, name := range a.watchedTopics(image) {
 		topic, ok := image.Topic(name)
 		if !ok {
 			return fmt.Errorf("there is no topic %s", name)
@@ -290,7 +310,7 @@ func (a *audit) isOut(pod string) error {
 	if err != nil {
 		return err
 	}
-	for _, name := range watchedTopics(image) {
+	for _, name := range a.watchedTopics(image) {
 		topic, ok := image.Topic(name)
 		if !ok {
 			return fmt.Errorf("there is no topic %s", name)

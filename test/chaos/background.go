@@ -17,8 +17,9 @@ import (
 // background changes what an administrator changes, all the time but for pauses.
 type background struct {
 	*chaos
-	random *rand.Rand
-	turn   sync.Mutex // held while something is being changed, and while it is paused
+	random  *rand.Rand
+	movable []topicPartition
+	turn    sync.Mutex // held while something is being changed, and while it is paused
 
 	mu                    sync.Mutex
 	elections, configs    int
@@ -32,6 +33,17 @@ func (b *background) resume() { b.turn.Unlock() }
 
 // configKey is what is changed; any value does, and no record is as large.
 const configKey = "max.message.bytes"
+
+// start runs the changes until stop is called.
+func (b *background) start(ctx context.Context) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() { b.run(ctx) })
+	return func() {
+		cancel()
+		running.Wait()
+	}
+}
 
 func (b *background) run(ctx context.Context) {
 	for {
@@ -76,7 +88,7 @@ func (b *background) setConfig(ctx context.Context, value string) {
 
 // move gives a partition three drawn nodes (KIP-455), or takes back a move that is under way.
 func (b *background) move(ctx context.Context) {
-	partition := b.random.Int32N(ordersPartitions)
+	partition := b.movable[b.random.Int32N(int32(len(b.movable)))]
 	nodes, cancels := b.random.Perm(dataNodes)[:3], b.random.IntN(5) == 0
 	var to []int32 // none: cancel
 	if !cancels {
@@ -87,7 +99,7 @@ func (b *background) move(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
 	request := kadm.AlterPartitionAssignmentsReq{}
-	request.Assign(ordersTopic, partition, to)
+	request.Assign(partition.topic, partition.index, to)
 	answers, err := kadm.NewClient(b.clients.admin).AlterPartitionAssignments(ctx, request)
 	if err == nil {
 		err = answers.Error()

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
@@ -22,10 +23,12 @@ const (
 
 // clients are all clients of the cluster and what they recorded.
 type clients struct {
-	seeds  []string
-	record *recorder
-	seen   *leaders
-	random *rand.Rand
+	seeds []string
+	// resolve, if set, maps the address of a seed to the one that is dialed.
+	resolve func(ctx context.Context, address string) (string, error)
+	record  *recorder
+	seen    *leaders
+	random  *rand.Rand
 
 	admin     *kgo.Client // asks for metadata, latest offsets and topics, each time once
 	producers []*producer
@@ -61,6 +64,12 @@ func (t *tracked) Close() error {
 }
 
 func (c *clients) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	if c.resolve != nil && slices.Contains(c.seeds, address) {
+		var err error
+		if address, err = c.resolve(ctx, address); err != nil {
+			return nil, &net.OpError{Op: "dial", Net: network, Err: err}
+		}
+	}
 	conn, err := (&net.Dialer{Timeout: 2 * time.Second}).DialContext(ctx, network, address)
 	if err != nil {
 		return nil, err
@@ -89,10 +98,15 @@ func (c *clients) reset() (n int) {
 	return n
 }
 
+func newClients(seeds []string, seed uint64, record *recorder) (c *clients, err error) {
+	c = &clients{seeds: seeds, record: record, seen: newLeaders(), random: rand.New(rand.NewPCG(seed, 2)), conns: map[net.Conn]struct{}{}, tails: map[string]map[int32]int64{}}
+	c.admin, err = kgo.NewClient(append(c.options(), kgo.RequestRetries(0), kgo.RetryTimeout(10*time.Second))...)
+	return c, err
+}
+
 func startClients(ctx context.Context, seeds []string, seed uint64, withGroups bool, record *recorder) (*clients, error) {
-	c := &clients{seeds: seeds, record: record, seen: newLeaders(), random: rand.New(rand.NewPCG(seed, 2)), conns: map[net.Conn]struct{}{}, tails: map[string]map[int32]int64{}}
-	var err error
-	if c.admin, err = kgo.NewClient(append(c.options(), kgo.RequestRetries(0), kgo.RetryTimeout(10*time.Second))...); err != nil {
+	c, err := newClients(seeds, seed, record)
+	if err != nil {
 		return nil, err
 	}
 	for i, m := range []manner{idempotent, idempotent, once, weak} {

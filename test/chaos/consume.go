@@ -33,26 +33,30 @@ func (c *clients) consume(ctx context.Context, name string, stop func(next map[i
 	defer client.Close()
 	next := map[int32]int64{}
 	for ctx.Err() == nil && !stop(next) {
-		begin := c.record.now()
-		fetches := client.PollFetches(ctx)
-		end := c.record.now()
-		fetches.EachPartition(func(p kgo.FetchTopicPartition) {
-			// What the client tries again by itself it does not say; losses it does.
-			var lost *kgo.ErrDataLoss
-			if errors.As(p.Err, &lost) || errors.Is(p.Err, kerr.OffsetOutOfRange) {
-				c.record.complain("%s: %v", name, p.Err)
-			}
-			op := history.Op{Kind: history.Poll, Client: name, Partition: p.Partition, Begin: begin, End: end}
-			for _, r := range p.Records {
-				op.Records = append(op.Records, read(r))
-				next[p.Partition] = r.Offset + 1
-			}
-			if len(op.Records) > 0 {
-				c.record.add(ordersTopic, op)
-			}
-		})
+		c.poll(ctx, client, history.Op{Kind: history.Poll, Client: name}).EachRecord(func(r *kgo.Record) { next[r.Partition] = r.Offset + 1 })
 	}
 	return ctx.Err()
+}
+
+// poll polls once, and records a copy of op for each partition with records.
+func (c *clients) poll(ctx context.Context, client *kgo.Client, op history.Op) kgo.Fetches {
+	op.Begin = c.record.now()
+	fetches := client.PollFetches(ctx)
+	op.End = c.record.now()
+	fetches.EachPartition(func(p kgo.FetchTopicPartition) {
+		// The client does not report the errors that it retries, but it reports losses.
+		if _, lost := errors.AsType[*kgo.ErrDataLoss](p.Err); lost || errors.Is(p.Err, kerr.OffsetOutOfRange) {
+			c.record.complain("%s: %v", op.Client, p.Err)
+		}
+		op.Partition, op.Records = p.Partition, nil
+		for _, r := range p.Records {
+			op.Records = append(op.Records, read(r))
+		}
+		if len(op.Records) > 0 {
+			c.record.add(p.Topic, op)
+		}
+	})
+	return fetches
 }
 
 // tail reads until the end of everything, and notes how far it is.

@@ -25,6 +25,8 @@ func (p *player) clock() error {
 		names = append(p.dataPods[1:len(p.dataPods):len(p.dataPods)], p.voterPods[1:]...)
 	}
 	p.note("%d nodes by %v", len(names), ahead.Round(time.Second))
+	p.clients.record.skew(p.step.hold)
+	defer p.clients.record.skew(0)
 	var err error
 	for _, name := range names {
 		err = errors.Join(err, localkube.SetClock(p.Dir, name, ahead))
@@ -123,7 +125,7 @@ func (p *player) victim() string {
 	if p.disks.small != nil {
 		pods = pods[:len(pods)-1]
 	}
-	return pods[p.random.IntN(len(pods))]
+	return p.toKill(pods)
 }
 
 // keep copies what a node's disk holds now, while its process stands still for a moment.

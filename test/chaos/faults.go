@@ -16,10 +16,10 @@ func (p *player) killOne(name string) error {
 	return p.signal(name, kill)
 }
 
-func (p *player) killNode() error { return p.killOne(p.node()) }
+func (p *player) killNode() error { return p.killOne(p.toKill(p.dataPods)) }
 
 func (p *player) killVoter() error {
-	name := p.voter()
+	name := p.toKill(p.voterPods)
 	p.hitsQuorum(name, 0)
 	return p.killOne(name)
 }
@@ -167,7 +167,7 @@ func (p *player) resets() error {
 
 // halfOpen kills a node that nobody hears of: its connections stand at the other ends until the links are healed.
 func (p *player) halfOpen() error {
-	name := p.node()
+	name := p.toKill(p.dataPods)
 	p.note("%s", name)
 	err := p.fault("cut", name, "*", "*", false, 0)
 	if err == nil {

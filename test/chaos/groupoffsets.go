@@ -92,15 +92,22 @@ func (c *clients) awaitGroups(ctx context.Context) error {
 	defer cancel()
 	ends := c.seen.highest()
 	for _, g := range groups {
-		for {
-			offsets, err := c.fetchOffsets(ctx, g.Group)
-			if err == nil && reached(offsets, ends) {
-				break
-			}
-			if !rest(ctx, commitInterval) {
-				return errors.Join(fmt.Errorf("group %s has committed %v, want at least %v", g.Group, offsets, ends), err)
-			}
+		if err := c.awaitGroup(ctx, g.Group, ends); err != nil {
+			return err
 		}
 	}
 	return nil
+}
+
+// awaitGroup waits until a group has committed at least the given offsets.
+func (c *clients) awaitGroup(ctx context.Context, id string, ends map[int32]int64) error {
+	for {
+		offsets, err := c.fetchOffsets(ctx, id)
+		if err == nil && reached(offsets, ends) {
+			return nil
+		}
+		if !rest(ctx, commitInterval) {
+			return errors.Join(fmt.Errorf("group %s has committed %v, want at least %v", id, offsets, ends), err)
+		}
+	}
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -34,18 +33,24 @@ func (c *clients) startGroups(ctx context.Context) {
 	for _, g := range groups {
 		random := rand.New(rand.NewPCG(c.random.Uint64(), 0))
 		c.running.Go(func() { c.runMember(ctx, g, g.Group+" resident") })
-		c.running.Go(func() {
-			for visit := 1; rest(ctx, time.Second); visit++ {
-				stay, cancel := context.WithTimeout(ctx, minVisit+time.Duration(random.Int64N(int64(minVisit))))
-				c.runMember(stay, g, fmt.Sprint(g.Group, " visitor ", visit))
-				cancel()
-			}
-		})
-		c.running.Go(func() {
-			for rest(ctx, commitInterval) {
-				_, _ = c.fetchOffsets(ctx, g.Group) // it fails while the group has no coordinator
-			}
-		})
+		c.running.Go(func() { c.runVisitors(ctx, g, random) })
+		c.running.Go(func() { c.watchOffsets(ctx, g.Group) })
+	}
+}
+
+// runVisitors lets one member after another join and leave, until ctx ends.
+func (c *clients) runVisitors(ctx context.Context, g workload.Member, random *rand.Rand) {
+	for visit := 1; rest(ctx, time.Second); visit++ {
+		stay, cancel := context.WithTimeout(ctx, minVisit+time.Duration(random.Int64N(int64(minVisit))))
+		c.runMember(stay, g, fmt.Sprint(g.Group, " visitor ", visit))
+		cancel()
+	}
+}
+
+// watchOffsets records a group's offsets until ctx ends.
+func (c *clients) watchOffsets(ctx context.Context, id string) {
+	for rest(ctx, commitInterval) {
+		_, _ = c.fetchOffsets(ctx, id) // it fails while the group has no coordinator
 	}
 }
 
@@ -60,9 +65,9 @@ func (n *commitCounter) OnBrokerWrite(_ kgo.BrokerMetadata, key int16, _ int, _,
 }
 
 // runMember polls and commits until ctx ends, and then leaves without committing its last poll.
-func (c *clients) runMember(ctx context.Context, g workload.Member, name string) {
+func (c *clients) runMember(ctx context.Context, g workload.Member, name string, options ...kgo.Opt) {
 	sent := new(commitCounter)
-	client, err := kgo.NewClient(slices.Concat(c.options(), g.Options(), []kgo.Opt{
+	client, err := kgo.NewClient(slices.Concat(c.options(), g.Options(), options, []kgo.Opt{
 		kgo.WithHooks(sent), kgo.BlockRebalanceOnPoll(), kgo.FetchMaxWait(500 * time.Millisecond),
 		kgo.SessionTimeout(6 * time.Second), kgo.HeartbeatInterval(time.Second), kgo.RebalanceTimeout(10 * time.Second),
 	})...)
@@ -72,21 +77,7 @@ func (c *clients) runMember(ctx context.Context, g workload.Member, name string)
 	}
 	defer client.CloseAllowingRebalance()
 	for ctx.Err() == nil {
-		begin := c.record.now()
-		fetches := client.PollFetches(ctx)
-		end := c.record.now()
-		fetches.EachPartition(func(p kgo.FetchTopicPartition) {
-			if _, lost := errors.AsType[*kgo.ErrDataLoss](p.Err); lost {
-				c.record.complain("%s: %v", name, p.Err)
-			}
-			op := history.Op{Kind: history.GroupPoll, Group: g.Group, Client: name, Partition: p.Partition, Begin: begin, End: end}
-			for _, r := range p.Records {
-				op.Records = append(op.Records, read(r))
-			}
-			if len(op.Records) > 0 {
-				c.record.add(ordersTopic, op)
-			}
-		})
+		c.poll(ctx, client, history.Op{Kind: history.GroupPoll, Group: g.Group, Client: name})
 		if rest(ctx, commitInterval) {
 			c.commit(ctx, client, sent, history.Op{Kind: history.OffsetCommit, Group: g.Group, Client: name})
 		}

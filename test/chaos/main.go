@@ -5,6 +5,9 @@
 //
 // The seed decides which faults come in which order, for how long and at whom; when each of them meets what, real time
 // decides. chaos -check DIR checks the histories again that a run has left in a directory.
+//
+// With -soak it runs workloads that shorten their logs, for as long as requested, and also requires the use of resources
+// to level off; see soak.go.
 package main
 
 import (
@@ -41,18 +44,34 @@ func main() {
 	flag.Uint64Var(&c.seed, "seed", 0, "of the schedule of faults; 0 draws one")
 	faults := flag.String("faults", "", "the kinds of faults, with commas; all when empty")
 	flag.BoolVar(&c.unsafe, "unsafe", false, "have a single replica of each partition and set its disk back: the losses must be found")
+	soaking := flag.Bool("soak", false, "run the soak test: retention, compaction, rolling updates and a check for leaks")
 	p := &devcluster.Proof{Name: "chaos", Samples: "test/chaos/cluster", Options: devcluster.Options{MaxBackoff: 2 * time.Second}}
 	p.Ready = func(context.Context) (err error) {
-		if c.unsafe {
+		switch {
+		case c.unsafe && *soaking:
+			return errors.New("-unsafe and -soak are different tests: pass only one")
+		case *soaking:
+			p.Name, p.Samples = "soak", "test/chaos/soak"
+			c.chosen, err = choose(slices.Concat(kinds, soakKinds), *faults)
+			return err
+		case c.unsafe:
 			p.Samples, c.chosen = "test/chaos/unsafe", []kind{{name: "old-disk", loss: true, play: (*player).onlyCopies}}
 			return nil
 		}
-		c.chosen, err = choose(*faults)
+		c.chosen, err = choose(kinds, *faults)
 		return err
 	}
 	p.Run = func(ctx context.Context, p *devcluster.Proof) error {
 		c.Proof = p
-		return c.run(ctx)
+		err := c.prepare(ctx)
+		switch {
+		case err != nil:
+		case *soaking:
+			err = (&soak{chaos: &c}).run(ctx)
+		default:
+			err = c.run(ctx)
+		}
+		return errors.Join(err, c.closeDisks(ctx))
 	}
 	p.Main()
 }
@@ -62,7 +81,10 @@ type chaos struct {
 	duration time.Duration
 	seed     uint64
 	unsafe   bool
-	chosen   []kind // of faults
+	chosen   []kind   // of faults
+	notRun   []string // kinds that cannot be injected here, with the reason
+	// mortal lists the pods whose processes faults may end. If it is nil, they may end any process.
+	mortal []string
 
 	remote              *localkube.Remote
 	dataPods, voterPods []string
@@ -75,7 +97,8 @@ type chaos struct {
 	injected map[string]int
 }
 
-func (c *chaos) run(ctx context.Context) (err error) {
+// prepare finds the pods and their volumes, and drops the faults that cannot run here.
+func (c *chaos) prepare(ctx context.Context) error {
 	if c.seed == 0 {
 		c.seed = uint64(time.Now().UnixNano())
 	}
@@ -83,42 +106,41 @@ func (c *chaos) run(ctx context.Context) (err error) {
 	if err := c.pods(ctx); err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, c.closeDisks(ctx)) }()
 	if err := c.openDisks(ctx); err != nil {
 		return err
 	}
-	var notRun []string
 	c.chosen = slices.DeleteFunc(c.chosen, func(k kind) bool {
 		if k.needs == nil || k.needs(c) == nil {
 			return false
 		}
-		notRun = append(notRun, fmt.Sprintf("%s (%v)", k.name, k.needs(c)))
+		c.notRun = append(c.notRun, fmt.Sprintf("%s (%v)", k.name, k.needs(c)))
 		return true
 	})
 	c.Say("SEED=%d: %v of faults, %d kinds", c.seed, c.duration, len(c.chosen))
+	return nil
+}
+
+func (c *chaos) run(ctx context.Context) error {
 	if err := c.start(ctx); err != nil {
 		return err
 	}
 	// In the meantime there is something on the disks.
-	err = c.Wait(ctx, 5*time.Second)
+	err := c.Wait(ctx, 5*time.Second)
 	if err == nil && !c.unsafe {
 		err = c.clients.awaitGroups(ctx)
 	}
 	if err == nil {
 		err = c.keepAll(ctx)
 	}
-	changing, changed := context.WithCancel(ctx)
-	var changes sync.WaitGroup
-	changes.Go(func() { c.background.run(changing) })
+	stopChanges := c.background.start(ctx)
 	if err == nil {
-		err = c.play(ctx)
+		err = c.play(ctx, newSchedule(c.seed, c.chosen), c.duration)
 	}
-	changed()
-	changes.Wait()
+	stopChanges()
 	if err == nil {
 		err = c.recovers(ctx)
 	}
-	return errors.Join(err, c.finish(ctx, notRun))
+	return errors.Join(err, c.finish(ctx))
 }
 
 // pods finds who there is.
@@ -142,25 +164,17 @@ func (c *chaos) pods(ctx context.Context) error {
 
 // start begins to follow, to write and to read.
 func (c *chaos) start(ctx context.Context) error {
-	var addresses []string
-	for _, pod := range c.voterPods {
-		address, err := c.remote.PodAddress(ctx, devcluster.Namespace, pod, "controller")
-		if err != nil {
-			return err
-		}
-		addresses = append(addresses, address)
-	}
 	seeds, err := c.Bootstrap(ctx, devcluster.SampleReplicaSet)
 	if err != nil {
 		return err
 	}
-	if c.audit, err = startAudit(ctx, c.Cluster, addresses); err != nil {
+	if c.audit, err = c.startAudit(ctx, true, ordersTopic, smallTopic); err != nil {
 		return err
 	}
 	if c.clients, err = startClients(ctx, seeds, c.seed, !c.unsafe, newRecorder()); err != nil {
 		return err
 	}
-	c.background = &background{chaos: c, random: rand.New(rand.NewPCG(c.seed, 3))}
+	c.background = &background{chaos: c, random: rand.New(rand.NewPCG(c.seed, 3)), movable: partitionsOf(ordersTopic, ordersPartitions)}
 	return nil
 }
 
@@ -222,7 +236,7 @@ func (c *chaos) recovers(ctx context.Context) error {
 }
 
 // finish reads everything back and says what all of it shows.
-func (c *chaos) finish(ctx context.Context, notRun []string) error {
+func (c *chaos) finish(ctx context.Context) error {
 	err := c.heal(ctx) // a step that failed may have left something
 	if !c.unsafe {     // there the logs were set back under them
 		err = errors.Join(err, c.clients.awaitTails(ctx), c.clients.awaitGroups(ctx))
@@ -232,24 +246,11 @@ func (c *chaos) finish(ctx context.Context, notRun []string) error {
 	defer cancel()
 	err = errors.Join(err, c.clients.stop(limited), c.clients.drainAll(limited))
 	report, auditErr := c.finishAudit(ctx)
-	for _, what := range c.audit.endedByThemselves() {
-		err = errors.Join(err, errors.New(what))
-	}
 	dir := filepath.Dir(c.Dir)
 	err = errors.Join(err, auditErr, c.clients.record.save(dir))
 	complaints := c.clients.record.complaints()
 
-	var counts []string
-	for _, k := range kinds {
-		if n := c.injected[k.name]; n > 0 {
-			counts = append(counts, fmt.Sprintf("%s %d", k.name, n))
-		}
-	}
-	fmt.Printf("\n  SEED=%d\n  faults injected: %s\n", c.seed, strings.Join(counts, ", "))
-	for _, text := range notRun {
-		fmt.Printf("  NOT RUN: %s\n", text)
-	}
-	fmt.Printf("  meanwhile: %s\n", c.background)
+	err = errors.Join(err, c.reportFaults())
 	verdict, judged := judge(c.clients.record.histories())
 	if c.unsafe {
 		judged = verdict.mustBeBad()
@@ -261,11 +262,30 @@ func (c *chaos) finish(ctx context.Context, notRun []string) error {
 		fmt.Printf("  CR audit: %s\n", report)
 		err = errors.Join(err, errors.Join(report.Errors...))
 	}
-	if missing := c.missing(); len(missing) > 0 {
-		err = errors.Join(err, fmt.Errorf("faults that were never injected: %s", strings.Join(missing, ", ")))
-	}
 	if err != nil {
 		fmt.Printf("\n  the histories are checked again by: go run ./test/chaos -check %s\n", dir)
+	}
+	return err
+}
+
+// reportFaults prints what was done to the cluster. It fails if a fault was never injected or a node ended by itself.
+func (c *chaos) reportFaults() (err error) {
+	var counts []string
+	for _, k := range c.chosen {
+		if n := c.injected[k.name]; n > 0 {
+			counts = append(counts, fmt.Sprintf("%s %d", k.name, n))
+		}
+	}
+	fmt.Printf("\n  SEED=%d\n  faults injected: %s\n", c.seed, strings.Join(counts, ", "))
+	for _, text := range c.notRun {
+		fmt.Printf("  NOT RUN: %s\n", text)
+	}
+	fmt.Printf("  meanwhile: %s\n", c.background)
+	for _, what := range c.audit.endedByThemselves() {
+		err = errors.Join(err, errors.New(what))
+	}
+	if missing := c.missing(); len(missing) > 0 {
+		err = errors.Join(err, fmt.Errorf("faults that were never injected: %s", strings.Join(missing, ", ")))
 	}
 	return err
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
@@ -26,10 +27,12 @@ type player struct {
 var errSkipped = errors.New("not injected")
 
 // play plays the next steps until the time is up and each kind was there once.
-func (c *chaos) play(ctx context.Context) error {
-	plan := newSchedule(c.seed, c.chosen)
-	until := time.Now().Add(c.duration)
+func (c *chaos) play(ctx context.Context, plan *schedule, duration time.Duration) error {
+	until := time.Now().Add(duration)
 	for n := 1; ; n++ {
+		if c.clients.record.violated() {
+			return errors.New("stopped at the first violation, before cleanup removes the evidence")
+		}
 		if time.Now().After(until) && len(c.missing()) == 0 {
 			return nil
 		}
@@ -101,7 +104,7 @@ func (c *chaos) round(ctx context.Context, n int, s step) error {
 
 func (c *chaos) playOne(ctx context.Context, s step) error {
 	p := &player{chaos: c, ctx: ctx, step: s, random: rand.New(rand.NewPCG(s.seed, 0))}
-	p.harsh = !c.unsafe && p.random.IntN(2) == 0
+	p.harsh = !c.unsafe && p.random.IntN(2) == 0 && c.mortal == nil
 	err := s.kind.play(p)
 	switch {
 	case errors.Is(err, errSkipped):
@@ -124,6 +127,14 @@ func (p *player) note(format string, args ...any) {
 
 func (p *player) node() string  { return p.dataPods[p.random.IntN(len(p.dataPods))] }
 func (p *player) voter() string { return p.voterPods[p.random.IntN(len(p.voterPods))] }
+
+// toKill draws one of the pods whose process may be ended.
+func (p *player) toKill(pods []string) string {
+	if p.mortal != nil {
+		pods = slices.DeleteFunc(slices.Clone(pods), func(pod string) bool { return !slices.Contains(p.mortal, pod) })
+	}
+	return pods[p.random.IntN(len(pods))]
+}
 
 // two draws two different nodes.
 func (p *player) two() (a, b string) {

@@ -19,6 +19,15 @@ type topicPartition struct {
 	index int32
 }
 
+func (p topicPartition) String() string { return fmt.Sprintf("%s-%d", p.topic, p.index) }
+
+func partitionsOf(topic string, count int) (all []topicPartition) {
+	for index := range int32(count) {
+		all = append(all, topicPartition{topic, index})
+	}
+	return all
+}
+
 type leadership struct {
 	node  int32
 	epoch int32

@@ -25,6 +25,10 @@ type recorder struct {
 	topics []history.TopicOp
 	said   map[string]int // by text, what a client complained of that must not be
 	acked  time.Time      // when the last record was acknowledged
+
+	// Operations on a partition that has a stream are checked immediately instead of being kept.
+	streams  map[topicPartition]*history.Stream
+	streamed history.Report
 }
 
 func newRecorder() *recorder { return &recorder{start: time.Now(), said: map[string]int{}} }
@@ -56,7 +60,37 @@ func (r *recorder) end(op *history.Op, complete func(*history.Op)) {
 	}
 }
 
-func (r *recorder) add(topic string, op history.Op) { r.begin(topic, op) }
+func (r *recorder) add(topic string, op history.Op) {
+	if p := (topicPartition{topic, op.Partition}); r.streams[p] != nil {
+		r.stream(p, func(s *history.Stream) { s.Add(op) })
+	} else {
+		r.begin(topic, op)
+	}
+}
+
+// stream calls use with exclusive access to a partition's stream.
+func (r *recorder) stream(p topicPartition, use func(*history.Stream)) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	acked := r.streamed.Acked
+	if use(r.streams[p]); r.streamed.Acked > acked {
+		r.acked = time.Now()
+	}
+}
+
+// skew notes that clocks are wrong for a duration from now. The margin covers a node that is paused meanwhile.
+func (r *recorder) skew(d time.Duration) {
+	for p := range r.streams {
+		r.stream(p, func(s *history.Stream) { s.Skew(r.now() + int64(d+15*time.Second)) })
+	}
+}
+
+// violated reports whether a stream has found a violation.
+func (r *recorder) violated() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.streamed.Bad() > 0
+}
 
 func (r *recorder) addTopic(op history.TopicOp) {
 	r.mu.Lock()
@@ -90,7 +124,7 @@ func (r *recorder) progress() (acked int, ago time.Duration) {
 			acked++
 		}
 	}
-	return acked, time.Since(r.acked)
+	return acked + r.streamed.Acked, time.Since(r.acked)
 }
 
 // histories returns what there is, when all clients have ended.
@@ -160,5 +194,8 @@ func decode(content []byte) uint64 {
 }
 
 func read(r *kgo.Record) history.Record {
+	if r.Value == nil { // a tombstone
+		return history.Record{Offset: r.Offset, Epoch: r.LeaderEpoch}
+	}
 	return history.Record{Offset: r.Offset, Value: decode(r.Value), Epoch: r.LeaderEpoch}
 }

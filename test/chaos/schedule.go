@@ -16,6 +16,8 @@ type kind struct {
 	loss bool
 	// alone keeps other faults away for other reasons: what it waits for can't happen under them.
 	alone bool
+	// killsAny ends processes without regard to chaos.mortal.
+	killsAny bool
 	// needs says why it can't be injected here; nil when it can.
 	needs func(*chaos) error
 	play  func(*player) error
@@ -24,11 +26,11 @@ type kind struct {
 // kinds are all faults, by the means that are the real ones.
 var kinds = []kind{
 	{name: "kill-node", play: (*player).killNode},
-	{name: "kill-leader", play: (*player).killLeader},
+	{name: "kill-leader", killsAny: true, play: (*player).killLeader},
 	{name: "kill-voter", play: (*player).killVoter},
-	{name: "kill-controller", play: (*player).killController},
-	{name: "kill-operator", play: (*player).killOperator},
-	{name: "kill-all", play: (*player).killAll},
+	{name: "kill-controller", killsAny: true, play: (*player).killController},
+	{name: "kill-operator", killsAny: true, play: (*player).killOperator},
+	{name: "kill-all", killsAny: true, play: (*player).killAll},
 	{name: "pause-node", play: (*player).pauseNode},
 	{name: "pause-voter", play: (*player).pauseVoter},
 	{name: "cut-node", play: (*player).cutNode},
@@ -46,7 +48,7 @@ var kinds = []kind{
 }
 
 // choose returns the kinds that a comma-separated list names, all for an empty one.
-func choose(list string) ([]kind, error) {
+func choose(kinds []kind, list string) ([]kind, error) {
 	if list == "" {
 		return slices.Clone(kinds), nil
 	}

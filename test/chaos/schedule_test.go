@@ -61,13 +61,13 @@ func TestNothingIsLaidOverALossOfADisk(t *testing.T) {
 }
 
 func TestFaultsAreChosenByName(t *testing.T) {
-	if all, err := choose(""); err != nil || len(all) != len(kinds) {
+	if all, err := choose(kinds, ""); err != nil || len(all) != len(kinds) {
 		t.Errorf("%d kinds, %v", len(all), err)
 	}
-	if some, err := choose("clock,kill-node"); err != nil || len(some) != 2 || some[0].name != "clock" {
+	if some, err := choose(kinds, "clock,kill-node"); err != nil || len(some) != 2 || some[0].name != "clock" {
 		t.Errorf("%v, %v", some, err)
 	}
-	if _, err := choose("kill-node,flood"); err == nil {
+	if _, err := choose(kinds, "kill-node,flood"); err == nil {
 		t.Error("an unknown fault was taken")
 	}
 }

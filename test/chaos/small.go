@@ -68,15 +68,20 @@ func (l *ledger) topic() string {
 // once.
 func (c *clients) useTopics(ctx context.Context, book *ledger, random *rand.Rand) {
 	for rest(ctx, time.Duration(random.Int64N(int64(maxRest)))) {
-		op := history.TopicOp{Topic: book.topic(), Action: []history.TopicAction{history.Create, history.Create, history.Grow, history.Delete}[random.IntN(4)]}
-		if op.Action == history.Grow {
-			op.Partitions = 1 + random.IntN(5)
-		}
-		op.Begin = c.record.now()
-		op.Answer = c.askTopic(ctx, int(random.Int32N(dataNodes)), op)
-		op.End = c.record.now()
-		c.record.addTopic(op)
+		c.record.addTopic(c.changeTopic(ctx, book.topic(), random))
 	}
+}
+
+// changeTopic sends one random request about a topic.
+func (c *clients) changeTopic(ctx context.Context, topic string, random *rand.Rand) history.TopicOp {
+	op := history.TopicOp{Topic: topic, Action: []history.TopicAction{history.Create, history.Create, history.Grow, history.Delete}[random.IntN(4)]}
+	if op.Action == history.Grow {
+		op.Partitions = 1 + random.IntN(5)
+	}
+	op.Begin = c.record.now()
+	op.Answer = c.askTopic(ctx, int(random.Int32N(dataNodes)), op)
+	op.End = c.record.now()
+	return op
 }
 
 // askTopic sends the request once.

@@ -1,0 +1,21 @@
+# Three voters and five brokers, which keep little metadata so that its size can level off.
+apiVersion: replication.highwater.dev/v1alpha1
+kind: ReplicaSet
+metadata:
+  name: logs
+spec:
+  replicas: 5
+  quorum:
+    voters: 3
+    mode: Dedicated
+    storage:
+      size: 1Gi
+    snapshots:
+      maxNewRecordBytes: 128Ki
+      retention:
+        size: 512Ki
+  storage:
+    size: 1Gi
+  defaults:
+    minInSyncReplicas: 2
+    replicaLagTimeMax: 4s
