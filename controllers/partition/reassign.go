@@ -2,7 +2,6 @@ package partition
 
 import (
 	"fmt"
-	"hash/fnv"
 	"slices"
 	"strings"
 	"time"
@@ -14,9 +13,9 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/internal/placer"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/placement"
 )
 
 // wantedFactor is how many replicas p is to have, 0 when nobody says. It is inherited only from an index 0 that is accepted
@@ -69,48 +68,13 @@ func (f family) planMove(p *hwv1alpha1.Partition, image *metadata.Image, mayHold
 	case len(from) < factor: // who was to leave has a copy already
 		from = registeredOf(image, partition.Replicas)
 	}
-	key := fnv.New32a()
-	fmt.Fprintf(key, "%s-%d", f.topic, p.Spec.Index) // never fails
-	nodes := ring(image, mayHold, int(key.Sum32()))
-	chosen := toInts(placement.Change(nodes, placement.Partition{
-		Replicas: from, Adding: partition.Adding, ISR: partition.ISR, Leader: partition.Leader,
-	}, factor))
+	brokers := slices.DeleteFunc(placer.Brokers(image), func(b placer.Broker) bool { return !mayHold(b.ID) })
+	chosen := toInts(f.placerFor(p.Spec.Index, factor, brokers, image).Change(stateOf(partition, from), factor))
 	if len(chosen) != factor {
 		return nil, &cluster.RefusedError{Code: kerr.InvalidReplicationFactor, Message: fmt.Sprintf(
-			"replication factor %d exceeds the %d available brokers: lower it or increase the ReplicaSet's replicas", factor, len(nodes))}
+			"replication factor %d exceeds the %d available brokers: lower it or increase the ReplicaSet's replicas", factor, len(brokers))}
 	}
 	return chosen, nil
-}
-
-// ring is the nodes that may hold replicas, with what they hold; which of equals comes first differs by partition.
-func ring(image *metadata.Image, mayHold func(ident.NodeID) bool, key int) []placement.Node {
-	var nodes []placement.Node
-	at := map[ident.NodeID]int{}
-	for b := range image.Brokers() {
-		if !mayHold(b.ID) {
-			continue
-		}
-		n := placement.Node{ID: b.ID, Live: b.Active()}
-		if b.Rack != nil {
-			n.Rack = *b.Rack
-		}
-		at[b.ID] = len(nodes)
-		nodes = append(nodes, n)
-	}
-	for topic := range image.Topics() {
-		for _, p := range topic.Partitions() {
-			for _, id := range p.Target() {
-				if i, known := at[id]; known {
-					nodes[i].Replicas++
-				}
-			}
-		}
-	}
-	if len(nodes) == 0 {
-		return nil
-	}
-	first := int(uint(key) % uint(len(nodes))) //nolint:gosec // any number will do
-	return slices.Concat(nodes[first:], nodes[:first])
 }
 
 // pendingDeletions says whose copies are not known to be gone: of those that had a replica by the status before, or were

@@ -287,7 +287,7 @@ func TestUnregisteredNodesAreNotWaitedForWhereTheSpecLeavesTheChoice(t *testing.
 		replicas, adding []ident.NodeID
 		want             []int32
 	}{
-		"it was being added":                {2, ids(0, 7), ids(7), []int32{0, 1}},
+		"it was being added":                {2, ids(0, 7), ids(7), []int32{0, 2}},
 		"and the factor is set back":        {1, ids(0, 7), ids(7), []int32{0}},
 		"it had a copy, and one more comes": {3, ids(0, 7), nil, []int32{0, 1, 2}},
 		"it had a copy":                     {2, ids(0, 7), nil, nil},

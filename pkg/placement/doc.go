@@ -1,3 +1,5 @@
-// Package placement deterministically assigns replicas to brokers. The controller uses it for new partitions, and the
-// operator when a replication factor changes.
+// Package placement deterministically assigns replicas to brokers, given their replica and leader counts.
+//
+// These counts do not show which broker takes over from which, so the result does not spread the leaderships of a failed
+// broker. The controller and the operator also count that.
 package placement

@@ -5,19 +5,20 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/highwater-io/highwater/internal/placer"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // A footprint counts the metadata that clients can create and that nodes keep in memory. It is immutable.
 type footprint struct {
-	load        load
+	load        placer.Load
 	configBytes int64
 }
 
 func newFootprint(image *metadata.Image) footprint {
-	f := footprint{load: load{}}
+	f := footprint{load: placer.Load{}}
 	for topic := range image.Topics() {
-		f.load.addTopic(topic, 1)
+		f.load.AddTopic(topic, 1)
 	}
 	for _, config := range image.Configs() {
 		f.configBytes += configBytes(config)
@@ -27,9 +28,9 @@ func newFootprint(image *metadata.Image) footprint {
 
 // after returns the footprint of image, which is the result of delta.
 func (f footprint) after(image *metadata.Image, delta *metadata.Delta) footprint {
-	base, added := delta.Base(), load{}
+	base, added := delta.Base(), placer.Load{}
 	for _, topic := range delta.DeletedTopics() {
-		added.addTopic(topic, -1)
+		added.AddTopic(topic, -1)
 	}
 	for _, tp := range delta.ChangedPartitions() {
 		now, exists := image.Partition(tp)
@@ -37,16 +38,13 @@ func (f footprint) after(image *metadata.Image, delta *metadata.Delta) footprint
 		if !exists || existed && slices.Equal(before.Replicas, now.Replicas) {
 			continue
 		}
-		added.addPartition(now, 1)
+		added.Add(now.Replicas, 1)
 		if existed {
-			added.addPartition(before, -1)
+			added.Add(before.Replicas, -1)
 		}
 	}
 	if len(added) > 0 {
-		f.load = maps.Clone(f.load)
-		for id, more := range added {
-			f.load.add(id, more)
-		}
+		f.load = f.load.Plus(added)
 	}
 	for _, r := range delta.ChangedConfigs() {
 		f.configBytes += configBytes(image.Config(r.Type, r.Name)) - configBytes(base.Config(r.Type, r.Name))
@@ -68,8 +66,8 @@ func (f footprint) checkGrowth(before footprint, cfg *Config) error {
 		return fmt.Errorf("topic configs would take %d bytes, above the limit of %d; remove configs or raise the nodes' memory limit", f.configBytes, limit)
 	}
 	for _, id := range slices.Sorted(maps.Keys(f.load)) {
-		if limit := cfg.MaxReplicasPerBroker; limit > 0 && f.load[id].replicas > max(limit, before.load[id].replicas) {
-			return fmt.Errorf("broker %d would host %d replicas, above the limit of %d; add brokers or raise the nodes' memory limit", id, f.load[id].replicas, limit)
+		if limit := cfg.MaxReplicasPerBroker; limit > 0 && f.load[id].Replicas > max(limit, before.load[id].Replicas) {
+			return fmt.Errorf("broker %d would host %d replicas, above the limit of %d; add brokers or raise the nodes' memory limit", id, f.load[id].Replicas, limit)
 		}
 	}
 	return nil

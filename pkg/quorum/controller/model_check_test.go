@@ -2,7 +2,7 @@ package controller
 
 import (
 	"fmt"
-	"maps"
+	"reflect"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -76,7 +76,7 @@ func (m *model) check() {
 		}
 	}
 	sameIndex(m.t, s.index, newIndex(s.image))
-	if want := newFootprint(s.image); !maps.Equal(s.footprint.load, want.load) || s.footprint.configBytes != want.configBytes {
+	if want := newFootprint(s.image); !reflect.DeepEqual(s.footprint.load, want.load) || s.footprint.configBytes != want.configBytes {
 		m.t.Fatalf("footprint is %+v, a recount gives %+v", s.footprint, want)
 	}
 	m.checked = s.image

@@ -1,68 +1,31 @@
 package controller
 
 import (
-	"cmp"
-	"math/bits"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/highwater-io/highwater/internal/placer"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/placement"
 )
 
-// place assigns replicas to n new partitions of a topic by the rules of placement.New. existing is the load of the
-// topic's partitions so far, so a topic that grows in steps ends up as even as one that was created in one request. The
-// load of other topics breaks ties, and a random order breaks the remaining ones.
-func (c *Controller) place(s *state, existing load, n int, factor int) ([][]ident.NodeID, *refusal) {
-	var ring []placement.Node
-	live := 0
-	for b := range s.image.Brokers() {
-		own, all := existing[b.ID], s.footprint.load[b.ID]
-		k := placement.Node{
-			ID: b.ID, Live: b.Active(), Leads: own.leaders, Replicas: own.replicas,
-			OtherLeads: all.leaders - own.leaders, OtherReplicas: all.replicas - own.replicas,
-		}
-		if b.Rack != nil {
-			k.Rack = *b.Rack
-		}
-		if k.Live {
-			live++
-		}
-		ring = append(ring, k)
-	}
+// place assigns replicas to n new partitions of a topic. existing is the load of the topic's partitions so far, so a topic
+// that grows in steps ends up as even as one that was created in one request.
+func (c *Controller) place(s *state, existing placer.Load, n int, factor int) ([][]ident.NodeID, *refusal) {
+	brokers := placer.Brokers(s.image)
 	switch {
-	case live == 0:
+	case !slices.ContainsFunc(brokers, func(b placer.Broker) bool { return b.Live }):
 		return nil, refuse(kerr.InvalidReplicationFactor, *text("Unable to replicate the partition %d time(s): All brokers are currently fenced or in controlled shutdown.", factor))
-	case factor > len(ring):
-		return nil, refuse(kerr.InvalidReplicationFactor, *text("Unable to replicate the partition %d time(s): The target replication factor of %d cannot be reached because only %d broker(s) are registered.", factor, factor, len(ring)))
+	case factor > len(brokers):
+		return nil, refuse(kerr.InvalidReplicationFactor, *text("Unable to replicate the partition %d time(s): The target replication factor of %d cannot be reached because only %d broker(s) are registered.", factor, factor, len(brokers)))
 	}
-	c.shuffle(ring)
+	p := placer.New(brokers, existing, s.footprint.load, c.cfg.Random.Uint64())
 	out := make([][]ident.NodeID, n)
 	for i := range out {
-		out[i] = placement.New(ring, factor)
+		out[i] = p.Place(factor)
 	}
 	return out, nil
-}
-
-// shuffle draws an order in which brokers of one rack stand apart as far as they can.
-func (c *Controller) shuffle(ring []placement.Node) {
-	for i := len(ring) - 1; i > 0; i-- {
-		j := c.drawBelow(i + 1)
-		ring[i], ring[j] = ring[j], ring[i]
-	}
-	turn, seen := make(map[ident.NodeID]int, len(ring)), map[string]int{}
-	for _, k := range ring {
-		turn[k.ID] = seen[k.Rack]
-		seen[k.Rack]++
-	}
-	slices.SortStableFunc(ring, func(a, b placement.Node) int { return cmp.Compare(turn[a.ID], turn[b.ID]) })
-}
-
-func (c *Controller) drawBelow(n int) int {
-	high, _ := bits.Mul64(c.cfg.Random.Uint64(), uint64(n))
-	return int(high)
 }
 
 // newTopicID draws a random (version 4) uuid that no topic has. Kafka's begin with no '-', so that tools don't

@@ -4,6 +4,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/placer"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -95,8 +96,8 @@ func (t *tx) growTopic(request *kmsg.CreatePartitionsRequestTopic) *refusal {
 	case more > t.c.cfg.MaxRecords:
 		return refuse(kerr.PolicyViolation, *text("Excessively large number of partitions per request: %d, the limit is %d.", more, t.c.cfg.MaxRecords))
 	default:
-		existing := load{}
-		existing.addTopic(topic, 1)
+		existing := placer.Load{}
+		existing.AddTopic(topic, 1)
 		if assignments, why = t.c.place(s, existing, more, factor); why != nil {
 			return why
 		}
