@@ -41,6 +41,12 @@ func (b band) excess(bytes int64) float64 {
 	return over * over
 }
 
+// admits reports whether a change leaves a broker's bytes safely within the tolerance, or no further from the mean.
+func (b band) admits(bytes, change int64) bool {
+	distance := func(bytes int64) int64 { return max(bytes-b.mean, b.mean-bytes) }
+	return distance(bytes+change) <= max(distance(bytes), b.tolerance/10*9)
+}
+
 func (p *planner) excessChange(s shift) float64 {
 	from, to, size := p.bytes[s.from], p.bytes[s.to], s.partition.bytes
 	return (p.band.excess(from-size) - p.band.excess(from)) + (p.band.excess(to+size) - p.band.excess(to))

@@ -9,8 +9,8 @@ import (
 
 // Evacuate replaces broker from in up to limit partitions that are not Fixed, largest first. Each replica goes to the
 // rack that has the fewest replicas of its partition. Within that constraint, the replica counts end up as even as
-// possible, followed by topics and bytes. Where from was the preferred leader, the replica with the fewest leaders
-// becomes the first. Evacuate skips a partition that already has a replica on every broker in c.Brokers.
+// possible, followed by topics, failover and bytes. The preferred leader changes only where it was from.
+// Evacuate skips a partition that already has a replica on every broker in c.Brokers.
 func Evacuate(c Cluster, from ident.NodeID, limit int) []Move {
 	c.Brokers = slices.DeleteFunc(slices.Clone(c.Brokers), func(b Broker) bool { return b.ID == from })
 	m := newSortedModel(c)
@@ -28,11 +28,13 @@ func Evacuate(c Cluster, from ident.NodeID, limit int) []Move {
 	// The first round finds each broker's final count, and the second fills these counts by topic and size.
 	final := m.assign(choices, m.replicas.total)
 	m.assign(choices, final)
-	var moves []Move
-	for _, c := range choices[:min(limit, len(choices))] {
-		moves = append(moves, m.apply(shift{c.partition, source, c.owner}))
+	changed := make([]*partition, len(choices))
+	for i, c := range choices {
+		p := c.partition
+		changed[i], p.kept, p.keepsLeader = p, slices.Clone(p.replicas), p.replicas[0] != source
+		m.apply(shift{p, source, c.owner})
 	}
-	return moves
+	return m.settle(changed, limit)
 }
 
 // replacements returns the brokers that can take over a replica with the best rack spread.

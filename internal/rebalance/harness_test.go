@@ -47,13 +47,15 @@ func parse(assignments string) []Partition {
 	return partitions
 }
 
-// striped returns topics whose partitions are assigned round-robin to the first brokers.
+// striped returns topics whose partitions are assigned round-robin to the first brokers. As in Kafka, the followers shift
+// by 1 with each round.
 func striped(brokers, topics, partitions, factor int) []Partition {
 	var all []Partition
 	for i := range topics * partitions {
 		p := Partition{Topic: fmt.Sprintf("t%d", i/partitions), Index: int32(i % partitions)}
-		for j := range factor {
-			p.Replicas = append(p.Replicas, ident.NodeID((i+j)%brokers))
+		p.Replicas = []ident.NodeID{ident.NodeID(i % brokers)}
+		for j := range factor - 1 {
+			p.Replicas = append(p.Replicas, ident.NodeID((i+1+(i/brokers+j)%(brokers-1))%brokers))
 		}
 		all = append(all, p)
 	}

@@ -9,7 +9,8 @@ import (
 )
 
 // Imbalance describes the worst imbalance in one sentence, or returns "" if there is none beyond the tolerance. It
-// ignores Bytes and reports only what Plan can improve. It takes time proportional to the number of replicas.
+// ignores Bytes and reports only what Plan can improve without them. It takes time proportional to the number of replicas, and to
+// that of brokers as well while failover is uneven.
 func Imbalance(c Cluster) string {
 	m := newModel(c)
 	if m.eligible == 0 {
@@ -24,7 +25,35 @@ func Imbalance(c Cluster) string {
 	if worst := m.unevenLeaders(); worst.found {
 		return m.describe(worst.value, m.leaders, "preferred leader")
 	}
-	return ""
+	return unevenFailover(m, c)
+}
+
+// unevenFailover describes the worst failure, if reordering or moving replicas would make a clear difference.
+func unevenFailover(m *model, c Cluster) string {
+	m.tolerance = reported
+	var worst cheapest[failure]
+	byFollower := false
+	for f, p := range m.overloads() {
+		gap := m.afterFailure(f.broker, f.survivors.from) - m.afterFailure(f.broker, f.survivors.to)
+		worst.offer(f, cost{-float64(gap), float64(f.broker), float64(f.survivors.from), float64(f.survivors.to)})
+		byFollower = byFollower || slices.Contains(p.replicas, f.survivors.to)
+	}
+	if !worst.found {
+		return ""
+	}
+	failed, from, to := worst.value.broker, worst.value.survivors.from, worst.value.survivors.to
+	if !byFollower {
+		c.Partitions = slices.Clone(c.Partitions)
+		for i := range c.Partitions {
+			c.Partitions[i].Bytes = 0
+		}
+		p := newPlanner(newSortedModel(c))
+		if p.tolerance = reported; p.leaderCycle() == nil && p.successorSwap(false) == nil {
+			return ""
+		}
+	}
+	return fmt.Sprintf("if broker %d fails, broker %d leads %d partitions and broker %d leads %d",
+		m.ids[failed], m.ids[from], m.afterFailure(failed, from), m.ids[to], m.afterFailure(failed, to))
 }
 
 // firstCrowded returns the first partition by name that could be spread more evenly over the racks, or nil.

@@ -23,6 +23,11 @@ type model struct {
 
 	replicas, leaders tally
 	bytes             []int64
+	// successors counts the partitions by first and second replica, and shared by any 2 of their replicas.
+	successors, shared [][]int
+	tolerance          tolerance
+	// topicReplicas counts the replicas of each topic on the eligible brokers.
+	topicReplicas map[int]int
 }
 
 type partition struct {
@@ -30,9 +35,13 @@ type partition struct {
 	index    int32
 	topic    int
 	replicas []int
+	input    []ident.NodeID // the assignment at the start
 	bytes    int64
 	// locked is set if the partition is Fixed or already has a move.
 	locked bool
+	// kept has replicas that must stay, and keepsLeader is set if the first must stay the first. See settle.
+	kept        []int
+	keepsLeader bool
 }
 
 // shift moves one replica of a partition to another broker.
@@ -43,7 +52,7 @@ type shift struct {
 
 // newModel takes time proportional to the number of replicas.
 func newModel(c Cluster) *model {
-	m := &model{partitions: make([]partition, len(c.Partitions))}
+	m := &model{partitions: make([]partition, len(c.Partitions)), tolerance: planned}
 	brokers, racks, topics := map[ident.NodeID]int{}, map[string]int{}, map[string]int{}
 	broker := func(id ident.NodeID, rack string) int {
 		b := number(brokers, id)
@@ -63,7 +72,7 @@ func newModel(c Cluster) *model {
 		}
 		m.partitions[i] = partition{
 			name: p.Topic, index: p.Index, topic: number(topics, p.Topic),
-			replicas: replicas, bytes: max(p.Bytes, 0), locked: p.Fixed || len(replicas) == 0,
+			replicas: replicas, input: p.Replicas, bytes: max(p.Bytes, 0), locked: p.Fixed || len(replicas) == 0,
 		}
 	}
 	m.members = make([][]int, len(racks))
@@ -99,12 +108,20 @@ func number[K comparable](numbers map[K]int, key K) int {
 func (m *model) countLoad() {
 	n := len(m.ids)
 	m.held, m.bytes, m.replicas, m.leaders = make([][]*partition, n), make([]int64, n), newTally(n), newTally(n)
+	m.successors, m.shared, m.topicReplicas = make([][]int, n), make([][]int, n), map[int]int{}
+	for b := range n {
+		m.successors[b], m.shared[b] = make([]int, n), make([]int, n)
+	}
 	for i := range m.partitions {
 		p := &m.partitions[i]
+		m.countPairs(p, 1)
 		for position, b := range p.replicas {
 			m.held[b] = append(m.held[b], p)
 			m.bytes[b] += p.bytes
 			m.replicas.add(b, p.topic, 1)
+			if b < m.eligible {
+				m.topicReplicas[p.topic]++
+			}
 			if position == 0 {
 				m.leaders.add(b, p.topic, 1)
 			}
@@ -114,14 +131,17 @@ func (m *model) countLoad() {
 
 // apply carries out a shift. If it removes the preferred leader, the eligible replica with the fewest leaders takes
 // over; the new replica wins a tie.
-func (m *model) apply(s shift) Move {
+func (m *model) apply(s shift) {
 	p := s.partition
-	position := slices.Index(p.replicas, s.from)
-	p.replicas[position], p.locked = s.to, true
 	m.replicas.transfer(s.from, s.to, p.topic)
 	m.bytes[s.from] -= p.bytes
 	m.bytes[s.to] += p.bytes
-	if position == 0 {
+	m.edit(p, func() {
+		position := slices.Index(p.replicas, s.from)
+		p.replicas[position], p.locked = s.to, true
+		if position > 0 {
+			return
+		}
 		leader := s.to
 		for _, b := range p.replicas {
 			if b < m.eligible && m.leaders.total[b] < m.leaders.total[leader] {
@@ -129,15 +149,24 @@ func (m *model) apply(s shift) Move {
 			}
 		}
 		m.leaders.transfer(s.from, leader, p.topic)
-		p.prefer(leader)
-	}
-	return m.move(p)
+		p.promote(leader, 0)
+	})
 }
 
-// prefer makes a replica the first and keeps the order of the others.
-func (p *partition) prefer(leader int) {
-	copy(p.replicas[1:], p.replicas[:slices.Index(p.replicas, leader)])
-	p.replicas[0] = leader
+// promote moves a replica forward to a position and keeps the order of the others.
+func (p *partition) promote(broker, position int) {
+	copy(p.replicas[position+1:], p.replicas[position:slices.Index(p.replicas, broker)])
+	p.replicas[position] = broker
+}
+
+// changes returns a move for each changed partition.
+func (m *model) changes() (moves []Move) {
+	for i := range m.partitions {
+		if p := &m.partitions[i]; !slices.EqualFunc(p.replicas, p.input, func(b int, id ident.NodeID) bool { return m.ids[b] == id }) {
+			moves = append(moves, m.move(p))
+		}
+	}
+	return moves
 }
 
 func (m *model) move(p *partition) Move {

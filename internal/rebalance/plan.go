@@ -1,12 +1,10 @@
 package rebalance
 
-import "slices"
-
-// maxReorders limits the moves of one Plan that only change the preferred leader.
+// maxReorders limits the moves of one Plan that only reorder replicas.
 const maxReorders = 1000
 
-// Plan returns the next moves of a rebalance, at most 1 per partition. At most limit of them copy data. Once there is
-// nothing left to copy, it returns up to 1,000 moves that only reorder replicas, whatever the limit.
+// Plan returns the next moves of a rebalance, at most 1 per partition. Either at most limit of them copy
+// data, or up to 1,000 only reorder replicas, whatever the limit.
 //
 // With a positive limit, an empty result means that the rebalance is finished, unless a Fixed partition becomes movable.
 func Plan(c Cluster, limit int) []Move {
@@ -14,15 +12,41 @@ func Plan(c Cluster, limit int) []Move {
 	if m.eligible == 0 {
 		return nil
 	}
-	p := &planner{model: m, band: newBand(m), blocked: map[pair]bool{}, noExchange: map[pair]bool{}}
-	s, found := p.next()
-	if !found {
-		return m.reorder()
+	p := newPlanner(m)
+	if s, found := p.next(); found {
+		return p.moveReplicas(s, limit)
 	}
-	var moves []Move
-	for found && len(moves) < limit {
-		if moves = append(moves, m.apply(s)); len(moves) < limit {
+	if m.levelLeaders() || m.levelSuccessors() || m.rotationMaySuffice() && m.rotateLeaders() {
+		return m.changes()
+	}
+	if p.successorSwap(true) != nil {
+		return p.swapFollowers(limit)
+	}
+	m.rotateLeaders()
+	return m.changes()
+}
+
+// moveReplicas returns up to limit moves for the racks, replica counts and bytes.
+func (p *planner) moveReplicas(first shift, limit int) (moves []Move) {
+	for s, found := first, true; found && len(moves) < limit; {
+		p.apply(s)
+		if moves = append(moves, p.move(s.partition)); len(moves) < limit {
 			s, found = p.next()
+		}
+	}
+	return moves
+}
+
+// swapFollowers returns up to limit moves for failover. If only the first move of a swap fits, a later call finds the second.
+func (p *planner) swapFollowers(limit int) (moves []Move) {
+	for len(moves) < limit {
+		swap := p.successorSwap(limit-len(moves) >= 2)
+		if swap == nil {
+			break
+		}
+		for _, s := range swap[:min(len(swap), limit-len(moves))] {
+			p.apply(s)
+			moves = append(moves, p.move(s.partition))
 		}
 	}
 	return moves
@@ -36,6 +60,17 @@ type planner struct {
 	spread int
 	// blocked has the pairs between which no replica can move, and noExchange those that cannot even out their bytes.
 	blocked, noExchange map[pair]bool
+	// noSwap has the brokers whose successors no swap can even out.
+	noSwap map[swapSearch]bool
+	// followers caches the partitions whose follower can move between a pair.
+	followers map[pair][]*partition
+}
+
+func newPlanner(m *model) *planner {
+	return &planner{
+		model: m, band: newBand(m),
+		blocked: map[pair]bool{}, noExchange: map[pair]bool{}, noSwap: map[swapSearch]bool{}, followers: map[pair][]*partition{},
+	}
 }
 
 // pair is a direction between 2 brokers.
@@ -53,24 +88,24 @@ func (p *planner) next() (shift, bool) {
 	return p.evenBytes()
 }
 
-// reorder evens out the preferred leaders.
-func (m *model) reorder() []Move {
+// levelLeaders evens out the preferred leaders, and reports whether it changed any.
+func (m *model) levelLeaders() (changed bool) {
 	var choices []choice
 	for i := range m.partitions {
-		if p := &m.partitions[i]; m.reorderable(p) {
-			options := slices.DeleteFunc(slices.Clone(p.replicas), func(b int) bool { return b >= m.eligible })
-			choices = append(choices, choice{p, p.replicas[0], options})
+		if p := &m.partitions[i]; m.hasLeaderChoice(p) {
+			choices = append(choices, choice{p, p.replicas[0], m.onlyEligible(p.replicas)})
 		}
 	}
 	level(m.leaders, choices, maxReorders)
-	var moves []Move
 	for _, c := range choices {
-		if c.owner != c.partition.replicas[0] {
-			c.partition.prefer(c.owner)
-			moves = append(moves, m.move(c.partition))
+		if p := c.partition; c.owner != p.replicas[0] {
+			m.edit(p, func() { p.promote(c.owner, 0) })
+			changed = true
 		}
 	}
-	return moves
+	return changed
 }
 
 func (m *model) reorderable(p *partition) bool { return !p.locked && p.replicas[0] < m.eligible }
+
+func (m *model) hasLeaderChoice(p *partition) bool { return m.reorderable(p) && !p.keepsLeader }

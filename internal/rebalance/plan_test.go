@@ -60,8 +60,9 @@ func TestReordersAreFreeButLimited(t *testing.T) {
 	if n := len(Plan(c, 0)); n != maxReorders {
 		t.Errorf("%d moves, want %d", n, maxReorders)
 	}
-	if got := rebalancing(1, 1).run(t, c); got.reorders != 1200 {
-		t.Errorf("%d reorders give leaders %v, want 1200", got.reorders, got.leaderCounts())
+	// 1,200 partitions need another leader, and up to half of each broker's another successor.
+	if got := rebalancing(1, 1).run(t, c); got.reorders > 1200+900 || got.copies > 0 || spread(got.leaderCounts()) > 0 {
+		t.Errorf("%d reorders and %d copies give leaders %v", got.reorders, got.copies, got.leaderCounts())
 	}
 	c.Brokers = rackless(4)
 	if moves := Plan(c, 0); len(moves) != 0 {
@@ -80,6 +81,9 @@ func TestGrowingFrom3To5MovesTwoFifthsOnce(t *testing.T) {
 		detours := 0
 		if 2*limit > topics*partitions {
 			detours = 2
+		}
+		if factor > 1 { // Failover may need a few swaps.
+			detours += 4 + topics*partitions/4
 		}
 		if most := topics*partitions*factor*2/5 + 1 + detours; got.copies > most || got.recopies > detours {
 			t.Fatalf("%d copies, of which %d were moved again; want at most %d and %d", got.copies, got.recopies, most, detours)
@@ -109,8 +113,9 @@ func TestGrowingChoosesPartitionsBySize(t *testing.T) {
 		o := rebalancing(5, seed)
 		o.drift = 0.02
 		got := o.run(t, c)
-		if d := deviation(got.byteCounts()); got.copies != 120 || got.recopies > 0 || d > 0.1 {
-			t.Errorf("seed %d: %d copies, %d moved again, bytes deviate by %.2f; want 120, 0 and at most 0.1", seed, got.copies, got.recopies, d)
+		if d := deviation(got.byteCounts()); got.copies > 124 || got.recopies > 2 || d > 0.1 {
+			// The counts need 120 copies, and failover may need 2 swaps.
+			t.Errorf("seed %d: %d copies, %d moved again, bytes deviate by %.2f; want at most 124, 2 and 0.1", seed, got.copies, got.recopies, d)
 		}
 	}
 }
@@ -195,7 +200,7 @@ func TestReplanningConvergesAndSpreadsRacks(t *testing.T) {
 		if got.copies > 2*replicas {
 			t.Fatalf("%d copies of %d replicas", got.copies, replicas)
 		}
-		if sentence := Imbalance(got.Cluster); sentence != "" {
+		if sentence := Imbalance(got.Cluster); sentence != "" && !c.bytesMayBlock(sentence) {
 			t.Fatalf("after the rebalance: %s", sentence)
 		}
 	})

@@ -26,7 +26,7 @@ func (m *model) rackGain(p *partition, from, rack int) int {
 
 // canShift reports whether a replica can move without making the rack spread worse.
 func (m *model) canShift(p *partition, from, to int) bool {
-	return !p.locked && !slices.Contains(p.replicas, to) && m.rackGain(p, from, m.rack[to]) >= 0
+	return !p.locked && !slices.Contains(p.replicas, to) && !slices.Contains(p.kept, from) && m.rackGain(p, from, m.rack[to]) >= 0
 }
 
 // shiftable returns the partitions for which canShift holds.
@@ -71,6 +71,7 @@ func (m *model) spreadRacks(p *partition) (shift, bool) {
 			-float64(m.replicas.topicGap(s.from, s.to, p.topic)),
 			-float64(m.bytes[s.from] - m.bytes[s.to]),
 			m.leaderCost(s),
+			float64(m.shiftChange(s)),
 		})
 	}
 	return best.value, best.found

@@ -1,6 +1,8 @@
 package rebalance
 
 import (
+	"maps"
+	"math"
 	"slices"
 
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -11,18 +13,22 @@ import (
 // A partition grows as far as c.Brokers allows. Its existing replicas stay, but another one may become the first.
 func Grow(c Cluster, factor, limit int) []Move {
 	m := newSortedModel(c)
-	var moves []Move
-	for i := 0; i < len(m.partitions) && len(moves) < limit; i++ {
-		p, grown := &m.partitions[i], false
-		for !p.locked && len(p.replicas) < factor && m.addReplica(p) {
-			grown = true
+	var changed []*partition
+	for i := range m.partitions {
+		p := &m.partitions[i]
+		if p.locked || len(p.replicas) >= factor || len(m.onlyEligible(p.replicas)) == m.eligible {
+			continue
 		}
-		if grown {
+		changed, p.kept, p.keepsLeader = append(changed, p), slices.Clone(p.replicas), true
+		m.edit(p, func() {
+			for added := true; added && len(p.replicas) < factor; {
+				added = m.addReplica(p)
+			}
 			m.evenLeader(p)
-			moves = append(moves, m.move(p))
-		}
+		})
 	}
-	return moves
+	m.levelTopicLeaders(changed)
+	return m.settle(changed, limit)
 }
 
 // addReplica reports whether a broker was left to take another replica.
@@ -47,20 +53,22 @@ func Shrink(c Cluster, from ident.NodeID) []Move {
 	if source < 0 {
 		return nil
 	}
-	var moves []Move
+	var changed []*partition
 	for _, p := range m.held[source] {
 		if p.locked || len(p.replicas) == 1 {
 			continue
 		}
-		led := p.replicas[0] == source
-		p.replicas = slices.DeleteFunc(p.replicas, func(b int) bool { return b == source })
-		if led {
-			m.leaders.transfer(source, p.replicas[0], p.topic)
-			m.evenLeader(p)
-		}
-		moves = append(moves, m.move(p))
+		changed, p.kept, p.keepsLeader = append(changed, p), slices.Clone(p.replicas), true
+		m.edit(p, func() {
+			led := p.replicas[0] == source
+			p.replicas = slices.DeleteFunc(p.replicas, func(b int) bool { return b == source })
+			if led {
+				m.leaders.transfer(source, p.replicas[0], p.topic)
+				m.evenLeader(p)
+			}
+		})
 	}
-	return moves
+	return m.settle(changed, len(changed))
 }
 
 // evenLeader makes another eligible replica the first if that evens out the topic's preferred leaders.
@@ -73,6 +81,28 @@ func (m *model) evenLeader(p *partition) {
 	}
 	if best.found {
 		m.leaders.transfer(p.replicas[0], best.value, p.topic)
-		p.prefer(best.value)
+		p.promote(best.value, 0)
+	}
+}
+
+// levelTopicLeaders evens out each topic's preferred leaders among some of its partitions.
+func (m *model) levelTopicLeaders(partitions []*partition) {
+	byTopic := map[int][]choice{}
+	for _, p := range partitions {
+		if p.replicas[0] < m.eligible {
+			byTopic[p.topic] = append(byTopic[p.topic], choice{p, p.replicas[0], m.onlyEligible(p.replicas)})
+		}
+	}
+	for _, topic := range slices.Sorted(maps.Keys(byTopic)) {
+		load := newTally(len(m.ids))
+		for b := range m.ids {
+			load.add(b, topic, m.leaders.byTopic[b][topic])
+		}
+		level(load, byTopic[topic], math.MaxInt)
+		for _, c := range byTopic[topic] {
+			p := c.partition
+			m.leaders.transfer(p.replicas[0], c.owner, topic)
+			m.edit(p, func() { p.promote(c.owner, 0) })
+		}
 	}
 }
