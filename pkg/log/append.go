@@ -120,9 +120,9 @@ func (l *Log) AppendAsFollower(batches []byte) (AppendInfo, error) {
 	next := l.active().next
 	latest, _ := l.epochs.Latest()
 	first, gaps := l.headers[0], false
-	straddles := first.BaseOffset < next && first.LastOffset() >= next && l.start == next && l.Size() == 0
-	if straddles {
-		next = first.BaseOffset
+	empty := l.start == next
+	if empty && first.LastOffset() >= next {
+		next = min(next, first.BaseOffset)
 	}
 	for _, h := range l.headers {
 		if !l.mayFollow(h.BaseOffset, next) {
@@ -140,12 +140,10 @@ func (l *Log) AppendAsFollower(batches []byte) (AppendInfo, error) {
 			return AppendInfo{}, err
 		}
 	}
-	if straddles {
-		start := l.start
-		if err := l.TruncateFully(first.BaseOffset); err != nil {
+	if empty {
+		if err := l.prepareEmpty(first, batches); err != nil {
 			return AppendInfo{}, err
 		}
-		l.start = start
 	}
 	return l.writeParts(batches)
 }
@@ -240,7 +238,8 @@ func (l *Log) write(batches []byte) (AppendInfo, error) {
 		if err := l.producers.update(h, one); err != nil {
 			return AppendInfo{}, l.poison("control batch", err)
 		}
-		if l.epochs.Assign(h.LeaderEpoch, h.BaseOffset) {
+		// No epoch begins below the log start: recovery would take that as evidence against the checkpointed start.
+		if l.epochs.Assign(h.LeaderEpoch, max(h.BaseOffset, l.start)) {
 			l.epochsDirty = true
 		}
 		pos += int64(h.Size())

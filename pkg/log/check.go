@@ -36,6 +36,9 @@ type checker struct {
 
 	// following is the leader epoch of the first batch of the segment that follows; UnknownEpoch when there is none.
 	following ident.Epoch
+	// start is the log start. The epochs of deleted batches are not compared with any other: a follower of an earlier
+	// version could append batches of a lower epoch after them.
+	start ident.Offset
 
 	pos   int64        // of the batch that step checks next
 	next  ident.Offset // that is expected there
@@ -85,14 +88,14 @@ func (c *checker) check(pos int64, expected ident.Offset) (h batch.Header, wrong
 		wrong = fmt.Errorf("%w: offsets reach %d, but the log continued or was closed at %d", batch.ErrCorrupt, h.LastOffset(), c.limit)
 	case h.LastOffset()-c.base > math.MaxInt32:
 		wrong = fmt.Errorf("%w: offset %d does not fit in segment %d", batch.ErrCorrupt, h.LastOffset(), c.base)
-	case h.LeaderEpoch < c.epoch:
+	case h.LeaderEpoch < c.epoch && expected > c.start:
 		wrong = fmt.Errorf("%w: leader epoch is %d, after %d", batch.ErrCorrupt, h.LeaderEpoch, c.epoch)
 	default:
 		wrong, err = c.checksum(pos, h)
 		if wrong == nil && err == nil && h.BaseOffset > expected {
 			wrong, err = c.checkJump(pos, h, expected)
 		}
-		if wrong == nil && err == nil {
+		if wrong == nil && err == nil && h.NextOffset() > c.start {
 			wrong, err = c.checkEpoch(pos, h)
 		}
 	}
@@ -142,7 +145,11 @@ func (c *checker) checkEpoch(pos int64, h batch.Header) (wrong, err error) {
 		}
 		following = next.LeaderEpoch
 	}
-	if following >= max(c.epoch, 0) && following < h.LeaderEpoch {
+	previous := c.epoch
+	if h.BaseOffset <= c.start {
+		previous = ident.UnknownEpoch
+	}
+	if following >= max(previous, 0) && following < h.LeaderEpoch {
 		return fmt.Errorf("%w: leader epoch is %d, the next batch's is %d", batch.ErrCorrupt, h.LeaderEpoch, following), nil
 	}
 	return nil, nil

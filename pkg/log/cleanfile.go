@@ -7,29 +7,45 @@ import (
 	"os"
 
 	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
 // cleanedGroup is the segment that a group of segments becomes, while it is being written: to files with the suffix
-// .cleaned, until EndClean exchanges them.
+// .cleaned, until CommitClean swaps them in.
 type cleanedGroup struct {
 	clean   *Clean
-	sources []*segment
+	first   int // index of the first source in the run's segments
+	sources []segmentView
 	extent  *segment // of what is kept, with its indexes
 	indexes *indexes
 
 	// file is nil while all of a single segment stays as it is: then there is nothing to be written.
 	file    vfs.File
+	changed bool // file was created
 	written int64
 	buf     []byte
+
+	// tombstonesBelow is the offset after the last expired tombstone that the run has removed up to this group, or 0.
+	tombstonesBelow ident.Offset
 }
 
-func (c *Clean) newGroup(sources []*segment) *cleanedGroup {
+func (c *Clean) newGroup(first, n int) *cleanedGroup {
+	sources := c.segments[first : first+n]
 	extent := &segment{fsys: c.fsys, dir: c.dir, base: sources[0].base, next: sources[0].base, maxTS: -1, interval: c.settings.IndexIntervalBytes}
-	return &cleanedGroup{clean: c, sources: sources, extent: extent, indexes: newIndexes(nil, nil)}
+	return &cleanedGroup{clean: c, first: first, sources: sources, extent: extent, indexes: newIndexes(nil, nil)}
 }
 
 func (g *cleanedGroup) path(suffix string) string { return g.extent.path(suffix) }
+
+func (g *cleanedGroup) last() segmentView { return g.sources[len(g.sources)-1] }
+
+func (g *cleanedGroup) sourceBytes() (bytes int64) {
+	for _, s := range g.sources {
+		bytes += s.size
+	}
+	return bytes
+}
 
 // add takes what is kept of the batch that is at pos of its segment.
 func (g *cleanedGroup) add(raw, kept []byte, pos int64) error {
@@ -64,8 +80,8 @@ func (g *cleanedGroup) add(raw, kept []byte, pos int64) error {
 	return nil
 }
 
-// hasRoom says whether the volume has room for all that the group may need and some more for the appends of the
-// meantime. A full disk would take all replicas on it out of service, a compaction can wait.
+// hasRoom checks that the volume has room for a copy of the group, and as much again for concurrent appends, up to a
+// twentieth of the volume. A full disk would take all its replicas offline, whereas compaction can wait.
 func (g *cleanedGroup) hasRoom() error {
 	space, err := vfs.SpaceOf(g.clean.fsys, g.clean.dir)
 	if errors.Is(err, errors.ErrUnsupported) {
@@ -74,10 +90,8 @@ func (g *cleanedGroup) hasRoom() error {
 	if err != nil {
 		return err
 	}
-	need := space.TotalBytes/20 + g.clean.options.MinFreeBytes
-	for _, s := range g.sources {
-		need += s.size
-	}
+	size := g.sourceBytes()
+	need := g.clean.options.MinFreeBytes + size + min(size, space.TotalBytes/20)
 	if space.FreeBytes < need {
 		return fmt.Errorf("%w: %d bytes are free, %d are required", ErrNoRoom, space.FreeBytes, need)
 	}
@@ -93,17 +107,12 @@ func (g *cleanedGroup) begin(upTo int64) error {
 	if err != nil {
 		return err
 	}
-	g.file = f
-	g.buf = make([]byte, 0, cleanBytes)
-	g.clean.groups = append(g.clean.groups, g)
+	g.file, g.changed = f, true
+	g.buf = make([]byte, 0, min(cleanBytes, g.sourceBytes()))
 	if len(g.sources) > 1 {
 		return nil
 	}
-	s := g.sources[0]
-	h, err := s.acquire()
-	if errors.Is(err, errSegmentGone) {
-		return errOvertaken
-	}
+	h, err := g.sources[0].acquire()
 	if err != nil {
 		return err
 	}
@@ -134,9 +143,8 @@ func (g *cleanedGroup) flush() error {
 	return g.clean.pace(n, false)
 }
 
-// finish makes the files durable, all but their names.
+// finish makes the files durable under their temporary names.
 func (g *cleanedGroup) finish() error {
-	g.clean.Stats.BytesAfter += g.extent.size
 	if g.file == nil {
 		return nil
 	}
@@ -156,17 +164,21 @@ func (g *cleanedGroup) finish() error {
 	if err := vfs.WriteFile(g.clean.fsys, g.path(indexSuffix+cleanedSuffix), g.indexes.encodeOffsets(), true); err != nil {
 		return err
 	}
-	return vfs.WriteFile(g.clean.fsys, g.path(timeIndexSuffix+cleanedSuffix), g.indexes.encodeTimes(), true)
+	if err := vfs.WriteFile(g.clean.fsys, g.path(timeIndexSuffix+cleanedSuffix), g.indexes.encodeTimes(), true); err != nil {
+		return err
+	}
+	return g.clean.fsys.SyncDir(g.clean.dir)
 }
 
-// discard removes the files of a run that is given up. Errors are of no consequence: a start removes what is left.
-func (c *Clean) discard() {
-	for _, g := range c.groups {
-		if g.file != nil {
-			_ = g.file.Close()
-		}
-		for _, suffix := range segmentSuffixes {
-			_ = removeIfThere(c.fsys, g.path(suffix+cleanedSuffix))
-		}
+// discard removes the group's files. It ignores errors, because the next run or start removes what is left.
+func (g *cleanedGroup) discard() {
+	if g.file != nil {
+		_ = g.file.Close()
+	}
+	if !g.changed {
+		return
+	}
+	for _, suffix := range segmentSuffixes {
+		_ = removeIfThere(g.clean.fsys, g.path(suffix+cleanedSuffix))
 	}
 }

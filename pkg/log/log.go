@@ -25,10 +25,10 @@ type Log struct {
 	epochs    *epoch.Table
 	producers *Producers
 
-	clean     ident.Offset // what lies below was compacted: the first dirty offset
-	gaps      bool         // batches with gaps between them were met
-	gapsNoted bool         // GapsFile is there
-	cleaning  *Clean       // between BeginClean and EndClean
+	compactor  compactor
+	tombstones tombstoneMarks
+	gaps       bool // batches with gaps between them were met
+	gapsNoted  bool // GapsFile is there
 
 	// Of Open, see weighRecoveryPoint: what is below is flushed, if it is there; the log had come to there; it was closed
 	// there, noOffset when that is not known.

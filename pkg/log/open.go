@@ -51,6 +51,9 @@ func (l *Log) open(rec *Recovery) error {
 	if err := l.readGaps(); err != nil {
 		return err
 	}
+	if err := l.readTombstoneMarks(rec); err != nil {
+		return err
+	}
 	known, err := l.readDamage(rec)
 	if err != nil {
 		return err
@@ -66,6 +69,7 @@ func (l *Log) open(rec *Recovery) error {
 	if err != nil {
 		return err
 	}
+	l.start = l.cfg.StartOffset // for the checks of the batches; finishOpen verifies it
 	clean := false
 	if l.cfg.CleanShutdown {
 		if clean, err = l.loadClean(rec); err != nil {
@@ -297,7 +301,7 @@ func (l *Log) finishOpen(clean bool, table *epoch.Table, rec *Recovery) error {
 	l.start = l.weighStart(table, rec)
 	l.durable = l.start
 	l.flushed.Store(int64(end))
-	l.clean = min(l.cfg.CleanOffset, end)
+	l.compactor.clean = min(l.cfg.CleanOffset, end)
 	if l.cfg.RecoveryPoint > end || l.cfg.StartOffset > l.start {
 		if err := l.lower(end, l.start); err != nil {
 			return err

@@ -42,21 +42,10 @@ func (l *Log) Quarantine() (Quarantined, error) {
 	if l.err != nil {
 		return Quarantined{}, l.err
 	}
-	damage := l.Damage()
-	if len(damage) == 0 {
+	if !l.Damaged() {
 		return Quarantined{}, nil
 	}
-	keep := 0
-	for keep < len(l.segments) && l.segments[keep].next <= damage[0].From && !l.segments[keep].hasDamage() {
-		keep++
-	}
-	for keep > 0 && l.segments[keep-1].size == 0 {
-		keep-- // of no record
-	}
-	end := l.start
-	if keep > 0 {
-		end = l.segments[keep-1].next
-	}
+	keep, end := l.intactPrefix()
 	if err := l.lacks(Refill{end, l.active().next}); err != nil {
 		return Quarantined{}, err
 	}
@@ -73,7 +62,7 @@ func (l *Log) Quarantine() (Quarantined, error) {
 	next := l.newActive(end)
 	l.segments = append(l.segments[:keep:keep], next)
 	l.flushed.Store(min(l.flushed.Load(), int64(end)))
-	l.clean = min(l.clean, end)
+	l.compactor.truncated(end)
 	// Readers first: names of what they look at must not change under them.
 	l.publish(true)
 	for i := len(gone) - 1; i >= 0; i-- { // the last first: a crash leaves a log without gaps
@@ -104,6 +93,31 @@ func (l *Log) Quarantine() (Quarantined, error) {
 		return q, err
 	}
 	return q, l.damageChanged()
+}
+
+// QuarantineOffset returns where Quarantine would end the log, or 0 if nothing is corrupt. It belongs to the owner.
+func (l *Log) QuarantineOffset() ident.Offset {
+	if !l.Damaged() {
+		return 0
+	}
+	_, end := l.intactPrefix()
+	return end
+}
+
+// intactPrefix returns the number of segments before the first corrupt one, and where they end.
+func (l *Log) intactPrefix() (keep int, end ident.Offset) {
+	damage := l.Damage()
+	for keep < len(l.segments) && l.segments[keep].next <= damage[0].From && !l.segments[keep].hasDamage() {
+		keep++
+	}
+	for keep > 0 && l.segments[keep-1].size == 0 {
+		keep-- // of no record
+	}
+	end = l.start
+	if keep > 0 {
+		end = l.segments[keep-1].next
+	}
+	return keep, end
 }
 
 // lacks notes, durably, what is about to be taken out of the log and has to be fetched again.

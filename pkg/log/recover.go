@@ -65,7 +65,7 @@ func (l *Log) recover(from int, table *epoch.Table, rec *Recovery) error {
 // that this package writes follow each other without a gap, compacted ones too: so one that is missing, or has lost
 // its end, is noticed. Kafka's cleaner also drops the end of a segment, up to the offset to which it has cleaned.
 func (l *Log) mayBegin(base, end ident.Offset) bool {
-	return base == end || base > end && !l.cfg.StopOnCorruption && base <= max(l.cfg.CleanOffset, l.clean)
+	return base == end || base > end && !l.cfg.StopOnCorruption && base <= max(l.cfg.CleanOffset, l.compactor.clean)
 }
 
 // mayEnd says whether a segment that ends at an offset may be followed by one that begins at base. One of which Kafka's
@@ -95,7 +95,7 @@ func (l *Log) scan(i int, x *indexes, files *indexCheck, table *epoch.Table, rec
 	s, size := l.segments[i], l.segments[i].size
 	s.size, s.next, s.maxTS, s.sinceIndex = 0, s.base, -1, 0
 	latest, _ := l.epochs.Latest()
-	c := checker{f: s.file(), base: s.base, size: size, limit: noOffset, noGaps: l.cfg.StopOnCorruption, gaps: l.mayHaveGaps(), following: l.epochBehind(s), next: s.base, epoch: latest}
+	c := checker{f: s.file(), base: s.base, size: size, limit: noOffset, noGaps: l.cfg.StopOnCorruption, gaps: l.mayHaveGaps(), following: l.epochBehind(s), start: l.start, next: s.base, epoch: latest}
 	if i < len(l.segments)-1 {
 		c.limit = l.segments[i+1].base
 	} else {

@@ -105,7 +105,7 @@ func (l *Log) nextToScrub() *segment {
 
 // checkerOf makes a checker for what is now in a segment. It has no file yet.
 func (l *Log) checkerOf(s *segment) *checker {
-	c := &checker{base: s.base, size: s.size, limit: noOffset, noGaps: l.cfg.StopOnCorruption, gaps: l.mayHaveGaps(), following: l.epochBehind(s), next: s.base, epoch: ident.UnknownEpoch}
+	c := &checker{base: s.base, size: s.size, limit: noOffset, noGaps: l.cfg.StopOnCorruption, gaps: l.mayHaveGaps(), following: l.epochBehind(s), start: l.start, next: s.base, epoch: ident.UnknownEpoch}
 	if s != l.active() {
 		c.limit = s.next
 	}

@@ -23,102 +23,73 @@ import (
 // segmentSuffixes are the files of a segment; the batches come last, for they say that the others are there.
 var segmentSuffixes = []string{indexSuffix, timeIndexSuffix, logSuffix}
 
-// swap exchanges the segments on the disk and in the log.
-func (l *Log) swap(c *Clean) error {
-	if err := l.completeSeals(c.Stats.To); err != nil {
+// swap replaces a group's sources with its new segment, on the disk and in the log.
+func (l *Log) swap(g *cleanedGroup) error {
+	if err := l.completeSeals(g.last().next); err != nil {
 		return err
 	}
-	for _, g := range c.groups {
-		for _, suffix := range segmentSuffixes {
-			if err := l.fsys.Rename(g.path(suffix+cleanedSuffix), g.path(suffix+swapSuffix)); err != nil {
-				return err
-			}
-		}
-	}
-	if err := l.fsys.SyncDir(l.dir); err != nil {
+	if err := l.renameGroup(g, cleanedSuffix, swapSuffix); err != nil {
 		return err
 	}
-	// Readers first: names of what they look at must not change under them. What they find now is open by its .swap
-	// name, until it has its own.
-	replaced, err := l.replace(c)
+	// Readers first: the names of the files that they use must not change. The new segment stays open under its .swap name
+	// until it has its own.
+	s, err := l.replace(g)
 	if err != nil {
 		return err
 	}
-	for _, g := range c.groups {
-		for _, s := range g.sources {
-			if err := l.doom(s); err != nil {
-				return err
-			}
+	for _, old := range g.sources {
+		if err := l.doom(old.segment); err != nil {
+			return err
 		}
 	}
 	if err := l.fsys.SyncDir(l.dir); err != nil {
 		return err
 	}
-	for _, g := range c.groups {
-		for _, suffix := range segmentSuffixes {
-			if err := l.fsys.Rename(g.path(suffix+swapSuffix), g.path(suffix)); err != nil {
-				return err
-			}
-		}
-	}
-	if err := l.fsys.SyncDir(l.dir); err != nil {
+	if err := l.renameGroup(g, swapSuffix, ""); err != nil {
 		return err
 	}
-	for _, s := range replaced {
-		s.unpinIndex()
-		s.unpin()
-	}
+	s.unpinIndex()
+	s.unpin()
 	if err := l.removeStraySnapshots(); err != nil {
 		return err
 	}
 	return l.settle()
 }
 
-// replace puts the new segments into the view. Readers keep what they have of the old ones.
-func (l *Log) replace(c *Clean) (replaced []*segment, err error) {
-	defer func() {
-		if err != nil {
-			for _, s := range replaced {
-				s.drop()
-			}
+// renameGroup durably changes the last suffix of a group's files.
+func (l *Log) renameGroup(g *cleanedGroup, from, to string) error {
+	for _, suffix := range segmentSuffixes {
+		if err := l.fsys.Rename(g.path(suffix+from), g.path(suffix+to)); err != nil {
+			return err
 		}
-	}()
-	byFirst := map[*segment]*cleanedGroup{}
-	for _, g := range c.groups {
-		byFirst[g.sources[0]] = g
 	}
-	var segments, gone []*segment
-	for i := 0; i < len(l.segments); {
-		g := byFirst[l.segments[i]]
-		if g == nil {
-			segments = append(segments, l.segments[i])
-			i++
-			continue
-		}
-		s := l.newSegment(g.extent.base)
-		if err := s.pinFile(s.path(logSuffix+swapSuffix), os.O_RDONLY); err != nil {
-			return nil, err
-		}
-		replaced = append(replaced, s)
-		if s.size, err = s.file().Size(); err != nil {
-			return nil, err
-		}
-		if s.size != g.extent.size {
-			return nil, fmt.Errorf("compacted segment %d has %d bytes, %d were written", s.base, s.size, g.extent.size)
-		}
-		s.next = g.sources[len(g.sources)-1].next
-		s.maxTS, s.maxTSOffset = g.extent.maxTS, g.extent.maxTSOffset
-		s.loaded.Store(g.indexes)
-		segments = append(segments, s)
-		gone = append(gone, g.sources...)
-		i += len(g.sources)
+	return l.fsys.SyncDir(l.dir)
+}
+
+// replace puts a group's new segment into the view. Readers keep what they have of the old ones.
+func (l *Log) replace(g *cleanedGroup) (*segment, error) {
+	s := l.newSegment(g.extent.base)
+	if err := s.pinFile(s.path(logSuffix+swapSuffix), os.O_RDONLY); err != nil {
+		return nil, err
 	}
-	l.segments = segments
-	l.publish(true)
-	for _, s := range gone {
+	size, err := s.file().Size()
+	if err == nil && size != g.extent.size {
+		err = fmt.Errorf("compacted segment %d has %d bytes, %d were written", s.base, size, g.extent.size)
+	}
+	if err != nil {
 		s.drop()
+		return nil, err
 	}
-	return replaced, nil
+	s.size, s.next, s.openedMs = size, g.last().next, g.sources[0].openedMs
+	s.maxTS, s.maxTSOffset = g.extent.maxTS, g.extent.maxTSOffset
+	s.loaded.Store(g.indexes)
+	at := slices.Index(l.segments, g.sources[0].segment)
+	l.segments = slices.Concat(l.segments[:at], []*segment{s}, l.segments[at+len(g.sources):])
+	l.publish(true)
+	for _, old := range g.sources {
+		old.drop()
+	}
+	return s, nil
 }
 
 // finishSwaps does what is left of an exchange of compacted segments that a crash cut short, Kafka's exchanges
@@ -235,7 +206,7 @@ func (l *Log) verifySwap(base ident.Offset) (end ident.Offset, wrong, err error)
 	if err != nil {
 		return 0, nil, err
 	}
-	c := checker{f: f.file, base: base, size: size, limit: noOffset, gaps: true, following: ident.UnknownEpoch, next: base, epoch: ident.UnknownEpoch}
+	c := checker{f: f.file, base: base, size: size, limit: noOffset, gaps: true, following: ident.UnknownEpoch, start: l.cfg.StartOffset, next: base, epoch: ident.UnknownEpoch}
 	end = base
 	for c.pos < size {
 		h, damage, err := c.step()
@@ -254,6 +225,7 @@ func (l *Log) verifySwap(base ident.Offset) (end ident.Offset, wrong, err error)
 // isLeftover says whether a file is one that a start removes.
 func isLeftover(name string) bool {
 	return strings.HasSuffix(name, deletedSuffix) || strings.HasSuffix(name, cleanedSuffix) ||
-		strings.HasSuffix(name, swapSuffix) || name == EpochCheckpointFile+tempSuffix ||
+		strings.HasSuffix(name, swapSuffix) || strings.HasSuffix(name, swapSuffix+tempSuffix) ||
+		name == TombstoneCheckpointFile+tempSuffix || name == EpochCheckpointFile+tempSuffix ||
 		name == nextSegmentFile || name == SegmentCheckpointFile+tempSuffix || name == DamageCheckpointFile+tempSuffix
 }

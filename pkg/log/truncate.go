@@ -58,6 +58,9 @@ func (l *Log) Truncate(to ident.Offset) error {
 	if err := l.lower(end, l.start); err != nil {
 		return err
 	}
+	if err := l.setTombstoneMarks(l.tombstones.truncated(end)); err != nil {
+		return err
+	}
 	if slices.ContainsFunc(last.damage(), func(b bad) bool { return b.from < to && b.to > end }) {
 		if err := l.lacks(Refill{end, to}); err != nil {
 			return err
@@ -69,7 +72,7 @@ func (l *Log) Truncate(to ident.Offset) error {
 	last.size, last.next = cut, end
 	last.setDamage(slices.DeleteFunc(slices.Clone(last.damage()), func(b bad) bool { return b.from >= end }))
 	l.flushed.Store(min(l.flushed.Load(), int64(end)))
-	l.clean = min(l.clean, end)
+	l.compactor.truncated(end)
 	x.truncate(relative(last.base, to), uint32(cut))
 	l.publish(true)
 	if err := l.removeSegments(gone); err != nil {
@@ -175,7 +178,7 @@ func (l *Log) TruncateFully(start ident.Offset) error {
 	l.start = start
 	l.epochs = &epoch.Table{}
 	l.producers.clear()
-	l.clean = start
+	l.compactor.emptied(start)
 	// Readers first: they must not find what is being removed.
 	l.publish(true)
 	if err := l.removeSegments(gone); err != nil {

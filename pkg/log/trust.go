@@ -61,7 +61,7 @@ func (l *Log) furthest(s *segment) ident.Offset {
 
 // mayHaveGaps says whether it is known that compaction, here or on a leader, has removed batches from the log.
 func (l *Log) mayHaveGaps() bool {
-	return !l.cfg.StopOnCorruption && (l.cfg.Compaction.Enabled || l.gaps || max(l.clean, l.cfg.CleanOffset) > 0)
+	return !l.cfg.StopOnCorruption && (l.cfg.Compaction.Enabled || l.gaps || max(l.compactor.clean, l.cfg.CleanOffset) > 0)
 }
 
 // missTail notes as damaged what had been flushed and lies behind the end of what is there.

@@ -11,7 +11,8 @@ import (
 const (
 	// ISRChange tells why this leader proposed to take a replica out of the ISR or into it.
 	ISRChange = "ISRChange"
-	// ReplicaReset tells that this follower restarted at the leader's log start.
+	// ReplicaReset tells that this follower restarted at the leader's log start. Reason is MissedTombstones, or empty if retention
+	// had passed its log end.
 	ReplicaReset = "ReplicaReset"
 	// LogRecovered tells what the recovery of a log after an unclean stop repaired.
 	LogRecovered = "LogRecovered"
@@ -66,6 +67,9 @@ const (
 	// MetadataBehind tells that it does not: it installs a snapshot, knows no leader, or can't follow it.
 	MetadataBehind = "MetadataBehind"
 )
+
+// MissedTombstones is the reason of a ReplicaReset whose leader had removed tombstones that the follower never fetched.
+const MissedTombstones = "MissedTombstones"
 
 // Reasons of a SnapshotInstallFailed.
 const (
@@ -152,6 +156,9 @@ type Page struct {
 	// through its data directory, can't use it, or has too many of them to list: ReplicaDeleted tells of each then.
 	MetadataOffset ident.Offset `json:"metadataOffset,omitempty"`
 	Leftovers      []Leftover   `json:"leftovers,omitempty"`
+
+	// Compaction lists the replicas on this node whose compaction is overdue or held back now.
+	Compaction []CompactionProblem `json:"compaction,omitempty"`
 
 	// Defaults is zero if the node's version does not report it.
 	Defaults Defaults `json:"defaults,omitzero"`

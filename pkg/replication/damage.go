@@ -106,8 +106,28 @@ func (r *Replica) mayQuarantine() bool {
 	if r.cfg.Mutant == QuarantineInISR {
 		return true
 	}
+	// A leader that is corrupt above the cut cannot refill the log, and this replica may have the only intact copy there.
+	if r.toldLost(r.meta.Leader) && !r.fetcher.heard || r.fetcher.leaderLog.CorruptBelow > r.damage.QuarantineFrom {
+		return false
+	}
 	leader, ok := r.cluster.Broker(r.meta.Leader)
 	return ok && !leader.Fenced && r.toldLost(r.cfg.Self) && !r.damage.saidOnline && !r.inISR() && !slices.Contains(r.meta.ELR, r.cfg.Self)
+}
+
+// keepsForCorruptLeader rejects a truncation below the end of the leader's corrupt records, and backs off. The records that
+// it would remove may be the only intact copy, and the leader's view of the divergence may stem from the corruption. No
+// progress is lost: the follower could not fetch past the corrupt records afterwards.
+func (r *Replica) keepsForCorruptLeader(now ident.Instant, t Truncation, ev FetchResponse, out *Effects) bool {
+	end := r.log.EndOffset()
+	if t.To >= ev.LeaderLog.CorruptBelow || end <= max(t.To, r.log.StartOffset()) {
+		return false
+	}
+	if !r.fetcher.keeping {
+		r.fetcher.keeping = true
+		out.Facts = append(out.Facts, r.followerFact(KeptForCorruptLeader, end, t.To))
+	}
+	r.backOff(now, out)
+	return true
 }
 
 // quarantineDone: the log ends before what was damaged.

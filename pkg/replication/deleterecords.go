@@ -48,20 +48,37 @@ func (r *Replica) logStartRaised(now ident.Instant, out *Effects) {
 	r.completeDeletions(now, out)
 }
 
-// lowWatermark is the smallest log start over this leader and the replicas on live nodes, as Kafka has it; -1 while
-// one of them has not fetched in this leadership.
+// logStartCheckpointed makes a follower report its durable log start, for which a deletion may wait.
+func (r *Replica) logStartCheckpointed(ev LogStartCheckpointed, out *Effects) {
+	r.checkpointedStart = min(ev.Start, r.log.StartOffset())
+	out.Fetcher = out.Fetcher || r.role == Follower
+}
+
+// logStartPending is the number of offsets that a restart would bring back.
+func (r *Replica) logStartPending() ident.Offset {
+	if !r.cfg.CheckpointsLogStart {
+		return 0
+	}
+	return max(r.log.StartOffset()-r.checkpointedStart, 0)
+}
+
+// lowWatermark is the smallest log start over this leader and the followers that a deletion waits for; -1 while one of
+// them has not fetched in this leadership. Kafka waits for those on unfenced brokers. A fenced one counts here too if
+// it can be elected without first fetching from a leader, because it would bring the deleted records back.
 func (r *Replica) lowWatermark() ident.Offset {
 	low := r.log.StartOffset()
 	for i := range r.leader.followers {
 		f := &r.leader.followers[i]
-		if b, ok := r.cluster.Broker(f.id); ok && !b.Fenced {
+		// After the controller's response to an expansion, the ELR in meta can be stale. It is empty at min ISR.
+		electable := r.inMaximalISR(f.id) || r.UnderMinISR() && slices.Contains(r.meta.ELR, f.id)
+		if b, ok := r.cluster.Broker(f.id); ok && !b.Fenced || electable {
 			low = min(low, f.logStart)
 		}
 	}
 	return low
 }
 
-// completeDeletions answers those that every live replica has followed, and those whose time is over. One that this
+// completeDeletions answers those that the low watermark has reached, and those whose time is over. One that this
 // log itself has not followed yet waits in any case: the outcome is not known.
 func (r *Replica) completeDeletions(now ident.Instant, out *Effects) {
 	if len(r.deletions) == 0 {
@@ -72,6 +89,7 @@ func (r *Replica) completeDeletions(now ident.Instant, out *Effects) {
 		code := None
 		switch {
 		case d.required <= low:
+			r.leader.startFloor = max(r.leader.startFloor, low)
 		case d.required <= start && now >= d.deadline:
 			code = RequestTimedOut
 		default:

@@ -65,6 +65,10 @@ func TestDeletionWaitsForNoFencedReplicaAndUpToItsTimeout(t *testing.T) {
 	b.fetchAt(2, 10, 10)
 	b.cluster[3] = Broker{Epoch: 103, Fenced: true}
 	b.step(Tick{})
+	if len(b.out.Deleted) != 0 {
+		t.Fatalf("answered %+v while replica 3 is in the ISR", b.out.Deleted)
+	}
+	b.step(MetadataChanged{Leader: 1, LeaderEpoch: 5, PartitionEpoch: 21, Replicas: []ident.NodeID{1, 2, 3}, ISR: []ident.NodeID{1, 2}, MinISR: 1})
 	wantDeletion(t, b.out.Deleted, Deletion{Token: 9, LowWatermark: 10})
 
 	b = leaderOfTen(t)

@@ -13,6 +13,9 @@
 //     intervened.
 //   - A follower's high watermark decreases only by truncation.
 //   - A follower drops records of an epoch that the leader's log no longer contains, because they cannot be compared.
+//   - A follower does not truncate below the end of its leader's corrupt records.
+//   - A follower that can no longer fetch a tombstone copies the log again.
+//   - DeleteRecords waits until every replica that can be elected has durably moved its log start.
 //   - A fetch response is used only if the offset, leader epoch and last fetched epoch still match its request.
 //   - After a stall, a leader lets its followers fetch before it checks their lag.
 //   - A follower retries quickly if its leader has not yet learned of the election.

@@ -63,7 +63,7 @@ type Completion struct {
 	LogStart ident.Offset
 }
 
-// Deletion answers a DeleteRecords. LowWatermark is the smallest log start of the live replicas, -1 when unknown.
+// Deletion answers a DeleteRecords. LowWatermark is the smallest durable log start of the replicas that it waited for, -1 when unknown.
 type Deletion struct {
 	Token        Token
 	Code         Code
@@ -110,16 +110,18 @@ type FactKind uint8
 
 // Kinds of facts.
 const (
-	ISRShrunk        FactKind = iota + 1 // committed: Replica left
-	ISRExpanded                          // committed: Replica joined
-	ReplicaReset                         // this follower restarted at the leader's log start: From -> To
-	TruncatedBelowHW                     // this follower cut off records below its high watermark: From -> To
-	ISRChangeRefused                     // the controller said Code to a proposal
+	ISRShrunk            FactKind = iota + 1 // committed: Replica left
+	ISRExpanded                              // committed: Replica joined
+	ReplicaReset                             // this follower restarted at the leader's log start: From -> To
+	TruncatedBelowHW                         // this follower cut off records below its high watermark: From -> To
+	ISRChangeRefused                         // the controller said Code to a proposal
+	MissedTombstones                         // this follower emptied its log, which ended at From, to copy the leader's from To
+	KeptForCorruptLeader                     // this follower did not truncate from From to To, because the leader is corrupt above To
 )
 
 // String names the kind.
 func (k FactKind) String() string {
-	return [...]string{"", "ISRShrunk", "ISRExpanded", "ReplicaReset", "TruncatedBelowHW", "ISRChangeRefused"}[k]
+	return [...]string{"", "ISRShrunk", "ISRExpanded", "ReplicaReset", "TruncatedBelowHW", "ISRChangeRefused", "MissedTombstones", "KeptForCorruptLeader"}[k]
 }
 
 // Reason says why the leader changed the in-sync replicas. Fencing is the controller's reason, not one of these.

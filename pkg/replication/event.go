@@ -57,7 +57,7 @@ type AppendFailed struct {
 }
 
 // DeleteRecords asks a leader to drop the records below Before (-1: the high watermark). It is answered in
-// Effects.Deleted once the replicas on live nodes have dropped them too, or after Timeout.
+// Effects.Deleted once every replica that is live or may be elected has durably dropped them too, or after Timeout.
 type DeleteRecords struct {
 	Token   Token
 	Before  ident.Offset
@@ -66,6 +66,9 @@ type DeleteRecords struct {
 
 // LogStartRaised says that Effects.RaiseLogStart has been done, or that retention has moved the log's start.
 type LogStartRaised struct{}
+
+// LogStartCheckpointed reports the log start that a restart would find; see Config.CheckpointsLogStart.
+type LogStartCheckpointed struct{ Start ident.Offset }
 
 // FlushDone says that LogView.FlushedOffset has moved.
 type FlushDone struct{}
@@ -88,6 +91,8 @@ type Fetch struct {
 	Again            bool
 	// Rack is the consumer's (client.rack, KIP-392). One that has none, "", reads from leaders alone.
 	Rack string
+	// LogStartPending is FetchPosition.LogStartPending.
+	LogStartPending ident.Offset
 }
 
 // ParkFetch keeps a fetch until something it could read or must know has happened since its answer, whose Below is
@@ -139,6 +144,20 @@ type FetchResponse struct {
 	// leader's last epoch and its log end.
 	Diverging EpochEnd
 	Batches   []Batch
+
+	LeaderLog LeaderLog
+	// MissesTombstones: by LeaderLog.TombstonesRemovedBelow, this log may hold values whose tombstones it cannot fetch.
+	MissesTombstones bool
+}
+
+// LeaderLog is what a leader reports of its log to a follower, in addition to Kafka's fields. The zero value reports
+// nothing, like a leader that does not know these fields.
+type LeaderLog struct {
+	// CorruptBelow is the end of the last corrupt range.
+	CorruptBelow ident.Offset
+	// TombstonesRemovedBelow is the offset below which the log may lack expired tombstones.
+	TombstonesRemovedBelow ident.Offset
+	Hold                   TombstoneHold
 }
 
 // Batch is what a core knows of a record batch. End is exclusive.
@@ -170,6 +189,8 @@ type TruncateDone struct{}
 type DamageChanged struct {
 	Damaged, Refilling bool
 	RefillTo           ident.Offset
+	// QuarantineFrom is where Effects.Quarantine would end the log.
+	QuarantineFrom ident.Offset
 }
 
 // QuarantineDone says that Effects.Quarantine has been done. A DamageChanged has come before it.
@@ -182,25 +203,26 @@ type DirFailed struct{}
 // Removed says that the replica is going away: everything that waits is completed with NotLeaderOrFollower.
 type Removed struct{}
 
-func (Tick) event()               {}
-func (MetadataChanged) event()    {}
-func (BrokersChanged) event()     {}
-func (Produce) event()            {}
-func (AppendDone) event()         {}
-func (AppendFailed) event()       {}
-func (DeleteRecords) event()      {}
-func (LogStartRaised) event()     {}
-func (FlushDone) event()          {}
-func (FlushPolicyChanged) event() {}
-func (Fetch) event()              {}
-func (ParkFetch) event()          {}
-func (UnparkFetch) event()        {}
-func (AlterPartitionDone) event() {}
-func (FetchResponse) event()      {}
-func (FetchedAppended) event()    {}
-func (FetchedRefused) event()     {}
-func (TruncateDone) event()       {}
-func (DamageChanged) event()      {}
-func (QuarantineDone) event()     {}
-func (DirFailed) event()          {}
-func (Removed) event()            {}
+func (Tick) event()                 {}
+func (MetadataChanged) event()      {}
+func (BrokersChanged) event()       {}
+func (Produce) event()              {}
+func (AppendDone) event()           {}
+func (AppendFailed) event()         {}
+func (DeleteRecords) event()        {}
+func (LogStartRaised) event()       {}
+func (LogStartCheckpointed) event() {}
+func (FlushDone) event()            {}
+func (FlushPolicyChanged) event()   {}
+func (Fetch) event()                {}
+func (ParkFetch) event()            {}
+func (UnparkFetch) event()          {}
+func (AlterPartitionDone) event()   {}
+func (FetchResponse) event()        {}
+func (FetchedAppended) event()      {}
+func (FetchedRefused) event()       {}
+func (TruncateDone) event()         {}
+func (DamageChanged) event()        {}
+func (QuarantineDone) event()       {}
+func (DirFailed) event()            {}
+func (Removed) event()              {}

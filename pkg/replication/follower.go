@@ -29,6 +29,9 @@ type fetcherState struct {
 	heard bool
 	// What the last such answer said, also while its batches are being appended.
 	leaderHW, leaderLogStart ident.Offset
+	leaderLog                LeaderLog
+	// keeping: KeptForCorruptLeader was reported in this leader epoch.
+	keeping bool
 	// reached: see ReachedLeader.
 	reached bool
 }
@@ -48,6 +51,8 @@ type FetchPosition struct {
 	LastFetchedEpoch ident.Epoch // -1: the log is empty, nothing to compare
 	LogStart         ident.Offset
 	HighWatermark    ident.Offset
+	// LogStartPending is the number of offsets below LogStart that a restart would bring back.
+	LogStartPending ident.Offset
 }
 
 // NextFetch is the fetch that this replica wants to send now, if any. Effects.Fetcher tells when to ask again.
@@ -69,6 +74,7 @@ func (r *Replica) fetchPosition() FetchPosition {
 	p := FetchPosition{
 		Leader: r.meta.Leader, LeaderEpoch: r.meta.LeaderEpoch, Offset: r.log.EndOffset(),
 		LastFetchedEpoch: ident.UnknownEpoch, LogStart: r.log.StartOffset(), HighWatermark: r.hw,
+		LogStartPending: r.logStartPending(),
 	}
 	if r.cfg.Mutant != TruncateToHighWatermark {
 		p.LastFetchedEpoch = r.log.LatestEpoch()
@@ -88,11 +94,14 @@ func (r *Replica) fetchResponse(now ident.Instant, ev FetchResponse, out *Effect
 	}
 	switch ev.Code {
 	case None:
-		if ev.Diverging.Epoch != ident.UnknownEpoch || ev.Diverging.End != ident.UnknownOffset {
-			r.diverged(ev.Diverging, ev.LeaderLogStart, out)
-			return
+		switch {
+		case ev.Diverging != NoEpochEnd:
+			r.diverged(now, ev, out)
+		case ev.MissesTombstones:
+			r.resetForTombstones(now, ev, out)
+		default:
+			r.useBatches(now, ev, out)
 		}
-		r.useBatches(now, ev, out)
 	case OffsetOutOfRange:
 		r.outOfRange(now, ev, out)
 	case FencedLeaderEpoch:
@@ -113,7 +122,7 @@ func (r *Replica) useBatches(now ident.Instant, ev FetchResponse, out *Effects) 
 		n++
 	}
 	r.fetcher.early, r.fetcher.heard = 0, true
-	r.fetcher.leaderHW, r.fetcher.leaderLogStart = ev.HighWatermark, ev.LeaderLogStart
+	r.fetcher.leaderHW, r.fetcher.leaderLogStart, r.fetcher.leaderLog = ev.HighWatermark, ev.LeaderLogStart, ev.LeaderLog
 	switch {
 	case n > 0:
 		r.fetcher.state = appending
@@ -155,87 +164,6 @@ func (r *Replica) followLeader(now ident.Instant, out *Effects) {
 func (r *Replica) fetchedRefused(now ident.Instant, out *Effects) {
 	if r.role == Follower && r.fetcher.state == appending {
 		r.backOff(now, out)
-	}
-}
-
-// diverged truncates to the end of the largest epoch that both logs have (KIP-101, KIP-279). If the leader's epoch
-// is not in this log, that is one step of several: the next fetch names an older epoch. If all that would be left
-// lies below the leader's log start, nobody can tell whether it is the leader's history: it goes, and this log begins
-// where the leader's does.
-func (r *Replica) diverged(d EpochEnd, leaderStart ident.Offset, out *Effects) {
-	if r.cfg.Mutant == DivergenceIgnored {
-		return
-	}
-	to := min(d.End, r.log.EndOffset())
-	if epoch, end, ok := r.log.EpochEndOffset(d.Epoch); ok {
-		if epoch != d.Epoch {
-			to = min(end, r.log.EndOffset())
-		} else {
-			to = min(end, to)
-		}
-	}
-	r.truncateTo(to, leaderStart, out)
-}
-
-// truncateTo cuts the log at an offset of the leader's. Where that leaves nothing of it, it begins again where the
-// leader's does, and not at that offset as in Kafka: what lies between would be missing, and once this replica leads, the
-// others would drop it too.
-func (r *Replica) truncateTo(to, leaderStart ident.Offset, out *Effects) {
-	if to <= leaderStart || to < r.log.StartOffset() {
-		r.truncate(Truncation{To: max(leaderStart, 0), Full: true}, out)
-		return
-	}
-	r.truncate(Truncation{To: to}, out)
-}
-
-// outOfRange finds the place again when the offset is not in the leader's log at all. With a log end below this
-// one's, the leader was elected uncleanly: follow it. With a log start above this log's end, retention has passed
-// by: restart there (a replica reset). Otherwise go on from here, after a while.
-func (r *Replica) outOfRange(now ident.Instant, ev FetchResponse, out *Effects) {
-	end, leaderStart, leaderEnd := r.log.EndOffset(), ev.LeaderLogStart, ev.Diverging.End
-	switch {
-	case leaderStart < 0 || leaderEnd < leaderStart:
-		r.backOff(now, out)
-	case leaderEnd < end:
-		r.truncateTo(leaderEnd, leaderStart, out)
-	case leaderStart > end:
-		out.Facts = append(out.Facts, Fact{
-			Kind: ReplicaReset, Replica: r.cfg.Self, LeaderEpoch: r.meta.LeaderEpoch, PartitionEpoch: r.meta.PartitionEpoch,
-			LagOffsets: int64(leaderEnd - end), LagTime: -1, From: end, To: leaderStart,
-		})
-		r.truncate(Truncation{To: leaderStart, Full: true}, out)
-	default:
-		r.backOff(now, out)
-	}
-}
-
-// truncate is also wanted when it removes no record: the epoch table is cut with it (KAFKA-10706). A log without
-// records below its high watermark loses none of them, also where it begins again further down: under a leader that
-// has not heard of all that was deleted.
-func (r *Replica) truncate(t Truncation, out *Effects) {
-	if t.To < r.hw && r.hw > r.log.StartOffset() {
-		out.Facts = append(out.Facts, Fact{
-			Kind: TruncatedBelowHW, Replica: r.cfg.Self, LeaderEpoch: r.meta.LeaderEpoch, PartitionEpoch: r.meta.PartitionEpoch,
-			LagTime: -1, From: r.hw, To: t.To,
-		})
-	}
-	r.fetcher.state, r.fetcher.reached = truncating, false
-	out.Truncate = &t
-	out.Fetcher = true
-}
-
-// truncateDone clamps the high watermark into what is left, on a full truncation to the new start (KAFKA-9491). It
-// holds in every role: an executor that works behind may report when the role has moved on.
-func (r *Replica) truncateDone(now ident.Instant, out *Effects) {
-	r.wakeAll(now, out) // who waits at an offset that is gone
-	if hw := clamp(r.hw, r.log.StartOffset(), r.log.EndOffset()); hw != r.hw {
-		r.hw = hw
-		out.HighWatermark = true
-	}
-	if r.role == Follower && r.fetcher.state == truncating {
-		r.fetcher.state = fetching
-		out.Flush = out.Flush || r.cfg.FlushAlways
-		out.Fetcher = true
 	}
 }
 

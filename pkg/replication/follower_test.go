@@ -135,7 +135,7 @@ func TestOutOfRange(t *testing.T) {
 		reset                  bool
 	}{
 		"leader's end is below: unclean election": {0, 20, 5, 20, 20, false},
-		"leader's end is below this start":        {1, 3, 1, 1, 1, false},
+		"leader's end is below this start":        {1, 3, 3, 3, 3, false},
 		"leader's start is above: replica reset":  {100, 200, 100, 100, 100, true},
 		"in range by now":                         {10, 200, 5, 30, 25, false},
 		"leader does not say":                     {-1, -1, 5, 30, 25, false},

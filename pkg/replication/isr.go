@@ -124,10 +124,11 @@ func (r *Replica) standingOutside(such func(*follower) bool) bool {
 
 // mayJoin: it keeps pace with the moving log end, it holds everything that was ever committed (below the high
 // watermark, and below the start of this leader's epoch while the high watermark lags behind that: KAFKA-7128),
-// and metadata lets it.
+// it has durably deleted what was acknowledged as deleted, and metadata lets it.
 func (r *Replica) mayJoin(now ident.Instant, f *follower) bool {
 	keepsPace := r.caughtUp(now, f) && f.end >= r.leader.epochStart
-	return f.end >= r.hw && r.eligible(f) && (keepsPace || r.cfg.Mutant == ExpandOnHighWatermark)
+	hasDeleted := f.logStart >= r.leader.startFloor || f.logStart == ident.UnknownOffset
+	return f.end >= r.hw && hasDeleted && r.eligible(f) && (keepsPace || r.cfg.Mutant == ExpandOnHighWatermark)
 }
 
 // maybeRecovered has a leader that was elected though records may be lost say that it goes on with what it has

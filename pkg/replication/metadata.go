@@ -82,8 +82,8 @@ func (r *Replica) becomeLeader(now ident.Instant, m MetadataChanged, out *Effect
 		epoch := m.LeaderEpoch
 		out.AssignEpoch = &epoch
 	}
-	r.leader = leaderState{epochStart: start, nextCheck: now.Add(r.cfg.LagTimeMax / 2), refusedUntil: longAgo}
-	r.syncFollowers()
+	r.leader = leaderState{epochStart: start, nextCheck: now.Add(r.cfg.LagTimeMax / 2), refusedUntil: longAgo, startFloor: r.log.StartOffset()}
+	r.syncFollowers(now)
 	for i := range r.leader.followers {
 		f := &r.leader.followers[i]
 		f.lastFetchLeaderEnd = start
@@ -106,7 +106,7 @@ func (r *Replica) leaderUpdated(now ident.Instant, m MetadataChanged, out *Effec
 	r.meta = m
 	r.leader.pending = nil
 	r.leader.refusedUntil = longAgo
-	r.syncFollowers()
+	r.syncFollowers(now)
 	if reassigned {
 		r.wakeAll(now, out)
 	}
@@ -138,7 +138,7 @@ func (r *Replica) loseRole(now ident.Instant, to Role, m MetadataChanged, out *E
 
 // syncFollowers keeps progress of the followers that still are, and begins it for new ones. Members of the ISR
 // outside the assignment, which old metadata may hold (KAFKA-9672), count as followers.
-func (r *Replica) syncFollowers() {
+func (r *Replica) syncFollowers(now ident.Instant) {
 	old := r.leader.followers
 	ids := slices.Concat(r.meta.Replicas, r.meta.ISR)
 	r.leader.followers = make([]follower, 0, len(r.meta.Replicas))
@@ -147,6 +147,7 @@ func (r *Replica) syncFollowers() {
 			continue
 		}
 		f := newFollower(id, r.leader.epochStart)
+		f.since = now
 		if j := slices.IndexFunc(old, func(f follower) bool { return f.id == id }); j >= 0 {
 			f = old[j]
 		}

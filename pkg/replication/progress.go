@@ -9,9 +9,10 @@ import (
 // follower is what the leader knows of one other replica.
 type follower struct {
 	id          ident.NodeID
-	brokerEpoch int64        // of its last fetch, -1 before
-	end         ident.Offset // its log end: the offset of its last fetch, -1 before
-	logStart    ident.Offset
+	brokerEpoch int64         // of its last fetch, -1 before
+	end         ident.Offset  // its log end: the offset of its last fetch, -1 before
+	logStart    ident.Offset  // that survives its restart, -1 before its first fetch
+	since       ident.Instant // when this leader began to track it
 
 	lastFetch          ident.Instant // when the last fetch was handled
 	lastFetchLeaderEnd ident.Offset  // the leader's log end at that time
@@ -65,7 +66,7 @@ func (f *follower) fetched(now ident.Instant, fetch Fetch, leaderEnd ident.Offse
 	}
 	f.standing = standingFetch{}
 	f.end = fetch.Offset
-	f.logStart = fetch.LogStart
+	f.logStart = fetch.LogStart - max(fetch.LogStartPending, 0)
 	f.brokerEpoch = fetch.BrokerEpoch
 	f.lastFetch = now
 	f.lastFetchLeaderEnd = max(f.lastFetchLeaderEnd, leaderEnd)

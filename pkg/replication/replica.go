@@ -50,6 +50,8 @@ type Config struct {
 	HighWatermark ident.Offset
 	// Mutant breaks one rule on purpose, for the tests of the tests.
 	Mutant Mutant
+	// CheckpointsLogStart specifies that a new log start survives a restart only once LogStartCheckpointed reports it.
+	CheckpointsLogStart bool
 }
 
 // Role is what a replica is at the moment.
@@ -79,6 +81,8 @@ type Replica struct {
 	role Role
 	meta MetadataChanged // what metadata and accepted proposals say; LeaderEpoch -1 before the first
 	hw   ident.Offset
+	// checkpointedStart is the log start that a restart would find.
+	checkpointedStart ident.Offset
 
 	leader    leaderState
 	fetcher   fetcherState
@@ -96,6 +100,9 @@ type leaderState struct {
 	nextCheck    ident.Instant // of the ISR for laggards
 	checkLate    bool          // the last such check followed a stall
 	refusedUntil ident.Instant // no new expansion before, after the controller refused one
+	// startFloor is at least every log start that this or an earlier leader has acknowledged. A follower joins the ISR only
+	// when its durable log start has reached it, so no clean election lowers an acknowledged log start.
+	startFloor ident.Offset
 }
 
 // New makes a replica that knows no metadata yet.
@@ -107,6 +114,8 @@ func New(cfg Config, log LogView, cluster Cluster) *Replica {
 		cfg: cfg, log: log, cluster: cluster,
 		meta: MetadataChanged{Leader: ident.NoNode, LeaderEpoch: ident.UnknownEpoch, PartitionEpoch: -1},
 		hw:   clamp(cfg.HighWatermark, log.StartOffset(), log.EndOffset()),
+
+		checkpointedStart: log.StartOffset(),
 	}
 }
 
@@ -137,6 +146,8 @@ func (r *Replica) Step(now ident.Instant, ev Event, out *Effects) {
 		r.deleteRecords(now, ev, out)
 	case LogStartRaised:
 		r.logStartRaised(now, out)
+	case LogStartCheckpointed:
+		r.logStartCheckpointed(ev, out)
 	case FlushDone:
 		r.flushDone(now, out)
 	case FlushPolicyChanged:

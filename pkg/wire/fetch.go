@@ -41,6 +41,8 @@ type FetchPartition struct {
 	Records []Segment
 	// Release, when not nil, is called once when the records are no longer needed.
 	Release func()
+	// UnknownTags must be above Kafka's own. They are sent from version 12 on.
+	UnknownTags kmsg.Tags
 }
 
 // NewFetchPartition returns a partition with Kafka's "not set" in every field.
@@ -134,7 +136,7 @@ func (e *fetchEncoder) partitionTags(p *FetchPartition) {
 	diverging := p.DivergingEpoch.Epoch != -1 || p.DivergingEpoch.EndOffset != -1
 	leader := p.CurrentLeader.LeaderID != -1 || p.CurrentLeader.LeaderEpoch != -1
 	snapshot := p.SnapshotID.EndOffset != -1 || p.SnapshotID.Epoch != -1
-	n := uint32(0)
+	n := uint32(p.UnknownTags.Len())
 	for _, present := range []bool{diverging, leader, snapshot} {
 		if present {
 			n++
@@ -158,6 +160,9 @@ func (e *fetchEncoder) partitionTags(p *FetchPartition) {
 		e.int64(p.SnapshotID.EndOffset)
 		e.int32(p.SnapshotID.Epoch)
 		e.noTags()
+	}
+	if p.UnknownTags.Len() > 0 {
+		e.buf = p.UnknownTags.AppendEach(e.buf)
 	}
 }
 

@@ -24,13 +24,21 @@ func (r *run) compact(p *part) {
 		p.committed = max(p.committed, p.before.end-ident.Offset(r.rng.Int64N(min(int64(p.before.end-p.before.start), 6)+1)))
 		r.named("clean-begin", func() (err error) {
 			p.clean, err = p.log.BeginClean(r.clock, p.committed, log.CleanOptions{Map: log.NewOffsetMap(1 << 16)})
-			p.cleaned = false
+			p.cleaned, p.stepped = false, false
 			return err
 		})
+	case !p.cleaned && p.stepped:
+		p.stepped = false
+		p.after = p.before.cleanedTo(p.clean.Stats.To)
+		r.named("clean-commit", func() error { return p.log.CommitClean(p.clean) })
 	case !p.cleaned:
-		p.cleaned = true
-		r.named("clean-run", func() error {
-			p.cleanErr = p.clean.Run()
+		r.named("clean-step", func() error {
+			if r.rng.IntN(3) == 0 {
+				p.cleanErr = p.clean.Run()
+			} else {
+				p.stepped, p.cleanErr = p.clean.Step()
+			}
+			p.cleaned = !p.stepped
 			if errors.Is(p.cleanErr, errPower) {
 				return p.cleanErr
 			}
@@ -39,14 +47,18 @@ func (r *run) compact(p *part) {
 	default:
 		c := p.clean
 		p.clean = nil
-		next := *p.before
-		next.cleaned = max(next.cleaned, c.Stats.To)
-		p.after = &next
+		p.after = p.before.cleanedTo(c.Stats.To)
 		r.named("clean-end", func() error {
 			_, err := p.log.EndClean(c, p.cleanErr)
 			return err
 		})
 	}
+}
+
+func (h *history) cleanedTo(o ident.Offset) *history {
+	next := *h
+	next.cleaned = max(next.cleaned, o)
+	return &next
 }
 
 // errStopping ends a compaction that has not run to its end.

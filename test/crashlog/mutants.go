@@ -90,9 +90,9 @@ var mutants = []*mutant{
 	{name: "snapshot-is-all", mistake: "of a producer no more is known after a restart than its snapshot has",
 		file: "pkg/log/append.go", from: "more, failed := l.recall()", to: "more, failed := false, error(nil)"},
 	{name: "last-of-key-removed", mistake: "compaction removes the last record of a key too",
-		file: "pkg/log/cleanrun.go", from: "latest > r.Offset {", to: "latest >= r.Offset {"},
+		file: "pkg/log/cleanfilter.go", from: "latest > r.Offset {", to: "latest >= r.Offset {"},
 	{name: "producer-end-removed", mistake: "compaction keeps a producer's last batch alone, though it lies behind and a crash may take it",
-		file: "pkg/log/cleanrun.go", from: "if end.last < c.Stats.To {", to: "if true {"},
+		file: "pkg/log/cleanfilter.go", from: "if end.last < f.stats.To {", to: "if true {"},
 }
 
 func mutantNamed(name string) *mutant {

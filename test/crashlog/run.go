@@ -51,6 +51,7 @@ type part struct {
 	choresErr     error
 	choresDone    bool // chores have run
 	clean         *log.Clean
+	stepped       bool // a step of clean awaits its commit
 	cleanErr      error
 	cleaned       bool         // clean has run
 	committed     ident.Offset // no truncation goes below, where logs are compacted

@@ -101,6 +101,7 @@ var nodeLayers = map[string][]string{
 	"metric":      {},
 	"config":      {},
 	"facts":       {},
+	"fetchtag":    {},
 	"authz":       {},
 	"checkpoint":  {},
 	"ctrlclient":  {},
@@ -112,8 +113,8 @@ var nodeLayers = map[string][]string{
 	"logdir":      {"config", "facts"},
 	"lifecycle":   {"config", "ctrlclient", "logdir", "loop"},
 	"kraft":       {"config", "ctrlclient", "facts", "logdir", "loop", "recovery"},
-	"replicas":    {"checkpoint", "config", "ctrlclient", "facts", "logdir", "loop", "metric"},
-	"kafkaapi":    {"config", "ctrlclient", "loop", "metric", "replicas", "quota"},
+	"replicas":    {"checkpoint", "config", "ctrlclient", "facts", "fetchtag", "logdir", "loop", "metric"},
+	"kafkaapi":    {"config", "ctrlclient", "fetchtag", "loop", "metric", "replicas", "quota"},
 	"nodetest":    {"config"},
 }
 

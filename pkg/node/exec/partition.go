@@ -30,6 +30,9 @@ type PartitionConfig struct {
 	ScrubApart bool
 	// ChoresApart leaves the log's chores to the caller in the same way (Output.Chores); else Drain does them.
 	ChoresApart bool
+	// CheckpointApart specifies that the caller writes log-start-offset-checkpoint some time after Output.LogStart, and
+	// then calls LogStartCheckpointed. Otherwise it must write it before it acts on that Output.
+	CheckpointApart bool
 	// MaxMessageBytes is the topic's max.message.bytes; 0 means no limit.
 	MaxMessageBytes int
 	// TimestampAfterMaxMs is the topic's message.timestamp.after.max.ms; negative means no limit.
@@ -49,24 +52,25 @@ type Partition struct {
 	limitAge             bool
 	timestampBeforeMaxMs int64
 
-	eff       replication.Effects
-	todo      []replication.Event
-	answer    replication.FetchAnswer
-	records   batch.Validated // of the produce that is being decided
-	response  []byte          // records of the fetch response that is being used
-	fetched   [][]byte        // its batches
-	batches   []replication.Batch
-	flush     bool // wanted
-	flushing  bool // under way
-	unflushed flushClock
-	stamps    map[replication.Token]int64 // log append times of produces that are not answered yet
-	deleted   []replication.Deletion      // not told yet
-	start     ident.Offset                // of the log, as the caller knows it may be written down
-	closed    bool
-	outputs   Output
-	appendErr string
-	damage    []log.Damage // that the caller knows of
-	failure   error
+	eff           replication.Effects
+	todo          []replication.Event
+	answer        replication.FetchAnswer
+	records       batch.Validated // of the produce that is being decided
+	response      []byte          // records of the fetch response that is being used
+	leaderRemoved ident.Offset    // its LeaderLog.TombstonesRemovedBelow
+	fetched       [][]byte        // its batches
+	batches       []replication.Batch
+	flush         bool // wanted
+	flushing      bool // under way
+	unflushed     flushClock
+	stamps        map[replication.Token]int64 // log append times of produces that are not answered yet
+	deleted       []replication.Deletion      // not told yet
+	start         ident.Offset                // of the log, as the caller knows it may be written down
+	closed        bool
+	outputs       Output
+	appendErr     string
+	damage        []log.Damage // that the caller knows of
+	failure       error
 }
 
 // Output is what a Partition has for its caller. Drain moves it into one that the caller owns and reuses.
@@ -123,7 +127,7 @@ func OpenPartition(cfg PartitionConfig) (*Partition, log.Recovery, error) {
 	if err != nil {
 		return nil, recovery, fmt.Errorf("open the log of %s-%d: %w", cfg.Topic, cfg.ID.Index, err)
 	}
-	cfg.Replication.FlushAlways = cfg.Flush.Always
+	cfg.Replication.FlushAlways, cfg.Replication.CheckpointsLogStart = cfg.Flush.Always, true
 	p := &Partition{cfg: cfg, log: l, stamps: map[replication.Token]int64{}}
 	if cfg.Flush.Always {
 		// Recovery may have found records that were never flushed; only what is on the disk counts from now on.
@@ -185,7 +189,7 @@ func (p *Partition) Drain(now ident.Instant, out *Output) {
 			p.EndFlush(now, f, f.Sync())
 		}
 	}
-	p.noteLogStart()
+	p.noteLogStart(now)
 	p.outputs.Chores = p.chores(now)
 	p.outputs.Flush = p.flush && !p.flushing && !p.closed && p.failure == nil
 	spare := Output{Completed: out.Completed[:0], Deleted: out.Deleted[:0], Wake: out.Wake[:0], Facts: out.Facts[:0]}

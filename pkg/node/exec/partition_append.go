@@ -48,7 +48,10 @@ func (p *Partition) appendFetched(n int) replication.Event {
 	if p.failure != nil {
 		return replication.FetchedRefused{}
 	}
-	_, err := p.log.AppendAsFollower(p.leading(n))
+	err := p.log.FollowTombstones(p.leaderRemoved)
+	if err == nil {
+		_, err = p.log.AppendAsFollower(p.leading(n))
+	}
 	switch {
 	case err == nil:
 		return replication.FetchedAppended{}

@@ -73,7 +73,7 @@ func (p *Partition) noteDamage(now ident.Instant) {
 
 func (p *Partition) damageState() replication.DamageChanged {
 	refill, refilling := p.log.Refilling()
-	return replication.DamageChanged{Damaged: p.log.Damaged(), Refilling: refilling, RefillTo: refill.To}
+	return replication.DamageChanged{Damaged: p.log.Damaged(), Refilling: refilling, RefillTo: refill.To, QuarantineFrom: p.log.QuarantineOffset()}
 }
 
 // Refilled is what a replica has again.

@@ -24,6 +24,8 @@ type Fetch struct {
 type FetchResult struct {
 	replication.FetchAnswer
 	Records log.Chunk
+	// LeaderLog is set for a follower, and describes the log at the time when Records were read.
+	LeaderLog replication.LeaderLog
 }
 
 // Fetch answers at once. When that is too little, the caller may Park the fetch and evaluate it again (with Again
@@ -31,6 +33,9 @@ type FetchResult struct {
 func (p *Partition) Fetch(now ident.Instant, f Fetch) FetchResult {
 	p.step(now, f.Fetch)
 	res := FetchResult{FetchAnswer: p.answer}
+	if f.Replica >= 0 && p.core.Role() == replication.Leader {
+		res.LeaderLog = p.describeLog(now, f.Offset)
+	}
 	if res.Code != replication.None || res.Diverging != replication.NoEpochEnd || res.From >= res.Below || f.MaxBytes <= 0 && !f.MinOne {
 		return res
 	}
@@ -46,6 +51,20 @@ func (p *Partition) Fetch(now ident.Instant, f Fetch) FetchResult {
 	}
 	res.Records = chunk
 	return res
+}
+
+// describeLog omits what does not concern a follower that fetches from an offset.
+func (p *Partition) describeLog(now ident.Instant, from ident.Offset) (l replication.LeaderLog) {
+	if removed := p.log.TombstonesRemovedBelow(); removed > from {
+		l.TombstonesRemovedBelow = removed
+	}
+	if damage := p.log.Damage(); len(damage) > 0 {
+		l.CorruptBelow = damage[len(damage)-1].To
+	}
+	if p.log.Compacted() {
+		l.Hold, _ = p.TombstoneHold(now)
+	}
+	return l
 }
 
 // Park keeps a fetch that was answered up to seen (FetchAnswer.Below) until there is more; if there is already,
@@ -71,6 +90,7 @@ type FetchResponse struct {
 	LeaderLogStart ident.Offset
 	Diverging      replication.EpochEnd // NoEpochEnd when the logs agree
 	Records        []byte
+	LeaderLog      replication.LeaderLog
 }
 
 // HandleFetchResponse appends, truncates, or backs off. The bytes are the caller's again after the call.
@@ -78,6 +98,7 @@ func (p *Partition) HandleFetchResponse(now ident.Instant, r FetchResponse) {
 	ev := replication.FetchResponse{
 		LeaderEpoch: r.Asked.LeaderEpoch, Offset: r.Asked.Offset, LastFetchedEpoch: r.Asked.LastFetchedEpoch,
 		Code: r.Code, HighWatermark: r.HighWatermark, LeaderLogStart: r.LeaderLogStart, Diverging: r.Diverging,
+		LeaderLog: r.LeaderLog, MissesTombstones: p.log.MissesTombstones(r.LeaderLog.TombstonesRemovedBelow),
 	}
 	p.fetched, p.batches = p.fetched[:0], p.batches[:0]
 	for rest := r.Records; len(rest) > 0; {
@@ -93,7 +114,7 @@ func (p *Partition) HandleFetchResponse(now ident.Instant, r FetchResponse) {
 		rest = next
 	}
 	ev.Batches = p.batches // the core keeps none of them
-	p.response = r.Records
+	p.response, p.leaderRemoved = r.Records, r.LeaderLog.TombstonesRemovedBelow
 	p.step(now, ev)
 	p.response = nil
 	clear(p.fetched)

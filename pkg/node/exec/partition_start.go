@@ -5,14 +5,22 @@ import (
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
+// LogStartCheckpointed reports the log start in log-start-offset-checkpoint; see PartitionConfig.CheckpointApart.
+func (p *Partition) LogStartCheckpointed(now ident.Instant, start ident.Offset) {
+	p.step(now, replication.LogStartCheckpointed{Start: start})
+}
+
 // noteLogStart tells the caller where the log's start may be written down by now, and which deletions may be told of
 // then: the start is not written down before a flush has covered it, see log.DurableStartOffset, and a crash would bring
 // back what was deleted.
-func (p *Partition) noteLogStart() {
+func (p *Partition) noteLogStart(now ident.Instant) {
 	durable := p.log.DurableStartOffset()
 	if durable != p.start {
 		p.start = durable
 		p.outputs.LogStart = true
+		if !p.cfg.CheckpointApart {
+			p.LogStartCheckpointed(now, durable)
+		}
 	}
 	waiting := p.deleted[:0]
 	for _, d := range p.deleted {

@@ -23,6 +23,8 @@ type Store struct {
 	// forgotten are the partitions that were dropped and that the file may still name, with the drop that was the last.
 	forgotten map[string]map[log.TopicIndex]int
 	drops     int
+	// writtenStarts is the content of the log start file after its last write.
+	writtenStarts map[log.TopicIndex]ident.Offset
 
 	writing sync.Mutex // one write at a time; never taken under mu
 }
@@ -53,6 +55,7 @@ func Load(fsys vfs.FS, dir string, logger *slog.Logger) (*Store, error) {
 		}
 		c.files[name], c.forgotten[name] = offsets, map[log.TopicIndex]int{}
 	}
+	c.writtenStarts = maps.Clone(c.files[log.LogStartCheckpointFile])
 	return c, failed
 }
 
@@ -83,6 +86,13 @@ func (c *Store) LookupRecoveryPoint(topic string, index int32) (ident.Offset, bo
 // LogStart returns a partition's checkpointed log start offset, or 0.
 func (c *Store) LogStart(topic string, index int32) ident.Offset {
 	return c.get(log.LogStartCheckpointFile, topic, index)
+}
+
+// WrittenLogStart returns the log start offset that a restart would read, or 0.
+func (c *Store) WrittenLogStart(topic string, index int32) ident.Offset {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.writtenStarts[log.TopicIndex{Topic: topic, Index: index}]
 }
 
 // CleanOffset returns the offset up to which a partition is compacted, or 0.
@@ -242,6 +252,9 @@ func (c *Store) WriteFile(name string) error {
 	if err != nil {
 		c.dirty[name] = true
 		return err
+	}
+	if name == log.LogStartCheckpointFile {
+		c.writtenStarts = offsets
 	}
 	maps.DeleteFunc(c.forgotten[name], func(_ log.TopicIndex, drop int) bool { return drop <= drops })
 	return nil

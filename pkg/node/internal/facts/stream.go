@@ -19,12 +19,13 @@ type Stream struct {
 	// onAcknowledged is told up to which number the reader has written down what it read, nil where nobody asks.
 	onAcknowledged func(upTo int64) error
 
-	mu        sync.Mutex
-	directory ident.UUID
-	leftovers func() ([]nodefact.Leftover, ident.Offset) // nil while there is no data directory to look into
-	facts     []nodefact.Fact
-	next      int64
-	grown     chan struct{}
+	mu         sync.Mutex
+	directory  ident.UUID
+	leftovers  func() ([]nodefact.Leftover, ident.Offset) // nil while there is no data directory to look into
+	compaction func() []nodefact.CompactionProblem        // likewise
+	facts      []nodefact.Fact
+	next       int64
+	grown      chan struct{}
 }
 
 // Incarnation identifies the run of the node that the sequence numbers belong to.
@@ -50,14 +51,24 @@ func (s *Stream) SetLeftovers(list func() ([]nodefact.Leftover, ident.Offset)) {
 	s.leftovers = list
 }
 
+// SetCompaction sets the function that lists, for each page, the replicas whose compaction is overdue or held back.
+func (s *Stream) SetCompaction(list func() []nodefact.CompactionProblem) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.compaction = list
+}
+
 // page is what is told with the facts.
 func (s *Stream) page(facts []nodefact.Fact) nodefact.Page {
 	s.mu.Lock()
 	p := nodefact.Page{Incarnation: s.incarnation, DirectoryID: s.directory, Facts: facts, Defaults: s.defaults}
-	leftovers := s.leftovers
+	leftovers, compaction := s.leftovers, s.compaction
 	s.mu.Unlock()
 	if leftovers != nil {
 		p.Leftovers, p.MetadataOffset = leftovers()
+	}
+	if compaction != nil {
+		p.Compaction = compaction()
 	}
 	return p
 }
@@ -108,6 +119,8 @@ func supersededBy(f *nodefact.Fact) func(old *nodefact.Fact) bool {
 		return func(old *nodefact.Fact) bool {
 			return old.Kind == nodefact.ReplicaCopying && old.TopicID == f.TopicID && old.Index == f.Index && old.Replica == f.Replica
 		}
+	case nodefact.CompactionChanged:
+		return func(old *nodefact.Fact) bool { return old.Kind == nodefact.CompactionChanged }
 	case nodefact.LeaderSlow, nodefact.LeaderSlowOver:
 		return func(old *nodefact.Fact) bool {
 			return old.Kind == nodefact.LeaderSlow || old.Kind == nodefact.LeaderSlowOver

@@ -32,8 +32,8 @@ type deletePart struct {
 	part  kmsg.DeleteRecordsResponseTopicPartition
 }
 
-// DeleteRecords moves the starts of logs that this node leads. Each is answered when the replicas on live nodes have
-// followed, or when the time is over. Before success is told, log-start-offset-checkpoint has the new start: Kafka
+// DeleteRecords moves the starts of logs that this node leads. Each is answered when the live and the electable
+// replicas have durably followed, or when the time is over. Before success is told, log-start-offset-checkpoint has the new start: Kafka
 // writes it by and by, so that a crash may bring deleted records back.
 func (b *Broker) deleteRecords(req *wire.Request) {
 	body := req.Body.(*kmsg.DeleteRecordsRequest)

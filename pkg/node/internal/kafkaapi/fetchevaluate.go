@@ -9,6 +9,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/exec"
+	"github.com/highwater-io/highwater/pkg/node/internal/fetchtag"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas"
 	"github.com/highwater-io/highwater/pkg/replication"
@@ -121,6 +122,7 @@ func (op *fetchOp) lookAt(image *metadata.Image, rack string, p *readerPart, l *
 		r.broker.readAsFollower.Store(true)
 	}
 	l.fill(result.Records)
+	fetchtag.SetLeaderLog(&l.answer.UnknownTags, result.LeaderLog)
 }
 
 // find resolves the partition by today's metadata: a topic may have been made, deleted or made anew since it was asked for.

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/node/internal/fetchtag"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas"
 	"github.com/highwater-io/highwater/pkg/replication"
@@ -104,7 +105,7 @@ func (r *fetchReader) update(body *kmsg.FetchRequest) (forgotten []*readerPart) 
 				Replica: r.replica, BrokerEpoch: r.brokerEpoch,
 				LeaderEpoch: optionalEpoch(asked.CurrentLeaderEpoch), Offset: ident.Offset(asked.FetchOffset),
 				LastFetchedEpoch: optionalEpoch(asked.LastFetchedEpoch), LogStart: ident.Offset(asked.LogStartOffset),
-				Rack: r.rack,
+				Rack: r.rack, LogStartPending: fetchtag.LogStartPending(&asked.UnknownTags),
 			}, int(asked.PartitionMaxBytes))
 		}
 	}

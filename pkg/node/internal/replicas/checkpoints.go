@@ -3,9 +3,12 @@ package replicas
 import (
 	"context"
 	"fmt"
+	"sync"
 	"time"
 
+	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
+	"github.com/highwater-io/highwater/pkg/node/exec"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
 )
 
@@ -17,8 +20,8 @@ func (r *Replica) noteCheckpoints() {
 	c.SetCleanOffset(r.topic, r.id.Index, l.CleanOffset())
 }
 
-// checkpointLoop writes the checkpoints every few seconds, and log starts soon after they moved: a follower's is as
-// good as the leader's once it may be elected.
+// checkpointLoop writes the checkpoints every few seconds, and log starts as soon as they have moved, because
+// DeleteRecords waits for those of the followers.
 func (m *Manager) checkpointLoop(ctx context.Context) {
 	ticker := time.NewTicker(m.cfg.Timing.CheckpointInterval)
 	defer ticker.Stop()
@@ -33,13 +36,56 @@ func (m *Manager) checkpointLoop(ctx context.Context) {
 			m.applying.Lock()
 			m.allFlushed()
 			m.applying.Unlock()
-		case <-m.logStartMoved:
-			err = m.writeLogStarts()
+		case <-m.logStarts.moved:
+			err = m.checkpointLogStarts()
 		}
 		if err != nil {
 			m.takeOffline(fmt.Errorf("write the checkpoints: %w", err))
 		}
 	}
+}
+
+// logStartWriter collects the replicas whose log start awaits a checkpoint.
+type logStartWriter struct {
+	moved chan struct{}
+
+	mu       sync.Mutex
+	replicas map[*Replica]bool
+}
+
+func newLogStartWriter() *logStartWriter {
+	return &logStartWriter{moved: make(chan struct{}, 1), replicas: map[*Replica]bool{}}
+}
+
+// add may be called with the replica's mutex held.
+func (w *logStartWriter) add(r *Replica) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.replicas[r] = true
+	loop.Wake(w.moved)
+}
+
+func (w *logStartWriter) take() map[*Replica]bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	taken := w.replicas
+	w.replicas = map[*Replica]bool{}
+	return taken
+}
+
+// checkpointLogStarts writes the log starts and notifies the replicas that waited for it.
+func (m *Manager) checkpointLogStarts() error {
+	moved := m.logStarts.take()
+	if err := m.writeLogStarts(); err != nil {
+		return err
+	}
+	for r := range moved {
+		// The value is read under the replica's mutex, so a truncation cannot lower it in between.
+		r.do(func(now ident.Instant, p *exec.Partition) {
+			p.LogStartCheckpointed(now, m.checkpoints.WrittenLogStart(r.topic, r.id.Index))
+		})
+	}
+	return nil
 }
 
 // writeLogStarts makes durable where the logs start by now.

@@ -1,37 +1,39 @@
 package replicas
 
 import (
+	"cmp"
 	"context"
-	"errors"
-	"fmt"
+	"slices"
 	"sync"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/compression"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/node/exec"
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
+	"github.com/highwater-io/highwater/pkg/nodefact"
 )
 
-// uncleanableRetry is how long a log that could not be compacted is left alone.
-const uncleanableRetry = 5 * time.Minute
+// shortMapShare is the fraction of the key map's size that the worker for short runs has in addition.
+const shortMapShare = 8
 
-// cleaner compacts the logs of topics with cleanup.policy=compact, one after the other, the dirtiest first. It has one
-// goroutine, and reads and writes no more than so many bytes in a second. A log that can't be compacted is left alone
-// for a while; the others go on.
+// cleaner compacts the logs of topics with cleanup.policy=compact. A periodic survey queues the logs that are due. They
+// take turns: each gets one run and then queues again, however dirty it is. Small logs have their own worker, so that they
+// do not wait for a run that takes hours. Both workers share one I/O rate.
 type cleaner struct {
-	manager *Manager
-	metrics *cleanerMetrics
-	options log.CleanOptions
-	rate    int64     // bytes in a second; 0 is no limit
-	free    time.Time // when what was read and written is paid for
+	manager     *Manager
+	metrics     *cleanerMetrics
+	long, short *cleanWorker
+	pacer       pacer
 
-	mu          sync.Mutex
-	uncleanable map[ident.TopicPartition]time.Time // since when
-	maxRatio    float64
-	lastRun     time.Time
+	mu       sync.Mutex // never held with a replica's
+	statuses map[*Replica]*cleanStatus
+	// busy are the directories of the replicas that are queued or being compacted. A recreated topic reuses the directory,
+	// and its run must not meet the temporary files of its predecessor's.
+	busy     map[string]bool
+	problems []nodefact.CompactionProblem // sorted; replaced, never modified
+	lastRun  time.Time
 }
 
 func newCleaner(m *Manager) *cleaner {
@@ -40,162 +42,151 @@ func newCleaner(m *Manager) *cleaner {
 		mapBytes = min(config.DefaultCleanerMapBytes, m.memory.CleanerMapBytes)
 	}
 	c := &cleaner{
-		manager: m, rate: m.cfg.CleanerIOBytes, uncleanable: map[ident.TopicPartition]time.Time{}, lastRun: time.Now(),
-		options: log.CleanOptions{Map: log.NewOffsetMap(mapBytes), MinFreeBytes: m.dir.MinFreeBytes()},
+		manager: m, pacer: pacer{rate: m.cfg.CleanerIOBytes},
+		statuses: map[*Replica]*cleanStatus{}, busy: map[string]bool{}, lastRun: time.Now(),
 	}
+	c.long, c.short = newCleanWorker(c, mapBytes), newCleanWorker(c, mapBytes/shortMapShare)
 	c.metrics = newCleanerMetrics(c)
+	m.facts.SetCompaction(c.reported)
 	return c
 }
 
 // run compacts until ctx ends.
 func (c *cleaner) run(ctx context.Context) {
-	c.options.Pace = func(bytes int) error { return c.pace(ctx, bytes) }
+	for _, w := range []*cleanWorker{c.long, c.short} {
+		w.start(ctx)
+		defer w.queue.stop()
+	}
 	loop.Every(ctx, c.manager.cfg.Timing.CleanerInterval, func() {
-		c.verifyMinLag(ctx)
-		c.options.Job = c.manager.decompression.BackgroundJob(ctx)
-		for ctx.Err() == nil && c.cleanDirtiest() {
+		if c.manager.dir.Offline() == nil {
+			c.survey(ctx)
 		}
 	})
 }
 
-// verifyMinLag reads the record timestamps that min.compaction.lag.ms depends on.
-func (c *cleaner) verifyMinLag(ctx context.Context) {
+// survey queues the logs that are due, and publishes the problems.
+func (c *cleaner) survey(ctx context.Context) {
+	compacted := map[*Replica]bool{}
 	c.manager.eachReplica(func(r *Replica) {
-		r.mu.Lock()
-		l := r.partition.Log()
-		settings, dirtyFrom := l.Settings().Compaction, l.CleanOffset()
-		r.mu.Unlock()
-		if settings.Enabled && settings.MinLagMs > 0 {
-			r.verifyTimestamps(ctx, dirtyFrom, time.Now().UnixMilli()-settings.MinLagMs)
-		}
-	})
-}
-
-// pace waits until what has been read and written so far is within the rate.
-func (c *cleaner) pace(ctx context.Context, bytes int) error {
-	if c.rate > 0 {
-		now := time.Now()
-		if c.free.Before(now) {
-			c.free = now
-		}
-		c.free = c.free.Add(time.Duration(float64(bytes) / float64(c.rate) * float64(time.Second)))
-		timer := time.NewTimer(c.free.Sub(now))
-		defer timer.Stop()
-		select {
-		case <-ctx.Done():
-		case <-timer.C:
-		}
-	}
-	if ctx.Err() != nil {
-		return log.ErrCleanStopped
-	}
-	return nil
-}
-
-// cleanDirtiest compacts the log that needs it most. It says whether there was one and it came to something, so that
-// looking for another is worth it.
-func (c *cleaner) cleanDirtiest() bool {
-	if c.manager.dir.Offline() != nil {
-		return false
-	}
-	r := c.dirtiest(time.Now())
-	return r != nil && c.clean(r)
-}
-
-// dirtiest is the log with the largest dirty part among those where it exceeds min.cleanable.dirty.ratio; before them
-// come those that max.compaction.lag.ms wants.
-func (c *cleaner) dirtiest(now time.Time) *Replica {
-	var best *Replica
-	var bestState log.CleanState
-	maxRatio := 0.0
-	hosted := map[ident.TopicPartition]bool{}
-	c.manager.eachReplica(func(r *Replica) {
-		hosted[r.id] = true
-		if c.isUncleanable(r.id, now) {
-			return
-		}
-		var state log.CleanState
-		var minRatio float64
-		var ok bool
-		var err error
-		r.do(func(at ident.Instant, p *exec.Partition) {
-			state, ok, err = p.CleanState(at, now.UnixMilli())
-			minRatio = p.Log().Settings().Compaction.MinDirtyRatio
-		})
-		if err != nil {
-			c.markUncleanable(r, err)
-		}
-		if !ok || state.DirtyBytes == 0 {
-			return
-		}
-		maxRatio = max(maxRatio, state.Ratio())
-		if !state.Overdue && state.Ratio() <= minRatio {
-			return
-		}
-		if best == nil || state.Overdue && !bestState.Overdue || state.Overdue == bestState.Overdue && state.Ratio() > bestState.Ratio() {
-			best, bestState = r, state
+		if ctx.Err() == nil && r.prepareCompaction(ctx) {
+			compacted[r] = true
+			c.consider(r)
 		}
 	})
 	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.maxRatio = maxRatio
-	for id := range c.uncleanable {
-		if !hosted[id] {
-			delete(c.uncleanable, id)
+	for r := range c.statuses {
+		if !compacted[r] {
+			delete(c.statuses, r)
 		}
 	}
-	return best
-}
-
-// clean compacts one log and says whether that was done.
-func (c *cleaner) clean(r *Replica) bool {
-	began := time.Now()
-	var run *log.Clean
-	var err error
-	r.do(func(at ident.Instant, p *exec.Partition) { run, err = p.BeginClean(at, began.UnixMilli(), c.options) })
-	if err != nil {
-		c.markUncleanable(r, err)
-	}
-	if run == nil {
-		return false
-	}
-	runErr := run.Run()
-	var done bool
-	r.doEvenIfClosed(func(at ident.Instant, p *exec.Partition) { done, err = p.EndClean(at, run, runErr) })
-	c.metrics.ran(run.Stats, done, err, time.Since(began))
-	logger := c.manager.logger.With("topic", r.topic, "index", r.id.Index)
-	switch {
-	case errors.Is(err, log.ErrCleanStopped), errors.Is(err, compression.ErrBusy), errors.Is(err, log.ErrClosed):
-		return false
-	case err != nil:
-		c.markUncleanable(r, err)
-		return false
-	case !done:
-		logger.Info("aborted compaction because the log changed")
-		return false
-	}
-	c.mu.Lock()
-	c.lastRun = time.Now()
-	delete(c.uncleanable, r.id)
 	c.mu.Unlock()
-	s := run.Stats
-	logger.Info("log compacted", "from", s.From, "to", s.To, "records", s.Records, "removed", s.Removed, "keyless", s.Keyless,
-		"segments", fmt.Sprintf("%d to %d", s.SegmentsBefore, s.SegmentsAfter), "bytes", fmt.Sprintf("%d to %d", s.BytesBefore, s.BytesAfter),
-		"written", s.BytesWritten, "undecodableBatches", s.Undecodable, "mapFull", s.MapFull, "took", time.Since(began).Round(time.Millisecond))
+	c.publish()
+}
+
+// prepareCompaction makes as much of a log cleanable as its settings allow: it seals what max.compaction.lag.ms requires,
+// flushes the sealed segments, and reads the timestamps for min.compaction.lag.ms. It returns false for a log that is not
+// compacted.
+func (r *Replica) prepareCompaction(ctx context.Context) bool {
+	nowMs := r.manager.clock.WallMillis()
+	r.mu.Lock()
+	settings, dirtyFrom := r.partition.Log().Settings().Compaction, r.partition.Log().CleanOffset()
+	r.mu.Unlock()
+	if !settings.Enabled {
+		return false
+	}
+	r.do(func(now ident.Instant, p *exec.Partition) { _ = p.RollForCompaction(now, nowMs) }) // an error takes the directory offline
+	r.flushSealed()
+	if settings.MinLagMs > 0 {
+		r.verifyTimestamps(ctx, dirtyFrom, nowMs-settings.MinLagMs)
+	}
 	return true
 }
 
-func (c *cleaner) isUncleanable(id ident.TopicPartition, now time.Time) bool {
+// consider observes a replica, and queues it if it is due.
+func (c *cleaner) consider(r *Replica) {
+	o := cleanObservation{holder: ident.NoNode}
+	var err error
+	r.do(func(now ident.Instant, p *exec.Partition) {
+		l := p.Log()
+		o.CleanState, _, err = p.Dirtiness(now, c.manager.clock.WallMillis())
+		o.start, o.dirtyFrom, o.corrupt = l.StartOffset(), max(l.CleanOffset(), l.StartOffset()), l.Damaged()
+		o.minLag = time.Duration(min(l.Settings().Compaction.MinLagMs, int64(never/time.Millisecond))) * time.Millisecond
+		o.hold, o.holder = p.TombstoneHold(now)
+	})
+	now := c.manager.clock.Now()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	since, ok := c.uncleanable[id]
-	return ok && now.Sub(since) < uncleanableRetry
+	s := c.status(r)
+	if err != nil {
+		s.failed(now, err)
+		return
+	}
+	s.observe(now, o)
+	due, short := s.due(now)
+	if !due || c.busy[r.dir] {
+		return
+	}
+	c.busy[r.dir] = true
+	if short {
+		c.short.queue.want(r)
+	} else {
+		c.long.queue.want(r)
+	}
 }
 
-// markUncleanable leaves a log alone for a while. The others must not wait for it.
-func (c *cleaner) markUncleanable(r *Replica, err error) {
-	c.manager.logger.Error("log compaction failed; the log will grow until a retry succeeds", "topic", r.topic, "index", r.id.Index, "error", err, "nextTry", uncleanableRetry)
+// status requires the mutex.
+func (c *cleaner) status(r *Replica) *cleanStatus {
+	if c.statuses[r] == nil {
+		c.statuses[r] = &cleanStatus{seen: cleanObservation{holder: ident.NoNode}}
+	}
+	return c.statuses[r]
+}
+
+// ran records the outcome of a replica's turn. A log that made progress and is still due queues again immediately.
+func (c *cleaner) ran(r *Replica, w *cleanWorker, stats log.CleanStats, done bool, err error) {
+	c.mu.Lock()
+	delete(c.busy, r.dir)
+	c.status(r).ran(c.manager.clock.Now(), stats, w == c.short, done, err)
+	if done {
+		c.lastRun = time.Now()
+	}
+	c.mu.Unlock()
+	if done {
+		r.flushSealed()
+		c.consider(r)
+	}
+}
+
+var severity = []string{nodefact.CompactionFailed, nodefact.CompactionNoRoom, nodefact.CompactionOverdue, nodefact.TombstonesHeld}
+
+// publish updates the problems, and notifies the operator if they have changed.
+func (c *cleaner) publish() {
+	m := c.manager
+	var problems []nodefact.CompactionProblem
+	c.mu.Lock()
+	for r, s := range c.statuses {
+		p := nodefact.CompactionProblem{TopicID: r.id.Topic, Index: r.id.Index, Replica: m.cfg.NodeID}
+		if p.Reason, p.Message = s.problem(m.clock.Now()); p.Reason == nodefact.TombstonesHeld {
+			p.Replica = s.seen.holder
+		}
+		if p.Reason != "" {
+			problems = append(problems, p)
+		}
+	}
+	slices.SortFunc(problems, func(a, b nodefact.CompactionProblem) int {
+		return cmp.Or(slices.Index(severity, a.Reason)-slices.Index(severity, b.Reason), slices.Compare(a.TopicID[:], b.TopicID[:]), cmp.Compare(a.Index, b.Index))
+	})
+	changed := !slices.Equal(problems, c.problems)
+	c.problems = problems
+	c.mu.Unlock()
+	if changed {
+		m.facts.Add(nodefact.Fact{Kind: nodefact.CompactionChanged, Time: m.clock.Wall().UTC(), Replica: m.cfg.NodeID})
+	}
+}
+
+// reported returns the problems for a page of node events.
+func (c *cleaner) reported() []nodefact.CompactionProblem {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.uncleanable[r.id] = time.Now()
+	return c.problems[:min(len(c.problems), nodefact.MaxCompactionProblems)]
 }

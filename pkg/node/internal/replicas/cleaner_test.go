@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -18,6 +19,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
 	"github.com/highwater-io/highwater/pkg/node/internal/nodetest"
+	"github.com/highwater-io/highwater/pkg/nodefact"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
@@ -101,10 +103,12 @@ func (b *testBroker) counter(name, label string) float64 {
 	return 0
 }
 
-// sealForCompaction has the cleaner look, so that it seals what is overdue, and flushes it as the broker's loop does.
-func (b *testBroker) sealForCompaction() {
-	b.cleaner.dirtiest(time.Now())
-	b.eachReplica((*Replica).flushSealed)
+// compactDue runs one survey, waits for the runs that it starts, and publishes their outcome.
+func (b *testBroker) compactDue() {
+	b.cleaner.survey(b.T.Context())
+	b.cleaner.short.queue.running.Wait()
+	b.cleaner.long.queue.running.Wait()
+	b.cleaner.publish()
 }
 
 func TestCleanerCompactsAndItsCheckpointSurvivesARestart(t *testing.T) {
@@ -118,13 +122,7 @@ func TestCleanerCompactsAndItsCheckpointSurvivesARestart(t *testing.T) {
 	for i := range 5 {
 		b.WriteBatch("orders", 0, nodetest.OrdersID, keyedBatch("a", fmt.Sprint(i), fmt.Sprintf("b%d", i), ""))
 	}
-	if b.cleaner.cleanDirtiest() {
-		t.Fatal("compacted what is not sealed and flushed")
-	}
-	b.sealForCompaction()
-	if !b.cleaner.cleanDirtiest() || b.cleaner.cleanDirtiest() {
-		t.Fatal("want one compaction")
-	}
+	b.compactDue()
 	want := map[ident.Offset]string{1: "b0=", 3: "b1=", 5: "b2=", 7: "b3=", 8: "a=4", 9: "b4="}
 	if got := b.records(r); !maps.Equal(got, want) {
 		t.Fatalf("%v", got)
@@ -149,8 +147,8 @@ func TestCleanerCompactsAndItsCheckpointSurvivesARestart(t *testing.T) {
 	if clean := again.hostedReplica(nodetest.OrdersID, 0).partition.Log().CleanOffset(); clean != 10 {
 		t.Fatalf("clean up to %d after a restart", clean)
 	}
-	again.sealForCompaction()
-	if again.cleaner.cleanDirtiest() {
+	again.compactDue()
+	if again.counter("highwater_log_cleaner_runs_total", "done") != 0 {
 		t.Fatal("compacted again")
 	}
 	// Both policies: retention goes on as well.
@@ -175,7 +173,7 @@ func TestLogThatCantBeCompactedDoesNotHoldUpTheOthers(t *testing.T) {
 			b.WriteBatch(topic.name, 0, topic.id, keyedBatch("k", fmt.Sprint(i)))
 		}
 	}
-	b.sealForCompaction()
+	b.eachReplica(func(r *Replica) { r.prepareCompaction(t.Context()) })
 	f, err := mem.OpenFile(nodetest.DataDir+"/damaged-0/00000000000000000000.log", os.O_RDWR, 0)
 	if err != nil {
 		t.Fatal(err)
@@ -184,13 +182,17 @@ func TestLogThatCantBeCompactedDoesNotHoldUpTheOthers(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 3 {
-		b.cleaner.cleanDirtiest()
+		b.compactDue()
 	}
 	if got := b.records(b.hostedReplica(nodetest.UUID(4, 2), 0)); !maps.Equal(got, map[ident.Offset]string{2: "k=2"}) {
 		t.Fatalf("%v", got)
 	}
-	if n := len(b.cleaner.uncleanable); n != 1 || !b.cleaner.isUncleanable(ident.TopicPartition{Topic: nodetest.UUID(4, 1)}, time.Now()) {
-		t.Fatalf("%d logs are left alone", n)
+	problems := b.facts.After(t.Context(), 0).Compaction
+	if len(problems) != 1 || problems[0].TopicID != nodetest.UUID(4, 1) || problems[0].Reason != nodefact.CompactionFailed {
+		t.Fatalf("reported %+v", problems)
+	}
+	if n := b.counter("highwater_log_cleaner_uncleanable_partitions", ""); n != 1 {
+		t.Fatalf("%v uncleanable partitions", n)
 	}
 	if b.dir.Offline() != nil {
 		t.Fatal("the directory is offline for one damaged log")
@@ -198,8 +200,36 @@ func TestLogThatCantBeCompactedDoesNotHoldUpTheOthers(t *testing.T) {
 	if failed := b.counter("highwater_log_cleaner_runs_total", "failed"); failed != 1 {
 		t.Fatalf("%v failed runs", failed)
 	}
-	if b.cleaner.isUncleanable(ident.TopicPartition{Topic: nodetest.UUID(4, 1)}, time.Now().Add(uncleanableRetry)) {
-		t.Fatal("it is never tried again")
+}
+
+// A log that is dirty again after each run must not keep the cleaner from the others.
+func TestLogsTakeTurns(t *testing.T) {
+	b := newTestBroker(t, vfs.NewMem())
+	b.Register()
+	busy, quiet := nodetest.UUID(4, 1), nodetest.UUID(4, 2)
+	for name, id := range map[string]ident.UUID{"busy": busy, "quiet": quiet} {
+		b.Apply(append(nodetest.TopicRecords(name, id, 1, nil), topicConfigs(name, "cleanup.policy", "compact", "max.compaction.lag.ms", "1")...)...)
+		b.WriteBatch(name, 0, id, keyedBatch("k", "old", "k", "new"))
+		b.hostedReplica(id, 0).prepareCompaction(t.Context())
+	}
+	var turns []string
+	w := b.cleaner.short
+	w.queue.do = func(r *Replica) {
+		if turns = append(turns, r.topic); r.topic == "busy" && len(turns) < 4 {
+			b.cleaner.consider(b.hostedReplica(quiet, 0))
+			w.options.Pace = func(int) error { // a write during the run
+				w.options.Pace = nil
+				b.WriteBatch("busy", 0, busy, keyedBatch("k", "newer"))
+				r.prepareCompaction(t.Context())
+				return nil
+			}
+		}
+		w.clean(r)
+	}
+	b.cleaner.consider(b.hostedReplica(busy, 0))
+	w.queue.running.Wait()
+	if want := []string{"busy", "quiet", "busy", "busy"}; !slices.Equal(turns, want) {
+		t.Fatalf("turns %v, want %v", turns, want)
 	}
 }
 
@@ -211,27 +241,26 @@ func TestReplicaThatGoesEndsItsCompaction(t *testing.T) {
 	for i := range 3 {
 		b.WriteBatch("orders", 0, nodetest.OrdersID, keyedBatch("k", fmt.Sprint(i)))
 	}
-	b.sealForCompaction()
 	removed := false
-	b.cleaner.options.Pace = func(int) error {
+	b.cleaner.short.options.Pace = func(int) error {
 		if !removed {
 			removed = true
 			b.Apply(&metadata.RemoveTopicRecord{TopicID: nodetest.OrdersID})
 		}
 		return nil
 	}
-	b.cleaner.cleanDirtiest()
-	if !removed || b.dir.Offline() != nil || len(b.cleaner.uncleanable) != 0 {
-		t.Fatalf("removed %v, offline %v, %d logs left alone", removed, b.dir.Offline() != nil, len(b.cleaner.uncleanable))
+	b.compactDue()
+	if !removed || b.dir.Offline() != nil || len(b.cleaner.reported()) != 0 {
+		t.Fatalf("removed %v, offline %v, %d problems", removed, b.dir.Offline() != nil, len(b.cleaner.reported()))
 	}
 }
 
 func TestCompactionKeepsItsPaceAndStops(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &cleaner{rate: 1 << 20}
+		c := &pacer{rate: 1 << 20}
 		began := time.Now()
 		for range 4 {
-			if err := c.pace(t.Context(), 16<<10); err != nil {
+			if err := c.wait(t.Context(), 16<<10); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -240,7 +269,7 @@ func TestCompactionKeepsItsPaceAndStops(t *testing.T) {
 		}
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
-		if err := c.pace(ctx, 1<<30); !errors.Is(err, log.ErrCleanStopped) {
+		if err := c.wait(ctx, 1<<30); !errors.Is(err, log.ErrCleanStopped) {
 			t.Fatal(err)
 		}
 	})
@@ -250,7 +279,7 @@ func TestCompactionKeepsItsPaceAndStops(t *testing.T) {
 func TestCleanerLeavesTheRoomThatTheDirectoryKeepsFree(t *testing.T) {
 	b := newTestBrokerWith(t, vfs.NewMem(), func(c *config.Config) { c.MinFreeBytes = 5 << 20 })
 	b.cfg.MinFreeBytes = -1
-	if got := newCleaner(b.Manager).options.MinFreeBytes; got != 5<<20 {
+	if got := newCleaner(b.Manager).long.options.MinFreeBytes; got != 5<<20 {
 		t.Errorf("%d bytes, a compaction could take the directory offline", got)
 	}
 }

@@ -19,8 +19,8 @@ type completedDelete struct {
 	result replication.Deletion
 }
 
-// DeleteRecords advances the log start offset. done is called once, with no replica locked, when all live replicas have
-// followed or the timeout expires. The new offset survives a crash only after PersistLogStarts.
+// DeleteRecords advances the log start offset. done is called once, with no replica locked, when all live and electable
+// replicas have followed or the timeout expires. The new offset survives a crash only after PersistLogStarts.
 func (r *Replica) DeleteRecords(before ident.Offset, timeout time.Duration, done func(replication.Deletion)) {
 	allowed, code := r.manager.mayDelete(r.topic), replication.NotLeaderOrFollower
 	r.do(func(now ident.Instant, p *exec.Partition) {

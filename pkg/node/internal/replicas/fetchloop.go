@@ -15,6 +15,7 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/exec"
+	"github.com/highwater-io/highwater/pkg/node/internal/fetchtag"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
 	"github.com/highwater-io/highwater/pkg/replication"
 	"github.com/highwater-io/highwater/pkg/wire"
@@ -264,6 +265,7 @@ func (l *fetchLoop) message(r *replication.ReaderRequest[*Replica], maxBytes int
 		part.LastFetchedEpoch = int32(q.Position.LastFetchedEpoch)
 		part.LogStartOffset = int64(q.Position.LogStart)
 		part.PartitionMaxBytes = replicaFetchMaxBytes
+		fetchtag.SetLogStartPending(&part.UnknownTags, q.Position.LogStartPending)
 		req.Topics[n].Partitions = append(req.Topics[n].Partitions, part)
 	}
 	clear(topics)
@@ -376,7 +378,7 @@ func (l *fetchLoop) take(flight *fetchFlight, id ident.TopicPartition, part *kms
 		p.HandleFetchResponse(now, exec.FetchResponse{
 			Asked: asked, Code: replication.Code(part.ErrorCode),
 			HighWatermark: ident.Offset(part.HighWatermark), LeaderLogStart: ident.Offset(part.LogStartOffset),
-			Diverging: diverging, Records: part.RecordBatches,
+			Diverging: diverging, Records: part.RecordBatches, LeaderLog: fetchtag.LeaderLog(&part.UnknownTags),
 		})
 	})
 }

@@ -63,8 +63,11 @@ type Manager struct {
 	cleaner     *cleaner
 	scrubber    *scrubber
 
-	// logStartMoved and producerStateFull wake the checkpoint loop and the producer expiration loop.
-	logStartMoved, producerStateFull chan struct{}
+	// logStarts checkpoints the log starts that have moved.
+	logStarts *logStartWriter
+
+	// producerStateFull wakes the producer expiration loop.
+	producerStateFull chan struct{}
 	// previousEpoch is the broker epoch of the previous process, or -1 if records may have been lost since.
 	previousEpoch int64
 	// decompression limits the work of reading records.
@@ -108,8 +111,8 @@ func Open(o Options) (*Manager, error) {
 		cfg: cfg, logger: logger, clock: o.Clock, dir: dir, incarnation: o.Incarnation, defaults: cfg.TopicDefaults,
 		facts: o.Facts, metrics: o.Metrics, memory: o.Memory, controllers: o.Controller, session: o.Session, leaders: o.Leaders, stop: o.Stop,
 		timers: newTimers(o.Clock), checkpoints: checkpoints, cleanStart: clean,
-		files:         log.NewFiles(openSegmentFiles, min(segmentIndexBytes, o.Memory.IndexCacheBytes)),
-		logStartMoved: make(chan struct{}, 1), producerStateFull: make(chan struct{}, 1),
+		files:     log.NewFiles(openSegmentFiles, min(segmentIndexBytes, o.Memory.IndexCacheBytes)),
+		logStarts: newLogStartWriter(), producerStateFull: make(chan struct{}, 1),
 	}
 	m.current.Store(metadata.Empty())
 	m.openings, m.removals, m.copying = newOpenings(m), newRemovals(m), newCopying(m)
@@ -206,6 +209,14 @@ func (m *Manager) noteFact(r *Replica, f replication.Fact) {
 	case replication.ReplicaReset:
 		kind = nodefact.ReplicaReset
 		m.logger.Warn("reset the replica to the leader's log start offset", "topic", r.topic, "index", r.id.Index, "from", f.From, "to", f.To)
+	case replication.MissedTombstones:
+		kind, f.Reason = nodefact.ReplicaReset, nodefact.MissedTombstones
+		m.logger.Warn("emptied the replica to copy the leader's log, because the leader has removed tombstones that it never fetched",
+			"topic", r.topic, "index", r.id.Index, "from", f.From, "to", f.To)
+	case replication.KeptForCorruptLeader:
+		m.logger.Error("stopped replicating instead of truncating, because the leader is corrupt and this replica may have the only intact copy; "+
+			"see the documentation on corrupt records", "topic", r.topic, "index", r.id.Index, "end", f.From, "divergence", f.To)
+		return
 	case replication.TruncatedBelowHW:
 		m.logger.Warn("truncated records below the high watermark because the leader does not have them",
 			"topic", r.topic, "index", r.id.Index, "from", f.From, "to", f.To)

@@ -1,12 +1,14 @@
 package replicas
 
 import (
+	"errors"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/node/internal/metric"
+	"github.com/highwater-io/highwater/pkg/nodefact"
 )
 
 // cleanerMetrics are about log compaction.
@@ -23,7 +25,7 @@ func newCleanerMetrics(c *cleaner) *cleanerMetrics {
 		cleaner: c,
 		runs: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Namespace: "highwater", Name: "log_cleaner_runs_total",
-			Help: "Log compactions, by result: done, given_up (the log changed during compaction) or failed.",
+			Help: "Log compactions, by result: done, given_up (the log was truncated, closed or reconfigured during compaction) or failed.",
 		}, []string{"result"}),
 		read:    metric.NewCounter("log_cleaner_read_bytes_total", "Bytes read by log compaction."),
 		written: metric.NewCounter("log_cleaner_written_bytes_total", "Bytes written by log compaction."),
@@ -43,7 +45,7 @@ func newCleanerMetrics(c *cleaner) *cleanerMetrics {
 func (m *cleanerMetrics) ran(s log.CleanStats, done bool, err error, took time.Duration) {
 	result := "given_up"
 	switch {
-	case err != nil:
+	case err != nil && !errors.Is(err, log.ErrCleanStopped):
 		result = "failed"
 	case done:
 		result = "done"
@@ -56,9 +58,11 @@ func (m *cleanerMetrics) ran(s log.CleanStats, done bool, err error, took time.D
 }
 
 var (
-	dirtyRatioDesc  = prometheus.NewDesc("highwater_log_cleaner_max_dirty_ratio", "Highest dirty ratio (0 to 1) of any compacted log at the cleaner's last check.", nil, nil)
-	uncleanableDesc = prometheus.NewDesc("highwater_log_cleaner_uncleanable_partitions", "Partitions whose compaction failed and which keep growing. The node logs the cause.", nil, nil)
-	sinceRunDesc    = prometheus.NewDesc("highwater_log_cleaner_seconds_since_last_run", "Time since the last successful compaction, or since the node started.", nil, nil)
+	dirtyRatioDesc     = prometheus.NewDesc("highwater_log_cleaner_max_dirty_ratio", "Highest dirty ratio (0 to 1) of any compacted log at the cleaner's last check.", nil, nil)
+	uncleanableDesc    = prometheus.NewDesc("highwater_log_cleaner_uncleanable_partitions", "Partitions whose compaction failed and which keep growing. The node logs the cause.", nil, nil)
+	sinceRunDesc       = prometheus.NewDesc("highwater_log_cleaner_seconds_since_last_run", "Time since the last successful compaction, or since the node started.", nil, nil)
+	overdueDesc        = prometheus.NewDesc("highwater_log_cleaner_overdue_partitions", "Partitions with records that have been due for compaction for 5 minutes by max.compaction.lag.ms, or for 1 hour by min.cleanable.dirty.ratio.", nil, nil)
+	tombstonesHeldDesc = prometheus.NewDesc("highwater_log_cleaner_tombstones_held_partitions", "Partitions that this broker leads and whose expired tombstones are kept until a follower has fetched them.", nil, nil)
 )
 
 // Describe is prometheus.Collector's.
@@ -69,6 +73,8 @@ func (m *cleanerMetrics) Describe(out chan<- *prometheus.Desc) {
 	out <- dirtyRatioDesc
 	out <- uncleanableDesc
 	out <- sinceRunDesc
+	out <- overdueDesc
+	out <- tombstonesHeldDesc
 }
 
 // Collect is prometheus.Collector's.
@@ -76,10 +82,21 @@ func (m *cleanerMetrics) Collect(out chan<- prometheus.Metric) {
 	for _, c := range []prometheus.Collector{m.runs, m.read, m.written, m.removed, m.seconds} {
 		c.Collect(out)
 	}
-	m.cleaner.mu.Lock()
-	ratio, uncleanable, last := m.cleaner.maxRatio, len(m.cleaner.uncleanable), m.cleaner.lastRun
-	m.cleaner.mu.Unlock()
-	for desc, v := range map[*prometheus.Desc]float64{dirtyRatioDesc: ratio, uncleanableDesc: float64(uncleanable), sinceRunDesc: time.Since(last).Seconds()} {
+	c := m.cleaner
+	c.mu.Lock()
+	ratio, last, byReason := 0.0, c.lastRun, map[string]float64{}
+	for _, s := range c.statuses {
+		ratio = max(ratio, s.seen.Ratio())
+	}
+	for _, p := range c.problems {
+		byReason[p.Reason]++
+	}
+	c.mu.Unlock()
+	uncleanable := byReason[nodefact.CompactionFailed] + byReason[nodefact.CompactionNoRoom]
+	for desc, v := range map[*prometheus.Desc]float64{
+		dirtyRatioDesc: ratio, uncleanableDesc: uncleanable, sinceRunDesc: time.Since(last).Seconds(),
+		overdueDesc: byReason[nodefact.CompactionOverdue], tombstonesHeldDesc: byReason[nodefact.TombstonesHeld],
+	} {
 		out <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, v)
 	}
 }

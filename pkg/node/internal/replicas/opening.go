@@ -256,7 +256,7 @@ func (m *Manager) openReplica(o *opening, progress func(bytes int64) error) (*Re
 			HighWatermark: committed,
 		},
 		Cluster: m, MaxMessageBytes: int(values.MaxMessageBytes), Flush: flushPolicy(values), FlushApart: true, ScrubApart: true,
-		ChoresApart:         true,
+		ChoresApart: true, CheckpointApart: true,
 		TimestampAfterMaxMs: values.TimestampAfterMaxMs,
 	})
 	if err != nil {

@@ -146,7 +146,7 @@ func (r *Replica) drain(now ident.Instant) *deferredEffects {
 	}
 	if out.LogStart && !r.closed {
 		r.manager.checkpoints.SetLogStart(r.topic, r.id.Index, r.partition.Log().DurableStartOffset())
-		loop.Wake(r.manager.logStartMoved)
+		r.manager.logStarts.add(r)
 	}
 	for _, token := range out.Wake {
 		if w, ok := r.fetches[token]; ok {

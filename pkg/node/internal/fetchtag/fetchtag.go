@@ -1,0 +1,72 @@
+// Package fetchtag encodes what Highwater adds to a partition of a replica's Fetch request and response. The values are
+// tagged fields (KIP-482), which Apache Kafka and earlier versions of Highwater ignore. Each is a non-negative int64, and
+// is omitted while it has nothing to report, as it is for an intact partition whose replicas are in sync.
+package fetchtag
+
+import (
+	"encoding/binary"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/replication"
+)
+
+// The tags are far above Kafka's, which count up from 0.
+const (
+	logStartPending uint32 = 10_000 + iota
+	corruptBelow
+	tombstonesRemovedBelow
+	tombstonesHeldFrom
+)
+
+// SetLogStartPending adds replication.FetchPosition.LogStartPending to a request.
+func SetLogStartPending(tags *kmsg.Tags, pending ident.Offset) {
+	if pending > 0 {
+		set(tags, logStartPending, pending)
+	}
+}
+
+// LogStartPending returns what SetLogStartPending added, or 0.
+func LogStartPending(tags *kmsg.Tags) ident.Offset {
+	pending, _ := get(tags, logStartPending)
+	return pending
+}
+
+// SetLeaderLog adds l to a response.
+func SetLeaderLog(tags *kmsg.Tags, l replication.LeaderLog) {
+	if l.CorruptBelow > 0 {
+		set(tags, corruptBelow, l.CorruptBelow)
+	}
+	if l.TombstonesRemovedBelow > 0 {
+		set(tags, tombstonesRemovedBelow, l.TombstonesRemovedBelow)
+	}
+	if l.Hold.Active {
+		set(tags, tombstonesHeldFrom, l.Hold.From)
+	}
+}
+
+// LeaderLog returns what SetLeaderLog added.
+func LeaderLog(tags *kmsg.Tags) (l replication.LeaderLog) {
+	l.CorruptBelow, _ = get(tags, corruptBelow)
+	l.TombstonesRemovedBelow, _ = get(tags, tombstonesRemovedBelow)
+	l.Hold.From, l.Hold.Active = get(tags, tombstonesHeldFrom)
+	return l
+}
+
+func set(tags *kmsg.Tags, tag uint32, o ident.Offset) {
+	tags.Set(tag, binary.BigEndian.AppendUint64(nil, uint64(o)))
+}
+
+// get treats a malformed value as absent.
+func get(tags *kmsg.Tags, tag uint32) (o ident.Offset, ok bool) {
+	if tags.Len() == 0 {
+		return 0, false
+	}
+	tags.Each(func(t uint32, value []byte) {
+		if t == tag && len(value) == 8 && value[0] < 0x80 {
+			o, ok = ident.Offset(binary.BigEndian.Uint64(value)), true
+		}
+	})
+	return o, ok
+}
