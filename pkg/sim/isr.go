@@ -207,6 +207,9 @@ func (s *isrSim) playFaults(request func(plannedEvent)) bool {
 	s.plan.enqueue(s.w, s.plan.faults, s.opts.Skip, over, s.fault)
 	s.plan.enqueue(s.w, s.plan.proposals, s.opts.Skip, over, request)
 	s.nextUpkeep()
+	if last := s.parts[len(s.parts)-1]; s.plan.seesaw && last.unclean {
+		s.w.After(100*time.Millisecond, func() { s.seesaw(last, 0) })
+	}
 	s.q.tendVoters()
 	s.w.RunUntil(s.w.Now().Add(s.plan.faultTime), func() bool { return s.violation() != "" })
 	return s.violation() == ""

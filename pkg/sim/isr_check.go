@@ -3,6 +3,7 @@ package sim
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -28,7 +29,7 @@ import (
 //	ReplicationQuorumSuperset  the maximal ISR of a leader that is not stale contains the controller's ISR
 //	ValidISR, ValidLeader, ValidEpochs, UncleanExclusion  of what is committed of it: isr_check_metadata.go
 //	LongestLog           an unclean election passes over no live replica that reported a longer log: isr_positions.go
-//	Deletions, Compaction, Damage, Truncation  of what is deleted, compacted, and not whole
+//	Deletions, Compaction, Damage, Truncation  of what is deleted, compacted, and not whole: isr_check_cleanup.go
 //
 // An unclean election, which must say so, decides anew what is committed: what the first leader from then on has of it.
 // What leaders of earlier epochs say and do does not count any more.
@@ -54,6 +55,8 @@ type isrChecker struct {
 	last map[string]ident.Offset
 	// toldStart is to where a node has said that records are deleted: none of them may come back there.
 	toldStart map[ident.NodeID]ident.Offset
+	// ackedStart is the highest log start that was acknowledged since the last unclean election.
+	ackedStart ident.Offset
 
 	// logStart is the highest log start that any log had.
 	logStart    ident.Offset
@@ -127,6 +130,7 @@ func (c *isrChecker) stepped(r *isrReplica) {
 	n := r.n
 	l := c.logs[n.id]
 	core := r.part.Core()
+	c.intact(r)
 	if !c.follow(r, l) {
 		return // it is about to find out that it is damaged
 	}
@@ -177,7 +181,14 @@ func (c *isrChecker) follow(r *isrReplica, l *isrLog) bool {
 		l.entries = l.entries[:end]
 		l.agrees = min(l.agrees, end)
 	}
-	if start := int(r.part.Log().StartOffset()); start > l.agrees {
+	if start := int(r.part.Log().StartOffset()); c.p.unclean {
+		for len(l.entries) < start {
+			l.entries = append(l.entries, unknownEntry)
+		}
+		for i := start - 1; i >= 0 && l.entries[i] != unknownEntry; i-- {
+			l.entries[i] = unknownEntry
+		}
+	} else if start > l.agrees {
 		// Reset, or opened after retention. What it does not show is taken as what it was.
 		if start > len(c.truth) {
 			c.s.fail("Truncation: node %d: log starts at %d, committed are %d records", n.id, start, len(c.truth))
@@ -237,7 +248,7 @@ func (c *isrChecker) parse(r *isrReplica, l *isrLog, data []byte) bool {
 				return true
 			}
 			e := isrEntry{value: c.s.valueOf(rec), epoch: h.LeaderEpoch, before: -1}
-			if i := len(l.entries); i > 0 {
+			if i := len(l.entries); i > 0 && !(c.p.unclean && c.s.shortened(c.p)) {
 				e.before = l.entries[i-1].epoch
 			}
 			c.logMatching(n, rec.Offset, e)
@@ -285,12 +296,13 @@ func (c *isrChecker) begin(r *isrReplica, l *isrLog) {
 	if r.part.Core().FlushAlways() {
 		holds = int(r.part.Log().FlushedOffset())
 	}
-	for common < min(holds, len(c.truth)) && l.entries[common] == c.truth[common] {
+	for common < min(holds, len(c.truth)) && l.entries[common].matches(c.truth[common]) {
 		common++
 	}
 	c.s.w.Trace("partition %d: %d of %d committed records are left", c.p.index, common, len(c.truth))
 	c.s.counts.UncleanLosses += len(c.truth) - common
-	c.truth, c.rebase = c.truth[:common:common], false
+	c.truth, c.rebase, c.ackedStart = slices.Clone(l.entries[:common]), false, 0
+	maps.DeleteFunc(c.last, func(_ string, o ident.Offset) bool { return int(o) >= common })
 	c.latest, c.latestEpoch = 0, 0
 	for _, log := range c.logs {
 		log.agrees = min(log.agrees, common)
@@ -306,7 +318,7 @@ func (c *isrChecker) commit(l *isrLog, hw ident.Offset) {
 		offset := ident.Offset(len(c.truth))
 		e := l.entries[offset]
 		c.truth = append(c.truth, e)
-		if c.s.compact(c.p) {
+		if c.s.compact(c.p) && e != unknownEntry {
 			c.last[string(c.s.keyOf(c.p, e.value))] = offset
 		}
 		if c.idempotent(e.value) {
@@ -325,7 +337,7 @@ func (c *isrChecker) commit(l *isrLog, hw ident.Offset) {
 // compare checks a prefix of a node's log against the truth.
 func (c *isrChecker) compare(n *isrNode, l *isrLog, upTo int) {
 	for ; l.agrees < min(upTo, len(c.truth)); l.agrees++ {
-		if l.entries[l.agrees] != c.truth[l.agrees] {
+		if !l.entries[l.agrees].matches(c.truth[l.agrees]) {
 			c.s.fail("CommittedStays: node %d has %v at offset %d of partition %d, committed is %v", n.id, l.entries[l.agrees], l.agrees, c.p.index, c.truth[l.agrees])
 			return
 		}
@@ -342,6 +354,7 @@ func (c *isrChecker) complete(r *isrReplica, l *isrLog) {
 	if !slices.Contains(p.ISR, n.id) && !slices.Contains(p.ELR, n.id) {
 		return
 	}
+	c.keepsDeletions(r)
 	holds := len(l.entries)
 	if c.s.flushCounts() {
 		holds = int(r.part.Log().FlushedOffset())
@@ -429,7 +442,7 @@ func (c *isrChecker) read(n *isrNode, from ident.Offset, records []byte) {
 			return // the client sees it, and asks again
 		}
 		for rec, err := range batch.Records(one) {
-			if at := int(rec.Offset); err != nil || at >= len(c.truth) || c.truth[at].value != string(rec.Value) {
+			if at := int(rec.Offset); err != nil || !c.committedAs(rec.Offset, c.s.valueOf(rec)) && !(c.p.unclean && rec.Offset < from) {
 				c.s.fail("ConsistentRead: a consumer read %q at offset %d from node %d; committed are %d records (%v)", rec.Value, at, n.id, len(c.truth), err)
 				return
 			}
@@ -449,6 +462,8 @@ func (c *isrChecker) fact(r *isrReplica, f replication.Fact) {
 		c.s.counts.Expands++
 	case replication.ReplicaReset:
 		c.s.counts.Resets++
+	case replication.MissedTombstones:
+		c.s.counts.TombstoneResets++
 	case replication.TruncatedBelowHW:
 		if c.floor >= 0 {
 			return

@@ -58,7 +58,7 @@ func (p *isrProducer) send() {
 		b.Producer(int64(p.id), 0, p.sequence)
 	}
 	for _, v := range values {
-		b.Append(p.s.keyOf(p.p, v), []byte(v))
+		p.s.appendValue(b, p.p, v)
 	}
 	records := b.Build()
 	node := p.s.nodes[p.target-1]
@@ -216,6 +216,9 @@ func (c *isrConsumer) answered(request int, code replication.Code, records []byt
 			c.s.fail("Client: consumer %d at %d, which was committed: out of range", c.id, c.offset)
 		}
 		c.offset = c.p.check.logStart // as auto.offset.reset=earliest would find it
+		if c.p.unclean {
+			c.offset = c.p.check.highestStart() // the log may have lost the offsets up to logStart
+		}
 		c.s.w.After(time.Millisecond, c.fetch)
 	default:
 		c.s.fail("Client: consumer %d at %d, which was committed: code %d", c.id, c.offset, code)

@@ -19,6 +19,7 @@ type ISRCounts struct {
 	Retentions, MinISRs, Switches, Features                  int
 	Rots, Damages, Quarantines, Refills                      int // bits flipped; found; logs cut for it; made whole again
 	Compactions, Gone, Deletions                             int // of logs; records found gone by it; DeleteRecords that succeeded
+	TombstonesHeld, TombstoneResets                          int // kept for a follower; logs emptied because they had missed one
 }
 
 // Add adds.

@@ -23,14 +23,16 @@ func (r *isrReplica) nextFetch() {
 			if r.fetchNo == no {
 				r.fetching = false
 			}
+			end := r.end()
 			r.part.HandleFetchResponse(n.now(), resp)
+			r.p.check.followed(r, end, resp.LeaderLog)
 			r.settle()
 		})
 	}
 	leader := n.s.nodes[position.Leader-1]
 	fetch := exec.Fetch{MaxBytes: 1 << 16, MinOne: true, Fetch: replication.Fetch{
 		Replica: n.id, BrokerEpoch: n.brokerEpoch, LeaderEpoch: position.LeaderEpoch, Offset: position.Offset,
-		LastFetchedEpoch: position.LastFetchedEpoch, LogStart: position.LogStart,
+		LastFetchedEpoch: position.LastFetchedEpoch, LogStart: position.LogStart, LogStartPending: position.LogStartPending,
 	}}
 	n.lastFetch = func() {
 		leader.deliver(leader.life, func() { leader.serveFetch(index, fetch, func(exec.FetchResult, []byte) {}) })
@@ -42,7 +44,7 @@ func (r *isrReplica) nextFetch() {
 					// Records are used in place: each copy of a doubled message has its own.
 					answered(exec.FetchResponse{
 						Code: res.Code, HighWatermark: res.HighWatermark, LeaderLogStart: res.LogStart,
-						Diverging: res.Diverging, Records: append([]byte(nil), records...),
+						Diverging: res.Diverging, LeaderLog: res.LeaderLog, Records: append([]byte(nil), records...),
 					})
 				})
 			})

@@ -47,9 +47,12 @@ type isrPlan struct {
 	nodes      int
 	minISR     int
 	flushApart bool
-	replicas   [][]ident.NodeID // of each partition at first
-	noise      Faults           // between nodes and clients
-	control    Faults           // to and from the controller
+	// seesaw: the partition with unclean elections has 2 replicas, which crash in turns, and its records are deleted and
+	// compacted like those of the others.
+	seesaw   bool
+	replicas [][]ident.NodeID // of each partition at first
+	noise    Faults           // between nodes and clients
+	control  Faults           // to and from the controller
 }
 
 func newISRPlan(opts ISROptions) *isrPlan {
@@ -69,6 +72,9 @@ func newISRPlan(opts ISROptions) *isrPlan {
 			replicas = append(replicas, ident.NodeID(i+1))
 		}
 		p.replicas = append(p.replicas, replicas)
+	}
+	if p.seesaw = p.traits[traitUnclean] && p.traits[traitDeletes]; p.seesaw {
+		p.replicas[len(p.replicas)-1] = []ident.NodeID{ident.NodeID(p.nodes), ident.NodeID(1 + opts.Seed%3)} // only one is a voter
 	}
 	p.noise, p.control = Calm, Calm
 	p.noise.DelayMax = d.Between(time.Millisecond, 20*time.Millisecond)

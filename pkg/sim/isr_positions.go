@@ -33,7 +33,7 @@ func (n *isrNode) reportPositions(queries []logposition.Query) {
 // reported compares a position with the last record that the checker read from the log.
 func (c *isrChecker) reported(n *isrNode, position logposition.Position) {
 	l := c.logs[n.id]
-	if l == nil || !c.p.unclean || len(position.Epochs) == 0 {
+	if l == nil || c.s.shortened(c.p) || len(position.Epochs) == 0 {
 		return // the records of other partitions may be compacted or corrupt
 	}
 	if end := len(l.entries); end != int(position.End) || l.entries[end-1].epoch != position.LastEpoch() {

@@ -54,8 +54,8 @@ func (n *isrNode) open(p *isrPartition) *isrReplica {
 			ServeDamaged: n.s.mutant().replication == replication.DamageServed,
 			Settings:     n.s.logSettings(p),
 		},
-		FlushApart: n.s.plan.flushApart,
-		Flush:      n.flushPolicy(p),
+		FlushApart: n.s.plan.flushApart, CheckpointApart: true, TombstonePatience: 500 * time.Millisecond,
+		Flush: n.flushPolicy(p),
 		Replication: replication.Config{
 			Self: n.id, LagTimeMax: isrLagTime, FetchBackoff: 200 * time.Millisecond,
 			HighWatermark: points.highWatermark, Mutant: n.s.mutant().replication,
@@ -161,7 +161,13 @@ func (r *isrReplica) settle() {
 		r.part.Drain(now, &r.out)
 		l := r.part.Log()
 		points := &r.n.points[r.p.index]
-		points.recoveryPoint, points.logStart, points.clean = l.FlushedOffset(), l.DurableStartOffset(), l.CleanOffset()
+		points.recoveryPoint, points.clean = l.FlushedOffset(), l.CleanOffset()
+		if len(r.out.Deleted) > 0 { // the response waits for the checkpoint
+			points.logStart = l.DurableStartOffset()
+		}
+		if r.out.LogStart {
+			r.after(r.n.dice.Between(0, 200*time.Millisecond), r.checkpointLogStart)
+		}
 		r.p.check.stepped(r)
 		if !r.act() {
 			r.arm()
@@ -169,6 +175,13 @@ func (r *isrReplica) settle() {
 		}
 	}
 	r.n.s.fail("Timers: node %d: its executor never comes to rest", r.n.id)
+}
+
+func (r *isrReplica) checkpointLogStart() {
+	start := r.part.Log().DurableStartOffset()
+	r.n.points[r.p.index].logStart = start
+	r.part.LogStartCheckpointed(r.n.now(), start)
+	r.settle()
 }
 
 // answerAll answers what is to be answered.

@@ -213,7 +213,7 @@ func (c *isrChecker) returns(before, p *metadata.Partition) {
 func (c *isrChecker) identical() bool {
 	var want []byte
 	for i, r := range c.replicas() {
-		got, err := r.bytesFrom(c.logStart)
+		got, err := r.bytesFrom(c.highestStart())
 		if err != nil {
 			return false
 		}

@@ -3,6 +3,8 @@ package sim
 import (
 	"fmt"
 	"hash/fnv"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/highwater-io/highwater/pkg/batch"
@@ -11,11 +13,26 @@ import (
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
-// isrKeys is how many keys the records of a topic that is compacted have.
-const isrKeys = 7
+// Each isrKeyWindow consecutive values of the producers share isrKeys keys. The keys then fall out of use, so a deleted one
+// stays deleted.
+const (
+	isrKeys      = 3
+	isrKeyWindow = 32
+)
 
 // compact says whether the partition's topic is compacted.
-func (s *isrSim) compact(p *isrPartition) bool { return s.plan.traits[traitCompact] && !p.unclean }
+func (s *isrSim) compact(p *isrPartition) bool {
+	return s.plan.traits[traitCompact] && (!p.unclean || s.plan.seesaw)
+}
+
+// shortened reports whether retention, DeleteRecords or compaction may remove records of a partition.
+func (s *isrSim) shortened(p *isrPartition) bool { return !p.unclean || s.plan.seesaw }
+
+func hashValue(value string) uint32 {
+	h := fnv.New32a()
+	h.Write([]byte(value))
+	return h.Sum32()
+}
 
 // keyOf is the key of a record, which follows from its value; nil where the topic is not compacted.
 func (s *isrSim) keyOf(p *isrPartition, value string) []byte {
@@ -26,22 +43,43 @@ func (s *isrSim) keyOf(p *isrPartition, value string) []byte {
 		key, _ := splitRecord(value)
 		return key
 	}
-	h := fnv.New32a()
-	h.Write([]byte(value))
-	return fmt.Appendf(nil, "key-%d", h.Sum32()%isrKeys)
+	producer, number, _ := strings.Cut(value, "-")
+	n, _ := strconv.Atoi(number)
+	return fmt.Appendf(nil, "key-%s-%d-%d", producer, n/isrKeyWindow, hashValue(value)%isrKeys)
+}
+
+// isTombstone reports whether the record of a value deletes its key.
+func (s *isrSim) isTombstone(p *isrPartition, value string) bool {
+	if s.groups != nil {
+		_, content := splitRecord(value)
+		return len(content) == 0
+	}
+	return s.compact(p) && hashValue(value)/isrKeys%3 == 0
+}
+
+// appendValue adds the record of a value to a batch. A tombstone carries the value in a header.
+func (s *isrSim) appendValue(b *batch.Builder, p *isrPartition, value string) {
+	if s.isTombstone(p, value) {
+		b.AppendAt(int64(s.w.Now())/1e6, s.keyOf(p, value), nil, batch.RecordHeader{Key: "value", Value: []byte(value)})
+	} else {
+		b.Append(s.keyOf(p, value), []byte(value))
+	}
 }
 
 // valueOf is what the checker remembers of a record.
 func (s *isrSim) valueOf(r batch.Record) string {
-	if s.groups != nil {
+	switch {
+	case s.groups != nil:
 		return joinRecord(r)
+	case r.Value == nil && len(r.Headers) > 0:
+		return string(r.Headers[0].Value)
 	}
 	return string(r.Value)
 }
 
 // logSettings returns the settings of a partition's logs.
 func (s *isrSim) logSettings(p *isrPartition) log.Settings {
-	settings := log.Settings{SegmentBytes: 1024, SegmentMs: 2000, SegmentJitterMs: 500, Compaction: log.Compaction{Enabled: s.compact(p)}}
+	settings := log.Settings{SegmentBytes: 1024, SegmentMs: 2000, SegmentJitterMs: 500, Compaction: log.Compaction{Enabled: s.compact(p), DeleteRetentionMs: 100}}
 	if s.groups != nil {
 		settings.SegmentBytes, settings.Compaction.DeleteRetentionMs = 4096, (24 * time.Hour).Milliseconds()
 	}
@@ -60,10 +98,12 @@ func (s *isrSim) nextUpkeep() {
 		}
 		p := s.parts[s.w.IntN(len(s.parts))]
 		if compact && s.w.Chance(700) {
-			if r := s.nodes[s.w.IntN(len(s.nodes))].replica(p); r != nil && s.compact(p) {
-				r.compact()
+			for _, n := range s.nodes {
+				if r := n.replica(p); r != nil && s.compact(p) && s.w.Chance(700) {
+					r.compact()
+				}
 			}
-		} else if deletes && !p.unclean {
+		} else if deletes && s.shortened(p) {
 			s.deleteRecords(p)
 		}
 		s.nextUpkeep()
@@ -94,17 +134,33 @@ func (r *isrReplica) compact() {
 	if err != nil || c == nil {
 		return
 	}
-	n.after(n.dice.Between(0, 50*time.Millisecond), func() {
-		runErr := c.Run()
-		n.after(n.dice.Between(0, 50*time.Millisecond), func() {
-			done, err := r.part.EndClean(n.now(), c, runErr)
-			if done {
-				n.s.counts.Compactions++
-				n.s.w.Trace("node %d has compacted its log up to %d: %d of %d records are gone", n.id, c.Stats.To, c.Stats.Removed, c.Stats.Records)
-			} else {
-				n.s.w.Trace("node %d gives a compaction up: %v", n.id, fmt.Sprint(err))
+	r.compactStep(c)
+}
+
+// compactStep runs the next step of a compaction, and commits it a little later.
+func (r *isrReplica) compactStep(c *log.Clean) {
+	n := r.n
+	n.after(n.dice.Between(0, 10*time.Millisecond), func() {
+		more, err := false, log.ErrCleanStopped
+		if n.replicas[r.p.index] == r && r.leaving == nil { // else its directory may be another replica's
+			more, err = c.Step()
+		}
+		n.after(n.dice.Between(0, 10*time.Millisecond), func() {
+			defer r.worked()
+			if more {
+				if err = r.part.CommitClean(n.now(), c); err == nil {
+					r.compactStep(c)
+					return
+				}
 			}
-			r.worked()
+			if done, err := r.part.EndClean(n.now(), c, err); !done {
+				n.s.w.Trace("node %d gives a compaction up: %v", n.id, fmt.Sprint(err))
+				return
+			}
+			n.s.counts.Compactions++
+			n.s.counts.TombstonesHeld += int(c.Stats.HeldTombstones)
+			n.s.w.Trace("node %d has compacted partition %d up to %d: %d of %d records are gone, tombstones below %d",
+				n.id, r.p.index, c.Stats.To, c.Stats.Removed, c.Stats.Records, r.part.Log().TombstonesRemovedBelow())
 		})
 	})
 }
@@ -117,6 +173,9 @@ func (s *isrSim) deleteRecords(p *isrPartition) {
 	}
 	start, end := r.part.Log().StartOffset(), r.end()
 	before := start + ident.Offset(s.w.IntN(int(end-start)/4+2)) // at times beyond the high watermark
+	if p.unclean && s.w.Chance(500) {
+		before = r.part.HighWatermark() // beyond any divergence
+	}
 	r.token++
 	r.deletes[r.token] = before
 	s.w.Trace("node %d is asked to delete what is below %d of partition %d", r.n.id, before, p.index)
@@ -124,69 +183,15 @@ func (s *isrSim) deleteRecords(p *isrPartition) {
 	r.settle()
 }
 
-// deleted: success is told when the log starts there and will after a crash, and never beyond what is committed.
-func (c *isrChecker) deleted(r *isrReplica, d replication.Deletion, before ident.Offset) {
-	if d.Code != replication.None {
-		return
+// seesaw crashes the first 2 replicas of a partition in turns, so that each is elected without the other's records.
+func (s *isrSim) seesaw(p *isrPartition, turn int) {
+	const downtime = isrSession + 700*time.Millisecond
+	if n := s.nodes[s.plan.replicas[p.index][turn%2]-1]; s.faults && s.mayFail() {
+		if n.up {
+			s.counts.Kills++
+			n.kill()
+			n.restartAfter(downtime)
+		}
+		s.w.After(downtime, func() { s.seesaw(p, turn+1) })
 	}
-	n := r.n
-	c.s.counts.Deletions++
-	if before > d.LowWatermark || d.LowWatermark > r.part.Log().DurableStartOffset() || int(before) > len(c.truth) {
-		c.s.fail("Deletions: node %d said that all below %d is deleted, its low watermark is %d, its log starts at %d, and durably at %d; committed are %d records",
-			n.id, before, d.LowWatermark, r.part.Log().StartOffset(), r.part.Log().DurableStartOffset(), len(c.truth))
-	}
-	c.toldStart[n.id] = max(c.toldStart[n.id], before)
-}
-
-// lowered: the node's log is truncated, perhaps to another beginning, which is its leader's.
-func (c *isrChecker) lowered(r *isrReplica) {
-	c.toldStart[r.n.id] = min(c.toldStart[r.n.id], r.n.points[c.p.index].logStart)
-}
-
-// gap takes the records up to an offset that a log does not hold as what they were. Compaction may have removed them: so
-// another one with their key is committed, and comes later.
-func (c *isrChecker) gap(n *isrNode, l *isrLog, upTo ident.Offset) {
-	for o := ident.Offset(len(l.entries)); o < upTo && c.s.compact(c.p); o = ident.Offset(len(l.entries)) {
-		if int(o) >= len(c.truth) {
-			c.s.fail("Compaction: node %d: no record at %d, and committed are %d records", n.id, o, len(c.truth))
-			return
-		}
-		key := string(c.s.keyOf(c.p, c.truth[o].value))
-		if c.last[key] <= o {
-			c.s.fail("Compaction: node %d: the record %v at %d is gone, the last one of %s", n.id, c.truth[o], o, key)
-			return
-		}
-		c.s.counts.Gone++
-		l.entries = append(l.entries, c.truth[o])
-	}
-}
-
-// sameValues says whether every log, from the highest log start on, holds the last record of each key, and nothing but
-// what was committed.
-func (c *isrChecker) sameValues() bool {
-	for _, r := range c.replicas() {
-		there := map[ident.Offset]bool{}
-		data, err := r.bytesFrom(c.logStart)
-		for err == nil && len(data) > 0 {
-			var one []byte
-			if one, data, _, err = batch.Next(data); err != nil {
-				break
-			}
-			for r, err := range batch.Records(one) {
-				if err != nil || int(r.Offset) >= len(c.truth) || c.truth[r.Offset].value != c.s.valueOf(r) {
-					return false
-				}
-				there[r.Offset] = true
-			}
-		}
-		if err != nil {
-			return false
-		}
-		for _, o := range c.last {
-			if o >= c.logStart && !there[o] {
-				c.s.fail("Compaction: node %d: the last record of a key, %v at %d, is gone", r.n.id, c.truth[o], o)
-			}
-		}
-	}
-	return true
 }

@@ -1,5 +1,7 @@
 package main
 
+import sourceoverlay "github.com/highwater-io/highwater/internal/overlay"
+
 // isrMutants break partitions and controllers, like sim.ISRMutants, but as source overlays.
 var isrMutants = []overlay{
 	{
@@ -9,5 +11,22 @@ var isrMutants = []overlay{
 	{
 		name: "elect-before-reports", mistake: "an unclean election does not wait for the positions of live replicas", within: 300,
 		file: "pkg/quorum/controller/survey.go", from: "!candidates[i].Known && len(candidates) > 1", to: "false",
+	},
+	{
+		name: "deleted-batches-stay", mistake: "a follower appends a lower epoch after the batches that it has deleted", within: 10000,
+		file: "pkg/log/logstart.go", from: "return l.dropDeleted()", to: "return nil",
+		also: []sourceoverlay.Edit{{File: "pkg/log/check.go", From: " && expected > c.start", To: ""}},
+	},
+	{
+		name: "missed-tombstone", mistake: "a follower continues past tombstones that its leader has removed", within: 3000,
+		file: "pkg/replication/follower.go", from: "case ev.MissesTombstones:", to: "case false:",
+	},
+	{
+		name: "start-not-durable", mistake: "DeleteRecords does not wait for the followers' checkpoints", within: 3000,
+		file: "pkg/replication/progress.go", from: " - max(fetch.LogStartPending, 0)", to: "",
+	},
+	{
+		name: "join-before-deleting", mistake: "a follower joins the ISR below an acknowledged log start", within: 10000,
+		file: "pkg/replication/isr.go", from: "f.logStart >= r.leader.startFloor", to: "true",
 	},
 }

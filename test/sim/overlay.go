@@ -19,6 +19,8 @@ type overlay struct {
 	within int
 	// from must occur exactly once in file, and is replaced with to.
 	file, from, to string
+	// also are further edits, for a mistake that 2 rules prevent.
+	also []sourceoverlay.Edit
 }
 
 var failedLine = regexp.MustCompile(`(?m)^FAILED: seed (\d+)[^:]*: (.*)$`)
@@ -68,7 +70,7 @@ func (m *overlay) run(args ...string) (out []byte, failed bool, err error) {
 		return nil, false, err
 	}
 	defer os.RemoveAll(dir)
-	program, err := sourceoverlay.Build(dir, "github.com/highwater-io/highwater/test/sim", sourceoverlay.Edit{File: m.file, From: m.from, To: m.to})
+	program, err := sourceoverlay.Build(dir, "github.com/highwater-io/highwater/test/sim", append(slices.Clone(m.also), sourceoverlay.Edit{File: m.file, From: m.from, To: m.to})...)
 	if err != nil {
 		return nil, false, err
 	}

@@ -3,6 +3,7 @@ package exec
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -33,6 +34,8 @@ type PartitionConfig struct {
 	// CheckpointApart specifies that the caller writes log-start-offset-checkpoint some time after Output.LogStart, and
 	// then calls LogStartCheckpointed. Otherwise it must write it before it acts on that Output.
 	CheckpointApart bool
+	// TombstonePatience replaces MinTombstonePatience, unless it is 0.
+	TombstonePatience time.Duration
 	// MaxMessageBytes is the topic's max.message.bytes; 0 means no limit.
 	MaxMessageBytes int
 	// TimestampAfterMaxMs is the topic's message.timestamp.after.max.ms; negative means no limit.

@@ -1,6 +1,7 @@
 package exec
 
 import (
+	"cmp"
 	"errors"
 	"math"
 	"time"
@@ -50,7 +51,7 @@ const MinTombstonePatience = time.Minute
 func (p *Partition) TombstoneHold(now ident.Instant) (replication.TombstoneHold, ident.NodeID) {
 	const longest = math.MaxInt64 / int64(2*time.Millisecond)
 	retention := time.Duration(min(p.log.Settings().Compaction.DeleteRetentionMs, longest)) * time.Millisecond
-	return p.core.TombstoneHold(now, max(2*retention, MinTombstonePatience))
+	return p.core.TombstoneHold(now, max(2*retention, cmp.Or(p.cfg.TombstonePatience, MinTombstonePatience)))
 }
 
 // BeginClean prepares a compaction of what lies below the high watermark, or returns nil if nothing is dirty. The caller
