@@ -70,6 +70,10 @@ func (l *Log) open(rec *Recovery) error {
 		return err
 	}
 	l.start = l.cfg.StartOffset // for the checks of the batches; finishOpen verifies it
+	if l.misreadDeletedEpochs(known, table) {
+		rec.note("rebuilding leader epochs from the batches: an earlier recovery took the epoch of deleted batches for that of the log start")
+		table = nil
+	}
 	clean := false
 	if l.cfg.CleanShutdown {
 		if clean, err = l.loadClean(rec); err != nil {
