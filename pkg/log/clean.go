@@ -3,6 +3,7 @@ package log
 import (
 	"errors"
 	"fmt"
+	"sync/atomic"
 
 	"github.com/highwater-io/highwater/internal/compression"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -74,6 +75,8 @@ type CleanOptions struct {
 	Pace func(bytes int) error
 	// MinFreeBytes are left free on the volume, in addition to a margin for concurrent appends.
 	MinFreeBytes int64
+	// Writing, unless nil, is shared by concurrent runs on one volume. It counts the bytes that they may still write.
+	Writing *atomic.Int64
 	// Job limits the memory and CPU of decompression; nil means no limit.
 	Job *compression.Job
 }

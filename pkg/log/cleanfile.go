@@ -21,10 +21,11 @@ type cleanedGroup struct {
 	indexes *indexes
 
 	// file is nil while all of a single segment stays as it is: then there is nothing to be written.
-	file    vfs.File
-	changed bool // file was created
-	written int64
-	buf     []byte
+	file     vfs.File
+	changed  bool // file was created
+	written  int64
+	reserved int64 // in CleanOptions.Writing
+	buf      []byte
 
 	// tombstonesBelow is the offset after the last expired tombstone that the run has removed up to this group, or 0.
 	tombstonesBelow ident.Offset
@@ -92,10 +93,20 @@ func (g *cleanedGroup) hasRoom() error {
 	}
 	size := g.sourceBytes()
 	need := g.clean.options.MinFreeBytes + size + min(size, space.TotalBytes/20)
+	if writing := g.clean.options.Writing; writing != nil {
+		g.reserved = size
+		need += writing.Add(size) - size
+	}
 	if space.FreeBytes < need {
 		return fmt.Errorf("%w: %d bytes are free, %d are required", ErrNoRoom, space.FreeBytes, need)
 	}
 	return nil
+}
+
+func (g *cleanedGroup) releaseRoom() {
+	if g.reserved > 0 {
+		g.clean.options.Writing.Add(-g.reserved)
+	}
 }
 
 // begin makes the file, with what was kept up to the first change.

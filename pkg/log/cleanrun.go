@@ -201,6 +201,7 @@ func (c *Clean) rewriteNext() error {
 		return err
 	}
 	g := c.newGroup(c.next, n)
+	defer g.releaseRoom()
 	if err := c.rewrite(g); err != nil {
 		g.discard()
 		return err

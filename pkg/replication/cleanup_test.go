@@ -107,8 +107,9 @@ func TestCorruptFollowerKeepsItsLogWhileTheLeaderCannotRefillIt(t *testing.T) {
 			t.Fatalf("quarantined before the leader reported corruption below %d", corruptBelow)
 		}
 		r := b.answer(t)
-		r.LeaderLog.CorruptBelow = corruptBelow
+		r.Code, r.LeaderLog = KafkaStorageError, LeaderLog{CorruptBelow: corruptBelow, ReportsCorruption: true}
 		b.step(r)
+		b.wait(time.Second)
 	}
 	if b.log.end != 10 {
 		t.Fatalf("log end %d", b.log.end)
@@ -140,4 +141,42 @@ func TestTombstonesAreHeldForAFollowerUntilItHasBeenAbsentTooLong(t *testing.T) 
 	r.LeaderLog.Hold = TombstoneHold{Active: true, From: 7}
 	b.step(r)
 	want(r.LeaderLog.Hold, ident.NoNode)
+}
+
+func TestFollowerKeepsItsLogIfALostLeaderDoesNotReportWhere(t *testing.T) {
+	for reports, end := range map[bool]ident.Offset{false: 30, true: 20} {
+		b := newBench(Config{})
+		b.log.appendTo(4, 30)
+		b.step(MetadataChanged{Leader: 2, LeaderEpoch: 5, PartitionEpoch: 20, Replicas: []ident.NodeID{1, 2}, ISR: []ident.NodeID{2}, Lost: []ident.NodeID{2}})
+		r := b.answer(t)
+		r.Diverging, r.LeaderLog.ReportsCorruption = EpochEnd{4, 20}, reports
+		if b.step(r); b.log.end != end {
+			t.Errorf("leader reports its corruption: %v: log end %d, want %d", reports, b.log.end, end)
+		}
+	}
+}
+
+// After an unclean election, offsets 0 to 5 may hold acknowledged records that the follower never had.
+func TestEmptyFollowerWithoutAnEpochCopiesWhatLiesBelowItsStart(t *testing.T) {
+	b := leaderOfTen(t)
+	if a := b.fetchAt(3, 6, 6); a.Diverging != NoEpochEnd {
+		t.Fatalf("a member of the ISR is sent to %+v", a.Diverging)
+	}
+	b.shrinkTo(1, []ident.NodeID{1, 2}, nil)
+	if a := b.fetchAt(3, 6, 6); a.Diverging.End != 0 {
+		t.Fatalf("diverging %+v", a.Diverging)
+	}
+}
+
+func TestFollowerThatALeaderTruncatedToItsStartNamesThatEpoch(t *testing.T) {
+	b := newBench(Config{})
+	b.log.start, b.log.end = 5, 5
+	b.log.appendTo(2, 10)
+	b.follow(5, 20)
+	r := b.answer(t)
+	r.Diverging = EpochEnd{0, 20}
+	b.step(r)
+	if p, _ := b.r.NextFetch(); p.LogStart != 5 || p.Offset != 5 || p.LastFetchedEpoch != 0 {
+		t.Fatalf("asks %+v", p)
+	}
 }

@@ -1,6 +1,7 @@
 package replication
 
 import (
+	"math"
 	"slices"
 
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -107,11 +108,20 @@ func (r *Replica) mayQuarantine() bool {
 		return true
 	}
 	// A leader that is corrupt above the cut cannot refill the log, and this replica may have the only intact copy there.
-	if r.toldLost(r.meta.Leader) && !r.fetcher.heard || r.fetcher.leaderLog.CorruptBelow > r.damage.QuarantineFrom {
+	if r.leaderCorruptBelow(r.fetcher.leaderLog) > r.damage.QuarantineFrom {
 		return false
 	}
 	leader, ok := r.cluster.Broker(r.meta.Leader)
 	return ok && !leader.Fenced && r.toldLost(r.cfg.Self) && !r.damage.saidOnline && !r.inISR() && !slices.Contains(r.meta.ELR, r.cfg.Self)
+}
+
+// leaderCorruptBelow returns the end of the leader's corrupt records. If metadata marks the leader as lost and it has not
+// reported where, perhaps because its version cannot, they may be anywhere.
+func (r *Replica) leaderCorruptBelow(l LeaderLog) ident.Offset {
+	if !l.ReportsCorruption && r.toldLost(r.meta.Leader) {
+		return math.MaxInt64
+	}
+	return l.CorruptBelow
 }
 
 // keepsForCorruptLeader rejects a truncation below the end of the leader's corrupt records, and backs off. The records that
@@ -119,7 +129,7 @@ func (r *Replica) mayQuarantine() bool {
 // progress is lost: the follower could not fetch past the corrupt records afterwards.
 func (r *Replica) keepsForCorruptLeader(now ident.Instant, t Truncation, ev FetchResponse, out *Effects) bool {
 	end := r.log.EndOffset()
-	if t.To >= ev.LeaderLog.CorruptBelow || end <= max(t.To, r.log.StartOffset()) {
+	if t.To >= r.leaderCorruptBelow(ev.LeaderLog) || end <= max(t.To, r.log.StartOffset()) {
 		return false
 	}
 	if !r.fetcher.keeping {

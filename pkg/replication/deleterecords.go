@@ -69,9 +69,7 @@ func (r *Replica) lowWatermark() ident.Offset {
 	low := r.log.StartOffset()
 	for i := range r.leader.followers {
 		f := &r.leader.followers[i]
-		// After the controller's response to an expansion, the ELR in meta can be stale. It is empty at min ISR.
-		electable := r.inMaximalISR(f.id) || r.UnderMinISR() && slices.Contains(r.meta.ELR, f.id)
-		if b, ok := r.cluster.Broker(f.id); ok && !b.Fenced || electable {
+		if b, ok := r.cluster.Broker(f.id); ok && !b.Fenced || r.electable(f.id) {
 			low = min(low, f.logStart)
 		}
 	}

@@ -155,8 +155,10 @@ type FetchResponse struct {
 // LeaderLog is what a leader reports of its log to a follower, in addition to Kafka's fields. The zero value reports
 // nothing, like a leader that does not know these fields.
 type LeaderLog struct {
-	// CorruptBelow is the end of the last corrupt range.
-	CorruptBelow ident.Offset
+	// CorruptBelow is the end of the last corrupt range. ReportsCorruption is set with it, and also while it is 0 and the
+	// leader's replica is still marked as lost.
+	CorruptBelow      ident.Offset
+	ReportsCorruption bool
 	// TombstonesRemovedBelow is the offset below which the log may lack expired tombstones.
 	TombstonesRemovedBelow ident.Offset
 	Hold                   TombstoneHold

@@ -96,12 +96,24 @@ func (r *Replica) position(f Fetch, a *FetchAnswer) {
 			return
 		}
 	}
+	if !outOfRange && r.cannotCompare(f) {
+		a.Diverging = EpochEnd{Epoch: r.log.LatestEpoch(), End: r.log.StartOffset()}
+		return
+	}
 	if outOfRange {
 		a.Code = OffsetOutOfRange
 		a.LogStart = r.log.StartOffset()
 		// The follower has to know both ends of this log to find its place; this saves it two ListOffsets.
 		a.Diverging = EpochEnd{Epoch: r.log.LatestEpoch(), End: r.log.EndOffset()}
 	}
+}
+
+// cannotCompare reports whether a follower is empty, starts above this log, and names no epoch. After an unclean election,
+// the offsets in between may hold new records instead of those that it deleted, so it must copy them before it joins the
+// ISR. A replica that can be elected has joined since the last such election.
+func (r *Replica) cannotCompare(f Fetch) bool {
+	return f.Replica >= 0 && f.LastFetchedEpoch == ident.UnknownEpoch && f.Offset == f.LogStart && f.Offset > r.log.StartOffset() &&
+		!r.electable(f.Replica)
 }
 
 // readRange says what may be read, followers to the log end and consumers to the high watermark, and takes a

@@ -32,6 +32,10 @@ type fetcherState struct {
 	leaderLog                LeaderLog
 	// keeping: KeptForCorruptLeader was reported in this leader epoch.
 	keeping bool
+	// compared: this leader has chosen the log's end, in its epoch comparedEpoch. A log that is left without epochs names
+	// that one in its fetches.
+	compared      bool
+	comparedEpoch ident.Epoch
 	// reached: see ReachedLeader.
 	reached bool
 }
@@ -79,6 +83,9 @@ func (r *Replica) fetchPosition() FetchPosition {
 	if r.cfg.Mutant != TruncateToHighWatermark {
 		p.LastFetchedEpoch = r.log.LatestEpoch()
 	}
+	if p.LastFetchedEpoch == ident.UnknownEpoch && r.fetcher.compared {
+		p.LastFetchedEpoch = r.fetcher.comparedEpoch
+	}
 	return p
 }
 
@@ -91,6 +98,9 @@ func (r *Replica) fetchResponse(now ident.Instant, ev FetchResponse, out *Effect
 	same := ev.LeaderEpoch == p.LeaderEpoch && ev.Offset == p.Offset && ev.LastFetchedEpoch == p.LastFetchedEpoch
 	if !same && r.cfg.Mutant != StaleResponseUsed {
 		return
+	}
+	if ev.Code == None || ev.LeaderLog.ReportsCorruption { // a read of corrupt records fails
+		r.fetcher.leaderLog = ev.LeaderLog
 	}
 	switch ev.Code {
 	case None:
@@ -122,7 +132,7 @@ func (r *Replica) useBatches(now ident.Instant, ev FetchResponse, out *Effects) 
 		n++
 	}
 	r.fetcher.early, r.fetcher.heard = 0, true
-	r.fetcher.leaderHW, r.fetcher.leaderLogStart, r.fetcher.leaderLog = ev.HighWatermark, ev.LeaderLogStart, ev.LeaderLog
+	r.fetcher.leaderHW, r.fetcher.leaderLogStart = ev.HighWatermark, ev.LeaderLogStart
 	switch {
 	case n > 0:
 		r.fetcher.state = appending

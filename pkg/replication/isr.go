@@ -36,6 +36,12 @@ func (r *Replica) inMaximalISR(id ident.NodeID) bool {
 	return slices.Contains(r.meta.ISR, id) || (p != nil && slices.Contains(p.isr, id))
 }
 
+// electable reports whether a follower can win a clean election. The ELR in meta can be stale after the controller's
+// response to an expansion, but the real one is empty at min ISR.
+func (r *Replica) electable(id ident.NodeID) bool {
+	return r.inMaximalISR(id) || r.UnderMinISR() && slices.Contains(r.meta.ELR, id)
+}
+
 // inMinimalISR is for mutants: the committed ISR without what a proposal in flight drops.
 func (r *Replica) inMinimalISR(id ident.NodeID) bool {
 	p := r.leader.pending

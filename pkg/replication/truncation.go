@@ -33,6 +33,7 @@ func (r *Replica) truncateTo(now ident.Instant, to ident.Offset, ev FetchRespons
 		t = Truncation{To: max(ev.LeaderLogStart, r.log.StartOffset()), Full: true}
 	}
 	if !r.keepsForCorruptLeader(now, t, ev, out) {
+		r.fetcher.compared, r.fetcher.comparedEpoch = t.To == to && to > ev.LeaderLogStart, ev.Diverging.Epoch
 		r.truncate(t, out)
 	}
 }
@@ -51,6 +52,7 @@ func (r *Replica) outOfRange(now ident.Instant, ev FetchResponse, out *Effects) 
 		reset := r.followerFact(ReplicaReset, end, leaderStart)
 		reset.LagOffsets = int64(leaderEnd - end)
 		out.Facts = append(out.Facts, reset)
+		r.fetcher.compared = false
 		r.truncate(Truncation{To: leaderStart, Full: true}, out)
 	default:
 		r.backOff(now, out)

@@ -2,6 +2,7 @@ package exec
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -44,7 +45,7 @@ func (p *Partition) Fetch(now ident.Instant, f Fetch) FetchResult {
 		if !p.suspect(err) {
 			p.step(now, p.fail("read", err))
 		}
-		return FetchResult{FetchAnswer: replication.FetchAnswer{
+		return FetchResult{LeaderLog: res.LeaderLog, FetchAnswer: replication.FetchAnswer{
 			Token: f.Token, Code: replication.KafkaStorageError, From: f.Offset, Below: f.Offset,
 			HighWatermark: ident.UnknownOffset, LogStart: ident.UnknownOffset, Diverging: replication.NoEpochEnd,
 		}}
@@ -61,6 +62,7 @@ func (p *Partition) describeLog(now ident.Instant, from ident.Offset) (l replica
 	if damage := p.log.Damage(); len(damage) > 0 {
 		l.CorruptBelow = damage[len(damage)-1].To
 	}
+	l.ReportsCorruption = l.CorruptBelow > 0 || slices.Contains(p.core.Metadata().Lost, p.cfg.Replication.Self)
 	if p.log.Compacted() {
 		l.Hold, _ = p.TombstoneHold(now)
 	}

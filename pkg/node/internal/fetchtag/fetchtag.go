@@ -35,7 +35,7 @@ func LogStartPending(tags *kmsg.Tags) ident.Offset {
 
 // SetLeaderLog adds l to a response.
 func SetLeaderLog(tags *kmsg.Tags, l replication.LeaderLog) {
-	if l.CorruptBelow > 0 {
+	if l.ReportsCorruption {
 		set(tags, corruptBelow, l.CorruptBelow)
 	}
 	if l.TombstonesRemovedBelow > 0 {
@@ -48,7 +48,7 @@ func SetLeaderLog(tags *kmsg.Tags, l replication.LeaderLog) {
 
 // LeaderLog returns what SetLeaderLog added.
 func LeaderLog(tags *kmsg.Tags) (l replication.LeaderLog) {
-	l.CorruptBelow, _ = get(tags, corruptBelow)
+	l.CorruptBelow, l.ReportsCorruption = get(tags, corruptBelow)
 	l.TombstonesRemovedBelow, _ = get(tags, tombstonesRemovedBelow)
 	l.Hold.From, l.Hold.Active = get(tags, tombstonesHeldFrom)
 	return l

@@ -13,7 +13,8 @@ func TestLeaderLogSurvivesTheWire(t *testing.T) {
 	for _, want := range []replication.LeaderLog{
 		{},
 		{Hold: replication.TombstoneHold{Active: true}},
-		{CorruptBelow: 7, TombstonesRemovedBelow: 1 << 40, Hold: replication.TombstoneHold{Active: true, From: 9}},
+		{ReportsCorruption: true},
+		{CorruptBelow: 7, ReportsCorruption: true, TombstonesRemovedBelow: 1 << 40, Hold: replication.TombstoneHold{Active: true, From: 9}},
 	} {
 		part := wire.NewFetchPartition(0)
 		part.DivergingEpoch.Epoch = 3

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -26,6 +27,7 @@ type cleaner struct {
 	metrics     *cleanerMetrics
 	long, short *cleanWorker
 	pacer       pacer
+	writing     atomic.Int64 // log.CleanOptions.Writing
 
 	mu       sync.Mutex // never held with a replica's
 	statuses map[*Replica]*cleanStatus

@@ -21,7 +21,7 @@ type cleanWorker struct {
 }
 
 func newCleanWorker(c *cleaner, mapBytes int64) *cleanWorker {
-	w := &cleanWorker{cleaner: c, options: log.CleanOptions{Map: log.NewOffsetMap(mapBytes), MinFreeBytes: c.manager.dir.MinFreeBytes()}}
+	w := &cleanWorker{cleaner: c, options: log.CleanOptions{Map: log.NewOffsetMap(mapBytes), MinFreeBytes: c.manager.dir.MinFreeBytes(), Writing: &c.writing}}
 	w.queue = newReplicaQueue(1, w.clean)
 	return w
 }
