@@ -1,8 +1,10 @@
 package log
 
 import (
+	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/highwater-io/highwater/pkg/batch"
@@ -176,5 +178,27 @@ func TestFlippedBitInTombstoneMarksIsDetected(t *testing.T) {
 			t.Errorf("%q decodes as %+v", data, m)
 		}
 		data[bit/8] ^= 1 << (bit % 8)
+	}
+}
+
+// volume reports a fixed amount of free space.
+type volume struct {
+	vfs.FS
+	free int64
+}
+
+func (v volume) Space(string) (vfs.Space, error) {
+	return vfs.Space{FreeBytes: v.free, TotalBytes: 1 << 30}, nil
+}
+
+func TestCompactionLeavesRoomForWhatAnotherRunIsWriting(t *testing.T) {
+	for other, want := range map[int64]error{0: nil, 1000: ErrNoRoom} {
+		l, mem, c := dirtyLog(t)
+		var writing atomic.Int64
+		writing.Store(other)
+		c.fsys, c.options.Writing = volume{mem, 3000}, &writing // room for 2 of the 10 segments
+		if _, err := l.EndClean(c, c.Run()); !errors.Is(err, want) || writing.Load() != other {
+			t.Errorf("with %d bytes of another run: %v, %d bytes still reserved", other, err, writing.Load())
+		}
 	}
 }

@@ -55,8 +55,10 @@ type isrChecker struct {
 	last map[string]ident.Offset
 	// toldStart is to where a node has said that records are deleted: none of them may come back there.
 	toldStart map[ident.NodeID]ident.Offset
-	// ackedStart is the highest log start that was acknowledged since the last unclean election.
+	// ackedStart is the highest log start that was acknowledged since startFloor, the epoch of the last election that was
+	// marked unclean, or 0.
 	ackedStart ident.Offset
+	startFloor ident.Epoch
 
 	// logStart is the highest log start that any log had.
 	logStart    ident.Offset
@@ -301,7 +303,7 @@ func (c *isrChecker) begin(r *isrReplica, l *isrLog) {
 	}
 	c.s.w.Trace("partition %d: %d of %d committed records are left", c.p.index, common, len(c.truth))
 	c.s.counts.UncleanLosses += len(c.truth) - common
-	c.truth, c.rebase, c.ackedStart = slices.Clone(l.entries[:common]), false, 0
+	c.truth, c.rebase = slices.Clone(l.entries[:common]), false
 	maps.DeleteFunc(c.last, func(_ string, o ident.Offset) bool { return int(o) >= common })
 	c.latest, c.latestEpoch = 0, 0
 	for _, log := range c.logs {

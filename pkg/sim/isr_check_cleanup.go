@@ -41,14 +41,14 @@ func (c *isrChecker) deleted(r *isrReplica, d replication.Deletion, before ident
 			n.id, before, d.LowWatermark, r.part.Log().StartOffset(), r.part.Log().DurableStartOffset(), len(c.truth))
 	}
 	c.toldStart[n.id] = max(c.toldStart[n.id], before)
-	if current {
+	if n.epochOf(c.p) >= c.startFloor {
 		c.ackedStart = max(c.ackedStart, before)
 	}
 }
 
 // lowered: a checkpointed log start moves back only after an unclean election, whose leader reuses the offsets.
 func (c *isrChecker) lowered(r *isrReplica) {
-	if c.floor >= 0 {
+	if c.startFloor > 0 {
 		c.toldStart[r.n.id] = min(c.toldStart[r.n.id], r.n.points[c.p.index].logStart)
 	}
 }

@@ -211,6 +211,7 @@ func (c *isrChecker) leader(before, p *metadata.Partition) {
 		c.s.fail("ValidLeader: leader %d of partition %d was not in the ISR %v nor the ELR %v, and the election is not marked as unclean", p.Leader, c.p.index, before.ISR, before.ELR)
 		return
 	}
+	c.ackedStart, c.startFloor = 0, p.LeaderEpoch // an election that is marked unclean can lose a deletion
 	if slices.Equal(before.LastKnownELR, p.ISR) || len(before.LastKnownELR) == 1 && len(before.ISR)+len(before.ELR) == 0 {
 		c.s.counts.LastKnown++
 		if !c.p.unclean {
