@@ -71,7 +71,7 @@ func (l *Log) appendParsed(batches []byte, epoch ident.Epoch) (AppendInfo, error
 		if failed != nil {
 			return AppendInfo{}, l.poison("read a producer's earlier batches", failed)
 		}
-		if more {
+		if l.forgetOutdated() || more {
 			info, found, err = l.producers.checkAll(l.headers)
 		}
 	}
@@ -139,6 +139,7 @@ func (l *Log) AppendAsFollower(batches []byte) (AppendInfo, error) {
 		if err := l.noteGaps(); err != nil {
 			return AppendInfo{}, err
 		}
+		l.producers.seenFrom = next
 	}
 	if empty {
 		if err := l.prepareEmpty(first, batches); err != nil {

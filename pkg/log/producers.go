@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -35,6 +36,8 @@ type Producers struct {
 	budget    *ProducerBudget
 	unsynced  []ident.Offset // of those that the next flush syncs
 	pending   []producer     // scratch of checkAll
+	// seenFrom is the offset from which every batch ever written has passed through update: see Log.outdated.
+	seenFrom ident.Offset
 }
 
 // producer has one producer's last batches, the oldest first.
@@ -47,7 +50,8 @@ type producer struct {
 	seenMs           int64 // wall clock when its last batch was appended or its state was loaded
 	batches          [keptBatches]producerBatch
 	n                int
-	whole            bool // there are no more batches to be remembered: see recall
+	whole            bool         // there are no more batches to be remembered: see recall
+	noGapBelow       ident.Offset // the log has no gap between the last batch and this offset: see Log.outdated
 }
 
 type producerBatch struct {
@@ -125,7 +129,8 @@ func (s *producer) check(h batch.Header) (AppendInfo, bool, error) {
 		}
 		return AppendInfo{}, false, nil
 	}
-	for _, b := range s.batches[:s.n] {
+	// The newest first: a leader that had forgotten the producer may have appended a batch twice.
+	for _, b := range slices.Backward(s.batches[:s.n]) {
 		if b.firstSequence == h.BaseSequence && b.lastSequence == h.LastSequence() {
 			return AppendInfo{First: b.first, Last: b.last, MaxTimestamp: b.timestamp, Duplicate: true}, true, nil
 		}
@@ -229,6 +234,7 @@ func (l *Log) ExpireProducers(nowMs int64) int {
 func (l *Log) rebuildProducers(rec *Recovery) error {
 	p := l.producers
 	p.clear()
+	p.seenFrom = l.active().next
 	from := l.segments[0].base
 	for len(p.snapshots) > 0 {
 		newest := p.snapshots[len(p.snapshots)-1]
