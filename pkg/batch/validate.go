@@ -33,16 +33,6 @@ type Rules struct {
 	Compression Target
 }
 
-// RecordError identifies the well-formed record that caused its batch to be rejected (KIP-467).
-type RecordError struct {
-	Index int32
-	Err   error
-}
-
-func (e *RecordError) Error() string { return fmt.Sprintf("record at index %d: %v", e.Index, e.Err) }
-
-func (e *RecordError) Unwrap() error { return e.Err }
-
 // Validated is a batch that passed Validate: its checksum is correct and its header agrees with its records.
 type Validated struct {
 	bytes      []byte
@@ -62,7 +52,7 @@ func (v Validated) Header() Header { return v.header }
 // batch is left unchanged. job may be nil.
 //
 // An error wraps, in order of precedence, ErrTooLarge, ErrTimestamp, ErrInvalid, ErrTruncated, ErrCompression or
-// ErrCorrupt, or reports that job has ended.
+// ErrCorrupt, or reports that job has ended. Missing keys and invalid timestamps are listed in an *InvalidRecordsError.
 func Validate(records []byte, rules Rules, job *compression.Job) (Validated, error) {
 	h, err := validateHeader(records, rules)
 	if err != nil {
@@ -97,9 +87,6 @@ func validateHeader(records []byte, rules Rules) (Header, error) {
 	if err := VerifyCRC(records, h); err != nil {
 		return h, err
 	}
-	if rules.LogAppendTime && h.IsLogAppendTime() {
-		return h, fmt.Errorf("%w: a producer must not set the timestamp type to LogAppendTime", ErrTimestamp)
-	}
 	return h, CheckFromClient(h)
 }
 
@@ -109,21 +96,20 @@ func validateRecords(batch []byte, h Header, rules Rules, job *compression.Job) 
 	s := openScanner(batch, h, compression.Options{Job: job, Strict: true})
 	defer s.close()
 	maxTimestamp = -1
-	var badKey, badTimestamp error
+	var invalid InvalidRecordsError
+	claimsLogAppendTime := rules.LogAppendTime && h.IsLogAppendTime()
 	for s.next() {
 		switch {
 		case s.offsetDelta != int64(s.index):
 			s.fail(fmt.Sprintf("offset delta is %d, expected %d", s.offsetDelta, s.index))
 		case rules.RequireKeys && !s.hasKey:
-			if badKey == nil {
-				badKey = &RecordError{s.index, fmt.Errorf("%w: %w", ErrInvalid, ErrNoKey)}
-			}
-		case badTimestamp == nil && rules.tooFarAhead(s.timestamp):
-			badTimestamp = &RecordError{s.index, fmt.Errorf("%w: %d is %d ms ahead of the broker's clock, message.timestamp.after.max.ms is %d",
-				ErrTimestamp, s.timestamp, s.timestamp-rules.NowMs, rules.TimestampAfterMaxMs)}
-		case rules.LimitAge && badTimestamp == nil && rules.tooOld(s.timestamp):
-			badTimestamp = &RecordError{s.index, fmt.Errorf("%w: %d is too far behind the broker's clock (%d), message.timestamp.before.max.ms is %d",
-				ErrTimestamp, s.timestamp, rules.NowMs, rules.TimestampBeforeMaxMs)}
+			invalid.addMissingKey(s.index)
+		case claimsLogAppendTime:
+			invalid.addTimestamp(s.index, timestampError{logAppendTime: true})
+		case rules.tooFarAhead(s.timestamp):
+			invalid.addTimestamp(s.index, timestampError{timestamp: s.timestamp, nowMs: rules.NowMs, limitMs: rules.TimestampAfterMaxMs})
+		case rules.LimitAge && rules.tooOld(s.timestamp):
+			invalid.addTimestamp(s.index, timestampError{timestamp: s.timestamp, nowMs: rules.NowMs, limitMs: rules.TimestampBeforeMaxMs})
 		}
 		maxTimestamp = max(maxTimestamp, s.timestamp)
 	}
@@ -132,10 +118,10 @@ func validateRecords(batch []byte, h Header, rules Rules, job *compression.Job) 
 		return 0, 0, s.err
 	case s.err != nil:
 		return 0, 0, fmt.Errorf("%w: %w", ErrInvalid, s.err)
-	case badTimestamp != nil:
-		return 0, 0, badTimestamp
+	case invalid.Count > 0:
+		return 0, 0, new(invalid) // a copy, so that a valid batch allocates nothing
 	}
-	return maxTimestamp, s.end, badKey
+	return maxTimestamp, s.end, nil
 }
 
 func (r *Rules) tooFarAhead(timestamp int64) bool {
