@@ -197,7 +197,7 @@ func (s *session) producerID(name string) int64 {
 }
 
 func idempotence(s *session) {
-	t := s.topic("t", 2)
+	t := s.topic("t", 4)
 	p, q := s.producerID("producer p"), s.producerID("producer q")
 	send := func(label string, partition int32, id int64, epoch int16, sequence int32, n int) {
 		b := s.batch(n, s.timestamp(0))
@@ -227,7 +227,9 @@ func idempotence(s *session) {
 		s.check("active producers", describeProducers(one(t, 0)))
 	}
 	send("negative producer epoch", 1, p, -1, 0, 1)
-	send("unallocated producer id", 1, 1<<40, 0, 0, 1)
+	send("sequence not 0 on an empty partition", 2, p, 0, 1, 1)
+	send("unallocated producer id", 1, p+1<<30, 0, 0, 1)
+	send("producer id of another cluster", 3, 1<<40, 0, 0, 1)
 }
 
 func producerIDs(s *session) {

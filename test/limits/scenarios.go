@@ -147,8 +147,15 @@ func growingSessions(ctx context.Context, l *load, scale int) error {
 }
 
 func unallocatedProducers(ctx context.Context, l *load, scale int) error {
-	const firstID, perRequest = 1 << 40, 20_000
+	const perRequest = 20_000
 	return l.connect(ctx, 1, func(conn net.Conn) error {
+		request := kmsg.NewPtrInitProducerIDRequest()
+		response, err := l.call(conn, request, frame(request))
+		if response == nil {
+			return err
+		}
+		firstID := response.(*kmsg.InitProducerIDResponse).ProducerID + 1<<30 // in the cluster's range
+		before := l.outcomes[served]
 		builder, batches, now := batch.NewBuilder(0, -1, 0), make([][]byte, perRequest), time.Now().UnixMilli()
 		for sent := 0; sent < 1_000_000*scale; sent += perRequest {
 			for i := range batches {
@@ -158,7 +165,7 @@ func unallocatedProducers(ctx context.Context, l *load, scale int) error {
 				return err
 			}
 		}
-		if l.outcomes[served] > 0 {
+		if l.outcomes[served] > before {
 			return errors.New("a producer id that was never allocated was accepted")
 		}
 		return nil

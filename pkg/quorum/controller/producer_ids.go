@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/producerid"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -36,7 +37,8 @@ func (c *Controller) AllocateProducerIDs(now ident.Instant, request *kmsg.Alloca
 		response.ErrorCode = code.Code
 		return c.answer(response)
 	}
-	first := max(c.appended.image.NextProducerID(), 0)
+	// A cluster that an earlier release created skips to its range. Every release and Kafka continue from any value.
+	first := max(c.appended.image.NextProducerID(), producerid.First(c.cfg.ClusterID))
 	if first > math.MaxInt64-producerIDBlock {
 		response.ErrorCode = kerr.UnknownServerError.Code // Kafka's answer when they have run out
 		return c.answer(response)

@@ -18,6 +18,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
 	"github.com/highwater-io/highwater/pkg/node/internal/quota"
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas"
+	"github.com/highwater-io/highwater/pkg/node/internal/sequence"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
@@ -27,6 +28,10 @@ type Replicas interface {
 	Image() *metadata.Image
 	// Hosted returns the local replica of a partition, or the error for the client.
 	Hosted(topic *metadata.Topic, index int32) (*replicas.Replica, *kerr.Error)
+	// Settled reports whether every replica is open and has applied the image.
+	Settled() bool
+	// AwaitLeader waits, at most until the given time, for a replica that the image names as leader to be ready.
+	AwaitLeader(ctx context.Context, id ident.TopicPartition, until ident.Instant)
 	// DecompressionJob returns the decompression budget for one request.
 	DecompressionJob(context.Context) *compression.Job
 	// PersistLogStarts makes the log start offsets durable and then calls done.
@@ -79,6 +84,7 @@ type Broker struct {
 	sessions       *fetchSessions
 	quotas         *quota.Limiter
 	producerIDs    *producerIDs
+	sequences      *sequence.Guard
 	creator        *topicCreator
 	readAsFollower atomic.Bool
 	aclChanges     atomic.Uint64
@@ -91,14 +97,18 @@ func NewBroker(o BrokerOptions) *Broker {
 		controllers: o.Controller, replicas: o.Replicas, followers: o.Followers, unreachable: o.Unreachable, epoch: o.Epoch,
 		groups: o.Groups, settings: cmp.Or(o.Settings, config.NewLive(config.Settings{})),
 		sessions: newFetchSessions(o.Clock), creator: newTopicCreator(o), quotas: quota.NewLimiter(o.Clock.Now, o.Logger),
+		sequences: sequence.NewGuard(),
 	}
 	b.producerIDs = newProducerIDs(b)
 	return b
 }
 
-// MetadataChanged records which producer ids the controller has allocated, and that ACLs have changed, and applies the client quotas.
+// MetadataChanged records the allocated producer ids, the deleted topics and that ACLs have changed, and applies the client quotas.
 func (b *Broker) MetadataChanged(delta *metadata.Delta, image *metadata.Image) {
 	b.producerIDs.allocated.advance(image.NextProducerID())
+	for _, topic := range delta.DeletedTopics() {
+		b.sequences.TopicDeleted(topic.Name)
+	}
 	if !image.SameACLs(delta.Base()) {
 		b.aclChanges.Add(1)
 	}

@@ -39,7 +39,7 @@ func (b *Broker) deleteRecords(req *wire.Request) {
 	body := req.Body.(*kmsg.DeleteRecordsRequest)
 	op := &deleteOp{broker: b, req: req, resp: kmsg.NewPtrDeleteRecordsResponse(), remaining: 1}
 	timeout := time.Duration(body.TimeoutMillis) * time.Millisecond
-	image := b.replicas.Image()
+	image, wait := b.replicas.Image(), b.newLeaderWait(time.Duration(body.TimeoutMillis)*time.Millisecond)
 	type work struct {
 		replica *replicas.Replica
 		index   int
@@ -73,7 +73,7 @@ func (b *Broker) deleteRecords(req *wire.Request) {
 			part.Partition, part.LowWatermark = p.Partition, -1
 			r, failure := (*replicas.Replica)(nil), code
 			if failure == nil {
-				r, failure = b.replicas.Hosted(topic, p.Partition)
+				r, failure = wait.hosted(req.Context(), topic, p.Partition)
 			}
 			if failure != nil {
 				part.ErrorCode = failure.Code

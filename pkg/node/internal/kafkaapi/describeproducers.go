@@ -21,11 +21,11 @@ const (
 // budget get POLICY_VIOLATION.
 func (b *Broker) describeProducers(req *wire.Request) {
 	body := req.Body.(*kmsg.DescribeProducersRequest)
-	image := b.replicas.Image()
+	image, wait := b.replicas.Image(), b.newLeaderWait(maxLeaderWait)
 	producers := int64(spareProducers)
 	for _, t := range body.Topics {
 		for _, index := range t.Partitions {
-			if r, code := b.producersReplica(req, image, t.Topic, index); code == nil {
+			if r, code := producersReplica(req, image, wait, t.Topic, index); code == nil {
 				producers += int64(r.ProducerCount())
 			}
 		}
@@ -40,7 +40,7 @@ func (b *Broker) describeProducers(req *wire.Request) {
 		topic := kmsg.DescribeProducersResponseTopic{Topic: t.Topic}
 		for _, index := range t.Partitions {
 			part := kmsg.DescribeProducersResponseTopicPartition{Partition: index}
-			switch r, code := b.producersReplica(req, image, t.Topic, index); {
+			switch r, code := producersReplica(req, image, wait, t.Topic, index); {
 			case code != nil:
 				part.ErrorCode = code.Code
 			case int64(r.ProducerCount())*describedProducerBytes > room:
@@ -57,7 +57,7 @@ func (b *Broker) describeProducers(req *wire.Request) {
 }
 
 // producersReplica authorizes before it resolves the topic, so that the error does not reveal whether the topic exists.
-func (b *Broker) producersReplica(req *wire.Request, image *metadata.Image, name string, index int32) (*replicas.Replica, *kerr.Error) {
+func producersReplica(req *wire.Request, image *metadata.Image, wait leaderWait, name string, index int32) (*replicas.Replica, *kerr.Error) {
 	if topicname.Check(name) != nil {
 		return nil, kerr.InvalidTopicException
 	}
@@ -68,7 +68,7 @@ func (b *Broker) producersReplica(req *wire.Request, image *metadata.Image, name
 	if !ok {
 		return nil, kerr.UnknownTopicOrPartition
 	}
-	return b.replicas.Hosted(topic, index)
+	return wait.hosted(req.Context(), topic, index)
 }
 
 func addProducers(part *kmsg.DescribeProducersResponseTopicPartition, r *replicas.Replica) {

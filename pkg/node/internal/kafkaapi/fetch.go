@@ -68,6 +68,9 @@ func (b *Broker) fetch(req *wire.Request) {
 		readCommitted: body.IsolationLevel == readCommitted,
 		deadline:      b.clock.Now().Add(time.Duration(body.MaxWaitMillis) * time.Millisecond),
 	}
+	if follower < 0 {
+		b.awaitFetchLeaders(req, body)
+	}
 	if limit, ok := b.quotaOf(req, quota.Fetch); ok && follower < 0 {
 		op.maxBytes = limit.CapBytes(op.maxBytes)
 	}

@@ -7,7 +7,6 @@ import (
 	"github.com/highwater-io/highwater/internal/compression"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
-	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
@@ -21,7 +20,7 @@ var timestampSince = map[int64]int16{
 // listOffsets answers where a partition begins, ends, or first has a record of some time.
 func (b *Broker) listOffsets(req *wire.Request) {
 	body := req.Body.(*kmsg.ListOffsetsRequest)
-	image := b.replicas.Image()
+	image, wait := b.replicas.Image(), b.newLeaderWait(maxLeaderWait)
 	resp := kmsg.NewPtrListOffsetsResponse()
 	job := b.replicas.DecompressionJob(req.Context())
 	mentions := map[log.TopicIndex]int{}
@@ -52,7 +51,11 @@ func (b *Broker) listOffsets(req *wire.Request) {
 			case code != nil:
 				part.ErrorCode = code.Code
 			default:
-				part.ErrorCode = b.listOffset(found, p, body.ReplicaID < 0, job, &part)
+				if r, code := wait.hosted(req.Context(), found, p.Partition); code != nil {
+					part.ErrorCode = code.Code
+				} else {
+					part.ErrorCode = listOffset(r, p, body.ReplicaID < 0, job, &part)
+				}
 			}
 			mentions[key] = 0
 			topic.Partitions = append(topic.Partitions, part)
@@ -62,11 +65,7 @@ func (b *Broker) listOffsets(req *wire.Request) {
 	req.Reply(resp)
 }
 
-func (b *Broker) listOffset(topic *metadata.Topic, asked kmsg.ListOffsetsRequestTopicPartition, consumer bool, job *compression.Job, part *kmsg.ListOffsetsResponseTopicPartition) int16 {
-	r, code := b.replicas.Hosted(topic, asked.Partition)
-	if code != nil {
-		return code.Code
-	}
+func listOffset(r *replicas.Replica, asked kmsg.ListOffsetsRequestTopicPartition, consumer bool, job *compression.Job, part *kmsg.ListOffsetsResponseTopicPartition) int16 {
 	found, code := r.ListOffset(ident.Epoch(asked.CurrentLeaderEpoch), asked.Timestamp, consumer, job)
 	if code != nil {
 		return code.Code

@@ -162,9 +162,8 @@ func TestDelayedFetchRespondsEarlyWhenAnotherNeedsItsMemory(t *testing.T) {
 
 func TestPipelinedBatchDoesNotOvertakeOneThatTimedOutInValidation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newTestBroker(t)
-		b.Register()
-		b.Apply(nodetest.TopicRecords("orders", nodetest.OrdersID, 1, nil)...)
+		b, _ := newProducerTest(t)
+		b.createOrders(nodetest.OrdersID)
 		id := b.producerIDs.allocated.end.Load()
 		produce := func(sequence int32) kmsg.Request {
 			records := batch.NewBuilder(0, -1, 1000).Producer(id, 0, sequence).Append(nil, []byte("v")).Build()

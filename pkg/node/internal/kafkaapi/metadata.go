@@ -10,6 +10,7 @@ import (
 	"github.com/highwater-io/highwater/internal/topicname"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/node/internal/replicas"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
@@ -250,7 +251,7 @@ func describeBrokers(image *metadata.Image, cluster ident.UUID, listener wire.Li
 // offsetForLeaderEpoch answers where an epoch ends in this leader's log (KIP-320).
 func (b *Broker) offsetForLeaderEpoch(req *wire.Request) {
 	body := req.Body.(*kmsg.OffsetForLeaderEpochRequest)
-	image := b.replicas.Image()
+	image, wait := b.replicas.Image(), b.newLeaderWait(maxLeaderWait)
 	resp := kmsg.NewPtrOffsetForLeaderEpochResponse()
 	replica := req.Holds(wire.OpClusterAction, wire.ClusterResource)
 	for _, askedTopic := range body.Topics {
@@ -265,8 +266,10 @@ func (b *Broker) offsetForLeaderEpoch(req *wire.Request) {
 			part.Partition, part.EndOffset, part.LeaderEpoch = asked.Partition, -1, -1
 			if code != nil {
 				part.ErrorCode = code.Code
+			} else if r, code := wait.hosted(req.Context(), found, asked.Partition); code != nil {
+				part.ErrorCode = code.Code
 			} else {
-				b.epochEnd(found, asked, &part)
+				epochEnd(r, asked, &part)
 			}
 			topic.Partitions = append(topic.Partitions, part)
 		}
@@ -275,12 +278,7 @@ func (b *Broker) offsetForLeaderEpoch(req *wire.Request) {
 	req.Reply(resp)
 }
 
-func (b *Broker) epochEnd(topic *metadata.Topic, asked kmsg.OffsetForLeaderEpochRequestTopicPartition, part *kmsg.OffsetForLeaderEpochResponseTopicPartition) {
-	r, code := b.replicas.Hosted(topic, asked.Partition)
-	if code != nil {
-		part.ErrorCode = code.Code
-		return
-	}
+func epochEnd(r *replicas.Replica, asked kmsg.OffsetForLeaderEpochRequestTopicPartition, part *kmsg.OffsetForLeaderEpochResponseTopicPartition) {
 	end, failure := r.EpochEnd(ident.Epoch(asked.CurrentLeaderEpoch), ident.Epoch(asked.LeaderEpoch))
 	part.ErrorCode = int16(failure)
 	if failure == 0 {

@@ -38,6 +38,8 @@ type produceOp struct {
 	validated int
 	// timedOut is set by the handler once a batch was rejected after a wait. Later batches do not wait for metadata.
 	timedOut bool
+	// recordErrors counts towards maxRecordErrors.
+	recordErrors int
 }
 
 type producePart struct {
@@ -57,7 +59,7 @@ func (p *producePart) forgetBatch() { p.replica, p.records, p.valid = nil, nil, 
 
 // produce appends what it may before it returns, so that requests of one connection are appended in their order;
 // with acks=all the answer comes when the in-sync replicas have the records. At a node that may be about to lead it waits
-// for that, see Replica.Append.
+// for that, see leaderWait and Replica.Append.
 func (b *Broker) produce(req *wire.Request) {
 	body := req.Body.(*kmsg.ProduceRequest)
 	op := &produceOp{broker: b, req: req, acks: body.Acks, resp: kmsg.NewPtrProduceResponse(), remaining: 1}
@@ -65,7 +67,7 @@ func (b *Broker) produce(req *wire.Request) {
 	op.timeout = time.Duration(body.TimeoutMillis) * time.Millisecond
 	op.job = b.replicas.DecompressionJob(req.Context())
 	b.metrics.produces.Inc()
-	image := b.replicas.Image()
+	image, wait := b.replicas.Image(), b.newLeaderWait(op.timeout)
 	partitions := 0
 	for t := range body.Topics {
 		partitions += len(body.Topics[t].Partitions)
@@ -95,7 +97,7 @@ func (b *Broker) produce(req *wire.Request) {
 				entry.part.ErrorMessage = new("cannot append to internal topic " + found.Name)
 			default:
 				entry.id = ident.TopicPartition{Topic: found.ID, Index: asked.Partition}
-				r, code := b.replicas.Hosted(found, asked.Partition)
+				r, code := wait.hosted(req.Context(), found, asked.Partition)
 				if code != nil {
 					entry.part.ErrorCode = code.Code
 					entry.hasHint = code == kerr.NotLeaderForPartition
@@ -105,6 +107,9 @@ func (b *Broker) produce(req *wire.Request) {
 				}
 			}
 			op.parts = append(op.parts, entry)
+			if entry.replica == nil && code != kerr.TopicAuthorizationFailed {
+				op.noteRejected(len(op.parts)-1, asked.Records)
+			}
 		}
 	}
 	op.validateAhead()
@@ -117,7 +122,7 @@ const coalesceBytes = 1 << 20
 // Run appends the batches. It implements loop.Task. The followers are served after the last append, so that they receive
 // all partitions in one response, unless they would have to wait for a validation, which can take long.
 func (op *produceOp) Run(in *loop.Inline) {
-	opts := replicas.AppendOptions{Acks: op.acks, Timeout: op.timeout, Inline: in}
+	opts := replicas.AppendOptions{Acks: op.acks, Timeout: op.timeout, Inline: in, Sequences: op}
 	bytes := 0
 	for i := range op.parts {
 		r, records, valid := op.parts[i].replica, op.parts[i].records, op.parts[i].valid
@@ -131,13 +136,15 @@ func (op *produceOp) Run(in *loop.Inline) {
 		if i >= op.validated {
 			var err error
 			if valid, err = op.validate(records, r.ProduceRules()); err != nil {
-				op.reject(i, err)
+				op.reject(i, records, err)
 				continue
 			}
 		}
 		if r.Append(op.req.Context(), &opts, valid, op, i) {
 			op.broker.metrics.appended(valid)
 			bytes += len(valid.Bytes())
+		} else {
+			op.noteRejected(i, records)
 		}
 		valid.Release()
 	}

@@ -15,6 +15,10 @@ import (
 // zstdProduceVersion is the first version of Produce that may carry zstd (KIP-110).
 const zstdProduceVersion = 7
 
+// maxRecordErrors is how many invalid records a response lists, beyond the first of each batch. Without it, a request of
+// small compressed batches would get a response many times its size.
+const maxRecordErrors = 2 * batch.MaxRecordErrors
+
 // produceError rejects a valid batch with a specific error code.
 type produceError struct {
 	code    *kerr.Error
@@ -37,8 +41,8 @@ func (op *produceOp) validateAhead() {
 		}
 		var err error
 		if p.valid, err = op.validate(p.records, rules); err != nil {
+			op.reject(op.validated, p.records, err)
 			p.forgetBatch()
-			op.reject(op.validated, err)
 		}
 	}
 }
@@ -72,25 +76,32 @@ func (op *produceOp) validate(records []byte, rules batch.Rules) (batch.Validate
 }
 
 // reject completes a partition with an error of validate.
-func (op *produceOp) reject(index int, err error) {
+func (op *produceOp) reject(index int, records []byte, err error) {
+	op.noteRejected(index, records)
 	result := exec.Rejected(err)
 	if e, ok := errors.AsType[*produceError](err); ok {
 		result.Code = replication.Code(e.code.Code)
 	}
-	if e, ok := errors.AsType[*batch.RecordError](err); ok {
-		record := kmsg.NewProduceResponseTopicPartitionErrorRecord()
-		record.RelativeOffset, record.ErrorMessage = e.Index, &result.Message
-		op.mu.Lock()
-		op.parts[index].part.ErrorRecords = []kmsg.ProduceResponseTopicPartitionErrorRecord{record}
-		op.mu.Unlock()
+	if e, ok := errors.AsType[*batch.InvalidRecordsError](err); ok {
+		op.listInvalid(index, e.Records)
 	}
 	if result.Code == replication.RequestTimedOut && !op.timedOut {
-		// A producer without state may start at any sequence, so its next pipelined batch would be appended in place of
-		// this one, and librdkafka would take that success as an acknowledgement of both. After a reconnect the
-		// producer retries them in order.
+		// The pipelined requests would wait as well, only to be rejected as out of order. After a reconnect the producer
+		// retries them in order.
 		op.timedOut = true
 		op.req.CloseAfterReply(err)
 	}
 	op.broker.metrics.rejected.WithLabelValues(kerr.TypedErrorForCode(int16(result.Code)).Message).Inc()
 	op.complete(index, result, nil)
+}
+
+func (op *produceOp) listInvalid(index int, invalid []batch.RecordError) {
+	listed := make([]kmsg.ProduceResponseTopicPartitionErrorRecord, min(len(invalid), 1+maxRecordErrors-op.recordErrors))
+	op.recordErrors += len(listed) - 1
+	for i := range listed {
+		listed[i].RelativeOffset, listed[i].ErrorMessage = invalid[i].Index, new(invalid[i].Error())
+	}
+	op.mu.Lock()
+	defer op.mu.Unlock()
+	op.parts[index].part.ErrorRecords = listed
 }

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/producerid"
 	"github.com/highwater-io/highwater/pkg/node/internal/ctrlclient"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
@@ -18,6 +20,7 @@ type producerIDs struct {
 	// askBlock gets the next block of ids.
 	askBlock  func(ctx context.Context) (first int64, n int32, err error)
 	allocated allocatedIDs
+	skipping  atomic.Bool
 
 	mu        sync.Mutex
 	next, end int64         // what is left of the block
@@ -33,6 +36,7 @@ type blockRequest struct {
 func newProducerIDs(b *Broker) *producerIDs {
 	p := &producerIDs{broker: b}
 	p.askBlock = p.askController
+	p.allocated.first, p.allocated.skipBlock = producerid.First(b.cfg.ClusterID.String()), p.skipBlock
 	return p
 }
 
@@ -78,6 +82,20 @@ func (p *producerIDs) fetchBlock(r *blockRequest) {
 	}
 	p.asking, r.err = nil, err
 	close(r.done)
+}
+
+// skipBlock allocates a block and discards it, unless it is already doing so. The ids are not handed out because an earlier
+// release's controller may return the very id that a foreign producer is waiting to use.
+func (p *producerIDs) skipBlock() {
+	if !p.skipping.CompareAndSwap(false, true) {
+		return
+	}
+	go func() {
+		defer p.skipping.Store(false)
+		if first, n, err := p.askBlock(context.Background()); err == nil {
+			p.allocated.advance(first + int64(n))
+		}
+	}()
 }
 
 func (p *producerIDs) askController(ctx context.Context) (int64, int32, error) {

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/highwater-io/highwater/internal/producerid"
 )
 
 const (
@@ -17,16 +19,22 @@ const (
 	producerIDWait = time.Second
 )
 
-// allocatedIDs tracks which producer ids the controller has allocated. State kept for any other id would later be
-// inherited by a real producer, whose first batches could then be dropped as duplicates. The zero value is ready.
+// allocatedIDs tracks which producer ids the controller can still allocate. State kept for such an id would later be
+// inherited by a real producer, whose first batches could then be dropped as duplicates. Any other id is safe to accept.
 type allocatedIDs struct {
-	end atomic.Int64 // all lower ids are allocated
+	// first is the start of the cluster's range. While end is lower, the controller may be an earlier release, which
+	// counts from 0.
+	first int64
+	// skipBlock asks the controller for a block in the background, and advances end. It must not block.
+	skipBlock func()
+
+	end atomic.Int64 // no lower id will be allocated
 
 	mu       sync.Mutex
 	advanced chan struct{} // closed when end rises; nil without waiters
 }
 
-// advance records that all ids below end are allocated.
+// advance records that no id below end will be allocated.
 func (a *allocatedIDs) advance(end int64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -40,13 +48,34 @@ func (a *allocatedIDs) advance(end int64) {
 	}
 }
 
-// check returns an error unless id is allocated. A producer can get an id from another broker and use it here before
-// the metadata arrives, so a plausible id waits briefly and never gets a fatal error.
+// reserved reports whether the controller may still allocate id.
+func (a *allocatedIDs) reserved(id int64) bool {
+	end := a.end.Load()
+	within := func(from int64) bool { return id >= from && id-from < producerid.Span }
+	return within(end) || within(max(end, a.first))
+}
+
+// own reports whether id is in the range that this cluster currently allocates from, and has been allocated.
+func (a *allocatedIDs) own(id int64) bool {
+	end := a.end.Load()
+	return id < end && (id >= a.first || end < a.first)
+}
+
+// check returns an error if id is reserved. A producer can get an id from another broker and use it here before the
+// metadata arrives, so a plausible id waits briefly and never gets a fatal error.
 func (a *allocatedIDs) check(ctx context.Context, id int64, mayWait bool) error {
-	switch ahead := id - a.end.Load(); {
-	case ahead >= maxUnseenProducerIDs:
+	if !a.reserved(id) {
+		return nil
+	}
+	switch end := a.end.Load(); {
+	case end < a.first:
+		// The next allocation moves the controller to the cluster's range, which releases all lower ids. Nothing else
+		// would cause one if all producers got their ids from an earlier cluster.
+		a.skipBlock()
+	case id-end >= maxUnseenProducerIDs:
 		return &produceError{kerr.UnknownProducerID, fmt.Sprintf("producer id %d was never allocated; get one with InitProducerId", id)}
-	case ahead >= 0 && (!mayWait || !a.await(ctx, id)):
+	}
+	if !mayWait || !a.await(ctx, id) {
 		return &produceError{kerr.RequestTimedOut, fmt.Sprintf("producer id %d is not in this broker's metadata; retry if it came from InitProducerId", id)}
 	}
 	return nil
@@ -57,7 +86,7 @@ func (a *allocatedIDs) await(ctx context.Context, id int64) bool {
 	defer cancel()
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	for id >= a.end.Load() {
+	for a.reserved(id) {
 		if ctx.Err() != nil {
 			return false
 		}

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/highwater-io/highwater/internal/producerid"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -22,7 +23,8 @@ const (
 // It fences the brokers that did not survive, so that they leave every ISR first. Otherwise a survivor that is slow to
 // find the new leader could be fenced before them, and lose its claim to the only copy of a partition.
 func (p Plan) Image(source *metadata.Image) (*metadata.Image, error) {
-	next := max(source.NextProducerID(), 0)
+	// The lost records may include the first allocation from the cluster's range.
+	next := max(source.NextProducerID(), producerid.First(p.cluster.String()))
 	if next > math.MaxInt64-2*producerIDGap {
 		return nil, errors.New("the producer ids are exhausted")
 	}

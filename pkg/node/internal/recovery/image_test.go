@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/highwater-io/highwater/internal/producerid"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -59,8 +60,12 @@ func TestImageFencesLostBrokersAndSkipsEpochsAndProducerIDs(t *testing.T) {
 	if p.LeaderEpoch != 5+partitionEpochGap || p.PartitionEpoch != 8+partitionEpochGap || p.Leader != 1 || !slices.Equal(p.ISR, p.Replicas) {
 		t.Errorf("the partition is %+v", p)
 	}
-	if image.NextProducerID() != 2000+producerIDGap || image.SnapshotID() != plan.Snapshot {
+	if image.NextProducerID() != producerid.First(cluster.String())+producerIDGap || image.SnapshotID() != plan.Snapshot {
 		t.Errorf("next producer id %d, snapshot %s", image.NextProducerID(), image.SnapshotID())
+	}
+	later := producerid.First(cluster.String()) + 2000
+	if image, err := plan.Image(sourceImage(t, 5, later)); err != nil || image.NextProducerID() != later+producerIDGap {
+		t.Errorf("producer ids in the cluster's range were not skipped: %v", err)
 	}
 	if !source.Equal(sourceImage(t, 5, 2000)) {
 		t.Error("the source image was modified")

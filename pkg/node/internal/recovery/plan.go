@@ -31,11 +31,13 @@ type Plan struct {
 	Source Survivor
 	// Snapshot is the id of the new quorum's first snapshot.
 	Snapshot metadata.SnapshotID
+
+	cluster ident.UUID
 }
 
 // NewPlan plans a quorum whose only voter is node self, or returns why that is not safe.
 func NewPlan(cluster ident.UUID, self ident.NodeID, survivors []Survivor) (Plan, error) {
-	plan := Plan{Survivors: survivors}
+	plan := Plan{Survivors: survivors, cluster: cluster}
 	var epoch ident.Epoch
 	var end ident.Offset
 	for i, s := range survivors {

@@ -21,6 +21,8 @@ type AppendOptions struct {
 	Timeout time.Duration
 	// Inline, if set, receives the tasks of the requests that an append completes or wakes.
 	Inline *loop.Inline
+	// Sequences, if set, decides on the batches whose sequence numbers the log cannot check.
+	Sequences SequenceChecker
 
 	leaderEpoch *ident.Epoch  // if set, the append fails in any other epoch
 	waitUntil   ident.Instant // the end of the wait for leadership; 0 before the first wait
@@ -32,6 +34,23 @@ type AppendWaiter interface {
 	// Appended is called once per append, from any goroutine, with no replica locked. in belongs to that goroutine and
 	// may be nil.
 	Appended(slot int, result exec.Produced, in *loop.Inline)
+}
+
+// UncheckedBatch is a batch that continues a producer's sequence, of which the leader's log does not have the previous batch.
+type UncheckedBatch struct {
+	Header batch.Header
+	Topic  string
+	// EmptyLog is set if the partition never had a record.
+	EmptyLog bool
+	// Elected is set unless the replica has led since the partition was created, and LeaderFor is how long it has led.
+	Elected   bool
+	LeaderFor time.Duration
+}
+
+// SequenceChecker decides whether an UncheckedBatch is appended.
+type SequenceChecker interface {
+	// CheckSequence returns replication.None or the error for the producer. It is called with the replica locked.
+	CheckSequence(slot int, b UncheckedBatch) (code replication.Code, message string)
 }
 
 type produceWaiter struct {
@@ -58,6 +77,12 @@ func (r *Replica) Append(ctx context.Context, opts *AppendOptions, records batch
 		return false
 	}
 	now := r.manager.clock.Now()
+	if code, message := r.checkSequence(now, opts.Sequences, records.Header(), slot); code != replication.None {
+		start := r.partition.Log().StartOffset()
+		r.mu.Unlock()
+		w.Appended(slot, exec.Produced{Code: code, Base: -1, LogStart: start, LogAppendTime: -1, Message: message}, opts.Inline)
+		return false
+	}
 	ev := replication.Produce{Token: r.token(), Acks: opts.Acks, Timeout: opts.Timeout}
 	r.produces[ev.Token] = produceWaiter{w, slot}
 	before := r.partition.Log().EndOffset()
@@ -69,6 +94,16 @@ func (r *Replica) Append(ctx context.Context, opts *AppendOptions, records batch
 	r.mu.Unlock()
 	r.act(after, opts.Inline)
 	return appended
+}
+
+func (r *Replica) checkSequence(now ident.Instant, checker SequenceChecker, h batch.Header, slot int) (replication.Code, string) {
+	core, l := r.partition.Core(), r.partition.Log()
+	if checker == nil || !h.HasProducer() || h.BaseSequence == 0 || core.Role() != replication.Leader || l.ChecksSequence(h) {
+		return replication.None, ""
+	}
+	return checker.CheckSequence(slot, UncheckedBatch{
+		Header: h, Topic: r.topic, EmptyLog: l.EndOffset() == 0, Elected: core.LeaderEpoch() > 0, LeaderFor: now.Sub(r.leadershipWait.leadsSince),
+	})
 }
 
 // Write validates and appends one record batch with acks=all, waits until it is committed and returns its base offset.

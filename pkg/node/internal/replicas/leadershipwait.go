@@ -16,6 +16,7 @@ import (
 type leadershipWait struct {
 	led         bool
 	ledUntil    ident.Instant
+	leadsSince  ident.Instant
 	first, last ident.Instant // when it was asked in vain: the first of a row, and the last one
 	told        chan struct{} // closed when metadata changes the partition; nil when nobody waits
 }
@@ -34,6 +35,9 @@ const (
 func (s *leadershipWait) changed(now ident.Instant, before, after replication.Role) {
 	if before == replication.Leader && after != replication.Leader {
 		s.led, s.ledUntil = true, now
+	}
+	if before != replication.Leader && after == replication.Leader {
+		s.leadsSince = now
 	}
 	if before != after {
 		s.last = 0 // who waited until now did not wait in vain

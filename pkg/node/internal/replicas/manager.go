@@ -77,6 +77,7 @@ type Manager struct {
 
 	current  atomic.Pointer[metadata.Image]
 	replicas sync.Map // ident.TopicPartition -> *replica
+	progress imageProgress
 	// replicaCount and VolumeBytes determine the default segment size.
 	replicaCount, volumeBytes atomic.Int64
 	// applying serialises image changes; the loops read without it.

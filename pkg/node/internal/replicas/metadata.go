@@ -24,6 +24,8 @@ func (m *Manager) MetadataChanged(delta *metadata.Delta, image *metadata.Image) 
 	defer m.activity.metadata.Idle()
 	m.applying.Lock()
 	defer m.applying.Unlock()
+	m.progress.settled.Store(false)
+	defer m.noteProgress()
 	m.current.Store(image)
 	m.slowLeader.metadataChanged(delta, image)
 	switch registered, ok := image.Broker(m.cfg.NodeID); {

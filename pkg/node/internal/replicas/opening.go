@@ -175,6 +175,7 @@ var errOffline = errors.New("the data directory is offline")
 func (m *Manager) opened(o *opening, r *Replica, err error) {
 	m.applying.Lock()
 	defer m.applying.Unlock()
+	defer m.noteProgress()
 	q := m.openings
 	delete(q.underWay, o.dir)
 	if o.first {

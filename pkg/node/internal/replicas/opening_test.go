@@ -84,8 +84,9 @@ func TestNodeFollowsMetadataAndStaysFencedWhileItRecoversItsLogs(t *testing.T) {
 	if logs, bytes, read := b.openings.progress.remaining(); logs != 1 || bytes <= 0 || read != 2*bytes {
 		t.Errorf("%d logs, %d bytes remain, %d were read", logs, bytes, read)
 	}
-	if code := b.Write("orders", 1, nodetest.OrdersID, "v").ErrorCode; code != kerr.NotLeaderForPartition.Code {
-		t.Errorf("code %d of a log that is not open", code)
+	orders, _ := b.Image().Topic("orders")
+	if _, code := b.Hosted(orders, 1); code != kerr.NotLeaderForPartition {
+		t.Errorf("error %v for a log that is not open", code)
 	}
 
 	close(g.goOn)
