@@ -29,6 +29,9 @@ var _ = Describe("The offsets topic", func() {
 	events := func(ctx SpecContext) []string {
 		return f.events(ctx, kindSet, "logs", hwv1alpha1.EventOffsetsFactorChanging)
 	}
+	minISR := func(ctx SpecContext) []string {
+		return f.events(ctx, kindSet, "logs", hwv1alpha1.EventOffsetsMinISRChanged)
+	}
 
 	It("gains replicas in other racks after a scale-up, within the concurrency limit", func(ctx SpecContext) {
 		f.start(ctx, func(rs *hwv1alpha1.ReplicaSet) {
@@ -61,6 +64,30 @@ var _ = Describe("The offsets topic", func() {
 		Expect(assignments(6)).To(HaveEach(ConsistOf(nodes(0, 2, 3))))
 		Expect(f.calls("reassign")).To(HaveLen(6))
 		Expect(events(ctx)).To(ConsistOf("raising the replication factor of __consumer_offsets to 3"))
+		Expect(minISR(ctx)).To(ConsistOf("set the min ISR of __consumer_offsets to 2"))
+	})
+
+	It("has min ISR 2 only with 3 replicas, and until the spec sets another value", func(ctx SpecContext) {
+		const set, reset = "alter __consumer_offsets: set map[min.insync.replicas:2], remove []", "alter __consumer_offsets: set map[], remove [min.insync.replicas]"
+		f.start(ctx, nil)
+		create([]int32{0, 1})
+		f.eventuallyProgress(ctx, hwv1alpha1.ReasonRebalancing, "raising the replication factor of __consumer_offsets")
+		f.reassignUntil(ctx, offsets, hwv1alpha1.ReasonSettled)
+		Expect(f.calls("alter " + offsets)).To(Equal([]string{set}))
+
+		f.edit(ctx, func(s *spec) { s.Defaults = &hwv1alpha1.Defaults{MinInSyncReplicas: ptr(int32(1))} })
+		Eventually(func() []string { return f.calls("alter " + offsets) }).Should(Equal([]string{set, reset}))
+	})
+
+	It("loses its min ISR of 2 with its third replica", func(ctx SpecContext) {
+		f.start(ctx, nil)
+		create([]int32{2, 1, 0})
+		f.settle(ctx)
+		Expect(minISR(ctx)).To(BeEmpty(), "an existing topic is left alone")
+		f.cluster.Commit(&metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: offsets, Name: "min.insync.replicas", Value: ptr("2")})
+		f.edit(ctx, func(s *spec) { s.Replicas = 2 })
+		f.reassignUntil(ctx, offsets, hwv1alpha1.ReasonSettled)
+		Expect(minISR(ctx)).To(ConsistOf("reset the min ISR of __consumer_offsets to the cluster's default"))
 	})
 
 	It("gains replicas when it was created before all brokers had registered, unless paused, and before a rebalance", func(ctx SpecContext) {

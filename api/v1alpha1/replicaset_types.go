@@ -303,7 +303,7 @@ type Defaults struct {
 	ReplicaLagTimeMax *Duration `json:"replicaLagTimeMax,omitempty"`
 
 	// minInSyncReplicas is the minimum ISR size for writes with acks=all to topics that do not set their own. Defaults
-	// to 1.
+	// to 1, and to 2 for a new __consumer_offsets with 3 replicas.
 	// +optional
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=32

@@ -43,7 +43,9 @@ func (o *operator) raiseOffsetsFactor(ctx context.Context) (active bool) {
 		return true
 	}
 	moves, activity := o.planOffsetsGrowth(factor)
-	if err := o.reassign(ctx, moves); err != nil {
+	if err := raiseOffsetsMinISR(ctx, f, moves); err != nil {
+		activity = "failed to " + lasting(err)
+	} else if err := o.reassign(ctx, moves); err != nil {
 		activity = "a reassignment failed: " + lasting(err)
 	} else if len(moves) > 0 {
 		o.announceOffsetsFactor("raising", factor)
@@ -118,6 +120,12 @@ func (o *operator) planOffsetsShrink(broker ident.NodeID) []rebalance.Move {
 // lowerOffsetsFactor drops the broker's replicas that no remaining broker could take, and reports whether there were any.
 func (o *operator) lowerOffsetsFactor(ctx context.Context, broker ident.NodeID) (dropped bool, err error) {
 	moves := o.planOffsetsShrink(broker)
+	// With 2 replicas, min ISR 2 would stop commits whenever a broker restarts.
+	if slices.ContainsFunc(moves, func(m rebalance.Move) bool { return len(m.Replicas) < offsetsFactor }) {
+		if err := resetOffsetsMinISR(ctx, o.f); err != nil {
+			return false, err
+		}
+	}
 	if err := o.reassign(ctx, moves); err != nil || len(moves) == 0 {
 		return false, err
 	}

@@ -100,7 +100,7 @@ func (r *Reconciler) settleCluster(ctx context.Context, f *facts, past *history,
 	}
 	f.voters = r.settleVoters(ctx, f)
 	unconfirmed := f.state.Reach == cluster.Following && !f.confirmed()
-	if settleDefaults(ctx, f, past, f.admin) || waiting || unconfirmed || f.voters.reason != "" {
+	if settleDefaults(ctx, f, past, f.admin) || settleOffsetsMinISR(ctx, f) || waiting || unconfirmed || f.voters.reason != "" {
 		f.ops.recheckAfter(activePoll)
 	}
 	return nil

@@ -46,7 +46,8 @@ type voterConfig struct {
 
 type nodeDefaults struct {
 	ReplicaLagTimeMax string `json:"replicaLagTimeMax"`
-	MinInSyncReplicas int32  `json:"minInSyncReplicas"`
+	// MinInSyncReplicas is left out unless the spec sets it, because the offsets topic has its own default.
+	MinInSyncReplicas int32 `json:"minInSyncReplicas,omitempty"`
 	// Flush is left out when it is what nodes do anyway: a node refuses fields that it does not know, and one of an
 	// older image shall start.
 	Flush hwv1alpha1.FlushPolicy `json:"flush,omitempty"`
@@ -63,10 +64,10 @@ type nodeDefaults struct {
 func ConfigMap(rs *hwv1alpha1.ReplicaSet, clusterID ident.UUID, voters []Identity) (*corev1.ConfigMap, error) {
 	content := nodeConfig{
 		ClusterID: clusterID,
-		Defaults: nodeDefaults{
-			ReplicaLagTimeMax: ReplicaLagTimeMax(rs),
-			MinInSyncReplicas: MinInSyncReplicas(rs),
-		},
+		Defaults:  nodeDefaults{ReplicaLagTimeMax: ReplicaLagTimeMax(rs)},
+	}
+	if d := rs.Spec.Defaults; d != nil && d.MinInSyncReplicas != nil {
+		content.Defaults.MinInSyncReplicas = *d.MinInSyncReplicas
 	}
 	if flush := Flush(rs); flush != hwv1alpha1.FlushPageCache {
 		content.Defaults.Flush = flush

@@ -30,7 +30,7 @@ func TestTopicCreationDefaultsFitTheReplicaSet(t *testing.T) {
 		if err := yaml.UnmarshalStrict([]byte(configMap.Data[configFile]), &got); err != nil {
 			t.Fatal(err)
 		}
-		if want.ReplicaLagTimeMax, want.MinInSyncReplicas = "30s", 1; got.Defaults != want {
+		if want.ReplicaLagTimeMax = "30s"; got.Defaults != want {
 			t.Errorf("%s: got %+v, want %+v", spec, got.Defaults, want)
 		}
 	}

@@ -51,6 +51,7 @@ func (n *Node) openBroker() (*broker, error) {
 	groups := coordinator.NewGroups(coordinator.Options{
 		NodeID: cfg.NodeID, Incarnation: n.incarnation, Logger: n.logger, Clock: n.clock, Timing: group.DefaultTiming(),
 		Memory: n.memory.Groups, Metrics: n.metrics.groups, Controller: n.controllers,
+		MinISRConfigured: func() bool { return n.settings.Current().MinISRConfigured },
 		Log: func(topic *metadata.Topic, index int32) (coordinator.Log, error) {
 			replica, code := manager.Hosted(topic, index)
 			if code != nil {

@@ -92,6 +92,9 @@ type SharedConfig struct {
 	Reassignment Reassignment `json:"reassignment"`
 	// LeaderBalance controls when leadership returns to the preferred replicas.
 	LeaderBalance LeaderBalance `json:"leaderBalance"`
+
+	// minISROmitted is set if LoadSharedConfig filled in Defaults.MinInSyncReplicas.
+	minISROmitted bool
 }
 
 // Reassignment throttles the replication caused by reassignments.
@@ -234,7 +237,7 @@ func LoadSharedConfig(path string) (SharedConfig, error) {
 		shared.Defaults.ReplicaLagTimeMax = Duration(30 * time.Second)
 	}
 	if shared.Defaults.MinInSyncReplicas == 0 {
-		shared.Defaults.MinInSyncReplicas = 1
+		shared.Defaults.MinInSyncReplicas, shared.minISROmitted = 1, true
 	}
 	if shared.Defaults.Flush == "" {
 		shared.Defaults.Flush = FlushPageCache

@@ -2,7 +2,6 @@ data:
   node.yaml: |
     clusterId: wQAAAAAAAAAAAAAAAAAAAA
     defaults:
-      minInSyncReplicas: 1
       replicaLagTimeMax: 30s
     voters:
     - directoryId: 0QAAAAAAAAAAAAAAAAAD6A

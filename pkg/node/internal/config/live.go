@@ -17,6 +17,8 @@ type Settings struct {
 	// DefaultPartitions and DefaultReplicationFactor replace those of Config, which are the values at startup.
 	DefaultPartitions        int32
 	DefaultReplicationFactor int16
+	// MinISRConfigured is set if defaults.minInSyncReplicas is given, even as 1.
+	MinISRConfigured bool
 }
 
 // Snapshots is node.Snapshots.

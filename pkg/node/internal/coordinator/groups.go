@@ -24,6 +24,8 @@ type Options struct {
 	Metrics     *Metrics
 	Log         LogFunc
 	Controller  Controller
+	// MinISRConfigured reports whether the node's configuration sets a default min ISR, which the offsets topic then follows.
+	MinISRConfigured func() bool
 }
 
 // Groups is this broker's group coordinator. It is safe for concurrent use.
@@ -64,7 +66,7 @@ func (g *Groups) Stop() { g.runtime.stop() }
 func (g *Groups) Find(image *metadata.Image, id string) (ident.NodeID, bool) {
 	topic, exists := image.Topic(group.OffsetsTopic)
 	if !exists {
-		g.creator.request(image.NumBrokers())
+		g.creator.request(image)
 		return ident.NoNode, false
 	}
 	state, exists := topic.Partition(group.PartitionFor(id, int32(max(topic.NumPartitions(), 1))))

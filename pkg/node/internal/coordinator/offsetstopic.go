@@ -14,7 +14,9 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/highwater-io/highwater/pkg/group"
+	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
 // The settings with which the offsets topic is created.
@@ -23,6 +25,9 @@ const (
 	OffsetsPartitions = 50
 	// OffsetsReplicationFactor is lowered to the number of registered brokers. The operator raises it as brokers are added.
 	OffsetsReplicationFactor = 3
+	// offsetsMinISR applies with the full replication factor, unless a min ISR is configured. With 1, a single disk fault
+	// can lose acknowledged commits; with fewer replicas, 2 would stop commits whenever a broker restarts.
+	offsetsMinISR = "2"
 	// OffsetsSegmentBytes bounds the records that are not compacted: what a failover reads, and what 50 partitions take
 	// of a small volume. Kafka uses 100 MiB.
 	OffsetsSegmentBytes = 4 << 20
@@ -38,31 +43,36 @@ type Controller interface {
 // offsetsTopicCreator creates the offsets topic when the first client looks for a coordinator. A cluster without consumer
 // groups therefore has no replicas for it.
 type offsetsTopicCreator struct {
-	logger     *slog.Logger
-	controller Controller
-	workers    *loop.Group
-	creating   atomic.Bool
-	warnings   rate.Sometimes
+	logger           *slog.Logger
+	controller       Controller
+	minISRConfigured func() bool
+	workers          *loop.Group
+	creating         atomic.Bool
+	warnings         rate.Sometimes
 }
 
 func newOffsetsTopicCreator(o Options, workers *loop.Group) *offsetsTopicCreator {
-	return &offsetsTopicCreator{logger: o.Logger, controller: o.Controller, workers: workers, warnings: rate.Sometimes{Interval: 10 * time.Second}}
+	return &offsetsTopicCreator{
+		logger: o.Logger, controller: o.Controller, minISRConfigured: o.MinISRConfigured, workers: workers,
+		warnings: rate.Sometimes{Interval: 10 * time.Second},
+	}
 }
 
 // request starts one attempt unless one is in flight. Clients repeat FindCoordinator until the topic exists.
-func (c *offsetsTopicCreator) request(brokers int) {
+func (c *offsetsTopicCreator) request(image *metadata.Image) {
 	if !c.creating.CompareAndSwap(false, true) {
 		return
 	}
 	c.workers.Go(func() {
 		defer c.creating.Store(false)
-		if err := c.create(min(brokers, OffsetsReplicationFactor)); err != nil {
+		if err := c.create(image); err != nil {
 			c.warnings.Do(func() { c.logger.Warn("failed to create the offsets topic", "topic", group.OffsetsTopic, "error", err) })
 		}
 	})
 }
 
-func (c *offsetsTopicCreator) create(replicationFactor int) error {
+func (c *offsetsTopicCreator) create(image *metadata.Image) error {
+	replicationFactor := min(image.NumBrokers(), OffsetsReplicationFactor)
 	topic := kmsg.CreateTopicsRequestTopic{
 		Topic: group.OffsetsTopic, NumPartitions: OffsetsPartitions, ReplicationFactor: int16(replicationFactor),
 		Configs: []kmsg.CreateTopicsRequestTopicConfig{
@@ -71,6 +81,10 @@ func (c *offsetsTopicCreator) create(replicationFactor int) error {
 			{Name: "max.message.bytes", Value: new(strconv.Itoa(offsetsMaxMessageBytes))},
 			{Name: "segment.bytes", Value: new(strconv.Itoa(OffsetsSegmentBytes))},
 		},
+	}
+	clusterDefault := topicconfig.Defaults{}.MinISR(topicconfig.In(image, group.OffsetsTopic))
+	if replicationFactor == OffsetsReplicationFactor && clusterDefault == 1 && !c.minISRConfigured() {
+		topic.Configs = append(topic.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: topicconfig.MinInsyncReplicas, Value: new(offsetsMinISR)})
 	}
 	request := kmsg.NewPtrCreateTopicsRequest()
 	request.Topics = append(request.Topics, topic)
