@@ -14,7 +14,7 @@ import (
 //   - a tombstone, for DeleteRetentionMs after the run that removed the values that it deletes. Its batch records the end
 //     of that time, the delete horizon (KIP-534). Only a run that finds it below the clean offset removes it, because
 //     those values are then durably gone.
-//   - the offsets, without records, of each known producer's last batch, so that its sequence numbers survive;
+//   - the offsets, without records, of each known producer's last batches: see producerRetention;
 //   - the offsets of the first batch of each leader epoch. A follower learns an epoch's start from the batches. If it took
 //     a later batch for the first, uncommitted records of the previous epoch on another replica would not look divergent.
 //   - the offsets of each segment's last batch, so that a lost end is detected and a follower reaches the log end.
@@ -35,17 +35,7 @@ type cleanFilter struct {
 	holdFrom, removedBelow ident.Offset
 
 	epochStarts map[ident.Offset]bool
-	// recent are the last batches of each known producer, oldest first. ends has each producer's last batch below stats.To,
-	// and unsure the producers whose last batch there is unknown, because it lies in the clean section.
-	recent map[int64][]producerEnd
-	ends   map[int64]producerEnd
-	unsure map[int64]bool
-}
-
-// producerEnd identifies a batch of a producer.
-type producerEnd struct {
-	last  ident.Offset
-	epoch int16
+	producers   producerRetention
 }
 
 type keyOffset struct {
@@ -61,15 +51,10 @@ func newCleanFilter(nowMs int64, settings Compaction, options CleanOptions, stat
 	f := cleanFilter{
 		nowMs: nowMs, horizonMs: nowMs + min(settings.DeleteRetentionMs, math.MaxInt64-nowMs),
 		stats: stats, keys: options.Map, rewriter: batch.Rewriter{Job: options.Job}, holdFrom: maxOffset,
-		epochStarts: map[ident.Offset]bool{}, recent: map[int64][]producerEnd{}, ends: map[int64]producerEnd{}, unsure: map[int64]bool{},
+		epochStarts: map[ident.Offset]bool{}, producers: producers.retention(stats.From),
 	}
 	for _, e := range epochs {
 		f.epochStarts[e.Start] = true
-	}
-	for id, p := range producers.byID {
-		for _, b := range p.batches[:p.n] {
-			f.recent[id] = append(f.recent[id], producerEnd{b.last, p.epoch})
-		}
 	}
 	return f
 }
@@ -86,9 +71,7 @@ func (f *cleanFilter) note(raw []byte, h batch.Header) error {
 		}
 		return errMapFull
 	}
-	if _, known := f.recent[h.ProducerID]; known {
-		f.ends[h.ProducerID] = producerEnd{h.LastOffset(), h.ProducerEpoch}
-	}
+	f.producers.note(h)
 	if h.IsTransactional() {
 		return nil
 	}
@@ -110,35 +93,18 @@ func (f *cleanFilter) note(raw []byte, h batch.Header) error {
 	return nil
 }
 
-// chooseProducerEnds runs after the last note. It selects each producer's last batch below stats.To, not its last in the
-// log: later batches may be unflushed, and after a crash the producer continues from this one.
-func (f *cleanFilter) chooseProducerEnds() {
-	for id, batches := range f.recent {
-		for _, end := range batches {
-			if end.last < f.stats.To {
-				f.ends[id] = end
-			}
-		}
-		if _, found := f.ends[id]; !found {
-			f.unsure[id] = true
-		}
-	}
-}
-
 // apply returns what is kept of a batch, or nil. The result is valid until the next call.
 func (f *cleanFilter) apply(raw []byte, h batch.Header, lastOfSegment bool) ([]byte, error) {
 	f.stats.Records += int64(h.NumRecords)
 	if h.IsControl() || h.BaseOffset >= f.stats.To {
 		return raw, nil
 	}
-	end, known := f.ends[h.ProducerID]
-	lastOfProducer := known && end == producerEnd{h.LastOffset(), h.ProducerEpoch} || f.unsure[h.ProducerID]
 	horizon, hasHorizon := h.DeleteHorizon()
 	expired := hasHorizon && f.nowMs >= horizon && !h.IsTransactional()
 	keyless := int64(0)
 	res, err := f.rewriter.Rewrite(raw, h, batch.Filter{
 		DeleteHorizonMs: f.horizonMs,
-		KeepEmpty:       lastOfSegment || lastOfProducer || f.epochStarts[h.BaseOffset],
+		KeepEmpty:       lastOfSegment || f.producers.retains(h) || f.epochStarts[h.BaseOffset],
 		Keep: func(r *batch.RecordView) bool {
 			if r.Key == nil {
 				keyless++

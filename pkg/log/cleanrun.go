@@ -157,7 +157,6 @@ func (c *Clean) mapKeys() error {
 			break
 		}
 	}
-	f.chooseProducerEnds()
 	return nil
 }
 
