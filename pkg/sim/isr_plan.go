@@ -85,6 +85,9 @@ func newISRPlan(opts ISROptions) *isrPlan {
 		p.noise, p.control = Calm, Calm
 	}
 	p.faultTime = d.Between(5*time.Second, 9*time.Second)
+	if p.seesaw {
+		p.faultTime = 9 * time.Second // for all its turns
+	}
 	p.faults = drawEvents(opts.Seed, 'f', d, d.Between(0, 500*time.Millisecond), p.faultTime, 50*time.Millisecond, 700*time.Millisecond)
 	p.proposals = drawEvents(opts.Seed, 'p', d, d.Between(0, time.Second), p.faultTime, 50*time.Millisecond, 900*time.Millisecond)
 	return p

@@ -183,15 +183,22 @@ func (s *isrSim) deleteRecords(p *isrPartition) {
 	r.settle()
 }
 
-// seesaw crashes the first 2 replicas of a partition in turns, so that each is elected without the other's records.
+// seesaw crashes the 2 replicas of a partition in turns, so that each is elected without the other's records. The leader
+// deletes records shortly before its crash.
 func (s *isrSim) seesaw(p *isrPartition, turn int) {
-	const downtime = isrSession + 700*time.Millisecond
-	if n := s.nodes[s.plan.replicas[p.index][turn%2]-1]; s.faults && s.mayFail() {
-		if n.up {
-			s.counts.Kills++
-			n.kill()
-			n.restartAfter(downtime)
-		}
-		s.w.After(downtime, func() { s.seesaw(p, turn+1) })
+	const downtime = isrSession + 1200*time.Millisecond
+	if turn == 3 || !s.faults || !s.mayFail() {
+		return
 	}
+	if n := s.nodes[s.plan.replicas[p.index][turn%2]-1]; n.up {
+		s.counts.Kills++
+		n.kill()
+		n.restartAfter(downtime)
+	}
+	s.w.After(downtime-300*time.Millisecond, func() {
+		if s.faults && turn == 1 {
+			s.deleteRecords(p)
+		}
+	})
+	s.w.After(downtime, func() { s.seesaw(p, turn+1) })
 }
