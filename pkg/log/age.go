@@ -54,8 +54,10 @@ func (l *Log) isExpired(i int, nowMs, ms int64) (bool, error) {
 	if ms < 0 {
 		return false, nil
 	}
-	if l.segments[i].size == 0 {
-		return true, nil // Kafka's cleaner may leave it so
+	// Kafka's cleaner may leave a segment empty. One whose records are missing is not: deleting it would move the log start
+	// past records that other replicas still retain.
+	if s := l.segments[i]; s.size == 0 && len(s.damage()) == 0 {
+		return true, nil
 	}
 	cutoffMs := nowMs - ms - 1
 	for k, s := range l.segments[i:] {
@@ -63,7 +65,8 @@ func (l *Log) isExpired(i int, nowMs, ms int64) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		if newest >= 0 {
+		endMissing := k == 0 && s.next < l.endOf(i) // those records may be younger
+		if newest > cutoffMs || newest >= 0 && !endMissing {
 			return newest <= cutoffMs, nil
 		}
 		if k > 0 || len(s.damage()) > 0 {

@@ -30,7 +30,7 @@ func (l *Log) SetStartOffset(o ident.Offset) error {
 		l.epochsDirty = true
 	}
 	gone := 0
-	for gone < len(l.segments)-1 && l.segments[gone].next <= o {
+	for gone < len(l.segments)-1 && l.endOf(gone) <= o {
 		gone++
 	}
 	if err := l.dropFirst(gone); err != nil {
@@ -50,7 +50,7 @@ func (l *Log) DeleteOldSegments(nowMs int64, limits Limits, upTo ident.Offset) (
 	size := l.Size()
 	for segments < len(l.segments) {
 		s := l.segments[segments]
-		if s == l.active() && s.size == 0 || s.next > upTo {
+		if s == l.active() && s.size == 0 || l.endOf(segments) > upTo {
 			break
 		}
 		expired, err := l.isExpired(segments, nowMs, limits.Ms)
@@ -58,7 +58,7 @@ func (l *Log) DeleteOldSegments(nowMs int64, limits Limits, upTo ident.Offset) (
 			return 0, 0, err
 		}
 		// One below the start was the active one when the start came to its end.
-		belowStart := s.next <= l.start && s != l.active()
+		belowStart := l.endOf(segments) <= l.start && s != l.active()
 		if !expired && !belowStart && (limits.Bytes < 0 || size-s.size < limits.Bytes) {
 			break
 		}
@@ -82,6 +82,15 @@ func (l *Log) DeleteOldSegments(nowMs int64, limits Limits, upTo ident.Offset) (
 		return 0, 0, err
 	}
 	return segments, bytes, l.damageChanged()
+}
+
+// endOf returns where segment i ends, including records that are missing from its end. The segment carries the only note
+// of those, so it must stay until they are deleted too.
+func (l *Log) endOf(i int) ident.Offset {
+	if i+1 < len(l.segments) {
+		return l.segments[i+1].base
+	}
+	return l.segments[i].next
 }
 
 // hasRecords says whether any batch of the segment has records: compaction may have emptied all of them.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
 // aged makes a log of segments of two batches each, of one record; the record at offset o is of time 1000*o.
@@ -178,5 +179,26 @@ func TestSegmentsBelowTheStartGoWithoutALimit(t *testing.T) {
 	n, _, err := l.DeleteOldSegments(0, Limits{-1, -1}, 8)
 	if err != nil || n != 1 || l.Segments()[0] != 4 || l.StartOffset() != 4 {
 		t.Fatalf("%d removed, %v; %v from %d", n, err, l.Segments(), l.StartOffset())
+	}
+}
+
+func TestRetentionDoesNotTakeMissingRecordsForExpired(t *testing.T) {
+	l, _ := mustOpen(t, vfs.NewMem(), Config{StartOffset: 330, RecoveryPoint: 536})
+	expire := func(nowMs int64) {
+		if _, _, err := l.DeleteOldSegments(nowMs, Limits{Ms: 1000, Bytes: -1}, l.EndOffset()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	expire(2000)
+	if err := l.SetStartOffset(340); err != nil {
+		t.Fatal(err)
+	}
+	mustAppend(t, l, 1, 1, 10) // its timestamp is 1536
+	expire(2000)
+	if l.StartOffset() != 340 || !l.Damaged() {
+		t.Fatalf("log start %d, corrupt %v", l.StartOffset(), l.Damage())
+	}
+	if expire(3000); l.StartOffset() != 537 || l.Damaged() {
+		t.Fatalf("after the next record has expired: log start %d, corrupt %v", l.StartOffset(), l.Damage())
 	}
 }
