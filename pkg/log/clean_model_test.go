@@ -66,7 +66,7 @@ func (m *cleanMachine) clean(t *rapid.T) {
 	if other, err := m.log.BeginClean(m.now, m.hw, m.options); other != nil || err != nil {
 		t.Fatalf("a second run beside the first: %v", err)
 	}
-	reader, err := m.log.Read(m.log.StartOffset(), 1<<20, m.log.EndOffset(), true)
+	reader, err := m.log.Read(m.log.StartOffset(), 1<<20, c.Stats.To, true) // a run survives a truncation above that
 	if err != nil {
 		t.Fatal(err)
 	}
