@@ -4,8 +4,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Condition types of a Partition. Every status has all of them. True is healthy, except for Reassigning, where it
-// means that an operation is in progress.
+// Condition types of a Partition. Every status has all of them, except Compacted. True is healthy, except for
+// Reassigning, where it means that an operation is in progress.
 const (
 	// PartitionAccepted indicates whether this object manages the partition and the cluster has accepted its spec.
 	PartitionAccepted = "Accepted"
@@ -20,6 +20,10 @@ const (
 	// PartitionReassigning indicates whether a reassignment is in progress. It reports the progress, or the result of
 	// the last reassignment.
 	PartitionReassigning = "Reassigning"
+	// PartitionCompacted indicates whether log compaction keeps up on all replicas. It is present only if the effective
+	// cleanup.policy includes compact, and does not affect readiness. Its message names the broker with the most severe
+	// problem, and the cause. Each broker reports up to 1,000 problems, the most severe first.
+	PartitionCompacted = "Compacted"
 )
 
 // Condition types of a ReplicaSet. Every status has all of them. True is healthy, except for Progressing and
@@ -135,6 +139,17 @@ const (
 	ReasonAllReplicasIntact = "AllReplicasIntact"
 	// ReasonReplicaDamaged: a replica has corrupt records.
 	ReasonReplicaDamaged = "ReplicaDamaged"
+	// ReasonNoCompactionProblem: no broker reports that compaction has failed, is overdue or keeps expired tombstones.
+	ReasonNoCompactionProblem = "NoCompactionProblem"
+	// ReasonCompactionFailed: a broker's last compaction failed; it retries after 5 minutes.
+	ReasonCompactionFailed = "CompactionFailed"
+	// ReasonCompactionNoRoom: a broker's volume has too little free space for compaction; it retries after 1 minute.
+	ReasonCompactionNoRoom = "CompactionNoRoom"
+	// ReasonCompactionOverdue: records have been due for compaction for 5 minutes by max.compaction.lag.ms, or for 1 hour
+	// by min.cleanable.dirty.ratio.
+	ReasonCompactionOverdue = "CompactionOverdue"
+	// ReasonTombstonesHeld: expired tombstones are kept because a replica outside the ISR has not fetched them.
+	ReasonTombstonesHeld = "TombstonesHeld"
 	// ReasonMoving: new replicas are catching up; old replicas are removed once all new ones are in sync.
 	ReasonMoving = "Moving"
 	// ReasonBlocked: the reassignment cannot complete because a target broker is unavailable or the partition has no
@@ -357,6 +372,12 @@ var ConditionTable = []ConditionRow{
 	{KindPartition, PartitionReassigning, unknown, ReasonNotAccepted},
 	{KindPartition, PartitionReassigning, unknown, ReasonPending},
 	{KindPartition, PartitionReassigning, unknown, ReasonMetadataUnavailable},
+
+	{KindPartition, PartitionCompacted, yes, ReasonNoCompactionProblem},
+	{KindPartition, PartitionCompacted, no, ReasonCompactionFailed},
+	{KindPartition, PartitionCompacted, no, ReasonCompactionNoRoom},
+	{KindPartition, PartitionCompacted, no, ReasonCompactionOverdue},
+	{KindPartition, PartitionCompacted, no, ReasonTombstonesHeld},
 
 	{KindPartition, ConditionReconciling, no, ReasonNotReconciling},
 	{KindPartition, ConditionReconciling, yes, ReasonInProgress},

@@ -47,6 +47,9 @@ const (
 	EventReplicaDamaged = "ReplicaDamaged"
 	// EventReplicaRefilled (Partition, Normal): a corrupt replica was repaired by re-replicating its records.
 	EventReplicaRefilled = "ReplicaRefilled"
+	// EventCompactionProblem (Partition, Warning): the condition Compacted became False or changed its reason; the
+	// message gives the reason, the broker and the cause.
+	EventCompactionProblem = "CompactionProblem"
 	// EventPartitionCreated (Partition, Normal): the operator created the partition.
 	EventPartitionCreated = "PartitionCreated"
 	// EventPartitionAdopted (Partition, Normal): the Partition adopted an existing partition.

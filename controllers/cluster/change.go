@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/types"
@@ -18,6 +19,8 @@ type Change struct {
 	// Partitions is the number of partitions that changed, or are about to because their broker was unfenced. One
 	// partition can count more than once.
 	Partitions int
+	// Compaction lists the partitions whose compaction problems changed. The rest of their topics is not affected.
+	Compaction []PartitionRef
 	// Principals are those whose ACLs, credentials or quotas changed. The list may contain repetitions.
 	Principals []string
 	// Everything indicates that any Partition of the ReplicaSet may be affected: a broker was fenced, the quorum was lost
@@ -33,6 +36,13 @@ func (c *Change) Merge(later Change) {
 		if i, found := slices.BinarySearch(c.Topics, topic); !found {
 			c.Topics = slices.Insert(c.Topics, i, topic)
 		}
+	}
+	if len(later.Compaction) > 0 {
+		all := slices.Concat(c.Compaction, later.Compaction)
+		slices.SortFunc(all, func(a, b PartitionRef) int {
+			return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Index, b.Index))
+		})
+		c.Compaction = slices.Compact(all)
 	}
 	if c.Principals = append(c.Principals, later.Principals...); c.Everything {
 		c.Principals = nil

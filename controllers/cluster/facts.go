@@ -28,6 +28,8 @@ type FactBook struct {
 	disks disks
 	// copies that come and go.
 	copies copies
+	// compaction has the compaction problems of each node.
+	compaction map[ident.NodeID]compactionReport
 	// slow are the nodes whose disks are slow beside their followers'.
 	slow map[ident.NodeID]nodefact.Fact
 
@@ -42,7 +44,8 @@ type FactBook struct {
 // NewFactBook returns an empty book.
 func NewFactBook() *FactBook {
 	return &FactBook{
-		facts: map[ident.TopicPartition][]nodefact.Fact{}, disks: newDisks(), copies: newCopies(), slow: map[ident.NodeID]nodefact.Fact{},
+		compaction: map[ident.NodeID]compactionReport{},
+		facts:      map[ident.TopicPartition][]nodefact.Fact{}, disks: newDisks(), copies: newCopies(), slow: map[ident.NodeID]nodefact.Fact{},
 		metadata: map[ident.NodeID]*NodeMetadata{}, opened: map[ident.NodeID]ident.UUID{}, defaults: map[ident.NodeID]nodefact.Defaults{},
 	}
 }

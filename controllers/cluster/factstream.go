@@ -39,6 +39,8 @@ type factReader struct {
 	opened func(directory ident.UUID)
 	// defaults, if set, receives the node's startup settings from each response.
 	defaults func(nodefact.Defaults)
+	// compaction, if set, receives the node's compaction problems from each response.
+	compaction func([]nodefact.CompactionProblem)
 	// take is given the new facts of an answer together.
 	take func(incarnation ident.UUID, facts []nodefact.Fact)
 	// settled is told of what the node has still to delete, after the facts of each answer.
@@ -110,6 +112,9 @@ func (r *factReader) read(ctx context.Context) error {
 	}
 	if r.defaults != nil {
 		r.defaults(page.Defaults)
+	}
+	if r.compaction != nil {
+		r.compaction(page.Compaction)
 	}
 	if page.Incarnation != r.incarnation {
 		// Another process counts from one again. What it sent in answer to the old number may begin later.

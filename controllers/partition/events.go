@@ -45,6 +45,7 @@ func events(before, after *hwv1alpha1.PartitionStatus, partition *metadata.Parti
 	}
 	flappingEvents(before, after, add)
 	damageEvents(before, after, f.refilled, add)
+	compactionEvent(before, after, f.p.ResourceVersion, add)
 	was, is := conditionStatus(before, hwv1alpha1.PartitionMinISRSatisfied), conditionStatus(after, hwv1alpha1.PartitionMinISRSatisfied)
 	switch {
 	case is == metav1.ConditionFalse && was != metav1.ConditionFalse:

@@ -67,6 +67,10 @@ type nodeFacts interface {
 	LogDirOffline(image *metadata.Image, node ident.NodeID) (nodefact.Fact, bool)
 	// Damage tells what of a replica is damaged.
 	Damage(partition ident.TopicPartition, node ident.NodeID) (nodefact.Fact, bool)
+	// Compaction returns a broker's compaction problem with its replica.
+	Compaction(partition ident.TopicPartition, node ident.NodeID) (nodefact.CompactionProblem, bool)
+	// RestoreCompaction keeps a problem from a status until its broker has responded.
+	RestoreCompaction(node ident.NodeID, problem nodefact.CompactionProblem)
 	// LeaderSlow tells of a node whose disk is too slow to lead.
 	LeaderSlow(node ident.NodeID) (nodefact.Fact, bool)
 	// Copied tells how much a replica has that is being added.
@@ -118,6 +122,7 @@ func status(f facts) hwv1alpha1.PartitionStatus {
 	if f.retainReason(&next) == "" {
 		next.DeletionPolicy = hwv1alpha1.DeletionDelete
 	}
+	setCompacted(conditions, f, partition)
 	setAccepted(conditions, f, partition, &next)
 	setReady(conditions, f, partition)
 	conditions.SummarizeAccepted(f.clusterSettled)

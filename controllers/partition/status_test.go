@@ -41,6 +41,12 @@ func (f told) LogDirOffline(_ *metadata.Image, node ident.NodeID) (nodefact.Fact
 	return nodefact.Fact{Reason: nodefact.DiskFull}, slices.Contains(f.offline, node)
 }
 
+func (told) Compaction(ident.TopicPartition, ident.NodeID) (nodefact.CompactionProblem, bool) {
+	return nodefact.CompactionProblem{}, false
+}
+
+func (told) RestoreCompaction(ident.NodeID, nodefact.CompactionProblem) {}
+
 func (told) LeaderSlow(node ident.NodeID) (nodefact.Fact, bool) {
 	return nodefact.Fact{OwnAppendMillis: 800}, node == 1
 }

@@ -117,6 +117,7 @@ func (r *Reconciler) enqueueChange(ctx context.Context, change cluster.Change, q
 		if change.Everything {
 			r.enqueueAll(ctx, change.ReplicaSet, q, change.Topics...)
 		}
+		r.enqueuePartitions(ctx, change.ReplicaSet, q, change.Compaction)
 	})
 }
 
@@ -129,6 +130,20 @@ func (r *Reconciler) enqueueAll(ctx context.Context, set types.NamespacedName, q
 	})
 	if err != nil {
 		log.FromContext(ctx).Error(err, "failed to enqueue Partitions")
+	}
+	b.enqueue(q)
+}
+
+func (r *Reconciler) enqueuePartitions(ctx context.Context, set types.NamespacedName, q queue, partitions []cluster.PartitionRef) {
+	b := r.newBatch(set)
+	for _, partition := range partitions {
+		members, err := indexes.PartitionsAt(ctx, r.Client, set, partition.Topic, partition.Index)
+		if err != nil {
+			log.FromContext(ctx).Error(err, "failed to enqueue Partitions", "partition", partition.String())
+		}
+		for i := range members {
+			b.add(&members[i])
+		}
 	}
 	b.enqueue(q)
 }

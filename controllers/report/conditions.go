@@ -30,7 +30,7 @@ func OwnConditions(kind string, all []metav1.Condition) []metav1.Condition {
 	return slices.DeleteFunc(slices.Clone(all), func(c metav1.Condition) bool { return !slices.Contains(own, c.Type) })
 }
 
-// Conditions collects the conditions of one object in one pass. Every type of the kind must be set before Done.
+// Conditions collects the conditions of one object in one pass. Every type of the kind must be set or omitted before Done.
 type Conditions struct {
 	kind       string
 	generation int64
@@ -73,6 +73,9 @@ func (c *Conditions) Keep(conditionType string) bool {
 	return true
 }
 
+// Omit leaves out a condition that does not apply to this object.
+func (c *Conditions) Omit(conditionType string) { c.set[conditionType] = metav1.Condition{} }
+
 // Get returns what was set in this pass.
 func (c *Conditions) Get(conditionType string) metav1.Condition { return c.set[conditionType] }
 
@@ -84,7 +87,9 @@ func (c *Conditions) Done() []metav1.Condition {
 		if !ok {
 			panic(fmt.Sprintf("condition %s of a %s was not set in this reconciliation", conditionType, c.kind))
 		}
-		all = append(all, condition)
+		if condition.Type != "" {
+			all = append(all, condition)
+		}
 	}
 	return all
 }

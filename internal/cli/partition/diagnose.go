@@ -141,6 +141,7 @@ func diagnoseObject(o *observed, r *Report) {
 		return
 	}
 	conditions := o.object.Status.Conditions
+	diagnoseCompaction(conditions, r)
 	if c := meta.FindStatusCondition(conditions, hwv1alpha1.PartitionAccepted); c != nil && c.Status == metav1.ConditionFalse {
 		r.add(fmt.Sprintf("Partition %s is not accepted (%s): %s", r.Object, c.Reason, c.Message), "")
 	}

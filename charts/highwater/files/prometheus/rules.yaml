@@ -232,8 +232,24 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Compaction is failing for {{ $value }} partitions on {{ $labels.pod }}"
-          description: These partitions keep growing. See the pod's log for the cause.
+          description: These partitions keep growing. The Partition's condition Compacted and the pod's log give the cause.
           runbook_url: docs/runbooks.md#highwatercompactionstuck
+      - alert: HighwaterCompactionOverdue
+        expr: max by (namespace, replicaset, pod) (highwater_log_cleaner_overdue_partitions) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "Compaction is overdue for {{ $value }} partitions on {{ $labels.pod }}"
+          description: Overwritten and deleted records stay readable, and the partitions grow. The Partition's condition Compacted gives the cause.
+          runbook_url: docs/runbooks.md#highwatercompactionoverdue
+      - alert: HighwaterTombstonesHeld
+        expr: max by (namespace, replicaset, pod) (highwater_log_cleaner_tombstones_held_partitions) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} partitions led by {{ $labels.pod }} keep expired tombstones"
+          description: A replica outside the ISR has not fetched them. The Partition's condition Compacted names its broker. Restore that broker or reassign the replica.
+          runbook_url: docs/runbooks.md#highwatertombstonesheld
   - name: highwater-quorum
     rules:
       - alert: HighwaterNoActiveController

@@ -1,0 +1,87 @@
+package cluster
+
+import (
+	"encoding/json"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/nodefact"
+)
+
+func TestCompactionNotifiesOnlyAboutChangedPartitions(t *testing.T) {
+	topic := &metadata.TopicRecord{Name: "t", TopicID: ident.UUID{5}}
+	metadata.Pinned.Stamp(topic)
+	delta := metadata.NewDelta(metadata.Empty())
+	if err := delta.Replay(topic); err != nil {
+		t.Fatal(err)
+	}
+	var change Change
+	l := &live{facts: NewFactBook(), state: State{Image: delta.Image(1, 1)}, notify: func(c Change) { change.Merge(c) }}
+
+	var page atomic.Pointer[nodefact.Page]
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if p := page.Load(); p != nil {
+			_ = json.NewEncoder(w).Encode(p)
+		}
+	}))
+	defer server.Close()
+	reader := &factReader{
+		address: strings.TrimPrefix(server.URL, "http://"), client: server.Client(),
+		began: func(ident.UUID) {}, opened: func(ident.UUID) {}, take: func(ident.UUID, []nodefact.Fact) {},
+		settled:    func(ident.Offset, []nodefact.Leftover) {},
+		compaction: func(list []nodefact.CompactionProblem) { l.takeCompaction(1, list) },
+	}
+	problem := func(index int32, message string) nodefact.CompactionProblem {
+		return nodefact.CompactionProblem{TopicID: topic.TopicID, Index: index, Reason: nodefact.CompactionFailed, Replica: 1, Message: message}
+	}
+	pageOf := func(incarnation byte, list ...nodefact.CompactionProblem) *nodefact.Page {
+		return &nodefact.Page{Incarnation: ident.UUID{incarnation}, Facts: []nodefact.Fact{{Seq: 1}}, Compaction: list}
+	}
+	for _, step := range []struct {
+		name            string
+		page            *nodefact.Page
+		changed, listed []int32
+	}{
+		{"unreachable at the start", nil, nil, []int32{3}},
+		{"first response", pageOf(1, problem(0, "a"), problem(1, "a")), []int32{0, 1, 3}, []int32{0, 1}},
+		{"no change", pageOf(1, problem(0, "a"), problem(1, "a")), nil, []int32{0, 1}},
+		{"another cause", pageOf(1, problem(0, "a"), problem(1, "b")), []int32{1}, []int32{0, 1}},
+		{"unreachable", nil, nil, []int32{0, 1}},
+		{"restarted", pageOf(2, problem(1, "b"), problem(2, "a")), []int32{0, 2}, []int32{1, 2}},
+		{"unknown topic", pageOf(2, nodefact.CompactionProblem{TopicID: ident.UUID{6}}), []int32{1, 2}, nil},
+	} {
+		l.facts.RestoreCompaction(1, problem(3, "from a status"))
+		page.Store(step.page)
+		change = Change{}
+		if err := reader.read(t.Context()); (err != nil) != (step.page == nil) {
+			t.Fatalf("%s: error %v", step.name, err)
+		}
+		var changed, listed []int32
+		for _, ref := range change.Compaction {
+			changed = append(changed, ref.Index)
+		}
+		for index := range int32(4) {
+			if _, found := l.facts.Compaction(ident.TopicPartition{Topic: topic.TopicID, Index: index}, 1); found {
+				listed = append(listed, index)
+			}
+		}
+		if !slices.Equal(changed, step.changed) || !slices.Equal(listed, step.listed) || len(change.Topics) > 0 || change.Everything {
+			t.Errorf("%s: change %+v and problems of %v, want %v and %v", step.name, change, listed, step.changed, step.listed)
+		}
+	}
+}
+
+func TestMergeListsEachCompactionChangeOnce(t *testing.T) {
+	var c Change
+	c.Merge(Change{Compaction: []PartitionRef{{"b", 0}, {"a", 1}}})
+	c.Merge(Change{Compaction: []PartitionRef{{"a", 1}, {"a", 0}}})
+	if want := []PartitionRef{{"a", 0}, {"a", 1}, {"b", 0}}; !slices.Equal(c.Compaction, want) {
+		t.Errorf("got %v, want %v", c.Compaction, want)
+	}
+}

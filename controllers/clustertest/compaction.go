@@ -1,0 +1,28 @@
+package clustertest
+
+import (
+	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/nodefact"
+)
+
+// ReportCompaction replaces a node's compaction problems, which must all be of one topic.
+func (c *Cluster) ReportCompaction(node ident.NodeID, topic string, problems ...nodefact.CompactionProblem) {
+	for i := range problems {
+		problems[i].TopicID = c.TopicID(topic)
+	}
+	var refs []cluster.PartitionRef
+	c.mu.Lock()
+	for _, partition := range c.facts.SetCompaction(node, problems) {
+		refs = append(refs, cluster.PartitionRef{Topic: topic, Index: partition.Index})
+	}
+	c.notifications++
+	targets := map[*connection]cluster.Target{}
+	for k := range c.open {
+		targets[k] = k.target
+	}
+	c.mu.Unlock()
+	for k, target := range targets {
+		k.notify(cluster.Change{ReplicaSet: target.ReplicaSet, Compaction: refs})
+	}
+}
