@@ -120,7 +120,8 @@ const (
 	ReasonMetadataUnavailable = "MetadataUnavailable"
 	// ReasonLeaderElected: a leader is elected.
 	ReasonLeaderElected = "LeaderElected"
-	// ReasonNoLeader: no leader is elected.
+	// ReasonNoLeader: no leader is elected. The message names the brokers to restore, and status.candidates shows what an
+	// unclean election would lose.
 	ReasonNoLeader = "NoLeader"
 	// ReasonAllInSync: every replica is in sync.
 	ReasonAllInSync = "AllInSync"

@@ -23,7 +23,8 @@ const (
 	EventLeaderElected = "LeaderElected"
 	// EventUncleanLeaderElected (Partition, Warning): the new leader was in neither the ISR nor the ELR, so
 	// acknowledged records may be lost. The message starts with LastKnownLeader if the previous leader was elected
-	// because both were empty. Otherwise uncleanLeaderElection allowed the election, or an administrator requested it.
+	// because both were empty. Otherwise the new leader's log extended the previous leader's, uncleanLeaderElection
+	// allowed the election, or an administrator requested it.
 	EventUncleanLeaderElected = "UncleanLeaderElected"
 	// EventLeaderTooSlow (Partition, Warning): leadership moved to another in-sync replica because the leader's disk
 	// was much slower than its followers'. The broker stays in the ISR while it keeps up, and can regain preferred

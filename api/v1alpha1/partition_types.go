@@ -363,10 +363,17 @@ type PartitionStatus struct {
 	// +kubebuilder:validation:MaxItems=64
 	ELR []int32 `json:"elr,omitempty"`
 
-	// lastKnownLeader is the previous leader of a partition that has no leader. If the ISR and ELR are both empty, it
-	// is elected when it returns, which can lose acknowledged records.
+	// lastKnownLeader is the previous leader of a partition that has no leader. If the ISR and ELR are both empty, its
+	// return elects it or a replica whose log extends its own, which can lose acknowledged records.
 	// +optional
 	LastKnownLeader *int32 `json:"lastKnownLeader,omitempty"`
+
+	// candidates lists the replicas of a partition that has no leader, from best to worst for an unclean election: by
+	// last leader epoch, then by log end offset. kubectl highwater elect makes one of them leader.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=64
+	Candidates []CandidateStatus `json:"candidates,omitempty"`
 
 	// minInSyncReplicas is the effective minimum ISR size: the configured value, capped at the number of replicas
 	// excluding those being added.

@@ -45,7 +45,7 @@ func addClusterCommands(root *cobra.Command, s *session.Session) {
 		root.AddCommand(commands...)
 	}
 	group("Inspection", status.Command(s), partition.Command(s), audit.Command(s))
-	group("Operations", plan.Command(s), operate.RestartCommand(s), operate.RebalanceCommand(s))
+	group("Operations", plan.Command(s), operate.RestartCommand(s), operate.RebalanceCommand(s), partition.ElectCommand(s))
 	group("Topics and records", groups.Command(s), records.ProduceCommand(s), records.ConsumeCommand(s), importer.Command(s))
 
 	root.AddCommand(optionsCommand(s))

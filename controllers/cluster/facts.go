@@ -39,6 +39,8 @@ type FactBook struct {
 	opened map[ident.NodeID]ident.UUID
 	// defaults are the settings that nodes started with.
 	defaults map[ident.NodeID]nodefact.Defaults
+	// leaderless has the replicas of leaderless partitions, by broker.
+	leaderless map[ident.NodeID]map[ident.TopicPartition]leaderlessReplica
 }
 
 // NewFactBook returns an empty book.
@@ -47,6 +49,7 @@ func NewFactBook() *FactBook {
 		compaction: map[ident.NodeID]compactionReport{},
 		facts:      map[ident.TopicPartition][]nodefact.Fact{}, disks: newDisks(), copies: newCopies(), slow: map[ident.NodeID]nodefact.Fact{},
 		metadata: map[ident.NodeID]*NodeMetadata{}, opened: map[ident.NodeID]ident.UUID{}, defaults: map[ident.NodeID]nodefact.Defaults{},
+		leaderless: map[ident.NodeID]map[ident.TopicPartition]leaderlessReplica{},
 	}
 }
 

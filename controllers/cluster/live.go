@@ -135,6 +135,7 @@ func (l *live) listenTo(node ident.NodeID, address string) *teller {
 	}
 	l.running.Go(func() { acknowledger.run(ctx) })
 	l.running.Go(func() { reader.run(ctx) })
+	l.running.Go(func() { l.watchLeaderless(ctx, node, address) })
 	return &teller{address, acknowledger, l.readCertificates(ctx, address), stop}
 }
 

@@ -12,6 +12,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/internal/replicaview"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodefact"
@@ -77,6 +78,8 @@ type nodeFacts interface {
 	Copied(partition ident.TopicPartition, replica ident.NodeID) (percent int, known bool)
 	// Deleted tells whether a node's copy is gone from its disk.
 	Deleted(partition ident.TopicPartition, node ident.NodeID, lastEpoch int32, asOf ident.Offset) bool
+	// LeaderlessReplica returns a broker's view of a replica that has no leader, or nil.
+	LeaderlessReplica(partition ident.TopicPartition, partitionEpoch int32, broker *metadata.Broker) *replicaview.Replica
 }
 
 // status is a pure function of the facts and of the status before, of which it keeps what is not known now.
@@ -112,7 +115,7 @@ func status(f facts) hwv1alpha1.PartitionStatus {
 		setAll(conditions, f)
 	case f.family.vanished(f.p, f.state.Image):
 		next.Leader, next.Assignment, next.ISR, next.Replicas = nil, nil, nil, nil
-		next.ELR, next.LastKnownLeader, next.Config = nil, nil, nil
+		next.ELR, next.LastKnownLeader, next.Candidates, next.Config = nil, nil, nil, nil
 		next.Adding, next.Removing, next.PendingDeletion = nil, nil, nil
 		setAll(conditions, f)
 	default:
@@ -164,6 +167,7 @@ func mirror(f facts, partition *metadata.Partition, next *hwv1alpha1.PartitionSt
 		last := int32(partition.LastKnownELR[0])
 		next.LastKnownLeader = &last
 	}
+	next.Candidates = candidates(f, partition)
 	next.Adding, next.Removing = toInts(partition.Adding), toInts(partition.Removing)
 	next.PendingDeletion = pendingDeletions(f, partition)
 	minISR := effectiveMinISR(f.state.Image, f.family.topic, f.defaultMinISR, partition)
@@ -405,9 +409,9 @@ func awaited(partition *metadata.Partition) string {
 	case len(partition.ELR) > 0:
 		return fmt.Sprintf("ISR is empty and all eligible leader replicas (%s) have corrupt records; the first to return becomes leader and serves its intact records", list(partition.ELR))
 	case len(partition.LastKnownELR) > 0:
-		return fmt.Sprintf("ISR and ELR are empty; the previous leader, broker %s, is elected when it returns, and records may be lost", list(partition.LastKnownELR))
+		return fmt.Sprintf("ISR and ELR are empty; the previous leader, broker %s, is elected when it returns, unless another replica has a longer log, and records may be lost", list(partition.LastKnownELR))
 	}
-	return "ISR and ELR are empty and the previous leader is unknown: only an unclean election (uncleanLeaderElection) can elect a leader, and it permanently loses the acknowledged records that the new leader lacks"
+	return "ISR and ELR are empty and the previous leader is unknown: only an unclean election can elect a leader, and it permanently loses the acknowledged records that the new leader lacks"
 }
 
 // setReady is set last: it sums up.
@@ -427,7 +431,7 @@ func setReady(c *report.Conditions, f facts, partition *metadata.Partition) {
 	case partition == nil:
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, accepted.Message)
 	case partition.Leader < 0:
-		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonNoLeader, "no leader: "+awaited(partition))
+		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonNoLeader, "no leader: "+awaited(partition)+electionRemedy(f, partition))
 	default:
 		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonLeaderElected, fmt.Sprintf("broker %d is the leader", partition.Leader))
 	}

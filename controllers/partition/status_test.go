@@ -13,6 +13,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/internal/replicaview"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodefact"
@@ -31,6 +32,10 @@ func drawTold(t *rapid.T) told {
 		offline: rapid.SampledFrom([][]ident.NodeID{nil, {1}, {0, 2}}).Draw(t, "offline"),
 		damage:  nodefact.Fact{From: 7, To: rapid.SampledFrom([]ident.Offset{0, 9}).Draw(t, "end of the damage")},
 	}
+}
+
+func (told) LeaderlessReplica(ident.TopicPartition, int32, *metadata.Broker) *replicaview.Replica {
+	return nil
 }
 
 func (told) Shrink(_ ident.TopicPartition, replica ident.NodeID, _, _ int32) (nodefact.Fact, bool) {

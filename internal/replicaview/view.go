@@ -2,7 +2,8 @@ package replicaview
 
 import "github.com/highwater-io/highwater/pkg/ident"
 
-// Path is the route on the HTTP listener. The optional query parameters topic and index narrow the response.
+// Path is the route on the HTTP listener. The optional query parameters topic, index and leaderless=true narrow the
+// response.
 const Path = "/replicas"
 
 // MaxEpochs limits Replica.Epochs.
@@ -44,6 +45,9 @@ type Replica struct {
 	Bytes          int64        `json:"bytes"`
 	Compacted      bool         `json:"compacted,omitempty"`
 	Corrupt        bool         `json:"corrupt,omitempty"`
+	// CorruptTail counts the unreadable offsets at the end of the log, and CorruptOffsets the other ones.
+	CorruptTail    int64 `json:"corruptTail,omitempty"`
+	CorruptOffsets int64 `json:"corruptOffsets,omitempty"`
 	// Epochs has the last MaxEpochs leader epochs of the log, oldest first.
 	Epochs []EpochStart `json:"epochs,omitempty"`
 

@@ -270,6 +270,55 @@ spec:
                 maxItems: 64
                 type: array
                 x-kubernetes-list-type: atomic
+              candidates:
+                description: |-
+                  candidates lists the replicas of a partition that has no leader, from best to worst for an unclean election: by
+                  last leader epoch, then by log end offset. kubectl highwater elect makes one of them leader.
+                items:
+                  description: CandidateStatus describes a replica of a leaderless
+                    partition, and what electing it would lose.
+                  properties:
+                    corruptOffsets:
+                      description: corruptOffsets is the number of unreadable offsets
+                        below logEndOffset.
+                      format: int64
+                      type: integer
+                    id:
+                      description: id is the broker ID.
+                      format: int32
+                      type: integer
+                    lastEpoch:
+                      description: lastEpoch is the leader epoch of the last record,
+                        or -1 if the log has no records.
+                      format: int32
+                      type: integer
+                    logEndOffset:
+                      description: logEndOffset is the offset after the last readable
+                        record.
+                      format: int64
+                      type: integer
+                    minLostOffsets:
+                      description: |-
+                        minLostOffsets is the largest number of offsets that another Reported replica would truncate if this one were
+                        elected. Records that only Unreported or Offline replicas have are lost as well, and are not counted.
+                      format: int64
+                      type: integer
+                    state:
+                      description: |-
+                        state is Reported if the log position is known. An Unreported replica is on an active broker whose position the
+                        operator has not read. An Offline replica cannot be elected. Both may have more records than any other.
+                      enum:
+                      - Reported
+                      - Unreported
+                      - Offline
+                      type: string
+                  required:
+                  - id
+                  - state
+                  type: object
+                maxItems: 64
+                type: array
+                x-kubernetes-list-type: atomic
               clusterId:
                 description: |-
                   clusterId is the ID of the Kafka cluster that this status describes. It changes if the ReplicaSet is recreated
@@ -390,8 +439,8 @@ spec:
                 x-kubernetes-list-type: atomic
               lastKnownLeader:
                 description: |-
-                  lastKnownLeader is the previous leader of a partition that has no leader. If the ISR and ELR are both empty, it
-                  is elected when it returns, which can lose acknowledged records.
+                  lastKnownLeader is the previous leader of a partition that has no leader. If the ISR and ELR are both empty, its
+                  return elects it or a replica whose log extends its own, which can lose acknowledged records.
                 format: int32
                 type: integer
               leader:

@@ -20,13 +20,8 @@ func Command(s *session.Session) *cobra.Command {
 TOPIC/INDEX, or Kafka's TOPIC-INDEX, selects any partition, including one without an object.
 
 Exits with 4 if the partition has a problem.`,
-		Example: "  " + s.Program + " partition orders\n  " + s.Program + " partition __consumer_offsets/7 -o json",
-		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) != 1 {
-				return session.Usagef("name one partition, as NAME or TOPIC/INDEX; kubectl get hwp lists them")
-			}
-			return nil
-		},
+		Example:           "  " + s.Program + " partition orders\n  " + s.Program + " partition __consumer_offsets/7 -o json",
+		Args:              onePartition,
 		ValidArgsFunction: s.CompletePartition(),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, cancel := s.WithTimeout(cmd.Context())
@@ -49,4 +44,11 @@ Exits with 4 if the partition has a problem.`,
 	format.AddFlag(cmd)
 	cmd.Flags().BoolVar(&all, "all", false, "list the whole timeline, instead of its last entries")
 	return s.Bind(cmd)
+}
+
+func onePartition(_ *cobra.Command, args []string) error {
+	if len(args) != 1 {
+		return session.Usagef("name one partition, as NAME or TOPIC/INDEX; kubectl get hwp lists them")
+	}
+	return nil
 }

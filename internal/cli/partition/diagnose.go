@@ -49,11 +49,11 @@ func diagnose(o *observed, r *Report) {
 	diagnoseObject(o, r)
 	switch r.Health {
 	case partitionstate.Offline:
-		r.add("", fmt.Sprintf("As a last resort, %s. That elects another replica and loses the records that it lacks.",
-			setting(o, r, "uncleanLeaderElection", "unclean.leader.election.enable", "true")))
+		r.add("", fmt.Sprintf("As a last resort, elect another replica and lose the records that it lacks: kubectl highwater elect %s/%d -r %s -n %s",
+			r.Topic, r.Index, o.rs.Name, o.rs.Namespace))
 	case partitionstate.UnderMinISR:
 		r.add("", fmt.Sprintf("As a last resort, %s. Writes then resume with fewer copies, so a further failure can lose them.",
-			setting(o, r, "minInSyncReplicas", "min.insync.replicas", fmt.Sprint(len(r.ISR)))))
+			minISRSetting(o, r, len(r.ISR))))
 	default:
 	}
 	if !r.Writes.Accepted && len(r.Problems) == 0 {
@@ -162,19 +162,19 @@ func (o *observed) reported(id int32) hwv1alpha1.ReplicaStatus {
 	return hwv1alpha1.ReplicaStatus{}
 }
 
-// setting says where to change a topic-level setting so that the operator does not revert it.
-func setting(o *observed, r *Report, field, config, value string) string {
+// minISRSetting says where to change the min ISR so that the operator does not revert it.
+func minISRSetting(o *observed, r *Report, value int) string {
 	switch {
 	case r.TopicObject != "":
-		return fmt.Sprintf("set spec.%s to %s in Topic %s", field, value, r.TopicObject)
+		return fmt.Sprintf("set spec.minInSyncReplicas to %d in Topic %s", value, r.TopicObject)
 	case r.Object != "" && r.Index == 0:
-		return fmt.Sprintf("set spec.%s to %s in Partition %s", field, value, r.Object)
+		return fmt.Sprintf("set spec.minInSyncReplicas to %d in Partition %s", value, r.Object)
 	case r.Object != "":
-		return fmt.Sprintf("set spec.%s to %s in the Partition with index 0 of topic %s", field, value, r.Topic)
-	case topicname.IsInternal(r.Topic) && field == "minInSyncReplicas":
-		return fmt.Sprintf("set spec.defaults.%s to %s in ReplicaSet %s", field, value, o.rs.Name)
+		return fmt.Sprintf("set spec.minInSyncReplicas to %d in the Partition with index 0 of topic %s", value, r.Topic)
+	case topicname.IsInternal(r.Topic):
+		return fmt.Sprintf("set spec.defaults.minInSyncReplicas to %d in ReplicaSet %s", value, o.rs.Name)
 	default:
-		return fmt.Sprintf("set the config %s of topic %s to %s", config, r.Topic, value)
+		return fmt.Sprintf("set the config min.insync.replicas of topic %s to %d", r.Topic, value)
 	}
 }
 

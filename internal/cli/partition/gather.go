@@ -48,16 +48,22 @@ type observed struct {
 	remedy string
 }
 
-func gather(ctx context.Context, s *session.Session, arg string) (*observed, error) {
+// connect returns the Partition that arg names, which may be nil, and its cluster. The caller must close that.
+func connect(ctx context.Context, s *session.Session, arg string) (*hwv1alpha1.Partition, *session.Cluster, error) {
 	object, err := namedObject(ctx, s, arg)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	replicaSet := ""
 	if object != nil {
 		replicaSet = object.Spec.ReplicaSetRef.Name
 	}
 	c, err := s.Connect(ctx, replicaSet)
+	return object, c, err
+}
+
+func gather(ctx context.Context, s *session.Session, arg string) (*observed, error) {
+	object, c, err := connect(ctx, s, arg)
 	if err != nil {
 		return nil, err
 	}

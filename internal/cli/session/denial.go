@@ -24,10 +24,14 @@ func DeniedResource(err error) hwv1alpha1.ACLResourceType {
 // MissingACL returns an error that names an ACL which the principal of Kafka's clients lacks, and how to add it.
 func (c *Cluster) MissingACL(operation hwv1alpha1.ACLOperation, resource hwv1alpha1.ACLResourceType, name string) error {
 	missing := fmt.Sprintf("is not allowed to %s the %s %q", operation, resource, name)
+	target := fmt.Sprintf("type: %s, name: %q", resource, name)
+	if resource == hwv1alpha1.ResourceCluster { // It has no name.
+		missing, target = fmt.Sprintf("is not allowed to %s the Cluster", operation), "type: Cluster"
+	}
 	switch credentials := c.connector.credentials; {
 	case credentials.user != nil:
-		return fmt.Errorf("%s %s. Unless a Deny rule applies, add this to spec.acls of %s:\n  {resource: {type: %s, name: %q}, operations: [%s]}",
-			credentials.user.Principal(), missing, credentials.source, resource, name, operation)
+		return fmt.Errorf("%s %s. Unless a Deny rule applies, add this to spec.acls of %s:\n  {resource: {%s}, operations: [%s]}",
+			credentials.user.Principal(), missing, credentials.source, target, operation)
 	case len(credentials.methods) > 0:
 		return fmt.Errorf("the principal of %s %s; allow it in spec.acls of its User, or with kafka-acls", credentials.source, missing)
 	}

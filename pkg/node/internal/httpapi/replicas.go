@@ -3,9 +3,11 @@ package httpapi
 import (
 	"encoding/json"
 	"net/http"
+	"slices"
 	"strconv"
 
 	"github.com/highwater-io/highwater/internal/replicaview"
+	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 // maxReplicaViews limits the concurrent requests for replicaview.Path. Each holds a copy of the replicas' state, and
@@ -44,6 +46,9 @@ func serveReplicas(w http.ResponseWriter, r *http.Request, replicas Replicas) {
 	view := replicas.View(func(topic string, index int32) bool {
 		return (wantedTopic == "" || topic == wantedTopic) && (wantedIndex < 0 || int64(index) == wantedIndex)
 	})
+	if r.FormValue("leaderless") == "true" {
+		view.Replicas = slices.DeleteFunc(view.Replicas, func(r replicaview.Replica) bool { return r.Leader != ident.NoNode })
+	}
 	w.Header().Set("Content-Type", "application/json")
 	_ = json.NewEncoder(w).Encode(view)
 }

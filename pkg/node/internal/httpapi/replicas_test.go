@@ -28,14 +28,14 @@ func replicasRoute(view viewFunc) func(query string) *httptest.ResponseRecorder 
 
 func TestReplicasAreSelectedByTopicAndIndex(t *testing.T) {
 	get := replicasRoute(func(selected func(string, int32) bool) (view replicaview.Broker) {
-		for _, r := range []replicaview.Replica{{Topic: "a"}, {Topic: "a", Index: 1}, {Topic: "b"}} {
+		for _, r := range []replicaview.Replica{{Topic: "a"}, {Topic: "a", Index: 1}, {Topic: "b", Leader: -1}} {
 			if selected(r.Topic, r.Index) {
 				view.Replicas = append(view.Replicas, r)
 			}
 		}
 		return view
 	})
-	for query, want := range map[string]string{"": "a0a1b0", "?topic=a": "a0a1", "?topic=a&index=0": "a0", "?topic=c": ""} {
+	for query, want := range map[string]string{"": "a0a1b0", "?topic=a": "a0a1", "?topic=a&index=0": "a0", "?topic=c": "", "?leaderless=true": "b0"} {
 		var view replicaview.Broker
 		if err := json.Unmarshal(get(query).Body.Bytes(), &view); err != nil {
 			t.Fatal(err)

@@ -39,6 +39,10 @@ func (r *Replica) view() replicaview.Replica {
 		LogStartOffset: log.StartOffset(), HighWatermark: core.HighWatermark(), LogEndOffset: log.EndOffset(),
 		Bytes: log.Size(), Compacted: log.Compacted(), Corrupt: log.Damaged(),
 	}
+	if view.Corrupt {
+		position := r.partition.Position()
+		view.CorruptTail, view.CorruptOffsets = int64(view.LogEndOffset-position.End), position.Corrupt
+	}
 	epochs := log.Epochs()
 	for _, entry := range epochs[max(0, len(epochs)-replicaview.MaxEpochs):] {
 		view.Epochs = append(view.Epochs, replicaview.EpochStart{Epoch: entry.Epoch, Offset: entry.Start})

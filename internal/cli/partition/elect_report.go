@@ -1,0 +1,119 @@
+package partition
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/internal/cli/partitionstate"
+	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/internal/replicaview"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+// ElectionReport is the output of the elect command.
+type ElectionReport struct {
+	Topic string `json:"topic"`
+	Index int32  `json:"index"`
+	// Candidates is ordered from best to worst.
+	Candidates []hwv1alpha1.CandidateStatus `json:"candidates"`
+	// Broker is the chosen candidate, or -1.
+	Broker   int32    `json:"broker"`
+	Elected  bool     `json:"elected"`
+	Warnings []string `json:"warnings,omitempty"`
+
+	// obstacle is why no candidate was chosen.
+	obstacle error
+}
+
+func (r *ElectionReport) key() partitionstate.Key {
+	return partitionstate.Key{Topic: r.Topic, Index: r.Index}
+}
+
+// compareCandidates chooses the wanted broker of a leaderless partition, or else the best.
+func compareCandidates(o *observed, wanted *int32) *ElectionReport {
+	topic, _ := o.image.Topic(o.state.Topic)
+	p, _ := topic.Partition(o.state.Index)
+	r := &ElectionReport{Topic: o.state.Topic, Index: o.state.Index, Broker: -1}
+	r.Candidates = cluster.Candidates(o.image, p, func(b *metadata.Broker) *replicaview.Replica {
+		if view := viewOf(o.views, int32(b.ID)); view != nil && view.TopicID == topic.ID {
+			return view
+		}
+		return nil
+	})
+	var live, unreported, offline []int32
+	for _, c := range r.Candidates {
+		switch c.State {
+		case hwv1alpha1.CandidateOffline:
+			offline = append(offline, c.ID)
+		case hwv1alpha1.CandidateUnreported:
+			live, unreported = append(live, c.ID), append(unreported, c.ID)
+			if err := o.views[c.ID].Err; err != nil {
+				r.Warnings = append(r.Warnings, fmt.Sprintf("The log on broker %d cannot be read: %v.", c.ID, err))
+			}
+		default:
+			live = append(live, c.ID)
+		}
+	}
+	switch {
+	case len(live) == 0:
+		r.obstacle = fmt.Errorf("no replica is on an active broker; restore one of the brokers %s", session.IDs(offline))
+	case wanted != nil && !slices.Contains(live, *wanted):
+		r.obstacle = session.Usagef("--broker=%d has no replica that can be elected; choose one of %s", *wanted, session.IDs(live))
+	case wanted != nil:
+		r.Broker = *wanted
+	case len(unreported) > 0 && len(live) > 1:
+		r.obstacle = errors.New("the best candidate is unknown, because not every active broker has reported its log; try again, or choose one with --broker")
+	default:
+		r.Broker = live[0]
+	}
+	if r.obstacle == nil {
+		r.warn(o, slices.Concat(unreported, offline))
+	}
+	return r
+}
+
+// warn describes the loss of the chosen candidate. unknown lists the brokers whose logs could not be compared.
+func (r *ElectionReport) warn(o *observed, unknown []int32) {
+	add := func(format string, args ...any) { r.Warnings = append(r.Warnings, fmt.Sprintf(format, args...)) }
+	chosen := r.Candidates[slices.IndexFunc(r.Candidates, func(c hwv1alpha1.CandidateStatus) bool { return c.ID == r.Broker })]
+	if lost := chosen.MinLostOffsets; lost != nil && *lost > 0 {
+		add("Electing broker %d discards %s that another active broker has.", r.Broker, session.Count(*lost, "offset"))
+	}
+	if chosen.CorruptOffsets > 0 {
+		add("Broker %d cannot serve %s.", r.Broker, session.Count(chosen.CorruptOffsets, "corrupt offset"))
+	}
+	if len(unknown) > 0 {
+		add("The logs on the brokers %s are unknown. Any records that broker %d lacks are permanently lost, even if they were acknowledged.",
+			session.IDs(unknown), r.Broker)
+	}
+	complete := slices.DeleteFunc(slices.Concat(o.state.ISR, o.state.ELR), func(id int32) bool {
+		return slices.Contains(o.state.Corrupt, id) || o.brokerState(id) == hwv1alpha1.NodeUnfenced // it would lead if it had its volume
+	})
+	if len(complete) > 0 {
+		add("To lose nothing, restore any of the brokers %s with its volume instead.", session.IDs(complete))
+	} else {
+		add("No replica is known to have all committed records.")
+	}
+}
+
+func (r *ElectionReport) render(w io.Writer) {
+	session.Field(w, "Partition", r.key().String())
+	if r.Broker >= 0 {
+		session.Field(w, "Candidate", fmt.Sprint("broker ", r.Broker))
+	}
+	fmt.Fprintln(w)
+	table := session.NewTable(w, "BROKER", "STATE", "LAST-EPOCH", "LOG-END", "WOULD-LOSE")
+	for _, c := range r.Candidates {
+		if c.State == hwv1alpha1.CandidateReported {
+			table.Row(c.ID, c.State, *c.LastEpoch, *c.LogEndOffset, "at least "+session.Count(*c.MinLostOffsets, "offset"))
+		} else {
+			table.Row(c.ID, c.State, session.None, session.None, session.None)
+		}
+	}
+	table.Flush()
+	session.Section(w, "Warnings", r.Warnings)
+}

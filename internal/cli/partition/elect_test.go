@@ -1,0 +1,61 @@
+package partition
+
+import (
+	"errors"
+	"io"
+	"strings"
+	"testing"
+
+	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/internal/gate/gatetest"
+	"github.com/highwater-io/highwater/internal/replicaview"
+)
+
+func TestChoiceOfACandidate(t *testing.T) {
+	unchanged := func(*observed) {}
+	silent := func(o *observed) { o.views[2] = session.NodeResult[replicaview.Broker]{Err: errors.New("no route")} }
+	for _, c := range []struct {
+		name    string
+		fenced  []int32
+		disturb func(*observed)
+		wanted  *int32
+		broker  int32
+		says    []string
+	}{
+		{"the longest log", []int32{0}, unchanged, nil, 2, []string{"2 Reported 0 100 at least 0 offsets", "brokers 0 are unknown", "To lose nothing, restore any of the brokers 0"}},
+		{"a named broker", []int32{0}, unchanged, new(int32(1)), 1, []string{"broker 1 discards 40 offsets"}},
+		{"a corrupt tail", []int32{0}, func(o *observed) { viewOf(o.views, 2).CorruptTail = 50 }, nil, 1, []string{"2 Reported 0 50 at least 10 offsets"}},
+		{"a named broker that is down", []int32{0}, unchanged, new(int32(0)), -1, []string{"choose one of 2,1"}},
+		{"a log is unknown", []int32{0}, silent, nil, -1, []string{"no route", "choose one with --broker"}},
+		{"a view is stale", []int32{0}, func(o *observed) { viewOf(o.views, 2).LeaderEpoch-- }, nil, -1, []string{"2 Unreported"}},
+		{"a named broker whose log is unknown", []int32{0}, silent, new(int32(2)), 2, []string{"brokers 2,0 are unknown"}},
+		{"no active broker", []int32{0, 1, 2}, unchanged, nil, -1, []string{"restore one of the brokers 0,1,2"}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			o := observe(gatetest.Partition{ELR: ids{0}}, c.fenced...)
+			viewOf(o.views, 1).LogEndOffset = 60
+			c.disturb(o)
+			r := compareCandidates(o, c.wanted)
+			var out strings.Builder
+			if r.render(&out); r.obstacle != nil {
+				out.WriteString(r.obstacle.Error())
+			}
+			if r.Broker != c.broker || (r.obstacle != nil) != (c.broker < 0) {
+				t.Errorf("chose broker %d, want %d:\n%s", r.Broker, c.broker, &out)
+			}
+			for _, want := range c.says {
+				if !strings.Contains(strings.Join(strings.Fields(out.String()), " "), want) {
+					t.Errorf("the output lacks %q:\n%s", want, &out)
+				}
+			}
+		})
+	}
+}
+
+func TestOnlyYesConfirms(t *testing.T) {
+	for input, want := range map[string]bool{"yes\n": true, " YES ": true, "y\n": false, "\nyes\n": false, "": false} {
+		if got := confirm(t.Context(), strings.NewReader(input), io.Discard, "?"); got != want {
+			t.Errorf("%q confirms: %v", input, got)
+		}
+	}
+}
