@@ -145,7 +145,7 @@ spec:
                   minInSyncReplicas:
                     description: |-
                       minInSyncReplicas is the minimum ISR size for writes with acks=all to topics that do not set their own. Defaults
-                      to 1.
+                      to 1, and to 2 for a new __consumer_offsets with 3 replicas.
                     format: int32
                     maximum: 32
                     minimum: 1
