@@ -184,11 +184,11 @@ func (c *isrChecker) follow(r *isrReplica, l *isrLog) bool {
 		l.agrees = min(l.agrees, end)
 	}
 	if start := int(r.part.Log().StartOffset()); c.p.unclean {
+		for i := range min(start, len(l.entries)) {
+			l.entries[i] = unknownEntry
+		}
 		for len(l.entries) < start {
 			l.entries = append(l.entries, unknownEntry)
-		}
-		for i := start - 1; i >= 0 && l.entries[i] != unknownEntry; i-- {
-			l.entries[i] = unknownEntry
 		}
 	} else if start > l.agrees {
 		// Reset, or opened after retention. What it does not show is taken as what it was.

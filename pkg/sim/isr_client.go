@@ -78,7 +78,11 @@ func (p *isrProducer) send() {
 			})
 		})
 	})
-	p.s.w.After(1200*time.Millisecond, func() {
+	timeout := 1200 * time.Millisecond
+	if p.p.unclean && p.s.plan.seesaw {
+		timeout /= 4 // so that it finds each leader in time
+	}
+	p.s.w.After(timeout, func() {
 		p.answered(request, exec.Produced{Code: replication.NetworkException})
 	})
 }

@@ -75,6 +75,9 @@ func newISRPlan(opts ISROptions) *isrPlan {
 	}
 	if p.seesaw = p.traits[traitUnclean] && p.traits[traitDeletes]; p.seesaw {
 		p.replicas[len(p.replicas)-1] = []ident.NodeID{ident.NodeID(p.nodes), ident.NodeID(1 + opts.Seed%3)} // only one is a voter
+		if p.disk != MachineLoss {
+			p.minISR = 1
+		}
 	}
 	p.noise, p.control = Calm, Calm
 	p.noise.DelayMax = d.Between(time.Millisecond, 20*time.Millisecond)
@@ -85,11 +88,12 @@ func newISRPlan(opts ISROptions) *isrPlan {
 		p.noise, p.control = Calm, Calm
 	}
 	p.faultTime = d.Between(5*time.Second, 9*time.Second)
-	if p.seesaw {
-		p.faultTime = 9 * time.Second // for all its turns
+	sparse := time.Duration(1)
+	if p.seesaw { // it needs time for all its turns, and mostly a working quorum
+		p.faultTime, sparse = 9*time.Second, 4
 	}
-	p.faults = drawEvents(opts.Seed, 'f', d, d.Between(0, 500*time.Millisecond), p.faultTime, 50*time.Millisecond, 700*time.Millisecond)
-	p.proposals = drawEvents(opts.Seed, 'p', d, d.Between(0, time.Second), p.faultTime, 50*time.Millisecond, 900*time.Millisecond)
+	p.faults = drawEvents(opts.Seed, 'f', d, d.Between(0, 500*time.Millisecond), p.faultTime, 50*time.Millisecond, sparse*700*time.Millisecond)
+	p.proposals = drawEvents(opts.Seed, 'p', d, d.Between(0, time.Second), p.faultTime, 50*time.Millisecond, sparse*900*time.Millisecond)
 	return p
 }
 

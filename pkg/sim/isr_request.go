@@ -110,6 +110,9 @@ func (s *isrSim) setConfig(d Dice, name string, value *string) {
 
 func (s *isrSim) setMinISR(d Dice) {
 	low := 1
+	if s.plan.seesaw {
+		return // a leader must be able to commit alone
+	}
 	if s.plan.disk == MachineLoss {
 		if low = 2; s.image.ELR() {
 			return // whoever was eligible by the old one is not any more, and would be missed

@@ -173,7 +173,7 @@ func (s *isrSim) deleteRecords(p *isrPartition) {
 	}
 	start, end := r.part.Log().StartOffset(), r.end()
 	before := start + ident.Offset(s.w.IntN(int(end-start)/4+2)) // at times beyond the high watermark
-	if p.unclean && s.w.Chance(500) {
+	if p.unclean && s.w.Chance(700) {
 		before = r.part.HighWatermark() // beyond any divergence
 	}
 	r.token++
@@ -184,7 +184,7 @@ func (s *isrSim) deleteRecords(p *isrPartition) {
 }
 
 // seesaw crashes the 2 replicas of a partition in turns, so that each is elected without the other's records. The leader
-// deletes records shortly before its crash.
+// of the second turn deletes records.
 func (s *isrSim) seesaw(p *isrPartition, turn int) {
 	const downtime = isrSession + 1200*time.Millisecond
 	if turn == 3 || !s.faults || !s.mayFail() {
@@ -195,7 +195,7 @@ func (s *isrSim) seesaw(p *isrPartition, turn int) {
 		n.kill()
 		n.restartAfter(downtime)
 	}
-	s.w.After(downtime-300*time.Millisecond, func() {
+	s.w.After(s.w.Between(isrSession, downtime), func() {
 		if s.faults && turn == 1 {
 			s.deleteRecords(p)
 		}
