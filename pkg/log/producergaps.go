@@ -44,7 +44,8 @@ func (l *Log) outdated(s *producer, h batch.Header) bool {
 	if !skips || from >= to {
 		return false
 	}
-	if !l.contiguous(from, to) {
+	if s.gapAfterLast || !l.contiguous(from, to) {
+		s.gapAfterLast = true // or each retry would search again
 		return true
 	}
 	s.noGapBelow = to

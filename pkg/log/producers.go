@@ -51,6 +51,7 @@ type producer struct {
 	batches          [keptBatches]producerBatch
 	n                int
 	whole            bool         // there are no more batches to be remembered: see recall
+	gapAfterLast     bool         // Log.outdated has found a gap behind the last batch
 	noGapBelow       ident.Offset // the log has no gap between the last batch and this offset: see Log.outdated
 }
 
@@ -185,7 +186,7 @@ func (s *producer) add(h batch.Header) {
 	}
 	s.batches[s.n] = producerBatch{h.BaseSequence, h.LastSequence(), h.BaseOffset, h.LastOffset(), h.MaxTimestamp}
 	s.n++
-	s.lastTimestamp = h.MaxTimestamp
+	s.lastTimestamp, s.gapAfterLast = h.MaxTimestamp, false
 	if h.IsTransactional() && s.txnFirst < 0 {
 		s.txnFirst = h.BaseOffset
 	}

@@ -125,6 +125,9 @@ func (w *positionWatch) elected(c *isrController, p *isrPartition, old, now *met
 		}
 		// Without permission for unclean elections, the last leader keeps the records that a later epoch contradicts.
 		laterEpoch := p.unclean && other.LastEpoch() > leader.LastEpoch()
+		if len(leader.Epochs) == 0 && leader.End > 0 && (!p.unclean || leader.End > other.End) {
+			continue // it has deleted all its records
+		}
 		if laterEpoch || other.LastEpoch() == leader.LastEpoch() && other.End > leader.End {
 			s.fail("LongestLog: node %d leads partition %d with epoch %d and end %d, but node %d reported epoch %d and end %d",
 				now.Leader, p.index, leader.LastEpoch(), leader.End, id, other.LastEpoch(), other.End)

@@ -34,6 +34,9 @@ func (ch *change) electLongestLog() (ident.NodeID, electedFrom) {
 	if ch.election != electUnclean {
 		// Nothing allows discarding the last leader's records. A higher last epoch is not enough: it may belong to
 		// uncommitted records of an earlier leader that has not truncated them yet.
+		if len(first.Epochs) == 0 && first.End > 0 {
+			return first.ID, fromUnclean // its records are all deleted, so no other log can be shown to continue it
+		}
 		candidates = slices.DeleteFunc(candidates, func(c logposition.Candidate) bool {
 			return !c.Known || first.CommonEnd(c.Position) < first.End
 		})

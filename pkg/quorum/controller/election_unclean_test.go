@@ -219,6 +219,7 @@ func TestLastKnownLeaderYieldsOnlyToALogThatContainsItsOwn(t *testing.T) {
 		"it lost nothing":                     {new(logAt(100, 0, 0)), logAt(100, 0, 0), 1},
 		"the other has a divergent tail":      {new(logAt(100, 0, 0)), logAt(160, 0, 0, 1, 50), 1},
 		"the last leader reports no position": {nil, logAt(100, 0, 0), 1},
+		"it has deleted all its records":      {new(logAt(100)), logAt(100, 0, 0), 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := newHarness(t, testConfig())

@@ -31,7 +31,7 @@ func (op *produceOp) CheckSequence(index int, b replicas.UncheckedBatch) (replic
 	h := b.Header
 	switch op.broker.sequences.Check(sequence.Batch{
 		Stream: op.stream(index, h), Sequence: h.BaseSequence, Topic: b.Topic, Foreign: !op.broker.producerIDs.allocated.own(h.ProducerID),
-		EmptyLog: b.EmptyLog, NewLeader: b.Elected && b.LeaderFor < sequence.LeaderChangeWindow,
+		EmptyLog: b.EmptyLog, Elected: b.Elected, NewLeader: b.Elected && b.LeaderFor < sequence.LeaderChangeWindow,
 	}) {
 	case sequence.OutOfOrder:
 		return exec.OutOfOrderSequenceNumber, fmt.Sprintf("the partition is empty, so producer %d must begin with sequence 0, not %d", h.ProducerID, h.BaseSequence)

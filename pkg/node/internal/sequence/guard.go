@@ -41,10 +41,10 @@ type Batch struct {
 	Topic string
 	// Foreign is set if the producer id may be from another cluster.
 	Foreign bool
-	// EmptyLog is set if the partition never had a record.
+	// EmptyLog is set if the log ends at offset 0. After an election, an earlier leader may have had records.
 	EmptyLog bool
-	// NewLeader is set within LeaderChangeWindow of a leader change.
-	NewLeader bool
+	// Elected is set if the leader has ever changed, and NewLeader within LeaderChangeWindow of that.
+	Elected, NewLeader bool
 }
 
 // Verdict is the decision on a Batch.
@@ -94,7 +94,7 @@ func (g *Guard) Check(b Batch) Verdict {
 	_, recreated := g.deleted.get(b.Topic)
 	last, rejected := g.rejected.get(b.Stream)
 	switch {
-	case b.EmptyLog && !b.Foreign && !recreated:
+	case b.EmptyLog && !b.Elected && !b.Foreign && !recreated:
 		return OutOfOrder // the earlier batches cannot have been written anywhere (KAFKA-15591)
 	case rejected && !ahead(b.Sequence, last):
 		return Accept

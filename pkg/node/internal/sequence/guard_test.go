@@ -15,16 +15,17 @@ func TestOnlyTheOldestUnacknowledgedBatchIsAccepted(t *testing.T) {
 		rejected []int32
 		offers   []offer
 	}{
-		"forgotten producer":         {Batch{}, nil, []offer{{70, Accept}}},
-		"behind a rejected first":    {Batch{}, []int32{0}, []offer{{1, Retry}, {2, Retry}}},
-		"behind a rejected later":    {Batch{}, []int32{70}, []offer{{71, Retry}, {70, Accept}}},
-		"rejected again":             {Batch{}, []int32{70, 71, 70}, []offer{{71, Retry}}},
-		"client dropped the earlier": {Batch{}, []int32{0}, []offer{{1, Retry}, {1, Accept}}},
-		"wrapping sequence":          {Batch{}, []int32{math.MaxInt32}, []offer{{1, Retry}, {math.MaxInt32, Accept}}},
-		"new leader":                 {Batch{NewLeader: true}, nil, []offer{{71, Retry}, {72, Retry}, {70, Accept}}},
-		"empty log":                  {Batch{EmptyLog: true}, nil, []offer{{1, OutOfOrder}, {1, OutOfOrder}}},
-		"empty log, foreign id":      {Batch{EmptyLog: true, Foreign: true}, nil, []offer{{70, Retry}, {70, Accept}}},
-		"recreated topic":            {Batch{EmptyLog: true, Topic: "deleted"}, nil, []offer{{70, Retry}, {70, Accept}}},
+		"forgotten producer":          {Batch{}, nil, []offer{{70, Accept}}},
+		"behind a rejected first":     {Batch{}, []int32{0}, []offer{{1, Retry}, {2, Retry}}},
+		"behind a rejected later":     {Batch{}, []int32{70}, []offer{{71, Retry}, {70, Accept}}},
+		"rejected again":              {Batch{}, []int32{70, 71, 70}, []offer{{71, Retry}}},
+		"client dropped the earlier":  {Batch{}, []int32{0}, []offer{{1, Retry}, {1, Accept}}},
+		"wrapping sequence":           {Batch{}, []int32{math.MaxInt32}, []offer{{1, Retry}, {math.MaxInt32, Accept}}},
+		"new leader":                  {Batch{NewLeader: true}, nil, []offer{{71, Retry}, {72, Retry}, {70, Accept}}},
+		"empty log":                   {Batch{EmptyLog: true}, nil, []offer{{1, OutOfOrder}, {1, OutOfOrder}}},
+		"empty log, foreign id":       {Batch{EmptyLog: true, Foreign: true}, nil, []offer{{70, Retry}, {70, Accept}}},
+		"empty log after an election": {Batch{EmptyLog: true, Elected: true}, nil, []offer{{70, Retry}, {70, Accept}}},
+		"recreated topic":             {Batch{EmptyLog: true, Topic: "deleted"}, nil, []offer{{70, Retry}, {70, Accept}}},
 	} {
 		g := NewGuard()
 		g.TopicDeleted("deleted")
