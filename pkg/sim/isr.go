@@ -169,7 +169,11 @@ func (s *isrSim) run() {
 		return
 	}
 	s.heal()
-	s.until(isrHealTime, "healed", s.atRest)
+	if s.until(isrHealTime, "healed", s.atRest) && s.counts.Rots == 0 {
+		for _, p := range s.parts {
+			p.check.recoverable()
+		}
+	}
 	s.q.check.replayed()
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
@@ -64,6 +65,18 @@ func (c *isrChecker) keepsDeletions(r *isrReplica) {
 func (c *isrChecker) intact(r *isrReplica) {
 	if damage := r.part.Log().Damage(); len(damage) > 0 && c.s.counts.Rots == 0 {
 		c.s.fail("Damage: node %d reports corruption in partition %d, but no bit was flipped: %v", r.n.id, c.p.index, damage)
+	}
+}
+
+// recoverable checks at the end of a schedule that a full recovery would find every log as it is.
+func (c *isrChecker) recoverable() {
+	for _, r := range c.replicas() {
+		l := r.part.Log()
+		cfg := log.Config{Settings: l.Settings(), StartOffset: l.DurableStartOffset(), CleanOffset: l.CleanOffset()}
+		again, recovery, err := log.Open(r.n.fs.CrashClone(nil, 100), c.p.dir(), cfg)
+		if err != nil || again.Damaged() || again.EndOffset() != l.EndOffset() || again.StartOffset() < cfg.StartOffset {
+			c.s.fail("Damage: node %d would not recover offsets %d to %d of partition %d: %v %v", r.n.id, cfg.StartOffset, l.EndOffset(), c.p.index, recovery.Repairs, err)
+		}
 	}
 }
 

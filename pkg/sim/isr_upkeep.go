@@ -104,7 +104,7 @@ func (s *isrSim) nextUpkeep() {
 				}
 			}
 		} else if deletes && s.shortened(p) {
-			s.deleteRecords(p)
+			s.deleteRecords(p, false)
 		}
 		s.nextUpkeep()
 	})
@@ -165,16 +165,16 @@ func (r *isrReplica) compactStep(c *log.Clean) {
 	})
 }
 
-// deleteRecords asks whoever is thought to lead to delete records.
-func (s *isrSim) deleteRecords(p *isrPartition) {
+// deleteRecords asks whoever is thought to lead to delete some of the oldest records, or all that are committed.
+func (s *isrSim) deleteRecords(p *isrPartition, all bool) {
 	r := s.nodes[s.guessLeader(p, s.w.Dice)-1].replica(p)
 	if r == nil {
 		return
 	}
 	start, end := r.part.Log().StartOffset(), r.end()
 	before := start + ident.Offset(s.w.IntN(int(end-start)/4+2)) // at times beyond the high watermark
-	if p.unclean && s.w.Chance(700) {
-		before = r.part.HighWatermark() // beyond any divergence
+	if all {
+		before = r.part.HighWatermark()
 	}
 	r.token++
 	r.deletes[r.token] = before
@@ -184,7 +184,7 @@ func (s *isrSim) deleteRecords(p *isrPartition) {
 }
 
 // seesaw crashes the 2 replicas of a partition in turns, so that each is elected without the other's records. The leader
-// of the second turn deletes records.
+// of the second turn deletes its records, which moves its log start past the divergence.
 func (s *isrSim) seesaw(p *isrPartition, turn int) {
 	const downtime = isrSession + 1200*time.Millisecond
 	if turn == 3 || !s.faults || !s.mayFail() {
@@ -195,9 +195,9 @@ func (s *isrSim) seesaw(p *isrPartition, turn int) {
 		n.kill()
 		n.restartAfter(downtime)
 	}
-	s.w.After(s.w.Between(isrSession, downtime), func() {
+	s.w.After(s.w.Between(isrSession+300*time.Millisecond, downtime-200*time.Millisecond), func() {
 		if s.faults && turn == 1 {
-			s.deleteRecords(p)
+			s.deleteRecords(p, true)
 		}
 	})
 	s.w.After(downtime, func() { s.seesaw(p, turn+1) })
