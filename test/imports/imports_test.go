@@ -58,8 +58,9 @@ var mayKnow = map[string][]string{
 	"pkg/metadata":               {"pkg/ident", "pkg/batch"},
 	"pkg/log":                    {"internal/compression", "internal/membudget", "pkg/ident", "pkg/vfs", "pkg/batch", "pkg/epoch"},
 	"pkg/quorum/raft":            {"pkg/ident", "pkg/epoch", "pkg/batch", "pkg/quorum/raft"},
-	"pkg/placement":              {"pkg/ident"},
-	"pkg/quorum/controller":      {"internal/producerid", "internal/logposition", "internal/acl", "pkg/ident", "pkg/metadata", "pkg/placement", "pkg/topicconfig", "pkg/quorum/controller", "internal/brokerconfig", "internal/topicname", "internal/clientquota", "internal/scramcred"},
+	"pkg/placement":              {"internal/placer", "pkg/ident"},
+	"internal/placer":            {"pkg/ident", "pkg/metadata"},
+	"pkg/quorum/controller":      {"internal/placer", "internal/producerid", "internal/logposition", "internal/acl", "pkg/ident", "pkg/metadata", "pkg/placement", "pkg/topicconfig", "pkg/quorum/controller", "internal/brokerconfig", "internal/topicname", "internal/clientquota", "internal/scramcred"},
 	"pkg/quorum/observer":        {"pkg/ident", "pkg/batch", "pkg/metadata", "pkg/wire"},
 	"pkg/group":                  {"internal/journal", "pkg/batch", "pkg/ident", "pkg/metadata"},
 	"internal/journal":           {"pkg/batch", "pkg/ident"},
@@ -89,7 +90,7 @@ var mayKnow = map[string][]string{
 	"internal/scramcred":         {"pkg/metadata"},
 	"internal/rebalance":         {"pkg/ident"},
 	"internal/pki":               {"internal/identity", "internal/mtls"},
-	"controllers":                {"internal/logposition", "internal/replicaview", "internal/pki", "internal/acl", "api", "controllers", "internal/addressfile", "internal/brokerconfig", "internal/topicname", "internal/gate", "internal/rackfile", "internal/rebalance", "internal/roll", "internal/identity", "internal/login", "internal/mtls", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/placement", "pkg/quorum/observer", "pkg/topicconfig", "pkg/wire", "internal/clientquota", "internal/scramcred"},
+	"controllers":                {"internal/placer", "internal/logposition", "internal/replicaview", "internal/pki", "internal/acl", "api", "controllers", "internal/addressfile", "internal/brokerconfig", "internal/topicname", "internal/gate", "internal/rackfile", "internal/rebalance", "internal/roll", "internal/identity", "internal/login", "internal/mtls", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/placement", "pkg/quorum/observer", "pkg/topicconfig", "pkg/wire", "internal/clientquota", "internal/scramcred"},
 	"internal/localkube":         {"internal/localkube", "internal/procs", "internal/buildinfo", "hack/kube", "config"},
 }
 

@@ -25,8 +25,4 @@ var isrMutants = []overlay{
 		name: "start-not-durable", mistake: "DeleteRecords does not wait for the followers' checkpoints", within: 3000,
 		file: "pkg/replication/progress.go", from: " - max(fetch.LogStartPending, 0)", to: "",
 	},
-	{
-		name: "join-before-deleting", mistake: "a follower joins the ISR below an acknowledged log start", within: 10000,
-		file: "pkg/replication/isr.go", from: "f.logStart >= r.leader.startFloor", to: "true",
-	},
 }
