@@ -55,11 +55,11 @@ func (ch *change) electAmong(members []ident.NodeID, may func(ident.NodeID) bool
 
 // install sets the targets to what the election makes of them.
 func (ch *change) install(leader ident.NodeID, from electedFrom) {
-	switch {
-	case from == fromELR:
+	switch from {
+	case fromELR:
 		ch.isr = []ident.NodeID{leader}
 		ch.completeReassignment() // to this replica alone: no change of the ISR is going to follow
-	case from == fromUnclean: // the partition is RECOVERING until its leader reports otherwise (KAFKA-18940)
+	case fromUnclean: // the partition is RECOVERING until its leader reports otherwise (KAFKA-18940)
 		ch.isr = []ident.NodeID{leader}
 		ch.elr = nil
 		if ch.mutant != MutateUnmarkedUnclean {
@@ -68,6 +68,7 @@ func (ch *change) install(leader ident.NodeID, from electedFrom) {
 		if !ch.online(leader) && !ch.damaged(leader) {
 			ch.setDirectory(leader, ch.dir(leader))
 		}
+	case fromNobody, fromISR, afterSurvey:
 	}
 	ch.settleELR(leader)
 }
