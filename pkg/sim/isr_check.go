@@ -250,7 +250,7 @@ func (c *isrChecker) parse(r *isrReplica, l *isrLog, data []byte) bool {
 				return true
 			}
 			e := isrEntry{value: c.s.valueOf(rec), epoch: h.LeaderEpoch, before: -1}
-			if i := len(l.entries); i > 0 && !(c.p.unclean && c.s.shortened(c.p)) {
+			if i := len(l.entries); i > 0 && (!c.p.unclean || !c.s.shortened(c.p)) {
 				e.before = l.entries[i-1].epoch
 			}
 			c.logMatching(n, rec.Offset, e)
@@ -444,7 +444,7 @@ func (c *isrChecker) read(n *isrNode, from ident.Offset, records []byte) {
 			return // the client sees it, and asks again
 		}
 		for rec, err := range batch.Records(one) {
-			if at := int(rec.Offset); err != nil || !c.committedAs(rec.Offset, c.s.valueOf(rec)) && !(c.p.unclean && rec.Offset < from) {
+			if at := int(rec.Offset); err != nil || !c.committedAs(rec.Offset, c.s.valueOf(rec)) && (!c.p.unclean || rec.Offset >= from) {
 				c.s.fail("ConsistentRead: a consumer read %q at offset %d from node %d; committed are %d records (%v)", rec.Value, at, n.id, len(c.truth), err)
 				return
 			}
