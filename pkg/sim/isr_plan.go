@@ -88,12 +88,12 @@ func newISRPlan(opts ISROptions) *isrPlan {
 		p.noise, p.control = Calm, Calm
 	}
 	p.faultTime = d.Between(5*time.Second, 9*time.Second)
-	sparse := time.Duration(1)
+	faultGap, proposalGap := 700*time.Millisecond, 900*time.Millisecond
 	if p.seesaw { // it needs time for all its turns, and mostly a working quorum
-		p.faultTime, sparse = 9*time.Second, 4
+		p.faultTime, faultGap, proposalGap = 9*time.Second, 4*faultGap, 4*proposalGap
 	}
-	p.faults = drawEvents(opts.Seed, 'f', d, d.Between(0, 500*time.Millisecond), p.faultTime, 50*time.Millisecond, sparse*700*time.Millisecond)
-	p.proposals = drawEvents(opts.Seed, 'p', d, d.Between(0, time.Second), p.faultTime, 50*time.Millisecond, sparse*900*time.Millisecond)
+	p.faults = drawEvents(opts.Seed, 'f', d, d.Between(0, 500*time.Millisecond), p.faultTime, 50*time.Millisecond, faultGap)
+	p.proposals = drawEvents(opts.Seed, 'p', d, d.Between(0, time.Second), p.faultTime, 50*time.Millisecond, proposalGap)
 	return p
 }
 
