@@ -392,9 +392,10 @@ var _ = Describe("A Partition", func() {
 			start(ctx)
 			// The event waits only briefly, so the reconciliation after the status write is held until the reason is there.
 			reported := make(chan struct{})
+			key := client.ObjectKeyFromObject(f.partition("orders", nil)) // the hook outlives the spec, and the next one replaces f
 			f.beforeReconcile("orders", func(ctx context.Context) {
-				p := f.partition("orders", nil)
-				if api.Get(ctx, client.ObjectKeyFromObject(p), p) == nil && len(p.Status.ISR) == 2 {
+				p := &hwv1alpha1.Partition{}
+				if api.Get(ctx, key, p) == nil && len(p.Status.ISR) == 2 {
 					select {
 					case <-reported:
 					case <-ctx.Done():
