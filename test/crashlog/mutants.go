@@ -91,8 +91,8 @@ var mutants = []*mutant{
 		file: "pkg/log/append.go", from: "more, failed := l.recall()", to: "more, failed := false, error(nil)"},
 	{name: "last-of-key-removed", mistake: "compaction removes the last record of a key too",
 		file: "pkg/log/cleanfilter.go", from: "latest > r.Offset {", to: "latest >= r.Offset {"},
-	{name: "producer-end-removed", mistake: "compaction keeps a producer's last batch alone, though it lies behind and a crash may take it",
-		file: "pkg/log/cleanfilter.go", from: "if end.last < f.stats.To {", to: "if true {"},
+	{name: "producer-end-removed", mistake: "compaction keeps only a producer's last batches, although they may be unflushed",
+		file: "pkg/log/producerretention.go", from: "slices.Contains(b.noted, last) || unsure && last < r.dirtyFrom", to: "unsure && false"},
 }
 
 func mutantNamed(name string) *mutant {
