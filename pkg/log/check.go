@@ -145,6 +145,10 @@ func (c *checker) checkEpoch(pos int64, h batch.Header) (wrong, err error) {
 		}
 		following = next.LeaderEpoch
 	}
+	// An epoch may fall after deleted batches, but a flipped bit looks the same unless the next batch confirms it.
+	if h.LeaderEpoch < c.epoch && (following < max(h.LeaderEpoch, 0) || following >= c.epoch) {
+		return fmt.Errorf("%w: leader epoch is %d, after %d", batch.ErrCorrupt, h.LeaderEpoch, c.epoch), nil
+	}
 	previous := c.epoch
 	if h.BaseOffset <= c.start {
 		previous = ident.UnknownEpoch

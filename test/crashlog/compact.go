@@ -32,7 +32,7 @@ func (r *run) compact(p *part) {
 		p.after = p.before.cleanedTo(p.clean.Stats.To)
 		r.named("clean-commit", func() error { return p.log.CommitClean(p.clean) })
 	case !p.cleaned:
-		r.named("clean-step", func() error {
+		r.named("clean-run", func() error {
 			if r.rng.IntN(3) == 0 {
 				p.cleanErr = p.clean.Run()
 			} else {
