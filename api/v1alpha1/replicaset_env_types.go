@@ -59,6 +59,9 @@ type FieldSelector struct {
 	FieldPath string `json:"fieldPath"`
 }
 
+// The rule of divisor lists its values. In 64 variables, matches(), string() or a comparison of type() would each exceed
+// the cost budget of Kubernetes 1.31 to 1.33, which ignore the maxLength of an int-or-string value.
+
 // ResourceFieldSelector selects a request or limit of a container.
 type ResourceFieldSelector struct {
 	// containerName is the name of the container. Defaults to the node container.
@@ -77,7 +80,7 @@ type ResourceFieldSelector struct {
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:validation:XIntOrString
 	// +kubebuilder:validation:MaxLength=3
-	// +kubebuilder:validation:XValidation:rule="type(self) == int ? self in [0, 1] : self.matches('^(0|1([mkMGTPE]|[KMGTPE]i)?)$')",message="divisor must be 1, 1m or a unit of bytes such as 1Mi"
+	// +kubebuilder:validation:XValidation:rule="self in [0, 1] || self in ['0', '1', '1m', '1k', '1M', '1G', '1T', '1P', '1E', '1Ki', '1Mi', '1Gi', '1Ti', '1Pi', '1Ei']",message="divisor must be 1, 1m or a unit of bytes such as 1Mi"
 	Divisor *resource.Quantity `json:"divisor,omitempty"`
 }
 

@@ -4,6 +4,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
+// Kubernetes 1.31 to 1.33 estimate the cost of a CEL rule as if every int-or-string value were 3 MiB long, whatever its
+// maxLength, and reject a CRD whose rules together exceed a budget. The rules below name their keys because iterating
+// over the map would double their estimate.
+
 // Resources holds the compute resources of a container.
 //
 // +kubebuilder:validation:XValidation:rule="!has(self.requests) || self.requests.all(k, k in ['cpu', 'memory', 'ephemeral-storage'])",message="the supported resources are cpu, memory and ephemeral-storage"
@@ -12,15 +16,15 @@ type Resources struct {
 	// requests sets the cpu, memory and ephemeral-storage reserved for the container.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=3
-	// +kubebuilder:validation:XValidation:rule="(oldSelf.hasValue() && oldSelf.value() == self) || (self.all(k, k != 'cpu' || (type(self[k]) == int || !self[k].matches('[eE].{4}|.{33}')) && isQuantity(string(self[k])) && !quantity(string(self[k])).isLessThan(quantity('0')) && !quantity(string(self[k])).isGreaterThan(quantity('4096'))))",optionalOldSelf=true,message="cpu must be between 0 and 4096 cores: write it like 500m or 2"
-	// +kubebuilder:validation:XValidation:rule="(oldSelf.hasValue() && oldSelf.value() == self) || (self.all(k, k == 'cpu' || self[k] in [dyn(0), dyn('0')] || (type(self[k]) == int || !self[k].matches('[eE].{4}|.{33}')) && isQuantity(string(self[k])) && !quantity(string(self[k])).isLessThan(quantity('1Mi')) && !quantity(string(self[k])).isGreaterThan(quantity('8Ei'))))",optionalOldSelf=true,message="memory and ephemeral-storage must be 0 or between 1Mi and 8Ei: write a size like 500Mi, 10Gi or 10G (no trailing B; m means thousandths of a byte)"
+	// +kubebuilder:validation:XValidation:rule="(oldSelf.hasValue() && oldSelf.value() == self) || !('cpu' in self) || (type(self['cpu']) == int || !self['cpu'].matches('[eE].{4}|.{33}')) && isQuantity(string(self['cpu'])) && !quantity(string(self['cpu'])).isLessThan(quantity('0')) && !quantity(string(self['cpu'])).isGreaterThan(quantity('4096'))",optionalOldSelf=true,message="cpu must be between 0 and 4096 cores: write it like 500m or 2"
+	// +kubebuilder:validation:XValidation:rule="(oldSelf.hasValue() && oldSelf.value() == self) || (['memory', 'ephemeral-storage'].all(k, !(k in self) || self[k] in [dyn(0), dyn('0')] || (type(self[k]) == int || !self[k].matches('[eE].{4}|.{33}')) && isQuantity(string(self[k])) && !quantity(string(self[k])).isLessThan(quantity('1Mi')) && !quantity(string(self[k])).isGreaterThan(quantity('8Ei'))))",optionalOldSelf=true,message="memory and ephemeral-storage must be 0 or between 1Mi and 8Ei: write a size like 500Mi, 10Gi or 10G (no trailing B; m means thousandths of a byte)"
 	Requests corev1.ResourceList `json:"requests,omitempty"`
 
 	// limits sets the maximum cpu, memory and ephemeral-storage of the container.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=3
-	// +kubebuilder:validation:XValidation:rule="(oldSelf.hasValue() && oldSelf.value() == self) || (self.all(k, k != 'cpu' || (type(self[k]) == int || !self[k].matches('[eE].{4}|.{33}')) && isQuantity(string(self[k])) && !quantity(string(self[k])).isLessThan(quantity('0')) && !quantity(string(self[k])).isGreaterThan(quantity('4096'))))",optionalOldSelf=true,message="cpu must be between 0 and 4096 cores: write it like 500m or 2"
-	// +kubebuilder:validation:XValidation:rule="(oldSelf.hasValue() && oldSelf.value() == self) || (self.all(k, k == 'cpu' || self[k] in [dyn(0), dyn('0')] || (type(self[k]) == int || !self[k].matches('[eE].{4}|.{33}')) && isQuantity(string(self[k])) && !quantity(string(self[k])).isLessThan(quantity('1Mi')) && !quantity(string(self[k])).isGreaterThan(quantity('8Ei'))))",optionalOldSelf=true,message="memory and ephemeral-storage must be 0 or between 1Mi and 8Ei: write a size like 500Mi, 10Gi or 10G (no trailing B; m means thousandths of a byte)"
+	// +kubebuilder:validation:XValidation:rule="(oldSelf.hasValue() && oldSelf.value() == self) || !('cpu' in self) || (type(self['cpu']) == int || !self['cpu'].matches('[eE].{4}|.{33}')) && isQuantity(string(self['cpu'])) && !quantity(string(self['cpu'])).isLessThan(quantity('0')) && !quantity(string(self['cpu'])).isGreaterThan(quantity('4096'))",optionalOldSelf=true,message="cpu must be between 0 and 4096 cores: write it like 500m or 2"
+	// +kubebuilder:validation:XValidation:rule="(oldSelf.hasValue() && oldSelf.value() == self) || (['memory', 'ephemeral-storage'].all(k, !(k in self) || self[k] in [dyn(0), dyn('0')] || (type(self[k]) == int || !self[k].matches('[eE].{4}|.{33}')) && isQuantity(string(self[k])) && !quantity(string(self[k])).isLessThan(quantity('1Mi')) && !quantity(string(self[k])).isGreaterThan(quantity('8Ei'))))",optionalOldSelf=true,message="memory and ephemeral-storage must be 0 or between 1Mi and 8Ei: write a size like 500Mi, 10Gi or 10G (no trailing B; m means thousandths of a byte)"
 	Limits corev1.ResourceList `json:"limits,omitempty"`
 }
 

@@ -28,6 +28,7 @@ var sizeFields = []valueField{
 	{"ReplicaSet", "replicas: 1, quorum: {voters: 1}, storage: {size: %s}"},
 	{"ReplicaSet", replicaSet + ", reassignment: {maxBytesPerSecond: %s}"},
 	{"ReplicaSet", replicaSet + ", resources: {requests: {memory: %s}}"},
+	{"ReplicaSet", replicaSet + ", resources: {requests: {ephemeral-storage: %s}}"},
 	{"ReplicaSet", replicaSet + ", resources: {limits: {memory: %s}}"},
 	{"ReplicaSet", replicaSet + ", resources: {limits: {ephemeral-storage: %s}}"},
 	quorumField("storage: {size: %s}"),
@@ -67,6 +68,11 @@ func TestResourcesAllowZeroAndMillicores(t *testing.T) {
 		valueField{"ReplicaSet", replicaSet + ", resources: {" + list + ": {cpu: %s, memory: 0, ephemeral-storage: '0'}}"}.
 			check(t, "0 500m 2 '0.5'", "500M 1Gi -1 '1e1.5' '1e-9999'", "like 500m or 2")
 	}
+}
+
+func TestDivisorIsOneUnit(t *testing.T) {
+	valueField{"ReplicaSet", replicaSet + ", pods: {env: [{name: A, valueFrom: {resourceFieldRef: {resource: limits.cpu, divisor: %s}}}]}"}.
+		check(t, "0 1 '0' '1' 1m 1k 1M 1G 1T 1P 1E 1Ki 1Mi 1Gi 1Ti 1Pi 1Ei", "2 -1 '2' '01' 1K 1ki 1u 0m 2Mi 1MB ''", "divisor must be")
 }
 
 func TestDurationsAllowDays(t *testing.T) {

@@ -2113,7 +2113,9 @@ spec:
                                   x-kubernetes-validations:
                                   - message: divisor must be 1, 1m or a unit of bytes
                                       such as 1Mi
-                                    rule: 'type(self) == int ? self in [0, 1] : self.matches(''^(0|1([mkMGTPE]|[KMGTPE]i)?)$'')'
+                                    rule: self in [0, 1] || self in ['0', '1', '1m',
+                                      '1k', '1M', '1G', '1T', '1P', '1E', '1Ki', '1Mi',
+                                      '1Gi', '1Ti', '1Pi', '1Ei']
                                 resource:
                                   description: resource is the request or limit, such
                                     as limits.memory.
@@ -2390,17 +2392,18 @@ spec:
                             like 500m or 2'
                           optionalOldSelf: true
                           rule: (oldSelf.hasValue() && oldSelf.value() == self) ||
-                            (self.all(k, k != 'cpu' || (type(self[k]) == int || !self[k].matches('[eE].{4}|.{33}'))
-                            && isQuantity(string(self[k])) && !quantity(string(self[k])).isLessThan(quantity('0'))
-                            && !quantity(string(self[k])).isGreaterThan(quantity('4096'))))
+                            !('cpu' in self) || (type(self['cpu']) == int || !self['cpu'].matches('[eE].{4}|.{33}'))
+                            && isQuantity(string(self['cpu'])) && !quantity(string(self['cpu'])).isLessThan(quantity('0'))
+                            && !quantity(string(self['cpu'])).isGreaterThan(quantity('4096'))
                         - message: 'memory and ephemeral-storage must be 0 or between
                             1Mi and 8Ei: write a size like 500Mi, 10Gi or 10G (no
                             trailing B; m means thousandths of a byte)'
                           optionalOldSelf: true
                           rule: (oldSelf.hasValue() && oldSelf.value() == self) ||
-                            (self.all(k, k == 'cpu' || self[k] in [dyn(0), dyn('0')]
-                            || (type(self[k]) == int || !self[k].matches('[eE].{4}|.{33}'))
-                            && isQuantity(string(self[k])) && !quantity(string(self[k])).isLessThan(quantity('1Mi'))
+                            (['memory', 'ephemeral-storage'].all(k, !(k in self) ||
+                            self[k] in [dyn(0), dyn('0')] || (type(self[k]) == int
+                            || !self[k].matches('[eE].{4}|.{33}')) && isQuantity(string(self[k]))
+                            && !quantity(string(self[k])).isLessThan(quantity('1Mi'))
                             && !quantity(string(self[k])).isGreaterThan(quantity('8Ei'))))
                       requests:
                         additionalProperties:
@@ -2418,17 +2421,18 @@ spec:
                             like 500m or 2'
                           optionalOldSelf: true
                           rule: (oldSelf.hasValue() && oldSelf.value() == self) ||
-                            (self.all(k, k != 'cpu' || (type(self[k]) == int || !self[k].matches('[eE].{4}|.{33}'))
-                            && isQuantity(string(self[k])) && !quantity(string(self[k])).isLessThan(quantity('0'))
-                            && !quantity(string(self[k])).isGreaterThan(quantity('4096'))))
+                            !('cpu' in self) || (type(self['cpu']) == int || !self['cpu'].matches('[eE].{4}|.{33}'))
+                            && isQuantity(string(self['cpu'])) && !quantity(string(self['cpu'])).isLessThan(quantity('0'))
+                            && !quantity(string(self['cpu'])).isGreaterThan(quantity('4096'))
                         - message: 'memory and ephemeral-storage must be 0 or between
                             1Mi and 8Ei: write a size like 500Mi, 10Gi or 10G (no
                             trailing B; m means thousandths of a byte)'
                           optionalOldSelf: true
                           rule: (oldSelf.hasValue() && oldSelf.value() == self) ||
-                            (self.all(k, k == 'cpu' || self[k] in [dyn(0), dyn('0')]
-                            || (type(self[k]) == int || !self[k].matches('[eE].{4}|.{33}'))
-                            && isQuantity(string(self[k])) && !quantity(string(self[k])).isLessThan(quantity('1Mi'))
+                            (['memory', 'ephemeral-storage'].all(k, !(k in self) ||
+                            self[k] in [dyn(0), dyn('0')] || (type(self[k]) == int
+                            || !self[k].matches('[eE].{4}|.{33}')) && isQuantity(string(self[k]))
+                            && !quantity(string(self[k])).isLessThan(quantity('1Mi'))
                             && !quantity(string(self[k])).isGreaterThan(quantity('8Ei'))))
                     type: object
                     x-kubernetes-validations:
@@ -2661,18 +2665,18 @@ spec:
                     - message: 'cpu must be between 0 and 4096 cores: write it like
                         500m or 2'
                       optionalOldSelf: true
-                      rule: (oldSelf.hasValue() && oldSelf.value() == self) || (self.all(k,
-                        k != 'cpu' || (type(self[k]) == int || !self[k].matches('[eE].{4}|.{33}'))
-                        && isQuantity(string(self[k])) && !quantity(string(self[k])).isLessThan(quantity('0'))
-                        && !quantity(string(self[k])).isGreaterThan(quantity('4096'))))
+                      rule: (oldSelf.hasValue() && oldSelf.value() == self) || !('cpu'
+                        in self) || (type(self['cpu']) == int || !self['cpu'].matches('[eE].{4}|.{33}'))
+                        && isQuantity(string(self['cpu'])) && !quantity(string(self['cpu'])).isLessThan(quantity('0'))
+                        && !quantity(string(self['cpu'])).isGreaterThan(quantity('4096'))
                     - message: 'memory and ephemeral-storage must be 0 or between
                         1Mi and 8Ei: write a size like 500Mi, 10Gi or 10G (no trailing
                         B; m means thousandths of a byte)'
                       optionalOldSelf: true
-                      rule: (oldSelf.hasValue() && oldSelf.value() == self) || (self.all(k,
-                        k == 'cpu' || self[k] in [dyn(0), dyn('0')] || (type(self[k])
-                        == int || !self[k].matches('[eE].{4}|.{33}')) && isQuantity(string(self[k]))
-                        && !quantity(string(self[k])).isLessThan(quantity('1Mi'))
+                      rule: (oldSelf.hasValue() && oldSelf.value() == self) || (['memory',
+                        'ephemeral-storage'].all(k, !(k in self) || self[k] in [dyn(0),
+                        dyn('0')] || (type(self[k]) == int || !self[k].matches('[eE].{4}|.{33}'))
+                        && isQuantity(string(self[k])) && !quantity(string(self[k])).isLessThan(quantity('1Mi'))
                         && !quantity(string(self[k])).isGreaterThan(quantity('8Ei'))))
                   requests:
                     additionalProperties:
@@ -2689,18 +2693,18 @@ spec:
                     - message: 'cpu must be between 0 and 4096 cores: write it like
                         500m or 2'
                       optionalOldSelf: true
-                      rule: (oldSelf.hasValue() && oldSelf.value() == self) || (self.all(k,
-                        k != 'cpu' || (type(self[k]) == int || !self[k].matches('[eE].{4}|.{33}'))
-                        && isQuantity(string(self[k])) && !quantity(string(self[k])).isLessThan(quantity('0'))
-                        && !quantity(string(self[k])).isGreaterThan(quantity('4096'))))
+                      rule: (oldSelf.hasValue() && oldSelf.value() == self) || !('cpu'
+                        in self) || (type(self['cpu']) == int || !self['cpu'].matches('[eE].{4}|.{33}'))
+                        && isQuantity(string(self['cpu'])) && !quantity(string(self['cpu'])).isLessThan(quantity('0'))
+                        && !quantity(string(self['cpu'])).isGreaterThan(quantity('4096'))
                     - message: 'memory and ephemeral-storage must be 0 or between
                         1Mi and 8Ei: write a size like 500Mi, 10Gi or 10G (no trailing
                         B; m means thousandths of a byte)'
                       optionalOldSelf: true
-                      rule: (oldSelf.hasValue() && oldSelf.value() == self) || (self.all(k,
-                        k == 'cpu' || self[k] in [dyn(0), dyn('0')] || (type(self[k])
-                        == int || !self[k].matches('[eE].{4}|.{33}')) && isQuantity(string(self[k]))
-                        && !quantity(string(self[k])).isLessThan(quantity('1Mi'))
+                      rule: (oldSelf.hasValue() && oldSelf.value() == self) || (['memory',
+                        'ephemeral-storage'].all(k, !(k in self) || self[k] in [dyn(0),
+                        dyn('0')] || (type(self[k]) == int || !self[k].matches('[eE].{4}|.{33}'))
+                        && isQuantity(string(self[k])) && !quantity(string(self[k])).isLessThan(quantity('1Mi'))
                         && !quantity(string(self[k])).isGreaterThan(quantity('8Ei'))))
                 type: object
                 x-kubernetes-validations:
