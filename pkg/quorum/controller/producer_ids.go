@@ -37,8 +37,7 @@ func (c *Controller) AllocateProducerIDs(now ident.Instant, request *kmsg.Alloca
 		response.ErrorCode = code.Code
 		return c.answer(response)
 	}
-	// A cluster that an earlier release created skips to its range. Every release and Kafka continue from any value.
-	first := max(c.appended.image.NextProducerID(), producerid.First(c.cfg.ClusterID))
+	first := c.nextProducerID()
 	if first > math.MaxInt64-producerIDBlock {
 		response.ErrorCode = kerr.UnknownServerError.Code // Kafka's answer when they have run out
 		return c.answer(response)
@@ -47,4 +46,17 @@ func (c *Controller) AllocateProducerIDs(now ident.Instant, request *kmsg.Alloca
 	t.add(&metadata.ProducerIDsRecord{BrokerID: id, BrokerEpoch: request.BrokerEpoch, NextProducerID: first + producerIDBlock})
 	response.ProducerIDStart, response.ProducerIDLen = first, producerIDBlock
 	return t.commit(response)
+}
+
+// nextProducerID skips to the cluster's range, but not during a rolling update from a release without ranges. A broker
+// of such a release rejects an id far above its metadata, and would then append the producer's next batch.
+func (c *Controller) nextProducerID() int64 {
+	next := max(c.appended.image.NextProducerID(), 0)
+	for b := range c.appended.image.Brokers() {
+		// A broker that has yet to reach this controller may be old, but ids from 0 would collide with foreign ones.
+		if s := c.sessions[b.ID]; !b.Fenced && s != nil && (s.neverReports || next > 0 && s.metadataOffset < 0) {
+			return next
+		}
+	}
+	return max(next, producerid.First(c.cfg.ClusterID))
 }

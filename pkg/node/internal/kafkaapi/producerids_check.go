@@ -22,8 +22,8 @@ const (
 // allocatedIDs tracks which producer ids the controller can still allocate. State kept for such an id would later be
 // inherited by a real producer, whose first batches could then be dropped as duplicates. Any other id is safe to accept.
 type allocatedIDs struct {
-	// first is the start of the cluster's range. While end is lower, the controller may be an earlier release, which
-	// counts from 0.
+	// first is the start of the cluster's range. While end is lower, a node may run an earlier release, and the
+	// controller may still count from 0.
 	first int64
 	// skipBlock asks the controller for a block in the background, and advances end. It must not block.
 	skipBlock func()
