@@ -2,11 +2,7 @@ package cluster
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
-	"io"
 	"maps"
-	"net/http"
 	"net/url"
 	"slices"
 	"time"
@@ -93,35 +89,15 @@ func (l *live) watchLeaderless(ctx context.Context, node ident.NodeID, address s
 		if image == nil || !l.facts.pruneLeaderless(image, node) {
 			continue
 		}
-		views, err := readLeaderless(ctx, l.factClient, address)
-		if err != nil {
+		var view replicaview.Broker
+		target := url.URL{Host: address, Path: replicaview.Path, RawQuery: "leaderless=true"}
+		if err := l.getJSON(ctx, target, maxLeaderlessBytes, &view); err != nil {
 			l.log.V(1).Info("failed to read leaderless replicas", "address", address, "error", err.Error())
 			continue
 		}
 		broker, _ := image.Broker(node)
-		if topics := l.facts.AddLeaderless(broker, views); len(topics) > 0 {
+		if topics := l.facts.AddLeaderless(broker, view.Replicas); len(topics) > 0 {
 			l.notify(Change{ReplicaSet: l.replicaSet, Topics: topics})
 		}
 	}
-}
-
-func readLeaderless(ctx context.Context, client *http.Client, address string) ([]replicaview.Replica, error) {
-	target := url.URL{Scheme: "http", Host: address, Path: replicaview.Path, RawQuery: "leaderless=true"}
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, target.String(), http.NoBody)
-	if err != nil {
-		return nil, err
-	}
-	response, err := client.Do(request)
-	if err != nil {
-		return nil, err
-	}
-	defer response.Body.Close()
-	if response.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("GET %s: %s", target.String(), response.Status)
-	}
-	var view replicaview.Broker
-	if err := json.NewDecoder(io.LimitReader(response.Body, maxLeaderlessBytes)).Decode(&view); err != nil {
-		return nil, fmt.Errorf("decode the response of %s: %w", target.String(), err)
-	}
-	return view.Replicas, nil
 }

@@ -2,11 +2,7 @@ package cluster
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
-	"io"
 	"net"
-	"net/http"
 	"net/url"
 	"reflect"
 	"sync/atomic"
@@ -70,7 +66,8 @@ func (l *live) readCertificates(ctx context.Context, address string) *certificat
 				return
 			case <-r.requested:
 			}
-			if status, err := fetchCertificates(ctx, l.factClient, address); err != nil {
+			status := &mtls.Status{}
+			if err := l.getJSON(ctx, url.URL{Host: address, Path: mtls.StatusPath}, maxCertificateStatus, status); err != nil {
 				l.log.V(1).Info("failed to read a node's certificates", "address", address, "error", err.Error())
 			} else if !reflect.DeepEqual(r.last.Swap(status), status) {
 				l.notify(Change{ReplicaSet: l.replicaSet})
@@ -82,22 +79,4 @@ func (l *live) readCertificates(ctx context.Context, address string) *certificat
 		}
 	})
 	return r
-}
-
-func fetchCertificates(ctx context.Context, client *http.Client, address string) (*mtls.Status, error) {
-	where := url.URL{Scheme: "http", Host: address, Path: mtls.StatusPath}
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, where.String(), http.NoBody)
-	if err != nil {
-		return nil, err
-	}
-	response, err := client.Do(request)
-	if err != nil {
-		return nil, err
-	}
-	defer response.Body.Close()
-	if response.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("GET %s: %s", where.String(), response.Status)
-	}
-	status := &mtls.Status{}
-	return status, json.NewDecoder(io.LimitReader(response.Body, maxCertificateStatus)).Decode(status)
 }

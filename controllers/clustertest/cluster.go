@@ -310,6 +310,11 @@ func (c *Cluster) Commit(records ...metadata.Record) {
 }
 
 func (c *Cluster) tell(topics []string, everything bool, principals ...string) {
+	c.broadcast(cluster.Change{Topics: topics, Principals: principals, Everything: everything})
+}
+
+// broadcast sends a change to every open connection.
+func (c *Cluster) broadcast(change cluster.Change) {
 	c.mu.Lock()
 	c.notifications++
 	notify := map[*connection]cluster.Target{}
@@ -318,7 +323,8 @@ func (c *Cluster) tell(topics []string, everything bool, principals ...string) {
 	}
 	c.mu.Unlock()
 	for k, target := range notify {
-		k.notify(cluster.Change{ReplicaSet: target.ReplicaSet, Topics: topics, Principals: principals, Everything: everything})
+		change.ReplicaSet = target.ReplicaSet
+		k.notify(change)
 	}
 }
 

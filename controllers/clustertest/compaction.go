@@ -16,13 +16,6 @@ func (c *Cluster) ReportCompaction(node ident.NodeID, topic string, problems ...
 	for _, partition := range c.facts.SetCompaction(node, problems) {
 		refs = append(refs, cluster.PartitionRef{Topic: topic, Index: partition.Index})
 	}
-	c.notifications++
-	targets := map[*connection]cluster.Target{}
-	for k := range c.open {
-		targets[k] = k.target
-	}
 	c.mu.Unlock()
-	for k, target := range targets {
-		k.notify(cluster.Change{ReplicaSet: target.ReplicaSet, Compaction: refs})
-	}
+	c.broadcast(cluster.Change{Compaction: refs})
 }

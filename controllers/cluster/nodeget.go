@@ -1,0 +1,31 @@
+package cluster
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+)
+
+// getJSON decodes a response of at most limit bytes from a node's HTTP listener.
+func (l *live) getJSON(ctx context.Context, target url.URL, limit int64, into any) error {
+	target.Scheme = "http"
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, target.String(), http.NoBody)
+	if err != nil {
+		return err
+	}
+	response, err := l.factClient.Do(request)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return fmt.Errorf("GET %s: %s", target.String(), response.Status)
+	}
+	if err := json.NewDecoder(io.LimitReader(response.Body, limit)).Decode(into); err != nil {
+		return fmt.Errorf("decode the response of %s: %w", target.String(), err)
+	}
+	return nil
+}
