@@ -40,6 +40,9 @@ func setCompacted(c *report.Conditions, f facts, partition *metadata.Partition) 
 		}
 		problem, found := f.told.Compaction(f.key(), id)
 		severity := slices.Index(compactionReasons, problem.Reason) // -1 for a reason of a newer broker
+		if problem.Reason == hwv1alpha1.ReasonTombstonesHeld && id != partition.Leader {
+			continue // a former leader that is down cannot withdraw its report
+		}
 		if found && severity >= 0 && severity < worst && slices.Contains(partition.Replicas, problem.Replica) {
 			worst = severity
 			c.Set(condition, metav1.ConditionFalse, problem.Reason, compactionPrefix(id)+problem.Message)

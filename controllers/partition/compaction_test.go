@@ -34,6 +34,7 @@ func TestCompactedFollowsTheBrokersReports(t *testing.T) {
 		{"compacted", func() { policy("compact,delete") }, healthy, false},
 		{"report of a former replica", func() { reports(7, 7, nodefact.CompactionFailed, "a") }, healthy, false},
 		{"held for a former replica", func() { reports(0, 7, nodefact.TombstonesHeld, "a") }, healthy, false},
+		{"held by a former leader", func() { reports(1, 2, nodefact.TombstonesHeld, "a") }, healthy, false},
 		{"unknown reason", func() { reports(0, 0, "New", "a") }, healthy, false},
 		{"held", func() { reports(0, 2, nodefact.TombstonesHeld, "a") }, "TombstonesHeld: broker 0: a", true},
 		{"overdue", func() { reports(2, 2, nodefact.CompactionOverdue, "b") }, "CompactionOverdue: broker 2: b", true},

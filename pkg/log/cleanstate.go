@@ -12,6 +12,8 @@ type CleanState struct {
 	// MaxLagMs requires it, and it may lie beyond what can be compacted yet.
 	DueBelow ident.Offset
 	Late     bool
+	// Corrupt: sealed dirty records lie in or after a corrupt segment, which compaction does not pass.
+	Corrupt bool
 }
 
 // Ratio is how much of what could be compacted is dirty, from 0 to 1.
@@ -71,6 +73,7 @@ func (l *Log) CleanState(nowMs int64, upTo ident.Offset) (CleanState, error) {
 		dirty := s.next > l.dirtyFrom()
 		switch {
 		case i >= n:
+			state.Corrupt = state.Corrupt || dirty && len(l.segments[n].damage()) > 0
 		case dirty:
 			state.DirtyBytes += s.size
 		default:

@@ -281,6 +281,18 @@ func TestTimestampBehindDamageIsNotGuessed(t *testing.T) {
 	}
 }
 
+func TestCleanStateShowsThatCorruptionBlocksCompaction(t *testing.T) {
+	m, segments := filled(t)
+	patch(t, m, fileName(segments[0], logSuffix), flipAt(400))
+	l, _ := mustOpen(t, m, flushedSmall())
+	for _, want := range []bool{false, true} {
+		if state, err := l.CleanState(0, l.EndOffset()); err != nil || state.Corrupt != want {
+			t.Fatalf("%+v, %v; want Corrupt=%v", state, err, want)
+		}
+		scrubAll(t, l)
+	}
+}
+
 func TestDamageGoesWithTheRecords(t *testing.T) {
 	for name, remove := range map[string]func(l *Log) error{
 		"log start":       func(l *Log) error { return l.SetStartOffset(l.Damage()[0].To) },

@@ -10,7 +10,7 @@ const MaxCompactionProblems = 1000
 
 // Reasons of a CompactionProblem, from the most to the least severe.
 const (
-	// CompactionFailed: the last run failed, for example on corrupt records.
+	// CompactionFailed: the last run failed, or corrupt records block compaction.
 	CompactionFailed = "CompactionFailed"
 	// CompactionNoRoom: the volume has no room for a copy of a segment.
 	CompactionNoRoom = "CompactionNoRoom"

@@ -111,7 +111,7 @@ func (c *cleaner) consider(r *Replica) {
 	r.do(func(now ident.Instant, p *exec.Partition) {
 		l := p.Log()
 		o.CleanState, _, err = p.Dirtiness(now, c.manager.clock.WallMillis())
-		o.start, o.dirtyFrom, o.corrupt = l.StartOffset(), max(l.CleanOffset(), l.StartOffset()), l.Damaged()
+		o.start, o.dirtyFrom = l.StartOffset(), max(l.CleanOffset(), l.StartOffset())
 		o.minLag = time.Duration(min(l.Settings().Compaction.MinLagMs, int64(never/time.Millisecond))) * time.Millisecond
 		o.hold, o.holder = p.TombstoneHold(now)
 	})

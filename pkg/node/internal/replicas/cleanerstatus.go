@@ -30,7 +30,6 @@ type cleanObservation struct {
 	log.CleanState
 	start, dirtyFrom ident.Offset
 	minLag           time.Duration
-	corrupt          bool
 	hold             replication.TombstoneHold
 	holder           ident.NodeID // the follower that causes hold, if this replica leads
 }
@@ -96,6 +95,8 @@ func (s *cleanStatus) problem(now ident.Instant) (reason, message string) {
 	switch {
 	case errors.Is(s.failure, log.ErrNoRoom):
 		return nodefact.CompactionNoRoom, "the volume has no room for a copy of a segment; expand it or free space"
+	case o.Corrupt:
+		return nodefact.CompactionFailed, "compaction does not pass corrupt records"
 	case s.failure != nil:
 		return nodefact.CompactionFailed, s.failure.Error()
 	case s.target > 0 && s.late && waited-o.minLag > maxLagGrace:
@@ -110,10 +111,7 @@ func (s *cleanStatus) problem(now ident.Instant) (reason, message string) {
 
 // delay explains why due records are not compacted yet.
 func (o *cleanObservation) delay() string {
-	switch {
-	case o.Late && !o.Overdue && o.corrupt:
-		return "compaction does not pass corrupt records"
-	case o.Late && !o.Overdue:
+	if o.Late && !o.Overdue {
 		return "their segment also holds records that are uncommitted or younger than min.compaction.lag.ms"
 	}
 	return "the broker's cleaner does not keep up"

@@ -56,6 +56,12 @@ func TestFailedCompactionIsReportedAndRetried(t *testing.T) {
 	}
 }
 
+func TestCorruptionIsReportedAlthoughNothingIsDue(t *testing.T) {
+	var s cleanStatus
+	s.observe(at(time.Hour), cleanObservation{CleanState: log.CleanState{Corrupt: true}, holder: ident.NoNode})
+	wantProblem(t, &s, time.Hour, nodefact.CompactionFailed)
+}
+
 func TestLogWithManyKeysMovesToTheLargeMap(t *testing.T) {
 	var s cleanStatus
 	s.observe(0, lateBelow(0, 10))
