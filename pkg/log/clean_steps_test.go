@@ -142,7 +142,7 @@ func TestTombstoneIsHeldAndItsRemovalIsRemembered(t *testing.T) {
 func TestFollowerKnowsWhetherItMissesTombstones(t *testing.T) {
 	l, mem := newLog(t, Config{})
 	follow := func(leaderRemoved ident.Offset) {
-		if err := l.FollowTombstones(leaderRemoved); err != nil {
+		if err := l.FollowCompaction(leaderRemoved, CompactionBasis{1, leaderRemoved}); err != nil {
 			t.Fatal(err)
 		}
 		mustFollow(t, l, fetched(l.EndOffset(), 1, 10))
@@ -165,13 +165,16 @@ func TestFollowerKnowsWhetherItMissesTombstones(t *testing.T) {
 	want(60, "copying from a leader that may still have values deleted above 60")
 	mustTruncate(t, l, 10)
 	want(10, "after a truncation")
+	if got := l.CompactionBasis(); got != (CompactionBasis{1, 100}) {
+		t.Fatalf("relies on %+v, want the first leader's 100 offsets", got)
+	}
 	if err := l.AssignEpoch(2); err != nil || l.TombstonesRemovedBelow() != 10 {
 		t.Fatalf("leads with tombstones removed below %d, beyond its end: %v", l.TombstonesRemovedBelow(), err)
 	}
 }
 
 func TestFlippedBitInTombstoneMarksIsDetected(t *testing.T) {
-	data := tombstoneMarks{120, 64}.encode()
+	data := tombstoneMarks{120, 64, CompactionBasis{3, 150}}.encode()
 	for bit := range 8 * len(data) {
 		data[bit/8] ^= 1 << (bit % 8)
 		if m, err := decodeTombstoneMarks(data); err == nil {

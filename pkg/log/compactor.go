@@ -90,7 +90,7 @@ func (l *Log) commitGroup(c *Clean, g *cleanedGroup) error {
 		if err := l.noteGaps(); err != nil {
 			return err
 		}
-		if err := l.setTombstoneMarks(l.tombstones.removed(g.tombstonesBelow)); err != nil {
+		if err := l.setTombstoneMarks(l.tombstones.removed(g.tombstonesBelow, l.basisAt(c.Stats.To))); err != nil {
 			return err
 		}
 		if err := l.swap(g); err != nil {

@@ -45,7 +45,7 @@ func (l *Log) AssignEpoch(e ident.Epoch) error {
 	if l.epochs.Assign(e, l.active().next) {
 		l.epochsDirty = true
 	}
-	return l.setTombstoneMarks(l.tombstones.leading(l.active().next))
+	return l.setTombstoneMarks(l.tombstones.leading(l.basisAt(l.active().next)))
 }
 
 // dropEmptyEpochs removes the leader epochs that start at the log's end. The checkpoint file can wait for the next flush,

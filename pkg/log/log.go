@@ -38,8 +38,8 @@ type Log struct {
 	flushed        atomic.Int64
 	unflushedBytes int64           // appended since the last flush began
 	epochsDirty    bool            // the table differs from its file
-	droppedEpoch   ident.Epoch     // the highest epoch that the file may list although it was dropped, or 0
 	dirDirty       bool            // files were created since the directory was synced
+	droppedEpoch   ident.Epoch     // the highest epoch that the file may list although it was dropped, or 0
 	truncations    int             // counts them, so that a flush that ran beside one says nothing
 	pending        []*PendingFlush // between BeginFlush and EndFlush
 	flushes        int             // counts them

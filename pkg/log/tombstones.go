@@ -11,9 +11,9 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// TombstoneCheckpointFile lies in the directory of a log from which expired tombstones were removed, here or on the
+// TombstoneCheckpointFile lies in the directory of a log from which compaction has removed records, here or on the
 // leader that it was copied from. Its format is that of Kafka's checkpoints: "0", "1", then
-// "<removed below> <purged below> <CRC-32C>". Apache Kafka and versions that do not know it ignore it.
+// "<removed below> <purged below> <basis end> <basis epoch> <CRC-32C>". Apache Kafka and earlier releases ignore it.
 const TombstoneCheckpointFile = "tombstone-checkpoint"
 
 // tombstoneMarks detect a follower that holds a value whose tombstone its leader no longer has. If that follower
@@ -24,26 +24,47 @@ type tombstoneMarks struct {
 	// purgedBelow is a lower bound: the log holds no value that a tombstone below it deletes. It exceeds the log end while
 	// a follower copies a compacted log, because the leader removed those values before their tombstones.
 	purgedBelow ident.Offset
+	// basis.End is at least removedBelow. It is durable before a record goes.
+	basis CompactionBasis
+}
+
+// CompactionBasis is the history that compaction has relied on: every record that it removed was replaced or expired
+// below End, and the record before End has Epoch. A log that ends below End is incomplete, and only a leader with that
+// history can complete it. The zero value means that nothing was removed.
+type CompactionBasis struct {
+	Epoch ident.Epoch
+	End   ident.Offset
+}
+
+func (b CompactionBasis) extended(other CompactionBasis) CompactionBasis {
+	if other.End > b.End {
+		return other
+	}
+	return b
 }
 
 // removed returns the marks after compaction has removed tombstones below an offset. Their values are gone already.
-func (m tombstoneMarks) removed(below ident.Offset) tombstoneMarks {
-	return tombstoneMarks{max(m.removedBelow, below), max(m.purgedBelow, below)}
+func (m tombstoneMarks) removed(below ident.Offset, basis CompactionBasis) tombstoneMarks {
+	return tombstoneMarks{max(m.removedBelow, below), max(m.purgedBelow, below), m.basis.extended(basis)}
 }
 
 // truncated returns the marks for a log that ends at end and may continue with another history.
 func (m tombstoneMarks) truncated(end ident.Offset) tombstoneMarks {
-	return tombstoneMarks{m.removedBelow, min(m.purgedBelow, end)}
+	return tombstoneMarks{m.removedBelow, min(m.purgedBelow, end), m.basis}
 }
 
-// leading returns the marks for a log that its own replica continues from end.
-func (m tombstoneMarks) leading(end ident.Offset) tombstoneMarks {
-	return tombstoneMarks{min(m.removedBelow, end), min(m.purgedBelow, end)}
+// leading returns the marks for a log that its own replica continues. All that it holds is then the history.
+func (m tombstoneMarks) leading(all CompactionBasis) tombstoneMarks {
+	if m.basis.End > all.End {
+		m.basis = all
+	}
+	return tombstoneMarks{min(m.removedBelow, all.End), min(m.purgedBelow, all.End), m.basis}
 }
 
 // following returns the marks for a non-empty log that continues from end with the records of a leader, which has removed
 // tombstones below leaderRemoved.
-func (m tombstoneMarks) following(end, leaderRemoved ident.Offset) tombstoneMarks {
+func (m tombstoneMarks) following(end, leaderRemoved ident.Offset, leaderBasis CompactionBasis) tombstoneMarks {
+	m.basis = m.basis.extended(leaderBasis)
 	m.removedBelow = min(m.removedBelow, end)
 	if leaderRemoved > end {
 		m.removedBelow = leaderRemoved
@@ -63,13 +84,32 @@ func (l *Log) MissesTombstones(leaderRemoved ident.Offset) bool {
 	return end > l.start && leaderRemoved > max(end, l.tombstones.purgedBelow)
 }
 
-// FollowTombstones must precede each AppendAsFollower, with the leader's TombstonesRemovedBelow at the time of the read.
-// It uses the disk only when the follower starts or ends a copy of a compacted log, or changes its leader during one.
-func (l *Log) FollowTombstones(leaderRemoved ident.Offset) error {
-	if end := l.active().next; end > l.start {
-		return l.setTombstoneMarks(l.tombstones.following(end, leaderRemoved))
+// CompactionBasis returns the history that the log's compaction has relied on. It belongs to the owner.
+func (l *Log) CompactionBasis() CompactionBasis {
+	basis, end := l.tombstones.basis, l.active().next
+	if end > l.start && basis.End > end {
+		return basis
 	}
-	return l.setTombstoneMarks(tombstoneMarks{leaderRemoved, leaderRemoved})
+	// A leader must find the basis that it reports in its own epochs, or its followers would copy the log endlessly.
+	if epoch, known := l.EpochAt(basis.End - 1); known && basis.End > l.start && basis.End <= end {
+		return CompactionBasis{Epoch: epoch, End: basis.End}
+	}
+	return CompactionBasis{}
+}
+
+// basisAt describes the log's records below an offset.
+func (l *Log) basisAt(end ident.Offset) CompactionBasis {
+	epoch, _ := l.EpochAt(end - 1)
+	return CompactionBasis{Epoch: max(epoch, 0), End: end}
+}
+
+// FollowCompaction must precede each AppendAsFollower, with the leader's TombstonesRemovedBelow and CompactionBasis at the
+// time of the read. It uses the disk only while the follower copies compacted records, and they have changed.
+func (l *Log) FollowCompaction(leaderRemoved ident.Offset, leaderBasis CompactionBasis) error {
+	if end := l.active().next; end > l.start {
+		return l.setTombstoneMarks(l.tombstones.following(end, leaderRemoved, leaderBasis))
+	}
+	return l.setTombstoneMarks(tombstoneMarks{leaderRemoved, leaderRemoved, leaderBasis})
 }
 
 func (l *Log) setTombstoneMarks(m tombstoneMarks) error {
@@ -95,21 +135,21 @@ func (l *Log) readTombstoneMarks(rec *Recovery) error {
 	}
 	if l.tombstones, err = decodeTombstoneMarks(data); err != nil {
 		rec.note("ignoring corrupt %s: %v", TombstoneCheckpointFile, err)
-		l.tombstones = tombstoneMarks{removedBelow: l.cfg.CleanOffset}
+		l.tombstones = tombstoneMarks{removedBelow: l.cfg.CleanOffset, basis: CompactionBasis{End: l.cfg.CleanOffset}}
 	}
 	return nil
 }
 
 func (m tombstoneMarks) encode() []byte {
-	offsets := fmt.Appendf(nil, "%d %d", m.removedBelow, m.purgedBelow)
+	offsets := fmt.Appendf(nil, "%d %d %d %d", m.removedBelow, m.purgedBelow, m.basis.End, m.basis.Epoch)
 	return fmt.Appendf(nil, "0\n1\n%s %d\n", offsets, crc32.Checksum(offsets, castagnoli))
 }
 
 func decodeTombstoneMarks(data []byte) (m tombstoneMarks, err error) {
 	err = parseCheckpoint(data, func(fields []string) error {
-		n, err := parseInts(fields, 63, 63, 32)
+		n, err := parseInts(fields, 63, 63, 63, 31, 32)
 		if err == nil {
-			m = tombstoneMarks{ident.Offset(n[0]), ident.Offset(n[1])}
+			m = tombstoneMarks{ident.Offset(n[0]), ident.Offset(n[1]), CompactionBasis{End: ident.Offset(n[2]), Epoch: ident.Epoch(n[3])}}
 		}
 		return err
 	})

@@ -93,6 +93,8 @@ type Fetch struct {
 	Rack string
 	// LogStartPending is FetchPosition.LogStartPending.
 	LogStartPending ident.Offset
+	// CompactionBasis is FetchPosition.CompactionBasis.
+	CompactionBasis EpochEnd
 }
 
 // ParkFetch keeps a fetch until something it could read or must know has happened since its answer, whose Below is
@@ -148,8 +150,6 @@ type FetchResponse struct {
 	LeaderLog LeaderLog
 	// MissesTombstones: by LeaderLog.TombstonesRemovedBelow, this log may hold values whose tombstones it cannot fetch.
 	MissesTombstones bool
-	// CompactedBelow is the offset up to which this log is compacted.
-	CompactedBelow ident.Offset
 }
 
 // LeaderLog is what a leader reports of its log to a follower, in addition to Kafka's fields. The zero value reports
@@ -162,6 +162,8 @@ type LeaderLog struct {
 	// TombstonesRemovedBelow is the offset below which the log may lack expired tombstones.
 	TombstonesRemovedBelow ident.Offset
 	Hold                   TombstoneHold
+	// CompactionBasis ends the history that compaction of the fetched records has relied on. End is 0 if there is none.
+	CompactionBasis EpochEnd
 }
 
 // Batch is what a core knows of a record batch. End is exclusive.

@@ -96,7 +96,7 @@ func (r *Replica) position(f Fetch, a *FetchAnswer) {
 			return
 		}
 	}
-	if !outOfRange && r.cannotCompare(f) {
+	if !outOfRange && (r.cannotCompare(f) || r.lacksBasis(f)) {
 		a.Diverging = EpochEnd{Epoch: r.log.LatestEpoch(), End: r.log.StartOffset()}
 		return
 	}
@@ -114,6 +114,17 @@ func (r *Replica) position(f Fetch, a *FetchAnswer) {
 func (r *Replica) cannotCompare(f Fetch) bool {
 	return f.Replica >= 0 && f.LastFetchedEpoch == ident.UnknownEpoch && f.Offset == f.LogStart && f.Offset > r.log.StartOffset() &&
 		!r.electable(f.Replica)
+}
+
+// lacksBasis reports whether an unclean election has lost records that the follower's compaction relied on. Its log may then
+// lack keys that this one has, or keep keys that were deleted at the reused offsets, so it must be copied again.
+func (r *Replica) lacksBasis(f Fetch) bool {
+	basis := f.CompactionBasis
+	if basis.End <= f.Offset || f.Replica < 0 || r.electable(f.Replica) {
+		return false
+	}
+	epoch, end, ok := r.log.EpochEndOffset(basis.Epoch)
+	return !ok || epoch != basis.Epoch || end < basis.End
 }
 
 // readRange says what may be read, followers to the log end and consumers to the high watermark, and takes a

@@ -57,6 +57,9 @@ type FetchPosition struct {
 	HighWatermark    ident.Offset
 	// LogStartPending is the number of offsets below LogStart that a restart would bring back.
 	LogStartPending ident.Offset
+	// CompactionBasis is set by the executor while the log lacks records that were compacted in favour of records beyond its
+	// end. The leader must have that epoch up to that offset. End is 0 otherwise.
+	CompactionBasis EpochEnd
 }
 
 // NextFetch is the fetch that this replica wants to send now, if any. Effects.Fetcher tells when to ask again.
@@ -73,6 +76,10 @@ func (r *Replica) NextFetch() (FetchPosition, bool) {
 // then on the leader's high watermark may wait for it, though it is not in the ISR yet, so it must not be throttled
 // (KIP-73 exempts it as well). Effects.Fetcher tells when to ask again.
 func (r *Replica) ReachedLeader() bool { return r.role == Follower && r.fetcher.reached }
+
+// LeaderLog returns what the leader reported in the last response that this follower used. While Effects.AppendFetched is
+// carried out, that is the response with the batches.
+func (r *Replica) LeaderLog() LeaderLog { return r.fetcher.leaderLog }
 
 func (r *Replica) fetchPosition() FetchPosition {
 	p := FetchPosition{

@@ -65,6 +65,5 @@ func (r *Replica) resetForTombstones(now ident.Instant, ev FetchResponse, out *E
 		return
 	}
 	out.Facts = append(out.Facts, r.followerFact(MissedTombstones, r.log.EndOffset(), t.To))
-	r.fetcher.compared = false
 	r.beginTruncation(t, out)
 }

@@ -28,13 +28,12 @@ func (r *Replica) diverged(now ident.Instant, ev FetchResponse, out *Effects) {
 // deleted.
 func (r *Replica) truncateTo(now ident.Instant, to ident.Offset, ev FetchResponse, out *Effects) {
 	t := Truncation{To: max(to, ev.LeaderLogStart, 0), Full: to <= ev.LeaderLogStart || to < r.log.StartOffset()}
-	if !t.Full && to < ev.CompactedBelow {
-		// Compaction may have removed records that the leader still has, in favour of ones that an unclean election lost.
-		t = Truncation{To: max(ev.LeaderLogStart, r.log.StartOffset()), Full: true}
+	if r.keepsForCorruptLeader(now, t, ev, out) {
+		return
 	}
-	if !r.keepsForCorruptLeader(now, t, ev, out) {
-		r.fetcher.compared, r.fetcher.comparedEpoch = t.To == to && to > ev.LeaderLogStart, ev.Diverging.Epoch
-		r.truncate(t, out)
+	r.truncate(t, out)
+	if to > ev.LeaderLogStart {
+		r.fetcher.compared, r.fetcher.comparedEpoch = true, ev.Diverging.Epoch
 	}
 }
 
@@ -52,7 +51,6 @@ func (r *Replica) outOfRange(now ident.Instant, ev FetchResponse, out *Effects) 
 		reset := r.followerFact(ReplicaReset, end, leaderStart)
 		reset.LagOffsets = int64(leaderEnd - end)
 		out.Facts = append(out.Facts, reset)
-		r.fetcher.compared = false
 		r.truncate(Truncation{To: leaderStart, Full: true}, out)
 	default:
 		r.backOff(now, out)
@@ -74,7 +72,7 @@ func (r *Replica) followerFact(kind FactKind, from, to ident.Offset) Fact {
 }
 
 func (r *Replica) beginTruncation(t Truncation, out *Effects) {
-	r.fetcher.state, r.fetcher.reached = truncating, false
+	r.fetcher.state, r.fetcher.reached, r.fetcher.compared = truncating, false, false
 	out.Truncate = &t
 	out.Fetcher = true
 }

@@ -151,13 +151,17 @@ func (c *isrChecker) sameTables() bool {
 			want[key] = o
 		}
 	}
-	for _, r := range c.replicas() {
+	for i, r := range c.replicas() {
 		got, ok := c.table(r, from)
 		if !ok {
 			return false
 		}
-		if c.p.unclean && c.floor >= 0 {
-			continue // the elected log may lack both a record and the one that replaced it
+		if c.floor >= 0 { // the elected log may lack both a record and the one that replaced it, but the replicas must agree
+			if i > 0 && !maps.Equal(got, want) {
+				c.s.fail("Compaction: node %d has the table %v after an unclean election, and another replica has %v", r.n.id, got, want)
+			}
+			want = got
+			continue
 		}
 		for _, key := range slices.Sorted(maps.Keys(c.last)) {
 			at, has := got[key]

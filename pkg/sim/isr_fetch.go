@@ -33,6 +33,7 @@ func (r *isrReplica) nextFetch() {
 	fetch := exec.Fetch{MaxBytes: 1 << 16, MinOne: true, Fetch: replication.Fetch{
 		Replica: n.id, BrokerEpoch: n.brokerEpoch, LeaderEpoch: position.LeaderEpoch, Offset: position.Offset,
 		LastFetchedEpoch: position.LastFetchedEpoch, LogStart: position.LogStart, LogStartPending: position.LogStartPending,
+		CompactionBasis: position.CompactionBasis,
 	}}
 	n.lastFetch = func() {
 		leader.deliver(leader.life, func() { leader.serveFetch(index, fetch, func(exec.FetchResult, []byte) {}) })

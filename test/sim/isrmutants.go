@@ -22,6 +22,14 @@ var isrMutants = []overlay{
 		file: "pkg/replication/follower.go", from: "case ev.MissesTombstones:", to: "case false:",
 	},
 	{
+		name: "corrupt-leader-followed", mistake: "followers truncate to the intact prefix of a corrupt leader", within: 3000,
+		file: "pkg/replication/damage.go", from: "t.To >= r.leaderCorruptBelow(ev.LeaderLog) ||", to: "true ||",
+		also: []sourceoverlay.Edit{{
+			File: "pkg/replication/fetch.go", From: "case !ok:",
+			To: "case r.damage.Damaged && f.Offset > r.damage.QuarantineFrom: a.Diverging = EpochEnd{epoch, r.damage.QuarantineFrom}; return; case !ok:",
+		}},
+	},
+	{
 		name: "start-not-durable", mistake: "DeleteRecords does not wait for the followers' checkpoints", within: 3000,
 		file: "pkg/replication/progress.go", from: " - max(fetch.LogStartPending, 0)", to: "",
 	},

@@ -55,25 +55,24 @@ type Partition struct {
 	limitAge             bool
 	timestampBeforeMaxMs int64
 
-	eff           replication.Effects
-	todo          []replication.Event
-	answer        replication.FetchAnswer
-	records       batch.Validated // of the produce that is being decided
-	response      []byte          // records of the fetch response that is being used
-	leaderRemoved ident.Offset    // its LeaderLog.TombstonesRemovedBelow
-	fetched       [][]byte        // its batches
-	batches       []replication.Batch
-	flush         bool // wanted
-	flushing      bool // under way
-	unflushed     flushClock
-	stamps        map[replication.Token]int64 // log append times of produces that are not answered yet
-	deleted       []replication.Deletion      // not told yet
-	start         ident.Offset                // of the log, as the caller knows it may be written down
-	closed        bool
-	outputs       Output
-	appendErr     string
-	damage        []log.Damage // that the caller knows of
-	failure       error
+	eff       replication.Effects
+	todo      []replication.Event
+	answer    replication.FetchAnswer
+	records   batch.Validated // of the produce that is being decided
+	response  []byte          // records of the fetch response that is being used
+	fetched   [][]byte        // its batches
+	batches   []replication.Batch
+	flush     bool // wanted
+	flushing  bool // under way
+	unflushed flushClock
+	stamps    map[replication.Token]int64 // log append times of produces that are not answered yet
+	deleted   []replication.Deletion      // not told yet
+	start     ident.Offset                // of the log, as the caller knows it may be written down
+	closed    bool
+	outputs   Output
+	appendErr string
+	damage    []log.Damage // that the caller knows of
+	failure   error
 }
 
 // Output is what a Partition has for its caller. Drain moves it into one that the caller owns and reuses.

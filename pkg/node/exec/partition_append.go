@@ -48,7 +48,8 @@ func (p *Partition) appendFetched(n int) replication.Event {
 	if p.failure != nil {
 		return replication.FetchedRefused{}
 	}
-	err := p.log.FollowTombstones(p.leaderRemoved)
+	leader := p.core.LeaderLog()
+	err := p.log.FollowCompaction(leader.TombstonesRemovedBelow, log.CompactionBasis(leader.CompactionBasis))
 	if err == nil {
 		_, err = p.log.AppendAsFollower(p.leading(n))
 	}

@@ -59,6 +59,7 @@ func (p *Partition) describeLog(now ident.Instant, from ident.Offset) (l replica
 	if removed := p.log.TombstonesRemovedBelow(); removed > from {
 		l.TombstonesRemovedBelow = removed
 	}
+	l.CompactionBasis = p.basisBeyond(from)
 	if damage := p.log.Damage(); len(damage) > 0 {
 		l.CorruptBelow = damage[len(damage)-1].To
 	}
@@ -67,6 +68,14 @@ func (p *Partition) describeLog(now ident.Instant, from ident.Offset) (l replica
 		l.Hold, _ = p.TombstoneHold(now)
 	}
 	return l
+}
+
+// basisBeyond returns the log's compaction basis if it ends above an offset.
+func (p *Partition) basisBeyond(offset ident.Offset) replication.EpochEnd {
+	if basis := p.log.CompactionBasis(); basis.End > offset {
+		return replication.EpochEnd(basis)
+	}
+	return replication.EpochEnd{}
 }
 
 // Park keeps a fetch that was answered up to seen (FetchAnswer.Below) until there is more; if there is already,
@@ -82,7 +91,13 @@ func (p *Partition) Unpark(now ident.Instant, token replication.Token) {
 
 // NextFetch is the question for this replica's leader, when it has one. It stays the same until its answer is
 // handed to HandleFetchResponse or metadata changes: whoever sends it remembers that it is under way.
-func (p *Partition) NextFetch() (replication.FetchPosition, bool) { return p.core.NextFetch() }
+func (p *Partition) NextFetch() (replication.FetchPosition, bool) {
+	position, ok := p.core.NextFetch()
+	if ok {
+		position.CompactionBasis = p.basisBeyond(position.Offset)
+	}
+	return position, ok
+}
 
 // FetchResponse is the leader's answer to Asked.
 type FetchResponse struct {
@@ -101,7 +116,6 @@ func (p *Partition) HandleFetchResponse(now ident.Instant, r FetchResponse) {
 		LeaderEpoch: r.Asked.LeaderEpoch, Offset: r.Asked.Offset, LastFetchedEpoch: r.Asked.LastFetchedEpoch,
 		Code: r.Code, HighWatermark: r.HighWatermark, LeaderLogStart: r.LeaderLogStart, Diverging: r.Diverging,
 		LeaderLog: r.LeaderLog, MissesTombstones: p.log.MissesTombstones(r.LeaderLog.TombstonesRemovedBelow),
-		CompactedBelow: p.log.CleanOffset(),
 	}
 	p.fetched, p.batches = p.fetched[:0], p.batches[:0]
 	for rest := r.Records; len(rest) > 0; {
@@ -117,7 +131,7 @@ func (p *Partition) HandleFetchResponse(now ident.Instant, r FetchResponse) {
 		rest = next
 	}
 	ev.Batches = p.batches // the core keeps none of them
-	p.response, p.leaderRemoved = r.Records, r.LeaderLog.TombstonesRemovedBelow
+	p.response = r.Records
 	p.step(now, ev)
 	p.response = nil
 	clear(p.fetched)

@@ -94,14 +94,17 @@ func (r *rig) bytes(from ident.Offset) []byte {
 }
 
 // pull plays one round between a follower and its leader.
-func pull(follower, leader *rig) (FetchResult, bool) {
+func pull(follower, leader *rig) (FetchResult, bool) { return pullAtMost(1<<20, follower, leader) }
+
+func pullAtMost(maxBytes int, follower, leader *rig) (FetchResult, bool) {
 	follower.t.Helper()
 	asked, ok := follower.NextFetch()
 	if !ok {
 		return FetchResult{}, false
 	}
-	res := leader.Fetch(leader.now, Fetch{MaxBytes: 1 << 20, MinOne: true, Fetch: replication.Fetch{
+	res := leader.Fetch(leader.now, Fetch{MaxBytes: maxBytes, MinOne: true, Fetch: replication.Fetch{
 		Token: 1, Replica: 2, BrokerEpoch: 102, LeaderEpoch: asked.LeaderEpoch, Offset: asked.Offset, LastFetchedEpoch: asked.LastFetchedEpoch,
+		CompactionBasis: asked.CompactionBasis,
 	}})
 	data, err := res.Records.AppendTo(nil)
 	if err != nil {
@@ -111,6 +114,7 @@ func pull(follower, leader *rig) (FetchResult, bool) {
 	leader.drain()
 	follower.HandleFetchResponse(follower.now, FetchResponse{
 		Asked: asked, Code: res.Code, HighWatermark: res.HighWatermark, LeaderLogStart: res.LogStart, Diverging: res.Diverging, Records: data,
+		LeaderLog: res.LeaderLog,
 	})
 	follower.drain()
 	return res, true

@@ -5,6 +5,7 @@ package fetchtag
 
 import (
 	"encoding/binary"
+	"math"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -18,6 +19,8 @@ const (
 	corruptBelow
 	tombstonesRemovedBelow
 	tombstonesHeldFrom
+	basisEnd
+	basisEpoch
 )
 
 // SetLogStartPending adds replication.FetchPosition.LogStartPending to a request.
@@ -33,6 +36,24 @@ func LogStartPending(tags *kmsg.Tags) ident.Offset {
 	return pending
 }
 
+// SetCompactionBasis adds replication.FetchPosition.CompactionBasis to a request.
+func SetCompactionBasis(tags *kmsg.Tags, basis replication.EpochEnd) {
+	if basis.End > 0 {
+		set(tags, basisEnd, basis.End)
+		set(tags, basisEpoch, ident.Offset(basis.Epoch))
+	}
+}
+
+// CompactionBasis returns what SetCompactionBasis added, or the zero value.
+func CompactionBasis(tags *kmsg.Tags) replication.EpochEnd {
+	end, _ := get(tags, basisEnd)
+	epoch, ok := get(tags, basisEpoch)
+	if !ok || epoch > math.MaxInt32 {
+		return replication.EpochEnd{}
+	}
+	return replication.EpochEnd{Epoch: ident.Epoch(epoch), End: end}
+}
+
 // SetLeaderLog adds l to a response.
 func SetLeaderLog(tags *kmsg.Tags, l replication.LeaderLog) {
 	if l.ReportsCorruption {
@@ -44,6 +65,7 @@ func SetLeaderLog(tags *kmsg.Tags, l replication.LeaderLog) {
 	if l.Hold.Active {
 		set(tags, tombstonesHeldFrom, l.Hold.From)
 	}
+	SetCompactionBasis(tags, l.CompactionBasis)
 }
 
 // LeaderLog returns what SetLeaderLog added.
@@ -51,6 +73,7 @@ func LeaderLog(tags *kmsg.Tags) (l replication.LeaderLog) {
 	l.CorruptBelow, l.ReportsCorruption = get(tags, corruptBelow)
 	l.TombstonesRemovedBelow, _ = get(tags, tombstonesRemovedBelow)
 	l.Hold.From, l.Hold.Active = get(tags, tombstonesHeldFrom)
+	l.CompactionBasis = CompactionBasis(tags)
 	return l
 }
 

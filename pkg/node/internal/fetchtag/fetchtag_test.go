@@ -14,6 +14,8 @@ func TestLeaderLogSurvivesTheWire(t *testing.T) {
 		{},
 		{Hold: replication.TombstoneHold{Active: true}},
 		{ReportsCorruption: true},
+		{CompactionBasis: replication.EpochEnd{End: 12}},
+		{CompactionBasis: replication.EpochEnd{Epoch: 3, End: 12}},
 		{CorruptBelow: 7, ReportsCorruption: true, TombstonesRemovedBelow: 1 << 40, Hold: replication.TombstoneHold{Active: true, From: 9}},
 	} {
 		part := wire.NewFetchPartition(0)

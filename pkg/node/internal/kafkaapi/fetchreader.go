@@ -106,6 +106,7 @@ func (r *fetchReader) update(body *kmsg.FetchRequest) (forgotten []*readerPart) 
 				LeaderEpoch: optionalEpoch(asked.CurrentLeaderEpoch), Offset: ident.Offset(asked.FetchOffset),
 				LastFetchedEpoch: optionalEpoch(asked.LastFetchedEpoch), LogStart: ident.Offset(asked.LogStartOffset),
 				Rack: r.rack, LogStartPending: fetchtag.LogStartPending(&asked.UnknownTags),
+				CompactionBasis: fetchtag.CompactionBasis(&asked.UnknownTags),
 			}, int(asked.PartitionMaxBytes))
 		}
 	}

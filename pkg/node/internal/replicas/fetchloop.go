@@ -266,6 +266,7 @@ func (l *fetchLoop) message(r *replication.ReaderRequest[*Replica], maxBytes int
 		part.LogStartOffset = int64(q.Position.LogStart)
 		part.PartitionMaxBytes = replicaFetchMaxBytes
 		fetchtag.SetLogStartPending(&part.UnknownTags, q.Position.LogStartPending)
+		fetchtag.SetCompactionBasis(&part.UnknownTags, q.Position.CompactionBasis)
 		req.Topics[n].Partitions = append(req.Topics[n].Partitions, part)
 	}
 	clear(topics)
