@@ -83,6 +83,16 @@ func (s *segment) eachHeader(f vfs.File, pos, size int64, visit func(h batch.Hea
 	return nil
 }
 
+// visitHeaders visits the batches of a segment in order while visit returns true.
+func (s *segment) visitHeaders(visit func(h batch.Header, pos int64) bool) error {
+	f, err := s.acquire()
+	if err != nil {
+		return err
+	}
+	defer f.release()
+	return s.eachHeader(f.file, 0, s.size, func(h batch.Header, pos int64) (bool, error) { return visit(h, pos), nil })
+}
+
 // readFull reads exactly len(p) bytes.
 func readFull(f vfs.File, p []byte, pos int64) error {
 	n, err := f.ReadAt(p, pos)

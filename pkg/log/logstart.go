@@ -2,8 +2,6 @@ package log
 
 import (
 	"github.com/highwater-io/highwater/pkg/batch"
-	"github.com/highwater-io/highwater/pkg/epoch"
-	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
@@ -65,38 +63,4 @@ func (l *Log) beginInside(h batch.Header, raw []byte) error {
 	}
 	l.segments = []*segment{s}
 	return nil
-}
-
-// misreadDeletedEpochs recognizes a log that an earlier version left with deleted batches of a higher epoch, and then
-// recovered: it recorded the records from the log start on as corrupt, and listed them under the deleted batches' epoch.
-// A flipped bit lowers the epoch of only one batch, so at least 2 must be lower, and none of that range may differ.
-func (l *Log) misreadDeletedEpochs(known []Damage, table *epoch.Table) bool {
-	if table == nil || len(known) == 0 || known[0].From != l.start {
-		return false
-	}
-	listed, ok := table.EpochAt(l.start)
-	if !ok {
-		return false
-	}
-	s := l.segments[0]
-	f, err := s.acquire()
-	if err != nil {
-		return false
-	}
-	defer f.release()
-	deleted, lower, others := ident.UnknownEpoch, 0, 0
-	err = s.eachHeader(f.file, 0, s.size, func(h batch.Header, _ int64) (bool, error) {
-		switch {
-		case h.NextOffset() <= l.start:
-			deleted = h.LeaderEpoch
-		case h.BaseOffset >= known[0].To:
-			return false, nil
-		case h.LeaderEpoch < listed:
-			lower++
-		default:
-			others++
-		}
-		return true, nil
-	})
-	return err == nil && deleted == listed && lower > 1 && others == 0
 }

@@ -1,7 +1,6 @@
 package log
 
 import (
-	"maps"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -73,47 +72,5 @@ func TestLogStartSurvivesEveryCrashWhileAnEmptyLogFollowsAnotherHistory(t *testi
 				t.Fatalf("end %d, %v", again.EndOffset(), rec.Repairs)
 			}
 		})
-	}
-}
-
-// Version 4c32d38 left deleted batches of epoch 2 before batches of epoch 0. If it then crashed, it also recorded those as
-// corrupt, and as belonging to epoch 2.
-func TestDeletedBatchesOfAHigherEpochAreNotCorruption(t *testing.T) {
-	const dir = "/data/t-0/"
-	segment := slices.Concat(fetched(0, 2, 2), fetched(2, 2, 3), fetched(5, 0, 5), fetched(10, 0, 10), fetched(20, 4, 1))
-	for name, c := range map[string]struct {
-		start ident.Offset
-		files map[string]string
-	}{
-		"as truncated":    {5, map[string]string{EpochCheckpointFile: "0\n2\n0 5\n4 20\n"}},
-		"start has moved": {12, map[string]string{EpochCheckpointFile: "0\n2\n0 12\n4 20\n"}},
-		"without epochs":  {5, map[string]string{EpochCheckpointFile: "0\n0\n"}},
-		"after a crash":   {5, map[string]string{EpochCheckpointFile: "0\n2\n2 5\n4 20\n", DamageCheckpointFile: "0\n1\ndamaged 5 20\n"}},
-	} {
-		for _, cfg := range []Config{{}, {RecoveryPoint: 21}, {RecoveryPoint: 21, CleanShutdown: true}} {
-			mem := vfs.NewMem()
-			if err := mem.MkdirAll(dir, 0o755); err != nil {
-				t.Fatal(err)
-			}
-			files := maps.Clone(c.files)
-			files[fileName(0, logSuffix)] = string(segment)
-			for file, content := range files {
-				if err := vfs.WriteFile(mem, dir+file, []byte(content), true); err != nil {
-					t.Fatal(err)
-				}
-			}
-			cfg.StartOffset = c.start
-			l, rec := mustOpen(t, mem, cfg)
-			mustRoll(t, l)
-			for s := l.BeginScrub(1 << 20); s != nil; s = l.BeginScrub(1 << 20) {
-				if _, err := l.EndScrub(s, s.Run()); err != nil {
-					t.Fatal(err)
-				}
-			}
-			if l.Damaged() || l.StartOffset() != c.start || l.EndOffset() != 21 {
-				t.Fatalf("%s, %+v: offsets %d to %d, corrupt %v, %v", name, cfg, l.StartOffset(), l.EndOffset(), l.Damage(), rec.Repairs)
-			}
-			check(t, l)
-		}
 	}
 }

@@ -71,7 +71,9 @@ func (l *Log) open(rec *Recovery) error {
 	}
 	l.start = l.cfg.StartOffset // for the checks of the batches; finishOpen verifies it
 	if l.misreadDeletedEpochs(known, table) {
-		rec.note("rebuilding leader epochs from the batches: an earlier recovery took the epoch of deleted batches for that of the log start")
+		if err := l.undoMisreading(rec); err != nil {
+			return err
+		}
 		table = nil
 	}
 	clean := false
@@ -288,14 +290,9 @@ func (l *Log) readEpochsOf(s *segment) error {
 	if s.lost(s.size) {
 		return nil
 	}
-	f, err := s.acquire()
-	if err != nil {
-		return err
-	}
-	defer f.release()
-	return s.eachHeader(f.file, 0, s.size, func(h batch.Header, _ int64) (bool, error) {
+	return s.visitHeaders(func(h batch.Header, _ int64) bool {
 		l.epochs.Assign(h.LeaderEpoch, h.BaseOffset)
-		return true, nil
+		return true
 	})
 }
 

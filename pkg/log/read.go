@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -195,7 +196,9 @@ func (p *piece) findStart(from ident.Offset) error {
 
 // findEnd sets end to the last batch boundary within the limits.
 func (p *piece) findEnd() error {
-	if p.below >= p.segmentView.next && p.size-p.start <= p.maxBytes {
+	// Corrupt bytes that stand for no offset do not lower p.below, so only a walk stops at them.
+	stray := slices.ContainsFunc(p.damage(), func(b bad) bool { return b.from >= b.to })
+	if p.below >= p.segmentView.next && p.size-p.start <= p.maxBytes && !stray {
 		p.end, p.next = p.size, p.segmentView.next
 		return nil
 	}

@@ -1,0 +1,97 @@
+package log
+
+import (
+	"path/filepath"
+
+	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/epoch"
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+// Release 0.2.0 could leave deleted batches of a higher leader epoch before the log start. Its recovery then misread the
+// log: it recorded the records from the start on as corrupt, and listed them under the deleted batches' epoch. If that
+// range reached the end of the file, it also guessed the log end from the recovery point and began a segment there, in the
+// middle of the intact records. This file undoes that.
+
+// misreadDeletedEpochs recognizes such a log. A flipped bit lowers the epoch of only one batch, so at least 2 must be
+// lower, and none in the recorded range may differ.
+func (l *Log) misreadDeletedEpochs(known []Damage, table *epoch.Table) bool {
+	if table == nil || len(known) == 0 || known[0].From != l.start {
+		return false
+	}
+	listed, ok := table.EpochAt(l.start)
+	if !ok {
+		return false
+	}
+	deleted, lower, others := ident.UnknownEpoch, 0, 0
+	err := l.segments[0].visitHeaders(func(h batch.Header, _ int64) bool {
+		switch {
+		case h.NextOffset() <= l.start:
+			deleted = h.LeaderEpoch
+		case h.LeaderEpoch < listed:
+			lower++
+		case h.BaseOffset >= known[0].To:
+			return false
+		default:
+			others++
+		}
+		return true
+	})
+	return err == nil && deleted == listed && lower > 1 && others == 0
+}
+
+// undoMisreading removes what was derived from the misread log, and has Open recover it. The epochs go last, so that a
+// crash leaves a log that is still recognized.
+func (l *Log) undoMisreading(rec *Recovery) error {
+	rec.note("rebuilding leader epochs from the batches: an earlier recovery took the epoch of deleted batches for that of the log start")
+	n := len(l.segments)
+	for n > 1 && l.segments[n-1].size == 0 {
+		n--
+	}
+	if err := l.removeSegments(l.segments[n:]); err != nil {
+		return err
+	}
+	l.segments = l.segments[:n:n]
+	for _, s := range l.segments[:n-1] {
+		if err := s.cutReusedOffsets(rec); err != nil {
+			return err
+		}
+	}
+	if err := l.removeSnapshotsAbove(l.start); err != nil {
+		return err
+	}
+	if err := l.fsys.SyncDir(l.dir); err != nil {
+		return err
+	}
+	l.cfg.CleanShutdown = false
+	return removeIfThere(l.fsys, filepath.Join(l.dir, EpochCheckpointFile))
+}
+
+// cutReusedOffsets removes the batches of a sealed segment whose offsets the next segment has given to later records.
+// Consumers may have read the later ones, so those stay.
+func (s *segment) cutReusedOffsets(rec *Recovery) error {
+	cut, end := s.size, s.base
+	err := s.visitHeaders(func(h batch.Header, pos int64) bool {
+		if h.BaseOffset == s.next && end == s.next {
+			cut = pos
+		}
+		end = h.NextOffset()
+		return cut == s.size
+	})
+	if err != nil && !isCorrupt(err) {
+		return err
+	}
+	if cut == s.size {
+		return nil
+	}
+	if err := s.pin(); err != nil {
+		return err
+	}
+	defer s.unpin()
+	rec.note("truncated %d bytes of segment %d: an earlier release lost the records from offset %d on and reused their offsets", s.size-cut, s.base, s.next)
+	if err := s.file().Truncate(cut); err != nil {
+		return err
+	}
+	s.size = cut
+	return s.file().Sync()
+}

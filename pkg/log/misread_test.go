@@ -1,0 +1,78 @@
+package log
+
+import (
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/vfs"
+)
+
+// The files are those that release 0.2.0 leaves when batches of epoch 0 follow deleted batches of epoch 2.
+func TestDeletedBatchesOfAHigherEpochAreNotCorruption(t *testing.T) {
+	const epochs, damage = EpochCheckpointFile, DamageCheckpointFile
+	segment := slices.Concat(fetched(0, 2, 2), fetched(2, 2, 3), fetched(5, 0, 1), fetched(6, 0, 4), fetched(10, 0, 10), fetched(20, 4, 1))
+	for name, c := range map[string]struct {
+		start, flushed, end ident.Offset
+		files               map[string]string
+	}{
+		"as truncated":    {5, 21, 21, map[string]string{epochs: "0\n2\n0 5\n4 20\n"}},
+		"start has moved": {12, 21, 21, map[string]string{epochs: "0\n2\n0 12\n4 20\n"}},
+		"without epochs":  {5, 21, 21, map[string]string{epochs: "0\n0\n"}},
+		"misread":         {5, 21, 21, map[string]string{epochs: "0\n2\n2 5\n4 20\n", damage: "0\n1\ndamaged 5 20\n"}},
+		"misread to its end": {5, 6, 21, map[string]string{
+			epochs: "0\n2\n2 5\n7 6\n", damage: "0\n1\ndamaged 5 6\n", fileName(6, logSuffix): "",
+			fileName(6, snapshotSuffix): string(newProducers(nil, "").encode()),
+		}},
+		"misread to its end, and written again": {5, 13, 13, map[string]string{
+			epochs: "0\n2\n2 5\n7 10\n", damage: "0\n1\ndamaged 5 10\n", fileName(10, logSuffix): string(fetched(10, 7, 3)),
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c.files[fileName(0, logSuffix)] = string(segment)
+			for _, cfg := range []Config{{}, {RecoveryPoint: c.flushed}, {RecoveryPoint: c.flushed, CleanShutdown: true}} {
+				cfg.StartOffset = c.start
+				opensWhole := func(fsys vfs.FS, cfg Config) {
+					l, rec := mustOpen(t, fsys, cfg)
+					mustRoll(t, l)
+					scrubAll(t, l)
+					if l.Damaged() || l.StartOffset() != c.start || l.EndOffset() != c.end {
+						t.Fatalf("%+v: offsets %d to %d, corrupt %v, %v", cfg, l.StartOffset(), l.EndOffset(), l.Damage(), rec.Repairs)
+					}
+					check(t, l)
+				}
+				mem, rng := logDirWith(t, c.files), rand.New(rand.NewPCG(1, 2))
+				opensWhole(vfs.Inject(mem, func(string, string) error {
+					opensWhole(mem.CrashClone(rng, 50), Config{StartOffset: c.start, RecoveryPoint: cfg.RecoveryPoint})
+					return nil
+				}), cfg)
+			}
+		})
+	}
+}
+
+func TestBytesAfterASegmentsLastOffsetAreNotServed(t *testing.T) {
+	l, _ := mustOpen(t, logDirWith(t, map[string]string{
+		fileName(0, logSuffix): string(slices.Concat(fetched(0, 0, 2), fetched(2, 0, 3))),
+		fileName(2, logSuffix): string(fetched(2, 1, 1)),
+	}), Config{RecoveryPoint: 3})
+	if got := check(t, l); len(got) != 3 {
+		t.Fatalf("served %v", got)
+	}
+}
+
+func logDirWith(t *testing.T, files map[string]string) *vfs.Mem {
+	t.Helper()
+	const dir = "/data/t-0"
+	mem := vfs.NewMem()
+	if err := makeDir(mem, dir); err != nil {
+		t.Fatal(err)
+	}
+	for name, content := range files {
+		if err := vfs.WriteFileAtomic(mem, dir+"/"+name, []byte(content)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return mem
+}
