@@ -72,7 +72,11 @@ func publish(results report.Results, o options) error {
 		return fmt.Errorf("-write needs a complete run, but %w", err)
 	}
 	image := fmt.Sprintf("![Ratios of Highwater to Apache Kafka](%s)\n\n", filepath.Base(chartFile))
-	return errors.Join(benchpage.Write("bench-kafka", image+results.Markdown()), writeFile(chartFile, []byte(results.Chart())))
+	return errors.Join(
+		benchpage.Write("bench-kafka", image+results.Comparison()),
+		benchpage.WriteDesign("bench-kafka", results.Diagnostics()),
+		writeFile(chartFile, []byte(results.Chart())),
+	)
 }
 
 func writeFile(path string, content []byte) error {

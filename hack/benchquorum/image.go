@@ -44,7 +44,7 @@ const maxPeak = 8
 
 // betweenProcesses has real nodes hold, write, send and load an image of 100,000 partitions.
 func (b *bench) betweenProcesses(ctx context.Context) error {
-	table := &benchpage.Table{Columns: []string{"topics x partitions"}}
+	table := &benchpage.Table{Columns: []string{"Topics x partitions"}}
 	for i, shape := range bigcluster.Shapes {
 		b.say("real nodes with %s partitions", shape)
 		m := &imageRun{bench: b, shape: shape}
@@ -56,7 +56,7 @@ func (b *bench) betweenProcesses(ctx context.Context) error {
 		}
 		table.Add(append([]string{shape.String()}, m.values...)...)
 	}
-	fmt.Fprintf(&b.text, "Between real processes on loopback, the same disk for all:\n\n%s", table.Turned())
+	fmt.Fprintf(&b.text, "Between processes that share a disk, over loopback:\n\n%s", table.Turned())
 	return nil
 }
 
@@ -136,7 +136,7 @@ func (r *imageRun) fill(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.row("create all partitions by CreateTopics", "%s", short(took))
+	r.row("Creating all partitions with CreateTopics", "%s", short(took))
 	return nil
 }
 
@@ -149,7 +149,7 @@ func (r *imageRun) restart(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.row("start of three voters until the quorum serves, from the log", "%s", short(took))
+	r.row("Starting 3 voters from the log", "%s", short(took))
 	return nil
 }
 
@@ -172,10 +172,10 @@ func (r *imageRun) commits(ctx context.Context) error {
 	if err := r.sameLeader(ctx, before, "while snapshots were written"); err != nil {
 		return err
 	}
-	r.row("snapshot size", "%.1f MB", float64(size)/1e6)
-	r.row("snapshots written meanwhile, of three voters", "%d", seen)
-	r.row("commits of 8 clients meanwhile", "%.0f/s", result.PerSecond())
-	r.row("p50, p99, longest", "%s, %s, %s", short(result.P50), short(result.P99), short(result.Max))
+	r.row("Snapshot size", "%.1f MB", float64(size)/1e6)
+	r.row("Under load: snapshots written by 3 voters", "%d", seen)
+	r.row("Under load: commits of 8 clients", "%.0f/s", result.PerSecond())
+	r.row("Under load: p50, p99 and longest commit", "%s, %s, %s", short(result.P50), short(result.P99), short(result.Max))
 	return nil
 }
 
@@ -194,7 +194,7 @@ func (r *imageRun) failover(ctx context.Context) error {
 	if now.Leader == quorum.Leader || now.Epoch <= quorum.Epoch {
 		return fmt.Errorf("voter %d was killed and leads", quorum.Leader.ID)
 	}
-	r.row("quorum leader kill to next commit", "%s", short(time.Since(began)))
+	r.row("From killing the quorum leader to the next commit", "%s", short(time.Since(began)))
 	return nil
 }
 
@@ -213,7 +213,7 @@ func (r *imageRun) install(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.row("start of three voters until the quorum serves, from snapshots", "%s", short(took))
+	r.row("Starting 3 voters from snapshots", "%s", short(took))
 	empty, err := r.emptyNode(ctx)
 	if err != nil {
 		return err
@@ -270,11 +270,11 @@ func (r *imageRun) install(ctx context.Context) error {
 	if err := sameFile(filepath.Join(before.Leader.MetadataDir(), file.name), filepath.Join(n.MetadataDir(), file.name)); err != nil {
 		return err
 	}
-	r.row("a new node: first byte to installed", "%s", short(file.installed.Sub(file.began)))
-	r.row("a new node: install throughput", "%.0f MB/s", float64(file.size)/1e6/file.installed.Sub(file.began).Seconds())
+	r.row("Snapshot install: duration from the first byte", "%s", short(file.installed.Sub(file.began)))
+	r.row("Snapshot install: throughput", "%.0f MB/s", float64(file.size)/1e6/file.installed.Sub(file.began).Seconds())
 	over := float64(peak-empty) / float64(file.size)
-	r.row("a new node: peak memory (in an empty cluster)", "%.0f MB (%.0f MB)", float64(peak)/1e6, float64(empty)/1e6)
-	r.row("commits of 1 client meanwhile: p50, longest", "%s, %s", short(load.P50), short(load.Max))
+	r.row("Snapshot install: peak memory (in an empty cluster)", "%.0f MB (%.0f MB)", float64(peak)/1e6, float64(empty)/1e6)
+	r.row("Snapshot install: p50 and longest commit of 1 client", "%s, %s", short(load.P50), short(load.Max))
 	if over > maxPeak {
 		r.miss("%s: a node that installs a snapshot takes %.1f times the file's size in memory, at most %d", r.shape, over, maxPeak)
 	}

@@ -93,7 +93,7 @@ func (b *bench) comparePeers(ctx context.Context) error {
 	etcds := system{processes: peer.members, run: func(ctx context.Context, s benchload.Settings) (benchload.Result, error) {
 		return runLoad(ctx, s, b.etcdload, "-endpoint="+peer.urls[peer.leader])
 	}}
-	table := &benchpage.Table{Columns: []string{"clients", "commits/s", "etcd's", "ratio", "p50", "etcd's", "ratio", "p99", "etcd's", "ratio", "server CPU per commit", "etcd's", "ratio"}}
+	table := &benchpage.Table{Columns: []string{"Clients", "Commits/s", "etcd", "Ratio", "p50", "etcd", "Ratio", "p99", "etcd", "Ratio", "Server CPU per commit", "etcd", "Ratio"}}
 	for _, clients := range b.clients {
 		settings := benchload.Settings{Clients: clients, Warmup: 500 * time.Millisecond, For: b.round}
 		var a, e []measured

@@ -10,20 +10,28 @@ import (
 	"time"
 )
 
-// Page is where the tables stand, from the root of the repository.
-const Page = "docs/benchmarks.md"
+// The pages, relative to the root of the repository. Page has the results, and DesignPage explains how they are measured.
+const (
+	Page       = "docs/benchmarks.md"
+	DesignPage = "docs/benchmark-design.md"
+)
 
-// Write puts text between the marks of a make target, <!-- begin: make TARGET --> and <!-- end: make TARGET -->.
-func Write(target, text string) error {
-	old, err := os.ReadFile(Page)
+// Write puts text into Page, between the marks <!-- begin: make TARGET --> and <!-- end: make TARGET -->.
+func Write(target, text string) error { return write(Page, target, text) }
+
+// WriteDesign is Write for DesignPage.
+func WriteDesign(target, text string) error { return write(DesignPage, target, text) }
+
+func write(page, target, text string) error {
+	old, err := os.ReadFile(page)
 	if err != nil {
 		return err
 	}
 	fresh, err := replace(old, target, text)
 	if err != nil {
-		return err
+		return fmt.Errorf("%s: %w", page, err)
 	}
-	return os.WriteFile(Page, fresh, 0o644)
+	return os.WriteFile(page, fresh, 0o644)
 }
 
 func replace(old []byte, target, text string) ([]byte, error) {
@@ -31,7 +39,7 @@ func replace(old []byte, target, text string) ([]byte, error) {
 	before, rest, found := bytes.Cut(old, []byte(begin))
 	_, after, closed := bytes.Cut(rest, []byte(end))
 	if !found || !closed {
-		return nil, fmt.Errorf("%s has no place for the table of make %s", Page, target)
+		return nil, fmt.Errorf("no place for the table of make %s; add its begin and end marks", target)
 	}
 	return bytes.Join([][]byte{before, []byte(begin), []byte(text), []byte(end), after}, nil), nil
 }

@@ -1,6 +1,6 @@
 // Command benchoperator measures how the operator keeps status current with thousands of Partitions, on a local cluster
 // with a real API server and real nodes. It exits with 1 if a goal is missed. With -write, it also updates
-// docs/benchmarks.md, which describes the method.
+// docs/benchmarks.md. docs/benchmark-design.md describes the method.
 package main
 
 import (

@@ -37,7 +37,7 @@ type bench struct {
 }
 
 func run(ctx context.Context) error {
-	b := &bench{table: &benchpage.Table{Columns: []string{"what", "n", "min", "p50", "p90", "p99", "max", "goal"}}}
+	b := &bench{table: &benchpage.Table{Columns: []string{"Fault", "Samples", "Min", "p50", "p90", "p99", "Max", "Goal"}}}
 	bin := flag.String("bin", "bin", "directory with highwater-node")
 	write := flag.Bool("write", false, "put the table into "+benchpage.Page)
 	only := flag.String("only", "", "one part: leader, both, quorum, stop or reset")

@@ -74,7 +74,7 @@ func (b *bench) killLeaders(ctx context.Context, c *cluster) error {
 		gaps.add(gap)
 		say("%d of %d: leader %d killed: a gap of %s", i+1, b.kills, n.ID, ms(gap))
 	}
-	b.row("kill -9 of a leader's node: gap in acks", &gaps, "median", leaderGoal)
+	b.row("kill -9 of a partition leader: gap in acks", &gaps, "median", leaderGoal)
 	return nil
 }
 
@@ -92,16 +92,16 @@ func (b *bench) killBoth(ctx context.Context, c *cluster) error {
 		gaps.add(gap)
 		say("%d of %d: node %d killed, which led the quorum too: a gap of %s", i+1, b.kills, q.Leader.ID, ms(gap))
 	}
-	b.row("kill -9 of a leader's node that led the quorum too: gap in acks", &gaps, "median", bothGoal)
+	b.row("kill -9 of a partition and quorum leader: gap in acks", &gaps, "median", bothGoal)
 	return nil
 }
 
 func (b *bench) stopLeaders(ctx context.Context, c *cluster) error {
-	return b.stopEach(ctx, c, "SIGTERM to a leader's node", func(i int) (*nodes.Node, error) { return c.data[i%len(c.data)], nil })
+	return b.stopEach(ctx, c, "SIGTERM to a partition leader", func(i int) (*nodes.Node, error) { return c.data[i%len(c.data)], nil })
 }
 
 func (b *bench) stopBoth(ctx context.Context, c *cluster) error {
-	return b.stopEach(ctx, c, "SIGTERM to a leader's node that leads the quorum too", func(int) (*nodes.Node, error) {
+	return b.stopEach(ctx, c, "SIGTERM to a partition and quorum leader", func(int) (*nodes.Node, error) {
 		q, err := c.AwaitQuorum(ctx, 30*time.Second)
 		return q.Leader, err
 	})
@@ -167,7 +167,7 @@ func (b *bench) killQuorumLeaders(ctx context.Context, c *cluster) error {
 			return err
 		}
 	}
-	b.row("kill -9 of the quorum's leader: to a metadata write", &waits, "median", quorumGoal)
+	b.row("kill -9 of the quorum leader: time to a metadata write", &waits, "median", quorumGoal)
 	return nil
 }
 
@@ -233,7 +233,7 @@ func (b *bench) resetConnections(ctx context.Context, c *cluster) (err error) {
 	for i := range before {
 		fenced += int(after[i] - before[i])
 	}
-	b.add("all connections of healthy nodes reset: gap in acks", &gaps, fmt.Sprintf("none fenced (actual: %d)", fenced))
+	b.add("Reset of all connections of healthy nodes: gap in acks", &gaps, fmt.Sprintf("none fenced (actual: %d)", fenced))
 	if !slices.Equal(before, after) {
 		b.missed = append(b.missed, fmt.Errorf("connections were reset and somebody was fenced: leader epochs %v, then %v", before, after))
 	}

@@ -12,13 +12,19 @@ import (
 var systemTitles = map[System]string{Highwater: "Highwater", Kafka: "Kafka", Floor: "Floor"}
 
 // Markdown returns the tables and verdicts.
-func (r Results) Markdown() string {
+func (r Results) Markdown() string { return r.Comparison() + r.Diagnostics() }
+
+// Comparison is the part of Markdown with the results.
+func (r Results) Comparison() string {
 	text := strings.TrimSpace(r.Measured+" "+r.Peer) + "\n\n" + r.comparisonTable()
 	if slices.ContainsFunc(r.comparisons(), func(c comparison) bool { return c.toKafka != nil }) {
 		text += list("Missed goals", r.Missed()) + list("Kafka wins", r.kafkaWins())
 	}
-	return text + r.countTable() + r.conditions()
+	return text
 }
+
+// Diagnostics is the part of Markdown that explains the results: the work per record and the conditions of the run.
+func (r Results) Diagnostics() string { return r.countTable() + r.conditions() }
 
 func (r Results) comparisonTable() string {
 	table := benchpage.Table{Columns: []string{"Measurement", "Highwater", "Kafka", "Ratio (min–max)", "Goal", "Floor", "Ratio to floor"}}
