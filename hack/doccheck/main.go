@@ -1,10 +1,12 @@
 // Command doccheck verifies the repository's Markdown files. It resolves links, anchors, source paths and make targets,
-// runs the README's quick start on a temporary local cluster, and submits every manifest and kubectl patch to that
-// cluster as a server-side dry run. Run it from the repository root with make docs-check.
+// requires every page under docs/ to be in an index, runs the README's quick start on a temporary local cluster, and
+// submits every manifest and kubectl patch to that cluster as a server-side dry run. Run it from the repository root with
+// make docs-check.
 package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -35,7 +37,7 @@ func run(static bool) error {
 	if err != nil {
 		return err
 	}
-	if err := docs.checkReferences(); err != nil {
+	if err := errors.Join(docs.checkReferences(), docs.checkIndexes()); err != nil {
 		return err
 	}
 	fmt.Printf("ok: references in %d pages\n", len(docs.pages))
