@@ -90,6 +90,10 @@ lint-workflows: ## Check the GitHub Actions workflows with actionlint.
 envtest: ## Run the API and controller tests on envtest; FOCUS=text selects specs.
 	KUBEBUILDER_ASSETS=$$(go run ./cmd/highwater dev assets) go test $(if $(FOCUS),./controllers -ginkgo.focus='$(FOCUS)',./api/... ./controllers/...)
 
+.PHONY: crd-check
+crd-check: ## Install the CRDs on the oldest supported Kubernetes, which checks the cost of their rules, and run the API tests.
+	hack/kube-versions.sh api oldest
+
 .PHONY: sim
 sim: ## Simulate 20,000 quorum, 10,000 cluster and 2,000 consumer group schedules under faults; SEED=n.
 	go build -o $(BIN)/proofs/sim ./test/sim
@@ -247,6 +251,10 @@ fmt: ## Format the Go code.
 .PHONY: e2e-kubelet
 e2e-kubelet: ## Lifecycle and smoke specs on real kubelets (needs root or KUBECONFIG).
 	$(E2E) $(if $(KUBECONFIG),kubeconfig,kubelet) -label 'lifecycle || smoke' $(E2E_ARGS)
+
+.PHONY: e2e-versions
+e2e-versions: ## API validation and smoke specs on the supported Kubernetes versions; KUBERNETES="1.31 1.33 newest".
+	hack/kube-versions.sh smoke $(KUBERNETES)
 
 .PHONY: helm-test
 helm-test: ## Render the chart, then install, test, upgrade and uninstall its package (needs root or KUBECONFIG).

@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [test-long, e2e, sim, sim-mutants, crash-log, chaos, soak, limits, upgrade-test, dist-test, compat-clients, kafka-diff]
+        target: [test-long, e2e, e2e-versions, sim, sim-mutants, crash-log, chaos, soak, limits, upgrade-test, dist-test, compat-clients, kafka-diff]
     steps:
       - uses: actions/checkout@v5
         with:

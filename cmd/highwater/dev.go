@@ -111,16 +111,25 @@ func kubectlCommand(dir *string) *cobra.Command {
 }
 
 func assetsCommand() *cobra.Command {
-	return &cobra.Command{
+	var release string
+	command := &cobra.Command{
 		Use:   "assets",
 		Short: "Print the directory with etcd, kube-apiserver and kubectl, downloading or building them if needed",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			found, err := assets.Dir(cmd.Context(), cmd.ErrOrStderr())
+			var found string
+			var err error
+			if release == "" {
+				found, err = assets.Dir(cmd.Context(), cmd.ErrOrStderr())
+			} else {
+				found, err = assets.DirOf(cmd.Context(), release, cmd.ErrOrStderr())
+			}
 			if err == nil {
 				fmt.Fprintln(cmd.OutOrStdout(), found)
 			}
 			return err
 		},
 	}
+	command.Flags().StringVar(&release, "kubernetes", "", "minor release to use, such as 1.31, or newest; ignores "+assets.Variable)
+	return command
 }

@@ -25,9 +25,6 @@ var names = []string{"etcd", "kube-apiserver", "kubectl"}
 // minutes on two cores the first time. What was fetched or built stays in the cache. progress gets a line for
 // every step that takes long and may be nil. Processes that call Dir at the same time wait for each other.
 func Dir(ctx context.Context, progress io.Writer) (string, error) {
-	if progress == nil {
-		progress = io.Discard
-	}
 	if dir := os.Getenv(Variable); dir != "" {
 		if missing := missingIn(dir); missing != "" {
 			return "", fmt.Errorf("%s=%s has no executable %s: point it at a directory with %s, or unset it",
@@ -35,19 +32,31 @@ func Dir(ctx context.Context, progress io.Writer) (string, error) {
 		}
 		return dir, nil
 	}
+	f, err := newFinder(progress)
+	if err != nil {
+		return "", err
+	}
+	return f.dir(ctx)
+}
+
+func newFinder(progress io.Writer) (finder, error) {
+	if progress == nil {
+		progress = io.Discard
+	}
 	cache, err := os.UserCacheDir()
 	if xdg := os.Getenv("XDG_CACHE_HOME"); filepath.IsAbs(xdg) {
 		cache, err = xdg, nil // os.UserCacheDir ignores it on macOS
 	}
 	if err != nil {
-		return "", fmt.Errorf("find the user's cache directory: %w (set %s or HOME)", err, Variable)
+		return finder{}, fmt.Errorf("find the user's cache directory: %w (set %s or HOME)", err, Variable)
 	}
 	return finder{
 		root:     filepath.Join(cache, "highwater", "kube"),
 		indexURL: indexURL,
 		build:    build,
+		conda:    micromamba,
 		progress: progress,
-	}.dir(ctx)
+	}, nil
 }
 
 // finder is Dir with its surroundings as values.
@@ -55,15 +64,13 @@ type finder struct {
 	root     string
 	indexURL string
 	build    func(ctx context.Context, out string, progress io.Writer) error
+	conda    func(ctx context.Context, prefix string, packages ...string) error
 	progress io.Writer
 }
 
 func (f finder) dir(ctx context.Context) (string, error) {
 	if dir, ok := f.cached(); ok {
 		return dir, nil
-	}
-	if err := os.MkdirAll(f.root, 0o755); err != nil {
-		return "", fmt.Errorf("make the cache for Kubernetes' executables: %w", err)
 	}
 	unlock, err := lockDir(ctx, f.root, f.progress)
 	if err != nil {
@@ -74,7 +81,7 @@ func (f finder) dir(ctx context.Context) (string, error) {
 		return dir, nil
 	}
 	fmt.Fprintf(f.progress, "no etcd and kube-apiserver in %s: asking for the prebuilt archive\n", f.root)
-	dir, err := f.download(ctx)
+	dir, err := f.downloadNewest(ctx)
 	if err == nil {
 		return dir, nil
 	}

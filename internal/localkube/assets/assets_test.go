@@ -92,7 +92,7 @@ func TestBuildsWhenNothingCanBeDownloaded(t *testing.T) {
 	}
 }
 
-// archiveServer serves an index with one good release, a newer minor release and a pre-release.
+// archiveServer serves an index with the wanted release, older and newer minor releases and a pre-release.
 func archiveServer(t *testing.T, corrupt bool, files []string) *httptest.Server {
 	t.Helper()
 	var archive bytes.Buffer
@@ -117,7 +117,7 @@ func archiveServer(t *testing.T, corrupt bool, files []string) *httptest.Server 
 	mux.HandleFunc("/archive", func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(archive.Bytes()) })
 	mux.HandleFunc("/index", func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprintln(w, "releases:")
-		for _, v := range []string{"v1.36.1", "v1.37.0", "v1.37.1-rc.0", "v1.38.0", "v2.0.0"} {
+		for _, v := range []string{"v1.31.0", "v1.32.0", "v1.36.1", "v1.37.0", "v1.37.1-rc.0", "v1.38.0", "v2.0.0"} {
 			fmt.Fprintf(w, "  %s:\n    envtest-%s-%s-%s.tar.gz: {hash: %s, selfLink: %s/archive}\n", v, v, runtime.GOOS, runtime.GOARCH, hash, srv.URL)
 		}
 	})
@@ -143,7 +143,7 @@ func TestDownloadRefusesWhatIsNotWhole(t *testing.T) {
 		"no kubectl": archiveServer(t, false, []string{"etcd", "kube-apiserver"}),
 	} {
 		f := finder{root: t.TempDir(), indexURL: srv.URL + "/index", progress: io.Discard}
-		if _, err := f.download(t.Context()); err == nil || !strings.Contains(err.Error(), name) {
+		if _, err := f.downloadNewest(t.Context()); err == nil || !strings.Contains(err.Error(), name) {
 			t.Errorf("download = %v, want an error that says %q", err, name)
 		}
 		if _, ok := f.cached(); ok {

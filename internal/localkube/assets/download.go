@@ -42,7 +42,13 @@ type releases struct {
 	} `json:"releases"`
 }
 
-func (f finder) download(ctx context.Context) (string, error) {
+// downloadNewest downloads KubernetesVersion's minor release, or one of the 2 before it if the index lags behind.
+func (f finder) downloadNewest(ctx context.Context) (string, error) {
+	return f.download(ctx, newestMinor-2, newestMinor, func(release string) string { return downloadPrefix + release })
+}
+
+// download unpacks the newest release from 1.oldest to 1.newest into the cache, in the directory that dirName gives.
+func (f finder) download(ctx context.Context, oldest, newest uint, dirName func(release string) string) (string, error) {
 	raw, err := fetch(ctx, f.indexURL, maxIndexBytes)
 	if err != nil {
 		return "", err
@@ -51,7 +57,7 @@ func (f finder) download(ctx context.Context) (string, error) {
 	if err := yaml.Unmarshal(raw, &index); err != nil {
 		return "", fmt.Errorf("read %s: %w", f.indexURL, err)
 	}
-	pick, err := pickRelease(index)
+	pick, err := pickRelease(index, oldest, newest)
 	if err != nil {
 		return "", err
 	}
@@ -68,21 +74,19 @@ func (f finder) download(ctx context.Context) (string, error) {
 	if sum := sha512.Sum512(archive); hex.EncodeToString(sum[:]) != entry.Hash {
 		return "", fmt.Errorf("%s does not have the SHA-512 that the index gives", entry.SelfLink)
 	}
-	out := filepath.Join(f.root, downloadPrefix+pick)
+	out := filepath.Join(f.root, dirName(pick))
 	if err := unpack(archive, out); err != nil {
 		return "", fmt.Errorf("unpack %s: %w", name, err)
 	}
 	return out, nil
 }
 
-// pickRelease returns the newest stable release that is not newer than KubernetesVersion's minor release and at
-// most two minor releases older.
-func pickRelease(index releases) (string, error) {
-	want := version.MustParseSemantic(KubernetesVersion)
+// pickRelease returns the newest stable release from 1.oldest to 1.newest.
+func pickRelease(index releases, oldest, newest uint) (string, error) {
 	var found *version.Version
 	for name := range index.Releases {
 		v, err := version.ParseSemantic(name)
-		if err != nil || v.PreRelease() != "" || v.Major() != want.Major() || v.Minor() > want.Minor() || v.Minor()+2 < want.Minor() {
+		if err != nil || v.PreRelease() != "" || v.Major() != 1 || v.Minor() > newest || v.Minor() < oldest {
 			continue
 		}
 		if found == nil || v.GreaterThan(found) {
@@ -90,7 +94,7 @@ func pickRelease(index releases) (string, error) {
 		}
 	}
 	if found == nil {
-		return "", fmt.Errorf("the index has no release near %s", KubernetesVersion)
+		return "", fmt.Errorf("the index has no suitable release for Kubernetes 1.%d", newest)
 	}
 	return "v" + found.String(), nil
 }

@@ -12,8 +12,11 @@ import (
 	"time"
 )
 
-// lockDir takes the lock of a cache directory, so that of several processes one builds and the others wait.
+// lockDir creates and locks a cache directory, so that of several processes one builds and the others wait.
 func lockDir(ctx context.Context, dir string, progress io.Writer) (unlock func(), err error) {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return nil, fmt.Errorf("create the cache of Kubernetes' executables: %w", err)
+	}
 	f, err := os.OpenFile(filepath.Join(dir, ".lock"), os.O_RDWR|os.O_CREATE, 0o644)
 	if err != nil {
 		return nil, fmt.Errorf("lock the cache of Kubernetes' executables: %w", err)
