@@ -34,11 +34,16 @@ func (f *fixture) expectRBACFits(ctx context.Context) {
 	Expect(f.Kubectl(ctx, "-n", fw.SystemNamespace, "logs", "-l", "app.kubernetes.io/component=operator", "--tail=-1")).
 		NotTo(Or(ContainSubstring("is forbidden: User"), ContainSubstring("forbidden: violates PodSecurity")))
 	operator := "--as=system:serviceaccount:" + fw.SystemNamespace + ":" + fw.OperatorName
-	for resource, verb := range map[string]string{
-		"secrets": "get", "roles.rbac.authorization.k8s.io": "create", "nodes": "list", "persistentvolumes": "delete",
+	for request, want := range map[string]string{
+		// The operator manages the Secrets of certificates and Users, and RBAC cannot limit it to its own.
+		"get secrets": "yes", "list secrets": "yes", "watch secrets": "yes",
+		"create secrets": "yes", "update secrets": "yes", "delete secrets": "yes",
+		"patch secrets": "no", "deletecollection secrets": "no",
+		"create roles.rbac.authorization.k8s.io": "no", "list nodes": "no", "delete persistentvolumes": "no",
 	} {
+		verb, resource, _ := strings.Cut(request, " ")
 		out, err := f.Kubectl(ctx, "auth", "can-i", "--all-namespaces", operator, verb, resource) // exits 1 for "no"
-		Expect(strings.TrimSpace(out)).To(Equal("no"), "%s %s: %v", verb, resource, err)
+		Expect(strings.TrimSpace(out)).To(Equal(want), "%s: %v", request, err)
 	}
 }
 
