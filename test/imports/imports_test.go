@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"io/fs"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -19,10 +21,31 @@ type listedPackage struct {
 	Deps       []string
 }
 
+const root = "../.."
+
+// readSourceDirectories makes the cached result of a test depend on the source tree. Go's test cache does not see what
+// a subprocess reads, but it records the name, size and modification time of each entry of a directory that the test reads.
+func readSourceDirectories(t *testing.T) {
+	t.Helper()
+	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
+		switch {
+		case errors.Is(err, fs.ErrNotExist): // Other tests remove their output concurrently.
+			return nil
+		case err == nil && entry.IsDir() && path != root && strings.HasPrefix(entry.Name(), "."):
+			return fs.SkipDir
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
 func list(t *testing.T) []listedPackage {
 	t.Helper()
+	readSourceDirectories(t)
 	command := exec.Command("go", "list", "-deps=false", "-json=ImportPath,Imports,Deps", "./...")
-	command.Dir = "../.."
+	command.Dir = root
 	out, err := command.Output()
 	if err != nil {
 		var exit *exec.ExitError
@@ -43,8 +66,8 @@ func list(t *testing.T) []listedPackage {
 	}
 }
 
-// mayKnow lists, for each package of the engine, which others of ours it may import. A package below one that
-// is listed inherits its line. What is not listed here (commands, tests, the operator) has a rule below.
+// mayKnow lists, for each package, which others of this module it may import. A package below one that is listed
+// inherits its line. Every package needs a line.
 var mayKnow = map[string][]string{
 	"pkg/ident":                  {},
 	"pkg/vfs":                    {"pkg/ident"},
@@ -92,6 +115,36 @@ var mayKnow = map[string][]string{
 	"internal/pki":               {"internal/identity", "internal/mtls"},
 	"controllers":                {"internal/placer", "internal/logposition", "internal/replicaview", "internal/pki", "internal/acl", "api", "controllers", "internal/addressfile", "internal/brokerconfig", "internal/topicname", "internal/gate", "internal/rackfile", "internal/rebalance", "internal/roll", "internal/identity", "internal/login", "internal/mtls", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/placement", "pkg/quorum/observer", "pkg/topicconfig", "pkg/wire", "internal/clientquota", "internal/scramcred"},
 	"internal/localkube":         {"internal/localkube", "internal/procs", "internal/buildinfo", "hack/kube", "config"},
+	"config":                     {},
+	"internal/brokerconfig":      {"pkg/ident", "pkg/metadata", "pkg/topicconfig"},
+	"internal/buildinfo":         {},
+	"internal/procs":             {},
+	"internal/topicname":         {},
+	"internal/charthook":         {"api", "controllers/specs", "internal/cli/clientconfig", "internal/mtls"},
+	"internal/teardown":          {"api", "controllers/specs"},
+	"internal/forecast":          {"api", "controllers", "internal/rackfile", "internal/topicname", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/quorum/controller", "pkg/topicconfig"},
+	"internal/cli":               {"api", "controllers/cluster", "controllers/specs", "internal/buildinfo", "internal/clientquota", "internal/forecast", "internal/identity", "internal/logposition", "internal/mtls", "internal/replicaview", "internal/topicname", "pkg/batch", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/quorum/observer", "pkg/topicconfig", "pkg/wire"},
+	"pkg/highwatertest":          {"api", "controllers/specs", "internal/localkube"},
+
+	// Commands.
+	"cmd/highwater": {"api", "controllers/specs", "internal/buildinfo", "internal/cli", "internal/localkube", "internal/procs"},
+	"cmd/node":      {"internal/buildinfo", "internal/membudget", "internal/rackfile", "pkg/ident", "pkg/node"},
+	"cmd/operator":  {"api", "controllers", "internal/buildinfo", "internal/charthook", "internal/teardown", "pkg/wire"},
+
+	// Tests, benchmarks and their support.
+	"hack":                  {"api", "config", "controllers", "internal", "pkg", "test"},
+	"test":                  {"api", "config", "controllers", "internal", "pkg"},
+	"internal/benchload":    {},
+	"internal/benchpage":    {},
+	"internal/bigcluster":   {"pkg/ident", "pkg/metadata"},
+	"internal/kafkacluster": {"internal/procs"},
+	"internal/overlay":      {},
+	"internal/scrape":       {},
+	"internal/testaddr":     {},
+	"internal/testenv":      {"internal/localkube/assets", "internal/testscale"},
+	"internal/testscale":    {},
+	"internal/tokentest":    {},
+	"internal/virtualtime":  {},
 }
 
 const nodeInternal = "pkg/node/internal"
@@ -153,14 +206,15 @@ func ruleFor(path string) (rule string, allowed []string, ok bool) {
 }
 
 func TestImportsPointOneWay(t *testing.T) {
-	seen := 0
+	used := map[string]bool{}
 	for _, p := range list(t) {
 		path := strings.TrimPrefix(p.ImportPath, module)
 		rule, allowed, ok := ruleFor(path)
 		if !ok {
+			t.Errorf("%s has no rule: add it to mayKnow with the packages that it may import", path)
 			continue
 		}
-		seen++
+		used[rule] = true
 		for _, imported := range p.Imports {
 			ours, found := strings.CutPrefix(imported, module)
 			if !found || within(ours, rule) {
@@ -175,8 +229,10 @@ func TestImportsPointOneWay(t *testing.T) {
 			}
 		}
 	}
-	if seen < 5 {
-		t.Fatalf("only %d packages are under a rule: did the layout move?", seen)
+	for rule := range mayKnow {
+		if !used[rule] {
+			t.Errorf("the rule for %s applies to no package: remove it from mayKnow", rule)
+		}
 	}
 }
 
