@@ -48,9 +48,13 @@ linters:
       analyze-types: true
       forbid:
         - pattern: ^time\.(Now|After|AfterFunc|NewTimer|NewTicker|Sleep|Since|Until)$
-          msg: a core is given its time; a test waits on a condition
-        - pattern: ^math/rand.*$
+          msg: a core is given its time
+        # The functions of the global generator. Seeded generators and their methods are allowed.
+        - pattern: ^rand\.(N|(Int|Uint|Float|ExpFloat|NormFloat)[0-9]*[Nn]?|Perm|Shuffle|Read|Seed)$
+          pkg: ^math/rand(/v2)?$
           msg: a core's randomness is seeded by its owner
+        - pattern: ^time\.Sleep$
+          msg: a test waits on a condition; in a synctest bubble, use virtualtime.Sleep
     depguard:
       rules:
         cores:
@@ -68,10 +72,13 @@ linters:
       # In a group of constants "Name: meaning" reads better than a sentence for each.
       - linters: [revive]
         text: should be of the form
-      # Purity is asked of the cores alone; everybody is asked not to sleep in a test.
+      # Each forbidigo message has its own scope, so no message may match both of these texts.
       - linters: [forbidigo]
         path-except: ^(pkg/(quorum/raft|quorum/controller|replication|epoch|metadata|group)|internal/journal)/
         text: a core
+      - linters: [forbidigo]
+        path-except: (_test\.go$|^test/)
+        text: a test
       # The e2e specs dot-import Ginkgo and Gomega outside _test files.
       - linters: [staticcheck]
         path: ^test/e2e/

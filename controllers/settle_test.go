@@ -30,7 +30,7 @@ var jitter = flag.Duration("jitter", 0, "delay 1 in 10 cache updates and reconci
 
 func delayRandomly() {
 	if *jitter > 0 && rand.IntN(10) == 0 {
-		time.Sleep(rand.N(*jitter))
+		time.Sleep(rand.N(*jitter)) //nolint:forbidigo // The delay is the injected fault.
 	}
 }
 

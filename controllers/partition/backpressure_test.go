@@ -12,6 +12,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/internal/fairqueue"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/internal/virtualtime"
 )
 
 // versionedWriter returns the new resourceVersion, as the API server does.
@@ -29,7 +30,7 @@ func (w versionedWriter) Apply(ctx context.Context, applied runtime.ApplyConfigu
 func TestWorkersWaitWhileTheWatchIsFarBehind(t *testing.T) {
 	for name, end := range map[string]func(*harness){
 		"the watch catches up": func(h *harness) { h.api.cached = len(h.api.revisions) - 1 },
-		"the writes expire":    func(*harness) { time.Sleep(unseenExpiry) },
+		"the writes expire":    func(*harness) { virtualtime.Sleep(unseenExpiry) },
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			h := newHarness(t)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/membudget"
+	"github.com/highwater-io/highwater/internal/virtualtime"
 )
 
 type fakeConn struct{ evicted bool }
@@ -27,7 +28,7 @@ func fill(t *testing.T, l *Lobby, source func(int) netip.Addr) (conns []*fakeCon
 			t.Fatal(err)
 		}
 		conns, leave = append(conns, conn), append(leave, done)
-		time.Sleep(time.Millisecond)
+		virtualtime.Sleep(time.Millisecond)
 	}
 	return conns, leave
 }
@@ -47,7 +48,7 @@ func TestOneHostCannotOccupyTheLobby(t *testing.T) {
 		if l.size != l.capacity {
 			t.Fatalf("an evicted connection left twice: %d places are taken", l.size)
 		}
-		time.Sleep(time.Minute)
+		virtualtime.Sleep(time.Minute)
 		for range 2 * l.capacity {
 			_, _ = l.Enter(&fakeConn{}, host(1))
 		}
@@ -68,7 +69,7 @@ func TestEqualsKeepTheirPlaceUntilTheyStall(t *testing.T) {
 		if _, err := l.Enter(&fakeConn{}, host(100)); err != nil || conns[0].evicted {
 			t.Fatalf("a free place was not used: %v", err)
 		}
-		time.Sleep(StallTimeout)
+		virtualtime.Sleep(StallTimeout)
 		if _, err := l.Enter(&fakeConn{}, host(101)); err != nil || !conns[0].evicted {
 			t.Fatalf("the oldest stalled connection was not evicted: %v", err)
 		}
@@ -84,7 +85,7 @@ func TestAnonymousConnectionsYieldToAuthenticatedOnes(t *testing.T) {
 			return conn, err
 		}
 		idleUser, _ := open(true)
-		time.Sleep(time.Minute)
+		virtualtime.Sleep(time.Minute)
 		activeStranger, _ := open(false)
 		if _, err := open(false); err == nil || idleUser.evicted {
 			t.Fatal("an anonymous connection displaced an authenticated one")

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/highwater-io/highwater/internal/virtualtime"
 )
 
 func TestOnlyWhatEndsInTimeCounts(t *testing.T) {
@@ -15,8 +17,8 @@ func TestOnlyWhatEndsInTimeCounts(t *testing.T) {
 		s := Settings{Clients: 2, Warmup: 950 * time.Millisecond, For: 2 * time.Second}
 		r, err := Run(t.Context(), s, func(_ context.Context, client, n int) error {
 			// The first client takes a second for one of its operations.
-			if time.Sleep(100 * time.Millisecond); client == 0 && n == 15 {
-				time.Sleep(900 * time.Millisecond)
+			if virtualtime.Sleep(100 * time.Millisecond); client == 0 && n == 15 {
+				virtualtime.Sleep(900 * time.Millisecond)
 			}
 			return nil
 		})
@@ -40,7 +42,7 @@ func TestAnOperationThatFailsEndsTheRun(t *testing.T) {
 	broken := errors.New("broken")
 	synctest.Test(t, func(t *testing.T) {
 		_, err := Run(t.Context(), Settings{Clients: 3, For: time.Hour}, func(_ context.Context, client, n int) error {
-			if time.Sleep(time.Second); client == 1 && n == 5 {
+			if virtualtime.Sleep(time.Second); client == 1 && n == 5 {
 				return broken
 			}
 			return nil

@@ -13,6 +13,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/internal/virtualtime"
 )
 
 // scripted is a mechanism whose tokens state their own outcome.
@@ -117,7 +119,7 @@ func TestSASLExchangeSetsThePrincipalAndKeepsPipelinedRequests(t *testing.T) {
 			t.Fatalf("got %+v", resp)
 		}
 		s.requests.next(t).NoReply()
-		time.Sleep(2 * DefaultAuthenticationTimeout)
+		virtualtime.Sleep(2 * DefaultAuthenticationTimeout)
 		c.handshake(1, "ONE", kerr.IllegalSaslState) // the session has no lifetime
 		c.token("accept bob", kerr.IllegalSaslState, alreadyDone)
 		s.expectServed(c, "User:alice")
@@ -167,7 +169,7 @@ func TestFailedAuthenticationClosesTheConnection(t *testing.T) {
 			}
 		}, " failed", 0},
 		"slow client": {func(c *rawClient) {
-			time.Sleep(DefaultAuthenticationTimeout - time.Second)
+			virtualtime.Sleep(DefaultAuthenticationTimeout - time.Second)
 			c.handshake(1, "ONE", nil)
 		}, "ONE failed", DefaultAuthenticationTimeout},
 		"wrong credentials": {afterHandshake(func(c *rawClient) {
@@ -200,7 +202,7 @@ func TestFailedAuthenticationClosesTheConnection(t *testing.T) {
 func TestReauthenticationExtendsTheSessionBehindADelayedFetch(t *testing.T) {
 	withSecuredServer(t, withSASL, func(t *testing.T, s *securedServer) {
 		c, began := s.login("lease alice"), time.Now()
-		time.Sleep(50 * time.Second)
+		virtualtime.Sleep(50 * time.Second)
 		c.send(1, fetchRequest(12), handshakeRequest(1, "ONE"))
 		s.requests.next(t).Reply(kmsg.NewPtrFetchResponse())
 		c.receive(fetchRequest(12))
@@ -209,7 +211,7 @@ func TestReauthenticationExtendsTheSessionBehindADelayedFetch(t *testing.T) {
 			t.Fatalf("the session lasts %d ms", resp.SessionLifetimeMillis)
 		}
 		c.handshake(1, "ONE", kerr.IllegalSaslState) // within 1 s
-		time.Sleep(50 * time.Second)
+		virtualtime.Sleep(50 * time.Second)
 		s.expectServed(c, "User:alice")
 		s.expectClosed(c, ClosedExpired)
 		if lived := time.Since(began); lived != 110*time.Second {
@@ -268,7 +270,7 @@ func TestUnauthenticatedConnectionsDisplaceOnlyEachOther(t *testing.T) {
 			s.connect()
 		}
 		s.expectClosed(s.connect(), ClosedOverloaded)
-		time.Sleep(5 * time.Second)
+		virtualtime.Sleep(5 * time.Second)
 		s.expectServed(s.login("accept bob"), "User:bob")
 		s.metrics.expectClosed(t, ClosedOverloaded)
 		s.expectServed(idle, "User:alice")

@@ -101,7 +101,7 @@ func (f *fixture) killOperatorAt(ctx context.Context, points []killPoint, change
 				return ctx.Err()
 			}
 		}
-		time.Sleep(point.delay)
+		time.Sleep(point.delay) //nolint:forbidigo // The seeded delay selects the moment of the kill.
 		var killErr error
 		// The previous kill or a drain may have left no running operator.
 		if err := wait.PollUntilContextCancel(ctx, 200*time.Millisecond, true, func(ctx context.Context) (bool, error) {

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/virtualtime"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
 	"github.com/highwater-io/highwater/pkg/node/internal/ctrlclient"
@@ -211,7 +212,7 @@ func TestAutomaticCreationIsBounded(t *testing.T) {
 		}
 		expect := func(after time.Duration, want int) {
 			t.Helper()
-			time.Sleep(after)
+			virtualtime.Sleep(after)
 			if synctest.Wait(); len(created()) != want {
 				t.Fatalf("%d requests, want %d", len(created()), want)
 			}

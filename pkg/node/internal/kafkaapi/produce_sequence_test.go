@@ -3,10 +3,10 @@ package kafkaapi
 import (
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/highwater-io/highwater/internal/virtualtime"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -69,7 +69,7 @@ func TestBatchDoesNotOvertakeOneInFlightToThePreviousLeader(t *testing.T) {
 		b.MustWrite("orders", 0, nodetest.OrdersID, "of another producer")
 		b.expectSequence(id, 1, kerr.NotEnoughReplicas)
 		b.expectSequence(id, 0, nil)
-		time.Sleep(sequence.LeaderChangeWindow)
+		virtualtime.Sleep(sequence.LeaderChangeWindow)
 		b.expectSequence(id+1, 70, nil)
 	})
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/virtualtime"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/nodetest"
@@ -59,9 +60,9 @@ func TestMetadataWaitsForTheSuccessorOfAMissingLeader(t *testing.T) {
 		}
 		answers := b.askMetadata(t.Context(), "theirs")
 		go func() {
-			time.Sleep(300 * time.Millisecond)
+			virtualtime.Sleep(300 * time.Millisecond)
 			b.Apply(nodetest.TopicRecords("other", ident.UUID{0: 1, 15: 3}, 1, nil)...)
-			time.Sleep(400 * time.Millisecond)
+			virtualtime.Sleep(400 * time.Millisecond)
 			change := metadata.NewPartitionChange(0)
 			change.TopicID, change.Leader, change.ISR = ident.UUID{0: 1, 15: 1}, 3, []ident.NodeID{3}
 			b.Apply(change, &metadata.BrokerRegistrationChangeRecord{BrokerID: 2, BrokerEpoch: 102, Fenced: metadata.Fence})
@@ -79,7 +80,7 @@ func TestMetadataIsHeldForNoLongerThanASession(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := heldBroker(t)
 		b.unreachable.FetchFailed(2, io.EOF)
-		time.Sleep(time.Second)
+		virtualtime.Sleep(time.Second)
 		b.unreachable.FetchFailed(2, io.EOF) // again, and it is missed since the first time
 		if leader, took := told(b.askMetadata(t.Context(), "theirs")); leader != 2 || took != 2500*time.Millisecond {
 			t.Errorf("leader %d after %v, want 2 after what is left of 3.5 s", leader, took)

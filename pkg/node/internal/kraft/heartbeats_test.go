@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/logposition"
+	"github.com/highwater-io/highwater/internal/virtualtime"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
 	"github.com/highwater-io/highwater/pkg/node/internal/ctrlclient"
@@ -122,7 +123,7 @@ func (h *heartbeatTest) start(loop *loopTest) {
 	h.register(loop)
 	h.MetadataApplied(metadata.NewDelta(loop.appended()).Image(999, 1), true)
 	for range 100 {
-		time.Sleep(100 * time.Millisecond)
+		virtualtime.Sleep(100 * time.Millisecond)
 		if !h.Fenced() {
 			return
 		}
@@ -161,7 +162,7 @@ func TestBrokerAsksToBeUnfencedTheMomentItHasAppliedItsRegistration(t *testing.T
 		h.register(loop)
 		defer h.stop()
 		registered := loop.appended()
-		time.Sleep(10*time.Second + time.Millisecond) // between two heartbeats
+		virtualtime.Sleep(10*time.Second + time.Millisecond) // between two heartbeats
 		if !h.Fenced() {
 			t.Fatal("unfenced before it has applied anything")
 		}
@@ -179,7 +180,7 @@ func TestControllerThatWasBusyForTwoSessionsFencesNobody(t *testing.T) { // KAFK
 		h := &heartbeatTest{t: t}
 		h.start(loop)
 		defer h.stop()
-		loop.enqueue(func() { time.Sleep(2 * config.DefaultTiming().SessionTimeout) })
+		loop.enqueue(func() { virtualtime.Sleep(2 * config.DefaultTiming().SessionTimeout) })
 		// It is next in the queue: no heartbeat that came meanwhile could take a fencing back before it.
 		if b, _ := loop.appended().Broker(1); b.Fenced {
 			t.Fatal("the controller has fenced it")
@@ -205,7 +206,7 @@ func TestLostHeartbeatsDoNotFenceALiveBroker(t *testing.T) { // KAFKA-19294
 				defer h.stop()
 				h.from(meet)
 				for range 600 {
-					time.Sleep(100 * time.Millisecond)
+					virtualtime.Sleep(100 * time.Millisecond)
 					if b, _ := loop.appended().Broker(1); b.Fenced {
 						t.Fatal("the controller has fenced it")
 					}
@@ -238,7 +239,7 @@ func TestLateAnswersOfHeartbeatsCount(t *testing.T) {
 		defer h.stop()
 		left := make(chan error, 1)
 		go func() { left <- h.Shutdown(t.Context()) }()
-		time.Sleep(3 * time.Second)
+		virtualtime.Sleep(3 * time.Second)
 		synctest.Wait()
 		select {
 		case err := <-left:
@@ -272,11 +273,11 @@ func TestReadyBrokerIsNotFencedByItsEarlierHeartbeat(t *testing.T) {
 				h.register(loop)
 				defer h.stop()
 				h.MetadataApplied(loop.appended(), true)
-				time.Sleep(tc.endsAfter - time.Millisecond)
+				virtualtime.Sleep(tc.endsAfter - time.Millisecond)
 				if h.Ready() == nil {
 					t.Fatal("ready while the request to fence it is in flight")
 				}
-				time.Sleep(time.Millisecond)
+				virtualtime.Sleep(time.Millisecond)
 				synctest.Wait()
 				if err := h.Ready(); err != nil {
 					t.Fatalf("not ready when that request has ended: %v", err)
@@ -296,7 +297,7 @@ func TestOvertakenHeartbeatDoesNotKeepABrokerUnfenced(t *testing.T) {
 		h.Wake()
 		synctest.Wait()
 		h.MetadataApplied(loop.appended(), false)
-		time.Sleep(150 * time.Millisecond)
+		virtualtime.Sleep(150 * time.Millisecond)
 		synctest.Wait()
 		if b, _ := loop.appended().Broker(1); !b.Fenced {
 			t.Fatal("the late heartbeat left the broker unfenced")
@@ -312,7 +313,7 @@ func TestShutdownIsAskedForAtOnce(t *testing.T) { // KAFKA-13167
 				h.start(loopOf(t))
 				defer h.stop()
 				h.from(func(n int) fate { return meet * fate(1-min(n, 1)) })
-				time.Sleep(600 * time.Millisecond)
+				virtualtime.Sleep(600 * time.Millisecond)
 				asked := time.Now()
 				if err := h.Shutdown(t.Context()); err != nil {
 					t.Fatal(err)
@@ -340,7 +341,7 @@ func TestBrokenConnectionIsReplacedAtOnce(t *testing.T) {
 		h := &heartbeatTest{t: t}
 		h.start(loopOf(t))
 		defer h.stop()
-		time.Sleep(10 * time.Second)
+		virtualtime.Sleep(10 * time.Second)
 		peer := h.pool.Peer("controller:1", ctrlclient.LaneHeartbeat)
 		for range 20 {
 			conn, err := peer.Conn(t.Context())
@@ -348,7 +349,7 @@ func TestBrokenConnectionIsReplacedAtOnce(t *testing.T) {
 				t.Fatal(err)
 			}
 			h.from(func(n int) fate { return requestLost * fate(1-min(n, 1)) })
-			time.Sleep(520 * time.Millisecond) // one is on its way
+			virtualtime.Sleep(520 * time.Millisecond) // one is on its way
 			synctest.Wait()
 			h.mu.Lock()
 			before := len(h.seen)

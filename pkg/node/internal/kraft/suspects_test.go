@@ -13,6 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/virtualtime"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/quorum/raft"
 	"github.com/highwater-io/highwater/pkg/wire"
@@ -104,7 +105,7 @@ func TestBrokerThatLostItsConnectionAndRefusesOthersIsFenced(t *testing.T) {
 		"nobody answers":                {func(int) error { return context.DeadlineExceeded }, func(*suspectTest) {}, false},
 		"there is no way to its host":   {func(int) error { return syscall.EHOSTUNREACH }, func(*suspectTest) {}, false},
 		"its network is not there":      {func(int) error { return syscall.ENETUNREACH }, func(*suspectTest) {}, false},
-		"it is heard of before it ends": {refuse, func(s *suspectTest) { time.Sleep(50 * time.Millisecond); s.heartbeat() }, false},
+		"it is heard of before it ends": {refuse, func(s *suspectTest) { virtualtime.Sleep(50 * time.Millisecond); s.heartbeat() }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			suspected(t, c.meet, func(t *testing.T, s *suspectTest) {
@@ -112,11 +113,11 @@ func TestBrokerThatLostItsConnectionAndRefusesOthersIsFenced(t *testing.T) {
 				for range 3 {
 					s.suspects.heard(conn, contact{1, s.epoch})
 				}
-				time.Sleep(time.Second)
+				virtualtime.Sleep(time.Second)
 				lose()
-				time.Sleep(time.Millisecond)
+				virtualtime.Sleep(time.Millisecond)
 				c.then(s)
-				time.Sleep(200 * time.Millisecond)
+				virtualtime.Sleep(200 * time.Millisecond)
 				synctest.Wait()
 				if got := s.fenced(); got != c.want {
 					t.Errorf("fenced %v, want %v, after %d dials", got, c.want, s.dials)
@@ -138,14 +139,14 @@ func TestControllerThatBeginsToLeadFencesBrokersThatRefuseConnections(t *testing
 	}{"it refuses": {syscall.ECONNREFUSED, true}, "it is there": {nil, false}} {
 		t.Run(name, func(t *testing.T) {
 			suspected(t, func(int) error { return c.code }, func(t *testing.T, s *suspectTest) {
-				time.Sleep(time.Second)
+				virtualtime.Sleep(time.Second)
 				image := s.image()
 				s.led = s.suspects.suspectAll
 				s.suspects.image = func() *metadata.Image { return image }
 				s.leadership(raft.Leadership{Leader: 1000, Epoch: 2})
 				next := s.log.set(func() { s.log.leads, s.log.end = 2, s.log.end+1 })
 				s.becomeLeader(2, image, next, false)
-				time.Sleep(200 * time.Millisecond)
+				virtualtime.Sleep(200 * time.Millisecond)
 				if got := s.fenced(); got != c.want {
 					t.Errorf("fenced %v, want %v", got, c.want)
 				}

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/virtualtime"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -62,7 +63,7 @@ func TestProduceThatComesBeforeTheNewsOfTheElectionIsTaken(t *testing.T) {
 		b := successionBroker(t, 1, 0, 2)
 		done := later(20*time.Millisecond, func() {
 			b.Apply(nodetest.TopicRecords("other", ident.UUID{0: 1, 15: 3}, 1, nil)...)
-			time.Sleep(20 * time.Millisecond)
+			virtualtime.Sleep(20 * time.Millisecond)
 			b.Apply(leads(0))
 		})
 		b.expectWrite("before the election is known", 0, noHint, 40*time.Millisecond)
@@ -71,7 +72,7 @@ func TestProduceThatComesBeforeTheNewsOfTheElectionIsTaken(t *testing.T) {
 		// Leadership goes on. Clients that ask here still are behind, and told so at once; the idle ones a while later.
 		b.Apply(leads(2))
 		b.expectWrite("at the former leader", notLeader, 2, 0)
-		time.Sleep(ledLately + time.Millisecond)
+		virtualtime.Sleep(ledLately + time.Millisecond)
 		b.expectWrite("long after", notLeader, 2, successionWait)
 	})
 }
@@ -81,15 +82,15 @@ func TestProduceToTheWrongNodeWaitsOnceAndShortly(t *testing.T) {
 		b := successionBroker(t, 1, 0, 2)
 		b.expectWrite("the first", notLeader, 1, successionWait)
 		for range 3 {
-			time.Sleep(successionRow)
+			virtualtime.Sleep(successionRow)
 			b.expectWrite("one more", notLeader, 1, 0)
 		}
-		time.Sleep(successionRow + time.Millisecond)
+		virtualtime.Sleep(successionRow + time.Millisecond)
 		done := later(30*time.Millisecond, func() { b.Apply(leads(2)) })
 		b.expectWrite("while another is elected", notLeader, 2, 30*time.Millisecond)
 		<-done
 
-		time.Sleep(successionRow + time.Millisecond)
+		virtualtime.Sleep(successionRow + time.Millisecond)
 		req := kmsg.NewPtrProduceRequest()
 		req.Version, req.Acks, req.TimeoutMillis = 12, 1, 10_000
 		asked := kmsg.NewProduceRequestTopic()
