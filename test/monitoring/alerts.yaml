@@ -209,3 +209,35 @@ tests:
       - expr: count by (alertname, pod) (ALERTS{alertname=~"HighwaterCertificate.*", alertstate="firing"})
         eval_time: 12m
         exp_samples: [{labels: '{alertname="HighwaterCertificateNotLoaded", pod="a-1"}', value: 1}]
+  - name: overdue compaction alerts after an hour without a break, until the broker has caught up
+    interval: 1m
+    input_series:
+      - {series: 'highwater_log_cleaner_overdue_partitions{namespace="n", replicaset="a", pod="a-0"}', values: 3+0x70 0+0x9}
+      - {series: 'highwater_log_cleaner_overdue_partitions{namespace="n", replicaset="a", pod="a-1"}', values: 1+0x40 0 1+0x38}
+      - {series: 'highwater_log_cleaner_overdue_partitions{namespace="n", replicaset="a", pod="a-2"}', values: 0+0x80}
+    promql_expr_test:
+      - expr: count by (alertname, pod) (ALERTS{alertstate="firing", pod!=""})
+        eval_time: 59m
+        exp_samples: []
+      - expr: count by (alertname, pod) (ALERTS{alertstate="firing", pod!=""})
+        eval_time: 65m
+        exp_samples: [{labels: '{alertname="HighwaterCompactionOverdue", pod="a-0"}', value: 1}]
+      - expr: count by (alertname, pod) (ALERTS{alertstate="firing", pod!=""})
+        eval_time: 75m
+        exp_samples: []
+  - name: held tombstones alert after an hour, but not during a follower's restart
+    interval: 1m
+    input_series:
+      - {series: 'highwater_log_cleaner_tombstones_held_partitions{namespace="n", replicaset="a", pod="a-0"}', values: 1+0x70 0+0x9}
+      - {series: 'highwater_log_cleaner_tombstones_held_partitions{namespace="n", replicaset="a", pod="a-1"}', values: 0+0x54 5+0x14 0+0x10}
+      - {series: 'highwater_log_cleaner_tombstones_held_partitions{namespace="n", replicaset="a", pod="a-2"}', values: 0+0x80}
+    promql_expr_test:
+      - expr: count by (alertname, pod) (ALERTS{alertstate="firing", pod!=""})
+        eval_time: 59m
+        exp_samples: []
+      - expr: count by (alertname, pod) (ALERTS{alertstate="firing", pod!=""})
+        eval_time: 65m
+        exp_samples: [{labels: '{alertname="HighwaterTombstonesHeld", pod="a-0"}', value: 1}]
+      - expr: count by (alertname, pod) (ALERTS{alertstate="firing", pod!=""})
+        eval_time: 75m
+        exp_samples: []
