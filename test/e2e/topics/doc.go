@@ -1,2 +1,2 @@
-// Package topics tests the Topic kind with real nodes, a garbage collector and a producer of keyed records.
+// Package topics tests the Topic kind and compacted topics with real nodes, a garbage collector and keyed records.
 package topics
