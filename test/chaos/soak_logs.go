@@ -177,23 +177,37 @@ func (l *logs) settle(ctx context.Context) error {
 		ends[p], _ = l.progress(p)
 	}
 	for _, p := range l.partitions {
-		err := l.Eventually(ctx, 90*time.Second, func(ctx context.Context) (err error) {
-			l.clients.record.stream(p, func(s *history.Stream) {
-				if s.Acked() < ends[p] || s.Position(tailName) < ends[p] {
-					err = fmt.Errorf("of %d records, %d are acknowledged, and the consumer is at offset %d", ends[p], s.Acked(), s.Position(tailName))
-				}
-			})
-			if err != nil {
-				return err
-			}
-			return l.allCompacted(ctx, p, ends[p])
-		})
-		if err != nil {
+		if err := l.settlePartition(ctx, p, ends[p]); err != nil {
 			return fmt.Errorf("%s: %w", p, err)
 		}
 	}
 	if l.deletions.Load() == 0 {
 		return errors.New("no DeleteRecords succeeded")
+	}
+	return nil
+}
+
+func (l *logs) settlePartition(ctx context.Context, p topicPartition, end int64) error {
+	const within = 90 * time.Second
+	var replicas []replica
+	err := l.Eventually(ctx, within, func(context.Context) (err error) {
+		l.clients.record.stream(p, func(s *history.Stream) {
+			if s.Acked() < end || s.Position(tailName) < end {
+				err = fmt.Errorf("of %d records, %d are acknowledged, and the consumer is at offset %d", end, s.Acked(), s.Position(tailName))
+			}
+		})
+		if err == nil {
+			replicas, err = l.audit.replicasOf(p)
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	for _, r := range replicas {
+		if err := l.Eventually(ctx, within, func(ctx context.Context) error { return l.checkCompacted(ctx, r, end) }); err != nil {
+			return fmt.Errorf("node %d: %w", r.node, err)
+		}
 	}
 	return nil
 }

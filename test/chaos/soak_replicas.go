@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/test/history"
 )
 
@@ -22,18 +23,27 @@ type replica struct {
 	node    ident.NodeID
 }
 
-func (l *logs) replicasOf(p topicPartition) (replicas []replica, err error) {
-	image, err := l.audit.current()
+// partition returns the committed state of a partition.
+func (a *audit) partition(p topicPartition) (topicID ident.UUID, _ *metadata.Partition, _ error) {
+	image, err := a.current()
+	if err != nil {
+		return topicID, nil, err
+	}
+	if topic, ok := image.Topic(p.topic); ok {
+		if partition, ok := topic.Partition(p.index); ok {
+			return topic.ID, partition, nil
+		}
+	}
+	return topicID, nil, fmt.Errorf("there is no partition %s", p)
+}
+
+func (a *audit) replicasOf(p topicPartition) (replicas []replica, err error) {
+	topicID, partition, err := a.partition(p)
 	if err != nil {
 		return nil, err
 	}
-	topic, ok := image.Topic(p.topic)
-	if !ok {
-		return nil, fmt.Errorf("there is no topic %s", p.topic)
-	}
-	partition, _ := topic.Partition(p.index)
 	for _, node := range partition.Replicas {
-		replicas = append(replicas, replica{p, topic.ID, node})
+		replicas = append(replicas, replica{p, topicID, node})
 	}
 	return replicas, nil
 }
@@ -41,28 +51,33 @@ func (l *logs) replicasOf(p topicPartition) (replicas []replica, err error) {
 // readReplicas checks one replica after another, skipping those that a fault makes unreadable.
 func (l *logs) readReplicas(ctx context.Context) {
 	for i := 0; rest(ctx, 500*time.Millisecond); i++ {
-		replicas, _ := l.replicasOf(l.partitions[i%len(l.partitions)])
+		replicas, _ := l.audit.replicasOf(l.partitions[i%len(l.partitions)])
 		for _, r := range replicas {
 			_, _ = l.checkReplica(ctx, r)
 		}
 	}
 }
 
-// allCompacted returns nil if every replica has the records below end, and no value that one of them has replaced.
-func (l *logs) allCompacted(ctx context.Context, p topicPartition, end int64) error {
-	replicas, err := l.replicasOf(p)
-	for _, r := range replicas {
-		snapshot, err := l.checkReplica(ctx, r)
-		if err != nil {
-			return fmt.Errorf("node %d: %w", r.node, err)
-		}
-		var uncompacted int
-		l.clients.record.stream(p, func(s *history.Stream) { uncompacted = s.Uncompacted(snapshot, end) })
-		if snapshot.HighWatermark < end || uncompacted > 0 {
-			rest(ctx, time.Second) // reading a replica is too expensive to repeat immediately
-			return fmt.Errorf("node %d has the high watermark %d, and %d values that records below offset %d have replaced", r.node, snapshot.HighWatermark, uncompacted, end)
-		}
+// checkCompacted returns nil if a replica has the records below end, and no value that one of them has replaced.
+//
+// Retention alone can satisfy that, so a replica of a compacted topic must also lack a record between end and its high
+// watermark, above its log start. If it has been in sync since end was sent, only its own cleaner can have removed that.
+func (l *logs) checkCompacted(ctx context.Context, r replica, end int64) error {
+	snapshot, err := l.checkReplica(ctx, r)
+	if err != nil {
+		return err
 	}
+	var uncompacted int
+	l.clients.record.stream(r.topicPartition, func(s *history.Stream) { uncompacted = s.Uncompacted(snapshot, end) })
+	switch {
+	case snapshot.HighWatermark < end || uncompacted > 0:
+		err = fmt.Errorf("the high watermark is %d, and %d values remain that records below offset %d have replaced", snapshot.HighWatermark, uncompacted, end)
+	case l.configs[r.topic].Compact && snapshot.Compacted(end) == 0:
+		err = fmt.Errorf("compaction has removed no record from offset %d to %d", max(end, snapshot.LogStart), snapshot.HighWatermark)
+	default:
+		return nil
+	}
+	rest(ctx, time.Second) // reading a replica is too expensive to repeat immediately
 	return err
 }
 

@@ -15,6 +15,19 @@ type Snapshot struct {
 	End int64
 }
 
+// Compacted returns the number of records from an offset on that compaction has removed. Retention and DeleteRecords
+// only move the log start, so their removals do not count.
+func (s Snapshot) Compacted(from int64) int64 {
+	from = max(from, s.LogStart)
+	n := max(0, s.HighWatermark-from)
+	for _, r := range s.Records {
+		if r.Offset >= from {
+			n--
+		}
+	}
+	return n
+}
+
 // KeyedRecord is a Record with its key. A tombstone has the Value 0.
 type KeyedRecord struct {
 	Record

@@ -176,6 +176,21 @@ func TestStreamCountsValuesThatCompactionShouldHaveRemoved(t *testing.T) {
 	}
 }
 
+func TestRetentionDoesNotCountAsCompaction(t *testing.T) {
+	r := newReplica(Cleanup{Compact: true})
+	r.fill(30)
+	r.startAt(10)
+	if got := r.snapshot().Compacted(5); got != 0 {
+		t.Errorf("after retention alone: got %d, want 0", got)
+	}
+	r.remove(10, 15)
+	for from, want := range map[int64]int64{5: 2, 10: 2, 11: 1, 16: 0, 40: 0} {
+		if got := r.snapshot().Compacted(from); got != want {
+			t.Errorf("from offset %d: got %d, want %d", from, got, want)
+		}
+	}
+}
+
 func TestStreamMemoryIsBoundedByTheWindowAndTheLiveKeys(t *testing.T) {
 	r := newReplica(Cleanup{Compact: true})
 	r.write(0, 1)
