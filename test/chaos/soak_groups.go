@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/testscale"
 	"github.com/highwater-io/highwater/pkg/group"
@@ -46,6 +47,7 @@ type groupLane struct {
 	idle, deleted       []string
 	abandoned, removals int
 	caughtUp            atomic.Int64 // groups that have committed what there was at the end of their life
+	deletedChecks       atomic.Int64 // successful offset fetches for deleted groups
 }
 
 func newGroupChurn(ctx context.Context, s *soak) (soakWorkload, error) {
@@ -83,7 +85,7 @@ func (l *groupLane) run(ctx context.Context) {
 		l.live(ctx, id)
 		l.idle = append(l.idle, id)
 		for _, id := range l.idle {
-			_, _ = l.fetchOffsets(ctx, id) // it fails while the group has no coordinator
+			l.awaitOffsets(ctx, id) // endGroup checks them
 		}
 		for _, id := range l.deleted {
 			l.checkDeleted(ctx, id)
@@ -141,50 +143,96 @@ func (l *groupLane) endGroup(id string) {
 	}
 }
 
-// remove deletes a group, which succeeds once the sessions of its members have expired.
-func (l *groupLane) remove(ctx context.Context, id string) {
-	l.endGroup(id)
+// retry repeats a request until it succeeds, and reports whether it has. The timeout covers a long outage and the
+// session of a lost member.
+func (l *groupLane) retry(ctx context.Context, what string, request func(context.Context) error) bool {
 	limited, cancel := context.WithTimeout(ctx, testscale.Duration(4*time.Minute))
 	defer cancel()
 	for {
-		response, err := kadm.NewClient(l.admin).DeleteGroup(limited, id)
-		switch err = errors.Join(err, response.Err); {
-		case err == nil:
-			l.deleted = append(l.deleted[max(0, len(l.deleted)-idleGroups+1):], id)
-			l.removals++
-			return
-		case errors.Is(err, kerr.GroupIDNotFound): // an earlier attempt has succeeded
-			return
-		case !rest(limited, time.Second):
+		err := request(limited)
+		if err == nil {
+			return true
+		}
+		if !rest(limited, time.Second) {
 			if ctx.Err() == nil {
-				l.record.complain("group %s has no clients but cannot be deleted: %v", id, err)
+				l.record.complain("cannot %s: %v", what, err)
 			}
-			return
+			return false
 		}
 	}
 }
 
+// awaitOffsets records and returns a group's offsets once it has a coordinator.
+func (l *groupLane) awaitOffsets(ctx context.Context, id string) (offsets map[int32]int64, ok bool) {
+	ok = l.retry(ctx, "fetch the offsets of group "+id, func(ctx context.Context) (err error) {
+		offsets, err = l.fetchOffsets(ctx, id)
+		return err
+	})
+	return offsets, ok
+}
+
+// remove deletes a group, which succeeds once the sessions of its members have expired. The group has offsets, so it
+// must exist until a request may have deleted it.
+func (l *groupLane) remove(ctx context.Context, id string) {
+	l.endGroup(id)
+	mayBeDeleted := false
+	removed := l.retry(ctx, "delete group "+id+", which has no clients", func(ctx context.Context) error {
+		ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+		defer cancel()
+		coordinator, err := l.confirmedCoordinator(ctx, id)
+		if err != nil {
+			return err
+		}
+		request := kmsg.NewPtrDeleteGroupsRequest()
+		request.Groups = []string{id}
+		response, err := request.RequestWith(ctx, coordinator) // the client does not resend a request to a single broker
+		if err == nil {
+			err = kerr.ErrorForCode(response.Groups[0].ErrorCode)
+		}
+		if errors.Is(err, kerr.GroupIDNotFound) {
+			if !mayBeDeleted {
+				l.record.complain("group %s was gone before its deletion", id)
+			}
+			return nil
+		}
+		mayBeDeleted = mayBeDeleted || !errors.Is(err, kerr.NonEmptyGroup)
+		return err
+	})
+	if removed {
+		l.deleted = append(l.deleted[max(0, len(l.deleted)-idleGroups+1):], id)
+		l.removals++
+	}
+}
+
 func (l *groupLane) checkDeleted(ctx context.Context, id string) {
-	offsets, _ := l.fetchOffsets(ctx, id)
+	offsets, ok := l.awaitOffsets(ctx, id)
+	if !ok {
+		return
+	}
 	for _, offset := range offsets {
 		if offset != history.NoOffset {
 			l.record.complain("the deleted group %s has offsets again", id)
 		}
 	}
 	l.endGroup(id)
+	l.deletedChecks.Add(1)
 }
 
-// settle requires a group of each protocol to catch up after the faults.
+// settle requires that, after the faults, a group of each protocol catches up and a deleted one is checked. After a short
+// run, the first deletion is still several groups away.
 func (g *groupChurn) settle(ctx context.Context) error {
-	g.Say("a group of each protocol must catch up")
-	before := map[*groupLane]int64{}
+	g.Say("a group of each protocol must catch up, and a deleted one must have no offsets")
+	caughtUp, checks := map[*groupLane]int64{}, map[*groupLane]int64{}
 	for _, l := range g.lanes {
-		before[l] = l.caughtUp.Load()
+		caughtUp[l], checks[l] = l.caughtUp.Load(), l.deletedChecks.Load()
 	}
-	return g.Eventually(ctx, 3*time.Minute, func(context.Context) error {
+	return g.Eventually(ctx, 4*time.Minute, func(context.Context) error {
 		for _, l := range g.lanes {
-			if l.caughtUp.Load() == before[l] {
+			if l.caughtUp.Load() == caughtUp[l] {
 				return fmt.Errorf("no %s group has caught up since the faults ended", l.protocol)
+			}
+			if l.deletedChecks.Load() == checks[l] {
+				return fmt.Errorf("no deleted %s group was checked since the faults ended", l.protocol)
 			}
 		}
 		return nil
@@ -194,7 +242,7 @@ func (g *groupChurn) settle(ctx context.Context) error {
 func (g *groupChurn) String() string {
 	text := "groups:"
 	for _, l := range g.lanes {
-		text += fmt.Sprintf(" %d %s (%d abandoned, %d deleted)", l.caughtUp.Load(), l.protocol, l.abandoned, l.removals)
+		text += fmt.Sprintf(" %d %s (%d abandoned, %d deleted, %d checks of deleted ones)", l.caughtUp.Load(), l.protocol, l.abandoned, l.removals, l.deletedChecks.Load())
 	}
 	return text
 }
