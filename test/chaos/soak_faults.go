@@ -17,15 +17,9 @@ import (
 
 // soakKinds are the faults that the soak test adds to kinds.
 var soakKinds = []kind{
-	{name: "long-outage", play: (*player).longOutage},
+	{name: "outage", play: (*player).outage},
+	{name: "long-outage", alone: true, play: (*player).longOutage},
 	{name: "rolling-update", alone: true, killsAny: true, play: (*player).rollingUpdate},
-}
-
-// longOutage isolates a broker until retention has passed the ends of its logs, and tombstones that it has missed are
-// older than delete.retention.ms and 2 compactions.
-func (p *player) longOutage() error {
-	p.step.hold += 50 * time.Second
-	return p.cutNode()
 }
 
 // faultsDuringUpdate are the kinds that work while pods are being replaced.
