@@ -39,6 +39,8 @@ type Result struct {
 	// Medians are those of the second, third and last quarter of the span.
 	Medians [3]float64
 	Allowed float64
+	// DetectsPerHour is the rate above which a steady leak grows, apart from noise. It is 0 if the series is too short.
+	DetectsPerHour float64
 }
 
 // Judge decides on samples in order of time. It ignores the first quarter of their span as warm-up, and compares the
@@ -65,13 +67,12 @@ func Judge(samples []Sample, allowance Allowance) Result {
 		}
 	}
 	r.Allowed = allowance.Absolute + allowance.Relative*r.Medians[0]
-	first, second := r.Medians[1]-r.Medians[0], r.Medians[2]-r.Medians[1]
-	switch {
-	case !enough:
-	case min(first, second) > r.Allowed/2, second > 2*r.Allowed:
+	if !enough {
+		return r
+	}
+	r.Verdict, r.DetectsPerHour = Level, (r.Allowed/2)/(r.Span.Hours()/4)
+	if first, second := r.Medians[1]-r.Medians[0], r.Medians[2]-r.Medians[1]; min(first, second) > r.Allowed/2 || second > 2*r.Allowed {
 		r.Verdict = Grows
-	default:
-		r.Verdict = Level
 	}
 	return r
 }

@@ -55,6 +55,20 @@ func TestLeaksGrowAndNoiseIsLevel(t *testing.T) {
 	}
 }
 
+func TestALeakGrowsFromTheReportedRateOn(t *testing.T) {
+	judge := func(perHour float64) Result {
+		var samples []Sample
+		for at := time.Duration(0); at <= 20*time.Minute; at += 5 * time.Second {
+			samples = append(samples, Sample{at, 100 + perHour*at.Hours()})
+		}
+		return Judge(samples, Allowance{Absolute: 10})
+	}
+	rate := judge(0).DetectsPerHour
+	if below, above := judge(0.95*rate), judge(1.05*rate); below.Verdict != Level || above.Verdict != Grows {
+		t.Errorf("around %v per hour: got %+v and %+v", rate, below, above)
+	}
+}
+
 func TestTooFewSamplesAreNeverLevel(t *testing.T) {
 	flat := func(float64) float64 { return 100 }
 	long := measure(time.Hour, 1, flat)
