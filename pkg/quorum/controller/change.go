@@ -10,7 +10,7 @@ import (
 type election int8
 
 const (
-	electOnline    election = iota // keep the leader while it is valid, else the first valid replica
+	electOnline    election = iota // keep the leader while it is valid, else the heir or the first valid replica
 	electPreferred                 // the first replica when it is valid, else as electOnline
 	electUnclean                   // as electOnline, and when nobody is valid the live replica with the longest log, which may lose records
 )
@@ -27,6 +27,8 @@ type change struct {
 	election election
 	// designated is the replica that an unclean election must choose, or NoNode.
 	designated ident.NodeID
+	// heir is the replica that should lead if the leader cannot, or NoNode; see heirs.
+	heir ident.NodeID
 
 	keepsELR bool         // eligible.leader.replicas.version 1
 	minISR   int          // as set; see effectiveMinISR
@@ -49,7 +51,7 @@ func (s *state) change(tp ident.TopicPartition, p *metadata.Partition, excluded 
 	ch := &change{
 		tp: tp, old: p,
 		alive:   func(id ident.NodeID) bool { return id != excluded && s.active(id) },
-		unclean: ident.NoNode, designated: ident.NoNode,
+		unclean: ident.NoNode, designated: ident.NoNode, heir: ident.NoNode,
 		keepsELR: s.image.ELR(), minISR: s.minISR(tp.Topic),
 		dir:      s.defaultDir,
 		replicas: p.Replicas, isr: p.ISR, adding: p.Adding, removing: p.Removing,

@@ -37,8 +37,8 @@ func (ch *change) elect() (ident.NodeID, electedFrom) {
 	return ch.electLongestLog()
 }
 
-// electAmong returns the member that leads: the preferred replica where it is asked for, who leads already, else the
-// first in the order of the replicas.
+// electAmong returns the member that leads: the preferred replica where it is asked for, who leads already, the heir,
+// else the first in the order of the replicas.
 func (ch *change) electAmong(members []ident.NodeID, may func(ident.NodeID) bool) ident.NodeID {
 	valid := func(id ident.NodeID) bool { return slices.Contains(members, id) && may(id) }
 	if ch.election == electPreferred && len(ch.replicas) > 0 && valid(ch.replicas[0]) {
@@ -46,6 +46,9 @@ func (ch *change) electAmong(members []ident.NodeID, may func(ident.NodeID) bool
 	}
 	if slices.Contains(ch.replicas, ch.old.Leader) && valid(ch.old.Leader) {
 		return ch.old.Leader
+	}
+	if slices.Contains(ch.replicas, ch.heir) && valid(ch.heir) {
+		return ch.heir
 	}
 	if i := slices.IndexFunc(ch.replicas, valid); i >= 0 {
 		return ch.replicas[i]

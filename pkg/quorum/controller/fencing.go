@@ -20,6 +20,7 @@ const (
 // decision is left to settle.
 func (t *tx) leave(id ident.NodeID, partitions []ident.TopicPartition, how departure) (done bool) {
 	s := t.state()
+	heirs := s.heirs(id, partitions)
 	for _, tp := range partitions {
 		if !t.room() {
 			t.c.unsettled = true
@@ -28,6 +29,7 @@ func (t *tx) leave(id ident.NodeID, partitions []ident.TopicPartition, how depar
 		topic, p := s.partition(tp)
 		ch := s.change(tp, p, id)
 		ch.isr = without(p.ISR, []ident.NodeID{id})
+		ch.favor(heirs)
 		if how == uncleanDeparture {
 			ch.unclean = id
 		}

@@ -64,7 +64,9 @@ func (m *model) check() {
 			}
 			whole := func(id ident.NodeID) bool { return s.active(id) && s.directoryOnline(id, p) }
 			damaged := func(id ident.NodeID) bool { return damagedIn(p, id) }
-			if p.Leader == ident.NoNode && !c.unsettled && slices.ContainsFunc(m.candidates(p), func(id ident.NodeID) bool { return whole(id) || s.active(id) && damaged(id) }) {
+			// A corrupt ELR member waits for an intact one to return.
+			awaited := len(p.ISR) == 0 && slices.ContainsFunc(p.ELR, func(id ident.NodeID) bool { return s.directoryOnline(id, p) })
+			if p.Leader == ident.NoNode && !c.unsettled && slices.ContainsFunc(m.candidates(p), func(id ident.NodeID) bool { return whole(id) || s.active(id) && damaged(id) && !awaited }) {
 				fail("there is no leader, though one could be")
 			}
 			if !c.unsettled && slices.ContainsFunc(p.ISR, damaged) && slices.ContainsFunc(p.ISR, whole) {

@@ -24,7 +24,7 @@ func TestControlledShutdownMovesLeadersAndWaitsUntilAllHaveHeard(t *testing.T) {
 		t.Errorf("at once: %+v", answer)
 	}
 	target := int64(h.next - 1)
-	h.want("a", 0, "leader 2 le 1 pe 1 isr [2 3]")
+	h.want("a", 0, "leader 3 le 1 pe 1 isr [2 3]")
 	h.want("a", 1, "leader 2 le 0 pe 1 isr [2 3]")
 	h.want("b", 0, "leader -1 le 1 pe 1 isr [] elr [1] last [1]")
 	// Others go on writing; the target stays where it was.

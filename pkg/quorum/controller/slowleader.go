@@ -35,12 +35,12 @@ func (c *Controller) slow(id ident.NodeID) bool {
 // stays in sync, and goes on leading what nobody else can.
 func (t *tx) relieve(id ident.NodeID) (moved int) {
 	s := t.state()
-	for tp, role := range s.index.each(id) {
-		if role != leading {
-			continue
-		}
+	led := s.index.filter(id, func(r role) bool { return r == leading })
+	heirs := s.heirs(id, led)
+	for _, tp := range led {
 		_, p := s.partition(tp)
 		ch := s.change(tp, p, ident.NoNode)
+		ch.favor(heirs)
 		alive := ch.alive
 		ch.alive = func(other ident.NodeID) bool { return other != id && alive(other) && !t.c.slow(other) }
 		if !slices.ContainsFunc(p.ISR, ch.lead) {

@@ -35,7 +35,7 @@ func TestHeartbeatCarriesThatADiskIsSlow(t *testing.T) {
 func TestLeadersMoveAwayFromASlowBroker(t *testing.T) {
 	h := newHarness(t, testConfig())
 	h.start(1, 2, 3)
-	h.create("t", []int32{1, 2, 3}, []int32{1, 3, 2}, []int32{2, 1, 3})
+	h.create("t", []int32{1, 2, 3}, []int32{1, 3, 2}, []int32{2, 1, 3}, []int32{3, 1, 2})
 	h.create("sole", []int32{1})
 	h.heartbeat(1, saySlow)
 	h.want("t", 0, "leader 2 le 1 pe 1 isr [1 2 3]")
