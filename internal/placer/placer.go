@@ -1,6 +1,7 @@
 package placer
 
 import (
+	"math"
 	"math/bits"
 	"slices"
 
@@ -44,9 +45,7 @@ func New(brokers []Broker, topic, cluster Load, seed uint64) *Placer {
 // Place chooses the replicas of a new partition in O(brokers * factor²). At least one broker must be live. The result is
 // shorter than factor if there are fewer brokers.
 func (p *Placer) Place(factor int) []ident.NodeID {
-	leader := p.cheapest(func(b int) (cost, bool) {
-		return cost{p.topic.leaders[b], p.cluster.leaders[b], p.topic.replicas[b], p.cluster.replicas[b]}, p.brokers[b].Live
-	})
+	leader := p.chooseLeader()
 	replicas := p.addFollowers([]int{leader}, factor, followerCount)
 	p.chooseSuccessor(replicas, successorRules{
 		measure:    followerCount,
@@ -56,6 +55,22 @@ func (p *Placer) Place(factor int) []ident.NodeID {
 		tieBreak: func(b int) (int, int) { return p.cluster.succeeds[b], (b - leader + len(p.brokers)) % len(p.brokers) },
 	})
 	return p.commit(replicas, nil)
+}
+
+// chooseLeader returns the live broker with the fewest preferred leaders of the topic. While the cluster's leader counts
+// are even, it passes over brokers that would make them uneven, as topics that grow in turns otherwise do.
+func (p *Placer) chooseLeader() int {
+	fewest, most := math.MaxInt, 0
+	for b, n := range p.cluster.leaders {
+		if p.brokers[b].Live {
+			fewest, most = min(fewest, n), max(most, n)
+		}
+	}
+	room := max(1, fewest/20) // half of the tolerance of a failover
+	return p.cheapest(func(b int) (cost, bool) {
+		upsets := most-fewest == room && p.cluster.leaders[b] == most
+		return cost{boolInt(upsets), p.topic.leaders[b], p.cluster.leaders[b], p.topic.replicas[b], p.cluster.replicas[b]}, p.brokers[b].Live
+	})
 }
 
 // addFollowers adds replicas until there are factor, or no broker is left.

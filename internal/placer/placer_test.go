@@ -49,9 +49,8 @@ func TestFailoverIsSpreadAfterEveryRequest(t *testing.T) {
 	for _, shape := range []struct {
 		name            string
 		growing, atMost int // topics that grow, or 0 for a new topic per request; partitions per request
-		slack           int
 	}{
-		{"one topic that grows", 1, 4, 0}, {"topics of 1 to 3 partitions", 0, 3, 0}, {"large topics", 0, 120, 0}, {"topics that grow in turns", 3, 4, 2},
+		{"one topic that grows", 1, 4}, {"topics of 1 to 3 partitions", 0, 3}, {"large topics", 0, 120}, {"topics that grow in turns", 3, 4},
 	} {
 		for _, layout := range append([]string{"aab", "aaab", "aaabbc"}, placertest.Layouts...) {
 			evenRacks := slices.Contains(placertest.Layouts, layout)
@@ -65,11 +64,11 @@ func TestFailoverIsSpreadAfterEveryRequest(t *testing.T) {
 								topic = topics[c.random.IntN(shape.growing)]
 							}
 							c.grow(topic, 1+c.random.IntN(shape.atMost), factor)
-							if err := placertest.CheckFailover(layout, c.assignments, shape.slack); err != nil {
+							if err := placertest.CheckFailover(layout, c.assignments, 0); err != nil {
 								t.Fatalf("seed %d: %v", seed, err)
 							}
 							leaders, replicas := c.spread(func(b BrokerLoad) int { return b.Leaders }), c.spread(func(b BrokerLoad) int { return b.Replicas })
-							if leaders > 1+shape.slack || evenRacks && replicas > 4+shape.slack {
+							if leaders > 1 || evenRacks && replicas > clusterSlack+1 {
 								t.Fatalf("seed %d: leaders differ by %d and replicas by %d", seed, leaders, replicas)
 							}
 						}

@@ -48,7 +48,7 @@ func (p *Placer) chooseSuccessor(replicas []int, rules successorRules) {
 			return cost{inTopic[b], moreInTopic, inCluster[b], moreInCluster, first, second}, true
 		}
 		return cost{
-			boolInt(afterFailure(b)-lowest > 1), boolInt(inTopic[b]-lowestInTopic > 1), inCluster[b], moreInTopic, moreInCluster, first, second,
+			boolInt(afterFailure(b)-lowest > 1), inCluster[b], boolInt(inTopic[b]-lowestInTopic > 1), moreInTopic, moreInCluster, first, second,
 		}, true
 	})
 	if successor != unlisted {

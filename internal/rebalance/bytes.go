@@ -34,17 +34,30 @@ func newBand(m *model) band {
 	}
 }
 
-// excess is the cost of a broker's bytes. It starts at half the tolerance, so that the second move of a swap still
+// excess is the cost of a broker's bytes. It starts at 80% of the tolerance, so that the second move of a swap still
 // prefers the right replica when the sizes have drifted back into the band since the first.
 func (b band) excess(bytes int64) float64 {
-	over := float64(max(bytes-b.mean, b.mean-bytes, b.tolerance/2) - b.tolerance/2)
+	free := b.tolerance / 5 * 4
+	over := float64(max(bytes-b.mean, b.mean-bytes, free) - free)
 	return over * over
 }
 
-// admits reports whether a change leaves a broker's bytes safely within the tolerance, or no further from the mean.
-func (b band) admits(bytes, change int64) bool {
+// admits reports whether shifts leave the bytes of every broker safely within the tolerance, or no further from the mean.
+func (b band) admits(bytes []int64, shifts ...shift) bool {
 	distance := func(bytes int64) int64 { return max(bytes-b.mean, b.mean-bytes) }
-	return distance(bytes+change) <= max(distance(bytes), b.tolerance/10*9)
+	admitted := func(broker int) bool {
+		after := bytes[broker]
+		for _, s := range shifts {
+			switch broker {
+			case s.from:
+				after -= s.partition.bytes
+			case s.to:
+				after += s.partition.bytes
+			}
+		}
+		return distance(after) <= max(distance(bytes[broker]), b.tolerance/10*9)
+	}
+	return !slices.ContainsFunc(shifts, func(s shift) bool { return !admitted(s.from) || !admitted(s.to) })
 }
 
 func (p *planner) excessChange(s shift) float64 {

@@ -91,28 +91,14 @@ func (m *model) accepting() []bool {
 
 func (p *planner) countCost(s shift, closing bool) cost {
 	topicGap := float64(p.replicas.topicGap(s.from, s.to, s.partition.topic))
+	topic := -min(max(topicGap, 0), 2) // The topic becomes more even (2), stays as even (1) or becomes less even (0).
 	// Moving replicas of this size until the counts are equal would make the bytes equal too.
 	ideal := float64(p.byteGap(pair{s.from, s.to})) / float64(p.replicas.gap(s.from, s.to))
-	sizeError, failover := math.Abs(float64(s.partition.bytes)-ideal), float64(p.shiftChange(s))
+	sizeError := math.Abs(float64(s.partition.bytes) - ideal)
 	if closing {
-		// successorSwap relies on the first 4 criteria.
-		return cost{p.excessChange(s), float64(p.topicExcessChange(s)), p.leaderCost(s), failover, -topicGap, sizeError}
+		// The first 3 criteria are the later goals in their order, so this move completes a swap for any of them.
+		return cost{p.excessChange(s), p.leaderCost(s), float64(p.shiftChange(s)), topic, sizeError, float64(s.sharingChange())}
 	}
-	return cost{
-		-min(max(topicGap, 0), 2),                    // The topic becomes more even (2), stays as even (1) or becomes less even (0).
-		float64(min(max(p.sharingChange(s), -1), 0)), // The replica sets become more diverse (-1) or not (0).
-		sizeError, -topicGap, p.leaderCost(s), failover,
-	}
-}
-
-// topicExcessChange is how a shift changes the sum of the squares of the amounts by which the replica counts of its topic
-// are more than 1 away from their mean, scaled to integers.
-func (m *model) topicExcessChange(s shift) int {
-	topic := s.partition.topic
-	excess := func(n int) int {
-		over := max(n*m.eligible-m.topicReplicas[topic], m.topicReplicas[topic]-n*m.eligible, m.eligible) - m.eligible
-		return over * over
-	}
-	from, to := m.replicas.byTopic[s.from][topic], m.replicas.byTopic[s.to][topic]
-	return excess(from-1) - excess(from) + excess(to+1) - excess(to)
+	sharing := float64(s.sharingChange())
+	return cost{topic, min(max(sharing, -1), 0), sizeError, -topicGap, p.leaderCost(s), sharing}
 }

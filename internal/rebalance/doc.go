@@ -14,9 +14,10 @@
 //     of them is further than that from the mean and they differ by more than that. An exchange must shift at least 10%
 //     of the bytes that it copies, at least 10% of the mean replica size, and at most 75% of the difference.
 //  4. Preferred leaders. Replicas are reordered until the counts are as even as the assignment allows.
-//  5. Failover. The second replica is the successor of the first: it leads if the first fails. After any one failure, the
-//     survivors' leader counts should differ by at most 10% or 2. Plan first reorders followers. If the replica sets are
-//     diverse enough, it then passes preferred leaderships around cycles, and otherwise it swaps followers between brokers.
+//  5. Failover. After any one failure, the survivors' leader counts should differ by at most 10% or 2, and so should the
+//     numbers of partitions that they inherit of each large topic. Plan predicts the controller's elections with package
+//     failover. If the replica sets are diverse enough, it passes preferred leaderships around cycles, and otherwise it
+//     swaps followers between brokers. This is a local search, so it can stop short of the goal.
 //
 // Evacuate, Grow and Shrink pursue goal 5 within the partitions that they change anyway.
 //
@@ -26,12 +27,12 @@
 // is a swap for goal 3, whose 2 moves may fall into different calls. Plan starts only the first, which makes the replica
 // counts differ by 2 or 3. Goal 2 closes a difference of that size with the move that is best for the bytes, so it
 // completes the swap, or finds a better one, and never reverts it. The bounds on an exchange keep small changes in
-// partition sizes from reverting it later. A swap for goal 5 starts with both moves, or else only if goal 2 would rank its
-// second move above reverting the first.
+// partition sizes from reverting it later. A swap for goal 5 starts with both moves, or else only if goal 2 would rank
+// its second move above reverting the first.
 //
 // # Reporting
 //
 // Imbalance is more tolerant than Plan. It reports a partition that could be on more racks, and 2 brokers whose replica
 // or preferred leader counts differ by more than max(h/5, 6*sqrt(h)), where h is the higher count. That bound is at most
-// h/2 and at least 1. It also reports successors that alone make 2 survivors differ by twice the tolerance of goal 5.
+// h/2 and at least 1. It also reports a failure that leaves 2 survivors further apart than twice the tolerance of goal 5.
 package rebalance

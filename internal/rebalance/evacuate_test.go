@@ -63,6 +63,7 @@ func TestEvacuateLeavesTheClusterBalanced(t *testing.T) {
 		got := evacuating(5, 1+int(seed), seed).run(t, c)
 		wantEven(t, "replicas", got.replicaCounts(), 0)
 		wantEven(t, "leaders", got.leaderCounts(), 4)
+		// Bytes are the last goal of an evacuation, after failover.
 		if d := deviation(got.byteCounts()); d > 0.2 {
 			t.Errorf("seed %d: bytes deviate by %.2f, and by %.2f before", seed, d, deviation(c.byteCounts()))
 		}

@@ -67,9 +67,9 @@ func placedNow(brokers []Broker, sizes []int, factor int) (partitions []Partitio
 
 // placedByCounts places topics as version 4c32d38 did, which repeats a few assignments.
 func placedByCounts(brokers []Broker, sizes []int, factor int) (partitions []Partition) {
-	var leaders, replicas [16]int
+	var leaders, replicas [64]int
 	for topic, n := range sizes {
-		var ownLeaders, ownReplicas [16]int
+		var ownLeaders, ownReplicas [64]int
 		for i := range int32(n) {
 			p, inRack := Partition{Topic: fmt.Sprint("t", topic), Index: i}, map[string]int{}
 			for len(p.Replicas) < factor {
@@ -101,24 +101,13 @@ func (c Cluster) assignments() (all [][]ident.NodeID) {
 	return all
 }
 
-// searchSlack is how far the local search may stay from the tolerance. With 2 replicas every change of a successor copies
-// a replica, so the replica counts, topics and bytes can block the last steps.
-func (c Cluster) searchSlack() int {
-	if len(c.Partitions[0].Replicas) == 2 {
-		return 3
-	}
-	return 0
-}
-
-// bytesMayBlock reports whether an imbalance is one of failover in a cluster with sizes, which Imbalance ignores.
-func (c Cluster) bytesMayBlock(imbalance string) bool {
-	return strings.HasPrefix(imbalance, "if broker") && c.Partitions[0].Bytes > 0
-}
+// slackForBytes is 1 in a cluster with sizes. Even bytes outrank failover, and can rule out the last swap.
+func (c Cluster) slackForBytes() int { return int(min(c.Partitions[0].Bytes, 1)) }
 
 func TestRebalanceSpreadsFailover(t *testing.T) {
 	eachCluster(t, placertest.Layouts, placedByCounts, func(t *testing.T, c Cluster, racks string, seed uint64) {
 		got := rebalancing(1+int(seed)*3/2, seed).run(t, c)
-		if err := placertest.CheckFailover(racks, got.assignments(), c.searchSlack()); err != nil {
+		if err := placertest.CheckFailover(racks, got.assignments(), c.slackForBytes()); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
 		}
 		if sentence := Imbalance(got.Cluster); sentence != "" {
@@ -135,10 +124,36 @@ func TestRebalanceAfterAScaleUpSpreadsFailover(t *testing.T) {
 		return placedNow(brokers[:3], sizes, factor)
 	}
 	eachCluster(t, []string{"....", "......", "abcabc"}, onFirst3, func(t *testing.T, c Cluster, racks string, seed uint64) {
-		if err := placertest.CheckFailover(racks, rebalancing(8, seed).run(t, c).assignments(), c.searchSlack()); err != nil {
+		if err := placertest.CheckFailover(racks, rebalancing(8, seed).run(t, c).assignments(), c.slackForBytes()); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
 		}
 	})
+}
+
+func TestRebalanceRepairsEachLargeTopic(t *testing.T) {
+	sizes := []int{120, 60, 48, 36, 24, 90}
+	for _, racks := range []string{"...", "....", "......"} {
+		for _, factor := range []int{2, 3} {
+			c := Cluster{Brokers: brokersIn(racks)}
+			c.Partitions = placedByCounts(c.Brokers, sizes, factor)
+			got := rebalancing(8, 1).run(t, c)
+			for i := range sizes {
+				// A topic's tolerance applies to the inherited partitions, and its preferred leaders may differ as well.
+				topic := got.topic(fmt.Sprint("t", i))
+				if err := placertest.CheckFailover(racks, topic.assignments(), int(spread(topic.leaderCounts()))); err != nil {
+					t.Errorf("%s, factor %d, topic %d: %v", racks, factor, i, err)
+				}
+			}
+		}
+	}
+}
+
+func TestAssignmentsOfEarlierVersionsStayIfEveryBrokerHasEveryPartition(t *testing.T) {
+	c := Cluster{Brokers: brokersIn("abc")}
+	c.Partitions = placedByCounts(c.Brokers, []int{120, 50, 12, 7, 1}, 3)
+	if moves, sentence := Plan(c, 8), Imbalance(c); len(moves) > 0 || sentence != "" {
+		t.Errorf("%d moves and the imbalance %q", len(moves), sentence)
+	}
 }
 
 func TestNewTopicsHaveNoImbalance(t *testing.T) {
@@ -157,7 +172,9 @@ func TestEvacuateSpreadsFailover(t *testing.T) {
 		last := len(racks) - 1
 		c.Brokers, c.Racks = c.Brokers[:last], map[ident.NodeID]string{ident.NodeID(last): c.Brokers[last].Rack}
 		got := evacuating(ident.NodeID(last), 1+int(seed)*3/2, seed).run(t, c)
-		if err := placertest.CheckFailover(racks[:last], got.assignments(), max(c.searchSlack(), 1)); err != nil {
+		// An evacuation changes only the partitions of the removed broker. With 2 replicas, the others leave an election no choice.
+		slack := 3 - len(c.Partitions[0].Replicas)
+		if err := placertest.CheckFailover(racks[:last], got.assignments(), slack); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
 		}
 	})
@@ -184,10 +201,10 @@ func TestRepairOfOneLargeTopic(t *testing.T) {
 		racks, imbalance           string
 		factor, copies, newLeaders int
 	}{
-		{"...", "if broker 0 fails, broker 1 leads 80 partitions and broker 2 leads 40", 3, 0, 0},
+		{"...", "", 3, 0, 0},
 		{"...", "if broker 0 fails, broker 1 leads 80 partitions and broker 2 leads 40", 2, 0, 60},
-		{"......", "if broker 0 fails, broker 1 leads 40 partitions and broker 2 leads 20", 3, 72, 0},
-		{"......", "if broker 0 fails, broker 1 leads 40 partitions and broker 2 leads 20", 2, 96, 6},
+		{"......", "if broker 0 fails, broker 1 leads 30 partitions and broker 3 leads 20", 3, 64, 6},
+		{"......", "if broker 0 fails, broker 1 leads 40 partitions and broker 2 leads 20", 2, 92, 6},
 	} {
 		c := Cluster{Brokers: brokersIn(want.racks)}
 		c.Partitions = placedByCounts(c.Brokers, []int{120}, want.factor)
@@ -200,7 +217,7 @@ func TestRepairOfOneLargeTopic(t *testing.T) {
 				newLeaders++
 			}
 		}
-		// The copies are what a perfectly even result needs. Where no swap is left, a few leaders rotate.
+		// A perfectly even result on 6 brokers would need 72 and 96 copies. Where no swap is left, a few leaders rotate.
 		if got.copies > want.copies || newLeaders > want.newLeaders {
 			t.Errorf("%+v: %d copies and %d new preferred leaders", want, got.copies, newLeaders)
 		}

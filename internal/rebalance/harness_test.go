@@ -118,6 +118,18 @@ func rebalancing(limit int, seed uint64) operator {
 	return operator{plan: Plan, limit: limit, random: rand.New(rand.NewPCG(seed, 1))}
 }
 
+// eveningCounts is a rebalance that stops when the replica counts are even.
+func eveningCounts(limit int, seed uint64) operator {
+	o := rebalancing(limit, seed)
+	o.plan = func(c Cluster, limit int) []Move {
+		if spread(c.replicaCounts()) <= 1 {
+			return nil
+		}
+		return Plan(c, limit)
+	}
+	return o
+}
+
 func evacuating(from ident.NodeID, limit int, seed uint64) operator {
 	o := rebalancing(limit, seed)
 	o.plan = func(c Cluster, limit int) []Move { return Evacuate(c, from, limit) }

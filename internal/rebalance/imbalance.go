@@ -6,11 +6,12 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // Imbalance describes the worst imbalance in one sentence, or returns "" if there is none beyond the tolerance. It
-// ignores Bytes and reports only what Plan can improve without them. It takes time proportional to the number of replicas, and to
-// that of brokers as well while failover is uneven.
+// ignores Bytes and reports only what Plan can improve without them. While failover is uneven, it takes about as long as
+// Plan.
 func Imbalance(c Cluster) string {
 	m := newModel(c)
 	if m.eligible == 0 {
@@ -25,35 +26,39 @@ func Imbalance(c Cluster) string {
 	if worst := m.unevenLeaders(); worst.found {
 		return m.describe(worst.value, m.leaders, "preferred leader")
 	}
-	return unevenFailover(m, c)
-}
-
-// unevenFailover describes the worst failure, if reordering or moving replicas would make a clear difference.
-func unevenFailover(m *model, c Cluster) string {
-	m.tolerance = reported
-	var worst cheapest[failure]
-	byFollower := false
-	for f, p := range m.overloads() {
-		gap := m.afterFailure(f.broker, f.survivors.from) - m.afterFailure(f.broker, f.survivors.to)
-		worst.offer(f, cost{-float64(gap), float64(f.broker), float64(f.survivors.from), float64(f.survivors.to)})
-		byFollower = byFollower || slices.Contains(p.replicas, f.survivors.to)
-	}
-	if !worst.found {
+	if !m.hasUnevenFailover() {
 		return ""
 	}
-	failed, from, to := worst.value.broker, worst.value.survivors.from, worst.value.survivors.to
-	if !byFollower {
-		c.Partitions = slices.Clone(c.Partitions)
-		for i := range c.Partitions {
-			c.Partitions[i].Bytes = 0
+	return unevenFailover(c)
+}
+
+// hasUnevenFailover spares most clusters the cost of unevenFailover. The gap that an election leaves does not depend on
+// the order of the partitions.
+func (m *model) hasUnevenFailover() bool {
+	return slices.ContainsFunc(m.clusterScope().failures, func(f failure) bool { return f.gap() > 2*f.tolerance })
+}
+
+// unevenFailover describes the first failure that exceeds twice the cluster's tolerance, and that Plan can improve.
+func unevenFailover(c Cluster) string {
+	c.Partitions = slices.Clone(c.Partitions)
+	for i := range c.Partitions {
+		c.Partitions[i].Bytes = 0
+	}
+	m := newSortedModel(c)
+	m.predictFailover()
+	p, rotatable := newPlanner(m), sync.OnceValue(func() bool { return m.leaderCycle() != nil })
+	for failed := range m.eligible {
+		f := &m.scopes[0].failures[failed]
+		idlest, busiest := f.extremes()
+		if idlest < 0 || min(f.load(busiest)-f.load(idlest), f.inherits[busiest]-f.inherits[idlest]) <= 2*f.tolerance {
+			continue
 		}
-		p := newPlanner(newSortedModel(c))
-		if p.tolerance = reported; p.leaderCycle() == nil && p.successorSwap(false) == nil {
-			return ""
+		if p.swapFor(failed, true) != nil || rotatable() {
+			return fmt.Sprintf("if broker %d fails, broker %d leads %d partitions and broker %d leads %d",
+				m.ids[failed], m.ids[busiest], f.load(busiest), m.ids[idlest], f.load(idlest))
 		}
 	}
-	return fmt.Sprintf("if broker %d fails, broker %d leads %d partitions and broker %d leads %d",
-		m.ids[failed], m.ids[from], m.afterFailure(failed, from), m.ids[to], m.afterFailure(failed, to))
+	return ""
 }
 
 // firstCrowded returns the first partition by name that could be spread more evenly over the racks, or nil.

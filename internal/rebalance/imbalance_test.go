@@ -55,7 +55,7 @@ func TestEveryReportedImbalanceHasAMove(t *testing.T) {
 				unsized.Partitions = append(unsized.Partitions, p)
 			}
 			sentence := Imbalance(c)
-			if sentence != Imbalance(unsized) || sentence != "" && (len(moves) == 0 && !c.bytesMayBlock(sentence) || len(Plan(unsized, limit)) == 0) {
+			if sentence != Imbalance(unsized) || sentence != "" && (len(moves) == 0 || len(Plan(unsized, limit)) == 0) {
 				t.Fatalf("%q has no move, or depends on sizes", sentence)
 			}
 			return moves

@@ -23,11 +23,8 @@ type model struct {
 
 	replicas, leaders tally
 	bytes             []int64
-	// successors counts the partitions by first and second replica, and shared by any 2 of their replicas.
-	successors, shared [][]int
-	tolerance          tolerance
-	// topicReplicas counts the replicas of each topic on the eligible brokers.
-	topicReplicas map[int]int
+	// scopes has the cluster's scope first. See predictFailover.
+	scopes []*scope
 }
 
 type partition struct {
@@ -37,6 +34,7 @@ type partition struct {
 	replicas []int
 	input    []ident.NodeID // the assignment at the start
 	bytes    int64
+	scopes   []member // the cluster's, and the topic's if it has one
 	// locked is set if the partition is Fixed or already has a move.
 	locked bool
 	// kept has replicas that must stay, and keepsLeader is set if the first must stay the first. See settle.
@@ -52,7 +50,7 @@ type shift struct {
 
 // newModel takes time proportional to the number of replicas.
 func newModel(c Cluster) *model {
-	m := &model{partitions: make([]partition, len(c.Partitions)), tolerance: planned}
+	m := &model{partitions: make([]partition, len(c.Partitions))}
 	brokers, racks, topics := map[ident.NodeID]int{}, map[string]int{}, map[string]int{}
 	broker := func(id ident.NodeID, rack string) int {
 		b := number(brokers, id)
@@ -108,23 +106,29 @@ func number[K comparable](numbers map[K]int, key K) int {
 func (m *model) countLoad() {
 	n := len(m.ids)
 	m.held, m.bytes, m.replicas, m.leaders = make([][]*partition, n), make([]int64, n), newTally(n), newTally(n)
-	m.successors, m.shared, m.topicReplicas = make([][]int, n), make([][]int, n), map[int]int{}
-	for b := range n {
-		m.successors[b], m.shared[b] = make([]int, n), make([]int, n)
-	}
 	for i := range m.partitions {
 		p := &m.partitions[i]
-		m.countPairs(p, 1)
-		for position, b := range p.replicas {
+		m.count(p, 1)
+		for _, b := range p.replicas {
 			m.held[b] = append(m.held[b], p)
-			m.bytes[b] += p.bytes
-			m.replicas.add(b, p.topic, 1)
-			if b < m.eligible {
-				m.topicReplicas[p.topic]++
-			}
-			if position == 0 {
-				m.leaders.add(b, p.topic, 1)
-			}
+		}
+	}
+}
+
+// count adds a partition to the load and to its scopes if sign is 1, and subtracts it if sign is -1.
+func (m *model) count(p *partition, sign int) {
+	for position, b := range p.replicas {
+		m.bytes[b] += int64(sign) * p.bytes
+		m.replicas.add(b, p.topic, sign)
+		if position == 0 {
+			m.leaders.add(b, p.topic, sign)
+		}
+	}
+	for _, member := range p.scopes {
+		if member.share(p.replicas, sign); member.heir >= 0 {
+			f := &member.failures[p.replicas[0]]
+			f.add(member.heir, sign)
+			f.chooseFloor()
 		}
 	}
 }
@@ -133,9 +137,6 @@ func (m *model) countLoad() {
 // over; the new replica wins a tie.
 func (m *model) apply(s shift) {
 	p := s.partition
-	m.replicas.transfer(s.from, s.to, p.topic)
-	m.bytes[s.from] -= p.bytes
-	m.bytes[s.to] += p.bytes
 	m.edit(p, func() {
 		position := slices.Index(p.replicas, s.from)
 		p.replicas[position], p.locked = s.to, true
@@ -148,15 +149,14 @@ func (m *model) apply(s shift) {
 				leader = b
 			}
 		}
-		m.leaders.transfer(s.from, leader, p.topic)
-		p.promote(leader, 0)
+		p.prefer(leader)
 	})
 }
 
-// promote moves a replica forward to a position and keeps the order of the others.
-func (p *partition) promote(broker, position int) {
-	copy(p.replicas[position+1:], p.replicas[position:slices.Index(p.replicas, broker)])
-	p.replicas[position] = broker
+// prefer makes a replica the first and keeps the order of the others.
+func (p *partition) prefer(leader int) {
+	copy(p.replicas[1:], p.replicas[:slices.Index(p.replicas, leader)])
+	p.replicas[0] = leader
 }
 
 // changes returns a move for each changed partition.
@@ -167,6 +167,10 @@ func (m *model) changes() (moves []Move) {
 		}
 	}
 	return moves
+}
+
+func (m *model) onlyEligible(brokers []int) []int {
+	return slices.DeleteFunc(slices.Clone(brokers), func(b int) bool { return b >= m.eligible })
 }
 
 func (m *model) move(p *partition) Move {

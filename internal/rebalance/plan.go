@@ -1,10 +1,10 @@
 package rebalance
 
-// maxReorders limits the moves of one Plan that only reorder replicas.
+// maxReorders limits the moves of one Plan that only change the preferred leader.
 const maxReorders = 1000
 
-// Plan returns the next moves of a rebalance, at most 1 per partition. Either at most limit of them copy
-// data, or up to 1,000 only reorder replicas, whatever the limit.
+// Plan returns the next moves of a rebalance, at most 1 per partition. Either at most limit of them copy data, or up to
+// 1,000 only change the preferred leader, whatever the limit.
 //
 // With a positive limit, an empty result means that the rebalance is finished, unless a Fixed partition becomes movable.
 func Plan(c Cluster, limit int) []Move {
@@ -12,18 +12,21 @@ func Plan(c Cluster, limit int) []Move {
 	if m.eligible == 0 {
 		return nil
 	}
+	m.predictFailover()
 	p := newPlanner(m)
 	if s, found := p.next(); found {
 		return p.moveReplicas(s, limit)
 	}
-	if m.levelLeaders() || m.levelSuccessors() || m.rotationMaySuffice() && m.rotateLeaders() {
+	if m.levelLeaders() || m.rotationMaySuffice() && m.rotateLeaders() {
 		return m.changes()
 	}
-	if p.successorSwap(true) != nil {
-		return p.swapFollowers(limit)
+	if moves := p.swapFollowers(limit); len(moves) > 0 || limit <= 0 {
+		return moves
 	}
-	m.rotateLeaders()
-	return m.changes()
+	if m.rotateLeaders() || m.passSpareLeader() {
+		return m.changes()
+	}
+	return nil
 }
 
 // moveReplicas returns up to limit moves for the racks, replica counts and bytes.
@@ -40,7 +43,7 @@ func (p *planner) moveReplicas(first shift, limit int) (moves []Move) {
 // swapFollowers returns up to limit moves for failover. If only the first move of a swap fits, a later call finds the second.
 func (p *planner) swapFollowers(limit int) (moves []Move) {
 	for len(moves) < limit {
-		swap := p.successorSwap(limit-len(moves) >= 2)
+		swap := p.failoverSwap(limit-len(moves) >= 2)
 		if swap == nil {
 			break
 		}
@@ -60,17 +63,12 @@ type planner struct {
 	spread int
 	// blocked has the pairs between which no replica can move, and noExchange those that cannot even out their bytes.
 	blocked, noExchange map[pair]bool
-	// noSwap has the brokers whose successors no swap can even out.
-	noSwap map[swapSearch]bool
-	// followers caches the partitions whose follower can move between a pair.
-	followers map[pair][]*partition
+	// noSwap marks the brokers whose failure no swap can even out.
+	noSwap []bool
 }
 
 func newPlanner(m *model) *planner {
-	return &planner{
-		model: m, band: newBand(m),
-		blocked: map[pair]bool{}, noExchange: map[pair]bool{}, noSwap: map[swapSearch]bool{}, followers: map[pair][]*partition{},
-	}
+	return &planner{model: m, band: newBand(m), blocked: map[pair]bool{}, noExchange: map[pair]bool{}, noSwap: make([]bool, m.eligible)}
 }
 
 // pair is a direction between 2 brokers.
@@ -92,20 +90,20 @@ func (p *planner) next() (shift, bool) {
 func (m *model) levelLeaders() (changed bool) {
 	var choices []choice
 	for i := range m.partitions {
-		if p := &m.partitions[i]; m.hasLeaderChoice(p) {
+		if p := &m.partitions[i]; m.reorderable(p) {
 			choices = append(choices, choice{p, p.replicas[0], m.onlyEligible(p.replicas)})
 		}
 	}
-	level(m.leaders, choices, maxReorders)
+	level(m.leaders.clone(), choices, maxReorders)
 	for _, c := range choices {
 		if p := c.partition; c.owner != p.replicas[0] {
-			m.edit(p, func() { p.promote(c.owner, 0) })
+			m.edit(p, func() { p.prefer(c.owner) })
 			changed = true
 		}
 	}
 	return changed
 }
 
-func (m *model) reorderable(p *partition) bool { return !p.locked && p.replicas[0] < m.eligible }
-
-func (m *model) hasLeaderChoice(p *partition) bool { return m.reorderable(p) && !p.keepsLeader }
+func (m *model) reorderable(p *partition) bool {
+	return !p.locked && !p.keepsLeader && p.replicas[0] < m.eligible
+}

@@ -60,9 +60,8 @@ func TestReordersAreFreeButLimited(t *testing.T) {
 	if n := len(Plan(c, 0)); n != maxReorders {
 		t.Errorf("%d moves, want %d", n, maxReorders)
 	}
-	// 1,200 partitions need another leader, and up to half of each broker's another successor.
-	if got := rebalancing(1, 1).run(t, c); got.reorders > 1200+900 || got.copies > 0 || spread(got.leaderCounts()) > 0 {
-		t.Errorf("%d reorders and %d copies give leaders %v", got.reorders, got.copies, got.leaderCounts())
+	if got := rebalancing(1, 1).run(t, c); got.reorders != 1200 {
+		t.Errorf("%d reorders give leaders %v, want 1200", got.reorders, got.leaderCounts())
 	}
 	c.Brokers = rackless(4)
 	if moves := Plan(c, 0); len(moves) != 0 {
@@ -76,17 +75,18 @@ func TestGrowingFrom3To5MovesTwoFifthsOnce(t *testing.T) {
 		factor := rapid.IntRange(1, 3).Draw(t, "factor")
 		c := Cluster{Brokers: rackless(5), Partitions: striped(3, topics, partitions, factor)}
 		limit := rapid.IntRange(1, 50).Draw(t, "limit")
-		got := rebalancing(limit, rapid.Uint64().Draw(t, "seed")).run(t, c)
+		seed := rapid.Uint64().Draw(t, "seed")
+		got := eveningCounts(limit, seed).run(t, c)
 		// With most partitions in flight, the few movable ones may all be on a broker that has already given its share.
 		detours := 0
 		if 2*limit > topics*partitions {
 			detours = 2
 		}
-		if factor > 1 { // Failover may need a few swaps.
-			detours += 4 + topics*partitions/4
-		}
 		if most := topics*partitions*factor*2/5 + 1 + detours; got.copies > most || got.recopies > detours {
 			t.Fatalf("%d copies, of which %d were moved again; want at most %d and %d", got.copies, got.recopies, most, detours)
+		}
+		if got = rebalancing(limit, seed).run(t, got.Cluster); got.copies > 6+topics*partitions/4 {
+			t.Fatalf("failover takes %d more copies", got.copies)
 		}
 		wantEven(t, "replicas", got.replicaCounts(), 1)
 		wantEven(t, "leaders", got.leaderCounts(), 1)
@@ -110,12 +110,15 @@ func TestGrowingEvensOutEveryTopic(t *testing.T) {
 func TestGrowingChoosesPartitionsBySize(t *testing.T) {
 	for seed := range uint64(20) {
 		c := Cluster{Brokers: rackless(5), Partitions: withSizes(rand.New(rand.NewPCG(seed, 0)), striped(3, 5, 20, 3))}
-		o := rebalancing(5, seed)
+		o := eveningCounts(5, seed)
 		o.drift = 0.02
 		got := o.run(t, c)
-		if d := deviation(got.byteCounts()); got.copies > 124 || got.recopies > 2 || d > 0.1 {
-			// The counts need 120 copies, and failover may need 2 swaps.
-			t.Errorf("seed %d: %d copies, %d moved again, bytes deviate by %.2f; want at most 124, 2 and 0.1", seed, got.copies, got.recopies, d)
+		if d := deviation(got.byteCounts()); got.copies != 120 || got.recopies > 0 || d > 0.1 {
+			t.Errorf("seed %d: %d copies, %d moved again, bytes deviate by %.2f; want 120, 0 and at most 0.1", seed, got.copies, got.recopies, d)
+		}
+		got = rebalancing(5, seed).run(t, got.Cluster)
+		if d := deviation(got.byteCounts()); got.copies > 4 || d > 0.1 {
+			t.Errorf("seed %d: failover takes %d more copies, and bytes deviate by %.2f; want at most 4 and 0.1", seed, got.copies, d)
 		}
 	}
 }
@@ -200,7 +203,7 @@ func TestReplanningConvergesAndSpreadsRacks(t *testing.T) {
 		if got.copies > 2*replicas {
 			t.Fatalf("%d copies of %d replicas", got.copies, replicas)
 		}
-		if sentence := Imbalance(got.Cluster); sentence != "" && !c.bytesMayBlock(sentence) {
+		if sentence := Imbalance(got.Cluster); sentence != "" {
 			t.Fatalf("after the rebalance: %s", sentence)
 		}
 	})

@@ -71,7 +71,7 @@ func (m *model) spreadRacks(p *partition) (shift, bool) {
 			-float64(m.replicas.topicGap(s.from, s.to, p.topic)),
 			-float64(m.bytes[s.from] - m.bytes[s.to]),
 			m.leaderCost(s),
-			float64(m.shiftChange(s)),
+			float64(s.sharingChange()),
 		})
 	}
 	return best.value, best.found

@@ -20,12 +20,10 @@ func Grow(c Cluster, factor, limit int) []Move {
 			continue
 		}
 		changed, p.kept, p.keepsLeader = append(changed, p), slices.Clone(p.replicas), true
-		m.edit(p, func() {
-			for added := true; added && len(p.replicas) < factor; {
-				added = m.addReplica(p)
-			}
-			m.evenLeader(p)
-		})
+		for added := true; added && len(p.replicas) < factor; {
+			added = m.addReplica(p)
+		}
+		m.evenLeader(p)
 	}
 	m.levelTopicLeaders(changed)
 	return m.settle(changed, limit)
@@ -59,14 +57,12 @@ func Shrink(c Cluster, from ident.NodeID) []Move {
 			continue
 		}
 		changed, p.kept, p.keepsLeader = append(changed, p), slices.Clone(p.replicas), true
-		m.edit(p, func() {
-			led := p.replicas[0] == source
-			p.replicas = slices.DeleteFunc(p.replicas, func(b int) bool { return b == source })
-			if led {
-				m.leaders.transfer(source, p.replicas[0], p.topic)
-				m.evenLeader(p)
-			}
-		})
+		led := p.replicas[0] == source
+		p.replicas = slices.DeleteFunc(p.replicas, func(b int) bool { return b == source })
+		if led {
+			m.leaders.transfer(source, p.replicas[0], p.topic)
+			m.evenLeader(p)
+		}
 	}
 	return m.settle(changed, len(changed))
 }
@@ -81,7 +77,7 @@ func (m *model) evenLeader(p *partition) {
 	}
 	if best.found {
 		m.leaders.transfer(p.replicas[0], best.value, p.topic)
-		p.promote(best.value, 0)
+		p.prefer(best.value)
 	}
 }
 
@@ -102,7 +98,7 @@ func (m *model) levelTopicLeaders(partitions []*partition) {
 		for _, c := range byTopic[topic] {
 			p := c.partition
 			m.leaders.transfer(p.replicas[0], c.owner, topic)
-			m.edit(p, func() { p.promote(c.owner, 0) })
+			p.prefer(c.owner)
 		}
 	}
 }

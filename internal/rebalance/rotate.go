@@ -1,45 +1,40 @@
 package rebalance
 
+// maxCycles bounds the time of one rotateLeaders. Each cycle takes a pass over the partitions.
+const maxCycles = 32
+
 // handover makes a follower the preferred leader of a partition.
 type handover struct {
-	partition     *partition
-	to, successor int
+	partition *partition
+	to        int
 }
 
-// rotateLeaders passes preferred leaderships around cycles of brokers while a failure would overload a survivor, and
-// reports whether it did. That changes the successors but no leader count. With 2 replicas it is the only reordering that
-// does: if broker 0 always fails over to 1, 1 to 2 and 2 to 0, reversing half of the partitions spreads every failure.
+// rotateLeaders passes preferred leaderships around cycles of brokers while that lowers the failover cost, and reports
+// whether it did. It changes no leader count. For example, if every partition of broker 0 has its only follower on 1,
+// those of 1 on 2 and those of 2 on 0, reversing half of the partitions spreads every failure.
 func (m *model) rotateLeaders() (changed bool) {
-	for budget := maxReorders; m.anyOverload(); changed = true {
+	for range min(maxCycles, maxReorders/m.eligible) {
 		cycle := m.leaderCycle()
-		if budget -= len(cycle); cycle == nil || budget < 0 {
-			return changed
+		if cycle == nil {
+			break
 		}
 		for _, h := range cycle {
-			p := h.partition
-			m.leaders.transfer(p.replicas[0], h.to, p.topic)
-			m.countPairs(p, -1)
-			p.promote(h.to, 0)
-			p.promote(h.successor, 1)
-			m.countPairs(p, 1)
+			m.edit(h.partition, func() { h.partition.prefer(h.to) })
 		}
+		changed = true
 	}
 	return changed
 }
 
-func (m *model) anyOverload() bool {
-	for range m.overloads() {
-		return true
-	}
-	return false
-}
-
 // rotationMaySuffice reports whether the replica sets allow an even failover. No reordering helps a survivor that shares
-// far fewer partitions with the failed broker than an overloaded one does.
+// far fewer partitions with the failed broker than the busiest does, so it would only move leaders for nothing.
 func (m *model) rotationMaySuffice() bool {
-	for f := range m.overloads() {
-		if m.shared[f.broker][f.survivors.from]-m.shared[f.broker][f.survivors.to] > 2*m.tolerance.at(m.leaders.total[f.survivors.to]) {
-			return false
+	for _, s := range m.scopes {
+		for failed := range s.failures {
+			f := &s.failures[failed]
+			if idlest, busiest := f.extremes(); f.cost() > 0 && s.shared[failed][busiest]-s.shared[failed][idlest] > 2*f.tolerance {
+				return false
+			}
 		}
 	}
 	return true
@@ -55,7 +50,7 @@ func (m *model) leaderCycle() []handover {
 		last = -1
 		for from := range edges {
 			for to, edge := range edges[from] {
-				if d := distance[from] + int(edge.cost[0]) + m.tolerance.minGain; edge.found && d < distance[to] {
+				if d := distance[from] + int(edge.cost[0]); edge.found && d < distance[to] {
 					distance[to], previous[to], last = d, from, to
 				}
 			}
@@ -79,18 +74,32 @@ func (m *model) cheapestHandovers() [][]cheapest[handover] {
 	edges := make([][]cheapest[handover], m.eligible)
 	for from := range edges {
 		edges[from] = make([]cheapest[handover], m.eligible)
-		for p := range m.led(from) {
-			if !m.hasLeaderChoice(p) || !m.hasSuccessorChoice(p) {
+		for _, p := range m.held[from] {
+			if p.replicas[0] != from || !m.reorderable(p) {
 				continue
 			}
 			for _, to := range p.replicas[1:] {
-				if to < m.eligible {
-					successor := m.bestSuccessor(p, to)
-					change := m.afterFailure(to, successor) + 1 - m.afterFailure(from, p.replicas[1])
-					edges[from][to].offer(handover{p, to, successor}, cost{float64(change), -float64(m.leaders.topicGap(from, to, p.topic))})
+				if h := (handover{p, to}); to < m.eligible {
+					edges[from][to].offer(h, cost{float64(h.change()), -float64(m.leaders.topicGap(from, to, p.topic))})
 				}
 			}
 		}
 	}
 	return edges
+}
+
+// passSpareLeader hands 1 leadership to a broker that has 1 fewer if that lowers the failover cost, and reports whether
+// it did. Where the partitions do not divide evenly, it matters which brokers lead the remainder.
+func (m *model) passSpareLeader() bool {
+	t := m.newTrials()
+	for from := range m.eligible {
+		for _, p := range m.held[from] {
+			for _, to := range p.replicas[1:] {
+				if p.replicas[0] == from && m.reorderable(p) && to < m.eligible && m.leaders.gap(from, to) == 1 && t.try(p, func() { p.prefer(to) }) {
+					return true
+				}
+			}
+		}
+	}
+	return false
 }

@@ -1,7 +1,10 @@
 package rebalance
 
-// These bound the search of one call. The caller plans again after every move, so later calls continue it.
-const maxSettleRounds, maxSettleSwaps = 4, 32
+import "slices"
+
+// maxSettleRounds and maxSettleSwaps bound the search of one call. The caller plans again after every move, so later
+// calls continue it.
+const maxSettleRounds, maxSettleSwaps = 16, 16
 
 // settle improves the planned assignments of some partitions for failover, and returns the moves of the first limit of
 // them. It changes no other partition. Their new replicas do not exist yet, so exchanging those copies nothing more.
@@ -13,7 +16,6 @@ func (m *model) settle(open []*partition, limit int) []Move {
 		m.partitions[i].locked = true
 	}
 	m.countLoad()
-	m.tolerance = settled
 	for round := 0; round < maxSettleRounds && m.eligible > 0; round++ {
 		m.held = make([][]*partition, len(m.ids)) // The other partitions count as load, but need no search.
 		for _, p := range open {
@@ -22,21 +24,11 @@ func (m *model) settle(open []*partition, limit int) []Move {
 				m.held[b] = append(m.held[b], p)
 			}
 		}
-		improved := m.levelLeaders()
-		improved = m.levelSuccessors() || improved
-		improved = m.rotateLeaders() || improved
-		p := newPlanner(m)
-		for range maxSettleSwaps {
-			swap := p.successorSwap(false) // which adds nothing to the excess bytes
-			if swap == nil {
-				break
-			}
-			for _, s := range swap {
-				m.apply(s)
-			}
-			improved = true
+		if round == 0 {
+			m.levelLeaders()
 		}
-		if !improved {
+		m.predictFailover()
+		if !m.swapPlanned() && !m.rotateLeaders() && !m.replanOne(open) {
 			break
 		}
 	}
@@ -45,4 +37,45 @@ func (m *model) settle(open []*partition, limit int) []Move {
 		moves[i] = m.move(open[i])
 	}
 	return moves
+}
+
+// swapPlanned exchanges planned replicas, and reports whether it did.
+func (m *model) swapPlanned() (changed bool) {
+	p := newPlanner(m)
+	for range maxSettleSwaps {
+		swap := p.failoverSwap(true)
+		if swap == nil {
+			break
+		}
+		for _, s := range swap {
+			m.apply(s)
+		}
+		changed = true
+	}
+	return changed
+}
+
+// replanOne is the last resort. It gives 1 partition another planned replica or preferred leader if that lowers the
+// failover cost, even if it leaves a broker with 1 more of either than an even split.
+func (m *model) replanOne(open []*partition) bool {
+	t := m.newTrials()
+	for _, p := range open {
+		for position, from := range slices.Clone(p.replicas) {
+			for to := 0; to < m.eligible && t.left > 0; to++ {
+				if to != from && (!m.canShift(p, from, to) || m.replicas.gap(to, from) > 1) {
+					continue
+				}
+				for leader := range p.replicas {
+					replicas := slices.Clone(p.replicas)
+					replicas[position] = to
+					replicas[0], replicas[leader] = replicas[leader], replicas[0]
+					allowed := replicas[0] == p.replicas[0] || max(replicas[0], p.replicas[0]) < m.eligible && m.leaders.gap(replicas[0], p.replicas[0]) <= 0
+					if allowed && !slices.Equal(replicas, p.replicas) && t.try(p, func() { copy(p.replicas, replicas) }) {
+						return true
+					}
+				}
+			}
+		}
+	}
+	return false
 }

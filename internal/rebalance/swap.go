@@ -2,125 +2,124 @@ package rebalance
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 )
 
-// maxOpenings bounds the partitions that are tried as the first half of a swap between 2 brokers.
-const maxOpenings = 16
+const (
+	// maxOpenings bounds the partitions of a leader that are tried as the first move between 2 brokers.
+	maxOpenings = 16
+	// maxEffort bounds the second moves that are examined for one failed broker. Small clusters never reach it.
+	maxEffort = 1 << 16
+)
 
-type swapSearch struct {
-	leader   int
-	together bool
+// opening is the move of a follower that lowers the failover cost.
+type opening struct {
+	shift
+	change int
 }
 
-// successorSwap returns the moves of 1 or 2 followers that relieve an overloaded successor, or nil. The second move goes
-// in the opposite direction, and is missing if the replica counts stay even without it. It adds nothing to the excess
-// of a topic. The replica counts must be even.
-//
-// If both moves start together, the bytes only have to stay within their tolerance. Otherwise the swap may not add to
-// their excess either, or evenCounts would revert the first move.
-func (p *planner) successorSwap(together bool) []shift {
-	for leader := range p.eligible {
-		if p.noSwap[swapSearch{leader, together}] || !p.skewed(leader) {
+// failoverSwap returns the moves of 1 or 2 followers that lower the failover cost, or nil. The second move restores the
+// replica counts, and is missing if they stay even without it. together is set if both moves can start in this call.
+func (p *planner) failoverSwap(together bool) []shift {
+	for failed := range p.eligible {
+		if p.noSwap[failed] || !p.uneven(failed) {
 			continue
 		}
-		openings := p.openings(leader)
-		// A single move is best, and then the one to the least loaded survivor.
-		pairs := slices.SortedFunc(maps.Keys(openings), func(a, b pair) int {
-			return cmp.Or(
-				cmp.Compare(p.replicas.gap(b.from, b.to), p.replicas.gap(a.from, a.to)),
-				cmp.Compare(p.afterFailure(leader, a.to), p.afterFailure(leader, b.to)),
-				cmp.Compare(a.to, b.to), cmp.Compare(a.from, b.from))
-		})
-		var best cheapest[[]shift]
-		for _, between := range pairs {
-			if best.found && between.to != best.value[0].to {
-				break
-			}
-			candidates := openings[between]
-			for i := range min(len(candidates), maxOpenings) { // a sample of all sizes
-				p.offerSwaps(&best, shift{candidates[i*len(candidates)/min(len(candidates), maxOpenings)], between.from, between.to}, together)
-			}
+		if swap := p.swapFor(failed, together); swap != nil {
+			return swap
 		}
-		if best.found {
-			return best.value
-		}
-		p.noSwap[swapSearch{leader, together}] = true
+		p.noSwap[failed] = true
 	}
 	return nil
 }
 
-// openings returns the partitions of a leader that get a better successor if a follower moves, by the direction of that move.
-func (p *planner) openings(leader int) map[pair][]*partition {
-	openings := map[pair][]*partition{}
-	for candidate := range p.led(leader) {
-		for to := range p.betterSuccessors(candidate) {
-			for _, from := range candidate.replicas[1:] {
-				if from < p.eligible && p.canShift(candidate, from, to) {
-					openings[pair{from, to}] = append(openings[pair{from, to}], candidate)
+// swapFor returns a swap that begins with a partition of one preferred leader. It keeps the bytes within their tolerance.
+// If its moves start separately, it may not add to their excess either, or evenCounts would revert the first.
+func (p *planner) swapFor(failed int, together bool) []shift {
+	openings, effort := p.openings(failed), 0
+	for _, returns := range []func(shift) []pair{directReturn, p.indirectReturns} {
+		for _, first := range openings {
+			alone := p.replicas.gap(first.from, first.to) > 0
+			switch {
+			case effort > maxEffort:
+			case alone && p.band.admits(p.bytes, first.shift):
+				return []shift{first.shift}
+			case together || !alone && p.canFinishSwap(first.from, first.to):
+				for _, between := range returns(first.shift) {
+					if second, found := p.closeSwap(first, between, together); found {
+						return []shift{first.shift, second}
+					}
+					effort += p.eligible + len(p.held[between.from])
+				}
+			}
+		}
+		effort /= 2
+	}
+	return nil
+}
+
+func directReturn(first shift) []pair { return []pair{{first.to, first.from}} }
+
+// indirectReturns lists the ways in which a third broker can make the replica counts as even as before a shift.
+func (m *model) indirectReturns(first shift) (pairs []pair) {
+	if m.replicas.gap(first.from, first.to) != 0 {
+		return nil
+	}
+	for b, accepts := range m.accepting() {
+		switch gap := m.replicas.gap(b, first.to); {
+		case gap == 1:
+			pairs = append(pairs, pair{b, first.from})
+		case gap == -1 && accepts:
+			pairs = append(pairs, pair{first.to, b})
+		}
+	}
+	return pairs
+}
+
+// openings returns the most promising openings among the partitions of a preferred leader, best first.
+func (m *model) openings(leader int) (all []opening) {
+	tried := map[pair]int{}
+	for _, p := range m.held[leader] {
+		if p.locked || p.replicas[0] != leader {
+			continue
+		}
+		for _, from := range p.replicas[1:] {
+			for to := 0; to < m.eligible && from < m.eligible; to++ {
+				if s := (shift{p, from, to}); m.canShift(p, from, to) {
+					if change := m.shiftChange(s); change < 0 {
+						all = append(all, opening{s, change})
+					}
 				}
 			}
 		}
 	}
-	return openings
+	slices.SortStableFunc(all, func(a, b opening) int {
+		if a.change != b.change {
+			return cmp.Compare(a.change, b.change)
+		}
+		return cmp.Or(m.replicas.gap(b.from, b.to)-m.replicas.gap(a.from, a.to), a.sharingChange()-b.sharingChange())
+	})
+	return slices.DeleteFunc(all, func(o opening) bool {
+		tried[pair{o.from, o.to}]++
+		return tried[pair{o.from, o.to}] > maxOpenings
+	})
 }
 
-// offerSwaps offers the acceptable swaps that begin with a shift. They are ranked by the failover cost per move, then by
-// the diversity of the replica sets, and then by size.
-func (p *planner) offerSwaps(best *cheapest[[]shift], first shift, together bool) {
-	a, from, to := first.partition, first.from, first.to
-	change, sharing, topicExcess := p.shiftChange(first), p.sharingChange(first), p.topicExcessChange(first)
-	fromBytes, toBytes := p.bytes[from], p.bytes[to]
-	fits := func(net int64) bool { return p.band.admits(fromBytes, -net) && p.band.admits(toBytes, net) }
-	if p.replicas.gap(from, to) > 0 {
-		if change < -p.tolerance.minGain && topicExcess <= 0 && fits(a.bytes) {
-			best.offer([]shift{first}, cost{float64(change), float64(sharing), float64(a.bytes)})
-		}
-		return
-	}
-	if !p.canFinishSwap(from, to) {
-		return
-	}
-	excess, candidates := p.excessChange(first), p.movableFollowers(pair{to, from})
-	defer p.try(first)()
-	var closing cheapest[shift]
-	for _, b := range candidates {
-		second := shift{b, to, from}
-		if b.locked || !fits(a.bytes-b.bytes) || !together && excess+p.excessChange(second) > 0 || topicExcess+p.topicExcessChange(second) > 0 {
+// closeSwap returns the best move of a follower between 2 brokers that leaves some of an opening's gain.
+func (p *planner) closeSwap(first opening, between pair, together bool) (shift, bool) {
+	excess, bytes := p.excessChange(first.shift), slices.Clone(p.bytes)
+	defer p.save(first.partition)()
+	p.apply(first.shift)
+	var best cheapest[shift]
+	for candidate := range p.shiftable(between.from, between.to) {
+		second := shift{candidate, between.from, between.to}
+		if candidate.replicas[0] == second.from || !p.band.admits(bytes, first.shift, second) || !together && excess+p.excessChange(second) > 0 {
 			continue
 		}
-		if total := change + p.shiftChange(second); total < -2*p.tolerance.minGain {
-			closing.offer(second, cost{float64(total) / 2, float64(sharing + p.sharingChange(second)), float64(a.bytes + b.bytes)})
+		if change := p.shiftChange(second); first.change+change < 0 {
+			topicGap := p.replicas.topicGap(second.from, second.to, candidate.topic)
+			best.offer(second, cost{float64(change), -float64(topicGap), float64(second.sharingChange()), float64(candidate.bytes)})
 		}
 	}
-	if closing.found {
-		best.offer([]shift{first, closing.value}, closing.cost)
-	}
-}
-
-func (p *planner) movableFollowers(between pair) []*partition {
-	list, cached := p.followers[between]
-	if !cached {
-		for candidate := range p.shiftable(between.from, between.to) {
-			if candidate.replicas[0] != between.from {
-				list = append(list, candidate)
-			}
-		}
-		p.followers[between] = list
-	}
-	return list
-}
-
-// try applies the shift of a follower and returns a function that reverts it.
-func (m *model) try(s shift) (revert func()) {
-	p := s.partition
-	before := slices.Clone(p.replicas)
-	m.apply(s)
-	return func() {
-		m.apply(shift{p, s.to, s.from})
-		m.countPairs(p, -1)
-		p.replicas, p.locked = before, false
-		m.countPairs(p, 1)
-	}
+	return best.value, best.found
 }

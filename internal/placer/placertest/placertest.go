@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/highwater-io/highwater/internal/failover"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -16,17 +17,36 @@ var Layouts = []string{"...", "....", ".....", "......", ".........", "abc", "ab
 // Rack returns the rack of a broker.
 func Rack(layout string, broker int) string { return strings.Trim(layout[broker:broker+1], ".") }
 
+// Leaders returns how many partitions of each topic the brokers lead once the controller has replaced a failed one.
+// The last row is the sum.
+func Leaders(brokers, failed int, topics ...[][]ident.NodeID) (counts [][]int) {
+	sum, elections := make([]int, brokers), make([]failover.Topic, len(topics))
+	for i, assignments := range topics {
+		e := &elections[i]
+		e.Leaders = make([]int, brokers)
+		for _, replicas := range assignments {
+			if leader := int(replicas[0]); leader != failed {
+				e.Leaders[leader]++
+				sum[leader]++
+				continue
+			}
+			var orphan failover.Orphan
+			for _, id := range replicas[1:] {
+				orphan.Candidates = append(orphan.Candidates, int(id))
+			}
+			e.Orphans = append(e.Orphans, orphan)
+		}
+		counts = append(counts, e.Leaders)
+	}
+	failover.Elect(sum, elections)
+	return append(counts, sum)
+}
+
 // CheckFailover fails if the loss of a broker leaves survivors whose leader counts differ by more than 10% and by more
 // than 2, plus slack. It ignores survivors that can share no partition with that broker because of their rack.
 func CheckFailover(layout string, assignments [][]ident.NodeID, slack int) error {
 	for failed := range len(layout) {
-		leaders := make([]int, len(layout))
-		for _, replicas := range assignments {
-			if int(replicas[0]) == failed {
-				replicas = replicas[1:]
-			}
-			leaders[replicas[0]]++
-		}
+		leaders := Leaders(len(layout), failed, assignments)[0]
 		var counts []int
 		for _, b := range partners(layout, failed, len(assignments[0])) {
 			counts = append(counts, leaders[b])
