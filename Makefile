@@ -313,11 +313,11 @@ kafka-diff: build ## Send the same requests to Apache Kafka and Highwater and co
 	$(BIN)/proofs/kafkadiff -seed=$(SEED) $(DIFF_ARGS)
 
 .PHONY: apidiff
-apidiff: ## Fail on an incompatible change to a non-internal Go package since BASELINE=ca84b2f.
+apidiff: ## Fail on an incompatible change to a non-internal Go package since any release; BASELINE=0.2.0 selects one.
 	hack/apidiff.sh
 
 .PHONY: upgrade-test
-upgrade-test: apidiff build ## Upgrade a cluster from BASELINE=ca84b2f under a producer: CRDs, operator, then a rolling update.
+upgrade-test: apidiff build ## Upgrade a cluster from each release under a producer, and roll back to the last; BASELINE=0.2.0 selects one.
 	hack/upgrade-test.sh $(UPGRADE_ARGS)
 
 .PHONY: limits

@@ -1,12 +1,39 @@
 # shellcheck shell=bash
-# Sourced from the repository root. Extracts the commit that this tree must stay compatible with into $work/src.
-# $work is removed on exit.
-baseline=${BASELINE:-ca84b2f}
-if ! git cat-file -e "$baseline^{commit}" 2>/dev/null; then
-  echo "NOT RUN: commit $baseline is not in this checkout; use a full clone (git fetch --unshallow)"
-  exit 3
-fi
+# Sourced from the repository root by the scripts that compare this tree with earlier ones. It sets:
+#   releases   the names in hack/releases.txt, oldest first
+#   baselines  the releases or commits in $BASELINE, or else all releases
+#   work       a directory that is removed on exit
+read -ra releases <<<"$(awk '/^[0-9]/ {printf "%s ", $1}' hack/releases.txt)"
+read -ra baselines <<<"${BASELINE:-${releases[*]}}"
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-mkdir "$work/src"
-git archive "$baseline" | tar -x -C "$work/src"
+
+# commit_of BASELINE prints the commit of a release, and any other argument unchanged.
+commit_of() { awk -v name="$1" '$1 == name {name = $2} END {print name}' hack/releases.txt; }
+
+# extract BASELINE writes that tree to $work/src, or exits 3 if the checkout lacks it.
+extract() {
+  local commit
+  commit=$(commit_of "$1")
+  if ! git cat-file -e "$commit^{commit}" 2>/dev/null; then
+    echo "NOT RUN: $1 is not in this checkout; use a full clone (git fetch --unshallow) and a commit or one of: ${releases[*]}" >&2
+    exit 3
+  fi
+  rm -rf "$work/src"
+  mkdir "$work/src"
+  git archive "$commit" | tar -x -C "$work/src"
+}
+
+# build_baseline BASELINE COMMAND=BINARY... builds commands of the extracted tree, once, and sets baseline_bin to their directory.
+build_baseline() {
+  local name=$1 command ldflags
+  shift
+  baseline_bin=$PWD/bin/baseline-$(git rev-parse --short "$(commit_of "$name")")
+  ldflags="-s -w -X $(go list -m)/internal/buildinfo.Version=baseline-$name"
+  mkdir -p "$baseline_bin"
+  for command in "$@"; do
+    [[ ! -x $baseline_bin/${command#*=} ]] || continue
+    go -C "$work/src" build -ldflags "$ldflags" -o "$work/binary" "./cmd/${command%=*}"
+    mv "$work/binary" "$baseline_bin/${command#*=}"
+  done
+}

@@ -1,13 +1,27 @@
 #!/usr/bin/env bash
-# upgrade-test.sh: builds the baseline commit and upgrades a cluster from it to bin/. Arguments go to test/upgrade.
+# upgrade-test.sh: upgrades a cluster from each release, or from $BASELINE, to bin/. Arguments go to test/upgrade.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 source hack/baseline.sh
 
-echo "building $baseline"
-ldflags="-s -w -X $(go list -m)/internal/buildinfo.Version=baseline-$baseline"
-go -C "$work/src" build -ldflags "$ldflags" -o "$work/bin/highwater" ./cmd/highwater
-go -C "$work/src" build -ldflags "$ldflags" -o "$work/bin/highwater-node" ./cmd/node
-go -C "$work/src" build -ldflags "$ldflags" -o "$work/bin/highwater-operator" ./cmd/operator
 go build -o bin/proofs/ ./test/upgrade
-bin/proofs/upgrade -bin "$work/bin" -new-bin bin "$@"
+results=() status=0
+for baseline in "${baselines[@]}"; do
+  echo "== building $baseline"
+  extract "$baseline"
+  build_baseline "$baseline" highwater=highwater node=highwater-node operator=highwater-operator
+  rm -rf "$work/installed"
+  cp -R "$baseline_bin" "$work/installed"
+  flags=()
+  # 0.1.0 has no TLS, Users, Topics or groups.
+  [[ ! -d $work/src/config/samples/secured ]] || flags+=(-secured -samples test/upgrade/secured)
+  [[ $baseline != "${releases[${#releases[@]} - 1]}" ]] || flags+=(-rollback)
+  if bin/proofs/upgrade -bin "$work/installed" -old-bin "$baseline_bin" -old-config "$work/src/config" ${flags[@]+"${flags[@]}"} "$@"; then
+    results+=("ok: $baseline")
+  else
+    results+=("FAILED: $baseline")
+    status=1
+  fi
+done
+printf 'upgrade-test: %s\n' "${results[@]}"
+exit $status

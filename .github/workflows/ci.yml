@@ -20,7 +20,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # apidiff compares with the released commit
+          fetch-depth: 0 # apidiff compares with the releases
           persist-credentials: false
       - uses: ./.github/actions/setup
       - run: make "$TARGET"

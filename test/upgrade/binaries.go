@@ -12,31 +12,31 @@ import (
 	"github.com/highwater-io/highwater/test/devcluster"
 )
 
-func (u *upgrade) readVersions(ctx context.Context) (err error) {
-	if u.oldVersion, err = versionIn(ctx, u.Options.Bin); err != nil {
-		return err
+// build is one version of Highwater.
+type build struct {
+	bin     string // directory of the binaries
+	config  string // directory with crd and rbac
+	version string
+}
+
+func (u *upgrade) readVersions(ctx context.Context) error {
+	for _, b := range []*build{&u.old, &u.new} {
+		out, err := exec.CommandContext(ctx, filepath.Join(b.bin, "highwater"), "version").Output()
+		if err != nil {
+			return fmt.Errorf("read the version in %s: %w", b.bin, err)
+		}
+		b.version = strings.TrimSpace(string(out))
 	}
-	if u.newVersion, err = versionIn(ctx, u.newBin); err != nil {
-		return err
-	}
-	if u.oldVersion == u.newVersion {
-		return fmt.Errorf("-bin and -new-bin both have version %s; run make upgrade-test", u.oldVersion)
+	if u.old.version == u.new.version {
+		return fmt.Errorf("-old-bin and -new-bin both have version %s; run make upgrade-test", u.old.version)
 	}
 	return nil
 }
 
-func versionIn(ctx context.Context, dir string) (string, error) {
-	out, err := exec.CommandContext(ctx, filepath.Join(dir, "highwater"), "version").Output()
-	if err != nil {
-		return "", fmt.Errorf("read the version in %s: %w", dir, err)
-	}
-	return strings.TrimSpace(string(out)), nil
-}
-
-// install replaces a binary with the new build. The local cluster maps every image to one directory, so running
-// processes keep the old build and the next start uses the new one.
-func (u *upgrade) install(name string) error {
-	binary, err := os.ReadFile(filepath.Join(u.newBin, name))
+// install replaces a binary with that of a build. The local cluster maps every image to one directory, so running
+// processes keep their build and the next start uses this one.
+func (u *upgrade) install(b *build, name string) error {
+	binary, err := os.ReadFile(filepath.Join(b.bin, name))
 	if err != nil {
 		return err
 	}

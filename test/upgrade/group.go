@@ -16,13 +16,17 @@ import (
 	"github.com/highwater-io/highwater/test/workload"
 )
 
-// verifyGroups reads the archive through a group of each protocol, with no preparation of the upgraded cluster.
-func (u *upgrade) verifyGroups(ctx context.Context) error {
+// recordsPerMember of the archive are read each time that a group resumes.
+const recordsPerMember = 200
+
+// resumeGroups lets a group of each protocol continue in the archive at the offset that it last committed.
+func (u *upgrade) resumeGroups(ctx context.Context) error {
 	for _, protocol := range []workload.Protocol{workload.ClassicProtocol, workload.ConsumerProtocol} {
-		if err := u.verifyGroup(ctx, workload.Member{Group: string(protocol), Topic: archiveTopic, Protocol: protocol}); err != nil {
+		if err := u.resumeGroup(ctx, workload.Member{Group: string(protocol), Topic: archiveTopic, Protocol: protocol}); err != nil {
 			return err
 		}
 	}
+	u.committed += recordsPerMember
 	return u.awaitAdmin(ctx, func(ctx context.Context, admin *kadm.Client) error {
 		// A client that asks for an unsupported KIP-848 falls back to the classic protocol.
 		listed, err := admin.ListGroupsByType(ctx, []string{string(workload.ConsumerProtocol)})
@@ -37,31 +41,23 @@ func (u *upgrade) verifyGroups(ctx context.Context) error {
 	})
 }
 
-// verifyGroup lets one member read a part of the archive, checks the lag, and lets another member read the rest.
-func (u *upgrade) verifyGroup(ctx context.Context, m workload.Member) error {
-	const firstCommit = archiveRecords / 4
+func (u *upgrade) resumeGroup(ctx context.Context, m workload.Member) error {
 	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(2*waitTimeout))
 	defer cancel()
-	seeds, err := u.seeds(ctx)
+	options, err := u.connect(ctx, consumerUser)
 	if err != nil {
 		return err
 	}
-	first, err := m.Consume(ctx, seeds, 0, firstCommit)
+	from, to := u.committed, u.committed+recordsPerMember
+	read, err := m.ConsumeWith(ctx, from, to, options...)
 	if err != nil {
 		return err
 	}
-	if err := u.awaitLag(ctx, m, archiveRecords-firstCommit); err != nil {
-		return err
-	}
-	rest, err := m.Consume(ctx, seeds, firstCommit, archiveRecords)
-	if err != nil {
-		return err
-	}
-	if !slices.EqualFunc(slices.Concat(first, rest), archive(), func(a, b *kgo.Record) bool { return bytes.Equal(a.Value, b.Value) }) {
+	if !slices.EqualFunc(read, archive()[from:to], func(a, b *kgo.Record) bool { return bytes.Equal(a.Value, b.Value) }) {
 		return fmt.Errorf("the records that group %s read differ from the archive", m.Group)
 	}
-	u.Say("  a %s group committed offset %d, showed its lag, resumed there and read all %d records", m.Protocol, firstCommit, archiveRecords)
-	return nil
+	u.Say("  the %s group read from offset %d and committed %d", m.Protocol, from, to)
+	return u.awaitLag(ctx, m, float64(archiveRecords-to))
 }
 
 func (u *upgrade) awaitLag(ctx context.Context, m workload.Member, want float64) error {

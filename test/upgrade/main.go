@@ -1,5 +1,5 @@
 // Command upgrade follows docs/upgrading.md on a local cluster that an older build created, under an acks=all producer.
-// Run it with make upgrade-test.
+// It can also roll the cluster back. Run it with make upgrade-test.
 package main
 
 import (
@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/highwater-io/highwater/internal/testscale"
 	"github.com/highwater-io/highwater/test/devcluster"
@@ -28,38 +30,82 @@ var (
 
 type upgrade struct {
 	*devcluster.Proof
-	newBin                 string
-	oldVersion, newVersion string
-	producer               *workload.Producer
+	old, new          build
+	secured, rollback bool
+
+	producer  *workload.Producer
+	access    access
+	committed int64                              // the offset in the archive at which the groups must resume
+	compacted [compactedPartitions][]*kgo.Record // the records written at or above each log start
+	rounds    int                                // calls of writeCompacted
 }
 
 func main() {
-	u := &upgrade{}
-	flag.StringVar(&u.newBin, "new-bin", "bin", "directory with the binaries to upgrade to; they replace those in -bin, which must be a scratch copy")
-	u.Proof = &devcluster.Proof{Name: "upgrade", Samples: "test/upgrade/cluster", Run: u.run}
+	u := &upgrade{new: build{config: "config"}}
+	flag.StringVar(&u.old.bin, "old-bin", "", "directory with the binaries to upgrade from; -bin must be a scratch copy of it")
+	flag.StringVar(&u.old.config, "old-config", "", "config directory of the version to roll back to")
+	flag.StringVar(&u.new.bin, "new-bin", "bin", "directory with the binaries to upgrade to")
+	flag.BoolVar(&u.secured, "secured", false, "use Users, a Topic and groups from the start; requires -samples test/upgrade/secured")
+	flag.BoolVar(&u.rollback, "rollback", false, "roll back after the upgrade, and upgrade again; requires -secured")
+	u.Proof = &devcluster.Proof{Name: "upgrade", Samples: "test/upgrade/cluster", Ready: u.readVersions, Run: u.run}
 	u.Main()
+}
+
+type step struct {
+	name string
+	run  func(context.Context) error
+}
+
+// only returns the steps if the condition holds.
+func only(condition bool, steps ...step) []step {
+	if condition {
+		return steps
+	}
+	return nil
+}
+
+func (u *upgrade) steps() []step {
+	return slices.Concat(
+		[]step{{"check the baseline cluster", u.checkBaseline}},
+		only(u.secured, step{"record the Users' access", u.recordAccess}),
+		[]step{{"write the archive", u.writeArchive}, {"start the producer", u.startProducer}},
+		only(u.secured, step{"start the groups", u.resumeGroups}, step{"write the compacted Topic", u.writeCompacted}),
+		change{u, &u.old, &u.new, "6s"}.steps("upgrade"),
+		only(u.rollback, change{u, &u.new, &u.old, "5s"}.steps("rollback")...),
+		// The new version must not trust state that it left behind and that the old version did not maintain.
+		only(u.rollback, change{u, &u.old, &u.new, "6s"}.steps("second upgrade")...),
+		[]step{
+			{"resume the groups", u.resumeGroups},
+			{"verify the produced records", u.verifyProduced},
+			{"edit a stored Partition", u.editStored},
+		},
+		only(u.secured, step{"delete a stored User", u.deleteUser}),
+		[]step{{"delete the stored objects", u.deleteStored}},
+	)
+}
+
+func (c change) steps(name string) []step {
+	steps := slices.Concat(
+		[]step{{"apply the CRDs and RBAC", c.applyManifests}, {"replace the operator", c.replaceOperator}},
+		only(!c.secured, step{"delete a Partition that is now invalid", c.deleteInvalid}),
+		[]step{
+			{"restart nodes under the other operator", c.restartNodes},
+			{"replace the nodes", c.replaceNodes},
+			{"verify the archive on every broker", c.verifyArchive},
+			{"consume through the groups", c.resumeGroups},
+		},
+		only(c.secured, step{"verify the Users' access", c.verifyAccess}, step{"verify and write the compacted Topic", c.writeCompacted}),
+	)
+	for i := range steps {
+		steps[i].name = name + ": " + steps[i].name
+	}
+	return steps
 }
 
 func (u *upgrade) run(ctx context.Context, _ *devcluster.Proof) error {
 	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(runTimeout))
 	defer cancel()
-	for _, step := range []struct {
-		name string
-		run  func(context.Context) error
-	}{
-		{"check the baseline cluster", u.checkBaseline},
-		{"write the archive", u.writeArchive},
-		{"start the producer", u.startProducer},
-		{"upgrade the CRDs and RBAC", u.upgradeManifests},
-		{"upgrade the operator", u.upgradeOperator},
-		{"restart old nodes under the new operator", u.restartOldNodes},
-		{"upgrade the nodes", u.upgradeNodes},
-		{"verify the produced records", u.verifyProduced},
-		{"verify the archive on every broker", u.verifyArchive},
-		{"consume through groups", u.verifyGroups},
-		{"edit a stored Partition", u.editStored},
-		{"delete the stored objects", u.deleteStored},
-	} {
+	for _, step := range u.steps() {
 		u.Say("%s", step.name)
 		if err := step.run(ctx); err != nil {
 			return fmt.Errorf("%s: %w", step.name, err)
@@ -70,16 +116,13 @@ func (u *upgrade) run(ctx context.Context, _ *devcluster.Proof) error {
 
 // checkBaseline verifies that every process runs the old build and that every node has a metadata snapshot.
 func (u *upgrade) checkBaseline(ctx context.Context) error {
-	if err := u.readVersions(ctx); err != nil {
-		return err
-	}
-	u.Say("  %s -> %s", u.oldVersion, u.newVersion)
+	u.Say("  %s -> %s", u.old.version, u.new.version)
 	return u.Eventually(ctx, waitTimeout, func(ctx context.Context) error {
 		for _, id := range slices.Concat(voters, brokers) {
 			if n, err := u.Metric(ctx, devcluster.SamplePod(id), "highwater_metadata_snapshots"); err != nil || n == 0 {
 				return errors.Join(fmt.Errorf("node %d reports no metadata snapshot", id), err)
 			}
 		}
-		return errors.Join(u.operatorRuns(u.oldVersion), u.nodesRun(ctx, u.oldVersion, slices.Concat(voters, brokers)...))
+		return errors.Join(u.operatorRuns(u.old.version), u.nodesRun(ctx, u.old.version, slices.Concat(voters, brokers)...))
 	})
 }

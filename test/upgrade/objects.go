@@ -49,15 +49,24 @@ func (u *upgrade) editStored(ctx context.Context) error {
 	})
 }
 
+// deleteInvalid verifies that the new operator can finalize an object that the new CRD would reject.
+func (u *upgrade) deleteInvalid(ctx context.Context) error { return u.delete(ctx, "hwp/fractional") }
+
 // deleteStored verifies that deletion completes and follows the stored policies for topics and volumes.
 func (u *upgrade) deleteStored(ctx context.Context) error {
-	if err := u.delete(ctx, "hwp/"+devcluster.SamplePartition, "hwp/"+archiveTopic); err != nil {
+	objects, kept := []string{"hwp/" + devcluster.SamplePartition, "hwp/" + archiveTopic}, []string{devcluster.SamplePartition}
+	if u.secured {
+		objects = append(objects, "hwt/"+compactedTopic)
+	} else {
+		kept = slices.Insert(kept, 0, "fractional")
+	}
+	if err := u.delete(ctx, objects...); err != nil {
 		return err
 	}
 	err := u.awaitAdmin(ctx, func(ctx context.Context, admin *kadm.Client) error {
 		topics, err := admin.ListTopics(ctx)
-		if want := []string{"fractional", devcluster.SamplePartition}; err == nil && !slices.Equal(topics.Names(), want) {
-			err = fmt.Errorf("topics %v remain, want %v", topics.Names(), want)
+		if err == nil && !slices.Equal(topics.Names(), kept) {
+			err = fmt.Errorf("topics %v remain, want %v", topics.Names(), kept)
 		}
 		return err
 	})

@@ -25,26 +25,16 @@ const (
 	recordsPerStage = 200
 )
 
-func (u *upgrade) seeds(ctx context.Context) ([]string, error) {
-	return u.Bootstrap(ctx, devcluster.SampleReplicaSet)
-}
-
-func (u *upgrade) kafkaClient(ctx context.Context, options ...kgo.Opt) (*kgo.Client, error) {
-	seeds, err := u.seeds(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return kgo.NewClient(append(options, kgo.SeedBrokers(seeds...), kgo.MetadataMinAge(100*time.Millisecond))...)
-}
-
 func (u *upgrade) startProducer(ctx context.Context) error {
-	seeds, err := u.seeds(ctx)
+	options, err := u.connect(ctx, producerUser)
 	if err != nil {
 		return err
 	}
-	if u.producer, err = workload.Start(seeds, devcluster.SamplePartition, 5*time.Millisecond); err != nil {
+	client, err := workload.NewClient(nil, options...)
+	if err != nil {
 		return err
 	}
+	u.producer = workload.Run(client, workload.Config{Topic: devcluster.SamplePartition, Interval: 5 * time.Millisecond})
 	return u.awaitServing(ctx)
 }
 
@@ -63,11 +53,11 @@ func (u *upgrade) verifyProduced(ctx context.Context) error {
 	if err := u.producer.Stop(ctx); err != nil {
 		return err
 	}
-	seeds, err := u.seeds(ctx)
+	options, err := u.connect(ctx, adminUser)
 	if err != nil {
 		return err
 	}
-	report, err := u.producer.Verify(ctx, seeds)
+	report, err := u.producer.VerifyWith(ctx, options...)
 	if err != nil {
 		return err
 	}
@@ -92,7 +82,7 @@ func (u *upgrade) writeArchive(ctx context.Context) error {
 	codecs := []kgo.CompressionCodec{kgo.NoCompression(), kgo.GzipCompression(), kgo.SnappyCompression(), kgo.Lz4Compression(), kgo.ZstdCompression()}
 	shares := slices.Collect(slices.Chunk(archive(), archiveRecords/len(codecs)))
 	for i, codec := range codecs {
-		client, err := u.kafkaClient(ctx, kgo.ProducerBatchCompression(codec))
+		client, err := u.kafkaClient(ctx, adminUser, kgo.ProducerBatchCompression(codec))
 		if err != nil {
 			return err
 		}
@@ -107,7 +97,7 @@ func (u *upgrade) writeArchive(ctx context.Context) error {
 
 // verifyArchive makes each broker the leader in turn and reads its replica.
 func (u *upgrade) verifyArchive(ctx context.Context) error {
-	seeds, err := u.seeds(ctx)
+	options, err := u.connect(ctx, adminUser)
 	if err != nil {
 		return err
 	}
@@ -115,7 +105,7 @@ func (u *upgrade) verifyArchive(ctx context.Context) error {
 		if err := u.moveArchiveLeader(ctx, slices.Concat(brokers[i:], brokers[:i])); err != nil {
 			return err
 		}
-		got, err := workload.ReadAll(ctx, seeds, archiveTopic)
+		got, err := workload.ReadPartition(ctx, archiveTopic, 0, options...)
 		if err != nil {
 			return err
 		}
@@ -146,14 +136,4 @@ func (u *upgrade) moveArchiveLeader(ctx context.Context, assignment []int32) err
 		}
 		return err
 	})
-}
-
-// awaitAdmin polls the cluster through the Kafka admin API until check passes.
-func (u *upgrade) awaitAdmin(ctx context.Context, check func(context.Context, *kadm.Client) error) error {
-	client, err := u.kafkaClient(ctx)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	return u.Eventually(ctx, waitTimeout, func(ctx context.Context) error { return check(ctx, kadm.NewClient(client)) })
 }

@@ -19,44 +19,49 @@ import (
 	"github.com/highwater-io/highwater/test/devcluster"
 )
 
-func (u *upgrade) upgradeManifests(ctx context.Context) error {
-	for _, dir := range []string{"config/crd", "config/rbac"} {
-		if _, err := u.Kubectl(ctx, "apply", "--server-side", "-k", dir); err != nil {
+// change replaces one build with another. An upgrade and a rollback take the same steps.
+type change struct {
+	*upgrade
+	from, to *build
+	// snapshotInterval must differ from the one in the ReplicaSet's spec.
+	snapshotInterval string
+}
+
+func (c change) applyManifests(ctx context.Context) error {
+	for _, dir := range []string{"crd", "rbac"} {
+		if _, err := c.Kubectl(ctx, "apply", "--server-side", "-k", filepath.Join(c.to.config, dir)); err != nil {
 			return err
 		}
 	}
-	return u.awaitServing(ctx)
+	return c.awaitServing(ctx)
 }
 
-// upgradeOperator replaces the operator, which must neither restart a node nor mark its pod outdated.
-func (u *upgrade) upgradeOperator(ctx context.Context) error {
-	before, err := u.restartCounts(ctx)
+// replaceOperator verifies that the other operator neither restarts a node nor marks its pod outdated.
+func (c change) replaceOperator(ctx context.Context) error {
+	before, err := c.restartCounts(ctx)
 	if err != nil {
 		return err
 	}
-	if err := u.install("highwater-operator"); err != nil {
+	if err := c.install(c.to, "highwater-operator"); err != nil {
 		return err
 	}
-	if _, err := localkube.Signal(u.Dir, "operator", syscall.SIGTERM); err != nil {
+	if _, err := localkube.Signal(c.Dir, "operator", syscall.SIGTERM); err != nil {
 		return err
 	}
-	if err := u.Eventually(ctx, waitTimeout, func(context.Context) error { return u.operatorRuns(u.newVersion) }); err != nil {
+	if err := c.Eventually(ctx, waitTimeout, func(context.Context) error { return c.operatorRuns(c.to.version) }); err != nil {
 		return err
 	}
-	if err := u.delete(ctx, "hwp/fractional"); err != nil {
+	// Nodes reload this field. The new generation proves that this operator wrote the status checked below.
+	if err := c.patchSpec(ctx, replicaSet, `{"quorum":{"snapshots":{"maxInterval":"`+c.snapshotInterval+`"}}}`); err != nil {
 		return err
 	}
-	// Nodes reload this field. The new generation proves that the new operator wrote the status checked below.
-	if err := u.patchSpec(ctx, replicaSet, `{"quorum":{"snapshots":{"maxInterval":"6s"}}}`); err != nil {
+	if err := c.awaitSettled(ctx); err != nil {
 		return err
 	}
-	if err := u.awaitSettled(ctx); err != nil {
+	if err := c.awaitServing(ctx); err != nil {
 		return err
 	}
-	if err := u.awaitServing(ctx); err != nil {
-		return err
-	}
-	after, err := u.restartCounts(ctx)
+	after, err := c.restartCounts(ctx)
 	if err == nil && !maps.Equal(before, after) {
 		err = fmt.Errorf("nodes restarted: restart counts by pod UID were %v and are %v", before, after)
 	}
@@ -77,38 +82,38 @@ func (u *upgrade) restartCounts(ctx context.Context) (map[types.UID]int32, error
 	return counts, nil
 }
 
-// restartOldNodes verifies that the old build accepts the flags and configuration that the new operator generates.
-func (u *upgrade) restartOldNodes(ctx context.Context) error {
-	if err := u.replacePod(ctx, voters[0], u.oldVersion); err != nil {
+// restartNodes verifies that nodes accept the flags and configuration that the other version's operator generates.
+func (c change) restartNodes(ctx context.Context) error {
+	if err := c.replacePod(ctx, voters[0], c.from.version); err != nil {
 		return err
 	}
-	return u.replacePod(ctx, brokers[0], u.oldVersion)
+	return c.replacePod(ctx, brokers[0], c.from.version)
 }
 
-// upgradeNodes changes spec.image, after which the operator must replace every pod by itself.
-func (u *upgrade) upgradeNodes(ctx context.Context) error {
-	if err := u.install("highwater-node"); err != nil {
+// replaceNodes changes spec.image, after which the operator must replace every pod by itself.
+func (c change) replaceNodes(ctx context.Context) error {
+	if err := c.install(c.to, "highwater-node"); err != nil {
 		return err
 	}
-	if err := u.patchSpec(ctx, replicaSet, `{"image":"highwater:upgraded"}`); err != nil {
+	if err := c.patchSpec(ctx, replicaSet, `{"image":"highwater:`+c.to.version+`"}`); err != nil {
 		return err
 	}
-	if err := u.awaitSettled(ctx); err != nil {
+	if err := c.awaitSettled(ctx); err != nil {
 		return err
 	}
-	if err := u.nodesRun(ctx, u.newVersion, slices.Concat(voters, brokers)...); err != nil {
+	if err := c.nodesRun(ctx, c.to.version, slices.Concat(voters, brokers)...); err != nil {
 		return err
 	}
-	counts, err := u.restartCounts(ctx)
+	counts, err := c.restartCounts(ctx)
 	if err != nil {
 		return err
 	}
 	for uid, restarts := range counts {
 		if restarts > 0 {
-			return fmt.Errorf("the upgraded pod with UID %s restarted %d times", uid, restarts)
+			return fmt.Errorf("the replaced pod with UID %s restarted %d times", uid, restarts)
 		}
 	}
-	return u.awaitServing(ctx)
+	return c.awaitServing(ctx)
 }
 
 // replacePod evicts a node's pod and waits for the replacement.

@@ -38,10 +38,15 @@ func (m Member) Options() []kgo.Opt {
 // Consume joins the group, reads a topic of 1 partition up to the offset to, commits that and leaves. It fails unless the
 // group resumes at the offset from and skips nothing.
 func (m Member) Consume(ctx context.Context, seeds []string, from, to int64) ([]*kgo.Record, error) {
+	return m.ConsumeWith(ctx, from, to, kgo.SeedBrokers(seeds...))
+}
+
+// ConsumeWith is Consume for a client with the given options, which must include the seed brokers.
+func (m Member) ConsumeWith(ctx context.Context, from, to int64, options ...kgo.Opt) ([]*kgo.Record, error) {
 	if from >= to {
 		return nil, fmt.Errorf("there are no records from offset %d to %d", from, to)
 	}
-	client, err := kgo.NewClient(append(m.Options(), kgo.SeedBrokers(seeds...), kgo.AlwaysRetryEOF(),
+	client, err := kgo.NewClient(append(append(m.Options(), options...), kgo.AlwaysRetryEOF(),
 		kgo.MetadataMinAge(100*time.Millisecond), kgo.FetchMaxWait(500*time.Millisecond))...)
 	if err != nil {
 		return nil, err

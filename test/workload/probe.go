@@ -26,8 +26,8 @@ func Probe(ctx context.Context, seeds []string, topic string) error {
 	return client.ProduceSync(ctx, &kgo.Record{Topic: topic, Partition: 0, Value: []byte(probeValue)}).FirstErr()
 }
 
-func endOffset(ctx context.Context, seeds []string, topic string, partition int32) (int64, error) {
-	client, err := kgo.NewClient(kgo.SeedBrokers(seeds...))
+func endOffset(ctx context.Context, topic string, partition int32, options []kgo.Opt) (int64, error) {
+	client, err := kgo.NewClient(options...)
 	if err != nil {
 		return 0, err
 	}

@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -38,10 +39,15 @@ func (r Report) String() string {
 
 // Verify reads the partition from its start to the end that it has when it begins, and compares.
 func (p *Producer) Verify(ctx context.Context, seeds []string) (Report, error) {
+	return p.VerifyWith(ctx, kgo.SeedBrokers(seeds...))
+}
+
+// VerifyWith is Verify for a client with the given options, which must include the seed brokers.
+func (p *Producer) VerifyWith(ctx context.Context, options ...kgo.Opt) (Report, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	report := Report{Acked: p.count, Failed: p.failed}
-	records, err := readPartition(ctx, seeds, p.config.Topic, p.config.Partition)
+	records, err := ReadPartition(ctx, p.config.Topic, p.config.Partition, options...)
 	if err != nil {
 		return report, err
 	}
@@ -86,17 +92,18 @@ func (p *Producer) compare(report Report, records []*kgo.Record) (Report, error)
 
 // ReadAll returns what partition 0 of a topic holds, from its start to the end that it has now.
 func ReadAll(ctx context.Context, seeds []string, topic string) ([]*kgo.Record, error) {
-	return readPartition(ctx, seeds, topic, 0)
+	return ReadPartition(ctx, topic, 0, kgo.SeedBrokers(seeds...))
 }
 
-func readPartition(ctx context.Context, seeds []string, topic string, partition int32) ([]*kgo.Record, error) {
-	end, err := endOffset(ctx, seeds, topic, partition)
+// ReadPartition is ReadAll for any partition and a client with the given options, which must include the seed brokers.
+func ReadPartition(ctx context.Context, topic string, partition int32, options ...kgo.Opt) ([]*kgo.Record, error) {
+	end, err := endOffset(ctx, topic, partition, options)
 	if err != nil {
 		return nil, err
 	}
-	client, err := kgo.NewClient(kgo.SeedBrokers(seeds...), kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{
+	client, err := kgo.NewClient(append(slices.Clip(options), kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{
 		topic: {partition: kgo.NewOffset().AtStart()},
-	}))
+	}))...)
 	if err != nil {
 		return nil, err
 	}

@@ -1,7 +1,6 @@
 package helm
 
 import (
-	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -62,10 +61,11 @@ func packageChart(ctx context.Context, flags ...string) string {
 	return strings.TrimSpace(fw.Must(cluster.Run(ctx, "", "go", append(args, flags...)...)))
 }
 
-// baselineChart extracts the chart of the commit that this tree stays compatible with.
+// baselineChart extracts the chart of the oldest release, or of $BASELINE.
 func baselineChart(ctx context.Context) string {
 	GinkgoHelper()
-	commit := cmp.Or(os.Getenv("BASELINE"), "ca84b2f")
+	commit := fw.Must(cluster.Run(ctx, "", "bash", "-ec", `cd "$0"; source hack/baseline.sh; commit_of "${baselines[0]}"`, fw.Path(".")))
+	commit = strings.TrimSpace(commit)
 	archive, err := cluster.Run(ctx, "", "git", "-C", fw.Path("."), "archive", commit+":charts/highwater")
 	if err != nil {
 		fw.NotRun("commit %s is not in this checkout; use a full clone (git fetch --unshallow)", commit)

@@ -1,4 +1,4 @@
-# The manifests in this directory must stay valid for the baseline commit.
+# The manifests in this directory must stay valid for 0.1.0.
 apiVersion: replication.highwater.dev/v1alpha1
 kind: ReplicaSet
 metadata:
