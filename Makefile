@@ -165,6 +165,10 @@ crash-log: ## Check log recovery after simulated power loss; CRASH_LOG="-for=1m 
 crash-log-mutants: ## Check that crash-log catches deliberate bugs, such as a missing fsync.
 	go run ./test/crashlog -mutants $(CRASH_LOG_MUTANTS)
 
+.PHONY: fuzz
+fuzz: ## Run every fuzz target; FUZZTIME=30s each.
+	hack/fuzz.sh $@ $$(git grep -l '^func Fuzz' -- '*_test.go' | sed 's|^|./|; s|/[^/]*$$||' | sort -u)
+
 .PHONY: fuzz-log
 fuzz-log: ## Fuzz the file decoders and log recovery; FUZZTIME=30s each.
 	hack/fuzz.sh $@ ./pkg/batch ./pkg/log ./pkg/metadata ./pkg/node/exec
@@ -189,6 +193,16 @@ kafka-peer: build ## Run Apache Kafka's tools, broker and controller in a Highwa
 	$(BIN)/proofs/kafka-peer
 
 ##@ Release
+
+.PHONY: release-check
+release-check: ## Run every suite that has not passed on these sources (hours); SUITES="lint sim" selects some.
+	@go build -o $(BIN)/proofs/ ./hack/releasecheck
+	@$(BIN)/proofs/releasecheck check $(SUITES)
+
+.PHONY: release-status
+release-status: ## Print the results of release-check for these sources, without running a suite.
+	@go build -o $(BIN)/proofs/ ./hack/releasecheck
+	@$(BIN)/proofs/releasecheck status $(SUITES)
 
 .PHONY: image-push
 image-push: ## Build the multi-platform image and push it to REGISTRY=host/path.

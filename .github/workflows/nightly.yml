@@ -6,26 +6,47 @@ on:
 permissions:
   contents: read
 jobs:
-  check:
-    name: make ${{ matrix.target }}
+  list:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
-    strategy:
-      fail-fast: false
-      matrix:
-        target: [test-long, e2e, e2e-versions, sim, sim-mutants, crash-log, chaos, soak, limits, upgrade-test, dist-test, compat-clients, kafka-diff]
+    outputs:
+      suites: ${{ steps.list.outputs.suites }}
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # upgrade-test builds the released commit
+          persist-credentials: false
+      - uses: ./.github/actions/setup
+      - id: list
+        run: |
+          suites=$(go run ./hack/releasecheck list)
+          echo "suites=$suites" >>"$GITHUB_OUTPUT"
+  check:
+    name: ${{ matrix.suite.name }}
+    needs: list
+    runs-on: ubuntu-24.04
+    timeout-minutes: 135 # release-check stops a suite after 120
+    strategy:
+      fail-fast: false
+      matrix:
+        suite: ${{ fromJSON(needs.list.outputs.suites) }}
+    env:
+      SUITE: ${{ matrix.suite.name }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # several suites build the releases
           persist-credentials: false
       - uses: ./.github/actions/setup
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
           java-version: 17
-      - run: sudo apt-get update && sudo apt-get install -y kcat
-      - run: make "$TARGET"
-        env:
-          LABEL: "!root" # the e2e specs for disk faults need loop devices
-          TARGET: ${{ matrix.target }}
+      - run: sudo apt-get update && sudo apt-get install -y kcat prometheus
+      - if: ${{ !matrix.suite.root }}
+        run: make release-check SUITES="$SUITE"
+      - if: ${{ matrix.suite.root }}
+        run: sudo --preserve-env env PATH="$PATH" make release-check SUITES="$SUITE"
+      - if: ${{ failure() }}
+        uses: actions/upload-artifact@v4
+        with:
+          name: ${{ matrix.suite.name }}
+          path: out/

@@ -1,0 +1,135 @@
+package main
+
+import (
+	"context"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// Each fake suite that can complete appends its name to out/ran.
+const fakeMakefile = `
+good guide: ; @echo $@ >>out/ran
+flaky: ; @echo $@ >>out/ran; test -e out/fixed
+java: ; @echo $@ >>out/ran; echo 'NOT RUN: no Java'; exit 3
+edits: ; @echo changed >>code.go
+hangs: ; @echo >out/started; tail -f /dev/null
+full: ; @test -z '$(DURATION)$(KUBECONFIG)' && test "$$HIGHWATER_TEST_SCALE" = 3
+`
+
+type fake struct {
+	checkout
+	t *testing.T
+}
+
+func newFake(t *testing.T) fake {
+	f := fake{checkout{root: t.TempDir(), timeout: time.Minute, out: io.Discard}, t}
+	f.do("git init -q && mkdir docs out && echo /out/ >.gitignore && touch code.go README.md docs/guide.md && git add .")
+	if err := os.WriteFile(filepath.Join(f.root, "Makefile"), []byte(fakeMakefile), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	return f
+}
+
+func (f fake) do(script string) string {
+	f.t.Helper()
+	command := exec.Command("sh", "-ec", script)
+	command.Dir = f.root
+	out, err := command.CombinedOutput()
+	if err != nil {
+		f.t.Fatalf("%s: %v: %s", script, err, out)
+	}
+	return string(out)
+}
+
+// expectRuns checks the suites and compares the names of those that ran.
+func (f fake) expectRuns(list []suite, want ...string) {
+	f.t.Helper()
+	f.do(": >out/ran")
+	if err := f.check(f.t.Context(), list); err != nil {
+		f.t.Fatal(err)
+	}
+	if got := strings.Fields(f.do("cat out/ran")); !slices.Equal(got, want) {
+		f.t.Errorf("ran %v, want %v", got, want)
+	}
+}
+
+func (f fake) expectStatus(list []suite, want ...outcome) {
+	f.t.Helper()
+	rows, err := f.status(f.t.Context(), list)
+	if err != nil || !slices.EqualFunc(rows, want, func(r row, o outcome) bool { return r.Outcome == o }) {
+		f.t.Errorf("the status is %v, %v, want %v", rows, err, want)
+	}
+}
+
+func TestCheckRerunsOnlyWhatHasNotPassed(t *testing.T) {
+	f, list := newFake(t), []suite{{Name: "flaky"}, {Name: "java"}, {Name: "good"}}
+	f.expectStatus(list, pending, pending, pending)
+	f.expectRuns(list, "flaky", "java", "good")
+	f.expectStatus(list, failed, notRun, passed)
+	f.do("touch out/fixed")
+	f.expectRuns(list, "flaky", "java")
+	f.expectStatus(list, passed, notRun, passed)
+}
+
+func TestAChangeInvalidatesTheSuitesThatReadTheFile(t *testing.T) {
+	f, list := newFake(t), []suite{{Name: "good"}, {Name: "guide", docs: []string{"docs/guide.md"}}}
+	f.expectRuns(list, "good", "guide")
+	f.do("echo text >README.md; touch docs/chart.svg code.go; git add .")
+	f.expectRuns(list)
+	f.do("echo text >docs/guide.md")
+	f.expectRuns(list, "guide")
+	for _, change := range []string{
+		"echo text >code.go", "chmod +x code.go", "touch untracked.go", "mv untracked.go renamed.go", "rm code.go",
+		"ln -s docs link", "mkdir -p a/testdata; touch a/testdata/input.md",
+	} {
+		t.Log(change)
+		f.do(change)
+		f.expectRuns(list, "good", "guide")
+	}
+}
+
+func TestResultIsDiscardedIfTheSourcesChangeDuringTheRun(t *testing.T) {
+	f, list := newFake(t), []suite{{Name: "edits"}}
+	if err := f.check(t.Context(), list); err == nil || !strings.Contains(err.Error(), "sources changed") {
+		t.Errorf("got %v, want an error about the sources", err)
+	}
+	f.expectStatus(list, pending)
+	f.do(": >code.go")
+	f.expectStatus(list, pending)
+}
+
+func TestInterruptionKeepsEarlierResultsAndRecordsNone(t *testing.T) {
+	f, list := newFake(t), []suite{{Name: "good"}, {Name: "hangs"}}
+	f.do("mkfifo out/started")
+	ctx, cancel := context.WithCancel(t.Context())
+	go func() {
+		defer cancel()
+		_, _ = os.ReadFile(filepath.Join(f.root, "out/started")) // blocks until the suite runs
+	}()
+	if err := f.check(ctx, list); err == nil || !strings.Contains(err.Error(), "interrupted during hangs") {
+		t.Errorf("got %v, want an interruption", err)
+	}
+	f.expectStatus(list, passed, pending)
+}
+
+func TestSuiteThatHangsFails(t *testing.T) {
+	f, list := newFake(t), []suite{{Name: "hangs"}}
+	f.timeout = time.Second
+	f.expectRuns(list)
+	f.expectStatus(list, failed)
+}
+
+func TestCallersVariablesDoNotChangeASuite(t *testing.T) {
+	t.Setenv("MAKEFLAGS", "-- DURATION=1s")
+	t.Setenv("KUBECONFIG", "production")
+	t.Setenv("HIGHWATER_TEST_SCALE", "3")
+	f, list := newFake(t), []suite{{Name: "full"}}
+	f.expectRuns(list)
+	f.expectStatus(list, passed)
+}
