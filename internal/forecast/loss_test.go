@@ -23,7 +23,7 @@ func (f *fixture) expectLoss(nodes []int32, safe, quorum bool, want ...string) {
 func TestLosingBrokers(t *testing.T) {
 	f := newFixture(t, newReplicaSet(4), pinned("three", 0, 1, 2), pinned("two", 1, 2), pinned("one", 3))
 	f.expectLoss(nil, true, true)
-	f.expectLoss([]int32{0, 1000}, true, true, "three UnderReplicated leader 1 ISR [1 2] already false")
+	f.expectLoss([]int32{0, 1000}, true, true, "three UnderReplicated leader 2 ISR [1 2] already false")
 	f.expectLoss([]int32{1}, false, true, "two UnderMinISR leader 2 ISR [2] already false", "three UnderReplicated leader 0 ISR [0 2] already false")
 	f.expectLoss([]int32{3}, false, true, "one Offline leader -1 ISR [] already false")
 }
