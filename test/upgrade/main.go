@@ -86,9 +86,9 @@ func (u *upgrade) steps() []step {
 
 func (c change) steps(name string) []step {
 	steps := slices.Concat(
-		[]step{{"apply the CRDs and RBAC", c.applyManifests}, {"replace the operator", c.replaceOperator}},
-		only(!c.secured, step{"delete a Partition that is now invalid", c.deleteInvalid}),
 		[]step{
+			{"apply the CRDs and RBAC", c.applyManifests},
+			{"replace the operator", c.replaceOperator},
 			{"restart nodes under the other operator", c.restartNodes},
 			{"replace the nodes", c.replaceNodes},
 			{"verify the archive on every broker", c.verifyArchive},

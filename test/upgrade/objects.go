@@ -49,9 +49,6 @@ func (u *upgrade) editStored(ctx context.Context) error {
 	})
 }
 
-// deleteInvalid verifies that the new operator can finalize an object that the new CRD would reject.
-func (u *upgrade) deleteInvalid(ctx context.Context) error { return u.delete(ctx, "hwp/fractional") }
-
 // deleteStored verifies that deletion completes and follows the stored policies for topics and volumes.
 func (u *upgrade) deleteStored(ctx context.Context) error {
 	objects, kept := []string{"hwp/" + devcluster.SamplePartition, "hwp/" + archiveTopic}, []string{devcluster.SamplePartition}

@@ -51,6 +51,12 @@ func (c change) replaceOperator(ctx context.Context) error {
 	if err := c.Eventually(ctx, waitTimeout, func(context.Context) error { return c.operatorRuns(c.to.version) }); err != nil {
 		return err
 	}
+	if !c.secured {
+		// This operator reports the Partition as invalid, so the cluster is healthy only without it.
+		if err := c.delete(ctx, "hwp/fractional"); err != nil {
+			return err
+		}
+	}
 	// Nodes reload this field. The new generation proves that this operator wrote the status checked below.
 	if err := c.patchSpec(ctx, replicaSet, `{"quorum":{"snapshots":{"maxInterval":"`+c.snapshotInterval+`"}}}`); err != nil {
 		return err
