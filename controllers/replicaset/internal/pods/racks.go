@@ -1,0 +1,87 @@
+//go:build ignore
+
+package replicaset
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/rackfile"
+)
+
+// +kubebuilder:rbac:groups="",resources=nodes,verbs=get
+
+// assignRacks annotates each scheduled broker pod that waits for its rack, and reports the brokers without one. A pod
+// is annotated once, because the broker reads its rack only at startup.
+func (r *Reconciler) assignRacks(ctx context.Context, f *facts) error {
+	without := map[string][]int32{}
+	for _, id := range sortedIDs(f.found.pods) {
+		pod := f.found.pods[id]
+		key := pod.Annotations[specs.AnnotationRackKey]
+		if key == "" || pod.Spec.NodeName == "" {
+			continue
+		}
+		rack := pod.Annotations[specs.AnnotationRack]
+		if rack == "" && pod.DeletionTimestamp.IsZero() {
+			var err error
+			if rack, err = r.assignRack(ctx, f, pod, key); err != nil {
+				return err
+			}
+		}
+		if f.rs.Spec.Rack != nil && f.rs.Spec.Rack.TopologyKey == key {
+			without[rack] = append(without[rack], id)
+		}
+	}
+	if ids := without[rackfile.LabelMissing]; len(ids) > 0 {
+		f.problems.skip("spec.rack.topologyKey: brokers %s have no rack because their Kubernetes nodes had no label %s: "+
+			"add the label and set spec.restartedAt, or correct the key", listIDs(ids), f.rs.Spec.Rack.TopologyKey)
+	}
+	if ids := without[rackfile.NodeUnreadable]; len(ids) > 0 {
+		f.problems.skip("spec.rack.topologyKey: brokers %s have no rack because the operator was not allowed to read label %s of their Kubernetes nodes: "+
+			"grant it get on nodes and set spec.restartedAt", listIDs(ids), f.rs.Spec.Rack.TopologyKey)
+	}
+	return nil
+}
+
+// assignRack returns the annotation that it wrote, or "" if it wrote none.
+func (r *Reconciler) assignRack(ctx context.Context, f *facts, pod *corev1.Pod, key string) (string, error) {
+	rack := copiedLabel(f.rs, pod, key)
+	if rack == "" {
+		var node corev1.Node
+		switch err := r.Live.Get(ctx, client.ObjectKey{Name: pod.Spec.NodeName}, &node); {
+		case err == nil:
+			rack = cmp.Or(node.Labels[key], rackfile.LabelMissing)
+		case apierrors.IsForbidden(err):
+			rack = rackfile.NodeUnreadable
+		case apierrors.IsNotFound(err):
+			return "", nil // No kubelet runs the pod. If the Node registers, the pod's status changes.
+		default:
+			return "", fmt.Errorf("read Node %s for the rack of pod %s: %w", pod.Spec.NodeName, pod.Name, err)
+		}
+	}
+	changed := pod.DeepCopy()
+	changed.Annotations[specs.AnnotationRack] = rack
+	// With a stale cache, the lock prevents annotating the pod twice, or annotating its successor on another Node.
+	patch := client.MergeFromWithOptions(pod, client.MergeFromWithOptimisticLock{})
+	done, err := f.problems.attempt(verbAnnotate, pod, func() error { return r.Client.Patch(ctx, changed, patch) })
+	if !done {
+		return "", err
+	}
+	return rack, nil
+}
+
+// copiedLabel returns the Node's label if the PodTopologyLabels admission plugin copied it to the pod.
+func copiedLabel(rs *hwv1alpha1.ReplicaSet, pod *corev1.Pod, key string) string {
+	copied := key == corev1.LabelTopologyZone || key == corev1.LabelTopologyRegion
+	if !copied || rs.Spec.Pods != nil && rs.Spec.Pods.Labels[key] != "" {
+		return ""
+	}
+	return pod.Labels[key]
+}

@@ -1,0 +1,77 @@
+//go:build ignore
+
+package replicaset
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/specs"
+)
+
+// setSecured considers both the spec and the existing pods, so it is True only once a protection is in force. Its
+// reason is the first gap, and its message lists all.
+func setSecured(c *report.Conditions, f facts) {
+	const condition = hwv1alpha1.ReplicaSetSecured
+	var reasons, messages []string
+	gap := func(applies bool, reason, format string, args ...any) {
+		if applies {
+			reasons, messages = append(reasons, reason), append(messages, fmt.Sprintf(format, args...))
+		}
+	}
+	final := specs.FinalStage(f.rs)
+	migrating := slices.ContainsFunc(stagesOf(f.found.pods), func(s hwv1alpha1.TLSStage) bool { return s != final })
+	gap(migrating, hwv1alpha1.ReasonTLSMigrating, "the nodes are moving to the TLS stage %s, and accept plaintext peers meanwhile", final)
+	gap(!migrating && final == hwv1alpha1.TLSOff, hwv1alpha1.ReasonTLSDisabled, "any pod that reaches the nodes can act as a node or the operator: set spec.tls")
+
+	var listeners []specs.ServedListener
+	for _, l := range specs.Listeners(f.rs) {
+		listeners = append(listeners, specs.Served(l))
+	}
+	modes := []hwv1alpha1.AuthorizationMode{specs.Authorization(f.rs).Mode}
+	for _, pod := range f.found.pods {
+		listeners, modes = append(listeners, specs.ServedListeners(pod)...), append(modes, specs.AuthorizationOf(pod))
+	}
+	plaintext := portsWhere(listeners, func(l specs.ServedListener) bool { return !l.TLS })
+	gap(plaintext != "", hwv1alpha1.ReasonPlaintextListener, "client ports without TLS: %s", plaintext)
+	anonymous := portsWhere(listeners, func(l specs.ServedListener) bool { return len(l.Authentication) == 0 })
+	gap(anonymous != "", hwv1alpha1.ReasonAnonymousListener, "client ports without authentication: %s", anonymous)
+
+	gap(modes[0] == "", hwv1alpha1.ReasonAuthorizationDisabled, "every client may do everything: set spec.authorization")
+	gap(modes[0] != "" && slices.Contains(modes, ""), hwv1alpha1.ReasonAuthorizationDisabled, "ACLs apply only when the rolling update has finished")
+	gap(slices.Contains(modes, hwv1alpha1.AuthorizationAudit), hwv1alpha1.ReasonAuthorizationAuditing, "ACLs are audited but not enforced")
+
+	if len(reasons) > 0 {
+		c.Set(condition, metav1.ConditionFalse, reasons[0], strings.Join(messages, "; "))
+		return
+	}
+	c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonFullySecured, "all connections are encrypted and authenticated, and ACLs are enforced")
+}
+
+func portsWhere(listeners []specs.ServedListener, match func(specs.ServedListener) bool) string {
+	var ports []int32
+	for _, l := range listeners {
+		if match(l) && !slices.Contains(ports, l.Port) {
+			ports = append(ports, l.Port)
+		}
+	}
+	return listIDs(ports)
+}
+
+func setCertificatesValid(c *report.Conditions, f facts) {
+	const condition = hwv1alpha1.ReplicaSetCertificatesValid
+	switch {
+	case f.tls.certificates != nil:
+		status, reason, message := f.tls.certificates.Condition()
+		c.Set(condition, status, reason, message)
+	case specs.FinalStage(f.rs) == hwv1alpha1.TLSOff && tlsStatus(f) == nil:
+		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonTLSDisabled, "the cluster uses no certificates")
+	default:
+		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonStarting, "the certificates have not been checked yet")
+	}
+}

@@ -1,0 +1,53 @@
+//go:build ignore
+
+package replicaset
+
+import (
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/specs"
+)
+
+func TestSecuredIsTrueOnlyWhenEveryProtectionIsInForce(t *testing.T) {
+	type spec = hwv1alpha1.ReplicaSetSpec
+	secure := func(s *spec) {
+		s.TLS, s.Authorization = &hwv1alpha1.TLSSpec{}, &hwv1alpha1.AuthorizationSpec{}
+		s.Listeners = &[]hwv1alpha1.Listener{{Name: "tls", Port: 9096, TLS: true, Authentication: []hwv1alpha1.AuthenticationMethod{hwv1alpha1.AuthenticationPlain}}}
+	}
+	none := func(s *spec) { s.TLS, s.Authorization, s.Listeners = nil, nil, nil }
+	check := func(pods, wanted func(*spec), reason string) {
+		rs := &hwv1alpha1.ReplicaSet{}
+		secure(&rs.Spec)
+		pods(&rs.Spec)
+		pod, err := specs.Pod(rs, specs.Node{Role: hwv1alpha1.RoleData}, specs.Identity{}, "image")
+		if err != nil {
+			t.Fatal(err)
+		}
+		secure(&rs.Spec)
+		wanted(&rs.Spec)
+		conditions := report.NewConditions(hwv1alpha1.KindReplicaSet, 1, nil, metav1.Time{})
+		setSecured(conditions, facts{rs: rs, found: owned{pods: map[int32]*corev1.Pod{0: pod}}})
+		if got := conditions.Get(hwv1alpha1.ReplicaSetSecured); got.Reason != reason {
+			t.Errorf("got %s (%s), want %s", got.Reason, got.Message, reason)
+		}
+	}
+	check(secure, secure, hwv1alpha1.ReasonFullySecured)
+	check(none, none, hwv1alpha1.ReasonTLSDisabled)
+	for reason, weaken := range map[string]func(*spec){
+		hwv1alpha1.ReasonTLSMigrating: none,
+		hwv1alpha1.ReasonPlaintextListener: func(s *spec) {
+			s.Listeners = new(append(s.DeclaredListeners(), hwv1alpha1.Listener{Name: "old", Port: 9092}))
+		},
+		hwv1alpha1.ReasonAnonymousListener:     func(s *spec) { s.DeclaredListeners()[0].Authentication = nil },
+		hwv1alpha1.ReasonAuthorizationDisabled: func(s *spec) { s.Authorization = nil },
+		hwv1alpha1.ReasonAuthorizationAuditing: func(s *spec) { s.Authorization.Mode = hwv1alpha1.AuthorizationAudit },
+	} {
+		check(weaken, secure, reason)
+		check(secure, weaken, reason)
+	}
+}

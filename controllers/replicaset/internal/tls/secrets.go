@@ -1,0 +1,200 @@
+//go:build ignore
+
+package replicaset
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/certificates"
+	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/specs"
+)
+
+// +kubebuilder:rbac:groups="",resources=secrets,verbs=get;list;watch;create;update;delete
+
+func caSecretNames(rs *hwv1alpha1.ReplicaSet) []string {
+	return []string{specs.ClusterCASecretName(rs), specs.ClientsCASecretName(rs)}
+}
+
+// listSecrets returns the Secrets with the labels of rs, by name.
+func listSecrets(ctx context.Context, reader client.Reader, rs *hwv1alpha1.ReplicaSet) (map[string]*corev1.Secret, error) {
+	var list corev1.SecretList
+	if err := reader.List(ctx, &list, client.InNamespace(rs.Namespace), client.MatchingLabels(specs.AllNodesSelector(rs))); err != nil {
+		return nil, fmt.Errorf("list Secrets of ReplicaSet %s: %w", client.ObjectKeyFromObject(rs), err)
+	}
+	secrets := map[string]*corev1.Secret{}
+	for i := range list.Items {
+		secrets[list.Items[i].Name] = &list.Items[i]
+	}
+	return secrets, nil
+}
+
+// getSecret returns nil if the Secret does not exist.
+func getSecret(ctx context.Context, reader client.Reader, rs *hwv1alpha1.ReplicaSet, name string) (*corev1.Secret, error) {
+	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: rs.Namespace, Name: name}}
+	if err := reader.Get(ctx, client.ObjectKeyFromObject(secret), secret); err != nil {
+		return nil, describe(client.IgnoreNotFound(err), "read", secret)
+	}
+	return secret, nil
+}
+
+// readSecrets reads the operator's Secrets from the API server, together with any others that have their names. It
+// adopts those that were orphaned or restored from a backup.
+func (r *Reconciler) readSecrets(ctx context.Context, f *facts, in certificates.Input) (map[string]*corev1.Secret, error) {
+	secrets, err := listSecrets(ctx, r.Live, f.rs)
+	if err != nil {
+		return nil, err
+	}
+	read := func(name string) (secret *corev1.Secret, err error) {
+		if secret = secrets[name]; secret == nil {
+			if secret, err = getSecret(ctx, r.Live, f.rs, name); secret != nil {
+				secrets[name] = secret
+			}
+		}
+		return secret, err
+	}
+	for _, name := range caSecretNames(f.rs) {
+		if _, err := read(name); err != nil {
+			return nil, err
+		}
+	}
+	for _, h := range in.Holders {
+		secret, err := read(h.Secret)
+		if secret != nil && !specs.IsOwner(f.rs, secret) {
+			adopted := secret.DeepCopy()
+			var done bool
+			if done, err = r.adoptChild(ctx, f.rs, specs.CertificateSecret(f.rs, h.Secret, nil), adopted, &f.problems); done {
+				secrets[h.Secret] = adopted
+			}
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return secrets, nil
+}
+
+// writeSecrets performs the writes in order and records the results in secrets.
+func (r *Reconciler) writeSecrets(ctx context.Context, f *facts, writes []certificates.Write, secrets map[string]*corev1.Secret) (err error) {
+	var events []report.Event
+	var renewed []*corev1.Secret
+	for _, w := range writes {
+		var stored *corev1.Secret
+		if stored, err = r.writeSecret(ctx, f, w.Secret, secrets[w.Secret.Name]); stored != nil {
+			secrets[stored.Name], events = stored, append(events, w.Events...)
+			if w.Renews {
+				renewed = append(renewed, stored)
+			}
+		}
+		// The remaining writes may have certificates from a CA that was not stored.
+		if err != nil || stored == nil && slices.Contains(caSecretNames(f.rs), w.Secret.Name) {
+			break
+		}
+	}
+	if len(renewed) > 0 {
+		events = append(events, certificates.RenewalEvent(renewed))
+	}
+	return errors.Join(err, r.Events.Write(ctx, hwv1alpha1.KindReplicaSet, f.rs, events...))
+}
+
+// writeSecret returns the stored Secret, or nil if the write did not take effect.
+func (r *Reconciler) writeSecret(ctx context.Context, f *facts, wanted, existing *corev1.Secret) (*corev1.Secret, error) {
+	secret, v, send := wanted, verbCreate, func(secret *corev1.Secret) error { return r.Client.Create(ctx, secret) }
+	if existing != nil {
+		secret, v, send = existing.DeepCopy(), verbUpdate, func(secret *corev1.Secret) error { return r.Client.Update(ctx, secret) }
+		secret.Data = wanted.Data
+		changeLabels(secret, wanted.Labels)
+	}
+	metav1.SetMetaDataAnnotation(&secret.ObjectMeta, certificates.AnnotationUpdatedAt, f.now.UTC().Format(time.RFC3339))
+	done, err := f.problems.attempt(v, secret, func() error { return send(secret) })
+	switch {
+	case apierrors.IsAlreadyExists(err):
+		return nil, errStale
+	case !done:
+		return nil, err
+	}
+	return secret, nil
+}
+
+// deleteUnusedSecrets deletes the Secrets of removed nodes, and those of all holders once no pod uses TLS. The CAs and
+// the trust bundle stay, so that clients can keep them if TLS is turned on again.
+func (r *Reconciler) deleteUnusedSecrets(ctx context.Context, f *facts, secrets map[string]*corev1.Secret) error {
+	for _, name := range sortedIDs(secrets) {
+		id, err := strconv.ParseInt(strings.TrimSuffix(strings.TrimPrefix(name, f.rs.Name+"-"), "-tls"), 10, 32)
+		var unused bool
+		if err == nil && name == specs.NodeSecretName(f.rs, int32(id)) {
+			_, wanted := f.node(int32(id))
+			unused = !f.tls.inUse || !wanted && f.found.pods[int32(id)] == nil
+		} else {
+			unused = !f.tls.inUse && (name == specs.OperatorSecretName(f.rs) || name == specs.ViewerSecretName(f.rs))
+		}
+		if unused && specs.IsOwner(f.rs, secrets[name]) {
+			if err := r.deleteSecret(ctx, secrets[name], &f.problems); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// deleteCASecrets is for a ReplicaSet whose volumes are deleted with it.
+func (r *Reconciler) deleteCASecrets(ctx context.Context, rs *hwv1alpha1.ReplicaSet, p *problems) error {
+	for _, name := range caSecretNames(rs) {
+		secret, err := getSecret(ctx, r.Live, rs, name)
+		if secret != nil && specs.OwnsCASecret(rs, secret) {
+			if err = r.checkCurrent(ctx, rs); err == nil {
+				err = r.deleteSecret(ctx, secret, p)
+			}
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *Reconciler) deleteSecret(ctx context.Context, secret *corev1.Secret, p *problems) error {
+	_, err := p.attempt(verbDelete, secret, func() error { return r.Client.Delete(ctx, secret, client.Preconditions{UID: &secret.UID}) })
+	return err
+}
+
+// suppliedSecrets are the Secrets that the spec names. The cache does not hold them, so they are read periodically.
+type suppliedSecrets struct {
+	// byName has a nil entry for a Secret that does not exist.
+	byName map[string]*corev1.Secret
+	readAt time.Time
+	// generation and annotations are those of the ReplicaSet at readAt.
+	generation  int64
+	annotations map[string]string
+}
+
+// refresh reads the Secrets if they are due or the ReplicaSet was edited or annotated. last is the previous report.
+func (s *suppliedSecrets) refresh(ctx context.Context, live client.Reader, in certificates.Input, last *certificates.Report) error {
+	names := in.SuppliedNames()
+	if last != nil && in.Now.Before(s.readAt.Add(last.PollInterval())) && s.generation == in.ReplicaSet.Generation &&
+		maps.Equal(s.annotations, in.ReplicaSet.Annotations) && slices.Equal(names, sortedIDs(s.byName)) {
+		return nil
+	}
+	byName := map[string]*corev1.Secret{}
+	for _, name := range names {
+		var err error
+		if byName[name], err = getSecret(ctx, live, in.ReplicaSet, name); err != nil {
+			return err
+		}
+	}
+	*s = suppliedSecrets{byName: byName, readAt: in.Now, generation: in.ReplicaSet.Generation, annotations: in.ReplicaSet.Annotations}
+	return nil
+}
