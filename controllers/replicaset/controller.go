@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -12,7 +11,6 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/workqueue"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -28,6 +26,13 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/internal/precedence"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/listeners"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/retention"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/status"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/tls"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/controllers/tokenkeys"
@@ -42,7 +47,7 @@ const (
 
 type queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
 
-// Reconciler keeps the nodes of each ReplicaSet in being and its status true.
+// Reconciler manages the nodes of each ReplicaSet and maintains its status.
 type Reconciler struct {
 	// Client reads from the cache.
 	Client client.Client
@@ -71,11 +76,11 @@ type Reconciler struct {
 	// Pace is the time between writes of what may wait, see DefaultPace.
 	Pace time.Duration
 
-	nodeAddresses nodeAddresses
-	keyrings      keyrings
-	histories     histories
-	paces         paces
-	managed       managedCache
+	nodeCache listeners.NodeCache
+	rings     tls.Keyrings
+	histories histories
+	paces     paces
+	managed   managedCache
 }
 
 // +kubebuilder:rbac:groups=replication.highwater.dev,resources=hwreplicasets,verbs=get;list;watch;patch
@@ -143,7 +148,7 @@ func recounted(e event.UpdateEvent) bool {
 	return before.Generation == after.Generation && !equality.Semantic.DeepEqual(before.Status.Partitions, after.Status.Partitions)
 }
 
-// Reconcile makes what is missing and writes what is.
+// Reconcile runs the steps for one ReplicaSet and writes its events and status.
 func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.Result, error) {
 	var rs hwv1alpha1.ReplicaSet
 	if err := r.Client.Get(ctx, request.NamespacedName, &rs); err != nil {
@@ -152,7 +157,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 			r.paces.forget(request.NamespacedName)
 			r.managed.forget(request.NamespacedName)
 			r.histories.forget(request.NamespacedName)
-			r.keyrings.forget(request.NamespacedName)
+			r.rings.Forget(request.NamespacedName)
 		}
 		return ctrl.Result{}, client.IgnoreNotFound(err)
 	}
@@ -161,7 +166,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	}
 	rs.Status.Conditions = report.OwnConditions(hwv1alpha1.KindReplicaSet, rs.Status.Conditions)
 	again, err := r.reconcile(ctx, &rs)
-	if apierrors.IsConflict(err) || errors.Is(err, errStale) {
+	if apierrors.IsConflict(err) || errors.Is(err, kube.ErrStale) {
 		// An object changed after it was read. The watch delivers the newer one.
 		return ctrl.Result{RequeueAfter: 100 * time.Millisecond}, nil
 	}
@@ -174,70 +179,76 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 // reconcile returns when to run again at the latest, or 0 to wait for a change.
 func (r *Reconciler) reconcile(ctx context.Context, rs *hwv1alpha1.ReplicaSet) (again time.Duration, err error) {
 	now, past := time.Now(), r.histories.of(rs)
-	f := facts{
-		rs: rs, now: metav1.NewTime(now.Truncate(time.Second)), minReady: r.minReady(rs),
-		problems: problems{now: now, backoff: past.backoff}, ops: operationsOf(&rs.Status),
-	}
+	api := &kube.API{Client: r.Client, Live: r.Live, Events: r.Events, Owner: rs, Notes: &findings.Log{}, Now: now, Backoff: past.backoff}
+	results := status.Input{Snapshot: observed.Snapshot{RS: rs}}
 	deleted := !rs.DeletionTimestamp.IsZero()
 	if deleted {
 		r.Clusters.Close(client.ObjectKeyFromObject(rs))
 		r.Statuses.Forget(rs.UID)
-		err = r.finalize(ctx, rs, &f.problems)
+		err = retention.Finalize(ctx, api)
 	} else {
-		err = r.reconcileResources(ctx, &f, past)
+		results, err = r.runSteps(ctx, api, past)
 	}
 	if err != nil {
 		return 0, err
 	}
-	past.setBackoff(f.problems.rejected)
-	again = earliest(f.ops.again, f.problems.retryAfter())
-	warnErr := r.writeWarnings(ctx, f, past)
+	results.Notes = *api.Notes
+	past.backoff = kube.BackoffOf(results.Notes.Rejected)
+	again = findings.Earliest(results.Notes.Again, results.Notes.RetryAfter(now))
+	warnErr := r.writeWarnings(ctx, results, past)
 	if deleted {
 		return again, warnErr
 	}
 	// Precedence starts here, because pausing other work does not shorten a wait for the cluster.
 	defer r.Precedence.Take(ctx, client.ObjectKeyFromObject(rs))()
-	f.imbalance = past.balance.imbalance(&f)
-	later, err := r.writeStatus(ctx, f)
-	return earliest(again, later), errors.Join(err, warnErr)
+	results.Imbalance = past.balance.Imbalance(results.Snapshot)
+	later, err := r.writeStatus(ctx, results)
+	return findings.Earliest(again, later), errors.Join(err, warnErr)
 }
 
-// earliest returns the shorter of two delays, where 0 means never.
-func earliest(a, b time.Duration) time.Duration {
-	if a == 0 || b == 0 {
-		return max(a, b)
-	}
-	return min(a, b)
-}
-
-// writeStatus writes events and then the status, when something changed: events come from the difference to the
-// status, so one that was not written is found again. What may wait is written later, when that is not 0.
-func (r *Reconciler) writeStatus(ctx context.Context, f facts) (later time.Duration, err error) {
-	before := &f.rs.Status
-	if f.state.Image != nil && before.AsOf != nil {
-		if offset, _ := f.state.Image.Position(); int64(offset) < before.AsOf.Offset {
-			return time.Second, nil // older than what the status tells already; what brings it up to date may change nothing
+// writeStatus writes the events and then the status, if it has changed. Events derive from the difference to the stored
+// status, so one that was not written is derived again. later is nonzero if the write was postponed.
+func (r *Reconciler) writeStatus(ctx context.Context, in status.Input) (later time.Duration, err error) {
+	before := &in.RS.Status
+	if in.State.Image != nil && before.AsOf != nil {
+		if offset, _ := in.State.Image.Position(); int64(offset) < before.AsOf.Offset {
+			return time.Second, nil // The metadata is older than the status, and catching up may trigger no reconciliation.
 		}
 	}
-	next := status(f)
+	next := status.Compute(in)
 	same := equality.Semantic.DeepEqual(*before, next)
 	if !same {
-		later = r.paces.delay(client.ObjectKeyFromObject(f.rs), before, &next, r.Pace, time.Now())
+		later = r.paces.delay(client.ObjectKeyFromObject(in.RS), before, &next, r.Pace, time.Now())
 	}
 	if same || later > 0 {
-		writtenDown(f)
+		in.AckNodeEvents()
 		return later, nil
 	}
-	if f.state.Image != nil {
-		offset, epoch := f.state.Image.Position()
+	if in.State.Image != nil {
+		offset, epoch := in.State.Image.Position()
 		next.AsOf = &hwv1alpha1.MetadataPosition{Epoch: int32(epoch), Offset: int64(offset)}
 	}
-	if err := r.Events.Write(ctx, hwv1alpha1.KindReplicaSet, f.rs, slices.Concat(events(before, &next, f.offline, f.metadata), operationEvents(f, &next), stageEvents(f, &next))...); err != nil {
+	if err := r.Events.Write(ctx, hwv1alpha1.KindReplicaSet, in.RS, status.Events(in, &next)...); err != nil {
 		return 0, err
 	}
-	if err := r.Statuses.Apply(ctx, f.rs, &next); err != nil {
+	if err := r.Statuses.Apply(ctx, in.RS, &next); err != nil {
 		return 0, err
 	}
-	writtenDown(f)
+	in.AckNodeEvents()
 	return 0, nil
+}
+
+// writeWarnings writes the warnings and the operations' events that the previous reconciliation did not have.
+func (r *Reconciler) writeWarnings(ctx context.Context, in status.Input, h *history) error {
+	warned := map[string]bool{}
+	for _, event := range append(status.Warnings(in), in.Notes.Events...) {
+		if !h.warned[event.Key] {
+			if err := r.Events.Write(ctx, hwv1alpha1.KindReplicaSet, in.RS, event); err != nil {
+				return err
+			}
+		}
+		warned[event.Key] = true
+	}
+	h.warned = warned
+	return nil
 }

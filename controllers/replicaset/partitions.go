@@ -12,15 +12,16 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/indexes"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 )
 
 // pinnedPartitions returns the Partitions with an explicit assignment. Of several for one partition, the first by name counts.
-func pinnedPartitions(ctx context.Context, reader client.Reader, set types.NamespacedName) (map[topicIndex]*hwv1alpha1.Partition, error) {
+func pinnedPartitions(ctx context.Context, reader client.Reader, set types.NamespacedName) (map[observed.TopicIndex]*hwv1alpha1.Partition, error) {
 	all, err := indexes.PinnedPartitionsOf(ctx, reader, set)
-	pinned := make(map[topicIndex]*hwv1alpha1.Partition, len(all))
+	pinned := make(map[observed.TopicIndex]*hwv1alpha1.Partition, len(all))
 	for i := range all {
 		p := &all[i]
-		if index := (topicIndex{p.EffectiveTopic(), p.Spec.Index}); pinned[index] == nil || p.Name < pinned[index].Name {
+		if index := (observed.TopicIndex{Topic: p.EffectiveTopic(), Index: p.Spec.Index}); pinned[index] == nil || p.Name < pinned[index].Name {
 			pinned[index] = p
 		}
 	}
@@ -35,15 +36,17 @@ type managedCache struct {
 	all map[types.NamespacedName]*managedEntry // nil without a watch
 }
 
-type managedEntry struct{ partitions map[topicIndex]bool }
+type managedEntry struct{ partitions map[observed.TopicIndex]bool }
 
 // get must not be called concurrently for one ReplicaSet. Do not modify the result.
-func (c *managedCache) get(ctx context.Context, reader client.Reader, set types.NamespacedName) (map[topicIndex]bool, error) {
+func (c *managedCache) get(ctx context.Context, reader client.Reader, set types.NamespacedName) (map[observed.TopicIndex]bool, error) {
 	// The entry is added before it is filled, so a change during the read discards it.
 	entry := c.entry(set)
 	if entry.partitions == nil {
-		partitions := map[topicIndex]bool{}
-		err := indexes.EachPartitionOf(ctx, reader, set, func(p *hwv1alpha1.Partition) { partitions[topicIndex{p.EffectiveTopic(), p.Spec.Index}] = true })
+		partitions := map[observed.TopicIndex]bool{}
+		err := indexes.EachPartitionOf(ctx, reader, set, func(p *hwv1alpha1.Partition) {
+			partitions[observed.TopicIndex{Topic: p.EffectiveTopic(), Index: p.Spec.Index}] = true
+		})
 		if err != nil {
 			return nil, err
 		}

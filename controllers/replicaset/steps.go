@@ -1,134 +1,196 @@
-//go:build ignore
-
 package replicaset
 
 import (
 	"context"
 	"errors"
-	"net"
-	"strconv"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/budget"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/disruption"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/hibernation"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/listeners"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/minisr"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/moves"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/nodeconfig"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/offsets"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/pods"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/rebalancing"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/retention"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/rollout"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/scaledown"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/status"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/tls"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/volumes"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/voters"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// reconcileResources creates and repairs the children and advances the operations in progress. It records what it
-// observes and decides in f.
-func (r *Reconciler) reconcileResources(ctx context.Context, f *facts, past *history) (err error) {
-	rs, p := f.rs, &f.problems
-	if err := r.setFinalizer(ctx, rs, deletesVolumes(rs), p); err != nil {
-		return err
+// runSteps observes the ReplicaSet, runs the steps in order and returns their results for the status. A step depends on
+// an earlier one only through the values that are passed here.
+//
+// A step that has to wait, or whose write is rejected, reports that in api.Notes and the others continue. An error ends
+// the reconciliation without a status; steps whose errors are joined all run first.
+func (r *Reconciler) runSteps(ctx context.Context, api *kube.API, past *history) (none status.Input, err error) {
+	// The finalizer must exist before the first PVC that it is to delete.
+	if err := retention.SetFinalizer(ctx, api, retention.DeletesVolumes(api.Owner)); err != nil {
+		return none, err
 	}
-	if err := r.discover(ctx, f); err != nil || f.clusterID.IsZero() {
-		return err
-	}
-	restoreStatus, err := r.chooseStage(ctx, f)
+	snap, err := r.observe(ctx, api)
 	if err != nil {
-		return err
+		return none, err
 	}
-	defer restoreStatus()
-	if err := errors.Join(r.ensureServices(ctx, f), r.reconcileListeners(ctx, f), r.releaseStuckPods(ctx, f), r.hibernate(ctx, f)); err != nil {
-		return err
+	if snap.ClusterID.IsZero() {
+		return status.Input{Snapshot: snap, Operations: status.StoredOperations(snap)}, nil
 	}
-	if err := r.reconcileCertificates(ctx, f); err != nil {
-		return err
-	}
-	if f.ops.hibernating {
-		if f.hibernated() {
-			r.Clusters.Close(client.ObjectKeyFromObject(rs))
-		}
-		return r.ensureBudget(ctx, f, newView(f))
-	}
-	if err := r.ensureClaims(ctx, f); err != nil {
-		return err
-	}
-	if err := errors.Join(r.recordVoters(ctx, f), r.finishRecovery(ctx, f)); err != nil {
-		return err
-	}
-	if f.growth, err = r.growClaims(ctx, rs, f.found, f.nodes, p); err != nil {
-		return err
-	}
-	configured, err := r.configure(ctx, f)
+	security, err := tls.ChooseStage(ctx, r.Live, snap)
 	if err != nil {
-		return err
+		return none, err
 	}
-	if connection, connected := r.connect(f, configured); connected {
-		if err := r.settleCluster(ctx, f, past, connection); err != nil {
-			return err
+
+	// These steps also apply during hibernation, which keeps its addresses, renews its certificates and can end up with
+	// stuck pods. Certificates follow the listeners, because they must name the addresses of the Services.
+	servicesErr := listeners.EnsureSharedServices(ctx, api, snap)
+	addresses, listenersErr := listeners.Reconcile(ctx, api, &r.nodeCache, snap, r.Operator)
+	stuckErr := pods.ReleaseStuck(ctx, api, snap)
+	hibernating, err := hibernation.Advance(ctx, api, snap)
+	if err := errors.Join(servicesErr, listenersErr, stuckErr, err); err != nil {
+		return none, err
+	}
+	if !r.AssumeCertificates {
+		if security, err = tls.Reconcile(ctx, api, &r.rings, snap, security, addresses); err != nil {
+			return none, err
 		}
 	}
-	f.outdated = outdatedNodes(f)
-	o := &operator{Reconciler: r, f: f, view: newView(f), past: past}
-	if err := o.run(ctx); err != nil {
-		return err
+	if hibernating {
+		ops, err := r.stayHibernated(ctx, api, snap)
+		return status.Input{Snapshot: snap, Addresses: addresses, TLS: security, Hibernating: true, Operations: ops}, err
 	}
-	// The budget must close before a missing pod is recreated.
-	if err := r.ensureBudget(ctx, f, o.view); err != nil {
-		return err
+
+	// PVCs carry the nodes' identities. The configuration lists those of the voters, and the connection needs both.
+	var grown volumes.Growth
+	if snap.Claims, grown, err = volumes.Reconcile(ctx, api, snap); err != nil {
+		return none, err
 	}
-	if configured {
-		if err := r.ensurePods(ctx, f, o.needsPod); err != nil {
-			return err
+	config, err := nodeconfig.Ensure(ctx, api, r.TokenKeys, snap)
+	if err != nil {
+		return none, err
+	}
+	var voterChange voters.Step
+	if connection, connected := r.connect(snap, config.Exists, security.DialStore()); connected {
+		if snap.Book == nil { // The connection was opened after observe.
+			snap.Cluster = observed.ReadCluster(ctx, connection).WithNodeEvents(snap.Nodes)
+		}
+		if snap.Claims, voterChange, err = settleCluster(ctx, api, &past.minISR, snap); err != nil {
+			return none, err
 		}
 	}
-	return errors.Join(r.assignRacks(ctx, f), r.advertiseAddresses(ctx, f), o.removeRetired(ctx))
-}
 
-// configure updates the nodes' configuration if all voters are known, and reports whether one exists.
-func (r *Reconciler) configure(ctx context.Context, f *facts) (configured bool, err error) {
-	voters, complete := voterIdentities(f.nodes, f.found.claims)
-	if !complete {
-		return r.hasConfigMap(ctx, f.rs)
-	}
-	rejected := len(f.problems.rejected)
-	configured, err = r.ensureConfigMap(ctx, f, voters)
-	f.configCurrent = configured && len(f.problems.rejected) == rejected
-	return configured, err
-}
-
-// settleCluster brings format permits, the voter set and cluster-wide defaults in line with the spec.
-func (r *Reconciler) settleCluster(ctx context.Context, f *facts, past *history, connection cluster.Connection) error {
-	if f.book == nil { // The connection was opened in this reconciliation.
-		f.observe(ctx, connection)
-		f.readNodeFacts()
-	}
-	waiting, err := r.settlePermits(ctx, f)
+	// snap is final from here on. The gate comes after the voter change, so that it protects both voter sets.
+	view := disruption.NewView(snap, voterChange)
+	template := pods.NewTemplate(snap.RS, specs.Defaults{Image: r.DefaultImage, PlatformAssignsIDs: r.PlatformAssignsIDs}, security)
+	outdated := template.Outdated(snap)
+	ops, err := advanceOperations(ctx, api, past, snap, view, template, outdated, config)
 	if err != nil {
-		return err
+		return none, err
 	}
-	f.voters = r.settleVoters(ctx, f)
-	unconfirmed := f.state.Reach == cluster.Following && !f.confirmed()
-	if settleDefaults(ctx, f, past, f.admin) || settleOffsetsMinISR(ctx, f) || waiting || unconfirmed || f.voters.reason != "" {
-		f.ops.recheckAfter(activePoll)
+	// The budget follows the operations, whose disruptions close it. It must close before a missing pod is recreated.
+	if err := budget.Ensure(ctx, api, budget.Input{
+		Snapshot: snap, View: view, Voters: voterChange, Disruptions: ops.disruptions, Irreplaceable: ops.irreplaceable,
+	}); err != nil {
+		return none, err
 	}
-	return nil
+	if config.Exists {
+		if err := pods.Ensure(ctx, api, snap, template, ops.emptied); err != nil {
+			return none, err
+		}
+	}
+	// A client may learn an address only after the certificates name it.
+	err = errors.Join(pods.AssignRacks(ctx, api, snap), listeners.Advertise(ctx, api, snap, addresses), scaledown.RemoveRetired(ctx, api, snap, view))
+	return status.Input{
+		Snapshot: snap, Addresses: addresses, TLS: security, Growth: grown, Voters: voterChange, Outdated: outdated, Operations: ops.status,
+	}, err
 }
 
-// connect opens the connection to the cluster once its nodes can be configured.
-func (r *Reconciler) connect(f *facts, configured bool) (cluster.Connection, bool) {
-	key := client.ObjectKeyFromObject(f.rs)
-	voters, _ := voterIdentities(f.nodes, f.found.claims)
-	if !configured || len(voters) == 0 {
-		return r.Clusters.Get(key)
+// stayHibernated closes the budget, and the connection once the last pod is gone. Hibernation ends all restarts; a
+// scale-down or rebalance resumes afterwards.
+func (r *Reconciler) stayHibernated(ctx context.Context, api *kube.API, snap observed.Snapshot) (status.Operations, error) {
+	if len(snap.Pods) == 0 {
+		r.Clusters.Close(client.ObjectKeyFromObject(snap.RS))
 	}
-	target := cluster.Target{
-		ReplicaSet: key, UID: f.rs.UID, ClusterID: f.clusterID, TLS: f.tls.dialStore(),
-		Voters: map[ident.NodeID]string{}, Facts: map[ident.NodeID]string{},
-	}
-	for _, voter := range voters {
-		target.Voters[ident.NodeID(voter.NodeID)] = address(f.rs, voter.NodeID, specs.PortController)
-	}
-	for _, node := range f.nodes {
-		target.Facts[ident.NodeID(node.ID)] = address(f.rs, node.ID, specs.PortHTTP)
-	}
-	r.Clusters.Ensure(target)
-	return r.Clusters.Get(key)
+	ops := status.StoredOperations(snap)
+	ops.Disruptions, ops.Rollout = nil, nil
+	return ops, budget.Ensure(ctx, api, budget.Input{Snapshot: snap, View: disruption.NewView(snap, voters.Step{}), Hibernating: true})
 }
 
-func address(rs *hwv1alpha1.ReplicaSet, id, port int32) string {
-	return net.JoinHostPort(specs.Host(rs, id), strconv.Itoa(int(port)))
+// settleCluster brings format permits, the voter set and the min ISR in line with the spec. It returns the updated PVCs
+// and the voter change that is in progress.
+func settleCluster(ctx context.Context, api *kube.API, memory *minisr.Memory, snap observed.Snapshot) (_ map[int32]observed.Claim, _ voters.Step, err error) {
+	// A node becomes a voter only after its PVC is marked: one that formats its volume again could vote twice.
+	var waiting bool
+	if snap.Claims, waiting, err = volumes.MarkFormatted(ctx, api, snap); err != nil {
+		return nil, voters.Step{}, err
+	}
+	step := voters.Advance(ctx, api.Notes, snap)
+	// The offsets topic falls back to the cluster's default min ISR, so the default changes first.
+	retry := minisr.Settle(ctx, api.Notes, memory, snap) || offsets.SettleMinISR(ctx, api.Notes, snap)
+	unconfirmed := snap.State.Reach == cluster.Following && !snap.Confirmed()
+	if retry || waiting || unconfirmed || step.Reason != "" {
+		api.Notes.RecheckAfter(findings.ActivePoll)
+	}
+	return snap.Claims, step, nil
+}
+
+// operationResults is what later steps need from advanceOperations.
+type operationResults struct {
+	status      status.Operations
+	disruptions disruption.Records
+	// irreplaceable means that the API server would reject the replacement of a pod.
+	irreplaceable bool
+	// emptied lists the surplus brokers whose pods must not be recreated.
+	emptied []int32
+}
+
+// advanceOperations advances each long-running operation by one step, in order of priority. Each receives the
+// disruptions that those before it have recorded. Failed admin requests appear in the status and are retried; only
+// errors from the API server are returned.
+func advanceOperations(ctx context.Context, api *kube.API, past *history, snap observed.Snapshot, view disruption.View,
+	template pods.Template, outdated []int32, config nodeconfig.Result,
+) (operationResults, error) {
+	// The plan comes first, so that the rolling update skips the brokers that are about to be removed.
+	plan := scaledown.PlanOf(snap)
+	// A node that has rejoined no longer delays the next restart.
+	disruptions := disruption.Refresh(ctx, api.Notes, &past.disruptions, snap, view)
+	// A reassignment to a deleted volume is cancelled before the rolling update can release that volume.
+	volumes.ProtectOnlyCopies(ctx, api.Notes, snap, view)
+	rolled, rollErr := rollout.Advance(ctx, api, &past.rollout, rollout.Input{
+		Snapshot: snap, View: view, Disruptions: disruptions,
+		Template: template, Outdated: outdated, Removable: plan.Removable, ConfigCurrent: config.Current,
+	})
+	// Replicas move after the rolling update has chosen its next nodes, so that none moves to a broker about to stop.
+	scaled, scaleErr := scaledown.Advance(ctx, api, &past.scaleDown, &past.sizes, scaledown.Input{
+		Snapshot: snap, View: view, Plan: plan, Disruptions: rolled.Disruptions,
+	})
+	disruptions = scaled.Disruptions
+	raising := offsets.RaiseFactor(ctx, api.Notes, moves.Pool{Snapshot: snap, View: view, Disruptions: disruptions, Removable: plan.Removable})
+	// A rebalance only optimizes, so it waits for all of the above.
+	rebalanced := rebalancing.Advance(ctx, api.Notes, &past.rebalancing, &past.sizes, rebalancing.Input{
+		Snapshot: snap, View: view, Disruptions: disruptions, Outdated: outdated, RaisingOffsets: raising,
+	})
+
+	volumes.ReportTerminating(api.Notes, snap, view, rolled.Awaits)
+	if len(disruptions.All()) > 0 && api.Notes.Again == 0 {
+		api.Notes.RecheckAfter(findings.ActivePoll)
+	}
+	warnErr := disruption.WarnOfOutages(ctx, api, snap, view, disruptions)
+	return operationResults{
+		status:        status.Operations{Disruptions: disruptions.All(), Rollout: rolled.Status, Rebalance: rebalanced, Removing: scaled.Removing},
+		disruptions:   disruptions,
+		irreplaceable: rolled.Irreplaceable,
+		emptied:       scaledown.EmptiedBrokers(snap, view, plan, disruptions),
+	}, errors.Join(rollErr, scaleErr, warnErr)
 }

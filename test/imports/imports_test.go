@@ -175,16 +175,51 @@ var nodeLayers = map[string][]string{
 	"nodetest":    {"config"},
 }
 
-func TestNodePackagesAreLayered(t *testing.T) {
+func TestNodePackagesAreLayered(t *testing.T) { checkLayers(t, nodeInternal, nodeLayers, "nodetest") }
+
+// replicaSetLayers is the same for the steps of the ReplicaSet reconciler. No step imports status, and only the
+// reconciler imports the operations rollout, scaledown, rebalancing and hibernation, so it alone decides their order.
+var replicaSetLayers = map[string][]string{
+	"findings":    {},
+	"kube":        {"findings"},
+	"observed":    {"findings"},
+	"leaders":     {"findings", "observed"},
+	"minisr":      {"findings", "observed"},
+	"voters":      {"findings", "observed"},
+	"listeners":   {"findings", "kube", "observed"},
+	"tls":         {"findings", "kube", "listeners", "observed"},
+	"disruption":  {"findings", "kube", "leaders", "observed", "voters"},
+	"budget":      {"disruption", "kube", "observed", "voters"},
+	"hibernation": {"disruption", "findings", "kube", "observed", "voters"},
+	"moves":       {"disruption", "observed"},
+	"offsets":     {"findings", "moves", "observed"},
+	"volumes":     {"disruption", "findings", "kube", "moves", "observed", "voters"},
+	"nodeconfig":  {"findings", "kube", "observed", "volumes"},
+	"pods":        {"findings", "kube", "observed", "tls", "volumes"},
+	"retention":   {"findings", "kube", "observed", "tls", "volumes"},
+	"rollout":     {"disruption", "findings", "kube", "observed", "pods"},
+	"scaledown":   {"disruption", "findings", "kube", "moves", "observed", "offsets", "retention"},
+	"rebalancing": {"disruption", "findings", "leaders", "moves", "observed", "offsets"},
+	"status":      {"findings", "listeners", "observed", "tls", "volumes", "voters"},
+	"fixture":     {"findings", "kube", "leaders", "observed"},
+}
+
+func TestReplicaSetPackagesAreLayered(t *testing.T) {
+	checkLayers(t, "controllers/replicaset/internal", replicaSetLayers, "fixture")
+}
+
+// checkLayers checks the imports among the packages in dir. Only tests may import testSupport.
+func checkLayers(t *testing.T, dir string, layers map[string][]string, testSupport string) {
+	t.Helper()
 	for _, p := range list(t) {
-		name, internal := strings.CutPrefix(p.ImportPath, module+nodeInternal+"/")
-		allowed, listed := nodeLayers[name]
+		name, internal := strings.CutPrefix(p.ImportPath, module+dir+"/")
+		allowed, listed := layers[name]
 		if internal && !listed {
-			t.Errorf("%s has no entry in nodeLayers", p.ImportPath)
+			t.Errorf("%s has no entry in the layers of %s", p.ImportPath, dir)
 		}
 		for _, imported := range p.Imports {
-			sibling, ok := strings.CutPrefix(imported, module+nodeInternal+"/")
-			if ok && (sibling == "nodetest" || internal && !slices.Contains(allowed, sibling)) {
+			sibling, ok := strings.CutPrefix(imported, module+dir+"/")
+			if ok && (sibling == testSupport || internal && !slices.Contains(allowed, sibling)) {
 				t.Errorf("%s must not import %s", p.ImportPath, imported)
 			}
 		}

@@ -1,6 +1,4 @@
-//go:build ignore
-
-package replicaset
+package budget
 
 import (
 	"context"
@@ -11,64 +9,85 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/disruption"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/voters"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
+// Input is what the budget depends on. The fields after View come from earlier steps, and each can only close it.
+type Input struct {
+	Snapshot observed.Snapshot
+	View     disruption.View
+	Voters   voters.Step
+	// Disruptions must include those recorded in this reconciliation.
+	Disruptions disruption.Records
+	// Irreplaceable means that the API server would reject the replacement of a pod.
+	Irreplaceable bool
+	Hibernating   bool
+}
+
 // evictionAllowed reports whether any one pod may be evicted. A budget cannot say which, so the gate must allow each.
-func evictionAllowed(f *facts, v view) bool {
-	if !quiet(f) || f.voters.reason != "" {
+func evictionAllowed(in Input) bool {
+	snap, v := in.Snapshot, in.View
+	if !quiet(in) || in.Voters.Reason != "" {
 		return false
 	}
-	return !slices.ContainsFunc(f.nodes, func(n specs.Node) bool {
-		return !v.available(f, n.ID) || !v.Stop(ident.NodeID(n.ID)).Allowed()
+	return !slices.ContainsFunc(snap.Nodes, func(n specs.Node) bool {
+		return !v.Available(n.ID) || !v.Stop(ident.NodeID(n.ID)).Allowed()
 	})
 }
 
 // quiet reports whether all pods are ready, and an evicted one would be recreated.
-func quiet(f *facts) bool {
-	irreplaceable := slices.ContainsFunc(f.problems.rejected, func(r rejection) bool { return r.write.verb == verbReplace })
-	return !irreplaceable && len(f.found.unidentified) == 0 && !f.ops.hibernating && len(f.ops.disruptions) == 0 &&
-		!slices.ContainsFunc(f.nodes, func(n specs.Node) bool { return !isReady(f.found.pods[n.ID]) })
+func quiet(in Input) bool {
+	snap := in.Snapshot
+	return !in.Irreplaceable && len(snap.Unidentified) == 0 && !in.Hibernating && len(in.Disruptions.All()) == 0 &&
+		!slices.ContainsFunc(snap.Nodes, func(n specs.Node) bool { return !observed.IsReady(snap.Pods[n.ID]) })
 }
 
-// ensureBudget creates or updates the PodDisruptionBudget.
-func (r *Reconciler) ensureBudget(ctx context.Context, f *facts, v view) error {
-	wanted := specs.Budget(f.rs, max(len(f.nodes), len(f.found.pods)), evictionAllowed(f, v))
+// Ensure creates or updates the PodDisruptionBudget. It allows one eviction only if the gate would allow stopping any
+// node.
+func Ensure(ctx context.Context, api *kube.API, in Input) error {
+	snap, v := in.Snapshot, in.View
+	wanted := specs.Budget(snap.RS, max(len(snap.Nodes), len(snap.Pods)), evictionAllowed(in))
 	protected := func(n specs.Node) bool {
-		return f.volumeDeleted(n.ID) && !f.lossAccepted(n.ID) && v.Discard(ident.NodeID(n.ID)) != ""
+		return snap.VolumeDeleted(n.ID) && !snap.LossAccepted(n.ID) && v.Discard(ident.NodeID(n.ID)) != ""
 	}
-	if f.state.Reach != cluster.Following || slices.ContainsFunc(f.nodes, protected) {
+	if snap.State.Reach != cluster.Following || slices.ContainsFunc(snap.Nodes, protected) {
 		// An unready pod may be needed to form the quorum again, or keep the only copy on a deleted PVC.
 		wanted.Spec.UnhealthyPodEvictionPolicy = new(policyv1.IfHealthyBudget)
 	}
-	for _, pod := range f.found.pods {
-		if pod.Labels[specs.LabelReplicaSetUID] != string(f.rs.UID) {
+	for _, pod := range snap.Pods {
+		if pod.Labels[specs.LabelReplicaSetUID] != string(snap.RS.UID) {
 			// An adopted pod, or one of an earlier operator version, must stay protected until it has the label.
 			delete(wanted.Spec.Selector.MatchLabels, specs.LabelReplicaSetUID)
 		}
 	}
-	for _, node := range f.nodes {
-		f.ops.recheckAfter(f.warmingFor(node.ID))
+	for _, node := range snap.Nodes {
+		api.Notes.RecheckAfter(snap.WarmingFor(node.ID))
 	}
-	loading := f.state.Reach == cluster.Starting || f.state.Reach == cluster.Following && f.state.Image == nil
-	_, err := ensure(ctx, r, f.rs, wanted, &policyv1.PodDisruptionBudget{}, &f.problems, func(existing *policyv1.PodDisruptionBudget) bool {
+	loading := snap.State.Reach == cluster.Starting || snap.State.Reach == cluster.Following && snap.State.Image == nil
+	_, err := kube.Ensure(ctx, api, wanted, &policyv1.PodDisruptionBudget{}, func(existing *policyv1.PodDisruptionBudget) bool {
 		// An operator that has just started knows of no change yet.
-		return (!loading || !quiet(f)) && change(&existing.Spec, wanted.Spec)
+		return (!loading || !quiet(in)) && kube.Change(&existing.Spec, wanted.Spec)
 	})
 	return err
 }
 
-// evictionsExcluded reports whether the API server can grant no eviction and has none outstanding. Granting one updates
-// the budget, so pods that are read after this call show every eviction that preceded it.
-func (r *Reconciler) evictionsExcluded(ctx context.Context, f *facts) (bool, error) {
-	budget := &policyv1.PodDisruptionBudget{ObjectMeta: metav1.ObjectMeta{Namespace: f.rs.Namespace, Name: specs.BudgetName(f.rs)}}
-	if err := r.Live.Get(ctx, client.ObjectKeyFromObject(budget), budget); client.IgnoreNotFound(err) != nil {
-		return false, describe(err, "read", budget)
+// EvictionsExcluded reports whether the API server can grant no eviction of the given number of pods and has none
+// outstanding. Granting one updates the budget, so pods that are read after this call show every eviction that preceded
+// it.
+func EvictionsExcluded(ctx context.Context, api *kube.API, pods int) (bool, error) {
+	rs := api.Owner
+	pdb := &policyv1.PodDisruptionBudget{ObjectMeta: metav1.ObjectMeta{Namespace: rs.Namespace, Name: specs.BudgetName(rs)}}
+	if err := api.Live.Get(ctx, client.ObjectKeyFromObject(pdb), pdb); client.IgnoreNotFound(err) != nil {
+		return false, kube.Describe(err, "read", pdb)
 	}
-	if !specs.IsOwner(f.rs, budget) {
+	if !specs.IsOwner(rs, pdb) {
 		return true, nil // The budget could not be created, which is reported. Waiting would not make evictions safer.
 	}
-	closed := budget.Spec.MinAvailable != nil && budget.Spec.MinAvailable.IntValue() >= len(f.found.pods)
-	return closed && len(budget.Status.DisruptedPods) == 0, nil
+	closed := pdb.Spec.MinAvailable != nil && pdb.Spec.MinAvailable.IntValue() >= pods
+	return closed && len(pdb.Status.DisruptedPods) == 0, nil
 }

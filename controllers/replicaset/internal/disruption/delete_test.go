@@ -1,6 +1,4 @@
-//go:build ignore
-
-package replicaset
+package disruption
 
 import (
 	"context"
@@ -12,7 +10,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/voters"
 	"github.com/highwater-io/highwater/internal/gate"
 )
 
@@ -33,18 +33,18 @@ func (d *deletionRecorder) Delete(_ context.Context, _ client.Object, options ..
 
 // An operator that has lost its Lease may finish a reconciliation after its successor has acted.
 func TestLateDeletionCannotHitAnotherPodOrIgnoreANewSpec(t *testing.T) {
-	f := healthy()
-	pod := f.found.pods[0]
+	snap := fixture.Healthy()
+	pod := snap.Pods[0]
 	pod.UID = "checked"
-	verdict := newView(&f).Stop(0)
+	verdict := NewView(snap, voters.Step{}).Stop(0)
 	try := func(live *hwv1alpha1.ReplicaSet, verdict gate.Verdict, pod *corev1.Pod) ([]*client.DeleteOptions, error) {
 		server := &deletionRecorder{}
-		r := &Reconciler{Client: server, Live: &liveObjects{rs: live}, Events: report.NewEvents(server)}
-		err := r.deleteLivingPod(t.Context(), &f, verdict, pod, hwv1alpha1.EventNodeStopping, "it is outdated")
+		api := fixture.API(snap.RS, server, &fixture.LiveObjects{RS: live})
+		err := DeleteLivingPod(t.Context(), api, verdict, pod, hwv1alpha1.EventNodeStopping, "it is outdated")
 		return server.deletions, err
 	}
 
-	sent, err := try(f.rs, verdict, pod)
+	sent, err := try(snap.RS, verdict, pod)
 	if err != nil || len(sent) != 1 {
 		t.Fatalf("a permitted deletion sent %d requests: %v", len(sent), err)
 	}
@@ -55,14 +55,14 @@ func TestLateDeletionCannotHitAnotherPodOrIgnoreANewSpec(t *testing.T) {
 		t.Errorf("propagation %s lets the pod's dependents delay its replacement", *p)
 	}
 
-	edited := f.rs.DeepCopy()
+	edited := snap.RS.DeepCopy()
 	edited.Generation++
-	if sent, err := try(edited, verdict, pod); !errors.Is(err, errStale) || len(sent) > 0 {
+	if sent, err := try(edited, verdict, pod); !errors.Is(err, kube.ErrStale) || len(sent) > 0 {
 		t.Errorf("after a change of the spec: %d deletions, error %v", len(sent), err)
 	}
 	successor := pod.DeepCopy()
 	successor.UID = "successor"
-	if sent, err := try(f.rs, verdict, successor); err == nil || len(sent) > 0 {
+	if sent, err := try(snap.RS, verdict, successor); err == nil || len(sent) > 0 {
 		t.Errorf("for the node's next pod: %d deletions, error %v", len(sent), err)
 	}
 }

@@ -1,6 +1,4 @@
-//go:build ignore
-
-package replicaset
+package disruption
 
 import (
 	"cmp"
@@ -13,20 +11,39 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/leaders"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/gate"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// A disruption takes at least two reconciliations. The first records it in the status and closes the
-// PodDisruptionBudget. The second finds it pending, reads the budget and the pods from the API server, consults the
-// gate again and deletes the pod. The record stays until the node has rejoined.
+// Records lists the nodes that are about to be stopped or have not fully rejoined. It is immutable.
+type Records struct {
+	// all has at most one entry per node, ordered by node ID.
+	all []hwv1alpha1.Disruption
+	// elections has the results of awaitedLeaderships, by broker.
+	elections map[int32]string
+}
 
-// isPending reports whether the pod of a recorded disruption has not been deleted yet.
-func isPending(d hwv1alpha1.Disruption, pods map[int32]*corev1.Pod) bool {
-	return isLive(pods[d.NodeID]) && string(pods[d.NodeID].UID) == d.PodUID
+// All returns the value for status.disruptions. Do not modify it.
+func (r Records) All() []hwv1alpha1.Disruption { return r.all }
+
+// Of returns the node's disruption, or nil.
+func (r Records) Of(id int32) *hwv1alpha1.Disruption { return disruptionOf(r.all, id) }
+
+// Memory is what Refresh keeps between reconciliations. The zero value is ready for use.
+type Memory struct {
+	// unelected is how many preferred leaderships each rejoining broker lacked before its last step of elections.
+	unelected map[ident.NodeID]int
+}
+
+// IsPending reports whether the pod of a recorded disruption has not been deleted yet.
+func IsPending(d hwv1alpha1.Disruption, pods map[int32]*corev1.Pod) bool {
+	return observed.IsLive(pods[d.NodeID]) && string(pods[d.NodeID].UID) == d.PodUID
 }
 
 func disruptionOf(all []hwv1alpha1.Disruption, id int32) *hwv1alpha1.Disruption {
@@ -36,107 +53,128 @@ func disruptionOf(all []hwv1alpha1.Disruption, id int32) *hwv1alpha1.Disruption 
 	return nil
 }
 
-// record adds a disruption of the node's current pod, and reports whether the status already has it.
-func (f *facts) record(id int32, reason hwv1alpha1.DisruptionReason) (persisted bool) {
-	d := hwv1alpha1.Disruption{NodeID: id, Reason: reason, StartedAt: f.now}
-	if pod := f.found.pods[id]; pod != nil {
+// With returns r with a disruption of the node's current pod. The caller may delete the pod only if persisted is true,
+// which means that the stored status already has the disruption.
+func (r Records) With(snap observed.Snapshot, id int32, reason hwv1alpha1.DisruptionReason) (_ Records, persisted bool) {
+	d := hwv1alpha1.Disruption{NodeID: id, Reason: reason, StartedAt: snap.Timestamp()}
+	if pod := snap.Pods[id]; pod != nil {
 		d.PodUID = string(pod.UID)
 	}
-	if stored := disruptionOf(f.rs.Status.Disruptions, id); stored != nil && stored.PodUID == d.PodUID {
+	if stored := disruptionOf(snap.RS.Status.Disruptions, id); stored != nil && stored.PodUID == d.PodUID {
 		d.StartedAt, persisted = stored.StartedAt, true
 	}
-	all := slices.DeleteFunc(f.ops.disruptions, func(other hwv1alpha1.Disruption) bool { return other.NodeID == id })
-	f.ops.disruptions = append(all, d)
-	slices.SortFunc(f.ops.disruptions, func(a, b hwv1alpha1.Disruption) int { return cmp.Compare(a.NodeID, b.NodeID) })
-	return persisted
+	all := slices.DeleteFunc(slices.Clone(r.all), func(other hwv1alpha1.Disruption) bool { return other.NodeID == id })
+	r.all = append(all, d)
+	slices.SortFunc(r.all, func(a, b hwv1alpha1.Disruption) int { return cmp.Compare(a.NodeID, b.NodeID) })
+	return r, persisted
 }
 
-// finishDisruptions keeps only the disruptions of nodes that are not fully back. A pending one is recorded again if it
-// is still wanted. It adds pods that something else has deleted.
-func (o *operator) finishDisruptions(ctx context.Context) {
-	f := o.f
-	o.elections = map[int32]string{}
-	f.ops.disruptions = slices.DeleteFunc(f.ops.disruptions, func(d hwv1alpha1.Disruption) bool {
-		if _, exists := f.node(d.NodeID); !exists {
+// Refresh returns the stored disruptions of nodes that are not fully back, and adds pods that something else has
+// deleted. It elects the preferred leaders of brokers that have rejoined.
+//
+// It drops a pending disruption of a healthy node. An operation that still needs it must record it again with With.
+func Refresh(ctx context.Context, notes *findings.Log, memory *Memory, snap observed.Snapshot, view View) Records {
+	r := Records{all: slices.Clone(snap.RS.Status.Disruptions), elections: map[int32]string{}}
+	r.all = slices.DeleteFunc(r.all, func(d hwv1alpha1.Disruption) bool {
+		if _, exists := snap.Node(d.NodeID); !exists {
 			return true
 		}
-		awaited := o.awaited(d.NodeID)
-		if isPending(d, f.found.pods) {
+		awaited := r.Awaited(view, d.NodeID)
+		if IsPending(d, snap.Pods) {
 			return awaited == "" // It may have replaced the record of a node that is still rejoining.
 		}
 		if awaited == "" {
-			awaited = o.awaitedLeaderships(ctx, ident.NodeID(d.NodeID))
-			o.elections[d.NodeID] = awaited
+			awaited = awaitedLeaderships(ctx, notes, memory, snap, view, ident.NodeID(d.NodeID))
+			r.elections[d.NodeID] = awaited
 		}
 		if awaited != "" && d.Reason != hwv1alpha1.DisruptionScaleDown {
-			f.ops.reportRejoining(d.NodeID, awaited)
+			reportRejoining(notes, d.NodeID, awaited)
 		}
 		return awaited == ""
 	})
 	// A broker that fails between two steps starts over.
-	maps.DeleteFunc(o.past.unelected, func(broker ident.NodeID, _ int) bool { return o.elections[int32(broker)] == "" })
-	for _, node := range f.nodes {
-		if f.podDeleted(node.ID) && disruptionOf(f.ops.disruptions, node.ID) == nil {
-			f.record(node.ID, hwv1alpha1.DisruptionPodDeleted)
-			f.ops.reportRejoining(node.ID, o.awaited(node.ID))
+	maps.DeleteFunc(memory.unelected, func(broker ident.NodeID, _ int) bool { return r.elections[int32(broker)] == "" })
+	for _, node := range snap.Nodes {
+		if podDeleted(snap, node.ID) && r.Of(node.ID) == nil {
+			r, _ = r.With(snap, node.ID, hwv1alpha1.DisruptionPodDeleted)
+			reportRejoining(notes, node.ID, r.Awaited(view, node.ID))
 		}
 	}
+	return r
 }
 
 // podDeleted reports whether the node's pod is terminating, or is gone although the status has it as ready. The latter
 // happens when a drain evicts the operator together with the pod.
-func (f *facts) podDeleted(id int32) bool {
-	if pod := f.found.pods[id]; pod != nil {
-		return !isLive(pod)
+func podDeleted(snap observed.Snapshot, id int32) bool {
+	if pod := snap.Pods[id]; pod != nil {
+		return !observed.IsLive(pod)
 	}
-	return slices.ContainsFunc(f.rs.Status.Nodes, func(n hwv1alpha1.NodeStatus) bool { return n.ID == id && n.PodReady })
+	return slices.ContainsFunc(snap.RS.Status.Nodes, func(n hwv1alpha1.NodeStatus) bool { return n.ID == id && n.PodReady })
 }
 
-// awaited completes the sentence "waiting for ..." for a node that is not fully back, and is empty otherwise.
-func (o *operator) awaited(id int32) string {
-	f := o.f
-	pod, name := f.found.pods[id], specs.PodName(f.rs, id)
-	node, _ := f.node(id)
+// Awaited completes the sentence "waiting for ..." for a node that is not fully back, and is empty otherwise.
+func (r Records) Awaited(view View, id int32) string {
+	snap := view.snapshot
+	pod, name := snap.Pods[id], specs.PodName(snap.RS, id)
+	node, _ := snap.Node(id)
 	switch {
 	case pod == nil:
 		return "pod " + name + " to be created"
-	case !isLive(pod):
+	case !observed.IsLive(pod):
 		return "pod " + name + " to terminate"
-	case o.view.health[id] != gate.Up:
+	case view.Health[id] != gate.Up:
 		return "pod " + name + " to become ready"
-	case f.warmingFor(id) > 0:
-		return fmt.Sprintf("pod %s to be ready for %s (updateStrategy.minReadySeconds)", name, f.minReady)
-	case !f.confirmed():
+	case snap.WarmingFor(id) > 0:
+		return fmt.Sprintf("pod %s to be ready for %s (updateStrategy.minReadySeconds)", name, snap.MinReady)
+	case !snap.Confirmed():
 		return "a quorum leader"
-	case node.Role.Votes() && !f.quorum.CaughtUp(voterOf(f.found.claims[id].Identity)):
+	case node.Role.Votes() && !snap.Quorum.CaughtUp(observed.VoterOf(snap.Claims[id].Identity)):
 		return fmt.Sprintf("voter %d to catch up with the metadata log", id)
 	}
 	broker := ident.NodeID(id)
-	for _, r := range o.view.Hosted(broker) {
-		if r.Leader != ident.NoNode && !slices.Contains(r.ISR, broker) && !slices.Contains(r.Adding, broker) && !r.Corrupt(broker) {
-			return fmt.Sprintf("broker %d to rejoin the ISR of partition %s", id, r)
+	for _, p := range view.Hosted(broker) {
+		if p.Leader != ident.NoNode && !slices.Contains(p.ISR, broker) && !slices.Contains(p.Adding, broker) && !p.Corrupt(broker) {
+			return fmt.Sprintf("broker %d to rejoin the ISR of partition %s", id, p)
 		}
 	}
-	return o.elections[id]
+	return r.elections[id]
 }
 
-func refOf(r gate.Replica) cluster.PartitionRef {
-	return cluster.PartitionRef{Topic: r.Topic, Index: r.Index}
-}
-
-// warnOfOutages emits a warning for each new disruption that the topology cannot tolerate.
-func (o *operator) warnOfOutages(ctx context.Context) error {
+// WarnOfOutages emits a warning for each new disruption that the topology cannot tolerate.
+func WarnOfOutages(ctx context.Context, api *kube.API, snap observed.Snapshot, view View, r Records) error {
 	var events []report.Event
-	for _, d := range o.f.ops.disruptions {
-		if stored := disruptionOf(o.f.rs.Status.Disruptions, d.NodeID); stored != nil && stored.PodUID == d.PodUID {
+	for _, d := range r.all {
+		if stored := disruptionOf(snap.RS.Status.Disruptions, d.NodeID); stored != nil && stored.PodUID == d.PodUID {
 			continue
 		}
-		if outages := o.view.Outages(ident.NodeID(d.NodeID)); len(outages) > 0 {
+		if outages := view.Outages(ident.NodeID(d.NodeID)); len(outages) > 0 {
 			events = append(events, report.Event{
 				Reason: hwv1alpha1.EventOutageExpected, Warning: true, Key: cmp.Or(d.PodUID, fmt.Sprint(d.NodeID, d.StartedAt.Unix())),
 				Message: fmt.Sprintf("while node %d is down, %s", d.NodeID, strings.Join(outages, ", and ")),
 			})
 		}
 	}
-	return o.Events.Write(ctx, hwv1alpha1.KindReplicaSet, o.f.rs, events...)
+	return api.Record(ctx, events...)
+}
+
+// awaitedLeaderships elects the next preferred leaders of a broker that has rejoined. It completes the sentence
+// "waiting for ...", and is empty after the last step.
+func awaitedLeaderships(ctx context.Context, notes *findings.Log, memory *Memory, snap observed.Snapshot, view View, broker ident.NodeID) string {
+	awaited := fmt.Sprintf("broker %d to regain its preferred leaderships", broker)
+	unelected, err := leaders.ElectStep(ctx, notes, snap.Maintenance, leaders.Preferring(snap, view.Gate, broker), memory.unelected[broker])
+	if memory.unelected == nil {
+		memory.unelected = map[ident.NodeID]int{}
+	}
+	memory.unelected[broker] = unelected
+	switch {
+	case err != nil:
+		return awaited + ": " + findings.ErrorText(err)
+	case unelected > 0:
+		return awaited
+	}
+	return ""
+}
+
+func reportRejoining(notes *findings.Log, id int32, awaited string) {
+	notes.Report(hwv1alpha1.ReasonNodesRejoining, fmt.Sprintf("Restarting %d", id), "waiting for %s", awaited)
 }

@@ -1,101 +1,70 @@
-//go:build ignore
-
-package replicaset
+package disruption
 
 import (
-	"context"
 	"slices"
 	"time"
 
-	"k8s.io/apimachinery/pkg/util/wait"
-	"sigs.k8s.io/controller-runtime/pkg/log"
+	corev1 "k8s.io/api/core/v1"
 
-	"github.com/highwater-io/highwater/controllers/cluster"
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/voters"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/gate"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// confirmTimeout bounds how long an unresponsive quorum leader can delay a reconciliation.
-const confirmTimeout = time.Second
-
-// confirmState returns a state that includes everything committed before the call, and the leader's view of the
-// quorum. If the leader does not confirm that, it returns the latest known state and a nil quorum.
-func confirmState(ctx context.Context, connection cluster.Connection) (cluster.State, *cluster.QuorumState) {
-	state := connection.State()
-	if state.Reach != cluster.Following || state.Image == nil {
-		return state, nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
-	defer cancel()
-	quorum, err := connection.Admin().Quorum(ctx)
-	if err == nil {
-		err = wait.PollUntilContextCancel(ctx, 2*time.Millisecond, true, func(context.Context) (bool, error) {
-			if state = connection.State(); state.Reach != cluster.Following || state.Image == nil {
-				return false, cluster.ErrNoQuorumLeader
-			}
-			offset, _ := state.Image.Position()
-			return int64(offset)+1 >= quorum.HighWatermark, nil
-		})
-	}
-	if err != nil {
-		log.FromContext(ctx).V(1).Info("failed to confirm that the metadata is current", "error", err.Error())
-		return connection.State(), nil
-	}
-	return state, &quorum
-}
-
-// confirmed reports whether f.state is known to be current.
-func (f *facts) confirmed() bool { return f.quorum != nil }
-
-// view is the cluster as the operations of one reconciliation see it.
-type view struct {
+// View is the disruption gate for one Snapshot. Without confirmed metadata, the gate has no image and lists no replicas.
+type View struct {
 	*gate.Gate
-	health map[int32]gate.Health
+	// Health has an entry for each of the Snapshot's Nodes.
+	Health   map[int32]gate.Health
+	snapshot observed.Snapshot
 }
 
-func newView(f *facts) view {
+// NewView builds the gate. step is the voter change that this reconciliation has requested, which snap does not show yet.
+func NewView(snap observed.Snapshot, step voters.Step) View {
 	c := gate.Cluster{
-		DefaultMinISR: specs.MinInSyncReplicas(f.rs), WantedVoters: int(f.rs.Spec.Quorum.Voters),
+		DefaultMinISR: specs.MinInSyncReplicas(snap.RS), WantedVoters: int(snap.RS.Spec.Quorum.Voters),
 		Nodes: map[ident.NodeID]gate.Node{},
 	}
 	health := map[int32]gate.Health{}
-	for _, node := range nodeStatuses(*f) {
-		health[node.ID] = healthOf(f.found.pods[node.ID], node, f.problems.now)
-		if isLive(f.found.pods[node.ID]) && f.found.claims[node.ID].recovers() {
+	for _, node := range observed.NodeStatuses(snap) {
+		health[node.ID] = healthOf(snap.Pods[node.ID], node, snap.Now)
+		if observed.IsLive(snap.Pods[node.ID]) && snap.Claims[node.ID].Recovers() {
 			health[node.ID] = gate.Broken // It does nothing but wait for other nodes.
 		}
 	}
-	for id, pod := range f.found.pods {
-		c.Nodes[ident.NodeID(id)] = gate.Node{Pod: pod.UID, Health: health[id], VolumeDeleted: f.volumeDeleted(id), LossAccepted: f.lossAccepted(id)}
+	for id, pod := range snap.Pods {
+		c.Nodes[ident.NodeID(id)] = gate.Node{Pod: pod.UID, Health: health[id], VolumeDeleted: snap.VolumeDeleted(id), LossAccepted: snap.LossAccepted(id)}
 	}
-	for _, node := range f.nodes {
-		if f.found.pods[node.ID] == nil {
+	for _, node := range snap.Nodes {
+		if snap.Pods[node.ID] == nil {
 			c.Nodes[ident.NodeID(node.ID)] = gate.Node{Health: gate.Down}
 		}
 	}
-	if f.confirmed() {
-		c.Image = f.state.Image
-		for _, v := range f.state.Voters {
-			c.Voters = append(c.Voters, gate.Voter{ID: v.ID, CaughtUp: f.quorum.CaughtUp(v)})
+	if snap.Confirmed() {
+		c.Image = snap.State.Image
+		for _, v := range snap.State.Voters {
+			c.Voters = append(c.Voters, gate.Voter{ID: v.ID, CaughtUp: snap.Quorum.CaughtUp(v)})
 		}
-		c.ChangingVoters = changingVoters(f)
+		c.ChangingVoters = changingVoters(snap, step)
 	}
-	return view{gate.New(c), health}
+	return View{gate.New(c), health, snap}
 }
 
 // changingVoters returns the committed, appended and requested voters if those sets may differ.
-func changingVoters(f *facts) (ids []ident.NodeID) {
-	all := slices.Clone(f.state.Voters)
-	for _, v := range f.quorum.Voters {
+func changingVoters(snap observed.Snapshot, step voters.Step) (ids []ident.NodeID) {
+	all := slices.Clone(snap.State.Voters)
+	for _, v := range snap.Quorum.Voters {
 		if !slices.Contains(all, v.Voter) {
 			all = append(all, v.Voter)
 		}
 	}
-	if f.voters.add != nil {
-		all = append(all, *f.voters.add)
+	if step.Add != nil {
+		all = append(all, *step.Add)
 	}
-	if len(all) == len(f.state.Voters) && len(all) == len(f.quorum.Voters) && f.voters.remove == nil {
+	if len(all) == len(snap.State.Voters) && len(all) == len(snap.Quorum.Voters) && step.Remove == nil {
 		return nil
 	}
 	for _, v := range all {
@@ -104,7 +73,35 @@ func changingVoters(f *facts) (ids []ident.NodeID) {
 	return ids
 }
 
-// available reports whether a node is up and has been ready for minReadySeconds.
-func (v view) available(f *facts, id int32) bool {
-	return v.health[id] == gate.Up && f.warmingFor(id) == 0
+// Available reports whether a node is up and has been ready for minReadySeconds.
+func (v View) Available(id int32) bool {
+	return v.Health[id] == gate.Up && v.snapshot.WarmingFor(id) == 0
+}
+
+// healthOf classifies a node for the gate.
+func healthOf(pod *corev1.Pod, node hwv1alpha1.NodeStatus, now time.Time) gate.Health {
+	if !observed.IsLive(pod) {
+		return gate.Down
+	}
+	serving := node.State == hwv1alpha1.NodeUnfenced
+	if node.PodReady {
+		if node.Role.HoldsData() && !serving || node.LogDir == hwv1alpha1.LogDirOffline || node.Metadata == hwv1alpha1.MetadataBehind {
+			return gate.Down
+		}
+		return gate.Up
+	}
+	// The container status comes from the kubelet. The Ready condition also turns false when only the kubelet is
+	// unreachable, while the node keeps serving.
+	container := observed.ContainerStatus(pod)
+	switch {
+	case pod.Status.Phase == corev1.PodPending || observed.HasEnded(pod):
+		return gate.Broken
+	case container == nil:
+		return gate.Down
+	case container.State.Running == nil:
+		return gate.Broken
+	case !container.Ready && !serving && now.Sub(container.State.Running.StartedAt.Time) > observed.BrokenAfter:
+		return gate.Broken
+	}
+	return gate.Down
 }

@@ -1,6 +1,4 @@
-//go:build ignore
-
-package replicaset
+package disruption
 
 import (
 	"testing"
@@ -10,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/gate"
 )
@@ -32,7 +31,7 @@ func TestOnlyPodsThatServeNothingAreBroken(t *testing.T) {
 	}{
 		"never scheduled":         {corev1.PodStatus{Phase: corev1.PodPending}, hwv1alpha1.NodeUnfenced, gate.Broken},
 		"crash loop":              {withContainer(false, corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{}}), hwv1alpha1.NodeFenced, gate.Broken},
-		"starting":                {withContainer(false, runningFor(brokenAfter)), hwv1alpha1.NodeFenced, gate.Down},
+		"starting":                {withContainer(false, runningFor(observed.BrokenAfter)), hwv1alpha1.NodeFenced, gate.Down},
 		"never ready":             {withContainer(false, runningFor(time.Hour)), hwv1alpha1.NodeFenced, gate.Broken},
 		"unready but unfenced":    {withContainer(false, runningFor(time.Hour)), hwv1alpha1.NodeUnfenced, gate.Down},
 		"kubelet does not report": {withContainer(true, runningFor(time.Hour)), hwv1alpha1.NodeFenced, gate.Down},

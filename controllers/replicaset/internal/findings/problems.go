@@ -1,71 +1,55 @@
-//go:build ignore
-
-package replicaset
+package findings
 
 import (
-	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 )
 
-// problem is something that keeps the set from being ready and that somebody has to do away with.
-type problem struct {
-	reason  string
-	message string
+// Problem keeps the ReplicaSet from being ready. Unless its reason is Starting, it needs an administrator.
+type Problem struct {
+	Reason  string
+	Message string
 }
 
-// problems collects what a pass met.
-type problems struct {
-	all []problem
-	// namespaceTerminating says that the API server makes nothing any more in this namespace.
-	namespaceTerminating bool
-	// skipped describes spec fields that are not in force. They do not affect readiness.
-	skipped []string
-	// rejected are the writes that this reconciliation could not perform, and backoff those of the previous one.
-	rejected []rejection
-	backoff  map[write]rejection
-	now      time.Time
+// AddProblem makes the Ready condition False.
+func (l *Log) AddProblem(reason, format string, args ...any) {
+	l.Problems = append(l.Problems, Problem{reason, fmt.Sprintf(format, args...)})
 }
 
-func (p *problems) add(reason, format string, args ...any) {
-	p.all = append(p.all, problem{reason, fmt.Sprintf(format, args...)})
-}
-
-// first returns the reason that goes before the others and all messages of that reason.
-func (p *problems) first() (reason, message string, ok bool) {
-	if len(p.all) == 0 {
+// FirstProblem returns the most urgent reason and all messages with that reason.
+func (l *Log) FirstProblem() (reason, message string, ok bool) {
+	if len(l.Problems) == 0 {
 		return "", "", false
 	}
 	// A problem that needs an administrator takes precedence over a wait.
-	urgent := slices.IndexFunc(p.all, func(one problem) bool { return one.reason != hwv1alpha1.ReasonStarting })
-	reason = p.all[max(urgent, 0)].reason
+	urgent := slices.IndexFunc(l.Problems, func(one Problem) bool { return one.Reason != hwv1alpha1.ReasonStarting })
+	reason = l.Problems[max(urgent, 0)].Reason
 	var messages []string
-	for _, one := range p.all {
-		if one.reason == reason {
-			messages = append(messages, one.message)
+	for _, one := range l.Problems {
+		if one.Reason == reason {
+			messages = append(messages, one.Message)
 		}
 	}
 	return reason, strings.Join(messages, "; "), true
 }
 
-func (p *problems) skip(format string, args ...any) {
-	p.skipped = append(p.skipped, fmt.Sprintf(format, args...))
+// AwaitDeletion reports an object of an earlier ReplicaSet that still occupies a child's name.
+func (l *Log) AwaitDeletion(object client.Object) {
+	l.AddProblem(hwv1alpha1.ReasonStarting, "waiting for Kubernetes to delete the previous %s %s", KindOf(object), object.GetName())
 }
 
-func (p *problems) awaitDeletion(object client.Object) {
-	p.add(hwv1alpha1.ReasonStarting, "waiting for Kubernetes to delete the previous %s %s", kindOf(object), object.GetName())
+// NameTaken reports an unrelated object that has a child's name.
+func (l *Log) NameTaken(object client.Object) {
+	l.AddProblem(hwv1alpha1.ReasonNameTaken, "%s %s exists and does not belong to this ReplicaSet: give one of them another name or namespace",
+		KindOf(object), object.GetName())
 }
 
-func (p *problems) nameTaken(object client.Object) {
-	p.add(hwv1alpha1.ReasonNameTaken, "%s %s exists and does not belong to this ReplicaSet: give one of them another name or namespace",
-		kindOf(object), object.GetName())
+// HasProblem reports whether a problem with the reason was added.
+func (l *Log) HasProblem(reason string) bool {
+	return slices.ContainsFunc(l.Problems, func(p Problem) bool { return p.Reason == reason })
 }
-
-func sortedIDs[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }

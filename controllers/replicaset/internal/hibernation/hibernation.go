@@ -1,67 +1,50 @@
-//go:build ignore
-
-package replicaset
+package hibernation
 
 import (
 	"context"
 	"slices"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/disruption"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/voters"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// hibernate stops the pods if the spec asks for it, and sets f.ops.hibernating unless that has to wait. Voters stop
-// after the other brokers, whose controlled shutdown needs the quorum.
-func (r *Reconciler) hibernate(ctx context.Context, f *facts) error {
-	if !f.rs.Spec.Hibernate {
-		return nil
+// Advance stops the pods if the spec requests it. hibernating is false if it does not, or if the gate objects. Voters
+// stop after the other brokers, whose controlled shutdown needs the quorum.
+//
+// While hibernating is true, the caller must create no pods and run no other operation.
+func Advance(ctx context.Context, api *kube.API, snap observed.Snapshot) (hibernating bool, err error) {
+	if !snap.RS.Spec.Hibernate {
+		return false, nil
 	}
-	ids := sortedIDs(f.found.pods)
+	ids := snap.PodIDs()
 	var all []ident.NodeID
 	for _, id := range ids {
 		all = append(all, ident.NodeID(id))
 	}
-	verdict := newView(f).StopAll(all...)
+	verdict := disruption.NewView(snap, voters.Step{}).StopAll(all...)
 	if verdict.Obstacle() != "" {
-		f.problems.skip("spec.hibernate is not applied yet: %s", verdict.Obstacle())
-		return nil
+		api.Notes.Skip("spec.hibernate is not applied yet: %s", verdict.Obstacle())
+		return false, nil
 	}
-	f.ops.hibernating, f.ops.disruptions, f.ops.rollout = true, nil, nil
 	if len(ids) == 0 {
-		return nil
+		return true, nil
 	}
-	f.ops.report(hwv1alpha1.ReasonHibernating, "Hibernating", "stopping nodes %s", listIDs(ids))
-	brokers := slices.DeleteFunc(slices.Clone(ids), func(id int32) bool { return listensAsVoter(f.found.pods[id]) })
+	api.Notes.Report(hwv1alpha1.ReasonHibernating, "Hibernating", "stopping nodes %s", findings.ListIDs(ids))
+	brokers := slices.DeleteFunc(slices.Clone(ids), func(id int32) bool { return observed.ListensAsVoter(snap.Pods[id]) })
 	if len(brokers) > 0 {
 		ids = brokers
 	}
 	for _, id := range ids {
-		if pod := f.found.pods[id]; isLive(pod) {
-			if err := r.deleteLivingPod(ctx, f, verdict, pod, hwv1alpha1.EventNodeStopping, "spec.hibernate is true"); err != nil {
-				return err
+		if pod := snap.Pods[id]; observed.IsLive(pod) {
+			if err := disruption.DeleteLivingPod(ctx, api, verdict, pod, hwv1alpha1.EventNodeStopping, "spec.hibernate is true"); err != nil {
+				return true, err
 			}
 		}
 	}
-	return nil
-}
-
-// hibernated reports whether hibernation has stopped all pods.
-func (f *facts) hibernated() bool { return f.ops.hibernating && len(f.found.pods) == 0 }
-
-// setHibernated overrides the conditions that describe a running cluster.
-func setHibernated(c *report.Conditions) {
-	for _, condition := range []string{
-		hwv1alpha1.ReplicaSetReady, hwv1alpha1.ReplicaSetQuorumAvailable, hwv1alpha1.ReplicaSetReplicasAvailable,
-		hwv1alpha1.ReplicaSetPartitionsInSync, hwv1alpha1.ReplicaSetProgressing,
-	} {
-		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonHibernated, "all pods are stopped; set spec.hibernate to false to start them")
-	}
-}
-
-// afterHibernation drops the conditions of a hibernated cluster, so that they are not kept while it starts.
-func afterHibernation(conditions []metav1.Condition) []metav1.Condition {
-	return slices.DeleteFunc(slices.Clone(conditions), func(c metav1.Condition) bool { return c.Reason == hwv1alpha1.ReasonHibernated })
+	return true, nil
 }

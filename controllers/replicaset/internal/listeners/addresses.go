@@ -1,6 +1,4 @@
-//go:build ignore
-
-package replicaset
+package listeners
 
 import (
 	"cmp"
@@ -19,6 +17,9 @@ import (
 	logf "sigs.k8s.io/controller-runtime/pkg/log"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/addressfile"
 )
@@ -26,8 +27,8 @@ import (
 // nodeAddressTTL is how long the addresses of a Kubernetes node are reused. The operator may get Nodes, but not watch them.
 const nodeAddressTTL = time.Minute
 
-// nodeAddresses caches the addresses of Kubernetes nodes by name.
-type nodeAddresses struct {
+// NodeCache caches the addresses of Kubernetes nodes by name. The zero value is ready for concurrent use.
+type NodeCache struct {
 	mu  sync.Mutex
 	all map[string]nodeAddressEntry
 }
@@ -38,7 +39,7 @@ type nodeAddressEntry struct {
 	readAt    time.Time
 }
 
-func (c *nodeAddresses) get(ctx context.Context, live client.Reader, name string, now time.Time) (nodeAddressEntry, error) {
+func (c *NodeCache) get(ctx context.Context, live client.Reader, name string, now time.Time) (nodeAddressEntry, error) {
 	c.mu.Lock()
 	maps.DeleteFunc(c.all, func(_ string, e nodeAddressEntry) bool { return now.Sub(e.readAt) >= nodeAddressTTL })
 	entry, cached := c.all[name]
@@ -62,38 +63,38 @@ func (c *nodeAddresses) get(ctx context.Context, live client.Reader, name string
 }
 
 // nodeAddress returns the address of the Kubernetes node that runs a pod, or "" if it is not known.
-func (r *Reconciler) nodeAddress(ctx context.Context, f *facts, l hwv1alpha1.Listener, pod *corev1.Pod) string {
+func nodeAddress(ctx context.Context, api *kube.API, cache *NodeCache, snap observed.Snapshot, l hwv1alpha1.Listener, pod *corev1.Pod) string {
 	if pod == nil || pod.Spec.NodeName == "" {
 		return ""
 	}
-	node, err := r.nodeAddresses.get(ctx, r.Live, pod.Spec.NodeName, f.problems.now)
+	node, err := cache.get(ctx, api.Live, pod.Spec.NodeName, snap.Now)
 	if err != nil {
 		logf.FromContext(ctx).Error(err, "failed to read the address of a Node; retrying", "node", pod.Spec.NodeName)
-		f.ops.recheckAfter(activePoll)
+		api.Notes.RecheckAfter(findings.ActivePoll)
 		return ""
 	}
 	if a := l.Advertised; node.forbidden && a != nil && a.NodeAddressType != "" && a.NodeAddressType != corev1.NodeInternalIP {
-		f.problems.skip("listener %s: pod %s advertises its hostIP because the operator is not allowed to read Nodes: "+
+		api.Notes.Skip("listener %s: pod %s advertises its hostIP because the operator is not allowed to read Nodes: "+
 			"grant it get on nodes, or replace advertised.nodeAddressType with advertised.host", l.Name, pod.Name)
 	}
 	return cmp.Or(specs.NodeAddress(l, node.addresses), pod.Status.HostIP)
 }
 
-// advertiseAddresses passes each pod the addresses of its external listeners. It must follow the certificates, which
+// Advertise passes each pod the addresses of its external listeners. It must follow the certificates, which
 // have to be valid for an address before a client learns of it.
-func (r *Reconciler) advertiseAddresses(ctx context.Context, f *facts) error {
-	if slices.ContainsFunc(f.rs.Spec.DeclaredListeners(), func(l hwv1alpha1.Listener) bool { return l.Type == hwv1alpha1.ListenerNodePort }) {
-		f.ops.recheckAfter(nodeAddressTTL)
+func Advertise(ctx context.Context, api *kube.API, snap observed.Snapshot, assigned Addresses) error {
+	if slices.ContainsFunc(snap.RS.Spec.DeclaredListeners(), func(l hwv1alpha1.Listener) bool { return l.Type == hwv1alpha1.ListenerNodePort }) {
+		api.Notes.RecheckAfter(nodeAddressTTL)
 	}
-	for _, id := range sortedIDs(f.found.pods) {
-		pod := f.found.pods[id]
-		if !isLive(pod) {
+	for _, id := range snap.PodIDs() {
+		pod := snap.Pods[id]
+		if !observed.IsLive(pod) {
 			continue
 		}
 		changed := pod.DeepCopy()
 		for _, l := range specs.ServedListeners(pod) {
 			key := specs.AdvertisedAnnotation(l.Port)
-			switch e, managed := f.external[endpoint{l.Port, id}]; {
+			switch e, managed := assigned[endpoint{l.Port, id}]; {
 			case !l.External || e.awaitsNode:
 			case managed:
 				metav1.SetMetaDataAnnotation(&changed.ObjectMeta, key, cmp.Or(specs.JoinAddress(e.host, e.port), addressfile.Pending))
@@ -106,21 +107,21 @@ func (r *Reconciler) advertiseAddresses(ctx context.Context, f *facts) error {
 		}
 		// The lock keeps the address of a cached pod from reaching its successor on another Node.
 		patch := client.MergeFromWithOptions(pod, client.MergeFromWithOptimisticLock{})
-		if _, err := f.problems.attempt(verbAnnotate, pod, func() error { return r.Client.Patch(ctx, changed, patch) }); err != nil {
+		if _, err := api.Attempt(findings.Annotate, pod, func() error { return api.Client.Patch(ctx, changed, patch) }); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// clientHosts returns the DNS names and IP addresses at which clients reach a broker on its external TLS listeners.
-func (f *facts) clientHosts(id int32) []string {
+// ClientHosts returns the DNS names and IP addresses at which clients reach a broker on its external TLS listeners.
+func ClientHosts(snap observed.Snapshot, assigned Addresses, id int32) []string {
 	var hosts []string
-	for _, l := range specs.Listeners(f.rs) {
+	for _, l := range specs.Listeners(snap.RS) {
 		if !l.TLS {
 			continue
 		}
-		for _, e := range []external{f.external[endpoint{l.Port, id}], f.external[endpoint{l.Port, specs.Bootstrap}]} {
+		for _, e := range []external{assigned[endpoint{l.Port, id}], assigned[endpoint{l.Port, specs.Bootstrap}]} {
 			hosts = append(append(hosts, e.host), e.recentNodes...)
 		}
 		if l.Bootstrap != nil {
@@ -130,12 +131,12 @@ func (f *facts) clientHosts(id int32) []string {
 		}
 	}
 	// Clients keep using the published addresses while a listener changes or is being removed.
-	pod := f.found.pods[id]
+	pod := snap.Pods[id]
 	for _, l := range specs.ServedListeners(pod) {
 		if !l.External || !l.TLS {
 			continue
 		}
-		previous := previousListener(f.rs, l.Port)
+		previous := previousListener(snap.RS, l.Port)
 		for _, address := range append(strings.Split(previous.Bootstrap, ","), pod.Annotations[specs.AdvertisedAnnotation(l.Port)]) {
 			host, _, _ := net.SplitHostPort(address) // It is empty for a pending address.
 			hosts = append(hosts, host)
@@ -143,4 +144,15 @@ func (f *facts) clientHosts(id int32) []string {
 	}
 	slices.Sort(hosts)
 	return slices.DeleteFunc(slices.Compact(hosts), func(host string) bool { return host == "" })
+}
+
+// ExternalHosts returns, by listener port, the hosts of a broker's Service and of the bootstrap Service. A host that is
+// not assigned is empty.
+func ExternalHosts(snap observed.Snapshot, assigned Addresses, id int32) map[int32][]string {
+	hosts := map[int32][]string{}
+	for _, l := range specs.Listeners(snap.RS) {
+		bootstrap := assigned[endpoint{l.Port, specs.Bootstrap}]
+		hosts[l.Port] = append([]string{assigned[endpoint{l.Port, id}].host, bootstrap.host}, bootstrap.nodes...)
+	}
+	return hosts
 }

@@ -1,6 +1,4 @@
-//go:build ignore
-
-package replicaset
+package listeners
 
 import (
 	"context"
@@ -13,6 +11,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -20,6 +21,10 @@ import (
 
 // endpoint identifies a Service of an external listener. id is a broker's or specs.Bootstrap.
 type endpoint struct{ port, id int32 }
+
+// Addresses has the addresses of the external listeners' Services. It lacks a Service that still leads to a pod with an
+// earlier form of its listener, and is nil if the reconciliation ended before Reconcile.
+type Addresses map[endpoint]external
 
 // external is what a reconciliation found out about one Service of an external listener.
 type external struct {
@@ -43,39 +48,31 @@ const (
 	maxBootstrapNodes = 3
 )
 
-// reconcileListeners maintains the NetworkPolicy and the Services of external listeners, and records their addresses in f.
-func (r *Reconciler) reconcileListeners(ctx context.Context, f *facts) error {
-	if err := r.reconcileNetworkPolicy(ctx, f); err != nil {
-		return err
+// Reconcile maintains the NetworkPolicy and the Services of external listeners, and returns their addresses.
+func Reconcile(ctx context.Context, api *kube.API, cache *NodeCache, snap observed.Snapshot, operator *specs.OperatorPods) (Addresses, error) {
+	if err := reconcileNetworkPolicy(ctx, api, snap, operator); err != nil {
+		return nil, err
 	}
-	f.external = map[endpoint]external{}
-	for _, l := range specs.Listeners(f.rs) {
+	assigned := Addresses{}
+	for _, l := range specs.Listeners(snap.RS) {
 		if !specs.Served(l).External {
 			continue
 		}
-		for _, id := range append(f.brokerIDs(), specs.Bootstrap) {
-			if f.awaitsRestart(endpoint{l.Port, id}) {
+		for _, id := range append(snap.BrokerIDs(), specs.Bootstrap) {
+			if awaitsRestart(snap, endpoint{l.Port, id}) {
 				continue
 			}
-			if err := r.ensureExternal(ctx, f, l, id); err != nil {
-				return err
+			if err := ensureExternal(ctx, api, cache, snap, assigned, l, id); err != nil {
+				return nil, err
 			}
 		}
 	}
-	return r.deleteUnusedServices(ctx, f)
-}
-
-// brokerIDs returns the IDs of all brokers, including those that are being removed, in ascending order.
-func (f *facts) brokerIDs() (ids []int32) {
-	for _, id := range sortedIDs(f.brokers()) {
-		ids = append(ids, int32(id))
-	}
-	return ids
+	return assigned, deleteUnusedServices(ctx, api, snap, assigned)
 }
 
 // outdatedListeners returns the listeners that a pod serves although the spec has changed or removed them.
-func (f *facts) outdatedListeners(pod *corev1.Pod) []specs.ServedListener {
-	wanted := specs.Listeners(f.rs)
+func outdatedListeners(snap observed.Snapshot, pod *corev1.Pod) []specs.ServedListener {
+	wanted := specs.Listeners(snap.RS)
 	return slices.DeleteFunc(specs.ServedListeners(pod), func(served specs.ServedListener) bool {
 		return slices.ContainsFunc(wanted, func(l hwv1alpha1.Listener) bool { return specs.Served(l).Equal(served) })
 	})
@@ -83,19 +80,19 @@ func (f *facts) outdatedListeners(pod *corev1.Pod) []specs.ServedListener {
 
 // awaitsRestart reports whether a Service leads to a pod that serves an earlier form of its listener. Such a Service is
 // left as it is: its clients still need it, and its new settings may rely on security that the pod does not have.
-func (f *facts) awaitsRestart(e endpoint) bool {
+func awaitsRestart(snap observed.Snapshot, e endpoint) bool {
 	outdated := func(id int32) bool {
-		return slices.ContainsFunc(f.outdatedListeners(f.found.pods[id]), func(l specs.ServedListener) bool { return l.Port == e.port && l.External })
+		return slices.ContainsFunc(outdatedListeners(snap, snap.Pods[id]), func(l specs.ServedListener) bool { return l.Port == e.port && l.External })
 	}
 	if e.id == specs.Bootstrap {
-		return slices.ContainsFunc(sortedIDs(f.found.pods), outdated)
+		return slices.ContainsFunc(snap.PodIDs(), outdated)
 	}
 	return outdated(e.id)
 }
 
 // servedPorts returns the client ports of all existing pods.
-func (f *facts) servedPorts() (ports []int32) {
-	for _, pod := range f.found.pods {
+func servedPorts(snap observed.Snapshot) (ports []int32) {
+	for _, pod := range snap.Pods {
 		for _, l := range specs.ServedListeners(pod) {
 			ports = append(ports, l.Port)
 		}
@@ -104,20 +101,20 @@ func (f *facts) servedPorts() (ports []int32) {
 	return slices.Compact(ports)
 }
 
-// ensureExternal maintains one Service. A listener's brokers must precede its bootstrap Service.
-func (r *Reconciler) ensureExternal(ctx context.Context, f *facts, l hwv1alpha1.Listener, id int32) error {
+// ensureExternal maintains one Service and adds it to assigned. A listener's brokers must precede its bootstrap Service.
+func ensureExternal(ctx context.Context, api *kube.API, cache *NodeCache, snap observed.Snapshot, assigned Addresses, l hwv1alpha1.Listener, id int32) error {
 	var e external
 	switch {
 	case !specs.UsesNodeAddress(l, id):
 	case id == specs.Bootstrap:
-		e.nodes = f.bootstrapNodes(l.Port)
+		e.nodes = bootstrapNodes(snap, assigned, l.Port)
 	default:
-		if host := r.nodeAddress(ctx, f, l, f.found.pods[id]); host != "" {
+		if host := nodeAddress(ctx, api, cache, snap, l, snap.Pods[id]); host != "" {
 			e.nodes = []string{host}
 		}
 		e.awaitsNode = len(e.nodes) == 0
 	}
-	wanted := specs.ExternalService(f.rs, l, id)
+	wanted := specs.ExternalService(snap.RS, l, id)
 	remember := func(service *corev1.Service) {
 		if !specs.UsesNodeAddress(l, id) {
 			return
@@ -130,10 +127,10 @@ func (r *Reconciler) ensureExternal(ctx context.Context, f *facts, l hwv1alpha1.
 	remember(wanted)
 	// The address comes from the stored Service, because the API server may reject an update.
 	stored := wanted
-	exists, err := ensure(ctx, r, f.rs, wanted, &corev1.Service{}, &f.problems, func(existing *corev1.Service) bool {
+	exists, err := kube.Ensure(ctx, api, wanted, &corev1.Service{}, func(existing *corev1.Service) bool {
 		stored = existing.DeepCopy()
 		remember(existing)
-		noteImmutableClass(f, l, existing)
+		noteImmutableClass(api.Notes, l, existing)
 		return specs.MergeExternalService(existing, wanted)
 	})
 	if !exists || stored.ResourceVersion == "" { // The latter is a Service that is being deleted.
@@ -143,7 +140,7 @@ func (r *Reconciler) ensureExternal(ctx context.Context, f *facts, l hwv1alpha1.
 	if id != specs.Bootstrap && len(e.nodes) > 0 {
 		e.host, e.nodes = e.nodes[0], nil
 	}
-	f.external[endpoint{l.Port, id}] = e
+	assigned[endpoint{l.Port, id}] = e
 	return err
 }
 
@@ -155,9 +152,9 @@ func withRecent(current, earlier []string) []string {
 
 // bootstrapNodes returns the hosts of the first brokers of a NodePort listener. A broker without a pod counts with its
 // previous node, so that a restart does not change the list.
-func (f *facts) bootstrapNodes(port int32) (hosts []string) {
-	for _, id := range f.brokerIDs() {
-		e := f.external[endpoint{port, id}]
+func bootstrapNodes(snap observed.Snapshot, assigned Addresses, port int32) (hosts []string) {
+	for _, id := range snap.BrokerIDs() {
+		e := assigned[endpoint{port, id}]
 		if e.awaitsNode && len(e.recentNodes) > 0 {
 			e.host = e.recentNodes[0]
 		}
@@ -168,45 +165,30 @@ func (f *facts) bootstrapNodes(port int32) (hosts []string) {
 	return hosts
 }
 
-func noteImmutableClass(f *facts, l hwv1alpha1.Listener, existing *corev1.Service) {
+func noteImmutableClass(notes *findings.Log, l hwv1alpha1.Listener, existing *corev1.Service) {
 	if l.Service == nil || l.Service.LoadBalancerClass == "" || existing.Spec.Type != corev1.ServiceTypeLoadBalancer {
 		return
 	}
 	if class := existing.Spec.LoadBalancerClass; class == nil || *class != l.Service.LoadBalancerClass {
-		f.problems.skip("listener %s: Kubernetes cannot change the loadBalancerClass of Service %s: delete the Service to get a new load balancer", l.Name, existing.Name)
+		notes.Skip("listener %s: Kubernetes cannot change the loadBalancerClass of Service %s: delete the Service to get a new load balancer", l.Name, existing.Name)
 	}
 }
 
 // deleteUnusedServices deletes the Services of removed brokers and listeners once no pod needs them.
-func (r *Reconciler) deleteUnusedServices(ctx context.Context, f *facts) error {
+func deleteUnusedServices(ctx context.Context, api *kube.API, snap observed.Snapshot, assigned Addresses) error {
 	var list corev1.ServiceList
-	if err := r.Client.List(ctx, &list, client.InNamespace(f.rs.Namespace), client.MatchingLabels{specs.LabelReplicaSet: f.rs.Name}); err != nil {
-		return fmt.Errorf("list Services of ReplicaSet %s: %w", client.ObjectKeyFromObject(f.rs), err)
+	if err := api.Client.List(ctx, &list, client.InNamespace(snap.RS.Namespace), client.MatchingLabels{specs.LabelReplicaSet: snap.RS.Name}); err != nil {
+		return fmt.Errorf("list Services of ReplicaSet %s: %w", client.ObjectKeyFromObject(snap.RS), err)
 	}
 	for i := range list.Items {
 		service := &list.Items[i]
-		port, id, ours := specs.ExternalServiceOf(f.rs, service)
-		if _, wanted := f.external[endpoint{port, id}]; !ours || wanted || f.awaitsRestart(endpoint{port, id}) {
+		port, id, ours := specs.ExternalServiceOf(snap.RS, service)
+		if _, wanted := assigned[endpoint{port, id}]; !ours || wanted || awaitsRestart(snap, endpoint{port, id}) {
 			continue
 		}
-		if err := r.deleteChild(ctx, f, service); err != nil {
+		if err := api.DeleteChild(ctx, service); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-// deleteChild deletes an object that the spec no longer has. It confirms the spec first, because a deleted load balancer
-// loses its address.
-func (r *Reconciler) deleteChild(ctx context.Context, f *facts, object client.Object) error {
-	if !object.GetDeletionTimestamp().IsZero() {
-		return nil
-	}
-	if err := r.checkCurrent(ctx, f.rs); err != nil {
-		return err
-	}
-	_, err := f.problems.attempt(verbDelete, object, func() error {
-		return r.Client.Delete(ctx, object, client.Preconditions{UID: new(object.GetUID())})
-	})
-	return err
 }

@@ -1,6 +1,4 @@
-//go:build ignore
-
-package replicaset
+package listeners
 
 import (
 	"errors"
@@ -18,11 +16,14 @@ import (
 	"sigs.k8s.io/yaml"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
-// listenerFacts has the listeners of spec, and one broker for each of pods, which was created with those listeners.
-func listenerFacts(t *testing.T, spec string, pods ...string) *facts {
+// snapshotWith has the listeners of spec, and one broker for each of pods, which was created with those listeners.
+func snapshotWith(t *testing.T, spec string, pods ...string) observed.Snapshot {
 	t.Helper()
 	build := func(listeners string) *hwv1alpha1.ReplicaSet {
 		rs := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Name: "logs", Namespace: "team", UID: "uid"}}
@@ -31,16 +32,16 @@ func listenerFacts(t *testing.T, spec string, pods ...string) *facts {
 		}
 		return rs
 	}
-	f := &facts{rs: build(spec), found: owned{pods: map[int32]*corev1.Pod{}}, external: map[endpoint]external{}}
+	snap := observed.Snapshot{RS: build(spec), Pods: map[int32]*corev1.Pod{}}
 	for id, listeners := range pods {
 		node := specs.Node{ID: int32(id), Role: hwv1alpha1.RoleData}
 		pod, err := specs.Pod(build(listeners), node, specs.Identity{}, "image")
 		if err != nil {
 			t.Fatal(err)
 		}
-		f.nodes, f.found.pods[node.ID] = append(f.nodes, node), pod
+		snap.Nodes, snap.Pods[node.ID] = append(snap.Nodes, node), pod
 	}
-	return f
+	return snap
 }
 
 func TestListenerStatusFollowsThePods(t *testing.T) {
@@ -66,10 +67,10 @@ func TestListenerStatusFollowsThePods(t *testing.T) {
 		"name reused":         {moved, []string{"", ""}, "port-9092 :9092 Removing; internal Pending"},
 		"back to the default": {"", []string{"", both}, "internal :9092 Ready; port-9096 :9096 Removing TLS"},
 	} {
-		f := listenerFacts(t, c.spec, c.pods...)
-		f.rs.Status.Listeners = []hwv1alpha1.ListenerStatus{{Name: "internal", Bootstrap: specs.BootstrapAddress(f.rs)}}
+		snap := snapshotWith(t, c.spec, c.pods...)
+		snap.RS.Status.Listeners = []hwv1alpha1.ListenerStatus{{Name: "internal", Bootstrap: specs.BootstrapAddress(snap.RS)}}
 		var entries []string
-		for _, s := range listenerStatuses(*f) {
+		for _, s := range Statuses(snap, Addresses{}) {
 			entry := fmt.Sprint(s.Name, " ", strings.TrimPrefix(s.Bootstrap, "logs-bootstrap.team.svc"), " ", s.State)
 			if s.Security != nil && s.Security.TLS {
 				entry += " TLS"
@@ -84,23 +85,23 @@ func TestListenerStatusFollowsThePods(t *testing.T) {
 
 func TestNodeAddressIsTheHostIPWithoutAccessToNodes(t *testing.T) {
 	const listener = "{name: a, port: 9096, type: NodePort, tls: true, advertised: {nodeAddressType: ExternalIP}}"
-	f := listenerFacts(t, listener, listener)
-	pod := f.found.pods[0]
+	snap := snapshotWith(t, listener, listener)
+	pod := snap.Pods[0]
 	pod.Spec.NodeName, pod.Status.HostIP = "host", "192.0.2.7"
-	node := &oneNode{err: apierrors.NewServiceUnavailable("try again")}
-	r := &Reconciler{Live: node}
-	if got := r.nodeAddress(t.Context(), f, f.rs.Spec.DeclaredListeners()[0], pod); got != "" {
+	node := &fixture.OneNode{Err: apierrors.NewServiceUnavailable("try again")}
+	api, cache := fixture.API(snap.RS, nil, node), &NodeCache{}
+	if got := nodeAddress(t.Context(), api, cache, snap, snap.RS.Spec.DeclaredListeners()[0], pod); got != "" {
 		t.Errorf("got %q after a transient error", got)
 	}
-	node.err, node.reads = apierrors.NewForbidden(corev1.Resource("nodes"), "host", errors.New("denied")), 0
+	node.Err, node.Reads = apierrors.NewForbidden(corev1.Resource("nodes"), "host", errors.New("denied")), 0
 	for _, elapsed := range []time.Duration{0, nodeAddressTTL - 1, nodeAddressTTL} {
-		f.problems = problems{now: time.Unix(1e9, 0).Add(elapsed)}
-		if got := r.nodeAddress(t.Context(), f, f.rs.Spec.DeclaredListeners()[0], pod); got != pod.Status.HostIP || len(f.problems.skipped) != 1 {
-			t.Errorf("got %q and the reports %q", got, f.problems.skipped)
+		api.Notes, snap.Now = &findings.Log{}, time.Unix(1e9, 0).Add(elapsed)
+		if got := nodeAddress(t.Context(), api, cache, snap, snap.RS.Spec.DeclaredListeners()[0], pod); got != pod.Status.HostIP || len(api.Notes.Skipped) != 1 {
+			t.Errorf("got %q and the reports %q", got, api.Notes.Skipped)
 		}
 	}
-	if node.reads != 2 {
-		t.Errorf("read the Node %d times, want 2", node.reads)
+	if node.Reads != 2 {
+		t.Errorf("read the Node %d times, want 2", node.Reads)
 	}
 }
 
@@ -109,11 +110,11 @@ func TestMovedBrokerAdvertisesItsNewNodeAndKeepsItsOldName(t *testing.T) {
 	node := func(name string, addresses ...corev1.NodeAddress) *corev1.Node {
 		return &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}, Status: corev1.NodeStatus{Addresses: addresses}}
 	}
-	api := fake.NewClientBuilder().WithObjects(
+	server := fake.NewClientBuilder().WithObjects(
 		node("old", corev1.NodeAddress{Type: corev1.NodeInternalIP, Address: "10.0.0.1"}, corev1.NodeAddress{Type: corev1.NodeExternalIP, Address: "192.0.2.1"}),
 		node("new", corev1.NodeAddress{Type: corev1.NodeHostName, Address: "new"}, corev1.NodeAddress{Type: corev1.NodeInternalIP, Address: "10.0.0.2"}),
 	).Build()
-	r := &Reconciler{Client: api, Live: api}
+	cache := &NodeCache{}
 	for _, step := range []struct {
 		node, advertised, bootstrap string
 		names                       []string
@@ -122,17 +123,17 @@ func TestMovedBrokerAdvertisesItsNewNodeAndKeepsItsOldName(t *testing.T) {
 		{"", "", "192.0.2.1:30999", []string{"192.0.2.1", "k.example"}},
 		{"new", "10.0.0.2:31000", "10.0.0.2:30999", []string{"10.0.0.2", "192.0.2.1", "k.example"}},
 	} {
-		f := listenerFacts(t, listener, listener)
-		pod := f.found.pods[0]
+		snap := snapshotWith(t, listener, listener)
+		pod := snap.Pods[0]
 		pod.Spec.NodeName = step.node
-		ctx := t.Context()
-		if err := errors.Join(api.Create(ctx, pod), r.ensureExternal(ctx, f, f.rs.Spec.DeclaredListeners()[0], 0),
-			r.ensureExternal(ctx, f, f.rs.Spec.DeclaredListeners()[0], specs.Bootstrap), r.advertiseAddresses(ctx, f),
-			api.Get(ctx, client.ObjectKeyFromObject(pod), pod), api.Delete(ctx, pod)); err != nil {
+		ctx, api, assigned := t.Context(), fixture.API(snap.RS, server, server), Addresses{}
+		if err := errors.Join(server.Create(ctx, pod), ensureExternal(ctx, api, cache, snap, assigned, snap.RS.Spec.DeclaredListeners()[0], 0),
+			ensureExternal(ctx, api, cache, snap, assigned, snap.RS.Spec.DeclaredListeners()[0], specs.Bootstrap), Advertise(ctx, api, snap, assigned),
+			server.Get(ctx, client.ObjectKeyFromObject(pod), pod), server.Delete(ctx, pod)); err != nil {
 			t.Fatal(err)
 		}
-		advertised, bootstrap := pod.Annotations[specs.AdvertisedAnnotation(9096)], listenerStatuses(*f)[0].Bootstrap
-		if names := f.clientHosts(0); advertised != step.advertised || bootstrap != step.bootstrap || !slices.Equal(names, step.names) {
+		advertised, bootstrap := pod.Annotations[specs.AdvertisedAnnotation(9096)], Statuses(snap, assigned)[0].Bootstrap
+		if names := ClientHosts(snap, assigned, 0); advertised != step.advertised || bootstrap != step.bootstrap || !slices.Equal(names, step.names) {
 			t.Errorf("got %q, %q and %q, want %+v", advertised, bootstrap, names, step)
 		}
 	}

@@ -1,6 +1,4 @@
-//go:build ignore
-
-package replicaset
+package listeners
 
 import (
 	"context"
@@ -9,6 +7,8 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -16,30 +16,30 @@ import (
 
 // reconcileNetworkPolicy maintains the NetworkPolicy while the spec asks for one. The rule of a listener that is changed
 // or removed stays until no pod serves its earlier form.
-func (r *Reconciler) reconcileNetworkPolicy(ctx context.Context, f *facts) error {
-	if f.rs.Spec.NetworkPolicy == nil {
-		return r.deleteNetworkPolicy(ctx, f)
+func reconcileNetworkPolicy(ctx context.Context, api *kube.API, snap observed.Snapshot, operator *specs.OperatorPods) error {
+	if snap.RS.Spec.NetworkPolicy == nil {
+		return deleteNetworkPolicy(ctx, api, snap)
 	}
-	wanted, err := specs.NetworkPolicy(f.rs, r.Operator)
+	wanted, err := specs.NetworkPolicy(snap.RS, operator)
 	if err != nil {
 		return err
 	}
-	outdated := slices.DeleteFunc(f.servedPorts(), func(port int32) bool {
-		_, differs := f.outdatedListener(port)
+	outdated := slices.DeleteFunc(servedPorts(snap), func(port int32) bool {
+		_, differs := outdatedListener(snap, port)
 		return !differs
 	})
-	_, err = ensure(ctx, r, f.rs, wanted, &networkingv1.NetworkPolicy{}, &f.problems, func(existing *networkingv1.NetworkPolicy) bool {
+	_, err = kube.Ensure(ctx, api, wanted, &networkingv1.NetworkPolicy{}, func(existing *networkingv1.NetworkPolicy) bool {
 		specs.KeepListenerRules(wanted, existing, outdated)
-		return change(&existing.Spec, wanted.Spec)
+		return kube.Change(&existing.Spec, wanted.Spec)
 	})
 	return err
 }
 
-func (r *Reconciler) deleteNetworkPolicy(ctx context.Context, f *facts) error {
+func deleteNetworkPolicy(ctx context.Context, api *kube.API, snap observed.Snapshot) error {
 	existing := &networkingv1.NetworkPolicy{}
-	key := client.ObjectKey{Namespace: f.rs.Namespace, Name: specs.NetworkPolicyName(f.rs)}
-	if err := r.Client.Get(ctx, key, existing); err != nil || !specs.IsOwner(f.rs, existing) {
+	key := client.ObjectKey{Namespace: snap.RS.Namespace, Name: specs.NetworkPolicyName(snap.RS)}
+	if err := api.Client.Get(ctx, key, existing); err != nil || !specs.IsOwner(snap.RS, existing) {
 		return client.IgnoreNotFound(err)
 	}
-	return r.deleteChild(ctx, f, existing)
+	return api.DeleteChild(ctx, existing)
 }

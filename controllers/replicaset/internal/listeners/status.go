@@ -1,6 +1,4 @@
-//go:build ignore
-
-package replicaset
+package listeners
 
 import (
 	"cmp"
@@ -9,30 +7,32 @@ import (
 	"strings"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
 // maxListenerStatuses is the schema's limit.
 const maxListenerStatuses = 16
 
-// listenerStatuses describes the listeners that the pods serve, which trail the spec during a rolling update.
-func listenerStatuses(f facts) []hwv1alpha1.ListenerStatus {
+// Statuses describes the listeners that the pods serve, which trail the spec during a rolling update.
+func Statuses(snap observed.Snapshot, assigned Addresses) []hwv1alpha1.ListenerStatus {
 	var all []hwv1alpha1.ListenerStatus
-	for _, l := range specs.Listeners(f.rs) {
-		all = append(all, listenerStatus(f, l))
+	for _, l := range specs.Listeners(snap.RS) {
+		all = append(all, listenerStatus(snap, assigned, l))
 	}
-	for _, port := range f.servedPorts() {
+	for _, port := range servedPorts(snap) {
 		if slices.ContainsFunc(all, func(s hwv1alpha1.ListenerStatus) bool { return s.Port == port }) {
 			continue
 		}
-		served, _ := f.outdatedListener(port)
-		s := outdatedStatus(f.rs, served, hwv1alpha1.ListenerRemoving)
+		served, _ := outdatedListener(snap, port)
+		s := outdatedStatus(snap.RS, served, hwv1alpha1.ListenerRemoving)
 		if s.Name == "" || slices.ContainsFunc(all, func(other hwv1alpha1.ListenerStatus) bool { return other.Name == s.Name }) {
 			s.Name = fmt.Sprintf("port-%d", port) // No name in the spec has a dash.
 		}
 		all = append(all, s)
 	}
-	if len(f.rs.Spec.DeclaredListeners()) == 0 && len(all) == 1 && all[0].State == hwv1alpha1.ListenerReady {
+	if len(snap.RS.Spec.DeclaredListeners()) == 0 && len(all) == 1 && all[0].State == hwv1alpha1.ListenerReady {
 		return []hwv1alpha1.ListenerStatus{{Name: all[0].Name, Bootstrap: all[0].Bootstrap}}
 	}
 	// Tools and the Bootstrap column read the first entry.
@@ -40,30 +40,30 @@ func listenerStatuses(f facts) []hwv1alpha1.ListenerStatus {
 	return all[:min(len(all), maxListenerStatuses)]
 }
 
-func listenerStatus(f facts, l hwv1alpha1.Listener) hwv1alpha1.ListenerStatus {
-	if served, outdated := f.outdatedListener(l.Port); outdated {
-		s := outdatedStatus(f.rs, served, hwv1alpha1.ListenerChanging)
+func listenerStatus(snap observed.Snapshot, assigned Addresses, l hwv1alpha1.Listener) hwv1alpha1.ListenerStatus {
+	if served, outdated := outdatedListener(snap, l.Port); outdated {
+		s := outdatedStatus(snap.RS, served, hwv1alpha1.ListenerChanging)
 		s.Name = l.Name
 		return s
 	}
 	s := hwv1alpha1.ListenerStatus{Name: l.Name, Port: l.Port, Type: l.Type, Security: securityOf(specs.Served(l)), State: hwv1alpha1.ListenerPending}
-	for _, pod := range f.found.pods {
+	for _, pod := range snap.Pods {
 		served := specs.ServedListeners(pod)
 		if len(served) > 0 && !slices.ContainsFunc(served, func(s specs.ServedListener) bool { return s.Port == l.Port }) {
 			return s
 		}
 	}
-	s.Bootstrap = bootstrapAddress(f, l)
-	if s.Bootstrap != "" && len(pendingServices(f, l.Port)) == 0 {
+	s.Bootstrap = bootstrapAddress(snap, assigned, l)
+	if s.Bootstrap != "" && len(pendingServices(snap, assigned, l.Port)) == 0 {
 		s.State = hwv1alpha1.ListenerReady
 	}
 	return s
 }
 
 // outdatedListener returns how some pod serves a port, if that differs from the spec.
-func (f *facts) outdatedListener(port int32) (specs.ServedListener, bool) {
-	for _, id := range sortedIDs(f.found.pods) {
-		for _, l := range f.outdatedListeners(f.found.pods[id]) {
+func outdatedListener(snap observed.Snapshot, port int32) (specs.ServedListener, bool) {
+	for _, id := range snap.PodIDs() {
+		for _, l := range outdatedListeners(snap, snap.Pods[id]) {
 			if l.Port == port {
 				return l, true
 			}
@@ -100,13 +100,13 @@ func securityOf(l specs.ServedListener) *hwv1alpha1.ListenerSecurity {
 }
 
 // bootstrapAddress returns the value for bootstrap.servers, or "" if none is assigned yet.
-func bootstrapAddress(f facts, l hwv1alpha1.Listener) string {
+func bootstrapAddress(snap observed.Snapshot, assigned Addresses, l hwv1alpha1.Listener) string {
 	if !specs.Served(l).External {
-		return specs.ListenerBootstrapAddress(f.rs, l.Port)
+		return specs.ListenerBootstrapAddress(snap.RS, l.Port)
 	}
-	e, known := f.external[endpoint{l.Port, specs.Bootstrap}]
+	e, known := assigned[endpoint{l.Port, specs.Bootstrap}]
 	if !known { // The reconciliation ended before it read the Services.
-		previous := previousListener(f.rs, l.Port)
+		previous := previousListener(snap.RS, l.Port)
 		return previous.Bootstrap
 	}
 	var addresses []string
@@ -119,20 +119,20 @@ func bootstrapAddress(f facts, l hwv1alpha1.Listener) string {
 }
 
 // pendingServices returns the names of a listener's Services that are missing or wait for a load balancer.
-func pendingServices(f facts, port int32) (names []string) {
-	for _, id := range append([]int32{specs.Bootstrap}, f.brokerIDs()...) {
-		if e, known := f.external[endpoint{port, id}]; known && e.port == 0 {
-			names = append(names, specs.ExternalServiceName(f.rs, port, id))
+func pendingServices(snap observed.Snapshot, assigned Addresses, port int32) (names []string) {
+	for _, id := range append([]int32{specs.Bootstrap}, snap.BrokerIDs()...) {
+		if e, known := assigned[endpoint{port, id}]; known && e.port == 0 {
+			names = append(names, specs.ExternalServiceName(snap.RS, port, id))
 		}
 	}
 	return names
 }
 
-// listenerProgress reports the addresses that are not assigned yet.
-func listenerProgress(f facts) (all []progress) {
-	for _, l := range specs.Listeners(f.rs) {
-		if names := pendingServices(f, l.Port); len(names) > 0 {
-			all = append(all, progress{reason: hwv1alpha1.ReasonAddressPending, message: fmt.Sprintf(
+// Progress reports the addresses that are not assigned yet.
+func Progress(snap observed.Snapshot, assigned Addresses) (all []findings.Progress) {
+	for _, l := range specs.Listeners(snap.RS) {
+		if names := pendingServices(snap, assigned, l.Port); len(names) > 0 {
+			all = append(all, findings.Progress{Reason: hwv1alpha1.ReasonAddressPending, Message: fmt.Sprintf(
 				"listener %s waits for the addresses of Services %s; if this lasts, check their events and that the cluster has a load balancer controller",
 				l.Name, strings.Join(names, ", "))})
 		}

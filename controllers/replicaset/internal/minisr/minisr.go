@@ -1,6 +1,4 @@
-//go:build ignore
-
-package replicaset
+package minisr
 
 import (
 	"context"
@@ -11,37 +9,46 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
-// settleDefaults brings the min ISR of topics that set none to what the spec says. With eligible leader replicas it
-// stands in the metadata, where a change counts at once and in order with the ISRs that are decided by it; what the nodes
-// were configured with does not count any more (KIP-966). Before that, as in a cluster of an older level, the nodes'
-// configuration is all there is. It says whether to try again.
-func settleDefaults(ctx context.Context, f *facts, past *history, admin cluster.Admin) (again bool) {
-	if f.state.Reach != cluster.Following || f.state.Image == nil {
+// Memory is what Settle keeps between reconciliations of one spec. The zero value is ready for use.
+type Memory struct {
+	// settledAt is the latest metadata offset at which the default min ISR matched the spec, or 0.
+	settledAt ident.Offset
+}
+
+// Settle sets the cluster's default min ISR to the value in the spec, and reports whether to try again. With eligible
+// leader replicas (KIP-966) the default is in the metadata, where a change is ordered with the ISR changes that depend
+// on it, and the nodes' configuration no longer counts. At an older metadata level only that configuration exists, and
+// Settle does nothing.
+func Settle(ctx context.Context, notes *findings.Log, memory *Memory, snap observed.Snapshot) (again bool) {
+	if snap.State.Reach != cluster.Following || snap.State.Image == nil {
 		return false
 	}
-	want := strconv.Itoa(int(specs.MinInSyncReplicas(f.rs)))
-	committed, set := f.state.Image.Config(metadata.ResourceBroker, metadata.ClusterDefault).Get(topicconfig.MinInsyncReplicas)
+	want := strconv.Itoa(int(specs.MinInSyncReplicas(snap.RS)))
+	committed, set := snap.State.Image.Config(metadata.ResourceBroker, metadata.ClusterDefault).Get(topicconfig.MinInsyncReplicas)
 	if !set {
 		return false
 	}
 	if committed == want {
-		past.minISRSettledAt, _ = f.state.Image.Position()
+		memory.settledAt, _ = snap.State.Image.Position()
 		return false
 	}
-	if past.minISRSettledAt > 0 { // it matched this spec before, so another client changed it
-		f.ops.events = append(f.ops.events, report.Event{
-			Reason: hwv1alpha1.EventDriftReverted, Warning: true, Key: fmt.Sprintf("min-isr/%d", past.minISRSettledAt),
+	if memory.settledAt > 0 { // it matched this spec before, so another client changed it
+		notes.Emit(report.Event{
+			Reason: hwv1alpha1.EventDriftReverted, Warning: true, Key: fmt.Sprintf("min-isr/%d", memory.settledAt),
 			Message: fmt.Sprintf("reverting the cluster's %s from %s to %s; change spec.defaults.minInSyncReplicas instead", topicconfig.MinInsyncReplicas, committed, want),
 		})
 	}
-	if err := admin.AlterClusterConfig(ctx, map[string]string{topicconfig.MinInsyncReplicas: want}); err != nil {
-		f.problems.skip("spec.defaults.minInSyncReplicas is %s, but %s is still in force: %s", want, committed, lasting(err))
+	if err := snap.Admin.AlterClusterConfig(ctx, map[string]string{topicconfig.MinInsyncReplicas: want}); err != nil {
+		notes.Skip("spec.defaults.minInSyncReplicas is %s, but %s is still in force: %s", want, committed, findings.ErrorText(err))
 		return true
 	}
 	log.FromContext(ctx).Info("changed the default minInSyncReplicas", "from", committed, "to", want)

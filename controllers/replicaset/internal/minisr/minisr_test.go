@@ -1,6 +1,4 @@
-//go:build ignore
-
-package replicaset
+package minisr
 
 import (
 	"context"
@@ -10,6 +8,9 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/status"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -52,9 +53,10 @@ func TestMinISRDefaultIsBroughtToWhatTheSpecSays(t *testing.T) {
 		}
 		rs := &hwv1alpha1.ReplicaSet{Spec: hwv1alpha1.ReplicaSetSpec{Defaults: &hwv1alpha1.Defaults{MinInSyncReplicas: &two}}}
 		admin := &configAdmin{err: c.err}
-		f := facts{rs: rs, observed: observed{state: cluster.State{Image: delta.Image(1, 1), Reach: c.reach}}}
-		again := settleDefaults(t.Context(), &f, &history{}, admin)
-		if got := warnings(f); (len(got) == 1) != (c.err != nil) {
+		var notes findings.Log
+		snap := observed.Snapshot{RS: rs, Cluster: observed.Cluster{Admin: admin, State: cluster.State{Image: delta.Image(1, 1), Reach: c.reach}}}
+		again := Settle(t.Context(), &notes, &Memory{}, snap)
+		if got := status.Warnings(status.Input{Snapshot: snap, Notes: notes}); (len(got) == 1) != (c.err != nil) {
 			t.Errorf("%s: warnings %v, want one only if the change failed", name, got)
 		}
 		if asked := maps.Equal(admin.set, map[string]string{"min.insync.replicas": "2"}); asked != c.asks || again != c.again {
@@ -65,7 +67,7 @@ func TestMinISRDefaultIsBroughtToWhatTheSpecSays(t *testing.T) {
 
 func TestRevertingTheDefaultMinISRIsReportedButApplyingItIsNot(t *testing.T) {
 	rs := &hwv1alpha1.ReplicaSet{Spec: hwv1alpha1.ReplicaSetSpec{Defaults: &hwv1alpha1.Defaults{MinInSyncReplicas: new(int32(2))}}}
-	var past history
+	var past Memory
 	for i, step := range []struct {
 		committed string
 		events    int
@@ -74,10 +76,11 @@ func TestRevertingTheDefaultMinISRIsReportedButApplyingItIsNot(t *testing.T) {
 		if err := delta.Replay(&metadata.ConfigRecord{ResourceType: metadata.ResourceBroker, Name: "min.insync.replicas", Value: &step.committed}); err != nil {
 			t.Fatal(err)
 		}
-		f := facts{rs: rs, observed: observed{state: cluster.State{Image: delta.Image(1, 1), Reach: cluster.Following}}}
-		settleDefaults(t.Context(), &f, &past, &configAdmin{})
-		if len(f.ops.events) != step.events {
-			t.Errorf("step %d: got the events %v, want %d", i, f.ops.events, step.events)
+		var notes findings.Log
+		snap := observed.Snapshot{RS: rs, Cluster: observed.Cluster{Admin: &configAdmin{}, State: cluster.State{Image: delta.Image(1, 1), Reach: cluster.Following}}}
+		Settle(t.Context(), &notes, &past, snap)
+		if len(notes.Events) != step.events {
+			t.Errorf("step %d: got the events %v, want %d", i, notes.Events, step.events)
 		}
 	}
 }

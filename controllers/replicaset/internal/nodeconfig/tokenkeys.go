@@ -1,6 +1,4 @@
-//go:build ignore
-
-package replicaset
+package nodeconfig
 
 import (
 	"cmp"
@@ -10,21 +8,24 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/controllers/tokenkeys"
 )
 
 // serviceAccountKeys returns a function that adds the keys of ServiceAccount tokens to the nodes' ConfigMap, if a listener
 // needs them. While the API server does not provide them, it keeps those of the existing ConfigMap.
-func (r *Reconciler) serviceAccountKeys(ctx context.Context, f *facts) func(wanted, existing *corev1.ConfigMap) {
+func serviceAccountKeys(ctx context.Context, notes *findings.Log, source *tokenkeys.Source, snap observed.Snapshot) func(wanted, existing *corev1.ConfigMap) {
 	var fetched string
-	needed := f.acceptsServiceAccounts()
-	if needed && r.TokenKeys != nil {
+	needed := acceptsServiceAccounts(snap)
+	if needed && source != nil {
 		now := time.Now()
-		result := r.TokenKeys.Get(ctx, now)
+		result := source.Get(ctx, now)
 		fetched = result.Keys
-		f.ops.recheckAfter(result.Next.Sub(now))
+		notes.RecheckAfter(result.Next.Sub(now))
 		if result.Err != nil {
-			f.problems.skip("cannot read the keys of ServiceAccount tokens, so the brokers keep those that they have: %s", lasting(result.Err))
+			notes.Skip("cannot read the keys of ServiceAccount tokens, so the brokers keep those that they have: %s", findings.ErrorText(result.Err))
 		}
 	}
 	return func(wanted, existing *corev1.ConfigMap) {
@@ -35,12 +36,12 @@ func (r *Reconciler) serviceAccountKeys(ctx context.Context, f *facts) func(want
 }
 
 // acceptsServiceAccounts includes the listeners that a rolling update has not removed yet.
-func (f *facts) acceptsServiceAccounts() bool {
+func acceptsServiceAccounts(snap observed.Snapshot) bool {
 	var listeners []specs.ServedListener
-	for _, l := range specs.Listeners(f.rs) {
+	for _, l := range specs.Listeners(snap.RS) {
 		listeners = append(listeners, specs.Served(l))
 	}
-	for _, pod := range f.found.pods {
+	for _, pod := range snap.Pods {
 		listeners = append(listeners, specs.ServedListeners(pod)...)
 	}
 	return slices.ContainsFunc(listeners, specs.ServedListener.AcceptsServiceAccounts)

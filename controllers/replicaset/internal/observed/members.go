@@ -1,99 +1,29 @@
-//go:build ignore
-
-package replicaset
+package observed
 
 import (
-	"cmp"
-	"context"
-	"fmt"
+	"maps"
 	"slices"
-	"strconv"
-
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
-// owned is what belongs to a ReplicaSet, listed once in a pass.
-type owned struct {
-	// pods by node id, those under deletion included.
-	pods map[int32]*corev1.Pod
-	// claims by node id, those under deletion included.
-	claims map[int32]claim
-	// foreign are the PVCs that have a node's name but were not adopted, by node id.
-	foreign map[int32]claim
-	// unidentified has the running nodes whose PVC exists but has lost its identity labels or annotations.
-	unidentified map[int32]bool
-	// formatted is true if any volume of the cluster has been used.
-	formatted bool
-}
-
-// claim is a PersistentVolumeClaim of the set and what it says of itself.
-type claim struct {
-	*corev1.PersistentVolumeClaim
-	specs.Identity
-}
-
-func (c claim) boundTo(rs *hwv1alpha1.ReplicaSet) bool {
-	return c.Labels[specs.LabelReplicaSetUID] == string(rs.UID)
-}
-
-// awaitsDeletion reports whether the PVC of a deleted ReplicaSet is terminating or left to the garbage collector.
-func (c claim) awaitsDeletion() bool {
-	owner := metav1.GetControllerOf(c)
-	return !c.DeletionTimestamp.IsZero() || owner != nil && specs.IsReplicaSetReference(owner)
-}
-
-// listPods returns the pods that rs owns, by node id.
-func listPods(ctx context.Context, reader client.Reader, rs *hwv1alpha1.ReplicaSet) (map[int32]*corev1.Pod, error) {
-	var list corev1.PodList
-	if err := reader.List(ctx, &list, client.InNamespace(rs.Namespace), client.MatchingLabels(specs.AllNodesSelector(rs))); err != nil {
-		return nil, fmt.Errorf("list pods of ReplicaSet %s: %w", client.ObjectKeyFromObject(rs), err)
-	}
-	pods := map[int32]*corev1.Pod{}
-	for i := range list.Items {
-		pod := &list.Items[i]
-		id, err := strconv.ParseInt(pod.Labels[specs.LabelNodeID], 10, 32)
-		if err == nil && specs.IsOwner(rs, pod) && pod.Name == specs.PodName(rs, int32(id)) {
-			pods[int32(id)] = pod
-		}
-	}
-	return pods, nil
-}
-
-// listClaims returns the PVCs of rs and of earlier ReplicaSets with its name, ordered by node id.
-func listClaims(ctx context.Context, reader client.Reader, rs *hwv1alpha1.ReplicaSet) ([]claim, error) {
-	var list corev1.PersistentVolumeClaimList
-	if err := reader.List(ctx, &list, client.InNamespace(rs.Namespace), client.MatchingLabels{specs.LabelReplicaSet: rs.Name}); err != nil {
-		return nil, fmt.Errorf("list PVCs of ReplicaSet %s: %w", client.ObjectKeyFromObject(rs), err)
-	}
-	var claims []claim
-	for i := range list.Items {
-		if identity, ok := specs.RetainedClaimIdentity(rs, &list.Items[i]); ok {
-			claims = append(claims, claim{&list.Items[i], identity})
-		}
-	}
-	slices.SortFunc(claims, func(a, b claim) int { return cmp.Compare(a.NodeID, b.NodeID) })
-	return claims, nil
-}
-
-// nodes returns the nodes that the spec wants, and those that must keep running until they have been removed: a voter
-// until it has left the voter set, and a broker until it has been emptied and unregistered. surplus lists those brokers.
-func (o owned) nodes(rs *hwv1alpha1.ReplicaSet, state cluster.State) (all []specs.Node, surplus []int32) {
-	voters := knownVoters(rs, state)
+// Members computes Nodes and Surplus from the pods, PVCs and metadata. Besides the nodes in the spec, a voter must keep
+// running until it has left the voter set, and a broker until it has been emptied and unregistered.
+func (snap Snapshot) Members() (all []specs.Node, surplus []int32) {
+	rs, state := snap.RS, snap.State
+	voters := KnownVoters(rs, state)
 	all = specs.Nodes(rs)
 	// The value is true for nodes in the status. That includes brokers that have lost their PVC but still have replicas.
 	unwanted := map[int32]bool{}
-	for id := range o.claims {
+	for id := range snap.Claims {
 		unwanted[id] = false
 	}
-	for id := range o.pods {
+	for id := range snap.Pods {
 		unwanted[id] = false
 	}
 	for _, node := range rs.Status.Nodes {
@@ -101,18 +31,18 @@ func (o owned) nodes(rs *hwv1alpha1.ReplicaSet, state cluster.State) (all []spec
 	}
 	for i := range all {
 		delete(unwanted, all[i].ID)
-		all[i].Role = o.roleWith(rs, all[i], voters)
+		all[i].Role = snap.roleWith(all[i], voters)
 	}
-	for _, id := range sortedIDs(unwanted) {
+	for _, id := range slices.Sorted(maps.Keys(unwanted)) {
 		node, inStatus := specs.Node{ID: id, Role: specs.RoleOf(rs, id)}, unwanted[id]
-		node.Role = o.roleWith(rs, node, voters)
+		node.Role = snap.roleWith(node, voters)
 		if node.Role == hwv1alpha1.RoleVoter {
-			if c, exists := o.claims[id]; exists && c.DeletionTimestamp.IsZero() && (len(voters) == 0 || slices.Contains(voters, id)) {
+			if c, exists := snap.Claims[id]; exists && c.DeletionTimestamp.IsZero() && (len(voters) == 0 || slices.Contains(voters, id)) {
 				all = append(all, node)
 			}
 			continue
 		}
-		if o.pods[id] != nil || node.Role.Votes() || state.Image == nil && inStatus || state.Image != nil && isMember(state.Image, id) {
+		if snap.Pods[id] != nil || node.Role.Votes() || state.Image == nil && inStatus || state.Image != nil && isMember(state.Image, id) {
 			all, surplus = append(all, node), append(surplus, id)
 		}
 	}
@@ -132,4 +62,54 @@ func isMember(image *metadata.Image, id int32) bool {
 		}
 	}
 	return false
+}
+
+// roleWith returns the role that a node must run with. In Combined mode, a broker stays a voter until it has left the
+// voter set, whatever the spec requests. A ReplicaSet that adopts PVCs cannot read the voter set before a majority of
+// it runs, so until then the PVCs decide.
+func (snap Snapshot) roleWith(node specs.Node, voters []int32) hwv1alpha1.NodeRole {
+	if snap.RS.Spec.Quorum.Mode != hwv1alpha1.QuorumCombined || node.Role != hwv1alpha1.RoleData {
+		return node.Role
+	}
+	if c := snap.Claims[node.ID]; slices.Contains(voters, node.ID) || len(voters) == 0 && c.Formatted && c.LastRanAsVoter() {
+		return hwv1alpha1.RoleCombined
+	}
+	return node.Role
+}
+
+// KnownVoters returns the IDs of the committed voters, or else those in the stored status. It is empty if the voter set
+// has never been read.
+func KnownVoters(rs *hwv1alpha1.ReplicaSet, state cluster.State) []int32 {
+	ids := VoterIDs(state.Voters)
+	if len(ids) == 0 && rs.Status.Quorum != nil {
+		ids = slices.Clone(rs.Status.Quorum.Voters)
+	}
+	return ids
+}
+
+// VoterIDs returns the node IDs of voters.
+func VoterIDs(voters []cluster.Voter) []int32 {
+	var ids []int32
+	for _, v := range voters {
+		ids = append(ids, int32(v.ID))
+	}
+	return ids
+}
+
+// VoterOf returns the voter that runs on a volume.
+func VoterOf(identity specs.Identity) cluster.Voter {
+	return cluster.Voter{ID: ident.NodeID(identity.NodeID), DirectoryID: identity.DirectoryID}
+}
+
+// ListVoters formats the IDs of voters for a message.
+func ListVoters(voters []cluster.Voter) string { return findings.ListIDs(VoterIDs(voters)) }
+
+// Removing lists the brokers that the stored status marks as being removed. The caller may modify the result.
+func (snap Snapshot) Removing() (ids []int32) {
+	for _, node := range snap.RS.Status.Nodes {
+		if node.Removing {
+			ids = append(ids, node.ID)
+		}
+	}
+	return ids
 }

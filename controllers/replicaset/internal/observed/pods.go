@@ -1,24 +1,25 @@
-//go:build ignore
-
-package replicaset
+package observed
 
 import (
+	"context"
+	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/internal/gate"
 )
 
-// brokenAfter is how long a running node may take to become ready before it counts as broken.
-const brokenAfter = 2 * time.Minute
+// BrokenAfter is how long a running node may take to become ready before it counts as broken.
+const BrokenAfter = 2 * time.Minute
 
 // readySince returns whether the pod is ready, and when that last changed. A terminating pod is not ready.
 func readySince(pod *corev1.Pod) (since time.Time, ready bool) {
-	if !isLive(pod) {
+	if !IsLive(pod) {
 		return time.Time{}, false
 	}
 	for _, condition := range pod.Status.Conditions {
@@ -29,27 +30,29 @@ func readySince(pod *corev1.Pod) (since time.Time, ready bool) {
 	return time.Time{}, false
 }
 
-func isReady(pod *corev1.Pod) bool {
+// IsReady reports whether the pod exists, is ready and is not terminating.
+func IsReady(pod *corev1.Pod) bool {
 	_, ready := readySince(pod)
 	return ready
 }
 
-// recentlyReady reports whether a pod that has started turned unready less than brokenAfter ago.
-func recentlyReady(pod *corev1.Pod, now time.Time) bool {
+// RecentlyReady reports whether a pod that has started turned unready less than BrokenAfter ago.
+func RecentlyReady(pod *corev1.Pod, now time.Time) bool {
 	changed, ready := readySince(pod)
-	return !ready && isLive(pod) && pod.Status.Phase == corev1.PodRunning && now.Sub(changed) < brokenAfter
+	return !ready && IsLive(pod) && pod.Status.Phase == corev1.PodRunning && now.Sub(changed) < BrokenAfter
 }
 
-// isLive reports whether the pod exists and is not terminating.
-func isLive(pod *corev1.Pod) bool { return pod != nil && pod.DeletionTimestamp.IsZero() }
+// IsLive reports whether the pod exists and is not terminating.
+func IsLive(pod *corev1.Pod) bool { return pod != nil && pod.DeletionTimestamp.IsZero() }
 
-func hasEnded(pod *corev1.Pod) bool {
+// HasEnded reports whether the pod's containers will not run again.
+func HasEnded(pod *corev1.Pod) bool {
 	return pod.Status.Phase == corev1.PodFailed || pod.Status.Phase == corev1.PodSucceeded
 }
 
-// stuckOn returns the reason why a pod cannot run, or "" if none is known.
-func stuckOn(pod *corev1.Pod) string {
-	if status := containerStatus(pod); status != nil && status.State.Waiting != nil {
+// StuckOn returns the reason why a pod cannot run, or "" if none is known.
+func StuckOn(pod *corev1.Pod) string {
+	if status := ContainerStatus(pod); status != nil && status.State.Waiting != nil {
 		if reason := status.State.Waiting.Reason; reason != "ContainerCreating" && reason != "PodInitializing" {
 			return reason
 		}
@@ -62,7 +65,8 @@ func stuckOn(pod *corev1.Pod) string {
 	return ""
 }
 
-func containerStatus(pod *corev1.Pod) *corev1.ContainerStatus {
+// ContainerStatus returns the status of the node's container, or nil.
+func ContainerStatus(pod *corev1.Pod) *corev1.ContainerStatus {
 	i := slices.IndexFunc(pod.Status.ContainerStatuses, func(s corev1.ContainerStatus) bool { return s.Name == specs.ContainerName })
 	if i < 0 {
 		return nil
@@ -70,46 +74,48 @@ func containerStatus(pod *corev1.Pod) *corev1.ContainerStatus {
 	return &pod.Status.ContainerStatuses[i]
 }
 
-// healthOf classifies a node for the gate.
-func healthOf(pod *corev1.Pod, node hwv1alpha1.NodeStatus, now time.Time) gate.Health {
-	if !isLive(pod) {
-		return gate.Down
-	}
-	serving := node.State == hwv1alpha1.NodeUnfenced
-	if node.PodReady {
-		if node.Role.HoldsData() && !serving || node.LogDir == hwv1alpha1.LogDirOffline || node.Metadata == hwv1alpha1.MetadataBehind {
-			return gate.Down
-		}
-		return gate.Up
-	}
-	// The container status comes from the kubelet. The Ready condition also turns false when only the kubelet is
-	// unreachable, while the node keeps serving.
-	container := containerStatus(pod)
-	switch {
-	case pod.Status.Phase == corev1.PodPending || hasEnded(pod):
-		return gate.Broken
-	case container == nil:
-		return gate.Down
-	case container.State.Running == nil:
-		return gate.Broken
-	case !container.Ready && !serving && now.Sub(container.State.Running.StartedAt.Time) > brokenAfter:
-		return gate.Broken
-	}
-	return gate.Down
-}
-
-// warmingFor returns how long a ready pod still needs to reach minReadySeconds.
-func (f *facts) warmingFor(id int32) time.Duration {
-	since, ready := readySince(f.found.pods[id])
-	if !ready || f.minReady == 0 {
+// WarmingFor returns how long a ready pod still needs to reach minReadySeconds.
+func (snap Snapshot) WarmingFor(id int32) time.Duration {
+	since, ready := readySince(snap.Pods[id])
+	if !ready || snap.MinReady == 0 {
 		return 0
 	}
-	return max(0, since.Add(f.minReady).Sub(f.problems.now))
+	return max(0, since.Add(snap.MinReady).Sub(snap.Now))
 }
 
-func (r *Reconciler) minReady(rs *hwv1alpha1.ReplicaSet) time.Duration {
-	if s := rs.Spec.UpdateStrategy; s != nil && s.MinReadySeconds != nil {
-		return time.Duration(*s.MinReadySeconds) * time.Second
+// ListPods returns the pods that rs owns, by node id.
+func ListPods(ctx context.Context, reader client.Reader, rs *hwv1alpha1.ReplicaSet) (map[int32]*corev1.Pod, error) {
+	var list corev1.PodList
+	if err := reader.List(ctx, &list, client.InNamespace(rs.Namespace), client.MatchingLabels(specs.AllNodesSelector(rs))); err != nil {
+		return nil, fmt.Errorf("list pods of ReplicaSet %s: %w", client.ObjectKeyFromObject(rs), err)
 	}
-	return r.MinReady
+	pods := map[int32]*corev1.Pod{}
+	for i := range list.Items {
+		pod := &list.Items[i]
+		id, err := strconv.ParseInt(pod.Labels[specs.LabelNodeID], 10, 32)
+		if err == nil && specs.IsOwner(rs, pod) && pod.Name == specs.PodName(rs, int32(id)) {
+			pods[int32(id)] = pod
+		}
+	}
+	return pods, nil
+}
+
+// Starting reports whether a node can be expected to become available soon.
+func (snap Snapshot) Starting(id int32) bool {
+	pod := snap.Pods[id]
+	return snap.WarmingFor(id) > 0 || IsLive(pod) && snap.Now.Sub(pod.CreationTimestamp.Time) < BrokenAfter
+}
+
+// MadeFor reports whether the pod was created for the volume with this directory ID.
+func MadeFor(pod *corev1.Pod, identity specs.Identity) bool {
+	return slices.ContainsFunc(pod.Spec.Containers, func(c corev1.Container) bool {
+		return slices.Contains(c.Command, "--directory-id="+identity.DirectoryID.String()) || slices.Contains(c.Args, "--directory-id="+identity.DirectoryID.String())
+	})
+}
+
+// ListensAsVoter reports whether the pod exists and has the controller listener.
+func ListensAsVoter(pod *corev1.Pod) bool {
+	return pod != nil && slices.ContainsFunc(pod.Spec.Containers, func(c corev1.Container) bool {
+		return slices.ContainsFunc(c.Ports, func(p corev1.ContainerPort) bool { return p.ContainerPort == specs.PortController })
+	})
 }

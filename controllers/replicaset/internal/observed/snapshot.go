@@ -1,86 +1,90 @@
-//go:build ignore
-
-package replicaset
+package observed
 
 import (
+	"maps"
+	"net"
 	"slices"
+	"strconv"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodefact"
 )
 
-// facts is what one reconciliation has observed and decided. The status is a pure function of it.
-type facts struct {
-	rs       *hwv1alpha1.ReplicaSet
-	now      metav1.Time
-	minReady time.Duration
-	// clusterID is zero while the PVCs do not identify one cluster.
-	clusterID ident.UUID
+// Snapshot is the observed state of one ReplicaSet. Steps receive it by value and must not modify its maps, its slices
+// or the objects in them. A step that changes PVCs returns new Claims, and the caller passes those to later steps.
+//
+// Pods is never updated: a pod that a step creates, patches or deletes appears that way in the next reconciliation.
+type Snapshot struct {
+	// RS is the cached ReplicaSet. Its status is the stored one, which is all that survives a restart of the operator.
+	RS *hwv1alpha1.ReplicaSet
+	// Now is when the reconciliation started. All steps use it, so that they agree on deadlines.
+	Now time.Time
+	// MinReady is how long a pod must have been ready to count as available.
+	MinReady time.Duration
 
-	// nodes has the nodes in the spec and those that cannot be removed yet. surplus lists the brokers among the latter.
-	nodes    []specs.Node
-	surplus  []int32
-	outdated []int32
-	found    owned
-	// evictionsExcluded means that found was read from the API server while no eviction could be granted.
-	evictionsExcluded bool
-	// configCurrent means that a node that starts now reads the current configuration.
-	configCurrent bool
-	// managed has the partitions with a Partition object, and pinned the objects with an explicit assignment.
-	managed map[topicIndex]bool
-	pinned  map[topicIndex]*hwv1alpha1.Partition
-	// imbalance describes an uneven placement, and is empty for an even one.
-	imbalance string
-	// external has the Services of external listeners that follow the spec.
-	external map[endpoint]external
+	// Nodes has the nodes in the spec, followed by those that cannot be removed yet. Surplus lists the brokers among
+	// the latter in ascending order.
+	Nodes   []specs.Node
+	Surplus []int32
+	// Pods has the ReplicaSet's pods by node ID, including terminating ones and those of nodes that are not in Nodes.
+	Pods map[int32]*corev1.Pod
+	// EvictionsExcluded means that Pods and Volumes were read from the API server while no eviction could be granted.
+	// Only then may a restart or scale-down delete a running pod.
+	EvictionsExcluded bool
+	// Managed has the partitions with a Partition object. It can be older than Pinned, so use it only for counting.
+	Managed map[TopicIndex]bool
+	// Pinned has the Partitions with an explicit assignment. No operation may move those.
+	Pinned map[TopicIndex]*hwv1alpha1.Partition
 
-	observed
-
-	problems problems
-	tls      tlsFacts
-	growth   growth
-	voters   voterStep
-	ops      operations
+	Volumes
+	Cluster
 }
 
-// observed is what the connection to the cluster provides. It is zero without one.
-type observed struct {
-	state cluster.State
-	// quorum is the leader's view of the quorum. It is nil unless the leader has confirmed that state is current.
-	quorum      *cluster.QuorumState
-	admin       cluster.Admin
-	maintenance cluster.Maintenance
-	book        *cluster.FactBook
-	// certificateReports is nil for a custom connection without them, whose nodes count as up to date.
-	certificateReports cluster.CertificateReports
-	// running has the startup settings of the nodes that have responded.
-	running map[ident.NodeID]nodefact.Defaults
-	// offline has the nodes whose data directory is offline.
-	offline map[int32]nodefact.Fact
-	// metadata is how each node follows the metadata log. book must be notified once that is in the status.
-	metadata map[int32]cluster.NodeMetadata
+// TopicIndex identifies a partition.
+type TopicIndex struct {
+	Topic string
+	Index int32
 }
 
-func (f *facts) node(id int32) (specs.Node, bool) {
-	if i := slices.IndexFunc(f.nodes, func(n specs.Node) bool { return n.ID == id }); i >= 0 {
-		return f.nodes[i], true
+// Timestamp returns Now with the precision that the API server stores.
+func (snap Snapshot) Timestamp() metav1.Time { return seconds(snap.Now) }
+
+// PodIDs returns the node IDs of all pods in ascending order.
+func (snap Snapshot) PodIDs() []int32 { return slices.Sorted(maps.Keys(snap.Pods)) }
+
+// Node returns the node with the ID, if it is in Nodes.
+func (snap Snapshot) Node(id int32) (specs.Node, bool) {
+	if i := slices.IndexFunc(snap.Nodes, func(n specs.Node) bool { return n.ID == id }); i >= 0 {
+		return snap.Nodes[i], true
 	}
 	return specs.Node{}, false
 }
 
-// brokers returns the IDs of the nodes that hold data.
-func (f *facts) brokers() map[ident.NodeID]bool {
+// Brokers returns the IDs of the nodes that hold data.
+func (snap Snapshot) Brokers() map[ident.NodeID]bool {
 	ids := map[ident.NodeID]bool{}
-	for _, node := range f.nodes {
+	for _, node := range snap.Nodes {
 		if node.Role.HoldsData() {
 			ids[ident.NodeID(node.ID)] = true
 		}
 	}
 	return ids
+}
+
+// BrokerIDs returns the IDs of all brokers, including those that are being removed, in ascending order.
+func (snap Snapshot) BrokerIDs() (ids []int32) {
+	for _, id := range slices.Sorted(maps.Keys(snap.Brokers())) {
+		ids = append(ids, int32(id))
+	}
+	return ids
+}
+
+// Address returns the host and port at which the operator and the nodes reach a node.
+func Address(rs *hwv1alpha1.ReplicaSet, id, port int32) string {
+	return net.JoinHostPort(specs.Host(rs, id), strconv.Itoa(int(port)))
 }

@@ -1,6 +1,4 @@
-//go:build ignore
-
-package replicaset
+package offsets
 
 import (
 	"context"
@@ -10,6 +8,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/moves"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/internal/gate"
 	"github.com/highwater-io/highwater/internal/rebalance"
@@ -20,46 +20,48 @@ import (
 // A broker creates the offsets topic with as many replicas as there are brokers at that moment, up to offsetsFactor. No
 // Partition can name it, so the operator adapts its replication factor to the size of the cluster.
 const (
-	offsetsTopic  = "__consumer_offsets"
+	// Topic is the topic in which the group coordinator stores committed offsets.
+	Topic         = "__consumer_offsets"
 	offsetsFactor = 3
 	// raisingOffsets is the value of status.progress while the factor is too low.
 	raisingOffsets = "Replicating offsets"
 )
 
-// raiseOffsetsFactor adds replicas to the offsets topic, and reports whether that is still in progress.
-func (o *operator) raiseOffsetsFactor(ctx context.Context) (active bool) {
-	f, factor := o.f, min(offsetsFactor, int(o.f.rs.Spec.Replicas))
-	if f.state.Image == nil {
+// RaiseFactor adds replicas to the offsets topic, and reports whether that is still in progress.
+func RaiseFactor(ctx context.Context, notes *findings.Log, pool moves.Pool) (active bool) {
+	snap := pool.Snapshot
+	factor := min(offsetsFactor, int(snap.RS.Spec.Replicas))
+	if snap.State.Image == nil {
 		// An operator that has just started must not report the ReplicaSet as settled.
-		if c := meta.FindStatusCondition(f.rs.Status.Conditions, hwv1alpha1.ReplicaSetProgressing); c != nil && f.rs.Status.Progress == raisingOffsets {
-			f.ops.report(hwv1alpha1.ReasonRebalancing, raisingOffsets, "%s", c.Message)
+		if c := meta.FindStatusCondition(snap.RS.Status.Conditions, hwv1alpha1.ReplicaSetProgressing); c != nil && snap.RS.Status.Progress == raisingOffsets {
+			notes.Report(hwv1alpha1.ReasonRebalancing, raisingOffsets, "%s", c.Message)
 		}
 		return false
 	}
 	// A scale-down goes first, because it reassigns the same partitions.
-	if len(o.scaleDown.removable) > 0 || !offsetsBelow(f.state.Image, factor) {
+	if len(pool.Removable) > 0 || !offsetsBelow(snap.State.Image, factor) {
 		return false
 	}
-	if f.rs.Spec.Paused {
-		f.ops.reportPaused("raising the replication factor of " + offsetsTopic)
+	if snap.RS.Spec.Paused {
+		notes.ReportPaused("raising the replication factor of " + Topic)
 		return true
 	}
-	moves, activity := o.planOffsetsGrowth(factor)
-	if err := raiseOffsetsMinISR(ctx, f, moves); err != nil {
-		activity = "failed to " + lasting(err)
-	} else if err := o.reassign(ctx, moves); err != nil {
-		activity = "a reassignment failed: " + lasting(err)
-	} else if len(moves) > 0 {
-		o.announceOffsetsFactor("raising", factor)
+	planned, activity := planGrowth(pool, factor)
+	if err := raiseOffsetsMinISR(ctx, notes, snap, planned); err != nil {
+		activity = "failed to " + findings.ErrorText(err)
+	} else if err := moves.Start(ctx, pool.Snapshot.Admin, planned); err != nil {
+		activity = "a reassignment failed: " + findings.ErrorText(err)
+	} else if len(planned) > 0 {
+		announceFactor(notes, pool.Snapshot.RS, "raising", factor)
 	}
-	f.ops.report(hwv1alpha1.ReasonRebalancing, raisingOffsets, "raising the replication factor of %s to %d: %s", offsetsTopic, factor, activity)
-	f.ops.recheckAfter(blockedPoll)
+	notes.Report(hwv1alpha1.ReasonRebalancing, raisingOffsets, "raising the replication factor of %s to %d: %s", Topic, factor, activity)
+	notes.RecheckAfter(findings.BlockedPoll)
 	return true
 }
 
 // offsetsBelow reports whether a partition of the offsets topic has fewer established replicas than factor.
 func offsetsBelow(image *metadata.Image, factor int) bool {
-	if topic, exists := image.Topic(offsetsTopic); exists {
+	if topic, exists := image.Topic(Topic); exists {
 		for _, p := range topic.Partitions() {
 			if len(p.Replicas)-len(p.Adding) < factor {
 				return true
@@ -69,75 +71,66 @@ func offsetsBelow(image *metadata.Image, factor int) bool {
 	return false
 }
 
-// planOffsetsGrowth returns the next reassignments that add replicas, and describes the state once they have started.
-func (o *operator) planOffsetsGrowth(factor int) (moves []rebalance.Move, activity string) {
-	f := o.f
-	if !f.confirmed() {
+// planGrowth returns the next reassignments that add replicas, and describes the state once they have started.
+func planGrowth(pool moves.Pool, factor int) (planned []rebalance.Move, activity string) {
+	snap := pool.Snapshot
+	if !snap.Confirmed() {
 		return nil, "waiting for a quorum leader"
 	}
 	// New brokers start one by one. Without this wait, the first of them would receive all the replicas.
-	for id := range f.rs.Spec.Replicas {
-		if !o.view.available(f, id) && f.starting(id) {
+	for id := range snap.RS.Spec.Replicas {
+		if !pool.View.Available(id) && snap.Starting(id) {
 			return nil, fmt.Sprintf("waiting for broker %d to become available", id)
 		}
 	}
-	receives := func(id int32) bool { return id < f.rs.Spec.Replicas && o.canReceive(id) }
-	moves = rebalance.Grow(placementInput(f, nil, receives, func(r gate.Replica) bool {
-		return r.Topic != offsetsTopic || r.Reassigning() || r.UnderReplicated() || r.Leader == ident.NoNode
-	}), factor, freeSlots(f, anyReplica))
-	if len(moves) == 0 && reassigning(f.state.Image, anyReplica) == 0 {
+	receives := func(id int32) bool { return id < snap.RS.Spec.Replicas && pool.CanReceive(id) }
+	planned = rebalance.Grow(moves.PlacementInput(snap, nil, receives, func(r gate.Replica) bool {
+		return r.Topic != Topic || r.Reassigning() || r.UnderReplicated() || r.Leader == ident.NoNode
+	}), factor, moves.FreeSlots(snap, moves.AnyReplica))
+	if len(planned) == 0 && moves.Reassigning(snap.State.Image, moves.AnyReplica) == 0 {
 		return nil, "waiting for more brokers to be available and in sync"
 	}
-	return moves, "waiting for the reassignments in progress"
+	return planned, "waiting for the reassignments in progress"
 }
 
-// starting reports whether a node can be expected to become available soon.
-func (f *facts) starting(id int32) bool {
-	pod := f.found.pods[id]
-	return f.warmingFor(id) > 0 || isLive(pod) && f.problems.now.Sub(pod.CreationTimestamp.Time) < brokenAfter
+// ExceedsRemaining reports whether a partition of the offsets topic has more replicas than the scale-down leaves brokers.
+func ExceedsRemaining(pool moves.Pool, r gate.Replica) bool {
+	return r.Topic == Topic && moves.OwnFactor(r.Partition, pool.Snapshot.Brokers()) > pool.Remaining()
 }
 
-// remainingBrokers is the number of brokers that the scale-down leaves, including those that block it.
-func (o *operator) remainingBrokers() int { return dataNodes(o.f.nodes) - len(o.scaleDown.removable) }
-
-// exceedsRemaining reports whether a partition of the offsets topic has more replicas than the scale-down leaves brokers.
-func (o *operator) exceedsRemaining(r gate.Replica) bool {
-	return r.Topic == offsetsTopic && ownFactor(r.Partition, o.f.brokers()) > o.remainingBrokers()
-}
-
-// planOffsetsShrink returns the reassignments that drop a surplus broker's replicas of the offsets topic. They take
+// planShrink returns the reassignments that drop a surplus broker's replicas of the offsets topic. They take
 // effect immediately, so every other replica must have all committed offsets and must not be about to lose them.
-func (o *operator) planOffsetsShrink(broker ident.NodeID) []rebalance.Move {
-	if !slices.ContainsFunc(o.view.Hosted(broker), o.exceedsRemaining) {
+func planShrink(pool moves.Pool, broker ident.NodeID) []rebalance.Move {
+	if !slices.ContainsFunc(pool.View.Hosted(broker), func(r gate.Replica) bool { return ExceedsRemaining(pool, r) }) {
 		return nil
 	}
-	own := o.f.brokers()
-	return rebalance.Shrink(placementInput(o.f, nil, o.canReceive, func(r gate.Replica) bool {
-		return !o.exceedsRemaining(r) || slices.ContainsFunc(r.Target(), func(id ident.NodeID) bool {
-			return id != broker && (!slices.Contains(r.ISR, id) || r.Corrupt(id) || own[id] && !o.dependable(int32(id)))
+	own := pool.Snapshot.Brokers()
+	return rebalance.Shrink(moves.PlacementInput(pool.Snapshot, nil, pool.CanReceive, func(r gate.Replica) bool {
+		return !ExceedsRemaining(pool, r) || slices.ContainsFunc(r.Target(), func(id ident.NodeID) bool {
+			return id != broker && (!slices.Contains(r.ISR, id) || r.Corrupt(id) || own[id] && !pool.Dependable(int32(id)))
 		})
 	}), broker)
 }
 
-// lowerOffsetsFactor drops the broker's replicas that no remaining broker could take, and reports whether there were any.
-func (o *operator) lowerOffsetsFactor(ctx context.Context, broker ident.NodeID) (dropped bool, err error) {
-	moves := o.planOffsetsShrink(broker)
+// LowerFactor drops the broker's replicas that no remaining broker could take, and reports whether there were any.
+func LowerFactor(ctx context.Context, notes *findings.Log, pool moves.Pool, broker ident.NodeID) (dropped bool, err error) {
+	planned := planShrink(pool, broker)
 	// With 2 replicas, min ISR 2 would stop commits whenever a broker restarts.
-	if slices.ContainsFunc(moves, func(m rebalance.Move) bool { return len(m.Replicas) < offsetsFactor }) {
-		if err := resetOffsetsMinISR(ctx, o.f); err != nil {
+	if slices.ContainsFunc(planned, func(m rebalance.Move) bool { return len(m.Replicas) < offsetsFactor }) {
+		if err := resetOffsetsMinISR(ctx, notes, pool.Snapshot); err != nil {
 			return false, err
 		}
 	}
-	if err := o.reassign(ctx, moves); err != nil || len(moves) == 0 {
+	if err := moves.Start(ctx, pool.Snapshot.Admin, planned); err != nil || len(planned) == 0 {
 		return false, err
 	}
-	o.announceOffsetsFactor("lowering", o.remainingBrokers())
+	announceFactor(notes, pool.Snapshot.RS, "lowering", pool.Remaining())
 	return true, nil
 }
 
-func (o *operator) announceOffsetsFactor(verb string, factor int) {
-	o.f.ops.events = append(o.f.ops.events, report.Event{
-		Reason: hwv1alpha1.EventOffsetsFactorChanging, Key: fmt.Sprintf("%d/offsets/%s/%d", o.f.rs.Generation, verb, factor),
-		Message: fmt.Sprintf("%s the replication factor of %s to %d", verb, offsetsTopic, factor),
+func announceFactor(notes *findings.Log, rs *hwv1alpha1.ReplicaSet, action string, factor int) {
+	notes.Emit(report.Event{
+		Reason: hwv1alpha1.EventOffsetsFactorChanging, Key: fmt.Sprintf("%d/offsets/%s/%d", rs.Generation, action, factor),
+		Message: fmt.Sprintf("%s the replication factor of %s to %d", action, Topic, factor),
 	})
 }

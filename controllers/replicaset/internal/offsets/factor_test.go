@@ -1,45 +1,36 @@
-//go:build ignore
-
-package replicaset
+package offsets
 
 import (
 	"fmt"
 	"testing"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/disruption"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/moves"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/voters"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 type ids = []ident.NodeID
 
-// withOffsets returns 3 healthy brokers whose only topic is the offsets topic with one partition.
-func withOffsets(p metadata.PartitionRecord) *facts {
-	f := healthy()
-	f.problems.now = f.now.Time
-	f.commit(&metadata.RemoveTopicRecord{TopicID: ident.UUID{5}})
-	p.TopicID = ident.UUID{6}
-	if p.Directories == nil {
-		p.Directories = make([]ident.UUID, len(p.Replicas))
+// poolOf returns the pool in which the stored disruptions are recorded again.
+func poolOf(snap *observed.Snapshot, removable ...int32) moves.Pool {
+	pool := moves.Pool{Snapshot: *snap, View: disruption.NewView(*snap, voters.Step{}), Removable: removable}
+	for _, d := range snap.RS.Status.Disruptions {
+		pool.Disruptions, _ = pool.Disruptions.With(*snap, d.NodeID, d.Reason)
 	}
-	if p.ISR == nil {
-		p.ISR = p.Replicas
-	}
-	f.commit(&metadata.TopicRecord{Name: offsetsTopic, TopicID: p.TopicID})
-	f.commit(&p)
-	return &f
+	return pool
 }
 
-func operatorOf(f *facts) *operator {
-	return &operator{f: f, view: newView(f), scaleDown: planScaleDown(f)}
+func unready(id int32) func(*observed.Snapshot) {
+	return func(snap *observed.Snapshot) { snap.Pods[id].Status.Conditions = nil }
 }
 
-func unready(id int32) func(*facts) {
-	return func(f *facts) { f.found.pods[id].Status.Conditions = nil }
-}
-
-func deletedVolume(id int32) func(*facts) {
-	return func(f *facts) { f.found.claims[id].DeletionTimestamp = &f.now }
+func deletedVolume(id int32) func(*observed.Snapshot) {
+	return func(snap *observed.Snapshot) { snap.Claims[id].DeletionTimestamp = new(snap.Timestamp()) }
 }
 
 func TestPlanOffsetsGrowth(t *testing.T) {
@@ -48,14 +39,14 @@ func TestPlanOffsetsGrowth(t *testing.T) {
 	for _, c := range []struct {
 		name           string
 		partition      metadata.PartitionRecord
-		change         func(*facts)
+		change         func(*observed.Snapshot)
 		want, activity string
 	}{
 		{"all brokers are available", single, nil, "[[0 1 2]]", inProgress},
-		{"the metadata is not confirmed", single, func(f *facts) { f.quorum = nil }, "[]", "waiting for a quorum leader"},
-		{"a broker is starting", single, func(f *facts) {
-			unready(2)(f)
-			f.found.pods[2].CreationTimestamp = f.now
+		{"the metadata is not confirmed", single, func(snap *observed.Snapshot) { snap.Quorum = nil }, "[]", "waiting for a quorum leader"},
+		{"a broker is starting", single, func(snap *observed.Snapshot) {
+			unready(2)(snap)
+			snap.Pods[2].CreationTimestamp = snap.Timestamp()
 		}, "[]", "waiting for broker 2 to become available"},
 		{"a broker stays unavailable", single, unready(2), "[[0 1]]", inProgress},
 		{"no other broker is available", metadata.PartitionRecord{Replicas: ids{0, 1}}, unready(2), "[]", tooFew},
@@ -66,13 +57,13 @@ func TestPlanOffsetsGrowth(t *testing.T) {
 		{"a reassignment is in progress", metadata.PartitionRecord{Replicas: ids{0, 1}, ISR: ids{0}, AddingReplicas: ids{1}}, nil, "[]", inProgress},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			f := withOffsets(c.partition)
+			snap := fixture.WithOffsets(c.partition)
 			if c.change != nil {
-				c.change(f)
+				c.change(snap)
 			}
-			moves, activity := operatorOf(f).planOffsetsGrowth(3)
+			planned, activity := planGrowth(poolOf(snap), 3)
 			var got []ids
-			for _, move := range moves {
+			for _, move := range planned {
 				got = append(got, move.Replicas)
 			}
 			if fmt.Sprint(got) != c.want || activity != c.activity {
@@ -87,7 +78,7 @@ func TestPlanOffsetsShrinkOfBroker2(t *testing.T) {
 	for _, c := range []struct {
 		name      string
 		partition metadata.PartitionRecord
-		change    func(*facts)
+		change    func(*observed.Snapshot)
 		want      string
 	}{
 		{"all replicas are in sync", all, nil, "[[0 1]]"},
@@ -98,30 +89,23 @@ func TestPlanOffsetsShrinkOfBroker2(t *testing.T) {
 		{"a remaining replica is corrupt", metadata.PartitionRecord{Replicas: ids{0, 1, 2}, Directories: []ident.UUID{{}, ident.LostDirectory, {}}}, nil, "[]"},
 		{"a remaining broker is down and not fenced yet", all, unready(1), "[]"},
 		{"a remaining volume is being deleted", all, deletedVolume(0), "[]"},
-		{"a remaining broker is about to restart", all, func(f *facts) { f.record(0, hwv1alpha1.DisruptionUpdate) }, "[]"},
+		{"a remaining broker is about to restart", all, func(snap *observed.Snapshot) {
+			snap.RS.Status.Disruptions = []hwv1alpha1.Disruption{{NodeID: 0, Reason: hwv1alpha1.DisruptionUpdate}}
+		}, "[]"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			f := withOffsets(c.partition)
-			f.rs.Spec.Replicas, f.surplus = 2, []int32{2}
+			snap := fixture.WithOffsets(c.partition)
+			snap.RS.Spec.Replicas, snap.Surplus = 2, []int32{2}
 			if c.change != nil {
-				c.change(f)
+				c.change(snap)
 			}
 			var got []ids
-			for _, move := range operatorOf(f).planOffsetsShrink(2) {
+			for _, move := range planShrink(poolOf(snap, 2), 2) {
 				got = append(got, move.Replicas)
 			}
 			if fmt.Sprint(got) != c.want {
 				t.Errorf("got %v, want %s", got, c.want)
 			}
 		})
-	}
-}
-
-func TestOffsetsTopicIsCountedButNotAsUnmanaged(t *testing.T) {
-	for _, replicas := range []ids{{0}, {0, 1}} {
-		image := withOffsets(metadata.PartitionRecord{Replicas: replicas}).state.Image
-		if got := count(image, nil, 2); got != (hwv1alpha1.PartitionCounts{Total: 1}) {
-			t.Errorf("replicas %v with default min ISR 2: got %+v, want 1 healthy partition", replicas, got)
-		}
 	}
 }

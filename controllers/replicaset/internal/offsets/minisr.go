@@ -1,6 +1,4 @@
-//go:build ignore
-
-package replicaset
+package offsets
 
 import (
 	"context"
@@ -9,6 +7,8 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/internal/rebalance"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -24,56 +24,56 @@ func specifiesMinISR(rs *hwv1alpha1.ReplicaSet) bool {
 	return rs.Spec.Defaults != nil && rs.Spec.Defaults.MinInSyncReplicas != nil
 }
 
-func ownOffsetsMinISR(f *facts) (value string, set bool) {
-	return f.state.Image.Config(metadata.ResourceTopic, offsetsTopic).Get(topicconfig.MinInsyncReplicas)
+func ownOffsetsMinISR(snap observed.Snapshot) (value string, set bool) {
+	return snap.State.Image.Config(metadata.ResourceTopic, Topic).Get(topicconfig.MinInsyncReplicas)
 }
 
 // raiseOffsetsMinISR precedes the moves that add replicas, so that a crash of the operator cannot skip it. Replicas that are
 // being added do not count towards the effective min ISR, so commits continue meanwhile.
-func raiseOffsetsMinISR(ctx context.Context, f *facts, moves []rebalance.Move) error {
-	_, set := ownOffsetsMinISR(f)
-	if set || specifiesMinISR(f.rs) || !slices.ContainsFunc(moves, func(m rebalance.Move) bool { return len(m.Replicas) >= offsetsFactor }) {
+func raiseOffsetsMinISR(ctx context.Context, notes *findings.Log, snap observed.Snapshot, moves []rebalance.Move) error {
+	_, set := ownOffsetsMinISR(snap)
+	if set || specifiesMinISR(snap.RS) || !slices.ContainsFunc(moves, func(m rebalance.Move) bool { return len(m.Replicas) >= offsetsFactor }) {
 		return nil
 	}
-	if err := f.admin.AlterTopicConfig(ctx, offsetsTopic, map[string]string{topicconfig.MinInsyncReplicas: offsetsMinISR}, nil); err != nil {
-		return fmt.Errorf("set the min ISR of %s: %w", offsetsTopic, err)
+	if err := snap.Admin.AlterTopicConfig(ctx, Topic, map[string]string{topicconfig.MinInsyncReplicas: offsetsMinISR}, nil); err != nil {
+		return fmt.Errorf("set the min ISR of %s: %w", Topic, err)
 	}
-	announceOffsetsMinISR(f, "set the min ISR of "+offsetsTopic+" to "+offsetsMinISR)
+	announceOffsetsMinISR(notes, snap, "set the min ISR of "+Topic+" to "+offsetsMinISR)
 	return nil
 }
 
 // resetOffsetsMinISR makes the offsets topic follow the cluster's default again.
-func resetOffsetsMinISR(ctx context.Context, f *facts) error {
-	if value, _ := ownOffsetsMinISR(f); value != offsetsMinISR {
+func resetOffsetsMinISR(ctx context.Context, notes *findings.Log, snap observed.Snapshot) error {
+	if value, _ := ownOffsetsMinISR(snap); value != offsetsMinISR {
 		return nil
 	}
-	if err := f.admin.AlterTopicConfig(ctx, offsetsTopic, nil, []string{topicconfig.MinInsyncReplicas}); err != nil {
-		return fmt.Errorf("reset the min ISR of %s: %w", offsetsTopic, err)
+	if err := snap.Admin.AlterTopicConfig(ctx, Topic, nil, []string{topicconfig.MinInsyncReplicas}); err != nil {
+		return fmt.Errorf("reset the min ISR of %s: %w", Topic, err)
 	}
-	announceOffsetsMinISR(f, "reset the min ISR of "+offsetsTopic+" to the cluster's default")
+	announceOffsetsMinISR(notes, snap, "reset the min ISR of "+Topic+" to the cluster's default")
 	return nil
 }
 
-// settleOffsetsMinISR lets a min ISR in the spec take precedence, and reports whether to try again. It waits until the
+// SettleMinISR lets a min ISR in the spec take precedence, and reports whether to try again. It waits until the
 // cluster's default has that value, so that the topic never passes through a lower one.
-func settleOffsetsMinISR(ctx context.Context, f *facts) (again bool) {
-	if f.state.Reach != cluster.Following || f.state.Image == nil || !specifiesMinISR(f.rs) {
+func SettleMinISR(ctx context.Context, notes *findings.Log, snap observed.Snapshot) (again bool) {
+	if snap.State.Reach != cluster.Following || snap.State.Image == nil || !specifiesMinISR(snap.RS) {
 		return false
 	}
-	want := fmt.Sprint(*f.rs.Spec.Defaults.MinInSyncReplicas)
-	committed, set := f.state.Image.Config(metadata.ResourceBroker, metadata.ClusterDefault).Get(topicconfig.MinInsyncReplicas)
+	want := fmt.Sprint(*snap.RS.Spec.Defaults.MinInSyncReplicas)
+	committed, set := snap.State.Image.Config(metadata.ResourceBroker, metadata.ClusterDefault).Get(topicconfig.MinInsyncReplicas)
 	if want == offsetsMinISR || set && committed != want {
 		return false
 	}
-	err := resetOffsetsMinISR(ctx, f)
+	err := resetOffsetsMinISR(ctx, notes, snap)
 	if err != nil {
-		f.problems.skip("spec.defaults.minInSyncReplicas is %s, but %s still has %s: %s", want, offsetsTopic, offsetsMinISR, lasting(err))
+		notes.Skip("spec.defaults.minInSyncReplicas is %s, but %s still has %s: %s", want, Topic, offsetsMinISR, findings.ErrorText(err))
 	}
 	return err != nil
 }
 
-func announceOffsetsMinISR(f *facts, message string) {
-	f.ops.events = append(f.ops.events, report.Event{
-		Reason: hwv1alpha1.EventOffsetsMinISRChanged, Key: fmt.Sprintf("%d/%s", f.rs.Generation, message), Message: message,
+func announceOffsetsMinISR(notes *findings.Log, snap observed.Snapshot, message string) {
+	notes.Emit(report.Event{
+		Reason: hwv1alpha1.EventOffsetsMinISRChanged, Key: fmt.Sprintf("%d/%s", snap.RS.Generation, message), Message: message,
 	})
 }

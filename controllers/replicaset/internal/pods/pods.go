@@ -1,6 +1,4 @@
-//go:build ignore
-
-package replicaset
+package pods
 
 import (
 	"context"
@@ -13,29 +11,36 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/volumes"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
-// ensurePods creates all missing pods at once, without regard to the gate: the quorum needs a majority of its voters
-// before any of them is ready. It deletes pods that have ended and repairs the metadata of the others.
-func (r *Reconciler) ensurePods(ctx context.Context, f *facts, needsPod func(id int32) bool) error {
-	for _, node := range f.nodes {
-		c, has := f.found.claims[node.ID]
+// Ensure creates all missing pods except those of the unneeded nodes, simultaneously and without regard to the gate:
+// the quorum needs a majority of its voters before any of them is ready. It deletes pods that have ended and repairs
+// the metadata of the others.
+//
+// The nodes' ConfigMap must exist, and the PodDisruptionBudget must have been updated.
+func Ensure(ctx context.Context, api *kube.API, snap observed.Snapshot, t Template, unneeded []int32) error {
+	for _, node := range snap.Nodes {
+		c, has := snap.Claims[node.ID]
 		if !has {
 			continue
 		}
 		var err error
-		switch pod := f.found.pods[node.ID]; {
+		switch pod := snap.Pods[node.ID]; {
 		case pod == nil:
-			if c.DeletionTimestamp.IsZero() && !f.problems.namespaceTerminating && needsPod(node.ID) && !f.awaitsCertificate(node.ID) {
-				err = r.startNode(ctx, f, node)
+			if c.DeletionTimestamp.IsZero() && !api.Notes.NamespaceTerminating && !slices.Contains(unneeded, node.ID) && !t.TLS.AwaitsCertificate(api.Notes, node.ID) {
+				err = startNode(ctx, api, snap, t, node)
 			}
-		case !isLive(pod):
-		case hasEnded(pod) && !f.volumeDeleted(node.ID): // Releasing a deleted volume is up to the gate.
-			err = r.deleteEndedPod(ctx, f, pod)
+		case !observed.IsLive(pod):
+		case observed.HasEnded(pod) && !snap.VolumeDeleted(node.ID): // Releasing a deleted volume is up to the gate.
+			err = deleteEndedPod(ctx, api, pod)
 		default:
-			noteBadVolume(f, node, pod)
-			err = r.repairPod(ctx, f, node, pod)
+			noteBadVolume(api.Notes, snap, node, pod)
+			err = repairPod(ctx, api, snap, t, node, pod)
 		}
 		if err != nil {
 			return err
@@ -44,73 +49,60 @@ func (r *Reconciler) ensurePods(ctx context.Context, f *facts, needsPod func(id 
 	return nil
 }
 
-func (r *Reconciler) buildPod(f *facts, node specs.Node) (*corev1.Pod, error) {
-	c := f.found.claims[node.ID]
-	pod, err := specs.Defaults{Image: r.DefaultImage, PlatformAssignsIDs: r.PlatformAssignsIDs}.Pod(f.rs, node, c.Identity)
-	if err != nil {
-		return nil, err
-	}
-	f.stampSecretVersion(node.ID, pod)
-	if c.recovers() {
-		pod.Spec.Containers[0].Command = append(pod.Spec.Containers[0].Command, recoveryArgument(f, c))
-	}
-	return pod, nil
-}
-
-func (r *Reconciler) startNode(ctx context.Context, f *facts, node specs.Node) error {
-	c := f.found.claims[node.ID]
+func startNode(ctx context.Context, api *kube.API, snap observed.Snapshot, t Template, node specs.Node) error {
+	c := snap.Claims[node.ID]
 	if !c.Formatted {
-		if may, err := r.mayFormat(ctx, f.rs, c); !may {
+		if may, err := volumes.MayFormat(ctx, api, c); !may {
 			return err
 		}
 	}
-	wanted, err := r.buildPod(f, node)
+	wanted, err := t.Build(snap, node)
 	if err != nil {
 		return err
 	}
-	return r.createPod(ctx, f.rs, node, wanted, c.Identity, &f.problems)
+	return createPod(ctx, api, t, node, wanted, c.Identity)
 }
 
 // repairPod restores the operator's labels and annotations, and withdraws the format permit once the PVC is marked. The
 // PVC comes first: otherwise a restarted operator could give the next pod a permit again.
-func (r *Reconciler) repairPod(ctx context.Context, f *facts, node specs.Node, pod *corev1.Pod) error {
-	c, changed := f.found.claims[node.ID], pod.DeepCopy()
-	repaired := specs.Repair(f.rs, node, c.Identity, changed)
+func repairPod(ctx context.Context, api *kube.API, snap observed.Snapshot, t Template, node specs.Node, pod *corev1.Pod) error {
+	c, changed := snap.Claims[node.ID], pod.DeepCopy()
+	repaired := specs.Repair(t.RS, node, c.Identity, changed)
 	if _, has := pod.Annotations[specs.AnnotationFormatPermit]; has && c.Formatted {
 		delete(changed.Annotations, specs.AnnotationFormatPermit)
 		repaired = true
 	}
-	if stamped := f.stampSecretVersion(node.ID, changed); !repaired && !stamped {
+	if stamped := t.TLS.StampSecretVersion(node.ID, changed); !repaired && !stamped {
 		return nil
 	}
 	// The lock keeps a patch that is based on a cached pod from applying to its replacement.
 	patch := client.MergeFromWithOptions(pod, client.MergeFromWithOptimisticLock{})
-	_, err := f.problems.attempt(verbAnnotate, pod, func() error { return r.Client.Patch(ctx, changed, patch) })
+	_, err := api.Attempt(findings.Annotate, pod, func() error { return api.Client.Patch(ctx, changed, patch) })
 	return err
 }
 
-func (r *Reconciler) createPod(ctx context.Context, rs *hwv1alpha1.ReplicaSet, node specs.Node, wanted *corev1.Pod, volume specs.Identity, p *problems) error {
-	_, err := r.createWith(ctx, wanted, p, func() error { return r.submitPod(ctx, rs, node, wanted) })
+func createPod(ctx context.Context, api *kube.API, t Template, node specs.Node, wanted *corev1.Pod, volume specs.Identity) error {
+	_, err := api.CreateWith(ctx, wanted, func() error { return t.Submit(ctx, api, node, wanted) })
 	if !apierrors.IsAlreadyExists(err) {
 		return err
 	}
 	existing := &corev1.Pod{}
-	if err = r.Live.Get(ctx, client.ObjectKeyFromObject(wanted), existing); err != nil {
-		return describe(client.IgnoreNotFound(err), "read", wanted)
+	if err = api.Live.Get(ctx, client.ObjectKeyFromObject(wanted), existing); err != nil {
+		return kube.Describe(client.IgnoreNotFound(err), "read", wanted)
 	}
 	switch {
-	case metav1.GetControllerOf(existing) == nil && !madeFor(existing, volume):
-		p.nameTaken(existing)
-	case !specs.IsOwner(rs, existing):
-		_, err = r.adoptChild(ctx, rs, wanted, existing, p)
-	case changeLabels(existing, wanted.Labels): // The cache selects pods by these labels.
-		_, err = p.attempt(verbUpdate, existing, func() error { return r.Client.Update(ctx, existing) })
+	case metav1.GetControllerOf(existing) == nil && !observed.MadeFor(existing, volume):
+		api.Notes.NameTaken(existing)
+	case !specs.IsOwner(t.RS, existing):
+		_, err = api.AdoptChild(ctx, wanted, existing)
+	case kube.ChangeLabels(existing, wanted.Labels): // The cache selects pods by these labels.
+		_, err = api.Attempt(findings.Update, existing, func() error { return api.Client.Update(ctx, existing) })
 	}
 	return err
 }
 
 // noteBadVolume reports a node that stopped because its volume is empty or belongs to another node.
-func noteBadVolume(f *facts, node specs.Node, pod *corev1.Pod) {
+func noteBadVolume(notes *findings.Log, snap observed.Snapshot, node specs.Node, pod *corev1.Pod) {
 	message, refused := badVolume(pod)
 	if !refused {
 		return
@@ -119,11 +111,11 @@ func noteBadVolume(f *facts, node specs.Node, pod *corev1.Pod) {
 	if node.Role == hwv1alpha1.RoleVoter {
 		lost = "this voter's copy of the metadata, and it rejoins on an empty volume if the other voters have a leader"
 	}
-	f.problems.add(hwv1alpha1.ReasonVolumeLost, "pod %s: %s. Restore the volume if possible. Otherwise delete claim %s: this permanently destroys %s",
-		pod.Name, message, specs.ClaimName(f.rs, node.ID), lost)
+	notes.AddProblem(hwv1alpha1.ReasonVolumeLost, "pod %s: %s. Restore the volume if possible. Otherwise delete claim %s: this permanently destroys %s",
+		pod.Name, message, specs.ClaimName(snap.RS, node.ID), lost)
 }
 
-// badVolume is what a node said that stopped because of its volume.
+// badVolume returns the termination message of a node that stopped because of its volume.
 func badVolume(pod *corev1.Pod) (message string, refused bool) {
 	for _, status := range pod.Status.ContainerStatuses {
 		if status.Name != specs.ContainerName || status.Ready {
@@ -136,11 +128,4 @@ func badVolume(pod *corev1.Pod) (message string, refused bool) {
 		}
 	}
 	return "", false
-}
-
-// madeFor says whether a pod's node runs with this directory id.
-func madeFor(pod *corev1.Pod, identity specs.Identity) bool {
-	return slices.ContainsFunc(pod.Spec.Containers, func(c corev1.Container) bool {
-		return slices.Contains(c.Command, "--directory-id="+identity.DirectoryID.String()) || slices.Contains(c.Args, "--directory-id="+identity.DirectoryID.String())
-	})
 }

@@ -1,6 +1,4 @@
-//go:build ignore
-
-package replicaset
+package pods
 
 import (
 	"context"
@@ -10,6 +8,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/tls"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -36,42 +37,52 @@ func (m madePods) Create(_ context.Context, object client.Object, _ ...client.Cr
 }
 
 func TestNoPermitOnTheWordOfACacheThatIsBehind(t *testing.T) {
-	f := healthy()
-	f.rs.Spec.Replicas, f.rs.Spec.Quorum.Voters = 1, 1
-	f.nodes = specs.Nodes(f.rs)
+	snap := fixture.Healthy()
+	snap.RS.Spec.Replicas, snap.RS.Spec.Quorum.Voters = 1, 1
+	snap.Nodes = specs.Nodes(snap.RS)
 	live := liveClaims{claims: map[string]*corev1.PersistentVolumeClaim{}}
-	found := owned{claims: map[int32]claim{}}
-	for _, node := range f.nodes {
-		pvc := specs.Claim(f.rs, node, specs.ClusterID(f.rs.UID), directory(node.ID), 1)
-		identity, ok := specs.ClaimIdentity(f.rs, pvc)
+	snap.Pods, snap.Claims = nil, map[int32]observed.Claim{}
+	for _, node := range snap.Nodes {
+		pvc := specs.Claim(snap.RS, node, specs.ClusterID(snap.RS.UID), fixture.Directory(node.ID), 1)
+		identity, ok := specs.ClaimIdentity(snap.RS, pvc)
 		if !ok {
 			t.Fatalf("claim %s has no identity", pvc.Name)
 		}
-		found.claims[node.ID] = claim{pvc, identity}
+		snap.Claims[node.ID] = observed.Claim{PersistentVolumeClaim: pvc, Identity: identity}
 		live.claims[pvc.Name] = pvc.DeepCopy()
 	}
 	// The voter's claim is marked, and the cache has not seen that yet.
-	live.claims[specs.ClaimName(f.rs, 1000)].Annotations[specs.AnnotationFormatted] = "true"
+	live.claims[specs.ClaimName(snap.RS, 1000)].Annotations[specs.AnnotationFormatted] = "true"
 	made := madePods{permits: map[string]string{}}
-	r := &Reconciler{Client: made, Live: live, DefaultImage: "i"}
-	always := func(int32) bool { return true }
-	f.found = found
-	if err := r.ensurePods(t.Context(), &f, always); err != nil {
+	api, template := fixture.API(snap.RS, made, live), Template{RS: snap.RS, Defaults: specs.Defaults{Image: "i"}}
+	if err := Ensure(t.Context(), api, snap, template, nil); err != nil {
 		t.Fatal(err)
 	}
-	if len(made.permits) != 1 || made.permits[specs.PodName(f.rs, 0)] != directory(0).String() {
+	if len(made.permits) != 1 || made.permits[specs.PodName(snap.RS, 0)] != fixture.Directory(0).String() {
 		t.Errorf("pods made, with their permits: %v; want only the data node's, with its own", made.permits)
 	}
 
 	// The cache has caught up.
-	c := found.claims[1000]
+	c := snap.Claims[1000]
 	c.Formatted = true
-	found.claims[1000] = c
-	f.nodes = []specs.Node{{ID: 1000, Role: hwv1alpha1.RoleVoter}}
-	if err := r.ensurePods(t.Context(), &f, always); err != nil {
+	snap.Claims[1000] = c
+	snap.Nodes = []specs.Node{{ID: 1000, Role: hwv1alpha1.RoleVoter}}
+	if err := Ensure(t.Context(), api, snap, template, nil); err != nil {
 		t.Fatal(err)
 	}
-	if permit, has := made.permits[specs.PodName(f.rs, 1000)]; !has || permit != "" {
+	if permit, has := made.permits[specs.PodName(snap.RS, 1000)]; !has || permit != "" {
 		t.Errorf("the voter's pod made: %v, with permit %q; want it made without one", has, permit)
+	}
+}
+
+func TestTemplateHasTheChosenStageAndLeavesTheStoredOneAlone(t *testing.T) {
+	snap := fixture.Healthy()
+	snap.RS.Spec.TLS, snap.RS.Status.TLS = &hwv1alpha1.TLSSpec{}, &hwv1alpha1.TLSStatus{Stage: hwv1alpha1.TLSOff}
+	pod, err := NewTemplate(snap.RS, specs.Defaults{Image: "i"}, tls.State{Stage: hwv1alpha1.TLSPrefer}).Build(snap, snap.Nodes[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	if built, stored := specs.StageOf(pod), snap.RS.Status.TLS.Stage; built != hwv1alpha1.TLSPrefer || stored != hwv1alpha1.TLSOff {
+		t.Errorf("the pod has stage %s and the status %s", built, stored)
 	}
 }

@@ -1,6 +1,4 @@
-//go:build ignore
-
-package replicaset
+package pods
 
 import (
 	"cmp"
@@ -12,18 +10,21 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/rackfile"
 )
 
 // +kubebuilder:rbac:groups="",resources=nodes,verbs=get
 
-// assignRacks annotates each scheduled broker pod that waits for its rack, and reports the brokers without one. A pod
+// AssignRacks annotates each scheduled broker pod that waits for its rack, and reports the brokers without one. A pod
 // is annotated once, because the broker reads its rack only at startup.
-func (r *Reconciler) assignRacks(ctx context.Context, f *facts) error {
+func AssignRacks(ctx context.Context, api *kube.API, snap observed.Snapshot) error {
 	without := map[string][]int32{}
-	for _, id := range sortedIDs(f.found.pods) {
-		pod := f.found.pods[id]
+	for _, id := range snap.PodIDs() {
+		pod := snap.Pods[id]
 		key := pod.Annotations[specs.AnnotationRackKey]
 		if key == "" || pod.Spec.NodeName == "" {
 			continue
@@ -31,31 +32,31 @@ func (r *Reconciler) assignRacks(ctx context.Context, f *facts) error {
 		rack := pod.Annotations[specs.AnnotationRack]
 		if rack == "" && pod.DeletionTimestamp.IsZero() {
 			var err error
-			if rack, err = r.assignRack(ctx, f, pod, key); err != nil {
+			if rack, err = assignRack(ctx, api, snap, pod, key); err != nil {
 				return err
 			}
 		}
-		if f.rs.Spec.Rack != nil && f.rs.Spec.Rack.TopologyKey == key {
+		if snap.RS.Spec.Rack != nil && snap.RS.Spec.Rack.TopologyKey == key {
 			without[rack] = append(without[rack], id)
 		}
 	}
 	if ids := without[rackfile.LabelMissing]; len(ids) > 0 {
-		f.problems.skip("spec.rack.topologyKey: brokers %s have no rack because their Kubernetes nodes had no label %s: "+
-			"add the label and set spec.restartedAt, or correct the key", listIDs(ids), f.rs.Spec.Rack.TopologyKey)
+		api.Notes.Skip("spec.rack.topologyKey: brokers %s have no rack because their Kubernetes nodes had no label %s: "+
+			"add the label and set spec.restartedAt, or correct the key", findings.ListIDs(ids), snap.RS.Spec.Rack.TopologyKey)
 	}
 	if ids := without[rackfile.NodeUnreadable]; len(ids) > 0 {
-		f.problems.skip("spec.rack.topologyKey: brokers %s have no rack because the operator was not allowed to read label %s of their Kubernetes nodes: "+
-			"grant it get on nodes and set spec.restartedAt", listIDs(ids), f.rs.Spec.Rack.TopologyKey)
+		api.Notes.Skip("spec.rack.topologyKey: brokers %s have no rack because the operator was not allowed to read label %s of their Kubernetes nodes: "+
+			"grant it get on nodes and set spec.restartedAt", findings.ListIDs(ids), snap.RS.Spec.Rack.TopologyKey)
 	}
 	return nil
 }
 
 // assignRack returns the annotation that it wrote, or "" if it wrote none.
-func (r *Reconciler) assignRack(ctx context.Context, f *facts, pod *corev1.Pod, key string) (string, error) {
-	rack := copiedLabel(f.rs, pod, key)
+func assignRack(ctx context.Context, api *kube.API, snap observed.Snapshot, pod *corev1.Pod, key string) (string, error) {
+	rack := copiedLabel(snap.RS, pod, key)
 	if rack == "" {
 		var node corev1.Node
-		switch err := r.Live.Get(ctx, client.ObjectKey{Name: pod.Spec.NodeName}, &node); {
+		switch err := api.Live.Get(ctx, client.ObjectKey{Name: pod.Spec.NodeName}, &node); {
 		case err == nil:
 			rack = cmp.Or(node.Labels[key], rackfile.LabelMissing)
 		case apierrors.IsForbidden(err):
@@ -70,7 +71,7 @@ func (r *Reconciler) assignRack(ctx context.Context, f *facts, pod *corev1.Pod, 
 	changed.Annotations[specs.AnnotationRack] = rack
 	// With a stale cache, the lock prevents annotating the pod twice, or annotating its successor on another Node.
 	patch := client.MergeFromWithOptions(pod, client.MergeFromWithOptimisticLock{})
-	done, err := f.problems.attempt(verbAnnotate, pod, func() error { return r.Client.Patch(ctx, changed, patch) })
+	done, err := api.Attempt(findings.Annotate, pod, func() error { return api.Client.Patch(ctx, changed, patch) })
 	if !done {
 		return "", err
 	}

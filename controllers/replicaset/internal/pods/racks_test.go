@@ -1,9 +1,6 @@
-//go:build ignore
-
-package replicaset
+package pods
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -16,23 +13,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/rackfile"
 )
-
-// oneNode is a reader that has a Node with these labels, or fails.
-type oneNode struct {
-	client.Reader
-	labels map[string]string
-	err    error
-	reads  int
-}
-
-func (n *oneNode) Get(_ context.Context, _ client.ObjectKey, object client.Object, _ ...client.GetOption) error {
-	n.reads++
-	object.SetLabels(n.labels)
-	return n.err
-}
 
 func rackedBroker(t *testing.T, key string) (*hwv1alpha1.ReplicaSet, *corev1.Pod) {
 	t.Helper()
@@ -52,22 +37,22 @@ func TestRackIsAssignedOnceAndItsAbsenceStaysReported(t *testing.T) {
 	labelled := map[string]string{zone: "node-zone", "row": "node-row"}
 	for name, c := range map[string]struct {
 		key, podLabel string
-		node          oneNode
+		node          fixture.OneNode
 		edit          func(*hwv1alpha1.ReplicaSet, *corev1.Pod)
 		rack, problem string
 	}{
-		"from the Node":            {key: zone, node: oneNode{labels: labelled}, rack: "node-zone"},
-		"copied to the pod":        {key: zone, podLabel: "copy", node: oneNode{err: forbidden}, rack: "copy"},
-		"label that is not copied": {key: "row", podLabel: "other", node: oneNode{labels: labelled}, rack: "node-row"},
+		"from the Node":            {key: zone, node: fixture.OneNode{Labels: labelled}, rack: "node-zone"},
+		"copied to the pod":        {key: zone, podLabel: "copy", node: fixture.OneNode{Err: forbidden}, rack: "copy"},
+		"label that is not copied": {key: "row", podLabel: "other", node: fixture.OneNode{Labels: labelled}, rack: "node-row"},
 		"label missing":            {key: zone, rack: rackfile.LabelMissing, problem: "add the label"},
-		"Node unreadable":          {key: "row", node: oneNode{err: forbidden}, rack: rackfile.NodeUnreadable, problem: "grant it get on nodes"},
-		"Node missing":             {key: zone, node: oneNode{err: apierrors.NewNotFound(corev1.Resource("nodes"), "host")}},
-		"label from the spec": {key: zone, podLabel: "spec", node: oneNode{labels: labelled}, rack: "node-zone", edit: func(rs *hwv1alpha1.ReplicaSet, _ *corev1.Pod) {
+		"Node unreadable":          {key: "row", node: fixture.OneNode{Err: forbidden}, rack: rackfile.NodeUnreadable, problem: "grant it get on nodes"},
+		"Node missing":             {key: zone, node: fixture.OneNode{Err: apierrors.NewNotFound(corev1.Resource("nodes"), "host")}},
+		"label from the spec": {key: zone, podLabel: "spec", node: fixture.OneNode{Labels: labelled}, rack: "node-zone", edit: func(rs *hwv1alpha1.ReplicaSet, _ *corev1.Pod) {
 			rs.Spec.Pods = &hwv1alpha1.PodsSpec{Labels: map[string]hwv1alpha1.LabelText{zone: "spec"}}
 		}},
-		"not scheduled": {key: zone, node: oneNode{labels: labelled}, edit: func(_ *hwv1alpha1.ReplicaSet, pod *corev1.Pod) { pod.Spec.NodeName = "" }},
+		"not scheduled": {key: zone, node: fixture.OneNode{Labels: labelled}, edit: func(_ *hwv1alpha1.ReplicaSet, pod *corev1.Pod) { pod.Spec.NodeName = "" }},
 		"field removed": {key: zone, rack: rackfile.LabelMissing, edit: func(rs *hwv1alpha1.ReplicaSet, _ *corev1.Pod) { rs.Spec.Rack = nil }},
-		"key changed": {key: "row", node: oneNode{labels: labelled}, rack: "node-row", edit: func(rs *hwv1alpha1.ReplicaSet, _ *corev1.Pod) {
+		"key changed": {key: "row", node: fixture.OneNode{Labels: labelled}, rack: "node-row", edit: func(rs *hwv1alpha1.ReplicaSet, _ *corev1.Pod) {
 			rs.Spec.Rack.TopologyKey = zone
 		}},
 	} {
@@ -77,23 +62,23 @@ func TestRackIsAssignedOnceAndItsAbsenceStaysReported(t *testing.T) {
 			if c.edit != nil {
 				c.edit(rs, pod)
 			}
-			r := &Reconciler{Client: fake.NewClientBuilder().WithObjects(pod).Build(), Live: &c.node}
+			server := fake.NewClientBuilder().WithObjects(pod).Build()
 			var reports []string
 			for range 2 {
-				f := &facts{rs: rs, found: owned{pods: map[int32]*corev1.Pod{0: pod}}}
-				if err := errors.Join(r.assignRacks(t.Context(), f), r.Client.Get(t.Context(), client.ObjectKeyFromObject(pod), pod)); err != nil {
+				api, snap := fixture.API(rs, server, &c.node), observed.Snapshot{RS: rs, Pods: map[int32]*corev1.Pod{0: pod}}
+				if err := errors.Join(AssignRacks(t.Context(), api, snap), api.Client.Get(t.Context(), client.ObjectKeyFromObject(pod), pod)); err != nil {
 					t.Fatal(err)
 				}
 				if got := pod.Annotations[specs.AnnotationRack]; got != c.rack {
 					t.Errorf("rack %q, want %q", got, c.rack)
 				}
-				reports = append(reports, strings.Join(f.problems.skipped, ";"))
+				reports = append(reports, strings.Join(api.Notes.Skipped, ";"))
 			}
 			if reports[0] != reports[1] || !strings.Contains(reports[0], c.problem) || (reports[0] == "") != (c.problem == "") {
 				t.Errorf("reported %q, want %q twice", reports, c.problem)
 			}
-			if c.rack != "" && c.node.reads > 1 {
-				t.Errorf("read the Node %d times", c.node.reads)
+			if c.rack != "" && c.node.Reads > 1 {
+				t.Errorf("read the Node %d times", c.node.Reads)
 			}
 		})
 	}
@@ -104,15 +89,15 @@ func TestRackIsNotAssignedFromUncertainState(t *testing.T) {
 	for _, staleCache := range []bool{false, true} {
 		t.Run(fmt.Sprint("stale cache ", staleCache), func(t *testing.T) {
 			rs, pod := rackedBroker(t, "row")
-			r := &Reconciler{Client: fake.NewClientBuilder().WithObjects(pod).Build(), Live: &oneNode{err: unavailable}}
+			api := fixture.API(rs, fake.NewClientBuilder().WithObjects(pod).Build(), &fixture.OneNode{Err: unavailable})
 			cached, expected := pod.DeepCopy(), apierrors.IsServiceUnavailable
 			if staleCache {
-				r.Live, cached.ResourceVersion, expected = &oneNode{}, "1", apierrors.IsConflict
+				api.Live, cached.ResourceVersion, expected = &fixture.OneNode{}, "1", apierrors.IsConflict
 			}
-			if err := r.assignRacks(t.Context(), &facts{rs: rs, found: owned{pods: map[int32]*corev1.Pod{0: cached}}}); !expected(err) {
+			if err := AssignRacks(t.Context(), api, observed.Snapshot{RS: rs, Pods: map[int32]*corev1.Pod{0: cached}}); !expected(err) {
 				t.Errorf("got %v", err)
 			}
-			if err := r.Client.Get(t.Context(), client.ObjectKeyFromObject(pod), pod); err != nil || pod.Annotations[specs.AnnotationRack] != "" {
+			if err := api.Client.Get(t.Context(), client.ObjectKeyFromObject(pod), pod); err != nil || pod.Annotations[specs.AnnotationRack] != "" {
 				t.Errorf("annotations %v, error %v", pod.Annotations, err)
 			}
 		})

@@ -1,6 +1,4 @@
-//go:build ignore
-
-package replicaset
+package pods
 
 import (
 	"context"
@@ -14,65 +12,48 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/report"
-	"github.com/highwater-io/highwater/internal/gate"
 )
 
-// deleteLivingPod is the only function that deletes a pod that may be running. event is the reason of the event that
-// announces it.
-func (r *Reconciler) deleteLivingPod(ctx context.Context, f *facts, verdict gate.Verdict, pod *corev1.Pod, event, why string) error {
-	if !verdict.Permits(pod.UID) {
-		return fmt.Errorf("delete pod %s/%s: the disruption gate has not permitted it", pod.Namespace, pod.Name)
-	}
-	if err := r.checkCurrent(ctx, f.rs); err != nil {
-		return err
-	}
-	// The event comes first, because a restarted operator would not know that it is missing.
-	if err := r.Events.Write(ctx, hwv1alpha1.KindReplicaSet, f.rs, report.Event{
-		Reason: event, Key: string(pod.UID), Message: fmt.Sprintf("deleting pod %s: %s", pod.Name, why),
-	}); err != nil {
-		return err
-	}
-	_, err := f.problems.attempt(verbDelete, pod, func() error { return r.Client.Delete(ctx, pod, client.Preconditions{UID: &pod.UID}) })
-	return err
-}
-
 // deleteEndedPod deletes a pod whose containers will not run again.
-func (r *Reconciler) deleteEndedPod(ctx context.Context, f *facts, pod *corev1.Pod) error {
-	deleted, err := f.problems.attempt(verbDelete, pod, func() error { return r.Client.Delete(ctx, pod, client.Preconditions{UID: &pod.UID}) })
+func deleteEndedPod(ctx context.Context, api *kube.API, pod *corev1.Pod) error {
+	deleted, err := api.Attempt(findings.Delete, pod, func() error { return api.Client.Delete(ctx, pod, client.Preconditions{UID: &pod.UID}) })
 	if !deleted {
 		return err
 	}
-	return r.Events.Write(ctx, hwv1alpha1.KindReplicaSet, f.rs, report.Event{
+	return api.Record(ctx, report.Event{
 		Reason: hwv1alpha1.EventPodReplaced, Warning: true, Key: string(pod.UID),
 		Message: fmt.Sprintf("pod %s terminated (%s) and is being recreated", pod.Name, strings.TrimSpace(string(pod.Status.Phase)+" "+pod.Status.Reason)),
 	})
 }
 
-// releaseStuckPods handles pods that are still terminating after their grace period. It force-deletes one only if its
+// ReleaseStuck handles pods that are still terminating after their grace period. It force-deletes one only if its
 // Kubernetes node is known to be shut down: a node that is merely unreachable may still be writing to the volume.
-func (r *Reconciler) releaseStuckPods(ctx context.Context, f *facts) error {
-	for _, id := range sortedIDs(f.found.pods) {
-		pod := f.found.pods[id]
-		if isLive(pod) || pod.Spec.NodeName == "" || ptr.Deref(pod.DeletionGracePeriodSeconds, 0) == 0 {
+func ReleaseStuck(ctx context.Context, api *kube.API, snap observed.Snapshot) error {
+	for _, id := range snap.PodIDs() {
+		pod := snap.Pods[id]
+		if observed.IsLive(pod) || pod.Spec.NodeName == "" || ptr.Deref(pod.DeletionGracePeriodSeconds, 0) == 0 {
 			continue
 		}
-		if left := pod.DeletionTimestamp.Sub(f.problems.now); left > 0 {
-			f.ops.recheckAfter(left)
+		if left := pod.DeletionTimestamp.Sub(snap.Now); left > 0 {
+			api.Notes.RecheckAfter(left)
 			continue
 		}
-		f.ops.recheckAfter(blockedPoll)
+		api.Notes.RecheckAfter(findings.BlockedPoll)
 		var host corev1.Node
-		err := r.Live.Get(ctx, client.ObjectKey{Name: pod.Spec.NodeName}, &host)
+		err := api.Live.Get(ctx, client.ObjectKey{Name: pod.Spec.NodeName}, &host)
 		switch {
 		case apierrors.IsNotFound(err):
-			err = r.forceDelete(ctx, f, pod, "no longer exists")
+			err = forceDelete(ctx, api, pod, "no longer exists")
 		case err == nil && hostReady(&host):
 		case err == nil && slices.ContainsFunc(host.Spec.Taints, func(t corev1.Taint) bool { return t.Key == corev1.TaintNodeOutOfService }):
-			err = r.forceDelete(ctx, f, pod, "is out of service")
+			err = forceDelete(ctx, api, pod, "is out of service")
 		case err == nil || apierrors.IsForbidden(err): // A namespaced operator cannot read Nodes.
 			err = nil
-			f.ops.report(hwv1alpha1.ReasonNodeUnreachable, "NodeUnreachable",
+			api.Notes.Report(hwv1alpha1.ReasonNodeUnreachable, "NodeUnreachable",
 				"pod %s has not terminated on Kubernetes node %s. Restart that node, or make sure that it is powered off and then delete it or taint it %s=nodeshutdown:NoExecute",
 				pod.Name, pod.Spec.NodeName, corev1.TaintNodeOutOfService)
 		}
@@ -89,14 +70,14 @@ func hostReady(host *corev1.Node) bool {
 	})
 }
 
-func (r *Reconciler) forceDelete(ctx context.Context, f *facts, pod *corev1.Pod, hostState string) error {
-	deleted, err := f.problems.attempt(verbDelete, pod, func() error {
-		return r.Client.Delete(ctx, pod, client.Preconditions{UID: &pod.UID}, client.GracePeriodSeconds(0))
+func forceDelete(ctx context.Context, api *kube.API, pod *corev1.Pod, hostState string) error {
+	deleted, err := api.Attempt(findings.Delete, pod, func() error {
+		return api.Client.Delete(ctx, pod, client.Preconditions{UID: &pod.UID}, client.GracePeriodSeconds(0))
 	})
 	if !deleted {
 		return err
 	}
-	return r.Events.Write(ctx, hwv1alpha1.KindReplicaSet, f.rs, report.Event{
+	return api.Record(ctx, report.Event{
 		Reason: hwv1alpha1.EventPodForceDeleted, Warning: true, Key: string(pod.UID),
 		Message: fmt.Sprintf("force-deleted pod %s because its Kubernetes node %s %s", pod.Name, pod.Spec.NodeName, hostState),
 	})

@@ -1,6 +1,4 @@
-//go:build ignore
-
-package replicaset
+package pods
 
 import (
 	"context"
@@ -10,20 +8,20 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
-// submitPod creates the pod, without the operator's default requests if admission rejects it with them. Otherwise a
+// Submit creates the pod, without the operator's default requests if admission rejects it with them. Otherwise a
 // LimitRange or quota that admitted a node's previous pod could keep the node down after an operator upgrade.
-func (r *Reconciler) submitPod(ctx context.Context, rs *hwv1alpha1.ReplicaSet, node specs.Node, pod *corev1.Pod, options ...client.CreateOption) error {
+func (t Template) Submit(ctx context.Context, api *kube.API, node specs.Node, pod *corev1.Pod, options ...client.CreateOption) error {
 	bare := pod.DeepCopy()
-	err := r.Client.Create(ctx, pod, options...)
-	if rejected := apierrors.IsForbidden(err) || apierrors.IsInvalid(err); !rejected || !specs.DropDefaultRequests(rs, node, bare) {
+	err := api.Client.Create(ctx, pod, options...)
+	if rejected := apierrors.IsForbidden(err) || apierrors.IsInvalid(err); !rejected || !specs.DropDefaultRequests(t.RS, node, bare) {
 		return err
 	}
-	bareErr := r.Client.Create(ctx, bare, options...)
-	if isRejection(bareErr) && strings.Contains(err.Error(), "exceeded quota") {
+	bareErr := api.Client.Create(ctx, bare, options...)
+	if kube.IsRejection(bareErr) && strings.Contains(err.Error(), "exceeded quota") {
 		return err // The quota rejects the second pod only for its missing requests.
 	}
 	bare.DeepCopyInto(pod)

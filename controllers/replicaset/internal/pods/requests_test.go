@@ -1,6 +1,4 @@
-//go:build ignore
-
-package replicaset
+package pods
 
 import (
 	"context"
@@ -12,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -46,8 +45,8 @@ func TestRejectedDefaultRequestsAreDropped(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := &Reconciler{Client: requestAdmission{with: c.with, without: c.without}}
-		if err := r.submitPod(t.Context(), rs, node, pod); !errors.Is(err, c.want) {
+		api := &kube.API{Client: requestAdmission{with: c.with, without: c.without}}
+		if err := (Template{RS: rs}).Submit(t.Context(), api, node, pod); !errors.Is(err, c.want) {
 			t.Errorf("%s: got %v, want %v", name, err, c.want)
 		}
 	}

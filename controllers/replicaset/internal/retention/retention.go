@@ -1,6 +1,4 @@
-//go:build ignore
-
-package replicaset
+package retention
 
 import (
 	"context"
@@ -11,6 +9,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/tls"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/volumes"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -18,13 +21,15 @@ import (
 // garbage collector would follow owner references even after the spec has changed to Retain.
 const volumesFinalizer = "replication.highwater.dev/volumes"
 
-func deletesVolumes(rs *hwv1alpha1.ReplicaSet) bool {
+// DeletesVolumes reports whether storage.retention is Delete.
+func DeletesVolumes(rs *hwv1alpha1.ReplicaSet) bool {
 	retention := rs.Spec.Storage.Retention
 	return retention != nil && *retention == hwv1alpha1.VolumesDelete
 }
 
-// setFinalizer adds or removes volumesFinalizer and updates rs.
-func (r *Reconciler) setFinalizer(ctx context.Context, rs *hwv1alpha1.ReplicaSet, present bool, p *problems) error {
+// SetFinalizer adds or removes volumesFinalizer and updates api.Owner. Call it before the state is observed.
+func SetFinalizer(ctx context.Context, api *kube.API, present bool) error {
+	rs := api.Owner
 	edit := controllerutil.RemoveFinalizer
 	if present {
 		edit = controllerutil.AddFinalizer
@@ -33,8 +38,8 @@ func (r *Reconciler) setFinalizer(ctx context.Context, rs *hwv1alpha1.ReplicaSet
 	if !edit(changed, volumesFinalizer) {
 		return nil
 	}
-	done, err := p.attempt(verbUpdate, rs, func() error {
-		return r.Client.Patch(ctx, changed, client.MergeFromWithOptions(rs, client.MergeFromWithOptimisticLock{}))
+	done, err := api.Attempt(findings.Update, rs, func() error {
+		return api.Client.Patch(ctx, changed, client.MergeFromWithOptions(rs, client.MergeFromWithOptimisticLock{}))
 	})
 	if done {
 		*rs = *changed
@@ -42,63 +47,64 @@ func (r *Reconciler) setFinalizer(ctx context.Context, rs *hwv1alpha1.ReplicaSet
 	return err
 }
 
-// finalize applies the storage retention of a deleted ReplicaSet. A PVC whose deletion is rejected is kept and reported,
+// Finalize applies the storage retention of a deleted ReplicaSet. A PVC whose deletion is rejected is kept and reported,
 // and does not block the ReplicaSet's deletion.
-func (r *Reconciler) finalize(ctx context.Context, rs *hwv1alpha1.ReplicaSet, p *problems) error {
+func Finalize(ctx context.Context, api *kube.API) error {
+	rs := api.Owner
 	if !controllerutil.ContainsFinalizer(rs, volumesFinalizer) {
 		return nil
 	}
-	orphaned, err := r.orphansChildren(ctx, rs)
+	orphaned, err := orphansChildren(ctx, api, rs)
 	if err != nil {
 		return err
 	}
-	claims, err := listClaims(ctx, r.Live, rs)
+	claims, err := volumes.List(ctx, api.Live, rs)
 	if err != nil {
 		return err
 	}
 	release := true
 	for _, c := range claims {
 		switch {
-		case !c.boundTo(rs) || !c.DeletionTimestamp.IsZero():
-		case deletesVolumes(rs) && !orphaned:
-			err = r.deleteClaim(ctx, rs, c, p)
+		case !c.BoundTo(rs) || !c.DeletionTimestamp.IsZero():
+		case DeletesVolumes(rs) && !orphaned:
+			err = DeleteClaim(ctx, api, c)
 		default:
 			// An owner reference from an earlier operator version must be gone before its owner is.
-			c, err = r.bindClaim(ctx, rs, c, p)
+			c, err = volumes.Bind(ctx, api, c)
 			release = release && !specs.IsOwner(rs, c)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	if deletesVolumes(rs) && !orphaned {
-		if err := r.deleteCASecrets(ctx, rs, p); err != nil {
+	if DeletesVolumes(rs) && !orphaned {
+		if err := tls.DeleteCASecrets(ctx, api); err != nil {
 			return err
 		}
 	}
-	return r.setFinalizer(ctx, rs, !release, p)
+	return SetFinalizer(ctx, api, !release)
 }
 
 // orphansChildren reports whether rs was deleted with --cascade=orphan. The garbage collector may already have removed
 // its finalizer, in which case it has also removed the ConfigMap's owner reference.
-func (r *Reconciler) orphansChildren(ctx context.Context, rs *hwv1alpha1.ReplicaSet) (bool, error) {
+func orphansChildren(ctx context.Context, api *kube.API, rs *hwv1alpha1.ReplicaSet) (bool, error) {
 	if controllerutil.ContainsFinalizer(rs, metav1.FinalizerOrphanDependents) {
 		return true, nil
 	}
 	config := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: rs.Namespace, Name: specs.ConfigMapName(rs)}}
-	if err := r.Live.Get(ctx, client.ObjectKeyFromObject(config), config); err != nil {
-		return false, describe(client.IgnoreNotFound(err), "read", config)
+	if err := api.Live.Get(ctx, client.ObjectKeyFromObject(config), config); err != nil {
+		return false, kube.Describe(client.IgnoreNotFound(err), "read", config)
 	}
 	return specs.CreatedFor(rs, config) && metav1.GetControllerOf(config) == nil, nil
 }
 
-// deleteClaim is the only function that deletes a PVC. It first confirms that the caller decided on the live spec.
-func (r *Reconciler) deleteClaim(ctx context.Context, rs *hwv1alpha1.ReplicaSet, c claim, p *problems) error {
-	if err := r.checkCurrent(ctx, rs); err != nil {
+// DeleteClaim is the only function that deletes a PVC. It first confirms that the caller decided on the live spec.
+func DeleteClaim(ctx context.Context, api *kube.API, c observed.Claim) error {
+	if err := api.CheckCurrent(ctx); err != nil {
 		return err
 	}
-	_, err := p.attempt(verbDelete, c.PersistentVolumeClaim, func() error {
-		return r.Client.Delete(ctx, c.PersistentVolumeClaim, client.Preconditions{UID: &c.UID})
+	_, err := api.Attempt(findings.Delete, c.PersistentVolumeClaim, func() error {
+		return api.Client.Delete(ctx, c.PersistentVolumeClaim, client.Preconditions{UID: &c.UID})
 	})
 	return err
 }

@@ -1,6 +1,4 @@
-//go:build ignore
-
-package replicaset
+package rollout
 
 import (
 	"context"
@@ -12,41 +10,44 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/roll"
 )
 
 // admitReplacements checks with a dry run that the API server would accept the replacement of one pod of each role.
 // Otherwise the roll would delete a working pod that it cannot recreate.
-func (o *operator) admitReplacements(ctx context.Context, plan roll.Plan) (admitted bool, err error) {
-	f := o.f
-	for _, id := range nodeIDs(plan, func(n roll.Node) bool { return slices.Contains(f.outdated, int32(n.ID)) }) {
-		node, _ := f.node(id)
-		if slices.Contains(o.past.admitted, node.Role) {
+func (o *operation) admitReplacements(ctx context.Context, plan roll.Plan) (admitted bool, err error) {
+	snap := o.Snapshot
+	for _, id := range nodeIDs(plan, func(n roll.Node) bool { return slices.Contains(o.Outdated, int32(n.ID)) }) {
+		node, _ := snap.Node(id)
+		if slices.Contains(o.memory.admitted, node.Role) {
 			continue
 		}
-		pod, err := o.buildPod(f, node)
+		pod, err := o.Template.Build(snap, node)
 		if err != nil {
 			return false, err
 		}
-		admitted, err := f.problems.attempt(verbReplace, pod, func() error {
-			err := o.submitPod(ctx, f.rs, node, pod, client.DryRunAll)
+		admitted, err := o.api.Attempt(findings.Replace, pod, func() error {
+			err := o.Template.Submit(ctx, o.api, node, pod, client.DryRunAll)
 			// The name is checked after admission. The quota still counts the pod that would be replaced.
 			if err == nil || apierrors.IsAlreadyExists(err) || apierrors.IsForbidden(err) && strings.Contains(err.Error(), "exceeded quota") {
 				return nil
 			}
-			return nameSpecFields(f, node, err)
+			return nameSpecFields(o.Template.RS, node, err)
 		})
 		if !admitted {
+			_, o.irreplaceable = o.api.Rejected(findings.Replace, pod)
 			return false, err
 		}
-		o.past.admitted = append(o.past.admitted, node.Role)
+		o.memory.admitted = append(o.memory.admitted, node.Role)
 	}
 	return true, nil
 }
 
 // nameSpecFields prefixes a pod's validation error with the fields of the ReplicaSet that caused it.
-func nameSpecFields(f *facts, node specs.Node, err error) error {
+func nameSpecFields(rs *hwv1alpha1.ReplicaSet, node specs.Node, err error) error {
 	var podFields, fields []string
 	if status := apierrors.APIStatus(nil); errors.As(err, &status) && status.Status().Details != nil {
 		for _, cause := range status.Status().Details.Causes {
@@ -61,7 +62,7 @@ func nameSpecFields(f *facts, node specs.Node, err error) error {
 		podFields = append(podFields, "spec.serviceAccountName")
 	}
 	for _, podField := range podFields {
-		if field := specs.SpecField(f.rs, node, podField); field != "" && !slices.Contains(fields, field) {
+		if field := specs.SpecField(rs, node, podField); field != "" && !slices.Contains(fields, field) {
 			fields = append(fields, field)
 		}
 	}

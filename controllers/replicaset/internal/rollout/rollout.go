@@ -1,37 +1,74 @@
-//go:build ignore
-
-package replicaset
+package rollout
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/disruption"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/pods"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/gate"
 	"github.com/highwater-io/highwater/internal/roll"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// outdatedNodes returns the nodes whose live pods do not match the spec.
-func outdatedNodes(f *facts) (ids []int32) {
-	for _, node := range f.nodes {
-		pod, c := f.found.pods[node.ID], f.found.claims[node.ID]
-		if isLive(pod) && !hasEnded(pod) && !f.volumeDeleted(node.ID) && c.PersistentVolumeClaim != nil &&
-			(!specs.UpToDate(f.rs, node, c.Identity, pod) || recoverySourcesChanged(f, c, pod)) {
-			ids = append(ids, node.ID)
-		}
-	}
-	return ids
+// Input is what a rolling update depends on.
+type Input struct {
+	Snapshot    observed.Snapshot
+	View        disruption.View
+	Disruptions disruption.Records
+	// Template builds the replacements, and Outdated lists the nodes whose pods differ from it.
+	Template pods.Template
+	Outdated []int32
+	// Removable lists the brokers that a scale-down removes.
+	Removable []int32
+	// ConfigCurrent means that a node that starts now reads the current configuration.
+	ConfigCurrent bool
 }
 
-// roll replaces outdated pods, and pods that keep a deleted PVC in use.
-func (o *operator) roll(ctx context.Context) error {
-	f := o.f
+// Result is valid even if Advance returns an error.
+type Result struct {
+	// Disruptions is the input, plus the restarts that this step has chosen.
+	Disruptions disruption.Records
+	// Status is the value for status.rollout. It is nil unless a rolling update is in progress.
+	Status *hwv1alpha1.RolloutStatus
+	// Awaits completes the sentence "waiting for ...", if the next restart waits for a node.
+	Awaits string
+	// Irreplaceable means that the API server has rejected the dry run of a replacement.
+	Irreplaceable bool
+}
+
+// Memory is what Advance keeps between reconciliations. The caller must reset it when the spec changes.
+type Memory struct {
+	// admitted lists the roles whose pods have passed a dry run.
+	admitted []hwv1alpha1.NodeRole
+}
+
+// Advance performs the next step in replacing outdated pods, and pods that keep a deleted PVC in use. It only deletes
+// pods; pods.Ensure creates their replacements in a later reconciliation.
+func Advance(ctx context.Context, api *kube.API, memory *Memory, in Input) (Result, error) {
+	o := operation{Input: in, api: api, memory: memory}
+	err := o.advance(ctx)
+	return Result{Disruptions: o.Disruptions, Status: o.status(), Awaits: o.awaits, Irreplaceable: o.irreplaceable}, err
+}
+
+// operation holds a copy of the Input, whose Disruptions it extends.
+type operation struct {
+	Input
+	api           *kube.API
+	memory        *Memory
+	awaits        string
+	irreplaceable bool
+}
+
+func (o *operation) advance(ctx context.Context) error {
+	snap := o.Snapshot
 	plan := o.rollPlan()
-	step := roll.Next(plan, o.view.Gate)
-	defer o.reportRollout()
+	step := roll.Next(plan, o.View.Gate)
 	if step.Stop == nil && step.Await == nil && step.Blocked == nil {
 		o.reportStalled(plan)
 		return nil
@@ -40,40 +77,40 @@ func (o *operator) roll(ctx context.Context) error {
 	switch {
 	case err != nil || !admitted:
 		return err
-	case f.rs.Spec.Paused:
-		f.ops.reportPaused("the restart of nodes " + listIDs(nodeIDs(plan, func(n roll.Node) bool { return n.Replace })))
+	case snap.RS.Spec.Paused:
+		o.api.Notes.ReportPaused("the restart of nodes " + findings.ListIDs(nodeIDs(plan, func(n roll.Node) bool { return n.Replace })))
 		return nil
-	case !f.configCurrent:
+	case !o.ConfigCurrent:
 		return nil // A restarted node would read the previous configuration. The cause is reported as a rejected write.
-	case f.certificatesHoldRoll():
+	case o.Template.TLS.HoldsRestarts(o.api.Notes):
 		return nil
 	case step.Blocked != nil:
-		f.ops.report(hwv1alpha1.ReasonRollBlocked, "Blocked", "cannot restart node %d yet: %s", step.Blocked.ID, step.Verdict.Obstacle())
-		f.ops.recheckAfter(activePoll)
+		o.api.Notes.Report(hwv1alpha1.ReasonRollBlocked, "Blocked", "cannot restart node %d yet: %s", step.Blocked.ID, step.Verdict.Obstacle())
+		o.api.Notes.RecheckAfter(findings.ActivePoll)
 		return nil
 	case step.Await != nil:
-		if o.rollAwaits = o.awaited(int32(step.Await.ID)); !o.reportStalled(plan) {
-			o.reportUpdating("waiting for " + o.rollAwaits)
+		if o.awaits = o.Disruptions.Awaited(o.View, int32(step.Await.ID)); !o.reportStalled(plan) {
+			o.reportUpdating("waiting for " + o.awaits)
 		}
 		return nil
 	}
 	return o.restart(ctx, step)
 }
 
-func (o *operator) rollPlan() roll.Plan {
-	f := o.f
-	strategy := f.rs.Spec.UpdateStrategy
-	plan := roll.Plan{Leader: f.state.Leader, ByRack: strategy != nil && strategy.Type == hwv1alpha1.UpdateByRack}
-	for _, node := range f.nodes {
+func (o *operation) rollPlan() roll.Plan {
+	snap := o.Snapshot
+	strategy := snap.RS.Spec.UpdateStrategy
+	plan := roll.Plan{Leader: snap.State.Leader, ByRack: strategy != nil && strategy.Type == hwv1alpha1.UpdateByRack}
+	for _, node := range snap.Nodes {
 		n := roll.Node{
-			ID: ident.NodeID(node.ID), Voter: node.Role.Votes(), Rack: rackOf(f.state.Image, node.ID), Health: o.view.health[node.ID],
-			Rejoining: disruptionOf(f.ops.disruptions, node.ID) != nil, Warming: f.warmingFor(node.ID) > 0,
-			RecentlyReady: recentlyReady(f.found.pods[node.ID], f.problems.now),
+			ID: ident.NodeID(node.ID), Voter: node.Role.Votes(), Rack: observed.RackOf(snap.State.Image, node.ID), Health: o.View.Health[node.ID],
+			Rejoining: o.Disruptions.Of(node.ID) != nil, Warming: snap.WarmingFor(node.ID) > 0,
+			RecentlyReady: observed.RecentlyReady(snap.Pods[node.ID], snap.Now),
 		}
-		outdated, released := slices.Contains(f.outdated, node.ID), isLive(f.found.pods[node.ID]) && f.volumeDeleted(node.ID)
+		outdated, released := slices.Contains(o.Outdated, node.ID), observed.IsLive(snap.Pods[node.ID]) && snap.VolumeDeleted(node.ID)
 		n.Replace = outdated || released
 		// A broker that is about to be removed is restarted only if that may repair it.
-		if slices.Contains(o.scaleDown.removable, node.ID) && !released && (!outdated || n.Health != gate.Broken) {
+		if slices.Contains(o.Removable, node.ID) && !released && (!outdated || n.Health != gate.Broken) {
 			continue
 		}
 		plan.Nodes = append(plan.Nodes, n)
@@ -91,90 +128,87 @@ func nodeIDs(plan roll.Plan, match func(roll.Node) bool) (ids []int32) {
 }
 
 // restart records the step's disruptions, and deletes the pods once an earlier reconciliation has persisted them.
-func (o *operator) restart(ctx context.Context, step roll.Step) error {
-	f := o.f
+func (o *operation) restart(ctx context.Context, step roll.Step) error {
+	snap := o.Snapshot
 	var ids []int32
 	persisted := true
 	for _, node := range step.Stop {
 		id, reason := int32(node), hwv1alpha1.DisruptionUpdate
-		if f.volumeDeleted(id) {
+		if snap.VolumeDeleted(id) {
 			reason = hwv1alpha1.DisruptionVolumeReplacement
 		}
-		ids, persisted = append(ids, id), f.record(id, reason) && persisted
+		var stored bool
+		o.Disruptions, stored = o.Disruptions.With(snap, id, reason)
+		ids, persisted = append(ids, id), stored && persisted
 	}
-	o.reportUpdating("restarting nodes " + listIDs(ids))
-	if !persisted || !f.evictionsExcluded {
+	o.reportUpdating("restarting nodes " + findings.ListIDs(ids))
+	if !persisted || !snap.EvictionsExcluded {
 		return nil
 	}
 	for _, id := range ids {
 		event, why := hwv1alpha1.EventNodeStopping, "it does not match the current spec"
-		if f.volumeDeleted(id) {
-			event, why = hwv1alpha1.EventNodeRetired, "its PVC "+specs.ClaimName(f.rs, id)+" is being replaced"
+		if snap.VolumeDeleted(id) {
+			event, why = hwv1alpha1.EventNodeRetired, "its PVC "+specs.ClaimName(snap.RS, id)+" is being replaced"
 		}
-		if err := o.deleteLivingPod(ctx, f, step.Verdict, f.found.pods[id], event, why); err != nil {
+		if err := disruption.DeleteLivingPod(ctx, o.api, step.Verdict, snap.Pods[id], event, why); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (o *operator) reportUpdating(activity string) {
-	o.f.ops.recheckAfter(activePoll)
-	if len(o.f.outdated) > 0 {
-		o.f.ops.report(hwv1alpha1.ReasonPodsOutdated, "Updating", "nodes %s run an older revision of the spec; %s", listIDs(o.f.outdated), activity)
+func (o *operation) reportUpdating(activity string) {
+	o.api.Notes.RecheckAfter(findings.ActivePoll)
+	if len(o.Outdated) > 0 {
+		o.api.Notes.Report(hwv1alpha1.ReasonPodsOutdated, "Updating", "nodes %s run an older revision of the spec; %s", findings.ListIDs(o.Outdated), activity)
 	}
 }
 
 // reportStalled reports a pod that has the current spec and cannot start during a rolling update.
-func (o *operator) reportStalled(plan roll.Plan) bool {
-	f := o.f
-	if len(f.outdated) == 0 && f.ops.rollout == nil {
+func (o *operation) reportStalled(plan roll.Plan) bool {
+	snap := o.Snapshot
+	if len(o.Outdated) == 0 && snap.RS.Status.Rollout == nil {
 		return false
 	}
 	for _, id := range nodeIDs(plan, func(n roll.Node) bool { return !n.Replace && n.Health == gate.Broken }) {
-		pod := f.found.pods[id]
-		cause := stuckOn(pod)
+		pod := snap.Pods[id]
+		cause := observed.StuckOn(pod)
 		if cause == "" {
-			if container := containerStatus(pod); container == nil || container.State.Waiting != nil {
+			if container := observed.ContainerStatus(pod); container == nil || container.State.Waiting != nil {
 				continue // It is still being created.
 			}
 			cause = "not ready"
 		}
-		f.ops.report(hwv1alpha1.ReasonRollStalled, "Stalled",
+		o.api.Notes.Report(hwv1alpha1.ReasonRollStalled, "Stalled",
 			"pod %s does not start with the current spec (%s), so no other pod is restarted; correct or revert the spec", pod.Name, cause)
-		f.ops.recheckAfter(blockedPoll)
+		o.api.Notes.RecheckAfter(findings.BlockedPoll)
 		return true
 	}
 	return false
 }
 
-// reportRollout updates the counts of the rolling update. It ends when the last updated node has rejoined.
-func (o *operator) reportRollout() {
-	f := o.f
-	rollout := hwv1alpha1.RolloutStatus{StartedAt: f.now}
+// status counts the updated nodes. A rolling update ends when the last updated node has rejoined.
+func (o *operation) status() *hwv1alpha1.RolloutStatus {
+	snap := o.Snapshot
+	counts := hwv1alpha1.RolloutStatus{StartedAt: snap.Timestamp()}
 	active := false
-	for _, node := range f.nodes {
-		if slices.Contains(o.scaleDown.removable, node.ID) {
+	for _, node := range snap.Nodes {
+		if slices.Contains(o.Removable, node.ID) {
 			continue
 		}
-		d := disruptionOf(f.ops.disruptions, node.ID)
-		outdated := slices.Contains(f.outdated, node.ID)
-		active = active || outdated || f.ops.rollout != nil && d != nil && d.Reason == hwv1alpha1.DisruptionUpdate
-		rollout.TotalNodes++
-		if !outdated && d == nil && isLive(f.found.pods[node.ID]) {
-			rollout.UpdatedNodes++
+		d := o.Disruptions.Of(node.ID)
+		outdated := slices.Contains(o.Outdated, node.ID)
+		active = active || outdated || snap.RS.Status.Rollout != nil && d != nil && d.Reason == hwv1alpha1.DisruptionUpdate
+		counts.TotalNodes++
+		if !outdated && d == nil && observed.IsLive(snap.Pods[node.ID]) {
+			counts.UpdatedNodes++
 		}
 	}
 	if !active {
-		f.ops.rollout = nil
-		return
+		return nil
 	}
-	if f.ops.rollout != nil {
-		rollout.StartedAt = f.ops.rollout.StartedAt
+	if snap.RS.Status.Rollout != nil {
+		counts.StartedAt = snap.RS.Status.Rollout.StartedAt
 	}
-	f.ops.rollout = &rollout
-}
-
-func rolloutSummary(state string, rollout *hwv1alpha1.RolloutStatus) string {
-	return fmt.Sprintf("%s %d/%d", state, rollout.UpdatedNodes, rollout.TotalNodes)
+	return &counts
 }

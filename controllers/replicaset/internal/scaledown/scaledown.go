@@ -1,6 +1,4 @@
-//go:build ignore
-
-package replicaset
+package scaledown
 
 import (
 	"context"
@@ -9,104 +7,104 @@ import (
 	"strings"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/disruption"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/moves"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/offsets"
 	"github.com/highwater-io/highwater/internal/gate"
 	"github.com/highwater-io/highwater/internal/rebalance"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
-// scaleDownPlan divides the surplus brokers into those that can be removed and those that must stay.
-type scaleDownPlan struct {
-	// removable is ordered by descending ID.
-	removable []int32
-	// obstacles says why each of the others must stay.
-	obstacles []string
+// Input is what a scale-down depends on.
+type Input struct {
+	Snapshot observed.Snapshot
+	View     disruption.View
+	Plan     Plan
+	// Disruptions must include those that the rolling update has recorded in this reconciliation.
+	Disruptions disruption.Records
 }
 
-// planScaleDown keeps the brokers that an explicit assignment names, and as many of the lowest remaining IDs as the
-// highest replication factor needs. Without metadata, nothing is known to be removable.
-func planScaleDown(f *facts) (plan scaleDownPlan) {
-	if len(f.surplus) == 0 || f.state.Image == nil {
-		return plan
-	}
-	pinnedBy := map[int32]string{}
-	for _, p := range f.pinned {
-		for _, id := range p.Spec.Assignment {
-			if other, found := pinnedBy[id]; slices.Contains(f.surplus, id) && (!found || p.Name < other) {
-				pinnedBy[id] = p.Name
-			}
-		}
-	}
-	factor, widest := highestFactor(f)
-	kept := int(f.rs.Spec.Replicas) + len(pinnedBy)
-	for _, id := range f.surplus {
-		switch {
-		case pinnedBy[id] != "":
-			plan.obstacles = append(plan.obstacles, fmt.Sprintf("broker %d stays because spec.assignment of Partition %s includes it", id, pinnedBy[id]))
-		case kept < factor:
-			kept++
-			plan.obstacles = append(plan.obstacles, fmt.Sprintf("broker %d stays because partition %s has replication factor %d", id, widest, factor))
-		default:
-			plan.removable = slices.Insert(plan.removable, 0, id)
-		}
-	}
-	return plan
+// Result is valid even if Advance returns an error.
+type Result struct {
+	// Disruptions is the input, plus the stop of a broker that has been emptied.
+	Disruptions disruption.Records
+	// Removing lists the brokers whose removal has started. The caller must store it in the status.
+	Removing []int32
 }
 
-// highestFactor returns the partition with the most replicas on this ReplicaSet's brokers. It ignores the offsets topic,
-// whose factor a scale-down lowers.
-func highestFactor(f *facts) (factor int, partition string) {
-	own := f.brokers()
-	for topic := range f.state.Image.Topics() {
-		if topic.Name == offsetsTopic {
-			continue
-		}
-		for index, p := range topic.Partitions() {
-			if n := ownFactor(p, own); n > factor {
-				factor, partition = n, fmt.Sprintf("%s-%d", topic.Name, index)
-			}
-		}
-	}
-	return factor, partition
+// Memory is what Advance keeps between reconciliations. The zero value is ready for use.
+type Memory struct {
+	// emptyAt is the metadata offset at which each surplus broker was first seen without replicas.
+	emptyAt map[int32]ident.Offset
 }
 
-// ownFactor counts the replicas of a partition's target that are on the given brokers.
-func ownFactor(p *metadata.Partition, own map[ident.NodeID]bool) int {
-	return len(slices.DeleteFunc(p.Target(), func(id ident.NodeID) bool { return !own[id] }))
+// firstEmpty returns the offset at which the broker was first seen without replicas, which is now on the first call.
+func (m *Memory) firstEmpty(broker int32, image *metadata.Image) ident.Offset {
+	if m.emptyAt == nil {
+		m.emptyAt = map[int32]ident.Offset{}
+	}
+	if _, seen := m.emptyAt[broker]; !seen {
+		m.emptyAt[broker], _ = image.Position()
+	}
+	return m.emptyAt[broker]
 }
 
-// removeBrokers advances the removal of one surplus broker.
-func (o *operator) removeBrokers(ctx context.Context) error {
-	f := o.f
-	if len(o.scaleDown.obstacles) > 0 {
-		f.ops.report(hwv1alpha1.ReasonScaleDownBlocked, "ScaleDownBlocked", "%s; change that, or set replicas to %d",
-			strings.Join(o.scaleDown.obstacles, "; "), o.remainingBrokers())
+// Advance performs the next step in the removal of one surplus broker. Failed admin requests are reported and retried;
+// only errors from the API server are returned.
+func Advance(ctx context.Context, api *kube.API, memory *Memory, sizes *moves.Sizes, in Input) (Result, error) {
+	o := operation{Input: in, api: api, memory: memory, sizes: sizes, removing: in.Snapshot.Removing()}
+	err := o.advance(ctx)
+	return Result{Disruptions: o.Disruptions, Removing: o.removing}, err
+}
+
+// operation holds a copy of the Input, whose Disruptions it extends.
+type operation struct {
+	Input
+	api      *kube.API
+	memory   *Memory
+	sizes    *moves.Sizes
+	removing []int32
+}
+
+func (o *operation) pool() moves.Pool {
+	return moves.Pool{Snapshot: o.Snapshot, View: o.View, Disruptions: o.Disruptions, Removable: o.Plan.Removable}
+}
+
+func (o *operation) advance(ctx context.Context) error {
+	snap := o.Snapshot
+	if len(o.Plan.obstacles) > 0 {
+		o.api.Notes.Report(hwv1alpha1.ReasonScaleDownBlocked, "ScaleDownBlocked", "%s; change that, or set replicas to %d",
+			strings.Join(o.Plan.obstacles, "; "), o.pool().Remaining())
 	}
-	if !f.confirmed() {
-		if len(f.surplus) > 0 && len(o.scaleDown.obstacles) < len(f.surplus) {
-			o.reportRemoval(slices.Max(f.surplus), "waiting for a quorum leader")
+	if !snap.Confirmed() {
+		if len(snap.Surplus) > 0 && len(o.Plan.obstacles) < len(snap.Surplus) {
+			o.reportRemoval(slices.Max(snap.Surplus), "waiting for a quorum leader")
 		}
 		return nil
 	}
-	f.ops.removing = slices.DeleteFunc(f.ops.removing, func(id int32) bool {
-		return !slices.Contains(o.scaleDown.removable, id) && o.cancelEvacuation(ctx, id)
+	o.removing = slices.DeleteFunc(o.removing, func(id int32) bool {
+		return !slices.Contains(o.Plan.Removable, id) && o.cancelEvacuation(ctx, id)
 	})
-	if len(o.scaleDown.removable) == 0 {
+	if len(o.Plan.Removable) == 0 {
 		return nil
 	}
-	if f.rs.Spec.Paused {
-		f.ops.reportPaused("the removal of brokers " + listIDs(o.scaleDown.removable))
+	if snap.RS.Spec.Paused {
+		o.api.Notes.ReportPaused("the removal of brokers " + findings.ListIDs(o.Plan.Removable))
 		return nil
 	}
-	i := slices.IndexFunc(o.scaleDown.removable, func(id int32) bool { return slices.Contains(f.ops.removing, id) })
-	id := o.scaleDown.removable[max(i, 0)]
+	i := slices.IndexFunc(o.Plan.Removable, func(id int32) bool { return slices.Contains(o.removing, id) })
+	id := o.Plan.Removable[max(i, 0)]
 	switch {
 	case i < 0: // Only a removal that is in the status can be cancelled after a restart of the operator.
-		f.ops.removing = append(f.ops.removing, id)
+		o.removing = append(o.removing, id)
 		o.reportRemoval(id, "starting")
 		return nil
-	case len(o.view.Hosted(ident.NodeID(id))) > 0:
-		delete(o.past.emptyAt, id)
+	case len(o.View.Hosted(ident.NodeID(id))) > 0:
+		delete(o.memory.emptyAt, id)
 		o.reportRemoval(id, o.evacuate(ctx, id))
 		return nil
 	}
@@ -115,42 +113,42 @@ func (o *operator) removeBrokers(ctx context.Context) error {
 	return err
 }
 
-func (o *operator) reportRemoval(id int32, activity string) {
-	o.f.ops.report(hwv1alpha1.ReasonScalingDown, fmt.Sprintf("Removing broker %d", id), "removing broker %d: %s", id, activity)
-	o.f.ops.recheckAfter(activePoll)
+func (o *operation) reportRemoval(id int32, activity string) {
+	o.api.Notes.Report(hwv1alpha1.ReasonScalingDown, fmt.Sprintf("Removing broker %d", id), "removing broker %d: %s", id, activity)
+	o.api.Notes.RecheckAfter(findings.ActivePoll)
 }
 
 // evacuate starts reassignments away from the broker and describes the state.
-func (o *operator) evacuate(ctx context.Context, id int32) string {
-	f, broker := o.f, ident.NodeID(id)
-	hosted := o.view.Hosted(broker)
-	dropped, err := o.lowerOffsetsFactor(ctx, broker)
+func (o *operation) evacuate(ctx context.Context, id int32) string {
+	snap, broker := o.Snapshot, ident.NodeID(id)
+	hosted, pool := o.View.Hosted(broker), o.pool()
+	dropped, err := offsets.LowerFactor(ctx, o.api.Notes, pool, broker)
 	if err != nil {
-		return "a reassignment failed: " + lasting(err)
+		return "a reassignment failed: " + findings.ErrorText(err)
 	}
 	// A reassignment towards this broker is redirected, so it does not occupy a slot.
-	slots := freeSlots(f, func(r gate.Replica) bool { return !slices.Contains(r.Target(), broker) })
+	slots := moves.FreeSlots(snap, func(r gate.Replica) bool { return !slices.Contains(r.Target(), broker) })
 	if slots > 0 {
-		sizes, _ := o.partitionBytes(ctx) // Sizes only refine the choice of brokers.
-		input := placementInput(f, sizes, o.canReceive, func(r gate.Replica) bool { return r.Leader == ident.NoNode || o.exceedsRemaining(r) })
-		moves := rebalance.Evacuate(input, broker, slots)
-		if err := o.reassign(ctx, moves); err != nil {
-			return "a reassignment failed: " + lasting(err)
+		sizes, _ := o.sizes.Get(ctx, snap.Maintenance, snap.Now) // Sizes only refine the choice of brokers.
+		input := moves.PlacementInput(snap, sizes, pool.CanReceive, func(r gate.Replica) bool { return r.Leader == ident.NoNode || offsets.ExceedsRemaining(pool, r) })
+		planned := rebalance.Evacuate(input, broker, slots)
+		if err := moves.Start(ctx, snap.Admin, planned); err != nil {
+			return "a reassignment failed: " + findings.ErrorText(err)
 		}
-		if len(moves) == 0 && !dropped && !slices.ContainsFunc(hosted, func(r gate.Replica) bool { return r.Reassigning() }) {
+		if len(planned) == 0 && !dropped && !slices.ContainsFunc(hosted, func(r gate.Replica) bool { return r.Reassigning() }) {
 			return o.unmovable(hosted[0])
 		}
 	}
 	return fmt.Sprintf("waiting for the reassignment of %s", gate.Names(hosted))
 }
 
-func (o *operator) unmovable(r gate.Replica) string {
-	switch pinned := o.f.pinned[topicIndex{r.Topic, r.Index}]; {
+func (o *operation) unmovable(r gate.Replica) string {
+	switch pinned := o.Snapshot.Pinned[observed.TopicIndex{Topic: r.Topic, Index: r.Index}]; {
 	case pinned != nil:
 		return fmt.Sprintf("waiting for Partition %s to apply its assignment", pinned.Name)
 	case r.Leader == ident.NoNode:
 		return fmt.Sprintf("partition %s has no leader to copy from", r)
-	case o.exceedsRemaining(r):
+	case offsets.ExceedsRemaining(o.pool(), r):
 		return fmt.Sprintf("waiting for the other replicas of partition %s to be available and in sync", r)
 	}
 	return fmt.Sprintf("waiting for an available broker that can take a replica of partition %s", r)
@@ -158,53 +156,59 @@ func (o *operator) unmovable(r gate.Replica) string {
 
 // cancelEvacuation reverts the reassignments away from a broker that is no longer being removed, and reports whether
 // that is done. Replicas that have already moved stay where they are.
-func (o *operator) cancelEvacuation(ctx context.Context, id int32) (done bool) {
+func (o *operation) cancelEvacuation(ctx context.Context, id int32) (done bool) {
 	broker := ident.NodeID(id)
-	if err := o.revert(ctx, broker, func(r gate.Replica) bool { return slices.Equal(r.Removing, []ident.NodeID{broker}) }); err != nil {
-		o.reportRemoval(id, "cancelling failed: "+lasting(err))
+	if err := moves.Revert(ctx, o.Snapshot, o.View, broker, func(r gate.Replica) bool { return slices.Equal(r.Removing, []ident.NodeID{broker}) }); err != nil {
+		o.reportRemoval(id, "cancelling failed: "+findings.ErrorText(err))
 		return false
 	}
 	return true
 }
 
 // retire unregisters a broker without replicas and deletes its pod. It describes the state.
-func (o *operator) retire(ctx context.Context, id int32) (activity string, err error) {
-	f, broker, pod := o.f, ident.NodeID(id), o.f.found.pods[id]
-	if slices.Contains(idsOf(f.state.Voters), id) {
+func (o *operation) retire(ctx context.Context, id int32) (activity string, err error) {
+	snap, broker, pod := o.Snapshot, ident.NodeID(id), o.Snapshot.Pods[id]
+	if slices.Contains(observed.VoterIDs(snap.State.Voters), id) {
 		return "waiting for it to leave the metadata quorum", nil
 	}
-	verdict := o.view.Stop(broker)
-	if isLive(pod) {
+	verdict := o.View.Stop(broker)
+	if observed.IsLive(pod) {
 		switch {
-		case o.view.health[id] == gate.Up && !f.book.Emptied(broker, o.past.firstEmpty(id, f.state.Image)):
+		case o.View.Health[id] == gate.Up && !snap.Book.Emptied(broker, o.memory.firstEmpty(id, snap.State.Image)):
 			return "waiting for it to delete its replica data", nil
 		case !verdict.Allowed():
 			return verdict.Obstacle(), nil
-		case !f.record(id, hwv1alpha1.DisruptionScaleDown) || !f.evictionsExcluded:
+		}
+		var persisted bool
+		if o.Disruptions, persisted = o.Disruptions.With(snap, id, hwv1alpha1.DisruptionScaleDown); !persisted || !snap.EvictionsExcluded {
 			return "stopping its pod", nil
 		}
 	}
-	if err := o.checkCurrent(ctx, f.rs); err != nil {
+	if err := o.api.CheckCurrent(ctx); err != nil {
 		return "", err
 	}
 	// This repeats if the broker registers again before it has stopped. If it receives a replica meanwhile, its pod is
 	// recreated and the evacuation resumes.
-	if _, registered := f.state.Image.Broker(broker); registered {
-		if err := o.f.maintenance.Unregister(ctx, broker); err != nil {
-			return "unregistering it failed: " + lasting(err), nil
+	if _, registered := snap.State.Image.Broker(broker); registered {
+		if err := o.Snapshot.Maintenance.Unregister(ctx, broker); err != nil {
+			return "unregistering it failed: " + findings.ErrorText(err), nil
 		}
 	}
-	if isLive(pod) {
-		err = o.deleteLivingPod(ctx, f, verdict, pod, hwv1alpha1.EventNodeRetired, fmt.Sprintf("broker %d has no replicas and is no longer in the spec", id))
+	if observed.IsLive(pod) {
+		err = disruption.DeleteLivingPod(ctx, o.api, verdict, pod, hwv1alpha1.EventNodeRetired, fmt.Sprintf("broker %d has no replicas and is no longer in the spec", id))
 	}
 	return "stopping its pod", err
 }
 
-// needsPod is false for a surplus broker that has nothing left to hand over.
-func (o *operator) needsPod(id int32) bool {
-	if !o.f.confirmed() {
-		d := disruptionOf(o.f.ops.disruptions, id)
-		return d == nil || d.Reason != hwv1alpha1.DisruptionScaleDown || !slices.Contains(o.f.surplus, id)
+// EmptiedBrokers lists the surplus brokers that have nothing left to hand over, so that their pods must not be recreated.
+func EmptiedBrokers(snap observed.Snapshot, view disruption.View, plan Plan, disruptions disruption.Records) []int32 {
+	if !snap.Confirmed() {
+		return slices.DeleteFunc(slices.Clone(snap.Surplus), func(id int32) bool {
+			d := disruptions.Of(id)
+			return d == nil || d.Reason != hwv1alpha1.DisruptionScaleDown
+		})
 	}
-	return !slices.Contains(o.scaleDown.removable, id) || len(o.view.Hosted(ident.NodeID(id))) > 0 || slices.Contains(idsOf(o.f.state.Voters), id)
+	return slices.DeleteFunc(slices.Clone(plan.Removable), func(id int32) bool {
+		return len(view.Hosted(ident.NodeID(id))) > 0 || slices.Contains(observed.VoterIDs(snap.State.Voters), id)
+	})
 }

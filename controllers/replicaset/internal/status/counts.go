@@ -1,26 +1,20 @@
-//go:build ignore
-
-package replicaset
+package status
 
 import (
 	"slices"
 	"strconv"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/internal/topicname"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
-type topicIndex struct {
-	topic string
-	index int32
-}
-
-// count counts the partitions of an image. managed are those that have a Partition object; defaultMinISR holds for
-// topics that say nothing, where the cluster's metadata does not either.
-func count(image *metadata.Image, managed map[topicIndex]bool, defaultMinISR int32) hwv1alpha1.PartitionCounts {
+// count counts the partitions of an image. managed has those with a Partition object. defaultMinISR applies if neither
+// the topic nor the cluster's metadata sets a min ISR.
+func count(image *metadata.Image, managed map[observed.TopicIndex]bool, defaultMinISR int32) hwv1alpha1.PartitionCounts {
 	var c hwv1alpha1.PartitionCounts
 	defaults := topicconfig.Defaults{topicconfig.MinInsyncReplicas: strconv.Itoa(int(defaultMinISR))}
 	for topic := range image.Topics() {
@@ -42,7 +36,7 @@ func count(image *metadata.Image, managed map[topicIndex]bool, defaultMinISR int
 			if slices.Contains(partition.Directories, ident.LostDirectory) {
 				c.Damaged++
 			}
-			if !managed[topicIndex{topic.Name, index}] && !topicname.IsInternal(topic.Name) {
+			if !managed[observed.TopicIndex{Topic: topic.Name, Index: index}] && !topicname.IsInternal(topic.Name) {
 				c.Unmanaged++
 			}
 		}

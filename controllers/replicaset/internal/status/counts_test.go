@@ -1,10 +1,10 @@
-//go:build ignore
-
-package replicaset
+package status
 
 import (
 	"testing"
 
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -24,5 +24,14 @@ func TestAReplicaThatIsBeingAddedIsNotMissed(t *testing.T) {
 	}
 	if c := count(delta.Image(5, 1), nil, 1); c.Total != 2 || c.UnderReplicated != 1 {
 		t.Errorf("%+v, want one under-replicated partition: the one whose old replica is out of sync", c)
+	}
+}
+
+func TestOffsetsTopicIsCountedButNotAsUnmanaged(t *testing.T) {
+	for _, replicas := range [][]ident.NodeID{{0}, {0, 1}} {
+		image := fixture.WithOffsets(metadata.PartitionRecord{Replicas: replicas}).State.Image
+		if got := count(image, nil, 2); got != (hwv1alpha1.PartitionCounts{Total: 1}) {
+			t.Errorf("replicas %v with default min ISR 2: got %+v, want 1 healthy partition", replicas, got)
+		}
 	}
 }

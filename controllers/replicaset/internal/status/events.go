@@ -1,6 +1,4 @@
-//go:build ignore
-
-package replicaset
+package status
 
 import (
 	"fmt"
@@ -10,14 +8,22 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/tls"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/pkg/nodefact"
 )
 
-// events are the differences between two statuses that people want to hear of.
-// offline is what nodes tell of their directories, for the messages, metadata what they tell of their installs.
+// Events returns the events for the change from the stored status to next. Write them before the status: if the status
+// is then not written, the next reconciliation derives the same events, whose keys prevent duplicates.
+func Events(in Input, next *hwv1alpha1.ReplicaSetStatus) []report.Event {
+	return slices.Concat(events(&in.RS.Status, next, in.Offline, in.Metadata), operationEvents(in, next), stageEvents(in, next))
+}
+
+// events describes the differences between two statuses. offline and metadata supply the details that nodes have
+// reported.
 func events(before, after *hwv1alpha1.ReplicaSetStatus, offline map[int32]nodefact.Fact, metadata map[int32]cluster.NodeMetadata) []report.Event {
-	// Positions move with every change of a node, so the one before tells one time from another.
+	// Every change of a node advances the metadata position, so the previous position distinguishes repeated events.
 	at := "first"
 	if before.AsOf != nil {
 		at = fmt.Sprintf("%d/%d", before.AsOf.Epoch, before.AsOf.Offset)
@@ -44,7 +50,7 @@ func quorumEvents(before, after *hwv1alpha1.QuorumStatus) []report.Event {
 	return []report.Event{{Reason: hwv1alpha1.EventQuorumLeaderChanged, Message: message, Key: key}}
 }
 
-// voterEvents tell of voters that came and went. The first voter set is no change.
+// voterEvents reports added and removed voters. The initial voter set is not a change.
 func voterEvents(before, after *hwv1alpha1.QuorumStatus, at string) []report.Event {
 	if before == nil || after == nil || len(before.Voters) == 0 {
 		return nil
@@ -54,7 +60,7 @@ func voterEvents(before, after *hwv1alpha1.QuorumStatus, at string) []report.Eve
 		if !slices.Contains(before.Voters, id) {
 			all = append(all, report.Event{
 				Reason: hwv1alpha1.EventVoterAdded, Key: fmt.Sprintf("%d/%s", id, at),
-				Message: fmt.Sprintf("added voter %d to the metadata quorum; current voters: %s", id, listIDs(after.Voters)),
+				Message: fmt.Sprintf("added voter %d to the metadata quorum; current voters: %s", id, findings.ListIDs(after.Voters)),
 			})
 		}
 	}
@@ -62,14 +68,14 @@ func voterEvents(before, after *hwv1alpha1.QuorumStatus, at string) []report.Eve
 		if !slices.Contains(after.Voters, id) {
 			all = append(all, report.Event{
 				Reason: hwv1alpha1.EventVoterRemoved, Key: fmt.Sprintf("%d/%s", id, at),
-				Message: fmt.Sprintf("removed voter %d from the metadata quorum; current voters: %s", id, listIDs(after.Voters)),
+				Message: fmt.Sprintf("removed voter %d from the metadata quorum; current voters: %s", id, findings.ListIDs(after.Voters)),
 			})
 		}
 	}
 	return all
 }
 
-// nodeEvents tell of nodes that were fenced or unfenced.
+// nodeEvents reports nodes that were fenced or unfenced.
 func nodeEvents(before, after *hwv1alpha1.ReplicaSetStatus, at string) []report.Event {
 	states := map[int32]hwv1alpha1.NodeState{}
 	for _, node := range before.Nodes {
@@ -104,31 +110,43 @@ func nodeEvents(before, after *hwv1alpha1.ReplicaSetStatus, at string) []report.
 
 // operationEvents reports the start and end of rolling updates, broker removals and rebalances. Keys come from the
 // stored object, so that a reconciliation that repeats this one emits the same events.
-func operationEvents(f facts, after *hwv1alpha1.ReplicaSetStatus) (all []report.Event) {
-	before := &f.rs.Status
+func operationEvents(in Input, after *hwv1alpha1.ReplicaSetStatus) (all []report.Event) {
+	before := &in.RS.Status
 	add := func(reason, key, format string, args ...any) {
-		all = append(all, report.Event{Reason: reason, Key: fmt.Sprintf("%d/%s", f.rs.Generation, key), Message: fmt.Sprintf(format, args...)})
+		all = append(all, report.Event{Reason: reason, Key: fmt.Sprintf("%d/%s", in.RS.Generation, key), Message: fmt.Sprintf(format, args...)})
 	}
 	switch {
 	case before.Rollout == nil && after.Rollout != nil:
-		add(hwv1alpha1.EventRollStarted, "", "started a rolling update of nodes %s", listIDs(f.outdated))
-	case before.Rollout != nil && after.Rollout == nil && !f.ops.hibernating:
-		add(hwv1alpha1.EventRollCompleted, "", "completed the rolling update after %s", f.now.Sub(before.Rollout.StartedAt.Time))
+		add(hwv1alpha1.EventRollStarted, "", "started a rolling update of nodes %s", findings.ListIDs(in.Outdated))
+	case before.Rollout != nil && after.Rollout == nil && !in.Hibernating:
+		add(hwv1alpha1.EventRollCompleted, "", "completed the rolling update after %s", in.Timestamp().Sub(before.Rollout.StartedAt.Time))
 	}
 	for _, node := range before.Nodes {
-		if _, stays := f.node(node.ID); node.Removing && !stays && !f.clusterID.IsZero() {
+		if _, stays := in.Node(node.ID); node.Removing && !stays && !in.ClusterID.IsZero() {
 			add(hwv1alpha1.EventBrokerRemoved, node.Pod, "removed broker %d", node.ID)
 		}
 	}
 	was, is := ptr.Deref(before.Rebalance, hwv1alpha1.RebalanceStatus{}), ptr.Deref(after.Rebalance, hwv1alpha1.RebalanceStatus{})
 	switch {
 	case was.StartedAt == nil && is.StartedAt != nil:
-		add(hwv1alpha1.EventRebalanceStarted, "", "started rebalancing across %d brokers", f.rs.Spec.Replicas)
+		add(hwv1alpha1.EventRebalanceStarted, "", "started rebalancing across %d brokers", in.RS.Spec.Replicas)
 	case was.Brokers == is.Brokers && was.LastRequest.Equal(is.LastRequest):
 	case was.StartedAt != nil && is.StartedAt == nil:
-		add(hwv1alpha1.EventRebalanceCompleted, "", "completed the rebalance after %s", f.now.Sub(was.StartedAt.Time))
+		add(hwv1alpha1.EventRebalanceCompleted, "", "completed the rebalance after %s", in.Timestamp().Sub(was.StartedAt.Time))
 	case !was.LastRequest.Equal(is.LastRequest):
 		add(hwv1alpha1.EventRebalanceCompleted, "", "the requested rebalance found no replica to move")
 	}
 	return all
+}
+
+// stageEvents announces each step of a running cluster's migration.
+func stageEvents(in Input, next *hwv1alpha1.ReplicaSetStatus) []report.Event {
+	from, to := tls.StoredStage(in.RS.Status.TLS), tls.StoredStage(next.TLS)
+	if from == to || in.RS.Status.Quorum == nil {
+		return nil
+	}
+	return []report.Event{{
+		Reason: hwv1alpha1.EventTLSStageChanged, Key: fmt.Sprint(in.RS.Generation, to),
+		Message: fmt.Sprintf("new pods start in the TLS stage %s instead of %s", to, from),
+	}}
 }

@@ -1,6 +1,4 @@
-//go:build ignore
-
-package replicaset
+package status
 
 import (
 	"fmt"
@@ -14,72 +12,13 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/report"
-	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodefact"
 )
-
-// nodesMetadata asks the facts for every node.
-func nodesMetadata(f facts, book *cluster.FactBook) map[int32]cluster.NodeMetadata {
-	all := map[int32]cluster.NodeMetadata{}
-	for _, node := range f.nodes {
-		all[node.ID] = book.Metadata(ident.NodeID(node.ID))
-	}
-	return all
-}
-
-// writtenDown tells the facts that what was asked of them stands in the status.
-func writtenDown(f facts) {
-	if f.book == nil {
-		return
-	}
-	for id, told := range f.metadata {
-		f.book.WrittenDown(ident.NodeID(id), told)
-	}
-}
-
-// setMetadata says how a node follows the metadata. Where it has not told yet, it is as it was.
-func setMetadata(next *hwv1alpha1.NodeStatus, told cluster.NodeMetadata, before hwv1alpha1.NodeStatus) {
-	next.Metadata, next.SnapshotInstall, next.LastSnapshotInstall = before.Metadata, before.SnapshotInstall, before.LastSnapshotInstall
-	for _, install := range told.Installs {
-		if install.End != nil {
-			next.LastSnapshotInstall = &hwv1alpha1.LastSnapshotInstallStatus{
-				ID: install.ID.String(), SnapshotID: install.SnapshotID, Bytes: install.End.Bytes,
-				StartedAt: seconds(install.StartedAt), EndedAt: seconds(install.End.At),
-			}
-		}
-	}
-	// An end that a node tells again after its restart says nothing of a later install, of which it has yet to tell.
-	ended := next.LastSnapshotInstall != nil && (before.LastSnapshotInstall == nil || before.LastSnapshotInstall.ID != next.LastSnapshotInstall.ID)
-	underWay := told.UnderWay()
-	switch {
-	case underWay != nil:
-		next.SnapshotInstall = &hwv1alpha1.SnapshotInstallStatus{
-			ID: underWay.ID.String(), SnapshotID: underWay.SnapshotID, StartedAt: seconds(underWay.StartedAt),
-		}
-		if n := len(underWay.Failures); n > 0 {
-			next.SnapshotInstall.LastFailure = underWay.Failures[n-1].Reason
-		} else if was := before.SnapshotInstall; was != nil && was.ID == next.SnapshotInstall.ID {
-			next.SnapshotInstall.LastFailure = was.LastFailure
-		}
-	case ended || told.Told == nodefact.MetadataCurrent:
-		next.SnapshotInstall = nil
-	}
-	switch {
-	case next.SnapshotInstall != nil || told.Told == nodefact.MetadataBehind:
-		next.Metadata = hwv1alpha1.MetadataBehind
-	case told.Told == nodefact.MetadataCurrent:
-		next.Metadata = hwv1alpha1.MetadataCurrent
-	}
-}
-
-// seconds is a time as the API server keeps one.
-func seconds(t time.Time) metav1.Time { return metav1.NewTime(t.Truncate(time.Second)) }
 
 // listedInstalls bounds the nodes that a message names.
 const listedInstalls = 6
 
-// setSnapshotInstalling tells which nodes install, and how far they are.
-func setSnapshotInstalling(c *report.Conditions, f facts, nodes []hwv1alpha1.NodeStatus) {
+// setSnapshotInstalling lists the nodes that are installing a metadata snapshot, with their progress.
+func setSnapshotInstalling(c *report.Conditions, in Input, nodes []hwv1alpha1.NodeStatus) {
 	const condition = hwv1alpha1.ReplicaSetSnapshotInstalling
 	var texts []string
 	heard, more := false, 0
@@ -87,7 +26,7 @@ func setSnapshotInstalling(c *report.Conditions, f facts, nodes []hwv1alpha1.Nod
 		if node.SnapshotInstall == nil {
 			continue
 		}
-		told := f.metadata[node.ID]
+		told := in.Metadata[node.ID]
 		install := told.UnderWay()
 		heard = heard || install != nil
 		if len(texts) == listedInstalls {
@@ -100,8 +39,8 @@ func setSnapshotInstalling(c *report.Conditions, f facts, nodes []hwv1alpha1.Nod
 		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonNoInstall, "")
 		return
 	}
-	// An operator that starts knows which nodes install, and not yet how far they are.
-	if was := meta.FindStatusCondition(f.rs.Status.Conditions, condition); !heard && was != nil && was.Status == metav1.ConditionTrue {
+	// A restarted operator knows which nodes are installing, but not their progress.
+	if was := meta.FindStatusCondition(in.RS.Status.Conditions, condition); !heard && was != nil && was.Status == metav1.ConditionTrue {
 		c.Keep(condition)
 		return
 	}
@@ -111,7 +50,7 @@ func setSnapshotInstalling(c *report.Conditions, f facts, nodes []hwv1alpha1.Nod
 	c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonInstalling, strings.Join(texts, "; "))
 }
 
-// progressText is how far an install is, as far as that is known.
+// progressText describes the progress of an install, if it is known.
 func progressText(install *cluster.Install, status *hwv1alpha1.SnapshotInstallStatus) string {
 	text := ""
 	if install != nil && install.TotalBytes > 0 {
@@ -126,7 +65,7 @@ func progressText(install *cluster.Install, status *hwv1alpha1.SnapshotInstallSt
 	return text
 }
 
-// size is a number of bytes for people.
+// size formats a number of bytes.
 func size(bytes int64) string {
 	switch {
 	case bytes < 10<<10:
@@ -137,8 +76,8 @@ func size(bytes int64) string {
 	return fmt.Sprintf("%.1f MiB", float64(bytes)/(1<<20))
 }
 
-// installEvents tell of the start and the end of each install, once: those that the status before names were told, and
-// with the one that ended last also all that came before it.
+// installEvents reports the start and the end of each install once. The stored status names the install in progress and
+// the last one that ended; those and all earlier ones have been reported.
 func installEvents(before, after *hwv1alpha1.ReplicaSetStatus, metadata map[int32]cluster.NodeMetadata) []report.Event {
 	var all []report.Event
 	for _, node := range after.Nodes {
@@ -181,7 +120,7 @@ func nodeInstallEvents(was, node hwv1alpha1.NodeStatus, installs []cluster.Insta
 		}
 		for _, failure := range install.Failures {
 			if id == underWay && failed == install.Failures[len(install.Failures)-1].Reason {
-				break // told, as far as the status knows
+				break // The stored status shows that it was reported.
 			}
 			tell(hwv1alpha1.EventSnapshotInstallFailed, true, id+"/"+failure.Reason,
 				" failed to download metadata snapshot %s and is retrying: %s: %s", install.SnapshotID, failure.Reason, failure.Message)

@@ -1,6 +1,4 @@
-//go:build ignore
-
-package replicaset
+package status
 
 import (
 	"strings"
@@ -11,10 +9,10 @@ import (
 )
 
 func TestDefaultsOfAPreviousPodDoNotMakeANodeOutdated(t *testing.T) {
-	f := healthy()
-	f.running = map[ident.NodeID]nodefact.Defaults{0: {Flush: "Always"}, 1: {Flush: "Always"}}
-	delete(f.found.pods, 0)
-	if got := staleDefaultsText(f, nodeStatuses(f)); !strings.HasPrefix(got, "nodes 1 run") {
+	in := healthy()
+	in.Running = map[ident.NodeID]nodefact.Defaults{0: {Flush: "Always"}, 1: {Flush: "Always"}}
+	delete(in.Pods, 0)
+	if got := staleDefaultsText(in, nodesOf(in)); !strings.HasPrefix(got, "nodes 1 run") {
 		t.Errorf("got %q, want only node 1", got)
 	}
 }

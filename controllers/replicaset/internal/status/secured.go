@@ -1,6 +1,4 @@
-//go:build ignore
-
-package replicaset
+package status
 
 import (
 	"fmt"
@@ -10,13 +8,15 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/tls"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
 // setSecured considers both the spec and the existing pods, so it is True only once a protection is in force. Its
 // reason is the first gap, and its message lists all.
-func setSecured(c *report.Conditions, f facts) {
+func setSecured(c *report.Conditions, in Input) {
 	const condition = hwv1alpha1.ReplicaSetSecured
 	var reasons, messages []string
 	gap := func(applies bool, reason, format string, args ...any) {
@@ -24,17 +24,17 @@ func setSecured(c *report.Conditions, f facts) {
 			reasons, messages = append(reasons, reason), append(messages, fmt.Sprintf(format, args...))
 		}
 	}
-	final := specs.FinalStage(f.rs)
-	migrating := slices.ContainsFunc(stagesOf(f.found.pods), func(s hwv1alpha1.TLSStage) bool { return s != final })
+	final := specs.FinalStage(in.RS)
+	migrating := slices.ContainsFunc(tls.StagesOf(in.Pods), func(s hwv1alpha1.TLSStage) bool { return s != final })
 	gap(migrating, hwv1alpha1.ReasonTLSMigrating, "the nodes are moving to the TLS stage %s, and accept plaintext peers meanwhile", final)
 	gap(!migrating && final == hwv1alpha1.TLSOff, hwv1alpha1.ReasonTLSDisabled, "any pod that reaches the nodes can act as a node or the operator: set spec.tls")
 
 	var listeners []specs.ServedListener
-	for _, l := range specs.Listeners(f.rs) {
+	for _, l := range specs.Listeners(in.RS) {
 		listeners = append(listeners, specs.Served(l))
 	}
-	modes := []hwv1alpha1.AuthorizationMode{specs.Authorization(f.rs).Mode}
-	for _, pod := range f.found.pods {
+	modes := []hwv1alpha1.AuthorizationMode{specs.Authorization(in.RS).Mode}
+	for _, pod := range in.Pods {
 		listeners, modes = append(listeners, specs.ServedListeners(pod)...), append(modes, specs.AuthorizationOf(pod))
 	}
 	plaintext := portsWhere(listeners, func(l specs.ServedListener) bool { return !l.TLS })
@@ -60,16 +60,16 @@ func portsWhere(listeners []specs.ServedListener, match func(specs.ServedListene
 			ports = append(ports, l.Port)
 		}
 	}
-	return listIDs(ports)
+	return findings.ListIDs(ports)
 }
 
-func setCertificatesValid(c *report.Conditions, f facts) {
+func setCertificatesValid(c *report.Conditions, in Input) {
 	const condition = hwv1alpha1.ReplicaSetCertificatesValid
 	switch {
-	case f.tls.certificates != nil:
-		status, reason, message := f.tls.certificates.Condition()
+	case in.TLS.Certificates != nil:
+		status, reason, message := in.TLS.Certificates.Condition()
 		c.Set(condition, status, reason, message)
-	case specs.FinalStage(f.rs) == hwv1alpha1.TLSOff && tlsStatus(f) == nil:
+	case specs.FinalStage(in.RS) == hwv1alpha1.TLSOff && in.TLS.Status(in.RS.Status.TLS) == nil:
 		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonTLSDisabled, "the cluster uses no certificates")
 	default:
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonStarting, "the certificates have not been checked yet")

@@ -1,6 +1,4 @@
-//go:build ignore
-
-package replicaset
+package status
 
 import (
 	"testing"
@@ -9,6 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
@@ -31,7 +30,7 @@ func TestSecuredIsTrueOnlyWhenEveryProtectionIsInForce(t *testing.T) {
 		secure(&rs.Spec)
 		wanted(&rs.Spec)
 		conditions := report.NewConditions(hwv1alpha1.KindReplicaSet, 1, nil, metav1.Time{})
-		setSecured(conditions, facts{rs: rs, found: owned{pods: map[int32]*corev1.Pod{0: pod}}})
+		setSecured(conditions, Input{Snapshot: observed.Snapshot{RS: rs, Pods: map[int32]*corev1.Pod{0: pod}}})
 		if got := conditions.Get(hwv1alpha1.ReplicaSetSecured); got.Reason != reason {
 			t.Errorf("got %s (%s), want %s", got.Reason, got.Message, reason)
 		}

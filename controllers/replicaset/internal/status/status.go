@@ -1,6 +1,4 @@
-//go:build ignore
-
-package replicaset
+package status
 
 import (
 	"fmt"
@@ -11,58 +9,95 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/listeners"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/tls"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/volumes"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/voters"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// maxRackLength is the schema's limit. The API server would reject the whole status for a longer rack.
-const maxRackLength = 255
+// Input is everything that the status and its events depend on: the Snapshot and the results of the steps. The result of
+// a step that did not run is zero, except for Operations.
+type Input struct {
+	observed.Snapshot
+	Notes     findings.Log
+	Addresses listeners.Addresses
+	TLS       tls.State
+	Growth    volumes.Growth
+	Voters    voters.Step
+	// Hibernating is true while spec.hibernate is in force.
+	Hibernating bool
+	// Outdated lists the nodes whose pods do not match the spec.
+	Outdated []int32
+	// Imbalance describes an uneven placement, and is empty for an even one.
+	Imbalance  string
+	Operations Operations
+}
 
-// status is a pure function of the facts and of the status before, of which it keeps what is not known now: after a
-// start of the operator nothing of the cluster is told before its metadata has been read.
-func status(f facts) hwv1alpha1.ReplicaSetStatus {
-	before := &f.rs.Status
+// Operations is the state that restarts, scale-downs and rebalances keep in the status. If they did not run, the caller
+// must pass StoredOperations, or they lose their progress.
+type Operations struct {
+	Disruptions []hwv1alpha1.Disruption
+	Rollout     *hwv1alpha1.RolloutStatus
+	Rebalance   *hwv1alpha1.RebalanceStatus
+	// Removing lists the brokers that a scale-down has started to empty.
+	Removing []int32
+}
+
+// StoredOperations returns a copy of the Operations in the stored status.
+func StoredOperations(snap observed.Snapshot) Operations {
+	stored := snap.RS.Status.DeepCopy()
+	return Operations{Disruptions: stored.Disruptions, Rollout: stored.Rollout, Rebalance: stored.Rebalance, Removing: snap.Removing()}
+}
+
+// Compute returns the next status. It is pure, and computing it again from its own result changes nothing. A value that
+// is not known now, such as before a restarted operator has read the metadata, keeps its stored value.
+func Compute(in Input) hwv1alpha1.ReplicaSetStatus {
+	before := &in.RS.Status
 	next := hwv1alpha1.ReplicaSetStatus{
-		ObservedGeneration: f.rs.Generation,
-		Selector:           specs.DataNodesSelector(f.rs),
-		Listeners:          listenerStatuses(f),
-		TLS:                tlsStatus(f),
-		Nodes:              nodeStatuses(f),
-		Quorum:             quorumStatus(f),
+		ObservedGeneration: in.RS.Generation,
+		Selector:           specs.DataNodesSelector(in.RS),
+		Listeners:          listeners.Statuses(in.Snapshot, in.Addresses),
+		TLS:                in.TLS.Status(in.RS.Status.TLS),
+		Nodes:              nodesOf(in),
+		Quorum:             quorumStatus(in),
 		Partitions:         before.Partitions,
 		AsOf:               before.AsOf,
-		Disruptions:        f.ops.disruptions,
-		Rollout:            f.ops.rollout,
-		Rebalance:          f.ops.rebalance,
+		Disruptions:        in.Operations.Disruptions,
+		Rollout:            in.Operations.Rollout,
+		Rebalance:          in.Operations.Rebalance,
 	}
-	if !f.clusterID.IsZero() {
-		next.ClusterID = f.clusterID.String()
+	if !in.ClusterID.IsZero() {
+		next.ClusterID = in.ClusterID.String()
 	}
-	for _, node := range f.nodes {
-		if node.Role.HoldsData() && f.found.pods[node.ID] != nil {
+	for _, node := range in.Nodes {
+		if node.Role.HoldsData() && in.Pods[node.ID] != nil {
 			next.Replicas++
 		}
 	}
-	if f.state.Image != nil {
-		counts := count(f.state.Image, f.managed, specs.MinInSyncReplicas(f.rs))
+	if in.State.Image != nil {
+		counts := count(in.State.Image, in.Managed, specs.MinInSyncReplicas(in.RS))
 		next.Partitions = &counts
 	}
 	previous := before.Conditions
-	if !f.hibernated() {
+	if !in.hibernated() {
 		previous = afterHibernation(previous)
 	}
-	conditions := report.NewConditions(hwv1alpha1.KindReplicaSet, f.rs.Generation, previous, f.now)
-	setQuorumAvailable(conditions, f, next.Nodes)
-	setReplicasAvailable(conditions, f, next.Nodes)
-	setPartitionsInSync(conditions, f, next.Partitions)
-	next.Progress = setProgressing(conditions, f, next.Nodes)
-	setSnapshotInstalling(conditions, f, next.Nodes)
-	setBalanced(conditions, f)
-	setSecured(conditions, f)
-	setCertificatesValid(conditions, f)
-	setReady(conditions, f)
-	if f.hibernated() {
+	conditions := report.NewConditions(hwv1alpha1.KindReplicaSet, in.RS.Generation, previous, in.Timestamp())
+	setQuorumAvailable(conditions, in, next.Nodes)
+	setReplicasAvailable(conditions, in, next.Nodes)
+	setPartitionsInSync(conditions, in, next.Partitions)
+	next.Progress = setProgressing(conditions, in, next.Nodes)
+	setSnapshotInstalling(conditions, in, next.Nodes)
+	setBalanced(conditions, in)
+	setSecured(conditions, in)
+	setCertificatesValid(conditions, in)
+	setReady(conditions, in)
+	if in.hibernated() {
 		setHibernated(conditions)
 		next.Progress = hwv1alpha1.ReasonHibernated
 	}
@@ -71,65 +106,27 @@ func status(f facts) hwv1alpha1.ReplicaSetStatus {
 	return next
 }
 
-func nodeStatuses(f facts) []hwv1alpha1.NodeStatus {
-	before := map[int32]hwv1alpha1.NodeStatus{}
-	for _, node := range f.rs.Status.Nodes {
-		before[node.ID] = node
+func nodesOf(in Input) []hwv1alpha1.NodeStatus {
+	nodes := observed.NodeStatuses(in.Snapshot)
+	for i, node := range nodes {
+		nodes[i].Removing = node.Role.HoldsData() && slices.Contains(in.Operations.Removing, node.ID)
 	}
-	var all []hwv1alpha1.NodeStatus
-	for _, node := range f.nodes {
-		s := hwv1alpha1.NodeStatus{
-			ID: node.ID, Pod: specs.PodName(f.rs, node.ID), Role: node.Role, PodReady: isReady(f.found.pods[node.ID]),
-			DirectoryID: before[node.ID].DirectoryID, Formatted: before[node.ID].Formatted,
-		}
-		if c, has := f.found.claims[node.ID]; has {
-			s.DirectoryID, s.Formatted = c.DirectoryID.String(), c.Formatted
-		}
-		if node.Role.HoldsData() {
-			s.State = nodeState(f.state, node.ID, before[node.ID].State)
-			s.Rack, s.Removing = before[node.ID].Rack, slices.Contains(f.ops.removing, node.ID)
-			if rack := rackOf(f.state.Image, node.ID); f.state.Image != nil && len(rack) <= maxRackLength {
-				s.Rack = rack
-			}
-			setRunningDefaults(&s, f, before[node.ID])
-		}
-		setLogDir(&s, f, before[node.ID])
-		setMetadata(&s, f.metadata[node.ID], before[node.ID])
-		all = append(all, s)
-	}
-	return all
+	return nodes
 }
 
-func nodeState(state cluster.State, id int32, before hwv1alpha1.NodeState) hwv1alpha1.NodeState {
-	if state.Image == nil {
-		return before
+func quorumStatus(in Input) *hwv1alpha1.QuorumStatus {
+	if in.State.Reach != cluster.Following && (in.State.Reach != cluster.NoLeader || in.RS.Status.Quorum == nil) {
+		return in.RS.Status.Quorum
 	}
-	broker, found := state.Image.Broker(ident.NodeID(id))
-	switch {
-	case !found:
-		return hwv1alpha1.NodeUnregistered
-	case broker.Fenced:
-		return hwv1alpha1.NodeFenced
-	case broker.InControlledShutdown:
-		return hwv1alpha1.NodeShuttingDown
-	default:
-		return hwv1alpha1.NodeUnfenced
-	}
-}
-
-func quorumStatus(f facts) *hwv1alpha1.QuorumStatus {
-	if f.state.Reach != cluster.Following && (f.state.Reach != cluster.NoLeader || f.rs.Status.Quorum == nil) {
-		return f.rs.Status.Quorum
-	}
-	quorum := &hwv1alpha1.QuorumStatus{LeaderID: int32(f.state.Leader), Epoch: int32(f.state.Epoch)}
-	if f.state.Reach == cluster.NoLeader {
+	quorum := &hwv1alpha1.QuorumStatus{LeaderID: int32(in.State.Leader), Epoch: int32(in.State.Epoch)}
+	if in.State.Reach == cluster.NoLeader {
 		quorum.LeaderID = int32(ident.NoNode)
 	}
-	if before := f.rs.Status.Quorum; before != nil {
+	if before := in.RS.Status.Quorum; before != nil {
 		quorum.Epoch = max(quorum.Epoch, before.Epoch)
 	}
-	voters := knownVoters(f.rs, f.state)
-	for _, node := range f.nodes {
+	voters := observed.KnownVoters(in.RS, in.State)
+	for _, node := range in.Nodes {
 		switch {
 		case !node.Role.Votes():
 		case len(voters) > 0 && !slices.Contains(voters, node.ID):
@@ -142,36 +139,36 @@ func quorumStatus(f facts) *hwv1alpha1.QuorumStatus {
 	return quorum
 }
 
-func setQuorumAvailable(c *report.Conditions, f facts, nodes []hwv1alpha1.NodeStatus) {
+func setQuorumAvailable(c *report.Conditions, in Input, nodes []hwv1alpha1.NodeStatus) {
 	const condition = hwv1alpha1.ReplicaSetQuorumAvailable
 	disks := offlineText(nodes, false)
 	if disks != "" {
 		disks = "; " + disks
 	}
-	switch f.state.Reach {
+	switch in.State.Reach {
 	case cluster.Following:
 		var notReady []string
-		for _, node := range f.nodes {
-			if node.Role.Votes() && !isReady(f.found.pods[node.ID]) {
-				notReady = append(notReady, specs.PodName(f.rs, node.ID))
+		for _, node := range in.Nodes {
+			if node.Role.Votes() && !observed.IsReady(in.Pods[node.ID]) {
+				notReady = append(notReady, specs.PodName(in.RS, node.ID))
 			}
 		}
 		if len(notReady) > 0 {
 			c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonVotersUnavailable,
-				fmt.Sprintf("voter %d is the quorum leader; voter pods not ready: %s", f.state.Leader, strings.Join(notReady, ", "))+disks)
+				fmt.Sprintf("voter %d is the quorum leader; voter pods not ready: %s", in.State.Leader, strings.Join(notReady, ", "))+disks)
 			return
 		}
-		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonLeaderElected, fmt.Sprintf("voter %d is the quorum leader", f.state.Leader))
+		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonLeaderElected, fmt.Sprintf("voter %d is the quorum leader", in.State.Leader))
 	case cluster.NoLeader:
-		if f.rs.Status.Quorum == nil {
+		if in.RS.Status.Quorum == nil {
 			c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonStarting, "the voters have not elected a first leader yet")
 			return
 		}
 		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonNoLeader,
 			"the quorum has no leader: metadata cannot change until a majority of the voters are running and connected"+disks)
 	case cluster.Disconnected:
-		tried := strings.Join(f.state.Tried, ", ")
-		if f.rs.Status.Quorum == nil {
+		tried := strings.Join(in.State.Tried, ", ")
+		if in.RS.Status.Quorum == nil {
 			c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonStarting, "no voter has responded yet; tried "+tried)
 			return
 		}
@@ -183,9 +180,9 @@ func setQuorumAvailable(c *report.Conditions, f facts, nodes []hwv1alpha1.NodeSt
 	}
 }
 
-func setReplicasAvailable(c *report.Conditions, f facts, nodes []hwv1alpha1.NodeStatus) {
+func setReplicasAvailable(c *report.Conditions, in Input, nodes []hwv1alpha1.NodeStatus) {
 	const condition = hwv1alpha1.ReplicaSetReplicasAvailable
-	if f.state.Image == nil {
+	if in.State.Image == nil {
 		if !c.Keep(condition) {
 			c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonStarting, "the metadata has not been read yet")
 		}
@@ -230,9 +227,9 @@ func setReplicasAvailable(c *report.Conditions, f facts, nodes []hwv1alpha1.Node
 	}
 }
 
-func setPartitionsInSync(c *report.Conditions, f facts, counts *hwv1alpha1.PartitionCounts) {
+func setPartitionsInSync(c *report.Conditions, in Input, counts *hwv1alpha1.PartitionCounts) {
 	const condition = hwv1alpha1.ReplicaSetPartitionsInSync
-	if f.state.Image == nil || counts == nil {
+	if in.State.Image == nil || counts == nil {
 		if !c.Keep(condition) {
 			c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonStarting, "the metadata has not been read yet")
 		}
@@ -255,12 +252,12 @@ func setPartitionsInSync(c *report.Conditions, f facts, counts *hwv1alpha1.Parti
 	}
 }
 
-// setReady sums up; it is set last.
-func setReady(c *report.Conditions, f facts) {
+// setReady summarizes the other conditions, so it must follow them.
+func setReady(c *report.Conditions, in Input) {
 	const condition = hwv1alpha1.ReplicaSetReady
 	quorum, replicas := c.Get(hwv1alpha1.ReplicaSetQuorumAvailable), c.Get(hwv1alpha1.ReplicaSetReplicasAvailable)
-	reason, message, has := f.problems.first()
-	rejected := f.problems.rejectionText(write.blocksService)
+	reason, message, has := in.Notes.FirstProblem()
+	rejected := in.Notes.RejectionText(findings.Write.BlocksService)
 	switch {
 	case rejected != "" && (!has || reason == hwv1alpha1.ReasonStarting):
 		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonResourceRejected, rejected)
@@ -279,20 +276,16 @@ func setReady(c *report.Conditions, f facts) {
 	}
 }
 
-func dataNodes(nodes []specs.Node) int {
-	n := 0
-	for _, node := range nodes {
-		if node.Role.HoldsData() {
-			n++
+func setBalanced(c *report.Conditions, in Input) {
+	const condition = hwv1alpha1.ReplicaSetBalanced
+	switch {
+	case in.State.Image == nil:
+		if !c.Keep(condition) {
+			c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonStarting, "the metadata has not been read yet")
 		}
+	case in.Imbalance == "":
+		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonBalanced, "replicas and preferred leaders are spread evenly")
+	default:
+		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonImbalanced, in.Imbalance+"; to rebalance, set spec.rebalance.requestedAt to the current time")
 	}
-	return n
-}
-
-func listIDs(ids []int32) string {
-	var texts []string
-	for _, id := range slices.Sorted(slices.Values(ids)) {
-		texts = append(texts, fmt.Sprint(id))
-	}
-	return strings.Join(texts, ", ")
 }

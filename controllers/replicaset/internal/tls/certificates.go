@@ -1,12 +1,9 @@
-//go:build ignore
-
-package replicaset
+package tls
 
 import (
 	"context"
 	"crypto/sha256"
 	"maps"
-	"slices"
 	"sync"
 	"time"
 
@@ -17,6 +14,10 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/certificates"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/listeners"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/identity"
 	"github.com/highwater-io/highwater/internal/mtls"
@@ -42,11 +43,11 @@ type keyring struct {
 	expires time.Time
 }
 
-// keyrings holds the keyring of each ReplicaSet. The zero value is ready for concurrent use.
-type keyrings struct{ all sync.Map }
+// Keyrings holds the keyring of each ReplicaSet. The zero value is ready for concurrent use.
+type Keyrings struct{ all sync.Map }
 
 // of returns the keyring of rs. Only the reconciliation of rs may use it.
-func (k *keyrings) of(rs *hwv1alpha1.ReplicaSet) *keyring {
+func (k *Keyrings) of(rs *hwv1alpha1.ReplicaSet) *keyring {
 	key := client.ObjectKeyFromObject(rs)
 	if last, found := k.all.Load(key); found && last.(*keyring).uid == rs.UID {
 		return last.(*keyring)
@@ -56,59 +57,53 @@ func (k *keyrings) of(rs *hwv1alpha1.ReplicaSet) *keyring {
 	return ring
 }
 
-func (k *keyrings) forget(key types.NamespacedName) { k.all.Delete(key) }
+// Forget discards the keyring of a deleted ReplicaSet.
+func (k *Keyrings) Forget(key types.NamespacedName) { k.all.Delete(key) }
 
-// reconcileCertificates maintains the CAs, the Secrets of the nodes, the operator and the viewer, and the clients'
-// trust bundle.
-func (r *Reconciler) reconcileCertificates(ctx context.Context, f *facts) error {
-	if r.AssumeCertificates {
-		return nil
-	}
-	secrets, err := listSecrets(ctx, r.Client, f.rs)
+// Reconcile maintains the CAs, the Secrets of the nodes, the operator and the viewer, and the clients'
+// trust bundle. It takes the State from ChooseStage and returns it with the certificates.
+func Reconcile(ctx context.Context, api *kube.API, rings *Keyrings, snap observed.Snapshot, t State, assigned listeners.Addresses) (State, error) {
+	secrets, err := listSecrets(ctx, api.Client, snap.RS)
 	if err != nil {
-		return err
+		return t, err
 	}
-	if err := r.deleteUnusedSecrets(ctx, f, secrets); err != nil || !f.tls.inUse {
-		return err
+	if err := deleteUnusedSecrets(ctx, api, snap, t.inUse, secrets); err != nil || !t.inUse {
+		return t, err
 	}
-	ring, now := r.keyrings.of(f.rs), f.problems.now
-	in := certificates.Input{ReplicaSet: f.rs, Now: now, Holders: certificates.Holders(f.rs, certificateNodes(f)), Secrets: secrets, Remembered: ring.remembered}
-	if err := ring.supplied.refresh(ctx, r.Live, in, ring.report); err != nil {
-		return err
+	ring, now := rings.of(snap.RS), snap.Now
+	in := certificates.Input{ReplicaSet: snap.RS, Now: now, Holders: certificates.Holders(snap.RS, certificateNodes(snap, assigned)), Secrets: secrets, Remembered: ring.remembered}
+	if err := ring.supplied.refresh(ctx, api.Live, in, ring.report); err != nil {
+		return t, err
 	}
 	in.Supplied = ring.supplied.byName
 	if inputs := in.Fingerprint(ring.supplied.readAt); ring.report == nil || inputs != ring.inputs || !now.Before(ring.expires) {
 		ring.report = nil
-		report, final, err := r.settleCertificates(ctx, f, in)
+		report, final, err := settleCertificates(ctx, api, snap, in)
 		if err != nil {
-			return err
+			return t, err
 		}
 		ring.adopt(report, inputs, now)
 		if final {
-			ring.expires = report.NextCheck(f.rs, now)
+			ring.expires = report.NextCheck(snap.RS, now)
 		}
 	}
-	f.tls.certificates, f.tls.store = ring.report, ring.store
-	f.ops.recheckAfter(ring.report.NextCheck(f.rs, now).Sub(now))
-	f.ops.events = append(f.ops.events, ring.report.Warnings()...)
-	requestReports(f)
-	return r.publishBundle(ctx, f)
+	t.Certificates, t.store = ring.report, ring.store
+	api.Notes.RecheckAfter(ring.report.NextCheck(snap.RS, now).Sub(now))
+	api.Notes.Emit(ring.report.Warnings()...)
+	requestReports(api.Notes, snap, ring.report.Lagging)
+	return t, publishBundle(ctx, api, snap, t)
 }
 
-func certificateNodes(f *facts) (nodes []certificates.Node) {
-	for _, node := range f.nodes {
-		n := certificates.Node{Node: node, Pod: f.found.pods[node.ID], ExternalHosts: map[int32][]string{}}
+func certificateNodes(snap observed.Snapshot, assigned listeners.Addresses) (nodes []certificates.Node) {
+	for _, node := range snap.Nodes {
+		n := certificates.Node{Node: node, Pod: snap.Pods[node.ID], ExternalHosts: map[int32][]string{}}
 		if node.Role.HoldsData() {
-			n.ClientHosts = f.clientHosts(node.ID)
-			for _, l := range specs.Listeners(f.rs) {
-				bootstrap := f.external[endpoint{l.Port, specs.Bootstrap}]
-				n.ExternalHosts[l.Port] = append([]string{f.external[endpoint{l.Port, node.ID}].host, bootstrap.host}, bootstrap.nodes...)
-			}
+			n.ClientHosts, n.ExternalHosts = listeners.ClientHosts(snap, assigned, node.ID), listeners.ExternalHosts(snap, assigned, node.ID)
 		}
 		if runsWithSecret(n.Pod) {
-			n.Observed = f.certificateReports != nil || f.book == nil // The connection may not be open yet.
-			if f.certificateReports != nil {
-				n.Loaded = f.certificateReports.LoadedCertificates(ident.NodeID(node.ID))
+			n.Observed = snap.CertificateReports != nil || snap.Book == nil // The connection may not be open yet.
+			if snap.CertificateReports != nil {
+				n.Loaded = snap.CertificateReports.LoadedCertificates(ident.NodeID(node.ID))
 			}
 		}
 		nodes = append(nodes, n)
@@ -121,27 +116,27 @@ func runsWithSecret(pod *corev1.Pod) bool {
 	if pod == nil || specs.StageOf(pod) == hwv1alpha1.TLSOff {
 		return false
 	}
-	container := containerStatus(pod)
+	container := observed.ContainerStatus(pod)
 	return container != nil && container.State.Running != nil
 }
 
 // settleCertificates writes what is due. final means that nothing was, so the report holds until its inputs change.
-func (r *Reconciler) settleCertificates(ctx context.Context, f *facts, in certificates.Input) (_ *certificates.Report, final bool, err error) {
+func settleCertificates(ctx context.Context, api *kube.API, snap observed.Snapshot, in certificates.Input) (_ *certificates.Report, final bool, err error) {
 	plan := certificates.Next(in)
 	if len(plan.Writes) == 0 && !plan.Blocked {
 		return plan.Report, true, nil
 	}
 	// An optimistic lock protects only the Secret that is written, but each write depends on all of them.
-	if err := r.checkCurrent(ctx, f.rs); err != nil {
+	if err := api.CheckCurrent(ctx); err != nil {
 		return nil, false, err
 	}
-	if in.Secrets, err = r.readSecrets(ctx, f, in); err != nil {
+	if in.Secrets, err = readSecrets(ctx, api, snap, in); err != nil {
 		return nil, false, err
 	}
 	if plan = certificates.Next(in); len(plan.Writes) == 0 {
 		return plan.Report, !plan.Blocked, nil
 	}
-	if err := r.writeSecrets(ctx, f, plan.Writes, in.Secrets); err != nil {
+	if err := writeSecrets(ctx, api, snap, plan.Writes, in.Secrets); err != nil {
 		return nil, false, err
 	}
 	return certificates.Next(in).Report, false, nil
@@ -160,32 +155,32 @@ func (k *keyring) adopt(report *certificates.Report, inputs [sha256.Size]byte, n
 }
 
 // requestReports polls the nodes that have not confirmed their Secrets.
-func requestReports(f *facts) {
-	for _, id := range f.tls.certificates.Lagging {
-		if f.certificateReports != nil {
-			f.certificateReports.RefreshCertificates(ident.NodeID(id))
+func requestReports(notes *findings.Log, snap observed.Snapshot, lagging []int32) {
+	for _, id := range lagging {
+		if snap.CertificateReports != nil {
+			snap.CertificateReports.RefreshCertificates(ident.NodeID(id))
 		}
-		f.ops.recheckAfter(activePoll)
+		notes.RecheckAfter(findings.ActivePoll)
 	}
 }
 
-func (r *Reconciler) publishBundle(ctx context.Context, f *facts) error {
-	if len(f.tls.certificates.Bundle) == 0 {
+func publishBundle(ctx context.Context, api *kube.API, snap observed.Snapshot, t State) error {
+	if len(t.Certificates.Bundle) == 0 {
 		return nil
 	}
-	wanted := specs.CAConfigMap(f.rs, f.tls.certificates.Bundle)
-	_, err := ensure(ctx, r, f.rs, wanted, &corev1.ConfigMap{}, &f.problems, func(existing *corev1.ConfigMap) bool {
-		return change(&existing.Data, wanted.Data)
+	wanted := specs.CAConfigMap(snap.RS, t.Certificates.Bundle)
+	_, err := kube.Ensure(ctx, api, wanted, &corev1.ConfigMap{}, func(existing *corev1.ConfigMap) bool {
+		return kube.Change(&existing.Data, wanted.Data)
 	})
 	return err
 }
 
-// stampSecretVersion annotates a pod that mounts a Secret, and reports whether that changed it.
-func (f *facts) stampSecretVersion(id int32, pod *corev1.Pod) bool {
-	if f.tls.certificates == nil || specs.StageOf(pod) == hwv1alpha1.TLSOff {
+// StampSecretVersion annotates a pod that mounts a Secret, and reports whether that changed it.
+func (t State) StampSecretVersion(id int32, pod *corev1.Pod) bool {
+	if t.Certificates == nil || specs.StageOf(pod) == hwv1alpha1.TLSOff {
 		return false
 	}
-	version := f.tls.certificates.Versions[id]
+	version := t.Certificates.Versions[id]
 	if version == "" || pod.Annotations[annotationSecretVersion] == version {
 		return false
 	}
@@ -193,25 +188,24 @@ func (f *facts) stampSecretVersion(id int32, pod *corev1.Pod) bool {
 	return true
 }
 
-// awaitsCertificate reports a node whose pod cannot be created because it has no Secret to mount.
-func (f *facts) awaitsCertificate(id int32) bool {
-	c := f.tls.certificates
-	if c == nil || f.tls.stage == hwv1alpha1.TLSOff || c.Versions[id] != "" {
+// AwaitsCertificate reports a node whose pod cannot be created because it has no Secret to mount.
+func (t State) AwaitsCertificate(notes *findings.Log, id int32) bool {
+	c := t.Certificates
+	if c == nil || t.Stage == hwv1alpha1.TLSOff || c.Versions[id] != "" {
 		return false
 	}
-	reported := slices.ContainsFunc(f.problems.all, func(p problem) bool { return p.reason == hwv1alpha1.ReasonCertificateUnavailable })
-	if len(c.Problems) > 0 && !reported { // Without a problem, the cause is a rejected write.
-		f.problems.add(hwv1alpha1.ReasonCertificateUnavailable, "new pods wait for their certificates: %s", c.Problems[0])
+	if len(c.Problems) > 0 && !notes.HasProblem(hwv1alpha1.ReasonCertificateUnavailable) { // Without a problem, the cause is a rejected write.
+		notes.AddProblem(hwv1alpha1.ReasonCertificateUnavailable, "new pods wait for their certificates: %s", c.Problems[0])
 	}
 	return true
 }
 
-// certificatesHoldRoll reports outdated pods whose replacements would lack a certificate.
-func (f *facts) certificatesHoldRoll() bool {
-	c := f.tls.certificates
-	if c == nil || f.tls.stage == hwv1alpha1.TLSOff || c.Unfit() == "" {
+// HoldsRestarts reports outdated pods whose replacements would lack a certificate.
+func (t State) HoldsRestarts(notes *findings.Log) bool {
+	c := t.Certificates
+	if c == nil || t.Stage == hwv1alpha1.TLSOff || c.Unfit() == "" {
 		return false
 	}
-	f.problems.skip("no pod is restarted while Secrets %s lack valid certificates; see the %s condition", c.Unfit(), hwv1alpha1.ReplicaSetCertificatesValid)
+	notes.Skip("no pod is restarted while Secrets %s lack valid certificates; see the %s condition", c.Unfit(), hwv1alpha1.ReplicaSetCertificatesValid)
 	return true
 }

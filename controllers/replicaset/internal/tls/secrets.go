@@ -1,6 +1,4 @@
-//go:build ignore
-
-package replicaset
+package tls
 
 import (
 	"context"
@@ -19,6 +17,9 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/certificates"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
@@ -46,37 +47,37 @@ func listSecrets(ctx context.Context, reader client.Reader, rs *hwv1alpha1.Repli
 func getSecret(ctx context.Context, reader client.Reader, rs *hwv1alpha1.ReplicaSet, name string) (*corev1.Secret, error) {
 	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: rs.Namespace, Name: name}}
 	if err := reader.Get(ctx, client.ObjectKeyFromObject(secret), secret); err != nil {
-		return nil, describe(client.IgnoreNotFound(err), "read", secret)
+		return nil, kube.Describe(client.IgnoreNotFound(err), "read", secret)
 	}
 	return secret, nil
 }
 
 // readSecrets reads the operator's Secrets from the API server, together with any others that have their names. It
 // adopts those that were orphaned or restored from a backup.
-func (r *Reconciler) readSecrets(ctx context.Context, f *facts, in certificates.Input) (map[string]*corev1.Secret, error) {
-	secrets, err := listSecrets(ctx, r.Live, f.rs)
+func readSecrets(ctx context.Context, api *kube.API, snap observed.Snapshot, in certificates.Input) (map[string]*corev1.Secret, error) {
+	secrets, err := listSecrets(ctx, api.Live, snap.RS)
 	if err != nil {
 		return nil, err
 	}
 	read := func(name string) (secret *corev1.Secret, err error) {
 		if secret = secrets[name]; secret == nil {
-			if secret, err = getSecret(ctx, r.Live, f.rs, name); secret != nil {
+			if secret, err = getSecret(ctx, api.Live, snap.RS, name); secret != nil {
 				secrets[name] = secret
 			}
 		}
 		return secret, err
 	}
-	for _, name := range caSecretNames(f.rs) {
+	for _, name := range caSecretNames(snap.RS) {
 		if _, err := read(name); err != nil {
 			return nil, err
 		}
 	}
 	for _, h := range in.Holders {
 		secret, err := read(h.Secret)
-		if secret != nil && !specs.IsOwner(f.rs, secret) {
+		if secret != nil && !specs.IsOwner(snap.RS, secret) {
 			adopted := secret.DeepCopy()
 			var done bool
-			if done, err = r.adoptChild(ctx, f.rs, specs.CertificateSecret(f.rs, h.Secret, nil), adopted, &f.problems); done {
+			if done, err = api.AdoptChild(ctx, specs.CertificateSecret(snap.RS, h.Secret, nil), adopted); done {
 				secrets[h.Secret] = adopted
 			}
 		}
@@ -88,41 +89,41 @@ func (r *Reconciler) readSecrets(ctx context.Context, f *facts, in certificates.
 }
 
 // writeSecrets performs the writes in order and records the results in secrets.
-func (r *Reconciler) writeSecrets(ctx context.Context, f *facts, writes []certificates.Write, secrets map[string]*corev1.Secret) (err error) {
+func writeSecrets(ctx context.Context, api *kube.API, snap observed.Snapshot, writes []certificates.Write, secrets map[string]*corev1.Secret) (err error) {
 	var events []report.Event
 	var renewed []*corev1.Secret
 	for _, w := range writes {
 		var stored *corev1.Secret
-		if stored, err = r.writeSecret(ctx, f, w.Secret, secrets[w.Secret.Name]); stored != nil {
+		if stored, err = writeSecret(ctx, api, snap, w.Secret, secrets[w.Secret.Name]); stored != nil {
 			secrets[stored.Name], events = stored, append(events, w.Events...)
 			if w.Renews {
 				renewed = append(renewed, stored)
 			}
 		}
 		// The remaining writes may have certificates from a CA that was not stored.
-		if err != nil || stored == nil && slices.Contains(caSecretNames(f.rs), w.Secret.Name) {
+		if err != nil || stored == nil && slices.Contains(caSecretNames(snap.RS), w.Secret.Name) {
 			break
 		}
 	}
 	if len(renewed) > 0 {
 		events = append(events, certificates.RenewalEvent(renewed))
 	}
-	return errors.Join(err, r.Events.Write(ctx, hwv1alpha1.KindReplicaSet, f.rs, events...))
+	return errors.Join(err, api.Record(ctx, events...))
 }
 
 // writeSecret returns the stored Secret, or nil if the write did not take effect.
-func (r *Reconciler) writeSecret(ctx context.Context, f *facts, wanted, existing *corev1.Secret) (*corev1.Secret, error) {
-	secret, v, send := wanted, verbCreate, func(secret *corev1.Secret) error { return r.Client.Create(ctx, secret) }
+func writeSecret(ctx context.Context, api *kube.API, snap observed.Snapshot, wanted, existing *corev1.Secret) (*corev1.Secret, error) {
+	secret, v, send := wanted, findings.Create, func(secret *corev1.Secret) error { return api.Client.Create(ctx, secret) }
 	if existing != nil {
-		secret, v, send = existing.DeepCopy(), verbUpdate, func(secret *corev1.Secret) error { return r.Client.Update(ctx, secret) }
+		secret, v, send = existing.DeepCopy(), findings.Update, func(secret *corev1.Secret) error { return api.Client.Update(ctx, secret) }
 		secret.Data = wanted.Data
-		changeLabels(secret, wanted.Labels)
+		kube.ChangeLabels(secret, wanted.Labels)
 	}
-	metav1.SetMetaDataAnnotation(&secret.ObjectMeta, certificates.AnnotationUpdatedAt, f.now.UTC().Format(time.RFC3339))
-	done, err := f.problems.attempt(v, secret, func() error { return send(secret) })
+	metav1.SetMetaDataAnnotation(&secret.ObjectMeta, certificates.AnnotationUpdatedAt, snap.Timestamp().UTC().Format(time.RFC3339))
+	done, err := api.Attempt(v, secret, func() error { return send(secret) })
 	switch {
 	case apierrors.IsAlreadyExists(err):
-		return nil, errStale
+		return nil, kube.ErrStale
 	case !done:
 		return nil, err
 	}
@@ -131,18 +132,18 @@ func (r *Reconciler) writeSecret(ctx context.Context, f *facts, wanted, existing
 
 // deleteUnusedSecrets deletes the Secrets of removed nodes, and those of all holders once no pod uses TLS. The CAs and
 // the trust bundle stay, so that clients can keep them if TLS is turned on again.
-func (r *Reconciler) deleteUnusedSecrets(ctx context.Context, f *facts, secrets map[string]*corev1.Secret) error {
-	for _, name := range sortedIDs(secrets) {
-		id, err := strconv.ParseInt(strings.TrimSuffix(strings.TrimPrefix(name, f.rs.Name+"-"), "-tls"), 10, 32)
+func deleteUnusedSecrets(ctx context.Context, api *kube.API, snap observed.Snapshot, inUse bool, secrets map[string]*corev1.Secret) error {
+	for _, name := range slices.Sorted(maps.Keys(secrets)) {
+		id, err := strconv.ParseInt(strings.TrimSuffix(strings.TrimPrefix(name, snap.RS.Name+"-"), "-tls"), 10, 32)
 		var unused bool
-		if err == nil && name == specs.NodeSecretName(f.rs, int32(id)) {
-			_, wanted := f.node(int32(id))
-			unused = !f.tls.inUse || !wanted && f.found.pods[int32(id)] == nil
+		if err == nil && name == specs.NodeSecretName(snap.RS, int32(id)) {
+			_, wanted := snap.Node(int32(id))
+			unused = !inUse || !wanted && snap.Pods[int32(id)] == nil
 		} else {
-			unused = !f.tls.inUse && (name == specs.OperatorSecretName(f.rs) || name == specs.ViewerSecretName(f.rs))
+			unused = !inUse && (name == specs.OperatorSecretName(snap.RS) || name == specs.ViewerSecretName(snap.RS))
 		}
-		if unused && specs.IsOwner(f.rs, secrets[name]) {
-			if err := r.deleteSecret(ctx, secrets[name], &f.problems); err != nil {
+		if unused && specs.IsOwner(snap.RS, secrets[name]) {
+			if err := deleteSecret(ctx, api, secrets[name]); err != nil {
 				return err
 			}
 		}
@@ -150,13 +151,14 @@ func (r *Reconciler) deleteUnusedSecrets(ctx context.Context, f *facts, secrets 
 	return nil
 }
 
-// deleteCASecrets is for a ReplicaSet whose volumes are deleted with it.
-func (r *Reconciler) deleteCASecrets(ctx context.Context, rs *hwv1alpha1.ReplicaSet, p *problems) error {
+// DeleteCASecrets is for a ReplicaSet whose volumes are deleted with it.
+func DeleteCASecrets(ctx context.Context, api *kube.API) error {
+	rs := api.Owner
 	for _, name := range caSecretNames(rs) {
-		secret, err := getSecret(ctx, r.Live, rs, name)
+		secret, err := getSecret(ctx, api.Live, rs, name)
 		if secret != nil && specs.OwnsCASecret(rs, secret) {
-			if err = r.checkCurrent(ctx, rs); err == nil {
-				err = r.deleteSecret(ctx, secret, p)
+			if err = api.CheckCurrent(ctx); err == nil {
+				err = deleteSecret(ctx, api, secret)
 			}
 		}
 		if err != nil {
@@ -166,8 +168,8 @@ func (r *Reconciler) deleteCASecrets(ctx context.Context, rs *hwv1alpha1.Replica
 	return nil
 }
 
-func (r *Reconciler) deleteSecret(ctx context.Context, secret *corev1.Secret, p *problems) error {
-	_, err := p.attempt(verbDelete, secret, func() error { return r.Client.Delete(ctx, secret, client.Preconditions{UID: &secret.UID}) })
+func deleteSecret(ctx context.Context, api *kube.API, secret *corev1.Secret) error {
+	_, err := api.Attempt(findings.Delete, secret, func() error { return api.Client.Delete(ctx, secret, client.Preconditions{UID: &secret.UID}) })
 	return err
 }
 
@@ -185,7 +187,7 @@ type suppliedSecrets struct {
 func (s *suppliedSecrets) refresh(ctx context.Context, live client.Reader, in certificates.Input, last *certificates.Report) error {
 	names := in.SuppliedNames()
 	if last != nil && in.Now.Before(s.readAt.Add(last.PollInterval())) && s.generation == in.ReplicaSet.Generation &&
-		maps.Equal(s.annotations, in.ReplicaSet.Annotations) && slices.Equal(names, sortedIDs(s.byName)) {
+		maps.Equal(s.annotations, in.ReplicaSet.Annotations) && slices.Equal(names, slices.Sorted(maps.Keys(s.byName))) {
 		return nil
 	}
 	byName := map[string]*corev1.Secret{}

@@ -1,111 +1,131 @@
-//go:build ignore
-
-package replicaset
+package volumes
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"maps"
+	"slices"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
-// errStale ends a reconciliation whose cached ReplicaSet has since been edited, deleted or replaced.
-var errStale = errors.New("the cached ReplicaSet is out of date")
-
-// checkCurrent returns errStale unless the API server has rs with the same spec, annotations and deletion state. Success
-// also proves that every earlier ReplicaSet of that name is gone.
-func (r *Reconciler) checkCurrent(ctx context.Context, rs *hwv1alpha1.ReplicaSet) error {
-	var live hwv1alpha1.ReplicaSet
-	if err := r.Live.Get(ctx, client.ObjectKeyFromObject(rs), &live); client.IgnoreNotFound(err) != nil {
-		return describe(err, "read", rs)
+// Find lists the PVCs through reader, chooses the cluster, and adopts that cluster's PVCs. If no cluster can be chosen,
+// it reports a problem and returns a zero ClusterID.
+func Find(ctx context.Context, api *kube.API, reader client.Reader, pods map[int32]*corev1.Pod) (observed.Volumes, error) {
+	found, err := adoptClaims(ctx, api, reader)
+	if err != nil {
+		return found, err
 	}
-	if live.UID != rs.UID || live.Generation != rs.Generation || !live.DeletionTimestamp.Equal(rs.DeletionTimestamp) ||
-		!maps.Equal(live.Annotations, rs.Annotations) {
-		return errStale
-	}
-	return nil
+	return found, findUnidentifiedClaims(ctx, api, observed.Snapshot{RS: api.Owner, Pods: pods, Volumes: found})
 }
 
-// adoptClaims sets f.clusterID, binds the PVCs of that cluster to the ReplicaSet and adds all PVCs to f.found. If no
-// cluster can be chosen, it records a problem and leaves f.clusterID zero.
-func (r *Reconciler) adoptClaims(ctx context.Context, f *facts, reader client.Reader) error {
-	rs, p := f.rs, &f.problems
+func adoptClaims(ctx context.Context, api *kube.API, reader client.Reader) (found observed.Volumes, err error) {
+	rs := api.Owner
+	found = observed.Volumes{Claims: map[int32]observed.Claim{}, Foreign: map[int32]observed.Claim{}, Unidentified: map[int32]bool{}}
 	if _, started := startedClusterID(rs); !started {
-		reader = r.Live // A cache that lacks just-restored PVCs would lead to a new, empty cluster.
+		reader = api.Live // A cache that lacks just-restored PVCs would lead to a new, empty cluster.
 	}
-	claims, err := listClaims(ctx, reader, rs)
+	claims, err := List(ctx, reader, rs)
 	if err != nil {
-		return err
+		return found, err
 	}
-	if f.clusterID, err = chooseClusterID(rs, claims); err != nil {
-		p.add(hwv1alpha1.ReasonVolumeIdentityMismatch, "%v", err)
-		return nil
+	if found.ClusterID, err = chooseClusterID(rs, claims); err != nil {
+		api.Notes.AddProblem(hwv1alpha1.ReasonVolumeIdentityMismatch, "%v", err)
+		return found, nil
 	}
-	if adopt := rs.Spec.Adopt; adopt != nil && adopt.ClusterID != f.clusterID.String() {
-		p.skip("spec.adopt.clusterId %s is ignored because this ReplicaSet already runs cluster %s: remove the field", adopt.ClusterID, f.clusterID)
+	if adopt := rs.Spec.Adopt; adopt != nil && adopt.ClusterID != found.ClusterID.String() {
+		api.Notes.Skip("spec.adopt.clusterId %s is ignored because this ReplicaSet already runs cluster %s: remove the field", adopt.ClusterID, found.ClusterID)
 	}
 	for _, c := range claims {
-		if c.ClusterID == f.clusterID && (c.boundTo(rs) || !c.awaitsDeletion()) {
-			f.found.formatted = f.found.formatted || c.Formatted
-			if c, err = r.bindClaim(ctx, rs, c, p); err != nil {
-				return err
+		if c.ClusterID == found.ClusterID && (c.BoundTo(rs) || !c.AwaitsDeletion()) {
+			found.Formatted = found.Formatted || c.Formatted
+			if c, err = Bind(ctx, api, c); err != nil {
+				return found, err
 			}
 		}
-		if c.ClusterID == f.clusterID && c.boundTo(rs) {
-			f.found.claims[c.NodeID] = c
+		if c.ClusterID == found.ClusterID && c.BoundTo(rs) {
+			found.Claims[c.NodeID] = c
 		} else {
-			f.found.foreign[c.NodeID] = c
+			found.Foreign[c.NodeID] = c
 		}
 	}
-	return nil
+	return found, nil
 }
 
-// bindClaim applies specs.BindClaim and returns the PVC as it is stored afterwards.
-func (r *Reconciler) bindClaim(ctx context.Context, rs *hwv1alpha1.ReplicaSet, c claim, p *problems) (claim, error) {
+// Bind applies specs.BindClaim and returns the PVC as it is stored afterwards.
+func Bind(ctx context.Context, api *kube.API, c observed.Claim) (observed.Claim, error) {
+	rs := api.Owner
 	changed := c.DeepCopy()
 	specs.BindClaim(rs, changed)
 	if equality.Semantic.DeepEqual(c.ObjectMeta, changed.ObjectMeta) {
 		return c, nil
 	}
-	if c.boundTo(rs) {
-		_, err := r.patchClaim(ctx, verbUpdate, &c, changed, p)
+	if c.BoundTo(rs) {
+		_, err := patchClaim(ctx, api, findings.Update, &c, changed)
 		return c, err
 	}
-	if err := r.checkCurrent(ctx, rs); err != nil {
+	if err := api.CheckCurrent(ctx); err != nil {
 		return c, err
 	}
-	if done, err := r.patchClaim(ctx, verbAdopt, &c, changed, p); !done {
+	if done, err := patchClaim(ctx, api, findings.Adopt, &c, changed); !done {
 		return c, err
 	}
-	return c, r.Events.Write(ctx, hwv1alpha1.KindReplicaSet, rs, report.Event{
+	return c, api.Record(ctx, report.Event{
 		Reason: hwv1alpha1.EventVolumeAdopted, Key: string(c.UID),
 		Message: fmt.Sprintf("adopted PVC %s of cluster %s", c.Name, c.ClusterID),
 	})
 }
 
-// adoptChild handles an existing object that has the name of wanted but is not owned by rs. It adopts an object that
-// was orphaned or restored from a backup without its owner reference, and reports any other.
-func (r *Reconciler) adoptChild(ctx context.Context, rs *hwv1alpha1.ReplicaSet, wanted, existing client.Object, p *problems) (adopted bool, err error) {
-	owner := metav1.GetControllerOf(existing)
-	switch {
-	case !existing.GetDeletionTimestamp().IsZero(), owner != nil && specs.IsReplicaSetReference(owner) && owner.Name == rs.Name:
-		p.awaitDeletion(existing)
-		return false, nil
-	case owner != nil || !specs.CreatedFor(rs, existing):
-		p.nameTaken(existing)
-		return false, nil
+// List returns the PVCs of rs and of earlier ReplicaSets with its name, ordered by node id.
+func List(ctx context.Context, reader client.Reader, rs *hwv1alpha1.ReplicaSet) ([]observed.Claim, error) {
+	var list corev1.PersistentVolumeClaimList
+	if err := reader.List(ctx, &list, client.InNamespace(rs.Namespace), client.MatchingLabels{specs.LabelReplicaSet: rs.Name}); err != nil {
+		return nil, fmt.Errorf("list PVCs of ReplicaSet %s: %w", client.ObjectKeyFromObject(rs), err)
 	}
-	if err := r.checkCurrent(ctx, rs); err != nil {
-		return false, err
+	var claims []observed.Claim
+	for i := range list.Items {
+		if identity, ok := specs.RetainedClaimIdentity(rs, &list.Items[i]); ok {
+			claims = append(claims, observed.Claim{PersistentVolumeClaim: &list.Items[i], Identity: identity})
+		}
 	}
-	existing.SetOwnerReferences(append(existing.GetOwnerReferences(), wanted.GetOwnerReferences()...))
-	return p.attempt(verbAdopt, existing, func() error { return r.Client.Update(ctx, existing) })
+	slices.SortFunc(claims, func(a, b observed.Claim) int { return cmp.Compare(a.NodeID, b.NodeID) })
+	return claims, nil
+}
+
+// findUnidentifiedClaims distinguishes a PVC whose metadata was edited from one that was deleted. Neither is listed.
+// It adds what it finds to the maps of snap.Volumes.
+func findUnidentifiedClaims(ctx context.Context, api *kube.API, snap observed.Snapshot) error {
+	for id := range snap.Pods {
+		if _, listed := snap.Claims[id]; listed || snap.ClusterID.IsZero() || !snap.VolumeDeleted(id) {
+			continue
+		}
+		pvc := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: snap.RS.Namespace, Name: specs.ClaimName(snap.RS, id)}}
+		err := api.Live.Get(ctx, client.ObjectKeyFromObject(pvc), pvc)
+		if client.IgnoreNotFound(err) != nil {
+			return kube.Describe(err, "read", pvc)
+		}
+		if err != nil || !pvc.DeletionTimestamp.IsZero() {
+			continue
+		}
+		identity, ok := specs.ClaimIdentity(snap.RS, pvc)
+		if !ok {
+			snap.Unidentified[id] = true
+			continue
+		}
+		// The cache is behind, or the label that it selects is missing.
+		if snap.Claims[id], err = Bind(ctx, api, observed.Claim{PersistentVolumeClaim: pvc, Identity: identity}); err != nil {
+			return err
+		}
+	}
+	return nil
 }

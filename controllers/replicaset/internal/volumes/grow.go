@@ -1,6 +1,4 @@
-//go:build ignore
-
-package replicaset
+package volumes
 
 import (
 	"cmp"
@@ -11,57 +9,58 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 
-	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
-// growth is what becomes of volumes that are smaller than the spec wants them.
-type growth struct {
-	// underway are the claims that grow, each with what it waits for when that is known.
-	underway []string
-	// refused are the claims that the API server did not let grow, and why is what it said of the first.
-	refused []string
-	why     string
+// Growth describes the volumes that are smaller than the spec requests.
+type Growth struct {
+	// InProgress describes the PVCs that are being expanded, each with what it waits for if that is known.
+	InProgress []string
+	// Rejected names the PVCs whose expansion the API server rejected, and Cause is its response for the first.
+	Rejected []string
+	Cause    string
 }
 
-// growClaims asks for more where the spec wants larger volumes than the claims ask for. It never asks for less: a
-// claim that somebody made larger than the spec says stays so, since a volume can't shrink.
-func (r *Reconciler) growClaims(ctx context.Context, rs *hwv1alpha1.ReplicaSet, found owned, nodes []specs.Node, p *problems) (growth, error) {
-	var g growth
-	for _, node := range nodes {
-		c, has := found.claims[node.ID]
+// growClaims expands the PVCs that request less than the spec. A larger PVC stays as it is, because a volume cannot
+// shrink.
+func growClaims(ctx context.Context, api *kube.API, snap observed.Snapshot) (Growth, error) {
+	var g Growth
+	for _, node := range snap.Nodes {
+		c, has := snap.Claims[node.ID]
 		if !has || !c.DeletionTimestamp.IsZero() {
 			continue
 		}
-		wanted := specs.ClaimSize(rs, node)
+		wanted := specs.ClaimSize(snap.RS, node)
 		if requested := c.Spec.Resources.Requests[corev1.ResourceStorage]; wanted.Cmp(requested) <= 0 {
 			if capacity, known := c.Status.Capacity[corev1.ResourceStorage]; known && capacity.Cmp(requested) < 0 {
-				g.underway = append(g.underway, growing(c, requested, resizeState(c.PersistentVolumeClaim)))
+				g.InProgress = append(g.InProgress, growing(c, requested, resizeState(c.PersistentVolumeClaim)))
 			}
 			continue
 		}
 		if c.Status.Phase != corev1.ClaimBound {
-			// Kubernetes lets only a bound claim grow. The watch tells when it is.
-			g.underway = append(g.underway, growing(c, wanted, "not bound to a volume yet"))
+			// Kubernetes expands only a bound PVC. The watch reports the binding.
+			g.InProgress = append(g.InProgress, growing(c, wanted, "not bound to a volume yet"))
 			continue
 		}
 		changed := c.DeepCopy()
 		changed.Spec.Resources.Requests[corev1.ResourceStorage] = wanted
-		before := len(p.rejected)
-		if _, err := r.patchClaim(ctx, verbExpand, &c, changed, p); err != nil {
-			return growth{}, err
+		if _, err := patchClaim(ctx, api, findings.Expand, &c, changed); err != nil {
+			return Growth{}, err
 		}
-		if len(p.rejected) > before {
-			g.refused, g.why = append(g.refused, c.Name), cmp.Or(g.why, p.rejected[before].cause)
+		if cause, rejected := api.Rejected(findings.Expand, changed); rejected {
+			g.Rejected, g.Cause = append(g.Rejected, c.Name), cmp.Or(g.Cause, cause)
 			continue
 		}
-		found.claims[node.ID] = c
-		g.underway = append(g.underway, growing(c, wanted, resizeState(c.PersistentVolumeClaim)))
+		snap.Claims[node.ID] = c
+		g.InProgress = append(g.InProgress, growing(c, wanted, resizeState(c.PersistentVolumeClaim)))
 	}
 	return g, nil
 }
 
-func growing(c claim, size resource.Quantity, state string) string {
+func growing(c observed.Claim, size resource.Quantity, state string) string {
 	text := fmt.Sprintf("%s to %s", c.Name, size.String())
 	if state != "" {
 		text += " (" + state + ")"
@@ -69,9 +68,9 @@ func growing(c claim, size resource.Quantity, state string) string {
 	return text
 }
 
-// resizeState is what Kubernetes says of a claim that grows: a condition's type, such as FileSystemResizePending.
-func resizeState(claim *corev1.PersistentVolumeClaim) string {
-	for _, condition := range claim.Status.Conditions {
+// resizeState describes the condition of a PVC that is being expanded, such as FileSystemResizePending.
+func resizeState(pvc *corev1.PersistentVolumeClaim) string {
+	for _, condition := range pvc.Status.Conditions {
 		if condition.Status == corev1.ConditionTrue && condition.Type != corev1.PersistentVolumeClaimVolumeModifyingVolume {
 			return strings.TrimSuffix(string(condition.Type)+": "+condition.Message, ": ")
 		}

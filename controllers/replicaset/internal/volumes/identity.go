@@ -1,14 +1,14 @@
-//go:build ignore
-
-package replicaset
+package volumes
 
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -22,17 +22,17 @@ func startedClusterID(rs *hwv1alpha1.ReplicaSet) (ident.UUID, bool) {
 
 // chooseClusterID decides which cluster rs runs, given the PVCs that carry its name. The error is a message for the
 // administrator.
-func chooseClusterID(rs *hwv1alpha1.ReplicaSet, claims []claim) (ident.UUID, error) {
+func chooseClusterID(rs *hwv1alpha1.ReplicaSet, claims []observed.Claim) (ident.UUID, error) {
 	if id, started := startedClusterID(rs); started {
 		return id, nil
 	}
-	clusters := map[string][]claim{}
+	clusters := map[string][]observed.Claim{}
 	for _, c := range claims {
-		if c.boundTo(rs) || !c.awaitsDeletion() {
+		if c.BoundTo(rs) || !c.AwaitsDeletion() {
 			clusters[c.ClusterID.String()] = append(clusters[c.ClusterID.String()], c)
 		}
 	}
-	var chosen []claim
+	var chosen []observed.Claim
 	switch {
 	case rs.Spec.Adopt != nil:
 		if chosen = clusters[rs.Spec.Adopt.ClusterID]; chosen == nil {
@@ -42,7 +42,7 @@ func chooseClusterID(rs *hwv1alpha1.ReplicaSet, claims []claim) (ident.UUID, err
 	case len(clusters) == 0:
 		return specs.ClusterID(rs.UID), nil
 	case len(clusters) == 1:
-		chosen = clusters[sortedIDs(clusters)[0]]
+		chosen = clusters[slices.Sorted(maps.Keys(clusters))[0]]
 	default:
 		return ident.UUID{}, fmt.Errorf("the retained PVCs belong to %d clusters: set spec.adopt.clusterId to the one to start; found %s",
 			len(clusters), describeClusters(clusters))
@@ -56,7 +56,7 @@ func chooseClusterID(rs *hwv1alpha1.ReplicaSet, claims []claim) (ident.UUID, err
 }
 
 // checkCompatible returns why the nodes of rs cannot run on a volume.
-func checkCompatible(rs *hwv1alpha1.ReplicaSet, c claim) error {
+func checkCompatible(rs *hwv1alpha1.ReplicaSet, c observed.Claim) error {
 	if namespace := c.Annotations[specs.AnnotationNamespace]; namespace != "" && namespace != rs.Namespace {
 		return fmt.Errorf("PVC %s comes from namespace %s, and its node would connect to the voters there: restore into a namespace of that name",
 			c.Name, namespace)
@@ -75,9 +75,9 @@ func checkCompatible(rs *hwv1alpha1.ReplicaSet, c claim) error {
 		c.Name, mode)
 }
 
-func describeClusters(clusters map[string][]claim) string {
+func describeClusters(clusters map[string][]observed.Claim) string {
 	var texts []string
-	for _, id := range sortedIDs(clusters) {
+	for _, id := range slices.Sorted(maps.Keys(clusters)) {
 		text := fmt.Sprintf("%s on %s", id, clusters[id][0].Name)
 		if more := len(clusters[id]) - 1; more > 0 {
 			text += fmt.Sprintf(" and %d more", more)

@@ -1,70 +1,64 @@
-//go:build ignore
-
-package replicaset
+package volumes
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// settlePermits marks the claims of nodes that have their directory, after which no pod may format it any more: a data
-// node that the cluster has seen with it, a voter that tells so itself, since it takes no part before its permit is
-// gone. (A voter of an older image tells nothing: the quorum is asked whether it follows.) waiting says that voters are
-// left which only another question to the quorum can tell of.
-func (r *Reconciler) settlePermits(ctx context.Context, f *facts) (waiting bool, err error) {
-	for _, node := range f.nodes {
-		c, has := f.found.claims[node.ID]
+// MarkFormatted marks the PVCs of nodes that have formatted their volumes, after which no pod gets a permit to format
+// them. It returns all PVCs, which later steps must use in place of snap.Claims.
+//
+// A broker counts once it has registered with its directory. A voter reports that itself, because it does not
+// participate until its permit is withdrawn; one of an older version counts once it follows the leader. waiting means
+// that a voter is still unmarked, which only polling the quorum may resolve.
+func MarkFormatted(ctx context.Context, api *kube.API, snap observed.Snapshot) (claims map[int32]observed.Claim, waiting bool, err error) {
+	claims = maps.Clone(snap.Claims)
+	for _, node := range snap.Nodes {
+		c, has := snap.Claims[node.ID]
 		if !has || c.Formatted {
 			continue
 		}
-		seen := registered(f.state, c.Identity)
+		seen := observed.Registered(snap.State, c.Identity)
 		if !seen && node.Role.Votes() {
-			seen = f.book.HasOpened(ident.NodeID(node.ID), c.DirectoryID) || f.confirmed() && follows(*f.quorum, c.Identity)
+			seen = snap.Book.HasOpened(ident.NodeID(node.ID), c.DirectoryID) || snap.Confirmed() && follows(*snap.Quorum, c.Identity)
 			waiting = waiting || !seen
 		}
 		if !seen {
 			continue
 		}
-		if f.found.claims[node.ID], err = r.markFormatted(ctx, c, &f.problems); err != nil {
-			return false, err
+		if claims[node.ID], err = markFormatted(ctx, api, c); err != nil {
+			return nil, false, err
 		}
 	}
-	return waiting, nil
+	return claims, waiting, nil
 }
 
-// registered says whether the committed metadata has a registration of the node with this directory.
-func registered(state cluster.State, identity specs.Identity) bool {
-	if state.Image == nil {
-		return false
-	}
-	broker, found := state.Image.Broker(ident.NodeID(identity.NodeID))
-	return found && slices.Contains(broker.LogDirs, identity.DirectoryID)
-}
-
-// follows says whether the quorum's leader has heard of the voter with this directory. The first voter set names all
-// voters, so being in it proves nothing; having a log does.
+// follows reports whether the quorum leader has seen the voter with this directory replicate the log. Membership alone
+// proves nothing, because the initial voter set names all voters.
 func follows(quorum cluster.QuorumState, identity specs.Identity) bool {
 	return slices.ContainsFunc(slices.Concat(quorum.Voters, quorum.Observers), func(r cluster.ReplicaState) bool {
-		return r.Voter == voterOf(identity) && r.LogEndOffset > 0
+		return r.Voter == observed.VoterOf(identity) && r.LogEndOffset > 0
 	})
 }
 
-// mayFormat asks the API server itself whether the claim is still as the pass read it, before a pod gets a permit: the
-// cache may be older than the mark, and a voter that formats a second time may vote a second time. When it is not, the
-// watch brings the newer claim.
-func (r *Reconciler) mayFormat(ctx context.Context, rs *hwv1alpha1.ReplicaSet, c claim) (bool, error) {
+// MayFormat confirms with the API server that the PVC is unchanged. Call it before giving a pod a format permit: the
+// cache may lack the mark, and a voter that formats twice may vote twice. If the PVC has changed, the watch delivers
+// the newer one.
+func MayFormat(ctx context.Context, api *kube.API, c observed.Claim) (bool, error) {
 	var now corev1.PersistentVolumeClaim
-	if err := r.Live.Get(ctx, client.ObjectKeyFromObject(c.PersistentVolumeClaim), &now); err != nil {
-		return false, describe(client.IgnoreNotFound(err), "read", c.PersistentVolumeClaim)
+	if err := api.Live.Get(ctx, client.ObjectKeyFromObject(c.PersistentVolumeClaim), &now); err != nil {
+		return false, kube.Describe(client.IgnoreNotFound(err), "read", c.PersistentVolumeClaim)
 	}
-	identity, ok := specs.ClaimIdentity(rs, &now)
+	identity, ok := specs.ClaimIdentity(api.Owner, &now)
 	return ok && identity == c.Identity && now.DeletionTimestamp.IsZero(), nil
 }

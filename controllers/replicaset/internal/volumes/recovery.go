@@ -1,6 +1,4 @@
-//go:build ignore
-
-package replicaset
+package volumes
 
 import (
 	"context"
@@ -12,33 +10,26 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/gate"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-const (
-	// annotationRecovers marks the PVC of the voter that starts a new quorum from the other nodes' metadata. It
-	// prevents a second recovery, and is removed once the new quorum has a leader.
-	annotationRecovers = "replication.highwater.dev/recovers-quorum"
-	recoveryFlag       = "--recover-quorum-from="
-)
-
-// recovers reports whether the volume is still waiting for the recovered metadata.
-func (c claim) recovers() bool {
-	return c.PersistentVolumeClaim != nil && c.Annotations[annotationRecovers] == "true" && !c.Formatted
-}
+const recoveryFlag = "--recover-quorum-from="
 
 // majorityLost reports whether the quorum has no leader and too few of its voters' volumes exist to elect one.
-func majorityLost(f *facts) bool {
-	voters := knownVoters(f.rs, f.state)
-	if f.state.Reach == cluster.Following || len(voters) == 0 {
+func majorityLost(snap observed.Snapshot) bool {
+	voters := observed.KnownVoters(snap.RS, snap.State)
+	if snap.State.Reach == cluster.Following || len(voters) == 0 {
 		return false
 	}
 	left := 0
 	for _, id := range voters {
-		if c, exists := f.found.claims[id]; exists && c.Formatted {
+		if c, exists := snap.Claims[id]; exists && c.Formatted {
 			left++
 		}
 	}
@@ -47,40 +38,40 @@ func majorityLost(f *facts) bool {
 
 // recoverQuorum handles the missing PVC of a voter after a majority was lost. With an administrator's consent, it
 // creates the PVC on which this voter starts a new quorum. The other voters are replaced once that has a leader.
-func (r *Reconciler) recoverQuorum(ctx context.Context, f *facts, node specs.Node) error {
-	p, name, directory := &f.problems, specs.ClaimName(f.rs, node.ID), f.lastDirectory(node.ID)
-	for id, c := range f.found.claims {
-		if c.Annotations[annotationRecovers] == "true" {
-			p.add(hwv1alpha1.ReasonVolumeLost, "PVC %s is recreated when voter %d has recovered the quorum; the log of pod %s names the nodes that it waits for",
-				name, id, specs.PodName(f.rs, id))
+func recoverQuorum(ctx context.Context, api *kube.API, snap observed.Snapshot, node specs.Node) error {
+	name, directory := specs.ClaimName(snap.RS, node.ID), snap.LastDirectory(node.ID)
+	for id, c := range snap.Claims {
+		if c.Annotations[observed.AnnotationRecovers] == "true" {
+			api.Notes.AddProblem(hwv1alpha1.ReasonVolumeLost, "PVC %s is recreated when voter %d has recovered the quorum; the log of pod %s names the nodes that it waits for",
+				name, id, specs.PodName(snap.RS, id))
 			return nil
 		}
 	}
 	switch {
-	case directory == "" || f.rs.Annotations[hwv1alpha1.AnnotationRecoverQuorum] != directory:
-		p.add(hwv1alpha1.ReasonVolumeLost,
+	case directory == "" || snap.RS.Annotations[hwv1alpha1.AnnotationRecoverQuorum] != directory:
+		api.Notes.AddProblem(hwv1alpha1.ReasonVolumeLost,
 			"PVC %s is missing, and too few voters remain to elect a leader. Restore it, or annotate the ReplicaSet with %s=%s to start a new quorum; that loses metadata changes that no remaining node has",
 			name, hwv1alpha1.AnnotationRecoverQuorum, directory)
 		return nil
-	case len(recoverySources(f, node.ID)) == 0:
-		p.add(hwv1alpha1.ReasonVolumeLost, "PVC %s is missing and no other node has the cluster's metadata: restore it", name)
+	case len(recoverySources(snap, node.ID)) == 0:
+		api.Notes.AddProblem(hwv1alpha1.ReasonVolumeLost, "PVC %s is missing and no other node has the cluster's metadata: restore it", name)
 		return nil
-	case node.Role.HoldsData() && !f.lossAccepted(node.ID) && recordsAtRisk(f, node.ID) != "":
-		p.add(hwv1alpha1.ReasonVolumeLost, "PVC %s is missing and may have held the only in-sync copy of %s: restore it, or recover with another voter. %s",
-			name, recordsAtRisk(f, node.ID), acceptLossAdvice(f, node.ID))
+	case node.Role.HoldsData() && !snap.LossAccepted(node.ID) && recordsAtRisk(snap, node.ID) != "":
+		api.Notes.AddProblem(hwv1alpha1.ReasonVolumeLost, "PVC %s is missing and may have held the only in-sync copy of %s: restore it, or recover with another voter. %s",
+			name, recordsAtRisk(snap, node.ID), acceptLossAdvice(snap, node.ID))
 		return nil
-	case f.found.pods[node.ID] != nil:
-		p.add(hwv1alpha1.ReasonVolumeLost, "PVC %s is missing: delete pod %s to start the recovery of the quorum", name, specs.PodName(f.rs, node.ID))
+	case snap.Pods[node.ID] != nil:
+		api.Notes.AddProblem(hwv1alpha1.ReasonVolumeLost, "PVC %s is missing: delete pod %s to start the recovery of the quorum", name, specs.PodName(snap.RS, node.ID))
 		return nil
 	}
-	if err := r.checkCurrent(ctx, f.rs); err != nil {
+	if err := api.CheckCurrent(ctx); err != nil {
 		return err
 	}
-	made, err := r.createClaim(ctx, f, node, map[string]string{annotationRecovers: "true"})
+	made, err := createClaim(ctx, api, snap, node, map[string]string{observed.AnnotationRecovers: "true"})
 	if made == nil {
 		return err
 	}
-	return r.Events.Write(ctx, hwv1alpha1.KindReplicaSet, f.rs, report.Event{
+	return api.Record(ctx, report.Event{
 		Reason: hwv1alpha1.EventQuorumRecoveryStarted, Warning: true, Key: made.DirectoryID.String(),
 		Message: fmt.Sprintf("voter %d starts a new quorum from the most recent metadata on the remaining nodes", node.ID),
 	})
@@ -88,13 +79,13 @@ func (r *Reconciler) recoverQuorum(ctx context.Context, f *facts, node specs.Nod
 
 // recordsAtRisk names the partitions that, by the last known metadata, have no in-sync copy on a remaining volume other
 // than the broker's. It is empty if there are none.
-func recordsAtRisk(f *facts, broker int32) string {
-	if f.state.Image == nil {
+func recordsAtRisk(snap observed.Snapshot, broker int32) string {
+	if snap.State.Image == nil {
 		return "any of its partitions"
 	}
-	last := gate.Cluster{Image: f.state.Image, Nodes: map[ident.NodeID]gate.Node{}}
-	for _, node := range f.nodes {
-		if c, exists := f.found.claims[node.ID]; !exists || !c.DeletionTimestamp.IsZero() {
+	last := gate.Cluster{Image: snap.State.Image, Nodes: map[ident.NodeID]gate.Node{}}
+	for _, node := range snap.Nodes {
+		if c, exists := snap.Claims[node.ID]; !exists || !c.DeletionTimestamp.IsZero() {
 			last.Nodes[ident.NodeID(node.ID)] = gate.Node{Health: gate.Down}
 		}
 	}
@@ -105,39 +96,40 @@ func recordsAtRisk(f *facts, broker int32) string {
 }
 
 // recoverySources returns the HTTP addresses of the other nodes that have a copy of the metadata.
-func recoverySources(f *facts, recovering int32) (addresses []string) {
-	for _, node := range f.nodes {
-		if c, exists := f.found.claims[node.ID]; exists && node.ID != recovering && c.Formatted && c.DeletionTimestamp.IsZero() {
-			addresses = append(addresses, address(f.rs, node.ID, specs.PortHTTP))
+func recoverySources(snap observed.Snapshot, recovering int32) (addresses []string) {
+	for _, node := range snap.Nodes {
+		if c, exists := snap.Claims[node.ID]; exists && node.ID != recovering && c.Formatted && c.DeletionTimestamp.IsZero() {
+			addresses = append(addresses, observed.Address(snap.RS, node.ID, specs.PortHTTP))
 		}
 	}
 	return addresses
 }
 
-func recoveryArgument(f *facts, c claim) string {
-	return recoveryFlag + strings.Join(recoverySources(f, c.NodeID), ",")
+// RecoveryArgument returns the node flag that names the sources of a quorum recovery.
+func RecoveryArgument(snap observed.Snapshot, c observed.Claim) string {
+	return recoveryFlag + strings.Join(recoverySources(snap, c.NodeID), ",")
 }
 
-// recoverySourcesChanged reports whether a recovering voter waits for a node whose PVC has since been deleted, or
+// RecoverySourcesChanged reports whether a recovering voter waits for a node whose PVC has since been deleted, or
 // ignores one that has been restored.
-func recoverySourcesChanged(f *facts, c claim, pod *corev1.Pod) bool {
-	return c.recovers() && !slices.ContainsFunc(pod.Spec.Containers, func(container corev1.Container) bool {
-		return slices.Contains(container.Command, recoveryArgument(f, c))
+func RecoverySourcesChanged(snap observed.Snapshot, c observed.Claim, pod *corev1.Pod) bool {
+	return c.Recovers() && !slices.ContainsFunc(pod.Spec.Containers, func(container corev1.Container) bool {
+		return slices.Contains(container.Command, RecoveryArgument(snap, c))
 	})
 }
 
-// finishRecovery removes annotationRecovers once the recovered voter is in the committed voter set.
-func (r *Reconciler) finishRecovery(ctx context.Context, f *facts) error {
-	for id, c := range f.found.claims {
-		if c.Annotations[annotationRecovers] == "" || !c.Formatted || !f.confirmed() || !slices.Contains(f.state.Voters, voterOf(c.Identity)) {
+// finishRecovery removes observed.AnnotationRecovers once the recovered voter is in the committed voter set.
+func finishRecovery(ctx context.Context, api *kube.API, snap observed.Snapshot) error {
+	for id, c := range snap.Claims {
+		if c.Annotations[observed.AnnotationRecovers] == "" || !c.Formatted || !snap.Confirmed() || !slices.Contains(snap.State.Voters, observed.VoterOf(c.Identity)) {
 			continue
 		}
 		changed := c.DeepCopy()
-		delete(changed.Annotations, annotationRecovers)
-		if _, err := r.patchClaim(ctx, verbAnnotate, &c, changed, &f.problems); err != nil {
+		delete(changed.Annotations, observed.AnnotationRecovers)
+		if _, err := patchClaim(ctx, api, findings.Annotate, &c, changed); err != nil {
 			return err
 		}
-		f.found.claims[id] = c
+		snap.Claims[id] = c
 	}
 	return nil
 }

@@ -1,6 +1,4 @@
-//go:build ignore
-
-package replicaset
+package voters
 
 import (
 	"fmt"
@@ -8,45 +6,46 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// candidate is a node that the spec wants to vote.
+// candidate is a node that the spec lists as a voter.
 type candidate struct {
 	cluster.Voter
 	pod string
-	// formatted says that it has its directory and no permit to format it any more; listens that its pod has the
-	// voters' listener.
+	// formatted means that its PVC is marked as formatted, and listens that its pod has the controller listener.
 	formatted, listens bool
 }
 
-// voterStep is the next change of the voter set, if there is one to be made, and why the set is not as it should be;
-// empty when it is.
-type voterStep struct {
-	add, remove     *cluster.Voter
-	reason, message string
+// Step is the next change of the voter set, and why the set differs from the spec. It is zero if there is nothing to
+// do.
+type Step struct {
+	// At most one of Add and Remove is set. The change may have taken effect even if its request failed.
+	Add, Remove *cluster.Voter
+	// Reason and Message are for the Progressing condition.
+	Reason, Message string
 }
 
-// nextVoterStep decides on one change, from the committed voter set and what the quorum's leader says: a voter whose
-// volume was replaced goes first, since its id can't be there twice; then the missing ones come, each when it has caught
-// up; then the surplus ones go, those that are behind first and the leader last. After each step a majority of the new set is caught up, or it is not
-// made (the projection of cluster-api's control planes).
-func nextVoterStep(wanted []candidate, actual []cluster.Voter, quorum cluster.QuorumState) voterStep {
+// nextVoterStep chooses one change from the committed voter set and the leader's view. A voter whose volume was
+// replaced is removed first, because an ID cannot appear twice. Then missing voters are added, each once it has caught
+// up. Then surplus voters are removed, lagging ones first and the leader last. A change is made only if a majority of
+// the resulting set is caught up.
+func nextVoterStep(wanted []candidate, actual []cluster.Voter, quorum cluster.QuorumState) Step {
 	wants := func(v cluster.Voter) bool {
 		return slices.ContainsFunc(wanted, func(c candidate) bool { return c.ID == v.ID })
 	}
 	has := func(id ident.NodeID) bool {
 		return slices.ContainsFunc(actual, func(v cluster.Voter) bool { return v.ID == id })
 	}
-	waits := voterStep{}
+	waits := Step{}
 	for _, v := range actual {
 		if i := slices.IndexFunc(wanted, func(c candidate) bool { return c.ID == v.ID }); i >= 0 && wanted[i].DirectoryID != v.DirectoryID {
 			step := removal(v, actual, quorum, fmt.Sprintf("voter %d has lost its volume: removing its old directory id from the quorum so that it can rejoin", v.ID))
-			if step.remove != nil {
+			if step.Remove != nil {
 				return step
 			}
-			waits = step // another one that comes may make it possible
+			waits = step // Adding another voter may make the removal safe.
 			break
 		}
 	}
@@ -55,14 +54,14 @@ func nextVoterStep(wanted []candidate, actual []cluster.Voter, quorum cluster.Qu
 			continue
 		}
 		step := addition(c, actual, quorum)
-		if step.add != nil {
+		if step.Add != nil {
 			return step
 		}
-		if waits.reason == "" {
+		if waits.Reason == "" {
 			waits = step
 		}
 	}
-	if waits.reason != "" {
+	if waits.Reason != "" {
 		return waits
 	}
 	var leaving []cluster.Voter
@@ -72,7 +71,7 @@ func nextVoterStep(wanted []candidate, actual []cluster.Voter, quorum cluster.Qu
 		}
 	}
 	if len(leaving) == 0 {
-		return voterStep{}
+		return Step{}
 	}
 	slices.SortFunc(leaving, func(a, b cluster.Voter) int {
 		switch {
@@ -84,41 +83,41 @@ func nextVoterStep(wanted []candidate, actual []cluster.Voter, quorum cluster.Qu
 			if quorum.CaughtUp(a) {
 				return 1
 			}
-			return -1 // a majority of fewer is then needed of those that are well
+			return -1 // Removing a lagging voter lowers the majority without losing a vote.
 		}
 		return int(b.ID - a.ID)
 	})
-	return removal(leaving[0], actual, quorum, fmt.Sprintf("removing voters one at a time: %s", voterIDs(leaving)))
+	return removal(leaving[0], actual, quorum, fmt.Sprintf("removing voters one at a time: %s", observed.ListVoters(leaving)))
 }
 
-func addition(c candidate, actual []cluster.Voter, quorum cluster.QuorumState) voterStep {
+func addition(c candidate, actual []cluster.Voter, quorum cluster.QuorumState) Step {
 	switch {
 	case !c.formatted:
-		return voterStep{reason: hwv1alpha1.ReasonVotersChanging, message: fmt.Sprintf("voter %d is being created; it joins the quorum when it has caught up", c.ID)}
+		return Step{Reason: hwv1alpha1.ReasonVotersChanging, Message: fmt.Sprintf("voter %d is being created; it joins the quorum when it has caught up", c.ID)}
 	case !c.listens:
-		return voterStep{reason: hwv1alpha1.ReasonVotersChanging, message: fmt.Sprintf(
+		return Step{Reason: hwv1alpha1.ReasonVotersChanging, Message: fmt.Sprintf(
 			"node %d joins the quorum when pod %s has been restarted with the controller listener", c.ID, c.pod)}
 	case !quorum.CaughtUp(c.Voter):
-		return voterStep{reason: hwv1alpha1.ReasonVoterCatchingUp, message: fmt.Sprintf("voter %d is replicating the metadata log and joins the quorum when it has caught up", c.ID)}
+		return Step{Reason: hwv1alpha1.ReasonVoterCatchingUp, Message: fmt.Sprintf("voter %d is replicating the metadata log and joins the quorum when it has caught up", c.ID)}
 	}
 	after := append(slices.Clone(actual), c.Voter)
 	if n := countCaughtUp(quorum, after); n < majority(after) {
 		return blocked("cannot add voter %d", c.ID, n, after)
 	}
-	return voterStep{add: &c.Voter, reason: hwv1alpha1.ReasonVotersChanging, message: fmt.Sprintf("adding voter %d to the quorum", c.ID)}
+	return Step{Add: &c.Voter, Reason: hwv1alpha1.ReasonVotersChanging, Message: fmt.Sprintf("adding voter %d to the quorum", c.ID)}
 }
 
-func removal(v cluster.Voter, actual []cluster.Voter, quorum cluster.QuorumState, message string) voterStep {
+func removal(v cluster.Voter, actual []cluster.Voter, quorum cluster.QuorumState, message string) Step {
 	after := without(actual, v)
 	if n := countCaughtUp(quorum, after); len(after) == 0 || n < majority(after) {
 		return blocked("cannot remove voter %d", v.ID, n, after)
 	}
-	return voterStep{remove: &v, reason: hwv1alpha1.ReasonVotersChanging, message: message}
+	return Step{Remove: &v, Reason: hwv1alpha1.ReasonVotersChanging, Message: message}
 }
 
-func blocked(what string, id ident.NodeID, n int, after []cluster.Voter) voterStep {
-	return voterStep{reason: hwv1alpha1.ReasonVoterChangeBlocked, message: fmt.Sprintf(
-		what+": of the resulting %d voters (%s), %d are caught up and %d are required", id, len(after), voterIDs(after), n, majority(after))}
+func blocked(what string, id ident.NodeID, n int, after []cluster.Voter) Step {
+	return Step{Reason: hwv1alpha1.ReasonVoterChangeBlocked, Message: fmt.Sprintf(
+		what+": of the resulting %d voters (%s), %d are caught up and %d are required", id, len(after), observed.ListVoters(after), n, majority(after))}
 }
 
 func without(voters []cluster.Voter, gone cluster.Voter) []cluster.Voter {
@@ -135,27 +134,4 @@ func countCaughtUp(quorum cluster.QuorumState, voters []cluster.Voter) int {
 		}
 	}
 	return n
-}
-
-func voterIDs(voters []cluster.Voter) string { return listIDs(idsOf(voters)) }
-
-func idsOf(voters []cluster.Voter) []int32 {
-	var ids []int32
-	for _, v := range voters {
-		ids = append(ids, int32(v.ID))
-	}
-	return ids
-}
-
-func voterOf(identity specs.Identity) cluster.Voter {
-	return cluster.Voter{ID: ident.NodeID(identity.NodeID), DirectoryID: identity.DirectoryID}
-}
-
-// knownVoters are the ids of the voter set: as committed, else as the status last had it; none when nobody ever knew.
-func knownVoters(rs *hwv1alpha1.ReplicaSet, state cluster.State) []int32 {
-	ids := idsOf(state.Voters)
-	if len(ids) == 0 && rs.Status.Quorum != nil {
-		ids = slices.Clone(rs.Status.Quorum.Voters)
-	}
-	return ids
 }

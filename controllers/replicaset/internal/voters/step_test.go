@@ -1,11 +1,8 @@
-//go:build ignore
-
-package replicaset
+package voters
 
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -13,6 +10,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -24,7 +22,7 @@ type fakeQuorum struct {
 }
 
 func member(id ident.NodeID) cluster.Voter {
-	return cluster.Voter{ID: id, DirectoryID: directory(int32(id))}
+	return cluster.Voter{ID: id, DirectoryID: fixture.Directory(int32(id))}
 }
 
 func quorumOf(ids ...ident.NodeID) *fakeQuorum {
@@ -36,7 +34,7 @@ func quorumOf(ids ...ident.NodeID) *fakeQuorum {
 	return q
 }
 
-func (q *fakeQuorum) describe() cluster.QuorumState {
+func (q *fakeQuorum) state() cluster.QuorumState {
 	s := cluster.QuorumState{Leader: q.leader}
 	for v, lag := range q.follows {
 		r := cluster.ReplicaState{Voter: v, Lag: lag}
@@ -50,19 +48,19 @@ func (q *fakeQuorum) describe() cluster.QuorumState {
 }
 
 // do makes a step, as the quorum's leader does it, and says what it was.
-func (q *fakeQuorum) do(s voterStep) string {
+func (q *fakeQuorum) do(s Step) string {
 	switch {
-	case s.add != nil:
-		q.voters = append(q.voters, *s.add)
-		return fmt.Sprintf("+%d", s.add.ID)
-	case s.remove != nil:
-		q.voters = without(q.voters, *s.remove)
-		if q.leader == s.remove.ID {
+	case s.Add != nil:
+		q.voters = append(q.voters, *s.Add)
+		return fmt.Sprintf("+%d", s.Add.ID)
+	case s.Remove != nil:
+		q.voters = without(q.voters, *s.Remove)
+		if q.leader == s.Remove.ID {
 			q.leader = q.voters[0].ID
 		}
-		return fmt.Sprintf("-%d", s.remove.ID)
+		return fmt.Sprintf("-%d", s.Remove.ID)
 	}
-	return s.reason
+	return s.Reason
 }
 
 func wantVoters(ids ...ident.NodeID) []candidate {
@@ -92,8 +90,8 @@ func TestVotersComeAndGoOneByOneTheLeaderLast(t *testing.T) {
 		}
 		var steps []string
 		for range 10 {
-			s := nextVoterStep(wantVoters(c.to...), q.voters, q.describe())
-			if s.reason == "" {
+			s := nextVoterStep(wantVoters(c.to...), q.voters, q.state())
+			if s.Reason == "" {
 				break
 			}
 			steps = append(steps, q.do(s))
@@ -124,18 +122,18 @@ func TestVoterStepWaitsAndSaysForWhat(t *testing.T) {
 		"one of three is down, it goes":   {wantVoters(1000), func(q *fakeQuorum, _ []candidate) { q.follows[member(1001)] = time.Hour }, "-1001"},
 		"the one that stays is down":      {wantVoters(1000), func(q *fakeQuorum, _ []candidate) { q.follows[member(1000)] = time.Hour }, hwv1alpha1.ReasonVoterChangeBlocked},
 		"a newcomer first, then one goes": {wantVoters(1000, 1001, 1003), func(*fakeQuorum, []candidate) {}, hwv1alpha1.ReasonVoterCatchingUp},
-		"a volume was replaced":           {wantVoters(three...), func(_ *fakeQuorum, w []candidate) { w[1].DirectoryID = directory(7); w[1].formatted = false }, "-1001"},
+		"a volume was replaced":           {wantVoters(three...), func(_ *fakeQuorum, w []candidate) { w[1].DirectoryID = fixture.Directory(7); w[1].formatted = false }, "-1001"},
 		"it was, and another one is down": {wantVoters(three...), func(q *fakeQuorum, w []candidate) {
-			w[1].DirectoryID = directory(7)
+			w[1].DirectoryID = fixture.Directory(7)
 			q.follows[member(1002)] = time.Hour
 		}, hwv1alpha1.ReasonVoterChangeBlocked},
-		"that of the only voter was": {wantVoters(1000), func(q *fakeQuorum, w []candidate) { w[0].DirectoryID = directory(7); q.voters = q.voters[:1] }, hwv1alpha1.ReasonVoterChangeBlocked},
+		"that of the only voter was": {wantVoters(1000), func(q *fakeQuorum, w []candidate) { w[0].DirectoryID = fixture.Directory(7); q.voters = q.voters[:1] }, hwv1alpha1.ReasonVoterChangeBlocked},
 	} {
 		q := quorumOf(three...)
 		c.befall(q, c.wanted)
-		s := nextVoterStep(c.wanted, q.voters, q.describe())
-		if does := q.do(s); does != c.does || (s.message == "") != (c.does == "") {
-			t.Errorf("%s: %s (%s), want %s", name, does, s.message, c.does)
+		s := nextVoterStep(c.wanted, q.voters, q.state())
+		if does := q.do(s); does != c.does || (s.Message == "") != (c.does == "") {
+			t.Errorf("%s: %s (%s), want %s", name, does, s.Message, c.does)
 		}
 	}
 }
@@ -149,7 +147,7 @@ func TestVoterStepsKeepAMajorityAndEnd(t *testing.T) {
 		wanted := wantVoters(ids.Draw(t, "wanted")...)
 		for i := range wanted {
 			if len(q.voters) > 1 && rapid.IntRange(0, 3).Draw(t, "replaced") == 0 {
-				wanted[i].DirectoryID = directory(int32(7 + i))
+				wanted[i].DirectoryID = fixture.Directory(int32(7 + i))
 			}
 			q.follows[wanted[i].Voter] = 0
 		}
@@ -161,34 +159,22 @@ func TestVoterStepsKeepAMajorityAndEnd(t *testing.T) {
 		}
 		for range 30 {
 			before := slices.Clone(q.voters)
-			s := nextVoterStep(wanted, q.voters, q.describe())
-			if s.add == nil && s.remove == nil {
+			s := nextVoterStep(wanted, q.voters, q.state())
+			if s.Add == nil && s.Remove == nil {
 				break
 			}
 			q.do(s)
 			if d := len(q.voters) - len(before); d != 1 && d != -1 {
 				t.Fatalf("%v became %v", before, q.voters)
 			}
-			if n := countCaughtUp(q.describe(), q.voters); n < majority(q.voters) {
+			if n := countCaughtUp(q.state(), q.voters); n < majority(q.voters) {
 				t.Fatalf("%v became %v, of which %d are caught up", before, q.voters, n)
 			}
 		}
-		if end := nextVoterStep(wanted, q.voters, q.describe()); allWell && (end.reason != "" || !sameVoters(wanted, q.voters)) {
+		if end := nextVoterStep(wanted, q.voters, q.state()); allWell && (end.Reason != "" || !sameVoters(wanted, q.voters)) {
 			t.Fatalf("ends with %v, wanted %v: %+v", q.voters, wanted, end)
 		}
 	})
-}
-
-func TestAnErrorThatLastsIsTheSameTextAtEachAttempt(t *testing.T) {
-	for _, format := range []string{
-		"Fetch: read tcp 10.0.0.7:%d->10.0.0.9:9093: i/o timeout",
-		"the new voter 1001 does not answer: lookup logs-1001 on 10.96.0.10:53: read udp [fd00::7]:%d->[fd00::a]:53: i/o timeout",
-	} {
-		first, second := lasting(fmt.Errorf(format, 40001)), lasting(fmt.Errorf(format, 40002))
-		if first != second || !strings.Contains(first, "i/o timeout") || !strings.Contains(first, ":53") && !strings.Contains(first, ":9093") {
-			t.Errorf("%q, then %q", first, second)
-		}
-	}
 }
 
 func TestAVoterThatIsDownLeavesBeforeThoseThatTheMajorityNeeds(t *testing.T) {
@@ -208,9 +194,9 @@ func TestAVoterThatIsDownLeavesBeforeThoseThatTheMajorityNeeds(t *testing.T) {
 	}
 	for _, leaves := range []ident.NodeID{1003, 1004} {
 		step := nextVoterStep(wanted, actual, quorum)
-		if step.remove == nil || step.remove.ID != leaves {
+		if step.Remove == nil || step.Remove.ID != leaves {
 			t.Fatalf("%d is to leave next: %+v", leaves, step)
 		}
-		actual = without(actual, *step.remove)
+		actual = without(actual, *step.Remove)
 	}
 }

@@ -1,0 +1,2 @@
+// Package hibernation stops all pods while spec.hibernate is true.
+package hibernation

@@ -1,0 +1,2 @@
+// Package leaders elects preferred leaders in steps of limited size.
+package leaders

@@ -1,0 +1,39 @@
+package moves
+
+import (
+	"slices"
+
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/disruption"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+)
+
+// Pool classifies the brokers as destinations of reassignments.
+type Pool struct {
+	Snapshot observed.Snapshot
+	View     disruption.View
+	// Disruptions must include those recorded in this reconciliation, so that no replica moves to a broker about to stop.
+	Disruptions disruption.Records
+	// Removable lists the brokers that a scale-down removes.
+	Removable []int32
+}
+
+// Dependable reports whether a broker is available, and is neither being restarted nor about to lose its volume.
+func (p Pool) Dependable(id int32) bool {
+	return p.View.Available(id) && !p.Snapshot.VolumeDeleted(id) && p.Disruptions.Of(id) == nil
+}
+
+// CanReceive reports whether replicas may be moved to a broker.
+func (p Pool) CanReceive(id int32) bool {
+	return p.Dependable(id) && !slices.Contains(p.Removable, id)
+}
+
+// Remaining returns the number of brokers that the scale-down leaves, including those that block it.
+func (p Pool) Remaining() int {
+	n := -len(p.Removable)
+	for _, node := range p.Snapshot.Nodes {
+		if node.Role.HoldsData() {
+			n++
+		}
+	}
+	return n
+}

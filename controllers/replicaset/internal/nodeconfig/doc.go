@@ -1,0 +1,2 @@
+// Package nodeconfig maintains the nodes' ConfigMap.
+package nodeconfig

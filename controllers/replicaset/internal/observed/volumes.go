@@ -1,0 +1,124 @@
+package observed
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+// Volumes describes the PVCs that carry the ReplicaSet's name. Its maps are keyed by node ID.
+type Volumes struct {
+	// ClusterID is zero while the PVCs do not identify one cluster. Nothing may be created or deleted then.
+	ClusterID ident.UUID
+	// Claims has the PVCs of that cluster that are bound to the ReplicaSet, including terminating ones.
+	Claims map[int32]Claim
+	// Foreign has the PVCs that have a node's name but were not adopted.
+	Foreign map[int32]Claim
+	// Unidentified has the running nodes whose PVC exists but has lost its identity labels or annotations.
+	Unidentified map[int32]bool
+	// Formatted is true if any volume of the cluster had been used when the PVCs were listed.
+	Formatted bool
+}
+
+const (
+	// AnnotationRecovers marks the PVC of the voter that starts a new quorum from the other nodes' metadata. It
+	// prevents a second recovery, and is removed once the new quorum has a leader.
+	AnnotationRecovers = "replication.highwater.dev/recovers-quorum"
+	// AnnotationVoter records on a broker's PVC whether the broker is a voter, once that differs from its role at creation.
+	AnnotationVoter = "replication.highwater.dev/voter"
+)
+
+// Claim is a node's PVC and the identity in its labels and annotations. The PVC is nil in the zero value.
+type Claim struct {
+	*corev1.PersistentVolumeClaim
+	specs.Identity
+}
+
+// BoundTo reports whether rs has created or adopted the PVC.
+func (c Claim) BoundTo(rs *hwv1alpha1.ReplicaSet) bool {
+	return c.Labels[specs.LabelReplicaSetUID] == string(rs.UID)
+}
+
+// AwaitsDeletion reports whether the PVC of a deleted ReplicaSet is terminating or left to the garbage collector.
+func (c Claim) AwaitsDeletion() bool {
+	owner := metav1.GetControllerOf(c)
+	return !c.DeletionTimestamp.IsZero() || owner != nil && specs.IsReplicaSetReference(owner)
+}
+
+// Recovers reports whether the volume is still waiting for the recovered metadata.
+func (c Claim) Recovers() bool {
+	return c.PersistentVolumeClaim != nil && c.Annotations[AnnotationRecovers] == "true" && !c.Formatted
+}
+
+// LastRanAsVoter reports whether the PVC's node was a voter when the operator last recorded its role.
+func (c Claim) LastRanAsVoter() bool {
+	if votes, err := strconv.ParseBool(c.Annotations[AnnotationVoter]); err == nil {
+		return votes
+	}
+	return c.First || c.Annotations[specs.AnnotationJoins] == "true"
+}
+
+// VolumeDeleted reports whether the volume that the node's pod was created for is terminating or gone.
+func (snap Snapshot) VolumeDeleted(id int32) bool {
+	pod := snap.Pods[id]
+	if pod == nil {
+		return false
+	}
+	if c, exists := snap.Claims[id]; exists {
+		return !c.DeletionTimestamp.IsZero() || !MadeFor(pod, c.Identity)
+	}
+	_, isNew := pod.Annotations[specs.AnnotationFormatPermit] // The cache may not have its PVC yet.
+	_, notAdopted := snap.Foreign[id]
+	return !isNew && !notAdopted && !snap.Unidentified[id]
+}
+
+// LastDirectory returns the directory ID of the node's current or last volume, or "" if it is unknown.
+func (snap Snapshot) LastDirectory(id int32) string {
+	if c, exists := snap.Claims[id]; exists {
+		return c.DirectoryID.String()
+	}
+	if snap.SeenDirectory(id) == "" && snap.State.Image != nil {
+		if broker, registered := snap.State.Image.Broker(ident.NodeID(id)); registered && len(broker.LogDirs) > 0 {
+			return broker.LogDirs[0].String()
+		}
+	}
+	return snap.SeenDirectory(id)
+}
+
+// SeenDirectory returns the directory ID that the status has for the node, or "".
+func (snap Snapshot) SeenDirectory(id int32) string {
+	if i := slices.IndexFunc(snap.RS.Status.Nodes, func(n hwv1alpha1.NodeStatus) bool { return n.ID == id }); i >= 0 {
+		return snap.RS.Status.Nodes[i].DirectoryID
+	}
+	return ""
+}
+
+// LossAccepted reports whether the node's volume may be given up whatever it holds: it has never been used, its
+// replacement exists, or an administrator has agreed.
+func (snap Snapshot) LossAccepted(id int32) bool {
+	if c, exists := snap.Claims[id]; exists {
+		if pod := snap.Pods[id]; !c.Formatted && !Registered(snap.State, c.Identity) || pod != nil && !MadeFor(pod, c.Identity) {
+			return true
+		}
+	}
+	directory := snap.LastDirectory(id)
+	return directory != "" && slices.ContainsFunc(strings.Split(snap.RS.Annotations[hwv1alpha1.AnnotationAcceptDataLoss], ","),
+		func(accepted string) bool { return strings.TrimSpace(accepted) == directory })
+}
+
+// Registered reports whether the committed metadata has a registration of the node with this directory.
+func Registered(state cluster.State, identity specs.Identity) bool {
+	if state.Image == nil {
+		return false
+	}
+	broker, found := state.Image.Broker(ident.NodeID(identity.NodeID))
+	return found && slices.Contains(broker.LogDirs, identity.DirectoryID)
+}

@@ -1,0 +1,3 @@
+// Package rebalancing spreads replicas and preferred leaders evenly when the spec requests it, and detects an uneven
+// placement.
+package rebalancing

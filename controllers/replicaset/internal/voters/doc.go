@@ -1,0 +1,2 @@
+// Package voters changes the voter set of the metadata quorum, one voter at a time.
+package voters
