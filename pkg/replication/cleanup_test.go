@@ -77,6 +77,7 @@ func TestWhatAFollowerDiscards(t *testing.T) {
 		"divergence above the leader's corruption": {diverge, 20, 20},
 		"divergence inside it":                     {diverge, 21, 30},
 		"corrupt leader with a shorter log":        {func(r *FetchResponse) { r.Code, r.Diverging = OffsetOutOfRange, EpochEnd{4, 10} }, 11, 30},
+		"divergence in compacted records":          {func(r *FetchResponse) { diverge(r); r.CompactedBelow = 21 }, 0, 5},
 		"missed tombstones":                        {func(r *FetchResponse) { r.MissesTombstones = true }, 0, 5},
 		"missed tombstones of a corrupt leader": {func(r *FetchResponse) {
 			r.MissesTombstones, r.Batches = true, []Batch{{30, 40, 4}}

@@ -150,6 +150,8 @@ type FetchResponse struct {
 	LeaderLog LeaderLog
 	// MissesTombstones: by LeaderLog.TombstonesRemovedBelow, this log may hold values whose tombstones it cannot fetch.
 	MissesTombstones bool
+	// CompactedBelow ends the records that this log's compaction has relied on.
+	CompactedBelow ident.Offset
 }
 
 // LeaderLog is what a leader reports of its log to a follower, in addition to Kafka's fields. The zero value reports

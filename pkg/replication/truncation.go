@@ -28,11 +28,16 @@ func (r *Replica) diverged(now ident.Instant, ev FetchResponse, out *Effects) {
 // deleted.
 func (r *Replica) truncateTo(now ident.Instant, to ident.Offset, ev FetchResponse, out *Effects) {
 	t := Truncation{To: max(to, ev.LeaderLogStart, 0), Full: to <= ev.LeaderLogStart || to < r.log.StartOffset()}
+	if !t.Full && to < ev.CompactedBelow {
+		// Compaction may have removed records that the leader still has, in favour of ones that an unclean election lost.
+		// The leader's lacksBasis covers only a log that ends below them, and an earlier release has no such check.
+		t = Truncation{To: max(ev.LeaderLogStart, r.log.StartOffset()), Full: true}
+	}
 	if r.keepsForCorruptLeader(now, t, ev, out) {
 		return
 	}
 	r.truncate(t, out)
-	if to > ev.LeaderLogStart {
+	if t.To == to && to > ev.LeaderLogStart {
 		r.fetcher.compared, r.fetcher.comparedEpoch = true, ev.Diverging.Epoch
 	}
 }

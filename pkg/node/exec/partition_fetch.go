@@ -116,6 +116,7 @@ func (p *Partition) HandleFetchResponse(now ident.Instant, r FetchResponse) {
 		LeaderEpoch: r.Asked.LeaderEpoch, Offset: r.Asked.Offset, LastFetchedEpoch: r.Asked.LastFetchedEpoch,
 		Code: r.Code, HighWatermark: r.HighWatermark, LeaderLogStart: r.LeaderLogStart, Diverging: r.Diverging,
 		LeaderLog: r.LeaderLog, MissesTombstones: p.log.MissesTombstones(r.LeaderLog.TombstonesRemovedBelow),
+		CompactedBelow: max(p.log.CleanOffset(), p.log.CompactionBasis().End), // an earlier release records no basis
 	}
 	p.fetched, p.batches = p.fetched[:0], p.batches[:0]
 	for rest := r.Records; len(rest) > 0; {
