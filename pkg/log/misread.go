@@ -6,6 +6,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/epoch"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
 // Release 0.2.0 could leave deleted batches of a higher leader epoch before the log start. Its recovery then misread the
@@ -14,7 +15,8 @@ import (
 // middle of the intact records. This file undoes that.
 
 // misreadDeletedEpochs recognizes such a log. A flipped bit lowers the epoch of only one batch, so at least 2 must be
-// lower, and none in the recorded range may differ.
+// lower, and none in the recorded range may differ. If later records begin inside one of those batches, no repair can keep
+// both, and the range stays corrupt.
 func (l *Log) misreadDeletedEpochs(known []Damage, table *epoch.Table) bool {
 	if table == nil || len(known) == 0 || known[0].From != l.start {
 		return false
@@ -24,8 +26,11 @@ func (l *Log) misreadDeletedEpochs(known []Damage, table *epoch.Table) bool {
 		return false
 	}
 	deleted, lower, others := ident.UnknownEpoch, 0, 0
-	err := l.segments[0].visitHeaders(func(h batch.Header, _ int64) bool {
+	first, written := l.segments[0], l.lastWritten() > 0
+	err := first.visitHeaders(func(h batch.Header, _ int64) bool {
 		switch {
+		case written && h.BaseOffset < first.next && h.NextOffset() > first.next:
+			others++
 		case h.NextOffset() <= l.start:
 			deleted = h.LeaderEpoch
 		case h.LeaderEpoch < listed:
@@ -40,14 +45,20 @@ func (l *Log) misreadDeletedEpochs(known []Damage, table *epoch.Table) bool {
 	return err == nil && deleted == listed && lower > 1 && others == 0
 }
 
+// lastWritten returns the index of the last segment that is not empty, or 0.
+func (l *Log) lastWritten() int {
+	i := len(l.segments) - 1
+	for i > 0 && l.segments[i].size == 0 {
+		i--
+	}
+	return i
+}
+
 // undoMisreading removes what was derived from the misread log, and has Open recover it. The epochs go last, so that a
 // crash leaves a log that is still recognized.
 func (l *Log) undoMisreading(rec *Recovery) error {
 	rec.note("rebuilding leader epochs from the batches: an earlier recovery took the epoch of deleted batches for that of the log start")
-	n := len(l.segments)
-	for n > 1 && l.segments[n-1].size == 0 {
-		n--
-	}
+	n := l.lastWritten() + 1
 	if err := l.removeSegments(l.segments[n:]); err != nil {
 		return err
 	}
@@ -67,7 +78,10 @@ func (l *Log) undoMisreading(rec *Recovery) error {
 	return removeIfThere(l.fsys, filepath.Join(l.dir, EpochCheckpointFile))
 }
 
-// cutReusedOffsets removes the batches of a sealed segment whose offsets the next segment has given to later records.
+// supersededSuffix names the file that keeps what cutReusedOffsets removes. Only an administrator deletes it.
+const supersededSuffix = ".superseded"
+
+// cutReusedOffsets moves aside the batches of a sealed segment whose offsets the next segment has given to later records.
 // Consumers may have read the later ones, so those stay.
 func (s *segment) cutReusedOffsets(rec *Recovery) error {
 	cut, end := s.size, s.base
@@ -88,7 +102,14 @@ func (s *segment) cutReusedOffsets(rec *Recovery) error {
 		return err
 	}
 	defer s.unpin()
-	rec.note("truncated %d bytes of segment %d: an earlier release lost the records from offset %d on and reused their offsets", s.size-cut, s.base, s.next)
+	batches, aside := make([]byte, s.size-cut), s.path(logSuffix+supersededSuffix)
+	if err := readFull(s.file(), batches, cut); err != nil {
+		return err
+	}
+	if err := vfs.WriteFileAtomic(s.fsys, aside, batches); err != nil {
+		return err
+	}
+	rec.note("moved the records from offset %d on to %s, because an earlier release has reused their offsets", s.next, aside)
 	if err := s.file().Truncate(cut); err != nil {
 		return err
 	}

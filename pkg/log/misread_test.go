@@ -1,8 +1,10 @@
 package log
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -49,6 +51,26 @@ func TestDeletedBatchesOfAHigherEpochAreNotCorruption(t *testing.T) {
 				}), cfg)
 			}
 		})
+	}
+}
+
+func TestRecordsWhoseOffsetsWereReusedStayOnDisk(t *testing.T) {
+	kept, hidden := slices.Concat(fetched(0, 2, 5), fetched(5, 0, 2), fetched(7, 0, 3)), fetched(10, 0, 10)
+	open := func(guessedEnd ident.Offset) (*Log, Recovery, *vfs.Mem) {
+		mem := logDirWith(t, map[string]string{
+			fileName(0, logSuffix): string(kept) + string(hidden), fileName(guessedEnd, logSuffix): string(fetched(guessedEnd, 7, 3)),
+			EpochCheckpointFile:  fmt.Sprintf("0\n2\n2 5\n7 %d\n", guessedEnd),
+			DamageCheckpointFile: fmt.Sprintf("0\n1\ndamaged 5 %d\n", guessedEnd),
+		})
+		l, rec := mustOpen(t, mem, Config{StartOffset: 5, RecoveryPoint: guessedEnd + 3})
+		return l, rec, mem
+	}
+	_, _, mem := open(10)
+	if aside, err := vfs.ReadFile(mem, "/data/t-0/"+fileName(0, logSuffix+supersededSuffix)); !slices.Equal(aside, hidden) {
+		t.Errorf("%d of %d bytes were moved aside: %v", len(aside), len(hidden), err)
+	}
+	if l, rec, _ := open(6); !l.Damaged() || l.Size() < int64(len(kept)+len(hidden)) || strings.Contains(fmt.Sprint(rec.Repairs), "earlier") {
+		t.Errorf("new records begin inside a batch: %d bytes, corrupt %v, %v", l.Size(), l.Damage(), rec.Repairs)
 	}
 }
 
