@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -142,6 +143,17 @@ func (h *history) lackOnly(found []entry, start, end ident.Offset) error {
 			case record.Offset >= h.cleaned || record.Key != nil && record.Value != nil && last[string(record.Key)] <= record.Offset:
 				return fmt.Errorf("the record at %d, key %q, is gone, and the log was compacted up to %d", record.Offset, record.Key, h.cleaned)
 			}
+		}
+	}
+	return nil
+}
+
+// keepsProducerEnds checks that each producer's last batch in the compacted section is still there. Whatever follows that
+// section can be lost, and the producer then continues from that batch.
+func (h *history) keepsProducerEnds(found []entry, start ident.Offset) error {
+	for id, s := range producersOf(h.entries, min(h.cleaned, h.end)) {
+		if s.lastOffset >= start && !slices.ContainsFunc(found, func(f entry) bool { return f.LastOffset() == s.lastOffset }) {
+			return fmt.Errorf("the last compacted batch of producer %d, which ends at %d, is gone", id, s.lastOffset)
 		}
 	}
 	return nil

@@ -16,7 +16,7 @@ func (r *run) draw() {
 		r.powerIn = r.rng.IntN(6) // the power goes within this step or one of the next
 	}
 	switch k := r.rng.IntN(100); {
-	case r.settings.compact && r.rng.IntN(4) == 0:
+	case r.settings.compact && (r.rng.IntN(4) == 0 || p.clean != nil && r.rng.IntN(3) > 0): // most runs end before a restart
 		r.compact(p)
 	case r.settings.choresApart && (p.chores != nil && r.rng.IntN(3) == 0 || p.log.ChoresWanted() && r.rng.IntN(2) == 0):
 		r.doChores(p)
@@ -68,10 +68,9 @@ func (r *run) value() []byte {
 	return v
 }
 
-// newBatch makes the batch that comes after h.
-func (r *run) newBatch(h *history, base ident.Offset, e ident.Epoch) []byte {
+// newBatch makes the batch that comes after h. Producer 0 is not idempotent.
+func (r *run) newBatch(h *history, base ident.Offset, e ident.Epoch, id int64) []byte {
 	b := batch.NewBuilder(base, e, r.clock)
-	id := int64(r.rng.IntN(6)) // 0: not idempotent
 	state, known := producerState{lastSequence: -1, txnFirst: -1, lastControl: -1}, false
 	if id > 0 {
 		state, known = producersOf(h.entries, h.end)[id]
@@ -113,13 +112,19 @@ func (r *run) newBatch(h *history, base ident.Offset, e ident.Epoch) []byte {
 // batches makes what comes after h, each with an epoch of its own when step says so, and with gaps between them.
 func (r *run) batches(p *part, h *history, epochStep func(), gaps bool) (raw []byte, after *history) {
 	after = h
-	for range 1 + r.rng.IntN(3) {
+	n, producer := 1+r.rng.IntN(3), func() int64 { return int64(r.rng.IntN(6)) }
+	if r.settings.compact && r.rng.IntN(3) == 0 {
+		// A burst replaces all the batches that the log remembers of a producer with ones that a crash can take.
+		id := producer()
+		n, producer = 5, func() int64 { return id }
+	}
+	for range n {
 		epochStep()
 		base := after.end
 		if gaps && len(after.entries) > 0 && r.rng.IntN(3) == 0 {
 			base += ident.Offset(1 + r.rng.IntN(300))
 		}
-		one := r.newBatch(after, base, p.epoch)
+		one := r.newBatch(after, base, p.epoch, producer())
 		header, err := batch.ParseHeader(one)
 		if err != nil {
 			r.fail("built a batch: %v", err)

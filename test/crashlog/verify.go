@@ -64,6 +64,9 @@ func (e *expectation) checkContent(o *owner, i int, rng *rand.Rand, lookUps int)
 	if err == nil {
 		err = agrees(l, h, found, rng, lookUps, e.expired || h.beheaded, o.settings.gaps)
 	}
+	if err == nil && !e.expired {
+		err = h.keepsProducerEnds(found, l.StartOffset())
+	}
 	if err != nil {
 		return nil, fmt.Errorf("partition %d, from %d to %d: %w; %v", i, l.StartOffset(), l.EndOffset(), err, o.recoveries[i].Repairs)
 	}
