@@ -98,7 +98,8 @@ func bootstrapOf(ctx context.Context, k client.Client, local session.LocalCluste
 	}
 	var out []string
 	for i := range pods {
-		if !slices.ContainsFunc(specs.ServedListeners(&pods[i]), func(l specs.ServedListener) bool { return l.Port == port }) {
+		serves := slices.ContainsFunc(specs.ServedListeners(&pods[i]), func(l specs.ServedListener) bool { return l.Port == port })
+		if !serves || pods[i].Status.Phase == corev1.PodPending {
 			continue
 		}
 		addr, err := local.PodAddress(ctx, rs.Namespace, pods[i].Name, specs.ListenerPortName(port))
@@ -108,7 +109,7 @@ func bootstrapOf(ctx context.Context, k client.Client, local session.LocalCluste
 		out = append(out, addr)
 	}
 	if len(out) == 0 {
-		return nil, fmt.Errorf("ReplicaSet %s/%s has no broker pods that serve port %d", rs.Namespace, rs.Name, port)
+		return nil, fmt.Errorf("ReplicaSet %s/%s has no running broker pods that serve port %d", rs.Namespace, rs.Name, port)
 	}
 	slices.Sort(out)
 	return out, nil

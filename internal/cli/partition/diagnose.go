@@ -76,7 +76,7 @@ func (r *Report) add(problem, remedy string) {
 
 func awaitedLeader(s *partitionstate.State) string {
 	if candidates := slices.Concat(s.ISR, s.ELR); len(candidates) > 0 {
-		return fmt.Sprintf("Restore any of the brokers %s. They have all committed records, and the first to return becomes leader.", session.IDs(candidates))
+		return fmt.Sprintf("Restore %s. Each has all committed records, and the first to return becomes leader.", session.Brokers(candidates, "or"))
 	}
 	if s.LastKnownLeader != nil {
 		return fmt.Sprintf("Restore broker %d, the last leader. No replica is known to have all committed records.", *s.LastKnownLeader)

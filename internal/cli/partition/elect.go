@@ -84,7 +84,7 @@ func elect(ctx context.Context, s *session.Session, arg string, o electOptions) 
 	}
 	defer client.Close()
 	if !o.yes && !confirm(ctx, s.In, s.ErrOut, fmt.Sprintf("Elect broker %d? Type yes to continue: ", report.Broker)) {
-		return errors.New("the election was not confirmed, and nothing was changed; pass --yes to skip the prompt")
+		return errors.New("the election was not confirmed, and nothing was changed; type yes at the prompt, or pass --yes in a script")
 	}
 	electing, cancel := s.WithTimeout(ctx)
 	defer cancel()

@@ -60,9 +60,11 @@ func compareCandidates(o *observed, wanted *int32) *ElectionReport {
 	}
 	switch {
 	case len(live) == 0:
-		r.obstacle = fmt.Errorf("no replica is on an active broker; restore one of the brokers %s", session.IDs(offline))
+		r.obstacle = fmt.Errorf("no replica is on an active broker; restore %s", session.Brokers(offline, "or"))
+	case wanted != nil && slices.Contains(offline, *wanted):
+		r.obstacle = session.Usagef("--broker=%d is offline; restore it, or choose %s", *wanted, session.Brokers(live, "or"))
 	case wanted != nil && !slices.Contains(live, *wanted):
-		r.obstacle = session.Usagef("--broker=%d has no replica that can be elected; choose one of %s", *wanted, session.IDs(live))
+		r.obstacle = session.Usagef("--broker=%d has no replica of the partition; choose %s", *wanted, session.Brokers(live, "or"))
 	case wanted != nil:
 		r.Broker = *wanted
 	case len(unreported) > 0 && len(live) > 1:
@@ -87,14 +89,14 @@ func (r *ElectionReport) warn(o *observed, unknown []int32) {
 		add("Broker %d cannot serve %s.", r.Broker, session.Count(chosen.CorruptOffsets, "corrupt offset"))
 	}
 	if len(unknown) > 0 {
-		add("The logs on the brokers %s are unknown. Any records that broker %d lacks are permanently lost, even if they were acknowledged.",
-			session.IDs(unknown), r.Broker)
+		add("The log on %s could not be compared. Any records that broker %d lacks are permanently lost, even if they were acknowledged.",
+			session.Brokers(unknown, "and"), r.Broker)
 	}
 	complete := slices.DeleteFunc(slices.Concat(o.state.ISR, o.state.ELR), func(id int32) bool {
 		return slices.Contains(o.state.Corrupt, id) || o.brokerState(id) == hwv1alpha1.NodeUnfenced // it would lead if it had its volume
 	})
 	if len(complete) > 0 {
-		add("To lose nothing, restore any of the brokers %s with its volume instead.", session.IDs(complete))
+		add("To lose nothing, restore %s with its volume instead.", session.Brokers(complete, "or"))
 	} else {
 		add("No replica is known to have all committed records.")
 	}
@@ -108,10 +110,13 @@ func (r *ElectionReport) render(w io.Writer) {
 	fmt.Fprintln(w)
 	table := session.NewTable(w, "BROKER", "STATE", "LAST-EPOCH", "LOG-END", "WOULD-LOSE")
 	for _, c := range r.Candidates {
-		if c.State == hwv1alpha1.CandidateReported {
-			table.Row(c.ID, c.State, *c.LastEpoch, *c.LogEndOffset, "at least "+session.Count(*c.MinLostOffsets, "offset"))
-		} else {
+		switch {
+		case c.State != hwv1alpha1.CandidateReported:
 			table.Row(c.ID, c.State, session.None, session.None, session.None)
+		case *c.MinLostOffsets == 0: // "at least 0" would look safe
+			table.Row(c.ID, c.State, *c.LastEpoch, *c.LogEndOffset, "unknown")
+		default:
+			table.Row(c.ID, c.State, *c.LastEpoch, *c.LogEndOffset, "at least "+session.Count(*c.MinLostOffsets, "offset"))
 		}
 	}
 	table.Flush()

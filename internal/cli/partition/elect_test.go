@@ -22,14 +22,15 @@ func TestChoiceOfACandidate(t *testing.T) {
 		broker  int32
 		says    []string
 	}{
-		{"the longest log", []int32{0}, unchanged, nil, 2, []string{"2 Reported 0 100 at least 0 offsets", "brokers 0 are unknown", "To lose nothing, restore any of the brokers 0"}},
+		{"the longest log", []int32{0}, unchanged, nil, 2, []string{"2 Reported 0 100 unknown", "log on broker 0 could not be compared", "To lose nothing, restore broker 0"}},
 		{"a named broker", []int32{0}, unchanged, new(int32(1)), 1, []string{"broker 1 discards 40 offsets"}},
 		{"a corrupt tail", []int32{0}, func(o *observed) { viewOf(o.views, 2).CorruptTail = 50 }, nil, 1, []string{"2 Reported 0 50 at least 10 offsets"}},
-		{"a named broker that is down", []int32{0}, unchanged, new(int32(0)), -1, []string{"choose one of 2,1"}},
+		{"a named broker that is down", []int32{0}, unchanged, new(int32(0)), -1, []string{"is offline; restore it, or choose broker 2 or 1"}},
+		{"a named broker without a replica", []int32{0}, unchanged, new(int32(7)), -1, []string{"has no replica of the partition"}},
 		{"a log is unknown", []int32{0}, silent, nil, -1, []string{"no route", "choose one with --broker"}},
 		{"a view is stale", []int32{0}, func(o *observed) { viewOf(o.views, 2).LeaderEpoch-- }, nil, -1, []string{"2 Unreported"}},
-		{"a named broker whose log is unknown", []int32{0}, silent, new(int32(2)), 2, []string{"brokers 2,0 are unknown"}},
-		{"no active broker", []int32{0, 1, 2}, unchanged, nil, -1, []string{"restore one of the brokers 0,1,2"}},
+		{"a named broker whose log is unknown", []int32{0}, silent, new(int32(2)), 2, []string{"broker 2 and 0 could not be compared"}},
+		{"no active broker", []int32{0, 1, 2}, unchanged, nil, -1, []string{"restore broker 0, 1 or 2"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			o := observe(gatetest.Partition{ELR: ids{0}}, c.fenced...)

@@ -65,7 +65,7 @@ func TestDiagnosis(t *testing.T) {
 			}}
 		}, 2, []string{"to 1 in Topic events"}},
 		{"below min ISR without an object", observe(one), func(o *observed) { o.object = nil }, 2, []string{"config min.insync.replicas of topic t0"}},
-		{"offline", observe(gatetest.Partition{ELR: ids{1}}, 1), unchanged, 2, []string{"LEADER_NOT_AVAILABLE", "Restore any of the brokers 1.", "elect t0/0 -r logs"}},
+		{"offline", observe(gatetest.Partition{ELR: ids{1}}, 1), unchanged, 2, []string{"LEADER_NOT_AVAILABLE", "Restore broker 1.", "elect t0/0 -r logs"}},
 		{"leader down without a quorum", observe(full), func(o *observed) {
 			o.image, o.source, o.pods = nil, SourceStatus, o.pods[1:]
 			o.views[0] = session.NodeResult[replicaview.Broker]{Err: errors.New("no such pod")}

@@ -70,6 +70,15 @@ func IDs[T ~int32](ids []T) string {
 	return cmp.Or(strings.Join(texts, ","), None)
 }
 
+// Brokers names brokers in a sentence: "broker 1", "broker 0, 1 or 2". conjunction is "and" or "or".
+func Brokers(ids []int32, conjunction string) string {
+	n := len(ids) - 1
+	if n < 1 {
+		return "broker " + IDs(ids)
+	}
+	return fmt.Sprintf("broker %s %s %d", strings.ReplaceAll(IDs(ids[:n]), ",", ", "), conjunction, ids[n])
+}
+
 // Count formats a quantity with a regular English noun: "1 partition", "2 partitions".
 func Count[T ~int | ~int32 | ~int64](n T, noun string) string {
 	if n == 1 {

@@ -53,7 +53,8 @@ func (c *Controller) AllocateProducerIDs(now ident.Instant, request *kmsg.Alloca
 func (c *Controller) nextProducerID() int64 {
 	next := max(c.appended.image.NextProducerID(), 0)
 	for b := range c.appended.image.Brokers() {
-		// A broker that has yet to reach this controller may be old, but ids from 0 would collide with foreign ones.
+		// A broker without a heartbeat counts as old, unless no id was ever allocated: a new cluster must not start at 0,
+		// where its ids would collide with foreign ones.
 		if s := c.sessions[b.ID]; !b.Fenced && s != nil && (s.neverReports || next > 0 && s.metadataOffset < 0) {
 			return next
 		}
