@@ -53,8 +53,8 @@ const (
 	ReplicaSetCertificatesValid = "CertificatesValid"
 )
 
-// Condition types of a Topic. Every status has all of them. Each summarizes the condition of the same type of the
-// Topic's Partitions, and its message lists the affected indexes.
+// Condition types of a Topic. Every status has all of them, except Compacted. Each summarizes the condition of the same
+// type of the Topic's Partitions, and its message lists the affected indexes.
 const (
 	// TopicAccepted indicates whether this object manages the Kafka topic, and its partition count and settings are in
 	// force.
@@ -67,6 +67,8 @@ const (
 	TopicMinISRSatisfied = "MinISRSatisfied"
 	// TopicIntact indicates whether all replicas of all partitions are free of known corruption.
 	TopicIntact = "Intact"
+	// TopicCompacted indicates whether log compaction keeps up on all partitions. It is present only if a Partition has it.
+	TopicCompacted = "Compacted"
 	// TopicReassigning indicates whether any partition has a reassignment in progress.
 	TopicReassigning = "Reassigning"
 )
@@ -506,6 +508,14 @@ var ConditionTable = []ConditionRow{
 	{KindTopic, TopicIntact, no, ReasonReplicaDamaged},
 	{KindTopic, TopicIntact, unknown, ReasonNotAccepted},
 	{KindTopic, TopicIntact, unknown, ReasonPending},
+
+	{KindTopic, TopicCompacted, yes, ReasonNoCompactionProblem},
+	{KindTopic, TopicCompacted, no, ReasonCompactionFailed},
+	{KindTopic, TopicCompacted, no, ReasonCompactionNoRoom},
+	{KindTopic, TopicCompacted, no, ReasonCompactionOverdue},
+	{KindTopic, TopicCompacted, no, ReasonTombstonesHeld},
+	{KindTopic, TopicCompacted, unknown, ReasonNotAccepted},
+	{KindTopic, TopicCompacted, unknown, ReasonPending},
 
 	{KindTopic, TopicReassigning, yes, ReasonMoving},
 	{KindTopic, TopicReassigning, yes, ReasonBlocked},

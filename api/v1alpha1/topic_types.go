@@ -79,6 +79,7 @@ type TopicStatus struct {
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
 	// conditions has the types Accepted, Ready, InSync, MinISRSatisfied, Intact, Reassigning, Reconciling and Stalled.
+	// A compacted topic also has Compacted.
 	// +optional
 	// +listType=map
 	// +listMapKey=type

@@ -34,6 +34,7 @@ func status(o observed, rejected rejection, sent outcome, obstacle rejection, no
 	next.InSyncPartitions = inSync.set(c, o).count(metav1.ConditionTrue)
 	next.UnderMinISRPartitions = minISRSatisfied.set(c, o).count(metav1.ConditionFalse)
 	intact.set(c, o)
+	compacted.set(c, o)
 	next.ReassigningPartitions = reassigning.set(c, o).count(metav1.ConditionTrue)
 	c.SummarizeAccepted(o.set != nil && report.Settled(o.set))
 	next.Conditions = c.Done()

@@ -64,7 +64,9 @@ func (t tally) describe(indexes []int32, state string) string {
 type summary struct {
 	conditionType string
 	// followsSpec is set if the condition's value depends on the spec.
-	followsSpec      bool
+	followsSpec bool
+	// optional is set if the Topic has the condition only while a Partition has it.
+	optional         bool
 	normal, abnormal metav1.ConditionStatus
 	normalReason     string
 	// abnormalReasons has the default first. A later one is used if a Partition has it.
@@ -84,6 +86,11 @@ var (
 	intact = summary{
 		conditionType: hwv1alpha1.TopicIntact, normal: metav1.ConditionTrue, normalReason: hwv1alpha1.ReasonAllReplicasIntact,
 		abnormal: metav1.ConditionFalse, abnormalReasons: []string{hwv1alpha1.ReasonReplicaDamaged}, abnormalText: "with a corrupt replica",
+	}
+	compacted = summary{
+		conditionType: hwv1alpha1.TopicCompacted, optional: true, normal: metav1.ConditionTrue, normalReason: hwv1alpha1.ReasonNoCompactionProblem,
+		abnormal: metav1.ConditionFalse, abnormalText: "with a compaction problem",
+		abnormalReasons: []string{hwv1alpha1.ReasonTombstonesHeld, hwv1alpha1.ReasonCompactionOverdue, hwv1alpha1.ReasonCompactionNoRoom, hwv1alpha1.ReasonCompactionFailed},
 	}
 	reassigning = summary{
 		conditionType: hwv1alpha1.TopicReassigning, followsSpec: true, normal: metav1.ConditionFalse, normalReason: hwv1alpha1.ReasonNotReassigning,
@@ -105,6 +112,8 @@ func (s summary) set(c *report.Conditions, o observed) tally {
 		c.Set(s.conditionType, s.abnormal, reason, children.describe(abnormal, s.abnormalText))
 	case children.count(s.normal) == o.t.Spec.Partitions:
 		c.Set(s.conditionType, s.normal, s.normalReason, "")
+	case s.optional && children.count(s.normal) == 0:
+		c.Omit(s.conditionType)
 	case c.Get(hwv1alpha1.TopicAccepted).Status == metav1.ConditionFalse:
 		c.Set(s.conditionType, metav1.ConditionUnknown, hwv1alpha1.ReasonNotAccepted, "the Topic is not accepted")
 	default:

@@ -231,8 +231,9 @@ spec:
                 maxLength: 22
                 type: string
               conditions:
-                description: conditions has the types Accepted, Ready, InSync, MinISRSatisfied,
-                  Intact, Reassigning, Reconciling and Stalled.
+                description: |-
+                  conditions has the types Accepted, Ready, InSync, MinISRSatisfied, Intact, Reassigning, Reconciling and Stalled.
+                  A compacted topic also has Compacted.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.

@@ -1,0 +1,35 @@
+package topic
+
+import (
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/report"
+)
+
+func TestOnlyATopicWithCompactedPartitionsHasTheCondition(t *testing.T) {
+	const fine, noRoom = hwv1alpha1.ReasonNoCompactionProblem, hwv1alpha1.ReasonCompactionNoRoom
+	for want, reasons := range map[string][]string{
+		"":                       nil,
+		fine:                     {fine, fine, fine},
+		hwv1alpha1.ReasonPending: {fine},
+		noRoom:                   {fine, noRoom, hwv1alpha1.ReasonTombstonesHeld},
+	} {
+		o := created(nil)
+		o.children = map[int32]*hwv1alpha1.Partition{}
+		for index, reason := range reasons {
+			own := metav1.Condition{Type: hwv1alpha1.PartitionCompacted, Status: metav1.ConditionFalse, Reason: reason}
+			if reason == fine {
+				own.Status = metav1.ConditionTrue
+			}
+			o.children[int32(index)] = &hwv1alpha1.Partition{Status: hwv1alpha1.PartitionStatus{Conditions: []metav1.Condition{own}}}
+		}
+		c := report.NewConditions(hwv1alpha1.KindTopic, 1, nil, metav1.Unix(1, 0))
+		compacted.set(c, o)
+		if got := c.Get(hwv1alpha1.TopicCompacted); got.Reason != want {
+			t.Errorf("Partitions with %v: got %+v, want reason %q", reasons, got, want)
+		}
+	}
+}
