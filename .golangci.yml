@@ -74,7 +74,7 @@ linters:
         text: should be of the form
       # Each forbidigo message has its own scope, so no message may match both of these texts.
       - linters: [forbidigo]
-        path-except: ^(pkg/(quorum/raft|quorum/controller|replication|epoch|metadata|group)|internal/journal)/
+        path-except: ^(pkg/(quorum/raft|quorum/controller|replication|epoch|metadata|group)|internal/kafka/journal)/
         text: a core
       - linters: [forbidigo]
         path-except: (_test\.go$|^test/)

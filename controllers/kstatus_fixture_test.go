@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"github.com/highwater-io/highwater/internal/testenv"
+	"github.com/highwater-io/highwater/internal/testkit/testenv"
 )
 
 // gitOpsHealth is how kstatus and the shipped Argo CD health check assess one version of an object.

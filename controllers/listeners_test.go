@@ -14,7 +14,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/internal/addressfile"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 )
 
 // externalServices returns the Services of external listeners by name.
@@ -61,7 +61,7 @@ var _ = Describe("An external listener", func() {
 		f.register(ctx, rs)
 		replaced := f.replacedSince(ctx)
 		f.assignLoadBalancer(ctx, "logs-9097-0", "zero.example")
-		Eventually(advertised).WithArguments(ctx).Should(HaveExactElements("zero.example:9097", addressfile.Pending, addressfile.Pending))
+		Eventually(advertised).WithArguments(ctx).Should(HaveExactElements("zero.example:9097", nodeapi.AddressPending, nodeapi.AddressPending))
 		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetReady, metav1.ConditionTrue, hwv1alpha1.ReasonAllServing)
 		f.eventuallyProgress(ctx, hwv1alpha1.ReasonAddressPending, "Services logs-9097, logs-9097-1, logs-9097-2;")
 		Expect(listeners(ctx)[1]).To(And(HaveField("State", hwv1alpha1.ListenerPending), HaveField("Bootstrap", "")))

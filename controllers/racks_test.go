@@ -8,7 +8,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/internal/rackfile"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 )
 
 var _ = Describe("A broker's rack", func() {
@@ -29,7 +29,7 @@ var _ = Describe("A broker's rack", func() {
 				}
 			}
 			return racks
-		}).Should(Equal(map[string]string{"logs-0": "a", "logs-1": "b", "logs-2": rackfile.LabelMissing}))
+		}).Should(Equal(map[string]string{"logs-0": "a", "logs-1": "b", "logs-2": nodeapi.RackLabelMissing}))
 		Expect(f.eventuallySet(ctx, hwv1alpha1.ReplicaSetProgressing, metav1.ConditionTrue, hwv1alpha1.ReasonSpecNotApplied).Message).
 			To(And(HavePrefix("spec.rack.topologyKey: brokers 2 "), ContainSubstring(key)))
 		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetReady, metav1.ConditionTrue, hwv1alpha1.ReasonAllServing)

@@ -9,7 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/testenv"
+	"github.com/highwater-io/highwater/internal/testkit/testenv"
 )
 
 var api client.Client

@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/testenv"
+	"github.com/highwater-io/highwater/internal/testkit/testenv"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/rackfile"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 )
 
 const (
@@ -31,7 +31,7 @@ func resolveRack(ctx context.Context, rack, file string, logger *slog.Logger) (s
 		if err != nil {
 			return "", &usageError{fmt.Errorf("--rack-file: %w", err)}
 		}
-		if rack, assigned := rackfile.Parse(string(content)); assigned {
+		if rack, assigned := nodeapi.ParseRack(string(content)); assigned {
 			if rack == "" {
 				logger.Warn("starting without a rack; see the ReplicaSet's Progressing condition", "reason", string(content))
 			}

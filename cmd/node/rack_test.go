@@ -9,7 +9,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/highwater-io/highwater/internal/rackfile"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 )
 
 func writeRack(t *testing.T, file, content string) {
@@ -20,7 +20,7 @@ func writeRack(t *testing.T, file, content string) {
 }
 
 func TestBrokerWaitsForItsRack(t *testing.T) {
-	for content, want := range map[string]string{"zone-a": "zone-a", "none\n": "none", rackfile.LabelMissing: "", rackfile.NodeUnreadable: ""} {
+	for content, want := range map[string]string{"zone-a": "zone-a", "none\n": "none", nodeapi.RackLabelMissing: "", nodeapi.RackNodeUnreadable: ""} {
 		synctest.Test(t, func(t *testing.T) {
 			file := filepath.Join(t.TempDir(), "rack")
 			writeRack(t, file, "")

@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/highwater-io/highwater/controllers/setup"
-	"github.com/highwater-io/highwater/internal/charthook"
+	"github.com/highwater-io/highwater/internal/operator/charthook"
 )
 
 // hookTimeout leaves time to clean up and report before Helm's default timeout of 5 minutes.

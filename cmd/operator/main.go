@@ -14,7 +14,7 @@ import (
 
 	"github.com/highwater-io/highwater/controllers/setup"
 	"github.com/highwater-io/highwater/internal/buildinfo"
-	"github.com/highwater-io/highwater/internal/teardown"
+	"github.com/highwater-io/highwater/internal/operator/teardown"
 )
 
 func main() {

@@ -18,7 +18,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/partition"
 	"github.com/highwater-io/highwater/controllers/setup"
-	"github.com/highwater-io/highwater/internal/teardown"
+	"github.com/highwater-io/highwater/internal/operator/teardown"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 

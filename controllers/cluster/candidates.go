@@ -2,14 +2,14 @@ package cluster
 
 import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/logposition"
-	"github.com/highwater-io/highwater/internal/replicaview"
+	"github.com/highwater-io/highwater/internal/kafka/logposition"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // Candidates describes the replicas of a leaderless partition: those on active brokers as an unclean election ranks
 // them, and then the others. view returns nil for a broker that has not reported the replica.
-func Candidates(image *metadata.Image, p *metadata.Partition, view func(*metadata.Broker) *replicaview.Replica) []hwv1alpha1.CandidateStatus {
+func Candidates(image *metadata.Image, p *metadata.Partition, view func(*metadata.Broker) *nodeapi.Replica) []hwv1alpha1.CandidateStatus {
 	var live []logposition.Candidate
 	var candidates, offline []hwv1alpha1.CandidateStatus
 	for _, id := range p.Replicas {
@@ -20,7 +20,7 @@ func Candidates(image *metadata.Image, p *metadata.Partition, view func(*metadat
 		}
 		c := logposition.Candidate{ID: id}
 		// A replica that has not applied the leader epoch may still be fetching.
-		if r := view(broker); r != nil && r.LeaderEpoch == p.LeaderEpoch && r.Role != replicaview.RoleFailed {
+		if r := view(broker); r != nil && r.LeaderEpoch == p.LeaderEpoch && r.Role != nodeapi.RoleFailed {
 			c.Known, c.Position = true, r.Position()
 		}
 		live = append(live, c)

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/replicaview"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -22,7 +22,7 @@ const (
 
 // leaderlessReplica is a broker's replica of a leaderless partition that a reconciler has asked for.
 type leaderlessReplica struct {
-	view *replicaview.Replica // nil until it is read
+	view *nodeapi.Replica // nil until it is read
 	// brokerEpoch is the registration at the time of the request. A restart can shorten the log.
 	brokerEpoch int64
 	outdated    bool
@@ -30,7 +30,7 @@ type leaderlessReplica struct {
 
 // LeaderlessReplica returns a broker's view of its replica, or nil if it is not known. If the view is missing or older
 // than partitionEpoch, it is read in the background and a Change follows.
-func (b *FactBook) LeaderlessReplica(partition ident.TopicPartition, partitionEpoch int32, broker *metadata.Broker) *replicaview.Replica {
+func (b *FactBook) LeaderlessReplica(partition ident.TopicPartition, partitionEpoch int32, broker *metadata.Broker) *nodeapi.Replica {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.leaderless[broker.ID] == nil {
@@ -62,7 +62,7 @@ func (b *FactBook) pruneLeaderless(image *metadata.Image, node ident.NodeID) (ou
 }
 
 // AddLeaderless stores the outdated replicas among a broker's views, and returns their topics.
-func (b *FactBook) AddLeaderless(broker *metadata.Broker, views []replicaview.Replica) (topics []string) {
+func (b *FactBook) AddLeaderless(broker *metadata.Broker, views []nodeapi.Replica) (topics []string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, view := range views {
@@ -89,8 +89,8 @@ func (l *live) watchLeaderless(ctx context.Context, node ident.NodeID, address s
 		if image == nil || !l.facts.pruneLeaderless(image, node) {
 			continue
 		}
-		var view replicaview.Broker
-		target := url.URL{Host: address, Path: replicaview.Path, RawQuery: "leaderless=true"}
+		var view nodeapi.Broker
+		target := url.URL{Host: address, Path: nodeapi.ReplicasPath, RawQuery: "leaderless=true"}
 		if err := l.getJSON(ctx, target, maxLeaderlessBytes, &view); err != nil {
 			l.log.V(1).Info("failed to read leaderless replicas", "address", address, "error", err.Error())
 			continue

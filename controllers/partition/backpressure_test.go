@@ -12,7 +12,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/internal/fairqueue"
 	"github.com/highwater-io/highwater/controllers/report"
-	"github.com/highwater-io/highwater/internal/virtualtime"
+	"github.com/highwater-io/highwater/internal/testkit/virtualtime"
 )
 
 // versionedWriter returns the new resourceVersion, as the API server does.

@@ -6,7 +6,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/internal/replicaview"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -16,7 +16,7 @@ func candidates(f facts, partition *metadata.Partition) []hwv1alpha1.CandidateSt
 	if partition.Leader != ident.NoNode {
 		return nil
 	}
-	return cluster.Candidates(f.state.Image, partition, func(broker *metadata.Broker) *replicaview.Replica {
+	return cluster.Candidates(f.state.Image, partition, func(broker *metadata.Broker) *nodeapi.Replica {
 		return f.told.LeaderlessReplica(f.key(), partition.PartitionEpoch, broker)
 	})
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/highwater-io/highwater/internal/replicaview"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -22,10 +22,10 @@ func TestLeaderlessPartitionListsItsCandidates(t *testing.T) {
 		w.offset++
 		w.state.Image = delta.Image(w.offset, 1)
 	}
-	report := func(id ident.NodeID, end ident.Offset, epochs ...replicaview.EpochStart) {
+	report := func(id ident.NodeID, end ident.Offset, epochs ...nodeapi.EpochStart) {
 		broker, _ := w.state.Image.Broker(id)
-		w.told.AddLeaderless(broker, []replicaview.Replica{{
-			TopicID: topicID, Leader: ident.NoNode, LeaderEpoch: 1, PartitionEpoch: 1, LogEndOffset: end, Epochs: append([]replicaview.EpochStart{{}}, epochs...),
+		w.told.AddLeaderless(broker, []nodeapi.Replica{{
+			TopicID: topicID, Leader: ident.NoNode, LeaderEpoch: 1, PartitionEpoch: 1, LogEndOffset: end, Epochs: append([]nodeapi.EpochStart{{}}, epochs...),
 		}})
 	}
 	expect := func(want string) {
@@ -51,7 +51,7 @@ func TestLeaderlessPartitionListsItsCandidates(t *testing.T) {
 		t.Errorf("Ready lacks %q: %s", remedy, w.ready())
 	}
 	report(1, 100)
-	report(2, 70, replicaview.EpochStart{Epoch: 1, Offset: 60})
+	report(2, 70, nodeapi.EpochStart{Epoch: 1, Offset: 60})
 	expect("2 at 1/70 loses 40, 1 at 0/100 loses 10, 0 Offline")
 
 	register(2, 2, false) // a restart may have shortened the log

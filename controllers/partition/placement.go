@@ -3,7 +3,7 @@ package partition
 import (
 	"hash/fnv"
 
-	"github.com/highwater-io/highwater/internal/placer"
+	"github.com/highwater-io/highwater/internal/assignment/placer"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )

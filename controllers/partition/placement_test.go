@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/placer"
-	"github.com/highwater-io/highwater/internal/placer/placertest"
+	"github.com/highwater-io/highwater/internal/assignment/placer"
+	"github.com/highwater-io/highwater/internal/assignment/placer/placertest"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )

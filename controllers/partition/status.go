@@ -12,7 +12,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/report"
-	"github.com/highwater-io/highwater/internal/replicaview"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodefact"
@@ -79,7 +79,7 @@ type nodeFacts interface {
 	// Deleted tells whether a node's copy is gone from its disk.
 	Deleted(partition ident.TopicPartition, node ident.NodeID, lastEpoch int32, asOf ident.Offset) bool
 	// LeaderlessReplica returns a broker's view of a replica that has no leader, or nil.
-	LeaderlessReplica(partition ident.TopicPartition, partitionEpoch int32, broker *metadata.Broker) *replicaview.Replica
+	LeaderlessReplica(partition ident.TopicPartition, partitionEpoch int32, broker *metadata.Broker) *nodeapi.Replica
 }
 
 // status is a pure function of the facts and of the status before, of which it keeps what is not known now.

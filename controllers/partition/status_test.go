@@ -13,7 +13,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/internal/replicaview"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodefact"
@@ -34,7 +34,7 @@ func drawTold(t *rapid.T) told {
 	}
 }
 
-func (told) LeaderlessReplica(ident.TopicPartition, int32, *metadata.Broker) *replicaview.Replica {
+func (told) LeaderlessReplica(ident.TopicPartition, int32, *metadata.Broker) *nodeapi.Replica {
 	return nil
 }
 

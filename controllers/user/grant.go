@@ -7,7 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/login"
+	"github.com/highwater-io/highwater/internal/kafka/login"
 )
 
 // holder identifies a User in the credential ID of its login grant. The UID keeps a recreated User from admitting the

@@ -24,7 +24,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/indexes"
 	"github.com/highwater-io/highwater/controllers/internal/fairqueue"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/internal/login"
+	"github.com/highwater-io/highwater/internal/kafka/login"
 )
 
 // workersPerReplicaSet is how many principals of one ReplicaSet are reconciled concurrently.

@@ -20,7 +20,7 @@ import (
 	"github.com/highwater-io/highwater/hack/benchkafka/cluster"
 	"github.com/highwater-io/highwater/hack/benchkafka/floor"
 	"github.com/highwater-io/highwater/hack/benchkafka/report"
-	"github.com/highwater-io/highwater/internal/benchpage"
+	"github.com/highwater-io/highwater/internal/testkit/benchpage"
 	"github.com/highwater-io/highwater/test/kafkajars"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"github.com/highwater-io/highwater/hack/benchkafka/load"
 	"github.com/highwater-io/highwater/hack/benchkafka/report"
-	"github.com/highwater-io/highwater/internal/benchpage"
+	"github.com/highwater-io/highwater/internal/testkit/benchpage"
 )
 
 type options struct {

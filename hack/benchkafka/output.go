@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 
 	"github.com/highwater-io/highwater/hack/benchkafka/report"
-	"github.com/highwater-io/highwater/internal/benchpage"
+	"github.com/highwater-io/highwater/internal/testkit/benchpage"
 )
 
 // chartFile is next to benchpage.Page.

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/highwater-io/highwater/internal/benchpage"
+	"github.com/highwater-io/highwater/internal/testkit/benchpage"
 )
 
 func main() {

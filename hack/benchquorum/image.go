@@ -13,10 +13,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/benchload"
-	"github.com/highwater-io/highwater/internal/benchpage"
-	"github.com/highwater-io/highwater/internal/bigcluster"
 	"github.com/highwater-io/highwater/internal/procs"
+	"github.com/highwater-io/highwater/internal/testkit/benchload"
+	"github.com/highwater-io/highwater/internal/testkit/benchpage"
+	"github.com/highwater-io/highwater/internal/testkit/bigcluster"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/test/nodes"
 )

@@ -12,8 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/benchload"
-	"github.com/highwater-io/highwater/internal/bigcluster"
+	"github.com/highwater-io/highwater/internal/testkit/benchload"
+	"github.com/highwater-io/highwater/internal/testkit/bigcluster"
 	"github.com/highwater-io/highwater/test/nodes"
 )
 

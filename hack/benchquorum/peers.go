@@ -9,10 +9,10 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/benchload"
-	"github.com/highwater-io/highwater/internal/benchpage"
-	"github.com/highwater-io/highwater/internal/bigcluster"
 	"github.com/highwater-io/highwater/internal/procs"
+	"github.com/highwater-io/highwater/internal/testkit/benchload"
+	"github.com/highwater-io/highwater/internal/testkit/benchpage"
+	"github.com/highwater-io/highwater/internal/testkit/bigcluster"
 	"github.com/highwater-io/highwater/test/nodes"
 )
 

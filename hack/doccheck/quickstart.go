@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/testscale"
 )
 
 // session runs shell commands against the local cluster in a temporary directory.

@@ -15,7 +15,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/highwater-io/highwater/internal/benchload"
+	"github.com/highwater-io/highwater/internal/testkit/benchload"
 )
 
 func main() {

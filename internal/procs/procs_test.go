@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/testscale"
 )
 
 // The test binary is also the child: PROCS_TEST_ROLE says what it plays.

@@ -6,7 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/journal"
+	"github.com/highwater-io/highwater/internal/kafka/journal"
 )
 
 // offsetRecordBytes bounds the fixed fields of an offset's key and value.

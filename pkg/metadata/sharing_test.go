@@ -4,7 +4,7 @@ import (
 	"runtime"
 	"testing"
 
-	"github.com/highwater-io/highwater/internal/bigcluster"
+	"github.com/highwater-io/highwater/internal/testkit/bigcluster"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )

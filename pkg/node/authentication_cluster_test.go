@@ -24,12 +24,12 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
-	"github.com/highwater-io/highwater/internal/login"
+	"github.com/highwater-io/highwater/internal/kafka/login"
 	"github.com/highwater-io/highwater/internal/mtls"
 	"github.com/highwater-io/highwater/internal/mtls/mtlstest"
-	"github.com/highwater-io/highwater/internal/testaddr"
-	"github.com/highwater-io/highwater/internal/testscale"
-	"github.com/highwater-io/highwater/internal/tokentest"
+	"github.com/highwater-io/highwater/internal/testkit/testaddr"
+	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/tokentest"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 

@@ -17,9 +17,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/addressfile"
-	"github.com/highwater-io/highwater/internal/testaddr"
-	"github.com/highwater-io/highwater/internal/testscale"
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/testkit/testaddr"
+	"github.com/highwater-io/highwater/internal/testkit/testscale"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/internal/nodetest"
@@ -165,7 +165,7 @@ func TestAddressChangesWhileTheBrokerServesItsOtherListener(t *testing.T) {
 	c.produce(producer, "orders", 0, 5)
 	// hide makes one broker's address pending, and waits until the other knows.
 	hide := func(hidden, other ident.NodeID) error {
-		c.advertise(hidden, addressfile.Pending)
+		c.advertise(hidden, nodeapi.AddressPending)
 		c.advertise(other, c.outside(other))
 		return advertises(c.outside(other), map[int32]string{int32(other): c.outside(other)})
 	}

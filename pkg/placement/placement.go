@@ -3,7 +3,7 @@ package placement
 import (
 	"slices"
 
-	"github.com/highwater-io/highwater/internal/placer"
+	"github.com/highwater-io/highwater/internal/assignment/placer"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/tlsaccept"
+	"github.com/highwater-io/highwater/internal/mtls/tlsaccept"
 )
 
 // open performs the TLS handshake, if any, and determines the principal.

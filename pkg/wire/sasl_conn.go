@@ -10,7 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/requestcost"
+	"github.com/highwater-io/highwater/internal/kafka/requestcost"
 )
 
 const (

@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/virtualtime"
+	"github.com/highwater-io/highwater/internal/testkit/virtualtime"
 )
 
 // scripted is a mechanism whose tokens state their own outcome.

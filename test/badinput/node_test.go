@@ -18,10 +18,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/highwater-io/highwater/internal/procs"
-	"github.com/highwater-io/highwater/internal/scrape"
-	"github.com/highwater-io/highwater/internal/testaddr"
-	"github.com/highwater-io/highwater/internal/testenv"
-	"github.com/highwater-io/highwater/internal/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/scrape"
+	"github.com/highwater-io/highwater/internal/testkit/testaddr"
+	"github.com/highwater-io/highwater/internal/testkit/testenv"
+	"github.com/highwater-io/highwater/internal/testkit/testscale"
 )
 
 // nodeBinary is highwater-node (testenv.NodeDir).

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/highwater-io/highwater/internal/testaddr"
+	"github.com/highwater-io/highwater/internal/testkit/testaddr"
 )
 
 // exitVolume is EX_CONFIG: starting again changes nothing until somebody acts.

@@ -19,7 +19,7 @@ import (
 	"k8s.io/klog/v2"
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
-	"github.com/highwater-io/highwater/internal/benchpage"
+	"github.com/highwater-io/highwater/internal/testkit/benchpage"
 )
 
 const (

@@ -3,7 +3,7 @@ package main
 import (
 	"fmt"
 
-	"github.com/highwater-io/highwater/internal/benchpage"
+	"github.com/highwater-io/highwater/internal/testkit/benchpage"
 )
 
 // results are the figures of one cluster. Times are in seconds.

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/localkube"
-	"github.com/highwater-io/highwater/internal/scrape"
+	"github.com/highwater-io/highwater/internal/testkit/scrape"
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/test/chaos/internal/growth"
 	"github.com/highwater-io/highwater/test/devcluster"

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/highwater-io/highwater/internal/kafkacluster"
 	"github.com/highwater-io/highwater/internal/mtls/mtlstest"
+	"github.com/highwater-io/highwater/internal/testkit/kafkacluster"
 	"github.com/highwater-io/highwater/test/nodes"
 )
 

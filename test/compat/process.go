@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/procs"
-	"github.com/highwater-io/highwater/internal/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/testscale"
 )
 
 const clientsDir = "test/compat/clients/"

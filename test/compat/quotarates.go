@@ -9,7 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/highwater-io/highwater/internal/clientquota"
+	"github.com/highwater-io/highwater/internal/kafka/clientquota"
 )
 
 const (

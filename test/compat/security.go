@@ -13,7 +13,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/mtls"
 	"github.com/highwater-io/highwater/internal/mtls/mtlstest"
-	"github.com/highwater-io/highwater/internal/tokentest"
+	"github.com/highwater-io/highwater/internal/testkit/tokentest"
 	"github.com/highwater-io/highwater/test/nodes"
 )
 

@@ -8,7 +8,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/highwater-io/highwater/internal/overlay"
+	"github.com/highwater-io/highwater/internal/testkit/overlay"
 )
 
 // The seeds of mutants begin here, so that they meet other histories than the proof.

@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/benchpage"
+	"github.com/highwater-io/highwater/internal/testkit/benchpage"
 )
 
 func main() {

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/highwater-io/highwater/internal/overlay"
+	"github.com/highwater-io/highwater/internal/testkit/overlay"
 )
 
 // sites are the statements that get a delay in front of them.

@@ -3,7 +3,7 @@ package main
 import (
 	"testing"
 
-	"github.com/highwater-io/highwater/internal/overlay"
+	"github.com/highwater-io/highwater/internal/testkit/overlay"
 )
 
 func TestEverySiteExistsInTheSource(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/testscale"
 )
 
 // directoryID is what stands in meta.properties.

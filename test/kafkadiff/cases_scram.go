@@ -5,7 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/scramcred"
+	"github.com/highwater-io/highwater/internal/kafka/scramcred"
 )
 
 // Credentials are cluster-wide, and a request without users describes all of them.

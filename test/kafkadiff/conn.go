@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/testscale"
 )
 
 // Outcomes of a request without a usable response. They are compared like responses, and errTimedOut also fails the run.

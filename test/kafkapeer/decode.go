@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/testscale"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"

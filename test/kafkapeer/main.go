@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/testscale"
 	"github.com/highwater-io/highwater/test/kafkajars"
 	"github.com/highwater-io/highwater/test/nodes"
 

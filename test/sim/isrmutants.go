@@ -1,6 +1,6 @@
 package main
 
-import sourceoverlay "github.com/highwater-io/highwater/internal/overlay"
+import sourceoverlay "github.com/highwater-io/highwater/internal/testkit/overlay"
 
 // isrMutants break partitions and controllers, like sim.ISRMutants, but as source overlays.
 var isrMutants = []overlay{

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strconv"
 
-	sourceoverlay "github.com/highwater-io/highwater/internal/overlay"
+	sourceoverlay "github.com/highwater-io/highwater/internal/testkit/overlay"
 )
 
 // overlay is a mutant that is compiled into a copy of this program, so that the product needs no switch for it.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/kafkacluster"
+	"github.com/highwater-io/highwater/internal/testkit/kafkacluster"
 )
 
 // javaClient is a JVM that runs ProducerPerformance repeatedly. The zero value starts one on first use.

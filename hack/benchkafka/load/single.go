@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/highwater-io/highwater/hack/benchkafka/report"
-	"github.com/highwater-io/highwater/internal/benchload"
+	"github.com/highwater-io/highwater/internal/testkit/benchload"
 )
 
 const fastestRoundTrip = 100 * time.Microsecond

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/highwater-io/highwater/internal/benchpage"
+	"github.com/highwater-io/highwater/internal/testkit/benchpage"
 )
 
 var systemTitles = map[System]string{Highwater: "Highwater", Kafka: "Kafka", Floor: "Floor"}

@@ -10,15 +10,15 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/clitest"
 	"github.com/highwater-io/highwater/internal/cli/session"
-	"github.com/highwater-io/highwater/internal/gate/gatetest"
-	"github.com/highwater-io/highwater/internal/replicaview"
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/operator/gate/gatetest"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 type (
 	ids    = gatetest.IDs
-	epochs = []replicaview.EpochStart
-	result = session.NodeResult[replicaview.Broker]
+	epochs = []nodeapi.EpochStart
+	result = session.NodeResult[nodeapi.Broker]
 )
 
 // consistent has the partition t0 on brokers 0, 1 and 2 of 4. Broker 2 is fenced and outside the ISR.
@@ -27,7 +27,7 @@ func consistent() *sample {
 	return &sample{metadata: c.Metadata, rs: c.ReplicaSet, partitions: c.Partitions(), views: c.Views()}
 }
 
-func (s *sample) replica(broker int32) *replicaview.Replica {
+func (s *sample) replica(broker int32) *nodeapi.Replica {
 	return &s.views[broker].Value.Replicas[0]
 }
 
@@ -55,7 +55,7 @@ func TestChecks(t *testing.T) {
 			s.topics = []hwv1alpha1.Topic{{Status: hwv1alpha1.TopicStatus{TopicID: s.partitions[0].Status.TopicID, Partitions: 3}}}
 			s.topics[0].Name = "t0"
 		}, "StatusStale Topic t0: the number of partitions is 3, committed 1"},
-		"deposed leader": {func(s *sample) { s.replica(2).Role, s.replica(2).Leader = replicaview.RoleLeader, 2 },
+		"deposed leader": {func(s *sample) { s.replica(2).Role, s.replica(2).Leader = nodeapi.RoleLeader, 2 },
 			"ReplicaStale t0/0 on broker 2: it still acts as leader; leader is 2, committed 0"},
 		"missing on an active broker": {func(s *sample) { s.views[1] = result{} },
 			"ReplicaMissing t0/0 on broker 1: the broker is active, but has not opened the replica"},

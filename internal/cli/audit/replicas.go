@@ -7,7 +7,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
-	"github.com/highwater-io/highwater/internal/replicaview"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -21,7 +21,7 @@ func (id replicaID) String() string { return fmt.Sprintf("%s on broker %d", id.K
 func compareReplicas(s *sample, states []partitionstate.State, partitions committed) []Finding {
 	var all []Finding
 	// views has the replicas that are assigned where they are; serving has the brokers that must have all of theirs.
-	views, serving := map[replicaID]*replicaview.Replica{}, map[int32]bool{}
+	views, serving := map[replicaID]*nodeapi.Replica{}, map[int32]bool{}
 	for _, broker := range slices.Sorted(maps.Keys(s.views)) {
 		result := s.views[broker]
 		if result.Err != nil || result.Value.DirOffline {
@@ -55,11 +55,11 @@ func compareReplicas(s *sample, states []partitionstate.State, partitions commit
 }
 
 // compareReplica compares logs only between replicas that agree with the metadata. leader may be nil.
-func compareReplica(id replicaID, view, leader *replicaview.Replica, want *partitionstate.State) []Finding {
+func compareReplica(id replicaID, view, leader *nodeapi.Replica, want *partitionstate.State) []Finding {
 	var d diff
 	got := partitionstate.OfReplica(view)
 	if d.state(&got, want, false); len(d) > 0 {
-		if view.Role == replicaview.RoleLeader && want.Leader != id.broker {
+		if view.Role == nodeapi.RoleLeader && want.Leader != id.broker {
 			d = slices.Insert(d, 0, "it still acts as leader")
 		}
 		return d.finding(ReplicaStale, id.String(), fmt.Sprint(view.PartitionEpoch, view.MinISR))
@@ -82,7 +82,7 @@ func compareReplica(id replicaID, view, leader *replicaview.Replica, want *parti
 // divergence returns the first offset that both logs have committed, with records of different leader epochs. Logs with
 // the same epoch at an offset have the same records up to it (KIP-101). It skips logs with gaps: a replica that copied a
 // compacted log sees each epoch start at its first remaining record.
-func divergence(a, b *replicaview.Replica) (offset ident.Offset, found bool) {
+func divergence(a, b *nodeapi.Replica) (offset ident.Offset, found bool) {
 	if a.Compacted || b.Compacted || a.Corrupt || b.Corrupt || len(a.Epochs) == 0 || len(b.Epochs) == 0 {
 		return 0, false
 	}
@@ -97,7 +97,7 @@ func divergence(a, b *replicaview.Replica) (offset ident.Offset, found bool) {
 	return offset, offset < end
 }
 
-func epochAt(r *replicaview.Replica, offset ident.Offset) ident.Epoch {
+func epochAt(r *nodeapi.Replica, offset ident.Offset) ident.Epoch {
 	epoch := ident.UnknownEpoch
 	for _, start := range r.Epochs {
 		if start.Offset <= offset {

@@ -13,7 +13,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 	"github.com/highwater-io/highwater/internal/cli/session"
-	"github.com/highwater-io/highwater/internal/replicaview"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -84,24 +84,24 @@ func (c Cluster) Partitions() []hwv1alpha1.Partition {
 func (c Cluster) Views() session.Views {
 	views, image := session.Views{}, c.Metadata.Image
 	for broker := range image.Brokers() {
-		views[int32(broker.ID)] = session.NodeResult[replicaview.Broker]{}
+		views[int32(broker.ID)] = session.NodeResult[nodeapi.Broker]{}
 	}
 	for _, s := range partitionstate.OfImage(image, c.ReplicaSet) {
 		topic, _ := image.Topic(s.Topic)
 		p, _ := topic.Partition(s.Index)
 		for _, id := range p.Replicas {
-			replica := replicaview.Replica{
-				Topic: s.Topic, TopicID: topic.ID, Index: s.Index, Role: replicaview.RoleFollower, Leader: p.Leader, LeaderEpoch: p.LeaderEpoch,
+			replica := nodeapi.Replica{
+				Topic: s.Topic, TopicID: topic.ID, Index: s.Index, Role: nodeapi.RoleFollower, Leader: p.Leader, LeaderEpoch: p.LeaderEpoch,
 				PartitionEpoch: p.PartitionEpoch, Replicas: p.Replicas, ISR: p.ISR, MinISR: int(s.MinISR),
-				HighWatermark: LogEnd, LogEndOffset: LogEnd, Epochs: []replicaview.EpochStart{{}},
+				HighWatermark: LogEnd, LogEndOffset: LogEnd, Epochs: []nodeapi.EpochStart{{}},
 			}
 			for _, other := range p.Replicas {
 				if id == p.Leader && other != id {
-					replica.Followers = append(replica.Followers, replicaview.Follower{ID: other, LogEndOffset: LogEnd})
+					replica.Followers = append(replica.Followers, nodeapi.Follower{ID: other, LogEndOffset: LogEnd})
 				}
 			}
 			if id == p.Leader {
-				replica.Role = replicaview.RoleLeader
+				replica.Role = nodeapi.RoleLeader
 			}
 			view := views[int32(id)]
 			view.Value.Replicas = append(view.Value.Replicas, replica)

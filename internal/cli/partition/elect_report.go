@@ -10,7 +10,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 	"github.com/highwater-io/highwater/internal/cli/session"
-	"github.com/highwater-io/highwater/internal/replicaview"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -38,7 +38,7 @@ func compareCandidates(o *observed, wanted *int32) *ElectionReport {
 	topic, _ := o.image.Topic(o.state.Topic)
 	p, _ := topic.Partition(o.state.Index)
 	r := &ElectionReport{Topic: o.state.Topic, Index: o.state.Index, Broker: -1}
-	r.Candidates = cluster.Candidates(o.image, p, func(b *metadata.Broker) *replicaview.Replica {
+	r.Candidates = cluster.Candidates(o.image, p, func(b *metadata.Broker) *nodeapi.Replica {
 		if view := viewOf(o.views, int32(b.ID)); view != nil && view.TopicID == topic.ID {
 			return view
 		}

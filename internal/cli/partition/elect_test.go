@@ -7,13 +7,13 @@ import (
 	"testing"
 
 	"github.com/highwater-io/highwater/internal/cli/session"
-	"github.com/highwater-io/highwater/internal/gate/gatetest"
-	"github.com/highwater-io/highwater/internal/replicaview"
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/operator/gate/gatetest"
 )
 
 func TestChoiceOfACandidate(t *testing.T) {
 	unchanged := func(*observed) {}
-	silent := func(o *observed) { o.views[2] = session.NodeResult[replicaview.Broker]{Err: errors.New("no route")} }
+	silent := func(o *observed) { o.views[2] = session.NodeResult[nodeapi.Broker]{Err: errors.New("no route")} }
 	for _, c := range []struct {
 		name    string
 		fenced  []int32

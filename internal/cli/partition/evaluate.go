@@ -11,7 +11,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 	"github.com/highwater-io/highwater/internal/cli/session"
-	"github.com/highwater-io/highwater/internal/replicaview"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 )
 
 // stallTime is how long an in-sync follower must lag, or an ISR change be pending, before that counts as a problem.
@@ -48,7 +48,7 @@ func describeReplica(o *observed, id int32) Replica {
 		return r
 	}
 	// The leader's record of a follower is consistent with the leader's own offsets; the follower's report is not.
-	if i := slices.IndexFunc(leader.Followers, func(f replicaview.Follower) bool { return int32(f.ID) == id }); i >= 0 {
+	if i := slices.IndexFunc(leader.Followers, func(f nodeapi.Follower) bool { return int32(f.ID) == id }); i >= 0 {
 		follower := leader.Followers[i]
 		if follower.LogEndOffset >= 0 {
 			r.LagRecords = new(max(0, int64(leader.LogEndOffset-follower.LogEndOffset)))
@@ -113,12 +113,12 @@ func writes(o *observed, r *Report) Writes {
 	case leader == nil && o.podDown(s.Leader):
 		return Writes{Error: kerr.NetworkException.Message, Detail: fmt.Sprintf(
 			"The leader, broker %d, is down. Reads fail too until the quorum elects another one.", s.Leader)}
-	case o.views[s.Leader].Value.DirOffline || leader != nil && leader.Role == replicaview.RoleFailed:
+	case o.views[s.Leader].Value.DirOffline || leader != nil && leader.Role == nodeapi.RoleFailed:
 		return Writes{Error: kerr.KafkaStorageError.Message, Detail: fmt.Sprintf("The leader, broker %d, cannot use its disk.", s.Leader)}
 	case len(s.ISR) < int(s.MinISR):
 		return Writes{Error: kerr.NotEnoughReplicas.Message, Detail: fmt.Sprintf("The ISR has %s, and min ISR is %d. "+
 			"Writes with acks=0 or 1 are appended, but consumers see them only after the ISR has recovered.", session.Count(len(s.ISR), "replica"), s.MinISR)}
-	case leader != nil && leader.Role != replicaview.RoleLeader && int32(leader.LeaderEpoch) < s.LeaderEpoch:
+	case leader != nil && leader.Role != nodeapi.RoleLeader && int32(leader.LeaderEpoch) < s.LeaderEpoch:
 		return Writes{Error: kerr.NotLeaderForPartition.Message, Detail: fmt.Sprintf("Broker %d has not learned yet that it is the leader.", s.Leader)}
 	case len(stalled) > 0:
 		return Writes{Error: kerr.RequestTimedOut.Message, Detail: fmt.Sprintf(

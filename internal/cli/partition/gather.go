@@ -16,7 +16,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 	"github.com/highwater-io/highwater/internal/cli/session"
-	"github.com/highwater-io/highwater/internal/replicaview"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -197,7 +197,7 @@ func fallbackState(object *hwv1alpha1.Partition, views session.Views) (state par
 }
 
 // viewOf returns nil if the broker did not respond or has no such replica.
-func viewOf(views session.Views, broker int32) *replicaview.Replica {
+func viewOf(views session.Views, broker int32) *nodeapi.Replica {
 	if replicas := views[broker].Value.Replicas; len(replicas) > 0 {
 		return &replicas[0]
 	}

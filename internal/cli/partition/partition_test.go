@@ -13,8 +13,8 @@ import (
 	"github.com/highwater-io/highwater/internal/cli/clitest"
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 	"github.com/highwater-io/highwater/internal/cli/session"
-	"github.com/highwater-io/highwater/internal/gate/gatetest"
-	"github.com/highwater-io/highwater/internal/replicaview"
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/operator/gate/gatetest"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodefact"
@@ -36,7 +36,7 @@ func TestDiagnosis(t *testing.T) {
 	full, two, one := gatetest.Partition{ISR: ids{0, 1, 2}}, gatetest.Partition{ISR: ids{0, 1}}, gatetest.Partition{ISR: ids{0}}
 	unchanged := func(*observed) {}
 	lag := func(o *observed, millis int64) {
-		viewOf(o.views, 0).Followers[1] = replicaview.Follower{ID: 2, LogEndOffset: 60, LagMillis: millis}
+		viewOf(o.views, 0).Followers[1] = nodeapi.Follower{ID: 2, LogEndOffset: 60, LagMillis: millis}
 	}
 	copying := func(o *observed) { lag(o, 9000); viewOf(o.earlier, 2).LogEndOffset -= 25 }
 	for _, c := range []struct {
@@ -68,11 +68,11 @@ func TestDiagnosis(t *testing.T) {
 		{"offline", observe(gatetest.Partition{ELR: ids{1}}, 1), unchanged, 2, []string{"LEADER_NOT_AVAILABLE", "Restore broker 1.", "elect t0/0 -r logs"}},
 		{"leader down without a quorum", observe(full), func(o *observed) {
 			o.image, o.source, o.pods = nil, SourceStatus, o.pods[1:]
-			o.views[0] = session.NodeResult[replicaview.Broker]{Err: errors.New("no such pod")}
+			o.views[0] = session.NodeResult[nodeapi.Broker]{Err: errors.New("no such pod")}
 		}, 1, []string{"fail with NETWORK_EXCEPTION", "pod logs-0 is Missing"}},
 		{"ISR change stuck", observe(full), func(o *observed) { viewOf(o.views, 0).PendingISRMillis = 8000 }, 1, []string{"waited 8s for the controller"}},
 		{"old node image", observe(full), func(o *observed) {
-			o.views[1] = session.NodeResult[replicaview.Broker]{Err: errors.New("too old")}
+			o.views[1] = session.NodeResult[nodeapi.Broker]{Err: errors.New("too old")}
 		}, 0, []string{"offsets on broker 1 are unknown: too old"}},
 	} {
 		c.disturb(c.o)

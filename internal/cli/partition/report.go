@@ -5,7 +5,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
-	"github.com/highwater-io/highwater/internal/replicaview"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 )
 
 // Sources of Report.State, from the most to the least authoritative.
@@ -52,8 +52,8 @@ type Replica struct {
 	Broker int32                   `json:"broker"`
 	State  hwv1alpha1.ReplicaState `json:"state"`
 	// View is the broker's own report. If it is nil, Error says why.
-	View  *replicaview.Replica `json:"view,omitempty"`
-	Error string               `json:"error,omitempty"`
+	View  *nodeapi.Replica `json:"view,omitempty"`
+	Error string           `json:"error,omitempty"`
 	// LagRecords is the distance to the leader's log end offset, and LagMillis the time since the follower last reached
 	// it. They are unset if unknown.
 	LagRecords *int64 `json:"lagRecords,omitempty"`

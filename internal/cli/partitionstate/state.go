@@ -9,7 +9,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/internal/replicaview"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -107,7 +107,7 @@ func Outbid(p *hwv1alpha1.Partition) bool {
 }
 
 // OfReplica returns the state that a replica acts on. The fields after MinISR are empty.
-func OfReplica(r *replicaview.Replica) State {
+func OfReplica(r *nodeapi.Replica) State {
 	return State{
 		Key: Key{r.Topic, r.Index}, TopicID: r.TopicID.String(),
 		Leader: int32(r.Leader), LeaderEpoch: int32(r.LeaderEpoch), PartitionEpoch: r.PartitionEpoch,

@@ -6,8 +6,8 @@ import (
 	"io"
 	"strings"
 
+	"github.com/highwater-io/highwater/internal/cli/forecast"
 	"github.com/highwater-io/highwater/internal/cli/session"
-	"github.com/highwater-io/highwater/internal/forecast"
 )
 
 // Limits of the text output. JSON and YAML have everything.

@@ -16,7 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/jsonmergepatch"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/highwater-io/highwater/internal/forecast"
+	"github.com/highwater-io/highwater/internal/cli/forecast"
 )
 
 // applyOptions are the flags of kubectl apply that affect its result.

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/cli/forecast"
 	"github.com/highwater-io/highwater/internal/cli/session"
-	"github.com/highwater-io/highwater/internal/forecast"
 )
 
 func runLoss(ctx context.Context, s *session.Session, o options) error {

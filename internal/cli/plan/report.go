@@ -9,7 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"github.com/highwater-io/highwater/internal/forecast"
+	"github.com/highwater-io/highwater/internal/cli/forecast"
 )
 
 // ChangeReport is the output of plan -f, and of the dry runs of restart and rebalance.

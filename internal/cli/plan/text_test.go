@@ -6,7 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/highwater-io/highwater/internal/forecast"
+	"github.com/highwater-io/highwater/internal/cli/forecast"
 )
 
 func TestChangeText(t *testing.T) {

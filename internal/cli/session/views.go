@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/internal/replicaview"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 )
 
 const (
@@ -24,7 +24,7 @@ const (
 	maxViewBytes = 256 << 20
 )
 
-var errNoViews = errors.New("the broker does not serve " + replicaview.Path + "; it is still starting, or its image predates the plugin")
+var errNoViews = errors.New("the broker does not serve " + nodeapi.ReplicasPath + "; it is still starting, or its image predates the plugin")
 
 // NodeResult is the response of one node, or why there is none.
 type NodeResult[T any] struct {
@@ -57,9 +57,9 @@ func EachNode[T any](ctx context.Context, nodes []int32, request func(context.Co
 }
 
 // Views maps a broker to its own view of its replicas.
-type Views = map[int32]NodeResult[replicaview.Broker]
+type Views = map[int32]NodeResult[nodeapi.Broker]
 
-// Views queries brokers for the replicas that query selects; see replicaview.Path. It does not need the quorum.
+// Views queries brokers for the replicas that query selects; see nodeapi.ReplicasPath. It does not need the quorum.
 func (c *Cluster) Views(ctx context.Context, brokers []int32, query url.Values) Views {
 	transport := &http.Transport{DialContext: c.DialContext, DisableKeepAlives: true}
 	scheme := "http"
@@ -67,11 +67,11 @@ func (c *Cluster) Views(ctx context.Context, brokers []int32, query url.Values) 
 	if store != nil {
 		scheme, transport.DialTLSContext = "https", store.Dial(c.DialContext)
 	}
-	return EachNode(ctx, brokers, func(ctx context.Context, broker int32) (view replicaview.Broker, err error) {
+	return EachNode(ctx, brokers, func(ctx context.Context, broker int32) (view nodeapi.Broker, err error) {
 		if storeErr != nil {
 			return view, storeErr
 		}
-		target := url.URL{Scheme: scheme, Host: c.Address(broker, specs.PortHTTP), Path: replicaview.Path, RawQuery: query.Encode()}
+		target := url.URL{Scheme: scheme, Host: c.Address(broker, specs.PortHTTP), Path: nodeapi.ReplicasPath, RawQuery: query.Encode()}
 		request, err := http.NewRequestWithContext(ctx, http.MethodGet, target.String(), nil)
 		if err != nil {
 			return view, err

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
-	"github.com/highwater-io/highwater/internal/topicname"
+	"github.com/highwater-io/highwater/internal/kafka/topicname"
 )
 
 // partitionStates returns the committed state of all partitions, or else the reported state of those with an object.

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/testscale"
 )
 
 func logOf(t *testing.T, lines int) (string, *logWriter) {

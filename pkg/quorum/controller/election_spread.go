@@ -3,7 +3,7 @@ package controller
 import (
 	"slices"
 
-	"github.com/highwater-io/highwater/internal/failover"
+	"github.com/highwater-io/highwater/internal/assignment/failover"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )

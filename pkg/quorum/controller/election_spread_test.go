@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/bigcluster"
+	"github.com/highwater-io/highwater/internal/testkit/bigcluster"
 )
 
 func askToBeFenced(r *kmsg.BrokerHeartbeatRequest) { r.WantFence = true }

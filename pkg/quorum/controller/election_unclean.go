@@ -3,7 +3,7 @@ package controller
 import (
 	"slices"
 
-	"github.com/highwater-io/highwater/internal/logposition"
+	"github.com/highwater-io/highwater/internal/kafka/logposition"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/highwater-io/highwater/internal/placer"
+	"github.com/highwater-io/highwater/internal/assignment/placer"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 

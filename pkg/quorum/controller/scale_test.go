@@ -3,7 +3,7 @@ package controller
 import (
 	"testing"
 
-	"github.com/highwater-io/highwater/internal/bigcluster"
+	"github.com/highwater-io/highwater/internal/testkit/bigcluster"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/logposition"
+	"github.com/highwater-io/highwater/internal/kafka/logposition"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )

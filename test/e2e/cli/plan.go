@@ -8,10 +8,10 @@ import (
 	. "github.com/onsi/gomega"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/cli/forecast"
 	"github.com/highwater-io/highwater/internal/cli/operate"
 	"github.com/highwater-io/highwater/internal/cli/plan"
 	"github.com/highwater-io/highwater/internal/cli/session"
-	"github.com/highwater-io/highwater/internal/forecast"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
 )
 

@@ -18,7 +18,7 @@ import (
 	. "github.com/onsi/gomega"
 
 	"github.com/highwater-io/highwater/internal/procs"
-	"github.com/highwater-io/highwater/internal/testaddr"
+	"github.com/highwater-io/highwater/internal/testkit/testaddr"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
 )
 

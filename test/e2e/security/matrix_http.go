@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/highwater-io/highwater/internal/nodehttp"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
 )
@@ -17,7 +17,7 @@ func (m *matrix) checkRoutes(ctx context.Context) {
 	wrong := mismatches{}
 	for _, p := range principalRules {
 		c := m.caller(address, matrixListener{}, p.name)
-		for _, route := range nodehttp.Routes() {
+		for _, route := range nodeapi.Routes() {
 			want := closed
 			if p.http != rejected {
 				want = allowedIf(slices.Contains(routeRules[route.Pattern()], p.http))
@@ -31,7 +31,7 @@ func (m *matrix) checkRoutes(ctx context.Context) {
 }
 
 // call requests a route on a new connection.
-func (c *caller) call(ctx context.Context, route nodehttp.Route) verdict {
+func (c *caller) call(ctx context.Context, route nodeapi.Route) verdict {
 	// The incarnation is not the node's, so that no event is acknowledged.
 	url := "http://" + c.address + route.Path + "?upto=0&incarnation=" + ident.UUID{0: 1}.String()
 	transport := &http.Transport{

@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/nodehttp"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
@@ -29,7 +29,7 @@ func TestMatrixHasARuleForEveryServedAPI(t *testing.T) {
 
 func TestMatrixHasARuleForEveryHTTPRoute(t *testing.T) {
 	var served []string
-	for _, route := range nodehttp.Routes() {
+	for _, route := range nodeapi.Routes() {
 		served = append(served, route.Pattern())
 	}
 	slices.Sort(served)

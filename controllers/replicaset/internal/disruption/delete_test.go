@@ -13,7 +13,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/voters"
-	"github.com/highwater-io/highwater/internal/gate"
+	"github.com/highwater-io/highwater/internal/operator/gate"
 )
 
 // deletionRecorder accepts events and records the options of each deletion.

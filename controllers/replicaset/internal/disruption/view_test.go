@@ -10,7 +10,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/internal/gate"
+	"github.com/highwater-io/highwater/internal/operator/gate"
 )
 
 func TestOnlyPodsThatServeNothingAreBroken(t *testing.T) {

@@ -21,7 +21,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/internal/addressfile"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 )
 
 // nodeAddressTTL is how long the addresses of a Kubernetes node are reused. The operator may get Nodes, but not watch them.
@@ -97,9 +97,9 @@ func Advertise(ctx context.Context, api *kube.API, snap observed.Snapshot, assig
 			switch e, managed := assigned[endpoint{l.Port, id}]; {
 			case !l.External || e.awaitsNode:
 			case managed:
-				metav1.SetMetaDataAnnotation(&changed.ObjectMeta, key, cmp.Or(specs.JoinAddress(e.host, e.port), addressfile.Pending))
+				metav1.SetMetaDataAnnotation(&changed.ObjectMeta, key, cmp.Or(specs.JoinAddress(e.host, e.port), nodeapi.AddressPending))
 			case pod.Annotations[key] == "": // The listener has changed since the pod was created.
-				metav1.SetMetaDataAnnotation(&changed.ObjectMeta, key, addressfile.Pending)
+				metav1.SetMetaDataAnnotation(&changed.ObjectMeta, key, nodeapi.AddressPending)
 			}
 		}
 		if maps.Equal(changed.Annotations, pod.Annotations) {

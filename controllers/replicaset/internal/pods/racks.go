@@ -14,7 +14,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/internal/rackfile"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 )
 
 // +kubebuilder:rbac:groups="",resources=nodes,verbs=get
@@ -40,11 +40,11 @@ func AssignRacks(ctx context.Context, api *kube.API, snap observed.Snapshot) err
 			without[rack] = append(without[rack], id)
 		}
 	}
-	if ids := without[rackfile.LabelMissing]; len(ids) > 0 {
+	if ids := without[nodeapi.RackLabelMissing]; len(ids) > 0 {
 		api.Notes.Skip("spec.rack.topologyKey: brokers %s have no rack because their Kubernetes nodes had no label %s: "+
 			"add the label and set spec.restartedAt, or correct the key", findings.ListIDs(ids), snap.RS.Spec.Rack.TopologyKey)
 	}
-	if ids := without[rackfile.NodeUnreadable]; len(ids) > 0 {
+	if ids := without[nodeapi.RackNodeUnreadable]; len(ids) > 0 {
 		api.Notes.Skip("spec.rack.topologyKey: brokers %s have no rack because the operator was not allowed to read label %s of their Kubernetes nodes: "+
 			"grant it get on nodes and set spec.restartedAt", findings.ListIDs(ids), snap.RS.Spec.Rack.TopologyKey)
 	}
@@ -58,9 +58,9 @@ func assignRack(ctx context.Context, api *kube.API, snap observed.Snapshot, pod 
 		var node corev1.Node
 		switch err := api.Live.Get(ctx, client.ObjectKey{Name: pod.Spec.NodeName}, &node); {
 		case err == nil:
-			rack = cmp.Or(node.Labels[key], rackfile.LabelMissing)
+			rack = cmp.Or(node.Labels[key], nodeapi.RackLabelMissing)
 		case apierrors.IsForbidden(err):
-			rack = rackfile.NodeUnreadable
+			rack = nodeapi.RackNodeUnreadable
 		case apierrors.IsNotFound(err):
 			return "", nil // No kubelet runs the pod. If the Node registers, the pod's status changes.
 		default:

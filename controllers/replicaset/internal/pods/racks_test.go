@@ -16,7 +16,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/internal/rackfile"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 )
 
 func rackedBroker(t *testing.T, key string) (*hwv1alpha1.ReplicaSet, *corev1.Pod) {
@@ -44,14 +44,14 @@ func TestRackIsAssignedOnceAndItsAbsenceStaysReported(t *testing.T) {
 		"from the Node":            {key: zone, node: fixture.OneNode{Labels: labelled}, rack: "node-zone"},
 		"copied to the pod":        {key: zone, podLabel: "copy", node: fixture.OneNode{Err: forbidden}, rack: "copy"},
 		"label that is not copied": {key: "row", podLabel: "other", node: fixture.OneNode{Labels: labelled}, rack: "node-row"},
-		"label missing":            {key: zone, rack: rackfile.LabelMissing, problem: "add the label"},
-		"Node unreadable":          {key: "row", node: fixture.OneNode{Err: forbidden}, rack: rackfile.NodeUnreadable, problem: "grant it get on nodes"},
+		"label missing":            {key: zone, rack: nodeapi.RackLabelMissing, problem: "add the label"},
+		"Node unreadable":          {key: "row", node: fixture.OneNode{Err: forbidden}, rack: nodeapi.RackNodeUnreadable, problem: "grant it get on nodes"},
 		"Node missing":             {key: zone, node: fixture.OneNode{Err: apierrors.NewNotFound(corev1.Resource("nodes"), "host")}},
 		"label from the spec": {key: zone, podLabel: "spec", node: fixture.OneNode{Labels: labelled}, rack: "node-zone", edit: func(rs *hwv1alpha1.ReplicaSet, _ *corev1.Pod) {
 			rs.Spec.Pods = &hwv1alpha1.PodsSpec{Labels: map[string]hwv1alpha1.LabelText{zone: "spec"}}
 		}},
 		"not scheduled": {key: zone, node: fixture.OneNode{Labels: labelled}, edit: func(_ *hwv1alpha1.ReplicaSet, pod *corev1.Pod) { pod.Spec.NodeName = "" }},
-		"field removed": {key: zone, rack: rackfile.LabelMissing, edit: func(rs *hwv1alpha1.ReplicaSet, _ *corev1.Pod) { rs.Spec.Rack = nil }},
+		"field removed": {key: zone, rack: nodeapi.RackLabelMissing, edit: func(rs *hwv1alpha1.ReplicaSet, _ *corev1.Pod) { rs.Spec.Rack = nil }},
 		"key changed": {key: "row", node: fixture.OneNode{Labels: labelled}, rack: "node-row", edit: func(rs *hwv1alpha1.ReplicaSet, _ *corev1.Pod) {
 			rs.Spec.Rack.TopologyKey = zone
 		}},

@@ -11,8 +11,8 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/pods"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/internal/gate"
-	"github.com/highwater-io/highwater/internal/roll"
+	"github.com/highwater-io/highwater/internal/operator/gate"
+	"github.com/highwater-io/highwater/internal/operator/roll"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 

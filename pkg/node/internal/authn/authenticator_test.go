@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/login"
+	"github.com/highwater-io/highwater/internal/kafka/login"
+	"github.com/highwater-io/highwater/internal/kafka/scramcred"
 	"github.com/highwater-io/highwater/internal/mtls/mtlstest"
-	"github.com/highwater-io/highwater/internal/scramcred"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/wire"

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/highwater-io/highwater/internal/identity"
-	"github.com/highwater-io/highwater/internal/login"
+	"github.com/highwater-io/highwater/internal/kafka/login"
 	"github.com/highwater-io/highwater/internal/mtls"
 	"github.com/highwater-io/highwater/pkg/wire"
 )

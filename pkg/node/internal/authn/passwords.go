@@ -10,7 +10,7 @@ import (
 
 	"github.com/xdg-go/scram"
 
-	"github.com/highwater-io/highwater/internal/scramcred"
+	"github.com/highwater-io/highwater/internal/kafka/scramcred"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/wire"
 )

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/highwater-io/highwater/internal/scramcred"
+	"github.com/highwater-io/highwater/internal/kafka/scramcred"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 

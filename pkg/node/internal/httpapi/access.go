@@ -6,15 +6,15 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/highwater-io/highwater/internal/nodehttp"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 )
 
 // handle serves a route under its declared access rule. It panics if the route is not declared.
 func (s *Server) handle(pattern string, handler http.HandlerFunc) {
-	routes := nodehttp.Routes()
-	i := slices.IndexFunc(routes, func(r nodehttp.Route) bool { return r.Pattern() == pattern })
+	routes := nodeapi.Routes()
+	i := slices.IndexFunc(routes, func(r nodeapi.Route) bool { return r.Pattern() == pattern })
 	if i < 0 {
-		panic(fmt.Sprintf("httpapi: %s is not declared in nodehttp.Routes", pattern))
+		panic(fmt.Sprintf("httpapi: %s is not declared in nodeapi.Routes", pattern))
 	}
 	route := routes[i]
 	s.mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
@@ -29,7 +29,7 @@ func (s *Server) handle(pattern string, handler http.HandlerFunc) {
 
 var errNoCertificate = errors.New("this route requires TLS with a client certificate")
 
-func (s *Server) admit(route nodehttp.Route, r *http.Request) error {
+func (s *Server) admit(route nodeapi.Route, r *http.Request) error {
 	credential := credentialOf(r)
 	switch {
 	case route.Public, credential == nil && !s.tls.Required:

@@ -16,7 +16,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/mtls"
 	"github.com/highwater-io/highwater/internal/mtls/mtlstest"
-	"github.com/highwater-io/highwater/internal/nodehttp"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/internal/facts"
 	"github.com/highwater-io/highwater/pkg/node/internal/nodetest"
@@ -64,13 +64,13 @@ func TestEachRouteAdmitsOnlyItsRoles(t *testing.T) {
 	}
 	for _, required := range []bool{true, false} {
 		s := newServer()
-		for _, route := range nodehttp.Routes() {
+		for _, route := range nodeapi.Routes() {
 			if route.Path != mtls.StatusPath {
 				s.handle(route.Pattern(), func(http.ResponseWriter, *http.Request) {})
 			}
 		}
 		address, _ := serveTLS(t, s, ca.Store(mtlstest.Node(1)), required)
-		for _, route := range nodehttp.Routes() {
+		for _, route := range nodeapi.Routes() {
 			for name, client := range clients {
 				scheme, want := "https://", http.StatusForbidden
 				if name == "plaintext" {

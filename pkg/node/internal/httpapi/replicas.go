@@ -6,23 +6,23 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/highwater-io/highwater/internal/replicaview"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// maxReplicaViews limits the concurrent requests for replicaview.Path. Each holds a copy of the replicas' state, and
+// maxReplicaViews limits the concurrent requests for nodeapi.ReplicasPath. Each holds a copy of the replicas' state, and
 // waits for a replica whose disk hangs.
 const maxReplicaViews = 4
 
 // Replicas is a broker's replicas.
 type Replicas interface {
-	View(selected func(topic string, index int32) bool) replicaview.Broker
+	View(selected func(topic string, index int32) bool) nodeapi.Broker
 }
 
-// WithReplicas adds replicaview.Path to a server from New.
+// WithReplicas adds nodeapi.ReplicasPath to a server from New.
 func (s *Server) WithReplicas(replicas Replicas) *Server {
 	slots := make(chan struct{}, maxReplicaViews)
-	s.handle("GET "+replicaview.Path, func(w http.ResponseWriter, r *http.Request) {
+	s.handle("GET "+nodeapi.ReplicasPath, func(w http.ResponseWriter, r *http.Request) {
 		select {
 		case slots <- struct{}{}:
 			defer func() { <-slots }()
@@ -47,7 +47,7 @@ func serveReplicas(w http.ResponseWriter, r *http.Request, replicas Replicas) {
 		return (wantedTopic == "" || topic == wantedTopic) && (wantedIndex < 0 || int64(index) == wantedIndex)
 	})
 	if r.FormValue("leaderless") == "true" {
-		view.Replicas = slices.DeleteFunc(view.Replicas, func(r replicaview.Replica) bool { return r.Leader != ident.NoNode })
+		view.Replicas = slices.DeleteFunc(view.Replicas, func(r nodeapi.Replica) bool { return r.Leader != ident.NoNode })
 	}
 	w.Header().Set("Content-Type", "application/json")
 	_ = json.NewEncoder(w).Encode(view)

@@ -10,25 +10,25 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/highwater-io/highwater/internal/replicaview"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 )
 
-type viewFunc func(selected func(string, int32) bool) replicaview.Broker
+type viewFunc func(selected func(string, int32) bool) nodeapi.Broker
 
-func (f viewFunc) View(selected func(string, int32) bool) replicaview.Broker { return f(selected) }
+func (f viewFunc) View(selected func(string, int32) bool) nodeapi.Broker { return f(selected) }
 
 func replicasRoute(view viewFunc) func(query string) *httptest.ResponseRecorder {
 	handler := New(nil, nil, nil, prometheus.NewRegistry()).WithReplicas(view).Handler()
 	return func(query string) *httptest.ResponseRecorder {
 		response := httptest.NewRecorder()
-		handler.ServeHTTP(response, httptest.NewRequest(http.MethodGet, replicaview.Path+query, nil))
+		handler.ServeHTTP(response, httptest.NewRequest(http.MethodGet, nodeapi.ReplicasPath+query, nil))
 		return response
 	}
 }
 
 func TestReplicasAreSelectedByTopicAndIndex(t *testing.T) {
-	get := replicasRoute(func(selected func(string, int32) bool) (view replicaview.Broker) {
-		for _, r := range []replicaview.Replica{{Topic: "a"}, {Topic: "a", Index: 1}, {Topic: "b", Leader: -1}} {
+	get := replicasRoute(func(selected func(string, int32) bool) (view nodeapi.Broker) {
+		for _, r := range []nodeapi.Replica{{Topic: "a"}, {Topic: "a", Index: 1}, {Topic: "b", Leader: -1}} {
 			if selected(r.Topic, r.Index) {
 				view.Replicas = append(view.Replicas, r)
 			}
@@ -36,7 +36,7 @@ func TestReplicasAreSelectedByTopicAndIndex(t *testing.T) {
 		return view
 	})
 	for query, want := range map[string]string{"": "a0a1b0", "?topic=a": "a0a1", "?topic=a&index=0": "a0", "?topic=c": "", "?leaderless=true": "b0"} {
-		var view replicaview.Broker
+		var view nodeapi.Broker
 		if err := json.Unmarshal(get(query).Body.Bytes(), &view); err != nil {
 			t.Fatal(err)
 		}
@@ -57,10 +57,10 @@ func TestReplicasAreSelectedByTopicAndIndex(t *testing.T) {
 
 func TestHungReplicaHoldsALimitedNumberOfRequests(t *testing.T) {
 	entered, release := make(chan struct{}, maxReplicaViews+1), make(chan struct{})
-	get := replicasRoute(func(func(string, int32) bool) replicaview.Broker {
+	get := replicasRoute(func(func(string, int32) bool) nodeapi.Broker {
 		entered <- struct{}{}
 		<-release
-		return replicaview.Broker{}
+		return nodeapi.Broker{}
 	})
 	var requests sync.WaitGroup
 	for range maxReplicaViews {

@@ -14,7 +14,7 @@ import (
 	"syscall"
 
 	"github.com/highwater-io/highwater/internal/mtls"
-	"github.com/highwater-io/highwater/internal/tlsaccept"
+	"github.com/highwater-io/highwater/internal/mtls/tlsaccept"
 )
 
 // TLS configures the certificates of a Server. The port always serves plaintext too, for the kubelet and Prometheus.

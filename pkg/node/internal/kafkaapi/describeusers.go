@@ -3,8 +3,8 @@ package kafkaapi
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/clientquota"
-	"github.com/highwater-io/highwater/internal/scramcred"
+	"github.com/highwater-io/highwater/internal/kafka/clientquota"
+	"github.com/highwater-io/highwater/internal/kafka/scramcred"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 

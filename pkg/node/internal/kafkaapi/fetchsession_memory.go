@@ -3,8 +3,8 @@ package kafkaapi
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/kafka/requestcost"
 	"github.com/highwater-io/highwater/internal/membudget"
-	"github.com/highwater-io/highwater/internal/requestcost"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 

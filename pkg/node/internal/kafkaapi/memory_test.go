@@ -12,8 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/admission"
+	"github.com/highwater-io/highwater/internal/kafka/requestcost"
 	"github.com/highwater-io/highwater/internal/membudget"
-	"github.com/highwater-io/highwater/internal/requestcost"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/nodetest"

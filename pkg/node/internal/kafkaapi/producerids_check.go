@@ -9,7 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"github.com/highwater-io/highwater/internal/producerid"
+	"github.com/highwater-io/highwater/internal/kafka/producerid"
 )
 
 const (

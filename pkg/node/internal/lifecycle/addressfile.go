@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/addressfile"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
 )
 
@@ -53,7 +53,7 @@ func (f *addressFile) read(now time.Time) (host string, port uint16, err error) 
 	switch f.applied {
 	case "":
 		return "", 0, errNoAddress
-	case addressfile.Pending:
+	case nodeapi.AddressPending:
 		return "", 0, nil
 	}
 	return config.SplitAdvertised(f.applied)

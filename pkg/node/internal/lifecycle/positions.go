@@ -3,7 +3,7 @@ package lifecycle
 import (
 	"context"
 
-	"github.com/highwater-io/highwater/internal/logposition"
+	"github.com/highwater-io/highwater/internal/kafka/logposition"
 )
 
 // queuePositionQueries drops the queries if earlier ones are still waiting. The controller repeats a query in every

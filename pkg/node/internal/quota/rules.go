@@ -1,7 +1,7 @@
 package quota
 
 import (
-	"github.com/highwater-io/highwater/internal/clientquota"
+	"github.com/highwater-io/highwater/internal/kafka/clientquota"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 

@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/highwater-io/highwater/internal/producerid"
+	"github.com/highwater-io/highwater/internal/kafka/producerid"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )

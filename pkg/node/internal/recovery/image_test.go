@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/highwater-io/highwater/internal/producerid"
+	"github.com/highwater-io/highwater/internal/kafka/producerid"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )

@@ -1,6 +1,6 @@
 package replicas
 
-import "github.com/highwater-io/highwater/internal/logposition"
+import "github.com/highwater-io/highwater/internal/kafka/logposition"
 
 // Positions responds to the controller's queries. It omits replicas that are not open or have not applied the leader
 // epoch; the controller repeats those queries. It waits for a replica whose disk hangs.

@@ -5,13 +5,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/highwater-io/highwater/internal/replicaview"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
 // View describes the selected replicas. It locks one replica at a time.
-func (m *Manager) View(selected func(topic string, index int32) bool) replicaview.Broker {
-	view := replicaview.Broker{DirOffline: m.dir.Offline() != nil, Replicas: []replicaview.Replica{}}
+func (m *Manager) View(selected func(topic string, index int32) bool) nodeapi.Broker {
+	view := nodeapi.Broker{DirOffline: m.dir.Offline() != nil, Replicas: []nodeapi.Replica{}}
 	m.eachReplica(func(r *Replica) {
 		if !selected(r.topic, r.id.Index) {
 			return
@@ -22,17 +22,17 @@ func (m *Manager) View(selected func(topic string, index int32) bool) replicavie
 			view.Replicas = append(view.Replicas, r.view())
 		}
 	})
-	slices.SortFunc(view.Replicas, func(a, b replicaview.Replica) int {
+	slices.SortFunc(view.Replicas, func(a, b nodeapi.Replica) int {
 		return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Index, b.Index))
 	})
 	return view
 }
 
 // view requires the mutex.
-func (r *Replica) view() replicaview.Replica {
+func (r *Replica) view() nodeapi.Replica {
 	core, log, now := r.partition.Core(), r.partition.Log(), r.manager.clock.Now()
 	meta := core.Metadata()
-	view := replicaview.Replica{
+	view := nodeapi.Replica{
 		Topic: r.topic, TopicID: r.id.Topic, Index: r.id.Index, Role: core.Role().String(),
 		Leader: meta.Leader, LeaderEpoch: meta.LeaderEpoch, PartitionEpoch: meta.PartitionEpoch,
 		Replicas: slices.Clone(meta.Replicas), ISR: slices.Clone(meta.ISR), MinISR: meta.MinISR,
@@ -44,15 +44,15 @@ func (r *Replica) view() replicaview.Replica {
 		view.CorruptTail, view.CorruptOffsets = int64(view.LogEndOffset-position.End), position.Corrupt
 	}
 	epochs := log.Epochs()
-	for _, entry := range epochs[max(0, len(epochs)-replicaview.MaxEpochs):] {
-		view.Epochs = append(view.Epochs, replicaview.EpochStart{Epoch: entry.Epoch, Offset: entry.Start})
+	for _, entry := range epochs[max(0, len(epochs)-nodeapi.MaxEpochs):] {
+		view.Epochs = append(view.Epochs, nodeapi.EpochStart{Epoch: entry.Epoch, Offset: entry.Start})
 	}
 	if core.Role() != replication.Leader {
 		return view
 	}
 	view.PendingISRMillis = core.PendingFor(now).Milliseconds()
 	for _, f := range core.Followers(now) {
-		follower := replicaview.Follower{ID: f.ID, LogEndOffset: f.End, LagMillis: -1}
+		follower := nodeapi.Follower{ID: f.ID, LogEndOffset: f.End, LagMillis: -1}
 		if f.LagTime >= 0 {
 			follower.LagMillis = f.LagTime.Milliseconds()
 		}

@@ -15,7 +15,7 @@ import (
 	"k8s.io/klog/v2"
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
-	"github.com/highwater-io/highwater/internal/testenv"
+	"github.com/highwater-io/highwater/internal/testkit/testenv"
 )
 
 const exitNotRun = 3

@@ -1,0 +1,73 @@
+package nodeapi
+
+import "github.com/highwater-io/highwater/pkg/ident"
+
+// ReplicasPath is the route that returns a Broker. The optional query parameters topic, index and leaderless=true narrow the
+// response.
+const ReplicasPath = "/replicas"
+
+// MaxEpochs limits Replica.Epochs.
+const MaxEpochs = 16
+
+// Roles of a replica that the plugin distinguishes. The others are Idle (no leader) and Gone.
+const (
+	RoleLeader   = "Leader"
+	RoleFollower = "Follower"
+	RoleFailed   = "Failed"
+)
+
+// Broker is the state of a broker's replicas as it sees them, which can differ from the committed metadata.
+type Broker struct {
+	// DirOffline means that the broker cannot use its data directory.
+	DirOffline bool `json:"dirOffline,omitempty"`
+	// Replicas has the open replicas, ordered by topic and index.
+	Replicas []Replica `json:"replicas"`
+}
+
+// Replica is the state of one replica at one instant.
+type Replica struct {
+	Topic   string     `json:"topic"`
+	TopicID ident.UUID `json:"topicId"`
+	Index   int32      `json:"index"`
+	Role    string     `json:"role"`
+
+	// The metadata that the replica acts on. MinISR is the effective value.
+	Leader         ident.NodeID   `json:"leader"`
+	LeaderEpoch    ident.Epoch    `json:"leaderEpoch"`
+	PartitionEpoch int32          `json:"partitionEpoch"`
+	Replicas       []ident.NodeID `json:"replicas"`
+	ISR            []ident.NodeID `json:"isr"`
+	MinISR         int            `json:"minISR"`
+
+	LogStartOffset ident.Offset `json:"logStartOffset"`
+	HighWatermark  ident.Offset `json:"highWatermark"`
+	LogEndOffset   ident.Offset `json:"logEndOffset"`
+	Bytes          int64        `json:"bytes"`
+	Compacted      bool         `json:"compacted,omitempty"`
+	Corrupt        bool         `json:"corrupt,omitempty"`
+	// CorruptTail counts the unreadable offsets at the end of the log, and CorruptOffsets the other ones.
+	CorruptTail    int64 `json:"corruptTail,omitempty"`
+	CorruptOffsets int64 `json:"corruptOffsets,omitempty"`
+	// Epochs has the last MaxEpochs leader epochs of the log, oldest first.
+	Epochs []EpochStart `json:"epochs,omitempty"`
+
+	// Followers is set on a leader.
+	Followers []Follower `json:"followers,omitempty"`
+	// PendingISRMillis is for how long the leader has waited for the controller to commit an ISR change, or 0.
+	PendingISRMillis int64 `json:"pendingISRMillis,omitempty"`
+}
+
+// EpochStart is the first offset of a leader epoch.
+type EpochStart struct {
+	Epoch  ident.Epoch  `json:"epoch"`
+	Offset ident.Offset `json:"offset"`
+}
+
+// Follower is a leader's view of a follower.
+type Follower struct {
+	ID ident.NodeID `json:"id"`
+	// LogEndOffset is the follower's last fetch offset, or -1 if it has not fetched from this leader.
+	LogEndOffset ident.Offset `json:"logEndOffset"`
+	// LagMillis is the time since the follower was last caught up, or -1 if it never was under this leader.
+	LagMillis int64 `json:"lagMillis"`
+}
