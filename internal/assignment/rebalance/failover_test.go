@@ -232,3 +232,17 @@ func TestRepairOfOneLargeTopic(t *testing.T) {
 		}
 	}
 }
+
+func TestFixedTopicsDoNotCauseCopiesWhereReorderingIsEnough(t *testing.T) {
+	c := Cluster{Brokers: brokersIn("....")}
+	c.Partitions = placedByCounts(c.Brokers, []int{480}, 3)
+	for i := range int32(24) {
+		first := ident.NodeID(i % 4)
+		c.Partitions = append(c.Partitions, Partition{
+			Topic: fmt.Sprint("fixed", first/2), Index: i, Replicas: []ident.NodeID{first, first ^ 1}, Fixed: true,
+		})
+	}
+	if got := rebalancing(8, 1).run(t, c); got.copies > 0 {
+		t.Errorf("%d copies", got.copies)
+	}
+}

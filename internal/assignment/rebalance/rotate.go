@@ -28,11 +28,12 @@ func (m *model) rotateLeaders() (changed bool) {
 
 // rotationMaySuffice reports whether the replica sets allow an even failover. No reordering helps a survivor that shares
 // far fewer partitions with the failed broker than the busiest does, so it would only move leaders for nothing.
+// Failures that no plan can change do not count.
 func (m *model) rotationMaySuffice() bool {
 	for _, s := range m.scopes {
 		for failed := range s.failures {
 			f := &s.failures[failed]
-			if idlest, busiest := f.extremes(); f.cost() > 0 && s.shared[failed][busiest]-s.shared[failed][idlest] > 2*f.tolerance {
+			if idlest, busiest := f.extremes(); f.reorderable && f.cost() > 0 && s.shared[failed][busiest]-s.shared[failed][idlest] > 2*f.tolerance {
 				return false
 			}
 		}

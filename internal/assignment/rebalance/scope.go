@@ -20,6 +20,8 @@ type failure struct {
 	base, inherits []int
 	// survivors marks the eligible brokers that the racks allow to share a partition with the failed one.
 	survivors []bool
+	// reorderable is false if none of the failed broker's partitions may change its preferred leader.
+	reorderable bool
 	// Loads from floor to floor+tolerance cost nothing, and others the weighted square of their distance from that range.
 	floor, tolerance, weight int
 }
@@ -86,6 +88,7 @@ func (m *model) newScope(partitions []*partition, base []int, weight int) *scope
 		*f = failure{
 			base: base, inherits: make([]int, len(m.ids)), survivors: make([]bool, len(m.ids)),
 			tolerance: max(2, len(partitions)/m.eligible/10), weight: weight,
+			reorderable: slices.ContainsFunc(led[failed], m.reorderable),
 		}
 		for b := range m.eligible {
 			f.survivors[b] = b != failed && (m.rack[b] != m.rack[failed] || racks < factor)
