@@ -69,7 +69,7 @@ type summary struct {
 	optional         bool
 	normal, abnormal metav1.ConditionStatus
 	normalReason     string
-	// abnormalReasons has the default first. A later one is used if a Partition has it.
+	// abnormalReasons is ordered by severity. The Topic shows the last one that a Partition has, or else the first.
 	abnormalReasons []string
 	abnormalText    string
 }
@@ -103,13 +103,11 @@ func (s summary) set(c *report.Conditions, o observed) tally {
 	children := tallyOf(o, s.conditionType, s.followsSpec)
 	switch abnormal := children.indexes[s.abnormal]; {
 	case len(abnormal) > 0:
-		reason := s.abnormalReasons[0]
+		worst := 0
 		for _, index := range abnormal {
-			if own := children.conditions[index].Reason; slices.Contains(s.abnormalReasons[1:], own) {
-				reason = own
-			}
+			worst = max(worst, slices.Index(s.abnormalReasons, children.conditions[index].Reason))
 		}
-		c.Set(s.conditionType, s.abnormal, reason, children.describe(abnormal, s.abnormalText))
+		c.Set(s.conditionType, s.abnormal, s.abnormalReasons[worst], children.describe(abnormal, s.abnormalText))
 	case children.count(s.normal) == o.t.Spec.Partitions:
 		c.Set(s.conditionType, s.normal, s.normalReason, "")
 	case s.optional && children.count(s.normal) == 0:

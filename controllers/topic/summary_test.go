@@ -15,7 +15,7 @@ func TestOnlyATopicWithCompactedPartitionsHasTheCondition(t *testing.T) {
 		"":                       nil,
 		fine:                     {fine, fine, fine},
 		hwv1alpha1.ReasonPending: {fine},
-		noRoom:                   {fine, noRoom, hwv1alpha1.ReasonTombstonesHeld},
+		noRoom:                   {fine, noRoom, hwv1alpha1.ReasonCompactionOverdue},
 	} {
 		o := created(nil)
 		o.children = map[int32]*hwv1alpha1.Partition{}
