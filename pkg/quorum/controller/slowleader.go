@@ -35,7 +35,11 @@ func (c *Controller) slow(id ident.NodeID) bool {
 // stays in sync, and goes on leading what nobody else can.
 func (t *tx) relieve(id ident.NodeID) (moved int) {
 	s := t.state()
-	led := s.index.filter(id, func(r role) bool { return r == leading })
+	// This runs for each heartbeat, so partitions that cannot move must not cost an election.
+	led := slices.DeleteFunc(s.index.filter(id, func(r role) bool { return r == leading }), func(tp ident.TopicPartition) bool {
+		_, p := s.partition(tp)
+		return !slices.ContainsFunc(p.ISR, func(other ident.NodeID) bool { return other != id && !t.c.slow(other) })
+	})
 	heirs := s.heirs(id, led)
 	for _, tp := range led {
 		_, p := s.partition(tp)
