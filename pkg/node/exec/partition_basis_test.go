@@ -63,7 +63,10 @@ func (r *rig) table() map[string]string {
 		if err != nil {
 			r.t.Fatal(err)
 		}
-		for record := range batch.Records(one) {
+		for record, err := range batch.Records(one) {
+			if err != nil {
+				r.t.Fatal(err)
+			}
 			if table[string(record.Key)] = string(record.Value); record.Value == nil {
 				delete(table, string(record.Key))
 			}
