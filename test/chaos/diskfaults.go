@@ -20,6 +20,9 @@ import (
 // whose time is further ahead of its own calendar than that (message.timestamp.after.max.ms).
 func (p *player) clock() error {
 	ahead := time.Duration(p.random.Int64N(int64(100*time.Minute))) - 50*time.Minute
+	if p.maxAhead > 0 {
+		ahead = min(ahead, p.maxAhead)
+	}
 	names := []string{p.node(), p.voter()}[p.random.IntN(2):][:1]
 	if p.random.IntN(3) == 0 {
 		names = append(p.dataPods[1:len(p.dataPods):len(p.dataPods)], p.voterPods[1:]...)

@@ -51,7 +51,7 @@ func main() {
 		case c.unsafe && *soaking:
 			return errors.New("-unsafe and -soak are different tests: pass only one")
 		case *soaking:
-			p.Name, p.Samples = "soak", "test/chaos/soak"
+			p.Name, p.Samples, c.maxAhead = "soak", "test/chaos/soak", soakMaxAhead
 			c.chosen, err = choose(slices.Concat(kinds, soakKinds), *faults)
 			return err
 		case c.unsafe:
@@ -83,6 +83,8 @@ type chaos struct {
 	unsafe   bool
 	chosen   []kind   // of faults
 	notRun   []string // kinds that cannot be injected here, with the reason
+	// maxAhead, unless it is 0, limits how far a fault sets a clock ahead.
+	maxAhead time.Duration
 	// mortal lists the pods whose processes faults may end. If it is nil, they may end any process.
 	mortal []string
 

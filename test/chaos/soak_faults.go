@@ -22,6 +22,10 @@ var soakKinds = []kind{
 	{name: "rolling-update", alone: true, killsAny: true, play: (*player).rollingUpdate},
 }
 
+// soakMaxAhead keeps disk use comparable between quarters. A coordinator stamps its records with its own clock, and as in
+// Kafka, a segment that begins with a future timestamp does not roll by age until then.
+const soakMaxAhead = 30 * time.Second
+
 // faultsDuringUpdate are the kinds that work while pods are being replaced.
 var faultsDuringUpdate = []string{"kill-node", "kill-operator", "pause-node", "cut-node", "slow-link", "resets"}
 
