@@ -30,6 +30,8 @@ type isrReplica struct {
 	parked   map[replication.Token]*isrParked
 	sessions map[isrReader]*isrParked // of followers, as a fetch session keeps them
 
+	openedStart ident.Offset // the log start that recovery found
+
 	passes    int  // scrubs of the whole log
 	assigning bool // a directory is being told to the controller
 	saidWhole bool // since it last said that records are damaged
@@ -72,6 +74,7 @@ func (n *isrNode) open(p *isrPartition) *isrReplica {
 	}
 	r.part = part
 	n.replicas[p.index] = r
+	r.openedStart = r.part.Log().StartOffset()
 	n.s.w.Trace("node %d opens its log of partition %d: %d to %d, high watermark %d, cut %d bytes", n.id, p.index, part.Log().StartOffset(), r.end(), part.HighWatermark(), recovery.CutBytes)
 	p.check.opened(r)
 	return r

@@ -109,7 +109,8 @@ func (s *isrSim) rotOver(p *isrPartition) {
 	if r.part.Core().Damage() != (replication.DamageChanged{}) || lostIn(state, n.id) {
 		return
 	}
-	if n.points[p.index].logStart < r.part.Log().StartOffset() {
+	// A start that recovery found, such as the base of the first segment, needs no checkpoint.
+	if max(n.points[p.index].logStart, r.openedStart) < r.part.Log().StartOffset() {
 		return // what is deleted, damaged or not, is there again after a crash until the checkpoint says so
 	}
 	// A copy that was damaged counts again when it has joined the ISR.
