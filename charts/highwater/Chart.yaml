@@ -2,8 +2,9 @@ apiVersion: v2
 name: highwater
 description: Kubernetes operator for Kafka-compatible replicated logs
 type: application
-version: 0.1.0
-appVersion: "0.1.0"
+# In a checkout, both are a prerelease of the next release. make dist replaces them with VERSION.
+version: 0.3.0-dev
+appVersion: "0.3.0-dev"
 kubeVersion: ">=1.31.0-0"
 home: https://github.com/highwater-io/highwater
 sources:

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/blang/semver/v4"
 	"github.com/google/go-containerregistry/pkg/authn"
 	"github.com/google/go-containerregistry/pkg/registry"
 	v1 "github.com/google/go-containerregistry/pkg/v1"
@@ -52,13 +53,26 @@ func TestEveryVersionHasASemanticForm(t *testing.T) {
 	for version, want := range map[string]string{
 		"v1.2.3":                  "1.2.3",
 		"1.2.3-rc.1":              "1.2.3-rc.1",
-		"v1.2.3-4-gabcdef0-dirty": "1.2.3-4-gabcdef0-dirty",
-		"0123456":                 "0.1.0-dev-0123456",
-		"v1.02":                   "0.1.0-dev-v1-02",
-		"my_build":                "0.1.0-dev-my-build",
+		"v1.2.3-4-gabcdef0-dirty": "1.3.0-dev-v1-2-3-4-gabcdef0-dirty",
+		"v1.2.3-4-gabcdef0":       "1.3.0-dev-v1-2-3-4-gabcdef0",
+		"0123456":                 "1.3.0-dev-0123456",
+		"v1.02":                   "1.3.0-dev-v1-02",
+		"my_build":                "1.3.0-dev-my-build",
 	} {
-		if got := semanticVersion(version, "0.1.0"); got != want {
+		if got := semanticVersion(version, "1.3.0-dev"); got != want {
 			t.Errorf("%s: got %s, want %s", version, got, want)
+		}
+	}
+}
+
+func TestTheChartOfACheckoutIsNewerThanEveryRelease(t *testing.T) {
+	chart := must(readChartVersions("../.."))
+	if !strings.HasSuffix(chart.Version, "-dev") || chart.AppVersion != chart.Version {
+		t.Errorf("Chart.yaml has %+v; set both to the next release followed by -dev", chart)
+	}
+	for line := range strings.Lines(string(must(os.ReadFile("../releases.txt")))) {
+		if fields := strings.Fields(line); len(fields) > 0 && !strings.HasPrefix(line, "#") && semver.MustParse(chart.Version).LTE(semver.MustParse(fields[0])) {
+			t.Errorf("%s is released, but Chart.yaml has version %s; raise version and appVersion", fields[0], chart.Version)
 		}
 	}
 }

@@ -72,16 +72,25 @@ func newRelease(o options) (*release, error) {
 	if r.platforms, err = parsePlatforms(o.platforms); err != nil {
 		return nil, err
 	}
-	text, err := os.ReadFile(filepath.Join(r.root, chartDir, "Chart.yaml"))
+	chart, err := readChartVersions(r.root)
 	if err != nil {
-		return nil, fmt.Errorf("%w; set -root to the repository root", err)
-	}
-	var chart struct{ Version string }
-	if err := yaml.Unmarshal(text, &chart); err != nil {
-		return nil, fmt.Errorf("read Chart.yaml: %w", err)
+		return nil, err
 	}
 	r.semver = semanticVersion(r.version, chart.Version)
 	return r, nil
+}
+
+type chartVersions struct{ Version, AppVersion string }
+
+func readChartVersions(root string) (chart chartVersions, err error) {
+	text, err := os.ReadFile(filepath.Join(root, chartDir, "Chart.yaml"))
+	if err != nil {
+		return chart, fmt.Errorf("%w; set -root to the repository root", err)
+	}
+	if err := yaml.Unmarshal(text, &chart); err != nil {
+		return chart, fmt.Errorf("read Chart.yaml: %w", err)
+	}
+	return chart, nil
 }
 
 // checkRegistry requires a host name, because a bare path would silently mean Docker Hub.
@@ -120,12 +129,15 @@ func parsePlatforms(list string) ([]platform, error) {
 	}), nil
 }
 
-// semanticVersion turns a version that is not semantic, such as a commit hash, into a prerelease of base.
+// afterTag matches what git describe appends to a tag. As a semantic version, the result would sort before that tag.
+var afterTag = regexp.MustCompile(`-(\d+-g[0-9a-f]+|dirty)$`)
+
+// semanticVersion appends a version that names no release, such as a commit hash, to the prerelease base.
 func semanticVersion(version, base string) string {
-	if v, err := semver.Parse(strings.TrimPrefix(version, "v")); err == nil {
+	if v, err := semver.Parse(strings.TrimPrefix(version, "v")); err == nil && !afterTag.MatchString(version) {
 		return v.String()
 	}
-	return base + "-dev-" + strings.NewReplacer(".", "-", "_", "-").Replace(version)
+	return base + "-" + strings.NewReplacer(".", "-", "_", "-").Replace(version)
 }
 
 // sourceTime is SOURCE_DATE_EPOCH, or else the time of the commit, or else the start of 1970.

@@ -60,7 +60,7 @@ var _ = Describe("A Helm release", Ordered, Label("helm", "release", "slow"), fw
 
 	It("upgrades the CRDs and the operator without restarting nodes", limit, func(ctx SpecContext) {
 		next := fw.CopyWithEdits(chart(), map[string][2]string{
-			"Chart.yaml": {"\nversion: 0.1.0\n", "\nversion: 0.2.1\n"},
+			"Chart.yaml": {"-dev\nappVersion:", "-next\nappVersion:"},
 			"files/crds/replication.highwater.dev_partitions.yaml": {"\n  annotations:\n", "\n  annotations:\n    example.com/next: \"yes\"\n"},
 		})
 		deploy(ctx, "upgrade", release, next, "--set", "logging.level=debug,resources.requests.cpu=60m")
