@@ -142,7 +142,7 @@ func (c *chaos) keep(ctx context.Context, pod string) error {
 		return err
 	}
 	c.disks.epochs[pod] = epoch
-	if err = c.freeze(ctx, pod); err == nil {
+	if err = c.Freeze(ctx, pod); err == nil {
 		_, err = loopvolume.Run(ctx, "cp", "-a", c.disks.claims[pod]+"/.", to)
 	}
 	_, resumeErr := resume(c.Dir, pod)
@@ -172,7 +172,7 @@ func (p *player) replace(pod, from string) error {
 	if err != nil {
 		return err
 	}
-	if err = p.freeze(p.ctx, pod); err == nil {
+	if err = p.Freeze(p.ctx, pod); err == nil {
 		err = swapIn(staged, p.disks.claims[pod])
 	}
 	return errors.Join(err, p.strike(pod))
@@ -338,7 +338,7 @@ func (p *player) emptiedLogs() error {
 	if err := p.remember(pod); err != nil {
 		return err
 	}
-	if err := p.freeze(p.ctx, pod); err != nil {
+	if err := p.Freeze(p.ctx, pod); err != nil {
 		return err
 	}
 	taken := 0

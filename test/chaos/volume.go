@@ -1,15 +1,11 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"syscall"
-	"time"
 
 	"github.com/highwater-io/highwater/test/loopvolume"
 )
@@ -37,21 +33,4 @@ func swapIn(staged, volume string) error {
 			return errors.Join(err, os.RemoveAll(old))
 		}
 	}
-}
-
-// freeze pauses a node and waits until all its threads have stopped. The signal alone lets a thread finish its system
-// call, which can create or remove a file while the volume is being copied or changed.
-func (c *chaos) freeze(ctx context.Context, pod string) error {
-	return c.Eventually(ctx, 30*time.Second, func(context.Context) error {
-		pids, err := pause(c.Dir, pod)
-		for _, pid := range pids {
-			threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/status", pid)) // none without procfs
-			for _, thread := range threads {
-				if status, readErr := os.ReadFile(thread); readErr == nil && !bytes.Contains(status, []byte("\nState:\tT")) {
-					return fmt.Errorf("a thread of %s has not stopped", pod)
-				}
-			}
-		}
-		return err
-	})
 }

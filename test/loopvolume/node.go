@@ -34,7 +34,7 @@ func Of(ctx context.Context, c *devcluster.Cluster, pod, dir string) (*Node, err
 // MoveIn has the node's data on the volume from now on: while the process is stopped, its files are copied and the
 // volume is mounted in their place. Then the process is killed, and the kubelet starts the next one.
 func (n *Node) MoveIn(ctx context.Context, bytes int64, mkfs ...string) error {
-	if _, err := localkube.Signal(n.Cluster.Dir, n.Pod, localkube.Pause); err != nil {
+	if err := n.Cluster.Freeze(ctx, n.Pod); err != nil {
 		return err
 	}
 	n.At = filepath.Join(n.Dir, "mnt")
@@ -81,7 +81,7 @@ func (n *Node) MoveOut(ctx context.Context) (moved bool, err error) {
 	if !n.mounted || n.At != n.Claim {
 		return false, n.Remove(ctx)
 	}
-	_, err = localkube.Signal(n.Cluster.Dir, n.Pod, localkube.Pause)
+	err = n.Cluster.Freeze(ctx, n.Pod)
 	keep := filepath.Join(n.Dir, "keep")
 	err = errors.Join(err, os.MkdirAll(keep, 0o755))
 	_, copyErr := Run(ctx, "cp", "-a", n.At+"/.", keep)
