@@ -1,12 +1,14 @@
 package log
 
 import (
+	"errors"
+	"io"
+	"os"
 	"path/filepath"
 
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/epoch"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
 // Release 0.2.0 could leave deleted batches of a higher leader epoch before the log start. Its recovery then misread the
@@ -102,11 +104,8 @@ func (s *segment) cutReusedOffsets(rec *Recovery) error {
 		return err
 	}
 	defer s.unpin()
-	batches, aside := make([]byte, s.size-cut), s.path(logSuffix+supersededSuffix)
-	if err := readFull(s.file(), batches, cut); err != nil {
-		return err
-	}
-	if err := vfs.WriteFileAtomic(s.fsys, aside, batches); err != nil {
+	aside := s.path(logSuffix + supersededSuffix)
+	if err := s.copyTail(cut, aside); err != nil {
 		return err
 	}
 	rec.note("moved the records from offset %d on to %s, because an earlier release has reused their offsets", s.next, aside)
@@ -115,4 +114,17 @@ func (s *segment) cutReusedOffsets(rec *Recovery) error {
 	}
 	s.size = cut
 	return s.file().Sync()
+}
+
+// copyTail durably copies a pinned segment from a position on. A copy that a crash interrupts is made again.
+func (s *segment) copyTail(from int64, name string) error {
+	f, err := s.fsys.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o644)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(io.NewOffsetWriter(f, 0), io.NewSectionReader(s.file(), from, s.size-from))
+	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
+		return err
+	}
+	return s.fsys.SyncDir(filepath.Dir(name))
 }
