@@ -183,8 +183,8 @@ func advanceOperations(ctx context.Context, api *kube.API, past *history, snap o
 	})
 
 	volumes.ReportTerminating(api.Notes, snap, view, rolled.Awaits)
-	if len(disruptions.All()) > 0 && api.Notes.Again == 0 {
-		api.Notes.RecheckAfter(findings.ActivePoll)
+	if len(disruptions.All()) > 0 {
+		api.Notes.EnsurePoll()
 	}
 	warnErr := disruption.WarnOfOutages(ctx, api, snap, view, disruptions)
 	return operationResults{

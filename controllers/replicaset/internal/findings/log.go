@@ -67,6 +67,14 @@ func (l *Log) Emit(events ...report.Event) { l.Events = append(l.Events, events.
 // RecheckAfter requests another reconciliation after at most delay. A delay of 0 requests nothing.
 func (l *Log) RecheckAfter(delay time.Duration) { l.Again = Earliest(l.Again, delay) }
 
+// EnsurePoll requests ActivePoll unless a step already polls. A delay beyond BlockedPoll, such as that of a certificate's
+// renewal, is not a poll.
+func (l *Log) EnsurePoll() {
+	if l.Again == 0 || l.Again > BlockedPoll {
+		l.Again = ActivePoll
+	}
+}
+
 // Earliest returns the shorter of two delays, where 0 means never.
 func Earliest(a, b time.Duration) time.Duration {
 	if a == 0 || b == 0 {
