@@ -59,6 +59,10 @@ func (l *Log) Quarantine() (Quarantined, error) {
 		return q, err
 	}
 	l.cancelSeals(gone[0].base)
+	if keep > 0 {
+		// A segment records the offsets that are missing after it, and those are about to be fetched again.
+		l.segments[keep-1].setDamage(nil)
+	}
 	next := l.newActive(end)
 	l.segments = append(l.segments[:keep:keep], next)
 	l.flushed.Store(min(l.flushed.Load(), int64(end)))
@@ -113,11 +117,10 @@ func (l *Log) intactPrefix() (keep int, end ident.Offset) {
 	for keep > 0 && l.segments[keep-1].size == 0 {
 		keep-- // of no record
 	}
-	end = l.start
-	if keep > 0 {
-		end = l.segments[keep-1].next
+	if keep == 0 || l.segments[keep-1].next < l.start {
+		return 0, l.start
 	}
-	return keep, end
+	return keep, l.segments[keep-1].next
 }
 
 // lacks notes, durably, what is about to be taken out of the log and has to be fetched again.

@@ -3,6 +3,7 @@ package log
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -149,5 +150,43 @@ func TestQuarantineNeverEndsTheLogBelowItsStart(t *testing.T) {
 	}
 	if l.EndOffset() < l.StartOffset() || l.StartOffset() != start {
 		t.Fatalf("%d to %d", l.StartOffset(), l.EndOffset())
+	}
+}
+
+// The refill happens without a restart, which would forget what is only in memory.
+func TestEveryKindOfCorruptionIsGoneAfterARefill(t *testing.T) {
+	whole, segments := filled(t)
+	name := fileName(segments[2], logSuffix)
+	for kind, corrupt := range map[string]func(*vfs.Mem){
+		"flipped bit": func(m *vfs.Mem) { patch(t, m, name, flipAt(100)) },
+		"empty file":  func(m *vfs.Mem) { patch(t, m, name, func(f vfs.File, _ int64) error { return f.Truncate(0) }) },
+		"short file": func(m *vfs.Mem) {
+			patch(t, m, name, func(f vfs.File, size int64) error { return f.Truncate(size / 2) })
+		},
+		"missing file": func(m *vfs.Mem) {
+			if err := m.Remove("/data/t-0/" + name); err != nil {
+				t.Fatal(err)
+			}
+		},
+	} {
+		for start := segments[1]; start < segments[3]; start += 2 {
+			t.Run(fmt.Sprintf("%s, log start %d", kind, start), func(t *testing.T) {
+				m := whole.CrashClone(nil, 100)
+				corrupt(m)
+				l, _ := mustOpen(t, m, flushedSmall())
+				leader, _ := mustOpen(t, whole.CrashClone(nil, 100), flushedSmall())
+				scrubAll(t, l)
+				if err := errors.Join(l.SetStartOffset(start), leader.SetStartOffset(start)); err != nil {
+					t.Fatal(err)
+				}
+				if _, err := l.Quarantine(); err != nil || l.StartOffset() != start || l.EndOffset() < start {
+					t.Fatalf("holds %d to %d after the quarantine: %v", l.StartOffset(), l.EndOffset(), err)
+				}
+				refill(t, l, leader)
+				if scrubAll(t, l); l.Damaged() || !bytes.Equal(readAll(t, l, 1<<20), readAll(t, leader, 1<<20)) {
+					t.Fatalf("the refilled log differs from the leader's: %v", l.Damage())
+				}
+			})
+		}
 	}
 }
