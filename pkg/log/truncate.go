@@ -28,10 +28,7 @@ func (l *Log) Truncate(to ident.Offset) error {
 		l.dropEmptyEpochs(to)
 		return nil
 	}
-	keep := len(l.segments)
-	for keep > 1 && l.segments[keep-1].base >= to {
-		keep--
-	}
+	keep := l.keptBy(to)
 	gone := l.segments[keep:]
 	last := l.segments[keep-1]
 	if err := l.completeSeals(last.base); err != nil {
@@ -47,7 +44,11 @@ func (l *Log) Truncate(to ident.Offset) error {
 	}); err != nil {
 		return l.poison("truncate", err)
 	}
-	x, cut, end, err := l.cutAt(last, to)
+	cut, end, err := l.cutAt(last, to)
+	if err != nil {
+		return l.poison("truncate", err)
+	}
+	x, err := last.index(last.size) // the look-ups may have rebuilt it
 	if err != nil {
 		return l.poison("truncate", err)
 	}
@@ -61,7 +62,7 @@ func (l *Log) Truncate(to ident.Offset) error {
 	if err := l.setTombstoneMarks(l.tombstones.truncated(end)); err != nil {
 		return err
 	}
-	if slices.ContainsFunc(last.damage(), func(b bad) bool { return b.from < to && b.to > end }) {
+	if last.corruptBetween(end, to) {
 		if err := l.lacks(Refill{end, to}); err != nil {
 			return err
 		}
@@ -109,6 +110,33 @@ func (l *Log) Truncate(to ident.Offset) error {
 	return l.settle()
 }
 
+// TruncationCutsCorruption reports whether Truncate(to) would also remove offsets below to, because the records there are
+// corrupt. It removes nothing, but records any corruption that it finds.
+func (l *Log) TruncationCutsCorruption(to ident.Offset) (bool, error) {
+	if l.err != nil || to <= l.start || to >= l.active().next {
+		return false, l.err
+	}
+	last := l.segments[l.keptBy(to)-1]
+	_, end, err := l.cutAt(last, to)
+	if err != nil {
+		return false, l.poison("truncate", err)
+	}
+	return last.corruptBetween(max(end, l.start), to), nil
+}
+
+// keptBy returns the number of segments that remain after a truncation, which is at least 1.
+func (l *Log) keptBy(to ident.Offset) int {
+	keep := len(l.segments)
+	for keep > 1 && l.segments[keep-1].base >= to {
+		keep--
+	}
+	return keep
+}
+
+func (s *segment) corruptBetween(from, to ident.Offset) bool {
+	return slices.ContainsFunc(s.damage(), func(b bad) bool { return b.from < to && b.to > from })
+}
+
 // pinAgain opens the file of a segment that is to be the active one again. One that has vanished is damage; what is
 // appended goes to a new one.
 func (l *Log) pinAgain(s *segment) error {
@@ -129,10 +157,22 @@ func (l *Log) pinAgain(s *segment) error {
 
 // cutAt finds where a segment ends that is truncated to offset to: the file position, and the offset after what is
 // left. Damage has no batches to be cut at; it goes with the truncation.
-func (l *Log) cutAt(s *segment, to ident.Offset) (x *indexes, cut int64, end ident.Offset, err error) {
+func (l *Log) cutAt(s *segment, to ident.Offset) (cut int64, end ident.Offset, err error) {
+	if cut, end, err = l.cutByHeaders(s, to); err != nil || end == to || s.corruptBetween(end, to) {
+		return cut, end, err
+	}
+	// Headers are read without their checksums. Before offsets below to are given up as part of a batch or of a gap, rule
+	// out a flipped bit that only makes it look so.
+	if found, err := l.examine(s); err != nil || !found {
+		return cut, end, err
+	}
+	return l.cutByHeaders(s, to)
+}
+
+func (l *Log) cutByHeaders(s *segment, to ident.Offset) (cut int64, end ident.Offset, err error) {
 	err = l.examineAnd(func() error {
 		for _, b := range s.damage() {
-			if to >= b.from && to < b.to {
+			if to >= b.from && to <= b.to {
 				cut, end = b.pos, b.from
 				return nil
 			}
@@ -149,10 +189,7 @@ func (l *Log) cutAt(s *segment, to ident.Offset) (x *indexes, cut int64, end ide
 		end, err = s.endBefore(s.size, cut)
 		return l.readError(s, err)
 	})
-	if err == nil {
-		x, err = s.index(s.size) // the look-ups may have made it again
-	}
-	return x, cut, end, err
+	return cut, end, err
 }
 
 // TruncateFully removes all records and makes the log begin and end at start, which may lie anywhere. Leader

@@ -112,7 +112,14 @@ func (r *Replica) mayQuarantine() bool {
 		return false
 	}
 	leader, ok := r.cluster.Broker(r.meta.Leader)
-	return ok && !leader.Fenced && r.toldLost(r.cfg.Self) && !r.damage.saidOnline && !r.inISR() && !slices.Contains(r.meta.ELR, r.cfg.Self)
+	return ok && !leader.Fenced && r.Withdrawn()
+}
+
+// Withdrawn reports whether the controller knows of this replica's corruption and can no longer elect it cleanly. Only
+// then may the log drop corrupt records that were committed. A leader without them would give their offsets to new
+// records, and its followers would truncate their intact copies.
+func (r *Replica) Withdrawn() bool {
+	return r.toldLost(r.cfg.Self) && !r.damage.saidOnline && !r.inISR() && !slices.Contains(r.meta.ELR, r.cfg.Self)
 }
 
 // leaderCorruptBelow returns the end of the leader's corrupt records. If metadata marks the leader as lost and it has not

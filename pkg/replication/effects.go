@@ -16,7 +16,7 @@ type Effects struct {
 	Append []Token
 	// AppendFetched: append this many of the leading batches of the FetchResponse, then FetchedAppended.
 	AppendFetched int
-	// Truncate the log, then TruncateDone. No fetch position is given out meanwhile.
+	// Truncate the log, then TruncateDone or TruncateRefused. No fetch position is given out meanwhile.
 	Truncate *Truncation
 	// RaiseLogStart: the log is to start here, because the leader's does or because records were deleted; then
 	// LogStartRaised.

@@ -192,6 +192,10 @@ type FetchedRefused struct{}
 // TruncateDone says that Effects.Truncate has been done.
 type TruncateDone struct{}
 
+// TruncateRefused reports that Effects.Truncate was not done, because it would have removed corrupt records below its
+// offset from a replica that is not Withdrawn. A DamageChanged has come before it.
+type TruncateRefused struct{}
+
 // DamageChanged says what the log is like by now: Damaged means that records in it are not whole; Refilling, that it
 // lacks what it had up to RefillTo since Effects.Quarantine.
 type DamageChanged struct {
@@ -230,6 +234,7 @@ func (FetchResponse) event()        {}
 func (FetchedAppended) event()      {}
 func (FetchedRefused) event()       {}
 func (TruncateDone) event()         {}
+func (TruncateRefused) event()      {}
 func (DamageChanged) event()        {}
 func (QuarantineDone) event()       {}
 func (DirFailed) event()            {}

@@ -168,6 +168,8 @@ func (r *Replica) Step(now ident.Instant, ev Event, out *Effects) {
 		r.fetchedRefused(now, out)
 	case TruncateDone:
 		r.truncateDone(now, out)
+	case TruncateRefused:
+		r.truncateRefused(now, out)
 	case DamageChanged:
 		r.damageChanged(ev)
 	case QuarantineDone:

@@ -97,3 +97,11 @@ func (r *Replica) truncateDone(now ident.Instant, out *Effects) {
 		out.Fetcher = true
 	}
 }
+
+// truncateRefused retries after a backoff. By then the controller has usually taken the replica out of the ISR.
+func (r *Replica) truncateRefused(now ident.Instant, out *Effects) {
+	if r.role == Follower && r.fetcher.state == truncating {
+		r.fetcher.compared = false
+		r.backOff(now, out)
+	}
+}

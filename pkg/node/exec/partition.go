@@ -254,7 +254,9 @@ func (p *Partition) perform() {
 	if e.AppendFetched > 0 {
 		p.todo = append(p.todo, p.appendFetched(e.AppendFetched))
 	}
-	if t := e.Truncate; t != nil {
+	if t := e.Truncate; t != nil && p.refusesTruncation(*t) {
+		p.todo = append(p.todo, p.damageState(), replication.TruncateRefused{})
+	} else if t != nil {
 		err := p.truncate(*t)
 		p.do("truncate", err)
 		if err == nil {

@@ -139,3 +139,56 @@ func TestRottenLeaderServesWhatIsWholeAndNothingElse(t *testing.T) {
 		t.Fatalf("damage that retention has passed: %v, wish %s", leader.Log().Damage(), leader.Core().DirectoryWish())
 	}
 }
+
+// A follower that shortened its log while it could still be elected would make the others truncate committed records.
+func TestISRFollowerDefersATruncationThatWouldCutCorruptRecords(t *testing.T) {
+	last := func(segments []ident.Offset) string { return fmt.Sprintf("%020d.log", segments[len(segments)-1]) }
+	flip := func(at int64) func(*rig, []ident.Offset) { // in the last committed batch
+		return func(r *rig, segments []ident.Offset) {
+			chunk, err := r.Log().Read(19, 1, 20, true)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer chunk.Release()
+			r.rot(last(segments), chunk.Ranges[0].Pos+at)
+		}
+	}
+	for name, corrupt := range map[string]func(*rig, []ident.Offset){
+		"base offset":       flip(7),
+		"magic":             flip(16),
+		"last offset delta": flip(26),
+		"missing segment": func(r *rig, segments []ident.Offset) {
+			if err := r.mem.Remove(r.cfg.Dir + "/" + last(segments)); err != nil {
+				t.Fatal(err)
+			}
+			r.cfg.Log.RecoveryPoint = r.Log().EndOffset()
+			r.open()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			leader, follower, segments := newRotRigs(t)
+			follower.role(2, 4, 1, 2)
+			for range 8 {
+				follower.produce(1, records("uncommitted").Build())
+			}
+			if _, err := follower.Log().Flush(); err != nil {
+				t.Fatal(err)
+			}
+			corrupt(follower, segments)
+			leader.meta(5, 10, []ident.NodeID{1, 2})
+			follower.meta(5, 10, []ident.NodeID{1, 2})
+			pull(follower, leader)
+			if end, wish := follower.Log().EndOffset(), follower.Core().DirectoryWish(); end != 28 || wish != replication.WishLost {
+				t.Fatalf("in the ISR: ends at %d with wish %s, want 28 and lost", end, wish)
+			}
+			leader.meta(5, 11, []ident.NodeID{1}, 2)
+			follower.meta(5, 11, []ident.NodeID{1}, 2)
+			for range 30 {
+				pull(follower, leader)
+			}
+			if follower.Core().DirectoryWish() != replication.WishOnline || !bytes.Equal(leader.bytes(0), follower.bytes(0)) {
+				t.Fatalf("out of the ISR: ends at %d with wish %s, want the leader's log", follower.Log().EndOffset(), follower.Core().DirectoryWish())
+			}
+		})
+	}
+}
