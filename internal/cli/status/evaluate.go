@@ -192,7 +192,27 @@ func notes(o *observed) []string {
 	if c := condition(o.rs, hwv1alpha1.ReplicaSetBalanced); c.Status == metav1.ConditionFalse {
 		all = append(all, "The brokers are not balanced: "+c.Message)
 	}
+	if note := compactionProblems(o); note != "" {
+		all = append(all, note)
+	}
 	return all
+}
+
+// compactionProblems counts the Partitions with Compacted=False and quotes the first. Like readiness, health ignores them.
+func compactionProblems(o *observed) string {
+	count, first := 0, ""
+	for i := range o.partitions {
+		p := &o.partitions[i]
+		if c := meta.FindStatusCondition(p.Status.Conditions, hwv1alpha1.PartitionCompacted); c != nil && c.Status == metav1.ConditionFalse {
+			if count++; count == 1 {
+				first = fmt.Sprintf("%s (%s): %s", p.Name, c.Reason, c.Message)
+			}
+		}
+	}
+	if count == 0 {
+		return ""
+	}
+	return fmt.Sprintf("Compaction is behind on %s, including %s", session.Count(count, "partition"), first)
 }
 
 // unresponsiveBrokers names the active brokers whose disk usage cannot be read. That is not a problem of the cluster

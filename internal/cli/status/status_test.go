@@ -93,6 +93,11 @@ func TestVerdicts(t *testing.T) {
 				Type: hwv1alpha1.PartitionAccepted, Status: metav1.ConditionFalse, Reason: "InvalidSpec", Message: "why",
 			}}}}}
 		}, Degraded, "Topic a (InvalidSpec): why"},
+		{"compaction behind", ids{0, 1, 2}, func(o *observed) {
+			o.partitions[0].Status.Conditions = []metav1.Condition{{
+				Type: hwv1alpha1.PartitionCompacted, Status: metav1.ConditionFalse, Reason: hwv1alpha1.ReasonCompactionNoRoom, Message: "why",
+			}}
+		}, Healthy, "Compaction is behind on 1 partition, including t0 (CompactionNoRoom): why"},
 		{"hibernated", nil, func(o *observed) {
 			o.rs.Spec.Hibernate = true
 			o.set(hwv1alpha1.ReplicaSetProgressing, metav1.ConditionFalse, hwv1alpha1.ReasonHibernated, "")
