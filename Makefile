@@ -50,6 +50,10 @@ deploy-kind: ## Build the image, load it into kind and install the chart; KIND_C
 dist: ## Build the release artifacts into dist/; VERSION, REGISTRY, DOWNLOAD_URL, PLATFORMS (docs/releasing.md).
 	go -C hack/dist run . build -root '$(CURDIR)' -out '$(DIST)' -version '$(VERSION)' -registry '$(REGISTRY)' -download-url '$(DOWNLOAD_URL)' -platforms '$(PLATFORMS)'
 
+.PHONY: test-unit
+test-unit: ## Run the tests that need no Kubernetes client, process or real-time wait, in under a minute.
+	hack/test-unit.sh $(TEST_ARGS)
+
 .PHONY: test
 test: ## Run the unit, simulation, envtest, process and smoke tests with fixed seeds.
 	hack/test.sh $(TEST_ARGS)

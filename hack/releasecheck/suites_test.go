@@ -15,7 +15,7 @@ var exempt = map[string][]string{
 		"help", "help-all", "build", "dist", "image-push", "deploy", "deploy-kind", "apiserver",
 		"generate", "manifests", "docs", "chart-files", "fmt", "release-check", "release-status",
 	},
-	"part of test":         {"envtest"},
+	"part of test":         {"test-unit", "envtest"},
 	"part of e2e-versions": {"crd-check"},
 	"part of upgrade-test": {"apidiff"},
 	"part of fuzz":         {"fuzz-log", "fuzz-sasl"},
