@@ -58,7 +58,7 @@ linters:
     depguard:
       rules:
         cores:
-          files: ["**/pkg/quorum/raft/**", "**/pkg/quorum/controller/**", "**/pkg/replication/**", "**/pkg/epoch/**", "**/pkg/metadata/**", "**/pkg/group/**", "**/internal/journal/**"]
+          files: ["**/pkg/quorum/raft/**", "**/pkg/quorum/controller/**", "**/pkg/replication/**", "**/pkg/epoch/**", "**/pkg/metadata/**", "**/pkg/group/**", "**/internal/kafka/journal/**"]
           list-mode: lax
           deny:
             - {pkg: os, desc: a core has no disk}

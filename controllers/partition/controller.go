@@ -26,6 +26,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/internal/precedence"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -169,7 +170,7 @@ func (r *Reconciler) keep(ctx context.Context, p *hwv1alpha1.Partition, set *hwv
 	connection, connected := cluster.Connection(nil), false
 	if set != nil {
 		f.defaultMinISR, f.defaultFlush = specs.MinInSyncReplicas(set), specs.Flush(set)
-		f.nodes, f.restarting, f.unavailable = set.Status.Nodes, r.restarting(ctx, set, p), hibernated(set)
+		f.nodes, f.restarting, f.unavailable = set.Status.Nodes, r.restarting(ctx, set, p), apiview.Hibernated(set)
 		f.clusterSettled = report.Settled(set)
 		connection, f.clusterID, connected = r.Clusters.Lookup(client.ObjectKeyFromObject(set), set.UID)
 	}

@@ -9,16 +9,12 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// toInts is for the API, which has plain numbers.
+// toInts is ident.Int32s with nil for an empty list, which is how a stored status reads back.
 func toInts(ids []ident.NodeID) []int32 {
 	if len(ids) == 0 {
 		return nil
 	}
-	ints := make([]int32, len(ids))
-	for i, id := range ids {
-		ints[i] = int32(id)
-	}
-	return ints
+	return ident.Int32s(ids)
 }
 
 // list is for messages.

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -37,10 +36,4 @@ func (r *Reconciler) withVolume(ctx context.Context, set *hwv1alpha1.ReplicaSet,
 		key := client.ObjectKey{Namespace: set.Namespace, Name: specs.ClaimName(set, int32(id))}
 		return eligible(id) && r.Client.Get(ctx, key, &claim, client.UnsafeDisableDeepCopy) == nil && claim.DeletionTimestamp.IsZero()
 	}
-}
-
-// hibernated reports whether a ReplicaSet has stopped all its pods.
-func hibernated(set client.Object) bool {
-	ready := meta.FindStatusCondition(set.(*hwv1alpha1.ReplicaSet).Status.Conditions, hwv1alpha1.ReplicaSetReady)
-	return ready != nil && ready.Reason == hwv1alpha1.ReasonHibernated
 }

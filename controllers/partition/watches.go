@@ -18,6 +18,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/indexes"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
 )
 
 type queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
@@ -88,7 +89,7 @@ func (r *Reconciler) ofReplicaSet() handler.EventHandler {
 		DeleteFunc: func(ctx context.Context, e event.DeleteEvent, q queue) { all(ctx, e.Object, q) },
 		UpdateFunc: func(ctx context.Context, e event.UpdateEvent, q queue) {
 			if e.ObjectOld.GetGeneration() != e.ObjectNew.GetGeneration() || runningFlushChanged(e.ObjectOld, e.ObjectNew) ||
-				hibernated(e.ObjectOld) != hibernated(e.ObjectNew) ||
+				apiview.Hibernated(e.ObjectOld.(*hwv1alpha1.ReplicaSet)) != apiview.Hibernated(e.ObjectNew.(*hwv1alpha1.ReplicaSet)) ||
 				!equality.Semantic.DeepEqual(e.ObjectOld.GetDeletionTimestamp(), e.ObjectNew.GetDeletionTimestamp()) {
 				all(ctx, e.ObjectNew, q)
 			}

@@ -6,11 +6,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/highwater-io/highwater/internal/kafka/offsetstopic"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 // OffsetsTopic is the compacted topic that stores groups and their offsets.
-const OffsetsTopic = "__consumer_offsets"
+const OffsetsTopic = offsetstopic.Name
 
 // Limits on what clients can store. docs/limits.md lists the errors.
 const (

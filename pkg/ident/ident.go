@@ -28,6 +28,16 @@ type NodeID int32
 // without a log and of a consumer.
 const NoNode NodeID = -1
 
+// Int32s copies node ids into the plain numbers of Kafka's messages and of the Kubernetes API. The result is never nil,
+// so it is encoded as an empty list and not as null.
+func Int32s[T ~int32](ids []T) []int32 {
+	numbers := make([]int32, len(ids))
+	for i, id := range ids {
+		numbers[i] = int32(id)
+	}
+	return numbers
+}
+
 // Instant is a monotonic time in nanoseconds that the loops hand to the cores. Its zero is the start of the
 // process (or of the simulation) and it says nothing about the calendar.
 type Instant int64

@@ -8,6 +8,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
 )
 
 func compareObjects(s *sample, partitions committed) []Finding {
@@ -47,7 +48,7 @@ func replicaSetDiff(s *sample) (d diff) {
 	d.set("the voter set", status.Quorum.Voters, voters)
 	for _, node := range status.Nodes {
 		if node.Role.HoldsData() {
-			d.field(fmt.Sprintf("broker %d", node.ID), node.State, partitionstate.BrokerState(m.Image, node.ID))
+			d.field(fmt.Sprintf("broker %d", node.ID), node.State, apiview.BrokerState(m.Image, node.ID))
 		}
 	}
 	return d

@@ -8,6 +8,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -27,7 +28,7 @@ func compareReplicas(s *sample, states []partitionstate.State, partitions commit
 		if result.Err != nil || result.Value.DirOffline {
 			continue
 		}
-		serving[broker] = partitionstate.BrokerState(s.metadata.Image, broker) == hwv1alpha1.NodeUnfenced
+		serving[broker] = apiview.BrokerState(s.metadata.Image, broker) == hwv1alpha1.NodeUnfenced
 		for i := range result.Value.Replicas {
 			view := &result.Value.Replicas[i]
 			id := replicaID{partitionstate.Key{Topic: view.Topic, Index: view.Index}, broker}

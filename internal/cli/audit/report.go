@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/cli/partitionstate"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
 )
 
 // Result is the verdict of an audit.
@@ -92,7 +92,7 @@ func summarize(s *sample, suspects *tracker) *Report {
 	}
 	for _, id := range slices.Sorted(maps.Keys(s.views)) {
 		if err := suspects.unaudited[id]; err != nil {
-			r.Unaudited = append(r.Unaudited, Unaudited{id, partitionstate.BrokerState(image, id), err.Error()})
+			r.Unaudited = append(r.Unaudited, Unaudited{id, apiview.BrokerState(image, id), err.Error()})
 			r.Result = Incomplete
 			continue
 		}

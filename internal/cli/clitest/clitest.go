@@ -14,6 +14,7 @@ import (
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -52,7 +53,7 @@ func New(image *metadata.Image, brokers int32, fenced ...int32) Cluster {
 			if err := delta.Replay(record); err != nil {
 				panic(err)
 			}
-			status.State = partitionstate.BrokerState(delta.Image(1, 1), node.ID)
+			status.State = apiview.BrokerState(delta.Image(1, 1), node.ID)
 			c.Metadata.Quorum.Observers = append(c.Metadata.Quorum.Observers, member)
 		}
 		rs.Status.Nodes = append(rs.Status.Nodes, status)

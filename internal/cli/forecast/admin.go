@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -66,7 +67,7 @@ func (a admin) Reassign(ctx context.Context, name string, index int32, replicas 
 		return err
 	}
 	before, _ := topic.Partition(index)
-	a.k.rec.move(cluster.PartitionRef{Topic: name, Index: index}, before, replicas, a.k.cause(name, int32s(before.Target()), replicas))
+	a.k.rec.move(cluster.PartitionRef{Topic: name, Index: index}, before, replicas, a.k.cause(name, ident.Int32s(before.Target()), replicas))
 	return nil
 }
 

@@ -17,6 +17,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/highwater-io/highwater/internal/operator/apiview"
 )
 
 // apiServer is the reconcilers' client. It keeps their writes in memory, and reads an object that it does not have from
@@ -41,7 +43,7 @@ func newAPIServer(live client.Client, rec *recorder, onWrite func(before, after 
 	}
 }
 
-func idOf(like client.Object, name string) string { return kindOf(like) + "/" + name }
+func idOf(like client.Object, name string) string { return apiview.Kind(like) + "/" + name }
 
 // load adds an object that need not be read again.
 func (a *apiServer) load(object client.Object) {
@@ -59,7 +61,7 @@ func (a *apiServer) lookup(ctx context.Context, key client.ObjectKey, like clien
 		case err == nil:
 			a.load(object)
 		case apierrors.IsForbidden(err):
-			a.rec.assume("the %s objects are as the operator expects: you may not read them", kindOf(like))
+			a.rec.assume("the %s objects are as the operator expects: you may not read them", apiview.Kind(like))
 		case !apierrors.IsNotFound(err):
 			return nil, err
 		}
@@ -73,7 +75,7 @@ func (a *apiServer) Get(ctx context.Context, key client.ObjectKey, object client
 		return err
 	}
 	if stored == nil {
-		return apierrors.NewNotFound(schema.GroupResource{Resource: kindOf(object)}, key.Name)
+		return apierrors.NewNotFound(schema.GroupResource{Resource: apiview.Kind(object)}, key.Name)
 	}
 	reflect.ValueOf(object).Elem().Set(reflect.ValueOf(clone(stored)).Elem())
 	return nil
@@ -92,7 +94,7 @@ func (a *apiServer) Create(ctx context.Context, object client.Object, options ..
 	case err != nil:
 		return err
 	case existing != nil:
-		return apierrors.NewAlreadyExists(schema.GroupResource{Resource: kindOf(object)}, object.GetName())
+		return apierrors.NewAlreadyExists(schema.GroupResource{Resource: apiview.Kind(object)}, object.GetName())
 	}
 	switch object.(type) {
 	case *corev1.Pod, *corev1.PersistentVolumeClaim:
@@ -113,7 +115,7 @@ func (a *apiServer) Create(ctx context.Context, object client.Object, options ..
 // admit passes on the result of a dry run, unless the caller lacks a permission that the operator has.
 func (a *apiServer) admit(object client.Object, err error) error {
 	if LacksPermission(err) {
-		a.rec.assume("the API server admits the operator's %ss: you may not send them as a dry run", kindOf(object))
+		a.rec.assume("the API server admits the operator's %ss: you may not send them as a dry run", apiview.Kind(object))
 		return nil
 	}
 	return err
@@ -132,7 +134,7 @@ func (a *apiServer) Patch(ctx context.Context, object client.Object, _ client.Pa
 func (a *apiServer) Update(ctx context.Context, object client.Object, _ ...client.UpdateOption) error {
 	before := a.find(object, object.GetName())
 	if before == nil {
-		return apierrors.NewNotFound(schema.GroupResource{Resource: kindOf(object)}, object.GetName())
+		return apierrors.NewNotFound(schema.GroupResource{Resource: apiview.Kind(object)}, object.GetName())
 	}
 	if spec := field(object, "Spec"); spec.IsValid() && !equality.Semantic.DeepEqual(spec.Interface(), field(before, "Spec").Interface()) {
 		if _, expands := object.(*corev1.PersistentVolumeClaim); expands {
@@ -149,7 +151,7 @@ func (a *apiServer) Update(ctx context.Context, object client.Object, _ ...clien
 func (a *apiServer) Delete(_ context.Context, object client.Object, _ ...client.DeleteOption) error {
 	before := a.find(object, object.GetName())
 	if before == nil {
-		return apierrors.NewNotFound(schema.GroupResource{Resource: kindOf(object)}, object.GetName())
+		return apierrors.NewNotFound(schema.GroupResource{Resource: apiview.Kind(object)}, object.GetName())
 	}
 	a.write(before, nil)
 	return nil

@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
 )
 
 // reportBlockers copies the conditions with which the reconcilers have come to rest. Those of the ReplicaSet are only
@@ -16,7 +17,7 @@ import (
 func (s *simulation) reportBlockers(applied []client.Object) {
 	plan, rs := &s.rec.plan, s.replicaSet()
 	if notice, stuck := replicaSetBlocker(rs); stuck {
-		if slices.ContainsFunc(applied, func(o client.Object) bool { return kindOf(o) == hwv1alpha1.KindReplicaSet }) {
+		if slices.ContainsFunc(applied, func(o client.Object) bool { return apiview.Kind(o) == hwv1alpha1.KindReplicaSet }) {
 			plan.Blockers = append(plan.Blockers, notice)
 		} else {
 			plan.Warnings = append(plan.Warnings, notice)
@@ -28,7 +29,7 @@ func (s *simulation) reportBlockers(applied []client.Object) {
 	}
 	if i := slices.IndexFunc(applied, hasNewTopicSpec); i >= 0 && s.lostQuorum() {
 		plan.Blockers = append(plan.Blockers, Notice{
-			Object: kindOf(applied[i]) + "/" + applied[i].GetName(), Reason: hwv1alpha1.ReasonQuorumUnavailable,
+			Object: apiview.Kind(applied[i]) + "/" + applied[i].GetName(), Reason: hwv1alpha1.ReasonQuorumUnavailable,
 			Message: "topics cannot be changed or planned while the metadata quorum has no leader; restore it and plan again",
 		})
 	}
@@ -81,7 +82,7 @@ func topicBlocker(object client.Object) (Notice, bool) {
 }
 
 func noticeOf(object client.Object, c *metav1.Condition) Notice {
-	return Notice{Object: kindOf(object) + "/" + object.GetName(), Reason: c.Reason, Message: c.Message}
+	return Notice{Object: apiview.Kind(object) + "/" + object.GetName(), Reason: c.Reason, Message: c.Message}
 }
 
 // reportAssumptions adds what the steps of a finished plan depend on.

@@ -22,6 +22,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -103,7 +104,7 @@ func (f *fixture) input(applied []client.Object) Input {
 func (f *fixture) dryRunsOnly() interceptor.Funcs {
 	check := func(object client.Object, dryRun []string) error {
 		if !slices.Contains(dryRun, metav1.DryRunAll) {
-			f.Errorf("%s %s was written", kindOf(object), object.GetName())
+			f.Errorf("%s %s was written", apiview.Kind(object), object.GetName())
 		}
 		if f.reject == nil {
 			return nil

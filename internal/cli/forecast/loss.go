@@ -85,8 +85,8 @@ func Lose(observed Observed, defaultMinISR int32, nodes []int32) (Loss, error) {
 			}
 			is, _ := after.Partition(ident.TopicPartition{Topic: topic.ID, Index: index})
 			p := PartitionLoss{
-				Topic: topic.Name, Partition: index, Effect: effectOf(was, is, minISR, isLost), Replicas: int32s(is.Replicas),
-				Leader: int32(is.Leader), ISR: int32s(slices.DeleteFunc(slices.Clone(is.ISR), isLost)), MinISR: is.EffectiveMinISR(minISR),
+				Topic: topic.Name, Partition: index, Effect: effectOf(was, is, minISR, isLost), Replicas: ident.Int32s(is.Replicas),
+				Leader: int32(is.Leader), ISR: ident.Int32s(slices.DeleteFunc(slices.Clone(is.ISR), isLost)), MinISR: is.EffectiveMinISR(minISR),
 			}
 			if p.Effect == Offline {
 				p.Leader = int32(ident.NoNode)

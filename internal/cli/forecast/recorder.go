@@ -53,7 +53,7 @@ func (r *recorder) step(action Action, target, detail string) int {
 // move records the reassignment of a partition, which was in the state before. All moves with one cause share a step.
 func (r *recorder) move(ref cluster.PartitionRef, before *metadata.Partition, to []int32, cause string) {
 	if r.moves[ref] == nil {
-		r.moves[ref] = &Move{Topic: ref.Topic, Partition: ref.Index, From: int32s(before.Target())}
+		r.moves[ref] = &Move{Topic: ref.Topic, Partition: ref.Index, From: ident.Int32s(before.Target())}
 	}
 	move := r.moves[ref]
 	move.To = slices.Clone(to)
@@ -115,12 +115,4 @@ func appendNew[T comparable](list []T, item T) []T {
 		return list
 	}
 	return append(list, item)
-}
-
-func int32s(ids []ident.NodeID) []int32 {
-	all := make([]int32, len(ids))
-	for i, id := range ids {
-		all[i] = int32(id)
-	}
-	return all
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/controllers/topic"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -206,6 +207,6 @@ func (s *simulation) reconcile(ctx context.Context, object client.Object) error 
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	_, err := s.reconcilers[kindOf(object)].Reconcile(ctx, reconcile.Request{NamespacedName: client.ObjectKeyFromObject(object)})
+	_, err := s.reconcilers[apiview.Kind(object)].Reconcile(ctx, reconcile.Request{NamespacedName: client.ObjectKeyFromObject(object)})
 	return err
 }

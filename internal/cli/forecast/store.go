@@ -104,8 +104,6 @@ func get[T client.Object](s *store, name string) (object T) {
 
 func clone(object client.Object) client.Object { return object.DeepCopyObject().(client.Object) }
 
-func kindOf(object client.Object) string { return reflect.TypeOf(object).Elem().Name() }
-
 // field returns a field of the struct that object points to. It is invalid if there is none.
 func field(object runtime.Object, name string) reflect.Value {
 	return reflect.ValueOf(object).Elem().FieldByName(name)

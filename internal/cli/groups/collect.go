@@ -11,10 +11,10 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/internal/kafka/offsetstopic"
 )
 
 const (
-	offsetsTopic = "__consumer_offsets"
 	// consumerProtocol is the group type of KIP-848.
 	consumerProtocol = "consumer"
 	// groupsPerRequest keeps requests far below the brokers' limit on decoded requests.
@@ -106,18 +106,18 @@ func collect(ctx context.Context, admin *kadm.Client, names []string) (*observat
 }
 
 func (o *observation) list(ctx context.Context, admin *kadm.Client) error {
-	metadata, err := admin.Metadata(ctx, offsetsTopic)
+	metadata, err := admin.Metadata(ctx, offsetstopic.Name)
 	if err != nil && session.DeniedResource(err) == "" { // Few principals may describe it, and it only adds a warning.
-		return fmt.Errorf("read the metadata of %s: %w", offsetsTopic, err)
+		return fmt.Errorf("read the metadata of %s: %w", offsetstopic.Name, err)
 	}
 	leaderless := 0
-	for _, p := range metadata.Topics[offsetsTopic].Partitions {
+	for _, p := range metadata.Topics[offsetstopic.Name].Partitions {
 		if p.Leader < 0 {
 			leaderless++
 		}
 	}
 	if leaderless > 0 {
-		o.unlisted = append(o.unlisted, fmt.Sprintf("groups may be missing: no leader for %s of %s", session.Count(leaderless, "partition"), offsetsTopic))
+		o.unlisted = append(o.unlisted, fmt.Sprintf("groups may be missing: no leader for %s of %s", session.Count(leaderless, "partition"), offsetstopic.Name))
 	}
 	if o.listed, err = admin.ListGroups(ctx); err == nil {
 		return nil

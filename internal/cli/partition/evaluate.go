@@ -9,9 +9,9 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
 )
 
 // stallTime is how long an in-sync follower must lag, or an ISR change be pending, before that counts as a problem.
@@ -79,7 +79,7 @@ func replicaState(o *observed, id int32) hwv1alpha1.ReplicaState {
 
 func (o *observed) brokerState(id int32) hwv1alpha1.NodeState {
 	if o.image != nil {
-		return partitionstate.BrokerState(o.image, id)
+		return apiview.BrokerState(o.image, id)
 	}
 	return o.node(id).State
 }

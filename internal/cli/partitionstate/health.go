@@ -2,10 +2,6 @@ package partitionstate
 
 import (
 	"slices"
-
-	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // Health is the most severe problem of a partition.
@@ -38,19 +34,5 @@ func (s *State) Health() Health {
 		return UnderReplicated
 	default:
 		return Healthy
-	}
-}
-
-// BrokerState returns a broker's committed registration state.
-func BrokerState(image *metadata.Image, id int32) hwv1alpha1.NodeState {
-	switch broker, registered := image.Broker(ident.NodeID(id)); {
-	case !registered:
-		return hwv1alpha1.NodeUnregistered
-	case broker.Fenced:
-		return hwv1alpha1.NodeFenced
-	case broker.InControlledShutdown:
-		return hwv1alpha1.NodeShuttingDown
-	default:
-		return hwv1alpha1.NodeUnfenced
 	}
 }

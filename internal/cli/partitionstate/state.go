@@ -55,8 +55,8 @@ func OfTopic(image *metadata.Image, topic *metadata.Topic, rs *hwv1alpha1.Replic
 		s := State{
 			Key: Key{topic.Name, index}, TopicID: topicID,
 			Leader: int32(p.Leader), LeaderEpoch: int32(p.LeaderEpoch), PartitionEpoch: p.PartitionEpoch,
-			Assignment: IDs(p.Replicas), ISR: IDs(p.ISR), MinISR: int32(p.EffectiveMinISR(minISR)),
-			ELR: IDs(p.ELR), Adding: IDs(p.Adding), Removing: IDs(p.Removing),
+			Assignment: ident.Int32s(p.Replicas), ISR: ident.Int32s(p.ISR), MinISR: int32(p.EffectiveMinISR(minISR)),
+			ELR: ident.Int32s(p.ELR), Adding: ident.Int32s(p.Adding), Removing: ident.Int32s(p.Removing),
 		}
 		if len(p.LastKnownELR) == 1 {
 			s.LastKnownLeader = new(int32(p.LastKnownELR[0]))
@@ -89,7 +89,7 @@ func OfObject(p *hwv1alpha1.Partition) (State, bool) {
 	s := State{
 		Key: KeyOf(p), TopicID: status.TopicID,
 		Leader: *status.Leader, LeaderEpoch: *status.LeaderEpoch, PartitionEpoch: *status.PartitionEpoch,
-		Assignment: IDs(status.Assignment), ISR: IDs(status.ISR), MinISR: *status.MinInSyncReplicas,
+		Assignment: ident.Int32s(status.Assignment), ISR: ident.Int32s(status.ISR), MinISR: *status.MinInSyncReplicas,
 		ELR: status.ELR, LastKnownLeader: status.LastKnownLeader, Adding: status.Adding, Removing: status.Removing,
 	}
 	for _, replica := range status.Replicas {
@@ -111,17 +111,8 @@ func OfReplica(r *nodeapi.Replica) State {
 	return State{
 		Key: Key{r.Topic, r.Index}, TopicID: r.TopicID.String(),
 		Leader: int32(r.Leader), LeaderEpoch: int32(r.LeaderEpoch), PartitionEpoch: r.PartitionEpoch,
-		Assignment: IDs(r.Replicas), ISR: IDs(r.ISR), MinISR: int32(r.MinISR),
+		Assignment: ident.Int32s(r.Replicas), ISR: ident.Int32s(r.ISR), MinISR: int32(r.MinISR),
 	}
-}
-
-// IDs copies node IDs. The result is never nil, so that JSON has an empty list instead of null.
-func IDs[T ~int32](from []T) []int32 {
-	ids := make([]int32, len(from))
-	for i, id := range from {
-		ids[i] = int32(id)
-	}
-	return ids
 }
 
 // OutOfSync returns the replicas outside the ISR, apart from those that a reassignment is adding.

@@ -10,8 +10,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
+	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 // stuckReasons are the reasons of Progressing with which an operation cannot continue until something else changes.
@@ -51,7 +52,7 @@ func evaluate(o *observed) *Report {
 }
 
 func hibernated(rs *hwv1alpha1.ReplicaSet) bool {
-	return rs.Spec.Hibernate && condition(rs, hwv1alpha1.ReplicaSetProgressing).Reason == hwv1alpha1.ReasonHibernated
+	return rs.Spec.Hibernate && apiview.Hibernated(rs)
 }
 
 // condition returns the zero value if the ReplicaSet does not have the condition.
@@ -73,7 +74,7 @@ func quorum(o *observed) Quorum {
 		return q
 	}
 	if reported := o.rs.Status.Quorum; reported != nil {
-		q.Epoch, q.Voters = reported.Epoch, partitionstate.IDs(reported.Voters)
+		q.Epoch, q.Voters = reported.Epoch, ident.Int32s(reported.Voters)
 		// The voters' own response outranks the status, which is stale while the operator is down.
 		if condition(o.rs, hwv1alpha1.ReplicaSetQuorumAvailable).Status == metav1.ConditionTrue && !errors.Is(o.metadataErr, session.ErrNoQuorumLeader) {
 			q.Leader = reported.LeaderID
@@ -231,6 +232,6 @@ func statusIsBehind(o *observed) bool {
 	}
 	reported := o.rs.Status.Quorum
 	return reported == nil || reported.Epoch < int32(o.metadata.Epoch) || slices.ContainsFunc(o.rs.Status.Nodes, func(n hwv1alpha1.NodeStatus) bool {
-		return n.Role.HoldsData() && n.State != partitionstate.BrokerState(o.metadata.Image, n.ID)
+		return n.Role.HoldsData() && n.State != apiview.BrokerState(o.metadata.Image, n.ID)
 	})
 }

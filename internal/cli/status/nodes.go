@@ -13,6 +13,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -70,7 +71,7 @@ func describeNode(o *observed, reported hwv1alpha1.NodeStatus) Node {
 		Pod: reported.Pod, Rack: reported.Rack, Disk: o.disks[reported.ID].Value,
 	}
 	if o.metadata != nil && n.Role.HoldsData() {
-		n.Broker = partitionstate.BrokerState(o.metadata.Image, n.ID)
+		n.Broker = apiview.BrokerState(o.metadata.Image, n.ID)
 	}
 	var podDetail string
 	pod := session.FindPod(o.pods, n.Pod)

@@ -100,6 +100,7 @@ func TestVerdicts(t *testing.T) {
 		}, Healthy, "Compaction is behind on 1 partition, including t0 (CompactionNoRoom): why"},
 		{"hibernated", nil, func(o *observed) {
 			o.rs.Spec.Hibernate = true
+			o.set(hwv1alpha1.ReplicaSetReady, metav1.ConditionFalse, hwv1alpha1.ReasonHibernated, "")
 			o.set(hwv1alpha1.ReplicaSetProgressing, metav1.ConditionFalse, hwv1alpha1.ReasonHibernated, "")
 		}, Hibernated, "spec.hibernate"},
 	} {

@@ -107,7 +107,7 @@ func (t *tx) alterPartition(request *kmsg.AlterPartitionRequest, topicID ident.U
 		return refused(kerr.NewLeaderElected)
 	}
 	answer.LeaderID, answer.LeaderEpoch = int32(p.Leader), int32(p.LeaderEpoch)
-	answer.ISR, answer.PartitionEpoch, answer.LeaderRecoveryState = int32s(p.ISR), p.PartitionEpoch, p.RecoveryState
+	answer.ISR, answer.PartitionEpoch, answer.LeaderRecoveryState = ident.Int32s(p.ISR), p.PartitionEpoch, p.RecoveryState
 	return answer
 }
 

@@ -91,11 +91,3 @@ func nodeIDs(ids []int32) []ident.NodeID {
 	}
 	return out
 }
-
-func int32s(ids []ident.NodeID) []int32 {
-	out := make([]int32, len(ids))
-	for i, id := range ids {
-		out[i] = int32(id)
-	}
-	return out
-}

@@ -112,8 +112,8 @@ func (c *Controller) ListPartitionReassignments(now ident.Instant, request *kmsg
 				continue
 			}
 			partition := kmsg.NewListPartitionReassignmentsResponseTopicPartition()
-			partition.Partition, partition.Replicas = index, int32s(p.Replicas)
-			partition.AddingReplicas, partition.RemovingReplicas = int32s(p.Adding), int32s(p.Removing)
+			partition.Partition, partition.Replicas = index, ident.Int32s(p.Replicas)
+			partition.AddingReplicas, partition.RemovingReplicas = ident.Int32s(p.Adding), ident.Int32s(p.Removing)
 			answer.Partitions = append(answer.Partitions, partition)
 		}
 		if len(answer.Partitions) > 0 {

@@ -25,7 +25,9 @@ func (f *fixture) assign(ctx context.Context, name string, target []int32) *hwv1
 }
 
 // replicas returns the committed assignment.
-func (f *fixture) replicas(topic string) []int32 { return int32s(f.watch.partition(topic).Replicas) }
+func (f *fixture) replicas(topic string) []int32 {
+	return ident.Int32s(f.watch.partition(topic).Replicas)
+}
 
 func (f *fixture) awaitCommitted(ctx context.Context, topic string, matches func(metadata.Partition) bool) {
 	GinkgoHelper()
@@ -105,12 +107,4 @@ func (f *fixture) expectEvents(ctx context.Context, name, outcome string, remove
 	removals := slices.Repeat([]string{hwv1alpha1.EventReplicaRemoved}, removed)
 	Expect(reasons).To(Equal(append([]string{hwv1alpha1.EventReassignmentStarted, outcome}, removals...)))
 	f.count.removedReplicas += removed
-}
-
-func int32s(ids []ident.NodeID) []int32 {
-	out := make([]int32, len(ids))
-	for i, id := range ids {
-		out[i] = int32(id)
-	}
-	return out
 }

@@ -41,7 +41,7 @@ func (f *fixture) reassignIdle(ctx context.Context, target []int32, whileOpen fu
 	}
 	object := f.assign(ctx, idle, target)
 	open := func(p metadata.Partition) bool {
-		return p.Reassigning() && len(fw.Without(original, int32s(p.ISR)...)) == 0
+		return p.Reassigning() && len(fw.Without(original, ident.Int32s(p.ISR)...)) == 0
 	}
 	f.awaitCommitted(ctx, idle, open)
 	whileOpen()
@@ -54,7 +54,9 @@ func (f *fixture) reassignIdle(ctx context.Context, target []int32, whileOpen fu
 	for _, id := range added {
 		f.Local.HealReplication(ctx, id, "*")
 	}
-	f.awaitCommitted(ctx, idle, func(p metadata.Partition) bool { return !p.Reassigning() && slices.Equal(int32s(p.Replicas), target) })
+	f.awaitCommitted(ctx, idle, func(p metadata.Partition) bool {
+		return !p.Reassigning() && slices.Equal(ident.Int32s(p.Replicas), target)
+	})
 	for _, id := range removed {
 		broker, ok := image.Broker(ident.NodeID(id))
 		Expect(ok).To(BeTrueBecause("broker %d should be registered", id))

@@ -8,6 +8,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
 )
 
 // Problem keeps the ReplicaSet from being ready. Unless its reason is Starting, it needs an administrator.
@@ -40,13 +41,13 @@ func (l *Log) FirstProblem() (reason, message string, ok bool) {
 
 // AwaitDeletion reports an object of an earlier ReplicaSet that still occupies a child's name.
 func (l *Log) AwaitDeletion(object client.Object) {
-	l.AddProblem(hwv1alpha1.ReasonStarting, "waiting for Kubernetes to delete the previous %s %s", KindOf(object), object.GetName())
+	l.AddProblem(hwv1alpha1.ReasonStarting, "waiting for Kubernetes to delete the previous %s %s", apiview.Kind(object), object.GetName())
 }
 
 // NameTaken reports an unrelated object that has a child's name.
 func (l *Log) NameTaken(object client.Object) {
 	l.AddProblem(hwv1alpha1.ReasonNameTaken, "%s %s exists and does not belong to this ReplicaSet: give one of them another name or namespace",
-		KindOf(object), object.GetName())
+		apiview.Kind(object), object.GetName())
 }
 
 // HasProblem reports whether a problem with the reason was added.

@@ -2,12 +2,9 @@ package findings
 
 import (
 	"fmt"
-	"reflect"
 	"regexp"
 	"slices"
 	"strings"
-
-	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 // ownPort matches the local address of a connection in an error from package net.
@@ -25,6 +22,3 @@ func ListIDs(ids []int32) string {
 	}
 	return strings.Join(texts, ", ")
 }
-
-// KindOf returns the kind of a typed object, whose TypeMeta may be empty.
-func KindOf(object client.Object) string { return reflect.TypeOf(object).Elem().Name() }

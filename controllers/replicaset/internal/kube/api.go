@@ -12,6 +12,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
 )
 
 // API is one reconciliation's access to the API server. It is not safe for concurrent use.
@@ -60,5 +61,5 @@ func Describe(err error, doing string, object client.Object) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("%s %s %s/%s: %w", doing, findings.KindOf(object), object.GetNamespace(), object.GetName(), err)
+	return fmt.Errorf("%s %s %s/%s: %w", doing, apiview.Kind(object), object.GetNamespace(), object.GetName(), err)
 }

@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
 )
 
 // Backoff has the rejected writes of the previous reconciliation.
@@ -66,5 +67,5 @@ func (api *API) Rejected(v findings.Verb, object client.Object) (cause string, r
 }
 
 func writeOf(v findings.Verb, object client.Object) findings.Write {
-	return findings.Write{Verb: v, Kind: findings.KindOf(object), Name: object.GetName()}
+	return findings.Write{Verb: v, Kind: apiview.Kind(object), Name: object.GetName()}
 }

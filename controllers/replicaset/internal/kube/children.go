@@ -12,6 +12,7 @@ import (
 
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
 )
 
 // Ensure creates wanted, or has adjust repair the existing object; adjust returns whether it changed anything. Ensure
@@ -57,7 +58,7 @@ func (api *API) CreateWith(ctx context.Context, object client.Object, send func(
 	return api.Attempt(findings.Create, object, func() error {
 		err := send()
 		if IsRejection(err) && api.Live.Get(ctx, client.ObjectKeyFromObject(object), object.DeepCopyObject().(client.Object)) == nil {
-			return apierrors.NewAlreadyExists(schema.GroupResource{Resource: findings.KindOf(object)}, object.GetName())
+			return apierrors.NewAlreadyExists(schema.GroupResource{Resource: apiview.Kind(object)}, object.GetName())
 		}
 		return err
 	})

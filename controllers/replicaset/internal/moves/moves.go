@@ -98,11 +98,7 @@ func (s *Sizes) Get(ctx context.Context, maintenance cluster.Maintenance, now ti
 // Start starts the moves. A rejected move does not hold up the others.
 func Start(ctx context.Context, admin cluster.Admin, moves []rebalance.Move) (firstRejection error) {
 	for _, move := range moves {
-		replicas := make([]int32, len(move.Replicas))
-		for i, id := range move.Replicas {
-			replicas[i] = int32(id)
-		}
-		switch err := admin.Reassign(ctx, move.Topic, move.Index, replicas); {
+		switch err := admin.Reassign(ctx, move.Topic, move.Index, ident.Int32s(move.Replicas)); {
 		case err != nil && !isRefused(err):
 			return err
 		case firstRejection == nil:

@@ -9,6 +9,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodefact"
 )
@@ -51,17 +52,7 @@ func nodeState(state cluster.State, id int32, before hwv1alpha1.NodeState) hwv1a
 	if state.Image == nil {
 		return before
 	}
-	broker, found := state.Image.Broker(ident.NodeID(id))
-	switch {
-	case !found:
-		return hwv1alpha1.NodeUnregistered
-	case broker.Fenced:
-		return hwv1alpha1.NodeFenced
-	case broker.InControlledShutdown:
-		return hwv1alpha1.NodeShuttingDown
-	default:
-		return hwv1alpha1.NodeUnfenced
-	}
+	return apiview.BrokerState(state.Image, id)
 }
 
 // setRunningDefaults copies the startup settings that a broker reported. Until it responds, the previous values stay.

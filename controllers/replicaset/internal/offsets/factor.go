@@ -12,25 +12,19 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/moves"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/internal/assignment/rebalance"
+	"github.com/highwater-io/highwater/internal/kafka/offsetstopic"
 	"github.com/highwater-io/highwater/internal/operator/gate"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
-// A broker creates the offsets topic with as many replicas as there are brokers at that moment, up to offsetsFactor. No
-// Partition can name it, so the operator adapts its replication factor to the size of the cluster.
-const (
-	// Topic is the topic in which the group coordinator stores committed offsets.
-	Topic         = "__consumer_offsets"
-	offsetsFactor = 3
-	// raisingOffsets is the value of status.progress while the factor is too low.
-	raisingOffsets = "Replicating offsets"
-)
+// raisingOffsets is the value of status.progress while the factor is too low.
+const raisingOffsets = "Replicating offsets"
 
 // RaiseFactor adds replicas to the offsets topic, and reports whether that is still in progress.
 func RaiseFactor(ctx context.Context, notes *findings.Log, pool moves.Pool) (active bool) {
 	snap := pool.Snapshot
-	factor := min(offsetsFactor, int(snap.RS.Spec.Replicas))
+	factor := min(offsetstopic.ReplicationFactor, int(snap.RS.Spec.Replicas))
 	if snap.State.Image == nil {
 		// An operator that has just started must not report the ReplicaSet as settled.
 		if c := meta.FindStatusCondition(snap.RS.Status.Conditions, hwv1alpha1.ReplicaSetProgressing); c != nil && snap.RS.Status.Progress == raisingOffsets {
@@ -43,7 +37,7 @@ func RaiseFactor(ctx context.Context, notes *findings.Log, pool moves.Pool) (act
 		return false
 	}
 	if snap.RS.Spec.Paused {
-		notes.ReportPaused("raising the replication factor of " + Topic)
+		notes.ReportPaused("raising the replication factor of " + offsetstopic.Name)
 		return true
 	}
 	planned, activity := planGrowth(pool, factor)
@@ -54,14 +48,14 @@ func RaiseFactor(ctx context.Context, notes *findings.Log, pool moves.Pool) (act
 	} else if len(planned) > 0 {
 		announceFactor(notes, pool.Snapshot.RS, "raising", factor)
 	}
-	notes.Report(hwv1alpha1.ReasonRebalancing, raisingOffsets, "raising the replication factor of %s to %d: %s", Topic, factor, activity)
+	notes.Report(hwv1alpha1.ReasonRebalancing, raisingOffsets, "raising the replication factor of %s to %d: %s", offsetstopic.Name, factor, activity)
 	notes.RecheckAfter(findings.BlockedPoll)
 	return true
 }
 
 // offsetsBelow reports whether a partition of the offsets topic has fewer established replicas than factor.
 func offsetsBelow(image *metadata.Image, factor int) bool {
-	if topic, exists := image.Topic(Topic); exists {
+	if topic, exists := image.Topic(offsetstopic.Name); exists {
 		for _, p := range topic.Partitions() {
 			if len(p.Replicas)-len(p.Adding) < factor {
 				return true
@@ -85,7 +79,7 @@ func planGrowth(pool moves.Pool, factor int) (planned []rebalance.Move, activity
 	}
 	receives := func(id int32) bool { return id < snap.RS.Spec.Replicas && pool.CanReceive(id) }
 	planned = rebalance.Grow(moves.PlacementInput(snap, nil, receives, func(r gate.Replica) bool {
-		return r.Topic != Topic || r.Reassigning() || r.UnderReplicated() || r.Leader == ident.NoNode
+		return r.Topic != offsetstopic.Name || r.Reassigning() || r.UnderReplicated() || r.Leader == ident.NoNode
 	}), factor, moves.FreeSlots(snap, moves.AnyReplica))
 	if len(planned) == 0 && moves.Reassigning(snap.State.Image, moves.AnyReplica) == 0 {
 		return nil, "waiting for more brokers to be available and in sync"
@@ -95,7 +89,7 @@ func planGrowth(pool moves.Pool, factor int) (planned []rebalance.Move, activity
 
 // ExceedsRemaining reports whether a partition of the offsets topic has more replicas than the scale-down leaves brokers.
 func ExceedsRemaining(pool moves.Pool, r gate.Replica) bool {
-	return r.Topic == Topic && moves.OwnFactor(r.Partition, pool.Snapshot.Brokers()) > pool.Remaining()
+	return r.Topic == offsetstopic.Name && moves.OwnFactor(r.Partition, pool.Snapshot.Brokers()) > pool.Remaining()
 }
 
 // planShrink returns the reassignments that drop a surplus broker's replicas of the offsets topic. They take
@@ -116,7 +110,7 @@ func planShrink(pool moves.Pool, broker ident.NodeID) []rebalance.Move {
 func LowerFactor(ctx context.Context, notes *findings.Log, pool moves.Pool, broker ident.NodeID) (dropped bool, err error) {
 	planned := planShrink(pool, broker)
 	// With 2 replicas, min ISR 2 would stop commits whenever a broker restarts.
-	if slices.ContainsFunc(planned, func(m rebalance.Move) bool { return len(m.Replicas) < offsetsFactor }) {
+	if slices.ContainsFunc(planned, func(m rebalance.Move) bool { return len(m.Replicas) < offsetstopic.ReplicationFactor }) {
 		if err := resetOffsetsMinISR(ctx, notes, pool.Snapshot); err != nil {
 			return false, err
 		}
@@ -131,6 +125,6 @@ func LowerFactor(ctx context.Context, notes *findings.Log, pool moves.Pool, brok
 func announceFactor(notes *findings.Log, rs *hwv1alpha1.ReplicaSet, action string, factor int) {
 	notes.Emit(report.Event{
 		Reason: hwv1alpha1.EventOffsetsFactorChanging, Key: fmt.Sprintf("%d/offsets/%s/%d", rs.Generation, action, factor),
-		Message: fmt.Sprintf("%s the replication factor of %s to %d", action, Topic, factor),
+		Message: fmt.Sprintf("%s the replication factor of %s to %d", action, offsetstopic.Name, factor),
 	})
 }

@@ -11,46 +11,42 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/internal/assignment/rebalance"
+	"github.com/highwater-io/highwater/internal/kafka/offsetstopic"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
-
-// offsetsMinISR is the topic config that the offsets topic gets with its third replica, unless the spec sets a min ISR. With
-// the default of 1, one disk fault could lose acknowledged commits. A broker sets it when it creates the topic, and the
-// operator when it raises the factor. The operator leaves any other value alone.
-const offsetsMinISR = "2"
 
 func specifiesMinISR(rs *hwv1alpha1.ReplicaSet) bool {
 	return rs.Spec.Defaults != nil && rs.Spec.Defaults.MinInSyncReplicas != nil
 }
 
 func ownOffsetsMinISR(snap observed.Snapshot) (value string, set bool) {
-	return snap.State.Image.Config(metadata.ResourceTopic, Topic).Get(topicconfig.MinInsyncReplicas)
+	return snap.State.Image.Config(metadata.ResourceTopic, offsetstopic.Name).Get(topicconfig.MinInsyncReplicas)
 }
 
 // raiseOffsetsMinISR precedes the moves that add replicas, so that a crash of the operator cannot skip it. Replicas that are
 // being added do not count towards the effective min ISR, so commits continue meanwhile.
 func raiseOffsetsMinISR(ctx context.Context, notes *findings.Log, snap observed.Snapshot, moves []rebalance.Move) error {
 	_, set := ownOffsetsMinISR(snap)
-	if set || specifiesMinISR(snap.RS) || !slices.ContainsFunc(moves, func(m rebalance.Move) bool { return len(m.Replicas) >= offsetsFactor }) {
+	if set || specifiesMinISR(snap.RS) || !slices.ContainsFunc(moves, func(m rebalance.Move) bool { return len(m.Replicas) >= offsetstopic.ReplicationFactor }) {
 		return nil
 	}
-	if err := snap.Admin.AlterTopicConfig(ctx, Topic, map[string]string{topicconfig.MinInsyncReplicas: offsetsMinISR}, nil); err != nil {
-		return fmt.Errorf("set the min ISR of %s: %w", Topic, err)
+	if err := snap.Admin.AlterTopicConfig(ctx, offsetstopic.Name, map[string]string{topicconfig.MinInsyncReplicas: offsetstopic.MinISR}, nil); err != nil {
+		return fmt.Errorf("set the min ISR of %s: %w", offsetstopic.Name, err)
 	}
-	announceOffsetsMinISR(notes, snap, "set the min ISR of "+Topic+" to "+offsetsMinISR)
+	announceOffsetsMinISR(notes, snap, "set the min ISR of "+offsetstopic.Name+" to "+offsetstopic.MinISR)
 	return nil
 }
 
 // resetOffsetsMinISR makes the offsets topic follow the cluster's default again.
 func resetOffsetsMinISR(ctx context.Context, notes *findings.Log, snap observed.Snapshot) error {
-	if value, _ := ownOffsetsMinISR(snap); value != offsetsMinISR {
+	if value, _ := ownOffsetsMinISR(snap); value != offsetstopic.MinISR {
 		return nil
 	}
-	if err := snap.Admin.AlterTopicConfig(ctx, Topic, nil, []string{topicconfig.MinInsyncReplicas}); err != nil {
-		return fmt.Errorf("reset the min ISR of %s: %w", Topic, err)
+	if err := snap.Admin.AlterTopicConfig(ctx, offsetstopic.Name, nil, []string{topicconfig.MinInsyncReplicas}); err != nil {
+		return fmt.Errorf("reset the min ISR of %s: %w", offsetstopic.Name, err)
 	}
-	announceOffsetsMinISR(notes, snap, "reset the min ISR of "+Topic+" to the cluster's default")
+	announceOffsetsMinISR(notes, snap, "reset the min ISR of "+offsetstopic.Name+" to the cluster's default")
 	return nil
 }
 
@@ -62,12 +58,12 @@ func SettleMinISR(ctx context.Context, notes *findings.Log, snap observed.Snapsh
 	}
 	want := fmt.Sprint(*snap.RS.Spec.Defaults.MinInSyncReplicas)
 	committed, set := snap.State.Image.Config(metadata.ResourceBroker, metadata.ClusterDefault).Get(topicconfig.MinInsyncReplicas)
-	if want == offsetsMinISR || set && committed != want {
+	if want == offsetstopic.MinISR || set && committed != want {
 		return false
 	}
 	err := resetOffsetsMinISR(ctx, notes, snap)
 	if err != nil {
-		notes.Skip("spec.defaults.minInSyncReplicas is %s, but %s still has %s: %s", want, Topic, offsetsMinISR, findings.ErrorText(err))
+		notes.Skip("spec.defaults.minInSyncReplicas is %s, but %s still has %s: %s", want, offsetstopic.Name, offsetstopic.MinISR, findings.ErrorText(err))
 	}
 	return err != nil
 }

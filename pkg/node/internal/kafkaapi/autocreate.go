@@ -3,7 +3,6 @@ package kafkaapi
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"slices"
 	"strings"
@@ -12,6 +11,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/pkg/node/internal/ctrlclient"
 )
 
 const (
@@ -75,21 +76,11 @@ func (c *topicCreator) create(name string) error {
 	if err != nil {
 		return err
 	}
-	created, ok := response.(*kmsg.CreateTopicsResponse)
-	if !ok || len(created.Topics) != 1 {
-		return errors.New("unexpected response to CreateTopics")
-	}
-	topic := created.Topics[0]
-	switch err := kerr.ErrorForCode(topic.ErrorCode); {
-	case err == nil:
+	topic, err := ctrlclient.CreatedTopic(response)
+	if topic != nil {
 		c.logger.Info("created a topic automatically", "topic", name, "partitions", topic.NumPartitions, "replicationFactor", topic.ReplicationFactor)
-	case errors.Is(err, kerr.TopicAlreadyExists):
-	case topic.ErrorMessage != nil:
-		return fmt.Errorf("%w %s", err, *topic.ErrorMessage)
-	default:
-		return err
 	}
-	return nil
+	return err
 }
 
 // finish removes the topic in flight from the queue and returns the next one, or "". If the controller did not

@@ -187,7 +187,7 @@ func (b *Broker) describeTopic(image *metadata.Image, topic *metadata.Topic) kms
 	for index, p := range topic.Partitions() {
 		part := kmsg.NewMetadataResponseTopicPartition()
 		part.Partition, part.Leader, part.LeaderEpoch = index, int32(p.Leader), int32(p.LeaderEpoch)
-		part.Replicas, part.ISR = ints(p.Replicas), ints(p.ISR)
+		part.Replicas, part.ISR = ident.Int32s(p.Replicas), ident.Int32s(p.ISR)
 		part.OfflineReplicas = offlineReplicas(image, p)
 		if p.Leader == ident.NoNode {
 			part.ErrorCode = kerr.LeaderNotAvailable.Code
@@ -195,14 +195,6 @@ func (b *Broker) describeTopic(image *metadata.Image, topic *metadata.Topic) kms
 		t.Partitions = append(t.Partitions, part)
 	}
 	return t
-}
-
-func ints(ids []ident.NodeID) []int32 {
-	out := make([]int32, len(ids))
-	for i, id := range ids {
-		out[i] = int32(id)
-	}
-	return out
 }
 
 // describeCluster answers DescribeCluster (KIP-700) about brokers. Controllers are asked at the controllers.

@@ -6,12 +6,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
+	"github.com/highwater-io/highwater/internal/kafka/offsetstopic"
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
-// coordinatorConfigs lists the read-only broker configs of the group coordinator. This package does not import the
-// coordinator, so a test keeps the offsets.topic.* values equal to its constants.
+// coordinatorConfigs lists the read-only broker configs of the group coordinator.
 func coordinatorConfigs(image *metadata.Image) []brokerconfig.Static {
 	timing := group.DefaultTiming()
 	return []brokerconfig.Static{
@@ -27,9 +27,9 @@ func coordinatorConfigs(image *metadata.Image) []brokerconfig.Static {
 		brokerconfig.Int("offset.metadata.max.bytes", group.MaxOffsetMetadataBytes, 4096, "The largest metadata of a committed offset."),
 		brokerconfig.Int("offsets.retention.minutes", timing.OffsetRetention/time.Minute, 10_080, "How long unused offsets are kept."),
 		brokerconfig.Long("offsets.retention.check.interval.ms", timing.RetentionCheckInterval.Milliseconds(), 600_000, "The interval between checks for expired offsets."),
-		brokerconfig.Int("offsets.topic.num.partitions", 50, 50, "The partition count with which __consumer_offsets is created."),
-		brokerconfig.Int("offsets.topic.segment.bytes", 4<<20, 100<<20, "The segment size with which __consumer_offsets is created."),
-		brokerconfig.Int("offsets.topic.replication.factor", min(max(image.NumBrokers(), 1), 3), 3, "The target replication factor of __consumer_offsets: the number of brokers, up to 3.").As(kmsg.ConfigTypeShort),
+		brokerconfig.Int("offsets.topic.num.partitions", offsetstopic.Partitions, 50, "The partition count with which __consumer_offsets is created."),
+		brokerconfig.Int("offsets.topic.segment.bytes", offsetstopic.SegmentBytes, 100<<20, "The segment size with which __consumer_offsets is created."),
+		brokerconfig.Int("offsets.topic.replication.factor", min(max(image.NumBrokers(), 1), offsetstopic.ReplicationFactor), 3, "The target replication factor of __consumer_offsets: the number of brokers, up to 3.").As(kmsg.ConfigTypeShort),
 	}
 }
 

@@ -130,8 +130,8 @@ func (p *describedPage) add(topic *metadata.Topic) bool {
 func (p *describedPage) describe(index int32, state *metadata.Partition) kmsg.DescribeTopicPartitionsResponseTopicPartition {
 	part := kmsg.NewDescribeTopicPartitionsResponseTopicPartition()
 	part.Partition, part.LeaderID, part.LeaderEpoch = index, int32(state.Leader), int32(state.LeaderEpoch)
-	part.Replicas, part.ISR = ints(state.Replicas), ints(state.ISR)
-	part.EligibleLeaderReplicas, part.LastKnownELR = ints(state.ELR), ints(state.LastKnownELR)
+	part.Replicas, part.ISR = ident.Int32s(state.Replicas), ident.Int32s(state.ISR)
+	part.EligibleLeaderReplicas, part.LastKnownELR = ident.Int32s(state.ELR), ident.Int32s(state.LastKnownELR)
 	part.OfflineReplicas = offlineReplicas(p.image, state)
 	if state.Leader == ident.NoNode {
 		part.ErrorCode = kerr.LeaderNotAvailable.Code

@@ -1,0 +1,37 @@
+// Package apiview has the readings of objects and metadata on which the reconcilers and the plugin must agree.
+package apiview
+
+import (
+	"reflect"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/runtime"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+// Kind returns the kind of a typed object, whose TypeMeta may be empty.
+func Kind(object runtime.Object) string { return reflect.TypeOf(object).Elem().Name() }
+
+// BrokerState returns a broker's committed registration state.
+func BrokerState(image *metadata.Image, id int32) hwv1alpha1.NodeState {
+	switch broker, registered := image.Broker(ident.NodeID(id)); {
+	case !registered:
+		return hwv1alpha1.NodeUnregistered
+	case broker.Fenced:
+		return hwv1alpha1.NodeFenced
+	case broker.InControlledShutdown:
+		return hwv1alpha1.NodeShuttingDown
+	default:
+		return hwv1alpha1.NodeUnfenced
+	}
+}
+
+// Hibernated reports whether a ReplicaSet's status shows that hibernation has stopped all pods. It stays true after
+// spec.hibernate is unset, until the operator has seen that.
+func Hibernated(rs *hwv1alpha1.ReplicaSet) bool {
+	ready := meta.FindStatusCondition(rs.Status.Conditions, hwv1alpha1.ReplicaSetReady)
+	return ready != nil && ready.Reason == hwv1alpha1.ReasonHibernated
+}
