@@ -28,6 +28,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/localkube/kubelet"
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 )
 
 const image = "app:test"
@@ -125,19 +126,7 @@ func (e *env) must(err error) {
 // eventually waits until cond returns no error.
 func (e *env) eventually(what string, cond func() error) {
 	e.Helper()
-	deadline := time.Now().Add(testscale.Duration(40 * time.Second))
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		err := cond()
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			e.Fatalf("%s: %v", what, err)
-		}
-		<-tick.C
-	}
+	wait.Poll{Within: 40 * time.Second, Every: 20 * time.Millisecond}.Must(e, what, cond)
 }
 
 // pod is one that serves HTTP, with a readiness probe each second.

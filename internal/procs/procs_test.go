@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 )
 
 // The test binary is also the child: PROCS_TEST_ROLE says what it plays.
@@ -51,15 +52,7 @@ func child(role string) Spec {
 
 func waitFor(t *testing.T, what string, cond func() bool) {
 	t.Helper()
-	deadline := time.Now().Add(testscale.Duration(20 * time.Second))
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for !cond() {
-		if time.Now().After(deadline) {
-			t.Fatalf("timed out: %s", what)
-		}
-		<-tick.C
-	}
+	wait.Poll{Within: 20 * time.Second, Every: 5 * time.Millisecond}.Must(t, what, wait.True(cond))
 }
 
 func TestExitCodesAndSignalsAreReported(t *testing.T) {

@@ -20,6 +20,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/testkit/testaddr"
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
 	"github.com/highwater-io/highwater/pkg/node/internal/nodetest"
@@ -212,18 +213,7 @@ func (c *testCluster) stopAll() {
 // eventually waits for a condition, which says what is missing.
 func (c *testCluster) eventually(what string, check func() error) {
 	c.t.Helper()
-	deadline := time.Now().Add(testscale.Duration(time.Minute))
-	for {
-		err := check()
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			c.t.Fatalf("%s: %v", what, err)
-		}
-		timer := time.NewTimer(100 * time.Millisecond)
-		<-timer.C
-	}
+	wait.Poll{Within: time.Minute, Every: 100 * time.Millisecond}.Must(c.t, what, check)
 }
 
 // pace keeps a background producer from taking the CPU that parallel tests need.

@@ -22,6 +22,7 @@ import (
 	"github.com/highwater-io/highwater/internal/testkit/testaddr"
 	"github.com/highwater-io/highwater/internal/testkit/testenv"
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 )
 
 // nodeBinary is highwater-node (testenv.NodeDir).
@@ -214,19 +215,7 @@ func (n *node) says(texts ...string) {
 
 func (n *node) eventually(what string, check func() error) {
 	n.Helper()
-	deadline := time.Now().Add(testscale.Duration(60 * time.Second))
-	ticker := time.NewTicker(20 * time.Millisecond)
-	defer ticker.Stop()
-	for {
-		err := check()
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			n.Fatalf("%s: %v", what, err)
-		}
-		<-ticker.C
-	}
+	wait.Poll{Within: time.Minute, Every: 20 * time.Millisecond}.Must(n, what, check)
 }
 
 func (n *node) context() context.Context {

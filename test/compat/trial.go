@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/highwater-io/highwater/test/nodes"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 )
 
 // patience limits every wait and command. It covers 2 session timeouts of 45 s on a busy machine.
@@ -92,20 +92,14 @@ func (t *trial) steps(o outcome) []string {
 // await polls until check succeeds. It fails early if a process exits unexpectedly.
 func (t *trial) await(what string, check func(context.Context) error) error {
 	var exited error
-	err := nodes.WaitFor(t.ctx, patience, func(ctx context.Context) error {
+	// More frequent checks would slow down the programs under test.
+	err := wait.Poll{Within: patience, Every: 300 * time.Millisecond}.Until(t.ctx, func(ctx context.Context) error {
 		for _, p := range t.processes {
 			if exited = p.unexpectedExit(); exited != nil {
 				return nil
 			}
 		}
-		err := check(ctx)
-		if err != nil {
-			select { // WaitFor alone polls often enough to slow down the programs under test.
-			case <-ctx.Done():
-			case <-time.After(250 * time.Millisecond):
-			}
-		}
-		return err
+		return check(ctx)
 	})
 	if err = errors.Join(err, exited); err != nil {
 		return fmt.Errorf("waiting for %s: %w", what, err)

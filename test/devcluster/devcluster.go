@@ -26,6 +26,7 @@ import (
 	"github.com/highwater-io/highwater/internal/localkube/assets"
 	"github.com/highwater-io/highwater/internal/procs"
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 )
 
 // Namespace is where the samples go.
@@ -213,26 +214,9 @@ func (c *Cluster) Events(ctx context.Context) ([]eventsv1.Event, error) {
 // Eventually calls check until it returns nil, which it must within the time, scaled by HIGHWATER_TEST_SCALE. The
 // error of the last try says what was missing.
 func (c *Cluster) Eventually(ctx context.Context, within time.Duration, check func(context.Context) error) error {
-	within = testscale.Duration(within)
-	ctx, cancel := context.WithTimeout(ctx, within)
-	defer cancel()
-	ticker := time.NewTicker(100 * time.Millisecond)
-	defer ticker.Stop()
-	var last error
-	for {
-		err := check(ctx)
-		if err == nil {
-			return nil
-		}
-		if ctx.Err() == nil || last == nil {
-			last = err
-		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("not within %s: %w", within, last)
-		case <-c.Done():
-			return errEnded
-		case <-ticker.C:
-		}
+	err := wait.Poll{Within: within, Every: 100 * time.Millisecond, Exited: c.Done()}.Until(ctx, check)
+	if errors.Is(err, wait.ErrExited) {
+		return errEnded
 	}
+	return err
 }

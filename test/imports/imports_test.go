@@ -92,7 +92,7 @@ var mayKnow = map[string][]string{
 	"pkg/node/exec":                 {"internal/kafka/logposition", "internal/compression", "pkg/ident", "pkg/vfs", "pkg/batch", "pkg/epoch", "pkg/log", "pkg/metadata", "pkg/quorum/raft", "pkg/quorum/controller", "pkg/replication"},
 	"pkg/sim":                       {"internal/kafka/logposition", "pkg/ident", "pkg/vfs", "pkg/batch", "pkg/epoch", "pkg/log", "pkg/metadata", "pkg/quorum/raft", "pkg/quorum/controller", "pkg/replication", "pkg/node/exec", "pkg/topicconfig", "pkg/group", "pkg/sim"},
 	"pkg/node":                      {"internal/kafka/offsetstopic", "internal/kafka/producerid", "internal/kafka/logposition", "internal/kafka/acl", "pkg/", "internal/nodeapi", "internal/compression", "internal/admission", "internal/kafka/brokerconfig", "internal/buildinfo", "internal/kafka/journal", "internal/kafka/topicname", "internal/membudget", "internal/kafka/requestcost", "internal/identity", "internal/kafka/login", "internal/mtls", "internal/kafka/clientquota", "internal/kafka/scramcred", "internal/mtls/tlsaccept"},
-	"pkg/node/internal/nodetest":    {"pkg/", "internal/testkit/testscale", "internal/identity", "internal/mtls"},
+	"pkg/node/internal/nodetest":    {"pkg/", "internal/testkit/wait", "internal/testkit/testscale", "internal/identity", "internal/mtls"},
 	"internal/kafka/producerid":     {},
 	"internal/membudget":            {},
 	"internal/admission":            {"internal/membudget"},
@@ -145,6 +145,7 @@ var mayKnow = map[string][]string{
 	"internal/testkit/testscale":    {},
 	"internal/testkit/tokentest":    {},
 	"internal/testkit/virtualtime":  {},
+	"internal/testkit/wait":         {"internal/testkit/testscale"},
 }
 
 const nodeInternal = "pkg/node/internal"

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 )
 
 // directoryID is what stands in meta.properties.
@@ -43,32 +43,14 @@ func (p *proof) fillKafka(ctx context.Context, seed, dir string) error {
 	if err != nil {
 		return err
 	}
-	return eventually(ctx, "Kafka's cleaner has cleaned", func() error {
+	return wait.Poll{Within: time.Minute, Every: 200 * time.Millisecond}.Until(ctx, func(context.Context) error {
 		raw, err := os.ReadFile(filepath.Join(dir, "data", "cleaner-offset-checkpoint"))
 		if err != nil {
 			return err
 		}
 		if !strings.Contains(string(raw), "compacted 0 ") {
-			return fmt.Errorf("cleaner-offset-checkpoint says %q", raw)
+			return fmt.Errorf("the topic is not compacted yet: cleaner-offset-checkpoint has %q", raw)
 		}
 		return nil
 	})
-}
-
-func eventually(ctx context.Context, what string, check func() error) error {
-	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(time.Minute))
-	defer cancel()
-	ticker := time.NewTicker(200 * time.Millisecond)
-	defer ticker.Stop()
-	for {
-		err := check()
-		if err == nil {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("%s: not in time: %w", what, err)
-		case <-ticker.C:
-		}
-	}
 }

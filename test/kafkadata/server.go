@@ -17,6 +17,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/procs"
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 )
 
 // ports of the one node, whoever runs it. The controller's stands in the metadata log.
@@ -70,29 +71,18 @@ func tail(path string) string {
 
 // waitReady waits until the server answers and every partition has a leader.
 func (s *server) waitReady(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(2*time.Minute))
-	defer cancel()
 	client, err := kgo.NewClient(kgo.SeedBrokers(s.seed), kgo.RetryTimeout(time.Second))
 	if err != nil {
 		return err
 	}
 	defer client.Close()
-	ticker := time.NewTicker(200 * time.Millisecond)
-	defer ticker.Stop()
-	for {
-		err := leaders(ctx, client)
-		if err == nil {
-			return nil
-		}
-		select {
-		case <-s.process.Done():
-			_, code, _ := s.process.Ended()
-			return fmt.Errorf("it ended with %d", code)
-		case <-ctx.Done():
-			return fmt.Errorf("not ready in time: %w", err)
-		case <-ticker.C:
-		}
+	poll := wait.Poll{Within: 2 * time.Minute, Every: 200 * time.Millisecond, Exited: s.process.Done()}
+	err = poll.Until(ctx, func(ctx context.Context) error { return leaders(ctx, client) })
+	if errors.Is(err, wait.ErrExited) {
+		_, code, _ := s.process.Ended()
+		return fmt.Errorf("it ended with %d", code)
 	}
+	return err
 }
 
 func leaders(ctx context.Context, client *kgo.Client) error {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/procs"
 	"github.com/highwater-io/highwater/internal/testkit/kafkacluster"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/test/nodes"
 )
 
@@ -139,18 +140,9 @@ func startKafka(ctx context.Context, addresses *nodes.Addresses, dir string, sec
 
 // waitReady waits until the broker is unfenced, and then reads the versions that it advertises.
 func (s *server) waitReady(ctx context.Context) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	go func() {
-		select {
-		case <-s.process.Done():
-			cancel()
-		case <-ctx.Done():
-		}
-	}()
 	c := &conn{address: s.client}
 	defer c.close()
-	err := nodes.WaitFor(ctx, 5*time.Minute, func(ctx context.Context) error {
+	err := wait.Poll{Within: 5 * time.Minute, Every: 50 * time.Millisecond, Exited: s.process.Done()}.Until(ctx, func(ctx context.Context) error {
 		resp, err := c.roundTrip(ctx, &kmsg.MetadataRequest{Version: 1}, nil)
 		if err != nil {
 			return err

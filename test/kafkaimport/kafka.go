@@ -14,7 +14,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/procs"
 	"github.com/highwater-io/highwater/internal/testkit/kafkacluster"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 )
 
 // password protects every store and user of the test.
@@ -118,21 +118,8 @@ func startKafka(ctx context.Context, dir string) (k *kafka, err error) {
 
 // await repeats step until it succeeds.
 func (k *kafka) await(ctx context.Context, step func() error) error {
-	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(2*time.Minute))
-	defer cancel()
-	for {
-		err := step()
-		if err == nil {
-			return nil
-		}
-		select {
-		case <-k.process.Done():
-			return errors.New("the Kafka process exited")
-		case <-ctx.Done():
-			return err
-		case <-time.After(time.Second):
-		}
-	}
+	poll := wait.Poll{Within: 2 * time.Minute, Every: time.Second, Exited: k.process.Done()}
+	return poll.Until(ctx, func(context.Context) error { return step() })
 }
 
 // populate creates topics, ACLs and a quota. The user viewer may read the configs of orders and no others.

@@ -20,6 +20,7 @@ import (
 	"github.com/highwater-io/highwater/internal/procs"
 	"github.com/highwater-io/highwater/internal/testkit/scrape"
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -277,7 +278,7 @@ func (n *Node) Log() string { return filepath.Join(n.dir, "log") }
 
 // Eventually is WaitFor for what is waited for to be measured: it looks every 10 ms, and its error says what was missing.
 func Eventually(ctx context.Context, what string, within time.Duration, check func(context.Context) error) error {
-	if err := wait(ctx, within, 10*time.Millisecond, check); err != nil {
+	if err := (wait.Poll{Within: within, Every: 10 * time.Millisecond}).Until(ctx, check); err != nil {
 		return fmt.Errorf("%s: %w", what, err)
 	}
 	return nil
@@ -286,26 +287,5 @@ func Eventually(ctx context.Context, what string, within time.Duration, check fu
 // WaitFor calls check until it gives no error, and gives up with the last one of them after a while, which
 // HIGHWATER_TEST_SCALE stretches, or when ctx ends.
 func WaitFor(ctx context.Context, within time.Duration, check func(context.Context) error) error {
-	return wait(ctx, within, 50*time.Millisecond, check)
-}
-
-func wait(ctx context.Context, within, every time.Duration, check func(context.Context) error) error {
-	within = testscale.Duration(within)
-	ctx, cancel := context.WithTimeout(ctx, within)
-	defer cancel()
-	var last error
-	for {
-		err := check(ctx)
-		if err == nil {
-			return nil
-		}
-		if last == nil || ctx.Err() == nil { // the end of ctx says nothing about what is missing
-			last = err
-		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("not within %v: %w", within, last)
-		case <-time.After(every):
-		}
-	}
+	return wait.Poll{Within: within, Every: 50 * time.Millisecond}.Until(ctx, check)
 }

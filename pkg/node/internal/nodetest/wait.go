@@ -14,6 +14,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/buffer"
 	"github.com/highwater-io/highwater/pkg/nodefact"
 )
@@ -21,13 +22,7 @@ import (
 // Eventually polls a condition and fails the test if it does not become true.
 func Eventually(t testing.TB, what string, check func() bool) {
 	t.Helper()
-	deadline := time.Now().Add(testscale.Duration(30 * time.Second))
-	for !check() {
-		if time.Now().After(deadline) {
-			t.Fatalf("timed out waiting until %s", what)
-		}
-		<-time.After(5 * time.Millisecond)
-	}
+	wait.Poll{Within: 30 * time.Second, Every: 5 * time.Millisecond}.Must(t, what, wait.True(check))
 }
 
 // Facts returns the current content of a stream without waiting.

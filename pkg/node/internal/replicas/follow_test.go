@@ -16,7 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/testkit/testaddr"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -155,17 +155,12 @@ func (f *followTest) followed(topic ident.UUID, index int32) ident.Offset {
 func (f *followTest) waitFollowed(topic ident.UUID, index int32, end ident.Offset) time.Duration {
 	f.t.Helper()
 	began := time.Now()
-	limit := time.NewTimer(testscale.Duration(20 * time.Second))
-	defer limit.Stop()
-	look := time.NewTicker(time.Millisecond)
-	defer look.Stop()
-	for f.followed(topic, index) != end {
-		select {
-		case <-limit.C:
-			f.t.Fatalf("%s-%d: the follower is at %d, want %d", topic, index, f.followed(topic, index), end)
-		case <-look.C:
+	wait.Poll{Within: 20 * time.Second, Every: time.Millisecond}.Must(f.t, fmt.Sprintf("%s-%d", topic, index), func() error {
+		if at := f.followed(topic, index); at != end {
+			return fmt.Errorf("the follower is at %d, want %d", at, end)
 		}
-	}
+		return nil
+	})
 	return time.Since(began)
 }
 
