@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -16,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/procs"
+	"github.com/highwater-io/highwater/internal/testkit/kafkacluster"
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
 	"github.com/highwater-io/highwater/internal/testkit/wait"
 )
@@ -39,23 +39,15 @@ func freePorts() (p ports, err error) {
 type server struct {
 	name    string
 	process *procs.Process
-	output  *os.File
+	log     string
 	seed    string
 }
 
-func startServer(ctx context.Context, name, dir, seed string, spec procs.Spec) (*server, error) {
-	output, err := os.OpenFile(filepath.Join(dir, name+".log"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
-	if err != nil {
-		return nil, err
-	}
-	spec.Stdout, spec.Stderr = output, output
-	s := &server{name: name, output: output, seed: seed}
-	if s.process, err = procs.Start(spec); err != nil {
-		return nil, errors.Join(err, output.Close())
-	}
+// serving returns the server once it is ready, and otherwise kills it.
+func serving(ctx context.Context, s *server) (*server, error) {
 	if err := s.waitReady(ctx); err != nil {
 		s.process.Kill()
-		return nil, fmt.Errorf("%s on its data directory: %w; %s says:\n%s", name, err, output.Name(), tail(output.Name()))
+		return nil, fmt.Errorf("%s on its data directory: %w; %s says:\n%s", s.name, err, s.log, tail(s.log))
 	}
 	return s, nil
 }
@@ -107,15 +99,14 @@ func leaders(ctx context.Context, client *kgo.Client) error {
 // stop ends the server in order, by SIGTERM.
 func (s *server) stop() error {
 	s.process.Signal(syscall.SIGTERM)
-	defer s.output.Close()
 	select {
 	case <-s.process.Done():
 	case <-time.After(testscale.Duration(time.Minute)):
 		s.process.Kill()
-		return fmt.Errorf("%s did not stop; it says:\n%s", s.name, tail(s.output.Name()))
+		return fmt.Errorf("%s did not stop; it says:\n%s", s.name, tail(s.log))
 	}
 	if _, code, _ := s.process.Ended(); code != 0 && code != 128+int(syscall.SIGTERM) {
-		return fmt.Errorf("%s ended with %d; it says:\n%s", s.name, code, tail(s.output.Name()))
+		return fmt.Errorf("%s ended with %d; it says:\n%s", s.name, code, tail(s.log))
 	}
 	return nil
 }
@@ -123,7 +114,6 @@ func (s *server) stop() error {
 func (s *server) kill() {
 	s.process.Kill()
 	<-s.process.Done()
-	_ = s.output.Close() // of which nothing is read any more
 }
 
 // identity is whose the directory is.
@@ -143,26 +133,34 @@ func startOurs(ctx context.Context, bin, dir string, id identity, p ports) (*ser
 			return nil, err
 		}
 	}
-	return startServer(ctx, "highwater", dir, p.client, procs.Spec{
-		Path: filepath.Join(bin, "highwater-node"), Env: os.Environ(),
+	output, err := os.OpenFile(filepath.Join(dir, "highwater.log"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
+	if err != nil {
+		return nil, err
+	}
+	defer output.Close()
+	process, err := procs.Start(procs.Spec{
+		Path: filepath.Join(bin, "highwater-node"), Env: os.Environ(), Stdout: output, Stderr: output,
 		Args: []string{"run", fmt.Sprintf("--node-id=%d", nodeID), "--roles=voter,data", "--config=" + filepath.Join(dir, "node.yaml"),
 			"--directory-id=" + id.directoryID, "--data-dir=" + filepath.Join(dir, "data"), "--format-permit-file=" + filepath.Join(dir, "permit"),
 			"--listener-controller=" + p.controller, "--advertised-controller=" + p.controller,
 			"--listener-internal=" + p.internal, "--advertised-internal=" + p.internal,
 			"--listener-external=" + p.client, "--advertised-external=" + p.client, "--listener-http=" + p.http},
 	})
+	if err != nil {
+		return nil, err
+	}
+	return serving(ctx, &server{name: "highwater", process: process, log: output.Name(), seed: p.client})
 }
 
-// properties are Kafka's for a node that is controller and broker at once.
-func properties(dir string, p ports) error {
-	return os.WriteFile(filepath.Join(dir, "server.properties"), []byte(fmt.Sprintf(`process.roles=broker,controller
+// kafkaNode is a Kafka node on dir/data that is both controller and broker.
+func kafkaNode(dir string, p ports) *kafkacluster.Node {
+	return &kafkacluster.Node{Dir: dir, Env: []string{"KAFKA_HEAP=400m"}, Properties: fmt.Sprintf(`process.roles=broker,controller
 node.id=%d
 controller.quorum.bootstrap.servers=%s
 controller.listener.names=CONTROLLER
 inter.broker.listener.name=PLAINTEXT
 listeners=PLAINTEXT://%s,CONTROLLER://%s
 listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT
-log.dirs=%s
 auto.create.topics.enable=false
 offsets.topic.replication.factor=1
 offsets.topic.num.partitions=1
@@ -178,36 +176,26 @@ log.cleaner.backoff.ms=200
 log.cleaner.dedupe.buffer.size=1048577
 log.initial.task.delay.ms=100
 log.retention.check.interval.ms=500
-`, nodeID, p.controller, p.client, p.controller, filepath.Join(dir, "data"))), 0o644)
+`, nodeID, p.controller, p.client, p.controller)}
 }
 
 // startKafka runs a real Kafka on dir/data.
 func startKafka(ctx context.Context, dir string, p ports) (*server, error) {
-	if err := properties(dir, p); err != nil {
+	n := kafkaNode(dir, p)
+	if err := errors.Join(n.Configure(), os.RemoveAll(n.Log())); err != nil {
 		return nil, err
 	}
-	if err := os.Remove(filepath.Join(dir, "kafka.log")); err != nil && !os.IsNotExist(err) {
+	if err := n.Start(); err != nil {
 		return nil, err
 	}
-	return startServer(ctx, "kafka", dir, p.client, procs.Spec{
-		Path: "hack/kafka/run.sh", Args: []string{"kafka.Kafka", filepath.Join(dir, "server.properties")},
-		Env: append(os.Environ(), "KAFKA_HEAP=400m"),
-	})
+	return serving(ctx, &server{name: "kafka", process: n.Process, log: n.Log(), seed: p.client})
 }
 
 // format has Kafka format an empty dir/data, with the feature levels at which our nodes work: both refuse a broker that
 // knows less than what is finalized.
 func format(ctx context.Context, dir string, clusterID string, p ports) error {
-	if err := properties(dir, p); err != nil {
-		return err
-	}
-	command := exec.CommandContext(ctx, "hack/kafka/run.sh", "kafka.tools.StorageTool", "format", "-t", clusterID,
-		"-c", filepath.Join(dir, "server.properties"), "--standalone", "--release-version", "4.1-IV1",
+	return kafkaNode(dir, p).Format(ctx, clusterID, "--standalone", "--release-version", "4.1-IV1",
 		"--feature", "eligible.leader.replicas.version=0", "--feature", "transaction.version=0")
-	if out, err := command.CombinedOutput(); err != nil {
-		return fmt.Errorf("format: %w: %s", err, out)
-	}
-	return nil
 }
 
 // complaints are what Kafka's log says of files that it could not take as they are.

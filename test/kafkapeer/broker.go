@@ -23,7 +23,7 @@ func (p *proof) stockBroker(ctx context.Context) error {
 	if p.broker, err = newBroker(ctx, p.ours, filepath.Join(p.dir, "kafka")); err != nil {
 		return err
 	}
-	if err := p.broker.start(); err != nil {
+	if err := p.broker.Start(); err != nil {
 		return err
 	}
 	if !p.check("it registers and is unfenced", func() (string, error) {
@@ -52,9 +52,9 @@ func (p *proof) stockBroker(ctx context.Context) error {
 func (p *proof) waitUnfenced(ctx context.Context) error {
 	return nodes.WaitFor(ctx, 90*time.Second, func(ctx context.Context) error {
 		select {
-		case <-p.broker.process.Done():
-			_, code, _ := p.broker.process.Ended()
-			return fmt.Errorf("its process has ended with %d, see %s", code, p.broker.log())
+		case <-p.broker.Done():
+			_, code, _ := p.broker.Ended()
+			return fmt.Errorf("its process has ended with %d, see %s", code, p.broker.Log())
 		default:
 		}
 		return p.unfenced(ctx, kafkaID)

@@ -7,14 +7,12 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/procs"
+	"github.com/highwater-io/highwater/internal/testkit/kafkacluster"
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
 	"github.com/highwater-io/highwater/test/nodes"
 )
@@ -27,9 +25,8 @@ const (
 
 // kafka is a stock node of Apache Kafka's.
 type kafka struct {
-	dir                                 string
+	kafkacluster.Node
 	internal, external, controller, jmx string
-	process                             *procs.Process
 }
 
 // newBroker writes the configuration of a broker that finds its cluster through our voters, and formats its directory.
@@ -70,75 +67,50 @@ broker.session.timeout.ms=%d
 }
 
 func newKafka(c *nodes.Cluster, dir string) (*kafka, error) {
-	k := &kafka{dir: dir}
+	k := &kafka{Node: kafkacluster.Node{Dir: dir}}
 	for _, address := range []*string{&k.internal, &k.external, &k.controller, &k.jmx} {
 		var err error
 		if *address, err = c.Free(); err != nil {
 			return nil, err
 		}
 	}
-	return k, os.MkdirAll(dir, 0o755)
+	host, port, err := net.SplitHostPort(k.jmx)
+	k.Env = []string{"KAFKA_HEAP=400m", "KAFKA_LOG_LEVEL=info", "KAFKA_JVM_ARGS=" + strings.Join([]string{
+		"-Dcom.sun.management.jmxremote.port=" + port, "-Dcom.sun.management.jmxremote.rmi.port=" + port,
+		"-Dcom.sun.management.jmxremote.host=" + host, "-Djava.rmi.server.hostname=" + host,
+		"-Dcom.sun.management.jmxremote.authenticate=false", "-Dcom.sun.management.jmxremote.ssl=false",
+	}, " ")}
+	return k, err
 }
 
 // format completes the properties and formats the node's directory for our cluster.
 func (k *kafka) format(ctx context.Context, c *nodes.Cluster, properties string) error {
-	properties += fmt.Sprintf(`controller.quorum.bootstrap.servers=%s
+	k.Properties = properties + fmt.Sprintf(`controller.quorum.bootstrap.servers=%s
 controller.listener.names=CONTROLLER
-log.dirs=%s
 metadata.log.max.record.bytes.between.snapshots=1000
-`, c.Controllers(), k.data())
-	if err := os.WriteFile(k.properties(), []byte(properties), 0o644); err != nil {
-		return err
-	}
-	_, err := tool(ctx, "kafka.tools.StorageTool", "format", "-t", nodes.ClusterID.String(), "-c", k.properties(),
-		"--no-initial-controllers", "--release-version", "4.1-IV1")
-	return err
+`, c.Controllers())
+	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(toolTimeout))
+	defer cancel()
+	return k.Format(ctx, nodes.ClusterID.String(), "--no-initial-controllers", "--release-version", "4.1-IV1")
 }
 
-func (k *kafka) properties() string { return filepath.Join(k.dir, "server.properties") }
-func (k *kafka) data() string       { return filepath.Join(k.dir, "data") }
-func (k *kafka) log() string        { return filepath.Join(k.dir, "log") }
-
-// start starts the process; when it is part of the cluster the cluster says.
-func (k *kafka) start() error {
-	host, port, err := net.SplitHostPort(k.jmx)
-	if err != nil {
-		return err
-	}
-	output, err := os.OpenFile(k.log(), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
-	if err != nil {
-		return err
-	}
-	defer output.Close()
-	k.process, err = procs.Start(procs.Spec{
-		Path: script("run.sh"), Args: []string{"kafka.Kafka", k.properties()}, Stdout: output, Stderr: output,
-		PidFile: filepath.Join(k.dir, "kafka"+procs.Suffix),
-		Env: append(os.Environ(), "KAFKA_HEAP=400m", "KAFKA_LOG_LEVEL=info", "KAFKA_JVM_ARGS="+strings.Join([]string{
-			"-Dcom.sun.management.jmxremote.port=" + port, "-Dcom.sun.management.jmxremote.rmi.port=" + port,
-			"-Dcom.sun.management.jmxremote.host=" + host, "-Djava.rmi.server.hostname=" + host,
-			"-Dcom.sun.management.jmxremote.authenticate=false", "-Dcom.sun.management.jmxremote.ssl=false",
-		}, " ")),
-	})
-	return err
-}
-
-// kill is kill -9.
+// kill is kill -9. Unlike Crash it keeps the ended process, which the checks after a failed one still signal.
 func (k *kafka) kill() {
-	if k.process != nil {
-		k.process.Kill()
-		<-k.process.Done()
+	if k.Process != nil {
+		k.Kill()
+		<-k.Done()
 	}
 }
 
 // pause stops it where it is, and resume lets it go on.
-func (k *kafka) pause()  { k.process.Signal(syscall.SIGSTOP) }
-func (k *kafka) resume() { k.process.Signal(syscall.SIGCONT) }
+func (k *kafka) pause()  { k.Signal(syscall.SIGSTOP) }
+func (k *kafka) resume() { k.Signal(syscall.SIGCONT) }
 
 // stop is a controlled shutdown.
 func (k *kafka) stop() error {
-	k.process.Signal(syscall.SIGTERM)
+	k.Signal(syscall.SIGTERM)
 	select {
-	case <-k.process.Done():
+	case <-k.Done():
 		return nil
 	case <-time.After(testscale.Duration(time.Minute)):
 		k.kill()
@@ -148,7 +120,7 @@ func (k *kafka) stop() error {
 
 // complaints are the errors in the node's log, but for those that a test expects.
 func (k *kafka) complaints(expected ...string) error {
-	raw, err := os.ReadFile(k.log())
+	raw, err := os.ReadFile(k.Log())
 	if err != nil {
 		return err
 	}
@@ -173,7 +145,7 @@ func (k *kafka) complaints(expected ...string) error {
 
 // said is nil when the node's log has the words.
 func (k *kafka) said(words string) error {
-	raw, err := os.ReadFile(k.log())
+	raw, err := os.ReadFile(k.Log())
 	if err == nil && !strings.Contains(string(raw), words) {
 		err = fmt.Errorf("its log does not say %q", words)
 	}
@@ -192,8 +164,7 @@ func tool(ctx context.Context, class string, args ...string) (string, error) {
 func toolWith(ctx context.Context, stdin []byte, class string, args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(toolTimeout))
 	defer cancel()
-	command := exec.CommandContext(ctx, script("run.sh"), append([]string{class}, args...)...)
-	command.Env = append(os.Environ(), "KAFKA_HEAP=256m")
+	command := kafkacluster.Command(ctx, []string{"KAFKA_HEAP=256m"}, class, args...)
 	command.Stdin = bytes.NewReader(stdin)
 	var stdout, stderr bytes.Buffer
 	command.Stdout, command.Stderr = &stdout, &stderr

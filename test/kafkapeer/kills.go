@@ -35,7 +35,7 @@ func (p *proof) kills(ctx context.Context) error {
 		}
 		return fmt.Sprintf("%.1f s after the kill", took.Seconds()), err
 	})
-	if err := p.broker.start(); err != nil {
+	if err := p.broker.Start(); err != nil {
 		return err
 	}
 	if !p.check("it comes back, is unfenced, and follows our node until the ISR is full again", func() (string, error) {
@@ -76,7 +76,7 @@ func (p *proof) kills(ctx context.Context) error {
 	})
 	p.check("the broker is killed with records that our node has not fetched: it cuts them off by our epochs", func() (string, error) {
 		node := p.ours.Node(0)
-		return p.cutOff(ctx, 0, p.broker.external, p.broker.data(), node.Pause, node.Resume, p.broker.kill, p.broker.start)
+		return p.cutOff(ctx, 0, p.broker.external, p.broker.DataDir(), node.Pause, node.Resume, p.broker.kill, p.broker.Start)
 	})
 	p.check("our node is killed with records that the broker has not fetched: it cuts them off by the broker's epochs", func() (string, error) {
 		node := p.ours.Node(0)

@@ -209,7 +209,7 @@ func (p *proof) sameBytes(ctx context.Context, leaders ...int32) (string, error)
 			}
 			dir := fmt.Sprintf("%s-%d", topicMixed, index)
 			ours, err1 := segments(filepath.Join(p.ours.Node(0).DataDir(), dir))
-			theirs, err2 := segments(filepath.Join(p.broker.data(), dir))
+			theirs, err2 := segments(filepath.Join(p.broker.DataDir(), dir))
 			if err := errors.Join(err1, err2); err != nil {
 				return err
 			}

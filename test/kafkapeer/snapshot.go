@@ -39,13 +39,13 @@ func (p *proof) snapshot(ctx context.Context) error {
 		return fmt.Sprintf("%.1f s", took.Seconds()), errors.Join(p.inSync(ctx, topicMixed, 0, 0, 0), p.inSync(ctx, topicMixed, 1, 0, 0))
 	})
 	p.check("our metadata log, as the broker has stored it, and the snapshots that the broker took of it, read by our decoder", func() (string, error) {
-		found, err := readMetadata(filepath.Join(p.broker.data(), metadataDir), -1)
+		found, err := readMetadata(filepath.Join(p.broker.DataDir(), metadataDir), -1)
 		if err == nil && found.images == 0 {
 			err = errors.New("the broker took no snapshot")
 		}
 		return found.String(), err
 	})
-	raw, err := os.ReadFile(p.broker.log())
+	raw, err := os.ReadFile(p.broker.Log())
 	if err != nil {
 		return err
 	}
@@ -77,7 +77,7 @@ func (p *proof) snapshot(ctx context.Context) error {
 	}) {
 		return errors.New("there is nothing to install")
 	}
-	if err := p.broker.start(); err != nil {
+	if err := p.broker.Start(); err != nil {
 		return err
 	}
 	if !p.check("it starts, is unfenced and in sync", func() (string, error) {
@@ -110,7 +110,7 @@ func (p *proof) snapshot(ctx context.Context) error {
 
 // brokersEnd is where the stopped broker's copy of the metadata log ends.
 func (p *proof) brokersEnd() (int64, error) {
-	raw, err := segments(filepath.Join(p.broker.data(), metadataDir))
+	raw, err := segments(filepath.Join(p.broker.DataDir(), metadataDir))
 	if err != nil {
 		return 0, err
 	}
@@ -130,7 +130,7 @@ var downloaded = regexp.MustCompile(`after downloading snapshot OffsetAndEpoch\[
 // installed finds the snapshot that the broker's log tells of, behind the bytes that it had before, and compares it
 // with the file of the voter that it came from.
 func (p *proof) installed(before int, end int64) (string, error) {
-	raw, err := os.ReadFile(p.broker.log())
+	raw, err := os.ReadFile(p.broker.Log())
 	if err != nil {
 		return "", err
 	}
@@ -148,7 +148,7 @@ func (p *proof) installed(before int, end int64) (string, error) {
 		return "", fmt.Errorf("it says %q, but had the log up to %d", told[0], end)
 	}
 	name := metadata.SnapshotID{EndOffset: ident.Offset(offset), Epoch: ident.Epoch(epoch)}.FileName()
-	theirs, err1 := os.ReadFile(filepath.Join(p.broker.data(), metadataDir, name))
+	theirs, err1 := os.ReadFile(filepath.Join(p.broker.DataDir(), metadataDir, name))
 	ours, err2 := os.ReadFile(filepath.Join(p.ours.Node(int32(leader)).DataDir(), metadataDir, name))
 	if err := errors.Join(err1, err2); err != nil {
 		return "", err

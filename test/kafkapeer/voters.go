@@ -101,7 +101,7 @@ func (p *proof) handover(ctx context.Context) error {
 	if p.controller, err = newController(ctx, p.ours, filepath.Join(p.dir, "kafka-controller")); err != nil {
 		return err
 	}
-	if err := p.controller.start(); err != nil {
+	if err := p.controller.Start(); err != nil {
 		return err
 	}
 	server := p.ours.Node(0).External
@@ -124,7 +124,7 @@ func (p *proof) handover(ctx context.Context) error {
 		return errors.New("it does not follow")
 	}
 	if !p.check("kafka-metadata-quorum adds it, and then takes our three voters out", func() (string, error) {
-		if err := p.addController(ctx, p.controller.properties(), "--bootstrap-server", server); err != nil {
+		if err := p.addController(ctx, p.controller.PropertiesFile(), "--bootstrap-server", server); err != nil {
 			return "", err
 		}
 		if err := p.votersAre(ctx, append(slices.Clone(ourVoters), kafkaControllerID)...); err != nil {
@@ -205,7 +205,7 @@ func (p *proof) sameMetadata(ctx context.Context) error {
 		return err
 	}
 	p.ours.Stop()
-	dirs := []string{p.controller.data(), p.broker.data()}
+	dirs := []string{p.controller.DataDir(), p.broker.DataDir()}
 	for _, n := range p.ours.All() {
 		dirs = append(dirs, n.DataDir())
 	}

@@ -27,7 +27,7 @@ func Command(ctx context.Context, env []string, class string, args ...string) *e
 type Node struct {
 	// Dir holds the node's configuration, output and data.
 	Dir string
-	// Properties is the text of server.properties. Format adds log.dirs. Of 2 lines with the same key, the later applies.
+	// Properties is the text of server.properties. Configure adds log.dirs. Of 2 lines with the same key, the later applies.
 	Properties string
 	// Env is added to the environment of the server process.
 	Env []string
@@ -73,13 +73,18 @@ func Format(ctx context.Context, nodes []*Node, clusterID string) error {
 	return group.Wait()
 }
 
+// Configure writes the node's configuration. It is enough for a data directory that is already formatted.
+func (n *Node) Configure() error {
+	properties := "log.dirs=" + n.DataDir() + "\n" + n.Properties
+	return errors.Join(os.MkdirAll(n.Dir, 0o755), os.WriteFile(n.PropertiesFile(), []byte(properties), 0o600))
+}
+
 // Format writes the node's configuration and formats its data directory. The arguments go to StorageTool.
 func (n *Node) Format(ctx context.Context, clusterID string, args ...string) error {
-	properties := "log.dirs=" + n.DataDir() + "\n" + n.Properties
-	if err := errors.Join(os.MkdirAll(n.Dir, 0o755), os.WriteFile(n.propertiesFile(), []byte(properties), 0o600)); err != nil {
+	if err := n.Configure(); err != nil {
 		return err
 	}
-	args = append([]string{"format", "-t", clusterID, "-c", n.propertiesFile()}, args...)
+	args = append([]string{"format", "-t", clusterID, "-c", n.PropertiesFile()}, args...)
 	if output, err := Command(ctx, nil, "kafka.tools.StorageTool", args...).CombinedOutput(); err != nil {
 		return fmt.Errorf("format %s: %w: %s", n.Dir, err, output)
 	}
@@ -94,7 +99,7 @@ func (n *Node) Start() error {
 	}
 	defer output.Close()
 	n.Process, err = procs.Start(procs.Spec{
-		Path: runScript, Args: []string{"kafka.Kafka", n.propertiesFile()}, Env: append(os.Environ(), n.Env...),
+		Path: runScript, Args: []string{"kafka.Kafka", n.PropertiesFile()}, Env: append(os.Environ(), n.Env...),
 		Stdout: output, Stderr: output,
 	})
 	return err
@@ -115,4 +120,5 @@ func (n *Node) DataDir() string { return filepath.Join(n.Dir, "data") }
 // Log is the file with the output of the node's processes.
 func (n *Node) Log() string { return filepath.Join(n.Dir, "kafka.log") }
 
-func (n *Node) propertiesFile() string { return filepath.Join(n.Dir, "server.properties") }
+// PropertiesFile is the file that Configure writes.
+func (n *Node) PropertiesFile() string { return filepath.Join(n.Dir, "server.properties") }
