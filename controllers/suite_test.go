@@ -43,16 +43,26 @@ var flappingRule = partition.FlappingRule{Exits: partition.DefaultFlapping.Exits
 // pace is the product's, in a shorter time.
 var pace = testscale.Duration(time.Second)
 
+const suiteName = "Controllers on a real API server"
+
 func TestControllers(t *testing.T) {
+	config, _ := GinkgoConfiguration()
+	focused := len(config.FocusStrings)+len(config.FocusFiles) > 0 || config.ParallelTotal > 1
+	switch {
+	case *shard >= 0:
+		config.FocusStrings, config.FailOnEmpty = focusOnShard(t, config), true
+	case *shards > 1 && !focused:
+		runShards(t)
+		return
+	}
 	RegisterFailHandler(Fail)
 	// The operator retries a rejected write after up to 30 s.
 	SetDefaultEventuallyTimeout(testscale.Duration(time.Minute))
-	SetDefaultEventuallyPollingInterval(20 * time.Millisecond)
-	config, _ := GinkgoConfiguration()
+	SetDefaultEventuallyPollingInterval(50 * time.Millisecond)
 	if testing.Short() {
 		config.RandomSeed = 1 // a fixed order of specs
 	}
-	RunSpecs(t, "Controllers on a real API server", config)
+	RunSpecs(t, suiteName, config)
 }
 
 var _ = BeforeSuite(func() {
