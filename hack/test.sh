@@ -25,24 +25,34 @@ make --no-print-directory build
 export HIGHWATER_BIN=$PWD/bin
 
 # The tests of these packages and of pkg/sim start no goroutines. The race detector would only slow them tenfold.
-sequential='/(pkg/(batch|replication|quorum/controller|quorum/raft)|test/crashlog)$'
+sequential='/(pkg/(batch|metadata|replication|quorum/controller|quorum/raft)|internal/assignment/.*|test/(crashlog|imports))$'
 mapfile -t plain < <(go list ./... | grep -E "$sequential")
-mapfile -t raced < <(go list ./... | grep -vE "$sequential|/pkg/sim\$")
-# -p 2: the packages with real processes and API servers time out when more of them share two cores.
-flags=("-short=$short" -p 2 -timeout 20m "$@")
+# go test starts packages in this order. Those that depend on timeouts come first, because the controller specs then
+# occupy every core. The many short packages fill the gaps at the end.
+first=(./pkg/node ./test/e2e ./internal/localkube ./test/badinput ./test/idempotence ./pkg/node/internal/replicas ./controllers ./pkg/log)
+mapfile -t raced < <(go list "${first[@]}" ./... | grep -vE "$sequential|/pkg/sim\$")
+flags=("-short=$short" -timeout 20m "$@")
+# By default, every binary with the race detector sleeps for 1 s before it exits.
+export GORACE="atexit_sleep_ms=0 ${GORACE:-}"
 status=0
 if ! $short; then
   make --no-print-directory sim SEED="$seed" SIM_ARGS="-quorum=1000 -isr=500 -groups=200" || status=1
 fi
-log=$(mktemp)
-trap 'rm -f "$log"' EXIT
-run() { go test "$@" 2>&1 | tee -a "$log"; }
-CGO_ENABLED=0 run "${flags[@]}" ./pkg/sim -quorum.first="$seed" -isr.first="$seed" -groups.first="$seed" || status=1
-CGO_ENABLED=0 run "${flags[@]}" "${plain[@]}" || status=1
-CGO_ENABLED=1 run -race "${flags[@]}" "${raced[@]}" || status=1
+logs=$(mktemp -d)
+trap 'rm -rf "$logs"' EXIT
+test_sequential() {
+  local failed=0
+  CGO_ENABLED=0 go test "${flags[@]}" ./pkg/sim -quorum.first="$seed" -isr.first="$seed" -groups.first="$seed" || failed=1
+  CGO_ENABLED=0 go test -p 1 "${flags[@]}" "${plain[@]}" || failed=1
+  return $failed
+}
+# The sequential packages only compute, so they run while the first of the others wait. Unlike a background job,
+# a pipeline stops as a whole on Ctrl-C.
+test_sequential >"$logs/plain" 2>&1 | CGO_ENABLED=1 go test -race "${flags[@]}" "${raced[@]}" 2>&1 | tee "$logs/raced" || status=1
+cat "$logs/plain"
 if ((status)); then
   # CI systems often show only the end of the output, where the passing packages would hide the failure.
   echo "make test: failed; the last output of the failing packages follows"
-  grep -avE '^(ok|\?) ' "$log" | tail -n 100 || true
+  grep -ahvE '^(ok|\?) ' "$logs/plain" "$logs/raced" | tail -n 100 || true
 fi
 exit $status
