@@ -51,7 +51,7 @@ dist: ## Build the release artifacts into dist/; VERSION, REGISTRY, DOWNLOAD_URL
 	go -C hack/dist run . build -root '$(CURDIR)' -out '$(DIST)' -version '$(VERSION)' -registry '$(REGISTRY)' -download-url '$(DOWNLOAD_URL)' -platforms '$(PLATFORMS)'
 
 .PHONY: test-unit
-test-unit: ## Run the tests that need no Kubernetes client, process or real-time wait, in under a minute.
+test-unit: ## Run the tests that need no Kubernetes client, process or real-time wait (about a minute).
 	hack/test-unit.sh $(TEST_ARGS)
 
 .PHONY: test
