@@ -65,8 +65,9 @@ func (l *Log) isExpired(i int, nowMs, ms int64) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		endMissing := k == 0 && s.next < l.endOf(i) // those records may be younger
-		if newest > cutoffMs || newest >= 0 && !endMissing {
+		// Missing and corrupt records may be younger than the others.
+		incomplete := k == 0 && (s.next < l.endOf(i) || s.corruptBetween(l.start, s.next))
+		if newest > cutoffMs || newest >= 0 && !incomplete {
 			return newest <= cutoffMs, nil
 		}
 		if k > 0 || len(s.damage()) > 0 {

@@ -16,48 +16,52 @@ func headerTimestamp(h batch.Header) int64 {
 	return h.MaxTimestamp
 }
 
-// scanTimestamps calls visit for the records of the batch at pos, starting at offset from, until visit returns false.
-// The header represents records that are malformed or too large to decode.
-func (r *headerReader) scanTimestamps(pos int64, h batch.Header, from ident.Offset, job *compression.Job, visit func(ident.Offset, int64) bool) error {
+// withVerified calls use with the batch at pos, after verifying its checksum.
+func (r *headerReader) withVerified(pos int64, h batch.Header, job *compression.Job, use func(raw []byte) error) error {
 	if err := job.Err(); err != nil {
 		return err
 	}
-	scan := func(raw []byte) error {
+	verify := func(raw []byte) error {
 		if err := batch.VerifyCRC(raw, h); err != nil {
 			return err
 		}
+		return use(raw)
+	}
+	if start := pos - r.pos; start >= 0 && start+int64(h.Size()) <= int64(r.n) {
+		return verify(r.buf[start:][:h.Size()])
+	}
+	return job.WithBuffer(h.Size(), func(raw []byte) error {
+		if err := readFull(r.f, raw, pos); err != nil {
+			return err
+		}
+		return verify(raw)
+	})
+}
+
+// scanTimestamps calls visit for the records of the batch at pos, starting at offset from, until visit returns false.
+// The header represents records that are malformed or too large to decode.
+func (r *headerReader) scanTimestamps(pos int64, h batch.Header, from ident.Offset, job *compression.Job, visit func(ident.Offset, int64) bool) error {
+	return r.withVerified(pos, h, job, func(raw []byte) error {
 		err := batch.ScanTimestamps(raw, h, job, func(o ident.Offset, ts int64) bool { return o < from || visit(o, ts) })
 		if err == nil || errors.Is(err, compression.ErrBusy) {
 			return err
 		}
 		visit(max(h.BaseOffset, from), headerTimestamp(h))
 		return nil
-	}
-	if start := pos - r.pos; start >= 0 && start+int64(h.Size()) <= int64(r.n) {
-		return scan(r.buf[start:][:h.Size()])
-	}
-	return job.WithBuffer(h.Size(), func(raw []byte) error {
-		if err := readFull(r.f, raw, pos); err != nil {
-			return err
-		}
-		return scan(raw)
 	})
 }
 
-// largestFrom returns the largest timestamp of a batch's records at or after an offset, or -1. A checksum error is
-// left to the scrubber, so that it does not stop retention.
+// largestFrom returns the largest timestamp of a batch's records at or after an offset, or -1. It verifies the checksum
+// even if the header has the answer: a flipped bit must not expire records, because followers adopt the new log start.
 func (r *headerReader) largestFrom(pos int64, h batch.Header, from ident.Offset, job *compression.Job) (int64, error) {
 	if h.NumRecords == 0 || h.IsLogAppendTime() && from <= h.BaseOffset {
-		return largestOf(h), nil
+		return largestOf(h), r.withVerified(pos, h, job, func([]byte) error { return nil })
 	}
 	largest := int64(-1)
 	err := r.scanTimestamps(pos, h, from, job, func(_ ident.Offset, ts int64) bool {
 		largest = max(largest, ts)
 		return true
 	})
-	if errors.Is(err, batch.ErrCRC) {
-		return h.MaxTimestamp, nil
-	}
 	return largest, err
 }
 

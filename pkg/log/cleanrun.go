@@ -117,10 +117,14 @@ func (c *Clean) each(s segmentView, f func(raw []byte, h batch.Header, pos int64
 	}
 	defer file.release()
 	r := batchReader{f: file.file, size: s.size, buf: make([]byte, min(cleanBytes, s.size))}
-	for pos := int64(0); pos < s.size; {
+	for pos, least := int64(0), s.base; pos < s.size; {
 		raw, h, err := r.at(pos)
 		if err == nil {
 			err = batch.VerifyCRC(raw, h)
+		}
+		// The checksum omits the base offset, which decides which value of a key is the latest.
+		if err == nil && (h.BaseOffset < least || h.NextOffset() > s.next) {
+			err = fmt.Errorf("%w: offsets %d to %d are out of order", batch.ErrCorrupt, h.BaseOffset, h.LastOffset())
 		}
 		if err != nil {
 			return c.log.readError(s.segment, fmt.Errorf("compaction at position %d: %w", pos, err))
@@ -133,7 +137,7 @@ func (c *Clean) each(s segmentView, f func(raw []byte, h batch.Header, pos int64
 		if err := f(raw, h, pos, next == s.size); err != nil {
 			return err
 		}
-		pos = next
+		pos, least = next, h.NextOffset()
 	}
 	return nil
 }

@@ -390,7 +390,11 @@ func TestFileThatLostItsEndMeanwhileIsCorruption(t *testing.T) {
 	if got, ok, err := l.MaxTimestamp(40); err != nil || !ok || got.Offset != 39 {
 		t.Fatalf("%+v, %v, %v", got, ok, err)
 	}
-	if _, _, err := l.DeleteOldSegments(1000+int64(segments[2]), Limits{Ms: 0, Bytes: -1}, 40); err != nil || l.StartOffset() != segments[2] || l.Damaged() {
+	// The age of the lost records is unknown, so their segment expires with the next one.
+	if _, _, err := l.DeleteOldSegments(1000+int64(segments[2]), Limits{Ms: 0, Bytes: -1}, 40); err != nil || l.StartOffset() != segments[1] {
+		t.Fatalf("starts at %d, %v", l.StartOffset(), err)
+	}
+	if _, _, err := l.DeleteOldSegments(1000+int64(segments[3]), Limits{Ms: 0, Bytes: -1}, 40); err != nil || l.StartOffset() != segments[3] || l.Damaged() {
 		t.Fatalf("starts at %d, %v, damaged %v", l.StartOffset(), err, l.Damage())
 	}
 }

@@ -121,26 +121,3 @@ func TestEmptySealedSegmentBelowTheCleanersOffsetIsMissed(t *testing.T) {
 		}
 	}
 }
-
-// A header whose offsets have a flipped bit can make its batch appear to hold the truncation offset.
-func TestTruncationDoesNotTrustAnUnverifiedHeader(t *testing.T) {
-	for name, at := range map[string]int64{"base offset": 7, "last offset delta": 26} {
-		for bit := range 8 {
-			m, segments := filled(t)
-			l, _ := mustOpen(t, m, flushedSmall())
-			patch(t, m, fileName(segments[1], logSuffix), func(f vfs.File, _ int64) error {
-				b := make([]byte, 1)
-				if _, err := f.ReadAt(b, at); err != nil {
-					return err
-				}
-				_, err := f.WriteAt([]byte{b[0] ^ 1<<bit}, at)
-				return err
-			})
-			to := segments[1] + 4
-			mustTruncate(t, l, to)
-			if l.EndOffset() != to {
-				t.Errorf("%s, bit %d: ends at %d after a truncation to %d", name, bit, l.EndOffset(), to)
-			}
-		}
-	}
-}

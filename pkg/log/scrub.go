@@ -14,22 +14,26 @@ import (
 
 // scrubState is how far the check of the log has come. It belongs to the owner.
 type scrubState struct {
-	suspects []*segment // to be checked before all others
-	segment  *segment   // that is being checked
-	checker  *checker
-	found    []bad
-	begun    bool         // a Scrub is out
-	after    ident.Offset // the pass goes on with the first segment whose base is not below
+	suspects []*segment    // to be checked before all others
+	current  *segmentScrub // nil between segments
+	begun    bool          // a Scrub is out
+	after    ident.Offset  // the pass goes on with the first segment whose base is not below
+}
+
+// segmentScrub is the progress through one segment, which may take several Scrubs.
+type segmentScrub struct {
+	segment *segment
+	checker *checker
+	found   []bad
+	// truncations is the log's count at the beginning. A truncation outdates checker and found.
+	truncations int
 }
 
 // Scrub is a part of the check of a log, between BeginScrub and EndScrub.
 type Scrub struct {
-	segment     *segment
-	checker     *checker
-	limit       int64
-	truncations int
-	found       []bad
-	done        bool // the segment's end is reached
+	*segmentScrub
+	limit int64
+	done  bool // the segment's end is reached
 
 	// Bytes is how many were read and checked.
 	Bytes int64
@@ -81,12 +85,11 @@ func (l *Log) BeginScrub(limitBytes int64) *Scrub {
 		st.after = 0
 		return nil
 	}
-	if st.segment != s {
-		st.segment, st.found = s, nil
-		st.checker = l.checkerOf(s)
+	if c := st.current; c == nil || c.segment != s || c.truncations != l.truncations {
+		st.current = &segmentScrub{segment: s, checker: l.checkerOf(s), truncations: l.truncations}
 	}
 	st.begun = true
-	return &Scrub{segment: s, checker: st.checker, limit: limitBytes, truncations: l.truncations}
+	return &Scrub{segmentScrub: st.current, limit: limitBytes}
 }
 
 func (l *Log) nextToScrub() *segment {
@@ -171,19 +174,15 @@ func (s *Scrub) Run() error {
 // EndScrub takes the outcome of Run. found says that damage was noted that was not known before.
 func (l *Log) EndScrub(s *Scrub, runErr error) (found bool, err error) {
 	st := &l.scrub
-	st.begun = false
+	st.begun, st.current = false, nil
 	seg := s.segment
-	forget := func() { st.segment, st.checker, st.found = nil, nil, nil }
 	if l.err != nil {
-		forget()
 		return false, l.err
 	}
 	if s.truncations != l.truncations || !slices.Contains(l.segments, seg) {
-		forget() // what was read may have been cut off or written over meanwhile
-		return false, nil
+		return false, nil // what was read may have been cut off or written over meanwhile
 	}
 	if runErr != nil {
-		forget()
 		if errors.Is(runErr, io.ErrUnexpectedEOF) || errors.Is(runErr, errFileMissing) {
 			// The file is shorter than it was when it was opened, or gone: so is what was in it.
 			st.after = seg.base + 1
@@ -191,16 +190,13 @@ func (l *Log) EndScrub(s *Scrub, runErr error) (found bool, err error) {
 		}
 		return false, fmt.Errorf("log %s: check segment %d: %w", l.dir, seg.base, runErr)
 	}
-	st.found = append(st.found, s.found...)
 	if !s.done {
+		st.current = s.segmentScrub
 		return false, nil
 	}
 	l.gaps = l.gaps || s.checker.gaps
-	damage, size := st.found, s.checker.size
-	next := s.checker.next
-	forget()
 	st.after = seg.base + 1
-	return l.checked(seg, size, next, damage)
+	return l.checked(seg, s.checker.size, s.checker.next, s.found)
 }
 
 // examine checks a segment at once, all of it.

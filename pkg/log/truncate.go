@@ -48,7 +48,11 @@ func (l *Log) Truncate(to ident.Offset) error {
 	if err != nil {
 		return l.poison("truncate", err)
 	}
-	x, err := last.index(last.size) // the look-ups may have rebuilt it
+	if l.cfg.StopOnCorruption && last.corruptBetween(end, to) {
+		// A voter cannot withdraw to refill its log: it would vote without records that it has acknowledged.
+		return l.poison("truncate", fmt.Errorf("%w: the records from offset %d up to the truncation at %d", ErrCorrupt, end, to))
+	}
+	x, err := last.index(last.size) // the lookups may have rebuilt it
 	if err != nil {
 		return l.poison("truncate", err)
 	}
@@ -110,20 +114,6 @@ func (l *Log) Truncate(to ident.Offset) error {
 	return l.settle()
 }
 
-// TruncationCutsCorruption reports whether Truncate(to) would also remove offsets below to, because the records there are
-// corrupt. It removes nothing, but records any corruption that it finds.
-func (l *Log) TruncationCutsCorruption(to ident.Offset) (bool, error) {
-	if l.err != nil || to <= l.start || to >= l.active().next {
-		return false, l.err
-	}
-	last := l.segments[l.keptBy(to)-1]
-	_, end, err := l.cutAt(last, to)
-	if err != nil {
-		return false, l.poison("truncate", err)
-	}
-	return last.corruptBetween(max(end, l.start), to), nil
-}
-
 // keptBy returns the number of segments that remain after a truncation, which is at least 1.
 func (l *Log) keptBy(to ident.Offset) int {
 	keep := len(l.segments)
@@ -144,8 +134,7 @@ func (l *Log) pinAgain(s *segment) error {
 	if !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	l.cfg.Files.forget(s)
-	if _, err := l.checked(s, 0, s.base, nil); err != nil {
+	if err := l.noteVanished(s); err != nil {
 		return err
 	}
 	s.loaded.Store(newIndexes(nil, nil))
@@ -161,7 +150,7 @@ func (l *Log) cutAt(s *segment, to ident.Offset) (cut int64, end ident.Offset, e
 	if cut, end, err = l.cutByHeaders(s, to); err != nil || end == to || s.corruptBetween(end, to) {
 		return cut, end, err
 	}
-	// Headers are read without their checksums. Before offsets below to are given up as part of a batch or of a gap, rule
+	// Headers are read without their checksums. Before offsets below to are removed as part of a batch or of a gap, rule
 	// out a flipped bit that only makes it look so.
 	if found, err := l.examine(s); err != nil || !found {
 		return cut, end, err

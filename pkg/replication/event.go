@@ -192,8 +192,8 @@ type FetchedRefused struct{}
 // TruncateDone says that Effects.Truncate has been done.
 type TruncateDone struct{}
 
-// TruncateRefused reports that Effects.Truncate was not done, because it would have removed corrupt records below its
-// offset from a replica that is not Withdrawn. A DamageChanged has come before it.
+// TruncateRefused reports that Effects.Truncate was not done, because the log is corrupt at or just below its offset
+// and the replica is not Withdrawn. A DamageChanged has come before it.
 type TruncateRefused struct{}
 
 // DamageChanged says what the log is like by now: Damaged means that records in it are not whole; Refilling, that it

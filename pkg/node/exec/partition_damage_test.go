@@ -2,6 +2,7 @@ package exec
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"os"
 	"testing"
@@ -9,6 +10,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/replication"
+	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
 // rot flips a bit in a file of the partition's directory.
@@ -157,6 +159,20 @@ func TestISRFollowerDefersATruncationThatWouldCutCorruptRecords(t *testing.T) {
 		"base offset":       flip(7),
 		"magic":             flip(16),
 		"last offset delta": flip(26),
+		"segment deleted while open": func(r *rig, segments []ident.Offset) {
+			r.bytes(0)
+			if err := r.mem.Remove(r.cfg.Dir + "/" + last(segments)); err != nil {
+				t.Fatal(err)
+			}
+		},
+		"leader epoch checkpoint": func(r *rig, _ []ident.Offset) {
+			wrong := []byte("0\n2\n3 0\n4 10\n") // epoch 4 starts at 20
+			if err := errors.Join(r.Close(r.now), vfs.WriteFileAtomic(r.mem, r.cfg.Dir+"/"+log.EpochCheckpointFile, wrong)); err != nil {
+				t.Fatal(err)
+			}
+			r.cfg.Log.RecoveryPoint, r.cfg.Log.CleanShutdown = 28, true
+			r.open()
+		},
 		"missing segment": func(r *rig, segments []ident.Offset) {
 			if err := r.mem.Remove(r.cfg.Dir + "/" + last(segments)); err != nil {
 				t.Fatal(err)
