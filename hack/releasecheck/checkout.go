@@ -10,7 +10,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -24,6 +23,7 @@ const resultsDir = "out/release-check"
 type checkout struct {
 	root    string
 	timeout time.Duration // of one suite
+	grace   time.Duration // between SIGTERM and SIGKILL, for the suite to remove its clusters and mounts
 	out     io.Writer
 }
 
@@ -48,11 +48,33 @@ func (c checkout) status(ctx context.Context, list []suite) ([]row, error) {
 	return rows, nil
 }
 
-// check runs each suite that has not passed, and continues after a failure.
+// lock reserves the results for one check. The kernel releases the lock when the process ends, and suites do not inherit it.
+func (c checkout) lock() (io.Closer, error) {
+	path := filepath.Join(c.root, resultsDir)
+	if err := os.MkdirAll(path, 0o755); err != nil {
+		return nil, err
+	}
+	dir, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	if err := syscall.Flock(int(dir.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
+		dir.Close()
+		if errors.Is(err, syscall.EWOULDBLOCK) {
+			return nil, fmt.Errorf("another release check is using %s; wait for it, and follow it with make release-status", path)
+		}
+		return nil, fmt.Errorf("lock %s: %w", path, err)
+	}
+	return dir, nil
+}
+
+// check runs each suite that has not passed. It continues after a failure, unless the suite's sources have changed.
 func (c checkout) check(ctx context.Context, list []suite) error {
-	if err := os.MkdirAll(filepath.Join(c.root, resultsDir), 0o755); err != nil {
+	lock, err := c.lock()
+	if err != nil {
 		return err
 	}
+	defer lock.Close()
 	for i, s := range list {
 		before, err := readSources(ctx, c.root)
 		if err != nil {
@@ -74,16 +96,35 @@ func (c checkout) check(ctx context.Context, list []suite) error {
 		if err != nil {
 			return err
 		}
-		if s.hash(after) != hash {
-			return fmt.Errorf("the sources changed while %s ran, so its result (%s) was discarded; see git status", s.Name, r.Outcome)
-		}
 		r.Hash = hash
+		if changed := s.changed(before, after); len(changed) > 0 {
+			return c.sourcesChanged(s, r, changed)
+		}
 		if err := c.save(s, r); err != nil {
 			return err
 		}
 		fmt.Fprintf(c.out, "  %s after %s\n", r.Outcome, r.Duration.Round(time.Second))
 	}
 	return nil
+}
+
+// sourcesChanged returns the error that stops the check. It records a failure, which is often the cause of the change, as when
+// fuzzing saves an input. Any other result is discarded, because it may hold for neither version of the sources.
+func (c checkout) sourcesChanged(s suite, r result, paths []string) error {
+	const maxPaths = 20
+	if len(paths) > maxPaths {
+		paths = append(paths[:maxPaths:maxPaths], fmt.Sprintf("and %d more", len(paths)-maxPaths))
+	}
+	verdict := fmt.Sprintf("Its result (%s) was discarded", r.Outcome)
+	if r.Outcome == failed {
+		if err := c.save(s, r); err != nil {
+			return err
+		}
+		verdict = "It FAILED; see " + c.file(s, ".log")
+	}
+	return fmt.Errorf("the sources changed while %s ran:\n  %s\n%s.\n"+
+		"To keep the earlier results, undo the changes (git stash --include-untracked saves them) and run make release-check again.\n"+
+		"If you commit the changes instead, the suites that depend on them run again", s.Name, strings.Join(paths, "\n  "), verdict)
 }
 
 // run returns an error, and no result, if ctx ends.
@@ -101,10 +142,8 @@ func (c checkout) run(ctx context.Context, s suite) (result, error) {
 	defer cancel()
 	command := exec.CommandContext(limited, "make", s.makeArgs()...)
 	command.Dir, command.Env, command.Stdout, command.Stderr = c.root, environment(os.Environ(), string(makefile)), log, log
-	// The whole process group gets SIGTERM and some time, so that the suite removes its clusters and mounts.
 	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	command.Cancel = func() error { return syscall.Kill(-command.Process.Pid, syscall.SIGTERM) }
-	command.WaitDelay = 2 * time.Minute
+	command.Cancel = func() error { return stopGroup(command.Process.Pid, c.grace) } // Wait waits for it
 	started := time.Now()
 	if err := command.Start(); err != nil {
 		return result{}, err
@@ -128,20 +167,20 @@ func (c checkout) run(ctx context.Context, s suite) (result, error) {
 	return r, nil
 }
 
-var makeVariable = regexp.MustCompile(`\$\((\w+)\)`)
-
-// environment removes the variables that could shorten a suite or point it at the user's cluster: those that the Makefile
-// or its scripts read, and those through which make passes on its own command line.
-func environment(inherited []string, makefile string) []string {
-	removed := []string{"MAKEFLAGS", "MAKEOVERRIDES", "MAKELEVEL", "MFLAGS", "BASELINE", "FUZZTIME"}
-	for _, match := range makeVariable.FindAllStringSubmatch(makefile, -1) {
-		removed = append(removed, match[1])
+// stopGroup sends SIGTERM to a process group, and SIGKILL to what remains of it after grace. It watches the whole group,
+// because make can exit before the processes that its recipes started.
+func stopGroup(id int, grace time.Duration) error {
+	err := syscall.Kill(-id, syscall.SIGTERM)
+	for deadline := time.Now().Add(grace); err == nil; err = syscall.Kill(-id, 0) {
+		if time.Now().After(deadline) {
+			return syscall.Kill(-id, syscall.SIGKILL)
+		}
+		time.Sleep(50 * time.Millisecond)
 	}
-	kept := slices.DeleteFunc(slices.Clone(inherited), func(entry string) bool {
-		name, _, _ := strings.Cut(entry, "=")
-		return slices.Contains(removed, name)
-	})
-	return append(kept, "LANGUAGE=en") // classify reads make's messages
+	if errors.Is(err, syscall.ESRCH) {
+		return nil
+	}
+	return err
 }
 
 // load returns the zero result if the suite has never completed.

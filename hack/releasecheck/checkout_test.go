@@ -18,6 +18,8 @@ good guide: ; @echo $@ >>out/ran
 flaky: ; @echo $@ >>out/ran; test -e out/fixed
 java: ; @echo $@ >>out/ran; echo 'NOT RUN: no Java'; exit 3
 edits: ; @echo changed >>code.go
+fuzzes: ; @touch input docs/notes.md; rm code.go; false
+stubborn: ; @(trap '' TERM; exec tail -f /dev/null >out/held) & wait
 hangs: ; @echo >out/started; tail -f /dev/null
 full: ; @test -z '$(DURATION)$(KUBECONFIG)' && test "$$HIGHWATER_TEST_SCALE" = 3
 `
@@ -28,7 +30,7 @@ type fake struct {
 }
 
 func newFake(t *testing.T) fake {
-	f := fake{checkout{root: t.TempDir(), timeout: time.Minute, out: io.Discard}, t}
+	f := fake{checkout{root: t.TempDir(), timeout: time.Minute, grace: time.Second, out: io.Discard}, t}
 	f.do("git init -q && mkdir docs out && echo /out/ >.gitignore && touch code.go README.md docs/guide.md && git add .")
 	if err := os.WriteFile(filepath.Join(f.root, "Makefile"), []byte(fakeMakefile), 0o644); err != nil {
 		t.Fatal(err)
@@ -96,12 +98,74 @@ func TestAChangeInvalidatesTheSuitesThatReadTheFile(t *testing.T) {
 
 func TestResultIsDiscardedIfTheSourcesChangeDuringTheRun(t *testing.T) {
 	f, list := newFake(t), []suite{{Name: "edits"}}
-	if err := f.check(t.Context(), list); err == nil || !strings.Contains(err.Error(), "sources changed") {
-		t.Errorf("got %v, want an error about the sources", err)
+	if err := f.check(t.Context(), list); err == nil || !strings.Contains(err.Error(), "ran:\n  code.go\nIts result (passed) was discarded") {
+		t.Errorf("got %v, want an error that names code.go", err)
 	}
 	f.expectStatus(list, pending)
 	f.do(": >code.go")
 	f.expectStatus(list, pending)
+}
+
+func TestFailureThatChangesTheSourcesIsRecorded(t *testing.T) {
+	f, list := newFake(t), []suite{{Name: "good"}, {Name: "fuzzes"}, {Name: "guide"}}
+	if err := f.check(t.Context(), list); err == nil || !strings.Contains(err.Error(), "ran:\n  code.go\n  input\nIt FAILED") {
+		t.Errorf("got %v, want the failure and the paths that the suite depends on", err)
+	}
+	f.do("rm input; touch code.go")
+	f.expectStatus(list, passed, failed, pending)
+}
+
+func TestOnlyOneCheckUsesTheResults(t *testing.T) {
+	f, list := newFake(t), []suite{{Name: "good"}}
+	lock, err := f.lock()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := f.check(t.Context(), list); err == nil || !strings.Contains(err.Error(), "another release check") {
+		t.Errorf("got %v, want an error about the other check", err)
+	}
+	f.expectStatus(list, pending)
+	lock.Close()
+	f.expectRuns(list, "good")
+}
+
+func TestErrorsOfListingTheSourcesNameTheirCause(t *testing.T) {
+	t.Setenv("LC_ALL", "C")
+	if _, err := readSources(t.Context(), filepath.Join(t.TempDir(), "missing")); err == nil || !strings.Contains(err.Error(), "fatal: cannot change to") {
+		t.Errorf("got %v, want git's message", err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if _, err := readSources(ctx, newFake(t).root); err == nil || !strings.HasPrefix(err.Error(), "interrupted") {
+		t.Errorf("got %v, want an interruption", err)
+	}
+}
+
+func TestProcessThatOutlivesMakeIsKilled(t *testing.T) {
+	f := newFake(t)
+	f.do("mkfifo out/held")
+	ctx, cancel := context.WithCancel(t.Context())
+	closed := make(chan error, 1)
+	go func() {
+		held, err := os.Open(filepath.Join(f.root, "out/held")) // blocks until the process ignores SIGTERM
+		cancel()
+		if err == nil {
+			defer held.Close()
+			_, err = io.ReadAll(held) // blocks until the process ends
+		}
+		closed <- err
+	}()
+	if err := f.check(ctx, []suite{{Name: "stubborn"}}); err == nil {
+		t.Error("the check was not interrupted")
+	}
+	select {
+	case err := <-closed:
+		if err != nil {
+			t.Error(err)
+		}
+	case <-time.After(30 * time.Second):
+		t.Error("the process is still running")
+	}
 }
 
 func TestInterruptionKeepsEarlierResultsAndRecordsNone(t *testing.T) {
@@ -123,6 +187,17 @@ func TestSuiteThatHangsFails(t *testing.T) {
 	f.timeout = time.Second
 	f.expectRuns(list)
 	f.expectStatus(list, failed)
+}
+
+func TestOnlyVariablesThatDescribeTheMachineAreInherited(t *testing.T) {
+	kept := []string{"PATH=/bin", "XDG_CACHE_HOME=/cache", "HIGHWATER_KUBELET_CACHE=/cache", "HIGHWATER_TEST_SCALE=3"}
+	removed := []string{
+		"KAFKA_VERSION=3.9.0", "KUBEBUILDER_ASSETS=/old", "HIGHWATER_BIN=/old", "HIGHWATER_KUBELET_NODES=n1", "HIGHWATER_KUBELET_STAY=1",
+		"HIGHWATER_SCRUB_INTERVAL=0", "RAPID_CHECKS=1", "FUZZTIME=1x", "GORACE=exitcode=0", "USE_EXISTING_CLUSTER=true",
+	}
+	if got, want := environment(slices.Concat(removed, kept), ""), append(kept, "LANGUAGE=en"); !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
 }
 
 func TestCallersVariablesDoNotChangeASuite(t *testing.T) {

@@ -14,7 +14,10 @@ import (
 	"time"
 )
 
-const suiteTimeout = 2 * time.Hour
+const (
+	suiteTimeout = 2 * time.Hour
+	suiteGrace   = 2 * time.Minute
+)
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP)
@@ -36,7 +39,7 @@ func run(ctx context.Context, args []string) (code int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	c := checkout{root: ".", timeout: suiteTimeout, out: os.Stdout}
+	c := checkout{root: ".", timeout: suiteTimeout, grace: suiteGrace, out: os.Stdout}
 	switch args[0] {
 	case "list": // the matrix of the nightly workflow
 		return 0, json.NewEncoder(os.Stdout).Encode(chosen)

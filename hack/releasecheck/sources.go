@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 )
 
 // source is a file that git does not ignore, whether or not it is committed.
@@ -22,9 +24,17 @@ type source struct {
 
 // readSources returns the sources below root, sorted by path.
 func readSources(ctx context.Context, root string) ([]source, error) {
-	out, err := exec.CommandContext(ctx, "git", "-C", root, "ls-files", "-z", "--cached", "--others", "--exclude-standard").Output()
+	var stderr strings.Builder
+	git := exec.CommandContext(ctx, "git", "-C", root, "ls-files", "-z", "--cached", "--others", "--exclude-standard")
+	git.Stderr = &stderr
+	// Otherwise Ctrl-C could kill git before it cancels ctx.
+	git.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	out, err := git.Output()
+	if ctx.Err() != nil {
+		return nil, errors.New("interrupted; run the command again to resume")
+	}
 	if err != nil {
-		return nil, fmt.Errorf("list the sources: %w; run this in a git checkout", err)
+		return nil, fmt.Errorf("list the sources with git: %w", errors.Join(err, errors.New(strings.TrimSpace(stderr.String()))))
 	}
 	paths := strings.FieldsFunc(string(out), func(r rune) bool { return r == 0 })
 	slices.Sort(paths)
@@ -60,11 +70,30 @@ func readFile(path string) (fs.FileMode, []byte, error) {
 func (s suite) hash(sources []source) string {
 	h := sha256.New()
 	for _, f := range sources {
-		if !isDoc(f.path) || slices.ContainsFunc(s.docs, func(prefix string) bool { return strings.HasPrefix(f.path, prefix) }) {
+		if s.dependsOn(f.path) {
 			fmt.Fprintf(h, "%q %o %x\n", f.path, f.mode, f.sum)
 		}
 	}
 	return fmt.Sprintf("%x", h.Sum(nil))
+}
+
+// changed returns the sorted paths of the suite's sources that were added, modified or removed.
+func (s suite) changed(before, after []source) []string {
+	count := map[source]int{}
+	for _, f := range slices.Concat(before, after) {
+		count[f]++
+	}
+	paths := map[string]bool{}
+	for f, n := range count {
+		if n == 1 && s.dependsOn(f.path) {
+			paths[f.path] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(paths))
+}
+
+func (s suite) dependsOn(path string) bool {
+	return !isDoc(path) || hasPrefix(path, s.docs)
 }
 
 func isDoc(path string) bool {
