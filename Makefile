@@ -110,7 +110,8 @@ sim-mutants: ## Check that the simulator catches each of its deliberate bugs; SE
 
 .PHONY: isr-load
 isr-load: ## Check ISR recovery after a broker restart with 2,000 partitions and a slow controller.
-	go test -count=1 -timeout 10m ./pkg/node -run TestISRsAreFullAFewRoundsAfterARestart -v -isr-partitions=2000
+	go test -count=1 -timeout 10m ./pkg/node -run TestISRsAreFullAFewRoundsAfterARestart -v -isr-partitions=2000 | \
+		awk '{print} /^--- PASS: / {passed = 1} END {if (!passed) {print "isr-load: the test did not pass; if it was renamed, update the Makefile"; exit 1}}'
 
 .PHONY: alerts-test
 alerts-test: ## Validate and test the Prometheus alerts (needs promtool).
@@ -253,7 +254,8 @@ chart-files: ## Copy CRDs, RBAC, alerts and dashboards from config/ into the cha
 
 .PHONY: generated-clean
 generated-clean: generate manifests docs chart-files ## Fail when generated files differ from what is committed.
-	git diff --exit-code -- api config docs/reference.md docs/reference charts/highwater/files
+	@changed=$$(git status --porcelain --untracked-files=all -- api config docs/reference.md docs/reference charts/highwater/files) && \
+		if [[ -n $$changed ]]; then printf 'generated-clean: these files differ from HEAD; review and commit them:\n%s\n' "$$changed" >&2; exit 1; fi
 	go mod tidy -diff
 	go -C hack/dist mod tidy -diff
 	go -C hack/etcdload mod tidy -diff

@@ -3,6 +3,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 source hack/baseline.sh
+require_commits "${baselines[@]}"
 
 module=$(go list -m)
 go -C hack/tools build -o "$work/apidiff" golang.org/x/exp/cmd/apidiff

@@ -3,6 +3,10 @@
 #   releases   the names in hack/releases.txt, oldest first
 #   baselines  the releases or commits in $BASELINE, or else all releases
 #   work       a directory that is removed on exit
+if grep -HnvE '^(#.*|[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.-]+)? +[0-9a-f]{40})?$' hack/releases.txt >&2; then
+  echo "hack/releases.txt is malformed; each line needs a name without a v, such as 0.3.0, a space and the full commit hash" >&2
+  exit 2
+fi
 read -ra releases <<<"$(awk '/^[0-9]/ {printf "%s ", $1}' hack/releases.txt)"
 read -ra baselines <<<"${BASELINE:-${releases[*]}}"
 work=$(mktemp -d)
@@ -11,17 +15,23 @@ trap 'rm -rf "$work"' EXIT
 # commit_of BASELINE prints the commit of a release, and any other argument unchanged.
 commit_of() { awk -v name="$1" '$1 == name {name = $2} END {print name}' hack/releases.txt; }
 
+# require_commits BASELINE... exits 3 if the checkout lacks one. Call it before a loop, where that exit would hide an earlier failure.
+require_commits() {
+  local name
+  for name in "$@"; do
+    if ! git cat-file -e "$(commit_of "$name")^{commit}" 2>/dev/null; then
+      echo "NOT RUN: $name is not in this checkout; use a full clone (git fetch --unshallow) and a commit or one of: ${releases[*]}" >&2
+      exit 3
+    fi
+  done
+}
+
 # extract BASELINE writes that tree to $work/src, or exits 3 if the checkout lacks it.
 extract() {
-  local commit
-  commit=$(commit_of "$1")
-  if ! git cat-file -e "$commit^{commit}" 2>/dev/null; then
-    echo "NOT RUN: $1 is not in this checkout; use a full clone (git fetch --unshallow) and a commit or one of: ${releases[*]}" >&2
-    exit 3
-  fi
+  require_commits "$1"
   rm -rf "$work/src"
   mkdir "$work/src"
-  git archive "$commit" | tar -x -C "$work/src"
+  git archive "$(commit_of "$1")" | tar -x -C "$work/src"
 }
 
 # build_baseline BASELINE COMMAND=BINARY... builds commands of the extracted tree, once, and sets baseline_bin to their directory.

@@ -14,11 +14,19 @@ shift
 (($#)) || set -- oldest 1.33 newest
 
 make --no-print-directory build
+errors=$(mktemp)
+trap 'rm -f "$errors"' EXIT
 results=() status=0
 for release in "$@"; do
-  if ! KUBEBUILDER_ASSETS=$(bin/highwater dev assets --kubernetes "$release"); then
-    results+=("NOT RUN: no API server for Kubernetes $release; see the error above")
-    ((status)) || status=3
+  if ! KUBEBUILDER_ASSETS=$({ bin/highwater dev assets --kubernetes "$release" 2>&1 >&3 | tee "$errors" >&2; } 3>&1); then
+    # highwater never exits 3, so only its message tells an unavailable download from any other error.
+    if grep -q '^highwater: found no Kubernetes' "$errors"; then
+      results+=("NOT RUN: no API server for Kubernetes $release; see the error above")
+      ((status)) || status=3
+    else
+      results+=("FAILED: Kubernetes $release; see the error above")
+      status=1
+    fi
     continue
   fi
   export KUBEBUILDER_ASSETS
@@ -28,6 +36,9 @@ for release in "$@"; do
   # -count=1: Go's test cache does not know which API server a result came from.
   if go test -count=1 ./api/... && { [[ $suite == api ]] || hack/e2e.sh local -label smoke; }; then
     results+=("ok: $version ($((SECONDS - started)) s)")
+  elif (($? == 3)); then
+    results+=("NOT RUN: $version; see the output above")
+    ((status)) || status=3
   else
     results+=("FAILED: $version")
     status=1

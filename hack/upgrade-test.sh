@@ -3,6 +3,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 source hack/baseline.sh
+require_commits "${baselines[@]}"
 
 go build -o bin/proofs/ ./test/upgrade
 results=() status=0
@@ -18,6 +19,9 @@ for baseline in "${baselines[@]}"; do
   [[ $baseline != "${releases[${#releases[@]} - 1]}" ]] || flags+=(-rollback)
   if bin/proofs/upgrade -bin "$work/installed" -old-bin "$baseline_bin" -old-config "$work/src/config" ${flags[@]+"${flags[@]}"} "$@"; then
     results+=("ok: $baseline")
+  elif (($? == 3)); then
+    results+=("NOT RUN: $baseline")
+    ((status)) || status=3
   else
     results+=("FAILED: $baseline")
     status=1

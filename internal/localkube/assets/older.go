@@ -73,7 +73,14 @@ func (f finder) older(ctx context.Context, minor uint) (string, error) {
 	if condaErr == nil {
 		return out, nil
 	}
+	if ctx.Err() != nil {
+		return "", ctx.Err()
+	}
 	if _, err := f.download(ctx, minor, minor, func(string) string { return release }); err != nil {
+		if ctx.Err() != nil {
+			return "", ctx.Err()
+		}
+		// hack/kube-versions.sh reports NOT RUN for this message only.
 		return "", fmt.Errorf("found no Kubernetes %s: put %s into %s\nconda-forge: %w\nsetup-envtest's archive: %w",
 			release, strings.Join(names, ", "), out, condaErr, err)
 	}

@@ -77,3 +77,14 @@ func TestOlderReleaseIsDownloadedWithoutMicromamba(t *testing.T) {
 		t.Errorf("older(33) = %v, want the errors of both sources", err)
 	}
 }
+
+func TestInterruptedInstallationIsNotAMissingRelease(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	f := finder{root: t.TempDir(), progress: io.Discard, conda: func(context.Context, string, ...string) error {
+		cancel()
+		return errors.New("signal: interrupt")
+	}}
+	if _, err := f.older(ctx, 31); !errors.Is(err, context.Canceled) || strings.Contains(err.Error(), "found no") {
+		t.Errorf("got %v, want only the cancellation", err)
+	}
+}
