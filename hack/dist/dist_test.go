@@ -77,6 +77,15 @@ func TestTheChartOfACheckoutIsNewerThanEveryRelease(t *testing.T) {
 	}
 }
 
+func TestAPreloadedImageHasAnotherIDThanThePushedOne(t *testing.T) {
+	id := func(r release) v1.Hash {
+		return must(must(r.platformImage(platform{imageOS, "amd64"}, nil)).ConfigName())
+	}
+	if pushed := id(release{}); id(release{preloaded: true}) == pushed {
+		t.Errorf("both images have the ID %s", pushed)
+	}
+}
+
 func TestArchivesDoNotDependOnTheOrderOfFiles(t *testing.T) {
 	files := []file{{name: "b/c/d", data: []byte("d")}, {name: "a", executable: true}, {name: "b/link", link: "../a"}}
 	var first, second bytes.Buffer

@@ -55,17 +55,21 @@ func (r *release) platformImage(p platform, binaries []file) (v1.Image, error) {
 	if err != nil {
 		return nil, err
 	}
+	labels := map[string]string{
+		"org.opencontainers.image.title":    product,
+		"org.opencontainers.image.version":  r.version,
+		"org.opencontainers.image.licenses": "Apache-2.0",
+	}
+	if r.preloaded {
+		labels["dev.highwater.preloaded"] = "true"
+	}
 	created := v1.Time{Time: r.time}
 	image, err := mutate.ConfigFile(empty.Image, &v1.ConfigFile{
 		OS: p.os, Architecture: p.arch, Created: created, RootFS: v1.RootFS{Type: "layers"},
 		Config: v1.Config{
 			User:       "65532:65532",
 			Entrypoint: []string{"/" + operatorBinary.name},
-			Labels: map[string]string{
-				"org.opencontainers.image.title":    product,
-				"org.opencontainers.image.version":  r.version,
-				"org.opencontainers.image.licenses": "Apache-2.0",
-			},
+			Labels:     labels,
 		},
 	})
 	if err != nil {

@@ -100,6 +100,7 @@ func buildChart(_ context.Context, r *release) error {
 // buildImage serves clusters that load images instead of pulling them. The tag changes with the content, so that a
 // rebuilt image replaces the running pods even if the version is the same.
 func buildImage(ctx context.Context, r *release) error {
+	r.preloaded = true
 	index, err := r.imageIndex(ctx)
 	if err != nil {
 		return err

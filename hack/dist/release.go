@@ -40,6 +40,9 @@ type release struct {
 	platforms             []platform
 	// time replaces the current time in every artifact.
 	time time.Time
+	// preloaded gives the image another ID than the pushed one. A kubelet that has pulled an ID from a registry no longer
+	// treats it as preloaded (KEP-2535), and tries to pull it under every other name.
+	preloaded bool
 }
 
 type platform struct{ os, arch string }
