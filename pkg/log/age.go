@@ -49,7 +49,7 @@ func (l *Log) newestRecord(s *segment, cutoffMs int64) (int64, error) {
 
 // isExpired reports whether all records of segment i are older than ms. As in Kafka, a segment without timestamps
 // ages from its last modification. If that is unknown or the segment is corrupt, it expires with the next segment
-// that has a timestamp.
+// that has a timestamp. Without such a segment, a corrupt one ages from its last modification too.
 func (l *Log) isExpired(i int, nowMs, ms int64) (bool, error) {
 	if ms < 0 {
 		return false, nil
@@ -76,13 +76,25 @@ func (l *Log) isExpired(i int, nowMs, ms int64) (bool, error) {
 		if records, err := s.hasRecords(); err != nil || !records {
 			return !records, l.readError(s, err)
 		}
-		switch info, err := l.fsys.Stat(s.path(logSuffix)); {
-		case errors.Is(err, fs.ErrNotExist):
-		case err != nil:
-			return false, l.readError(s, err)
-		case !info.ModTime().IsZero():
-			return info.ModTime().UnixMilli() <= cutoffMs, nil
+		if modified, err := l.modifiedMs(s); err != nil || modified >= 0 {
+			return modified <= cutoffMs && err == nil, err
 		}
 	}
+	if s := l.segments[i]; len(s.damage()) > 0 && s.next == l.endOf(i) {
+		modified, err := l.modifiedMs(s)
+		return modified >= 0 && modified <= cutoffMs, err
+	}
 	return false, nil
+}
+
+// modifiedMs returns when a segment's file was last modified, or -1 if that is unknown.
+func (l *Log) modifiedMs(s *segment) (int64, error) {
+	switch info, err := l.fsys.Stat(s.path(logSuffix)); {
+	case errors.Is(err, fs.ErrNotExist):
+	case err != nil:
+		return -1, l.readError(s, err)
+	case !info.ModTime().IsZero():
+		return info.ModTime().UnixMilli(), nil
+	}
+	return -1, nil
 }

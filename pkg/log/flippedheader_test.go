@@ -2,7 +2,10 @@ package log
 
 import (
 	"errors"
+	"os"
+	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/vfs"
@@ -103,5 +106,46 @@ func TestTruncationBetweenTwoScrubsRestartsTheSegment(t *testing.T) {
 	}
 	if scrubAll(t, l) {
 		t.Fatalf("corruption in an intact log: %v", l.Damage())
+	}
+}
+
+func TestAppendsDuringAScrubAreNotCorrupt(t *testing.T) {
+	for _, corrupt := range []bool{false, true} {
+		l, m := newLog(t, Config{})
+		mustAppend(t, l, 1, 2, 50)
+		mustAppend(t, l, 1, 2, 50)
+		if corrupt {
+			patch(t, m, fileName(0, logSuffix), flipAt(-1))
+		}
+		l.SuspectOffset(0)
+		s := l.BeginScrub(1 << 20)
+		mustAppend(t, l, 2, 2, 50)
+		if found, err := l.EndScrub(s, s.Run()); err != nil || found != corrupt {
+			t.Fatalf("corrupt %v: found %v: %v", corrupt, l.Damage(), err)
+		}
+		if d := l.Damage(); corrupt && (len(d) != 1 || d[0].From != 2 || d[0].To != 4) {
+			t.Fatalf("%v, want only the batch before the append", d)
+		}
+	}
+}
+
+func TestCorruptLastSegmentExpiresByItsModificationTime(t *testing.T) {
+	dir := t.TempDir()
+	l, _, err := Open(vfs.OS(), dir, Config{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer mustClose(t, l)
+	mustAppend(t, l, 1, 2, 50)
+	name, modified := filepath.Join(dir, fileName(0, logSuffix)), time.UnixMilli(1_700_000_000_000)
+	if err := errors.Join(os.WriteFile(name, make([]byte, l.Size()), 0o644), os.Chtimes(name, modified, modified)); err != nil {
+		t.Fatal(err)
+	}
+	l.SuspectOffset(0)
+	scrubAll(t, l)
+	for want, age := range []int64{60_000, 60_001} {
+		if deleted, _, err := l.DeleteOldSegments(modified.UnixMilli()+age, Limits{Ms: 60_000, Bytes: -1}, 2); err != nil || deleted != want {
+			t.Fatalf("after %d ms: deleted %d segments, want %d: %v", age, deleted, want, err)
+		}
 	}
 }

@@ -107,16 +107,18 @@ func (s *segmentView) verifyTimes(job *compression.Job, enough func(verifiedPref
 	for generation := prefix.generation; !s.covers(prefix) && !enough(prefix); {
 		pos := skipBad(s.damage(), prefix.bytes)
 		h, err := r.at(pos)
-		if err != nil {
-			return prefix, err
+		if err == nil {
+			var largest int64
+			if largest, err = r.largestFrom(pos, h, h.BaseOffset, job); err == nil {
+				s.times.extend(prefix, h, pos, largest)
+			}
 		}
-		largest, err := r.largestFrom(pos, h, h.BaseOffset, job)
-		if err != nil {
-			return prefix, err
-		}
-		s.times.extend(prefix, h, pos, largest)
+		// A truncation comes first, because it also explains an error.
 		if prefix = s.times.verified(); prefix.generation != generation {
 			return prefix, errTruncatedMeanwhile
+		}
+		if err != nil {
+			return prefix, err
 		}
 	}
 	return prefix, nil

@@ -25,6 +25,7 @@ type segmentScrub struct {
 	segment *segment
 	checker *checker
 	found   []bad
+	end     ident.Offset // of the segment at the beginning
 	// truncations is the log's count at the beginning. A truncation outdates checker and found.
 	truncations int
 }
@@ -86,7 +87,7 @@ func (l *Log) BeginScrub(limitBytes int64) *Scrub {
 		return nil
 	}
 	if c := st.current; c == nil || c.segment != s || c.truncations != l.truncations {
-		st.current = &segmentScrub{segment: s, checker: l.checkerOf(s), truncations: l.truncations}
+		st.current = &segmentScrub{segment: s, checker: l.checkerOf(s), end: s.next, truncations: l.truncations}
 	}
 	st.begun = true
 	return &Scrub{segmentScrub: st.current, limit: limitBytes}
@@ -196,7 +197,14 @@ func (l *Log) EndScrub(s *Scrub, runErr error) (found bool, err error) {
 	}
 	l.gaps = l.gaps || s.checker.gaps
 	st.after = seg.base + 1
-	return l.checked(seg, s.checker.size, s.checker.next, s.found)
+	if seg.size == s.checker.size {
+		return l.checked(seg, seg.size, s.checker.next, s.found)
+	}
+	// The segment was active and has grown. The new batches were verified when they were appended.
+	if n := len(s.found); n > 0 && s.found[n-1].to == noOffset {
+		s.found[n-1].to = s.end
+	}
+	return l.checked(seg, seg.size, seg.next, s.found)
 }
 
 // examine checks a segment at once, all of it.

@@ -48,7 +48,7 @@ func (l *Log) Truncate(to ident.Offset) error {
 	if err != nil {
 		return l.poison("truncate", err)
 	}
-	if l.cfg.StopOnCorruption && last.corruptBetween(end, to) {
+	if l.cfg.StopOnCorruption && to > l.start && last.corruptBetween(max(end, l.start), to) {
 		// A voter cannot withdraw to refill its log: it would vote without records that it has acknowledged.
 		return l.poison("truncate", fmt.Errorf("%w: the records from offset %d up to the truncation at %d", ErrCorrupt, end, to))
 	}
