@@ -187,8 +187,14 @@ func (n *isrNode) ask(req kmsg.Request, answer func(kmsg.Response)) {
 
 // askController has a request delivered to a node's controller, and the answer back.
 func (s *isrSim) askController(from, to ident.NodeID, req kmsg.Request, answer func(kmsg.Response)) {
-	node := s.nodes[to-1]
+	node, delivered := s.nodes[to-1], false
 	s.control.Send(from, to, func() {
+		// A leader relies on the rejection of a proposal that it has sent only once, and TCP does not duplicate requests.
+		// The leader's own retries are separate calls.
+		if _, proposal := req.(*kmsg.AlterPartitionRequest); proposal && delivered {
+			return
+		}
+		delivered = true
 		node.deliver(node.life, func() {
 			node.controller.handle(req, func(resp kmsg.Response) { s.control.Send(to, from, func() { answer(resp) }) })
 		})
