@@ -167,7 +167,9 @@ func (t *Table) listen(p *proxy) {
 	case up && p.listener == nil:
 		l, err := net.Listen("tcp", p.addr)
 		if err != nil {
-			return // taken by a stranger: refused until the participant's next start
+			// A child process holds a copy of a closed listener until it has called exec.
+			time.AfterFunc(listenRetry, func() { t.listenAgain(p) })
+			return
 		}
 		p.listener = l
 	}
@@ -175,5 +177,16 @@ func (t *Table) listen(p *proxy) {
 		p.accepting = true
 		p.wg.Add(1)
 		go p.accept(p.listener)
+	}
+}
+
+const listenRetry = 20 * time.Millisecond
+
+// listenAgain is listen for a proxy whose port was in use, unless the proxy has ended since.
+func (t *Table) listenAgain(p *proxy) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.proxies[p.link] == p {
+		t.listen(p)
 	}
 }
