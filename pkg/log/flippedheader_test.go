@@ -14,23 +14,12 @@ import (
 // These tests flip a bit in a batch header before an operation that destroys records. Lookups read headers without
 // verifying checksums, so each such operation must do that itself.
 
-func flipBit(bit int) func(vfs.File, int64) error {
-	return func(f vfs.File, _ int64) error {
-		b := make([]byte, 1)
-		if _, err := f.ReadAt(b, int64(bit/8)); err != nil {
-			return err
-		}
-		_, err := f.WriteAt([]byte{b[0] ^ 1<<(bit%8)}, int64(bit/8))
-		return err
-	}
-}
-
 func TestTruncationRemovesNothingIntactAfterAFlippedBit(t *testing.T) {
 	whole, segments := filled(t)
 	for bit := range batch.HeaderSize * 8 {
 		m := whole.CrashClone(nil, 100)
 		l, _ := mustOpen(t, m, flushedSmall())
-		patch(t, m, fileName(segments[1], logSuffix), flipBit(bit))
+		patch(t, m, fileName(segments[1], logSuffix), flipBitAt(int64(bit/8), bit%8))
 		to := segments[1] + 4 // an intact batch lies in between
 		if err := l.Truncate(to); err != nil || l.EndOffset() != to {
 			t.Errorf("bit %d: ends at %d after a truncation to %d: %v", bit, l.EndOffset(), to, err)
@@ -45,7 +34,7 @@ func TestMetadataLogStopsInsteadOfTruncatingTooFar(t *testing.T) {
 	for bit := range batch.HeaderSize * 8 {
 		m := whole.CrashClone(nil, 100)
 		l, _ := mustOpen(t, m, cfg)
-		patch(t, m, fileName(segments[1], logSuffix), flipBit(bit))
+		patch(t, m, fileName(segments[1], logSuffix), flipBitAt(int64(bit/8), bit%8))
 		to := segments[1] + 2
 		if err := l.Truncate(to); l.EndOffset() < to || err != nil && !errors.Is(err, ErrCorrupt) {
 			t.Errorf("bit %d: ends at %d after a truncation to %d: %v", bit, l.EndOffset(), to, err)
@@ -58,10 +47,10 @@ func TestRetentionKeepsARecentRecordAfterAFlippedBit(t *testing.T) {
 	for bit := range batch.HeaderSize * 8 {
 		l, m := newLog(t, Config{})
 		put(t, l, batch.NewBuilder(0, -1, 1000).Append(nil, []byte("expired")))
-		recent := int(l.Size())
+		recent := l.Size()
 		put(t, l, batch.NewBuilder(0, -1, now).Append(nil, []byte("recent")))
 		mustFlush(t, l)
-		patch(t, m, fileName(0, logSuffix), flipBit(recent*8+bit))
+		patch(t, m, fileName(0, logSuffix), flipBitAt(recent+int64(bit/8), bit%8))
 		for range 2 { // before and after the corruption is known
 			deleted, _, err := l.DeleteOldSegments(now+1000, Limits{Ms: 60_000, Bytes: -1}, 2)
 			if deleted > 0 || err != nil && !l.Suspect(err) {
@@ -77,11 +66,11 @@ func TestCompactionStopsAtAFlippedBaseOffset(t *testing.T) {
 		l, m := newLog(t, Config{Settings: cleanSettings(0)})
 		put(t, l, batch.NewBuilder(0, -1, 1000).Append([]byte("other"), []byte("value")))
 		put(t, l, batch.NewBuilder(0, -1, 1000).Append([]byte("key"), []byte("older")))
-		latest := int(l.Size())
+		latest := l.Size()
 		put(t, l, batch.NewBuilder(0, -1, 1000).Append([]byte("key"), []byte("latest")))
 		mustRoll(t, l)
 		mustFlush(t, l)
-		patch(t, m, fileName(0, logSuffix), flipBit(latest*8+bit))
+		patch(t, m, fileName(0, logSuffix), flipBitAt(latest+int64(bit/8), bit%8))
 		c, err := l.BeginClean(2000, l.EndOffset(), CleanOptions{Map: NewOffsetMap(0)})
 		if err != nil || c == nil {
 			t.Fatalf("bit %d: nothing to compact: %v", bit, err)

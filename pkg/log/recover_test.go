@@ -34,7 +34,10 @@ func patch(t *testing.T, fsys vfs.FS, name string, change func(f vfs.File, size 
 	}
 }
 
-func flipAt(pos int64) func(f vfs.File, size int64) error {
+func flipAt(pos int64) func(f vfs.File, size int64) error { return flipBitAt(pos, 4) }
+
+// flipBitAt flips one bit of the byte at pos, which counts from the end if it is negative.
+func flipBitAt(pos int64, bit int) func(f vfs.File, size int64) error {
 	return func(f vfs.File, size int64) error {
 		if pos < 0 {
 			pos += size
@@ -43,7 +46,7 @@ func flipAt(pos int64) func(f vfs.File, size int64) error {
 		if _, err := f.ReadAt(b, pos); err != nil {
 			return err
 		}
-		b[0] ^= 0x10
+		b[0] ^= 1 << bit
 		_, err := f.WriteAt(b, pos)
 		return err
 	}
