@@ -59,32 +59,33 @@ func (l *Log) isExpired(i int, nowMs, ms int64) (bool, error) {
 	if s := l.segments[i]; s.size == 0 && len(s.damage()) == 0 {
 		return true, nil
 	}
-	cutoffMs := nowMs - ms - 1
-	for k, s := range l.segments[i:] {
-		newest, err := l.newestRecord(s, cutoffMs)
-		if err != nil {
-			return false, err
-		}
-		// Missing and corrupt records may be younger than the others.
-		incomplete := k == 0 && (s.next < l.endOf(i) || s.corruptBetween(l.start, s.next))
-		if newest > cutoffMs || newest >= 0 && !incomplete {
-			return newest <= cutoffMs, nil
-		}
-		if k > 0 || len(s.damage()) > 0 {
-			continue
-		}
+	s, cutoffMs := l.segments[i], nowMs-ms-1
+	newest, err := l.newestRecord(s, cutoffMs)
+	if err != nil || newest > cutoffMs {
+		return false, err
+	}
+	// Missing and corrupt records may be younger than the others.
+	truncated, corrupt := s.next < l.endOf(i), len(s.damage()) > 0
+	if newest >= 0 && !truncated && !s.corruptBetween(l.start, s.next) {
+		return true, nil
+	}
+	modified, err := l.modifiedMs(s)
+	if err != nil {
+		return false, err
+	}
+	if !corrupt {
 		if records, err := s.hasRecords(); err != nil || !records {
 			return !records, l.readError(s, err)
 		}
-		if modified, err := l.modifiedMs(s); err != nil || modified >= 0 {
-			return modified <= cutoffMs && err == nil, err
+	}
+	if corrupt || modified < 0 {
+		for _, later := range l.segments[i+1:] {
+			if newest, err := l.newestRecord(later, cutoffMs); err != nil || newest >= 0 {
+				return err == nil && newest <= cutoffMs, err
+			}
 		}
 	}
-	if s := l.segments[i]; len(s.damage()) > 0 && s.next == l.endOf(i) {
-		modified, err := l.modifiedMs(s)
-		return modified >= 0 && modified <= cutoffMs, err
-	}
-	return false, nil
+	return modified >= 0 && modified <= cutoffMs && (!corrupt || !truncated), nil
 }
 
 // modifiedMs returns when a segment's file was last modified, or -1 if that is unknown.

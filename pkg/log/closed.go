@@ -1,53 +1,44 @@
 package log
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io/fs"
 	"path/filepath"
-	"strings"
 
+	"github.com/highwater-io/highwater/pkg/epoch"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// SegmentCheckpointFile says which sealed segments a log had at its last clean shutdown, and how long they were, in the
-// format of Kafka's checkpoints: "0", the number of entries, then "<base offset> <bytes>". Where the directory has the
-// same, no file is missing or has lost its end, and none need be opened to see that. Apache Kafka ignores it.
+// SegmentCheckpointFile describes a log at its last clean shutdown, in the format of Kafka's checkpoints: "0", the number
+// of entries, "<base offset> <bytes>" for each sealed segment, then "epochs <CRC-32 of the leader epochs>". If the
+// directory still matches, no file is missing or truncated and the leader epochs are intact, so Open need not
+// check that. Any other content only makes it check. Apache Kafka ignores the file.
 const SegmentCheckpointFile = "segment-checkpoint"
 
-// writeSegments notes the sealed segments for the next start, durably.
-func (l *Log) writeSegments() error {
-	sealed := l.segments[:len(l.segments)-1]
-	if len(sealed) == 0 {
-		return nil
+func (l *Log) encodeSegments(table *epoch.Table) []byte {
+	b := fmt.Appendf(nil, "0\n%d\n", len(l.segments))
+	for _, s := range l.segments[:len(l.segments)-1] {
+		b = fmt.Appendf(b, "%d %d\n", s.base, s.size)
 	}
-	var b strings.Builder
-	fmt.Fprintf(&b, "0\n%d\n", len(sealed))
-	for _, s := range sealed {
-		fmt.Fprintf(&b, "%d %d\n", s.base, s.size)
-	}
-	return vfs.WriteFileAtomic(l.fsys, filepath.Join(l.dir, SegmentCheckpointFile), []byte(b.String()))
+	return fmt.Appendf(b, "epochs %d\n", crc32.ChecksumIEEE(encodeEpochs(table.Entries())))
 }
 
-// segmentsAsClosed says whether the sealed segments are those that were noted. One that can't be read says nothing.
-func (l *Log) segmentsAsClosed() (bool, error) {
+// writeSegments durably describes the log for the next start, unless it is so small that reading it costs less.
+func (l *Log) writeSegments() error {
+	if len(l.segments) == 1 && l.Size() < 1<<20 {
+		return nil
+	}
+	return vfs.WriteFileAtomic(l.fsys, filepath.Join(l.dir, SegmentCheckpointFile), l.encodeSegments(l.epochs))
+}
+
+// asClosed reports whether the sealed segments and the leader epochs, which may be nil, are those that were noted.
+func (l *Log) asClosed(table *epoch.Table) (bool, error) {
 	data, err := vfs.ReadFile(l.fsys, filepath.Join(l.dir, SegmentCheckpointFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}
-	if err != nil {
-		return false, err
-	}
-	sealed := l.segments[:len(l.segments)-1]
-	same, i := true, 0
-	err = parseCheckpoint(data, func(fields []string) error {
-		n, err := parseInts(fields, 63, 63)
-		if err != nil {
-			return err
-		}
-		same = same && i < len(sealed) && int64(sealed[i].base) == n[0] && sealed[i].size == n[1]
-		i++
-		return nil
-	})
-	return err == nil && same && i == len(sealed), nil
+	return table != nil && bytes.Equal(data, l.encodeSegments(table)), err
 }

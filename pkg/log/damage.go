@@ -244,20 +244,13 @@ const maxOffset = ident.Offset(1<<63 - 1)
 // checkUnscanned looks at the segments before index scanFrom, which are trusted after a crash or a clean shutdown. A
 // file that is missing between two others, or has lost its end, is noticed; what was damaged in an earlier life is
 // checked again.
-func (l *Log) checkUnscanned(known []Damage, scanFrom int, clean bool, rec *Recovery) error {
+func (l *Log) checkUnscanned(known []Damage, scanFrom int, asClosed bool, rec *Recovery) error {
 	if l.cfg.StopOnCorruption {
 		return nil
 	}
-	last, same := l.active(), false
-	if clean {
-		var err error
-		if same, err = l.segmentsAsClosed(); err != nil {
-			return err
-		}
-	}
 	for _, s := range l.segments[:scanFrom] {
 		suspect := slices.ContainsFunc(known, func(d Damage) bool { return d.From < s.next && d.To > s.base })
-		if !suspect && s != last && !same {
+		if !suspect && s != l.active() && !asClosed {
 			ends, err := l.endsWhereTheNextBegins(s)
 			if err != nil {
 				return err
@@ -271,9 +264,6 @@ func (l *Log) checkUnscanned(known []Damage, scanFrom int, clean bool, rec *Reco
 			}
 			rec.Scanned += before
 		}
-	}
-	if clean {
-		return l.sealDamagedTail()
 	}
 	return nil
 }

@@ -168,13 +168,13 @@ func TestZeroedBlocksAndForeignBytesAreFoundByTheScrub(t *testing.T) {
 		},
 	} {
 		m, segments := filled(t)
+		l, _ := mustOpen(t, m, flushedSmall())
 		patch(t, m, fileName(segments[1], logSuffix), func(f vfs.File, size int64) error {
 			b := make([]byte, size/2)
 			change(b)
 			_, err := f.WriteAt(b, size/4)
 			return err
 		})
-		l, _ := mustOpen(t, m, flushedSmall())
 		if !scrubAll(t, l) {
 			t.Fatalf("%s: not found", name)
 		}

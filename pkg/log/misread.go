@@ -3,6 +3,7 @@ package log
 import (
 	"errors"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 
@@ -29,6 +30,11 @@ func (l *Log) misreadDeletedEpochs(known []Damage, table *epoch.Table) bool {
 	}
 	deleted, lower, others := ident.UnknownEpoch, 0, 0
 	first, written := l.segments[0], l.lastWritten() > 0
+	// An interrupted repair may have moved batches aside, and left what follows the others half removed.
+	aside, resumed := first.supersededEpoch()
+	if resumed && aside < listed {
+		lower++
+	}
 	err := first.visitHeaders(func(h batch.Header, _ int64) bool {
 		switch {
 		case written && h.BaseOffset < first.next && h.NextOffset() > first.next:
@@ -42,7 +48,7 @@ func (l *Log) misreadDeletedEpochs(known []Damage, table *epoch.Table) bool {
 		default:
 			others++
 		}
-		return true
+		return !resumed || h.NextOffset() < first.next
 	})
 	return err == nil && deleted == listed && lower > 1 && others == 0
 }
@@ -83,15 +89,29 @@ func (l *Log) undoMisreading(rec *Recovery) error {
 // supersededSuffix names the file that keeps what cutReusedOffsets removes. Only an administrator deletes it.
 const supersededSuffix = ".superseded"
 
+// supersededEpoch returns the leader epoch of the first batch that was moved out of a segment, if there is one. It still
+// confirms the epoch of the batch that it followed.
+func (s *segment) supersededEpoch() (ident.Epoch, bool) {
+	f, err := s.fsys.OpenFile(s.path(logSuffix+supersededSuffix), os.O_RDONLY, 0)
+	if err != nil {
+		return 0, false
+	}
+	raw := make([]byte, batch.HeaderSize)
+	if errors.Join(readFull(f, raw, 0), f.Close()) != nil {
+		return 0, false
+	}
+	h, err := batch.ParseHeader(raw)
+	return h.LeaderEpoch, err == nil
+}
+
 // cutReusedOffsets moves aside the batches of a sealed segment whose offsets the next segment has given to later records.
 // Consumers may have read the later ones, so those stay.
 func (s *segment) cutReusedOffsets(rec *Recovery) error {
-	cut, end := s.size, s.base
+	cut := s.size
 	err := s.visitHeaders(func(h batch.Header, pos int64) bool {
-		if h.BaseOffset == s.next && end == s.next {
-			cut = pos
+		if h.NextOffset() == s.next {
+			cut = pos + int64(h.Size())
 		}
-		end = h.NextOffset()
 		return cut == s.size
 	})
 	if err != nil && !isCorrupt(err) {
@@ -116,14 +136,22 @@ func (s *segment) cutReusedOffsets(rec *Recovery) error {
 	return s.file().Sync()
 }
 
-// copyTail durably copies a pinned segment from a position on. A copy that a crash interrupts is made again.
+// copyTail atomically and durably copies a pinned segment from a position on. It keeps an existing copy, because the
+// original may be half removed by then.
 func (s *segment) copyTail(from int64, name string) error {
-	f, err := s.fsys.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o644)
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(io.NewOffsetWriter(f, 0), io.NewSectionReader(s.file(), from, s.size-from))
-	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
+	if _, err := s.fsys.Stat(name); errors.Is(err, fs.ErrNotExist) {
+		f, err := s.fsys.OpenFile(name+tempSuffix, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o644)
+		if err != nil {
+			return err
+		}
+		_, err = io.Copy(io.NewOffsetWriter(f, 0), io.NewSectionReader(s.file(), from, s.size-from))
+		if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
+			return err
+		}
+		if err := s.fsys.Rename(name+tempSuffix, name); err != nil {
+			return err
+		}
+	} else if err != nil {
 		return err
 	}
 	return s.fsys.SyncDir(filepath.Dir(name))

@@ -1,6 +1,7 @@
 package log
 
 import (
+	"bytes"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -30,6 +31,9 @@ func TestDeletedBatchesOfAHigherEpochAreNotCorruption(t *testing.T) {
 		"misread to its end, and written again": {5, 13, 13, map[string]string{
 			epochs: "0\n2\n2 5\n7 10\n", damage: "0\n1\ndamaged 5 10\n", fileName(10, logSuffix): string(fetched(10, 7, 3)),
 		}},
+		"written again after one batch": {5, 9, 9, map[string]string{
+			epochs: "0\n2\n2 5\n7 6\n", damage: "0\n1\ndamaged 5 6\n", fileName(6, logSuffix): string(fetched(6, 7, 3)),
+		}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.files[fileName(0, logSuffix)] = string(segment)
@@ -43,10 +47,15 @@ func TestDeletedBatchesOfAHigherEpochAreNotCorruption(t *testing.T) {
 						t.Fatalf("%+v: offsets %d to %d, corrupt %v, %v", cfg, l.StartOffset(), l.EndOffset(), l.Damage(), rec.Repairs)
 					}
 					check(t, l)
+					if aside, err := vfs.ReadFile(fsys, "/data/t-0/"+fileName(0, logSuffix+supersededSuffix)); err == nil && !bytes.HasSuffix(segment, aside) {
+						t.Fatalf("%+v: the batches that were moved aside have changed", cfg)
+					}
 				}
 				mem, rng := logDirWith(t, c.files), rand.New(rand.NewPCG(1, 2))
 				opensWhole(vfs.Inject(mem, func(string, string) error {
-					opensWhole(mem.CrashClone(rng, 50), Config{StartOffset: c.start, RecoveryPoint: cfg.RecoveryPoint})
+					for range 8 {
+						opensWhole(mem.CrashClone(rng, 50), Config{StartOffset: c.start, RecoveryPoint: cfg.RecoveryPoint})
+					}
 					return nil
 				}), cfg)
 			}

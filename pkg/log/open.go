@@ -76,7 +76,7 @@ func (l *Log) open(rec *Recovery) error {
 		}
 		table = nil
 	}
-	clean := false
+	clean, asClosed := false, false
 	if l.cfg.CleanShutdown {
 		if clean, err = l.loadClean(rec); err != nil {
 			return err
@@ -86,18 +86,28 @@ func (l *Log) open(rec *Recovery) error {
 	scanFrom := len(l.segments)
 	if !clean {
 		scanFrom = l.firstToScan()
+	} else if asClosed, err = l.asClosed(table); err != nil {
+		return err
 	}
 	l.epochs = &epoch.Table{}
-	if err := l.checkUnscanned(known, scanFrom, clean, rec); err != nil {
+	if err := l.checkUnscanned(known, scanFrom, asClosed, rec); err != nil {
 		return err
+	}
+	if table != nil && scanFrom > 0 && (!asClosed || len(known) > 0) {
+		if table, err = l.verifyEpochs(table, l.segments[:scanFrom], rec); err != nil {
+			return err
+		}
 	}
 	if err := l.loadEpochs(table, scanFrom); err != nil {
 		return err
 	}
-	if !clean {
-		if err := l.recover(scanFrom, table, rec); err != nil {
-			return err
-		}
+	if clean {
+		err = l.sealDamagedTail()
+	} else {
+		err = l.recover(scanFrom, table, rec)
+	}
+	if err != nil {
+		return err
 	}
 	return l.finishOpen(clean, table, rec)
 }

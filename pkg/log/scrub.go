@@ -61,11 +61,8 @@ func (l *Log) Suspect(err error) bool {
 
 // SuspectOffset has the segment that contains an offset checked first. It is for readers that verify checksums.
 func (l *Log) SuspectOffset(o ident.Offset) {
-	for _, s := range slices.Backward(l.segments) {
-		if s.base <= o {
-			l.Suspect(&CorruptError{Segment: s.base})
-			return
-		}
+	if s := l.holding(o); s.base <= o {
+		l.Suspect(&CorruptError{Segment: s.base})
 	}
 }
 
@@ -130,6 +127,11 @@ func (l *Log) epochBehind(s *segment) ident.Epoch {
 	i := slices.Index(l.segments, s) + 1
 	if i == 0 || i == len(l.segments) {
 		return ident.UnknownEpoch
+	}
+	if i == 1 {
+		if e, ok := s.supersededEpoch(); ok {
+			return e
+		}
 	}
 	next := l.segments[i]
 	f, err := next.acquire()

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+	"sort"
 
 	"github.com/highwater-io/highwater/pkg/epoch"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -17,9 +18,29 @@ import (
 // durable when it returns; if no record goes, it does not use the disk. FlushedOffset may fall, see
 // Config.LowerCheckpoints.
 func (l *Log) Truncate(to ident.Offset) error {
-	if l.err != nil {
-		return l.err
+	corrupt, err := l.corruptBelowCut(to)
+	if err != nil {
+		return err
 	}
+	if corrupt && l.cfg.StopOnCorruption {
+		// A voter cannot withdraw to refill its log: it would vote without records that it has acknowledged.
+		return l.poison("truncate", fmt.Errorf("%w: the records just below the truncation at %d", ErrCorrupt, to))
+	}
+	return l.truncate(to)
+}
+
+// TruncateIfIntact is Truncate, unless the records at or just below to are corrupt, so that it might remove more than
+// those that diverge. It then only records the corruption and returns false.
+func (l *Log) TruncateIfIntact(to ident.Offset) (bool, error) {
+	corrupt, err := l.corruptBelowCut(to)
+	if err != nil || corrupt || to >= l.start && l.holding(to).corruptBetween(to, to+1) {
+		return false, err
+	}
+	return true, l.truncate(to)
+}
+
+// truncate trusts the batch headers at the cut, which corruptBelowCut must have verified.
+func (l *Log) truncate(to ident.Offset) error {
 	if to < l.start {
 		return l.TruncateFully(to)
 	}
@@ -28,9 +49,9 @@ func (l *Log) Truncate(to ident.Offset) error {
 		l.dropEmptyEpochs(to)
 		return nil
 	}
-	keep := l.keptBy(to)
+	last := l.holding(to - 1)
+	keep := slices.Index(l.segments, last) + 1
 	gone := l.segments[keep:]
-	last := l.segments[keep-1]
 	if err := l.completeSeals(last.base); err != nil {
 		return err
 	}
@@ -47,10 +68,6 @@ func (l *Log) Truncate(to ident.Offset) error {
 	cut, end, err := l.cutAt(last, to)
 	if err != nil {
 		return l.poison("truncate", err)
-	}
-	if l.cfg.StopOnCorruption && to > l.start && last.corruptBetween(max(end, l.start), to) {
-		// A voter cannot withdraw to refill its log: it would vote without records that it has acknowledged.
-		return l.poison("truncate", fmt.Errorf("%w: the records from offset %d up to the truncation at %d", ErrCorrupt, end, to))
 	}
 	x, err := last.index(last.size) // the lookups may have rebuilt it
 	if err != nil {
@@ -114,13 +131,10 @@ func (l *Log) Truncate(to ident.Offset) error {
 	return l.settle()
 }
 
-// keptBy returns the number of segments that remain after a truncation, which is at least 1.
-func (l *Log) keptBy(to ident.Offset) int {
-	keep := len(l.segments)
-	for keep > 1 && l.segments[keep-1].base >= to {
-		keep--
-	}
-	return keep
+// holding returns the last segment that begins at or below an offset, or the first one.
+func (l *Log) holding(o ident.Offset) *segment {
+	above := sort.Search(len(l.segments), func(i int) bool { return l.segments[i].base > o })
+	return l.segments[max(above-1, 0)]
 }
 
 func (s *segment) corruptBetween(from, to ident.Offset) bool {
@@ -147,18 +161,6 @@ func (l *Log) pinAgain(s *segment) error {
 // cutAt finds where a segment ends that is truncated to offset to: the file position, and the offset after what is
 // left. Damage has no batches to be cut at; it goes with the truncation.
 func (l *Log) cutAt(s *segment, to ident.Offset) (cut int64, end ident.Offset, err error) {
-	if cut, end, err = l.cutByHeaders(s, to); err != nil || end == to || s.corruptBetween(end, to) {
-		return cut, end, err
-	}
-	// Headers are read without their checksums. Before offsets below to are removed as part of a batch or of a gap, rule
-	// out a flipped bit that only makes it look so.
-	if found, err := l.examine(s); err != nil || !found {
-		return cut, end, err
-	}
-	return l.cutByHeaders(s, to)
-}
-
-func (l *Log) cutByHeaders(s *segment, to ident.Offset) (cut int64, end ident.Offset, err error) {
 	err = l.examineAnd(func() error {
 		for _, b := range s.damage() {
 			if to >= b.from && to <= b.to {

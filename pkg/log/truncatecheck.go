@@ -4,47 +4,39 @@ import (
 	"errors"
 	"io/fs"
 
-	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// TruncationCutsCorruption reports whether Truncate(to) would meet corruption at or just below to, and so might remove
-// more than the records that diverge. It removes nothing, but records any corruption that it finds.
-func (l *Log) TruncationCutsCorruption(to ident.Offset) (bool, error) {
-	if l.err != nil || to < l.start || to >= l.active().next {
+// corruptBelowCut reports whether a truncation would also remove corrupt records below to. It removes nothing, but records
+// any corruption that it finds.
+func (l *Log) corruptBelowCut(to ident.Offset) (bool, error) {
+	if l.err != nil || to <= l.start || to >= l.active().next {
 		return false, l.err
 	}
-	below, at := l.segments[l.keptBy(to)-1], l.segments[l.keptBy(to+1)-1]
-	if err := errors.Join(l.noteVanished(below), l.verifyEpochAt(at, to)); err != nil {
-		return false, l.poison("truncate", err)
-	}
-	_, end, err := l.cutAt(below, to)
+	s := l.holding(to - 1)
+	end, err := l.verifiedEnd(s, to)
 	if err != nil {
 		return false, l.poison("truncate", err)
 	}
-	return below.corruptBetween(max(end, l.start), to) || at.corruptBetween(to, to+1), nil
+	return s.corruptBetween(max(end, l.start), to), nil
 }
 
-// verifyEpochAt examines a segment if its batch at an offset contradicts the leader epochs. Those determine where a
-// follower truncates, and their file has no checksum.
-func (l *Log) verifyEpochAt(s *segment, o ident.Offset) error {
-	err := s.lookUp(s.size, func(f vfs.File, x *indexes) error {
-		pos, _, err := s.locateBy(f, x, s.size, o)
-		if err != nil || pos >= s.size {
-			return err
-		}
-		r := headerReader{f: f, size: s.size, buf: make([]byte, batch.HeaderSize)}
-		h, err := r.at(pos)
-		if listed, ok := l.EpochAt(h.BaseOffset); err == nil && ok && listed != h.LeaderEpoch {
-			return batch.ErrCorrupt
-		}
-		return err
-	})
-	if isCorrupt(err) {
-		_, err = l.examine(s)
+// verifiedEnd returns where a segment would end after a truncation.
+func (l *Log) verifiedEnd(s *segment, to ident.Offset) (ident.Offset, error) {
+	if err := l.noteVanished(s); err != nil {
+		return 0, err
 	}
-	return err
+	_, end, err := l.cutAt(s, to)
+	if err != nil || end == to || s.corruptBetween(end, to) {
+		return end, err
+	}
+	// Headers are read without their checksums. Before offsets below to are removed as part of a batch or of a gap, rule
+	// out a flipped bit that only makes it look so.
+	if found, err := l.examine(s); err != nil || !found {
+		return end, err
+	}
+	_, end, err = l.cutAt(s, to)
+	return end, err
 }
 
 // noteVanished records a sealed segment as missing if its file is gone. A cached handle would hide that.

@@ -254,13 +254,14 @@ func (p *Partition) perform() {
 	if e.AppendFetched > 0 {
 		p.todo = append(p.todo, p.appendFetched(e.AppendFetched))
 	}
-	if t := e.Truncate; t != nil && p.refusesTruncation(*t) {
-		p.todo = append(p.todo, p.damageState(), replication.TruncateRefused{})
-	} else if t != nil {
-		err := p.truncate(*t)
-		p.do("truncate", err)
-		if err == nil {
+	if t := e.Truncate; t != nil {
+		switch done, err := p.truncate(*t); {
+		case err != nil:
+			p.do("truncate", err)
+		case done:
 			p.todo = append(p.todo, replication.TruncateDone{})
+		default:
+			p.todo = append(p.todo, p.damageState(), replication.TruncateRefused{})
 		}
 	}
 	if e.Quarantine {
@@ -303,13 +304,17 @@ func (p *Partition) collect(e *replication.Effects) {
 	p.outputs.Directory = p.outputs.Directory || e.Directory
 }
 
-func (p *Partition) truncate(t replication.Truncation) error {
+// truncate returns false if the truncation must wait until the replica is withdrawn; see Replica.Withdrawn.
+func (p *Partition) truncate(t replication.Truncation) (bool, error) {
 	// A log that is durably empty at that offset has only leader epochs to drop, which needs no disk. Deleted records that
 	// remain in a segment must be removed, because the next records may have a lower epoch.
 	if t.Full && (p.log.Size() > 0 || p.log.DurableStartOffset() != t.To || p.log.EndOffset() != t.To) {
-		return p.log.TruncateFully(t.To)
+		return true, p.log.TruncateFully(t.To)
 	}
-	return p.log.Truncate(t.To)
+	if t.Full || p.core.Withdrawn() {
+		return true, p.log.Truncate(t.To)
+	}
+	return p.log.TruncateIfIntact(t.To)
 }
 
 // do notes a disk error.

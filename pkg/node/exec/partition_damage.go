@@ -76,16 +76,6 @@ func (p *Partition) damageState() replication.DamageChanged {
 	return replication.DamageChanged{Damaged: p.log.Damaged(), Refilling: refilling, RefillTo: refill.To, QuarantineFrom: p.log.QuarantineOffset()}
 }
 
-// refusesTruncation reports whether a truncation must wait until the replica is withdrawn; see Replica.Withdrawn.
-func (p *Partition) refusesTruncation(t replication.Truncation) bool {
-	if t.Full || p.core.Withdrawn() {
-		return false
-	}
-	cuts, err := p.log.TruncationCutsCorruption(t.To)
-	p.do("truncate", err)
-	return cuts || err != nil
-}
-
 // Refilled is what a replica has again.
 type Refilled struct {
 	log.Refill

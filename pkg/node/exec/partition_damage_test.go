@@ -165,14 +165,6 @@ func TestISRFollowerDefersATruncationThatWouldCutCorruptRecords(t *testing.T) {
 				t.Fatal(err)
 			}
 		},
-		"leader epoch checkpoint": func(r *rig, _ []ident.Offset) {
-			wrong := []byte("0\n2\n3 0\n4 10\n") // epoch 4 starts at 20
-			if err := errors.Join(r.Close(r.now), vfs.WriteFileAtomic(r.mem, r.cfg.Dir+"/"+log.EpochCheckpointFile, wrong)); err != nil {
-				t.Fatal(err)
-			}
-			r.cfg.Log.RecoveryPoint, r.cfg.Log.CleanShutdown = 28, true
-			r.open()
-		},
 		"missing segment": func(r *rig, segments []ident.Offset) {
 			if err := r.mem.Remove(r.cfg.Dir + "/" + last(segments)); err != nil {
 				t.Fatal(err)
@@ -206,5 +198,28 @@ func TestISRFollowerDefersATruncationThatWouldCutCorruptRecords(t *testing.T) {
 				t.Fatalf("out of the ISR: ends at %d with wish %s, want the leader's log", follower.Log().EndOffset(), follower.Core().DirectoryWish())
 			}
 		})
+	}
+}
+
+// The leader epochs tell followers where to truncate, and their file has no checksum.
+func TestWrongDigitInTheLeaderEpochsTruncatesNothingCommitted(t *testing.T) {
+	for _, onLeader := range []bool{true, false} {
+		leader, follower, _ := newRotRigs(t)
+		r := follower
+		if onLeader {
+			r = leader
+		}
+		wrong := []byte("0\n2\n3 0\n4 10\n") // epoch 3 has all 20 records
+		if err := errors.Join(r.Close(r.now), vfs.WriteFileAtomic(r.mem, r.cfg.Dir+"/"+log.EpochCheckpointFile, wrong)); err != nil {
+			t.Fatal(err)
+		}
+		r.cfg.Log.RecoveryPoint, r.cfg.Log.CleanShutdown = 20, true
+		r.open()
+		leader.meta(5, 10, []ident.NodeID{1, 2})
+		follower.meta(5, 10, []ident.NodeID{1, 2})
+		pull(follower, leader)
+		if end := follower.Log().EndOffset(); end != 20 || r.Log().Damaged() {
+			t.Errorf("on the leader %v: the follower ends at %d, want 20; corrupt: %v", onLeader, end, r.Log().Damage())
+		}
 	}
 }
