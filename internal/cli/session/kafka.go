@@ -70,8 +70,8 @@ func (e rejectedError) Unwrap() error { return e.error }
 // the certificates of that broker may be behind.
 func (k *connector) findSeed(ctx context.Context) (string, error) {
 	var rejected, unreachable error
-	for _, address := range k.cluster.addresses(hwv1alpha1.NodeRole.HoldsData, k.listener.port) {
-		switch err := k.login(ctx, address); {
+	for address, err := range tryStaggered(ctx, k.cluster.addresses(hwv1alpha1.NodeRole.HoldsData, k.listener.port), k.login) {
+		switch {
 		case err == nil:
 			return address, nil
 		case errors.As(err, new(tokenError)):
