@@ -190,6 +190,9 @@ func (c *kase) served(l *log.Log, e *expectation, o ident.Offset, kind string, s
 		if err != nil {
 			return max(next, expected), nil // the client sees it
 		}
+		if listed, _ := l.EpochAt(h.LastOffset()); kind == log.EpochCheckpointFile && listed != h.LeaderEpoch && !l.Damaged() {
+			return o, fmt.Errorf("the leader epochs are %v, but offset %d has epoch %d", l.Epochs(), h.LastOffset(), h.LeaderEpoch)
+		}
 		// Of the last batch nothing else tells the leader epoch; and when a wrong one makes what follows look wrong, that
 		// is not served.
 		last := h.NextOffset() == l.EndOffset() || slices.ContainsFunc(l.Damage(), func(d log.Damage) bool { return d.From == h.NextOffset() })
