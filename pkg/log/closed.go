@@ -14,31 +14,61 @@ import (
 
 // SegmentCheckpointFile describes a log at its last clean shutdown, in the format of Kafka's checkpoints: "0", the number
 // of entries, "<base offset> <bytes>" for each sealed segment, then "epochs <CRC-32 of the leader epochs>". If the
-// directory still matches, no file is missing or truncated and the leader epochs are intact, so Open need not
-// check that. Any other content only makes it check. Apache Kafka ignores the file.
+// directory still matches, no file is missing or truncated and the leader epochs are intact, so Open need not check
+// that. Apache Kafka ignores the file.
 const SegmentCheckpointFile = "segment-checkpoint"
 
-func (l *Log) encodeSegments(table *epoch.Table) []byte {
+// minDescribedBytes is the size below which checking a log of one segment costs less than writing the file.
+const minDescribedBytes = 1 << 20
+
+func (l *Log) describeSegments() []byte {
 	b := fmt.Appendf(nil, "0\n%d\n", len(l.segments))
 	for _, s := range l.segments[:len(l.segments)-1] {
 		b = fmt.Appendf(b, "%d %d\n", s.base, s.size)
 	}
-	return fmt.Appendf(b, "epochs %d\n", crc32.ChecksumIEEE(encodeEpochs(table.Entries())))
+	return b
 }
 
-// writeSegments durably describes the log for the next start, unless it is so small that reading it costs less.
-func (l *Log) writeSegments() error {
-	if len(l.segments) == 1 && l.Size() < 1<<20 {
-		return nil
-	}
-	return vfs.WriteFileAtomic(l.fsys, filepath.Join(l.dir, SegmentCheckpointFile), l.encodeSegments(l.epochs))
+func describeEpochs(table *epoch.Table) []byte {
+	return fmt.Appendf(nil, "epochs %d\n", crc32.ChecksumIEEE(encodeEpochs(table.Entries())))
 }
 
-// asClosed reports whether the sealed segments and the leader epochs, which may be nil, are those that were noted.
-func (l *Log) asClosed(table *epoch.Table) (bool, error) {
+// readSegments returns the content of the file, or nil if there is none.
+func (l *Log) readSegments() ([]byte, error) {
 	data, err := vfs.ReadFile(l.fsys, filepath.Join(l.dir, SegmentCheckpointFile))
 	if errors.Is(err, fs.ErrNotExist) {
-		return false, nil
+		return nil, nil
 	}
-	return table != nil && bytes.Equal(data, l.encodeSegments(table)), err
+	return data, err
+}
+
+// writeSegments durably describes the log for the next start.
+func (l *Log) writeSegments() error {
+	old, err := l.readSegments()
+	now := append(l.describeSegments(), describeEpochs(l.epochs)...)
+	if err != nil || bytes.Equal(old, now) || old == nil && len(l.segments) == 1 && l.Size() < minDescribedBytes {
+		return err
+	}
+	return vfs.WriteFileAtomic(l.fsys, filepath.Join(l.dir, SegmentCheckpointFile), now)
+}
+
+// sinceClose is what has happened to a log's files since its clean shutdown.
+type sinceClose uint8
+
+const (
+	changeUnknown sinceClose = iota
+	nothingChanged
+	epochsChanged // and no sealed segment
+)
+
+// compareWithClose compares the sealed segments and the leader epochs, which may be nil, with the file.
+func (l *Log) compareWithClose(table *epoch.Table) (sinceClose, error) {
+	data, err := l.readSegments()
+	switch epochs, sameSegments := bytes.CutPrefix(data, l.describeSegments()); {
+	case !sameSegments || table == nil:
+		return changeUnknown, err
+	case bytes.Equal(epochs, describeEpochs(table)):
+		return nothingChanged, nil
+	}
+	return epochsChanged, nil
 }

@@ -1,109 +1,149 @@
 package log
 
 import (
+	"fmt"
+	"slices"
+
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/epoch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
+// epochCheck compares the leader epochs with the segments that recovery does not scan.
+//
 // The leader epochs determine where followers truncate, so one wrong digit in their file could remove committed records
-// or hide a divergence. Kafka's format has no checksum, and a batch's checksum does not cover its epoch. Open therefore
-// compares the two.
-
-// verifyEpochs compares the leader epochs with the segments that recovery does not scan. It returns the table, or nil if
-// the batches prove it wrong. If only one batch contradicts it, a flipped bit in that batch is as likely, and the batch is
-// recorded as corrupt.
-func (l *Log) verifyEpochs(table *epoch.Table, segments []*segment, rec *Recovery) (*epoch.Table, error) {
-	l.epochs = table
-	contradictions := 0
-	err := l.examineAnd(func() error {
-		s, err := l.contradictsAtABoundary(segments)
-		if s == nil || err != nil {
-			return err
-		}
-		if contradictions, err = l.countContradictions(segments); contradictions == 1 {
-			_, err = l.examine(s)
-		}
-		return err
-	})
-	if contradictions > 1 {
-		rec.note("rebuilding leader epochs from the batches, which contradict %s", EpochCheckpointFile)
-		return nil, err
-	}
-	return table, err
+// or hide a divergence. Kafka's format has no checksum, and a batch's checksum does not cover its epoch, so a
+// contradiction alone does not tell which of the two is wrong.
+type epochCheck struct {
+	log      *Log
+	table    *epoch.Table
+	segments []*segment
 }
 
-// contradictsAtABoundary returns a segment in which the first or last batch of an epoch contradicts the leader epochs, or
-// nil. Epochs only rise, so the batches in between need not be read.
-func (l *Log) contradictsAtABoundary(segments []*segment) (*segment, error) {
-	last := segments[len(segments)-1].next - 1
-	boundaries := []ident.Offset{l.start, last}
-	for _, e := range l.epochs.Entries() {
+// foundBatch is a batch that is not known to be corrupt.
+type foundBatch struct {
+	batch.Header
+	segment *segment
+	pos     int64
+}
+
+// tableIsWrong reports whether the batches prove the table wrong: an epoch starts inside a batch, or 2 adjacent batches
+// contradict it. A single batch that contradicts it is recorded as corrupt. The log's own table must still be empty.
+func (c epochCheck) tableIsWrong() (wrong bool, err error) {
+	// Every round that goes on has recorded more corruption, which the next one skips.
+	for again := true; again && err == nil; {
+		err = c.log.examineAnd(func() error {
+			b, err := c.firstContradiction()
+			if again = b != nil; !again {
+				return err
+			}
+			// The batch's checksum or the offsets around it may show a flipped bit.
+			if found, err := c.log.examine(b.segment); err != nil || found {
+				return err
+			}
+			if wrong, err = c.confirmed(b); wrong || err != nil {
+				again = false
+				return err
+			}
+			cause := fmt.Errorf("%w: leader epoch %d contradicts %s", batch.ErrCorrupt, b.LeaderEpoch, EpochCheckpointFile)
+			b.segment.setDamage(mergeBad(b.segment.damage(), []bad{{b.pos, b.pos + int64(b.Size()), b.BaseOffset, b.NextOffset(), cause}}))
+			return nil
+		})
+	}
+	return wrong, err
+}
+
+// firstContradiction checks the first and the last batch of each epoch. Epochs only rise, so the batches in between need
+// not be read.
+func (c epochCheck) firstContradiction() (*foundBatch, error) {
+	boundaries := []ident.Offset{c.log.start, c.segments[len(c.segments)-1].next}
+	for _, e := range c.table.Entries() {
 		boundaries = append(boundaries, e.Start)
 	}
 	for _, o := range boundaries {
-		// First the batch at the boundary, then the one before it, which compaction may have left far below.
-		for range 2 {
-			s := l.holding(o)
-			if o < l.start || o > last || s.lost(s.size) {
-				break
-			}
-			n, previousEnd, err := l.contradictionsAt(s, o)
-			if err != nil || n > 0 {
-				return s, l.readError(s, err)
-			}
-			o = previousEnd - 1
+		if b, err := c.contradictionAround(o, o); b != nil || err != nil {
+			return b, err
 		}
 	}
 	return nil, nil
 }
 
-// contradictionsAt checks the batch that holds or follows an offset, and returns where the batch before it ends.
-func (l *Log) contradictionsAt(s *segment, o ident.Offset) (n int, previousEnd ident.Offset, err error) {
-	var pos int64
-	if err := s.lookUp(s.size, func(f vfs.File, x *indexes) (err error) {
-		if pos, _, err = s.locateBy(f, x, s.size, o); err != nil || pos >= s.size {
-			return err
-		}
-		r := headerReader{f: f, size: s.size, buf: make([]byte, batch.HeaderSize)}
-		h, err := r.at(pos)
-		n = l.contradictions(h)
-		return err
-	}); err != nil {
-		return 0, 0, err
+// confirmed reports whether more than a flipped bit in the epoch of b is needed to explain the contradiction.
+func (c epochCheck) confirmed(b *foundBatch) (bool, error) {
+	if c.splits(b) {
+		return true, nil
 	}
-	previousEnd, err = s.endBefore(s.size, pos)
-	return n, previousEnd, err
+	neighbor, err := c.contradictionAround(b.BaseOffset, b.NextOffset())
+	return neighbor != nil, err
 }
 
-func (l *Log) countContradictions(segments []*segment) (n int, err error) {
-	for _, s := range segments {
-		if s.lost(s.size) {
+// contradictionAround returns the last batch below one offset or the first from another, if it contradicts the table.
+func (c epochCheck) contradictionAround(below, from ident.Offset) (*foundBatch, error) {
+	b, err := c.lastBelow(below)
+	if err == nil && !c.contradicts(b) {
+		b, err = c.firstFrom(from)
+	}
+	if err != nil || !c.contradicts(b) {
+		return nil, err
+	}
+	return b, nil
+}
+
+func (c epochCheck) contradicts(b *foundBatch) bool {
+	if b == nil || b.NextOffset() <= c.log.start {
+		return false
+	}
+	listed, ok := c.table.EpochAt(b.LastOffset())
+	return ok && (listed != b.LeaderEpoch || c.splits(b))
+}
+
+// splits reports whether the table has an epoch start inside a batch.
+func (c epochCheck) splits(b *foundBatch) bool {
+	first, ok := c.table.EpochAt(max(b.BaseOffset, c.log.start))
+	last, _ := c.table.EpochAt(b.LastOffset())
+	return ok && first != last
+}
+
+// firstFrom returns the batch that holds an offset, or else the next one, or nil.
+func (c epochCheck) firstFrom(o ident.Offset) (b *foundBatch, err error) {
+	for _, s := range c.segments {
+		if s.next <= o || s.lost(s.size) {
 			continue
 		}
-		if err := s.visitHeaders(func(h batch.Header, _ int64) bool {
-			n += l.contradictions(h)
-			return n < 2
-		}); err != nil {
-			return 0, l.readError(s, err)
+		err := s.lookUp(s.size, func(f vfs.File, x *indexes) error {
+			pos, _, err := s.locateBy(f, x, s.size, o)
+			if err != nil || pos >= s.size {
+				return err
+			}
+			r := headerReader{f: f, size: s.size, buf: make([]byte, batch.HeaderSize)}
+			h, err := r.at(pos)
+			b = &foundBatch{h, s, pos}
+			return err
+		})
+		if b != nil || err != nil {
+			return b, c.log.readError(s, err)
 		}
 	}
-	return n, nil
+	return nil, nil
 }
 
-// contradictions returns 1 if a batch is listed under another epoch. It returns 2 if an epoch is said to start inside the
-// batch, which no flipped bit in the batch's epoch explains.
-func (l *Log) contradictions(h batch.Header) int {
-	last, listed := l.EpochAt(h.LastOffset())
-	if !listed || h.NextOffset() <= l.start {
-		return 0
+// lastBelow returns the last batch that lies entirely below an offset, or nil.
+func (c epochCheck) lastBelow(o ident.Offset) (*foundBatch, error) {
+	for _, s := range slices.Backward(c.segments) {
+		if s.base >= o || s.lost(s.size) {
+			continue
+		}
+		pos, _, err := s.locate(s.size, min(o, s.next))
+		if err != nil {
+			return nil, c.log.readError(s, err)
+		}
+		switch end, err := s.endBefore(s.size, pos); {
+		case err != nil:
+			return nil, c.log.readError(s, err)
+		case end > s.base:
+			return c.firstFrom(end - 1)
+		}
 	}
-	switch first, listed := l.EpochAt(max(h.BaseOffset, l.start)); {
-	case listed && first != last:
-		return 2
-	case last != h.LeaderEpoch:
-		return 1
-	}
-	return 0
+	return nil, nil
 }

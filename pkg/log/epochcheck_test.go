@@ -5,11 +5,13 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
 // After any wrong digit, the leader epochs are right again, or the batch in dispute is recorded as corrupt, which takes the
-// replica out of the ISR. A clean shutdown leaves no doubt about more than one batch.
+// replica out of the ISR. A clean shutdown leaves no doubt.
 func TestWrongDigitInTheLeaderEpochsIsNeverTrusted(t *testing.T) {
 	const file = "/data/t-0/" + EpochCheckpointFile
 	crashed, _ := filled(t)
@@ -30,7 +32,7 @@ func TestWrongDigitInTheLeaderEpochsIsNeverTrusted(t *testing.T) {
 				}
 				l, _ := mustOpen(t, m, cfg)
 				d := l.Damage()
-				if len(d) == 0 && !slices.Equal(l.Epochs(), want) || len(d) > 0 && cfg.CleanShutdown && d[len(d)-1].To-d[0].From > 2 {
+				if len(d) == 0 && !slices.Equal(l.Epochs(), want) || len(d) > 0 && cfg.CleanShutdown {
 					t.Errorf("%q, clean %v: epochs %v, corrupt %v", wrong, cfg.CleanShutdown, l.Epochs(), d)
 				}
 			}
@@ -38,42 +40,50 @@ func TestWrongDigitInTheLeaderEpochsIsNeverTrusted(t *testing.T) {
 	}
 }
 
-func TestWrongEpochStartInAGapIsFound(t *testing.T) {
-	for name, segments := range map[string]map[string]string{
-		"within a segment": {fileName(0, logSuffix): string(slices.Concat(fetched(0, 1, 2), fetched(2, 2, 2), fetched(4, 2, 2), fetched(9, 2, 2)))},
-		"at its start": {
-			fileName(0, logSuffix): string(slices.Concat(fetched(0, 1, 2), fetched(2, 2, 2), fetched(4, 2, 2))),
-			fileName(6, logSuffix): string(slices.Concat(fetched(9, 2, 1), fetched(10, 2, 1))),
+// The logs are as Apache Kafka's cleaner and DeleteRecords leave them.
+func TestWrongLeaderEpochsAreFoundAcrossGaps(t *testing.T) {
+	type files map[ident.Offset][][]byte
+	for name, c := range map[string]struct {
+		segments     files
+		start        ident.Offset
+		wrong, right string
+	}{
+		"start in a gap": {files{0: {fetched(0, 1, 2), fetched(2, 2, 2), fetched(4, 2, 2), fetched(9, 2, 2)}}, 0, "1 0\n2 8", "1 0\n2 2"},
+		"start between segments": {
+			files{0: {fetched(0, 1, 2), fetched(2, 2, 2), fetched(4, 2, 2)}, 7: {}, 8: {fetched(10, 2, 1)}}, 0, "1 0\n2 9", "1 0\n2 2",
 		},
+		"start after a segment's last batch": {
+			files{0: {fetched(0, 1, 2)}, 5: {}, 6: {fetched(6, 1, 1), fetched(7, 1, 1), fetched(8, 2, 3)}}, 0, "1 0\n2 3", "1 0\n2 8",
+		},
+		"log start inside the only batch of an epoch": {files{0: {fetched(0, 3, 9), fetched(9, 6, 2)}}, 5, "5 5\n6 9", ""},
 	} {
-		cfg := Config{Settings: cleanSettings(0)}
-		m := logDirWith(t, segments)
-		l, _ := mustOpen(t, m, cfg)
-		want := l.Epochs()
-		mustClose(t, l)
-		if err := vfs.WriteFileAtomic(m, "/data/t-0/"+EpochCheckpointFile, []byte("0\n2\n1 0\n2 8\n")); err != nil {
-			t.Fatal(err)
+		dir := map[string]string{EpochCheckpointFile: "0\n2\n" + c.wrong + "\n"}
+		for base, batches := range c.segments {
+			dir[fileName(base, logSuffix)] = string(slices.Concat(batches...))
 		}
-		cfg.RecoveryPoint, cfg.CleanShutdown = 11, true
-		if l, _ := mustOpen(t, m, cfg); !slices.Equal(l.Epochs(), want) || l.Damaged() {
-			t.Errorf("%s: epochs %v, want %v; corrupt %v", name, l.Epochs(), want, l.Damage())
+		l, _ := mustOpen(t, logDirWith(t, dir), Config{StartOffset: c.start, RecoveryPoint: 11, CleanOffset: 11, CleanShutdown: true})
+		if got := string(encodeEpochs(l.Epochs())); l.Damaged() != (c.right == "") || !l.Damaged() && got != "0\n2\n"+c.right+"\n" {
+			t.Errorf("%s: epochs %q, want %q; corrupt %v", name, got, c.right, l.Damage())
 		}
 	}
 }
 
-func TestFlippedEpochOfABatchDoesNotChangeTheLeaderEpochs(t *testing.T) {
-	m, _ := filled(t)
-	l, _ := mustOpen(t, m, flushedSmall())
-	want := l.Epochs()
-	chunk, err := l.Read(10, 1, 40, true)
-	if err != nil {
-		t.Fatal(err)
-	}
-	const lowestEpochByte = 15
-	patch(t, m, fileName(l.holding(10).base, logSuffix), flipBitAt(chunk.Ranges[0].Pos+lowestEpochByte, 0))
-	chunk.Release()
-	l, _ = mustOpen(t, m.CrashClone(nil, 100), flushedSmall())
-	if d := l.Damage(); !slices.Equal(l.Epochs(), want) || len(d) != 1 || d[0].From != 10 || d[0].To != 12 {
-		t.Errorf("epochs %v, want %v; corrupt %v, want the first batch of epoch 1", l.Epochs(), want, d)
+func TestFlippedBitInABatchDoesNotChangeTheLeaderEpochs(t *testing.T) {
+	whole, _ := filled(t)
+	intact, _ := mustOpen(t, whole, flushedSmall())
+	for _, o := range []ident.Offset{8, 10} { // the last batch of epoch 0, and the first of epoch 1
+		s := intact.holding(o)
+		pos, _, err := s.locate(s.size, o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for bit := range batch.HeaderSize * 8 {
+			m := whole.CrashClone(nil, 100)
+			patch(t, m, fileName(s.base, logSuffix), flipBitAt(pos+int64(bit/8), bit%8))
+			l, _ := mustOpen(t, m, flushedSmall())
+			if scrubAll(t, l); !slices.Equal(l.Epochs(), intact.Epochs()) || !l.Damaged() {
+				t.Errorf("offset %d, bit %d: epochs %v, want %v; corrupt %v", o, bit, l.Epochs(), intact.Epochs(), l.Damage())
+			}
+		}
 	}
 }

@@ -138,3 +138,13 @@ func TestCorruptLastSegmentExpiresByItsModificationTime(t *testing.T) {
 		}
 	}
 }
+
+func TestSuspectSegmentDoesNotEndTheScrubEarly(t *testing.T) {
+	m, segments := filled(t)
+	l, _ := mustOpen(t, m, flushedSmall())
+	patch(t, m, fileName(segments[0], logSuffix), flipAt(100))
+	l.SuspectOffset(l.EndOffset() - 1)
+	if !scrubAll(t, l) {
+		t.Fatal("the pass skipped the segments before the suspect one")
+	}
+}

@@ -31,7 +31,7 @@ func (l *Log) misreadDeletedEpochs(known []Damage, table *epoch.Table) bool {
 	deleted, lower, others := ident.UnknownEpoch, 0, 0
 	first, written := l.segments[0], l.lastWritten() > 0
 	// An interrupted repair may have moved batches aside, and left what follows the others half removed.
-	aside, resumed := first.supersededEpoch()
+	aside, resumed := first.supersededEpoch(first.next)
 	if resumed && aside < listed {
 		lower++
 	}
@@ -89,9 +89,9 @@ func (l *Log) undoMisreading(rec *Recovery) error {
 // supersededSuffix names the file that keeps what cutReusedOffsets removes. Only an administrator deletes it.
 const supersededSuffix = ".superseded"
 
-// supersededEpoch returns the leader epoch of the first batch that was moved out of a segment, if there is one. It still
-// confirms the epoch of the batch that it followed.
-func (s *segment) supersededEpoch() (ident.Epoch, bool) {
+// supersededEpoch returns the leader epoch of the first batch that was moved out of a segment, if the segment still ends
+// where that began. It confirms the epoch of the batch that it followed.
+func (s *segment) supersededEpoch(end ident.Offset) (ident.Epoch, bool) {
 	f, err := s.fsys.OpenFile(s.path(logSuffix+supersededSuffix), os.O_RDONLY, 0)
 	if err != nil {
 		return 0, false
@@ -101,7 +101,7 @@ func (s *segment) supersededEpoch() (ident.Epoch, bool) {
 		return 0, false
 	}
 	h, err := batch.ParseHeader(raw)
-	return h.LeaderEpoch, err == nil
+	return h.LeaderEpoch, err == nil && h.BaseOffset == end
 }
 
 // cutReusedOffsets moves aside the batches of a sealed segment whose offsets the next segment has given to later records.

@@ -76,7 +76,7 @@ func (l *Log) open(rec *Recovery) error {
 		}
 		table = nil
 	}
-	clean, asClosed := false, false
+	clean, since := false, changeUnknown
 	if l.cfg.CleanShutdown {
 		if clean, err = l.loadClean(rec); err != nil {
 			return err
@@ -86,17 +86,22 @@ func (l *Log) open(rec *Recovery) error {
 	scanFrom := len(l.segments)
 	if !clean {
 		scanFrom = l.firstToScan()
-	} else if asClosed, err = l.asClosed(table); err != nil {
+	} else if since, err = l.compareWithClose(table); err != nil {
 		return err
 	}
 	l.epochs = &epoch.Table{}
-	if err := l.checkUnscanned(known, scanFrom, asClosed, rec); err != nil {
+	if err := l.checkUnscanned(known, scanFrom, since != changeUnknown, rec); err != nil {
 		return err
 	}
-	if table != nil && scanFrom > 0 && (!asClosed || len(known) > 0) {
-		if table, err = l.verifyEpochs(table, l.segments[:scanFrom], rec); err != nil {
+	wrong := since == epochsChanged
+	if table != nil && scanFrom > 0 && !wrong && (since == changeUnknown || len(known) > 0) {
+		if wrong, err = (epochCheck{l, table, l.segments[:scanFrom]}).tableIsWrong(); err != nil {
 			return err
 		}
+	}
+	if wrong {
+		rec.note("rebuilding leader epochs from the batches: %s is corrupt or out of date", EpochCheckpointFile)
+		table = nil
 	}
 	if err := l.loadEpochs(table, scanFrom); err != nil {
 		return err

@@ -20,6 +20,13 @@ type scrubState struct {
 	after    ident.Offset  // the pass goes on with the first segment whose base is not below
 }
 
+// passed moves the pass beyond a segment, unless that was checked out of turn.
+func (st *scrubState) passed(s *segment) {
+	if !slices.Contains(st.suspects, s) {
+		st.after = s.base + 1
+	}
+}
+
 // segmentScrub is the progress through one segment, which may take several Scrubs.
 type segmentScrub struct {
 	segment *segment
@@ -129,7 +136,7 @@ func (l *Log) epochBehind(s *segment) ident.Epoch {
 		return ident.UnknownEpoch
 	}
 	if i == 1 {
-		if e, ok := s.supersededEpoch(); ok {
+		if e, ok := s.supersededEpoch(l.segments[1].base); ok {
 			return e
 		}
 	}
@@ -188,7 +195,7 @@ func (l *Log) EndScrub(s *Scrub, runErr error) (found bool, err error) {
 	if runErr != nil {
 		if errors.Is(runErr, io.ErrUnexpectedEOF) || errors.Is(runErr, errFileMissing) {
 			// The file is shorter than it was when it was opened, or gone: so is what was in it.
-			st.after = seg.base + 1
+			st.passed(seg)
 			return l.examine(seg)
 		}
 		return false, fmt.Errorf("log %s: check segment %d: %w", l.dir, seg.base, runErr)
@@ -198,7 +205,7 @@ func (l *Log) EndScrub(s *Scrub, runErr error) (found bool, err error) {
 		return false, nil
 	}
 	l.gaps = l.gaps || s.checker.gaps
-	st.after = seg.base + 1
+	st.passed(seg)
 	if seg.size == s.checker.size {
 		return l.checked(seg, seg.size, s.checker.next, s.found)
 	}
