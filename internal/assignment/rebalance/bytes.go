@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"sync"
 )
 
 const (
@@ -11,6 +12,8 @@ const (
 	byteTolerancePercent = 10
 	// minByteTolerance keeps clusters with little data from being rebalanced by size.
 	minByteTolerance = 256 << 20
+	// usablePercent is how far a forced swap may fill a volume. The rest is for new records, compaction and the reserve.
+	usablePercent = 80
 )
 
 // band is the range of bytes per broker that counts as balanced.
@@ -60,6 +63,13 @@ func (b band) admits(bytes []int64, shifts ...shift) bool {
 	return !slices.ContainsFunc(shifts, func(s shift) bool { return !admitted(s.from) || !admitted(s.to) })
 }
 
+// worthwhile reports whether an exchange shifts enough bytes to justify those that it copies.
+func (b band) worthwhile(exchange []shift) bool {
+	copied := copiedBytes(exchange)
+	shifted := 2*exchange[0].partition.bytes - copied
+	return max(shifted, -shifted) >= max(b.minShift, copied/10)
+}
+
 func (p *planner) excessChange(s shift) float64 {
 	from, to, size := p.bytes[s.from], p.bytes[s.to], s.partition.bytes
 	return (p.band.excess(from-size) - p.band.excess(from)) + (p.band.excess(to+size) - p.band.excess(to))
@@ -67,9 +77,9 @@ func (p *planner) excessChange(s shift) float64 {
 
 func (m *model) byteGap(between pair) int64 { return m.bytes[between.from] - m.bytes[between.to] }
 
-// evenBytes returns a shift, or the first shift of a swap, between the 2 brokers whose bytes differ most, among those
-// that have one. The replica counts must be even.
-func (p *planner) evenBytes() (shift, bool) {
+// evenBytes returns an exchange between the 2 brokers whose bytes differ most, among those that have one, or nil. The
+// replica counts must be even. Without a preview, it leaves the second move of a swap to evenCounts.
+func (p *planner) evenBytes() []shift {
 	var pairs []pair
 	for from := range p.eligible {
 		for to := range p.eligible {
@@ -80,18 +90,24 @@ func (p *planner) evenBytes() (shift, bool) {
 		}
 	}
 	p.sortByByteGap(pairs)
+	previews := sync.OnceValue(p.newPreviews)
 	for _, between := range pairs {
-		if s, found := p.exchange(between); found {
-			return s, true
+		if firsts := p.exchanges(between); len(firsts) > 0 {
+			if !p.previewable() {
+				return firsts[:1]
+			}
+			if exchange := previews().harmlessExchange(firsts); exchange != nil {
+				return exchange
+			}
 		}
 		p.noExchange[between] = true
 	}
-	return shift{}, false
+	return nil
 }
 
-// exchange returns the first shift of the exchange that comes closest to halving the difference in bytes while it
-// copies little in the wrong direction.
-func (p *planner) exchange(between pair) (shift, bool) {
+// exchanges returns the first shifts of the exchanges between 2 brokers. The best is first: it comes closest to halving the
+// difference in bytes while it copies little in the wrong direction.
+func (p *planner) exchanges(between pair) (firsts []shift) {
 	heavy, light := between.from, between.to
 	gap, countGap := p.byteGap(between), p.replicas.gap(heavy, light)
 	ideal, most := gap/2, gap/4*3
@@ -101,11 +117,18 @@ func (p *planner) exchange(between pair) (shift, bool) {
 	if largeFirst && p.canFinishSwap(heavy, light) || !largeFirst && p.canFinishSwap(light, heavy) {
 		returnable = slices.Collect(p.shiftable(light, heavy))
 	}
-	var best cheapest[shift]
+	costs := map[shift]float64{}
+	offer := func(first shift, cost float64) {
+		lowest, seen := costs[first]
+		if !seen {
+			firsts, lowest = append(firsts, first), cost
+		}
+		costs[first] = min(lowest, cost)
+	}
 	for large := range p.shiftable(heavy, light) {
 		forward := shift{large, heavy, light}
 		if countGap > 0 && large.bytes >= p.band.minShift && large.bytes <= most {
-			best.offer(forward, cost{math.Abs(float64(large.bytes - ideal))})
+			offer(forward, math.Abs(float64(large.bytes-ideal)))
 		}
 		// With 9/11 of the size in return, the swap shifts 10% of the bytes that it copies.
 		lowest, highest := large.bytes-most, min(large.bytes-p.band.minShift, large.bytes/11*9)
@@ -117,10 +140,11 @@ func (p *planner) exchange(between pair) (shift, bool) {
 			if !largeFirst {
 				first = shift{small, light, heavy}
 			}
-			best.offer(first, cost{math.Abs(float64(large.bytes-small.bytes-ideal)) + float64(small.bytes)})
+			offer(first, math.Abs(float64(large.bytes-small.bytes-ideal))+float64(small.bytes))
 		}
 	}
-	return best.value, best.found
+	slices.SortStableFunc(firsts, func(a, b shift) int { return cmp.Compare(costs[a], costs[b]) })
+	return firsts
 }
 
 // canFinishSwap reports whether evenCounts would consider moving a replica back after one has moved between 2 brokers.

@@ -33,11 +33,13 @@ type Cluster struct {
 	// Racks has the racks of the other brokers that hold replicas.
 	Racks      map[ident.NodeID]string
 	Partitions []Partition
+	// VolumeBytes is the capacity of each broker's volume, or 0 if it is unknown.
+	VolumeBytes int64
 }
 
 // Equal reports whether two inputs have the same contents in the same order.
 func (c Cluster) Equal(other Cluster) bool {
-	return slices.Equal(c.Brokers, other.Brokers) && maps.Equal(c.Racks, other.Racks) &&
+	return slices.Equal(c.Brokers, other.Brokers) && maps.Equal(c.Racks, other.Racks) && c.VolumeBytes == other.VolumeBytes &&
 		slices.EqualFunc(c.Partitions, other.Partitions, func(a, b Partition) bool {
 			return a.Topic == b.Topic && a.Index == b.Index && a.Bytes == b.Bytes && a.Fixed == b.Fixed && slices.Equal(a.Replicas, b.Replicas)
 		})

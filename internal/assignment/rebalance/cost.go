@@ -3,7 +3,7 @@ package rebalance
 import "slices"
 
 // cost ranks a candidate by criteria in descending order of priority. Lower is better.
-type cost [6]float64
+type cost [7]float64
 
 // cheapest keeps the first of the candidates with the lowest cost.
 type cheapest[T any] struct {

@@ -96,8 +96,12 @@ func (p *planner) countCost(s shift, closing bool) cost {
 	ideal := float64(p.byteGap(pair{s.from, s.to})) / float64(p.replicas.gap(s.from, s.to))
 	sizeError := math.Abs(float64(s.partition.bytes) - ideal)
 	if closing {
-		// The first 3 criteria are the later goals in their order, so this move completes a swap for any of them.
-		return cost{p.excessChange(s), p.leaderCost(s), float64(p.shiftChange(s)), topic, sizeError, float64(s.sharingChange())}
+		// The first criteria are the later goals in their order, so this move completes a swap for any of them.
+		change := p.shiftChange(s)
+		if p.previewable() {
+			return cost{p.leaderCost(s), float64(inCluster(change)), p.excessChange(s), float64(change), topic, sizeError, float64(s.sharingChange())}
+		}
+		return cost{p.excessChange(s), p.leaderCost(s), float64(change), topic, sizeError, float64(s.sharingChange())}
 	}
 	sharing := float64(s.sharingChange())
 	return cost{topic, min(max(sharing, -1), 0), sizeError, -topicGap, p.leaderCost(s), sharing}

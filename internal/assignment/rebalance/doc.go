@@ -5,7 +5,7 @@
 //
 // # Goals
 //
-// Plan pursues these goals in order, and never gives up an earlier one for a later one:
+// Plan pursues these goals in order, and never gives up an earlier one for a later one, except bytes for failover:
 //
 //  1. Racks. Each partition is spread over the racks as evenly as possible. Brokers without a rack share one.
 //  2. Replica counts. A replica moves to a broker that has at least 2 fewer. Among such moves, Plan prefers those that
@@ -19,6 +19,10 @@
 //     failover. If the replica sets are diverse enough, it passes preferred leaderships around cycles, and otherwise it
 //     swaps followers between brokers. This is a local search, so it can stop short of the goal.
 //
+// Goals 3 and 5 can conflict in a small cluster, and then the cluster's failover wins; see maxPreviewSize. An exchange for
+// goal 3 may not make it worse. If no other swap improves it, Plan forces the one that is least harmful to the bytes, unless
+// that fills a volume beyond 80%.
+//
 // Evacuate, Grow and Shrink pursue goal 5 within the partitions that they change anyway.
 //
 // # Convergence
@@ -29,6 +33,9 @@
 // completes the swap, or finds a better one, and never reverts it. The bounds on an exchange keep small changes in
 // partition sizes from reverting it later. A swap for goal 5 starts with both moves, or else only if goal 2 would rank
 // its second move above reverting the first.
+//
+// In a small cluster, goal 2 ranks leaders and the cluster's failover above the bytes. Plan previews each exchange and forced
+// swap together with the second move that goal 2 will choose, and starts it only if it lowers the costs in that order.
 //
 // # Reporting
 //

@@ -9,7 +9,7 @@ import (
 
 // Evacuate replaces broker from in up to limit partitions that are not Fixed, largest first. Each replica goes to the
 // rack that has the fewest replicas of its partition. Within that constraint, the replica counts end up as even as
-// possible, followed by topics, failover and bytes. The preferred leader changes only where it was from.
+// possible, followed by topics, failover and bytes. Another preferred leader than from changes only if failover needs it.
 // Evacuate skips a partition that already has a replica on every broker in c.Brokers.
 func Evacuate(c Cluster, from ident.NodeID, limit int) []Move {
 	c.Brokers = slices.DeleteFunc(slices.Clone(c.Brokers), func(b Broker) bool { return b.ID == from })

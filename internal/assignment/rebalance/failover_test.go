@@ -101,13 +101,10 @@ func (c Cluster) assignments() (all [][]ident.NodeID) {
 	return all
 }
 
-// slackForBytes is 1 in a cluster with sizes. Even bytes outrank failover, and can rule out the last swap.
-func (c Cluster) slackForBytes() int { return int(min(c.Partitions[0].Bytes, 1)) }
-
 func TestRebalanceSpreadsFailover(t *testing.T) {
 	eachCluster(t, placertest.Layouts, placedByCounts, func(t *testing.T, c Cluster, racks string, seed uint64) {
 		got := rebalancing(1+int(seed)*3/2, seed).run(t, c)
-		if err := placertest.CheckFailover(racks, got.assignments(), c.slackForBytes()); err != nil {
+		if err := placertest.CheckFailover(racks, got.assignments(), 0); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
 		}
 		if sentence := Imbalance(got.Cluster); sentence != "" {
@@ -124,7 +121,7 @@ func TestRebalanceAfterAScaleUpSpreadsFailover(t *testing.T) {
 		return placedNow(brokers[:3], sizes, factor)
 	}
 	eachCluster(t, []string{"....", "......", "abcabc"}, onFirst3, func(t *testing.T, c Cluster, racks string, seed uint64) {
-		if err := placertest.CheckFailover(racks, rebalancing(8, seed).run(t, c).assignments(), c.slackForBytes()); err != nil {
+		if err := placertest.CheckFailover(racks, rebalancing(8, seed).run(t, c).assignments(), 0); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
 		}
 	})
@@ -172,9 +169,7 @@ func TestEvacuateSpreadsFailover(t *testing.T) {
 		last := len(racks) - 1
 		c.Brokers, c.Racks = c.Brokers[:last], map[ident.NodeID]string{ident.NodeID(last): c.Brokers[last].Rack}
 		got := evacuating(ident.NodeID(last), 1+int(seed)*3/2, seed).run(t, c)
-		// An evacuation changes only the partitions of the removed broker. With 2 replicas, the others leave an election no choice.
-		slack := 3 - len(c.Partitions[0].Replicas)
-		if err := placertest.CheckFailover(racks[:last], got.assignments(), slack); err != nil {
+		if err := placertest.CheckFailover(racks[:last], got.assignments(), 0); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
 		}
 	})
@@ -244,5 +239,50 @@ func TestFixedTopicsDoNotCauseCopiesWhereReorderingIsEnough(t *testing.T) {
 	}
 	if got := rebalancing(8, 1).run(t, c); got.copies > 0 {
 		t.Errorf("%d copies", got.copies)
+	}
+}
+
+// With few partitions of very different sizes, most swaps for failover unbalance the bytes.
+func TestFailoverOutranksBytesInSmallClusters(t *testing.T) {
+	for _, racks := range []string{"....", ".....", "abab", "abcabc"} {
+		for seed := range uint64(20) {
+			random := rand.New(rand.NewPCG(seed, 0))
+			c := Cluster{Brokers: brokersIn(racks)}
+			c.Partitions = withSizes(random, placedByCounts(c.Brokers, []int{len(racks) * (2 + random.IntN(6))}, 2))
+			got := rebalancing(1+int(seed%3), seed).run(t, c)
+			if err := placertest.CheckFailover(racks, got.assignments(), 0); err != nil {
+				t.Errorf("%s, seed %d: %v", racks, seed, err)
+			}
+			wantEven(t, "replicas", got.replicaCounts(), 1)
+			wantEven(t, "leaders", got.leaderCounts(), 1)
+		}
+	}
+}
+
+func TestForcedSwapsLeaveRoomOnTheVolumes(t *testing.T) {
+	// Every swap gives a broker with small partitions a large one, and takes it from 6 GiB to 15 GiB.
+	c := Cluster{Brokers: rackless(4), Partitions: parse("01 01 01 10 10 10 23 23 23 32 32 32")}
+	for i := range c.Partitions {
+		c.Partitions[i].Bytes = int64(1+i/6*9) * gib
+	}
+	for volume, want := range map[int64]bool{18 * gib: false, 100 * gib: true} {
+		c.VolumeBytes = volume
+		m := newSortedModel(c)
+		m.predictFailover()
+		if swap := newPlanner(m).forcedSwap(); (swap != nil) != want {
+			t.Errorf("volumes of %d GiB: a forced swap of %d moves", volume/gib, len(swap))
+		}
+	}
+}
+
+func TestRebalanceRepairsWhatAnEvacuationCannotReach(t *testing.T) {
+	// Broker 1 inherits all 10 partitions of broker 0, wherever the replica on broker 3 goes.
+	c := Cluster{Brokers: rackless(3), Partitions: parse(strings.Repeat("01 12 20 ", 10) + "23")}
+	got := evacuating(3, 8, 1).run(t, c)
+	if err := placertest.CheckFailover("...", got.assignments(), 0); err == nil || got.copies != 1 || got.reorders > 0 {
+		t.Errorf("the evacuation changed other partitions: %d copies and %d reorders", got.copies, got.reorders)
+	}
+	if err := placertest.CheckFailover("...", rebalancing(8, 1).run(t, got.Cluster).assignments(), 0); err != nil {
+		t.Error(err)
 	}
 }

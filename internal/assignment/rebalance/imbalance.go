@@ -26,16 +26,10 @@ func Imbalance(c Cluster) string {
 	if worst := m.unevenLeaders(); worst.found {
 		return m.describe(worst.value, m.leaders, "preferred leader")
 	}
-	if !m.hasUnevenFailover() {
+	if !m.clusterScope().exceeds(2) { // This spares most clusters the cost of unevenFailover.
 		return ""
 	}
 	return unevenFailover(c)
-}
-
-// hasUnevenFailover spares most clusters the cost of unevenFailover. The gap that an election leaves does not depend on
-// the order of the partitions.
-func (m *model) hasUnevenFailover() bool {
-	return slices.ContainsFunc(m.clusterScope().failures, func(f failure) bool { return f.gap() > 2*f.tolerance })
 }
 
 // unevenFailover describes the first failure that exceeds twice the cluster's tolerance, and that Plan can improve.

@@ -2,6 +2,7 @@ package rebalance
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"strings"
 
@@ -23,11 +24,14 @@ type model struct {
 
 	replicas, leaders tally
 	bytes             []int64
+	// usableBytes is the most that a forced swap may put on a broker.
+	usableBytes int64
 	// scopes has the cluster's scope first. See predictFailover.
 	scopes []*scope
 }
 
 type partition struct {
+	number   int // in model.partitions
 	name     string
 	index    int32
 	topic    int
@@ -50,7 +54,7 @@ type shift struct {
 
 // newModel takes time proportional to the number of replicas.
 func newModel(c Cluster) *model {
-	m := &model{partitions: make([]partition, len(c.Partitions))}
+	m := &model{partitions: make([]partition, len(c.Partitions)), usableBytes: cmp.Or(c.VolumeBytes, math.MaxInt64) / 100 * usablePercent}
 	brokers, racks, topics := map[ident.NodeID]int{}, map[string]int{}, map[string]int{}
 	broker := func(id ident.NodeID, rack string) int {
 		b := number(brokers, id)
@@ -69,7 +73,7 @@ func newModel(c Cluster) *model {
 			replicas[j] = broker(id, c.Racks[id])
 		}
 		m.partitions[i] = partition{
-			name: p.Topic, index: p.Index, topic: number(topics, p.Topic),
+			number: i, name: p.Topic, index: p.Index, topic: number(topics, p.Topic),
 			replicas: replicas, input: p.Replicas, bytes: max(p.Bytes, 0), locked: p.Fixed || len(replicas) == 0,
 		}
 	}

@@ -14,8 +14,8 @@ func Plan(c Cluster, limit int) []Move {
 	}
 	m.predictFailover()
 	p := newPlanner(m)
-	if s, found := p.next(); found {
-		return p.moveReplicas(s, limit)
+	if shifts := p.next(); shifts != nil {
+		return p.moveReplicas(shifts, limit)
 	}
 	if m.levelLeaders() || m.rotationMaySuffice() && m.rotateLeaders() {
 		return m.changes()
@@ -26,15 +26,18 @@ func Plan(c Cluster, limit int) []Move {
 	if m.rotateLeaders() || m.passSpareLeader() {
 		return m.changes()
 	}
-	return nil
+	m.predictFailover() // The trials have left the scopes out of date.
+	if swap := p.forcedSwap(); swap != nil {
+		return p.start(swap, limit)
+	}
+	return m.annealLeaders()
 }
 
 // moveReplicas returns up to limit moves for the racks, replica counts and bytes.
-func (p *planner) moveReplicas(first shift, limit int) (moves []Move) {
-	for s, found := first, true; found && len(moves) < limit; {
-		p.apply(s)
-		if moves = append(moves, p.move(s.partition)); len(moves) < limit {
-			s, found = p.next()
+func (p *planner) moveReplicas(shifts []shift, limit int) (moves []Move) {
+	for shifts != nil && len(moves) < limit {
+		if moves = append(moves, p.start(shifts, limit-len(moves))...); len(moves) < limit {
+			shifts = p.next()
 		}
 	}
 	return moves
@@ -47,10 +50,16 @@ func (p *planner) swapFollowers(limit int) (moves []Move) {
 		if swap == nil {
 			break
 		}
-		for _, s := range swap[:min(len(swap), limit-len(moves))] {
-			p.apply(s)
-			moves = append(moves, p.move(s.partition))
-		}
+		moves = append(moves, p.start(swap, limit-len(moves))...)
+	}
+	return moves
+}
+
+// start applies up to limit shifts of a swap.
+func (m *model) start(swap []shift, limit int) (moves []Move) {
+	for _, s := range swap[:min(len(swap), limit)] {
+		m.apply(s)
+		moves = append(moves, m.move(s.partition))
 	}
 	return moves
 }
@@ -74,14 +83,14 @@ func newPlanner(m *model) *planner {
 // pair is a direction between 2 brokers.
 type pair struct{ from, to int }
 
-func (p *planner) next() (shift, bool) {
+func (p *planner) next() []shift {
 	for ; p.spread < len(p.partitions); p.spread++ {
 		if s, found := p.spreadRacks(&p.partitions[p.spread]); found {
-			return s, true
+			return []shift{s}
 		}
 	}
 	if s, found := p.evenCounts(); found {
-		return s, true
+		return []shift{s}
 	}
 	return p.evenBytes()
 }

@@ -1,6 +1,7 @@
 package rebalance
 
 import (
+	"math"
 	"slices"
 
 	"github.com/highwater-io/highwater/internal/assignment/failover"
@@ -34,6 +35,9 @@ type member struct {
 
 // clusterWeight makes any cost in the cluster's scope outweigh those of the topics.
 const clusterWeight = 1 << 24
+
+// inCluster returns the part of a change in cost that is in the cluster's scope, without its weight.
+func inCluster(change int) int { return int(math.Round(float64(change) / clusterWeight)) }
 
 // predictFailover builds the scopes. Its elections and floors are those with the lowest cost, so a change that lowers
 // the cost while the floors and the other heirs stay as they are also lowers the cost of the next call.
@@ -207,6 +211,11 @@ func (f *failure) bestHeir(replicas []int) int {
 		}
 	}
 	return heir
+}
+
+// exceeds reports whether a failure exceeds a multiple of the tolerance. That does not depend on the order of the partitions.
+func (s *scope) exceeds(times int) bool {
+	return slices.ContainsFunc(s.failures, func(f failure) bool { return f.gap() > times*f.tolerance })
 }
 
 // uneven reports whether the failure of an eligible broker has a cost in any scope.

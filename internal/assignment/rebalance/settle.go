@@ -1,7 +1,5 @@
 package rebalance
 
-import "slices"
-
 // maxSettleRounds and maxSettleSwaps bound the search of one call. The caller plans again after every move, so later
 // calls continue it.
 const maxSettleRounds, maxSettleSwaps = 16, 16
@@ -28,9 +26,12 @@ func (m *model) settle(open []*partition, limit int) []Move {
 			m.levelLeaders()
 		}
 		m.predictFailover()
-		if !m.swapPlanned() && !m.rotateLeaders() && !m.replanOne(open) {
+		if !m.swapPlanned() && !m.rotateLeaders() {
 			break
 		}
+	}
+	if m.eligible > 0 {
+		m.anneal(open)
 	}
 	moves := make([]Move, min(limit, len(open)))
 	for i := range moves {
@@ -53,29 +54,4 @@ func (m *model) swapPlanned() (changed bool) {
 		changed = true
 	}
 	return changed
-}
-
-// replanOne is the last resort. It gives 1 partition another planned replica or preferred leader if that lowers the
-// failover cost, even if it leaves a broker with 1 more of either than an even split.
-func (m *model) replanOne(open []*partition) bool {
-	t := m.newTrials()
-	for _, p := range open {
-		for position, from := range slices.Clone(p.replicas) {
-			for to := 0; to < m.eligible && t.left > 0; to++ {
-				if to != from && (!m.canShift(p, from, to) || m.replicas.gap(to, from) > 1) {
-					continue
-				}
-				for leader := range p.replicas {
-					replicas := slices.Clone(p.replicas)
-					replicas[position] = to
-					replicas[0], replicas[leader] = replicas[leader], replicas[0]
-					allowed := replicas[0] == p.replicas[0] || max(replicas[0], p.replicas[0]) < m.eligible && m.leaders.gap(replicas[0], p.replicas[0]) <= 0
-					if allowed && !slices.Equal(replicas, p.replicas) && t.try(p, func() { copy(p.replicas, replicas) }) {
-						return true
-					}
-				}
-			}
-		}
-	}
-	return false
 }

@@ -16,7 +16,7 @@ type trials struct {
 func (m *model) newTrials() *trials {
 	t := &trials{model: m, cost: m.failoverCost()}
 	if t.cost >= clusterWeight {
-		t.left = maxTrialEffort / (len(m.partitions) + m.eligible*m.eligible)
+		t.left = maxTrialEffort / m.size()
 	}
 	return t
 }
