@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"github.com/highwater-io/highwater/internal/testkit/testenv"
+	"github.com/highwater-io/highwater/internal/testkit/checkout"
 )
 
 // gitOpsHealth is how kstatus and the shipped Argo CD health check assess one version of an object.
@@ -55,7 +55,7 @@ func healthOf(u *unstructured.Unstructured) gitOpsHealth {
 	result, err := kstatus.Compute(u)
 	Expect(err).NotTo(HaveOccurred())
 
-	text, err := os.ReadFile(filepath.Join(testenv.Root(), "config", "argocd", "health.yaml"))
+	text, err := os.ReadFile(filepath.Join(checkout.Root(), "config", "argocd", "health.yaml"))
 	Expect(err).NotTo(HaveOccurred())
 	var patch corev1.ConfigMap
 	Expect(yaml.UnmarshalStrict(text, &patch)).To(Succeed())

@@ -16,7 +16,7 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	"github.com/onsi/ginkgo/v2/types"
 
-	"github.com/highwater-io/highwater/internal/testkit/testenv"
+	"github.com/highwater-io/highwater/internal/testkit/checkout"
 )
 
 // The specs mostly wait for the operator's timers, and Ginkgo runs only one at a time in a process. The test binary
@@ -61,7 +61,7 @@ func runShards(t *testing.T) {
 // readInputs makes the cached result depend on the files that only the child processes read. Go's test cache records
 // the name, size and modification time of each entry of a directory that the test reads.
 func readInputs(t *testing.T) {
-	for _, dir := range []string{filepath.Join(testenv.Root(), "config"), "testdata"} {
+	for _, dir := range []string{filepath.Join(checkout.Root(), "config"), "testdata"} {
 		if err := filepath.WalkDir(dir, func(_ string, _ fs.DirEntry, err error) error { return err }); err != nil {
 			t.Fatal(err)
 		}

@@ -24,6 +24,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/clustertest"
 	"github.com/highwater-io/highwater/controllers/partition"
 	"github.com/highwater-io/highwater/controllers/setup"
+	"github.com/highwater-io/highwater/internal/testkit/checkout"
 	"github.com/highwater-io/highwater/internal/testkit/testenv"
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
 )
@@ -110,9 +111,9 @@ var _ = BeforeSuite(func() {
 
 // applyRBAC makes what config/rbac ships.
 func applyRBAC() {
-	files, err := filepath.Glob(filepath.Join(testenv.Root(), "config", "rbac", "*.yaml"))
+	files, err := filepath.Glob(filepath.Join(checkout.Root(), "config", "rbac", "*.yaml"))
 	Expect(err).NotTo(HaveOccurred())
-	files = append(files, filepath.Join(testenv.Root(), "config", "manager", "namespace.yaml"))
+	files = append(files, filepath.Join(checkout.Root(), "config", "manager", "namespace.yaml"))
 	var later []*unstructured.Unstructured
 	for _, file := range files {
 		text, err := os.ReadFile(file)

@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/testkit/testenv"
+	"github.com/highwater-io/highwater/internal/testkit/checkout"
 )
 
 const (
@@ -309,11 +309,11 @@ func TestScaleSubresourceHasReplicasAndSelector(t *testing.T) {
 }
 
 func TestSamplesAreTaken(t *testing.T) {
-	files, err := filepath.Glob(filepath.Join(testenv.Root(), "config", "samples", "*.yaml"))
+	files, err := filepath.Glob(filepath.Join(checkout.Root(), "config", "samples", "*.yaml"))
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no samples: %v", err)
 	}
-	nested, _ := filepath.Glob(filepath.Join(testenv.Root(), "config", "samples", "*", "*.yaml"))
+	nested, _ := filepath.Glob(filepath.Join(checkout.Root(), "config", "samples", "*", "*.yaml"))
 	files = append(files, nested...)
 	strict := client.WithFieldValidation(api, metav1.FieldValidationStrict)
 	for _, file := range files {
@@ -336,7 +336,7 @@ func TestSamplesAreTaken(t *testing.T) {
 
 // kubectl apply stores the whole object in an annotation of at most 262144 bytes.
 func TestEachCRDIsSmallerThan200KB(t *testing.T) {
-	files, err := filepath.Glob(filepath.Join(testenv.Root(), "config", "crd", "bases", "*.yaml"))
+	files, err := filepath.Glob(filepath.Join(checkout.Root(), "config", "crd", "bases", "*.yaml"))
 	if err != nil || len(files) != 4 {
 		t.Fatalf("want 4 CRDs, got %v: %v", files, err)
 	}

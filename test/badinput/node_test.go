@@ -18,21 +18,21 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/highwater-io/highwater/internal/procs"
+	"github.com/highwater-io/highwater/internal/testkit/checkout"
 	"github.com/highwater-io/highwater/internal/testkit/scrape"
 	"github.com/highwater-io/highwater/internal/testkit/testaddr"
-	"github.com/highwater-io/highwater/internal/testkit/testenv"
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
 	"github.com/highwater-io/highwater/internal/testkit/wait"
 )
 
-// nodeBinary is highwater-node (testenv.NodeDir).
+// nodeBinary is highwater-node (checkout.NodeDir).
 var nodeBinary = sync.OnceValues(func() (string, error) {
 	dir, err := os.MkdirTemp("", "highwater-badinput-")
 	if err != nil {
 		return "", err
 	}
 	built = dir
-	bin, err := testenv.NodeDir(dir)
+	bin, err := checkout.NodeDir(dir)
 	return filepath.Join(bin, "highwater-node"), err
 })
 

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/highwater-io/highwater/internal/testkit/testenv"
+	"github.com/highwater-io/highwater/internal/testkit/checkout"
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
 	"github.com/highwater-io/highwater/test/nodes"
 	"github.com/highwater-io/highwater/test/workload"
@@ -28,7 +28,7 @@ type cluster struct {
 
 func startCluster(t *testing.T) *cluster {
 	t.Helper()
-	bin, err := testenv.NodeDir(t.TempDir())
+	bin, err := checkout.NodeDir(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}

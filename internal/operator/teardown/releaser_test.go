@@ -25,6 +25,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/testkit/checkout"
 	"github.com/highwater-io/highwater/internal/testkit/testenv"
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
 )
@@ -67,7 +68,7 @@ func newFixture(t *testing.T) *fixture {
 	f.Expect(admin.Create(ctx, f.namespace)).To(Succeed())
 	namespace, user := f.namespace.Name, "operator-"+f.namespace.Name
 	read := func(path string, into any) {
-		text, err := os.ReadFile(filepath.Join(testenv.Root(), "config", path))
+		text, err := os.ReadFile(filepath.Join(checkout.Root(), "config", path))
 		f.Expect(err).NotTo(HaveOccurred())
 		f.Expect(yaml.Unmarshal(text, into)).To(Succeed())
 	}

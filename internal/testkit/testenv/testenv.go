@@ -12,23 +12,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/envtest"
 
 	"github.com/highwater-io/highwater/internal/localkube/assets"
+	"github.com/highwater-io/highwater/internal/testkit/checkout"
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
 )
-
-// Root is the directory of the checkout, found from the test's working directory, since -trimpath leaves no other
-// trace of it.
-func Root() string {
-	start, err := os.Getwd()
-	if err != nil {
-		panic(err)
-	}
-	for dir := start; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
-		if _, err := os.Stat(filepath.Join(dir, "PROJECT")); err == nil {
-			return dir
-		}
-	}
-	panic(start + " is not within the checkout")
-}
 
 // Run starts an API server, hands the connection of its administrator to use, runs the tests and stops the server.
 // It is called from TestMain and returns the exit code.
@@ -55,7 +41,7 @@ func Start(ctx context.Context) (stop func() error, config *rest.Config, err err
 	}
 	environment := &envtest.Environment{
 		BinaryAssetsDirectory:    binaries,
-		CRDDirectoryPaths:        []string{filepath.Join(Root(), "config", "crd", "bases")},
+		CRDDirectoryPaths:        []string{filepath.Join(checkout.Root(), "config", "crd", "bases")},
 		ErrorIfCRDPathMissing:    true,
 		ControlPlaneStartTimeout: testscale.Duration(time.Minute),
 		ControlPlaneStopTimeout:  testscale.Duration(time.Minute),

@@ -15,7 +15,7 @@ import (
 	"k8s.io/klog/v2"
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
-	"github.com/highwater-io/highwater/internal/testkit/testenv"
+	"github.com/highwater-io/highwater/internal/testkit/checkout"
 )
 
 const exitNotRun = 3
@@ -29,7 +29,7 @@ func Run(t *testing.T) {
 		t.Fatal(err)
 	}
 	if Flags.root == "" {
-		Flags.root = testenv.Root()
+		Flags.root = checkout.Root()
 	}
 	if Flags.Seed == 0 {
 		Flags.Seed = uint64(time.Now().UnixNano())
