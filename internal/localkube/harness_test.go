@@ -9,7 +9,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
-	"path/filepath"
+	"os/exec"
 	"strings"
 	"sync"
 	"testing"
@@ -34,9 +34,6 @@ import (
 const image = "app:test"
 
 func TestMain(m *testing.M) {
-	if filepath.Base(os.Args[0]) == "app" {
-		os.Exit(app(os.Args[1:]))
-	}
 	if dir := os.Getenv("LOCALKUBE_TEST_PARENT"); dir != "" {
 		runParent(dir)
 	}
@@ -54,21 +51,23 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// binDir holds the test binary under the name app.
+// binDir holds the executable of testdata/app.
 var binDir = sync.OnceValue(func() string {
 	if dir := os.Getenv("LOCALKUBE_TEST_BIN"); dir != "" {
 		return dir // the killed parent's: whoever killed it removes it
 	}
-	self, err := os.Executable()
-	if err != nil {
+	// Reading the directory makes Go's cached test result depend on its files.
+	if _, err := os.ReadDir("testdata/app"); err != nil {
 		panic(err)
 	}
 	dir, err := os.MkdirTemp("", "localkube-bin-")
 	if err != nil {
 		panic(err)
 	}
-	if err := os.Symlink(self, filepath.Join(dir, "app")); err != nil {
-		panic(err)
+	build := exec.Command("go", "build", "-o", dir, "./testdata/app")
+	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if out, err := build.CombinedOutput(); err != nil {
+		panic(fmt.Sprintf("build testdata/app: %v: %s", err, out))
 	}
 	return dir
 })
@@ -126,7 +125,7 @@ func (e *env) must(err error) {
 // eventually waits until cond returns no error.
 func (e *env) eventually(what string, cond func() error) {
 	e.Helper()
-	wait.Poll{Within: 40 * time.Second, Every: 20 * time.Millisecond}.Must(e, what, cond)
+	wait.Poll{Within: 40 * time.Second, Every: 100 * time.Millisecond}.Must(e, what, cond)
 }
 
 // pod is one that serves HTTP, with a readiness probe each second.

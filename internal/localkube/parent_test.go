@@ -10,12 +10,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/kubernetes/scheme"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/highwater-io/highwater/internal/procs"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 )
 
 // runParent is a process that runs a cluster in a directory with one pod and one child, says "up" and waits.
@@ -36,9 +38,10 @@ func runParent(dir string) {
 	fail(client.IgnoreAlreadyExists(k.Create(context.Background(), pod)))
 	_, err = c.StartChild(context.Background(), ChildSpec{Name: "child", Path: filepath.Join(binDir(), "app"), Args: []string{"wait"}})
 	fail(err)
-	for !isReady(pod) {
-		fail(k.Get(context.Background(), client.ObjectKeyFromObject(pod), pod))
-	}
+	fail(wait.Poll{Within: 5 * time.Minute, Every: 100 * time.Millisecond}.Until(context.Background(), func(ctx context.Context) error {
+		fail(k.Get(ctx, client.ObjectKeyFromObject(pod), pod))
+		return wait.True(func() bool { return isReady(pod) })()
+	}))
 	fmt.Println("up")
 	select {}
 }

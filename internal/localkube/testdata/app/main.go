@@ -1,4 +1,11 @@
-package localkube
+// Command app runs in the containers of localkube's tests. The test binary would do, but it spends
+// much more CPU time on initializing Kubernetes' packages at each start.
+//
+//	app serve   an HTTP server on the address that the hosts file gives for listener HTTP
+//	app wait    waits for its end
+//	app exit N  ends with N after it has written a line and its termination message ($TERMINATION_LOG)
+//	app is PATH TEXT  ends with 0 when the file holds the text
+package main
 
 import (
 	"bufio"
@@ -16,12 +23,8 @@ import (
 	"time"
 )
 
-// What the containers of these tests run: the test binary itself, called app.
-//
-//	app serve   an HTTP server on the address that the hosts file gives for listener HTTP
-//	app wait    waits for its end
-//	app exit N  ends with N after it has written a line and its termination message ($TERMINATION_LOG)
-//	app is PATH TEXT  ends with 0 when the file holds the text
+func main() { os.Exit(app(os.Args[1:])) }
+
 func app(args []string) int {
 	switch args[0] {
 	case "serve":
