@@ -14,4 +14,4 @@ packages=$(go list -test -f '{{if .ForTest}}{{.ForTest}} {{.ImportPath}} {{join 
     { all[$1]; for (i = 1; i <= NF; i++) if ($i ~ slow) out[$1] }
     END { for (p in all) if (!(p in out)) print p }' | sort)
 mapfile -t packages <<<"$packages"
-RAPID_SEED=1 CGO_ENABLED=0 exec go test -short -timeout 5m "$@" "${packages[@]}"
+RAPID_SEED=1 CGO_ENABLED=0 GOGC=400 exec go test -short -timeout 5m "$@" "${packages[@]}"

@@ -24,14 +24,28 @@ echo "make test: API server in $KUBEBUILDER_ASSETS; building the binaries that p
 make --no-print-directory build
 export HIGHWATER_BIN=$PWD/bin
 
-# The tests of these packages and of pkg/sim start no goroutines. The race detector would only slow them tenfold.
-sequential='/(pkg/(batch|metadata|replication|quorum/controller|quorum/raft)|internal/assignment/.*|test/(crashlog|imports))$'
-mapfile -t plain < <(go list ./... | grep -E "$sequential")
 # go test starts packages in this order. Those that depend on timeouts come first, because the controller specs then
 # occupy every core. The many short packages fill the gaps at the end.
 first=(./pkg/node ./test/e2e ./internal/localkube ./test/badinput ./test/idempotence ./pkg/node/internal/replicas ./controllers ./pkg/log)
-mapfile -t raced < <(go list "${first[@]}" ./... | grep -vE "$sequential|/pkg/sim\$")
-flags=("-short=$short" -timeout 20m "$@")
+# Without goroutines, the race detector only slows a package's tests and their linking. A package may have goroutines
+# if its files match this pattern, or if its tests start servers or wait in real time. Tests do not run main.go.
+concurrent='^[[:space:]]*go [[:alpha:]]|\.(Go|AfterFunc|Parallel)\(|<-|httptest|synctest'
+waiting=$(go list -test -f '{{if .ForTest}}{{.ForTest}} {{join .Deps " "}} {{end}}' ./... |
+  awk '/\/internal\/(localkube|testkit\/testscale) / { print $1 }')
+raced=() plain=()
+while read -r package dir; do
+  if grep -qxF "$package" <<<"$waiting" || grep -qE --exclude=main.go "$concurrent" "$dir"/*.go; then
+    raced+=("$package")
+  elif [[ $package != */pkg/sim ]]; then
+    plain+=("$package")
+  fi
+done < <(go list -f '{{.ImportPath}} {{.Dir}}' "${first[@]}" ./...)
+
+# The tag removes the CLI's indirect import of "plugin", which nearly doubles the time to link with the race detector.
+flags=("-short=$short" -timeout 20m -tags kustomize_disable_go_plugin_support "$@")
+# A package can need 2 GB and several cores, for the linker or for its servers, so at most 4 + 2 run at a time.
+cores=$(getconf _NPROCESSORS_ONLN)
+jobs=$((cores < 4 ? cores : 4))
 # By default, every binary with the race detector sleeps for 1 s before it exits.
 export GORACE="atexit_sleep_ms=0 ${GORACE:-}"
 status=0
@@ -42,13 +56,14 @@ logs=$(mktemp -d)
 trap 'rm -rf "$logs"' EXIT
 test_sequential() {
   local failed=0
-  CGO_ENABLED=0 go test "${flags[@]}" ./pkg/sim -quorum.first="$seed" -isr.first="$seed" -groups.first="$seed" || failed=1
-  CGO_ENABLED=0 go test -p 1 "${flags[@]}" "${plain[@]}" || failed=1
+  export CGO_ENABLED=0 GOGC=400
+  go test "${flags[@]}" ./pkg/sim -quorum.first="$seed" -isr.first="$seed" -groups.first="$seed" || failed=1
+  go test -p $(((jobs + 1) / 2)) "${flags[@]}" "${plain[@]}" || failed=1
   return $failed
 }
 # The sequential packages only compute, so they run while the first of the others wait. Unlike a background job,
 # a pipeline stops as a whole on Ctrl-C.
-test_sequential >"$logs/plain" 2>&1 | CGO_ENABLED=1 go test -race "${flags[@]}" "${raced[@]}" 2>&1 | tee "$logs/raced" || status=1
+test_sequential >"$logs/plain" 2>&1 | CGO_ENABLED=1 go test -race -p $jobs "${flags[@]}" "${raced[@]}" 2>&1 | tee "$logs/raced" || status=1
 cat "$logs/plain"
 if ((status)); then
   # CI systems often show only the end of the output, where the passing packages would hide the failure.
