@@ -15,10 +15,11 @@ import (
 // SegmentCheckpointFile describes a log at its last clean shutdown, in the format of Kafka's checkpoints: "0", the number
 // of entries, "<base offset> <bytes>" for each sealed segment, then "epochs <CRC-32 of the leader epochs>". If the
 // directory still matches, no file is missing or truncated and the leader epochs are intact, so Open need not check
-// that. Apache Kafka ignores the file.
+// that. A different checksum tells Open to believe the batches if they contradict the epochs. It proves nothing alone,
+// because Apache Kafka ignores the file and release 0.2.0 may leave it behind.
 const SegmentCheckpointFile = "segment-checkpoint"
 
-// minDescribedBytes is the size below which checking a log of one segment costs less than writing the file.
+// minDescribedBytes is the size below which a log of one segment gets no file. Checking it costs less than the syncs.
 const minDescribedBytes = 1 << 20
 
 func (l *Log) describeSegments() []byte {
@@ -58,14 +59,14 @@ type sinceClose uint8
 const (
 	changeUnknown sinceClose = iota
 	nothingChanged
-	epochsChanged // and no sealed segment
+	epochsChanged // the sealed segments are unchanged
 )
 
 // compareWithClose compares the sealed segments and the leader epochs, which may be nil, with the file.
 func (l *Log) compareWithClose(table *epoch.Table) (sinceClose, error) {
 	data, err := l.readSegments()
 	switch epochs, sameSegments := bytes.CutPrefix(data, l.describeSegments()); {
-	case !sameSegments || table == nil:
+	case !sameSegments || table == nil || !bytes.HasPrefix(epochs, []byte("epochs ")):
 		return changeUnknown, err
 	case bytes.Equal(epochs, describeEpochs(table)):
 		return nothingChanged, nil

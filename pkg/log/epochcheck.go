@@ -1,6 +1,7 @@
 package log
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
@@ -9,6 +10,9 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
+
+// errEpochsWrong makes Open start again without the file of leader epochs.
+var errEpochsWrong = errors.New("they contradict " + EpochCheckpointFile)
 
 // epochCheck compares the leader epochs with the segments that recovery does not scan.
 //
@@ -19,6 +23,8 @@ type epochCheck struct {
 	log      *Log
 	table    *epoch.Table
 	segments []*segment
+	// changed is set if the file differs from its checksum. Any contradiction is then taken for its fault.
+	changed bool
 }
 
 // foundBatch is a batch that is not known to be corrupt.
@@ -28,30 +34,42 @@ type foundBatch struct {
 	pos     int64
 }
 
-// tableIsWrong reports whether the batches prove the table wrong: an epoch starts inside a batch, or 2 adjacent batches
-// contradict it. A single batch that contradicts it is recorded as corrupt. The log's own table must still be empty.
-func (c epochCheck) tableIsWrong() (wrong bool, err error) {
-	// Every round that goes on has recorded more corruption, which the next one skips.
+// run returns errEpochsWrong if the batches prove the table wrong. A batch that contradicts it without proving that is
+// recorded as corrupt. The log's own table must still be empty.
+func (c epochCheck) run() (err error) {
+	if entries := c.table.Entries(); c.changed && len(entries) > 0 && entries[0].Start < c.log.start {
+		return errEpochsWrong // weighStart would make deleted records readable again
+	}
+	// Every round that finds a contradiction records more corruption, which the next one skips.
 	for again := true; again && err == nil; {
 		err = c.log.examineAnd(func() error {
 			b, err := c.firstContradiction()
 			if again = b != nil; !again {
 				return err
 			}
-			// The batch's checksum or the offsets around it may show a flipped bit.
-			if found, err := c.log.examine(b.segment); err != nil || found {
-				return err
-			}
-			if wrong, err = c.confirmed(b); wrong || err != nil {
-				again = false
-				return err
-			}
-			cause := fmt.Errorf("%w: leader epoch %d contradicts %s", batch.ErrCorrupt, b.LeaderEpoch, EpochCheckpointFile)
-			b.segment.setDamage(mergeBad(b.segment.damage(), []bad{{b.pos, b.pos + int64(b.Size()), b.BaseOffset, b.NextOffset(), cause}}))
-			return nil
+			return c.resolve(b)
 		})
 	}
-	return wrong, err
+	return err
+}
+
+// resolve returns errEpochsWrong if one flipped bit in b cannot explain the contradiction. Otherwise it records corruption.
+func (c epochCheck) resolve(b *foundBatch) error {
+	// The batch's checksum or the offsets around it may show the flipped bit.
+	if found, err := c.log.examine(b.segment); err != nil || found {
+		return err
+	}
+	neighbor, err := c.contradictionAround(b.BaseOffset, b.NextOffset())
+	if err != nil {
+		return err
+	}
+	// Between gaps, a batch with a flipped base offset looks intact and may span the start of an epoch.
+	if c.changed || neighbor != nil || c.splits(b) && !c.log.mayHaveGaps() {
+		return errEpochsWrong
+	}
+	cause := fmt.Errorf("%w: leader epoch %d contradicts %s", batch.ErrCorrupt, b.LeaderEpoch, EpochCheckpointFile)
+	b.segment.setDamage(mergeBad(b.segment.damage(), []bad{{b.pos, b.pos + int64(b.Size()), b.BaseOffset, b.NextOffset(), cause}}))
+	return nil
 }
 
 // firstContradiction checks the first and the last batch of each epoch. Epochs only rise, so the batches in between need
@@ -67,15 +85,6 @@ func (c epochCheck) firstContradiction() (*foundBatch, error) {
 		}
 	}
 	return nil, nil
-}
-
-// confirmed reports whether more than a flipped bit in the epoch of b is needed to explain the contradiction.
-func (c epochCheck) confirmed(b *foundBatch) (bool, error) {
-	if c.splits(b) {
-		return true, nil
-	}
-	neighbor, err := c.contradictionAround(b.BaseOffset, b.NextOffset())
-	return neighbor != nil, err
 }
 
 // contradictionAround returns the last batch below one offset or the first from another, if it contradicts the table.

@@ -10,8 +10,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// After any wrong digit, the leader epochs are right again, or the batch in dispute is recorded as corrupt, which takes the
-// replica out of the ISR. A clean shutdown leaves no doubt.
+// After any wrong digit, the leader epochs are right again, or the one batch in dispute is recorded as corrupt, which takes
+// the replica out of the ISR. A clean shutdown leaves no doubt.
 func TestWrongDigitInTheLeaderEpochsIsNeverTrusted(t *testing.T) {
 	const file = "/data/t-0/" + EpochCheckpointFile
 	crashed, _ := filled(t)
@@ -32,7 +32,7 @@ func TestWrongDigitInTheLeaderEpochsIsNeverTrusted(t *testing.T) {
 				}
 				l, _ := mustOpen(t, m, cfg)
 				d := l.Damage()
-				if len(d) == 0 && !slices.Equal(l.Epochs(), want) || len(d) > 0 && cfg.CleanShutdown {
+				if len(d) == 0 && !slices.Equal(l.Epochs(), want) || len(d) > 0 && (cfg.CleanShutdown || d[len(d)-1].To-d[0].From > 2) {
 					t.Errorf("%q, clean %v: epochs %v, corrupt %v", wrong, cfg.CleanShutdown, l.Epochs(), d)
 				}
 			}
@@ -84,6 +84,52 @@ func TestFlippedBitInABatchDoesNotChangeTheLeaderEpochs(t *testing.T) {
 			if scrubAll(t, l); !slices.Equal(l.Epochs(), intact.Epochs()) || !l.Damaged() {
 				t.Errorf("offset %d, bit %d: epochs %v, want %v; corrupt %v", o, bit, l.Epochs(), intact.Epochs(), l.Damage())
 			}
+		}
+	}
+}
+
+func TestEpochThatOnlyACorruptBatchHasDoesNotBlockTheNextLeaderEpoch(t *testing.T) {
+	for _, clean := range []bool{false, true} {
+		m := logDirWith(t, map[string]string{
+			fileName(0, logSuffix): string(slices.Concat(fetched(0, 3, 2), fetched(2, 5, 2))), EpochCheckpointFile: "0\n2\n3 0\n9 2\n",
+		})
+		l, _ := mustOpen(t, m, Config{RecoveryPoint: 4, CleanShutdown: clean})
+		if err := l.AssignEpoch(2); err == nil {
+			t.Errorf("clean %v: accepted an epoch below that of an intact batch", clean)
+		}
+		if err := l.AssignEpoch(6); err != nil {
+			t.Fatalf("clean %v: %v", clean, err)
+		}
+		mustAppend(t, l, 6, 1, 10)
+		mustFlush(t, l)
+		l, _ = mustOpen(t, m, Config{RecoveryPoint: 5})
+		if d := l.Damage(); l.LatestEpoch() != 6 || len(d) > 1 || len(d) == 1 && (d[0].From != 2 || d[0].To != 4) {
+			t.Errorf("clean %v: epochs %v, corrupt %v", clean, l.Epochs(), d)
+		}
+	}
+}
+
+func TestRebuiltLeaderEpochsIgnoreAFlippedBatch(t *testing.T) {
+	m := logDirWith(t, map[string]string{
+		fileName(0, logSuffix): string(slices.Concat(fetched(0, 2, 1), fetched(1, 5, 1), fetched(2, 1, 1), fetched(3, 5, 1), fetched(4, 6, 1))),
+		fileName(5, logSuffix): string(fetched(5, 6, 1)),
+	})
+	l, _ := mustOpen(t, m, Config{RecoveryPoint: 6})
+	if got, d := string(encodeEpochs(l.Epochs())), l.Damage(); got != "0\n3\n2 0\n5 1\n6 4\n" || len(d) != 1 || d[0].To-d[0].From != 1 {
+		t.Errorf("epochs %q, corrupt %v", got, d)
+	}
+}
+
+// Release 0.2.0 leaves the file in place when no sealed segment remains.
+func TestOutdatedSegmentCheckpointRebuildsNothing(t *testing.T) {
+	for _, old := range []string{"0\n1\n0 1234\n", "0\n1\nepochs 1\n"} {
+		m := logDirWith(t, map[string]string{
+			fileName(0, logSuffix): string(slices.Concat(fetched(0, 1, 2), fetched(6, 2, 2))), EpochCheckpointFile: "0\n2\n1 0\n2 4\n",
+			SegmentCheckpointFile: old,
+		})
+		l, _ := mustOpen(t, m, Config{RecoveryPoint: 8, CleanOffset: 8, CleanShutdown: true})
+		if e, _ := l.EpochAt(4); e != 2 {
+			t.Errorf("%q: epochs %v, want those of the file", old, l.Epochs())
 		}
 	}
 }

@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"slices"
 	"strings"
 
+	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/epoch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/vfs"
@@ -40,7 +42,13 @@ func (l *Log) AssignEpoch(e ident.Epoch) error {
 		return l.err
 	}
 	if latest, ok := l.epochs.Latest(); ok && e < latest {
-		return fmt.Errorf("log %s: leader epoch %d after %d", l.dir, e, latest)
+		// An entry that only corrupt batches vouch for may have a wrong digit. Assign drops it.
+		for _, listed := range l.Epochs() {
+			if listed.Epoch > e && !l.holding(listed.Start).corruptBetween(listed.Start, listed.Start+1) {
+				return fmt.Errorf("log %s: leader epoch %d after %d", l.dir, e, latest)
+			}
+		}
+		l.droppedEpoch = max(l.droppedEpoch, latest)
 	}
 	if l.epochs.Assign(e, l.active().next) {
 		l.epochsDirty = true
@@ -77,6 +85,62 @@ func (l *Log) writeEpochs() error {
 		return l.poison("write leader epochs", err)
 	}
 	return nil
+}
+
+// rebuildEpochs completes the table with the epochs of the batches below its first entry.
+func (l *Log) rebuildEpochs(segments []*segment) error {
+	known, below := l.Epochs(), maxOffset
+	if len(known) > 0 {
+		below = known[0].Start
+	}
+	table, suspects, err := l.epochsOf(segments, below)
+	if err != nil {
+		return err
+	}
+	// A batch whose epoch has a flipped bit must not displace the entries before it.
+	for _, s := range suspects {
+		if _, err := l.examine(s); err != nil {
+			return err
+		}
+	}
+	if len(suspects) > 0 {
+		if table, _, err = l.epochsOf(segments, below); err != nil {
+			return err
+		}
+	}
+	for _, e := range known {
+		table.Assign(e.Epoch, e.Start)
+	}
+	l.epochs, l.epochsDirty = table, l.epochsDirty || !slices.Equal(known, table.Entries())
+	return nil
+}
+
+// epochsOf reads the epochs of the batches below an offset. The suspects are the segments where the epoch falls.
+func (l *Log) epochsOf(segments []*segment, below ident.Offset) (table *epoch.Table, suspects []*segment, err error) {
+	err = l.examineAnd(func() error {
+		table, suspects = &epoch.Table{}, nil
+		var previous *segment // of the last batch
+		for _, s := range segments {
+			if s.base >= below || s.lost(s.size) {
+				continue
+			}
+			if err := s.visitHeaders(func(h batch.Header, _ int64) bool {
+				if h.BaseOffset >= below {
+					return false
+				}
+				if latest, ok := table.Latest(); ok && h.LeaderEpoch < latest && h.BaseOffset > l.start {
+					suspects = slices.Compact(append(suspects, previous, s))
+				}
+				previous = s
+				table.Assign(h.LeaderEpoch, h.BaseOffset)
+				return true
+			}); err != nil {
+				return l.readError(s, err)
+			}
+		}
+		return nil
+	})
+	return table, suspects, err
 }
 
 func encodeEpochs(entries []epoch.Entry) []byte {

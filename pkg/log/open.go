@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/epoch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/vfs"
@@ -26,19 +25,33 @@ func Open(fsys vfs.FS, dir string, cfg Config) (*Log, Recovery, error) {
 	if err != nil {
 		return nil, rec, fmt.Errorf("open log %s: %w", dir, err)
 	}
-	l := &Log{fsys: fsys, dir: dir, cfg: cfg, producers: newProducers(fsys, dir)}
-	l.producers.wall, l.producers.budget = cfg.WallMillis, cfg.ProducerBudget
-	if err := l.open(&rec); err != nil {
-		for _, s := range l.segments {
-			s.drop()
+	l, err := tryOpen(fsys, dir, cfg, &rec)
+	if errors.Is(err, errEpochsWrong) {
+		rec.note("rebuilding leader epochs from the batches: %v", err)
+		if err = fsys.Remove(filepath.Join(dir, EpochCheckpointFile)); err == nil {
+			l, err = tryOpen(fsys, dir, cfg, &rec)
 		}
-		l.producers.releaseBudget()
+	}
+	if err != nil {
 		return nil, rec, fmt.Errorf("open log %s: %w", dir, err)
 	}
 	if err := l.settle(); err != nil {
 		return nil, rec, errors.Join(fmt.Errorf("open log %s: %w", dir, err), l.Close())
 	}
 	return l, rec, nil
+}
+
+func tryOpen(fsys vfs.FS, dir string, cfg Config, rec *Recovery) (*Log, error) {
+	l := &Log{fsys: fsys, dir: dir, cfg: cfg, producers: newProducers(fsys, dir)}
+	l.producers.wall, l.producers.budget = cfg.WallMillis, cfg.ProducerBudget
+	err := l.open(rec)
+	if err != nil {
+		for _, s := range l.segments {
+			s.drop()
+		}
+		l.producers.releaseBudget()
+	}
+	return l, err
 }
 
 func (l *Log) open(rec *Recovery) error {
@@ -93,15 +106,11 @@ func (l *Log) open(rec *Recovery) error {
 	if err := l.checkUnscanned(known, scanFrom, since != changeUnknown, rec); err != nil {
 		return err
 	}
-	wrong := since == epochsChanged
-	if table != nil && scanFrom > 0 && !wrong && (since == changeUnknown || len(known) > 0) {
-		if wrong, err = (epochCheck{l, table, l.segments[:scanFrom]}).tableIsWrong(); err != nil {
+	// While a batch is in dispute, Close may have written the checksum of a wrong table.
+	if table != nil && scanFrom > 0 && (since != nothingChanged || len(known) > 0) {
+		if err := (epochCheck{l, table, l.segments[:scanFrom], since == epochsChanged}).run(); err != nil {
 			return err
 		}
-	}
-	if wrong {
-		rec.note("rebuilding leader epochs from the batches: %s is corrupt or out of date", EpochCheckpointFile)
-		table = nil
 	}
 	if err := l.loadEpochs(table, scanFrom); err != nil {
 		return err
@@ -290,25 +299,7 @@ func (l *Log) loadEpochs(table *epoch.Table, scanFrom int) error {
 		return nil
 	}
 	l.epochsDirty = true
-	return l.examineAnd(func() error {
-		l.epochs = &epoch.Table{}
-		for _, s := range l.segments[:scanFrom] {
-			if err := l.readEpochsOf(s); err != nil {
-				return l.readError(s, err)
-			}
-		}
-		return nil
-	})
-}
-
-func (l *Log) readEpochsOf(s *segment) error {
-	if s.lost(s.size) {
-		return nil
-	}
-	return s.visitHeaders(func(h batch.Header, _ int64) bool {
-		l.epochs.Assign(h.LeaderEpoch, h.BaseOffset)
-		return true
-	})
+	return l.rebuildEpochs(l.segments[:scanFrom])
 }
 
 // finishOpen brings what is derived from the batches in line with them and makes it durable.
@@ -339,7 +330,7 @@ func (l *Log) finishOpen(clean bool, table *epoch.Table, rec *Recovery) error {
 	if _, ok := l.epochs.EpochAt(l.start); !ok && l.start < end {
 		// The table forgets what lies below the start at once, the owner writes the start down later: a crash between
 		// the two brings records back whose epochs are forgotten.
-		if err := l.loadEpochs(nil, len(l.segments)); err != nil {
+		if err := l.rebuildEpochs(l.segments); err != nil {
 			return err
 		}
 	}

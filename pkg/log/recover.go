@@ -137,6 +137,9 @@ func (l *Log) scan(i int, x *indexes, files *indexCheck, table *epoch.Table, rec
 	for c.pos < size {
 		pos := c.pos
 		h, b, err := c.step()
+		if b != nil && b.from >= l.start && c.contradictsEpochsTwice(b.pos) {
+			return nil, errEpochsWrong
+		}
 		if b != nil {
 			var isTorn bool
 			if isTorn, err = note(*b); isTorn {

@@ -20,13 +20,6 @@ type scrubState struct {
 	after    ident.Offset  // the pass goes on with the first segment whose base is not below
 }
 
-// passed moves the pass beyond a segment, unless that was checked out of turn.
-func (st *scrubState) passed(s *segment) {
-	if !slices.Contains(st.suspects, s) {
-		st.after = s.base + 1
-	}
-}
-
 // segmentScrub is the progress through one segment, which may take several Scrubs.
 type segmentScrub struct {
 	segment *segment
@@ -42,6 +35,8 @@ type Scrub struct {
 	*segmentScrub
 	limit int64
 	done  bool // the segment's end is reached
+	// after is where the pass goes on once the segment is done. A suspect is checked out of turn and does not move it.
+	after ident.Offset
 
 	// Bytes is how many were read and checked.
 	Bytes int64
@@ -94,7 +89,11 @@ func (l *Log) BeginScrub(limitBytes int64) *Scrub {
 		st.current = &segmentScrub{segment: s, checker: l.checkerOf(s), end: s.next, truncations: l.truncations}
 	}
 	st.begun = true
-	return &Scrub{segmentScrub: st.current, limit: limitBytes}
+	after := s.base + 1
+	if l.Suspects() {
+		after = st.after
+	}
+	return &Scrub{segmentScrub: st.current, limit: limitBytes, after: after}
 }
 
 func (l *Log) nextToScrub() *segment {
@@ -130,6 +129,7 @@ func (l *Log) checkerOf(s *segment) *checker {
 }
 
 // epochBehind returns the leader epoch of the first batch after the segment, UnknownEpoch when it can't be told.
+// Batches that a repair has moved out of the first segment come before the next segment.
 func (l *Log) epochBehind(s *segment) ident.Epoch {
 	i := slices.Index(l.segments, s) + 1
 	if i == 0 || i == len(l.segments) {
@@ -195,7 +195,7 @@ func (l *Log) EndScrub(s *Scrub, runErr error) (found bool, err error) {
 	if runErr != nil {
 		if errors.Is(runErr, io.ErrUnexpectedEOF) || errors.Is(runErr, errFileMissing) {
 			// The file is shorter than it was when it was opened, or gone: so is what was in it.
-			st.passed(seg)
+			st.after = s.after
 			return l.examine(seg)
 		}
 		return false, fmt.Errorf("log %s: check segment %d: %w", l.dir, seg.base, runErr)
@@ -205,7 +205,7 @@ func (l *Log) EndScrub(s *Scrub, runErr error) (found bool, err error) {
 		return false, nil
 	}
 	l.gaps = l.gaps || s.checker.gaps
-	st.passed(seg)
+	st.after = s.after
 	if seg.size == s.checker.size {
 		return l.checked(seg, seg.size, s.checker.next, s.found)
 	}
