@@ -25,6 +25,8 @@ type epochCheck struct {
 	segments []*segment
 	// changed is set if the file differs from its checksum. Any contradiction is then taken for its fault.
 	changed bool
+	// start is where the log would start with this table. Batches below it may have any epoch. run sets it.
+	start ident.Offset
 }
 
 // foundBatch is a batch that is not known to be corrupt.
@@ -37,8 +39,12 @@ type foundBatch struct {
 // run returns errEpochsWrong if the batches prove the table wrong. A batch that contradicts it without proving that is
 // recorded as corrupt. The log's own table must still be empty.
 func (c epochCheck) run() (err error) {
-	if entries := c.table.Entries(); c.changed && len(entries) > 0 && entries[0].Start < c.log.start {
-		return errEpochsWrong // weighStart would make deleted records readable again
+	c.start = c.log.start
+	if entries := c.table.Entries(); len(entries) > 0 && entries[0].Start < c.start {
+		// weighStart would believe the table, and make the records from there on readable again.
+		if c.start = entries[0].Start; c.changed {
+			return errEpochsWrong
+		}
 	}
 	// Every round that finds a contradiction records more corruption, which the next one skips.
 	for again := true; again && err == nil; {
@@ -64,7 +70,7 @@ func (c epochCheck) resolve(b *foundBatch) error {
 		return err
 	}
 	// Between gaps, a batch with a flipped base offset looks intact and may span the start of an epoch.
-	if c.changed || neighbor != nil || c.splits(b) && !c.log.mayHaveGaps() {
+	if c.changed || neighbor != nil || b.NextOffset() <= c.log.start || c.splits(b) && !c.log.mayHaveGaps() {
 		return errEpochsWrong
 	}
 	cause := fmt.Errorf("%w: leader epoch %d contradicts %s", batch.ErrCorrupt, b.LeaderEpoch, EpochCheckpointFile)
@@ -100,7 +106,7 @@ func (c epochCheck) contradictionAround(below, from ident.Offset) (*foundBatch, 
 }
 
 func (c epochCheck) contradicts(b *foundBatch) bool {
-	if b == nil || b.NextOffset() <= c.log.start {
+	if b == nil || b.NextOffset() <= c.start {
 		return false
 	}
 	listed, ok := c.table.EpochAt(b.LastOffset())
@@ -109,7 +115,7 @@ func (c epochCheck) contradicts(b *foundBatch) bool {
 
 // splits reports whether the table has an epoch start inside a batch.
 func (c epochCheck) splits(b *foundBatch) bool {
-	first, ok := c.table.EpochAt(max(b.BaseOffset, c.log.start))
+	first, ok := c.table.EpochAt(max(b.BaseOffset, c.start))
 	last, _ := c.table.EpochAt(b.LastOffset())
 	return ok && first != last
 }

@@ -55,6 +55,7 @@ func TestWrongLeaderEpochsAreFoundAcrossGaps(t *testing.T) {
 		"start after a segment's last batch": {
 			files{0: {fetched(0, 1, 2)}, 5: {}, 6: {fetched(6, 1, 1), fetched(7, 1, 1), fetched(8, 2, 3)}}, 0, "1 0\n2 3", "1 0\n2 8",
 		},
+		"start among deleted batches":                 {files{0: {fetched(0, 1, 5), fetched(5, 2, 4), fetched(9, 3, 2)}}, 5, "2 1\n3 9", "2 5\n3 9"},
 		"log start inside the only batch of an epoch": {files{0: {fetched(0, 3, 9), fetched(9, 6, 2)}}, 5, "5 5\n6 9", ""},
 	} {
 		dir := map[string]string{EpochCheckpointFile: "0\n2\n" + c.wrong + "\n"}

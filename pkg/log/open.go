@@ -108,7 +108,7 @@ func (l *Log) open(rec *Recovery) error {
 	}
 	// While a batch is in dispute, Close may have written the checksum of a wrong table.
 	if table != nil && scanFrom > 0 && (since != nothingChanged || len(known) > 0) {
-		if err := (epochCheck{l, table, l.segments[:scanFrom], since == epochsChanged}).run(); err != nil {
+		if err := (epochCheck{log: l, table: table, segments: l.segments[:scanFrom], changed: since == epochsChanged}).run(); err != nil {
 			return err
 		}
 	}
