@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"strconv"
 	"strings"
 
 	"github.com/highwater-io/highwater/internal/testkit/overlay"
@@ -50,10 +51,18 @@ func (m *mutant) hunt(within int64) (string, error) {
 	st := &stats{}
 	for seed := uint64(mutantSeed); st.cases.Load() < within; seed++ {
 		if f := play(seed, m, st, 0); f != nil {
-			return fmt.Sprintf("seed %d, case %d, the %dth: %s", f.seed, f.cas, st.cases.Load(), firstLine(f.what)), nil
+			return fmt.Sprintf("seed %d, case %d, the %dth: %s", f.seed, f.cas, st.cases.Load(), firstLine(f.what)), passesUnmutated(seed)
 		}
 	}
 	return "", nil
+}
+
+// passesUnmutated returns an error if a history also fails without a mutant, and so says nothing about it.
+func passesUnmutated(seed uint64) error {
+	if f := play(seed, nil, &stats{}, 0); f != nil {
+		return fmt.Errorf("seed %d, case %d fails without the mutant too: %s", f.seed, f.cas, firstLine(f.what))
+	}
+	return nil
 }
 
 func firstLine(s string) string {
@@ -90,7 +99,11 @@ func (m *mutant) huntBuilt(within int64) (string, error) {
 	case failed == nil || again == nil || cases == nil:
 		return "", fmt.Errorf("its program says something unknown:\n%s", out)
 	}
-	return fmt.Sprintf("seed %s, case %s, the %sth: %s", again[1], again[2], cases[1], failed[1]), nil
+	seed, err := strconv.ParseUint(string(again[1]), 10, 64)
+	if err != nil {
+		return "", err
+	}
+	return fmt.Sprintf("seed %d, case %s, the %sth: %s", seed, again[2], cases[1], failed[1]), passesUnmutated(seed)
 }
 
 // build compiles the mutated program into dir and returns its path.
