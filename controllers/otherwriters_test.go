@@ -92,15 +92,17 @@ var _ = Describe("Other writers", func() {
 	})
 })
 
-var _ = It("Conditions of other writers cause no status writes", func(ctx SpecContext) {
-	f := newFixture(ctx)
-	f.start(ctx, nil)
-	Expect(api.Create(ctx, f.partition("orders", nil))).To(Succeed())
-	f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionInSync, metav1.ConditionTrue, hwv1alpha1.ReasonAllInSync)
-	f.applyYAML(ctx, "auditor", kindSet, "logs", foreignCondition)
-	f.applyYAML(ctx, "auditor", kindPartition, "orders", foreignCondition)
-	f.silent(ctx, func() {
-		f.cluster.Commit(&metadata.NoOpRecord{})
-		f.cluster.Follow(1000, 1)
+var _ = Describe("Conditions of other writers", func() {
+	It("cause no status writes", func(ctx SpecContext) {
+		f := newFixture(ctx)
+		f.start(ctx, nil)
+		Expect(api.Create(ctx, f.partition("orders", nil))).To(Succeed())
+		f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionInSync, metav1.ConditionTrue, hwv1alpha1.ReasonAllInSync)
+		f.applyYAML(ctx, "auditor", kindSet, "logs", foreignCondition)
+		f.applyYAML(ctx, "auditor", kindPartition, "orders", foreignCondition)
+		f.silent(ctx, func() {
+			f.cluster.Commit(&metadata.NoOpRecord{})
+			f.cluster.Follow(1000, 1)
+		})
 	})
 })

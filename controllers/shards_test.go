@@ -74,6 +74,9 @@ func readInputs(t *testing.T) {
 func focusOnShard(t *testing.T, config types.SuiteConfig) []string {
 	var patterns, own []string
 	for _, spec := range PreviewSpecs(suiteName, config).SpecReports.WithLeafNodeType(types.NodeTypeIt) {
+		if len(spec.ContainerHierarchyTexts) == 0 {
+			t.Fatalf("%s: Ginkgo drops a top-level It after a preview, so no shard would run it; put it in a Describe", spec.LeafNodeLocation)
+		}
 		patterns = append(patterns, "^"+regexp.QuoteMeta(suiteName+" "+spec.FullText())+"$")
 	}
 	slices.Sort(patterns)
