@@ -44,10 +44,7 @@ func runShards(t *testing.T) {
 		running.Go(func() {
 			t.Run(fmt.Sprint("shard", index), func(t *testing.T) {
 				own := []string{"-test.run=^TestControllers$", "-test.count=1", "-ginkgo.silence-skips", fmt.Sprint("-shard=", index)}
-				command := exec.Command(self, slices.Concat(args, own)...)
-				// Garbage collection is much of the work of the API server, which inherits this.
-				command.Env = append([]string{"GOGC=200"}, os.Environ()...)
-				output, err := command.CombinedOutput()
+				output, err := exec.Command(self, slices.Concat(args, own)...).CombinedOutput()
 				t.Logf("%s", output)
 				if err != nil {
 					t.Errorf("%v; repeat with: go test ./controllers -shards=%d -shard=%d", err, *shards, index)

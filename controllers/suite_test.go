@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"strings"
 	"sync"
 	"testing"
@@ -56,6 +57,7 @@ func TestControllers(t *testing.T) {
 		runShards(t)
 		return
 	}
+	debug.SetGCPercent(200)
 	RegisterFailHandler(Fail)
 	// The operator retries a rejected write after up to 30 s.
 	SetDefaultEventuallyTimeout(testscale.Duration(time.Minute))

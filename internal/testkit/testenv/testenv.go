@@ -48,6 +48,12 @@ func Start(ctx context.Context) (stop func() error, config *rest.Config, err err
 	}
 	// Nothing collects the Services of finished tests, and the default range has 254 addresses.
 	environment.ControlPlane.GetAPIServer().Configure().Set("service-cluster-ip-range", "10.0.0.0/16")
+	// Nothing here competes for the server, and classifying and queueing each request costs CPU time.
+	environment.ControlPlane.GetAPIServer().Configure().Set("enable-priority-and-fairness", "false")
+	// So does garbage collection. envtest cannot set the servers' environment; they inherit this one.
+	if os.Getenv("GOGC") == "" && os.Setenv("GOGC", "200") == nil {
+		defer os.Unsetenv("GOGC")
+	}
 	config, err = environment.Start()
 	if err != nil {
 		return nil, nil, fmt.Errorf("start an API server for tests: %w", err)
