@@ -121,10 +121,25 @@ func change[T client.Object](ctx context.Context, object T, edit func(T)) {
 	}).Should(Succeed())
 }
 
+// eventuallyStored waits until check passes on the API server. It spares the server the attempts that already fail on
+// the operator's cache.
+func eventuallyStored(check func(g Gomega, from client.Reader)) {
+	GinkgoHelper()
+	Eventually(func(g Gomega) {
+		check(g, operator)
+		check(g, api)
+	}).Should(Succeed())
+}
+
 func (f *fixture) pods(ctx context.Context) map[string]corev1.Pod {
 	GinkgoHelper()
+	return f.podsIn(ctx, api)
+}
+
+func (f *fixture) podsIn(ctx context.Context, from client.Reader) map[string]corev1.Pod {
+	GinkgoHelper()
 	var list corev1.PodList
-	Expect(api.List(ctx, &list, client.InNamespace(f.namespace), client.MatchingLabels{specs.LabelReplicaSet: "logs"})).To(Succeed())
+	Expect(from.List(ctx, &list, client.InNamespace(f.namespace), client.MatchingLabels{specs.LabelReplicaSet: "logs"})).To(Succeed())
 	pods := map[string]corev1.Pod{}
 	for _, pod := range list.Items {
 		pods[pod.Name] = pod
@@ -138,15 +153,15 @@ func (f *fixture) eventuallyPods(ctx context.Context, nodes []specs.Node) {
 	for _, node := range nodes {
 		names = append(names, fmt.Sprintf("logs-%d", node.ID))
 	}
-	Eventually(func() []string {
+	eventuallyStored(func(g Gomega, from client.Reader) {
 		var found []string
-		for name, pod := range f.pods(ctx) {
+		for name, pod := range f.podsIn(ctx, from) {
 			if pod.DeletionTimestamp.IsZero() {
 				found = append(found, name)
 			}
 		}
-		return found
-	}).Should(ConsistOf(names))
+		g.Expect(found).To(ConsistOf(names))
+	})
 }
 
 // ready plays the kubelet: every pod runs and is ready.
@@ -203,14 +218,15 @@ func (f *fixture) claim(ctx context.Context, id int32) *corev1.PersistentVolumeC
 func (f *fixture) eventuallySet(ctx context.Context, condition string, status metav1.ConditionStatus, reason string) metav1.Condition {
 	GinkgoHelper()
 	var found metav1.Condition
-	Eventually(func(g Gomega) {
-		rs := f.getSet(ctx)
+	eventuallyStored(func(g Gomega, from client.Reader) {
+		var rs hwv1alpha1.ReplicaSet
+		g.Expect(from.Get(ctx, client.ObjectKey{Namespace: f.namespace, Name: "logs"}, &rs)).To(Succeed())
 		c := meta.FindStatusCondition(rs.Status.Conditions, condition)
 		g.Expect(c).NotTo(BeNil(), condition)
 		g.Expect([]string{string(c.Status), c.Reason}).To(Equal([]string{string(status), reason}), "%s: %s", condition, c.Message)
 		g.Expect(c.ObservedGeneration).To(Equal(rs.Generation))
 		found = *c
-	}).Should(Succeed())
+	})
 	return found
 }
 
@@ -238,14 +254,15 @@ func (f *fixture) getPartition(ctx context.Context, name string) *hwv1alpha1.Par
 func (f *fixture) eventuallyPartition(ctx context.Context, name, condition string, status metav1.ConditionStatus, reason string) metav1.Condition {
 	GinkgoHelper()
 	var found metav1.Condition
-	Eventually(func(g Gomega) {
-		p := f.getPartition(ctx, name)
+	eventuallyStored(func(g Gomega, from client.Reader) {
+		var p hwv1alpha1.Partition
+		g.Expect(from.Get(ctx, client.ObjectKey{Namespace: f.namespace, Name: name}, &p)).To(Succeed())
 		c := meta.FindStatusCondition(p.Status.Conditions, condition)
 		g.Expect(c).NotTo(BeNil(), condition)
 		g.Expect([]string{string(c.Status), c.Reason}).To(Equal([]string{string(status), reason}), "%s: %s", condition, c.Message)
 		g.Expect(c.ObservedGeneration).To(Equal(p.Generation))
 		found = *c
-	}).Should(Succeed())
+	})
 	return found
 }
 

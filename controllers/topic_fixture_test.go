@@ -59,13 +59,13 @@ func eventuallyApplied(ctx context.Context, t *hwv1alpha1.Topic) {
 // eventuallyTopic refreshes t until it has a condition, and returns the message.
 func eventuallyTopic(ctx context.Context, t *hwv1alpha1.Topic, condition string, status metav1.ConditionStatus, reason string) (message string) {
 	GinkgoHelper()
-	Eventually(func(g Gomega) {
+	eventuallyStored(func(g Gomega, from client.Reader) {
 		var latest hwv1alpha1.Topic
-		g.Expect(api.Get(ctx, client.ObjectKeyFromObject(t), &latest)).To(Succeed())
+		g.Expect(from.Get(ctx, client.ObjectKeyFromObject(t), &latest)).To(Succeed())
 		c := meta.FindStatusCondition(latest.Status.Conditions, condition)
 		g.Expect(c).To(HaveValue(And(HaveField("Status", status), HaveField("Reason", reason), HaveField("ObservedGeneration", latest.Generation))))
 		*t, message = latest, c.Message
-	}).Should(Succeed())
+	})
 	return message
 }
 
