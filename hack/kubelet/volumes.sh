@@ -35,7 +35,7 @@ apiVersion: v1
 kind: PersistentVolume
 metadata: {name: $prefix-$i}
 spec:
-  capacity: {storage: 10Gi}
+  capacity: {storage: 100Gi} # nominal; enough for the production sample
   accessModes: [ReadWriteOnce]
   persistentVolumeReclaimPolicy: Retain
   storageClassName: $class
