@@ -51,7 +51,8 @@ log.cleaner.dedupe.buffer.size=1048577
 `, kafkaID, k.internal, k.external))
 }
 
-// newController does the same for a controller, which is no voter at first.
+// newController does the same for a controller, which is no voter at first. Kafka logs an error for an event that
+// takes more than 2 s, so that limit is scaled like the test's own timeouts.
 func newController(ctx context.Context, c *nodes.Cluster, dir string) (*kafka, error) {
 	k, err := newKafka(c, dir)
 	if err != nil {
@@ -63,7 +64,8 @@ listeners=CONTROLLER://%s
 advertised.listeners=CONTROLLER://%s
 listener.security.protocol.map=CONTROLLER:PLAINTEXT
 broker.session.timeout.ms=%d
-`, kafkaControllerID, k.controller, k.controller, sessionTimeout.Milliseconds()))
+controller.performance.always.log.threshold.ms=%d
+`, kafkaControllerID, k.controller, k.controller, sessionTimeout.Milliseconds(), testscale.Duration(2*time.Second).Milliseconds()))
 }
 
 func newKafka(c *nodes.Cluster, dir string) (*kafka, error) {

@@ -365,7 +365,8 @@ func (p *proof) notServed(ctx context.Context, server string) (string, error) {
 		want        string
 	}{
 		{"broker loggers", configs, []string{"--describe", "--entity-type", "broker-loggers", "--entity-name", "0"}, "Broker loggers are not supported"},
-		{"ACLs", "org.apache.kafka.tools.AclCommand", []string{"--list"}, "does not support DESCRIBE_ACLS"},
+		{"ACLs without authorization", "org.apache.kafka.tools.AclCommand", []string{"--list"}, "SecurityDisabledException: authorization is off"},
+		{"transactions", "org.apache.kafka.tools.TransactionsCommand", []string{"list"}, "does not support LIST_TRANSACTIONS"},
 	} {
 		out, err := tool(ctx, ask.class, append(bootstrap, ask.args...)...)
 		if err == nil {
