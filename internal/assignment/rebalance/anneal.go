@@ -54,7 +54,7 @@ func (m *model) anneal(open []*partition) {
 	}
 }
 
-// annealLeaders is the last resort of Plan. It returns reorders that improve failover and keep the leader counts as even.
+// annealLeaders returns reorders that improve failover and keep the leader counts as even.
 func (m *model) annealLeaders() []Move {
 	var open []*partition
 	for i := range m.partitions {
@@ -76,7 +76,7 @@ func (m *model) involve(p *partition, broker, position int) func() {
 	switch from := p.replicas[position]; {
 	case slices.Index(p.replicas, broker) > 0 && p.replicas[0] < m.eligible:
 		return func() { p.prefer(broker) }
-	case m.canShift(p, from, broker):
+	case m.canShift(p, from, broker) && m.hasRoom(shift{p, from, broker}):
 		return func() { p.replicas[position] = broker }
 	}
 	return nil

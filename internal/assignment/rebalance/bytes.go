@@ -12,7 +12,8 @@ const (
 	byteTolerancePercent = 10
 	// minByteTolerance keeps clusters with little data from being rebalanced by size.
 	minByteTolerance = 256 << 20
-	// usablePercent is how far a forced swap may fill a volume. The rest is for new records, compaction and the reserve.
+	// usablePercent is how far a move that disregards the byte tolerance may fill a volume. The rest is for new
+	// records, compaction and the reserve.
 	usablePercent = 80
 )
 
@@ -73,6 +74,12 @@ func (b band) worthwhile(exchange []shift) bool {
 func (p *planner) excessChange(s shift) float64 {
 	from, to, size := p.bytes[s.from], p.bytes[s.to], s.partition.bytes
 	return (p.band.excess(from-size) - p.band.excess(from)) + (p.band.excess(to+size) - p.band.excess(to))
+}
+
+// hasRoom reports whether every receiver stays within the usable part of its volume. A replica that leaves in return does
+// not count, because it is deleted only after its own copy has completed.
+func (m *model) hasRoom(shifts ...shift) bool {
+	return !slices.ContainsFunc(shifts, func(s shift) bool { return m.bytes[s.to]+s.partition.bytes > m.usableBytes })
 }
 
 func (m *model) byteGap(between pair) int64 { return m.bytes[between.from] - m.bytes[between.to] }

@@ -19,12 +19,15 @@ func (p *planner) evenCounts() (shift, bool) {
 		// This may be the second move of a swap. It must then be the best for the bytes among all pairs, or the swap could
 		// be reverted and started again forever.
 		closing := gap <= swapGap
+		// While the leaders are uneven, the predicted failover is about to change and justifies no harm to the bytes.
+		leaders := p.leaders.total[:p.eligible]
+		failoverFirst := p.previewable() && slices.Max(leaders)-slices.Min(leaders) <= 1
 		var best cheapest[shift]
 		for _, pair := range pairs {
 			blocked := true
 			for candidate := range p.shiftable(pair.from, pair.to) {
 				s := shift{candidate, pair.from, pair.to}
-				best.offer(s, p.countCost(s, closing))
+				best.offer(s, p.countCost(s, closing, failoverFirst))
 				blocked = false
 			}
 			p.blocked[pair] = blocked
@@ -89,7 +92,7 @@ func (m *model) accepting() []bool {
 	return accepts
 }
 
-func (p *planner) countCost(s shift, closing bool) cost {
+func (p *planner) countCost(s shift, closing, failoverFirst bool) cost {
 	topicGap := float64(p.replicas.topicGap(s.from, s.to, s.partition.topic))
 	topic := -min(max(topicGap, 0), 2) // The topic becomes more even (2), stays as even (1) or becomes less even (0).
 	// Moving replicas of this size until the counts are equal would make the bytes equal too.
@@ -98,7 +101,7 @@ func (p *planner) countCost(s shift, closing bool) cost {
 	if closing {
 		// The first criteria are the later goals in their order, so this move completes a swap for any of them.
 		change := p.shiftChange(s)
-		if p.previewable() {
+		if failoverFirst {
 			return cost{p.leaderCost(s), float64(inCluster(change)), p.excessChange(s), float64(change), topic, sizeError, float64(s.sharingChange())}
 		}
 		return cost{p.excessChange(s), p.leaderCost(s), float64(change), topic, sizeError, float64(s.sharingChange())}

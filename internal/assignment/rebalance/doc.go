@@ -20,8 +20,8 @@
 //     swaps followers between brokers. This is a local search, so it can stop short of the goal.
 //
 // Goals 3 and 5 can conflict in a small cluster, and then the cluster's failover wins; see maxPreviewSize. An exchange for
-// goal 3 may not make it worse. If no other swap improves it, Plan forces the one that is least harmful to the bytes, unless
-// that fills a volume beyond 80%.
+// goal 3 may not make it worse. If no reordering and no other swap improves it, Plan forces the swap that is least harmful to
+// the bytes, unless that fills a volume beyond 80%. If there is none, it looks for a neutral swap that enables one.
 //
 // Evacuate, Grow and Shrink pursue goal 5 within the partitions that they change anyway.
 //
@@ -34,8 +34,9 @@
 // partition sizes from reverting it later. A swap for goal 5 starts with both moves, or else only if goal 2 would rank
 // its second move above reverting the first.
 //
-// In a small cluster, goal 2 ranks leaders and the cluster's failover above the bytes. Plan previews each exchange and forced
-// swap together with the second move that goal 2 will choose, and starts it only if it lowers the costs in that order.
+// In a small cluster with even leader counts, goal 2 ranks leaders and the cluster's failover above the bytes. Plan previews
+// each exchange and forced swap together with the second move that goal 2 will choose, and starts it only if it lowers the
+// costs in that order. An enabling swap raises no cost, and leaves the next call a move that lowers one.
 //
 // # Reporting
 //

@@ -259,17 +259,50 @@ func TestFailoverOutranksBytesInSmallClusters(t *testing.T) {
 	}
 }
 
+// Rebalances once ended in these assignments, 1 above the tolerance. Digit j of word i counts the partitions that have
+// leader i and follower j.
+func TestRebalanceLeavesLocalMinima(t *testing.T) {
+	for _, c := range []struct{ name, racks, pairs string }{
+		{"a swap needs another floor", "abcabc", "032011 300202 110320 023011 202003 110230"},
+		{"a swap needs other floors", "abcabc", "031010 200101 100310 012001 101003 010120"},
+		{"a swap needs another floor and uneven counts", "abcabc", "021010 100201 200200 002011 100003 010020"},
+		{"no swap gains in 3 racks", "abcabc", "020010 201000 110200 012001 100003 000120"},
+		{"no swap gains with more partitions", "abcabc", "021020 101202 200210 023001 201003 110120"},
+		{"no swap gains in 4 racks", "abcdabcd", "02110000 20101000 01020000 21100000 00100201 00100021 00010201 00002020"},
+		{"no swap gains without racks", ".........", "020000012 101101100 020200010 100020011 000202010 001020200 001012010 010000102 202000010"},
+	} {
+		var assignments string
+		for leader, row := range strings.Fields(c.pairs) {
+			for follower, digit := range row {
+				assignments += strings.Repeat(fmt.Sprintf("%d%d ", leader, follower), int(digit-'0'))
+			}
+		}
+		for seed := range uint64(6) {
+			cluster := Cluster{Brokers: brokersIn(c.racks), Partitions: parse(assignments)}
+			if seed >= 2 {
+				withSizes(rand.New(rand.NewPCG(seed, 0)), cluster.Partitions)
+			}
+			got := rebalancing(1+int(seed%2)*7, seed).run(t, cluster)
+			if err := placertest.CheckFailover(c.racks, got.assignments(), 0); err != nil {
+				t.Errorf("%s, seed %d: %v", c.name, seed, err)
+			}
+			wantEven(t, "replicas", got.replicaCounts(), 1)
+			wantEven(t, "leaders", got.leaderCounts(), 1)
+		}
+	}
+}
+
 func TestForcedSwapsLeaveRoomOnTheVolumes(t *testing.T) {
-	// Every swap gives a broker with small partitions a large one, and takes it from 6 GiB to 15 GiB.
+	// Every swap gives a broker that holds 60 GiB a small partition. It shrinks to 51 GiB, but may hold 61 GiB first.
 	c := Cluster{Brokers: rackless(4), Partitions: parse("01 01 01 10 10 10 23 23 23 32 32 32")}
 	for i := range c.Partitions {
 		c.Partitions[i].Bytes = int64(1+i/6*9) * gib
 	}
-	for volume, want := range map[int64]bool{18 * gib: false, 100 * gib: true} {
+	for volume, want := range map[int64]bool{76 * gib: false, 77 * gib: true} {
 		c.VolumeBytes = volume
 		m := newSortedModel(c)
 		m.predictFailover()
-		if swap := newPlanner(m).forcedSwap(); (swap != nil) != want {
+		if swap := newPlanner(m).newPreviews().forcedSwap(); (swap != nil) != want {
 			t.Errorf("volumes of %d GiB: a forced swap of %d moves", volume/gib, len(swap))
 		}
 	}

@@ -47,7 +47,8 @@ func unevenFailover(c Cluster) string {
 		if idlest < 0 || min(f.load(busiest)-f.load(idlest), f.inherits[busiest]-f.inherits[idlest]) <= 2*f.tolerance {
 			continue
 		}
-		if p.swapFor(failed, true) != nil || rotatable() {
+		// The swap must be possible with a limit of 1 reassignment too.
+		if p.swapFor(failed, false) != nil || rotatable() {
 			return fmt.Sprintf("if broker %d fails, broker %d leads %d partitions and broker %d leads %d",
 				m.ids[failed], m.ids[busiest], f.load(busiest), m.ids[idlest], f.load(idlest))
 		}

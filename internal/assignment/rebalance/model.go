@@ -24,7 +24,7 @@ type model struct {
 
 	replicas, leaders tally
 	bytes             []int64
-	// usableBytes is the most that a forced swap may put on a broker.
+	// usableBytes is the limit of hasRoom.
 	usableBytes int64
 	// scopes has the cluster's scope first. See predictFailover.
 	scopes []*scope

@@ -27,10 +27,22 @@ func Plan(c Cluster, limit int) []Move {
 		return m.changes()
 	}
 	m.predictFailover() // The trials have left the scopes out of date.
-	if swap := p.forcedSwap(); swap != nil {
-		return p.start(swap, limit)
+	return p.lastResort(limit)
+}
+
+// lastResort returns moves for a cluster's failover that the cheaper searches have left outside the tolerance.
+func (p *planner) lastResort(limit int) []Move {
+	if p.failoverCost() < clusterWeight {
+		return nil
 	}
-	return m.annealLeaders()
+	if reorders := p.clone().annealLeaders(); reorders != nil || !p.previewable() {
+		return reorders
+	}
+	swap := p.newPreviews().forcedSwap()
+	if swap == nil {
+		swap = p.newPreviews().enablingSwap()
+	}
+	return p.start(swap, limit)
 }
 
 // moveReplicas returns up to limit moves for the racks, replica counts and bytes.

@@ -112,9 +112,9 @@ func TestGrowingChoosesPartitionsBySize(t *testing.T) {
 		c := Cluster{Brokers: rackless(5), Partitions: withSizes(rand.New(rand.NewPCG(seed, 0)), striped(3, 5, 20, 3))}
 		o := eveningCounts(5, seed)
 		o.drift = 0.02
-		got := o.run(t, c) // The last moves for the counts put failover before bytes.
-		if d := deviation(got.byteCounts()); got.copies != 120 || got.recopies > 0 || d > 0.15 {
-			t.Errorf("seed %d: %d copies, %d moved again, bytes deviate by %.2f; want 120, 0 and at most 0.15", seed, got.copies, got.recopies, d)
+		got := o.run(t, c)
+		if d := deviation(got.byteCounts()); got.copies != 120 || got.recopies > 0 || d > 0.1 {
+			t.Errorf("seed %d: %d copies, %d moved again, bytes deviate by %.2f; want 120, 0 and at most 0.1", seed, got.copies, got.recopies, d)
 		}
 		got = rebalancing(5, seed).run(t, got.Cluster)
 		if d := deviation(got.byteCounts()); got.copies > 4 || d > 0.1 {

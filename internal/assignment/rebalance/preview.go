@@ -16,8 +16,7 @@ type standing struct {
 type preview struct {
 	standing
 	shifts []shift
-	// overfills is set if a broker grows beyond the usable part of its volume.
-	overfills bool
+	model  *model
 }
 
 // previews finds out what swaps lead to, until its effort is spent.
@@ -41,7 +40,8 @@ func (v *previews) after(first shift) (preview, bool) {
 	if v.left--; v.left < 0 {
 		return preview{}, false
 	}
-	m, result := v.clone(), preview{shifts: []shift{first}}
+	m := v.clone()
+	result := preview{shifts: []shift{first}, model: m}
 	moved := &m.partitions[first.partition.number]
 	m.apply(shift{moved, first.from, first.to})
 	if v.replicas.gap(first.from, first.to) <= 0 {
@@ -53,10 +53,10 @@ func (v *previews) after(first shift) (preview, bool) {
 			return preview{}, false
 		}
 		m.apply(second)
+		moved.locked = true
 		result.shifts = append(result.shifts, shift{&v.partitions[second.partition.number], second.from, second.to})
 	}
 	result.standing = m.standing(v.band)
-	result.overfills = slices.ContainsFunc(result.shifts, func(s shift) bool { return m.bytes[s.to] > max(v.bytes[s.to], m.usableBytes) })
 	return result, result.unevenness <= v.before.unevenness
 }
 
@@ -92,25 +92,56 @@ func (v *previews) harmlessExchange(firsts []shift) []shift {
 	return nil
 }
 
-// forcedSwap is the last resort for the cluster's failover. Of the swaps that improve it, it returns the one that leaves
-// the bytes most even, even if that is outside their tolerance, or nil. harmlessExchange never reverts it.
-func (p *planner) forcedSwap() []shift {
-	if !p.previewable() || p.failoverCost() < clusterWeight {
-		return nil
-	}
-	v := p.newPreviews()
+// forcedSwap returns, of the swaps that improve the cluster's failover, the one that leaves the bytes most even, even if
+// that is outside their tolerance, or nil. harmlessExchange never reverts it.
+func (v *previews) forcedSwap() []shift {
 	var best cheapest[[]shift]
-	for failed := range p.eligible {
-		if p.scopes[0].failures[failed].cost() == 0 {
+	for failed := range v.eligible {
+		if v.scopes[0].failures[failed].cost() == 0 {
 			continue
 		}
-		for _, first := range p.openings(failed) {
-			if after, ok := v.after(first.shift); ok && after.failover < v.before.failover && !after.overfills {
+		for _, first := range v.openings(failed) {
+			if after, ok := v.after(first.shift); ok && after.failover < v.before.failover && v.hasRoom(after.shifts...) {
 				best.offer(after.shifts, cost{after.excess, float64(after.failover), float64(copiedBytes(after.shifts))})
 			}
 		}
 	}
 	return best.value
+}
+
+// enablingSwap returns a swap that gains nothing itself but makes a forced swap possible, or nil. One is needed if a
+// survivor inherits too little, but every other failure is at the edge of its tolerance and cannot spare that follower.
+// The swap raises no cost and the next call lowers one, so it cannot repeat.
+func (v *previews) enablingSwap() []shift {
+	before := v.failoverCost()
+	for _, first := range v.diversifyingShifts() {
+		after, ok := v.after(first)
+		if !ok || after.failover > v.before.failover || after.excess > v.before.excess || !v.hasRoom(after.shifts...) {
+			continue
+		}
+		if after.model.predictFailover(); after.model.failoverCost() > before {
+			continue
+		}
+		next := &previews{newPlanner(after.model), after.standing, v.left}
+		if next.forcedSwap() != nil {
+			return after.shifts
+		}
+		v.left = next.left
+	}
+	return nil
+}
+
+// diversifyingShifts returns the moves of followers that do not harm failover, in descending order of their gain in diversity.
+func (m *model) diversifyingShifts() (all []shift) {
+	for leader := range m.eligible {
+		for s := range m.followerShifts(leader) {
+			if m.shiftChange(s) <= 0 && s.sharingChange() <= 0 {
+				all = append(all, s)
+			}
+		}
+	}
+	slices.SortStableFunc(all, func(a, b shift) int { return a.sharingChange() - b.sharingChange() })
+	return all
 }
 
 func copiedBytes(shifts []shift) (sum int64) {

@@ -33,6 +33,9 @@ type member struct {
 	heir int
 }
 
+// minTolerance is the tolerance of a scope with fewer than 30 partitions per broker.
+const minTolerance = 2
+
 // clusterWeight makes any cost in the cluster's scope outweigh those of the topics.
 const clusterWeight = 1 << 24
 
@@ -91,7 +94,7 @@ func (m *model) newScope(partitions []*partition, base []int, weight int) *scope
 		f := &s.failures[failed]
 		*f = failure{
 			base: base, inherits: make([]int, len(m.ids)), survivors: make([]bool, len(m.ids)),
-			tolerance: max(2, len(partitions)/m.eligible/10), weight: weight,
+			tolerance: max(minTolerance, len(partitions)/m.eligible/10), weight: weight,
 			reorderable: slices.ContainsFunc(led[failed], m.reorderable),
 		}
 		for b := range m.eligible {
@@ -144,6 +147,16 @@ func (f *failure) chooseFloor() {
 		}
 	}
 	f.floor = (low + high) / 2 // If the loads fit, this leaves room on both sides.
+}
+
+// floorGain is how much chooseFloor would lower the cost.
+func (f *failure) floorGain() int {
+	before, best := f.cost(), *f
+	if before == 0 {
+		return 0
+	}
+	best.chooseFloor()
+	return before - best.cost()
 }
 
 func (f *failure) load(survivor int) int { return f.base[survivor] + f.inherits[survivor] }
@@ -246,8 +259,12 @@ func (m *model) shiftChange(s shift) (change int) {
 		f := &member.failures[p.replicas[0]]
 		estimate := f.add(member.heir, -1)
 		heir := f.bestHeir(replicas)
-		if estimate += f.add(heir, 1); estimate > 0 && f.gap() <= f.tolerance {
-			estimate = 0 // with another floor
+		estimate += f.add(heir, 1)
+		// Another floor can cost less. Finding it is slow, and matters only where there are few partitions to choose from.
+		if f.weight == clusterWeight && f.tolerance == minTolerance && m.previewable() {
+			estimate -= f.floorGain()
+		} else if estimate > 0 && f.gap() <= f.tolerance {
+			estimate = 0
 		}
 		f.add(heir, -1)
 		f.add(member.heir, 1)

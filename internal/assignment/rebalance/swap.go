@@ -2,6 +2,7 @@ package rebalance
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 )
 
@@ -76,21 +77,30 @@ func (m *model) indirectReturns(first shift) (pairs []pair) {
 	return pairs
 }
 
-// openings returns the most promising openings among the partitions of a preferred leader, best first.
-func (m *model) openings(leader int) (all []opening) {
-	tried := map[pair]int{}
-	for _, p := range m.held[leader] {
-		if p.locked || p.replicas[0] != leader {
-			continue
-		}
-		for _, from := range p.replicas[1:] {
-			for to := 0; to < m.eligible && from < m.eligible; to++ {
-				if s := (shift{p, from, to}); m.canShift(p, from, to) {
-					if change := m.shiftChange(s); change < 0 {
-						all = append(all, opening{s, change})
+// followerShifts returns the allowed moves of followers in the partitions of a preferred leader.
+func (m *model) followerShifts(leader int) iter.Seq[shift] {
+	return func(yield func(shift) bool) {
+		for _, p := range m.held[leader] {
+			if p.locked || p.replicas[0] != leader {
+				continue
+			}
+			for _, from := range p.replicas[1:] {
+				for to := 0; to < m.eligible && from < m.eligible; to++ {
+					if m.canShift(p, from, to) && !yield(shift{p, from, to}) {
+						return
 					}
 				}
 			}
+		}
+	}
+}
+
+// openings returns the most promising openings among the partitions of a preferred leader, best first.
+func (m *model) openings(leader int) (all []opening) {
+	tried := map[pair]int{}
+	for s := range m.followerShifts(leader) {
+		if change := m.shiftChange(s); change < 0 {
+			all = append(all, opening{s, change})
 		}
 	}
 	slices.SortStableFunc(all, func(a, b opening) int {
