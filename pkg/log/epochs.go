@@ -42,11 +42,11 @@ func (l *Log) AssignEpoch(e ident.Epoch) error {
 		return l.err
 	}
 	if latest, ok := l.epochs.Latest(); ok && e < latest {
-		// An entry that only corrupt batches vouch for may have a wrong digit. Assign drops it.
-		for _, listed := range l.Epochs() {
-			if listed.Epoch > e && !l.holding(listed.Start).corruptBetween(listed.Start, listed.Start+1) {
-				return fmt.Errorf("log %s: leader epoch %d after %d", l.dir, e, latest)
-			}
+		// Entries that only corrupt batches vouch for may have a wrong digit, and Assign drops them. Followers keep their
+		// copies of those batches, because they truncate nothing below their leader's corruption.
+		_, from, _ := l.EpochEndOffset(e)
+		if d := l.Damage(); len(d) == 0 || d[len(d)-1].From > from || d[len(d)-1].To < l.active().next {
+			return fmt.Errorf("log %s: leader epoch %d after %d", l.dir, e, latest)
 		}
 		l.droppedEpoch = max(l.droppedEpoch, latest)
 	}
