@@ -119,6 +119,11 @@ func (v *previews) enablingSwap() []shift {
 		if !ok || after.failover > v.before.failover || after.excess > v.before.excess || !v.hasRoom(after.shifts...) {
 			continue
 		}
+		// The next call sees the swap completed, and may move its partitions again.
+		for _, s := range after.shifts {
+			after.model.partitions[s.partition.number].locked = false
+		}
+		after.model.countLoad()
 		if after.model.predictFailover(); after.model.failoverCost() > before {
 			continue
 		}
