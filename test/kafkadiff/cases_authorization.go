@@ -103,6 +103,8 @@ func randomACLs(s *session) {
 			bindings = s.randomBindings(p.principal)
 		}
 		s.setACLs(bindings, p.principal)
+		// On a slow machine, the rounds together outlast the member's 45 s session.
+		member.learn(s.must(member.ackRequest()))
 		s.check("ACLs in effect", describeACLs(aclsOf(p.principal)))
 		probes[s.key](p)
 	}
