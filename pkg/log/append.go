@@ -62,8 +62,11 @@ func (l *Log) AppendValidated(valid batch.Validated, epoch ident.Epoch) (AppendI
 
 // appendParsed is AppendAsLeader for the batches that l.headers describe.
 func (l *Log) appendParsed(batches []byte, epoch ident.Epoch) (AppendInfo, error) {
+	// A replica assigns only a higher epoch when it is elected. A lower one is valid if the latest has a wrong digit.
 	if latest, ok := l.epochs.Latest(); ok && epoch < latest {
-		return AppendInfo{}, fmt.Errorf("log %s: append in leader epoch %d, but epoch %d is known", l.dir, epoch, latest)
+		if err := l.AssignEpoch(epoch); err != nil {
+			return AppendInfo{}, err
+		}
 	}
 	info, found, err := l.producers.checkAll(l.headers)
 	if errors.Is(err, ErrOutOfOrderSequence) {

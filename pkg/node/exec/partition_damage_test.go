@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"testing"
+	"time"
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
@@ -221,5 +222,55 @@ func TestWrongDigitInTheLeaderEpochsTruncatesNothingCommitted(t *testing.T) {
 		if end := follower.Log().EndOffset(); end != 20 || r.Log().Damaged() {
 			t.Errorf("on the leader %v: the follower ends at %d, want 20; corrupt: %v", onLeader, end, r.Log().Damage())
 		}
+	}
+}
+
+// disputeLastEpoch commits one batch in epoch 4 and restarts a replica whose file of leader epochs says 9 instead.
+// It cannot tell that from a flipped bit in the batch, so it records corruption. Node 1 then leads in epoch 5.
+func disputeLastEpoch(r, leader, follower *rig) {
+	r.t.Helper()
+	leader.meta(4, 9, []ident.NodeID{1, 2})
+	follower.meta(4, 9, []ident.NodeID{1, 2})
+	leader.produce(1, records("committed").Build())
+	for follower.HighWatermark() < 21 {
+		pull(follower, leader)
+	}
+	_, err := r.Log().Flush()
+	if err := errors.Join(err, vfs.WriteFileAtomic(r.mem, r.cfg.Dir+"/"+log.EpochCheckpointFile, []byte("0\n2\n3 0\n9 20\n"))); err != nil {
+		r.t.Fatal(err)
+	}
+	r.cfg.Log.RecoveryPoint = 21
+	r.open()
+	leader.meta(5, 10, []ident.NodeID{1, 2})
+	follower.meta(5, 10, []ident.NodeID{1, 2})
+	if p := leader.produce(1, records("later").Build()); p.Code != replication.None || !r.Log().Damaged() {
+		r.t.Fatalf("produce: %+v; epochs %v, corrupt %v", p, r.Log().Epochs(), r.Log().Damage())
+	}
+}
+
+func TestFollowerKeepsARecordWhoseEpochTheLeaderHasDropped(t *testing.T) {
+	leader, follower, _ := newRotRigs(t)
+	disputeLastEpoch(leader, leader, follower)
+	if res, _ := pull(follower, leader); res.Diverging != (replication.EpochEnd{Epoch: 3, End: 21}) {
+		t.Fatalf("the leader reported %+v, want epoch 3 to extend over the corrupt batch", res.Diverging)
+	}
+	if end := follower.Log().EndOffset(); end != 21 {
+		t.Errorf("the follower ends at %d, want 21", end)
+	}
+}
+
+func TestFollowerFetchesARecordOfADisputedEpochAgain(t *testing.T) {
+	leader, follower, _ := newRotRigs(t)
+	disputeLastEpoch(follower, leader, follower)
+	pull(follower, leader)
+	leader.meta(5, 11, []ident.NodeID{1}, 2)
+	follower.meta(5, 11, []ident.NodeID{1}, 2)
+	for range 30 {
+		follower.now += ident.Instant(time.Second)
+		follower.Tick(follower.now)
+		pull(follower, leader)
+	}
+	if follower.Core().DirectoryWish() != replication.WishOnline || !bytes.Equal(leader.bytes(20), follower.bytes(20)) {
+		t.Errorf("ends at %d with wish %s, want the leader's log", follower.Log().EndOffset(), follower.Core().DirectoryWish())
 	}
 }
