@@ -159,26 +159,6 @@ func (c *checker) checkEpoch(pos int64, h batch.Header) (wrong, err error) {
 	return nil, nil
 }
 
-// contradictsEpochsTwice reports whether the batch at pos and the next one share a leader epoch that epochAt denies for
-// both. No flipped bit in a batch explains that.
-func (c *checker) contradictsEpochsTwice(pos int64) bool {
-	var epochs [2]ident.Epoch
-	for i := range epochs {
-		if c.epochAt == nil || pos >= c.size {
-			return false
-		}
-		h, wrong, err := c.header(pos)
-		if listed, ok := c.epochAt(h.BaseOffset); wrong != nil || err != nil || !ok || listed == h.LeaderEpoch {
-			return false
-		}
-		if wrong, err = c.checksum(pos, h); wrong != nil || err != nil {
-			return false
-		}
-		epochs[i], pos = h.LeaderEpoch, pos+int64(h.Size())
-	}
-	return epochs[0] == epochs[1]
-}
-
 func (c *checker) header(pos int64) (h batch.Header, wrong, err error) {
 	if err := c.fill(pos, batch.HeaderSize); err != nil {
 		return h, nil, err

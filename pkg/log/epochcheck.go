@@ -14,15 +14,18 @@ import (
 // errEpochsWrong makes Open start again without the file of leader epochs.
 var errEpochsWrong = errors.New("they contradict " + EpochCheckpointFile)
 
-// epochCheck compares the leader epochs with the segments that recovery does not scan.
+// epochCheck decides whether the file of leader epochs or a batch is wrong when they disagree.
 //
 // The leader epochs determine where followers truncate, so one wrong digit in their file could remove committed records
 // or hide a divergence. Kafka's format has no checksum, and a batch's checksum does not cover its epoch, so a
 // contradiction alone does not tell which of the two is wrong.
 type epochCheck struct {
-	log      *Log
-	table    *epoch.Table
+	log   *Log
+	table *epoch.Table
+	// segments are those that recovery does not scan. run searches them; the scan reports the others' contradictions itself.
 	segments []*segment
+	// flushed is the offset up to which the table is complete. A crash may have lost its later entries.
+	flushed ident.Offset
 	// changed is set if the file differs from its checksum. Any contradiction is then taken for its fault.
 	changed bool
 	// start is where the log would start with this table. Batches below it may have any epoch. run sets it.
@@ -65,12 +68,15 @@ func (c epochCheck) resolve(b *foundBatch) error {
 	if found, err := c.log.examine(b.segment); err != nil || found {
 		return err
 	}
-	neighbor, err := c.contradictionAround(b.BaseOffset, b.NextOffset())
+	previous, err := c.lastBelow(b.BaseOffset)
 	if err != nil {
 		return err
 	}
+	if c.changed || c.contradicts(previous) || c.disprovedAt(b.segment, b.pos, b.segment.size) || b.NextOffset() <= c.log.start {
+		return errEpochsWrong
+	}
 	// Between gaps, a batch with a flipped base offset looks intact and may span the start of an epoch.
-	if c.changed || neighbor != nil || b.NextOffset() <= c.log.start || c.splits(b) && !c.log.mayHaveGaps() {
+	if c.splits(b) && !c.log.mayHaveGaps() {
 		return errEpochsWrong
 	}
 	cause := fmt.Errorf("%w: leader epoch %d contradicts %s", batch.ErrCorrupt, b.LeaderEpoch, EpochCheckpointFile)
@@ -86,23 +92,33 @@ func (c epochCheck) firstContradiction() (*foundBatch, error) {
 		boundaries = append(boundaries, e.Start)
 	}
 	for _, o := range boundaries {
-		if b, err := c.contradictionAround(o, o); b != nil || err != nil {
-			return b, err
+		for _, find := range []func(ident.Offset) (*foundBatch, error){c.lastBelow, c.firstFrom} {
+			if b, err := find(o); err != nil || c.contradicts(b) {
+				return b, err
+			}
 		}
 	}
 	return nil, nil
 }
 
-// contradictionAround returns the last batch below one offset or the first from another, if it contradicts the table.
-func (c epochCheck) contradictionAround(below, from ident.Offset) (*foundBatch, error) {
-	b, err := c.lastBelow(below)
-	if err == nil && !c.contradicts(b) {
-		b, err = c.firstFrom(from)
+// disprovedAt reports whether the batch at pos and the next one in the log both contradict the table, which no single
+// flipped bit in a batch explains. size is that of the segment's file.
+func (c epochCheck) disprovedAt(s *segment, pos, size int64) bool {
+	h, err := s.headerAt(pos, size)
+	if err != nil || h.BaseOffset >= c.flushed || !c.contradicts(&foundBatch{Header: h}) {
+		return false
 	}
-	if err != nil || !c.contradicts(b) {
-		return nil, err
+	next, ok := c.log.headerBehind(s)
+	if after := pos + int64(h.Size()); after < size {
+		next, err = s.headerAt(after, size)
+		ok = err == nil
 	}
-	return b, nil
+	if !ok || next.BaseOffset < h.NextOffset() {
+		return false
+	}
+	// A batch that was not flushed may begin an epoch that the table lacks, but not return to an earlier one.
+	listed, _ := c.table.EpochAt(h.LastOffset())
+	return next.LeaderEpoch < listed || next.BaseOffset < c.flushed && c.contradicts(&foundBatch{Header: next})
 }
 
 func (c epochCheck) contradicts(b *foundBatch) bool {
@@ -131,8 +147,7 @@ func (c epochCheck) firstFrom(o ident.Offset) (b *foundBatch, err error) {
 			if err != nil || pos >= s.size {
 				return err
 			}
-			r := headerReader{f: f, size: s.size, buf: make([]byte, batch.HeaderSize)}
-			h, err := r.at(pos)
+			h, err := readHeader(f, pos, s.size)
 			b = &foundBatch{h, s, pos}
 			return err
 		})

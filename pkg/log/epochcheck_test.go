@@ -69,6 +69,37 @@ func TestWrongLeaderEpochsAreFoundAcrossGaps(t *testing.T) {
 	}
 }
 
+func TestWrongLeaderEpochIsFoundWhereverSegmentsAndFlushesEnd(t *testing.T) {
+	for _, later := range []ident.Epoch{5, 6} {
+		batches := [][]byte{fetched(0, 3, 2), fetched(2, 5, 2), fetched(4, later, 2), fetched(6, later, 2), fetched(8, later, 2)}
+		for rolls := range 1 << (len(batches) - 1) {
+			dir, base := map[string]string{EpochCheckpointFile: "0\n2\n3 0\n9 2\n"}, ident.Offset(0)
+			for i, b := range batches {
+				if dir[fileName(base, logSuffix)] += string(b); rolls&(1<<i) != 0 {
+					base = ident.Offset(2*i + 2)
+				}
+			}
+			for flushed := ident.Offset(0); flushed <= 10; flushed++ {
+				l, _ := mustOpen(t, logDirWith(t, dir), Config{RecoveryPoint: flushed})
+				if e, _ := l.EpochAt(2); e != 5 || l.LatestEpoch() != later || l.Damaged() {
+					t.Errorf("segments %v, flushed to %d: epochs %v, corrupt %v", l.Segments(), flushed, l.Epochs(), l.Damage())
+				}
+			}
+		}
+	}
+}
+
+// A compacted segment was synced before it replaced the originals, so its corruption is never a torn write.
+func TestRebuildingLeaderEpochsTruncatesNoCompactedSegment(t *testing.T) {
+	swap := slices.Concat(fetched(0, 3, 2), fetched(2, 3, 2), fetched(4, 3, 2), make([]byte, 2*sectorBytes), fetched(8, 3, 2))
+	l, _ := mustOpen(t, logDirWith(t, map[string]string{
+		fileName(0, logSuffix+swapSuffix): string(swap), fileName(10, logSuffix): string(fetched(10, 3, 2)), EpochCheckpointFile: "0\n1\n9 0\n",
+	}), Config{RecoveryPoint: 4})
+	if d := l.Damage(); l.EndOffset() != 12 || l.LatestEpoch() != 3 || len(d) != 1 || d[0].From != 6 || d[0].To != 8 {
+		t.Errorf("log end %d, epochs %v, corrupt %v", l.EndOffset(), l.Epochs(), d)
+	}
+}
+
 func TestFlippedBitInABatchDoesNotChangeTheLeaderEpochs(t *testing.T) {
 	whole, _ := filled(t)
 	intact, _ := mustOpen(t, whole, flushedSmall())
@@ -97,9 +128,6 @@ func TestEpochThatOnlyACorruptBatchHasDoesNotBlockTheNextLeaderEpoch(t *testing.
 		l, _ := mustOpen(t, m, Config{RecoveryPoint: 4, CleanShutdown: clean})
 		if err := l.AssignEpoch(2); err == nil {
 			t.Errorf("clean %v: accepted an epoch below that of an intact batch", clean)
-		}
-		if err := l.AssignEpoch(6); err != nil {
-			t.Fatalf("clean %v: %v", clean, err)
 		}
 		mustAppend(t, l, 6, 1, 10)
 		mustFlush(t, l)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"sync"
 
 	"github.com/highwater-io/highwater/pkg/batch"
@@ -63,6 +64,50 @@ func (r *headerReader) at(pos int64) (batch.Header, error) {
 		r.least, r.seen = h.NextOffset(), pos+1
 	}
 	return h, nil
+}
+
+// readHeader reads the header of a single batch; see headerReader.at.
+func readHeader(f vfs.File, pos, size int64) (batch.Header, error) {
+	r := headerReader{f: f, size: size, buf: make([]byte, batch.HeaderSize)}
+	return r.at(pos)
+}
+
+// headerAt is readHeader for a segment whose file may be closed.
+func (s *segment) headerAt(pos, size int64) (batch.Header, error) {
+	f, err := s.acquire()
+	if err != nil {
+		return batch.Header{}, err
+	}
+	defer f.release()
+	return readHeader(f.file, pos, size)
+}
+
+// headerBehind returns the header of the batch that was written after a segment's last one, if it is readable.
+func (l *Log) headerBehind(s *segment) (batch.Header, bool) {
+	i := slices.Index(l.segments, s)
+	if i < 0 || i == len(l.segments)-1 {
+		return batch.Header{}, false
+	}
+	if i == 0 { // undoMisreading may have moved that batch out of the log
+		if h, ok := l.firstSuperseded(l.segments[1].base); ok {
+			return h, true
+		}
+	}
+	for _, next := range l.segments[i+1:] {
+		if next.size > 0 {
+			h, err := next.headerAt(0, next.size)
+			return h, err == nil && h.BaseOffset >= next.base
+		}
+	}
+	return batch.Header{}, false
+}
+
+// epochBehind returns the leader epoch of headerBehind, or UnknownEpoch.
+func (l *Log) epochBehind(s *segment) ident.Epoch {
+	if h, ok := l.headerBehind(s); ok {
+		return h.LeaderEpoch
+	}
+	return ident.UnknownEpoch
 }
 
 // eachHeader calls visit for the batches of the segment's first size bytes that are not damaged, from the one at pos on,

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 
@@ -31,8 +32,8 @@ func (l *Log) misreadDeletedEpochs(known []Damage, table *epoch.Table) bool {
 	deleted, lower, others := ident.UnknownEpoch, 0, 0
 	first, written := l.segments[0], l.lastWritten() > 0
 	// An interrupted repair may have moved batches aside, and left what follows the others half removed.
-	aside, resumed := first.supersededEpoch(first.next)
-	if resumed && aside < listed {
+	aside, resumed := l.firstSuperseded(first.next)
+	if resumed && aside.LeaderEpoch < listed {
 		lower++
 	}
 	err := first.visitHeaders(func(h batch.Header, _ int64) bool {
@@ -86,22 +87,18 @@ func (l *Log) undoMisreading(rec *Recovery) error {
 	return removeIfThere(l.fsys, filepath.Join(l.dir, EpochCheckpointFile))
 }
 
-// supersededSuffix names the file that keeps what cutReusedOffsets removes. Only an administrator deletes it.
-const supersededSuffix = ".superseded"
+// supersededSuffix names a file that keeps what cutReusedOffsets removes. Its stem is the first offset in it, so a second
+// repair of the same segment gets its own file. Only an administrator deletes it.
+const supersededSuffix = logSuffix + ".superseded"
 
-// supersededEpoch returns the leader epoch of the first batch that was moved out of a segment, if the segment still ends
-// where that began. It confirms the epoch of the batch that it followed.
-func (s *segment) supersededEpoch(end ident.Offset) (ident.Epoch, bool) {
-	f, err := s.fsys.OpenFile(s.path(logSuffix+supersededSuffix), os.O_RDONLY, 0)
+// firstSuperseded returns the first batch that was moved aside at an offset. It confirms the epoch of the batch before it.
+func (l *Log) firstSuperseded(o ident.Offset) (batch.Header, bool) {
+	f, err := l.fsys.OpenFile(filepath.Join(l.dir, fileName(o, supersededSuffix)), os.O_RDONLY, 0)
 	if err != nil {
-		return 0, false
+		return batch.Header{}, false
 	}
-	raw := make([]byte, batch.HeaderSize)
-	if errors.Join(readFull(f, raw, 0), f.Close()) != nil {
-		return 0, false
-	}
-	h, err := batch.ParseHeader(raw)
-	return h.LeaderEpoch, err == nil && h.BaseOffset == end
+	h, err := readHeader(f, 0, math.MaxInt64)
+	return h, errors.Join(err, f.Close()) == nil
 }
 
 // cutReusedOffsets moves aside the batches of a sealed segment whose offsets the next segment has given to later records.
@@ -124,7 +121,7 @@ func (s *segment) cutReusedOffsets(rec *Recovery) error {
 		return err
 	}
 	defer s.unpin()
-	aside := s.path(logSuffix + supersededSuffix)
+	aside := filepath.Join(s.dir, fileName(s.next, supersededSuffix))
 	if err := s.copyTail(cut, aside); err != nil {
 		return err
 	}

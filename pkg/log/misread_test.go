@@ -47,7 +47,7 @@ func TestDeletedBatchesOfAHigherEpochAreNotCorruption(t *testing.T) {
 						t.Fatalf("%+v: offsets %d to %d, corrupt %v, %v", cfg, l.StartOffset(), l.EndOffset(), l.Damage(), rec.Repairs)
 					}
 					check(t, l)
-					if aside, err := vfs.ReadFile(fsys, "/data/t-0/"+fileName(0, logSuffix+supersededSuffix)); err == nil && !bytes.HasSuffix(segment, aside) {
+					if aside, err := vfs.ReadFile(fsys, "/data/t-0/"+fileName(c.end-3, supersededSuffix)); err == nil && !bytes.HasSuffix(segment, aside) {
 						t.Fatalf("%+v: the batches that were moved aside have changed", cfg)
 					}
 				}
@@ -68,14 +68,15 @@ func TestRecordsWhoseOffsetsWereReusedStayOnDisk(t *testing.T) {
 	open := func(guessedEnd ident.Offset) (*Log, Recovery, *vfs.Mem) {
 		mem := logDirWith(t, map[string]string{
 			fileName(0, logSuffix): string(kept) + string(hidden), fileName(guessedEnd, logSuffix): string(fetched(guessedEnd, 7, 3)),
-			EpochCheckpointFile:  fmt.Sprintf("0\n2\n2 5\n7 %d\n", guessedEnd),
-			DamageCheckpointFile: fmt.Sprintf("0\n1\ndamaged 5 %d\n", guessedEnd),
+			EpochCheckpointFile:            fmt.Sprintf("0\n2\n2 5\n7 %d\n", guessedEnd),
+			DamageCheckpointFile:           fmt.Sprintf("0\n1\ndamaged 5 %d\n", guessedEnd),
+			fileName(20, supersededSuffix): string(fetched(20, 0, 1)), // from a repair before a rollback
 		})
 		l, rec := mustOpen(t, mem, Config{StartOffset: 5, RecoveryPoint: guessedEnd + 3})
 		return l, rec, mem
 	}
 	_, _, mem := open(10)
-	if aside, err := vfs.ReadFile(mem, "/data/t-0/"+fileName(0, logSuffix+supersededSuffix)); !slices.Equal(aside, hidden) {
+	if aside, err := vfs.ReadFile(mem, "/data/t-0/"+fileName(10, supersededSuffix)); !slices.Equal(aside, hidden) {
 		t.Errorf("%d of %d bytes were moved aside: %v", len(aside), len(hidden), err)
 	}
 	if l, rec, _ := open(6); !l.Damaged() || l.Size() < int64(len(kept)+len(hidden)) || strings.Contains(fmt.Sprint(rec.Repairs), "earlier") {

@@ -25,11 +25,11 @@ func Open(fsys vfs.FS, dir string, cfg Config) (*Log, Recovery, error) {
 	if err != nil {
 		return nil, rec, fmt.Errorf("open log %s: %w", dir, err)
 	}
-	l, err := tryOpen(fsys, dir, cfg, &rec)
+	l, err := tryOpen(fsys, dir, cfg, 0, &rec)
 	if errors.Is(err, errEpochsWrong) {
 		rec.note("rebuilding leader epochs from the batches: %v", err)
 		if err = fsys.Remove(filepath.Join(dir, EpochCheckpointFile)); err == nil {
-			l, err = tryOpen(fsys, dir, cfg, &rec)
+			l, err = tryOpen(fsys, dir, cfg, l.exchanged, &rec)
 		}
 	}
 	if err != nil {
@@ -41,8 +41,9 @@ func Open(fsys vfs.FS, dir string, cfg Config) (*Log, Recovery, error) {
 	return l, rec, nil
 }
 
-func tryOpen(fsys vfs.FS, dir string, cfg Config, rec *Recovery) (*Log, error) {
-	l := &Log{fsys: fsys, dir: dir, cfg: cfg, producers: newProducers(fsys, dir)}
+// tryOpen takes Log.exchanged from an earlier attempt, which has renamed the files that showed it.
+func tryOpen(fsys vfs.FS, dir string, cfg Config, exchanged ident.Offset, rec *Recovery) (*Log, error) {
+	l := &Log{fsys: fsys, dir: dir, cfg: cfg, exchanged: exchanged, producers: newProducers(fsys, dir)}
 	l.producers.wall, l.producers.budget = cfg.WallMillis, cfg.ProducerBudget
 	err := l.open(rec)
 	if err != nil {
@@ -108,7 +109,9 @@ func (l *Log) open(rec *Recovery) error {
 	}
 	// While a batch is in dispute, Close may have written the checksum of a wrong table.
 	if table != nil && scanFrom > 0 && (since != nothingChanged || len(known) > 0) {
-		if err := (epochCheck{log: l, table: table, segments: l.segments[:scanFrom], changed: since == epochsChanged}).run(); err != nil {
+		flushed := max(l.scanPoint, l.segments[scanFrom-1].next)
+		check := epochCheck{log: l, table: table, segments: l.segments[:scanFrom], flushed: flushed, changed: since == epochsChanged}
+		if err := check.run(); err != nil {
 			return err
 		}
 	}

@@ -101,6 +101,7 @@ func (l *Log) scan(i int, x *indexes, files *indexCheck, table *epoch.Table, rec
 	} else {
 		c.limit = l.closedAt
 	}
+	epochs := epochCheck{log: l, table: table, flushed: l.scanPoint, start: l.start}
 	if table != nil && !l.cfg.StopOnCorruption {
 		c.epochAt = func(o ident.Offset) (ident.Epoch, bool) {
 			if o >= l.scanPoint {
@@ -137,7 +138,7 @@ func (l *Log) scan(i int, x *indexes, files *indexCheck, table *epoch.Table, rec
 	for c.pos < size {
 		pos := c.pos
 		h, b, err := c.step()
-		if b != nil && b.from >= l.start && c.contradictsEpochsTwice(b.pos) {
+		if b != nil && c.epochAt != nil && epochs.disprovedAt(s, b.pos, size) {
 			return nil, errEpochsWrong
 		}
 		if b != nil {

@@ -5,7 +5,6 @@ import (
 	"math"
 	"path/filepath"
 
-	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -90,13 +89,7 @@ func (l *Log) age(a *segment, ts int64) (int64, error) {
 // firstTimestamp is the largest timestamp of a segment's first batch, -1 when it has none.
 func (l *Log) firstTimestamp(s *segment) (int64, error) {
 	if pos := skipBad(s.damage(), 0); !s.firstKnown && pos < s.size {
-		f, err := s.acquire()
-		if err != nil {
-			return 0, err
-		}
-		defer f.release()
-		r := headerReader{f: f.file, size: s.size, buf: make([]byte, batch.HeaderSize)}
-		h, err := r.at(pos)
+		h, err := s.headerAt(pos, s.size)
 		switch {
 		case isCorrupt(err):
 			l.Suspect(l.readError(s, err))

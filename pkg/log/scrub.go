@@ -7,7 +7,6 @@ import (
 	"io"
 	"slices"
 
-	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/epoch"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -126,31 +125,6 @@ func (l *Log) checkerOf(s *segment) *checker {
 		}
 	}
 	return c
-}
-
-// epochBehind returns the leader epoch of the first batch after the segment, UnknownEpoch when it can't be told.
-// Batches that a repair has moved out of the first segment come before the next segment.
-func (l *Log) epochBehind(s *segment) ident.Epoch {
-	i := slices.Index(l.segments, s) + 1
-	if i == 0 || i == len(l.segments) {
-		return ident.UnknownEpoch
-	}
-	if i == 1 {
-		if e, ok := s.supersededEpoch(l.segments[1].base); ok {
-			return e
-		}
-	}
-	next := l.segments[i]
-	f, err := next.acquire()
-	if err != nil {
-		return ident.UnknownEpoch
-	}
-	defer f.release()
-	r := headerReader{f: f.file, size: next.size, buf: make([]byte, batch.HeaderSize)}
-	if h, err := r.at(0); err == nil && h.BaseOffset == next.base {
-		return h.LeaderEpoch
-	}
-	return ident.UnknownEpoch
 }
 
 // Run reads and checks. It may run beside the owner. An error is the disk's, or says that the segment changed
