@@ -128,7 +128,7 @@ func (c *checker) checkJump(pos int64, h batch.Header, expected ident.Offset) (w
 // look wrong.
 func (c *checker) checkEpoch(pos int64, h batch.Header) (wrong, err error) {
 	if c.epochAt != nil {
-		if e, ok := c.epochAt(h.BaseOffset); ok && e != h.LeaderEpoch {
+		if e, ok := c.epochAt(max(h.BaseOffset, c.start)); ok && e != h.LeaderEpoch {
 			return fmt.Errorf("%w: leader epoch is %d, but offset %d belongs to epoch %d", batch.ErrCorrupt, h.LeaderEpoch, h.BaseOffset, e), nil
 		} else if ok {
 			return nil, nil
@@ -213,12 +213,16 @@ func (c *checker) resync() (int64, ident.Offset, error) {
 		return 0, 0, err
 	} else if wrong == nil {
 		// Most likely only what the header does not say is wrong, and the next batch is where it ends.
+		expected := c.next
+		if h.BaseOffset == c.next && h.NumRecords == h.LastOffsetDelta+1 {
+			expected = h.NextOffset()
+		}
 		if after := c.pos + int64(h.Size()); after < c.size {
-			if next, ok, err := c.follows(after); err != nil || ok {
+			if next, ok, err := c.follows(after, expected); err != nil || ok {
 				return after, next.BaseOffset, err
 			}
-		} else if h.BaseOffset == c.next && h.NumRecords == h.LastOffsetDelta+1 {
-			end = h.NextOffset()
+		} else if expected > c.next {
+			end = expected
 		}
 	}
 	const magicAt = 16
@@ -229,7 +233,7 @@ func (c *checker) resync() (int64, ident.Offset, error) {
 		if c.buf[pos-c.bufAt+magicAt] != batch.Magic {
 			continue
 		}
-		if next, ok, err := c.follows(pos); err != nil || ok {
+		if next, ok, err := c.follows(pos, c.next); err != nil || ok {
 			return pos, next.BaseOffset, err
 		}
 	}
@@ -241,12 +245,12 @@ func (c *checker) resync() (int64, ident.Offset, error) {
 
 // follows says whether a valid batch at pos can be one of this log after what is wrong. Records can hold batches too,
 // of other logs.
-func (c *checker) follows(pos int64) (batch.Header, bool, error) {
+func (c *checker) follows(pos int64, expected ident.Offset) (batch.Header, bool, error) {
 	const furthest = 1 << 31 // what a segment's offsets span at most
 	h, wrong, err := c.header(pos)
 	if err != nil || wrong != nil || h.BaseOffset < c.next || h.BaseOffset-c.next > furthest {
 		return h, false, err
 	}
-	_, wrong, err = c.check(pos, c.next)
+	_, wrong, err = c.check(pos, expected)
 	return h, err == nil && wrong == nil, err
 }

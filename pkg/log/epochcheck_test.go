@@ -89,6 +89,35 @@ func TestWrongLeaderEpochIsFoundWhereverSegmentsAndFlushesEnd(t *testing.T) {
 	}
 }
 
+func TestOnlyTheBatchInDisputeIsCorrupt(t *testing.T) {
+	type files = map[string]string
+	for name, c := range map[string]struct {
+		dir              files
+		cfg              Config
+		corrupt, to, end ident.Offset
+	}{
+		"before the last batch, which is not flushed": {files{
+			fileName(0, logSuffix): string(slices.Concat(fetched(0, 3, 2), fetched(2, 5, 2), fetched(4, 7, 2))), EpochCheckpointFile: "0\n2\n3 0\n4 2\n",
+		}, Config{RecoveryPoint: 4}, 2, 4, 6},
+		"after a gap between segments": {files{
+			fileName(0, logSuffix): string(slices.Concat(fetched(0, 2, 2), fetched(2, 6, 2))), EpochCheckpointFile: "0\n1\n2 0\n", GapsFile: "",
+			fileName(4, logSuffix): string(slices.Concat(fetched(8, 3, 2), fetched(10, 7, 2))),
+		}, Config{RecoveryPoint: 2}, 4, 10, 12},
+		"around the log start": {files{
+			fileName(0, logSuffix): string(slices.Concat(fetched(0, 0, 2), fetched(2, 2, 2))), EpochCheckpointFile: "0\n1\n2 1\n",
+		}, Config{StartOffset: 1, RecoveryPoint: 4}, 1, 2, 4},
+		"before superseded batches": {files{
+			fileName(0, logSuffix): string(slices.Concat(fetched(0, 4, 5), fetched(5, 2, 1))), EpochCheckpointFile: "0\n2\n3 5\n7 6\n",
+			fileName(6, logSuffix): string(fetched(6, 7, 3)), fileName(6, supersededSuffix): string(fetched(6, 3, 4)),
+		}, Config{StartOffset: 5, RecoveryPoint: 9}, 5, 6, 9},
+	} {
+		l, _ := mustOpen(t, logDirWith(t, c.dir), c.cfg)
+		if d := l.Damage(); len(d) != 1 || d[0].From != c.corrupt || d[0].To != c.to || l.EndOffset() != c.end {
+			t.Errorf("%s: log end %d, corrupt %v", name, l.EndOffset(), d)
+		}
+	}
+}
+
 // A compacted segment was synced before it replaced the originals, so its corruption is never a torn write.
 func TestRebuildingLeaderEpochsTruncatesNoCompactedSegment(t *testing.T) {
 	swap := slices.Concat(fetched(0, 3, 2), fetched(2, 3, 2), fetched(4, 3, 2), make([]byte, 2*sectorBytes), fetched(8, 3, 2))

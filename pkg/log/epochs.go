@@ -42,13 +42,16 @@ func (l *Log) AssignEpoch(e ident.Epoch) error {
 		return l.err
 	}
 	if latest, ok := l.epochs.Latest(); ok && e < latest {
-		// Entries that only corrupt batches vouch for may have a wrong digit, and Assign drops them. Followers keep their
-		// copies of those batches, because they truncate nothing below their leader's corruption.
+		// Entries that only corrupt batches vouch for may have a wrong digit. Their offsets go to the new epoch, because
+		// extending the previous one would hide a follower's divergence. Followers keep their copies of those batches:
+		// they truncate nothing below their leader's corruption.
 		_, from, _ := l.EpochEndOffset(e)
 		if d := l.Damage(); len(d) == 0 || d[len(d)-1].From > from || d[len(d)-1].To < l.active().next {
 			return fmt.Errorf("log %s: leader epoch %d after %d", l.dir, e, latest)
 		}
-		l.droppedEpoch = max(l.droppedEpoch, latest)
+		l.epochs.TruncateFromEnd(from)
+		l.epochs.Assign(e, from)
+		l.epochsDirty, l.droppedEpoch = true, max(l.droppedEpoch, latest)
 	}
 	if l.epochs.Assign(e, l.active().next) {
 		l.epochsDirty = true

@@ -82,29 +82,30 @@ func (s *segment) headerAt(pos, size int64) (batch.Header, error) {
 	return readHeader(f.file, pos, size)
 }
 
-// headerBehind returns the header of the batch that was written after a segment's last one, if it is readable.
+// headerBehind returns the header of the first batch after a segment, if it is readable.
 func (l *Log) headerBehind(s *segment) (batch.Header, bool) {
-	i := slices.Index(l.segments, s)
-	if i < 0 || i == len(l.segments)-1 {
-		return batch.Header{}, false
-	}
-	if i == 0 { // undoMisreading may have moved that batch out of the log
-		if h, ok := l.firstSuperseded(l.segments[1].base); ok {
-			return h, true
-		}
-	}
-	for _, next := range l.segments[i+1:] {
-		if next.size > 0 {
+	for _, next := range l.segments {
+		if next.base > s.base && next.size > 0 {
 			h, err := next.headerAt(0, next.size)
-			return h, err == nil && h.BaseOffset >= next.base
+			return h, err == nil
 		}
 	}
 	return batch.Header{}, false
 }
 
-// epochBehind returns the leader epoch of headerBehind, or UnknownEpoch.
+// epochBehind returns the leader epoch of the batch that was written directly after a segment, or UnknownEpoch.
 func (l *Log) epochBehind(s *segment) ident.Epoch {
-	if h, ok := l.headerBehind(s); ok {
+	i := slices.Index(l.segments, s) + 1
+	if i == 0 || i == len(l.segments) {
+		return ident.UnknownEpoch
+	}
+	end := l.segments[i].base
+	if i == 1 { // undoMisreading may have moved that batch out of the log
+		if h, ok := l.firstSuperseded(end); ok {
+			return h.LeaderEpoch
+		}
+	}
+	if h, ok := l.headerBehind(s); ok && h.BaseOffset == end {
 		return h.LeaderEpoch
 	}
 	return ident.UnknownEpoch

@@ -251,8 +251,8 @@ func disputeLastEpoch(r, leader, follower *rig) {
 func TestFollowerKeepsARecordWhoseEpochTheLeaderHasDropped(t *testing.T) {
 	leader, follower, _ := newRotRigs(t)
 	disputeLastEpoch(leader, leader, follower)
-	if res, _ := pull(follower, leader); res.Diverging != (replication.EpochEnd{Epoch: 3, End: 21}) {
-		t.Fatalf("the leader reported %+v, want epoch 3 to extend over the corrupt batch", res.Diverging)
+	if res, _ := pull(follower, leader); res.Diverging != (replication.EpochEnd{Epoch: 3, End: 20}) {
+		t.Fatalf("the leader reported %+v, want epoch 3 to end before the corrupt batch", res.Diverging)
 	}
 	if end := follower.Log().EndOffset(); end != 21 {
 		t.Errorf("the follower ends at %d, want 21", end)
