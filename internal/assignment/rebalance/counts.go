@@ -19,7 +19,6 @@ func (p *planner) evenCounts() (shift, bool) {
 		// This may be the second move of a swap. It must then be the best for the bytes among all pairs, or the swap could
 		// be reverted and started again forever.
 		closing := gap <= swapGap
-		// While the leaders are uneven, the predicted failover is about to change and justifies no harm to the bytes.
 		leaders := p.leaders.total[:p.eligible]
 		failoverFirst := p.previewable() && slices.Max(leaders)-slices.Min(leaders) <= 1
 		var best cheapest[shift]
@@ -92,6 +91,10 @@ func (m *model) accepting() []bool {
 	return accepts
 }
 
+// countCost ranks the shifts that even out the counts. A closing shift may be the second move of a swap, so it must rank
+// the goals as the search that started the swap did, and that takes 2 orders. With bytes first, it would revert the first
+// move of a forced swap. With failover first, a scale-up would end with uneven bytes for the sake of a prediction that
+// levelling the leaders is about to change; and a cluster that is too large for previews forces no swaps.
 func (p *planner) countCost(s shift, closing, failoverFirst bool) cost {
 	topicGap := float64(p.replicas.topicGap(s.from, s.to, s.partition.topic))
 	topic := -min(max(topicGap, 0), 2) // The topic becomes more even (2), stays as even (1) or becomes less even (0).
@@ -99,7 +102,6 @@ func (p *planner) countCost(s shift, closing, failoverFirst bool) cost {
 	ideal := float64(p.byteGap(pair{s.from, s.to})) / float64(p.replicas.gap(s.from, s.to))
 	sizeError := math.Abs(float64(s.partition.bytes) - ideal)
 	if closing {
-		// The first criteria are the later goals in their order, so this move completes a swap for any of them.
 		change := p.shiftChange(s)
 		if failoverFirst {
 			return cost{p.leaderCost(s), float64(inCluster(change)), p.excessChange(s), float64(change), topic, sizeError, float64(s.sharingChange())}
