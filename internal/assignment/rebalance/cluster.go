@@ -45,6 +45,38 @@ func (c Cluster) Equal(other Cluster) bool {
 		})
 }
 
+type partitionKey struct {
+	topic string
+	index int32
+}
+
+// after returns a copy in which the moves have completed.
+func (c Cluster) after(moves []Move) Cluster {
+	targets := map[partitionKey][]ident.NodeID{}
+	for _, move := range moves {
+		targets[partitionKey{move.Topic, move.Index}] = move.Replicas
+	}
+	c.Partitions = slices.Clone(c.Partitions)
+	for i, p := range c.Partitions {
+		if target, moved := targets[partitionKey{p.Topic, p.Index}]; moved {
+			c.Partitions[i].Replicas = target
+		}
+	}
+	return c
+}
+
+// meetsTarget reports whether the survivors of every failure are at most 10% or 2 apart.
+func (c Cluster) meetsTarget() bool { return newModel(c).firstMiss() < 0 }
+
+// unsized returns a copy in which all sizes are unknown.
+func (c Cluster) unsized() Cluster {
+	c.Partitions = slices.Clone(c.Partitions)
+	for i := range c.Partitions {
+		c.Partitions[i].Bytes = 0
+	}
+	return c
+}
+
 // Move is the new assignment of a partition. A move of Plan or Evacuate replaces at most 1 replica.
 type Move struct {
 	Topic    string

@@ -1,6 +1,6 @@
-// Package rebalance plans partition reassignments. It is pure and deterministic, and does not modify its input.
+// Package rebalance plans partition reassignments. It is deterministic, and does not modify its input.
 //
-// The caller keeps no plan. It calls Plan or Evacuate again whenever a reassignment completes, and passes those in
+// The caller stores no plan. It calls Plan or Evacuation.Next again whenever a reassignment completes, and passes those in
 // flight as Fixed partitions with their target replicas. Grow and Shrink change the replication factor instead.
 //
 // # Goals
@@ -43,4 +43,5 @@
 // Imbalance is more tolerant than Plan. It reports a partition that could be on more racks, and 2 brokers whose replica
 // or preferred leader counts differ by more than max(h/5, 6*sqrt(h)), where h is the higher count. That bound is at most
 // h/2 and at least 1. It also reports a failure that leaves 2 survivors further apart than twice the tolerance of goal 5.
+// MissedTarget reports the smaller misses of goal 5.
 package rebalance

@@ -1,11 +1,56 @@
 package rebalance
 
 import (
+	"maps"
 	"math"
 	"slices"
 
 	"github.com/highwater-io/highwater/pkg/ident"
 )
+
+// An Evacuation remembers the last plan of Evacuate. That search is bounded, so after some moves it can fail to find
+// the rest of a plan that met the failover target. The zero value is ready for use, and losing an Evacuation is safe.
+type Evacuation struct {
+	input Cluster
+	plan  []Move
+}
+
+// Next is Evacuate, except that it continues the last plan if that meets the failover target and the new one does not.
+// It retains the slices of c.
+func (e *Evacuation) Next(c Cluster, from ident.NodeID, limit int) []Move {
+	if limit <= 0 {
+		return nil
+	}
+	plan := Evacuate(c, from, math.MaxInt)
+	if rest := e.rest(c, from); len(rest) == len(plan) && !c.after(plan).meetsTarget() && c.after(rest).meetsTarget() {
+		plan = rest
+	}
+	e.input, e.plan = c, plan
+	return plan[:min(limit, len(plan))]
+}
+
+// rest returns the moves of the last plan that are still allowed: the brokers and their partitions have not changed.
+func (e *Evacuation) rest(c Cluster, from ident.NodeID) []Move {
+	if !slices.Equal(c.Brokers, e.input.Brokers) || !maps.Equal(c.Racks, e.input.Racks) {
+		return nil
+	}
+	before, now := e.input.movableFrom(from), c.movableFrom(from)
+	return slices.DeleteFunc(slices.Clone(e.plan), func(move Move) bool {
+		key := partitionKey{move.Topic, move.Index}
+		return now[key] == nil || !slices.Equal(now[key], before[key]) || slices.Contains(move.Replicas, from)
+	})
+}
+
+// movableFrom returns the assignments of a broker's partitions that are not Fixed.
+func (c Cluster) movableFrom(broker ident.NodeID) map[partitionKey][]ident.NodeID {
+	movable := map[partitionKey][]ident.NodeID{}
+	for _, p := range c.Partitions {
+		if !p.Fixed && slices.Contains(p.Replicas, broker) {
+			movable[partitionKey{p.Topic, p.Index}] = p.Replicas
+		}
+	}
+	return movable
+}
 
 // Evacuate replaces broker from in up to limit partitions that are not Fixed, largest first. Each replica goes to the
 // rack that has the fewest replicas of its partition. Within that constraint, the replica counts end up as even as

@@ -37,6 +37,30 @@ func TestEvacuateBroker9(t *testing.T) {
 	}
 }
 
+func TestAnEvacuationDropsMovesThatAreNoLongerAllowed(t *testing.T) {
+	first := Cluster{Brokers: rackless(3), Partitions: parse("098 198")}
+	var e Evacuation
+	e.Next(first, 9, 1)
+	for _, c := range []struct {
+		name, racks, partitions string
+		from                    ident.NodeID
+		want                    int
+	}{
+		{"nothing changed", "...", "098 198", 9, 2},
+		{"a new partition", "...", "098 198 01", 9, 2},
+		{"one has started", "...", "028 198", 9, 1},
+		{"one is fixed", "...", "098! 198", 9, 1},
+		{"one was reassigned", "...", "298 198", 9, 1},
+		{"a broker is unavailable", "..", "098 198", 9, 0},
+		{"the racks changed", "aab", "098 198", 9, 0},
+		{"another broker", "...", "098 198", 8, 0},
+	} {
+		if rest := e.rest(Cluster{Brokers: brokersIn(c.racks), Partitions: parse(c.partitions)}, c.from); len(rest) != c.want {
+			t.Errorf("%s: kept %v, want %d moves", c.name, rest, c.want)
+		}
+	}
+}
+
 func TestEvacuateReplacesOnlyTheBrokerWithTheBestRackSpread(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := anyCluster(t)

@@ -163,16 +163,30 @@ func TestNewTopicsHaveNoImbalance(t *testing.T) {
 
 func TestEvacuateSpreadsFailover(t *testing.T) {
 	eachCluster(t, []string{"....", ".....", ".......", "abca", "abcabca"}, placedNow, func(t *testing.T, c Cluster, racks string, seed uint64) {
-		if racks == "abcabca" && len(c.Partitions[0].Replicas) == 2 {
-			return // These racks allow no even failover before the evacuation, which changes only some partitions.
-		}
 		last := len(racks) - 1
 		c.Brokers, c.Racks = c.Brokers[:last], map[ident.NodeID]string{ident.NodeID(last): c.Brokers[last].Rack}
 		got := evacuating(ident.NodeID(last), 1+int(seed)*3/2, seed).run(t, c)
-		if err := placertest.CheckFailover(racks[:last], got.assignments(), 0); err != nil {
-			t.Errorf("seed %d: %v", seed, err)
+		if err := placertest.CheckFailover(racks[:last], got.assignments(), 0); err != nil || got.reorders > 0 {
+			t.Errorf("seed %d: %d reorders, %v", seed, got.reorders, err)
 		}
 	})
+}
+
+func TestAnEvacuationKeepsAPlanThatReplanningLoses(t *testing.T) {
+	const seed, limit = 101, 2
+	random := rand.New(rand.NewPCG(seed, 5))
+	sizes := shapes["small topics"](random, 5*(2+random.IntN(26)))
+	random.Uint64()
+	c := Cluster{Brokers: rackless(5), Partitions: withSizes(random, placedNow(rackless(6), sizes, 2))}
+	o := evacuating(5, limit, seed)
+	if err := placertest.CheckFailover(".....", o.run(t, c).assignments(), 0); err != nil {
+		t.Error(err)
+	}
+	o = evacuating(5, limit, seed)
+	o.plan = func(c Cluster, limit int) []Move { return Evacuate(c, 5, limit) }
+	if o.run(t, c).meetsTarget() {
+		t.Error("replanning alone meets the target; find a seed for which it does not")
+	}
 }
 
 func TestGrowSpreadsFailover(t *testing.T) {
@@ -308,14 +322,37 @@ func TestForcedSwapsLeaveRoomOnTheVolumes(t *testing.T) {
 	}
 }
 
-func TestRebalanceRepairsWhatAnEvacuationCannotReach(t *testing.T) {
-	// Broker 1 inherits all 10 partitions of broker 0, wherever the replica on broker 3 goes.
-	c := Cluster{Brokers: rackless(3), Partitions: parse(strings.Repeat("01 12 20 ", 10) + "23")}
+func TestAnnealingLeavesRoomOnTheVolumes(t *testing.T) {
+	// Broker 1 inherits too much from broker 0 unless the new replica of the last partition moves to broker 2, which then
+	// holds 8 GiB.
+	c := Cluster{Brokers: rackless(3), Partitions: parse("01 01 10 10 12 20 21 21 01")}
+	for i := range c.Partitions {
+		c.Partitions[i].Bytes = gib
+	}
+	c.Partitions[8].Bytes = 4 * gib
+	for volume, want := range map[int64]string{9 * gib: "[0 1]", 11 * gib: "[0 2]"} {
+		c.VolumeBytes = volume
+		m := newModel(c)
+		open := &m.partitions[8]
+		open.kept = []int{0}
+		if m.anneal([]*partition{open}); fmt.Sprint(slices.Sorted(slices.Values(open.replicas))) != want {
+			t.Errorf("volumes of %d GiB: the replicas are %v, want %s", volume/gib, open.replicas, want)
+		}
+	}
+}
+
+func TestAMissThatAnEvacuationCannotAvoidIsReportedUntilARebalance(t *testing.T) {
+	// Broker 1 inherits all 3 partitions of broker 0, wherever the replica on broker 3 goes.
+	c := Cluster{Brokers: rackless(3), Partitions: parse(strings.Repeat("01 12 20 ", 3) + "13")}
 	got := evacuating(3, 8, 1).run(t, c)
 	if err := placertest.CheckFailover("...", got.assignments(), 0); err == nil || got.copies != 1 || got.reorders > 0 {
 		t.Errorf("the evacuation changed other partitions: %d copies and %d reorders", got.copies, got.reorders)
 	}
-	if err := placertest.CheckFailover("...", rebalancing(8, 1).run(t, got.Cluster).assignments(), 0); err != nil {
-		t.Error(err)
+	if sentence, want := MissedTarget(got.Cluster), "if broker 0 fails, broker 1 leads 7 partitions and broker 2 leads 3"; sentence != want {
+		t.Errorf("got %q, want %q", sentence, want)
+	}
+	got = rebalancing(8, 1).run(t, got.Cluster)
+	if err, sentence := placertest.CheckFailover("...", got.assignments(), 0), MissedTarget(got.Cluster); err != nil || sentence != "" {
+		t.Errorf("after the rebalance: %v, and the report %q", err, sentence)
 	}
 }

@@ -132,7 +132,8 @@ func eveningCounts(limit int, seed uint64) operator {
 
 func evacuating(from ident.NodeID, limit int, seed uint64) operator {
 	o := rebalancing(limit, seed)
-	o.plan = func(c Cluster, limit int) []Move { return Evacuate(c, from, limit) }
+	var evacuation Evacuation
+	o.plan = func(c Cluster, limit int) []Move { return evacuation.Next(c, from, limit) }
 	return o
 }
 

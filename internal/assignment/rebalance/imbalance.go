@@ -34,11 +34,7 @@ func Imbalance(c Cluster) string {
 
 // unevenFailover describes the first failure that exceeds twice the cluster's tolerance, and that Plan can improve.
 func unevenFailover(c Cluster) string {
-	c.Partitions = slices.Clone(c.Partitions)
-	for i := range c.Partitions {
-		c.Partitions[i].Bytes = 0
-	}
-	m := newSortedModel(c)
+	m := newSortedModel(c.unsized())
 	m.predictFailover()
 	p, rotatable := newPlanner(m), sync.OnceValue(func() bool { return m.leaderCycle() != nil })
 	for failed := range m.eligible {
@@ -49,11 +45,41 @@ func unevenFailover(c Cluster) string {
 		}
 		// The swap must be possible with a limit of 1 reassignment too.
 		if p.swapFor(failed, false) != nil || rotatable() {
-			return fmt.Sprintf("if broker %d fails, broker %d leads %d partitions and broker %d leads %d",
-				m.ids[failed], m.ids[busiest], f.load(busiest), m.ids[idlest], f.load(idlest))
+			return m.describeFailure(failed)
 		}
 	}
 	return ""
+}
+
+// maxRehearsedPlans bounds the time of MissedTarget, and rehearsedLimit the reassignments of each of its plans.
+const maxRehearsedPlans, rehearsedLimit = 32, 64
+
+// MissedTarget describes a failure that misses the failover target by any amount, but only if a rehearsed rebalance
+// reaches that target. Otherwise it returns "". It ignores Bytes.
+func MissedTarget(c Cluster) string {
+	c = c.unsized()
+	m := newSortedModel(c)
+	failed := m.firstMiss()
+	if failed < 0 {
+		return ""
+	}
+	for range maxRehearsedPlans {
+		moves := Plan(c, rehearsedLimit)
+		if len(moves) == 0 {
+			break
+		}
+		if c = c.after(moves); c.meetsTarget() {
+			return m.describeFailure(failed)
+		}
+	}
+	return ""
+}
+
+func (m *model) describeFailure(failed int) string {
+	f := &m.scopes[0].failures[failed]
+	idlest, busiest := f.extremes()
+	return fmt.Sprintf("if broker %d fails, broker %d leads %d partitions and broker %d leads %d",
+		m.ids[failed], m.ids[busiest], f.load(busiest), m.ids[idlest], f.load(idlest))
 }
 
 // firstCrowded returns the first partition by name that could be spread more evenly over the racks, or nil.

@@ -28,6 +28,20 @@ func TestImbalanceSentences(t *testing.T) {
 	}
 }
 
+func TestAMissIsReportedOnlyIfARebalanceRepairsIt(t *testing.T) {
+	for _, c := range []struct{ name, racks, partitions, want string }{
+		{"no brokers", "", "01", ""},
+		{"1 above the target", "...", strings.Repeat("01 12 20 ", 3), "if broker 0 fails, broker 1 leads 6 partitions and broker 2 leads 3"},
+		{"at the target", "...", strings.Repeat("01 12 20 ", 2), ""},
+		{"fixed", "...", strings.Repeat("01! 12! 20! ", 3), ""},
+		{"a rebalance only improves it", "...", strings.Repeat("01! 12! 20! ", 6) + "01 12 20", ""},
+	} {
+		if got := MissedTarget(Cluster{Brokers: brokersIn(c.racks), Partitions: parse(c.partitions)}); got != c.want {
+			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
+	}
+}
+
 func TestRandomPlacementInALargeClusterIsNotReported(t *testing.T) {
 	for seed := range uint64(5) {
 		for _, partitions := range []int{3000, 10_000} {
@@ -48,13 +62,7 @@ func TestEveryReportedImbalanceHasAMove(t *testing.T) {
 		o := rebalancing(1, 1)
 		o.plan = func(c Cluster, limit int) []Move {
 			moves := Plan(c, limit)
-			unsized := c
-			unsized.Partitions = nil
-			for _, p := range c.Partitions {
-				p.Bytes = 0
-				unsized.Partitions = append(unsized.Partitions, p)
-			}
-			sentence := Imbalance(c)
+			unsized, sentence := c.unsized(), Imbalance(c)
 			if sentence != Imbalance(unsized) || sentence != "" && (len(moves) == 0 || len(Plan(unsized, limit)) == 0) {
 				t.Fatalf("%q has no move, or depends on sizes", sentence)
 			}

@@ -76,6 +76,16 @@ func (m *model) clusterScope() *scope {
 	return m.newScope(all, m.leaders.total, clusterWeight)
 }
 
+// firstMiss returns the first broker whose failure leaves the survivors more than 10% and 2 apart, or -1. That is the
+// documented target, which the tolerance only approximates. It predicts all elections again, and drops the topics' scopes.
+func (m *model) firstMiss() int {
+	m.scopes = []*scope{m.clusterScope()}
+	return slices.IndexFunc(m.scopes[0].failures, func(f failure) bool {
+		idlest, _ := f.extremes()
+		return idlest >= 0 && f.gap() > max(minTolerance, f.load(idlest)/10)
+	})
+}
+
 func (m *model) newScope(partitions []*partition, base []int, weight int) *scope {
 	s := &scope{make([]failure, m.eligible), make([][]int, len(m.ids))}
 	for b := range s.shared {
@@ -116,8 +126,7 @@ func (s *scope) share(replicas []int, n int) {
 
 // elect sets the heirs of the failed broker's partitions in their newest scope.
 func (f *failure) elect(led []*partition) {
-	var orphans []failover.Orphan
-	var heirs []*int
+	orphans, heirs := make([]failover.Orphan, 0, len(led)), make([]*int, 0, len(led))
 	for _, p := range led {
 		if candidates := slices.DeleteFunc(slices.Clone(p.replicas), func(b int) bool { return !f.survivors[b] }); len(candidates) > 0 {
 			orphans, heirs = append(orphans, failover.Orphan{Candidates: candidates}), append(heirs, &p.scopes[len(p.scopes)-1].heir)

@@ -3,6 +3,9 @@ package rebalancing
 import (
 	"slices"
 
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/moves"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/internal/assignment/rebalance"
@@ -11,9 +14,13 @@ import (
 )
 
 // BalanceCheck remembers the last result of rebalance.Imbalance. Changes of leaders and ISRs do not affect its input.
+//
+// Small misses of the failover target come and go with topics, so it normally ignores them. It becomes strict at the end of
+// a scale-down, and stays so until there is nothing to report. The condition therefore changes once in each direction.
 type BalanceCheck struct {
-	input  rebalance.Cluster
-	result string
+	input           rebalance.Cluster
+	result          string
+	started, strict bool
 }
 
 // Imbalance describes an uneven placement. It is empty for an even one, and without metadata.
@@ -25,8 +32,30 @@ func (b *BalanceCheck) Imbalance(snap observed.Snapshot) string {
 	input := moves.PlacementInput(snap, nil, wanted, func(r gate.Replica) bool {
 		return slices.ContainsFunc(moves.TargetOf(r.Partition), func(id ident.NodeID) bool { return !wanted(int32(id)) })
 	})
-	if !input.Equal(b.input) {
-		b.input, b.result = input, rebalance.Imbalance(input)
+	// After a restart of the operator, only the stored condition shows that a miss may have been reported.
+	strict := b.strict && b.result != "" || evacuated(snap) ||
+		!b.started && meta.IsStatusConditionFalse(snap.RS.Status.Conditions, hwv1alpha1.ReplicaSetBalanced)
+	if strict && !b.strict || !input.Equal(b.input) {
+		b.input, b.result, b.strict = input, rebalance.Imbalance(input), strict
+		if strict && b.result == "" {
+			b.result = rebalance.MissedTarget(input)
+		}
 	}
+	b.started = true
 	return b.result
+}
+
+// evacuated reports whether there are surplus brokers, and none of them has a replica left.
+func evacuated(snap observed.Snapshot) bool {
+	if len(snap.Surplus) == 0 {
+		return false
+	}
+	for topic := range snap.State.Image.Topics() {
+		for _, p := range topic.Partitions() {
+			if slices.ContainsFunc(p.Replicas, func(id ident.NodeID) bool { return slices.Contains(snap.Surplus, int32(id)) }) {
+				return false
+			}
+		}
+	}
+	return true
 }

@@ -40,6 +40,8 @@ type Result struct {
 type Memory struct {
 	// emptyAt is the metadata offset at which each surplus broker was first seen without replicas.
 	emptyAt map[int32]ident.Offset
+	// evacuation has the last plan for the broker that is being emptied.
+	evacuation rebalance.Evacuation
 }
 
 // firstEmpty returns the offset at which the broker was first seen without replicas, which is now on the first call.
@@ -108,6 +110,7 @@ func (o *operation) advance(ctx context.Context) error {
 		o.reportRemoval(id, o.evacuate(ctx, id))
 		return nil
 	}
+	o.memory.evacuation = rebalance.Evacuation{}
 	activity, err := o.retire(ctx, id)
 	o.reportRemoval(id, activity)
 	return err
@@ -131,7 +134,7 @@ func (o *operation) evacuate(ctx context.Context, id int32) string {
 	if slots > 0 {
 		sizes, _ := o.sizes.Get(ctx, snap.Maintenance, snap.Now) // Sizes only refine the choice of brokers.
 		input := moves.PlacementInput(snap, sizes, pool.CanReceive, func(r gate.Replica) bool { return r.Leader == ident.NoNode || offsets.ExceedsRemaining(pool, r) })
-		planned := rebalance.Evacuate(input, broker, slots)
+		planned := o.memory.evacuation.Next(input, broker, slots)
 		if err := moves.Start(ctx, snap.Admin, planned); err != nil {
 			return "a reassignment failed: " + findings.ErrorText(err)
 		}
