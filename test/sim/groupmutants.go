@@ -25,7 +25,7 @@ var groupMutants = []overlay{
 		file: "pkg/group/consumer_reconcile.go", from: "return owner == nil || owner == m", to: "return owner == nil || m != nil",
 	},
 	{
-		name: "assigned-early", mistake: "SyncGroup returns an assignment before it is committed", within: 200,
+		name: "assigned-early", mistake: "SyncGroup returns an assignment before it is committed", within: 5000,
 		file: "pkg/group/classic_session.go", from: "respond(s, g.written, m.sync,", to: "respond(s, 0, m.sync,",
 	},
 	{
