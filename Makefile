@@ -341,7 +341,7 @@ upgrade-test: apidiff build ## Upgrade a cluster from each release under a produ
 	hack/upgrade-test.sh $(UPGRADE_ARGS)
 
 .PHONY: limits
-limits: build ## Send oversized and stalling requests to a node limited to 512 MiB; print its peak RSS and a normal client's worst latency.
+limits: build ## Send oversized and stalling requests to a node limited to 512 MiB; print its peak RSS and a second tenant's worst latency.
 	go build -o $(BIN)/proofs/ ./test/limits
 	$(BIN)/proofs/limits $(LIMITS_ARGS)
 

@@ -1,6 +1,6 @@
-// Command limits sends oversized and stalling requests to a real node that is limited to 512 MiB, while an ordinary
-// client produces and consumes. It prints the node's peak RSS and that client's worst latency for each input, and fails
-// if the node stops, exceeds the limit, leaks a reservation or stops serving the client.
+// Command limits sends oversized and stalling requests to a real node that is limited to 512 MiB, while a second
+// tenant produces, consumes, commits and lists groups. It prints the node's peak RSS and that tenant's worst latency for
+// each input, and fails if the node stops, exceeds the limit, leaks a reservation or stops serving the tenant.
 package main
 
 import (
@@ -12,6 +12,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -25,14 +26,22 @@ const (
 
 func main() {
 	bin := flag.String("bin", "bin", "directory with highwater-node")
-	only := flag.String("only", "", "run only the scenarios whose name contains this text")
+	only := flag.String("only", "", "run only the scenarios whose name contains this text; separate alternatives with |")
+	scale := flag.Int("scale", 0, "run each scenario only at this multiple of its size (default: 1 and 10)")
 	flag.Parse()
 	if runtime.GOOS != "linux" {
 		fmt.Println("NOT RUN: peak RSS is read from Linux's /proc")
 		os.Exit(3)
 	}
+	scales := []int{1, 10}
+	if *scale < 0 {
+		fmt.Fprintln(os.Stderr, "limits: -scale must be positive")
+		os.Exit(2)
+	} else if *scale > 0 {
+		scales = []int{*scale}
+	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-	err := run(ctx, *bin, *only)
+	err := run(ctx, *bin, *only, scales)
 	stop()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "limits:", err)
@@ -40,24 +49,29 @@ func main() {
 	}
 }
 
-func run(ctx context.Context, bin, only string) (err error) {
+func run(ctx context.Context, bin, only string, scales []int) (err error) {
 	if bin, err = filepath.Abs(bin); err != nil {
 		return err
 	}
 	launcher, cleanUp := limitedLauncher()
 	defer func() { err = errors.Join(err, cleanUp()) }()
 
-	const row = "%-58s %5v %9v %14v %6v  %v\n"
+	const row = "%-58s %5v %9v %15v %6v  %v\n"
 	fmt.Printf(row, "input", "scale", "peak RSS", "worst latency", "took", "outcome")
-	passed, failed := 0, 0
+	passed, failed, slow := 0, 0, 0
 	for _, s := range scenarios() {
-		for _, scale := range []int{1, 10} {
-			if !strings.Contains(s.name, only) || ctx.Err() != nil {
+		selected := slices.ContainsFunc(strings.Split(only, "|"), func(text string) bool { return strings.Contains(s.name, text) })
+		for _, scale := range scales {
+			if !selected || ctx.Err() != nil {
 				continue
 			}
 			began := time.Now()
 			m, err := measure(ctx, bin, launcher, s, scale)
-			fmt.Printf(row, s.name, scale, fmt.Sprint(m.peakRSS>>20, " MiB"), m.worstLatency.Round(time.Millisecond), time.Since(began).Round(time.Second), m.outcome)
+			fmt.Printf(row, s.name, scale, fmt.Sprint(m.peakRSS>>20, " MiB"), m.worstLatency, time.Since(began).Round(time.Second), m.outcome)
+			if m.worstLatency.took >= latencyGoal {
+				fmt.Println("  SLOW: the goal is under", latencyGoal)
+				slow++
+			}
 			if err != nil {
 				fmt.Println("  FAILED:", err)
 				failed++
@@ -66,7 +80,7 @@ func run(ctx context.Context, bin, only string) (err error) {
 			}
 		}
 	}
-	fmt.Printf("%d passed, %d failed\n", passed, failed)
+	fmt.Printf("%d passed, %d failed; %d missed the latency goal\n", passed, failed, slow)
 	switch {
 	case failed > 0:
 		return errors.New("some scenarios failed")
@@ -78,7 +92,7 @@ func run(ctx context.Context, bin, only string) (err error) {
 
 type measurement struct {
 	peakRSS      int64
-	worstLatency time.Duration
+	worstLatency latency
 	outcome      string
 }
 
@@ -97,22 +111,26 @@ func measure(ctx context.Context, bin string, launcher []string, s scenario, sca
 			err = os.RemoveAll(dir)
 		}
 	}()
-	node, err := startNode(bin, dir, launcher)
+	cluster, err := newTarget(bin, dir, launcher)
 	if err != nil {
 		return m, err
 	}
-	defer node.Crash()
+	defer cluster.Crash()
+	if err := errors.Join(cluster.StartVoters(), cluster.StartData()); err != nil {
+		return m, err
+	}
+	node := cluster.broker
 	if err := prepare(ctx, node); err != nil {
 		return m, err
 	}
-	stopClient, err := startOrdinaryClient(ctx, node.External)
+	tenant, err := startTenant(ctx, cluster.tenantAddress)
 	if err != nil {
 		return m, err
 	}
 	l := newLoad(node.External)
 	loadErr := s.run(ctx, l, scale)
 	var clientErr, rssErr error
-	m.worstLatency, clientErr = stopClient()
+	m.worstLatency, clientErr = tenant.stop()
 	m.peakRSS, rssErr = peakRSS(node)
 	m.outcome = l.String()
 	if err := errors.Join(loadErr, clientErr, rssErr, l.expect(s.want)); err != nil {

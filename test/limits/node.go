@@ -18,7 +18,6 @@ import (
 )
 
 const (
-	ordinaryTopic = "ordinary"
 	maxBatchBytes = 16 << 20
 	loadTopic     = "load"
 )
@@ -65,27 +64,48 @@ func findInFile(path, pattern string) (string, error) {
 	return string(match[1]), nil
 }
 
-func startNode(bin, dir string, launcher []string) (*nodes.Node, error) {
+// target is the secured cluster of one scenario.
+type target struct {
+	*nodes.Cluster
+	// broker is the node under test. Its External listener is anonymous, and the load on it is a super user's.
+	broker *nodes.Node
+	// tenantAddress is the broker's SCRAM listener.
+	tenantAddress string
+}
+
+// newTarget prepares a cluster of 1 node with both roles.
+func newTarget(bin, dir string, launcher []string) (*target, error) {
 	cluster, err := nodes.NewCombined(bin, dir, 0)
 	if err != nil {
 		return nil, err
 	}
 	cluster.Launcher = launcher
-	if err := cluster.Configure(""); err != nil {
+	cluster.Secure()
+	t := &target{Cluster: cluster, broker: cluster.Node(0)}
+	if t.tenantAddress, err = cluster.Free(); err != nil {
 		return nil, err
 	}
-	return cluster.Node(0), cluster.StartVoters()
+	for _, node := range cluster.All() {
+		node.Extra.Flags = append(node.Extra.Flags, "--authorization=enforce", "--super-user=User:ANONYMOUS")
+	}
+	t.broker.Extra.Flags = append(t.broker.Extra.Flags,
+		fmt.Sprintf("--client-listener=name=EXTERNAL,address=%[1]s,advertised=%[1]s", t.broker.External),
+		fmt.Sprintf("--client-listener=name=TENANT,address=%[1]s,advertised=%[1]s,mechanism=SCRAM-SHA-256", t.tenantAddress))
+	return t, cluster.Configure("")
 }
 
-// prepare creates the topics and checks that the node has found its limit.
+// prepare creates the topics and the second tenant, and checks that the node has found its limit.
 func prepare(ctx context.Context, node *nodes.Node) error {
-	for _, topic := range []string{loadTopic, ordinaryTopic} {
+	for _, topic := range []string{loadTopic, tenantName} {
 		err := nodes.Eventually(ctx, "create topic "+topic, time.Minute, func(ctx context.Context) error {
 			return createTopic(ctx, node.External, topic, 1)
 		})
 		if err != nil {
 			return err
 		}
+	}
+	if err := createTenant(ctx, node.External); err != nil {
+		return fmt.Errorf("create the second tenant: %w", err)
 	}
 	limit, err := node.Metric(ctx, "highwater_memory_limit_bytes")
 	if err == nil && limit != limitBytes {
