@@ -102,6 +102,7 @@ func (s *Shard) Activate(now Time, topics Topics) {
 			s.observe(RecordSkipped, g.id, "the members must rejoin because a record is malformed: %v", err)
 		}
 		s.deleteOrphanedOffsets(g)
+		s.adoptTopicIDs(g)
 	})
 	s.retentionCheck = now.Monotonic.Add(s.cfg.Timing.RetentionCheckInterval)
 }

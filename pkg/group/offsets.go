@@ -11,7 +11,7 @@ type committedOffset struct {
 	offset      int64
 	leaderEpoch int32
 	metadata    string
-	// topicID is zero in records of older formats.
+	// topicID is absent from records of older formats; see adoptTopicIDs.
 	topicID      ident.UUID
 	commitMillis int64
 	// expireMillis is -1 unless the client chose a retention time, which OffsetCommit allows up to version 4.
@@ -86,6 +86,20 @@ func (s *Shard) deleteOrphanedOffsets(g *group) {
 	})
 	if deleted > 0 {
 		s.observe(OffsetsExpired, g.id, "deleted %d offsets of topics that no longer exist", deleted)
+	}
+}
+
+// adoptTopicIDs ties offsets from records without a topic id to the current topics. The shard then notices a recreated topic
+// even if it never sees the metadata in between.
+func (s *Shard) adoptTopicIDs(g *group) {
+	for name, offsets := range g.offsets {
+		topic, _ := s.topics.ByName(name)
+		for partition, o := range offsets {
+			if o.topicID.IsZero() {
+				o.topicID = topic.ID
+				offsets[partition] = o
+			}
+		}
 	}
 }
 

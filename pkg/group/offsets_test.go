@@ -100,6 +100,18 @@ func TestOffsetsEndWithTheirTopic(t *testing.T) {
 	h.expectOffset(payments.Name, -1)
 }
 
+func TestOffsetWithoutTopicIDEndsWithItsTopic(t *testing.T) {
+	h := newHarness(t)
+	req := commitRequest("", -1, orders.Name, 1)
+	req.Version, req.RetentionTimeMillis = 2, week.Milliseconds() // stored in a format without the id
+	h.sendCommit(req).ok()
+	h.failover()
+	h.setTopics(orders)
+	h.expectOffset(orders.Name, 1)
+	h.setTopics(Topic{ID: ident.UUID{9}, Name: orders.Name, Partitions: 1})
+	h.expectOffset(orders.Name, -1)
+}
+
 // jump moves the wall clock, and lets the retention check run without ending a session.
 func (h *harness) jump(d time.Duration) {
 	h.now.WallMillis += d.Milliseconds()

@@ -43,6 +43,7 @@ func NewGroups(o Options) *Groups {
 		newMachine: func() *groupMachine { return &groupMachine{Shard: group.NewShard(cfg)} },
 		partitions: map[int32]*partition[*groupMachine]{},
 	}
+	r.view.Store(&view{image: metadata.Empty()})
 	return &Groups{incarnation: o.Incarnation, runtime: r, creator: newOffsetsTopicCreator(o, &r.workers)}
 }
 
@@ -91,18 +92,17 @@ func (g *Groups) Each(f func(*group.Shard)) (loading int) {
 // groupMachine adapts a shard to the runtime.
 type groupMachine struct {
 	*group.Shard
-	image *metadata.Image
+	view *view // the one that the shard has
 }
 
-func (m *groupMachine) Start(now group.Time, image *metadata.Image) {
-	m.image = image
-	m.Activate(now, group.TopicsOf(image))
+func (m *groupMachine) Start(now group.Time, v *view) {
+	m.view = v
+	m.Activate(now, group.TopicsOf(v.image))
 }
 
-func (m *groupMachine) MetadataChanged(now group.Time, delta *metadata.Delta, image *metadata.Image) {
-	// ACLs decide which topics a regular expression matches.
-	if changed, deleted := group.ChangesTopics(m.image, image, delta); changed || !image.SameACLs(m.image) {
-		m.image = image
-		m.TopicsChanged(now, group.TopicsOf(image), deleted)
+func (m *groupMachine) MetadataChanged(now group.Time, v *view) {
+	if previous := m.view; v.changes != previous.changes {
+		m.view = v
+		m.TopicsChanged(now, group.TopicsOf(v.image), v.deletions != previous.deletions)
 	}
 }

@@ -87,7 +87,14 @@ func withRig(t *testing.T, test func(*rig)) {
 	})
 }
 
+// apply publishes an image and waits until the coordinator has acted on it.
 func (r *rig) apply(records ...metadata.Record) {
+	r.t.Helper()
+	r.publish(records...)
+	synctest.Wait()
+}
+
+func (r *rig) publish(records ...metadata.Record) {
 	r.t.Helper()
 	delta := metadata.NewDelta(r.image)
 	for _, record := range records {
@@ -97,7 +104,6 @@ func (r *rig) apply(records ...metadata.Record) {
 	}
 	r.image = delta.Image(0, 0)
 	r.groups.MetadataChanged(delta, r.image)
-	synctest.Wait()
 }
 
 func (r *rig) lead(leader ident.NodeID, epoch ident.Epoch) {

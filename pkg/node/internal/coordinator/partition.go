@@ -36,20 +36,19 @@ type partition[M machine] struct {
 	epoch   atomic.Int32
 	ctx     context.Context
 	resign  context.CancelFunc
-	write   chan struct{} // wakes the goroutine
+	wake    chan struct{} // wakes the goroutine
 
 	mu       sync.Mutex
 	machine  M
 	active   bool
-	image    *metadata.Image
 	timer    *time.Timer
 	deadline ident.Instant // of the timer
 }
 
-func (r *runtime[M]) elect(topic *metadata.Topic, index int32, epoch ident.Epoch, image *metadata.Image) *partition[M] {
+func (r *runtime[M]) elect(topic *metadata.Topic, index int32, epoch ident.Epoch) *partition[M] {
 	p := &partition[M]{
-		runtime: r, logger: r.logger.With("topic", r.topic, "index", index), topic: topic, index: index, image: image,
-		write: make(chan struct{}, 1),
+		runtime: r, logger: r.logger.With("topic", r.topic, "index", index), topic: topic, index: index,
+		wake: make(chan struct{}, 1),
 	}
 	p.epoch.Store(int32(epoch))
 	p.ctx, p.resign = context.WithCancel(context.Background())
@@ -81,14 +80,14 @@ func (p *partition[M]) serve(m M) error {
 	}
 	p.runtime.loaded(time.Since(started))
 	p.mu.Lock()
-	m.Start(p.runtime.now(), p.image)
+	m.Start(p.runtime.now(), p.runtime.view.Load())
 	p.machine, p.active, p.deadline = m, true, ident.Never
 	p.mu.Unlock()
 	for {
 		var records []byte
 		_ = p.do(func(m M, now group.Time) { records = m.NextWrite(now) })
 		if records == nil {
-			if !loop.Wait(p.ctx, p.write) {
+			if !loop.Wait(p.ctx, p.wake) {
 				return p.ctx.Err()
 			}
 			continue
@@ -203,7 +202,9 @@ func (p *partition[M]) locked(f func(M, group.Time)) ([]func(), *kerr.Error) {
 	case !p.active:
 		return nil, kerr.CoordinatorLoadInProgress
 	}
-	f(p.machine, p.runtime.now())
+	now := p.runtime.now()
+	p.machine.MetadataChanged(now, p.runtime.view.Load()) // a request sees every topic that the broker has reported
+	f(p.machine, now)
 	p.follow()
 	return p.machine.TakeReplies(), nil
 }
@@ -211,7 +212,7 @@ func (p *partition[M]) locked(f func(M, group.Time)) ([]func(), *kerr.Error) {
 // follow acts on what a call to the machine has changed. The mutex is held.
 func (p *partition[M]) follow() {
 	if p.machine.HasWrites() {
-		loop.Wake(p.write)
+		loop.Wake(p.wake)
 	}
 	next := p.machine.NextDeadline()
 	if next >= p.deadline {
@@ -229,13 +230,4 @@ func (p *partition[M]) tick() {
 		p.deadline = ident.Never
 		m.Tick(now)
 	})
-}
-
-func (p *partition[M]) metadataChanged(delta *metadata.Delta, image *metadata.Image) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.image = image; p.active {
-		p.machine.MetadataChanged(p.runtime.now(), delta, image)
-		p.follow()
-	}
 }

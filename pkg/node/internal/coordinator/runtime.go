@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -19,9 +20,9 @@ import (
 // machine is the pure state of one partition. group.Shard documents the methods.
 type machine interface {
 	Load(batches []byte) error
-	// Start ends loading, and MetadataChanged follows every later image.
-	Start(now group.Time, image *metadata.Image)
-	MetadataChanged(now group.Time, delta *metadata.Delta, image *metadata.Image)
+	// Start ends loading. MetadataChanged follows with the latest view, and can skip earlier ones.
+	Start(now group.Time, v *view)
+	MetadataChanged(now group.Time, v *view)
 	NextDeadline() ident.Instant
 	Tick(now group.Time)
 	HasWrites() bool
@@ -54,6 +55,8 @@ type runtime[M machine] struct {
 	loaded func(time.Duration)
 
 	workers loop.Group
+	// view is written only by metadataChanged.
+	view atomic.Pointer[view]
 
 	mu         sync.RWMutex
 	stopped    bool
@@ -65,11 +68,16 @@ func (r *runtime[M]) now() group.Time {
 	return group.Time{Monotonic: r.clock.Now(), WallMillis: r.clock.WallMillis()}
 }
 
-// metadataChanged starts and stops machines as leadership moves, and passes the change on to the others.
+// metadataChanged starts and stops machines as leadership moves, and publishes the change to the others. It runs on
+// the metadata applier, so it never waits for a machine.
 func (r *runtime[M]) metadataChanged(delta *metadata.Delta, image *metadata.Image, registered bool) {
+	previous := r.view.Load()
+	next := previous.after(delta, image)
+	r.view.Store(next)
 	topic, exists := image.Topic(r.topic)
 	leads := map[int32]ident.Epoch{}
 	r.mu.Lock()
+	defer r.mu.Unlock()
 	if r.count = 0; exists {
 		r.count = int32(topic.NumPartitions())
 		for index, state := range topic.Partitions() {
@@ -78,12 +86,13 @@ func (r *runtime[M]) metadataChanged(delta *metadata.Delta, image *metadata.Imag
 			}
 		}
 	}
-	kept := make([]*partition[M], 0, len(r.partitions))
 	for index, p := range r.partitions {
 		// If the epoch rose by 1, no other broker can have led in between, so the state is still complete.
 		if epoch, ok := leads[index]; ok && topic.ID == p.topic.ID && epoch <= p.leaderEpoch()+1 {
 			p.epoch.Store(int32(epoch))
-			kept = append(kept, p)
+			if next.changes != previous.changes {
+				loop.Wake(p.wake)
+			}
 		} else {
 			p.resign()
 			delete(r.partitions, index)
@@ -91,12 +100,8 @@ func (r *runtime[M]) metadataChanged(delta *metadata.Delta, image *metadata.Imag
 	}
 	for index, epoch := range leads {
 		if r.partitions[index] == nil {
-			r.partitions[index] = r.elect(topic, index, epoch, image)
+			r.partitions[index] = r.elect(topic, index, epoch)
 		}
-	}
-	r.mu.Unlock()
-	for _, p := range kept {
-		p.metadataChanged(delta, image)
 	}
 }
 
