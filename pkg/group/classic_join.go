@@ -185,13 +185,14 @@ func (s *Shard) rejoin(g *group, m *classicMember, r *joinRequest) {
 }
 
 // replaceStaticMember handles the restart of a static member. A stable group does not rebalance, unless it now selects
-// another protocol (KIP-345).
+// another protocol (KIP-345) or the member subscribes to other topics. Kafka ignores the latter, so an added topic stays unread.
 func (s *Shard) replaceStaticMember(g *group, m *classicMember, id string, r *joinRequest) {
 	c := g.classic
 	previousLeader := c.leader
+	resubscribed := c.protocolType == consumerProtocolType && !sameTopics(m.subscription(c.protocol), r.metadata.subscription(c.protocol))
 	s.failMember(m, kerr.FencedInstanceID)
 	c.update(m, id, r.metadata)
-	if c.state != stateStable || c.selectProtocol() != c.protocol {
+	if c.state != stateStable || resubscribed || c.selectProtocol() != c.protocol {
 		m.join = r.reply
 		s.rebalance(g)
 		return

@@ -21,6 +21,9 @@ const (
 	MaxMembers = 5000
 	// MaxChangeBytes limits the metadata and assignments of a group's members, and the records of one offset commit.
 	MaxChangeBytes = 8 << 20
+	// MaxEmbeddedEntries limits the topics and partitions in a classic member's subscription or assignment, where the
+	// coordinator has to decode it.
+	MaxEmbeddedEntries = 100_000
 	// MaxOffsetMetadataBytes is Kafka's default offset.metadata.max.bytes. Despite the name, both count UTF-16 units.
 	MaxOffsetMetadataBytes = 4096
 	// MaxRegexBytes limits a subscription's regular expression, also after its repetitions are expanded.

@@ -1,6 +1,7 @@
 package group
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -21,6 +22,10 @@ func (s *Shard) joinConsumerGroup(g *group, r *joinRequest) *kerr.Error {
 		return kerr.InconsistentGroupProtocol
 	}
 	subscription, err := parseSubscription(r.metadata.protocols[0].Metadata)
+	if errors.Is(err, errTooManyEntries) {
+		s.observe(LimitReached, g.id, "%v; split the group", err)
+		return kerr.GroupMaxSizeReached
+	}
 	if err != nil {
 		return kerr.InconsistentGroupProtocol
 	}

@@ -240,7 +240,10 @@ func updatedMetadata(m *consumerMember, client Client, req *kmsg.ConsumerGroupHe
 	return v, nil
 }
 
-func sortedNames(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
+// sortedNames returns a sorted copy without duplicates, which retains no memory for those.
+func sortedNames(names []string) []string {
+	return append([]string(nil), slices.Compact(slices.Sorted(slices.Values(names)))...)
+}
 
 func sameMetadata(a, b *record.MemberValue) bool {
 	if a.Classic != nil || b.Classic != nil {

@@ -42,7 +42,7 @@ func (s *Shard) OffsetDelete(now Time, req *kmsg.OffsetDeleteRequest, reply Repl
 }
 
 func (s *Shard) deleteRequested(g *group, topics []kmsg.OffsetDeleteRequestTopic) *kmsg.OffsetDeleteResponse {
-	subscribed, known := g.subscribed()
+	subscribed, known := g.subscribed(s.topics)
 	resp := kmsg.NewPtrOffsetDeleteResponse()
 	for _, t := range topics {
 		topic, _ := s.topics.ByName(t.Topic)

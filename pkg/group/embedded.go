@@ -2,8 +2,11 @@ package group
 
 import (
 	"encoding/binary"
+	"errors"
+	"fmt"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/group/internal/record"
@@ -17,16 +20,73 @@ const consumerProtocolType = "consumer"
 // latestEmbeddedVersion is the newest known version of the subscription and assignment. Newer ones only add fields.
 const latestEmbeddedVersion = 3
 
+var errTooManyEntries = fmt.Errorf("a member's subscription or assignment lists more than %d topics and partitions", MaxEmbeddedEntries)
+
+// embeddedReader decodes a subscription or an assignment. To the request decoder these are opaque bytes, so it is this reader
+// that bounds their decoded size: an empty name takes 2 bytes in the request and 16 in a list.
+type embeddedReader struct {
+	kbin.Reader
+	entries int
+}
+
+func readList[T any](r *embeddedReader, element func() T) (list []T) {
+	n := max(int(r.ArrayLen()), 0)
+	if r.entries += n; r.entries > MaxEmbeddedEntries {
+		return nil
+	}
+	for list = slices.Grow(list, n); len(list) < n && r.Ok(); {
+		list = append(list, element())
+	}
+	return list
+}
+
+func (r *embeddedReader) err() error {
+	if r.entries > MaxEmbeddedEntries {
+		return errTooManyEntries
+	}
+	return r.Complete()
+}
+
 // parseSubscription decodes the metadata of a classic consumer. Some clients claim a version whose fields they do not
 // send, so it falls back to version 0.
 func parseSubscription(metadata []byte) (kmsg.ConsumerMemberMetadata, error) {
-	subscription := kmsg.NewConsumerMemberMetadata()
-	err := subscription.ReadFrom(metadata)
-	if err != nil && len(metadata) > 2 {
-		subscription = kmsg.NewConsumerMemberMetadata()
-		err = subscription.ReadFrom(slices.Concat([]byte{0, 0}, metadata[2:]))
+	r := &embeddedReader{Reader: kbin.Reader{Src: metadata}}
+	version := r.Int16()
+	basic := kmsg.ConsumerMemberMetadata{Topics: readList(r, r.String), UserData: r.NullableBytes()}
+	if err := r.err(); err != nil || version < 1 {
+		return basic, err
 	}
-	return subscription, err
+	full := basic
+	full.OwnedPartitions = readList(r, func() kmsg.ConsumerMemberMetadataOwnedPartition {
+		return kmsg.ConsumerMemberMetadataOwnedPartition{Topic: r.String(), Partitions: readList(r, r.Int32)}
+	})
+	if version >= 2 {
+		full.Generation = r.Int32()
+	}
+	if version >= 3 {
+		full.Rack = r.NullableString()
+	}
+	if err := r.err(); err == nil || errors.Is(err, errTooManyEntries) {
+		return full, err
+	}
+	return basic, nil
+}
+
+func decodeAssignment(encoded []byte) (kmsg.ConsumerMemberAssignment, error) {
+	r := &embeddedReader{Reader: kbin.Reader{Src: encoded}}
+	assignment := kmsg.ConsumerMemberAssignment{Version: r.Int16()}
+	assignment.Topics = readList(r, func() kmsg.ConsumerMemberAssignmentTopic {
+		return kmsg.ConsumerMemberAssignmentTopic{Topic: r.String(), Partitions: readList(r, r.Int32)}
+	})
+	assignment.UserData = r.NullableBytes()
+	return assignment, r.err()
+}
+
+// sameTopics reports whether 2 subscriptions name the same topics. It cannot tell for unreadable ones, which count as the same.
+func sameTopics(a, b []byte) bool {
+	first, errFirst := parseSubscription(a)
+	second, errSecond := parseSubscription(b)
+	return errFirst != nil || errSecond != nil || slices.Equal(sortedNames(first.Topics), sortedNames(second.Topics))
 }
 
 // memberValue describes a classic member as a member of a consumer group.
@@ -72,8 +132,8 @@ func (s *Shard) encodeAssignment(m *consumerMember) []byte {
 	return assignment.AppendTo(nil)
 }
 
-// subscribed returns the topics of a classic consumer group, and false if they are unknown.
-func (c *classicGroup) subscribed() (map[string]bool, bool) {
+// subscribed returns the existing topics of a classic consumer group, and false if they are unknown.
+func (c *classicGroup) subscribed(topics Topics) (map[string]bool, bool) {
 	names := map[string]bool{}
 	for _, m := range c.members {
 		subscription, err := parseSubscription(m.subscription(c.protocol))
@@ -81,7 +141,9 @@ func (c *classicGroup) subscribed() (map[string]bool, bool) {
 			return nil, false
 		}
 		for _, name := range subscription.Topics {
-			names[name] = true
+			if _, exists := topics.ByName(name); exists {
+				names[name] = true
+			}
 		}
 	}
 	return names, true

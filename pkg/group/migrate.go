@@ -2,9 +2,9 @@ package group
 
 import (
 	"errors"
+	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/group/internal/record"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -25,6 +25,10 @@ func (s *Shard) asConsumerGroup(g *group) (*consumerGroup, *rejection) {
 	if errors.Is(err, errUnknownPartition) {
 		return nil, rejectf(kerr.CoordinatorLoadInProgress, "Classic group %s cannot be migrated yet: %s. If its topic was deleted, restart a member to rebalance the group.", g.id, err)
 	}
+	if errors.Is(err, errTooManyEntries) || errors.Is(err, errTooLargeDecoded) {
+		s.observe(LimitReached, g.id, "the classic group cannot be migrated online: %v; stop its members first", err)
+		return nil, rejectf(kerr.GroupMaxSizeReached, "Classic group %s cannot be migrated online: %s. Stop its members first.", g.id, err)
+	}
 	if err != nil {
 		return nil, rejectf(kerr.GroupIDNotFound, "Classic group %s cannot be migrated online: %s. Switch its members to a built-in assignor, or stop them first.", g.id, err)
 	}
@@ -35,6 +39,16 @@ func (s *Shard) asConsumerGroup(g *group) (*consumerGroup, *rejection) {
 // converting the group without it would give that partition a second owner.
 var errUnknownPartition = errors.New("a member consumes a partition that the coordinator does not know")
 
+// errTooLargeDecoded ends a migration whose decoded subscriptions would exceed the limits of a group.
+var errTooLargeDecoded = fmt.Errorf("the decoded subscriptions exceed %d bytes", MaxChangeBytes)
+
+func unreadable(what string, err error) error {
+	if errors.Is(err, errTooManyEntries) {
+		return err
+	}
+	return fmt.Errorf("a member's %s is malformed", what)
+}
+
 func (s *Shard) knowsPartitions(name string, indexes []int32) bool {
 	return len(s.appendExisting(nil, name, indexes)) == len(indexes)
 }
@@ -44,10 +58,11 @@ func (s *Shard) convert(classic *classicGroup) (*consumerGroup, error) {
 	c.epoch, c.assignmentEpoch = classic.generation, classic.generation
 	members := classic.sorted()
 	owned := make([]partitions, len(members))
+	var size int64
 	for i, old := range members {
 		subscription, err := parseSubscription(old.protocols[0].Metadata)
 		if err != nil {
-			return nil, errors.New("a member's subscription is malformed")
+			return nil, unreadable("subscription", err)
 		}
 		for _, t := range subscription.OwnedPartitions {
 			if !s.knowsPartitions(t.Topic, t.Partitions) {
@@ -62,6 +77,9 @@ func (s *Shard) convert(classic *classicGroup) (*consumerGroup, error) {
 		m.metadata, owned[i] = memberValue(old.classicMetadata, subscription), s.ownedPartitions(subscription)
 		m.current = record.CurrentAssignmentValue{Epoch: c.epoch, PreviousEpoch: c.epoch}
 		c.claim(m, assigned)
+		if size += metadataBytes(&m.metadata); size > MaxChangeBytes {
+			return nil, errTooLargeDecoded
+		}
 	}
 	// A cooperative member still consumes the partitions that the latest assignment took from it, until it rejoins.
 	for i, old := range members {
@@ -82,9 +100,9 @@ func (s *Shard) parseAssignment(encoded []byte) (partitions, error) {
 	if len(encoded) == 0 {
 		return nil, nil
 	}
-	var assignment kmsg.ConsumerMemberAssignment
-	if err := assignment.ReadFrom(encoded); err != nil {
-		return nil, errors.New("a member's assignment is malformed")
+	assignment, err := decodeAssignment(encoded)
+	if err != nil {
+		return nil, unreadable("assignment", err)
 	}
 	if len(assignment.UserData) > 0 {
 		return nil, errors.New("its assignor sends user data to the members")

@@ -104,17 +104,17 @@ func (s *Shard) adoptTopicIDs(g *group) {
 }
 
 // subscribed returns the topics that the members consume, and false if they are unknown.
-func (g *group) subscribed() (map[string]bool, bool) {
+func (g *group) subscribed(topics Topics) (map[string]bool, bool) {
 	if g.consumer != nil {
 		return g.consumer.subscribed(), true
 	}
-	return g.classic.subscribed()
+	return g.classic.subscribed(topics)
 }
 
 // expireOffsets deletes the offsets that have been unused for the retention time (KIP-211), and then the group if nothing
 // is left of it. An offset is in use while a member subscribes to its topic.
 func (s *Shard) expireOffsets(g *group) {
-	subscribed, known := g.subscribed()
+	subscribed, known := g.subscribed(s.topics)
 	if !known || g.classic != nil && (g.classic.state == statePreparing || g.classic.state == stateCompleting) {
 		return
 	}
