@@ -32,6 +32,9 @@ type consumerMember struct {
 	metadata record.MemberValue
 	current  record.CurrentAssignmentValue
 	target   partitions
+	// since holds, for each partition of held, the epoch from which the member has held it without interruption (KIP-1251). It
+	// is not stored. nil stands for the current epoch.
+	since []int32
 
 	session ident.Instant
 	// step is the deadline for revoking partitions, or for a classic member's next JoinGroup or SyncGroup.

@@ -31,7 +31,7 @@ func (s *Shard) enroll(g *group, client Client, id string, previous *consumerMem
 	}
 	if restarted {
 		s.eraseMember(g, m.id)
-		m.id, m.step = id, ident.Never
+		m.id, m.step, m.since = id, ident.Never, nil
 		m.current = record.CurrentAssignmentValue{Assigned: m.current.Assigned}
 	}
 	m.metadata = metadata

@@ -56,10 +56,34 @@ func (c *consumerGroup) obtainable(m *consumerMember, p ident.TopicPartition) bo
 	return owner == nil || owner == m
 }
 
+// heldSince returns a function that reports the epoch since which the member has held a partition, or 0 if it does not hold it.
+// Later changes to the member do not affect the function.
+func (m *consumerMember) heldSince() func(ident.TopicPartition) int32 {
+	held, since, current := m.held(), m.since, m.current.Epoch
+	return func(p ident.TopicPartition) int32 {
+		i, found := slices.BinarySearchFunc(held, p, ident.TopicPartition.Compare)
+		switch {
+		case !found:
+			return 0
+		case since == nil:
+			return current
+		}
+		return since[i]
+	}
+}
+
 // setCurrent replaces a member's current assignment, and times a revocation.
 func (s *Shard) setCurrent(g *group, m *consumerMember, next record.CurrentAssignmentValue) {
 	g.consumer.remove(m)
+	heldSince := m.heldSince()
 	m.current, m.step = next, ident.Never
+	held := m.held()
+	m.since = make([]int32, len(held))
+	for i, p := range held {
+		if m.since[i] = heldSince(p); m.since[i] <= 0 {
+			m.since[i] = next.Epoch
+		}
+	}
 	g.consumer.add(m)
 	s.storeCurrent(g, m)
 	if next.State == record.Unrevoked && next.Epoch != staticLeaveEpoch {

@@ -27,9 +27,39 @@ func TestPartitionMovesOnlyAfterItsOwnerReleasesIt(t *testing.T) {
 	h.commit("a", 1, 9).ok()
 	a.heartbeat("epoch 1: orders[0 1]")
 	a.heartbeat("epoch 2: orders[0 1]")
-	h.commit("a", 1, 10).expect(kerr.StaleMemberEpoch)
 	b.heartbeat("epoch 2: orders[2 3]")
 	h.expectState("consumer Stable")
+}
+
+func TestCommitInAnEarlierEpochNeedsUninterruptedOwnership(t *testing.T) {
+	h := newHarness(t)
+	a, b := h.stableConsumers() // a had all partitions in epoch 1
+	commit := func(epoch int32, indexes ...int32) *call[kmsg.OffsetCommitResponse] {
+		req := commitRequest("a", epoch, orders.Name, 1)
+		req.Topics[0].Partitions = nil
+		for _, index := range indexes {
+			req.Topics[0].Partitions = append(req.Topics[0].Partitions, kmsg.OffsetCommitRequestTopicPartition{Partition: index})
+		}
+		return h.sendCommit(req)
+	}
+	commit(1, 0, 1).ok()
+	commit(1, 0, 2).expect(kerr.StaleMemberEpoch) // b has 2
+	commit(0, 0).expect(kerr.StaleMemberEpoch)
+	commit(3, 0).expect(kerr.StaleMemberEpoch)
+
+	b.send(withEpoch(leaveEpoch)).ok()
+	a.heartbeat("epoch 3: orders[0 1 2 3]")
+	commit(1, 0).ok()
+	commit(1, 2).expect(kerr.StaleMemberEpoch) // b had it in between
+	commit(2, 2).expect(kerr.StaleMemberEpoch)
+
+	h.consumer("c").heartbeat("epoch 4:")
+	a.heartbeat("epoch 3: orders[0 1]")
+	commit(3, 0, 2).ok()
+	h.failover() // the next coordinator knows only the current epoch
+	commit(2, 0).expect(kerr.StaleMemberEpoch)
+	a.heartbeat("epoch 4: orders[0 1]")
+	commit(3, 0).ok()
 }
 
 func TestSteadyHeartbeatWritesNothingAndOmitsTheAssignment(t *testing.T) {

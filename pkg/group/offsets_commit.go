@@ -2,11 +2,13 @@ package group
 
 import (
 	"math"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/kafka/journal"
+	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 // offsetRecordBytes bounds the fixed fields of an offset's key and value.
@@ -19,12 +21,13 @@ type commit struct {
 	value     committedOffset
 }
 
-// OffsetCommit stores offsets and replies once they are committed. A member must be in its current generation or epoch.
-// Other clients can commit only while the group is empty.
+// OffsetCommit stores offsets and replies once they are committed. A member must be in its current generation or epoch,
+// or in an earlier epoch since which it has held the partitions (KIP-1251). Other clients can commit only while the group is
+// empty.
 func (s *Shard) OffsetCommit(now Time, req *kmsg.OffsetCommitRequest, reply Reply[kmsg.OffsetCommitResponse]) {
 	s.now = now
 	resp, commits := s.parseCommits(req)
-	code := s.authorizeCommit(req)
+	code := s.authorizeCommit(req, commits)
 	if code == nil && len(commits) > 0 {
 		code = s.admitCommits(req.Group, commits)
 	}
@@ -79,7 +82,7 @@ func (s *Shard) parseCommits(req *kmsg.OffsetCommitRequest) (*kmsg.OffsetCommitR
 }
 
 // authorizeCommit fences senders that are not current members.
-func (s *Shard) authorizeCommit(req *kmsg.OffsetCommitRequest) *kerr.Error {
+func (s *Shard) authorizeCommit(req *kmsg.OffsetCommitRequest, commits []commit) *kerr.Error {
 	g := s.groups[req.Group]
 	switch {
 	case len(req.Group) > MaxIDBytes:
@@ -91,8 +94,13 @@ func (s *Shard) authorizeCommit(req *kmsg.OffsetCommitRequest) *kerr.Error {
 	case g == nil:
 		return kerr.IllegalGeneration
 	case g.consumer != nil:
-		if m := g.consumer.members[req.MemberID]; m != nil && !m.classic() && req.Version < 9 {
-			return kerr.UnsupportedVersion
+		if m := g.consumer.members[req.MemberID]; m != nil && !m.classic() {
+			if req.Version < 9 {
+				return kerr.UnsupportedVersion
+			}
+			if req.Generation < m.current.Epoch && m.keptSince(req.Generation, commits) {
+				return nil
+			}
 		}
 		return g.consumer.checkEpoch(req.MemberID, req.Generation)
 	}
@@ -105,6 +113,16 @@ func (s *Shard) authorizeCommit(req *kmsg.OffsetCommitRequest) *kerr.Error {
 	}
 	s.keepAlive(g, m)
 	return nil
+}
+
+// keptSince reports whether the member has held all partitions of a commit ever since an epoch. Such a commit has merely
+// crossed a heartbeat, and cannot overwrite another owner's offset.
+func (m *consumerMember) keptSince(epoch int32, commits []commit) bool {
+	heldSince := m.heldSince()
+	return !slices.ContainsFunc(commits, func(c commit) bool {
+		since := heldSince(ident.TopicPartition{Topic: c.value.topicID, Index: c.partition})
+		return since <= 0 || since > epoch
+	})
 }
 
 // checkEpoch validates the member of an offset request.

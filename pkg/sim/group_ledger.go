@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"encoding/binary"
 	"maps"
 	"slices"
@@ -15,7 +16,8 @@ import (
 // with what the clients were told:
 //
 //	CommitStays     an acknowledged offset is committed, and the current coordinator never returns an older one
-//	FencedCommit    a stored offset comes from a member in its current generation or epoch, whose partition has not passed on
+//	FencedCommit    a stored offset comes from a member in its current generation or epoch, or in an earlier epoch since
+//	                which it has held the partition; and the partition has not passed on
 //	SingleOwner     no two processes consume a partition, unless the log has removed one of them from the group
 //	GrantStays      a member receives an assignment only after its membership is committed
 //	OneReply        every request receives exactly one reply
@@ -31,6 +33,8 @@ type groupLedger struct {
 	classic    map[string]bool
 	// epochs holds the members of a consumer group.
 	epochs map[string]int32
+	// held has the epoch since which each of those members has held each of its partitions.
+	held map[string]map[groupPartition]int32
 	// removals counts how often each member id was removed from the group.
 	removals map[string]int
 	// erased holds the members that tombstones have just deleted, and whether they were in a classic group. A migration
@@ -49,6 +53,7 @@ type groupLedger struct {
 func newGroupLedger() groupLedger {
 	return groupLedger{
 		classic: map[string]bool{}, epochs: map[string]int32{}, removals: map[string]int{}, erased: map[string]bool{}, joined: map[string]int32{},
+		held:    map[string]map[groupPartition]int32{},
 		offsets: map[groupPartition]int64{}, promised: map[groupPartition]int64{}, lastOwner: map[groupPartition]*groupMember{},
 	}
 }
@@ -105,6 +110,7 @@ func (s *groupSim) applyRecord(key, value []byte) {
 		if len(value) == 0 {
 			s.w.Trace("committed: %s has no member %s", id, member)
 			delete(l.epochs, member)
+			delete(l.held, member)
 			l.erased[member] = false
 		} else if _, known := l.epochs[member]; !known {
 			l.epochs[member] = 0
@@ -117,9 +123,28 @@ func (s *groupSim) applyRecord(key, value []byte) {
 		if member, v := r.String(), (kbin.Reader{Src: value}); len(value) > 0 {
 			v.Int16() // the version
 			l.epochs[member] = v.Int32()
+			l.held[member] = s.heldSince(&v, l.held[member], l.epochs[member])
 			s.w.Trace("committed: %s has member %s in epoch %d", id, member, l.epochs[member])
 		}
 	}
+}
+
+// heldSince reads the rest of a current assignment, and dates the partitions that are not in previous to epoch.
+func (s *groupSim) heldSince(v *kbin.Reader, previous map[groupPartition]int32, epoch int32) map[groupPartition]int32 {
+	v.Int32() // the previous epoch
+	v.Int8()  // the state
+	held := map[groupPartition]int32{}
+	for range 2 { // the assigned partitions, then those to revoke
+		for range v.CompactArrayLen() {
+			topic, _ := s.image.TopicByID(v.Uuid())
+			for range v.CompactArrayLen() {
+				p := groupPartition{topic.Name, v.Int32()}
+				held[p] = cmp.Or(previous[p], epoch)
+			}
+			v.Uvarint() // no tagged fields
+		}
+	}
+	return held
 }
 
 func (s *groupSim) applyClassic(app *groupApp, value []byte) {
@@ -167,7 +192,7 @@ func (s *groupSim) applyOffset(app *groupApp, p groupPartition, value []byte) {
 		return // a repeated batch
 	}
 	commit.stored = true
-	if !l.current(commit.memberID, commit.generation) {
+	if !l.current(commit.memberID, commit.generation, p) {
 		s.fail("FencedCommit: group %s stored offset %d of %v from %s (%s) in generation %d; it has generation %d with %v, and epochs %v",
 			app.id, v.Offset, p, commit.sender, commit.memberID, commit.generation, l.generation, l.classic, l.epochs)
 	}
@@ -177,13 +202,14 @@ func (s *groupSim) applyOffset(app *groupApp, p groupPartition, value []byte) {
 	}
 }
 
-// current reports whether a member may commit in a generation or epoch.
-func (l *groupLedger) current(id string, generation int32) bool {
+// current reports whether a member may commit for a partition in a generation or epoch.
+func (l *groupLedger) current(id string, generation int32, p groupPartition) bool {
 	if generation < 0 {
 		return len(l.classic)+len(l.epochs) == 0
 	}
 	if len(l.epochs) > 0 {
-		return l.epochs[id] == generation
+		since, holds := l.held[id][p]
+		return l.epochs[id] == generation || holds && since <= generation && generation < l.epochs[id]
 	}
 	// A classic generation is stored only with its assignment, so the coordinator can be ahead of the log.
 	return generation > l.generation || generation == l.generation && l.classic[id]
