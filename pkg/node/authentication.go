@@ -17,17 +17,12 @@ import (
 // serviceAccountKeysInterval is how often a broker reads Security.ServiceAccountKeysFile.
 const serviceAccountKeysInterval = time.Second
 
-// openAuthenticator returns nil if no client listener authenticates. Call it before other components subscribe to
-// metadata, so that credentials are current when the listeners open and are revoked without waiting for those.
+// openAuthenticator returns nil if no client listener authenticates.
 func (n *Node) openAuthenticator() (*authn.Authenticator, error) {
 	if !slices.ContainsFunc(n.cfg.clientListeners(), ClientListener.authenticates) {
 		return nil, nil
 	}
-	options := authn.Options{Now: time.Now, Revalidate: func() {
-		for _, server := range n.servers { // complete before the quorum starts
-			server.Revalidate()
-		}
-	}}
+	options := authn.Options{Now: time.Now, Revalidate: func() { loop.Wake(n.revalidate) }}
 	if slices.ContainsFunc(n.cfg.clientListeners(), ClientListener.acceptsTokens) {
 		var err error
 		if options.Scope, err = identity.ParseScope(n.cfg.Security.ReplicaSet); err != nil {
@@ -35,8 +30,18 @@ func (n *Node) openAuthenticator() (*authn.Authenticator, error) {
 		}
 	}
 	authenticator := authn.New(options)
-	n.quorum.Subscribe(authenticator)
+	n.quorum.SubscribeAccessControl(authenticator.MetadataChanged)
 	return authenticator, nil
+}
+
+// closeRevokedSessions runs until ctx ends. It has a goroutine of its own because clients choose how many connections
+// there are to check and close. Call it once all listeners are bound.
+func (n *Node) closeRevokedSessions(ctx context.Context) {
+	for loop.Wait(ctx, n.revalidate) {
+		for _, server := range n.servers {
+			server.Revalidate()
+		}
+	}
 }
 
 func (l ClientListener) authenticates() bool { return l.ClientCertificates || len(l.Mechanisms) > 0 }

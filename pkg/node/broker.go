@@ -67,6 +67,7 @@ func (n *Node) openBroker() (*broker, error) {
 		Controller: n.controllers, Replicas: manager, Followers: manager, Unreachable: unreachable, Epoch: session.Epoch,
 		Groups: groups, Settings: n.settings,
 	})
+	n.quorum.SubscribeAccessControl(api.ACLsChanged)
 	n.quorum.Subscribe(api, groups, manager)
 	manager.WatchLoops(n.watchdog)
 	session.WatchLoops(n.watchdog)

@@ -53,8 +53,9 @@ type Node struct {
 	broker      *broker // nil without the data role
 	router      *kafkaapi.Router
 
-	servers []*wire.Server
-	running sync.WaitGroup
+	servers    []*wire.Server
+	revalidate chan struct{} // wakes closeRevokedSessions
+	running    sync.WaitGroup
 
 	fatalOnce sync.Once
 	fatal     chan error
@@ -65,6 +66,7 @@ func newNode(cfg Config, logger *slog.Logger, fsys vfs.FS, backoff *logdir.Probe
 	n := &Node{
 		cfg: cfg, logger: logger.With("node", cfg.NodeID), clock: loop.NewClock(), authorizer: wire.AllowAll{}, backoff: backoff,
 		metrics: newMetrics(), memory: membudget.New(cfg.MemoryLimitBytes), fatal: make(chan error, 1),
+		revalidate: make(chan struct{}, 1),
 	}
 	if _, err := rand.Read(n.incarnation[:]); err != nil {
 		return nil, fmt.Errorf("generate an incarnation id: %w", err)
@@ -160,6 +162,7 @@ func (n *Node) serve(ctx context.Context) (err error) {
 		n.broker.replicas.Start(loops, &n.running)
 		n.running.Go(func() { n.broker.session.Run(loops) })
 		n.running.Go(func() { n.broker.lag.Run(loops) })
+		n.running.Go(func() { n.closeRevokedSessions(loops) })
 		n.running.Go(func() { n.watchDataDir(loops) })
 	}
 	n.logger.Info("started", "version", buildinfo.Version, "voter", n.cfg.Voter, "data", n.cfg.Data, "cluster", n.cfg.Shared.ClusterID)

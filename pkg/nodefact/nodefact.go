@@ -64,7 +64,8 @@ const (
 
 	// MetadataCurrent tells that this node follows the metadata log, and has applied what it knows to be committed.
 	MetadataCurrent = "MetadataCurrent"
-	// MetadataBehind tells that it does not: it installs a snapshot, knows no leader, or can't follow it.
+	// MetadataBehind tells that it does not: it installs a snapshot, knows no leader, can't follow it, or is a
+	// broker that does not apply what it receives.
 	MetadataBehind = "MetadataBehind"
 )
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 )
 
@@ -25,9 +26,14 @@ func (s *Server) Revalidate() {
 	s.mu.Lock()
 	conns := slices.Collect(maps.Keys(s.conns))
 	s.mu.Unlock()
+	// Concurrently, because closing a TLS connection waits briefly for a client that has stopped reading.
+	var closing sync.WaitGroup
 	for _, c := range conns {
-		_ = c.revalidate() // the connection logs the error
+		if session, err := c.checkSession(); err != nil {
+			closing.Go(func() { _ = c.endSession(ClosedRevoked, session.Principal, err) }) // the connection logs the error
+		}
 	}
+	closing.Wait()
 }
 
 // beginSession replaces the connection's session. After an error the connection is closed.
@@ -57,14 +63,18 @@ func (c *conn) expire(session Session) error {
 }
 
 func (c *conn) revalidate() error {
-	session := c.session.Load()
-	if session == nil || session.Check == nil {
-		return nil
-	}
-	if err := session.Check(); err != nil {
+	if session, err := c.checkSession(); err != nil {
 		return c.endSession(ClosedRevoked, session.Principal, err)
 	}
 	return nil
+}
+
+func (c *conn) checkSession() (*Session, error) {
+	session := c.session.Load()
+	if session == nil || session.Check == nil {
+		return session, nil
+	}
+	return session, session.Check()
 }
 
 func (c *conn) endSession(reason CloseReason, principal Principal, cause error) error {

@@ -278,6 +278,14 @@ groups:
           summary: "The metadata on {{ $labels.pod }} is {{ $value | humanizeDuration }} old"
           description: The node cannot reach the quorum, or is installing a snapshot (highwater_metadata_snapshot_installing).
           runbook_url: docs/runbooks.md#highwatermetadatastale
+      - alert: HighwaterMetadataNotApplied
+        expr: max by (namespace, replicaset, pod) (highwater_metadata_backlog_seconds) > 10
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.pod }} is {{ $value | humanizeDuration }} late in applying committed metadata"
+          description: New topics and leader changes do not take effect on this broker. Check its disk and its CPU limit.
+          runbook_url: docs/runbooks.md#highwatermetadatanotapplied
       - alert: HighwaterControllerBusy
         expr: histogram_quantile(0.99, sum by (namespace, replicaset, le) (rate(highwater_controller_queue_seconds_bucket[5m]))) > 1
         for: 5m

@@ -18,7 +18,7 @@ type Options struct {
 	Scope identity.Scope
 	// Now is the wall clock.
 	Now func() time.Time
-	// Revalidate is called after each change that can end a session.
+	// Revalidate is called after each change that can end a session. It must not block.
 	Revalidate func()
 }
 

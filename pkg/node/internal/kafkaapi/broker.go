@@ -103,14 +103,19 @@ func NewBroker(o BrokerOptions) *Broker {
 	return b
 }
 
-// MetadataChanged records the allocated producer ids, the deleted topics and that ACLs have changed, and applies the client quotas.
+// ACLsChanged makes fetch sessions authorize their idle partitions again if the change affects ACLs. Call it once the
+// authorizer sees the image. It takes constant time.
+func (b *Broker) ACLsChanged(delta *metadata.Delta, image *metadata.Image) {
+	if !image.SameACLs(delta.Base()) {
+		b.aclChanges.Add(1)
+	}
+}
+
+// MetadataChanged records the allocated producer ids and the deleted topics, and applies the client quotas.
 func (b *Broker) MetadataChanged(delta *metadata.Delta, image *metadata.Image) {
 	b.producerIDs.allocated.advance(image.NextProducerID())
 	for _, topic := range delta.DeletedTopics() {
 		b.sequences.TopicDeleted(topic.Name)
-	}
-	if !image.SameACLs(delta.Base()) {
-		b.aclChanges.Add(1)
 	}
 	b.quotas.Update(image)
 }

@@ -66,7 +66,7 @@ func newTestBroker(t testing.TB) *testBroker {
 		t.Fatal(err)
 	}
 	d := &nodetest.Driver{T: t, API: router, Settle: manager.AwaitOpen, Committed: metadata.Empty()}
-	d.Subscribers = append(d.Subscribers, b.MetadataChanged, manager.MetadataChanged)
+	d.Subscribers = append(d.Subscribers, b.ACLsChanged, b.MetadataChanged, manager.MetadataChanged)
 	return &testBroker{b, d, dir}
 }
 

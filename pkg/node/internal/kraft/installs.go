@@ -79,6 +79,8 @@ type installSeen struct {
 	follows bool
 	// HighWatermark is up to where that is, applied up to where the node has applied it; both exclusive.
 	highWatermark, applied ident.Offset
+	// backlog is how long the oldest change has waited for the broker to apply it.
+	backlog time.Duration
 	// fetchErr is why the last fetch failed, if it did. syncing is true during an fsync, which fetches wait for.
 	fetchErr error
 	syncing  bool
@@ -86,7 +88,7 @@ type installSeen struct {
 
 // current says whether the node follows the metadata and has applied it.
 func (s *installSeen) current() bool {
-	return !s.install.Active && s.follows && s.highWatermark >= 0 && s.applied >= s.highWatermark
+	return !s.install.Active && s.follows && s.highWatermark >= 0 && s.applied >= s.highWatermark && s.backlog < slowApply
 }
 
 // openInstalls reads what an earlier life of the node left to be told.
@@ -152,7 +154,7 @@ func (m *Member) installSeen() installSeen {
 	}
 	q.mu.Unlock()
 	applied, _ := m.publisher.image().Position()
-	seen.applied = applied + 1
+	seen.applied, seen.backlog = applied+1, m.publisher.backlog.age()
 	return seen
 }
 
@@ -364,7 +366,11 @@ func (s *installs) lookWhetherCurrent(now time.Time, seen installSeen) {
 	}
 	if kind != s.metadata {
 		s.metadata = kind
-		if kind == nodefact.MetadataBehind && !installing {
+		switch {
+		case kind == nodefact.MetadataCurrent, installing:
+		case seen.backlog >= slowApply:
+			s.logger.Warn("this broker is not applying committed metadata; check its disk and its CPU limit", "backlog", seen.backlog)
+		default:
 			s.logger.Warn("this node is not following the metadata log; check its connection to the voters and its disk",
 				"lastFetchError", seen.fetchErr, "waitingForFsync", seen.syncing, "highWatermark", seen.highWatermark, "applied", seen.applied)
 		}

@@ -62,6 +62,8 @@ type Member struct {
 	snapshotter *snapshotter
 	installs    *installs
 	subscribers []Subscriber
+
+	accessControl []func(*metadata.Delta, *metadata.Image)
 }
 
 // Open recovers the metadata log and loads the latest snapshot. Nothing runs before Start.
@@ -114,6 +116,13 @@ func (m *Member) fitMetadataLog() error {
 // Subscribe adds subscribers, which are called in the given order. It must be called before Start.
 func (m *Member) Subscribe(subscribers ...Subscriber) {
 	m.subscribers = append(m.subscribers, subscribers...)
+}
+
+// SubscribeAccessControl adds a function that applies credentials or ACLs. It is called as soon as CommittedImage
+// returns the image, before any Subscriber and without waiting for them. It delays all metadata, so it must not block
+// or do work whose cost a client chooses. SubscribeAccessControl must be called before Start.
+func (m *Member) SubscribeAccessControl(apply func(*metadata.Delta, *metadata.Image)) {
+	m.accessControl = append(m.accessControl, apply)
 }
 
 // WatchLoops registers the member's loops with w, and suspends w while a restart would repeat a snapshot install.

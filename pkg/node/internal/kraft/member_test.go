@@ -22,7 +22,7 @@ func TestWatchdogNamesTheQuorumLoopsThatADeadlockBlocks(t *testing.T) {
 	t.Cleanup(running.Wait)
 	v.Start(t.Context(), &running)
 	nodetest.Eventually(t, "the controller is active", v.controller.active.Load)
-	for name, mutex := range map[string]*sync.Mutex{"quorum": &v.quorum.mu, "controller": &v.controller.contactMu, "metadata publisher": &v.publisher.mu} {
+	for name, mutex := range map[string]*sync.Mutex{"quorum": &v.quorum.mu, "controller": &v.controller.contactMu, "metadata publisher": &v.publisher.backlog.mu} {
 		// A sole voter has no deadline of its own.
 		nodetest.ExpectStuckWhileLocked(t, w, name, mutex, func() { loop.Wake(v.quorum.timerKick) })
 	}

@@ -40,6 +40,7 @@ var (
 	descMetadataSnapshotAge = metadataDesc("snapshot_age_seconds", "Age of the last record in this node's latest snapshot, or 0 if there is no snapshot.")
 	descMetadataApplied     = metadataDesc("applied_offset", "Last offset of the metadata log that this node has applied, -1 when none.")
 	descMetadataAppliedAge  = metadataDesc("applied_age_seconds", "Age of the last metadata record that this node applied. The controller writes one every 500 ms.")
+	descMetadataBacklog     = metadataDesc("backlog_seconds", "Time for which the oldest committed change has waited for this broker to apply it to its replicas and groups, or 0 if none waits.")
 	descMetadataELR         = metadataDesc("eligible_leader_replicas_version", "Finalized level of eligible.leader.replicas.version: 1 if eligible leader replicas (KIP-966) are enabled, otherwise 0.")
 	descMetadataVersion     = metadataDesc("version", "Finalized level of metadata.version, or 0 if not yet known.")
 	descInstalling          = metadataDesc("snapshot_installing", "1 while this node downloads and installs a snapshot from the leader, otherwise 0.")
@@ -74,6 +75,7 @@ func (c quorumCollector) Describe(out chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		descMetadataStart, descMetadataEnd, descMetadataEndEpoch, descMetadataCommitted, descMetadataBytes, descMetadataSnapshots, descMetadataSnapshotEnd,
 		descMetadataSnapshotLen, descMetadataSnapshotAge, descMetadataApplied, descMetadataAppliedAge, descMetadataVersion, descMetadataELR,
+		descMetadataBacklog,
 		descInstalling, descInstallBytes, descInstallSize, descInstalls, descSnapshotReceived, descSnapshotsSent, descSnapshotServed,
 		descQuorumState, descQuorumEpoch, descQuorumLeader, descQuorumVoted, descQuorumVoters, descQuorumUnsettled, descQuorumObservers,
 		descQuorumLag, descQuorumMargin,
@@ -134,6 +136,7 @@ func (c quorumCollector) Collect(out chan<- prometheus.Metric) {
 	applied, _ := image.Position()
 	gauge(descMetadataApplied, float64(applied))
 	gauge(descMetadataAppliedAge, ageSeconds(c.publisher.applied.Load()))
+	gauge(descMetadataBacklog, c.publisher.backlog.age().Seconds())
 	gauge(descMetadataVersion, float64(image.Feature(metadata.FeatureMetadataVersion)))
 	gauge(descMetadataELR, float64(image.Feature(metadata.FeatureELR)))
 	if !s.install.Active {

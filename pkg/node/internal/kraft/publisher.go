@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -30,20 +29,11 @@ type publisher struct {
 	counts  clusterCounts // of a voter
 	elected electionCounts
 
-	// Changes queued for the subscribers, which may be slow.
-	mu             sync.Mutex
-	changes        []change
-	subscriberKick chan struct{}
-}
-
-// change is an image and what is new in it.
-type change struct {
-	delta *metadata.Delta
-	image *metadata.Image
+	backlog backlog
 }
 
 func newPublisher(m *Member) *publisher {
-	p := &publisher{member: m, loader: metadata.NewLoader(metadata.Empty(), -1), kick: make(chan struct{}, 1), subscriberKick: make(chan struct{}, 1)}
+	p := &publisher{member: m, loader: metadata.NewLoader(metadata.Empty(), -1), kick: make(chan struct{}, 1), backlog: backlog{kick: make(chan struct{}, 1)}}
 	p.latest.Store(metadata.Empty())
 	p.elected.startedMs = time.Now().UnixMilli()
 	return p
@@ -145,6 +135,9 @@ func (p *publisher) hand(highWatermark ident.Offset) {
 		p.counts.follow(delta, old, image)
 	}
 	p.latest.Store(image)
+	for _, apply := range m.accessControl {
+		apply(delta, image)
+	}
 	if m.controller != nil && len(delta.ChangedBrokers()) > 0 {
 		m.controller.brokersChanged()
 	}
@@ -153,34 +146,6 @@ func (p *publisher) hand(highWatermark ident.Offset) {
 		m.installs.wake()
 	}
 	if len(m.subscribers) > 0 {
-		p.mu.Lock()
-		p.changes = append(p.changes, change{delta, image})
-		p.mu.Unlock()
-		loop.Wake(p.subscriberKick)
-	}
-}
-
-// notifySubscribers delivers the queued changes in order until ctx ends.
-func (p *publisher) notifySubscribers(ctx context.Context) {
-	for loop.Wait(ctx, p.subscriberKick) {
-		p.mu.Lock()
-		changes := p.changes
-		p.changes = nil
-		p.mu.Unlock()
-		for _, c := range changes {
-			started := time.Now()
-			for _, s := range p.member.subscribers {
-				s.MetadataChanged(c.delta, c.image)
-			}
-			took := time.Since(started)
-			p.member.metrics.apply.broker.Observe(took.Seconds())
-			if took > time.Second {
-				offset, _ := c.image.Position()
-				p.member.logger.Warn("applying a metadata change was slow", "took", took, "offset", offset)
-			}
-			if ctx.Err() != nil {
-				return
-			}
-		}
+		p.backlog.add(change{delta, image, time.Now()})
 	}
 }
