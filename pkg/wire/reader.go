@@ -11,6 +11,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/admission"
@@ -57,9 +58,13 @@ func (c *conn) readOne(in *bufio.Reader) (CloseReason, error) {
 	}
 	err = c.receive(in, size, r)
 	newerAPIVersions := errors.Is(err, ErrUnsupportedVersion) && r.Key == int16(kmsg.ApiVersions)
-	if newerAPIVersions {
+	oversizedEnvelope := errors.Is(err, errOversizedEnvelope)
+	switch {
+	case newerAPIVersions:
 		r.Version, r.Body = 0, kmsg.NewPtrApiVersionsRequest()
-	} else if err != nil {
+	case oversizedEnvelope:
+		r.Body = kmsg.NewPtrEnvelopeRequest()
+	case err != nil:
 		r.ReleaseBody()
 		r.releaseWorkingMemory()
 		return rejectionReason(err), err
@@ -78,6 +83,11 @@ func (c *conn) readOne(in *bufio.Reader) (CloseReason, error) {
 		return "", nil
 	}
 	switch b := r.Body.(type) {
+	case *kmsg.EnvelopeRequest:
+		if oversizedEnvelope {
+			r.Reply(&kmsg.EnvelopeResponse{ErrorCode: kerr.MessageTooLarge.Code})
+			return "", nil
+		}
 	case *kmsg.ApiVersionsRequest:
 		if newerAPIVersions {
 			r.Reply(unsupportedAPIVersions(cfg.Versions))
@@ -101,13 +111,21 @@ func (c *conn) readOne(in *bufio.Reader) (CloseReason, error) {
 func (c *conn) receive(in *bufio.Reader, size int32, r *Request) error {
 	cfg := &c.server.cfg
 	key, err := c.peekKey(in, size)
-	if err != nil {
+	skip := errors.Is(err, ErrTooLarge) && c.peekEnvelope(in, size, r)
+	if err != nil && !skip {
 		return err
 	}
 	select {
 	case c.slots <- struct{}{}:
 	case <-c.readCtx.Done():
 		return c.readCtx.Err()
+	}
+	if skip {
+		c.expect(in, int(size))
+		if _, err := in.Discard(int(size)); err != nil {
+			return endedEarly(int(size), err)
+		}
+		return errOversizedEnvelope
 	}
 	frame, err := c.readBody(in, key, int(size), r)
 	if err != nil {
@@ -122,6 +140,9 @@ func (c *conn) receive(in *bufio.Reader, size int32, r *Request) error {
 		r.decodedStage = admission.DecodedFetch
 	}
 	switch err := c.account.Acquire(c.readCtx, r.decodedStage, cost, cfg.BodyTimeout); {
+	case errors.Is(err, membudget.ErrTooLarge) && c.isEnvelope(parseFixedHeader(frame)):
+		r.Header = parseFixedHeader(frame)
+		return errOversizedEnvelope
 	case errors.Is(err, membudget.ErrTooLarge):
 		return fmt.Errorf("%w: decoding %s: %w; send fewer topics and partitions per request or raise the node's memory limit", ErrTooLarge, key.Name(), err)
 	case err != nil:
@@ -130,6 +151,32 @@ func (c *conn) receive(in *bufio.Reader, size int32, r *Request) error {
 	r.decodedBytes.Store(cost)
 	r.Header, r.Body, err = ParseRequest(frame, cfg.Versions)
 	return err
+}
+
+// errOversizedEnvelope is an Envelope that was consumed without being decoded. It gets a response, because its
+// connection also carries the requests of other clients, and the forwarding broker may have a larger memory limit.
+var errOversizedEnvelope = errors.New("envelope is too large")
+
+// maxSkippedEnvelopeBytes exceeds the largest request that a broker accepts for forwarding.
+const maxSkippedEnvelopeBytes = 2 * DefaultMaxPlainBytes
+
+// peekEnvelope reports whether the next request is an Envelope that can be skipped, and sets r's header if so.
+func (c *conn) peekEnvelope(in *bufio.Reader, size int32, r *Request) bool {
+	if _, served := c.server.cfg.Versions.Lookup(int16(kmsg.Envelope)); !served || size > maxSkippedEnvelopeBytes {
+		return false
+	}
+	c.expect(in, fixedHeaderSize)
+	head, err := in.Peek(fixedHeaderSize)
+	if err != nil {
+		return false
+	}
+	r.Header = parseFixedHeader(head)
+	return c.isEnvelope(r.Header)
+}
+
+func (c *conn) isEnvelope(h Header) bool {
+	row, served := c.server.cfg.Versions.Lookup(h.Key)
+	return h.Key == int16(kmsg.Envelope) && served && h.Version >= row.Min && h.Version <= row.Max
 }
 
 // peekKey checks a request's size against the limit of its API, without consuming any of it.

@@ -164,6 +164,8 @@ func errorCodes(response kmsg.Response) (codes []int16) {
 		return []int16{r.ErrorCode}
 	case *kmsg.ConsumerGroupHeartbeatResponse:
 		return []int16{r.ErrorCode}
+	case *kmsg.CreateTopicsResponse:
+		return []int16{r.Topics[0].ErrorCode}
 	case *kmsg.DescribeConfigsResponse:
 		return []int16{r.Resources[len(r.Resources)-1].ErrorCode}
 	}

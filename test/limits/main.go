@@ -111,7 +111,7 @@ func measure(ctx context.Context, bin string, launcher []string, s scenario, sca
 			err = os.RemoveAll(dir)
 		}
 	}()
-	cluster, err := newTarget(bin, dir, launcher)
+	cluster, err := newTarget(bin, dir, launcher, layouts[s.name])
 	if err != nil {
 		return m, err
 	}

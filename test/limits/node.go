@@ -73,8 +73,15 @@ type target struct {
 	tenantAddress string
 }
 
-// newTarget prepares a cluster of 1 node with both roles.
-func newTarget(bin, dir string, launcher []string) (*target, error) {
+// layout is the cluster that a scenario runs against. The zero value is 1 node with both roles.
+type layout struct {
+	// smallVoter adds a dedicated voter with a quarter of the broker's memory limit.
+	smallVoter bool
+	// openFiles, if positive, lowers the nodes' limit on open files.
+	openFiles int
+}
+
+func newTarget(bin, dir string, launcher []string, l layout) (*target, error) {
 	cluster, err := nodes.NewCombined(bin, dir, 0)
 	if err != nil {
 		return nil, err
@@ -84,6 +91,16 @@ func newTarget(bin, dir string, launcher []string) (*target, error) {
 	t := &target{Cluster: cluster, broker: cluster.Node(0)}
 	if t.tenantAddress, err = cluster.Free(); err != nil {
 		return nil, err
+	}
+	if l.openFiles > 0 {
+		cluster.Launcher = append([]string{"/bin/sh", "-c", `ulimit -n "$0" && exec "$@"`, strconv.Itoa(l.openFiles)}, launcher...)
+	}
+	if l.smallVoter {
+		voter := cluster.Node(0)
+		voter.Data, voter.Extra.Flags = false, []string{fmt.Sprint("--memory-limit-bytes=", limitBytes/4)}
+		if t.broker, err = cluster.AddData(1); err != nil {
+			return nil, err
+		}
 	}
 	for _, node := range cluster.All() {
 		node.Extra.Flags = append(node.Extra.Flags, "--authorization=enforce", "--super-user=User:ANONYMOUS")

@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"encoding/binary"
+	"fmt"
 	"net"
 	"slices"
 	"time"
@@ -66,6 +67,15 @@ func inflatingBatch(mebibytes int) (encoded []byte, lastTimestamp int64, err err
 	}
 	b.CRC = int32(batch.UpdateCRC(0, b.AppendTo(nil)[batch.CRCStart:]))
 	return b.AppendTo(nil), b.MaxTimestamp, nil
+}
+
+// validateTopics is a CreateTopics request that creates nothing.
+func validateTopics(count int) *kmsg.CreateTopicsRequest {
+	request := &kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: 30_000, ValidateOnly: true}
+	for i := range count {
+		request.Topics = append(request.Topics, kmsg.CreateTopicsRequestTopic{Topic: fmt.Sprint("new-", i), NumPartitions: 1, ReplicationFactor: 1})
+	}
+	return request
 }
 
 func describeConfigs(repeats int) *kmsg.DescribeConfigsRequest {

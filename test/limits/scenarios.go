@@ -26,6 +26,13 @@ type scenario struct {
 
 type input func(ctx context.Context, l *load, scale int) error
 
+const tooLargeForVoterRow = "[10] CreateTopics that are too large for the voter"
+
+// layouts has the scenarios that need a different cluster, by name.
+var layouts = map[string]layout{
+	tooLargeForVoterRow: {smallVoter: true},
+}
+
 // scenarios pairs each oversized input with its more expensive sibling: many requests that are just within the limits.
 func scenarios() []scenario {
 	return []scenario{
@@ -46,6 +53,7 @@ func scenarios() []scenario {
 		{"[20] connections never read their responses", stalled, unreadResponses},
 		{"[20] hour-long fetches of 1,000 partitions", stalled, delayedFetches},
 		{"[4] ElectLeaders of 20,000 partitions", served, largeElections},
+		{tooLargeForVoterRow, kerr.PolicyViolation.Message, tooLargeForVoter},
 		{"[500] idle connections", stalled, idleConnections},
 		{"[10] topics of 1,000 partitions", kerr.PolicyViolation.Message, manyPartitions},
 		{"[20,000] groups with ids of 1 KiB", kerr.InvalidCommitOffsetSize.Message, withCoordinator(manyGroups)},
@@ -187,6 +195,25 @@ func largeElections(ctx context.Context, l *load, scale int) error {
 	return l.send(ctx, 4*scale, &kmsg.ElectLeadersRequest{Version: 2, Topics: []kmsg.ElectLeadersRequestTopic{
 		{Topic: strings.Repeat("x", 30), Partitions: make([]int32, 20_000)},
 	}})
+}
+
+// tooLargeForVoter also validates small requests, which share the broker's connection to the voter and must succeed.
+func tooLargeForVoter(ctx context.Context, l *load, scale int) error {
+	small := newLoad(l.address)
+	var group errgroup.Group
+	group.Go(func() error {
+		return l.sendEach(ctx, 1, 10*scale, func(int) kmsg.Request { return validateTopics(2500) })
+	})
+	group.Go(func() error {
+		return small.sendEach(ctx, 4, 100*scale, func(int) kmsg.Request { return validateTopics(1) })
+	})
+	if err := group.Wait(); err != nil {
+		return err
+	}
+	if len(l.outcomes) > 1 || small.outcomes[served] != 100*scale {
+		return fmt.Errorf("large requests: %v; small requests: %v", l, small)
+	}
+	return nil
 }
 
 func idleConnections(ctx context.Context, l *load, scale int) error {

@@ -34,6 +34,25 @@ func errorResponse(body kmsg.Request, code *kerr.Error) kmsg.Response {
 	return resp
 }
 
+// withErrorMessage sets the message of a response and of all its entries.
+func withErrorMessage(resp kmsg.Response, message string) kmsg.Response {
+	var set func(reflect.Value)
+	set = func(v reflect.Value) {
+		if field := v.FieldByName("ErrorMessage"); field.IsValid() {
+			field.Set(reflect.ValueOf(&message))
+		}
+		for i := range v.NumField() {
+			if entries := v.Field(i); entries.Kind() == reflect.Slice && entries.Type().Elem().Kind() == reflect.Struct {
+				for j := range entries.Len() {
+					set(entries.Index(j))
+				}
+			}
+		}
+	}
+	set(reflect.ValueOf(resp).Elem())
+	return resp
+}
+
 // errorCodes returns pointers to the error codes of a response.
 func errorCodes(resp kmsg.Response) []*int16 {
 	var codes []*int16

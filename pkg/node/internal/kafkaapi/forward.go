@@ -27,15 +27,30 @@ func (b *Broker) forward(req *wire.Request) {
 	// Made now: the body's bytes are the connection's.
 	envelope := wire.NewEnvelope(req.Header, req.Body, req.Principal, req.RemoteAddr)
 	go func() {
-		ctx, cancel := context.WithTimeout(req.Context(), timeout)
+		// The client chooses the timeout, so it must not be a deadline: a missed deadline closes the shared connection.
+		ctx, cancel := context.WithCancel(req.Context())
 		defer cancel()
+		defer time.AfterFunc(timeout, cancel).Stop()
 		resp, err := b.forwardUntilDecided(ctx, req, envelope)
 		if err != nil {
 			b.logger.Info("forwarding to the controller failed", "api", kmsg.NameForKey(req.Key), "error", err)
-			resp = errorResponse(req.Body, kerr.NotController)
+			resp = forwardingFailure(req.Body, err)
 		}
 		req.Reply(resp)
 	}()
+}
+
+const tooLargeForController = "the request is too large for the active controller; split it or raise the voters' memory limit"
+
+// forwardingFailure returns the client's response. Its code is retriable unless the request itself is at fault.
+func forwardingFailure(body kmsg.Request, err error) kmsg.Response {
+	switch {
+	case errors.Is(err, kerr.MessageTooLarge):
+		return withErrorMessage(errorResponse(body, kerr.PolicyViolation), tooLargeForController)
+	case errors.Is(err, kerr.InvalidRequest):
+		return errorResponse(body, kerr.InvalidRequest)
+	}
+	return errorResponse(body, kerr.NotController)
 }
 
 func (b *Broker) forwardUntilDecided(ctx context.Context, req *wire.Request, envelope *kmsg.EnvelopeRequest) (kmsg.Response, error) {

@@ -1,9 +1,13 @@
 package kafkaapi
 
 import (
+	"bytes"
 	"context"
 	"math/rand/v2"
+	"net"
 	"slices"
+	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -11,9 +15,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/admission"
+	"github.com/highwater-io/highwater/internal/membudget"
 	"github.com/highwater-io/highwater/pkg/node/exec"
+	"github.com/highwater-io/highwater/pkg/node/internal/ctrlclient"
 	"github.com/highwater-io/highwater/pkg/node/internal/nodetest"
 	"github.com/highwater-io/highwater/pkg/quorum/controller"
+	"github.com/highwater-io/highwater/pkg/quorum/raft"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
@@ -132,6 +140,76 @@ func TestForwardedRequestWithoutAControllerIsAnsweredInTime(t *testing.T) {
 			<-b.Send(gone, req)
 		}
 	})
+}
+
+func TestRequestThatIsTooLargeForTheControllerGetsAFinalErrorInEveryAPI(t *testing.T) {
+	for req, code := range forwardedRequests() {
+		resp := forwardingFailure(req, kerr.MessageTooLarge)
+		resp.SetVersion(req.GetVersion())
+		if got, explained := code(resp), bytes.Contains(resp.AppendTo(nil), []byte(tooLargeForController)); got != kerr.PolicyViolation.Code || !explained {
+			t.Errorf("%s: code %d, explained: %v", kmsg.NameForKey(req.Key()), got, explained)
+		}
+	}
+}
+
+// forwardTo makes a handler with the given memory limit the broker's controller. It returns the number of connections
+// that the broker has opened to it.
+func (b *testBroker) forwardTo(memoryLimit int64, handler wire.HandlerFunc) *atomic.Int32 {
+	budget, connections := membudget.New(memoryLimit).Peers, new(atomic.Int32)
+	server, err := wire.NewServer(wire.ServerConfig{
+		Listener: wire.Controller, Handler: handler, Log: b.logger, Gate: admission.NewGate(budget), MaxRequestBytes: int32(budget.Bodies.Largest()),
+		Principal: func(net.Conn) (wire.Principal, error) { connections.Add(1); return wire.Anonymous, nil },
+	})
+	if err != nil {
+		b.T.Fatal(err)
+	}
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		b.T.Fatal(err)
+	}
+	go func() { _ = server.Serve(listener) }()
+	b.controllers = ctrlclient.New(ctrlclient.NewPool(&wire.Dialer{}), time.Minute)
+	b.controllers.SetLeader(raft.Leadership{Leader: 1000, Endpoints: []raft.Endpoint{{Host: "127.0.0.1", Port: uint16(listener.Addr().(*net.TCPAddr).Port)}}})
+	b.T.Cleanup(func() { b.controllers.Close(); server.Close() })
+	return connections
+}
+
+func createTopicsRequest(topics, nameBytes int, timeoutMillis int32) kmsg.Request {
+	topic := []kmsg.CreateTopicsRequestTopic{{Topic: strings.Repeat("t", nameBytes)}}
+	return &kmsg.CreateTopicsRequest{Version: 7, Topics: slices.Repeat(topic, topics), TimeoutMillis: timeoutMillis}
+}
+
+func acceptCreation(envelope *wire.Request) {
+	created := &kmsg.CreateTopicsResponse{Topics: make([]kmsg.CreateTopicsResponseTopic, 1)}
+	envelope.Reply(&kmsg.EnvelopeResponse{ResponseData: wire.AppendResponse(nil, wire.Header{Key: created.Key(), Version: 7}, created)})
+}
+
+func expectCreation(t *testing.T, what string, response <-chan kmsg.Response, want int16) {
+	t.Helper()
+	if got := (<-response).(*kmsg.CreateTopicsResponse).Topics[0].ErrorCode; got != want {
+		t.Errorf("%s: code %d, want %d", what, got, want)
+	}
+}
+
+func TestRequestThatIsTooLargeForTheControllerKeepsTheSharedConnection(t *testing.T) {
+	b := newTestBroker(t)
+	connections := b.forwardTo(membudget.MinLimit, acceptCreation)
+	expectCreation(t, "too large to decode", b.Send(t.Context(), createTopicsRequest(3500, 5, 60_000)), kerr.PolicyViolation.Code)
+	expectCreation(t, "too large to read", b.Send(t.Context(), createTopicsRequest(200, 30_000, 60_000)), kerr.PolicyViolation.Code)
+	expectCreation(t, "small", b.Send(t.Context(), createTopicsRequest(1, 5, 60_000)), 0)
+	if n := connections.Load(); n != 1 {
+		t.Errorf("%d connections, want 1", n)
+	}
+}
+
+func TestShortTimeoutDoesNotFailAnotherClientsForwardedRequest(t *testing.T) {
+	b, received := newTestBroker(t), make(chan *wire.Request, 2)
+	b.forwardTo(membudget.MinLimit, func(req *wire.Request) { received <- req })
+	patient := b.Send(t.Context(), createTopicsRequest(1, 5, 60_000))
+	pending := <-received
+	expectCreation(t, "timeout of 20 ms", b.Send(t.Context(), createTopicsRequest(1, 5, 20)), kerr.NotController.Code)
+	acceptCreation(pending)
+	expectCreation(t, "other client", patient, 0)
 }
 
 func forwardedKeys() (keys []kmsg.Key) {
