@@ -215,6 +215,14 @@ groups:
           summary: "The volume of {{ $labels.pod }} has {{ $value | humanizePercentage }} free and will be full within 4 hours"
           description: The data directory goes offline when the volume is full. Raise spec.storage.size, or lower retention, which permanently deletes the oldest records.
           runbook_url: docs/runbooks.md#highwaterdiskwillfill
+      - alert: HighwaterFileDescriptorsShort
+        expr: sum by (namespace, replicaset, pod) (rate(highwater_file_descriptor_evictions_total[5m])) > 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.pod }} closes {{ $value | humanize }} files per second for lack of file descriptors"
+          description: Writes wait for extra fsyncs. Raise the limit on open files or spread the replicas over more brokers.
+          runbook_url: docs/runbooks.md#highwaterfiledescriptorsshort
       - alert: HighwaterVoterDiskFills
         # HighwaterDiskFills covers the nodes that have a data directory.
         expr: |

@@ -13,6 +13,9 @@ const connectionBytes = 32 << 10
 // replicaBytes is the memory of an idle replica and its metadata.
 const replicaBytes = 12 << 10
 
+// otherDescriptors covers listeners, HTTP connections, locks, directories and configuration files.
+const otherDescriptors = 256
+
 // Budget is the division of one node's memory limit. docs/limits.md lists the shares.
 type Budget struct {
 	// Limit is the number of bytes that the shares are derived from.
@@ -33,6 +36,8 @@ type Budget struct {
 	MaxConfigBytes       int64
 	// MaxACLBytes bounds the ACLs in the metadata and their index.
 	MaxACLBytes int64
+	// MaxFileDescriptors bounds the descriptors of the files in the data and metadata directories.
+	MaxFileDescriptors int
 }
 
 // Traffic is the part of a Budget for one group of listeners.
@@ -56,11 +61,16 @@ type Traffic struct {
 }
 
 // New divides limit bytes. Zero means DefaultLimit, and a limit below MinLimit is raised to it.
-func New(limit int64) *Budget {
+func New(limit int64) *Budget { return divide(limit, openFileLimit()) }
+
+func divide(limit int64, openFiles int) *Budget {
 	if limit == 0 {
 		limit = DefaultLimit
 	}
 	limit = max(limit, MinLimit)
+	clients, peers := min(int(limit/16/connectionBytes), openFiles/2), min(int(limit/32/connectionBytes), openFiles/8)
+	// A quarter as many connections can be authenticating, and a node dials about as many peers as it accepts.
+	sockets := (clients+peers)/4*5 + peers
 	return &Budget{
 		Limit: limit,
 		Clients: Traffic{
@@ -71,7 +81,7 @@ func New(limit int64) *Budget {
 			Unsent:         NewQuota(limit / 32),
 			SendBuffers:    NewQuota(limit / 256),
 			Sessions:       NewQuota(limit / 32),
-			MaxConnections: min(int(limit/16/connectionBytes), openFileLimit()/2),
+			MaxConnections: clients,
 		},
 		Peers: Traffic{
 			Bodies:         NewPool(limit / 32),
@@ -81,7 +91,7 @@ func New(limit int64) *Budget {
 			Unsent:         NewQuota(limit / 32),
 			SendBuffers:    NewQuota(limit / 256),
 			Sessions:       NewQuota(limit / 32),
-			MaxConnections: min(int(limit/32/connectionBytes), openFileLimit()/8),
+			MaxConnections: peers,
 		},
 		Decompression:   NewPool(limit / 8),
 		ProducerState:   NewQuota(limit / 16),
@@ -92,5 +102,6 @@ func New(limit int64) *Budget {
 		MaxReplicasPerBroker: int(limit / 8 / replicaBytes),
 		MaxConfigBytes:       limit / 64,
 		MaxACLBytes:          limit / 32,
+		MaxFileDescriptors:   max(openFiles-sockets-otherDescriptors, openFiles/4),
 	}
 }

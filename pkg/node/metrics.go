@@ -13,6 +13,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/internal/authn"
 	"github.com/highwater-io/highwater/pkg/node/internal/authz"
 	"github.com/highwater-io/highwater/pkg/node/internal/coordinator"
+	"github.com/highwater-io/highwater/pkg/node/internal/fdcache"
 	"github.com/highwater-io/highwater/pkg/node/internal/kafkaapi"
 	"github.com/highwater-io/highwater/pkg/node/internal/kraft"
 	"github.com/highwater-io/highwater/pkg/node/internal/lifecycle"
@@ -92,7 +93,7 @@ func (l listenerMetrics) RequestDone(key, _ int16, _, _ int64, took time.Duratio
 // MetricDescriptions describes every metric of a node with both roles.
 func MetricDescriptions() []*prometheus.Desc {
 	m := newMetrics()
-	m.registry.MustRegister(lifecycle.NewCollector(nil), logdir.NewCollector(nil), logdir.NewMetadataCollector(nil), memoryCollector{}, &coordinator.LagMonitor{})
+	m.registry.MustRegister(lifecycle.NewCollector(nil), logdir.NewCollector(nil), logdir.NewMetadataCollector(nil), memoryCollector{}, &fdcache.Cache{}, &coordinator.LagMonitor{})
 	m.registry.MustRegister(slices.Concat(kraft.Describers(), replicas.Describers(), kafkaapi.Describers(), authz.Describers())...)
 	out := make(chan *prometheus.Desc)
 	go func() {

@@ -16,6 +16,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
 	"github.com/highwater-io/highwater/pkg/node/internal/ctrlclient"
 	"github.com/highwater-io/highwater/pkg/node/internal/facts"
+	"github.com/highwater-io/highwater/pkg/node/internal/fdcache"
 	"github.com/highwater-io/highwater/pkg/node/internal/kafkaapi"
 	"github.com/highwater-io/highwater/pkg/node/internal/kraft"
 	"github.com/highwater-io/highwater/pkg/node/internal/logdir"
@@ -78,8 +79,10 @@ func newNode(cfg Config, logger *slog.Logger, fsys vfs.FS, backoff *logdir.Probe
 	n.facts = facts.NewStream(n.incarnation, reportedDefaults(cfg.Shared.Defaults))
 	n.watchdog, n.watchdogTicks = loop.NewWatchdog(n.logger), time.Tick(loop.WatchdogInterval)
 	n.settings = config.NewLive(cfg.Shared.settings())
-	n.metadataDir = logdir.New(fsys, cfg.MetadataDir, 0)
-	n.dataDir = logdir.New(fsys, cfg.DataDir, cfg.MinFreeBytes)
+	descriptors := fdcache.New(n.memory.MaxFileDescriptors)
+	n.metrics.registry.MustRegister(descriptors)
+	n.metadataDir = logdir.NewCached(descriptors, fsys, cfg.MetadataDir, 0)
+	n.dataDir = logdir.NewCached(descriptors, fsys, cfg.DataDir, cfg.MinFreeBytes)
 	return n, nil
 }
 

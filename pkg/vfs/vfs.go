@@ -51,6 +51,12 @@ type OSFiler interface {
 	OSFile() *os.File
 }
 
+// OSFileLender is a File that has a real descriptor only while it is in use.
+type OSFileLender interface {
+	// LendOSFile calls use, which must not keep the file or wait for anything but the disk.
+	LendOSFile(use func(*os.File) error) error
+}
+
 // ReadFile returns the content of a file of at most 1 GiB.
 func ReadFile(fsys FS, name string) ([]byte, error) {
 	f, err := fsys.OpenFile(name, os.O_RDONLY, 0)

@@ -15,9 +15,9 @@ const sendfileMin = 32 << 10
 type Segment struct {
 	// Bytes are sent when File is nil. They must not change until the response is released.
 	Bytes []byte
-	// File is read from Offset, Length bytes. When it is an *os.File or has the method OSFile() *os.File, large
-	// ranges go by sendfile. The range must stay readable until the response is released: a file that turns
-	// out shorter breaks the connection, since the length is already promised.
+	// File is read from Offset, Length bytes. When it is an *os.File or has the method of vfs.OSFiler or
+	// vfs.OSFileLender, large ranges go by sendfile. The range must stay readable until the response is released: a
+	// file that turns out shorter breaks the connection, since the length is already promised.
 	File           io.ReaderAt
 	Offset, Length int64
 }
@@ -30,13 +30,28 @@ func (s Segment) Size() int64 {
 	return s.Length
 }
 
+// fileLender is vfs.OSFileLender.
+type fileLender interface {
+	LendOSFile(use func(*os.File) error) error
+}
+
+// openFile is a file that keeps its descriptor.
+type openFile struct{ file *os.File }
+
+// LendOSFile implements fileLender.
+func (f openFile) LendOSFile(use func(*os.File) error) error { return use(f.file) }
+
 // osFile returns the operating system's file behind s, nil when there is none.
-func (s Segment) osFile() *os.File {
+func (s Segment) osFile() fileLender {
 	switch f := s.File.(type) {
-	case *os.File:
+	case fileLender:
 		return f
+	case *os.File:
+		return openFile{f}
 	case interface{ OSFile() *os.File }:
-		return f.OSFile()
+		if file := f.OSFile(); file != nil {
+			return openFile{file}
+		}
 	}
 	return nil
 }

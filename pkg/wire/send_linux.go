@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"cmp"
 	"errors"
 	"net"
 	"os"
@@ -10,46 +11,53 @@ import (
 )
 
 // sendFileRange sends by sendfile with an explicit offset, so that many connections share one open file; the
-// standard library's way moves the file's own position. It waits by the connection's write deadline.
-func sendFileRange(conn *net.TCPConn, file *os.File, offset, length int64) error {
+// standard library's way moves the file's own position. It waits by the connection's write deadline, and
+// returns the file's descriptor while it waits, so a client that stops reading holds none.
+func sendFileRange(conn *net.TCPConn, part Segment, offset, length int64) error {
 	socket, err := conn.SyscallConn()
 	if err != nil {
 		return err
 	}
+	t := &transfer{offset: offset, length: length}
+	file, send := part.osFile(), t.sendFrom
+	waited := socket.Write(func(dst uintptr) bool {
+		t.socket = int(dst)
+		err = file.LendOSFile(send)
+		return err != nil || t.length == 0
+	})
+	return cmp.Or(err, waited)
+}
+
+// transfer is the rest of a file range on its way to a socket.
+type transfer struct {
+	socket         int
+	offset, length int64
+}
+
+// sendFrom sends as much as the socket accepts without waiting.
+func (t *transfer) sendFrom(file *os.File) (failed error) {
 	source, err := file.SyscallConn()
 	if err != nil {
 		return err
 	}
-	var failed error
 	// Control holds the file open meanwhile, should somebody close it.
-	held := source.Control(func(src uintptr) {
-		waited := socket.Write(func(dst uintptr) bool {
-			for length > 0 {
-				n, err := unix.Sendfile(int(dst), int(src), &offset, int(length))
-				switch {
-				case n > 0:
-					length -= int64(n)
-				case errors.Is(err, unix.EINTR):
-				case errors.Is(err, unix.EAGAIN):
-					return false
-				case err != nil:
-					failed = os.NewSyscallError("sendfile", err)
-					return true
-				default:
-					failed = errShortFile
-					return true
-				}
+	err = source.Control(func(src uintptr) {
+		for t.length > 0 && failed == nil {
+			n, err := unix.Sendfile(t.socket, int(src), &t.offset, int(t.length))
+			switch {
+			case n > 0:
+				t.length -= int64(n)
+			case errors.Is(err, unix.EINTR):
+			case errors.Is(err, unix.EAGAIN):
+				return
+			case err != nil:
+				failed = os.NewSyscallError("sendfile", err)
+			default:
+				failed = errShortFile
 			}
-			return true
-		})
-		if failed == nil {
-			failed = waited
 		}
 	})
-	if held != nil {
-		return held
-	}
-	return failed
+	return cmp.Or(err, failed)
 }
 
 // socketWriter writes to one socket without waiting for room. Its fields spare an allocation for each write.

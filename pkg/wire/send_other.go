@@ -6,13 +6,12 @@ import (
 	"errors"
 	"io"
 	"net"
-	"os"
 )
 
-func sendFileRange(conn *net.TCPConn, file *os.File, offset, length int64) error {
+func sendFileRange(conn *net.TCPConn, part Segment, offset, length int64) error {
 	buf := make([]byte, min(length, copyStep))
 	for length > 0 {
-		n, err := file.ReadAt(buf[:min(length, copyStep)], offset)
+		n, err := part.File.ReadAt(buf[:min(length, copyStep)], offset)
 		if n == 0 {
 			if err == nil || errors.Is(err, io.EOF) {
 				err = errShortFile

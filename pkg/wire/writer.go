@@ -278,15 +278,18 @@ func (s *sender) reset() {
 const sendfileStep = 4 << 20
 
 func (s *sender) sendFile(part Segment) error {
-	file := part.osFile()
 	for at := int64(0); at < part.Length; {
 		n := min(part.Length-at, sendfileStep)
 		s.beginWrite()
-		if err := sendFileRange(s.tcp, file, part.Offset+at, n); err != nil {
+		if err := sendFileRange(s.tcp, part, part.Offset+at, n); err != nil {
 			if errors.Is(err, errShortFile) {
 				err = io.ErrUnexpectedEOF
 			}
-			return fmt.Errorf("send %d bytes at %d of %s: %w", n, part.Offset+at, file.Name(), err)
+			name := "a file"
+			if named, ok := part.File.(interface{ Name() string }); ok {
+				name = named.Name()
+			}
+			return fmt.Errorf("send %d bytes at %d of %s: %w", n, part.Offset+at, name, err)
 		}
 		at += n
 	}

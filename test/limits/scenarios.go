@@ -26,11 +26,15 @@ type scenario struct {
 
 type input func(ctx context.Context, l *load, scale int) error
 
-const tooLargeForVoterRow = "[10] CreateTopics that are too large for the voter"
+const (
+	tooLargeForVoterRow = "[10] CreateTopics that are too large for the voter"
+	fewFilesRow         = "1,200 partitions written [1] times with 1,024 open files"
+)
 
 // layouts has the scenarios that need a different cluster, by name.
 var layouts = map[string]layout{
 	tooLargeForVoterRow: {smallVoter: true},
+	fewFilesRow:         {openFiles: 1024},
 }
 
 // scenarios pairs each oversized input with its more expensive sibling: many requests that are just within the limits.
@@ -54,6 +58,7 @@ func scenarios() []scenario {
 		{"[20] hour-long fetches of 1,000 partitions", stalled, delayedFetches},
 		{"[4] ElectLeaders of 20,000 partitions", served, largeElections},
 		{tooLargeForVoterRow, kerr.PolicyViolation.Message, tooLargeForVoter},
+		{fewFilesRow, served, writeEveryPartition},
 		{"[500] idle connections", stalled, idleConnections},
 		{"[10] topics of 1,000 partitions", kerr.PolicyViolation.Message, manyPartitions},
 		{"[20,000] groups with ids of 1 KiB", kerr.InvalidCommitOffsetSize.Message, withCoordinator(manyGroups)},
@@ -218,6 +223,26 @@ func tooLargeForVoter(ctx context.Context, l *load, scale int) error {
 
 func idleConnections(ctx context.Context, l *load, scale int) error {
 	return l.stall(ctx, 500*scale, frame(&kmsg.ApiVersionsRequest{}))
+}
+
+// writeEveryPartition writes to more partitions than the node has file descriptors.
+func writeEveryPartition(ctx context.Context, l *load, scale int) error {
+	const partitions = 1200
+	if err := createTopic(ctx, l.address, "wide", partitions); err != nil {
+		return err
+	}
+	request := produce(slices.Repeat([][]byte{batch.NewBuilder(0, -1, time.Now().UnixMilli()).Append(nil, []byte("v")).Build()}, partitions)...)
+	request.Topics[0].Topic = "wide"
+	for i := range partitions {
+		request.Topics[0].Partitions[i].Partition = int32(i)
+	}
+	if err := l.sendEach(ctx, 1, scale, func(int) kmsg.Request { return request }); err != nil {
+		return err
+	}
+	if l.outcomes[served] != partitions*scale {
+		return errors.New("some writes failed")
+	}
+	return nil
 }
 
 func manyPartitions(ctx context.Context, l *load, scale int) error {

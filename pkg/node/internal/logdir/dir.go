@@ -14,6 +14,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/node/internal/facts"
+	"github.com/highwater-io/highwater/pkg/node/internal/fdcache"
 	"github.com/highwater-io/highwater/pkg/nodefact"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
@@ -58,6 +59,14 @@ type Failure struct {
 // New returns an online directory that keeps minFreeBytes of its volume free.
 func New(under vfs.FS, path string, minFreeBytes int64) *Dir {
 	return &Dir{under: under, path: path, minFreeBytes: minFreeBytes, down: make(chan struct{})}
+}
+
+// NewCached is New for a directory whose files take their descriptors from a cache. A sync that fails when the cache
+// evicts a file takes the directory offline like any other.
+func NewCached(descriptors *fdcache.Cache, under vfs.FS, path string, minFreeBytes int64) *Dir {
+	d := New(nil, path, minFreeBytes)
+	d.under = descriptors.Wrap(under, func(err error) { _ = d.check(vfs.OpSync, err) })
+	return d
 }
 
 // Offline returns why the directory is offline, or nil if it is online.

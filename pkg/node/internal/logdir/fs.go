@@ -35,7 +35,7 @@ func (d *Dir) check(op string, err error) error {
 	case err == nil, errors.Is(err, io.EOF), errors.Is(err, fs.ErrNotExist), errors.Is(err, fs.ErrExist), errors.Is(err, fs.ErrClosed):
 		return err
 	case errors.Is(err, syscall.EMFILE), errors.Is(err, syscall.ENFILE):
-		return err // the process has too many files open; log.Files closes some and tries again
+		return err // not the disk's fault; a node's directories retry these in fdcache
 	case op == vfs.OpRemove && !diskError(err):
 		return err // in use, say: nothing is lost, and whoever removes tries again
 	}
@@ -63,7 +63,7 @@ func (d *Dir) OpenFile(name string, flag int, perm fs.FileMode) (f vfs.File, err
 		return nil, err
 	}
 	file := logDirFile{f, d}
-	if o, ok := f.(vfs.OSFiler); ok {
+	if o, ok := f.(vfs.OSFileLender); ok {
 		return logDirOSFile{file, o}, nil
 	}
 	return file, nil
@@ -118,7 +118,7 @@ type logDirFile struct {
 // logDirOSFile is one with a descriptor that sendfile can use.
 type logDirOSFile struct {
 	logDirFile
-	vfs.OSFiler
+	vfs.OSFileLender
 }
 
 // ReadAt is vfs.File's.

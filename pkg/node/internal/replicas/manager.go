@@ -112,7 +112,7 @@ func Open(o Options) (*Manager, error) {
 		cfg: cfg, logger: logger, clock: o.Clock, dir: dir, incarnation: o.Incarnation, defaults: cfg.TopicDefaults,
 		facts: o.Facts, metrics: o.Metrics, memory: o.Memory, controllers: o.Controller, session: o.Session, leaders: o.Leaders, stop: o.Stop,
 		timers: newTimers(o.Clock), checkpoints: checkpoints, cleanStart: clean,
-		files:     log.NewFiles(openSegmentFiles, min(segmentIndexBytes, o.Memory.IndexCacheBytes)),
+		files:     log.NewFiles(min(openSegmentFiles, o.Memory.MaxFileDescriptors/4), min(segmentIndexBytes, o.Memory.IndexCacheBytes)),
 		logStarts: newLogStartWriter(), producerStateFull: make(chan struct{}, 1),
 	}
 	m.current.Store(metadata.Empty())
