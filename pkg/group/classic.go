@@ -116,7 +116,7 @@ func (c *classicGroup) rebalanceTimeoutMillis() (longest int32) {
 }
 
 func (c *classicGroup) bytes(group string) int64 {
-	total := int64(len(c.protocolType)) + c.pendingBytes(group)
+	total := listingFactor*int64(len(c.protocolType)) + c.pendingBytes(group)
 	for id, m := range c.members {
 		total += idBytes(group, id) + m.bytes() + int64(len(m.assignment))
 	}

@@ -34,7 +34,7 @@ func joinError(memberID string, code *kerr.Error) *kmsg.JoinGroupResponse {
 
 // JoinGroup adds a classic member to a group or updates it. The reply waits until the other members have joined too.
 func (s *Shard) JoinGroup(now Time, client Client, req *kmsg.JoinGroupRequest, reply Reply[kmsg.JoinGroupResponse]) {
-	s.now = now
+	s.begin(now, client, req.Group)
 	session := time.Duration(req.SessionTimeoutMillis) * time.Millisecond
 	var code *kerr.Error
 	switch {
@@ -110,7 +110,11 @@ func (s *Shard) joinClassic(g *group, c *classicGroup, r *joinRequest) *kerr.Err
 		id = s.newMemberID(r.client, r.metadata.instanceID)
 	}
 	var fits bool
-	switch size := r.metadata.bytes(); {
+	size := r.metadata.bytes()
+	if len(c.members) == 0 {
+		size += rosterOverhead + listingFactor*int64(len(r.protocolType))
+	}
+	switch {
 	case existing != nil:
 		fits = s.updateFits(g, size-existing.bytes())
 	case pending:

@@ -119,7 +119,7 @@ func (s *Shard) sendAssignment(g *group, m *classicMember) {
 // Heartbeat extends the session of a classic member. The result reveals no assignment, so it never waits for a write, and
 // stable groups keep consuming while the partition cannot commit.
 func (s *Shard) Heartbeat(now Time, client Client, req *kmsg.HeartbeatRequest) *kerr.Error {
-	s.now = now
+	s.begin(now, client, req.Group)
 	g, code := s.memberGroup(req.Group)
 	if code != nil {
 		return code

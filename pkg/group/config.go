@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/highwater-io/highwater/internal/kafka/offsetstopic"
+	"github.com/highwater-io/highwater/pkg/group/internal/topicregex"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -27,7 +28,7 @@ const (
 	// MaxOffsetMetadataBytes is Kafka's default offset.metadata.max.bytes. Despite the name, both count UTF-16 units.
 	MaxOffsetMetadataBytes = 4096
 	// MaxRegexBytes limits a subscription's regular expression, also after its repetitions are expanded.
-	MaxRegexBytes = 8192
+	MaxRegexBytes = topicregex.MaxBytes
 )
 
 // Timing holds the coordinator's durations.
@@ -51,11 +52,12 @@ func DefaultTiming() Timing {
 	}
 }
 
-// Config holds the dependencies of a Shard. All fields but Observe are required.
+// Config holds the dependencies of a Shard. All fields but Tenants and Observe are required.
 type Config struct {
 	Timing Timing
-	// Memory is shared by the shards of a node.
-	Memory Memory
+	// Memory and Tenants are shared by the shards of a node. Without Tenants, a principal's share applies to each shard.
+	Memory  Memory
+	Tenants *Tenants
 	// NewID returns a random UUID for a member id.
 	NewID func() ident.UUID
 	// Observe receives events for logs and metrics. It must not call the shard.
@@ -83,7 +85,7 @@ const (
 	Migrated
 	// OffsetsExpired: offsets were deleted because of their age or because their topic is gone.
 	OffsetsExpired
-	// LimitReached: a request was rejected because of a limit.
+	// LimitReached: a request was rejected, or partitions stay unassigned, because of a limit.
 	LimitReached
 	// RecordSkipped: a stored record could not be decoded.
 	RecordSkipped
@@ -104,6 +106,8 @@ type Time struct {
 // Client identifies the sender of a request.
 type Client struct {
 	ID, Host string
+	// Principal is charged for the groups that the client creates, and for matching their regular expressions.
+	Principal string
 	// CanDescribe limits the topics that a regular expression matches. nil allows all.
 	CanDescribe func(topic string) bool
 }

@@ -2,6 +2,7 @@ package group
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/highwater-io/highwater/pkg/group/internal/record"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -20,11 +21,25 @@ type consumerGroup struct {
 	epochMillis     int64 // the wall-clock time at which epoch was stored
 	assignmentEpoch int32
 
-	// regexes holds the topics that match each regular expression in use.
-	regexes map[string][]string
-	// topicsHash summarizes the subscribed topics as of the shard's topicsVersion.
+	// These summarize the members, so that a change to one member does not have to visit the others.
+	subscriptions subscriptions
+	regexes       map[string]*regex
+	classics      int            // members that use the classic protocol
+	support       map[string]int // how many of those list each protocol
+	memberBytes   int64
+
+	// topicsHash summarizes the topics of the target assignment as of the shard's topicsVersion.
 	topicsHash    int64
 	topicsVersion int
+	// covered has the number of partitions of each topic for which the group is charged, and coveredPartitions their sum.
+	covered           map[ident.UUID]int32
+	coveredPartitions int
+	// withheld is the memory that the group lacks to assign all partitions to which it subscribes, or 0.
+	withheld int64
+	// matching is set until every regex has been matched against the current topics.
+	matching bool
+	// nextRefresh paces the target assignments of a large group.
+	nextRefresh ident.Instant
 }
 
 type consumerMember struct {
@@ -35,6 +50,11 @@ type consumerMember struct {
 	// since holds, for each partition of held, the epoch from which the member has held it without interruption (KIP-1251). It
 	// is not stored. nil stands for the current epoch.
 	since []int32
+	// subscription backs metadata.Topics while the member is in a group.
+	subscription *subscription
+	// joined is the group epoch that added the member. Until it reaches that epoch it has no partitions and cannot commit,
+	// because a removed member with the same id may have had its current epoch. It is not stored.
+	joined int32
 
 	session ident.Instant
 	// step is the deadline for revoking partitions, or for a classic member's next JoinGroup or SyncGroup.
@@ -51,8 +71,8 @@ const (
 
 func newConsumerGroup() *consumerGroup {
 	return &consumerGroup{
-		roster: newRoster[consumerMember](), owners: map[ident.TopicPartition]*consumerMember{}, regexes: map[string][]string{},
-		topicsVersion: -1,
+		roster: newRoster[consumerMember](), owners: map[ident.TopicPartition]*consumerMember{}, subscriptions: newSubscriptions(),
+		regexes: map[string]*regex{}, support: map[string]int{}, topicsVersion: -1,
 	}
 }
 
@@ -67,15 +87,44 @@ func (m *consumerMember) held() partitions {
 	return partitions(m.current.Assigned).union(m.current.Revoking)
 }
 
+// add makes m a member. Its id and metadata must not change until remove.
 func (c *consumerGroup) add(m *consumerMember) {
 	c.put(m.id, m.metadata.InstanceID, m)
+	m.subscription = c.subscriptions.add(m.metadata.Topics)
+	m.metadata.Topics = m.subscription.topics
+	c.count(m, 1)
+	c.own(m)
+}
+
+func (c *consumerGroup) remove(m *consumerMember) {
+	c.drop(m.id, m.metadata.InstanceID)
+	c.subscriptions.remove(m.subscription)
+	c.count(m, -1)
+	c.disown(m)
+}
+
+func (c *consumerGroup) count(m *consumerMember, delta int) {
+	v := &m.metadata
+	c.memberBytes += int64(delta) * (idBytes("", m.id) + metadataBytes(v))
+	if m.classic() {
+		c.classics += delta
+		countProtocols(c.support, v.Classic.Protocols, delta)
+	}
+	if v.Regex != "" {
+		r := c.regexOf(v.Regex)
+		if r.members += delta; len(v.Topics) > 0 {
+			r.mixed += delta
+		}
+	}
+}
+
+func (c *consumerGroup) own(m *consumerMember) {
 	for _, p := range m.held() {
 		c.owners[p] = m
 	}
 }
 
-func (c *consumerGroup) remove(m *consumerMember) {
-	c.drop(m.id, m.metadata.InstanceID)
+func (c *consumerGroup) disown(m *consumerMember) {
 	for _, p := range m.held() {
 		delete(c.owners, p)
 	}
@@ -89,7 +138,7 @@ func (c *consumerGroup) state() string {
 	if len(c.members) == 0 {
 		return stateEmpty
 	}
-	if c.epoch > c.assignmentEpoch {
+	if c.epoch > c.assignmentEpoch || c.withheld > 0 {
 		return stateAssigning
 	}
 	for _, m := range c.members {
@@ -101,22 +150,19 @@ func (c *consumerGroup) state() string {
 }
 
 func (c *consumerGroup) bytes(group string) (members, derived int64) {
-	members = c.pendingBytes(group)
-	targets := 0
-	for id, m := range c.members {
-		members += idBytes(group, id) + metadataBytes(&m.metadata)
-		targets += len(m.target)
+	members = c.pendingBytes(group) + c.memberBytes + int64(len(c.members))*(idBytes(group, "")-idBytes("", "")) + c.subscriptions.bytes
+	for _, r := range c.regexes {
+		members += r.bytes()
 	}
-	for regex, topics := range c.regexes {
-		members += nameOverhead + int64(len(regex)) + nameBytes(topics)
-	}
-	return members, partitionOverhead * int64(max(targets, len(c.owners)))
+	return members, coverageBytes(len(c.covered), max(c.coveredPartitions, len(c.owners)))
 }
 
+// metadataBytes omits the list of topics, which members share. A migration writes the lists of all classic members in one
+// change, so those count for MaxChangeBytes.
 func metadataBytes(v *record.MemberValue) int64 {
-	total := int64(len(valueOf(v.InstanceID))+len(valueOf(v.RackID))+len(v.ClientID)+len(v.ClientHost)+len(v.Regex)) + nameBytes(v.Topics)
+	total := int64(len(valueOf(v.InstanceID)) + len(valueOf(v.RackID)) + len(v.ClientID) + len(v.ClientHost) + len(v.Regex))
 	if v.Classic != nil {
-		total += protocolBytes(v.Classic.Protocols)
+		total += protocolBytes(v.Classic.Protocols) + encodedNameBytes(v.Topics)
 	}
 	return total
 }
@@ -142,30 +188,38 @@ func (s *Shard) removeMember(g *group, m *consumerMember) {
 
 // membersLeft starts the next epoch. If only classic members remain, the group becomes a classic group again.
 func (s *Shard) membersLeft(g *group) {
-	members := g.consumer.sorted()
-	if len(members) > 0 && !slices.ContainsFunc(members, func(m *consumerMember) bool { return !m.classic() }) {
+	c := g.consumer
+	if len(c.members) > 0 && len(c.members) == c.classics {
 		s.downgrade(g)
 		return
 	}
 	s.dropUnusedRegexes(g)
-	s.bumpEpoch(g, hashTopics(s.subscribedTopics(g.consumer)))
+	if len(c.members) == 0 {
+		c.cover(nil)
+		c.topicsHash, c.withheld, c.nextRefresh = 0, 0, 0
+	}
+	s.bumpEpoch(g)
 }
 
 // tickConsumer removes the members of a consumer group that have missed a deadline.
 func (s *Shard) tickConsumer(g *group) {
 	s.expirePending(g, g.consumer.pending)
-	before := len(g.consumer.members)
-	for _, m := range g.consumer.sorted() {
-		switch {
-		case s.passed(g, m.session):
-			s.observe(MemberExpired, g.id, "member %s sent no heartbeat within the session timeout", m.id)
-			s.removeMember(g, m)
-		case s.passed(g, m.step):
-			s.observe(MemberExpired, g.id, "member %s did not finish its part of a rebalance within the rebalance timeout", m.id)
-			s.removeMember(g, m)
+	var late []*consumerMember
+	for _, m := range g.consumer.members {
+		if s.passed(g, min(m.session, m.step)) {
+			late = append(late, m)
 		}
 	}
-	if len(g.consumer.members) < before {
+	slices.SortFunc(late, func(a, b *consumerMember) int { return strings.Compare(a.id, b.id) })
+	for _, m := range late {
+		if m.session <= s.now.Monotonic {
+			s.observe(MemberExpired, g.id, "member %s sent no heartbeat within the session timeout", m.id)
+		} else {
+			s.observe(MemberExpired, g.id, "member %s did not finish its part of a rebalance within the rebalance timeout", m.id)
+		}
+		s.removeMember(g, m)
+	}
+	if len(late) > 0 {
 		s.membersLeft(g)
 	}
 }

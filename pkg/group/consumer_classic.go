@@ -48,7 +48,7 @@ func (s *Shard) joinConsumerGroup(g *group, r *joinRequest) *kerr.Error {
 		s.issueMemberID(g, c.pending, id, r)
 		return nil
 	}
-	if previous != nil && !previous.classic() && !slices.ContainsFunc(c.sorted(), func(m *consumerMember) bool { return m != previous && !m.classic() }) {
+	if previous != nil && !previous.classic() && len(c.members)-c.classics == 1 {
 		// This replaces the last member that uses the consumer protocol, so the group becomes a classic group.
 		s.removeMember(g, previous)
 		s.membersLeft(g)
@@ -70,14 +70,7 @@ func (m *consumerMember) classicProtocol() record.Protocol { return m.metadata.C
 
 // supportsClassic reports whether the classic members would still share a protocol, which they need after a downgrade.
 func (c *consumerGroup) supportsClassic(protocols []record.Protocol) bool {
-	support, members := map[string]int{}, 0
-	for _, m := range c.members {
-		if m.classic() {
-			countProtocols(support, m.metadata.Classic.Protocols, 1)
-			members++
-		}
-	}
-	return commonProtocol(support, members, protocols) != nil
+	return commonProtocol(c.support, c.classics, protocols) != nil
 }
 
 // currentClassic returns the sender of a request if it is a classic member in its current epoch.
@@ -120,7 +113,7 @@ func (s *Shard) heartbeatToConsumerGroup(g *group, client Client, req *kmsg.Hear
 	s.extendSession(g, m)
 	s.refresh(g, client, false)
 	blocked := func(p ident.TopicPartition) bool { return !c.obtainable(m, p) }
-	if m.current.Epoch < c.epoch || m.current.State == record.Unrevoked || m.current.State == record.Unreleased && !slices.ContainsFunc(m.target, blocked) {
+	if m.current.Epoch < c.assignmentEpoch || m.current.State == record.Unrevoked || m.current.State == record.Unreleased && !slices.ContainsFunc(m.target, blocked) {
 		return s.requestRejoin(g, m)
 	}
 	return nil

@@ -5,16 +5,31 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// admit reports whether the limits allow enroll with the same arguments.
+// admit reports whether the limits allow enroll with the same arguments. c need not be the group's state yet.
 func (s *Shard) admit(group string, c *consumerGroup, id string, previous *consumerMember, metadata *record.MemberValue) bool {
+	members, derived := metadataBytes(metadata), int64(0)
 	if previous == nil {
-		return s.roomForMember(group, len(c.members)) && s.membersFit(group, idBytes(group, id)+metadataBytes(metadata))
+		members += idBytes(group, id) + c.subscriptions.growth(nil, metadata.Topics)
+	} else {
+		members += c.subscriptions.growth(previous.subscription, metadata.Topics) - metadataBytes(&previous.metadata)
 	}
-	growth := metadataBytes(metadata) - metadataBytes(&previous.metadata)
-	if !sameSubscription(metadata, &previous.metadata) {
-		return s.membersFit(group, max(growth, 1)) // a shorter subscription can still cover more partitions
+	g := s.groups[group]
+	if g != nil && g.consumer != c {
+		converted, assignments := c.bytes(group)
+		members, derived = members+converted-g.usage.members, assignments
+	} else if previous != nil && sameSubscription(metadata, &previous.metadata) {
+		return s.updateFits(g, members)
 	}
-	return s.updateFits(s.groups[group], growth)
+	if len(c.members) == 0 {
+		derived += rosterOverhead
+	}
+	if r := c.regexes[metadata.Regex]; r == nil && metadata.Regex != "" {
+		members += regexOverhead + int64(len(metadata.Regex))
+	} else if r != nil && len(metadata.Topics) > 0 {
+		members += r.matches * topicIndexBytes
+	}
+	derived += s.uncoveredBytes(c, metadata.Topics)
+	return (previous != nil || s.roomForMember(group, len(c.members))) && s.membershipFits(group, members, derived)
 }
 
 // enroll adds a member or updates previous, and brings the target assignment up to date. If previous has another id or has
@@ -44,5 +59,8 @@ func (s *Shard) enroll(g *group, client Client, id string, previous *consumerMem
 		s.storeCurrent(g, m)
 	}
 	s.refresh(g, client, changed)
+	if previous == nil {
+		m.joined = c.epoch
+	}
 	return m
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/group/internal/assignor"
 	"github.com/highwater-io/highwater/pkg/group/internal/record"
+	"github.com/highwater-io/highwater/pkg/group/internal/topicregex"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -26,7 +27,7 @@ func rejectf(code *kerr.Error, format string, args ...any) *rejection {
 
 // ConsumerGroupHeartbeat joins, updates, reconciles or removes a member that uses the consumer protocol (KIP-848).
 func (s *Shard) ConsumerGroupHeartbeat(now Time, client Client, req *kmsg.ConsumerGroupHeartbeatRequest, reply Reply[kmsg.ConsumerGroupHeartbeatResponse]) {
-	s.now = now
+	s.begin(now, client, req.Group)
 	resp := kmsg.NewPtrConsumerGroupHeartbeatResponse()
 	rejected := validateHeartbeat(req)
 	switch {
@@ -119,7 +120,7 @@ func (s *Shard) joinConsumer(client Client, req *kmsg.ConsumerGroupHeartbeatRequ
 
 var (
 	busyRejection = &rejection{kerr.CoordinatorNotAvailable, "The coordinator cannot write to " + OffsetsTopic + "; check its in-sync replicas."}
-	fullRejection = &rejection{kerr.GroupMaxSizeReached, "The group or its coordinator is full; split the group, delete unused groups, or raise the broker's memory limit."}
+	fullRejection = &rejection{kerr.GroupMaxSizeReached, "The group, or its principal's share of the coordinator's memory, is full; split the group, delete unused groups, or raise the broker's memory limit."}
 )
 
 // continueConsumer handles a heartbeat from an existing member.
@@ -189,7 +190,11 @@ func (s *Shard) heartbeatDone(g *group, m *consumerMember, owned ownership, rese
 	s.reconcile(g, m, owned)
 	s.extendSession(g, m)
 	resp.MemberID, resp.MemberEpoch = kmsg.StringPtr(m.id), m.current.Epoch
-	resp.HeartbeatIntervalMillis = int32(s.cfg.Timing.HeartbeatInterval.Milliseconds())
+	interval := s.cfg.Timing.HeartbeatInterval
+	if c := g.consumer; c.epoch > c.assignmentEpoch || c.matching {
+		interval = min(interval, refreshInterval) // the next heartbeat continues the work
+	}
+	resp.HeartbeatIntervalMillis = int32(interval.Milliseconds())
 	if resend || !slices.Equal(before, m.current.Assigned) {
 		resp.Assignment = &kmsg.ConsumerGroupHeartbeatResponseAssignment{}
 		for _, t := range record.ByTopic(m.current.Assigned) {
@@ -232,7 +237,7 @@ func updatedMetadata(m *consumerMember, client Client, req *kmsg.ConsumerGroupHe
 		v.Topics = sortedNames(req.SubscribedTopicNames)
 	}
 	if regex := req.SubscribedTopicRegex; regex != nil && *regex != v.Regex {
-		if _, err := compileRegex(*regex); err != nil {
+		if err := topicregex.Validate(*regex); err != nil {
 			return v, rejectf(kerr.InvalidRegularExpression, "SubscribedTopicRegex is not a valid RE2 expression: %.200s.", err)
 		}
 		v.Regex = *regex

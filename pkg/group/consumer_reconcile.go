@@ -74,8 +74,9 @@ func (m *consumerMember) heldSince() func(ident.TopicPartition) int32 {
 
 // setCurrent replaces a member's current assignment, and times a revocation.
 func (s *Shard) setCurrent(g *group, m *consumerMember, next record.CurrentAssignmentValue) {
-	g.consumer.remove(m)
+	g.consumer.disown(m)
 	heldSince := m.heldSince()
+	next.Assigned, next.Revoking = slices.Clone(next.Assigned), slices.Clone(next.Revoking) // without spare capacity
 	m.current, m.step = next, ident.Never
 	held := m.held()
 	m.since = make([]int32, len(held))
@@ -84,7 +85,7 @@ func (s *Shard) setCurrent(g *group, m *consumerMember, next record.CurrentAssig
 			m.since[i] = next.Epoch
 		}
 	}
-	g.consumer.add(m)
+	g.consumer.own(m)
 	s.storeCurrent(g, m)
 	if next.State == record.Unrevoked && next.Epoch != staticLeaveEpoch {
 		s.awaitStep(g, m)

@@ -1,95 +1,159 @@
 package group
 
 import (
-	"fmt"
-	"maps"
-	"regexp"
-	"regexp/syntax"
+	"cmp"
 	"slices"
 
 	"github.com/highwater-io/highwater/pkg/group/internal/record"
+	"github.com/highwater-io/highwater/pkg/group/internal/topicregex"
 )
 
-// compileRegex compiles a subscription's RE2 expression, which must match a whole topic name.
-func compileRegex(expression string) (*regexp.Regexp, error) {
-	tooLarge := fmt.Errorf("it exceeds %d bytes, counting repetitions; shorten it or subscribe by name", MaxRegexBytes)
-	if len(expression) > MaxRegexBytes {
-		return nil, tooLarge
-	}
-	parsed, err := syntax.Parse(expression, syntax.Perl)
-	if err != nil {
-		return nil, err
-	}
-	if expandedSize(parsed) > MaxRegexBytes {
-		return nil, tooLarge
-	}
-	return regexp.Compile(`\A(?:` + parsed.String() + `)\z`)
+// Matching runs under the shard's lock, so it is metered in the steps of package topicregex. A heartbeat spends at most about
+// heartbeatSteps, from its principal's allowance, and later heartbeats continue from there.
+const (
+	heartbeatSteps = 2_000_000
+	// listSteps is the cost of listing a topic, and permissionSteps that of checking its ACLs.
+	listSteps, permissionSteps = 4, 20
+)
+
+// regex is a regular expression of a group's members.
+type regex struct {
+	expression string
+	// members counts its subscribers, and mixed those that also subscribe by name.
+	members, mixed int
+
+	// topics are the sorted matches. They are valid if stored is set, as of the shard's topicsVersion in version.
+	topics  []string
+	stored  bool
+	version int
+	scan    *regexScan // in progress, or nil
+	// matches and matchBytes measure the larger of topics and the matches of scan.
+	matches, matchBytes int64
+	// withheld is the memory that the latest scan lacked, or 0.
+	withheld int64
 }
 
-// expandedSize estimates the number of instructions that an expression compiles to.
-func expandedSize(re *syntax.Regexp) int {
-	size := 0
-	if re.Op == syntax.OpLiteral {
-		size = len(re.Rune)
-	}
-	for _, sub := range re.Sub {
-		size += expandedSize(sub)
-	}
-	if size = max(size, 1); re.Op == syntax.OpRepeat {
-		size *= max(re.Min, re.Max, 1) // the parser limits the product of nested repetitions to 1,000
-	}
-	return size
+// regexScan visits the topics in the order of their names, so it can continue after they have changed.
+type regexScan struct {
+	version int // at its start
+	last    string
+	matches []string
 }
 
-func (c *consumerGroup) regexesInUse() map[string]bool {
-	used := map[string]bool{}
-	for _, m := range c.members {
-		if m.metadata.Regex != "" {
-			used[m.metadata.Regex] = true
-		}
+func (c *consumerGroup) regexOf(expression string) *regex {
+	if c.regexes[expression] == nil {
+		c.regexes[expression] = &regex{expression: expression, version: -1}
 	}
-	return used
+	return c.regexes[expression]
+}
+
+// bytes includes the list of topics that the assignor needs for each member that also subscribes by name.
+func (r *regex) bytes() int64 {
+	return regexOverhead + int64(len(r.expression)) + r.matchBytes + int64(r.mixed)*r.matches*topicIndexBytes
+}
+
+// measure updates the size of the regex for the matches of a scan.
+func (r *regex) measure(found []string) {
+	r.matches, r.matchBytes = int64(max(len(r.topics), len(found))), max(nameBytes(r.topics), nameBytes(found))
 }
 
 func (s *Shard) dropUnusedRegexes(g *group) {
-	used := g.consumer.regexesInUse()
-	for _, expression := range slices.Sorted(maps.Keys(g.consumer.regexes)) {
-		if !used[expression] {
-			delete(g.consumer.regexes, expression)
-			s.erase(g, record.Regex, expression)
+	for _, r := range g.consumer.selectRegexes(func(r *regex) bool { return r.members == 0 }) {
+		delete(g.consumer.regexes, r.expression)
+		if g.usage.stale = true; r.stored {
+			s.erase(g, record.Regex, r.expression)
 		}
 	}
 }
 
-// resolveRegexes matches new expressions against the topics, and all expressions if the topics have changed. It reports
-// whether any now matches other topics. As in Kafka, the permissions are those of the member that happens to trigger it.
+// selectRegexes returns the regexes that match, starting with those that were resolved longest ago.
+func (c *consumerGroup) selectRegexes(match func(*regex) bool) (list []*regex) {
+	for _, r := range c.regexes {
+		if match(r) {
+			list = append(list, r)
+		}
+	}
+	slices.SortFunc(list, func(a, b *regex) int {
+		return cmp.Or(cmp.Compare(a.version, b.version), cmp.Compare(a.expression, b.expression))
+	})
+	return list
+}
+
+// resolveRegexes continues matching new expressions, and all expressions if the topics have changed. It reports whether any now
+// matches other topics. As in Kafka, the permissions are those of the member that happens to trigger it.
 func (s *Shard) resolveRegexes(g *group, client Client) (changed bool) {
 	c := g.consumer
 	s.dropUnusedRegexes(g)
-	for _, expression := range slices.Sorted(maps.Keys(c.regexesInUse())) {
-		previous, resolved := c.regexes[expression]
-		if resolved && c.topicsVersion == s.topicsVersion {
-			continue
-		}
-		if matches := s.matchTopics(expression, client); !resolved || !slices.Equal(matches, previous) {
-			c.regexes[expression], changed = matches, true
-			s.store(g, record.Regex, expression, record.Encode(&record.RegexValue{Topics: matches, TimestampMillis: s.now.WallMillis}))
-		}
+	c.matching = false
+	outdated := c.selectRegexes(func(r *regex) bool { return r.version != s.topicsVersion || r.withheld > 0 })
+	if len(outdated) == 0 {
+		return false
 	}
+	budget, spent := min(heartbeatSteps, s.cfg.Tenants.steps(client.Principal, s.now.Monotonic)), 0
+	for _, r := range outdated {
+		waitsForMemory := r.scan == nil && r.version == s.topicsVersion && !s.membersFit(g.id, r.withheld)
+		if !waitsForMemory && spent < budget {
+			steps, done := s.continueScan(r, client, budget-spent)
+			spent += steps
+			changed = s.applyScan(g, r, done) || changed
+		}
+		c.matching = c.matching || r.scan != nil || r.version != s.topicsVersion
+		c.withheld = max(c.withheld, r.withheld)
+	}
+	s.cfg.Tenants.spend(client.Principal, s.now.Monotonic, spent)
 	return changed
 }
 
-func (s *Shard) matchTopics(expression string, client Client) []string {
-	re, err := compileRegex(expression)
-	if err != nil {
-		return nil // stored by Apache Kafka, which has no size limit
+// continueScan matches at least one more topic, and then stops when it has spent the budget. It checks permissions first, so
+// that the time it takes reveals nothing about the names of other topics.
+func (s *Shard) continueScan(r *regex, client Client, budget int) (steps int, done bool) {
+	if r.scan == nil {
+		r.scan = &regexScan{version: s.topicsVersion}
 	}
-	var matches []string
+	matcher, err := topicregex.Compile(r.expression)
+	if err != nil {
+		r.scan.matches = r.topics // stored by Apache Kafka, which has no size limit
+		return 0, true
+	}
+	var names []string
 	for topic := range s.topics.All() {
-		if re.MatchString(topic.Name) && (client.CanDescribe == nil || client.CanDescribe(topic.Name)) {
-			matches = append(matches, topic.Name)
+		if steps += listSteps; topic.Name > r.scan.last {
+			names = append(names, topic.Name)
 		}
 	}
-	slices.Sort(matches)
-	return matches
+	slices.Sort(names)
+	budget += steps + matcher.Steps() // preparing must not use up every budget
+	for len(names) > 0 && steps+matcher.Steps() < budget {
+		r.scan.last, names = names[0], names[1:]
+		if steps += permissionSteps; (client.CanDescribe == nil || client.CanDescribe(r.scan.last)) && matcher.Match(r.scan.last) {
+			r.scan.matches = append(r.scan.matches, r.scan.last)
+		}
+	}
+	return steps + matcher.Steps(), len(names) == 0
+}
+
+// applyScan accounts for the matches so far, and stores them once they are complete. If they do not fit, the previous ones
+// stay in effect. It reports whether the topics changed.
+func (s *Shard) applyScan(g *group, r *regex, done bool) (changed bool) {
+	g.usage.stale = true
+	s.account(g)
+	scan, grown := r.scan, *r
+	grown.measure(scan.matches)
+	switch fits := s.membersFit(g.id, grown.bytes()-r.bytes()); {
+	case !fits:
+		r.measure(nil)
+		r.scan, r.version, r.withheld = nil, scan.version, grown.bytes()-r.bytes()
+	case !done:
+		r.measure(scan.matches)
+	default:
+		if changed = !r.stored || !slices.Equal(scan.matches, r.topics); changed {
+			r.topics, r.stored = scan.matches, true
+			s.store(g, record.Regex, r.expression, record.Encode(&record.RegexValue{Topics: r.topics, TimestampMillis: s.now.WallMillis}))
+		}
+		r.measure(nil)
+		r.scan, r.version, r.withheld = nil, scan.version, 0
+	}
+	g.usage.stale = true
+	s.account(g)
+	return changed
 }

@@ -4,29 +4,34 @@ import (
 	"encoding/binary"
 	"hash/fnv"
 	"slices"
+	"time"
 
 	"github.com/highwater-io/highwater/pkg/group/internal/assignor"
 	"github.com/highwater-io/highwater/pkg/group/internal/record"
 )
 
-// subscription returns the names of a member's topics. They need not exist, and can repeat.
-func (c *consumerGroup) subscription(m *consumerMember) []string {
-	if m.metadata.Regex == "" {
-		return m.metadata.Topics
-	}
-	return slices.Concat(m.metadata.Topics, c.regexes[m.metadata.Regex])
+// Computing a target assignment visits the whole group. A large group therefore does it at most once per refreshInterval, and
+// the changes in between share the next one.
+const (
+	refreshInterval = time.Second
+	// A group is large above either of these. Entries are its partitions and the names in its distinct subscriptions.
+	largeMembers, largeEntries = 100, 10_000
+)
+
+func (c *consumerGroup) large() bool {
+	return len(c.members) > largeMembers || c.coveredPartitions+c.subscriptions.names > largeEntries
 }
 
 // subscribed returns the names of all members' topics.
 func (c *consumerGroup) subscribed() map[string]bool {
 	names := map[string]bool{}
-	for _, m := range c.members {
-		for _, name := range m.metadata.Topics {
+	for _, list := range c.subscriptions.lists {
+		for _, name := range list.topics {
 			names[name] = true
 		}
 	}
-	for _, matches := range c.regexes {
-		for _, name := range matches {
+	for _, r := range c.regexes {
+		for _, name := range r.topics {
 			names[name] = true
 		}
 	}
@@ -56,62 +61,91 @@ func hashTopics(topics []Topic) int64 {
 	return int64(hash.Sum64())
 }
 
-func (s *Shard) bumpEpoch(g *group, topicsHash int64) {
+func (s *Shard) bumpEpoch(g *group) {
 	g.consumer.epoch++
-	g.consumer.topicsHash = topicsHash
 	s.storeGroupEpoch(g)
 }
 
-// refresh starts a new epoch if the caller changed a subscription or the subscribed topics have changed, and makes sure
-// that the current epoch has a target assignment. It does no work in a stable group.
+// refresh starts a new epoch if the caller changed a subscription or the subscribed topics have changed, and gives the current
+// epoch a target assignment unless the group has to wait for that. It does no work in a stable group.
 func (s *Shard) refresh(g *group, client Client, changed bool) {
 	c := g.consumer
-	if changed || c.topicsVersion != s.topicsVersion {
-		changed = s.resolveRegexes(g, client) || changed
-		c.topicsVersion = s.topicsVersion
-		if hash := hashTopics(s.subscribedTopics(c)); changed || hash != c.topicsHash {
-			s.bumpEpoch(g, hash)
+	if s.now.Monotonic < c.nextRefresh {
+		if changed {
+			s.dropUnusedRegexes(g)
+			s.bumpEpoch(g)
 		}
+		return
+	}
+	outdated := changed || c.epoch > c.assignmentEpoch || c.topicsVersion != s.topicsVersion || c.matching
+	if !outdated && (c.withheld == 0 || !s.fits(g.id, runningShare, c.withheld)) {
+		return
+	}
+	c.withheld, c.topicsVersion = 0, s.topicsVersion
+	changed = s.resolveRegexes(g, client) || changed
+	topics := s.affordableTopics(g)
+	previous := c.topicsHash
+	switch c.topicsHash = hashTopics(topics); {
+	case changed || c.topicsHash != previous && c.epoch == c.assignmentEpoch:
+		s.bumpEpoch(g)
+	case c.topicsHash != previous:
+		s.storeGroupEpoch(g) // the epoch has no target assignment yet
 	}
 	if c.epoch > c.assignmentEpoch {
-		s.computeTarget(g)
+		s.computeTarget(g, topics)
+	}
+	if c.large() {
+		c.nextRefresh = s.now.Monotonic.Add(refreshInterval)
 	}
 }
 
-func (s *Shard) computeTarget(g *group) {
+func (s *Shard) computeTarget(g *group, subscribed []Topic) {
 	c := g.consumer
+	c.cover(subscribed)
 	var topics []assignor.Topic
 	indexes := map[string]int{}
-	for i, t := range s.subscribedTopics(c) {
+	for i, t := range subscribed {
 		topics, indexes[t.Name] = append(topics, assignor.Topic{ID: t.ID, Partitions: t.Partitions}), i
 	}
+	type selection struct {
+		names *subscription
+		regex *regex
+	}
+	selected := map[selection][]int{}
 	members := c.sorted()
 	input := make([]assignor.Member, len(members))
-	var previous *consumerMember
 	for i, m := range members {
-		input[i] = assignor.Member{ID: m.id, InstanceID: valueOf(m.metadata.InstanceID), Current: m.target}
-		if previous != nil && sameSubscription(&previous.metadata, &m.metadata) {
-			input[i].Topics = input[i-1].Topics
-			continue
-		}
-		for _, name := range c.subscription(m) {
-			if index, exists := indexes[name]; exists {
-				input[i].Topics = append(input[i].Topics, index)
+		key := selection{m.subscription, c.regexes[m.metadata.Regex]}
+		list, known := selected[key]
+		if !known {
+			if list = appendIndexes(nil, m.metadata.Topics, indexes); key.regex != nil {
+				list = appendIndexes(list, key.regex.topics, indexes)
 			}
+			slices.Sort(list)
+			list = slices.Compact(list)
+			selected[key] = list
 		}
-		slices.Sort(input[i].Topics)
-		input[i].Topics, previous = slices.Compact(input[i].Topics), m
+		input[i] = assignor.Member{ID: m.id, InstanceID: valueOf(m.metadata.InstanceID), Topics: list, Current: m.target}
 	}
 	name := c.assignor()
 	for i, target := range assignor.ByName(name)(topics, input) {
 		if m := members[i]; !slices.Equal(m.target, target) {
-			m.target = target
+			m.target = slices.Clone(target) // without spare capacity
 			s.storeTarget(g, m)
 		}
 	}
 	c.assignmentEpoch = c.epoch
 	s.storeAssignmentEpoch(g)
 	s.observe(Rebalanced, g.id, "epoch %d has %d members and uses the %s assignor", c.epoch, len(members), name)
+}
+
+func appendIndexes(list []int, names []string, indexes map[string]int) []int {
+	for _, name := range names {
+		if index, exists := indexes[name]; exists {
+			list = append(list, index)
+		}
+	}
+	return list
 }
 
 func sameSubscription(a, b *record.MemberValue) bool {

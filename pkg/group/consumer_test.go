@@ -160,8 +160,8 @@ func TestSubscriptionFollowsTheTopics(t *testing.T) {
 
 func TestRegexMatchesOnlyTopicsThatTheClientMayDescribe(t *testing.T) {
 	h := newHarness(t)
-	got := h.shard.matchTopics(".*", Client{CanDescribe: func(topic string) bool { return topic != orders.Name }})
-	expectEqual(t, "topics", strings.Join(got, " "), payments.Name)
+	h.client.CanDescribe = func(topic string) bool { return topic != orders.Name }
+	h.regexConsumer("a", ".*").heartbeat("epoch 1: payments[0 1]")
 }
 
 func TestMatchesOfRegexesCountTowardsTheGroupsSize(t *testing.T) {

@@ -2,8 +2,9 @@ package group
 
 import (
 	"fmt"
-	"maps"
+	"iter"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -36,33 +37,48 @@ func (g *group) size() int {
 
 // ListGroups returns all groups, sorted by id.
 func (s *Shard) ListGroups() []kmsg.ListGroupsResponseGroup {
-	list := make([]kmsg.ListGroupsResponseGroup, 0, len(s.groups))
-	for _, id := range slices.Sorted(maps.Keys(s.groups)) {
-		g := s.groups[id]
-		listed := kmsg.ListGroupsResponseGroup{Group: id, ProtocolType: g.protocolType(), GroupState: g.state(), GroupType: "classic"}
-		if g.consumer != nil {
-			listed.GroupType = "consumer"
+	return slices.SortedFunc(s.Listed(), func(a, b kmsg.ListGroupsResponseGroup) int { return strings.Compare(a.Group, b.Group) })
+}
+
+// Listed yields the entries of ListGroups in no particular order, so that a caller can filter them before it takes memory.
+func (s *Shard) Listed() iter.Seq[kmsg.ListGroupsResponseGroup] {
+	return func(yield func(kmsg.ListGroupsResponseGroup) bool) {
+		for id, g := range s.groups {
+			listed := kmsg.ListGroupsResponseGroup{Group: id, ProtocolType: g.protocolType(), GroupState: g.state(), GroupType: "classic"}
+			if g.consumer != nil {
+				listed.GroupType = "consumer"
+			}
+			if !yield(listed) {
+				return
+			}
 		}
-		list = append(list, listed)
 	}
-	return list
+}
+
+// ListedBytes estimates the memory of one entry of ListGroups.
+func ListedBytes(g kmsg.ListGroupsResponseGroup) int64 {
+	const listedBytes = 128
+	return listedBytes + int64(len(g.Group)+len(g.ProtocolType))
 }
 
 // ListBytes estimates the memory of the result of ListGroups.
 func (s *Shard) ListBytes() (total int64) {
-	const listedBytes = 128
-	for id, g := range s.groups {
-		total += listedBytes + int64(len(id)+len(g.protocolType()))
+	for g := range s.Listed() {
+		total += ListedBytes(g)
 	}
 	return total
 }
 
 // DescribeBytes estimates the memory of a group's description.
 func (s *Shard) DescribeBytes(id string) int64 {
-	if g := s.groups[id]; g != nil {
-		return g.usage.members + g.usage.derived
+	switch g := s.groups[id]; {
+	case g == nil:
+		return 0
+	case g.consumer != nil:
+		return g.usage.members + g.usage.derived + g.consumer.subscriptions.encodedBytes
+	default:
+		return g.usage.members
 	}
-	return 0
 }
 
 func notFound(g *group, id, kind string) *string {

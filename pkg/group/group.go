@@ -17,6 +17,7 @@ import (
 // stores offsets is an empty classic group without a protocol type.
 type group struct {
 	id       string
+	owner    string // the principal whose share the group counts towards
 	classic  *classicGroup
 	consumer *consumerGroup
 	offsets  map[string]map[int32]committedOffset // by topic name and partition
@@ -35,7 +36,7 @@ type group struct {
 // create adds an empty classic group.
 func (s *Shard) create(id string) *group {
 	g := &group{
-		id: id, classic: newClassicGroup(), offsets: map[string]map[int32]committedOffset{},
+		id: id, owner: s.caller, classic: newClassicGroup(), offsets: map[string]map[int32]committedOffset{},
 		wake: ident.Never, timer: -1, usage: usage{stale: true}, offsetsWritten: s.removed,
 	}
 	s.groups[id] = g
@@ -83,6 +84,10 @@ func (r *roster[M]) drop(id string, instance *string) {
 	if instance != nil && r.instances[*instance] == id {
 		delete(r.instances, *instance)
 	}
+}
+
+func (r *roster[M]) shrink() {
+	r.members, r.instances, r.pending = rebuilt(r.members), rebuilt(r.instances), rebuilt(r.pending)
 }
 
 // sorted returns the members by id.

@@ -53,6 +53,9 @@ type harness struct {
 	now    Time
 	topics topicList
 	memory *membudget.Quota
+	// client sends the requests.
+	client  Client
+	tenants Tenants
 	// otherShards is the part of memory that the test has filled.
 	otherShards int64
 	log         []batch.Record
@@ -63,6 +66,7 @@ type harness struct {
 
 func newHarness(t *testing.T) *harness {
 	h := &harness{t: t, now: Time{WallMillis: 1_700_000_000_000}, topics: topicList{orders, payments}, memory: membudget.NewQuota(64 << 20)}
+	h.client = Client{ID: "client", Host: "/host", Principal: "User:a"}
 	h.load()
 	t.Cleanup(h.close)
 	return h
@@ -71,7 +75,7 @@ func newHarness(t *testing.T) *harness {
 func (h *harness) load() {
 	h.t.Helper()
 	h.shard = NewShard(Config{
-		Timing: DefaultTiming(), Memory: h.memory,
+		Timing: DefaultTiming(), Memory: h.memory, Tenants: &h.tenants,
 		NewID:   func() ident.UUID { h.ids++; return ident.UUID{h.ids} },
 		Observe: func(e Event) { h.events = append(h.events, e) },
 	})
@@ -87,8 +91,8 @@ func (h *harness) load() {
 func (h *harness) close() {
 	h.shard.Close()
 	h.deliver()
-	if used := h.memory.Used() - h.otherShards; used != 0 {
-		h.t.Errorf("a closed shard holds %d bytes", used)
+	if used := h.memory.Used() - h.otherShards; used != 0 || len(h.tenants.memory) > 0 {
+		h.t.Errorf("a closed shard holds %d bytes, and its tenants %v", used, h.tenants.memory)
 	}
 }
 
@@ -250,7 +254,7 @@ func (c *classicClient) send(req *kmsg.JoinGroupRequest) *call[kmsg.JoinGroupRes
 		}
 		return r.ErrorCode
 	}, func(reply Reply[kmsg.JoinGroupResponse]) {
-		c.h.shard.JoinGroup(c.h.now, Client{ID: "client", Host: "/host"}, req, reply)
+		c.h.shard.JoinGroup(c.h.now, c.h.client, req, reply)
 	})
 }
 
@@ -331,6 +335,12 @@ func (h *harness) consumer(id string) *consumerClient {
 	}}
 }
 
+func (h *harness) regexConsumer(id, expression string) *consumerClient {
+	c := h.consumer(id)
+	c.request.SubscribedTopicNames, c.request.SubscribedTopicRegex = nil, &expression
+	return c
+}
+
 // send sends a heartbeat and ignores the response, as if it was lost.
 func (c *consumerClient) send(change func(*kmsg.ConsumerGroupHeartbeatRequest)) *call[kmsg.ConsumerGroupHeartbeatResponse] {
 	req := c.request
@@ -338,7 +348,7 @@ func (c *consumerClient) send(change func(*kmsg.ConsumerGroupHeartbeatRequest)) 
 		change(&req)
 	}
 	return send(c.h, func(r *kmsg.ConsumerGroupHeartbeatResponse) int16 { return r.ErrorCode }, func(reply Reply[kmsg.ConsumerGroupHeartbeatResponse]) {
-		c.h.shard.ConsumerGroupHeartbeat(c.h.now, Client{ID: "client", Host: "/host"}, &req, reply)
+		c.h.shard.ConsumerGroupHeartbeat(c.h.now, c.h.client, &req, reply)
 	})
 }
 
@@ -384,7 +394,7 @@ func commitRequest(member string, generation int32, topic string, offset int64) 
 
 func (h *harness) sendCommit(req *kmsg.OffsetCommitRequest) *call[kmsg.OffsetCommitResponse] {
 	return send(h, func(r *kmsg.OffsetCommitResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode },
-		func(reply Reply[kmsg.OffsetCommitResponse]) { h.shard.OffsetCommit(h.now, req, reply) })
+		func(reply Reply[kmsg.OffsetCommitResponse]) { h.shard.OffsetCommitFrom(h.now, h.client, req, reply) })
 }
 
 // commit stores an offset for partition 0 of orders.

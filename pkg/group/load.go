@@ -3,6 +3,7 @@ package group
 import (
 	"bytes"
 	"errors"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -16,14 +17,20 @@ import (
 type loader struct {
 	reader journal.Reader
 	groups map[string]map[record.Key]storedValue
+	// subscriptions holds the members' topics, so that loading takes no more memory than the groups will.
+	subscriptions subscriptions
 }
 
 type storedValue struct {
 	bytes      []byte
 	wallMillis int64
+	// subscription is set for a member, and bytes then omits its topics.
+	subscription *subscription
 }
 
-func newLoader() *loader { return &loader{groups: map[string]map[record.Key]storedValue{}} }
+func newLoader() *loader {
+	return &loader{groups: map[string]map[record.Key]storedValue{}, subscriptions: newSubscriptions()}
+}
 
 // Load applies the next record batches of the partition. After an error the shard must be closed.
 func (s *Shard) Load(batches []byte) error {
@@ -46,6 +53,7 @@ func (s *Shard) Load(batches []byte) error {
 
 func (l *loader) keep(key record.Key, r batch.Record) {
 	values := l.groups[key.Group]
+	l.subscriptions.remove(values[key].subscription)
 	if r.Value == nil {
 		if delete(values, key); len(values) == 0 {
 			delete(l.groups, key.Group)
@@ -56,7 +64,15 @@ func (l *loader) keep(key record.Key, r batch.Record) {
 		values = map[record.Key]storedValue{}
 		l.groups[key.Group] = values
 	}
-	values[key] = storedValue{bytes.Clone(r.Value), r.Timestamp}
+	value := storedValue{wallMillis: r.Timestamp}
+	var member record.MemberValue
+	if key.Type == record.Member && record.Decode(r.Value, &member) == nil {
+		value.subscription, member.Topics = l.subscriptions.add(slices.Clone(member.Topics)), nil
+		value.bytes = record.Encode(&member)
+	} else {
+		value.bytes = bytes.Clone(r.Value)
+	}
+	values[key] = value
 }
 
 func (s *Shard) getOrCreate(id string) *group {
@@ -128,10 +144,11 @@ func (s *Shard) restoreClassic(g *group, value []byte) error {
 		c.stateMillis = v.CurrentStateTimestamp
 	}
 	for _, stored := range v.Members {
-		m := &classicMember{id: stored.MemberID, assignment: stored.Assignment, classicMetadata: classicMetadata{
+		// The copies keep a member from retaining the whole record.
+		m := &classicMember{id: stored.MemberID, assignment: bytes.Clone(stored.Assignment), classicMetadata: classicMetadata{
 			instanceID: stored.InstanceID, clientID: stored.ClientID, clientHost: stored.ClientHost,
 			sessionTimeoutMillis: stored.SessionTimeoutMillis, rebalanceTimeoutMillis: stored.RebalanceTimeoutMillis,
-			protocols: []record.Protocol{{Name: c.protocol, Metadata: stored.Subscription}},
+			protocols: []record.Protocol{{Name: c.protocol, Metadata: bytes.Clone(stored.Subscription)}},
 		}}
 		if v.Version == 0 {
 			m.rebalanceTimeoutMillis = m.sessionTimeoutMillis
@@ -164,13 +181,17 @@ func (s *Shard) restoreConsumer(g *group, values map[record.Key]storedValue) err
 		case record.GroupEpoch:
 			c.epochMillis = value.wallMillis
 		case record.Regex:
-			var regex record.RegexValue
-			decode(record.Regex, key.Name, &regex)
-			c.regexes[key.Name] = regex.Topics
+			var matches record.RegexValue
+			decode(record.Regex, key.Name, &matches)
+			r := c.regexOf(key.Name)
+			r.topics, r.stored = matches.Topics, true
+			r.measure(nil)
 		case record.Member:
 			m := newConsumerMember(key.Name)
 			var target record.TargetAssignmentValue
-			decode(record.Member, m.id, &m.metadata)
+			if decode(record.Member, m.id, &m.metadata); value.subscription != nil {
+				m.metadata.Topics = value.subscription.topics
+			}
 			decode(record.CurrentAssignment, m.id, &m.current)
 			decode(record.TargetAssignment, m.id, &target)
 			if m.target = target.Partitions; m.classic() && len(m.metadata.Classic.Protocols) == 0 {
@@ -179,6 +200,7 @@ func (s *Shard) restoreConsumer(g *group, values map[record.Key]storedValue) err
 			c.add(m)
 		}
 	}
+	c.coverTargets()
 	g.classic, g.consumer = nil, c
 	if err := errors.Join(errs...); err != nil {
 		s.eraseMembership(g)

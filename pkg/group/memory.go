@@ -1,18 +1,29 @@
 package group
 
 import (
+	"maps"
+
 	"github.com/highwater-io/highwater/pkg/group/internal/record"
 )
 
-// Estimates of the memory that state takes besides its strings and byte slices.
+// Estimates of the memory that state takes besides its strings and byte slices. They allow for maps that have just grown.
 const (
-	groupOverhead     = 1024
-	memberOverhead    = 512
-	nameOverhead      = 48  // a topic or protocol name in a list or map
-	topicOverhead     = 512 // the map of a topic's offsets, which has room for 8
-	offsetOverhead    = 128
-	partitionOverhead = 112 // a partition in a target assignment, a current assignment and the map of owners
+	groupOverhead        = 1024
+	rosterOverhead       = 1536 // the maps of a group with members, each of which has room for 8 entries
+	memberOverhead       = 512
+	subscriptionOverhead = 160
+	regexOverhead        = 256
+	protocolOverhead     = 128
+	nameOverhead         = 48  // a topic name in a list, or a topic id in a map
+	topicIndexBytes      = 16  // a topic of a subscription while the assignor runs
+	topicOverhead        = 640 // the map of a topic's offsets
+	offsetOverhead       = 160
+	partitionOverhead    = 136 // a partition in a target assignment, a current assignment and the map of owners
 )
+
+// listingFactor multiplies the strings that ListGroups returns. Charging for that response in advance keeps a list of all groups
+// below a third of Memory's capacity, which is less than the limit on responses.
+const listingFactor = 3
 
 // smallBacklog is the backlog of records that a shard accepts even when memory is full, so that existing groups can
 // always commit.
@@ -20,15 +31,16 @@ const smallBacklog = 256 << 10
 
 // usage is a group's estimated memory.
 type usage struct {
-	// members covers the members' ids, metadata, matching topics and classic assignments, and derived the assignments that
-	// the coordinator computes. Both are recomputed if stale is set.
+	// members covers the members' ids, metadata, matching topics and classic assignments, and derived their indexes and
+	// the assignments that the coordinator computes. Both are recomputed if stale is set.
 	members, derived int64
 	stale            bool
-	// granted is members as of loading, or as of the latest change after which memory was not full.
-	granted int64
-	offsets int64
-	// accounted is the total that the shard's sum includes.
-	accounted int64
+	// granted is members as of loading, or as of the latest change after which the owner's share was not used up. excess is
+	// the growth since then.
+	granted, excess int64
+	offsets         int64
+	// accounted is the total that the sums of the shard and the owner include, and peak its maximum since the latest shrink.
+	accounted, peak int64
 }
 
 // account brings the shard's memory up to date after a change to a group.
@@ -42,19 +54,48 @@ func (s *Shard) account(g *group) {
 		} else {
 			u.members, u.derived = g.classic.bytes(g.id), 0
 		}
+		if g.size() > 0 {
+			u.derived += rosterOverhead
+		}
 	}
-	total := groupOverhead + int64(len(g.id)) + u.members + u.derived + u.offsets
+	total := groupBytes(g.id) + u.members + u.derived + u.offsets
 	if s.groups[g.id] != g {
-		total = 0
+		total, u.members = 0, 0
 	}
-	s.groupBytes += total - u.accounted
-	first := u.accounted == 0
-	u.accounted = total
+	growth, first := total-u.accounted, u.accounted == 0
+	s.groupBytes += growth
+	u.accounted, u.peak = total, max(u.peak, total)
 	s.charge()
-	if changed && (first || s.available(1)) {
+	if changed && (first || s.hasRoom(g.owner, runningShare, 1)) {
 		u.granted = u.members
 	}
+	excess := max(u.members-u.granted, 0)
+	s.cfg.Tenants.charge(g.owner, growth, excess-u.excess)
+	u.excess = excess
 }
+
+// shrink rebuilds a group's maps once its estimate has halved, because a map keeps the memory of deleted entries.
+func (g *group) shrink() {
+	u := &g.usage
+	if u.accounted == 0 || u.accounted >= u.peak/2 {
+		return
+	}
+	u.peak = u.accounted
+	g.offsets = rebuilt(g.offsets)
+	for topic, offsets := range g.offsets {
+		g.offsets[topic] = rebuilt(offsets)
+	}
+	if c := g.consumer; c != nil {
+		c.shrink()
+		c.owners, c.support, c.regexes, c.subscriptions.lists = rebuilt(c.owners), rebuilt(c.support), rebuilt(c.regexes), rebuilt(c.subscriptions.lists)
+	} else {
+		g.classic.shrink()
+		g.classic.support = rebuilt(g.classic.support)
+	}
+}
+
+// rebuilt differs from maps.Clone, which keeps the capacity.
+func rebuilt[K comparable, V any](m map[K]V) map[K]V { return maps.Collect(maps.All(m)) }
 
 func (s *Shard) charge() {
 	total := s.groupBytes + s.journal.Backlog()
@@ -74,37 +115,6 @@ func (s *Shard) available(bytes int64) bool {
 	return true
 }
 
-// fits reports whether a group may grow. The group need not exist yet.
-func (s *Shard) fits(id string, growth int64) bool {
-	if s.groups[id] == nil {
-		growth += groupOverhead + int64(len(id))
-	}
-	if growth > 0 && !s.available(growth) {
-		s.observe(LimitReached, id, "the memory for groups is full; delete unused groups or raise the node's memory limit")
-		return false
-	}
-	return true
-}
-
-// membersFit reports whether the metadata of a group's members may grow.
-func (s *Shard) membersFit(id string, growth int64) bool {
-	total := growth
-	if g := s.groups[id]; g != nil {
-		total += g.usage.members
-	}
-	if growth > 0 && total > MaxChangeBytes {
-		s.observe(LimitReached, id, "the members' metadata and assignments exceed %d bytes; split the group", MaxChangeBytes)
-		return false
-	}
-	return s.fits(id, growth)
-}
-
-// updateFits is membersFit for current members. An ordinary rebalance can grow their metadata and assignments, so while
-// memory is full a group may still double.
-func (s *Shard) updateFits(g *group, growth int64) bool {
-	return g.usage.members+growth <= min(2*g.usage.granted, MaxChangeBytes) || s.membersFit(g.id, growth)
-}
-
 // roomForMember reports whether a group with the given number of members may have another.
 func (s *Shard) roomForMember(id string, members int) bool {
 	if members >= MaxMembers {
@@ -118,12 +128,14 @@ func (s *Shard) busy() bool {
 	return s.journal.Stalled(s.now.Monotonic) || s.journal.Backlog() > smallBacklog && !s.available(1)
 }
 
+func groupBytes(id string) int64 { return groupOverhead + listingFactor*int64(len(id)) }
+
 // idBytes is the cost of a member id. Each of a member's 3 records repeats it and the group id.
 func idBytes(group, member string) int64 { return memberOverhead + 3*int64(len(group)+len(member)) }
 
 func protocolBytes(protocols []record.Protocol) (total int64) {
 	for _, p := range protocols {
-		total += nameOverhead + int64(len(p.Name)+len(p.Metadata))
+		total += protocolOverhead + int64(len(p.Name)+len(p.Metadata))
 	}
 	return total
 }
@@ -131,6 +143,14 @@ func protocolBytes(protocols []record.Protocol) (total int64) {
 func nameBytes(names []string) (total int64) {
 	for _, name := range names {
 		total += nameOverhead + int64(len(name))
+	}
+	return total
+}
+
+// encodedNameBytes bounds the size of a list of names in a record or a response.
+func encodedNameBytes(names []string) (total int64) {
+	for _, name := range names {
+		total += 3 + int64(len(name))
 	}
 	return total
 }

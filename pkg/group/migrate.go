@@ -3,6 +3,7 @@ package group
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
@@ -58,7 +59,6 @@ func (s *Shard) convert(classic *classicGroup) (*consumerGroup, error) {
 	c.epoch, c.assignmentEpoch = classic.generation, classic.generation
 	members := classic.sorted()
 	owned := make([]partitions, len(members))
-	var size int64
 	for i, old := range members {
 		subscription, err := parseSubscription(old.protocols[0].Metadata)
 		if err != nil {
@@ -76,8 +76,9 @@ func (s *Shard) convert(classic *classicGroup) (*consumerGroup, error) {
 		m := newConsumerMember(old.id)
 		m.metadata, owned[i] = memberValue(old.classicMetadata, subscription), s.ownedPartitions(subscription)
 		m.current = record.CurrentAssignmentValue{Epoch: c.epoch, PreviousEpoch: c.epoch}
+		c.add(m)
 		c.claim(m, assigned)
-		if size += metadataBytes(&m.metadata); size > MaxChangeBytes {
+		if c.memberBytes+c.subscriptions.bytes > MaxChangeBytes {
 			return nil, errTooLargeDecoded
 		}
 	}
@@ -85,15 +86,16 @@ func (s *Shard) convert(classic *classicGroup) (*consumerGroup, error) {
 	for i, old := range members {
 		c.claim(c.members[old.id], owned[i])
 	}
+	c.coverTargets()
 	return c, nil
 }
 
 // claim gives a converted member those of the partitions that have no owner yet.
 func (c *consumerGroup) claim(m *consumerMember, set partitions) {
 	free, _ := set.split(func(p ident.TopicPartition) bool { return c.owners[p] == nil })
-	m.target = m.target.union(free)
+	m.target = slices.Clone(m.target.union(free))
 	m.current.Assigned = m.target
-	c.add(m)
+	c.own(m)
 }
 
 func (s *Shard) parseAssignment(encoded []byte) (partitions, error) {

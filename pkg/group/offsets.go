@@ -106,7 +106,8 @@ func (s *Shard) adoptTopicIDs(g *group) {
 // subscribed returns the topics that the members consume, and false if they are unknown.
 func (g *group) subscribed(topics Topics) (map[string]bool, bool) {
 	if g.consumer != nil {
-		return g.consumer.subscribed(), true
+		unresolved := g.consumer.selectRegexes(func(r *regex) bool { return !r.stored || r.withheld > 0 })
+		return g.consumer.subscribed(), len(unresolved) == 0
 	}
 	return g.classic.subscribed(topics)
 }

@@ -25,7 +25,12 @@ type commit struct {
 // or in an earlier epoch since which it has held the partitions (KIP-1251). Other clients can commit only while the group is
 // empty.
 func (s *Shard) OffsetCommit(now Time, req *kmsg.OffsetCommitRequest, reply Reply[kmsg.OffsetCommitResponse]) {
-	s.now = now
+	s.OffsetCommitFrom(now, Client{}, req, reply)
+}
+
+// OffsetCommitFrom is OffsetCommit for a known client, whose principal is charged for a new group.
+func (s *Shard) OffsetCommitFrom(now Time, client Client, req *kmsg.OffsetCommitRequest, reply Reply[kmsg.OffsetCommitResponse]) {
+	s.begin(now, client, req.Group)
 	resp, commits := s.parseCommits(req)
 	code := s.authorizeCommit(req, commits)
 	if code == nil && len(commits) > 0 {
@@ -94,15 +99,7 @@ func (s *Shard) authorizeCommit(req *kmsg.OffsetCommitRequest, commits []commit)
 	case g == nil:
 		return kerr.IllegalGeneration
 	case g.consumer != nil:
-		if m := g.consumer.members[req.MemberID]; m != nil && !m.classic() {
-			if req.Version < 9 {
-				return kerr.UnsupportedVersion
-			}
-			if req.Generation < m.current.Epoch && m.keptSince(req.Generation, commits) {
-				return nil
-			}
-		}
-		return g.consumer.checkEpoch(req.MemberID, req.Generation)
+		return g.consumer.authorizeCommit(req, commits)
 	}
 	m, code := g.classic.current(req.MemberID, req.InstanceID, req.Generation)
 	if code != nil {
@@ -113,6 +110,23 @@ func (s *Shard) authorizeCommit(req *kmsg.OffsetCommitRequest, commits []commit)
 	}
 	s.keepAlive(g, m)
 	return nil
+}
+
+func (c *consumerGroup) authorizeCommit(req *kmsg.OffsetCommitRequest, commits []commit) *kerr.Error {
+	switch m := c.members[req.MemberID]; {
+	case m == nil:
+	case m.classic():
+		if req.Generation == m.current.Epoch && m.current.Epoch < m.joined {
+			return kerr.RebalanceInProgress
+		}
+	case req.Version < 9:
+		return kerr.UnsupportedVersion
+	case m.current.Epoch < m.joined:
+		return kerr.StaleMemberEpoch
+	case req.Generation < m.current.Epoch && m.keptSince(req.Generation, commits):
+		return nil
+	}
+	return c.checkEpoch(req.MemberID, req.Generation)
 }
 
 // keptSince reports whether the member has held all partitions of a commit ever since an epoch. Such a commit has merely
@@ -141,7 +155,8 @@ func (c *consumerGroup) checkEpoch(id string, epoch int32) *kerr.Error {
 // admitCommits applies the limits. Replacing an offset with one of the same size succeeds even when memory is full.
 func (s *Shard) admitCommits(id string, commits []commit) *kerr.Error {
 	var offsets map[string]map[int32]committedOffset
-	if g := s.groups[id]; g != nil {
+	g, adds := s.groups[id], false
+	if g != nil {
 		offsets = g.offsets
 	}
 	var size, growth int64
@@ -150,7 +165,7 @@ func (s *Shard) admitCommits(id string, commits []commit) *kerr.Error {
 		growth += c.value.bytes()
 		if previous, ok := offsets[c.topic][c.partition]; ok {
 			growth -= previous.bytes()
-		} else if offsets[c.topic] == nil && (i == 0 || commits[i-1].topic != c.topic) {
+		} else if adds = true; offsets[c.topic] == nil && (i == 0 || commits[i-1].topic != c.topic) {
 			growth += topicBytes(c.topic)
 		}
 	}
@@ -160,7 +175,7 @@ func (s *Shard) admitCommits(id string, commits []commit) *kerr.Error {
 	case size > MaxChangeBytes:
 		s.observe(LimitReached, id, "an offset commit exceeds %d bytes; commit fewer partitions per request", MaxChangeBytes)
 		return kerr.InvalidCommitOffsetSize
-	case !s.fits(id, growth):
+	case !s.fits(id, offsetsShare(g, growth, adds), growth):
 		return kerr.InvalidCommitOffsetSize
 	}
 	return nil

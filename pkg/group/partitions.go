@@ -9,7 +9,7 @@ import (
 // partitions is a sorted set. Its methods never modify it, so sets can share memory.
 type partitions []ident.TopicPartition
 
-// newPartitions sorts a list in place and removes duplicates.
+// newPartitions sorts a list in place and removes duplicates. The result can have spare capacity.
 func newPartitions(list []ident.TopicPartition) partitions {
 	slices.SortFunc(list, ident.TopicPartition.Compare)
 	return slices.Compact(list)

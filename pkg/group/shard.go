@@ -15,7 +15,8 @@ import (
 // is read to its end, then Activate, and finally Close. It is not safe for concurrent use. It retains no request's bytes.
 type Shard struct {
 	cfg     Config
-	now     Time // of the current call
+	now     Time   // of the current call
+	caller  string // the principal of the latest call that can create a group
 	groups  map[string]*group
 	journal journal.Journal
 	loader  *loader // nil once active
@@ -35,6 +36,9 @@ type Shard struct {
 
 // NewShard returns an empty shard.
 func NewShard(cfg Config) *Shard {
+	if cfg.Tenants == nil {
+		cfg.Tenants = &Tenants{}
+	}
 	return &Shard{cfg: cfg, groups: map[string]*group{}, loader: newLoader(), retentionCheck: ident.Never}
 }
 
@@ -72,6 +76,9 @@ func (s *Shard) Close() {
 		if c := s.groups[id].classic; c != nil {
 			s.failWaiting(c, kerr.NotCoordinator)
 		}
+		g := s.groups[id]
+		s.cfg.Tenants.charge(g.owner, -g.usage.accounted, -g.usage.excess)
+		g.usage = usage{}
 	}
 	s.cfg.Memory.Release(s.charged)
 	s.charged = 0
@@ -90,6 +97,7 @@ func (s *Shard) eachGroup(change func(*group)) {
 func (s *Shard) settle(g *group) {
 	s.journal.Seal(s.now.Monotonic)
 	s.account(g)
+	g.shrink()
 }
 
 func (s *Shard) observe(kind EventKind, group, format string, args ...any) {

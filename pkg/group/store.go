@@ -79,7 +79,9 @@ func (s *Shard) eraseMembership(g *group) {
 		s.eraseMember(g, m.id)
 	}
 	for _, expression := range slices.Sorted(maps.Keys(c.regexes)) {
-		s.erase(g, record.Regex, expression)
+		if c.regexes[expression].stored {
+			s.erase(g, record.Regex, expression)
+		}
 	}
 	s.erase(g, record.AssignmentEpoch, "")
 	s.erase(g, record.PartitionMetadata, "")

@@ -19,6 +19,9 @@ const RecordOverhead = 48
 // batchBytes limits how many changes share a batch. A larger change is written on its own.
 const batchBytes = 512 << 10
 
+// keptChanges limits the capacity that an empty journal retains after a burst, which Backlog does not include.
+const keptChanges = 256
+
 // Sequence counts the records added to a Journal.
 type Sequence int64
 
@@ -108,6 +111,9 @@ func (j *Journal) Committed() {
 		j.backlog -= c.bytes
 	}
 	j.changes = slices.Delete(j.changes, 0, j.writeChanges)
+	if len(j.changes) == 0 && cap(j.changes) > keptChanges {
+		j.changes = nil
+	}
 	j.write, j.writeChanges = nil, 0
 	j.release(nil, func(w waiter) bool { return w.sequence <= j.committed })
 }

@@ -45,7 +45,7 @@ func TestEveryPartitionGoesToOneSubscriber(t *testing.T) {
 				t.Fatalf("not sorted: %v", list)
 			}
 		}
-		for i, list := range subscribers(topics, members) {
+		for i, list := range subscribersByTopic(topics, members) {
 			for index := range topics[i].Partitions {
 				if p := (ident.TopicPartition{Topic: topics[i].ID, Index: index}); owners[p] != min(len(list), 1) {
 					t.Fatalf("%v has %d owners", p, owners[p])
@@ -58,10 +58,36 @@ func TestEveryPartitionGoesToOneSubscriber(t *testing.T) {
 	})
 }
 
+func subscribersByTopic(topics []Topic, members []Member) [][]int {
+	all := make([][]int, len(topics))
+	for m, member := range members {
+		for _, t := range member.Topics {
+			all[t] = append(all[t], m)
+		}
+	}
+	return all
+}
+
+func TestSharingSlicesOfTopicsDoesNotChangeTheResult(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		topics, members := drawGroup(t, false)
+		shared := slices.Clone(members)
+		for m := range shared {
+			first := slices.IndexFunc(members, func(other Member) bool { return slices.Equal(other.Topics, members[m].Topics) })
+			shared[m].Topics = members[first].Topics
+		}
+		for _, assign := range []Func{Uniform, Range} {
+			if got, want := assign(topics, shared), assign(topics, members); !slices.EqualFunc(got, want, slices.Equal) {
+				t.Fatalf("got %v, want %v", got, want)
+			}
+		}
+	})
+}
+
 func TestUniformIsBalancedAndStable(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		topics, members := drawGroup(t, false)
-		result, subscribers := Uniform(topics, members), subscribers(topics, members)
+		result, subscribers := Uniform(topics, members), subscribersByTopic(topics, members)
 		for m, list := range result {
 			members[m].Current = list
 			for _, p := range list {

@@ -2,7 +2,6 @@ package assignor
 
 import (
 	"cmp"
-	"slices"
 
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -11,10 +10,10 @@ import (
 // co-partitioned. Static members come first, by instance id, so that they keep their ranges across restarts.
 func Range(topics []Topic, members []Member) [][]ident.TopicPartition {
 	assigned := make([][]ident.TopicPartition, len(members))
-	for t, list := range subscribers(topics, members) {
-		slices.SortFunc(list, func(a, b int) int { return compareForRange(&members[a], &members[b]) })
-		next := int32(0)
-		for i, m := range list {
+	subscribers := newSubscribers(topics, members, func(a, b int) int { return compareForRange(&members[a], &members[b]) })
+	for t := range topics {
+		list, next := subscribers.of(t), int32(0)
+		for i, m := range list[:min(len(list), int(topics[t].Partitions))] {
 			remaining := int32(len(list) - i)
 			for end := next + (topics[t].Partitions-next+remaining-1)/remaining; next < end; next++ {
 				assigned[m] = append(assigned[m], ident.TopicPartition{Topic: topics[t].ID, Index: next})

@@ -10,7 +10,7 @@ import (
 // Uniform balances the number of partitions per member while moving as few as possible. In the result, no partition could
 // go to a subscriber that has 2 fewer than its owner. With equal subscriptions, the counts therefore differ by at most 1.
 func Uniform(topics []Topic, members []Member) [][]ident.TopicPartition {
-	u := &uniform{topics: topics, subscribers: subscribers(topics, members), members: make([]holder, len(members))}
+	u := &uniform{topics: topics, subscribers: newSubscribers(topics, members, cmp.Compare[int]), members: make([]holder, len(members))}
 	for m := range members {
 		u.members[m] = holder{topics: members[m].Topics, owned: map[int][]int32{}}
 	}
@@ -31,7 +31,7 @@ func Uniform(topics []Topic, members []Member) [][]ident.TopicPartition {
 
 type uniform struct {
 	topics      []Topic
-	subscribers [][]int
+	subscribers *subscribers
 	members     []holder
 }
 
@@ -85,11 +85,11 @@ func (u *uniform) assignRest(taken [][]bool) {
 	for t := range order {
 		order[t] = t
 	}
-	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(len(u.subscribers[a]), len(u.subscribers[b])) })
+	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(u.subscribers.counts[a], u.subscribers.counts[b]) })
 	for _, t := range order {
 		for index, done := range taken[t] {
-			if !done && len(u.subscribers[t]) > 0 {
-				u.members[u.leastLoaded(u.subscribers[t])].add(t, int32(index))
+			if !done && u.subscribers.counts[t] > 0 {
+				u.members[u.leastLoaded(u.subscribers.of(t))].add(t, int32(index))
 			}
 		}
 	}
@@ -133,7 +133,7 @@ func (u *uniform) balance() (moved bool) {
 func (u *uniform) receiverFor(donor *holder) *holder {
 	best := -1
 	for t := range donor.owned {
-		m := u.leastLoaded(u.subscribers[t])
+		m := u.leastLoaded(u.subscribers.of(t))
 		if best < 0 || cmp.Or(cmp.Compare(u.members[m].load, u.members[best].load), cmp.Compare(m, best)) < 0 {
 			best = m
 		}

@@ -100,5 +100,5 @@ func readPartitions(r *kbin.Reader) []ident.TopicPartition {
 		readTags(r, nil)
 	}
 	slices.SortFunc(list, ident.TopicPartition.Compare)
-	return list
+	return slices.Clone(list) // without spare capacity
 }

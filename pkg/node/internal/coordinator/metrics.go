@@ -56,7 +56,7 @@ var eventMessages = map[group.EventKind]string{
 	group.MemberExpired:  "removed a group member",
 	group.Migrated:       "a group changed its protocol",
 	group.OffsetsExpired: "deleted a group's offsets",
-	group.LimitReached:   "rejected a group request",
+	group.LimitReached:   "a group reached a limit",
 	group.RecordSkipped:  "skipped a record of " + group.OffsetsTopic,
 }
 

@@ -41,7 +41,7 @@ func (b *Broker) groupBytes(req *wire.Request, id string, size func(*group.Shard
 
 // groupClient describes the sender as Kafka does: the host is a slash and the IP address.
 func groupClient(req *wire.Request) group.Client {
-	client := group.Client{Host: "/", CanDescribe: func(topic string) bool { return maySeeTopic(req, topic) }}
+	client := group.Client{Host: "/", Principal: req.Principal.String(), CanDescribe: func(topic string) bool { return maySeeTopic(req, topic) }}
 	if req.ClientID != nil {
 		client.ID = *req.ClientID
 	}

@@ -11,23 +11,33 @@ import (
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
-// listGroups lists the groups that this broker coordinates and the client may describe.
+// listGroups lists the groups that this broker coordinates and the client may describe. It takes memory only for those.
 func (b *Broker) listGroups(req *wire.Request) {
 	body := req.Body.(*kmsg.ListGroupsRequest)
+	all, states, types := req.Permits(wire.OpDescribe, wire.ClusterResource), newNameFilter(body.StatesFilter), newNameFilter(body.TypesFilter)
+	eachSelected := func(f func(kmsg.ListGroupsResponseGroup)) (loading int) {
+		return b.groups.Each(func(s *group.Shard) {
+			for g := range s.Listed() {
+				if states.matches(g.GroupState) && types.matches(g.GroupType) && (all || req.Permits(wire.OpDescribe, groupResource(g.Group))) {
+					f(g)
+				}
+			}
+		})
+	}
 	var bytes int64
-	b.groups.Each(func(s *group.Shard) { bytes += s.ListBytes() })
-	if !reserveForGroups(req, bytes) {
+	eachSelected(func(g kmsg.ListGroupsResponseGroup) { bytes += group.ListedBytes(g) })
+	// The list exceeds the limit on responses only if a failover has overfilled the groups pool. It is sent even then, because
+	// an administrator needs it to delete groups.
+	if _, err := req.ReserveResponse(bytes); err != nil {
+		req.Fail(err)
 		return
 	}
 	resp := kmsg.NewPtrListGroupsResponse()
-	if b.groups.Each(func(s *group.Shard) { resp.Groups = append(resp.Groups, s.ListGroups()...) }) > 0 {
+	if eachSelected(func(g kmsg.ListGroupsResponseGroup) { resp.Groups = append(resp.Groups, g) }) > 0 {
 		req.Reply(&kmsg.ListGroupsResponse{ErrorCode: kerr.CoordinatorLoadInProgress.Code})
 		return
 	}
-	all, states, types := req.Permits(wire.OpDescribe, wire.ClusterResource), newNameFilter(body.StatesFilter), newNameFilter(body.TypesFilter)
-	resp.Groups = slices.DeleteFunc(resp.Groups, func(g kmsg.ListGroupsResponseGroup) bool {
-		return !states.matches(g.GroupState) || !types.matches(g.GroupType) || !all && !req.Permits(wire.OpDescribe, groupResource(g.Group))
-	})
+	slices.SortFunc(resp.Groups, func(a, b kmsg.ListGroupsResponseGroup) int { return strings.Compare(a.Group, b.Group) })
 	req.Reply(resp)
 }
 

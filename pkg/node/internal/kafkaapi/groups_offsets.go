@@ -37,7 +37,7 @@ func (b *Broker) offsetCommit(req *wire.Request) {
 		resp.Topics = append(resp.Topics, failedCommits(denied, deniedCode)...)
 		req.Reply(resp)
 	}
-	if code := b.withGroup(req, wire.OpRead, body.Group, func(s *group.Shard, now group.Time) { s.OffsetCommit(now, body, reply) }); code != nil {
+	if code := b.withGroup(req, wire.OpRead, body.Group, func(s *group.Shard, now group.Time) { s.OffsetCommitFrom(now, groupClient(req), body, reply) }); code != nil {
 		reply(nil, code)
 	}
 }

@@ -1,0 +1,80 @@
+package group
+
+import (
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+// A principal earns one step of matching regular expressions per stepTime, and can save them up for stepBurst.
+const (
+	stepTime  = 50 * time.Nanosecond
+	stepBurst = time.Second
+)
+
+// noOwner is the owner of a loaded group until a client uses it, because Kafka's records name no principal.
+const noOwner = ""
+
+// Tenants records what each principal uses in all shards of a node. The zero value is ready, and it is safe for concurrent use.
+type Tenants struct {
+	mu     sync.Mutex
+	memory map[string]tenantMemory
+	// earned is the time at which a principal will have earned the steps that it has spent.
+	earned map[string]ident.Instant
+}
+
+type tenantMemory struct {
+	// excess is the part of bytes that rebalances have taken beyond the principal's share.
+	bytes, excess int64
+}
+
+func (t *Tenants) memoryOf(principal string) tenantMemory {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.memory[principal]
+}
+
+func (t *Tenants) charge(principal string, bytes, excess int64) {
+	if bytes == 0 && excess == 0 {
+		return
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.memory == nil {
+		t.memory = map[string]tenantMemory{}
+	}
+	m := t.memory[principal]
+	if t.memory[principal] = (tenantMemory{m.bytes + bytes, m.excess + excess}); m.bytes+bytes == 0 {
+		delete(t.memory, principal)
+	}
+}
+
+// steps returns how many steps a principal may spend. It is negative after an overrun.
+func (t *Tenants) steps(principal string, now ident.Instant) int {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return int((stepBurst - max(t.earned[principal], now).Sub(now)) / stepTime)
+}
+
+func (t *Tenants) spend(principal string, now ident.Instant, steps int) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.earned == nil {
+		t.earned = map[string]ident.Instant{}
+	}
+	maps.DeleteFunc(t.earned, func(_ string, at ident.Instant) bool { return at <= now })
+	t.earned[principal] = max(t.earned[principal], now).Add(time.Duration(steps) * stepTime)
+}
+
+// begin starts a client's request to a group that need not exist. A group without an owner gets that client's principal.
+func (s *Shard) begin(now Time, client Client, id string) {
+	s.now, s.caller = now, client.Principal
+	if g := s.groups[id]; g != nil && g.owner == noOwner && client.Principal != noOwner {
+		u := &g.usage
+		s.cfg.Tenants.charge(noOwner, -u.accounted, -u.excess)
+		g.owner = client.Principal
+		s.cfg.Tenants.charge(g.owner, u.accounted, u.excess)
+	}
+}
