@@ -2,7 +2,6 @@ package admission
 
 import (
 	"context"
-	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -46,7 +45,9 @@ type Conn interface {
 type Account struct {
 	gate          *Gate
 	conn          Conn
+	share         *share
 	authenticated bool
+	closed        atomic.Bool
 	held          [stages]atomic.Int64
 	unsent        atomic.Int64
 
@@ -59,21 +60,26 @@ type Account struct {
 func (a *Account) Close() {
 	a.gate.mu.Lock()
 	defer a.gate.mu.Unlock()
-	delete(a.gate.accounts, a)
+	a.closed.Store(true)
+	a.gate.remove(a)
+	a.gate.dropIfUnused(a.share)
 }
 
-// Acquire reserves n bytes, waiting at most timeout. It fails with membudget.ErrTooLarge, ErrOverloaded or ctx's error.
+// Acquire reserves n bytes, waiting at most timeout for the principal's share and again for the pool. It fails with
+// membudget.ErrTooLarge, ErrOverloaded or ctx's error.
 func (a *Account) Acquire(ctx context.Context, stage Stage, n int64, timeout time.Duration) error {
-	g := a.gate
-	if pool := g.pools[stage]; !pool.TryAcquire(n) {
-		ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("%w: waited %v for %d bytes", ErrOverloaded, timeout, n))
-		defer cancel()
-		g.waiting[stage].Add(1)
-		defer g.waiting[stage].Add(-1)
-		g.scheduleReclaim()
-		if err := pool.Acquire(ctx, n); err != nil {
+	g, s := a.gate, a.share
+	if pool := g.pools[stage]; n > pool.Largest() {
+		return pool.Acquire(ctx, n) // fails without waiting
+	}
+	if own := s.pools[stage]; own != nil {
+		if err := g.acquire(ctx, own, &s.waiting[stage], s.charge(stage, n), timeout); err != nil {
 			return err
 		}
+	}
+	if err := g.acquire(ctx, g.pools[stage], &g.waiting[stage], n, timeout); err != nil {
+		a.releaseShare(stage, n)
+		return err
 	}
 	a.held[stage].Add(n)
 	return nil
@@ -83,15 +89,26 @@ func (a *Account) Acquire(ctx context.Context, stage Stage, n int64, timeout tim
 func (a *Account) Release(stage Stage, n int64) {
 	a.held[stage].Add(-n)
 	a.gate.pools[stage].Release(n)
+	a.releaseShare(stage, n)
+}
+
+func (a *Account) releaseShare(stage Stage, n int64) {
+	a.share.release(stage, n)
+	if a.closed.Load() {
+		a.gate.mu.Lock()
+		defer a.gate.mu.Unlock()
+		a.gate.dropIfUnused(a.share)
+	}
 }
 
 // QueueResponse charges n bytes of an encoded response until DequeueResponse. It never waits, because the memory is
 // already allocated. After an error nothing is charged, and the caller must close the connection.
 func (a *Account) QueueResponse(n int64) error {
-	quota := a.gate.budget.Unsent
-	quota.Overdraw(a.responseCharge(n))
-	unsent := a.unsent.Add(a.responseCharge(n))
-	if quota.Used() > quota.Capacity() && !a.gate.makeRoomForResponse(a) {
+	g, quota, charge := a.gate, a.gate.budget.Unsent, a.responseCharge(n)
+	quota.Overdraw(charge)
+	unsent, principal, allowed := a.unsent.Add(charge), a.share.unsent.Add(charge), shareOf(quota.Capacity())
+	if g.multiTenant && principal > allowed && !g.makeRoomForResponse(a, a.share, allowed) ||
+		quota.Used() > quota.Capacity() && !g.makeRoomForResponse(a, nil, quota.Capacity()) {
 		a.DequeueResponse(n)
 		return errUnread(unsent)
 	}
@@ -101,11 +118,14 @@ func (a *Account) QueueResponse(n int64) error {
 // DequeueResponse releases the bytes of a response that was written or dropped.
 func (a *Account) DequeueResponse(n int64) {
 	a.unsent.Add(-a.responseCharge(n))
+	a.share.unsent.Add(-a.responseCharge(n))
 	a.gate.budget.Unsent.Release(a.responseCharge(n))
 }
 
 // responseCharge caps the charge for one response, so that a response of any size can be sent, one at a time.
-func (a *Account) responseCharge(n int64) int64 { return min(n, a.gate.budget.Unsent.Capacity()/4*3) }
+func (a *Account) responseCharge(n int64) int64 {
+	return min(n, shareOf(a.gate.budget.Unsent.Capacity()))
+}
 
 // Begin records progress and starts, or restarts, a wait for the client.
 func (a *Account) Begin(w Wait) {

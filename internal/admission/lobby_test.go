@@ -2,6 +2,7 @@ package admission
 
 import (
 	"errors"
+	"fmt"
 	"net/netip"
 	"testing"
 	"testing/synctest"
@@ -81,7 +82,7 @@ func TestAnonymousConnectionsYieldToAuthenticatedOnes(t *testing.T) {
 		g := NewGate(membudget.Traffic{MaxConnections: 2})
 		open := func(authenticated bool) (*fakeConn, error) {
 			conn := &fakeConn{}
-			_, err := g.Open(conn, authenticated)
+			_, err := g.Open(conn, fmt.Sprint(authenticated), authenticated)
 			return conn, err
 		}
 		idleUser, _ := open(true)

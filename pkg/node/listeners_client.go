@@ -9,11 +9,18 @@ import (
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
+// newClientGate limits each principal to a share, unless all clients are anonymous and so have the same principal.
+func (n *Node) newClientGate() *admission.Gate {
+	if slices.ContainsFunc(n.cfg.clientListeners(), ClientListener.authenticates) {
+		return admission.NewMultiTenantGate(n.memory.Clients)
+	}
+	return admission.NewGate(n.memory.Clients)
+}
+
 // listenForClients binds the client listeners, which share one memory budget and connection limit.
 func (n *Node) listenForClients(ctx context.Context, open <-chan struct{}) error {
-	gate := admission.NewGate(n.memory.Clients)
 	for _, l := range n.cfg.clientListeners() {
-		cfg, err := n.clientServerConfig(l, gate)
+		cfg, err := n.clientServerConfig(l, n.clientGate)
 		if err != nil {
 			return fmt.Errorf("listener %s: %w", l.Name, err)
 		}

@@ -3,6 +3,7 @@ package node
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/highwater-io/highwater/internal/admission"
 	"github.com/highwater-io/highwater/internal/membudget"
 )
 
@@ -14,7 +15,10 @@ var (
 )
 
 // memoryCollector exports the state of the memory budget.
-type memoryCollector struct{ budget *membudget.Budget }
+type memoryCollector struct {
+	budget  *membudget.Budget
+	clients *admission.Gate
+}
 
 // Describe implements prometheus.Collector.
 func (memoryCollector) Describe(out chan<- *prometheus.Desc) {
@@ -33,22 +37,29 @@ func (c memoryCollector) Collect(out chan<- prometheus.Metric) {
 		gauge(memoryCapacityDesc, q.Capacity(), name)
 		gauge(memoryUsedDesc, q.Used(), name)
 	}
-	pool := func(name string, p *membudget.Pool) {
+	pool := func(name string, p *membudget.Pool, waiting int) {
 		gauge(memoryCapacityDesc, p.Capacity(), name)
 		gauge(memoryUsedDesc, p.Used(), name)
-		gauge(memoryWaitingDesc, int64(p.Waiting()), name)
+		gauge(memoryWaitingDesc, int64(waiting), name)
 	}
 	gauge(memoryLimitDesc, c.budget.Limit)
 	for prefix, traffic := range map[string]membudget.Traffic{"client_": c.budget.Clients, "peer_": c.budget.Peers} {
-		pool(prefix+"bodies", traffic.Bodies)
-		pool(prefix+"decoded", traffic.Decoded)
-		pool(prefix+"fetches", traffic.Fetches)
-		pool(prefix+"responses", traffic.Responses)
+		stage := func(name string, p *membudget.Pool, s admission.Stage) {
+			waiting := p.Waiting()
+			if prefix == "client_" {
+				waiting = c.clients.Waiting(s) // includes the waits for a principal's share
+			}
+			pool(prefix+name, p, waiting)
+		}
+		stage("bodies", traffic.Bodies, admission.Body)
+		stage("decoded", traffic.Decoded, admission.Decoded)
+		stage("fetches", traffic.Fetches, admission.DecodedFetch)
+		stage("responses", traffic.Responses, admission.Response)
 		quota(prefix+"unsent", traffic.Unsent)
 		quota(prefix+"send_buffers", traffic.SendBuffers)
 		quota(prefix+"sessions", traffic.Sessions)
 	}
-	pool("decompression", c.budget.Decompression)
+	pool("decompression", c.budget.Decompression, c.budget.Decompression.Waiting())
 	quota("producer_state", c.budget.ProducerState)
 	quota("groups", c.budget.Groups)
 }

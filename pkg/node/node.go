@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/admission"
 	"github.com/highwater-io/highwater/internal/buildinfo"
 	"github.com/highwater-io/highwater/internal/membudget"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -43,6 +44,7 @@ type Node struct {
 	metrics     *nodeMetrics
 	facts       *facts.Stream
 	memory      *membudget.Budget
+	clientGate  *admission.Gate
 
 	authorizer    wire.Authorizer
 	watchdog      *loop.Watchdog
@@ -79,6 +81,7 @@ func newNode(cfg Config, logger *slog.Logger, fsys vfs.FS, backoff *logdir.Probe
 	n.facts = facts.NewStream(n.incarnation, reportedDefaults(cfg.Shared.Defaults))
 	n.watchdog, n.watchdogTicks = loop.NewWatchdog(n.logger), time.Tick(loop.WatchdogInterval)
 	n.settings = config.NewLive(cfg.Shared.settings())
+	n.clientGate = n.newClientGate()
 	descriptors := fdcache.New(n.memory.MaxFileDescriptors)
 	n.metrics.registry.MustRegister(descriptors)
 	n.metadataDir = logdir.NewCached(descriptors, fsys, cfg.MetadataDir, 0)
@@ -102,7 +105,7 @@ func (n *Node) open() error {
 	if err != nil {
 		return err
 	}
-	n.metrics.registry.MustRegister(append(n.quorum.Collectors(), memoryCollector{n.memory}, logdir.NewMetadataCollector(n.metadataDir))...)
+	n.metrics.registry.MustRegister(append(n.quorum.Collectors(), memoryCollector{n.memory, n.clientGate}, logdir.NewMetadataCollector(n.metadataDir))...)
 	n.quorum.WatchLoops(n.watchdog)
 	if err := n.openAuthorizer(); err != nil {
 		return err

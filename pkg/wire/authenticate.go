@@ -27,7 +27,7 @@ func (c *conn) admit() (err error) {
 	} else if err = c.authenticateInLobby(); err != nil {
 		return err
 	}
-	if c.account, err = cfg.Gate.Open(c, c.authenticated()); err != nil {
+	if c.account, err = cfg.Gate.Open(c, c.principal.String(), c.authenticated()); err != nil {
 		c.close(ClosedOverloaded, err)
 	}
 	return err
