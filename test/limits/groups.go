@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"net"
@@ -10,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -123,21 +125,27 @@ func largeCommits(offsets int) input {
 
 // waitingJoins adds members with 1 MiB of metadata, 4 to a group. They wait for the initial rebalance, and then stay.
 func waitingJoins(ctx context.Context, l *load, scale int) error {
-	protocols := []kmsg.JoinGroupRequestProtocol{{Name: "range", Metadata: make([]byte, 1<<20)}}
-	return l.sendEach(ctx, 60*scale, 60*scale, func(i int) kmsg.Request {
-		return &kmsg.JoinGroupRequest{
-			Version: 3, Group: fmt.Sprint("group-", i/4), SessionTimeoutMillis: 1_800_000, RebalanceTimeoutMillis: 20_000,
-			ProtocolType: "consumer", Protocols: protocols,
-		}
-	})
+	metadata := make([]byte, 1<<20)
+	return l.sendEach(ctx, 60*scale, 60*scale, func(i int) kmsg.Request { return classicJoin(fmt.Sprint("group-", i/4), metadata) })
+}
+
+func consumerJoin(id string, member int, topics ...string) *kmsg.ConsumerGroupHeartbeatRequest {
+	return &kmsg.ConsumerGroupHeartbeatRequest{
+		Version: 1, Group: id, MemberID: fmt.Sprint("member-", member), RebalanceTimeoutMillis: 300_000,
+		SubscribedTopicNames: topics, Topics: []kmsg.ConsumerGroupHeartbeatRequestTopic{},
+	}
+}
+
+func classicJoin(id string, metadata []byte) *kmsg.JoinGroupRequest {
+	return &kmsg.JoinGroupRequest{
+		Version: 3, Group: id, SessionTimeoutMillis: 1_800_000, RebalanceTimeoutMillis: 20_000,
+		ProtocolType: "consumer", Protocols: []kmsg.JoinGroupRequestProtocol{{Name: "range", Metadata: metadata}},
+	}
 }
 
 func manyConsumerMembers(ctx context.Context, l *load, scale int) error {
 	return l.sendEach(ctx, 8, 6000*scale, func(i int) kmsg.Request {
-		return &kmsg.ConsumerGroupHeartbeatRequest{
-			Version: 1, Group: fmt.Sprint("group-", i/100), MemberID: fmt.Sprint("member-", i), RebalanceTimeoutMillis: 300_000,
-			SubscribedTopicNames: []string{groupsTopic}, Topics: []kmsg.ConsumerGroupHeartbeatRequestTopic{},
-		}
+		return consumerJoin(fmt.Sprint("group-", i/100), i, groupsTopic)
 	})
 }
 
@@ -152,4 +160,116 @@ func repeatedFetches(repeats int) input {
 		groups := slices.Repeat([]kmsg.OffsetFetchRequestGroup{{Group: "large"}}, repeats)
 		return l.send(ctx, 16*scale, &kmsg.OffsetFetchRequest{Version: 8, Groups: groups})
 	}
+}
+
+// mustServe sends requests in order, and fails unless the node serves each. They do not count as outcomes of the scenario.
+func (l *load) mustServe(ctx context.Context, requests ...kmsg.Request) error {
+	for _, request := range requests {
+		one := newLoad(l.address)
+		if err := errors.Join(one.send(ctx, 1, request), one.expect(served)); err != nil {
+			return fmt.Errorf("%s had the outcome %s: %w", kmsg.NameForKey(request.Key()), one, err)
+		}
+	}
+	return nil
+}
+
+// abandonedGroups fills the share for offsets without members. Groups of the same principal must still start and grow.
+func abandonedGroups(ctx context.Context, l *load, scale int) error {
+	if err := l.mustServe(ctx, consumerJoin("running", 0, groupsTopic)); err != nil {
+		return err
+	}
+	if err := l.sendEach(ctx, 8, 3000*scale, func(i int) kmsg.Request { return offsetCommit(fmt.Sprint("group-", i), 100, 0) }); err != nil {
+		return err
+	}
+	return l.mustServe(ctx, consumerJoin("running", 1, groupsTopic), classicJoin("classic", nil), offsetCommit("new", 1, 0))
+}
+
+// listedGroups lists all groups once the longest ids have filled a principal's share.
+func listedGroups(ctx context.Context, l *load, scale int) error {
+	err := l.sendEach(ctx, 32, 13_000*scale, func(i int) kmsg.Request { return offsetCommit(fmt.Sprintf("%0*d", group.MaxIDBytes, i), 1, 0) })
+	if err != nil {
+		return err
+	}
+	return l.mustServe(ctx, &kmsg.ListGroupsRequest{})
+}
+
+// wideSubscriptions requires that every member is admitted.
+func wideSubscriptions(ctx context.Context, l *load, scale int) error {
+	topics := make([]string, 1000)
+	for i := range topics {
+		topics[i] = fmt.Sprintf("company.region.domain.service.events-%04d", i)
+	}
+	members := 150 * scale
+	if err := l.sendEach(ctx, 8, members, func(i int) kmsg.Request { return consumerJoin("wide", i, topics...) }); err != nil {
+		return err
+	}
+	if l.outcomes[served] != members {
+		return fmt.Errorf("admitted %d of %d members", l.outcomes[served], members)
+	}
+	return nil
+}
+
+func largestGroups(ctx context.Context, l *load, scale int) error {
+	return l.sendEach(ctx, 16, group.MaxMembers*scale, func(i int) kmsg.Request {
+		return consumerJoin(fmt.Sprint("group-", i/group.MaxMembers), i, groupsTopic)
+	})
+}
+
+// inflatingSubscriptions joins KIP-848 groups as classic members whose subscriptions are 8 times larger once decoded.
+func inflatingSubscriptions(ctx context.Context, l *load, scale int) error {
+	subscription := (&kmsg.ConsumerMemberMetadata{Topics: make([]string, 3_900_000)}).AppendTo(nil)
+	const groups = 8
+	for i := range groups {
+		if err := l.mustServe(ctx, consumerJoin(fmt.Sprint("group-", i), 0, groupsTopic)); err != nil {
+			return err
+		}
+	}
+	return l.sendEach(ctx, groups*scale, groups*scale, func(i int) kmsg.Request { return classicJoin(fmt.Sprint("group-", i%groups), subscription) })
+}
+
+// lateTopic creates a topic after groups have subscribed to it, and then lets their members rejoin.
+func lateTopic(ctx context.Context, l *load, scale int) error {
+	join := func(i int) kmsg.Request { return consumerJoin(fmt.Sprint("group-", i), 0, "late") }
+	if err := l.sendEach(ctx, 16, 2500*scale, join); err != nil {
+		return err
+	}
+	if err := createTopic(ctx, l.address, "late", 2000); err != nil {
+		return err
+	}
+	return l.sendEach(ctx, 16, 2500*scale, join)
+}
+
+// costlyRegexes subscribes groups to an expression that takes thousands of steps per character of 1,000 topic names. A topic
+// that is created meanwhile must become available.
+func costlyRegexes(ctx context.Context, l *load, scale int) error {
+	admin, err := kadm.NewOptClient(kgo.SeedBrokers(l.address))
+	if err != nil {
+		return err
+	}
+	defer admin.Close()
+	topics := make([]string, 1000)
+	for i := range topics {
+		topics[i] = fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, i)))
+	}
+	created, err := admin.CreateTopics(ctx, 1, 1, nil, topics...)
+	if err := errors.Join(err, created.Error()); err != nil {
+		return err
+	}
+	if err := createTopic(ctx, l.address, "before", 1); err != nil {
+		return err
+	}
+	expression := strings.Repeat("(?:.*[0-7].{20}(?:.?){900})?", 4)
+	heartbeats := func(ctx context.Context, l *load, scale int) error {
+		return l.sendEach(ctx, 8*scale, 2000*scale, func(i int) kmsg.Request {
+			request := consumerJoin(fmt.Sprint("group-", i%(100*scale)), 0)
+			request.SubscribedTopicRegex = &expression
+			return request
+		})
+	}
+	create := func(ctx context.Context, l *load, _ int) error {
+		ctx, cancel := context.WithTimeout(ctx, testscale.Duration(outageAfter))
+		defer cancel()
+		return createTopic(ctx, l.address, "during", 1)
+	}
+	return together(heartbeats, create)(ctx, l, scale)
 }

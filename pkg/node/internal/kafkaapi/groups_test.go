@@ -148,3 +148,20 @@ func TestLoadingCoordinatorRespondsAsKafkaDoes(t *testing.T) {
 	}
 	b.expectOffsets(wire.AllowAll{}, 1, fetchBoth[1:], "orders -1 code 14")
 }
+
+func TestGroupsCountTowardsTheRequestsPrincipal(t *testing.T) {
+	b := newGroupsTest(t)
+	rejected := func(principal string, id int) bool {
+		resp := roundTrip(t, Backends{Broker: b.Broker, Authorizer: wire.AllowAll{}}, wire.External, wire.Principal{Type: "User", Name: principal},
+			commitToBoth(fmt.Sprintf("%s%01000d", principal, id), 1))
+		return hasCode(resp, kerr.InvalidCommitOffsetSize)
+	}
+	for id := 0; !rejected("a", id); id++ {
+		if id == 1000 {
+			t.Fatal("a principal's groups are not limited")
+		}
+	}
+	if rejected("b", 0) {
+		t.Error("one principal's groups keep another from committing")
+	}
+}
