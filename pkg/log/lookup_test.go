@@ -1,6 +1,8 @@
 package log
 
 import (
+	"bytes"
+	"slices"
 	"testing"
 
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -45,6 +47,32 @@ func TestIndexWithAFlippedBitLeadsNobodyAstray(t *testing.T) {
 			if want := 1000 + int64(segments[2]) - 1; err != nil || largest != want {
 				t.Fatalf("%s, bit %d: largest timestamp %d, want %d, %v", suffix, bit, largest, want, err)
 			}
+		}
+	}
+}
+
+func TestReadsOmitCorruptBytesBetweenConsecutiveBatches(t *testing.T) {
+	var batches [][]byte
+	for o := ident.Offset(0); o < 12; o += 2 {
+		batches = append(batches, fetched(o, 1, 2))
+	}
+	for at := 1; at < len(batches); at++ {
+		file := slices.Concat(slices.Insert(slices.Clone(batches), at, []byte("stray bytes"))...)
+		l, _ := mustOpen(t, logDirWith(t, map[string]string{fileName(0, logSuffix): string(file)}), Config{RecoveryPoint: 12, Settings: Settings{IndexIntervalBytes: 1}})
+		var got []byte
+		for from := ident.Offset(0); from < 12; {
+			c, err := l.Read(from, 1<<20, 12, true)
+			if err != nil || c.Next <= from {
+				t.Fatalf("stray bytes before batch %d: read at %d ends at %d: %v", at, from, c.Next, err)
+			}
+			if got, err = c.AppendTo(got); err != nil {
+				t.Fatal(err)
+			}
+			c.Release()
+			from = c.Next
+		}
+		if !bytes.Equal(got, slices.Concat(batches...)) {
+			t.Errorf("stray bytes before batch %d: read %d bytes of a file with %d", at, len(got), len(file))
 		}
 	}
 }

@@ -196,7 +196,7 @@ func (p *piece) findStart(from ident.Offset) error {
 
 // findEnd sets end to the last batch boundary within the limits.
 func (p *piece) findEnd() error {
-	// Corrupt bytes that stand for no offset do not lower p.below, so only a walk stops at them.
+	// Only findEndBy stops at corrupt bytes that stand for no offset.
 	stray := slices.ContainsFunc(p.damage(), func(b bad) bool { return b.from >= b.to })
 	if p.below >= p.segmentView.next && p.size-p.start <= p.maxBytes && !stray {
 		p.end, p.next = p.size, p.segmentView.next
@@ -214,10 +214,14 @@ func (p *piece) findEndBy(f vfs.File, x *indexes) error {
 	// All batches before an index entry end before its offset.
 	p.end, p.next = p.start, p.first
 	p.end = max(p.start, min(x.floorPos(p.start+p.maxBytes), x.floor(relative(p.base, min(p.below, p.segmentView.next)))))
+	list := p.damage()
+	// Corrupt bytes that stand for no offset do not lower p.below, so the index can lead past them.
+	if i := slices.IndexFunc(list, func(b bad) bool { return b.from >= b.to && b.pos > p.start }); i >= 0 {
+		p.end = min(p.end, list[i].pos)
+	}
 	buf := lookUpBuffers.Get().(*[]byte)
 	defer lookUpBuffers.Put(buf)
 	r := headerReader{f: f, size: p.size, buf: *buf, least: p.base}
-	list := p.damage()
 	for indexed := p.end > p.start; p.end < p.size; indexed = false {
 		if b := stopsAt(list, p.end); b != nil && p.end > p.start {
 			p.next = b.from
