@@ -108,12 +108,13 @@ func (c epochCheck) disprovedAt(s *segment, pos, size int64) bool {
 	if err != nil || h.BaseOffset >= c.flushed || !c.contradicts(&foundBatch{Header: h}) {
 		return false
 	}
-	next, ok := c.log.headerBehind(s)
+	var next batch.Header
 	if after := pos + int64(h.Size()); after < size {
 		next, err = s.headerAt(after, size)
-		ok = err == nil
+	} else if behind := c.log.headersBehind(s, 1); len(behind) > 0 {
+		next = behind[0]
 	}
-	if !ok || next.BaseOffset < h.NextOffset() {
+	if err != nil || next.BaseOffset < h.NextOffset() {
 		return false
 	}
 	// A batch that was not flushed may begin an epoch that the table lacks, but not return to an earlier one.

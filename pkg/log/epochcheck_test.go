@@ -103,6 +103,10 @@ func TestOnlyTheBatchInDisputeIsCorrupt(t *testing.T) {
 			fileName(0, logSuffix): string(slices.Concat(fetched(0, 2, 2), fetched(2, 6, 2))), EpochCheckpointFile: "0\n1\n2 0\n", GapsFile: "",
 			fileName(4, logSuffix): string(slices.Concat(fetched(8, 3, 2), fetched(10, 7, 2))),
 		}, Config{RecoveryPoint: 2}, 4, 10, 12},
+		"before a gap between segments": {files{
+			fileName(0, logSuffix): string(slices.Concat(fetched(0, 2, 2), fetched(2, 66, 2))), EpochCheckpointFile: "0\n1\n2 0\n", GapsFile: "",
+			fileName(4, logSuffix): string(slices.Concat(fetched(8, 2, 2), fetched(10, 2, 2), fetched(12, 3, 2))),
+		}, Config{RecoveryPoint: 2}, 2, 4, 14},
 		"around the log start": {files{
 			fileName(0, logSuffix): string(slices.Concat(fetched(0, 0, 2), fetched(2, 2, 2))), EpochCheckpointFile: "0\n1\n2 1\n",
 		}, Config{StartOffset: 1, RecoveryPoint: 4}, 1, 2, 4},

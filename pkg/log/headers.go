@@ -82,18 +82,21 @@ func (s *segment) headerAt(pos, size int64) (batch.Header, error) {
 	return readHeader(f.file, pos, size)
 }
 
-// headerBehind returns the header of the first batch after a segment, if it is readable.
-func (l *Log) headerBehind(s *segment) (batch.Header, bool) {
+// headersBehind returns the headers of the first n batches after a segment. It stops at one that is unreadable.
+func (l *Log) headersBehind(s *segment, n int) (headers []batch.Header) {
 	for _, next := range l.segments {
-		if next.base > s.base && next.size > 0 {
-			h, err := next.headerAt(0, next.size)
-			return h, err == nil
+		for pos := int64(0); next.base > s.base && pos < next.size && len(headers) < n; {
+			h, err := next.headerAt(pos, next.size)
+			if err != nil {
+				return headers
+			}
+			headers, pos = append(headers, h), pos+int64(h.Size())
 		}
 	}
-	return batch.Header{}, false
+	return headers
 }
 
-// epochBehind returns the leader epoch of the batch that was written directly after a segment, or UnknownEpoch.
+// epochBehind returns the leader epoch that the last batch of a segment cannot exceed, or UnknownEpoch.
 func (l *Log) epochBehind(s *segment) ident.Epoch {
 	i := slices.Index(l.segments, s) + 1
 	if i == 0 || i == len(l.segments) {
@@ -105,10 +108,15 @@ func (l *Log) epochBehind(s *segment) ident.Epoch {
 			return h.LeaderEpoch
 		}
 	}
-	if h, ok := l.headerBehind(s); ok && h.BaseOffset == end {
-		return h.LeaderEpoch
+	next := l.headersBehind(s, 2)
+	switch {
+	case len(next) == 0 || next[0].BaseOffset < end:
+		return ident.UnknownEpoch
+	case next[0].BaseOffset == end:
+		return next[0].LeaderEpoch
 	}
-	return ident.UnknownEpoch
+	// The first batch after a gap may be the flipped one, so the second must not contradict it.
+	return max(next[0].LeaderEpoch, next[len(next)-1].LeaderEpoch)
 }
 
 // eachHeader calls visit for the batches of the segment's first size bytes that are not damaged, from the one at pos on,
