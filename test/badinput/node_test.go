@@ -240,12 +240,20 @@ func (n *node) createTopic(name string, configs map[string]*string) {
 	if err = errors.Join(err, resp.Err); err != nil {
 		n.Fatal(err)
 	}
-	// The topic is committed; that its leader has heard of it may take a moment longer, as in Kafka.
+	n.awaitLeader(name)
+}
+
+// awaitLeader returns the end offset of a topic's partition. As in Kafka, the node may not lead it yet when the topic has
+// been created or the node is ready.
+func (n *node) awaitLeader(topic string) (end int64) {
+	n.Helper()
 	client := kadm.NewClient(n.kgo())
-	n.eventually("the node leads "+name, func() error {
-		ends, err := client.ListEndOffsets(n.context(), name)
+	n.eventually("the node leads "+topic, func() error {
+		ends, err := client.ListEndOffsets(n.context(), topic)
+		end = ends[topic][0].Offset
 		return errors.Join(err, ends.Error())
 	})
+	return end
 }
 
 // produce writes records "0", "1", ... one batch each.
@@ -262,12 +270,7 @@ func (n *node) produce(topic string, from, to int) {
 // consume reads the whole partition.
 func (n *node) consume(topic string) []string {
 	n.Helper()
-	ends, err := kadm.NewClient(n.kgo()).ListEndOffsets(n.context(), topic)
-	if err != nil {
-		n.Fatal(err)
-	}
-	end, _ := ends.Lookup(topic, 0)
-	return n.consumeFirst(topic, int(end.Offset))
+	return n.consumeFirst(topic, int(n.awaitLeader(topic)))
 }
 
 // consumeFirst reads so many records of a partition.
