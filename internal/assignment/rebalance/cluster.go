@@ -68,6 +68,17 @@ func (c Cluster) after(moves []Move) Cluster {
 // meetsTarget reports whether the survivors of every failure are at most 10% or 2 apart.
 func (c Cluster) meetsTarget() bool { return newModel(c).firstMiss() < 0 }
 
+// hasRoomFor reports whether the brokers that receive bytes from the moves stay within the usable part of their volumes.
+func (c Cluster) hasRoomFor(moves []Move) bool {
+	before, after := newModel(c), newModel(c.after(moves))
+	for b := range after.eligible {
+		if after.bytes[b] > max(before.bytes[b], after.usableBytes) {
+			return false
+		}
+	}
+	return true
+}
+
 // unsized returns a copy in which all sizes are unknown.
 func (c Cluster) unsized() Cluster {
 	c.Partitions = slices.Clone(c.Partitions)

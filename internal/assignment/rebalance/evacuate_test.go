@@ -61,6 +61,21 @@ func TestAnEvacuationDropsMovesThatAreNoLongerAllowed(t *testing.T) {
 	}
 }
 
+func TestARememberedPlanMustFitTheVolumes(t *testing.T) {
+	// Broker 2 would hold 8 GiB. Broker 1 holds 9 GiB, but receives nothing.
+	c := Cluster{Brokers: rackless(3), Partitions: parse("01 01 01 01 10 10 12 20 21 21 09")}
+	for i := range c.Partitions {
+		c.Partitions[i].Bytes = gib
+	}
+	remembered := []Move{{Topic: "t", Index: 10, Replicas: []ident.NodeID{0, 2}}}
+	c.Partitions[10].Bytes = 4 * gib
+	for volume, want := range map[int64]bool{9 * gib: false, 11 * gib: true} {
+		if c.VolumeBytes = volume; c.hasRoomFor(remembered) != want {
+			t.Errorf("volumes of %d GiB: room is %v, want %v", volume/gib, !want, want)
+		}
+	}
+}
+
 func TestEvacuateReplacesOnlyTheBrokerWithTheBestRackSpread(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := anyCluster(t)

@@ -91,6 +91,9 @@ func (o *operation) advance(ctx context.Context) error {
 	o.removing = slices.DeleteFunc(o.removing, func(id int32) bool {
 		return !slices.Contains(o.Plan.Removable, id) && o.cancelEvacuation(ctx, id)
 	})
+	if len(o.removing) == 0 {
+		o.memory.evacuation = rebalance.Evacuation{}
+	}
 	if len(o.Plan.Removable) == 0 {
 		return nil
 	}
