@@ -2,6 +2,7 @@ package controllers_test
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -182,6 +183,27 @@ var _ = Describe("Recovering a Combined quorum", func() {
 		Expect(f.pods(ctx)).To(HaveLen(1))
 		f.annotate(ctx, hwv1alpha1.AnnotationAcceptDataLoss, lost)
 		f.awaitNewPod(ctx, 1)
+	})
+
+	It("counts a replacement that has not joined as neither a voter nor a copy", func(ctx SpecContext) {
+		f := newFixture(ctx)
+		f.start(ctx, func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Quorum.Mode = hwv1alpha1.QuorumCombined })
+		f.topic("a", []int32{1, 2})
+		f.cluster.HoldVoters(errors.New("the quorum is busy"))
+		release := f.deleteClaim(ctx, 1)
+		f.eventuallyGone(ctx, "logs-1")
+		release()
+		f.awaitNewPod(ctx, 1)
+		f.formatted(ctx, 1)
+
+		f.cluster.Lose(cluster.NoLeader, time.Now())
+		lost := directoryOf(f.claim(ctx, 2)).String()
+		f.loseVolume(ctx, 2)
+		f.eventuallyVolumeLost(ctx, hwv1alpha1.AnnotationRecoverQuorum+"="+lost)
+		f.annotate(ctx, hwv1alpha1.AnnotationRecoverQuorum, lost)
+		f.eventuallyVolumeLost(ctx, "only in-sync copy of partition a-0:")
+		f.annotate(ctx, hwv1alpha1.AnnotationAcceptDataLoss, lost)
+		Expect(f.awaitNewPod(ctx, 2).Spec.Containers[0].Command).To(ContainElement(HavePrefix("--recover-quorum-from=")))
 	})
 })
 

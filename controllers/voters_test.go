@@ -273,11 +273,14 @@ var _ = Describe("The voters of a ReplicaSet", func() {
 		Expect(directoryOf(claim)).NotTo(Equal(old))
 		Expect(claim.Annotations).To(HaveKeyWithValue(specs.AnnotationJoins, "true"))
 		Expect(f.events(ctx, kindSet, "logs", hwv1alpha1.EventVoterReplaced)).To(HaveLen(1))
+		const joining = "replication.highwater.dev/joining"
+		Expect(claim.Annotations).To(HaveKey(joining))
 
 		f.ready(ctx)
 		f.formatted(ctx, 1001)
 		f.cluster.SetObservers(f.follower(ctx, 1001, 0))
 		f.eventuallyVoters(ctx, 1000, 1001, 1002)
+		Eventually(func() map[string]string { return f.claim(ctx, 1001).Annotations }).ShouldNot(HaveKey(joining))
 		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetProgressing, metav1.ConditionFalse, hwv1alpha1.ReasonSettled)
 		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetReady, metav1.ConditionTrue, hwv1alpha1.ReasonAllServing)
 	})

@@ -84,8 +84,9 @@ var _ = Describe("A cluster with mutual TLS", Ordered, label, Label("recovery"),
 	}, fw.Limit(8*time.Minute))
 
 	It("recovers its quorum from the remaining node", func(ctx SpecContext) {
-		pods, directory := c.NodePods(ctx), c.NodeStatus(ctx, 1).DirectoryID
-		editReplicaSet(ctx, c, func(spec *hwv1alpha1.ReplicaSetSpec) { spec.Paused = true }) // Otherwise it replaces the first volume.
+		// The operator may replace the first volume before the second is lost, so the second starts the new quorum.
+		pods, directory := c.NodePods(ctx), c.NodeStatus(ctx, 2).DirectoryID
+		editReplicaSet(ctx, c, func(spec *hwv1alpha1.ReplicaSetSpec) { spec.Paused = true }) // Otherwise it stops the first pod itself.
 		Eventually(ctx, c.Healthy).Should(Succeed())
 		for _, id := range []int32{1, 2} {
 			Expect(c.Client.Delete(ctx, fw.Must(c.Claim(ctx, id)))).To(Succeed())

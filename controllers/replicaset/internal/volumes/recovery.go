@@ -29,7 +29,7 @@ func majorityLost(snap observed.Snapshot) bool {
 	}
 	left := 0
 	for _, id := range voters {
-		if c, exists := snap.Claims[id]; exists && c.Formatted {
+		if c, exists := snap.Claims[id]; exists && c.Formatted && c.Annotations[observed.AnnotationJoining] == "" {
 			left++
 		}
 	}
@@ -85,7 +85,8 @@ func recordsAtRisk(snap observed.Snapshot, broker int32) string {
 	}
 	last := gate.Cluster{Image: snap.State.Image, Nodes: map[ident.NodeID]gate.Node{}}
 	for _, node := range snap.Nodes {
-		if c, exists := snap.Claims[node.ID]; !exists || !c.DeletionTimestamp.IsZero() {
+		// Until an empty replacement registers, the ISRs still describe the volume before it.
+		if c, exists := snap.Claims[node.ID]; !exists || !c.DeletionTimestamp.IsZero() || !observed.Registered(snap.State, c.Identity) {
 			last.Nodes[ident.NodeID(node.ID)] = gate.Node{Health: gate.Down}
 		}
 	}
@@ -118,14 +119,17 @@ func RecoverySourcesChanged(snap observed.Snapshot, c observed.Claim, pod *corev
 	})
 }
 
-// finishRecovery removes observed.AnnotationRecovers once the recovered voter is in the committed voter set.
-func finishRecovery(ctx context.Context, api *kube.API, snap observed.Snapshot) error {
+// markJoined removes observed.AnnotationRecovers and observed.AnnotationJoining from the PVCs that are in the committed
+// voter set.
+func markJoined(ctx context.Context, api *kube.API, snap observed.Snapshot) error {
 	for id, c := range snap.Claims {
-		if c.Annotations[observed.AnnotationRecovers] == "" || !c.Formatted || !snap.Confirmed() || !slices.Contains(snap.State.Voters, observed.VoterOf(c.Identity)) {
+		pending := c.Annotations[observed.AnnotationRecovers] != "" || c.Annotations[observed.AnnotationJoining] != ""
+		if !pending || !c.Formatted || !snap.Confirmed() || !slices.Contains(snap.State.Voters, observed.VoterOf(c.Identity)) {
 			continue
 		}
 		changed := c.DeepCopy()
 		delete(changed.Annotations, observed.AnnotationRecovers)
+		delete(changed.Annotations, observed.AnnotationJoining)
 		if _, err := patchClaim(ctx, api, findings.Annotate, &c, changed); err != nil {
 			return err
 		}

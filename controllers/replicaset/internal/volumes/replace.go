@@ -120,7 +120,11 @@ func replaceClaim(ctx context.Context, api *kube.API, snap observed.Snapshot, no
 		missing("Electing its partitions' remaining replicas failed: %s", findings.ErrorText(err))
 		return nil
 	}
-	made, err := createClaim(ctx, api, snap, node, nil)
+	annotations := map[string]string{}
+	if slices.Contains(observed.VoterIDs(snap.State.Voters), node.ID) {
+		annotations[observed.AnnotationJoining] = "true"
+	}
+	made, err := createClaim(ctx, api, snap, node, annotations)
 	if made == nil {
 		return err
 	}
