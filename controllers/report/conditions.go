@@ -9,15 +9,17 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/printable"
 )
 
 // maxMessage bounds a condition's message; the API server refuses more than 32768 bytes.
 const maxMessage = 1024
 
-// truncate shortens a message without splitting a character. The API server would store a replacement character, and
+// sanitize escapes and shortens a message, which may quote a spec, a client or a container's output. The result is one
+// line of valid UTF-8. For an invalid byte or a split character the API server would store a replacement character, and
 // the status would then differ from the computed one on every reconciliation.
-func truncate(message string) string {
-	if len(message) <= maxMessage {
+func sanitize(message string) string {
+	if message = printable.Escape(message); len(message) <= maxMessage {
 		return message
 	}
 	return strings.ToValidUTF8(message[:maxMessage-3], "") + "..."
@@ -50,7 +52,7 @@ func (c *Conditions) Set(conditionType string, status metav1.ConditionStatus, re
 	if !inTable(hwv1alpha1.ConditionRow{Kind: c.kind, Type: conditionType, Status: status, Reason: reason}) {
 		panic(fmt.Sprintf("condition %s %s=%s with reason %s is not in the condition table", c.kind, conditionType, status, reason))
 	}
-	message = truncate(message)
+	message = sanitize(message)
 	condition := metav1.Condition{
 		Type: conditionType, Status: status, Reason: reason, Message: message,
 		ObservedGeneration: c.generation, LastTransitionTime: c.now,

@@ -73,7 +73,7 @@ func (e *Events) build(kind string, object client.Object, event Event) *eventsv1
 	if event.Warning {
 		eventType = corev1.EventTypeWarning
 	}
-	event.Message = truncate(event.Message)
+	event.Message = sanitize(event.Message)
 	return &eventsv1.Event{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: object.GetNamespace(),

@@ -88,3 +88,21 @@ func TestOnlyAnEventThatMayYetBeWrittenIsAnError(t *testing.T) {
 		}
 	}
 }
+
+func TestMessagesAreOneLineOfText(t *testing.T) {
+	const given, want = "é %s \x1b[2J\nReady\u202e\u0085\xe9", `é %s \x1b[2J\nReady\u202e\u0085\xe9`
+	if got := NewEvents(nil).build(hwv1alpha1.KindPartition, partition("orders", "1"), Event{Message: given}).Note; got != want {
+		t.Errorf("the event has %q, want %q", got, want)
+	}
+	// One condition often quotes another, which must not escape it twice.
+	for _, message := range []string{given, want} {
+		c := NewConditions(hwv1alpha1.KindPartition, 1, nil, metav1.Time{})
+		c.Set(hwv1alpha1.PartitionAccepted, metav1.ConditionFalse, hwv1alpha1.ReasonInvalidSpec, message)
+		if got := c.Get(hwv1alpha1.PartitionAccepted).Message; got != want {
+			t.Errorf("the condition has %q, want %q", got, want)
+		}
+	}
+	if got := sanitize(strings.Repeat("\x00", maxMessage)); len(got) != maxMessage {
+		t.Errorf("an escaped message has %d bytes, want %d", len(got), maxMessage)
+	}
+}

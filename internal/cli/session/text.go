@@ -8,10 +8,11 @@ import (
 	"strings"
 	"text/tabwriter"
 	"time"
-	"unicode"
 	"unicode/utf8"
 
 	"k8s.io/apimachinery/pkg/util/duration"
+
+	"github.com/highwater-io/highwater/internal/printable"
 )
 
 // Width is the number of columns at which Wrap breaks lines.
@@ -22,20 +23,7 @@ const None = "-"
 
 // Text escapes control characters, including line breaks and tabs, and invalid UTF-8. Text from a cluster or a file
 // must pass through it on its way to a terminal.
-func Text(s string) string {
-	var out strings.Builder
-	for len(s) > 0 {
-		r, size := utf8.DecodeRuneInString(s)
-		if unicode.IsGraphic(r) && (r != utf8.RuneError || size > 1) {
-			out.WriteString(s[:size])
-		} else {
-			quoted := strconv.Quote(s[:size])
-			out.WriteString(quoted[1 : len(quoted)-1])
-		}
-		s = s[size:]
-	}
-	return out.String()
-}
+func Text(s string) string { return printable.Escape(s) }
 
 // Table aligns columns in the style of kubectl get.
 type Table struct{ w *tabwriter.Writer }
