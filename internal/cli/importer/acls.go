@@ -7,7 +7,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"unicode"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 )
@@ -100,8 +99,8 @@ func (b binding) rule() (rule hwv1alpha1.ACLRule, err error) {
 	case b.name == "*" && !b.prefixed:
 	case strings.HasSuffix(b.name, "*"):
 		err = errors.New("in Kafka, * is a wildcard only as the whole name of a literal pattern; if a prefix was meant, add a Prefixed rule without the *")
-	case b.name == "" || len(b.name) > maxResourceName || strings.ContainsFunc(b.name, unicode.IsControl):
-		err = fmt.Errorf("a name needs 1 to %d printable characters", maxResourceName)
+	case b.name == "" || len(b.name) > maxResourceName || !isText(b.name):
+		err = fmt.Errorf("a name needs 1 to %d printable characters in UTF-8", maxResourceName)
 	case b.resource == hwv1alpha1.ResourceTopic && !topicPattern.MatchString(b.name):
 		err = errors.New("no topic can have that name")
 	}

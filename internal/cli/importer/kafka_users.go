@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -167,7 +168,13 @@ const maxUsername = 500
 
 func validUsername(name string) bool {
 	return name != "" && len(name) <= maxUsername && strings.TrimSpace(name) == name &&
-		!strings.ContainsFunc(name, unicode.IsControl) && !reservedUsername.MatchString(name)
+		isText(name) && !reservedUsername.MatchString(name)
+}
+
+// isText reports whether a manifest can hold a name. Kafka's names are bytes, and YAML and JSON would replace one that is
+// not UTF-8, which yields another name.
+func isText(name string) bool {
+	return utf8.ValidString(name) && !strings.ContainsFunc(name, unicode.IsControl)
 }
 
 // bindings returns the ACLs of each principal, sorted.

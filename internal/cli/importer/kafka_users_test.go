@@ -94,3 +94,26 @@ func TestAPrincipalWithTooManyACLsIsNotTruncated(t *testing.T) {
 		t.Errorf("got %d users and %q", len(users), r.lines())
 	}
 }
+
+func TestNamesThatAreNotUTF8AreNotImportedAsOtherNames(t *testing.T) {
+	var s clusterSecurity
+	for _, line := range []string{
+		"User:jos\xe9 ALLOW READ GROUP LITERAL g *",
+		"User:allowed ALLOW READ GROUP LITERAL caf\xe9 *",
+		"User:allowed ALLOW READ GROUP LITERAL café *",
+		"User:denied DENY READ GROUP PREFIXED caf\xc3 *",
+	} {
+		s.addACL(t, line)
+	}
+	var r report
+	to := target{replicaSet: "logs"}
+	users := convertUsers(s.accounts(to, &r), to, &r)
+	if len(users) != 1 || len(users[0].Spec.ACLs) != 1 || users[0].Spec.ACLs[0].Resource.Name != "café" {
+		t.Errorf("got %+v, want one User with the ACL on café", users)
+	}
+	for _, part := range []string{"User:jos\xe9: skipped", `dropped the Allow ACL on Group "caf\xe9"`, "without its Deny ACL"} {
+		if messages := strings.Join(r.lines(), "\n"); !strings.Contains(messages, part) {
+			t.Errorf("no message has %q:\n%s", part, messages)
+		}
+	}
+}
