@@ -34,7 +34,7 @@ type checker struct {
 	// epochAt tells the leader epoch of an offset where that is known otherwise; nil: it is not.
 	epochAt func(ident.Offset) (ident.Epoch, bool)
 
-	// following is the leader epoch of the first batch of the segment that follows; UnknownEpoch when there is none.
+	// following is the leader epoch that the segment's last batch cannot exceed, or UnknownEpoch. See epochBehind.
 	following ident.Epoch
 	// start is the log start. The epochs of deleted batches are not compared with any other: a follower of an earlier
 	// version could append batches of a lower epoch after them.

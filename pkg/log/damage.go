@@ -135,6 +135,16 @@ func skipBad(list []bad, pos int64) int64 {
 	return pos
 }
 
+// skipStray returns the position after any corrupt bytes that begin a segment and stand for no offset.
+func skipStray(list []bad) (pos int64) {
+	for _, b := range list {
+		if b.pos == pos && b.from >= b.to {
+			pos = b.end
+		}
+	}
+	return pos
+}
+
 // lost says that nothing of the segment's first bytes can be read, and perhaps not even its file is there.
 func (s *segment) lost(size int64) bool { return skipBad(s.damage(), 0) >= size }
 

@@ -115,7 +115,8 @@ func (l *Log) epochBehind(s *segment) ident.Epoch {
 	case next[0].BaseOffset == end:
 		return next[0].LeaderEpoch
 	}
-	// The first batch after a gap may be the flipped one, so the second must not contradict it.
+	// The first batch after a gap may be the flipped one, so the second must not contradict it. Without a second,
+	// either side of the gap may be wrong. Blaming the earlier batch truncates nothing.
 	return max(next[0].LeaderEpoch, next[len(next)-1].LeaderEpoch)
 }
 

@@ -56,9 +56,15 @@ func TestReadsOmitCorruptBytesBetweenConsecutiveBatches(t *testing.T) {
 	for o := ident.Offset(0); o < 12; o += 2 {
 		batches = append(batches, fetched(o, 1, 2))
 	}
+	// The second segment begins with batch 3, or with the stray bytes before it.
 	for at := 1; at < len(batches); at++ {
-		file := slices.Concat(slices.Insert(slices.Clone(batches), at, []byte("stray bytes"))...)
-		l, _ := mustOpen(t, logDirWith(t, map[string]string{fileName(0, logSuffix): string(file)}), Config{RecoveryPoint: 12, Settings: Settings{IndexIntervalBytes: 1}})
+		parts := slices.Clone(batches)
+		parts[at] = slices.Concat([]byte("stray bytes"), parts[at])
+		dir := logDirWith(t, map[string]string{
+			fileName(0, logSuffix): string(slices.Concat(parts[:3]...)),
+			fileName(6, logSuffix): string(slices.Concat(parts[3:]...)),
+		})
+		l, _ := mustOpen(t, dir, Config{RecoveryPoint: 12, Settings: Settings{IndexIntervalBytes: 1}})
 		var got []byte
 		for from := ident.Offset(0); from < 12; {
 			c, err := l.Read(from, 1<<20, 12, true)
@@ -71,8 +77,8 @@ func TestReadsOmitCorruptBytesBetweenConsecutiveBatches(t *testing.T) {
 			c.Release()
 			from = c.Next
 		}
-		if !bytes.Equal(got, slices.Concat(batches...)) {
-			t.Errorf("stray bytes before batch %d: read %d bytes of a file with %d", at, len(got), len(file))
+		if want := slices.Concat(batches...); !bytes.Equal(got, want) {
+			t.Errorf("stray bytes before batch %d: read %d bytes, want %d", at, len(got), len(want))
 		}
 	}
 }

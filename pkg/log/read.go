@@ -133,7 +133,7 @@ func (l *Log) read(v *view, from ident.Offset, maxBytes int64, below ident.Offse
 		if len(c.Ranges) == 0 {
 			err = piece.findStart(from)
 		} else {
-			piece.first = s.base
+			piece.first, piece.start = s.base, skipStray(s.damage())
 		}
 		if err == nil {
 			err = piece.findEnd()
