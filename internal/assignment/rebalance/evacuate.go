@@ -16,13 +16,16 @@ type Evacuation struct {
 }
 
 // Next is Evacuate, except that it continues the last plan if that meets the failover target and the new one does not.
-// Partitions may have grown since, so the last plan must also still fit the volumes. Next retains the slices of c.
+// Partitions may have grown since, so the last plan must also fit the volumes if the new one does.
+// Next retains the slices of c.
 func (e *Evacuation) Next(c Cluster, from ident.NodeID, limit int) []Move {
 	if limit <= 0 {
 		return nil
 	}
 	plan := Evacuate(c, from, math.MaxInt)
-	if rest := e.rest(c, from); len(rest) == len(plan) && !c.after(plan).meetsTarget() && c.after(rest).meetsTarget() && c.hasRoomFor(rest) {
+	rest := e.rest(c, from)
+	better := len(rest) == len(plan) && !c.after(plan).meetsTarget() && c.after(rest).meetsTarget()
+	if better && (c.hasRoomFor(rest) || !c.hasRoomFor(plan)) {
 		plan = rest
 	}
 	e.input, e.plan = c, plan

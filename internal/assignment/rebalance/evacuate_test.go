@@ -62,16 +62,20 @@ func TestAnEvacuationDropsMovesThatAreNoLongerAllowed(t *testing.T) {
 }
 
 func TestARememberedPlanMustFitTheVolumes(t *testing.T) {
-	// Broker 2 would hold 8 GiB. Broker 1 holds 9 GiB, but receives nothing.
-	c := Cluster{Brokers: rackless(3), Partitions: parse("01 01 01 01 10 10 12 20 21 21 09")}
-	for i := range c.Partitions {
-		c.Partitions[i].Bytes = gib
+	// Only a move to broker 1 meets the failover target, and broker 1 then holds 7 GiB besides the partition that grows.
+	sized := func(last, volume int64) Cluster {
+		c := Cluster{Brokers: rackless(3), Partitions: parse("01 20 02 01 12 21 01 21 10 20 09"), VolumeBytes: volume}
+		for i := range c.Partitions {
+			c.Partitions[i].Bytes = gib
+		}
+		c.Partitions[10].Bytes = last
+		return c
 	}
-	remembered := []Move{{Topic: "t", Index: 10, Replicas: []ident.NodeID{0, 2}}}
-	c.Partitions[10].Bytes = 4 * gib
-	for volume, want := range map[int64]bool{9 * gib: false, 11 * gib: true} {
-		if c.VolumeBytes = volume; c.hasRoomFor(remembered) != want {
-			t.Errorf("volumes of %d GiB: room is %v, want %v", volume/gib, !want, want)
+	for volume, want := range map[int64]string{11 * gib: "[{t 10 [0 2]}]", 12 * gib: "[{t 10 [1 0]}]"} {
+		var e Evacuation
+		e.Next(sized(gib, volume), 9, 1)
+		if got := fmt.Sprint(e.Next(sized(2*gib, volume), 9, 1)); got != want {
+			t.Errorf("volumes of %d GiB: got %s, want %s", volume/gib, got, want)
 		}
 	}
 }
