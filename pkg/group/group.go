@@ -20,7 +20,8 @@ type group struct {
 	owner    string // the principal whose share the group counts towards
 	classic  *classicGroup
 	consumer *consumerGroup
-	offsets  map[string]map[int32]committedOffset // by topic name and partition
+	// offsets is by topic name and partition. A map can be more than half empty, so pointers take less memory than values.
+	offsets map[string]map[int32]*committedOffset
 
 	// written is the latest record about the members, and offsetsWritten the latest about offsets. A response waits only
 	// for the records that it reveals.
@@ -36,7 +37,7 @@ type group struct {
 // create adds an empty classic group.
 func (s *Shard) create(id string) *group {
 	g := &group{
-		id: id, owner: s.caller, classic: newClassicGroup(), offsets: map[string]map[int32]committedOffset{},
+		id: id, owner: s.caller, classic: newClassicGroup(), offsets: map[string]map[int32]*committedOffset{},
 		wake: ident.Never, timer: -1, usage: usage{stale: true}, offsetsWritten: s.removed,
 	}
 	s.groups[id] = g

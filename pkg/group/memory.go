@@ -16,8 +16,8 @@ const (
 	protocolOverhead     = 128
 	nameOverhead         = 48  // a topic name in a list, or a topic id in a map
 	topicIndexBytes      = 16  // a topic of a subscription while the assignor runs
-	topicOverhead        = 640 // the map of a topic's offsets
-	offsetOverhead       = 160
+	topicOverhead        = 512 // the map of a topic's offsets
+	offsetOverhead       = 128
 	partitionOverhead    = 136 // a partition in a target assignment, a current assignment and the map of owners
 )
 

@@ -25,14 +25,16 @@ func topicBytes(topic string) int64 { return topicOverhead + int64(len(topic)) }
 func (g *group) setOffset(topic string, partition int32, o committedOffset) {
 	offsets := g.offsets[topic]
 	if offsets == nil {
-		offsets = map[int32]committedOffset{}
+		offsets = map[int32]*committedOffset{}
 		g.offsets[topic] = offsets
 		g.usage.offsets += topicBytes(topic)
 	}
-	if previous, ok := offsets[partition]; ok {
+	if previous := offsets[partition]; previous != nil {
 		g.usage.offsets -= previous.bytes()
+		*previous = o
+	} else {
+		offsets[partition] = new(o)
 	}
-	offsets[partition] = o
 	g.usage.offsets += o.bytes()
 }
 
@@ -54,7 +56,7 @@ func (g *group) unsetOffset(topic string, partition int32) bool {
 func (g *group) positions(match func(topic string, o committedOffset) bool) (list []Position) {
 	for topic, offsets := range g.offsets {
 		for partition, o := range offsets {
-			if match(topic, o) {
+			if match(topic, *o) {
 				list = append(list, Position{topic, partition, o.offset})
 			}
 		}
@@ -94,10 +96,9 @@ func (s *Shard) deleteOrphanedOffsets(g *group) {
 func (s *Shard) adoptTopicIDs(g *group) {
 	for name, offsets := range g.offsets {
 		topic, _ := s.topics.ByName(name)
-		for partition, o := range offsets {
+		for _, o := range offsets {
 			if o.topicID.IsZero() {
 				o.topicID = topic.ID
-				offsets[partition] = o
 			}
 		}
 	}

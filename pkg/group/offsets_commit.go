@@ -154,7 +154,7 @@ func (c *consumerGroup) checkEpoch(id string, epoch int32) *kerr.Error {
 
 // admitCommits applies the limits. Replacing an offset with one of the same size succeeds even when memory is full.
 func (s *Shard) admitCommits(id string, commits []commit) *kerr.Error {
-	var offsets map[string]map[int32]committedOffset
+	var offsets map[string]map[int32]*committedOffset
 	g, adds := s.groups[id], false
 	if g != nil {
 		offsets = g.offsets

@@ -33,7 +33,7 @@ func (s *Shard) OffsetFetch(now Time, req *kmsg.OffsetFetchRequestGroup, reply R
 		for _, partition := range t.Partitions {
 			o, ok := g.offsets[t.Topic][partition]
 			if !ok {
-				o = committedOffset{offset: -1, leaderEpoch: -1}
+				o = &committedOffset{offset: -1, leaderEpoch: -1}
 			}
 			topic.Partitions = append(topic.Partitions, fetched(partition, o))
 		}
@@ -42,7 +42,7 @@ func (s *Shard) OffsetFetch(now Time, req *kmsg.OffsetFetchRequestGroup, reply R
 	respond(s, g.offsetsWritten, reply, resp)
 }
 
-func fetched(partition int32, o committedOffset) kmsg.OffsetFetchResponseGroupTopicPartition {
+func fetched(partition int32, o *committedOffset) kmsg.OffsetFetchResponseGroupTopicPartition {
 	return kmsg.OffsetFetchResponseGroupTopicPartition{
 		Partition: partition, Offset: o.offset, LeaderEpoch: o.leaderEpoch, Metadata: kmsg.StringPtr(o.metadata),
 	}
@@ -59,7 +59,9 @@ func (s *Shard) OffsetFetchBytes(req *kmsg.OffsetFetchRequestGroup) (total int64
 	}
 	for _, t := range req.Topics {
 		for _, partition := range t.Partitions {
-			total += int64(len(g.offsets[t.Topic][partition].metadata))
+			if o := g.offsets[t.Topic][partition]; o != nil {
+				total += int64(len(o.metadata))
+			}
 		}
 	}
 	return total

@@ -71,6 +71,20 @@ func TestAbandonedOffsetsLeaveRoomForOtherGroups(t *testing.T) {
 	expectEqual(t, "abandoned groups with all offsets", len(kept), abandoned)
 }
 
+// Release 0.2.0 admitted these offsets to a pool of the same size.
+func TestOffsetsThatFilledThePoolInAnEarlierReleaseStillFit(t *testing.T) {
+	const groups, capacity = 100, 100 * (1024 + 512 + 100*128 + 16)
+	h := newHarness(t)
+	h.setTopics(wide)
+	for i := range groups {
+		h.commitTo(fmt.Sprint(i), 100).ok()
+	}
+	h.failover()
+	if used := h.memory.Used(); used > capacity {
+		t.Errorf("the offsets take %d bytes of %d", used, capacity)
+	}
+}
+
 func TestPrincipalLeavesRoomForOthers(t *testing.T) {
 	const capacity = 2 << 20
 	h := newHarness(t)
