@@ -107,7 +107,11 @@ func (s *Shard) charge() {
 	s.charged = total
 }
 
+// available reports whether memory is free. Memory can tell only by lending it, and a share's reserve can be all that is free, so
+// the shards take turns.
 func (s *Shard) available(bytes int64) bool {
+	s.cfg.Tenants.probe.Lock()
+	defer s.cfg.Tenants.probe.Unlock()
 	if !s.cfg.Memory.TryAcquire(bytes) {
 		return false
 	}

@@ -5,12 +5,14 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/membudget"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -103,6 +105,31 @@ func TestPrincipalLeavesRoomForOthers(t *testing.T) {
 	h.client.Principal = "User:b"
 	h.consumerOf("b-0", "m", wide.Name).send(nil).ok()
 	h.commitTo("b-1", 100).ok()
+}
+
+// yieldingMemory lets other goroutines run while its caller has acquired memory.
+type yieldingMemory struct{ Memory }
+
+func (m yieldingMemory) TryAcquire(bytes int64) bool {
+	defer runtime.Gosched()
+	return m.Memory.TryAcquire(bytes)
+}
+
+func TestShardsDoNotSeeEachOthersReserves(t *testing.T) {
+	cfg := Config{Memory: yieldingMemory{membudget.NewQuota(100)}, Tenants: &Tenants{}}
+	var shards sync.WaitGroup
+	for range 8 {
+		shards.Go(func() {
+			s := NewShard(cfg)
+			for range 100 {
+				if !s.hasRoom("User:a", bulkShare, 60) {
+					t.Error("a change was rejected although all memory is free")
+					return
+				}
+			}
+		})
+	}
+	shards.Wait()
 }
 
 func TestFailoversDoNotRenewAShare(t *testing.T) {

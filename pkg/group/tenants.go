@@ -19,6 +19,9 @@ const noOwner = ""
 
 // Tenants records what each principal uses in all shards of a node. The zero value is ready, and it is safe for concurrent use.
 type Tenants struct {
+	// probe is held while a shard tests how much memory is free.
+	probe sync.Mutex
+
 	mu     sync.Mutex
 	memory map[string]tenantMemory
 	// earned is the time at which a principal will have earned the steps that it has spent.
