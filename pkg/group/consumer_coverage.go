@@ -55,7 +55,7 @@ func (s *Shard) affordableTopics(g *group) []Topic {
 	}
 	growth := coverageBytes(len(topics), partitions) - coverageBytes(len(c.covered), c.coveredPartitions)
 	// An unchanged hash means that a previous coordinator granted these topics.
-	if hashTopics(topics) == c.topicsHash || s.fits(g.id, runningShare, growth) {
+	if hashTopics(topics) == c.topicsHash || s.topicsFit(g, growth) {
 		return topics
 	}
 	c.withheld = max(c.withheld, growth)

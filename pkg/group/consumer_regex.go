@@ -91,7 +91,7 @@ func (s *Shard) resolveRegexes(g *group, client Client) (changed bool) {
 	}
 	budget, spent := min(heartbeatSteps, s.cfg.Tenants.steps(client.Principal, s.now.Monotonic)), 0
 	for _, r := range outdated {
-		waitsForMemory := r.scan == nil && r.version == s.topicsVersion && !s.membersFit(g.id, r.withheld)
+		waitsForMemory := r.scan == nil && r.version == s.topicsVersion && !s.matchesFit(g, r.withheld)
 		if !waitsForMemory && spent < budget {
 			steps, done := s.continueScan(r, client, budget-spent)
 			spent += steps
@@ -102,6 +102,10 @@ func (s *Shard) resolveRegexes(g *group, client Client) (changed bool) {
 	}
 	s.cfg.Tenants.spend(client.Principal, s.now.Monotonic, spent)
 	return changed
+}
+
+func (s *Shard) matchesFit(g *group, growth int64) bool {
+	return s.withinChangeLimit(g.id, growth) && s.topicsFit(g, growth)
 }
 
 // continueScan matches at least one more topic, and then stops when it has spent the budget. It checks permissions first, so
@@ -139,7 +143,7 @@ func (s *Shard) applyScan(g *group, r *regex, done bool) (changed bool) {
 	s.account(g)
 	scan, grown := r.scan, *r
 	grown.measure(scan.matches)
-	switch fits := s.membersFit(g.id, grown.bytes()-r.bytes()); {
+	switch fits := s.matchesFit(g, grown.bytes()-r.bytes()); {
 	case !fits:
 		r.measure(nil)
 		r.scan, r.version, r.withheld = nil, scan.version, grown.bytes()-r.bytes()

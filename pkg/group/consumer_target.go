@@ -78,7 +78,7 @@ func (s *Shard) refresh(g *group, client Client, changed bool) {
 		return
 	}
 	outdated := changed || c.epoch > c.assignmentEpoch || c.topicsVersion != s.topicsVersion || c.matching
-	if !outdated && (c.withheld == 0 || !s.fits(g.id, runningShare, c.withheld)) {
+	if !outdated && (c.withheld == 0 || !s.topicsFit(g, c.withheld)) {
 		return
 	}
 	c.withheld, c.topicsVersion = 0, s.topicsVersion

@@ -35,19 +35,23 @@ type usage struct {
 	// the assignments that the coordinator computes. Both are recomputed if stale is set.
 	members, derived int64
 	stale            bool
-	// granted is members as of loading, or as of the latest change after which the owner's share was not used up. excess is
-	// the growth since then.
-	granted, excess int64
-	offsets         int64
-	// accounted is the total that the sums of the shard and the owner include, and peak its maximum since the latest shrink.
-	accounted, peak int64
+	// granted is the size, and seats the number of members, as of loading or as of the latest change after which the owner's
+	// share was not used up.
+	granted int64
+	seats   int
+	offsets int64
+	// accounted is what the sums of the shard and the owner include, and peak the maximum of its bytes since the latest shrink.
+	accounted tenantMemory
+	peak      int64
 }
+
+// size is the memory that depends on the members.
+func (u *usage) size() int64 { return u.members + u.derived }
 
 // account brings the shard's memory up to date after a change to a group.
 func (s *Shard) account(g *group) {
 	u := &g.usage
-	changed := u.stale
-	if changed {
+	if u.stale {
 		u.stale = false
 		if g.consumer != nil {
 			u.members, u.derived = g.consumer.bytes(g.id)
@@ -58,29 +62,28 @@ func (s *Shard) account(g *group) {
 			u.derived += rosterOverhead
 		}
 	}
-	total := groupBytes(g.id) + u.members + u.derived + u.offsets
-	if s.groups[g.id] != g {
-		total, u.members = 0, 0
+	var now tenantMemory
+	exists := s.groups[g.id] == g
+	if exists {
+		now.bytes = groupBytes(g.id) + u.size() + u.offsets
 	}
-	growth, first := total-u.accounted, u.accounted == 0
-	s.groupBytes += growth
-	u.accounted, u.peak = total, max(u.peak, total)
+	s.groupBytes += now.bytes - u.accounted.bytes
 	s.charge()
-	if changed && (first || s.hasRoom(g.owner, runningShare, 1)) {
-		u.granted = u.members
+	if exists {
+		s.regrant(g, u.accounted.bytes == 0)
+		now.excess, now.vacated = max(u.size()-u.granted, 0), max(u.granted-u.size(), 0)
 	}
-	excess := max(u.members-u.granted, 0)
-	s.cfg.Tenants.charge(g.owner, growth, excess-u.excess)
-	u.excess = excess
+	s.cfg.Tenants.replace(g.owner, u.accounted, now)
+	u.accounted, u.peak = now, max(u.peak, now.bytes)
 }
 
 // shrink rebuilds a group's maps once its estimate has halved, because a map keeps the memory of deleted entries.
 func (g *group) shrink() {
 	u := &g.usage
-	if u.accounted == 0 || u.accounted >= u.peak/2 {
+	if u.accounted.bytes == 0 || u.accounted.bytes >= u.peak/2 {
 		return
 	}
-	u.peak = u.accounted
+	u.peak = u.accounted.bytes
 	g.offsets = rebuilt(g.offsets)
 	for topic, offsets := range g.offsets {
 		g.offsets[topic] = rebuilt(offsets)

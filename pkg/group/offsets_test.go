@@ -230,9 +230,9 @@ func TestFullMemoryStopsGrowthButNotExistingGroups(t *testing.T) {
 	a.join()
 	b.join().ok()
 	a.sync(map[*classicClient][]byte{a: classicAssignment(0, 1, 2, 3), b: classicAssignment(0, 1, 2, 3)}).ok()
-	a.owned = make([]int32, 100)
-	a.join().waits()
 	a.owned = make([]int32, 200)
+	a.join().waits()
+	a.owned = make([]int32, 400)
 	a.join().expect(kerr.GroupMaxSizeReached) // the allowance does not grow with the group
 }
 

@@ -77,7 +77,7 @@ func (s *Shard) Close() {
 			s.failWaiting(c, kerr.NotCoordinator)
 		}
 		g := s.groups[id]
-		s.cfg.Tenants.charge(g.owner, -g.usage.accounted, -g.usage.excess)
+		s.cfg.Tenants.replace(g.owner, g.usage.accounted, tenantMemory{})
 		g.usage = usage{}
 	}
 	s.cfg.Memory.Release(s.charged)

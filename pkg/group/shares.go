@@ -13,22 +13,17 @@ type share struct {
 var (
 	// bulkShare is for more than smallOffsetsBytes of offsets in a group that is new or has no members.
 	bulkShare = share{own: 3, unowned: 15}
-	// startShare is for the first member or the first few offsets of a group.
+	// startShare is for the first member of a group without offsets, and for the first few offsets of a group.
 	startShare = share{own: 7, unowned: 31}
-	// runningShare is for a group with members, and for replacing offsets.
+	// runningShare is for a group with members, for a member that resumes from offsets, and for replacing offsets.
 	runningShare = share{own: 15}
 )
 
 const smallOffsetsBytes = 4 << 10
 
-// A principal's rebalances may exceed its share by 1/excessDivisor of its memory, or by minExcessBytes if that is more.
-const (
-	excessDivisor  = 32
-	minExcessBytes = 512 << 10
-)
-
 func (s *Shard) hasRoom(principal string, limit share, growth int64) bool {
-	reserve := (s.cfg.Tenants.memoryOf(principal).bytes + growth) / limit.own
+	held := s.cfg.Tenants.memoryOf(principal)
+	reserve := (held.bytes+growth)/limit.own + held.vacated
 	if limit.unowned > 0 && principal != noOwner {
 		reserve += s.cfg.Tenants.memoryOf(noOwner).bytes / limit.unowned
 	}
@@ -56,26 +51,24 @@ func (s *Shard) membersFit(id string, growth int64) bool { return s.membershipFi
 
 // membershipFits is membersFit for a change that also lets the computed assignments grow.
 func (s *Shard) membershipFits(id string, members, derived int64) bool {
-	total, limit := members, startShare
-	if g := s.groups[id]; g != nil {
-		if total += g.usage.members; !g.empty() {
-			limit = runningShare
-		}
+	g, limit := s.groups[id], startShare
+	if g != nil && (!g.empty() || len(g.offsets) > 0) {
+		limit = runningShare
 	}
-	if members > 0 && total > MaxChangeBytes {
+	return s.withinChangeLimit(id, members) && (g != nil && g.hasVacancy() && s.tolerates(g, members+derived, 2) || s.fits(id, limit, members+derived))
+}
+
+// withinChangeLimit reports whether the metadata of a group's members stays within MaxChangeBytes.
+func (s *Shard) withinChangeLimit(id string, growth int64) bool {
+	total := growth
+	if g := s.groups[id]; g != nil {
+		total += g.usage.members
+	}
+	if growth > 0 && total > MaxChangeBytes {
 		s.observe(LimitReached, id, "the members' metadata and assignments exceed %d bytes; split the group", MaxChangeBytes)
 		return false
 	}
-	return s.fits(id, limit, members+derived)
-}
-
-// updateFits is membersFit for current members. An ordinary rebalance can grow their metadata and assignments, so a group may
-// still double when its owner's share is used up, within a limit for all groups of that owner.
-func (s *Shard) updateFits(g *group, growth int64) bool {
-	owner := s.cfg.Tenants.memoryOf(g.owner)
-	tolerated := g.usage.members+growth <= min(2*g.usage.granted, MaxChangeBytes) &&
-		owner.excess+growth <= max(owner.bytes/excessDivisor, minExcessBytes)
-	return tolerated || s.membersFit(g.id, growth)
+	return true
 }
 
 // offsetsShare returns the share for a commit to a group that may be nil. adds is set if the commit has new partitions.

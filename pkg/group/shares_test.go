@@ -143,7 +143,7 @@ func TestFailoversDoNotRenewAShare(t *testing.T) {
 		h.failover()
 	}
 	h.consumer("b").heartbeat("epoch 2:")
-	expectEqual(t, "bytes of the principal that uses a loaded group", h.tenants.memoryOf("User:a").bytes, h.shard.groups[testGroup].usage.accounted)
+	expectEqual(t, "bytes of the principal that uses a loaded group", h.tenants.memoryOf("User:a").bytes, h.shard.groups[testGroup].usage.accounted.bytes)
 }
 
 func TestRebalancesExceedAShareOnlySlightly(t *testing.T) {
@@ -185,7 +185,7 @@ func TestPartitionsThatDoNotFitStayUnassigned(t *testing.T) {
 	h.leaveFree(100)
 	used := h.memory.Used()
 	grown := orders
-	grown.Partitions = 6
+	grown.Partitions = 60
 	h.setTopics(grown, wide)
 	a.heartbeat("epoch 2: orders[0 1]")
 	h.expectState("consumer Assigning")
@@ -198,8 +198,12 @@ func TestPartitionsThatDoNotFitStayUnassigned(t *testing.T) {
 	h.leaveFree(100)
 	a.heartbeat("epoch 3: orders[0 1 2 3]")
 
-	h.leaveFree(5000)
-	a.heartbeat("epoch 4: orders[0 1 2 3 4 5]")
+	h.leaveFree(12_000)
+	all := make([]int32, grown.Partitions)
+	for i := range all {
+		all[i] = int32(i)
+	}
+	a.heartbeat(fmt.Sprint("epoch 4: orders", all))
 	h.expectState("consumer Stable")
 	h.consumerOf(testGroup, "c", wide.Name).send(nil).expect(kerr.GroupMaxSizeReached)
 }

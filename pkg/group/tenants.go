@@ -29,8 +29,10 @@ type Tenants struct {
 }
 
 type tenantMemory struct {
-	// excess is the part of bytes that rebalances have taken beyond the principal's share.
+	// excess is the part of bytes that comes from the principal's allowance.
 	bytes, excess int64
+	// vacated is memory that groups were granted and may take again, so the principal's other groups must leave it free.
+	vacated int64
 }
 
 func (t *Tenants) memoryOf(principal string) tenantMemory {
@@ -39,8 +41,9 @@ func (t *Tenants) memoryOf(principal string) tenantMemory {
 	return t.memory[principal]
 }
 
-func (t *Tenants) charge(principal string, bytes, excess int64) {
-	if bytes == 0 && excess == 0 {
+// replace updates the part of a principal's memory that one group takes.
+func (t *Tenants) replace(principal string, before, after tenantMemory) {
+	if before == after {
 		return
 	}
 	t.mu.Lock()
@@ -49,7 +52,8 @@ func (t *Tenants) charge(principal string, bytes, excess int64) {
 		t.memory = map[string]tenantMemory{}
 	}
 	m := t.memory[principal]
-	if t.memory[principal] = (tenantMemory{m.bytes + bytes, m.excess + excess}); m.bytes+bytes == 0 {
+	m = tenantMemory{m.bytes + after.bytes - before.bytes, m.excess + after.excess - before.excess, m.vacated + after.vacated - before.vacated}
+	if t.memory[principal] = m; m == (tenantMemory{}) {
 		delete(t.memory, principal)
 	}
 }
@@ -75,9 +79,8 @@ func (t *Tenants) spend(principal string, now ident.Instant, steps int) {
 func (s *Shard) begin(now Time, client Client, id string) {
 	s.now, s.caller = now, client.Principal
 	if g := s.groups[id]; g != nil && g.owner == noOwner && client.Principal != noOwner {
-		u := &g.usage
-		s.cfg.Tenants.charge(noOwner, -u.accounted, -u.excess)
+		s.cfg.Tenants.replace(noOwner, g.usage.accounted, tenantMemory{})
 		g.owner = client.Principal
-		s.cfg.Tenants.charge(g.owner, u.accounted, u.excess)
+		s.cfg.Tenants.replace(g.owner, tenantMemory{}, g.usage.accounted)
 	}
 }
