@@ -100,7 +100,9 @@ func (s *Shard) loadOffset(key record.Key, value []byte) error {
 	if v.Version == 1 {
 		o.expireMillis = v.ExpireTimestamp
 	}
-	s.getOrCreate(key.Group).setOffset(key.Name, key.Partition, o)
+	g := s.getOrCreate(key.Group)
+	g.loadOwner(v.UnknownTags)
+	g.setOffset(key.Name, key.Partition, o)
 	return nil
 }
 

@@ -12,7 +12,7 @@ import (
 )
 
 // offsetRecordBytes bounds the fixed fields of an offset's key and value.
-const offsetRecordBytes = 64 + journal.RecordOverhead
+const offsetRecordBytes = 64 + ownerFieldBytes + journal.RecordOverhead
 
 // commit is one valid partition of an OffsetCommit request.
 type commit struct {

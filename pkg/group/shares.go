@@ -6,7 +6,7 @@ package group
 type share struct {
 	// own is how many times the free memory the principal may hold. Alone, it can fill own/(own+1) of the capacity.
 	own int64
-	// unowned is the same for loaded groups that no client has used yet, which could be the principal's. 0 ignores them.
+	// unowned is the same for loaded groups without an owner, which could be the principal's. 0 ignores them.
 	unowned int64
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/membudget"
+	"github.com/highwater-io/highwater/pkg/group/internal/record"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -133,6 +134,21 @@ func TestShardsDoNotSeeEachOthersReserves(t *testing.T) {
 }
 
 func TestFailoversDoNotRenewAShare(t *testing.T) {
+	for _, principal := range []string{"User:a", "User:CN=" + strings.Repeat("a", 200)} {
+		h := newHarness(t)
+		h.client.Principal = principal
+		h.setTopics(orders, wide)
+		h.leaveFree(512 << 10)
+		h.abandonGroups("bulk-", 100)
+		h.abandonGroups("small-", 1)
+		h.failover()
+		expectEqual(t, "groups created after a failover", h.abandonGroups("more-", 1), 0)
+		h.client.Principal += "b"
+		h.commitTo("other", 100).ok()
+	}
+}
+
+func TestGroupsWithoutAStoredOwnerLeaveRoomForRunningGroups(t *testing.T) {
 	h := newHarness(t)
 	h.setTopics(orders, wide)
 	h.leaveFree(512 << 10)
@@ -140,6 +156,13 @@ func TestFailoversDoNotRenewAShare(t *testing.T) {
 	for round := range 5 {
 		h.abandonGroups(fmt.Sprint("bulk-", round, "-"), 100)
 		h.abandonGroups(fmt.Sprint("small-", round, "-"), 1)
+		for i, r := range h.log {
+			var v kmsg.OffsetCommitValue
+			if key, _ := record.DecodeKey(r.Key); key.Type == record.Offset && v.ReadFrom(r.Value) == nil {
+				v.UnknownTags = kmsg.Tags{} // as release 0.2.0 wrote it
+				h.log[i].Value = v.AppendTo(nil)
+			}
+		}
 		h.failover()
 	}
 	h.consumer("b").heartbeat("epoch 2:")

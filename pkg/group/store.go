@@ -95,9 +95,10 @@ func offsetKey(group, topic string, partition int32) []byte {
 func (s *Shard) storeOffset(g *group, topic string, partition int32, o committedOffset) {
 	v := kmsg.OffsetCommitValue{
 		Version: 4, Offset: o.offset, LeaderEpoch: o.leaderEpoch, Metadata: o.metadata, CommitTimestamp: o.commitMillis, TopicID: o.topicID,
+		UnknownTags: g.ownerTags(),
 	}
 	if o.expireMillis >= 0 {
-		v.Version, v.ExpireTimestamp = 1, o.expireMillis // the only version with this field
+		v.Version, v.ExpireTimestamp = 1, o.expireMillis // the only version with this field; it has no tags
 	}
 	g.offsetsWritten = s.journal.Add(journal.Record{Key: offsetKey(g.id, topic, partition), Value: v.AppendTo(nil)})
 	g.setOffset(topic, partition, o)

@@ -14,9 +14,6 @@ const (
 	stepBurst = time.Second
 )
 
-// noOwner is the owner of a loaded group until a client uses it, because Kafka's records name no principal.
-const noOwner = ""
-
 // Tenants records what each principal uses in all shards of a node. The zero value is ready, and it is safe for concurrent use.
 type Tenants struct {
 	// probe is held while a shard tests how much memory is free.
@@ -73,14 +70,4 @@ func (t *Tenants) spend(principal string, now ident.Instant, steps int) {
 	}
 	maps.DeleteFunc(t.earned, func(_ string, at ident.Instant) bool { return at <= now })
 	t.earned[principal] = max(t.earned[principal], now).Add(time.Duration(steps) * stepTime)
-}
-
-// begin starts a client's request to a group that need not exist. A group without an owner gets that client's principal.
-func (s *Shard) begin(now Time, client Client, id string) {
-	s.now, s.caller = now, client.Principal
-	if g := s.groups[id]; g != nil && g.owner == noOwner && client.Principal != noOwner {
-		s.cfg.Tenants.replace(noOwner, g.usage.accounted, tenantMemory{})
-		g.owner = client.Principal
-		s.cfg.Tenants.replace(g.owner, tenantMemory{}, g.usage.accounted)
-	}
 }
