@@ -2,6 +2,7 @@
 package assignor
 
 import (
+	"iter"
 	"slices"
 
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -81,6 +82,23 @@ func newSubscribers(topics []Topic, members []Member, order func(a, b int) int) 
 		}
 	}
 	return s
+}
+
+// ofAny returns the indexes of the members that subscribe to at least one of the topics, in order.
+func (s *subscribers) ofAny(topics iter.Seq[int]) (members []int) {
+	found := make([]bool, len(s.classes))
+	for t := range topics {
+		for _, class := range s.byTopic[t] {
+			found[class] = true
+		}
+	}
+	for class, list := range s.classes {
+		if found[class] {
+			members = append(members, list...)
+		}
+	}
+	slices.SortFunc(members, s.order)
+	return members
 }
 
 // of returns the indexes of a topic's subscribers in order. They are valid until the next call.

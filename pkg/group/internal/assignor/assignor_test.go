@@ -1,6 +1,7 @@
 package assignor
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"testing"
@@ -123,6 +124,24 @@ func TestUniformMovesPartitionsOnlyToANewMemberOrFromAFormerOne(t *testing.T) {
 			expectWithin(members[m+1].Current, list)
 		}
 	})
+}
+
+func TestOneSearchForReceiversServesManyPartitions(t *testing.T) {
+	topics := []Topic{{ident.UUID{1}, 800}, {ident.UUID{2}, 1}}
+	members := []Member{{Topics: []int{0}}, {Topics: []int{1}}, {Topics: []int{0}}, {Topics: []int{0, 1}}}
+	u := &uniform{topics: topics, subscribers: newSubscribers(topics, members, cmp.Compare[int])}
+	for _, m := range members {
+		u.members = append(u.members, holder{topics: m.Topics, owned: map[int][]int32{}})
+	}
+	for index := range topics[0].Partitions {
+		u.members[0].add(0, index)
+	}
+	u.relieve(&u.members[0])
+	for m, want := range []int{699, 0, 51, 50} {
+		if got := u.members[m].load; got != want {
+			t.Errorf("member %d has %d partitions, want %d", m, got, want)
+		}
+	}
 }
 
 func TestRangeCoPartitionsAndPutsStaticMembersFirst(t *testing.T) {

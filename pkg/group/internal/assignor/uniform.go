@@ -2,6 +2,7 @@ package assignor
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -114,31 +115,34 @@ func (u *uniform) balance() (moved bool) {
 		if donor.load-receiver.load < 2 {
 			break
 		}
-		topic := topicToMove(donor, receiver)
-		if topic < 0 {
-			receiver = u.receiverFor(donor)
-			topic = topicToMove(donor, receiver)
-		}
-		if donor.load-receiver.load < 2 {
+		if topic := topicToMove(donor, receiver); topic >= 0 {
+			receiver.add(topic, donor.take(topic))
+		} else if !u.relieve(donor) {
 			donors = slices.DeleteFunc(donors, func(m int) bool { return m == d })
 			continue
 		}
-		receiver.add(topic, donor.take(topic))
 		moved = true
 	}
 	return moved
 }
 
-// receiverFor returns the least loaded subscriber of any topic of which the donor owns a partition.
-func (u *uniform) receiverFor(donor *holder) *holder {
-	best := -1
-	for t := range donor.owned {
-		m := u.leastLoaded(u.subscribers.of(t))
-		if best < 0 || cmp.Or(cmp.Compare(u.members[m].load, u.members[best].load), cmp.Compare(m, best)) < 0 {
-			best = m
+// relieve moves partitions from a donor to the least loaded subscribers of its topics, and reports whether it moved any. Finding
+// those can visit every subscription, so one search serves up to an eighth of the donor's partitions.
+func (u *uniform) relieve(donor *holder) bool {
+	receivers, before := u.subscribers.ofAny(maps.Keys(donor.owned)), donor.load
+	for before-donor.load <= before/8 {
+		r := u.leastLoaded(receivers) // they include the donor
+		receiver := &u.members[r]
+		if donor.load-receiver.load < 2 {
+			break
+		}
+		if topic := topicToMove(donor, receiver); topic >= 0 {
+			receiver.add(topic, donor.take(topic))
+		} else {
+			receivers = slices.DeleteFunc(receivers, func(m int) bool { return m == r })
 		}
 	}
-	return &u.members[best]
+	return donor.load < before
 }
 
 // topicToMove returns the topic in which the donor is furthest ahead of the receiver, which spreads each topic over the
