@@ -36,6 +36,19 @@ func TestLargeGroupBatchesItsAssignments(t *testing.T) {
 	h.commit("late", 501, 1).ok()
 }
 
+func TestMemberThatAwaitsItsFirstAssignmentCannotCommitAfterAFailover(t *testing.T) {
+	h := newHarness(t)
+	for i := range largeMembers + 1 {
+		h.consumer(fmt.Sprint("member-", i)).send(nil).ok()
+	}
+	late := h.consumerOf(testGroup, "late", payments.Name)
+	late.heartbeat("epoch 101:")
+	h.failover()
+	h.commit("late", 101, 1).expect(kerr.StaleMemberEpoch)
+	late.heartbeat("epoch 102: payments[0 1]")
+	h.commit("late", 102, 1).ok()
+}
+
 func TestMembersShareEqualSubscriptions(t *testing.T) {
 	h := newHarness(t)
 	names := make([]string, 1000)

@@ -7,5 +7,5 @@
 //
 // The files follow the protocols: classic*.go, consumer*.go and offsets*.go. migrate.go converts a group from one protocol
 // to the other. store.go writes the state in Kafka's record format, and load.go reads it back. memory.go estimates what a
-// group retains, and shares.go decides whether it may grow.
+// group retains, and shares.go and allowance.go decide whether it may grow.
 package group

@@ -210,6 +210,9 @@ func (s *Shard) restoreConsumer(g *group, values map[record.Key]storedValue) err
 		return err
 	}
 	for _, m := range c.members {
+		if len(m.held()) == 0 && m.current.Epoch < c.epoch {
+			m.joined = m.current.Epoch + 1 // it may have joined after its epoch's assignment
+		}
 		s.extendSession(g, m)
 		if m.current.State == record.Unrevoked && m.current.Epoch != staticLeaveEpoch {
 			s.awaitStep(g, m)
