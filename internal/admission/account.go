@@ -122,9 +122,14 @@ func (a *Account) DequeueResponse(n int64) {
 	a.gate.budget.Unsent.Release(a.responseCharge(n))
 }
 
-// responseCharge caps the charge for one response, so that a response of any size can be sent, one at a time.
+// responseCharge caps the charge for one response, so that a response of any size can be sent, one at a time. The cap
+// is below the principal's share, or any small response on another of its connections would displace a large one.
 func (a *Account) responseCharge(n int64) int64 {
-	return min(n, shareOf(a.gate.budget.Unsent.Capacity()))
+	room := a.gate.budget.Unsent.Capacity()
+	if a.gate.multiTenant {
+		room = shareOf(room)
+	}
+	return min(n, room/4*3)
 }
 
 // Begin records progress and starts, or restarts, a wait for the client.

@@ -153,3 +153,13 @@ func TestPrincipalWithTheMostConnectionsYieldsThem(t *testing.T) {
 		}
 	})
 }
+
+func TestLargestResponseIsSentAlongsideThePrincipalsSmallOnes(t *testing.T) {
+	g := newTenantGate(100)
+	before, _ := connect(t, g, "a")
+	large, conn := connect(t, g, "a")
+	after, _ := connect(t, g, "a")
+	if err := errors.Join(before.QueueResponse(100), large.QueueResponse(2*capacity), after.QueueResponse(100)); err != nil || conn.evicted {
+		t.Errorf("evicted: %v; error: %v", conn.evicted, err)
+	}
+}
