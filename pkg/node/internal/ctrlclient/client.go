@@ -35,6 +35,7 @@ const (
 type Client struct {
 	pool    *wire.Pool
 	timeout time.Duration
+	probing sync.Map // set of the *wire.Conn with a probe in flight
 
 	mu      sync.Mutex
 	leader  raft.Leadership
@@ -68,17 +69,42 @@ func (c *Client) Leader() (raft.Leadership, <-chan struct{}) {
 // Request sends a request with the client's timeout. It never retries, because only the caller knows whether that is
 // safe.
 func (c *Client) Request(ctx context.Context, lane string, req kmsg.Request) (kmsg.Response, error) {
-	return c.RequestWithin(ctx, lane, c.timeout, req)
+	resp, _, err := c.request(ctx, lane, c.timeout, req)
+	return resp, err
 }
 
-// RequestWithin is Request with a different timeout.
+// RequestWithin is Request with a different timeout, for callers that may cancel ctx earlier. The connection is still
+// closed if the controller stays silent.
 func (c *Client) RequestWithin(ctx context.Context, lane string, timeout time.Duration, req kmsg.Request) (kmsg.Response, error) {
+	resp, conn, err := c.request(ctx, lane, timeout, req)
+	if conn != nil && errors.Is(err, context.Canceled) {
+		c.probe(conn, timeout)
+	}
+	return resp, err
+}
+
+// probe closes a connection unless the controller responds to its pending requests within timeout. Only a missed deadline
+// reveals a dead connection, and a cancelled request never misses one.
+func (c *Client) probe(conn *wire.Conn, timeout time.Duration) {
+	if _, running := c.probing.LoadOrStore(conn, nil); running {
+		return
+	}
+	go func() {
+		defer c.probing.Delete(conn)
+		ctx, cancel := context.WithTimeout(context.Background(), timeout)
+		defer cancel()
+		_, _ = conn.RequestMax(ctx, kmsg.NewPtrApiVersionsRequest(), 0) // responses arrive in order
+	}()
+}
+
+// request also returns the connection that it used, if any.
+func (c *Client) request(ctx context.Context, lane string, timeout time.Duration, req kmsg.Request) (kmsg.Response, *wire.Conn, error) {
 	leader, changed := c.Leader()
 	if leader.Leader == ident.NoNode {
-		return nil, ErrNoController
+		return nil, nil, ErrNoController
 	}
 	if len(leader.Endpoints) == 0 {
-		return nil, fmt.Errorf("%w: the address of quorum leader %d is unknown", ErrNoController, leader.Leader)
+		return nil, nil, fmt.Errorf("%w: the address of quorum leader %d is unknown", ErrNoController, leader.Leader)
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -98,7 +124,12 @@ func (c *Client) RequestWithin(ctx context.Context, lane string, timeout time.Du
 		cancel()
 	}()
 	e := leader.Endpoints[0]
-	return c.pool.Peer(net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))), lane).Request(ctx, req)
+	conn, err := c.pool.Peer(net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))), lane).Conn(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	resp, err := conn.Request(ctx, req)
+	return resp, conn, err
 }
 
 // ConnectionRefused reports whether the host is up but nothing listens on the port, so the request was not delivered.

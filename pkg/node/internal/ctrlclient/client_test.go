@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/testkit/virtualtime"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/quorum/raft"
 	"github.com/highwater-io/highwater/pkg/wire"
@@ -66,6 +67,47 @@ func TestRequestWaitsForItsControllerUntilAnotherOneLeads(t *testing.T) {
 					t.Error(err)
 				}
 			})
+		})
+	}
+}
+
+func TestAbandonedRequestsCloseOnlyAConnectionThatStaysSilent(t *testing.T) {
+	const timeout = 15 * time.Second
+	for _, responds := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			received := make(chan *wire.Request, 3)
+			server, err := wire.NewServer(wire.ServerConfig{Listener: wire.Controller, Handler: wire.HandlerFunc(func(req *wire.Request) { received <- req })})
+			if err != nil {
+				t.Fatal(err)
+			}
+			connections := 0
+			client := New(&wire.Pool{Dialer: &wire.Dialer{DialContext: func(context.Context, string, string) (net.Conn, error) {
+				connections++
+				here, there := net.Pipe()
+				server.ServeConn(there)
+				return here, nil
+			}}}, time.Hour)
+			defer server.Close()
+			defer client.Close()
+			client.SetLeader(raft.Leadership{Leader: 1000, Endpoints: []raft.Endpoint{{Host: "controller", Port: 1}}})
+			abandon := func() *wire.Request {
+				ctx, cancel := context.WithCancel(t.Context())
+				time.AfterFunc(time.Second, cancel)
+				if _, err := client.RequestWithin(ctx, LaneAdmin, timeout, kmsg.NewPtrDescribeClusterRequest()); !errors.Is(err, context.Canceled) {
+					t.Fatalf("got %v", err)
+				}
+				return <-received
+			}
+			for _, req := range []*wire.Request{abandon(), abandon()} {
+				if responds {
+					req.Reply(req.Body.ResponseKind())
+				}
+			}
+			virtualtime.Sleep(timeout)
+			abandon()
+			if kept := connections == 1; kept != responds {
+				t.Errorf("the controller responds: %v; %d connections", responds, connections)
+			}
 		})
 	}
 }
