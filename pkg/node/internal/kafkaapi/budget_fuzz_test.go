@@ -34,7 +34,7 @@ const (
 	unchargedBytes = 256 << 10
 )
 
-// groupAPIs keep their state in the coordinator, which accounts for it.
+// groupAPIs keep their state in the coordinator, which accounts for it. Package group has their fuzz target.
 var groupAPIs = []kmsg.Key{
 	kmsg.FindCoordinator, kmsg.JoinGroup, kmsg.SyncGroup, kmsg.Heartbeat, kmsg.LeaveGroup, kmsg.ConsumerGroupHeartbeat, kmsg.OffsetCommit,
 	kmsg.OffsetFetch, kmsg.OffsetDelete, kmsg.ListGroups, kmsg.DescribeGroups, kmsg.ConsumerGroupDescribe, kmsg.DeleteGroups,
