@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"sync"
 	"time"
 
 	"github.com/highwater-io/highwater/internal/membudget"
@@ -34,17 +35,30 @@ const (
 
 // Limiter bounds the memory and CPU that a node spends on reading records. It is safe for concurrent use.
 //
-// A Job takes resources in one order, which rules out deadlock: stored, slots, codecs.
+// A Job takes resources in one order, which rules out deadlock: its share's stored, the node's stored, its share's slots
+// and codecs, the node's slots and codecs.
 type Limiter struct {
+	resources
+
+	mu     sync.Mutex
+	shares map[string]*share
+}
+
+// resources belong to the node or to a share.
+type resources struct {
 	stored *membudget.Pool // batches loaded from disk
 	slots  chan struct{}   // Jobs with excess output take turns, one batch at a time
 	codecs *membudget.Pool // windows, blocks and tables
 }
 
+func newResources(pool *membudget.Pool, slots int) resources {
+	return resources{stored: membudget.NewPool(pool.Capacity() / 8), slots: make(chan struct{}, max(1, slots)), codecs: pool}
+}
+
 // NewLimiter returns a Limiter that charges codec memory to pool and decompresses at most slots highly compressed
 // batches concurrently. Batches loaded from disk get an additional 1/8 of the pool's capacity.
 func NewLimiter(pool *membudget.Pool, slots int) *Limiter {
-	return &Limiter{stored: membudget.NewPool(pool.Capacity() / 8), slots: make(chan struct{}, max(1, slots)), codecs: pool}
+	return &Limiter{resources: newResources(pool, slots), shares: map[string]*share{}}
 }
 
 // Job accounts for the batches that one goroutine reads in sequence. A nil Job has no limits except MaxBytes.
@@ -53,6 +67,8 @@ type Job struct {
 	ctx      context.Context
 	deadline time.Time // zero if the Job is not bounded
 	excess   int64
+	// principal is empty if the Job is not limited to a share.
+	principal string
 }
 
 // BoundedJob starts a Job with limited time and output, for a request or for work that can be resumed.
@@ -83,12 +99,18 @@ func (j *Job) Err() error {
 // WithBuffer calls use with n bytes to load a stored batch into. Batches that exceed the limit run one at a time.
 func (j *Job) WithBuffer(n int, use func([]byte) error) error {
 	if j != nil {
-		pool := j.limiter.stored
-		charge := min(bufferBytes(int64(n)), pool.Largest())
-		if err := j.acquire(pool, charge); err != nil {
-			return err
+		var pools []*membudget.Pool
+		if s := j.enterShare(); s != nil {
+			defer j.leaveShare(s)
+			pools = append(pools, s.stored)
 		}
-		defer pool.Release(charge)
+		for _, pool := range append(pools, j.limiter.stored) {
+			charge := min(bufferBytes(int64(n)), pool.Largest())
+			if err := j.acquire(pool, charge); err != nil {
+				return err
+			}
+			defer pool.Release(charge)
+		}
 	}
 	b := buffer.Get(n)
 	defer b.Release()
@@ -97,6 +119,12 @@ func (j *Job) WithBuffer(n int, use func([]byte) error) error {
 
 // reservation is the resources of one open Reader.
 type reservation struct {
+	grant        // of the node's resources
+	share *share // may be nil
+	own   grant  // of the share's
+}
+
+type grant struct {
 	bytes int64
 	slot  bool
 }
@@ -131,25 +159,50 @@ func (j *Job) reserve(decoder, encoder int64, slot bool) (reservation, error) {
 		return reservation{}, fmt.Errorf("%w: decompression needs %d bytes of memory and the limit is %d; "+
 			"use smaller batches or a lower compression level, or raise the node's memory limit", ErrTooLarge, decoder, limit)
 	}
-	if slot {
-		if err := j.takeSlot(); err != nil {
-			return reservation{}, err
-		}
+	r, wanted := reservation{share: j.enterShare()}, grant{decoder + encoder, slot}
+	var err error
+	if r.share != nil {
+		r.own, err = j.take(&r.share.resources, wanted)
 	}
-	bytes := min(decoder+encoder, pool.Largest())
-	if err := j.acquire(pool, bytes); err != nil {
-		j.release(reservation{slot: slot})
+	if err == nil {
+		r.grant, err = j.take(&j.limiter.resources, wanted)
+	}
+	if err != nil {
+		j.release(r)
 		return reservation{}, err
 	}
-	return reservation{bytes, slot}, nil
+	return r, nil
+}
+
+// take returns what it has acquired, also after an error.
+func (j *Job) take(from *resources, wanted grant) (grant, error) {
+	if wanted.slot {
+		if err := j.takeSlot(from.slots); err != nil {
+			return grant{}, err
+		}
+	}
+	wanted.bytes = min(wanted.bytes, from.codecs.Largest())
+	if err := j.acquire(from.codecs, wanted.bytes); err != nil {
+		return grant{slot: wanted.slot}, err
+	}
+	return wanted, nil
 }
 
 func (j *Job) release(r reservation) {
-	if r.bytes > 0 {
-		j.limiter.codecs.Release(r.bytes)
+	if j == nil {
+		return
 	}
-	if r.slot {
-		<-j.limiter.slots
+	j.limiter.release(r.grant)
+	if r.share != nil {
+		r.share.release(r.own)
+		j.leaveShare(r.share)
+	}
+}
+
+func (r *resources) release(g grant) {
+	r.codecs.Release(g.bytes)
+	if g.slot {
+		<-r.slots
 	}
 }
 
@@ -158,18 +211,26 @@ func (j *Job) shrink(r reservation, n int64) reservation {
 	if j == nil {
 		return r
 	}
-	if n < r.bytes && j.limiter.codecs.TryAcquire(n) {
-		j.release(r)
-		return reservation{bytes: n}
+	r.grant = j.limiter.shrink(r.grant, n)
+	if r.share != nil {
+		r.own = r.share.shrink(r.own, n)
 	}
-	j.release(reservation{slot: r.slot})
-	return reservation{bytes: r.bytes}
+	return r
 }
 
-func (j *Job) takeSlot() error {
+func (r *resources) shrink(g grant, n int64) grant {
+	if n < g.bytes && r.codecs.TryAcquire(n) {
+		r.release(g)
+		return grant{bytes: n}
+	}
+	r.release(grant{slot: g.slot})
+	return grant{bytes: g.bytes}
+}
+
+func (j *Job) takeSlot(slots chan<- struct{}) error {
 	return j.wait(func(ctx context.Context) error {
 		select {
-		case j.limiter.slots <- struct{}{}:
+		case slots <- struct{}{}:
 			return nil
 		case <-ctx.Done():
 			return ctx.Err()

@@ -65,7 +65,7 @@ func (n *Node) openBroker() (*broker, error) {
 	api := kafkaapi.NewBroker(kafkaapi.BrokerOptions{
 		Config: cfg, Logger: n.logger, Clock: n.clock, Memory: n.memory, Metrics: n.metrics.api,
 		Controller: n.controllers, Replicas: manager, Followers: manager, Unreachable: unreachable, Epoch: session.Epoch,
-		Groups: groups, Settings: n.settings,
+		Groups: groups, Settings: n.settings, MultiTenant: n.multiTenant(),
 	})
 	n.quorum.SubscribeAccessControl(api.ACLsChanged)
 	n.quorum.Subscribe(api, groups, manager)

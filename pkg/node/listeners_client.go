@@ -9,9 +9,14 @@ import (
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
-// newClientGate limits each principal to a share, unless all clients are anonymous and so have the same principal.
+// multiTenant reports whether each principal is limited to a share of the pools. Without authentication, all clients have the
+// same principal.
+func (n *Node) multiTenant() bool {
+	return slices.ContainsFunc(n.cfg.clientListeners(), ClientListener.authenticates)
+}
+
 func (n *Node) newClientGate() *admission.Gate {
-	if slices.ContainsFunc(n.cfg.clientListeners(), ClientListener.authenticates) {
+	if n.multiTenant() {
 		return admission.NewMultiTenantGate(n.memory.Clients)
 	}
 	return admission.NewGate(n.memory.Clients)

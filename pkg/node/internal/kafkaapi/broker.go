@@ -20,6 +20,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas"
 	"github.com/highwater-io/highwater/pkg/node/internal/sequence"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
+	"github.com/highwater-io/highwater/pkg/wire"
 )
 
 // Replicas gives the handlers access to the partitions on this broker.
@@ -61,6 +62,8 @@ type BrokerOptions struct {
 	Unreachable *UnreachableLeaders
 	Groups      Groups
 	Settings    *config.Live
+	// MultiTenant limits each client principal to a share of the fetch sessions and of decompression.
+	MultiTenant bool
 	// Epoch returns the broker epoch, or -1 before registration.
 	Epoch func() int64
 }
@@ -80,6 +83,7 @@ type Broker struct {
 	epoch       func() int64
 	groups      Groups
 	settings    *config.Live
+	multiTenant bool
 
 	sessions       *fetchSessions
 	quotas         *quota.Limiter
@@ -97,7 +101,7 @@ func NewBroker(o BrokerOptions) *Broker {
 		controllers: o.Controller, replicas: o.Replicas, followers: o.Followers, unreachable: o.Unreachable, epoch: o.Epoch,
 		groups: o.Groups, settings: cmp.Or(o.Settings, config.NewLive(config.Settings{})),
 		sessions: newFetchSessions(o.Clock), creator: newTopicCreator(o), quotas: quota.NewLimiter(o.Clock.Now, o.Logger),
-		sequences: sequence.NewGuard(),
+		sequences: sequence.NewGuard(), multiTenant: o.MultiTenant,
 	}
 	b.producerIDs = newProducerIDs(b)
 	return b
@@ -118,6 +122,19 @@ func (b *Broker) MetadataChanged(delta *metadata.Delta, image *metadata.Image) {
 		b.sequences.TopicDeleted(topic.Name)
 	}
 	b.quotas.Update(image)
+}
+
+// limitedToShare reports whether a request may use only its principal's share of a pool.
+func (b *Broker) limitedToShare(req *wire.Request) bool {
+	return b.multiTenant && req.Listener == wire.External
+}
+
+func (b *Broker) decompressionJob(req *wire.Request) *compression.Job {
+	job := b.replicas.DecompressionJob(req.Context())
+	if b.limitedToShare(req) {
+		job.LimitToShareOf(req.Principal.Name)
+	}
+	return job
 }
 
 // ServedFollowerRead reports whether a consumer has ever read from a follower on this broker (KIP-392). It never resets:

@@ -65,7 +65,7 @@ func newFetchReader(b *Broker, req *wire.Request, body *kmsg.FetchRequest) *fetc
 	id, epoch := wire.FetchReplica(body)
 	return &fetchReader{
 		broker: b, consumer: id < 0, replica: ident.NodeID(id), principal: req.Principal, byID: body.Version >= 13,
-		rack: body.Rack, memory: newSessionMemory(b.memory, req.Listener),
+		rack: body.Rack, memory: b.newSessionMemory(req),
 		brokerEpoch: epoch, parts: replication.NewFetchSession[readerSlot](countPartitions(body)),
 	}
 }

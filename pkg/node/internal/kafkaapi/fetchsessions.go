@@ -18,12 +18,13 @@ type fetchSessions struct {
 	clock   loop.Clock
 	metrics fetchSessionMetrics
 
-	mu    sync.Mutex
-	cache *replication.SessionCache[*fetchReader]
+	mu     sync.Mutex
+	cache  *replication.SessionCache[*fetchReader]
+	shares sessionShares
 }
 
 func newFetchSessions(c loop.Clock) *fetchSessions {
-	return &fetchSessions{clock: c, metrics: newFetchSessionMetrics(), cache: replication.NewSessionCache[*fetchReader]()}
+	return &fetchSessions{clock: c, metrics: newFetchSessionMetrics(), cache: replication.NewSessionCache[*fetchReader](), shares: sessionShares{}}
 }
 
 // add makes a reader's fetch the first of a session, if there is a slot and memory for one.

@@ -22,7 +22,7 @@ func (b *Broker) listOffsets(req *wire.Request) {
 	body := req.Body.(*kmsg.ListOffsetsRequest)
 	image, wait := b.replicas.Image(), b.newLeaderWait(maxLeaderWait)
 	resp := kmsg.NewPtrListOffsetsResponse()
-	job := b.replicas.DecompressionJob(req.Context())
+	job := b.decompressionJob(req)
 	mentions := map[log.TopicIndex]int{}
 	for _, t := range body.Topics {
 		for _, p := range t.Partitions {

@@ -4,6 +4,7 @@ import (
 	"net"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -68,6 +69,62 @@ func TestIdleSessionYieldsItsMemory(t *testing.T) {
 	if code := b.fetchInSession(idle, 1, 0).ErrorCode; code != kerr.FetchSessionIDNotFound.Code {
 		t.Errorf("idle session: error code %d", code)
 	}
+}
+
+func TestPrincipalLeavesSessionsForOthers(t *testing.T) {
+	for name, c := range map[string]struct{ room, sessions int }{
+		"memory": {100, 75},
+		"slots":  {10_000, 750},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newTestBroker(t)
+			b.multiTenant, b.memory.Clients.Sessions = true, membudget.NewQuota(int64(c.room)*requestcost.FetchPartitionBytes)
+			fetch := func(principal string, id, epoch int32) int32 {
+				req := nodetest.FetchRequest(nodetest.OrdersID, 0, 1, 0)
+				req.SessionID, req.SessionEpoch = id, epoch
+				backends := Backends{Broker: b.Broker, Authorizer: wire.AllowAll{}}
+				return roundTrip(t, backends, wire.External, wire.Principal{Type: "User", Name: principal}, req).(*kmsg.FetchResponse).SessionID
+			}
+			var ids []int32
+			for id := fetch("hog", 0, 0); id != 0; id = fetch("hog", 0, 0) {
+				ids = append(ids, id)
+			}
+			if other := fetch("other", 0, 0); len(ids) != c.sessions || other == 0 {
+				t.Fatalf("one principal has %d sessions, want %d; another got the id %d", len(ids), c.sessions, other)
+			}
+			fetch("hog", ids[0], replication.FinalSessionEpoch)
+			if fetch("hog", 0, 0) == 0 {
+				t.Error("a closed session still counts towards the share")
+			}
+			b.sessions.clock = b.sessions.clock.Advanced(replication.DefaultSessionEviction + time.Second)
+			if fetch("hog", 0, 0) == 0 || len(b.sessions.shares) != 1 {
+				t.Errorf("idle sessions still count: %v", b.sessions.shares)
+			}
+		})
+	}
+}
+
+func TestRequestsDecompressInTheirPrincipalsShare(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b, done := newTestBroker(t), make(chan struct{})
+		b.multiTenant = true
+		var admitted atomic.Int32
+		load := func(principal string, bytes int) {
+			req := wire.NewRequest(t.Context(), wire.Header{}, nil, wire.Principal{Name: principal}, nil, nil)
+			req.Listener = wire.External
+			job := b.decompressionJob(req)
+			go func() { _ = job.WithBuffer(bytes, func([]byte) error { admitted.Add(1); <-done; return nil }) }()
+			synctest.Wait()
+		}
+		for range 64 {
+			load("hog", 1<<20)
+		}
+		hogs := admitted.Load()
+		if load("other", 1<<20); admitted.Load() != hogs+1 {
+			t.Errorf("a lookup waits behind %d of another principal", hogs)
+		}
+		close(done)
+	})
 }
 
 func describeOrders(version int16, times int) *kmsg.DescribeConfigsRequest {

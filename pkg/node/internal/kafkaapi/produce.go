@@ -65,7 +65,7 @@ func (b *Broker) produce(req *wire.Request) {
 	op := &produceOp{broker: b, req: req, acks: body.Acks, resp: kmsg.NewPtrProduceResponse(), remaining: 1}
 	op.resp.ThrottleMillis = b.throttleProduce(req)
 	op.timeout = time.Duration(body.TimeoutMillis) * time.Millisecond
-	op.job = b.replicas.DecompressionJob(req.Context())
+	op.job = b.decompressionJob(req)
 	b.metrics.produces.Inc()
 	image, wait := b.replicas.Image(), b.newLeaderWait(op.timeout)
 	partitions := 0
