@@ -113,8 +113,8 @@ func (s *Shard) charge() {
 // available reports whether memory is free. Memory can tell only by lending it, and a share's reserve can be all that is free, so
 // the shards take turns.
 func (s *Shard) available(bytes int64) bool {
-	s.cfg.Tenants.probe.Lock()
-	defer s.cfg.Tenants.probe.Unlock()
+	s.cfg.Tenants.lock()
+	defer s.cfg.Tenants.unlock()
 	if !s.cfg.Memory.TryAcquire(bytes) {
 		return false
 	}

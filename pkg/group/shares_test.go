@@ -117,7 +117,7 @@ func (m yieldingMemory) TryAcquire(bytes int64) bool {
 }
 
 func TestShardsDoNotSeeEachOthersReserves(t *testing.T) {
-	cfg := Config{Memory: yieldingMemory{membudget.NewQuota(100)}, Tenants: &Tenants{}}
+	cfg := Config{Memory: yieldingMemory{membudget.NewQuota(100)}, Tenants: &Tenants{Mutex: &sync.Mutex{}}}
 	var shards sync.WaitGroup
 	for range 8 {
 		shards.Go(func() {

@@ -2,7 +2,6 @@ package group
 
 import (
 	"maps"
-	"sync"
 	"time"
 
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -14,12 +13,14 @@ const (
 	stepBurst = time.Second
 )
 
-// Tenants records what each principal uses in all shards of a node. The zero value is ready, and it is safe for concurrent use.
+// Tenants records what each principal uses in all shards of a node. The zero value is for shards on a single goroutine.
 type Tenants struct {
-	// probe is held while a shard tests how much memory is free.
-	probe sync.Mutex
+	// Mutex is required if the shards run concurrently. A shard may call Memory while it holds it.
+	Mutex interface {
+		Lock()
+		Unlock()
+	}
 
-	mu     sync.Mutex
 	memory map[string]tenantMemory
 	// earned is the time at which a principal will have earned the steps that it has spent.
 	earned map[string]ident.Instant
@@ -32,9 +33,21 @@ type tenantMemory struct {
 	vacated int64
 }
 
+func (t *Tenants) lock() {
+	if t.Mutex != nil {
+		t.Mutex.Lock()
+	}
+}
+
+func (t *Tenants) unlock() {
+	if t.Mutex != nil {
+		t.Mutex.Unlock()
+	}
+}
+
 func (t *Tenants) memoryOf(principal string) tenantMemory {
-	t.mu.Lock()
-	defer t.mu.Unlock()
+	t.lock()
+	defer t.unlock()
 	return t.memory[principal]
 }
 
@@ -43,8 +56,8 @@ func (t *Tenants) replace(principal string, before, after tenantMemory) {
 	if before == after {
 		return
 	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
+	t.lock()
+	defer t.unlock()
 	if t.memory == nil {
 		t.memory = map[string]tenantMemory{}
 	}
@@ -57,14 +70,14 @@ func (t *Tenants) replace(principal string, before, after tenantMemory) {
 
 // steps returns how many steps a principal may spend. It is negative after an overrun.
 func (t *Tenants) steps(principal string, now ident.Instant) int {
-	t.mu.Lock()
-	defer t.mu.Unlock()
+	t.lock()
+	defer t.unlock()
 	return int((stepBurst - max(t.earned[principal], now).Sub(now)) / stepTime)
 }
 
 func (t *Tenants) spend(principal string, now ident.Instant, steps int) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
+	t.lock()
+	defer t.unlock()
 	if t.earned == nil {
 		t.earned = map[string]ident.Instant{}
 	}

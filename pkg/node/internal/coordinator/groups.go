@@ -3,6 +3,7 @@ package coordinator
 import (
 	"crypto/rand"
 	"log/slog"
+	"sync"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
@@ -37,7 +38,7 @@ type Groups struct {
 
 // NewGroups returns a coordinator without partitions. The caller subscribes it to metadata, and finally calls Stop.
 func NewGroups(o Options) *Groups {
-	cfg := group.Config{Timing: o.Timing, Memory: o.Memory, Tenants: &group.Tenants{}, NewID: randomID, Observe: newEventLog(o.Logger, o.Metrics).observe}
+	cfg := group.Config{Timing: o.Timing, Memory: o.Memory, Tenants: &group.Tenants{Mutex: &sync.Mutex{}}, NewID: randomID, Observe: newEventLog(o.Logger, o.Metrics).observe}
 	r := &runtime[*groupMachine]{
 		topic: group.OffsetsTopic, self: o.NodeID, logger: o.Logger, clock: o.Clock, log: o.Log, loaded: o.Metrics.loaded,
 		newMachine: func() *groupMachine { return &groupMachine{Shard: group.NewShard(cfg)} },
