@@ -73,6 +73,23 @@ func TestOnePrincipalLeavesRoomForRequestsOfEverySize(t *testing.T) {
 	}
 }
 
+func TestTheLargestUploadLeavesRoomForOtherPrincipals(t *testing.T) {
+	for _, limit := range []int64{membudget.MinLimit, 512 << 20} {
+		budget := membudget.New(limit)
+		largest := budget.Clients.Bodies.Largest()
+		budget.AddTenantHeadroom()
+		if got := budget.Clients.Bodies.Largest(); got != largest {
+			t.Errorf("the largest upload changed from %d to %d bytes", largest, got)
+		}
+		g := NewMultiTenantGate(budget.Clients)
+		hog, _ := connect(t, g, "hog")
+		other, _ := connect(t, g, "other")
+		if err := errors.Join(hog.Acquire(t.Context(), Body, largest, 0), other.Acquire(t.Context(), Body, limit/16, 0)); err != nil {
+			t.Errorf("limit %d: %v", limit, err)
+		}
+	}
+}
+
 func TestShareAllowsTheLargestReservationAndOutlivesItsConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		defer endReclaim(func() {})

@@ -63,6 +63,15 @@ type Traffic struct {
 // New divides limit bytes. Zero means DefaultLimit, and a limit below MinLimit is raised to it.
 func New(limit int64) *Budget { return divide(limit, openFileLimit()) }
 
+// AddTenantHeadroom enlarges the clients' Bodies by a third, but not its largest reservation. A client decides how long
+// its upload takes, so even the largest must fit the three quarters of the pool that one principal may use.
+// Call it before the budget is used.
+func (b *Budget) AddTenantHeadroom() {
+	bodies := NewPool(b.Clients.Bodies.Capacity() / 3 * 4)
+	bodies.classes[len(bodies.classes)-1].largest = b.Clients.Bodies.Largest()
+	b.Clients.Bodies = bodies
+}
+
 func divide(limit int64, openFiles int) *Budget {
 	if limit == 0 {
 		limit = DefaultLimit

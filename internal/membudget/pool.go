@@ -63,7 +63,7 @@ func NewPool(capacity int64) *Pool {
 // Capacity is the limit on the sum of all reservations.
 func (p *Pool) Capacity() int64 { return p.capacity }
 
-// Largest is the limit on a single reservation: 13/16 of the capacity.
+// Largest is the limit on a single reservation: at most 13/16 of the capacity.
 func (p *Pool) Largest() int64 { return p.classes[len(p.classes)-1].largest }
 
 // Used is the sum of all reservations.

@@ -17,6 +17,7 @@ func (n *Node) multiTenant() bool {
 
 func (n *Node) newClientGate() *admission.Gate {
 	if n.multiTenant() {
+		n.memory.AddTenantHeadroom()
 		return admission.NewMultiTenantGate(n.memory.Clients)
 	}
 	return admission.NewGate(n.memory.Clients)
