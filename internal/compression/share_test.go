@@ -57,6 +57,7 @@ func TestBacklogOfOnePrincipalDelaysAnotherByOneBatch(t *testing.T) {
 			}
 			cancel()
 			virtualtime.Sleep(maxDuration)
+			synctest.Wait()
 			expectIdle(t, l)
 		})
 	}
