@@ -20,6 +20,7 @@ import (
 	"github.com/highwater-io/highwater/internal/membudget"
 	"github.com/highwater-io/highwater/internal/testkit/virtualtime"
 	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/exec"
@@ -34,13 +35,7 @@ const (
 	unchargedBytes = 256 << 10
 )
 
-// groupAPIs keep their state in the coordinator, which accounts for it. Package group has their fuzz target.
-var groupAPIs = []kmsg.Key{
-	kmsg.FindCoordinator, kmsg.JoinGroup, kmsg.SyncGroup, kmsg.Heartbeat, kmsg.LeaveGroup, kmsg.ConsumerGroupHeartbeat, kmsg.OffsetCommit,
-	kmsg.OffsetFetch, kmsg.OffsetDelete, kmsg.ListGroups, kmsg.DescribeGroups, kmsg.ConsumerGroupDescribe, kmsg.DeleteGroups,
-}
-
-// fuzzedRoutes returns every listener and API of the route table, except those of groups.
+// fuzzedRoutes returns every listener and API of the route table.
 func fuzzedRoutes() (routes []routeKey) {
 	for _, entry := range new(Router).table() {
 		listeners := entry.on
@@ -48,7 +43,7 @@ func fuzzedRoutes() (routes []routeKey) {
 			listeners = slices.Concat(listeners, external)
 		}
 		for _, listener := range listeners {
-			if !slices.Contains(groupAPIs, entry.key) && (listener != wire.Internal || entry.key == kmsg.Fetch) {
+			if listener != wire.Internal || entry.key == kmsg.Fetch {
 				routes = append(routes, routeKey{listener, entry.key})
 			}
 		}
@@ -79,6 +74,9 @@ func (g *requestGenerator) fill(v reflect.Value, name string) {
 		*value = oneOf(g, nodetest.OrdersID, nodetest.OrdersID, ident.UUID{}, ident.UUID{1: byte(g.random.Int())})
 	case *string:
 		*value = oneOf(g, "orders", "orders", "orders", "0", fmt.Sprint(g.random.Int()), strings.Repeat("x", 249))
+		if name == "ServerAssignor" {
+			*value = "uniform"
+		}
 	case *[]byte:
 		*value = make([]byte, g.length(1)*16)
 		if name == "Records" {
@@ -95,7 +93,7 @@ func (g *requestGenerator) fillByKind(v reflect.Value, name string) {
 	switch {
 	case v.CanInt():
 		v.SetInt(g.number(name))
-	case v.Kind() == reflect.Pointer && name != "TransactionID" && name != "TransactionalID":
+	case v.Kind() == reflect.Pointer && !slices.Contains([]string{"TransactionID", "TransactionalID", "SubscribedTopicRegex"}, name):
 		v.Set(reflect.New(v.Type().Elem()))
 		g.fill(v.Elem(), name)
 	case v.Kind() == reflect.Slice:
@@ -116,15 +114,16 @@ func (g *requestGenerator) number(field string) int64 {
 	switch field {
 	case "Partition", "Partitions":
 		return oneOf(g, g.random.Int64N(fuzzPartitions), g.random.Int64N(1<<20))
-	case "ReplicaID", "ID", "CurrentLeaderEpoch", "LastFetchedEpoch":
+	case "ReplicaID", "ID", "CurrentLeaderEpoch", "LastFetchedEpoch", "Generation":
 		return -1
-	case "SessionID", "SessionEpoch", "FetchOffset":
+	case "SessionID", "SessionEpoch", "FetchOffset", "MemberEpoch":
 		return 0
 	case "Acks":
 		return oneOf[int64](g, 1, -1)
 	case "ResourceType":
 		return oneOf[int64](g, 2, 2, 4)
-	case "TimeoutMillis", "MaxWaitMillis", "MinBytes", "MaxBytes", "PartitionMaxBytes", "ResponsePartitionLimit":
+	case "TimeoutMillis", "MaxWaitMillis", "MinBytes", "MaxBytes", "PartitionMaxBytes", "ResponsePartitionLimit",
+		"SessionTimeoutMillis", "RebalanceTimeoutMillis":
 		return 10_000
 	}
 	return g.random.Int64N(4) - 1
@@ -167,7 +166,7 @@ func liveHeapBytes() int64 {
 }
 
 func chargedBytes(budget *membudget.Budget) int64 {
-	total := budget.Decompression.Used() + budget.ProducerState.Used()
+	total := budget.Decompression.Used() + budget.ProducerState.Used() + budget.Groups.Used()
 	for _, t := range []membudget.Traffic{budget.Clients, budget.Peers} {
 		total += t.Bodies.Used() + t.Decoded.Used() + t.Fetches.Used() + t.Responses.Used() + t.Unsent.Used() + t.SendBuffers.Used() + t.Sessions.Used()
 	}
@@ -176,6 +175,7 @@ func chargedBytes(budget *membudget.Budget) int64 {
 
 // FuzzHandlersRetainOnlyWhatIsCharged sends a request with one very large field and never reads the response. It compares
 // the live heap with the pools while the request or its response is pending, and again after the client has gone.
+// Package group fuzzes sequences of group requests.
 func FuzzHandlersRetainOnlyWhatIsCharged(f *testing.F) {
 	routes := fuzzedRoutes()
 	for i := range routes {
@@ -188,6 +188,12 @@ func FuzzHandlersRetainOnlyWhatIsCharged(f *testing.F) {
 		request := key.key.Request()
 		generator := &requestGenerator{rand.New(rand.NewPCG(seed, 0)), int(inflate % 8), int(entries)}
 		generator.fill(reflect.ValueOf(request).Elem(), "")
+		switch r := request.(type) { // only new members can join
+		case *kmsg.JoinGroupRequest:
+			r.MemberID = ""
+		case *kmsg.ConsumerGroupHeartbeatRequest:
+			r.Topics = []kmsg.ConsumerGroupHeartbeatRequestTopic{}
+		}
 		request.SetVersion(row.Max - int16(versionsBack)%(row.Max-row.Min+1))
 		frame := kmsg.NewRequestFormatter().AppendRequest(nil, request, 1)
 		name := fmt.Sprintf("%s v%d of %d bytes", key, request.GetVersion(), len(frame))
@@ -199,6 +205,9 @@ func expectHeapCharged(t *testing.T, name string, listener wire.Listener, frame 
 	b, voter := newTestBroker(t), &busyVoter{}
 	b.Register()
 	b.Apply(nodetest.TopicRecords("orders", nodetest.OrdersID, fuzzPartitions, nil)...)
+	shard := group.NewShard(group.Config{Timing: group.DefaultTiming(), Memory: b.memory.Groups, NewID: func() ident.UUID { return ident.UUID{1} }})
+	shard.Activate(group.Time{}, group.TopicsOf(b.Committed))
+	b.groups = &oneShard{shard: shard}
 	router, err := NewRouter(Backends{Broker: b.Broker, Quorum: voter, Controller: voter, Authorizer: wire.AllowAll{}})
 	if err != nil {
 		t.Fatal(err)
