@@ -24,7 +24,7 @@ func (s *Shard) regrant(g *group, first bool) {
 		return
 	}
 	regrowth := min(max(u.granted-u.size(), 1), regrowthBytes)
-	if first || s.available(regrowth+(s.cfg.Tenants.memoryOf(g.owner).bytes+regrowth)/runningShare.own) {
+	if first || s.available(regrowth+(s.cfg.Tenants.memoryOf(g.owner).bytes+regrowth)/membersShare(g).own) {
 		u.granted, u.seats = u.size(), g.size()
 	}
 }

@@ -86,3 +86,27 @@ func TestVacatedMemoryIsNotGrantedTwice(t *testing.T) {
 	h.advance(DefaultTiming().RetentionCheckInterval)
 	expectEqual(t, "vacated bytes", h.tenants.memoryOf("User:a").vacated, 0)
 }
+
+func TestOnlyTheNewPartitionsOfACommitAreRejected(t *testing.T) {
+	h := newHarness(t)
+	h.commit("", -1, 1).ok()
+	h.overdraw()
+	req := commitRequest("", -1, orders.Name, 2)
+	req.Topics = append(req.Topics, commitRequest("", -1, payments.Name, 2).Topics...)
+	topics := h.sendCommit(req).ok().Topics
+	expectEqual(t, "error of the new partition", topics[1].Partitions[0].ErrorCode, kerr.InvalidCommitOffsetSize.Code)
+	h.expectOffset(orders.Name, 2)
+	h.expectOffset(payments.Name, -1)
+}
+
+func TestAGroupWithoutOffsetsRestartsWhenNoNewGroupFits(t *testing.T) {
+	h := newHarness(t)
+	h.setTopics(orders, wide)
+	h.leaveFree(1 << 20)
+	a := h.consumer("a")
+	a.send(nil).ok()
+	h.abandonGroups("small-", 1)
+	h.leaveFree(100 << 10)
+	a.send(withEpoch(leaveEpoch)).ok()
+	h.consumer("b").send(nil).ok()
+}

@@ -19,6 +19,8 @@ type commit struct {
 	topic     string
 	partition int32
 	value     committedOffset
+	// code is the partition's error code in the response.
+	code *int16
 }
 
 // OffsetCommit stores offsets and replies once they are committed. A member must be in its current generation or epoch,
@@ -34,6 +36,10 @@ func (s *Shard) OffsetCommitFrom(now Time, client Client, req *kmsg.OffsetCommit
 	resp, commits := s.parseCommits(req)
 	code := s.authorizeCommit(req, commits)
 	if code == nil && len(commits) > 0 {
+		code = s.admitCommits(req.Group, commits)
+	}
+	if g := s.groups[req.Group]; g != nil && code == kerr.InvalidCommitOffsetSize {
+		commits = g.rejectNewPartitions(commits)
 		code = s.admitCommits(req.Group, commits)
 	}
 	if code != nil {
@@ -78,7 +84,7 @@ func (s *Shard) parseCommits(req *kmsg.OffsetCommitRequest) (*kmsg.OffsetCommitR
 			default:
 				commits = append(commits, commit{topic.Name, p.Partition, committedOffset{
 					offset: p.Offset, leaderEpoch: p.LeaderEpoch, metadata: metadata, topicID: topic.ID, commitMillis: s.now.WallMillis, expireMillis: expires,
-				}})
+				}, &results[i].ErrorCode})
 			}
 		}
 		resp.Topics = append(resp.Topics, kmsg.OffsetCommitResponseTopic{Topic: t.Topic, Partitions: results})
@@ -179,4 +185,17 @@ func (s *Shard) admitCommits(id string, commits []commit) *kerr.Error {
 		return kerr.InvalidCommitOffsetSize
 	}
 	return nil
+}
+
+// rejectNewPartitions returns the commits that replace an offset, so that a member whose new partitions do not fit keeps its
+// progress in the others.
+func (g *group) rejectNewPartitions(commits []commit) (kept []commit) {
+	for _, c := range commits {
+		if g.offsets[c.topic][c.partition] != nil {
+			kept = append(kept, c)
+		} else {
+			*c.code = kerr.InvalidCommitOffsetSize.Code
+		}
+	}
+	return kept
 }

@@ -14,6 +14,9 @@ import (
 const (
 	// noOwner is the owner of a loaded group whose records name none, until a client uses it.
 	noOwner = ""
+	// anonymousOwner yields a group to an authenticated client. Otherwise all groups that predate authentication would keep
+	// using one share.
+	anonymousOwner = "User:ANONYMOUS"
 	// ownerTag is the tagged field of an offset's value that holds the owner. Kafka numbers its own fields from 0, and ignores
 	// unknown ones (KIP-915).
 	ownerTag      = 10_000
@@ -32,11 +35,11 @@ func ownerName(principal string) string {
 	return fmt.Sprintf("%s#%x", strings.ToValidUTF8(principal[:maxOwnerBytes-2*hashBytes-1], ""), hash[:hashBytes])
 }
 
-// begin starts a client's request to a group that need not exist. A group without an owner gets that client's principal.
+// begin starts a client's request to a group that need not exist. A group without a known owner gets that client's principal.
 func (s *Shard) begin(now Time, client Client, id string) {
 	s.now, s.caller = now, ownerName(client.Principal)
-	if g := s.groups[id]; g != nil && g.owner == noOwner && s.caller != noOwner {
-		s.cfg.Tenants.replace(noOwner, g.usage.accounted, tenantMemory{})
+	if g := s.groups[id]; g != nil && (g.owner == noOwner || g.owner == anonymousOwner) && s.caller != noOwner && s.caller != g.owner {
+		s.cfg.Tenants.replace(g.owner, g.usage.accounted, tenantMemory{})
 		g.owner = s.caller
 		s.cfg.Tenants.replace(g.owner, tenantMemory{}, g.usage.accounted)
 	}

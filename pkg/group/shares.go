@@ -51,11 +51,16 @@ func (s *Shard) membersFit(id string, growth int64) bool { return s.membershipFi
 
 // membershipFits is membersFit for a change that also lets the computed assignments grow.
 func (s *Shard) membershipFits(id string, members, derived int64) bool {
-	g, limit := s.groups[id], startShare
+	g := s.groups[id]
+	return s.withinChangeLimit(id, members) && (g != nil && g.hasVacancy() && s.tolerates(g, members+derived, 2) || s.fits(id, membersShare(g), members+derived))
+}
+
+// membersShare returns the share for a new member of a group that may be nil.
+func membersShare(g *group) share {
 	if g != nil && (!g.empty() || len(g.offsets) > 0) {
-		limit = runningShare
+		return runningShare
 	}
-	return s.withinChangeLimit(id, members) && (g != nil && g.hasVacancy() && s.tolerates(g, members+derived, 2) || s.fits(id, limit, members+derived))
+	return startShare
 }
 
 // withinChangeLimit reports whether the metadata of a group's members stays within MaxChangeBytes.

@@ -148,6 +148,16 @@ func TestFailoversDoNotRenewAShare(t *testing.T) {
 	}
 }
 
+func TestAnAuthenticatedClientTakesOverAnAnonymousGroup(t *testing.T) {
+	h := newHarness(t)
+	for _, principal := range []string{anonymousOwner, "User:a", anonymousOwner, "User:b"} {
+		h.client.Principal = principal
+		h.commit("", -1, 1).ok()
+		h.failover()
+	}
+	expectEqual(t, "memory of the first authenticated principal", h.tenants.memoryOf("User:a").bytes, h.memory.Used())
+}
+
 func TestGroupsWithoutAStoredOwnerLeaveRoomForRunningGroups(t *testing.T) {
 	h := newHarness(t)
 	h.setTopics(orders, wide)
