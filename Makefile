@@ -232,6 +232,7 @@ generate: ## Deep copies of the API types.
 .PHONY: manifests
 manifests: ## CRDs and RBAC from the markers in the code.
 	$(TOOL) controller-gen crd paths=./api/... output:crd:artifacts:config=config/crd/bases
+	go run ./hack/crdbounds config/crd/bases/*.yaml
 	$(TOOL) controller-gen rbac:roleName=highwater-operator paths=./controllers/... output:rbac:artifacts:config=config/rbac
 
 .PHONY: docs-check

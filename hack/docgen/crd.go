@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"maps"
+	"math"
 	"os"
 	"slices"
 	"strings"
@@ -79,10 +80,11 @@ func typeOf(field schema) string {
 
 func constraints(field schema) []string {
 	var all []string
-	if field.Minimum != nil {
+	// The range of an int32 is not worth a mention on every such field.
+	if field.Minimum != nil && (field.Format != "int32" || *field.Minimum != math.MinInt32) {
 		all = append(all, fmt.Sprintf("min %.0f", *field.Minimum))
 	}
-	if field.Maximum != nil {
+	if field.Maximum != nil && (field.Format != "int32" || *field.Maximum != math.MaxInt32) {
 		all = append(all, fmt.Sprintf("max %.0f", *field.Maximum))
 	}
 	for _, limit := range []*int64{field.MaxItems, field.MaxProperties} {

@@ -239,6 +239,8 @@ spec:
                   is adding.
                 items:
                   format: int32
+                  maximum: 2147483647
+                  minimum: -2147483648
                   type: integer
                 maxItems: 64
                 type: array
@@ -251,6 +253,8 @@ spec:
                     description: epoch is the quorum's leader epoch in which the record
                       was written.
                     format: int32
+                    maximum: 2147483647
+                    minimum: -2147483648
                     type: integer
                   offset:
                     description: offset is the record's offset.
@@ -266,6 +270,8 @@ spec:
                   preferred leader.
                 items:
                   format: int32
+                  maximum: 2147483647
+                  minimum: -2147483648
                   type: integer
                 maxItems: 64
                 type: array
@@ -286,11 +292,15 @@ spec:
                     id:
                       description: id is the broker ID.
                       format: int32
+                      maximum: 2147483647
+                      minimum: -2147483648
                       type: integer
                     lastEpoch:
                       description: lastEpoch is the leader epoch of the last record,
                         or -1 if the log has no records.
                       format: int32
+                      maximum: 2147483647
+                      minimum: -2147483648
                       type: integer
                     logEndOffset:
                       description: logEndOffset is the offset after the last readable
@@ -338,6 +348,7 @@ spec:
                         lastTransitionTime is the last time the condition transitioned from one status to another.
                         This should be when the underlying condition changed.  If that is not known, then using the time when the API field changed is acceptable.
                       format: date-time
+                      pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                       type: string
                     message:
                       description: |-
@@ -409,6 +420,8 @@ spec:
                   all committed records. If the ISR is empty, the first of them to return becomes leader.
                 items:
                   format: int32
+                  maximum: 2147483647
+                  minimum: -2147483648
                   type: integer
                 maxItems: 64
                 type: array
@@ -433,6 +446,8 @@ spec:
                 description: isr lists the in-sync replicas.
                 items:
                   format: int32
+                  maximum: 2147483647
+                  minimum: -2147483648
                   type: integer
                 maxItems: 64
                 type: array
@@ -442,16 +457,22 @@ spec:
                   lastKnownLeader is the previous leader of a partition that has no leader. If the ISR and ELR are both empty, its
                   return elects it or a replica whose log extends its own, which can lose acknowledged records.
                 format: int32
+                maximum: 2147483647
+                minimum: -2147483648
                 type: integer
               leader:
                 description: leader is the broker ID of the partition leader, or -1
                   if there is no leader.
                 format: int32
+                maximum: 2147483647
+                minimum: -2147483648
                 type: integer
               leaderEpoch:
                 description: leaderEpoch increases with every leader election, and
                   when a reassignment removes a replica.
                 format: int32
+                maximum: 2147483647
+                minimum: -2147483648
                 type: integer
               managedConfigKeys:
                 description: |-
@@ -469,6 +490,8 @@ spec:
                   minInSyncReplicas is the effective minimum ISR size: the configured value, capped at the number of replicas
                   excluding those being added.
                 format: int32
+                maximum: 2147483647
+                minimum: -2147483648
                 type: integer
               observedGeneration:
                 description: observedGeneration is the metadata.generation that this
@@ -487,11 +510,15 @@ spec:
                   ownedPartitions is the topic's partition count when the operator last verified that it had created all of them.
                   The operator deletes a topic only if it still has this count.
                 format: int32
+                maximum: 2147483647
+                minimum: -2147483648
                 type: integer
               partitionEpoch:
                 description: partitionEpoch increases with every change to the partition's
                   metadata.
                 format: int32
+                maximum: 2147483647
+                minimum: -2147483648
                 type: integer
               pendingDeletion:
                 description: |-
@@ -509,6 +536,8 @@ spec:
                           description: epoch is the quorum's leader epoch in which
                             the record was written.
                           format: int32
+                          maximum: 2147483647
+                          minimum: -2147483648
                           type: integer
                         offset:
                           description: offset is the record's offset.
@@ -521,11 +550,15 @@ spec:
                     id:
                       description: id is the broker ID.
                       format: int32
+                      maximum: 2147483647
+                      minimum: -2147483648
                       type: integer
                     partitionEpoch:
                       description: partitionEpoch is the last observed epoch in which
                         the broker was assigned a replica.
                       format: int32
+                      maximum: 2147483647
+                      minimum: -2147483648
                       type: integer
                   required:
                   - asOf
@@ -542,6 +575,8 @@ spec:
                   current reassignment completes.
                 items:
                   format: int32
+                  maximum: 2147483647
+                  minimum: -2147483648
                   type: integer
                 maxItems: 64
                 type: array
@@ -565,6 +600,7 @@ spec:
                         since:
                           description: since is when the operator observed the corruption.
                           format: date-time
+                          pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                           type: string
                         toOffset:
                           description: toOffset is the exclusive end of the corrupt
@@ -586,6 +622,8 @@ spec:
                             description: partitionEpoch is the epoch of the removal,
                               or the later epoch at which the operator observed it.
                             format: int32
+                            maximum: 2147483647
+                            minimum: -2147483648
                             type: integer
                           reason:
                             description: reason is why the replica left the ISR, if
@@ -595,6 +633,7 @@ spec:
                           time:
                             description: time is when the operator observed the removal.
                             format: date-time
+                            pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                             type: string
                         required:
                         - partitionEpoch
@@ -613,16 +652,21 @@ spec:
                           description: exits is the number of ISR removals in this
                             period, as of lastChange.
                           format: int32
+                          maximum: 2147483647
+                          minimum: -2147483648
                           type: integer
                         lastChange:
                           description: lastChange is when the status last recorded
                             an ISR change.
                           format: date-time
+                          pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                           type: string
                         partitionEpoch:
                           description: partitionEpoch is the epoch of the first ISR
                             removal. It identifies the period.
                           format: int32
+                          maximum: 2147483647
+                          minimum: -2147483648
                           type: integer
                         reason:
                           description: reason is the most recent known reason for
@@ -633,6 +677,7 @@ spec:
                           description: since is the time of the first ISR removal
                             in this period.
                           format: date-time
+                          pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                           type: string
                       required:
                       - exits
@@ -643,6 +688,8 @@ spec:
                     id:
                       description: id is the broker ID.
                       format: int32
+                      maximum: 2147483647
+                      minimum: -2147483648
                       type: integer
                     lagMillis:
                       description: lagMillis is the time in milliseconds since the
@@ -662,6 +709,7 @@ spec:
                       description: since is when the operator first observed this
                         state.
                       format: date-time
+                      pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                       type: string
                     state:
                       description: |-

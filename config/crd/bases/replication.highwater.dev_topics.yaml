@@ -216,6 +216,8 @@ spec:
                     description: epoch is the quorum's leader epoch in which the record
                       was written.
                     format: int32
+                    maximum: 2147483647
+                    minimum: -2147483648
                     type: integer
                   offset:
                     description: offset is the record's offset.
@@ -243,6 +245,7 @@ spec:
                         lastTransitionTime is the last time the condition transitioned from one status to another.
                         This should be when the underlying condition changed.  If that is not known, then using the time when the API field changed is acceptable.
                       format: date-time
+                      pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                       type: string
                     message:
                       description: |-
@@ -304,6 +307,8 @@ spec:
                 description: inSyncPartitions is the number of Partitions whose replicas
                   are all in sync.
                 format: int32
+                maximum: 2147483647
+                minimum: -2147483648
                 type: integer
               observedGeneration:
                 description: observedGeneration is the metadata.generation that this
@@ -321,16 +326,22 @@ spec:
                 description: partitions is the number of partitions that the Kafka
                   topic has.
                 format: int32
+                maximum: 2147483647
+                minimum: -2147483648
                 type: integer
               readyPartitions:
                 description: readyPartitions is the number of Partitions that are
                   accepted and have a leader.
                 format: int32
+                maximum: 2147483647
+                minimum: -2147483648
                 type: integer
               reassigningPartitions:
                 description: reassigningPartitions is the number of Partitions with
                   a reassignment in progress.
                 format: int32
+                maximum: 2147483647
+                minimum: -2147483648
                 type: integer
               selector:
                 description: selector is the label selector of the Topic's Partitions.
@@ -349,6 +360,8 @@ spec:
                 description: underMinISRPartitions is the number of Partitions that
                   reject writes with acks=all.
                 format: int32
+                maximum: 2147483647
+                minimum: -2147483648
                 type: integer
             type: object
         required:

@@ -2636,6 +2636,7 @@ spec:
                       requestedAt requests a rebalance: set it to the current time, such as 2026-01-31T12:00:00Z. Each new value starts
                       one rebalance.
                     format: date-time
+                    pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                     type: string
                 type: object
               replicas:
@@ -2719,6 +2720,7 @@ spec:
                   restartedAt requests a rolling restart: set it to the current time, such as 2026-01-31T12:00:00Z. Each new value
                   restarts every node once. Removing the field restarts nothing.
                 format: date-time
+                pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                 type: string
               storage:
                 description: storage configures the volume of each broker.
@@ -2807,12 +2809,14 @@ spec:
                           revokeAt is rotateAt for a compromised CA. In addition, the nodes promptly stop trusting the replaced CAs that
                           were created up to that time, which disconnects the clients that still use certificates from them.
                         format: date-time
+                        pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                         type: string
                       rotateAt:
                         description: |-
                           rotateAt requests a rotation: set it to the current time, or to a later one to schedule it. The operator replaces
                           a CA that it generated up to that time, and the certificates that the CA issued.
                         format: date-time
+                        pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                         type: string
                       secret:
                         description: |-
@@ -2857,12 +2861,14 @@ spec:
                           revokeAt is rotateAt for a compromised CA. In addition, the nodes promptly stop trusting the replaced CAs that
                           were created up to that time, which disconnects the clients that still use certificates from them.
                         format: date-time
+                        pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                         type: string
                       rotateAt:
                         description: |-
                           rotateAt requests a rotation: set it to the current time, or to a later one to schedule it. The operator replaces
                           a CA that it generated up to that time, and the certificates that the CA issued.
                         format: date-time
+                        pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                         type: string
                       secret:
                         description: |-
@@ -3001,6 +3007,8 @@ spec:
                     description: epoch is the quorum's leader epoch in which the record
                       was written.
                     format: int32
+                    maximum: 2147483647
+                    minimum: -2147483648
                     type: integer
                   offset:
                     description: offset is the record's offset.
@@ -3028,6 +3036,7 @@ spec:
                         lastTransitionTime is the last time the condition transitioned from one status to another.
                         This should be when the underlying condition changed.  If that is not known, then using the time when the API field changed is acceptable.
                       format: date-time
+                      pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                       type: string
                     message:
                       description: |-
@@ -3089,6 +3098,8 @@ spec:
                     nodeId:
                       description: nodeId is the ID of the node.
                       format: int32
+                      maximum: 2147483647
+                      minimum: -2147483648
                       type: integer
                     podUID:
                       description: podUID identifies the pod that is stopped. It is
@@ -3107,6 +3118,7 @@ spec:
                     startedAt:
                       description: startedAt is when the disruption was recorded.
                       format: date-time
+                      pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                       type: string
                   required:
                   - nodeId
@@ -3138,6 +3150,8 @@ spec:
                       description: port is the listener's port on the pods. Like the
                         following fields, it is omitted without spec.listeners.
                       format: int32
+                      maximum: 2147483647
+                      minimum: -2147483648
                       type: integer
                     security:
                       description: security is how clients must connect. It is omitted
@@ -3218,6 +3232,8 @@ spec:
                     id:
                       description: id is the node ID.
                       format: int32
+                      maximum: 2147483647
+                      minimum: -2147483648
                       type: integer
                     lastSnapshotInstall:
                       description: lastSnapshotInstall is the most recently completed
@@ -3232,6 +3248,7 @@ spec:
                           description: endedAt is when the node had applied all metadata
                             that was committed at startedAt.
                           format: date-time
+                          pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                           type: string
                         id:
                           description: id identifies the install.
@@ -3244,6 +3261,7 @@ spec:
                         startedAt:
                           description: startedAt is when the install started.
                           format: date-time
+                          pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                           type: string
                       required:
                       - bytes
@@ -3325,6 +3343,7 @@ spec:
                         startedAt:
                           description: startedAt is when the install started.
                           format: date-time
+                          pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                           type: string
                       required:
                       - id
@@ -3365,36 +3384,50 @@ spec:
                     description: damaged is the number of partitions with a corrupt
                       replica.
                     format: int32
+                    maximum: 2147483647
+                    minimum: -2147483648
                     type: integer
                   offline:
                     description: offline is the number of partitions without a leader.
                     format: int32
+                    maximum: 2147483647
+                    minimum: -2147483648
                     type: integer
                   reassigning:
                     description: reassigning is the number of partitions with a reassignment
                       in progress.
                     format: int32
+                    maximum: 2147483647
+                    minimum: -2147483648
                     type: integer
                   total:
                     description: total is the number of partitions.
                     format: int32
+                    maximum: 2147483647
+                    minimum: -2147483648
                     type: integer
                   underMinISR:
                     description: underMinISR is the number of partitions whose ISR
                       is smaller than the effective minInSyncReplicas.
                     format: int32
+                    maximum: 2147483647
+                    minimum: -2147483648
                     type: integer
                   underReplicated:
                     description: |-
                       underReplicated is the number of partitions with an out-of-sync replica, ignoring replicas that a reassignment is
                       adding.
                     format: int32
+                    maximum: 2147483647
+                    minimum: -2147483648
                     type: integer
                   unmanaged:
                     description: |-
                       unmanaged is the number of partitions without a Partition object, not counting internal topics such as
                       __consumer_offsets.
                     format: int32
+                    maximum: 2147483647
+                    minimum: -2147483648
                     type: integer
                 required:
                 - offline
@@ -3414,11 +3447,15 @@ spec:
                   epoch:
                     description: epoch is the quorum's leader epoch.
                     format: int32
+                    maximum: 2147483647
+                    minimum: -2147483648
                     type: integer
                   leaderId:
                     description: leaderId is the node ID of the quorum leader (the
                       active controller), or -1 if there is no leader.
                     format: int32
+                    maximum: 2147483647
+                    minimum: -2147483648
                     type: integer
                   observers:
                     description: |-
@@ -3426,6 +3463,8 @@ spec:
                       vote.
                     items:
                       format: int32
+                      maximum: 2147483647
+                      minimum: -2147483648
                       type: integer
                     maxItems: 32
                     type: array
@@ -3435,6 +3474,8 @@ spec:
                       voter set.
                     items:
                       format: int32
+                      maximum: 2147483647
+                      minimum: -2147483648
                       type: integer
                     maxItems: 32
                     type: array
@@ -3451,21 +3492,27 @@ spec:
                     description: brokers is the number of brokers that the last completed
                       rebalance covered.
                     format: int32
+                    maximum: 2147483647
+                    minimum: -2147483648
                     type: integer
                   lastRequest:
                     description: lastRequest is the value of spec.rebalance.requestedAt
                       that was last carried out.
                     format: date-time
+                    pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                     type: string
                   startedAt:
                     description: startedAt is when the rebalance in progress started.
                       It is unset if there is none.
                     format: date-time
+                    pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                     type: string
                 type: object
               replicas:
                 description: replicas is the number of broker pods.
                 format: int32
+                maximum: 2147483647
+                minimum: -2147483648
                 type: integer
               rollout:
                 description: rollout is the progress of the rolling update. It is
@@ -3475,16 +3522,21 @@ spec:
                     description: startedAt is when the operator first found an outdated
                       pod.
                     format: date-time
+                    pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                     type: string
                   totalNodes:
                     description: totalNodes is the number of nodes, including dedicated
                       voters.
                     format: int32
+                    maximum: 2147483647
+                    minimum: -2147483648
                     type: integer
                   updatedNodes:
                     description: updatedNodes is the number of nodes that run the
                       current spec and have rejoined the cluster.
                     format: int32
+                    maximum: 2147483647
+                    minimum: -2147483648
                     type: integer
                 required:
                 - startedAt
@@ -3514,10 +3566,12 @@ spec:
                         notAfter:
                           description: notAfter is the end of the validity.
                           format: date-time
+                          pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                           type: string
                         notBefore:
                           description: notBefore is the start of the validity.
                           format: date-time
+                          pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                           type: string
                       required:
                       - name
