@@ -25,6 +25,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/clustertest"
 	"github.com/highwater-io/highwater/controllers/partition"
 	"github.com/highwater-io/highwater/controllers/setup"
+	"github.com/highwater-io/highwater/internal/operator/salvage"
 	"github.com/highwater-io/highwater/internal/testkit/checkout"
 	"github.com/highwater-io/highwater/internal/testkit/testenv"
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
@@ -86,6 +87,7 @@ var _ = BeforeSuite(func() {
 		UserName: "system:serviceaccount:highwater-system:highwater-operator",
 		Groups:   []string{"system:serviceaccounts", "system:serviceaccounts:highwater-system", "system:authenticated"},
 	}
+	own.Wrap(salvage.Transport(ctrl.Log))
 	cache := setup.CacheOptions(nil)
 	transform := cache.DefaultTransform
 	cache.DefaultTransform = func(object any) (any, error) {

@@ -399,6 +399,7 @@ var ConditionTable = []ConditionRow{
 	{KindReplicaSet, ReplicaSetReady, no, ReasonStarting},
 	{KindReplicaSet, ReplicaSetReady, no, ReasonHibernated},
 	{KindReplicaSet, ReplicaSetReady, unknown, ReasonMetadataUnavailable},
+	{KindReplicaSet, ReplicaSetReady, unknown, ReasonInvalidSpec},
 
 	{KindReplicaSet, ReplicaSetQuorumAvailable, yes, ReasonLeaderElected},
 	{KindReplicaSet, ReplicaSetQuorumAvailable, yes, ReasonVotersUnavailable},

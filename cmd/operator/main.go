@@ -14,6 +14,7 @@ import (
 
 	"github.com/highwater-io/highwater/controllers/setup"
 	"github.com/highwater-io/highwater/internal/buildinfo"
+	"github.com/highwater-io/highwater/internal/operator/salvage"
 	"github.com/highwater-io/highwater/internal/operator/teardown"
 )
 
@@ -51,6 +52,7 @@ func run(ctx context.Context, o options) error {
 	if err != nil {
 		return fmt.Errorf("find the Kubernetes cluster: %w", err)
 	}
+	config.Wrap(salvage.Transport(log))
 	scheme, err := setup.Scheme()
 	if err != nil {
 		return err

@@ -1,6 +1,7 @@
 package partition
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -18,6 +19,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/indexes"
+	"github.com/highwater-io/highwater/internal/operator/salvage"
 )
 
 // +kubebuilder:rbac:groups=replication.highwater.dev,resources=topics,verbs=get;list;watch
@@ -86,7 +88,7 @@ func DesiredSpec(t *hwv1alpha1.Topic, p *hwv1alpha1.Partition) hwv1alpha1.Partit
 // TopicConfigs validates the settings of t and converts them to Kafka topic configs.
 func TopicConfigs(t *hwv1alpha1.Topic) (map[string]string, error) {
 	first := &hwv1alpha1.Partition{Spec: t.PartitionSpec(0)}
-	return configsOf(first), validateSpec(first)
+	return configsOf(first), cmp.Or(salvage.Problem(t), validateSpec(first))
 }
 
 // withOwner returns the family of a Kafka topic that owner has claimed. owner may be nil.
@@ -111,7 +113,7 @@ func (f family) displaced(p *hwv1alpha1.Partition) bool {
 // outOfStep reports whether p belongs to a Topic that does not require p's spec. Such a spec is not applied, so an edit
 // of a Topic's Partition, such as a shorter retention, has no effect before it is reverted.
 func (f family) outOfStep(p *hwv1alpha1.Partition) bool {
-	return p.OwningTopic() != nil && (!f.owns(p) || !equality.Semantic.DeepEqual(p.Spec, DesiredSpec(f.owner, p)))
+	return p.OwningTopic() != nil && (!f.owns(p) || salvage.Problem(f.owner) != nil || !equality.Semantic.DeepEqual(p.Spec, DesiredSpec(f.owner, p)))
 }
 
 // judgePin rejects an assignment that contradicts the replication factor of p's Topic.

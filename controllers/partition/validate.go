@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/operator/salvage"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
@@ -21,6 +22,9 @@ const (
 
 // validateSpec checks what the CRD can't: config values, which CEL does not see, and values admitted by an older CRD.
 func validateSpec(p *hwv1alpha1.Partition) error {
+	if err := salvage.Problem(p); err != nil {
+		return err
+	}
 	if r := p.Spec.Retention; r != nil {
 		if r.Time != nil {
 			if _, err := r.Time.Parse(); err != nil {

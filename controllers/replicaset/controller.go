@@ -36,6 +36,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/controllers/tokenkeys"
+	"github.com/highwater-io/highwater/internal/operator/salvage"
 )
 
 const (
@@ -178,10 +179,13 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 
 // reconcile returns when to run again at the latest, or 0 to wait for a change.
 func (r *Reconciler) reconcile(ctx context.Context, rs *hwv1alpha1.ReplicaSet) (again time.Duration, err error) {
+	deleted := !rs.DeletionTimestamp.IsZero()
+	if problem := salvage.Problem(rs); problem != nil && !deleted {
+		return 0, r.reportUnreadable(ctx, rs, problem)
+	}
 	now, past := time.Now(), r.histories.of(rs)
 	api := &kube.API{Client: r.Client, Live: r.Live, Events: r.Events, Owner: rs, Notes: &findings.Log{}, Now: now, Backoff: past.backoff}
 	results := status.Input{Snapshot: observed.Snapshot{RS: rs}}
-	deleted := !rs.DeletionTimestamp.IsZero()
 	if deleted {
 		r.Clusters.Close(client.ObjectKeyFromObject(rs))
 		r.Statuses.Forget(rs.UID)

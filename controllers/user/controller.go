@@ -21,6 +21,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/internal/operator/salvage"
 )
 
 // finalizer keeps a deleted User until its access has ended.
@@ -105,11 +106,13 @@ func (r *Reconciler) reconcile(ctx context.Context, o *observed) error {
 	for i, u := range o.users {
 		var result outcome
 		var err error
-		switch {
+		switch problem := salvage.Problem(u); {
 		case o.set == nil:
 			result = unchanged(u, reject(hwv1alpha1.ReasonReplicaSetNotFound, "ReplicaSet %s does not exist in this namespace or is being deleted", u.Spec.ReplicaSetRef.Name))
 		case i > 0:
 			result.rejected = reject(hwv1alpha1.ReasonAlreadyClaimed, "User %s manages the principal %s; delete one of the two", o.users[0].Name, o.principal)
+		case problem != nil:
+			result = unchanged(u, reject(hwv1alpha1.ReasonInvalidSpec, "%v", problem))
 		default:
 			result, err = r.manage(ctx, o, u)
 		}

@@ -111,7 +111,7 @@ var mayKnow = map[string][]string{
 	"internal/kafka/scramcred":      {"pkg/metadata"},
 	"internal/assignment/rebalance": {"internal/assignment/failover", "pkg/ident"},
 	"internal/pki":                  {"internal/identity", "internal/mtls"},
-	"controllers":                   {"internal/printable", "internal/kafka/offsetstopic", "internal/operator/apiview", "internal/assignment/placer", "internal/kafka/logposition", "internal/nodeapi", "internal/pki", "internal/kafka/acl", "api", "controllers", "internal/kafka/brokerconfig", "internal/kafka/topicname", "internal/operator/gate", "internal/assignment/rebalance", "internal/operator/roll", "internal/identity", "internal/kafka/login", "internal/mtls", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/placement", "pkg/quorum/observer", "pkg/topicconfig", "pkg/wire", "internal/kafka/clientquota", "internal/kafka/scramcred"},
+	"controllers":                   {"internal/operator/salvage", "internal/printable", "internal/kafka/offsetstopic", "internal/operator/apiview", "internal/assignment/placer", "internal/kafka/logposition", "internal/nodeapi", "internal/pki", "internal/kafka/acl", "api", "controllers", "internal/kafka/brokerconfig", "internal/kafka/topicname", "internal/operator/gate", "internal/assignment/rebalance", "internal/operator/roll", "internal/identity", "internal/kafka/login", "internal/mtls", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/placement", "pkg/quorum/observer", "pkg/topicconfig", "pkg/wire", "internal/kafka/clientquota", "internal/kafka/scramcred"},
 	"internal/localkube":            {"internal/localkube", "internal/procs", "internal/buildinfo", "hack/kube", "config"},
 	"config":                        {},
 	"internal/kafka/brokerconfig":   {"pkg/ident", "pkg/metadata", "pkg/topicconfig"},
@@ -122,15 +122,16 @@ var mayKnow = map[string][]string{
 	"internal/kafka/offsetstopic":   {},
 	"internal/operator/apiview":     {"api", "pkg/ident", "pkg/metadata"},
 	"internal/operator/charthook":   {"api", "controllers/specs", "internal/cli/clientconfig", "internal/mtls"},
+	"internal/operator/salvage":     {"api"},
 	"internal/operator/teardown":    {"api", "controllers/specs"},
 	"internal/cli/forecast":         {"internal/operator/apiview", "api", "controllers", "internal/nodeapi", "internal/kafka/topicname", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/quorum/controller", "pkg/topicconfig"},
-	"internal/cli":                  {"internal/printable", "internal/kafka/offsetstopic", "internal/operator/apiview", "api", "controllers/cluster", "controllers/specs", "internal/buildinfo", "internal/kafka/clientquota", "internal/cli/forecast", "internal/identity", "internal/kafka/logposition", "internal/mtls", "internal/nodeapi", "internal/kafka/topicname", "pkg/batch", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/quorum/observer", "pkg/topicconfig", "pkg/wire"},
+	"internal/cli":                  {"internal/operator/salvage", "internal/printable", "internal/kafka/offsetstopic", "internal/operator/apiview", "api", "controllers/cluster", "controllers/specs", "internal/buildinfo", "internal/kafka/clientquota", "internal/cli/forecast", "internal/identity", "internal/kafka/logposition", "internal/mtls", "internal/nodeapi", "internal/kafka/topicname", "pkg/batch", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/quorum/observer", "pkg/topicconfig", "pkg/wire"},
 	"pkg/highwatertest":             {"api", "controllers/specs", "internal/localkube"},
 
 	// Commands.
 	"cmd/highwater": {"api", "controllers/specs", "internal/buildinfo", "internal/cli", "internal/localkube", "internal/procs"},
 	"cmd/node":      {"internal/buildinfo", "internal/membudget", "internal/nodeapi", "pkg/ident", "pkg/node"},
-	"cmd/operator":  {"api", "controllers", "internal/buildinfo", "internal/operator/charthook", "internal/operator/teardown", "pkg/wire"},
+	"cmd/operator":  {"api", "controllers", "internal/buildinfo", "internal/operator/charthook", "internal/operator/salvage", "internal/operator/teardown", "pkg/wire"},
 
 	// Tests, benchmarks and their support.
 	"hack":                          {"api", "config", "controllers", "internal", "pkg", "test"},

@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/highwater-io/highwater/internal/cli/forecast"
+	"github.com/highwater-io/highwater/internal/operator/salvage"
 )
 
 // applyOptions are the flags of kubectl apply that affect its result.
@@ -39,7 +40,8 @@ func (o applyOptions) dryRun(ctx context.Context, kube client.Client, manifest *
 		result.Result = Skipped
 		return result, nil
 	}
-	before, after, err := o.send(ctx, client.WithFieldValidation(client.NewDryRunClient(kube), metav1.FieldValidationStrict), manifest)
+	// The patch needs the whole last-applied annotation, and the diff every stored value.
+	before, after, err := o.send(salvage.Verbatim(ctx), client.WithFieldValidation(client.NewDryRunClient(kube), metav1.FieldValidationStrict), manifest)
 	switch {
 	case forecast.LacksPermission(err):
 		return result, fmt.Errorf("%w; a dry run needs the same permissions as kubectl apply", err)
@@ -49,18 +51,31 @@ func (o applyOptions) dryRun(ctx context.Context, kube client.Client, manifest *
 	case err != nil:
 		return result, fmt.Errorf("dry run of %s %s: %w", result.Kind, result.Name, err)
 	}
-	typed, err := kube.Scheme().New(after.GroupVersionKind())
-	if err == nil {
-		err = runtime.DefaultUnstructuredConverter.FromUnstructured(after.Object, typed)
-	}
+	typed, err := decode(kube.Scheme(), after)
 	if err != nil {
 		return result, fmt.Errorf("decode %s %s: %w; use the plugin version that matches the operator", result.Kind, result.Name, err)
 	}
-	result.after, result.Result = typed.(client.Object), Created
+	if problem := salvage.Problem(typed); problem != nil {
+		result.Result, result.Message = Rejected, problem.Error()
+		return result, nil
+	}
+	result.after, result.Result = typed, Created
 	if before != nil {
 		result.setChanges(before.Object, after.Object)
 	}
 	return result, nil
+}
+
+func decode(scheme *runtime.Scheme, object *unstructured.Unstructured) (client.Object, error) {
+	typed, err := scheme.New(object.GroupVersionKind())
+	if err != nil {
+		return nil, err
+	}
+	raw, err := object.MarshalJSON()
+	if err != nil {
+		return nil, err
+	}
+	return typed.(client.Object), salvage.Decode(raw, typed)
 }
 
 func isRejection(err error) bool {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/go-logr/logr"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -21,6 +22,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/buildinfo"
+	"github.com/highwater-io/highwater/internal/operator/salvage"
 )
 
 // DefaultTimeout is the default of --timeout.
@@ -162,7 +164,8 @@ func (s *Session) restConfig() (*rest.Config, error) {
 	}
 	config = rest.CopyConfig(config)
 	config.UserAgent = clientID + "/" + buildinfo.Version
-	config.QPS = -1 // The API server's priority and fairness applies.
+	config.Wrap(salvage.Transport(logr.Discard())) // The object's conditions report what does not decode.
+	config.QPS = -1                                // The API server's priority and fairness applies.
 	config.WarningHandler = rest.NewWarningWriter(s.ErrOut, rest.WarningWriterOptions{Deduplicate: true})
 	return config, nil
 }
