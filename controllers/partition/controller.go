@@ -32,7 +32,7 @@ import (
 
 // Reconciler brings Partitions to their clusters and what is committed back.
 type Reconciler struct {
-	// Client reads from the cache.
+	// Client reads from the cache. Of a pod or PVC, it may return only the identity and the deletion timestamp.
 	Client client.Client
 	// Events writes events, Statuses the status.
 	Events   *report.Events

@@ -2,6 +2,10 @@ package setup
 
 import (
 	"fmt"
+	"maps"
+	"math"
+	"runtime/debug"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
@@ -9,10 +13,12 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
+	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/operator/childcache"
 )
 
 // Scheme has the types that the operator reads and writes.
@@ -26,8 +32,28 @@ func Scheme() (*runtime.Scheme, error) {
 	return scheme, nil
 }
 
-// CacheOptions keep in memory only what the operator made, and of that not who wrote which field. No namespaces means
-// all of them.
+// childBudget returns the memory for cached objects of built-in kinds: 1/6 of the Go runtime's limit, if it has one.
+func childBudget() int64 {
+	if limit := debug.SetMemoryLimit(-1); limit != math.MaxInt64 {
+		return limit / 6
+	}
+	return 32 << 20
+}
+
+// completingManager hands out readers that hide the limits of the cache.
+type completingManager struct{ ctrl.Manager }
+
+func (m completingManager) GetClient() client.Client {
+	return childcache.Client{Client: m.Manager.GetClient(), Live: m.Manager.GetAPIReader()}
+}
+
+func (m completingManager) GetAPIReader() client.Reader {
+	return childcache.Reader{Reader: m.Manager.GetAPIReader()}
+}
+
+// CacheOptions cache only the objects that the operator created, without their managed fields. Beyond a memory budget the
+// cache has only a part of their metadata, and the reconcilers that Controllers adds read the rest from the API server.
+// No namespaces means all of them.
 func CacheOptions(namespaces []string) cache.Options {
 	ours := cache.ByObject{Label: labels.SelectorFromSet(managedLabels())}
 	options := cache.Options{
@@ -42,6 +68,7 @@ func CacheOptions(namespaces []string) cache.Options {
 			&policyv1.PodDisruptionBudget{}: ours,
 		},
 	}
+	options.NewInformer = childcache.NewBudget(childBudget()).Informers(slices.Collect(maps.Keys(options.ByObject)))
 	if len(namespaces) > 0 {
 		options.DefaultNamespaces = map[string]cache.Config{}
 		for _, namespace := range namespaces {

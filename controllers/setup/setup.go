@@ -53,6 +53,10 @@ func Controllers(ctx context.Context, mgr ctrl.Manager, open cluster.Opener, o O
 	if o.Pace == 0 {
 		o.Pace = replicaset.DefaultPace
 	}
+	// The Partition reconciler only checks whether pods and PVCs exist or are being deleted, which a summary shows. Completing
+	// them would cost several requests for each Partition during an outage.
+	withSummaries := mgr.GetClient()
+	mgr = completingManager{mgr}
 	if err := indexes.Add(ctx, mgr.GetFieldIndexer()); err != nil {
 		return err
 	}
@@ -75,7 +79,7 @@ func Controllers(ctx context.Context, mgr ctrl.Manager, open cluster.Opener, o O
 		return err
 	}
 	partitions := &partition.Reconciler{
-		Client: mgr.GetClient(), Clusters: clusters, Flapping: o.Flapping, Precedence: first,
+		Client: withSummaries, Clusters: clusters, Flapping: o.Flapping, Precedence: first,
 		Events: events, Statuses: report.NewStatuses(hwv1alpha1.KindPartition, statuses),
 	}
 	if err := partitions.SetUp(mgr, clusters.Subscribe(ctx)); err != nil {

@@ -11,19 +11,26 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/operator/childcache"
 )
 
-// syncTimeout bounds the wait for the first list of a namespace's password sources.
-const syncTimeout = 10 * time.Second
+const (
+	// syncTimeout bounds the wait for the first list of a namespace's password sources.
+	syncTimeout = 10 * time.Second
+	// sourceBytes is the memory for the cached password sources of all namespaces.
+	sourceBytes = 8 << 20
+)
 
 // passwordSources watches the Secrets that have PasswordSourceLabel, in the namespaces whose Users reference one. It is
 // the only way in which a password is read, so a User cannot copy a Secret that lacks the label. It is safe for
 // concurrent use.
 type passwordSources struct {
-	ctx  context.Context //nolint:containedctx // it ends the watches that reconciliations start
-	core rest.Interface
+	ctx    context.Context //nolint:containedctx // it ends the watches that reconciliations start
+	core   rest.Interface
+	budget *childcache.Budget
 	// changed is called for each Secret that appears, changes or disappears.
 	changed func(types.NamespacedName)
 
@@ -49,8 +56,18 @@ func (s *passwordSources) read(ctx context.Context, namespace, name string) (map
 	if !found {
 		return nil, err
 	}
-	if data := object.(*corev1.Secret).Data; data != nil {
-		return data, nil
+	secret := object.(*corev1.Secret)
+	if childcache.IsSummary(secret) {
+		secret = &corev1.Secret{}
+		if err := s.core.Get().Namespace(namespace).Resource("secrets").Name(name).Do(ctx).Into(secret); client.IgnoreNotFound(err) != nil {
+			return nil, fmt.Errorf("read Secret %s: %w", name, err)
+		}
+		if secret.Labels[hwv1alpha1.PasswordSourceLabel] != "true" {
+			return nil, nil
+		}
+	}
+	if secret.Data != nil {
+		return secret.Data, nil
 	}
 	return map[string][]byte{}, nil
 }
@@ -67,16 +84,20 @@ func (s *passwordSources) watch(namespace string) sourceWatch {
 			s.changed(name.AsNamespacedName())
 		}
 	}
+	account := s.budget.NewAccount()
 	w.store, w.informer = cache.NewInformerWithOptions(cache.InformerOptions{
-		ListerWatcher: cache.NewFilteredListWatchFromClient(s.core, "secrets", namespace, func(o *metav1.ListOptions) {
+		ListerWatcher: account.Filter(cache.NewFilteredListWatchFromClient(s.core, "secrets", namespace, func(o *metav1.ListOptions) {
 			o.LabelSelector = hwv1alpha1.PasswordSourceLabel + "=true"
-		}),
+		})),
 		ObjectType: &corev1.Secret{},
 		Handler:    cache.ResourceEventHandlerFuncs{AddFunc: notify, UpdateFunc: func(_, object any) { notify(object) }, DeleteFunc: notify},
 	})
 	ctx, stop := context.WithCancel(s.ctx)
 	w.stop = stop
-	go w.informer.RunWithContext(ctx)
+	go func() {
+		defer account.Release()
+		w.informer.RunWithContext(ctx)
+	}()
 	s.watches[namespace] = w
 	return w
 }

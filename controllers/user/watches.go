@@ -25,6 +25,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/internal/fairqueue"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/kafka/login"
+	"github.com/highwater-io/highwater/internal/operator/childcache"
 )
 
 // workersPerReplicaSet is how many principals of one ReplicaSet are reconciled concurrently.
@@ -41,7 +42,7 @@ func (r *Reconciler) SetUp(ctx context.Context, mgr ctrl.Manager, changes <-chan
 	if err != nil {
 		return fmt.Errorf("create a client: %w", err)
 	}
-	r.sources = &passwordSources{ctx: ctx, core: core.RESTClient(), watches: map[string]sourceWatch{}}
+	r.sources = &passwordSources{ctx: ctx, core: core.RESTClient(), budget: childcache.NewBudget(sourceBytes), watches: map[string]sourceWatch{}}
 	logger := mgr.GetLogger().WithValues("controller", "user")
 	err = builder.TypedControllerManagedBy[Request](mgr).
 		Named("user").

@@ -1,0 +1,7 @@
+// Package childcache bounds the memory of the operator's caches of built-in kinds, such as Pods and Secrets.
+//
+// The caches select by label, and anyone who can create such an object can set the label. An object that does not refer to
+// Highwater in any other way is therefore not cached. The others are cached whole within a Budget, and beyond it as
+// summaries: enough metadata to select the object, to route its events and to tell whether it is being deleted. Client
+// replaces a summary with the object from the API server, so an exhausted budget costs requests but changes no decision.
+package childcache
