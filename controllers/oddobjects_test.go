@@ -76,7 +76,7 @@ var _ = Describe("Odd objects", func() {
 		})
 		fields := []oddField{
 			{"Partition", "partitions", "single", "spec.retention.size", "x-kubernetes-validations", "1e1.5"},
-			{"Topic", "topics", "orders", "spec.retention.size", "x-kubernetes-validations", "1e-999999999"},
+			{"Topic", "topics", "orders", "spec.retention.size", "x-kubernetes-validations", "1e-99999"},
 			{"User", "hwusers", "alice", "spec.quotas.producerByteRate", "x-kubernetes-validations", "1K"},
 			{"ReplicaSet", "hwreplicasets", "logs", "spec.restartedAt", "pattern", "2026-01-31t12:00:00z"},
 		}
@@ -101,7 +101,18 @@ var _ = Describe("Odd objects", func() {
 			eventuallyStalled(ctx, field.store(ctx, f.namespace), cause)
 			Expect(f.allEvents(ctx)).To(ContainElement(And(HaveField("Regarding.Kind", field.kind), HaveField("Note", cause))))
 		}
-		createTopic(ctx, f.newTopic("later", 1))
+		later := f.newTopic("later", 1)
+		later.Spec.Retention = &hwv1alpha1.Retention{Time: new(hwv1alpha1.Duration("1h"))}
+		createTopic(ctx, later)
+		By("restoring a Partition of a Topic")
+		child := fields[0]
+		child.name = "later-0"
+		stored, err := child.set(ctx, f.namespace, child.value)
+		Expect(err).NotTo(HaveOccurred())
+		Eventually(func(g Gomega) {
+			g.Expect(api.Get(ctx, client.ObjectKeyFromObject(stored), stored)).To(Succeed())
+			g.Expect(stored.Object["spec"]).To(HaveKeyWithValue("retention", Equal(map[string]any{"time": "1h"})))
+		}).Should(Succeed())
 		eventuallyGranted(ctx, f.createUser(ctx, "bob"))
 		Expect(retention()).To(HaveEach("1048576"))
 		Expect(f.aclsOf("User:alice")).To(ConsistOf("alice", "grant"))

@@ -76,7 +76,7 @@ func TestAnUndecodableObjectArrivesWithItsProblem(t *testing.T) {
 
 func TestANearIntegerIsReadAsTheAPIServerValidatedIt(t *testing.T) {
 	var topic hwv1alpha1.Topic
-	decodeSalvaged(t, "namespaces/n/topics/t", `{"kind":"Topic","metadata":{},"spec":{"partitions":1024.0000001,"replicationFactor":3.0000000001}}`, &topic)
+	decodeSalvaged(t, "namespaces/n/topics/t", `{"kind":"Topic","metadata":{},"spec":{"partitions":1024.0000001,"replicationFactor":2.9999999999}}`, &topic)
 	if factor := topic.Spec.ReplicationFactor; salvage.Problem(&topic) != nil || topic.Spec.Partitions != 1024 || factor == nil || *factor != 3 {
 		t.Errorf("got %+v", topic)
 	}

@@ -3,6 +3,7 @@ package topic
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -14,10 +15,12 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/partition"
+	"github.com/highwater-io/highwater/internal/operator/salvage"
 )
 
 // writesPerReconcile bounds the writes to Partitions in one reconciliation, so that a large Topic neither times out nor
@@ -48,7 +51,8 @@ func newChild(t *hwv1alpha1.Topic, index int32, name string) *hwv1alpha1.Partiti
 func inStep(t *hwv1alpha1.Topic, p *hwv1alpha1.Partition) bool {
 	desired := partition.DesiredSpec(t, p)
 	// The strict comparison is several times faster, and usually suffices.
-	return p.Labels[hwv1alpha1.TopicLabel] == labelValue(t) && (reflect.DeepEqual(p.Spec, desired) || equality.Semantic.DeepEqual(p.Spec, desired))
+	return salvage.Problem(p) == nil && p.Labels[hwv1alpha1.TopicLabel] == labelValue(t) &&
+		(reflect.DeepEqual(p.Spec, desired) || equality.Semantic.DeepEqual(p.Spec, desired))
 }
 
 // syncChildren creates missing Partitions, updates the others and deletes duplicates. It returns the first obstacle that
@@ -60,7 +64,7 @@ func (r *Reconciler) syncChildren(ctx context.Context, o observed) (obstacle rej
 		}
 	}
 	_, invalid := partition.TopicConfigs(o.t)
-	writes, mayCreate := 0, true
+	writes, mayCreate := 0, salvage.Problem(o.t) == nil // A new Partition would apply an incomplete spec.
 	for index := int32(0); index < wantedChildren(o.t) && writes < writesPerReconcile; index++ {
 		var failed rejection
 		switch p := o.children[index]; {
@@ -101,8 +105,16 @@ func (r *Reconciler) updateChild(ctx context.Context, t *hwv1alpha1.Topic, p *hw
 	changed := p.DeepCopy()
 	changed.Spec = partition.DesiredSpec(t, p)
 	metav1.SetMetaDataLabel(&changed.ObjectMeta, hwv1alpha1.TopicLabel, labelValue(t))
-	err := r.Client.Patch(ctx, changed, client.MergeFromWithOptions(p.DeepCopy(), client.MergeFromWithOptimisticLock{}))
-	return classify(client.IgnoreNotFound(err), "update", p.Name)
+	patch := client.MergeFromWithOptions(p.DeepCopy(), client.MergeFromWithOptimisticLock{})
+	if salvage.Problem(p) != nil { // A merge patch would not remove the value that p lost in decoding.
+		spec, err := json.Marshal(changed.Spec)
+		if err != nil {
+			return rejection{}, fmt.Errorf("encode Partition %s: %w", p.Name, err)
+		}
+		const replace = `[{"op":"replace","path":"/metadata/resourceVersion","value":%q},{"op":"replace","path":"/spec","value":%s}]`
+		patch = client.RawPatch(types.JSONPatchType, fmt.Appendf(nil, replace, p.ResourceVersion, spec))
+	}
+	return classify(client.IgnoreNotFound(r.Client.Patch(ctx, changed, patch)), "update", p.Name)
 }
 
 // classify turns a write that the API server did not admit into a rejection. A lost race is no error: the watch

@@ -7,8 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -120,7 +122,7 @@ func (p *pruner) prune(value any, t reflect.Type, path string) any {
 		return items
 	}
 	if number, ok := value.(json.Number); ok && (t.Kind() == reflect.Int32 || t.Kind() == reflect.Int64) {
-		value = truncate(number)
+		value = round(number)
 	}
 	raw, err := json.Marshal(value)
 	switch {
@@ -137,11 +139,11 @@ func (p *pruner) prune(value any, t reflect.Type, path string) any {
 	return nil
 }
 
-// truncate drops the fraction of a number in an integer field. The API server admits one that is within a billionth of
-// an integer, such as 1.0000000001, and no bound in the schema excludes that.
-func truncate(number json.Number) json.Number {
-	if whole, fraction, _ := strings.Cut(string(number), "."); !strings.ContainsAny(fraction, "eE") {
-		return json.Number(whole)
+// round returns the nearest integer to a number with a fraction. The API server admits one that is within a billionth of
+// an integer, such as 2.9999999999, and no bound in the schema excludes that.
+func round(number json.Number) json.Number {
+	if value, err := number.Float64(); err == nil && strings.Contains(string(number), ".") {
+		return json.Number(strconv.FormatFloat(math.Round(value), 'f', 0, 64))
 	}
 	return number
 }
