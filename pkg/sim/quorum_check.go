@@ -22,7 +22,7 @@ import (
 //	MonotonicHighWatermark within a life
 //	LogMatching           two batches of the same epoch and offset are the same, and so is all before them
 //	MajorityReached       what a leader calls committed is on the disks of a majority, and its last record is of its epoch
-//	CommittedStays        what is committed is the same everywhere, is never cut off, and stays on a majority's disks
+//	CommittedStays        what is committed is the same everywhere, is never cut off in that epoch or later, and stays on a majority's disks
 //	LeaderCompleteness    whoever leads has all that was committed in earlier epochs
 //	FlushedStays          what a log calls flushed survives every crash
 //	CheckQuorum           a leader that a majority has not fetched from for its time leads no more (KAFKA-15489)
@@ -179,12 +179,16 @@ func (c *quorumChecker) after(n *quorumNode) {
 // complete: a leader has all that leaders of earlier epochs committed. (One that stood still may come to lead an
 // epoch that is long over.)
 func (c *quorumChecker) complete(n *quorumNode) {
-	before := sort.Search(len(c.committedIn), func(i int) bool { return c.committedIn[i] >= n.epoch })
-	want := quorumShadow(c.committed[:before])
+	want := c.committedBefore(n.epoch)
 	chain, ok := n.shadow.upTo(want.end())
 	if all, _ := want.upTo(want.end()); !ok || chain != all {
 		c.fail("LeaderCompleteness: node %d leads epoch %d without all that is committed up to %d: its log ends at %d", n.id, n.epoch, want.end(), n.shadow.end())
 	}
+}
+
+// committedBefore returns what the leaders of earlier epochs committed.
+func (c *quorumChecker) committedBefore(epoch ident.Epoch) quorumShadow {
+	return c.committed[:sort.Search(len(c.committedIn), func(i int) bool { return c.committedIn[i] >= epoch })]
 }
 
 // follow reads what is new in a node's log.
@@ -195,8 +199,11 @@ func (c *quorumChecker) follow(n *quorumNode) {
 		c.s.counts.Truncations++
 		c.s.w.Trace("%d cuts its log to %d", n.id, end)
 		keep := sort.Search(len(n.shadow), func(i int) bool { return n.shadow[i].next > end })
+		// A deposed leader may lack what a later epoch committed, so its followers may drop their copies, unless they know of
+		// the commit. The majority that committed it has moved on to that epoch and keeps it.
+		protected := c.committedBefore(n.epoch + 1)
 		for _, b := range n.shadow[keep:] {
-			if chain, ok := quorumShadow(c.committed).upTo(b.next); ok && chain == b.chain {
+			if chain, ok := quorumShadow(c.committed).upTo(b.next); ok && chain == b.chain && b.next <= max(protected.end(), n.hw) {
 				c.fail("CommittedStays: node %d cuts its log to %d, and with it the committed records up to %d", n.id, end, b.next)
 			}
 		}

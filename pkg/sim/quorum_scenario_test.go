@@ -224,3 +224,10 @@ func TestQuorumMinorityCommitsNothingAndItsLeaderResigns(t *testing.T) {
 		}
 	}
 }
+
+// In this schedule a paused leader of epoch 5 makes an observer truncate a batch of epoch 4, which epoch 6 has since committed.
+func TestFollowerOfADeposedLeaderMayDropALaterCommit(t *testing.T) {
+	if r := RunQuorum(QuorumOptions{Seed: 57453779273904}); r.Violation != "" {
+		t.Error(r.Violation)
+	}
+}
