@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"time"
@@ -198,6 +199,10 @@ func format(ctx context.Context, dir string, clusterID string, p ports) error {
 		"--feature", "eligible.leader.replicas.version=0", "--feature", "transaction.version=0")
 }
 
+// earlyRegistration is the error, with its stack trace, that Kafka logs if its controller registers before it is active.
+// Kafka retries, and no file is involved.
+var earlyRegistration = regexp.MustCompile(`(?m)^.*apiKey=CONTROLLER_REGISTRATION.*\n.*NotControllerException.*\n(\t.*\n|Caused by: .*NotControllerException.*\n)*`)
+
 // complaints are what Kafka's log says of files that it could not take as they are.
 func complaints(dir string) ([]string, error) {
 	raw, err := os.ReadFile(filepath.Join(dir, "kafka.log"))
@@ -205,7 +210,7 @@ func complaints(dir string) ([]string, error) {
 		return nil, err
 	}
 	var found []string
-	for line := range strings.Lines(string(raw)) {
+	for line := range strings.Lines(earlyRegistration.ReplaceAllString(string(raw), "")) {
 		for _, word := range []string{" ERROR ", " FATAL ", "orrupt", "ebuilding", "Could not find", "unknown file", "Exception"} {
 			if strings.Contains(line, word) {
 				found = append(found, strings.TrimSpace(line))
