@@ -89,6 +89,11 @@ func (c *consumer) offsets(label string, t topic, epoch int32) {
 	commit := commitOffsets(c.group, one(t, 0), 1+c.s.rand.Int64N(1000))
 	commit.MemberID, commit.InstanceID, commit.Generation = c.id, c.instance, epoch
 	c.s.check(label, commit)
+	if epoch > 0 && epoch < c.epoch { // Only Highwater may have stored it, so both get it again.
+		current := *commit
+		current.Generation = c.epoch
+		c.s.check("repeated in the current epoch", &current)
+	}
 	fetch := fetchOffsets(c.group, one(t, 0))
 	fetch.Groups[0].MemberID, fetch.Groups[0].MemberEpoch = new(c.id), epoch
 	c.s.check(label, fetch)
