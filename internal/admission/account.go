@@ -5,6 +5,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/highwater-io/highwater/internal/membudget"
 )
 
 // Stage selects a pool. A request acquires at most one reservation for each stage, in this order.
@@ -106,7 +108,7 @@ func (a *Account) releaseShare(stage Stage, n int64) {
 func (a *Account) QueueResponse(n int64) error {
 	g, quota, charge := a.gate, a.gate.budget.Unsent, a.responseCharge(n)
 	quota.Overdraw(charge)
-	unsent, principal, allowed := a.unsent.Add(charge), a.share.unsent.Add(charge), shareOf(quota.Capacity())
+	unsent, principal, allowed := a.unsent.Add(charge), a.share.unsent.Add(charge), membudget.PrincipalShare(quota.Capacity())
 	if g.multiTenant && principal > allowed && !g.makeRoomForResponse(a, a.share, allowed) ||
 		quota.Used() > quota.Capacity() && !g.makeRoomForResponse(a, nil, quota.Capacity()) {
 		a.DequeueResponse(n)
@@ -127,7 +129,7 @@ func (a *Account) DequeueResponse(n int64) {
 func (a *Account) responseCharge(n int64) int64 {
 	room := a.gate.budget.Unsent.Capacity()
 	if a.gate.multiTenant {
-		room = shareOf(room)
+		room = membudget.PrincipalShare(room)
 	}
 	return min(n, room/4*3)
 }

@@ -20,9 +20,6 @@ type share struct {
 	connections int // guarded by the gate's mutex
 }
 
-// shareOf returns the part of a capacity that one principal may use.
-func shareOf(capacity int64) int64 { return capacity / 4 * 3 }
-
 // charge caps a reservation, so that a principal can still make the largest that the gate allows, one at a time.
 func (s *share) charge(stage Stage, n int64) int64 { return min(n, s.pools[stage].Largest()) }
 
@@ -39,7 +36,7 @@ func (g *Gate) share(principal string) *share {
 		s = &share{principal: principal}
 		if g.multiTenant {
 			for stage, pool := range g.pools {
-				s.pools[stage] = membudget.NewPool(shareOf(pool.Capacity()))
+				s.pools[stage] = membudget.NewPool(membudget.PrincipalShare(pool.Capacity()))
 			}
 		}
 		g.shares[principal] = s

@@ -22,7 +22,7 @@ func (j *Job) enterShare() *share {
 	defer l.mu.Unlock()
 	s := l.shares[j.principal]
 	if s == nil {
-		s = &share{resources: newResources(membudget.NewPool(l.codecs.Capacity()/4*3), cap(l.slots))}
+		s = &share{resources: newResources(membudget.NewPool(membudget.PrincipalShare(l.codecs.Capacity())), cap(l.slots))}
 		l.shares[j.principal] = s
 	}
 	s.users++

@@ -63,8 +63,11 @@ type Traffic struct {
 // New divides limit bytes. Zero means DefaultLimit, and a limit below MinLimit is raised to it.
 func New(limit int64) *Budget { return divide(limit, openFileLimit()) }
 
+// PrincipalShare returns the part of a capacity that one principal may use if clients authenticate.
+func PrincipalShare(capacity int64) int64 { return capacity / 4 * 3 }
+
 // AddTenantHeadroom enlarges the clients' Bodies by a third, but not its largest reservation. A client decides how long
-// its upload takes, so even the largest must fit the three quarters of the pool that one principal may use.
+// its upload takes, so even the largest must fit the PrincipalShare of the pool.
 // Call it before the budget is used.
 func (b *Budget) AddTenantHeadroom() {
 	bodies := NewPool(b.Clients.Bodies.Capacity() / 3 * 4)

@@ -9,9 +9,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
-// maxSessionsPerPrincipal is a principal's share of the session slots. Its share of their memory is 3/4 too.
-const maxSessionsPerPrincipal = replication.DefaultSessionSlots / 4 * 3
-
 // sessionShares holds the usage of each principal that has a session.
 type sessionShares map[wire.Principal]sessionUsage
 
@@ -49,7 +46,8 @@ func (m *sessionMemory) grow(body *kmsg.FetchRequest, partitions int) bool {
 		return true
 	}
 	usage := m.usageWith(needed)
-	exceedsShare := usage.bytes > m.quota.Capacity()/4*3 || usage.sessions > maxSessionsPerPrincipal
+	exceedsShare := usage.bytes > membudget.PrincipalShare(m.quota.Capacity()) ||
+		int64(usage.sessions) > membudget.PrincipalShare(replication.DefaultSessionSlots)
 	if m.shares != nil && exceedsShare || !m.quota.TryAcquire(needed-m.bytes) {
 		return false
 	}
