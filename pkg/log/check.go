@@ -18,6 +18,9 @@ type bad struct {
 	err      error
 }
 
+// stray reports whether no offset is lost with the bytes.
+func (b bad) stray() bool { return b.from >= b.to }
+
 // noOffset stands for an offset that nothing tells.
 const noOffset = ident.Offset(-1)
 

@@ -138,7 +138,7 @@ func skipBad(list []bad, pos int64) int64 {
 // skipStray returns the position after any corrupt bytes that begin a segment and stand for no offset.
 func skipStray(list []bad) (pos int64) {
 	for _, b := range list {
-		if b.pos == pos && b.from >= b.to {
+		if b.pos == pos && b.stray() {
 			pos = b.end
 		}
 	}

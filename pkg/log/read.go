@@ -197,7 +197,7 @@ func (p *piece) findStart(from ident.Offset) error {
 // findEnd sets end to the last batch boundary within the limits.
 func (p *piece) findEnd() error {
 	// Only findEndBy stops at corrupt bytes that stand for no offset.
-	stray := slices.ContainsFunc(p.damage(), func(b bad) bool { return b.from >= b.to })
+	stray := slices.ContainsFunc(p.damage(), bad.stray)
 	if p.below >= p.segmentView.next && p.size-p.start <= p.maxBytes && !stray {
 		p.end, p.next = p.size, p.segmentView.next
 		return nil
@@ -216,7 +216,7 @@ func (p *piece) findEndBy(f vfs.File, x *indexes) error {
 	p.end = max(p.start, min(x.floorPos(p.start+p.maxBytes), x.floor(relative(p.base, min(p.below, p.segmentView.next)))))
 	list := p.damage()
 	// Corrupt bytes that stand for no offset do not lower p.below, so the index can lead past them.
-	if i := slices.IndexFunc(list, func(b bad) bool { return b.from >= b.to && b.pos > p.start }); i >= 0 {
+	if i := slices.IndexFunc(list, func(b bad) bool { return b.stray() && b.pos > p.start }); i >= 0 {
 		p.end = min(p.end, list[i].pos)
 	}
 	buf := lookUpBuffers.Get().(*[]byte)

@@ -240,7 +240,7 @@ func (l *Log) checked(s *segment, size int64, next ident.Offset, damage []bad) (
 			s.next = next
 		}
 	}
-	damage = slices.DeleteFunc(damage, func(b bad) bool { return b.from >= b.to && b.pos == b.end })
+	damage = slices.DeleteFunc(damage, func(b bad) bool { return b.stray() && b.pos == b.end })
 	known := s.damage()
 	damage = mergeBad(known, damage)
 	s.setDamage(damage)
