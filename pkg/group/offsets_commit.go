@@ -56,9 +56,7 @@ func (s *Shard) OffsetCommitFrom(now Time, client Client, req *kmsg.OffsetCommit
 		return
 	}
 	g := s.getOrCreate(req.Group)
-	for _, c := range commits {
-		s.storeOffset(g, c.topic, c.partition, c.value)
-	}
+	s.storeOffsets(g, commits)
 	respond(s, g.offsetsWritten, reply, resp)
 	s.settle(g)
 }

@@ -92,16 +92,20 @@ func offsetKey(group, topic string, partition int32) []byte {
 	return record.Key{Type: record.Offset, Group: group, Name: topic, Partition: partition}.Encode()
 }
 
-func (s *Shard) storeOffset(g *group, topic string, partition int32, o committedOffset) {
-	v := kmsg.OffsetCommitValue{
-		Version: 4, Offset: o.offset, LeaderEpoch: o.leaderEpoch, Metadata: o.metadata, CommitTimestamp: o.commitMillis, TopicID: o.topicID,
-		UnknownTags: g.ownerTags(),
+func (s *Shard) storeOffsets(g *group, commits []commit) {
+	tags := g.ownerTags()
+	for _, c := range commits {
+		o := c.value
+		v := kmsg.OffsetCommitValue{
+			Version: 4, Offset: o.offset, LeaderEpoch: o.leaderEpoch, Metadata: o.metadata, CommitTimestamp: o.commitMillis, TopicID: o.topicID,
+			UnknownTags: tags,
+		}
+		if o.expireMillis >= 0 {
+			v.Version, v.ExpireTimestamp = 1, o.expireMillis // the only version with this field; it has no tags
+		}
+		g.offsetsWritten = s.journal.Add(journal.Record{Key: offsetKey(g.id, c.topic, c.partition), Value: v.AppendTo(nil)})
+		g.setOffset(c.topic, c.partition, o)
 	}
-	if o.expireMillis >= 0 {
-		v.Version, v.ExpireTimestamp = 1, o.expireMillis // the only version with this field; it has no tags
-	}
-	g.offsetsWritten = s.journal.Add(journal.Record{Key: offsetKey(g.id, topic, partition), Value: v.AppendTo(nil)})
-	g.setOffset(topic, partition, o)
 }
 
 func (s *Shard) eraseOffset(g *group, topic string, partition int32) {
