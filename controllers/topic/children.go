@@ -64,7 +64,7 @@ func (r *Reconciler) syncChildren(ctx context.Context, o observed) (obstacle rej
 		}
 	}
 	_, invalid := partition.TopicConfigs(o.t)
-	writes, mayCreate := 0, salvage.Problem(o.t) == nil // A new Partition would apply an incomplete spec.
+	writes, mayCreate := 0, salvage.Problem(o.t) == nil // A new Partition would store an incomplete spec.
 	for index := int32(0); index < wantedChildren(o.t) && writes < writesPerReconcile; index++ {
 		var failed rejection
 		switch p := o.children[index]; {

@@ -22,7 +22,8 @@ import (
 //	MonotonicHighWatermark within a life
 //	LogMatching           two batches of the same epoch and offset are the same, and so is all before them
 //	MajorityReached       what a leader calls committed is on the disks of a majority, and its last record is of its epoch
-//	CommittedStays        what is committed is the same everywhere, is never cut off in that epoch or later, and stays on a majority's disks
+//	CommittedStays        what is committed is the same everywhere and stays on a majority's disks; a node that knows of the
+//	                      commit, or has reached the epoch that made it, never truncates it
 //	LeaderCompleteness    whoever leads has all that was committed in earlier epochs
 //	FlushedStays          what a log calls flushed survives every crash
 //	CheckQuorum           a leader that a majority has not fetched from for its time leads no more (KAFKA-15489)
