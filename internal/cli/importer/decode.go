@@ -1,18 +1,10 @@
 package importer
 
 import (
-	"bytes"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
-	"regexp"
 	"strings"
-	"unicode/utf8"
 
-	"go.yaml.in/yaml/v3"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
+	"github.com/highwater-io/highwater/internal/cli/manifestfile"
 )
 
 // object is a decoded Kubernetes object.
@@ -72,110 +64,18 @@ func (o object) String() string {
 	return fmt.Sprintf("%s (%s)", o.position, strings.TrimSpace(o.text("kind")+" "+o.text("metadata", "name")))
 }
 
-// document is a YAML document or a top-level JSON value.
-type document struct {
-	line  int
-	value any
-}
-
 // decode returns the objects in a file, with lists flattened.
-func decode(name string, data []byte, r *report) []object {
-	data, err := toUTF8(data)
+func decode(name string, text []byte, r *report) []object {
+	documents, err := manifestfile.Decode(text)
 	if err != nil {
 		r.add(failure, name, "%v", err)
 		return nil
 	}
-	documents, ok := decodeJSON(data)
-	if !ok {
-		if documents, err = decodeYAML(data); err != nil {
-			r.add(failure, name, "%s", explainSyntaxError(data, err))
-			return nil
-		}
-	}
 	var objects []object
 	for _, d := range documents {
-		objects = flatten(objects, fmt.Sprintf("%s:%d", name, d.line), d.value, r)
+		objects = flatten(objects, fmt.Sprintf("%s:%d", name, d.Line), d.Value, r)
 	}
 	return objects
-}
-
-// toUTF8 converts UTF-16, which PowerShell writes, and removes byte order marks, including those of concatenated files.
-func toUTF8(data []byte) ([]byte, error) {
-	data, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), data)
-	if err != nil || !utf8.Valid(data) || bytes.IndexByte(data, 0) >= 0 {
-		return nil, errors.New("not UTF-8 or UTF-16 text; save the file as UTF-8")
-	}
-	return bytes.ReplaceAll(data, []byte("\n\ufeff"), []byte("\n")), nil
-}
-
-// decodeJSON reads a sequence of JSON values, as jq prints it. Such a sequence is not valid YAML.
-func decodeJSON(data []byte) (documents []document, ok bool) {
-	decoder := json.NewDecoder(bytes.NewReader(data))
-	decoder.UseNumber()
-	line, counted := 1, 0
-	for {
-		start := len(data) - len(bytes.TrimLeft(data[decoder.InputOffset():], " \t\r\n"))
-		line, counted = line+bytes.Count(data[counted:start], []byte("\n")), start
-		d := document{line: line}
-		if err := decoder.Decode(&d.value); err != nil {
-			return documents, errors.Is(err, io.EOF)
-		}
-		documents = append(documents, d)
-	}
-}
-
-func decodeYAML(data []byte) ([]document, error) {
-	var documents []document
-	for decoder := yaml.NewDecoder(bytes.NewReader(data)); ; {
-		var node yaml.Node
-		if err := decoder.Decode(&node); errors.Is(err, io.EOF) {
-			return documents, nil
-		} else if err != nil {
-			return nil, err
-		}
-		keepAsText(&node)
-		d := document{line: node.Content[0].Line}
-		if err := node.Decode(&d.value); err != nil {
-			return nil, err
-		}
-		documents = append(documents, d)
-	}
-}
-
-// keepAsText makes timestamps and mapping keys decode as strings, which they are in Kubernetes.
-func keepAsText(node *yaml.Node) {
-	for i, child := range node.Content {
-		isKey := node.Kind == yaml.MappingNode && i%2 == 0 && child.Tag != "!!merge"
-		if child.Kind == yaml.ScalarNode && (isKey || child.Tag == "!!timestamp") {
-			child.Tag = "!!str"
-		}
-		keepAsText(child)
-	}
-}
-
-var (
-	templateAction = regexp.MustCompile(`\{\{|\{%`)
-	tabIndent      = regexp.MustCompile(`(?m)^ *\t`)
-)
-
-func explainSyntaxError(data []byte, err error) string {
-	message := strings.TrimPrefix(err.Error(), "yaml: ")
-	if typeErr, ok := errors.AsType[*yaml.TypeError](err); ok {
-		message = typeErr.Errors[0]
-	}
-	switch {
-	case templateAction.Match(data):
-		message += "; if this is a template, render it first, for example with helm template"
-	case bytes.HasPrefix(data, []byte("```")):
-		message += "; remove the Markdown fences"
-	case bytes.ContainsRune(data, '\u00a0'):
-		message += "; replace the non-breaking spaces with spaces"
-	case strings.Contains(message, "already defined"):
-		message += "; remove one of them, or separate the objects with ---"
-	case tabIndent.Match(data):
-		message += "; indent with spaces, not tabs"
-	}
-	return "invalid YAML: " + message
 }
 
 // flatten appends value, or the members of a sequence, a List or a typed list such as KafkaTopicList.

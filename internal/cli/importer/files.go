@@ -1,18 +1,15 @@
 package importer
 
 import (
-	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-)
 
-// maxFileBytes holds about 30,000 KafkaTopics as kubectl exports them.
-const maxFileBytes = 64 << 20
+	"github.com/highwater-io/highwater/internal/cli/manifestfile"
+)
 
 var manifestExtensions = []string{".yaml", ".yml", ".json"}
 
@@ -26,16 +23,12 @@ func readPaths(paths []string, stdin io.Reader, r *report) []object {
 				continue
 			}
 			seen[filepath.Clean(file)] = true
-			name := file
-			if file == "-" {
-				name = "stdin"
-			}
-			data, err := readFile(file, stdin)
+			text, err := manifestfile.Read(file, stdin)
 			if err != nil {
-				r.add(failure, name, "%v", withoutPath(err))
+				r.add(failure, manifestfile.Name(file), "%v", err)
 				continue
 			}
-			objects = append(objects, decode(name, data, r)...)
+			objects = append(objects, decode(manifestfile.Name(file), text, r)...)
 		}
 	}
 	return objects
@@ -52,7 +45,7 @@ func expand(root string, r *report) []string {
 		path := filepath.Join(root, name)
 		switch {
 		case err != nil:
-			r.add(failure, path, "%v", withoutPath(err))
+			r.add(failure, path, "%v", manifestfile.WithoutPath(err))
 		case name == ".":
 		case entry.IsDir() && strings.HasPrefix(entry.Name(), "."):
 			r.add(note, path, "hidden directory is not read")
@@ -66,28 +59,4 @@ func expand(root string, r *report) []string {
 		return nil
 	})
 	return files
-}
-
-func readFile(path string, stdin io.Reader) ([]byte, error) {
-	in := stdin
-	if path != "-" {
-		file, err := os.Open(path)
-		if err != nil {
-			return nil, err
-		}
-		defer file.Close()
-		in = file
-	}
-	data, err := io.ReadAll(io.LimitReader(in, maxFileBytes+1))
-	if len(data) > maxFileBytes {
-		return nil, fmt.Errorf("larger than %d MiB; split it into several files", maxFileBytes>>20)
-	}
-	return data, err
-}
-
-func withoutPath(err error) error {
-	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
-		return pathErr.Err
-	}
-	return err
 }

@@ -1,14 +1,20 @@
 package plan
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/cli-runtime/pkg/resource"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/cli/manifestfile"
 )
 
 // maxManifests limits the objects of one plan. Each costs 2 requests to the API server.
@@ -17,12 +23,20 @@ const maxManifests = 10_000
 // readManifests reads files, directories and standard input as kubectl does.
 func readManifests(paths []string, recursive bool, stdin io.Reader) (manifests []*unstructured.Unstructured, err error) {
 	builder := resource.NewLocalBuilder().Unstructured().Flatten()
-	for _, path := range paths {
-		if path == "-" {
-			builder.Stream(stdin, "standard input")
-		} else {
-			builder.Path(recursive, path)
+	files, err := expand(paths, recursive)
+	if err != nil || len(files) == 0 {
+		return nil, err
+	}
+	for _, file := range files {
+		text, err := manifestfile.Read(file, stdin)
+		if err == nil {
+			// Only for its errors: the values must be those of kubectl, which reads an older version of YAML.
+			_, err = manifestfile.Decode(text)
 		}
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", manifestfile.Name(file), err)
+		}
+		builder.Stream(bytes.NewReader(text), manifestfile.Name(file))
 	}
 	err = builder.Do().Visit(func(info *resource.Info, err error) error {
 		if err != nil {
@@ -37,8 +51,32 @@ func readManifests(paths []string, recursive bool, stdin io.Reader) (manifests [
 	return manifests, err
 }
 
-func isOurs(manifest *unstructured.Unstructured) bool {
-	return manifest.GroupVersionKind().Group == hwv1alpha1.GroupVersion.Group
+// expand replaces each directory with the manifests in it.
+func expand(paths []string, recursive bool) (files []string, err error) {
+	for _, root := range paths {
+		if info, err := os.Stat(root); root == "-" || err != nil || !info.IsDir() {
+			files = append(files, root)
+			continue
+		}
+		err := fs.WalkDir(os.DirFS(root), ".", func(name string, entry fs.DirEntry, err error) error {
+			switch {
+			case err != nil:
+			case entry.IsDir() && name != "." && !recursive:
+				return fs.SkipDir
+			case !entry.IsDir() && slices.Contains(resource.FileExtensions, filepath.Ext(name)):
+				files = append(files, filepath.Join(root, name))
+			}
+			return err
+		})
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", root, err)
+		}
+	}
+	return files, nil
+}
+
+func isOurs(object *unstructured.Unstructured) bool {
+	return object.GroupVersionKind().Group == hwv1alpha1.GroupVersion.Group
 }
 
 // checkManifests sets the namespace of Highwater's objects, and rejects input for which there is no single plan.

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"github.com/google/go-cmp/cmp"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -26,6 +27,12 @@ func TestManifestsComeFromDocumentsListsAndDirectories(t *testing.T) {
 		"apiVersion: apps/v1\nkind: ReplicaSet\nmetadata: {name: b}\n", "\n", "\r\n")
 	if err := os.WriteFile(filepath.Join(dir, "topics.yaml"), []byte(file), 0o600); err != nil {
 		t.Fatal(err)
+	}
+	if err := os.CopyFS(filepath.Join(dir, "nested"), fstest.MapFS{"a.yml": {Data: []byte("a: [")}, "README.md": {}}); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := readManifests([]string{dir}, true, nil); err == nil || !strings.Contains(err.Error(), "a.yml: invalid YAML") {
+		t.Errorf("with -R: got %v, want the error of the nested file", err)
 	}
 	list := `{"apiVersion":"v1","kind":"List","items":[{"apiVersion":"replication.highwater.dev/v1alpha1","kind":"Partition","metadata":{"name":"c"}}]}`
 	manifests, err := readManifests([]string{dir, "-"}, false, strings.NewReader(list))
@@ -51,7 +58,12 @@ func TestInputWithoutASinglePlanIsRejected(t *testing.T) {
 	for _, test := range []struct{ input, namespace, want string }{
 		{"", "", "has no ReplicaSet, Topic or Partition"},
 		{"apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n", "", "has no ReplicaSet, Topic or Partition"},
-		{"a: [", "", "error parsing standard input"},
+		{"a: [", "", "stdin: invalid YAML: line 1"},
+		{topic + "spec:\n\tpartitions: 1\n", "", "indent with spaces, not tabs"},
+		{topic + topic, "", "separate the objects with ---"},
+		{topic + "spec:\n  partitions: {{ .Values.n }}\n", "", "render it first"},
+		{"```yaml\n" + topic + "```\n", "", "remove the Markdown fences"},
+		{"\xff\x00", "", "save the file as UTF-8"},
 		{"replicas: 3\n", "", "'Kind' is missing"},
 		{header + "kind: Topic\n", "", "a Topic has no metadata.name"},
 		{topic + "---\n" + topic, "", "Topic default/a twice"},
