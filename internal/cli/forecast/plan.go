@@ -26,6 +26,8 @@ type Plan struct {
 	ReplicaSet string `json:"replicaSet"`
 	Steps      []Step `json:"steps"`
 	Moves      []Move `json:"moves"`
+	// Losses are the records, durability and access that the change gives up. A report lists those of all plans together.
+	Losses []Notice `json:"-"`
 	// Blockers say why the operator would stop before the change is complete.
 	Blockers []Notice `json:"blockers"`
 	// Warnings are outages and other side effects that do not stop the operator.
@@ -55,12 +57,14 @@ type Move struct {
 	Bytes  *int64 `json:"bytes,omitempty"`
 }
 
-// Notice is a condition or an event that the operator would report.
+// Notice is a loss, or a condition or an event that the operator would report.
 type Notice struct {
 	// Object is the kind and the name, such as ReplicaSet/logs.
 	Object  string `json:"object"`
 	Reason  string `json:"reason"`
 	Message string `json:"message"`
+	// Bytes estimates the most that RecordsDeleted deletes from one replica of each partition. It is nil if that is unknown.
+	Bytes *int64 `json:"bytes,omitempty"`
 }
 
 // Targets returns the targets of the steps with an action, in order.

@@ -66,6 +66,7 @@ func Change(ctx context.Context, in Input) (*Plan, error) {
 	}
 	s.reportBlockers(in.Applied)
 	plan := s.rec.finish(in.Observed.Sizes)
+	plan.Losses = s.losses(in)
 	s.reportAssumptions(plan)
 	return plan, nil
 }

@@ -61,16 +61,17 @@ func Preview(ctx context.Context, s *session.Session, format session.Format, bef
 	}
 	object := Object{APIVersion: hwv1alpha1.GroupVersion.String(), Kind: hwv1alpha1.KindReplicaSet, Namespace: after.Namespace, Name: after.Name}
 	object.setChanges(from, to)
-	return printChange(ctx, s, format, []outcome{{object, after}})
+	return printChange(ctx, s, format, []outcome{{Object: object, before: before, after: after}})
 }
 
 func printChange(ctx context.Context, s *session.Session, format session.Format, outcomes []outcome) error {
-	report := ChangeReport{Plans: []*forecast.Plan{}}
+	report := ChangeReport{Losses: []forecast.Notice{}, Plans: []*forecast.Plan{}}
 	var sets []client.ObjectKey
 	applied := map[client.ObjectKey][]client.Object{}
 	for _, o := range outcomes {
 		report.Objects, report.Blocked = append(report.Objects, o.Object), report.Blocked || o.Result == Rejected
-		// A User affects no node and no partition, so its dry run is its whole plan.
+		report.Losses = append(report.Losses, forecast.ObjectLosses(o.before, o.after)...)
+		// A User affects no node and no partition, so it needs no simulation.
 		if _, isUser := o.after.(*hwv1alpha1.User); isUser || o.after == nil {
 			continue
 		}
@@ -86,7 +87,9 @@ func printChange(ctx context.Context, s *session.Session, format session.Format,
 			return err
 		}
 		report.Plans, report.Blocked = append(report.Plans, plan), report.Blocked || len(plan.Blockers) > 0
+		report.Losses = append(report.Losses, plan.Losses...)
 	}
+	forecast.SortLosses(report.Losses)
 	if err := format.Print(s.Out, report, func(w io.Writer) { writeChange(w, report) }); err != nil || !report.Blocked {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/highwater-io/highwater/internal/cli/forecast"
@@ -17,6 +18,7 @@ const (
 )
 
 func writeChange(w io.Writer, report ChangeReport) {
+	writeWarnings(w, report)
 	unchanged := 0
 	for _, o := range report.Objects {
 		if o.Result == Unchanged && len(report.Objects) > maxRows {
@@ -31,6 +33,47 @@ func writeChange(w io.Writer, report ChangeReport) {
 	for _, plan := range report.Plans {
 		writePlan(w, plan)
 	}
+}
+
+// writeWarnings writes the losses and the other warnings of all plans, if there are any.
+func writeWarnings(w io.Writer, report ChangeReport) {
+	texts := noticeTexts(report.Losses[:min(maxRows, len(report.Losses))])
+	if more := len(report.Losses) - maxRows; more > 0 {
+		texts = append(texts, fmt.Sprintf("... and %d more; -o json lists all", more))
+	}
+	for _, plan := range report.Plans {
+		texts = append(texts, noticeTexts(plan.Warnings)...)
+	}
+	if len(texts) == 0 {
+		return
+	}
+	if len(report.Losses) > 0 {
+		fmt.Fprintf(w, "This change would %s.\n", summarizeLosses(report.Losses))
+	}
+	session.Section(w, "Warnings", texts)
+	fmt.Fprintln(w)
+}
+
+// summarizeLosses completes the sentence "This change would ...". The losses must be sorted.
+func summarizeLosses(losses []forecast.Notice) string {
+	verbs := map[string]string{
+		forecast.RecordsDeleted: "delete records", forecast.DurabilityLowered: "lower durability",
+		forecast.AccessOpened: "open access", forecast.AccessCut: "cut access",
+	}
+	bytes, known := int64(0), true
+	var parts []string
+	for _, loss := range losses {
+		parts = append(parts, verbs[loss.Reason])
+		if loss.Bytes != nil {
+			bytes += *loss.Bytes
+		} else if loss.Reason == forecast.RecordsDeleted {
+			known = false
+		}
+	}
+	if parts = slices.Compact(parts); known && losses[0].Reason == forecast.RecordsDeleted {
+		parts[0] += " (up to " + session.Bytes(bytes) + ")"
+	}
+	return strings.Join(parts, ", ")
 }
 
 func writeObject(w io.Writer, o Object) {
@@ -74,7 +117,6 @@ func writePlan(w io.Writer, plan *forecast.Plan) {
 		return []any{fmt.Sprintf("%s-%d", m.Topic, m.Partition), session.IDs(m.From), session.IDs(m.To), copies(m)}
 	})
 	session.Section(w, "Blocked by", noticeTexts(plan.Blockers))
-	session.Section(w, "Warnings", noticeTexts(plan.Warnings))
 	session.Section(w, "The plan assumes that", plan.Assumptions)
 }
 
@@ -95,9 +137,9 @@ func summarize(plan *forecast.Plan) string {
 		text += " (" + session.Bytes(bytes) + ")"
 	}
 	switch {
-	case len(plan.Steps) == 0 && len(plan.Blockers) == 0:
+	case len(plan.Steps) == 0 && len(plan.Blockers) == 0 && len(plan.Losses) == 0:
 		return "nothing to do"
-	case len(plan.Steps) == 0:
+	case len(plan.Steps) == 0 && len(plan.Blockers) > 0:
 		return "blocked"
 	case len(plan.Blockers) > 0:
 		return text + ", then blocked"
@@ -117,6 +159,11 @@ func copies(m forecast.Move) string {
 
 func noticeTexts(notices []forecast.Notice) (texts []string) {
 	for _, n := range notices {
+		if n.Bytes != nil {
+			n.Message += " (up to " + session.Bytes(*n.Bytes) + " now)"
+		} else if n.Reason == forecast.RecordsDeleted {
+			n.Message += " (size unknown)"
+		}
 		texts = append(texts, fmt.Sprintf("%s: %s: %s", n.Object, n.Reason, n.Message))
 	}
 	return texts

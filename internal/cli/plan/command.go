@@ -27,8 +27,9 @@ func Command(s *session.Session) *cobra.Command {
 		Long: `Show what a change or the loss of nodes would do, without changing anything.
 
 With -f, the API server validates the ReplicaSets, Topics and Partitions in a dry run of kubectl apply. The operator's
-reconcilers then run against a copy of the cluster. The plan lists the pods that they would restart, add or remove, the
-replicas that they would move, and what would block them. The exit code is 4 if the change is rejected or blocked.
+reconcilers then run against a copy of the cluster. The output starts with what would be lost: records that are deleted,
+lower durability, and access that is opened or cut. It then lists the pods that would be restarted, added or removed, the
+replicas that would move, and what would block the change. The exit code is 4 if the change is rejected or blocked.
 
 With --lose, the controller's election rules decide which partitions would go offline or below min ISR. The exit code
 is 4 if there are any, or if the metadata quorum would lose its majority.`,

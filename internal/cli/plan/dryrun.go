@@ -31,6 +31,8 @@ type outcome struct {
 	Object
 	// after is the object as the API server would store it. It is nil if the manifest is skipped or rejected.
 	after client.Object
+	// before is the stored object. It is nil if there is none or it does not decode.
+	before client.Object
 }
 
 // dryRun applies a manifest without storing it. An error means that the API server has not judged the manifest.
@@ -62,6 +64,9 @@ func (o applyOptions) dryRun(ctx context.Context, kube client.Client, manifest *
 	result.after, result.Result = typed, Created
 	if before != nil {
 		result.setChanges(before.Object, after.Object)
+		if stored, err := decode(kube.Scheme(), before); err == nil {
+			result.before = stored
+		}
 	}
 	return result, nil
 }

@@ -15,9 +15,11 @@ import (
 // ChangeReport is the output of plan -f, and of the dry runs of restart and rebalance.
 type ChangeReport struct {
 	// Blocked is true if an object is rejected or a plan has a blocker.
-	Blocked bool             `json:"blocked"`
-	Objects []Object         `json:"objects"`
-	Plans   []*forecast.Plan `json:"plans"`
+	Blocked bool `json:"blocked"`
+	// Losses are the records, durability and access that the change gives up, in the order of forecast.SortLosses.
+	Losses  []forecast.Notice `json:"losses"`
+	Objects []Object          `json:"objects"`
+	Plans   []*forecast.Plan  `json:"plans"`
 }
 
 // Result is what applying a manifest would do to its object.

@@ -55,6 +55,36 @@ The plan assumes that:
 	}
 }
 
+func TestLossesComeFirst(t *testing.T) {
+	losses := []forecast.Notice{
+		{Object: "Topic/a", Reason: forecast.RecordsDeleted, Message: "old ones", Bytes: new(int64(2048))},
+		{Object: "Topic/b", Reason: forecast.RecordsDeleted, Message: "old ones", Bytes: new(int64(1024))},
+		{Object: "ReplicaSet/logs", Reason: forecast.AccessOpened, Message: "to all"},
+	}
+	var out strings.Builder
+	writeChange(&out, ChangeReport{Losses: losses, Objects: []Object{{Kind: "Topic", Name: "a", Result: Configured}}, Plans: []*forecast.Plan{{
+		Namespace: "default", ReplicaSet: "logs", Losses: losses, Warnings: []forecast.Notice{{Object: "ReplicaSet/logs", Reason: "OutageExpected", Message: "briefly"}},
+	}}})
+	want := `This change would delete records (up to 3.0 KiB), open access.
+
+Warnings:
+  - Topic/a: RecordsDeleted: old ones (up to 2.0 KiB now)
+  - Topic/b: RecordsDeleted: old ones (up to 1.0 KiB now)
+  - ReplicaSet/logs: AccessOpened: to all
+  - ReplicaSet/logs: OutageExpected: briefly
+
+Topic/a: configured
+
+Plan for ReplicaSet default/logs: restart 0 pods, copy 0 replicas
+`
+	if diff := cmp.Diff(want, out.String()); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+	if losses[1].Bytes = nil; summarizeLosses(losses) != "delete records, open access" {
+		t.Errorf("with an unknown size: got %q", summarizeLosses(losses))
+	}
+}
+
 func TestLossTextCountsEveryPartitionAndListsTheWorst(t *testing.T) {
 	report := LossReport{Loss: forecast.Loss{Quorum: forecast.QuorumLoss{Voters: []int32{0, 1, 2}, Remaining: []int32{2}, Majority: 2}}}
 	for range maxRows + 2 {

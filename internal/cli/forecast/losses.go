@@ -1,0 +1,115 @@
+package forecast
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
+)
+
+// The reasons of what a change loses.
+const (
+	RecordsDeleted    = "RecordsDeleted"
+	DurabilityLowered = "DurabilityLowered"
+	AccessOpened      = "AccessOpened"
+	AccessCut         = "AccessCut"
+)
+
+// LossReasons starts with the reason that is hardest to undo.
+var LossReasons = []string{RecordsDeleted, DurabilityLowered, AccessOpened, AccessCut}
+
+// SortLosses orders losses by LossReasons, and then by falling size.
+func SortLosses(all []Notice) {
+	size := func(n Notice) int64 { return *cmp.Or(n.Bytes, new(int64)) }
+	slices.SortStableFunc(all, func(a, b Notice) int {
+		return cmp.Or(cmp.Compare(slices.Index(LossReasons, a.Reason), slices.Index(LossReasons, b.Reason)), cmp.Compare(size(b), size(a)))
+	})
+}
+
+// losses collects the losses of one object.
+type losses struct {
+	object string
+	all    []Notice
+}
+
+// add records a loss if it applies.
+func (l *losses) add(applies bool, reason, format string, args ...any) {
+	if applies {
+		l.all = append(l.all, Notice{Object: l.object, Reason: reason, Message: fmt.Sprintf(format, args...)})
+	}
+}
+
+// ObjectLosses returns the losses that a Plan does not have, because only the object's spec shows them. before is nil for
+// a new object.
+func ObjectLosses(before, after client.Object) []Notice {
+	if after == nil {
+		return nil
+	}
+	l := losses{object: idOf(after, after.GetName())}
+	if user, isUser := after.(*hwv1alpha1.User); isUser {
+		stored, _ := before.(*hwv1alpha1.User)
+		l.compareUser(stored, user)
+	}
+	l.add(before != nil && !deletesRecords(before) && deletesRecords(after), DurabilityLowered, "deleting the object will delete the topic's records")
+	return l.all
+}
+
+func deletesRecords(object client.Object) bool {
+	switch object := object.(type) {
+	case *hwv1alpha1.Topic:
+		return isSet(object.Spec.DeletionPolicy, hwv1alpha1.DeletionDelete)
+	case *hwv1alpha1.Partition:
+		return isSet(object.Spec.DeletionPolicy, hwv1alpha1.DeletionDelete)
+	}
+	return false
+}
+
+// losses compares the state in which the simulation has ended with the one before the change.
+func (s *simulation) losses(in Input) []Notice {
+	rs := s.replicaSet()
+	l := losses{object: idOf(rs, rs.Name)}
+	l.compareDurability(s.current, rs)
+	l.compareAccess(s.current, rs)
+	if in.Observed.Image == nil {
+		return l.all
+	}
+	// Both states get the new defaults, so that a changed default is reported once and not for each topic.
+	image, objects, defaults := s.kafka.controller.image, s.topicObjects(), minISRDefaults(specs.MinInSyncReplicas(rs))
+	if specs.Flush(rs) == hwv1alpha1.FlushAlways {
+		defaults[topicconfig.FlushMessages] = "1"
+	}
+	stateIn := func(from *metadata.Image, topic *metadata.Topic) topicState {
+		set := topicconfig.In(image, topic.Name)
+		set.Topic = topicconfig.In(from, topic.Name).Topic
+		config, _ := defaults.Values(set) // Brokers also ignore an invalid value.
+		return topicState{topic, config}
+	}
+	for before := range in.Observed.Image.Topics() {
+		if after, exists := image.Topic(before.Name); exists {
+			owner := append(objects[before.Name], rs)[0]
+			l.object = idOf(owner, owner.GetName())
+			l.compareTopic(stateIn(in.Observed.Image, before), stateIn(image, after), in.Observed.Sizes)
+		}
+	}
+	return l.all
+}
+
+func (l *losses) compareDurability(before, after *hwv1alpha1.ReplicaSet) {
+	was, is := specs.MinInSyncReplicas(before), specs.MinInSyncReplicas(after)
+	l.add(is < was, DurabilityLowered, "the default min ISR falls from %d to %d", was, is)
+	l.add(specs.Flush(before) == hwv1alpha1.FlushAlways && specs.Flush(after) != hwv1alpha1.FlushAlways, DurabilityLowered,
+		"by default, replicas acknowledge records before fsync")
+	was, is = before.Spec.Quorum.Voters, after.Spec.Quorum.Voters
+	l.add(is < was, DurabilityLowered, "the metadata quorum shrinks from %d to %s", was, Count(int(is), "voter"))
+	l.add(before.Spec.Rack != nil && after.Spec.Rack == nil, DurabilityLowered, "new replicas are no longer spread over racks")
+	l.add(!isSet(before.Spec.Storage.Retention, hwv1alpha1.VolumesDelete) && isSet(after.Spec.Storage.Retention, hwv1alpha1.VolumesDelete),
+		DurabilityLowered, "deleting the ReplicaSet will delete its volumes")
+}
+
+func isSet[T comparable](field *T, value T) bool { return field != nil && *field == value }

@@ -1,0 +1,151 @@
+package forecast
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/specs"
+)
+
+func (l *losses) compareAccess(before, after *hwv1alpha1.ReplicaSet) {
+	was, is := before.Spec, after.Spec
+	l.add(is.Hibernate && !was.Hibernate, AccessCut, "hibernation disconnects all clients")
+	l.add(was.TLS != nil && is.TLS == nil, AccessOpened, "the nodes' ports %d to %d lose encryption and authentication", specs.PortController, specs.PortHTTP)
+	if ca := specs.TLS(after).ClientsCA; ca != nil && ca.RevokeAt != nil {
+		previous := cmp.Or(specs.TLS(before).ClientsCA, &hwv1alpha1.CertificateAuthority{})
+		l.add(was.TLS != nil && !ca.RevokeAt.Equal(previous.RevokeAt), AccessCut, "client certificates from a revoked clients CA are rejected")
+	}
+
+	switch enforced, enforces := enforcesACLs(was), enforcesACLs(is); {
+	case enforced && enforces:
+		l.compareGrants(was.Authorization.SuperUsers, is.Authorization.SuperUsers, "ACLs no longer restrict %s", "ACLs now restrict %s")
+	case enforced != enforces:
+		l.add(enforced, AccessOpened, "ACLs are no longer enforced, so every client may read, write and delete everything")
+		l.add(enforces, AccessCut, "ACLs are enforced, so requests that no ACL allows are rejected")
+	}
+
+	if from, to := was.NetworkPolicy, is.NetworkPolicy; from != nil && to != nil {
+		l.compareGrants(texts(from.AdminPeers), texts(to.AdminPeers), "the admin ports admit %s", "the admin ports no longer admit %s")
+		l.compareGrants(texts(from.MetricsPeers), texts(to.MetricsPeers), "the metrics port admits %s", "the metrics port no longer admits %s")
+	} else {
+		l.add(from != nil, AccessOpened, "the NetworkPolicy is deleted, so every source may connect to every port")
+		l.add(to != nil, AccessCut, "the new NetworkPolicy blocks the sources that it does not list")
+	}
+
+	// Clients know a listener by its port, whatever its name.
+	old := specs.Listeners(before)
+	for _, to := range specs.Listeners(after) {
+		if i := slices.IndexFunc(old, func(from hwv1alpha1.Listener) bool { return from.Port == to.Port }); i >= 0 {
+			l.compareListener(old[i], to)
+			old = slices.Delete(old, i, i+1)
+			continue
+		}
+		l.add(true, AccessOpened, "new %s listener %s on port %d admits %s", to.Type, to.Name, to.Port, strings.Join(clientsOf(to), ", "))
+	}
+	for _, from := range old {
+		l.add(true, AccessCut, "listener %s on port %d is removed", from.Name, from.Port)
+	}
+}
+
+func enforcesACLs(spec hwv1alpha1.ReplicaSetSpec) bool {
+	return spec.Authorization != nil && spec.Authorization.Mode != hwv1alpha1.AuthorizationAudit
+}
+
+func (l *losses) compareListener(from, to hwv1alpha1.Listener) {
+	name := "listener " + to.Name
+	l.add(from.TLS && !to.TLS, AccessOpened, "%s is no longer encrypted", name)
+	l.add(from.TLS != to.TLS, AccessCut, "the clients of %s must change their security protocol", name)
+	l.add(!isPublic(from) && isPublic(to), AccessOpened, "%s is reachable from outside Kubernetes", name)
+	l.add(from.Type != to.Type, AccessCut, "the addresses of %s change from type %s to %s", name, from.Type, to.Type)
+	admits, rejects := name+" admits %s", name+" no longer admits %s"
+	l.compareGrants(clientsOf(from), clientsOf(to), admits, rejects)
+	l.compareSources(texts(from.NetworkPolicyPeers), texts(to.NetworkPolicyPeers), admits, rejects)
+	l.compareSources(sourceRanges(from), sourceRanges(to), "the load balancer of "+admits, "the load balancer of "+rejects)
+}
+
+func isPublic(l hwv1alpha1.Listener) bool {
+	return l.Type == hwv1alpha1.ListenerNodePort || l.Type == hwv1alpha1.ListenerLoadBalancer
+}
+
+func clientsOf(l hwv1alpha1.Listener) (clients []string) {
+	if len(l.Authentication) == 0 {
+		return []string{"anonymous clients"}
+	}
+	for _, method := range l.Authentication {
+		clients = append(clients, string(method)+" logins")
+	}
+	if l.ClientCA != nil {
+		clients = append(clients, "certificates from the CAs in Secret "+string(l.ClientCA.Name))
+	}
+	return clients
+}
+
+func sourceRanges(l hwv1alpha1.Listener) []string {
+	return texts(cmp.Or(l.Service, &hwv1alpha1.ListenerService{}).LoadBalancerSourceRanges)
+}
+
+// compareSources is compareGrants for lists that admit every source when they are empty.
+func (l *losses) compareSources(before, after []string, opened, cut string) {
+	if len(before) > 0 && len(after) > 0 {
+		l.compareGrants(before, after, opened, cut)
+		return
+	}
+	l.add(len(before) > 0, AccessOpened, opened, "every source")
+	l.add(len(after) > 0, AccessCut, cut, "sources other than "+strings.Join(after, ", "))
+}
+
+// compareGrants reports the added entries with the format opened, and the removed ones with cut.
+func (l *losses) compareGrants(before, after []string, opened, cut string) {
+	added, removed := without(after, before), without(before, after)
+	l.add(len(added) > 0, AccessOpened, opened, strings.Join(added, ", "))
+	l.add(len(removed) > 0, AccessCut, cut, strings.Join(removed, ", "))
+}
+
+func without(all, others []string) []string {
+	return slices.DeleteFunc(slices.Clone(all), func(s string) bool { return slices.Contains(others, s) })
+}
+
+func texts[T any](items []T) (all []string) {
+	for _, item := range items {
+		content, _ := json.Marshal(item) // API types always encode.
+		all = append(all, string(content))
+	}
+	return all
+}
+
+// compareUser takes a nil before for a new User.
+func (l *losses) compareUser(before, after *hwv1alpha1.User) {
+	var old []hwv1alpha1.ACLRule
+	if before != nil {
+		old = before.Spec.ACLs
+		l.add(before.SecretName() != after.SecretName(), AccessCut, "Secret %s is deleted; its clients must mount %s", before.SecretName(), after.SecretName())
+		was, is := before.Spec.Authentication.PasswordSecretRef, after.Spec.Authentication.PasswordSecretRef
+		l.add(is != nil && !isSet(was, *is), AccessCut, "the password comes from another source; if it differs, clients with the old one are rejected")
+	}
+	l.compareGrants(aclTexts(old, false), aclTexts(after.Spec.ACLs, false), "its ACLs allow %s", "its ACLs no longer list %s")
+	l.compareGrants(aclTexts(after.Spec.ACLs, true), aclTexts(old, true), "its ACLs no longer deny %s", "its ACLs deny %s")
+}
+
+// aclTexts describes each operation of the rules that deny, or of those that allow.
+func aclTexts(rules []hwv1alpha1.ACLRule, deny bool) (all []string) {
+	for _, r := range rules {
+		if (r.Permission == hwv1alpha1.PermissionDeny) != deny {
+			continue
+		}
+		resource := strings.TrimSpace(fmt.Sprint(r.Resource.Type, " ", r.Resource.Name))
+		if r.Resource.PatternType == hwv1alpha1.PatternPrefixed {
+			resource += "*"
+		}
+		if r.Host != "" && r.Host != "*" {
+			resource += " from " + r.Host
+		}
+		for _, operation := range r.Operations {
+			all = appendNew(all, fmt.Sprintf("%s on %s", operation, resource))
+		}
+	}
+	return all
+}
