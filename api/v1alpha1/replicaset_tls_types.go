@@ -107,8 +107,9 @@ type TLSStatus struct {
 
 // CertificateStatus is the validity of a certificate.
 type CertificateStatus struct {
-	// name is cluster-ca, clients-ca, node, operator, viewer, listener/NAME or listener/NAME/client-ca. Of the nodes'
-	// certificates, the entry describes the first to expire; of a listener's client CAs, the last.
+	// name is cluster-ca, cluster-ca/issuer, clients-ca, node, operator, viewer, listener/NAME, listener/NAME/issuer or
+	// listener/NAME/client-ca. Of the nodes' certificates and of the CAs in a chain, the entry describes the first to
+	// expire; of a listener's client CAs, the last.
 	// +required
 	// +kubebuilder:validation:MaxLength=64
 	Name string `json:"name"`

@@ -22,6 +22,8 @@ type authorityInput struct {
 	published    string
 	probe        pki.Request
 	keepPrevious bool
+	// clientsVerify means that clients, which may trust only its root, depend on the issuers of a supplied CA.
+	clientsVerify bool
 }
 
 func scheduleOf(ca *hwv1alpha1.CertificateAuthority) (s pki.Schedule) {
@@ -61,6 +63,10 @@ func (p *planner) authority(in authorityInput) *pki.Authority {
 	if spec.Secret != nil {
 		p.validate(in.field+".secret", spec.Secret, func(data map[string][]byte) (err error) {
 			policy.Supplied, err = pki.ParseSuppliedCA(p.Now, data, in.probe)
+			if ca := policy.Supplied; err == nil && in.clientsVerify && !ca.Roots().Has(ca.Certificate()) {
+				cas, _ := pki.ParseBundle(data[mtls.CAFile]) // It is optional. The chain omits its roots once they have expired.
+				p.Report.listIssuer(in.name+"/issuer", ca.Chain, pki.Union(ca.Roots(), cas))
+			}
 			return err
 		})
 	}

@@ -69,6 +69,7 @@ func (p *planner) listenerCertificate(l hwv1alpha1.Listener, names listenerFileN
 	slices.Sort(hosts)
 	if issuers = p.published(names.issuers); pair != nil {
 		p.Report.list("listener/"+l.Name, pair.Certificate())
+		p.Report.listIssuer("listener/"+l.Name+"/issuer", pair.Chain, issuers)
 		p.Report.clientTrust = pki.Union(p.Report.clientTrust, issuers)
 	}
 	p.validate(fmt.Sprintf("certificate of listener %s", l.Name), l.Certificate, func(data map[string][]byte) error {

@@ -73,7 +73,7 @@ func Next(in Input) Plan {
 		p.supplyCertificates(&d)
 	} else if d.CA = p.authority(authorityInput{
 		name: "cluster-ca", field: "spec.tls.clusterCA", secret: specs.ClusterCASecretName(in.ReplicaSet), spec: spec.ClusterCA,
-		published: mtls.CAFile, probe: in.Holders[len(in.Holders)-1].request,
+		published: mtls.CAFile, probe: in.Holders[len(in.Holders)-1].request, clientsVerify: true,
 	}); d.CA != nil {
 		d.Wanted = d.CA.Trusted()
 		p.Report.clientTrust = d.CA.Chain[:1]

@@ -61,9 +61,7 @@ func (r *Report) list(name string, c *x509.Certificate) {
 	if r.listed == nil {
 		r.listed = map[string]*x509.Certificate{}
 	}
-	if other := r.listed[name]; other == nil || c.NotAfter.Before(other.NotAfter) {
-		r.listed[name] = c
-	}
+	r.listed[name] = firstToExpire(r.listed[name], c)
 }
 
 // summarize completes the report with the holders' state.
@@ -79,6 +77,9 @@ func (r *Report) summarize(holders []Holder, d pki.Distribution, next []pki.Assi
 		r.clientTrust = pki.Union(r.clientTrust, state.Trust)
 		if state.Current != nil {
 			r.list(string(h.role()), state.Current.Certificate())
+			if d.CA == nil {
+				r.listIssuer("cluster-ca", state.Current.Chain, state.Trust)
+			}
 			r.clientTrust = pki.Union(r.clientTrust, state.Current.Roots())
 		}
 		changing = changing || next[i].AwaitsTrust || len(d.Wanted) > 0 && len(state.Trust) > 0 && !state.Trust.Equal(d.Wanted)
