@@ -94,6 +94,10 @@ func TestHoldersCanLoadTheirSecrets(t *testing.T) {
 		c.Expect(h.hasLoaded(state.Current, state.Trust)).To(BeTrue())
 		c.Expect(h.hasLoaded(state.Current, pki.Union(state.Trust, c.newCA().Trusted()))).To(BeFalse())
 	}
+	for name, secret := range c.Secrets {
+		_, protected := secret.Annotations["argocd.argoproj.io/sync-options"]
+		c.Expect(protected).To(Equal(len(secret.OwnerReferences) == 0), "Argo CD prunes only objects without an owner: %s", name)
+	}
 	c.Expect(r.Bundle).To(Equal(c.file("logs-cluster-ca", "tls.crt")))
 	c.Expect(slices.Sorted(maps.Keys(r.listed))).To(ConsistOf("cluster-ca", "clients-ca", "node", "operator", "viewer"))
 }

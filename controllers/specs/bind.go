@@ -12,14 +12,19 @@ import (
 )
 
 // BindClaim labels a PVC as belonging to rs and protects it from automatic deletion: it removes the owner reference to
-// rs and opts out of pruning by Argo CD, Flux and Helm. Pruning options that an administrator has set are preserved.
+// rs and calls PreventPruning.
 func BindClaim(rs *hwv1alpha1.ReplicaSet, claim *corev1.PersistentVolumeClaim) {
 	meta := &claim.ObjectMeta
 	metav1.SetMetaDataLabel(meta, LabelReplicaSetUID, string(rs.UID))
 	metav1.SetMetaDataLabel(meta, labelManagedBy, ManagedBy)
 	metav1.SetMetaDataAnnotation(meta, AnnotationNamespace, rs.Namespace)
 	meta.OwnerReferences = slices.DeleteFunc(meta.OwnerReferences, func(ref metav1.OwnerReference) bool { return ref.UID == rs.UID })
+	PreventPruning(meta)
+}
 
+// PreventPruning opts an object out of pruning by Argo CD, Flux and Helm, and preserves the options that an administrator
+// has set. Every child without an owner reference needs it: Argo CD may take its app.kubernetes.io/instance label as its own.
+func PreventPruning(meta *metav1.ObjectMeta) {
 	addOptions(meta, "argocd.argoproj.io/sync-options", "Prune=false", "Delete=false")
 	addOptions(meta, "argocd.argoproj.io/compare-options", "IgnoreExtraneous")
 	for key, value := range map[string]string{"kustomize.toolkit.fluxcd.io/prune": "disabled", "helm.sh/resource-policy": "keep"} {

@@ -96,6 +96,7 @@ func CertificateSecret(rs *hwv1alpha1.ReplicaSet, name string, data map[string][
 func CASecret(rs *hwv1alpha1.ReplicaSet, name string, data map[string][]byte) *corev1.Secret {
 	secret := CertificateSecret(rs, name, data)
 	secret.OwnerReferences = nil
+	PreventPruning(&secret.ObjectMeta)
 	return secret
 }
 

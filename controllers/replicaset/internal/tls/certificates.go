@@ -67,6 +67,9 @@ func Reconcile(ctx context.Context, api *kube.API, rings *Keyrings, snap observe
 	if err != nil {
 		return t, err
 	}
+	if err := protectCASecrets(ctx, api, secrets); err != nil {
+		return t, err
+	}
 	if err := deleteUnusedSecrets(ctx, api, snap, t.inUse, secrets); err != nil || !t.inUse {
 		return t, err
 	}

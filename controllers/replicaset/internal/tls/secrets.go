@@ -151,6 +151,27 @@ func deleteUnusedSecrets(ctx context.Context, api *kube.API, snap observed.Snaps
 	return nil
 }
 
+// protectCASecrets restores the annotations against pruning, also while TLS is off, and records the results in secrets.
+func protectCASecrets(ctx context.Context, api *kube.API, secrets map[string]*corev1.Secret) error {
+	for _, name := range caSecretNames(api.Owner) {
+		if secrets[name] == nil || !specs.OwnsCASecret(api.Owner, secrets[name]) {
+			continue
+		}
+		secret := secrets[name].DeepCopy()
+		if specs.PreventPruning(&secret.ObjectMeta); maps.Equal(secret.Annotations, secrets[name].Annotations) {
+			continue
+		}
+		done, err := api.Attempt(findings.Annotate, secret, func() error { return api.Client.Update(ctx, secret) })
+		if err != nil {
+			return err
+		}
+		if done {
+			secrets[name] = secret
+		}
+	}
+	return nil
+}
+
 // DeleteCASecrets is for a ReplicaSet whose volumes are deleted with it.
 func DeleteCASecrets(ctx context.Context, api *kube.API) error {
 	rs := api.Owner
