@@ -10,7 +10,8 @@ type NetworkPolicySpec struct {
 	MetricsPeers []NetworkPolicyPeer `json:"metricsPeers,omitempty"`
 
 	// adminPeers lists further sources that may connect to ports 9093 to 9095, such as an operator that runs outside the
-	// Kubernetes cluster. Without spec.tls they have full control of the cluster.
+	// Kubernetes cluster. Without spec.tls they have full control of the cluster. Like the pods and the operator, they may
+	// also connect to port 15008, through which Istio's ambient mode reaches every port.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=32

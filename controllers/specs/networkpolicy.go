@@ -13,6 +13,10 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 )
 
+// portMeshTunnel receives the connections to all ports of a pod in Istio's ambient mode (HBONE). A source that may use
+// it can reach the admin ports, so a listener's peers are not admitted.
+const portMeshTunnel = 15008
+
 // OperatorPods identifies the operator in NetworkPolicies.
 type OperatorPods struct {
 	Namespace string
@@ -48,7 +52,7 @@ func NetworkPolicy(rs *hwv1alpha1.ReplicaSet, operator *OperatorPods) (*networki
 		}
 		policy.Spec.Ingress = append(policy.Spec.Ingress, rule)
 	}
-	admit(trusted, rs.Spec.NetworkPolicy.AdminPeers, PortController, PortInternal, PortHTTP)
+	admit(trusted, rs.Spec.NetworkPolicy.AdminPeers, PortController, PortInternal, PortHTTP, portMeshTunnel)
 	if peers := rs.Spec.NetworkPolicy.MetricsPeers; len(peers) > 0 {
 		admit(nil, peers, PortHTTP)
 	}

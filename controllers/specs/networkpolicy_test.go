@@ -23,7 +23,7 @@ func TestNetworkPolicy(t *testing.T) {
 podSelector: &nodes {matchLabels: {app.kubernetes.io/name: highwater, replication.highwater.dev/replicaset: logs}}
 policyTypes: [Ingress]
 ingress:
-- ports: [{protocol: TCP, port: 9093}, {protocol: TCP, port: 9094}, {protocol: TCP, port: 9095}]
+- ports: [{protocol: TCP, port: 9093}, {protocol: TCP, port: 9094}, {protocol: TCP, port: 9095}, {protocol: TCP, port: 15008}]
   from:
   - podSelector: *nodes
   - {namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: system}}, podSelector: {matchLabels: {app: operator}}}

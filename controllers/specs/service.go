@@ -30,13 +30,16 @@ func nodesService(rs *hwv1alpha1.ReplicaSet, clientPorts []int32) *corev1.Servic
 	for _, port := range clientPorts {
 		ports = append(ports, servicePort(ListenerPortName(port), port))
 	}
+	// The port also carries TLS, but Istio takes the protocol from its name unless appProtocol is set.
+	http := servicePort("http", PortHTTP)
+	http.AppProtocol = new("tcp")
 	return &corev1.Service{
 		ObjectMeta: childMeta(rs, NodesServiceName(rs)),
 		Spec: corev1.ServiceSpec{
 			ClusterIP:                corev1.ClusterIPNone,
 			PublishNotReadyAddresses: true,
 			Selector:                 AllNodesSelector(rs),
-			Ports:                    append(ports, servicePort("http", PortHTTP)),
+			Ports:                    append(ports, http),
 		},
 	}
 }

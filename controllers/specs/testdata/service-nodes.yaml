@@ -28,7 +28,8 @@ spec:
     port: 9092
     protocol: TCP
     targetPort: 9092
-  - name: http
+  - appProtocol: tcp
+    name: http
     port: 9095
     protocol: TCP
     targetPort: 9095

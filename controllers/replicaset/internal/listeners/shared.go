@@ -38,5 +38,10 @@ func changePorts(existing, wanted *corev1.Service) bool {
 	if !same {
 		existing.Spec.Ports = wanted.Spec.Ports
 	}
+	for i, port := range wanted.Spec.Ports {
+		if own := &existing.Spec.Ports[i]; own.AppProtocol == nil && port.AppProtocol != nil { // An administrator's value stays.
+			own.AppProtocol, same = port.AppProtocol, false
+		}
+	}
 	return !same
 }
