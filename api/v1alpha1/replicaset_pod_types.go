@@ -105,6 +105,24 @@ type PodsSpec struct {
 	// securityContext sets the user and groups of the pods.
 	// +optional
 	SecurityContext *PodSecurityContext `json:"securityContext,omitempty"`
+
+	// readinessGates lists conditions that another controller must set to True on a broker's pod before it is ready, such
+	// as the health of its load balancer target. Dedicated voters do not get them. Gates that admission injects need no
+	// entry.
+	// +optional
+	// +listType=map
+	// +listMapKey=conditionType
+	// +kubebuilder:validation:MaxItems=16
+	ReadinessGates []ReadinessGate `json:"readinessGates,omitempty"`
+}
+
+// ReadinessGate references a pod condition.
+type ReadinessGate struct {
+	// conditionType is the type of the condition.
+	// +required
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=317
+	ConditionType string `json:"conditionType"`
 }
 
 // ObjectName is the name of a Kubernetes object. An empty name is the same as an absent one.

@@ -128,6 +128,11 @@ func (d Defaults) podSpec(rs *hwv1alpha1.ReplicaSet, node Node, identity Identit
 	for _, secret := range p.ImagePullSecrets {
 		spec.ImagePullSecrets = append(spec.ImagePullSecrets, corev1.LocalObjectReference{Name: string(secret.Name)})
 	}
+	if node.Role.HoldsData() {
+		for _, gate := range p.ReadinessGates {
+			spec.ReadinessGates = append(spec.ReadinessGates, corev1.PodReadinessGate{ConditionType: corev1.PodConditionType(gate.ConditionType)})
+		}
+	}
 	addTLS(rs, node, &spec)
 	spec.Affinity, err = affinity(rs, node)
 	return spec, err

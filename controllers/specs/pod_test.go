@@ -128,3 +128,14 @@ func TestSpecFieldNamesTheSourceOfAPodField(t *testing.T) {
 		t.Errorf("voter: got %q", got)
 	}
 }
+
+func TestOnlyBrokersGetReadinessGates(t *testing.T) {
+	rs := with(t, set(nil), "pods: {readinessGates: [{conditionType: example.com/target}]}")
+	for id, gates := range map[int32]int{0: 1, 1000: 0} {
+		before, after := pod(t, set(nil), id, true), pod(t, rs, id, true)
+		restarts := before.Annotations[specs.AnnotationRevision] != after.Annotations[specs.AnnotationRevision]
+		if len(after.Spec.ReadinessGates) != gates || restarts != (gates > 0) {
+			t.Errorf("node %d: gates %v, restarts: %t", id, after.Spec.ReadinessGates, restarts)
+		}
+	}
+}

@@ -109,6 +109,8 @@ func settingsOf(rs *hwv1alpha1.ReplicaSet, node Node) nodeSettings {
 		s.ReplicaLagTimeMax, _ = hwv1alpha1.Duration(ReplicaLagTimeMax(rs)).Parse() // The schema admits only valid durations.
 		dropDefault(&s.Flush, hwv1alpha1.FlushPageCache)
 		dropDefault(&s.ReplicaLagTimeMax, 30*time.Second)
+	} else {
+		s.Pods.ReadinessGates = nil
 	}
 	return s
 }

@@ -27,6 +27,8 @@ const (
 type Node struct {
 	Pod    types.UID
 	Health Health
+	// Gated means that the node is Down only because of a readiness gate: it replicates, but clients may not reach it.
+	Gated bool
 	// VolumeDeleted means that the node's data does not outlive its pod.
 	VolumeDeleted bool
 	// LossAccepted means that an administrator has agreed to lose data that exists only on this node.
@@ -116,5 +118,11 @@ const unconfirmed = "the operator has no current metadata from a quorum leader"
 // remains reports whether a node can be relied on after others have been stopped.
 func (g *Gate) remains(id ident.NodeID, stopped []ident.NodeID) bool {
 	node, managed := g.cluster.Nodes[id]
-	return !slices.Contains(stopped, id) && (!managed || node.Health == Up)
+	return !slices.Contains(stopped, id) && (!managed || node.Health == Up || node.Gated && g.allGated(stopped))
+}
+
+// allGated reports whether clients lose nothing if gated nodes take over from these. Otherwise a readiness gate that
+// never becomes true on any broker would also block its own removal.
+func (g *Gate) allGated(ids []ident.NodeID) bool {
+	return len(ids) > 0 && !slices.ContainsFunc(ids, func(id ident.NodeID) bool { return !g.cluster.Nodes[id].Gated })
 }

@@ -35,6 +35,9 @@ func node(id ident.NodeID, change func(*gate.Node)) edit {
 func health(id ident.NodeID, h gate.Health) edit {
 	return node(id, func(n *gate.Node) { n.Health = h })
 }
+func gated(id ident.NodeID) edit {
+	return node(id, func(n *gate.Node) { n.Health, n.Gated = gate.Down, true })
+}
 func deleted(id ident.NodeID) edit  { return node(id, func(n *gate.Node) { n.VolumeDeleted = true }) }
 func accepted(id ident.NodeID) edit { return node(id, func(n *gate.Node) { n.LossAccepted = true }) }
 func noMetadata(c *gate.Cluster)    { c.Image, c.Voters = nil, nil }
@@ -53,6 +56,9 @@ func TestStop(t *testing.T) {
 		obstacle  string
 	}{
 		{"full ISR", full, nil, ids{0}, ""},
+		{"a ready broker does not hand over to a gated one", full, []edit{gated(1)}, ids{0}, "t0-0"},
+		{"a gated broker hands over to gated ones", full, []edit{gated(0), gated(1), gated(2)}, ids{0}, ""},
+		{"gated brokers keep min ISR", full, []edit{gated(0), gated(1), gated(2)}, ids{0, 1}, "t0-0"},
 		{"at min ISR", withISR(0, 1), nil, ids{0}, "partition t0-0 would have 1 in-sync replicas and needs 2"},
 		{"outside the ISR, at min ISR", withISR(0, 1), nil, ids{2}, ""},
 		{"outside the ISR, below min ISR", withISR(0), nil, ids{1}, ""},
