@@ -122,6 +122,8 @@ func (r Records) Awaited(view View, id int32) string {
 		return "pod " + name + " to be created"
 	case !observed.IsLive(pod):
 		return "pod " + name + " to terminate"
+	case view.Health[id] != gate.Up && observed.UnmetGate(pod) != "":
+		return "readiness gate " + observed.UnmetGate(pod) + " of pod " + name
 	case view.Health[id] != gate.Up:
 		return "pod " + name + " to become ready"
 	case snap.WarmingFor(id) > 0:

@@ -28,15 +28,19 @@ func NewView(snap observed.Snapshot, step voters.Step) View {
 		DefaultMinISR: specs.MinInSyncReplicas(snap.RS), WantedVoters: int(snap.RS.Spec.Quorum.Voters),
 		Nodes: map[ident.NodeID]gate.Node{},
 	}
-	health := map[int32]gate.Health{}
+	health, gated := map[int32]gate.Health{}, map[int32]bool{}
 	for _, node := range observed.NodeStatuses(snap) {
 		health[node.ID] = healthOf(snap.Pods[node.ID], node, snap.Now)
 		if observed.IsLive(snap.Pods[node.ID]) && snap.Claims[node.ID].Recovers() {
 			health[node.ID] = gate.Broken // It does nothing but wait for other nodes.
 		}
+		if health[node.ID] == gate.Down && observed.UnmetGate(snap.Pods[node.ID]) != "" {
+			node.PodReady = true
+			gated[node.ID] = healthOf(snap.Pods[node.ID], node, snap.Now) == gate.Up
+		}
 	}
 	for id, pod := range snap.Pods {
-		c.Nodes[ident.NodeID(id)] = gate.Node{Pod: pod.UID, Health: health[id], VolumeDeleted: snap.VolumeDeleted(id), LossAccepted: snap.LossAccepted(id)}
+		c.Nodes[ident.NodeID(id)] = gate.Node{Pod: pod.UID, Health: health[id], Gated: gated[id], VolumeDeleted: snap.VolumeDeleted(id), LossAccepted: snap.LossAccepted(id)}
 	}
 	for _, node := range snap.Nodes {
 		if snap.Pods[node.ID] == nil {
