@@ -752,7 +752,8 @@ spec:
                   adminPeers:
                     description: |-
                       adminPeers lists further sources that may connect to ports 9093 to 9095, such as an operator that runs outside the
-                      Kubernetes cluster. Without spec.tls they have full control of the cluster.
+                      Kubernetes cluster. Without spec.tls they have full control of the cluster. Like the pods and the operator, they may
+                      also connect to port 15008, through which Istio's ambient mode reaches every port.
                     items:
                       description: NetworkPolicyPeer is a source of connections, as
                         in a NetworkPolicy.
@@ -2217,6 +2218,27 @@ spec:
                     maxLength: 253
                     pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*)?$
                     type: string
+                  readinessGates:
+                    description: |-
+                      readinessGates lists conditions that another controller must set to True on a broker's pod before it is ready, such
+                      as the health of its load balancer target. Dedicated voters do not get them. Gates that admission injects need no
+                      entry.
+                    items:
+                      description: ReadinessGate references a pod condition.
+                      properties:
+                        conditionType:
+                          description: conditionType is the type of the condition.
+                          maxLength: 317
+                          minLength: 1
+                          type: string
+                      required:
+                      - conditionType
+                      type: object
+                    maxItems: 16
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - conditionType
+                    x-kubernetes-list-type: map
                   securityContext:
                     description: securityContext sets the user and groups of the pods.
                     properties:
@@ -3559,8 +3581,9 @@ spec:
                       properties:
                         name:
                           description: |-
-                            name is cluster-ca, clients-ca, node, operator, viewer, listener/NAME or listener/NAME/client-ca. Of the nodes'
-                            certificates, the entry describes the first to expire; of a listener's client CAs, the last.
+                            name is cluster-ca, cluster-ca/issuer, clients-ca, node, operator, viewer, listener/NAME, listener/NAME/issuer or
+                            listener/NAME/client-ca. Of the nodes' certificates and of the CAs in a chain, the entry describes the first to
+                            expire; of a listener's client CAs, the last.
                           maxLength: 64
                           type: string
                         notAfter:
