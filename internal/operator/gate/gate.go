@@ -121,8 +121,11 @@ func (g *Gate) remains(id ident.NodeID, stopped []ident.NodeID) bool {
 	return !slices.Contains(stopped, id) && (!managed || node.Health == Up || node.Gated && g.allGated(stopped))
 }
 
+// Gated reports whether only a readiness gate keeps a node from being up.
+func (g *Gate) Gated(id ident.NodeID) bool { return g.cluster.Nodes[id].Gated }
+
 // allGated reports whether clients lose nothing if gated nodes take over from these. Otherwise a readiness gate that
 // never becomes true on any broker would also block its own removal.
 func (g *Gate) allGated(ids []ident.NodeID) bool {
-	return len(ids) > 0 && !slices.ContainsFunc(ids, func(id ident.NodeID) bool { return !g.cluster.Nodes[id].Gated })
+	return len(ids) > 0 && !slices.ContainsFunc(ids, func(id ident.NodeID) bool { return !g.Gated(id) })
 }

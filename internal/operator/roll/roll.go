@@ -65,7 +65,7 @@ func Next(p Plan, g *gate.Gate) Step {
 	if i := slices.IndexFunc(p.Nodes, Node.holdsRoll); i >= 0 {
 		return Step{Await: &p.Nodes[i]}
 	}
-	if len(pending) > 1 {
+	if len(pending) > 1 && !g.Gated(p.Leader) { // Ready brokers cannot hand over to a gated leader, so it cannot be last.
 		pending = filter(pending, func(n Node) bool { return n.ID != p.Leader })
 	}
 	step := first(pending, g)

@@ -17,6 +17,7 @@ type ids = gatetest.IDs
 type fixture struct {
 	roll.Plan
 	partitions []gatetest.Partition
+	gated      ids
 }
 
 func newFixture() *fixture {
@@ -40,7 +41,7 @@ func (f *fixture) node(id ident.NodeID) *roll.Node {
 func (f *fixture) next() roll.Step {
 	c := gatetest.Cluster(nil, ids{1000, 1001, 1002}, f.partitions...)
 	for _, n := range f.Nodes {
-		c.Nodes[n.ID] = gate.Node{Pod: gatetest.Pod(n.ID), Health: n.Health}
+		c.Nodes[n.ID] = gate.Node{Pod: gatetest.Pod(n.ID), Health: n.Health, Gated: n.Health == gate.Down && slices.Contains(f.gated, n.ID)}
 	}
 	return roll.Next(f.Plan, gate.New(c))
 }
@@ -88,6 +89,8 @@ func TestOrder(t *testing.T) {
 		{"broken pods first and together", func(f *fixture) { f.node(4).Health, f.node(5).Health = gate.Broken, gate.Broken },
 			"[4 5] [1000] [1002] [0] [1] [2] [3] [1001] done"},
 		{"unready pods before ready ones", func(f *fixture) { f.node(4).Health = gate.Down }, "[4] [1000] [1002] [0] [1] [2] [3] [5] [1001] done"},
+		{"a gated leader first", func(f *fixture) { f.node(1001).Health, f.gated = gate.Down, ids{1001} },
+			"[1001] [1000] [1002] [0] [1] [2] [3] [4] [5] done"},
 		{"a broken current pod stops the roll", func(f *fixture) { *f.node(2) = roll.Node{ID: 2, Health: gate.Broken} }, "await 2"},
 		{"a stalled roll leaves a restarting container alone", func(f *fixture) {
 			*f.node(2) = roll.Node{ID: 2, Health: gate.Broken}

@@ -56,14 +56,15 @@ func Advance(ctx context.Context, notes *findings.Log, snap observed.Snapshot) S
 }
 
 // withoutStopped returns the quorum with the nodes whose pods are not ready marked as behind. The leader takes several
-// seconds to notice that a node has stopped.
+// seconds to notice that a node has stopped. Readiness gates do not count: the first voter of a new cluster cannot be
+// restarted to remove one until others have joined.
 func withoutStopped(snap observed.Snapshot) cluster.QuorumState {
 	quorum := *snap.Quorum
 	quorum.Voters, quorum.Observers = slices.Clone(quorum.Voters), slices.Clone(quorum.Observers)
 	for _, replicas := range [][]cluster.ReplicaState{quorum.Voters, quorum.Observers} {
 		for i := range replicas {
 			id := int32(replicas[i].ID)
-			if _, managed := snap.Node(id); managed && !observed.IsReady(snap.Pods[id]) {
+			if _, managed := snap.Node(id); managed && !observed.IsReady(snap.Pods[id]) && observed.UnmetGate(snap.Pods[id]) == "" {
 				replicas[i].Lag = -1
 			}
 		}
