@@ -139,3 +139,12 @@ func TestOnlyBrokersGetReadinessGates(t *testing.T) {
 		}
 	}
 }
+
+func TestTheOrderOfReadinessGatesRestartsNothing(t *testing.T) {
+	revision := func(gates string) string {
+		return pod(t, with(t, set(nil), "pods: {readinessGates: ["+gates+"]}"), 0, true).Annotations[specs.AnnotationRevision]
+	}
+	if a, b := revision("{conditionType: a}, {conditionType: b}"), revision("{conditionType: b}, {conditionType: a}"); a != b {
+		t.Errorf("got the revisions %s and %s", a, b)
+	}
+}

@@ -134,6 +134,7 @@ func canonicalPods(rs *hwv1alpha1.ReplicaSet) hwv1alpha1.PodsSpec {
 		dropDefault(&p.Tolerations[i].Operator, corev1.TolerationOpEqual)
 	}
 	slices.SortFunc(p.TopologySpread, func(a, b hwv1alpha1.TopologySpread) int { return cmp.Compare(a.TopologyKey, b.TopologyKey) })
+	slices.SortFunc(p.ReadinessGates, func(a, b hwv1alpha1.ReadinessGate) int { return cmp.Compare(a.ConditionType, b.ConditionType) })
 	for i := range p.TopologySpread {
 		spread := &p.TopologySpread[i]
 		dropDefault(&spread.WhenUnsatisfiable, corev1.ScheduleAnyway)
