@@ -9,7 +9,6 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
@@ -21,14 +20,14 @@ const (
 	AccessCut         = "AccessCut"
 )
 
-// LossReasons starts with the reason that is hardest to undo.
-var LossReasons = []string{RecordsDeleted, DurabilityLowered, AccessOpened, AccessCut}
+// lossReasons starts with the reason that is hardest to undo.
+var lossReasons = []string{RecordsDeleted, DurabilityLowered, AccessOpened, AccessCut}
 
-// SortLosses orders losses by LossReasons, and then by falling size.
+// SortLosses orders losses by lossReasons, and then by falling size.
 func SortLosses(all []Notice) {
 	size := func(n Notice) int64 { return *cmp.Or(n.Bytes, new(int64)) }
 	slices.SortStableFunc(all, func(a, b Notice) int {
-		return cmp.Or(cmp.Compare(slices.Index(LossReasons, a.Reason), slices.Index(LossReasons, b.Reason)), cmp.Compare(size(b), size(a)))
+		return cmp.Or(cmp.Compare(slices.Index(lossReasons, a.Reason), slices.Index(lossReasons, b.Reason)), cmp.Compare(size(b), size(a)))
 	})
 }
 
@@ -60,12 +59,13 @@ func ObjectLosses(before, after client.Object) []Notice {
 	return l.all
 }
 
+// deletesRecords reports whether a deletion policy of Delete is in force. The operator never deletes an adopted topic.
 func deletesRecords(object client.Object) bool {
 	switch object := object.(type) {
 	case *hwv1alpha1.Topic:
-		return isSet(object.Spec.DeletionPolicy, hwv1alpha1.DeletionDelete)
+		return isSet(object.Spec.DeletionPolicy, hwv1alpha1.DeletionDelete) && object.Status.Origin != hwv1alpha1.OriginAdopted
 	case *hwv1alpha1.Partition:
-		return isSet(object.Spec.DeletionPolicy, hwv1alpha1.DeletionDelete)
+		return isSet(object.Spec.DeletionPolicy, hwv1alpha1.DeletionDelete) && object.Status.Origin != hwv1alpha1.OriginAdopted
 	}
 	return false
 }
@@ -79,25 +79,32 @@ func (s *simulation) losses(in Input) []Notice {
 	if in.Observed.Image == nil {
 		return l.all
 	}
-	// Both states get the new defaults, so that a changed default is reported once and not for each topic.
-	image, objects, defaults := s.kafka.controller.image, s.topicObjects(), minISRDefaults(specs.MinInSyncReplicas(rs))
+	old, image, objects := in.Observed.Image, s.kafka.controller.image, s.topicObjects()
+	for before := range old.Topics() {
+		after, exists := image.Topic(before.Name)
+		if !exists {
+			continue
+		}
+		oldSet, newSet := topicconfig.In(old, before.Name), topicconfig.In(image, before.Name)
+		was := effectiveConfig(s.current, oldSet)
+		// A lower default is reported once, so the topic's own loss starts from it.
+		lowered := effectiveConfig(rs, topicconfig.Set{Topic: oldSet.Topic, Cluster: newSet.Cluster})
+		was.MinInsyncReplicas, was.FlushMessages = min(was.MinInsyncReplicas, lowered.MinInsyncReplicas), max(was.FlushMessages, lowered.FlushMessages)
+		owner := append(objects[before.Name], rs)[0]
+		l.object = idOf(owner, owner.GetName())
+		l.compareTopic(topicState{before, was}, topicState{after, effectiveConfig(rs, newSet)}, in.Observed.Sizes)
+	}
+	return l.all
+}
+
+// effectiveConfig completes a topic's configs with the defaults of rs.
+func effectiveConfig(rs *hwv1alpha1.ReplicaSet, set topicconfig.Set) topicconfig.Values {
+	defaults := minISRDefaults(specs.MinInSyncReplicas(rs))
 	if specs.Flush(rs) == hwv1alpha1.FlushAlways {
 		defaults[topicconfig.FlushMessages] = "1"
 	}
-	stateIn := func(from *metadata.Image, topic *metadata.Topic) topicState {
-		set := topicconfig.In(image, topic.Name)
-		set.Topic = topicconfig.In(from, topic.Name).Topic
-		config, _ := defaults.Values(set) // Brokers also ignore an invalid value.
-		return topicState{topic, config}
-	}
-	for before := range in.Observed.Image.Topics() {
-		if after, exists := image.Topic(before.Name); exists {
-			owner := append(objects[before.Name], rs)[0]
-			l.object = idOf(owner, owner.GetName())
-			l.compareTopic(stateIn(in.Observed.Image, before), stateIn(image, after), in.Observed.Sizes)
-		}
-	}
-	return l.all
+	config, _ := defaults.Values(set) // Brokers also ignore an invalid value.
+	return config
 }
 
 func (l *losses) compareDurability(before, after *hwv1alpha1.ReplicaSet) {

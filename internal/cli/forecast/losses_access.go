@@ -64,7 +64,9 @@ func (l *losses) compareListener(from, to hwv1alpha1.Listener) {
 	admits, rejects := name+" admits %s", name+" no longer admits %s"
 	l.compareGrants(clientsOf(from), clientsOf(to), admits, rejects)
 	l.compareSources(texts(from.NetworkPolicyPeers), texts(to.NetworkPolicyPeers), admits, rejects)
-	l.compareSources(sourceRanges(from), sourceRanges(to), "the load balancer of "+admits, "the load balancer of "+rejects)
+	if isPublic(from) && isPublic(to) {
+		l.compareSources(sourceRanges(from), sourceRanges(to), name+" admits %s from outside", name+" no longer admits %s from outside")
+	}
 }
 
 func isPublic(l hwv1alpha1.Listener) bool {
@@ -123,11 +125,19 @@ func (l *losses) compareUser(before, after *hwv1alpha1.User) {
 	if before != nil {
 		old = before.Spec.ACLs
 		l.add(before.SecretName() != after.SecretName(), AccessCut, "Secret %s is deleted; its clients must mount %s", before.SecretName(), after.SecretName())
-		was, is := before.Spec.Authentication.PasswordSecretRef, after.Spec.Authentication.PasswordSecretRef
-		l.add(is != nil && !isSet(was, *is), AccessCut, "the password comes from another source; if it differs, clients with the old one are rejected")
+		was, is := passwordSource(before), passwordSource(after)
+		l.add(is != "" && is != was, AccessCut, "the password comes from another source; if it differs, clients with the old one are rejected")
 	}
 	l.compareGrants(aclTexts(old, false), aclTexts(after.Spec.ACLs, false), "its ACLs allow %s", "its ACLs no longer list %s")
 	l.compareGrants(aclTexts(after.Spec.ACLs, true), aclTexts(old, true), "its ACLs no longer deny %s", "its ACLs deny %s")
+}
+
+// passwordSource is empty without a reference. The operator then keeps the current password.
+func passwordSource(u *hwv1alpha1.User) string {
+	if ref := u.Spec.Authentication.PasswordSecretRef; ref != nil {
+		return string(ref.Name) + "/" + cmp.Or(ref.Key, hwv1alpha1.UserKeyPassword)
+	}
+	return ""
 }
 
 // aclTexts describes each operation of the rules that deny, or of those that allow.

@@ -70,9 +70,20 @@ func TestALowerDefaultIsOneLoss(t *testing.T) {
 	f.equal([]string{"DurabilityLowered: the default min ISR falls from 2 to 1"}, lossTexts(f.plan(f.spec(func(s *spec) { s.Defaults = nil })).Losses))
 }
 
+func TestAnExceptionFromAHigherDefaultIsNoLoss(t *testing.T) {
+	f := newFixture(t, newReplicaSet(3), pinned("a", 0, 1, 2))
+	plan := f.plan(
+		edited(f, "a", func(p *hwv1alpha1.Partition) {
+			withFields(f, &p.Spec, "minInSyncReplicas: 2, config: {flush.messages: '1000'}")
+		}),
+		f.spec(func(s *spec) { withFields(f, s, "defaults: {minInSyncReplicas: 3, flush: Always}") }))
+	f.equal([]string{}, lossTexts(plan.Losses))
+}
+
 func TestLossesOfAReplicaSet(t *testing.T) {
 	f := &fixture{TB: t}
 	listener := func(fields string) string { return "listeners: [{name: a, port: 9096, " + fields + "}]" }
+	const restricted = "type: LoadBalancer, service: {loadBalancerSourceRanges: [192.0.2.0/24]}"
 	for _, c := range []struct {
 		before, after string
 		want          []string
@@ -103,8 +114,9 @@ func TestLossesOfAReplicaSet(t *testing.T) {
 			"AccessCut: the addresses of listener a change from type Internal to LoadBalancer",
 			"AccessCut: listener a no longer admits Plain logins",
 		}},
-		{listener("service: {loadBalancerSourceRanges: [192.0.2.0/24]}"), listener("networkPolicyPeers: [{podSelector: {}}]"), []string{
-			"AccessOpened: the load balancer of listener a admits every source",
+		{listener(restricted), listener("type: Internal"), []string{"AccessCut: the addresses of listener a change from type LoadBalancer to Internal"}},
+		{listener(restricted), listener("type: LoadBalancer, networkPolicyPeers: [{podSelector: {}}]"), []string{
+			"AccessOpened: listener a admits every source from outside",
 			`AccessCut: listener a no longer admits sources other than {"podSelector":{}}`,
 		}},
 	} {
@@ -131,6 +143,13 @@ func TestLossesOfAUser(t *testing.T) {
 		"AccessCut: its ACLs no longer list Write on Topic a",
 	}, lossTexts(ObjectLosses(before, after)))
 	f.equal([]Notice{}, ObjectLosses(after, after))
+
+	withFields(f, &before.Spec, "authentication: {passwordSecretRef: {name: a}}")
+	after = before.DeepCopy()
+	after.Spec.Authentication.PasswordSecretRef.Key = "password"
+	f.equal([]Notice{}, ObjectLosses(before, after))
+	after.Spec.Authentication.PasswordSecretRef.Key = "other"
+	f.equal(1, len(ObjectLosses(before, after)))
 }
 
 func TestTheDeletionPolicyDeleteIsALossOnlyForAnExistingObject(t *testing.T) {
@@ -138,4 +157,6 @@ func TestTheDeletionPolicyDeleteIsALossOnlyForAnExistingObject(t *testing.T) {
 	withFields(f, &after.Spec, "deletionPolicy: Delete")
 	f.equal([]string{"DurabilityLowered: deleting the object will delete the topic's records"}, lossTexts(ObjectLosses(pinned("orders"), after)))
 	f.equal([]Notice{}, ObjectLosses(nil, after))
+	after.Status.Origin = hwv1alpha1.OriginAdopted
+	f.equal([]Notice{}, ObjectLosses(pinned("orders"), after))
 }

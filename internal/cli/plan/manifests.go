@@ -75,8 +75,8 @@ func expand(paths []string, recursive bool) (files []string, err error) {
 	return files, nil
 }
 
-func isOurs(object *unstructured.Unstructured) bool {
-	return object.GroupVersionKind().Group == hwv1alpha1.GroupVersion.Group
+func isOurs(manifest *unstructured.Unstructured) bool {
+	return manifest.GroupVersionKind().Group == hwv1alpha1.GroupVersion.Group
 }
 
 // checkManifests sets the namespace of Highwater's objects, and rejects input for which there is no single plan.
