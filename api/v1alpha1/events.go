@@ -67,6 +67,9 @@ const (
 	EventTopicCreated = "TopicCreated"
 	// EventTopicAdopted (Topic, Normal): the Topic adopted an existing Kafka topic.
 	EventTopicAdopted = "TopicAdopted"
+	// EventClusterReplaced (Partition and Topic, Warning): the ReplicaSet runs a cluster with another id, which lacks the
+	// records of the previous one. The operator creates or adopts the topic there.
+	EventClusterReplaced = "ClusterReplaced"
 	// EventPartitionsAdded (Topic, Normal): the partition count of the Kafka topic increased.
 	EventPartitionsAdded = "PartitionsAdded"
 	// EventTopicKept (Partition and Topic, Normal or Warning): the object was deleted and its Kafka topic was not; the message gives the

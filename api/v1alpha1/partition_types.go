@@ -14,7 +14,8 @@ import (
 // +kubebuilder:validation:XValidation:rule="self.index > 0 || has(self.replicationFactor) || has(self.assignment)",message="index 0 configures the topic: set replicationFactor or assignment"
 // +kubebuilder:validation:XValidation:rule="!has(self.minInSyncReplicas) || !has(self.replicationFactor) || self.minInSyncReplicas <= self.replicationFactor",message="minInSyncReplicas must not exceed replicationFactor"
 // +kubebuilder:validation:XValidation:rule="!has(self.minInSyncReplicas) || !has(self.assignment) || self.minInSyncReplicas <= size(self.assignment)",message="minInSyncReplicas must not exceed the number of brokers in assignment"
-// +kubebuilder:validation:XValidation:rule="has(self.topic) == has(oldSelf.topic) && (!has(self.topic) || self.topic == oldSelf.topic)",message="topic is immutable"
+// +kubebuilder:validation:XValidation:rule="has(self.topic) == has(oldSelf.topic) && (!has(self.topic) || self.topic == oldSelf.topic)",message="topic is immutable: create a Partition with another name and delete this one, which applies its deletionPolicy"
+// +kubebuilder:validation:XValidation:rule="self.replicaSetRef.name == oldSelf.replicaSetRef.name",fieldPath=".replicaSetRef.name",message="replicaSetRef.name is immutable: create a Partition with another name and delete this one, which applies its deletionPolicy"
 type PartitionSpec struct {
 	// replicaSetRef references the ReplicaSet in the same namespace that hosts the partition. Immutable.
 	// +required
@@ -35,7 +36,7 @@ type PartitionSpec struct {
 	// +kubebuilder:default=0
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=9999
-	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="index is immutable"
+	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="index is immutable: create a Partition with another name and delete this one, which applies its deletionPolicy"
 	Index int32 `json:"index"`
 
 	// replicationFactor is the number of replicas, placed on brokers automatically. Changing it starts a reassignment.
@@ -90,11 +91,10 @@ type PartitionSpec struct {
 
 // ReplicaSetReference references a Highwater ReplicaSet in the same namespace.
 type ReplicaSetReference struct {
-	// name of the ReplicaSet. Immutable.
+	// name of the ReplicaSet.
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=50
-	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="replicaSetRef.name is immutable"
 	Name string `json:"name"`
 }
 

@@ -342,6 +342,10 @@ type ReplicaSetStatus struct {
 	// +kubebuilder:validation:MaxItems=1024
 	Disruptions []Disruption `json:"disruptions,omitempty"`
 
+	// volumes describes the bound volumes, which limit how the storage settings can change.
+	// +optional
+	Volumes *VolumesStatus `json:"volumes,omitempty"`
+
 	// rollout is the progress of the rolling update. It is unset if there is none.
 	// +optional
 	Rollout *RolloutStatus `json:"rollout,omitempty"`
@@ -374,6 +378,10 @@ type ReplicaSetStatus struct {
 // +kubebuilder:printcolumn:name="Bootstrap",type=string,priority=1,JSONPath=`.status.listeners[0].bootstrap`
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
 // +kubebuilder:validation:XValidation:rule="size(self.metadata.name) <= 50 && self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')",message="metadata.name is part of pod and Service names: use at most 50 lowercase letters, digits and dashes, starting with a letter and not ending with a dash"
+// +kubebuilder:validation:XValidation:rule="!isQuantity(string(self.spec.storage.size)) || !isQuantity(string(oldSelf.spec.storage.size)) || !quantity(string(self.spec.storage.size)).isLessThan(quantity(string(oldSelf.spec.storage.size))) || (oldSelf.?status.volumes.hasValue() && (!has(oldSelf.status.volumes.brokerSize) || !quantity(string(self.spec.storage.size)).isLessThan(quantity(oldSelf.status.volumes.brokerSize))))",fieldPath=".spec.storage.size",message="storage.size cannot be decreased below the smallest volume, because Kubernetes cannot shrink one: use at least status.volumes.brokerSize"
+// +kubebuilder:validation:XValidation:rule="(has(self.spec.quorum.storage) && !isQuantity(string(self.spec.quorum.storage.size))) || (has(oldSelf.spec.quorum.storage) && !isQuantity(string(oldSelf.spec.quorum.storage.size))) || !(has(self.spec.quorum.storage) ? quantity(string(self.spec.quorum.storage.size)) : quantity('1Gi')).isLessThan((has(oldSelf.spec.quorum.storage) ? quantity(string(oldSelf.spec.quorum.storage.size)) : quantity('1Gi'))) || (oldSelf.?status.volumes.hasValue() && (!has(oldSelf.status.volumes.voterSize) || !(has(self.spec.quorum.storage) ? quantity(string(self.spec.quorum.storage.size)) : quantity('1Gi')).isLessThan(quantity(oldSelf.status.volumes.voterSize))))",fieldPath=".spec.quorum.storage.size",message="quorum.storage.size cannot be decreased below the smallest volume, because Kubernetes cannot shrink one: use at least status.volumes.voterSize (the default is 1Gi)"
+// +kubebuilder:validation:XValidation:rule="(has(self.spec.storage.storageClassName) == has(oldSelf.spec.storage.storageClassName) && (!has(self.spec.storage.storageClassName) || self.spec.storage.storageClassName == oldSelf.spec.storage.storageClassName)) || (oldSelf.?status.volumes.hasValue() && !has(oldSelf.status.volumes.brokerSize))",fieldPath=".spec.storage.storageClassName",message="storage.storageClassName is immutable once a broker has a volume: restore it; for another class, create a ReplicaSet with another name, and move the clients and records to it"
+// +kubebuilder:validation:XValidation:rule="self.spec.quorum.?storage.storageClassName == oldSelf.spec.quorum.?storage.storageClassName || (oldSelf.?status.volumes.hasValue() && !has(oldSelf.status.volumes.voterSize))",fieldPath=".spec.quorum.storage.storageClassName",message="quorum.storage.storageClassName is immutable once a voter has a volume: restore it; for another class, create a ReplicaSet with another name, and move the clients and records to it"
 type ReplicaSet struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`

@@ -158,8 +158,6 @@ const (
 //
 // +kubebuilder:validation:XValidation:rule="self.mode == 'Dedicated' || !has(self.storage)",message="quorum.storage requires mode Dedicated: Combined voters use the broker's volume"
 // +kubebuilder:validation:XValidation:rule="self.mode == 'Dedicated' || !has(self.resources)",message="quorum.resources requires mode Dedicated: Combined voters use spec.resources"
-// +kubebuilder:validation:XValidation:rule="has(self.storage) ? !isQuantity(string(self.storage.size)) || quantity(string(self.storage.size)).compareTo(has(oldSelf.storage) ? quantity(string(oldSelf.storage.size)) : quantity('1Gi')) >= 0 : !has(oldSelf.storage)",message="quorum.storage.size cannot be decreased or removed (the default is 1Gi)"
-// +kubebuilder:validation:XValidation:rule="self.?storage.storageClassName == oldSelf.?storage.storageClassName",message="quorum.storage.storageClassName is immutable"
 type QuorumSpec struct {
 	// voters is the number of voters (KRaft controllers). It must be odd. After a change, the operator adds or removes
 	// voters one at a time. It adds a voter once it has caught up, and removes lagging voters first and the leader
@@ -174,7 +172,7 @@ type QuorumSpec struct {
 	// Immutable.
 	// +optional
 	// +kubebuilder:default=Dedicated
-	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="quorum.mode is immutable"
+	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="quorum.mode is immutable: create a ReplicaSet with another name, and move the clients and records to it"
 	Mode QuorumMode `json:"mode,omitempty"`
 
 	// storage configures the volume of each dedicated voter. Defaults to 1Gi in the brokers' storage class.
@@ -239,8 +237,8 @@ type SnapshotRetention struct {
 
 // QuorumStorageSpec configures the volume of a dedicated voter.
 type QuorumStorageSpec struct {
-	// size is the requested volume size. It can be increased if the storage class allows volume expansion, but not
-	// decreased.
+	// size is the requested volume size. It can be increased if the storage class allows volume expansion, and
+	// decreased down to status.volumes.voterSize.
 	// +required
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:validation:XIntOrString
@@ -248,7 +246,8 @@ type QuorumStorageSpec struct {
 	// +kubebuilder:validation:XValidation:rule="(oldSelf.hasValue() && oldSelf.value() == self) || ((type(self) == int || self.matches('^[+0-9.]+([kMGTPE]|[KMGTPE]i|[eE][+]?[0-9]{1,2}|[0-9]{9}m)?$')) && isQuantity(string(self)) && !quantity(string(self)).isLessThan(quantity('1Mi')) && !quantity(string(self)).isGreaterThan(quantity('8Ei')))",optionalOldSelf=true,message="size must be above 0, from 1Mi to 8Ei: write a size like 500Mi, 10Gi or 10G (no trailing B; m means thousandths of a byte)"
 	Size resource.Quantity `json:"size"`
 
-	// storageClassName is the StorageClass of the volume. Defaults to that of the brokers. Immutable.
+	// storageClassName is the StorageClass of the volume. Defaults to that of the brokers. Immutable once a voter has
+	// a volume.
 	// +optional
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253
@@ -256,21 +255,18 @@ type QuorumStorageSpec struct {
 }
 
 // StorageSpec configures the volume of a broker.
-//
-// +kubebuilder:validation:XValidation:rule="has(self.storageClassName) == has(oldSelf.storageClassName) && (!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)",message="storage.storageClassName is immutable"
 type StorageSpec struct {
-	// size is the requested volume size. It can be increased if the storage class allows volume expansion, but not
-	// decreased.
+	// size is the requested volume size. It can be increased if the storage class allows volume expansion, and
+	// decreased down to status.volumes.brokerSize.
 	// +required
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:validation:XIntOrString
 	// +kubebuilder:validation:MaxLength=32
 	// +kubebuilder:validation:XValidation:rule="(oldSelf.hasValue() && oldSelf.value() == self) || ((type(self) == int || self.matches('^[+0-9.]+([kMGTPE]|[KMGTPE]i|[eE][+]?[0-9]{1,2}|[0-9]{9}m)?$')) && isQuantity(string(self)) && !quantity(string(self)).isLessThan(quantity('1Mi')) && !quantity(string(self)).isGreaterThan(quantity('8Ei')))",optionalOldSelf=true,message="size must be above 0, from 1Mi to 8Ei: write a size like 500Mi, 10Gi or 10G (no trailing B; m means thousandths of a byte)"
-	// +kubebuilder:validation:XValidation:rule="!isQuantity(string(self)) || quantity(string(self)).compareTo(quantity(string(oldSelf))) >= 0",message="storage.size cannot be decreased"
 	Size resource.Quantity `json:"size"`
 
 	// storageClassName is the StorageClass of the volume. Defaults to the Kubernetes cluster's default StorageClass.
-	// Immutable.
+	// Immutable once a broker has a volume.
 	// +optional
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253

@@ -14,14 +14,14 @@ const TopicLabel = "replication.highwater.dev/topic"
 // TopicSpec is the desired state of a Kafka topic.
 //
 // +kubebuilder:validation:XValidation:rule="!has(self.minInSyncReplicas) || self.minInSyncReplicas <= self.replicationFactor",message="minInSyncReplicas must not exceed replicationFactor"
-// +kubebuilder:validation:XValidation:rule="has(self.topic) == has(oldSelf.topic) && (!has(self.topic) || self.topic == oldSelf.topic)",message="topic is immutable"
 type TopicSpec struct {
-	// replicaSetRef references the ReplicaSet in the same namespace that hosts the topic. Immutable.
+	// replicaSetRef references the ReplicaSet in the same namespace that hosts the topic. Immutable once
+	// status.origin is set.
 	// +required
 	ReplicaSetRef ReplicaSetReference `json:"replicaSetRef"`
 
 	// topic is the name of the Kafka topic. Defaults to the name of the Topic object. Set it for names that Kubernetes
-	// does not allow, such as those with capitals or underscores. Immutable.
+	// does not allow, such as those with capitals or underscores. Immutable once status.origin is set.
 	// +optional
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=249
@@ -31,7 +31,7 @@ type TopicSpec struct {
 	Topic string `json:"topic,omitempty"`
 
 	// partitions is the number of partitions. Increasing it changes the partition that a key maps to. It cannot be
-	// decreased, except to correct a spec that was rejected before the topic grew.
+	// decreased, except to correct a spec that was rejected, or could not reach the cluster, before the topic grew.
 	// +required
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=2048
@@ -156,7 +156,9 @@ type TopicStatus struct {
 // +kubebuilder:printcolumn:name="Deletion",type=string,JSONPath=`.status.deletionPolicy`,priority=1
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
 // +kubebuilder:validation:XValidation:rule="has(self.spec.topic) || size(self.metadata.name) <= 249",message="the topic name must have at most 249 characters: set spec.topic or shorten metadata.name"
-// +kubebuilder:validation:XValidation:rule="self.spec.partitions >= oldSelf.spec.partitions || (has(oldSelf.status) && has(oldSelf.status.partitions) && self.spec.partitions >= oldSelf.status.partitions && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.type == 'Accepted' && c.reason in ['Refused', 'InvalidSpec', 'AlreadyClaimed']))",fieldPath=".spec.partitions",message="partitions cannot be decreased: Kafka cannot remove a partition, and its records would be lost; create a new Topic with fewer partitions and copy the records"
+// +kubebuilder:validation:XValidation:rule="self.spec.replicaSetRef.name == oldSelf.spec.replicaSetRef.name || (oldSelf.?status.observedGeneration.orValue(0) > 0 && !has(oldSelf.status.origin))",fieldPath=".spec.replicaSetRef.name",message="replicaSetRef.name is immutable once status.origin is set: create a Topic with another name and delete this one, which applies its deletionPolicy"
+// +kubebuilder:validation:XValidation:rule="(has(self.spec.topic) == has(oldSelf.spec.topic) && (!has(self.spec.topic) || self.spec.topic == oldSelf.spec.topic)) || (oldSelf.?status.observedGeneration.orValue(0) > 0 && !has(oldSelf.status.origin))",fieldPath=".spec.topic",message="topic is immutable once status.origin is set: create a Topic with another name and delete this one, which applies its deletionPolicy"
+// +kubebuilder:validation:XValidation:rule="self.spec.partitions >= oldSelf.spec.partitions || (oldSelf.?status.observedGeneration.orValue(0) > 0 && !has(oldSelf.status.origin)) || (has(oldSelf.status) && has(oldSelf.status.partitions) && self.spec.partitions >= oldSelf.status.partitions && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.type == 'Accepted' && c.reason in ['Refused', 'InvalidSpec', 'ReplicaSetNotFound', 'MetadataUnavailable']))",fieldPath=".spec.partitions",message="partitions cannot be decreased: Kafka cannot remove a partition, and its records would be lost; create a new Topic with fewer partitions and copy the records"
 type Topic struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`

@@ -24,12 +24,14 @@ const (
 )
 
 // row is an object that must be taken, or refused with a message that has wantError in it. Objects are made with
-// dry-run, so rows do not meet; updated, when set, is the spec of an update to the object that spec made.
+// dry-run, so rows do not meet; updated, when set, is the spec of an update to the object that spec made, after
+// it got status.
 type row struct {
 	rule      string
 	kind      string
 	name      string
 	spec      string
+	status    string
 	updated   string
 	wantError string
 }
@@ -239,6 +241,12 @@ func TestRulesOfTheSchema(t *testing.T) {
 			} else {
 				if err := strict.Create(t.Context(), made); err != nil {
 					t.Fatalf("create %s: %v", row.spec, err)
+				}
+				if row.status != "" {
+					made.Object["status"] = object(t, row.kind, name, row.status).Object["spec"]
+					if err := strict.Status().Update(t.Context(), made); err != nil {
+						t.Fatalf("set the status %s: %v", row.status, err)
+					}
 				}
 				changed := object(t, row.kind, name, row.updated)
 				changed.SetResourceVersion(made.GetResourceVersion())
