@@ -125,7 +125,8 @@ spec:
                 minimum: 0
                 type: integer
                 x-kubernetes-validations:
-                - message: index is immutable
+                - message: 'index is immutable: create a Partition with another name
+                    and delete this one, which applies its deletionPolicy'
                   rule: self == oldSelf
               minInSyncReplicas:
                 description: |-
@@ -140,13 +141,10 @@ spec:
                   that hosts the partition. Immutable.
                 properties:
                   name:
-                    description: name of the ReplicaSet. Immutable.
+                    description: name of the ReplicaSet.
                     maxLength: 50
                     minLength: 1
                     type: string
-                    x-kubernetes-validations:
-                    - message: replicaSetRef.name is immutable
-                      rule: self == oldSelf
                 required:
                 - name
                 type: object
@@ -226,9 +224,14 @@ spec:
                 assignment
               rule: '!has(self.minInSyncReplicas) || !has(self.assignment) || self.minInSyncReplicas
                 <= size(self.assignment)'
-            - message: topic is immutable
+            - message: 'topic is immutable: create a Partition with another name and
+                delete this one, which applies its deletionPolicy'
               rule: has(self.topic) == has(oldSelf.topic) && (!has(self.topic) ||
                 self.topic == oldSelf.topic)
+            - fieldPath: .replicaSetRef.name
+              message: 'replicaSetRef.name is immutable: create a Partition with another
+                name and delete this one, which applies its deletionPolicy'
+              rule: self.replicaSetRef.name == oldSelf.replicaSetRef.name
           status:
             default:
               observedGeneration: 0

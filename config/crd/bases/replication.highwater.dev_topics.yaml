@@ -111,23 +111,21 @@ spec:
               partitions:
                 description: |-
                   partitions is the number of partitions. Increasing it changes the partition that a key maps to. It cannot be
-                  decreased, except to correct a spec that was rejected before the topic grew.
+                  decreased, except to correct a spec that was rejected, or could not reach the cluster, before the topic grew.
                 format: int32
                 maximum: 2048
                 minimum: 1
                 type: integer
               replicaSetRef:
-                description: replicaSetRef references the ReplicaSet in the same namespace
-                  that hosts the topic. Immutable.
+                description: |-
+                  replicaSetRef references the ReplicaSet in the same namespace that hosts the topic. Immutable once
+                  status.origin is set.
                 properties:
                   name:
-                    description: name of the ReplicaSet. Immutable.
+                    description: name of the ReplicaSet.
                     maxLength: 50
                     minLength: 1
                     type: string
-                    x-kubernetes-validations:
-                    - message: replicaSetRef.name is immutable
-                      rule: self == oldSelf
                 required:
                 - name
                 type: object
@@ -176,7 +174,7 @@ spec:
               topic:
                 description: |-
                   topic is the name of the Kafka topic. Defaults to the name of the Topic object. Set it for names that Kubernetes
-                  does not allow, such as those with capitals or underscores. Immutable.
+                  does not allow, such as those with capitals or underscores. Immutable once status.origin is set.
                 maxLength: 249
                 minLength: 1
                 pattern: ^[a-zA-Z0-9._-]+$
@@ -200,9 +198,6 @@ spec:
             x-kubernetes-validations:
             - message: minInSyncReplicas must not exceed replicationFactor
               rule: '!has(self.minInSyncReplicas) || self.minInSyncReplicas <= self.replicationFactor'
-            - message: topic is immutable
-              rule: has(self.topic) == has(oldSelf.topic) && (!has(self.topic) ||
-                self.topic == oldSelf.topic)
           status:
             default:
               observedGeneration: 0
@@ -371,14 +366,26 @@ spec:
         - message: 'the topic name must have at most 249 characters: set spec.topic
             or shorten metadata.name'
           rule: has(self.spec.topic) || size(self.metadata.name) <= 249
+        - fieldPath: .spec.replicaSetRef.name
+          message: 'replicaSetRef.name is immutable once status.origin is set: create
+            a Topic with another name and delete this one, which applies its deletionPolicy'
+          rule: self.spec.replicaSetRef.name == oldSelf.spec.replicaSetRef.name ||
+            (oldSelf.?status.observedGeneration.orValue(0) > 0 && !has(oldSelf.status.origin))
+        - fieldPath: .spec.topic
+          message: 'topic is immutable once status.origin is set: create a Topic with
+            another name and delete this one, which applies its deletionPolicy'
+          rule: (has(self.spec.topic) == has(oldSelf.spec.topic) && (!has(self.spec.topic)
+            || self.spec.topic == oldSelf.spec.topic)) || (oldSelf.?status.observedGeneration.orValue(0)
+            > 0 && !has(oldSelf.status.origin))
         - fieldPath: .spec.partitions
           message: 'partitions cannot be decreased: Kafka cannot remove a partition,
             and its records would be lost; create a new Topic with fewer partitions
             and copy the records'
-          rule: self.spec.partitions >= oldSelf.spec.partitions || (has(oldSelf.status)
-            && has(oldSelf.status.partitions) && self.spec.partitions >= oldSelf.status.partitions
-            && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c,
-            c.type == 'Accepted' && c.reason in ['Refused', 'InvalidSpec', 'AlreadyClaimed']))
+          rule: self.spec.partitions >= oldSelf.spec.partitions || (oldSelf.?status.observedGeneration.orValue(0)
+            > 0 && !has(oldSelf.status.origin)) || (has(oldSelf.status) && has(oldSelf.status.partitions)
+            && self.spec.partitions >= oldSelf.status.partitions && has(oldSelf.status.conditions)
+            && oldSelf.status.conditions.exists(c, c.type == 'Accepted' && c.reason
+            in ['Refused', 'InvalidSpec', 'ReplicaSetNotFound', 'MetadataUnavailable']))
     served: true
     storage: true
     subresources:

@@ -2391,7 +2391,8 @@ spec:
                     - Combined
                     type: string
                     x-kubernetes-validations:
-                    - message: quorum.mode is immutable
+                    - message: 'quorum.mode is immutable: create a ReplicaSet with
+                        another name, and move the clients and records to it'
                       rule: self == oldSelf
                   resources:
                     description: |-
@@ -2545,8 +2546,8 @@ spec:
                     properties:
                       size:
                         description: |-
-                          size is the requested volume size. It can be increased if the storage class allows volume expansion, but not
-                          decreased.
+                          size is the requested volume size. It can be increased if the storage class allows volume expansion, and
+                          decreased down to status.volumes.voterSize.
                         maxLength: 32
                         x-kubernetes-int-or-string: true
                         x-kubernetes-validations:
@@ -2559,8 +2560,9 @@ spec:
                             && isQuantity(string(self)) && !quantity(string(self)).isLessThan(quantity('1Mi'))
                             && !quantity(string(self)).isGreaterThan(quantity('8Ei')))
                       storageClassName:
-                        description: storageClassName is the StorageClass of the volume.
-                          Defaults to that of the brokers. Immutable.
+                        description: |-
+                          storageClassName is the StorageClass of the volume. Defaults to that of the brokers. Immutable once a voter has
+                          a volume.
                         maxLength: 253
                         minLength: 1
                         type: string
@@ -2589,14 +2591,6 @@ spec:
                 - message: 'quorum.resources requires mode Dedicated: Combined voters
                     use spec.resources'
                   rule: self.mode == 'Dedicated' || !has(self.resources)
-                - message: quorum.storage.size cannot be decreased or removed (the
-                    default is 1Gi)
-                  rule: 'has(self.storage) ? !isQuantity(string(self.storage.size))
-                    || quantity(string(self.storage.size)).compareTo(has(oldSelf.storage)
-                    ? quantity(string(oldSelf.storage.size)) : quantity(''1Gi''))
-                    >= 0 : !has(oldSelf.storage)'
-                - message: quorum.storage.storageClassName is immutable
-                  rule: self.?storage.storageClassName == oldSelf.?storage.storageClassName
               rack:
                 description: rack enables rack-aware replica placement and fetching
                   from followers. A change starts a rolling update.
@@ -2758,8 +2752,8 @@ spec:
                     type: string
                   size:
                     description: |-
-                      size is the requested volume size. It can be increased if the storage class allows volume expansion, but not
-                      decreased.
+                      size is the requested volume size. It can be increased if the storage class allows volume expansion, and
+                      decreased down to status.volumes.brokerSize.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -2771,23 +2765,16 @@ spec:
                         == int || self.matches('^[+0-9.]+([kMGTPE]|[KMGTPE]i|[eE][+]?[0-9]{1,2}|[0-9]{9}m)?$'))
                         && isQuantity(string(self)) && !quantity(string(self)).isLessThan(quantity('1Mi'))
                         && !quantity(string(self)).isGreaterThan(quantity('8Ei')))
-                    - message: storage.size cannot be decreased
-                      rule: '!isQuantity(string(self)) || quantity(string(self)).compareTo(quantity(string(oldSelf)))
-                        >= 0'
                   storageClassName:
                     description: |-
                       storageClassName is the StorageClass of the volume. Defaults to the Kubernetes cluster's default StorageClass.
-                      Immutable.
+                      Immutable once a broker has a volume.
                     maxLength: 253
                     minLength: 1
                     type: string
                 required:
                 - size
                 type: object
-                x-kubernetes-validations:
-                - message: storage.storageClassName is immutable
-                  rule: has(self.storageClassName) == has(oldSelf.storageClassName)
-                    && (!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)
               tls:
                 description: |-
                   tls enables mutual TLS among the nodes and with the operator. Adding it to or removing it from a running cluster
@@ -3617,6 +3604,21 @@ spec:
                 required:
                 - stage
                 type: object
+              volumes:
+                description: volumes describes the bound volumes, which limit how
+                  the storage settings can change.
+                properties:
+                  brokerSize:
+                    description: brokerSize is the size of the smallest volume of
+                      a broker. It is unset while no broker has one.
+                    maxLength: 32
+                    type: string
+                  voterSize:
+                    description: voterSize is the size of the smallest volume of a
+                      dedicated voter. It is unset while no dedicated voter has one.
+                    maxLength: 32
+                    type: string
+                type: object
             type: object
         required:
         - spec
@@ -3626,6 +3628,38 @@ spec:
             lowercase letters, digits and dashes, starting with a letter and not ending
             with a dash'
           rule: size(self.metadata.name) <= 50 && self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')
+        - fieldPath: .spec.storage.size
+          message: 'storage.size cannot be decreased below the smallest volume, because
+            Kubernetes cannot shrink one: use at least status.volumes.brokerSize'
+          rule: '!isQuantity(string(self.spec.storage.size)) || !isQuantity(string(oldSelf.spec.storage.size))
+            || !quantity(string(self.spec.storage.size)).isLessThan(quantity(string(oldSelf.spec.storage.size)))
+            || (oldSelf.?status.volumes.hasValue() && (!has(oldSelf.status.volumes.brokerSize)
+            || !quantity(string(self.spec.storage.size)).isLessThan(quantity(oldSelf.status.volumes.brokerSize))))'
+        - fieldPath: .spec.quorum.storage.size
+          message: 'quorum.storage.size cannot be decreased below the smallest volume,
+            because Kubernetes cannot shrink one: use at least status.volumes.voterSize
+            (the default is 1Gi)'
+          rule: '(has(self.spec.quorum.storage) && !isQuantity(string(self.spec.quorum.storage.size)))
+            || (has(oldSelf.spec.quorum.storage) && !isQuantity(string(oldSelf.spec.quorum.storage.size)))
+            || !(has(self.spec.quorum.storage) ? quantity(string(self.spec.quorum.storage.size))
+            : quantity(''1Gi'')).isLessThan((has(oldSelf.spec.quorum.storage) ? quantity(string(oldSelf.spec.quorum.storage.size))
+            : quantity(''1Gi''))) || (oldSelf.?status.volumes.hasValue() && (!has(oldSelf.status.volumes.voterSize)
+            || !(has(self.spec.quorum.storage) ? quantity(string(self.spec.quorum.storage.size))
+            : quantity(''1Gi'')).isLessThan(quantity(oldSelf.status.volumes.voterSize))))'
+        - fieldPath: .spec.storage.storageClassName
+          message: 'storage.storageClassName is immutable once a broker has a volume:
+            restore it; for another class, create a ReplicaSet with another name,
+            and move the clients and records to it'
+          rule: (has(self.spec.storage.storageClassName) == has(oldSelf.spec.storage.storageClassName)
+            && (!has(self.spec.storage.storageClassName) || self.spec.storage.storageClassName
+            == oldSelf.spec.storage.storageClassName)) || (oldSelf.?status.volumes.hasValue()
+            && !has(oldSelf.status.volumes.brokerSize))
+        - fieldPath: .spec.quorum.storage.storageClassName
+          message: 'quorum.storage.storageClassName is immutable once a voter has
+            a volume: restore it; for another class, create a ReplicaSet with another
+            name, and move the clients and records to it'
+          rule: self.spec.quorum.?storage.storageClassName == oldSelf.spec.quorum.?storage.storageClassName
+            || (oldSelf.?status.volumes.hasValue() && !has(oldSelf.status.volumes.voterSize))
     served: true
     storage: true
     subresources:

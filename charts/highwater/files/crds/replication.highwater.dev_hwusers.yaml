@@ -295,17 +295,15 @@ spec:
                         && !quantity(string(self)).isGreaterThan(quantity('1Ti'))
                 type: object
               replicaSetRef:
-                description: replicaSetRef references the ReplicaSet in the same namespace
-                  that the User connects to. Immutable.
+                description: |-
+                  replicaSetRef references the ReplicaSet in the same namespace that the User connects to. Immutable, except while
+                  that ReplicaSet is missing and the User has no Secret.
                 properties:
                   name:
-                    description: name of the ReplicaSet. Immutable.
+                    description: name of the ReplicaSet.
                     maxLength: 50
                     minLength: 1
                     type: string
-                    x-kubernetes-validations:
-                    - message: replicaSetRef.name is immutable
-                      rule: self == oldSelf
                 required:
                 - name
                 type: object
@@ -513,6 +511,13 @@ spec:
             shorter spec.username'
           rule: 'self.spec.authentication.type != ''Certificate'' || size(has(self.spec.username)
             ? self.spec.username : self.metadata.name) <= 64'
+        - fieldPath: .spec.replicaSetRef.name
+          message: 'replicaSetRef.name is immutable: create another User, move the
+            clients to it and delete this one'
+          rule: self.spec.replicaSetRef.name == oldSelf.spec.replicaSetRef.name ||
+            (oldSelf.?status.conditions.hasValue() && !has(oldSelf.status.secretName)
+            && oldSelf.status.conditions.exists(c, c.type == 'Accepted' && c.reason
+            == 'ReplicaSetNotFound'))
     served: true
     storage: true
     subresources:
