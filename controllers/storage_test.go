@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/specs"
 )
 
 // storageClass makes a class of the fixture's own.
@@ -127,6 +128,41 @@ var _ = Describe("The volumes of a ReplicaSet", func() {
 		})
 		f.removePod(ctx, "logs-1")
 		Eventually(func() map[string]corev1.Pod { return f.pods(ctx) }).Should(HaveKey("logs-1"), "a refusal holds nothing else up")
+	})
+
+	It("let a size that none of them got be reverted, but no further", func(ctx SpecContext) {
+		rs := start(ctx, false)
+		change(ctx, rs, sized("2Gi"))
+		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetProgressing, metav1.ConditionTrue, hwv1alpha1.ReasonVolumeExpansionRefused)
+		Eventually(func() *hwv1alpha1.VolumesStatus { return f.getSet(ctx).Status.Volumes }).Should(Equal(&hwv1alpha1.VolumesStatus{BrokerSize: "1Gi", VoterSize: "1Gi"}))
+		Expect(api.Patch(ctx, rs, client.RawPatch(client.Merge.Type(), []byte(`{"spec":{"storage":{"size":"500Mi"}}}`)))).To(MatchError(ContainSubstring("cannot be decreased")))
+		change(ctx, rs, sized("1Gi"))
+		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetProgressing, metav1.ConditionFalse, hwv1alpha1.ReasonSettled)
+	})
+
+	It("follow a corrected or reverted size after the storage failed to expand them", func(ctx SpecContext) {
+		rs := start(ctx, true)
+		change(ctx, rs, sized("2Ti"))
+		Eventually(f.request(ctx, 0)).Should(Equal("2Ti"))
+		f.provision(ctx, 0, "1Gi", corev1.PersistentVolumeClaimCondition{Type: corev1.PersistentVolumeClaimControllerResizeError, Status: corev1.ConditionTrue})
+		change(ctx, rs, sized("2Gi"))
+		Eventually(f.request(ctx, 0)).Should(Equal("2Gi"))
+		Expect(f.request(ctx, 1)()).To(Equal("2Ti"), "its expansion may still succeed")
+		change(ctx, rs, sized("1Gi"))
+		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetProgressing, metav1.ConditionFalse, hwv1alpha1.ReasonSettled)
+	})
+
+	It("can get another class before they exist, and the operator names the PVCs to delete", func(ctx SpecContext) {
+		rs := f.set(func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Storage.StorageClassName = ptr("misspelled") })
+		Expect(api.Create(ctx, rs)).To(Succeed())
+		f.eventuallyPods(ctx, specs.Nodes(rs))
+		change(ctx, f.claim(ctx, 0), func(c *corev1.PersistentVolumeClaim) { c.Spec.VolumeName = "restored" })
+		Eventually(func() *hwv1alpha1.VolumesStatus { return f.getSet(ctx).Status.Volumes }).Should(Equal(&hwv1alpha1.VolumesStatus{BrokerSize: "1Gi"}))
+		change(ctx, rs, func(rs *hwv1alpha1.ReplicaSet) {
+			rs.Spec.Quorum.Storage = &hwv1alpha1.QuorumStorageSpec{Size: resource.MustParse("1Gi"), StorageClassName: ptr("fast")}
+		})
+		Eventually(f.events).WithArguments(ctx, kindSet, "logs", hwv1alpha1.EventSpecNotApplied).
+			Should(And(HaveLen(3), HaveEach(MatchRegexp(`^PVC data-logs-100\d has no volume.*delete it and pod logs-100\d`))))
 	})
 
 	It("wait with growing until they are bound", func(ctx SpecContext) {

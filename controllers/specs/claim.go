@@ -6,10 +6,14 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
+
+// annotationExplicitClass distinguishes a StorageClass from the spec from a default that the API server filled in.
+const annotationExplicitClass = "replication.highwater.dev/explicit-storage-class"
 
 // defaultVoterSize is the volume of a dedicated voter when the spec says nothing. The metadata log and
 // its snapshots stay at some 100 MiB, and more only while there is more metadata than that.
@@ -31,10 +35,7 @@ type Identity struct {
 // Claim builds a node's PersistentVolumeClaim. It carries the node's identity, and the metadata of
 // BindClaim. firstVoters is of how many first voters a voter is one; 0 when it joins.
 func Claim(rs *hwv1alpha1.ReplicaSet, node Node, clusterID, directoryID ident.UUID, firstVoters int32) *corev1.PersistentVolumeClaim {
-	class := rs.Spec.Storage.StorageClassName
-	if own := rs.Spec.Quorum.Storage; node.Role == hwv1alpha1.RoleVoter && own != nil && own.StorageClassName != nil {
-		class = own.StorageClassName
-	}
+	class := claimClass(rs, node)
 	claim := &corev1.PersistentVolumeClaim{
 		ObjectMeta: metav1.ObjectMeta{
 			Name:      ClaimName(rs, node.ID),
@@ -59,8 +60,27 @@ func Claim(rs *hwv1alpha1.ReplicaSet, node Node, clusterID, directoryID ident.UU
 	case node.Role.Votes():
 		claim.Annotations[AnnotationJoins] = "true"
 	}
+	if class != nil {
+		claim.Annotations[annotationExplicitClass] = "true"
+	}
 	BindClaim(rs, claim)
 	return claim
+}
+
+// claimClass returns nil for the default StorageClass.
+func claimClass(rs *hwv1alpha1.ReplicaSet, node Node) *string {
+	if own := rs.Spec.Quorum.Storage; node.Role == hwv1alpha1.RoleVoter && own != nil && own.StorageClassName != nil {
+		return own.StorageClassName
+	}
+	return rs.Spec.Storage.StorageClassName
+}
+
+// ClaimHasClass reports whether a node's PVC has the StorageClass that the spec selects.
+func ClaimHasClass(rs *hwv1alpha1.ReplicaSet, node Node, claim *corev1.PersistentVolumeClaim) bool {
+	if class := claimClass(rs, node); class != nil {
+		return ptr.Equal(class, claim.Spec.StorageClassName)
+	}
+	return claim.Annotations[annotationExplicitClass] == ""
 }
 
 // ClaimSize is how large the spec wants a node's volume.

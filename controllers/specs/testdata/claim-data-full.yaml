@@ -6,6 +6,7 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled
     replication.highwater.dev/cluster-id: wQAAAAAAAAAAAAAAAAAAAA
     replication.highwater.dev/directory-id: 0QAAAAAAAAAAAAAAAAAAAA
+    replication.highwater.dev/explicit-storage-class: "true"
     replication.highwater.dev/namespace: team
   labels:
     app.kubernetes.io/component: data

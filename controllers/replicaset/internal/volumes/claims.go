@@ -31,6 +31,7 @@ func Reconcile(ctx context.Context, api *kube.API, snap observed.Snapshot) (map[
 	if err := errors.Join(recordVoters(ctx, api, snap), markJoined(ctx, api, snap)); err != nil {
 		return nil, Growth{}, err
 	}
+	warnOfOutdatedClaims(api.Notes, snap)
 	g, err := growClaims(ctx, api, snap)
 	return snap.Claims, g, err
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -25,7 +26,7 @@ type Growth struct {
 }
 
 // growClaims expands the PVCs that request less than the spec. A larger PVC stays as it is, because a volume cannot
-// shrink.
+// shrink, unless its expansion has failed: Kubernetes then accepts a lower request that is above the capacity.
 func growClaims(ctx context.Context, api *kube.API, snap observed.Snapshot) (Growth, error) {
 	var g Growth
 	for _, node := range snap.Nodes {
@@ -33,9 +34,12 @@ func growClaims(ctx context.Context, api *kube.API, snap observed.Snapshot) (Gro
 		if !has || !c.DeletionTimestamp.IsZero() {
 			continue
 		}
-		wanted := specs.ClaimSize(snap.RS, node)
-		if requested := c.Spec.Resources.Requests[corev1.ResourceStorage]; wanted.Cmp(requested) <= 0 {
-			if capacity, known := c.Status.Capacity[corev1.ResourceStorage]; known && capacity.Cmp(requested) < 0 {
+		wanted, requested := specs.ClaimSize(snap.RS, node), c.Spec.Resources.Requests[corev1.ResourceStorage]
+		capacity, known := c.Status.Capacity[corev1.ResourceStorage]
+		short := known && capacity.Cmp(wanted) < 0
+		corrected := short && wanted.Cmp(requested) < 0 && expansionFailed(c.PersistentVolumeClaim)
+		if wanted.Cmp(requested) <= 0 && !corrected {
+			if short {
 				g.InProgress = append(g.InProgress, growing(c, requested, resizeState(c.PersistentVolumeClaim)))
 			}
 			continue
@@ -58,6 +62,13 @@ func growClaims(ctx context.Context, api *kube.API, snap observed.Snapshot) (Gro
 		g.InProgress = append(g.InProgress, growing(c, wanted, resizeState(c.PersistentVolumeClaim)))
 	}
 	return g, nil
+}
+
+func expansionFailed(pvc *corev1.PersistentVolumeClaim) bool {
+	return pvc.Status.AllocatedResourceStatuses[corev1.ResourceStorage] == corev1.PersistentVolumeClaimControllerResizeInfeasible ||
+		slices.ContainsFunc(pvc.Status.Conditions, func(c corev1.PersistentVolumeClaimCondition) bool {
+			return c.Type == corev1.PersistentVolumeClaimControllerResizeError && c.Status == corev1.ConditionTrue
+		})
 }
 
 func growing(c observed.Claim, size resource.Quantity, state string) string {
