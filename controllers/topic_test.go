@@ -149,6 +149,28 @@ var _ = Describe("A Topic", Label("topic"), func() {
 		}
 	})
 
+	It("follows a corrected replicaSetRef and name", func(ctx SpecContext) {
+		t := f.newTopic("orders", 2, func(s *hwv1alpha1.TopicSpec) { s.ReplicaSetRef.Name, s.Topic = "lgos", "odrers" })
+		Expect(api.Create(ctx, t)).To(Succeed())
+		eventuallyRejected(ctx, t, hwv1alpha1.ReasonReplicaSetNotFound)
+		change(ctx, t, func(t *hwv1alpha1.Topic) { t.Spec.ReplicaSetRef.Name, t.Spec.Topic = "logs", "" })
+		eventuallyApplied(ctx, t)
+		Expect(f.topicRequests()).To(ConsistOf(HavePrefix("create orders")))
+	})
+
+	It("rejects a higher replication factor for all partitions while a scale-down takes the broker away", func(ctx SpecContext) {
+		f.topic("orders", []int32{0, 1}, []int32{0, 2})
+		t := createTopic(ctx, f.newTopic("orders", 2, func(s *hwv1alpha1.TopicSpec) { s.ReplicationFactor = ptr(int32(2)) }))
+		f.edit(ctx, func(s *spec) { s.Replicas = 2 })
+		f.eventuallyProgress(ctx, hwv1alpha1.ReasonScalingDown, "waiting for the reassignment")
+		change(ctx, t, func(t *hwv1alpha1.Topic) { t.Spec.ReplicationFactor = ptr(int32(3)) })
+		Expect(eventuallyRejected(ctx, t, hwv1alpha1.ReasonRefused)).To(ContainSubstring("exceeds the 2 available brokers"))
+		eventuallyTopic(ctx, t, hwv1alpha1.ConditionStalled, metav1.ConditionFalse, hwv1alpha1.ReasonNotStalled)
+		f.reassignUntil(ctx, "orders", hwv1alpha1.ReasonSettled)
+		eventuallyTopic(ctx, t, hwv1alpha1.ConditionStalled, metav1.ConditionTrue, hwv1alpha1.ReasonActionRequired)
+		Expect([]int{len(f.replicasOf("orders", 0)), len(f.replicasOf("orders", 1))}).To(Equal([]int{2, 2}))
+	})
+
 	It("never applies an edit of one of its Partitions, and reverts it", func(ctx SpecContext) {
 		t := createTopic(ctx, f.newTopic("orders", 2))
 		release := f.holdTopic("orders")

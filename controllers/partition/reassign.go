@@ -70,7 +70,10 @@ func (f family) planMove(p *hwv1alpha1.Partition, image *metadata.Image, mayHold
 	}
 	brokers := slices.DeleteFunc(placer.Brokers(image), func(b placer.Broker) bool { return !mayHold(b.ID) })
 	chosen := toInts(f.placerFor(p.Spec.Index, factor, brokers, image).Change(stateOf(partition, from), factor))
-	if len(chosen) != factor {
+	// A replica on a broker that is being removed does not count towards an increase, which would otherwise reach only the
+	// partitions that still have one.
+	raised := factor > len(partition.Target()) && factor > len(partition.Replicas)-len(partition.Adding)
+	if len(chosen) != factor || raised && factor > len(brokers) {
 		return nil, &cluster.RefusedError{Code: kerr.InvalidReplicationFactor, Message: fmt.Sprintf(
 			"replication factor %d exceeds the %d available brokers: lower it or increase the ReplicaSet's replicas", factor, len(brokers))}
 	}

@@ -352,6 +352,25 @@ func TestFactorThatChangesInAMoveKeepsTheCopiesThatAreThere(t *testing.T) {
 	}
 }
 
+func TestABrokerThatIsBeingRemovedDoesNotCountTowardsAHigherFactor(t *testing.T) {
+	type ids = []ident.NodeID
+	for name, c := range map[string]struct {
+		state    metadata.Partition
+		rejected bool
+	}{
+		"not on that broker":     {metadata.Partition{Replicas: ids{0, 1}, ISR: ids{0, 1}}, true},
+		"still on it":            {metadata.Partition{Replicas: ids{0, 2}, ISR: ids{0, 2}}, true},
+		"leaving it":             {metadata.Partition{Replicas: ids{0, 1, 2}, ISR: ids{0, 2}, Adding: ids{1}, Removing: ids{2}}, true},
+		"a decrease is reverted": {metadata.Partition{Replicas: ids{0, 1, 2}, ISR: ids{0, 2}, Removing: ids{2}}, false},
+		"a decrease":             {metadata.Partition{Replicas: ids{0, 1, 2, 3}, ISR: ids{0, 1, 2, 3}}, false},
+	} {
+		p, im := member(0, nil), placed(t, c.state)
+		if got, err := newFamily("t", []hwv1alpha1.Partition{p}, im).planMove(&p, im, func(id ident.NodeID) bool { return id < 2 }); (err != nil) != c.rejected {
+			t.Errorf("%s: %v, %v", name, got, err)
+		}
+	}
+}
+
 func TestOnlyTheFactorOfAnAcceptedIndexZeroMovesOthers(t *testing.T) {
 	for name, c := range map[string]struct {
 		edit  func(*hwv1alpha1.Partition)

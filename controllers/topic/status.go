@@ -78,10 +78,9 @@ func setAccepted(c *report.Conditions, o observed, rejected rejection) {
 	const condition = hwv1alpha1.TopicAccepted
 	t, children := o.t, tallyOf(o, hwv1alpha1.PartitionAccepted, true)
 	for _, index := range children.indexes[metav1.ConditionFalse] {
-		// Any other reason is one that the Topic finds itself, or one that passes without a user.
+		// Any other reason is one that the Topic finds itself.
 		p, child := o.children[index], children.conditions[index]
-		if child.Reason == hwv1alpha1.ReasonConflictingConfig ||
-			child.Reason == hwv1alpha1.ReasonRefused && meta.IsStatusConditionTrue(p.Status.Conditions, hwv1alpha1.ConditionStalled) {
+		if child.Reason == hwv1alpha1.ReasonConflictingConfig || child.Reason == hwv1alpha1.ReasonRefused {
 			rejected = cmp.Or(rejected, reject(child.Reason, "Partition %s: %s", p.Name, child.Message))
 		}
 	}
