@@ -177,6 +177,12 @@ func (r *Reconciler) keep(ctx context.Context, p *hwv1alpha1.Partition, set *hwv
 	if connected {
 		f.state, f.told = connection.State(), connection.Facts()
 	}
+	if f.owner != nil && f.replaced(f.owner.Status.ClusterID) {
+		return ctrl.Result{RequeueAfter: afterRequest}, nil // The Topic starts over first, and deletes its Partitions.
+	}
+	if err := r.Events.Write(ctx, hwv1alpha1.KindPartition, p, f.forgetReplacedCluster(siblings)...); err != nil {
+		return ctrl.Result{}, err
+	}
 	f.judge(siblings, set != nil)
 	if needsFinalizer(p) {
 		return ctrl.Result{}, r.addFinalizer(ctx, &f)

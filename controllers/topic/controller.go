@@ -90,6 +90,11 @@ func (r *Reconciler) reconcile(ctx context.Context, t *hwv1alpha1.Topic) (again 
 	if err != nil || o.stale() {
 		return afterRequest, err
 	}
+	if o.clusterReplaced() {
+		if done, err := r.startOver(ctx, &o); err != nil || !done {
+			return afterRace, err
+		}
+	}
 	rejected := o.judge()
 	if rejected.reason == "" && o.claimPending() && o.state.Image != nil {
 		if err := r.observeLive(ctx, &o); err != nil {

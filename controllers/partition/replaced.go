@@ -1,0 +1,49 @@
+package partition
+
+import (
+	"fmt"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/report"
+)
+
+// ClusterReplacedEvent reports that a topic's ReplicaSet has changed from one cluster to another.
+func ClusterReplacedEvent(set, topic, from, to string) report.Event {
+	return report.Event{
+		Reason: hwv1alpha1.EventClusterReplaced, Warning: true, Key: from + "/" + to,
+		Message: fmt.Sprintf("ReplicaSet %s now runs cluster %s, so the records of topic %s in cluster %s are gone unless its volumes were kept; "+
+			"the operator creates the topic empty, or adopts it if it exists", set, to, topic, from),
+	}
+}
+
+// replaced reports whether a status describes another cluster than the one whose metadata has been read. A new cluster
+// id alone proves nothing: it can change back until the ReplicaSet has started, if the PVCs are restored.
+func (f *facts) replaced(clusterID string) bool {
+	return f.state.Image != nil && clusterID != "" && clusterID != f.clusterID
+}
+
+// forgetReplacedCluster clears, in memory, the status of f.p and its siblings where it describes a replaced cluster. They
+// then create or adopt the topic as new Partitions do, in one request. A Retain that they inherited stays.
+func (f *facts) forgetReplacedCluster(siblings []hwv1alpha1.Partition) (events []report.Event) {
+	if before := &f.p.Status; before.TopicID != "" && f.p.OwningTopic() == nil && f.replaced(before.ClusterID) {
+		events = append(events, ClusterReplacedEvent(f.p.Spec.ReplicaSetRef.Name, f.p.EffectiveTopic(), before.ClusterID, f.clusterID))
+	}
+	if f.state.Image == nil && f.p.Status.Origin != "" && f.otherCluster() {
+		f.clusterID = f.p.Status.ClusterID // The status must keep it until replaced can compare it.
+	}
+	forget := func(status *hwv1alpha1.PartitionStatus) {
+		if status.Origin == "" || !f.replaced(status.ClusterID) {
+			return
+		}
+		cleared := hwv1alpha1.PartitionStatus{ObservedGeneration: status.ObservedGeneration}
+		if status.InheritedDeletionPolicy == hwv1alpha1.DeletionRetain {
+			cleared.InheritedDeletionPolicy = hwv1alpha1.DeletionRetain
+		}
+		*status = cleared
+	}
+	forget(&f.p.Status)
+	for i := range siblings {
+		forget(&siblings[i].Status)
+	}
+	return events
+}

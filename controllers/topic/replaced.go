@@ -1,0 +1,33 @@
+package topic
+
+import (
+	"context"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/partition"
+)
+
+// clusterReplaced reports whether t has claimed its topic in another cluster than the one whose metadata has been read. A
+// new cluster id alone proves nothing: it can change back until the ReplicaSet has started, if the PVCs are restored.
+func (o observed) clusterReplaced() bool {
+	status := &o.t.Status
+	return o.state.Image != nil && status.Origin != "" && status.ClusterID != "" && status.ClusterID != o.clusterID
+}
+
+// startOver deletes the Partitions, which describe the replaced cluster, and then drops the claim from o.t. The Topic
+// continues as a new one, so it adopts a topic that exists, and never deletes it.
+func (r *Reconciler) startOver(ctx context.Context, o *observed) (done bool, err error) {
+	if done, err := r.deleteChildren(ctx, *o); err != nil || !done {
+		return false, err
+	}
+	t := o.t
+	if t.Status.TopicID != "" {
+		event := partition.ClusterReplacedEvent(o.set.Name, t.EffectiveTopic(), t.Status.ClusterID, o.clusterID)
+		if err := r.Events.Write(ctx, hwv1alpha1.KindTopic, t, event); err != nil {
+			return false, err
+		}
+	}
+	o.children, o.duplicates = nil, nil
+	t.Status = hwv1alpha1.TopicStatus{ObservedGeneration: t.Status.ObservedGeneration, Conditions: t.Status.Conditions}
+	return true, nil
+}
