@@ -115,6 +115,43 @@ var _ = Describe("A User", func() {
 		Expect(f.aclsOf("User:Shared")).To(Equal([]string{"grant", "successor"}))
 	})
 
+	Describe("that is renamed", func() {
+		var old *hwv1alpha1.User
+		sameAccess := func(s *hwv1alpha1.UserSpec) {
+			s.Username, s.Secret, s.ACLs[0].Resource.Name = "app", &hwv1alpha1.UserSecret{Name: "app"}, "orders"
+		}
+		BeforeEach(func(ctx SpecContext) { old = eventuallyGranted(ctx, f.createUser(ctx, "old", sameAccess)) })
+
+		It("hands its Secret and access over without an interruption", func(ctx SpecContext) {
+			data, credential := f.userSecret(ctx, "app").Data, f.credentialOf("app")
+			renamed := eventuallyUser(ctx, f.createUser(ctx, "new", sameAccess), hwv1alpha1.UserAccepted, hwv1alpha1.ReasonAlreadyClaimed)
+			Expect(f.userSecret(ctx, "app").OwnerReferences).To(HaveExactElements(HaveField("UID", old.UID), HaveField("UID", renamed.UID)))
+			deleteUser(ctx, old)
+			eventuallyGranted(ctx, renamed)
+			Expect(f.userSecret(ctx, "app")).To(And(HaveField("Data", data), HaveField("OwnerReferences", HaveExactElements(HaveField("UID", renamed.UID)))))
+			Expect(f.credentialOf("app")).To(BeIdenticalTo(credential))
+			Expect(f.aclsOf("User:app")).To(Equal([]string{"grant", "orders"}))
+			Expect(f.allEvents(ctx)).NotTo(ContainElement(HaveField("Reason", hwv1alpha1.EventAccessRevoked)))
+		})
+
+		It("loses its access if the successor is rejected", func(ctx SpecContext) {
+			rejected := f.createUser(ctx, "new", sameAccess, func(s *hwv1alpha1.UserSpec) {
+				s.Authentication.PasswordSecretRef = &hwv1alpha1.PasswordSecretReference{Name: "missing"}
+			})
+			eventuallyUser(ctx, rejected, hwv1alpha1.UserAccepted, hwv1alpha1.ReasonAlreadyClaimed)
+			deleteUser(ctx, old)
+			Expect(f.aclsOf("User:app")).To(BeEmpty())
+			Expect(f.credentialOf("app")).To(BeNil())
+		})
+	})
+
+	It("follows a corrected replicaSetRef", func(ctx SpecContext) {
+		u := f.createUser(ctx, "orders", func(s *hwv1alpha1.UserSpec) { s.ReplicaSetRef.Name = "lgos" })
+		eventuallyUser(ctx, u, hwv1alpha1.UserAccepted, hwv1alpha1.ReasonReplicaSetNotFound)
+		change(ctx, u, func(u *hwv1alpha1.User) { u.Spec.ReplicaSetRef.Name = "logs" })
+		eventuallyGranted(ctx, u)
+	})
+
 	It("loses access after it disappeared while the cluster was unavailable", func(ctx SpecContext) {
 		gone, kept := eventuallyGranted(ctx, f.createUser(ctx, "gone")), eventuallyGranted(ctx, f.createUser(ctx, "kept"))
 		change(ctx, f.getSet(ctx), func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Hibernate = true })

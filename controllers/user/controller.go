@@ -93,8 +93,12 @@ func (r *Reconciler) Reconcile(ctx context.Context, request Request) (ctrl.Resul
 }
 
 func (r *Reconciler) reconcile(ctx context.Context, o *observed) error {
-	for _, u := range o.deleted {
-		if done, err := r.finalize(ctx, o, u); err != nil || !done {
+	// A successor goes first, so that the access that it shares with a deleted User is not interrupted. If it is rejected,
+	// or takes too long, that access ends.
+	handover := len(o.users) > 0 && o.reachable() &&
+		slices.ContainsFunc(o.deleted, func(u *hwv1alpha1.User) bool { return o.stored.heldBy(u) && r.mayWait(u) })
+	if !handover {
+		if done, err := r.finalizeAll(ctx, o); err != nil || !done {
 			return err
 		}
 	}
@@ -102,6 +106,20 @@ func (r *Reconciler) reconcile(ctx context.Context, o *observed) error {
 		o.recheckAfter(afterRace)
 		return nil
 	}
+	err := r.reconcileUsers(ctx, o)
+	if handover {
+		if err != nil || o.outdated {
+			return err
+		}
+		if done, err := r.finalizeAll(ctx, o); err != nil || !done {
+			return err
+		}
+	}
+	return cmp.Or(r.removeOrphan(ctx, o), err)
+}
+
+// reconcileUsers applies the User that manages the principal, and writes the status of all that have it.
+func (r *Reconciler) reconcileUsers(ctx context.Context, o *observed) error {
 	var errs []error
 	for i, u := range o.users {
 		var result outcome
@@ -110,7 +128,7 @@ func (r *Reconciler) reconcile(ctx context.Context, o *observed) error {
 		case o.set == nil:
 			result = unchanged(u, reject(hwv1alpha1.ReasonReplicaSetNotFound, "ReplicaSet %s does not exist in this namespace or is being deleted", u.Spec.ReplicaSetRef.Name))
 		case i > 0:
-			result.rejected = reject(hwv1alpha1.ReasonAlreadyClaimed, "User %s manages the principal %s; delete one of the two", o.users[0].Name, o.principal)
+			result.rejected = reject(hwv1alpha1.ReasonAlreadyClaimed, "User %s manages the principal %s; delete this User, or that one to hand the principal over", o.users[0].Name, o.principal)
 		case problem != nil:
 			result = unchanged(u, reject(hwv1alpha1.ReasonInvalidSpec, "%v", problem))
 		default:
@@ -121,7 +139,7 @@ func (r *Reconciler) reconcile(ctx context.Context, o *observed) error {
 		}
 		errs = append(errs, err)
 	}
-	return cmp.Or(r.removeOrphan(ctx, o), errors.Join(errs...))
+	return errors.Join(errs...)
 }
 
 // manage writes the Secret of the User that manages the principal, and then makes the cluster match it.

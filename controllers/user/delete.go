@@ -14,9 +14,23 @@ import (
 	"github.com/highwater-io/highwater/controllers/report"
 )
 
-// deletePatience bounds how long an unavailable cluster delays the removal of the finalizer. Operator downtime does not
-// count towards it.
+// deletePatience bounds how long an unavailable cluster or a handover delays the removal of the finalizer. Operator
+// downtime does not count towards it.
 const deletePatience = 30 * time.Second
+
+// mayWait reports whether a deleted User is still within deletePatience.
+func (r *Reconciler) mayWait(u *hwv1alpha1.User) bool {
+	return min(time.Since(u.DeletionTimestamp.Time), time.Since(r.started())) < deletePatience
+}
+
+func (r *Reconciler) finalizeAll(ctx context.Context, o *observed) (done bool, err error) {
+	for _, u := range o.deleted {
+		if done, err := r.finalize(ctx, o, u); err != nil || !done {
+			return false, err
+		}
+	}
+	return true, nil
+}
 
 // finalize ends the access of a deleted User, and reports whether the finalizer is gone. If the cluster is unavailable,
 // it leaves the revocation to removeOrphan. The garbage collector deletes the Secret.
@@ -30,8 +44,7 @@ func (r *Reconciler) finalize(ctx context.Context, o *observed, u *hwv1alpha1.Us
 		events, revoked = o.revoke(ctx, u.Name)
 	}
 	if !revoked && o.set != nil {
-		waited := min(time.Since(u.DeletionTimestamp.Time), time.Since(r.started()))
-		if !o.set.Spec.Hibernate && waited < deletePatience {
+		if !o.set.Spec.Hibernate && r.mayWait(u) {
 			o.recheckAfter(afterFailure)
 			return false, nil
 		}

@@ -58,6 +58,7 @@ func (r *Reconciler) reconcileSecret(ctx context.Context, o *observed, u *hwv1al
 		return result, err
 	}
 	next := wantedSecret(u, name, current, secretData(u, c.credentials, e))
+	setOwners(next, u, o.users[1:])
 	switch {
 	case next.UID == "":
 		err = r.client.Create(ctx, next)
@@ -110,7 +111,7 @@ func (r *Reconciler) findSecrets(ctx context.Context, o *observed, u *hwv1alpha1
 		return nil, obstacle, fmt.Errorf("read Secret %s: %w", name, err)
 	}
 	switch owner := owningUser(&existing); {
-	case owner != nil && owner.UID == u.UID:
+	case ownedBy(&existing, u) || slices.ContainsFunc(o.deleted, func(old *hwv1alpha1.User) bool { return ownedBy(&existing, old) }):
 		owned = slices.Insert(owned, 0, existing)
 	case owner != nil && owner.Name == u.Name:
 		obstacle = reject(hwv1alpha1.ReasonPending, "waiting for Kubernetes to delete Secret %s of the previous User with this name", name)
@@ -120,23 +121,11 @@ func (r *Reconciler) findSecrets(ctx context.Context, o *observed, u *hwv1alpha1
 	return owned, obstacle, nil
 }
 
-// owningUser returns the reference to the User that controls a Secret, or nil.
-func owningUser(secret metav1.Object) *metav1.OwnerReference {
-	owner := metav1.GetControllerOfNoCopy(secret)
-	if owner == nil || owner.Kind != hwv1alpha1.KindUser || !strings.HasPrefix(owner.APIVersion, hwv1alpha1.GroupVersion.Group+"/") {
-		return nil
-	}
-	return owner
-}
-
 // wantedSecret returns current with the User's data, labels and annotations, or a new Secret if current has another name.
 func wantedSecret(u *hwv1alpha1.User, name string, current *corev1.Secret, data map[string][]byte) *corev1.Secret {
 	next := current.DeepCopy()
 	if current.Name != name {
-		next = &corev1.Secret{Type: corev1.SecretTypeOpaque, ObjectMeta: metav1.ObjectMeta{
-			Namespace: u.Namespace, Name: name,
-			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(u, hwv1alpha1.GroupVersion.WithKind(hwv1alpha1.KindUser))},
-		}}
+		next = &corev1.Secret{Type: corev1.SecretTypeOpaque, ObjectMeta: metav1.ObjectMeta{Namespace: u.Namespace, Name: name}}
 	}
 	spec := secretSpec(u)
 	next.Data = data
