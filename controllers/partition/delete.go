@@ -89,7 +89,7 @@ func (r *Reconciler) deleteTopic(ctx context.Context, p *hwv1alpha1.Partition, s
 	d := deletion{p: p, members: members, hasSet: set != nil, now: now, timedOut: now.Sub(started.(time.Time)) > deletePatience}
 	var connection cluster.Connection
 	if set != nil {
-		connection, _, _ = r.Clusters.Lookup(client.ObjectKeyFromObject(set), set.UID)
+		connection, d.clusterID, _ = r.Clusters.Lookup(client.ObjectKeyFromObject(set), set.UID)
 	}
 	if connection != nil {
 		d.state = connection.State()

@@ -165,3 +165,18 @@ func TestOperatorDowntimeDoesNotCancelADeletion(t *testing.T) {
 		t.Error("the topic was kept")
 	}
 }
+
+func TestAnIntentCountsOnlyInTheClusterWhereItWasRecorded(t *testing.T) {
+	h := deletableTopic(t)
+	topic, _ := h.cluster.Image().Topic("t")
+	all := h.api.latest()
+	for i := range all {
+		all[i].Status.TopicID, all[i].Status.ClusterID = "", "empty"
+	}
+	for clusterID, want := range map[string]bool{"empty": true, "restored": false} {
+		d := deletion{members: membersOf(&all[0], all), clusterID: clusterID, state: cluster.State{Image: h.cluster.Image()}}
+		if got := d.createdForMembers(topic); got != want {
+			t.Errorf("in cluster %s: got %t, want %t", clusterID, got, want)
+		}
+	}
+}

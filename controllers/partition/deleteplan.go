@@ -16,12 +16,13 @@ const createGracePeriod = cluster.AdminTimeout + 2*time.Second
 
 // deletion is the observed state that decides what happens to the topic of the deleted Partition p.
 type deletion struct {
-	p        *hwv1alpha1.Partition
-	members  topicMembers
-	hasSet   bool
-	state    cluster.State
-	now      time.Time
-	timedOut bool // deletePatience has passed
+	p         *hwv1alpha1.Partition
+	members   topicMembers
+	hasSet    bool
+	clusterID string // of the ReplicaSet, empty without a connection
+	state     cluster.State
+	now       time.Time
+	timedOut  bool // deletePatience has passed
 }
 
 // deletionPlan has at most one field set. Without topic and retryAfter, the finalizer can be removed.
@@ -92,10 +93,13 @@ func (d deletion) planUnrecorded() deletionPlan {
 }
 
 // createdForMembers reports whether the topic is exactly what the operator would have created: a member recorded the
-// intent to create each partition, and the replication factor and configs are those of index 0.
+// intent to create each partition in this cluster, and the replication factor and configs are those of index 0.
 func (d deletion) createdForMembers(topic *metadata.Topic) bool {
 	creators := map[int32]*hwv1alpha1.Partition{}
 	for _, m := range d.members {
+		if m.Status.ClusterID != "" && m.Status.ClusterID != d.clusterID {
+			continue
+		}
 		if !refusedLast(m) && (intends(m) || m.Status.Origin == hwv1alpha1.OriginCreated && m.Status.TopicID == topic.ID.String()) {
 			creators[m.Spec.Index] = m
 		}

@@ -93,11 +93,12 @@ func (o observed) plan() request {
 }
 
 // createdEarlier reports whether a topic whose ID was never recorded is the result of t's own request: t recorded the
-// intent, and the topic is exactly what t requests. In doubt it is not, because an adopted topic is never deleted.
+// intent in this cluster, and the topic is exactly what t requests. In doubt it is not, because an adopted topic is never
+// deleted.
 func (o observed) createdEarlier(topic *metadata.Topic) bool {
 	t := o.t
 	first, found := topic.Partition(0)
-	if !found || t.Status.Origin != hwv1alpha1.OriginCreated || acceptedReason(t) == hwv1alpha1.ReasonRefused {
+	if !found || t.Status.Origin != hwv1alpha1.OriginCreated || o.clusterReplaced() || acceptedReason(t) == hwv1alpha1.ReasonRefused {
 		return false
 	}
 	configs, err := partition.TopicConfigs(t)

@@ -104,6 +104,7 @@ func TestWhichOfTwoTopicsYields(t *testing.T) {
 
 func TestDeletionPlan(t *testing.T) {
 	unreachable := func(o *observed) { o.state.Reach = cluster.Disconnected }
+	restored := func(o *observed) { o.t.Status.TopicID, o.t.Status.ClusterID, o.clusterID = "", "empty", "restored" }
 	for name, c := range map[string]struct {
 		existing *cluster.NewTopic
 		edit     func(*observed)
@@ -119,6 +120,7 @@ func TestDeletionPlan(t *testing.T) {
 		"unreachable for long":    {existing: orders(3, 2, nil), edit: unreachable, waited: deletePatience + 1, want: "could not be reached"},
 		"unrecorded, its own":     {existing: orders(3, 2, nil), edit: unrecorded, want: "delete"},
 		"unrecorded, another's":   {existing: orders(1, 2, nil), edit: unrecorded, want: "cannot confirm"},
+		"unrecorded, restored":    {existing: orders(3, 2, nil), edit: restored, want: "cannot confirm"},
 		"rejected, another's":     {existing: orders(3, 2, nil), edit: refusedBefore, want: "release"},
 		"request in flight":       {want: "retry"},
 		"never created":           {waited: createGracePeriod, want: "release"},
