@@ -29,14 +29,19 @@ func status(o observed, rejected rejection, sent outcome, obstacle rejection, no
 	}
 
 	c := report.NewConditions(hwv1alpha1.KindTopic, t.Generation, before.Conditions, now)
-	setAccepted(c, o, cmp.Or(rejected, refusal(t, sent), obstacle))
+	rejected, confirmed := cmp.Or(rejected, refusal(t, sent), obstacle), true
+	children := tallyOf(o, hwv1alpha1.PartitionAccepted, true)
+	if rejected.reason == "" {
+		rejected, confirmed = childRejection(o, children)
+	}
+	setAccepted(c, o, children, rejected)
 	next.ReadyPartitions = setReady(c, o).count(metav1.ConditionTrue)
 	next.InSyncPartitions = inSync.set(c, o).count(metav1.ConditionTrue)
 	next.UnderMinISRPartitions = minISRSatisfied.set(c, o).count(metav1.ConditionFalse)
 	intact.set(c, o)
 	compacted.set(c, o)
 	next.ReassigningPartitions = reassigning.set(c, o).count(metav1.ConditionTrue)
-	c.SummarizeAccepted(o.set != nil && report.Settled(o.set))
+	c.SummarizeAccepted(confirmed && o.set != nil && report.Settled(o.set))
 	next.Conditions = c.Done()
 	return next
 }
@@ -74,16 +79,26 @@ func refusal(t *hwv1alpha1.Topic, sent outcome) rejection {
 	return rejection{}
 }
 
-func setAccepted(c *report.Conditions, o observed, rejected rejection) {
-	const condition = hwv1alpha1.TopicAccepted
-	t, children := o.t, tallyOf(o, hwv1alpha1.PartitionAccepted, true)
+// childRejection returns a rejection that only a Partition can find. A Refused is confirmed once the Partition has
+// stalled: until then it may predate the brokers that the ReplicaSet has just added.
+func childRejection(o observed, children tally) (rejected rejection, confirmed bool) {
 	for _, index := range children.indexes[metav1.ConditionFalse] {
-		// Any other reason is one that the Topic finds itself.
 		p, child := o.children[index], children.conditions[index]
-		if child.Reason == hwv1alpha1.ReasonConflictingConfig || child.Reason == hwv1alpha1.ReasonRefused {
-			rejected = cmp.Or(rejected, reject(child.Reason, "Partition %s: %s", p.Name, child.Message))
+		if child.Reason != hwv1alpha1.ReasonConflictingConfig && child.Reason != hwv1alpha1.ReasonRefused {
+			continue
 		}
+		found := reject(child.Reason, "Partition %s: %s", p.Name, child.Message)
+		if child.Reason == hwv1alpha1.ReasonConflictingConfig || meta.IsStatusConditionTrue(p.Status.Conditions, hwv1alpha1.ConditionStalled) {
+			return found, true
+		}
+		rejected = cmp.Or(rejected, found)
 	}
+	return rejected, false
+}
+
+func setAccepted(c *report.Conditions, o observed, children tally, rejected rejection) {
+	const condition = hwv1alpha1.TopicAccepted
+	t := o.t
 	switch {
 	case rejected.reason != "":
 		c.Set(condition, metav1.ConditionFalse, rejected.reason, rejected.message)

@@ -3,6 +3,7 @@ package topic
 import (
 	"testing"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -30,6 +31,24 @@ func TestOnlyATopicWithCompactedPartitionsHasTheCondition(t *testing.T) {
 		compacted.set(c, o)
 		if got := c.Get(hwv1alpha1.TopicCompacted); got.Reason != want {
 			t.Errorf("Partitions with %v: got %+v, want reason %q", reasons, got, want)
+		}
+	}
+}
+
+func TestARejectedPartitionStallsItsTopicOnlyOnceItHasStalledItself(t *testing.T) {
+	o := created(orders(3, 2, nil))
+	o.set.Status.Conditions = []metav1.Condition{
+		{Type: hwv1alpha1.ReplicaSetReady, Status: metav1.ConditionTrue}, {Type: hwv1alpha1.ReplicaSetProgressing, Status: metav1.ConditionFalse},
+	}
+	for _, stalled := range []metav1.ConditionStatus{metav1.ConditionFalse, metav1.ConditionTrue} {
+		p := newChild(o.t, 0, "orders-0")
+		p.Status.Conditions = []metav1.Condition{
+			{Type: hwv1alpha1.PartitionAccepted, Status: metav1.ConditionFalse, Reason: hwv1alpha1.ReasonRefused}, {Type: hwv1alpha1.ConditionStalled, Status: stalled},
+		}
+		o.children = map[int32]*hwv1alpha1.Partition{0: p}
+		got := status(o, rejection{}, outcome{}, rejection{}, metav1.Unix(1, 0)).Conditions
+		if meta.FindStatusCondition(got, hwv1alpha1.TopicAccepted).Reason != hwv1alpha1.ReasonRefused || !meta.IsStatusConditionPresentAndEqual(got, hwv1alpha1.ConditionStalled, stalled) {
+			t.Errorf("a Partition with Stalled=%s: got %+v", stalled, got)
 		}
 	}
 }
