@@ -134,6 +134,18 @@ var _ = Describe("A User", func() {
 			Expect(f.allEvents(ctx)).NotTo(ContainElement(HaveField("Reason", hwv1alpha1.EventAccessRevoked)))
 		})
 
+		It("leaves its Secret to a successor that takes over after it is gone", func(ctx SpecContext) {
+			data := f.userSecret(ctx, "app").Data
+			renamed := eventuallyUser(ctx, f.createUser(ctx, "new", sameAccess), hwv1alpha1.UserAccepted, hwv1alpha1.ReasonAlreadyClaimed)
+			f.cluster.StartOperator(func() {
+				Expect(api.Delete(ctx, old)).To(Succeed())
+				Expect(api.Patch(ctx, old, client.RawPatch(client.Merge.Type(), []byte(`{"metadata":{"finalizers":null}}`)))).To(Succeed())
+				Eventually(func() error { return operator.Get(ctx, client.ObjectKeyFromObject(old), &hwv1alpha1.User{}) }).ShouldNot(Succeed())
+			})
+			eventuallyGranted(ctx, renamed)
+			Expect(f.userSecret(ctx, "app").Data).To(Equal(data))
+		})
+
 		It("loses its access if the successor is rejected", func(ctx SpecContext) {
 			rejected := f.createUser(ctx, "new", sameAccess, func(s *hwv1alpha1.UserSpec) {
 				s.Authentication.PasswordSecretRef = &hwv1alpha1.PasswordSecretReference{Name: "missing"}
@@ -144,6 +156,23 @@ var _ = Describe("A User", func() {
 			Expect(f.credentialOf("app")).To(BeNil())
 		})
 	})
+
+	DescribeTable("does not take a Secret that merely lists it as an owner", func(ctx SpecContext, ofAnotherUser bool) {
+		reference := func(u *hwv1alpha1.User, controller bool) metav1.OwnerReference {
+			return metav1.OwnerReference{APIVersion: hwv1alpha1.GroupVersion.String(), Kind: hwv1alpha1.KindUser, Name: u.Name, UID: u.UID, Controller: &controller}
+		}
+		elsewhere := func(s *hwv1alpha1.UserSpec) { s.ReplicaSetRef.Name = "gone" }
+		u := eventuallyUser(ctx, f.createUser(ctx, "app", elsewhere), hwv1alpha1.UserAccepted, hwv1alpha1.ReasonReplicaSetNotFound)
+		secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: f.namespace, Name: "app", OwnerReferences: []metav1.OwnerReference{reference(u, false)}}}
+		if ofAnotherUser {
+			owner := eventuallyUser(ctx, f.createUser(ctx, "owner", elsewhere), hwv1alpha1.UserAccepted, hwv1alpha1.ReasonReplicaSetNotFound)
+			secret.Labels = map[string]string{hwv1alpha1.UserTypeLabel: string(hwv1alpha1.UserPassword)}
+			secret.OwnerReferences = append(secret.OwnerReferences, reference(owner, true))
+		}
+		Expect(api.Create(ctx, secret)).To(Succeed())
+		change(ctx, u, func(u *hwv1alpha1.User) { u.Spec.ReplicaSetRef.Name = "logs" })
+		eventuallyUser(ctx, u, hwv1alpha1.UserAccepted, hwv1alpha1.ReasonNameTaken)
+	}, Entry("from another tool", false), Entry("from a User that still exists", true))
 
 	It("follows a corrected replicaSetRef", func(ctx SpecContext) {
 		u := f.createUser(ctx, "orders", func(s *hwv1alpha1.UserSpec) { s.ReplicaSetRef.Name = "lgos" })

@@ -108,8 +108,14 @@ func (r *Reconciler) reconcile(ctx context.Context, o *observed) error {
 	}
 	err := r.reconcileUsers(ctx, o)
 	if handover {
-		if err != nil || o.outdated {
+		if apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) {
 			return err
+		}
+		if err != nil || o.outdated {
+			// The backoff after an error could delay the revocation far beyond deletePatience.
+			log.FromContext(ctx).Info("failed to hand the principal over; retrying", "error", err)
+			o.recheckAfter(afterFailure)
+			return nil
 		}
 		if done, err := r.finalizeAll(ctx, o); err != nil || !done {
 			return err
@@ -160,9 +166,9 @@ func (r *Reconciler) manage(ctx context.Context, o *observed, u *hwv1alpha1.User
 		return result, nil
 	}
 	// A problem with the credentials must not keep a permission from being withdrawn. It does keep a User from taking
-	// over the principal, whose present credentials would gain the User's permissions.
+	// over the principal, or from completing that, because its present credentials would gain the User's permissions.
 	before := o.stored
-	if result.rejected.reason != "" && !before.heldBy(u) {
+	if result.rejected.reason != "" && (!before.heldBy(u) || slices.ContainsFunc(o.deleted, before.heldBy)) {
 		return result, nil
 	}
 	verify := r.derivations.verifier(result.password)

@@ -1,11 +1,14 @@
 package user
 
 import (
+	"context"
+	"fmt"
 	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 )
@@ -22,9 +25,25 @@ func owningUser(secret metav1.Object) *metav1.OwnerReference {
 	return nil
 }
 
-// ownedBy reports whether u controls the Secret or is one of its successors.
-func ownedBy(secret *corev1.Secret, u *hwv1alpha1.User) bool {
-	return slices.ContainsFunc(secret.OwnerReferences, func(owner metav1.OwnerReference) bool { return owner.UID == u.UID })
+// inherits reports whether u may take over the Secret of a deleted User with the same principal. An owner reference to u
+// is not enough: other tools add them to their own Secrets, and u may have moved to another ReplicaSet since.
+func (r *Reconciler) inherits(ctx context.Context, o *observed, u *hwv1alpha1.User, secret *corev1.Secret) (bool, error) {
+	if slices.ContainsFunc(o.deleted, func(old *hwv1alpha1.User) bool { return metav1.IsControlledBy(secret, old) }) {
+		return true, nil
+	}
+	successor := slices.ContainsFunc(secret.OwnerReferences, func(owner metav1.OwnerReference) bool { return owner.UID == u.UID })
+	if !successor || secret.Labels[hwv1alpha1.UserTypeLabel] == "" {
+		return false, nil
+	}
+	owner := owningUser(secret)
+	if owner == nil { // The garbage collector has removed the reference.
+		return true, nil
+	}
+	var previous hwv1alpha1.User
+	if err := r.client.Get(ctx, client.ObjectKey{Namespace: u.Namespace, Name: owner.Name}, &previous); client.IgnoreNotFound(err) != nil {
+		return false, fmt.Errorf("read User %s: %w", owner.Name, err)
+	}
+	return previous.UID != owner.UID, nil
 }
 
 // setOwners makes u the controller of its Secret. The successors that name the same Secret become owners too, because the

@@ -110,8 +110,12 @@ func (r *Reconciler) findSecrets(ctx context.Context, o *observed, u *hwv1alpha1
 	} else if err != nil {
 		return nil, obstacle, fmt.Errorf("read Secret %s: %w", name, err)
 	}
+	inherited, err := r.inherits(ctx, o, u, &existing)
+	if err != nil {
+		return nil, obstacle, err
+	}
 	switch owner := owningUser(&existing); {
-	case ownedBy(&existing, u) || slices.ContainsFunc(o.deleted, func(old *hwv1alpha1.User) bool { return ownedBy(&existing, old) }):
+	case inherited || metav1.IsControlledBy(&existing, u):
 		owned = slices.Insert(owned, 0, existing)
 	case owner != nil && owner.Name == u.Name:
 		obstacle = reject(hwv1alpha1.ReasonPending, "waiting for Kubernetes to delete Secret %s of the previous User with this name", name)
