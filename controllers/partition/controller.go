@@ -171,7 +171,7 @@ func (r *Reconciler) keep(ctx context.Context, p *hwv1alpha1.Partition, set *hwv
 	if set != nil {
 		f.defaultMinISR, f.defaultFlush = specs.MinInSyncReplicas(set), specs.Flush(set)
 		f.nodes, f.restarting, f.unavailable = set.Status.Nodes, r.restarting(ctx, set, p), apiview.Hibernated(set)
-		f.clusterSettled = report.Settled(set)
+		f.clusterSettled, f.disruptions = report.Settled(set), set.Status.Disruptions
 		connection, f.clusterID, connected = r.Clusters.Lookup(client.ObjectKeyFromObject(set), set.UID)
 	}
 	if connected {

@@ -49,9 +49,9 @@ func events(before, after *hwv1alpha1.PartitionStatus, partition *metadata.Parti
 	was, is := conditionStatus(before, hwv1alpha1.PartitionMinISRSatisfied), conditionStatus(after, hwv1alpha1.PartitionMinISRSatisfied)
 	switch {
 	case is == metav1.ConditionFalse && was != metav1.ConditionFalse:
-		add(hwv1alpha1.EventUnderMinISR, true, epoch, "ISR is [%s] and minInSyncReplicas is %d: writes with acks=all are rejected", list(after.ISR), *after.MinInSyncReplicas)
+		add(hwv1alpha1.EventUnderMinISR, true, epoch, "ISR is %s and minInSyncReplicas is %d: writes with acks=all are rejected", list(after.ISR), *after.MinInSyncReplicas)
 	case is == metav1.ConditionTrue && was == metav1.ConditionFalse:
-		add(hwv1alpha1.EventMinISRRestored, false, epoch, "ISR is [%s] and minInSyncReplicas is %d: writes with acks=all are accepted again", list(after.ISR), *after.MinInSyncReplicas)
+		add(hwv1alpha1.EventMinISRRestored, false, epoch, "ISR is %s and minInSyncReplicas is %d: writes with acks=all are accepted again", list(after.ISR), *after.MinInSyncReplicas)
 	}
 	return all
 }

@@ -128,7 +128,7 @@ func exitsWithin(changes int32, wasIn, isIn bool) int32 {
 }
 
 // hold says for how long a status may stay unwritten that differs from the one before in nothing but the ISR, while a
-// replica of it flaps. Lost leaders and an ISR below its minimum are never held.
+// replica of it flaps. A change of the leader or of whether writes are accepted is never held.
 func (rule FlappingRule) hold(before, next *hwv1alpha1.PartitionStatus, now time.Time) time.Duration {
 	var last time.Time
 	for i := range before.Replicas {
@@ -141,7 +141,7 @@ func (rule FlappingRule) hold(before, next *hwv1alpha1.PartitionStatus, now time
 			last = was.Flapping.LastChange.Time
 		}
 	}
-	if last.IsZero() || !equality.Semantic.DeepEqual(withoutISR(before, before, next), withoutISR(next, before, next)) {
+	if last.IsZero() || !equality.Semantic.DeepEqual(withoutISR(before, before), withoutISR(next, before)) {
 		return 0
 	}
 	return max(0, rule.Pause-now.Sub(last))
@@ -149,7 +149,7 @@ func (rule FlappingRule) hold(before, next *hwv1alpha1.PartitionStatus, now time
 
 // withoutISR is what of a status is written at once. Who is eligible to lead follows from the ISR: it grows by what makes
 // the ISR too small, which is written at once as a whole.
-func withoutISR(s, before, next *hwv1alpha1.PartitionStatus) *hwv1alpha1.PartitionStatus {
+func withoutISR(s, before *hwv1alpha1.PartitionStatus) *hwv1alpha1.PartitionStatus {
 	rest := s.DeepCopy()
 	rest.ISR, rest.ELR, rest.PartitionEpoch, rest.AsOf = nil, nil, nil, nil
 	for i := range rest.Replicas {
@@ -161,11 +161,10 @@ func withoutISR(s, before, next *hwv1alpha1.PartitionStatus) *hwv1alpha1.Partiti
 	if c := meta.FindStatusCondition(rest.Conditions, hwv1alpha1.PartitionReassigning); c != nil {
 		c.Reason, c.Message = "", "" // which of those that are being added are in sync, or fenced
 	}
-	refused := conditionStatus(before, hwv1alpha1.PartitionMinISRSatisfied) != metav1.ConditionFalse &&
-		conditionStatus(next, hwv1alpha1.PartitionMinISRSatisfied) == metav1.ConditionFalse
-	rest.Conditions = slices.DeleteFunc(rest.Conditions, func(c metav1.Condition) bool {
-		return c.Type == hwv1alpha1.PartitionInSync || c.Type == hwv1alpha1.PartitionMinISRSatisfied && !refused
-	})
+	if c := meta.FindStatusCondition(rest.Conditions, hwv1alpha1.PartitionMinISRSatisfied); c != nil {
+		c.Message = "" // It quotes the ISR.
+	}
+	meta.RemoveStatusCondition(&rest.Conditions, hwv1alpha1.PartitionInSync)
 	return rest
 }
 
@@ -201,8 +200,8 @@ func flappingEvents(before, after *hwv1alpha1.PartitionStatus, add eventAdder) {
 				stands = "out of sync" + why(*is)
 			}
 			add(hwv1alpha1.EventISRSettled, false, flappingKey(is.ID, was.Flapping),
-				"replica %d is %s and the ISR (%s) has not changed since %s; the replica had left it %d times in %s",
-				is.ID, stands, list(after.ISR), was.Flapping.LastChange.UTC().Format(time.RFC3339), was.Flapping.Exits, was.Flapping.LastChange.Sub(was.Flapping.Since.Time))
+				"ISR is %s and has not changed since %s: replica %d is %s, after leaving it %d times in %s",
+				list(after.ISR), was.Flapping.LastChange.UTC().Format(time.RFC3339), is.ID, stands, was.Flapping.Exits, was.Flapping.LastChange.Sub(was.Flapping.Since.Time))
 		}
 	}
 }

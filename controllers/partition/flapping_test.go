@@ -241,26 +241,29 @@ func TestWhatHurtsIsWrittenAtOnceDuringAnEpisode(t *testing.T) {
 	}
 }
 
-// A minimum that is met and not met in turns is one write at once, and the good news waits.
-func TestAFlappingMinimumIsNoStorm(t *testing.T) {
+func TestMinISRSatisfiedIsNeverLateDuringAnEpisode(t *testing.T) {
 	w := watch(t)
-	for range 100 {
-		w.commit(metadata.NoLeaderChange, 0)
+	step := func(want metav1.ConditionStatus, isr ...ident.NodeID) {
+		t.Helper()
+		w.commit(metadata.NoLeaderChange, isr...)
 		w.after(time.Second)
-		w.commit(metadata.NoLeaderChange, 0, 1, 2)
-		w.after(time.Second)
+		if got := conditionStatus(&w.p.Status, hwv1alpha1.PartitionMinISRSatisfied); got != want {
+			t.Fatalf("MinISRSatisfied=%s with the ISR %v", got, isr)
+		}
 	}
-	// 200 s are seven pauses, each with bad news and good news.
-	if n := len(w.written); n > 5+2*7 {
-		t.Errorf("%d writes", n)
+	for range 100 {
+		step(metav1.ConditionFalse, 0)
+		step(metav1.ConditionTrue, 0, 1)
+		step(metav1.ConditionTrue, 0, 1, 2)
 	}
 	w.want(hwv1alpha1.EventISRFlapping, 2)
-	if n := w.count(hwv1alpha1.EventUnderMinISR); n < 3 || n > 3+7 {
-		t.Errorf("%d events of an ISR below its minimum", n)
+	if n := len(w.written); n > 2*100+3 {
+		t.Errorf("%d writes, want 2 per outage once the episode has started", n)
 	}
-	w.after(DefaultFlapping.Pause)
-	if conditionStatus(&w.p.Status, hwv1alpha1.PartitionMinISRSatisfied) != metav1.ConditionTrue {
-		t.Error("the good news did not come")
+	for _, message := range w.events {
+		if strings.ContainsAny(message, "[(") {
+			t.Fatalf("the ISR has another format in %q", message)
+		}
 	}
 }
 

@@ -42,6 +42,8 @@ type facts struct {
 	nodes []hwv1alpha1.NodeStatus
 	// restarting lists the brokers that are being restarted on purpose. Their exits from the ISR are not flapping.
 	restarting []int32
+	// disruptions are those in the ReplicaSet's status.
+	disruptions []hwv1alpha1.Disruption
 	// told is what nodes tell beside the metadata.
 	told nodeFacts
 	// flapping is when a replica counts as flapping.
@@ -298,12 +300,20 @@ func replicaStatus(f facts, partition *metadata.Partition, id ident.NodeID) hwv1
 	switch {
 	case dirOffline:
 		next.Reason = hwv1alpha1.ReasonLogDirOffline
+	case registered && broker.InControlledShutdown, f.stoppedWhileInSync(before):
+		next.Reason = hwv1alpha1.ReasonNodeShuttingDown // A controlled shutdown ends with fencing.
 	case !registered || broker.Fenced:
 		next.Reason = hwv1alpha1.ReasonNodeFenced
-	case broker.InControlledShutdown:
-		next.Reason = hwv1alpha1.ReasonNodeShuttingDown
 	}
 	return next
+}
+
+// stoppedWhileInSync reports whether the pod of a replica was deleted since the replica last joined the ISR. The metadata
+// does not always show that: a broker that leads nothing is fenced without a shutdown record, and the next registration
+// replaces that record.
+func (f facts) stoppedWhileInSync(r *hwv1alpha1.ReplicaStatus) bool {
+	return r != nil && inSync(r.State) && slices.Contains(f.restarting, r.ID) &&
+		!slices.ContainsFunc(f.disruptions, func(d hwv1alpha1.Disruption) bool { return d.NodeID == r.ID && d.StartedAt.Before(&r.Since) })
 }
 
 // inSync says whether a replica in this state is in the ISR.

@@ -109,10 +109,14 @@ func (p *paces) forget(set types.NamespacedName) {
 }
 
 // mayWait says whether a status differs from the one before in nothing but counts of partitions that came back or that
-// only lack a replica. That more of them have no leader, are below their minimum or damaged is never held back.
+// only lack a replica. That more of them have no leader, are below their minimum or damaged is never held back,
+// and neither is the end of an outage.
 func mayWait(before, next *hwv1alpha1.ReplicaSetStatus) bool {
 	was, is := before.Partitions, next.Partitions
 	if was == nil || is == nil || is.Offline > was.Offline || is.UnderMinISR > was.UnderMinISR || is.Damaged > was.Damaged {
+		return false
+	}
+	if was.Offline > 0 && is.Offline == 0 || was.UnderMinISR > 0 && is.UnderMinISR == 0 {
 		return false
 	}
 	return equality.Semantic.DeepEqual(withoutCounts(before), withoutCounts(next))

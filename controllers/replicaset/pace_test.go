@@ -29,10 +29,10 @@ func TestCountsOfPartitionsMayWaitButWhatHurtsMayNot(t *testing.T) {
 		edit   func(*hwv1alpha1.ReplicaSetStatus)
 		waits  bool
 	}{
-		"one more lacks a replica": {func(c *hwv1alpha1.PartitionCounts) { c.UnderReplicated++ }, nil, true},
-		"all are back": {func(c *hwv1alpha1.PartitionCounts) {
-			c.UnderReplicated, c.UnderMinISR, c.Offline, c.Damaged = 0, 0, 0, 0
-		}, nil, true},
+		"one more lacks a replica":  {func(c *hwv1alpha1.PartitionCounts) { c.UnderReplicated++ }, nil, true},
+		"some are back":             {func(c *hwv1alpha1.PartitionCounts) { c.UnderReplicated, c.UnderMinISR, c.Damaged = 1, 1, 0 }, nil, true},
+		"all accept writes again":   {func(c *hwv1alpha1.PartitionCounts) { c.UnderMinISR = 0 }, nil, false},
+		"all have a leader again":   {func(c *hwv1alpha1.PartitionCounts) { c.Offline = 0 }, nil, false},
 		"one more moves":            {func(c *hwv1alpha1.PartitionCounts) { c.Reassigning++ }, nil, true},
 		"one more is below its min": {func(c *hwv1alpha1.PartitionCounts) { c.UnderMinISR++ }, nil, false},
 		"one more has no leader":    {func(c *hwv1alpha1.PartitionCounts) { c.Offline++ }, nil, false},

@@ -160,6 +160,9 @@ func degradations(o *observed, r *Report) []string {
 	if n := r.Counts.UnderReplicated; n > 0 {
 		problems = append(problems, session.Count(n, "partition")+" with a replica out of sync.")
 	}
+	if n, first := flapping(o); n > 0 {
+		problems = append(problems, fmt.Sprintf("%s with a replica that keeps leaving the ISR, including %s.", session.Count(n, "partition"), first))
+	}
 	if c := condition(o.rs, hwv1alpha1.ReplicaSetProgressing); c.Status == metav1.ConditionTrue && slices.Contains(stuckReasons, c.Reason) {
 		problems = append(problems, fmt.Sprintf("The operation in progress cannot continue (%s).", c.Reason))
 	}

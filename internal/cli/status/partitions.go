@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 	"github.com/highwater-io/highwater/internal/kafka/topicname"
 )
@@ -61,6 +63,23 @@ func counts(o *observed, states []partitionstate.State) Counts {
 		c.Reassigning = max(c.Reassigning, reported.Reassigning)
 	}
 	return c
+}
+
+// flappingWindow is how long after its last ISR change a flapping replica is still a problem. The episode in its status
+// lasts 10 minutes longer than the fault, which is too long for an exit code.
+const flappingWindow = 2 * time.Minute
+
+// flapping counts the Partitions with a flapping replica, and names the first.
+func flapping(o *observed) (count int, first string) {
+	recent := func(r hwv1alpha1.ReplicaStatus) bool {
+		return r.Flapping != nil && o.now.Sub(r.Flapping.LastChange.Time) < flappingWindow
+	}
+	for i := range o.partitions {
+		if p := &o.partitions[i]; slices.ContainsFunc(p.Status.Replicas, recent) {
+			count, first = count+1, cmp.Or(first, p.Name)
+		}
+	}
+	return count, first
 }
 
 // needAttention puts the most severe problems first, and within them the user's topics before internal ones.

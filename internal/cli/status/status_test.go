@@ -42,6 +42,12 @@ func text(l layout, r *Report) string {
 	return out.String()
 }
 
+func flappedAgo(d time.Duration) func(*observed) {
+	return func(o *observed) {
+		o.partitions[0].Status.Replicas = []hwv1alpha1.ReplicaStatus{{ID: 2, Flapping: &hwv1alpha1.ReplicaFlapping{LastChange: metav1.NewTime(o.now.Add(-d))}}}
+	}
+}
+
 func TestVerdicts(t *testing.T) {
 	for _, c := range []struct {
 		name    string
@@ -82,6 +88,8 @@ func TestVerdicts(t *testing.T) {
 		{"large shared disk", ids{0, 1, 2}, func(o *observed) {
 			o.disks = map[int32]session.NodeResult[*Disk]{2: {Value: &Disk{UsedBytes: 920 << 30, TotalBytes: 1000 << 30}}}
 		}, Healthy, "92% of"},
+		{"flapping", ids{0, 1, 2}, flappedAgo(time.Minute), Degraded, "1 partition with a replica that keeps leaving the ISR, including t0."},
+		{"no longer flapping", ids{0, 1, 2}, flappedAgo(flappingWindow), Healthy, "all in sync"},
 		{"roll in progress", ids{0, 1, 2}, func(o *observed) {
 			o.set(hwv1alpha1.ReplicaSetProgressing, metav1.ConditionTrue, hwv1alpha1.ReasonPodsOutdated, "waiting")
 		}, Healthy, "PodsOutdated (started 60s ago): waiting"},

@@ -7,29 +7,28 @@ import (
 	"k8s.io/utils/ptr"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/tls"
 	"github.com/highwater-io/highwater/controllers/report"
-	"github.com/highwater-io/highwater/pkg/nodefact"
+	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 // Events returns the events for the change from the stored status to next. Write them before the status: if the status
 // is then not written, the next reconciliation derives the same events, whose keys prevent duplicates.
 func Events(in Input, next *hwv1alpha1.ReplicaSetStatus) []report.Event {
-	return slices.Concat(events(&in.RS.Status, next, in.Offline, in.Metadata), operationEvents(in, next), stageEvents(in, next))
+	return slices.Concat(events(in, &in.RS.Status, next), operationEvents(in, next), stageEvents(in, next))
 }
 
-// events describes the differences between two statuses. offline and metadata supply the details that nodes have
-// reported.
-func events(before, after *hwv1alpha1.ReplicaSetStatus, offline map[int32]nodefact.Fact, metadata map[int32]cluster.NodeMetadata) []report.Event {
+// events describes the differences between two statuses. in supplies the details.
+func events(in Input, before, after *hwv1alpha1.ReplicaSetStatus) []report.Event {
 	// Every change of a node advances the metadata position, so the previous position distinguishes repeated events.
 	at := "first"
 	if before.AsOf != nil {
 		at = fmt.Sprintf("%d/%d", before.AsOf.Epoch, before.AsOf.Offset)
 	}
-	return slices.Concat(quorumEvents(before.Quorum, after.Quorum), voterEvents(before.Quorum, after.Quorum, at), nodeEvents(before, after, at), logDirEvents(before, after, offline, at),
-		installEvents(before, after, metadata))
+	return slices.Concat(quorumEvents(before.Quorum, after.Quorum), voterEvents(before.Quorum, after.Quorum, at), nodeEvents(in, before, after, at),
+		logDirEvents(before, after, in.Offline, at), installEvents(before, after, in.Metadata))
 }
 
 func quorumEvents(before, after *hwv1alpha1.QuorumStatus) []report.Event {
@@ -76,7 +75,7 @@ func voterEvents(before, after *hwv1alpha1.QuorumStatus, at string) []report.Eve
 }
 
 // nodeEvents reports nodes that were fenced or unfenced.
-func nodeEvents(before, after *hwv1alpha1.ReplicaSetStatus, at string) []report.Event {
+func nodeEvents(in Input, before, after *hwv1alpha1.ReplicaSetStatus, at string) []report.Event {
 	states := map[int32]hwv1alpha1.NodeState{}
 	for _, node := range before.Nodes {
 		states[node.ID] = node.State
@@ -90,12 +89,14 @@ func nodeEvents(before, after *hwv1alpha1.ReplicaSetStatus, at string) []report.
 		key := fmt.Sprintf("%d/%s", node.ID, at)
 		switch {
 		case node.State == hwv1alpha1.NodeFenced && (was == hwv1alpha1.NodeUnfenced || was == hwv1alpha1.NodeShuttingDown):
-			why := "it stopped or missed its heartbeats"
+			why, planned := "it stopped or missed its heartbeats", was == hwv1alpha1.NodeShuttingDown || in.shutDown(node.ID)
 			if node.LogDir == hwv1alpha1.LogDirOffline {
 				why = "its data directory is offline"
+			} else if planned {
+				why = "it shut down"
 			}
 			all = append(all, report.Event{
-				Reason: hwv1alpha1.EventNodeFenced, Warning: was == hwv1alpha1.NodeUnfenced, Key: key,
+				Reason: hwv1alpha1.EventNodeFenced, Warning: !planned, Key: key,
 				Message: fmt.Sprintf("node %d (pod %s) is fenced: %s", node.ID, node.Pod, why),
 			})
 		case node.State == hwv1alpha1.NodeUnfenced:
@@ -106,6 +107,12 @@ func nodeEvents(before, after *hwv1alpha1.ReplicaSetStatus, at string) []report.
 		}
 	}
 	return all
+}
+
+// shutDown reports whether a fenced broker stopped on request. One that led no partition leaves no record of that.
+func (in Input) shutDown(id int32) bool {
+	broker, registered := in.State.Image.Broker(ident.NodeID(id))
+	return registered && broker.InControlledShutdown || in.Pods[id] != nil && !observed.IsLive(in.Pods[id])
 }
 
 // operationEvents reports the start and end of rolling updates, broker removals and rebalances. Keys come from the

@@ -19,6 +19,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/voters"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodefact"
 )
 
@@ -84,7 +85,7 @@ func TestStatusIsAFixedPointOfTheFacts(t *testing.T) {
 		if second := Compute(in); !equality.Semantic.DeepEqual(first, second) {
 			t.Fatalf("reckoned once:  %+v\nreckoned again: %+v", first, second)
 		}
-		if told := events(&first, &first, in.Offline, in.Metadata); len(told) > 0 {
+		if told := events(in, &first, &first); len(told) > 0 {
 			t.Fatalf("no difference, and events: %+v", told)
 		}
 	})
@@ -117,7 +118,7 @@ func TestMessageOfManyInstallsNamesAFew(t *testing.T) {
 		!strings.HasSuffix(condition.Message, "; and 14 more") {
 		t.Errorf("%+v", condition)
 	}
-	if told := events(&hwv1alpha1.ReplicaSetStatus{}, &next, nil, in.Metadata); len(told) < 40 {
+	if told := events(in, &hwv1alpha1.ReplicaSetStatus{}, &next); len(told) < 40 {
 		t.Errorf("%d events of 20 installs that failed once", len(told))
 	}
 }
@@ -126,6 +127,17 @@ func TestProgressOrderRanksEveryReason(t *testing.T) {
 	for _, row := range hwv1alpha1.ConditionTable {
 		if row.Type == hwv1alpha1.ReplicaSetProgressing && row.Status == metav1.ConditionTrue && !slices.Contains(progressOrder, row.Reason) {
 			t.Errorf("%s has no rank", row.Reason)
+		}
+	}
+}
+
+func TestOnlyUnplannedFencingIsAWarning(t *testing.T) {
+	for shutdown, warning := range map[int8]bool{metadata.NoShutdownChange: true, metadata.ControlledShutdown: false} {
+		in := healthy()
+		in.RS.Status = Compute(in)
+		fixture.Commit(&in.Snapshot, &metadata.BrokerRegistrationChangeRecord{BrokerID: 1, BrokerEpoch: 1, Fenced: metadata.Fence, InControlledShutdown: shutdown})
+		if got := Events(in, new(Compute(in))); len(got) != 1 || got[0].Warning != warning {
+			t.Errorf("shutdown change %d: %+v", shutdown, got)
 		}
 	}
 }
