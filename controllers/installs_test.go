@@ -6,11 +6,14 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+	corev1 "k8s.io/api/core/v1"
 	eventsv1 "k8s.io/api/events/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodefact"
 )
@@ -74,6 +77,7 @@ var _ = Describe("The install of a metadata snapshot", func() {
 		}).Should(Equal("node 1 (pod logs-1): snapshot " + first + ", 12.0 MiB of 40.0 MiB (30%), 3.0 MiB/s"))
 		Expect(node(ctx)()).To(And(HaveField("Metadata", hwv1alpha1.MetadataBehind), HaveField("LastSnapshotInstall", BeNil()),
 			HaveField("SnapshotInstall", HaveValue(And(HaveField("ID", install.String()), HaveField("SnapshotID", first),
+				HaveField("ReceivedBytes", BeEquivalentTo(12<<20)), HaveField("TotalBytes", BeEquivalentTo(40<<20)),
 				HaveField("StartedAt.Unix()", began.Unix()))))))
 		Expect(told(ctx, hwv1alpha1.EventSnapshotInstallStarted)()).To(ConsistOf(
 			"node 1 (pod logs-1) is installing metadata snapshot " + first + " of 41943040 bytes: it is behind the start of the leader's log"))
@@ -188,6 +192,26 @@ var _ = Describe("The install of a metadata snapshot", func() {
 		f.cluster.Tell(2, current)
 		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetSnapshotInstalling, metav1.ConditionFalse, hwv1alpha1.ReasonNoInstall)
 		Expect(told(ctx, hwv1alpha1.EventSnapshotInstallFailed)()).To(ConsistOf(ContainSubstring("abandoned the install of metadata snapshot " + first)))
+	})
+
+	It("is not interrupted by a rolling update, until it has stalled for 2 minutes", func(ctx SpecContext) {
+		f.cluster.Fence(1, true)
+		f.cluster.Tell(1, behind, start(first), progress(12<<20, 3<<20, 4*time.Second))
+		f.podStatus(ctx, f.pods(ctx)["logs-1"], corev1.PodStatus{Phase: corev1.PodRunning, ContainerStatuses: []corev1.ContainerStatus{{
+			Name: specs.ContainerName, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: metav1.NewTime(began)}},
+		}}})
+		replaced := f.replacedSince(ctx)
+		f.edit(ctx, newImage)
+		f.eventuallyProgress(ctx, hwv1alpha1.ReasonPodsOutdated, "waiting for pod logs-1 to become ready (installing a metadata snapshot)")
+		f.settle(ctx)
+		Expect(replaced()).To(BeEmpty())
+
+		Eventually(func() error {
+			rs := f.getSet(ctx)
+			rs.Status.Nodes[1].SnapshotInstall.StartupProgress = hwv1alpha1.StartupProgress{LastProgressAt: metav1.NewTime(began), Stalled: true}
+			return report.NewStatuses(kindSet, api).Apply(ctx, rs, &rs.Status)
+		}).Should(Succeed())
+		Eventually(replaced).Should(ConsistOf("logs-1"))
 	})
 
 	It("makes no storm of writes, however many nodes install", func(ctx SpecContext) {

@@ -22,7 +22,7 @@ var _ = Describe("Overlapping disruptions", func() {
 		f.start(ctx, nil)
 		f.edit(ctx, func(s *spec) { s.Image = "example.com/bad:1" })
 		f.podStatus(ctx, f.awaitNewPod(ctx, 1001), corev1.PodStatus{Phase: corev1.PodRunning, ContainerStatuses: []corev1.ContainerStatus{{
-			Name: specs.ContainerName, State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}},
+			Name: specs.ContainerName, RestartCount: 3, State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}},
 		}}})
 		f.eventuallyProgress(ctx, hwv1alpha1.ReasonRollStalled, "pod logs-1001")
 

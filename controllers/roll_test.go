@@ -127,8 +127,12 @@ var _ = Describe("A rolling update", func() {
 		replaced := f.replacedSince(ctx)
 		f.edit(ctx, newImage)
 		bad := f.awaitNewPod(ctx, 1001)
+		f.podStatus(ctx, bad, corev1.PodStatus{Phase: corev1.PodPending, Conditions: []corev1.PodCondition{
+			{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: corev1.PodReasonUnschedulable},
+		}})
+		f.eventuallyProgress(ctx, hwv1alpha1.ReasonPodsOutdated, "waiting for pod logs-1001 to become ready (Unschedulable)")
 		f.podStatus(ctx, bad, corev1.PodStatus{Phase: corev1.PodRunning, ContainerStatuses: []corev1.ContainerStatus{{
-			Name: specs.ContainerName, State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}},
+			Name: specs.ContainerName, RestartCount: 3, State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}},
 		}}})
 		f.eventuallyProgress(ctx, hwv1alpha1.ReasonRollStalled, "pod logs-1001 does not start with the current spec (CrashLoopBackOff)")
 		f.settle(ctx)

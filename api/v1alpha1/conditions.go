@@ -277,6 +277,8 @@ const (
 	ReasonHibernated = "Hibernated"
 	// ReasonInstalling: some nodes are installing a metadata snapshot.
 	ReasonInstalling = "Installing"
+	// ReasonInstallStalled: a node that is installing a metadata snapshot has reported no progress for 40s.
+	ReasonInstallStalled = "InstallStalled"
 	// ReasonNoInstall: no node is installing a metadata snapshot.
 	ReasonNoInstall = "NoInstall"
 	// ReasonNamespaceTerminating: the namespace is being deleted, so the operator cannot create objects in it.
@@ -448,6 +450,7 @@ var ConditionTable = []ConditionRow{
 
 	{KindReplicaSet, ReplicaSetSnapshotInstalling, no, ReasonNoInstall},
 	{KindReplicaSet, ReplicaSetSnapshotInstalling, yes, ReasonInstalling},
+	{KindReplicaSet, ReplicaSetSnapshotInstalling, yes, ReasonInstallStalled},
 
 	{KindReplicaSet, ReplicaSetBalanced, yes, ReasonBalanced},
 	{KindReplicaSet, ReplicaSetBalanced, no, ReasonImbalanced},

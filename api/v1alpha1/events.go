@@ -140,6 +140,12 @@ const (
 	// EventSnapshotInstallFailed (ReplicaSet, Warning): a snapshot download failed; the message gives the cause and
 	// whether the node retries. Emitted once per install and cause.
 	EventSnapshotInstallFailed = "SnapshotInstallFailed"
+	// EventSnapshotInstallStalled (ReplicaSet, Warning): a snapshot install has reported no progress for 40s; the
+	// message gives the bytes received. Emitted once per stall.
+	EventSnapshotInstallStalled = "SnapshotInstallStalled"
+	// EventLogRecoveryStalled (ReplicaSet, Warning): a broker that opens its logs has reported no progress for 40s.
+	// Emitted once per stall.
+	EventLogRecoveryStalled = "LogRecoveryStalled"
 	// EventPodReplaced (ReplicaSet, Warning): the operator deleted a terminated pod in order to recreate it.
 	EventPodReplaced = "PodReplaced"
 	// EventVolumeAdopted (ReplicaSet, Normal): the ReplicaSet adopted a retained or restored PVC.

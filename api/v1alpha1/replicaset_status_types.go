@@ -63,8 +63,7 @@ const (
 	MetadataBehind NodeMetadata = "Behind"
 )
 
-// SnapshotInstallStatus describes a metadata snapshot install in progress. The SnapshotInstalling condition reports
-// its progress.
+// SnapshotInstallStatus describes a metadata snapshot install in progress.
 type SnapshotInstallStatus struct {
 	// id identifies the install. It does not change if the node restarts or switches to another snapshot.
 	// +required
@@ -84,6 +83,44 @@ type SnapshotInstallStatus struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
 	LastFailure string `json:"lastFailure,omitempty"`
+
+	// receivedBytes is how much of the snapshot the node has downloaded. It is up to 15s old.
+	// +optional
+	ReceivedBytes int64 `json:"receivedBytes"`
+
+	// totalBytes is the size of the snapshot. It is unset until the first bytes arrive.
+	// +optional
+	TotalBytes int64 `json:"totalBytes,omitempty"`
+
+	// logEndOffset is the end of the node's metadata log. It advances after the download, while the node catches up.
+	// +optional
+	LogEndOffset int64 `json:"logEndOffset,omitempty"`
+
+	StartupProgress `json:",inline"`
+}
+
+// LogRecoveryStatus describes the progress of a broker that opens its logs.
+type LogRecoveryStatus struct {
+	// remainingLogs is the number of logs that the broker has yet to open.
+	// +optional
+	RemainingLogs int64 `json:"remainingLogs"`
+
+	// remainingBytes is how much the broker has yet to verify after an unclean shutdown.
+	// +optional
+	RemainingBytes int64 `json:"remainingBytes"`
+
+	StartupProgress `json:",inline"`
+}
+
+// StartupProgress indicates whether work that a node must finish before it is ready is advancing.
+type StartupProgress struct {
+	// lastProgressAt is when the operator last observed progress.
+	// +optional
+	LastProgressAt metav1.Time `json:"lastProgressAt,omitzero"`
+
+	// stalled is true if the running node has reported no progress for 40s.
+	// +optional
+	Stalled bool `json:"stalled,omitempty"`
 }
 
 // LastSnapshotInstallStatus describes a node's most recently completed metadata snapshot install.
@@ -111,7 +148,7 @@ type LastSnapshotInstallStatus struct {
 	EndedAt metav1.Time `json:"endedAt"`
 }
 
-// NodeStatus is the observed state of one node. It is updated only on state transitions.
+// NodeStatus is the observed state of one node. It is updated on state transitions, and while a slow startup advances.
 type NodeStatus struct {
 	// id is the node ID.
 	// +required
@@ -151,6 +188,10 @@ type NodeStatus struct {
 	// lastSnapshotInstall is the most recently completed metadata snapshot install.
 	// +optional
 	LastSnapshotInstall *LastSnapshotInstallStatus `json:"lastSnapshotInstall,omitempty"`
+
+	// logRecovery is set from when the operator observes the broker opening its logs until the broker is unfenced.
+	// +optional
+	LogRecovery *LogRecoveryStatus `json:"logRecovery,omitempty"`
 
 	// flush is the value of spec.defaults.flush that this broker runs with. Unset until the broker reports it.
 	// +optional

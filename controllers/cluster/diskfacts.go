@@ -66,6 +66,7 @@ func (b *FactBook) Began(node ident.NodeID, incarnation ident.UUID) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	delete(b.metadata, node)
+	delete(b.startups, node)
 	delete(b.slow, node)
 	maps.DeleteFunc(b.disks.damage, func(key replicaKey, _ nodefact.Fact) bool { return key.node == node })
 	if told, has := b.disks.offline[node]; has && told.incarnation != incarnation {

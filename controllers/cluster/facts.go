@@ -35,6 +35,8 @@ type FactBook struct {
 
 	metadata    map[ident.NodeID]*NodeMetadata
 	acknowledge func(node ident.NodeID, incarnation ident.UUID, upTo int64)
+	// startups has the latest sample of each starting node.
+	startups map[ident.NodeID]*Startup
 	// opened are the directories that nodes last told to have.
 	opened map[ident.NodeID]ident.UUID
 	// defaults are the settings that nodes started with.
@@ -49,7 +51,7 @@ func NewFactBook() *FactBook {
 		compaction: map[ident.NodeID]compactionReport{},
 		facts:      map[ident.TopicPartition][]nodefact.Fact{}, disks: newDisks(), copies: newCopies(), slow: map[ident.NodeID]nodefact.Fact{},
 		metadata: map[ident.NodeID]*NodeMetadata{}, opened: map[ident.NodeID]ident.UUID{}, defaults: map[ident.NodeID]nodefact.Defaults{},
-		leaderless: map[ident.NodeID]map[ident.TopicPartition]leaderlessReplica{},
+		leaderless: map[ident.NodeID]map[ident.TopicPartition]leaderlessReplica{}, startups: map[ident.NodeID]*Startup{},
 	}
 }
 

@@ -18,6 +18,8 @@ type NodeMetadata struct {
 	// acknowledge once all of it is written down.
 	Incarnation ident.UUID
 	EndsUpTo    int64
+	// Startup is nil unless the node is starting and has responded. Do not modify it.
+	Startup *Startup
 }
 
 // UnderWay returns the install that is, nil when none is.
@@ -124,9 +126,10 @@ func (b *FactBook) Metadata(node ident.NodeID) NodeMetadata {
 	defer b.mu.Unlock()
 	m := b.metadata[node]
 	if m == nil {
-		return NodeMetadata{}
+		m = &NodeMetadata{}
 	}
 	copied := *m
+	copied.Startup = b.startups[node]
 	copied.Installs = slices.Clone(m.Installs)
 	for i := range copied.Installs {
 		copied.Installs[i].Failures = slices.Clone(copied.Installs[i].Failures)

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -68,6 +69,7 @@ type live struct {
 	pool       *wire.Pool
 	factClient *http.Client
 	tls        atomic.Pointer[mtls.Store]
+	timedOut   atomic.Bool // an admin request, since awaitSlowLink last checked
 	log        logr.Logger
 	facts      *FactBook
 	ctx        context.Context //nolint:containedctx // of the connection: it bounds what Retarget starts
@@ -136,6 +138,7 @@ func (l *live) listenTo(node ident.NodeID, address string) *teller {
 	l.running.Go(func() { acknowledger.run(ctx) })
 	l.running.Go(func() { reader.run(ctx) })
 	l.running.Go(func() { l.watchLeaderless(ctx, node, address) })
+	l.running.Go(func() { l.watchStartup(ctx, node, address) })
 	return &teller{address, acknowledger, l.readCertificates(ctx, address), stop}
 }
 
@@ -172,7 +175,11 @@ func (l *live) request(ctx context.Context, request kmsg.Request) (kmsg.Response
 	if address == "" {
 		return nil, ErrNoQuorumLeader
 	}
-	return l.pool.Request(ctx, address, request)
+	response, err := l.pool.Request(ctx, address, request)
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		l.timedOut.Store(true)
+	}
+	return response, err
 }
 
 // observe follows the metadata log. When that can't go on, it begins anew from the start of the log; what was known
@@ -180,8 +187,8 @@ func (l *live) request(ctx context.Context, request kmsg.Request) (kmsg.Response
 func (l *live) observe(ctx context.Context) {
 	for ctx.Err() == nil {
 		err := l.follow(ctx)
-		if ctx.Err() != nil {
-			return
+		if errors.Is(err, context.Canceled) {
+			continue // The connection was closed, or needs longer timeouts.
 		}
 		l.log.Error(err, "failed to follow the metadata log; restarting the observer", "in", restartPause.String())
 		select {
@@ -195,18 +202,17 @@ func (l *live) follow(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	run := &following{live: l}
+	attemptTimeout, requestTimeout := observerTimeouts(l.State().RoundTrip)
 	o, err := observer.New(observer.Config{
-		Bootstrap: func() []string {
-			l.mu.Lock()
-			defer l.mu.Unlock()
-			return l.voters
-		},
-		ClusterID: l.clusterID,
-		Dialer:    l.dialer,
-		MaxBytes:  fetchBytes,
-		OnStep:    run.step,
-		OnState:   run.stateChanged,
-		Log:       slog.New(logr.ToSlogHandler(l.log)),
+		Bootstrap:      l.voterAddresses,
+		AttemptTimeout: attemptTimeout,
+		RequestTimeout: requestTimeout,
+		ClusterID:      l.clusterID,
+		Dialer:         l.dialer,
+		MaxBytes:       fetchBytes,
+		OnStep:         run.step,
+		OnState:        run.stateChanged,
+		Log:            slog.New(logr.ToSlogHandler(l.log)),
 	})
 	if err != nil {
 		return err
@@ -219,10 +225,20 @@ func (l *live) follow(ctx context.Context) error {
 		case <-ctx.Done():
 		}
 	})
+	waiting.Go(func() {
+		l.awaitSlowLink(ctx)
+		cancel()
+	})
 	err = o.Run(ctx)
 	cancel()
 	waiting.Wait()
 	return err
+}
+
+func (l *live) voterAddresses() []string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.voters
 }
 
 // following is one reading of the log, from its start.

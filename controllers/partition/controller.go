@@ -11,6 +11,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -303,6 +304,7 @@ func (r *Reconciler) tell(ctx context.Context, f *facts) (wait time.Duration, er
 		}
 	}
 	wait = earliest(wait, f.flapping.settles(next.Replicas, now))
+	wait = earliest(wait, conflictMayPass(*meta.FindStatusCondition(next.Conditions, hwv1alpha1.PartitionAccepted), f.now.Time))
 	if equality.Semantic.DeepEqual(p.Status, next) {
 		return wait, nil
 	}

@@ -13,6 +13,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -128,11 +129,22 @@ func TestStatusIsAFixedPointOfTheFacts(t *testing.T) {
 		f := drawFacts(t)
 		first := status(f)
 		f.p.Status = first
-		f.now = metav1.NewTime(time.Unix(200, 0))
+		f.now = metav1.NewTime(f.now.Add(report.ApplyDelay - time.Second))
 		if second := status(f); !equality.Semantic.DeepEqual(first, second) {
 			t.Fatalf("reckoned once:  %+v\nreckoned again: %+v", first, second)
 		}
 	})
+}
+
+func TestAConflictBetweenPartitionsStallsOnlyIfItLasts(t *testing.T) {
+	p := member(1, nil)
+	f := facts{p: &p, told: told{}, verdict: deny(hwv1alpha1.ReasonConflictingConfig, "differs")}
+	for _, want := range []string{hwv1alpha1.ConditionReconciling, hwv1alpha1.ConditionStalled} {
+		f.now = metav1.NewTime(f.now.Add(report.ApplyDelay))
+		if p.Status = status(f); conditionStatus(&p.Status, want) != metav1.ConditionTrue {
+			t.Errorf("not %s: %+v", want, p.Status.Conditions)
+		}
+	}
 }
 
 func TestAPositionInTheLogGoesWithItsReplicaSet(t *testing.T) {

@@ -39,6 +39,7 @@ type Conditions struct {
 	previous   []metav1.Condition
 	now        metav1.Time
 	set        map[string]metav1.Condition
+	tolerated  []string
 }
 
 // NewConditions begins a pass over an object of a kind that had the previous conditions.

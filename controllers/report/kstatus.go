@@ -3,6 +3,7 @@ package report
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -28,16 +29,33 @@ var stallingReasons = []string{
 	hwv1alpha1.ReasonScaleDownBlocked,
 }
 
+// How long an obstacle that may pass by itself must last before it stalls an object.
+const (
+	// ApplyDelay is for a conflict between objects, which the next manifest of the same apply may resolve.
+	ApplyDelay = 10 * time.Second
+	// RetryDelay is for a failure that Kubernetes or the operator retries.
+	RetryDelay = 2 * time.Minute
+)
+
+// Tolerate makes the summary report a stalling reason as Reconciling, because its cause may still pass by itself.
+func (c *Conditions) Tolerate(reason string) { c.tolerated = append(c.tolerated, reason) }
+
+func (c *Conditions) stalls(reason string) bool {
+	return slices.Contains(stallingReasons, reason) && !slices.Contains(c.tolerated, reason)
+}
+
 // SummarizeReplicaSet derives Reconciling and Stalled from Ready and Progressing.
 func (c *Conditions) SummarizeReplicaSet() {
 	ready, progressing := c.Get(hwv1alpha1.ReplicaSetReady), c.Get(hwv1alpha1.ReplicaSetProgressing)
 	switch {
-	case slices.Contains(stallingReasons, ready.Reason):
+	case c.stalls(ready.Reason):
 		c.summarize(&ready, nil)
-	case slices.Contains(stallingReasons, progressing.Reason):
+	case c.stalls(progressing.Reason):
 		c.summarize(&progressing, nil)
 	case progressing.Status == metav1.ConditionTrue:
 		c.summarize(nil, &progressing)
+	case slices.Contains(c.tolerated, ready.Reason):
+		c.summarize(nil, &ready)
 	default:
 		c.summarize(nil, nil)
 	}
@@ -48,7 +66,7 @@ func (c *Conditions) SummarizeReplicaSet() {
 func (c *Conditions) SummarizeAccepted(clusterSettled bool) {
 	accepted, reassigning := c.Get(hwv1alpha1.PartitionAccepted), c.Get(hwv1alpha1.PartitionReassigning)
 	switch {
-	case slices.Contains(stallingReasons, accepted.Reason), accepted.Reason == hwv1alpha1.ReasonRefused && clusterSettled:
+	case c.stalls(accepted.Reason), accepted.Reason == hwv1alpha1.ReasonRefused && clusterSettled:
 		c.summarize(&accepted, nil)
 	case accepted.Status != metav1.ConditionTrue:
 		c.summarize(nil, &accepted)
@@ -64,7 +82,7 @@ func (c *Conditions) SummarizeAccepted(clusterSettled bool) {
 func (c *Conditions) SummarizeUser() {
 	accepted, ready := c.Get(hwv1alpha1.UserAccepted), c.Get(hwv1alpha1.UserReady)
 	switch {
-	case slices.Contains(stallingReasons, accepted.Reason), accepted.Reason == hwv1alpha1.ReasonRefused:
+	case c.stalls(accepted.Reason), accepted.Reason == hwv1alpha1.ReasonRefused:
 		c.summarize(&accepted, nil)
 	case accepted.Status != metav1.ConditionTrue:
 		c.summarize(nil, &accepted)

@@ -13,6 +13,25 @@ tests:
       - expr: count by (replicaset) (ALERTS{alertname="HighwaterNoActiveController", alertstate="firing"})
         eval_time: 3m
         exp_samples: [{labels: '{replicaset="c"}', value: 1}]
+  - name: only a snapshot download without progress is stalled
+    interval: 1m
+    input_series:
+      - {series: 'highwater_metadata_snapshot_installing{namespace="n", replicaset="a", pod="stuck"}', values: 1+0x5}
+      - {series: 'highwater_metadata_snapshot_received_bytes_total{namespace="n", replicaset="a", pod="stuck"}', values: 0+0x5}
+      - {series: 'highwater_metadata_snapshot_install_bytes{namespace="n", replicaset="a", pod="stuck"}', values: 0+0x5}
+      - {series: 'highwater_metadata_snapshot_install_size_bytes{namespace="n", replicaset="a", pod="stuck"}', values: 0+0x5}
+      - {series: 'highwater_metadata_snapshot_installing{namespace="n", replicaset="a", pod="slow"}', values: 1+0x5}
+      - {series: 'highwater_metadata_snapshot_received_bytes_total{namespace="n", replicaset="a", pod="slow"}', values: 1+1x5}
+      - {series: 'highwater_metadata_snapshot_install_bytes{namespace="n", replicaset="a", pod="slow"}', values: 1+1x5}
+      - {series: 'highwater_metadata_snapshot_install_size_bytes{namespace="n", replicaset="a", pod="slow"}', values: 9+0x5}
+      - {series: 'highwater_metadata_snapshot_installing{namespace="n", replicaset="a", pod="applying"}', values: 1+0x5}
+      - {series: 'highwater_metadata_snapshot_received_bytes_total{namespace="n", replicaset="a", pod="applying"}', values: 9+0x5}
+      - {series: 'highwater_metadata_snapshot_install_bytes{namespace="n", replicaset="a", pod="applying"}', values: 9+0x5}
+      - {series: 'highwater_metadata_snapshot_install_size_bytes{namespace="n", replicaset="a", pod="applying"}', values: 9+0x5}
+    promql_expr_test:
+      - expr: count by (pod) (ALERTS{alertname="HighwaterSnapshotInstallStalled", alertstate="firing"})
+        eval_time: 4m
+        exp_samples: [{labels: '{pod="stuck"}', value: 1}]
   - name: an unclean election before the first scrape
     interval: 1m
     input_series:

@@ -69,6 +69,7 @@ func describeNode(o *observed, reported hwv1alpha1.NodeStatus) Node {
 	n := Node{
 		ID: reported.ID, Role: reported.Role, Broker: reported.State, Metadata: metadataState(o, reported),
 		Pod: reported.Pod, Rack: reported.Rack, Disk: o.disks[reported.ID].Value,
+		SnapshotInstall: reported.SnapshotInstall, LogRecovery: reported.LogRecovery,
 	}
 	if o.metadata != nil && n.Role.HoldsData() {
 		n.Broker = apiview.BrokerState(o.metadata.Image, n.ID)
@@ -126,9 +127,12 @@ func symptoms(rs *hwv1alpha1.ReplicaSet, n *Node, reported hwv1alpha1.NodeStatus
 	}
 	switch n.Metadata {
 	case metadataInstalling:
-		all = append(all, "it is installing a metadata snapshot")
+		all = append(all, "it is installing a metadata snapshot"+stall(reported.SnapshotInstall.StartupProgress))
 	case string(hwv1alpha1.MetadataBehind):
 		all = append(all, "it is behind the metadata log")
+	}
+	if r := reported.LogRecovery; r != nil && r.RemainingLogs > 0 && n.Broker != hwv1alpha1.NodeUnfenced {
+		all = append(all, fmt.Sprintf("it has %s left to recover", session.Count(r.RemainingLogs, "log"))+stall(r.StartupProgress))
 	}
 	switch {
 	case n.PodState == "" || n.PodState == session.PodReady:
@@ -138,6 +142,13 @@ func symptoms(rs *hwv1alpha1.ReplicaSet, n *Node, reported hwv1alpha1.NodeStatus
 		all = append(all, "its pod is "+n.PodState)
 	}
 	return all
+}
+
+func stall(p hwv1alpha1.StartupProgress) string {
+	if !p.Stalled {
+		return ""
+	}
+	return ", with no progress since " + p.LastProgressAt.UTC().Format(time.RFC3339)
 }
 
 // almostFull measures free space against the requested size if the volume is part of a larger file system.

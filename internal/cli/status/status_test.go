@@ -88,6 +88,12 @@ func TestVerdicts(t *testing.T) {
 		{"large shared disk", ids{0, 1, 2}, func(o *observed) {
 			o.disks = map[int32]session.NodeResult[*Disk]{2: {Value: &Disk{UsedBytes: 920 << 30, TotalBytes: 1000 << 30}}}
 		}, Healthy, "92% of"},
+		{"stalled install", ids{0, 1, 2}, func(o *observed) {
+			o.metadata, o.rs.Status.Nodes[1].SnapshotInstall = nil, &hwv1alpha1.SnapshotInstallStatus{StartupProgress: hwv1alpha1.StartupProgress{Stalled: true}}
+		}, Degraded, "it is installing a metadata snapshot, with no progress since"},
+		{"log recovery", ids{0, 1, 2}, func(o *observed) {
+			o.metadata, o.rs.Status.Nodes[1].State, o.rs.Status.Nodes[1].LogRecovery = nil, hwv1alpha1.NodeFenced, &hwv1alpha1.LogRecoveryStatus{RemainingLogs: 7}
+		}, Degraded, "it has 7 logs left to recover"},
 		{"flapping", ids{0, 1, 2}, flappedAgo(time.Minute), Degraded, "1 partition with a replica that keeps leaving the ISR, including t0."},
 		{"no longer flapping", ids{0, 1, 2}, flappedAgo(flappingWindow), Healthy, "all in sync"},
 		{"roll in progress", ids{0, 1, 2}, func(o *observed) {

@@ -20,6 +20,8 @@ type Node struct {
 	Rejoining bool
 	// RecentlyReady is true if the pod is not ready but was a moment ago, as during a restart of its container.
 	RecentlyReady bool
+	// Advancing is true if the node is making progress in a snapshot install or log recovery, which a restart would discard.
+	Advancing bool
 	// Warming is true if the pod is ready, but not yet for minReadySeconds.
 	Warming bool
 }
@@ -59,7 +61,10 @@ func Next(p Plan, g *gate.Gate) Step {
 		return step
 	}
 	// A node that cannot rejoin on its previous spec must not wait for itself.
-	if rejoining := filter(pending, func(n Node) bool { return n.Rejoining && (!suspect || n.Health != gate.Up && !n.RecentlyReady) }); len(rejoining) > 0 {
+	rejoining := filter(pending, func(n Node) bool {
+		return n.Rejoining && !n.Advancing && (!suspect || n.Health != gate.Up && !n.RecentlyReady)
+	})
+	if len(rejoining) > 0 {
 		return first(rejoining, g)
 	}
 	if i := slices.IndexFunc(p.Nodes, Node.holdsRoll); i >= 0 {
@@ -76,7 +81,9 @@ func Next(p Plan, g *gate.Gate) Step {
 	return extend(step, filter(pending, func(n Node) bool { return n.Rack != "" && n.Rack == chosen.Rack && n.ID != chosen.ID }), g)
 }
 
-func (n Node) holdsRoll() bool { return n.Rejoining || n.Warming || !n.Replace && n.Health != gate.Up }
+func (n Node) holdsRoll() bool {
+	return n.Rejoining || n.Advancing || n.Warming || !n.Replace && n.Health != gate.Up
+}
 
 // compare orders pods that are not ready before ready ones, and voters before brokers.
 func compare(a, b Node) int {

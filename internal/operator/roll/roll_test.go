@@ -107,6 +107,11 @@ func TestOrder(t *testing.T) {
 		{"a rejoining node stops the roll", func(f *fixture) { f.node(2).Replace, f.node(2).Rejoining = false, true }, "await 2"},
 		{"a rejoining node does not wait for itself", func(f *fixture) { f.node(2).Rejoining = true },
 			"[2] [1000] [1002] [0] [1] [3] [4] [5] [1001] done"},
+		{"an advancing startup is not interrupted", func(f *fixture) { f.node(4).Health, f.node(4).Advancing = gate.Down, true }, "await 4"},
+		{"nor is it after a disruption, but broken pods are still repaired", func(f *fixture) {
+			f.node(4).Health, f.node(4).Advancing, f.node(4).Rejoining = gate.Down, true, true
+			f.node(0).Health = gate.Broken
+		}, "[0] await 4"},
 		{"a pod within minReadySeconds stops the roll", func(f *fixture) { f.node(3).Warming = true }, "await 3"},
 		{"blocked nodes are skipped, and the leader still goes last", func(f *fixture) { f.partitions[0].ISR = ids{0, 1} },
 			"[1000] [1002] [2] [3] [4] [5] blocked 0"},

@@ -54,7 +54,8 @@ var _ = Describe("Inspecting a snapshot install", Ordered, Label("cli", "cli-ins
 		Eventually(ctx, f.status).Should(And(HaveField("Notes", BeEmpty()), HaveField("Nodes", ContainElement(And(
 			HaveField("Broker", hwv1alpha1.NodeFenced), HaveField("Metadata", "Installing"), HaveField("PodState", "NotReady"))))))
 		progress := mask{`snapshot \d+-\d+.*`, "snapshot <id and progress>"}
-		Eventually(ctx, f.run).WithArguments("status").Should(matchGolden("snapshot-status", append(statusMasks, progress)...))
+		stall := mask{`, with no progress since [^;]+`, ""}
+		Eventually(ctx, f.run).WithArguments("status").Should(matchGolden("snapshot-status", append(statusMasks, progress, stall)...))
 		Expect(f.orders(ctx).Problems).To(ConsistOf("Broker 2 is installing a metadata snapshot."))
 
 		Expect(f.Local.Network.Fault(ctx, localkube.FaultRequest{Action: "heal", From: fw.PodName(broker), To: "*", Listener: "CONTROLLER"})).To(Succeed())

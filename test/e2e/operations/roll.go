@@ -109,7 +109,7 @@ func (f *fixture) revertBadImage(ctx context.Context) {
 	h, report := f.perform(ctx, operation{name: "bad image and revert", changes: 2 * changesPerRestart}, func() {
 		f.patch(ctx, `{"image":%q}`, badImage)
 		stalled := fw.HaveTrue(hwv1alpha1.ReplicaSetProgressing).WithReason(hwv1alpha1.ReasonRollStalled)
-		Eventually(ctx, f.ReplicaSet).Should(stalled)
+		Eventually(ctx, f.ReplicaSet).Within(2*time.Minute + fw.Seconds(120)).Should(stalled) // The kubelet may retry for 2 minutes first.
 		f.awaitAcks(ctx)
 		Consistently(ctx, f.ReplicaSet).WithTimeout(5 * time.Second).Should(stalled)
 		f.patch(ctx, `{"image":null}`)

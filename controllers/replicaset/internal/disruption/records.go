@@ -125,6 +125,9 @@ func (r Records) Awaited(view View, id int32) string {
 	case view.Health[id] != gate.Up && observed.UnmetGate(pod) != "":
 		return "readiness gate " + observed.UnmetGate(pod) + " of pod " + name
 	case view.Health[id] != gate.Up:
+		if cause := cmp.Or(observed.StuckOn(pod), view.StartupWork(id)); cause != "" {
+			return fmt.Sprintf("pod %s to become ready (%s)", name, cause)
+		}
 		return "pod " + name + " to become ready"
 	case snap.WarmingFor(id) > 0:
 		return fmt.Sprintf("pod %s to be ready for %s (updateStrategy.minReadySeconds)", name, snap.MinReady)

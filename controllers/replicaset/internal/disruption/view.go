@@ -19,6 +19,7 @@ type View struct {
 	*gate.Gate
 	// Health has an entry for each of the Snapshot's Nodes.
 	Health   map[int32]gate.Health
+	nodes    map[int32]hwv1alpha1.NodeStatus
 	snapshot observed.Snapshot
 }
 
@@ -28,9 +29,10 @@ func NewView(snap observed.Snapshot, step voters.Step) View {
 		DefaultMinISR: specs.MinInSyncReplicas(snap.RS), WantedVoters: int(snap.RS.Spec.Quorum.Voters),
 		Nodes: map[ident.NodeID]gate.Node{},
 	}
-	health, gated := map[int32]gate.Health{}, map[int32]bool{}
+	health, nodes := map[int32]gate.Health{}, map[int32]hwv1alpha1.NodeStatus{}
+	gated := map[int32]bool{}
 	for _, node := range observed.NodeStatuses(snap) {
-		health[node.ID] = healthOf(snap.Pods[node.ID], node, snap.Now)
+		health[node.ID], nodes[node.ID] = healthOf(snap.Pods[node.ID], node, snap.Now), node
 		if observed.IsLive(snap.Pods[node.ID]) && snap.Claims[node.ID].Recovers() {
 			health[node.ID] = gate.Broken // It does nothing but wait for other nodes.
 		}
@@ -54,7 +56,7 @@ func NewView(snap observed.Snapshot, step voters.Step) View {
 		}
 		c.ChangingVoters = changingVoters(snap, step)
 	}
-	return View{gate.New(c), health, snap}
+	return View{gate.New(c), health, nodes, snap}
 }
 
 // changingVoters returns the committed, appended and requested voters if those sets may differ.
@@ -82,6 +84,14 @@ func (v View) Available(id int32) bool {
 	return v.Health[id] == gate.Up && v.snapshot.WarmingFor(id) == 0
 }
 
+// Advancing reports whether a node is down only until a snapshot install or log recovery that makes progress has ended.
+func (v View) Advancing(id int32) bool {
+	return v.Health[id] == gate.Down && observed.Advancing(v.nodes[id], v.snapshot.Now)
+}
+
+// StartupWork is observed.StartupWork of a node.
+func (v View) StartupWork(id int32) string { return observed.StartupWork(v.nodes[id]) }
+
 // healthOf classifies a node for the gate.
 func healthOf(pod *corev1.Pod, node hwv1alpha1.NodeStatus, now time.Time) gate.Health {
 	if !observed.IsLive(pod) {
@@ -104,7 +114,7 @@ func healthOf(pod *corev1.Pod, node hwv1alpha1.NodeStatus, now time.Time) gate.H
 		return gate.Down
 	case container.State.Running == nil:
 		return gate.Broken
-	case !container.Ready && !serving && now.Sub(container.State.Running.StartedAt.Time) > observed.BrokenAfter:
+	case !container.Ready && !serving && now.Sub(container.State.Running.StartedAt.Time) > observed.BrokenAfter && !observed.Advancing(node, now):
 		return gate.Broken
 	}
 	return gate.Down

@@ -2,8 +2,11 @@ package findings
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 )
 
 // Bounds of the backoff after a rejected write. The operator does not watch quotas, webhooks or storage classes, so only
@@ -44,6 +47,9 @@ func (w Write) BlocksService() bool {
 type Rejection struct {
 	Write Write
 	Cause string
+	// Since is when the write was first rejected. Invalid means that the object is at fault, so that retries are futile.
+	Since   time.Time
+	Invalid bool
 	// Delay is the current backoff, which ends at RetryAt.
 	Delay   time.Duration
 	RetryAt time.Time
@@ -67,6 +73,9 @@ func (l *Log) RejectionText(match func(Write) bool) string {
 func (l *Log) RetryAfter(now time.Time) (after time.Duration) {
 	if len(l.Problems) > 0 {
 		after = MaxRetryDelay // An object that blocks a name may not be watched.
+	}
+	if slices.ContainsFunc(l.Progress, func(p Progress) bool { return p.Reason == hwv1alpha1.ReasonScaleDownBlocked }) {
+		after = BlockedPoll // It stalls the ReplicaSet after a delay.
 	}
 	for _, r := range l.Rejected {
 		after = Earliest(after, r.RetryAt.Sub(now))

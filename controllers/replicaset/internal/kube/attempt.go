@@ -1,6 +1,7 @@
 package kube
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
@@ -42,7 +43,10 @@ func (api *API) Attempt(v findings.Verb, object client.Object, send func() error
 	case apierrors.IsNotFound(err) && v != findings.Create:
 	case IsRejection(err):
 		delay := min(max(2*last.Delay, findings.MinRetryDelay), findings.MaxRetryDelay)
-		api.Notes.Rejected = append(api.Notes.Rejected, findings.Rejection{Write: w, Cause: findings.ErrorText(err), Delay: delay, RetryAt: api.Now.Add(delay)})
+		api.Notes.Rejected = append(api.Notes.Rejected, findings.Rejection{
+			Write: w, Cause: findings.ErrorText(err), Delay: delay, RetryAt: api.Now.Add(delay),
+			Since: cmp.Or(last.Since, api.Now), Invalid: apierrors.IsInvalid(err) || apierrors.IsBadRequest(err),
+		})
 	default:
 		return false, Describe(err, string(v), object)
 	}

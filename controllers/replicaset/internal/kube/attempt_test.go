@@ -25,6 +25,9 @@ func TestRejectedWriteIsRetriedWithBackoff(t *testing.T) {
 		if done || err != nil || api.Notes.RetryAfter(api.Now) <= 0 || !strings.Contains(api.Notes.RejectionText(findings.Write.BlocksService), "failed calling webhook") {
 			t.Fatalf("second %d: done %v, error %v, rejected %v", second, done, err, api.Notes.Rejected)
 		}
+		if r := api.Notes.Rejected[0]; r.Since.Unix() != 0 || r.Invalid {
+			t.Fatalf("second %d: %+v", second, r)
+		}
 		backoff = BackoffOf(api.Notes.Rejected)
 	}
 	if want := []int64{0, 1, 3, 7, 15, 31, 61, 91}; !slices.Equal(sent, want) {

@@ -80,8 +80,12 @@ func (c Cluster) AckNodeEvents() {
 // Confirmed reports whether State includes everything that was committed before it was read. It implies State.Image != nil.
 func (c Cluster) Confirmed() bool { return c.Quorum != nil }
 
-// confirmTimeout bounds how long an unresponsive quorum leader can delay a reconciliation.
-const confirmTimeout = time.Second
+// confirmTimeout bounds how long an unresponsive quorum leader can delay a reconciliation. A slow link adds
+// confirmRoundTrips: 3 to connect, 1 for the request and 2 for the metadata to arrive.
+const (
+	confirmTimeout    = time.Second
+	confirmRoundTrips = 6
+)
 
 // confirmState returns a state that includes everything committed before the call, and the leader's view of the
 // quorum. If the leader does not confirm that, it returns the latest known state and a nil quorum.
@@ -90,7 +94,7 @@ func confirmState(ctx context.Context, connection cluster.Connection) (cluster.S
 	if state.Reach != cluster.Following || state.Image == nil {
 		return state, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
+	ctx, cancel := context.WithTimeout(ctx, confirmTimeout+confirmRoundTrips*state.RoundTrip)
 	defer cancel()
 	quorum, err := connection.Admin().Quorum(ctx)
 	if err == nil {

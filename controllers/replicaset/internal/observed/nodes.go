@@ -43,6 +43,7 @@ func NodeStatuses(snap Snapshot) []hwv1alpha1.NodeStatus {
 		}
 		setLogDir(&s, snap, before[node.ID])
 		setMetadata(&s, snap.Metadata[node.ID], before[node.ID])
+		setStartup(&s, snap, before[node.ID])
 		all = append(all, s)
 	}
 	return all
@@ -107,6 +108,7 @@ func setMetadata(next *hwv1alpha1.NodeStatus, reported cluster.NodeMetadata, bef
 	case inProgress != nil:
 		next.SnapshotInstall = &hwv1alpha1.SnapshotInstallStatus{
 			ID: inProgress.ID.String(), SnapshotID: inProgress.SnapshotID, StartedAt: seconds(inProgress.StartedAt),
+			ReceivedBytes: inProgress.Bytes, TotalBytes: inProgress.TotalBytes,
 		}
 		if n := len(inProgress.Failures); n > 0 {
 			next.SnapshotInstall.LastFailure = inProgress.Failures[n-1].Reason

@@ -105,7 +105,7 @@ func (o *operation) rollPlan() roll.Plan {
 		n := roll.Node{
 			ID: ident.NodeID(node.ID), Voter: node.Role.Votes(), Rack: observed.RackOf(snap.State.Image, node.ID), Health: o.View.Health[node.ID],
 			Rejoining: o.Disruptions.Of(node.ID) != nil, Warming: snap.WarmingFor(node.ID) > 0,
-			RecentlyReady: observed.RecentlyReady(snap.Pods[node.ID], snap.Now),
+			RecentlyReady: observed.RecentlyReady(snap.Pods[node.ID], snap.Now), Advancing: o.View.Advancing(node.ID),
 		}
 		outdated, released := slices.Contains(o.Outdated, node.ID), observed.IsLive(snap.Pods[node.ID]) && snap.VolumeDeleted(node.ID)
 		n.Replace = outdated || released
@@ -162,29 +162,6 @@ func (o *operation) reportUpdating(activity string) {
 	if len(o.Outdated) > 0 {
 		o.api.Notes.Report(hwv1alpha1.ReasonPodsOutdated, "Updating", "nodes %s run an older revision of the spec; %s", findings.ListIDs(o.Outdated), activity)
 	}
-}
-
-// reportStalled reports a pod that has the current spec and cannot start during a rolling update.
-func (o *operation) reportStalled(plan roll.Plan) bool {
-	snap := o.Snapshot
-	if len(o.Outdated) == 0 && snap.RS.Status.Rollout == nil {
-		return false
-	}
-	for _, id := range nodeIDs(plan, func(n roll.Node) bool { return !n.Replace && n.Health == gate.Broken }) {
-		pod := snap.Pods[id]
-		cause := observed.StuckOn(pod)
-		if cause == "" {
-			if container := observed.ContainerStatus(pod); container == nil || container.State.Waiting != nil {
-				continue // It is still being created.
-			}
-			cause = "not ready"
-		}
-		o.api.Notes.Report(hwv1alpha1.ReasonRollStalled, "Stalled",
-			"pod %s does not start with the current spec (%s), so no other pod is restarted; correct or revert the spec", pod.Name, cause)
-		o.api.Notes.RecheckAfter(findings.BlockedPoll)
-		return true
-	}
-	return false
 }
 
 // status counts the updated nodes. A rolling update ends when the last updated node has rejoined.

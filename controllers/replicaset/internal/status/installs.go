@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -21,48 +22,59 @@ const listedInstalls = 6
 func setSnapshotInstalling(c *report.Conditions, in Input, nodes []hwv1alpha1.NodeStatus) {
 	const condition = hwv1alpha1.ReplicaSetSnapshotInstalling
 	var texts []string
-	heard, more := false, 0
+	reason, unchanged := hwv1alpha1.ReasonInstalling, true
 	for _, node := range nodes {
-		if node.SnapshotInstall == nil {
-			continue
+		reported := in.Metadata[node.ID]
+		unchanged = unchanged && reported.UnderWay() == nil && equality.Semantic.DeepEqual(node.SnapshotInstall, nodeOf(&in.RS.Status, node.ID).SnapshotInstall)
+		if install := node.SnapshotInstall; install != nil {
+			texts = append(texts, fmt.Sprintf("node %d (pod %s): snapshot %s, %s", node.ID, node.Pod, install.SnapshotID, progressText(install, reported.UnderWay())))
+			if install.Stalled {
+				reason = hwv1alpha1.ReasonInstallStalled
+			}
 		}
-		told := in.Metadata[node.ID]
-		install := told.UnderWay()
-		heard = heard || install != nil
-		if len(texts) == listedInstalls {
-			more++
-			continue
-		}
-		texts = append(texts, fmt.Sprintf("node %d (pod %s): snapshot %s", node.ID, node.Pod, node.SnapshotInstall.SnapshotID)+progressText(install, node.SnapshotInstall))
 	}
 	if len(texts) == 0 {
 		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonNoInstall, "")
 		return
 	}
-	// A restarted operator knows which nodes are installing, but not their progress.
-	if was := meta.FindStatusCondition(in.RS.Status.Conditions, condition); !heard && was != nil && was.Status == metav1.ConditionTrue {
+	// A restarted operator does not know the rates until the nodes have reported.
+	if unchanged && meta.IsStatusConditionTrue(in.RS.Status.Conditions, condition) {
 		c.Keep(condition)
 		return
 	}
-	if more > 0 {
-		texts = append(texts, fmt.Sprintf("and %d more", more))
+	if more := len(texts) - listedInstalls; more > 0 {
+		texts = append(texts[:listedInstalls], fmt.Sprintf("and %d more", more))
 	}
-	c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonInstalling, strings.Join(texts, "; "))
+	c.Set(condition, metav1.ConditionTrue, reason, strings.Join(texts, "; "))
 }
 
-// progressText describes the progress of an install, if it is known.
-func progressText(install *cluster.Install, status *hwv1alpha1.SnapshotInstallStatus) string {
-	text := ""
-	if install != nil && install.TotalBytes > 0 {
-		text = fmt.Sprintf(", %s of %s (%d%%)", size(install.Bytes), size(install.TotalBytes), install.Bytes*100/install.TotalBytes)
-		if install.BytesPerSecond > 0 {
-			text += fmt.Sprintf(", %s/s", size(install.BytesPerSecond))
-		}
+// nodeOf returns the zero value if the status does not have the node.
+func nodeOf(s *hwv1alpha1.ReplicaSetStatus, id int32) hwv1alpha1.NodeStatus {
+	if i := slices.IndexFunc(s.Nodes, func(n hwv1alpha1.NodeStatus) bool { return n.ID == id }); i >= 0 {
+		return s.Nodes[i]
 	}
-	if status.LastFailure != "" {
-		text += ", restarted after " + status.LastFailure
+	return hwv1alpha1.NodeStatus{}
+}
+
+// progressText describes the progress of an install. reported may be nil.
+func progressText(install *hwv1alpha1.SnapshotInstallStatus, reported *cluster.Install) string {
+	text := receivedText(install)
+	if install.Stalled {
+		text += ", " + stallText(install.StartupProgress)
+	} else if reported != nil && reported.BytesPerSecond > 0 {
+		text += fmt.Sprintf(", %s/s", size(reported.BytesPerSecond))
+	}
+	if install.LastFailure != "" {
+		text += ", restarted after " + install.LastFailure
 	}
 	return text
+}
+
+func receivedText(install *hwv1alpha1.SnapshotInstallStatus) string {
+	if install.TotalBytes == 0 {
+		return size(install.ReceivedBytes) + " received"
+	}
+	return fmt.Sprintf("%s of %s (%d%%)", size(install.ReceivedBytes), size(install.TotalBytes), install.ReceivedBytes*100/install.TotalBytes)
 }
 
 // size formats a number of bytes.
@@ -81,11 +93,8 @@ func size(bytes int64) string {
 func installEvents(before, after *hwv1alpha1.ReplicaSetStatus, metadata map[int32]cluster.NodeMetadata) []report.Event {
 	var all []report.Event
 	for _, node := range after.Nodes {
-		was := hwv1alpha1.NodeStatus{}
-		if i := slices.IndexFunc(before.Nodes, func(n hwv1alpha1.NodeStatus) bool { return n.ID == node.ID }); i >= 0 {
-			was = before.Nodes[i]
-		}
-		all = append(all, nodeInstallEvents(was, node, metadata[node.ID].Installs)...)
+		was := nodeOf(before, node.ID)
+		all = slices.Concat(all, nodeInstallEvents(was, node, metadata[node.ID].Installs), stallEvents(was, node))
 	}
 	return all
 }

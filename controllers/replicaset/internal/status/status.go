@@ -101,6 +101,7 @@ func Compute(in Input) hwv1alpha1.ReplicaSetStatus {
 		setHibernated(conditions)
 		next.Progress = hwv1alpha1.ReasonHibernated
 	}
+	tolerate(conditions, in, next.Partitions)
 	conditions.SummarizeReplicaSet()
 	next.Conditions = conditions.Done()
 	return next
@@ -204,8 +205,8 @@ func setReplicasAvailable(c *report.Conditions, in Input, nodes []hwv1alpha1.Nod
 		default:
 			if node.LogDir != hwv1alpha1.LogDirOffline {
 				why := string(node.State)
-				if node.SnapshotInstall != nil {
-					why += ", installing a metadata snapshot"
+				if work := observed.StartupWork(node); work != "" {
+					why += ", " + work
 				}
 				down = append(down, fmt.Sprintf("%s (%s)", node.Pod, why))
 			}
