@@ -202,7 +202,8 @@ func (l *live) follow(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	run := &following{live: l}
-	attemptTimeout, requestTimeout := observerTimeouts(l.State().RoundTrip)
+	roundTrip := l.State().RoundTrip
+	attemptTimeout, requestTimeout := observerTimeouts(roundTrip)
 	o, err := observer.New(observer.Config{
 		Bootstrap:      l.voterAddresses,
 		AttemptTimeout: attemptTimeout,
@@ -226,7 +227,7 @@ func (l *live) follow(ctx context.Context) error {
 		}
 	})
 	waiting.Go(func() {
-		l.awaitSlowLink(ctx)
+		l.awaitSlowLink(ctx, roundTrip)
 		cancel()
 	})
 	err = o.Run(ctx)

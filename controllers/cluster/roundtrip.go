@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -30,9 +31,9 @@ func tooSlow(measured, assumed time.Duration) bool {
 	return measured > assumed+assumed/2+50*time.Millisecond
 }
 
-// awaitSlowLink returns when ctx ends, or after raising State.RoundTrip because latency may be why the observer has
-// no leader or an admin request has timed out.
-func (l *live) awaitSlowLink(ctx context.Context) {
+// awaitSlowLink updates State.RoundTrip while requests fail. It returns when ctx ends, or when the observer has no leader
+// and the link is slower than it assumes. A restart rereads the whole log, so an observer that works keeps running.
+func (l *live) awaitSlowLink(ctx context.Context, assumed time.Duration) {
 	ticker := time.NewTicker(measureInterval)
 	defer ticker.Stop()
 	for {
@@ -41,18 +42,20 @@ func (l *live) awaitSlowLink(ctx context.Context) {
 			return
 		case <-ticker.C:
 		}
-		state := l.State()
-		if timedOut := l.timedOut.Swap(false); state.Reach == Following && !timedOut {
+		if timedOut := l.timedOut.Swap(false); l.State().Reach == Following && !timedOut {
 			continue
 		}
+		var measured time.Duration
 		for _, address := range l.voterAddresses() {
-			if measured := l.roundTrip(ctx, address); tooSlow(measured, state.RoundTrip) {
-				l.log.Info("restarting the observer with longer timeouts, because a voter responds slowly", "address", address, "roundTrip", measured.String())
-				l.mu.Lock()
-				l.state.RoundTrip = measured
-				l.mu.Unlock()
-				return
-			}
+			measured = max(measured, l.roundTrip(ctx, address))
+		}
+		l.mu.Lock()
+		l.state.RoundTrip = cmp.Or(measured, l.state.RoundTrip)
+		works := l.state.Reach == Following && l.state.Image != nil
+		l.mu.Unlock()
+		if !works && tooSlow(measured, assumed) {
+			l.log.Info("restarting the observer with longer timeouts, because a voter responds slowly", "roundTrip", measured.String())
+			return
 		}
 	}
 }

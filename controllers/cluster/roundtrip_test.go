@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/testkit/virtualtime"
+	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
@@ -45,13 +46,14 @@ func TestTimeoutsGrowOnlyOnASlowLink(t *testing.T) {
 		state       State
 		timedOut    bool
 		delay, want time.Duration
+		restarts    bool
 	}{
-		"slow":                        {State{Reach: Disconnected}, false, slow, slow},
-		"slow for admin requests":     {State{Reach: Following}, true, slow, slow},
-		"slow, but nothing fails":     {State{Reach: Following}, false, slow, 0},
-		"slow, and already adapted":   {State{Reach: NoLeader, RoundTrip: slow}, false, slow + slow/4, slow},
-		"fast":                        {State{Reach: NoLeader}, false, time.Millisecond, 0},
-		"a voter that does not reply": {State{Reach: Disconnected}, false, time.Minute, 0},
+		"slow":                         {State{Reach: Disconnected}, false, slow, slow, true},
+		"slow for admin requests only": {State{Reach: Following, Image: metadata.Empty()}, true, slow, slow, false},
+		"slow, but nothing fails":      {State{Reach: Following}, false, slow, 0, false},
+		"slow, and already adapted":    {State{Reach: NoLeader, RoundTrip: slow - slow/4}, false, slow, slow, false},
+		"fast":                         {State{Reach: NoLeader}, false, time.Millisecond, time.Millisecond, false},
+		"a voter that does not reply":  {State{Reach: Disconnected}, false, time.Minute, 0, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			l := &live{state: c.state, voters: []string{"voter:9093"}, log: logr.Discard(), dialer: &wire.Dialer{
@@ -64,8 +66,8 @@ func TestTimeoutsGrowOnlyOnASlowLink(t *testing.T) {
 			l.timedOut.Store(c.timedOut)
 			ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 			defer cancel()
-			l.awaitSlowLink(ctx)
-			if got, restarts := l.State().RoundTrip, ctx.Err() == nil; got != c.want || restarts != (c.want != c.state.RoundTrip) {
+			l.awaitSlowLink(ctx, c.state.RoundTrip)
+			if got, restarts := l.State().RoundTrip, ctx.Err() == nil; got != c.want || restarts != c.restarts {
 				t.Errorf("%s: round trip %s, want %s; restarts: %v", name, got, c.want, restarts)
 			}
 			virtualtime.Sleep(c.delay) // The servers end.
