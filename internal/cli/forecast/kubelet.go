@@ -31,11 +31,17 @@ func (s *simulation) resumeStarts() {
 		id := nodeID(pod)
 		replaced := slices.ContainsFunc(status.Disruptions, func(d hwv1alpha1.Disruption) bool { return d.NodeID == id && d.PodUID != string(pod.UID) })
 		isNew := slices.ContainsFunc(status.Nodes, func(n hwv1alpha1.NodeStatus) bool { return n.ID == id && !n.Formatted })
-		crashed := slices.ContainsFunc(pod.Status.ContainerStatuses, func(c corev1.ContainerStatus) bool { return c.RestartCount > 0 })
-		if (replaced || isNew) && !crashed && pod.Spec.NodeName != "" && pod.DeletionTimestamp.IsZero() {
+		failing := slices.ContainsFunc(pod.Status.ContainerStatuses, isFailing)
+		if (replaced || isNew) && !failing && pod.Spec.NodeName != "" && pod.DeletionTimestamp.IsZero() {
 			s.starting[pod.Name] = true
 		}
 	}
+}
+
+// isFailing reports whether a container has crashed or cannot start. The operator reports RollStalled only later.
+func isFailing(c corev1.ContainerStatus) bool {
+	waiting := c.State.Waiting
+	return c.RestartCount > 0 || waiting != nil && waiting.Reason != "ContainerCreating" && waiting.Reason != "PodInitializing"
 }
 
 // runKubelets advances pods and volumes. A new pod is scheduled in one round and starts in the next, so that the
