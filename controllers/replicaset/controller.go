@@ -33,7 +33,6 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/retention"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/status"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/tls"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/volumes"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/controllers/tokenkeys"
@@ -221,7 +220,6 @@ func (r *Reconciler) writeStatus(ctx context.Context, in status.Input) (later ti
 		}
 	}
 	next := status.Compute(in)
-	next.Volumes = volumes.Status(in.Snapshot)
 	same := equality.Semantic.DeepEqual(*before, next)
 	if !same {
 		later = r.paces.delay(client.ObjectKeyFromObject(in.RS), before, &next, r.Pace, time.Now())

@@ -93,7 +93,7 @@ func childProgress(in Input, nodes []hwv1alpha1.NodeStatus) (all []findings.Prog
 	add(in.Voters.Reason, "", "", in.Voters.Message)
 	if len(in.Growth.Rejected) > 0 {
 		add(hwv1alpha1.ReasonVolumeExpansionRefused, "", "", fmt.Sprintf(
-			"cannot expand PVCs %s: %s. Set allowVolumeExpansion in their storage class or raise the quota; the operator keeps retrying",
+			"cannot expand PVCs %s: %s. Set allowVolumeExpansion in their storage class, raise the quota or revert the size; the operator keeps retrying",
 			strings.Join(in.Growth.Rejected, ", "), in.Growth.Cause))
 	}
 	add(hwv1alpha1.ReasonVolumesGrowing, "expanding PVCs: ", ", ", in.Growth.InProgress...)

@@ -70,6 +70,7 @@ func Compute(in Input) hwv1alpha1.ReplicaSetStatus {
 		Disruptions:        in.Operations.Disruptions,
 		Rollout:            in.Operations.Rollout,
 		Rebalance:          in.Operations.Rebalance,
+		Volumes:            volumes.Status(in.Snapshot),
 	}
 	if !in.ClusterID.IsZero() {
 		next.ClusterID = in.ClusterID.String()
