@@ -3219,7 +3219,7 @@ spec:
                 description: nodes has one entry for each node.
                 items:
                   description: NodeStatus is the observed state of one node. It is
-                    updated only on state transitions.
+                    updated on state transitions, and while a slow startup advances.
                   properties:
                     directoryId:
                       description: directoryId is the directory ID assigned to the
@@ -3292,6 +3292,31 @@ spec:
                         DiskFull, ReadOnly, IOError or Unreadable.'
                       maxLength: 64
                       type: string
+                    logRecovery:
+                      description: logRecovery is set from when the operator observes
+                        the broker opening its logs until the broker is unfenced.
+                      properties:
+                        lastProgressAt:
+                          description: lastProgressAt is when the operator last observed
+                            progress.
+                          format: date-time
+                          pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                          type: string
+                        remainingBytes:
+                          description: remainingBytes is how much the broker has yet
+                            to verify after an unclean shutdown.
+                          format: int64
+                          type: integer
+                        remainingLogs:
+                          description: remainingLogs is the number of logs that the
+                            broker has yet to open.
+                          format: int64
+                          type: integer
+                        stalled:
+                          description: stalled is true if the running node has reported
+                            no progress for 40s.
+                          type: boolean
+                      type: object
                     metadata:
                       description: metadata indicates whether the node is caught up
                         with the metadata log. It is unset until the node reports
@@ -3344,16 +3369,42 @@ spec:
                             failed download, if any.
                           maxLength: 64
                           type: string
+                        lastProgressAt:
+                          description: lastProgressAt is when the operator last observed
+                            progress.
+                          format: date-time
+                          pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                          type: string
+                        logEndOffset:
+                          description: logEndOffset is the end of the node's metadata
+                            log. It advances after the download, while the node catches
+                            up.
+                          format: int64
+                          type: integer
+                        receivedBytes:
+                          description: receivedBytes is how much of the snapshot the
+                            node has downloaded. It is up to 15s old.
+                          format: int64
+                          type: integer
                         snapshotId:
                           description: snapshotId is the end offset and epoch of the
                             snapshot being installed.
                           maxLength: 64
                           type: string
+                        stalled:
+                          description: stalled is true if the running node has reported
+                            no progress for 40s.
+                          type: boolean
                         startedAt:
                           description: startedAt is when the install started.
                           format: date-time
                           pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                           type: string
+                        totalBytes:
+                          description: totalBytes is the size of the snapshot. It
+                            is unset until the first bytes arrive.
+                          format: int64
+                          type: integer
                       required:
                       - id
                       - snapshotId

@@ -648,8 +648,8 @@ spec:
                     flapping:
                       description: |-
                         flapping is set from the replica's third removal from the ISR within 10 minutes until the ISR has been stable for
-                        10 minutes. While it is set, ISR changes update the status only every 30s. Losing the leader or falling below
-                        minInSyncReplicas is still reported immediately.
+                        10 minutes. While it is set, ISR changes update the status only every 30s. Changes of the leader and of
+                        MinISRSatisfied are still reported immediately.
                       properties:
                         exits:
                           description: exits is the number of ISR removals in this

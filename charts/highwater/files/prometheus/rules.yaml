@@ -286,6 +286,18 @@ groups:
           summary: "The metadata on {{ $labels.pod }} is {{ $value | humanizeDuration }} old"
           description: The node cannot reach the quorum, or is installing a snapshot (highwater_metadata_snapshot_installing).
           runbook_url: docs/runbooks.md#highwatermetadatastale
+      - alert: HighwaterSnapshotInstallStalled
+        # After the download, the node applies the snapshot and receives no more of it.
+        expr: >-
+          max by (namespace, replicaset, pod) (highwater_metadata_snapshot_installing) == 1
+          and max by (namespace, replicaset, pod) (rate(highwater_metadata_snapshot_received_bytes_total[2m])) == 0
+          unless max by (namespace, replicaset, pod) (highwater_metadata_snapshot_install_bytes >= highwater_metadata_snapshot_install_size_bytes) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.pod }} receives nothing of the metadata snapshot that it is installing"
+          description: The node serves no partitions until the install ends. Check its connection to the quorum leader and its disk.
+          runbook_url: docs/runbooks.md#highwatersnapshotinstallstalled
       - alert: HighwaterMetadataNotApplied
         expr: max by (namespace, replicaset, pod) (highwater_metadata_backlog_seconds) > 10
         for: 1m
