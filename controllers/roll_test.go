@@ -67,7 +67,7 @@ var _ = Describe("A rolling update", func() {
 		f.settle(ctx)
 		f.startPod(ctx, 0)
 		f.eventuallyProgress(ctx, hwv1alpha1.ReasonPodsOutdated, "waiting for broker 0 to rejoin the ISR of partition orders-0")
-		f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionInSync, metav1.ConditionFalse, hwv1alpha1.ReasonOutOfSync)
+		f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionInSync, metav1.ConditionFalse, hwv1alpha1.ReasonNodeShuttingDown)
 		Expect(f.getPartition(ctx, "orders").Status.Replicas).To(HaveEach(HaveField("Exits", BeEmpty())), "a planned restart is not flapping")
 		f.restartOperator(ctx)
 		f.settle(ctx)
