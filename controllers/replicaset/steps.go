@@ -92,7 +92,7 @@ func (r *Reconciler) runSteps(ctx context.Context, api *kube.API, past *history)
 
 	// snap is final from here on. The gate comes after the voter change, so that it protects both voter sets.
 	view := disruption.NewView(snap, voterChange)
-	api.Notes.RecheckAfter(snap.StartupRecheck())
+	api.Notes.RecheckAfter(view.StartupRecheck())
 	template := pods.NewTemplate(snap.RS, specs.Defaults{Image: r.DefaultImage, PlatformAssignsIDs: r.PlatformAssignsIDs}, security)
 	outdated := template.Outdated(snap)
 	ops, err := advanceOperations(ctx, api, past, snap, view, template, outdated, config)

@@ -9,8 +9,8 @@ import (
 
 // tolerateConflict keeps a Partition's conflict from stalling the Topic before it stalls that Partition, which waits for
 // the next manifest of the same apply.
-func tolerateConflict(c *report.Conditions, o observed) {
-	for _, index := range tallyOf(o, hwv1alpha1.PartitionAccepted, true).withReason(hwv1alpha1.ReasonConflictingConfig) {
+func tolerateConflict(c *report.Conditions, o observed, children tally) {
+	for _, index := range children.withReason(hwv1alpha1.ReasonConflictingConfig) {
 		if meta.IsStatusConditionTrue(o.children[index].Status.Conditions, hwv1alpha1.ConditionStalled) {
 			return
 		}

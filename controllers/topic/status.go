@@ -41,7 +41,7 @@ func status(o observed, rejected rejection, sent outcome, obstacle rejection, no
 	intact.set(c, o)
 	compacted.set(c, o)
 	next.ReassigningPartitions = reassigning.set(c, o).count(metav1.ConditionTrue)
-	tolerateConflict(c, o)
+	tolerateConflict(c, o, children)
 	c.SummarizeAccepted(confirmed && o.set != nil && report.Settled(o.set))
 	next.Conditions = c.Done()
 	return next

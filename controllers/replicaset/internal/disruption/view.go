@@ -92,6 +92,16 @@ func (v View) Advancing(id int32) bool {
 // StartupWork is observed.StartupWork of a node.
 func (v View) StartupWork(id int32) string { return observed.StartupWork(v.nodes[id]) }
 
+// StartupRecheck returns when to check for a stall, or 0 if no node can stall.
+func (v View) StartupRecheck() time.Duration {
+	for id := range v.nodes {
+		if v.StartupWork(id) != "" {
+			return observed.StartupPoll
+		}
+	}
+	return 0
+}
+
 // healthOf classifies a node for the gate.
 func healthOf(pod *corev1.Pod, node hwv1alpha1.NodeStatus, now time.Time) gate.Health {
 	if !observed.IsLive(pod) {

@@ -13,9 +13,10 @@ import (
 
 const (
 	// StallAfter is how long a snapshot install or log recovery may report no progress. With the 10 s between samples
-	// and startupPoll, a stall is in the status within 1 minute.
-	StallAfter  = 40 * time.Second
-	startupPoll = 5 * time.Second
+	// and StartupPoll, a stall is in the status within 1 minute.
+	StallAfter = 40 * time.Second
+	// StartupPoll is the time between checks for a stall, which no watch reports.
+	StartupPoll = 5 * time.Second
 )
 
 // setStartup sets the progress of a node's snapshot install and log recovery. It must follow setMetadata. Until the node
@@ -90,12 +91,4 @@ func Advancing(node hwv1alpha1.NodeStatus, now time.Time) bool {
 	return install != nil && (!install.Stalled || recent(install.LastProgressAt)) ||
 		installed != nil && recent(installed.EndedAt) ||
 		recovery != nil && (recovery.RemainingLogs > 0 && !recovery.Stalled || recent(recovery.LastProgressAt))
-}
-
-// StartupRecheck returns when to check for a stall, which no watch reports, or 0 if no node can stall.
-func (snap Snapshot) StartupRecheck() time.Duration {
-	if slices.ContainsFunc(NodeStatuses(snap), func(node hwv1alpha1.NodeStatus) bool { return StartupWork(node) != "" }) {
-		return startupPoll
-	}
-	return 0
 }

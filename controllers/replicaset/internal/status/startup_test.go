@@ -82,7 +82,7 @@ func TestStartupIsJudgedByProgress(t *testing.T) {
 			for n := range int64(20) {
 				expect(30*time.Second, c.step(n+1), gate.Down, 0)
 			}
-			if s.StartupRecheck() == 0 {
+			if disruption.NewView(s.Snapshot, voters.Step{}).StartupRecheck() == 0 {
 				t.Error("nothing would reconcile during a stall")
 			}
 			// An operator that was down for an hour has not heard from the node yet.
