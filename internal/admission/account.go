@@ -47,9 +47,10 @@ type Conn interface {
 type Account struct {
 	gate          *Gate
 	conn          Conn
+	principal     string
 	share         *share
 	authenticated bool
-	closed        atomic.Bool
+	closed        bool // guarded by the gate's mutex
 	held          [stages]atomic.Int64
 	unsent        atomic.Int64
 
@@ -62,9 +63,11 @@ type Account struct {
 func (a *Account) Close() {
 	a.gate.mu.Lock()
 	defer a.gate.mu.Unlock()
-	a.closed.Store(true)
 	a.gate.remove(a)
-	a.gate.dropIfUnused(a.share)
+	if !a.closed {
+		a.closed = true
+		a.gate.shares.Leave(a.principal)
+	}
 }
 
 // Acquire reserves n bytes, waiting at most timeout for the principal's share and again for the pool. It fails with
@@ -75,11 +78,13 @@ func (a *Account) Acquire(ctx context.Context, stage Stage, n int64, timeout tim
 		return pool.Acquire(ctx, n) // fails without waiting
 	}
 	if own := s.pools[stage]; own != nil {
-		if err := g.acquire(ctx, own, &s.waiting[stage], s.charge(stage, n), timeout); err != nil {
+		g.shares.Enter(a.principal)
+		if err := g.acquire(ctx, stage, own, &s.waiting[stage], s.charge(stage, n), timeout); err != nil {
+			g.shares.Leave(a.principal)
 			return err
 		}
 	}
-	if err := g.acquire(ctx, g.pools[stage], &g.waiting[stage], n, timeout); err != nil {
+	if err := g.acquire(ctx, stage, g.pools[stage], &g.waiting[stage], n, timeout); err != nil {
 		a.releaseShare(stage, n)
 		return err
 	}
@@ -95,11 +100,9 @@ func (a *Account) Release(stage Stage, n int64) {
 }
 
 func (a *Account) releaseShare(stage Stage, n int64) {
-	a.share.release(stage, n)
-	if a.closed.Load() {
-		a.gate.mu.Lock()
-		defer a.gate.mu.Unlock()
-		a.gate.dropIfUnused(a.share)
+	if own := a.share.pools[stage]; own != nil {
+		own.Release(a.share.charge(stage, n))
+		a.gate.shares.Leave(a.principal)
 	}
 }
 

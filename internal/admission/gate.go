@@ -25,24 +25,25 @@ type Gate struct {
 	// waiting counts a request from before it schedules reclaim, which Pool.Waiting would not.
 	waiting [stages]atomic.Int32
 	// waiters also counts the requests that wait for their principal's share.
-	waiters     atomic.Int32
+	waiters     [stages]atomic.Int32
 	multiTenant bool
+	shares      *membudget.Shares[share]
 
 	mu         sync.Mutex // taken before an account's
 	accounts   map[*Account]struct{}
-	shares     map[string]*share
 	reclaiming bool
 }
 
 // NewGate returns a gate without connections.
 func NewGate(budget membudget.Traffic) *Gate {
-	return &Gate{
+	g := &Gate{
 		budget:   budget,
 		lobby:    newLobby(budget.MaxConnections),
 		pools:    [stages]*membudget.Pool{Body: budget.Bodies, Decoded: budget.Decoded, DecodedFetch: budget.Fetches, Response: budget.Responses},
 		accounts: map[*Account]struct{}{},
-		shares:   map[string]*share{},
 	}
+	g.shares = membudget.NewShares(g.newShare)
+	return g
 }
 
 // NewMultiTenantGate returns a gate of whose pools one principal can use only three quarters.
@@ -62,14 +63,13 @@ func (g *Gate) Lobby() *Lobby { return g.lobby }
 // else one that was inactive for StallTimeout. Anonymous connections always yield to an authenticated one, and never
 // evict one.
 func (g *Gate) Open(conn Conn, principal string, authenticated bool) (*Account, error) {
-	account := &Account{gate: g, conn: conn, authenticated: authenticated, lastActive: time.Now()}
+	account := &Account{gate: g, conn: conn, principal: principal, share: g.shares.Enter(principal), authenticated: authenticated, lastActive: time.Now()}
 	g.mu.Lock()
-	account.share = g.share(principal)
 	var victim *Account
 	if len(g.accounts) >= g.budget.MaxConnections {
 		if victim = g.victimFor(account); victim == nil {
-			g.dropIfUnused(account.share)
 			g.mu.Unlock()
+			g.shares.Leave(principal)
 			return nil, fmt.Errorf("%w: all %d connections are in use", ErrOverloaded, g.budget.MaxConnections)
 		}
 		g.remove(victim)
@@ -101,8 +101,8 @@ func (g *Gate) victimFor(newcomer *Account) *Account {
 		return victim
 	}
 	own, most := newcomer.share.connections, 0
-	for _, s := range g.shares {
-		most = max(most, s.connections)
+	for a := range g.accounts {
+		most = max(most, a.share.connections)
 	}
 	if most > own+1 {
 		return g.leastActive(now, func(a *Account) bool { return a.share.connections == most })
@@ -121,7 +121,7 @@ func (g *Gate) leastActive(before time.Time, eligible func(*Account) bool) (olde
 }
 
 // acquire reserves n bytes of a pool, and has reclaim run while it waits.
-func (g *Gate) acquire(ctx context.Context, pool *membudget.Pool, waiting *atomic.Int32, n int64, timeout time.Duration) error {
+func (g *Gate) acquire(ctx context.Context, stage Stage, pool *membudget.Pool, waiting *atomic.Int32, n int64, timeout time.Duration) error {
 	if pool.TryAcquire(n) {
 		return nil
 	}
@@ -129,22 +129,14 @@ func (g *Gate) acquire(ctx context.Context, pool *membudget.Pool, waiting *atomi
 	defer cancel()
 	waiting.Add(1)
 	defer waiting.Add(-1)
-	g.waiters.Add(1)
-	defer g.waiters.Add(-1)
+	g.waiters[stage].Add(1)
+	defer g.waiters[stage].Add(-1)
 	g.scheduleReclaim()
 	return pool.Acquire(ctx, n)
 }
 
 // Waiting is the number of requests that wait for a stage's pool or for their principal's share of it.
-func (g *Gate) Waiting(stage Stage) int {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	n := g.waiting[stage].Load()
-	for _, s := range g.shares {
-		n += s.waiting[stage].Load()
-	}
-	return int(n)
-}
+func (g *Gate) Waiting(stage Stage) int { return int(g.waiters[stage].Load()) }
 
 // scheduleReclaim makes sure that reclaim runs soon.
 func (g *Gate) scheduleReclaim() {
@@ -184,8 +176,10 @@ func (g *Gate) reclaim() {
 	for _, a := range delayed {
 		a.conn.CompleteDelayed()
 	}
-	if g.waiters.Load() > 0 {
-		g.scheduleReclaim()
+	for stage := range stages {
+		if g.Waiting(stage) > 0 {
+			g.scheduleReclaim()
+		}
 	}
 }
 

@@ -110,7 +110,7 @@ func TestShareAllowsTheLargestReservationAndOutlivesItsConnections(t *testing.T)
 		second.Close()
 		first.Release(Body, largest)
 		first.Release(Decoded, capacity/2)
-		if len(g.shares) != 0 {
+		if g.shares.Len() != 0 {
 			t.Error("an unused share is kept")
 		}
 	})
@@ -165,7 +165,7 @@ func TestPrincipalWithTheMostConnectionsYieldsThem(t *testing.T) {
 			t.Error("the principal with the most connections displaced another's")
 		}
 		connect(t, g, "newcomer")
-		if n := g.shares["hog"].connections; n != 2 || idle.evicted {
+		if n := g.shares.Enter("hog").connections; n != 2 || idle.evicted {
 			t.Errorf("the largest principal has %d connections, want 2; idle connection evicted: %v", n, idle.evicted)
 		}
 	})

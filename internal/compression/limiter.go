@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"sync"
 	"time"
 
 	"github.com/highwater-io/highwater/internal/membudget"
@@ -40,8 +39,7 @@ const (
 type Limiter struct {
 	resources
 
-	mu     sync.Mutex
-	shares map[string]*share
+	shares *membudget.Shares[resources]
 }
 
 // resources belong to the node or to a share.
@@ -58,7 +56,9 @@ func newResources(pool *membudget.Pool, slots int) resources {
 // NewLimiter returns a Limiter that charges codec memory to pool and decompresses at most slots highly compressed
 // batches concurrently. Batches loaded from disk get an additional 1/8 of the pool's capacity.
 func NewLimiter(pool *membudget.Pool, slots int) *Limiter {
-	return &Limiter{resources: newResources(pool, slots), shares: map[string]*share{}}
+	l := &Limiter{resources: newResources(pool, slots)}
+	l.shares = membudget.NewShares(l.newShare)
+	return l
 }
 
 // Job accounts for the batches that one goroutine reads in sequence. A nil Job has no limits except MaxBytes.
@@ -101,7 +101,7 @@ func (j *Job) WithBuffer(n int, use func([]byte) error) error {
 	if j != nil {
 		var pools []*membudget.Pool
 		if s := j.enterShare(); s != nil {
-			defer j.leaveShare(s)
+			defer j.leaveShare()
 			pools = append(pools, s.stored)
 		}
 		for _, pool := range append(pools, j.limiter.stored) {
@@ -119,9 +119,9 @@ func (j *Job) WithBuffer(n int, use func([]byte) error) error {
 
 // reservation is the resources of one open Reader.
 type reservation struct {
-	grant        // of the node's resources
-	share *share // may be nil
-	own   grant  // of the share's
+	grant            // of the node's resources
+	share *resources // may be nil
+	own   grant      // of the share's
 }
 
 type grant struct {
@@ -162,7 +162,7 @@ func (j *Job) reserve(decoder, encoder int64, slot bool) (reservation, error) {
 	r, wanted := reservation{share: j.enterShare()}, grant{decoder + encoder, slot}
 	var err error
 	if r.share != nil {
-		r.own, err = j.take(&r.share.resources, wanted)
+		r.own, err = j.take(r.share, wanted)
 	}
 	if err == nil {
 		r.grant, err = j.take(&j.limiter.resources, wanted)
@@ -195,7 +195,7 @@ func (j *Job) release(r reservation) {
 	j.limiter.release(r.grant)
 	if r.share != nil {
 		r.share.release(r.own)
-		j.leaveShare(r.share)
+		j.leaveShare()
 	}
 }
 

@@ -19,8 +19,8 @@ func jobOf(ctx context.Context, l *Limiter, principal string) *Job {
 
 func expectIdle(t *testing.T, l *Limiter) {
 	t.Helper()
-	if l.codecs.Used() != 0 || l.stored.Used() != 0 || len(l.slots) != 0 || len(l.shares) != 0 {
-		t.Errorf("still held: %d and %d bytes, %d slots, %d shares", l.codecs.Used(), l.stored.Used(), len(l.slots), len(l.shares))
+	if l.codecs.Used() != 0 || l.stored.Used() != 0 || len(l.slots) != 0 || l.shares.Len() != 0 {
+		t.Errorf("still held: %d and %d bytes, %d slots, %d shares", l.codecs.Used(), l.stored.Used(), len(l.slots), l.shares.Len())
 	}
 }
 
@@ -74,7 +74,9 @@ func TestShareIsReleasedAfterRestartingAndTranscoding(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s := l.shares["a"]; s.codecs.Used() != l.codecs.Used() || len(s.slots) != 0 {
+	s := l.shares.Enter("a")
+	l.shares.Leave("a")
+	if s.codecs.Used() != l.codecs.Used() || len(s.slots) != 0 {
 		t.Errorf("the output holds %d bytes and %d slots of the share, and %d bytes of the node", s.codecs.Used(), len(s.slots), l.codecs.Used())
 	}
 	out.Release()
