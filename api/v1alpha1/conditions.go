@@ -134,7 +134,7 @@ const (
 	ReasonNodeFenced = "NodeFenced"
 	// ReasonLogDirOffline: a node cannot use its data directory, for example because the disk is full.
 	ReasonLogDirOffline = "LogDirOffline"
-	// ReasonNodeShuttingDown: the replica left the ISR because its broker was shut down or its pod was deleted.
+	// ReasonNodeShuttingDown: the replica left the ISR because its broker shut down on request, as when its pod is deleted.
 	ReasonNodeShuttingDown = "NodeShuttingDown"
 	// ReasonOutOfSync: a replica is out of sync, and the operator has not received the cause from the leader.
 	ReasonOutOfSync = "OutOfSync"

@@ -311,7 +311,7 @@ func replicaStatus(f facts, partition *metadata.Partition, id ident.NodeID) hwv1
 	switch {
 	case dirOffline:
 		next.Reason = hwv1alpha1.ReasonLogDirOffline
-	case registered && broker.InControlledShutdown, f.stoppedWhileInSync(before):
+	case registered && (broker.InControlledShutdown || f.restartedUnobserved(broker, before)):
 		next.Reason = hwv1alpha1.ReasonNodeShuttingDown // A controlled shutdown ends with fencing.
 	case !registered || broker.Fenced:
 		next.Reason = hwv1alpha1.ReasonNodeFenced
@@ -319,11 +319,11 @@ func replicaStatus(f facts, partition *metadata.Partition, id ident.NodeID) hwv1
 	return next
 }
 
-// stoppedWhileInSync reports whether the pod of a replica was deleted since the replica last joined the ISR. The metadata
-// does not always show that: a broker that leads nothing is fenced without a shutdown record, and the next registration
-// replaces that record.
-func (f facts) stoppedWhileInSync(r *hwv1alpha1.ReplicaStatus) bool {
-	return r != nil && inSync(r.State) && slices.Contains(f.restarting, r.ID) &&
+// restartedUnobserved reports whether the pod of an in-sync replica was deleted and its broker has registered again since
+// the stored status. The new registration has replaced the one that showed whether the broker shut down or crashed.
+func (f facts) restartedUnobserved(broker *metadata.Broker, r *hwv1alpha1.ReplicaStatus) bool {
+	stored := f.p.Status.AsOf
+	return stored != nil && broker.Epoch > stored.Offset && r != nil && inSync(r.State) && slices.Contains(f.restarting, r.ID) &&
 		!slices.ContainsFunc(f.disruptions, func(d hwv1alpha1.Disruption) bool { return d.NodeID == r.ID && d.StartedAt.Before(&r.Since) })
 }
 

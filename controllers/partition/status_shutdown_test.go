@@ -11,6 +11,7 @@ import (
 
 func TestAShutdownIsNotReportedAsFencingHoweverLateItIsRead(t *testing.T) {
 	const shutdown, fenced = hwv1alpha1.ReasonNodeShuttingDown, hwv1alpha1.ReasonNodeFenced
+	const later = 1000 // than the stored status
 	type registration = metadata.RegisterBrokerRecord
 	for name, c := range map[string]struct {
 		broker registration
@@ -18,12 +19,13 @@ func TestAShutdownIsNotReportedAsFencingHoweverLateItIsRead(t *testing.T) {
 		podDeleted int64
 		want       string
 	}{
-		"shutting down":                     {registration{InControlledShutdown: true}, 0, shutdown},
-		"shut down":                         {registration{InControlledShutdown: true, Fenced: true}, 0, shutdown},
-		"led nothing, or registered again":  {registration{Fenced: true}, 1, shutdown},
-		"already unfenced again":            {registration{}, 1, shutdown},
-		"crashed":                           {registration{Fenced: true}, 0, fenced},
-		"crashed after a restart had ended": {registration{Fenced: true}, -1, fenced},
+		"shutting down":                      {registration{InControlledShutdown: true}, 0, shutdown},
+		"shut down":                          {registration{InControlledShutdown: true, Fenced: true}, 0, shutdown},
+		"registered again":                   {registration{BrokerEpoch: later, Fenced: true}, 1, shutdown},
+		"crashed before its pod was deleted": {registration{Fenced: true}, 1, fenced},
+		"already unfenced again":             {registration{BrokerEpoch: later}, 1, shutdown},
+		"crashed":                            {registration{Fenced: true}, 0, fenced},
+		"crashed after a restart had ended":  {registration{BrokerEpoch: later, Fenced: true}, -1, fenced},
 	} {
 		w := watch(t)
 		w.commit(metadata.NoLeaderChange, 0, 1)

@@ -139,7 +139,7 @@ func TestTimelineGivesTheCauseOfEachChange(t *testing.T) {
 		{broker(3, metadata.Unfence, 0), change(edit{ISR: ids{1, 2, 3}})},
 		{change(edit{ISR: ids{1, 2}})},
 		{broker(1, 0, metadata.ControlledShutdown)},
-		{change(edit{Leader: 2, ISR: ids{2}})},
+		{change(edit{Leader: 2, ISR: ids{2}}), broker(1, metadata.Fence, 0)},
 		{change(edit{Replicas: ids{4, 2}, AddingReplicas: ids{4}, RemovingReplicas: ids{2}})},
 		{change(edit{Replicas: ids{4}, ISR: ids{4}, Leader: 4})},
 		{change(edit{ISR: ids{}, Leader: ident.NoNode}), broker(4, metadata.Fence, 0)},

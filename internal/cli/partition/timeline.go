@@ -106,6 +106,8 @@ func (h *history) describeISR(r *metadata.PartitionChangeRecord) string {
 	return fmt.Sprintf("%s (%s)", text, strings.Join(details, "; "))
 }
 
+const shuttingDown = "shutting down"
+
 // noteBroker records why a broker cannot be in an ISR.
 func (h *history) noteBroker(record metadata.Record) {
 	switch r := record.(type) {
@@ -117,10 +119,10 @@ func (h *history) noteBroker(record metadata.Record) {
 		switch {
 		case r.Fenced == metadata.Unfence:
 			delete(h.inactive, r.BrokerID)
-		case r.Fenced == metadata.Fence:
-			h.inactive[r.BrokerID] = "fenced"
 		case r.InControlledShutdown == metadata.ControlledShutdown:
-			h.inactive[r.BrokerID] = "shutting down"
+			h.inactive[r.BrokerID] = shuttingDown
+		case r.Fenced == metadata.Fence && h.inactive[r.BrokerID] != shuttingDown: // A shutdown ends with fencing.
+			h.inactive[r.BrokerID] = "fenced"
 		}
 	}
 }

@@ -69,12 +69,13 @@ func (c *Controller) BrokerHeartbeat(now ident.Instant, request *kmsg.BrokerHear
 	switch {
 	case next == unfenced && current == fenced:
 		t.unfence(b)
-	case next == fenced && current != fenced, next == shutdownNow && current != fenced:
+	case next == fenced && current != fenced:
+		t.fence(b)
+	case next == shutdownNow && current != fenced:
+		t.markShutdown(b)
 		t.fence(b)
 	case next == controlledShutdown:
-		if !b.InControlledShutdown {
-			t.add(&metadata.BrokerRegistrationChangeRecord{BrokerID: id, BrokerEpoch: b.Epoch, InControlledShutdown: metadata.ControlledShutdown})
-		}
+		t.markShutdown(b)
 		t.leaveAll(id, wholeDeparture)
 	case next == unfenced && c.slow(id):
 		relieved = t.relieve(id)
@@ -98,6 +99,14 @@ func (c *Controller) BrokerHeartbeat(now ident.Instant, request *kmsg.BrokerHear
 		s.shutdownOffset = c.nextOffset - 1
 	}
 	return d
+}
+
+// markShutdown records that a broker stops on request. Kafka omits the record for a broker that leads nothing, but it is
+// the only way for a reader of the metadata to distinguish that shutdown from a crash.
+func (t *tx) markShutdown(b *metadata.Broker) {
+	if !b.InControlledShutdown {
+		t.add(&metadata.BrokerRegistrationChangeRecord{BrokerID: b.ID, BrokerEpoch: b.Epoch, InControlledShutdown: metadata.ControlledShutdown})
+	}
 }
 
 func stateOf(b *metadata.Broker) brokerState {

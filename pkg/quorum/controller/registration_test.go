@@ -88,6 +88,9 @@ func TestCleanlyStoppedBrokerMayReturnAtOnce(t *testing.T) {
 	if answer := h.heartbeat(1, func(r *kmsg.BrokerHeartbeatRequest) { r.WantShutdown = true }); !answer.ShouldShutdown {
 		t.Fatalf("it leads nothing and may not stop: %+v", answer)
 	}
+	if b := h.broker(1); !b.Fenced || !b.InControlledShutdown {
+		t.Errorf("the shutdown looks like a crash: %+v", b)
+	}
 	if answer := h.register(registration(1, 2)); answer.ErrorCode != 0 {
 		t.Error(name(answer.ErrorCode))
 	}

@@ -8,7 +8,6 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/tls"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -109,10 +108,10 @@ func nodeEvents(in Input, before, after *hwv1alpha1.ReplicaSetStatus, at string)
 	return all
 }
 
-// shutDown reports whether a fenced broker stopped on request. One that led no partition leaves no record of that.
+// shutDown reports whether a fenced broker stopped on request.
 func (in Input) shutDown(id int32) bool {
 	broker, registered := in.State.Image.Broker(ident.NodeID(id))
-	return registered && broker.InControlledShutdown || in.Pods[id] != nil && !observed.IsLive(in.Pods[id])
+	return registered && broker.InControlledShutdown
 }
 
 // operationEvents reports the start and end of rolling updates, broker removals and rebalances. Keys come from the

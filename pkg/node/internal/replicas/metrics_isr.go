@@ -170,10 +170,10 @@ func (r *Replica) whyItLeft(id ident.NodeID, meta replication.MetadataChanged) s
 		return leftReassigned
 	case slices.Contains(meta.Lost, id):
 		return leftReplicaDamaged
+	case registered.ShuttingDown: // A controlled shutdown ends with fencing.
+		return leftNodeShuttingDown
 	case !known || registered.Fenced:
 		return leftNodeFenced
-	case registered.ShuttingDown:
-		return leftNodeShuttingDown
 	}
 	return leftOther
 }

@@ -170,7 +170,7 @@ func TestISRChangesAreCountedOnceAndByReason(t *testing.T) {
 	m.change(func(r *metadata.PartitionChangeRecord) { r.ISR = []ident.NodeID{0, 3, 4, 1} })
 	shrinks["NodeFenced"] = 1
 	check()
-	m.Apply(&metadata.BrokerRegistrationChangeRecord{BrokerID: 3, BrokerEpoch: 103, InControlledShutdown: 1})
+	m.Apply(&metadata.BrokerRegistrationChangeRecord{BrokerID: 3, BrokerEpoch: 103, InControlledShutdown: 1, Fenced: metadata.Fence})
 	m.change(func(r *metadata.PartitionChangeRecord) { r.ISR = []ident.NodeID{0, 4, 1} })
 	shrinks["NodeShuttingDown"] = 1
 	check()
