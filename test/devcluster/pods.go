@@ -20,6 +20,22 @@ func (c *Cluster) Pod(ctx context.Context, name string) (*corev1.Pod, error) {
 	return &pod, c.Client.Get(ctx, client.ObjectKey{Namespace: Namespace, Name: name}, &pod)
 }
 
+// Cordon sets whether every Kubernetes node rejects new pods.
+func (c *Cluster) Cordon(ctx context.Context, cordoned bool) error {
+	var hosts corev1.NodeList
+	if err := c.Client.List(ctx, &hosts); err != nil {
+		return err
+	}
+	for _, host := range hosts.Items {
+		patch := client.MergeFrom(host.DeepCopy())
+		host.Spec.Unschedulable = cordoned
+		if err := c.Client.Patch(ctx, &host, patch); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // ClaimDir is the directory of this machine that a pod's volume is.
 func (c *Cluster) ClaimDir(ctx context.Context, name string) (string, error) {
 	pod, err := c.Pod(ctx, name)

@@ -26,7 +26,7 @@ const exitNotRun = 3
 // property does not hold. Its flags are Proof's and those that its main defines before Main.
 type Proof struct {
 	Name string
-	// Options are the cluster's; Bin, Dir and Out are set by Main.
+	// Options are the cluster's; Main sets Bin before it calls Ready, and Dir and Out afterwards.
 	Options Options
 	// Samples is the directory of the manifests that are applied, config/samples unless set. It has the names of those.
 	Samples string
@@ -42,14 +42,14 @@ type Proof struct {
 // Main parses the flags, runs the proof and exits.
 func (p *Proof) Main() {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-	var bin, samples string
-	flag.StringVar(&bin, "bin", "bin", "directory with highwater, highwater-node and highwater-operator")
+	var samples string
+	flag.StringVar(&p.Options.Bin, "bin", "bin", "directory with highwater, highwater-node and highwater-operator")
 	flag.StringVar(&samples, "samples", "", "directory of the manifests to apply (default: the proof's own)")
 	flag.StringVar(&p.Options.AddressMode, "address-mode", p.Options.AddressMode, "own or shared; see highwater dev up --help")
 	flag.Parse()
 	ctrllog.SetLogger(logr.Discard()) // without a logger, controller-runtime prints a stack trace after 30 s
 	p.started = time.Now()
-	err := p.run(ctx, bin, samples)
+	err := p.run(ctx, samples)
 	stop()
 	switch {
 	case errors.Is(err, ErrNotRun):
@@ -62,7 +62,7 @@ func (p *Proof) Main() {
 	fmt.Printf("\n%s: ok\n", p.Name)
 }
 
-func (p *Proof) run(ctx context.Context, bin, samples string) (err error) {
+func (p *Proof) run(ctx context.Context, samples string) (err error) {
 	if p.Ready != nil {
 		if err := p.Ready(ctx); err != nil {
 			return err
@@ -74,7 +74,7 @@ func (p *Proof) run(ctx context.Context, bin, samples string) (err error) {
 		return err
 	}
 	p.Options.Dir, p.Options.Out = filepath.Join(dir, "cluster"), os.Stdout
-	if p.Options.Bin, err = filepath.Abs(bin); err != nil {
+	if p.Options.Bin, err = filepath.Abs(p.Options.Bin); err != nil {
 		return err
 	}
 	if p.Options.AuditLog != "" {

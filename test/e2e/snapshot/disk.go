@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"github.com/highwater-io/highwater/test/internal/snapshottap"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -76,7 +77,7 @@ func snapshotFiles(dir string) ([]string, error) {
 	}
 	var names []string
 	for _, e := range entries {
-		if name, ok := strings.CutSuffix(e.Name(), ".checkpoint"); ok && name != snapshotName(0, 0) {
+		if name, ok := strings.CutSuffix(e.Name(), ".checkpoint"); ok && name != snapshottap.SnapshotName(0, 0) {
 			names = append(names, name)
 		}
 	}

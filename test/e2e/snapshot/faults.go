@@ -10,20 +10,21 @@ import (
 	. "github.com/onsi/gomega"
 
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
+	"github.com/highwater-io/highwater/test/internal/snapshottap"
 )
 
 // randomPosition returns a position in the first 90% of the snapshot, whose size may still change slightly.
 func (in *install) randomPosition() int64 { return in.random.Int64N(in.snapshotBytes * 9 / 10) }
 
 // awaitGate blocks instead of polling, so that a kill follows the chosen byte immediately.
-func (in *install) awaitGate(ctx context.Context, g *gate) {
+func (in *install) awaitGate(ctx context.Context, g *snapshottap.Gate) {
 	GinkgoHelper()
 	ctx, cancel := context.WithTimeout(ctx, fw.Seconds(60))
 	defer cancel()
 	select {
-	case <-g.reached:
+	case <-g.Reached:
 	case <-ctx.Done():
-		Fail(fmt.Sprintf("the transfer reached only byte %d of %d", in.transfer().bytes, g.at))
+		Fail(fmt.Sprintf("the transfer reached only byte %d of %d", in.transfer().Bytes, g.At))
 	}
 }
 
@@ -44,11 +45,11 @@ func randomKillPoint(random *rand.Rand) killPoint {
 	return p
 }
 
-func (in *install) gateAt(p killPoint) *gate {
+func (in *install) gateAt(p killPoint) *snapshottap.Gate {
 	if p.complete() {
-		return in.tap.awaitWhole()
+		return in.tap.AwaitWhole()
 	}
-	return in.tap.await(int64(p.fraction*float64(in.snapshotBytes)), p.stall)
+	return in.tap.Await(int64(p.fraction*float64(in.snapshotBytes)), p.stall)
 }
 
 // killDuringInstall kills the installing node once, and sometimes again during the next download.
@@ -58,14 +59,14 @@ func (f *fixture) killDuringInstall(ctx context.Context, r role) {
 		points = points[:1]
 	}
 	in := f.fallBehind(ctx, r)
-	in.tap.slow(8_000_000)
+	in.tap.Slow(8_000_000)
 	next := in.gateAt(points[0])
 	in.start(ctx)
 	for i, point := range points {
 		in.awaitGate(ctx, next)
 		fw.Delay(ctx, point.delay)
 		Expect(f.Local.KillProcess(in.pod)).To(ConsistOf(in.pid))
-		in.tap.open()
+		in.tap.Open()
 		if i+1 < len(points) {
 			next = in.gateAt(points[i+1])
 		}

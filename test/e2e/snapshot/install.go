@@ -9,6 +9,7 @@ import (
 	. "github.com/onsi/gomega"
 
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
+	"github.com/highwater-io/highwater/test/internal/snapshottap"
 )
 
 const (
@@ -27,7 +28,7 @@ type install struct {
 	dir           string // the node's metadata log
 	snapshotBytes int64  // of the leader's latest snapshot
 	before        quorumState
-	tap           *tap
+	tap           *snapshottap.Tap
 	conditions    *conditionLog
 	oldEvents     map[string]bool // by name
 }
@@ -64,8 +65,8 @@ func (f *fixture) fallBehind(ctx context.Context, r role) *install {
 	for _, id := range f.voters {
 		voterPods = append(voterPods, fw.PodName(id))
 	}
-	in.tap = fw.Must(openTap(fw.Background(), f.Local.Network, in.pod, voterPods))
-	DeferCleanup(in.tap.close)
+	in.tap = fw.Must(snapshottap.New(fw.Background(), f.Local.Network, in.pod, voterPods))
+	DeferCleanup(in.tap.Close)
 	return in
 }
 
@@ -82,7 +83,7 @@ func logEnd(dir string) int64 {
 func (in *install) start(ctx context.Context) {
 	By("starting " + in.pod)
 	in.recordReports(ctx)
-	in.setCordoned(ctx, false)
+	Expect(in.Local.Pods.Cordon(ctx, false)).To(Succeed())
 	in.awaitNewProcess(ctx)
 }
 
@@ -95,9 +96,9 @@ func (in *install) awaitNewProcess(ctx context.Context) {
 }
 
 // transfer returns what the tap has seen, and fails if the node violated the protocol.
-func (in *install) transfer() *seen {
+func (in *install) transfer() *snapshottap.Seen {
 	GinkgoHelper()
-	return new(fw.Must(in.tap.look()))
+	return new(fw.Must(in.tap.Look()))
 }
 
 func (in *install) verify(ctx context.Context, want outcome) {
@@ -119,9 +120,9 @@ func (in *install) verify(ctx context.Context, want outcome) {
 
 func (in *install) verifyTransfer(ctx context.Context, want outcome) {
 	t := in.transfer()
-	fw.Logf("%d bytes of snapshot %s in %d chunks and %d downloads", t.bytes, t.last.snapshot, t.pieces, t.downloads)
-	Expect(t.last.whole()).To(BeTrueBecause("all %d bytes should have passed, not %d", t.last.size, len(t.last.content)))
-	Expect(t.flipped).To(Equal(want.corruptBytes), "corrupted bytes")
+	fw.Logf("%d bytes of snapshot %s in %d chunks and %d downloads", t.Bytes, t.Last.Snapshot, t.Pieces, t.Downloads)
+	Expect(t.Last.Whole()).To(BeTrueBecause("all %d bytes should have passed, not %d", t.Last.Size, len(t.Last.Content)))
+	Expect(t.Flipped).To(Equal(want.corruptBytes), "corrupted bytes")
 	Expect(partials(in.dir)).To(BeEmpty())
 	if !want.killed {
 		Expect(in.Local.Pods.Metric(ctx, in.pod, metricInstalled)).To(Equal(1.0))
@@ -129,8 +130,8 @@ func (in *install) verifyTransfer(ctx context.Context, want outcome) {
 	if want.undisturbed {
 		Expect(in.Local.PIDs(in.pod)).To(ConsistOf(in.pid))
 		Expect(in.Pod(ctx, in.pod)).To(HaveField("Status.ContainerStatuses", HaveEach(HaveField("RestartCount", BeZero()))))
-		Expect(t.downloads).To(Equal(1), "downloads")
-		Expect(t.votes+t.preVotes).To(BeZero(), "Vote requests during the install")
+		Expect(t.Downloads).To(Equal(1), "downloads")
+		Expect(t.Votes+t.PreVotes).To(BeZero(), "Vote requests during the install")
 		q := in.quorum(ctx)
 		Expect(q.epoch).To(Equal(in.before.epoch), "quorum epoch")
 		Expect(q.leader).To(Equal(in.before.leader), "quorum leader")
@@ -140,15 +141,15 @@ func (in *install) verifyTransfer(ctx context.Context, want outcome) {
 // verifyDisk compares the snapshot and the following log with those of the voter that sent it.
 func (in *install) verifyDisk(ctx context.Context, want outcome) {
 	in.awaitCaughtUp(ctx, in.id)
-	sent := in.transfer().last
-	senderDir, end := in.metadataDir(ctx, sent.server), fw.Must(endOf(sent.snapshot))
+	sent := in.transfer().Last
+	senderDir, end := in.metadataDir(ctx, sent.Server), fw.Must(endOf(sent.Snapshot))
 	log := fw.Must(readBatches(in.dir, end))
 	Expect(sameBatches(log, fw.Must(readBatches(senderDir, end)))).To(Succeed())
 	if want.superseded {
 		return
 	}
 	Expect(log[0].base).To(Equal(end), "first offset after the snapshot")
-	expectSnapshot(in.dir, sent.snapshot, sent.content)
-	expectSnapshot(senderDir, sent.snapshot, sent.content)
-	in.expectAcknowledgedConfigs(in.dir, sent.snapshot)
+	expectSnapshot(in.dir, sent.Snapshot, sent.Content)
+	expectSnapshot(senderDir, sent.Snapshot, sent.Content)
+	in.expectAcknowledgedConfigs(in.dir, sent.Snapshot)
 }

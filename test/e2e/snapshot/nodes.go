@@ -10,8 +10,6 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	"github.com/twmb/franz-go/pkg/kgo"
-	corev1 "k8s.io/api/core/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
 	"github.com/highwater-io/highwater/test/nodes"
@@ -94,19 +92,9 @@ func (f *fixture) metadataDir(ctx context.Context, pod string) string {
 	return fw.Must(f.Local.Pods.MetadataDir(ctx, pod))
 }
 
-func (f *fixture) setCordoned(ctx context.Context, cordoned bool) {
-	var hosts corev1.NodeList
-	Expect(f.Client.List(ctx, &hosts)).To(Succeed())
-	for _, host := range hosts.Items {
-		patch := client.MergeFrom(host.DeepCopy())
-		host.Spec.Unschedulable = cordoned
-		Expect(f.Client.Patch(ctx, &host, patch)).To(Succeed())
-	}
-}
-
 // stop shuts a node down gracefully. Its replacement pod stays Pending until the hosts are uncordoned.
 func (f *fixture) stop(ctx context.Context, name string) {
-	f.setCordoned(ctx, true)
+	Expect(f.Local.Pods.Cordon(ctx, true)).To(Succeed())
 	pod := fw.Must(f.Pod(ctx, name))
 	f.DeletePod(ctx, pod)
 	f.AwaitReplaced(ctx, pod)

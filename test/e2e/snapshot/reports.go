@@ -66,15 +66,15 @@ func (in *install) messages(ctx context.Context, reason string) (messages []stri
 
 // verifyReports compares the events and the status with the observed transfer.
 func (in *install) verifyReports(ctx context.Context, want outcome) {
-	sent := in.transfer().last
+	sent := in.transfer().Last
 	Eventually(ctx, func(g Gomega) {
 		g.Expect(in.messages(ctx, hwv1alpha1.EventSnapshotInstallStarted)).To(HaveLen(1))
-		g.Expect(in.messages(ctx, hwv1alpha1.EventSnapshotInstalled)).To(ConsistOf(And(fw.Mention(sent.snapshot), fw.Mention(sent.size))))
+		g.Expect(in.messages(ctx, hwv1alpha1.EventSnapshotInstalled)).To(ConsistOf(And(fw.Mention(sent.Snapshot), fw.Mention(sent.Size))))
 		g.Expect(in.ReplicaSet(ctx)).To(fw.HaveFalse(hwv1alpha1.ReplicaSetSnapshotInstalling).WithReason(hwv1alpha1.ReasonNoInstall))
 		node := in.NodeStatus(ctx, in.id)
 		g.Expect(node.SnapshotInstall).To(BeNil())
 		g.Expect(node.Metadata).To(Equal(hwv1alpha1.MetadataCurrent))
-		g.Expect(node.LastSnapshotInstall).To(HaveValue(And(HaveField("SnapshotID", sent.snapshot), HaveField("Bytes", sent.size))))
+		g.Expect(node.LastSnapshotInstall).To(HaveValue(And(HaveField("SnapshotID", sent.Snapshot), HaveField("Bytes", sent.Size))))
 		in.verifyCondition(g, want)
 	}).Within(fw.Seconds(90)).Should(Succeed())
 

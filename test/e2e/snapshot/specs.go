@@ -41,16 +41,16 @@ var _ = Describe("A metadata snapshot", Ordered, Label("snapshot", "slow"), fw.N
 	if !fw.Flags.OnlyKills {
 		It("is installed by a voter at 3 MB/s without an election", func(ctx SpecContext) {
 			in := f.fallBehind(ctx, voter)
-			in.tap.slow(3_000_000)
+			in.tap.Slow(3_000_000)
 			in.start(ctx)
 			in.verify(ctx, outcome{undisturbed: true})
 		})
 
 		It("is installed by a broker at 500 kB/s while metadata keeps changing", fw.Limit(10*time.Minute), func(ctx SpecContext) {
 			in := f.fallBehind(ctx, broker)
-			in.tap.slow(500_000)
+			in.tap.Slow(500_000)
 			in.start(ctx)
-			for !in.transfer().last.whole() {
+			for !in.transfer().Last.Whole() {
 				Expect(f.NodeStatus(ctx, in.id).State).NotTo(Equal(hwv1alpha1.NodeUnfenced))
 				Expect(f.churn.step(ctx)).To(Succeed())
 				fw.Delay(ctx, 200*time.Millisecond)
@@ -61,11 +61,11 @@ var _ = Describe("A metadata snapshot", Ordered, Label("snapshot", "slow"), fw.N
 		for _, r := range roles {
 			It(fmt.Sprintf("is installed by a %s although the leader is killed mid-transfer", r), func(ctx SpecContext) {
 				in := f.fallBehind(ctx, r)
-				gate := in.tap.await(1+in.randomPosition(), true)
+				gate := in.tap.Await(1+in.randomPosition(), true)
 				in.start(ctx)
 				in.awaitGate(ctx, gate)
-				fw.Must(f.Local.KillProcess(gate.server))
-				in.tap.open()
+				fw.Must(f.Local.KillProcess(gate.Server))
+				in.tap.Open()
 				in.verify(ctx, outcome{reportsFailure: true})
 			})
 		}
@@ -73,7 +73,7 @@ var _ = Describe("A metadata snapshot", Ordered, Label("snapshot", "slow"), fw.N
 		for _, r := range roles {
 			It(fmt.Sprintf("is installed by a %s after 3 corrupt downloads", r), func(ctx SpecContext) {
 				in := f.fallBehind(ctx, r)
-				in.tap.flip(in.randomPosition(), in.randomPosition(), in.randomPosition())
+				in.tap.Flip(in.randomPosition(), in.randomPosition(), in.randomPosition())
 				in.start(ctx)
 				in.verify(ctx, outcome{reportsFailure: true, corruptBytes: 3})
 			})
@@ -93,7 +93,7 @@ var _ = Describe("A metadata snapshot", Ordered, Label("snapshot", "slow"), fw.N
 		// This install comes last: the new operator fetches a snapshot, which the leader then retains for a minute.
 		It("is reported once although the operator is killed", func(ctx SpecContext) {
 			in := f.fallBehind(ctx, voter)
-			in.tap.slow(1_000_000)
+			in.tap.Slow(1_000_000)
 			in.start(ctx)
 			Eventually(ctx, in.conditions.all).Within(fw.Seconds(20)).Should(ContainElement(HaveField("Status", metav1.ConditionTrue)))
 			fw.Must(f.Local.KillProcess(fw.Operator))

@@ -1,4 +1,5 @@
-package snapshot
+// Package snapshottap is a proxy that observes, throttles and corrupts the metadata snapshots that a node downloads.
+package snapshottap
 
 import (
 	"bufio"
@@ -21,10 +22,8 @@ import (
 
 const controllerListener = "CONTROLLER"
 
-// tap stands in the links on which one node asks the voters, and reads Kafka's protocol as it passes: it sees each piece
-// of a snapshot and each vote that the node asks for, carries so many bytes of a snapshot a second, stops at a byte, and
-// changes one.
-type tap struct {
+// Tap decodes the Kafka protocol on the links from one node to the voters. It is safe for concurrent use.
+type Tap struct {
 	remote *localkube.Remote
 	pod    string // whose links these are
 	ctx    context.Context
@@ -36,46 +35,46 @@ type tap struct {
 	conns     map[net.Conn]bool
 	rate      int64 // bytes of snapshots a second; 0 is no limit
 	passed    int64 // bytes of snapshots, of all downloads
-	gate      *gate
+	gate      *Gate
 	flips     []int64 // where in a download a byte is changed, each once
-	seen      seen
+	seen      Seen
 	wrong     error // what the node did on the wire that it must not
 }
 
-// gate tells when so many bytes of snapshots have passed. One that is shut lets nothing more of them through then.
-type gate struct {
-	at      int64
+// Gate is a position in the transfer. No snapshot byte passes a gate that is shut.
+type Gate struct {
+	At      int64
+	Reached chan struct{}
+	Server  string // the voter that sent that byte
 	shut    bool
-	reached chan struct{}
-	server  string // who sent the byte at which it is
 }
 
-// seen is what passed.
-type seen struct {
-	pieces, downloads int
-	bytes             int64
-	flipped           int
-	votes             int // that the node asked for
-	preVotes          int
-	last              download
+// Seen counts what has passed.
+type Seen struct {
+	Pieces, Downloads int
+	Bytes             int64
+	Flipped           int
+	Votes, PreVotes   int // that the node requested
+	Last              Download
 }
 
-// download is what the node was sent of one snapshot in one go.
-type download struct {
-	server   string
-	snapshot string
-	epoch    int32
-	size     int64
-	content  []byte
+// Download is the complete chunks that the node has received in one attempt.
+type Download struct {
+	Server   string
+	Snapshot string
+	Size     int64
+	Content  []byte
 
-	beyondFirst bool // a piece that is not the first has come
+	epoch       int32
+	beyondFirst bool // a chunk other than the first has arrived
 }
 
-func (d *download) whole() bool { return d.size > 0 && int64(len(d.content)) == d.size }
+// Whole reports whether the download is complete.
+func (d *Download) Whole() bool { return d.Size > 0 && int64(len(d.Content)) == d.Size }
 
-// openTap puts a tap into the links from a pod to the voters.
-func openTap(ctx context.Context, remote *localkube.Remote, pod string, voters []string) (*tap, error) {
-	t := &tap{remote: remote, pod: pod, conns: map[net.Conn]bool{}}
+// New routes a pod's connections to the voters through a Tap.
+func New(ctx context.Context, remote *localkube.Remote, pod string, voters []string) (*Tap, error) {
+	t := &Tap{remote: remote, pod: pod, conns: map[net.Conn]bool{}}
 	t.ctx, t.cancel = context.WithCancel(ctx)
 	for _, voter := range voters {
 		if voter == pod {
@@ -83,7 +82,7 @@ func openTap(ctx context.Context, remote *localkube.Remote, pod string, voters [
 		}
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
-			return nil, errors.Join(err, t.close())
+			return nil, errors.Join(err, t.Close())
 		}
 		t.listeners = append(t.listeners, l)
 		t.wg.Go(func() { t.accept(l, voter) })
@@ -91,7 +90,7 @@ func openTap(ctx context.Context, remote *localkube.Remote, pod string, voters [
 			Action: "via", From: participant(pod), To: participant(voter), Listener: controllerListener, Via: l.Addr().String(),
 		})
 		if err != nil {
-			return nil, errors.Join(err, t.close())
+			return nil, errors.Join(err, t.Close())
 		}
 	}
 	return t, nil
@@ -100,8 +99,8 @@ func openTap(ctx context.Context, remote *localkube.Remote, pod string, voters [
 // participant names a pod also while it does not run.
 func participant(pod string) string { return devcluster.Namespace + "/" + pod }
 
-// close takes the tap out of the links.
-func (t *tap) close() error {
+// Close restores the links.
+func (t *Tap) Close() error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.ctx), 10*time.Second)
 	defer cancel()
 	err := t.remote.Fault(ctx, localkube.FaultRequest{Action: "heal", From: participant(t.pod), To: "*", Listener: controllerListener})
@@ -118,38 +117,38 @@ func (t *tap) close() error {
 	return err
 }
 
-// slow carries so many bytes of snapshots a second from now on.
-func (t *tap) slow(rate int64) {
+// Slow limits snapshots to rate bytes per second; 0 removes the limit.
+func (t *Tap) Slow(rate int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.rate = rate
 }
 
-// await tells when so many more bytes of snapshots have passed, and stops the transfer there if it is to.
-func (t *tap) await(more int64, shut bool) *gate {
+// Await places the gate after more bytes of snapshots.
+func (t *Tap) Await(more int64, shut bool) *Gate {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.gate = &gate{at: t.passed + more, shut: shut, reached: make(chan struct{})}
+	t.gate = &Gate{At: t.passed + more, shut: shut, Reached: make(chan struct{})}
 	return t.gate
 }
 
-// flip changes a byte at each of these positions of a snapshot, one in each download.
-func (t *tap) flip(positions ...int64) {
+// Flip corrupts the byte at each position, one in each download.
+func (t *Tap) Flip(positions ...int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.flips = positions
 }
 
-// look returns what passed until now, and an error when the node did what it must not.
-func (t *tap) look() (seen, error) {
+// Look returns what has passed, and an error if the node violated the protocol.
+func (t *Tap) Look() (Seen, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	s := t.seen
-	s.last.content = bytes.Clone(s.last.content)
+	s.Last.Content = bytes.Clone(s.Last.Content)
 	return s, t.wrong
 }
 
-func (t *tap) keep(c net.Conn) bool {
+func (t *Tap) keep(c net.Conn) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.ctx.Err() != nil {
@@ -160,14 +159,14 @@ func (t *tap) keep(c net.Conn) bool {
 	return true
 }
 
-func (t *tap) drop(c net.Conn) {
+func (t *Tap) drop(c net.Conn) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	delete(t.conns, c)
 	c.Close()
 }
 
-func (t *tap) accept(l net.Listener, voter string) {
+func (t *Tap) accept(l net.Listener, voter string) {
 	for {
 		client, err := l.Accept()
 		if err != nil {
@@ -188,7 +187,7 @@ type asked struct {
 // maxFrame bounds what is taken for a request or an answer.
 const maxFrame = 64 << 20
 
-func (t *tap) serve(client net.Conn, voter string) {
+func (t *Tap) serve(client net.Conn, voter string) {
 	defer t.drop(client)
 	ctx, cancel := context.WithTimeout(t.ctx, 5*time.Second)
 	defer cancel()
@@ -230,7 +229,7 @@ func readFrame(r io.Reader) ([]byte, error) {
 }
 
 // requests carries what the node asks.
-func (t *tap) requests(dst io.Writer, src io.Reader, waiting chan<- asked) {
+func (t *Tap) requests(dst io.Writer, src io.Reader, waiting chan<- asked) {
 	in := bufio.NewReader(src)
 	for {
 		frame, err := readFrame(in)
@@ -253,7 +252,7 @@ func (t *tap) requests(dst io.Writer, src io.Reader, waiting chan<- asked) {
 }
 
 // vote notes that the node asked for a vote. It is there whole in a version 2: where the body begins does not matter.
-func (t *tap) vote(version int16, frame []byte) {
+func (t *Tap) vote(version int16, frame []byte) {
 	req := kmsg.NewPtrVoteRequest()
 	req.Version = version
 	client := int(int16(binary.BigEndian.Uint16(frame[12:])))
@@ -267,23 +266,23 @@ func (t *tap) vote(version int16, frame []byte) {
 	for _, topic := range req.Topics {
 		for _, p := range topic.Partitions {
 			if p.PreVote {
-				t.seen.preVotes++
+				t.seen.PreVotes++
 			} else {
-				t.seen.votes++
+				t.seen.Votes++
 			}
 		}
 	}
 }
 
 // fail keeps the first thing that was wrong. The caller holds the lock.
-func (t *tap) fail(err error) {
+func (t *Tap) fail(err error) {
 	if t.wrong == nil {
 		t.wrong = err
 	}
 }
 
 // answers carries what the node is told.
-func (t *tap) answers(dst io.Writer, src io.Reader, waiting <-chan asked, voter string) {
+func (t *Tap) answers(dst io.Writer, src io.Reader, waiting <-chan asked, voter string) {
 	in := bufio.NewReaderSize(src, 64<<10)
 	for {
 		frame, err := readFrame(in)
@@ -306,7 +305,7 @@ func (t *tap) answers(dst io.Writer, src io.Reader, waiting <-chan asked, voter 
 }
 
 // piece carries the answer to a FetchSnapshot.
-func (t *tap) piece(dst io.Writer, frame []byte, version int16, voter string) error {
+func (t *Tap) piece(dst io.Writer, frame []byte, version int16, voter string) error {
 	const header = 4 + 4 + 1 // size, correlation id, no tags
 	resp := kmsg.NewPtrFetchSnapshotResponse()
 	resp.Version = version
@@ -342,7 +341,7 @@ func (t *tap) piece(dst io.Writer, frame []byte, version int16, voter string) er
 	return nil
 }
 
-func (t *tap) broken(err error) error {
+func (t *Tap) broken(err error) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.fail(err)
@@ -350,35 +349,35 @@ func (t *tap) broken(err error) error {
 }
 
 // arrange looks whether the piece is one that the node may ask for, and changes a byte when it is time.
-func (t *tap) arrange(p *kmsg.FetchSnapshotResponseTopicPartition, voter string) error {
+func (t *Tap) arrange(p *kmsg.FetchSnapshotResponseTopicPartition, voter string) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	d, id := &t.seen.last, snapshotName(p.SnapshotID.EndOffset, p.SnapshotID.Epoch)
+	d, id := &t.seen.Last, SnapshotName(p.SnapshotID.EndOffset, p.SnapshotID.Epoch)
 	if p.Position > 0 {
 		// What one leader sent in one epoch is continued with nobody else, and from where it ended.
-		if d.server != voter || d.snapshot != id || d.epoch != p.CurrentLeader.LeaderEpoch || p.Position > int64(len(d.content)) {
+		if d.Server != voter || d.Snapshot != id || d.epoch != p.CurrentLeader.LeaderEpoch || p.Position > int64(len(d.Content)) {
 			return fmt.Errorf("%s asked %s in epoch %d for snapshot %s from byte %d; it had %d bytes of %s from %s in epoch %d",
-				t.pod, voter, p.CurrentLeader.LeaderEpoch, id, p.Position, len(d.content), d.snapshot, d.server, d.epoch)
+				t.pod, voter, p.CurrentLeader.LeaderEpoch, id, p.Position, len(d.Content), d.Snapshot, d.Server, d.epoch)
 		}
 	}
 	if len(t.flips) > 0 {
 		if at := t.flips[0] - p.Position; at >= 0 && at < int64(len(p.Bytes)) {
 			p.Bytes[at] ^= 0x10
 			t.flips = t.flips[1:]
-			t.seen.flipped++
+			t.seen.Flipped++
 		}
 	}
 	return nil
 }
 
 // carry writes bytes of a snapshot at the pace that was set, up to the gate.
-func (t *tap) carry(dst io.Writer, data []byte, voter string) error {
+func (t *Tap) carry(dst io.Writer, data []byte, voter string) error {
 	const slice = 8 << 10
 	for len(data) > 0 {
 		t.mu.Lock()
 		n, rate, g := int64(min(len(data), slice)), t.rate, t.gate
 		if g != nil {
-			if left := g.at - t.passed; left > 0 {
+			if left := g.At - t.passed; left > 0 {
 				n = min(n, left)
 			} else {
 				g.reach(voter)
@@ -398,8 +397,8 @@ func (t *tap) carry(dst io.Writer, data []byte, voter string) error {
 		data = data[n:]
 		t.mu.Lock()
 		t.passed += n
-		t.seen.bytes += n
-		if g != nil && t.gate == g && t.passed >= g.at {
+		t.seen.Bytes += n
+		if g != nil && t.gate == g && t.passed >= g.At {
 			g.reach(voter)
 		}
 		t.mu.Unlock()
@@ -408,17 +407,17 @@ func (t *tap) carry(dst io.Writer, data []byte, voter string) error {
 }
 
 // reach tells who waits. The caller holds the tap's lock.
-func (g *gate) reach(voter string) {
+func (g *Gate) reach(voter string) {
 	select {
-	case <-g.reached:
+	case <-g.Reached:
 	default:
-		g.server = voter
-		close(g.reached)
+		g.Server = voter
+		close(g.Reached)
 	}
 }
 
 // stopped lets nothing through until the gate is taken away, and then ends the connection.
-func (t *tap) stopped(g *gate) error {
+func (t *Tap) stopped(g *Gate) error {
 	for {
 		t.mu.Lock()
 		over := t.gate != g
@@ -429,7 +428,7 @@ func (t *tap) stopped(g *gate) error {
 	}
 }
 
-func (t *tap) pause(d time.Duration) bool {
+func (t *Tap) pause(d time.Duration) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {
@@ -440,36 +439,36 @@ func (t *tap) pause(d time.Duration) bool {
 	}
 }
 
-// awaitWhole tells when a whole snapshot has passed.
-func (t *tap) awaitWhole() *gate { return t.await(math.MaxInt64/2, false) }
+// AwaitWhole returns a gate that is reached when a download is complete.
+func (t *Tap) AwaitWhole() *Gate { return t.Await(math.MaxInt64/2, false) }
 
-// open takes the gate away.
-func (t *tap) open() {
+// Open removes the gate.
+func (t *Tap) Open() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.gate = nil
 }
 
 // arrived notes a piece that passed whole.
-func (t *tap) arrived(p *kmsg.FetchSnapshotResponseTopicPartition, voter string) {
+func (t *Tap) arrived(p *kmsg.FetchSnapshotResponseTopicPartition, voter string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.seen.pieces++
-	d := &t.seen.last
+	t.seen.Pieces++
+	d := &t.seen.Last
 	if p.Position == 0 {
-		begun := download{server: voter, snapshot: snapshotName(p.SnapshotID.EndOffset, p.SnapshotID.Epoch), epoch: p.CurrentLeader.LeaderEpoch}
+		begun := Download{Server: voter, Snapshot: SnapshotName(p.SnapshotID.EndOffset, p.SnapshotID.Epoch), epoch: p.CurrentLeader.LeaderEpoch}
 		// The first piece may come twice: late, and asked for again.
-		if d.server != begun.server || d.snapshot != begun.snapshot || d.epoch != begun.epoch || d.beyondFirst {
-			t.seen.downloads++
+		if d.Server != begun.Server || d.Snapshot != begun.Snapshot || d.epoch != begun.epoch || d.beyondFirst {
+			t.seen.Downloads++
 		}
 		*d = begun
 	}
-	d.size, d.beyondFirst = p.Size, p.Position > 0
-	d.content = append(d.content[:p.Position], p.Bytes...)
-	if d.whole() && t.gate != nil {
+	d.Size, d.beyondFirst = p.Size, p.Position > 0
+	d.Content = append(d.Content[:p.Position], p.Bytes...)
+	if d.Whole() && t.gate != nil {
 		t.gate.reach(voter)
 	}
 }
 
-// snapshotName is how Kafka names a snapshot.
-func snapshotName(end int64, epoch int32) string { return fmt.Sprintf("%020d-%010d", end, epoch) }
+// SnapshotName is how Kafka names a snapshot.
+func SnapshotName(end int64, epoch int32) string { return fmt.Sprintf("%020d-%010d", end, epoch) }
