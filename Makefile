@@ -354,9 +354,14 @@ chaos: build ## Check client histories under process, network and disk faults; D
 
 .PHONY: soak
 soak: DURATION = 30m
-soak: build ## Check retention, compaction and leaks under faults and rolling updates; DURATION=30m SEED=n.
+soak: build ## Check retention, compaction, statuses and leaks under faults and rolling updates; DURATION=30m SEED=n.
 	go build -o $(BIN)/proofs/ ./test/chaos
 	$(BIN)/proofs/chaos -soak -duration $(DURATION) -seed $(SEED) $(CHAOS_ARGS)
+
+.PHONY: soak-mutants
+soak-mutants: build ## Check that the soak test's status checker catches an operator that reports false statuses.
+	go build -o $(BIN)/proofs/ ./test/chaos
+	$(BIN)/proofs/chaos -soak -mutants -seed $(SEED) $(CHAOS_ARGS)
 
 .PHONY: chaos-unsafe
 chaos-unsafe: build ## Check that chaos detects data loss when unreplicated partitions are rolled back; SEED=n.

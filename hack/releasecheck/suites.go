@@ -75,6 +75,7 @@ func suites() []suite {
 
 		suite{Name: "chaos-unsafe"},
 		suite{Name: "chaos", Root: true},
+		suite{Name: "soak-mutants"},
 		suite{Name: "soak", Root: true},
 	)
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/quorum/observer"
+	"github.com/highwater-io/highwater/test/chaos/internal/claims"
 	"github.com/highwater-io/highwater/test/devcluster"
 )
 
@@ -75,6 +76,7 @@ type audit struct {
 
 	// recording keeps what finishAudit compares, which grows with the length of the run.
 	recording bool
+	causes    claims.Causes
 
 	mu         sync.Mutex
 	seen       []position         // of the committed metadata
@@ -134,6 +136,9 @@ func (c *chaos) startAudit(ctx context.Context, recording bool, topics ...string
 // watchPods notes containers that ended and were not killed: a node must not end by itself, but on a disk that is not its.
 func (a *audit) watchPods(ctx context.Context) error {
 	return devcluster.Watch(ctx, a.client, &corev1.PodList{}, func(pod *corev1.Pod, _ bool) error {
+		if pod.DeletionTimestamp != nil {
+			a.causes.Begin(pod.Name, hwv1alpha1.ReasonNodeShuttingDown)(time.Now())
+		}
 		for _, s := range pod.Status.ContainerStatuses {
 			for _, ended := range []*corev1.ContainerStateTerminated{s.State.Terminated, s.LastTerminationState.Terminated} {
 				if stopped := ended != nil && ended.ExitCode == 0 && pod.DeletionTimestamp != nil; !stopped {
@@ -223,13 +228,21 @@ func (a *audit) note(p *hwv1alpha1.Partition, now time.Time) {
 // disturbed notes that the operator, or the quorum that it follows, is hit just now. What was committed a moment ago may
 // not have been written yet.
 func (a *audit) disturbed(felt time.Duration) {
-	if !a.recording {
-		return
-	}
 	now := time.Now()
+	a.causes.Begin(claims.AnyPod, unresponsive...)(now.Add(felt)) // A new registration may erase the real cause meanwhile.
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	if !a.recording {
+		a.disturbing = slices.DeleteFunc(a.disturbing, func(h hit) bool { return h.until.Before(now) })
+	}
 	a.disturbing = append(a.disturbing, hit{now.Add(-2 * time.Second), now.Add(felt)})
+}
+
+// isDisturbed reports whether the operator may be unable to follow the metadata now.
+func (a *audit) isDisturbed(now time.Time) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return slices.ContainsFunc(a.disturbing, func(h hit) bool { return now.Before(h.until) })
 }
 
 // quorumLeader is who leads the quorum.

@@ -11,8 +11,10 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/localkube"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/test/chaos/internal/claims"
 	"github.com/highwater-io/highwater/test/loopvolume"
 )
 
@@ -105,6 +107,7 @@ func (c *chaos) canFill() error {
 // diskFull fills the volume to the last byte until the node says that it serves no more, and for a while.
 func (p *player) diskFull() error {
 	node := p.disks.small
+	defer p.justify(node.Pod, hwv1alpha1.ReasonLogDirOffline)()
 	file, err := node.Fill(0)
 	if err == nil {
 		err = p.Eventually(p.ctx, 60*time.Second, func(ctx context.Context) error {
@@ -283,6 +286,7 @@ func (p *player) backAndKept(pod string) error {
 func (p *player) wipedDisk() error {
 	pod, began := p.victim(), time.Now().Truncate(time.Second)
 	p.note("%s", pod)
+	defer p.justify(claims.AnyPod, hwv1alpha1.ReasonVolumeLost)()
 	if err := p.replace(pod, ""); err != nil {
 		return err
 	}

@@ -21,11 +21,13 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/highwater-io/highwater/internal/localkube"
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
 	"github.com/highwater-io/highwater/test/devcluster"
+	"github.com/highwater-io/highwater/test/internal/snapshottap"
 )
 
 // dataNodes is how many test/chaos/cluster has; their ids begin with 0.
@@ -45,11 +47,18 @@ func main() {
 	faults := flag.String("faults", "", "the kinds of faults, with commas; all when empty")
 	flag.BoolVar(&c.unsafe, "unsafe", false, "have a single replica of each partition and set its disk back: the losses must be found")
 	soaking := flag.Bool("soak", false, "run the soak test: retention, compaction, rolling updates and a check for leaks")
+	mutants := flag.Bool("mutants", false, "with -soak: check that the status checker catches an operator with deliberate bugs")
 	p := &devcluster.Proof{Name: "chaos", Samples: "test/chaos/cluster", Options: devcluster.Options{MaxBackoff: 2 * time.Second}}
 	p.Ready = func(context.Context) (err error) {
 		switch {
 		case c.unsafe && *soaking:
 			return errors.New("-unsafe and -soak are different tests: pass only one")
+		case *mutants && !*soaking:
+			return errors.New("-mutants tests the soak test's status checker: add -soak")
+		case *mutants:
+			p.Name, p.Samples, c.chosen = "soak-mutants", "test/chaos/soak", statusKinds
+			p.Options.Bin, err = buildMutants(p.Options.Bin)
+			return err
 		case *soaking:
 			p.Name, p.Samples, c.maxAhead = "soak", "test/chaos/soak", soakMaxAhead
 			c.chosen, err = choose(slices.Concat(kinds, soakKinds), *faults)
@@ -66,6 +75,8 @@ func main() {
 		err := c.prepare(ctx)
 		switch {
 		case err != nil:
+		case *mutants:
+			err = (&soak{chaos: &c}).catchMutants(ctx)
 		case *soaking:
 			err = (&soak{chaos: &c}).run(ctx)
 		default:
@@ -94,6 +105,8 @@ type chaos struct {
 	audit               *audit
 	background          *background
 	disks               *disks
+	// tap is set while a fault controls the download of a metadata snapshot.
+	tap atomic.Pointer[snapshottap.Tap]
 
 	mu       sync.Mutex
 	injected map[string]int

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/localkube"
+	"github.com/highwater-io/highwater/test/chaos/internal/claims"
 	"github.com/highwater-io/highwater/test/devcluster"
 )
 
@@ -76,12 +77,14 @@ func (c *chaos) round(ctx context.Context, n int, s step) error {
 			return err
 		}
 	}
-	acked, ago := c.clients.record.progress()
-	over := ""
+	over, progress := "", ""
+	if acked, ago := c.clients.record.progress(); acked > 0 {
+		progress = fmt.Sprintf("; %d records acknowledged, the last %v ago", acked, ago.Round(time.Millisecond))
+	}
 	if s.over != nil {
 		over = " and " + s.over.kind.name
 	}
-	c.Say("%3d %s%s for %v; %d records acknowledged, the last %v ago", n, s.kind.name, over, s.hold.Round(100*time.Millisecond), acked, ago.Round(time.Millisecond))
+	c.Say("%3d %s%s for %v%s", n, s.kind.name, over, s.hold.Round(100*time.Millisecond), progress)
 	var playing sync.WaitGroup
 	var overErr error
 	if s.over != nil {
@@ -105,6 +108,7 @@ func (c *chaos) round(ctx context.Context, n int, s step) error {
 func (c *chaos) playOne(ctx context.Context, s step) error {
 	p := &player{chaos: c, ctx: ctx, step: s, random: rand.New(rand.NewPCG(s.seed, 0))}
 	p.harsh = !c.unsafe && p.random.IntN(2) == 0 && c.mortal == nil
+	defer p.justify(claims.AnyPod, s.kind.reasons()...)()
 	err := s.kind.play(p)
 	switch {
 	case errors.Is(err, errSkipped):
@@ -117,6 +121,12 @@ func (c *chaos) playOne(ctx context.Context, s step) error {
 	defer c.mu.Unlock()
 	c.injected[s.kind.name]++
 	return nil
+}
+
+// justify allows reasons in the status until end is called.
+func (p *player) justify(pod string, reasons ...string) (end func()) {
+	endAt := p.audit.causes.Begin(pod, reasons...)
+	return func() { endAt(time.Now()) }
 }
 
 func (p *player) hold() error { return p.Wait(p.ctx, p.step.hold) }

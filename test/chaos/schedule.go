@@ -18,6 +18,8 @@ type kind struct {
 	alone bool
 	// killsAny ends processes without regard to chaos.mortal.
 	killsAny bool
+	// announced marks a fault that brokers report themselves, so that no broker may count as unresponsive.
+	announced bool
 	// needs says why it can't be injected here; nil when it can.
 	needs func(*chaos) error
 	play  func(*player) error
@@ -41,7 +43,7 @@ var kinds = []kind{
 	{name: "resets", play: (*player).resets},
 	{name: "half-open", play: (*player).halfOpen},
 	{name: "clock", play: (*player).clock},
-	{name: "disk-full", alone: true, needs: (*chaos).canFill, play: (*player).diskFull},
+	{name: "disk-full", alone: true, announced: true, needs: (*chaos).canFill, play: (*player).diskFull},
 	{name: "wiped-disk", loss: true, play: (*player).wipedDisk},
 	{name: "emptied-logs", loss: true, play: (*player).emptiedLogs},
 	{name: "old-disk", loss: true, play: (*player).oldDisk},

@@ -28,7 +28,7 @@ type soakWorkload interface {
 
 // soakWorkloads are created in this order, before any of them runs. To cover a new feature, add its workload here and
 // its manifests to test/chaos/soak.
-var soakWorkloads = []func(context.Context, *soak) (soakWorkload, error){newLogs, newGroupChurn, newTopicChurn}
+var soakWorkloads = []func(context.Context, *soak) (soakWorkload, error){newLogs, newGroupChurn, newTopicChurn, newStatusChecker}
 
 // soak is the mode of the chaos test that can run for hours.
 type soak struct {
@@ -60,6 +60,9 @@ func (s *soak) run(ctx context.Context) error {
 	}
 	err = s.playPhases(ctx)
 	usage.stop()
+	if err == nil {
+		err = s.playStatusFaults(ctx)
+	}
 	if err == nil {
 		err = s.recovers(ctx)
 	}
@@ -131,6 +134,16 @@ func (s *soak) playPhases(ctx context.Context) error {
 		s.Say("phase %d of 3: faults may end only %s", i+2, strings.Join(s.mortal, " and "))
 		if err := s.play(ctx, newSchedule(s.seed+uint64(i)+1, sparing), s.duration*3/8); err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+func (s *soak) playStatusFaults(ctx context.Context) error {
+	s.Say("faults for the status checker")
+	for i, k := range statusKinds {
+		if err := s.round(ctx, i+1, step{kind: k, seed: s.seed, hold: 2 * time.Second}); err != nil {
+			return fmt.Errorf("%s: %w", k.name, err)
 		}
 	}
 	return nil

@@ -19,7 +19,7 @@ import (
 var soakKinds = []kind{
 	{name: "outage", play: (*player).outage},
 	{name: "long-outage", alone: true, play: (*player).longOutage},
-	{name: "rolling-update", alone: true, killsAny: true, play: (*player).rollingUpdate},
+	{name: "rolling-update", alone: true, killsAny: true, announced: true, play: (*player).rollingUpdate},
 }
 
 // soakMaxAhead keeps disk use comparable between quarters. A coordinator stamps its records with its own clock, and as in
@@ -31,18 +31,27 @@ var faultsDuringUpdate = []string{"kill-node", "kill-operator", "pause-node", "c
 
 // rollingUpdate has the operator restart every node, and injects 2 other faults meanwhile.
 func (p *player) rollingUpdate() error {
+	return p.update(fmt.Sprintf(`{"restartedAt":%q}`, time.Now().UTC().Format(time.RFC3339)), func() error {
+		others := slices.DeleteFunc(slices.Clone(p.chosen), func(k kind) bool { return !slices.Contains(faultsDuringUpdate, k.name) })
+		plan := newSchedule(p.step.seed, others)
+		for range min(2, len(others)) {
+			if err := errors.Join(p.hold(), p.playOne(p.ctx, plan.next())); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// update merges JSON into the ReplicaSet's spec, calls meanwhile, and waits until the rolling update has finished.
+func (p *player) update(spec string, meanwhile func() error) error {
 	rs := &hwv1alpha1.ReplicaSet{}
 	rs.Namespace, rs.Name = devcluster.Namespace, devcluster.SampleReplicaSet
-	patch := fmt.Appendf(nil, `{"spec":{"restartedAt":%q}}`, time.Now().UTC().Format(time.RFC3339))
-	if err := p.Client.Patch(p.ctx, rs, client.RawPatch("application/merge-patch+json", patch)); err != nil {
+	if err := p.Client.Patch(p.ctx, rs, client.RawPatch("application/merge-patch+json", []byte(`{"spec":`+spec+`}`))); err != nil {
 		return err
 	}
-	others := slices.DeleteFunc(slices.Clone(p.chosen), func(k kind) bool { return !slices.Contains(faultsDuringUpdate, k.name) })
-	plan := newSchedule(p.step.seed, others)
-	for range min(2, len(others)) {
-		if err := errors.Join(p.hold(), p.playOne(p.ctx, plan.next())); err != nil {
-			return err
-		}
+	if err := meanwhile(); err != nil {
+		return err
 	}
 	return p.Eventually(p.ctx, 5*time.Minute, func(ctx context.Context) error {
 		now, err := p.ReplicaSet(ctx, rs.Name)

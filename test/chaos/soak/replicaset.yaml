@@ -8,6 +8,9 @@ spec:
   quorum:
     voters: 3
     mode: Dedicated
+    resources: # so that a change of spec.resources restarts only the brokers
+      requests:
+        cpu: 50m
     storage:
       size: 1Gi
     snapshots:
