@@ -110,10 +110,21 @@ func TestClientsShareABucketIfTheyAgreeInThePartsOfTheEntity(t *testing.T) {
 	}
 }
 
-func TestDefaultAppliesToAnEmptyClientID(t *testing.T) {
-	for _, entity := range []string{"client-id", "user client-id", "user=alice client-id"} {
-		if newBench(t, entity).produce("alice", "", 2*burst) == 0 {
-			t.Errorf("%q: a client without an ID is not throttled", entity)
+// The expectations are what the ClientQuotaManager of Kafka 4.1.2 returns for each combination of levels.
+func TestOnlyUserQuotasApplyToAnEmptyClientID(t *testing.T) {
+	for combination := range 1 << len(levels) {
+		b, want := newBench(t), 0.0
+		for i, entity := range levels {
+			if combination>>i&1 == 0 {
+				continue
+			}
+			b.set(entity, Produce, float64(i+1))
+			if want == 0 && (entity == "user=alice" || entity == "user") {
+				want = float64(i + 1)
+			}
+		}
+		if got, ok := b.Lookup(Produce, "alice", ""); got.bytesPerSecond != want || ok != (want > 0) {
+			t.Errorf("levels %08b: level %v applies, want %v", combination, got.bytesPerSecond, want)
 		}
 	}
 }

@@ -86,6 +86,9 @@ type Limit struct {
 
 func (r rules) lookup(kind Kind, user, clientID string) (Limit, bool) {
 	for _, l := range precedence {
+		if clientID == "" && l.client != absent {
+			continue // As in Kafka, not even the default client ID matches an empty one.
+		}
 		e := entity{level: l}
 		if l.user == named {
 			e.userName = user
