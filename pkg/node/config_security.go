@@ -22,7 +22,8 @@ type Security struct {
 	// SuperUsers lists the principals that ACLs do not restrict, such as User:admin.
 	SuperUsers []string
 	// ServiceAccountKeysFile holds the issuer and the public keys of ServiceAccount tokens, as a JSON Web Key Set with
-	// the additional member "issuer". The node reloads it when it changes.
+	// the additional member "issuer". The optional member "previousIssuers" lists further accepted ones, each as an object
+	// with an "issuer". The node reloads the file when it changes.
 	ServiceAccountKeysFile string
 }
 

@@ -56,7 +56,7 @@ func (f *KeyFile) reload() error {
 		return err
 	}
 	f.apply(content, keys)
-	f.logger.Info("loaded the ServiceAccount keys", "issuer", keys.issuer, "keys", len(keys.keys))
+	f.logger.Info("loaded the ServiceAccount keys", "issuer", keys.issuer, "previousIssuers", len(keys.previous), "keys", len(keys.keys))
 	return nil
 }
 

@@ -21,7 +21,13 @@ const (
 // keySet holds the issuer of ServiceAccount tokens and its public keys. It is immutable.
 type keySet struct {
 	issuer string
-	keys   []signingKey
+	// previous has the issuers whose tokens are still in use. The keys apply to all issuers, as in the API server.
+	previous []previousIssuer
+	keys     []signingKey
+}
+
+type previousIssuer struct {
+	Issuer string `json:"issuer"`
 }
 
 type signingKey struct {
@@ -30,12 +36,13 @@ type signingKey struct {
 	der    string // identifies the key across reloads
 }
 
-// parseKeySet reads a JSON Web Key Set with the additional member "issuer". It skips keys that cannot verify a token
-// (RFC 7517, section 5).
+// parseKeySet reads a JSON Web Key Set with the additional members "issuer" and "previousIssuers". It skips keys that
+// cannot verify a token (RFC 7517, section 5).
 func parseKeySet(content []byte) (*keySet, error) {
 	var file struct {
-		Issuer string            `json:"issuer"`
-		Keys   []json.RawMessage `json:"keys"`
+		Issuer   string            `json:"issuer"`
+		Previous []previousIssuer  `json:"previousIssuers"`
+		Keys     []json.RawMessage `json:"keys"`
 	}
 	if err := json.Unmarshal(content, &file); err != nil {
 		return nil, fmt.Errorf("not a JSON Web Key Set: %w", err)
@@ -46,7 +53,7 @@ func parseKeySet(content []byte) (*keySet, error) {
 	if len(file.Keys) > maxKeys {
 		return nil, fmt.Errorf("%d keys exceed the limit of %d", len(file.Keys), maxKeys)
 	}
-	set := &keySet{issuer: file.Issuer}
+	set := &keySet{issuer: file.Issuer, previous: file.Previous}
 	for _, raw := range file.Keys {
 		var key jose.JSONWebKey
 		if key.UnmarshalJSON(raw) != nil || !verifiesTokens(key) {
@@ -91,7 +98,11 @@ func (s *keySet) verify(token *jwt.JSONWebToken) (jwt.Claims, signingKey, error)
 	return jwt.Claims{}, signingKey{}, err
 }
 
+func (s *keySet) accepts(issuer string) bool {
+	return issuer == s.issuer || issuer != "" && slices.Contains(s.previous, previousIssuer{issuer})
+}
+
 // trusts reports whether the issuer's key is in the set, which may be nil.
 func (s *keySet) trusts(issuer string, key signingKey) bool {
-	return s != nil && s.issuer == issuer && slices.ContainsFunc(s.keys, func(other signingKey) bool { return other.der == key.der })
+	return s != nil && s.accepts(issuer) && slices.ContainsFunc(s.keys, func(other signingKey) bool { return other.der == key.der })
 }

@@ -23,8 +23,8 @@ var serviceAccountSubject = regexp.MustCompile(`^system:serviceaccount:[a-z0-9-]
 
 var errNoKeys = errors.New("the broker has no ServiceAccount keys yet; check the file in --service-account-keys")
 
-// verifyToken returns the session of a ServiceAccount token. It lasts until the token expires, its key is withdrawn,
-// or its principal has no login grant.
+// verifyToken returns the session of a ServiceAccount token. It lasts until the token expires, its key or issuer is
+// withdrawn, or its principal has no login grant.
 func (a *Authenticator) verifyToken(text string) (*wire.Session, error) {
 	token, err := jwt.ParseSigned(text, tokenAlgorithms)
 	if err != nil {
@@ -38,13 +38,16 @@ func (a *Authenticator) verifyToken(text string) (*wire.Session, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := checkClaims(claims, keys.issuer, a.options.Scope.Audience(), a.options.Now()); err != nil {
+	if !keys.accepts(claims.Issuer) {
+		return nil, fmt.Errorf("the token of %q has the issuer %q instead of %q", claims.Subject, claims.Issuer, keys.issuer)
+	}
+	if err := checkClaims(claims, a.options.Scope.Audience(), a.options.Now()); err != nil {
 		return nil, err
 	}
 	principal, issuer := user(claims.Subject), claims.Issuer
 	session := &wire.Session{Principal: principal, Expires: claims.Expiry.Time(), Check: func() error {
 		if !a.keys.Load().trusts(issuer, signer) {
-			return errors.New("the key that signed the token is no longer trusted")
+			return errors.New("the token's issuer or signing key is no longer trusted")
 		}
 		if !login.HasAny(a.image.Load(), principal.String()) {
 			return fmt.Errorf("%s has no login grant; create a User for the ServiceAccount", principal)
@@ -58,7 +61,7 @@ func (a *Authenticator) verifyToken(text string) (*wire.Session, error) {
 }
 
 // checkClaims validates claims whose signature is verified, which makes them safe to log.
-func checkClaims(claims jwt.Claims, issuer, audience string, now time.Time) error {
+func checkClaims(claims jwt.Claims, audience string, now time.Time) error {
 	switch {
 	case !serviceAccountSubject.MatchString(claims.Subject):
 		return fmt.Errorf("the token's subject %q is not a ServiceAccount", claims.Subject)
@@ -67,12 +70,10 @@ func checkClaims(claims jwt.Claims, issuer, audience string, now time.Time) erro
 	case !now.Before(claims.Expiry.Time()):
 		return fmt.Errorf("the token of %s expired at %s; the client must read its token file again", claims.Subject, claims.Expiry.Time().UTC().Format(time.RFC3339))
 	}
-	err := claims.ValidateWithLeeway(jwt.Expected{Issuer: issuer, AnyAudience: jwt.Audience{audience}, Time: now}, clockSkew)
+	err := claims.ValidateWithLeeway(jwt.Expected{AnyAudience: jwt.Audience{audience}, Time: now}, clockSkew)
 	switch {
 	case errors.Is(err, jwt.ErrInvalidAudience):
 		return fmt.Errorf("the token of %s has the audience %q; project one with the audience %s", claims.Subject, []string(claims.Audience), audience)
-	case errors.Is(err, jwt.ErrInvalidIssuer):
-		return fmt.Errorf("the token of %s has the issuer %q instead of %q", claims.Subject, claims.Issuer, issuer)
 	case err != nil:
 		return fmt.Errorf("the token of %s is invalid; check the clocks: %w", claims.Subject, err)
 	}

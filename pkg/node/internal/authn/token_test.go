@@ -64,6 +64,7 @@ func TestTokens(t *testing.T) {
 		"other ReplicaSet":      {with(func(c *jwt.Claims) { c.Audience = jwt.Audience{audience + "2"} }), "audience"},
 		"no audience":           {with(func(c *jwt.Claims) { c.Audience = nil }), "audience"},
 		"other issuer":          {with(func(c *jwt.Claims) { c.Issuer = "https://example.com" }), "issuer"},
+		"no issuer":             {with(func(c *jwt.Claims) { c.Issuer = "" }), "issuer"},
 		"no expiry":             {with(func(c *jwt.Claims) { c.Expiry = nil }), "does not expire"},
 		"just expired":          {with(func(c *jwt.Claims) { c.Expiry = at(0) }), "expired at 2030-01-01T00:00:00Z"},
 		"not yet valid":         {with(func(c *jwt.Claims) { c.NotBefore = at(clockSkew + time.Second) }), "not valid yet"},
@@ -121,6 +122,11 @@ func TestTokenSessionsFollowTheKeyFileAndTheGrant(t *testing.T) {
 	f, path := newFixture(t, granted("User:"+account, "id")), filepath.Join(t.TempDir(), "keys.json")
 	var log bytes.Buffer
 	file := f.KeyFile(path, slog.New(slog.NewTextHandler(&log, nil)))
+	withNewIssuer := func(signer tokentest.Issuer) []byte {
+		member := `"issuer":"` + tokentest.IssuerURL + `"`
+		changed := `"issuer":"https://new.example","previousIssuers":[{` + member + `,"replacedAt":"2030-01-01T00:00:00Z"}]`
+		return bytes.Replace(tokentest.KeyFile(signer), []byte(member), []byte(changed), 1)
+	}
 	var session *wire.Session
 	for _, step := range []struct {
 		name              string
@@ -135,6 +141,8 @@ func TestTokenSessionsFollowTheKeyFileAndTheGrant(t *testing.T) {
 		{"oversized", append(tokentest.KeyFile(next), bytes.Repeat([]byte{' '}, maxKeyFileBytes)...), true, false},
 		{"key added", bytes.Replace(tokentest.KeyFile(next, old), []byte("["), []byte(`[{"kty":"future"},`), 1), true, true},
 		{"key withdrawn", tokentest.KeyFile(next), false, true},
+		{"previous issuer", withNewIssuer(old), true, true},
+		{"previous issuer, key withdrawn", withNewIssuer(next), false, true},
 		{"other issuer", bytes.Replace(tokentest.KeyFile(old), []byte("https"), []byte("http"), 1), false, true},
 		{"deleted", nil, false, true},
 		{"restored", tokentest.KeyFile(old), true, true},
