@@ -10,6 +10,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -34,6 +35,7 @@ type Conn struct {
 	maxBytes int32
 	peer     VersionTable
 	features Features
+	received atomic.Int64
 
 	sending sync.Mutex // held while a request is written and queued
 	next    int32      // correlation id, guarded by sending
@@ -85,6 +87,9 @@ func (c *Conn) LocalAddr() net.Addr { return c.net.LocalAddr() }
 
 // Features are what the server told on connecting.
 func (c *Conn) Features() Features { return c.features }
+
+// ReceivedBytes counts the bytes of all responses so far, including one that is incomplete.
+func (c *Conn) ReceivedBytes() int64 { return c.received.Load() }
 
 // Version returns the highest version of key that both sides speak, ours going up to highest.
 func (c *Conn) Version(key, highest int16) (int16, bool) {
@@ -239,9 +244,18 @@ func (c *Conn) fail(reason error) {
 	}
 }
 
+// countingReader reads a Conn's socket and maintains its ReceivedBytes.
+type countingReader struct{ conn *Conn }
+
+func (r countingReader) Read(p []byte) (int, error) {
+	n, err := r.conn.net.Read(p)
+	r.conn.received.Add(int64(n))
+	return n, err
+}
+
 func (c *Conn) readLoop() {
 	defer close(c.done)
-	in := bufio.NewReaderSize(c.net, 16<<10)
+	in := bufio.NewReaderSize(countingReader{c}, 16<<10)
 	for {
 		err := c.readOne(in)
 		if err != nil {

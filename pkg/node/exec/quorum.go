@@ -173,6 +173,11 @@ func (q *Quorum) HandleResponse(now ident.Instant, from ident.NodeID, correlatio
 	return q.step(now, raft.Response{From: from, Correlation: correlation, Msg: m, Err: err})
 }
 
+// FetchReceiving restarts the timeout of a fetch whose response is still arriving.
+func (q *Quorum) FetchReceiving(now ident.Instant, correlation uint64) error {
+	return q.step(now, raft.FetchReceiving{Correlation: correlation})
+}
+
 // Unreachable hints that a node's connection was reset and that it refuses a new one.
 func (q *Quorum) Unreachable(now ident.Instant, id ident.NodeID) error {
 	return q.step(now, raft.Unreachable{Node: id})

@@ -60,6 +60,9 @@ type (
 		Msg         Message
 		Err         error
 	}
+	// FetchReceiving reports that more of the response to a fetch has arrived. A leader never splits a batch, so on a
+	// slow link even the response to the smallest fetch can outlast the timeout.
+	FetchReceiving struct{ Correlation uint64 }
 	// AppendDone follows each append that was asked for, and each proposal. Voters lists the voter sets among
 	// the appended control records.
 	AppendDone struct {
@@ -102,6 +105,7 @@ func (Start) event()             {}
 func (Tick) event()              {}
 func (Request) event()           {}
 func (Response) event()          {}
+func (FetchReceiving) event()    {}
 func (AppendDone) event()        {}
 func (AppendRefused) event()     {}
 func (TruncateDone) event()      {}

@@ -96,8 +96,15 @@ func (n *Node) maybeFetch() {
 	})
 }
 
-// pieceMinBytes is what a fetch asks for at least.
-const pieceMinBytes = 16 << 10
+// onFetchReceiving restarts the timeout of the fetch in flight. It does not delay an election.
+func (n *Node) onFetchReceiving(ev FetchReceiving) {
+	if f := &n.fetch; f.correlation == ev.Correlation {
+		f.deadline = n.now.Add(n.cfg.FetchMaxWait + n.cfg.RequestTimeout)
+	}
+}
+
+// SmallestFetchBytes is the lowest MaxBytes to which timeouts reduce a fetch.
+const SmallestFetchBytes = 16 << 10
 
 func (n *Node) pieceBytes(limit int32) int32 {
 	if n.fetch.pieceBytes == 0 {
@@ -110,7 +117,7 @@ func (n *Node) pieceBytes(limit int32) int32 {
 // asking for as much again would get nowhere for ever.
 func (n *Node) askForLess() {
 	if f := &n.fetch; 2*n.now.Sub(f.sentAt) >= n.cfg.FetchMaxWait+n.cfg.RequestTimeout {
-		f.pieceBytes = max(f.asked/2, min(pieceMinBytes, f.asked))
+		f.pieceBytes = max(f.asked/2, min(SmallestFetchBytes, f.asked))
 	}
 }
 

@@ -104,6 +104,8 @@ func (n *Node) Step(now ident.Instant, ev Event, out *Effects) {
 		n.onRequest(ev)
 	case Response:
 		n.onResponse(ev)
+	case FetchReceiving:
+		n.onFetchReceiving(ev)
 	case AppendDone:
 		n.onAppendDone(ev)
 	case AppendRefused:

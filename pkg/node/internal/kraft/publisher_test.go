@@ -40,8 +40,14 @@ type soleVoter struct {
 
 func newSoleVoter(t *testing.T, fsys vfs.FS) *soleVoter {
 	t.Helper()
+	return newMember(t, fsys, 1000, &wire.Dialer{})
+}
+
+// newMember opens the voter, whose id is 1000, or an observer of it.
+func newMember(t *testing.T, fsys vfs.FS, id ident.NodeID, dialer *wire.Dialer) *soleVoter {
+	t.Helper()
 	cfg := config.Config{
-		NodeID: 1000, Voter: true, MetadataDir: "meta", DirectoryID: nodetest.UUID(9, 1000), AdvertisedController: "here:9093", Timing: config.DefaultTiming(),
+		NodeID: id, Voter: id == 1000, MetadataDir: "meta", DirectoryID: nodetest.UUID(9, id), AdvertisedController: "here:9093", Timing: config.DefaultTiming(),
 		ClusterID: nodetest.UUID(7, 1), TopicDefaults: config.TopicDefaults(1, false), DefaultReplicationFactor: 1, DefaultPartitions: 1,
 		Voters: []config.Voter{{ID: 1000, DirectoryID: nodetest.UUID(9, 1000), Host: "here", Port: 9093}},
 	}
@@ -52,7 +58,7 @@ func newSoleVoter(t *testing.T, fsys vfs.FS) *soleVoter {
 	if err := exec.FormatQuorum(fsys, filepath.Join("meta", log.DirName(ident.MetadataTopic, 0)), voters, 0); err != nil {
 		t.Fatal(err)
 	}
-	logger, dialer, fatal := slog.New(slog.DiscardHandler), &wire.Dialer{}, make(chan error, 16)
+	logger, fatal := slog.New(slog.DiscardHandler), make(chan error, 16)
 	m, err := Open(Options{
 		Config: cfg, Logger: logger, Clock: loop.NewClock(), Dir: logdir.New(fsys, cfg.MetadataDir, 0), Incarnation: nodetest.Incarnation, Dialer: dialer,
 		Settings: config.NewLive(config.Settings{}), Facts: facts.NewStream(nodetest.Incarnation, nodefact.Defaults{}), Metrics: NewMetrics(prometheus.NewRegistry()),

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/internal/ctrlclient"
@@ -22,6 +23,8 @@ import (
 type quorumPeers struct {
 	quorum *quorum
 	pool   *wire.Pool
+	// lastFetch is the correlation of the newest fetch. The core has abandoned all earlier ones.
+	lastFetch atomic.Uint64
 
 	mu      sync.Mutex
 	ctx     context.Context
@@ -88,7 +91,8 @@ func (p *quorumPeers) request(call outgoingCall) (raft.Message, error) {
 	switch call.Msg.(type) {
 	case *raft.FetchRequest, *raft.FetchSnapshotRequest:
 		// The time that the core gives these, and a lane of their own, so that nothing waits behind their many bytes.
-		lane, timeout = wire.LaneFetch, raft.DefaultFetchMaxWait+raft.DefaultRequestTimeout
+		lane, timeout = wire.LaneFetch, fetchTimeout
+		p.lastFetch.Store(call.Correlation)
 	}
 	// Connecting has its own timeout. A request that times out closes its connection, so on a slow link a shared timeout
 	// would make every attempt connect and fail again. The core ignores the late response, and the next one is in time.
@@ -103,6 +107,9 @@ func (p *quorumPeers) request(call outgoingCall) (raft.Message, error) {
 	highest := rpc.Versions[request.Key()][1]
 	if version, ok := conn.Version(request.Key(), highest); !ok || version < rpc.MinVersion(call.Msg) {
 		return nil, raft.ErrUnsupportedVersion
+	}
+	if fetch, ok := call.Msg.(*raft.FetchRequest); ok && fetch.MaxBytes == raft.SmallestFetchBytes {
+		return p.fetchSlowly(conn, call.Correlation, request, highest)
 	}
 	ctx, cancel := context.WithTimeout(p.ctx, timeout)
 	defer cancel()
