@@ -6,6 +6,10 @@ import "strings"
 // wait for one. The file is empty until the operator has decided, and otherwise holds the advertised host:port.
 const AddressPending = "pending"
 
+// GatedBrokersFile is an optional file in the directory of node.yaml, with a JSON array of the brokers that automatic
+// preferred leader election skips. It is not a key of node.yaml because earlier releases reject unknown keys.
+const GatedBrokersFile = "gated-brokers.json"
+
 // noRackPrefix cannot start a label value, which has no colons.
 const noRackPrefix = "none:"
 

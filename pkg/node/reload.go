@@ -3,12 +3,18 @@ package node
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"os"
+	"path/filepath"
+	"slices"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
 )
 
@@ -30,6 +36,7 @@ func (l *reloader) run(ctx context.Context) {
 	}
 	for {
 		l.reload()
+		l.reloadGatedBrokers()
 		select {
 		case <-ctx.Done():
 			return
@@ -69,6 +76,26 @@ func (l *reloader) reload() {
 	}
 	if settings.ReassignmentBytesPerSecond != before.ReassignmentBytesPerSecond {
 		l.logger.Info("reassignment throttle changed", "maxBytesPerSecond", shared.Reassignment.MaxBytesPerSecond)
+	}
+}
+
+// reloadGatedBrokers applies nodeapi.GatedBrokersFile. An invalid file changes nothing.
+func (l *reloader) reloadGatedBrokers() {
+	path := filepath.Join(filepath.Dir(l.file), nodeapi.GatedBrokersFile)
+	raw, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		raw, err = os.ReadFile(path) // the kubelet may have replaced the volume's directory during the lookup
+	}
+	var ids []ident.NodeID
+	if err == nil {
+		err = json.Unmarshal(raw, &ids)
+	}
+	switch {
+	case err != nil && !errors.Is(err, fs.ErrNotExist):
+		l.logger.Warn("failed to read the gated brokers; the previous list remains in effect", "file", path, "error", err)
+	case !slices.Equal(ids, l.live.GatedBrokers()):
+		l.live.SetGatedBrokers(ids)
+		l.logger.Info("gated brokers changed; automatic preferred leader election skips them", "brokers", ids)
 	}
 }
 

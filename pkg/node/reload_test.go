@@ -1,6 +1,7 @@
 package node
 
 import (
+	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -8,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
 )
 
@@ -76,6 +78,25 @@ func TestTopicCreationDefaultsAreReloaded(t *testing.T) {
 		l.reload()
 		if got := l.live.Current(); got != step.want {
 			t.Errorf("%s: got %+v, want %+v", step.text, got, step.want)
+		}
+	}
+}
+
+func TestGatedBrokersFollowTheirFile(t *testing.T) {
+	dir := t.TempDir()
+	path := filepath.Join(dir, nodeapi.GatedBrokersFile)
+	l := &reloader{file: filepath.Join(dir, "node.yaml"), logger: slog.New(slog.DiscardHandler), live: config.NewLive(config.Settings{})}
+	for _, step := range []struct{ content, want string }{{"", "[]"}, {"[0,2]", "[0 2]"}, {`[1,"x"]`, "[0 2]"}, {"[1]", "[1]"}, {"", "[]"}} {
+		err := os.RemoveAll(path)
+		if step.content != "" {
+			err = os.WriteFile(path, []byte(step.content), 0o600)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		l.reloadGatedBrokers()
+		if got := fmt.Sprint(l.live.GatedBrokers()); got != step.want {
+			t.Errorf("%q: got %s, want %s", step.content, got, step.want)
 		}
 	}
 }

@@ -91,3 +91,34 @@ func TestBalancingSkipsABrokerThatHasJustRegistered(t *testing.T) {
 		t.Errorf("broker %d leads after the next round, want 1", leader)
 	}
 }
+
+func TestOnlyBalancingSkipsAGatedBroker(t *testing.T) {
+	cfg := testConfig()
+	cfg.BalanceInterval = time.Minute
+	for cause, elect := range map[string]func(*harness){
+		"its gate opened": func(h *harness) {
+			h.c.SetGatedBrokers(nil)
+			h.run(cfg.BalanceInterval, 1, 2)
+		},
+		"a requested election": func(h *harness) { h.elect(electRequest(preferredElection, "t", 0)) },
+		"the leader failed":    func(h *harness) { h.run(10*time.Second, 1) },
+	} {
+		h := newHarness(t, cfg)
+		h.start(1, 2)
+		id := h.create("t", []int32{1, 2})
+		h.run(10*time.Second, 2)
+		h.c.SetGatedBrokers([]ident.NodeID{1})
+		h.heartbeat(1, nil)
+		if code := h.alter(h.proposal(2, id, 0, 2, 1)).ErrorCode; code != 0 {
+			t.Fatal(name(code))
+		}
+		h.run(3*cfg.BalanceInterval, 1, 2)
+		if leader := h.partition("t", 0).Leader; leader != 2 {
+			t.Fatalf("broker %d leads while broker 1 is gated, want 2", leader)
+		}
+		elect(h)
+		if leader := h.partition("t", 0).Leader; leader != 1 {
+			t.Errorf("broker %d leads after %s, want 1", leader, cause)
+		}
+	}
+}

@@ -32,6 +32,8 @@ type Controller struct {
 	nextBalance ident.Instant
 	unsettled   bool // settle has something to look at
 
+	gated []ident.NodeID // see SetGatedBrokers
+
 	surveys    map[ident.TopicPartition]*survey
 	nextSurvey ident.Instant // no survey has an earlier deadline
 }

@@ -177,6 +177,10 @@ const maxBalance = 1000
 // have its previous address, so clients and followers could not reach it.
 const balanceDelay = time.Minute
 
+// SetGatedBrokers replaces the brokers that periodic balancing skips because clients may not reach them. Failover and
+// requested elections can still choose them. The caller must not modify ids afterwards.
+func (c *Controller) SetGatedBrokers(ids []ident.NodeID) { c.gated = ids }
+
 func (c *Controller) justRegistered(id ident.NodeID) bool {
 	s := c.sessions[id]
 	return s != nil && c.now < s.newUntil
@@ -197,7 +201,8 @@ func (c *Controller) balance() []Decision {
 		for index, p := range topic.Partitions() {
 			// One that can't lead is no reason to try (KAFKA-9866), and one whose disk is slow would give it back.
 			first := preferred(p)
-			if p.Leader == ident.NoNode || p.Leader == first || !slices.Contains(p.ISR, first) || c.slow(first) || c.justRegistered(first) {
+			if p.Leader == ident.NoNode || p.Leader == first || !slices.Contains(p.ISR, first) || c.slow(first) ||
+				c.justRegistered(first) || slices.Contains(c.gated, first) {
 				continue
 			}
 			ch := s.change(ident.TopicPartition{Topic: topic.ID, Index: index}, p, ident.NoNode)

@@ -5,6 +5,8 @@ import (
 	"math"
 	"sync/atomic"
 	"time"
+
+	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 // Settings can change while the node runs. The zero value selects the defaults.
@@ -31,6 +33,7 @@ type Snapshots struct {
 type Live struct {
 	settings    atomic.Pointer[Settings]
 	volumeBytes atomic.Int64
+	gated       atomic.Pointer[[]ident.NodeID]
 }
 
 // NewLive returns a holder with initial settings.
@@ -38,6 +41,7 @@ func NewLive(settings Settings) *Live {
 	l := new(Live)
 	l.Set(settings)
 	l.SetVolume(math.MaxInt64)
+	l.SetGatedBrokers(nil)
 	return l
 }
 
@@ -46,6 +50,12 @@ func (l *Live) Current() Settings { return *l.settings.Load() }
 
 // Set replaces the settings.
 func (l *Live) Set(settings Settings) { l.settings.Store(&settings) }
+
+// GatedBrokers returns the brokers that leader balancing skips. The caller must not modify the result.
+func (l *Live) GatedBrokers() []ident.NodeID { return *l.gated.Load() }
+
+// SetGatedBrokers replaces the brokers that leader balancing skips.
+func (l *Live) SetGatedBrokers(ids []ident.NodeID) { l.gated.Store(&ids) }
 
 // SetVolume records the size of the metadata volume.
 func (l *Live) SetVolume(bytes int64) { l.volumeBytes.Store(bytes) }

@@ -31,7 +31,7 @@ type controllerLoop struct {
 	led    func() // is called when it has become the active controller
 	// registered says whether committed metadata has a broker.
 	registered func(ident.NodeID) bool
-	// settings has the current defaults for new topics.
+	// settings has the current defaults for new topics, and the gated brokers.
 	settings *config.Live
 
 	// The queue has no bound of its own, since the goroutine itself puts into it (by an append that tells that the
@@ -179,6 +179,7 @@ func (c *controllerLoop) decide(request kmsg.Request, send exec.Send) {
 func (c *controllerLoop) tick() {
 	c.activity.Begin()
 	c.noteContacts()
+	c.exec.Core().SetGatedBrokers(c.settings.GatedBrokers())
 	c.exec.Tick(c.clock.Now())
 }
 
