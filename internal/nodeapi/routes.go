@@ -34,6 +34,7 @@ func Routes() []Route {
 		{Method: http.MethodGet, Path: mtls.StatusPath, Public: true},
 		{Method: http.MethodGet, Path: "/facts", Roles: operator},
 		{Method: http.MethodPost, Path: "/facts/acknowledged", Roles: operator},
+		{Method: http.MethodGet, Path: StartupPath, Roles: operator},
 		{Method: http.MethodGet, Path: ReplicasPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},
 		{Method: http.MethodGet, Path: "/quorum/position", Roles: node},
 		{Method: http.MethodGet, Path: "/quorum/snapshot", Roles: node},

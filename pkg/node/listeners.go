@@ -56,7 +56,7 @@ func (n *Node) listen(ctx context.Context, started <-chan struct{}) error {
 	if err != nil {
 		return fmt.Errorf("--listener-http: %w", err)
 	}
-	server := httpapi.New(n.live, n.ready, n.facts, n.metrics.registry).WithMetadataLog(n.quorum)
+	server := httpapi.New(n.live, n.ready, n.facts, n.metrics.registry).WithMetadataLog(n.quorum).WithProgress(n.startup)
 	if n.broker != nil {
 		server.WithReplicas(n.broker.replicas)
 	}

@@ -123,6 +123,12 @@ func TestLivezPassesWhileTheMetadataLogIsRecovered(t *testing.T) {
 			t.Errorf("%s: %d %s, want %d", path, code, body, want)
 		}
 	}
+	if _, body := c.probe(0, "/startup"); !strings.Contains(body, `"loadingMetadata":true`) {
+		t.Errorf("/startup: %s", body)
+	}
 	close(resume)
 	c.waitReady(0)
+	if _, body := c.probe(0, "/startup"); strings.TrimSpace(body) != "{}" {
+		t.Errorf("/startup of a ready node: %s", body)
+	}
 }

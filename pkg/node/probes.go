@@ -7,15 +7,18 @@ import (
 	"net"
 	"sync"
 
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/node/internal/httpapi"
+	"github.com/highwater-io/highwater/pkg/node/internal/kraft"
 )
 
 // live backs /livez. It fails only when a loop is stuck, never because of a peer.
 func (n *Node) live() error { return n.watchdog.Err() }
 
-// openWithProbes serves /livez during open, which recovers the metadata log and loads a snapshot.
+// openWithProbes serves /livez and /startup during open, which recovers the metadata log and loads a snapshot.
 func (n *Node) openWithProbes(ctx context.Context) error {
-	stop, err := n.serveProbes(ctx, httpapi.NewStartup(n.live, errors.New("the node is loading its metadata log")))
+	server := httpapi.NewStartup(n.live, errors.New("the node is loading its metadata log"))
+	stop, err := n.serveProbes(ctx, server.WithProgress(func() nodeapi.Startup { return kraft.Loading(n.metadataDir) }))
 	if err != nil {
 		return err
 	}
@@ -60,4 +63,13 @@ func (n *Node) ready() error {
 		return errors.New("this voter has not caught up with a leader of the metadata quorum since it started")
 	}
 	return nil
+}
+
+// startup backs /startup once the node is open.
+func (n *Node) startup() nodeapi.Startup {
+	s := n.quorum.Startup()
+	if n.broker != nil {
+		s.RemainingLogs, s.RemainingBytes = n.broker.replicas.RemainingRecovery()
+	}
+	return s
 }

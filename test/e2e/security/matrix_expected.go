@@ -118,6 +118,7 @@ var routeRules = map[string][]standing{
 	"GET /certificates":        everyCaller,
 	"GET /facts":               {asOperator},
 	"POST /facts/acknowledged": {asOperator},
+	"GET /startup":             {asOperator},
 	"GET /replicas":            {asOperator, asViewer},
 	"GET /quorum/position":     {asNamedNode, asOtherNode},
 	"GET /quorum/snapshot":     {asNamedNode, asOtherNode},

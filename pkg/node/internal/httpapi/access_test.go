@@ -53,7 +53,7 @@ func TestEachRouteAdmitsOnlyItsRoles(t *testing.T) {
 	admitted := map[string][]string{
 		"GET /livez": everyone, "GET /readyz": everyone, "GET /metrics": everyone, "GET /certificates": everyone,
 		"GET /facts": {"operator"}, "POST /facts/acknowledged": {"operator"}, "GET /replicas": {"operator", "viewer"},
-		"GET /quorum/position": {"node"}, "GET /quorum/snapshot": {"node"},
+		"GET /quorum/position": {"node"}, "GET /quorum/snapshot": {"node"}, "GET /startup": {"operator"},
 	}
 	ca := mtlstest.NewCA("cluster")
 	clients := map[string]*http.Client{

@@ -25,6 +25,7 @@ type publisher struct {
 
 	latest  atomic.Pointer[metadata.Image]
 	applied atomic.Int64 // when the last record of it was appended, in ms since 1970
+	loaded  atomic.Bool  // it has caught up with a quorum leader since Start
 	leading atomic.Pointer[raft.EpochStart]
 	counts  clusterCounts // of a voter
 	elected electionCounts
@@ -74,7 +75,7 @@ func (p *publisher) run(ctx context.Context) {
 func (p *publisher) publish() error {
 	p.activity.Begin()
 	defer p.activity.Idle()
-	highWatermark := p.member.quorum.highWatermark()
+	joined, highWatermark := p.member.Joined(), p.member.quorum.highWatermark()
 	started, behind := time.Now(), p.loader.NextOffset() < highWatermark
 	for p.loader.NextOffset() < highWatermark {
 		p.activity.Advance()
@@ -105,6 +106,9 @@ func (p *publisher) publish() error {
 		}
 	}
 	p.hand(highWatermark)
+	if joined && highWatermark >= p.member.quorum.endAtOpen { // A new leader has joined before its log is committed.
+		p.loaded.Store(true)
+	}
 	if behind {
 		p.member.metrics.apply.image.Observe(time.Since(started).Seconds())
 	}

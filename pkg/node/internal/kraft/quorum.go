@@ -25,6 +25,8 @@ import (
 type quorum struct {
 	member *Member
 	peers  *quorumPeers
+	// endAtOpen is the end of the log that was on the disk.
+	endAtOpen ident.Offset
 
 	mu        sync.Mutex
 	exec      *exec.Quorum
@@ -87,7 +89,7 @@ func openQuorum(m *Member) (*quorum, error) {
 	for _, repair := range recovery.Repairs {
 		m.logger.Warn("metadata log recovery made a repair", "repair", repair)
 	}
-	q.exec = opened
+	q.exec, q.endAtOpen = opened, opened.EndOffset()
 	return q, nil
 }
 

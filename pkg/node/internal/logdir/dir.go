@@ -34,7 +34,12 @@ type Dir struct {
 
 	room     atomic.Int64 // bytes that may be written before somebody asks for the free space again
 	roomLock sync.Mutex
+
+	read atomic.Int64
 }
+
+// BytesRead counts the bytes read from the directory's files, except with sendfile.
+func (d *Dir) BytesRead() int64 { return d.read.Load() }
 
 // Unguarded returns the underlying file system, which accepts writes while the directory is offline.
 func (d *Dir) Unguarded() vfs.FS { return d.under }

@@ -124,6 +124,7 @@ type logDirOSFile struct {
 // ReadAt is vfs.File's.
 func (f logDirFile) ReadAt(p []byte, off int64) (int, error) {
 	n, err := f.File.ReadAt(p, off)
+	f.dir.read.Add(int64(n))
 	return n, f.dir.check(vfs.OpRead, err)
 }
 

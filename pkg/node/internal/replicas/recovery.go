@@ -105,6 +105,12 @@ func byteSize(n int64) string {
 	return fmt.Sprintf("%.1f %ciB", size, units[unit])
 }
 
+// RemainingRecovery returns the number of logs that the broker has yet to open at startup, and the bytes to verify in them.
+func (m *Manager) RemainingRecovery() (logs, bytes int64) {
+	count, bytes, _ := m.openings.progress.remaining()
+	return int64(count), bytes
+}
+
 // recoveryLogInterval is how often a node that recovers says how far it is.
 const recoveryLogInterval = 5 * time.Second
 
