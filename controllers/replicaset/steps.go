@@ -111,7 +111,8 @@ func (r *Reconciler) runSteps(ctx context.Context, api *kube.API, past *history)
 		}
 	}
 	// A client may learn an address only after the certificates name it.
-	err = errors.Join(pods.AssignRacks(ctx, api, snap), listeners.Advertise(ctx, api, snap, addresses), scaledown.RemoveRetired(ctx, api, snap, view))
+	err = errors.Join(pods.AssignRacks(ctx, api, snap), listeners.Advertise(ctx, api, snap, addresses), scaledown.RemoveRetired(ctx, api, snap, view),
+		nodeconfig.RefreshPods(ctx, api, snap))
 	return status.Input{
 		Snapshot: snap, Addresses: addresses, TLS: security, Growth: grown, Voters: voterChange, Outdated: outdated, Operations: ops.status,
 	}, err

@@ -23,8 +23,8 @@ const (
 )
 
 const (
-	refreshInterval = time.Minute
-	retryInterval   = 10 * time.Second
+	// refreshInterval is short because the keys cannot be watched, and an API server may sign with a new one immediately.
+	refreshInterval = 10 * time.Second
 	fetchTimeout    = 5 * time.Second
 
 	// maxKeys is the brokers' limit. maxResponseBytes leaves room for the rest of their ConfigMap.
@@ -75,7 +75,7 @@ func (s *Source) Get(ctx context.Context, now time.Time) Result {
 		return s.last
 	}
 	if keys, err := s.fetch(ctx); err != nil {
-		s.last.Err, s.last.Next = err, now.Add(retryInterval)
+		s.last.Err, s.last.Next = err, now.Add(refreshInterval)
 	} else {
 		s.last = Result{Keys: keys, Next: now.Add(refreshInterval)}
 	}

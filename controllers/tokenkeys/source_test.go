@@ -48,7 +48,7 @@ var start = time.Unix(1_000_000, 0)
 func TestKeysAreCachedAndRefreshed(t *testing.T) {
 	source, server := newSource(t)
 	first := source.Get(t.Context(), start)
-	if first.Err != nil || first.Keys != firstKeys {
+	if first.Err != nil || first.Keys != firstKeys || first.Next.Sub(start) != 10*time.Second {
 		t.Fatalf("got %+v", first)
 	}
 	server.keys = text(`{"keys": [{"kid": "c"}]}`)
@@ -78,7 +78,7 @@ func TestAFailureKeepsTheLastKeysAndContactsNoOtherHost(t *testing.T) {
 			t.Errorf("%s: got %+v", want, got)
 		}
 		server.keys = working
-		if got := source.Get(t.Context(), now.Add(retryInterval)); got.Err != nil {
+		if got := source.Get(t.Context(), now.Add(10*time.Second)); got.Err != nil {
 			t.Errorf("%s: the error stays: %v", want, got.Err)
 		}
 		for _, url := range server.requests {

@@ -29,8 +29,9 @@ func serviceAccountKeys(ctx context.Context, notes *findings.Log, source *tokenk
 		}
 	}
 	return func(wanted, existing *corev1.ConfigMap) {
-		if keys := cmp.Or(fetched, existing.Data[specs.ServiceAccountKeysFile]); needed && keys != "" {
-			wanted.Data[specs.ServiceAccountKeysFile] = keys
+		stored := existing.Data[specs.ServiceAccountKeysFile]
+		if keys := cmp.Or(fetched, stored); needed && keys != "" {
+			wanted.Data[specs.ServiceAccountKeysFile] = withPreviousIssuers(keys, stored, snap.Now)
 		}
 	}
 }

@@ -1,0 +1,46 @@
+package nodeconfig
+
+import (
+	"encoding/json"
+	"testing"
+
+	. "github.com/onsi/gomega"
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
+	"github.com/highwater-io/highwater/controllers/specs"
+)
+
+func TestOnlyBrokersThatVerifyTokensAreRefreshedForNewKeys(t *testing.T) {
+	g, snap, server := NewWithT(t), fixture.Healthy(), fake.NewClientBuilder().Build()
+	served, err := json.Marshal([]specs.ServedListener{{Authentication: []hwv1alpha1.AuthenticationMethod{hwv1alpha1.AuthenticationServiceAccount}}})
+	g.Expect(err).NotTo(HaveOccurred())
+	snap.Pods[1].Annotations = map[string]string{specs.AnnotationListeners: string(served)}
+	for id, pod := range snap.Pods {
+		pod.Name = specs.PodName(snap.RS, id)
+		g.Expect(server.Create(t.Context(), pod)).To(Succeed())
+	}
+	config, err := specs.ConfigMap(snap.RS, snap.ClusterID, nil)
+	g.Expect(err).NotTo(HaveOccurred())
+	g.Expect(server.Create(t.Context(), config)).To(Succeed())
+
+	refreshedBy := func(file, content string) (ids []int32) {
+		config.Data[file] = content
+		g.Expect(server.Update(t.Context(), config)).To(Succeed())
+		g.Expect(RefreshPods(t.Context(), fixture.API(snap.RS, server, server), snap)).To(Succeed())
+		for id, before := range snap.Pods {
+			snap.Pods[id] = &corev1.Pod{}
+			g.Expect(server.Get(t.Context(), client.ObjectKeyFromObject(before), snap.Pods[id])).To(Succeed())
+			if snap.Pods[id].ResourceVersion != before.ResourceVersion {
+				ids = append(ids, id)
+			}
+		}
+		return ids
+	}
+	g.Expect(refreshedBy(specs.ServiceAccountKeysFile, "old")).To(Equal([]int32{1}))
+	g.Expect(refreshedBy("node.yaml", "{}")).To(BeEmpty())
+	g.Expect(refreshedBy(specs.ServiceAccountKeysFile, "new")).To(Equal([]int32{1}))
+}
