@@ -24,6 +24,12 @@ const policyMessage = "denied by the platform team"
 // deny installs an admission policy that rejects writes to the object probe, and returns a function that removes it.
 func (f *fixture) deny(ctx context.Context, resource string, probe client.Object) (allow func()) {
 	GinkgoHelper()
+	return f.denyAs(ctx, metav1.StatusReasonInvalid, resource, probe)
+}
+
+// denyAs is deny with the reason of the response.
+func (f *fixture) denyAs(ctx context.Context, reason metav1.StatusReason, resource string, probe client.Object) (allow func()) {
+	GinkgoHelper()
 	name := metav1.ObjectMeta{Name: f.namespace}
 	policy := &admissionv1.ValidatingAdmissionPolicy{ObjectMeta: name, Spec: admissionv1.ValidatingAdmissionPolicySpec{
 		MatchConstraints: &admissionv1.MatchResources{
@@ -33,7 +39,7 @@ func (f *fixture) deny(ctx context.Context, resource string, probe client.Object
 				Rule:       admissionv1.Rule{APIGroups: []string{"*"}, APIVersions: []string{"*"}, Resources: []string{resource}},
 			}}},
 		},
-		Validations: []admissionv1.Validation{{Expression: fmt.Sprintf("object.metadata.name != %q", probe.GetName()), Message: policyMessage}},
+		Validations: []admissionv1.Validation{{Expression: fmt.Sprintf("object.metadata.name != %q", probe.GetName()), Message: policyMessage, Reason: &reason}},
 	}}
 	binding := &admissionv1.ValidatingAdmissionPolicyBinding{ObjectMeta: name, Spec: admissionv1.ValidatingAdmissionPolicyBindingSpec{
 		PolicyName: policy.Name, ValidationActions: []admissionv1.ValidationAction{admissionv1.Deny},

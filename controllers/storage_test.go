@@ -134,10 +134,25 @@ var _ = Describe("The volumes of a ReplicaSet", func() {
 		rs := start(ctx, false)
 		change(ctx, rs, sized("2Gi"))
 		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetProgressing, metav1.ConditionTrue, hwv1alpha1.ReasonVolumeExpansionRefused)
+		f.eventuallySet(ctx, hwv1alpha1.ConditionStalled, metav1.ConditionTrue, hwv1alpha1.ReasonActionRequired)
 		Eventually(func() *hwv1alpha1.VolumesStatus { return f.getSet(ctx).Status.Volumes }).Should(Equal(&hwv1alpha1.VolumesStatus{BrokerSize: "1Gi", VoterSize: "1Gi"}))
 		Expect(api.Patch(ctx, rs, client.RawPatch(client.Merge.Type(), []byte(`{"spec":{"storage":{"size":"500Mi"}}}`)))).To(MatchError(ContainSubstring("cannot be decreased")))
 		change(ctx, rs, sized("1Gi"))
 		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetProgressing, metav1.ConditionFalse, hwv1alpha1.ReasonSettled)
+	})
+
+	It("stall the ReplicaSet while the storage reports their size as infeasible", func(ctx SpecContext) {
+		rs := start(ctx, true)
+		change(ctx, rs, sized("2Ti"))
+		Eventually(f.request(ctx, 0)).Should(Equal("2Ti"))
+		const infeasible = `{"status":{"allocatedResources":{"storage":"2Ti"},"allocatedResourceStatuses":{"storage":"ControllerResizeInfeasible"}}}`
+		Expect(api.Status().Patch(ctx, f.claim(ctx, 0), client.RawPatch(client.Merge.Type(), []byte(infeasible)))).To(Succeed())
+		Expect(f.eventuallySet(ctx, hwv1alpha1.ConditionStalled, metav1.ConditionTrue, hwv1alpha1.ReasonActionRequired).Message).
+			To(HavePrefix("VolumeExpansionRefused: cannot expand PVCs data-logs-0: the storage reports 2Ti"))
+		change(ctx, rs, sized("2Gi"))
+		Eventually(f.request(ctx, 0)).Should(Equal("2Gi"))
+		f.settle(ctx)
+		f.eventuallySet(ctx, hwv1alpha1.ConditionStalled, metav1.ConditionFalse, hwv1alpha1.ReasonNotStalled)
 	})
 
 	It("follow a corrected or reverted size after the storage failed to expand them", func(ctx SpecContext) {

@@ -149,6 +149,19 @@ var _ = Describe("A Topic", Label("topic"), func() {
 		}
 	})
 
+	DescribeTable("reports a rejected Partition, and recovers by itself", func(ctx SpecContext, response metav1.StatusReason, condition, reason string) {
+		allow := f.denyAs(ctx, response, "partitions", f.partition("orders-0", nil))
+		t := f.newTopic("orders", 1)
+		Expect(api.Create(ctx, t)).To(Succeed())
+		Expect(eventuallyRejected(ctx, t, hwv1alpha1.ReasonResourceRejected)).To(ContainSubstring(policyMessage))
+		eventuallyTopic(ctx, t, condition, metav1.ConditionTrue, reason)
+		allow()
+		eventuallyApplied(ctx, t)
+	},
+		Entry(nil, metav1.StatusReasonForbidden, hwv1alpha1.ConditionReconciling, hwv1alpha1.ReasonInProgress),
+		Entry(nil, metav1.StatusReasonInvalid, hwv1alpha1.ConditionStalled, hwv1alpha1.ReasonActionRequired),
+	)
+
 	It("follows a corrected replicaSetRef and name", func(ctx SpecContext) {
 		t := f.newTopic("orders", 2, func(s *hwv1alpha1.TopicSpec) { s.ReplicaSetRef.Name, s.Topic = "lgos", "odrers" })
 		Expect(api.Create(ctx, t)).To(Succeed())

@@ -146,6 +146,19 @@ var _ = Describe("A User", func() {
 			Expect(f.userSecret(ctx, "app").Data).To(Equal(data))
 		})
 
+		It("keeps its access, and stalls no successor, while a write of the Secret is forbidden", func(ctx SpecContext) {
+			credential := f.credentialOf("app")
+			renamed := eventuallyUser(ctx, f.createUser(ctx, "new", sameAccess), hwv1alpha1.UserAccepted, hwv1alpha1.ReasonAlreadyClaimed)
+			allow := f.denyAs(ctx, metav1.StatusReasonForbidden, "secrets", &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: f.namespace, Name: "app"}})
+			Expect(api.Delete(ctx, old)).To(Succeed())
+			eventuallyUser(ctx, renamed, hwv1alpha1.UserAccepted, hwv1alpha1.ReasonResourceRejected)
+			eventuallyUser(ctx, renamed, hwv1alpha1.ConditionStalled, hwv1alpha1.ReasonNotStalled)
+			allow()
+			eventuallyGranted(ctx, renamed)
+			eventuallyDeleted(ctx, old)
+			Expect(f.credentialOf("app")).To(BeIdenticalTo(credential))
+		})
+
 		It("loses its access if the successor is rejected", func(ctx SpecContext) {
 			rejected := f.createUser(ctx, "new", sameAccess, func(s *hwv1alpha1.UserSpec) {
 				s.Authentication.PasswordSecretRef = &hwv1alpha1.PasswordSecretReference{Name: "missing"}

@@ -40,6 +40,21 @@ const (
 // Tolerate makes the summary report a stalling reason as Reconciling, because its cause may still pass by itself.
 func (c *Conditions) Tolerate(reason string) { c.tolerated = append(c.tolerated, reason) }
 
+// TolerateFor tolerates the reason of a condition until it has lasted for delay, and never ends a stall for that reason.
+// The condition's transition time is the timer, so it restarts with a new reason or spec.
+func (c *Conditions) TolerateFor(conditionType string, delay time.Duration) {
+	condition, before := c.set[conditionType], meta.FindStatusCondition(c.previous, conditionType)
+	if before == nil || before.Reason != condition.Reason || before.ObservedGeneration != c.generation {
+		condition.LastTransitionTime = c.now
+		c.set[conditionType] = condition
+	} else if meta.IsStatusConditionTrue(c.previous, hwv1alpha1.ConditionStalled) {
+		return
+	}
+	if c.now.Sub(condition.LastTransitionTime.Time) < delay {
+		c.Tolerate(condition.Reason)
+	}
+}
+
 func (c *Conditions) stalls(reason string) bool {
 	return slices.Contains(stallingReasons, reason) && !slices.Contains(c.tolerated, reason)
 }
@@ -66,7 +81,7 @@ func (c *Conditions) SummarizeReplicaSet() {
 func (c *Conditions) SummarizeAccepted(clusterSettled bool) {
 	accepted, reassigning := c.Get(hwv1alpha1.PartitionAccepted), c.Get(hwv1alpha1.PartitionReassigning)
 	switch {
-	case c.stalls(accepted.Reason), accepted.Reason == hwv1alpha1.ReasonRefused && clusterSettled:
+	case c.stalls(accepted.Reason), accepted.Reason == hwv1alpha1.ReasonRefused && clusterSettled && !slices.Contains(c.tolerated, accepted.Reason):
 		c.summarize(&accepted, nil)
 	case accepted.Status != metav1.ConditionTrue:
 		c.summarize(nil, &accepted)

@@ -4,10 +4,8 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
-	"net/http"
 	"reflect"
 	"slices"
 
@@ -19,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/internal/stall"
 	"github.com/highwater-io/highwater/controllers/partition"
 	"github.com/highwater-io/highwater/internal/operator/salvage"
 )
@@ -55,8 +54,8 @@ func inStep(t *hwv1alpha1.Topic, p *hwv1alpha1.Partition) bool {
 		(reflect.DeepEqual(p.Spec, desired) || equality.Semantic.DeepEqual(p.Spec, desired))
 }
 
-// syncChildren creates missing Partitions, updates the others and deletes duplicates. It returns the first obstacle that
-// a user has to remove. An invalid spec is not passed on, so the Partitions keep serving with the previous one.
+// syncChildren creates missing Partitions, updates the others and deletes duplicates. It returns the first obstacle.
+// An invalid spec is not passed on, so the Partitions keep serving with the previous one.
 func (r *Reconciler) syncChildren(ctx context.Context, o observed) (obstacle rejection, err error) {
 	for _, p := range o.duplicates {
 		if err := r.deleteChild(ctx, p); err != nil {
@@ -80,6 +79,9 @@ func (r *Reconciler) syncChildren(ctx context.Context, o observed) (obstacle rej
 			return rejection{}, err
 		}
 		obstacle = cmp.Or(obstacle, failed)
+		if stall.IsServerError(failed.response) {
+			break // Each further write could wait for the same webhook to time out.
+		}
 		writes++
 	}
 	return obstacle, nil
@@ -120,12 +122,11 @@ func (r *Reconciler) updateChild(ctx context.Context, t *hwv1alpha1.Topic, p *hw
 // classify turns a write that the API server did not admit into a rejection. A lost race is no error: the watch
 // delivers the newer object.
 func classify(err error, verb, name string) (rejection, error) {
-	var response apierrors.APIStatus
 	switch {
 	case err == nil, apierrors.IsAlreadyExists(err), apierrors.IsConflict(err), apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause):
 		return rejection{}, nil
-	case errors.As(err, &response) && response.Status().Code < http.StatusInternalServerError && !apierrors.IsTooManyRequests(err):
-		return reject(hwv1alpha1.ReasonResourceRejected, "cannot %s Partition %s: %v", verb, name, err), nil
+	case stall.IsRejection(err):
+		return rejection{hwv1alpha1.ReasonResourceRejected, fmt.Sprintf("cannot %s Partition %s: %v", verb, name, err), err}, nil
 	}
 	return rejection{}, fmt.Errorf("%s Partition %s: %w", verb, name, err)
 }

@@ -16,6 +16,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/internal/precedence"
+	"github.com/highwater-io/highwater/controllers/internal/stall"
 	"github.com/highwater-io/highwater/controllers/report"
 )
 
@@ -111,9 +112,13 @@ func (r *Reconciler) reconcile(ctx context.Context, t *hwv1alpha1.Topic) (again 
 	}
 	// The status is written even if a Partition cannot be, so that a recorded claim or count is not delayed.
 	obstacle, syncErr := r.syncChildren(ctx, o)
-	next := status(o, rejected, sent, obstacle, metav1.NewTime(time.Now().Truncate(time.Second)))
+	now := time.Now().Truncate(time.Second)
+	next := status(o, rejected, sent, obstacle, metav1.NewTime(now))
 	if sent.refused != nil || obstacle.reason != "" {
 		again = afterRejection
+	}
+	if after := stall.Recheck(next.Conditions, now); after > 0 {
+		again = min(cmp.Or(again, after), after)
 	}
 	if equality.Semantic.DeepEqual(t.Status, next) {
 		return again, syncErr

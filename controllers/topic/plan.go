@@ -13,10 +13,14 @@ import (
 )
 
 // rejection is a reason for Accepted=False. The zero value means that there is none.
-type rejection struct{ reason, message string }
+type rejection struct {
+	reason, message string
+	// response is the API server's error behind a ResourceRejected.
+	response error
+}
 
 func reject(reason, format string, args ...any) rejection {
-	return rejection{reason, fmt.Sprintf(format, args...)}
+	return rejection{reason: reason, message: fmt.Sprintf(format, args...)}
 }
 
 // judge returns why the spec cannot be applied, without sending a request.

@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/internal/stall"
 	"github.com/highwater-io/highwater/controllers/report"
 )
 
@@ -29,20 +30,24 @@ func status(o observed, rejected rejection, sent outcome, obstacle rejection, no
 	}
 
 	c := report.NewConditions(hwv1alpha1.KindTopic, t.Generation, before.Conditions, now)
-	rejected, confirmed := cmp.Or(rejected, refusal(t, sent), obstacle), true
 	children := tallyOf(o, hwv1alpha1.PartitionAccepted, true)
-	if rejected.reason == "" {
-		rejected, confirmed = childRejection(o, children)
+	if own := cmp.Or(rejected, refusal(t, sent), obstacle); own.reason != "" {
+		setAccepted(c, o, children, own)
+		stall.Delay(c, own.response)
+	} else {
+		inherited, stalled := childRejection(o, children)
+		setAccepted(c, o, children, inherited)
+		if !stalled {
+			c.Tolerate(inherited.reason)
+		}
 	}
-	setAccepted(c, o, children, rejected)
 	next.ReadyPartitions = setReady(c, o).count(metav1.ConditionTrue)
 	next.InSyncPartitions = inSync.set(c, o).count(metav1.ConditionTrue)
 	next.UnderMinISRPartitions = minISRSatisfied.set(c, o).count(metav1.ConditionFalse)
 	intact.set(c, o)
 	compacted.set(c, o)
 	next.ReassigningPartitions = reassigning.set(c, o).count(metav1.ConditionTrue)
-	tolerateConflict(c, o, children)
-	c.SummarizeAccepted(confirmed && o.set != nil && report.Settled(o.set))
+	c.SummarizeAccepted(o.set != nil && report.Settled(o.set))
 	next.Conditions = c.Done()
 	return next
 }
@@ -75,21 +80,21 @@ func refusal(t *hwv1alpha1.Topic, sent outcome) rejection {
 	case sent.refused != nil:
 		return reject(hwv1alpha1.ReasonRefused, "%v", sent.refused)
 	case sent.unknown && before != nil && before.Reason == hwv1alpha1.ReasonRefused && before.ObservedGeneration == t.Generation:
-		return rejection{before.Reason, before.Message}
+		return rejection{reason: before.Reason, message: before.Message}
 	}
 	return rejection{}
 }
 
-// childRejection returns a rejection that only a Partition can find. A Refused is confirmed once the Partition has
-// stalled: until then it may predate the brokers that the ReplicaSet has just added.
-func childRejection(o observed, children tally) (rejected rejection, confirmed bool) {
+// childRejection returns a rejection that only a Partition can find, preferably one that has stalled its Partition. Only
+// such a rejection stalls the Topic: any other may end with the next manifest, or predate brokers that were just added.
+func childRejection(o observed, children tally) (rejected rejection, stalled bool) {
 	for _, index := range children.indexes[metav1.ConditionFalse] {
 		p, child := o.children[index], children.conditions[index]
 		if child.Reason != hwv1alpha1.ReasonConflictingConfig && child.Reason != hwv1alpha1.ReasonRefused {
 			continue
 		}
 		found := reject(child.Reason, "Partition %s: %s", p.Name, child.Message)
-		if child.Reason == hwv1alpha1.ReasonConflictingConfig || meta.IsStatusConditionTrue(p.Status.Conditions, hwv1alpha1.ConditionStalled) {
+		if meta.IsStatusConditionTrue(p.Status.Conditions, hwv1alpha1.ConditionStalled) {
 			return found, true
 		}
 		rejected = cmp.Or(rejected, found)

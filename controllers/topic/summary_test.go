@@ -40,15 +40,21 @@ func TestARejectedPartitionStallsItsTopicOnlyOnceItHasStalledItself(t *testing.T
 	o.set.Status.Conditions = []metav1.Condition{
 		{Type: hwv1alpha1.ReplicaSetReady, Status: metav1.ConditionTrue}, {Type: hwv1alpha1.ReplicaSetProgressing, Status: metav1.ConditionFalse},
 	}
-	for _, stalled := range []metav1.ConditionStatus{metav1.ConditionFalse, metav1.ConditionTrue} {
-		p := newChild(o.t, 0, "orders-0")
+	const refused, conflict = hwv1alpha1.ReasonRefused, hwv1alpha1.ReasonConflictingConfig
+	child := func(index int32, reason string, stalled metav1.ConditionStatus) *hwv1alpha1.Partition {
+		p := newChild(o.t, index, "orders")
 		p.Status.Conditions = []metav1.Condition{
-			{Type: hwv1alpha1.PartitionAccepted, Status: metav1.ConditionFalse, Reason: hwv1alpha1.ReasonRefused}, {Type: hwv1alpha1.ConditionStalled, Status: stalled},
+			{Type: hwv1alpha1.PartitionAccepted, Status: metav1.ConditionFalse, Reason: reason}, {Type: hwv1alpha1.ConditionStalled, Status: stalled},
 		}
-		o.children = map[int32]*hwv1alpha1.Partition{0: p}
-		got := status(o, rejection{}, outcome{}, rejection{}, metav1.Unix(1, 0)).Conditions
-		if meta.FindStatusCondition(got, hwv1alpha1.TopicAccepted).Reason != hwv1alpha1.ReasonRefused || !meta.IsStatusConditionPresentAndEqual(got, hwv1alpha1.ConditionStalled, stalled) {
-			t.Errorf("a Partition with Stalled=%s: got %+v", stalled, got)
+		return p
+	}
+	for first, second := range map[string]string{refused: conflict, conflict: refused} {
+		for stalled, want := range map[metav1.ConditionStatus]string{metav1.ConditionFalse: first, metav1.ConditionTrue: second} {
+			o.children = map[int32]*hwv1alpha1.Partition{0: child(0, first, metav1.ConditionFalse), 1: child(1, second, stalled)}
+			got := status(o, rejection{}, outcome{}, rejection{}, metav1.Unix(1, 0)).Conditions
+			if meta.FindStatusCondition(got, hwv1alpha1.TopicAccepted).Reason != want || !meta.IsStatusConditionPresentAndEqual(got, hwv1alpha1.ConditionStalled, stalled) {
+				t.Errorf("%s, then %s with Stalled=%s: got %+v", first, second, stalled, got)
+			}
 		}
 	}
 }

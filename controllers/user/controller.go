@@ -20,6 +20,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/internal/stall"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/internal/operator/salvage"
 )
@@ -111,7 +112,7 @@ func (r *Reconciler) reconcile(ctx context.Context, o *observed) error {
 		if apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) {
 			return err
 		}
-		if err != nil || o.outdated {
+		if err != nil || o.outdated || o.retrying {
 			// The backoff after an error could delay the revocation far beyond deletePatience.
 			log.FromContext(ctx).Info("failed to hand the principal over; retrying", "error", err)
 			o.recheckAfter(afterFailure)
@@ -141,7 +142,7 @@ func (r *Reconciler) reconcileUsers(ctx context.Context, o *observed) error {
 			result, err = r.manage(ctx, o, u)
 		}
 		if err == nil {
-			err = r.writeStatus(ctx, u, result)
+			err = r.writeStatus(ctx, o, u, result)
 		}
 		errs = append(errs, err)
 	}
@@ -187,9 +188,13 @@ func (r *Reconciler) manage(ctx context.Context, o *observed, u *hwv1alpha1.User
 	return result, nil
 }
 
-func (r *Reconciler) writeStatus(ctx context.Context, u *hwv1alpha1.User, result outcome) error {
+func (r *Reconciler) writeStatus(ctx context.Context, o *observed, u *hwv1alpha1.User, result outcome) error {
 	u.Status.Conditions = report.OwnConditions(hwv1alpha1.KindUser, u.Status.Conditions)
-	next := status(u, result, metav1.NewTime(time.Now().Truncate(time.Second)))
+	now := time.Now().Truncate(time.Second)
+	next := status(u, result, metav1.NewTime(now))
+	if after := stall.Recheck(next.Conditions, now); after > 0 {
+		o.recheckAfter(after)
+	}
 	if err := r.events.Write(ctx, hwv1alpha1.KindUser, u, append(result.events, statusEvents(u, &next)...)...); err != nil {
 		return err
 	}

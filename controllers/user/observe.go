@@ -29,6 +29,8 @@ type observed struct {
 	stored     stored
 	// outdated means that a request may have changed the principal since stored was read.
 	outdated bool
+	// retrying means that the API server rejected a write that it may still admit.
+	retrying bool
 	// again is the delay before the next reconciliation, or 0 to wait for a change.
 	again time.Duration
 }

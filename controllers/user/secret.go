@@ -16,6 +16,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/indexes"
+	"github.com/highwater-io/highwater/controllers/internal/stall"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
@@ -65,12 +66,9 @@ func (r *Reconciler) reconcileSecret(ctx context.Context, o *observed, u *hwv1al
 	case !equality.Semantic.DeepEqual(current, next):
 		err = r.client.Update(ctx, next)
 	}
-	if apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) {
-		o.recheckAfter(afterRejection)
-		return unchanged(u, reject(hwv1alpha1.ReasonResourceRejected, "the API server rejected Secret %s: %v", name, err)), nil
-	}
 	if err != nil {
-		return result, fmt.Errorf("write Secret %s: %w", name, err)
+		rejected, err := o.writeFailed(err, "write", name)
+		return unchanged(u, rejected), err
 	}
 	result.secretName, result.listener, result.noEndpoint, result.notAfter = name, e.listener, problem, c.notAfter
 	result.password, result.newPassword = c.password, c.password != "" && c.issued != ""
@@ -82,11 +80,24 @@ func (r *Reconciler) reconcileSecret(ctx context.Context, o *observed, u *hwv1al
 	for _, old := range owned {
 		if old.Name != name {
 			if err := r.client.Delete(ctx, &old, client.Preconditions{UID: &old.UID}); client.IgnoreNotFound(err) != nil {
-				return result, fmt.Errorf("delete Secret %s: %w", old.Name, err)
+				rejected, err := o.writeFailed(err, "delete", old.Name)
+				result.rejected = cmp.Or(result.rejected, rejected)
+				return result, err
 			}
 		}
 	}
 	return result, nil
+}
+
+// writeFailed turns a write that the API server did not admit into a rejection, and schedules the retry. A lost race
+// remains an error.
+func (o *observed) writeFailed(err error, verb, name string) (rejection, error) {
+	if !stall.IsRejection(err) || apierrors.IsNotFound(err) {
+		return rejection{}, fmt.Errorf("%s Secret %s: %w", verb, name, err)
+	}
+	o.retrying = stall.Patience(err) > 0
+	o.recheckAfter(afterRejection)
+	return rejection{hwv1alpha1.ReasonResourceRejected, fmt.Sprintf("cannot %s Secret %s: %v", verb, name, err), err}, nil
 }
 
 // findSecrets returns the Secrets that the User controls, starting with the one that has the wanted name, and what keeps

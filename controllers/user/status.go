@@ -7,14 +7,19 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/internal/stall"
 	"github.com/highwater-io/highwater/controllers/report"
 )
 
 // rejection is a reason for Accepted to be False. The zero value is none.
-type rejection struct{ reason, message string }
+type rejection struct {
+	reason, message string
+	// response is the API server's error behind a ResourceRejected.
+	response error
+}
 
 func reject(reason, format string, args ...any) rejection {
-	return rejection{reason, fmt.Sprintf(format, args...)}
+	return rejection{reason: reason, message: fmt.Sprintf(format, args...)}
 }
 
 // outcome is the result of reconciling one User.
@@ -67,6 +72,7 @@ func status(u *hwv1alpha1.User, result outcome, now metav1.Time) hwv1alpha1.User
 		c.Set(hwv1alpha1.UserAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonAccepted, "")
 		c.Set(hwv1alpha1.UserReady, metav1.ConditionTrue, hwv1alpha1.ReasonAccessGranted, "")
 	}
+	stall.Delay(c, result.rejected.response)
 	c.SummarizeUser()
 	return hwv1alpha1.UserStatus{
 		ObservedGeneration: u.Generation, Conditions: c.Done(), Principal: u.Principal(),

@@ -47,9 +47,9 @@ func (w Write) BlocksService() bool {
 type Rejection struct {
 	Write Write
 	Cause string
-	// Since is when the write was first rejected. Invalid means that the object is at fault, so that retries are futile.
-	Since   time.Time
-	Invalid bool
+	// Since is when the write was first rejected. It stalls the ReplicaSet once that is Patience ago.
+	Since    time.Time
+	Patience time.Duration
 	// Delay is the current backoff, which ends at RetryAt.
 	Delay   time.Duration
 	RetryAt time.Time

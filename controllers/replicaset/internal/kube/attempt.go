@@ -2,13 +2,13 @@ package kube
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/highwater-io/highwater/controllers/internal/stall"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/internal/operator/apiview"
 )
@@ -45,7 +45,7 @@ func (api *API) Attempt(v findings.Verb, object client.Object, send func() error
 		delay := min(max(2*last.Delay, findings.MinRetryDelay), findings.MaxRetryDelay)
 		api.Notes.Rejected = append(api.Notes.Rejected, findings.Rejection{
 			Write: w, Cause: findings.ErrorText(err), Delay: delay, RetryAt: api.Now.Add(delay),
-			Since: cmp.Or(last.Since, api.Now), Invalid: apierrors.IsInvalid(err) || apierrors.IsBadRequest(err),
+			Since: cmp.Or(last.Since, api.Now), Patience: stall.Patience(err),
 		})
 	default:
 		return false, Describe(err, string(v), object)
@@ -53,12 +53,8 @@ func (api *API) Attempt(v findings.Verb, object client.Object, send func() error
 	return false, nil
 }
 
-// IsRejection is true for every error response except races and throttling. It cannot list status codes: a webhook
-// chooses its own, and an unreachable webhook yields 500.
-func IsRejection(err error) bool {
-	var status apierrors.APIStatus
-	return errors.As(err, &status) && !apierrors.IsConflict(err) && !apierrors.IsAlreadyExists(err) && !apierrors.IsTooManyRequests(err)
-}
+// IsRejection reports whether Attempt records an error instead of returning it.
+func IsRejection(err error) bool { return stall.IsRejection(err) }
 
 // Rejected reports whether this reconciliation has recorded a rejection of the write, and its cause. It distinguishes a
 // rejection from the other reasons why Attempt returns false without an error.

@@ -11,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/report"
 )
 
 func TestRejectedWriteIsRetriedWithBackoff(t *testing.T) {
@@ -25,7 +26,7 @@ func TestRejectedWriteIsRetriedWithBackoff(t *testing.T) {
 		if done || err != nil || api.Notes.RetryAfter(api.Now) <= 0 || !strings.Contains(api.Notes.RejectionText(findings.Write.BlocksService), "failed calling webhook") {
 			t.Fatalf("second %d: done %v, error %v, rejected %v", second, done, err, api.Notes.Rejected)
 		}
-		if r := api.Notes.Rejected[0]; r.Since.Unix() != 0 || r.Invalid {
+		if r := api.Notes.Rejected[0]; r.Since.Unix() != 0 || r.Patience != report.RetryDelay {
 			t.Fatalf("second %d: %+v", second, r)
 		}
 		backoff = BackoffOf(api.Notes.Rejected)

@@ -29,7 +29,7 @@ func tolerate(c *report.Conditions, in Input, counts *hwv1alpha1.PartitionCounts
 	young := func(since time.Time, delay time.Duration) bool { return in.Now.Sub(since) < delay }
 	for reason, expansion := range map[string]bool{hwv1alpha1.ReasonResourceRejected: false, hwv1alpha1.ReasonVolumeExpansionRefused: true} {
 		causes := slices.DeleteFunc(slices.Clone(in.Notes.Rejected), func(r findings.Rejection) bool { return (r.Write.Verb == findings.Expand) != expansion })
-		lasting := func(r findings.Rejection) bool { return r.Invalid || !young(r.Since, report.RetryDelay) }
+		lasting := func(r findings.Rejection) bool { return !young(r.Since, r.Patience) }
 		if len(causes) > 0 && !slices.ContainsFunc(causes, lasting) {
 			c.Tolerate(reason)
 		}

@@ -13,9 +13,9 @@ import (
 )
 
 func TestAnObstacleThatMayPassStallsOnlyAfterItsDelay(t *testing.T) {
-	reject := func(verb findings.Verb, invalid bool) func(*Input) {
+	reject := func(verb findings.Verb, patience time.Duration) func(*Input) {
 		return func(in *Input) {
-			in.Notes.Rejected = []findings.Rejection{{Write: findings.Write{Verb: verb}, Since: in.Now, Invalid: invalid}}
+			in.Notes.Rejected = []findings.Rejection{{Write: findings.Write{Verb: verb}, Since: in.Now, Patience: patience}}
 			if verb == findings.Expand {
 				in.Growth.Rejected = []string{"data-logs-0"}
 			}
@@ -26,10 +26,10 @@ func TestAnObstacleThatMayPassStallsOnlyAfterItsDelay(t *testing.T) {
 		cause func(*Input)
 		delay time.Duration
 	}{
-		"failed creation":  {reject(findings.Create, false), report.RetryDelay},
-		"failed update":    {reject(findings.Update, false), report.RetryDelay},
-		"failed expansion": {reject(findings.Expand, false), report.RetryDelay},
-		"invalid pod":      {reject(findings.Replace, true), 0},
+		"failed creation":  {reject(findings.Create, report.RetryDelay), report.RetryDelay},
+		"failed update":    {reject(findings.Update, report.RetryDelay), report.RetryDelay},
+		"failed expansion": {reject(findings.Expand, report.ApplyDelay), report.ApplyDelay},
+		"invalid pod":      {reject(findings.Replace, 0), 0},
 		"lost volume":      {lost, 0},
 		"lost volume during an election": {func(in *Input) {
 			lost(in)

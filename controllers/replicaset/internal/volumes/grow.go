@@ -20,7 +20,7 @@ import (
 type Growth struct {
 	// InProgress describes the PVCs that are being expanded, each with what it waits for if that is known.
 	InProgress []string
-	// Rejected names the PVCs whose expansion the API server rejected, and Cause is its response for the first.
+	// Rejected names the PVCs whose expansion the API server or the storage rejected, and Cause is the response for the first.
 	Rejected []string
 	Cause    string
 }
@@ -39,7 +39,10 @@ func growClaims(ctx context.Context, api *kube.API, snap observed.Snapshot) (Gro
 		short := known && capacity.Cmp(wanted) < 0
 		corrected := short && wanted.Cmp(requested) < 0 && expansionFailed(c.PersistentVolumeClaim)
 		if wanted.Cmp(requested) <= 0 && !corrected {
-			if short {
+			if short && expansionInfeasible(c.PersistentVolumeClaim) {
+				cause := fmt.Sprintf("the storage reports %s as infeasible (see the PVC's conditions)", requested.String())
+				g.Rejected, g.Cause = append(g.Rejected, c.Name), cmp.Or(g.Cause, cause)
+			} else if short {
 				g.InProgress = append(g.InProgress, growing(c, requested, resizeState(c.PersistentVolumeClaim)))
 			}
 			continue
@@ -62,6 +65,13 @@ func growClaims(ctx context.Context, api *kube.API, snap observed.Snapshot) (Gro
 		g.InProgress = append(g.InProgress, growing(c, wanted, resizeState(c.PersistentVolumeClaim)))
 	}
 	return g, nil
+}
+
+// expansionInfeasible reports whether the storage has rejected the current request for good. After a correction, the
+// status still describes the previous request until the resizer has seen the new one.
+func expansionInfeasible(pvc *corev1.PersistentVolumeClaim) bool {
+	return pvc.Status.AllocatedResourceStatuses[corev1.ResourceStorage] == corev1.PersistentVolumeClaimControllerResizeInfeasible &&
+		pvc.Status.AllocatedResources.Storage().Equal(*pvc.Spec.Resources.Requests.Storage())
 }
 
 func expansionFailed(pvc *corev1.PersistentVolumeClaim) bool {
