@@ -16,6 +16,14 @@ type NetworkPolicySpec struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=32
 	AdminPeers []NetworkPolicyPeer `json:"adminPeers,omitempty"`
+
+	// meshPeers lists further sources that may connect to port 15008, the tunnel of Istio's ambient mode, such as clients
+	// in the mesh. The tunnel leads to every port, so restrict them with spec.tls or an Istio AuthorizationPolicy. The
+	// field has no effect if a listener uses port 15008.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=32
+	MeshPeers []NetworkPolicyPeer `json:"meshPeers,omitempty"`
 }
 
 // NetworkPolicyPeer is a source of connections, as in a NetworkPolicy.

@@ -14,7 +14,7 @@ import (
 )
 
 // portMeshTunnel receives the connections to all ports of a pod in Istio's ambient mode (HBONE). A source that may use
-// it can reach the admin ports, so a listener's peers are not admitted.
+// it can reach the admin ports, so a listener's peers are admitted only if they are also meshPeers.
 const portMeshTunnel = 15008
 
 // OperatorPods identifies the operator in NetworkPolicies.
@@ -52,7 +52,15 @@ func NetworkPolicy(rs *hwv1alpha1.ReplicaSet, operator *OperatorPods) (*networki
 		}
 		policy.Spec.Ingress = append(policy.Spec.Ingress, rule)
 	}
-	admit(trusted, rs.Spec.NetworkPolicy.AdminPeers, PortController, PortInternal, PortHTTP, portMeshTunnel)
+	adminPorts := []int32{PortController, PortInternal, PortHTTP}
+	// Outside a mesh, a listener may have the tunnel's port. Only its own peers are admitted then.
+	if !slices.ContainsFunc(Listeners(rs), func(l hwv1alpha1.Listener) bool { return l.Port == portMeshTunnel }) {
+		adminPorts = append(adminPorts, portMeshTunnel)
+		if peers := rs.Spec.NetworkPolicy.MeshPeers; len(peers) > 0 {
+			admit(nil, peers, portMeshTunnel)
+		}
+	}
+	admit(trusted, rs.Spec.NetworkPolicy.AdminPeers, adminPorts...)
 	if peers := rs.Spec.NetworkPolicy.MetricsPeers; len(peers) > 0 {
 		admit(nil, peers, PortHTTP)
 	}

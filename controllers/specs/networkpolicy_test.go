@@ -38,3 +38,27 @@ ingress:
 		t.Error(diff)
 	}
 }
+
+func TestMeshPeersReachOnlyTheTunnel(t *testing.T) {
+	for listenerPort, want := range map[string]map[string][]int32{
+		"9092":  {"admin": {9093, 9094, 9095, 15008}, "mesh": {15008}, "client": {9092}},
+		"15008": {"admin": {9093, 9094, 9095}, "client": {15008}},
+	} {
+		peers := func(app string) string { return "[{podSelector: {matchLabels: {app: " + app + "}}}]" }
+		policy, err := specs.NetworkPolicy(with(t, set(nil), "networkPolicy: {adminPeers: "+peers("admin")+", meshPeers: "+peers("mesh")+
+			"}, listeners: [{name: a, tls: false, port: "+listenerPort+", networkPolicyPeers: "+peers("client")+"}]"), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := map[string][]int32{}
+		for _, rule := range policy.Spec.Ingress {
+			app := rule.From[len(rule.From)-1].PodSelector.MatchLabels["app"]
+			for _, port := range rule.Ports {
+				got[app] = append(got[app], port.Port.IntVal)
+			}
+		}
+		if diff := cmp.Diff(want, got); diff != "" {
+			t.Errorf("with a listener on port %s: %s", listenerPort, diff)
+		}
+	}
+}

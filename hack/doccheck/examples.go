@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"strings"
 
+	"sigs.k8s.io/yaml"
+
 	"github.com/highwater-io/highwater/pkg/node"
 )
 
@@ -68,6 +70,8 @@ func (s session) checkYAML(ctx context.Context, text string) error {
 		return checkValues([]byte(text), defaults)
 	case strings.HasPrefix(text, "apiVersion: kustomize."):
 		return s.checkOverlay(ctx, text)
+	case strings.HasPrefix(text, "apiVersion: security.istio.io/"): // The cluster lacks Istio's CRDs, so only the syntax is checked.
+		return yaml.UnmarshalStrict([]byte(text), new(map[string]any))
 	}
 	return s.kubectl(ctx, "create -n examples -f -"+dryRun, text)
 }
