@@ -35,6 +35,7 @@ func Ensure(ctx context.Context, api *kube.API, keys *tokenkeys.Source, snap obs
 	if err != nil {
 		return Result{}, err
 	}
+	addGatedBrokers(wanted, snap)
 	addKeys := serviceAccountKeys(ctx, api.Notes, keys, snap)
 	addKeys(wanted, &corev1.ConfigMap{})
 	exists, err := kube.Ensure(ctx, api, wanted, &corev1.ConfigMap{}, func(existing *corev1.ConfigMap) bool {

@@ -14,6 +14,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 )
 
 // annotationConfigDigest identifies the files of the ConfigMap that a pod needs promptly. A change makes the kubelet
@@ -33,7 +34,7 @@ func RefreshPods(ctx context.Context, api *kube.API, snap observed.Snapshot) err
 		if !observed.IsLive(pod) {
 			continue
 		}
-		digest := urgentDigest(config.Data, pod)
+		digest := urgentDigest(config.Data, node, pod)
 		if pod.Annotations[annotationConfigDigest] == digest {
 			continue
 		}
@@ -48,10 +49,13 @@ func RefreshPods(ctx context.Context, api *kube.API, snap observed.Snapshot) err
 }
 
 // urgentDigest is empty if the pod reads no urgent file.
-func urgentDigest(files map[string]string, pod *corev1.Pod) string {
+func urgentDigest(files map[string]string, node specs.Node, pod *corev1.Pod) string {
 	var content string
 	if slices.ContainsFunc(specs.ServedListeners(pod), specs.ServedListener.AcceptsServiceAccounts) {
 		content = files[specs.ServiceAccountKeysFile]
+	}
+	if node.Role.Votes() {
+		content += files[nodeapi.GatedBrokersFile]
 	}
 	if content == "" {
 		return ""

@@ -1,0 +1,41 @@
+package controllers_test
+
+import (
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/nodeapi"
+)
+
+var _ = Describe("A broker with a readiness gate", func() {
+	It("is listed for the voters until its pod is ready", func(ctx SpecContext) {
+		f := newFixture(ctx)
+		f.start(ctx, func(rs *hwv1alpha1.ReplicaSet) {
+			rs.Spec.Pods = &hwv1alpha1.PodsSpec{ReadinessGates: []hwv1alpha1.ReadinessGate{{ConditionType: "example.com/target"}}}
+		})
+		files := func() map[string]string {
+			var config corev1.ConfigMap
+			Expect(api.Get(ctx, client.ObjectKey{Namespace: f.namespace, Name: "logs-nodes"}, &config)).To(Succeed())
+			return config.Data
+		}
+		annotated := func() (names []string) {
+			for name, pod := range f.pods(ctx) {
+				if pod.Annotations["replication.highwater.dev/config-digest"] != "" {
+					names = append(names, name)
+				}
+			}
+			return names
+		}
+
+		f.removePod(ctx, "logs-1")
+		Eventually(files).Should(HaveKeyWithValue(nodeapi.GatedBrokersFile, "[1]"))
+		Eventually(annotated).Should(ConsistOf("logs-1000", "logs-1001", "logs-1002"))
+
+		f.startPod(ctx, 1)
+		Eventually(files).ShouldNot(HaveKey(nodeapi.GatedBrokersFile))
+		Eventually(annotated).Should(BeEmpty())
+	})
+})
