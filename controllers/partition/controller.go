@@ -11,7 +11,6 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -25,6 +24,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/indexes"
 	"github.com/highwater-io/highwater/controllers/internal/fairqueue"
 	"github.com/highwater-io/highwater/controllers/internal/precedence"
+	"github.com/highwater-io/highwater/controllers/internal/stall"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/operator/apiview"
@@ -304,7 +304,7 @@ func (r *Reconciler) tell(ctx context.Context, f *facts) (wait time.Duration, er
 		}
 	}
 	wait = earliest(wait, f.flapping.settles(next.Replicas, now))
-	wait = earliest(wait, conflictMayPass(*meta.FindStatusCondition(next.Conditions, hwv1alpha1.PartitionAccepted), f.now.Time))
+	wait = earliest(wait, stall.Recheck(next.Conditions, f.now.Time))
 	if equality.Semantic.DeepEqual(p.Status, next) {
 		return wait, nil
 	}

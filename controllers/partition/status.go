@@ -11,6 +11,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/internal/stall"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -130,20 +131,10 @@ func status(f facts) hwv1alpha1.PartitionStatus {
 	setCompacted(conditions, f, partition)
 	setAccepted(conditions, f, partition, &next)
 	setReady(conditions, f, partition)
-	if conflictMayPass(conditions.Get(hwv1alpha1.PartitionAccepted), f.now.Time) > 0 {
-		conditions.Tolerate(hwv1alpha1.ReasonConflictingConfig)
-	}
+	stall.Delay(conditions, nil)
 	conditions.SummarizeAccepted(f.clusterSettled)
 	next.Conditions = conditions.Done()
 	return next
-}
-
-// conflictMayPass returns how much longer a conflict between Partitions may be due to their being edited one at a time.
-func conflictMayPass(accepted metav1.Condition, now time.Time) time.Duration {
-	if accepted.Reason != hwv1alpha1.ReasonConflictingConfig {
-		return 0
-	}
-	return max(0, accepted.LastTransitionTime.Add(report.ApplyDelay).Sub(now))
 }
 
 // otherCluster says that the status speaks of another cluster than the ReplicaSet now has: that was deleted and made
