@@ -40,6 +40,15 @@ func TestAnUnchangedSpecPlansNothing(t *testing.T) {
 	f.equal([]string{}, plan.Assumptions)
 }
 
+func TestGatedBrokersAreNoChangeOfConfiguration(t *testing.T) {
+	f := newFixture(t, newReplicaSet(3), partitions("orders", 3, 3)...)
+	plan := f.plan(f.spec(func(s *spec) {
+		s.Pods = &hwv1alpha1.PodsSpec{ReadinessGates: []hwv1alpha1.ReadinessGate{{ConditionType: "example.com/target"}}}
+	}))
+	f.equal([]string{"logs-0", "logs-1", "logs-2"}, plan.Targets(RestartPod))
+	f.equal(0, len(plan.Targets(UpdateConfigMap)))
+}
+
 func TestARollRestartsVotersThenBrokersThenTheQuorumLeader(t *testing.T) {
 	f := newFixture(t, newReplicaSet(3), partitions("orders", 3, 3)...)
 	f.last.kafka.quorum.Leader = 1001

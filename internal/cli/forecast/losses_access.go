@@ -30,6 +30,7 @@ func (l *losses) compareAccess(before, after *hwv1alpha1.ReplicaSet) {
 
 	if from, to := was.NetworkPolicy, is.NetworkPolicy; from != nil && to != nil {
 		l.compareGrants(texts(from.AdminPeers), texts(to.AdminPeers), "the admin ports admit %s", "the admin ports no longer admit %s")
+		l.compareGrants(texts(from.MeshPeers), texts(to.MeshPeers), "the mesh tunnel to all ports admits %s", "the mesh tunnel no longer admits %s")
 		l.compareGrants(texts(from.MetricsPeers), texts(to.MetricsPeers), "the metrics port admits %s", "the metrics port no longer admits %s")
 	} else {
 		l.add(from != nil, AccessOpened, "the NetworkPolicy is deleted, so every source may connect to every port")

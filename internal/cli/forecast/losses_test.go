@@ -99,6 +99,7 @@ func TestLossesOfAReplicaSet(t *testing.T) {
 			"AccessOpened: ACLs are no longer enforced, so every client may read, write and delete everything",
 			"AccessOpened: the NetworkPolicy is deleted, so every source may connect to every port",
 		}},
+		{"networkPolicy: {}", "networkPolicy: {meshPeers: [{podSelector: {}}]}", []string{`AccessOpened: the mesh tunnel to all ports admits {"podSelector":{}}`}},
 		{"", "authorization: {}", []string{"AccessCut: ACLs are enforced, so requests that no ACL allows are rejected"}},
 		{"authorization: {superUsers: ['User:a']}", "authorization: {superUsers: ['User:b']}", []string{
 			"AccessOpened: ACLs no longer restrict User:b", "AccessCut: ACLs now restrict User:a",

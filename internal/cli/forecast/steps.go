@@ -12,6 +12,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -48,10 +49,17 @@ func (s *simulation) onWrite(before, after client.Object) {
 			s.rec.step(ExpandPVC, object.Name, fmt.Sprintf("from %s to %s", was.Spec.Resources.Requests.Storage(), size))
 		}
 	case *corev1.ConfigMap:
-		if was, existed := before.(*corev1.ConfigMap); existed && !maps.Equal(was.Data, object.Data) && s.rec.plan.Targets(UpdateConfigMap) == nil {
+		if was, existed := before.(*corev1.ConfigMap); existed && !maps.Equal(settingsIn(was), settingsIn(object)) && s.rec.plan.Targets(UpdateConfigMap) == nil {
 			s.rec.step(UpdateConfigMap, object.Name, "the nodes' configuration")
 		}
 	}
+}
+
+// settingsIn omits the gated brokers, which change with each restart.
+func settingsIn(config *corev1.ConfigMap) map[string]string {
+	files := maps.Clone(config.Data)
+	delete(files, nodeapi.GatedBrokersFile)
+	return files
 }
 
 func (s *simulation) onEvent(event *eventsv1.Event) {
