@@ -73,6 +73,9 @@ func (a *Account) Close() {
 // Acquire reserves n bytes, waiting at most timeout for the principal's share and again for the pool. It fails with
 // membudget.ErrTooLarge, ErrOverloaded or ctx's error.
 func (a *Account) Acquire(ctx context.Context, stage Stage, n int64, timeout time.Duration) error {
+	if n == 0 {
+		return nil
+	}
 	g, s := a.gate, a.share
 	if pool := g.pools[stage]; n > pool.Largest() {
 		return pool.Acquire(ctx, n) // fails without waiting
@@ -92,8 +95,11 @@ func (a *Account) Acquire(ctx context.Context, stage Stage, n int64, timeout tim
 	return nil
 }
 
-// Release ends a reservation of exactly n bytes.
+// Release ends a reservation of exactly n bytes. 0 bytes are no reservation, so they need no matching Acquire.
 func (a *Account) Release(stage Stage, n int64) {
+	if n == 0 {
+		return
+	}
 	a.held[stage].Add(-n)
 	a.gate.pools[stage].Release(n)
 	a.releaseShare(stage, n)

@@ -90,6 +90,20 @@ func TestTheLargestUploadLeavesRoomForOtherPrincipals(t *testing.T) {
 	}
 }
 
+func TestEmptyReservationsNeitherKeepNorDropAShare(t *testing.T) {
+	g := newTenantGate(100)
+	account, _ := connect(t, g, "a")
+	if account.Release(Response, 0); g.shares.Len() != 1 {
+		t.Fatal("the share of an open connection was dropped")
+	}
+	if err := account.Acquire(t.Context(), Response, 0, time.Second); err != nil {
+		t.Fatal(err)
+	}
+	if account.Close(); g.shares.Len() != 0 {
+		t.Error("an unused share is kept")
+	}
+}
+
 func TestShareAllowsTheLargestReservationAndOutlivesItsConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		defer endReclaim(func() {})
