@@ -65,7 +65,8 @@ func newStatusChecker(_ context.Context, s *soak) (soakWorkload, error) {
 		{claims.Ledger{Name: "ISR cause", Limit: withSlack(isrDelay)}, c.compareCauses},
 		{claims.Ledger{Name: "SnapshotInstalling", Limit: withSlack(installDelay)}, c.compareInstalling},
 		{claims.Ledger{Name: "receivedBytes", Limit: withSlack(installDelay)}, c.compareReceivedBytes},
-		{claims.Ledger{Name: "InstallStalled", Limit: withSlack(installStallDelay)}, c.compareInstallStalled},
+		{claims.Ledger{Name: "Installing", Limit: withSlack(installDelay)}, c.compareInstallReason(false, hwv1alpha1.ReasonInstalling)},
+		{claims.Ledger{Name: "InstallStalled", Limit: withSlack(installStallDelay)}, c.compareInstallReason(true, hwv1alpha1.ReasonInstallStalled)},
 		// Flux and Argo CD fail a rollout as soon as they see Stalled.
 		{claims.Ledger{Name: "Stalled"}, c.compareStalled},
 	}

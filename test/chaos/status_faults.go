@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/test/chaos/internal/claims"
 	"github.com/highwater-io/highwater/test/devcluster"
 	"github.com/highwater-io/highwater/test/internal/snapshottap"
 )
@@ -21,7 +22,7 @@ var statusKinds = []kind{
 	{name: "slow-update", alone: true, announced: true, play: (*player).slowUpdate},
 }
 
-// flapping removes a broker from its ISRs until the operator delays their changes, and then waits out that delay.
+// flapping removes a broker from its ISRs until the operator delays their changes, and then waits for half that delay.
 func (p *player) flapping() error {
 	pod := p.node()
 	for range 4 {
@@ -29,14 +30,15 @@ func (p *player) flapping() error {
 			return err
 		}
 	}
-	return p.Wait(p.ctx, 30*time.Second)
+	return p.Wait(p.ctx, 15*time.Second)
 }
 
 // slowUpdate is a rolling update of the brokers that finishes unaided, although its first pod waits for a Kubernetes
 // node and then needs over 2 minutes to install a snapshot. The operator is paused while that broker shuts down, so it
 // reads the shutdown and the fencing together.
 func (p *player) slowUpdate() error {
-	if err := errors.Join(p.Cordon(p.ctx, true), p.signal(operator, pause)); err != nil {
+	// The wait keeps an earlier fault from justifying another cause than the shutdown.
+	if err := errors.Join(p.Wait(p.ctx, claims.Linger), p.Cordon(p.ctx, true), p.signal(operator, pause)); err != nil {
 		return err
 	}
 	return p.update(`{"resources":{"requests":{"cpu":"60m"}}}`, func() error {

@@ -72,11 +72,13 @@ func (c *statusChecker) compareReceivedBytes(_ time.Time, into claims.Sample) {
 	}
 }
 
-func (c *statusChecker) compareInstallStalled(now time.Time, into claims.Sample) {
+// compareInstallReason expects a reason while the download is stopped, or while it is not.
+func (c *statusChecker) compareInstallReason(stopped bool, want string) func(time.Time, claims.Sample) {
 	const betweenChunks = 2 * time.Second
-	if condition, _ := c.shownInstall(); c.transfer.inProgress() {
-		quiet := now.Sub(c.transfer.changedAt)
-		into.Check("the ReplicaSet", (condition.Reason == hwv1alpha1.ReasonInstallStalled) == (quiet > betweenChunks),
-			"the reason is %s, and the last bytes passed %v ago", condition.Reason, quiet.Round(time.Second))
+	return func(now time.Time, into claims.Sample) {
+		if quiet := now.Sub(c.transfer.changedAt); c.transfer.inProgress() && stopped == (quiet > betweenChunks) {
+			condition, _ := c.shownInstall()
+			into.Check("the ReplicaSet", condition.Reason == want, "the reason is %s, and the last bytes passed %v ago", condition.Reason, quiet.Round(time.Second))
+		}
 	}
 }

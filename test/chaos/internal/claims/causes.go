@@ -9,9 +9,9 @@ import (
 // AnyPod is the pod of a fault that can affect every broker.
 const AnyPod = "*"
 
-// linger is how long after its end a fault can still remove a replica from an ISR. It exceeds the broker session and
+// Linger is how long after its end a fault can still remove a replica from an ISR. It exceeds the broker session and
 // 1.5 times replicaLagTimeMax.
-const linger = 10 * time.Second
+const Linger = 10 * time.Second
 
 // Causes holds the reasons that the injected faults justify in a status. It is safe for concurrent use.
 type Causes struct {
@@ -51,7 +51,7 @@ func (c *Causes) Of(now time.Time, pod string) (reasons []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for key, s := range c.faults {
-		if (key.pod == pod || key.pod == AnyPod) && (s.running > 0 || now.Sub(s.ended) < linger) {
+		if (key.pod == pod || key.pod == AnyPod) && (s.running > 0 || now.Sub(s.ended) < Linger) {
 			reasons = append(reasons, key.reason)
 		}
 	}

@@ -20,7 +20,7 @@ func TestAnExitIsExplainedOnlyByTheFaultsBeforeIt(t *testing.T) {
 	causes.Begin(AnyPod, "over")(now)
 	causes.Begin("b", "elsewhere")
 	expect(time.Second, true, true, "over")
-	expect(linger, true, true)
+	expect(Linger, true, true)
 
 	causes.Begin("a", "shutdown")(now)
 	expect(time.Second, false, true, "shutdown")
@@ -29,5 +29,5 @@ func TestAnExitIsExplainedOnlyByTheFaultsBeforeIt(t *testing.T) {
 	expect(time.Minute, false, false, "shutdown")
 	expect(time.Second, true, false, "kill", "shutdown")
 	end(now)
-	expect(linger, true, true)
+	expect(Linger, true, true)
 }
