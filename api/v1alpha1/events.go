@@ -143,6 +143,9 @@ const (
 	// EventSnapshotInstallStalled (ReplicaSet, Warning): a snapshot install has reported no progress for 40s; the
 	// message gives the bytes received. Emitted once per stall.
 	EventSnapshotInstallStalled = "SnapshotInstallStalled"
+	// EventMetadataLoadStalled (ReplicaSet, Warning): a starting node that loads its metadata has reported no progress
+	// for 40s. Emitted once per stall.
+	EventMetadataLoadStalled = "MetadataLoadStalled"
 	// EventLogRecoveryStalled (ReplicaSet, Warning): a broker that opens its logs has reported no progress for 40s.
 	// Emitted once per stall.
 	EventLogRecoveryStalled = "LogRecoveryStalled"

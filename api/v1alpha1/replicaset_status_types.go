@@ -92,9 +92,31 @@ type SnapshotInstallStatus struct {
 	// +optional
 	TotalBytes int64 `json:"totalBytes,omitempty"`
 
+	// restarts is how often the operator has seen receivedBytes fall since the pod was created. From 3 on, only bytes
+	// beyond maxReceivedBytes count as progress.
+	// +optional
+	Restarts int32 `json:"restarts,omitempty"`
+
+	// maxReceivedBytes is the highest value that receivedBytes has had.
+	// +optional
+	MaxReceivedBytes int64 `json:"maxReceivedBytes,omitempty"`
+
 	// logEndOffset is the end of the node's metadata log. It advances after the download, while the node catches up.
 	// +optional
 	LogEndOffset int64 `json:"logEndOffset,omitempty"`
+
+	StartupProgress `json:",inline"`
+}
+
+// MetadataLoadStatus describes the progress of a starting node that reads its snapshot and applies the metadata log.
+type MetadataLoadStatus struct {
+	// readBytes is how much the node has read from its metadata directory. It reads the log several times.
+	// +optional
+	ReadBytes int64 `json:"readBytes"`
+
+	// complete is true once the node has applied all metadata that it knows to be committed.
+	// +optional
+	Complete bool `json:"complete,omitempty"`
 
 	StartupProgress `json:",inline"`
 }
@@ -188,6 +210,10 @@ type NodeStatus struct {
 	// lastSnapshotInstall is the most recently completed metadata snapshot install.
 	// +optional
 	LastSnapshotInstall *LastSnapshotInstallStatus `json:"lastSnapshotInstall,omitempty"`
+
+	// metadataLoad is set from when the operator observes the node loading its metadata until its container is ready.
+	// +optional
+	MetadataLoad *MetadataLoadStatus `json:"metadataLoad,omitempty"`
 
 	// logRecovery is set from when the operator observes the broker opening its logs until the broker is unfenced.
 	// +optional

@@ -18,7 +18,7 @@ type NodeMetadata struct {
 	// acknowledge once all of it is written down.
 	Incarnation ident.UUID
 	EndsUpTo    int64
-	// Startup is nil unless the node is starting and has responded. Do not modify it.
+	// Startup is nil unless the node has responded to the last query. Do not modify it.
 	Startup *Startup
 }
 

@@ -11,10 +11,6 @@ import (
 
 // getJSON decodes a response of at most limit bytes from a node's HTTP listener.
 func (l *live) getJSON(ctx context.Context, target url.URL, limit int64, into any) error {
-	return l.get(ctx, target, limit, func(body io.Reader) error { return json.NewDecoder(body).Decode(into) })
-}
-
-func (l *live) get(ctx context.Context, target url.URL, limit int64, decode func(io.Reader) error) error {
 	target.Scheme = "http"
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, target.String(), http.NoBody)
 	if err != nil {
@@ -28,7 +24,7 @@ func (l *live) get(ctx context.Context, target url.URL, limit int64, decode func
 	if response.StatusCode != http.StatusOK {
 		return fmt.Errorf("GET %s: %s", target.String(), response.Status)
 	}
-	if err := decode(io.LimitReader(response.Body, limit)); err != nil {
+	if err := json.NewDecoder(io.LimitReader(response.Body, limit)).Decode(into); err != nil {
 		return fmt.Errorf("decode the response of %s: %w", target.String(), err)
 	}
 	return nil

@@ -1,65 +1,36 @@
 package cluster
 
 import (
-	"bufio"
 	"context"
-	"io"
 	"net/url"
-	"strconv"
-	"strings"
 	"time"
 
+	"k8s.io/utils/ptr"
+
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 const (
-	// startupInterval is the time between 2 samples of a starting node. Each sample that differs is a write of the status.
+	// startupInterval is the time between 2 samples of a node. Each sample that differs is a write of the status.
 	startupInterval = 10 * time.Second
-	maxMetricsBytes = 16 << 20
+	maxStartupBytes = 64 << 10
 )
 
-// Startup is the progress of a starting node that only its metrics show.
-type Startup struct {
-	// RemainingLogs counts the logs that a broker has yet to open, and RemainingBytes what it has yet to verify in them.
-	RemainingLogs, RemainingBytes int64
-	// MetadataEndOffset is the end of the node's metadata log. It advances in the last part of a snapshot install.
-	MetadataEndOffset int64
-}
+// Startup is the progress of a starting node.
+type Startup = nodeapi.Startup
 
-// parseStartup reads Prometheus' text format.
-func parseStartup(metrics io.Reader) (*Startup, error) {
-	s := &Startup{}
-	fields := map[string]*int64{
-		"highwater_log_recovery_logs_remaining":  &s.RemainingLogs,
-		"highwater_log_recovery_bytes_remaining": &s.RemainingBytes,
-		"highwater_metadata_log_end_offset":      &s.MetadataEndOffset,
-	}
-	lines := bufio.NewScanner(metrics)
-	for lines.Scan() {
-		if name, text, _ := strings.Cut(lines.Text(), " "); fields[name] != nil {
-			value, err := strconv.ParseFloat(text, 64)
-			if err != nil {
-				return nil, err
-			}
-			*fields[name] = int64(value)
-		}
-	}
-	if err := lines.Err(); err != nil {
-		return nil, err
-	}
-	return s, nil
-}
-
-// setStartup stores a node's sample, which may be nil, and reports whether it is new.
+// setStartup stores a node's sample, which may be nil, and reports whether it shows a change.
 func (b *FactBook) setStartup(node ident.NodeID, s *Startup) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	last := b.startups[node]
+	last := ptr.Deref(b.startups[node], Startup{})
 	b.startups[node] = s
-	return s != nil && (last == nil || *last != *s)
+	return s != nil && *s != last
 }
 
-// watchStartup samples a node's metrics while it installs a snapshot or is a fenced broker, until ctx ends.
+// watchStartup samples a node's startup progress until ctx ends. It never pauses, because the metadata does not show that
+// a dedicated voter has restarted.
 func (l *live) watchStartup(ctx context.Context, node ident.NodeID, address string) {
 	ticker := time.NewTicker(startupInterval)
 	defer ticker.Stop()
@@ -69,30 +40,18 @@ func (l *live) watchStartup(ctx context.Context, node ident.NodeID, address stri
 			return
 		case <-ticker.C:
 		}
-		var sample *Startup
-		if l.starting(node) {
-			err := l.get(ctx, url.URL{Host: address, Path: "/metrics"}, maxMetricsBytes, func(body io.Reader) (err error) {
-				sample, err = parseStartup(body)
-				return err
-			})
-			if err != nil {
-				l.log.V(1).Info("failed to read the progress of a starting node", "address", address, "error", err.Error())
-			}
-		}
-		if l.facts.setStartup(node, sample) {
+		if l.facts.setStartup(node, l.readStartup(ctx, address)) {
 			l.notify(Change{ReplicaSet: l.replicaSet})
 		}
 	}
 }
 
-func (l *live) starting(node ident.NodeID) bool {
-	if reported := l.facts.Metadata(node); reported.UnderWay() != nil {
-		return true
+// readStartup returns nil if the node is down or its release lacks the route.
+func (l *live) readStartup(ctx context.Context, address string) *Startup {
+	var sample Startup
+	if err := l.getJSON(ctx, url.URL{Host: address, Path: nodeapi.StartupPath}, maxStartupBytes, &sample); err != nil {
+		l.log.V(1).Info("failed to read the startup progress of a node", "address", address, "error", err.Error())
+		return nil
 	}
-	image := l.State().Image
-	if image == nil {
-		return false
-	}
-	broker, registered := image.Broker(node)
-	return registered && broker.Fenced
+	return &sample
 }

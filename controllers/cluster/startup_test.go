@@ -1,23 +1,33 @@
 package cluster
 
 import (
-	"strings"
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"testing"
 
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-func TestStartupIsReadFromMetricsAndForgottenAtARestart(t *testing.T) {
-	sample, err := parseStartup(strings.NewReader(`# TYPE highwater_log_recovery_bytes_remaining gauge
-highwater_log_recovery_bytes_remaining 1.2884901888e+10
-highwater_log_recovery_logs_remaining 28
-highwater_metadata_log_end_epoch 3
-highwater_metadata_log_end_offset 90
-`))
-	if want := (Startup{RemainingLogs: 28, RemainingBytes: 12 << 30, MetadataEndOffset: 90}); err != nil || *sample != want {
-		t.Fatalf("got %+v, %v", sample, err)
+func TestStartupIsReadFromTheNodeAndForgottenAtARestart(t *testing.T) {
+	routes := http.NewServeMux()
+	node := httptest.NewServer(routes)
+	defer node.Close()
+	l, address := &live{factClient: node.Client()}, node.Listener.Addr().String()
+	if sample := l.readStartup(t.Context(), address); sample != nil {
+		t.Errorf("got %+v from a node without the route", sample)
+	}
+	routes.HandleFunc("GET /startup", func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = io.WriteString(w, `{"remainingLogs": 28, "remainingBytes": 12884901888, "newer": 1}`)
+	})
+	sample := l.readStartup(t.Context(), address)
+	if sample == nil || *sample != (Startup{RemainingLogs: 28, RemainingBytes: 12 << 30}) {
+		t.Fatalf("got %+v", sample)
 	}
 	book := NewFactBook()
+	if book.setStartup(1, &Startup{}) {
+		t.Error("a node that has started must cause no reconciliation")
+	}
 	if !book.setStartup(1, sample) || book.setStartup(1, new(*sample)) || book.Metadata(1).Startup == nil {
 		t.Error("a sample must be new exactly once")
 	}

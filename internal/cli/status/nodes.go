@@ -69,7 +69,7 @@ func describeNode(o *observed, reported hwv1alpha1.NodeStatus) Node {
 	n := Node{
 		ID: reported.ID, Role: reported.Role, Broker: reported.State, Metadata: metadataState(o, reported),
 		Pod: reported.Pod, Rack: reported.Rack, Disk: o.disks[reported.ID].Value,
-		SnapshotInstall: reported.SnapshotInstall, LogRecovery: reported.LogRecovery,
+		SnapshotInstall: reported.SnapshotInstall, MetadataLoad: reported.MetadataLoad, LogRecovery: reported.LogRecovery,
 	}
 	if o.metadata != nil && n.Role.HoldsData() {
 		n.Broker = apiview.BrokerState(o.metadata.Image, n.ID)
@@ -130,6 +130,9 @@ func symptoms(rs *hwv1alpha1.ReplicaSet, n *Node, reported hwv1alpha1.NodeStatus
 		all = append(all, "it is installing a metadata snapshot"+stall(reported.SnapshotInstall.StartupProgress))
 	case string(hwv1alpha1.MetadataBehind):
 		all = append(all, "it is behind the metadata log")
+	}
+	if l := reported.MetadataLoad; l != nil && !l.Complete && n.Broker != hwv1alpha1.NodeUnfenced {
+		all = append(all, "it is loading its metadata"+stall(l.StartupProgress))
 	}
 	if r := reported.LogRecovery; r != nil && r.RemainingLogs > 0 && n.Broker != hwv1alpha1.NodeUnfenced {
 		all = append(all, fmt.Sprintf("it has %s left to recover", session.Count(r.RemainingLogs, "log"))+stall(r.StartupProgress))

@@ -84,8 +84,9 @@ type Node struct {
 	Replicas  int   `json:"replicas"`
 	OutOfSync int   `json:"outOfSync"`
 	Disk      *Disk `json:"disk,omitempty"`
-	// SnapshotInstall and LogRecovery have the progress that the operator last reported.
+	// SnapshotInstall, MetadataLoad and LogRecovery have the progress that the operator last reported.
 	SnapshotInstall *hwv1alpha1.SnapshotInstallStatus `json:"snapshotInstall,omitempty"`
+	MetadataLoad    *hwv1alpha1.MetadataLoadStatus    `json:"metadataLoad,omitempty"`
 	LogRecovery     *hwv1alpha1.LogRecoveryStatus     `json:"logRecovery,omitempty"`
 	// Problem is empty if the node needs no attention.
 	Problem string `json:"problem,omitempty"`

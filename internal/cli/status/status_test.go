@@ -91,6 +91,9 @@ func TestVerdicts(t *testing.T) {
 		{"stalled install", ids{0, 1, 2}, func(o *observed) {
 			o.metadata, o.rs.Status.Nodes[1].SnapshotInstall = nil, &hwv1alpha1.SnapshotInstallStatus{StartupProgress: hwv1alpha1.StartupProgress{Stalled: true}}
 		}, Degraded, "it is installing a metadata snapshot, with no progress since"},
+		{"metadata load", ids{0, 1, 2}, func(o *observed) {
+			o.metadata, o.rs.Status.Nodes[1].State, o.rs.Status.Nodes[1].MetadataLoad = nil, hwv1alpha1.NodeFenced, &hwv1alpha1.MetadataLoadStatus{}
+		}, Degraded, "it is loading its metadata"},
 		{"log recovery", ids{0, 1, 2}, func(o *observed) {
 			o.metadata, o.rs.Status.Nodes[1].State, o.rs.Status.Nodes[1].LogRecovery = nil, hwv1alpha1.NodeFenced, &hwv1alpha1.LogRecoveryStatus{RemainingLogs: 7}
 		}, Degraded, "it has 7 logs left to recover"},

@@ -20,7 +20,7 @@ type Node struct {
 	Rejoining bool
 	// RecentlyReady is true if the pod is not ready but was a moment ago, as during a restart of its container.
 	RecentlyReady bool
-	// Advancing is true if the node is making progress in a snapshot install or log recovery, which a restart would discard.
+	// Advancing is true if the node is making progress in a snapshot install, metadata load or log recovery, which a restart would discard.
 	Advancing bool
 	// Warming is true if the pod is ready, but not yet for minReadySeconds.
 	Warming bool

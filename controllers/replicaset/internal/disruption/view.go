@@ -84,7 +84,7 @@ func (v View) Available(id int32) bool {
 	return v.Health[id] == gate.Up && v.snapshot.WarmingFor(id) == 0
 }
 
-// Advancing reports whether a node is down only until a snapshot install or log recovery that makes progress has ended.
+// Advancing reports whether a node is down only until StartupWork that makes progress has ended.
 func (v View) Advancing(id int32) bool {
 	return v.Health[id] == gate.Down && observed.Advancing(v.nodes[id], v.snapshot.Now)
 }

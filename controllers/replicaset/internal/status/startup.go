@@ -10,7 +10,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/report"
 )
 
-// stallEvents reports a snapshot install or log recovery that has stopped making progress, once per stall.
+// stallEvents reports a snapshot install, metadata load or log recovery that has stopped making progress, once per stall.
 func stallEvents(was, node hwv1alpha1.NodeStatus) (all []report.Event) {
 	warn := func(reason string, p hwv1alpha1.StartupProgress, work, remedy string) {
 		all = append(all, report.Event{
@@ -21,6 +21,10 @@ func stallEvents(was, node hwv1alpha1.NodeStatus) (all []report.Event) {
 	if i := node.SnapshotInstall; i != nil && i.Stalled && !ptr.Deref(was.SnapshotInstall, hwv1alpha1.SnapshotInstallStatus{}).Stalled {
 		warn(hwv1alpha1.EventSnapshotInstallStalled, i.StartupProgress,
 			fmt.Sprintf("installing metadata snapshot %s, %s", i.SnapshotID, receivedText(i)), "its connection to the quorum leader and its disk")
+	}
+	if l := node.MetadataLoad; l != nil && l.Stalled && !ptr.Deref(was.MetadataLoad, hwv1alpha1.MetadataLoadStatus{}).Stalled {
+		warn(hwv1alpha1.EventMetadataLoadStalled, l.StartupProgress,
+			"loading its metadata, after reading "+size(l.ReadBytes), "its disk, its CPU limit and its connection to the quorum leader")
 	}
 	if r := node.LogRecovery; r != nil && r.Stalled && !ptr.Deref(was.LogRecovery, hwv1alpha1.LogRecoveryStatus{}).Stalled {
 		warn(hwv1alpha1.EventLogRecoveryStalled, r.StartupProgress,

@@ -61,6 +61,10 @@ func recovering(logs, bytes int64) cluster.NodeMetadata {
 	return cluster.NodeMetadata{Startup: &cluster.Startup{RemainingLogs: logs, RemainingBytes: bytes}}
 }
 
+func loading(bytes int64) cluster.NodeMetadata {
+	return cluster.NodeMetadata{Startup: &cluster.Startup{LoadingMetadata: true, MetadataReadBytes: bytes}}
+}
+
 func TestStartupIsJudgedByProgress(t *testing.T) {
 	for name, c := range map[string]struct {
 		step    func(int64) cluster.NodeMetadata
@@ -69,6 +73,7 @@ func TestStartupIsJudgedByProgress(t *testing.T) {
 		"download":                  {func(n int64) cluster.NodeMetadata { return installing(n, 0) }, hwv1alpha1.EventSnapshotInstallStalled},
 		"catching up after it":      {func(n int64) cluster.NodeMetadata { return installing(100, n) }, hwv1alpha1.EventSnapshotInstallStalled},
 		"recovery of one large log": {func(n int64) cluster.NodeMetadata { return recovering(1, 100-n) }, hwv1alpha1.EventLogRecoveryStalled},
+		"loading the metadata":      {loading, hwv1alpha1.EventMetadataLoadStalled},
 		"opening many logs":         {func(n int64) cluster.NodeMetadata { return recovering(100-n, 0) }, hwv1alpha1.EventLogRecoveryStalled},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -102,7 +107,9 @@ func TestStartupIsJudgedByProgress(t *testing.T) {
 func TestANodeHasTimeToBecomeReadyAfterItsStartupWork(t *testing.T) {
 	installed := installing(100, 0)
 	installed.Installs[0].End = &cluster.InstallEnd{At: healthy().Now.Add(time.Hour)}
-	for name, steps := range map[string][2]cluster.NodeMetadata{"install": {installing(1, 0), installed}, "recovery": {recovering(1, 1), recovering(0, 0)}} {
+	for name, steps := range map[string][2]cluster.NodeMetadata{
+		"install": {installing(1, 0), installed}, "recovery": {recovering(1, 1), recovering(0, 0)}, "load": {loading(1), {Startup: &cluster.Startup{}}},
+	} {
 		s := newStarting()
 		s.after(0, steps[0])
 		got := []gate.Health{s.after(time.Hour, steps[1]), s.after(observed.BrokenAfter, steps[1]), s.after(time.Second, steps[1])}
@@ -121,4 +128,31 @@ func TestAStalledInstallShowsItsBytes(t *testing.T) {
 		!strings.HasSuffix(c.Message, "30 B of 100 B (30%), reported no progress since 1970-01-01T00:01:40Z") {
 		t.Errorf("%+v, %+v", install, c)
 	}
+}
+
+func TestADownloadThatKeepsRestartingStalls(t *testing.T) {
+	s := newStarting()
+	download := func(upTo int64, want gate.Health, warnings int) {
+		t.Helper()
+		var got gate.Health
+		for n := range upTo {
+			got = s.after(15*time.Second, installing(n+1, 0))
+		}
+		if got != want || len(s.warnings) != warnings {
+			t.Fatalf("health %d, want %d; warnings %v, want %d; %+v", got, want, s.warnings, warnings, s.RS.Status.Nodes[1].SnapshotInstall)
+		}
+	}
+	for range 3 {
+		download(50, gate.Down, 0)
+	}
+	download(50, gate.Broken, 1)
+	download(50, gate.Broken, 1)
+	download(51, gate.Down, 1)
+	download(51, gate.Broken, 2)
+
+	s.Pods[1].CreationTimestamp = s.Timestamp()
+	for range 3 {
+		download(20, gate.Down, 2)
+	}
+	download(20, gate.Broken, 3)
 }
