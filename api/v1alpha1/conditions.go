@@ -230,7 +230,7 @@ const (
 	ReasonPodsOutdated = "PodsOutdated"
 	// ReasonRollBlocked: the next restart would endanger the partition or quorum that the message names.
 	ReasonRollBlocked = "RollBlocked"
-	// ReasonRollStalled: a pod with the current spec cannot start, so no other pod is restarted.
+	// ReasonRollStalled: a pod with the current spec cannot start or pass a readiness gate, so no other pod is restarted.
 	ReasonRollStalled = "RollStalled"
 	// ReasonRollPaused: spec.paused holds back a restart, scale-down, voter change or rebalance.
 	ReasonRollPaused = "RollPaused"

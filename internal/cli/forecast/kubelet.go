@@ -13,6 +13,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
 )
 
 func nodeID(pod *corev1.Pod) int32 {
@@ -40,8 +41,7 @@ func (s *simulation) resumeStarts() {
 
 // isFailing reports whether a container has crashed or cannot start. The operator reports RollStalled only later.
 func isFailing(c corev1.ContainerStatus) bool {
-	waiting := c.State.Waiting
-	return c.RestartCount > 0 || waiting != nil && waiting.Reason != "ContainerCreating" && waiting.Reason != "PodInitializing"
+	return c.RestartCount > 0 || apiview.StartFailure(c) != ""
 }
 
 // runKubelets advances pods and volumes. A new pod is scheduled in one round and starts in the next, so that the

@@ -4,6 +4,7 @@ package apiview
 import (
 	"reflect"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime"
 
@@ -34,4 +35,12 @@ func BrokerState(image *metadata.Image, id int32) hwv1alpha1.NodeState {
 func Hibernated(rs *hwv1alpha1.ReplicaSet) bool {
 	ready := meta.FindStatusCondition(rs.Status.Conditions, hwv1alpha1.ReplicaSetReady)
 	return ready != nil && ready.Reason == hwv1alpha1.ReasonHibernated
+}
+
+// StartFailure returns the reason why a container is waiting, or "" if it is not waiting or is starting normally.
+func StartFailure(c corev1.ContainerStatus) string {
+	if waiting := c.State.Waiting; waiting != nil && waiting.Reason != "ContainerCreating" && waiting.Reason != "PodInitializing" {
+		return waiting.Reason
+	}
+	return ""
 }

@@ -12,6 +12,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
 )
 
 // BrokenAfter is how long a running node may take to become ready before it counts as broken.
@@ -28,6 +29,17 @@ func readySince(pod *corev1.Pod) (since time.Time, ready bool) {
 		}
 	}
 	return time.Time{}, false
+}
+
+// LastTransition returns when any of the given conditions last changed, or else when the pod was created.
+func LastTransition(pod *corev1.Pod, conditions ...corev1.PodConditionType) time.Time {
+	last := pod.CreationTimestamp.Time
+	for _, c := range pod.Status.Conditions {
+		if slices.Contains(conditions, c.Type) && c.LastTransitionTime.After(last) {
+			last = c.LastTransitionTime.Time
+		}
+	}
+	return last
 }
 
 // IsReady reports whether the pod exists, is ready and is not terminating.
@@ -52,8 +64,8 @@ func HasEnded(pod *corev1.Pod) bool {
 
 // StuckOn returns the reason why a pod cannot run, or "" if none is known.
 func StuckOn(pod *corev1.Pod) string {
-	if status := ContainerStatus(pod); status != nil && status.State.Waiting != nil {
-		if reason := status.State.Waiting.Reason; reason != "ContainerCreating" && reason != "PodInitializing" {
+	if status := ContainerStatus(pod); status != nil {
+		if reason := apiview.StartFailure(*status); reason != "" {
 			return reason
 		}
 	}

@@ -18,11 +18,13 @@ import (
 const (
 	// schedulingDelay is how long a pod may wait for a Kubernetes node, which an autoscaler may be provisioning.
 	schedulingDelay = 15 * time.Minute
+	// gateDelay is how long a pod may wait for a readiness gate. Registering a load balancer target can take minutes.
+	gateDelay = 15 * time.Minute
 	// maxRestarts is how often a container may fail before that is unlikely to end by itself.
 	maxRestarts = 3
 )
 
-// reportStalled reports a pod that has the current spec and cannot start during a rolling update.
+// reportStalled reports a pod that has the current spec and cannot become ready during a rolling update.
 func (o *operation) reportStalled(plan roll.Plan) bool {
 	snap := o.Snapshot
 	if len(o.Outdated) == 0 && snap.RS.Status.Rollout == nil {
@@ -44,17 +46,30 @@ func (o *operation) reportStalled(plan roll.Plan) bool {
 		}
 		return true
 	}
+	return o.reportUnmetGate(plan)
+}
+
+// reportUnmetGate reports a pod that has the current spec and has waited for a readiness gate for gateDelay.
+func (o *operation) reportUnmetGate(plan roll.Plan) bool {
+	for _, id := range nodeIDs(plan, func(n roll.Node) bool { return !n.Replace }) {
+		pod := o.Snapshot.Pods[id]
+		unmet := observed.UnmetGate(pod)
+		if unmet == "" {
+			continue
+		}
+		o.api.Notes.RecheckAfter(findings.BlockedPoll)
+		if o.Snapshot.Now.Sub(observed.LastTransition(pod, corev1.ContainersReady, corev1.PodReady)) >= gateDelay {
+			o.api.Notes.Report(hwv1alpha1.ReasonRollStalled, "Stalled", "readiness gate %s of pod %s does not become true, so no other pod is "+
+				"restarted; check the controller that sets it, or correct spec.pods.readinessGates", unmet, pod.Name)
+			return true
+		}
+	}
 	return false
 }
 
 // needsUser reports whether a broken pod can no longer be expected to start by itself.
 func needsUser(pod *corev1.Pod, now time.Time) bool {
-	since := pod.CreationTimestamp.Time
-	for _, c := range pod.Status.Conditions {
-		if (c.Type == corev1.PodScheduled || c.Type == corev1.PodReady) && c.LastTransitionTime.After(since) {
-			since = c.LastTransitionTime.Time
-		}
-	}
+	since := observed.LastTransition(pod, corev1.PodScheduled, corev1.PodReady)
 	cause, container := observed.StuckOn(pod), observed.ContainerStatus(pod)
 	switch {
 	case container == nil:

@@ -1,12 +1,19 @@
 package rollout
 
 import (
+	"strings"
 	"testing"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/disruption"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/voters"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
@@ -43,6 +50,39 @@ func TestAPodThatMayStartByItselfDoesNotStallTheRoll(t *testing.T) {
 		}
 		if got != c.want {
 			t.Errorf("%s: stalls after %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+func TestAGateThatStaysFalseStallsTheRoll(t *testing.T) {
+	for name, c := range map[string]struct {
+		waited   time.Duration
+		outdated []int32
+		want     bool
+	}{
+		"within the delay":          {gateDelay - time.Second, []int32{2}, false},
+		"after it":                  {gateDelay, []int32{2}, true},
+		"on the last pod":           {gateDelay, nil, true},
+		"the spec has been changed": {gateDelay, []int32{1}, false},
+	} {
+		snap, notes := fixture.Healthy(), &findings.Log{}
+		snap.RS.Status.Rollout = &hwv1alpha1.RolloutStatus{}
+		snap.Pods[1].Name = "logs-1"
+		snap.Pods[1].Spec.ReadinessGates = []corev1.PodReadinessGate{{ConditionType: "example.com/target"}}
+		snap.Pods[1].Status = corev1.PodStatus{
+			Conditions: []corev1.PodCondition{{Type: corev1.ContainersReady, Status: corev1.ConditionTrue, LastTransitionTime: snap.Timestamp()}},
+			ContainerStatuses: []corev1.ContainerStatus{{
+				Name: specs.ContainerName, Ready: true, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}},
+			}},
+		}
+		snap.Now = snap.Now.Add(c.waited)
+		o := operation{Input: Input{Snapshot: snap, View: disruption.NewView(snap, voters.Step{}), Outdated: c.outdated}, api: &kube.API{Notes: notes}}
+		got := o.reportStalled(o.rollPlan())
+		if got != c.want || got && !strings.HasPrefix(notes.Progress[0].Message, "readiness gate example.com/target of pod logs-1 ") {
+			t.Errorf("%s: stalled=%t, %+v", name, got, notes.Progress)
+		}
+		if c.waited < gateDelay && notes.Again == 0 {
+			t.Errorf("%s: nothing would reconcile when the delay ends", name)
 		}
 	}
 }
