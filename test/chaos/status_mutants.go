@@ -18,7 +18,7 @@ var statusMutants = []struct {
 }{
 	{"install-without-bytes", "receivedBytes is wrong for byte", overlay.Edit{
 		File: "controllers/replicaset/internal/observed/startup.go",
-		From: "next.SnapshotInstall = &is", To: "is.ReceivedBytes = 0; next.SnapshotInstall = &is",
+		From: "receiving := ", To: "defer func() { is.ReceivedBytes = 0 }(); receiving := ",
 	}},
 	{"install-stall-silent", "InstallStalled is wrong .* the reason is Installing", overlay.Edit{
 		File: "controllers/replicaset/internal/observed/startup.go",
