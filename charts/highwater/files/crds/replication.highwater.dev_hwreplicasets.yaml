@@ -907,6 +907,164 @@ spec:
                     maxItems: 32
                     type: array
                     x-kubernetes-list-type: atomic
+                  meshPeers:
+                    description: |-
+                      meshPeers lists further sources that may connect to port 15008, the tunnel of Istio's ambient mode, such as clients
+                      in the mesh. The tunnel leads to every port, so restrict them with spec.tls or an Istio AuthorizationPolicy. The
+                      field has no effect if a listener uses port 15008.
+                    items:
+                      description: NetworkPolicyPeer is a source of connections, as
+                        in a NetworkPolicy.
+                      properties:
+                        ipBlock:
+                          description: ipBlock selects addresses.
+                          properties:
+                            cidr:
+                              description: cidr is the range, such as 192.0.2.0/24.
+                              format: cidr
+                              maxLength: 49
+                              type: string
+                            except:
+                              description: except lists ranges within cidr that are
+                                not selected.
+                              items:
+                                description: CIDRText is a range of IP addresses,
+                                  such as 192.0.2.0/24.
+                                format: cidr
+                                maxLength: 49
+                                type: string
+                              maxItems: 32
+                              type: array
+                              x-kubernetes-list-type: atomic
+                          required:
+                          - cidr
+                          type: object
+                        namespaceSelector:
+                          description: namespaceSelector selects namespaces. An empty
+                            selector selects all.
+                          properties:
+                            matchExpressions:
+                              description: matchExpressions lists requirements on
+                                labels.
+                              items:
+                                description: LabelSelectorRequirement compares a label
+                                  with values.
+                                properties:
+                                  key:
+                                    description: key is the label.
+                                    maxLength: 317
+                                    minLength: 1
+                                    type: string
+                                  operator:
+                                    description: operator is In, NotIn, Exists or
+                                      DoesNotExist.
+                                    enum:
+                                    - In
+                                    - NotIn
+                                    - Exists
+                                    - DoesNotExist
+                                    type: string
+                                  values:
+                                    description: values to compare with.
+                                    items:
+                                      description: LabelText is the value of a label
+                                        or node selector.
+                                      maxLength: 63
+                                      pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                                      type: string
+                                    maxItems: 128
+                                    type: array
+                                    x-kubernetes-list-type: atomic
+                                required:
+                                - key
+                                - operator
+                                type: object
+                                x-kubernetes-validations:
+                                - message: operators Exists and DoesNotExist take
+                                    no values, and the others require values
+                                  rule: (has(self.values) && size(self.values) > 0)
+                                    != (self.operator in ['Exists', 'DoesNotExist'])
+                              maxItems: 16
+                              type: array
+                              x-kubernetes-list-type: atomic
+                            matchLabels:
+                              additionalProperties:
+                                description: LabelText is the value of a label or
+                                  node selector.
+                                maxLength: 63
+                                pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                                type: string
+                              description: matchLabels lists required labels.
+                              maxProperties: 32
+                              type: object
+                          type: object
+                        podSelector:
+                          description: podSelector selects pods in the ReplicaSet's
+                            namespace, or in the namespaces of namespaceSelector.
+                          properties:
+                            matchExpressions:
+                              description: matchExpressions lists requirements on
+                                labels.
+                              items:
+                                description: LabelSelectorRequirement compares a label
+                                  with values.
+                                properties:
+                                  key:
+                                    description: key is the label.
+                                    maxLength: 317
+                                    minLength: 1
+                                    type: string
+                                  operator:
+                                    description: operator is In, NotIn, Exists or
+                                      DoesNotExist.
+                                    enum:
+                                    - In
+                                    - NotIn
+                                    - Exists
+                                    - DoesNotExist
+                                    type: string
+                                  values:
+                                    description: values to compare with.
+                                    items:
+                                      description: LabelText is the value of a label
+                                        or node selector.
+                                      maxLength: 63
+                                      pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                                      type: string
+                                    maxItems: 128
+                                    type: array
+                                    x-kubernetes-list-type: atomic
+                                required:
+                                - key
+                                - operator
+                                type: object
+                                x-kubernetes-validations:
+                                - message: operators Exists and DoesNotExist take
+                                    no values, and the others require values
+                                  rule: (has(self.values) && size(self.values) > 0)
+                                    != (self.operator in ['Exists', 'DoesNotExist'])
+                              maxItems: 16
+                              type: array
+                              x-kubernetes-list-type: atomic
+                            matchLabels:
+                              additionalProperties:
+                                description: LabelText is the value of a label or
+                                  node selector.
+                                maxLength: 63
+                                pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                                type: string
+                              description: matchLabels lists required labels.
+                              maxProperties: 32
+                              type: object
+                          type: object
+                      type: object
+                      x-kubernetes-validations:
+                      - message: 'a peer needs either ipBlock, or podSelector or namespaceSelector:
+                          list an ipBlock as a peer of its own'
+                        rule: has(self.ipBlock) != (has(self.podSelector) || has(self.namespaceSelector))
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-type: atomic
                   metricsPeers:
                     description: metricsPeers lists further sources that may connect
                       to the HTTP port 9095, such as Prometheus.
@@ -3325,6 +3483,30 @@ spec:
                       - Current
                       - Behind
                       type: string
+                    metadataLoad:
+                      description: metadataLoad is set from when the operator observes
+                        the node loading its metadata until its container is ready.
+                      properties:
+                        complete:
+                          description: complete is true once the node has applied
+                            all metadata that it knows to be committed.
+                          type: boolean
+                        lastProgressAt:
+                          description: lastProgressAt is when the operator last observed
+                            progress.
+                          format: date-time
+                          pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                          type: string
+                        readBytes:
+                          description: readBytes is how much the node has read from
+                            its metadata directory. It reads the log several times.
+                          format: int64
+                          type: integer
+                        stalled:
+                          description: stalled is true if the running node has reported
+                            no progress for 40s.
+                          type: boolean
+                      type: object
                     pod:
                       description: pod is the name of the node's pod.
                       maxLength: 63
@@ -3381,10 +3563,23 @@ spec:
                             up.
                           format: int64
                           type: integer
+                        maxReceivedBytes:
+                          description: maxReceivedBytes is the highest value that
+                            receivedBytes has had.
+                          format: int64
+                          type: integer
                         receivedBytes:
                           description: receivedBytes is how much of the snapshot the
                             node has downloaded. It is up to 15s old.
                           format: int64
+                          type: integer
+                        restarts:
+                          description: |-
+                            restarts is how often the operator has seen receivedBytes fall since the pod was created. From 3 on, only bytes
+                            beyond maxReceivedBytes count as progress.
+                          format: int32
+                          maximum: 2147483647
+                          minimum: -2147483648
                           type: integer
                         snapshotId:
                           description: snapshotId is the end offset and epoch of the
