@@ -12,6 +12,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/internal/kafka/login"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -120,6 +121,11 @@ var _ = Describe("A User", func() {
 		sameAccess := func(s *hwv1alpha1.UserSpec) {
 			s.Username, s.Secret, s.ACLs[0].Resource.Name = "app", &hwv1alpha1.UserSecret{Name: "app"}, "orders"
 		}
+		removeOld := func(ctx SpecContext) {
+			Expect(api.Delete(ctx, old)).To(Succeed())
+			Expect(api.Patch(ctx, old, client.RawPatch(client.Merge.Type(), []byte(`{"metadata":{"finalizers":null}}`)))).To(Succeed())
+			Eventually(func() error { return operator.Get(ctx, client.ObjectKeyFromObject(old), &hwv1alpha1.User{}) }).ShouldNot(Succeed())
+		}
 		BeforeEach(func(ctx SpecContext) { old = eventuallyGranted(ctx, f.createUser(ctx, "old", sameAccess)) })
 
 		It("hands its Secret and access over without an interruption", func(ctx SpecContext) {
@@ -137,11 +143,7 @@ var _ = Describe("A User", func() {
 		It("leaves its Secret to a successor that takes over after it is gone", func(ctx SpecContext) {
 			data := f.userSecret(ctx, "app").Data
 			renamed := eventuallyUser(ctx, f.createUser(ctx, "new", sameAccess), hwv1alpha1.UserAccepted, hwv1alpha1.ReasonAlreadyClaimed)
-			f.cluster.StartOperator(func() {
-				Expect(api.Delete(ctx, old)).To(Succeed())
-				Expect(api.Patch(ctx, old, client.RawPatch(client.Merge.Type(), []byte(`{"metadata":{"finalizers":null}}`)))).To(Succeed())
-				Eventually(func() error { return operator.Get(ctx, client.ObjectKeyFromObject(old), &hwv1alpha1.User{}) }).ShouldNot(Succeed())
-			})
+			f.cluster.StartOperator(func() { removeOld(ctx) })
 			eventuallyGranted(ctx, renamed)
 			Expect(f.userSecret(ctx, "app").Data).To(Equal(data))
 		})
@@ -157,6 +159,31 @@ var _ = Describe("A User", func() {
 			eventuallyGranted(ctx, renamed)
 			eventuallyDeleted(ctx, old)
 			Expect(f.credentialOf("app")).To(BeIdenticalTo(credential))
+		})
+
+		It("keeps its access after it is gone, while the successor retries a write of the Secret", func(ctx SpecContext) {
+			credential := f.credentialOf("app")
+			renamed := eventuallyUser(ctx, f.createUser(ctx, "new", sameAccess), hwv1alpha1.UserAccepted, hwv1alpha1.ReasonAlreadyClaimed)
+			allow := f.denyAs(ctx, metav1.StatusReasonForbidden, "secrets", &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: f.namespace, Name: "app"}})
+			f.cluster.StartOperator(func() { removeOld(ctx) })
+			eventuallyUser(ctx, renamed, hwv1alpha1.UserAccepted, hwv1alpha1.ReasonResourceRejected)
+			allow()
+			eventuallyGranted(ctx, renamed)
+			Expect(f.credentialOf("app")).To(BeIdenticalTo(credential))
+		})
+
+		It("loses its access after it is gone, if a rejected successor has only begun to take over", func(ctx SpecContext) {
+			rejected := f.createUser(ctx, "successor", func(s *hwv1alpha1.UserSpec) {
+				s.Username, s.Authentication.PasswordSecretRef = "app", &hwv1alpha1.PasswordSecretReference{Name: "missing"}
+			})
+			eventuallyUser(ctx, rejected, hwv1alpha1.UserAccepted, hwv1alpha1.ReasonAlreadyClaimed)
+			f.cluster.StartOperator(func() {
+				removeOld(ctx)
+				grant := login.Grant{Principal: "User:app", Credential: "hwuser_Password_successor_" + string(rejected.UID)}
+				Expect(f.cluster.Access().CreateACLs(ctx, []metadata.AccessControlEntryRecord{grant.ACL()})).To(Succeed())
+			})
+			Eventually(f.aclsOf).WithArguments("User:app").Should(BeEmpty())
+			Expect(f.credentialOf("app")).To(BeNil())
 		})
 
 		It("loses its access if the successor is rejected", func(ctx SpecContext) {

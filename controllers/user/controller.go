@@ -57,6 +57,7 @@ type Reconciler struct {
 	sources     *passwordSources
 	derivations derivations
 	restores    restores
+	handovers   handovers
 	// listenerCAs holds the ca.crt of the listeners' own certificates, by Secret.
 	listenerCAs *cache.Expiring
 	// started returns the time of the first reconciliation.
@@ -82,7 +83,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request Request) (ctrl.Resul
 	r.started()
 	o, err := r.observe(ctx, request)
 	if err == nil {
-		err = r.reconcile(ctx, o)
+		err = r.reconcile(ctx, request, o)
 	}
 	switch {
 	case apierrors.IsConflict(err), apierrors.IsAlreadyExists(err):
@@ -93,7 +94,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request Request) (ctrl.Resul
 	return ctrl.Result{RequeueAfter: o.again}, nil
 }
 
-func (r *Reconciler) reconcile(ctx context.Context, o *observed) error {
+func (r *Reconciler) reconcile(ctx context.Context, request Request, o *observed) error {
 	// A successor goes first, so that the access that it shares with a deleted User is not interrupted. If it is rejected,
 	// or takes too long, that access ends.
 	handover := len(o.users) > 0 && o.reachable() &&
@@ -121,6 +122,12 @@ func (r *Reconciler) reconcile(ctx context.Context, o *observed) error {
 		if done, err := r.finalizeAll(ctx, o); err != nil || !done {
 			return err
 		}
+	}
+	// A predecessor that is already gone has no finalizer to wait with.
+	if r.handovers.mayWait(request, o) && (err != nil || o.retrying) {
+		log.FromContext(ctx).Info("failed to take over the principal of a missing User; retrying", "error", err)
+		o.recheckAfter(afterFailure)
+		return nil
 	}
 	return cmp.Or(r.removeOrphan(ctx, o), err)
 }
@@ -169,7 +176,7 @@ func (r *Reconciler) manage(ctx context.Context, o *observed, u *hwv1alpha1.User
 	// A problem with the credentials must not keep a permission from being withdrawn. It does keep a User from taking
 	// over the principal, or from completing that, because its present credentials would gain the User's permissions.
 	before := o.stored
-	if result.rejected.reason != "" && (!before.heldBy(u) || slices.ContainsFunc(o.deleted, before.heldBy)) {
+	if result.rejected.reason != "" && (!before.heldBy(u) || len(o.predecessors()) > 0) {
 		return result, nil
 	}
 	verify := r.derivations.verifier(result.password)

@@ -3,7 +3,6 @@ package user
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -59,13 +58,14 @@ func (r *Reconciler) finalize(ctx context.Context, o *observed, u *hwv1alpha1.Us
 	return true, r.editFinalizers(ctx, u, controllerutil.RemoveFinalizer)
 }
 
-// removeOrphan ends the access of a principal whose grant names only Users that no longer exist. The cache can lack a
-// User, so the API server has to confirm that.
+// removeOrphan ends the access of a principal that no successor has completely taken over from a User that no longer
+// exists. The cache can lack a User, so the API server has to confirm that.
 func (r *Reconciler) removeOrphan(ctx context.Context, o *observed) error {
-	if !o.reachable() || o.outdated || len(o.stored.holders) == 0 || slices.ContainsFunc(o.users, o.stored.heldBy) {
+	missing := o.predecessors()
+	if !o.reachable() || o.outdated || len(missing) == 0 {
 		return nil
 	}
-	for _, h := range o.stored.holders {
+	for _, h := range missing {
 		if delay := r.restores.delay(time.Now(), o.set, h); delay > 0 {
 			log.FromContext(ctx).Info("keeping the access of a missing User, which may still be restored", "user", h.name, "for", delay.Round(time.Second).String())
 			o.recheckAfter(delay)
@@ -79,7 +79,7 @@ func (r *Reconciler) removeOrphan(ctx context.Context, o *observed) error {
 			return nil // The watch delivers it.
 		}
 	}
-	events, _ := o.revoke(ctx, o.stored.holders[0].name)
+	events, _ := o.revoke(ctx, missing[0].name)
 	return r.events.Write(ctx, hwv1alpha1.KindReplicaSet, o.set, events...)
 }
 
