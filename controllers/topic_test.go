@@ -8,7 +8,9 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	"github.com/twmb/franz-go/pkg/kerr"
+	admissionv1 "k8s.io/api/admissionregistration/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -161,6 +163,29 @@ var _ = Describe("A Topic", Label("topic"), func() {
 		Entry(nil, metav1.StatusReasonForbidden, hwv1alpha1.ConditionReconciling, hwv1alpha1.ReasonInProgress),
 		Entry(nil, metav1.StatusReasonInvalid, hwv1alpha1.ConditionStalled, hwv1alpha1.ReasonActionRequired),
 	)
+
+	It("reports a rejected deletion of a Partition", func(ctx SpecContext) {
+		t := f.newTopic("orders", 1)
+		createTopic(ctx, t)
+		child := &childrenOf(ctx, t)[0]
+		allow := f.deny(ctx, "partitions", f.partition("probe", nil))
+		const denyDeletions = `[{"op":"replace","path":"/spec/matchConstraints/resourceRules/0/operations","value":["DELETE"]},
+			{"op":"replace","path":"/spec/validations/0/expression","value":"false"}]`
+		policy := &admissionv1.ValidatingAdmissionPolicy{ObjectMeta: metav1.ObjectMeta{Name: f.namespace}}
+		Expect(api.Patch(ctx, policy, client.RawPatch(types.JSONPatchType, []byte(denyDeletions)))).To(Succeed())
+		Eventually(func() error { return api.Delete(ctx, child, client.DryRunAll) }).Should(MatchError(ContainSubstring(policyMessage)))
+		stalled := func() string {
+			return eventuallyTopic(ctx, t, hwv1alpha1.ConditionStalled, metav1.ConditionTrue, hwv1alpha1.ReasonActionRequired)
+		}
+
+		duplicate := metav1.ObjectMeta{Namespace: f.namespace, Name: "orders-copy", OwnerReferences: child.OwnerReferences}
+		Expect(api.Create(ctx, &hwv1alpha1.Partition{ObjectMeta: duplicate, Spec: child.Spec})).To(Succeed())
+		Expect(stalled()).To(ContainSubstring("cannot delete Partition orders-copy"))
+		Expect(api.Delete(ctx, t)).To(Succeed())
+		Eventually(stalled).Should(ContainSubstring("cannot delete Partition orders-0"))
+		allow()
+		eventuallyDeleted(ctx, t)
+	})
 
 	It("follows a corrected replicaSetRef and name", func(ctx SpecContext) {
 		t := f.newTopic("orders", 2, func(s *hwv1alpha1.TopicSpec) { s.ReplicaSetRef.Name, s.Topic = "lgos", "odrers" })

@@ -5,9 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"reflect"
-	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -58,8 +56,11 @@ func inStep(t *hwv1alpha1.Topic, p *hwv1alpha1.Partition) bool {
 // An invalid spec is not passed on, so the Partitions keep serving with the previous one.
 func (r *Reconciler) syncChildren(ctx context.Context, o observed) (obstacle rejection, err error) {
 	for _, p := range o.duplicates {
-		if err := r.deleteChild(ctx, p); err != nil {
+		if obstacle, err = classify(r.deleteChild(ctx, p), "delete", p.Name); err != nil {
 			return rejection{}, err
+		}
+		if obstacle.reason != "" {
+			break
 		}
 	}
 	_, invalid := partition.TopicConfigs(o.t)
@@ -129,23 +130,4 @@ func classify(err error, verb, name string) (rejection, error) {
 		return rejection{hwv1alpha1.ReasonResourceRejected, fmt.Sprintf("cannot %s Partition %s: %v", verb, name, err), err}, nil
 	}
 	return rejection{}, fmt.Errorf("%s Partition %s: %w", verb, name, err)
-}
-
-// deleteChildren deletes a batch of the Partitions and reports whether that was the last one.
-func (r *Reconciler) deleteChildren(ctx context.Context, o observed) (done bool, err error) {
-	remaining := slices.DeleteFunc(slices.AppendSeq(slices.Clone(o.duplicates), maps.Values(o.children)),
-		func(p *hwv1alpha1.Partition) bool { return !p.DeletionTimestamp.IsZero() })
-	for _, p := range remaining[:min(len(remaining), writesPerReconcile)] {
-		if err := r.deleteChild(ctx, p); err != nil {
-			return false, err
-		}
-	}
-	return len(remaining) <= writesPerReconcile, nil
-}
-
-func (r *Reconciler) deleteChild(ctx context.Context, p *hwv1alpha1.Partition) error {
-	if err := r.Client.Delete(ctx, p.DeepCopy(), client.Preconditions{UID: &p.UID}); client.IgnoreNotFound(err) != nil {
-		return fmt.Errorf("delete Partition %s: %w", p.Name, err)
-	}
-	return nil
 }

@@ -92,8 +92,8 @@ func (r *Reconciler) reconcile(ctx context.Context, t *hwv1alpha1.Topic) (again 
 		return afterRequest, err
 	}
 	if o.clusterReplaced() {
-		if done, err := r.startOver(ctx, &o); err != nil || !done {
-			return afterRace, err
+		if again, err := r.startOver(ctx, &o); err != nil || again > 0 {
+			return again, err
 		}
 	}
 	rejected := o.judge()
@@ -120,11 +120,15 @@ func (r *Reconciler) reconcile(ctx context.Context, t *hwv1alpha1.Topic) (again 
 	if after := stall.Recheck(next.Conditions, now); after > 0 {
 		again = min(cmp.Or(again, after), after)
 	}
-	if equality.Semantic.DeepEqual(t.Status, next) {
-		return again, syncErr
+	return again, cmp.Or(r.writeStatus(ctx, t, &next), syncErr)
+}
+
+func (r *Reconciler) writeStatus(ctx context.Context, t *hwv1alpha1.Topic, next *hwv1alpha1.TopicStatus) error {
+	if equality.Semantic.DeepEqual(&t.Status, next) {
+		return nil
 	}
-	if err := r.Events.Write(ctx, hwv1alpha1.KindTopic, t, events(t, &next)...); err != nil {
-		return 0, err
+	if err := r.Events.Write(ctx, hwv1alpha1.KindTopic, t, events(t, next)...); err != nil {
+		return err
 	}
-	return again, cmp.Or(r.Statuses.Apply(ctx, t, &next), syncErr)
+	return r.Statuses.Apply(ctx, t, next)
 }

@@ -12,6 +12,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -25,6 +26,7 @@ func (r *Reconciler) finalize(ctx context.Context, cached *hwv1alpha1.Topic) (ag
 	if t.UID != cached.UID || !controllerutil.ContainsFinalizer(t, finalizer) {
 		return 0, nil
 	}
+	t.Status.Conditions = report.OwnConditions(hwv1alpha1.KindTopic, t.Status.Conditions)
 	o, connection, err := r.observe(ctx, t)
 	if err != nil {
 		return 0, err
@@ -34,8 +36,8 @@ func (r *Reconciler) finalize(ctx context.Context, cached *hwv1alpha1.Topic) (ag
 	}
 	if !orphaning(t) {
 		// The Partitions go first, so that they do not report the topic as deleted elsewhere.
-		if done, err := r.deleteChildren(ctx, o); err != nil || !done {
-			return afterRace, err
+		if again, err := r.deleteChildren(ctx, o); err != nil || again > 0 {
+			return again, err
 		}
 	}
 	started, _ := r.deletionStarts.LoadOrStore(t.UID, time.Now())

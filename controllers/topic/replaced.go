@@ -2,6 +2,7 @@ package topic
 
 import (
 	"context"
+	"time"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/partition"
@@ -15,19 +16,19 @@ func (o observed) clusterReplaced() bool {
 }
 
 // startOver deletes the Partitions, which describe the replaced cluster, and then drops the claim from o.t. The Topic
-// continues as a new one, so it adopts a topic that exists, and never deletes it.
-func (r *Reconciler) startOver(ctx context.Context, o *observed) (done bool, err error) {
-	if done, err := r.deleteChildren(ctx, *o); err != nil || !done {
-		return false, err
+// continues as a new one, so it adopts a topic that exists, and never deletes it. It returns 0 once it is done.
+func (r *Reconciler) startOver(ctx context.Context, o *observed) (again time.Duration, err error) {
+	if again, err := r.deleteChildren(ctx, *o); err != nil || again > 0 {
+		return again, err
 	}
 	t := o.t
 	if t.Status.TopicID != "" {
 		event := partition.ClusterReplacedEvent(o.set.Name, t.EffectiveTopic(), t.Status.ClusterID, o.clusterID)
 		if err := r.Events.Write(ctx, hwv1alpha1.KindTopic, t, event); err != nil {
-			return false, err
+			return 0, err
 		}
 	}
 	o.children, o.duplicates = nil, nil
 	t.Status = hwv1alpha1.TopicStatus{ObservedGeneration: t.Status.ObservedGeneration, Conditions: t.Status.Conditions}
-	return true, nil
+	return 0, nil
 }

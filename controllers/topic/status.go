@@ -52,6 +52,12 @@ func status(o observed, rejected rejection, sent outcome, obstacle rejection, no
 	return next
 }
 
+// blockedStatus reports that the Partitions cannot be deleted. It keeps the claim, which may be that of a replaced cluster.
+func blockedStatus(o observed, obstacle rejection, now metav1.Time) hwv1alpha1.TopicStatus {
+	o.state.Image = nil
+	return status(o, obstacle, outcome{}, rejection{}, now)
+}
+
 // claim returns the origin and the topic ID. The origin is stored first, on its own: it claims the topic against other
 // objects, and Created records the intent to create it in case the operator stops before it can store the ID.
 func claim(o observed, rejected rejection, sent outcome) (origin hwv1alpha1.Origin, topicID string) {

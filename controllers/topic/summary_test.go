@@ -58,3 +58,12 @@ func TestARejectedPartitionStallsItsTopicOnlyOnceItHasStalledItself(t *testing.T
 		}
 	}
 }
+
+func TestARejectedDeletionKeepsTheClaimOfAReplacedCluster(t *testing.T) {
+	o := created(orders(3, 2, nil))
+	o.clusterID, o.t.Status.ClusterID = "new", "old"
+	o.t.Status = blockedStatus(o, reject(hwv1alpha1.ReasonResourceRejected, "denied"), metav1.Unix(1, 0))
+	if !o.clusterReplaced() || !meta.IsStatusConditionFalse(o.t.Status.Conditions, hwv1alpha1.TopicReady) {
+		t.Errorf("got %+v", o.t.Status)
+	}
+}
