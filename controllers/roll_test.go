@@ -63,6 +63,8 @@ var _ = Describe("A rolling update", func() {
 		f.edit(ctx, brokersOnly)
 		f.awaitNewPod(ctx, 0)
 		f.settle(ctx)
+		stopped, _ := f.cluster.Image().Broker(0)
+		f.cluster.Commit(&metadata.BrokerRegistrationChangeRecord{BrokerEpoch: stopped.Epoch, InControlledShutdown: metadata.ControlledShutdown})
 		f.cluster.ISR("orders", 0, 1, 1, 2)
 		f.settle(ctx)
 		f.startPod(ctx, 0)
