@@ -44,7 +44,7 @@ func (p *player) slowUpdate() error {
 	return p.update(`{"resources":{"requests":{"cpu":"60m"}}}`, func() error {
 		id := p.random.Int32N(dataNodes)
 		pod := devcluster.SamplePod(id)
-		if err := errors.Join(p.shutDown(id), p.signal(operator, resume)); err != nil {
+		if err := errors.Join(p.shutDown(id), p.signal(operator, resume), p.awaitUnscheduled(pod)); err != nil {
 			return err
 		}
 		p.note("%s is unschedulable", pod)
@@ -76,6 +76,17 @@ func (p *player) shutDown(id int32) error {
 			return fmt.Errorf("%s has not shut down", pod.Name)
 		}
 		return nil
+	})
+}
+
+// awaitUnscheduled waits for a pod's replacement. Until then, the fenced broker may still follow the metadata.
+func (p *player) awaitUnscheduled(name string) error {
+	return p.Eventually(p.ctx, time.Minute, func(ctx context.Context) error {
+		pod, err := p.Pod(ctx, name)
+		if err == nil && pod.Spec.NodeName != "" {
+			err = fmt.Errorf("%s has not been replaced", name)
+		}
+		return err
 	})
 }
 

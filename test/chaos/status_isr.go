@@ -99,6 +99,7 @@ func (c *statusChecker) compareCauses(now time.Time, into claims.Sample) {
 		if err != nil || !exists {
 			continue
 		}
+		current := p.Status.PartitionEpoch != nil && *p.Status.PartitionEpoch == committed.PartitionEpoch
 		for _, r := range p.Status.Replicas {
 			key := replica{topicPartition{name, p.Spec.Index}, topicID, ident.NodeID(r.ID)}
 			exit, inISR := c.exits[key], slices.Contains(committed.ISR, key.node)
@@ -108,7 +109,7 @@ func (c *statusChecker) compareCauses(now time.Time, into claims.Sample) {
 				exit = &claims.Exit{}
 			}
 			exits[key] = exit
-			want := exit.Observe(now, inISR, slices.Contains(p.Status.ISR, r.ID), c.audit.causes.Of(now, devcluster.SamplePod(r.ID)))
+			want := exit.Observe(now, inISR, current, c.audit.causes.Of(now, devcluster.SamplePod(r.ID)))
 			if len(want) == 0 {
 				want = unresponsive
 			}

@@ -68,8 +68,8 @@ type Exit struct {
 	reasons []string
 }
 
-// Observe records whether the replica is in the committed ISR and in the ISR of the status, and the reasons that are
-// justified now. It returns the reasons that the status may give.
+// Observe records whether the replica is in the committed ISR, whether the status shows that partition epoch, and the
+// reasons that are justified now. It returns the reasons that the status may give.
 func (e *Exit) Observe(now time.Time, committed, shown bool, justified []string) []string {
 	if committed {
 		if e.inISRAt = now; shown {
