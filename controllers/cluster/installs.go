@@ -43,6 +43,8 @@ type Install struct {
 	End *InstallEnd
 
 	shownAt time.Time
+	// withheld is the newest progress, if it came too soon to be shown.
+	withheld *nodefact.Fact
 }
 
 // InstallFailure is why a download was given up.
@@ -107,8 +109,27 @@ func (b *FactBook) addMetadata(node ident.NodeID, incarnation ident.UUID, f node
 func (i *Install) progress(f nodefact.Fact) bool {
 	since := f.Time.Sub(i.shownAt)
 	if i.shownAt.IsZero() || since >= latestProgress || since >= soonestProgress && tenth(f.Bytes, f.TotalBytes) != tenth(i.Bytes, i.TotalBytes) {
-		i.Bytes, i.BytesPerSecond, i.shownAt = f.Bytes, f.BytesPerSecond, f.Time
+		i.show(f)
 		return true
+	}
+	i.withheld = &f
+	return false
+}
+
+func (i *Install) show(f nodefact.Fact) {
+	i.Bytes, i.BytesPerSecond, i.shownAt, i.withheld = f.Bytes, f.BytesPerSecond, f.Time, nil
+}
+
+// showWithheld reports whether it has updated the progress of a node's install. It must be called periodically, because
+// no further fact follows the last bytes before a stall.
+func (b *FactBook) showWithheld(node ident.NodeID) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if m := b.metadata[node]; m != nil {
+		if install := m.UnderWay(); install != nil && install.withheld != nil {
+			install.show(*install.withheld)
+			return true
+		}
 	}
 	return false
 }

@@ -40,7 +40,7 @@ func (l *live) watchStartup(ctx context.Context, node ident.NodeID, address stri
 			return
 		case <-ticker.C:
 		}
-		if l.facts.setStartup(node, l.readStartup(ctx, address)) {
+		if sampled := l.facts.setStartup(node, l.readStartup(ctx, address)); l.facts.showWithheld(node) || sampled {
 			l.notify(Change{ReplicaSet: l.replicaSet})
 		}
 	}

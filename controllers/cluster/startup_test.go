@@ -5,9 +5,25 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"testing"
+	"time"
 
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/nodefact"
 )
+
+func TestTheLastBytesBeforeAStallAreShown(t *testing.T) {
+	book := NewFactBook()
+	for i, kind := range []string{nodefact.SnapshotInstallStarted, nodefact.SnapshotInstallProgress, nodefact.SnapshotInstallProgress} {
+		n := int64(i)
+		book.Add(1, ident.UUID{1}, nodefact.Fact{Kind: kind, Seq: n + 1, Time: time.Unix(n, 0), Bytes: n, TotalBytes: 100})
+	}
+	if !book.showWithheld(1) || book.showWithheld(1) || book.showWithheld(2) {
+		t.Error("withheld progress must be new exactly once")
+	}
+	if got := book.Metadata(1).Installs[0].Bytes; got != 2 {
+		t.Errorf("shows %d bytes, want 2", got)
+	}
+}
 
 func TestStartupIsReadFromTheNodeAndForgottenAtARestart(t *testing.T) {
 	routes := http.NewServeMux()
