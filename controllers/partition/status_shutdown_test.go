@@ -28,6 +28,7 @@ func TestAShutdownIsNotReportedAsFencingHoweverLateItIsRead(t *testing.T) {
 		"crashed after a restart had ended":  {registration{BrokerEpoch: later, Fenced: true}, -1, fenced},
 	} {
 		w := watch(t)
+		w.p.Status.AsOf = &hwv1alpha1.MetadataPosition{Offset: int64(w.offset)}
 		w.commit(metadata.NoLeaderChange, 0, 1)
 		c.broker.BrokerID = 2
 		metadata.Pinned.Stamp(&c.broker)
