@@ -360,6 +360,10 @@ func (c *isrChecker) complete(r *isrReplica, l *isrLog) {
 	holds := len(l.entries)
 	if c.s.flushCounts() {
 		holds = int(r.part.Log().FlushedOffset())
+		if l.role == replication.Failed {
+			// A reset to the leader's log start that fails midway has flushed nothing, but no record below it is needed.
+			holds = max(holds, int(r.part.Log().StartOffset()))
+		}
 	}
 	if holds < len(c.truth) {
 		c.s.fail("LeaderCandidateCompleteness: node %d is in the ISR %v or ELR %v of partition %d with %d records, committed are %d", n.id, p.ISR, p.ELR, c.p.index, holds, len(c.truth))
