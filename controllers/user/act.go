@@ -19,6 +19,9 @@ var errNotObserved = errors.New("the metadata does not show the change yet")
 // converge sends the steps that planner returns, and waits until it returns none for the current metadata. Without the
 // wait, the next reconciliation could replace a credential again and close the connections that already use it.
 func (o *observed) converge(ctx context.Context, password string, planner func(stored) plan) (sent plan, err error) {
+	if o.outdated { // The order of a plan's steps is safe only for the current state.
+		return nil, errNotObserved
+	}
 	if sent = planner(o.stored); len(sent) == 0 {
 		return nil, nil
 	}

@@ -1,7 +1,6 @@
 package user
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -86,7 +85,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request Request) (ctrl.Resul
 		err = r.reconcile(ctx, request, o)
 	}
 	switch {
-	case apierrors.IsConflict(err), apierrors.IsAlreadyExists(err):
+	case lostRace(err):
 		return ctrl.Result{RequeueAfter: afterRace}, nil
 	case err != nil:
 		return ctrl.Result{}, err
@@ -94,13 +93,12 @@ func (r *Reconciler) Reconcile(ctx context.Context, request Request) (ctrl.Resul
 	return ctrl.Result{RequeueAfter: o.again}, nil
 }
 
+// reconcile ends the access of the predecessors before it applies the Users, so that no failure of a successor delays the
+// revocation. Only during a handover does the successor go first, which leaves the access that they share uninterrupted.
 func (r *Reconciler) reconcile(ctx context.Context, request Request, o *observed) error {
-	// A successor goes first, so that the access that it shares with a deleted User is not interrupted. If it is rejected,
-	// or takes too long, that access ends.
-	handover := len(o.users) > 0 && o.reachable() &&
-		slices.ContainsFunc(o.deleted, func(u *hwv1alpha1.User) bool { return o.stored.heldBy(u) && r.mayWait(u) })
+	handover := r.handovers.inProgress(request, o)
 	if !handover {
-		if done, err := r.finalizeAll(ctx, o); err != nil || !done {
+		if done, err := r.removePredecessors(ctx, o); err != nil || !done {
 			return err
 		}
 	}
@@ -109,28 +107,21 @@ func (r *Reconciler) reconcile(ctx context.Context, request Request, o *observed
 		return nil
 	}
 	err := r.reconcileUsers(ctx, o)
-	if handover {
-		if apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) {
-			return err
-		}
-		if err != nil || o.outdated || o.retrying {
-			// The backoff after an error could delay the revocation far beyond deletePatience.
-			log.FromContext(ctx).Info("failed to hand the principal over; retrying", "error", err)
-			o.recheckAfter(afterFailure)
-			return nil
-		}
-		if done, err := r.finalizeAll(ctx, o); err != nil || !done {
-			return err
-		}
-	}
-	// A predecessor that is already gone has no finalizer to wait with.
-	if r.handovers.mayWait(request, o) && (err != nil || o.retrying) {
-		log.FromContext(ctx).Info("failed to take over the principal of a missing User; retrying", "error", err)
+	switch {
+	case !handover, lostRace(err):
+		return err
+	case err != nil, o.outdated, o.retrying:
+		// The backoff after an error could delay the revocation far beyond deletePatience.
+		log.FromContext(ctx).Info("failed to hand the principal over; retrying", "error", err)
 		o.recheckAfter(afterFailure)
 		return nil
 	}
-	return cmp.Or(r.removeOrphan(ctx, o), err)
+	// The successor has taken over, which leaves nothing to revoke, or it was rejected.
+	_, err = r.removePredecessors(ctx, o)
+	return err
 }
+
+func lostRace(err error) bool { return apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) }
 
 // reconcileUsers applies the User that manages the principal, and writes the status of all that have it.
 func (r *Reconciler) reconcileUsers(ctx context.Context, o *observed) error {

@@ -13,8 +13,8 @@ import (
 	"github.com/highwater-io/highwater/controllers/report"
 )
 
-// deletePatience bounds how long an unavailable cluster or a handover delays the removal of the finalizer. Operator
-// downtime does not count towards it.
+// deletePatience bounds how long an unavailable cluster delays the removal of the finalizer, and how long a handover
+// delays the revocation. Operator downtime does not count towards it.
 const deletePatience = 30 * time.Second
 
 // mayWait reports whether a deleted User is still within deletePatience.
@@ -22,13 +22,15 @@ func (r *Reconciler) mayWait(u *hwv1alpha1.User) bool {
 	return min(time.Since(u.DeletionTimestamp.Time), time.Since(r.started())) < deletePatience
 }
 
-func (r *Reconciler) finalizeAll(ctx context.Context, o *observed) (done bool, err error) {
+// removePredecessors ends the access of the Users that are being deleted or no longer exist. done is false while one of
+// them keeps its finalizer.
+func (r *Reconciler) removePredecessors(ctx context.Context, o *observed) (done bool, err error) {
 	for _, u := range o.deleted {
 		if done, err := r.finalize(ctx, o, u); err != nil || !done {
 			return false, err
 		}
 	}
-	return true, nil
+	return true, r.removeOrphan(ctx, o)
 }
 
 // finalize ends the access of a deleted User, and reports whether the finalizer is gone. If the cluster is unavailable,

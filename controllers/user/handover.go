@@ -16,16 +16,16 @@ func (o *observed) predecessors() []holder {
 	})
 }
 
-// handovers times the handovers from Users that no longer exist, and so have no deletion timestamp. It is safe for
-// concurrent use, and the zero value is ready.
+// handovers times the handovers of principals. It cannot use deletion timestamps, because a predecessor may no longer
+// exist. It is safe for concurrent use, and the zero value is ready.
 type handovers struct {
 	// starts maps a Request to the time of its first attempt.
 	starts sync.Map
 }
 
-// mayWait reports whether a successor is still within deletePatience of its first attempt. It forgets a handover that
-// has ended.
-func (h *handovers) mayWait(request Request, o *observed) bool {
+// inProgress reports whether a successor can take over now, and is still within deletePatience of its first attempt. It
+// forgets a handover that has ended.
+func (h *handovers) inProgress(request Request, o *observed) bool {
 	if len(o.users) == 0 || len(o.predecessors()) == 0 {
 		h.starts.Delete(request)
 		return false
