@@ -21,7 +21,7 @@ func (r *Reconciler) deleteChildren(ctx context.Context, o observed) (again time
 	remaining := slices.DeleteFunc(slices.AppendSeq(slices.Clone(o.duplicates), maps.Values(o.children)),
 		func(p *hwv1alpha1.Partition) bool { return !p.DeletionTimestamp.IsZero() })
 	// In a fixed order, each retry reports the same Partition.
-	slices.SortFunc(remaining, func(a, b *hwv1alpha1.Partition) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(remaining, byName)
 	for _, p := range remaining[:min(len(remaining), writesPerReconcile)] {
 		err := r.deleteChild(ctx, p)
 		// Without a topic ID, the stored reason decides whether the topic may be deleted, so it must stay.

@@ -96,8 +96,12 @@ func (o *observed) setPartitions(all []hwv1alpha1.Partition) {
 			o.duplicates = append(o.duplicates, p)
 		}
 	}
+	// The cache lists in a random order, and the status names the first obstacle.
+	slices.SortFunc(o.duplicates, byName)
 	slices.Sort(o.foreign)
 }
+
+func byName(a, b *hwv1alpha1.Partition) int { return strings.Compare(a.Name, b.Name) }
 
 // kafkaTopic returns the committed topic with t's name, or nil if there is none or the metadata is unknown.
 func (o observed) kafkaTopic() *metadata.Topic {
