@@ -41,7 +41,7 @@ func (api *API) Attempt(v findings.Verb, object client.Object, send func() error
 	case apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause):
 		api.Notes.NamespaceTerminating = true
 	case apierrors.IsNotFound(err) && v != findings.Create:
-	case IsRejection(err):
+	case stall.IsRejection(err):
 		delay := min(max(2*last.Delay, findings.MinRetryDelay), findings.MaxRetryDelay)
 		api.Notes.Rejected = append(api.Notes.Rejected, findings.Rejection{
 			Write: w, Cause: findings.ErrorText(err), Delay: delay, RetryAt: api.Now.Add(delay),
@@ -52,9 +52,6 @@ func (api *API) Attempt(v findings.Verb, object client.Object, send func() error
 	}
 	return false, nil
 }
-
-// IsRejection reports whether Attempt records an error instead of returning it.
-func IsRejection(err error) bool { return stall.IsRejection(err) }
 
 // Rejected reports whether this reconciliation has recorded a rejection of the write, and its cause. It distinguishes a
 // rejection from the other reasons why Attempt returns false without an error.

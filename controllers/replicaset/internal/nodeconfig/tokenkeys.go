@@ -23,7 +23,7 @@ func serviceAccountKeys(ctx context.Context, notes *findings.Log, source *tokenk
 		now := time.Now()
 		result := source.Get(ctx, now)
 		fetched = result.Keys
-		notes.RecheckAfter(result.Next.Sub(now))
+		notes.RecheckAfter(result.Next.Sub(now)) // No watch reports new keys, or the end of a previous issuer's overlap.
 		if result.Err != nil {
 			notes.Skip("cannot read the keys of ServiceAccount tokens, so the brokers keep those that they have: %s", findings.ErrorText(result.Err))
 		}
