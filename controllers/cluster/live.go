@@ -56,6 +56,7 @@ func OpenLive(hosts *wire.HostTable, log logr.Logger) Opener {
 		l.facts.OnWrittenDown(l.writtenDown)
 		l.Retarget(target)
 		l.running.Go(func() { l.observe(ctx) })
+		l.running.Go(func() { l.trackRoundTrip(ctx) })
 		return l
 	}
 }
@@ -69,7 +70,7 @@ type live struct {
 	pool       *wire.Pool
 	factClient *http.Client
 	tls        atomic.Pointer[mtls.Store]
-	timedOut   atomic.Bool // an admin request, since awaitSlowLink last checked
+	timedOut   atomic.Bool // an admin request, since trackRoundTrip last checked
 	log        logr.Logger
 	facts      *FactBook
 	ctx        context.Context //nolint:containedctx // of the connection: it bounds what Retarget starts
@@ -187,8 +188,8 @@ func (l *live) request(ctx context.Context, request kmsg.Request) (kmsg.Response
 func (l *live) observe(ctx context.Context) {
 	for ctx.Err() == nil {
 		err := l.follow(ctx)
-		if errors.Is(err, context.Canceled) {
-			continue // The connection was closed, or needs longer timeouts.
+		if ctx.Err() != nil {
+			return
 		}
 		l.log.Error(err, "failed to follow the metadata log; restarting the observer", "in", restartPause.String())
 		select {
@@ -202,18 +203,15 @@ func (l *live) follow(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	run := &following{live: l}
-	roundTrip := l.State().RoundTrip
-	attemptTimeout, requestTimeout := observerTimeouts(roundTrip)
 	o, err := observer.New(observer.Config{
-		Bootstrap:      l.voterAddresses,
-		AttemptTimeout: attemptTimeout,
-		RequestTimeout: requestTimeout,
-		ClusterID:      l.clusterID,
-		Dialer:         l.dialer,
-		MaxBytes:       fetchBytes,
-		OnStep:         run.step,
-		OnState:        run.stateChanged,
-		Log:            slog.New(logr.ToSlogHandler(l.log)),
+		Bootstrap: l.voterAddresses,
+		Latency:   l.latency,
+		ClusterID: l.clusterID,
+		Dialer:    l.dialer,
+		MaxBytes:  fetchBytes,
+		OnStep:    run.step,
+		OnState:   run.stateChanged,
+		Log:       slog.New(logr.ToSlogHandler(l.log)),
 	})
 	if err != nil {
 		return err
@@ -225,10 +223,6 @@ func (l *live) follow(ctx context.Context) error {
 			run.caughtUp(o)
 		case <-ctx.Done():
 		}
-	})
-	waiting.Go(func() {
-		l.awaitSlowLink(ctx, roundTrip)
-		cancel()
 	})
 	err = o.Run(ctx)
 	cancel()

@@ -13,7 +13,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/testkit/virtualtime"
-	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
@@ -40,20 +39,20 @@ func serveVersions(conn net.Conn, delay time.Duration) {
 	}
 }
 
-func TestTimeoutsGrowOnlyOnASlowLink(t *testing.T) {
-	const slow = 800 * time.Millisecond
+func TestTimeoutsAreLongOnlyWhileTheLinkIsSlow(t *testing.T) {
+	const slow, fast = 800 * time.Millisecond, time.Millisecond
 	for name, c := range map[string]struct {
 		state       State
 		timedOut    bool
 		delay, want time.Duration
-		restarts    bool
 	}{
-		"slow":                         {State{Reach: Disconnected}, false, slow, slow, true},
-		"slow for admin requests only": {State{Reach: Following, Image: metadata.Empty()}, true, slow, slow, false},
-		"slow, but nothing fails":      {State{Reach: Following}, false, slow, 0, false},
-		"slow, and already adapted":    {State{Reach: NoLeader, RoundTrip: slow - slow/4}, false, slow, slow, false},
-		"fast":                         {State{Reach: NoLeader}, false, time.Millisecond, time.Millisecond, false},
-		"a voter that does not reply":  {State{Reach: Disconnected}, false, time.Minute, 0, false},
+		"slow":                         {State{Reach: Disconnected}, false, slow, slow},
+		"slow for admin requests only": {State{Reach: Following}, true, slow, slow},
+		"slow, but nothing fails":      {State{Reach: Following}, false, slow, 0},
+		"still slow":                   {State{Reach: Following, RoundTrip: slow - slow/4}, false, slow, slow},
+		"fast again":                   {State{Reach: Following, RoundTrip: slow}, false, fast, fast},
+		"fast":                         {State{Reach: NoLeader}, false, fast, fast},
+		"a voter that does not reply":  {State{Reach: Disconnected}, false, time.Minute, 0},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			l := &live{state: c.state, voters: []string{"voter:9093"}, log: logr.Discard(), dialer: &wire.Dialer{
@@ -64,16 +63,16 @@ func TestTimeoutsGrowOnlyOnASlowLink(t *testing.T) {
 				},
 			}}
 			l.timedOut.Store(c.timedOut)
-			ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+			ctx, cancel := context.WithTimeout(t.Context(), 2*remeasureInterval)
 			defer cancel()
-			l.awaitSlowLink(ctx, c.state.RoundTrip)
-			if got, restarts := l.State().RoundTrip, ctx.Err() == nil; got != c.want || restarts != c.restarts {
-				t.Errorf("%s: round trip %s, want %s; restarts: %v", name, got, c.want, restarts)
+			l.trackRoundTrip(ctx)
+			if got := l.State().RoundTrip; got != c.want {
+				t.Errorf("%s: round trip %s, want %s", name, got, c.want)
+			}
+			if l.latency() < 5*c.want {
+				t.Errorf("%s: %s is too short for TCP, TLS, ApiVersions and 2 fetches", name, l.latency())
 			}
 			virtualtime.Sleep(c.delay) // The servers end.
 		})
-	}
-	if attempt, _ := observerTimeouts(slow); attempt <= 5*slow {
-		t.Errorf("%s is too short for TCP, TLS, ApiVersions and 2 fetches", attempt)
 	}
 }

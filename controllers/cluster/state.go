@@ -47,7 +47,7 @@ type State struct {
 	// lossy are the last elections by which records may have been lost, of the time that the operator has followed. It is
 	// not written to: a new one takes its place.
 	lossy map[ident.TopicPartition]metadata.Election
-	// RoundTrip is the latency to the voters that timeouts must allow for. It is measured only after requests fail.
+	// RoundTrip is the latency to the voters that timeouts must allow for. It is first measured when requests fail.
 	RoundTrip time.Duration
 	// Tried are the addresses that did not answer, when Reach is Disconnected.
 	Tried []string

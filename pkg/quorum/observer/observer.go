@@ -67,6 +67,9 @@ type Config struct {
 	// AttemptTimeout bounds connecting and asking one address while looking for the leader; RequestTimeout is
 	// granted to a fetch beyond MaxWait.
 	AttemptTimeout, RequestTimeout time.Duration
+	// Latency, if set, returns an allowance for a slow link, which extends both timeouts. It is called for each
+	// request, also concurrently.
+	Latency func() time.Duration
 	// BackOffMin and BackOffMax bound the pause between rounds of attempts.
 	BackOffMin, BackOffMax time.Duration
 }
@@ -96,6 +99,9 @@ func New(cfg Config) (*Observer, error) {
 	}
 	if cfg.OnState == nil {
 		cfg.OnState = func(State) {}
+	}
+	if cfg.Latency == nil {
+		cfg.Latency = func() time.Duration { return 0 }
 	}
 	if cfg.Log == nil {
 		cfg.Log = slog.Default()
@@ -197,12 +203,16 @@ func (o *Observer) follow(ctx context.Context, l *leader) error {
 		if err := o.take(ctx, l, answer); err != nil {
 			return err
 		}
-		next, err := o.fetch(ctx, l.conn, o.follower.position(), o.cfg.MaxWait, o.cfg.MaxWait+o.cfg.RequestTimeout)
+		next, err := o.fetch(ctx, l.conn, o.follower.position(), o.cfg.MaxWait, o.fetchTimeout())
 		if err != nil {
 			return err
 		}
 		answer = next
 	}
+}
+
+func (o *Observer) fetchTimeout() time.Duration {
+	return o.cfg.MaxWait + o.cfg.RequestTimeout + o.cfg.Latency()
 }
 
 // take uses the answer of a leader.

@@ -121,7 +121,8 @@ func (o *Observer) attempt(ctx context.Context, addr string, at position, after 
 			return result{addr: addr, err: ctx.Err()}
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, o.cfg.AttemptTimeout)
+	timeout := o.cfg.AttemptTimeout + o.cfg.Latency()
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	conn, err := o.cfg.Dialer.Dial(ctx, addr)
 	if err != nil {
@@ -129,7 +130,7 @@ func (o *Observer) attempt(ctx context.Context, addr string, at position, after 
 	}
 	for range 3 {
 		var a answer
-		a, err = o.fetch(ctx, conn, at, 0, o.cfg.AttemptTimeout)
+		a, err = o.fetch(ctx, conn, at, 0, timeout)
 		if err != nil {
 			break
 		}

@@ -77,7 +77,7 @@ func (o *Observer) fetchSnapshot(ctx context.Context, conn *wire.Conn, id metada
 	topic.Partitions = append(topic.Partitions, part)
 	req.Topics = append(req.Topics, topic)
 
-	ctx, cancel := context.WithTimeout(ctx, o.cfg.MaxWait+o.cfg.RequestTimeout)
+	ctx, cancel := context.WithTimeout(ctx, o.fetchTimeout())
 	defer cancel()
 	answered, err := conn.Request(ctx, req)
 	if err != nil {
