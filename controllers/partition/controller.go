@@ -179,7 +179,8 @@ func (r *Reconciler) keep(ctx context.Context, p *hwv1alpha1.Partition, set *hwv
 		f.state, f.told = connection.State(), connection.Facts()
 	}
 	if f.owner != nil && f.replaced(f.owner.Status.ClusterID) {
-		return ctrl.Result{RequeueAfter: afterRequest}, nil // The Topic starts over first, and deletes its Partitions.
+		// The Topic starts over first, and deletes its Partitions.
+		return ctrl.Result{RequeueAfter: afterRequest}, r.reportReplaced(ctx, f, siblings)
 	}
 	if err := r.Events.Write(ctx, hwv1alpha1.KindPartition, p, f.forgetReplacedCluster(siblings)...); err != nil {
 		return ctrl.Result{}, err

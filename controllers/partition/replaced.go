@@ -1,9 +1,11 @@
 package partition
 
 import (
+	"context"
 	"fmt"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/report"
 )
 
@@ -20,6 +22,19 @@ func ClusterReplacedEvent(set, topic, from, to string) report.Event {
 // id alone proves nothing: it can change back until the ReplicaSet has started, if the PVCs are restored.
 func (f *facts) replaced(clusterID string) bool {
 	return f.state.Image != nil && clusterID != "" && clusterID != f.clusterID
+}
+
+// reportReplaced keeps a Partition of a replaced cluster from staying Ready while its Topic cannot delete it. The status
+// keeps describing that cluster, as one that is unreachable.
+func (r *Reconciler) reportReplaced(ctx context.Context, f facts, siblings []hwv1alpha1.Partition) error {
+	if !f.replaced(f.p.Status.ClusterID) {
+		return nil
+	}
+	f.state, f.told, f.clusterID = cluster.State{}, cluster.NewFactBook(), f.p.Status.ClusterID
+	f.unavailable, f.unasked = true, true
+	f.judge(siblings, true)
+	_, err := r.tell(ctx, &f)
+	return err
 }
 
 // forgetReplacedCluster clears, in memory, the status of f.p and its siblings where it describes a replaced cluster. They
