@@ -42,7 +42,7 @@ func (m *measurement) run(ctx context.Context) {
 	}
 	m.log = fw.Must(openMetadataLog(voters, m.history.add))
 	m.history.follow(fw.Topic)
-	go m.log.run(ctx)
+	go m.log.run(fw.Background())
 	// Brokers register as fenced. Read past those records, which precede the sample topic.
 	Eventually(ctx, m.history.latest).Should(BeNumerically(">=", 0))
 
@@ -52,10 +52,11 @@ func (m *measurement) run(ctx context.Context) {
 	}
 }
 
-func (m *measurement) measurePartition(ctx context.Context, name string) {
+// createAndWatch creates a Partition like the sample, and waits until all are healthy. stop ends the watch.
+func (m *measurement) createAndWatch(ctx context.Context, name string) (stop func()) {
 	By("creating Partition " + name)
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
+	Eventually(ctx, m.Healthy).Within(fw.Seconds(60)).Should(Succeed())
+	ctx, stop = context.WithCancel(ctx)
 	m.history.follow(name)
 	p := &hwv1alpha1.Partition{ObjectMeta: metav1.ObjectMeta{Namespace: m.Namespace, Name: name}, Spec: m.Partition(ctx, fw.Topic).Spec}
 	Expect(m.Client.Create(ctx, p)).To(Succeed())
@@ -65,6 +66,11 @@ func (m *measurement) measurePartition(ctx context.Context, name string) {
 		g.Expect(m.history.latest()).To(BeNumerically(">=", 0), "partition epoch in the metadata log; %v", m.log.lastErr())
 		m.Healthy(g, ctx)
 	}).Within(fw.Seconds(30)).Should(Succeed())
+	return stop
+}
+
+func (m *measurement) measurePartition(ctx context.Context, name string) {
+	defer m.createAndWatch(ctx, name)()
 	defer m.Local.StartProducer(name, 20*time.Millisecond).Abort()
 
 	for round := 0; len(m.commitToStatus) < *changes; round++ {

@@ -36,6 +36,14 @@ var _ = Describe("The Partition status", Ordered, ContinueOnFailure, Label("late
 	It("was measured without any broker being fenced", func() {
 		Expect(m.history.fencedSince(m.began)).To(BeEmpty())
 	})
+
+	It("shows the loss of a leader within 1 s of its commit", func(ctx SpecContext) {
+		samples := m.loseLeaders(ctx)
+		report("lost leader to status", samples)
+		Expect(slices.Max(samples)).To(BeNumerically("<", time.Second))
+	})
+
+	It("is current again soon after the operator restarts with 400 ms of delay each way", m.restartOperatorOnSlowLink)
 })
 
 func report(name string, samples []time.Duration) {
