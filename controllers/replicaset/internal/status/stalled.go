@@ -39,7 +39,10 @@ func tolerate(c *report.Conditions, in Input, counts *hwv1alpha1.PartitionCounts
 		c.Tolerate(hwv1alpha1.ReasonVolumeLost)
 	}
 	// A lower replication factor may have been applied together with the lower number of brokers.
-	if young(c.Get(hwv1alpha1.ReplicaSetProgressing).LastTransitionTime.Time, report.ApplyDelay) || counts != nil && counts.Reassigning > 0 {
+	if c.Get(hwv1alpha1.ReplicaSetProgressing).Reason == hwv1alpha1.ReasonScaleDownBlocked {
+		c.TolerateFor(hwv1alpha1.ReplicaSetProgressing, report.ApplyDelay)
+	}
+	if counts != nil && counts.Reassigning > 0 {
 		c.Tolerate(hwv1alpha1.ReasonScaleDownBlocked)
 	}
 }

@@ -36,6 +36,13 @@ func TestAnObstacleThatMayPassStallsOnlyAfterItsDelay(t *testing.T) {
 			in.State.Reach, in.State.Since, in.Quorum = cluster.NoLeader, in.Now, nil
 		}, report.RetryDelay},
 		"blocked scale-down": {func(in *Input) { in.Notes.Report(hwv1alpha1.ReasonScaleDownBlocked, "", "factor") }, report.ApplyDelay},
+		"blocked scale-down while volumes grow": {func(in *Input) {
+			if len(in.Growth.InProgress) == 0 {
+				in.Growth.InProgress, in.Now = []string{"data-logs-0"}, in.Now.Add(-time.Minute)
+				in.RS.Status = Compute(*in)
+			}
+			in.Notes.Report(hwv1alpha1.ReasonScaleDownBlocked, "", "factor")
+		}, report.ApplyDelay},
 	} {
 		in := healthy()
 		start := in.Now
