@@ -153,6 +153,20 @@ var _ = Describe("A rolling update", func() {
 		Eventually(func() map[string]corev1.Pod { return f.pods(ctx) }).Should(And(HaveLen(6), HaveEach(HaveField("Spec.NodeSelector", BeEmpty()))))
 	})
 
+	It("repairs a new ReplicaSet that has stalled on its image", func(ctx SpecContext) {
+		rs := f.set(func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Image = "registry.example/Typo" })
+		Expect(api.Create(ctx, rs)).To(Succeed())
+		f.eventuallyPods(ctx, specs.Nodes(rs))
+		f.podStatus(ctx, f.pods(ctx)["logs-1000"], corev1.PodStatus{Phase: corev1.PodPending, ContainerStatuses: []corev1.ContainerStatus{{
+			Name: specs.ContainerName, State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "InvalidImageName"}},
+		}}})
+		stalled := f.eventuallySet(ctx, hwv1alpha1.ConditionStalled, metav1.ConditionTrue, hwv1alpha1.ReasonActionRequired)
+		Expect(stalled.Message).To(HavePrefix("PodStalled: pod logs-1000 does not start with the current spec (InvalidImageName)"))
+		f.edit(ctx, func(s *spec) { s.Image = "" })
+		Eventually(func() map[string]corev1.Pod { return f.pods(ctx) }).Should(HaveKeyWithValue("logs-1000", HaveField("Status.ContainerStatuses", BeEmpty())))
+		f.eventuallySet(ctx, hwv1alpha1.ConditionStalled, metav1.ConditionFalse, hwv1alpha1.ReasonNotStalled)
+	})
+
 	It("leaves running pods alone if their replacement would be rejected", func(ctx SpecContext) {
 		f.start(ctx, nil)
 		replaced := f.replacedSince(ctx)

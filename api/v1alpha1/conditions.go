@@ -181,6 +181,8 @@ const (
 	ReasonNodesUnregistered = "NodesUnregistered"
 	// ReasonNodesFenced: some brokers are fenced or shutting down.
 	ReasonNodesFenced = "NodesFenced"
+	// ReasonReadinessGateUnmet: some brokers run, but a readiness gate keeps their pods out of Services and load balancers.
+	ReasonReadinessGateUnmet = "ReadinessGateUnmet"
 	// ReasonUnderReplicated: some partitions have out-of-sync replicas.
 	ReasonUnderReplicated = "UnderReplicated"
 	// ReasonUnderMinISR: some partitions have too few in-sync replicas to accept writes with acks=all.
@@ -232,6 +234,8 @@ const (
 	ReasonRollBlocked = "RollBlocked"
 	// ReasonRollStalled: a pod with the current spec cannot start or pass a readiness gate, so no other pod is restarted.
 	ReasonRollStalled = "RollStalled"
+	// ReasonPodStalled: outside a rolling update, a new node's pod cannot start, or a pod cannot pass a readiness gate.
+	ReasonPodStalled = "PodStalled"
 	// ReasonRollPaused: spec.paused holds back a restart, scale-down, voter change or rebalance.
 	ReasonRollPaused = "RollPaused"
 	// ReasonNodesRejoining: a node whose pod was replaced is not back in the quorum or its ISRs yet.
@@ -414,6 +418,7 @@ var ConditionTable = []ConditionRow{
 	{KindReplicaSet, ReplicaSetReplicasAvailable, no, ReasonNodesUnregistered},
 	{KindReplicaSet, ReplicaSetReplicasAvailable, no, ReasonLogDirOffline},
 	{KindReplicaSet, ReplicaSetReplicasAvailable, no, ReasonNodesFenced},
+	{KindReplicaSet, ReplicaSetReplicasAvailable, no, ReasonReadinessGateUnmet},
 	{KindReplicaSet, ReplicaSetReplicasAvailable, no, ReasonHibernated},
 	{KindReplicaSet, ReplicaSetReplicasAvailable, unknown, ReasonStarting},
 
@@ -440,6 +445,7 @@ var ConditionTable = []ConditionRow{
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonPodsOutdated},
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonRollBlocked},
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonRollStalled},
+	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonPodStalled},
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonRollPaused},
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonNodesRejoining},
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonNodeUnreachable},

@@ -26,6 +26,7 @@ var stallingReasons = []string{
 	hwv1alpha1.ReasonVolumeLost,
 	hwv1alpha1.ReasonVolumeExpansionRefused,
 	hwv1alpha1.ReasonRollStalled,
+	hwv1alpha1.ReasonPodStalled,
 	hwv1alpha1.ReasonScaleDownBlocked,
 }
 

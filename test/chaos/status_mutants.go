@@ -30,7 +30,7 @@ var statusMutants = []struct {
 	}},
 	{"unschedulable-stalls", "^Stalled is wrong .*Unschedulable", overlay.Edit{
 		File: "controllers/replicaset/internal/rollout/stalled.go",
-		From: "schedulingDelay = 15 * time.Minute", To: "schedulingDelay = 0",
+		From: "placementDelay = 15 * time.Minute", To: "placementDelay = 0",
 	}},
 	{"shutdown-as-fencing", `ISR cause is wrong .* NodeFenced, .*\[NodeShuttingDown\]`, overlay.Edit{
 		File: "controllers/partition/status.go",

@@ -248,7 +248,7 @@ func TestAPlanWarnsOfAStalledRoll(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.equal([]Notice{{
-		Object: "ReplicaSet/logs", Reason: "RollStalled", Message: "the rolling update stalls again unless this change removes the cause: bad image",
+		Object: "ReplicaSet/logs", Reason: "RollStalled", Message: "the ReplicaSet stalls again unless this change removes the cause: bad image",
 	}}, plan.Warnings)
 }
 

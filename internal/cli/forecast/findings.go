@@ -22,9 +22,9 @@ func (s *simulation) reportBlockers(applied []client.Object) {
 		} else {
 			plan.Warnings = append(plan.Warnings, notice)
 		}
-	} else if notice, _ := replicaSetBlocker(s.current); notice.Reason == hwv1alpha1.ReasonRollStalled {
+	} else if notice, _ := replicaSetBlocker(s.current); stalledOnPod(notice.Reason) {
 		// In the simulation, every new pod starts.
-		notice.Message = "the rolling update stalls again unless this change removes the cause: " + notice.Message
+		notice.Message = "the ReplicaSet stalls again unless this change removes the cause: " + notice.Message
 		plan.Warnings = append(plan.Warnings, notice)
 	}
 	if i := slices.IndexFunc(applied, hasNewTopicSpec); i >= 0 && s.lostQuorum() {

@@ -25,7 +25,7 @@ func nodeID(pod *corev1.Pod) int32 {
 func (s *simulation) resumeStarts() {
 	status := &s.replicaSet().Status
 	progressing := meta.FindStatusCondition(status.Conditions, hwv1alpha1.ReplicaSetProgressing)
-	if progressing != nil && progressing.Reason == hwv1alpha1.ReasonRollStalled {
+	if progressing != nil && stalledOnPod(progressing.Reason) {
 		return
 	}
 	for _, pod := range all[*corev1.Pod](s.api.store) {
@@ -37,6 +37,10 @@ func (s *simulation) resumeStarts() {
 			s.starting[pod.Name] = true
 		}
 	}
+}
+
+func stalledOnPod(reason string) bool {
+	return reason == hwv1alpha1.ReasonRollStalled || reason == hwv1alpha1.ReasonPodStalled
 }
 
 // isFailing reports whether a container has crashed or cannot start. The operator reports RollStalled only later.

@@ -2,6 +2,7 @@ package rollout
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
@@ -16,41 +17,60 @@ import (
 )
 
 const (
-	// schedulingDelay is how long a pod may wait for a Kubernetes node, which an autoscaler may be provisioning.
-	schedulingDelay = 15 * time.Minute
+	// placementDelay is how long a pod may wait for a Kubernetes node, which an autoscaler may be provisioning, and then
+	// for its volume, network and init containers. A volume takes 6 minutes to detach from a lost node.
+	placementDelay = 15 * time.Minute
 	// gateDelay is how long a pod may wait for a readiness gate. Registering a load balancer target can take minutes.
 	gateDelay = 15 * time.Minute
 	// maxRestarts is how often a container may fail before that is unlikely to end by itself.
 	maxRestarts = 3
 )
 
-// reportStalled reports a pod that has the current spec and cannot become ready during a rolling update.
+func (o *operation) rolling() bool { return len(o.Outdated) > 0 || o.Snapshot.RS.Status.Rollout != nil }
+
+// reportStalled reports a pod that has the current spec and cannot become ready without a user.
 func (o *operation) reportStalled(plan roll.Plan) bool {
-	snap := o.Snapshot
-	if len(o.Outdated) == 0 && snap.RS.Status.Rollout == nil {
+	problem, remedy := o.failedStart(plan)
+	if problem == "" {
+		problem, remedy = o.unmetGate(plan)
+	}
+	switch {
+	case problem == "":
 		return false
+	case o.rolling():
+		o.api.Notes.Report(hwv1alpha1.ReasonRollStalled, "Stalled", "%s, so no other pod is restarted; %s", problem, remedy)
+	default:
+		o.api.Notes.Report(hwv1alpha1.ReasonPodStalled, "Stalled", "%s; %s", problem, remedy)
 	}
-	for _, id := range nodeIDs(plan, func(n roll.Node) bool { return !n.Replace && n.Health == gate.Broken }) {
-		o.api.Notes.RecheckAfter(findings.BlockedPoll)
-		pod := snap.Pods[id]
-		if !needsUser(pod, snap.Now) {
-			continue
-		}
-		cause, work := observed.StuckOn(pod), o.View.StartupWork(id)
-		if container := observed.ContainerStatus(pod); work != "" && container != nil && container.State.Running != nil {
-			o.api.Notes.Report(hwv1alpha1.ReasonRollStalled, "Stalled",
-				"pod %s makes no progress in %s, so no other pod is restarted; check its disk and its connection to the voters", pod.Name, work)
-		} else {
-			o.api.Notes.Report(hwv1alpha1.ReasonRollStalled, "Stalled",
-				"pod %s does not start with the current spec (%s), so no other pod is restarted; correct or revert the spec", pod.Name, cmp.Or(cause, "not ready"))
-		}
-		return true
-	}
-	return o.reportUnmetGate(plan)
+	return true
 }
 
-// reportUnmetGate reports a pod that has the current spec and has waited for a readiness gate for gateDelay.
-func (o *operation) reportUnmetGate(plan roll.Plan) bool {
+// failedStart describes a pod that does not start. Outside a rolling update, it considers only new nodes whose containers
+// do not run: a node that has run before may just have crashed, and a new one that runs may be waiting for the voters.
+func (o *operation) failedStart(plan roll.Plan) (problem, remedy string) {
+	for _, id := range nodeIDs(plan, func(n roll.Node) bool { return !n.Replace && n.Health == gate.Broken }) {
+		pod := o.Snapshot.Pods[id]
+		container := observed.ContainerStatus(pod)
+		running := container != nil && container.State.Running != nil
+		if !o.rolling() && (running || o.Snapshot.Claims[id].Formatted) {
+			continue
+		}
+		o.api.Notes.RecheckAfter(findings.BlockedPoll)
+		switch cause, work := observed.StuckOn(pod), o.View.StartupWork(id); {
+		case !needsUser(pod, o.Snapshot.Now):
+		case running && work != "":
+			return fmt.Sprintf("pod %s makes no progress in %s", pod.Name, work), "check its disk and its connection to the voters"
+		case cause == "" && beingPlaced(pod):
+			return fmt.Sprintf("the kubelet does not start pod %s", pod.Name), "check the pod's events, volume and init containers"
+		default:
+			return fmt.Sprintf("pod %s does not start with the current spec (%s)", pod.Name, cmp.Or(cause, "not ready")), "correct or revert the spec"
+		}
+	}
+	return "", ""
+}
+
+// unmetGate describes a pod that has waited for a readiness gate for gateDelay.
+func (o *operation) unmetGate(plan roll.Plan) (problem, remedy string) {
 	for _, id := range nodeIDs(plan, func(n roll.Node) bool { return !n.Replace }) {
 		pod := o.Snapshot.Pods[id]
 		unmet := observed.UnmetGate(pod)
@@ -59,25 +79,32 @@ func (o *operation) reportUnmetGate(plan roll.Plan) bool {
 		}
 		o.api.Notes.RecheckAfter(findings.BlockedPoll)
 		if o.Snapshot.Now.Sub(observed.LastTransition(pod, corev1.ContainersReady, corev1.PodReady)) >= gateDelay {
-			o.api.Notes.Report(hwv1alpha1.ReasonRollStalled, "Stalled", "readiness gate %s of pod %s does not become true, so no other pod is "+
-				"restarted; check the controller that sets it, or correct spec.pods.readinessGates", unmet, pod.Name)
-			return true
+			return fmt.Sprintf("readiness gate %s of pod %s does not become true", unmet, pod.Name),
+				"check the controller that sets it, or correct spec.pods.readinessGates"
 		}
 	}
-	return false
+	return "", ""
 }
 
-// needsUser reports whether a broken pod can no longer be expected to start by itself.
+// beingPlaced reports whether the kubelet has yet to try to start the node's container.
+func beingPlaced(pod *corev1.Pod) bool {
+	container := observed.ContainerStatus(pod)
+	return container == nil || container.State.Waiting != nil && observed.StuckOn(pod) == ""
+}
+
+// needsUser reports whether a broken pod can no longer be expected to start by itself. Each stage of the start, and each
+// crash, restarts the delay, so that time spent on one does not count against the next.
 func needsUser(pod *corev1.Pod, now time.Time) bool {
-	since := observed.LastTransition(pod, corev1.PodScheduled, corev1.PodReady)
-	cause, container := observed.StuckOn(pod), observed.ContainerStatus(pod)
-	switch {
-	case container == nil:
-		return cause != "" && now.Sub(since) >= schedulingDelay
-	case container.State.Waiting != nil && cause == "":
-		return false // It is still being created.
-	case container.RestartCount >= maxRestarts, slices.Contains([]string{"InvalidImageName", "ErrImageNeverPull"}, cause):
+	since := observed.LastTransition(pod, corev1.PodScheduled, corev1.PodReadyToStartContainers, corev1.PodInitialized, corev1.PodReady)
+	if beingPlaced(pod) {
+		return now.Sub(since) >= placementDelay
+	}
+	container := observed.ContainerStatus(pod)
+	if container.RestartCount >= maxRestarts || slices.Contains([]string{"InvalidImageName", "ErrImageNeverPull"}, observed.StuckOn(pod)) {
 		return true
+	}
+	if crash := cmp.Or(container.State.Terminated, container.LastTerminationState.Terminated); crash != nil && crash.FinishedAt.After(since) {
+		since = crash.FinishedAt.Time
 	}
 	return now.Sub(since) >= report.RetryDelay
 }

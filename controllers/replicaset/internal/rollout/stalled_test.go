@@ -29,19 +29,25 @@ func TestAPodThatMayStartByItselfDoesNotStallTheRoll(t *testing.T) {
 			}},
 		}
 	}
+	later := metav1.NewTime(created.Add(5 * time.Minute))
+	slowVolume, lateCrash := waiting("ErrImagePull", 0, 0), waiting("CrashLoopBackOff", 1, 0)
+	slowVolume.Conditions = append(slowVolume.Conditions, corev1.PodCondition{Type: corev1.PodReadyToStartContainers, LastTransitionTime: later})
+	lateCrash.ContainerStatuses[0].LastTerminationState.Terminated = &corev1.ContainerStateTerminated{FinishedAt: later}
 	for name, c := range map[string]struct {
 		status corev1.PodStatus
 		want   time.Duration
 	}{
 		"unschedulable": {corev1.PodStatus{Conditions: []corev1.PodCondition{
 			{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: corev1.PodReasonUnschedulable},
-		}}, schedulingDelay},
-		"being created":               {waiting("ContainerCreating", 0, 0), never},
-		"failed pull":                 {waiting("ImagePullBackOff", 0, 0), report.RetryDelay},
-		"failed pull on a later node": {waiting("ErrImagePull", 0, time.Hour), time.Hour + report.RetryDelay},
-		"invalid image":               {waiting("InvalidImageName", 0, 0), 0},
-		"crashed once":                {waiting("CrashLoopBackOff", 1, 0), report.RetryDelay},
-		"keeps crashing":              {waiting("CrashLoopBackOff", maxRestarts, 0), 0},
+		}}, placementDelay},
+		"being created":                   {waiting("ContainerCreating", 0, 0), placementDelay},
+		"failed pull":                     {waiting("ImagePullBackOff", 0, 0), report.RetryDelay},
+		"failed pull on a later node":     {waiting("ErrImagePull", 0, time.Hour), time.Hour + report.RetryDelay},
+		"failed pull after a slow volume": {slowVolume, 5*time.Minute + report.RetryDelay},
+		"crashed during a long start":     {lateCrash, 5*time.Minute + report.RetryDelay},
+		"invalid image":                   {waiting("InvalidImageName", 0, 0), 0},
+		"crashed once":                    {waiting("CrashLoopBackOff", 1, 0), report.RetryDelay},
+		"keeps crashing":                  {waiting("CrashLoopBackOff", maxRestarts, 0), 0},
 	} {
 		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{CreationTimestamp: metav1.NewTime(created)}, Status: c.status}
 		var got time.Duration
@@ -83,6 +89,36 @@ func TestAGateThatStaysFalseStallsTheRoll(t *testing.T) {
 		}
 		if c.waited < gateDelay && notes.Again == 0 {
 			t.Errorf("%s: nothing would reconcile when the delay ends", name)
+		}
+	}
+}
+
+func TestOutsideARollOnlyANewNodeThatCannotRunStalls(t *testing.T) {
+	const long = time.Hour
+	waiting := func(reason string) corev1.ContainerState {
+		return corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: reason}}
+	}
+	for name, c := range map[string]struct {
+		formatted bool
+		state     corev1.ContainerState
+		waited    time.Duration
+		want      string
+	}{
+		"first failed pull":      {false, waiting("ErrImagePull"), 0, ""},
+		"missing image":          {false, waiting("ImagePullBackOff"), long, "pod logs-1000 does not start with the current spec (ImagePullBackOff); correct"},
+		"missing volume":         {false, waiting("ContainerCreating"), long, "the kubelet does not start pod logs-1000; check"},
+		"waiting for the voters": {false, corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}, long, ""},
+		"has run before":         {true, waiting("CrashLoopBackOff"), long, ""},
+	} {
+		snap, notes := fixture.Healthy(), &findings.Log{}
+		claim, pod := snap.Claims[1000], snap.Pods[1000]
+		claim.Formatted, pod.Name, pod.CreationTimestamp = c.formatted, "logs-1000", snap.Timestamp()
+		pod.Status = corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{{Name: specs.ContainerName, State: c.state}}}
+		snap.Claims[1000], snap.Now = claim, snap.Now.Add(c.waited)
+		o := operation{Input: Input{Snapshot: snap, View: disruption.NewView(snap, voters.Step{})}, api: &kube.API{Notes: notes}}
+		got := o.reportStalled(o.rollPlan())
+		if got != (c.want != "") || got && (notes.Progress[0].Reason != hwv1alpha1.ReasonPodStalled || !strings.HasPrefix(notes.Progress[0].Message, c.want)) {
+			t.Errorf("%s: stalled=%t, %+v", name, got, notes.Progress)
 		}
 	}
 }

@@ -190,7 +190,7 @@ func setReplicasAvailable(c *report.Conditions, in Input, nodes []hwv1alpha1.Nod
 		}
 		return
 	}
-	var unregistered, down []string
+	var unregistered, down, gated []string
 	total := 0
 	for _, node := range nodes {
 		if !node.Role.HoldsData() || node.Removing && node.State != hwv1alpha1.NodeUnfenced {
@@ -199,6 +199,9 @@ func setReplicasAvailable(c *report.Conditions, in Input, nodes []hwv1alpha1.Nod
 		total++
 		switch node.State {
 		case hwv1alpha1.NodeUnfenced:
+			if gate := observed.UnmetGate(in.Pods[node.ID]); gate != "" {
+				gated = append(gated, fmt.Sprintf("%s (%s)", node.Pod, gate))
+			}
 		case hwv1alpha1.NodeUnregistered, "":
 			if node.LogDir != hwv1alpha1.LogDirOffline {
 				unregistered = append(unregistered, node.Pod)
@@ -224,6 +227,8 @@ func setReplicasAvailable(c *report.Conditions, in Input, nodes []hwv1alpha1.Nod
 		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonNodesFenced, "unavailable brokers: "+strings.Join(append(down, unregistered...), ", "))
 	case len(unregistered) > 0:
 		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonNodesUnregistered, "brokers not registered yet: "+strings.Join(unregistered, ", "))
+	case len(gated) > 0:
+		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonReadinessGateUnmet, "brokers waiting for a readiness gate: "+strings.Join(gated, ", "))
 	default:
 		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonAllUnfenced, fmt.Sprintf("all %d brokers are available", total))
 	}
