@@ -19,20 +19,33 @@ func (o *observed) predecessors() []holder {
 // handovers times the handovers of principals. It cannot use deletion timestamps, because a predecessor may no longer
 // exist. It is safe for concurrent use, and the zero value is ready.
 type handovers struct {
-	// starts maps a Request to the time of its first attempt.
-	starts sync.Map
+	// timers maps a Request to its handoverTimer.
+	timers sync.Map
 }
 
-// inProgress reports whether a successor can take over now, and is still within deletePatience of its first attempt. It
-// forgets a handover that has ended.
+// handoverTimer pauses while the cluster is unreachable, so that an outage does not use up the successor's time. It is
+// never reset, because a flapping quorum could then postpone the revocation indefinitely.
+type handoverTimer struct {
+	spent time.Duration
+	// attempted is when spent was last updated, or zero while the timer is paused.
+	attempted time.Time
+}
+
+// inProgress reports whether a successor can take over now, and has tried for less than deletePatience. It forgets a
+// handover that has ended.
 func (h *handovers) inProgress(request Request, o *observed) bool {
 	if len(o.users) == 0 || len(o.predecessors()) == 0 {
-		h.starts.Delete(request)
+		h.timers.Delete(request)
 		return false
 	}
-	if !o.reachable() {
-		return false
+	stored, _ := h.timers.Load(request)
+	timer, _ := stored.(handoverTimer)
+	if !timer.attempted.IsZero() {
+		timer = handoverTimer{spent: timer.spent + o.now.Sub(timer.attempted)}
 	}
-	start, _ := h.starts.LoadOrStore(request, o.now)
-	return o.now.Sub(start.(time.Time)) < deletePatience
+	if o.reachable() {
+		timer.attempted = o.now
+	}
+	h.timers.Store(request, timer)
+	return o.reachable() && timer.spent < deletePatience
 }

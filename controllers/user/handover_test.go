@@ -22,6 +22,7 @@ import (
 func TestEachHandoverEndsAfterDeletePatience(t *testing.T) {
 	var h handovers
 	o := &observed{users: []*hwv1alpha1.User{{}}, state: cluster.State{Image: &metadata.Image{}, Reach: cluster.Following}}
+	o.now = time.Unix(1_000_000, 0)
 	for range 2 {
 		o.stored.holders = []holder{{uid: "gone"}}
 		for attempt, want := range []bool{true, true, false, false} {
@@ -34,6 +35,22 @@ func TestEachHandoverEndsAfterDeletePatience(t *testing.T) {
 		if h.inProgress(Request{}, o) {
 			t.Error("waits without a predecessor")
 		}
+	}
+}
+
+func TestAnOutageDoesNotCountAgainstAHandover(t *testing.T) {
+	var h handovers
+	o := &observed{users: []*hwv1alpha1.User{{}}, stored: stored{holders: []holder{{uid: "gone"}}}, now: time.Unix(1_000_000, 0)}
+	for attempt, want := range []bool{true, true, false} {
+		o.state = cluster.State{Image: &metadata.Image{}, Reach: cluster.Following}
+		if got := h.inProgress(Request{}, o); got != want {
+			t.Errorf("attempt %d: got %v, want %v", attempt, got, want)
+		}
+		o.now, o.state.Reach = o.now.Add(deletePatience/2), cluster.NoLeader
+		if h.inProgress(Request{}, o) {
+			t.Errorf("attempt %d: takes over without a quorum", attempt)
+		}
+		o.now = o.now.Add(time.Hour)
 	}
 }
 
