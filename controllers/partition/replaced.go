@@ -25,13 +25,14 @@ func (f *facts) replaced(clusterID string) bool {
 }
 
 // reportReplaced keeps a Partition of a replaced cluster from staying Ready while its Topic cannot delete it. The status
-// keeps describing that cluster, as one that is unreachable.
+// keeps that cluster's id, and its conditions become Unknown.
 func (r *Reconciler) reportReplaced(ctx context.Context, f facts, siblings []hwv1alpha1.Partition) error {
 	if !f.replaced(f.p.Status.ClusterID) {
 		return nil
 	}
+	f.awaitsRecreation = fmt.Sprintf("the ReplicaSet now runs cluster %s instead of %s; the Topic is recreating this Partition", f.clusterID, f.p.Status.ClusterID)
 	f.state, f.told, f.clusterID = cluster.State{}, cluster.NewFactBook(), f.p.Status.ClusterID
-	f.unavailable, f.unasked = true, true
+	f.unasked = true
 	f.judge(siblings, true)
 	_, err := r.tell(ctx, &f)
 	return err

@@ -1,9 +1,11 @@
 package partition
 
 import (
+	"strings"
 	"testing"
 
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
@@ -22,8 +24,13 @@ func TestPartitionOfAReplacedClusterDoesNotStayReady(t *testing.T) {
 		t.Fatal(err)
 	}
 	after := h.api.latest()[0].Status
-	ready := meta.FindStatusCondition(after.Conditions, hwv1alpha1.PartitionReady)
-	if ready.Reason != hwv1alpha1.ReasonMetadataUnavailable || after.ClusterID != before.Status.ClusterID {
-		t.Errorf("got %+v in cluster %s, want MetadataUnavailable in %s", ready, after.ClusterID, before.Status.ClusterID)
+	if after.ClusterID != before.Status.ClusterID {
+		t.Errorf("the cluster id changed from %s to %s", before.Status.ClusterID, after.ClusterID)
+	}
+	for _, condition := range []string{hwv1alpha1.PartitionReady, hwv1alpha1.PartitionInSync, hwv1alpha1.PartitionMinISRSatisfied} {
+		c := meta.FindStatusCondition(after.Conditions, condition)
+		if c.Status != metav1.ConditionUnknown || !strings.Contains(c.Message, "now runs cluster another") {
+			t.Errorf("got %+v, want Unknown with the new cluster's id", c)
+		}
 	}
 }

@@ -54,7 +54,9 @@ type facts struct {
 	defaultMinISR int32
 	defaultFlush  hwv1alpha1.FlushPolicy
 	unavailable   bool
-	now           metav1.Time
+	// awaitsRecreation is the message of a Partition whose cluster has been replaced, until its Topic deletes it.
+	awaitsRecreation string
+	now              metav1.Time
 	// owner is the Topic that has claimed the Kafka topic, or nil.
 	owner *hwv1alpha1.Topic
 	// clusterSettled is report.Settled of the ReplicaSet.
@@ -368,13 +370,15 @@ func setAll(c *report.Conditions, f facts) {
 	switch {
 	case !f.verdict.accepted():
 		reason, message = hwv1alpha1.ReasonNotAccepted, "the Partition is not accepted"
+	case f.awaitsRecreation != "":
+		message = f.awaitsRecreation
 	case f.state.Image == nil:
 		reason, message = hwv1alpha1.ReasonMetadataUnavailable, "the metadata has not been read yet"
 	}
 	for _, condition := range []string{hwv1alpha1.PartitionInSync, hwv1alpha1.PartitionMinISRSatisfied, hwv1alpha1.PartitionIntact, hwv1alpha1.PartitionReassigning} {
 		// A spec that was never compared with metadata may ask for a move.
 		outdated := condition == hwv1alpha1.PartitionReassigning && f.p.Status.ObservedGeneration != f.p.Generation
-		if f.verdict.accepted() && f.state.Image == nil && !outdated && c.Keep(condition) {
+		if reason == hwv1alpha1.ReasonMetadataUnavailable && !outdated && c.Keep(condition) {
 			continue
 		}
 		c.Set(condition, metav1.ConditionUnknown, reason, message)
@@ -433,6 +437,8 @@ func setReady(c *report.Conditions, f facts, partition *metadata.Partition) {
 	switch {
 	case accepted.Status == metav1.ConditionFalse:
 		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonNotAccepted, accepted.Message)
+	case f.awaitsRecreation != "":
+		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, f.awaitsRecreation)
 	case f.unavailable:
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonMetadataUnavailable,
 			"the metadata quorum has no leader or is unreachable (see the ReplicaSet); this status shows the last known state")
