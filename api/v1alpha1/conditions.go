@@ -33,7 +33,7 @@ const (
 	ReplicaSetReady = "Ready"
 	// ReplicaSetQuorumAvailable indicates whether the metadata quorum has a leader.
 	ReplicaSetQuorumAvailable = "QuorumAvailable"
-	// ReplicaSetReplicasAvailable indicates whether all brokers are registered and unfenced.
+	// ReplicaSetReplicasAvailable indicates whether all brokers are registered, unfenced and past their readiness gates.
 	ReplicaSetReplicasAvailable = "ReplicasAvailable"
 	// ReplicaSetPartitionsInSync indicates whether all replicas of all partitions are in sync.
 	ReplicaSetPartitionsInSync = "PartitionsInSync"
@@ -234,7 +234,7 @@ const (
 	ReasonRollBlocked = "RollBlocked"
 	// ReasonRollStalled: a pod with the current spec cannot start or pass a readiness gate, so no other pod is restarted.
 	ReasonRollStalled = "RollStalled"
-	// ReasonPodStalled: outside a rolling update, a new node's pod cannot start, or a pod cannot pass a readiness gate.
+	// ReasonPodStalled: outside a rolling update, a new pod cannot start, or a pod cannot pass a readiness gate.
 	ReasonPodStalled = "PodStalled"
 	// ReasonRollPaused: spec.paused holds back a restart, scale-down, voter change or rebalance.
 	ReasonRollPaused = "RollPaused"

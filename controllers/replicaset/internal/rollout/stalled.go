@@ -7,6 +7,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
@@ -45,16 +46,36 @@ func (o *operation) reportStalled(plan roll.Plan) bool {
 	return true
 }
 
-// failedStart describes a pod that does not start. Outside a rolling update, it considers only new nodes whose containers
-// do not run: a node that has run before may just have crashed, and a new one that runs may be waiting for the voters.
+// failsToStart reports whether a node's pod has the current spec and does not start, for however long.
+func (o *operation) failsToStart(n roll.Node) bool {
+	pod := o.Snapshot.Pods[int32(n.ID)]
+	if n.Replace || !observed.IsLive(pod) {
+		return false
+	}
+	container := cmp.Or(observed.ContainerStatus(pod), &corev1.ContainerStatus{})
+	running := container.State.Running != nil
+	hasRun := running || container.State.Terminated != nil || container.RestartCount > 0
+	switch {
+	case !o.rolling() && hasRun && o.Snapshot.Claims[int32(n.ID)].Formatted:
+		return false // It may just have crashed, and its restarts may be months apart.
+	case running && !container.Ready && container.RestartCount >= maxRestarts && !n.Advancing && o.stalledBefore():
+		return true // Another attempt in a crash loop is not yet a recovery.
+	}
+	// Outside a rolling update, a new node that runs may be waiting for the voters.
+	return n.Health == gate.Broken && (o.rolling() || !running)
+}
+
+func (o *operation) stalledBefore() bool {
+	c := meta.FindStatusCondition(o.Snapshot.RS.Status.Conditions, hwv1alpha1.ReplicaSetProgressing)
+	return c != nil && (c.Reason == hwv1alpha1.ReasonRollStalled || c.Reason == hwv1alpha1.ReasonPodStalled)
+}
+
+// failedStart describes a pod that is not expected to start by itself.
 func (o *operation) failedStart(plan roll.Plan) (problem, remedy string) {
-	for _, id := range nodeIDs(plan, func(n roll.Node) bool { return !n.Replace && n.Health == gate.Broken }) {
+	for _, id := range nodeIDs(plan, o.failsToStart) {
 		pod := o.Snapshot.Pods[id]
 		container := observed.ContainerStatus(pod)
 		running := container != nil && container.State.Running != nil
-		if !o.rolling() && (running || o.Snapshot.Claims[id].Formatted) {
-			continue
-		}
 		o.api.Notes.RecheckAfter(findings.BlockedPoll)
 		switch cause, work := observed.StuckOn(pod), o.View.StartupWork(id); {
 		case !needsUser(pod, o.Snapshot.Now):

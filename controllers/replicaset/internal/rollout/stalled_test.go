@@ -93,28 +93,37 @@ func TestAGateThatStaysFalseStallsTheRoll(t *testing.T) {
 	}
 }
 
-func TestOutsideARollOnlyANewNodeThatCannotRunStalls(t *testing.T) {
-	const long = time.Hour
+func TestOutsideARollOnlyAPodThatCannotStartStalls(t *testing.T) {
+	const long, badSpec = time.Hour, "pod logs-1000 does not start with the current spec ("
 	waiting := func(reason string) corev1.ContainerState {
 		return corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: reason}}
 	}
+	running := corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}
 	for name, c := range map[string]struct {
-		formatted bool
-		state     corev1.ContainerState
-		waited    time.Duration
-		want      string
+		formatted, stalled bool
+		state              corev1.ContainerState
+		restarts           int32
+		waited             time.Duration
+		want               string
 	}{
-		"first failed pull":      {false, waiting("ErrImagePull"), 0, ""},
-		"missing image":          {false, waiting("ImagePullBackOff"), long, "pod logs-1000 does not start with the current spec (ImagePullBackOff); correct"},
-		"missing volume":         {false, waiting("ContainerCreating"), long, "the kubelet does not start pod logs-1000; check"},
-		"waiting for the voters": {false, corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}, long, ""},
-		"has run before":         {true, waiting("CrashLoopBackOff"), long, ""},
+		"first failed pull":          {state: waiting("ErrImagePull")},
+		"missing image":              {state: waiting("ImagePullBackOff"), waited: long, want: badSpec + "ImagePullBackOff); correct"},
+		"missing image after waking": {formatted: true, state: waiting("ImagePullBackOff"), waited: long, want: badSpec},
+		"missing volume":             {state: waiting("ContainerCreating"), waited: long, want: "the kubelet does not start pod logs-1000; check"},
+		"waiting for the voters":     {state: running, waited: long},
+		"has run before":             {formatted: true, state: waiting("CrashLoopBackOff"), restarts: maxRestarts, waited: long},
+		"crash loop":                 {state: waiting("CrashLoopBackOff"), restarts: maxRestarts, want: badSpec},
+		"next attempt of that loop":  {stalled: true, state: running, restarts: maxRestarts, want: badSpec},
+		"first attempt after a pull": {stalled: true, state: running},
 	} {
 		snap, notes := fixture.Healthy(), &findings.Log{}
 		claim, pod := snap.Claims[1000], snap.Pods[1000]
 		claim.Formatted, pod.Name, pod.CreationTimestamp = c.formatted, "logs-1000", snap.Timestamp()
-		pod.Status = corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{{Name: specs.ContainerName, State: c.state}}}
+		pod.Status = corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{{Name: specs.ContainerName, State: c.state, RestartCount: c.restarts}}}
 		snap.Claims[1000], snap.Now = claim, snap.Now.Add(c.waited)
+		if c.stalled {
+			snap.RS.Status.Conditions = []metav1.Condition{{Type: hwv1alpha1.ReplicaSetProgressing, Reason: hwv1alpha1.ReasonPodStalled}}
+		}
 		o := operation{Input: Input{Snapshot: snap, View: disruption.NewView(snap, voters.Step{})}, api: &kube.API{Notes: notes}}
 		got := o.reportStalled(o.rollPlan())
 		if got != (c.want != "") || got && (notes.Progress[0].Reason != hwv1alpha1.ReasonPodStalled || !strings.HasPrefix(notes.Progress[0].Message, c.want)) {
