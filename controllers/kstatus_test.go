@@ -113,6 +113,24 @@ var _ = Describe("kstatus and Argo CD", Label("gitops"), func() {
 		Eventually(liveHealth(ctx, t)).Should(inProgress)
 	})
 
+	It("do not degrade Topics and Partitions by the last ISR before a hibernation", func(ctx SpecContext) {
+		f.start(ctx, nil)
+		t, p := f.newTopic("orders", 1), f.partition("audit", nil)
+		t.Spec.MinInSyncReplicas, p.Spec.MinInSyncReplicas = ptr(int32(2)), ptr(int32(2))
+		for _, object := range []client.Object{t, p} {
+			Expect(api.Create(ctx, object)).To(Succeed())
+			Eventually(liveHealth(ctx, object)).Should(current)
+			// Brokers stop before voters, so the last metadata that the operator reads has no leaders.
+			f.cluster.ISR(object.GetName(), 0, -1, 0)
+			Eventually(liveHealth(ctx, object)).Should(haveHealth(kstatus.InProgressStatus, "Degraded"))
+		}
+
+		f.edit(ctx, func(s *spec) { s.Hibernate = true })
+		for _, object := range []client.Object{t, p} {
+			Eventually(liveHealth(ctx, object)).Should(And(inProgress, HaveField("ArgoMessage", ContainSubstring("see the ReplicaSet"))))
+		}
+	})
+
 	It("report reassignments, outages and rejected specs of Topics and Partitions", func(ctx SpecContext) {
 		f.start(ctx, nil)
 		t, p := f.newTopic("orders", 1), f.partition("audit", nil)

@@ -33,7 +33,8 @@ data:
     if ready.reason == "NoLeader" then
       return health("Degraded", ready)
     end
-    if get("MinISRSatisfied").status == "False" then
+    -- Without metadata, as in hibernation, MinISRSatisfied is only the last known state.
+    if get("MinISRSatisfied").status == "False" and ready.reason ~= "MetadataUnavailable" then
       return health("Degraded", get("MinISRSatisfied"))
     end
     if get("Reconciling").status == "True" then
