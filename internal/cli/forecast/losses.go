@@ -59,6 +59,30 @@ func ObjectLosses(before, after client.Object) []Notice {
 	return l.all
 }
 
+// Predecessor returns the stored User that a new one replaces in a rename, or nil.
+func Predecessor(created *hwv1alpha1.User, stored []hwv1alpha1.User) *hwv1alpha1.User {
+	var oldest *hwv1alpha1.User
+	for i := range stored {
+		u := &stored[i]
+		same := u.Name != created.Name && u.Spec.ReplicaSetRef.Name == created.Spec.ReplicaSetRef.Name && u.Principal() == created.Principal()
+		if same && (oldest == nil || u.CreationTimestamp.Before(&oldest.CreationTimestamp)) {
+			oldest = u
+		}
+	}
+	return oldest
+}
+
+// RenameLosses returns what changes for the clients when a new User takes over its predecessor's principal.
+func RenameLosses(predecessor, created *hwv1alpha1.User) []Notice {
+	l := losses{object: idOf(created, created.Name)}
+	l.compareUser(predecessor, created)
+	l.add(predecessor.Spec.Authentication.Type == hwv1alpha1.UserCertificate, AccessCut, "clients must load a new certificate")
+	for i := range l.all {
+		l.all[i].Message = fmt.Sprintf("once it replaces User %s, %s", predecessor.Name, l.all[i].Message)
+	}
+	return l.all
+}
+
 // deletesRecords reports whether a deletion policy of Delete is in force. The operator never deletes an adopted topic.
 func deletesRecords(object client.Object) bool {
 	switch object := object.(type) {

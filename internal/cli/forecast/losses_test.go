@@ -153,6 +153,20 @@ func TestLossesOfAUser(t *testing.T) {
 	f.equal(1, len(ObjectLosses(before, after)))
 }
 
+func TestARenamedUserIsComparedWithItsPredecessor(t *testing.T) {
+	f, created := &fixture{TB: t}, &hwv1alpha1.User{ObjectMeta: objectMeta("shop")}
+	stored := []hwv1alpha1.User{{ObjectMeta: objectMeta("other")}, {ObjectMeta: objectMeta("app")}}
+	withFields(f, &stored[1].Spec, "acls: [{resource: {type: Topic, name: a}, operations: [Read, Write]}]")
+	withFields(f, &created.Spec, "username: app, acls: [{resource: {type: Topic, name: a}, operations: [Read]}]")
+	f.equal([]string{
+		"AccessCut: once it replaces User app, Secret app is deleted; its clients must mount shop",
+		"AccessCut: once it replaces User app, its ACLs no longer list Write on Topic a",
+	}, lossTexts(RenameLosses(Predecessor(created, stored), created)))
+
+	created.Spec.ReplicaSetRef.Name = "another"
+	f.equal(true, Predecessor(created, stored) == nil)
+}
+
 func TestTheDeletionPolicyDeleteIsALossOnlyForAnExistingObject(t *testing.T) {
 	f, after := &fixture{TB: t}, pinned("orders")
 	withFields(f, &after.Spec, "deletionPolicy: Delete")

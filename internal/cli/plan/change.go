@@ -64,13 +64,41 @@ func Preview(ctx context.Context, s *session.Session, format session.Format, bef
 	return printChange(ctx, s, format, []outcome{{Object: object, before: before, after: after}})
 }
 
+// objectLosses returns the losses that the objects' specs show.
+func objectLosses(ctx context.Context, s *session.Session, outcomes []outcome) ([]forecast.Notice, error) {
+	kube, err := s.Client()
+	if err != nil {
+		return nil, err
+	}
+	all, users := []forecast.Notice{}, map[string]*hwv1alpha1.UserList{}
+	for _, o := range outcomes {
+		if user, isUser := o.after.(*hwv1alpha1.User); isUser && o.before == nil {
+			if users[o.Namespace] == nil {
+				users[o.Namespace] = &hwv1alpha1.UserList{}
+				if err := kube.List(ctx, users[o.Namespace], client.InNamespace(o.Namespace)); err != nil {
+					return nil, fmt.Errorf("list the Users that User %s may replace: %w", user.Name, err)
+				}
+			}
+			if predecessor := forecast.Predecessor(user, users[o.Namespace].Items); predecessor != nil {
+				all = append(all, forecast.RenameLosses(predecessor, user)...)
+				continue
+			}
+		}
+		all = append(all, forecast.ObjectLosses(o.before, o.after)...)
+	}
+	return all, nil
+}
+
 func printChange(ctx context.Context, s *session.Session, format session.Format, outcomes []outcome) error {
-	report := ChangeReport{Losses: []forecast.Notice{}, Plans: []*forecast.Plan{}}
+	losses, err := objectLosses(ctx, s, outcomes)
+	if err != nil {
+		return err
+	}
+	report := ChangeReport{Losses: losses, Plans: []*forecast.Plan{}}
 	var sets []client.ObjectKey
 	applied := map[client.ObjectKey][]client.Object{}
 	for _, o := range outcomes {
 		report.Objects, report.Blocked = append(report.Objects, o.Object), report.Blocked || o.Result == Rejected
-		report.Losses = append(report.Losses, forecast.ObjectLosses(o.before, o.after)...)
 		// A User affects no node and no partition, so it needs no simulation.
 		if _, isUser := o.after.(*hwv1alpha1.User); isUser || o.after == nil {
 			continue
