@@ -9,6 +9,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/operator/apiview"
@@ -32,6 +33,9 @@ func evaluate(o *observed) *Report {
 		r.Replicas = append(r.Replicas, describeReplica(o, id))
 	}
 	r.Writes = writes(o, r)
+	if r.Health == partitionstate.Healthy && !r.Writes.Accepted {
+		r.Health = partitionstate.WritesFailing
+	}
 	diagnose(o, r)
 	return r
 }

@@ -48,7 +48,7 @@ func TestDiagnosis(t *testing.T) {
 	}{
 		{"healthy", observe(full), unchanged, 0, []string{"accepted. The ISR can lose 1 replica"}},
 		{"records in flight", observe(full), func(o *observed) { lag(o, 5) }, 0, []string{"accepted"}},
-		{"stalled in the ISR", observe(full), func(o *observed) { lag(o, 9000) }, 1, []string{"REQUEST_TIMED_OUT", "Broker 2 is 40 records behind"}},
+		{"stalled in the ISR", observe(full), func(o *observed) { lag(o, 9000) }, 1, []string{"Health: WritesFailing", "REQUEST_TIMED_OUT", "Broker 2 is 40 records behind"}},
 		{"not fetching", observe(two), func(o *observed) { lag(o, 9000) }, 1, []string{"at min ISR", "copied nothing", "leader, broker 0, on port 9094"}},
 		{"catching up", observe(two), copying, 1, []string{"40 records behind, and copied 25 records", "Wait for broker 2"}},
 		{"being added", observe(gatetest.Partition{ISR: ids{0, 1}, Adding: ids{2}}), copying, 0, []string{"2 Adding", "copied 25 records"}},

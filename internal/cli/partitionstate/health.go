@@ -14,11 +14,13 @@ const (
 	Corrupt         Health = "Corrupt"
 	UnderReplicated Health = "UnderReplicated"
 	Healthy         Health = "Healthy"
+	// WritesFailing replaces Healthy if the brokers show a fault that the metadata does not. State.Health never returns it.
+	WritesFailing Health = "WritesFailing"
 )
 
 // Rank orders values from the most severe to Healthy.
 func (h Health) Rank() int {
-	return slices.Index([]Health{Offline, UnderMinISR, Corrupt, UnderReplicated, Healthy}, h)
+	return slices.Index([]Health{Offline, UnderMinISR, Corrupt, UnderReplicated, WritesFailing, Healthy}, h)
 }
 
 // Health classifies the partition.

@@ -28,6 +28,8 @@ func PodState(pod *corev1.Pod) (state, detail string) {
 		switch {
 		case condition.Type == corev1.PodReady && condition.Status == corev1.ConditionTrue:
 			return PodReady, ""
+		case condition.Type == corev1.PodReady && condition.Reason == "ReadinessGatesNotReady":
+			return PodNotReady, condition.Message
 		case condition.Type == corev1.PodScheduled && condition.Status == corev1.ConditionFalse:
 			return cmp.Or(condition.Reason, "Pending"), condition.Message
 		}
