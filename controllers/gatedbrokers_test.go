@@ -32,6 +32,7 @@ var _ = Describe("A broker with a readiness gate", func() {
 		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetReplicasAvailable, metav1.ConditionFalse, hwv1alpha1.ReasonReadinessGateUnmet)
 		ready := f.eventuallySet(ctx, hwv1alpha1.ReplicaSetReady, metav1.ConditionFalse, hwv1alpha1.ReasonReplicasUnavailable)
 		Expect(ready.Message).To(HaveSuffix("logs-1 (example.com/target)"))
+		f.eventuallySet(ctx, hwv1alpha1.ConditionReconciling, metav1.ConditionTrue, hwv1alpha1.ReasonInProgress)
 		f.eventuallySet(ctx, hwv1alpha1.ConditionStalled, metav1.ConditionFalse, hwv1alpha1.ReasonNotStalled)
 	})
 

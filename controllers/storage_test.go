@@ -178,6 +178,7 @@ var _ = Describe("The volumes of a ReplicaSet", func() {
 		})
 		Eventually(f.events).WithArguments(ctx, kindSet, "logs", hwv1alpha1.EventSpecNotApplied).
 			Should(And(HaveLen(3), HaveEach(MatchRegexp(`^PVC data-logs-100\d has no volume.*delete it and pod logs-100\d`))))
+		f.eventuallyProgress(ctx, hwv1alpha1.ReasonCreating, "delete it and pod logs-1000")
 	})
 
 	It("wait with growing until they are bound", func(ctx SpecContext) {

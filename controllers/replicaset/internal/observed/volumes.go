@@ -56,6 +56,12 @@ func (c Claim) AwaitsDeletion() bool {
 	return !c.DeletionTimestamp.IsZero() || owner != nil && specs.IsReplicaSetReference(owner)
 }
 
+// NeverProvisioned reports whether a PVC has no volume and refers to no data, as one that is being restored does.
+func (c Claim) NeverProvisioned() bool {
+	return c.PersistentVolumeClaim != nil && c.Status.Phase == corev1.ClaimPending && !c.Formatted &&
+		c.Spec.VolumeName == "" && c.Spec.DataSource == nil && c.Spec.DataSourceRef == nil
+}
+
 // Recovers reports whether the volume is still waiting for the recovered metadata.
 func (c Claim) Recovers() bool {
 	return c.PersistentVolumeClaim != nil && c.Annotations[AnnotationRecovers] == "true" && !c.Formatted

@@ -73,7 +73,7 @@ func (o *operation) stalledBefore() bool {
 // failedStart describes a pod that is not expected to start by itself.
 func (o *operation) failedStart(plan roll.Plan) (problem, remedy string) {
 	for _, id := range nodeIDs(plan, o.failsToStart) {
-		pod := o.Snapshot.Pods[id]
+		pod, claim := o.Snapshot.Pods[id], o.Snapshot.Claims[id]
 		container := observed.ContainerStatus(pod)
 		running := container != nil && container.State.Running != nil
 		o.api.Notes.RecheckAfter(findings.BlockedPoll)
@@ -81,6 +81,9 @@ func (o *operation) failedStart(plan roll.Plan) (problem, remedy string) {
 		case !needsUser(pod, o.Snapshot.Now):
 		case running && work != "":
 			return fmt.Sprintf("pod %s makes no progress in %s", pod.Name, work), "check its disk and its connection to the voters"
+		case beingPlaced(pod) && claim.NeverProvisioned():
+			return fmt.Sprintf("pod %s does not start (%s), and PVC %s has no volume", pod.Name, cmp.Or(cause, "Pending"), claim.Name),
+				"check their events and correct the spec; if that changes the size or storage class, delete both"
 		case cause == "" && beingPlaced(pod):
 			return fmt.Sprintf("the kubelet does not start pod %s", pod.Name), "check the pod's events, volume and init containers"
 		default:

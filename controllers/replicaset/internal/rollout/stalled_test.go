@@ -101,6 +101,7 @@ func TestOutsideARollOnlyAPodThatCannotStartStalls(t *testing.T) {
 	running := corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}
 	for name, c := range map[string]struct {
 		formatted, stalled bool
+		unbound            bool
 		state              corev1.ContainerState
 		restarts           int32
 		waited             time.Duration
@@ -110,6 +111,7 @@ func TestOutsideARollOnlyAPodThatCannotStartStalls(t *testing.T) {
 		"missing image":              {state: waiting("ImagePullBackOff"), waited: long, want: badSpec + "ImagePullBackOff); correct"},
 		"missing image after waking": {formatted: true, state: waiting("ImagePullBackOff"), waited: long, want: badSpec},
 		"missing volume":             {state: waiting("ContainerCreating"), waited: long, want: "the kubelet does not start pod logs-1000; check"},
+		"unbound PVC":                {unbound: true, state: waiting("ContainerCreating"), waited: long, want: "pod logs-1000 does not start (Pending), and PVC "},
 		"waiting for the voters":     {state: running, waited: long},
 		"has run before":             {formatted: true, state: waiting("CrashLoopBackOff"), restarts: maxRestarts, waited: long},
 		"crash loop":                 {state: waiting("CrashLoopBackOff"), restarts: maxRestarts, want: badSpec},
@@ -120,6 +122,9 @@ func TestOutsideARollOnlyAPodThatCannotStartStalls(t *testing.T) {
 		claim, pod := snap.Claims[1000], snap.Pods[1000]
 		claim.Formatted, pod.Name, pod.CreationTimestamp = c.formatted, "logs-1000", snap.Timestamp()
 		pod.Status = corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{{Name: specs.ContainerName, State: c.state, RestartCount: c.restarts}}}
+		if c.unbound {
+			claim.PersistentVolumeClaim = &corev1.PersistentVolumeClaim{Status: corev1.PersistentVolumeClaimStatus{Phase: corev1.ClaimPending}}
+		}
 		snap.Claims[1000], snap.Now = claim, snap.Now.Add(c.waited)
 		if c.stalled {
 			snap.RS.Status.Conditions = []metav1.Condition{{Type: hwv1alpha1.ReplicaSetProgressing, Reason: hwv1alpha1.ReasonPodStalled}}

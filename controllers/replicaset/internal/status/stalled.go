@@ -38,6 +38,9 @@ func tolerate(c *report.Conditions, in Input, counts *hwv1alpha1.PartitionCounts
 	if !in.Confirmed() && (in.State.Reach == cluster.Following || young(in.State.Since, report.RetryDelay)) {
 		c.Tolerate(hwv1alpha1.ReasonVolumeLost)
 	}
+	if c.Get(hwv1alpha1.ReplicaSetReplicasAvailable).Reason == hwv1alpha1.ReasonReadinessGateUnmet {
+		c.Tolerate(hwv1alpha1.ReasonReplicasUnavailable) // Reconciling, until the gate is true or PodStalled is reported.
+	}
 	// A lower replication factor may have been applied together with the lower number of brokers.
 	if c.Get(hwv1alpha1.ReplicaSetProgressing).Reason == hwv1alpha1.ReasonScaleDownBlocked {
 		c.TolerateFor(hwv1alpha1.ReplicaSetProgressing, report.ApplyDelay)

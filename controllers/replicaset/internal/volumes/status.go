@@ -20,7 +20,7 @@ func Status(snap observed.Snapshot) *hwv1alpha1.VolumesStatus {
 func smallestSize(snap observed.Snapshot, brokers bool) string {
 	var sizes []resource.Quantity
 	for _, node := range snap.Nodes {
-		if c, has := snap.Claims[node.ID]; has && node.Role.HoldsData() == brokers && !neverProvisioned(c) {
+		if c, has := snap.Claims[node.ID]; has && node.Role.HoldsData() == brokers && !c.NeverProvisioned() {
 			sizes = append(sizes, c.Spec.Resources.Requests[corev1.ResourceStorage])
 			if capacity, known := c.Status.Capacity[corev1.ResourceStorage]; known {
 				sizes = append(sizes, capacity)

@@ -12,25 +12,21 @@ import (
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
-// neverProvisioned reports whether a PVC has no volume and refers to no data, as one that is being restored does.
-func neverProvisioned(c observed.Claim) bool {
-	return c.Status.Phase == corev1.ClaimPending && !c.Formatted && c.Spec.VolumeName == "" && c.Spec.DataSource == nil && c.Spec.DataSourceRef == nil
-}
-
 // warnOfOutdatedClaims reports the PVCs that still wait for a StorageClass or a larger size that the spec has since
 // dropped. Kubernetes allows no change of an unbound PVC.
 func warnOfOutdatedClaims(notes *findings.Log, snap observed.Snapshot) {
 	for _, node := range snap.Nodes {
 		c, has := snap.Claims[node.ID]
-		if !has || !c.DeletionTimestamp.IsZero() || !neverProvisioned(c) {
+		if !has || !c.DeletionTimestamp.IsZero() || !c.NeverProvisioned() {
 			continue
 		}
 		wanted := specs.ClaimSize(snap.RS, node)
 		if wanted.Cmp(c.Spec.Resources.Requests[corev1.ResourceStorage]) < 0 || !specs.ClaimHasClass(snap.RS, node, c.PersistentVolumeClaim) {
+			message := fmt.Sprintf("PVC %s has no volume and requests the size or storage class of an earlier spec: "+
+				"if it stays Pending, delete it and pod %s, and the operator recreates both", c.Name, specs.PodName(snap.RS, node.ID))
+			notes.Report(hwv1alpha1.ReasonCreating, "", "%s", message)
 			notes.Emit(report.Event{
-				Reason: hwv1alpha1.EventSpecNotApplied, Warning: true, Key: fmt.Sprintf("%s/%d", c.UID, snap.RS.Generation),
-				Message: fmt.Sprintf("PVC %s has no volume and requests the size or storage class of an earlier spec: if it stays Pending, delete it and pod %s, and the operator recreates both",
-					c.Name, specs.PodName(snap.RS, node.ID)),
+				Reason: hwv1alpha1.EventSpecNotApplied, Warning: true, Key: fmt.Sprintf("%s/%d", c.UID, snap.RS.Generation), Message: message,
 			})
 		}
 	}
