@@ -62,7 +62,7 @@ var _ = Describe("A disk that fails", func() {
 
 			f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionInSync, metav1.ConditionFalse, hwv1alpha1.ReasonLogDirOffline)
 			Expect(replica(ctx, 1)()).To(And(HaveField("State", hwv1alpha1.ReplicaOffline), HaveField("Reason", hwv1alpha1.ReasonLogDirOffline)))
-			Expect(ofPartition(ctx, hwv1alpha1.EventISRShrunk)()).To(ConsistOf("ISR is 0, 2: broker 1 left, LogDirOffline"))
+			Expect(ofPartition(ctx, hwv1alpha1.EventISRShrunk)()).To(ConsistOf("ISR is [0, 2]: broker 1 left, LogDirOffline"))
 
 			// The operator starts, first while the node does not answer, then it does.
 			silent(ctx, f.cluster.ForgetFacts)

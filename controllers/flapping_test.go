@@ -108,7 +108,7 @@ var _ = Describe("A Partition with a replica that flaps", func() {
 			return report.NewStatuses(kindPartition, api).Apply(ctx, p, &p.Status)
 		}).Should(Succeed())
 		Eventually(events(hwv1alpha1.EventISRSettled)).Should(ConsistOf(MatchRegexp(
-			`^ISR is 0, 1, 2 and has not changed since .*: replica 2 is in sync, after leaving it [0-9]+ times in `)))
+			`^ISR is \[0, 1, 2\]: since .*, replica 2 has been in sync, after leaving it [0-9]+ times in `)))
 		Eventually(func() *hwv1alpha1.ReplicaFlapping { return f.getPartition(ctx, "orders").Status.Replicas[2].Flapping }).Should(BeNil())
 		f.silent(ctx, f.cluster.ForgetFacts)
 	})

@@ -371,7 +371,7 @@ var _ = Describe("A Partition", func() {
 			Expect(r.State).To(Equal(hwv1alpha1.ReplicaCatchingUp))
 			Expect(r.LagOffsets).To(HaveValue(BeEquivalentTo(120)))
 			Expect(r.LagMillis).To(HaveValue(BeEquivalentTo(4300)))
-			Eventually(events(ctx, "orders", hwv1alpha1.EventISRShrunk)).Should(ConsistOf("ISR is 0, 1: broker 2 left, LagTimeExceeded: 4.3s and 120 records behind"))
+			Eventually(events(ctx, "orders", hwv1alpha1.EventISRShrunk)).Should(ConsistOf("ISR is [0, 1]: broker 2 left, LagTimeExceeded: 4.3s and 120 records behind"))
 			f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionMinISRSatisfied, metav1.ConditionTrue, hwv1alpha1.ReasonEnoughInSync)
 			f.eventuallySet(ctx, hwv1alpha1.ReplicaSetPartitionsInSync, metav1.ConditionFalse, hwv1alpha1.ReasonUnderReplicated)
 
@@ -384,7 +384,7 @@ var _ = Describe("A Partition", func() {
 			f.cluster.ISR("orders", 0, metadata.NoLeaderChange, 0, 1, 2)
 			f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionInSync, metav1.ConditionTrue, hwv1alpha1.ReasonAllInSync)
 			Expect(replica(ctx, 2).Reason).To(BeEmpty())
-			Expect(events(ctx, "orders", hwv1alpha1.EventISRExpanded)()).To(ConsistOf("ISR is 0, 1, 2: broker 2 joined"))
+			Expect(events(ctx, "orders", hwv1alpha1.EventISRExpanded)()).To(ConsistOf("ISR is [0, 1, 2]: broker 2 joined"))
 			Expect(events(ctx, "orders", hwv1alpha1.EventISRShrunk)()).To(HaveLen(1))
 		})
 
@@ -408,13 +408,13 @@ var _ = Describe("A Partition", func() {
 			f.cluster.Fact(0, "orders", nodefact.Fact{Replica: 2, PartitionEpoch: after.PartitionEpoch, Reason: cluster.ReasonLagTimeExceeded, LagOffsets: 1, LagMillis: 4000})
 			close(reported)
 			f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionInSync, metav1.ConditionFalse, hwv1alpha1.ReasonLagTimeExceeded)
-			Eventually(events(ctx, "orders", hwv1alpha1.EventISRShrunk)).Should(ConsistOf("ISR is 0, 1: broker 2 left, LagTimeExceeded: 4s and 1 records behind"))
+			Eventually(events(ctx, "orders", hwv1alpha1.EventISRShrunk)).Should(ConsistOf("ISR is [0, 1]: broker 2 left, LagTimeExceeded: 4s and 1 records behind"))
 		})
 
 		It("tells of a shrink without a reason after half a second", func(ctx SpecContext) {
 			start(ctx)
 			f.cluster.ISR("orders", 0, metadata.NoLeaderChange, 0, 1)
-			Eventually(events(ctx, "orders", hwv1alpha1.EventISRShrunk)).Should(ConsistOf("ISR is 0, 1: broker 2 left, OutOfSync"))
+			Eventually(events(ctx, "orders", hwv1alpha1.EventISRShrunk)).Should(ConsistOf("ISR is [0, 1]: broker 2 left, OutOfSync"))
 		})
 
 		It("tells fencing from lagging, and when writes are refused", func(ctx SpecContext) {
@@ -427,7 +427,7 @@ var _ = Describe("A Partition", func() {
 			condition := f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionMinISRSatisfied, metav1.ConditionFalse, hwv1alpha1.ReasonNotEnoughInSync)
 			Expect(condition.Message).To(ContainSubstring("1 replicas are in sync (0) and minInSyncReplicas is 2"))
 			f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionReady, metav1.ConditionTrue, hwv1alpha1.ReasonLeaderElected)
-			Expect(events(ctx, "orders", hwv1alpha1.EventISRShrunk)()).To(ConsistOf("ISR is 0: broker 1 left, NodeFenced; broker 2 left, NodeFenced"))
+			Expect(events(ctx, "orders", hwv1alpha1.EventISRShrunk)()).To(ConsistOf("ISR is [0]: broker 1 left, NodeFenced; broker 2 left, NodeFenced"))
 			Expect(events(ctx, "orders", hwv1alpha1.EventUnderMinISR)()).To(HaveLen(1))
 			f.eventuallySet(ctx, hwv1alpha1.ReplicaSetPartitionsInSync, metav1.ConditionFalse, hwv1alpha1.ReasonUnderMinISR)
 
@@ -481,7 +481,9 @@ var _ = Describe("A Partition", func() {
 			Expect(f.getPartition(ctx, "orders").Status.Conditions[1].Reason).To(Equal(hwv1alpha1.ReasonLeaderElected))
 			f.cluster.Lose(cluster.NoLeader, time.Now().Add(-20*time.Second))
 			f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionReady, metav1.ConditionUnknown, hwv1alpha1.ReasonMetadataUnavailable)
-			f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionInSync, metav1.ConditionTrue, hwv1alpha1.ReasonAllInSync)
+			f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionInSync, metav1.ConditionUnknown, hwv1alpha1.ReasonMetadataUnavailable)
+			f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionMinISRSatisfied, metav1.ConditionUnknown, hwv1alpha1.ReasonMetadataUnavailable)
+			Expect(f.getPartition(ctx, "orders").Status.ISR).To(HaveLen(3))
 			f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonAccepted)
 			f.cluster.Follow(1001, 2)
 			ready(ctx, "orders")

@@ -508,16 +508,19 @@ var ConditionTable = []ConditionRow{
 	{KindTopic, TopicInSync, no, ReasonUnderReplicated},
 	{KindTopic, TopicInSync, unknown, ReasonNotAccepted},
 	{KindTopic, TopicInSync, unknown, ReasonPending},
+	{KindTopic, TopicInSync, unknown, ReasonMetadataUnavailable},
 
 	{KindTopic, TopicMinISRSatisfied, yes, ReasonEnoughInSync},
 	{KindTopic, TopicMinISRSatisfied, no, ReasonNotEnoughInSync},
 	{KindTopic, TopicMinISRSatisfied, unknown, ReasonNotAccepted},
 	{KindTopic, TopicMinISRSatisfied, unknown, ReasonPending},
+	{KindTopic, TopicMinISRSatisfied, unknown, ReasonMetadataUnavailable},
 
 	{KindTopic, TopicIntact, yes, ReasonAllReplicasIntact},
 	{KindTopic, TopicIntact, no, ReasonReplicaDamaged},
 	{KindTopic, TopicIntact, unknown, ReasonNotAccepted},
 	{KindTopic, TopicIntact, unknown, ReasonPending},
+	{KindTopic, TopicIntact, unknown, ReasonMetadataUnavailable},
 
 	{KindTopic, TopicCompacted, yes, ReasonNoCompactionProblem},
 	{KindTopic, TopicCompacted, no, ReasonCompactionFailed},
@@ -532,6 +535,7 @@ var ConditionTable = []ConditionRow{
 	{KindTopic, TopicReassigning, no, ReasonNotReassigning},
 	{KindTopic, TopicReassigning, unknown, ReasonNotAccepted},
 	{KindTopic, TopicReassigning, unknown, ReasonPending},
+	{KindTopic, TopicReassigning, unknown, ReasonMetadataUnavailable},
 
 	{KindTopic, ConditionReconciling, no, ReasonNotReconciling},
 	{KindTopic, ConditionReconciling, yes, ReasonInProgress},

@@ -237,7 +237,7 @@ type ReplicaFlapping struct {
 	// +required
 	Exits int32 `json:"exits"`
 
-	// lastChange is when the status last recorded an ISR change.
+	// lastChange is when the status last recorded that the replica left or joined the ISR.
 	// +required
 	LastChange metav1.Time `json:"lastChange"`
 

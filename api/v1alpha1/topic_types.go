@@ -117,6 +117,10 @@ type TopicStatus struct {
 	// +optional
 	ReadyPartitions int32 `json:"readyPartitions"`
 
+	// onlinePartitions is the number of Partitions that are known to have a leader, even if their spec is rejected.
+	// +optional
+	OnlinePartitions int32 `json:"onlinePartitions"`
+
 	// inSyncPartitions is the number of Partitions whose replicas are all in sync.
 	// +optional
 	InSyncPartitions int32 `json:"inSyncPartitions"`
@@ -148,7 +152,7 @@ type TopicStatus struct {
 // +kubebuilder:printcolumn:name="Cluster",type=string,JSONPath=`.spec.replicaSetRef.name`
 // +kubebuilder:printcolumn:name="Partitions",type=integer,JSONPath=`.spec.partitions`
 // +kubebuilder:printcolumn:name="Replicas",type=integer,JSONPath=`.spec.replicationFactor`
-// +kubebuilder:printcolumn:name="Online",type=integer,JSONPath=`.status.readyPartitions`
+// +kubebuilder:printcolumn:name="Online",type=integer,JSONPath=`.status.onlinePartitions`
 // +kubebuilder:printcolumn:name="In-Sync",type=integer,JSONPath=`.status.inSyncPartitions`
 // +kubebuilder:printcolumn:name="Under-Min-ISR",type=integer,JSONPath=`.status.underMinISRPartitions`
 // +kubebuilder:printcolumn:name="Ready",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].status`

@@ -33,8 +33,7 @@ data:
     if ready.reason == "NoLeader" then
       return health("Degraded", ready)
     end
-    -- Without metadata, as in hibernation, MinISRSatisfied is only the last known state.
-    if get("MinISRSatisfied").status == "False" and ready.reason ~= "MetadataUnavailable" then
+    if get("MinISRSatisfied").status == "False" then
       return health("Degraded", get("MinISRSatisfied"))
     end
     if get("Reconciling").status == "True" then

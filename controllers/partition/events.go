@@ -36,7 +36,7 @@ func events(before, after *hwv1alpha1.PartitionStatus, partition *metadata.Parti
 	} else {
 		moveStartEvents(before, after, partition, f.now.Time, add)
 		if joined := withoutFlapping(without(after.ISR, before.ISR), after.Replicas); len(joined) > 0 {
-			add(hwv1alpha1.EventISRExpanded, false, epoch, "ISR is %s: %s joined", list(after.ISR), brokerList(joined))
+			add(hwv1alpha1.EventISRExpanded, false, epoch, "ISR is [%s]: %s joined", list(after.ISR), brokerList(joined))
 		}
 		slowLeaderEvent(before, after, f, add)
 		leaderEvents(before, after, partition, f.state.LossyElection(f.key()), add)
@@ -46,14 +46,18 @@ func events(before, after *hwv1alpha1.PartitionStatus, partition *metadata.Parti
 	flappingEvents(before, after, add)
 	damageEvents(before, after, f.refilled, add)
 	compactionEvent(before, after, f.p.ResourceVersion, add)
-	was, is := conditionStatus(before, hwv1alpha1.PartitionMinISRSatisfied), conditionStatus(after, hwv1alpha1.PartitionMinISRSatisfied)
-	switch {
-	case is == metav1.ConditionFalse && was != metav1.ConditionFalse:
-		add(hwv1alpha1.EventUnderMinISR, true, epoch, "ISR is %s and minInSyncReplicas is %d: writes with acks=all are rejected", list(after.ISR), *after.MinInSyncReplicas)
-	case is == metav1.ConditionTrue && was == metav1.ConditionFalse:
-		add(hwv1alpha1.EventMinISRRestored, false, epoch, "ISR is %s and minInSyncReplicas is %d: writes with acks=all are accepted again", list(after.ISR), *after.MinInSyncReplicas)
+	switch was, is := underMinISR(before), underMinISR(after); {
+	case is && !was:
+		add(hwv1alpha1.EventUnderMinISR, true, epoch, "ISR is [%s] and minInSyncReplicas is %d: writes with acks=all are rejected", list(after.ISR), *after.MinInSyncReplicas)
+	case was && !is:
+		add(hwv1alpha1.EventMinISRRestored, false, epoch, "ISR is [%s] and minInSyncReplicas is %d: writes with acks=all are accepted again", list(after.ISR), *after.MinInSyncReplicas)
 	}
 	return all
+}
+
+// underMinISR uses the last known ISR, because MinISRSatisfied is Unknown while the quorum is unavailable.
+func underMinISR(s *hwv1alpha1.PartitionStatus) bool {
+	return s.Leader != nil && s.MinInSyncReplicas != nil && len(s.ISR) < int(*s.MinInSyncReplicas)
 }
 
 // eventAdder takes the reason, whether it is a warning, the key, and the message as a format.
@@ -139,7 +143,7 @@ func shrinkEvent(topicID string, s shrink, replicas []hwv1alpha1.ReplicaStatus) 
 	}
 	return report.Event{
 		Reason: hwv1alpha1.EventISRShrunk, Warning: true, Key: fmt.Sprintf("%s/%d", topicID, s.until),
-		Message: fmt.Sprintf("ISR is %s: %s", list(s.isr), strings.Join(texts, "; ")),
+		Message: fmt.Sprintf("ISR is [%s]: %s", list(s.isr), strings.Join(texts, "; ")),
 	}
 }
 

@@ -22,7 +22,7 @@ type FlappingRule struct {
 	Window time.Duration
 	// Pause is the least time between two writes of a status in which nothing but the ISR changes, during an episode.
 	Pause time.Duration
-	// Calm is how long the ISR has to stay as it is for the episode to end.
+	// Calm is how long the replica has to stay in or out of the ISR for the episode to end.
 	Calm time.Duration
 }
 
@@ -62,7 +62,9 @@ func countExits(f facts, partition *metadata.Partition, next *hwv1alpha1.Partiti
 				n = max(n, exitsWithin(partition.PartitionEpoch-after, inSync(was.State), inSync(is.State)))
 			}
 			is.Flapping.Exits += n
-			is.Flapping.LastChange = f.now
+			if n > 0 || inSync(was.State) != inSync(is.State) { // The restart of another broker must not prolong the episode.
+				is.Flapping.LastChange = f.now
+			}
 			if len(exits) > 0 && exits[len(exits)-1].Reason != "" {
 				is.Flapping.Reason = exits[len(exits)-1].Reason
 			}
@@ -200,7 +202,7 @@ func flappingEvents(before, after *hwv1alpha1.PartitionStatus, add eventAdder) {
 				stands = "out of sync" + why(*is)
 			}
 			add(hwv1alpha1.EventISRSettled, false, flappingKey(is.ID, was.Flapping),
-				"ISR is %s and has not changed since %s: replica %d is %s, after leaving it %d times in %s",
+				"ISR is [%s]: since %s, replica %d has been %s, after leaving it %d times in %s",
 				list(after.ISR), was.Flapping.LastChange.UTC().Format(time.RFC3339), is.ID, stands, was.Flapping.Exits, was.Flapping.LastChange.Sub(was.Flapping.Since.Time))
 		}
 	}

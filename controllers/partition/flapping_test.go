@@ -127,6 +127,37 @@ func (w *watched) replica(id int32) *hwv1alpha1.ReplicaStatus {
 	return replicaOf(w.p.Status.Replicas, id)
 }
 
+func TestTheRestartOfAnotherBrokerDoesNotProlongAnEpisode(t *testing.T) {
+	w := watch(t)
+	leaveAndReturn := func(isr ...ident.NodeID) {
+		w.commit(metadata.NoLeaderChange, isr...)
+		w.after(time.Minute)
+		w.commit(metadata.NoLeaderChange, 0, 1, 2)
+		w.after(time.Minute)
+	}
+	for range DefaultFlapping.Exits {
+		leaveAndReturn(0, 1)
+	}
+	before := *w.replica(2).Flapping
+	if leaveAndReturn(0, 2); *w.replica(2).Flapping != before {
+		t.Errorf("got %+v, want %+v", w.replica(2).Flapping, before)
+	}
+}
+
+func TestTheEndOfAMinISRViolationIsReportedAfterAQuorumOutage(t *testing.T) {
+	w := watch(t)
+	w.commit(metadata.NoLeaderChange, 0)
+	w.pass()
+	f := facts{p: &w.p, now: metav1.NewTime(w.now), told: w.told, unavailable: true}
+	f.judge([]hwv1alpha1.Partition{w.p}, true)
+	if w.p.Status = status(f); conditionStatus(&w.p.Status, hwv1alpha1.PartitionMinISRSatisfied) != metav1.ConditionUnknown {
+		t.Fatalf("without a quorum: %+v", w.p.Status.Conditions)
+	}
+	w.commit(metadata.NoLeaderChange, 0, 1)
+	w.pass()
+	w.want(hwv1alpha1.EventMinISRRestored, 1)
+}
+
 // Fifty exits and returns in a minute: three are told as they are, then one event, and two writes a minute. What is
 // committed in the end stands on the object within the pause.
 func TestAFlappingReplicaIsToldOnceAndWrittenSeldom(t *testing.T) {
@@ -261,7 +292,7 @@ func TestMinISRSatisfiedIsNeverLateDuringAnEpisode(t *testing.T) {
 		t.Errorf("%d writes, want 2 per outage once the episode has started", n)
 	}
 	for _, message := range w.events {
-		if strings.ContainsAny(message, "[(") {
+		if strings.HasPrefix(message, "ISR is ") != strings.Contains(message, "[") {
 			t.Fatalf("the ISR has another format in %q", message)
 		}
 	}

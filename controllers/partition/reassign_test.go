@@ -66,40 +66,40 @@ func TestEventsTellTheOrderOfAMove(t *testing.T) {
 	}{
 		"seen from its start": {
 			[]metadata.Partition{start, moving, done},
-			[]string{"ReassignmentStarted: adding 2, removing 1", "ISRExpanded: ISR is 0, 2: broker 2 joined", "ReassignmentCompleted: reassigned from brokers 0, 1 to 0, 2 after 1m40s"},
+			[]string{"ReassignmentStarted: adding 2, removing 1", "ISRExpanded: ISR is [0, 2]: broker 2 joined", "ReassignmentCompleted: reassigned from brokers 0, 1 to 0, 2 after 1m40s"},
 			hwv1alpha1.ReasonReassigned,
 		},
 		"one replica after the other": {
 			[]metadata.Partition{start, moving, joined, done, done},
-			[]string{"ReassignmentStarted: adding 2, removing 1", "ISRExpanded: ISR is 0, 1, 2: broker 2 joined", "ReassignmentCompleted: reassigned from brokers 0, 1 to 0, 2 after 3m20s"},
+			[]string{"ReassignmentStarted: adding 2, removing 1", "ISRExpanded: ISR is [0, 1, 2]: broker 2 joined", "ReassignmentCompleted: reassigned from brokers 0, 1 to 0, 2 after 3m20s"},
 			hwv1alpha1.ReasonReassigned,
 		},
 		"nothing was seen of it but its end": {
 			[]metadata.Partition{start, done},
-			[]string{"ReassignmentStarted: adding 2, removing 1", "ISRExpanded: ISR is 0, 2: broker 2 joined", "ReassignmentCompleted: reassigned from brokers 0, 1 to 0, 2 immediately"},
+			[]string{"ReassignmentStarted: adding 2, removing 1", "ISRExpanded: ISR is [0, 2]: broker 2 joined", "ReassignmentCompleted: reassigned from brokers 0, 1 to 0, 2 immediately"},
 			hwv1alpha1.ReasonReassigned,
 		},
 		"another one begins before the end was seen": {
 			[]metadata.Partition{start, moving, {Replicas: ids(1, 0, 2), ISR: ids(0, 2), Adding: ids(1), Removing: ids(2)}, {Replicas: ids(1, 0), ISR: ids(0, 1)}},
 			[]string{"ReassignmentStarted: adding 2, removing 1", "ReassignmentCompleted: reassigned from brokers 0, 1 to 0, 2 after 1m40s", "ReassignmentStarted: adding 1, removing 2",
-				"ISRExpanded: ISR is 0, 2: broker 2 joined", "ISRExpanded: ISR is 0, 1: broker 1 joined", "ReassignmentCompleted: reassigned from brokers 0, 2 to 1, 0 after 3m20s"},
+				"ISRExpanded: ISR is [0, 2]: broker 2 joined", "ISRExpanded: ISR is [0, 1]: broker 1 joined", "ReassignmentCompleted: reassigned from brokers 0, 2 to 1, 0 after 3m20s"},
 			hwv1alpha1.ReasonReassigned,
 		},
 		"taken back": {
 			[]metadata.Partition{start, joined, start},
-			[]string{"ReassignmentStarted: adding 2, removing 1", "ISRExpanded: ISR is 0, 1, 2: broker 2 joined", "ReassignmentCancelled: cancelled after 1m40s: the replicas are on brokers 0, 1"},
+			[]string{"ReassignmentStarted: adding 2, removing 1", "ISRExpanded: ISR is [0, 1, 2]: broker 2 joined", "ReassignmentCancelled: cancelled after 1m40s: the replicas are on brokers 0, 1"},
 			hwv1alpha1.ReasonCancelled,
 		},
 		"another target on the way": {
 			[]metadata.Partition{start, moving, {Replicas: ids(0, 1, 2), ISR: ids(0, 1), Adding: ids(2)}, {Replicas: ids(0, 1, 2), ISR: ids(0, 1, 2)}},
-			[]string{"ReassignmentStarted: adding 2, removing 1", "ReassignmentStarted: adding 2, removing none", "ISRExpanded: ISR is 0, 1, 2: broker 2 joined",
+			[]string{"ReassignmentStarted: adding 2, removing 1", "ReassignmentStarted: adding 2, removing none", "ISRExpanded: ISR is [0, 1, 2]: broker 2 joined",
 				"ReassignmentCompleted: reassigned from brokers 0, 1 to 0, 1, 2 after 3m20s"},
 			hwv1alpha1.ReasonReassigned,
 		},
 		"a replica falls out of the ISR meanwhile": {
 			[]metadata.Partition{start, joined, {Replicas: ids(0, 2, 1), ISR: ids(0, 2), Adding: ids(2), Removing: ids(1)}, start},
-			[]string{"ReassignmentStarted: adding 2, removing 1", "ISRExpanded: ISR is 0, 1, 2: broker 2 joined", "ISRShrunk: [1]",
-				"ISRExpanded: ISR is 0, 1: broker 1 joined", "ReassignmentCancelled: cancelled after 3m20s: the replicas are on brokers 0, 1"},
+			[]string{"ReassignmentStarted: adding 2, removing 1", "ISRExpanded: ISR is [0, 1, 2]: broker 2 joined", "ISRShrunk: [1]",
+				"ISRExpanded: ISR is [0, 1]: broker 1 joined", "ReassignmentCancelled: cancelled after 3m20s: the replicas are on brokers 0, 1"},
 			hwv1alpha1.ReasonCancelled,
 		},
 		"another order": {

@@ -23,6 +23,8 @@ import (
 // is nothing that thousands of objects should tell of.
 const unavailableAfter = 15 * time.Second
 
+const unavailableText = "the metadata quorum has no leader or is unreachable (see the ReplicaSet)"
+
 // facts are all that a Partition's status is made from.
 type facts struct {
 	p       *hwv1alpha1.Partition
@@ -125,6 +127,9 @@ func status(f facts) hwv1alpha1.PartitionStatus {
 		setAll(conditions, f)
 	default:
 		setAll(conditions, f)
+	}
+	if f.unavailable {
+		doubtISR(conditions)
 	}
 	next.DeletionPolicy = hwv1alpha1.DeletionRetain
 	if f.retainReason(&next) == "" {
@@ -357,6 +362,16 @@ func setISRConditions(c *report.Conditions, replicas []hwv1alpha1.ReplicaStatus,
 		fmt.Sprintf("%d replicas are in sync and minInSyncReplicas is %d", len(isr), minISR))
 }
 
+// doubtISR withdraws the conditions that describe the ISR. Without a quorum, a failed replica stays in the ISR and blocks
+// writes with acks=all, so the last known ISR says nothing about them.
+func doubtISR(c *report.Conditions) {
+	for _, condition := range []string{hwv1alpha1.PartitionInSync, hwv1alpha1.PartitionMinISRSatisfied} {
+		if c.Get(condition).Status != metav1.ConditionUnknown {
+			c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonMetadataUnavailable, unavailableText)
+		}
+	}
+}
+
 // rank orders the reasons of replicas for the one that the condition shows.
 func rank(reason string) int {
 	return slices.Index([]string{
@@ -440,8 +455,7 @@ func setReady(c *report.Conditions, f facts, partition *metadata.Partition) {
 	case f.awaitsRecreation != "":
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, f.awaitsRecreation)
 	case f.unavailable:
-		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonMetadataUnavailable,
-			"the metadata quorum has no leader or is unreachable (see the ReplicaSet); this status shows the last known state")
+		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonMetadataUnavailable, unavailableText+"; this status shows the last known state")
 	case f.state.Image == nil:
 		if !c.Keep(condition) {
 			c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonMetadataUnavailable, accepted.Message)

@@ -42,6 +42,7 @@ func status(o observed, rejected rejection, sent outcome, obstacle rejection, no
 		}
 	}
 	next.ReadyPartitions = setReady(c, o).count(metav1.ConditionTrue)
+	next.OnlinePartitions = online(o)
 	next.InSyncPartitions = inSync.set(c, o).count(metav1.ConditionTrue)
 	next.UnderMinISRPartitions = minISRSatisfied.set(c, o).count(metav1.ConditionFalse)
 	intact.set(c, o)
@@ -138,7 +139,7 @@ func setReady(c *report.Conditions, o observed) tally {
 	case children.count(metav1.ConditionTrue) == o.t.Spec.Partitions:
 		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonLeaderElected, "every partition has a leader")
 	case accepted.Reason == hwv1alpha1.ReasonMetadataUnavailable || len(children.withReason(hwv1alpha1.ReasonMetadataUnavailable)) > 0:
-		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonMetadataUnavailable, "the metadata quorum has no leader or is unreachable; see the ReplicaSet")
+		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonMetadataUnavailable, unavailableText)
 	default:
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, pendingText)
 	}

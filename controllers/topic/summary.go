@@ -12,7 +12,10 @@ import (
 	"github.com/highwater-io/highwater/controllers/report"
 )
 
-const pendingText = "some Partitions have not reported this condition yet"
+const (
+	pendingText     = "some Partitions have not reported this condition yet"
+	unavailableText = "the metadata quorum has no leader or is unreachable; see the ReplicaSet"
+)
 
 // tally holds one condition of all of a Topic's Partitions.
 type tally struct {
@@ -49,6 +52,19 @@ func (t tally) withReason(reason string) (indexes []int32) {
 		}
 	}
 	return indexes
+}
+
+// online counts the Partitions that are known to have a leader. Ready does not show that while the spec is rejected.
+func online(o observed) (n int32) {
+	for index, c := range tallyOf(o, hwv1alpha1.PartitionInSync, false).conditions {
+		if c.Status == metav1.ConditionUnknown {
+			continue
+		}
+		if leader := o.children[int32(index)].Status.Leader; leader != nil && *leader >= 0 {
+			n++
+		}
+	}
+	return n
 }
 
 // describe returns a text such as "2 of 12 partitions without a leader: 3, 7".
@@ -114,6 +130,8 @@ func (s summary) set(c *report.Conditions, o observed) tally {
 		c.Omit(s.conditionType)
 	case c.Get(hwv1alpha1.TopicAccepted).Status == metav1.ConditionFalse:
 		c.Set(s.conditionType, metav1.ConditionUnknown, hwv1alpha1.ReasonNotAccepted, "the Topic is not accepted")
+	case len(children.withReason(hwv1alpha1.ReasonMetadataUnavailable)) > 0:
+		c.Set(s.conditionType, metav1.ConditionUnknown, hwv1alpha1.ReasonMetadataUnavailable, unavailableText)
 	default:
 		c.Set(s.conditionType, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, pendingText)
 	}

@@ -35,6 +35,19 @@ func TestOnlyATopicWithCompactedPartitionsHasTheCondition(t *testing.T) {
 	}
 }
 
+func TestPartitionsOfARejectedSpecAreOnline(t *testing.T) {
+	o := created(nil)
+	child := func(leader int32, inSync metav1.ConditionStatus) *hwv1alpha1.Partition {
+		return &hwv1alpha1.Partition{Status: hwv1alpha1.PartitionStatus{Leader: &leader, Conditions: []metav1.Condition{
+			{Type: hwv1alpha1.PartitionReady, Status: metav1.ConditionFalse}, {Type: hwv1alpha1.PartitionInSync, Status: inSync},
+		}}}
+	}
+	o.children = map[int32]*hwv1alpha1.Partition{0: child(0, metav1.ConditionTrue), 1: child(-1, metav1.ConditionFalse), 2: child(1, metav1.ConditionUnknown)}
+	if got := online(o); got != 1 {
+		t.Errorf("%d partitions are online, want only the one whose leader is known", got)
+	}
+}
+
 func TestARejectedPartitionStallsItsTopicOnlyOnceItHasStalledItself(t *testing.T) {
 	o := created(orders(3, 2, nil))
 	o.set.Status.Conditions = []metav1.Condition{

@@ -660,7 +660,7 @@ spec:
                           type: integer
                         lastChange:
                           description: lastChange is when the status last recorded
-                            an ISR change.
+                            that the replica left or joined the ISR.
                           format: date-time
                           pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                           type: string

@@ -32,7 +32,7 @@ spec:
     - jsonPath: .spec.replicationFactor
       name: Replicas
       type: integer
-    - jsonPath: .status.readyPartitions
+    - jsonPath: .status.onlinePartitions
       name: Online
       type: integer
     - jsonPath: .status.inSyncPartitions
@@ -309,6 +309,13 @@ spec:
                 description: observedGeneration is the metadata.generation that this
                   status reflects.
                 format: int64
+                type: integer
+              onlinePartitions:
+                description: onlinePartitions is the number of Partitions that are
+                  known to have a leader, even if their spec is rejected.
+                format: int32
+                maximum: 2147483647
+                minimum: -2147483648
                 type: integer
               origin:
                 description: origin is Created if the operator creates the topic for
