@@ -296,7 +296,7 @@ func (f *following) stateChanged(s observer.State) {
 		reach = Disconnected
 		tried = []string{strings.TrimSpace(fmt.Sprintf("%s (%v)", s.Addr, s.Err))}
 	}
-	if reach != l.state.Reach {
+	if (reach == Following) != (l.state.Reach == Following) {
 		l.state.Since = time.Now()
 	}
 	l.state.Reach, l.state.Tried = reach, tried

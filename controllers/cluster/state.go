@@ -41,7 +41,8 @@ type State struct {
 	// Voters is the committed voter set as of Image; empty while Image is nil or no set was read. It is not to be
 	// changed.
 	Voters []Voter
-	// Reach says whether Leader and Image are the newest there are, and Since when that began.
+	// Reach says whether Leader and Image are the newest there are. Since is when it last entered or left Following, so
+	// an outage keeps its start while voters come and go.
 	Reach Reach
 	Since time.Time
 	// lossy are the last elections by which records may have been lost, of the time that the operator has followed. It is
