@@ -58,11 +58,16 @@ func (o *operation) failsToStart(n roll.Node) bool {
 	switch {
 	case !o.rolling() && hasRun && o.Snapshot.Claims[int32(n.ID)].Formatted:
 		return false // It may just have crashed, and its restarts may be months apart.
-	case running && !container.Ready && container.RestartCount >= maxRestarts && !n.Advancing && o.stalledBefore():
+	case retrying(container, o.Snapshot.Now) && !n.Advancing && o.stalledBefore():
 		return true // Another attempt in a crash loop is not yet a recovery.
 	}
 	// Outside a rolling update, a new node that runs may be waiting for the voters.
 	return n.Health == gate.Broken && (o.rolling() || !running)
+}
+
+// retrying reports whether a container that has crashed repeatedly has just started again.
+func retrying(c *corev1.ContainerStatus, now time.Time) bool {
+	return c.State.Running != nil && !c.Ready && c.RestartCount >= maxRestarts && now.Sub(c.State.Running.StartedAt.Time) <= observed.BrokenAfter
 }
 
 func (o *operation) stalledBefore() bool {

@@ -98,7 +98,7 @@ func TestOutsideARollOnlyAPodThatCannotStartStalls(t *testing.T) {
 	waiting := func(reason string) corev1.ContainerState {
 		return corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: reason}}
 	}
-	running := corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}
+	running := corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: fixture.Healthy().Timestamp()}}
 	for name, c := range map[string]struct {
 		formatted, stalled bool
 		unbound            bool
@@ -116,6 +116,7 @@ func TestOutsideARollOnlyAPodThatCannotStartStalls(t *testing.T) {
 		"has run before":             {formatted: true, state: waiting("CrashLoopBackOff"), restarts: maxRestarts, waited: long},
 		"crash loop":                 {state: waiting("CrashLoopBackOff"), restarts: maxRestarts, want: badSpec},
 		"next attempt of that loop":  {stalled: true, state: running, restarts: maxRestarts, want: badSpec},
+		"an attempt that lasts":      {stalled: true, state: running, restarts: maxRestarts, waited: long},
 		"first attempt after a pull": {stalled: true, state: running},
 	} {
 		snap, notes := fixture.Healthy(), &findings.Log{}
