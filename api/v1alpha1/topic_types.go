@@ -121,11 +121,11 @@ type TopicStatus struct {
 	// +optional
 	OnlinePartitions int32 `json:"onlinePartitions"`
 
-	// inSyncPartitions is the number of Partitions whose replicas are all in sync.
+	// inSyncPartitions is the number of Partitions whose replicas are all known to be in sync.
 	// +optional
 	InSyncPartitions int32 `json:"inSyncPartitions"`
 
-	// underMinISRPartitions is the number of Partitions that reject writes with acks=all.
+	// underMinISRPartitions is the number of Partitions that are known to reject writes with acks=all.
 	// +optional
 	UnderMinISRPartitions int32 `json:"underMinISRPartitions"`
 

@@ -304,7 +304,9 @@ func (r *Reconciler) tell(ctx context.Context, f *facts) (wait time.Duration, er
 			wait = 0
 		}
 	}
-	wait = earliest(wait, f.flapping.settles(next.Replicas, now))
+	if partition != nil { // Only metadata can end an episode.
+		wait = earliest(wait, f.flapping.settles(next.Replicas, now))
+	}
 	wait = earliest(wait, stall.Recheck(next.Conditions, f.now.Time))
 	if equality.Semantic.DeepEqual(p.Status, next) {
 		return wait, nil

@@ -300,7 +300,7 @@ spec:
                 type: string
               inSyncPartitions:
                 description: inSyncPartitions is the number of Partitions whose replicas
-                  are all in sync.
+                  are all known to be in sync.
                 format: int32
                 maximum: 2147483647
                 minimum: -2147483648
@@ -360,7 +360,7 @@ spec:
                 type: string
               underMinISRPartitions:
                 description: underMinISRPartitions is the number of Partitions that
-                  reject writes with acks=all.
+                  are known to reject writes with acks=all.
                 format: int32
                 maximum: 2147483647
                 minimum: -2147483648

@@ -647,8 +647,8 @@ spec:
                       x-kubernetes-list-type: atomic
                     flapping:
                       description: |-
-                        flapping is set from the replica's third removal from the ISR within 10 minutes until the ISR has been stable for
-                        10 minutes. While it is set, ISR changes update the status only every 30s. Changes of the leader and of
+                        flapping is set from the replica's third removal from the ISR within 10 minutes until it has neither left nor
+                        joined for 10 minutes. While it is set, ISR changes update the status only every 30s. Changes of the leader and of
                         MinISRSatisfied are still reported immediately.
                       properties:
                         exits:
