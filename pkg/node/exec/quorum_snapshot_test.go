@@ -198,8 +198,7 @@ func TestSnapshotThatIsBeingFetchedIsKept(t *testing.T) {
 	}
 }
 
-// Whoever fetched it and now fetches the log behind it needs it no longer; somebody else may.
-func TestSnapshotIsKeptUntilItsReadersAreBehindIt(t *testing.T) {
+func TestSnapshotIsKeptUntilItsReadersHaveCaughtUp(t *testing.T) {
 	fsys := formatted(t, 7)
 	q := openQuorum(t, fsys, 7)
 	loader := grow(t, q, emptyLoader(), 0, 3)
@@ -228,14 +227,20 @@ func TestSnapshotIsKeptUntilItsReadersAreBehindIt(t *testing.T) {
 		loader = grow(t, q, loader, 10+i, 11+i)
 		take(t, q, loader, keepTwo)
 	}
-	goOn(8, first.EndOffset)
 	loader = grow(t, q, loader, 20, 21)
+	goOn(8, q.Snapshots().Latest.EndOffset)
 	take(t, q, loader, keepTwo)
 	if start := q.Log().StartOffset(); start != first.EndOffset {
 		t.Fatalf("the log starts at %d although replica 9 fetches the snapshot that ends at %d", start, first.EndOffset)
 	}
 	goOn(9, first.EndOffset+1)
 	loader = grow(t, q, loader, 30, 31)
+	take(t, q, loader, keepTwo)
+	if start := q.Log().StartOffset(); start != first.EndOffset {
+		t.Fatalf("the log starts at %d, so replica 9 needs another snapshot to continue at %d", start, first.EndOffset+1)
+	}
+	loader = grow(t, q, loader, 40, 41)
+	goOn(9, q.Snapshots().Latest.EndOffset)
 	take(t, q, loader, keepTwo)
 	if names := snapshotNames(t, fsys); len(names) != 2 || q.Log().StartOffset() <= first.EndOffset {
 		t.Fatalf("nobody fetches it any more, and %v are there, the log from %d", names, q.Log().StartOffset())

@@ -62,16 +62,15 @@ func (f *snapshotFile) readBy(replica raft.ReplicaKey, now ident.Instant) {
 	f.readers = append(f.readers, snapshotReader{replica, now})
 }
 
-// passed notes that a replica fetches the log from an offset, so that it has what snapshots up to there hold. Readers
-// that are no replicas can't be told apart.
+// passed notes that a replica fetches the log from an offset. It stays a reader until it reaches the latest snapshot,
+// because the log before that would be trimmed while it catches up. Fetching the log does not extend snapshotInUse, which
+// bounds the disk space that a slow replica holds. Readers that are not replicas cannot be told apart.
 func (s *snapshotFiles) passed(replica raft.ReplicaKey, offset ident.Offset) {
-	if replica.ID < 0 {
+	if latest, _ := s.latest(); replica.ID < 0 || offset < latest.EndOffset {
 		return
 	}
 	for i := range s.files {
-		if f := &s.files[i]; len(f.readers) > 0 && f.id.EndOffset <= offset {
-			f.readers = slices.DeleteFunc(f.readers, func(r snapshotReader) bool { return r.replica == replica })
-		}
+		s.files[i].readers = slices.DeleteFunc(s.files[i].readers, func(r snapshotReader) bool { return r.replica == replica })
 	}
 }
 
