@@ -196,9 +196,11 @@ var _ = Describe("Recovering a Combined quorum", func() {
 		f.awaitNewPod(ctx, 1)
 		f.formatted(ctx, 1)
 
-		f.cluster.Lose(cluster.NoLeader, time.Now())
+		By("not replacing the next volume while the leader has yet to notice that it lost its majority")
 		lost := directoryOf(f.claim(ctx, 2)).String()
 		f.loseVolume(ctx, 2)
+		f.eventuallyVolumeLost(ctx, "PVC data-logs-2 of node 2 is missing. Restore it, or wait for a quorum leader")
+		f.cluster.Lose(cluster.NoLeader, time.Now())
 		f.eventuallyVolumeLost(ctx, hwv1alpha1.AnnotationRecoverQuorum+"="+lost)
 		f.annotate(ctx, hwv1alpha1.AnnotationRecoverQuorum, lost)
 		f.eventuallyVolumeLost(ctx, "only in-sync copy of partition a-0:")

@@ -9,7 +9,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
@@ -21,10 +20,11 @@ import (
 
 const recoveryFlag = "--recover-quorum-from="
 
-// majorityLost reports whether the quorum has no leader and too few of its voters' volumes exist to elect one.
+// majorityLost reports whether too few of the voters' volumes exist to elect a leader. The last leader takes a few seconds
+// to notice that, so the operator may still be following it.
 func majorityLost(snap observed.Snapshot) bool {
 	voters := observed.KnownVoters(snap.RS, snap.State)
-	if snap.State.Reach == cluster.Following || len(voters) == 0 {
+	if len(voters) == 0 {
 		return false
 	}
 	left := 0

@@ -84,12 +84,13 @@ func replaceClaim(ctx context.Context, api *kube.API, snap observed.Snapshot, no
 	missing := func(format string, args ...any) {
 		api.Notes.AddProblem(hwv1alpha1.ReasonVolumeLost, "PVC %s of node %d is missing. %s", name, node.ID, fmt.Sprintf(format, args...))
 	}
-	switch {
+	// An empty volume could never join a lost quorum, and only a missing PVC can start the recovery.
+	switch lost := node.Role.Votes() && majorityLost(snap); {
 	case api.Notes.NamespaceTerminating:
 		return nil
-	case node.Role.Votes() && majorityLost(snap):
+	case lost && snap.State.Reach != cluster.Following:
 		return recoverQuorum(ctx, api, snap, node)
-	case !snap.Confirmed():
+	case lost || !snap.Confirmed():
 		missing("Restore it, or wait for a quorum leader; the operator then replaces it if other nodes have its data")
 		return nil
 	}
