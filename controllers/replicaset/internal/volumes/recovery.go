@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
@@ -29,7 +30,10 @@ func majorityLost(snap observed.Snapshot) bool {
 	}
 	left := 0
 	for _, id := range voters {
-		if c, exists := snap.Claims[id]; exists && c.Formatted && c.Annotations[observed.AnnotationJoining] == "" {
+		c, exists := snap.Claims[id]
+		// A running voter keeps its volume even if the PVC was removed by force.
+		running := !exists && snap.State.Reach == cluster.Following && observed.IsReady(snap.Pods[id])
+		if running || exists && c.Formatted && c.Annotations[observed.AnnotationJoining] == "" {
 			left++
 		}
 	}
