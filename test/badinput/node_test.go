@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -19,6 +18,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/procs"
 	"github.com/highwater-io/highwater/internal/testkit/checkout"
+	"github.com/highwater-io/highwater/internal/testkit/nodeproc"
 	"github.com/highwater-io/highwater/internal/testkit/scrape"
 	"github.com/highwater-io/highwater/internal/testkit/testaddr"
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
@@ -57,39 +57,37 @@ const (
 // node is one node on its volume, of which one process runs at a time.
 type node struct {
 	*testing.T
-	dir                                string
-	controller, internal, client, http string
-	output                             *os.File // of all its processes
-	process                            *procs.Process
+	nodeproc.Node
+	process *procs.Process
+}
+
+func freeAddresses(t *testing.T) nodeproc.Addresses {
+	t.Helper()
+	return nodeproc.Addresses{Controller: testaddr.Free(t), Internal: testaddr.Free(t), External: testaddr.Free(t), HTTP: testaddr.Free(t)}
 }
 
 func newNode(t *testing.T) *node {
 	t.Helper()
-	n := &node{T: t, dir: t.TempDir()}
-	for _, address := range []*string{&n.controller, &n.internal, &n.client, &n.http} {
-		*address = testaddr.Free(t)
-	}
-	host, port, _ := net.SplitHostPort(n.controller)
-	n.write("node.yaml", fmt.Sprintf("clusterId: %s\nvoters: [{id: 0, directoryId: %s, host: %s, port: %s}]\n", clusterID, directoryID, host, port))
-	n.permit(directoryID)
-	var err error
-	if n.output, err = os.Create(filepath.Join(n.dir, "output")); err != nil {
+	n := &node{T: t, Node: nodeproc.Node{DirectoryID: directoryID, Voter: true, Data: true, Addresses: freeAddresses(t), Dir: t.TempDir()}}
+	n.Config = n.path("node.yaml")
+	config, err := nodeproc.Config(clusterID, n.Node)
+	if err != nil {
 		t.Fatal(err)
 	}
+	n.write("node.yaml", config)
+	n.permit(true)
 	t.Cleanup(func() {
 		if n.process != nil {
-			n.process.Kill()
-			<-n.process.Done()
+			n.kill()
 		}
 		if t.Failed() {
 			t.Logf("the node's output:\n%s", n.said())
 		}
-		n.output.Close()
 	})
 	return n
 }
 
-func (n *node) path(name string) string { return filepath.Join(n.dir, name) }
+func (n *node) path(name string) string { return filepath.Join(n.Dir, name) }
 
 func (n *node) write(name, content string) {
 	n.Helper()
@@ -98,8 +96,13 @@ func (n *node) write(name, content string) {
 	}
 }
 
-// permit lets the node format an empty volume for a directory id; "" withdraws it.
-func (n *node) permit(directory string) { n.write("permit", directory) }
+// permit allows or forbids the node to format an empty volume.
+func (n *node) permit(allowed bool) {
+	n.Helper()
+	if err := n.PermitFormat(allowed); err != nil {
+		n.Fatal(err)
+	}
+}
 
 // run starts a process with further arguments.
 func (n *node) run(args ...string) {
@@ -108,17 +111,8 @@ func (n *node) run(args ...string) {
 	if err != nil {
 		n.Fatal(err)
 	}
-	n.process, err = procs.Start(procs.Spec{
-		Path: path, Env: os.Environ(), Stdout: n.output, Stderr: n.output,
-		Args: append([]string{
-			"run", "--node-id=0", "--roles=voter,data", "--config=" + n.path("node.yaml"), "--directory-id=" + directoryID,
-			"--data-dir=" + n.path("data"), "--metadata-dir=" + n.path("metadata"), "--format-permit-file=" + n.path("permit"),
-			"--termination-log=" + n.path("termination"),
-			"--listener-controller=" + n.controller, "--advertised-controller=" + n.controller,
-			"--listener-internal=" + n.internal, "--advertised-internal=" + n.internal,
-			"--listener-external=" + n.client, "--advertised-external=" + n.client, "--listener-http=" + n.http,
-		}, args...),
-	})
+	flags := []string{"--metadata-dir=" + n.path("metadata"), "--termination-log=" + n.path("termination")}
+	n.process, err = n.Start([]string{path}, append(flags, args...)...)
 	if err != nil {
 		n.Fatal(err)
 	}
@@ -134,7 +128,7 @@ func (n *node) start() {
 			n.Fatalf("the node has ended:\n%s", n.said())
 		default:
 		}
-		resp, err := http.Get("http://" + n.http + "/readyz")
+		resp, err := http.Get("http://" + n.HTTP + "/readyz")
 		if err != nil {
 			return err
 		}
@@ -151,7 +145,7 @@ func (n *node) start() {
 func (n *node) unready(texts ...string) {
 	n.Helper()
 	get := func(path string) (int, string, error) {
-		resp, err := http.Get("http://" + n.http + path)
+		resp, err := http.Get("http://" + n.HTTP + path)
 		if err != nil {
 			return 0, "", err
 		}
@@ -195,7 +189,7 @@ func (n *node) ends() int {
 }
 
 func (n *node) said() string {
-	said, err := os.ReadFile(n.output.Name())
+	said, err := os.ReadFile(n.LogFile())
 	if err != nil {
 		return err.Error()
 	}
@@ -226,7 +220,7 @@ func (n *node) context() context.Context {
 
 func (n *node) kgo(opts ...kgo.Opt) *kgo.Client {
 	n.Helper()
-	client, err := kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(n.client)}, opts...)...)
+	client, err := kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(n.External)}, opts...)...)
 	if err != nil {
 		n.Fatal(err)
 	}
@@ -299,7 +293,7 @@ func numbers(to int) []string {
 // metric reads one of the node's metrics, 0 when nothing was counted for its labels yet.
 func (n *node) metric(name string) float64 {
 	n.Helper()
-	value, err := scrape.Value(n.context(), n.http, name)
+	value, err := scrape.Value(n.context(), n.HTTP, name)
 	if err != nil && !errors.Is(err, scrape.ErrAbsent) {
 		n.Fatal(err)
 	}

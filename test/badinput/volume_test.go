@@ -5,8 +5,6 @@ import (
 	"os"
 	"strings"
 	"testing"
-
-	"github.com/highwater-io/highwater/internal/testkit/testaddr"
 )
 
 // exitVolume is EX_CONFIG: starting again changes nothing until somebody acts.
@@ -36,7 +34,7 @@ func (n *node) refused(reason string, texts ...string) {
 
 func TestEmptyVolumeWithoutAPermitStopsTheNodeAsVolumeLost(t *testing.T) {
 	n := newNode(t)
-	n.permit("")
+	n.permit(false)
 	n.run()
 	n.refused("VolumeLost", "is empty", directoryID, "mount or restore the original volume", "permanently loses")
 }
@@ -45,7 +43,7 @@ func TestWipedVolumeOfAUsedNodeStopsItAsVolumeLost(t *testing.T) {
 	n := newNode(t)
 	n.start()
 	n.kill()
-	n.permit("") // as the operator withdraws it once the node is registered
+	n.permit(false) // as the operator withdraws it once the node is registered
 	for _, dir := range []string{"data", "metadata"} {
 		if err := os.RemoveAll(n.path(dir)); err != nil {
 			t.Fatal(err)
@@ -59,7 +57,7 @@ func TestLostMetadataDirectoryOfAVoterStopsItAsVolumeLost(t *testing.T) {
 	n := newNode(t)
 	n.start()
 	n.kill()
-	n.permit("")
+	n.permit(false)
 	if err := os.RemoveAll(n.path("metadata/__cluster_metadata-0")); err != nil {
 		t.Fatal(err)
 	}
@@ -85,7 +83,7 @@ func TestVolumeOfAnotherIsRefusedForWhatDiffers(t *testing.T) {
 		"another directory": {[]string{"--directory-id=" + otherID}, string(config), "WrongDirectoryId"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			n := &node{T: t, dir: n.dir, controller: n.controller, internal: n.internal, client: n.client, http: n.http, output: n.output}
+			n := &node{T: t, Node: n.Node}
 			n.write("node.yaml", test.config)
 			n.run(test.args...)
 			n.refused(test.reason, "mount the right volume")
@@ -127,7 +125,8 @@ func TestVolumeWithForeignFilesIsNotTouched(t *testing.T) {
 func TestTwoProcessesDoNotShareAVolume(t *testing.T) {
 	n := newNode(t)
 	n.start()
-	second := &node{T: t, dir: n.dir, controller: testaddr.Free(t), internal: testaddr.Free(t), client: testaddr.Free(t), http: testaddr.Free(t), output: n.output}
+	second := &node{T: t, Node: n.Node}
+	second.Addresses = freeAddresses(t)
 	second.run()
 	if code := second.ends(); code == 0 {
 		t.Errorf("the second process ended with %d", code)

@@ -26,7 +26,7 @@ type conn struct {
 
 func (n *node) dial(t *testing.T) *conn {
 	t.Helper()
-	c, err := net.Dial("tcp", n.client)
+	c, err := net.Dial("tcp", n.External)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -142,6 +142,7 @@ var mayKnow = map[string][]string{
 	"internal/testkit/bigcluster":   {"pkg/ident", "pkg/metadata"},
 	"internal/testkit/checkout":     {},
 	"internal/testkit/kafkacluster": {"internal/procs"},
+	"internal/testkit/nodeproc":     {"internal/procs"},
 	"internal/testkit/overlay":      {},
 	"internal/testkit/scrape":       {},
 	"internal/testkit/testaddr":     {},

@@ -17,15 +17,16 @@ import (
 
 	"github.com/highwater-io/highwater/internal/procs"
 	"github.com/highwater-io/highwater/internal/testkit/kafkacluster"
+	"github.com/highwater-io/highwater/internal/testkit/nodeproc"
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
 	"github.com/highwater-io/highwater/internal/testkit/wait"
 )
 
 // ports of the one node, whoever runs it. The controller's stands in the metadata log.
-type ports struct{ client, internal, controller, http string }
+type ports = nodeproc.Addresses
 
 func freePorts() (p ports, err error) {
-	for _, address := range []*string{&p.client, &p.internal, &p.controller, &p.http} {
+	for _, address := range []*string{&p.External, &p.Internal, &p.Controller, &p.HTTP} {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
 			return p, err
@@ -124,33 +125,21 @@ const nodeID = 1
 
 // startOurs runs highwater-node, voter and data node, on dir/data.
 func startOurs(ctx context.Context, bin, dir string, id identity, p ports) (*server, error) {
-	host, port, err := net.SplitHostPort(p.controller)
+	n := nodeproc.Node{
+		ID: nodeID, DirectoryID: id.directoryID, Voter: true, Data: true, Addresses: p, Dir: dir, Config: filepath.Join(dir, "node.yaml"),
+	}
+	config, err := nodeproc.Config(id.clusterID, n)
 	if err != nil {
 		return nil, err
 	}
-	config := fmt.Sprintf("clusterId: %s\nvoters: [{id: %d, directoryId: %s, host: %s, port: %s}]\n", id.clusterID, nodeID, id.directoryID, host, port)
-	for name, content := range map[string]string{"node.yaml": config, "permit": id.directoryID} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o644); err != nil {
-			return nil, err
-		}
+	if err := errors.Join(os.WriteFile(n.Config, []byte(config), 0o644), n.PermitFormat(true)); err != nil {
+		return nil, err
 	}
-	output, err := os.OpenFile(filepath.Join(dir, "highwater.log"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
+	process, err := n.Start([]string{filepath.Join(bin, "highwater-node")})
 	if err != nil {
 		return nil, err
 	}
-	defer output.Close()
-	process, err := procs.Start(procs.Spec{
-		Path: filepath.Join(bin, "highwater-node"), Env: os.Environ(), Stdout: output, Stderr: output,
-		Args: []string{"run", fmt.Sprintf("--node-id=%d", nodeID), "--roles=voter,data", "--config=" + filepath.Join(dir, "node.yaml"),
-			"--directory-id=" + id.directoryID, "--data-dir=" + filepath.Join(dir, "data"), "--format-permit-file=" + filepath.Join(dir, "permit"),
-			"--listener-controller=" + p.controller, "--advertised-controller=" + p.controller,
-			"--listener-internal=" + p.internal, "--advertised-internal=" + p.internal,
-			"--listener-external=" + p.client, "--advertised-external=" + p.client, "--listener-http=" + p.http},
-	})
-	if err != nil {
-		return nil, err
-	}
-	return serving(ctx, &server{name: "highwater", process: process, log: output.Name(), seed: p.client})
+	return serving(ctx, &server{name: "highwater", process: process, log: n.LogFile(), seed: p.External})
 }
 
 // kafkaNode is a Kafka node on dir/data that is both controller and broker.
@@ -177,7 +166,7 @@ log.cleaner.backoff.ms=200
 log.cleaner.dedupe.buffer.size=1048577
 log.initial.task.delay.ms=100
 log.retention.check.interval.ms=500
-`, nodeID, p.controller, p.client, p.controller)}
+`, nodeID, p.Controller, p.External, p.Controller)}
 }
 
 // startKafka runs a real Kafka on dir/data.
@@ -189,7 +178,7 @@ func startKafka(ctx context.Context, dir string, p ports) (*server, error) {
 	if err := n.Start(); err != nil {
 		return nil, err
 	}
-	return serving(ctx, &server{name: "kafka", process: n.Process, log: n.Log(), seed: p.client})
+	return serving(ctx, &server{name: "kafka", process: n.Process, log: n.Log(), seed: p.External})
 }
 
 // format has Kafka format an empty dir/data, with the feature levels at which our nodes work: both refuse a broker that

@@ -3,7 +3,6 @@
 package nodes
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -18,6 +17,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/mtls/mtlstest"
 	"github.com/highwater-io/highwater/internal/procs"
+	"github.com/highwater-io/highwater/internal/testkit/nodeproc"
 	"github.com/highwater-io/highwater/internal/testkit/scrape"
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
 	"github.com/highwater-io/highwater/internal/testkit/wait"
@@ -130,19 +130,19 @@ func (c *Cluster) add(id int32, voter, data bool) (*Node, error) {
 	if err := os.MkdirAll(n.dir, 0o755); err != nil {
 		return nil, err
 	}
-	return n, os.WriteFile(filepath.Join(n.dir, "permit"), []byte(Directory(id).String()), 0o644)
+	return n, n.describe().PermitFormat(true)
 }
 
 // Configure writes the configuration that the nodes share, with further lines of YAML. It counts from the next start of
 // a node on.
 func (c *Cluster) Configure(more string) error {
-	config := fmt.Sprintf("clusterId: %s\nvoters:\n", ClusterID)
+	var voters []nodeproc.Node
 	for _, n := range c.Voters {
-		host, port, err := net.SplitHostPort(n.Controller)
-		if err != nil {
-			return err
-		}
-		config += fmt.Sprintf("- {id: %d, directoryId: %s, host: %s, port: %s}\n", n.ID, Directory(n.ID), host, port)
+		voters = append(voters, n.describe())
+	}
+	config, err := nodeproc.Config(ClusterID.String(), voters...)
+	if err != nil {
+		return err
 	}
 	return os.WriteFile(c.config(), []byte(config+more), 0o644)
 }
@@ -201,37 +201,27 @@ func (c *Cluster) Crash() {
 	}
 }
 
+func (n *Node) describe() nodeproc.Node {
+	return nodeproc.Node{
+		ID: n.ID, DirectoryID: Directory(n.ID).String(), Voter: n.Voter, Data: n.Data, Dir: n.dir, Config: n.cluster.config(),
+		Addresses: nodeproc.Addresses{Controller: n.Controller, Internal: n.Internal, External: n.External, HTTP: n.HTTP},
+	}
+}
+
 // Start starts the node's process. Its output goes to the file log in its directory.
 func (n *Node) Start() error {
-	output, err := os.OpenFile(n.Log(), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
+	flags, err := n.securityFlags()
 	if err != nil {
 		return err
 	}
-	defer output.Close()
-	args := []string{
-		"run", fmt.Sprintf("--node-id=%d", n.ID), "--config=" + n.cluster.config(), "--directory-id=" + Directory(n.ID).String(),
-		"--data-dir=" + n.DataDir(), "--format-permit-file=" + filepath.Join(n.dir, "permit"), "--listener-http=" + n.HTTP,
+	if n.Voter && n.BindController != "" {
+		flags = append(flags, "--listener-controller="+n.BindController)
 	}
-	var roles []string
-	if n.Voter {
-		roles = append(roles, "voter")
-		args = append(args, "--listener-controller="+cmp.Or(n.BindController, n.Controller), "--advertised-controller="+n.Controller)
+	if n.Data && n.BindInternal != "" {
+		flags = append(flags, "--listener-internal="+n.BindInternal)
 	}
-	if n.Data {
-		roles = append(roles, "data")
-		args = append(args, "--listener-internal="+cmp.Or(n.BindInternal, n.Internal), "--advertised-internal="+n.Internal,
-			"--listener-external="+n.External, "--advertised-external="+n.External)
-	}
-	args = append(args, "--roles="+strings.Join(roles, ","))
-	security, err := n.securityFlags()
-	if err != nil {
-		return err
-	}
-	command := slices.Concat(n.cluster.Launcher, []string{filepath.Join(n.cluster.Bin, "highwater-node")}, args, security, n.Extra.Flags)
-	n.Process, err = procs.Start(procs.Spec{
-		Path: command[0], Args: command[1:], Env: os.Environ(), Stdout: output, Stderr: output,
-		PidFile: filepath.Join(n.dir, "node"+procs.Suffix),
-	})
+	command := slices.Concat(n.cluster.Launcher, []string{filepath.Join(n.cluster.Bin, "highwater-node")})
+	n.Process, err = n.describe().Start(command, append(flags, n.Extra.Flags...)...)
 	return err
 }
 
@@ -268,13 +258,13 @@ func (n *Node) Metric(ctx context.Context, name string) (float64, error) {
 }
 
 // DataDir is the node's data directory, in which its metadata log lies too.
-func (n *Node) DataDir() string { return filepath.Join(n.dir, "data") }
+func (n *Node) DataDir() string { return n.describe().DataDir() }
 
 // MetadataDir is the directory of the node's metadata log and snapshots.
 func (n *Node) MetadataDir() string { return filepath.Join(n.DataDir(), ident.MetadataTopic+"-0") }
 
 // Log is the file with the output of all the node's processes.
-func (n *Node) Log() string { return filepath.Join(n.dir, "log") }
+func (n *Node) Log() string { return n.describe().LogFile() }
 
 // Eventually is WaitFor for what is waited for to be measured: it looks every 10 ms, and its error says what was missing.
 func Eventually(ctx context.Context, what string, within time.Duration, check func(context.Context) error) error {
