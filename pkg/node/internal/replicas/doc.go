@@ -5,4 +5,11 @@
 //
 // Callers get a Replica from Manager.Hosted. Request handlers use Replica.Append and Watch, which report results
 // through callbacks. Coordinators use the blocking Replica.Write and Replica.Read. Neither involves a wire request.
+//
+// # Lock order
+//
+// Manager.applying and a fetchLoop's mutex are taken before a Replica's, and only one Replica is locked at a time. The
+// mutexes of the workers that a Replica notifies (timers, fetchers, alterPartitionManager and assigner) are taken after
+// it, so a worker releases its own before it calls a Replica. Callbacks run with no Replica locked, unless their
+// comment says otherwise.
 package replicas
