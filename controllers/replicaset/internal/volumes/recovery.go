@@ -31,13 +31,22 @@ func majorityLost(snap observed.Snapshot) bool {
 	left := 0
 	for _, id := range voters {
 		c, exists := snap.Claims[id]
-		// A running voter keeps its volume even if the PVC was removed by force.
-		running := !exists && snap.State.Reach == cluster.Following && observed.IsReady(snap.Pods[id])
-		if running || exists && c.Formatted && c.Annotations[observed.AnnotationJoining] == "" {
+		if !exists && stillVotes(snap, id) || exists && c.Formatted && c.Annotations[observed.AnnotationJoining] == "" {
 			left++
 		}
 	}
 	return left <= len(voters)/2
+}
+
+// stillVotes reports whether a voter runs on its volume although the PVC was removed by force. Readiness alone does not
+// decide that, because a readiness gate or the broker in the same pod can keep a working voter unready.
+func stillVotes(snap observed.Snapshot, id int32) bool {
+	if snap.State.Reach != cluster.Following || !observed.IsLive(snap.Pods[id]) {
+		return false
+	}
+	return observed.IsReady(snap.Pods[id]) || snap.Confirmed() && slices.ContainsFunc(snap.State.Voters, func(v cluster.Voter) bool {
+		return v.ID == ident.NodeID(id) && snap.Quorum.CaughtUp(v)
+	})
 }
 
 // recoverQuorum handles the missing PVC of a voter after a majority was lost. With an administrator's consent, it
@@ -100,10 +109,16 @@ func recordsAtRisk(snap observed.Snapshot, broker int32) string {
 	return ""
 }
 
-// recoverySources returns the HTTP addresses of the other nodes that have a copy of the metadata.
+// recoverySources returns the HTTP addresses of the other nodes that have a copy of the metadata. A node whose PVC was
+// deleted has its copy until its pod stops, and that copy may be the most recent one.
 func recoverySources(snap observed.Snapshot, recovering int32) (addresses []string) {
 	for _, node := range snap.Nodes {
-		if c, exists := snap.Claims[node.ID]; exists && node.ID != recovering && c.Formatted && c.DeletionTimestamp.IsZero() {
+		c, exists := snap.Claims[node.ID]
+		if node.ID == recovering || exists && !c.Formatted {
+			continue
+		}
+		pod := snap.Pods[node.ID]
+		if exists && c.DeletionTimestamp.IsZero() || observed.IsLive(pod) && pod.Status.Phase == corev1.PodRunning {
 			addresses = append(addresses, observed.Address(snap.RS, node.ID, specs.PortHTTP))
 		}
 	}
@@ -115,7 +130,7 @@ func RecoveryArgument(snap observed.Snapshot, c observed.Claim) string {
 	return recoveryFlag + strings.Join(recoverySources(snap, c.NodeID), ",")
 }
 
-// RecoverySourcesChanged reports whether a recovering voter waits for a node whose PVC has since been deleted, or
+// RecoverySourcesChanged reports whether a recovering voter waits for a node whose volume has since been lost, or
 // ignores one that has been restored.
 func RecoverySourcesChanged(snap observed.Snapshot, c observed.Claim, pod *corev1.Pod) bool {
 	return c.Recovers() && !slices.ContainsFunc(pod.Spec.Containers, func(container corev1.Container) bool {
