@@ -105,6 +105,7 @@ type RolloutStatus struct {
 }
 
 // RebalanceStatus records which rebalances have been carried out.
+// +structType=atomic
 type RebalanceStatus struct {
 	// startedAt is when the rebalance in progress started. It is unset if there is none.
 	// +optional

@@ -109,6 +109,7 @@ type SnapshotInstallStatus struct {
 }
 
 // MetadataLoadStatus describes the progress of a starting node that reads its snapshot and applies the metadata log.
+// +structType=atomic
 type MetadataLoadStatus struct {
 	// readBytes is how much the node has read from its metadata directory. It reads the log several times.
 	// +optional
@@ -122,6 +123,7 @@ type MetadataLoadStatus struct {
 }
 
 // LogRecoveryStatus describes the progress of a broker that opens its logs.
+// +structType=atomic
 type LogRecoveryStatus struct {
 	// remainingLogs is the number of logs that the broker has yet to open.
 	// +optional

@@ -3475,6 +3475,7 @@ spec:
                             no progress for 40s.
                           type: boolean
                       type: object
+                      x-kubernetes-map-type: atomic
                     metadata:
                       description: metadata indicates whether the node is caught up
                         with the metadata log. It is unset until the node reports
@@ -3507,6 +3508,7 @@ spec:
                             no progress for 40s.
                           type: boolean
                       type: object
+                      x-kubernetes-map-type: atomic
                     pod:
                       description: pod is the name of the node's pod.
                       maxLength: 63
@@ -3763,6 +3765,7 @@ spec:
                     pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                     type: string
                 type: object
+                x-kubernetes-map-type: atomic
               replicas:
                 description: replicas is the number of broker pods.
                 format: int32
@@ -3865,6 +3868,7 @@ spec:
                     maxLength: 32
                     type: string
                 type: object
+                x-kubernetes-map-type: atomic
             type: object
         required:
         - spec
