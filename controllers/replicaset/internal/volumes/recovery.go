@@ -3,6 +3,7 @@ package volumes
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -112,17 +113,33 @@ func recordsAtRisk(snap observed.Snapshot, broker int32) string {
 // recoverySources returns the HTTP addresses of the other nodes that have a copy of the metadata. A node whose PVC was
 // deleted has its copy until its pod stops, and that copy may be the most recent one.
 func recoverySources(snap observed.Snapshot, recovering int32) (addresses []string) {
+	copies := map[int32]bool{}
 	for _, node := range snap.Nodes {
 		c, exists := snap.Claims[node.ID]
-		if node.ID == recovering || exists && !c.Formatted {
-			continue
+		copies[node.ID] = exists && c.Formatted && c.DeletionTimestamp.IsZero()
+	}
+	// This includes surplus voters with a deleted PVC, which are not in snap.Nodes.
+	for id, pod := range snap.Pods {
+		if c, exists := snap.Claims[id]; (!exists || c.Formatted) && observed.IsLive(pod) && pod.Status.Phase == corev1.PodRunning {
+			copies[id] = true
 		}
-		pod := snap.Pods[node.ID]
-		if exists && c.DeletionTimestamp.IsZero() || observed.IsLive(pod) && pod.Status.Phase == corev1.PodRunning {
-			addresses = append(addresses, observed.Address(snap.RS, node.ID, specs.PortHTTP))
+	}
+	for _, id := range slices.Sorted(maps.Keys(copies)) {
+		if copies[id] && id != recovering {
+			addresses = append(addresses, observed.Address(snap.RS, id, specs.PortHTTP))
 		}
 	}
 	return addresses
+}
+
+// AwaitsRecoverySource reports whether a recovering voter has lost its last source. Its pod must not start then: without
+// sources, the node would skip the recovery and format the volume without metadata.
+func AwaitsRecoverySource(notes *findings.Log, snap observed.Snapshot, c observed.Claim) bool {
+	if !c.Recovers() || len(recoverySources(snap, c.NodeID)) > 0 {
+		return false
+	}
+	notes.AddProblem(hwv1alpha1.ReasonVolumeLost, "voter %d cannot recover the quorum because no other node has the cluster's metadata: restore the PVC of one", c.NodeID)
+	return true
 }
 
 // RecoveryArgument returns the node flag that names the sources of a quorum recovery.

@@ -40,6 +40,7 @@ func podPending(s *observed.Snapshot) {
 	s.Pods[1002].Status = corev1.PodStatus{Phase: corev1.PodPending}
 }
 func voterLagging(s *observed.Snapshot) { s.Quorum.Voters[2].Lag = time.Minute }
+func scaledAway(s *observed.Snapshot)   { s.Nodes = s.Nodes[:5] }
 func leaderLost(s *observed.Snapshot)   { s.State.Reach, s.Quorum = cluster.NoLeader, nil }
 
 func TestAVoterWhosePVCWasRemovedCountsOnlyWhileItVotes(t *testing.T) {
@@ -69,6 +70,7 @@ func TestARecoveryReadsANodeWhosePVCWasDeletedUntilItsPodStops(t *testing.T) {
 		"terminating PVC, unready pod":     {lossOf1002{claimTerminating, podUnready}, true},
 		"terminating PVC, terminating pod": {lossOf1002{claimTerminating, podTerminating}, false},
 		"no PVC, unready pod":              {lossOf1002{claimRemoved, podUnready}, true},
+		"surplus voter":                    {lossOf1002{claimTerminating, scaledAway}, true},
 		"no PVC, pending pod":              {lossOf1002{claimRemoved, podPending}, false},
 		"no PVC, no pod":                   {lossOf1002{claimRemoved, podRemoved}, false},
 	} {
