@@ -185,20 +185,21 @@ var _ = Describe("Recovering a Combined quorum", func() {
 		f.awaitNewPod(ctx, 1)
 	})
 
-	It("starts no pod for the recovering voter once its last source is lost", func(ctx SpecContext) {
+	It("keeps the recovering voter from formatting its volume once its last source is lost", func(ctx SpecContext) {
 		f := newFixture(ctx)
 		f.start(ctx, func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Quorum.Mode = hwv1alpha1.QuorumCombined })
-		f.cluster.Lose(cluster.NoLeader, time.Now())
+		f.cluster.Lose(cluster.NoLeader, time.Now().Add(-time.Hour))
 		lost := directoryOf(f.claim(ctx, 1)).String()
 		f.loseVolume(ctx, 0)
 		f.loseVolume(ctx, 1)
 		f.annotate(ctx, hwv1alpha1.AnnotationRecoverQuorum, lost)
-		f.awaitNewPod(ctx, 1)
+		Expect(f.awaitNewPod(ctx, 1).Annotations).To(HaveKey(specs.AnnotationFormatPermit))
 
 		f.loseVolume(ctx, 2)
 		f.eventuallyVolumeLost(ctx, "voter 1 cannot recover the quorum because no other node has the cluster's metadata")
-		f.settle(ctx)
-		Expect(f.pods(ctx)).To(BeEmpty())
+		f.eventuallySet(ctx, hwv1alpha1.ConditionStalled, metav1.ConditionTrue, hwv1alpha1.ReasonActionRequired)
+		Eventually(func() map[string]string { return f.pods(ctx)["logs-1"].Annotations }).
+			Should(And(Not(BeEmpty()), Not(HaveKey(specs.AnnotationFormatPermit))))
 	})
 
 	It("counts a replacement that has not joined as neither a voter nor a copy", func(ctx SpecContext) {

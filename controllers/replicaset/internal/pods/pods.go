@@ -51,9 +51,6 @@ func Ensure(ctx context.Context, api *kube.API, snap observed.Snapshot, t Templa
 
 func startNode(ctx context.Context, api *kube.API, snap observed.Snapshot, t Template, node specs.Node) error {
 	c := snap.Claims[node.ID]
-	if volumes.AwaitsRecoverySource(api.Notes, snap, c) {
-		return nil
-	}
 	if !c.Formatted {
 		if may, err := volumes.MayFormat(ctx, api, c); !may {
 			return err

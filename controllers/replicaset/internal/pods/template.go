@@ -48,5 +48,8 @@ func (t Template) Build(snap observed.Snapshot, node specs.Node) (*corev1.Pod, e
 	if c.Recovers() {
 		pod.Spec.Containers[0].Command = append(pod.Spec.Containers[0].Command, volumes.RecoveryArgument(snap, c))
 	}
+	if volumes.LacksRecoverySource(snap, c) {
+		delete(pod.Annotations, specs.AnnotationFormatPermit)
+	}
 	return pod, nil
 }

@@ -10,6 +10,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/volumes"
 	"github.com/highwater-io/highwater/controllers/report"
 )
 
@@ -17,7 +18,7 @@ import (
 // setProgressing.
 func tolerate(c *report.Conditions, in Input, counts *hwv1alpha1.PartitionCounts) {
 	for _, claim := range in.Claims {
-		if claim.Recovers() { // The missing PVCs are recreated once this voter has recovered the quorum.
+		if claim.Recovers() && !volumes.LacksRecoverySource(in.Snapshot, claim) { // The missing PVCs are recreated once this voter has recovered the quorum.
 			c.Tolerate(hwv1alpha1.ReasonVolumeLost)
 		}
 	}

@@ -55,6 +55,10 @@ func stillVotes(snap observed.Snapshot, id int32) bool {
 func recoverQuorum(ctx context.Context, api *kube.API, snap observed.Snapshot, node specs.Node) error {
 	name, directory := specs.ClaimName(snap.RS, node.ID), snap.LastDirectory(node.ID)
 	for id, c := range snap.Claims {
+		if LacksRecoverySource(snap, c) {
+			api.Notes.AddProblem(hwv1alpha1.ReasonVolumeLost, "PVC %s is missing, and voter %d cannot recover the quorum because no other node has the cluster's metadata: restore a PVC", name, id)
+			return nil
+		}
 		if c.Annotations[observed.AnnotationRecovers] == "true" {
 			api.Notes.AddProblem(hwv1alpha1.ReasonVolumeLost, "PVC %s is recreated when voter %d has recovered the quorum; the log of pod %s names the nodes that it waits for",
 				name, id, specs.PodName(snap.RS, id))
@@ -132,14 +136,11 @@ func recoverySources(snap observed.Snapshot, recovering int32) (addresses []stri
 	return addresses
 }
 
-// AwaitsRecoverySource reports whether a recovering voter has lost its last source. Its pod must not start then: without
-// sources, the node would skip the recovery and format the volume without metadata.
-func AwaitsRecoverySource(notes *findings.Log, snap observed.Snapshot, c observed.Claim) bool {
-	if !c.Recovers() || len(recoverySources(snap, c.NodeID)) > 0 {
-		return false
-	}
-	notes.AddProblem(hwv1alpha1.ReasonVolumeLost, "voter %d cannot recover the quorum because no other node has the cluster's metadata: restore the PVC of one", c.NodeID)
-	return true
+// LacksRecoverySource reports whether a recovering voter has lost its last source. Its pod must get no format permit
+// then, or the node would skip the recovery and format the volume without metadata. The pod still starts, because the
+// voter may have finished the recovery before its PVC was marked.
+func LacksRecoverySource(snap observed.Snapshot, c observed.Claim) bool {
+	return c.Recovers() && len(recoverySources(snap, c.NodeID)) == 0
 }
 
 // RecoveryArgument returns the node flag that names the sources of a quorum recovery.
