@@ -1,6 +1,9 @@
 package main
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 // A bounded part of what `make crash-log` plays for minutes.
 func TestNoCrashLosesWhatWasFlushedOrServesWhatWasNotWritten(t *testing.T) {
@@ -15,4 +18,15 @@ func TestNoCrashLosesWhatWasFlushedOrServesWhatWasNotWritten(t *testing.T) {
 		}
 	}
 	t.Logf("%d cases\n%s", st.cases.Load(), st)
+}
+
+// The log rebuilds an expired producer from a batch that is not its last, because the snapshot is corrupt.
+func TestExpiredProducerContinuesAfterARebuildFromACompactedLog(t *testing.T) {
+	f := play(361, nil, &stats{}, 834)
+	if f == nil || f.what != caseHolds {
+		t.Fatalf("the case must exist and hold: %v", f)
+	}
+	if trace := strings.Join(f.trace, "\n"); !strings.Contains(trace, "expire-producers") || !strings.HasSuffix(trace, ".snapshot") {
+		t.Fatalf("the histories have changed; choose a case that corrupts a snapshot after producers expired:\n%s", trace)
+	}
 }

@@ -65,6 +65,8 @@ var errPower = errors.New("power lost")
 // heldCase ends a history of which one case was to be played, and held; it says what the case was.
 type heldCase []string
 
+const caseHolds = "nothing: the case holds"
+
 // failure ends a history.
 type failure struct {
 	seed  uint64
@@ -97,7 +99,7 @@ func play(seed uint64, m *mutant, st *stats, only int) (failed *failure) {
 		case *failure:
 			failed = e
 		case heldCase:
-			failed = &failure{seed: seed, what: "nothing: the case holds", trace: append(r.trace, e...)}
+			failed = &failure{seed: seed, what: caseHolds, trace: append(r.trace, e...)}
 		default:
 			failed = r.failed(0, "panic: %v\n%s", e, debug.Stack())
 		}

@@ -222,6 +222,11 @@ func producersAgree(l *log.Log, h *history, found []entry, expired bool) error {
 	}
 	for id, s := range states {
 		next := batch.Header{ProducerID: id, ProducerEpoch: s.epoch, BaseSequence: batch.AddSequence(s.lastSequence, 1)}
+		// Compaction may have removed the last batch of an expired producer and kept an earlier one, from which the log
+		// rebuilt its state. Check does not know that, but an append does.
+		if f, found := last[id]; expired && found && f.LastOffset() < s.lastOffset && !l.ChecksSequence(next) {
+			continue
+		}
 		if _, duplicate, err := l.Producers().Check(next); duplicate || err != nil {
 			return fmt.Errorf("producer %d can't go on after its sequence number %d, at offset %d: duplicate %v, %w", id, s.lastSequence, s.lastOffset, duplicate, err)
 		}
