@@ -9,6 +9,7 @@ import (
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -185,21 +186,63 @@ var _ = Describe("Recovering a Combined quorum", func() {
 		f.awaitNewPod(ctx, 1)
 	})
 
-	It("keeps the recovering voter from formatting its volume once its last source is lost", func(ctx SpecContext) {
+	DescribeTable("stalls while the recovering voter has no source, and resumes with a restored PVC", func(ctx SpecContext, voters int32) {
 		f := newFixture(ctx)
-		f.start(ctx, func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Quorum.Mode = hwv1alpha1.QuorumCombined })
+		f.start(ctx, func(rs *hwv1alpha1.ReplicaSet) {
+			rs.Spec.Quorum.Mode, rs.Spec.Quorum.Voters = hwv1alpha1.QuorumCombined, voters
+		})
+		f.topic("a", []int32{0, 1, 2})
 		f.cluster.Lose(cluster.NoLeader, time.Now().Add(-time.Hour))
-		lost := directoryOf(f.claim(ctx, 1)).String()
+		lost := directoryOf(f.claim(ctx, 0)).String()
 		f.loseVolume(ctx, 0)
 		f.loseVolume(ctx, 1)
 		f.annotate(ctx, hwv1alpha1.AnnotationRecoverQuorum, lost)
-		Expect(f.awaitNewPod(ctx, 1).Annotations).To(HaveKey(specs.AnnotationFormatPermit))
+		Expect(f.awaitNewPod(ctx, 0).Annotations).To(HaveKey(specs.AnnotationFormatPermit))
 
-		f.loseVolume(ctx, 2)
-		f.eventuallyVolumeLost(ctx, "voter 1 cannot recover the quorum because no other node has the cluster's metadata")
+		backup := f.backUpAndRemoveClaim(ctx, 2)
+		f.removePod(ctx, "logs-2")
+		voter := func() corev1.Pod { return f.pods(ctx)["logs-0"] }
+		Eventually(voter).Should(HaveField("Annotations", And(Not(BeEmpty()), Not(HaveKey(specs.AnnotationFormatPermit)))))
+		f.volumeLost(ctx, "logs-0")
+		f.settle(ctx)
+		Expect(f.eventuallySet(ctx, hwv1alpha1.ReplicaSetReady, metav1.ConditionFalse, hwv1alpha1.ReasonVolumeLost).Message).To(Equal(
+			"PVC data-logs-1 of node 1 is missing. Restore it; PVC data-logs-2 of node 2 is missing. Restore it; " +
+				"voter 0 cannot recover the quorum because no other node has the cluster's metadata: restore the PVC of another node"))
 		f.eventuallySet(ctx, hwv1alpha1.ConditionStalled, metav1.ConditionTrue, hwv1alpha1.ReasonActionRequired)
-		Eventually(func() map[string]string { return f.pods(ctx)["logs-1"].Annotations }).
-			Should(And(Not(BeEmpty()), Not(HaveKey(specs.AnnotationFormatPermit))))
+
+		Expect(api.Create(ctx, backup)).To(Succeed())
+		Eventually(voter).Should(HaveField("Annotations", HaveKey(specs.AnnotationFormatPermit)))
+		Expect(voter().Spec.Containers[0].Command).To(ContainElement(MatchRegexp(`^--recover-quorum-from=logs-2[^,]+$`)))
+		Eventually(func() bool {
+			return meta.IsStatusConditionTrue(f.getSet(ctx).Status.Conditions, hwv1alpha1.ConditionStalled)
+		}).Should(BeFalse())
+		Expect(f.events(ctx, kindSet, "logs", hwv1alpha1.EventSpecNotApplied)).NotTo(ContainElement(ContainSubstring("delete claim")))
+	}, Entry("with 3 voters", int32(3)), Entry("with 1 voter", int32(1)))
+
+	It("lets the recovering voter rejoin if the old majority returns", func(ctx SpecContext) {
+		f := newFixture(ctx)
+		f.start(ctx, func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Quorum.Mode = hwv1alpha1.QuorumCombined })
+		f.topic("a", []int32{0, 1, 2})
+		f.cluster.Lose(cluster.NoLeader, time.Now().Add(-time.Hour))
+		lost := directoryOf(f.claim(ctx, 0)).String()
+		f.loseVolume(ctx, 0)
+		backup := f.backUpAndRemoveClaim(ctx, 1)
+		f.removePod(ctx, "logs-1")
+		f.annotate(ctx, hwv1alpha1.AnnotationRecoverQuorum, lost)
+		f.awaitNewPod(ctx, 0)
+
+		Expect(api.Create(ctx, backup)).To(Succeed())
+		f.awaitNewPod(ctx, 1)
+		f.cluster.Follow(1, 1<<20)
+		f.eventuallyVolumeLost(ctx, "has a leader again: delete its new PVC data-logs-0")
+		f.eventuallySet(ctx, hwv1alpha1.ConditionStalled, metav1.ConditionTrue, hwv1alpha1.ReasonActionRequired)
+
+		f.cluster.Fence(0, true)
+		f.cluster.ISR("a", 0, 1, 1, 2)
+		release := f.deleteClaim(ctx, 0)
+		f.eventuallyGone(ctx, "logs-0")
+		release()
+		Expect(f.awaitNewPod(ctx, 0).Spec.Containers[0].Command).NotTo(ContainElement(HavePrefix("--recover")))
 	})
 
 	It("counts a replacement that has not joined as neither a voter nor a copy", func(ctx SpecContext) {

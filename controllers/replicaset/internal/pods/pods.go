@@ -29,6 +29,9 @@ func Ensure(ctx context.Context, api *kube.API, snap observed.Snapshot, t Templa
 		if !has {
 			continue
 		}
+		if obstacle := volumes.RecoveryObstacle(snap, c); obstacle != "" {
+			api.Notes.AddProblem(hwv1alpha1.ReasonVolumeLost, "%s", obstacle)
+		}
 		var err error
 		switch pod := snap.Pods[node.ID]; {
 		case pod == nil:
@@ -104,7 +107,8 @@ func createPod(ctx context.Context, api *kube.API, t Template, node specs.Node, 
 // noteBadVolume reports a node that stopped because its volume is empty or belongs to another node.
 func noteBadVolume(notes *findings.Log, snap observed.Snapshot, node specs.Node, pod *corev1.Pod) {
 	message, refused := badVolume(pod)
-	if !refused {
+	// A recovering voter that got no permit is meant to reject its new volume: see volumes.LacksRecoverySource.
+	if !refused || snap.Claims[node.ID].Recovers() && pod.Annotations[specs.AnnotationFormatPermit] == "" {
 		return
 	}
 	lost := "this broker's replicas, and the operator replaces the volume only if other brokers have them"

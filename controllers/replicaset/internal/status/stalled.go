@@ -18,7 +18,7 @@ import (
 // setProgressing.
 func tolerate(c *report.Conditions, in Input, counts *hwv1alpha1.PartitionCounts) {
 	for _, claim := range in.Claims {
-		if claim.Recovers() && !volumes.LacksRecoverySource(in.Snapshot, claim) { // The missing PVCs are recreated once this voter has recovered the quorum.
+		if claim.Recovers() && volumes.RecoveryObstacle(in.Snapshot, claim) == "" { // The missing PVCs are recreated once this voter has recovered the quorum.
 			c.Tolerate(hwv1alpha1.ReasonVolumeLost)
 		}
 	}

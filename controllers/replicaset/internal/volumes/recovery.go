@@ -55,10 +55,6 @@ func stillVotes(snap observed.Snapshot, id int32) bool {
 func recoverQuorum(ctx context.Context, api *kube.API, snap observed.Snapshot, node specs.Node) error {
 	name, directory := specs.ClaimName(snap.RS, node.ID), snap.LastDirectory(node.ID)
 	for id, c := range snap.Claims {
-		if LacksRecoverySource(snap, c) {
-			api.Notes.AddProblem(hwv1alpha1.ReasonVolumeLost, "PVC %s is missing, and voter %d cannot recover the quorum because no other node has the cluster's metadata: restore a PVC", name, id)
-			return nil
-		}
 		if c.Annotations[observed.AnnotationRecovers] == "true" {
 			api.Notes.AddProblem(hwv1alpha1.ReasonVolumeLost, "PVC %s is recreated when voter %d has recovered the quorum; the log of pod %s names the nodes that it waits for",
 				name, id, specs.PodName(snap.RS, id))
@@ -141,6 +137,23 @@ func recoverySources(snap observed.Snapshot, recovering int32) (addresses []stri
 // voter may have finished the recovery before its PVC was marked.
 func LacksRecoverySource(snap observed.Snapshot, c observed.Claim) bool {
 	return c.Recovers() && len(recoverySources(snap, c.NodeID)) == 0
+}
+
+// RecoveryObstacle explains why a recovering voter cannot finish without an administrator. It is empty otherwise.
+func RecoveryObstacle(snap observed.Snapshot, c observed.Claim) string {
+	switch {
+	case LacksRecoverySource(snap, c):
+		return fmt.Sprintf("voter %d cannot recover the quorum because no other node has the cluster's metadata: restore the PVC of another node", c.NodeID)
+	case c.Recovers() && c.DeletionTimestamp.IsZero() && snap.Confirmed() && !slices.Contains(snap.State.Voters, observed.VoterOf(c.Identity)):
+		// The volume may already hold a quorum of its own, so it cannot simply join the old one.
+		return fmt.Sprintf("voter %d no longer needs to recover the quorum, which has a leader again: delete its new PVC %s, so that it rejoins on an empty volume", c.NodeID, c.Name)
+	}
+	return ""
+}
+
+// recoveryStuck reports whether only a restored PVC can bring the quorum back.
+func recoveryStuck(snap observed.Snapshot) bool {
+	return slices.ContainsFunc(snap.Nodes, func(node specs.Node) bool { return LacksRecoverySource(snap, snap.Claims[node.ID]) })
 }
 
 // RecoveryArgument returns the node flag that names the sources of a quorum recovery.

@@ -88,6 +88,9 @@ func replaceClaim(ctx context.Context, api *kube.API, snap observed.Snapshot, no
 	switch lost := node.Role.Votes() && majorityLost(snap); {
 	case api.Notes.NamespaceTerminating:
 		return nil
+	case recoveryStuck(snap): // pods.Ensure reports why.
+		missing("Restore it")
+		return nil
 	case lost && snap.State.Reach != cluster.Following:
 		return recoverQuorum(ctx, api, snap, node)
 	case lost || !snap.Confirmed():
