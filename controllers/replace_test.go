@@ -207,7 +207,7 @@ var _ = Describe("Recovering a Combined quorum", func() {
 		f.settle(ctx)
 		Expect(f.eventuallySet(ctx, hwv1alpha1.ReplicaSetReady, metav1.ConditionFalse, hwv1alpha1.ReasonVolumeLost).Message).To(Equal(
 			"PVC data-logs-1 of node 1 is missing. Restore it; PVC data-logs-2 of node 2 is missing. Restore it; " +
-				"voter 0 cannot recover the quorum because no other node has the cluster's metadata: restore the PVC of another node"))
+				"voter 0 cannot recover the quorum because no other node has the cluster's metadata: restore all other PVCs that you can, together"))
 		f.eventuallySet(ctx, hwv1alpha1.ConditionStalled, metav1.ConditionTrue, hwv1alpha1.ReasonActionRequired)
 
 		Expect(api.Create(ctx, backup)).To(Succeed())
@@ -236,6 +236,11 @@ var _ = Describe("Recovering a Combined quorum", func() {
 		f.cluster.Follow(1, 1<<20)
 		f.eventuallyVolumeLost(ctx, "has a leader again: delete its new PVC data-logs-0")
 		f.eventuallySet(ctx, hwv1alpha1.ConditionStalled, metav1.ConditionTrue, hwv1alpha1.ReasonActionRequired)
+
+		By("not starting a second quorum if that voter has recovered the metadata meanwhile")
+		f.cluster.Opened(0, directoryOf(f.claim(ctx, 0)))
+		f.settle(ctx)
+		Expect(f.pods(ctx)["logs-0"].Annotations).To(HaveKey(specs.AnnotationFormatPermit))
 
 		f.cluster.Fence(0, true)
 		f.cluster.ISR("a", 0, 1, 1, 2)

@@ -25,7 +25,7 @@ func MarkFormatted(ctx context.Context, api *kube.API, snap observed.Snapshot) (
 	claims = maps.Clone(snap.Claims)
 	for _, node := range snap.Nodes {
 		c, has := snap.Claims[node.ID]
-		if !has || c.Formatted {
+		if !has || c.Formatted || recoverySuperseded(snap, c) { // The mark would let that voter start a second quorum.
 			continue
 		}
 		seen := observed.Registered(snap.State, c.Identity)

@@ -143,12 +143,17 @@ func LacksRecoverySource(snap observed.Snapshot, c observed.Claim) bool {
 func RecoveryObstacle(snap observed.Snapshot, c observed.Claim) string {
 	switch {
 	case LacksRecoverySource(snap, c):
-		return fmt.Sprintf("voter %d cannot recover the quorum because no other node has the cluster's metadata: restore the PVC of another node", c.NodeID)
-	case c.Recovers() && c.DeletionTimestamp.IsZero() && snap.Confirmed() && !slices.Contains(snap.State.Voters, observed.VoterOf(c.Identity)):
-		// The volume may already hold a quorum of its own, so it cannot simply join the old one.
+		return fmt.Sprintf("voter %d cannot recover the quorum because no other node has the cluster's metadata: restore all other PVCs that you can, together", c.NodeID)
+	case recoverySuperseded(snap, c) && c.DeletionTimestamp.IsZero():
 		return fmt.Sprintf("voter %d no longer needs to recover the quorum, which has a leader again: delete its new PVC %s, so that it rejoins on an empty volume", c.NodeID, c.Name)
 	}
 	return ""
+}
+
+// recoverySuperseded reports whether the old quorum has a leader again while a voter recovers it. That voter's volume may
+// already hold a quorum of its own, so it must neither start nor join the old one.
+func recoverySuperseded(snap observed.Snapshot, c observed.Claim) bool {
+	return c.Recovers() && snap.State.Reach == cluster.Following && !slices.Contains(snap.State.Voters, observed.VoterOf(c.Identity))
 }
 
 // recoveryStuck reports whether only a restored PVC can bring the quorum back.
