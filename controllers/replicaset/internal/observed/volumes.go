@@ -32,6 +32,9 @@ const (
 	// AnnotationRecovers marks the PVC of the voter that starts a new quorum from the other nodes' metadata. It
 	// prevents a second recovery, and is removed once the new quorum has a leader.
 	AnnotationRecovers = "replication.highwater.dev/recovers-quorum"
+	// AnnotationSuperseded marks that PVC if the old quorum had a leader again before the new one started. The
+	// operator then never lets the new one start, also while it cannot reach the old one.
+	AnnotationSuperseded = "replication.highwater.dev/recovery-superseded"
 	// AnnotationJoining marks the PVC that replaces a voter's volume, until the voter set has its directory ID. The
 	// status lists voters only by node ID, so without a quorum leader nothing else shows that the volume has no vote.
 	AnnotationJoining = "replication.highwater.dev/joining"

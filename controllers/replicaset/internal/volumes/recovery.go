@@ -145,15 +145,32 @@ func RecoveryObstacle(snap observed.Snapshot, c observed.Claim) string {
 	case LacksRecoverySource(snap, c):
 		return fmt.Sprintf("voter %d cannot recover the quorum because no other node has the cluster's metadata: restore all other PVCs that you can, together", c.NodeID)
 	case recoverySuperseded(snap, c) && c.DeletionTimestamp.IsZero():
-		return fmt.Sprintf("voter %d no longer needs to recover the quorum, which has a leader again: delete its new PVC %s, so that it rejoins on an empty volume", c.NodeID, c.Name)
+		return fmt.Sprintf("voter %d must not start a new quorum, because the old one has elected a leader again: delete its new PVC %s, so that it rejoins on an empty volume", c.NodeID, c.Name)
 	}
 	return ""
 }
 
-// recoverySuperseded reports whether the old quorum has a leader again while a voter recovers it. That voter's volume may
-// already hold a quorum of its own, so it must neither start nor join the old one.
+// recoverySuperseded reports whether the old quorum has had a leader since a voter began to recover it. That voter's volume
+// may already hold a quorum of its own, so it must neither start nor join the old one.
 func recoverySuperseded(snap observed.Snapshot, c observed.Claim) bool {
-	return c.Recovers() && snap.State.Reach == cluster.Following && !slices.Contains(snap.State.Voters, observed.VoterOf(c.Identity))
+	return c.Recovers() && !slices.Contains(snap.State.Voters, observed.VoterOf(c.Identity)) &&
+		(snap.State.Reach == cluster.Following || c.Annotations[observed.AnnotationSuperseded] != "")
+}
+
+// markSuperseded records recoverySuperseded on the PVC.
+func markSuperseded(ctx context.Context, api *kube.API, snap observed.Snapshot) error {
+	for id, c := range snap.Claims {
+		if !recoverySuperseded(snap, c) || c.Annotations[observed.AnnotationSuperseded] != "" {
+			continue
+		}
+		changed := c.DeepCopy()
+		changed.Annotations[observed.AnnotationSuperseded] = "true"
+		if _, err := patchClaim(ctx, api, findings.Annotate, &c, changed); err != nil {
+			return err
+		}
+		snap.Claims[id] = c
+	}
+	return nil
 }
 
 // recoveryStuck reports whether only a restored PVC can bring the quorum back.
@@ -174,8 +191,7 @@ func RecoverySourcesChanged(snap observed.Snapshot, c observed.Claim, pod *corev
 	})
 }
 
-// markJoined removes observed.AnnotationRecovers and observed.AnnotationJoining from the PVCs that are in the committed
-// voter set.
+// markJoined removes the annotations of a recovery or a replacement from the PVCs that are in the committed voter set.
 func markJoined(ctx context.Context, api *kube.API, snap observed.Snapshot) error {
 	for id, c := range snap.Claims {
 		pending := c.Annotations[observed.AnnotationRecovers] != "" || c.Annotations[observed.AnnotationJoining] != ""
@@ -184,6 +200,7 @@ func markJoined(ctx context.Context, api *kube.API, snap observed.Snapshot) erro
 		}
 		changed := c.DeepCopy()
 		delete(changed.Annotations, observed.AnnotationRecovers)
+		delete(changed.Annotations, observed.AnnotationSuperseded)
 		delete(changed.Annotations, observed.AnnotationJoining)
 		if _, err := patchClaim(ctx, api, findings.Annotate, &c, changed); err != nil {
 			return err
