@@ -33,7 +33,8 @@ const (
 	// prevents a second recovery, and is removed once the new quorum has a leader.
 	AnnotationRecovers = "replication.highwater.dev/recovers-quorum"
 	// AnnotationSuperseded marks that PVC if the old quorum had a leader again before the new one started. The
-	// operator then never lets the new one start, also while it cannot reach the old one.
+	// operator then keeps the new one from starting, even while it cannot reach the old one, unless no other copy of the
+	// metadata remains.
 	AnnotationSuperseded = "replication.highwater.dev/recovery-superseded"
 	// AnnotationJoining marks the PVC that replaces a voter's volume, until the voter set has its directory ID. The
 	// status lists voters only by node ID, so without a quorum leader nothing else shows that the volume has no vote.
