@@ -206,7 +206,7 @@ func (h *harness) runScript(script []byte) (groups []*scriptedGroup) {
 	h.setTopics()
 	for pair := range slices.Chunk(script[:min(len(script)/2, fuzzedSteps)*2], 2) {
 		step, size, topics := pair[0]%steps, int(pair[1]), slices.Clone(h.topics)
-		limit := max(h.memory.Used(), h.memory.Capacity())
+		limit, excess := max(h.memory.Used(), h.memory.Capacity()), h.tenants.memoryOf(h.client.Principal).excess
 		switch step {
 		case stepCreateTopics:
 			for i := len(topics); i < min(size, fuzzedTopics); i++ {
@@ -232,7 +232,10 @@ func (h *harness) runScript(script []byte) (groups []*scriptedGroup) {
 				g.request(step, size)
 			}
 		}
-		// A failover and a rebalance may overdraw the pool. New metadata, which heartbeats pick up, may not.
+		// A failover and a rebalance may overdraw the pool. New metadata, which heartbeats pick up, may do so only by what is
+		// left of half the principal's allowance.
+		allowed := max(h.tenants.memoryOf(h.client.Principal).bytes/excessDivisor, minExcessBytes) / 2
+		limit += max(allowed-excess, 0)
 		if used := h.memory.Used(); used > limit && (step == stepHeartbeat || step == stepCreateTopics || step == stepGrowTopics) {
 			h.t.Errorf("step %d overdraws the pool by %d bytes", step, used-limit)
 		}
@@ -246,6 +249,7 @@ func FuzzGroupsRetainOnlyWhatIsCharged(f *testing.F) {
 	for _, script := range [][]byte{
 		{stepSubscribe, 16, stepCreateTopics, 16, stepGrowTopics, 57, stepHeartbeat, 0, stepRead, 0},
 		{stepSubscribe, 16, stepLeaveFree, 8, stepCreateTopics, 16, stepGrowTopics, 57, stepHeartbeat, 0},
+		{stepSubscribe, 48, stepLeaveFree, 48, stepCreateTopics, 57, stepHeartbeat, 0},
 		{stepSubscribeByRegex, 1, stepCreateTopics, 64, stepWait, 11, stepHeartbeat, 0, stepFailover, 0},
 		{stepCreateTopics, 64, stepSubscribe, 64, stepSubscribe, 1, stepLeave, 0, stepHeartbeat, 0},
 		{stepJoinClassic, 67, stepJoinClassic, 200, stepWait, 7, stepSyncClassic, 57, stepFailover, 0},
