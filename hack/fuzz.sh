@@ -8,12 +8,15 @@ label=$1 packages=("${@:2}")
 time=${FUZZTIME:-30s}
 output=$(mktemp)
 trap 'rm -f "$output"' EXIT
+fuzz() { go test -run '^$' -fuzz "^$name\$" -fuzztime "$time" -fuzzminimizetime 100x -parallel "${FUZZPARALLEL:-2}" "$package" >"$output" 2>&1; }
+# Go's fuzzing engine sometimes reports the end of -fuzztime as a failure. Such a run is repeated once.
+time_was_up() { grep -qx '    context deadline exceeded' "$output" && ! grep -q 'Failing input written' "$output"; }
 targets=0 failed=0 total=0
 for package in "${packages[@]}"; do
 	names=$(go test -list '^Fuzz' "$package" | grep '^Fuzz') || { echo "$label: no fuzz target in $package" >&2; exit 1; }
 	for name in $names; do
 		targets=$((targets + 1))
-		if go test -run '^$' -fuzz "^$name\$" -fuzztime "$time" -fuzzminimizetime 100x -parallel "${FUZZPARALLEL:-2}" "$package" >"$output" 2>&1; then
+		if fuzz || { time_was_up && fuzz; }; then
 			verdict=ok
 		else
 			verdict=FAILED failed=$((failed + 1))
