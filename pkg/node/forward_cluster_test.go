@@ -31,7 +31,8 @@ func TestDataNodePassesVoterChangesToTheLeader(t *testing.T) {
 	defer client.Close()
 	ask := func(req kmsg.Request) kmsg.Response {
 		t.Helper()
-		resp, err := client.Broker(0).RetriableRequest(ctx, req)
+		// The only seed is broker 0. As in Kafka, it is ready a moment before its own metadata lists it.
+		resp, err := client.SeedBrokers()[0].RetriableRequest(ctx, req)
 		if err != nil {
 			t.Fatal(err)
 		}
