@@ -183,6 +183,16 @@ func patchClaim(ctx context.Context, api *kube.API, v findings.Verb, c *observed
 	return done, err
 }
 
+// annotateClaim edits the annotations of a node's PVC, and updates the snapshot.
+func annotateClaim(ctx context.Context, api *kube.API, snap observed.Snapshot, id int32, edit func(annotations map[string]string)) error {
+	c := snap.Claims[id]
+	changed := c.DeepCopy()
+	edit(changed.Annotations)
+	_, err := patchClaim(ctx, api, findings.Annotate, &c, changed)
+	snap.Claims[id] = c
+	return err
+}
+
 // markFormatted records on the PVC that the cluster has seen the node with this directory. The mark outlives the pod,
 // the status and the operator.
 func markFormatted(ctx context.Context, api *kube.API, c observed.Claim) (observed.Claim, error) {

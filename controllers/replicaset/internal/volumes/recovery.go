@@ -11,7 +11,6 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/report"
@@ -164,12 +163,9 @@ func markSuperseded(ctx context.Context, api *kube.API, snap observed.Snapshot) 
 		if !recoverySuperseded(snap, c) || c.Annotations[observed.AnnotationSuperseded] != "" {
 			continue
 		}
-		changed := c.DeepCopy()
-		changed.Annotations[observed.AnnotationSuperseded] = "true"
-		if _, err := patchClaim(ctx, api, findings.Annotate, &c, changed); err != nil {
+		if err := annotateClaim(ctx, api, snap, id, func(a map[string]string) { a[observed.AnnotationSuperseded] = "true" }); err != nil {
 			return err
 		}
-		snap.Claims[id] = c
 	}
 	return nil
 }
@@ -199,14 +195,13 @@ func markJoined(ctx context.Context, api *kube.API, snap observed.Snapshot) erro
 		if !pending || !c.Formatted || !snap.Confirmed() || !slices.Contains(snap.State.Voters, observed.VoterOf(c.Identity)) {
 			continue
 		}
-		changed := c.DeepCopy()
-		delete(changed.Annotations, observed.AnnotationRecovers)
-		delete(changed.Annotations, observed.AnnotationSuperseded)
-		delete(changed.Annotations, observed.AnnotationJoining)
-		if _, err := patchClaim(ctx, api, findings.Annotate, &c, changed); err != nil {
+		if err := annotateClaim(ctx, api, snap, id, func(a map[string]string) {
+			delete(a, observed.AnnotationRecovers)
+			delete(a, observed.AnnotationSuperseded)
+			delete(a, observed.AnnotationJoining)
+		}); err != nil {
 			return err
 		}
-		snap.Claims[id] = c
 	}
 	return nil
 }

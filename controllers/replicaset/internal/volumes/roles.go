@@ -4,7 +4,6 @@ import (
 	"context"
 	"strconv"
 
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 )
@@ -16,12 +15,10 @@ func recordVoters(ctx context.Context, api *kube.API, snap observed.Snapshot) er
 		if !exists || !node.Role.HoldsData() || c.LastRanAsVoter() == node.Role.Votes() {
 			continue
 		}
-		changed := c.DeepCopy()
-		changed.Annotations[observed.AnnotationVoter] = strconv.FormatBool(node.Role.Votes())
-		if _, err := patchClaim(ctx, api, findings.Annotate, &c, changed); err != nil {
+		votes := strconv.FormatBool(node.Role.Votes())
+		if err := annotateClaim(ctx, api, snap, node.ID, func(a map[string]string) { a[observed.AnnotationVoter] = votes }); err != nil {
 			return err
 		}
-		snap.Claims[node.ID] = c
 	}
 	return nil
 }
