@@ -170,6 +170,44 @@ var _ = Describe("A connection without Maintenance", func() {
 	})
 })
 
+// supersedeRecovery lets the old majority return while a voter recovers the quorum, and then lose its leader again.
+func (f *fixture) supersedeRecovery(ctx context.Context, mode hwv1alpha1.QuorumMode, voter int32) {
+	GinkgoHelper()
+	restored := voter + 1
+	f.start(ctx, func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Quorum.Mode = mode })
+	f.topic("a", []int32{0, 1, 2})
+	f.cluster.Lose(cluster.NoLeader, time.Now().Add(-time.Hour))
+	lost := directoryOf(f.claim(ctx, voter)).String()
+	f.loseVolume(ctx, voter)
+	backup := f.backUpAndRemoveClaim(ctx, restored)
+	f.removePod(ctx, podName(restored))
+	f.annotate(ctx, hwv1alpha1.AnnotationRecoverQuorum, lost)
+	f.awaitNewPod(ctx, voter)
+
+	Expect(api.Create(ctx, backup)).To(Succeed())
+	f.awaitNewPod(ctx, restored)
+	f.cluster.Follow(ident.NodeID(restored), 1<<20)
+	f.eventuallyVolumeLost(ctx, "has elected a leader again: delete its new PVC data-"+podName(voter))
+	f.eventuallySet(ctx, hwv1alpha1.ConditionStalled, metav1.ConditionTrue, hwv1alpha1.ReasonActionRequired)
+
+	By("not starting a second quorum from the recovered metadata, even during an election in the old one")
+	f.cluster.Opened(ident.NodeID(voter), directoryOf(f.claim(ctx, voter)))
+	f.cluster.Lose(cluster.NoLeader, time.Now())
+	f.eventuallySet(ctx, hwv1alpha1.ReplicaSetQuorumAvailable, metav1.ConditionFalse, hwv1alpha1.ReasonNoLeader)
+	f.settle(ctx)
+	Expect(f.pods(ctx)[podName(voter)].Annotations).To(HaveKey(specs.AnnotationFormatPermit))
+	f.eventuallySet(ctx, hwv1alpha1.ConditionStalled, metav1.ConditionTrue, hwv1alpha1.ReasonActionRequired)
+}
+
+var _ = DescribeTable("A superseded quorum recovery resumes when its annotation is removed", func(ctx SpecContext, mode hwv1alpha1.QuorumMode, voter int32) {
+	f := newFixture(ctx)
+	f.supersedeRecovery(ctx, mode, voter)
+	change(ctx, f.claim(ctx, voter), func(c *corev1.PersistentVolumeClaim) {
+		delete(c.Annotations, "replication.highwater.dev/recovery-superseded")
+	})
+	f.formatted(ctx, voter)
+}, Entry("in Combined mode", hwv1alpha1.QuorumCombined, int32(0)), Entry("in Dedicated mode", hwv1alpha1.QuorumDedicated, int32(1000)))
+
 var _ = Describe("Recovering a Combined quorum", func() {
 	It("needs separate consent to lose the recovering broker's only copies", func(ctx SpecContext) {
 		f := newFixture(ctx)
@@ -221,30 +259,7 @@ var _ = Describe("Recovering a Combined quorum", func() {
 
 	It("lets the recovering voter rejoin if the old majority returns", func(ctx SpecContext) {
 		f := newFixture(ctx)
-		f.start(ctx, func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Quorum.Mode = hwv1alpha1.QuorumCombined })
-		f.topic("a", []int32{0, 1, 2})
-		f.cluster.Lose(cluster.NoLeader, time.Now().Add(-time.Hour))
-		lost := directoryOf(f.claim(ctx, 0)).String()
-		f.loseVolume(ctx, 0)
-		backup := f.backUpAndRemoveClaim(ctx, 1)
-		f.removePod(ctx, "logs-1")
-		f.annotate(ctx, hwv1alpha1.AnnotationRecoverQuorum, lost)
-		f.awaitNewPod(ctx, 0)
-
-		Expect(api.Create(ctx, backup)).To(Succeed())
-		f.awaitNewPod(ctx, 1)
-		f.cluster.Follow(1, 1<<20)
-		f.eventuallyVolumeLost(ctx, "has elected a leader again: delete its new PVC data-logs-0")
-		f.eventuallySet(ctx, hwv1alpha1.ConditionStalled, metav1.ConditionTrue, hwv1alpha1.ReasonActionRequired)
-
-		By("not starting a second quorum from the recovered metadata, even during an election in the old one")
-		f.cluster.Opened(0, directoryOf(f.claim(ctx, 0)))
-		f.cluster.Lose(cluster.NoLeader, time.Now())
-		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetQuorumAvailable, metav1.ConditionFalse, hwv1alpha1.ReasonNoLeader)
-		f.settle(ctx)
-		Expect(f.pods(ctx)["logs-0"].Annotations).To(HaveKey(specs.AnnotationFormatPermit))
-		f.eventuallySet(ctx, hwv1alpha1.ConditionStalled, metav1.ConditionTrue, hwv1alpha1.ReasonActionRequired)
-
+		f.supersedeRecovery(ctx, hwv1alpha1.QuorumCombined, 0)
 		f.cluster.Follow(1, 1<<20)
 		f.cluster.Fence(0, true)
 		f.cluster.ISR("a", 0, 1, 1, 2)
