@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/highwater-io/highwater/controllers/internal/isrexits"
 	"github.com/highwater-io/highwater/internal/mtls"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodefact"
@@ -202,7 +203,7 @@ func (l *live) observe(ctx context.Context) {
 func (l *live) follow(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	run := &following{live: l}
+	run := &following{live: l, exits: &isrexits.Log{}}
 	o, err := observer.New(observer.Config{
 		Bootstrap: l.voterAddresses,
 		Latency:   l.latency,
@@ -239,25 +240,31 @@ func (l *live) voterAddresses() []string {
 // following is one reading of the log, from its start.
 type following struct {
 	live *live
-	done bool // caught up once; guarded by live.mu
+	// live.mu guards the other fields.
+	done  bool // caught up once
+	exits *isrexits.Log
 }
 
 func (f *following) caughtUp(o *observer.Observer) {
 	f.live.mu.Lock()
 	f.done = true
-	f.live.state.Image, f.live.state.Voters = o.Image(), voterSet(o.Voters())
+	f.live.state.Image, f.live.state.Voters, f.live.state.Exits = o.Image(), voterSet(o.Voters()), f.exits
 	f.live.mu.Unlock()
 	f.live.notify(Change{ReplicaSet: f.live.replicaSet, Everything: true})
 }
 
 func (f *following) step(s observer.Step) {
 	f.live.mu.Lock()
+	if s.Snapshot {
+		f.exits = &isrexits.Log{}
+	}
+	f.exits.Add(s.Delta, s.New) // The first catch-up has the exits from while no operator ran.
 	if !f.done {
 		f.live.mu.Unlock()
 		return
 	}
 	f.live.state = f.live.state.WithElections(s.Delta)
-	f.live.state.Image = s.New
+	f.live.state.Image, f.live.state.Exits = s.New, f.exits
 	if s.VotersChanged {
 		f.live.state.Voters = voterSet(s.Voters)
 	}

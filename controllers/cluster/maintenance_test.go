@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/controllers/internal/isrexits"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/quorum/observer"
 )
@@ -112,7 +113,7 @@ func TestUnknownHighWatermarkIsReplacedByTheLogEndOffset(t *testing.T) {
 
 func TestImagePositionAdvancesWithRecordsThatChangeNothing(t *testing.T) {
 	loader := metadata.NewLoader(metadata.Empty(), 0)
-	run := &following{live: &live{notify: func(Change) { t.Error("unexpected change") }}, done: true}
+	run := &following{live: &live{notify: func(Change) { t.Error("unexpected change") }}, done: true, exits: &isrexits.Log{}}
 	for _, b := range []metadata.Batch{
 		{BaseOffset: 0, LastOffset: 1, Epoch: 1}, // A control batch has no metadata records.
 		{BaseOffset: 2, LastOffset: 2, Epoch: 1, Records: []metadata.Record{&metadata.NoOpRecord{}}},

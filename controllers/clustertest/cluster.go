@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/internal/isrexits"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodefact"
@@ -21,6 +22,7 @@ type Cluster struct {
 	state   cluster.State
 	image   *metadata.Image
 	offset  ident.Offset
+	exits   isrexits.Log
 	targets []cluster.Target
 	open    map[*connection]struct{}
 	facts   *cluster.FactBook
@@ -145,7 +147,7 @@ func (c *Cluster) Refuse(err error) {
 // Follow lets a voter lead, and the operator read the metadata.
 func (c *Cluster) Follow(leader ident.NodeID, epoch ident.Epoch) {
 	c.mu.Lock()
-	c.state = cluster.State{Image: c.image, Leader: leader, Epoch: epoch, Reach: cluster.Following, Since: time.Now(), Voters: c.voterSet()}
+	c.state = cluster.State{Image: c.image, Leader: leader, Epoch: epoch, Reach: cluster.Following, Since: time.Now(), Voters: c.voterSet(), Exits: &c.exits}
 	c.quorum.Leader = leader
 	c.mu.Unlock()
 	c.tell(nil, true)
@@ -286,6 +288,7 @@ func (c *Cluster) Commit(records ...metadata.Record) {
 		c.offset++
 	}
 	c.image = delta.Image(c.offset, max(c.state.Epoch, 1))
+	c.exits.Add(delta, c.image)
 	if c.state.Reach == cluster.Following {
 		c.state = c.state.WithElections(delta)
 		c.state.Image = c.image

@@ -35,7 +35,8 @@ func events(before, after *hwv1alpha1.PartitionStatus, partition *metadata.Parti
 		}
 	} else {
 		moveStartEvents(before, after, partition, f.now.Time, add)
-		if joined := withoutFlapping(without(after.ISR, before.ISR), after.Replicas); len(joined) > 0 {
+		stayed := without(before.ISR, undoneShrinkEvents(before, after, f, add))
+		if joined := withoutFlapping(without(after.ISR, stayed), after.Replicas); len(joined) > 0 {
 			add(hwv1alpha1.EventISRExpanded, false, epoch, "ISR is [%s]: %s joined", list(after.ISR), brokerList(joined))
 		}
 		slowLeaderEvent(before, after, f, add)
@@ -50,9 +51,14 @@ func events(before, after *hwv1alpha1.PartitionStatus, partition *metadata.Parti
 	case is && !was:
 		add(hwv1alpha1.EventUnderMinISR, true, epoch, "ISR is [%s] and minInSyncReplicas is %d: writes with acks=all are rejected", list(after.ISR), *after.MinInSyncReplicas)
 	case was && !is:
-		add(hwv1alpha1.EventMinISRRestored, false, epoch, "ISR is [%s] and minInSyncReplicas is %d: writes with acks=all are accepted again", list(after.ISR), *after.MinInSyncReplicas)
+		minISRRestoredEvent(after, add)
 	}
 	return all
+}
+
+func minISRRestoredEvent(after *hwv1alpha1.PartitionStatus, add eventAdder) {
+	add(hwv1alpha1.EventMinISRRestored, false, fmt.Sprint(*after.PartitionEpoch),
+		"ISR is [%s] and minInSyncReplicas is %d: writes with acks=all are accepted again", list(after.ISR), *after.MinInSyncReplicas)
 }
 
 // underMinISR uses the last known ISR, because MinISRSatisfied is Unknown while the quorum is unavailable.

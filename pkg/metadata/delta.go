@@ -24,6 +24,7 @@ type Delta struct {
 	principals   []string // with repetitions
 	otherChanges bool
 	elections    []Election
+	exits        []ISRExit
 
 	// filling: the delta loads a snapshot, and says nothing of what changed; see loading.
 	filling bool

@@ -19,6 +19,7 @@ func (d *Delta) registerBroker(r *RegisterBrokerRecord) {
 func (d *Delta) putBroker(b *Broker) {
 	d.brokers[b.ID] = struct{}{}
 	d.next.brokers = d.next.brokers.set(b.ID, b)
+	d.explainExits(b)
 }
 
 func (d *Delta) unregisterBroker(r *UnregisterBrokerRecord) {

@@ -85,7 +85,9 @@ func (d *Delta) changePartition(r *PartitionChangeRecord) error {
 	if err != nil {
 		return err
 	}
-	d.noteElection(ident.TopicPartition{Topic: r.TopicID, Index: r.PartitionID}, old, changed)
+	id := ident.TopicPartition{Topic: r.TopicID, Index: r.PartitionID}
+	d.noteElection(id, old, changed)
+	d.noteExits(id, old, changed)
 	d.putPartition(t, r.PartitionID, changed)
 	return nil
 }

@@ -44,7 +44,7 @@ func TestAllocationsOfOnePartitionsChangeGrowWithTheLogarithm(t *testing.T) {
 		im := imageOf(t, s)
 		topic := 0
 		return bigcluster.Spent(500, func() {
-			im = shrink(t, im, topic%s.Topics)
+			shrink(t, im, topic%s.Topics) // On the same image, so that a topic's second turn also shrinks an ISR.
 			topic += 7
 		})
 	}

@@ -33,8 +33,9 @@ var statusMutants = []struct {
 		From: "placementDelay = 15 * time.Minute", To: "placementDelay = 0",
 	}},
 	{"shutdown-as-fencing", `ISR cause is wrong .* NodeFenced, .*\[NodeShuttingDown\]`, overlay.Edit{
-		File: "controllers/partition/status.go",
-		From: "registered && (broker.InControlledShutdown ||", To: "registered && !broker.Fenced && (broker.InControlledShutdown ||",
+		File: "controllers/partition/replica.go",
+		From: `case exitReason(exit) != "":`,
+		To:   `case registered && broker.Fenced: next.Reason = hwv1alpha1.ReasonNodeFenced; case exitReason(exit) != "":`,
 	}},
 	{"flapping-delays-min-isr", "MinISRSatisfied is wrong .* writes are accepted", overlay.Edit{
 		File: "controllers/partition/flapping.go",

@@ -124,7 +124,7 @@ func (f *follower) install(id metadata.SnapshotID, image *metadata.Image, header
 	if f.target == ident.UnknownOffset {
 		f.target = f.highWatermark
 	}
-	f.tell(Step{Old: old, New: image, Delta: metadata.Compare(old, image)})
+	f.tell(Step{Old: old, New: image, Delta: metadata.Compare(old, image), Snapshot: true})
 }
 
 func (f *follower) tell(s Step) {

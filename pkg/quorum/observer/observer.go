@@ -30,6 +30,8 @@ type Step struct {
 	Old, New *metadata.Image
 	// Delta says what changed. It belongs to the consumer.
 	Delta *metadata.Delta
+	// Snapshot means that New comes from a snapshot, so Delta lacks the elections and ISR exits since Old.
+	Snapshot bool
 	// Voters is the voter set as of New, nil while none was read; it is not to be changed. VotersChanged says that this
 	// step brought it.
 	Voters        []Voter
