@@ -199,12 +199,16 @@ func (f *fixture) supersedeRecovery(ctx context.Context, mode hwv1alpha1.QuorumM
 	f.eventuallySet(ctx, hwv1alpha1.ConditionStalled, metav1.ConditionTrue, hwv1alpha1.ReasonActionRequired)
 }
 
-var _ = DescribeTable("A superseded quorum recovery resumes when its annotation is removed", func(ctx SpecContext, mode hwv1alpha1.QuorumMode, voter int32) {
+var _ = DescribeTable("A superseded quorum recovery starts over on a new volume", func(ctx SpecContext, mode hwv1alpha1.QuorumMode, voter int32) {
 	f := newFixture(ctx)
 	f.supersedeRecovery(ctx, mode, voter)
-	change(ctx, f.claim(ctx, voter), func(c *corev1.PersistentVolumeClaim) {
-		delete(c.Annotations, "replication.highwater.dev/recovery-superseded")
-	})
+	f.eventuallyVolumeLost(ctx, "delete pod "+podName(voter)+" too, and start another recovery")
+	superseded := directoryOf(f.claim(ctx, voter)).String()
+	f.loseVolume(ctx, voter+1)
+	f.loseVolume(ctx, voter)
+	f.eventuallyVolumeLost(ctx, hwv1alpha1.AnnotationRecoverQuorum+"="+superseded)
+	f.annotate(ctx, hwv1alpha1.AnnotationRecoverQuorum, superseded)
+	Expect(f.awaitNewPod(ctx, voter).Spec.Containers[0].Command).To(ContainElement(HavePrefix("--recover-quorum-from=")))
 	f.formatted(ctx, voter)
 }, Entry("in Combined mode", hwv1alpha1.QuorumCombined, int32(0)), Entry("in Dedicated mode", hwv1alpha1.QuorumDedicated, int32(1000)))
 
