@@ -74,6 +74,16 @@ var _ = Describe("ISR changes while the operator cannot reach the quorum", func(
 		Expect(events(ctx, hwv1alpha1.EventMinISRRestored)).To(HaveLen(1))
 	})
 
+	It("reports a min-ISR violation whose cause is still out of sync", func(ctx SpecContext) {
+		disconnected(ctx, func() {
+			isr(0, 2)
+			isr(0)
+			isr(0, 1)
+		})
+		Expect(events(ctx, hwv1alpha1.EventUnderMinISR)).To(ConsistOf(HavePrefix("ISR was [0] ")))
+		Expect(events(ctx, hwv1alpha1.EventMinISRRestored)).To(ConsistOf(HavePrefix("ISR is [0, 1] ")))
+	})
+
 	It("shows the new reason of a replica that rejoined and left again", func(ctx SpecContext) {
 		restartBroker2(ctx)
 		f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionInSync, metav1.ConditionFalse, hwv1alpha1.ReasonNodeShuttingDown)

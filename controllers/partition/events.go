@@ -39,6 +39,7 @@ func events(before, after *hwv1alpha1.PartitionStatus, partition *metadata.Parti
 		if joined := withoutFlapping(without(after.ISR, stayed), after.Replicas); len(joined) > 0 {
 			add(hwv1alpha1.EventISRExpanded, false, epoch, "ISR is [%s]: %s joined", list(after.ISR), brokerList(joined))
 		}
+		undoneViolationEvents(before, after, f, add)
 		slowLeaderEvent(before, after, f, add)
 		leaderEvents(before, after, partition, f.state.LossyElection(f.key()), add)
 		moveEndEvents(before, after, partition, f.now.Time, add)

@@ -25,8 +25,8 @@ func replicaStatus(f facts, partition *metadata.Partition, id ident.NodeID) hwv1
 			next.State = hwv1alpha1.ReplicaOffline
 		}
 	}
-	before := replicaOf(f.p.Status.Replicas, next.ID)
-	if before != nil && before.State == next.State {
+	before, exit := replicaOf(f.p.Status.Replicas, next.ID), f.lastExit(partition, next.ID)
+	if before != nil && before.State == next.State && !f.unreported(exit) {
 		next.Since = before.Since
 	}
 	next.Damage = damageOf(f, partition, id, before)
@@ -34,7 +34,7 @@ func replicaStatus(f facts, partition *metadata.Partition, id ident.NodeID) hwv1
 		return next
 	}
 	_, dirOffline := f.told.LogDirOffline(f.state.Image, id)
-	after, exit := int32(-1), f.lastExit(partition, next.ID)
+	after := int32(-1)
 	if before != nil {
 		left := inSync(before.State) || f.unreported(exit) // It may have rejoined and left again.
 		// The quorum fences a node that has lost its directory, and the node may report that later.
@@ -90,9 +90,11 @@ func inSync(state hwv1alpha1.ReplicaState) bool {
 	return state == hwv1alpha1.ReplicaInSync || state == hwv1alpha1.ReplicaRemoving
 }
 
-// exitReason is empty if the broker continued to serve.
+// exitReason is empty if the metadata does not show the cause, as for lag.
 func exitReason(exit metadata.ISRExit) string {
 	switch {
+	case exit.Corrupt:
+		return hwv1alpha1.ReasonReplicaDamaged
 	case exit.InControlledShutdown:
 		return hwv1alpha1.ReasonNodeShuttingDown
 	case exit.Fenced:

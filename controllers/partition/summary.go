@@ -26,7 +26,7 @@ const (
 	summaryWindow = 10 * time.Second
 )
 
-// summarized are the reasons whose content the Partition's status also shows. Possible data loss, corruption and problems
+// summarized are the reasons that a broker's failure or a rebalance causes on many Partitions. Possible data loss, corruption and problems
 // with a spec always get an event of their own.
 var summarized = []string{
 	hwv1alpha1.EventISRShrunk, hwv1alpha1.EventISRExpanded, hwv1alpha1.EventISRFlapping, hwv1alpha1.EventISRSettled,

@@ -12,31 +12,31 @@ import (
 // undoneShrinkEvents reports the replicas that left the ISR and rejoined it between two statuses, and returns them. Only
 // the metadata log shows those exits.
 func undoneShrinkEvents(before, after *hwv1alpha1.PartitionStatus, f *facts, add eventAdder) (rejoined []int32) {
-	exits := slices.DeleteFunc(f.state.Exits.Until(f.key(), *after.PartitionEpoch), func(exit metadata.ISRExit) bool {
+	exits := slices.DeleteFunc(f.unreportedExits(after), func(exit metadata.ISRExit) bool {
 		r := replicaOf(after.Replicas, int32(exit.Replica))
-		return !f.unreported(exit) || r == nil || !inSync(r.State) || r.Flapping != nil
+		return r == nil || !inSync(r.State) || r.Flapping != nil
 	})
 	var left []string
 	for i, exit := range exits {
 		rejoined = append(rejoined, int32(exit.Replica))
 		left = append(left, fmt.Sprintf("broker %d left%s", exit.Replica, why(f.atExit(exit))))
 		if i+1 == len(exits) || exits[i+1].PartitionEpoch != exit.PartitionEpoch {
-			// The key matches shrinkEvent's, which an operator may have written before it failed to write the status.
+			// If shrinkEvent reported this change alone before a status write failed, the same key avoids a repeat.
 			add(hwv1alpha1.EventISRShrunk, true, fmt.Sprint(exit.PartitionEpoch), "ISR was [%s]: %s", list(exit.ISR), strings.Join(left, "; "))
 			left = nil
 		}
 	}
-	undoneViolationEvents(before, after, exits, add)
 	return rejoined
 }
 
-// undoneViolationEvents reports that one of the exits put the partition below min ISR, if neither status shows it.
-func undoneViolationEvents(before, after *hwv1alpha1.PartitionStatus, exits []metadata.ISRExit, add eventAdder) {
+// undoneViolationEvents reports that an exit put the partition below min ISR, if neither status shows it.
+func undoneViolationEvents(before, after *hwv1alpha1.PartitionStatus, f *facts, add eventAdder) {
 	minISR := *after.MinInSyncReplicas
 	// If min ISR has changed, it is unknown which value applied at the time.
 	if underMinISR(before) || underMinISR(after) || before.MinInSyncReplicas == nil || *before.MinInSyncReplicas != minISR {
 		return
 	}
+	exits := f.unreportedExits(after)
 	if i := slices.IndexFunc(exits, func(exit metadata.ISRExit) bool { return len(exit.ISR) < int(minISR) }); i >= 0 {
 		add(hwv1alpha1.EventUnderMinISR, true, fmt.Sprint(exits[i].PartitionEpoch),
 			"ISR was [%s] and minInSyncReplicas is %d: writes with acks=all were rejected", list(exits[i].ISR), minISR)
@@ -44,7 +44,11 @@ func undoneViolationEvents(before, after *hwv1alpha1.PartitionStatus, exits []me
 	}
 }
 
-// atExit returns the reason and the lag that a replica's status would have shown after an exit.
+func (f facts) unreportedExits(after *hwv1alpha1.PartitionStatus) []metadata.ISRExit {
+	return slices.DeleteFunc(f.state.Exits.Until(f.key(), *after.PartitionEpoch), func(exit metadata.ISRExit) bool { return !f.unreported(exit) })
+}
+
+// atExit returns the reason and the lag of an exit, as far as the metadata log and the leader have reported them.
 func (f facts) atExit(exit metadata.ISRExit) (r hwv1alpha1.ReplicaStatus) {
 	if fact, found := f.told.Shrink(f.key(), exit.Replica, exit.PartitionEpoch-1, exit.PartitionEpoch); found {
 		setLag(&r, fact)

@@ -25,6 +25,7 @@ type Delta struct {
 	otherChanges bool
 	elections    []Election
 	exits        []ISRExit
+	batchExits   int // index in exits at which the Loader's current batch began
 
 	// filling: the delta loads a snapshot, and says nothing of what changed; see loading.
 	filling bool

@@ -16,6 +16,8 @@ type ISRExit struct {
 	// Fenced and InControlledShutdown are the state of the replica's broker when it left. Both are false for a broker that
 	// continued to serve.
 	Fenced, InControlledShutdown bool
+	// Corrupt means that the replica was in ident.LostDirectory.
+	Corrupt bool
 }
 
 // ISRExits returns the exits among the replayed records in log order, including those that a later record undid. A
@@ -27,7 +29,8 @@ func (d *Delta) noteExits(id ident.TopicPartition, old, next *Partition) {
 		if d.filling || slices.Contains(next.ISR, replica) || !slices.Contains(next.Replicas, replica) {
 			continue
 		}
-		exit := ISRExit{Partition: id, Replica: replica, PartitionEpoch: next.PartitionEpoch, ISR: next.ISR}
+		directory, _ := next.Directory(replica)
+		exit := ISRExit{Partition: id, Replica: replica, PartitionEpoch: next.PartitionEpoch, ISR: next.ISR, Corrupt: directory == ident.LostDirectory}
 		if b, registered := d.next.brokers.get(replica); registered {
 			exit.Fenced, exit.InControlledShutdown = b.Fenced, b.InControlledShutdown
 		}
@@ -36,9 +39,9 @@ func (d *Delta) noteExits(id ident.TopicPartition, old, next *Partition) {
 }
 
 // explainExits applies a broker's new state to the exits that lead up to it. The controller takes a broker out of its
-// ISRs first and fences it afterwards, in the same batch.
+// ISRs first and fences it afterwards, in the same batch. Exits in earlier batches had other causes.
 func (d *Delta) explainExits(b *Broker) {
-	for i := len(d.exits) - 1; i >= 0; i-- {
+	for i := len(d.exits) - 1; i >= d.batchExits; i-- {
 		exit := &d.exits[i]
 		if exit.Replica != b.ID || exit.Fenced || exit.InControlledShutdown {
 			return

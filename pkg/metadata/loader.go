@@ -42,6 +42,7 @@ func (l *Loader) Load(b Batch) error {
 	if b.BaseOffset != l.next {
 		return misfit("the next batch begins at offset %d, want %d", b.BaseOffset, l.next)
 	}
+	l.delta.batchExits = len(l.delta.exits)
 	for i, r := range b.Records {
 		offset := b.BaseOffset + ident.Offset(i)
 		if err := l.load(offset, r); err != nil {
