@@ -84,6 +84,14 @@ var _ = Describe("ISR changes while the operator cannot reach the quorum", func(
 		Expect(events(ctx, hwv1alpha1.EventMinISRRestored)).To(ConsistOf(HavePrefix("ISR is [0, 1] ")))
 	})
 
+	It("does not take a later fencing for the cause of an exit", func(ctx SpecContext) {
+		disconnected(ctx, func() {
+			isr(0, 1)
+			f.cluster.Fence(2, true)
+		})
+		Eventually(func() []string { return events(ctx, hwv1alpha1.EventISRShrunk) }).Should(ConsistOf("ISR is [0, 1]: broker 2 left, OutOfSync"))
+	})
+
 	It("shows the new reason of a replica that rejoined and left again", func(ctx SpecContext) {
 		restartBroker2(ctx)
 		f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionInSync, metav1.ConditionFalse, hwv1alpha1.ReasonNodeShuttingDown)

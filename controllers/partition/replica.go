@@ -9,8 +9,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/nodefact"
 )
 
-// replicaStatus returns a replica's state and, if it is out of sync, why it left. What nodes report takes precedence over
-// its broker's state: a follower that lagged and was fenced afterwards left because it lagged.
+// replicaStatus returns a replica's state and, if it is out of sync, why it left. Later events do not change the reason:
+// a follower that lagged and was fenced afterwards left because it lagged.
 func replicaStatus(f facts, partition *metadata.Partition, id ident.NodeID) hwv1alpha1.ReplicaStatus {
 	next := hwv1alpha1.ReplicaStatus{ID: int32(id), State: hwv1alpha1.ReplicaInSync, Since: f.now}
 	broker, registered := f.state.Image.Broker(id)
@@ -48,7 +48,7 @@ func replicaStatus(f facts, partition *metadata.Partition, id ident.NodeID) hwv1
 			after = *f.p.Status.PartitionEpoch
 		}
 	}
-	if next.Damage != nil {
+	if next.Damage != nil && exitReason(exit) == "" {
 		next.Reason = hwv1alpha1.ReasonReplicaDamaged
 		return next
 	}
@@ -59,7 +59,7 @@ func replicaStatus(f facts, partition *metadata.Partition, id ident.NodeID) hwv1
 	switch {
 	case dirOffline:
 		next.Reason = hwv1alpha1.ReasonLogDirOffline
-	case exitReason(exit) != "":
+	case exit.PartitionEpoch > 0: // The cases below infer the cause of an unknown exit from the broker's current state.
 		next.Reason = exitReason(exit)
 	case registered && (broker.InControlledShutdown || f.restartedUnobserved(broker, before)):
 		next.Reason = hwv1alpha1.ReasonNodeShuttingDown // A controlled shutdown ends with fencing.
@@ -77,8 +77,7 @@ func setLag(r *hwv1alpha1.ReplicaStatus, fact nodefact.Fact) {
 }
 
 // restartedUnobserved reports whether the pod of an in-sync replica was deleted and its broker has registered again since
-// the stored status. The new registration has replaced the one that showed whether the broker shut down or crashed. This
-// decides the reason only if a snapshot has also replaced the exit in the metadata log.
+// the stored status. The new registration has replaced the one that showed whether the broker shut down or crashed.
 func (f facts) restartedUnobserved(broker *metadata.Broker, r *hwv1alpha1.ReplicaStatus) bool {
 	stored := f.p.Status.AsOf
 	return stored != nil && broker.Epoch > stored.Offset && r != nil && inSync(r.State) && slices.Contains(f.restarting, r.ID) &&
