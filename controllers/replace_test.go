@@ -202,7 +202,7 @@ func (f *fixture) supersedeRecovery(ctx context.Context, mode hwv1alpha1.QuorumM
 var _ = DescribeTable("A superseded quorum recovery starts over on a new volume", func(ctx SpecContext, mode hwv1alpha1.QuorumMode, voter int32) {
 	f := newFixture(ctx)
 	f.supersedeRecovery(ctx, mode, voter)
-	f.eventuallyVolumeLost(ctx, "delete this PVC and pod "+podName(voter)+", and start another recovery")
+	f.eventuallyVolumeLost(ctx, "back up this PVC, delete it and pod "+podName(voter)+", and start another recovery")
 	superseded := directoryOf(f.claim(ctx, voter)).String()
 	f.loseVolume(ctx, voter+1)
 	Eventually(func() []corev1.Container { return f.pods(ctx)[podName(voter)].Spec.Containers }).Should(ContainElement(HaveField("Command",

@@ -48,7 +48,8 @@ func replicaStatus(f facts, partition *metadata.Partition, id ident.NodeID) hwv1
 			after = *f.p.Status.PartitionEpoch
 		}
 	}
-	if next.Damage != nil && exitReason(exit) == "" {
+	known := exit.PartitionEpoch > 0 // Otherwise the cause is inferred from the current state.
+	if exit.Corrupt || !known && next.Damage != nil {
 		next.Reason = hwv1alpha1.ReasonReplicaDamaged
 		return next
 	}
@@ -59,7 +60,7 @@ func replicaStatus(f facts, partition *metadata.Partition, id ident.NodeID) hwv1
 	switch {
 	case dirOffline:
 		next.Reason = hwv1alpha1.ReasonLogDirOffline
-	case exit.PartitionEpoch > 0: // The cases below infer the cause of an unknown exit from the broker's current state.
+	case known:
 		next.Reason = exitReason(exit)
 	case registered && (broker.InControlledShutdown || f.restartedUnobserved(broker, before)):
 		next.Reason = hwv1alpha1.ReasonNodeShuttingDown // A controlled shutdown ends with fencing.

@@ -25,6 +25,7 @@ func (d *Delta) putBroker(b *Broker) {
 func (d *Delta) unregisterBroker(r *UnregisterBrokerRecord) {
 	d.brokers[r.BrokerID] = struct{}{}
 	d.next.brokers = d.next.brokers.delete(r.BrokerID)
+	d.explainExits(&Broker{ID: r.BrokerID, Fenced: true})
 }
 
 // changeBroker applies a change to the registration of that very epoch.

@@ -14,7 +14,7 @@ type ISRExit struct {
 	PartitionEpoch int32
 	ISR            []ident.NodeID
 	// Fenced and InControlledShutdown are the state of the replica's broker when it left. Both are false for a broker that
-	// continued to serve.
+	// continued to serve. An unregistered broker counts as fenced.
 	Fenced, InControlledShutdown bool
 	// Corrupt means that the replica was in ident.LostDirectory.
 	Corrupt bool
@@ -31,9 +31,8 @@ func (d *Delta) noteExits(id ident.TopicPartition, old, next *Partition) {
 		}
 		directory, _ := next.Directory(replica)
 		exit := ISRExit{Partition: id, Replica: replica, PartitionEpoch: next.PartitionEpoch, ISR: next.ISR, Corrupt: directory == ident.LostDirectory}
-		if b, registered := d.next.brokers.get(replica); registered {
-			exit.Fenced, exit.InControlledShutdown = b.Fenced, b.InControlledShutdown
-		}
+		b, registered := d.next.brokers.get(replica)
+		exit.Fenced, exit.InControlledShutdown = !registered || b.Fenced, registered && b.InControlledShutdown
 		d.exits = append(d.exits, exit)
 	}
 }

@@ -32,6 +32,7 @@ func TestISRExitsKeepTheBrokerStateOfTheirTime(t *testing.T) {
 		"restarted after a shutdown":  {[]Record{shutDown, isr(1, 2), fence, restarted}, nil, &ISRExit{InControlledShutdown: true}},
 		"another broker was fenced":   {[]Record{isr(1, 2), &BrokerRegistrationChangeRecord{BrokerID: 2, Fenced: Fence}}, nil, &ISRExit{}},
 		"lagged and was fenced later": {[]Record{isr(1, 2)}, []Record{fence}, &ISRExit{}},
+		"unregistered":                {[]Record{isr(1, 2), &UnregisterBrokerRecord{BrokerID: 3}}, nil, &ISRExit{Fenced: true}},
 		"corrupt":                     {[]Record{corrupt}, nil, &ISRExit{Corrupt: true}},
 		"reassigned":                  {[]Record{reassigned}, nil, nil},
 	} {

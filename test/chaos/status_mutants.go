@@ -34,8 +34,8 @@ var statusMutants = []struct {
 	}},
 	{"shutdown-as-fencing", `ISR cause is wrong .* NodeFenced, .*\[NodeShuttingDown\]`, overlay.Edit{
 		File: "controllers/partition/replica.go",
-		From: "case exit.PartitionEpoch > 0:",
-		To:   "case registered && broker.Fenced: next.Reason = hwv1alpha1.ReasonNodeFenced; case exit.PartitionEpoch > 0:",
+		From: "case known:",
+		To:   "case registered && broker.Fenced: next.Reason = hwv1alpha1.ReasonNodeFenced; case known:",
 	}},
 	{"flapping-delays-min-isr", "MinISRSatisfied is wrong .* writes are accepted", overlay.Edit{
 		File: "controllers/partition/flapping.go",

@@ -145,7 +145,8 @@ func RecoveryObstacle(snap observed.Snapshot, c observed.Claim) string {
 		return fmt.Sprintf("voter %d cannot recover the quorum because no other node has the cluster's metadata: restore all other PVCs that you can, together", c.NodeID)
 	case recoverySuperseded(snap, c) && c.DeletionTimestamp.IsZero():
 		return fmt.Sprintf("voter %d must not start a new quorum, because the old one has elected a leader again: delete its new PVC %s, so that it rejoins on an empty volume. "+
-			"If the old quorum has since been lost for good, first delete the lost nodes' PVCs and pods. Only if this message remains, delete this PVC and pod %s, and start another recovery",
+			"If the old quorum has since been lost for good, first delete the lost nodes' PVCs and pods. Only if this message remains, "+
+			"back up this PVC, delete it and pod %s, and start another recovery",
 			c.NodeID, c.Name, specs.PodName(snap.RS, c.NodeID))
 	}
 	return ""
