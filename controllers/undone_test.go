@@ -84,9 +84,10 @@ var _ = Describe("ISR changes while the operator cannot reach the quorum", func(
 		Expect(events(ctx, hwv1alpha1.EventMinISRRestored)).To(ConsistOf(HavePrefix("ISR is [0, 1] ")))
 	})
 
-	It("does not take a later fencing for the cause of an exit", func(ctx SpecContext) {
+	It("does not take a later corruption or fencing for the cause of an exit", func(ctx SpecContext) {
 		disconnected(ctx, func() {
 			isr(0, 1)
+			f.cluster.Directory("orders", 0, 2, ident.LostDirectory)
 			f.cluster.Fence(2, true)
 		})
 		Eventually(func() []string { return events(ctx, hwv1alpha1.EventISRShrunk) }).Should(ConsistOf("ISR is [0, 1]: broker 2 left, OutOfSync"))
