@@ -88,6 +88,7 @@ var mayKnow = map[string][]string{
 	"pkg/quorum/observer":           {"pkg/ident", "pkg/batch", "pkg/metadata", "pkg/wire"},
 	"pkg/group":                     {"internal/kafka/offsetstopic", "internal/kafka/journal", "pkg/batch", "pkg/ident", "pkg/metadata"},
 	"internal/kafka/journal":        {"pkg/batch", "pkg/ident"},
+	"internal/txn":                  {"internal/kafka/journal", "pkg/batch", "pkg/group", "pkg/ident"},
 	"pkg/replication":               {"pkg/ident", "pkg/epoch"},
 	"pkg/node/exec":                 {"internal/kafka/logposition", "internal/compression", "pkg/ident", "pkg/vfs", "pkg/batch", "pkg/epoch", "pkg/log", "pkg/metadata", "pkg/quorum/raft", "pkg/quorum/controller", "pkg/replication"},
 	"pkg/sim":                       {"internal/kafka/logposition", "pkg/ident", "pkg/vfs", "pkg/batch", "pkg/epoch", "pkg/log", "pkg/metadata", "pkg/quorum/raft", "pkg/quorum/controller", "pkg/replication", "pkg/node/exec", "pkg/topicconfig", "pkg/group", "pkg/sim"},

@@ -162,3 +162,6 @@ func (j *Journal) TakeReady() []func() {
 	j.ready = nil
 	return ready
 }
+
+// IsCommitted reports whether the records up to sequence are committed.
+func (j *Journal) IsCommitted(sequence Sequence) bool { return sequence <= j.committed }

@@ -1,0 +1,25 @@
+// Package txn is the transaction coordinator, for Kafka's original protocol and for that of KIP-890 (TV2). It is pure: it
+// has no goroutines, clock, randomness or I/O.
+//
+// A Shard holds the transactional ids of one partition of __transaction_state. Its owner:
+//
+//   - loads the partition, and then passes the shard requests and the time;
+//   - appends the batches from NextWrite, and calls the functions from TakeReplies;
+//   - writes each marker from TakeMarkers to all of its partitions, and then calls MarkerWritten;
+//   - authorizes requests, checks that their partitions exist, and converts errors for old request versions.
+//
+// The states of an id are Kafka's:
+//
+//	Empty --AddPartitions--> Ongoing --End--> PrepareCommit --MarkerWritten--> CompleteCommit
+//	                                 \-End, Init or timeout--> PrepareAbort --MarkerWritten--> CompleteAbort
+//
+// Both Complete states continue like Empty. The state changes before its record is committed, so 2 rules keep a failover
+// from contradicting what others have seen: a response waits for the id's latest record, and a marker for its Prepare record.
+//
+// Responses differ from Kafka's on purpose in these cases:
+//
+//   - An old epoch gets PRODUCER_FENCED, and changes nothing, once its successor has begun a transaction or another client
+//     has taken the id over. Kafka lets it abort the successor's transaction, or continue in the next epoch.
+//   - A retry of Init succeeds across a failover, from level TV1 on.
+//   - The old protocol can repeat the commit of a TV2 transaction.
+package txn

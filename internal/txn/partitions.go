@@ -1,0 +1,90 @@
+package txn
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/highwater-io/highwater/pkg/group"
+)
+
+// Request identifies the sender of a request within a transaction.
+type Request struct {
+	ID       string
+	Producer Producer
+	// Version is the protocol that the request's version selects. Clients of both protocols share a cluster at level TV2.
+	Version Version
+}
+
+// AddPartitions adds partitions to the producer's transaction, and begins one if none is open. It serves
+// AddPartitionsToTxn and AddOffsetsToTxn.
+func (s *Shard) AddPartitions(now Time, r Request, partitions []Partition, reply group.Reply[struct{}]) {
+	s.now = now
+	respond(s, r.ID, reply, struct{}{}, s.addPartitions(r, partitions))
+}
+
+func (s *Shard) addPartitions(r Request, partitions []Partition) *kerr.Error {
+	e, added, err := s.missing(r, partitions)
+	switch {
+	case err != nil || e.state == ongoing && len(added) == 0:
+		return err
+	case e.producer.Epoch == markerOnlyEpoch:
+		return kerr.ProducerFenced
+	case !s.journal.IsCommitted(e.sequence) && s.journal.Backlog() > smallBacklog:
+		return kerr.ConcurrentTransactions // Each record repeats all partitions, so one id could fill the backlog.
+	}
+	for i := range added {
+		added[i].Topic = strings.Clone(added[i].Topic)
+	}
+	next := *e
+	next.state, next.version, next.previous = ongoing, r.Version, NoProducer
+	next.open = &transaction{partitions: sorted(slices.Concat(e.partitions(), added)), nextID: -1}
+	if e.state == ongoing {
+		next.open.deadline = e.open.deadline
+	} else {
+		next.startMillis, next.open.deadline = s.now.WallMillis, s.now.Monotonic.Add(e.timeout())
+	}
+	if len(next.partitions()) > MaxPartitions || len(encodeValue(&next, s.settings.Level)) > MaxRecordBytes {
+		s.cfg.Observe(TooManyPartitions, r.ID)
+		return kerr.PolicyViolation
+	}
+	if s.busy() || !s.fits(r.ID, &next) {
+		return kerr.CoordinatorNotAvailable // Retriable, because transactions free their memory when they end.
+	}
+	s.store(r.ID, &next)
+	s.nextTimeout = min(s.nextTimeout, next.open.deadline)
+	return nil
+}
+
+// Verify responds with those of the partitions that are not in the producer's open transaction. A leader must reject
+// their records, because no marker would follow them (KIP-890).
+func (s *Shard) Verify(now Time, r Request, partitions []Partition, reply group.Reply[[]Partition]) {
+	s.now = now
+	_, missing, err := s.missing(r, partitions)
+	respond(s, r.ID, reply, missing, err)
+}
+
+// missing returns the entry of a producer that may write, and the partitions that its transaction lacks.
+func (s *Shard) missing(r Request, partitions []Partition) (*entry, []Partition, *kerr.Error) {
+	e, err := s.find(r.ID)
+	if err == nil {
+		err = e.admit(r.Producer)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	return e, slices.DeleteFunc(sorted(slices.Clone(partitions)), func(p Partition) bool {
+		_, found := slices.BinarySearchFunc(e.partitions(), p, Partition.compare)
+		return found
+	}), nil
+}
+
+// sorted sorts a list in place and removes repetitions.
+func sorted(partitions []Partition) []Partition {
+	slices.SortFunc(partitions, Partition.compare)
+	return slices.Compact(partitions)
+}
+
+func (e *entry) timeout() time.Duration { return time.Duration(e.timeoutMillis) * time.Millisecond }

@@ -1,0 +1,155 @@
+package txn
+
+import (
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/highwater-io/highwater/internal/kafka/journal"
+	"github.com/highwater-io/highwater/pkg/group"
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+// Shard coordinates the transactional ids of one partition of Topic for one term of leadership. Call Load until the
+// partition is read to its end, then Activate, and finally Close. It is not safe for concurrent use. It retains no
+// request's bytes.
+type Shard struct {
+	cfg      Config
+	settings Settings
+	now      Time // of the current call
+
+	entries map[string]*entry
+	peak    int // the most entries since that map was built
+	// ongoing has the entries in that state, so that timeouts need not visit the idle ones.
+	ongoing map[string]*entry
+	// markers wait for their Prepare records, in the order of those records.
+	markers []Marker
+
+	reader  journal.Reader
+	journal journal.Journal
+	// latest is the last record of any id, and removed the last tombstone.
+	latest, removed journal.Sequence
+	backlogBytes    int64 // as charged to cfg.Memory
+
+	// nextTimeout is no later than any ongoing transaction's deadline, and timeoutPause is the end of timeoutInterval.
+	nextTimeout, timeoutPause ident.Instant
+	expiryCheck               ident.Instant
+	// expiring has the ids that the latest pass found expired, and that are not deleted yet.
+	expiring []string
+}
+
+// NewShard returns an empty shard.
+func NewShard(cfg Config) *Shard {
+	return &Shard{cfg: cfg, entries: map[string]*entry{}, ongoing: map[string]*entry{}, nextTimeout: ident.Never, expiryCheck: ident.Never}
+}
+
+// Configure replaces the settings.
+func (s *Shard) Configure(settings Settings) { s.settings = settings }
+
+// HasWrites reports whether there are uncommitted records.
+func (s *Shard) HasWrites() bool { return s.journal.Backlog() > 0 }
+
+// NextWrite returns the record batch to append to the partition, or nil. It returns the same bytes until Committed is
+// called, and appending them more than once is harmless. The caller must not modify them.
+func (s *Shard) NextWrite(now Time) []byte { return s.journal.NextWrite(now.WallMillis) }
+
+// Committed reports that the batch from NextWrite is committed.
+func (s *Shard) Committed() {
+	s.journal.Committed()
+	s.chargeBacklog(s.journal.Backlog())
+}
+
+// TakeReplies returns the responses that are due. The owner calls them in order after each call to the shard, and may
+// release its lock first.
+func (s *Shard) TakeReplies() []func() { return s.journal.TakeReady() }
+
+// Close fails all waiting requests with NOT_COORDINATOR and returns the shard's memory. Only TakeReplies may follow.
+func (s *Shard) Close() {
+	s.journal.Close()
+	s.chargeBacklog(0)
+	for id := range s.entries {
+		s.set(id, nil)
+	}
+}
+
+// set replaces an id's entry, or deletes it if next is nil. An entry that has been set is not modified, apart from its
+// sequence and deadline.
+func (s *Shard) set(id string, next *entry) {
+	s.charge(id, s.entries[id], next)
+	delete(s.ongoing, id)
+	if next == nil {
+		delete(s.entries, id)
+		return
+	}
+	id = strings.Clone(id) // An assignment also replaces the map's key.
+	s.entries[id], s.peak = next, max(s.peak, len(s.entries)+1)
+	if next.state == ongoing {
+		s.ongoing[id] = next
+	}
+}
+
+// store is set with a record.
+func (s *Shard) store(id string, next *entry) {
+	record := journal.Record{Key: encodeKey(id)}
+	if next != nil {
+		next.updateMillis = s.now.WallMillis
+		record.Value = encodeValue(next, s.settings.Level)
+	}
+	s.set(id, next)
+	if s.latest = s.journal.Add(record); next == nil {
+		s.removed = s.latest
+	} else {
+		next.sequence = s.latest
+	}
+	s.journal.Seal(s.now.Monotonic)
+	s.chargeBacklog(s.journal.Backlog())
+}
+
+// respond sends a response or an error once the id's state is committed. Errors wait too: a client must not give up because
+// of a change that a failover then undoes.
+func respond[T any](s *Shard, id string, reply group.Reply[T], response T, err *kerr.Error) {
+	sequence := s.removed
+	if e := s.entries[id]; e != nil {
+		sequence = e.sequence
+	}
+	respondAfter(s, sequence, reply, response, err)
+}
+
+func respondAfter[T any](s *Shard, sequence journal.Sequence, reply group.Reply[T], response T, err *kerr.Error) {
+	s.journal.After(s.now.Monotonic, sequence, func(failed *kerr.Error) {
+		switch {
+		case failed != nil:
+			reply(nil, failed)
+		case err != nil:
+			reply(nil, err)
+		default:
+			reply(&response, nil)
+		}
+	})
+}
+
+// find returns the entry of an id whose transaction is not ending. That check precedes those of the producer, because the
+// client may already use an identity that takes effect only after the markers (KAFKA-18464).
+func (s *Shard) find(id string) (*entry, *kerr.Error) {
+	switch e := s.entries[id]; {
+	case id == "":
+		return nil, kerr.InvalidRequest
+	case e == nil:
+		return nil, kerr.InvalidProducerIDMapping
+	case e.ending():
+		return nil, kerr.ConcurrentTransactions
+	default:
+		return e, nil
+	}
+}
+
+// admit returns an error unless p is the current identity.
+func (e *entry) admit(p Producer) *kerr.Error {
+	switch {
+	case p.ID != e.producer.ID:
+		return kerr.InvalidProducerIDMapping
+	case p.Epoch != e.producer.Epoch:
+		return kerr.ProducerFenced
+	}
+	return nil
+}
