@@ -22,4 +22,6 @@
 //     has taken the id over. Kafka lets it abort the successor's transaction, or continue in the next epoch.
 //   - A retry of Init succeeds across a failover, from level TV1 on.
 //   - The old protocol can repeat the commit of a TV2 transaction.
+//   - No client gets epoch 32767, even after a timeout, and that epoch cannot add partitions or send a TV2 End.
+//   - An id above MaxIDBytes gets INVALID_REQUEST. The other limits, and an Init without memory, give POLICY_VIOLATION.
 package txn

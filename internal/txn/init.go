@@ -12,7 +12,7 @@ import (
 // InitRequest is an InitProducerId request with a transactional id.
 type InitRequest struct {
 	ID string
-	// Owner is charged for the id from now on. Every record of the id repeats it, so it should be short.
+	// Owner is charged for the id from now on. From level TV1 on, every record of the id repeats it, so it should be short.
 	Owner         string
 	TimeoutMillis int32
 	// Current is the identity of a client that recovers from an error (KIP-360), or NoProducer.
@@ -36,6 +36,8 @@ func (s *Shard) initProducer(r InitRequest) (Producer, *kerr.Error) {
 		return NoProducer, kerr.InvalidTransactionTimeout
 	case s.busy():
 		return NoProducer, kerr.CoordinatorNotAvailable
+	case !s.fits(r.ID, &entry{owner: unique.Make(r.Owner)}): // Not retriable, because ids expire only after days.
+		return NoProducer, kerr.PolicyViolation
 	case e == nil:
 		return s.grant(r, NoProducer)
 	case e.ending() || !s.journal.IsCommitted(e.sequence): // Retries during an outage must not use up epochs (KAFKA-9666).
@@ -57,9 +59,6 @@ func (s *Shard) initProducer(r InitRequest) (Producer, *kerr.Error) {
 // grant resets an id to the state Empty with an identity, or with a new producer id if that is NoProducer.
 func (s *Shard) grant(r InitRequest, producer Producer) (Producer, *kerr.Error) {
 	next := &entry{producer: producer, previous: r.Current, owner: unique.Make(r.Owner), state: empty, timeoutMillis: r.TimeoutMillis, startMillis: -1}
-	if !s.fits(r.ID, next) {
-		return NoProducer, kerr.PolicyViolation // Not retriable, because ids expire only after days.
-	}
 	if producer == NoProducer {
 		var err *kerr.Error
 		if next.producer, err = s.newProducer(); err != nil {

@@ -22,6 +22,7 @@ func TestAnOwnerWithoutMemoryCanStillEndAndRestart(t *testing.T) {
 	h.initAs(InitRequest{ID: "second"}).fails(kerr.PolicyViolation)
 
 	h.memory.limit = 0
+	h.initAs(InitRequest{ID: testID, Owner: "User:b"}).fails(kerr.PolicyViolation)
 	h.end(p, TV2, commit).ok()
 	h.init(NoProducer).ok()
 }

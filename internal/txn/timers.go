@@ -46,7 +46,7 @@ func (s *Shard) abortTimedOut() {
 }
 
 func (s *Shard) expireIDs() {
-	s.expiryCheck = s.now.Monotonic.Add(expiryInterval)
+	s.expiryCheck = s.now.Monotonic.Add(time.Second)
 	if s.journal.Stalled(s.now.Monotonic) {
 		return
 	}
@@ -62,12 +62,11 @@ func (s *Shard) expireIDs() {
 			s.cfg.Observe(Expired, id)
 		}
 	}
-	if s.expiring = s.expiring[n:]; len(s.expiring) > 0 {
-		s.expiryCheck = s.now.Monotonic.Add(time.Second)
-		return
+	clear(s.expiring[:n])
+	if s.expiring = s.expiring[n:]; len(s.expiring) == 0 {
+		s.expiring, s.expiryCheck = nil, s.now.Monotonic.Add(expiryInterval)
+		s.shrink()
 	}
-	s.expiring = nil
-	s.shrink()
 }
 
 // matching returns ids in a fixed order, so that the same inputs always give the same records.
