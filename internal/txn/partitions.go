@@ -46,14 +46,15 @@ func (s *Shard) addPartitions(r Request, partitions []Partition) *kerr.Error {
 	} else {
 		next.startMillis, next.open.deadline = s.now.WallMillis, s.now.Monotonic.Add(e.timeout())
 	}
-	if len(next.partitions()) > MaxPartitions || len(encodeValue(&next, s.settings.Level)) > MaxRecordBytes {
+	value := s.stamp(&next)
+	if len(next.partitions()) > MaxPartitions || len(value) > MaxRecordBytes {
 		s.cfg.Observe(TooManyPartitions, r.ID)
 		return kerr.PolicyViolation
 	}
 	if s.busy() || !s.fits(r.ID, &next) {
 		return kerr.CoordinatorNotAvailable // Retriable, because transactions free their memory when they end.
 	}
-	s.store(r.ID, &next)
+	s.storeEncoded(r.ID, &next, value)
 	s.nextTimeout = min(s.nextTimeout, next.open.deadline)
 	return nil
 }

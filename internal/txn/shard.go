@@ -90,13 +90,22 @@ func (s *Shard) set(id string, next *entry) {
 
 // store is set with a record.
 func (s *Shard) store(id string, next *entry) {
-	record := journal.Record{Key: encodeKey(id)}
-	if next != nil {
-		next.updateMillis = s.now.WallMillis
-		record.Value = encodeValue(next, s.settings.Level)
+	s.storeEncoded(id, next, s.stamp(next))
+}
+
+// stamp sets an entry's update time and returns its record's value, which is nil for a nil entry.
+func (s *Shard) stamp(next *entry) []byte {
+	if next == nil {
+		return nil
 	}
+	next.updateMillis = s.now.WallMillis
+	return encodeValue(next, s.settings.Level)
+}
+
+// storeEncoded is store for a caller that has the value from stamp.
+func (s *Shard) storeEncoded(id string, next *entry, value []byte) {
 	s.set(id, next)
-	if s.latest = s.journal.Add(record); next == nil {
+	if s.latest = s.journal.Add(journal.Record{Key: encodeKey(id), Value: value}); next == nil {
 		s.removed = s.latest
 	} else {
 		next.sequence = s.latest
