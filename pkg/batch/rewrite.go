@@ -42,6 +42,8 @@ type Filter struct {
 	Keep func(*RecordView) bool
 	// DeleteHorizonMs is set as the horizon of a batch that keeps a tombstone and has no horizon yet.
 	DeleteHorizonMs int64
+	// AlwaysSetHorizon also sets it in a batch without a tombstone, such as a transaction marker.
+	AlwaysSetHorizon bool
 	// KeepEmpty makes a batch without records of one that loses all of them: its offsets and its producer's last
 	// sequence number stand in it still.
 	KeepEmpty bool
@@ -103,7 +105,7 @@ func (w *Rewriter) Rewrite(batch []byte, h Header, f Filter) (Rewritten, error) 
 		return Rewritten{}, err
 	}
 	_, hasHorizon := h.DeleteHorizon()
-	setHorizon := tombstone && !hasHorizon
+	setHorizon := (tombstone || f.AlwaysSetHorizon) && !hasHorizon
 	switch {
 	case res.Kept == res.Records && !setHorizon && (res.Kept > 0 || f.KeepEmpty):
 		return res, nil

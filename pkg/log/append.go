@@ -50,23 +50,53 @@ func (l *Log) AppendValidated(valid batch.Validated, epoch ident.Epoch) (AppendI
 	}
 	l.headers = append(l.headers[:0], valid.Header())
 	info, err := l.appendParsed(valid.Bytes(), epoch)
-	if err != nil || info.Duplicate {
-		return info, err
+	if err == nil && !info.Duplicate {
+		l.trustTimestamps(info)
 	}
+	return info, err
+}
+
+// AppendAsCoordinator is AppendAsLeader for batches that the broker itself has built. They may be markers, and their
+// producers are not checked: the offsets of a transaction have no sequence numbers.
+func (l *Log) AppendAsCoordinator(batches []byte, epoch ident.Epoch) (AppendInfo, error) {
+	if err := l.parse(batches); err != nil {
+		return AppendInfo{}, err
+	}
+	if err := l.lowerEpoch(epoch); err != nil {
+		return AppendInfo{}, err
+	}
+	info, err := l.stampAndWrite(batches, epoch)
+	if err == nil {
+		l.trustTimestamps(info)
+	}
+	return info, err
+}
+
+// trustTimestamps records that the headers of the batches that were just appended have the right timestamps.
+func (l *Log) trustTimestamps(info AppendInfo) {
 	a := l.active()
-	if prefix := a.times.verified(); prefix.bytes == a.size-int64(info.Bytes) {
-		a.times.extend(prefix, l.headers[0], prefix.bytes, info.MaxTimestamp)
+	pos := a.size - int64(info.Bytes)
+	for _, h := range l.headers {
+		if prefix := a.times.verified(); prefix.bytes == pos {
+			a.times.extend(prefix, h, pos, h.MaxTimestamp)
+		}
+		pos += int64(h.Size())
 	}
-	return info, nil
+}
+
+// lowerEpoch accepts a leader epoch below the latest. A replica assigns only a higher one when it is elected, so the latest
+// has a wrong digit.
+func (l *Log) lowerEpoch(epoch ident.Epoch) error {
+	if latest, ok := l.epochs.Latest(); ok && epoch < latest {
+		return l.AssignEpoch(epoch)
+	}
+	return nil
 }
 
 // appendParsed is AppendAsLeader for the batches that l.headers describe.
 func (l *Log) appendParsed(batches []byte, epoch ident.Epoch) (AppendInfo, error) {
-	// A replica assigns only a higher epoch when it is elected. A lower one is valid if the latest has a wrong digit.
-	if latest, ok := l.epochs.Latest(); ok && epoch < latest {
-		if err := l.AssignEpoch(epoch); err != nil {
-			return AppendInfo{}, err
-		}
+	if err := l.lowerEpoch(epoch); err != nil {
+		return AppendInfo{}, err
 	}
 	info, found, err := l.producers.checkAll(l.headers)
 	if errors.Is(err, ErrOutOfOrderSequence) {
@@ -84,6 +114,11 @@ func (l *Log) appendParsed(batches []byte, epoch ident.Epoch) (AppendInfo, error
 		}
 		return info, err
 	}
+	return l.stampAndWrite(batches, epoch)
+}
+
+// stampAndWrite gives the batches of l.headers their offsets, epoch and append time, and writes them.
+func (l *Log) stampAndWrite(batches []byte, epoch ident.Epoch) (AppendInfo, error) {
 	stamp := int64(-1)
 	if l.cfg.LogAppendTime && l.cfg.WallMillis != nil {
 		stamp = l.cfg.WallMillis()
@@ -106,7 +141,7 @@ func (l *Log) appendParsed(batches []byte, epoch ident.Epoch) (AppendInfo, error
 		next = h.NextOffset()
 		pos += h.Size()
 	}
-	info, err = l.write(batches)
+	info, err := l.write(batches)
 	info.LogAppendTime = stamp
 	return info, err
 }
@@ -236,20 +271,15 @@ func (l *Log) write(batches []byte) (AppendInfo, error) {
 	}
 	l.unflushedBytes += int64(len(batches))
 	x := a.loaded.Load()
+	if err := l.updateProducers(batches); err != nil {
+		return AppendInfo{}, l.poison("transaction marker", err)
+	}
 	pos := a.size
 	for _, h := range l.headers {
-		one := batches[pos-a.size : pos-a.size+int64(h.Size())]
-		if err := l.producers.update(h, one); err != nil {
-			return AppendInfo{}, l.poison("control batch", err)
-		}
 		// No epoch begins below the log start: recovery would take that as evidence against the checkpointed start.
 		if l.epochs.Assign(h.LeaderEpoch, max(h.BaseOffset, l.start)) {
 			l.epochsDirty = true
 		}
-		pos += int64(h.Size())
-	}
-	pos = a.size
-	for _, h := range l.headers {
 		a.note(x, h, pos)
 		l.tail = l.tail.with(h.BaseOffset, pos)
 		pos += int64(h.Size())

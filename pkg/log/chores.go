@@ -239,8 +239,11 @@ func (l *Log) createNext(s *segment) error {
 func (l *Log) doom(s *segment) error {
 	s.drop()
 	d := &doomed{segment: s, bytes: s.size}
-	for i := len(segmentSuffixes) - 1; i >= 0; i-- {
-		from := s.path(segmentSuffixes[i])
+	for _, suffix := range []string{logSuffix, timeIndexSuffix, indexSuffix, abortsSuffix} {
+		if suffix == abortsSuffix && !s.aborts.stored {
+			continue
+		}
+		from := s.path(suffix)
 		to := l.doomedName(from)
 		if err := renameIfThere(l.fsys, from, to); err != nil {
 			return err

@@ -22,13 +22,14 @@ import (
 // Each commit replaces one group, so a run needs room for one segment and keeps its progress if it ends early. Readers
 // keep the old segments until they release them.
 //
-//	cleanstate.go   what can be compacted, and when that is due
-//	compactor.go    the part of a run that holds the lock
-//	cleanrun.go     the steps
-//	cleanfilter.go  which records stay
-//	cleanfile.go    writing a group
-//	swap.go         replacing segments, and completing that after a crash
-//	tombstones.go   the tombstones that a follower may have missed
+//	cleanstate.go         what can be compacted, and when that is due
+//	compactor.go          the part of a run that holds the lock
+//	cleanrun.go           the steps
+//	cleanfilter.go        which records stay
+//	cleantransactions.go  which transactions are aborted, and which markers stay
+//	cleanfile.go          writing a group
+//	swap.go               replacing segments, and completing that after a crash
+//	tombstones.go         the tombstones that a follower may have missed
 
 // Compaction is what Settings say of it.
 type Compaction struct {

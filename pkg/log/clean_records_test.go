@@ -2,7 +2,6 @@ package log
 
 import (
 	"bytes"
-	"maps"
 	"testing"
 
 	"github.com/highwater-io/highwater/pkg/batch"
@@ -126,33 +125,6 @@ func TestProducerSurvivesTheLossOfItsRecords(t *testing.T) {
 	dup := batch.NewBuilder(0, -1, 1000).Producer(7, 2, 0).Append([]byte("k"), nil).Append([]byte("k"), nil).Build()
 	if info, err := again.AppendAsLeader(dup, 1); err != nil || !info.Duplicate || info.First != 0 || info.Last != 1 {
 		t.Fatalf("%+v, %v", info, err)
-	}
-}
-
-// The records of transactions remove nothing, since they may be aborted; their markers stay.
-func TestTransactionsOfKafkaStayReadable(t *testing.T) {
-	l, _ := newLog(t, Config{Settings: cleanSettings(0)})
-	put(t, l, batch.NewBuilder(0, -1, 1000).Append([]byte("a"), []byte("old")).Append([]byte("b"), []byte("old")))
-	put(t, l, batch.NewBuilder(0, -1, 1000).Producer(9, 0, 0).Transactional().Append([]byte("a"), []byte("in")).Append([]byte("b"), nil))
-	put(t, l, batch.NewBuilder(0, -1, 1000).Producer(9, 0, -1).Transactional().AppendControl(batch.Abort, []byte{0, 0, 0, 0, 0, 1}))
-	put(t, l, batch.NewBuilder(0, -1, 1000).Append([]byte("c"), []byte("x")))
-	mustRoll(t, l)
-	compact(t, l, 2000)
-	if got := keysAt(t, l); len(got) != 6 {
-		t.Fatalf("%v", got)
-	}
-	put(t, l, batch.NewBuilder(0, -1, 1000).Append([]byte("a"), []byte("new")).Append([]byte("b"), nil))
-	mustRoll(t, l)
-	compact(t, l, 3000)
-	got := keysAt(t, l)
-	if want := map[ident.Offset]string{4: got[4], 5: "c=x", 6: "a=new", 7: "b="}; !maps.Equal(got, want) {
-		t.Fatalf("%v", got)
-	}
-	put(t, l, batch.NewBuilder(0, -1, 1000).Append([]byte("d"), []byte("y")))
-	mustRoll(t, l)
-	compact(t, l, 9000)
-	if got := keysAt(t, l); len(got) != 4 || got[7] != "" {
-		t.Fatalf("%v", got)
 	}
 }
 

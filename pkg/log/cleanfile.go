@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"os"
+	"slices"
 
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -19,6 +20,7 @@ type cleanedGroup struct {
 	sources []segmentView
 	extent  *segment // of what is kept, with its indexes
 	indexes *indexes
+	aborts  abortWriter
 
 	// file is nil while all of a single segment stays as it is: then there is nothing to be written.
 	file     vfs.File
@@ -34,7 +36,7 @@ type cleanedGroup struct {
 func (c *Clean) newGroup(first, n int) *cleanedGroup {
 	sources := c.segments[first : first+n]
 	extent := &segment{fsys: c.fsys, dir: c.dir, base: sources[0].base, next: sources[0].base, maxTS: -1, interval: c.settings.IndexIntervalBytes}
-	return &cleanedGroup{clean: c, first: first, sources: sources, extent: extent, indexes: newIndexes(nil, nil)}
+	return &cleanedGroup{clean: c, first: first, sources: sources, extent: extent, indexes: newIndexes(nil, nil), aborts: abortWriter{segment: extent}}
 }
 
 func (g *cleanedGroup) path(suffix string) string { return g.extent.path(suffix) }
@@ -157,12 +159,18 @@ func (g *cleanedGroup) flush() error {
 // finish makes the files durable under their temporary names.
 func (g *cleanedGroup) finish() error {
 	if g.file == nil {
+		g.aborts.discard()
 		return nil
 	}
 	if err := g.flush(); err != nil {
 		return err
 	}
 	g.buf = nil
+	if slices.ContainsFunc(g.sources, func(s segmentView) bool { return g.clean.indexed[s.segment] }) {
+		if err := g.aborts.finish(); err != nil {
+			return err
+		}
+	}
 	if err := g.file.Sync(); err != nil {
 		return err
 	}
@@ -186,7 +194,7 @@ func (g *cleanedGroup) discard() {
 	if g.file != nil {
 		_ = g.file.Close()
 	}
-	if !g.changed {
+	if g.aborts.discard(); !g.changed {
 		return
 	}
 	for _, suffix := range segmentSuffixes {

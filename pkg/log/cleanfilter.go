@@ -18,9 +18,7 @@ import (
 //   - the offsets of the first batch of each leader epoch. A follower learns an epoch's start from the batches. If it took
 //     a later batch for the first, uncommitted records of the previous epoch on another replica would not look divergent.
 //   - the offsets of each segment's last batch, so that a lost end is detected and a follower reaches the log end.
-//
-// A log that Kafka wrote may hold transactions. Control batches stay. Transactional records, which may be aborted,
-// replace no others, and stay until a non-transactional record has their key; so do transactional tombstones.
+//   - transaction markers: see applyMarker. The records of an aborted transaction go, and replace no others.
 //
 // As in Kafka, records without a key are removed. A batch whose checksum is valid but whose records cannot be decoded stays.
 type cleanFilter struct {
@@ -34,8 +32,9 @@ type cleanFilter struct {
 	// holdFrom is the offset from which expired tombstones stay. removedBelow is the offset after the last one removed.
 	holdFrom, removedBelow ident.Offset
 
-	epochStarts map[ident.Offset]bool
-	producers   producerRetention
+	epochStarts  map[ident.Offset]bool
+	producers    producerRetention
+	transactions cleanTransactions
 }
 
 type keyOffset struct {
@@ -61,10 +60,11 @@ func newCleanFilter(nowMs int64, settings Compaction, options CleanOptions, stat
 
 // note maps the keys of a batch. If they do not fit, it ends the dirty section before the batch and returns errMapFull.
 func (f *cleanFilter) note(raw []byte, h batch.Header) error {
-	if h.LastOffset() < f.stats.From || h.IsControl() {
+	if h.LastOffset() < f.stats.From || h.BaseOffset >= f.stats.To || h.IsControl() {
 		return nil
 	}
-	if !h.IsTransactional() && !f.keys.fits(int(h.NumRecords)) {
+	isAborted := f.transactions.isAborted(h)
+	if !isAborted && !f.keys.fits(int(h.NumRecords)) {
 		f.stats.To, f.stats.MapFull = h.BaseOffset, true
 		if f.mappedBatches == 0 {
 			return fmt.Errorf("%w: batch at offset %d, room for %d keys: give the cleaner more memory", ErrOffsetMapFull, h.BaseOffset, f.keys.Capacity())
@@ -72,7 +72,7 @@ func (f *cleanFilter) note(raw []byte, h batch.Header) error {
 		return errMapFull
 	}
 	f.producers.note(h)
-	if h.IsTransactional() {
+	if isAborted {
 		return nil
 	}
 	f.mappedBatches++
@@ -96,16 +96,31 @@ func (f *cleanFilter) note(raw []byte, h batch.Header) error {
 // apply returns what is kept of a batch, or nil. The result is valid until the next call.
 func (f *cleanFilter) apply(raw []byte, h batch.Header, lastOfSegment bool) ([]byte, error) {
 	f.stats.Records += int64(h.NumRecords)
-	if h.IsControl() || h.BaseOffset >= f.stats.To {
+	keepOffset := lastOfSegment || f.epochStarts[h.BaseOffset]
+	switch {
+	case h.BaseOffset >= f.stats.To:
 		return raw, nil
+	case h.IsControl():
+		return f.applyMarker(raw, h, keepOffset)
 	}
+	kept, err := f.applyRecords(raw, h, keepOffset || f.producers.retains(h))
+	if kept != nil && h.IsTransactional() {
+		f.transactions.surviving[h.ProducerID] = true
+	}
+	return kept, err
+}
+
+func (f *cleanFilter) applyRecords(raw []byte, h batch.Header, keepOffsets bool) ([]byte, error) {
 	horizon, hasHorizon := h.DeleteHorizon()
-	expired := hasHorizon && f.nowMs >= horizon && !h.IsTransactional()
+	expired, isAborted := hasHorizon && f.nowMs >= horizon, f.transactions.isAborted(h)
 	keyless := int64(0)
 	res, err := f.rewriter.Rewrite(raw, h, batch.Filter{
 		DeleteHorizonMs: f.horizonMs,
-		KeepEmpty:       lastOfSegment || f.producers.retains(h) || f.epochStarts[h.BaseOffset],
+		KeepEmpty:       keepOffsets,
 		Keep: func(r *batch.RecordView) bool {
+			if isAborted {
+				return false
+			}
 			if r.Key == nil {
 				keyless++
 				return false

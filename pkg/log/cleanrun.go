@@ -3,7 +3,6 @@ package log
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"math"
 	"path/filepath"
 	"strings"
@@ -33,6 +32,8 @@ type Clean struct {
 	// staged, committed or deleted.
 	segments []segmentView
 	next     int
+	// indexed has the segments with entries in their abort indexes.
+	indexed map[*segment]bool
 	// staged groups await CommitClean, in offset order.
 	staged  []*cleanedGroup
 	unpaced int // bytes not yet passed to Pace
@@ -174,27 +175,13 @@ func (c *Clean) groupSize() (int, error) {
 		if err != nil {
 			return 0, c.log.readError(s.segment, err)
 		}
-		aborts, err := c.hasAborts(s.segment)
-		if err != nil {
-			return 0, err
-		}
 		bytes += s.size
 		indexBytes += int64(max(len(*x.offsets.Load())*offsetEntryBytes, len(*x.times.Load())*timeEntryBytes))
-		if aborts || bytes > c.settings.SegmentBytes || indexBytes > c.settings.IndexBytes || s.next-1-rest[0].base > math.MaxInt32 {
+		if bytes > c.settings.SegmentBytes || indexBytes > c.settings.IndexBytes || s.next-1-rest[0].base > math.MaxInt32 {
 			return max(n, 1), nil
 		}
 	}
 	return len(rest), nil
-}
-
-// hasAborts says whether Kafka keeps an index of aborted transactions beside the segment. That index stays right, its
-// offsets being absolute, while the segment stays one.
-func (c *Clean) hasAborts(s *segment) (bool, error) {
-	info, err := c.fsys.Stat(s.path(abortsSuffix))
-	if errors.Is(err, fs.ErrNotExist) {
-		return false, nil
-	}
-	return err == nil && info.Size() > 0, err
 }
 
 // rewriteNext writes and stages the next group.
@@ -216,17 +203,35 @@ func (c *Clean) rewriteNext() error {
 
 func (c *Clean) rewrite(g *cleanedGroup) error {
 	for i, s := range g.sources {
-		err := c.each(s, func(raw []byte, h batch.Header, pos int64, last bool) error {
-			kept, err := c.filter.apply(raw, h, last && i == len(g.sources)-1)
-			if err != nil {
-				return err
-			}
-			return g.add(raw, kept, pos)
-		})
-		if err != nil {
+		if err := c.rewriteSegment(g, s, i == len(g.sources)-1); err != nil {
 			return err
 		}
 	}
 	g.tombstonesBelow = c.filter.removedBelow
 	return g.finish()
+}
+
+func (c *Clean) rewriteSegment(g *cleanedGroup, s segmentView, lastOfGroup bool) (err error) {
+	aborts := &abortReader{}
+	if c.indexed[s.segment] {
+		if aborts, err = s.openAborts(); err == nil {
+			defer aborts.close()
+		}
+		if s.gone.Load() {
+			return errSegmentGone
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return c.each(s, func(raw []byte, h batch.Header, pos int64, last bool) error {
+		kept, err := c.filter.apply(raw, h, last && lastOfGroup)
+		if err == nil && kept != nil && h.IsControl() {
+			err = g.copyAbort(aborts, h.BaseOffset)
+		}
+		if err != nil {
+			return err
+		}
+		return g.add(raw, kept, pos)
+	})
 }

@@ -97,11 +97,11 @@ func (l *Log) CleanState(nowMs int64, upTo ident.Offset) (CleanState, error) {
 
 func (l *Log) dirtyFrom() ident.Offset { return max(l.compactor.clean, l.start) }
 
-// cleanable returns how many of the oldest segments may be compacted: those that are sealed, intact, committed, flushed
+// cleanable returns how many of the oldest segments may be compacted: those that are sealed, intact, stable, flushed
 // and older than MinLagMs. They must be flushed because a rewrite is durable immediately: if a crash then took the record
 // that replaced an older one, both would be lost.
 func (l *Log) cleanable(nowMs int64, upTo ident.Offset) (int, error) {
-	minLag := l.cfg.Compaction.MinLagMs
+	minLag, upTo := l.cfg.Compaction.MinLagMs, l.LastStableOffset(upTo)
 	for i, s := range l.segments[:len(l.segments)-1] {
 		if s.next > min(upTo, l.FlushedOffset()) || len(s.damage()) > 0 {
 			return i, nil

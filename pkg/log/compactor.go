@@ -33,8 +33,8 @@ func (k *compactor) emptied(start ident.Offset) {
 // CleanOffset is the offset below which the log is compacted: the first dirty one, for cleaner-offset-checkpoint.
 func (l *Log) CleanOffset() ident.Offset { return l.compactor.clean }
 
-// BeginClean prepares a compaction of what lies below upTo, the high watermark. It returns nil if nothing is dirty,
-// whatever the ratio, or if a run is in progress. nowMs is in ms since 1970.
+// BeginClean prepares a compaction of what lies below upTo, the high watermark, and below the last stable offset. It returns
+// nil if nothing is dirty, whatever the ratio, or if a run is in progress. nowMs is in ms since 1970.
 func (l *Log) BeginClean(nowMs int64, upTo ident.Offset, options CleanOptions) (*Clean, error) {
 	if l.err != nil || l.compactor.run != nil || !l.cfg.Compaction.Enabled {
 		return nil, l.err
@@ -43,16 +43,22 @@ func (l *Log) BeginClean(nowMs int64, upTo ident.Offset, options CleanOptions) (
 	if err != nil || n == 0 || l.segments[n-1].next <= l.dirtyFrom() {
 		return nil, err
 	}
-	end := l.segments[n-1].next
-	c := &Clean{
-		log: l, fsys: l.fsys, dir: l.dir, settings: l.cfg.Settings, options: options, end: end,
-		// Deleted records are mapped too, because a crash can restore a log start that was not checkpointed.
-		Stats: CleanStats{From: max(l.compactor.clean, l.segments[0].base), To: end},
+	// Deleted records are mapped too, because a crash can restore a log start that was not checkpointed.
+	from := max(l.compactor.clean, l.segments[0].base)
+	transactions, to, err := l.transactionsToClean(from, l.segments[n-1].next)
+	if err != nil {
+		return nil, err
 	}
-	for _, s := range l.segments[:n] {
-		c.segments = append(c.segments, segmentView{s, s.size, s.next})
+	c := &Clean{
+		log: l, fsys: l.fsys, dir: l.dir, settings: l.cfg.Settings, options: options, indexed: map[*segment]bool{},
+		Stats: CleanStats{From: from, To: to},
+	}
+	for _, s := range l.segments[:l.indexHolding(to-1)+1] {
+		c.segments, c.end = append(c.segments, segmentView{s, s.size, s.next}), s.next
+		c.indexed[s] = s.aborts.entries > 0
 	}
 	c.filter = newCleanFilter(nowMs, l.cfg.Compaction, options, &c.Stats, l.epochs.Entries(), l.producers)
+	c.filter.transactions = transactions
 	l.compactor.run = c
 	return c, nil
 }

@@ -1,6 +1,6 @@
 // Package log stores one partition, or the metadata log, in a directory in Apache Kafka's format: segments, offset and
-// time indexes, leader epochs, producer state and checkpoints. It also implements recovery, retention, compaction and
-// checksum scans.
+// time indexes, aborted transactions, leader epochs, producer state and checkpoints. It also implements recovery,
+// retention, compaction and checksum scans.
 //
 // The owner of a [Log] serializes writes with its own lock. Read, StartOffset, EndOffset and FlushedOffset may run
 // concurrently with writes, because they use an immutable view that each change replaces. All I/O uses explicit

@@ -83,6 +83,10 @@ func (l *Log) BeginFlush() (*PendingFlush, error) {
 			f.indexes = append(f.indexes, s.path(indexSuffix), s.path(timeIndexSuffix))
 			s.indexDirty = false
 		}
+		if s.aborts.dirty {
+			f.indexes = append(f.indexes, s.path(abortsSuffix))
+			s.aborts.dirty = false
+		}
 	}
 	for _, o := range l.producers.unsynced {
 		f.indexes = append(f.indexes, l.producers.path(o))

@@ -17,7 +17,7 @@ const (
 	indexSuffix     = ".index"
 	timeIndexSuffix = ".timeindex"
 	snapshotSuffix  = ".snapshot"
-	abortsSuffix    = ".txnindex" // Kafka's index of aborted transactions, which is kept and not used
+	abortsSuffix    = ".txnindex" // see abortindex.go
 	deletedSuffix   = ".deleted"  // Kafka renames a file before it removes it
 	cleanedSuffix   = ".cleaned"  // a compacted segment, half made
 	swapSuffix      = ".swap"     // a compacted segment, made and not yet in place

@@ -168,12 +168,9 @@ func (l *Log) list(rec *Recovery) error {
 		}
 	}
 	for _, name := range names {
-		index, isIndex := parseFileName(name, indexSuffix)
-		if !isIndex {
-			index, isIndex = parseFileName(name, timeIndexSuffix)
-		}
-		_, hasLog := slices.BinarySearch(bases, index)
-		if isLeftover(name) || isIndex && !hasLog {
+		base, ofSegment := segmentFile(name)
+		_, hasLog := slices.BinarySearch(bases, base)
+		if isLeftover(name) || ofSegment && !hasLog {
 			if err := l.fsys.Remove(filepath.Join(l.dir, name)); err != nil {
 				return err
 			}
@@ -189,6 +186,10 @@ func (l *Log) list(rec *Recovery) error {
 			return err
 		}
 		s.size = info.Size()
+		_, s.aborts.stored = slices.BinarySearch(names, fileName(base, abortsSuffix))
+		// As in Kafka, deleting the offset index has the abort index rebuilt too, whose own absence means nothing.
+		_, indexed := slices.BinarySearch(names, fileName(base, indexSuffix))
+		s.aborts.stale = !indexed
 		l.segments = append(l.segments, s)
 	}
 	for i, s := range l.segments[:max(0, len(l.segments)-1)] {
@@ -343,6 +344,9 @@ func (l *Log) finishOpen(clean bool, table *epoch.Table, rec *Recovery) error {
 	if err := l.removeSnapshotsAbove(end); err != nil {
 		return err
 	}
+	if err := l.loadAbortIndexes(rec); err != nil {
+		return err
+	}
 	if err := l.examineAnd(func() error { return l.rebuildProducers(rec) }); err != nil {
 		return err
 	}
@@ -355,7 +359,7 @@ func (l *Log) finishOpen(clean bool, table *epoch.Table, rec *Recovery) error {
 	if err := l.removeStraySnapshots(); err != nil {
 		return err
 	}
-	if clean && !l.epochsDirty {
+	if clean && !l.epochsDirty && !l.dirDirty {
 		return nil
 	}
 	// Not before all that was read is durable may anybody build on it: until now it may be page cache only.

@@ -33,21 +33,23 @@ func (p *Producers) insert(s *producer) {
 	}
 	b.Quota.Overdraw(ProducerBytes)
 	b.Exceeded()
-	if p.Len() > minProducers && b.Quota.Used() > b.Quota.Capacity()/8*9 {
-		p.Evict(p.Len() * 3 / 4)
+	if idle := p.Len() - p.OpenTransactions(); idle > minProducers && b.Quota.Used() > b.Quota.Capacity()/8*9 {
+		p.Evict(p.Len() - idle/4)
 	}
 }
 
 // Evict drops all but the keep producers that appended last, and returns how many it dropped. Like an expired
-// producer, an evicted one may continue with any sequence number.
+// producer, an evicted one may continue with any sequence number. A producer with an open transaction always stays.
 func (p *Producers) Evict(keep int) int {
-	excess := p.Len() - max(keep, 0)
+	excess := p.Len() - max(keep, p.OpenTransactions())
 	if excess <= 0 {
 		return 0
 	}
 	offsets := make([]ident.Offset, 0, p.Len())
 	for _, s := range p.byID {
-		offsets = append(offsets, s.lastOffset())
+		if s.txnFirst < 0 {
+			offsets = append(offsets, s.lastOffset())
+		}
 	}
 	slices.Sort(offsets)
 	evicted := p.removeIf(func(s *producer) bool { return s.lastOffset() <= offsets[excess-1] })
@@ -64,19 +66,28 @@ func (p *Producers) ExpireBefore(ms int64) {
 
 func (s *producer) lastOffset() ident.Offset {
 	_, offset, _, _ := s.last()
-	return offset
+	return max(offset, s.lastMarker)
 }
 
-func (p *Producers) clear() { p.removeIf(func(*producer) bool { return true }) }
+func (p *Producers) clear() {
+	p.transactions.open = nil
+	p.replace(map[int64]*producer{})
+}
 
-// removeIf drops producers and returns how many. It builds a new map, because a map never shrinks.
+// removeIf drops producers without an open transaction and returns how many. It builds a new map, because a map never shrinks.
 func (p *Producers) removeIf(drop func(*producer) bool) int {
 	kept := map[int64]*producer{}
 	for id, s := range p.byID {
-		if !drop(s) {
+		if s.txnFirst >= 0 || !drop(s) {
 			kept[id] = s
+		} else {
+			p.transactions.forgottenMarker = max(p.transactions.forgottenMarker, s.lastMarker)
 		}
 	}
+	return p.replace(kept)
+}
+
+func (p *Producers) replace(kept map[int64]*producer) int {
 	removed := p.Len() - len(kept)
 	p.byID = kept
 	if p.budget != nil {

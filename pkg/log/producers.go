@@ -1,7 +1,6 @@
 package log
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"math"
@@ -37,7 +36,8 @@ type Producers struct {
 	unsynced  []ident.Offset // of those that the next flush syncs
 	pending   []producer     // scratch of checkAll
 	// seenFrom is the offset from which every batch ever written has passed through update: see Log.outdated.
-	seenFrom ident.Offset
+	seenFrom     ident.Offset
+	transactions transactions
 }
 
 // producer has one producer's last batches, the oldest first.
@@ -46,6 +46,7 @@ type producer struct {
 	epoch            int16
 	coordinatorEpoch int32
 	txnFirst         ident.Offset // first offset of the open transaction, -1 when there is none
+	lastMarker       ident.Offset // -1 if none was appended since the state was loaded
 	lastTimestamp    int64
 	seenMs           int64 // wall clock when its last batch was appended or its state was loaded
 	batches          [keptBatches]producerBatch
@@ -62,7 +63,7 @@ type producerBatch struct {
 }
 
 func newProducers(fsys vfs.FS, dir string) *Producers {
-	return &Producers{fsys: fsys, dir: dir, byID: map[int64]*producer{}}
+	return &Producers{fsys: fsys, dir: dir, byID: map[int64]*producer{}, transactions: transactions{forgottenMarker: -1}}
 }
 
 // Len is the number of producers that are remembered.
@@ -111,18 +112,25 @@ func (p *Producers) checkAll(headers []batch.Header) (AppendInfo, bool, error) {
 }
 
 func newProducer(h batch.Header) *producer {
-	return &producer{id: h.ProducerID, epoch: h.ProducerEpoch, coordinatorEpoch: -1, txnFirst: -1, whole: true}
+	return &producer{id: h.ProducerID, epoch: h.ProducerEpoch, coordinatorEpoch: -1, txnFirst: -1, lastMarker: -1, whole: true}
+}
+
+func (s *producer) checkEpoch(h batch.Header) error {
+	if h.ProducerEpoch < s.epoch {
+		return fmt.Errorf("%w: producer %d has epoch %d, batch has %d", ErrProducerFenced, s.id, s.epoch, h.ProducerEpoch)
+	}
+	return nil
 }
 
 func (s *producer) check(h batch.Header) (AppendInfo, bool, error) {
 	if s == nil || !h.HasProducer() {
 		return AppendInfo{}, false, nil
 	}
-	if h.ProducerEpoch < s.epoch {
-		return AppendInfo{}, false, fmt.Errorf("%w: producer %d has epoch %d, batch has %d", ErrProducerFenced, s.id, s.epoch, h.ProducerEpoch)
+	if err := s.checkEpoch(h); err != nil || h.IsControl() {
+		return AppendInfo{}, false, err
 	}
-	if h.IsControl() {
-		return AppendInfo{}, false, nil
+	if s.txnFirst >= 0 && !h.IsTransactional() {
+		return AppendInfo{}, false, fmt.Errorf("%w: producer %d must end it before it writes outside of a transaction", ErrTransactionOpen, s.id)
 	}
 	if h.ProducerEpoch > s.epoch {
 		if h.BaseSequence != 0 {
@@ -147,29 +155,39 @@ func (s *producer) check(h batch.Header) (AppendInfo, bool, error) {
 	return AppendInfo{}, false, nil
 }
 
-// update takes a batch that was appended. It does not judge: what a leader has accepted is true.
-func (p *Producers) update(h batch.Header, raw []byte) error {
+// update applies a batch that was appended, without checking it. If that is a marker which ends a transaction, it returns
+// the transaction and its outcome.
+func (p *Producers) update(h batch.Header, raw []byte) (c completion, o outcome, err error) {
 	if !h.HasProducer() {
-		return nil
+		return c, undecided, nil
 	}
-	s, ok := p.byID[h.ProducerID]
-	if !ok {
+	s, known := p.byID[h.ProducerID]
+	if !known {
 		s = newProducer(h)
 	}
-	if h.IsControl() {
-		if err := s.endTransaction(h, raw); err != nil {
-			return err
+	open := s.txnFirst >= 0
+	if !h.IsControl() {
+		if s.add(h); !open && s.txnFirst >= 0 {
+			p.transactions.begin(s)
 		}
+	} else if m, ok, err := batch.ParseMarker(raw, h); !ok {
+		return c, undecided, err
 	} else {
-		s.add(h)
-	}
-	if !ok {
-		p.insert(s)
+		s.setEpoch(m.ProducerEpoch)
+		s.coordinatorEpoch, s.lastMarker, s.lastTimestamp = m.CoordinatorEpoch, h.BaseOffset, h.MaxTimestamp
+		if open {
+			if c, o = p.transactions.end(s, h.BaseOffset), aborted; m.Commit {
+				o = committed
+			}
+		}
 	}
 	if p.wall != nil {
 		s.seenMs = p.wall()
 	}
-	return nil
+	if !known {
+		p.insert(s)
+	}
+	return c, o, nil
 }
 
 func (s *producer) setEpoch(epoch int16) {
@@ -192,29 +210,6 @@ func (s *producer) add(h batch.Header) {
 	}
 }
 
-// endTransaction takes a transaction marker.
-func (s *producer) endTransaction(h batch.Header, raw []byte) error {
-	for r, err := range batch.Records(raw) {
-		if err != nil {
-			return err
-		}
-		t, err := batch.ParseControlType(r.Key)
-		if err != nil {
-			return err
-		}
-		if t != batch.Abort && t != batch.Commit {
-			continue
-		}
-		s.setEpoch(h.ProducerEpoch)
-		s.txnFirst = -1
-		s.lastTimestamp = r.Timestamp
-		if len(r.Value) >= 6 { // version, coordinator epoch
-			s.coordinatorEpoch = int32(binary.BigEndian.Uint32(r.Value[2:]))
-		}
-	}
-	return nil
-}
-
 // ExpireProducers forgets the producers that wrote nothing for the log's ProducerExpirationMs and have no open
 // transaction, and returns how many. nowMs is in ms since 1970.
 //
@@ -227,78 +222,7 @@ func (l *Log) ExpireProducers(nowMs int64) int {
 		if l.cfg.WallMillis == nil {
 			activeMs = max(s.lastTimestamp, 0)
 		}
-		return s.txnFirst < 0 && nowMs-activeMs >= l.cfg.ProducerExpirationMs
-	})
-}
-
-// rebuildProducers makes the state from the newest snapshot file that can be read and the batches after it.
-func (l *Log) rebuildProducers(rec *Recovery) error {
-	p := l.producers
-	p.clear()
-	p.seenFrom = l.active().next
-	from := l.segments[0].base
-	for len(p.snapshots) > 0 {
-		newest := p.snapshots[len(p.snapshots)-1]
-		if newest < from {
-			// Batches after it are gone: a producer that wrote them would be told that it is out of order, while one
-			// that is not known may go on.
-			if err := l.removeSnapshotsAbove(-1); err != nil {
-				return err
-			}
-			break
-		}
-		err := p.readSnapshot(newest)
-		if err == nil {
-			from = max(from, newest)
-			break
-		}
-		if !errors.Is(err, ErrCorrupt) {
-			return err
-		}
-		if rec != nil {
-			rec.note("removed a producer snapshot that can't be read: %v", err)
-		}
-		p.clear()
-		if err := l.removeSnapshotsAbove(newest - 1); err != nil {
-			return err
-		}
-	}
-	for _, s := range l.segments {
-		if s.next <= from || s.lost(s.size) {
-			continue
-		}
-		if err := l.replayProducers(s, from); err != nil {
-			return l.readError(s, err)
-		}
-	}
-	return nil
-}
-
-func (l *Log) replayProducers(s *segment, from ident.Offset) error {
-	pos := int64(0)
-	if from > s.base {
-		var err error
-		if pos, _, err = s.locate(s.size, from); err != nil {
-			return err
-		}
-	}
-	f, err := s.acquire()
-	if err != nil {
-		return err
-	}
-	defer f.release()
-	return s.eachHeader(f.file, pos, s.size, func(h batch.Header, pos int64) (bool, error) {
-		if h.LastOffset() < from || !h.HasProducer() {
-			return true, nil
-		}
-		var raw []byte
-		if h.IsControl() {
-			raw = make([]byte, h.Size())
-			if err := readFull(f.file, raw, pos); err != nil {
-				return false, err
-			}
-		}
-		return true, l.producers.update(h, raw)
+		return nowMs-activeMs >= l.cfg.ProducerExpirationMs
 	})
 }
 

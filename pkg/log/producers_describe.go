@@ -24,11 +24,15 @@ type ProducerState struct {
 func (p *Producers) States() []ProducerState {
 	states := make([]ProducerState, 0, len(p.byID))
 	for _, s := range p.byID {
-		sequence, _, _, timestamp := s.last()
-		states = append(states, ProducerState{
-			ID: s.id, Epoch: s.epoch, LastSequence: sequence, LastTimestamp: timestamp, CoordinatorEpoch: s.coordinatorEpoch, TransactionStart: s.txnFirst,
-		})
+		states = append(states, s.state())
 	}
 	slices.SortFunc(states, func(a, b ProducerState) int { return cmp.Compare(a.ID, b.ID) })
 	return states
+}
+
+func (s *producer) state() ProducerState {
+	sequence, _, _, timestamp := s.last()
+	return ProducerState{
+		ID: s.id, Epoch: s.epoch, LastSequence: sequence, LastTimestamp: timestamp, CoordinatorEpoch: s.coordinatorEpoch, TransactionStart: s.txnFirst,
+	}
 }

@@ -168,7 +168,7 @@ func TestSnapshotBytesAreKafkas(t *testing.T) {
 		t.Fatal(err)
 	}
 	h.BaseOffset = 100
-	if err := p.update(h, nil); err != nil {
+	if _, _, err := p.update(h, nil); err != nil {
 		t.Fatal(err)
 	}
 	be := binary.BigEndian
@@ -257,7 +257,7 @@ func TestIdleProducersAreForgotten(t *testing.T) {
 func FuzzProducerSnapshot(f *testing.F) {
 	p := newProducers(nil, "")
 	h, _ := batch.ParseHeader(idempotent(5, 2, 10, 3))
-	_ = p.update(h, nil)
+	_, _, _ = p.update(h, nil)
 	f.Add(p.encode())
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if len(data) >= producerSnapshotHeader { // a right checksum leads deeper

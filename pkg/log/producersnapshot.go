@@ -73,6 +73,7 @@ func (p *Producers) decode(data []byte) error {
 			lastTimestamp:    int64(be.Uint64(data[26:])),
 			coordinatorEpoch: int32(be.Uint32(data[34:])),
 			txnFirst:         ident.Offset(be.Uint64(data[38:])),
+			lastMarker:       -1,
 		}
 		sequence, last, delta := int32(be.Uint32(data[10:])), ident.Offset(be.Uint64(data[14:])), int32(be.Uint32(data[22:]))
 		if last >= 0 && sequence >= 0 && delta >= 0 && ident.Offset(delta) <= last {
@@ -83,9 +84,13 @@ func (p *Producers) decode(data []byte) error {
 		if p.wall != nil {
 			s.seenMs = p.wall()
 		}
-		if p.byID[s.id] == nil {
-			p.insert(s)
+		if p.byID[s.id] != nil {
+			continue
 		}
+		if s.txnFirst >= 0 {
+			p.transactions.begin(s)
+		}
+		p.insert(s)
 	}
 	return nil
 }

@@ -152,7 +152,7 @@ func (s *segment) quarantine() error {
 	if err := renameIfThere(s.fsys, s.path(logSuffix), name); err != nil {
 		return err
 	}
-	for _, suffix := range []string{indexSuffix, timeIndexSuffix} {
+	for _, suffix := range indexSuffixes {
 		if err := removeIfThere(s.fsys, s.path(suffix)); err != nil {
 			return err
 		}

@@ -24,6 +24,7 @@ func (l *Log) recover(from int, table *epoch.Table, rec *Recovery) error {
 		s := l.segments[i]
 		x := newIndexes(nil, nil)
 		s.loaded.Store(x)
+		s.aborts.stale = s.aborts.stale || s.aborts.stored
 		var files *indexCheck // of a sealed segment
 		if i < len(l.segments)-1 {
 			files = newIndexCheck(s, s.size)
@@ -155,6 +156,7 @@ func (l *Log) scan(i int, x *indexes, files *indexCheck, table *epoch.Table, rec
 			continue
 		}
 		l.gaps = l.gaps || c.gaps
+		s.aborts.stale = s.aborts.stale || h.IsControl() && h.IsTransactional()
 		s.note(x, h, pos)
 		if files != nil {
 			files.note(s, h, pos)

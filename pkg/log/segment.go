@@ -45,7 +45,8 @@ type segment struct {
 
 	bad atomic.Pointer[[]bad] // what is damaged of it, in order; nil: nothing that is known
 
-	times recordTimes
+	times  recordTimes
+	aborts abortIndex
 
 	loadMu sync.Mutex
 	loaded atomic.Pointer[indexes] // nil until a sealed segment is first read

@@ -19,9 +19,15 @@ import (
 //
 // What a start finds of it: .cleaned files only, and the old segments are all there; or .swap files, and it does what
 // is left to do. A .swap file whose like a .cleaned file still awaits goes, since step 2 had not begun.
+//
+// A lost abort index could not be detected, so in steps 1 and 3 it is durably renamed before the batches are. If an old
+// segment has one, so has the new segment, even if it is empty.
 
 // segmentSuffixes are the files of a segment; the batches come last, for they say that the others are there.
 var segmentSuffixes = []string{indexSuffix, timeIndexSuffix, logSuffix}
+
+// indexSuffixes are the files that are derived from a segment's batches.
+var indexSuffixes = []string{indexSuffix, timeIndexSuffix, abortsSuffix}
 
 // swap replaces a group's sources with its new segment, on the disk and in the log.
 func (l *Log) swap(g *cleanedGroup) error {
@@ -58,10 +64,22 @@ func (l *Log) swap(g *cleanedGroup) error {
 
 // renameGroup durably changes the last suffix of a group's files.
 func (l *Log) renameGroup(g *cleanedGroup, from, to string) error {
+	if g.aborts.index.stored {
+		if err := l.renameDurably(g.path(abortsSuffix+from), g.path(abortsSuffix+to)); err != nil {
+			return err
+		}
+	}
 	for _, suffix := range segmentSuffixes {
 		if err := l.fsys.Rename(g.path(suffix+from), g.path(suffix+to)); err != nil {
 			return err
 		}
+	}
+	return l.fsys.SyncDir(l.dir)
+}
+
+func (l *Log) renameDurably(from, to string) error {
+	if err := l.fsys.Rename(from, to); err != nil {
+		return err
 	}
 	return l.fsys.SyncDir(l.dir)
 }
@@ -82,6 +100,7 @@ func (l *Log) replace(g *cleanedGroup) (*segment, error) {
 	}
 	s.size, s.next, s.openedMs = size, g.last().next, g.sources[0].openedMs
 	s.maxTS, s.maxTSOffset = g.extent.maxTS, g.extent.maxTSOffset
+	s.aborts = g.aborts.index
 	s.loaded.Store(g.indexes)
 	at := slices.Index(l.segments, g.sources[0].segment)
 	l.segments = slices.Concat(l.segments[:at], []*segment{s}, l.segments[at+len(g.sources):])
@@ -145,9 +164,14 @@ func (l *Log) finishSwaps(names []string, rec *Recovery) ([]string, error) {
 			}
 		}
 		l.exchanged = max(l.exchanged, end)
+		// Once the first old segment is gone, the abort index under its name is the new one, or the new one will replace it.
+		newAborts := ""
+		if !left[fileName(base, logSuffix)] {
+			newAborts = fileName(base, abortsSuffix)
+		}
 		for _, old := range names {
 			stem, ok := segmentFile(old)
-			if !ok || !left[old] || stem < base || stem >= max(end, base+1) {
+			if !ok || !left[old] || stem < base || stem >= max(end, base+1) || old == newAborts {
 				continue
 			}
 			if err := remove(old); err != nil {
@@ -164,12 +188,16 @@ func (l *Log) finishSwaps(names []string, rec *Recovery) ([]string, error) {
 		}
 	}
 	for _, base := range whole {
-		for _, suffix := range append(segmentSuffixes[:2:2], abortsSuffix, logSuffix) {
+		for _, suffix := range append(slices.Clip(indexSuffixes), logSuffix) {
 			from, to := fileName(base, suffix+swapSuffix), fileName(base, suffix)
 			if !left[from] {
 				continue
 			}
-			if err := l.fsys.Rename(filepath.Join(l.dir, from), filepath.Join(l.dir, to)); err != nil {
+			rename := l.fsys.Rename
+			if suffix == abortsSuffix {
+				rename = l.renameDurably
+			}
+			if err := rename(filepath.Join(l.dir, from), filepath.Join(l.dir, to)); err != nil {
 				return nil, err
 			}
 			delete(left, from)

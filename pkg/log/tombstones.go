@@ -17,7 +17,8 @@ import (
 const TombstoneCheckpointFile = "tombstone-checkpoint"
 
 // tombstoneMarks detect a follower that holds a value whose tombstone its leader no longer has. If that follower
-// continued to fetch, it would keep the value for ever, and the deleted key would return when it leads.
+// continued to fetch, it would keep the value for ever, and the deleted key would return when it leads. A transaction marker
+// counts as the tombstone of its transaction's batches, which would otherwise stay open for ever.
 type tombstoneMarks struct {
 	// removedBelow is an upper bound: the log lacks no tombstone at or above it. It is durable before a tombstone goes.
 	removedBelow ident.Offset

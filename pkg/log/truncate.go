@@ -109,6 +109,9 @@ func (l *Log) truncate(to ident.Offset) error {
 		return l.poison("sync after truncation", err)
 	}
 	last.dirty = false
+	if err := last.truncateAborts(end); err != nil {
+		return l.poison("truncate the abort index", err)
+	}
 	if err := last.lookUp(cut, last.loadTail); err != nil {
 		return l.poison("truncate", err)
 	}
@@ -132,9 +135,10 @@ func (l *Log) truncate(to ident.Offset) error {
 }
 
 // holding returns the last segment that begins at or below an offset, or the first one.
-func (l *Log) holding(o ident.Offset) *segment {
-	above := sort.Search(len(l.segments), func(i int) bool { return l.segments[i].base > o })
-	return l.segments[max(above-1, 0)]
+func (l *Log) holding(o ident.Offset) *segment { return l.segments[l.indexHolding(o)] }
+
+func (l *Log) indexHolding(o ident.Offset) int {
+	return max(sort.Search(len(l.segments), func(i int) bool { return l.segments[i].base > o })-1, 0)
 }
 
 func (s *segment) corruptBetween(from, to ident.Offset) bool {
@@ -206,6 +210,7 @@ func (l *Log) TruncateFully(start ident.Offset) error {
 	l.start = start
 	l.epochs = &epoch.Table{}
 	l.producers.clear()
+	l.producers.transactions.truncated(0)
 	l.compactor.emptied(start)
 	// Readers first: they must not find what is being removed.
 	l.publish(true)

@@ -95,6 +95,8 @@ type Fetch struct {
 	LogStartPending ident.Offset
 	// CompactionBasis is FetchPosition.CompactionBasis.
 	CompactionBasis EpochEnd
+	// ReadCommitted limits a consumer to the last stable offset.
+	ReadCommitted bool
 }
 
 // ParkFetch keeps a fetch until something it could read or must know has happened since its answer, whose Below is

@@ -132,7 +132,7 @@ func (r *Replica) lacksBasis(f Fetch) bool {
 func (r *Replica) readRange(now ident.Instant, f Fetch, a *FetchAnswer, out *Effects) {
 	if f.Replica < 0 {
 		if a.Preferred, a.Redirect = r.preferred(now, f, out); !a.Redirect {
-			a.Below = r.consumable(f.Offset)
+			a.Below = r.consumable(f.Offset, f.ReadCommitted)
 		}
 		return
 	}

@@ -11,6 +11,7 @@ import (
 type parkedFetch struct {
 	token    Token
 	consumer bool
+	stable   bool // Fetch.ReadCommitted
 	replica  ident.NodeID
 	offset   ident.Offset
 	logStart ident.Offset // the follower's, -1 when it did not say
@@ -20,7 +21,7 @@ type parkedFetch struct {
 func (r *Replica) parkFetch(ev ParkFetch, out *Effects) {
 	p := parkedFetch{
 		token: ev.Fetch.Token, consumer: ev.Fetch.Replica < 0, replica: ev.Fetch.Replica, offset: ev.Fetch.Offset, seen: ev.Seen,
-		logStart: ev.Fetch.LogStart,
+		logStart: ev.Fetch.LogStart, stable: ev.Fetch.ReadCommitted,
 	}
 	stale := ev.Fetch.LeaderEpoch != ident.UnknownEpoch && ev.Fetch.LeaderEpoch != r.meta.LeaderEpoch
 	serves := r.role == Leader || p.consumer && r.servesConsumers()
@@ -37,14 +38,18 @@ func (r *Replica) parkFetch(ev ParkFetch, out *Effects) {
 // readable is what FetchAnswer.Below would be now.
 func (r *Replica) readable(p parkedFetch) ident.Offset {
 	if p.consumer {
-		return r.consumable(p.offset)
+		return r.consumable(p.offset, p.stable)
 	}
 	return r.log.EndOffset()
 }
 
 // consumable is up to where a consumer at an offset may read.
-func (r *Replica) consumable(from ident.Offset) ident.Offset {
-	return max(from, min(r.visible(), r.log.EndOffset()))
+func (r *Replica) consumable(from ident.Offset, readCommitted bool) ident.Offset {
+	end := min(r.visible(), r.log.EndOffset())
+	if log, ok := r.log.(StableLogView); ok && readCommitted {
+		end = log.LastStableOffset(end)
+	}
+	return max(from, end)
 }
 
 // visible is the high watermark for consumers. A follower's own may stem from before an unclean election, and cover records

@@ -21,6 +21,14 @@ type LogView interface {
 	EpochEndOffset(e ident.Epoch) (ident.Epoch, ident.Offset, bool)
 }
 
+// StableLogView is a LogView of a log that can hold transactions. With any other LogView, all committed records are stable.
+type StableLogView interface {
+	LogView
+	// LastStableOffset is the first offset of the oldest transaction that has no marker below the high watermark, or else the
+	// high watermark. It changes only with the high watermark, the log start and truncation.
+	LastStableOffset(highWatermark ident.Offset) ident.Offset
+}
+
 // Cluster is what a core asks of the committed metadata about nodes.
 type Cluster interface {
 	Broker(id ident.NodeID) (Broker, bool)

@@ -58,9 +58,9 @@ type Partition struct {
 	eff       replication.Effects
 	todo      []replication.Event
 	answer    replication.FetchAnswer
-	records   batch.Validated // of the produce that is being decided
-	response  []byte          // records of the fetch response that is being used
-	fetched   [][]byte        // its batches
+	offer     offer    // of the produce that is being decided
+	response  []byte   // records of the fetch response that is being used
+	fetched   [][]byte // its batches
 	batches   []replication.Batch
 	flush     bool // wanted
 	flushing  bool // under way
@@ -192,6 +192,9 @@ func (p *Partition) Drain(now ident.Instant, out *Output) {
 		}
 	}
 	p.noteLogStart(now)
+	if p.outputs.HighWatermark {
+		p.LastStableOffset() // frees the transactions below it
+	}
 	p.outputs.Chores = p.chores(now)
 	p.outputs.Flush = p.flush && !p.flushing && !p.closed && p.failure == nil
 	spare := Output{Completed: out.Completed[:0], Deleted: out.Deleted[:0], Wake: out.Wake[:0], Facts: out.Facts[:0]}

@@ -4,16 +4,30 @@ import (
 	"errors"
 
 	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
+
+// offer is what a produce appends if the core accepts it: a client's records, unless write is set.
+type offer struct {
+	records batch.Validated
+	write   func(leaderEpoch ident.Epoch) (log.AppendInfo, error)
+}
+
+func (o *offer) appendTo(l *log.Log, epoch ident.Epoch) (log.AppendInfo, error) {
+	if o.write != nil {
+		return o.write(epoch)
+	}
+	return l.AppendValidated(o.records, epoch)
+}
 
 // append writes the records of the produce that the core has just accepted.
 func (p *Partition) append(token replication.Token) replication.Event {
 	if p.failure != nil {
 		return replication.AppendFailed{Token: token, Code: replication.KafkaStorageError}
 	}
-	info, err := p.log.AppendValidated(p.records, p.core.LeaderEpoch())
+	info, err := p.offer.appendTo(p.log, p.core.LeaderEpoch())
 	if err == nil {
 		if info.LogAppendTime >= 0 {
 			p.stamps[token] = info.LogAppendTime
@@ -33,8 +47,12 @@ func appendCode(err error) replication.Code {
 	switch {
 	case errors.Is(err, log.ErrOutOfOrderSequence):
 		return OutOfOrderSequenceNumber
-	case errors.Is(err, log.ErrProducerFenced):
+	case errors.Is(err, log.ErrProducerFenced), errors.Is(err, batch.ErrStaleMarker):
 		return InvalidProducerEpoch
+	case errors.Is(err, log.ErrTransactionOpen):
+		return InvalidTxnState
+	case errors.Is(err, batch.ErrCoordinatorFenced):
+		return TransactionCoordinatorFenced
 	case errors.Is(err, log.ErrTooLarge):
 		return RecordListTooLarge
 	case errors.Is(err, batch.ErrCorrupt), errors.Is(err, batch.ErrTruncated):

@@ -10,15 +10,17 @@ import (
 
 // Codes about records, beside those that the core knows.
 const (
-	CorruptMessage             replication.Code = 2
-	MessageTooLarge            replication.Code = 10
-	RecordListTooLarge         replication.Code = 18
-	InvalidTimestamp           replication.Code = 32
-	OutOfOrderSequenceNumber   replication.Code = 45
-	DuplicateSequenceNumber    replication.Code = 46
-	InvalidProducerEpoch       replication.Code = 47
-	UnsupportedCompressionType replication.Code = 76
-	InvalidRecord              replication.Code = 87
+	CorruptMessage               replication.Code = 2
+	MessageTooLarge              replication.Code = 10
+	RecordListTooLarge           replication.Code = 18
+	InvalidTimestamp             replication.Code = 32
+	OutOfOrderSequenceNumber     replication.Code = 45
+	DuplicateSequenceNumber      replication.Code = 46
+	InvalidProducerEpoch         replication.Code = 47
+	InvalidTxnState              replication.Code = 48
+	TransactionCoordinatorFenced replication.Code = 52
+	UnsupportedCompressionType   replication.Code = 76
+	InvalidRecord                replication.Code = 87
 )
 
 // batchCode is Kafka's code for what a client may not write. Kafka reads what is cut off as no batch at all, and what

@@ -25,6 +25,10 @@ type Fetch struct {
 type FetchResult struct {
 	replication.FetchAnswer
 	Records log.Chunk
+	// LastStable is unknown if the high watermark is. Aborted has the transactions to skip in Records, if the fetch is
+	// ReadCommitted.
+	LastStable ident.Offset
+	Aborted    []log.AbortedTransaction
 	// LeaderLog is set for a follower, and describes the log at the time when Records were read.
 	LeaderLog replication.LeaderLog
 }
@@ -33,24 +37,28 @@ type FetchResult struct {
 // set) after Output.Wake has named its token.
 func (p *Partition) Fetch(now ident.Instant, f Fetch) FetchResult {
 	p.step(now, f.Fetch)
-	res := FetchResult{FetchAnswer: p.answer}
+	res := FetchResult{FetchAnswer: p.answer, LastStable: p.log.LastStableOffset(p.answer.HighWatermark)}
 	if f.Replica >= 0 && p.core.Role() == replication.Leader {
 		res.LeaderLog = p.describeLog(now, f.Offset)
 	}
 	if res.Code != replication.None || res.Diverging != replication.NoEpochEnd || res.From >= res.Below || f.MaxBytes <= 0 && !f.MinOne {
 		return res
 	}
-	chunk, err := p.log.Read(res.From, f.MaxBytes, res.Below, f.MinOne)
+	var err error
+	if f.ReadCommitted && f.Replica < 0 {
+		res.Records, res.Aborted, err = p.log.ReadCommitted(res.From, f.MaxBytes, res.Below, f.MinOne)
+	} else {
+		res.Records, err = p.log.Read(res.From, f.MaxBytes, res.Below, f.MinOne)
+	}
 	if err != nil {
 		if !p.suspect(err) {
 			p.step(now, p.fail("read", err))
 		}
-		return FetchResult{LeaderLog: res.LeaderLog, FetchAnswer: replication.FetchAnswer{
+		return FetchResult{LeaderLog: res.LeaderLog, LastStable: ident.UnknownOffset, FetchAnswer: replication.FetchAnswer{
 			Token: f.Token, Code: replication.KafkaStorageError, From: f.Offset, Below: f.Offset,
 			HighWatermark: ident.UnknownOffset, LogStart: ident.UnknownOffset, Diverging: replication.NoEpochEnd,
 		}}
 	}
-	res.Records = chunk
 	return res
 }
 

@@ -27,11 +27,16 @@ func (p *Partition) Produce(now ident.Instant, ev replication.Produce, records [
 }
 
 // ProduceValidated offers a batch for appending. The result arrives in Output.Completed, immediately or later, also
-// for acks=0. The offset and epoch are written into the batch's bytes, which are not retained after the call.
+// for acks=0. The offset and epoch are written into the batch's bytes, which are not retained after the call. A
+// transactional batch must have passed CheckTransaction.
 func (p *Partition) ProduceValidated(now ident.Instant, ev replication.Produce, records batch.Validated) {
-	p.records = records
+	p.produce(now, ev, offer{records: records})
+}
+
+func (p *Partition) produce(now ident.Instant, ev replication.Produce, o offer) {
+	p.offer = o
 	p.step(now, ev)
-	p.records = batch.Validated{}
+	p.offer = offer{}
 }
 
 // ProduceRules returns the rules for a batch that arrives now.

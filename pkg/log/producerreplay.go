@@ -1,0 +1,113 @@
+package log
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+// rebuildProducers derives the producers' state from a snapshot and the batches after it. On the way, it rebuilds the abort
+// indexes that are stale.
+func (l *Log) rebuildProducers(rec *Recovery) error {
+	l.producers.seenFrom = l.active().next
+	l.producers.transactions.truncated(l.active().next)
+	latest := maxOffset
+	if i := slices.IndexFunc(l.segments, func(s *segment) bool { return s.aborts.stale }); i >= 0 {
+		latest = l.segments[i].base
+	}
+	from, err := l.restoreProducers(latest, rec)
+	if err != nil {
+		return err
+	}
+	for _, s := range l.segments {
+		if err := l.replayProducers(s, from); err != nil {
+			return l.readError(s, err)
+		}
+	}
+	return nil
+}
+
+// restoreProducers loads the newest usable snapshot at or below an offset, and returns the offset to replay from.
+func (l *Log) restoreProducers(latest ident.Offset, rec *Recovery) (ident.Offset, error) {
+	p, first := l.producers, l.segments[0].base
+	p.clear()
+	if len(p.snapshots) > 0 && l.newestSnapshot() < first {
+		// Batches after it are gone: a producer that wrote them would be told that it is out of order, while one that is not
+		// known may continue.
+		return first, l.removeSnapshotsAbove(-1)
+	}
+	for i := len(p.snapshots) - 1; i >= 0 && p.snapshots[i] >= first; i-- {
+		at := p.snapshots[i]
+		if at > latest {
+			continue
+		}
+		err := p.readSnapshot(at)
+		// If compaction has removed later markers, the snapshot's open transactions might never end.
+		if err == nil && (len(p.transactions.open) == 0 || at >= l.tombstones.removedBelow) {
+			return at, nil
+		}
+		if p.clear(); err == nil {
+			continue
+		}
+		if !errors.Is(err, ErrCorrupt) {
+			return 0, err
+		}
+		if rec != nil {
+			rec.note("removed a producer snapshot that can't be read: %v", err)
+		}
+		if err := removeIfThere(p.fsys, p.path(at)); err != nil {
+			return 0, err
+		}
+		p.snapshots = slices.Delete(p.snapshots, i, i+1)
+	}
+	return first, nil
+}
+
+func (l *Log) replayProducers(s *segment, from ident.Offset) error {
+	index := abortWriter{segment: s}
+	defer index.discard()
+	if s.next > from && !s.lost(s.size) {
+		if err := l.replaySegment(s, from, &index); err != nil {
+			return err
+		}
+	}
+	if !s.aborts.stale {
+		return nil
+	}
+	l.dirDirty = l.dirDirty || s.aborts.stored || index.index.entries > 0
+	return index.install()
+}
+
+func (l *Log) replaySegment(s *segment, from ident.Offset, index *abortWriter) error {
+	pos := int64(0)
+	if from > s.base {
+		var err error
+		if pos, _, err = s.locate(s.size, from); err != nil {
+			return err
+		}
+	}
+	f, err := s.acquire()
+	if err != nil {
+		return err
+	}
+	defer f.release()
+	return s.eachHeader(f.file, pos, s.size, func(h batch.Header, pos int64) (bool, error) {
+		if h.LastOffset() < from || !h.HasProducer() {
+			return true, nil
+		}
+		var raw []byte
+		if h.IsControl() {
+			raw = make([]byte, h.Size())
+			if err := readFull(f.file, raw, pos); err != nil {
+				return false, err
+			}
+		}
+		c, o, err := l.producers.update(h, raw)
+		if o == aborted && s.aborts.stale {
+			err = index.add(c)
+		}
+		return true, err
+	})
+}

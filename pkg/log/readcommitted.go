@@ -1,0 +1,67 @@
+package log
+
+import (
+	"fmt"
+
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+// MaxAbortsPerRead limits the abort markers in the result of ReadCommitted. The list of aborted transactions can be longer
+// by those that were open at its end.
+const MaxAbortsPerRead = 1000
+
+// AbortedTransaction tells a consumer to skip a producer's transactional records from an offset up to its next abort marker.
+type AbortedTransaction struct {
+	ProducerID int64
+	First      ident.Offset
+}
+
+// ReadCommitted is Read for a read_committed consumer, for which below must not exceed the last stable offset. It also
+// returns the aborted transactions that overlap the chunk. Unlike Read it belongs to the owner, because compaction must not
+// remove a marker between the 2 lookups.
+func (l *Log) ReadCommitted(from ident.Offset, maxBytes int, below ident.Offset, minOne bool) (Chunk, []AbortedTransaction, error) {
+	chunk, err := l.Read(from, maxBytes, below, minOne)
+	if err != nil || chunk.Bytes == 0 {
+		return chunk, nil, err
+	}
+	var aborted []AbortedTransaction
+	end, err := l.eachAborted(from, chunk.Next, MaxAbortsPerRead, func(c completion) {
+		aborted = append(aborted, AbortedTransaction{c.producerID, c.first})
+	})
+	if err == nil && end == chunk.Next {
+		return chunk, aborted, nil
+	}
+	if chunk.Release(); err != nil {
+		return Chunk{First: from, Next: from}, nil, err
+	}
+	chunk, err = l.Read(from, maxBytes, end, minOne)
+	return chunk, aborted, err
+}
+
+// eachAborted visits the aborted transactions that overlap the offsets from one up to another, in the order of their
+// markers. If the range has more than limit such markers, it is shortened to end after that many, and the new end is returned.
+func (l *Log) eachAborted(from, below ident.Offset, limit int, visit func(completion)) (end ident.Offset, err error) {
+	visited, complete := 0, false
+	for _, s := range l.segments[l.indexHolding(from):] {
+		if !s.aborts.overlaps(from, below) {
+			continue
+		}
+		err := s.eachAbort(from, func(c completion) bool {
+			if c.first < below {
+				visit(c)
+				if visited++; visited == limit {
+					below = min(below, c.marker+1)
+				}
+			}
+			complete = c.stableAfter >= below
+			return !complete
+		})
+		if err != nil {
+			return 0, fmt.Errorf("log %s: read the abort index of segment %d: %w", l.dir, s.base, err)
+		}
+		if complete {
+			break
+		}
+	}
+	return below, nil
+}

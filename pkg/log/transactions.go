@@ -1,0 +1,148 @@
+package log
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+// ErrTransactionOpen reports a batch that is not transactional although its producer has an open transaction. Kafka:
+// INVALID_TXN_STATE (48).
+var ErrTransactionOpen = errors.New("the producer has an open transaction")
+
+// transactions tracks what holds back the last stable offset.
+type transactions struct {
+	// open has the producers with an open transaction, by its first offset. They are never evicted or expired.
+	open []*producer
+	// ended has the transactions that were the oldest open one when their markers were appended, until the high watermark
+	// passes those markers. Recovery leaves it empty. That can expose a transaction before its marker is replicated, which
+	// is safe: the coordinator had decided the outcome before it sent the marker.
+	ended []completion
+	// forgottenMarker is the latest marker of any producer that has been dropped since.
+	forgottenMarker ident.Offset
+}
+
+// completion is a transaction whose marker is in the log.
+type completion struct {
+	producerID    int64
+	first, marker ident.Offset
+	// stableAfter is the last stable offset right after the marker. Every later marker ends a transaction that begins at or
+	// above it.
+	stableAfter ident.Offset
+}
+
+// outcome is how a batch ends its producer's transaction.
+type outcome uint8
+
+const (
+	undecided outcome = iota
+	committed
+	aborted
+)
+
+func byFirstOffset(s *producer, first ident.Offset) int { return cmp.Compare(s.txnFirst, first) }
+
+func (t *transactions) begin(s *producer) {
+	i, _ := slices.BinarySearchFunc(t.open, s.txnFirst, byFirstOffset)
+	t.open = slices.Insert(t.open, i, s)
+}
+
+func (t *transactions) end(s *producer, marker ident.Offset) completion {
+	i, _ := slices.BinarySearchFunc(t.open, s.txnFirst, byFirstOffset)
+	i += slices.Index(t.open[i:], s)
+	t.open = slices.Delete(t.open, i, i+1)
+	c := completion{producerID: s.id, first: s.txnFirst, marker: marker, stableAfter: marker + 1}
+	if s.txnFirst = -1; len(t.open) > 0 {
+		c.stableAfter = t.open[0].txnFirst
+	}
+	return c
+}
+
+// truncated forgets the markers from an offset on.
+func (t *transactions) truncated(end ident.Offset) {
+	t.ended = slices.DeleteFunc(t.ended, func(c completion) bool { return c.marker >= end })
+	t.forgottenMarker = min(t.forgottenMarker, end-1)
+}
+
+// LastStableOffset returns the offset below which a read_committed consumer may read: the first offset of the oldest
+// transaction that has no marker below the high watermark. It belongs to the owner, which calls it whenever the high
+// watermark has advanced, because that also frees the state of the transactions below.
+func (l *Log) LastStableOffset(highWatermark ident.Offset) ident.Offset {
+	t := &l.producers.transactions
+	for len(t.ended) > 0 && t.ended[0].marker < highWatermark {
+		t.ended = t.ended[1:]
+	}
+	first := highWatermark
+	if len(t.ended) > 0 {
+		first = t.ended[0].first
+	}
+	if len(t.open) > 0 {
+		first = min(first, t.open[0].txnFirst)
+	}
+	return min(max(first, l.start), highWatermark)
+}
+
+// OldestTransaction returns the producer whose open transaction began first, if there is one.
+func (p *Producers) OldestTransaction() (ProducerState, bool) {
+	if len(p.transactions.open) == 0 {
+		return ProducerState{}, false
+	}
+	return p.transactions.open[0].state(), true
+}
+
+// OpenTransactions returns the number of open transactions.
+func (p *Producers) OpenTransactions() int { return len(p.transactions.open) }
+
+// InTransaction reports whether a batch continues an open transaction. It returns ErrProducerFenced for an old epoch.
+func (p *Producers) InTransaction(h batch.Header) (bool, error) {
+	s := p.byID[h.ProducerID]
+	if s == nil {
+		return false, nil
+	}
+	return s.txnFirst >= 0 && s.epoch == h.ProducerEpoch, s.checkEpoch(h)
+}
+
+// MarkedSince reports whether a producer may have a marker at or above an offset, which was the log's end at some time
+// since the last truncation.
+func (p *Producers) MarkedSince(id int64, offset ident.Offset) bool {
+	s := p.byID[id]
+	return p.transactions.forgottenMarker >= offset || s != nil && s.lastMarker >= offset
+}
+
+// AppendMarker appends a transaction marker as the leader. The errors of batch.Marker.Check leave the log as it was.
+// nowMs is in ms since 1970.
+func (l *Log) AppendMarker(m batch.Marker, epoch ident.Epoch, nowMs int64) (AppendInfo, error) {
+	if s := l.producers.byID[m.ProducerID]; s != nil {
+		if err := m.Check(s.epoch, s.coordinatorEpoch, s.txnFirst >= 0); err != nil {
+			return AppendInfo{}, err
+		}
+	}
+	return l.AppendAsCoordinator(m.Batch(nowMs), epoch)
+}
+
+// updateProducers applies the batches that were just written, which l.headers describe.
+func (l *Log) updateProducers(batches []byte) error {
+	var aborts []completion
+	for _, h := range l.headers {
+		c, o, err := l.producers.update(h, batches[:h.Size()])
+		if err != nil {
+			return err
+		}
+		if t := &l.producers.transactions; o != undecided && c.first < c.stableAfter {
+			t.ended = append(t.ended, c)
+		}
+		if o == aborted {
+			aborts = append(aborts, c)
+		}
+		batches = batches[h.Size():]
+	}
+	if len(aborts) == 0 {
+		return nil
+	}
+	a := l.active()
+	l.dirDirty = l.dirDirty || a.aborts.entries == 0
+	return a.appendAborts(aborts)
+}
