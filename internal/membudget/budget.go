@@ -29,6 +29,8 @@ type Budget struct {
 	ProducerState *Quota
 	// Groups covers the members and committed offsets of the groups that a broker coordinates.
 	Groups *Quota
+	// Transactions covers the transactional ids that a broker coordinates, and their open transactions.
+	Transactions *Quota
 	// CleanerMapBytes bounds the key map of log compaction, and IndexCacheBytes the cached indexes of sealed segments.
 	CleanerMapBytes, IndexCacheBytes int64
 	// MaxReplicasPerBroker and MaxConfigBytes bound the metadata that the active controller lets clients create.
@@ -108,6 +110,7 @@ func divide(limit int64, openFiles int) *Budget {
 		Decompression:   NewPool(limit / 8),
 		ProducerState:   NewQuota(limit / 16),
 		Groups:          NewQuota(limit / 16),
+		Transactions:    NewQuota(limit / 16),
 		CleanerMapBytes: limit / 32,
 		IndexCacheBytes: limit / 32,
 

@@ -3,11 +3,12 @@ package txn
 import (
 	"time"
 
+	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/pkg/group"
 )
 
 // Topic is the compacted topic that stores transactional ids. group.PartitionFor selects an id's partition.
-const Topic = "__transaction_state"
+const Topic = coordinatortopic.Transactions
 
 // Limits on what clients can store.
 const (

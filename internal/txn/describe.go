@@ -4,6 +4,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/kafka/journal"
 	"github.com/highwater-io/highwater/pkg/group"
 )
 
@@ -45,5 +46,5 @@ func (s *Shard) List(now Time, visit func(Description) bool, reply group.Reply[s
 			break
 		}
 	}
-	respondAfter(s, s.latest, reply, struct{}{}, nil)
+	journal.Respond(&s.journal, now.Monotonic, s.latest, reply, &struct{}{}, nil)
 }

@@ -112,7 +112,7 @@ func (h *harness) seed(state kmsg.TransactionState, p Producer, version Version,
 	v := kmsg.NewTxnMetadataValue()
 	v.Version, v.State, v.ProducerID, v.ProducerEpoch, v.ClientTransactionVersion = 1, state, p.ID, p.Epoch, int16(version)
 	v.TimeoutMillis, v.StartTimestamp, v.LastUpdateTimestamp = int32(testTimeout.Milliseconds()), h.now.WallMillis, h.now.WallMillis
-	v.Topics = byTopic(partitions)
+	v.Topics = encodeTopics(partitions)
 	h.append(batch.NewBuilder(0, 0, 0).Append(encodeKey(testID), v.AppendTo(nil)).Build())
 	h.failover()
 }

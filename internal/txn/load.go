@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/kafka/journal"
 	"github.com/highwater-io/highwater/pkg/batch"
 )
 
@@ -14,11 +15,11 @@ import (
 // decoded is an error: skipping it could restore the state before a commit, and the timeout would then abort that commit.
 func (s *Shard) Load(batches []byte) error {
 	var first error
-	err := s.reader.Read(batches, func(r batch.Record) {
+	err := journal.Loader{Record: func(_ batch.Header, r batch.Record) {
 		if err := s.loadRecord(r); err != nil && first == nil {
 			first = fmt.Errorf("record at offset %d: %w", r.Offset, err)
 		}
-	})
+	}}.Read(batches)
 	return cmp.Or(first, err)
 }
 

@@ -6,12 +6,10 @@ import "maps"
 const (
 	entryOverhead       = 176
 	transactionOverhead = 256 // includes its marker and its place in Shard.ongoing
-	partitionOverhead   = 40
+	// A partition takes 40 bytes here. The rest is for the producer's state in 3 replicas, which they cannot evict while the
+	// transaction is open, and which only the coordinator can limit by principal.
+	partitionOverhead = 1000
 )
-
-// smallBacklog is the size of uncommitted records that a shard accepts even when memory is full, so that open transactions
-// can always end.
-const smallBacklog = 256 << 10
 
 func (e *entry) bytes(id string) int64 {
 	if e == nil {
@@ -57,7 +55,7 @@ func (s *Shard) fits(id string, next *entry) bool {
 
 // busy reports whether requests that add records must be rejected, because the partition does not keep up.
 func (s *Shard) busy() bool {
-	return s.journal.Stalled(s.now.Monotonic) || s.journal.Backlog() > smallBacklog && !s.cfg.Memory.Fits("", 1, true)
+	return s.journal.Stalled(s.now.Monotonic) || s.journal.Backlogged() && !s.cfg.Memory.Fits("", 1, true)
 }
 
 // shrink rebuilds the maps once half of the ids are gone, because a map keeps the memory of deleted entries.

@@ -56,7 +56,7 @@ func TestOneTransactionCannotFillTheBacklog(t *testing.T) {
 	for i := range int32(100) {
 		h.add(p, TV2, Partition{payments.Topic, i})
 	}
-	if backlog := h.memory.used[""]; backlog > 2*smallBacklog {
+	if backlog := h.memory.used[""]; backlog > 512<<10 {
 		t.Errorf("the backlog has %d bytes", backlog)
 	}
 }

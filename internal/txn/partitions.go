@@ -32,7 +32,7 @@ func (s *Shard) addPartitions(r Request, partitions []Partition) *kerr.Error {
 		return err
 	case e.producer.Epoch == markerOnlyEpoch:
 		return kerr.ProducerFenced
-	case !s.journal.IsCommitted(e.sequence) && s.journal.Backlog() > smallBacklog:
+	case !s.journal.IsCommitted(e.sequence) && s.journal.Backlogged():
 		return kerr.ConcurrentTransactions // Each record repeats all partitions, so one id could fill the backlog.
 	}
 	for i := range added {
@@ -77,14 +77,14 @@ func (s *Shard) missing(r Request, partitions []Partition) (*entry, []Partition,
 		return nil, nil, err
 	}
 	return e, slices.DeleteFunc(sorted(slices.Clone(partitions)), func(p Partition) bool {
-		_, found := slices.BinarySearchFunc(e.partitions(), p, Partition.compare)
+		_, found := slices.BinarySearchFunc(e.partitions(), p, Partition.Compare)
 		return found
 	}), nil
 }
 
 // sorted sorts a list in place and removes repetitions.
 func sorted(partitions []Partition) []Partition {
-	slices.SortFunc(partitions, Partition.compare)
+	slices.SortFunc(partitions, Partition.Compare)
 	return slices.Compact(partitions)
 }
 

@@ -6,16 +6,13 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/internal/kafka/journal"
 )
 
-// Tagged fields that Highwater adds to Kafka's value. Kafka numbers its own from 0, and ignores unknown ones (KIP-915).
-const (
-	// ownerTag holds entry.owner.
-	ownerTag = 10_000
-	// previousTag holds entry.previous as an int64 and an int16. Kafka keeps that epoch only in memory, so it fences a
-	// producer whose retry spans a failover.
-	previousTag = 10_001
-)
+// previousTag is the tagged field that holds entry.previous as an int64 and an int16. Kafka keeps that epoch only in memory, so
+// it fences a producer whose retry spans a failover.
+const previousTag = journal.OwnerTag + 1
 
 func encodeKey(id string) []byte { return (&kmsg.TxnMetadataKey{TransactionalID: id}).AppendTo(nil) }
 
@@ -24,7 +21,7 @@ func encodeValue(e *entry, level Version) []byte {
 	v.ProducerID, v.ProducerEpoch, v.TimeoutMillis, v.State = e.producer.ID, e.producer.Epoch, e.timeoutMillis, e.state
 	v.LastUpdateTimestamp, v.StartTimestamp = e.updateMillis, e.startMillis
 	if e.state != empty {
-		v.Topics = byTopic(e.partitions())
+		v.Topics = encodeTopics(e.partitions())
 	}
 	// A client can learn of level TV2 before this broker does.
 	if level == TV0 && e.version == TV0 {
@@ -37,20 +34,16 @@ func encodeValue(e *entry, level Version) []byte {
 	if e.open != nil {
 		v.NextProducerID = e.open.nextID
 	}
-	v.UnknownTags.Set(ownerTag, []byte(e.owner.Value()))
+	v.UnknownTags.Set(journal.OwnerTag, []byte(e.owner.Value()))
 	v.UnknownTags.Set(previousTag, kbin.AppendInt16(kbin.AppendInt64(nil, e.previous.ID), e.previous.Epoch))
 	return v.AppendTo(nil)
 }
 
-// byTopic groups a sorted list. The result is never nil, which Kafka accepts only in the state Empty.
-func byTopic(partitions []Partition) []kmsg.TxnMetadataValueTopic {
+// encodeTopics groups a sorted list. The result is never nil, which Kafka accepts only in the state Empty.
+func encodeTopics(partitions []Partition) []kmsg.TxnMetadataValueTopic {
 	topics := []kmsg.TxnMetadataValueTopic{}
-	for i, p := range partitions {
-		if i == 0 || p.Topic != partitions[i-1].Topic {
-			topics = append(topics, kmsg.TxnMetadataValueTopic{Topic: p.Topic})
-		}
-		last := &topics[len(topics)-1]
-		last.Partitions = append(last.Partitions, p.Index)
+	for topic, indexes := range ByTopic(partitions) {
+		topics = append(topics, kmsg.TxnMetadataValueTopic{Topic: topic, Partitions: indexes})
 	}
 	return topics
 }
@@ -82,7 +75,7 @@ func decodeValue(value []byte) (*entry, error) {
 	var err error
 	v.UnknownTags.Each(func(tag uint32, field []byte) {
 		switch tag {
-		case ownerTag:
+		case journal.OwnerTag:
 			e.owner = unique.Make(string(field))
 		case previousTag:
 			r := kbin.Reader{Src: field}

@@ -45,7 +45,7 @@ func TestLoadFailsOnAnUnreadableValueAndSkipsOtherTypes(t *testing.T) {
 
 func FuzzDecodeValue(f *testing.F) {
 	f.Add((&kmsg.TxnMetadataValue{}).AppendTo(nil))
-	f.Add((&kmsg.TxnMetadataValue{Version: 1, State: prepareCommit, ClientTransactionVersion: 2, Topics: byTopic([]Partition{orders, payments})}).AppendTo(nil))
+	f.Add((&kmsg.TxnMetadataValue{Version: 1, State: prepareCommit, ClientTransactionVersion: 2, Topics: encodeTopics([]Partition{orders, payments})}).AppendTo(nil))
 	f.Fuzz(func(t *testing.T, value []byte) {
 		e, err := decodeValue(value)
 		if err != nil {

@@ -25,7 +25,6 @@ type Shard struct {
 	// markers wait for their Prepare records, in the order of those records.
 	markers []Marker
 
-	reader  journal.Reader
 	journal journal.Journal
 	// latest is the last record of any id, and removed the last tombstone.
 	latest, removed journal.Sequence
@@ -50,7 +49,7 @@ func (s *Shard) Configure(settings Settings) { s.settings = settings }
 func (s *Shard) HasWrites() bool { return s.journal.Backlog() > 0 }
 
 // NextWrite returns the record batch to append to the partition, or nil. It returns the same bytes until Committed is
-// called, and appending them more than once is harmless. The caller must not modify them.
+// called. The caller must not modify them.
 func (s *Shard) NextWrite(now Time) []byte { return s.journal.NextWrite(now.WallMillis) }
 
 // Committed reports that the batch from NextWrite is committed.
@@ -121,20 +120,7 @@ func respond[T any](s *Shard, id string, reply group.Reply[T], response T, err *
 	if e := s.entries[id]; e != nil {
 		sequence = e.sequence
 	}
-	respondAfter(s, sequence, reply, response, err)
-}
-
-func respondAfter[T any](s *Shard, sequence journal.Sequence, reply group.Reply[T], response T, err *kerr.Error) {
-	s.journal.After(s.now.Monotonic, sequence, func(failed *kerr.Error) {
-		switch {
-		case failed != nil:
-			reply(nil, failed)
-		case err != nil:
-			reply(nil, err)
-		default:
-			reply(&response, nil)
-		}
-	})
+	journal.Respond(&s.journal, s.now.Monotonic, sequence, reply, &response, err)
 }
 
 // find returns the entry of an id whose transaction is not ending. That check precedes those of the producer, because the

@@ -2,6 +2,7 @@ package txn
 
 import (
 	"cmp"
+	"iter"
 	"math"
 	"unique"
 
@@ -32,8 +33,25 @@ type Partition struct {
 	Index int32
 }
 
-func (p Partition) compare(q Partition) int {
+// Compare orders partitions by topic and index.
+func (p Partition) Compare(q Partition) int {
 	return cmp.Or(cmp.Compare(p.Topic, q.Topic), cmp.Compare(p.Index, q.Index))
+}
+
+// ByTopic yields each run of partitions that have the same topic, as requests and records list them.
+func ByTopic(partitions []Partition) iter.Seq2[string, []int32] {
+	return func(yield func(string, []int32) bool) {
+		var indexes []int32
+		for i, p := range partitions {
+			if indexes = append(indexes, p.Index); i+1 < len(partitions) && partitions[i+1].Topic == p.Topic {
+				continue
+			}
+			if !yield(p.Topic, indexes) {
+				return
+			}
+			indexes = nil
+		}
+	}
 }
 
 // The states that are stored. Kafka has 2 more, which exist only while it waits for a write.

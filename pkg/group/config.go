@@ -6,13 +6,13 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"github.com/highwater-io/highwater/internal/kafka/offsetstopic"
-	"github.com/highwater-io/highwater/pkg/group/internal/topicregex"
+	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
+	"github.com/highwater-io/highwater/internal/kafka/topicregex"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 // OffsetsTopic is the compacted topic that stores groups and their offsets.
-const OffsetsTopic = offsetstopic.Name
+const OffsetsTopic = coordinatortopic.Offsets
 
 // Limits on what clients can store. docs/limits.md lists the errors.
 const (

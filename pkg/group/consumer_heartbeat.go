@@ -9,9 +9,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/kafka/topicregex"
 	"github.com/highwater-io/highwater/pkg/group/internal/assignor"
 	"github.com/highwater-io/highwater/pkg/group/internal/record"
-	"github.com/highwater-io/highwater/pkg/group/internal/topicregex"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 

@@ -22,6 +22,8 @@ type group struct {
 	consumer *consumerGroup
 	// offsets is by topic name and partition. A map can be more than half empty, so pointers take less memory than values.
 	offsets map[string]map[int32]*committedOffset
+	// pending has the offsets of open transactions, in the order of their records.
+	pending map[partitionName][]pendingOffset
 
 	// written is the latest record about the members, and offsetsWritten the latest about offsets. A response waits only
 	// for the records that it reveals.
@@ -47,6 +49,7 @@ func (s *Shard) create(id string) *group {
 // remove deletes an empty group and its offsets.
 func (s *Shard) remove(g *group) {
 	s.deleteOffsets(g, everyOffset)
+	s.deletePending(g, everyOffset)
 	s.eraseMembership(g)
 	s.cancelTimer(g)
 	delete(s.groups, g.id)

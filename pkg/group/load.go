@@ -15,7 +15,6 @@ import (
 // loader collects the latest value of each key while a partition is read. Compaction leaves the records of a group in an
 // order that no coordinator wrote, so members are built only at the end. Offsets are applied directly.
 type loader struct {
-	reader journal.Reader
 	groups map[string]map[record.Key]storedValue
 	// subscriptions holds the members' topics, so that loading takes no more memory than the groups will.
 	subscriptions subscriptions
@@ -34,21 +33,30 @@ func newLoader() *loader {
 
 // Load applies the next record batches of the partition. After an error the shard must be closed.
 func (s *Shard) Load(batches []byte) error {
-	return s.loader.reader.Read(batches, func(r batch.Record) {
-		key, err := record.DecodeKey(r.Key)
-		switch {
-		case errors.Is(err, record.ErrOtherType):
-			return
-		case err != nil:
-		case key.Type == record.Offset || key.Type == record.LegacyOffset:
-			err = s.loadOffset(key, r.Value)
-		default:
-			s.loader.keep(key, r)
-		}
-		if err != nil {
-			s.observe(RecordSkipped, key.Group, "the record at offset %d is malformed: %v", r.Offset, err)
-		}
-	})
+	return journal.Loader{Record: s.loadRecord, Marker: func(h batch.Header, m batch.Marker) { s.applyMarker(m, h.MaxTimestamp) }}.Read(batches)
+}
+
+func (s *Shard) loadRecord(h batch.Header, r batch.Record) {
+	var producer *txnProducer
+	if h.IsTransactional() {
+		producer = s.txnProducer(h.ProducerID, h.ProducerEpoch)
+		producer.open()
+	}
+	key, err := record.DecodeKey(r.Key)
+	switch {
+	case errors.Is(err, record.ErrOtherType):
+		return
+	case err != nil:
+	case producer != nil && (r.Value == nil || key.Type != record.Offset && key.Type != record.LegacyOffset):
+		err = errors.New("only an offset can be part of a transaction")
+	case key.Type == record.Offset || key.Type == record.LegacyOffset:
+		err = s.loadOffset(key, r.Value, producer)
+	default:
+		s.loader.keep(key, r)
+	}
+	if err != nil {
+		s.observe(RecordSkipped, key.Group, "the record at offset %d is malformed: %v", r.Offset, err)
+	}
 }
 
 func (l *loader) keep(key record.Key, r batch.Record) {
@@ -82,9 +90,10 @@ func (s *Shard) getOrCreate(id string) *group {
 	return s.create(id)
 }
 
-func (s *Shard) loadOffset(key record.Key, value []byte) error {
+// loadOffset applies an offset, which is pending unless producer is nil.
+func (s *Shard) loadOffset(key record.Key, value []byte, producer *txnProducer) error {
 	if value == nil {
-		if g := s.groups[key.Group]; g != nil && g.unsetOffset(key.Name, key.Partition) && len(g.offsets) == 0 {
+		if g := s.groups[key.Group]; g != nil && g.unsetOffset(key.Name, key.Partition) && len(g.offsets) == 0 && len(g.pending) == 0 {
 			delete(s.groups, g.id)
 		}
 		return nil
@@ -102,7 +111,11 @@ func (s *Shard) loadOffset(key record.Key, value []byte) error {
 	}
 	g := s.getOrCreate(key.Group)
 	g.loadOwner(v.UnknownTags)
-	g.setOffset(key.Name, key.Partition, o)
+	if producer != nil {
+		g.addPending(producer, partitionName{key.Name, key.Partition}, o)
+	} else {
+		g.setOffset(key.Name, key.Partition, o)
+	}
 	return nil
 }
 
@@ -122,6 +135,7 @@ func (s *Shard) Activate(now Time, topics Topics) {
 		s.deleteOrphanedOffsets(g)
 		s.adoptTopicIDs(g)
 	})
+	s.expireProducers()
 	s.retentionCheck = now.Monotonic.Add(s.cfg.Timing.RetentionCheckInterval)
 }
 

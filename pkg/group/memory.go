@@ -18,16 +18,14 @@ const (
 	topicIndexBytes      = 16  // a topic of a subscription while the assignor runs
 	topicOverhead        = 512 // the map of a topic's offsets
 	offsetOverhead       = 128
+	pendingOverhead      = 256 // an offset in the maps of its group and its transaction
+	producerOverhead     = 128
 	partitionOverhead    = 136 // a partition in a target assignment, a current assignment and the map of owners
 )
 
 // listingFactor multiplies the strings that ListGroups returns. Charging for that response in advance keeps a list of all groups
 // below a third of Memory's capacity, which is less than the limit on responses.
 const listingFactor = 3
-
-// smallBacklog is the backlog of records that a shard accepts even when memory is full, so that existing groups can
-// always commit.
-const smallBacklog = 256 << 10
 
 // usage is a group's estimated memory.
 type usage struct {
@@ -84,7 +82,7 @@ func (g *group) shrink() {
 		return
 	}
 	u.peak = u.accounted.bytes
-	g.offsets = rebuilt(g.offsets)
+	g.offsets, g.pending = rebuilt(g.offsets), rebuilt(g.pending)
 	for topic, offsets := range g.offsets {
 		g.offsets[topic] = rebuilt(offsets)
 	}
@@ -101,7 +99,7 @@ func (g *group) shrink() {
 func rebuilt[K comparable, V any](m map[K]V) map[K]V { return maps.Collect(maps.All(m)) }
 
 func (s *Shard) charge() {
-	total := s.groupBytes + s.journal.Backlog()
+	total := s.groupBytes + s.journal.Backlog() + int64(len(s.producers))*producerOverhead
 	if total > s.charged {
 		s.cfg.Memory.Overdraw(total - s.charged)
 	} else if total < s.charged {
@@ -132,7 +130,7 @@ func (s *Shard) roomForMember(id string, members int) bool {
 
 // busy reports whether requests that add records must be rejected, because the partition does not keep up.
 func (s *Shard) busy() bool {
-	return s.journal.Stalled(s.now.Monotonic) || s.journal.Backlog() > smallBacklog && !s.available(1)
+	return s.journal.Stalled(s.now.Monotonic) || s.journal.Backlogged() && !s.available(1)
 }
 
 func groupBytes(id string) int64 { return groupOverhead + listingFactor*int64(len(id)) }

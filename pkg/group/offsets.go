@@ -22,7 +22,13 @@ func (o committedOffset) bytes() int64 { return offsetOverhead + int64(len(o.met
 
 func topicBytes(topic string) int64 { return topicOverhead + int64(len(topic)) }
 
+// setOffset applies an offset that is not in a transaction.
 func (g *group) setOffset(topic string, partition int32, o committedOffset) {
+	supersede(g.pending[partitionName{topic, partition}])
+	g.putOffset(topic, partition, o)
+}
+
+func (g *group) putOffset(topic string, partition int32, o committedOffset) {
 	offsets := g.offsets[topic]
 	if offsets == nil {
 		offsets = map[int32]*committedOffset{}
@@ -38,11 +44,12 @@ func (g *group) setOffset(topic string, partition int32, o committedOffset) {
 	g.usage.offsets += o.bytes()
 }
 
-// unsetOffset reports whether there was an offset.
+// unsetOffset reports whether there was an offset, committed or pending.
 func (g *group) unsetOffset(topic string, partition int32) bool {
+	dropped := g.dropPending(partitionName{topic, partition})
 	previous, ok := g.offsets[topic][partition]
 	if !ok {
-		return false
+		return dropped
 	}
 	g.usage.offsets -= previous.bytes()
 	if delete(g.offsets[topic], partition); len(g.offsets[topic]) == 0 {
@@ -82,11 +89,12 @@ func (s *Shard) deleteOffsets(g *group, match func(topic string, o committedOffs
 
 // deleteOrphanedOffsets deletes the offsets of deleted topics, so that a new topic with the same name is read from its start.
 func (s *Shard) deleteOrphanedOffsets(g *group) {
-	deleted := s.deleteOffsets(g, func(name string, o committedOffset) bool {
+	orphaned := func(name string, o committedOffset) bool {
 		topic, exists := s.topics.ByName(name)
 		return !exists || !o.topicID.IsZero() && o.topicID != topic.ID
-	})
-	if deleted > 0 {
+	}
+	deleted := s.deleteOffsets(g, orphaned)
+	if s.deletePending(g, orphaned); deleted > 0 {
 		s.observe(OffsetsExpired, g.id, "deleted %d offsets of topics that no longer exist", deleted)
 	}
 }
@@ -114,7 +122,7 @@ func (g *group) subscribed(topics Topics) (map[string]bool, bool) {
 }
 
 // expireOffsets deletes the offsets that have been unused for the retention time (KIP-211), and then the group if nothing
-// is left of it. An offset is in use while a member subscribes to its topic.
+// is left of it. An offset is in use while a member subscribes to its topic, or an open transaction has offsets for that.
 func (s *Shard) expireOffsets(g *group) {
 	subscribed, known := g.subscribed(s.topics)
 	if !known || g.classic != nil && (g.classic.state == statePreparing || g.classic.state == stateCompleting) {
@@ -127,17 +135,21 @@ func (s *Shard) expireOffsets(g *group) {
 	} else if g.empty() {
 		changed = g.classic.stateMillis
 	}
+	pending := map[string]bool{}
+	for name := range g.pending {
+		pending[name.topic] = true
+	}
 	deleted := s.deleteOffsets(g, func(topic string, o committedOffset) bool {
 		expires := o.expireMillis
 		if expires < 0 {
 			expires = max(o.commitMillis, changed) + s.cfg.Timing.OffsetRetention.Milliseconds()
 		}
-		return !subscribed[topic] && s.now.WallMillis >= expires
+		return !subscribed[topic] && !pending[topic] && s.now.WallMillis >= expires
 	})
 	if deleted > 0 {
 		s.observe(OffsetsExpired, g.id, "deleted %d offsets that were unused for their retention time", deleted)
 	}
-	if g.empty() && len(g.offsets) == 0 && (g.classic == nil || len(g.classic.pending) == 0) {
+	if g.empty() && len(g.offsets) == 0 && len(g.pending) == 0 && (g.classic == nil || len(g.classic.pending) == 0) {
 		s.remove(g)
 	}
 }

@@ -42,23 +42,28 @@ func (s *Shard) OffsetCommitFrom(now Time, client Client, req *kmsg.OffsetCommit
 		commits = g.rejectNewPartitions(commits)
 		code = s.admitCommits(req.Group, commits)
 	}
-	if code != nil {
-		for _, t := range resp.Topics {
-			for i, p := range t.Partitions {
-				if p.ErrorCode != kerr.UnknownTopicOrPartition.Code {
-					t.Partitions[i].ErrorCode = code.Code
-				}
-			}
-		}
-	}
-	if code != nil || len(commits) == 0 {
+	if failCommits(resp, code); code != nil || len(commits) == 0 {
 		respond(s, 0, reply, resp)
 		return
 	}
 	g := s.getOrCreate(req.Group)
-	s.storeOffsets(g, commits)
+	g.offsetsWritten = s.journalOffsets(g, commits)
+	for _, c := range commits {
+		g.setOffset(c.topic, c.partition, c.value)
+	}
 	respond(s, g.offsetsWritten, reply, resp)
 	s.settle(g)
+}
+
+// failCommits gives an error, unless it is nil, to all partitions that exist.
+func failCommits(resp *kmsg.OffsetCommitResponse, code *kerr.Error) {
+	for _, t := range resp.Topics {
+		for i, p := range t.Partitions {
+			if code != nil && p.ErrorCode != kerr.UnknownTopicOrPartition.Code {
+				t.Partitions[i].ErrorCode = code.Code
+			}
+		}
+	}
 }
 
 // parseCommits returns the valid partitions, and a response with an error for each of the others.

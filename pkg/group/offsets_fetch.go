@@ -1,12 +1,23 @@
 package group
 
 import (
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // OffsetFetch replies with a group's offsets for the requested partitions, or with all of them if req.Topics is nil. It
 // waits until they are committed, so that it never reports an offset that a failover could take away.
 func (s *Shard) OffsetFetch(now Time, req *kmsg.OffsetFetchRequestGroup, reply Reply[kmsg.OffsetFetchResponseGroup]) {
+	s.fetchOffsets(now, req, false, reply)
+}
+
+// StableOffsetFetch is OffsetFetch with RequireStable: a partition for which an open transaction has an offset gets
+// UNSTABLE_OFFSET_COMMIT (KIP-447).
+func (s *Shard) StableOffsetFetch(now Time, req *kmsg.OffsetFetchRequestGroup, reply Reply[kmsg.OffsetFetchResponseGroup]) {
+	s.fetchOffsets(now, req, true, reply)
+}
+
+func (s *Shard) fetchOffsets(now Time, req *kmsg.OffsetFetchRequestGroup, stable bool, reply Reply[kmsg.OffsetFetchResponseGroup]) {
 	s.now = now
 	g := s.groups[req.Group]
 	if g == nil {
@@ -25,26 +36,29 @@ func (s *Shard) OffsetFetch(now Time, req *kmsg.OffsetFetchRequestGroup, reply R
 				resp.Topics = append(resp.Topics, kmsg.OffsetFetchResponseGroupTopic{Topic: p.Topic})
 			}
 			last := &resp.Topics[len(resp.Topics)-1]
-			last.Partitions = append(last.Partitions, fetched(p.Partition, g.offsets[p.Topic][p.Partition]))
+			last.Partitions = append(last.Partitions, g.fetched(p.Topic, p.Partition, stable))
 		}
 	}
 	for _, t := range req.Topics {
 		topic := kmsg.OffsetFetchResponseGroupTopic{Topic: t.Topic}
 		for _, partition := range t.Partitions {
-			o, ok := g.offsets[t.Topic][partition]
-			if !ok {
-				o = &committedOffset{offset: -1, leaderEpoch: -1}
-			}
-			topic.Partitions = append(topic.Partitions, fetched(partition, o))
+			topic.Partitions = append(topic.Partitions, g.fetched(t.Topic, partition, stable))
 		}
 		resp.Topics = append(resp.Topics, topic)
 	}
 	respond(s, g.offsetsWritten, reply, resp)
 }
 
-func fetched(partition int32, o *committedOffset) kmsg.OffsetFetchResponseGroupTopicPartition {
+func (g *group) fetched(topic string, partition int32, stable bool) kmsg.OffsetFetchResponseGroupTopicPartition {
+	o, code := g.offsets[topic][partition], int16(0)
+	if stable && len(g.pending[partitionName{topic, partition}]) > 0 {
+		o, code = nil, kerr.UnstableOffsetCommit.Code
+	}
+	if o == nil {
+		o = &committedOffset{offset: -1, leaderEpoch: -1}
+	}
 	return kmsg.OffsetFetchResponseGroupTopicPartition{
-		Partition: partition, Offset: o.offset, LeaderEpoch: o.leaderEpoch, Metadata: kmsg.StringPtr(o.metadata),
+		Partition: partition, Offset: o.offset, LeaderEpoch: o.leaderEpoch, Metadata: kmsg.StringPtr(o.metadata), ErrorCode: code,
 	}
 }
 

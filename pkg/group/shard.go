@@ -23,6 +23,10 @@ type Shard struct {
 	// removed is the latest record that deleted a group. Reporting that a group has no offsets waits for it.
 	removed journal.Sequence
 
+	// producers is by producer id, and markers counts the transaction markers.
+	producers map[int64]*txnProducer
+	markers   int64
+
 	topics Topics
 	// topicsVersion changes with topics, so that consumer groups know when to look at their subscriptions again.
 	topicsVersion int
@@ -39,14 +43,15 @@ func NewShard(cfg Config) *Shard {
 	if cfg.Tenants == nil {
 		cfg.Tenants = &Tenants{}
 	}
-	return &Shard{cfg: cfg, groups: map[string]*group{}, loader: newLoader(), retentionCheck: ident.Never}
+	return &Shard{cfg: cfg, groups: map[string]*group{}, producers: map[int64]*txnProducer{}, loader: newLoader(), retentionCheck: ident.Never}
 }
 
 // HasWrites reports whether there are uncommitted records.
 func (s *Shard) HasWrites() bool { return s.journal.Backlog() > 0 }
 
 // NextWrite returns the record batch to append to the partition, or nil. It returns the same bytes until Committed is
-// called, and appending them more than once is harmless. The caller must not modify them.
+// called, and the caller must not modify them. If the shard serves transactions, they can be several batches, and must be
+// appended only once. Otherwise a repetition is harmless.
 func (s *Shard) NextWrite(now Time) []byte { return s.journal.NextWrite(now.WallMillis) }
 
 // Committed reports that the batch from NextWrite is committed.
@@ -108,18 +113,12 @@ func (s *Shard) observe(kind EventKind, group, format string, args ...any) {
 
 // respond sends a response once the records up to sequence are committed.
 func respond[T any](s *Shard, sequence journal.Sequence, reply Reply[T], response *T) {
-	s.journal.After(s.now.Monotonic, sequence, func(err *kerr.Error) {
-		if err != nil {
-			reply(nil, err)
-		} else {
-			reply(response, nil)
-		}
-	})
+	journal.Respond(&s.journal, s.now.Monotonic, sequence, reply, response, nil)
 }
 
 // reject sends an error without waiting.
 func reject[T any](s *Shard, reply Reply[T], code *kerr.Error) {
-	s.journal.After(s.now.Monotonic, 0, func(*kerr.Error) { reply(nil, code) })
+	journal.Respond(&s.journal, s.now.Monotonic, 0, reply, nil, code)
 }
 
 // errorCode returns the wire form of an error that may be nil.

@@ -92,7 +92,8 @@ func offsetKey(group, topic string, partition int32) []byte {
 	return record.Key{Type: record.Offset, Group: group, Name: topic, Partition: partition}.Encode()
 }
 
-func (s *Shard) storeOffsets(g *group, commits []commit) {
+// journalOffsets adds the records of offsets to the current change, and returns the sequence of the last.
+func (s *Shard) journalOffsets(g *group, commits []commit) (last journal.Sequence) {
 	tags := g.ownerTags()
 	for _, c := range commits {
 		o := c.value
@@ -103,9 +104,9 @@ func (s *Shard) storeOffsets(g *group, commits []commit) {
 		if o.expireMillis >= 0 {
 			v.Version, v.ExpireTimestamp = 1, o.expireMillis // the only version with this field; it has no tags
 		}
-		g.offsetsWritten = s.journal.Add(journal.Record{Key: offsetKey(g.id, c.topic, c.partition), Value: v.AppendTo(nil)})
-		g.setOffset(c.topic, c.partition, o)
+		last = s.journal.Add(journal.Record{Key: offsetKey(g.id, c.topic, c.partition), Value: v.AppendTo(nil)})
 	}
+	return last
 }
 
 func (s *Shard) eraseOffset(g *group, topic string, partition int32) {

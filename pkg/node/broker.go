@@ -4,6 +4,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/authn"
@@ -17,12 +19,13 @@ import (
 
 // broker holds the components of the data role.
 type broker struct {
-	session  *lifecycle.Session
-	replicas *replicas.Manager
-	groups   *coordinator.Groups
-	lag      *coordinator.LagMonitor
-	leaders  *wire.Pool // the lag monitor's connections
-	api      *kafkaapi.Broker
+	session      *lifecycle.Session
+	replicas     *replicas.Manager
+	groups       *coordinator.Groups
+	transactions *coordinator.Transactions
+	lag          *coordinator.LagMonitor
+	leaders      *wire.Pool // the coordinators' connections to brokers
+	api          *kafkaapi.Broker
 	// authenticator is nil unless a client listener authenticates.
 	authenticator *authn.Authenticator
 }
@@ -48,32 +51,49 @@ func (n *Node) openBroker() (*broker, error) {
 		return nil, err
 	}
 	session.Attach(manager)
-	groups := coordinator.NewGroups(coordinator.Options{
-		NodeID: cfg.NodeID, Incarnation: n.incarnation, Logger: n.logger, Clock: n.clock, Timing: group.DefaultTiming(),
-		Memory: n.memory.Groups, Metrics: n.metrics.groups, Controller: n.controllers,
+	b := &broker{session: session, replicas: manager, leaders: &wire.Pool{Dialer: n.dialer}, authenticator: authenticator}
+	n.openCoordinators(b)
+	b.api = kafkaapi.NewBroker(kafkaapi.BrokerOptions{
+		Config: cfg, Logger: n.logger, Clock: n.clock, Memory: n.memory, Metrics: n.metrics.api,
+		Controller: n.controllers, Replicas: manager, Followers: manager, Unreachable: unreachable, Epoch: session.Epoch,
+		Groups: b.groups, Transactions: b.transactions, Settings: n.settings, MultiTenant: n.multiTenant(),
+	})
+	n.quorum.SubscribeAccessControl(b.api.ACLsChanged)
+	n.quorum.Subscribe(b.api, b.groups, b.transactions, manager)
+	manager.WatchLoops(n.watchdog)
+	session.WatchLoops(n.watchdog)
+	n.metrics.registry.MustRegister(lifecycle.NewCollector(session), logdir.NewCollector(n.dataDir), b.lag)
+	n.metrics.registry.MustRegister(append(manager.Collectors(), b.api.Collectors()...)...)
+	return b, nil
+}
+
+// openCoordinators creates the coordinators of a broker that has its replicas. They use b.api only once they have metadata.
+func (n *Node) openCoordinators(b *broker) {
+	options := coordinator.Options{
+		NodeID: n.cfg.NodeID, Incarnation: n.incarnation, Logger: n.logger, Clock: n.clock, Controller: n.controllers,
 		MinISRConfigured: func() bool { return n.settings.Current().MinISRConfigured },
 		Log: func(topic *metadata.Topic, index int32) (coordinator.Log, error) {
-			replica, code := manager.Hosted(topic, index)
+			replica, code := b.replicas.Hosted(topic, index)
 			if code != nil {
 				return nil, code
 			}
 			return replica, nil
 		},
+	}
+	b.groups = coordinator.NewGroups(coordinator.GroupOptions{Options: options, Timing: group.DefaultTiming(), Memory: n.memory.Groups, Metrics: n.metrics.groups})
+	b.lag = coordinator.NewLagMonitor(coordinator.LagOptions{Clock: n.clock, Each: b.groups.Each, Image: b.replicas.Image, Request: b.leaders.Request})
+	b.transactions = coordinator.NewTransactions(coordinator.TransactionOptions{
+		Options: options, Memory: n.memory.Transactions, Metrics: n.metrics.transactions, Settings: n.settings,
+		NewProducerID: func() (int64, bool) { return b.api.NewProducerID() },
+		Send: func(ctx context.Context, address, lane string, request kmsg.Request) (kmsg.Response, error) {
+			return b.leaders.Peer(address, lane).Request(ctx, request)
+		},
 	})
-	leaders := &wire.Pool{Dialer: n.dialer}
-	lag := coordinator.NewLagMonitor(coordinator.LagOptions{Clock: n.clock, Each: groups.Each, Image: manager.Image, Request: leaders.Request})
-	api := kafkaapi.NewBroker(kafkaapi.BrokerOptions{
-		Config: cfg, Logger: n.logger, Clock: n.clock, Memory: n.memory, Metrics: n.metrics.api,
-		Controller: n.controllers, Replicas: manager, Followers: manager, Unreachable: unreachable, Epoch: session.Epoch,
-		Groups: groups, Settings: n.settings, MultiTenant: n.multiTenant(),
-	})
-	n.quorum.SubscribeAccessControl(api.ACLsChanged)
-	n.quorum.Subscribe(api, groups, manager)
-	manager.WatchLoops(n.watchdog)
-	session.WatchLoops(n.watchdog)
-	n.metrics.registry.MustRegister(lifecycle.NewCollector(session), logdir.NewCollector(n.dataDir), lag)
-	n.metrics.registry.MustRegister(append(manager.Collectors(), api.Collectors()...)...)
-	return &broker{session: session, replicas: manager, groups: groups, lag: lag, leaders: leaders, api: api, authenticator: authenticator}, nil
+}
+
+func (b *broker) stopCoordinators() {
+	b.transactions.Stop()
+	b.groups.Stop()
 }
 
 // rackConsumerGrace is how long a node that stops stays for consumers that read from its followers.

@@ -71,7 +71,7 @@ type Config struct {
 	ClockOffsetFile string
 
 	Shared SharedConfig
-	// SharedFile is the path of Shared. If set, the node reloads Snapshots, Reassignment and, of Defaults,
+	// SharedFile is the path of Shared. If set, the node reloads Snapshots, Reassignment, Transactions and, of Defaults,
 	// SlowLeaderDetection, AutoCreateTopics, Partitions and ReplicationFactor from it while running.
 	SharedFile string
 	Timing     Timing
@@ -92,9 +92,19 @@ type SharedConfig struct {
 	Reassignment Reassignment `json:"reassignment"`
 	// LeaderBalance controls when leadership returns to the preferred replicas.
 	LeaderBalance LeaderBalance `json:"leaderBalance"`
+	// Transactions limits transactions. Earlier releases reject the field, so it is omitted when empty.
+	Transactions Transactions `json:"transactions,omitzero"`
 
 	// minISROmitted is set if LoadSharedConfig filled in Defaults.MinInSyncReplicas.
 	minISROmitted bool
+}
+
+// Transactions holds the settings of the transaction coordinator. Each must fit a 32-bit number of milliseconds, as in Kafka.
+type Transactions struct {
+	// MaxTimeout is the longest timeout that a producer may request (transaction.max.timeout.ms); 0 is 15 minutes.
+	MaxTimeout Duration `json:"maxTimeout,omitempty"`
+	// IDExpiration is how long an unused transactional id is kept (transactional.id.expiration.ms); 0 is 7 days.
+	IDExpiration Duration `json:"idExpiration,omitempty"`
 }
 
 // Reassignment throttles the replication caused by reassignments.

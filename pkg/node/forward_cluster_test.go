@@ -91,7 +91,7 @@ func TestEveryNodeTellsTheFinalizedLevels(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 1, 1)
 	c.waitReady(1000, 0)
-	want := map[string]int16{metadata.FeatureMetadataVersion: int16(metadata.Pinned), metadata.FeatureELR: 1, metadata.FeatureGroup: 1, "kraft.version": 1}
+	want := map[string]int16{metadata.FeatureMetadataVersion: int16(metadata.Pinned), metadata.FeatureELR: 1, metadata.FeatureGroup: 1, metadata.FeatureTransaction: 2, "kraft.version": 1}
 	for _, address := range []string{
 		c.nodes[1000].config.AdvertisedController, c.nodes[0].config.AdvertisedInternal, c.nodes[0].config.AdvertisedExternal,
 	} {

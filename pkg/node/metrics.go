@@ -26,14 +26,15 @@ import (
 type nodeMetrics struct {
 	registry *prometheus.Registry
 
-	kraft       *kraft.Metrics
-	replicas    *replicas.Metrics
-	api         *kafkaapi.Metrics
-	groups      *coordinator.Metrics
-	tls         *tlsMetrics
-	requests    *prometheus.HistogramVec
-	connections *prometheus.GaugeVec
-	closed      *prometheus.CounterVec
+	kraft        *kraft.Metrics
+	replicas     *replicas.Metrics
+	api          *kafkaapi.Metrics
+	groups       *coordinator.Metrics
+	transactions *coordinator.TransactionMetrics
+	tls          *tlsMetrics
+	requests     *prometheus.HistogramVec
+	connections  *prometheus.GaugeVec
+	closed       *prometheus.CounterVec
 
 	authentications *authn.Metrics
 }
@@ -41,12 +42,13 @@ type nodeMetrics struct {
 func newMetrics() *nodeMetrics {
 	registry := prometheus.NewRegistry()
 	m := &nodeMetrics{
-		registry: registry,
-		kraft:    kraft.NewMetrics(registry),
-		replicas: replicas.NewMetrics(registry),
-		api:      kafkaapi.NewMetrics(registry),
-		groups:   coordinator.NewMetrics(registry),
-		tls:      newTLSMetrics(registry),
+		registry:     registry,
+		kraft:        kraft.NewMetrics(registry),
+		replicas:     replicas.NewMetrics(registry),
+		api:          kafkaapi.NewMetrics(registry),
+		groups:       coordinator.NewMetrics(registry),
+		transactions: coordinator.NewTransactionMetrics(registry),
+		tls:          newTLSMetrics(registry),
 		requests: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Namespace: "highwater", Name: "request_seconds", Help: "Time from a request's first byte until its response is written.",
 			Buckets: prometheus.ExponentialBuckets(0.0005, 4, 9),

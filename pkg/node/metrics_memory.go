@@ -62,4 +62,5 @@ func (c memoryCollector) Collect(out chan<- prometheus.Metric) {
 	pool("decompression", c.budget.Decompression, c.budget.Decompression.Waiting())
 	quota("producer_state", c.budget.ProducerState)
 	quota("groups", c.budget.Groups)
+	quota("transactions", c.budget.Transactions)
 }

@@ -194,7 +194,7 @@ func (n *Node) serve(ctx context.Context) (err error) {
 		if err := n.broker.session.Shutdown(stopping); err != nil {
 			n.logger.Warn("controlled shutdown failed; stopping without moving leaderships", "error", err)
 		}
-		n.broker.groups.Stop()
+		n.broker.stopCoordinators()
 		n.sendConsumersBack(stopping)
 	}
 	n.quorum.Resign(stopping)
@@ -207,7 +207,7 @@ func (n *Node) close() error {
 	var errs []error
 	n.closeServers()
 	if n.broker != nil {
-		n.broker.groups.Stop()
+		n.broker.stopCoordinators()
 		n.broker.leaders.Close()
 		errs = append(errs, n.broker.replicas.Close())
 	}

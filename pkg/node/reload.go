@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -74,6 +75,10 @@ func (l *reloader) reload() {
 		l.logger.Info("topic creation defaults changed", "autoCreateTopics", settings.AutoCreateTopics,
 			"partitions", settings.DefaultPartitions, "replicationFactor", settings.DefaultReplicationFactor)
 	}
+	if settings.Transactions != before.Transactions {
+		limits := l.live.Transactions()
+		l.logger.Info("transaction limits changed", "maxTimeout", limits.MaxTimeout, "idExpiration", limits.IDExpiration)
+	}
 	if settings.ReassignmentBytesPerSecond != before.ReassignmentBytesPerSecond {
 		l.logger.Info("reassignment throttle changed", "maxBytesPerSecond", shared.Reassignment.MaxBytesPerSecond)
 	}
@@ -101,7 +106,17 @@ func (l *reloader) reloadGatedBrokers() {
 
 // validateLive says what is wrong with what may change while a node runs.
 func (c SharedConfig) validateLive() error {
-	return errors.Join(c.Snapshots.validate(), c.Reassignment.validate(), c.Defaults.SlowLeaderDetection.validate(), c.Defaults.validateCreation())
+	return errors.Join(c.Snapshots.validate(), c.Reassignment.validate(), c.Defaults.SlowLeaderDetection.validate(), c.Defaults.validateCreation(),
+		c.Transactions.validate())
+}
+
+func (t Transactions) validate() error {
+	for _, d := range []Duration{t.MaxTimeout, t.IDExpiration} {
+		if ms := time.Duration(d).Milliseconds(); d != 0 && (ms < 1 || ms > math.MaxInt32) {
+			return errors.New("transactions.maxTimeout and transactions.idExpiration must be between 1ms and 596h; omit them for the defaults")
+		}
+	}
+	return nil
 }
 
 func (d Defaults) validateCreation() error {

@@ -48,5 +48,6 @@ func (c SharedConfig) settings() config.Settings {
 		AutoCreateTopics:            c.Defaults.AutoCreateTopics,
 		DefaultPartitions:           c.Defaults.Partitions,
 		DefaultReplicationFactor:    c.Defaults.ReplicationFactor,
+		Transactions:                config.Transactions{MaxTimeout: time.Duration(c.Transactions.MaxTimeout), IDExpiration: time.Duration(c.Transactions.IDExpiration)},
 	}
 }

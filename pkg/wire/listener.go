@@ -101,15 +101,26 @@ var (
 		row(kmsg.OffsetForLeaderEpoch, 2, 4),
 	}
 
+	// transactions are the requests that coordinators and administrators send to brokers.
+	transactions = []KeyVersions{
+		row(kmsg.WriteTxnMarkers, 1, 2),
+		row(kmsg.DescribeTransactions, 0, 0),
+		row(kmsg.ListTransactions, 0, 2),
+	}
+
 	// Replicas and observers fetch with leader and last fetched epoch (KIP-595), so nothing below 12.
 	replicaFetch = row(kmsg.Fetch, 12, 18)
 
-	externalTable = NewVersionTable(slices.Concat(admin, records, []KeyVersions{
+	externalTable = NewVersionTable(slices.Concat(admin, records, transactions, []KeyVersions{
 		rowProduce,
 		row(kmsg.SASLHandshake, 0, 1),
 		row(kmsg.SASLAuthenticate, 0, 2),
 		row(kmsg.Fetch, 4, 18),
 		row(kmsg.InitProducerID, 0, 5),
+		row(kmsg.AddPartitionsToTxn, 0, 5),
+		row(kmsg.AddOffsetsToTxn, 0, 4),
+		row(kmsg.TxnOffsetCommit, 0, 5),
+		row(kmsg.EndTxn, 0, 5),
 		row(kmsg.FindCoordinator, 0, 6),
 		row(kmsg.JoinGroup, 0, 9),
 		row(kmsg.SyncGroup, 0, 5),
@@ -124,7 +135,7 @@ var (
 		row(kmsg.ConsumerGroupDescribe, 0, 1),
 		row(kmsg.DeleteGroups, 0, 2),
 	})...)
-	internalTable   = NewVersionTable(slices.Concat(admin, records, []KeyVersions{replicaFetch})...)
+	internalTable   = NewVersionTable(slices.Concat(admin, records, transactions, []KeyVersions{replicaFetch, row(kmsg.AddPartitionsToTxn, 4, 5)})...)
 	controllerTable = NewVersionTable(slices.Concat(admin, []KeyVersions{
 		replicaFetch,
 		row(kmsg.Vote, 0, 2),
@@ -142,8 +153,8 @@ var (
 	})...)
 )
 
-// TableFor returns the keys that a listener may serve, nil for an unknown name. External has no
-// cluster-action key. A node that doesn't implement a key yet takes it out by Without.
+// TableFor returns the keys that a listener may serve, nil for an unknown name. External has no key
+// of the quorum or the controller's brokers. A node that doesn't implement a key yet takes it out by Without.
 func TableFor(l Listener) VersionTable {
 	switch l {
 	case Controller:

@@ -11,7 +11,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
-	"github.com/highwater-io/highwater/internal/kafka/offsetstopic"
+	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
 )
 
 const (
@@ -106,18 +106,18 @@ func collect(ctx context.Context, admin *kadm.Client, names []string) (*observat
 }
 
 func (o *observation) list(ctx context.Context, admin *kadm.Client) error {
-	metadata, err := admin.Metadata(ctx, offsetstopic.Name)
+	metadata, err := admin.Metadata(ctx, coordinatortopic.Offsets)
 	if err != nil && session.DeniedResource(err) == "" { // Few principals may describe it, and it only adds a warning.
-		return fmt.Errorf("read the metadata of %s: %w", offsetstopic.Name, err)
+		return fmt.Errorf("read the metadata of %s: %w", coordinatortopic.Offsets, err)
 	}
 	leaderless := 0
-	for _, p := range metadata.Topics[offsetstopic.Name].Partitions {
+	for _, p := range metadata.Topics[coordinatortopic.Offsets].Partitions {
 		if p.Leader < 0 {
 			leaderless++
 		}
 	}
 	if leaderless > 0 {
-		o.unlisted = append(o.unlisted, fmt.Sprintf("groups may be missing: no leader for %s of %s", session.Count(leaderless, "partition"), offsetstopic.Name))
+		o.unlisted = append(o.unlisted, fmt.Sprintf("groups may be missing: no leader for %s of %s", session.Count(leaderless, "partition"), coordinatortopic.Offsets))
 	}
 	if o.listed, err = admin.ListGroups(ctx); err == nil {
 		return nil

@@ -2,7 +2,8 @@
 // reads and writes and supplies the time.
 //
 // A coordinator changes its state first, adds the records that describe the change to a Journal, and defers the response
-// until those records are committed. One batch is written at a time, and changes made meanwhile share the next one. Every
-// record sets or deletes a key, so a write whose outcome is unknown can be repeated. State never has to be rolled back:
-// a coordinator that gives up on a write discards its state and loads the partition again with a Reader.
+// until those records are committed. One write is in flight at a time, and changes made meanwhile share the next one. State
+// never has to be rolled back: a coordinator that gives up on a write discards its state and loads the partition again.
+//
+// A write must be appended only once. Repeating a transaction's records after its marker would add them to the next one.
 package journal

@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -16,8 +17,12 @@ const CommitTimeout = 5 * time.Second
 // RecordOverhead bounds the bytes that a record takes besides its key and value, in memory and in a batch.
 const RecordOverhead = 48
 
-// batchBytes limits how many changes share a batch. A larger change is written on its own.
+// batchBytes limits how many changes share a write. A larger change is written on its own.
 const batchBytes = 512 << 10
+
+// smallBacklog is the size of uncommitted records that a coordinator accepts even when its memory is full, so that existing
+// groups can always commit and open transactions can always end.
+const smallBacklog = 256 << 10
 
 // keptChanges limits the capacity that an empty journal retains after a burst, which Backlog does not include.
 const keptChanges = 256
@@ -35,6 +40,26 @@ type change struct {
 	records []Record
 	bytes   int64
 	sealed  ident.Instant
+
+	// A transactional change is a batch of its own: the records of marker's producer, or else, if isMarker is set, the marker.
+	transactional, isMarker bool
+	marker                  batch.Marker
+}
+
+// appendTo appends the batch of a transactional change.
+func (c *change) appendTo(dst []byte, wallMillis int64) []byte {
+	if c.isMarker {
+		return append(dst, c.marker.Batch(wallMillis)...)
+	}
+	builder := batch.NewBuilder(0, 0, wallMillis).Producer(c.marker.ProducerID, c.marker.ProducerEpoch, 0).Transactional()
+	return c.addTo(builder).AppendTo(dst)
+}
+
+func (c *change) addTo(builder *batch.Builder) *batch.Builder {
+	for _, r := range c.records {
+		builder.Append(r.Key, r.Value)
+	}
+	return builder
 }
 
 type waiter struct {
@@ -49,8 +74,8 @@ type Journal struct {
 	changes []change
 	backlog int64
 
-	write        []byte // the batch in flight, or nil
-	writeChanges int    // the number of changes in it
+	write        []byte // the batches in flight, or nil
+	writeChanges int    // the number of changes in them
 
 	added, committed Sequence
 	waiters          []waiter // in the order of their deadlines
@@ -76,6 +101,23 @@ func (j *Journal) Seal(now ident.Instant) {
 	}
 }
 
+// SealTransactional is Seal for a change whose records belong to a producer's transaction.
+func (j *Journal) SealTransactional(now ident.Instant, producerID int64, epoch int16) {
+	j.open.transactional, j.open.marker = true, batch.Marker{ProducerID: producerID, ProducerEpoch: epoch}
+	j.open.bytes += batch.HeaderSize
+	j.backlog += batch.HeaderSize
+	j.Seal(now)
+}
+
+// AddMarker adds a transaction marker as a change of its own, and returns its sequence. No change may be open.
+func (j *Journal) AddMarker(now ident.Instant, m batch.Marker) Sequence {
+	sequence := j.Add(Record{})
+	j.SealTransactional(now, m.ProducerID, m.ProducerEpoch)
+	last := &j.changes[len(j.changes)-1]
+	last.isMarker, last.marker = true, m
+	return sequence
+}
+
 // Backlog returns the size of the uncommitted records in bytes.
 func (j *Journal) Backlog() int64 { return j.backlog }
 
@@ -84,27 +126,38 @@ func (j *Journal) Stalled(now ident.Instant) bool {
 	return len(j.changes) > 0 && now.Sub(j.changes[0].sealed) >= CommitTimeout
 }
 
-// NextWrite returns the record batch to append, or nil if there is none. It returns the same bytes until Committed is
+// Backlogged reports whether the uncommitted records are too many to be exempt from memory limits.
+func (j *Journal) Backlogged() bool { return j.backlog > smallBacklog }
+
+// NextWrite returns the record batches to append, or nil if there are none. It returns the same bytes until Committed is
 // called. The caller must not modify them.
 func (j *Journal) NextWrite(wallMillis int64) []byte {
 	if j.write != nil || len(j.changes) == 0 {
 		return j.write
 	}
-	builder := batch.NewBuilder(0, 0, wallMillis)
+	plain := batch.NewBuilder(0, 0, wallMillis)
+	endPlain := func() {
+		if plain.Len() > 0 {
+			j.write = plain.AppendTo(j.write)
+			plain.Reset(0, 0, wallMillis)
+		}
+	}
 	for _, c := range j.changes {
-		if j.writeChanges > 0 && int64(builder.Size())+c.bytes > batchBytes {
+		if j.writeChanges > 0 && int64(len(j.write)+plain.Size())+c.bytes > batchBytes {
 			break
 		}
-		for _, r := range c.records {
-			builder.Append(r.Key, r.Value)
+		if j.writeChanges++; c.transactional {
+			endPlain()
+			j.write = c.appendTo(j.write, wallMillis)
+		} else {
+			c.addTo(plain)
 		}
-		j.writeChanges++
 	}
-	j.write = builder.Build()
+	endPlain()
 	return j.write
 }
 
-// Committed reports that the batch from NextWrite is committed, which releases the responses that wait for it.
+// Committed reports that the batches from NextWrite are committed, which releases the responses that wait for them.
 func (j *Journal) Committed() {
 	for _, c := range j.changes[:j.writeChanges] {
 		j.committed += Sequence(len(c.records))
@@ -126,6 +179,17 @@ func (j *Journal) After(now ident.Instant, sequence Sequence, done func(*kerr.Er
 		return
 	}
 	j.waiters = append(j.waiters, waiter{sequence, now.Add(CommitTimeout), done})
+}
+
+// Respond is After for a reply function, which receives either the response or an error.
+func Respond[T any](j *Journal, now ident.Instant, sequence Sequence, reply func(*T, *kerr.Error), response *T, err *kerr.Error) {
+	j.After(now, sequence, func(failed *kerr.Error) {
+		if err := cmp.Or(failed, err); err != nil {
+			reply(nil, err)
+		} else {
+			reply(response, nil)
+		}
+	})
 }
 
 // NextDeadline returns when Tick must be called next.

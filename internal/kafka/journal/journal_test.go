@@ -2,6 +2,7 @@ package journal
 
 import (
 	"bytes"
+	"fmt"
 	"slices"
 	"testing"
 
@@ -11,13 +12,22 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-func keysOf(t *testing.T, batches ...[]byte) (keys string) {
+// keysOf returns the keys in order: those of a transaction after the producer's id, and its marker as + or -.
+func keysOf(t *testing.T, batches []byte) (keys string) {
 	t.Helper()
-	var r Reader
-	for _, b := range batches {
-		if err := r.Read(b, func(r batch.Record) { keys += string(r.Key) }); err != nil {
-			t.Fatal(err)
-		}
+	loader := Loader{
+		Record: func(h batch.Header, r batch.Record) {
+			if h.IsTransactional() {
+				keys += fmt.Sprint(h.ProducerID)
+			}
+			keys += string(r.Key)
+		},
+		Marker: func(_ batch.Header, m batch.Marker) {
+			keys += fmt.Sprint(m.ProducerID) + map[bool]string{true: "+", false: "-"}[m.Commit]
+		},
+	}
+	if err := loader.Read(batches); err != nil {
+		t.Fatal(err)
 	}
 	return keys
 }
@@ -77,26 +87,30 @@ func TestResponsesWaitForTheirOwnRecords(t *testing.T) {
 	expect("c", kerr.NotCoordinator)
 }
 
-func TestReaderAppliesOnlyCommittedTransactions(t *testing.T) {
-	transactional := func(producer int64) *batch.Builder {
-		return batch.NewBuilder(0, 0, 0).Producer(producer, 0, 0).Transactional()
+func TestTransactionalChangesShareAWriteInOrder(t *testing.T) {
+	var j Journal
+	add := func(key string) { j.Add(Record{Key: []byte(key)}) }
+	add("a")
+	j.Seal(0)
+	add("b")
+	add("c")
+	j.SealTransactional(0, 1, 0)
+	j.AddMarker(0, batch.Marker{ProducerID: 2})
+	add("d")
+	j.Seal(0)
+	last := j.AddMarker(0, batch.Marker{ProducerID: 1, Commit: true})
+	if got, want := keysOf(t, j.NextWrite(0)), "a1b1c2-d1+"; got != want {
+		t.Errorf("wrote %s, want %s", got, want)
 	}
-	got := keysOf(t,
-		transactional(1).Append([]byte("a"), nil).Build(),
-		transactional(2).Append([]byte("b"), nil).Build(),
-		transactional(3).Append([]byte("c"), nil).Build(),
-		batch.NewBuilder(0, 0, 0).Append([]byte("d"), nil).Build(),
-		transactional(1).AppendControl(batch.Abort, nil).Build(),
-		transactional(2).AppendControl(batch.Commit, nil).Build())
-	if got != "db" {
-		t.Errorf("applied %q, want db", got)
+	if j.Committed(); !j.IsCommitted(last) || j.Backlog() != 0 {
+		t.Errorf("%d bytes are left after the write", j.Backlog())
 	}
 }
 
-func TestReaderRejectsACorruptBatch(t *testing.T) {
+func TestLoaderRejectsACorruptBatch(t *testing.T) {
 	b := batch.NewBuilder(0, 0, 0).Append([]byte("a"), []byte("value")).Build()
 	b[len(b)-2]++
-	if err := new(Reader).Read(b, func(batch.Record) { t.Error("applied a corrupt record") }); err == nil {
+	if err := (Loader{Record: func(batch.Header, batch.Record) { t.Error("applied a corrupt record") }}).Read(b); err == nil {
 		t.Error("no error")
 	}
 }

@@ -5,6 +5,9 @@ import "github.com/twmb/franz-go/pkg/kmsg"
 // createdTopicBytes allows for the configs that a CreateTopics response lists for each topic (KIP-525).
 const createdTopicBytes = 4 << 10
 
+// txnPartitionBytes covers a partition of AddPartitionsToTxn, whose handler keeps little for it.
+const txnPartitionBytes = 192
+
 // layouts has an entry for every API that a listener serves. Fields are in the order of kmsg's request structs.
 var layouts = map[kmsg.Key]layout{
 	// Producers and consumers.
@@ -36,6 +39,16 @@ var layouts = map[kmsg.Key]layout{
 	kmsg.DescribeGroups:        versions(0, 6).flexible(5).of(scalars(str).costing(entryBytes), i8.from(3)),
 	kmsg.ConsumerGroupDescribe: versions(0, 1).of(scalars(str).costing(entryBytes), i8),
 	kmsg.DeleteGroups:          versions(0, 2).flexible(2).of(scalars(str).costing(entryBytes)),
+
+	// Transactions.
+	kmsg.AddPartitionsToTxn: versions(0, 5).flexible(3).of(str.upTo(3), i64.upTo(3), i16.upTo(3), array(str, scalars(i32).costing(txnPartitionBytes)).upTo(3),
+		array(str, i64, i16, i8, array(str, scalars(i32).costing(txnPartitionBytes))).from(4)),
+	kmsg.AddOffsetsToTxn:      versions(0, 4).flexible(3).of(str, i64, i16, str),
+	kmsg.EndTxn:               versions(0, 5).flexible(3).of(str, i64, i16, i8),
+	kmsg.TxnOffsetCommit:      versions(0, 5).flexible(3).of(str, str, i64, i16, i32.from(3), str.from(3), str.from(3), array(str, array(i32, i64, i32.from(2), str))),
+	kmsg.WriteTxnMarkers:      versions(1, 2).of(array(i64, i16, i8, array(str, scalars(i32).costing(entryBytes)), i32, i8.from(2))),
+	kmsg.DescribeTransactions: versions(0, 0).of(scalars(str).costing(entryBytes)),
+	kmsg.ListTransactions:     versions(0, 2).of(scalars(str), scalars(i64), i64.from(1), str.from(2)),
 
 	// Administration.
 	kmsg.CreateTopics: versions(2, 7).flexible(5).of(

@@ -35,6 +35,9 @@ type Config struct {
 	// MaxACLBytes bounds the memory of all ACLs in the same way.
 	MaxACLBytes int64
 
+	// Transactions makes a new cluster start at the latest transaction.version. Only brokers that support it can then register.
+	Transactions bool
+
 	// Mutant breaks one rule on purpose. Only the simulator's mutation check sets it.
 	Mutant Mutant
 }

@@ -95,6 +95,9 @@ func (c *Controller) BecomeLeader(now ident.Instant, epoch ident.Epoch, committe
 			&metadata.FeatureLevelRecord{Name: metadata.FeatureELR, FeatureLevel: metadata.LatestELRVersion},
 			&metadata.FeatureLevelRecord{Name: metadata.FeatureGroup, FeatureLevel: groupVersion},
 		)
+		if c.cfg.Transactions {
+			t.add(&metadata.FeatureLevelRecord{Name: metadata.FeatureTransaction, FeatureLevel: transactionVersion})
+		}
 		t.add(c.elrConfigs(committed)...)
 		t.add(&metadata.EndTransactionRecord{})
 	} else if committed.ELR() {

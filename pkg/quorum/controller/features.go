@@ -20,18 +20,22 @@ func SupportedFeatures() []metadata.SupportedFeature {
 		// Brokers serve both group protocols at either level. Apache Kafka's brokers and tools go by it.
 		{Name: metadata.FeatureGroup, MinSupportedVersion: 0, MaxSupportedVersion: groupVersion},
 		{Name: metadata.FeatureMetadataVersion, MinSupportedVersion: int16(minimumLevel), MaxSupportedVersion: int16(metadata.Pinned)},
+		{Name: metadata.FeatureTransaction, MinSupportedVersion: 0, MaxSupportedVersion: transactionVersion},
 	}
 }
 
 // groupVersion is the level of group.version that has the consumer protocol (KIP-848).
 const groupVersion int16 = 1
 
+// transactionVersion is the level of transaction.version at which each transaction has its own epoch (KIP-890).
+const transactionVersion int16 = 2
+
 // kraftVersion is the level of kraft.version under any active controller: the first leader writes the voters to the log.
 const kraftVersion int16 = 1
 
 // knownFeature reports whether Highwater or Kafka has a feature. Kafka's tools set level 0 for those that a release lacks.
 func knownFeature(name string) bool {
-	return name == metadata.FeatureTransaction || name == "share.version" || name == "streams.version" ||
+	return name == "share.version" || name == "streams.version" ||
 		slices.ContainsFunc(SupportedFeatures(), func(f metadata.SupportedFeature) bool { return f.Name == name })
 }
 

@@ -12,7 +12,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/moves"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/internal/assignment/rebalance"
-	"github.com/highwater-io/highwater/internal/kafka/offsetstopic"
+	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/internal/operator/gate"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -24,7 +24,7 @@ const raisingOffsets = "Replicating offsets"
 // RaiseFactor adds replicas to the offsets topic, and reports whether that is still in progress.
 func RaiseFactor(ctx context.Context, notes *findings.Log, pool moves.Pool) (active bool) {
 	snap := pool.Snapshot
-	factor := min(offsetstopic.ReplicationFactor, int(snap.RS.Spec.Replicas))
+	factor := min(coordinatortopic.ReplicationFactor, int(snap.RS.Spec.Replicas))
 	if snap.State.Image == nil {
 		// An operator that has just started must not report the ReplicaSet as settled.
 		if c := meta.FindStatusCondition(snap.RS.Status.Conditions, hwv1alpha1.ReplicaSetProgressing); c != nil && snap.RS.Status.Progress == raisingOffsets {
@@ -37,7 +37,7 @@ func RaiseFactor(ctx context.Context, notes *findings.Log, pool moves.Pool) (act
 		return false
 	}
 	if snap.RS.Spec.Paused {
-		notes.ReportPaused("raising the replication factor of " + offsetstopic.Name)
+		notes.ReportPaused("raising the replication factor of " + coordinatortopic.Offsets)
 		return true
 	}
 	planned, activity := planGrowth(pool, factor)
@@ -48,14 +48,14 @@ func RaiseFactor(ctx context.Context, notes *findings.Log, pool moves.Pool) (act
 	} else if len(planned) > 0 {
 		announceFactor(notes, pool.Snapshot.RS, "raising", factor)
 	}
-	notes.Report(hwv1alpha1.ReasonRebalancing, raisingOffsets, "raising the replication factor of %s to %d: %s", offsetstopic.Name, factor, activity)
+	notes.Report(hwv1alpha1.ReasonRebalancing, raisingOffsets, "raising the replication factor of %s to %d: %s", coordinatortopic.Offsets, factor, activity)
 	notes.RecheckAfter(findings.BlockedPoll)
 	return true
 }
 
 // offsetsBelow reports whether a partition of the offsets topic has fewer established replicas than factor.
 func offsetsBelow(image *metadata.Image, factor int) bool {
-	if topic, exists := image.Topic(offsetstopic.Name); exists {
+	if topic, exists := image.Topic(coordinatortopic.Offsets); exists {
 		for _, p := range topic.Partitions() {
 			if len(p.Replicas)-len(p.Adding) < factor {
 				return true
@@ -79,7 +79,7 @@ func planGrowth(pool moves.Pool, factor int) (planned []rebalance.Move, activity
 	}
 	receives := func(id int32) bool { return id < snap.RS.Spec.Replicas && pool.CanReceive(id) }
 	planned = rebalance.Grow(moves.PlacementInput(snap, nil, receives, func(r gate.Replica) bool {
-		return r.Topic != offsetstopic.Name || r.Reassigning() || r.UnderReplicated() || r.Leader == ident.NoNode
+		return r.Topic != coordinatortopic.Offsets || r.Reassigning() || r.UnderReplicated() || r.Leader == ident.NoNode
 	}), factor, moves.FreeSlots(snap, moves.AnyReplica))
 	if len(planned) == 0 && moves.Reassigning(snap.State.Image, moves.AnyReplica) == 0 {
 		return nil, "waiting for more brokers to be available and in sync"
@@ -89,7 +89,7 @@ func planGrowth(pool moves.Pool, factor int) (planned []rebalance.Move, activity
 
 // ExceedsRemaining reports whether a partition of the offsets topic has more replicas than the scale-down leaves brokers.
 func ExceedsRemaining(pool moves.Pool, r gate.Replica) bool {
-	return r.Topic == offsetstopic.Name && moves.OwnFactor(r.Partition, pool.Snapshot.Brokers()) > pool.Remaining()
+	return r.Topic == coordinatortopic.Offsets && moves.OwnFactor(r.Partition, pool.Snapshot.Brokers()) > pool.Remaining()
 }
 
 // planShrink returns the reassignments that drop a surplus broker's replicas of the offsets topic. They take
@@ -110,7 +110,7 @@ func planShrink(pool moves.Pool, broker ident.NodeID) []rebalance.Move {
 func LowerFactor(ctx context.Context, notes *findings.Log, pool moves.Pool, broker ident.NodeID) (dropped bool, err error) {
 	planned := planShrink(pool, broker)
 	// With 2 replicas, min ISR 2 would stop commits whenever a broker restarts.
-	if slices.ContainsFunc(planned, func(m rebalance.Move) bool { return len(m.Replicas) < offsetstopic.ReplicationFactor }) {
+	if slices.ContainsFunc(planned, func(m rebalance.Move) bool { return len(m.Replicas) < coordinatortopic.ReplicationFactor }) {
 		if err := resetOffsetsMinISR(ctx, notes, pool.Snapshot); err != nil {
 			return false, err
 		}
@@ -125,6 +125,6 @@ func LowerFactor(ctx context.Context, notes *findings.Log, pool moves.Pool, brok
 func announceFactor(notes *findings.Log, rs *hwv1alpha1.ReplicaSet, action string, factor int) {
 	notes.Emit(report.Event{
 		Reason: hwv1alpha1.EventOffsetsFactorChanging, Key: fmt.Sprintf("%d/offsets/%s/%d", rs.Generation, action, factor),
-		Message: fmt.Sprintf("%s the replication factor of %s to %d", action, offsetstopic.Name, factor),
+		Message: fmt.Sprintf("%s the replication factor of %s to %d", action, coordinatortopic.Offsets, factor),
 	})
 }

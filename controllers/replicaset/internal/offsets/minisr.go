@@ -11,7 +11,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/internal/assignment/rebalance"
-	"github.com/highwater-io/highwater/internal/kafka/offsetstopic"
+	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -21,32 +21,32 @@ func specifiesMinISR(rs *hwv1alpha1.ReplicaSet) bool {
 }
 
 func ownOffsetsMinISR(snap observed.Snapshot) (value string, set bool) {
-	return snap.State.Image.Config(metadata.ResourceTopic, offsetstopic.Name).Get(topicconfig.MinInsyncReplicas)
+	return snap.State.Image.Config(metadata.ResourceTopic, coordinatortopic.Offsets).Get(topicconfig.MinInsyncReplicas)
 }
 
 // raiseOffsetsMinISR precedes the moves that add replicas, so that a crash of the operator cannot skip it. Replicas that are
 // being added do not count towards the effective min ISR, so commits continue meanwhile.
 func raiseOffsetsMinISR(ctx context.Context, notes *findings.Log, snap observed.Snapshot, moves []rebalance.Move) error {
 	_, set := ownOffsetsMinISR(snap)
-	if set || specifiesMinISR(snap.RS) || !slices.ContainsFunc(moves, func(m rebalance.Move) bool { return len(m.Replicas) >= offsetstopic.ReplicationFactor }) {
+	if set || specifiesMinISR(snap.RS) || !slices.ContainsFunc(moves, func(m rebalance.Move) bool { return len(m.Replicas) >= coordinatortopic.ReplicationFactor }) {
 		return nil
 	}
-	if err := snap.Admin.AlterTopicConfig(ctx, offsetstopic.Name, map[string]string{topicconfig.MinInsyncReplicas: offsetstopic.MinISR}, nil); err != nil {
-		return fmt.Errorf("set the min ISR of %s: %w", offsetstopic.Name, err)
+	if err := snap.Admin.AlterTopicConfig(ctx, coordinatortopic.Offsets, map[string]string{topicconfig.MinInsyncReplicas: coordinatortopic.MinISR}, nil); err != nil {
+		return fmt.Errorf("set the min ISR of %s: %w", coordinatortopic.Offsets, err)
 	}
-	announceOffsetsMinISR(notes, snap, "set the min ISR of "+offsetstopic.Name+" to "+offsetstopic.MinISR)
+	announceOffsetsMinISR(notes, snap, "set the min ISR of "+coordinatortopic.Offsets+" to "+coordinatortopic.MinISR)
 	return nil
 }
 
 // resetOffsetsMinISR makes the offsets topic follow the cluster's default again.
 func resetOffsetsMinISR(ctx context.Context, notes *findings.Log, snap observed.Snapshot) error {
-	if value, _ := ownOffsetsMinISR(snap); value != offsetstopic.MinISR {
+	if value, _ := ownOffsetsMinISR(snap); value != coordinatortopic.MinISR {
 		return nil
 	}
-	if err := snap.Admin.AlterTopicConfig(ctx, offsetstopic.Name, nil, []string{topicconfig.MinInsyncReplicas}); err != nil {
-		return fmt.Errorf("reset the min ISR of %s: %w", offsetstopic.Name, err)
+	if err := snap.Admin.AlterTopicConfig(ctx, coordinatortopic.Offsets, nil, []string{topicconfig.MinInsyncReplicas}); err != nil {
+		return fmt.Errorf("reset the min ISR of %s: %w", coordinatortopic.Offsets, err)
 	}
-	announceOffsetsMinISR(notes, snap, "reset the min ISR of "+offsetstopic.Name+" to the cluster's default")
+	announceOffsetsMinISR(notes, snap, "reset the min ISR of "+coordinatortopic.Offsets+" to the cluster's default")
 	return nil
 }
 
@@ -58,12 +58,12 @@ func SettleMinISR(ctx context.Context, notes *findings.Log, snap observed.Snapsh
 	}
 	want := fmt.Sprint(*snap.RS.Spec.Defaults.MinInSyncReplicas)
 	committed, set := snap.State.Image.Config(metadata.ResourceBroker, metadata.ClusterDefault).Get(topicconfig.MinInsyncReplicas)
-	if want == offsetstopic.MinISR || set && committed != want {
+	if want == coordinatortopic.MinISR || set && committed != want {
 		return false
 	}
 	err := resetOffsetsMinISR(ctx, notes, snap)
 	if err != nil {
-		notes.Skip("spec.defaults.minInSyncReplicas is %s, but %s still has %s: %s", want, offsetstopic.Name, offsetstopic.MinISR, findings.ErrorText(err))
+		notes.Skip("spec.defaults.minInSyncReplicas is %s, but %s still has %s: %s", want, coordinatortopic.Offsets, coordinatortopic.MinISR, findings.ErrorText(err))
 	}
 	return err != nil
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/moves"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/internal/assignment/rebalance"
-	"github.com/highwater-io/highwater/internal/kafka/offsetstopic"
+	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/internal/operator/gate"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -97,7 +97,7 @@ func (o *operation) rebalanceStep(ctx context.Context, unelected int) string {
 	case len(snap.Surplus) > 0 || len(o.Disruptions.All()) > 0 || len(o.Outdated) > 0:
 		return "waiting for the restart or scale-down in progress"
 	case o.RaisingOffsets:
-		return "waiting for the new replicas of " + offsetstopic.Name
+		return "waiting for the new replicas of " + coordinatortopic.Offsets
 	}
 	own := snap.Brokers()
 	for _, id := range slices.Sorted(maps.Keys(own)) {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/moves"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
-	"github.com/highwater-io/highwater/internal/kafka/offsetstopic"
+	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
 )
 
 // Plan divides the surplus brokers into those that can be removed and those that must stay.
@@ -52,7 +52,7 @@ func PlanOf(snap observed.Snapshot) (plan Plan) {
 func highestFactor(snap observed.Snapshot) (factor int, partition string) {
 	own := snap.Brokers()
 	for topic := range snap.State.Image.Topics() {
-		if topic.Name == offsetstopic.Name {
+		if topic.Name == coordinatortopic.Offsets {
 			continue
 		}
 		for index, p := range topic.Partitions() {

@@ -21,6 +21,12 @@ type Settings struct {
 	DefaultReplicationFactor int16
 	// MinISRConfigured is set if defaults.minInSyncReplicas is given, even as 1.
 	MinISRConfigured bool
+	Transactions     Transactions
+}
+
+// Transactions is node.Transactions.
+type Transactions struct {
+	MaxTimeout, IDExpiration time.Duration
 }
 
 // Snapshots is node.Snapshots.
@@ -59,6 +65,12 @@ func (l *Live) SetGatedBrokers(ids []ident.NodeID) { l.gated.Store(&ids) }
 
 // SetVolume records the size of the metadata volume.
 func (l *Live) SetVolume(bytes int64) { l.volumeBytes.Store(bytes) }
+
+// Transactions returns the limits of transactions with Kafka's defaults filled in.
+func (l *Live) Transactions() Transactions {
+	t := l.settings.Load().Transactions
+	return Transactions{MaxTimeout: cmp.Or(t.MaxTimeout, 15*time.Minute), IDExpiration: cmp.Or(t.IDExpiration, 7*24*time.Hour)}
+}
 
 // Snapshots returns the snapshot limits with defaults filled in. The default sizes are lower on a small volume.
 func (l *Live) Snapshots() Snapshots {

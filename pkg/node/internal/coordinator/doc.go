@@ -2,6 +2,8 @@
 //
 // The runtime (runtime.go, partition.go) does not depend on what is coordinated. It loads a partition into a state
 // machine when the broker becomes its leader, serializes the calls to it, drives its timers, replicates its writes, and
-// discards it when leadership moves. Groups (groups.go) runs pkg/group on it; a transaction coordinator would be another
-// machine on another topic.
+// discards it when leadership moves. Groups runs pkg/group on it, and Transactions runs internal/txn.
+//
+// Transactions also makes 2 kinds of requests to brokers, its own included: markers for the leaders of a transaction's
+// partitions (markers.go), and verifications for the coordinator of a producer that writes here (verify.go).
 package coordinator

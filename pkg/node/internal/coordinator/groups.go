@@ -2,7 +2,7 @@ package coordinator
 
 import (
 	"crypto/rand"
-	"log/slog"
+	"strconv"
 	"sync"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -10,42 +10,33 @@ import (
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/node/internal/loop"
 )
 
-// Options are the dependencies of Groups.
-type Options struct {
-	NodeID ident.NodeID
-	// Incarnation identifies this process's registration. Older metadata describes a previous process's leaderships.
-	Incarnation ident.UUID
-	Logger      *slog.Logger
-	Clock       loop.Clock
-	Timing      group.Timing
-	Memory      group.Memory
-	Metrics     *Metrics
-	Log         LogFunc
-	Controller  Controller
-	// MinISRConfigured reports whether the node's configuration sets a default min ISR, which the offsets topic then follows.
-	MinISRConfigured func() bool
+// offsetsMaxMessageBytes leaves room for the largest change that pkg/group accepts.
+const offsetsMaxMessageBytes = group.MaxChangeBytes * 3 / 2
+
+// GroupOptions are the dependencies of Groups.
+type GroupOptions struct {
+	Options
+	Timing  group.Timing
+	Memory  group.Memory
+	Metrics *Metrics
 }
 
 // Groups is this broker's group coordinator. It is safe for concurrent use.
 type Groups struct {
-	incarnation ident.UUID
-	runtime     *runtime[*groupMachine]
-	creator     *offsetsTopicCreator
+	runtime *runtime[*groupMachine]
+	topic   *stateTopic
 }
 
 // NewGroups returns a coordinator without partitions. The caller subscribes it to metadata, and finally calls Stop.
-func NewGroups(o Options) *Groups {
+func NewGroups(o GroupOptions) *Groups {
 	cfg := group.Config{Timing: o.Timing, Memory: o.Memory, Tenants: &group.Tenants{Mutex: &sync.Mutex{}}, NewID: randomID, Observe: newEventLog(o.Logger, o.Metrics).observe}
-	r := &runtime[*groupMachine]{
-		topic: group.OffsetsTopic, self: o.NodeID, logger: o.Logger, clock: o.Clock, log: o.Log, loaded: o.Metrics.loaded,
-		newMachine: func() *groupMachine { return &groupMachine{Shard: group.NewShard(cfg)} },
-		partitions: map[int32]*partition[*groupMachine]{},
-	}
-	r.view.Store(&view{image: metadata.Empty()})
-	return &Groups{incarnation: o.Incarnation, runtime: r, creator: newOffsetsTopicCreator(o, &r.workers)}
+	r := newRuntime[*groupMachine](o.Options, group.OffsetsTopic, o.Metrics.loaded)
+	r.newMachine = func(*partition[*groupMachine]) *groupMachine { return &groupMachine{Shard: group.NewShard(cfg)} }
+	topic := newStateTopic(o.Options, group.OffsetsTopic, &r.workers,
+		topicConfig("compression.type", "producer"), topicConfig("max.message.bytes", strconv.Itoa(offsetsMaxMessageBytes)))
+	return &Groups{runtime: r, topic: topic}
 }
 
 func randomID() (id ident.UUID) {
@@ -56,8 +47,7 @@ func randomID() (id ident.UUID) {
 // MetadataChanged follows the leaderships of the offsets topic. Subscribe it before the replicas: the coordinator then knows
 // every topic that this broker has reported to a client.
 func (g *Groups) MetadataChanged(delta *metadata.Delta, image *metadata.Image) {
-	self, registered := image.Broker(g.runtime.self)
-	g.runtime.metadataChanged(delta, image, registered && self.Incarnation == g.incarnation)
+	g.runtime.metadataChanged(delta, image)
 }
 
 // Stop fails the waiting requests with NOT_COORDINATOR and ends all goroutines. It may be called more than once.
@@ -66,23 +56,18 @@ func (g *Groups) Stop() { g.runtime.stop() }
 // Find returns the broker that coordinates a group according to image. If the offsets topic does not exist, it starts
 // creating it.
 func (g *Groups) Find(image *metadata.Image, id string) (ident.NodeID, bool) {
-	topic, exists := image.Topic(group.OffsetsTopic)
-	if !exists {
-		g.creator.request(image)
-		return ident.NoNode, false
-	}
-	state, exists := topic.Partition(group.PartitionFor(id, int32(max(topic.NumPartitions(), 1))))
-	if !exists {
-		return ident.NoNode, false
-	}
-	return state.Leader, state.Leader != ident.NoNode
+	return g.topic.find(image, id)
 }
 
 // Do calls f with the shard of a group, or returns NOT_COORDINATOR or COORDINATOR_LOAD_IN_PROGRESS. f must not block. The
 // replies that it registers are called with no lock held, on any goroutine.
 func (g *Groups) Do(id string, f func(*group.Shard, group.Time)) *kerr.Error {
-	return g.runtime.do(func(partitions int32) int32 { return group.PartitionFor(id, partitions) },
-		func(m *groupMachine, now group.Time) { f(m.Shard, now) })
+	return g.runtime.do(byID(id), func(m *groupMachine, now group.Time) { f(m.Shard, now) })
+}
+
+// DoPartition is Do for a partition of the offsets topic.
+func (g *Groups) DoPartition(index int32, f func(*group.Shard, group.Time)) *kerr.Error {
+	return g.runtime.do(func(int32) int32 { return index }, func(m *groupMachine, now group.Time) { f(m.Shard, now) })
 }
 
 // Each calls f with every loaded shard in turn, and returns the number of shards that are still loading.

@@ -53,10 +53,11 @@ func (l *fakeLog) Read(dst []byte, _ ident.Epoch, from ident.Offset, _ int) ([]b
 func (l *fakeLog) Write(_ context.Context, _ ident.Epoch, records []byte, _ time.Duration) (ident.Offset, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.failure == nil {
-		l.batches = append(l.batches, records)
+	if l.failure != nil {
+		return ident.UnknownOffset, l.failure
 	}
-	return 0, l.failure
+	l.batches = append(l.batches, records)
+	return 0, nil
 }
 
 // rig is the coordinator of broker 0 in a cluster whose offsets topic has one partition. It runs in virtual time.
@@ -72,9 +73,12 @@ var offsetsID, incarnation = ident.UUID{1}, ident.UUID{2}
 func withRig(t *testing.T, test func(*rig)) {
 	synctest.Test(t, func(t *testing.T) {
 		r, memory := &rig{t: t, image: metadata.Empty()}, membudget.NewQuota(1<<20)
-		r.groups = NewGroups(Options{
-			Incarnation: incarnation, Logger: slog.New(slog.DiscardHandler), Clock: loop.NewClock(), Timing: group.DefaultTiming(), Memory: memory,
-			Metrics: NewMetrics(prometheus.NewRegistry()), Log: func(*metadata.Topic, int32) (Log, error) { return &r.log, nil },
+		r.groups = NewGroups(GroupOptions{
+			Options: Options{
+				Incarnation: incarnation, Logger: slog.New(slog.DiscardHandler), Clock: loop.NewClock(),
+				Log: func(*metadata.Topic, int32) (Log, error) { return &r.log, nil },
+			},
+			Timing: group.DefaultTiming(), Memory: memory, Metrics: NewMetrics(prometheus.NewRegistry()),
 		})
 		defer func() {
 			if r.groups.Stop(); memory.Used() != 0 {

@@ -3,9 +3,7 @@ package coordinator
 import (
 	"cmp"
 	"context"
-	"net"
 	"slices"
-	"strconv"
 	"sync"
 	"time"
 
@@ -14,7 +12,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/wire"
 )
 
 const (
@@ -49,12 +46,8 @@ type rangeCache struct {
 func (c *rangeCache) refresh(ctx context.Context, now ident.Instant, image *metadata.Image, groups []group.Summary) rangeFunc {
 	var queries sync.WaitGroup
 	for leader, partitions := range c.track(image, groups) {
-		broker, registered := image.Broker(leader)
-		if !registered {
-			continue
-		}
-		if e, ok := broker.Endpoint(string(wire.Internal)); ok {
-			queries.Go(func() { c.query(ctx, now, net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))), partitions) })
+		if address, ok := internalAddress(image, leader); ok {
+			queries.Go(func() { c.query(ctx, now, address, partitions) })
 		}
 	}
 	queries.Wait()

@@ -60,7 +60,7 @@ func (p *partition[M]) leaderEpoch() ident.Epoch { return ident.Epoch(p.epoch.Lo
 
 func (p *partition[M]) run() {
 	for {
-		err := p.serve(p.runtime.newMachine())
+		err := p.serve(p.runtime.newMachine(p))
 		if p.ctx.Err() != nil {
 			return
 		}
@@ -113,7 +113,7 @@ func (p *partition[M]) deactivate(m M) {
 	}
 }
 
-// errUncommitted makes loading wait for the high watermark.
+// errUncommitted makes retry wait for the high watermark.
 var errUncommitted = fmt.Errorf("the end of the log is not committed yet: %w", kerr.OffsetNotAvailable)
 
 // load reads the log to its end rather than to the high watermark: a previous leader may have acknowledged the records in
@@ -145,10 +145,20 @@ func (p *partition[M]) load(m M) error {
 	return nil
 }
 
-// replicate appends a batch until it is committed. An attempt that times out can leave a duplicate, which is harmless.
-func (p *partition[M]) replicate(records []byte) error {
+// replicate appends batches once, and waits until they are committed. After a timeout they remain in the log, and only the
+// machine writes to it.
+func (p *partition[M]) replicate(batches []byte) error {
+	appended := false
 	return p.retry(func(log Log, epoch ident.Epoch) error {
-		_, err := log.Write(p.ctx, epoch, append([]byte(nil), records...), journal.CommitTimeout)
+		if !appended {
+			offset, err := log.Write(p.ctx, epoch, batches, journal.CommitTimeout)
+			appended = offset != ident.UnknownOffset
+			return err
+		}
+		_, committed, end, err := log.Bounds(epoch)
+		if err == nil && committed < end {
+			return errUncommitted
+		}
 		return err
 	})
 }

@@ -37,20 +37,35 @@ type Log interface {
 	// Bounds returns the log start offset, the high watermark and the log end offset.
 	Bounds(epoch ident.Epoch) (start, committed, end ident.Offset, err error)
 	Read(dst []byte, epoch ident.Epoch, from ident.Offset, maxBytes int) ([]byte, ident.Offset, error)
+	// Write returns ident.UnknownOffset unless it has appended the batches, even if it then fails.
 	Write(ctx context.Context, epoch ident.Epoch, records []byte, timeout time.Duration) (ident.Offset, error)
 }
 
 // LogFunc returns the local replica of a partition.
 type LogFunc func(topic *metadata.Topic, index int32) (Log, error)
 
+// Options are the dependencies of every coordinator.
+type Options struct {
+	NodeID ident.NodeID
+	// Incarnation identifies this process's registration. Older metadata describes a previous process's leaderships.
+	Incarnation ident.UUID
+	Logger      *slog.Logger
+	Clock       loop.Clock
+	Log         LogFunc
+	Controller  Controller
+	// MinISRConfigured reports whether the node's configuration sets a default min ISR, which the coordinator's topic then follows.
+	MinISRConfigured func() bool
+}
+
 // runtime keeps a machine for each partition of a topic that this broker leads.
 type runtime[M machine] struct {
-	topic      string
-	self       ident.NodeID
-	logger     *slog.Logger
-	clock      loop.Clock
-	log        LogFunc
-	newMachine func() M
+	topic       string
+	self        ident.NodeID
+	incarnation ident.UUID
+	logger      *slog.Logger
+	clock       loop.Clock
+	log         LogFunc
+	newMachine  func(*partition[M]) M
 	// loaded is called with the time that a partition took to load.
 	loaded func(time.Duration)
 
@@ -64,13 +79,25 @@ type runtime[M machine] struct {
 	partitions map[int32]*partition[M]
 }
 
+// newRuntime returns a runtime whose newMachine the caller sets.
+func newRuntime[M machine](o Options, topic string, loaded func(time.Duration)) *runtime[M] {
+	r := &runtime[M]{
+		topic: topic, self: o.NodeID, incarnation: o.Incarnation, logger: o.Logger, clock: o.Clock, log: o.Log, loaded: loaded,
+		partitions: map[int32]*partition[M]{},
+	}
+	r.view.Store(&view{image: metadata.Empty()})
+	return r
+}
+
 func (r *runtime[M]) now() group.Time {
 	return group.Time{Monotonic: r.clock.Now(), WallMillis: r.clock.WallMillis()}
 }
 
 // metadataChanged starts and stops machines as leadership moves, and publishes the change to the others. It runs on
 // the metadata applier, so it never waits for a machine.
-func (r *runtime[M]) metadataChanged(delta *metadata.Delta, image *metadata.Image, registered bool) {
+func (r *runtime[M]) metadataChanged(delta *metadata.Delta, image *metadata.Image) {
+	self, registered := image.Broker(r.self)
+	registered = registered && self.Incarnation == r.incarnation
 	previous := r.view.Load()
 	next := previous.after(delta, image)
 	r.view.Store(next)
@@ -103,6 +130,11 @@ func (r *runtime[M]) metadataChanged(delta *metadata.Delta, image *metadata.Imag
 			r.partitions[index] = r.elect(topic, index, epoch)
 		}
 	}
+}
+
+// byID locates the partition of a group id or a transactional id.
+func byID(id string) func(partitions int32) int32 {
+	return func(partitions int32) int32 { return group.PartitionFor(id, partitions) }
 }
 
 // do calls f with the machine that locate selects from the number of partitions. It returns an error for the client if

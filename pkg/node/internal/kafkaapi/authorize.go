@@ -24,6 +24,8 @@ type rule struct {
 	forwarding bool
 	// anyTopic, if set, is an operation that replaces the cluster check if it is allowed on at least one topic.
 	anyTopic wire.Operation
+	// alternative, if set, is another operation on the cluster that passes the cluster check.
+	alternative wire.Operation
 }
 
 func onCluster(op wire.Operation) rule   { return rule{cluster: op} }
@@ -34,11 +36,19 @@ var (
 	clusterAction = onCluster(wire.OpClusterAction)
 	describeACLs  = rule{cluster: wire.OpDescribe, acls: true}
 	alterACLs     = rule{cluster: wire.OpAlter, acls: true}
-	// A producer that may write to a topic may also be idempotent (KIP-679).
-	producerIDRule = rule{cluster: wire.OpIdempotentWrite, anyTopic: wire.OpWrite}
+	// A producer that may write to a topic may also be idempotent (KIP-679). A transactional one needs only its id.
+	producerIDRule = rule{cluster: wire.OpIdempotentWrite, anyTopic: wire.OpWrite, when: lacksTransactionalID, resource: wire.OpWrite}
+	// The versions for brokers name any producer.
+	addPartitionsRule = rule{cluster: wire.OpClusterAction, when: isBrokersAdd, resource: wire.OpWrite}
+	// An administrator may abort a hanging transaction (KIP-664).
+	markersRule = rule{cluster: wire.OpClusterAction, alternative: wire.OpAlter}
 	// A replica fetch reads uncommitted records and moves the high watermark, so permission to read the topic is not enough.
 	fetchRule = rule{cluster: wire.OpClusterAction, when: isReplicaFetch, resource: wire.OpRead}
 )
+
+func lacksTransactionalID(req *wire.Request) bool {
+	return req.Body.(*kmsg.InitProducerIDRequest).TransactionalID == nil
+}
 
 func isReplicaFetch(req *wire.Request) bool {
 	body := req.Body.(*kmsg.FetchRequest)
@@ -65,6 +75,9 @@ func (r rule) admit(req *wire.Request) bool {
 func (r rule) allows(req *wire.Request) bool {
 	if r.anyTopic != 0 {
 		return req.Holds(r.cluster, wire.ClusterResource) || req.AuthorizeAny(r.anyTopic, wire.ResourceTopic)
+	}
+	if r.alternative != 0 && req.Holds(r.alternative, wire.ClusterResource) {
+		return true
 	}
 	return r.forwarding && req.Permits(r.cluster, wire.ClusterResource) || req.Authorize(r.cluster, wire.ClusterResource)
 }

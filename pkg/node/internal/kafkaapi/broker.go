@@ -51,17 +51,18 @@ type FollowerObserver interface {
 
 // BrokerOptions are the dependencies of a Broker.
 type BrokerOptions struct {
-	Config      config.Config
-	Logger      *slog.Logger
-	Clock       loop.Clock
-	Memory      *membudget.Budget
-	Metrics     *Metrics
-	Controller  *ctrlclient.Client
-	Replicas    Replicas
-	Followers   FollowerObserver
-	Unreachable *UnreachableLeaders
-	Groups      Groups
-	Settings    *config.Live
+	Config       config.Config
+	Logger       *slog.Logger
+	Clock        loop.Clock
+	Memory       *membudget.Budget
+	Metrics      *Metrics
+	Controller   *ctrlclient.Client
+	Replicas     Replicas
+	Followers    FollowerObserver
+	Unreachable  *UnreachableLeaders
+	Groups       Groups
+	Transactions Transactions
+	Settings     *config.Live
 	// MultiTenant limits each client principal to a share of the fetch sessions and of decompression.
 	MultiTenant bool
 	// Epoch returns the broker epoch, or -1 before registration.
@@ -70,20 +71,21 @@ type BrokerOptions struct {
 
 // Broker holds the handlers of the INTERNAL and EXTERNAL listeners and the state that they share.
 type Broker struct {
-	cfg         config.Config
-	logger      *slog.Logger
-	clock       loop.Clock
-	defaults    topicconfig.Defaults
-	memory      *membudget.Budget
-	metrics     *Metrics
-	controllers *ctrlclient.Client
-	replicas    Replicas
-	followers   FollowerObserver
-	unreachable *UnreachableLeaders
-	epoch       func() int64
-	groups      Groups
-	settings    *config.Live
-	multiTenant bool
+	cfg          config.Config
+	logger       *slog.Logger
+	clock        loop.Clock
+	defaults     topicconfig.Defaults
+	memory       *membudget.Budget
+	metrics      *Metrics
+	controllers  *ctrlclient.Client
+	replicas     Replicas
+	followers    FollowerObserver
+	unreachable  *UnreachableLeaders
+	epoch        func() int64
+	groups       Groups
+	transactions Transactions
+	settings     *config.Live
+	multiTenant  bool
 
 	sessions       *fetchSessions
 	quotas         *quota.Limiter
@@ -99,7 +101,7 @@ func NewBroker(o BrokerOptions) *Broker {
 	b := &Broker{
 		cfg: o.Config, logger: o.Logger, clock: o.Clock, defaults: o.Config.TopicDefaults, memory: o.Memory, metrics: o.Metrics,
 		controllers: o.Controller, replicas: o.Replicas, followers: o.Followers, unreachable: o.Unreachable, epoch: o.Epoch,
-		groups: o.Groups, settings: cmp.Or(o.Settings, config.NewLive(config.Settings{})),
+		groups: o.Groups, transactions: o.Transactions, settings: cmp.Or(o.Settings, config.NewLive(config.Settings{})),
 		sessions: newFetchSessions(o.Clock), creator: newTopicCreator(o), quotas: quota.NewLimiter(o.Clock.Now, o.Logger),
 		sequences: sequence.NewGuard(), multiTenant: o.MultiTenant,
 	}

@@ -59,7 +59,7 @@ func newTestBroker(t testing.TB) *testBroker {
 			t.Error(err)
 		}
 	})
-	o.Replicas, o.Followers = manager, manager
+	o.Replicas, o.Followers, o.Transactions = manager, manager, newOneTxnShard(o.Memory)
 	b := NewBroker(o)
 	router, err := NewRouter(Backends{Broker: b})
 	if err != nil {

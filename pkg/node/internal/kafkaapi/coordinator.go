@@ -4,7 +4,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
@@ -15,7 +17,12 @@ const (
 	shareKey       = 2
 )
 
-// findCoordinator returns the leader of each group's partition of the offsets topic.
+// finder locates the coordinator of a group or a transactional id, and creates its topic if necessary.
+type finder interface {
+	Find(image *metadata.Image, id string) (ident.NodeID, bool)
+}
+
+// findCoordinator returns the leader of the partition that stores each group or transactional id.
 func (b *Broker) findCoordinator(req *wire.Request) {
 	body := req.Body.(*kmsg.FindCoordinatorRequest)
 	resp := kmsg.NewPtrFindCoordinatorResponse()
@@ -35,12 +42,18 @@ func (b *Broker) coordinatorOf(req *wire.Request, keyType int8, key string) kmsg
 	}
 	// The errors for unsupported features are those that clients report instead of retrying. For librdkafka, which uses
 	// versions before 4, only an authorization error is fatal.
-	const noTransactions = "Highwater does not support transactions; unset transactional.id"
-	switch {
-	case keyType == transactionKey && req.Version < 4:
-		return failed(kerr.TransactionalIDAuthorizationFailed, noTransactions)
+	image := b.replicas.Image()
+	coordinators, topic := finder(b.groups), coordinatortopic.Offsets
+	switch disabled := keyType == transactionKey && !coordinatortopic.TransactionsEnabled(image); {
+	case disabled && req.Version < 4:
+		return failed(kerr.TransactionalIDAuthorizationFailed, transactionsDisabled)
+	case disabled:
+		return failed(kerr.UnsupportedVersion, transactionsDisabled)
 	case keyType == transactionKey:
-		return failed(kerr.UnsupportedVersion, noTransactions)
+		if code := authorizeTransaction(req, wire.OpDescribe, key); code != nil {
+			return failed(code, code.Description)
+		}
+		coordinators, topic = b.transactions, coordinatortopic.Transactions
 	case keyType == shareKey:
 		return failed(kerr.UnsupportedVersion, "Highwater does not support share groups; use a consumer group")
 	case keyType != groupKey:
@@ -48,11 +61,10 @@ func (b *Broker) coordinatorOf(req *wire.Request, keyType int8, key string) kmsg
 	case !req.Authorize(wire.OpDescribe, groupResource(key)):
 		return failed(kerr.GroupAuthorizationFailed, kerr.GroupAuthorizationFailed.Description)
 	}
-	image := b.replicas.Image()
-	if leader, ok := b.groups.Find(image, key); ok {
+	if leader, ok := coordinators.Find(image, key); ok {
 		for _, e := range endpointsOf(image, req.ListenerName(), map[ident.NodeID]bool{leader: true}) {
 			return kmsg.FindCoordinatorResponseCoordinator{Key: key, NodeID: int32(e.id), Host: e.host, Port: e.port}
 		}
 	}
-	return failed(kerr.CoordinatorNotAvailable, "the group's partition of __consumer_offsets is being created or has no leader")
+	return failed(kerr.CoordinatorNotAvailable, "the coordinator's partition of "+topic+" is being created or has no leader")
 }

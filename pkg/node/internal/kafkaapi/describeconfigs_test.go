@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/kafka/offsetstopic"
+	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
 	"github.com/highwater-io/highwater/pkg/wire"
@@ -135,9 +135,9 @@ func TestDescribeConfigsReportsHowTheCoordinatorCreatesItsTopic(t *testing.T) {
 	b := newTestBroker(t)
 	b.Register(1, 2, 3, 4, 5)
 	for name, want := range map[string]int{
-		"offsets.topic.num.partitions":     offsetstopic.Partitions,
-		"offsets.topic.replication.factor": offsetstopic.ReplicationFactor,
-		"offsets.topic.segment.bytes":      offsetstopic.SegmentBytes,
+		"offsets.topic.num.partitions":     coordinatortopic.Partitions,
+		"offsets.topic.replication.factor": coordinatortopic.ReplicationFactor,
+		"offsets.topic.segment.bytes":      coordinatortopic.SegmentBytes,
 	} {
 		if got := *b.describe(describeRequest(kmsg.ConfigResourceTypeBroker, "0", name)).Configs[0].Value; got != fmt.Sprint(want) {
 			t.Errorf("%s is %s, want %d", name, got, want)

@@ -22,6 +22,11 @@ func errorResponse(body kmsg.Request, code *kerr.Error) kmsg.Response {
 		return rejectedElections(body, code)
 	case *kmsg.AlterPartitionAssignmentsRequest:
 		return rejectedReassignments(body, code)
+	case *kmsg.AddPartitionsToTxnRequest:
+		return &kmsg.AddPartitionsToTxnResponse{ErrorCode: code.Code}
+	case *kmsg.WriteTxnMarkersRequest:
+		resp, _ := markersResponse(body, code.Code)
+		return resp
 	case *kmsg.InitProducerIDRequest:
 		return &kmsg.InitProducerIDResponse{ErrorCode: code.Code, ProducerID: -1, ProducerEpoch: -1}
 	}

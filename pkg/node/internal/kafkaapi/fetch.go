@@ -298,7 +298,7 @@ func (op *fetchOp) reply(resp *wire.FetchResult, answers []*partitionFetchResult
 		case kerr.UnknownTopicOrPartition.Code, kerr.UnknownTopicID.Code, kerr.TopicAuthorizationFailed.Code:
 			a.AbortedTransactions = noAbortedTransactions
 		case 0:
-			if op.readCommitted {
+			if op.readCommitted && a.AbortedTransactions == nil {
 				a.AbortedTransactions = noAbortedTransactions
 			}
 		}

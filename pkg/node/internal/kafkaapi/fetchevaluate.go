@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
@@ -100,7 +101,7 @@ func (op *fetchOp) lookAt(image *metadata.Image, rack string, p *readerPart, l *
 	r := op.reader
 	*l = partitionFetchResult{key: p.Key, answer: wire.NewFetchPartition(p.Key.Index)}
 	l.ask = exec.Fetch{Fetch: p.Look(), MaxBytes: max(0, min(p.MaxBytes, op.maxBytes-total)), MinOne: total == 0}
-	l.ask.Rack = rack
+	l.ask.Rack, l.ask.ReadCommitted = rack, op.readCommitted && r.consumer
 	replica, code := op.find(image, p, l)
 	if code != nil {
 		l.refuse(code)
@@ -121,7 +122,7 @@ func (op *fetchOp) lookAt(image *metadata.Image, rack string, p *readerPart, l *
 	if l.result.AtFollower {
 		r.broker.readAsFollower.Store(true)
 	}
-	l.fill(result.Records)
+	l.fill(result)
 	fetchtag.SetLeaderLog(&l.answer.UnknownTags, result.LeaderLog)
 }
 
@@ -150,12 +151,14 @@ func (l *partitionFetchResult) refuse(code *kerr.Error) {
 	l.answer.ErrorCode = code.Code
 }
 
-func (l *partitionFetchResult) fill(records log.Chunk) {
-	a := &l.answer
+func (l *partitionFetchResult) fill(result exec.FetchResult) {
+	a, records := &l.answer, result.Records
 	a.ErrorCode = int16(l.result.Code)
 	a.HighWatermark, a.LogStartOffset = int64(l.result.HighWatermark), int64(l.result.LogStart)
-	// Without transactions every committed record is stable.
-	a.LastStableOffset = a.HighWatermark
+	a.LastStableOffset = int64(result.LastStable)
+	for _, t := range result.Aborted {
+		a.AbortedTransactions = append(a.AbortedTransactions, kmsg.FetchResponseTopicPartitionAbortedTransaction{ProducerID: t.ProducerID, FirstOffset: int64(t.First)})
+	}
 	if l.result.Redirect {
 		a.PreferredReadReplica = int32(l.result.Preferred)
 	}

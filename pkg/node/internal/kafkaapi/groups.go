@@ -9,15 +9,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/group"
-	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
 // Groups is the group coordinator. coordinator.Groups documents the methods.
 type Groups interface {
-	Find(image *metadata.Image, id string) (ident.NodeID, bool)
+	finder
 	Do(id string, f func(*group.Shard, group.Time)) *kerr.Error
+	DoPartition(index int32, f func(*group.Shard, group.Time)) *kerr.Error
 	Each(f func(*group.Shard)) (loading int)
 }
 
@@ -74,15 +73,15 @@ func countdown(n int, done func()) func() {
 	}
 }
 
-// reserveForGroups waits for the memory of a response that grows with the stored groups. If it cannot have it, it closes
+// reserveForState waits for the memory of a response that grows with a coordinator's state. If it cannot have it, it closes
 // the connection and returns false.
-func reserveForGroups(req *wire.Request, bytes int64) bool {
+func reserveForState(req *wire.Request, bytes int64) bool {
 	if bytes == 0 {
 		return true
 	}
 	granted, err := req.ReserveResponse(bytes)
 	if err == nil && granted < bytes {
-		err = fmt.Errorf("%w: the response needs %d bytes and the limit is %d; request fewer groups at a time or raise the node's memory limit", wire.ErrTooLarge, bytes, granted)
+		err = fmt.Errorf("%w: the response needs %d bytes and the limit is %d; request fewer groups or transactions at a time or raise the node's memory limit", wire.ErrTooLarge, bytes, granted)
 	}
 	if err != nil {
 		req.Fail(err)

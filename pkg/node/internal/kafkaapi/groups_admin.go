@@ -59,7 +59,7 @@ func (b *Broker) reserveDescriptions(req *wire.Request, ids []string) bool {
 	for _, id := range ids {
 		bytes += b.groupBytes(req, id, func(s *group.Shard) int64 { return s.DescribeBytes(id) })
 	}
-	return reserveForGroups(req, bytes)
+	return reserveForState(req, bytes)
 }
 
 func (b *Broker) describeGroups(req *wire.Request) {

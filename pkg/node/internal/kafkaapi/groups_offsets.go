@@ -87,7 +87,7 @@ func (b *Broker) offsetFetch(req *wire.Request) {
 	for i := range groups {
 		bytes += b.groupBytes(req, groups[i].Group, func(s *group.Shard) int64 { return s.OffsetFetchBytes(&groups[i]) })
 	}
-	if !reserveForGroups(req, bytes) {
+	if !reserveForState(req, bytes) {
 		return
 	}
 	resp := &kmsg.OffsetFetchResponse{Groups: make([]kmsg.OffsetFetchResponseGroup, len(groups))}
@@ -98,12 +98,12 @@ func (b *Broker) offsetFetch(req *wire.Request) {
 		req.Reply(resp)
 	})
 	for i := range groups {
-		b.fetchGroupOffsets(req, &groups[i], &resp.Groups[i], done)
+		b.fetchGroupOffsets(req, &groups[i], body.RequireStable, &resp.Groups[i], done)
 	}
 	done()
 }
 
-func (b *Broker) fetchGroupOffsets(req *wire.Request, asked *kmsg.OffsetFetchRequestGroup, result *kmsg.OffsetFetchResponseGroup, done func()) {
+func (b *Broker) fetchGroupOffsets(req *wire.Request, asked *kmsg.OffsetFetchRequestGroup, stable bool, result *kmsg.OffsetFetchResponseGroup, done func()) {
 	var denied []kmsg.OffsetFetchRequestGroupTopic
 	asked.Topics, denied = splitTopics(req, wire.OpDescribe, asked.Topics, func(t *kmsg.OffsetFetchRequestGroupTopic) string { return t.Topic })
 	reply := func(fetched *kmsg.OffsetFetchResponseGroup, code *kerr.Error) {
@@ -117,7 +117,11 @@ func (b *Broker) fetchGroupOffsets(req *wire.Request, asked *kmsg.OffsetFetchReq
 			result.Topics = append(result.Topics, unfetched(t.Topic, t.Partitions, kerr.TopicAuthorizationFailed.Code))
 		}
 	}
-	if code := b.withGroup(req, wire.OpDescribe, asked.Group, func(s *group.Shard, now group.Time) { s.OffsetFetch(now, asked, reply) }); code != nil {
+	fetch := (*group.Shard).OffsetFetch
+	if stable {
+		fetch = (*group.Shard).StableOffsetFetch
+	}
+	if code := b.withGroup(req, wire.OpDescribe, asked.Group, func(s *group.Shard, now group.Time) { fetch(s, now, asked, reply) }); code != nil {
 		reply(nil, code)
 	}
 }

@@ -24,6 +24,10 @@ type oneShard struct {
 
 func (o *oneShard) Find(*metadata.Image, string) (ident.NodeID, bool) { return 0, o.unavailable == nil }
 
+func (o *oneShard) DoPartition(_ int32, f func(*group.Shard, group.Time)) *kerr.Error {
+	return o.Do("", f)
+}
+
 func (o *oneShard) Do(_ string, f func(*group.Shard, group.Time)) *kerr.Error {
 	if o.unavailable != nil {
 		return o.unavailable

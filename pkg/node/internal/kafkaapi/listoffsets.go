@@ -54,7 +54,7 @@ func (b *Broker) listOffsets(req *wire.Request) {
 				if r, code := wait.hosted(req.Context(), found, p.Partition); code != nil {
 					part.ErrorCode = code.Code
 				} else {
-					part.ErrorCode = listOffset(r, p, body.ReplicaID < 0, job, &part)
+					part.ErrorCode = listOffset(r, p, isolationOf(body), job, &part)
 				}
 			}
 			mentions[key] = 0
@@ -65,8 +65,18 @@ func (b *Broker) listOffsets(req *wire.Request) {
 	req.Reply(resp)
 }
 
-func listOffset(r *replicas.Replica, asked kmsg.ListOffsetsRequestTopicPartition, consumer bool, job *compression.Job, part *kmsg.ListOffsetsResponseTopicPartition) int16 {
-	found, code := r.ListOffset(ident.Epoch(asked.CurrentLeaderEpoch), asked.Timestamp, consumer, job)
+func isolationOf(body *kmsg.ListOffsetsRequest) replicas.Isolation {
+	switch {
+	case body.ReplicaID >= 0:
+		return replicas.ReadAll
+	case body.IsolationLevel == readCommitted:
+		return replicas.ReadCommitted
+	}
+	return replicas.ReadUncommitted
+}
+
+func listOffset(r *replicas.Replica, asked kmsg.ListOffsetsRequestTopicPartition, isolation replicas.Isolation, job *compression.Job, part *kmsg.ListOffsetsResponseTopicPartition) int16 {
+	found, code := r.ListOffset(ident.Epoch(asked.CurrentLeaderEpoch), asked.Timestamp, isolation, job)
 	if code != nil {
 		return code.Code
 	}

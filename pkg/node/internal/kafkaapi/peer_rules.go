@@ -33,9 +33,15 @@ var peerRules = map[kmsg.Key]peerRule{
 	kmsg.DescribeProducers:            anyPeer,
 	kmsg.DescribeQuorum:               anyPeer,
 	kmsg.DescribeTopicPartitions:      anyPeer,
+	kmsg.DescribeTransactions:         anyPeer,
 	kmsg.DescribeUserSCRAMCredentials: anyPeer,
 	kmsg.ListConfigResources:          anyPeer,
 	kmsg.ListPartitionReassignments:   anyPeer,
+	kmsg.ListTransactions:             anyPeer,
+
+	// Transactions.
+	kmsg.AddPartitionsToTxn: func(from peer, _ kmsg.Request) error { return from.isNode() },
+	kmsg.WriteTxnMarkers:    typed(peerMarkers),
 
 	// Administration. The node ids in these requests name their subject, not their sender.
 	kmsg.AddRaftVoter:              administrator,
@@ -130,6 +136,14 @@ func peerMetadata(from peer, r *kmsg.MetadataRequest) error {
 		return administrator(from, r)
 	}
 	return nil
+}
+
+// peerMarkers lets the operator abort a transaction. Only its coordinator can know that it commits.
+func peerMarkers(from peer, r *kmsg.WriteTxnMarkersRequest) error {
+	if slices.ContainsFunc(r.Markers, func(m kmsg.WriteTxnMarkersRequestMarker) bool { return m.Committed }) {
+		return from.isNode()
+	}
+	return administrator(from, r)
 }
 
 func peerVote(from peer, r *kmsg.VoteRequest) error {

@@ -38,6 +38,8 @@ type produceOp struct {
 	validated int
 	// timedOut is set by the handler once a batch was rejected after a wait. Later batches do not wait for metadata.
 	timedOut bool
+	// transactional is set if the request has a transactional id.
+	transactional bool
 	// recordErrors counts towards maxRecordErrors.
 	recordErrors int
 }
@@ -49,9 +51,11 @@ type producePart struct {
 	hasHint bool
 
 	// What is to be appended where, until it is.
-	replica *replicas.Replica
-	records []byte
-	valid   batch.Validated
+	name         string // of the topic
+	replica      *replicas.Replica
+	records      []byte
+	valid        batch.Validated
+	verification exec.Verification
 }
 
 // forgetBatch drops the references to the request's body, which serves another request once it is released.
@@ -59,7 +63,7 @@ func (p *producePart) forgetBatch() { p.replica, p.records, p.valid = nil, nil, 
 
 // produce appends what it may before it returns, so that requests of one connection are appended in their order;
 // with acks=all the answer comes when the in-sync replicas have the records. At a node that may be about to lead it waits
-// for that, see leaderWait and Replica.Append.
+// for that, see leaderWait and Replica.Append. A batch that begins a transaction waits for its coordinator.
 func (b *Broker) produce(req *wire.Request) {
 	body := req.Body.(*kmsg.ProduceRequest)
 	op := &produceOp{broker: b, req: req, acks: body.Acks, resp: kmsg.NewPtrProduceResponse(), remaining: 1}
@@ -68,6 +72,8 @@ func (b *Broker) produce(req *wire.Request) {
 	op.job = b.decompressionJob(req)
 	b.metrics.produces.Inc()
 	image, wait := b.replicas.Image(), b.newLeaderWait(op.timeout)
+	op.transactional = body.TransactionID != nil
+	denied := admitTransactional(req, body, image)
 	partitions := 0
 	for t := range body.Topics {
 		partitions += len(body.Topics[t].Partitions)
@@ -87,11 +93,10 @@ func (b *Broker) produce(req *wire.Request) {
 			part.BaseOffset, part.LogStartOffset = -1, -1
 			entry := producePart{topic: t, part: part}
 			switch {
+			case denied != nil:
+				entry.part.ErrorCode = denied.Code
 			case code != nil:
 				entry.part.ErrorCode = code.Code
-			case body.TransactionID != nil:
-				// No transaction coordinator answers here, so no transaction can have begun.
-				entry.part.ErrorCode = kerr.TransactionalIDNotFound.Code
 			case topicname.IsInternal(found.Name) && asked.Partition >= 0 && int(asked.Partition) < found.NumPartitions():
 				entry.part.ErrorCode = kerr.InvalidTopicException.Code
 				entry.part.ErrorMessage = new("cannot append to internal topic " + found.Name)
@@ -102,17 +107,20 @@ func (b *Broker) produce(req *wire.Request) {
 					entry.part.ErrorCode = code.Code
 					entry.hasHint = code == kerr.NotLeaderForPartition
 				} else {
-					entry.replica, entry.records = r, asked.Records
+					entry.name, entry.replica, entry.records = found.Name, r, asked.Records
 					op.remaining++
 				}
 			}
 			op.parts = append(op.parts, entry)
-			if entry.replica == nil && code != kerr.TopicAuthorizationFailed {
+			if entry.replica == nil && code != kerr.TopicAuthorizationFailed && denied == nil {
 				op.noteRejected(len(op.parts)-1, asked.Records)
 			}
 		}
 	}
 	op.validateAhead()
+	if op.transactional {
+		op.verifyTransaction(*body.TransactionID)
+	}
 	loop.Run(op)
 }
 
@@ -140,6 +148,7 @@ func (op *produceOp) Run(in *loop.Inline) {
 				continue
 			}
 		}
+		opts.Verification = op.parts[i].verification
 		if r.Append(op.req.Context(), &opts, valid, op, i) {
 			op.broker.metrics.appended(valid)
 			bytes += len(valid.Bytes())

@@ -63,8 +63,7 @@ func (op *produceOp) validate(records []byte, rules batch.Rules) (batch.Validate
 	case err != nil:
 	case h.Compression() == batch.Zstd && op.req.Version < zstdProduceVersion:
 		err = &produceError{kerr.UnsupportedCompressionType, fmt.Sprintf("zstd requires Produce version %d or later", zstdProduceVersion)}
-	case h.IsTransactional():
-		// No marker would ever end the transaction.
+	case h.IsTransactional() && !op.transactional:
 		err = &produceError{kerr.TransactionalIDAuthorizationFailed, "a transactional batch requires a transactional id"}
 	case h.HasProducer():
 		err = op.broker.producerIDs.allocated.check(op.req.Context(), h.ProducerID, !op.timedOut)

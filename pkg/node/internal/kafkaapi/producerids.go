@@ -44,28 +44,54 @@ func newProducerIDs(b *Broker) *producerIDs {
 // and share its failure, so that nobody waits longer than one request takes.
 func (p *producerIDs) allocate(ctx context.Context) (int64, error) {
 	for {
-		p.mu.Lock()
-		if p.next < p.end {
-			id := p.next
-			p.next++
-			p.mu.Unlock()
+		id, asking := p.take(1)
+		if asking == nil {
 			return id, nil
 		}
-		if p.asking == nil {
-			p.asking = &blockRequest{done: make(chan struct{})}
-			go p.fetchBlock(p.asking)
-		}
-		asking := p.asking
-		p.mu.Unlock()
-		select {
-		case <-ctx.Done():
-			return -1, ctx.Err()
-		case <-asking.done:
-			if asking.err != nil {
-				return -1, asking.err
-			}
+		if err := asking.wait(ctx); err != nil {
+			return -1, err
 		}
 	}
+}
+
+// take uses up 0 or 1 ids. If the block has none left, it returns the request for the next block instead.
+func (p *producerIDs) take(n int64) (int64, *blockRequest) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.next < p.end {
+		p.next += n
+		return p.next - n, nil
+	}
+	if p.asking == nil {
+		p.asking = &blockRequest{done: make(chan struct{})}
+		go p.fetchBlock(p.asking)
+	}
+	return -1, p.asking
+}
+
+func (r *blockRequest) wait(ctx context.Context) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-r.done:
+		return r.err
+	}
+}
+
+// prepare waits briefly for a block if no id is left, because a transaction coordinator cannot wait. It ignores a failure: an
+// existing transactional id usually needs no new producer id.
+func (p *producerIDs) prepare(ctx context.Context) {
+	if _, asking := p.take(0); asking != nil {
+		ctx, cancel := context.WithTimeout(ctx, producerIDWait)
+		defer cancel()
+		_ = asking.wait(ctx)
+	}
+}
+
+// NewProducerID returns an id that no producer has had, or false if this broker must first get a block from the controller.
+func (b *Broker) NewProducerID() (int64, bool) {
+	id, asking := b.producerIDs.take(1)
+	return id, asking == nil
 }
 
 // fetchBlock outlives whoever asked first: others may wait too. The channel to the controller bounds its time.
@@ -115,19 +141,17 @@ func (p *producerIDs) askController(ctx context.Context) (int64, int32, error) {
 	return resp.ProducerIDStart, resp.ProducerIDLen, nil
 }
 
-// initProducerID answers InitProducerId for idempotent producers. Transactional ids need a coordinator, which
-// this node does not have: the answer says so instead of giving an id that would not be transactional.
+// initProducerID serves InitProducerId. A producer without a transactional id always gets a new producer id.
 func (b *Broker) initProducerID(req *wire.Request) {
 	body := req.Body.(*kmsg.InitProducerIDRequest)
+	if body.TransactionalID != nil {
+		b.initTransactions(req, body)
+		return
+	}
 	resp := kmsg.NewPtrInitProducerIDResponse()
 	resp.ProducerID, resp.ProducerEpoch = -1, -1
-	switch {
-	case body.TransactionalID != nil && *body.TransactionalID == "", (body.ProducerID == -1) != (body.ProducerEpoch == -1):
+	if (body.ProducerID == -1) != (body.ProducerEpoch == -1) {
 		resp.ErrorCode = kerr.InvalidRequest.Code
-	case body.TransactionalID != nil:
-		resp.ErrorCode = kerr.UnsupportedVersion.Code
-	}
-	if resp.ErrorCode != 0 {
 		req.Reply(resp)
 		return
 	}

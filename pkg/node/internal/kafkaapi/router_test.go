@@ -95,11 +95,18 @@ func sampleRequest(key routeKey) kmsg.Request {
 		&kmsg.DescribeGroupsRequest{Groups: []string{"g"}},
 		&kmsg.ConsumerGroupDescribeRequest{Groups: []string{"g"}},
 		&kmsg.DeleteGroupsRequest{Groups: []string{"g"}},
+		&kmsg.InitProducerIDRequest{TransactionalID: new("t")},
+		&kmsg.AddPartitionsToTxnRequest{Topics: []kmsg.AddPartitionsToTxnRequestTopic{{Topic: "orders", Partitions: []int32{0}}}},
+		&kmsg.TxnOffsetCommitRequest{Topics: []kmsg.TxnOffsetCommitRequestTopic{{Topic: "orders", Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{}}}}},
+		&kmsg.DescribeTransactionsRequest{TransactionalIDs: []string{"t"}},
+		markerRequest(false),
 		key.key.Request(),
 	)
 	req := samples[slices.IndexFunc(samples, func(r kmsg.Request) bool { return r.Key() == key.key.Int16() })]
 	versions, _ := wire.TableFor(key.listener).Lookup(req.Key())
-	req.SetVersion(versions.Max)
+	if req.SetVersion(versions.Max); key == (routeKey{wire.External, kmsg.AddPartitionsToTxn}) {
+		req.SetVersion(batchedAddVersion - 1)
+	}
 	return req
 }
 
@@ -119,15 +126,18 @@ func TestEveryRouteEnforcesItsRule(t *testing.T) {
 			open = append(open, key.String())
 			continue
 		}
-		if key.key == kmsg.ListGroups {
-			continue // it filters instead: see TestListGroupsOmitsWhatTheClientMayNotDescribe
+		if key.key == kmsg.ListGroups || key.key == kmsg.ListTransactions {
+			continue // they filter instead: see TestListGroupsOmitsWhatTheClientMayNotDescribe and TestListTransactionsFilters
+		}
+		if entry.rule.alternative != 0 {
+			continue // see TestMarkersNeedAlterOrClusterAction
 		}
 		if entry.rule.forwarding && entry.rule.resource != 0 {
 			continue // the controller checks: see TestForwardedRequestIsAuthorizedForTheClient
 		}
 		op, want := checkedBy(entry.rule)
 		if resp := roundTrip(t, Backends{Broker: b.Broker, Controller: newTestController(t), Authorizer: denied(op)}, key.listener, wire.Anonymous, sampleRequest(key)); !hasCode(resp, want) &&
-			(entry.rule.resource == 0 || !hasCode(resp, kerr.GroupAuthorizationFailed)) {
+			(entry.rule.resource == 0 || !hasCode(resp, kerr.GroupAuthorizationFailed) && !hasCode(resp, kerr.TransactionalIDAuthorizationFailed)) {
 			t.Errorf("%s: %+v, want %s", key, resp, want.Message)
 		}
 	}

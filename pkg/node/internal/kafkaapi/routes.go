@@ -62,6 +62,16 @@ func (r *Router) table() []route {
 		{key: kmsg.ConsumerGroupDescribe, on: external, rule: perResource(wire.OpDescribe), handle: b.consumerGroupDescribe},
 		{key: kmsg.DeleteGroups, on: external, rule: perResource(wire.OpDelete), handle: b.deleteGroups},
 
+		// Transactions.
+		{key: kmsg.AddPartitionsToTxn, on: external, rule: addPartitionsRule, handle: b.addPartitionsToTxn},
+		{key: kmsg.AddPartitionsToTxn, on: internal, rule: clusterAction, handle: b.addPartitionsToTxn},
+		{key: kmsg.AddOffsetsToTxn, on: external, rule: perResource(wire.OpWrite), handle: b.addOffsetsToTxn},
+		{key: kmsg.TxnOffsetCommit, on: external, rule: perResource(wire.OpWrite), handle: b.txnOffsetCommit},
+		{key: kmsg.EndTxn, on: external, rule: perResource(wire.OpWrite), handle: b.endTxn},
+		{key: kmsg.WriteTxnMarkers, on: brokers, rule: markersRule, handle: b.writeTxnMarkers},
+		{key: kmsg.DescribeTransactions, on: brokers, rule: perResource(wire.OpDescribe), handle: b.describeTransactions},
+		{key: kmsg.ListTransactions, on: brokers, rule: perResource(wire.OpDescribe), handle: b.listTransactions},
+
 		// Administration.
 		{key: kmsg.DescribeLogDirs, on: brokers, rule: onCluster(wire.OpDescribe), handle: b.describeLogDirs},
 		{key: kmsg.AlterReplicaLogDirs, on: brokers, rule: onCluster(wire.OpAlter), handle: b.alterReplicaLogDirs},

@@ -18,7 +18,7 @@ import (
 // staticConfigs lists the read-only broker configs of Kafka that have an equivalent on this broker. In each entry, the
 // value in effect precedes Kafka's default.
 func (b *Broker) staticConfigs(image *metadata.Image) []brokerconfig.Static {
-	return slices.Concat(b.identityConfigs(), b.topicHandlingConfigs(), b.replicationConfigs(), b.requestConfigs(), coordinatorConfigs(image))
+	return slices.Concat(b.identityConfigs(), b.topicHandlingConfigs(), b.replicationConfigs(), b.requestConfigs(), coordinatorConfigs(image), b.transactionConfigs(image))
 }
 
 func (b *Broker) identityConfigs() []brokerconfig.Static {

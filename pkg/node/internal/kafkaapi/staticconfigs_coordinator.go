@@ -6,7 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
-	"github.com/highwater-io/highwater/internal/kafka/offsetstopic"
+	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -27,9 +27,26 @@ func coordinatorConfigs(image *metadata.Image) []brokerconfig.Static {
 		brokerconfig.Int("offset.metadata.max.bytes", group.MaxOffsetMetadataBytes, 4096, "The largest metadata of a committed offset."),
 		brokerconfig.Int("offsets.retention.minutes", timing.OffsetRetention/time.Minute, 10_080, "How long unused offsets are kept."),
 		brokerconfig.Long("offsets.retention.check.interval.ms", timing.RetentionCheckInterval.Milliseconds(), 600_000, "The interval between checks for expired offsets."),
-		brokerconfig.Int("offsets.topic.num.partitions", offsetstopic.Partitions, 50, "The partition count with which __consumer_offsets is created."),
-		brokerconfig.Int("offsets.topic.segment.bytes", offsetstopic.SegmentBytes, 100<<20, "The segment size with which __consumer_offsets is created."),
-		brokerconfig.Int("offsets.topic.replication.factor", min(max(image.NumBrokers(), 1), offsetstopic.ReplicationFactor), 3, "The target replication factor of __consumer_offsets: the number of brokers, up to 3.").As(kmsg.ConfigTypeShort),
+		brokerconfig.Int("offsets.topic.num.partitions", coordinatortopic.Partitions, 50, "The partition count with which __consumer_offsets is created."),
+		brokerconfig.Int("offsets.topic.segment.bytes", coordinatortopic.SegmentBytes, 100<<20, "The segment size with which __consumer_offsets is created."),
+		brokerconfig.Int("offsets.topic.replication.factor", coordinatorFactor(image), 3, "The target replication factor of __consumer_offsets: the number of brokers, up to 3.").As(kmsg.ConfigTypeShort),
+	}
+}
+
+func coordinatorFactor(image *metadata.Image) int {
+	return min(max(image.NumBrokers(), 1), coordinatortopic.ReplicationFactor)
+}
+
+// transactionConfigs lists the read-only broker configs of the transaction coordinator.
+func (b *Broker) transactionConfigs(image *metadata.Image) []brokerconfig.Static {
+	limits := b.settings.Transactions()
+	return []brokerconfig.Static{
+		brokerconfig.Int("transaction.max.timeout.ms", limits.MaxTimeout.Milliseconds(), 900_000, "The longest timeout that a producer may set for its transactions."),
+		brokerconfig.Int("transactional.id.expiration.ms", limits.IDExpiration.Milliseconds(), 604_800_000, "How long an unused transactional id is kept."),
+		brokerconfig.Bool("transaction.partition.verification.enable", true, true, "A leader asks the coordinator before it appends a transaction's first batch."),
+		brokerconfig.Int("transaction.state.log.num.partitions", coordinatortopic.Partitions, 50, "The partition count with which __transaction_state is created."),
+		brokerconfig.Int("transaction.state.log.segment.bytes", coordinatortopic.SegmentBytes, 100<<20, "The segment size with which __transaction_state is created."),
+		brokerconfig.Int("transaction.state.log.replication.factor", coordinatorFactor(image), 3, "The target replication factor of __transaction_state: the number of brokers, up to 3.").As(kmsg.ConfigTypeShort),
 	}
 }
 

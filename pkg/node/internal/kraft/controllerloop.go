@@ -68,6 +68,7 @@ type contact struct {
 func newControllerLoop(cfg config.Config, logger *slog.Logger, c loop.Clock, log exec.MetadataLog, seed uint64, metrics controllerMetrics) (*controllerLoop, error) {
 	budget := membudget.New(cfg.MemoryLimitBytes)
 	x, err := exec.NewController(exec.ControllerConfig{Self: cfg.NodeID, Log: log, Logger: logger, WallMillis: c.WallMillis, Core: controller.Config{
+		Transactions:             true,
 		ClusterID:                cfg.ClusterID.String(),
 		Random:                   rand.NewPCG(seed, uint64(cfg.NodeID)),
 		SessionTimeout:           cfg.Timing.SessionTimeout,

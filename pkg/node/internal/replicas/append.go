@@ -2,7 +2,6 @@ package replicas
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/highwater-io/highwater/pkg/batch"
@@ -23,6 +22,8 @@ type AppendOptions struct {
 	Inline *loop.Inline
 	// Sequences, if set, decides on the batches whose sequence numbers the log cannot check.
 	Sequences SequenceChecker
+	// Verification is that of the next batch, if it is transactional.
+	Verification exec.Verification
 
 	leaderEpoch *ident.Epoch  // if set, the append fails in any other epoch
 	waitUntil   ident.Instant // the end of the wait for leadership; 0 before the first wait
@@ -69,25 +70,50 @@ func (r *Replica) ProduceRules() batch.Rules {
 // in-sync follower first waits up to 100 ms in case it is about to become leader. The batch is not retained.
 // Append reports whether the log grew, which it does not for a rejected or duplicate batch.
 func (r *Replica) Append(ctx context.Context, opts *AppendOptions, records batch.Validated, w AppendWaiter, slot int) (appended bool) {
+	return r.append(ctx, opts, produceWaiter{w, slot}, records.Header(),
+		func(now ident.Instant, ev replication.Produce) { r.partition.ProduceValidated(now, ev, records) })
+}
+
+// BeginVerification reports whether a transactional batch needs its coordinator's confirmation before Append.
+func (r *Replica) BeginVerification(h batch.Header) (v exec.Verification, needed bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.partition.BeginVerification(h)
+}
+
+// AppendMarker is Append for a transaction marker.
+func (r *Replica) AppendMarker(ctx context.Context, opts *AppendOptions, m batch.Marker, w AppendWaiter, slot int) {
+	r.append(ctx, opts, produceWaiter{w, slot}, batch.Header{ProducerID: -1},
+		func(now ident.Instant, ev replication.Produce) {
+			r.partition.ProduceMarker(now, r.manager.clock.WallMillis(), ev, m)
+		})
+}
+
+// append checks the producer of a client's batch, whose header is h, and calls produce with the replica locked.
+func (r *Replica) append(ctx context.Context, opts *AppendOptions, w produceWaiter, h batch.Header, produce func(ident.Instant, replication.Produce)) (appended bool) {
 	r.mu.Lock()
 	r.awaitLeadership(ctx, opts)
 	if r.closed || opts.leaderEpoch != nil && *opts.leaderEpoch != r.partition.Core().LeaderEpoch() {
 		r.mu.Unlock()
-		w.Appended(slot, exec.Produced{Code: replication.NotLeaderOrFollower, Base: -1, LogStart: -1, LogAppendTime: -1}, opts.Inline)
+		w.Appended(w.slot, exec.Produced{Code: replication.NotLeaderOrFollower, Base: -1, LogStart: -1, LogAppendTime: -1}, opts.Inline)
 		return false
 	}
 	now := r.manager.clock.Now()
-	if code, message := r.checkSequence(now, opts.Sequences, records.Header(), slot); code != replication.None {
+	code, message := r.partition.CheckTransaction(h, opts.Verification)
+	if code == replication.None {
+		code, message = r.checkSequence(now, opts.Sequences, h, w.slot)
+	}
+	if code != replication.None {
 		start := r.partition.Log().StartOffset()
 		r.mu.Unlock()
-		w.Appended(slot, exec.Produced{Code: code, Base: -1, LogStart: start, LogAppendTime: -1, Message: message}, opts.Inline)
+		w.Appended(w.slot, exec.Produced{Code: code, Base: -1, LogStart: start, LogAppendTime: -1, Message: message}, opts.Inline)
 		return false
 	}
 	ev := replication.Produce{Token: r.token(), Acks: opts.Acks, Timeout: opts.Timeout}
-	r.produces[ev.Token] = produceWaiter{w, slot}
+	r.produces[ev.Token] = w
 	before := r.partition.Log().EndOffset()
 	work := r.manager.slowLeader.begin(replication.WriteWork, r.partition.Core().Role())
-	r.partition.ProduceValidated(now, ev, records)
+	produce(now, ev)
 	appended = r.partition.Log().EndOffset() > before
 	r.manager.slowLeader.end(work, appended)
 	after := r.drain(now)
@@ -105,39 +131,3 @@ func (r *Replica) checkSequence(now ident.Instant, checker SequenceChecker, h ba
 		Header: h, Topic: r.topic, EmptyLog: l.EndOffset() == 0, Elected: core.LeaderEpoch() > 0, LeaderFor: now.Sub(r.leadershipWait.leadsSince),
 	})
 }
-
-// Write validates and appends one record batch with acks=all, waits until it is committed and returns its base offset.
-// It is for coordinators, which pass the leader epoch in which they loaded their state: in any other epoch it fails with
-// NOT_LEADER_OR_FOLLOWER. Errors wrap a *kerr.Error or ctx's error. As with Produce, a batch may still be committed after
-// a timeout or a leader change.
-func (r *Replica) Write(ctx context.Context, epoch ident.Epoch, records []byte, timeout time.Duration) (ident.Offset, error) {
-	done := make(appendResult, 1)
-	rules, job := r.ProduceRules(), r.manager.DecompressionJob(ctx)
-	valid, err := batch.Validate(records, rules, job)
-	if err == nil {
-		valid, err = valid.Recompress(rules, job)
-	}
-	if err != nil {
-		done <- exec.Rejected(err)
-	} else {
-		r.Append(ctx, &AppendOptions{Acks: -1, Timeout: timeout, leaderEpoch: &epoch}, valid, done, 0)
-		valid.Release()
-	}
-	select {
-	case <-ctx.Done():
-		return ident.UnknownOffset, ctx.Err()
-	case result := <-done:
-		if result.Code == replication.None {
-			return result.Base, nil
-		}
-		err := fmt.Errorf("append to %s-%d: %w", r.topic, r.id.Index, kafkaError(int16(result.Code)))
-		if result.Message != "" {
-			err = fmt.Errorf("%w (%s)", err, result.Message)
-		}
-		return ident.UnknownOffset, err
-	}
-}
-
-type appendResult chan exec.Produced
-
-func (c appendResult) Appended(_ int, result exec.Produced, _ *loop.Inline) { c <- result }

@@ -11,9 +11,19 @@ import (
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
+// Isolation is how much of a log a reader sees.
+type Isolation int
+
+// Followers see the whole log, and consumers see it up to the high watermark or the last stable offset.
+const (
+	ReadAll Isolation = iota
+	ReadUncommitted
+	ReadCommitted
+)
+
 // ListOffset returns the first offset at or after a timestamp, or the offset that a special timestamp stands for. All
-// fields are -1 if there is none. current is the leader epoch known to the caller. Consumers see only committed records.
-func (r *Replica) ListOffset(current ident.Epoch, timestamp int64, consumer bool, job *compression.Job) (log.TimestampOffset, *kerr.Error) {
+// fields are -1 if there is none. current is the leader epoch known to the caller.
+func (r *Replica) ListOffset(current ident.Epoch, timestamp int64, isolation Isolation, job *compression.Job) (log.TimestampOffset, *kerr.Error) {
 	none := log.TimestampOffset{Timestamp: -1, Offset: ident.UnknownOffset, LeaderEpoch: ident.UnknownEpoch}
 	r.mu.Lock()
 	if r.closed {
@@ -24,14 +34,17 @@ func (r *Replica) ListOffset(current ident.Epoch, timestamp int64, consumer bool
 	_, failure := r.partition.EpochEnd(current, ident.UnknownEpoch)
 	start := l.StartOffset()
 	first, _ := l.EpochAt(start)
-	epoch, highWatermark := core.LeaderEpoch(), core.HighWatermark()
+	epoch, end := core.LeaderEpoch(), core.HighWatermark()
+	if isolation == ReadCommitted {
+		end = r.partition.LastStableOffset()
+	}
 	_, waiting := core.LatestOffset()
 	r.mu.Unlock()
 	if failure != replication.None {
 		return none, kafkaError(int16(failure))
 	}
-	end, available := highWatermark, waiting == replication.None
-	if !consumer {
+	available := waiting == replication.None
+	if isolation == ReadAll {
 		end, available = l.EndOffset(), true
 	}
 	var found log.TimestampOffset

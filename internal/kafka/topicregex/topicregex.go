@@ -1,4 +1,5 @@
 // Package topicregex matches a subscription's RE2 expression against whole topic names, and counts the work that it takes.
+// Its size limit also applies to the pattern of ListTransactions.
 //
 // Package regexp can neither report nor limit its work, which for one name grows with the size of the expression. A Matcher
 // builds a deterministic automaton lazily, so an ordinary expression costs one step per character, and its caller can stop

@@ -50,7 +50,7 @@ func TestNewOffsetsTopicWithThreeReplicasGetsMinISR2UnlessOneIsConfigured(t *tes
 		var workers loop.Group
 		configs := createdConfigs{}
 		o := Options{Logger: slog.New(slog.DiscardHandler), Controller: configs, MinISRConfigured: func() bool { return c.configured }}
-		newOffsetsTopicCreator(o, &workers).request(delta.Image(0, 0))
+		newStateTopic(o, "state", &workers).request(delta.Image(0, 0))
 		workers.Stop()
 		if got := configs[topicconfig.MinInsyncReplicas]; got != c.want || len(configs) == 0 {
 			t.Errorf("%s: configs %v, want min ISR %q", name, configs, c.want)

@@ -1,0 +1,35 @@
+// Package coordinatortopic has the names and settings of the topics in which coordinators store their state. A broker creates
+// each when a client first needs it, and the operator adapts it to the size of the cluster.
+package coordinatortopic
+
+import "github.com/highwater-io/highwater/pkg/metadata"
+
+// The names are Kafka's.
+const (
+	// Offsets stores consumer groups and their offsets.
+	Offsets = "__consumer_offsets"
+	// Transactions stores transactional ids.
+	Transactions = "__transaction_state"
+)
+
+const (
+	// Partitions is Kafka's default. It can never change, because an id's partition follows from its hash.
+	Partitions = 50
+	// ReplicationFactor is lowered to the number of registered brokers. The operator raises it as brokers are added.
+	ReplicationFactor = 3
+	// MinISR applies with the full replication factor, unless a min ISR is configured. With 1, a single disk fault can
+	// lose acknowledged commits; with fewer replicas, 2 would stop commits whenever a broker restarts. A broker sets it
+	// when it creates the topic, and the operator when it raises the factor.
+	MinISR = "2"
+	// SegmentBytes bounds the records that are not compacted: what a failover reads, and what 50 partitions take of a
+	// small volume. Kafka uses 100 MiB.
+	SegmentBytes = 4 << 20
+)
+
+// TransactionsEnabled reports whether clients may use transactions. Earlier releases would expose aborted records, so a cluster
+// needs a transaction.version above 0, which those releases cannot join. Kafka also runs transactions at level 0. A cluster that
+// has the topic therefore serves them at any level, or its open transactions would never end.
+func TransactionsEnabled(image *metadata.Image) bool {
+	_, exists := image.Topic(Transactions)
+	return exists || image.Feature(metadata.FeatureTransaction) > 0
+}

@@ -1,0 +1,109 @@
+package kafkaapi
+
+import (
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
+	"github.com/highwater-io/highwater/internal/kafka/journal"
+	"github.com/highwater-io/highwater/internal/txn"
+	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/group"
+	"github.com/highwater-io/highwater/pkg/node/exec"
+	"github.com/highwater-io/highwater/pkg/node/internal/loop"
+	"github.com/highwater-io/highwater/pkg/node/internal/replicas"
+	"github.com/highwater-io/highwater/pkg/wire"
+)
+
+// markersOp is one WriteTxnMarkers request, from a coordinator or from an administrator who aborts a hanging transaction.
+type markersOp struct {
+	broker *Broker
+	req    *wire.Request
+	// codes points into the response, in the order of the request's partitions.
+	codes []*int16
+	done  func()
+}
+
+func (b *Broker) writeTxnMarkers(req *wire.Request) {
+	body := req.Body.(*kmsg.WriteTxnMarkersRequest)
+	resp, codes := markersResponse(body, 0)
+	loop.Run(&markersOp{broker: b, req: req, codes: codes, done: countdown(len(codes)+1, func() { req.Reply(resp) })})
+}
+
+// Run appends the markers. It implements loop.Task, so that followers receive them all in one response.
+func (op *markersOp) Run(in *loop.Inline) {
+	defer op.done()
+	opts := replicas.AppendOptions{Acks: -1, Timeout: journal.CommitTimeout, Inline: in}
+	slot := 0
+	for _, m := range op.req.Body.(*kmsg.WriteTxnMarkersRequest).Markers {
+		marker := batch.Marker{
+			ProducerID: m.ProducerID, ProducerEpoch: m.ProducerEpoch, CoordinatorEpoch: m.CoordinatorEpoch, Commit: m.Committed,
+			RaisesEpoch: txn.Version(m.TransactionVersion) >= txn.TV2,
+		}
+		for _, t := range m.Topics {
+			for _, index := range t.Partitions {
+				if code := op.write(&opts, marker, t.Topic, index, slot); code != nil {
+					op.finish(slot, code.Code)
+				}
+				slot++
+			}
+		}
+	}
+}
+
+// write returns an error if it did not start the append.
+func (op *markersOp) write(opts *replicas.AppendOptions, m batch.Marker, name string, index int32, slot int) *kerr.Error {
+	topic, exists := op.broker.replicas.Image().Topic(name)
+	switch {
+	case m.ProducerID < 0 || m.ProducerEpoch < 0:
+		return kerr.InvalidRequest
+	case !exists:
+		return kerr.UnknownTopicOrPartition
+	}
+	r, code := op.broker.replicas.Hosted(topic, index)
+	switch {
+	case code != nil:
+		return code
+	case name != coordinatortopic.Offsets:
+		r.AppendMarker(op.req.Context(), opts, m, op, slot)
+		return nil
+	}
+	finish := func(_ *struct{}, code *kerr.Error) {
+		if code == kerr.NotCoordinator || code == kerr.CoordinatorLoadInProgress || code == kerr.CoordinatorNotAvailable {
+			code = kerr.NotLeaderForPartition // Kafka's coordinators stop at errors that they do not expect from a partition
+		}
+		op.finish(slot, transactionCode(op.req, code))
+	}
+	if code := op.broker.groups.DoPartition(index, func(s *group.Shard, now group.Time) { s.EndTransaction(now, m, finish) }); code != nil {
+		finish(nil, code)
+	}
+	return nil
+}
+
+// Appended implements replicas.AppendWaiter.
+func (op *markersOp) Appended(slot int, result exec.Produced, _ *loop.Inline) {
+	op.finish(slot, int16(result.Code))
+}
+
+func (op *markersOp) finish(slot int, code int16) {
+	*op.codes[slot] = code
+	op.done()
+}
+
+// markersResponse returns a response with one code for every partition, and pointers to those.
+func markersResponse(body *kmsg.WriteTxnMarkersRequest, code int16) (resp *kmsg.WriteTxnMarkersResponse, codes []*int16) {
+	resp = kmsg.NewPtrWriteTxnMarkersResponse()
+	for _, m := range body.Markers {
+		marker := kmsg.WriteTxnMarkersResponseMarker{ProducerID: m.ProducerID}
+		for _, t := range m.Topics {
+			partitions := make([]kmsg.WriteTxnMarkersResponseMarkerTopicPartition, len(t.Partitions))
+			for i, index := range t.Partitions {
+				partitions[i].Partition, partitions[i].ErrorCode = index, code
+				codes = append(codes, &partitions[i].ErrorCode)
+			}
+			marker.Topics = append(marker.Topics, kmsg.WriteTxnMarkersResponseMarkerTopic{Topic: t.Topic, Partitions: partitions})
+		}
+		resp.Markers = append(resp.Markers, marker)
+	}
+	return resp, codes
+}
