@@ -84,6 +84,7 @@ func run(ctx context.Context, o options) (err error) {
 	}()
 	for _, step := range []func(context.Context) error{
 		d.apply, d.cutFollower, d.pauseDataNodes, d.startGroup, d.killLeader, d.pauseVoters, d.showLag, d.readBack, d.resumeGroup,
+		d.abortTransaction,
 	} {
 		if err := step(ctx); err != nil {
 			return errors.Join(err, d.show(ctx))
