@@ -120,9 +120,7 @@ func (w *Rewriter) Rewrite(batch []byte, h Header, f Filter) (Rewritten, error) 
 	e := reencoding{header: h, keep: w.keep, maxBytes: MaxBytes}
 	e.header.NumRecords = int32(res.Kept)
 	if res.Kept == 0 {
-		e.header.Attributes &^= attrCompression | attrDeleteHorizon
-		e.header.BaseTimestamp = -1
-		w.out = setLengthAndCRC(e.header.appendTo(w.out[:0]))
+		w.out = h.Emptied(w.out)
 		res.Batch = w.out
 		return res, nil
 	}
@@ -141,6 +139,20 @@ func (w *Rewriter) Rewrite(batch []byte, h Header, f Filter) (Rewritten, error) 
 	}
 	res.Batch = w.out
 	return res, nil
+}
+
+// Emptied returns the batch without its records, in the memory of buf. It keeps the offsets and sequence numbers.
+func (h Header) Emptied(buf []byte) []byte {
+	h.Attributes &^= attrCompression | attrDeleteHorizon
+	h.NumRecords, h.BaseTimestamp = 0, -1
+	return setLengthAndCRC(h.appendTo(buf[:0]))
+}
+
+// WithoutTransaction returns a copy of a batch that no longer belongs to a transaction, in the memory of buf.
+func WithoutTransaction(buf, batch []byte) []byte {
+	buf = append(buf[:0], batch...)
+	binary.BigEndian.PutUint16(buf[posAttributes:], binary.BigEndian.Uint16(buf[posAttributes:])&^attrTransactional)
+	return setLengthAndCRC(buf)
 }
 
 // Compress returns an uncompressed batch in another compression. It is valid until the Rewriter's next use.

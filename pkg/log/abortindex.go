@@ -17,7 +17,7 @@ import (
 //
 // Unlike the other indexes, it is not a hint. A missing entry exposes aborted records, and an entry without its marker hides
 // the producer's later transactions. So it is written before its markers can be read, synced before they count as flushed,
-// cut with them, and replaced together with its segment. Open rebuilds it from the batches if it is stale.
+// truncated with them, and replaced together with its segment. abortrebuild.go derives it from the batches if it is stale.
 const (
 	abortEntryBytes  = 2 + 4*8
 	abortBufferBytes = 128 * abortEntryBytes
@@ -27,9 +27,12 @@ const (
 type abortIndex struct {
 	entries                 int64
 	lowestFirst, lastMarker ident.Offset
-	// stored is set if there is a file, and stale if Open must rebuild it.
-	stored, stale bool
-	dirty         bool // the file has unsynced bytes
+	stored                  bool // there is a file
+	dirty                   bool // it has unsynced bytes
+	// stale is set if the next replay must rebuild all but the entries that are counted.
+	stale bool
+	// unindexed is set if Open found no offset index.
+	unindexed bool
 }
 
 func (x *abortIndex) note(c completion) {
@@ -57,7 +60,7 @@ var errAbortIndexWrong = errors.New("the abort index is malformed")
 func decodeAbort(entry []byte) (completion, error) {
 	field := func(i int) int64 { return int64(binary.BigEndian.Uint64(entry[2+8*i:])) }
 	c := completion{field(0), ident.Offset(field(1)), ident.Offset(field(2)), ident.Offset(field(3))}
-	if binary.BigEndian.Uint16(entry) != 0 || c.producerID < 0 || c.first < 0 || c.first > c.marker || c.stableAfter > c.marker+1 {
+	if binary.BigEndian.Uint16(entry) != 0 || c.producerID < 0 || c.first < 0 || c.first > c.marker || c.marker == 0 || c.stableAfter > c.marker+1 {
 		return c, fmt.Errorf("%w: entry %x", errAbortIndexWrong, entry)
 	}
 	return c, nil
@@ -77,10 +80,7 @@ func (s *segment) openAborts() (*abortReader, error) {
 		return nil, err
 	}
 	r := &abortReader{file: f}
-	if r.size, err = f.Size(); err == nil && r.size%abortEntryBytes != 0 {
-		err = fmt.Errorf("%w: %d bytes", errAbortIndexWrong, r.size)
-	}
-	if err != nil {
+	if r.size, err = f.Size(); err != nil {
 		r.close()
 		return nil, err
 	}
@@ -112,10 +112,14 @@ func (r *abortReader) seek(marker ident.Offset) (err error) {
 // peek returns the next entry, and false after the last.
 func (r *abortReader) peek() (completion, bool, error) {
 	if len(r.rest) == 0 {
-		if r.pos == r.size {
+		left := r.size - r.pos
+		if left == 0 {
 			return completion{}, false, nil
 		}
-		r.rest = r.buf[:min(int64(len(r.buf)), r.size-r.pos)]
+		if left < abortEntryBytes {
+			return completion{}, false, fmt.Errorf("%w: %d bytes", errAbortIndexWrong, r.size)
+		}
+		r.rest = r.buf[:min(int64(len(r.buf)), left-left%abortEntryBytes)]
 		if err := readFull(r.file, r.rest, r.pos); err != nil {
 			return completion{}, false, err
 		}
@@ -134,6 +138,9 @@ func (s *segment) eachAbort(from ident.Offset, visit func(completion) bool) erro
 		return err
 	}
 	defer r.close()
+	if r.size < s.aborts.entries*abortEntryBytes {
+		return fmt.Errorf("%w: %d bytes for %d entries", errAbortIndexWrong, r.size, s.aborts.entries)
+	}
 	if from > s.base {
 		if err := r.seek(from); err != nil {
 			return err
@@ -176,6 +183,10 @@ func (s *segment) truncateAborts(end ident.Offset) error {
 		}
 		return c.marker < end
 	})
+	if isBrokenIndex(err) {
+		s.aborts = abortIndex{stored: true, stale: true} // a replay follows every truncation
+		return nil
+	}
 	if err != nil {
 		return err
 	}
@@ -188,38 +199,6 @@ func (s *segment) truncateAborts(end ident.Offset) error {
 	}
 	s.aborts = kept
 	return errors.Join(err, f.Close())
-}
-
-// loadAborts summarizes the file that Open found. It returns errAbortIndexWrong if that does not fit the segment.
-func (s *segment) loadAborts() error {
-	least, fits := s.base, true
-	err := s.eachAbort(0, func(c completion) bool {
-		fits = c.marker >= least && c.marker < s.next
-		least = c.marker + 1
-		s.aborts.note(c)
-		return fits
-	})
-	if err == nil && !fits {
-		err = fmt.Errorf("%w: a marker at offset %d is out of order or outside the segment", errAbortIndexWrong, least-1)
-	}
-	return err
-}
-
-// loadAbortIndexes is part of Open. The replay of the producers' batches then rebuilds the stale indexes.
-func (l *Log) loadAbortIndexes(rec *Recovery) error {
-	for _, s := range l.segments {
-		if !s.aborts.stored || s.aborts.stale {
-			continue
-		}
-		switch err := s.loadAborts(); {
-		case errors.Is(err, errAbortIndexWrong):
-			rec.note("rebuilding the abort index of segment %d: %v", s.base, err)
-			s.aborts.stale = true
-		case err != nil:
-			return err
-		}
-	}
-	return nil
 }
 
 // abortWriter writes an index that replaces a segment's. Its file has cleanedSuffix, and is created by the first flush.
@@ -272,20 +251,4 @@ func (w *abortWriter) discard() {
 		_ = removeIfThere(w.segment.fsys, w.path())
 	}
 	w.index = abortIndex{}
-}
-
-// install makes the result of a replay the segment's index. The caller syncs the directory.
-func (w *abortWriter) install() (err error) {
-	s := w.segment
-	if w.index.entries > 0 {
-		if err = w.finish(); err == nil {
-			err = s.fsys.Rename(w.path(), s.path(abortsSuffix))
-		}
-	} else if s.aborts.stored {
-		err = s.fsys.Remove(s.path(abortsSuffix))
-	}
-	if err == nil {
-		s.aborts, w.index = w.index, abortIndex{}
-	}
-	return err
 }

@@ -98,7 +98,7 @@ type CleanStats struct {
 	Undecodable int
 	// MapFull: the offset map had no room for all that is dirty, so To is lower than it could be.
 	MapFull bool
-	// HeldTombstones had expired and were kept for Clean.HoldTombstones. FirstHeld is the offset of the first.
+	// HeldTombstones, which include transaction markers, had expired and were kept for Clean.HoldTombstones. FirstHeld is the offset of the first.
 	HeldTombstones int64
 	FirstHeld      ident.Offset
 }

@@ -31,6 +31,8 @@ type cleanedGroup struct {
 
 	// tombstonesBelow is the offset after the last expired tombstone that the run has removed up to this group, or 0.
 	tombstonesBelow ident.Offset
+	// settled is set if the sources had batches of transactions.
+	settled bool
 }
 
 func (c *Clean) newGroup(first, n int) *cleanedGroup {

@@ -18,7 +18,7 @@ import (
 //   - the offsets of the first batch of each leader epoch. A follower learns an epoch's start from the batches. If it took
 //     a later batch for the first, uncommitted records of the previous epoch on another replica would not look divergent.
 //   - the offsets of each segment's last batch, so that a lost end is detected and a follower reaches the log end.
-//   - transaction markers: see applyMarker. The records of an aborted transaction go, and replace no others.
+//   - transaction markers, like tombstones: see cleanTransactions. Aborted records go, and replace no others.
 //
 // As in Kafka, records without a key are removed. A batch whose checksum is valid but whose records cannot be decoded stays.
 type cleanFilter struct {
@@ -102,25 +102,20 @@ func (f *cleanFilter) apply(raw []byte, h batch.Header, lastOfSegment bool) ([]b
 		return raw, nil
 	case h.IsControl():
 		return f.applyMarker(raw, h, keepOffset)
+	case h.IsTransactional():
+		return f.applyTransactional(raw, h, keepOffset || f.producers.retains(h))
 	}
-	kept, err := f.applyRecords(raw, h, keepOffset || f.producers.retains(h))
-	if kept != nil && h.IsTransactional() {
-		f.transactions.surviving[h.ProducerID] = true
-	}
-	return kept, err
+	return f.applyRecords(raw, h, keepOffset || f.producers.retains(h))
 }
 
 func (f *cleanFilter) applyRecords(raw []byte, h batch.Header, keepOffsets bool) ([]byte, error) {
 	horizon, hasHorizon := h.DeleteHorizon()
-	expired, isAborted := hasHorizon && f.nowMs >= horizon, f.transactions.isAborted(h)
+	expired := hasHorizon && f.nowMs >= horizon
 	keyless := int64(0)
 	res, err := f.rewriter.Rewrite(raw, h, batch.Filter{
 		DeleteHorizonMs: f.horizonMs,
 		KeepEmpty:       keepOffsets,
 		Keep: func(r *batch.RecordView) bool {
-			if isAborted {
-				return false
-			}
 			if r.Key == nil {
 				keyless++
 				return false

@@ -42,7 +42,7 @@ type Clean struct {
 	Stats CleanStats
 }
 
-// HoldTombstones makes later steps keep expired tombstones from an offset on, because a replica has yet to fetch them.
+// HoldTombstones makes later steps keep expired tombstones and markers from an offset on, for a replica that lacks them.
 func (c *Clean) HoldTombstones(from ident.Offset) { c.filter.holdFrom = from }
 
 // Run does all remaining steps without committing them, so it needs room for a copy of the log.
@@ -221,14 +221,15 @@ func (c *Clean) rewriteSegment(g *cleanedGroup, s segmentView, lastOfGroup bool)
 			return errSegmentGone
 		}
 		if err != nil {
-			return err
+			return &abortIndexError{s.segment, err}
 		}
 	}
 	return c.each(s, func(raw []byte, h batch.Header, pos int64, last bool) error {
 		kept, err := c.filter.apply(raw, h, last && lastOfGroup)
 		if err == nil && kept != nil && h.IsControl() {
-			err = g.copyAbort(aborts, h.BaseOffset)
+			err = g.copyAbort(s.segment, aborts, h.BaseOffset)
 		}
+		g.settled = g.settled || h.IsTransactional()
 		if err != nil {
 			return err
 		}

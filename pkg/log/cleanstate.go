@@ -101,7 +101,7 @@ func (l *Log) dirtyFrom() ident.Offset { return max(l.compactor.clean, l.start) 
 // and older than MinLagMs. They must be flushed because a rewrite is durable immediately: if a crash then took the record
 // that replaced an older one, both would be lost.
 func (l *Log) cleanable(nowMs int64, upTo ident.Offset) (int, error) {
-	minLag, upTo := l.cfg.Compaction.MinLagMs, l.LastStableOffset(upTo)
+	minLag, upTo := l.cfg.Compaction.MinLagMs, l.settledBelow(upTo)
 	for i, s := range l.segments[:len(l.segments)-1] {
 		if s.next > min(upTo, l.FlushedOffset()) || len(s.damage()) > 0 {
 			return i, nil

@@ -2,6 +2,7 @@ package log
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"github.com/highwater-io/highwater/pkg/batch"
@@ -11,13 +12,21 @@ import (
 // maxAbortsPerRun limits the abort markers in the dirty section of a compaction run, which takes 32 bytes for each.
 const maxAbortsPerRun = 1 << 17
 
-// cleanTransactions is what a compaction run knows about transactions. The run ends at or below the last stable offset, so
-// each transaction in it has a marker.
+// cleanTransactions settles the transactions of a compaction run, which ends at or below the last stable offset. The run removes
+// the aborted records, and clears the transactional attribute of every batch that stays. A marker is then needed only by a
+// replica that copied those batches earlier, so it expires exactly like a tombstone (docs/adr/0035).
 type cleanTransactions struct {
-	// aborted overlap the dirty section, sorted by producer id and marker. Earlier runs have emptied the others.
+	// aborted overlap the dirty section, sorted by producer id and marker.
 	aborted []completion
-	// surviving has the producers of which the run has kept a batch since their last markers.
-	surviving map[int64]bool
+	scratch []byte
+}
+
+// unsettledError ends a run that finds transactional records in the clean section, where Kafka and earlier releases leave them.
+// They may be aborted, or may not have replaced older values, so the log is dirty from there.
+type unsettledError struct{ offset ident.Offset }
+
+func (e unsettledError) Error() string {
+	return fmt.Sprintf("the transaction at offset %d was not compacted", e.offset)
 }
 
 func byProducerAndMarker(a, b completion) int {
@@ -26,8 +35,7 @@ func byProducerAndMarker(a, b completion) int {
 
 // transactionsToClean loads the aborts of a dirty section, and returns where it must end to stay within maxAbortsPerRun.
 func (l *Log) transactionsToClean(from, below ident.Offset) (t cleanTransactions, end ident.Offset, err error) {
-	t.surviving = map[int64]bool{}
-	end, err = l.eachAborted(from, below, maxAbortsPerRun, func(c completion) { t.aborted = append(t.aborted, c) })
+	t.aborted, end, err = l.abortedBetween(from, below, maxAbortsPerRun)
 	slices.SortFunc(t.aborted, byProducerAndMarker)
 	return t, end, err
 }
@@ -41,15 +49,32 @@ func (t *cleanTransactions) isAborted(h batch.Header) bool {
 	return i < len(t.aborted) && t.aborted[i].producerID == h.ProducerID && t.aborted[i].first <= h.LastOffset()
 }
 
-// applyMarker returns what is kept of a control batch, or nil. A marker stays while any batch of its transaction does, even an
-// empty one, because a replica that replayed that batch alone would see an open transaction. After that it expires like a
-// tombstone. Where its offset must stay, it stays whole, since not every client can read an empty control batch.
+// applyTransactional returns what is kept of a transaction's batch, or nil.
+func (f *cleanFilter) applyTransactional(raw []byte, h batch.Header, keepOffsets bool) (kept []byte, err error) {
+	t := &f.transactions
+	switch {
+	case h.LastOffset() < f.stats.From && h.NumRecords > 0:
+		return nil, unsettledError{h.BaseOffset}
+	case !t.isAborted(h):
+		kept, err = f.applyRecords(raw, h, keepOffsets)
+	default:
+		if f.stats.Removed += int64(h.NumRecords); keepOffsets {
+			kept = h.Emptied(nil)
+		}
+	}
+	if kept == nil || err != nil {
+		return nil, err
+	}
+	t.scratch = batch.WithoutTransaction(t.scratch, kept)
+	return t.scratch, nil
+}
+
+// applyMarker returns what is kept of a control batch, or nil. Where its offset must stay, it keeps its record, since not every
+// client can read an empty control batch.
 func (f *cleanFilter) applyMarker(raw []byte, h batch.Header, keepOffset bool) ([]byte, error) {
-	needed := f.transactions.surviving[h.ProducerID]
-	delete(f.transactions.surviving, h.ProducerID)
 	horizon, hasHorizon := h.DeleteHorizon()
 	switch {
-	case needed || keepOffset || !h.IsTransactional():
+	case keepOffset || !h.IsTransactional():
 		return raw, nil
 	case h.NumRecords == 0:
 		return nil, nil
@@ -68,12 +93,15 @@ func (f *cleanFilter) applyMarker(raw []byte, h batch.Header, keepOffset bool) (
 	return nil, nil
 }
 
-// copyAbort adds the index entry of a marker that stays, if it has one. source is the index of the marker's segment.
-func (g *cleanedGroup) copyAbort(source *abortReader, marker ident.Offset) error {
+// copyAbort adds the index entry of a marker that stays, if it has one. source reads the index of the marker's segment.
+func (g *cleanedGroup) copyAbort(s *segment, source *abortReader, marker ident.Offset) error {
 	for {
 		c, ok, err := source.peek()
+		if err != nil {
+			return &abortIndexError{s, err}
+		}
 		if !ok || c.marker > marker {
-			return err
+			return nil
 		}
 		if source.skip(); c.marker == marker {
 			return g.aborts.add(c)

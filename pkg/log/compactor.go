@@ -1,6 +1,7 @@
 package log
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -99,6 +100,13 @@ func (l *Log) commitGroup(c *Clean, g *cleanedGroup) error {
 		if err := l.setTombstoneMarks(l.tombstones.removed(g.tombstonesBelow, l.basisAt(c.Stats.To))); err != nil {
 			return err
 		}
+		// A transaction that is open in one of these would continue with batches that are no longer transactional, which Kafka
+		// rejects, and its marker may go.
+		if g.settled {
+			if err := l.removeSnapshotsBelow(g.last().next); err != nil {
+				return err
+			}
+		}
 		if err := l.swap(g); err != nil {
 			return err
 		}
@@ -123,6 +131,13 @@ func (l *Log) EndClean(c *Clean, runErr error) (done bool, err error) {
 		}
 		if l.err != nil || c.overtaken.Load() {
 			return false, l.err // an error in segments that were truncated or closed means nothing
+		}
+		if unsettled, ok := errors.AsType[unsettledError](runErr); ok {
+			l.compactor.clean = min(l.compactor.clean, unsettled.offset)
+			return false, nil
+		}
+		if broken, ok := errors.AsType[*abortIndexError](runErr); ok && isBrokenIndex(runErr) {
+			return false, l.repairAborts(broken.segment)
 		}
 		return false, l.readError(l.active(), runErr)
 	}

@@ -61,6 +61,9 @@ type Config struct {
 	LowerCheckpoints func(recoveryPoint, logStart ident.Offset) error
 	// CleanShutdown says that the directory's mark of a clean shutdown was found: nothing is scanned.
 	CleanShutdown bool
+	// IndexAborts makes Open read all batch headers and rebuild the abort indexes, once per log. It is for a log that may hold
+	// transactions which an earlier release has copied, without an index, from Apache Kafka.
+	IndexAborts bool
 	// Progress is told while a log is recovered of the bytes that were read since the last time. An error that it
 	// returns ends Open with it; the records stay as they were found. Nil asks for nothing.
 	Progress func(bytes int64) error

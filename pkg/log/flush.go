@@ -27,6 +27,7 @@ type PendingFlush struct {
 	dir         string
 	upTo        ident.Offset
 	start       ident.Offset // of the log
+	stable      ident.Offset // the last stable offset at upTo
 	records     int64
 	bytes       int64
 	truncations int
@@ -70,6 +71,7 @@ func (l *Log) BeginFlush() (*PendingFlush, error) {
 	l.flushes++
 	f := &PendingFlush{fsys: l.fsys, dir: l.dir, upTo: l.active().next, truncations: l.truncations, syncDir: l.dirDirty,
 		indexes: indexes, number: l.flushes, syncs: &l.syncs, bytes: l.unflushedBytes, start: l.start}
+	f.stable = l.producers.transactions.stableAtEnd(f.upTo)
 	f.records = int64(f.upTo - l.FlushedOffset())
 	l.unflushedBytes = 0
 	for _, s := range l.segments {
@@ -174,6 +176,7 @@ func (l *Log) EndFlush(f *PendingFlush, syncErr error) (ident.Offset, error) {
 	if f.truncations == l.truncations {
 		l.flushed.Store(max(l.flushed.Load(), int64(f.upTo)))
 		l.durable = max(l.durable, f.start)
+		l.producers.transactions.flushedStable = max(l.producers.transactions.flushedStable, f.stable)
 	}
 	return l.FlushedOffset(), nil
 }

@@ -187,9 +187,8 @@ func (l *Log) list(rec *Recovery) error {
 		}
 		s.size = info.Size()
 		_, s.aborts.stored = slices.BinarySearch(names, fileName(base, abortsSuffix))
-		// As in Kafka, deleting the offset index has the abort index rebuilt too, whose own absence means nothing.
 		_, indexed := slices.BinarySearch(names, fileName(base, indexSuffix))
-		s.aborts.stale = !indexed
+		s.aborts.unindexed = !indexed
 		l.segments = append(l.segments, s)
 	}
 	for i, s := range l.segments[:max(0, len(l.segments)-1)] {
@@ -344,7 +343,8 @@ func (l *Log) finishOpen(clean bool, table *epoch.Table, rec *Recovery) error {
 	if err := l.removeSnapshotsAbove(end); err != nil {
 		return err
 	}
-	if err := l.loadAbortIndexes(rec); err != nil {
+	rebuilt, err := l.loadAbortIndexes(rec)
+	if err != nil {
 		return err
 	}
 	if err := l.examineAnd(func() error { return l.rebuildProducers(rec) }); err != nil {
@@ -359,11 +359,13 @@ func (l *Log) finishOpen(clean bool, table *epoch.Table, rec *Recovery) error {
 	if err := l.removeStraySnapshots(); err != nil {
 		return err
 	}
-	if clean && !l.epochsDirty && !l.dirDirty {
-		return nil
+	l.producers.recovered(end)
+	if !clean || l.epochsDirty || l.dirDirty {
+		// Not before all that was read is durable may anybody build on it: until now it may be page cache only.
+		l.dirDirty = true
+		if _, err := l.Flush(); err != nil {
+			return err
+		}
 	}
-	// Not before all that was read is durable may anybody build on it: until now it may be page cache only.
-	l.dirDirty = true
-	_, err := l.Flush()
-	return err
+	return rebuilt()
 }

@@ -1,6 +1,7 @@
 package log
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/highwater-io/highwater/internal/membudget"
@@ -45,14 +46,14 @@ func (p *Producers) Evict(keep int) int {
 	if excess <= 0 {
 		return 0
 	}
-	offsets := make([]ident.Offset, 0, p.Len())
+	idle := make([]*producer, 0, p.Len())
 	for _, s := range p.byID {
 		if s.txnFirst < 0 {
-			offsets = append(offsets, s.lastOffset())
+			idle = append(idle, s)
 		}
 	}
-	slices.Sort(offsets)
-	evicted := p.removeIf(func(s *producer) bool { return s.lastOffset() <= offsets[excess-1] })
+	slices.SortFunc(idle, byLastAppend)
+	evicted := p.removeIf(func(s *producer) bool { return byLastAppend(s, idle[excess-1]) <= 0 })
 	if p.budget != nil {
 		p.budget.Evicted(evicted)
 	}
@@ -62,6 +63,11 @@ func (p *Producers) Evict(keep int) int {
 // ExpireBefore drops the producers that last appended before the given time, ahead of their regular expiry.
 func (p *Producers) ExpireBefore(ms int64) {
 	p.removeIf(func(s *producer) bool { return s.seenMs < ms })
+}
+
+// byLastAppend falls back to timestamps, because a snapshot has no offset for a producer whose last batch is a marker.
+func byLastAppend(a, b *producer) int {
+	return cmp.Or(cmp.Compare(a.lastOffset(), b.lastOffset()), cmp.Compare(a.lastTimestamp, b.lastTimestamp), cmp.Compare(a.id, b.id))
 }
 
 func (s *producer) lastOffset() ident.Offset {

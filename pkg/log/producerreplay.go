@@ -26,6 +26,8 @@ func (l *Log) rebuildProducers(rec *Recovery) error {
 			return l.readError(s, err)
 		}
 	}
+	t := &l.producers.transactions
+	t.flushedStable = min(t.flushedStable, t.stableAtEnd(t.flushedStable)) // a truncation can reopen a transaction
 	return nil
 }
 
@@ -34,7 +36,7 @@ func (l *Log) restoreProducers(latest ident.Offset, rec *Recovery) (ident.Offset
 	p, first := l.producers, l.segments[0].base
 	p.clear()
 	if len(p.snapshots) > 0 && l.newestSnapshot() < first {
-		// Batches after it are gone: a producer that wrote them would be told that it is out of order, while one that is not
+		// Batches after it are gone: a producer that wrote them would get ErrOutOfOrderSequence, while one that is not
 		// known may continue.
 		return first, l.removeSnapshotsAbove(-1)
 	}
@@ -45,7 +47,7 @@ func (l *Log) restoreProducers(latest ident.Offset, rec *Recovery) (ident.Offset
 		}
 		err := p.readSnapshot(at)
 		// If compaction has removed later markers, the snapshot's open transactions might never end.
-		if err == nil && (len(p.transactions.open) == 0 || at >= l.tombstones.removedBelow) {
+		if err == nil && (len(p.transactions.open) == 0 || at >= max(l.tombstones.removedBelow, l.compactor.clean)) {
 			return at, nil
 		}
 		if p.clear(); err == nil {
@@ -68,6 +70,9 @@ func (l *Log) restoreProducers(latest ident.Offset, rec *Recovery) (ident.Offset
 func (l *Log) replayProducers(s *segment, from ident.Offset) error {
 	index := abortWriter{segment: s}
 	defer index.discard()
+	if err := index.copyTrusted(); err != nil {
+		return err
+	}
 	if s.next > from && !s.lost(s.size) {
 		if err := l.replaySegment(s, from, &index); err != nil {
 			return err
@@ -105,7 +110,7 @@ func (l *Log) replaySegment(s *segment, from ident.Offset, index *abortWriter) e
 			}
 		}
 		c, o, err := l.producers.update(h, raw)
-		if o == aborted && s.aborts.stale {
+		if o == aborted && s.aborts.stale && (s.aborts.entries == 0 || c.marker > s.aborts.lastMarker) {
 			err = index.add(c)
 		}
 		return true, err

@@ -1,7 +1,7 @@
 package log
 
 import (
-	"fmt"
+	"errors"
 
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -10,7 +10,7 @@ import (
 // by those that were open at its end.
 const MaxAbortsPerRead = 1000
 
-// AbortedTransaction tells a consumer to skip a producer's transactional records from an offset up to its next abort marker.
+// AbortedTransaction instructs a consumer to skip a producer's transactional records from an offset up to its next abort marker.
 type AbortedTransaction struct {
 	ProducerID int64
 	First      ident.Offset
@@ -24,10 +24,11 @@ func (l *Log) ReadCommitted(from ident.Offset, maxBytes int, below ident.Offset,
 	if err != nil || chunk.Bytes == 0 {
 		return chunk, nil, err
 	}
+	found, end, err := l.abortedBetween(from, chunk.Next, MaxAbortsPerRead)
 	var aborted []AbortedTransaction
-	end, err := l.eachAborted(from, chunk.Next, MaxAbortsPerRead, func(c completion) {
+	for _, c := range found {
 		aborted = append(aborted, AbortedTransaction{c.producerID, c.first})
-	})
+	}
 	if err == nil && end == chunk.Next {
 		return chunk, aborted, nil
 	}
@@ -38,18 +39,27 @@ func (l *Log) ReadCommitted(from ident.Offset, maxBytes int, below ident.Offset,
 	return chunk, aborted, err
 }
 
-// eachAborted visits the aborted transactions that overlap the offsets from one up to another, in the order of their
+// abortedBetween returns the aborted transactions that overlap the offsets from one up to another, in the order of their
 // markers. If the range has more than limit such markers, it is shortened to end after that many, and the new end is returned.
-func (l *Log) eachAborted(from, below ident.Offset, limit int, visit func(completion)) (end ident.Offset, err error) {
-	visited, complete := 0, false
+func (l *Log) abortedBetween(from, below ident.Offset, limit int) (found []completion, end ident.Offset, err error) {
+	found, end, err = l.searchAborts(from, below, limit)
+	if broken, ok := errors.AsType[*abortIndexError](err); ok && isBrokenIndex(err) && l.err == nil {
+		if err = l.repairAborts(broken.segment); err == nil {
+			return l.searchAborts(from, below, limit)
+		}
+	}
+	return found, end, err
+}
+
+func (l *Log) searchAborts(from, below ident.Offset, limit int) (found []completion, end ident.Offset, err error) {
+	complete := false
 	for _, s := range l.segments[l.indexHolding(from):] {
 		if !s.aborts.overlaps(from, below) {
 			continue
 		}
 		err := s.eachAbort(from, func(c completion) bool {
 			if c.first < below {
-				visit(c)
-				if visited++; visited == limit {
+				if found = append(found, c); len(found) == limit {
 					below = min(below, c.marker+1)
 				}
 			}
@@ -57,11 +67,11 @@ func (l *Log) eachAborted(from, below ident.Offset, limit int, visit func(comple
 			return !complete
 		})
 		if err != nil {
-			return 0, fmt.Errorf("log %s: read the abort index of segment %d: %w", l.dir, s.base, err)
+			return nil, 0, &abortIndexError{s, err}
 		}
 		if complete {
 			break
 		}
 	}
-	return below, nil
+	return found, below, nil
 }

@@ -24,7 +24,7 @@ func (l *Log) recover(from int, table *epoch.Table, rec *Recovery) error {
 		s := l.segments[i]
 		x := newIndexes(nil, nil)
 		s.loaded.Store(x)
-		s.aborts.stale = s.aborts.stale || s.aborts.stored
+		s.aborts.stale = s.aborts.stored
 		var files *indexCheck // of a sealed segment
 		if i < len(l.segments)-1 {
 			files = newIndexCheck(s, s.size)

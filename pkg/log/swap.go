@@ -21,7 +21,7 @@ import (
 // is left to do. A .swap file whose like a .cleaned file still awaits goes, since step 2 had not begun.
 //
 // A lost abort index could not be detected, so in steps 1 and 3 it is durably renamed before the batches are. If an old
-// segment has one, so has the new segment, even if it is empty.
+// segment has entries in one, the new segment has one too, even if it is empty.
 
 // segmentSuffixes are the files of a segment; the batches come last, for they say that the others are there.
 var segmentSuffixes = []string{indexSuffix, timeIndexSuffix, logSuffix}

@@ -13,7 +13,7 @@ import (
 // INVALID_TXN_STATE (48).
 var ErrTransactionOpen = errors.New("the producer has an open transaction")
 
-// transactions tracks what holds back the last stable offset.
+// transactions tracks the transactions that limit the last stable offset.
 type transactions struct {
 	// open has the producers with an open transaction, by its first offset. They are never evicted or expired.
 	open []*producer
@@ -21,8 +21,13 @@ type transactions struct {
 	// passes those markers. Recovery leaves it empty. That can expose a transaction before its marker is replicated, which
 	// is safe: the coordinator had decided the outcome before it sent the marker.
 	ended []completion
+	// untracked is an offset below which ended may lack markers for that reason.
+	untracked ident.Offset
 	// forgottenMarker is the latest marker of any producer that has been dropped since.
 	forgottenMarker ident.Offset
+	// flushedStable is the last stable offset of the flushed records. Compaction stays below it, because a power loss can take a
+	// commit marker and the coordinator's decision, and the transaction would then be aborted.
+	flushedStable ident.Offset
 }
 
 // completion is a transaction whose marker is in the log.
@@ -61,26 +66,62 @@ func (t *transactions) end(s *producer, marker ident.Offset) completion {
 	return c
 }
 
+// recovered completes the state of a log that Open has found to end at an offset, and is about to flush.
+func (p *Producers) recovered(end ident.Offset) {
+	p.transactions.flushedStable = p.transactions.stableAtEnd(end)
+	for _, s := range p.byID {
+		if s.coordinatorEpoch >= 0 {
+			p.transactions.untracked = end
+		}
+	}
+}
+
 // truncated forgets the markers from an offset on.
 func (t *transactions) truncated(end ident.Offset) {
 	t.ended = slices.DeleteFunc(t.ended, func(c completion) bool { return c.marker >= end })
-	t.forgottenMarker = min(t.forgottenMarker, end-1)
+	t.forgottenMarker, t.flushedStable, t.untracked = min(t.forgottenMarker, end-1), min(t.flushedStable, end), min(t.untracked, end)
+}
+
+// stableAtEnd returns the last stable offset of a log that is replicated to its end.
+func (t *transactions) stableAtEnd(end ident.Offset) ident.Offset {
+	if len(t.open) > 0 {
+		return t.open[0].txnFirst
+	}
+	return end
+}
+
+// settledBelow returns the offset below which compaction may act on the outcomes of transactions: their markers are flushed and
+// below the high watermark.
+func (l *Log) settledBelow(highWatermark ident.Offset) ident.Offset {
+	t := &l.producers.transactions
+	if highWatermark < t.untracked {
+		return 0
+	}
+	return min(l.LastStableOffset(highWatermark), t.flushedStable)
+}
+
+// endedFrom returns the part of ended whose markers are at or above an offset.
+func (t *transactions) endedFrom(offset ident.Offset) []completion {
+	i, _ := slices.BinarySearchFunc(t.ended, offset, func(c completion, o ident.Offset) int { return cmp.Compare(c.marker, o) })
+	return t.ended[i:]
+}
+
+// ForgetStable frees the state of the transactions whose markers are below the high watermark. The owner calls it whenever that
+// has advanced.
+func (l *Log) ForgetStable(highWatermark ident.Offset) {
+	t := &l.producers.transactions
+	if t.ended = t.endedFrom(highWatermark); len(t.ended) == 0 {
+		t.ended = nil
+	}
 }
 
 // LastStableOffset returns the offset below which a read_committed consumer may read: the first offset of the oldest
-// transaction that has no marker below the high watermark. It belongs to the owner, which calls it whenever the high
-// watermark has advanced, because that also frees the state of the transactions below.
+// transaction that has no marker below the high watermark. It belongs to the owner.
 func (l *Log) LastStableOffset(highWatermark ident.Offset) ident.Offset {
 	t := &l.producers.transactions
-	for len(t.ended) > 0 && t.ended[0].marker < highWatermark {
-		t.ended = t.ended[1:]
-	}
-	first := highWatermark
-	if len(t.ended) > 0 {
-		first = t.ended[0].first
-	}
-	if len(t.open) > 0 {
-		first = min(first, t.open[0].txnFirst)
+	first := t.stableAtEnd(highWatermark)
+	if ended := t.endedFrom(highWatermark); len(ended) > 0 {
+		first = ended[0].first
 	}
 	return min(max(first, l.start), highWatermark)
 }

@@ -27,9 +27,15 @@ const (
 )
 
 // TransactionsEnabled reports whether clients may use transactions. Earlier releases would expose aborted records, so a cluster
-// needs a transaction.version above 0, which those releases cannot join. Kafka also runs transactions at level 0. A cluster that
-// has the topic therefore serves them at any level, or its open transactions would never end.
+// needs a transaction.version above 0, which those releases cannot join. One that has Kafka's transactions serves them at any
+// level, or the open ones would never end.
 func TransactionsEnabled(image *metadata.Image) bool {
+	return image.Feature(metadata.FeatureTransaction) > 0 || TransactionsFromKafka(image)
+}
+
+// TransactionsFromKafka reports whether the cluster has transactions at level 0, which Highwater does not start by itself. An
+// earlier release may have stored its logs.
+func TransactionsFromKafka(image *metadata.Image) bool {
 	_, exists := image.Topic(Transactions)
-	return exists || image.Feature(metadata.FeatureTransaction) > 0
+	return exists && image.Feature(metadata.FeatureTransaction) == 0
 }

@@ -193,7 +193,7 @@ func (p *Partition) Drain(now ident.Instant, out *Output) {
 	}
 	p.noteLogStart(now)
 	if p.outputs.HighWatermark {
-		p.LastStableOffset() // frees the transactions below it
+		p.log.ForgetStable(p.core.HighWatermark())
 	}
 	p.outputs.Chores = p.chores(now)
 	p.outputs.Flush = p.flush && !p.flushing && !p.closed && p.failure == nil

@@ -9,10 +9,13 @@ import (
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
+// The core would serve unstable records from a log that did not implement this.
+var _ replication.StableLogView = (*log.Log)(nil)
+
 // Verification lets a producer's first batch of a transaction into a partition (KIP-890). Without it, a delayed batch could
 // follow its transaction's marker, and then no marker would ever end it.
 //
-// The leader calls BeginVerification, asks the coordinator whether the partition is in the open transaction, and passes
+// The leader calls BeginVerification, has the coordinator confirm that the partition is in the open transaction, and passes
 // the result to CheckTransaction just before it appends. The zero value verifies nothing.
 type Verification struct {
 	// Confirmed is set by the caller if the coordinator has the partition in the transaction.
@@ -25,7 +28,7 @@ type Verification struct {
 	end         ident.Offset
 }
 
-// BeginVerification reports whether the coordinator must be asked about a transactional batch. That is unnecessary if its
+// BeginVerification reports whether the coordinator must confirm a transactional batch. That is unnecessary if its
 // transaction is open here, or if it will be rejected anyway.
 func (p *Partition) BeginVerification(h batch.Header) (v Verification, needed bool) {
 	open, fenced := p.log.Producers().InTransaction(h)

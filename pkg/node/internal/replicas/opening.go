@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -248,6 +249,7 @@ func (m *Manager) openReplica(o *opening, progress func(bytes int64) error) (*Re
 			LowerCheckpoints: func(recoveryPoint, logStart ident.Offset) error {
 				return m.checkpoints.Lower(o.topic, o.id.Index, recoveryPoint, logStart)
 			},
+			IndexAborts:           coordinatortopic.TransactionsFromKafka(m.Image()),
 			Progress:              progress,
 			ProducerBudget:        m.producerBudget(),
 			VerifyTimestampsApart: true,
