@@ -54,7 +54,11 @@ func (s *Shard) Activate(now Time, settings Settings) {
 		s.nextTimeout = min(s.nextTimeout, e.open.deadline)
 	}
 	for _, id := range matching(s.entries, (*entry).ending) {
-		s.queueMarker(id, s.entries[id])
+		if e := s.entries[id]; len(e.partitions()) > 0 {
+			s.queueMarker(id, e)
+		} else {
+			s.complete(id, e) // Kafka stores a Prepare state for the abort of an empty transaction.
+		}
 	}
 	s.expiryCheck = now.Monotonic.Add(time.Second) // Frequent failovers must not postpone it for ever.
 }

@@ -22,6 +22,7 @@ type Shard struct {
 	peak    int // the most entries since that map was built
 	// ongoing has the entries in that state, so that timeouts need not visit the idle ones.
 	ongoing map[string]*entry
+	ending  int // entries in a Prepare state
 	// markers wait for their Prepare records, in the order of those records.
 	markers []Marker
 
@@ -74,7 +75,11 @@ func (s *Shard) Close() {
 // set replaces an id's entry, or deletes it if next is nil. An entry that has been set is not modified, apart from its
 // sequence and deadline.
 func (s *Shard) set(id string, next *entry) {
-	s.charge(id, s.entries[id], next)
+	before := s.entries[id]
+	s.charge(id, before, next)
+	if before != nil && before.ending() {
+		s.ending--
+	}
 	delete(s.ongoing, id)
 	if next == nil {
 		delete(s.entries, id)
@@ -84,6 +89,8 @@ func (s *Shard) set(id string, next *entry) {
 	s.entries[id], s.peak = next, max(s.peak, len(s.entries)+1)
 	if next.state == ongoing {
 		s.ongoing[id] = next
+	} else if next.ending() {
+		s.ending++
 	}
 }
 
@@ -119,6 +126,10 @@ func respond[T any](s *Shard, id string, reply group.Reply[T], response T, err *
 	sequence := s.removed
 	if e := s.entries[id]; e != nil {
 		sequence = e.sequence
+	}
+	if s.journal.Stalled(s.now.Monotonic) && !s.journal.IsCommitted(sequence) {
+		// Brokers verify many producers in one request, and all of them would wait.
+		sequence, err = 0, kerr.CoordinatorNotAvailable
 	}
 	journal.Respond(&s.journal, s.now.Monotonic, sequence, reply, &response, err)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/kafka/journal"
 	"github.com/highwater-io/highwater/internal/membudget"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -58,10 +59,12 @@ type harness struct {
 	tenants Tenants
 	// otherShards is the part of memory that the test has filled.
 	otherShards int64
-	log         []batch.Record
-	stalled     bool
-	ids         byte
-	events      []Event
+	// log has the records outside of transactions, and batches everything that was written.
+	log     []batch.Record
+	batches []byte
+	stalled bool
+	ids     byte
+	events  []Event
 }
 
 func newHarness(t *testing.T) *harness {
@@ -74,15 +77,29 @@ func newHarness(t *testing.T) *harness {
 
 func (h *harness) load() {
 	h.t.Helper()
+	h.batches = nil
+	for _, r := range h.log {
+		h.batches = batch.NewBuilder(0, 0, r.Timestamp).Append(r.Key, r.Value).AppendTo(h.batches)
+	}
+	h.loadBatches()
+}
+
+// replay is a failover without compaction, which keeps the transactions.
+func (h *harness) replay() {
+	h.t.Helper()
+	h.close()
+	h.loadBatches()
+}
+
+func (h *harness) loadBatches() {
+	h.t.Helper()
 	h.shard = NewShard(Config{
 		Timing: DefaultTiming(), Memory: h.memory, Tenants: &h.tenants,
 		NewID:   func() ident.UUID { h.ids++; return ident.UUID{h.ids} },
 		Observe: func(e Event) { h.events = append(h.events, e) },
 	})
-	for _, r := range h.log {
-		if err := h.shard.Load(batch.NewBuilder(0, 0, r.Timestamp).Append(r.Key, r.Value).Build()); err != nil {
-			h.t.Fatal(err)
-		}
+	if err := h.shard.Load(h.batches); err != nil {
+		h.t.Fatal(err)
 	}
 	h.shard.Activate(h.now, h.topics)
 	h.drain()
@@ -125,11 +142,14 @@ func (h *harness) deliver() {
 
 func (h *harness) drain() {
 	for !h.stalled && h.shard.HasWrites() {
-		for r, err := range batch.Records(h.shard.NextWrite(h.now)) {
-			if err != nil {
-				h.t.Fatal(err)
+		write := h.shard.NextWrite(h.now)
+		h.batches = append(h.batches, write...)
+		if err := (journal.Loader{Record: func(header batch.Header, r batch.Record) {
+			if !header.IsTransactional() {
+				h.log = append(h.log, r)
 			}
-			h.log = append(h.log, r)
+		}}).Read(write); err != nil {
+			h.t.Fatal(err)
 		}
 		h.shard.Committed()
 	}

@@ -33,7 +33,7 @@ func newLoader() *loader {
 
 // Load applies the next record batches of the partition. After an error the shard must be closed.
 func (s *Shard) Load(batches []byte) error {
-	return journal.Loader{Record: s.loadRecord, Marker: func(h batch.Header, m batch.Marker) { s.applyMarker(m, h.MaxTimestamp) }}.Read(batches)
+	return journal.Loader{Record: s.loadRecord, Marker: func(m batch.Marker) { s.applyMarker(m) }}.Read(batches)
 }
 
 func (s *Shard) loadRecord(h batch.Header, r batch.Record) {
@@ -135,7 +135,7 @@ func (s *Shard) Activate(now Time, topics Topics) {
 		s.deleteOrphanedOffsets(g)
 		s.adoptTopicIDs(g)
 	})
-	s.expireProducers()
+	s.charge()
 	s.retentionCheck = now.Monotonic.Add(s.cfg.Timing.RetentionCheckInterval)
 }
 

@@ -99,7 +99,7 @@ func (g *group) shrink() {
 func rebuilt[K comparable, V any](m map[K]V) map[K]V { return maps.Collect(maps.All(m)) }
 
 func (s *Shard) charge() {
-	total := s.groupBytes + s.journal.Backlog() + int64(len(s.producers))*producerOverhead
+	total := s.groupBytes + s.journal.Backlog() + int64(len(s.producers.byID))*producerOverhead
 	if total > s.charged {
 		s.cfg.Memory.Overdraw(total - s.charged)
 	} else if total < s.charged {

@@ -168,9 +168,8 @@ func (s *Shard) admitCommits(id string, commits []commit) *kerr.Error {
 	if g != nil {
 		offsets = g.offsets
 	}
-	var size, growth int64
+	var growth int64
 	for i, c := range commits {
-		size += offsetRecordBytes + int64(len(id)+len(c.topic)+len(c.value.metadata))
 		growth += c.value.bytes()
 		if previous, ok := offsets[c.topic][c.partition]; ok {
 			growth -= previous.bytes()
@@ -181,13 +180,22 @@ func (s *Shard) admitCommits(id string, commits []commit) *kerr.Error {
 	switch {
 	case s.busy():
 		return kerr.CoordinatorNotAvailable
-	case size > MaxChangeBytes:
-		s.observe(LimitReached, id, "an offset commit exceeds %d bytes; commit fewer partitions per request", MaxChangeBytes)
-		return kerr.InvalidCommitOffsetSize
-	case !s.fits(id, offsetsShare(g, growth, adds), growth):
+	case !s.withinCommitLimit(id, commits), !s.fits(id, offsetsShare(g, growth, adds), growth):
 		return kerr.InvalidCommitOffsetSize
 	}
 	return nil
+}
+
+// withinCommitLimit reports whether the records of a commit stay within MaxChangeBytes.
+func (s *Shard) withinCommitLimit(id string, commits []commit) bool {
+	var size int64
+	for _, c := range commits {
+		size += offsetRecordBytes + int64(len(id)+len(c.topic)+len(c.value.metadata))
+	}
+	if size > MaxChangeBytes {
+		s.observe(LimitReached, id, "an offset commit exceeds %d bytes; commit fewer partitions per request", MaxChangeBytes)
+	}
+	return size <= MaxChangeBytes
 }
 
 // rejectNewPartitions returns the commits that replace an offset, so that a member whose new partitions do not fit keeps its

@@ -100,19 +100,18 @@ func (s *Shard) deletePending(g *group, match func(topic string, o committedOffs
 
 // admitPending is admitCommits for offsets that take memory besides the committed ones until their transaction ends.
 func (s *Shard) admitPending(id string, commits []commit) *kerr.Error {
-	if code := s.admitCommits(id, commits); code != nil {
-		return code
-	}
-	var growth int64
-	for _, c := range commits {
+	g, growth, adds := s.groups[id], int64(0), false
+	for i, c := range commits {
 		growth += pendingBytes(c.value)
+		if (g == nil || g.offsets[c.topic] == nil) && (i == 0 || commits[i-1].topic != c.topic) {
+			growth += topicBytes(c.topic)
+		}
+		adds = adds || g == nil || g.offsets[c.topic][c.partition] == nil
 	}
-	// A commit that adds partitions has passed the check of its own share, but other transactions may have done so too.
-	limit := runningShare
-	if g := s.groups[id]; g == nil || slices.ContainsFunc(commits, func(c commit) bool { return g.offsets[c.topic][c.partition] == nil }) {
-		limit = offsetsShare(g, growth, true)
-	}
-	if !s.fits(id, limit, growth) {
+	switch {
+	case !s.withinCommitLimit(id, commits):
+		return kerr.InvalidCommitOffsetSize
+	case s.busy(), !s.fits(id, offsetsShare(g, growth, adds), growth):
 		return kerr.CoordinatorNotAvailable // Retriable, because other transactions free their memory when they end.
 	}
 	return nil

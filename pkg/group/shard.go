@@ -23,9 +23,7 @@ type Shard struct {
 	// removed is the latest record that deleted a group. Reporting that a group has no offsets waits for it.
 	removed journal.Sequence
 
-	// producers is by producer id, and markers counts the transaction markers.
-	producers map[int64]*txnProducer
-	markers   int64
+	producers txnProducers
 
 	topics Topics
 	// topicsVersion changes with topics, so that consumer groups know when to look at their subscriptions again.
@@ -43,7 +41,7 @@ func NewShard(cfg Config) *Shard {
 	if cfg.Tenants == nil {
 		cfg.Tenants = &Tenants{}
 	}
-	return &Shard{cfg: cfg, groups: map[string]*group{}, producers: map[int64]*txnProducer{}, loader: newLoader(), retentionCheck: ident.Never}
+	return &Shard{cfg: cfg, groups: map[string]*group{}, producers: txnProducers{byID: map[int64]*txnProducer{}}, loader: newLoader(), retentionCheck: ident.Never}
 }
 
 // HasWrites reports whether there are uncommitted records.

@@ -285,7 +285,7 @@ func TestGroupsAreChargedWhatTheyRetain(t *testing.T) {
 			for i := range groups {
 				fill(h, fmt.Sprint("group-", i))
 			}
-			h.log, h.events = nil, nil
+			h.log, h.batches, h.events = nil, nil, nil
 			retained, charged := (liveHeap()-before)/groups, h.memory.Used()/groups
 			t.Logf("a group retains %d bytes and is charged %d", retained, charged)
 			if retained > charged+charged/20 {

@@ -36,7 +36,6 @@ func (s *Shard) Tick(now Time) {
 	if s.retentionCheck <= now.Monotonic {
 		s.retentionCheck = now.Monotonic.Add(s.cfg.Timing.RetentionCheckInterval)
 		s.eachGroup(s.expireOffsets)
-		s.expireProducers()
 	}
 }
 

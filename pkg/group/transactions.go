@@ -4,7 +4,6 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -15,9 +14,18 @@ import (
 // The shard is the only writer of its partition, and changes its state before it writes. It therefore applies the checks itself
 // with which a partition's leader fences transactional batches and markers.
 
-// producerRetention is how long the epochs of a producer without an open transaction are remembered, to reject markers from a
-// replaced coordinator. It must exceed the time that a Verification is used.
-const producerRetention = time.Hour
+// keptProducers is how many producers without an open transaction a shard remembers at least, to reject markers from a replaced
+// coordinator. It remembers up to twice as many.
+const keptProducers = 256
+
+// txnProducers holds the producers of a shard.
+type txnProducers struct {
+	byID map[int64]*txnProducer
+	// markers counts the transaction markers, and forgotten is the latest of a producer that has been dropped.
+	markers, forgotten int64
+	// pruned is the size of byID after the latest drop.
+	pruned int
+}
 
 // txnProducer is a producer that has committed offsets within a transaction, or has had a marker.
 type txnProducer struct {
@@ -26,15 +34,15 @@ type txnProducer struct {
 	coordinatorEpoch int32
 	// pending is not nil while a transaction is open. It can be empty, because deleting an offset also deletes its pending values.
 	pending map[pendingKey]struct{}
-	// lastMarker is Shard.markers after its latest marker, and markerMillis the time of that marker.
-	lastMarker, markerMillis int64
+	// lastMarker is txnProducers.producers.markers after its latest marker.
+	lastMarker int64
 }
 
 func (s *Shard) txnProducer(id int64, epoch int16) *txnProducer {
-	p := s.producers[id]
+	p := s.producers.byID[id]
 	if p == nil {
 		p = &txnProducer{id: id, coordinatorEpoch: -1}
-		s.producers[id] = p
+		s.producers.byID[id] = p
 	}
 	p.epoch = epoch
 	return p
@@ -49,17 +57,17 @@ type Verification struct {
 // BeginVerification reports whether the transaction coordinator must confirm that the shard's partition is in a producer's open
 // transaction (KIP-890). The caller passes the Verification to TxnOffsetCommit only after that confirmation.
 func (s *Shard) BeginVerification(producerID int64, epoch int16) (v Verification, needed bool) {
-	p := s.producers[producerID]
-	return Verification{s, s.markers}, p == nil || epoch > p.epoch || epoch == p.epoch && p.pending == nil
+	p := s.producers.byID[producerID]
+	return Verification{s, s.producers.markers}, p == nil || epoch > p.epoch || epoch == p.epoch && p.pending == nil
 }
 
 func (s *Shard) checkTransaction(producerID int64, epoch int16, v Verification) *kerr.Error {
-	switch p := s.producers[producerID]; {
+	switch p := s.producers.byID[producerID]; {
 	case p != nil && epoch < p.epoch:
 		return kerr.InvalidProducerEpoch
 	case p != nil && epoch == p.epoch && p.pending != nil:
 		return nil
-	case v.shard != s || p != nil && p.lastMarker > v.markers:
+	case v.shard != s || s.producers.forgotten > v.markers || p != nil && p.lastMarker > v.markers:
 		return kerr.CoordinatorNotAvailable // the retry is verified again
 	}
 	return nil
@@ -124,7 +132,7 @@ func (s *Shard) authorizeTxnCommit(req *kmsg.OffsetCommitRequest, commits []comm
 func (s *Shard) EndTransaction(now Time, m batch.Marker, reply Reply[struct{}]) {
 	s.now = now
 	var err error
-	if p := s.producers[m.ProducerID]; p != nil {
+	if p := s.producers.byID[m.ProducerID]; p != nil {
 		err = m.Check(p.epoch, p.coordinatorEpoch, p.pending != nil)
 	}
 	switch {
@@ -136,7 +144,7 @@ func (s *Shard) EndTransaction(now Time, m batch.Marker, reply Reply[struct{}]) 
 		reject(s, reply, kerr.CoordinatorNotAvailable)
 	default:
 		written := s.journal.AddMarker(now.Monotonic, m)
-		for _, g := range s.applyMarker(m, now.WallMillis) {
+		for _, g := range s.applyMarker(m) {
 			g.offsetsWritten = written
 			s.settle(g)
 		}
@@ -146,26 +154,37 @@ func (s *Shard) EndTransaction(now Time, m batch.Marker, reply Reply[struct{}]) 
 }
 
 // applyMarker returns the groups that had pending offsets, in a fixed order.
-func (s *Shard) applyMarker(m batch.Marker, wallMillis int64) (groups []*group) {
-	s.markers++
+func (s *Shard) applyMarker(m batch.Marker) (groups []*group) {
+	s.producers.markers++
 	p := s.txnProducer(m.ProducerID, m.ProducerEpoch)
-	p.coordinatorEpoch, p.lastMarker, p.markerMillis = m.CoordinatorEpoch, s.markers, wallMillis
+	p.coordinatorEpoch, p.lastMarker = m.CoordinatorEpoch, s.producers.markers
 	byID := map[string]*group{}
 	for key := range p.pending {
 		key.group.resolvePending(p, key.name, m.Commit)
 		byID[key.group.id] = key.group
 	}
 	p.pending = nil
+	s.producers.prune()
 	for _, id := range slices.Sorted(maps.Keys(byID)) {
 		groups = append(groups, byID[id])
 	}
 	return groups
 }
 
-func (s *Shard) expireProducers() {
-	maps.DeleteFunc(s.producers, func(_ int64, p *txnProducer) bool {
-		return p.pending == nil && s.now.WallMillis-p.markerMillis >= producerRetention.Milliseconds()
-	})
-	s.producers = rebuilt(s.producers)
-	s.charge()
+// prune drops the idle producers with the oldest markers. They are charged to no principal, so their number must be bounded.
+func (t *txnProducers) prune() {
+	if len(t.byID) <= max(t.pruned, keptProducers)+keptProducers {
+		return
+	}
+	var markers []int64
+	for _, p := range t.byID {
+		if p.pending == nil {
+			markers = append(markers, p.lastMarker)
+		}
+	}
+	if slices.Sort(markers); len(markers) > keptProducers {
+		t.forgotten = markers[len(markers)-keptProducers-1]
+		maps.DeleteFunc(t.byID, func(_ int64, p *txnProducer) bool { return p.pending == nil && p.lastMarker <= t.forgotten })
+	}
+	t.byID, t.pruned = rebuilt(t.byID), len(t.byID)
 }

@@ -12,10 +12,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/txn"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // withEachProtocol runs a test on 3 brokers, with the client option that selects the old protocol or TV2.
@@ -139,4 +142,29 @@ func TestOffsetsCommitAndAbortWithTheirRecords(t *testing.T) {
 		}
 		c.expectCommitted(ctx, "invoices", "record-0", "record-1", "record-2")
 	})
+}
+
+func TestOnlyTheFeatureLevelAdmitsTransactions(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1, 1)
+	c.waitReady(1000, 0)
+	client := c.client()
+	const upgrade, safeDowngrade, unsafeDowngrade = 1, 2, 3
+	expectLevel := func(level int16, kind int8, want error) {
+		t.Helper()
+		req := kmsg.NewPtrUpdateFeaturesRequest()
+		req.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: metadata.FeatureTransaction, MaxVersionLevel: level, UpgradeType: kind}}
+		resp, err := req.RequestWith(t.Context(), client)
+		if c.must(err); !errors.Is(kerr.ErrorForCode(resp.ErrorCode), want) {
+			t.Fatalf("level %d: %+v, want %v", level, resp, want)
+		}
+	}
+	expectLevel(0, safeDowngrade, nil)
+	if _, err := kadm.NewClient(client).CreateTopic(t.Context(), 1, 1, nil, txn.Topic); !errors.Is(err, kerr.PolicyViolation) {
+		t.Fatalf("creating the state topic at level 0: %v", err)
+	}
+	expectLevel(2, upgrade, nil)
+	c.createTopic(txn.Topic, 1, 1, nil)
+	expectLevel(0, safeDowngrade, kerr.InvalidUpdateVersion)
+	expectLevel(0, unsafeDowngrade, nil)
 }

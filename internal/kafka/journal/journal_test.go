@@ -22,7 +22,7 @@ func keysOf(t *testing.T, batches []byte) (keys string) {
 			}
 			keys += string(r.Key)
 		},
-		Marker: func(_ batch.Header, m batch.Marker) {
+		Marker: func(m batch.Marker) {
 			keys += fmt.Sprint(m.ProducerID) + map[bool]string{true: "+", false: "-"}[m.Commit]
 		},
 	}

@@ -11,7 +11,7 @@ type Loader struct {
 	// Record receives each record, with the header of its batch.
 	Record func(batch.Header, batch.Record)
 	// Marker, unless nil, receives each transaction marker.
-	Marker func(batch.Header, batch.Marker)
+	Marker func(batch.Marker)
 }
 
 // Read verifies and decodes complete batches.
@@ -33,7 +33,7 @@ func (l Loader) readBatch(one []byte, header batch.Header) error {
 	if header.IsControl() {
 		m, ok, err := batch.ParseMarker(one, header)
 		if ok && l.Marker != nil {
-			l.Marker(header, m)
+			l.Marker(m)
 		}
 		return err
 	}

@@ -36,6 +36,7 @@ type Config struct {
 	MaxACLBytes int64
 
 	// Transactions makes a new cluster start at the latest transaction.version. Only brokers that support it can then register.
+	// It also reserves __transaction_state while the level is 0.
 	Transactions bool
 
 	// Mutant breaks one rule on purpose. Only the simulator's mutation check sets it.

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -134,6 +135,8 @@ func (t *tx) updateFeature(update *kmsg.UpdateFeaturesRequestFeatureUpdate, vers
 		return invalid("Can't downgrade to a newer version.")
 	case name == metadata.FeatureMetadataVersion && level < current:
 		return invalid("Downgrades of metadata.version are not supported.")
+	case name == metadata.FeatureTransaction && level == 0 && kind != unsafeDowngrade && t.state().hasTransactions():
+		return invalid("Clients have used transactions, and level 0 admits earlier releases, which would expose aborted records. Use an unsafe downgrade to accept that.")
 	}
 	t.add(&metadata.FeatureLevelRecord{Name: name, FeatureLevel: level})
 	if name != metadata.FeatureELR {
@@ -156,6 +159,11 @@ func (t *tx) updateFeature(update *kmsg.UpdateFeaturesRequestFeatureUpdate, vers
 	}
 	t.add(&metadata.ClearELRRecord{})
 	return nil
+}
+
+func (s *state) hasTransactions() bool {
+	_, exists := s.image.Topic(coordinatortopic.Transactions)
+	return exists
 }
 
 // unsupported says who can't work at a level of a feature, "" when all can.

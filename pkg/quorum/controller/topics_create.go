@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -109,6 +110,10 @@ func (c *Controller) checkNewTopic(name string, names collisions) *refusal {
 	}
 	if _, ok := c.appended.image.Topic(name); ok {
 		return refuse(kerr.TopicAlreadyExists, *text("Topic '%s' already exists.", name))
+	}
+	if name == coordinatortopic.Transactions && c.cfg.Transactions && !coordinatortopic.TransactionsEnabled(c.appended.image) {
+		// The topic would enable transactions, possibly among brokers of an earlier release.
+		return refuse(kerr.PolicyViolation, "Transactions are not enabled; raise transaction.version first.")
 	}
 	if other, ok := names[collisionKey(name)]; ok {
 		return refuse(kerr.InvalidTopicException, *text("Topic '%s' collides with existing topic: %s", name, other))

@@ -20,11 +20,11 @@ import (
 )
 
 const (
-	// batchLanes is how many requests of one kind are in flight to a broker, each on its own connection. A response waits for
+	// batchConnections is how many requests of one kind are in flight to a broker, each on its own connection. A response waits for
 	// its slowest partition, which would otherwise delay all other transactions.
-	batchLanes = 3
-	// batchPartitions limits how many calls share a request.
-	batchPartitions = 2000
+	batchConnections = 3
+	// batchWeight limits how many calls share a request.
+	batchWeight = 2000
 	// batchTimeout exceeds the time for which the receiver waits for a commit.
 	batchTimeout = journal.CommitTimeout + time.Second
 )
@@ -58,14 +58,15 @@ type call[K comparable, Q any] struct {
 	// ctx withdraws the call unless it has been sent. done is then not called.
 	ctx context.Context
 	// key identifies the call in the response, so a request has it at most once.
-	key        K
-	entry      Q
-	partitions int
+	key   K
+	entry Q
+	// weight is the number of partitions, and more for a long id.
+	weight int
 	// done receives either codes or an error. It must not block.
 	done func(partitionCodes, error)
 }
 
-// batcher combines the calls that wait for the same broker. It adds no delay: a call waits only while all lanes are busy.
+// batcher combines the calls that wait for the same broker. It adds no delay: a call waits only while all connections are busy.
 type batcher[K comparable, Q any] struct {
 	peers
 	name   string
@@ -73,12 +74,16 @@ type batcher[K comparable, Q any] struct {
 	decode func(kmsg.Response) (map[K]partitionCodes, error)
 
 	mu     sync.Mutex
-	queues map[string]*callQueue[K, Q] // by address, while a lane is busy
+	queues map[string]*callQueue[K, Q] // by address, while a connection is busy
 }
 
 type callQueue[K comparable, Q any] struct {
 	calls []call[K, Q]
-	busy  [batchLanes]bool
+	busy  [batchConnections]bool
+}
+
+func newBatcher[K comparable, Q any](p peers, name string, encode func([]Q) kmsg.Request, decode func(kmsg.Response) (map[K]partitionCodes, error)) *batcher[K, Q] {
+	return &batcher[K, Q]{peers: p, name: name, encode: encode, decode: decode, queues: map[string]*callQueue[K, Q]{}}
 }
 
 var errUnlisted = errors.New("the response omits the transaction")
@@ -102,22 +107,22 @@ func (b *batcher[K, Q]) add(address string, c call[K, Q]) {
 	}
 }
 
-// take returns the calls of the next request. If there are none, it frees the lane.
+// take returns the calls of the next request. If there are none, it frees the connection.
 func (b *batcher[K, Q]) take(address string, lane int) (taken []call[K, Q]) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	q, keys, partitions := b.queues[address], map[K]bool{}, 0
+	q, keys, weight := b.queues[address], map[K]bool{}, 0
 	q.calls = slices.DeleteFunc(q.calls, func(c call[K, Q]) bool {
 		if c.ctx.Err() != nil {
 			return true
 		}
-		if keys[c.key] || len(taken) > 0 && partitions+c.partitions > batchPartitions {
+		if keys[c.key] || len(taken) > 0 && weight+c.weight > batchWeight {
 			return false
 		}
-		taken, keys[c.key], partitions = append(taken, c), true, partitions+c.partitions
+		taken, keys[c.key], weight = append(taken, c), true, weight+c.weight
 		return true
 	})
-	if q.busy[lane] = len(taken) > 0; q.busy == [batchLanes]bool{} {
+	if q.busy[lane] = len(taken) > 0; q.busy == [batchConnections]bool{} {
 		delete(b.queues, address)
 	}
 	return taken

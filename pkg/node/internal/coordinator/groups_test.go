@@ -26,6 +26,7 @@ type fakeLog struct {
 	batches     [][]byte
 	uncommitted int   // batches at the end
 	failure     error // of Write
+	slow        bool  // Write times out after it has appended
 	reads       int
 }
 
@@ -56,7 +57,10 @@ func (l *fakeLog) Write(_ context.Context, _ ident.Epoch, records []byte, _ time
 	if l.failure != nil {
 		return ident.UnknownOffset, l.failure
 	}
-	l.batches = append(l.batches, records)
+	if l.batches = append(l.batches, records); l.slow {
+		l.uncommitted++
+		return 0, kerr.RequestTimedOut
+	}
 	return 0, nil
 }
 
@@ -100,14 +104,20 @@ func (r *rig) apply(records ...metadata.Record) {
 
 func (r *rig) publish(records ...metadata.Record) {
 	r.t.Helper()
-	delta := metadata.NewDelta(r.image)
-	for _, record := range records {
-		if err := delta.Replay(record); err != nil {
-			r.t.Fatal(err)
-		}
-	}
+	delta := replayed(r.t, r.image, records)
 	r.image = delta.Image(0, 0)
 	r.groups.MetadataChanged(delta, r.image)
+}
+
+func replayed(t *testing.T, image *metadata.Image, records []metadata.Record) *metadata.Delta {
+	t.Helper()
+	delta := metadata.NewDelta(image)
+	for _, record := range records {
+		if err := delta.Replay(record); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return delta
 }
 
 func (r *rig) lead(leader ident.NodeID, epoch ident.Epoch) {
@@ -223,4 +233,18 @@ func TestResigningFailsWaitingRequests(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestWriteThatTimesOutIsNotAppendedAgain(t *testing.T) {
+	withRig(t, func(r *rig) {
+		r.log.change(func() { r.log.slow = true })
+		outcome := r.commit(5)
+		<-time.After(time.Second)
+		r.log.change(func() {
+			if r.log.uncommitted = 0; len(r.log.batches) != 1 || len(outcome) > 0 {
+				t.Errorf("%d batches and %d responses before the commit", len(r.log.batches), len(outcome))
+			}
+		})
+		r.expect(outcome, nil)
+	})
 }

@@ -21,22 +21,21 @@ var errNoLeader = errors.New("the partition has no leader")
 
 // markerSender writes transaction markers to the leaders of their partitions.
 type markerSender struct {
-	batcher  batcher[int64, kmsg.WriteTxnMarkersRequestMarker]
-	logger   *slog.Logger
-	metrics  *TransactionMetrics
-	warnings rate.Sometimes
+	// again has its own connections, so that a partition that is stuck does not keep delaying the first attempts of others.
+	first, again *batcher[int64, kmsg.WriteTxnMarkersRequestMarker]
+	logger       *slog.Logger
+	metrics      *TransactionMetrics
+	warnings     rate.Sometimes
 }
 
 func newMarkerSender(p peers, logger *slog.Logger, metrics *TransactionMetrics) *markerSender {
 	return &markerSender{
-		batcher: batcher[int64, kmsg.WriteTxnMarkersRequestMarker]{
-			peers: p, name: "markers", encode: encodeMarkers, decode: decodeMarkers, queues: map[string]*callQueue[int64, kmsg.WriteTxnMarkersRequestMarker]{},
-		},
+		first: newBatcher(p, "markers", encodeMarkers, decodeMarkers), again: newBatcher(p, "marker-retries", encodeMarkers, decodeMarkers),
 		logger: logger, metrics: metrics, warnings: rate.Sometimes{Interval: 10 * time.Second},
 	}
 }
 
-// delivery is one marker on its way. It uses timers rather than a goroutine, because an outage can hold up every transaction.
+// delivery is one marker in flight. It uses timers rather than a goroutine, because an outage can delay every transaction.
 type delivery struct {
 	*markerSender
 	ctx     context.Context
@@ -61,7 +60,11 @@ func (d *delivery) send(partitions []txn.Partition, backoff time.Duration) {
 	if d.ctx.Err() != nil {
 		return
 	}
-	image, byAddress, deleted := d.batcher.image(), map[string][]txn.Partition{}, 0
+	batcher := d.again
+	if backoff == minBackoff {
+		batcher = d.first
+	}
+	image, byAddress, deleted := batcher.image(), map[string][]txn.Partition{}, 0
 	for _, p := range partitions {
 		topic, exists := image.Topic(p.Topic)
 		if !exists || int(p.Index) >= topic.NumPartitions() {
@@ -75,9 +78,9 @@ func (d *delivery) send(partitions []txn.Partition, backoff time.Duration) {
 	d.retry(byAddress[""], errNoLeader, backoff)
 	delete(byAddress, "")
 	for address, led := range byAddress {
-		for part := range slices.Chunk(led, batchPartitions) {
-			d.batcher.add(address, call[int64, kmsg.WriteTxnMarkersRequestMarker]{
-				ctx: d.ctx, key: d.marker.Producer.ID, entry: d.entry(part), partitions: len(part),
+		for part := range slices.Chunk(led, batchWeight) {
+			batcher.add(address, call[int64, kmsg.WriteTxnMarkersRequestMarker]{
+				ctx: d.ctx, key: d.marker.Producer.ID, entry: d.entry(part), weight: len(part),
 				done: func(codes partitionCodes, err error) { d.settle(part, codes, err, backoff) },
 			})
 		}

@@ -145,8 +145,7 @@ func (p *partition[M]) load(m M) error {
 	return nil
 }
 
-// replicate appends batches once, and waits until they are committed. After a timeout they remain in the log, and only the
-// machine writes to it.
+// replicate appends batches once, and waits until they are committed. After a timeout they remain in the log.
 func (p *partition[M]) replicate(batches []byte) error {
 	appended := false
 	return p.retry(func(log Log, epoch ident.Epoch) error {

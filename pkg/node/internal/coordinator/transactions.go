@@ -53,7 +53,7 @@ func NewTransactions(o TransactionOptions) *Transactions {
 	topic := newStateTopic(o.Options, txn.Topic, &r.workers,
 		topicConfig("compression.type", "uncompressed"), topicConfig("max.message.bytes", strconv.Itoa(transactionsMaxMessageBytes)),
 		topicConfig(topicconfig.UncleanLeaderElectionEnable, "false"))
-	return &Transactions{runtime: r, topic: topic, verifier: newVerifier(peers, topic, o.Metrics), stop: stop}
+	return &Transactions{runtime: r, topic: topic, verifier: newVerifier(peers, topic, o.Logger, o.Metrics), stop: stop}
 }
 
 // MetadataChanged follows the leaderships of the state topic. Subscribe it before the replicas: a partition that the broker has
@@ -102,7 +102,7 @@ func (t *Transactions) Add(ctx context.Context, r txn.Request, partitions []txn.
 	return code
 }
 
-// Verify asks a producer's coordinator whether partitions are in its open transaction, and with txn.TV2 has them added. It
+// Verify has a producer's coordinator confirm that partitions are in its open transaction, or with txn.TV2 add them. It
 // waits for at most VerifyTimeout. The result has an error for each partition that is not confirmed. That is
 // COORDINATOR_NOT_AVAILABLE or CONCURRENT_TRANSACTIONS if the producer should retry.
 func (t *Transactions) Verify(ctx context.Context, r txn.Request, partitions []txn.Partition) map[txn.Partition]*kerr.Error {

@@ -2,20 +2,21 @@ package coordinator
 
 import (
 	"context"
+	"log/slog"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"golang.org/x/time/rate"
 
-	"github.com/highwater-io/highwater/internal/kafka/journal"
 	"github.com/highwater-io/highwater/internal/txn"
 )
 
 const (
 	// VerifyTimeout limits how long a write waits for its transaction's coordinator.
-	VerifyTimeout = journal.CommitTimeout
+	VerifyTimeout = batchTimeout
 	// concurrentWait limits how long a request waits for the markers of its producer's previous transaction.
 	concurrentWait = 100 * time.Millisecond
 )
@@ -39,19 +40,19 @@ func retryConcurrent(ctx context.Context, attempt func() (concurrent bool)) {
 
 type verifyEntry = kmsg.AddPartitionsToTxnRequestTransaction
 
-// verifier asks coordinators about the transactions that begin in this broker's partitions.
+// verifier queries coordinators about the transactions that begin in this broker's partitions.
 type verifier struct {
-	batcher batcher[string, verifyEntry]
-	topic   *stateTopic
-	metrics *TransactionMetrics
+	batcher  *batcher[string, verifyEntry]
+	topic    *stateTopic
+	logger   *slog.Logger
+	metrics  *TransactionMetrics
+	warnings rate.Sometimes
 }
 
-func newVerifier(p peers, topic *stateTopic, metrics *TransactionMetrics) *verifier {
+func newVerifier(p peers, topic *stateTopic, logger *slog.Logger, metrics *TransactionMetrics) *verifier {
 	return &verifier{
-		batcher: batcher[string, verifyEntry]{
-			peers: p, name: "verify", encode: encodeVerifications, decode: decodeVerifications, queues: map[string]*callQueue[string, verifyEntry]{},
-		},
-		topic: topic, metrics: metrics,
+		batcher: newBatcher(p, "verify", encodeVerifications, decodeVerifications), topic: topic, logger: logger, metrics: metrics,
+		warnings: rate.Sometimes{Interval: 10 * time.Second},
 	}
 }
 
@@ -64,7 +65,7 @@ func (v *verifier) verify(ctx context.Context, r txn.Request, partitions []txn.P
 		entry.Topics = append(entry.Topics, kmsg.AddPartitionsToTxnRequestTransactionTopic{Topic: topic, Partitions: indexes})
 	}
 	retryConcurrent(ctx, func() bool {
-		failed = unconfirmed(partitions, v.ask(ctx, entry, len(partitions)))
+		failed = unconfirmed(partitions, v.query(ctx, entry, len(partitions)))
 		// In the old protocol, the client has added the partition after those markers. So these end the batch's own transaction.
 		return r.Version >= txn.TV2 && slices.Contains(slices.Collect(maps.Values(failed)), kerr.ConcurrentTransactions)
 	})
@@ -74,8 +75,8 @@ func (v *verifier) verify(ctx context.Context, r txn.Request, partitions []txn.P
 	return failed
 }
 
-// ask returns nil if the coordinator does not respond.
-func (v *verifier) ask(ctx context.Context, entry verifyEntry, partitions int) partitionCodes {
+// query returns nil if the coordinator does not respond.
+func (v *verifier) query(ctx context.Context, entry verifyEntry, partitions int) partitionCodes {
 	image := v.batcher.image()
 	leader, _ := v.topic.coordinator(image, entry.TransactionalID)
 	address, known := internalAddress(image, leader)
@@ -84,7 +85,14 @@ func (v *verifier) ask(ctx context.Context, entry verifyEntry, partitions int) p
 	}
 	result := make(chan partitionCodes, 1)
 	v.batcher.add(address, call[string, verifyEntry]{
-		ctx: ctx, key: entry.TransactionalID, entry: entry, partitions: partitions, done: func(codes partitionCodes, _ error) { result <- codes },
+		ctx: ctx, key: entry.TransactionalID, entry: entry, weight: partitions + len(entry.TransactionalID)/128,
+		done: func(codes partitionCodes, err error) {
+			if result <- codes; err != nil {
+				v.warnings.Do(func() {
+					v.logger.Warn("failed to verify a transaction with its coordinator; the producer will retry", "coordinator", leader, "error", err)
+				})
+			}
+		},
 	})
 	select {
 	case <-ctx.Done():

@@ -33,7 +33,7 @@ func hasTransactionalBatch(body *kmsg.ProduceRequest) bool {
 	return false
 }
 
-// verifyTransaction asks the coordinator about the partitions in which the request begins a transaction, and rejects those that
+// verifyTransaction queries the coordinator about the partitions in which the request begins a transaction, and rejects those that
 // it does not confirm. It blocks, so that the connection's later batches stay in order.
 func (op *produceOp) verifyTransaction(id string) {
 	var (

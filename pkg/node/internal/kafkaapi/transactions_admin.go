@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -18,7 +19,7 @@ const (
 	// describedPartitionBytes and listedTransactionBytes bound the memory of an entry in a response, besides its name.
 	describedPartitionBytes = 96
 	listedTransactionBytes  = 96
-	// listTimeout limits the time for authorizing and matching the ids of one ListTransactions request.
+	// listTimeout limits the time for matching the pattern of one ListTransactions request.
 	listTimeout = 5 * time.Second
 )
 
@@ -65,102 +66,115 @@ func (b *Broker) describeTransactions(req *wire.Request) {
 	req.Reply(resp)
 }
 
-// transactionFilter holds the filters of ListTransactions that are cheap enough for a shard's lock. Empty ones match all.
+// transactionFilter holds the filters of a ListTransactions request. Empty ones match all.
 type transactionFilter struct {
+	req            *wire.Request
 	states         map[kmsg.TransactionState]bool
+	unknownStates  []string
 	producers      map[int64]bool
 	durationMillis int64
+	// pattern may be nil. Every id that it matches starts with prefix.
+	pattern *regexp.Regexp
+	prefix  string
 }
 
-func newTransactionFilter(body *kmsg.ListTransactionsRequest) (f transactionFilter, unknownStates []string) {
-	f = transactionFilter{states: map[kmsg.TransactionState]bool{}, producers: map[int64]bool{}, durationMillis: body.DurationFilterMillis}
+// newTransactionFilter returns false for a pattern that is invalid or too large.
+func newTransactionFilter(req *wire.Request) (transactionFilter, bool) {
+	body := req.Body.(*kmsg.ListTransactionsRequest)
+	f := transactionFilter{req: req, states: map[kmsg.TransactionState]bool{}, producers: map[int64]bool{}, durationMillis: body.DurationFilterMillis}
 	for _, name := range body.StateFilters {
 		state, err := kmsg.ParseTransactionState(name)
 		if err != nil || state.String() != name {
-			state, unknownStates = -1, append(unknownStates, name)
+			state, f.unknownStates = -1, append(f.unknownStates, name)
 		}
 		f.states[state] = true
 	}
 	for _, id := range body.ProducerIDFilters {
 		f.producers[id] = true
 	}
-	return f, unknownStates
+	if body.TransactionalIDPattern == nil || *body.TransactionalIDPattern == "" {
+		return f, true
+	}
+	err := topicregex.Validate(*body.TransactionalIDPattern)
+	if err == nil {
+		f.pattern, err = regexp.Compile(*body.TransactionalIDPattern)
+	}
+	if err == nil {
+		f.pattern.Longest()
+		f.prefix, _ = f.pattern.LiteralPrefix()
+	}
+	return f, err == nil
 }
 
-func (f transactionFilter) matches(d txn.Description, now txn.Time) bool {
+// selects applies all filters but the pattern, which is too expensive for a shard's lock, and the client's ACLs.
+func (f transactionFilter) selects(d txn.Description, now txn.Time) bool {
 	return (len(f.states) == 0 || f.states[d.State]) && (len(f.producers) == 0 || f.producers[d.Producer.ID]) &&
-		(f.durationMillis < 0 || now.WallMillis-d.StartMillis > f.durationMillis)
+		(f.durationMillis < 0 || now.WallMillis-d.StartMillis > f.durationMillis) && strings.HasPrefix(d.ID, f.prefix) &&
+		f.req.Permits(wire.OpDescribe, transactionResource(d.ID))
 }
 
-// compileIDPattern returns a function that matches whole ids, or false for a pattern that is invalid or too large.
-func compileIDPattern(pattern *string) (func(string) bool, bool) {
-	if pattern == nil || *pattern == "" {
-		return func(string) bool { return true }, true
-	}
-	if topicregex.Validate(*pattern) != nil {
-		return nil, false
-	}
-	compiled, err := regexp.Compile(*pattern)
-	if err != nil {
-		return nil, false
-	}
-	compiled.Longest()
-	return func(id string) bool { return slices.Equal(compiled.FindStringIndex(id), []int{0, len(id)}) }, true
-}
+func listedBytes(d txn.Description) int64 { return listedTransactionBytes + int64(len(d.ID)) }
 
-// listTransactions serves ListTransactions (KIP-664, KIP-994, KIP-1152) for the ids that the client may describe. A list that
-// does not fit the response budget gets POLICY_VIOLATION.
+// listTransactions serves ListTransactions (KIP-664, KIP-994, KIP-1152) for the ids that the client may describe. A selection
+// that does not fit the response budget gets POLICY_VIOLATION.
 func (b *Broker) listTransactions(req *wire.Request) {
-	body := req.Body.(*kmsg.ListTransactionsRequest)
-	filter, unknownStates := newTransactionFilter(body)
-	named, valid := compileIDPattern(body.TransactionalIDPattern)
+	filter, valid := newTransactionFilter(req)
 	if !valid {
 		req.Reply(&kmsg.ListTransactionsResponse{ErrorCode: kerr.InvalidRegularExpression.Code})
 		return
 	}
-	var count, bytes int64
-	code := b.visitTransactions(filter, func(d txn.Description) { count, bytes = count+1, bytes+listedTransactionBytes+int64(len(d.ID)) })
-	if code != nil {
-		req.Reply(&kmsg.ListTransactionsResponse{ErrorCode: code.Code})
-		return
-	}
-	room, err := req.ReserveResponse(bytes + bytes/8 + 64<<10) // ids may be added before the second pass
-	if err != nil {
-		req.Fail(err)
-		return
-	}
-	resp := &kmsg.ListTransactionsResponse{UnknownStateFilters: unknownStates}
-	listed := make([]kmsg.ListTransactionsResponseTransactionState, 0, count)
-	code = b.visitTransactions(filter, func(d txn.Description) {
-		listed = append(listed, kmsg.ListTransactionsResponseTransactionState{TransactionalID: d.ID, ProducerID: d.Producer.ID, TransactionState: d.State.String()})
-	})
-	deadline := b.clock.Now().Add(listTimeout)
-	listed = slices.DeleteFunc(listed, func(t kmsg.ListTransactionsResponseTransactionState) bool {
-		if code == nil && b.clock.Now() > deadline {
-			code = kerr.RequestTimedOut
+	count, bytes := 0, int64(0)
+	code := b.visitTransactions(filter, func(d txn.Description) { count, bytes = count+1, bytes+listedBytes(d) })
+	resp := &kmsg.ListTransactionsResponse{UnknownStateFilters: filter.unknownStates}
+	if code == nil && count > 0 {
+		room, err := req.ReserveResponse(bytes + bytes/8 + 64<<10) // ids may be added before the second pass
+		if err != nil {
+			req.Fail(err)
+			return
 		}
-		if code != nil || !req.Permits(wire.OpDescribe, transactionResource(t.TransactionalID)) || !named(t.TransactionalID) {
-			return true
+		if code = kerr.PolicyViolation; room >= bytes {
+			resp.TransactionStates, code = b.collectTransactions(filter, count, room)
 		}
-		if room -= listedTransactionBytes + int64(len(t.TransactionalID)); room < 0 {
-			code = kerr.PolicyViolation
-		}
-		return false
-	})
-	if resp.ErrorCode = transactionCode(req, code); code == nil {
-		resp.TransactionStates = listed
 	}
+	resp.ErrorCode = transactionCode(req, code)
 	req.Reply(resp)
 }
 
-// visitTransactions calls visit, with a shard locked, for each id that matches. It then waits until what it saw is committed.
+type listedTransaction = kmsg.ListTransactionsResponseTransactionState
+
+func (b *Broker) collectTransactions(filter transactionFilter, expected int, room int64) ([]listedTransaction, *kerr.Error) {
+	listed := make([]listedTransaction, 0, expected)
+	code := b.visitTransactions(filter, func(d txn.Description) {
+		if room -= listedBytes(d); room >= 0 {
+			listed = append(listed, listedTransaction{TransactionalID: d.ID, ProducerID: d.Producer.ID, TransactionState: d.State.String()})
+		}
+	})
+	if room < 0 {
+		code = kerr.CoordinatorLoadInProgress // the retry reserves more
+	}
+	if filter.pattern != nil {
+		deadline := b.clock.Now().Add(listTimeout)
+		listed = slices.DeleteFunc(listed, func(t listedTransaction) bool {
+			if b.clock.Now() > deadline {
+				code = kerr.RequestTimedOut
+			}
+			return code != nil || !slices.Equal(filter.pattern.FindStringIndex(t.TransactionalID), []int{0, len(t.TransactionalID)})
+		})
+	}
+	if code != nil {
+		return nil, code
+	}
+	return listed, nil
+}
+
+// visitTransactions calls visit, with a shard locked, for each selected id. It then waits until what it saw is committed.
 func (b *Broker) visitTransactions(filter transactionFilter, visit func(txn.Description)) (code *kerr.Error) {
 	var results []chan *kerr.Error
 	loading := b.transactions.Each(func(s *txn.Shard, now txn.Time) {
 		result := make(chan *kerr.Error, 1)
 		results = append(results, result)
 		s.List(now, func(d txn.Description) bool {
-			if filter.matches(d, now) {
+			if filter.selects(d, now) {
 				visit(d)
 			}
 			return true

@@ -1,6 +1,8 @@
 package kafkaapi
 
 import (
+	"time"
+
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -9,6 +11,7 @@ import (
 	"github.com/highwater-io/highwater/internal/txn"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/group"
+	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/exec"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas"
@@ -22,18 +25,23 @@ type markersOp struct {
 	// codes points into the response, in the order of the request's partitions.
 	codes []*int16
 	done  func()
+	// notAfter precedes the time at which a coordinator retries. In the old protocol, a marker that is appended after its
+	// repetition could end the producer's next transaction.
+	notAfter ident.Instant
 }
 
 func (b *Broker) writeTxnMarkers(req *wire.Request) {
 	body := req.Body.(*kmsg.WriteTxnMarkersRequest)
 	resp, codes := markersResponse(body, 0)
-	loop.Run(&markersOp{broker: b, req: req, codes: codes, done: countdown(len(codes)+1, func() { req.Reply(resp) })})
+	loop.Run(&markersOp{
+		broker: b, req: req, codes: codes, done: countdown(len(codes)+1, func() { req.Reply(resp) }), notAfter: b.clock.Now().Add(journal.CommitTimeout - time.Since(req.Received)),
+	})
 }
 
 // Run appends the markers. It implements loop.Task, so that followers receive them all in one response.
 func (op *markersOp) Run(in *loop.Inline) {
 	defer op.done()
-	opts := replicas.AppendOptions{Acks: -1, Timeout: journal.CommitTimeout, Inline: in}
+	opts := replicas.AppendOptions{Acks: -1, Timeout: journal.CommitTimeout, Inline: in, NotAfter: op.notAfter}
 	slot := 0
 	for _, m := range op.req.Body.(*kmsg.WriteTxnMarkersRequest).Markers {
 		marker := batch.Marker{
@@ -64,6 +72,8 @@ func (op *markersOp) write(opts *replicas.AppendOptions, m batch.Marker, name st
 	switch {
 	case code != nil:
 		return code
+	case op.broker.clock.Now() > op.notAfter:
+		return kerr.RequestTimedOut
 	case name != coordinatortopic.Offsets:
 		r.AppendMarker(op.req.Context(), opts, m, op, slot)
 		return nil

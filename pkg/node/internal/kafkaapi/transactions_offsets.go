@@ -74,7 +74,7 @@ func (b *Broker) verifyOffsets(req *wire.Request, body *kmsg.TxnOffsetCommitRequ
 	}
 	r := transactionRequest(req, body.TransactionalID, body.ProducerID, body.ProducerEpoch)
 	code = b.transactions.Verify(req.Context(), r, []txn.Partition{partition})[partition]
-	if code == kerr.CoordinatorNotAvailable || code == kerr.ConcurrentTransactions && r.Version < txn.TV2 {
+	if code == kerr.CoordinatorNotAvailable || code == kerr.ConcurrentTransactions {
 		code = kerr.CoordinatorLoadInProgress // the client retries it without looking for another group coordinator
 	}
 	return v, code

@@ -24,6 +24,8 @@ type AppendOptions struct {
 	Sequences SequenceChecker
 	// Verification is that of the next batch, if it is transactional.
 	Verification exec.Verification
+	// NotAfter, unless 0, makes an append fail with REQUEST_TIMED_OUT if it would start later.
+	NotAfter ident.Instant
 
 	leaderEpoch *ident.Epoch  // if set, the append fails in any other epoch
 	waitUntil   ident.Instant // the end of the wait for leadership; 0 before the first wait
@@ -100,7 +102,9 @@ func (r *Replica) append(ctx context.Context, opts *AppendOptions, w produceWait
 	}
 	now := r.manager.clock.Now()
 	code, message := r.partition.CheckTransaction(h, opts.Verification)
-	if code == replication.None {
+	if opts.NotAfter != 0 && now > opts.NotAfter {
+		code = replication.RequestTimedOut
+	} else if code == replication.None {
 		code, message = r.checkSequence(now, opts.Sequences, h, w.slot)
 	}
 	if code != replication.None {
