@@ -148,11 +148,17 @@ func (h Header) Emptied(buf []byte) []byte {
 	return setLengthAndCRC(h.appendTo(buf[:0]))
 }
 
-// WithoutTransaction returns a copy of a batch that no longer belongs to a transaction, in the memory of buf.
-func WithoutTransaction(buf, batch []byte) []byte {
-	buf = append(buf[:0], batch...)
-	binary.BigEndian.PutUint16(buf[posAttributes:], binary.BigEndian.Uint16(buf[posAttributes:])&^attrTransactional)
-	return setLengthAndCRC(buf)
+// WithoutTransaction returns a copy of a batch that no longer belongs to a transaction, in the memory of buf. Unless
+// keepProducer is set, it also loses its producer id, epoch and sequence number.
+func WithoutTransaction(buf, batch []byte, keepProducer bool) ([]byte, error) {
+	h, err := ParseHeader(batch)
+	if err != nil {
+		return nil, err
+	}
+	if h.Attributes &^= attrTransactional; !keepProducer {
+		h.ProducerID, h.ProducerEpoch, h.BaseSequence = -1, -1, -1
+	}
+	return setLengthAndCRC(append(h.appendTo(buf[:0]), batch[HeaderSize:]...)), nil
 }
 
 // Compress returns an uncompressed batch in another compression. It is valid until the Rewriter's next use.

@@ -163,12 +163,23 @@ func (c *consumerGroup) checkEpoch(id string, epoch int32) *kerr.Error {
 
 // admitCommits applies the limits. Replacing an offset with one of the same size succeeds even when memory is full.
 func (s *Shard) admitCommits(id string, commits []commit) *kerr.Error {
+	g := s.groups[id]
+	growth, adds := g.growthBy(commits)
+	switch {
+	case s.busy():
+		return kerr.CoordinatorNotAvailable
+	case !s.withinCommitLimit(id, commits), !s.fits(id, offsetsShare(g, growth, adds), growth):
+		return kerr.InvalidCommitOffsetSize
+	}
+	return nil
+}
+
+// growthBy returns the memory that commits add to a group that may be nil, and whether any is for a new partition.
+func (g *group) growthBy(commits []commit) (growth int64, adds bool) {
 	var offsets map[string]map[int32]*committedOffset
-	g, adds := s.groups[id], false
 	if g != nil {
 		offsets = g.offsets
 	}
-	var growth int64
 	for i, c := range commits {
 		growth += c.value.bytes()
 		if previous, ok := offsets[c.topic][c.partition]; ok {
@@ -177,13 +188,7 @@ func (s *Shard) admitCommits(id string, commits []commit) *kerr.Error {
 			growth += topicBytes(c.topic)
 		}
 	}
-	switch {
-	case s.busy():
-		return kerr.CoordinatorNotAvailable
-	case !s.withinCommitLimit(id, commits), !s.fits(id, offsetsShare(g, growth, adds), growth):
-		return kerr.InvalidCommitOffsetSize
-	}
-	return nil
+	return growth, adds
 }
 
 // withinCommitLimit reports whether the records of a commit stay within MaxChangeBytes.

@@ -100,13 +100,10 @@ func (s *Shard) deletePending(g *group, match func(topic string, o committedOffs
 
 // admitPending is admitCommits for offsets that take memory besides the committed ones until their transaction ends.
 func (s *Shard) admitPending(id string, commits []commit) *kerr.Error {
-	g, growth, adds := s.groups[id], int64(0), false
-	for i, c := range commits {
+	g := s.groups[id]
+	growth, adds := g.growthBy(commits)
+	for _, c := range commits {
 		growth += pendingBytes(c.value)
-		if (g == nil || g.offsets[c.topic] == nil) && (i == 0 || commits[i-1].topic != c.topic) {
-			growth += topicBytes(c.topic)
-		}
-		adds = adds || g == nil || g.offsets[c.topic][c.partition] == nil
 	}
 	switch {
 	case !s.withinCommitLimit(id, commits):

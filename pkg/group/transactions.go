@@ -34,7 +34,7 @@ type txnProducer struct {
 	coordinatorEpoch int32
 	// pending is not nil while a transaction is open. It can be empty, because deleting an offset also deletes its pending values.
 	pending map[pendingKey]struct{}
-	// lastMarker is txnProducers.producers.markers after its latest marker.
+	// lastMarker is txnProducers.markers after its latest marker.
 	lastMarker int64
 }
 

@@ -201,15 +201,17 @@ func (s *segment) truncateAborts(end ident.Offset) error {
 	return errors.Join(err, f.Close())
 }
 
-// abortWriter writes an index that replaces a segment's. Its file has cleanedSuffix, and is created by the first flush.
+// abortWriter writes an index that replaces a segment's. Its file is created by the first flush.
 type abortWriter struct {
 	segment *segment
-	index   abortIndex
-	file    vfs.File
-	buf     []byte
+	// suffix makes the name temporary. A replay and a compaction can run concurrently, so theirs differ.
+	suffix string
+	index  abortIndex
+	file   vfs.File
+	buf    []byte
 }
 
-func (w *abortWriter) path() string { return w.segment.path(abortsSuffix + cleanedSuffix) }
+func (w *abortWriter) path() string { return w.segment.path(abortsSuffix + w.suffix) }
 
 func (w *abortWriter) add(c completion) error {
 	w.index.note(c)

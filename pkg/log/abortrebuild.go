@@ -9,9 +9,9 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// AbortsIndexedFile is an empty file which records that Config.IndexAborts has been carried out for a log. Apache Kafka and
-// earlier releases ignore it.
-const AbortsIndexedFile = "aborts-indexed"
+// AbortsIndexedFile is an empty file which records that Config.IndexAborts has been carried out for a log. Its suffix makes
+// an earlier release remove it as a leftover, so that the log is indexed again after a rollback.
+const AbortsIndexedFile = "aborts-indexed" + deletedSuffix
 
 // abortIndexError reports that a segment's abort index cannot be read.
 type abortIndexError struct {
@@ -33,6 +33,9 @@ func isBrokenIndex(err error) bool {
 // repairAborts rebuilds an index that has become unreadable while the log was open. An error poisons the log.
 func (l *Log) repairAborts(s *segment) error {
 	s.aborts = abortIndex{stored: true, stale: true}
+	if run := l.compactor.run; run != nil {
+		run.overtaken.Store(true) // it may have copied the broken entries
+	}
 	err := l.completeSeals(l.active().base)
 	if err == nil {
 		err = l.examineAnd(func() error { return l.rebuildProducers(nil) })
@@ -48,7 +51,7 @@ func (l *Log) repairAborts(s *segment) error {
 }
 
 // loadAbortIndexes decides for Open which indexes its replay rebuilds. Open calls done once those are durable.
-func (l *Log) loadAbortIndexes(rec *Recovery) (done func() error, err error) {
+func (l *Log) loadAbortIndexes(clean bool, rec *Recovery) (done func() error, err error) {
 	all, err := l.needsIndexing()
 	if err != nil {
 		return nil, err
@@ -56,7 +59,7 @@ func (l *Log) loadAbortIndexes(rec *Recovery) (done func() error, err error) {
 	var unindexed []*segment
 	for _, s := range l.segments {
 		// As in Kafka, deleting the offset index has the abort index rebuilt too, whose own absence means nothing.
-		if s.aborts.unindexed && s.next < l.scanPoint {
+		if s.aborts.unindexed && (clean || s.next < l.scanPoint) { // recovery has scanned the others
 			unindexed = append(unindexed, s)
 		} else if !all {
 			if err := l.loadAborts(s, rec); err != nil {

@@ -38,7 +38,7 @@ type cleanedGroup struct {
 func (c *Clean) newGroup(first, n int) *cleanedGroup {
 	sources := c.segments[first : first+n]
 	extent := &segment{fsys: c.fsys, dir: c.dir, base: sources[0].base, next: sources[0].base, maxTS: -1, interval: c.settings.IndexIntervalBytes}
-	return &cleanedGroup{clean: c, first: first, sources: sources, extent: extent, indexes: newIndexes(nil, nil), aborts: abortWriter{segment: extent}}
+	return &cleanedGroup{clean: c, first: first, sources: sources, extent: extent, indexes: newIndexes(nil, nil), aborts: abortWriter{segment: extent, suffix: cleanedSuffix}}
 }
 
 func (g *cleanedGroup) path(suffix string) string { return g.extent.path(suffix) }

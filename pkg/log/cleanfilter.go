@@ -64,6 +64,7 @@ func (f *cleanFilter) note(raw []byte, h batch.Header) error {
 		return nil
 	}
 	isAborted := f.transactions.isAborted(h)
+	f.transactions.met = f.transactions.met || h.IsTransactional()
 	if !isAborted && !f.keys.fits(int(h.NumRecords)) {
 		f.stats.To, f.stats.MapFull = h.BaseOffset, true
 		if f.mappedBatches == 0 {

@@ -25,6 +25,8 @@ type Clean struct {
 	// end is where the run's segments end. A truncation at or below it sets overtaken.
 	end       ident.Offset
 	overtaken atomic.Bool
+	// truncatedTo is the lowest truncation during the run. It belongs to the owner.
+	truncatedTo ident.Offset
 
 	filter cleanFilter
 	mapped bool
@@ -44,6 +46,14 @@ type Clean struct {
 
 // HoldTombstones makes later steps keep expired tombstones and markers from an offset on, for a replica that lacks them.
 func (c *Clean) HoldTombstones(from ident.Offset) { c.filter.holdFrom = from }
+
+// basis returns the end of the history on which the run's decisions rest.
+func (c *Clean) basis() ident.Offset {
+	if t := &c.filter.transactions; t.met {
+		return t.reliedOn
+	}
+	return c.Stats.To
+}
 
 // Run does all remaining steps without committing them, so it needs room for a copy of the log.
 func (c *Clean) Run() error {

@@ -95,7 +95,7 @@ func (l *Log) CleanState(nowMs int64, upTo ident.Offset) (CleanState, error) {
 	return state, nil
 }
 
-func (l *Log) dirtyFrom() ident.Offset { return max(l.compactor.clean, l.start) }
+func (l *Log) dirtyFrom() ident.Offset { return max(l.compactor.dirtyFrom(), l.start) }
 
 // cleanable returns how many of the oldest segments may be compacted: those that are sealed, intact, stable, flushed
 // and older than MinLagMs. They must be flushed because a rewrite is durable immediately: if a crash then took the record

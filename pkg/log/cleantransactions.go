@@ -18,11 +18,15 @@ const maxAbortsPerRun = 1 << 17
 type cleanTransactions struct {
 	// aborted overlap the dirty section, sorted by producer id and marker.
 	aborted []completion
-	scratch []byte
+	// met is set if the dirty section has a transaction. The run then relies on markers up to reliedOn.
+	met           bool
+	reliedOn      ident.Offset
+	keepProducers bool
+	scratch       []byte
 }
 
 // unsettledError ends a run that finds transactional records in the clean section, where Kafka and earlier releases leave them.
-// They may be aborted, or may not have replaced older values, so the log is dirty from there.
+// They may be aborted, or may not have replaced older values, so compaction repeats from there.
 type unsettledError struct{ offset ident.Offset }
 
 func (e unsettledError) Error() string {
@@ -34,7 +38,8 @@ func byProducerAndMarker(a, b completion) int {
 }
 
 // transactionsToClean loads the aborts of a dirty section, and returns where it must end to stay within maxAbortsPerRun.
-func (l *Log) transactionsToClean(from, below ident.Offset) (t cleanTransactions, end ident.Offset, err error) {
+func (l *Log) transactionsToClean(from, below, highWatermark ident.Offset) (t cleanTransactions, end ident.Offset, err error) {
+	t.reliedOn, t.keepProducers = min(highWatermark, l.FlushedOffset()), !l.cfg.CoordinatorLog
 	t.aborted, end, err = l.abortedBetween(from, below, maxAbortsPerRun)
 	slices.SortFunc(t.aborted, byProducerAndMarker)
 	return t, end, err
@@ -65,8 +70,8 @@ func (f *cleanFilter) applyTransactional(raw []byte, h batch.Header, keepOffsets
 	if kept == nil || err != nil {
 		return nil, err
 	}
-	t.scratch = batch.WithoutTransaction(t.scratch, kept)
-	return t.scratch, nil
+	t.scratch, err = batch.WithoutTransaction(t.scratch, kept, t.keepProducers)
+	return t.scratch, err
 }
 
 // applyMarker returns what is kept of a control batch, or nil. Where its offset must stay, it keeps its record, since not every

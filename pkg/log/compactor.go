@@ -12,6 +12,9 @@ type compactor struct {
 	// clean is the first dirty offset. No stored record below it, deleted ones included, has a key that occurs again
 	// below it. That is what makes a tombstone below it safe to remove. It advances with each committed group.
 	clean ident.Offset
+	// repeat is how far below clean the dirty section starts, after a run has found unsettled transactions there. clean itself
+	// must not fall, because it is checkpointed, and recovery accepts the gaps between Kafka's segments only below it.
+	repeat ident.Offset
 	// run is set between BeginClean and EndClean.
 	run *Clean
 }
@@ -19,16 +22,28 @@ type compactor struct {
 // truncated records that the log now ends at end. A run survives a truncation above its segments, which is the usual
 // kind after a leader change.
 func (k *compactor) truncated(end ident.Offset) {
-	k.clean = min(k.clean, end)
-	if k.run != nil && end <= k.run.end {
+	k.restart(min(k.dirtyFrom(), end), min(k.clean, end))
+	if k.run == nil {
+		return
+	}
+	if k.run.truncatedTo = min(k.run.truncatedTo, end); end <= k.run.end {
 		k.run.overtaken.Store(true)
 	}
 }
 
+func (k *compactor) dirtyFrom() ident.Offset { return k.clean - k.repeat }
+
+func (k *compactor) restart(dirtyFrom, clean ident.Offset) {
+	k.clean, k.repeat = clean, clean-dirtyFrom
+}
+
+// advance records that the log is compacted below an offset.
+func (k *compactor) advance(to ident.Offset) { k.restart(max(k.dirtyFrom(), to), max(k.clean, to)) }
+
 // emptied records that the log restarts at an offset, without records.
 func (k *compactor) emptied(start ident.Offset) {
 	k.truncated(0)
-	k.clean = start
+	k.restart(start, start)
 }
 
 // CleanOffset is the offset below which the log is compacted: the first dirty one, for cleaner-offset-checkpoint.
@@ -45,14 +60,14 @@ func (l *Log) BeginClean(nowMs int64, upTo ident.Offset, options CleanOptions) (
 		return nil, err
 	}
 	// Deleted records are mapped too, because a crash can restore a log start that was not checkpointed.
-	from := max(l.compactor.clean, l.segments[0].base)
-	transactions, to, err := l.transactionsToClean(from, l.segments[n-1].next)
+	from := max(l.compactor.dirtyFrom(), l.segments[0].base)
+	transactions, to, err := l.transactionsToClean(from, l.segments[n-1].next, upTo)
 	if err != nil {
 		return nil, err
 	}
 	c := &Clean{
 		log: l, fsys: l.fsys, dir: l.dir, settings: l.cfg.Settings, options: options, indexed: map[*segment]bool{},
-		Stats: CleanStats{From: from, To: to},
+		Stats: CleanStats{From: from, To: to}, truncatedTo: maxOffset,
 	}
 	for _, s := range l.segments[:l.indexHolding(to-1)+1] {
 		c.segments, c.end = append(c.segments, segmentView{s, s.size, s.next}), s.next
@@ -72,6 +87,9 @@ func (l *Log) CommitClean(c *Clean) error {
 	for i, g := range staged {
 		if slices.ContainsFunc(g.sources, func(s segmentView) bool { return len(s.damage()) > 0 }) {
 			c.overtaken.Store(true) // the rewrite would hide what a scrub has found since
+		}
+		if c.truncatedTo < c.basis() {
+			c.overtaken.Store(true)
 		}
 		switch {
 		case l.err != nil || c.overtaken.Load() || g.last().gone.Load():
@@ -97,7 +115,7 @@ func (l *Log) commitGroup(c *Clean, g *cleanedGroup) error {
 		if err := l.noteGaps(); err != nil {
 			return err
 		}
-		if err := l.setTombstoneMarks(l.tombstones.removed(g.tombstonesBelow, l.basisAt(c.Stats.To))); err != nil {
+		if err := l.setTombstoneMarks(l.tombstones.removed(g.tombstonesBelow, l.basisAt(c.basis()))); err != nil {
 			return err
 		}
 		// A transaction that is open in one of these would continue with batches that are no longer transactional, which Kafka
@@ -111,7 +129,7 @@ func (l *Log) commitGroup(c *Clean, g *cleanedGroup) error {
 			return err
 		}
 	}
-	l.compactor.clean = max(l.compactor.clean, min(g.last().next, c.Stats.To))
+	l.compactor.advance(min(g.last().next, c.Stats.To))
 	c.Stats.SegmentsBefore += len(g.sources)
 	c.Stats.SegmentsAfter++
 	c.Stats.BytesBefore += g.sourceBytes()
@@ -133,7 +151,7 @@ func (l *Log) EndClean(c *Clean, runErr error) (done bool, err error) {
 			return false, l.err // an error in segments that were truncated or closed means nothing
 		}
 		if unsettled, ok := errors.AsType[unsettledError](runErr); ok {
-			l.compactor.clean = min(l.compactor.clean, unsettled.offset)
+			l.compactor.restart(min(l.compactor.dirtyFrom(), unsettled.offset), l.compactor.clean)
 			return false, nil
 		}
 		if broken, ok := errors.AsType[*abortIndexError](runErr); ok && isBrokenIndex(runErr) {
@@ -144,6 +162,6 @@ func (l *Log) EndClean(c *Clean, runErr error) (done bool, err error) {
 	if err := l.CommitClean(c); err != nil || c.overtaken.Load() || c.next < len(c.segments) {
 		return false, err
 	}
-	l.compactor.clean = max(l.compactor.clean, c.Stats.To)
+	l.compactor.advance(c.Stats.To)
 	return true, nil
 }

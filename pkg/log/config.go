@@ -61,6 +61,9 @@ type Config struct {
 	LowerCheckpoints func(recoveryPoint, logStart ident.Offset) error
 	// CleanShutdown says that the directory's mark of a clean shutdown was found: nothing is scanned.
 	CleanShutdown bool
+	// CoordinatorLog specifies that the log's producers have no sequence numbers, so that compaction removes them from the
+	// batches of finished transactions. Kafka's group coordinator would take any offset with a producer id for a pending one.
+	CoordinatorLog bool
 	// IndexAborts makes Open read all batch headers and rebuild the abort indexes, once per log. It is for a log that may hold
 	// transactions which an earlier release has copied, without an index, from Apache Kafka.
 	IndexAborts bool

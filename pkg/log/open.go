@@ -170,7 +170,7 @@ func (l *Log) list(rec *Recovery) error {
 	for _, name := range names {
 		base, ofSegment := segmentFile(name)
 		_, hasLog := slices.BinarySearch(bases, base)
-		if isLeftover(name) || ofSegment && !hasLog {
+		if isLeftover(name) && name != AbortsIndexedFile || ofSegment && !hasLog {
 			if err := l.fsys.Remove(filepath.Join(l.dir, name)); err != nil {
 				return err
 			}
@@ -343,7 +343,7 @@ func (l *Log) finishOpen(clean bool, table *epoch.Table, rec *Recovery) error {
 	if err := l.removeSnapshotsAbove(end); err != nil {
 		return err
 	}
-	rebuilt, err := l.loadAbortIndexes(rec)
+	rebuilt, err := l.loadAbortIndexes(clean, rec)
 	if err != nil {
 		return err
 	}

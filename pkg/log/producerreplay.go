@@ -68,7 +68,7 @@ func (l *Log) restoreProducers(latest ident.Offset, rec *Recovery) (ident.Offset
 }
 
 func (l *Log) replayProducers(s *segment, from ident.Offset) error {
-	index := abortWriter{segment: s}
+	index := abortWriter{segment: s, suffix: swapSuffix + tempSuffix}
 	defer index.discard()
 	if err := index.copyTrusted(); err != nil {
 		return err

@@ -144,7 +144,7 @@ func (l *Log) removeSnapshotsAbove(o ident.Offset) error {
 	return nil
 }
 
-// removeSnapshotsBelow removes the snapshot files of segments that are gone.
+// removeSnapshotsBelow removes the snapshot files below an offset, except the newest.
 func (l *Log) removeSnapshotsBelow(o ident.Offset) error {
 	p := l.producers
 	for len(p.snapshots) > 1 && p.snapshots[0] < o {

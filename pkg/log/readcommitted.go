@@ -42,13 +42,17 @@ func (l *Log) ReadCommitted(from ident.Offset, maxBytes int, below ident.Offset,
 // abortedBetween returns the aborted transactions that overlap the offsets from one up to another, in the order of their
 // markers. If the range has more than limit such markers, it is shortened to end after that many, and the new end is returned.
 func (l *Log) abortedBetween(from, below ident.Offset, limit int) (found []completion, end ident.Offset, err error) {
-	found, end, err = l.searchAborts(from, below, limit)
-	if broken, ok := errors.AsType[*abortIndexError](err); ok && isBrokenIndex(err) && l.err == nil {
-		if err = l.repairAborts(broken.segment); err == nil {
-			return l.searchAborts(from, below, limit)
+	for repaired := map[*segment]bool{}; ; {
+		found, end, err = l.searchAborts(from, below, limit)
+		broken, ok := errors.AsType[*abortIndexError](err)
+		if !ok || !isBrokenIndex(err) || l.err != nil || repaired[broken.segment] {
+			return found, end, err
 		}
+		if err := l.repairAborts(broken.segment); err != nil {
+			return nil, 0, err
+		}
+		repaired[broken.segment] = true
 	}
-	return found, end, err
 }
 
 func (l *Log) searchAborts(from, below ident.Offset, limit int) (found []completion, end ident.Offset, err error) {

@@ -82,7 +82,7 @@ func (l *Log) TombstonesRemovedBelow() ident.Offset { return l.tombstones.remove
 // that TombstonesRemovedBelow. The follower must then empty its log and copy the leader's. It belongs to the owner.
 func (l *Log) MissesTombstones(leaderRemoved ident.Offset) bool {
 	end := l.active().next
-	return end > l.start && leaderRemoved > max(end, l.tombstones.purgedBelow)
+	return (end > l.start || l.producers.OpenTransactions() > 0) && leaderRemoved > max(end, l.tombstones.purgedBelow)
 }
 
 // CompactionBasis returns the history that the log's compaction has relied on. It belongs to the owner.

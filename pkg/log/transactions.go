@@ -100,6 +100,13 @@ func (l *Log) settledBelow(highWatermark ident.Offset) ident.Offset {
 	return min(l.LastStableOffset(highWatermark), t.flushedStable)
 }
 
+// CompactionAwaitsFlush reports whether only a flush of the latest markers would let compaction pass more sealed records. It
+// belongs to the owner.
+func (l *Log) CompactionAwaitsFlush() bool {
+	t := &l.producers.transactions
+	return l.Compacted() && l.indexHolding(t.flushedStable) < l.indexHolding(t.stableAtEnd(l.active().next))
+}
+
 // endedFrom returns the part of ended whose markers are at or above an offset.
 func (t *transactions) endedFrom(offset ident.Offset) []completion {
 	i, _ := slices.BinarySearchFunc(t.ended, offset, func(c completion, o ident.Offset) int { return cmp.Compare(c.marker, o) })

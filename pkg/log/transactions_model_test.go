@@ -58,7 +58,7 @@ func (m *txnModel) open() {
 func (m *txnModel) recover() {
 	for m.crashed != nil {
 		m.disk, m.checkpoints, m.crashed = m.crashed, m.crashedCheckpoints, nil
-		m.crashIn = m.rng.IntN(60)
+		m.crashIn = m.rng.IntN(200) - 100
 		m.open()
 		m.must(m.log.Truncate(ident.Offset(len(m.history))))
 		m.catchUp()
@@ -110,8 +110,8 @@ func (m *txnModel) compact() {
 }
 
 func (m *txnModel) step() {
-	if m.rng.IntN(4) == 0 {
-		m.crashIn = 1 + m.rng.IntN(30)
+	if m.rng.IntN(3) == 0 {
+		m.crashIn = 1 + m.rng.IntN(2<<m.rng.IntN(7)) // an append takes a few changes, and a compaction many
 	}
 	uncommitted := len(m.history) - int(m.committed)
 	switch action := m.rng.IntN(10); {
@@ -129,6 +129,7 @@ func (m *txnModel) step() {
 		m.compact()
 	}
 	m.recover()
+	m.crashIn = 0
 }
 
 // expected replays the leader's history. It returns the last stable offset, and the committed records below it.
@@ -186,19 +187,22 @@ func (m *txnModel) check() {
 }
 
 func TestTransactionsSurviveCrashesTruncationAndCompaction(t *testing.T) {
-	removedMarkers := false
-	for seed := range uint64(25) {
+	const seeds = 15
+	expired := 0
+	for seed := range uint64(seeds) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			m := &txnModel{t: t, rng: rand.New(rand.NewPCG(seed, 0)), disk: vfs.NewMem()}
 			m.open()
-			for range 120 {
+			for range 200 {
 				m.step()
 				m.check()
 			}
-			removedMarkers = removedMarkers || m.log.TombstonesRemovedBelow() > 0
+			if m.log.TombstonesRemovedBelow() > 0 {
+				expired++
+			}
 		})
 	}
-	if !removedMarkers {
-		t.Error("no run was long enough for a marker to expire")
+	if !t.Failed() && expired < seeds/2 {
+		t.Errorf("markers expired in only %d of %d runs", expired, seeds)
 	}
 }

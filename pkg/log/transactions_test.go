@@ -193,7 +193,6 @@ func TestOpenRebuildsAnAbortIndexThatCannotBeTrusted(t *testing.T) {
 			l, m := newLog(t, Config{})
 			put(t, l, inTransaction(1, 0, 0, "a", "aborted"))
 			mustMark(t, l, batch.Marker{ProducerID: 1})
-			mustRoll(t, l)
 			put(t, l, outside("b", "visible"))
 			if err := errors.Join(l.Close(), spoil(m)); err != nil {
 				t.Fatal(err)
@@ -257,7 +256,12 @@ func TestCompactionStopsAtTheLastStableOffset(t *testing.T) {
 	if c, err := l.BeginClean(2000, l.EndOffset(), CleanOptions{Map: NewOffsetMap(0)}); c != nil || err != nil {
 		t.Fatalf("compaction relies on a marker that a power loss can take: %v", err)
 	}
-	compact(t, l, 2000)
+	if !l.CompactionAwaitsFlush() {
+		t.Error("nothing would flush the marker")
+	}
+	if compact(t, l, 2000); l.CompactionAwaitsFlush() || l.CompactionBasis().End != 3 {
+		t.Errorf("the basis is %+v, want it to include the marker", l.CompactionBasis())
+	}
 	expectCommitted(t, l, "a=new")
 }
 
@@ -305,8 +309,8 @@ func TestTransactionsThatAnEarlierReleaseCopiedAreIndexedAndCompacted(t *testing
 		if err == nil {
 			_, err = l.EndClean(c, c.Run())
 		}
-		if err != nil {
-			t.Fatal(err)
+		if err != nil || l.CleanOffset() < 6 {
+			t.Fatalf("the cleaner offset is %d, %v", l.CleanOffset(), err)
 		}
 	}
 	expectCommitted(t, l, "b=kept", "filler=")
@@ -316,8 +320,11 @@ func TestAbortIndexThatBreaksInAnOpenLogIsRebuilt(t *testing.T) {
 	l, m := newLog(t, Config{})
 	put(t, l, inTransaction(1, 0, 0, "a", "aborted"))
 	mustMark(t, l, batch.Marker{ProducerID: 1})
+	mustRoll(t, l)
+	put(t, l, inTransaction(2, 0, 0, "a", "aborted"))
+	mustMark(t, l, batch.Marker{ProducerID: 2})
 	put(t, l, outside("b", "visible"))
-	if err := m.Remove(firstAbortIndex); err != nil {
+	if err := errors.Join(m.Remove(firstAbortIndex), m.Remove(l.active().path(abortsSuffix))); err != nil {
 		t.Fatal(err)
 	}
 	expectCommitted(t, l, "b=visible")
@@ -341,5 +348,25 @@ func TestRecoveryKeepsTheEntryOfAMarkerThatHasBecomeCorrupt(t *testing.T) {
 	chunk, aborted, err := l.ReadCommitted(0, 1<<20, 1, true)
 	if chunk.Release(); err != nil || len(aborted) != 1 || !l.Damaged() {
 		t.Errorf("aborted %v, corrupt %v, %v", aborted, l.Damage(), err)
+	}
+}
+
+func TestCompactedOffsetsHaveNoProducer(t *testing.T) {
+	l, _ := newLog(t, Config{Settings: cleanSettings(0), CoordinatorLog: true})
+	put(t, l, inTransaction(1, 0, 0, "a", "committed"))
+	mustMark(t, l, batch.Marker{ProducerID: 1, Commit: true})
+	mustRoll(t, l)
+	compact(t, l, 2000)
+	if h, err := batch.ParseHeader(readAll(t, l, 1<<20)); err != nil || h.HasProducer() || h.IsTransactional() {
+		t.Errorf("%+v, %v", h, err)
+	}
+	expectCommitted(t, l, "a=committed")
+}
+
+func TestFollowerWithOnlyAnOpenTransactionLeftCanMissItsMarker(t *testing.T) {
+	l, _ := newLog(t, Config{})
+	put(t, l, inTransaction(1, 0, 0, "a", "deleted"))
+	if err := l.SetStartOffset(1); err != nil || !l.MissesTombstones(2) {
+		t.Errorf("the follower would continue without the marker: %v", err)
 	}
 }

@@ -29,8 +29,8 @@ const (
 	batchTimeout = journal.CommitTimeout + time.Second
 )
 
-// SendFunc sends a request to the broker at an address, on the connection that lane names.
-type SendFunc func(ctx context.Context, address, lane string, request kmsg.Request) (kmsg.Response, error)
+// SendFunc sends a request to the broker at an address, on the connection with a given name.
+type SendFunc func(ctx context.Context, address, connection string, request kmsg.Request) (kmsg.Response, error)
 
 // peers is the access to other brokers.
 type peers struct {
@@ -97,18 +97,18 @@ func (b *batcher[K, Q]) add(address string, c call[K, Q]) {
 		b.queues[address] = q
 	}
 	q.calls = append(q.calls, c)
-	if lane := slices.Index(q.busy[:], false); lane >= 0 {
-		q.busy[lane] = true
+	if slot := slices.Index(q.busy[:], false); slot >= 0 {
+		q.busy[slot] = true
 		b.workers.Go(func() {
-			for calls := b.take(address, lane); len(calls) > 0; calls = b.take(address, lane) {
-				b.exchange(address, lane, calls)
+			for calls := b.take(address, slot); len(calls) > 0; calls = b.take(address, slot) {
+				b.exchange(address, slot, calls)
 			}
 		})
 	}
 }
 
 // take returns the calls of the next request. If there are none, it frees the connection.
-func (b *batcher[K, Q]) take(address string, lane int) (taken []call[K, Q]) {
+func (b *batcher[K, Q]) take(address string, slot int) (taken []call[K, Q]) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	q, keys, weight := b.queues[address], map[K]bool{}, 0
@@ -122,13 +122,13 @@ func (b *batcher[K, Q]) take(address string, lane int) (taken []call[K, Q]) {
 		taken, keys[c.key], weight = append(taken, c), true, weight+c.weight
 		return true
 	})
-	if q.busy[lane] = len(taken) > 0; q.busy == [batchConnections]bool{} {
+	if q.busy[slot] = len(taken) > 0; q.busy == [batchConnections]bool{} {
 		delete(b.queues, address)
 	}
 	return taken
 }
 
-func (b *batcher[K, Q]) exchange(address string, lane int, calls []call[K, Q]) {
+func (b *batcher[K, Q]) exchange(address string, slot int, calls []call[K, Q]) {
 	entries := make([]Q, len(calls))
 	for i, c := range calls {
 		entries[i] = c.entry
@@ -136,7 +136,7 @@ func (b *batcher[K, Q]) exchange(address string, lane int, calls []call[K, Q]) {
 	ctx, cancel := context.WithTimeout(b.ctx, batchTimeout)
 	defer cancel()
 	var results map[K]partitionCodes
-	response, err := b.send(ctx, address, b.name+"-"+strconv.Itoa(lane), b.encode(entries))
+	response, err := b.send(ctx, address, b.name+"-"+strconv.Itoa(slot), b.encode(entries))
 	if err == nil {
 		results, err = b.decode(response)
 	} else {

@@ -19,10 +19,12 @@ import (
 
 var errNoLeader = errors.New("the partition has no leader")
 
+type markerBatcher = batcher[int64, kmsg.WriteTxnMarkersRequestMarker]
+
 // markerSender writes transaction markers to the leaders of their partitions.
 type markerSender struct {
 	// again has its own connections, so that a partition that is stuck does not keep delaying the first attempts of others.
-	first, again *batcher[int64, kmsg.WriteTxnMarkersRequestMarker]
+	first, again *markerBatcher
 	logger       *slog.Logger
 	metrics      *TransactionMetrics
 	warnings     rate.Sometimes
@@ -52,17 +54,13 @@ type delivery struct {
 func (s *markerSender) deliver(ctx context.Context, marker txn.Marker, epoch func() ident.Epoch, written func()) {
 	d := &delivery{markerSender: s, ctx: ctx, marker: marker, epoch: epoch, written: written, started: time.Now()}
 	d.remaining.Store(int64(len(marker.Partitions)))
-	d.send(marker.Partitions, minBackoff)
+	d.send(s.first, marker.Partitions, minBackoff)
 }
 
 // send makes one attempt for some of the partitions. backoff is the pause before the next.
-func (d *delivery) send(partitions []txn.Partition, backoff time.Duration) {
+func (d *delivery) send(batcher *markerBatcher, partitions []txn.Partition, backoff time.Duration) {
 	if d.ctx.Err() != nil {
 		return
-	}
-	batcher := d.again
-	if backoff == minBackoff {
-		batcher = d.first
 	}
 	image, byAddress, deleted := batcher.image(), map[string][]txn.Partition{}, 0
 	for _, p := range partitions {
@@ -118,7 +116,7 @@ func (d *delivery) retry(partitions []txn.Partition, cause error, backoff time.D
 				"transactionalId", d.marker.ID, "topic", partitions[0].Topic, "index", partitions[0].Index, "error", cause)
 		})
 	}
-	time.AfterFunc(backoff, func() { d.send(partitions, min(2*backoff, maxBackoff)) })
+	time.AfterFunc(backoff, func() { d.send(d.again, partitions, min(2*backoff, maxBackoff)) })
 }
 
 func (d *delivery) finish(partitions int) {

@@ -106,7 +106,7 @@ func newTransactionFilter(req *wire.Request) (transactionFilter, bool) {
 	return f, err == nil
 }
 
-// selects applies all filters but the pattern, which is too expensive for a shard's lock, and the client's ACLs.
+// selects applies the client's ACLs and all filters but the pattern, which is too expensive for a shard's lock.
 func (f transactionFilter) selects(d txn.Description, now txn.Time) bool {
 	return (len(f.states) == 0 || f.states[d.State]) && (len(f.producers) == 0 || f.producers[d.Producer.ID]) &&
 		(f.durationMillis < 0 || now.WallMillis-d.StartMillis > f.durationMillis) && strings.HasPrefix(d.ID, f.prefix) &&

@@ -249,6 +249,7 @@ func (m *Manager) openReplica(o *opening, progress func(bytes int64) error) (*Re
 			LowerCheckpoints: func(recoveryPoint, logStart ident.Offset) error {
 				return m.checkpoints.Lower(o.topic, o.id.Index, recoveryPoint, logStart)
 			},
+			CoordinatorLog:        o.topic == coordinatortopic.Offsets,
 			IndexAborts:           coordinatortopic.TransactionsFromKafka(m.Image()),
 			Progress:              progress,
 			ProducerBudget:        m.producerBudget(),
