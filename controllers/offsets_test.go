@@ -13,16 +13,15 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
-var _ = Describe("The offsets topic", func() {
-	const offsets = "__consumer_offsets"
+var _ = DescribeTableSubtree("A coordinator's topic", func(topic, summary string) {
 	var f *fixture
 	BeforeEach(func(ctx SpecContext) { f = newFixture(ctx) })
 	create := func(assignments ...[]int32) {
-		f.cluster.MakeTopic(cluster.NewTopic{Name: offsets, Assignments: assignments, Configs: map[string]string{"cleanup.policy": "compact"}})
+		f.cluster.MakeTopic(cluster.NewTopic{Name: topic, Assignments: assignments, Configs: map[string]string{"cleanup.policy": "compact"}})
 	}
 	assignments := func(n int32) (all [][]ident.NodeID) {
 		for index := range n {
-			all = append(all, f.replicasOf(offsets, index))
+			all = append(all, f.replicasOf(topic, index))
 		}
 		return all
 	}
@@ -52,31 +51,31 @@ var _ = Describe("The offsets topic", func() {
 		Expect(f.calls("reassign")).To(BeEmpty(), "broker 3 is still starting")
 
 		start(3, "c")
-		f.eventuallyProgress(ctx, hwv1alpha1.ReasonRebalancing, "raising the replication factor of __consumer_offsets to 3: waiting for the reassignments")
+		f.eventuallyProgress(ctx, hwv1alpha1.ReasonRebalancing, "raising the replication factor of "+topic+" to 3: waiting for the reassignments")
 		f.cluster.StartOperator(func() {
 			f.settle(ctx)
-			Expect(f.getSet(ctx).Status.Progress).To(Equal("Replicating offsets"))
+			Expect(f.getSet(ctx).Status.Progress).To(Equal(summary))
 		})
 		f.settle(ctx)
 		Expect(f.calls("reassign")).To(HaveLen(2))
 
-		f.reassignUntil(ctx, offsets, hwv1alpha1.ReasonSettled)
+		f.reassignUntil(ctx, topic, hwv1alpha1.ReasonSettled)
 		Expect(assignments(6)).To(HaveEach(ConsistOf(nodes(0, 2, 3))))
 		Expect(f.calls("reassign")).To(HaveLen(6))
-		Expect(events(ctx)).To(ConsistOf("raising the replication factor of __consumer_offsets to 3"))
-		Expect(minISR(ctx)).To(ConsistOf("set the min ISR of __consumer_offsets to 2"))
+		Expect(events(ctx)).To(ConsistOf("raising the replication factor of " + topic + " to 3"))
+		Expect(minISR(ctx)).To(ConsistOf("set the min ISR of " + topic + " to 2"))
 	})
 
 	It("has min ISR 2 only with 3 replicas, and until the spec sets another value", func(ctx SpecContext) {
-		const set, reset = "alter __consumer_offsets: set map[min.insync.replicas:2], remove []", "alter __consumer_offsets: set map[], remove [min.insync.replicas]"
+		set, reset := "alter "+topic+": set map[min.insync.replicas:2], remove []", "alter "+topic+": set map[], remove [min.insync.replicas]"
 		f.start(ctx, nil)
 		create([]int32{0, 1})
-		f.eventuallyProgress(ctx, hwv1alpha1.ReasonRebalancing, "raising the replication factor of __consumer_offsets")
-		f.reassignUntil(ctx, offsets, hwv1alpha1.ReasonSettled)
-		Expect(f.calls("alter " + offsets)).To(Equal([]string{set}))
+		f.eventuallyProgress(ctx, hwv1alpha1.ReasonRebalancing, "raising the replication factor of "+topic)
+		f.reassignUntil(ctx, topic, hwv1alpha1.ReasonSettled)
+		Expect(f.calls("alter " + topic)).To(Equal([]string{set}))
 
 		f.edit(ctx, func(s *spec) { s.Defaults = &hwv1alpha1.Defaults{MinInSyncReplicas: ptr(int32(1))} })
-		Eventually(func() []string { return f.calls("alter " + offsets) }).Should(Equal([]string{set, reset}))
+		Eventually(func() []string { return f.calls("alter " + topic) }).Should(Equal([]string{set, reset}))
 	})
 
 	It("loses its min ISR of 2 with its third replica", func(ctx SpecContext) {
@@ -84,10 +83,10 @@ var _ = Describe("The offsets topic", func() {
 		create([]int32{2, 1, 0})
 		f.settle(ctx)
 		Expect(minISR(ctx)).To(BeEmpty(), "an existing topic is left alone")
-		f.cluster.Commit(&metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: offsets, Name: "min.insync.replicas", Value: ptr("2")})
+		f.cluster.Commit(&metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: topic, Name: "min.insync.replicas", Value: ptr("2")})
 		f.edit(ctx, func(s *spec) { s.Replicas = 2 })
-		f.reassignUntil(ctx, offsets, hwv1alpha1.ReasonSettled)
-		Expect(minISR(ctx)).To(ConsistOf("reset the min ISR of __consumer_offsets to the cluster's default"))
+		f.reassignUntil(ctx, topic, hwv1alpha1.ReasonSettled)
+		Expect(minISR(ctx)).To(ConsistOf("reset the min ISR of " + topic + " to the cluster's default"))
 	})
 
 	It("gains replicas when it was created before all brokers had registered, unless paused, and before a rebalance", func(ctx SpecContext) {
@@ -95,7 +94,7 @@ var _ = Describe("The offsets topic", func() {
 		f.edit(ctx, func(s *spec) { s.Paused = true })
 		f.settle(ctx)
 		create(slices.Repeat([][]int32{{0, 1}}, 4)...)
-		f.eventuallyProgress(ctx, hwv1alpha1.ReasonRollPaused, "raising the replication factor of __consumer_offsets")
+		f.eventuallyProgress(ctx, hwv1alpha1.ReasonRollPaused, "raising the replication factor of "+topic)
 		Expect(f.calls("reassign")).To(BeEmpty())
 
 		f.edit(ctx, func(s *spec) {
@@ -104,7 +103,7 @@ var _ = Describe("The offsets topic", func() {
 		f.settle(ctx)
 		Expect(f.calls("reassign")).To(HaveLen(4))
 		Expect(assignments(4)).To(HaveEach(And(HaveLen(3), ContainElements(nodes(0, 1)))))
-		f.reassignUntil(ctx, offsets, hwv1alpha1.ReasonSettled)
+		f.reassignUntil(ctx, topic, hwv1alpha1.ReasonSettled)
 		Expect(slices.Concat(assignments(4)...)).To(ConsistOf(slices.Repeat(nodes(0, 1, 2, 3), 3)))
 	})
 
@@ -114,23 +113,23 @@ var _ = Describe("The offsets topic", func() {
 		f.settle(ctx)
 		Expect(f.calls("reassign")).To(BeEmpty())
 		f.edit(ctx, func(s *spec) { s.Replicas = 4 })
-		f.reassignUntil(ctx, offsets, hwv1alpha1.ReasonSettled)
+		f.reassignUntil(ctx, topic, hwv1alpha1.ReasonSettled)
 		Expect(assignments(2)).To(HaveEach(ConsistOf(nodes(0, 1, 2, 3))))
 	})
 
 	It("loses replicas in a scale-down only while the remaining ones are in sync", func(ctx SpecContext) {
 		f.start(ctx, nil)
 		create([]int32{2, 1, 0})
-		f.cluster.ISR(offsets, 0, metadata.NoLeaderChange, 2, 1)
+		f.cluster.ISR(topic, 0, metadata.NoLeaderChange, 2, 1)
 		f.edit(ctx, func(s *spec) { s.Replicas = 1 })
-		f.eventuallyProgress(ctx, hwv1alpha1.ReasonScalingDown, "waiting for the other replicas of partition __consumer_offsets-0 to be available and in sync")
+		f.eventuallyProgress(ctx, hwv1alpha1.ReasonScalingDown, "waiting for the other replicas of partition "+topic+"-0 to be available and in sync")
 		Expect(f.calls("reassign")).To(BeEmpty())
 
-		f.cluster.Join(offsets, 0, 0)
-		f.reassignUntil(ctx, offsets, hwv1alpha1.ReasonSettled)
-		Expect(f.calls("reassign")).To(Equal([]string{"reassign __consumer_offsets-0: [1 0]", "reassign __consumer_offsets-0: [0]"}))
+		f.cluster.Join(topic, 0, 0)
+		f.reassignUntil(ctx, topic, hwv1alpha1.ReasonSettled)
+		Expect(f.calls("reassign")).To(Equal([]string{"reassign " + topic + "-0: [1 0]", "reassign " + topic + "-0: [0]"}))
 		Expect(f.calls("unregister")).To(HaveLen(2))
-		Expect(events(ctx)).To(ConsistOf("lowering the replication factor of __consumer_offsets to 1"))
+		Expect(events(ctx)).To(ConsistOf("lowering the replication factor of " + topic + " to 1"))
 	})
 
 	It("keeps its replicas on brokers that another topic keeps", func(ctx SpecContext) {
@@ -138,9 +137,9 @@ var _ = Describe("The offsets topic", func() {
 		create([]int32{0, 1, 2})
 		f.topic("a", []int32{0, 1})
 		f.edit(ctx, func(s *spec) { s.Replicas = 1 })
-		f.reassignUntil(ctx, offsets, hwv1alpha1.ReasonScaleDownBlocked)
+		f.reassignUntil(ctx, topic, hwv1alpha1.ReasonScaleDownBlocked)
 		f.eventuallyProgress(ctx, hwv1alpha1.ReasonScaleDownBlocked, "broker 1 stays because partition a-0 has replication factor 2")
-		Expect(f.replicasOf(offsets, 0)).To(Equal(nodes(0, 1)))
+		Expect(f.replicasOf(topic, 0)).To(Equal(nodes(0, 1)))
 	})
 
 	It("regains its replicas when a scale-down is cancelled", func(ctx SpecContext) {
@@ -149,8 +148,8 @@ var _ = Describe("The offsets topic", func() {
 		f.edit(ctx, func(s *spec) { s.Replicas = 2 })
 		f.eventuallyProgress(ctx, hwv1alpha1.ReasonScalingDown, "waiting for it to delete its replica data")
 		f.edit(ctx, func(s *spec) { s.Replicas = 3 })
-		f.reassignUntil(ctx, offsets, hwv1alpha1.ReasonSettled)
-		Expect(f.replicasOf(offsets, 0)).To(ConsistOf(nodes(0, 1, 2)))
+		f.reassignUntil(ctx, topic, hwv1alpha1.ReasonSettled)
+		Expect(f.replicasOf(topic, 0)).To(ConsistOf(nodes(0, 1, 2)))
 	})
 
 	It("keeps the pod of a deleted PVC until its only copy has been replicated", func(ctx SpecContext) {
@@ -158,13 +157,32 @@ var _ = Describe("The offsets topic", func() {
 		create([]int32{0})
 		replaced := f.replacedSince(ctx)
 		f.deleteClaim(ctx, 0)
-		f.eventuallyProgress(ctx, hwv1alpha1.ReasonVolumeTerminating, "only available in-sync copy of partition __consumer_offsets-0")
+		f.eventuallyProgress(ctx, hwv1alpha1.ReasonVolumeTerminating, "only available in-sync copy of partition "+topic+"-0")
 		f.edit(ctx, func(s *spec) { s.Replicas = 2 })
 		f.startPod(ctx, 1)
-		Eventually(f.replicasOf).WithArguments(offsets, int32(0)).Should(HaveLen(2))
+		Eventually(f.replicasOf).WithArguments(topic, int32(0)).Should(HaveLen(2))
 		f.settle(ctx)
 		Expect(replaced()).To(BeEmpty())
-		f.completeMoves(offsets)
+		f.completeMoves(topic)
 		Eventually(replaced).Should(ConsistOf("logs-0"))
 	})
+}, Entry("of offsets", "__consumer_offsets", "Replicating offsets"), Entry("of transactions", "__transaction_state", "Replicating transactions"))
+
+var _ = It("Both coordinators' topics share the limit on concurrent reassignments", func(ctx SpecContext) {
+	f := newFixture(ctx)
+	f.start(ctx, func(rs *hwv1alpha1.ReplicaSet) {
+		rs.Spec.Reassignment = &hwv1alpha1.ReassignmentSpec{MaxConcurrent: ptr(int32(3))}
+	})
+	topics := []string{"__consumer_offsets", "__transaction_state"}
+	for _, name := range topics {
+		f.cluster.MakeTopic(cluster.NewTopic{Name: name, Assignments: [][]int32{{0}, {1}}})
+	}
+	f.eventuallyProgress(ctx, hwv1alpha1.ReasonRebalancing, "of __consumer_offsets and __transaction_state to 3")
+	f.settle(ctx)
+	Expect(f.calls("reassign")).To(HaveLen(3))
+	Eventually(func() []string {
+		f.completeMoves(topics[0])
+		return f.calls("reassign")
+	}).Should(HaveLen(4))
+	Expect(f.calls("alter __")).To(HaveLen(2))
 })

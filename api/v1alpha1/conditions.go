@@ -232,9 +232,11 @@ const (
 	ReasonPodsOutdated = "PodsOutdated"
 	// ReasonRollBlocked: the next restart would endanger the partition or quorum that the message names.
 	ReasonRollBlocked = "RollBlocked"
-	// ReasonRollStalled: a pod with the current spec cannot start or pass a readiness gate, so no other pod is restarted.
+	// ReasonRollStalled: a pod with the current spec cannot start, cannot pass a readiness gate or does not support the
+	// cluster's transaction.version, so no other pod is restarted.
 	ReasonRollStalled = "RollStalled"
-	// ReasonPodStalled: outside a rolling update, a new pod cannot start, or a pod cannot pass a readiness gate.
+	// ReasonPodStalled: outside a rolling update, a new pod cannot start, or a pod cannot pass a readiness gate or does
+	// not support the cluster's transaction.version.
 	ReasonPodStalled = "PodStalled"
 	// ReasonRollPaused: spec.paused holds back a restart, scale-down, voter change or rebalance.
 	ReasonRollPaused = "RollPaused"
@@ -245,7 +247,7 @@ const (
 	// ReasonVolumeTerminating: a PVC is being deleted, and its data is destroyed when its pod stops.
 	ReasonVolumeTerminating = "VolumeTerminating"
 	// ReasonRebalancing: the operator is reassigning replicas to even out the brokers, or to raise the replication factor
-	// of __consumer_offsets.
+	// of __consumer_offsets or __transaction_state.
 	ReasonRebalancing = "Rebalancing"
 	// ReasonBalanced: a rebalance by replica and leader counts would change little or nothing.
 	ReasonBalanced = "Balanced"

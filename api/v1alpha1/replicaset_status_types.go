@@ -398,6 +398,10 @@ type ReplicaSetStatus struct {
 	// +optional
 	Partitions *PartitionCounts `json:"partitions,omitempty"`
 
+	// transactions shows whether the cluster serves transactions, and at which feature level.
+	// +optional
+	Transactions *TransactionsStatus `json:"transactions,omitempty"`
+
 	// progress summarizes the Progressing condition for kubectl get, such as "Updating 2/6". Do not parse it.
 	// +optional
 	// +kubebuilder:validation:MaxLength=128

@@ -45,6 +45,10 @@ type ReplicaSetSpec struct {
 	// +optional
 	Reassignment *ReassignmentSpec `json:"reassignment,omitempty"`
 
+	// transactions enables transactions in an upgraded cluster, and limits them.
+	// +optional
+	Transactions *TransactionsSpec `json:"transactions,omitempty"`
+
 	// resources sets the compute resources of each node's container. A change starts a rolling update.
 	// +optional
 	Resources *Resources `json:"resources,omitempty"`
@@ -299,7 +303,7 @@ type Defaults struct {
 	ReplicaLagTimeMax *Duration `json:"replicaLagTimeMax,omitempty"`
 
 	// minInSyncReplicas is the minimum ISR size for writes with acks=all to topics that do not set their own. Defaults
-	// to 1, and to 2 for a new __consumer_offsets with 3 replicas.
+	// to 1, and to 2 for a new __consumer_offsets or __transaction_state with 3 replicas.
 	// +optional
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=32

@@ -97,6 +97,7 @@ var rows = []row{
 	{rule: "above the maximum", kind: "Topic", spec: topic + fmt.Sprint("partitions: ", hwv1alpha1.MaxTopicPartitions+1), wantError: "spec.partitions"},
 	{rule: "replication factor is required", kind: "Topic", spec: partition + "partitions: 1", wantError: "replicationFactor: Required"},
 	{rule: "min ISR not above factor", kind: "Topic", spec: topic + "partitions: 1, minInSyncReplicas: 4", wantError: "not exceed replicationFactor"},
+	{rule: "transaction state", kind: "Topic", spec: topic + "partitions: 1, topic: __transaction_state", wantError: "reserved for internal topics"},
 	{rule: "internal topic", kind: "Topic", spec: topic + "partitions: 1, topic: __consumer_offsets", wantError: "reserved for internal topics"},
 	{rule: "name as topic of 250", kind: "Topic", name: strings.Repeat("n", 250), spec: topic + "partitions: 1", wantError: "at most 249 characters"},
 	{rule: "retention size", kind: "Topic", spec: topic + "partitions: 1, retention: {size: 500m}", wantError: "above 0"},

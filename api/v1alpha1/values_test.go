@@ -80,7 +80,14 @@ func TestDurationsAllowDays(t *testing.T) {
 	valueField{"Partition", partition + "index: 1, retention: {time: %s}"}.check(t, "1s 1.5h 7d 1d12h 99999d", malformed, remedy)
 	quorumField("snapshots: {maxInterval: %s}").check(t, "7d 6d24h 168h", malformed+"8d 7d1s", remedy)
 	quorumField("snapshots: {retention: {age: %s}}").check(t, "1m 365d", malformed+"366d 364d25h", remedy)
+	for _, field := range []string{"maxTimeout", "idExpiration"} {
+		valueField{"ReplicaSet", replicaSet + ", transactions: {" + field + ": %s}"}.check(t, "1s 1h 7d 596h 24d20h", malformed+"999ms 24d21h 25d", remedy)
+	}
 	valueField{"ReplicaSet", replicaSet + ", defaults: {replicaLagTimeMax: %s}"}.check(t, "500ms 1h", malformed+"1d", remedy)
+}
+
+func TestTransactionVersionCannotBeLowered(t *testing.T) {
+	valueField{"ReplicaSet", replicaSet + ", transactions: {version: %s}"}.check(t, "2", "-1 0 1 3", "must be 2")
 }
 
 func TestDurationParse(t *testing.T) {

@@ -38,6 +38,7 @@ type Cluster struct {
 	lagging  *cluster.State // what the operator sees instead of state
 	sizes    map[cluster.PartitionRef]int64
 	sizesErr error
+	features map[string][]metadata.SupportedFeature // by address
 
 	notifications int
 }
@@ -50,6 +51,7 @@ func New() *Cluster {
 		open:     map[*connection]struct{}{},
 		lives:    map[ident.NodeID]byte{},
 		tellings: map[ident.NodeID]*telling{},
+		features: map[string][]metadata.SupportedFeature{},
 	}
 	c.facts = c.newBook()
 	return c

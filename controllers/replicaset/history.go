@@ -14,6 +14,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/rebalancing"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/rollout"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/scaledown"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/transactions"
 )
 
 // history is what one reconciliation passes to the next for the same spec. Losing it costs only repeated requests. Each
@@ -31,6 +32,7 @@ type history struct {
 	scaleDown   scaledown.Memory
 	rebalancing rebalancing.Memory
 	balance     rebalancing.BalanceCheck
+	support     transactions.Memory
 	// sizes is shared by scale-downs and rebalances.
 	sizes moves.Sizes
 }

@@ -25,6 +25,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/scaledown"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/status"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/tls"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/transactions"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/volumes"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/voters"
 	"github.com/highwater-io/highwater/controllers/specs"
@@ -138,7 +139,7 @@ func settleCluster(ctx context.Context, api *kube.API, memory *minisr.Memory, sn
 		return nil, voters.Step{}, err
 	}
 	step := voters.Advance(ctx, api.Notes, snap)
-	// The offsets topic falls back to the cluster's default min ISR, so the default changes first.
+	// The coordinators' topics fall back to the cluster's default min ISR, so the default changes first.
 	retry := minisr.Settle(ctx, api.Notes, memory, snap) || offsets.SettleMinISR(ctx, api.Notes, snap)
 	unconfirmed := snap.State.Reach == cluster.Following && !snap.Confirmed()
 	if retry || waiting || unconfirmed || step.Reason != "" {
@@ -169,9 +170,12 @@ func advanceOperations(ctx context.Context, api *kube.API, past *history, snap o
 	disruptions := disruption.Refresh(ctx, api.Notes, &past.disruptions, snap, view)
 	// A reassignment to a deleted volume is cancelled before the rolling update can release that volume.
 	volumes.ProtectOnlyCopies(ctx, api.Notes, snap, view)
+	support := transactions.ReadSupport(ctx, api.Notes, &past.support, snap)
+	versionErr := transactions.Settle(ctx, api, snap, support, outdated)
 	rolled, rollErr := rollout.Advance(ctx, api, &past.rollout, rollout.Input{
 		Snapshot: snap, View: view, Disruptions: disruptions,
 		Template: template, Outdated: outdated, Removable: plan.Removable, ConfigCurrent: config.Current,
+		TooOld: support.Below(snap.TransactionVersion()),
 	})
 	// Replicas move after the rolling update has chosen its next nodes, so that none moves to a broker about to stop.
 	scaled, scaleErr := scaledown.Advance(ctx, api, &past.scaleDown, &past.sizes, scaledown.Input{
@@ -181,7 +185,7 @@ func advanceOperations(ctx context.Context, api *kube.API, past *history, snap o
 	raising := offsets.RaiseFactor(ctx, api.Notes, moves.Pool{Snapshot: snap, View: view, Disruptions: disruptions, Removable: plan.Removable})
 	// A rebalance only optimizes, so it waits for all of the above.
 	rebalanced := rebalancing.Advance(ctx, api.Notes, &past.rebalancing, &past.sizes, rebalancing.Input{
-		Snapshot: snap, View: view, Disruptions: disruptions, Outdated: outdated, RaisingOffsets: raising,
+		Snapshot: snap, View: view, Disruptions: disruptions, Outdated: outdated, Replicating: raising,
 	})
 
 	volumes.ReportTerminating(api.Notes, snap, view, rolled.Awaits)
@@ -194,5 +198,5 @@ func advanceOperations(ctx context.Context, api *kube.API, past *history, snap o
 		disruptions:   disruptions,
 		irreplaceable: rolled.Irreplaceable,
 		emptied:       scaledown.EmptiedBrokers(snap, view, plan, disruptions),
-	}, errors.Join(rollErr, scaleErr, warnErr)
+	}, errors.Join(versionErr, rollErr, scaleErr, warnErr)
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/yaml"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -21,6 +22,13 @@ type nodeConfig struct {
 	Snapshots *nodeSnapshots `json:"snapshots,omitempty"`
 	// Reassignment is left out where the spec sets no limit, for the same reason.
 	Reassignment *nodeReassignment `json:"reassignment,omitempty"`
+	// Transactions is left out where the spec sets no limit, for the same reason.
+	Transactions nodeTransactions `json:"transactions,omitzero"`
+}
+
+type nodeTransactions struct {
+	MaxTimeout   hwv1alpha1.Duration `json:"maxTimeout,omitempty"`
+	IDExpiration hwv1alpha1.Duration `json:"idExpiration,omitempty"`
 }
 
 type nodeReassignment struct {
@@ -46,7 +54,7 @@ type voterConfig struct {
 
 type nodeDefaults struct {
 	ReplicaLagTimeMax string `json:"replicaLagTimeMax"`
-	// MinInSyncReplicas is left out unless the spec sets it, because the offsets topic has its own default.
+	// MinInSyncReplicas is left out unless the spec sets it, because the coordinators' topics have their own default.
 	MinInSyncReplicas int32 `json:"minInSyncReplicas,omitempty"`
 	// Flush is left out when it is what nodes do anyway: a node refuses fields that it does not know, and one of an
 	// older image shall start.
@@ -79,6 +87,9 @@ func ConfigMap(rs *hwv1alpha1.ReplicaSet, clusterID ident.UUID, voters []Identit
 	content.Snapshots = snapshots(rs.Spec.Quorum.Snapshots)
 	if r := rs.Spec.Reassignment; r != nil && r.MaxBytesPerSecond != nil {
 		content.Reassignment = &nodeReassignment{r.MaxBytesPerSecond.Value()}
+	}
+	if t := rs.Spec.Transactions; t != nil {
+		content.Transactions = nodeTransactions{nodeDuration(ptr.Deref(t.MaxTimeout, "")), nodeDuration(ptr.Deref(t.IDExpiration, ""))}
 	}
 	for _, v := range voters {
 		content.Voters = append(content.Voters, voterConfig{

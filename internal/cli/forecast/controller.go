@@ -27,6 +27,7 @@ func newController(image *metadata.Image, defaultMinISR int32) (*activeControlle
 	core, err := controller.New(controller.Config{
 		Random:          rand.NewPCG(1, 1), //nolint:gosec // a plan must be repeatable
 		BalanceInterval: -1,
+		Transactions:    true,
 		TopicDefaults:   minISRDefaults(defaultMinISR),
 	})
 	if err != nil {

@@ -17,6 +17,7 @@ const (
 	CreateTopic     Action = "CreateTopic"
 	AddPartitions   Action = "AddPartitions"
 	AlterConfigs    Action = "AlterConfigs"
+	UpdateFeatures  Action = "UpdateFeatures"
 	Reassign        Action = "Reassign"
 )
 

@@ -30,7 +30,7 @@ func evaluate(o *observed) *Report {
 	r := &Report{
 		Namespace: o.rs.Namespace, Name: o.rs.Name, ObservedAt: o.now, Health: Healthy, Live: o.metadata != nil,
 		ClusterID: status.ClusterID, Quorum: quorum(o), Operations: operations(o.rs), Rejected: rejections(o), Nodes: []Node{},
-		Listeners: status.Listeners, Security: security(o.rs),
+		Listeners: status.Listeners, Security: security(o.rs), Transactions: status.Transactions,
 	}
 	if len(status.Listeners) > 0 {
 		r.Bootstrap = status.Listeners[0].Bootstrap

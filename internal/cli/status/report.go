@@ -34,6 +34,8 @@ type Report struct {
 	Bootstrap string                      `json:"bootstrap,omitempty"`
 	Listeners []hwv1alpha1.ListenerStatus `json:"listeners,omitempty"`
 	Security  Security                    `json:"security"`
+	// Transactions is from the ReplicaSet's status. It is nil if the operator has not reported it.
+	Transactions *hwv1alpha1.TransactionsStatus `json:"transactions,omitempty"`
 	// Problems are the reasons why the ReplicaSet is not Healthy, the most severe first.
 	Problems []string `json:"problems,omitempty"`
 	// Notes qualify the report and do not affect Health.

@@ -145,7 +145,7 @@ spec:
                   minInSyncReplicas:
                     description: |-
                       minInSyncReplicas is the minimum ISR size for writes with acks=all to topics that do not set their own. Defaults
-                      to 1, and to 2 for a new __consumer_offsets with 3 replicas.
+                      to 1, and to 2 for a new __consumer_offsets or __transaction_state with 3 replicas.
                     format: int32
                     maximum: 32
                     minimum: 1
@@ -3118,6 +3118,56 @@ spec:
                 - message: 'tls.secrets excludes tls.clusterCA and tls.certificateLifetime:
                     the issuer of those Secrets controls both'
                   rule: '!has(self.secrets) || !has(self.clusterCA) && !has(self.certificateLifetime)'
+              transactions:
+                description: transactions enables transactions in an upgraded cluster,
+                  and limits them.
+                minProperties: 1
+                properties:
+                  idExpiration:
+                    description: |-
+                      idExpiration is how long an unused transactional id is kept (transactional.id.expiration.ms). Defaults to 7d. A
+                      change applies within about 2 minutes, without a restart.
+                    maxLength: 32
+                    minLength: 2
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'transactions.idExpiration must be between 1s and 596h:
+                        write a duration like 90m, 7d or 1d12h (units: ms, s, m, h
+                        and whole days d)'
+                      rule: 'self != '''' && self.matches(''^([0-9]{1,5}d)?([0-9]+([.][0-9]+)?(ms|s|m|h))*$'')
+                        && duration(self.replace(''d'', ''h'')) >= duration(''1s'')
+                        && duration(self.replace(''d'', ''h'')).getSeconds() + (self.contains(''d'')
+                        ? int(self.split(''d'')[0]) : 0) * 23 * 3600 <= 596 * 3600'
+                  maxTimeout:
+                    description: |-
+                      maxTimeout is the longest transaction timeout that a producer may request (transaction.max.timeout.ms). Defaults
+                      to 15m; Flink requests 1h by default. A change applies within about 2 minutes, without a restart.
+                    maxLength: 32
+                    minLength: 2
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'transactions.maxTimeout must be between 1s and 596h:
+                        write a duration like 90m, 7d or 1d12h (units: ms, s, m, h
+                        and whole days d)'
+                      rule: 'self != '''' && self.matches(''^([0-9]{1,5}d)?([0-9]+([.][0-9]+)?(ms|s|m|h))*$'')
+                        && duration(self.replace(''d'', ''h'')) >= duration(''1s'')
+                        && duration(self.replace(''d'', ''h'')).getSeconds() + (self.contains(''d'')
+                        ? int(self.split(''d'')[0]) : 0) * 23 * 3600 <= 596 * 3600'
+                  version:
+                    description: |-
+                      version is the level of the feature transaction.version, and must be 2. New clusters start at that level. In a
+                      cluster that 0.2.0 or earlier created, setting it enables transactions once every node supports them, without a
+                      restart. Those releases can then no longer run the cluster. Removing the field leaves the level as it is.
+                    format: int32
+                    maximum: 2147483647
+                    minimum: -2147483648
+                    type: integer
+                    x-kubernetes-validations:
+                    - message: 'transactions.version must be 2: omit it to leave the
+                        level as it is; it cannot be lowered, because earlier releases
+                        would expose aborted records'
+                      rule: self == 2
+                type: object
               updateStrategy:
                 description: updateStrategy configures rolling updates.
                 properties:
@@ -3852,6 +3902,25 @@ spec:
                     type: string
                 required:
                 - stage
+                type: object
+              transactions:
+                description: transactions shows whether the cluster serves transactions,
+                  and at which feature level.
+                properties:
+                  enabled:
+                    description: enabled is true if clients can use transactions.
+                    type: boolean
+                  version:
+                    description: |-
+                      version is the level of the feature transaction.version in the committed metadata. At 0, transactions are enabled
+                      only if the topic __transaction_state exists, as in data directories from Apache Kafka.
+                    format: int32
+                    maximum: 2147483647
+                    minimum: -2147483648
+                    type: integer
+                required:
+                - enabled
+                - version
                 type: object
               volumes:
                 description: volumes describes the bound volumes, which limit how

@@ -31,7 +31,7 @@ func Ensure(ctx context.Context, api *kube.API, keys *tokenkeys.Source, snap obs
 		exists, err := hasConfigMap(ctx, api, snap.RS)
 		return Result{Exists: exists}, err
 	}
-	wanted, err := specs.ConfigMap(snap.RS, snap.ClusterID, voters)
+	wanted, err := specs.ConfigMap(applicableSpec(snap), snap.ClusterID, voters)
 	if err != nil {
 		return Result{}, err
 	}
@@ -44,6 +44,21 @@ func Ensure(ctx context.Context, api *kube.API, keys *tokenkeys.Source, snap obs
 	})
 	_, rejected := api.Rejected(findings.Update, wanted)
 	return Result{Exists: exists, Current: exists && !rejected}, err
+}
+
+// applicableSpec returns the ReplicaSet without spec.transactions while nodes of an earlier release may have to start,
+// because they reject those settings. A cluster that has not started yet will be created with transactions.
+func applicableSpec(snap observed.Snapshot) *hwv1alpha1.ReplicaSet {
+	started := snap.Transactions() != nil
+	for _, claim := range snap.Claims {
+		started = started || claim.Formatted
+	}
+	if !started || snap.TransactionVersion() > 0 {
+		return snap.RS
+	}
+	rs := *snap.RS
+	rs.Spec.Transactions = nil
+	return &rs
 }
 
 // hasConfigMap reports whether the nodes' ConfigMap exists, whatever its content.

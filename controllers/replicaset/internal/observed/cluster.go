@@ -36,6 +36,8 @@ type Cluster struct {
 	Book        *cluster.FactBook
 	// CertificateReports is nil for a custom connection without them, whose nodes count as up to date.
 	CertificateReports cluster.CertificateReports
+	// Features is nil for a custom connection without them.
+	Features cluster.Features
 }
 
 // ReadCluster reads the metadata, and waits up to confirmTimeout for the quorum leader to confirm it.
@@ -43,6 +45,7 @@ func ReadCluster(ctx context.Context, connection cluster.Connection) Cluster {
 	c := Cluster{Admin: connection.Admin(), Book: connection.Facts()}
 	c.State, c.Quorum = confirmState(ctx, connection)
 	c.CertificateReports, _ = connection.(cluster.CertificateReports)
+	c.Features, _ = connection.(cluster.Features)
 	var supported bool
 	if c.Maintenance, supported = cluster.MaintenanceOf(connection); !supported {
 		c.Maintenance = NoMaintenance{}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 
@@ -18,44 +19,52 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
-// raisingOffsets is the value of status.progress while the factor is too low.
-const raisingOffsets = "Replicating offsets"
+var topics = []string{coordinatortopic.Offsets, coordinatortopic.Transactions}
 
-// RaiseFactor adds replicas to the offsets topic, and reports whether that is still in progress.
-func RaiseFactor(ctx context.Context, notes *findings.Log, pool moves.Pool) (active bool) {
+// summaries has the value of status.progress while the factor of a topic is too low.
+var summaries = map[string]string{coordinatortopic.Offsets: "Replicating offsets", coordinatortopic.Transactions: "Replicating transactions"}
+
+// Manages reports whether a topic's replication factor follows the size of the cluster.
+func Manages(topic string) bool { return slices.Contains(topics, topic) }
+
+// RaiseFactor adds replicas to the topics. It names those that still have too few, or returns "".
+func RaiseFactor(ctx context.Context, notes *findings.Log, pool moves.Pool) (names string) {
 	snap := pool.Snapshot
 	factor := min(coordinatortopic.ReplicationFactor, int(snap.RS.Spec.Replicas))
 	if snap.State.Image == nil {
 		// An operator that has just started must not report the ReplicaSet as settled.
-		if c := meta.FindStatusCondition(snap.RS.Status.Conditions, hwv1alpha1.ReplicaSetProgressing); c != nil && snap.RS.Status.Progress == raisingOffsets {
-			notes.Report(hwv1alpha1.ReasonRebalancing, raisingOffsets, "%s", c.Message)
+		c, summary := meta.FindStatusCondition(snap.RS.Status.Conditions, hwv1alpha1.ReplicaSetProgressing), snap.RS.Status.Progress
+		if c != nil && slices.ContainsFunc(topics, func(topic string) bool { return summaries[topic] == summary }) {
+			notes.Report(hwv1alpha1.ReasonRebalancing, summary, "%s", c.Message)
 		}
-		return false
+		return ""
 	}
+	low := slices.DeleteFunc(slices.Clone(topics), func(topic string) bool { return !below(snap.State.Image, topic, factor) })
 	// A scale-down goes first, because it reassigns the same partitions.
-	if len(pool.Removable) > 0 || !offsetsBelow(snap.State.Image, factor) {
-		return false
+	if len(pool.Removable) > 0 || len(low) == 0 {
+		return ""
 	}
+	names = strings.Join(low, " and ")
 	if snap.RS.Spec.Paused {
-		notes.ReportPaused("raising the replication factor of " + coordinatortopic.Offsets)
-		return true
+		notes.ReportPaused("raising the replication factor of " + names)
+		return names
 	}
 	planned, activity := planGrowth(pool, factor)
-	if err := raiseOffsetsMinISR(ctx, notes, snap, planned); err != nil {
+	if err := raiseMinISR(ctx, notes, snap, planned); err != nil {
 		activity = "failed to " + findings.ErrorText(err)
 	} else if err := moves.Start(ctx, pool.Snapshot.Admin, planned); err != nil {
 		activity = "a reassignment failed: " + findings.ErrorText(err)
-	} else if len(planned) > 0 {
-		announceFactor(notes, pool.Snapshot.RS, "raising", factor)
+	} else {
+		announceFactor(notes, pool.Snapshot.RS, planned, "raising", factor)
 	}
-	notes.Report(hwv1alpha1.ReasonRebalancing, raisingOffsets, "raising the replication factor of %s to %d: %s", coordinatortopic.Offsets, factor, activity)
+	notes.Report(hwv1alpha1.ReasonRebalancing, summaries[low[0]], "raising the replication factor of %s to %d: %s", names, factor, activity)
 	notes.RecheckAfter(findings.BlockedPoll)
-	return true
+	return names
 }
 
-// offsetsBelow reports whether a partition of the offsets topic has fewer established replicas than factor.
-func offsetsBelow(image *metadata.Image, factor int) bool {
-	if topic, exists := image.Topic(coordinatortopic.Offsets); exists {
+// below reports whether a partition of a topic has fewer established replicas than factor.
+func below(image *metadata.Image, name string, factor int) bool {
+	if topic, exists := image.Topic(name); exists {
 		for _, p := range topic.Partitions() {
 			if len(p.Replicas)-len(p.Adding) < factor {
 				return true
@@ -79,7 +88,7 @@ func planGrowth(pool moves.Pool, factor int) (planned []rebalance.Move, activity
 	}
 	receives := func(id int32) bool { return id < snap.RS.Spec.Replicas && pool.CanReceive(id) }
 	planned = rebalance.Grow(moves.PlacementInput(snap, nil, receives, func(r gate.Replica) bool {
-		return r.Topic != coordinatortopic.Offsets || r.Reassigning() || r.UnderReplicated() || r.Leader == ident.NoNode
+		return !Manages(r.Topic) || r.Reassigning() || r.UnderReplicated() || r.Leader == ident.NoNode
 	}), factor, moves.FreeSlots(snap, moves.AnyReplica))
 	if len(planned) == 0 && moves.Reassigning(snap.State.Image, moves.AnyReplica) == 0 {
 		return nil, "waiting for more brokers to be available and in sync"
@@ -87,13 +96,13 @@ func planGrowth(pool moves.Pool, factor int) (planned []rebalance.Move, activity
 	return planned, "waiting for the reassignments in progress"
 }
 
-// ExceedsRemaining reports whether a partition of the offsets topic has more replicas than the scale-down leaves brokers.
+// ExceedsRemaining reports whether a partition of a managed topic has more replicas than the scale-down leaves brokers.
 func ExceedsRemaining(pool moves.Pool, r gate.Replica) bool {
-	return r.Topic == coordinatortopic.Offsets && moves.OwnFactor(r.Partition, pool.Snapshot.Brokers()) > pool.Remaining()
+	return Manages(r.Topic) && moves.OwnFactor(r.Partition, pool.Snapshot.Brokers()) > pool.Remaining()
 }
 
-// planShrink returns the reassignments that drop a surplus broker's replicas of the offsets topic. They take
-// effect immediately, so every other replica must have all committed offsets and must not be about to lose them.
+// planShrink returns the reassignments that drop a surplus broker's replicas of the topics. They take effect
+// immediately, so every other replica must have all committed records and must not be about to lose them.
 func planShrink(pool moves.Pool, broker ident.NodeID) []rebalance.Move {
 	if !slices.ContainsFunc(pool.View.Hosted(broker), func(r gate.Replica) bool { return ExceedsRemaining(pool, r) }) {
 		return nil
@@ -110,21 +119,30 @@ func planShrink(pool moves.Pool, broker ident.NodeID) []rebalance.Move {
 func LowerFactor(ctx context.Context, notes *findings.Log, pool moves.Pool, broker ident.NodeID) (dropped bool, err error) {
 	planned := planShrink(pool, broker)
 	// With 2 replicas, min ISR 2 would stop commits whenever a broker restarts.
-	if slices.ContainsFunc(planned, func(m rebalance.Move) bool { return len(m.Replicas) < coordinatortopic.ReplicationFactor }) {
-		if err := resetOffsetsMinISR(ctx, notes, pool.Snapshot); err != nil {
+	for _, topic := range topicsOf(planned, func(replicas int) bool { return replicas < coordinatortopic.ReplicationFactor }) {
+		if err := resetMinISR(ctx, notes, pool.Snapshot, topic); err != nil {
 			return false, err
 		}
 	}
 	if err := moves.Start(ctx, pool.Snapshot.Admin, planned); err != nil || len(planned) == 0 {
 		return false, err
 	}
-	announceFactor(notes, pool.Snapshot.RS, "lowering", pool.Remaining())
+	announceFactor(notes, pool.Snapshot.RS, planned, "lowering", pool.Remaining())
 	return true, nil
 }
 
-func announceFactor(notes *findings.Log, rs *hwv1alpha1.ReplicaSet, action string, factor int) {
-	notes.Emit(report.Event{
-		Reason: hwv1alpha1.EventOffsetsFactorChanging, Key: fmt.Sprintf("%d/offsets/%s/%d", rs.Generation, action, factor),
-		Message: fmt.Sprintf("%s the replication factor of %s to %d", action, coordinatortopic.Offsets, factor),
+// topicsOf returns the topics that have a move to a matching number of replicas.
+func topicsOf(planned []rebalance.Move, match func(replicas int) bool) []string {
+	return slices.DeleteFunc(slices.Clone(topics), func(topic string) bool {
+		return !slices.ContainsFunc(planned, func(m rebalance.Move) bool { return m.Topic == topic && match(len(m.Replicas)) })
 	})
+}
+
+func announceFactor(notes *findings.Log, rs *hwv1alpha1.ReplicaSet, planned []rebalance.Move, action string, factor int) {
+	for _, topic := range topicsOf(planned, func(int) bool { return true }) {
+		notes.Emit(report.Event{
+			Reason: hwv1alpha1.EventOffsetsFactorChanging, Key: fmt.Sprintf("%d/%s/%s/%d", rs.Generation, topic, action, factor),
+			Message: fmt.Sprintf("%s the replication factor of %s to %d", action, topic, factor),
+		})
+	}
 }

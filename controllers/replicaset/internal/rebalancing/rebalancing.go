@@ -14,7 +14,6 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/moves"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/internal/assignment/rebalance"
-	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/internal/operator/gate"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -26,8 +25,8 @@ type Input struct {
 	Disruptions disruption.Records
 	// Outdated lists the nodes that a rolling update has yet to restart.
 	Outdated []int32
-	// RaisingOffsets is true while the offsets topic has too few replicas.
-	RaisingOffsets bool
+	// Replicating names the coordinators' topics that have too few replicas, or is empty.
+	Replicating string
 }
 
 // Memory is what Advance keeps between reconciliations. The zero value is ready for use.
@@ -96,8 +95,8 @@ func (o *operation) rebalanceStep(ctx context.Context, unelected int) string {
 		return "waiting for a quorum leader"
 	case len(snap.Surplus) > 0 || len(o.Disruptions.All()) > 0 || len(o.Outdated) > 0:
 		return "waiting for the restart or scale-down in progress"
-	case o.RaisingOffsets:
-		return "waiting for the new replicas of " + coordinatortopic.Offsets
+	case o.Replicating != "":
+		return "waiting for the new replicas of " + o.Replicating
 	}
 	own := snap.Brokers()
 	for _, id := range slices.Sorted(maps.Keys(own)) {

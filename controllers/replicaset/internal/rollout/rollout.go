@@ -28,6 +28,8 @@ type Input struct {
 	Removable []int32
 	// ConfigCurrent means that a node that starts now reads the current configuration.
 	ConfigCurrent bool
+	// TooOld lists the nodes that run a release without support for the cluster's transaction.version.
+	TooOld []int32
 }
 
 // Result is valid even if Advance returns an error.
@@ -68,6 +70,9 @@ type operation struct {
 func (o *operation) advance(ctx context.Context) error {
 	snap := o.Snapshot
 	plan := o.rollPlan()
+	if o.reportTooOld(plan) {
+		return nil
+	}
 	step := roll.Next(plan, o.View.Gate)
 	if step.Stop == nil && step.Await == nil && step.Blocked == nil {
 		o.reportStalled(plan)

@@ -35,6 +35,22 @@ func (o *operation) reportStalled(plan roll.Plan) bool {
 	if problem == "" {
 		problem, remedy = o.unmetGate(plan)
 	}
+	return o.stall(problem, remedy)
+}
+
+// reportTooOld reports a pod that has the current spec and a release that is too old for the cluster. Such a voter becomes
+// ready, but a broker cannot register, so the rolling update must stop before it reaches one.
+func (o *operation) reportTooOld(plan roll.Plan) bool {
+	ids := nodeIDs(plan, func(n roll.Node) bool { return !n.Replace && slices.Contains(o.TooOld, int32(n.ID)) })
+	if len(ids) == 0 {
+		return false
+	}
+	return o.stall(fmt.Sprintf("pod %s runs a release that does not support the cluster's transaction.version %d", o.Snapshot.Pods[ids[0]].Name, o.Snapshot.TransactionVersion()),
+		"set spec.image to a release with transactions, because they cannot be disabled")
+}
+
+// stall reports whether there is a problem.
+func (o *operation) stall(problem, remedy string) bool {
 	switch {
 	case problem == "":
 		return false

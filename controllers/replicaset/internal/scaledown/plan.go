@@ -6,7 +6,7 @@ import (
 
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/moves"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
-	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/offsets"
 )
 
 // Plan divides the surplus brokers into those that can be removed and those that must stay.
@@ -47,12 +47,12 @@ func PlanOf(snap observed.Snapshot) (plan Plan) {
 	return plan
 }
 
-// highestFactor returns the partition with the most replicas on this ReplicaSet's brokers. It ignores the offsets topic,
-// whose factor a scale-down lowers.
+// highestFactor returns the partition with the most replicas on this ReplicaSet's brokers. It ignores the coordinators'
+// topics, whose factor a scale-down lowers.
 func highestFactor(snap observed.Snapshot) (factor int, partition string) {
 	own := snap.Brokers()
 	for topic := range snap.State.Image.Topics() {
-		if topic.Name == coordinatortopic.Offsets {
+		if offsets.Manages(topic.Name) {
 			continue
 		}
 		for index, p := range topic.Partitions() {

@@ -27,7 +27,25 @@ func events(in Input, before, after *hwv1alpha1.ReplicaSetStatus) []report.Event
 		at = fmt.Sprintf("%d/%d", before.AsOf.Epoch, before.AsOf.Offset)
 	}
 	return slices.Concat(quorumEvents(before.Quorum, after.Quorum), voterEvents(before.Quorum, after.Quorum, at), nodeEvents(in, before, after, at),
-		logDirEvents(before, after, in.Offline, at), installEvents(before, after, in.Metadata))
+		logDirEvents(before, after, in.Offline, at), installEvents(before, after, in.Metadata), transactionEvents(before.Transactions, after.Transactions, at))
+}
+
+// transactionEvents reports a change of the feature level. The first level that the operator reads is not a change.
+func transactionEvents(before, after *hwv1alpha1.TransactionsStatus, at string) []report.Event {
+	if before == nil || after == nil || before.Version == after.Version {
+		return nil
+	}
+	event := report.Event{
+		Reason: hwv1alpha1.EventTransactionVersionChanged, Warning: after.Version < before.Version, Key: fmt.Sprintf("%d/%s", after.Version, at),
+		Message: fmt.Sprintf("transaction.version changed from %d to %d", before.Version, after.Version),
+	}
+	switch {
+	case before.Version == 0:
+		event.Message += "; transactions are enabled, and releases without them can no longer run this cluster"
+	case after.Version == 0 && after.Enabled:
+		event.Message += "; releases without transactions can now join and would expose aborted records, so set spec.transactions.version to 2"
+	}
+	return []report.Event{event}
 }
 
 func quorumEvents(before, after *hwv1alpha1.QuorumStatus) []report.Event {

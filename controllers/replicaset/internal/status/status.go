@@ -66,6 +66,7 @@ func Compute(in Input) hwv1alpha1.ReplicaSetStatus {
 		Nodes:              nodesOf(in),
 		Quorum:             quorumStatus(in),
 		Partitions:         before.Partitions,
+		Transactions:       in.Transactions(),
 		AsOf:               before.AsOf,
 		Disruptions:        in.Operations.Disruptions,
 		Rollout:            in.Operations.Rollout,

@@ -1,0 +1,25 @@
+package observed
+
+import (
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+// Transactions returns the state of transactions in the metadata, or the stored one until the cluster's first records
+// have been read. It is nil if neither is known.
+func (snap Snapshot) Transactions() *hwv1alpha1.TransactionsStatus {
+	image := snap.State.Image
+	if image == nil || image.Feature(metadata.FeatureMetadataVersion) == 0 {
+		return snap.RS.Status.Transactions
+	}
+	return &hwv1alpha1.TransactionsStatus{Enabled: coordinatortopic.TransactionsEnabled(image), Version: int32(image.Feature(metadata.FeatureTransaction))}
+}
+
+// TransactionVersion returns the level of transaction.version, or 0 if it is not known.
+func (snap Snapshot) TransactionVersion() int32 {
+	if t := snap.Transactions(); t != nil {
+		return t.Version
+	}
+	return 0
+}

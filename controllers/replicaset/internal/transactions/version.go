@@ -1,0 +1,79 @@
+package transactions
+
+import (
+	"context"
+	"fmt"
+
+	"sigs.k8s.io/controller-runtime/pkg/log"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+func wantedVersion(rs *hwv1alpha1.ReplicaSet) int32 {
+	if t := rs.Spec.Transactions; t != nil && t.Version != nil {
+		return *t.Version
+	}
+	return 0
+}
+
+// Settle raises transaction.version to the level in the spec, and reports the parts of spec.transactions that are not in
+// force. outdated lists the nodes that a rolling update has yet to restart. Only errors from the API server are returned.
+func Settle(ctx context.Context, api *kube.API, snap observed.Snapshot, support Support, outdated []int32) error {
+	want, current := wantedVersion(snap.RS), snap.TransactionVersion()
+	if t := snap.RS.Spec.Transactions; t != nil && want == 0 && current == 0 && snap.Transactions() != nil {
+		api.Notes.Skip("the limits in spec.transactions do not apply while %s is 0; set spec.transactions.version to 2, or remove them", metadata.FeatureTransaction)
+	}
+	// The pods that replace the outdated ones may run an earlier release. The rolling update is reported meanwhile.
+	if want <= current || len(outdated) > 0 || snap.RS.Status.Rollout != nil {
+		return nil
+	}
+	if snap.Transactions() == nil { // A new cluster starts at the latest level, so a warning would be premature.
+		api.Notes.Report(hwv1alpha1.ReasonSpecNotApplied, "", "spec.transactions.version waits for the cluster's metadata")
+		return nil
+	}
+	why := obstacle(snap, support, want)
+	if why == "" {
+		if err := api.CheckCurrent(ctx); err != nil { // The change cannot be reverted.
+			return err
+		}
+		err := snap.Features.UpgradeFeature(ctx, metadata.FeatureTransaction, int16(want))
+		if err == nil {
+			log.FromContext(ctx).Info("raised "+metadata.FeatureTransaction, "from", current, "to", want)
+			// The ReplicaSet must not settle before its status has the new level.
+			api.Notes.Report(hwv1alpha1.ReasonSpecNotApplied, "", "raising %s to %d", metadata.FeatureTransaction, want)
+			api.Notes.RecheckAfter(findings.ActivePoll)
+			return nil
+		}
+		why = findings.ErrorText(err)
+	}
+	api.Notes.Skip("spec.transactions.version is %d, but %d is still in force: %s", want, current, why)
+	api.Notes.RecheckAfter(findings.BlockedPoll)
+	return nil
+}
+
+// obstacle explains why the level cannot be raised now, or returns "". The controller checks only itself and the brokers.
+func obstacle(snap observed.Snapshot, support Support, want int32) string {
+	if snap.Features == nil {
+		return "the operator's connection to the cluster cannot change feature levels"
+	}
+	if old := support.Below(want); len(old) > 0 {
+		return fmt.Sprintf("nodes %s run a release that does not support it; upgrade spec.image, or remove the field", findings.ListIDs(old))
+	}
+	var unknown []int32
+	for _, node := range snap.Nodes {
+		if _, known := support[node.ID]; !known {
+			unknown = append(unknown, node.ID)
+		}
+	}
+	switch {
+	case len(unknown) > 0:
+		return fmt.Sprintf("waiting for nodes %s to run and report that they support it", findings.ListIDs(unknown))
+	case !snap.Confirmed():
+		return "waiting for a quorum leader"
+	}
+	return ""
+}
