@@ -90,6 +90,7 @@ listener.name.sasl_ssl.scram-sha-512.sasl.jaas.config=org.apache.kafka.common.se
 authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
 super.users=User:ANONYMOUS;User:admin;User:CN=test
 log.retention.hours=720
+transaction.max.timeout.ms=3600000
 log.cleaner.dedupe.buffer.size=1048577
 `, k.addresses["CONTROLLER"], strings.Join(urls, ","), k.dir, password)
 }
@@ -138,9 +139,10 @@ func (k *kafka) populate(ctx context.Context) error {
 	_, internalErr := admin.CreateTopic(ctx, 1, 1, nil, "__strimzi_store_topic")
 	_, describeErr := admin.CreateACLs(ctx, kadm.NewACLs().Allow("User:viewer").Topics("*").ResourcePatternType(kadm.ACLPatternLiteral).Operations(kadm.OpDescribe))
 	_, configsErr := admin.CreateACLs(ctx, kadm.NewACLs().Allow("User:viewer").Topics("orders").ResourcePatternType(kadm.ACLPatternLiteral).Operations(kadm.OpDescribeConfigs))
+	_, transactionErr := admin.CreateACLs(ctx, kadm.NewACLs().Allow("User:viewer").TransactionalIDs("flink-").ResourcePatternType(kadm.ACLPatternPrefixed).Operations(kadm.OpWrite))
 	_, quotaErr := admin.AlterClientQuotas(ctx, []kadm.AlterClientQuotaEntry{{
 		Entity: kadm.ClientQuotaEntity{{Type: "client-id", Name: new("batch")}},
 		Ops:    []kadm.AlterClientQuotaOp{{Key: "producer_byte_rate", Value: 1024}},
 	}})
-	return errors.Join(ordersErr, auditErr, internalErr, describeErr, configsErr, quotaErr)
+	return errors.Join(ordersErr, auditErr, internalErr, describeErr, configsErr, transactionErr, quotaErr)
 }

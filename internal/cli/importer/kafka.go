@@ -50,6 +50,7 @@ func fromKafka(ctx context.Context, client *kgo.Client, selected selection, r *r
 			sources = append(sources, s)
 		}
 	}
+	transactionLimitsFromKafka(ctx, admin, r)
 	r.add(note, "cluster", "records and committed offsets are not copied; use MirrorMaker 2")
 	return sources, nil
 }

@@ -48,6 +48,7 @@ func fromStrimzi(objects []object, selected selection, to target, r *report) ([]
 		case kind == "Kafka" && group == strimziGroup:
 			clusters = append(clusters, o)
 			r.add(note, o.String(), "read only for its topic defaults; write a ReplicaSet to replace it")
+			reportTransactionLimits(o.String(), configTexts(o.mapping("spec", "kafka", "config")), r)
 			if superUsers := o.get("spec", "kafka", "authorization", "superUsers"); superUsers != nil && !to.skipUsers {
 				names, _ := valueText(superUsers)
 				r.add(warning, o.String(), "add its super users (%.200s) to the ReplicaSet's spec.authorization.superUsers, each as User:NAME", names)

@@ -2,6 +2,7 @@ package importer
 
 import (
 	"cmp"
+	"maps"
 	"math"
 	"reflect"
 	"strconv"
@@ -35,16 +36,23 @@ func (clusters strimziClusters) applyDefaults(s *source, r *report) {
 		return
 	}
 	brokers := map[string]string{"num.partitions": "1", "default.replication.factor": "1"}
-	for key, value := range config {
-		if text, err := valueText(value); err == nil {
-			brokers[key] = text
-		}
-	}
+	maps.Copy(brokers, configTexts(config))
 	// An unreadable default is 0, which convert reports as unknown.
 	partitions, _ := count(brokers["num.partitions"])
 	replicationFactor, _ := count(brokers["default.replication.factor"])
 	s.partitions, s.replicationFactor = cmp.Or(s.partitions, partitions), cmp.Or(s.replicationFactor, replicationFactor)
 	s.inherited = topicDefaults(brokers)
+}
+
+// configTexts returns the broker configs of a Kafka resource that have a readable value.
+func configTexts(config map[string]any) map[string]string {
+	texts := map[string]string{}
+	for key, value := range config {
+		if text, err := valueText(value); err == nil {
+			texts[key] = text
+		}
+	}
+	return texts
 }
 
 // coarseSynonyms are the broker configs that set a default in a larger unit, in order of precedence.
