@@ -154,7 +154,7 @@ func matrixCells() (cells []cell) {
 				}
 			}
 			for _, r := range rules {
-				for i, version := range versionsToSend(l.class, key, probes[r.name()].since) {
+				for i, version := range versionsToSend(l.class, key, probes[r.name()]) {
 					c := cell{listener: l, key: key, version: version, probe: r.name()}
 					for _, p := range principalRules {
 						// A listener rejects a principal before it reads the version.
@@ -175,16 +175,24 @@ func matrixCells() (cells []cell) {
 	return cells
 }
 
-// versionsToSend returns the highest and the lowest version that a listener serves. For a key that it does not serve,
-// it returns a version that another listener would accept.
-func versionsToSend(class wire.Listener, key kmsg.Key, since int16) []int16 {
-	if served, ok := wire.TableFor(class).Lookup(key.Int16()); ok {
-		return slices.Compact([]int16{served.Max, max(served.Min, since)})
+// versionsToSend returns the highest and the lowest version that a listener serves. If it serves none that can express
+// the probe, the result is a version that another listener would accept.
+func versionsToSend(class wire.Listener, key kmsg.Key, p probe) []int16 {
+	if versions := servedVersions(class, key, p); versions != nil {
+		return versions
 	}
 	for _, l := range matrixListeners {
-		if served, ok := wire.TableFor(l.class).Lookup(key.Int16()); ok {
-			return []int16{served.Max}
+		if versions := servedVersions(l.class, key, p); versions != nil {
+			return versions[:1]
 		}
 	}
 	return []int16{0}
+}
+
+func servedVersions(class wire.Listener, key kmsg.Key, p probe) []int16 {
+	served, ok := wire.TableFor(class).Lookup(key.Int16())
+	if !ok || served.Min > p.until {
+		return nil
+	}
+	return slices.Compact([]int16{min(served.Max, p.until), max(served.Min, p.since)})
 }

@@ -19,7 +19,6 @@ var apiRules = []apiRule{
 	// Records.
 	{kmsg.Produce, "", needs(onTopic("Write")), unlisted, unlisted},
 	{kmsg.InitProducerID, "", needs(onTopic("Write")).or(onCluster("IdempotentWrite")), unlisted, unlisted}, // KIP-679
-	{kmsg.InitProducerID, "transactional", noClient, unlisted, unlisted},                                    // Highwater has no transactions.
 	{kmsg.Fetch, "as consumer", needs(onTopic("Read")), anyNode, noPeer},
 	{kmsg.Fetch, "as follower", noClient, namedNode, noPeer},
 	{kmsg.Fetch, "metadata log", noClient, anyPeer, anyPeer},
@@ -33,7 +32,6 @@ var apiRules = []apiRule{
 
 	// Groups.
 	{kmsg.FindCoordinator, "", needs(onGroup("Describe")), unlisted, unlisted},
-	{kmsg.FindCoordinator, "transactional", noClient, unlisted, unlisted},
 	{kmsg.JoinGroup, "", needs(onGroup("Read")), unlisted, unlisted},
 	{kmsg.SyncGroup, "", needs(onGroup("Read")), unlisted, unlisted},
 	{kmsg.Heartbeat, "", needs(onGroup("Read")), unlisted, unlisted},
@@ -47,6 +45,20 @@ var apiRules = []apiRule{
 	{kmsg.DescribeGroups, "", needs(onGroup("Describe")), unlisted, unlisted},
 	{kmsg.ConsumerGroupDescribe, "", needs(onGroup("Describe")), unlisted, unlisted}, // Kafka's table has Read; its brokers check Describe.
 	{kmsg.DeleteGroups, "", needs(onGroup("Delete")), unlisted, unlisted},
+
+	// Transactions.
+	{kmsg.FindCoordinator, "transactional", needs(onTransaction("Describe")), unlisted, unlisted},
+	{kmsg.InitProducerID, "transactional", needs(onTransaction("Write")), unlisted, unlisted},
+	{kmsg.Produce, "transactional", needs(onTransaction("Write"), onTopic("Write")), unlisted, unlisted},
+	{kmsg.AddPartitionsToTxn, "", needs(onTransaction("Write"), onTopic("Write")), unlisted, unlisted},
+	{kmsg.AddPartitionsToTxn, "as broker", needs(onCluster("ClusterAction")), anyNode, unlisted}, // KIP-890
+	{kmsg.AddOffsetsToTxn, "", needs(onTransaction("Write"), onGroup("Read")), unlisted, unlisted},
+	{kmsg.TxnOffsetCommit, "", needs(onTransaction("Write"), onGroup("Read"), onTopic("Read")), unlisted, unlisted},
+	{kmsg.EndTxn, "", needs(onTransaction("Write")), unlisted, unlisted},
+	{kmsg.WriteTxnMarkers, "abort", needs(onCluster("Alter")).or(onCluster("ClusterAction")), notViewer, unlisted},
+	{kmsg.WriteTxnMarkers, "commit", needs(onCluster("Alter")).or(onCluster("ClusterAction")), anyNode, unlisted},
+	{kmsg.DescribeTransactions, "", needs(onTransaction("Describe")), anyPeer, unlisted},
+	{kmsg.ListTransactions, "", needs(onTransaction("Describe")), anyPeer, unlisted},
 
 	// Topics.
 	{kmsg.Metadata, "", needs(onTopic("Describe")), anyPeer, unlisted},
@@ -215,6 +227,10 @@ type permission struct {
 
 func onTopic(o hwv1alpha1.ACLOperation) permission { return permission{hwv1alpha1.ResourceTopic, o} }
 func onGroup(o hwv1alpha1.ACLOperation) permission { return permission{hwv1alpha1.ResourceGroup, o} }
+func onTransaction(o hwv1alpha1.ACLOperation) permission {
+	return permission{hwv1alpha1.ResourceTransactionalID, o}
+}
+
 func onCluster(o hwv1alpha1.ACLOperation) permission {
 	return permission{hwv1alpha1.ResourceCluster, o}
 }

@@ -57,7 +57,8 @@ func (u aclUser) acls() (acls []hwv1alpha1.ACLRule) {
 	if u.allBut {
 		// All on the cluster would include Delete, with which Kafka's controller deletes any topic.
 		for _, p := range []permission{
-			onTopic("All"), onGroup("All"), onCluster("Create"), onCluster("Alter"), onCluster("AlterConfigs"), onCluster("ClusterAction"), onCluster("IdempotentWrite"),
+			onTopic("All"), onGroup("All"), onTransaction("All"),
+			onCluster("Create"), onCluster("Alter"), onCluster("AlterConfigs"), onCluster("ClusterAction"), onCluster("IdempotentWrite"),
 		} {
 			acls = append(acls, rule(p, hwv1alpha1.PermissionAllow))
 		}

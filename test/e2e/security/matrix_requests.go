@@ -22,6 +22,7 @@ const (
 	scratchPrefix     = "matrix-"
 	topicRead         = scratchPrefix + "read"
 	topicWritten      = scratchPrefix + "written"
+	topicMarked       = scratchPrefix + "marked"
 	topicTrimmed      = scratchPrefix + "trimmed"
 	topicAltered      = scratchPrefix + "altered"
 	topicReassigned   = scratchPrefix + "reassigned"
@@ -42,24 +43,25 @@ var saltedPassword = bytes.Repeat([]byte("salted:)"), 8)
 // A scene is what requests must know about the cluster.
 type scene struct {
 	clusterID string
-	// broker gets the requests of INTERNAL, HTTP and the client listeners. It leads the topics and coordinates the groups.
+	// broker gets the requests of INTERNAL, HTTP and the client listeners. It leads the topics and coordinates the groups and transactions.
 	broker int32
 	// controller gets the requests of CONTROLLER. It leads the quorum in quorumEpoch.
 	controller, quorumEpoch int32
 	// sender is the node that requests claim to come from.
-	sender     int32
-	senderHost string
-	topicIDs   map[string][16]byte
-	groups     struct{ read, committed, joined, cleared, deleted string }
-	// batch holds one record.
-	batch []byte
+	sender       int32
+	senderHost   string
+	topicIDs     map[string][16]byte
+	groups       struct{ read, committed, joined, cleared, deleted string }
+	transactions struct{ read, created string }
+	// The batches hold one record each.
+	batch, transactionalBatch []byte
 }
 
 // A probe is a request whose response shows whether it was authorized.
 type probe struct {
 	request kmsg.Request
-	// since is the first version that can express the request.
-	since int16
+	// since and until are the first and the last version that can express the request.
+	since, until int16
 	// passes lists the errors that an authorized request can get.
 	passes []*kerr.Error
 	// refusals lists the errors that deny the request, besides the authorization errors.
@@ -69,10 +71,11 @@ type probe struct {
 }
 
 func send(request kmsg.Request, passes ...*kerr.Error) probe {
-	return probe{request: request, passes: passes}
+	return probe{request: request, until: request.MaxVersion(), passes: passes}
 }
 
 func (p probe) from(version int16) probe              { p.since = version; return p }
+func (p probe) upTo(version int16) probe              { p.until = version; return p }
 func (p probe) revealing(text string) probe           { p.reveals = text; return p }
 func (p probe) refusedBy(errors ...*kerr.Error) probe { p.refusals = errors; return p }
 
@@ -80,7 +83,7 @@ func (p probe) refusedBy(errors ...*kerr.Error) probe { p.refusals = errors; ret
 // that concern the nodes are stale or name an absent node. caller distinguishes the topics that callers create.
 func (s scene) probes(caller string) map[string]probe {
 	all := map[string]probe{}
-	for _, area := range []map[string]probe{s.recordProbes(), s.groupProbes(), s.topicProbes(caller), s.settingProbes(), s.clusterProbes(), s.nodeProbes()} {
+	for _, area := range []map[string]probe{s.recordProbes(), s.groupProbes(), s.transactionProbes(), s.topicProbes(caller), s.settingProbes(), s.clusterProbes(), s.nodeProbes()} {
 		maps.Copy(all, area)
 	}
 	return all
@@ -113,8 +116,7 @@ func (s scene) recordProbes() map[string]probe {
 		"Produce": send(&kmsg.ProduceRequest{Acks: 1, TimeoutMillis: requestTimeoutMs, Topics: []kmsg.ProduceRequestTopic{{
 			Topic: topicWritten, TopicID: s.topicIDs[topicWritten], Partitions: []kmsg.ProduceRequestTopicPartition{{Records: s.batch}},
 		}}}),
-		"InitProducerID":               send(&kmsg.InitProducerIDRequest{ProducerID: -1, ProducerEpoch: -1}),
-		"InitProducerID transactional": send(&kmsg.InitProducerIDRequest{TransactionalID: new(scratchPrefix + "id"), TransactionTimeoutMillis: 1000, ProducerID: -1, ProducerEpoch: -1}).refusedBy(kerr.UnsupportedVersion),
+		"InitProducerID": send(&kmsg.InitProducerIDRequest{ProducerID: -1, ProducerEpoch: -1}),
 
 		"Fetch as consumer":             send(s.fetch(topicRead, s.topicIDs[topicRead], -1, -1)).revealing(canary).refusedBy(unknown...),
 		"Fetch as follower":             send(s.fetch(topicRead, s.topicIDs[topicRead], s.sender, futureEpoch), kerr.UnknownLeaderEpoch).refusedBy(unknown...),
@@ -134,10 +136,9 @@ func (s scene) recordProbes() map[string]probe {
 
 func (s scene) groupProbes() map[string]probe {
 	const member = "stranger"
-	group, transaction := s.groups.read, scratchPrefix+"id"
+	group := s.groups.read
 	return map[string]probe{
-		"FindCoordinator":               send(&kmsg.FindCoordinatorRequest{CoordinatorKey: group, CoordinatorKeys: []string{group}}),
-		"FindCoordinator transactional": send(&kmsg.FindCoordinatorRequest{CoordinatorType: 1, CoordinatorKey: transaction, CoordinatorKeys: []string{transaction}}).from(1).refusedBy(kerr.UnsupportedVersion),
+		"FindCoordinator": send(&kmsg.FindCoordinatorRequest{CoordinatorKey: group, CoordinatorKeys: []string{group}}),
 		"JoinGroup": send(&kmsg.JoinGroupRequest{
 			Group: group, MemberID: member, SessionTimeoutMillis: 30_000, ProtocolType: "consumer", Protocols: []kmsg.JoinGroupRequestProtocol{{Name: "range"}},
 		}, kerr.UnknownMemberID),

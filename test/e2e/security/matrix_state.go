@@ -37,7 +37,7 @@ func (m *matrix) createScratchTopic(ctx context.Context, cl *kgo.Client, name st
 	return created.TopicID
 }
 
-// createResources creates the topics, groups and ACL that the requests read, change and delete.
+// createResources creates the topics, groups, transactional id and ACL that the requests read, change and delete.
 func (m *matrix) createResources(ctx context.Context) {
 	cl := m.admin(ctx)
 	defer cl.Close()
@@ -46,13 +46,15 @@ func (m *matrix) createResources(ctx context.Context) {
 	Eventually(ctx, cl.Ping).Should(Succeed())
 
 	m.topicIDs = map[string][16]byte{}
-	for _, name := range []string{topicRead, topicWritten, topicTrimmed, topicAltered, topicReassigned, topicDeleted, topicDeletedByID} {
+	for _, name := range []string{topicRead, topicWritten, topicMarked, topicTrimmed, topicAltered, topicReassigned, topicDeleted, topicDeletedByID} {
 		m.topicIDs[name] = m.createScratchTopic(ctx, cl, name)
 	}
 	Expect(fw.Must(createACL(scratchUserGone).RequestWith(ctx, cl)).Results).To(HaveEach(HaveField("ErrorCode", BeZero())))
 	m.awaitMetadata(ctx, cl)
 	Expect(cl.ProduceSync(ctx, &kgo.Record{Topic: topicRead, Value: []byte(canary)}, &kgo.Record{Topic: topicTrimmed}).FirstErr()).To(Succeed())
 	m.batch = batch.NewBuilder(0, -1, time.Now().UnixMilli()).Append(nil, []byte(canary)).Build()
+
+	m.createTransactions(ctx, cl)
 
 	candidate := 0
 	for _, group := range []*string{&m.groups.read, &m.groups.committed, &m.groups.joined, &m.groups.cleared, &m.groups.deleted} {
@@ -123,6 +125,8 @@ func (m *matrix) observe(ctx context.Context) map[string]any {
 		"broker config":     configOf(admin.DescribeBrokerConfigs(ctx)),
 		"log start offset":  offsetOf(topicTrimmed, admin.ListStartOffsets),
 		"log end offset":    offsetOf(topicWritten, admin.ListEndOffsets),
+		"markers":           offsetOf(topicMarked, admin.ListEndOffsets),
+		"transactional ids": fw.Must(admin.ListTransactions(ctx, nil, nil)).TransactionalIDs(),
 		"groups":            fw.Must(admin.ListGroups(ctx)).Groups(),
 		"committed offsets": committedBy(m.groups.committed),
 		"deleted offsets":   committedBy(m.groups.cleared),

@@ -12,15 +12,15 @@ import (
 )
 
 func TestMatrixHasARuleForEveryServedAPI(t *testing.T) {
+	probes := scene{}.probes("")
 	for _, class := range []wire.Listener{wire.Controller, wire.Internal, wire.External} {
-		table := wire.TableFor(class)
-		for _, served := range table {
+		for _, served := range wire.TableFor(class) {
 			if !slices.ContainsFunc(apiRules, func(r apiRule) bool { return r.key.Int16() == served.Key && r.listedOn(class) }) {
 				t.Errorf("%s serves %s; state in apiRules who may use it there", class, kmsg.NameForKey(served.Key))
 			}
 		}
 		for _, r := range apiRules {
-			if _, served := table.Lookup(r.key.Int16()); served != r.listedOn(class) {
+			if served := servedVersions(class, r.key, probes[r.name()]) != nil; served != r.listedOn(class) {
 				t.Errorf("%s on %s: served = %t, but apiRules states the opposite", r.name(), class, served)
 			}
 		}

@@ -40,6 +40,7 @@ var _ = Describe("A cluster with mutual TLS", Ordered, label, Label("recovery"),
 		Eventually(ctx, c.Healthy).Within(fw.Seconds(180)).Should(Succeed())
 		awaitOnly(ctx, c, clusterCA(ctx, c))
 		expectOperatorConnected(ctx, c)
+		Expect(c.ReplicaSet(ctx).Status.Transactions).To(HaveField("Version", int32(2)))
 		traffic.Verify(ctx)
 	}
 
