@@ -42,12 +42,9 @@ func (l *Log) restoreProducers(latest ident.Offset, rec *Recovery) (ident.Offset
 	}
 	for i := len(p.snapshots) - 1; i >= 0 && p.snapshots[i] >= first; i-- {
 		at := p.snapshots[i]
-		if at > latest {
-			continue
-		}
-		err := p.readSnapshot(at)
+		err := p.readSnapshot(at) // also above latest, or a torn one would stay
 		// If compaction has removed later markers, the snapshot's open transactions might never end.
-		if err == nil && (len(p.transactions.open) == 0 || at >= max(l.tombstones.removedBelow, l.compactor.clean)) {
+		if err == nil && at <= latest && (len(p.transactions.open) == 0 || at >= max(l.tombstones.removedBelow, l.compactor.clean)) {
 			return at, nil
 		}
 		if p.clear(); err == nil {
