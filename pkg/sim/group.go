@@ -101,6 +101,7 @@ func RunGroups(o GroupOptions) GroupReport {
 	s := newGroupSim(o)
 	s.play()
 	s.tally.Elections, s.tally.Reassigned, s.tally.Compactions = s.counts.Elections, s.counts.Reassigned, s.counts.Compactions
+	s.tally.Loads, s.tally.EpochsKept, s.tally.RepeatedWrites = s.shardCounts.loads, s.shardCounts.epochsKept, s.shardCounts.slowWrites
 	return GroupReport{s.plan.report(s.w, s.violation(), isrTraitNames), s.tally}
 }
 
@@ -111,6 +112,9 @@ func newGroupSim(o GroupOptions) *groupSim {
 	d := NewDice(o.Seed, groupStream)
 	s := &groupSim{isrSim: cluster, dice: d, clients: NewNetwork(cluster.w, Calm), loaded: make([]int, len(cluster.parts))}
 	cluster.groups = s
+	for _, p := range s.parts {
+		p.newMachine = s.newMachine
+	}
 
 	// A rebalance takes several writes, so faults are rarer than in an ISR schedule, and the schedule is longer.
 	p := s.plan

@@ -75,8 +75,8 @@ func (s *groupSim) evict(m *groupMember) {
 	s.w.Trace("an administrator removes %s (%s)", m.name, m.id)
 	groupCall[kmsg.LeaveGroupResponse]{
 		name: "LeaveGroup", timeout: time.Second, unordered: true,
-		serve: func(c *groupShard, now group.Time, reply group.Reply[kmsg.LeaveGroupResponse]) {
-			c.core.LeaveGroup(now, req, reply)
+		serve: func(c *shard, now group.Time, reply group.Reply[kmsg.LeaveGroupResponse]) {
+			c.groups().LeaveGroup(now, req, reply)
 		},
 		done: func(resp *kmsg.LeaveGroupResponse, code *kerr.Error, _ groupGrant) {
 			if code == nil && resp.Members[0].ErrorCode == 0 {
@@ -88,7 +88,7 @@ func (s *groupSim) evict(m *groupMember) {
 
 // fillMemory denies memory to a group's coordinator for a while.
 func (s *groupSim) fillMemory(d Dice, app *groupApp) {
-	if c := s.coordinatorOf(app); c != nil {
+	if c := s.activeShard(app.log); c != nil {
 		s.w.Trace("node %d has no memory left for partition %d", c.n.id, c.p.index)
 		c.memory.full = true
 		s.w.After(d.Between(0, groupSession), func() { c.memory.full = false })

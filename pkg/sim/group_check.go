@@ -9,7 +9,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/group"
-	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 // groupGrant ties an assignment to the membership under which the coordinator sent it. The zero value is never honored.
@@ -19,7 +18,7 @@ type groupGrant struct {
 }
 
 // granted is called when a shard sends a response that can carry an assignment.
-func (s *groupSim) granted(c *groupShard, app *groupApp, memberID string) groupGrant {
+func (s *groupSim) granted(c *shard, app *groupApp, memberID string) groupGrant {
 	l := &app.ledger
 	if memberID == "" || c.deposed() {
 		return groupGrant{}
@@ -70,26 +69,16 @@ func (s *groupSim) checkOwners(m *groupMember) {
 	}
 }
 
-// coordinatorOf returns the active shard on the leader of a group's partition, or nil.
-func (s *groupSim) coordinatorOf(app *groupApp) *groupShard {
-	if n := s.leaderOf(app.log); n != nil {
-		if c := n.shard(app.log); c != nil && c.active {
-			return c
-		}
-	}
-	return nil
-}
-
 // unstable returns why a group has not converged, or "".
 func (s *groupSim) unstable(app *groupApp) string {
-	c := s.coordinatorOf(app)
+	c := s.activeShard(app.log)
 	if c == nil {
 		return "it has no coordinator"
 	}
 	if len(app.members) != len(app.slots) {
 		return "an instance is down"
 	}
-	summaries := c.core.Summaries()
+	summaries := c.groups().Summaries()
 	i := slices.IndexFunc(summaries, func(g group.Summary) bool { return g.Group == app.id })
 	if i < 0 {
 		return "it does not exist"
@@ -119,24 +108,20 @@ func (s *groupSim) unstable(app *groupApp) string {
 
 // checkReload loads the leader's log into a second shard, and compares a stable group in both.
 func (s *groupSim) checkReload(app *groupApp) {
-	live := s.coordinatorOf(app)
-	loaded := newGroupShard(live.n, live.p, live.epoch)
-	for next := ident.Offset(0); ; {
-		var chunk []byte
-		if chunk, next, _ = loaded.read(next); len(chunk) == 0 {
-			break
-		}
-		if err := loaded.core.Load(chunk); err != nil {
+	live := s.activeShard(app.log)
+	loaded := newShard(live.n, live.p, live.epoch)
+	for chunk, _ := loaded.read(); len(chunk) > 0; chunk, _ = loaded.read() {
+		if err := loaded.groups().Load(chunk); err != nil {
 			s.fail("Reload: node %d cannot load partition %d: %v", live.n.id, live.p.index, err)
 			return
 		}
 	}
-	loaded.core.Activate(loaded.now(), group.TopicsOf(live.n.image))
+	loaded.machine.start(loaded.now())
 	s.serveOffsetFetch(loaded, app, loaded.now(), func(*kmsg.OffsetFetchResponseGroup, *kerr.Error) {})
-	describe := func(c *groupShard) []any {
-		return []any{c.core.DescribeGroup(app.id, 6), c.core.DescribeConsumerGroup(app.id)}
+	describe := func(c *shard) []any {
+		return []any{c.groups().DescribeGroup(app.id, 6), c.groups().DescribeConsumerGroup(app.id)}
 	}
-	if want, got := describe(live), describe(loaded); !live.core.HasWrites() && !reflect.DeepEqual(got, want) {
+	if want, got := describe(live), describe(loaded); !live.groups().HasWrites() && !reflect.DeepEqual(got, want) {
 		s.fail("Reload: group %s is %+v, but its records describe %+v", app.id, want, got)
 	}
 	loaded.close()

@@ -84,9 +84,9 @@ func (c *classicClient) join() {
 	}
 	groupCall[kmsg.JoinGroupResponse]{
 		name: "JoinGroup", timeout: groupRebalance + 500*time.Millisecond,
-		serve: func(shard *groupShard, now group.Time, reply group.Reply[kmsg.JoinGroupResponse]) {
-			shard.core.JoinGroup(now, c.client(), req, func(resp *kmsg.JoinGroupResponse, code *kerr.Error) {
-				if code == nil && resp.ErrorCode == 0 && !shard.deposed() {
+		serve: func(coordinator *shard, now group.Time, reply group.Reply[kmsg.JoinGroupResponse]) {
+			coordinator.groups().JoinGroup(now, c.client(), req, func(resp *kmsg.JoinGroupResponse, code *kerr.Error) {
+				if code == nil && resp.ErrorCode == 0 && !coordinator.deposed() {
 					c.app.ledger.joined[resp.MemberID] = resp.Generation
 				}
 				reply(resp, code)
@@ -119,8 +119,8 @@ func (c *classicClient) sync(joined *kmsg.JoinGroupResponse) {
 	}
 	groupCall[kmsg.SyncGroupResponse]{
 		name: "SyncGroup", timeout: groupRebalance + 500*time.Millisecond,
-		serve: func(shard *groupShard, now group.Time, reply group.Reply[kmsg.SyncGroupResponse]) {
-			shard.core.SyncGroup(now, req, reply)
+		serve: func(coordinator *shard, now group.Time, reply group.Reply[kmsg.SyncGroupResponse]) {
+			coordinator.groups().SyncGroup(now, req, reply)
 		},
 		memberID: func(*kmsg.SyncGroupResponse) string { return req.MemberID },
 		done: func(resp *kmsg.SyncGroupResponse, code *kerr.Error, grant groupGrant) {
@@ -202,8 +202,8 @@ func (c *classicClient) heartbeat() {
 	req := &kmsg.HeartbeatRequest{Version: 4, Group: c.app.id, MemberID: c.id, InstanceID: c.slot.instance, Generation: c.generation}
 	groupCall[kmsg.HeartbeatResponse]{
 		name: "Heartbeat", timeout: groupSession / 3,
-		serve: func(shard *groupShard, now group.Time, reply group.Reply[kmsg.HeartbeatResponse]) {
-			if code := shard.core.Heartbeat(now, c.client(), req); code != nil {
+		serve: func(coordinator *shard, now group.Time, reply group.Reply[kmsg.HeartbeatResponse]) {
+			if code := coordinator.groups().Heartbeat(now, c.client(), req); code != nil {
 				reply(nil, code)
 			} else {
 				reply(&kmsg.HeartbeatResponse{}, nil)
@@ -225,8 +225,8 @@ func (c *classicClient) leave() {
 		req := &kmsg.LeaveGroupRequest{Version: 5, Group: c.app.id, Members: []kmsg.LeaveGroupRequestMember{{MemberID: c.id}}}
 		groupCall[kmsg.LeaveGroupResponse]{
 			name: "LeaveGroup",
-			serve: func(shard *groupShard, now group.Time, reply group.Reply[kmsg.LeaveGroupResponse]) {
-				shard.core.LeaveGroup(now, req, reply)
+			serve: func(coordinator *shard, now group.Time, reply group.Reply[kmsg.LeaveGroupResponse]) {
+				coordinator.groups().LeaveGroup(now, req, reply)
 			},
 		}.send(c.groupMember)
 	}

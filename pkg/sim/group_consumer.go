@@ -40,8 +40,8 @@ func (c *consumerClient) step() {
 	req := c.request()
 	groupCall[kmsg.ConsumerGroupHeartbeatResponse]{
 		name: "ConsumerGroupHeartbeat", timeout: groupSession / 2,
-		serve: func(shard *groupShard, now group.Time, reply group.Reply[kmsg.ConsumerGroupHeartbeatResponse]) {
-			shard.core.ConsumerGroupHeartbeat(now, c.client(), req, reply)
+		serve: func(coordinator *shard, now group.Time, reply group.Reply[kmsg.ConsumerGroupHeartbeatResponse]) {
+			coordinator.groups().ConsumerGroupHeartbeat(now, c.client(), req, reply)
 		},
 		memberID: func(*kmsg.ConsumerGroupHeartbeatResponse) string {
 			if req.MemberEpoch < 0 {

@@ -146,7 +146,7 @@ type groupCall[T any] struct {
 	// unordered lets the request arrive after a later one. Membership requests do not: neither protocol tolerates that.
 	unordered bool
 	// serve runs at the coordinator, and done at the client with the first of the response and the timeout.
-	serve func(c *groupShard, now group.Time, reply group.Reply[T])
+	serve func(c *shard, now group.Time, reply group.Reply[T])
 	done  func(resp *T, code *kerr.Error, grant groupGrant)
 	// memberID returns the member to which a successful response can give partitions. It is optional.
 	memberID func(resp *T) string
@@ -195,26 +195,14 @@ func (call groupCall[T]) send(m *groupMember) {
 	s.w.After(call.timeout, func() { finish(nil, kerr.RequestTimedOut, groupGrant{}) })
 }
 
-// handle passes the request to a shard, which may be nil, and checks that it replies at most once.
-func (call groupCall[T]) handle(m *groupMember, c *groupShard, respond func(*T, *kerr.Error, groupGrant)) {
-	switch {
-	case c == nil:
-		respond(nil, kerr.NotCoordinator, groupGrant{})
-		return
-	case !c.active:
-		respond(nil, kerr.CoordinatorLoadInProgress, groupGrant{})
+// handle passes the request to a shard, which may be nil.
+func (call groupCall[T]) handle(m *groupMember, c *shard, respond func(*T, *kerr.Error, groupGrant)) {
+	if code := c.unavailable(); code != nil {
+		respond(nil, code, groupGrant{})
 		return
 	}
 	m.s.tally.Requests++
-	c.unanswered++
-	replied := false
-	reply := func(resp *T, code *kerr.Error) {
-		if replied || (resp == nil) == (code == nil) {
-			m.s.fail("OneReply: node %d replied to %s of %s twice, or with neither or both of a response and an error", c.n.id, call.name, m.name)
-			return
-		}
-		replied = true
-		c.unanswered--
+	reply := replyOnce(c, call.name+" of "+m.name, func(resp *T, code *kerr.Error) {
 		var grant groupGrant
 		if code == nil {
 			code = responseError(resp)
@@ -223,7 +211,7 @@ func (call groupCall[T]) handle(m *groupMember, c *groupShard, respond func(*T, 
 			grant = m.s.granted(c, m.app, call.memberID(resp))
 		}
 		respond(resp, code, grant)
-	}
+	})
 	c.do(func(now group.Time) { call.serve(c, now, reply) })
 }
 

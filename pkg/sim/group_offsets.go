@@ -43,7 +43,7 @@ func (m *groupMember) commit(commit groupCommit, instance *string) {
 	s, grant, p := m.s, m.grant, commit.partition
 	commit.sender = m.name
 	call := groupCall[kmsg.OffsetCommitResponse]{name: "OffsetCommit", timeout: time.Second, unordered: true}
-	call.serve = func(c *groupShard, now group.Time, reply group.Reply[kmsg.OffsetCommitResponse]) {
+	call.serve = func(c *shard, now group.Time, reply group.Reply[kmsg.OffsetCommitResponse]) {
 		if owner := m.app.owner(p, m); owner != nil && m.app.ledger.honors(grant) && owner.id != commit.memberID {
 			commit.successor = owner.grant
 		}
@@ -51,7 +51,7 @@ func (m *groupMember) commit(commit groupCommit, instance *string) {
 		s.commits = append(s.commits, &commit)
 		req := &kmsg.OffsetCommitRequest{Version: 9, Group: m.app.id, MemberID: commit.memberID, InstanceID: instance, Generation: commit.generation}
 		req.Topics = []kmsg.OffsetCommitRequestTopic{{Topic: p.topic, Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Partition: p.index, Offset: offset}}}}
-		c.core.OffsetCommit(now, req, func(resp *kmsg.OffsetCommitResponse, code *kerr.Error) {
+		c.groups().OffsetCommit(now, req, func(resp *kmsg.OffsetCommitResponse, code *kerr.Error) {
 			if code == nil && responseError(resp) == nil {
 				s.acknowledged(c, m.app, p, offset)
 			}
@@ -82,7 +82,7 @@ func (m *groupMember) commit(commit groupCommit, instance *string) {
 func (m *groupMember) fetchOffsets() {
 	groupCall[kmsg.OffsetFetchResponseGroup]{
 		name: "OffsetFetch", timeout: time.Second, unordered: true,
-		serve: func(c *groupShard, now group.Time, reply group.Reply[kmsg.OffsetFetchResponseGroup]) {
+		serve: func(c *shard, now group.Time, reply group.Reply[kmsg.OffsetFetchResponseGroup]) {
 			m.s.serveOffsetFetch(c, m.app, now, reply)
 		},
 		done: func(_ *kmsg.OffsetFetchResponseGroup, code *kerr.Error, _ groupGrant) {
@@ -97,10 +97,10 @@ func (m *groupMember) fetchOffsets() {
 
 // serveOffsetFetch checks that a current coordinator returns only committed offsets, and none older than those that were
 // acknowledged or fetched before the request arrived.
-func (s *groupSim) serveOffsetFetch(c *groupShard, app *groupApp, now group.Time, reply group.Reply[kmsg.OffsetFetchResponseGroup]) {
+func (s *groupSim) serveOffsetFetch(c *shard, app *groupApp, now group.Time, reply group.Reply[kmsg.OffsetFetchResponseGroup]) {
 	l := &app.ledger
 	promised := maps.Clone(l.promised)
-	c.core.OffsetFetch(now, &kmsg.OffsetFetchRequestGroup{Group: app.id, MemberEpoch: -1}, func(resp *kmsg.OffsetFetchResponseGroup, code *kerr.Error) {
+	c.groups().OffsetFetch(now, &kmsg.OffsetFetchRequestGroup{Group: app.id, MemberEpoch: -1}, func(resp *kmsg.OffsetFetchResponseGroup, code *kerr.Error) {
 		defer reply(resp, code)
 		if code != nil || c.deposed() {
 			return
@@ -133,7 +133,7 @@ func fetchedOffset(resp *kmsg.OffsetFetchResponseGroup, p groupPartition) int64 
 }
 
 // acknowledged checks that a commit is in the committed log when the coordinator acknowledges it.
-func (s *groupSim) acknowledged(c *groupShard, app *groupApp, p groupPartition, offset int64) {
+func (s *groupSim) acknowledged(c *shard, app *groupApp, p groupPartition, offset int64) {
 	s.tally.Commits++
 	if !s.commits[offset].stored {
 		s.fail("CommitStays: node %d acknowledged offset %d for %v of group %s before it was committed", c.n.id, offset, p, app.id)

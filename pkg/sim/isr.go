@@ -63,12 +63,14 @@ const (
 	isrAdmin     = ident.NodeID(301)
 )
 
-// isrTopics are created at first; the second, which allows unclean elections, only in schedules with that trait.
-var isrTopics = []struct {
+// isrTopic is a topic that is created at first. One that allows unclean elections exists only in schedules with that trait.
+type isrTopic struct {
 	name       string
 	partitions int
 	unclean    bool
-}{{"t", 2, false}, {"u", 1, true}}
+}
+
+var isrTopics = []isrTopic{{"t", 2, false}, {"u", 1, true}}
 
 // isrPartition is one of the partitions.
 type isrPartition struct {
@@ -84,6 +86,8 @@ type isrPartition struct {
 	tracked bool
 	// asked is when its last reassignment was asked for: it may take effect for a while from then on.
 	asked ident.Instant
+	// newMachine is set if the partition's leader runs a coordinator.
+	newMachine func(*shard) shardMachine
 }
 
 // isrSim is one cluster: nodes that hold replicas and are members of the metadata quorum, with a controller in each
@@ -98,6 +102,7 @@ type isrSim struct {
 
 	image     *metadata.Image // committed
 	nodes     []*isrNode
+	topics    []isrTopic
 	parts     []*isrPartition
 	producers []*isrProducer
 	consumers []*isrConsumer
@@ -111,6 +116,9 @@ type isrSim struct {
 	ambush    isrAmbush
 	// groups is set if the partitions are the logs of group coordinators, which replace the producers and consumers.
 	groups *groupSim
+	// txns is set if transactional producers replace the producers, and the consumers are read_committed.
+	txns        *txnSim
+	shardCounts shardCounts
 	// comparedAt is when all logs were compared last, same whether they were the same.
 	comparedAt ident.Instant
 	same       bool
@@ -127,15 +135,17 @@ func RunISR(o ISROptions) ISRReport {
 	return ISRReport{s.plan.report(s.w, s.violation(), isrTraitNames), s.plan.disk, s.counts}
 }
 
-func newISRSim(o ISROptions) *isrSim {
+func newISRSim(o ISROptions) *isrSim { return newCluster(o, isrTopics) }
+
+func newCluster(o ISROptions, topics []isrTopic) *isrSim {
 	w := NewWorld(o.Seed)
 	w.Verbose = o.Verbose
-	s := &isrSim{opts: o, plan: newISRPlan(o), w: w, image: metadata.Empty()}
+	s := &isrSim{opts: o, plan: newISRPlan(o), w: w, topics: topics, image: metadata.Empty()}
 	s.check = newClusterChecker(s)
 	below := s.plan.quorumBelow(NewDice(o.Seed, planStream+2))
 	s.q = newQuorumIn(w, QuorumOptions{Seed: o.Seed}, below, s)
 	s.net, s.control = NewNetwork(w, Calm), NewNetwork(w, Calm)
-	for _, topic := range isrTopics {
+	for _, topic := range topics {
 		for i := range topic.partitions {
 			if topic.unclean && !s.plan.traits[traitUnclean] {
 				continue

@@ -99,8 +99,9 @@ func (c *isrChecker) gap(n *isrNode, l *isrLog, upTo ident.Offset) {
 			c.s.fail("Compaction: node %d: no record at %d, and committed are %d records", n.id, o, len(c.truth))
 			return
 		}
-		key := string(c.s.keyOf(c.p, c.truth[o].value))
-		if c.last[key] <= o && !c.s.isTombstone(c.p, c.truth[o].value) {
+		if c.s.txns != nil {
+			c.s.txns.observe(c.p, n, o, false)
+		} else if key := string(c.s.keyOf(c.p, c.truth[o].value)); c.last[key] <= o && !c.s.isTombstone(c.p, c.truth[o].value) {
 			c.s.fail("Compaction: node %d: the record %v at %d is gone, the last one of %s", n.id, c.truth[o], o, key)
 			return
 		}
@@ -124,13 +125,14 @@ func (c *isrChecker) table(r *isrReplica, from ident.Offset) (table map[string]i
 	data, err := r.bytesFrom(from)
 	for err == nil && len(data) > 0 {
 		var one []byte
-		if one, data, _, err = batch.Next(data); err != nil {
+		var h batch.Header
+		if one, data, h, err = batch.Next(data); err != nil {
 			break
 		}
 		for rec, err := range batch.Records(one) {
 			switch {
 			case err == nil && rec.Offset < from:
-			case err != nil || !c.committedAs(rec.Offset, c.s.valueOf(rec)):
+			case err != nil || !c.committedAs(rec.Offset, c.s.valueOf(h, rec)):
 				return nil, false
 			case rec.Value == nil:
 				delete(table, string(rec.Key))

@@ -165,12 +165,16 @@ func (c *isrConsumer) fetch() {
 	node := c.s.nodes[c.target-1]
 	f := exec.Fetch{MaxBytes: 2048, MinOne: true, Fetch: replication.Fetch{
 		Replica: ident.NoNode, BrokerEpoch: -1, LeaderEpoch: c.epoch, Offset: offset, LastFetchedEpoch: ident.UnknownEpoch, Rack: c.rack,
+		ReadCommitted: c.s.txns != nil,
 	}}
 	c.s.net.Send(c.id, node.id, func() {
 		node.deliver(node.life, func() {
 			node.serveFetch(c.p.index, f, func(r exec.FetchResult, records []byte) {
 				if r.Code == replication.None {
 					c.p.check.read(node, offset, records)
+					if c.s.txns != nil {
+						c.s.txns.read(c.p, node, offset, records, r.Aborted)
+					}
 				}
 				c.s.net.Send(node.id, c.id, func() { c.sentAway(request, r.FetchAnswer); c.answered(request, r.Code, records) })
 			})

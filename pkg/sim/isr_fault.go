@@ -161,7 +161,7 @@ func (s *isrSim) resignController(d Dice) {
 func (s *isrSim) retention(d Dice, n *isrNode) {
 	p := s.parts[d.IntN(len(s.parts))]
 	r := n.replica(p)
-	if r == nil || !s.shortened(p) || s.groups != nil {
+	if r == nil || !s.deletable(p) {
 		return
 	}
 	segments, _, err := r.part.DeleteOldSegments(n.now(), 1, log.Limits{Ms: -1, Bytes: 1024})

@@ -118,9 +118,14 @@ func (n *isrNode) serveProduce(index int, ev replication.Produce, records []byte
 		reply(exec.Produced{Code: replication.NotLeaderOrFollower, Base: ident.UnknownOffset})
 		return
 	}
+	r.part.Produce(n.now(), r.expect(ev, reply), records)
+	r.settle()
+}
+
+// expect gives an append a token, under which its result goes to reply.
+func (r *isrReplica) expect(ev replication.Produce, reply func(exec.Produced)) replication.Produce {
 	r.token++
 	ev.Token = r.token
 	r.produces[ev.Token] = reply
-	r.part.Produce(n.now(), ev, records)
-	r.settle()
+	return ev
 }

@@ -115,7 +115,7 @@ func (s *isrSim) sameLogs() bool {
 	s.comparedAt = s.w.Now()
 	s.same = !slices.ContainsFunc(s.parts, func(p *isrPartition) bool {
 		if s.compact(p) {
-			return !p.check.sameTables()
+			return s.txns == nil && !p.check.sameTables() // txnSim.readAll compares those with transactions
 		}
 		return !p.check.identical()
 	})

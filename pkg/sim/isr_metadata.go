@@ -97,9 +97,7 @@ func (n *isrNode) apply(image *metadata.Image) {
 		n.following = true
 		n.sendHeartbeat()
 	}
-	if n.s.groups != nil {
-		n.updateShards()
-	}
+	n.updateShards()
 	for _, p := range n.s.parts {
 		n.applyPartition(p)
 		if !n.up {

@@ -43,7 +43,7 @@ type isrNode struct {
 	controller *isrController
 	alter      isrAlter
 	replicas   []*isrReplica // by partition, nil where there is none
-	shards     []*groupShard // the group coordinators that run here
+	shards     []*shard      // the coordinators that run here
 	// points are the checkpoints of each partition that the node has a directory for. What is written there is durable.
 	points []isrPoints
 	// keptEpoch is the broker epoch that the node keeps beside its data: nothing was lost since it was registered under it.

@@ -67,11 +67,7 @@ func newISRPlan(opts ISROptions) *isrPlan {
 		p.minISR = 2
 	}
 	for range isrTopics[0].partitions + isrTopics[1].partitions {
-		var replicas []ident.NodeID
-		for _, i := range d.Perm(p.nodes)[:3] {
-			replicas = append(replicas, ident.NodeID(i+1))
-		}
-		p.replicas = append(p.replicas, replicas)
+		p.replicas = append(p.replicas, drawReplicas(d, p.nodes))
 	}
 	if p.seesaw = p.traits[traitUnclean] && p.traits[traitDeletes]; p.seesaw {
 		p.replicas[len(p.replicas)-1] = []ident.NodeID{ident.NodeID(p.nodes), ident.NodeID(1 + opts.Seed%3)} // only one is a voter
@@ -95,6 +91,13 @@ func newISRPlan(opts ISROptions) *isrPlan {
 	p.faults = drawEvents(opts.Seed, 'f', d, d.Between(0, 500*time.Millisecond), p.faultTime, 50*time.Millisecond, faultGap)
 	p.proposals = drawEvents(opts.Seed, 'p', d, d.Between(0, time.Second), p.faultTime, 50*time.Millisecond, proposalGap)
 	return p
+}
+
+func drawReplicas(d Dice, nodes int) (replicas []ident.NodeID) {
+	for _, i := range d.Perm(nodes)[:3] {
+		replicas = append(replicas, ident.NodeID(i+1))
+	}
+	return replicas
 }
 
 // quorumBelow is the plan of the metadata quorum: three voters, which are data nodes too, and observers. Its faults are

@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"slices"
 	"strconv"
 	"time"
 
@@ -47,7 +46,7 @@ func (s *isrSim) ask(d Dice, req kmsg.Request, answered func(kmsg.Response)) {
 }
 
 func (s *isrSim) createTopics() {
-	for _, topic := range isrTopics {
+	for _, topic := range s.topics {
 		req := kmsg.NewPtrCreateTopicsRequest()
 		t := kmsg.NewCreateTopicsRequestTopic()
 		t.Topic, t.NumPartitions, t.ReplicationFactor = topic.name, -1, -1
@@ -92,12 +91,15 @@ func (s *isrSim) createTopic(req *kmsg.CreateTopicsRequest) {
 	s.w.After(isrHeartbeat, func() { s.createTopic(req) })
 }
 
-// setConfig changes something of both topics; nil takes it back to what is the default.
+// setConfig changes something of all topics; nil takes it back to what is the default.
 func (s *isrSim) setConfig(d Dice, name string, value *string) {
 	req := kmsg.NewPtrIncrementalAlterConfigsRequest()
-	for _, topic := range slices.Compact([]string{s.parts[0].topic, s.parts[len(s.parts)-1].topic}) {
+	for _, p := range s.parts {
+		if p.id.Index > 0 {
+			continue
+		}
 		resource, config := kmsg.NewIncrementalAlterConfigsRequestResource(), kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
-		resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeTopic, topic
+		resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeTopic, p.topic
 		config.Name, config.Value, config.Op = name, value, kmsg.IncrementalAlterConfigOpSet
 		if value == nil {
 			config.Op = kmsg.IncrementalAlterConfigOpDelete
@@ -152,11 +154,15 @@ func (s *isrSim) turnOffELR() {
 
 func (s *isrSim) setELR(d Dice, level int16) {
 	s.w.Trace("eligible leader replicas are to be of version %d", int(level))
+	s.setFeature(d, metadata.FeatureELR, level)
+}
+
+func (s *isrSim) setFeature(d Dice, name string, level int16) {
 	req := kmsg.NewPtrUpdateFeaturesRequest()
 	req.Version = 1
 	update := kmsg.NewUpdateFeaturesRequestFeatureUpdate()
-	update.Feature, update.MaxVersionLevel, update.UpgradeType = metadata.FeatureELR, level, 1
-	if level == 0 {
+	update.Feature, update.MaxVersionLevel, update.UpgradeType = name, level, 1
+	if level == 0 || level < s.image.Feature(name) {
 		update.UpgradeType = 2
 	}
 	req.FeatureUpdates = append(req.FeatureUpdates, update)

@@ -22,11 +22,19 @@ const (
 
 // compact says whether the partition's topic is compacted.
 func (s *isrSim) compact(p *isrPartition) bool {
+	if s.txns != nil && p == s.txns.outputs[0] {
+		return false
+	}
 	return s.plan.traits[traitCompact] && (!p.unclean || s.plan.seesaw)
 }
 
 // shortened reports whether retention, DeleteRecords or compaction may remove records of a partition.
 func (s *isrSim) shortened(p *isrPartition) bool { return !p.unclean || s.plan.seesaw }
+
+// deletable reports whether retention and DeleteRecords may remove records of a partition.
+func (s *isrSim) deletable(p *isrPartition) bool {
+	return s.shortened(p) && p.newMachine == nil && (s.txns == nil || s.plan.traits[traitDeletes])
+}
 
 func hashValue(value string) uint32 {
 	h := fnv.New32a()
@@ -67,8 +75,10 @@ func (s *isrSim) appendValue(b *batch.Builder, p *isrPartition, value string) {
 }
 
 // valueOf is what the checker remembers of a record.
-func (s *isrSim) valueOf(r batch.Record) string {
+func (s *isrSim) valueOf(h batch.Header, r batch.Record) string {
 	switch {
+	case s.txns != nil:
+		return joinBatchRecord(h, r)
 	case s.groups != nil:
 		return joinRecord(r)
 	case r.Value == nil && len(r.Headers) > 0:
@@ -80,7 +90,7 @@ func (s *isrSim) valueOf(r batch.Record) string {
 // logSettings returns the settings of a partition's logs.
 func (s *isrSim) logSettings(p *isrPartition) log.Settings {
 	settings := log.Settings{SegmentBytes: 1024, SegmentMs: 2000, SegmentJitterMs: 500, Compaction: log.Compaction{Enabled: s.compact(p), DeleteRetentionMs: 100}}
-	if s.groups != nil {
+	if p.newMachine != nil {
 		settings.SegmentBytes, settings.Compaction.DeleteRetentionMs = 4096, (24 * time.Hour).Milliseconds()
 	}
 	return settings
@@ -103,7 +113,7 @@ func (s *isrSim) nextUpkeep() {
 					r.compact()
 				}
 			}
-		} else if deletes && s.shortened(p) {
+		} else if deletes && s.deletable(p) {
 			s.deleteRecords(p, false)
 		}
 		s.nextUpkeep()

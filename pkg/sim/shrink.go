@@ -99,6 +99,20 @@ func ShrinkGroups(opts GroupOptions, runs int) (GroupOptions, GroupReport) {
 	return opts, RunGroups(opts)
 }
 
+// ShrinkTransactions is ShrinkQuorum for a schedule of transactions.
+func ShrinkTransactions(opts TransactionOptions, runs int) (TransactionOptions, TransactionReport) {
+	opts.Skip = shrink(opts.Skip, runs, &newTxnSim(opts).plan.schedule, func(skip Skip) Report {
+		return RunTransactions(TransactionOptions{Seed: opts.Seed, Skip: skip}).Report
+	})
+	opts.Verbose = true
+	return opts, RunTransactions(opts)
+}
+
+// ReplayTransactions is ReplayQuorum for a schedule of transactions.
+func ReplayTransactions(o TransactionOptions) string {
+	return replay("-replay-transactions", o.Seed, "-skip", o.Skip.String())
+}
+
 // ReplayGroups is ReplayQuorum for a schedule of consumer groups.
 func ReplayGroups(o GroupOptions) string {
 	return replay("-replay-groups", o.Seed, "-skip", o.Skip.String())

@@ -38,6 +38,6 @@ var groupMutants = []overlay{
 	},
 	{
 		name: "load-to-hw", mistake: "a new coordinator loads only up to the high watermark", within: 300,
-		file: "pkg/sim/group_shard.go", from: "done = done && res.HighWatermark == r.end()", to: "",
+		file: "pkg/sim/shard.go", from: "done = done && res.HighWatermark == r.end()", to: "",
 	},
 }

@@ -19,6 +19,7 @@ func main() {
 	flag.IntVar(&p.quorum, "quorum", 20_000, "schedules of the metadata quorum")
 	flag.IntVar(&p.isr, "isr", 10_000, "schedules of partitions, nodes, controllers and quorum together")
 	flag.IntVar(&p.groups, "groups", 2_000, "schedules of consumer groups on such a cluster")
+	flag.IntVar(&p.transactions, "transactions", 2_000, "schedules of transactions on such a cluster")
 	flag.IntVar(&p.shrinkRuns, "shrink", 2_000, "runs to spend on making a failing schedule smaller")
 	flag.DurationVar(&p.limit, "for", 20*time.Minute, "give up after this time; fewer schedules than asked for are a failure")
 	flag.Uint64Var(&p.seed, "seed", 0, "the seed of the first schedule; 0: a fresh one, which is printed")
@@ -28,9 +29,10 @@ func main() {
 	replay := flag.Uint64("replay", 0, "play the quorum's schedule of this seed alone and print its trace")
 	replayISR := flag.Uint64("replay-isr", 0, "the same of an ISR schedule")
 	replayGroups := flag.Uint64("replay-groups", 0, "the same for a schedule of consumer groups")
+	replayTransactions := flag.Uint64("replay-transactions", 0, "the same for a schedule of transactions")
 	disk := flag.String("disk", "", "with -replay-isr: the disk mode, where it does not follow from the seed")
-	skip := flag.String("skip", "", "with -replay, -replay-isr and -replay-groups: what is left out of the schedule")
-	mutant := flag.String("mutant", "", "with -replay, -replay-isr and -replay-groups: the rule that is broken; with -mutants: only these, separated by commas")
+	skip := flag.String("skip", "", "with any -replay flag: what is left out of the schedule")
+	mutant := flag.String("mutant", "", "with any -replay flag: the rule that is broken; with -mutants: only these, separated by commas")
 	flag.Parse()
 	// Schedules leave much garbage and keep little.
 	debug.SetGCPercent(400)
@@ -53,6 +55,13 @@ func main() {
 		os.Exit(2)
 	case *replayGroups != 0:
 		os.Exit(playGroups(sim.GroupOptions{Seed: *replayGroups, Skip: left, Verbose: true}))
+	case *replayTransactions != 0 && findOverlay(transactionMutants, *mutant) != nil:
+		os.Exit(findOverlay(transactionMutants, *mutant).replay(fmt.Sprint("-replay-transactions=", *replayTransactions), "-skip="+*skip))
+	case *replayTransactions != 0 && *mutant != "":
+		fmt.Fprintf(os.Stderr, "sim: -mutant: %q is not a mutant of transactions; test/sim/txnmutants.go lists them\n", *mutant)
+		os.Exit(2)
+	case *replayTransactions != 0:
+		os.Exit(playTransactions(sim.TransactionOptions{Seed: *replayTransactions, Skip: left, Verbose: true}))
 	}
 	if p.seed == 0 {
 		p.seed = rand.Uint64N(1 << 48)
@@ -80,6 +89,13 @@ func playISR(opts sim.ISROptions) int {
 
 func playGroups(opts sim.GroupOptions) int {
 	r := sim.RunGroups(opts)
+	fmt.Print(r.Trace)
+	fmt.Printf("seed %d: %d steps, trace %016x, %+v\n", opts.Seed, r.Steps, r.Hash, r.Counts)
+	return verdict(r.Violation)
+}
+
+func playTransactions(opts sim.TransactionOptions) int {
+	r := sim.RunTransactions(opts)
 	fmt.Print(r.Trace)
 	fmt.Printf("seed %d: %d steps, trace %016x, %+v\n", opts.Seed, r.Steps, r.Hash, r.Counts)
 	return verdict(r.Violation)

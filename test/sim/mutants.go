@@ -44,13 +44,19 @@ func mutants() (list []mutant) {
 		replay := func(seed uint64) string { return sim.ReplayGroups(sim.GroupOptions{Seed: seed}) + " -mutant=" + m.name }
 		list = append(list, mutant{name: m.name, mistake: m.mistake, within: m.within, replay: replay, overlay: &m, schedules: "-groups"})
 	}
+	for _, m := range transactionMutants {
+		replay := func(seed uint64) string {
+			return sim.ReplayTransactions(sim.TransactionOptions{Seed: seed}) + " -mutant=" + m.name
+		}
+		list = append(list, mutant{name: m.name, mistake: m.mistake, within: m.within, replay: replay, overlay: &m, schedules: "-transactions"})
+	}
 	return list
 }
 
 // hunt plays schedules against each mutant until one catches it, and fails when one survives.
 func (p *proof) hunt(only []string) int {
-	fmt.Printf("sim: %d mutants of the quorum, %d of partitions and controllers and %d of consumer groups, SEED=%d\n",
-		len(sim.QuorumMutants), len(sim.ISRMutants)+len(isrMutants), len(groupMutants), p.seed)
+	fmt.Printf("sim: %d mutants of the quorum, %d of partitions and controllers, %d of consumer groups and %d of transactions, SEED=%d\n",
+		len(sim.QuorumMutants), len(sim.ISRMutants)+len(isrMutants), len(groupMutants), len(transactionMutants), p.seed)
 	started := time.Now()
 	survivors, tried := 0, 0
 	for _, m := range mutants() {

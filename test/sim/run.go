@@ -11,18 +11,18 @@ import (
 
 // proof plays schedules until there are as many as were asked for, or one fails.
 type proof struct {
-	quorum, isr, groups int
-	shrinkRuns          int // bounds the work on making a failure smaller
-	limit               time.Duration
-	seed                uint64
-	workers, twice      int
-	failed              atomic.Pointer[string]
-	deadline            time.Time
+	quorum, isr, groups, transactions int
+	shrinkRuns                        int // bounds the work on making a failure smaller
+	limit                             time.Duration
+	seed                              uint64
+	workers, twice                    int
+	failed                            atomic.Pointer[string]
+	deadline                          time.Time
 }
 
 func (p *proof) run() int {
-	fmt.Printf("sim: %d schedules of the quorum, %d of the ISR protocol and %d of consumer groups, %d at a time, SEED=%d\n",
-		p.quorum, p.isr, p.groups, p.workers, p.seed)
+	fmt.Printf("sim: %d schedules of the quorum, %d of the ISR protocol, %d of consumer groups and %d of transactions, %d at a time, SEED=%d\n",
+		p.quorum, p.isr, p.groups, p.transactions, p.workers, p.seed)
 	p.deadline = time.Now().Add(p.limit)
 	missed := false
 	if p.quorum > 0 {
@@ -36,6 +36,10 @@ func (p *proof) run() int {
 	if p.groups > 0 && p.failed.Load() == nil {
 		t := &groupTally{}
 		missed = p.playAll("groups", p.groups, func(seed uint64) { p.playGroups(t, seed) }, t) || missed
+	}
+	if p.transactions > 0 && p.failed.Load() == nil {
+		t := &transactionTally{}
+		missed = p.playAll("transactions", p.transactions, func(seed uint64) { p.playTransactions(t, seed) }, t) || missed
 	}
 	switch failure := p.failed.Load(); {
 	case failure != nil:
@@ -144,6 +148,22 @@ func (p *proof) playGroups(t *groupTally, seed uint64) {
 		shrink: func() (sim.Report, string) {
 			small, shrunk := sim.ShrinkGroups(opts, p.shrinkRuns)
 			return shrunk.Report, sim.ReplayGroups(small)
+		},
+	})
+	if held {
+		t.took(r.Steps, r.Counts, again)
+	}
+}
+
+func (p *proof) playTransactions(t *transactionTally, seed uint64) {
+	opts := sim.TransactionOptions{Seed: seed}
+	r := sim.RunTransactions(opts)
+	again, held := p.judge(schedule{
+		name: fmt.Sprint(seed), seed: seed, report: r.Report, replay: sim.ReplayTransactions(opts),
+		again: func() sim.Report { return sim.RunTransactions(opts).Report },
+		shrink: func() (sim.Report, string) {
+			small, shrunk := sim.ShrinkTransactions(opts, p.shrinkRuns)
+			return shrunk.Report, sim.ReplayTransactions(small)
 		},
 	})
 	if held {

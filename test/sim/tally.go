@@ -94,6 +94,24 @@ func (t *groupTally) String() string {
 	return fmt.Sprintf("  %d steps, %d schedules played twice with the same trace\n  %s", t.steps, t.twice, counted(t.counts))
 }
 
+// transactionTally is the transactions'.
+type transactionTally struct {
+	played[sim.TransactionCounts, *sim.TransactionCounts]
+}
+
+func (t *transactionTally) line() string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	c := t.counts
+	return fmt.Sprintf("%d steps, %d commits, %d aborts, %d fenced, %d loads, 0 failures", t.steps, c.OldCommits+c.TV2Commits, c.Aborts, c.Fenced, c.Loads)
+}
+
+func (t *transactionTally) String() string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return fmt.Sprintf("  %d steps, %d schedules played twice with the same trace\n  %s", t.steps, t.twice, counted(t.counts))
+}
+
 // counted writes a struct of counts.
 func counted(counts any) string {
 	v := reflect.ValueOf(counts)
