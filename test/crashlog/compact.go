@@ -107,7 +107,7 @@ func isCleaned(f, want entry) bool {
 }
 
 // lackOnly says why the records that are not there are not ones that compaction may remove: those whose key comes again
-// later in what is compacted, tombstones, and those without a key.
+// later in what is compacted, tombstones, those without a key, aborted ones and markers.
 func (h *history) lackOnly(found []entry, start, end ident.Offset) error {
 	there := map[ident.Offset]bool{}
 	for _, f := range found {
@@ -119,9 +119,10 @@ func (h *history) lackOnly(found []entry, start, end ident.Offset) error {
 		}
 	}
 	last := map[string]ident.Offset{}
+	aborted, _ := h.transactions()
 	for _, e := range h.entries {
 		// A record that is not there itself is no reason for another to be gone.
-		if e.LastOffset() >= min(h.cleaned, end) || e.IsControl() {
+		if e.LastOffset() >= min(h.cleaned, end) || e.IsControl() || aborted[e.BaseOffset] {
 			continue
 		}
 		for record, err := range batch.Records(e.raw) {
@@ -140,6 +141,7 @@ func (h *history) lackOnly(found []entry, start, end ident.Offset) error {
 			case err != nil:
 				return err
 			case record.Offset < start || there[record.Offset]:
+			case record.Offset < h.cleaned && (e.IsControl() || aborted[e.BaseOffset]):
 			case record.Offset >= h.cleaned || record.Key != nil && record.Value != nil && last[string(record.Key)] <= record.Offset:
 				return fmt.Errorf("the record at %d, key %q, is gone, and the log was compacted up to %d", record.Offset, record.Key, h.cleaned)
 			}

@@ -36,7 +36,7 @@ func checkFiles(fsys vfs.FS, dir string, h *history, expired bool) error {
 			}
 		case "snapshot":
 			newest = max(newest, ident.Offset(n))
-		case "index", "timeindex":
+		case "index", "timeindex", "txnindex":
 		default:
 			return fmt.Errorf("%s is left", e.Name())
 		}
@@ -133,7 +133,7 @@ func checkSnapshot(raw []byte, h *history, first ident.Offset, expired bool) err
 		}
 		delete(want, id)
 		got.lastControl = w.lastControl // not in the file
-		if w.txnFirst >= 0 && w.txnFirst < first || expired {
+		if w.txnFirst >= 0 && w.txnFirst < max(first, h.cleaned) || expired {
 			got.txnFirst = w.txnFirst
 		}
 		if w.lastOffset < first || expired {

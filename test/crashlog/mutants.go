@@ -52,6 +52,7 @@ var mutants = []*mutant{
 	{name: "checkpoints-renamed-unsynced", mistake: "offset checkpoints are renamed into place before they are synced", dropSync: hasSuffix("-offset-checkpoint.tmp")},
 	{name: "truncation-not-synced", mistake: "a truncated segment is not synced", afterTruncate: true},
 	{name: "cleaned-renamed-unsynced", mistake: "a compacted segment takes the place of the old ones before it is synced", dropSync: hasSuffix(".log.cleaned")},
+	{name: "aborts-not-synced", mistake: "abort indexes are never synced", dropSync: hasSuffix(".txnindex")},
 	{name: "recovery-point-before-sync", mistake: "the recovery point is written before the data below it is synced", owner: recoveryPointBeforeSync},
 	{name: "point-outlives-truncation", mistake: "the recovery point is not lowered before the log is truncated", owner: pointOutlivesTruncation},
 	{name: "start-before-flush", mistake: "a log start is written down before a flush has covered it",
@@ -68,7 +69,7 @@ var mutants = []*mutant{
 	{name: "time-index-trusted", mistake: "time entries are believed without a look at the batch that they are of",
 		file: "pkg/log/timestamp.go", from: "if m.known && (m.wrong || !m.met) {", to: "if false {"},
 	{name: "recovery-not-synced", mistake: "what recovery has found is called flushed without a sync",
-		file: "pkg/log/open.go", from: "	l.dirDirty = true\n	_, err := l.Flush()\n	return err\n", to: "	return nil\n"},
+		file: "pkg/log/open.go", from: "l.dirDirty = true\n\t\tif _, err := l.Flush();", to: "if err := error(nil);"},
 	{name: "epochs-after-flush", mistake: "a flush tells of its offset without the leader epochs below it",
 		file: "pkg/log/flush.go", from: "if f.epochs != nil && f.number > f.syncs.epochsOf {", to: "if false {"},
 	{name: "sealed-not-flushed", mistake: "a flush syncs the last segment alone",
@@ -80,7 +81,7 @@ var mutants = []*mutant{
 	{name: "epochs-outlive-truncation", mistake: "leader epochs beyond the end stay after a truncation",
 		file: "pkg/log/truncate.go", from: "	l.epochs.TruncateFromEnd(end)\n", to: ""},
 	{name: "producers-before-a-gap", mistake: "producer state is taken from a snapshot though batches after it are gone",
-		file: "pkg/log/producers.go", from: "if newest < from {", to: "if false {"},
+		file: "pkg/log/producerreplay.go", from: "len(p.snapshots) > 0 && l.newestSnapshot() < first", to: "false"},
 	{name: "forgotten-epochs", mistake: "leader epochs that were forgotten with a start that a crash takes back stay forgotten",
 		file: "pkg/log/open.go", from: "if _, ok := l.epochs.EpochAt(l.start); !ok && l.start < end {", to: "if false {"},
 	{name: "start-believed", mistake: "a log start is believed whatever the files say",
@@ -93,6 +94,8 @@ var mutants = []*mutant{
 		file: "pkg/log/cleanfilter.go", from: "latest > r.Offset {", to: "latest >= r.Offset {"},
 	{name: "producer-end-removed", mistake: "compaction keeps only a producer's last batches, although they may be unflushed",
 		file: "pkg/log/producerretention.go", from: "slices.Contains(b.noted, last) || unsure && last < r.dirtyFrom", to: "unsure && false"},
+	{name: "aborted-key-counts", mistake: "compaction lets an aborted record replace a committed one",
+		file: "pkg/log/cleantransactions.go", from: "if !h.IsTransactional() {\n\t\treturn false", to: "if true {\n\t\treturn false"},
 }
 
 func mutantNamed(name string) *mutant {

@@ -104,7 +104,7 @@ func play(seed uint64, m *mutant, st *stats, only int) (failed *failure) {
 			failed = r.failed(0, "panic: %v\n%s", e, debug.Stack())
 		}
 	}()
-	r.settings = drawSettings(r.rng)
+	r.settings = drawSettings(seed, r.rng)
 	r.note("settings %+v", *r.settings)
 	for i := range r.settings.partitions {
 		h := emptied(0)
@@ -203,6 +203,9 @@ func (r *run) named(name string, do func() error) {
 			r.fail("%s: partition %d is flushed to %d, after %d and with its end at %d", name, i, flushed, p.promised, p.before.end)
 		}
 		p.promised = flushed
+		if err := r.checkRunning(p); err != nil {
+			r.fail("%s: partition %d: %v", name, i, err)
+		}
 	}
 	r.boundary("done", "")
 }

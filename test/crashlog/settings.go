@@ -16,12 +16,13 @@ type settings struct {
 	compact          bool
 	gaps             bool // the leader's log was compacted, and the topic is no more: a follower copies its gaps
 	choresApart      bool
+	transactional    int64 // the producers up to this id use transactions
 	segmentMs        int64
 	steps            int
 	large            int // bytes of the largest value
 }
 
-func drawSettings(rng *rand.Rand) *settings {
+func drawSettings(seed uint64, rng *rand.Rand) *settings {
 	s := &settings{
 		partitions:       1 + rng.IntN(5)/4,
 		segmentBytes:     []int64{600, 1500, 1500, 4000}[rng.IntN(4)],
@@ -35,6 +36,7 @@ func drawSettings(rng *rand.Rand) *settings {
 	s.gaps = !s.stopOnCorruption && !s.compact && rng.IntN(3) == 0
 	s.choresApart = rng.IntN(2) == 0
 	s.segmentMs = []int64{0, 0, 1500, 8000}[rng.IntN(4)]
+	s.transactional = []int64{1, 0, 3}[seed%3]
 	return s
 }
 

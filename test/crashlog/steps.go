@@ -77,9 +77,9 @@ func (r *run) newBatch(h *history, base ident.Offset, e ident.Epoch, id int64) [
 	}
 	switch {
 	case id == 0:
-	case known && state.txnFirst >= 0 && r.rng.IntN(3) == 0:
+	case known && state.txnFirst >= 0 && r.rng.IntN(2) == 0:
 		kind := batch.Commit
-		if r.rng.IntN(2) == 0 {
+		if aborts(id, state.txnFirst) {
 			kind = batch.Abort
 		}
 		return b.Producer(id, state.epoch, -1).Transactional().AppendControl(kind, []byte{0, 0, 0, 0, 0, 3}).Build()
@@ -91,9 +91,9 @@ func (r *run) newBatch(h *history, base ident.Offset, e ident.Epoch, id int64) [
 			next = batch.AddSequence(state.lastSequence, 1)
 		}
 		b.Producer(id, state.epoch, next)
-		if known && state.txnFirst >= 0 || id == 5 && !r.settings.compact {
-			b.Transactional()
-		}
+	}
+	if id > 0 && id <= r.settings.transactional {
+		b.Transactional()
 	}
 	for range 1 + r.rng.IntN(4) {
 		var key []byte

@@ -64,6 +64,9 @@ func (e *expectation) checkContent(o *owner, i int, rng *rand.Rand, lookUps int)
 	if err == nil {
 		err = agrees(l, h, found, rng, lookUps, e.expired || h.beheaded, o.settings.gaps)
 	}
+	if err == nil {
+		err = h.checkCommitted(l, found)
+	}
 	if err == nil && !e.expired {
 		err = h.keepsProducerEnds(found, l.StartOffset())
 	}
@@ -201,6 +204,8 @@ func timeAgrees(l *log.Log, found []entry, ts int64) error {
 	return nil
 }
 
+const transactionalAttribute = 0x10
+
 // producersAgree asks for every producer whether its last batch is known, and that none is which is not there.
 func producersAgree(l *log.Log, h *history, found []entry, expired bool) error {
 	last := map[int64]entry{}
@@ -222,6 +227,9 @@ func producersAgree(l *log.Log, h *history, found []entry, expired bool) error {
 	}
 	for id, s := range states {
 		next := batch.Header{ProducerID: id, ProducerEpoch: s.epoch, BaseSequence: batch.AddSequence(s.lastSequence, 1)}
+		if s.txnFirst >= 0 {
+			next.Attributes = transactionalAttribute
+		}
 		// Compaction may have removed the last batch of an expired producer and kept an earlier one, from which the log
 		// rebuilt its state. Check does not know that, but an append does.
 		if f, found := last[id]; expired && found && f.LastOffset() < s.lastOffset && !l.ChecksSequence(next) {
