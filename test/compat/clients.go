@@ -8,6 +8,11 @@ type client struct {
 	options []string // further arguments of consume
 	lacks   []string // driver commands and SASL mechanisms for which the library has no API
 	static  bool     // gives each member a group.instance.id
+	// transactional adds a suite for the library's transactional producer.
+	transactional bool
+	// needsOldCoordinator restarts a killed transaction coordinator before the producer continues. kafka-python drops a
+	// request if it cannot connect to the coordinator that it has cached, and then waits forever.
+	needsOldCoordinator bool
 	// extraName names extra, a step that runs while the group has 2 members.
 	extraName string
 	extra     func(*quickStart) error
@@ -20,7 +25,7 @@ const (
 )
 
 var clients = []client{
-	{name: "java", runtime: "java", driver: javaDriver},
+	{name: "java", runtime: "java", driver: javaDriver, transactional: true},
 	{name: "java-cooperative", runtime: "java", driver: javaDriver, options: []string{cooperative}},
 	{name: "java-static", runtime: "java", driver: javaDriver, static: true,
 		extraName: "restart without a rebalance", extra: (*quickStart).restartStaticMember},
@@ -29,15 +34,15 @@ var clients = []client{
 		extraName: "new matching topic", extra: (*quickStart).addMatchingTopic},
 	{name: "java-migration", runtime: "java", driver: javaDriver,
 		extraName: "rolling migration and rollback", extra: (*quickStart).migrate},
-	{name: "kcat", runtime: "kcat", driver: kcatDriver, lacks: []string{"create", "list", "describe", "delete", oauthBearer}},
-	{name: "confluent-kafka", runtime: "python", driver: pythonDriver("confluent_kafka")},
+	{name: "kcat", runtime: "kcat", driver: kcatDriver, transactional: true, lacks: []string{"create", "list", "describe", "delete", "offset", oauthBearer}},
+	{name: "confluent-kafka", runtime: "python", driver: pythonDriver("confluent_kafka"), transactional: true},
 	{name: "confluent-kafka-consumer", runtime: "python", driver: pythonDriver("confluent_kafka"), options: []string{consumerProtocol}},
-	{name: "kafka-python", runtime: "python", driver: pythonDriver("kafka_python")},
-	{name: "aiokafka", runtime: "python", driver: pythonDriver("aiokafka"), lacks: []string{"delete"}},
-	{name: "kafkajs", runtime: "node", driver: kafkajsDriver},
-	{name: "sarama", runtime: "go", driver: goDriver("github.com/IBM/sarama")},
+	{name: "kafka-python", runtime: "python", driver: pythonDriver("kafka_python"), transactional: true, needsOldCoordinator: true},
+	{name: "aiokafka", runtime: "python", driver: pythonDriver("aiokafka"), transactional: true, lacks: []string{"delete"}},
+	{name: "kafkajs", runtime: "node", driver: kafkajsDriver, transactional: true},
+	{name: "sarama", runtime: "go", driver: goDriver("github.com/IBM/sarama"), transactional: true},
 	{name: "kafka-go", runtime: "go", driver: goDriver("github.com/segmentio/kafka-go"), lacks: []string{oauthBearer}},
-	{name: "franz-go", runtime: "go", driver: goDriver(franzModule)},
+	{name: "franz-go", runtime: "go", driver: goDriver(franzModule), transactional: true},
 }
 
 func javaDriver(t *trial) []string  { return t.java("QuickStart") }

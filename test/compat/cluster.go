@@ -31,8 +31,10 @@ type cluster struct {
 	admin     *kadm.Client
 }
 
-// highwaterDefaults are those of config/samples.
-const highwaterDefaults = "defaults: {replicationFactor: 3, minInSyncReplicas: 2, autoCreateTopics: true}\n"
+// highwaterConfig has the defaults of config/samples, and allows Flink's default transaction timeout.
+const highwaterConfig = `defaults: {replicationFactor: 3, minInSyncReplicas: 2, autoCreateTopics: true}
+transactions: {maxTimeout: 1h}
+`
 
 func startHighwater(ctx context.Context, bin, dir string, secured bool) (*cluster, error) {
 	bin, err := filepath.Abs(bin)
@@ -43,7 +45,7 @@ func startHighwater(ctx context.Context, bin, dir string, secured bool) (*cluste
 	if err != nil {
 		return nil, err
 	}
-	if err := highwater.Configure(highwaterDefaults); err != nil {
+	if err := highwater.Configure(highwaterConfig); err != nil {
 		return nil, err
 	}
 	c := &cluster{brokers: map[int32]broker{}, addresses: highwater.Addresses}

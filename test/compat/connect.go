@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 )
 
@@ -16,12 +17,12 @@ import (
 // stopped worker (5 minutes).
 const workerProperties = `bootstrap.servers=%[1]s
 listeners=http://%[2]s
-group.id=connect
+group.id=%[4]s
 key.converter=org.apache.kafka.connect.json.JsonConverter
 value.converter=org.apache.kafka.connect.storage.StringConverter
-config.storage.topic=connect-configs
-offset.storage.topic=connect-offsets
-status.storage.topic=connect-status
+config.storage.topic=%[4]s-configs
+offset.storage.topic=%[4]s-offsets
+status.storage.topic=%[4]s-status
 config.storage.replication.factor=%[3]d
 offset.storage.replication.factor=%[3]d
 status.storage.replication.factor=%[3]d
@@ -35,8 +36,9 @@ const connectTopic = "connect-lines"
 // connectTrial copies a file to another through a source connector, a topic and a sink connector.
 type connectTrial struct {
 	*trial
-	worker string // REST address of the newest worker
-	lines  int    // written to the source file
+	properties string // further ones for the workers
+	worker     string // REST address of the newest worker
+	lines      int    // written to the source file
 }
 
 func runConnect(t *trial) {
@@ -59,12 +61,37 @@ func runConnect(t *trial) {
 	})
 }
 
+// runExactlyOnceConnect copies a file to a topic. By default, a transaction would end too soon to be interrupted.
+func runExactlyOnceConnect(t *trial) {
+	t.version = t.kafkaVersion()
+	c := &connectTrial{trial: t, properties: "exactly.once.source.support=enabled\n"}
+	p := &pipeline{trial: t, output: t.name + "-lines", transform: strconv.Itoa}
+	p.put = func(values []string) error {
+		return appendFile(filepath.Join(t.dir, "source.txt"), strings.Join(values, "\n")+"\n")
+	}
+	p.start = func() (*process, error) {
+		if err := c.startWorker(); err != nil {
+			return nil, err
+		}
+		return t.processes[len(t.processes)-1], nil
+	}
+	p.run(func() error {
+		return inOrder(p.launch, func() error {
+			return c.createConnector("source", map[string]string{
+				"connector.class": "FileStreamSource", "file": c.file("source.txt", ""), "topic": p.output,
+				"exactly.once.support": "required", "transaction.boundary": "interval",
+			})
+		})
+	})
+}
+
 func (c *connectTrial) startWorker() error {
 	address, err := c.addresses.Free()
 	if err != nil {
 		return err
 	}
-	properties := c.file(fmt.Sprintf("worker-%d.properties", len(c.processes)), fmt.Sprintf(workerProperties, c.bootstrap(), address, len(c.brokers)))
+	properties := c.file(fmt.Sprintf("worker-%d.properties", len(c.processes)),
+		fmt.Sprintf(workerProperties, c.bootstrap(), address, len(c.brokers), c.name)+c.properties)
 	if _, err := c.start("worker", c.java("org.apache.kafka.connect.cli.ConnectDistributed", properties)...); err != nil {
 		return err
 	}
@@ -73,22 +100,20 @@ func (c *connectTrial) startWorker() error {
 }
 
 func (c *connectTrial) createConnectors() error {
-	for name, config := range map[string]map[string]string{
-		"source": {"connector.class": "FileStreamSource", "file": c.file("source.txt", ""), "topic": connectTopic},
-		"sink":   {"connector.class": "FileStreamSink", "file": c.file("sink.txt", ""), "topics": connectTopic},
-	} {
-		body, err := json.Marshal(config)
-		if err != nil {
-			return err
-		}
-		// A worker responds with 409 during a rebalance.
-		if err := c.await("the connector "+name, func(ctx context.Context) error {
-			return request(ctx, http.MethodPut, c.worker+"/connectors/"+name+"/config", string(body))
-		}); err != nil {
-			return err
-		}
+	return errors.Join(
+		c.createConnector("source", map[string]string{"connector.class": "FileStreamSource", "file": c.file("source.txt", ""), "topic": connectTopic}),
+		c.createConnector("sink", map[string]string{"connector.class": "FileStreamSink", "file": c.file("sink.txt", ""), "topics": connectTopic}))
+}
+
+func (c *connectTrial) createConnector(name string, config map[string]string) error {
+	body, err := json.Marshal(config)
+	if err != nil {
+		return err
 	}
-	return nil
+	// A worker responds with 409 during a rebalance.
+	return c.await("the connector "+name, func(ctx context.Context) error {
+		return request(ctx, http.MethodPut, c.worker+"/connectors/"+name+"/config", string(body))
+	})
 }
 
 // copyLines appends a batch to the source file and waits until the sink has written and committed every line.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"syscall"
 )
 
 const franzModule = "github.com/twmb/franz-go"
@@ -18,22 +19,52 @@ var (
 		TestIssueProduceSyncManualPartitionNegativeDoesNotPanic TestIssue831 TestClient_ProduceLargeMessages`)
 	franzSkips = strings.Fields(`TestShareGroup TestConsumeRegexShareSkipsInternal TestShareGroupETL TestShareGroupAckOnClose
 		TestShareGroupOffsetsAdmin TestIssueProduceBrokerTooOldFailsRecords`)
-	franzTransactions = []string{"TestTxnEtl"}
 )
 
 func runFranzTests(t *trial) {
 	t.check(fmt.Sprintf("%d tests pass", len(franzPasses)), func() error {
-		version, err := t.execute("", append(goDriver(franzModule)(t), "version", t.bootstrap())...)
-		t.version = strings.TrimSpace(version)
-		return errors.Join(err, t.franzTests(franzPasses, "PASS"))
+		return errors.Join(t.findFranzVersion(), t.franzTests(franzPasses, "PASS"))
 	})
 	t.check(fmt.Sprintf("%d tests skip themselves, as on Kafka", len(franzSkips)), func() error { return t.franzTests(franzSkips, "SKIP") })
-	t.check("the transaction test passes", func() error {
-		if !t.isKafka {
+}
+
+// runFranzETL runs TestTxnEtl, which checks chains of consume-transform-produce groups for exactly-once.
+func runFranzETL(t *trial) {
+	const name = "TestTxnEtl"
+	var test *process
+	t.step("start "+name, func() (err error) {
+		if err := t.findFranzVersion(); err != nil {
+			return err
+		}
+		if test, err = t.start("test", t.franzCommand(name, 1)...); err == nil {
+			test.stopping = true // It exits by itself.
+		}
+		return err
+	})
+	t.step("failover in a transaction", func() error {
+		if len(t.brokers) == 1 {
 			return errNotApplicable
 		}
-		return t.franzTests(franzTransactions, "PASS")
+		// The test fails on the errors of an OffsetFetch to a dead broker (see fetchOffsets), so it waits for the restart.
+		defer test.Signal(syscall.SIGCONT)
+		transaction, err := t.pauseInTransaction(test, "", func() error { return nil })
+		if err != nil {
+			return err
+		}
+		return t.withoutBroker(transaction.Coordinator, t.awaitCoordinators)
 	})
+	t.step(name+" passes", func() error {
+		if err := t.awaitOutput(test, `(?m)^(PASS|FAIL)$`); err != nil {
+			return err
+		}
+		return franzVerdict(name, "PASS", test.output(), nil)
+	})
+}
+
+func (t *trial) findFranzVersion() error {
+	version, err := t.execute("", append(goDriver(franzModule)(t), "version", t.bootstrap())...)
+	t.version = strings.TrimSpace(version)
+	return err
 }
 
 func (t *trial) franzTests(names []string, want string) error {
@@ -53,15 +84,24 @@ func (t *trial) franzTests(names []string, want string) error {
 	return errors.Join(errs...)
 }
 
-// franzTest runs a test in a process of its own. A test that passes must not skip a subtest.
+// franzTest runs a test in a process of its own.
 func (t *trial) franzTest(name, want string) error {
 	count := 1
 	if name == "TestGroupSimple" { // Its KIP-848 half skips itself until an earlier test has requested ApiVersions.
 		count = 2
 	}
-	output, err := t.execute("", "env", "KGO_SEEDS="+t.bootstrap(), fmt.Sprintf("KGO_TEST_RF=%d", len(t.brokers)),
-		"KGO_TEST_RECORDS=2000", "KGO_TEST_MAX_TOPIC_PARTS=3", t.installed["go"]+"/kgo.test",
-		"-test.v", "-test.run=^"+name+"$", fmt.Sprintf("-test.count=%d", count))
+	output, err := t.execute("", t.franzCommand(name, count)...)
+	return franzVerdict(name, want, output, err)
+}
+
+func (t *trial) franzCommand(name string, count int) []string {
+	return []string{"env", "KGO_SEEDS=" + t.bootstrap(), fmt.Sprintf("KGO_TEST_RF=%d", len(t.brokers)),
+		"KGO_TEST_RECORDS=2000", "KGO_TEST_MAX_TOPIC_PARTS=3", t.installed["go"] + "/kgo.test",
+		"-test.v", "-test.run=^" + name + "$", fmt.Sprintf("-test.count=%d", count)}
+}
+
+// franzVerdict checks the last run of a test. A test that passes must not skip a subtest.
+func franzVerdict(name, want, output string, err error) error {
 	output = output[max(0, strings.LastIndex(output, "=== RUN   "+name+"\n")):]
 	if err != nil || !strings.Contains(output, "--- "+want+": "+name+" ") || want == "PASS" && strings.Contains(output, "--- SKIP") {
 		return fmt.Errorf("%s did not report %s:\n%s", name, want, tail(output))

@@ -14,6 +14,7 @@ const kafkaProperties = `default.replication.factor=%[1]d
 offsets.topic.replication.factor=%[1]d
 transaction.state.log.replication.factor=%[1]d
 transaction.state.log.min.isr=1
+transaction.max.timeout.ms=3600000
 log.cleaner.dedupe.buffer.size=2097152
 `
 

@@ -35,17 +35,26 @@ func allSuites() []suite {
 	all := []suite{
 		{name: "tools", runtimes: []string{"java"}, run: runTools},
 		{name: "security-tools", runtimes: []string{"java"}, run: runSecurityTools, secured: true},
+		{name: "transaction-tools", runtimes: []string{"java"}, run: runTransactionTools},
 		{name: "quota-rates", runtimes: []string{"java", "kcat"}, run: runQuotaRates},
 		{name: "streams", runtimes: []string{"java"}, run: runStreams},
+		{name: "streams-exactly-once", runtimes: []string{"java"}, run: runExactlyOnceStreams},
 		{name: "connect", runtimes: []string{"java"}, run: runConnect},
+		{name: "connect-exactly-once", runtimes: []string{"java"}, run: runExactlyOnceConnect},
+		{name: "flink", runtimes: []string{"flink"}, run: runFlink("INCREMENTING")},
+		{name: "flink-pooling", runtimes: []string{"flink"}, run: runFlink("POOLING")},
 		{name: "mirrormaker", runtimes: []string{"java"}, run: runMirrorMaker},
 		{name: "franz-go-tests", runtimes: []string{"go"}, run: runFranzTests},
-		{name: "unsupported", runtimes: []string{"java", "python"}, run: runUnsupported},
+		{name: "franz-go-etl", runtimes: []string{"go"}, run: runFranzETL},
+		{name: "unsupported", runtimes: []string{"java"}, run: runUnsupported},
 	}
 	for _, c := range clients {
 		all = append(all, suite{name: c.name, runtimes: []string{c.runtime}, run: c.runQuickStart})
 		if c.extra == nil { // the others repeat a client for a step about groups
 			all = append(all, suite{name: c.name + securedSuffix, runtimes: []string{c.runtime}, run: c.runSecured, secured: true})
+		}
+		if c.transactional {
+			all = append(all, suite{name: c.name + transactionsSuffix, runtimes: []string{c.runtime}, run: c.runTransactions})
 		}
 	}
 	return all

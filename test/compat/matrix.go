@@ -34,13 +34,15 @@ func updateMatrix(page string, t *trial) (string, error) {
 		return "", fmt.Errorf("%s lacks the markers %q and %q; restore them", matrixPage, matrixBegin, matrixEnd)
 	}
 	quickStarts, secured := header(append(clientColumns(quickStartSteps), "Extra step")...), header(clientColumns(securedSteps)...)
-	others := header("Suite", "Version", "Passed", "Failed")
+	transactions, others := header(clientColumns(transactionSteps)...), header("Suite", "Version", "Passed", "Failed")
 	for _, s := range allSuites() {
 		table, format := &others, suiteRow
 		if slices.ContainsFunc(clients, func(c client) bool { return c.name == s.name }) {
 			table, format = &quickStarts, clientRow
 		} else if strings.HasSuffix(s.name, securedSuffix) {
-			table, format = &secured, securedRow
+			table, format = &secured, outcomeRow
+		} else if strings.HasSuffix(s.name, transactionsSuffix) {
+			table, format = &transactions, outcomeRow
 		}
 		if s.name == t.name {
 			*table += format(t)
@@ -52,10 +54,10 @@ func updateMatrix(page string, t *trial) (string, error) {
 			}
 		}
 	}
-	return before + matrixBegin + "\n" + quickStarts + "\n" + secured + "\n" + others + "\n" + matrixEnd + after, nil
+	return before + matrixBegin + "\n" + quickStarts + "\n" + secured + "\n" + transactions + "\n" + others + "\n" + matrixEnd + after, nil
 }
 
-func clientColumns(steps []quickStartStep) []string {
+func clientColumns[T any](steps []step[T]) []string {
 	columns := []string{"Client", "Version"}
 	for _, step := range steps {
 		columns = append(columns, step.name)
@@ -72,7 +74,7 @@ func row(cells ...string) string { return "| " + strings.Join(cells, " | ") + " 
 func clientRow(t *trial) string {
 	cells, extra := []string{"`" + t.name + "`", t.version}, ""
 	for _, r := range t.results {
-		if slices.ContainsFunc(quickStartSteps, func(step quickStartStep) bool { return step.name == r.step }) {
+		if slices.ContainsFunc(quickStartSteps, func(s step[*quickStart]) bool { return s.name == r.step }) {
 			cells = append(cells, string(r.outcome))
 		} else {
 			extra = r.step + ": " + string(r.outcome)
@@ -81,7 +83,7 @@ func clientRow(t *trial) string {
 	return row(append(cells, extra)...)
 }
 
-func securedRow(t *trial) string {
+func outcomeRow(t *trial) string {
 	cells := []string{"`" + t.name + "`", t.version}
 	for _, r := range t.results {
 		cells = append(cells, string(r.outcome))

@@ -12,6 +12,7 @@ func TestMatrixShowsFailuresAndKeepsRowsOfOtherSuites(t *testing.T) {
 	for _, finished := range []*trial{
 		{name: "sarama", version: "1", results: []result{{"create", passed}, {"produce", failed}, {"subscribe", notReached}}},
 		{name: "sarama-secured", version: "1", results: []result{{scram512, passed}, {scram256, failed}}},
+		{name: "kcat-transactions", version: "3", results: []result{{"commit", passed}, {"offsets", notApplicable}}},
 		{name: "tools", version: "2", results: []result{{"a", passed}, {"b", failed}, {"c", notApplicable}}},
 	} {
 		var err error
@@ -19,7 +20,10 @@ func TestMatrixShowsFailuresAndKeepsRowsOfOtherSuites(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for _, want := range []string{"before\n", kept, "| `sarama` | 1 | pass | FAIL | not reached |", "| `sarama-secured` | 1 | pass | FAIL |\n", "| `tools` | 2 | a | b |\n", "after\n"} {
+	for _, want := range []string{
+		"before\n", kept, "| `sarama` | 1 | pass | FAIL | not reached |", "| `sarama-secured` | 1 | pass | FAIL |\n",
+		"| `kcat-transactions` | 3 | pass | n/a |\n", "| `tools` | 2 | a | b |\n", "after\n",
+	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("the page lacks %q:\n%s", want, got)
 		}

@@ -117,9 +117,14 @@ func (t *trial) awaitComplaint(command []string, want string) error {
 	}
 	defer p.kill()
 	p.stopping = true
-	return t.await("an error", func(context.Context) error {
+	return t.awaitOutput(p, want)
+}
+
+// awaitOutput waits until either output of a process matches a regular expression.
+func (t *trial) awaitOutput(p *process, want string) error {
+	return t.await("the output of "+filepath.Base(p.path), func(context.Context) error {
 		if output := p.output() + p.errorOutput(); !regexp.MustCompile(want).MatchString(output) {
-			return fmt.Errorf("the output of %s does not match %q:\n%s", strings.Join(command, " "), want, tail(output))
+			return fmt.Errorf("it does not match %q:\n%s", want, tail(output))
 		}
 		return nil
 	})

@@ -9,13 +9,14 @@ import (
 	"strings"
 )
 
-type quickStartStep struct {
+// step is a column of a table of clients. T holds the state of the scenario.
+type step[T any] struct {
 	name string
-	run  func(*quickStart) error
+	run  func(T) error
 }
 
 // quickStartSteps is the scenario that every client runs.
-var quickStartSteps = []quickStartStep{
+var quickStartSteps = []step[*quickStart]{
 	{"create", (*quickStart).create},
 	{"produce", (*quickStart).produce},
 	{"subscribe", (*quickStart).subscribe},

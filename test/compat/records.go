@@ -68,13 +68,51 @@ func (c *cluster) write(ctx context.Context, topic string, values []string) erro
 	return c.client.ProduceSync(ctx, records...).FirstErr()
 }
 
-// read returns all values of a topic that has no gaps in its offsets.
+// read returns all values of a topic that has no gaps in its offsets, including those of open and aborted transactions.
 func (c *cluster) read(ctx context.Context, topic string) ([]string, error) {
 	end, err := c.endOffsets(ctx, topic)
 	if err != nil {
 		return nil, err
 	}
-	consumer, err := c.connect(kgo.ConsumeTopics(topic))
+	return c.readUntil(ctx, topic, end, kgo.ReadUncommitted())
+}
+
+// readCommitted returns the values that a read_committed consumer receives.
+func (c *cluster) readCommitted(ctx context.Context, topic string) ([]string, error) {
+	stable, err := listOffsets(ctx, c.admin.ListCommittedOffsets, topic)
+	if err != nil {
+		return nil, err
+	}
+	return c.readUntil(ctx, topic, stable, kgo.ReadCommitted())
+}
+
+func (t *trial) awaitCommitted(topic string) (values []string, err error) {
+	err = t.await("the committed records of "+topic, func(ctx context.Context) (err error) {
+		values, err = t.readCommitted(ctx, topic)
+		return err
+	})
+	return values, err
+}
+
+// heldBack reports whether a last stable offset of a topic is below the high watermark.
+func (c *cluster) heldBack(ctx context.Context, topic string) (bool, error) {
+	end, err1 := c.endOffsets(ctx, topic)
+	stable, err2 := listOffsets(ctx, c.admin.ListCommittedOffsets, topic)
+	return !stable.reaches(end), errors.Join(err1, err2)
+}
+
+func (t *trial) awaitStable(topic string) error {
+	return t.await("the last stable offsets of "+topic, func(ctx context.Context) error {
+		held, err := t.heldBack(ctx, topic)
+		if err == nil && held {
+			return errors.New("a transaction is still open")
+		}
+		return err
+	})
+}
+
+func (c *cluster) readUntil(ctx context.Context, topic string, end offsets, isolation kgo.IsolationLevel) ([]string, error) {
+	consumer, err := c.connect(kgo.ConsumeTopics(topic), kgo.FetchIsolationLevel(isolation), kgo.KeepControlRecords())
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +124,10 @@ func (c *cluster) read(ctx context.Context, topic string) ([]string, error) {
 			return nil, err
 		}
 		for record := range fetches.RecordsAll() {
-			values, position[record.Partition] = append(values, string(record.Value)), record.Offset+1
+			position[record.Partition] = record.Offset + 1
+			if !record.Attrs.IsControl() {
+				values = append(values, string(record.Value))
+			}
 		}
 	}
 	return values, nil
@@ -101,8 +142,12 @@ func (o offsets) reaches(target offsets) bool {
 	return true
 }
 
-func (c *cluster) endOffsets(ctx context.Context, topic string) (end offsets, err error) {
-	listed, err := c.admin.ListEndOffsets(ctx, topic)
+func (c *cluster) endOffsets(ctx context.Context, topic string) (offsets, error) {
+	return listOffsets(ctx, c.admin.ListEndOffsets, topic)
+}
+
+func listOffsets(ctx context.Context, list func(context.Context, ...string) (kadm.ListedOffsets, error), topic string) (end offsets, err error) {
+	listed, err := list(ctx, topic)
 	if err = errors.Join(err, listed.Error()); err != nil {
 		return end, err
 	}

@@ -18,7 +18,7 @@ import (
 const securedSuffix = "-secured"
 
 // securedSteps is the scenario that every client runs on a secured cluster.
-var securedSteps = []quickStartStep{
+var securedSteps = []step[*quickStart]{
 	{scram512, roundTrip(scram512)},
 	{scram256, roundTrip(scram256)},
 	{plain, roundTrip(plain)},

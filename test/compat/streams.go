@@ -48,10 +48,27 @@ func runStreams(t *trial) {
 	})
 }
 
-// startInstance starts the application with an empty state directory.
+// runExactlyOnceStreams requires every count of every digit once. The application's cache, which skips counts, is off.
+func runExactlyOnceStreams(t *trial) {
+	t.version = t.kafkaVersion()
+	input := t.name + "-input"
+	p := &pipeline{trial: t, output: t.name + "-output"}
+	p.put = func(values []string) error { return t.write(t.ctx, input, values) }
+	p.transform = func(n int) string { return fmt.Sprintf("%d=%d", n%10, n/10+1) }
+	p.start = func() (*process, error) {
+		return t.startCount(t.name, input, p.output, "processing.guarantee=exactly_once_v2", "statestore.cache.max.bytes=0")
+	}
+	p.run(func() error { return inOrder(func() error { return t.createTopic(input) }, p.launch) })
+}
+
+// startCount starts the application with an empty state directory.
+func (t *trial) startCount(application, input, output string, configs ...string) (*process, error) {
+	state := filepath.Join(t.dir, fmt.Sprintf("state-%d", len(t.processes)))
+	return t.start("streams", append(t.java("Count", t.bootstrap(), application, input, output, state), configs...)...)
+}
+
 func (s *streamsTrial) startInstance() (err error) {
-	state := filepath.Join(s.dir, fmt.Sprintf("state-%d", len(s.processes)))
-	s.instance, err = s.start("streams", s.java("Count", s.bootstrap(), streamsApplication, streamsInput, streamsOutput, state)...)
+	s.instance, err = s.startCount(streamsApplication, streamsInput, streamsOutput)
 	return err
 }
 

@@ -14,7 +14,7 @@ var toolClasses = map[string]string{
 	"kafka-acls":                      "org.apache.kafka.tools.AclCommand",
 	"kafka-broker-api-versions":       "org.apache.kafka.tools.BrokerApiVersionsCommand",
 	"kafka-cluster":                   "org.apache.kafka.tools.ClusterTool",
-	"kafka-configs":                   "kafka.admin.ConfigCommand",
+	"kafka-configs":                   "org.apache.kafka.tools.ConfigCommand",
 	"kafka-console-consumer":          "org.apache.kafka.tools.consumer.ConsoleConsumer",
 	"kafka-console-producer":          "org.apache.kafka.tools.ConsoleProducer",
 	"kafka-consumer-groups":           "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand",
@@ -37,7 +37,11 @@ var toolClasses = map[string]string{
 // toolCommand expands a command line. In it, @ stands for "--bootstrap-server ADDRESSES".
 func (t *trial) toolCommand(line string) []string {
 	words := strings.Fields(strings.Replace(line, "@", "--bootstrap-server "+t.bootstrap(), 1))
-	return t.java(toolClasses[words[0]], words[1:]...)
+	class := toolClasses[words[0]]
+	if words[0] == "kafka-configs" && strings.HasPrefix(t.kafkaVersion(), "4.1.") {
+		class = "kafka.admin.ConfigCommand"
+	}
+	return t.java(class, words[1:]...)
 }
 
 // tool returns an action that runs a command line once and matches its output with a regular expression. Many tools

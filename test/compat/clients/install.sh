@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Installs the pinned clients of one runtime into the user's cache and prints their directory.
-# Usage: install.sh java|python|node|go|kcat. Exits 3 with "NOT RUN: why" if a prerequisite is missing.
+# Usage: install.sh java|flink|python|node|go|kcat. Exits 3 with "NOT RUN: why" if a prerequisite is missing.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
 dir=${XDG_CACHE_HOME:-$HOME/.cache}/highwater/compat/$1
@@ -35,6 +35,14 @@ compile_java() {
 		-Dlog4j2.configurationFile=file:../../../hack/kafka/log4j2.properties -cp "$path:$dir/drivers.jar" Warmup
 }
 
+build_flink_job() {
+	need mvn Maven
+	cp flink/pom.xml "$dir"
+	mvn -B -q -f "$dir/pom.xml" org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies \
+		-DincludeScope=runtime -DoutputDirectory="$dir/lib" || not_run "Maven could not fetch Flink"
+	javac -J-XX:TieredStopAtLevel=1 -proc:none -cp "$dir/lib/*" -d "$dir/classes" flink/Copy.java
+}
+
 create_venv() {
 	python3 -m venv "$dir/venv" || not_run "python3 could not create a virtual environment; install python3-venv"
 	"$dir/venv/bin/pip" install -q --disable-pip-version-check -r python/requirements.txt ||
@@ -54,6 +62,10 @@ java)
 	ln -sfn "$kafka" "$dir/kafka"
 	once lib "$version $(cksum <java/pom.xml)" fetch_jars
 	once classes "$version $(java -version 2>&1 | cat - java/*.java | cksum)" compile_java
+	;;
+flink)
+	need javac "a JDK, version 17 or newer"
+	once lib "$(java -version 2>&1 | cat - flink/* | cksum)" build_flink_job
 	;;
 python)
 	need python3 "Python 3.10 or newer"
@@ -76,7 +88,7 @@ kcat)
 	need kcat "it, for example with apt-get install kcat"
 	;;
 *)
-	echo "unknown runtime $1; use java, python, node, go or kcat" >&2
+	echo "unknown runtime $1; use java, flink, python, node, go or kcat" >&2
 	exit 2
 	;;
 esac

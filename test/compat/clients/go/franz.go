@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"log"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -14,8 +15,12 @@ import (
 
 type franzClient []string
 
+func (brokers franzClient) options(options ...kgo.Opt) []kgo.Opt {
+	return append(options, kgo.SeedBrokers(brokers...), kgo.DialTLSConfig(tlsConfig()), kgo.SASL(franzMechanisms()...))
+}
+
 func (brokers franzClient) connect(options ...kgo.Opt) *kgo.Client {
-	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(brokers...), kgo.DialTLSConfig(tlsConfig()), kgo.SASL(franzMechanisms()...))...)
+	client, err := kgo.NewClient(brokers.options(options...)...)
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -38,20 +43,58 @@ func (brokers franzClient) create(ctx context.Context, topic string, replicas in
 	return err
 }
 
-func (brokers franzClient) produce(ctx context.Context, topic string, values []string) error {
-	var records []*kgo.Record
+func franzRecords(values []string) (records []*kgo.Record) {
 	for _, value := range values {
 		records = append(records, kgo.KeyStringRecord(value, value))
 	}
+	return records
+}
+
+func (brokers franzClient) produce(ctx context.Context, topic string, values []string) error {
 	client := brokers.connect(kgo.DefaultProduceTopic(topic))
 	if err := client.Ping(ctx); err != nil { // ProduceSync would retry a rejected login silently
 		return err
 	}
-	return client.ProduceSync(ctx, records...).FirstErr()
+	return client.ProduceSync(ctx, franzRecords(values)...).FirstErr()
+}
+
+// transactional uses a session, which commits the offsets of the records that it has consumed as a group member.
+func (brokers franzClient) transactional(ctx context.Context, topic, id string) (transactor, error) {
+	session, err := kgo.NewGroupTransactSession(brokers.options(
+		kgo.TransactionalID(id), kgo.DefaultProduceTopic(topic), kgo.ConsumerGroup(id), kgo.ConsumeTopics(id))...)
+	if err != nil {
+		return transactor{}, err
+	}
+	session.Client().PauseFetchPartitions(map[string][]int32{id: {1, 2}})
+	end := func(commit kgo.TransactionEndTry) error {
+		committed, err := session.End(ctx, commit)
+		if err == nil && committed != bool(commit) {
+			return errors.New("the session aborted the transaction")
+		}
+		return err
+	}
+	return transactor{
+		begin: session.Begin,
+		send:  func(values []string) error { return session.ProduceSync(ctx, franzRecords(values)...).FirstErr() },
+		offset: func(offset int64) error {
+			for {
+				fetches := session.PollRecords(ctx, 1)
+				if records := fetches.Records(); fetches.Err() != nil || len(records) > 0 && records[0].Offset+1 >= offset {
+					return fetches.Err()
+				}
+			}
+		},
+		commit: func() error { return end(kgo.TryCommit) },
+		abort:  func() error { return end(kgo.TryAbort) },
+	}, nil
 }
 
 func (brokers franzClient) consume(ctx context.Context, topic, group string, handle func([]byte)) error {
-	client := brokers.connect(kgo.ConsumeTopics(topic), kgo.ConsumerGroup(group))
+	options := []kgo.Opt{kgo.ConsumeTopics(topic), kgo.ConsumerGroup(group)}
+	if readCommitted {
+		options = append(options, kgo.FetchIsolationLevel(kgo.ReadCommitted()))
+	}
+	client := brokers.connect(options...)
 	defer client.Close()
 	for ctx.Err() == nil {
 		fetches := client.PollFetches(ctx)

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/signal"
 	"runtime/debug"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -22,6 +23,9 @@ type client interface {
 	describe(ctx context.Context, group string) (members int, err error)
 	delete(ctx context.Context, group string) error
 }
+
+// readCommitted selects the isolation level of consume.
+var readCommitted bool
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
@@ -44,12 +48,11 @@ func run(ctx context.Context, c client, command string, args []string) error {
 	case "create":
 		return c.create(ctx, args[0], number(args[1]))
 	case "produce":
-		var values []string
-		for n := number(args[1]); n < number(args[2]); n++ {
-			values = append(values, strconv.Itoa(n))
-		}
-		return c.produce(ctx, args[0], values)
+		return c.produce(ctx, args[0], numbers(args[1], args[2]))
+	case "transact":
+		return transact(ctx, c, args[0], args[1])
 	case "consume":
+		readCommitted = slices.Contains(args[2:], "isolation.level=read_committed")
 		return c.consume(ctx, args[0], args[1], func(value []byte) { fmt.Printf("record %s\n", value) })
 	case "list":
 		groups, err := c.list(ctx)
@@ -63,6 +66,13 @@ func run(ctx context.Context, c client, command string, args []string) error {
 		return c.delete(ctx, args[0])
 	}
 	return fmt.Errorf("unknown command %s", command)
+}
+
+func numbers(first, end string) (values []string) {
+	for n := number(first); n < number(end); n++ {
+		values = append(values, strconv.Itoa(n))
+	}
+	return values
 }
 
 func number(arg string) int {

@@ -64,16 +64,43 @@ func (brokers saramaClient) produce(_ context.Context, topic string, values []st
 	if err != nil {
 		return err
 	}
-	var messages []*sarama.ProducerMessage
+	return errors.Join(producer.SendMessages(saramaMessages(topic, values)), producer.Close())
+}
+
+func saramaMessages(topic string, values []string) (messages []*sarama.ProducerMessage) {
 	for _, value := range values {
 		messages = append(messages, &sarama.ProducerMessage{Topic: topic, Key: sarama.StringEncoder(value), Value: sarama.StringEncoder(value)})
 	}
-	return errors.Join(producer.SendMessages(messages), producer.Close())
+	return messages
+}
+
+func (brokers saramaClient) transactional(_ context.Context, topic, id string) (transactor, error) {
+	config := saramaConfig()
+	config.Producer.Transaction.ID = id
+	// sarama requires these settings with a transactional id.
+	config.Producer.Return.Successes, config.Producer.Idempotent = true, true
+	config.Producer.RequiredAcks, config.Net.MaxOpenRequests = sarama.WaitForAll, 1
+	producer, err := sarama.NewSyncProducer(brokers, config)
+	if err != nil {
+		return transactor{}, err
+	}
+	return transactor{
+		begin: producer.BeginTxn,
+		send:  func(values []string) error { return producer.SendMessages(saramaMessages(topic, values)) },
+		offset: func(offset int64) error {
+			return producer.AddOffsetsToTxn(map[string][]*sarama.PartitionOffsetMetadata{id: {{Offset: offset, LeaderEpoch: -1}}}, id)
+		},
+		commit: producer.CommitTxn,
+		abort:  producer.AbortTxn,
+	}, nil
 }
 
 func (brokers saramaClient) consume(ctx context.Context, topic, group string, handle func([]byte)) error {
 	config := saramaConfig()
 	config.Consumer.Offsets.Initial = sarama.OffsetOldest
+	if readCommitted {
+		config.Consumer.IsolationLevel = sarama.ReadCommitted
+	}
 	consumer, err := sarama.NewConsumerGroup(brokers, group, config)
 	if err != nil {
 		return err

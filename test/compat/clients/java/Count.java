@@ -7,7 +7,7 @@ import org.apache.kafka.streams.processor.StateRestoreListener;
 
 /**
  * A stateful Kafka Streams application: counts numbers by their last digit, through a repartition topic and a RocksDB
- * store with a changelog. Arguments: BOOTSTRAP APPLICATION INPUT OUTPUT STATE_DIR.
+ * store with a changelog. Arguments: BOOTSTRAP APPLICATION INPUT OUTPUT STATE_DIR [NAME=VALUE]...
  */
 public class Count {
     public static void main(String[] args) {
@@ -16,6 +16,7 @@ public class Count {
         config.put("application.id", args[1]);
         config.put("state.dir", args[4]);
         config.put("commit.interval.ms", "1000"); // The default delays every result by up to 30 s.
+        for (int i = 5; i < args.length; i++) config.put(args[i].split("=")[0], args[i].split("=")[1]);
 
         var builder = new StreamsBuilder();
         builder.stream(args[2], Consumed.with(Serdes.String(), Serdes.String()))

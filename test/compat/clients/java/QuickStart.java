@@ -1,3 +1,4 @@
+import java.io.*;
 import java.time.Duration;
 import java.util.*;
 import java.util.concurrent.Future;
@@ -19,8 +20,9 @@ public class QuickStart {
         var login = System.getenv("LOGIN_PROPERTIES");
         if (login != null) config.putAll(org.apache.kafka.common.utils.Utils.loadProps(login));
         switch (args[0]) {
-            case "version" -> System.out.println(org.apache.kafka.common.utils.AppInfoParser.getVersion());
+            case "version" -> System.out.println(ResourceBundle.getBundle("kafka.kafka-version").getString("version"));
             case "produce" -> produce(config, args[2], Integer.parseInt(args[3]), Integer.parseInt(args[4]));
+            case "transact" -> transact(config, args[2], args[3]);
             case "consume" -> consume(config, args[2], args[3], List.of(args).subList(4, args.length));
             default -> administer(config, args);
         }
@@ -41,10 +43,40 @@ public class QuickStart {
 
     static void produce(Properties config, String topic, int from, int to) throws Exception {
         try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
-            var sent = new ArrayList<Future<RecordMetadata>>();
-            for (int n = from; n < to; n++) sent.add(producer.send(new ProducerRecord<>(topic, "" + n, "" + n)));
-            for (var result : sent) result.get();
+            send(producer, topic, from, to);
         }
+    }
+
+    static void send(Producer<String, String> producer, String topic, int from, int to) throws Exception {
+        var sent = new ArrayList<Future<RecordMetadata>>();
+        for (int n = from; n < to; n++) sent.add(producer.send(new ProducerRecord<>(topic, "" + n, "" + n)));
+        for (var result : sent) result.get();
+    }
+
+    static void transact(Properties config, String topic, String id) throws Exception {
+        try (var producer = new KafkaProducer<>(with(config, "transactional.id", id), new StringSerializer(), new StringSerializer());
+             var consumer = new KafkaConsumer<>(with(config, "group.id", id), new StringDeserializer(), new StringDeserializer())) {
+            producer.initTransactions();
+            var input = new BufferedReader(new InputStreamReader(System.in));
+            for (String line; (line = input.readLine()) != null; System.out.println("done")) {
+                var words = line.split(" ");
+                switch (words[0]) {
+                    case "begin" -> producer.beginTransaction();
+                    case "send" -> send(producer, topic, Integer.parseInt(words[1]), Integer.parseInt(words[2]));
+                    case "offset" -> producer.sendOffsetsToTransaction(
+                        Map.of(new TopicPartition(id, 0), new OffsetAndMetadata(Long.parseLong(words[1]))), consumer.groupMetadata());
+                    case "commit" -> producer.commitTransaction();
+                    case "abort" -> producer.abortTransaction();
+                    default -> throw new IllegalArgumentException("unknown instruction " + line);
+                }
+            }
+        }
+    }
+
+    static Properties with(Properties config, String name, String value) {
+        var copy = (Properties) config.clone();
+        copy.put(name, value);
+        return copy;
     }
 
     static void consume(Properties config, String topic, String group, List<String> options) {

@@ -1,5 +1,6 @@
 // The kafkajs driver; see ../README.md.
 const fs = require('fs')
+const readline = require('readline')
 const { Kafka } = require('kafkajs')
 
 const [command, bootstrap, ...args] = process.argv.slice(2)
@@ -20,17 +21,34 @@ async function connected(client, use) {
   await client.disconnect()
 }
 
+const messages = (from, to) => Array.from({ length: to - from }, (_, i) => ({ key: `${+from + i}`, value: `${+from + i}` }))
+
 const commands = {
   version: async () => console.log(require('kafkajs/package.json').version),
 
   create: (topic, replicas) =>
     connected(kafka.admin(), admin => admin.createTopics({ topics: [{ topic, numPartitions: 3, replicationFactor: +replicas }] })),
 
-  produce: (topic, from, to) => {
-    const messages = Array.from({ length: to - from }, (_, i) => ({ key: `${+from + i}`, value: `${+from + i}` }))
-    return connected(kafka.producer(), producer => producer.send({ topic, messages }))
-  },
+  produce: (topic, from, to) => connected(kafka.producer(), producer => producer.send({ topic, messages: messages(from, to) })),
 
+  transact: (topic, id) =>
+    connected(kafka.producer({ transactionalId: id, idempotent: true, maxInFlightRequests: 1 }), async producer => {
+      let transaction
+      const instructions = {
+        begin: async () => (transaction = await producer.transaction()),
+        send: (from, to) => transaction.send({ topic, messages: messages(from, to) }),
+        offset: offset => transaction.sendOffsets({ consumerGroupId: id, topics: [{ topic: id, partitions: [{ partition: 0, offset }] }] }),
+        commit: () => transaction.commit(),
+        abort: () => transaction.abort(),
+      }
+      for await (const line of readline.createInterface({ input: process.stdin })) {
+        const [name, ...numbers] = line.split(' ')
+        await instructions[name](...numbers)
+        console.log('done')
+      }
+    }),
+
+  // The consumer is read_committed by default.
   consume: (topic, groupId) =>
     connected(kafka.consumer({ groupId }), async consumer => {
       const stopped = new Promise(resolve => process.once('SIGTERM', resolve))

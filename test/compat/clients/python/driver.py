@@ -26,6 +26,24 @@ def login(token_provider):
     return settings | {"sasl_plain_username": user, "sasl_plain_password": secret}
 
 
+def instructions(**actions):
+    """Yields the result of the action for each line of standard input, and then acknowledges the line."""
+    for line in sys.stdin:
+        name, *numbers = line.split()
+        yield actions[name](*map(int, numbers))
+        print("done")
+
+
+def execute(**actions):
+    for _ in instructions(**actions):
+        pass
+
+
+def isolation(options):
+    """Returns the isolation level among the options of consume as a setting of kafka-python and aiokafka."""
+    return {"isolation_level": "read_committed"} if "isolation.level=read_committed" in options else {}
+
+
 def stop(*_):
     global stopping
     stopping = True

@@ -37,12 +37,29 @@ async def create(bootstrap, topic, replicas):
 
 async def produce(bootstrap, topic, first, end):
     async with aiokafka.AIOKafkaProducer(**connection(bootstrap)) as producer:
-        for n in range(int(first), int(end)):
-            await producer.send_and_wait(topic, key=b"%d" % n, value=b"%d" % n)
+        await send(producer, topic, first, end)
 
 
-async def consume(bootstrap, topic, group):
-    async with aiokafka.AIOKafkaConsumer(topic, **connection(bootstrap), group_id=group, auto_offset_reset="earliest") as consumer:
+async def send(producer, topic, first, end):
+    for n in range(int(first), int(end)):
+        await producer.send_and_wait(topic, key=b"%d" % n, value=b"%d" % n)
+
+
+async def transact(bootstrap, topic, name):
+    async with aiokafka.AIOKafkaProducer(**connection(bootstrap), transactional_id=name) as producer:
+        for action in driver.instructions(
+            begin=producer.begin_transaction,
+            send=lambda first, end: send(producer, topic, first, end),
+            offset=lambda n: producer.send_offsets_to_transaction({aiokafka.TopicPartition(name, 0): n}, name),
+            commit=producer.commit_transaction,
+            abort=producer.abort_transaction,
+        ):
+            await action
+
+
+async def consume(bootstrap, topic, group, *options):
+    settings = connection(bootstrap) | driver.isolation(options)
+    async with aiokafka.AIOKafkaConsumer(topic, **settings, group_id=group, auto_offset_reset="earliest") as consumer:
         while not driver.stopping:
             for messages in (await consumer.getmany(timeout_ms=500)).values():
                 for message in messages:

@@ -32,13 +32,29 @@ def create(bootstrap, topic, replicas):
 
 
 def produce(bootstrap, topic, first, end):
-    producer = confluent_kafka.Producer(connection(bootstrap))
+    send(confluent_kafka.Producer(connection(bootstrap)), topic, first, end)
+
+
+def send(producer, topic, first, end):
     results = []
     for n in range(int(first), int(end)):
         producer.produce(topic, key=str(n), value=str(n), on_delivery=lambda error, _: results.append(error))
     producer.flush()
     for error in filter(None, results):
         raise confluent_kafka.KafkaException(error)
+
+
+def transact(bootstrap, topic, name):
+    producer = confluent_kafka.Producer(connection(bootstrap) | {"transactional.id": name})
+    consumer = confluent_kafka.Consumer(connection(bootstrap) | {"group.id": name})
+    producer.init_transactions()
+    driver.execute(
+        begin=producer.begin_transaction,
+        send=lambda first, end: send(producer, topic, first, end),
+        offset=lambda n: producer.send_offsets_to_transaction([confluent_kafka.TopicPartition(name, 0, n)], consumer.consumer_group_metadata()),
+        commit=producer.commit_transaction,
+        abort=producer.abort_transaction,
+    )
 
 
 def consume(bootstrap, topic, group, *options):
@@ -70,15 +86,6 @@ def describe(bootstrap, group):
 def delete(bootstrap, group):
     admin = AdminClient(connection(bootstrap))
     admin.delete_consumer_groups([group])[group].result()
-
-
-def transaction(bootstrap):
-    """Initializes a transactional producer and prints the error, if any."""
-    try:
-        confluent_kafka.Producer({"bootstrap.servers": bootstrap, "transactional.id": "compat"}).init_transactions(60)
-        print("no exception")
-    except confluent_kafka.KafkaException as e:
-        print("fatal" if e.args[0].fatal() else "not fatal", e)
 
 
 driver.main(globals() | {"list": list_groups})

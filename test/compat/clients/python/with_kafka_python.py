@@ -30,14 +30,30 @@ def create(bootstrap, topic, replicas):
 
 def produce(bootstrap, topic, first, end):
     producer = kafka.KafkaProducer(**connection(bootstrap))
-    sent = [producer.send(topic, key=b"%d" % n, value=b"%d" % n) for n in range(int(first), int(end))]
-    for result in sent:
-        result.get()
+    send(producer, topic, first, end)
     producer.close()
 
 
-def consume(bootstrap, topic, group):
-    consumer = kafka.KafkaConsumer(topic, **connection(bootstrap), group_id=group, auto_offset_reset="earliest")
+def send(producer, topic, first, end):
+    sent = [producer.send(topic, key=b"%d" % n, value=b"%d" % n) for n in range(int(first), int(end))]
+    for result in sent:
+        result.get()
+
+
+def transact(bootstrap, topic, name):
+    producer = kafka.KafkaProducer(**connection(bootstrap), transactional_id=name)
+    producer.init_transactions()
+    driver.execute(
+        begin=producer.begin_transaction,
+        send=lambda first, end: send(producer, topic, first, end),
+        offset=lambda n: producer.send_offsets_to_transaction({kafka.TopicPartition(name, 0): kafka.OffsetAndMetadata(n, "", -1)}, name),
+        commit=producer.commit_transaction,
+        abort=producer.abort_transaction,
+    )
+
+
+def consume(bootstrap, topic, group, *options):
+    consumer = kafka.KafkaConsumer(topic, **connection(bootstrap), **driver.isolation(options), group_id=group, auto_offset_reset="earliest")
     while not driver.stopping:
         for messages in consumer.poll(timeout_ms=500).values():
             for message in messages:
