@@ -50,14 +50,14 @@ jobs=$((cores < 4 ? cores : 4))
 export GORACE="atexit_sleep_ms=0 ${GORACE:-}"
 status=0
 if ! $short; then
-  make --no-print-directory sim SEED="$seed" SIM_ARGS="-quorum=1000 -isr=500 -groups=200" || status=1
+  make --no-print-directory sim SEED="$seed" SIM_ARGS="-quorum=1000 -isr=500 -groups=200 -transactions=200" || status=1
 fi
 logs=$(mktemp -d)
 trap 'rm -rf "$logs"' EXIT
 test_sequential() {
   local failed=0
   export CGO_ENABLED=0 GOGC=400
-  go test "${flags[@]}" ./pkg/sim -quorum.first="$seed" -isr.first="$seed" -groups.first="$seed" || failed=1
+  go test "${flags[@]}" ./pkg/sim -quorum.first="$seed" -isr.first="$seed" -groups.first="$seed" -transactions.first="$seed" || failed=1
   go test -p $(((jobs + 1) / 2)) "${flags[@]}" "${plain[@]}" || failed=1
   return $failed
 }
