@@ -1,10 +1,12 @@
 #!/usr/bin/env bash
 # Puts the jars of a real Apache Kafka into the user's cache and prints the folder they are in. The version is
-# pom.xml's, or KAFKA_VERSION. Progress goes to stderr. Exits 3 with a line "NOT RUN: why" where Java or Maven is
-# missing or Maven can't get the jars.
+# KAFKA_VERSION, or pom.xml's kafka.version; "oracle" stands for its oracle.version. Progress goes to stderr. Exits 3
+# with a line "NOT RUN: why" where Java or Maven is missing or Maven can't get the jars.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-version=${KAFKA_VERSION:-$(sed -n 's:.*<kafka.version>\(.*\)</kafka.version>.*:\1:p' "$here/pom.xml")}
+property() { sed -n "s:.*<$1>\(.*\)</$1>.*:\1:p" "$here/pom.xml"; }
+version=${KAFKA_VERSION:-$(property kafka.version)}
+[ "$version" != oracle ] || version=$(property oracle.version)
 lib=${XDG_CACHE_HOME:-$HOME/.cache}/highwater/kafka/$version/lib
 
 not_run() { echo "NOT RUN: $*" >&2; exit 3; }

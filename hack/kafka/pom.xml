@@ -3,6 +3,8 @@
  <groupId>dev.highwater.hack</groupId><artifactId>kafka-peer</artifactId><version>1</version><packaging>pom</packaging>
  <properties>
   <kafka.version>4.1.2</kafka.version>
+  <!-- The newest release of Kafka 4, with which kafka-diff and kafka-data compare. -->
+  <oracle.version>4.4.0</oracle.version>
   <log4j.version>2.25.2</log4j.version>
  </properties>
  <dependencyManagement><dependencies>

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"reflect"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -92,6 +93,23 @@ func compress(codec int16, records []byte) []byte {
 }
 
 var decompressor = kgo.DefaultDecompressor()
+
+// withoutLaterAborts drops the aborted transactions that begin after the last batch. Kafka lists them up to the end of the
+// segment, and no client uses them.
+func withoutLaterAborts(p kmsg.FetchResponseTopicPartition) kmsg.FetchResponseTopicPartition {
+	last := int64(-1)
+	for raw := p.RecordBatches; len(raw) > 0; {
+		var b kmsg.RecordBatch
+		if b.ReadFrom(raw) != nil {
+			break
+		}
+		last, raw = b.FirstOffset+int64(b.LastOffsetDelta), raw[batchLengthEnd+b.Length:]
+	}
+	p.AbortedTransactions = slices.DeleteFunc(slices.Clone(p.AbortedTransactions), func(a kmsg.FetchResponseTopicPartitionAbortedTransaction) bool {
+		return a.FirstOffset > last
+	})
+	return p
+}
 
 // batches normalizes the records of a Fetch response: each batch's header and uncompressed content. A partial batch at the end
 // is dropped, as clients do.

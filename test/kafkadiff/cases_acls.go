@@ -96,7 +96,6 @@ func invalidACLs(s *session) {
 	try("another cluster", func(b *binding) { b.ResourceType = onCluster })
 	try("inapplicable operation", func(b *binding) { b.Operation = kmsg.ACLOperationClusterAction })
 	try("host name", func(b *binding) { b.Host = "localhost" })
-	try("empty host", func(b *binding) { b.Host = "" })
 	for _, kind := range []kmsg.ACLResourceType{kmsg.ACLResourceTypeTransactionalId, kmsg.ACLResourceTypeDelegationToken, kmsg.ACLResourceTypeUser} {
 		try("resource type "+kind.String(), func(b *binding) { b.ResourceType = kind })
 	}
@@ -110,6 +109,7 @@ func invalidACLs(s *session) {
 	try("ACL code 0", func(b *binding) { b.Operation = 0 })
 	s.check("ACL code 0", describeACLs(aclFilter{}))
 	s.check("ACL code 0", deleteACLs(aclFilter{}))
+	try("empty host", func(b *binding) { b.Host = "" })
 	try("long ACL name", func(b *binding) { b.ResourceName = strings.Repeat("x", 1025) })
 	s.must(deleteACLs(aclsOf(principal)))
 }

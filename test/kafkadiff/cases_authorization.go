@@ -23,6 +23,7 @@ const (
 	onTopic   = kmsg.ACLResourceTypeTopic
 	onGroup   = kmsg.ACLResourceTypeGroup
 	onCluster = kmsg.ACLResourceTypeCluster
+	onID      = kmsg.ACLResourceTypeTransactionalId
 	// aclSets is the number of random sets of ACLs per API version.
 	aclSets = 8
 )
@@ -37,6 +38,7 @@ var operations = map[kmsg.ACLResourceType][]kmsg.ACLOperation{
 		kmsg.ACLOperationAll, kmsg.ACLOperationRead, kmsg.ACLOperationDelete, kmsg.ACLOperationDescribe, kmsg.ACLOperationDescribeConfigs,
 		kmsg.ACLOperationAlterConfigs,
 	},
+	onID: {kmsg.ACLOperationAll, kmsg.ACLOperationWrite, kmsg.ACLOperationDescribe},
 	onCluster: {
 		kmsg.ACLOperationAll, kmsg.ACLOperationCreate, kmsg.ACLOperationDelete, kmsg.ACLOperationAlter, kmsg.ACLOperationDescribe,
 		kmsg.ACLOperationClusterAction, kmsg.ACLOperationDescribeConfigs, kmsg.ACLOperationAlterConfigs, kmsg.ACLOperationIdempotentWrite,
@@ -45,7 +47,7 @@ var operations = map[kmsg.ACLResourceType][]kmsg.ACLOperation{
 
 // randomBindings returns ACLs whose patterns overlap on the names that begin with a and b.
 func (s *session) randomBindings(principals ...string) (bindings []binding) {
-	for _, kind := range []kmsg.ACLResourceType{onTopic, onTopic, onGroup, onCluster} {
+	for _, kind := range []kmsg.ACLResourceType{onTopic, onTopic, onGroup, onID, onCluster} {
 		for range s.rand.IntN(8) {
 			b := allow(pick(s, principals...), pick(s, operations[kind]...), kind, pick(s, "*", s.name("a"), s.name("b")))
 			if kind == onCluster {
@@ -81,6 +83,14 @@ func (p probe) groups() []string { return []string{p.a.name, p.b.name, p.unknown
 
 func (p probe) try(req kmsg.Request) kmsg.Response { return p.check("random ACLs", req) }
 
+// transact has the super user prepare a request with a new transactional id, and the user send it.
+func (p probe) transact(prepare func(*producer) kmsg.Request) {
+	t := p.s.producer(fmt.Sprint(pick(p.s, "a", "b"), "-", p.round))
+	p.s.protocol = p.s.protocols()[0]
+	p.try(prepare(t))
+	p.s.protocol = ""
+}
+
 func randomACLs(s *session) {
 	p := probe{user: s.login("user"), a: s.topic("a", 1), b: s.topic("b", 1), unknown: s.missing(s.name("a-unknown"))}
 	s.settle()
@@ -95,7 +105,7 @@ func randomACLs(s *session) {
 		switch p.round {
 		case 0:
 		case aclSets + 1:
-			for _, kind := range []kmsg.ACLResourceType{onTopic, onGroup} {
+			for _, kind := range []kmsg.ACLResourceType{onTopic, onGroup, onID} {
 				bindings = append(bindings, allow(p.principal, kmsg.ACLOperationAll, kind, "*"))
 			}
 			bindings = append(bindings, allow(p.principal, kmsg.ACLOperationAll, onCluster, "kafka-cluster"))
@@ -116,6 +126,10 @@ var probes = map[kmsg.Key]func(probe){
 	kmsg.Produce: func(p probe) {
 		p.try(produce(p.all(), p.s.batch(1, p.s.timestamp(0)).encode()))
 		p.try(produce(one(topic{name: offsetsTopic, id: p.s.offsetsTopic().id}, 0), p.s.batch(1, p.s.timestamp(0)).encode()))
+		p.transact(func(t *producer) kmsg.Request {
+			t.add(one(p.a, 0))
+			return t.nextRequest(p.a, 0)
+		})
 	},
 	kmsg.Fetch: func(p probe) {
 		p.try(fetch(p.all(), 0))
@@ -125,7 +139,6 @@ var probes = map[kmsg.Key]func(probe){
 	kmsg.OffsetForLeaderEpoch: func(p probe) { p.try(offsetForLeaderEpoch(p.all(), 0, 0)) },
 	kmsg.DeleteRecords:        func(p probe) { p.try(deleteRecords(p.all(), 0)) },
 	kmsg.DescribeProducers:    func(p probe) { p.try(describeProducers(p.all())) },
-	kmsg.InitProducerID:       func(p probe) { p.try(initProducerID(nil, -1, -1)) },
 	kmsg.Metadata:             probeMetadata,
 	kmsg.DescribeTopicPartitions: func(p probe) {
 		p.try(describePartitions(p.a.name, p.b.name, p.unknown.name, p.s.name("a invalid")))
@@ -136,6 +149,9 @@ var probes = map[kmsg.Key]func(probe){
 
 	kmsg.FindCoordinator: func(p probe) {
 		p.try(&kmsg.FindCoordinatorRequest{CoordinatorKey: p.a.name, CoordinatorKeys: p.groups()})
+		if p.s.version >= 1 {
+			p.try(&kmsg.FindCoordinatorRequest{CoordinatorType: transactionKey, CoordinatorKey: p.a.name, CoordinatorKeys: p.groups()})
+		}
 	},
 	kmsg.JoinGroup: func(p probe) { p.try(p.stranger().joinRequest()) },
 	kmsg.SyncGroup: func(p probe) { p.try(p.stranger().syncRequest()) },
@@ -171,6 +187,38 @@ var probes = map[kmsg.Key]func(probe){
 		p.try(&kmsg.ConsumerGroupDescribeRequest{Groups: p.groups(), IncludeAuthorizedOperations: true})
 	},
 	kmsg.DeleteGroups: func(p probe) { p.try(deleteGroups(p.groups()...)) },
+
+	kmsg.InitProducerID: func(p probe) {
+		p.try(initProducerID(nil, -1, -1))
+		p.try(initTransactions(p.fresh("a"), -1, -1))
+	},
+	kmsg.AddPartitionsToTxn: func(p probe) {
+		p.transact(func(t *producer) kmsg.Request { return t.addRequest(pick(p.s, p.all(), one(p.a, 0))) })
+	},
+	kmsg.AddOffsetsToTxn: func(p probe) { p.transact(func(t *producer) kmsg.Request { return t.addOffsetsRequest(p.a.name) }) },
+	kmsg.TxnOffsetCommit: func(p probe) {
+		p.transact(func(t *producer) kmsg.Request {
+			t.addOffsets(p.a.name)
+			return t.commitRequest(p.a.name, p.all(), 1)
+		})
+	},
+	kmsg.EndTxn: func(p probe) {
+		p.transact(func(t *producer) kmsg.Request {
+			t.write(p.a, 0)
+			return t.endRequest(commit)
+		})
+	},
+	kmsg.WriteTxnMarkers: func(p probe) { p.transact(func(t *producer) kmsg.Request { return writeMarkers(t.marker(p.all())) }) },
+	kmsg.DescribeTransactions: func(p probe) {
+		p.transact(func(t *producer) kmsg.Request {
+			t.write(p.a, 0)
+			t.write(p.b, 0)
+			return describeTransactions(t.name, p.unknown.name)
+		})
+	},
+	kmsg.ListTransactions: func(p probe) {
+		p.transact(func(*producer) kmsg.Request { return &kmsg.ListTransactionsRequest{DurationFilterMillis: -1} })
+	},
 
 	kmsg.CreateTopics: func(p probe) {
 		p.try(createTopics(newTopic(p.fresh("a"), 1, 1), newTopic(p.fresh("b"), 1, 1), newTopic(p.a.name, 1, 1), newTopic(p.fresh("a invalid"), 1, 1)))

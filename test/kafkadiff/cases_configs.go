@@ -85,6 +85,9 @@ func describeConfigCases(s *session) {
 		"compression.type", "default.replication.factor", "delete.topic.enable", "log.cleanup.policy", "log.retention.bytes", "log.retention.hours",
 		"log.retention.ms", "message.max.bytes", "min.insync.replicas", "node.id", "num.partitions", "offsets.retention.minutes",
 		"offsets.topic.num.partitions", "unclean.leader.election.enable", "unknown")))
+	s.check("transaction settings of a broker", withSynonyms(describeConfigs(brokerResource, thisBroker, "transaction.max.timeout.ms",
+		"transactional.id.expiration.ms", "transaction.partition.verification.enable", "transaction.state.log.num.partitions",
+		"transaction.state.log.replication.factor", "transaction.state.log.segment.bytes")))
 	s.check("JVM setting of a broker", describeConfigs(brokerResource, thisBroker, "num.io.threads"))
 	s.check("broker defaults", withSynonyms(describeConfigs(brokerResource, "")))
 	s.check("another broker", describeConfigs(brokerResource, "7"))

@@ -14,6 +14,7 @@ var consumerScenarios = slices.Concat([]scenario{
 	{name: "uniform assignor", keys: keys(kmsg.ConsumerGroupHeartbeat), play: uniformAssignor},
 	{name: "regex subscription", keys: keys(kmsg.ConsumerGroupHeartbeat), since: map[kmsg.Key]int16{kmsg.ConsumerGroupHeartbeat: 1}, play: regexSubscription},
 	{name: "revocation timeout", keys: keys(kmsg.ConsumerGroupHeartbeat), play: revocationTimeout},
+	{name: "second revocation", keys: keys(kmsg.ConsumerGroupHeartbeat), play: secondRevocation},
 	{name: "migration", keys: keys(kmsg.ConsumerGroupHeartbeat, kmsg.ConsumerGroupDescribe, kmsg.JoinGroup), play: migration},
 }, consumerWalks(4))
 
@@ -224,8 +225,29 @@ func revocationTimeout(s *session) {
 	s.describeConsumers("after the rebalance timeout", group)
 }
 
+// secondRevocation shrinks a member's target again while it revokes partitions.
+func secondRevocation(s *session) {
+	t, group := s.topic("t", 6), s.name("g")
+	a := s.consumer(group, "a", t.name)
+	a.join("before a revocation")
+	s.consumer(group, "b", t.name).join("before a revocation")
+	a.heartbeat("first revocation")
+	s.describeConsumers("first revocation", group)
+	s.consumer(group, "c", t.name).join("during a revocation")
+	a.ack("second revocation")
+	a.offsets("second revocation", t, a.epoch-1)
+	a.ack("after 2 revocations")
+
+	z := s.consumer(s.name("h"), "z", t.name)
+	z.join("before a revocation")
+	s.consumer(z.group, "y", t.name).join("before a revocation")
+	z.heartbeat("first revocation")
+	z.subscribe("unsubscribes during a revocation")
+}
+
 // migration upgrades a classic group while it has a member, and downgrades it again.
 func migration(s *session) {
+	s.names.epochShift = 0 // an upgraded group continues its generation
 	t := s.topic("t", 2)
 	group := s.name("g")
 	old := s.classicMember(group, "old", t.name)
@@ -302,6 +324,9 @@ func consumerWalk(s *session) {
 			m.leave("random leave", leaveEpoch)
 			m.join("random join")
 		case 3:
+			for range 2 { // finishes any revocation, during which the servers differ
+				m.ack("random acknowledgement")
+			}
 			m.subscribe("random subscription", subset(s, t.name, u.name)...)
 		case 4:
 			m.offsets("random epoch", t, m.epoch+s.rand.Int32N(3)-1)

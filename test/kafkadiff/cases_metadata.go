@@ -110,6 +110,8 @@ func coordinators(s *session) {
 		try("unknown key type", 9, s.name("g"))
 		try("negative key type", -1, s.name("g"))
 		try("share group", 2, s.name("g"))
-		try("transactional id", 1, s.name("transaction"))
+		try("transactional id", transactionKey, s.name("transaction"))
+		try("several transactional ids", transactionKey, s.name("a"), s.name("b"), s.name("a"))
+		try("empty transactional id", transactionKey, "")
 	}
 }

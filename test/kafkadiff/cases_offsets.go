@@ -17,8 +17,9 @@ var offsetScenarios = []scenario{
 
 // Special timestamps of ListOffsets.
 const (
-	latest   = -1
-	earliest = -2
+	latest       = -1
+	earliest     = -2
+	maxTimestamp = -3
 )
 
 func listOffsets(sel selection, timestamp int64) *kmsg.ListOffsetsRequest {
@@ -139,11 +140,11 @@ func logDirs(s *session) {
 		}
 		s.check(label, req)
 	}
-	// The size of the offsets topic depends on the other runs.
+	// The size of an internal topic depends on the other runs.
 	resp := s.check("null topics", &kmsg.DescribeLogDirsRequest{}).(*kmsg.DescribeLogDirsResponse)
 	for _, t := range first(resp.Dirs).Topics {
 		for i := range t.Partitions {
-			if t.Topic == offsetsTopic {
+			if t.Topic == offsetsTopic || t.Topic == transactionTopic {
 				t.Partitions[i].Size = 0
 			}
 		}

@@ -2,9 +2,11 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -26,17 +28,26 @@ func prepareCluster(s *session) {
 	}
 	s.must(create)
 	s.until("a producer id", func() bool { return s.send(initProducerID(nil, -1, -1)).(*kmsg.InitProducerIDResponse).ErrorCode == 0 })
+	// These names cover all 50 partitions of a coordinator's topic.
+	var names []string
+	for i := range 400 {
+		names = append(names, s.name(strconv.Itoa(i)))
+	}
 	if _, ok := s.served[kmsg.JoinGroup]; ok {
-		// These names cover all 50 partitions of the offsets topic.
-		var groups []string
-		for i := range 400 {
-			groups = append(groups, s.name(strconv.Itoa(i)))
-		}
 		s.until("the group coordinators", func() bool {
-			return !s.names.message(s.send(&kmsg.FindCoordinatorRequest{CoordinatorKeys: groups})).failed() &&
-				!s.names.message(s.send(fetchOffsetsOfGroups(groups...))).failed()
+			return !s.names.message(s.send(&kmsg.FindCoordinatorRequest{CoordinatorKeys: names})).failed() &&
+				!s.names.message(s.send(fetchOffsetsOfGroups(names...))).failed()
 		})
 	}
+	s.until("the transaction coordinators", func() bool {
+		if s.names.message(s.send(&kmsg.FindCoordinatorRequest{CoordinatorType: transactionKey, CoordinatorKeys: names})).failed() {
+			return false
+		}
+		states := s.send(describeTransactions(names...)).(*kmsg.DescribeTransactionsResponse).TransactionStates
+		return !slices.ContainsFunc(states, func(d kmsg.DescribeTransactionsResponseTransactionState) bool {
+			return d.ErrorCode != kerr.TransactionalIDNotFound.Code
+		})
+	})
 	s.settle()
 }
 

@@ -55,7 +55,7 @@ func run(o options) int {
 	defer stop()
 	listed, err := readListed(page)
 	if err == nil {
-		err = kafkajars.Fetch(ctx)
+		err = kafkajars.FetchOracle(ctx)
 	}
 	if errors.Is(err, kafkajars.ErrMissing) {
 		fmt.Println("NOT RUN:", err)

@@ -89,9 +89,9 @@ func (c *consumer) offsets(label string, t topic, epoch int32) {
 	commit := commitOffsets(c.group, one(t, 0), 1+c.s.rand.Int64N(1000))
 	commit.MemberID, commit.InstanceID, commit.Generation = c.id, c.instance, epoch
 	c.s.check(label, commit)
-	// Only Highwater may have stored a commit of an earlier epoch, so both get it again. The simulator's FencedCommit
+	// Only one server may have stored a commit of an earlier epoch, so both get it again. The simulator's FencedCommit
 	// checks which of those Highwater may store.
-	if epoch > 0 && epoch < c.epoch {
+	if epoch >= 0 && epoch < c.epoch {
 		current := *commit
 		current.Generation = c.epoch
 		c.s.check("repeated in the current epoch", &current)

@@ -19,9 +19,8 @@ import (
 // prefixFormat, with the index of a run, starts the names of its topics and groups.
 const prefixFormat = "kd%04d-"
 
-// foreign matches the quoted names that other runs have created. Kafka creates its transaction topic when one of them asks for a
-// transaction coordinator.
-var foreign = regexp.MustCompile(`^"(kd\d{4}-|__transaction_state")`)
+// foreign matches the quoted names that other runs have created.
+var foreign = regexp.MustCompile(`^"kd\d{4}-`)
 
 // normalizer converts the messages of one session to values that are equal on 2 servers that behave alike.
 //
@@ -35,10 +34,12 @@ type normalizer struct {
 	aliases map[string]string
 	// countPartitions reduces assignments to their sizes, for assignors that leave the choice of partitions unspecified.
 	countPartitions bool
+	// epochShift is subtracted from the positive epochs of consumer groups.
+	epochShift int64
 }
 
 func newNormalizer(prefix string, start time.Time, s *server) *normalizer {
-	n := &normalizer{prefix: prefix, start: start, ports: map[string]string{}, aliases: map[string]string{}}
+	n := &normalizer{prefix: prefix, start: start, ports: map[string]string{}, aliases: map[string]string{}, epochShift: s.epochShift}
 	for address, alias := range map[string]string{s.client: "<client port>", s.sasl: "<SASL port>", s.controller: "<controller port>"} {
 		if _, port, err := net.SplitHostPort(address); err == nil {
 			n.ports[port] = alias
@@ -80,6 +81,8 @@ func (n *normalizer) convert(owner, field string, v reflect.Value) *value {
 		return leaf(n.id(x))
 	case []byte:
 		return n.blob(field, x)
+	case kmsg.FetchResponseTopicPartition:
+		v = reflect.ValueOf(withoutLaterAborts(x))
 	case []int32:
 		if x != nil && field == "Partitions" && !strings.Contains(owner, "Request") {
 			return n.partitionSet(x)
@@ -190,7 +193,7 @@ func mergeTopics(entries []child) []child {
 // identityFields name a list element. The first one that has a value counts.
 var identityFields = []string{
 	".Topic", ".TopicID", ".Partition", ".Group", ".MemberID", ".InstanceID", ".Key", ".ResourceName", ".Name", ".Feature", ".ApiKey",
-	".NodeID", ".ReplicaID", ".ProducerID",
+	".NodeID", ".ReplicaID", ".TransactionalID", ".ProducerID",
 }
 
 func identity(element *value) string {
@@ -281,6 +284,8 @@ func (n *normalizer) number(owner, field string, x int64) string {
 		return errorName(int16(x))
 	case field == "ApiKey":
 		return apiName(kmsg.Key(x))
+	case x > 0 && strings.HasPrefix(owner, "ConsumerGroup") && strings.HasSuffix(field, "Epoch"):
+		return strconv.FormatInt(x-n.epochShift, 10)
 	case field == "Port":
 		return cmp.Or(n.ports[text], text)
 	case field == "ProducerID" && x >= 0:

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -25,6 +26,10 @@ type server struct {
 	log                string
 	process            *procs.Process
 	versions           versionTable
+	// epochShift is by how much the epochs of a new consumer group exceed Highwater's.
+	epochShift int64
+	// verifying is held by requests that may have the broker verify a transaction; see isolate.
+	verifying sync.RWMutex
 }
 
 // pair is the 2 servers. They share the cluster id, node id, directory id and host.
@@ -85,7 +90,8 @@ func startHighwater(cluster *nodes.Cluster, secured bool) (s *server, err error)
 	return s, nil
 }
 
-// kafkaProperties keeps Kafka's defaults, except where a single node needs another value.
+// kafkaProperties keeps Kafka's defaults, except where a single node needs another value. It also looks for timed-out
+// transactions more often, and assigns partitions during each heartbeat, so that its responses do not depend on timing.
 const kafkaProperties = `process.roles=broker,controller
 node.id=%d
 controller.quorum.bootstrap.servers=%[2]s
@@ -96,6 +102,9 @@ listener.security.protocol.map=CONTROLLER:PLAINTEXT,EXTERNAL:PLAINTEXT
 offsets.topic.replication.factor=1
 transaction.state.log.replication.factor=1
 transaction.state.log.min.isr=1
+transaction.abort.timed.out.transaction.cleanup.interval.ms=200
+group.consumer.assignment.interval.ms=0
+group.consumer.assignor.offload.enable=false
 share.coordinator.state.topic.replication.factor=1
 share.coordinator.state.topic.min.isr=1
 `
@@ -111,7 +120,7 @@ super.users=User:ANONYMOUS
 
 func startKafka(ctx context.Context, addresses *nodes.Addresses, dir string, secured bool) (s *server, err error) {
 	n := &kafkacluster.Node{Dir: filepath.Join(dir, "kafka"), Env: []string{"KAFKA_HEAP=768m"}}
-	s = &server{name: "Kafka", log: n.Log()}
+	s = &server{name: "Kafka", log: n.Log(), epochShift: 1}
 	if s.client, err = addresses.Free(); err != nil {
 		return nil, err
 	}
@@ -127,7 +136,7 @@ func startKafka(ctx context.Context, addresses *nodes.Addresses, dir string, sec
 	}
 	err = n.Format(ctx, nodes.ClusterID.String(),
 		"--initial-controllers", fmt.Sprintf("%d@%s:%s", nodeID, s.controller, nodes.Directory(nodeID)),
-		"--release-version", "4.1-IV1", "--feature", "transaction.version=0")
+		"--release-version", "4.1-IV1")
 	if err != nil {
 		return nil, err
 	}

@@ -40,6 +40,8 @@ type session struct {
 	barrier string
 	// unsettled is set while a coordinator may not know the newest topic yet.
 	unsettled bool
+	// protocol is "TV1" or "TV2" while a scenario uses transactions. It selects the versions of the APIs that are not under test.
+	protocol string
 
 	conn     conn
 	users    []*user
@@ -110,7 +112,16 @@ func (s *session) versionOf(key kmsg.Key) int16 {
 	if key == s.key {
 		return min(s.version, s.server.versions[key].max)
 	}
-	return min(s.served[key].max, s.kafka[key].max)
+	return s.highest(key)
+}
+
+// highest returns the highest version that both servers and the transaction protocol support.
+func (s *session) highest(key kmsg.Key) int16 {
+	version := min(s.served[key].max, s.kafka[key].max)
+	if last, ok := lastTV1[key]; ok && s.protocol == "TV1" {
+		return min(version, last)
+	}
+	return version
 }
 
 func (s *session) versioned(req kmsg.Request) kmsg.Request {
@@ -119,6 +130,9 @@ func (s *session) versioned(req kmsg.Request) kmsg.Request {
 }
 
 func (s *session) record(label string, req kmsg.Request) *call {
+	if s.protocol != "" {
+		label = s.protocol + " " + label
+	}
 	c := &call{label: label, request: req, done: make(chan struct{})}
 	s.calls = append(s.calls, c)
 	return c
@@ -132,12 +146,24 @@ func (s *session) check(label string, req kmsg.Request) kmsg.Response {
 // checkFrame is check for a request that has its version already and whose encoding may be edited.
 func (s *session) checkFrame(label string, req kmsg.Request, edit func([]byte) []byte) kmsg.Response {
 	c := s.record(label, req)
+	unlock := isolate(req, &s.server.verifying)
 	c.resp, c.err = s.conn.roundTrip(s.ctx, req, edit)
+	unlock()
 	close(c.done)
 	if errors.Is(c.err, errTimedOut) {
 		s.abort("%s: %w", label, c.err)
 	}
 	return c.wait()
+}
+
+// isolate locks if the request may have the broker verify a transaction. Kafka batches concurrent verifications and chooses
+// their errors by the first one's version, so a recorded request must be the only one.
+func isolate(req kmsg.Request, lock sync.Locker) (unlock func()) {
+	if produce, ok := req.(*kmsg.ProduceRequest); ok && produce.TransactionID != nil || kmsg.Key(req.Key()) == kmsg.TxnOffsetCommit {
+		lock.Lock()
+		return lock.Unlock
+	}
+	return func() {}
 }
 
 // start is check for a request that the server holds until a later one. It uses its own connection.
@@ -155,7 +181,8 @@ func (s *session) start(label string, req kmsg.Request) *call {
 // send sends a request that only prepares or observes state, at the highest version that both servers support.
 func (s *session) send(req kmsg.Request) kmsg.Response {
 	key := kmsg.Key(req.Key())
-	req.SetVersion(min(s.served[key].max, s.kafka[key].max))
+	req.SetVersion(s.highest(key))
+	defer isolate(req, s.server.verifying.RLocker())()
 	resp, err := s.conn.roundTrip(s.ctx, req, nil)
 	if err != nil {
 		s.abort("%s %s: %w", apiName(key), s.names.message(req), err)
@@ -186,8 +213,8 @@ func (s *session) until(what string, holds func() bool) {
 	}
 }
 
-// name returns a topic or group name that no other run uses.
-func (s *session) name(suffix string) string { return s.names.prefix + suffix }
+// name returns a topic name, group id or transactional id that no other run uses.
+func (s *session) name(suffix string) string { return s.names.prefix + s.protocol + suffix }
 
 // pick returns one of the choices at random.
 func pick[T any](s *session, choices ...T) T { return choices[s.rand.IntN(len(choices))] }

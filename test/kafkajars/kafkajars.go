@@ -2,6 +2,7 @@
 package kafkajars
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -13,6 +14,14 @@ var ErrMissing = errors.New("there is no Apache Kafka here, see above")
 
 // exitNotRun is what the script exits with then.
 const exitNotRun = 3
+
+// FetchOracle is Fetch after it has selected the newest Kafka for this process and its children, unless KAFKA_VERSION is set.
+func FetchOracle(ctx context.Context) error {
+	if err := os.Setenv("KAFKA_VERSION", cmp.Or(os.Getenv("KAFKA_VERSION"), "oracle")); err != nil {
+		return err
+	}
+	return Fetch(ctx)
+}
 
 // Fetch puts the jars into the user's cache unless they are there. It must be called from the root of the source tree.
 func Fetch(ctx context.Context) error {
