@@ -84,6 +84,7 @@ func (p *proof) run(ctx context.Context) {
 		{"records on the broker, and replicated between it and our nodes", p.records},
 		{"the broker, our leader and the quorum's leader are killed", p.kills},
 		{"the broker comes back behind our log's start", p.snapshot},
+		{"transactions across the broker and our nodes", p.transactions},
 		{"a controller of Apache Kafka's in our quorum", p.handover},
 		{"what Apache Kafka's controller writes, read by our decoder", p.controllersFiles},
 	} {

@@ -15,18 +15,19 @@ import (
 
 // The tools' classes, as the scripts in Kafka's bin/ name them.
 const (
-	metadataQuorum  = "org.apache.kafka.tools.MetadataQuorumCommand"
-	features        = "org.apache.kafka.tools.FeatureCommand"
-	clusterTool     = "org.apache.kafka.tools.ClusterTool"
-	apiVersions     = "org.apache.kafka.tools.BrokerApiVersionsCommand"
-	topics          = "org.apache.kafka.tools.TopicCommand"
-	configs         = "kafka.admin.ConfigCommand"
-	logDirs         = "org.apache.kafka.tools.LogDirsCommand"
-	leaderElection  = "org.apache.kafka.tools.LeaderElectionCommand"
-	deleteRecords   = "org.apache.kafka.tools.DeleteRecordsCommand"
-	jmxTool         = "org.apache.kafka.tools.JmxTool"
-	consoleProducer = "org.apache.kafka.tools.ConsoleProducer"
-	consoleConsumer = "org.apache.kafka.tools.consumer.ConsoleConsumer"
+	metadataQuorum   = "org.apache.kafka.tools.MetadataQuorumCommand"
+	features         = "org.apache.kafka.tools.FeatureCommand"
+	clusterTool      = "org.apache.kafka.tools.ClusterTool"
+	apiVersions      = "org.apache.kafka.tools.BrokerApiVersionsCommand"
+	topics           = "org.apache.kafka.tools.TopicCommand"
+	configs          = "kafka.admin.ConfigCommand"
+	logDirs          = "org.apache.kafka.tools.LogDirsCommand"
+	leaderElection   = "org.apache.kafka.tools.LeaderElectionCommand"
+	deleteRecords    = "org.apache.kafka.tools.DeleteRecordsCommand"
+	transactionsTool = "org.apache.kafka.tools.TransactionsCommand"
+	jmxTool          = "org.apache.kafka.tools.JmxTool"
+	consoleProducer  = "org.apache.kafka.tools.ConsoleProducer"
+	consoleConsumer  = "org.apache.kafka.tools.consumer.ConsoleConsumer"
 )
 
 // tools has Kafka's command line tools ask our voters and data nodes, and compares what they print.
@@ -48,13 +49,13 @@ func (p *proof) tools(ctx context.Context) error {
 			if err != nil {
 				return "", err
 			}
-			for feature, level := range map[string]string{"metadata.version": "4.1-IV1", "kraft.version": "1"} {
+			for feature, level := range map[string]string{"metadata.version": "4.1-IV1", "kraft.version": "1", transactionFeature: "2"} {
 				if !hasLine(out, "Feature: "+feature+"\t", "FinalizedVersionLevel: "+level+"\t") {
 					return "", fmt.Errorf("%s at level %s is not in: %s", feature, level, out)
 				}
 			}
 		}
-		return "metadata.version 4.1-IV1, kraft.version 1", nil
+		return "metadata.version 4.1-IV1, kraft.version 1, transaction.version 2", nil
 	})
 	p.check("kafka-features downgrade and upgrade", func() (string, error) { return p.changeFeatures(ctx, server) })
 	p.check("kafka-cluster list-endpoints, of brokers and of controllers", func() (string, error) {
@@ -366,7 +367,6 @@ func (p *proof) notServed(ctx context.Context, server string) (string, error) {
 	}{
 		{"broker loggers", configs, []string{"--describe", "--entity-type", "broker-loggers", "--entity-name", "0"}, "Broker loggers are not supported"},
 		{"ACLs without authorization", "org.apache.kafka.tools.AclCommand", []string{"--list"}, "SecurityDisabledException: authorization is off"},
-		{"transactions", "org.apache.kafka.tools.TransactionsCommand", []string{"list"}, "does not support LIST_TRANSACTIONS"},
 	} {
 		out, err := tool(ctx, ask.class, append(bootstrap, ask.args...)...)
 		if err == nil {
