@@ -26,7 +26,7 @@ func directoryID(dir string) (string, error) {
 	return "", errors.New("meta.properties has no directory.id")
 }
 
-// fillKafka writes what only Kafka can make so far: a compacted topic and transactions, beside an ordinary one.
+// fillKafka writes an ordinary topic, a compacted one and one with transactions.
 func (p *proof) fillKafka(ctx context.Context, seed, dir string) error {
 	err := errors.Join(
 		createTopic(ctx, seed, "orders", 2, map[string]string{"segment.bytes": "1048576", "retention.ms": "-1"}),
@@ -38,7 +38,7 @@ func (p *proof) fillKafka(ctx context.Context, seed, dir string) error {
 		err = errors.Join(
 			produce(ctx, seed, "orders", 2, 500, 0),
 			produce(ctx, seed, "compacted", 1, 1200, 40),
-			transactions(ctx, seed, "paid"))
+			commitAndAbort(ctx, seed, "paid"))
 	}
 	if err != nil {
 		return err

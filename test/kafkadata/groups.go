@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
 )
@@ -32,7 +33,10 @@ const (
 func (g *groups) takeTurn(ctx context.Context, seed string) error {
 	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(2*time.Minute))
 	defer cancel()
-	client, err := kgo.NewClient(kgo.SeedBrokers(seed), kgo.RetryTimeout(time.Minute))
+	versions := kversion.Stable() // without those that need topic ids
+	versions.SetMaxKeyVersion(kmsg.OffsetCommit.Int16(), 9)
+	versions.SetMaxKeyVersion(kmsg.OffsetFetch.Int16(), 9)
+	client, err := kgo.NewClient(kgo.SeedBrokers(seed), kgo.MaxVersions(versions), kgo.RetryTimeout(time.Minute))
 	if err != nil {
 		return err
 	}

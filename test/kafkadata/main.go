@@ -5,9 +5,11 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"maps"
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -15,18 +17,36 @@ import (
 	"github.com/highwater-io/highwater/test/kafkajars"
 )
 
-const exitNotRun = 3
+const (
+	exitUsage  = 2
+	exitNotRun = 3
+)
 
 func main() {
 	bin := flag.String("bin", "bin", "directory with highwater-node")
+	only := flag.String("only", "", "run one series: highwater, kafka-0, kafka-1 or kafka-2 (default all)")
 	flag.Parse()
-	os.Exit(run(*bin))
+	if _, known := series[*only]; !known && *only != "" {
+		fmt.Fprintf(os.Stderr, "kafka-data: unknown series %q; use one of %q\n", *only, slices.Sorted(maps.Keys(series)))
+		os.Exit(exitUsage)
+	}
+	os.Exit(run(*bin, *only))
 }
 
-func run(bin string) int {
+// series are named after the server that formats the directory and, for Kafka, its transaction.version.
+var series = map[string]func(*proof, context.Context) error{
+	"highwater": (*proof).ours,
+	"kafka-0":   func(p *proof, ctx context.Context) error { return p.kafkas(ctx, 0, "highwater", "kafka") },
+	"kafka-1":   func(p *proof, ctx context.Context) error { return p.kafkas(ctx, 1, killed+"highwater", "kafka") },
+	"kafka-2": func(p *proof, ctx context.Context) error {
+		return p.kafkas(ctx, 2, "highwater", "kafka", killed+"highwater", "kafka")
+	},
+}
+
+func run(bin, only string) int {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
-	switch err := kafkajars.Fetch(ctx); {
+	switch err := kafkajars.FetchOracle(ctx); {
 	case errors.Is(err, kafkajars.ErrMissing):
 		fmt.Println("NOT RUN:", err)
 		return exitNotRun
@@ -35,10 +55,10 @@ func run(bin string) int {
 		return 1
 	}
 	dir, err := os.MkdirTemp("", "highwater-kafka-data-")
-	if err == nil {
-		p := &proof{bin: bin, dir: dir, started: time.Now()}
-		if err = p.ours(ctx); err == nil {
-			err = p.kafkas(ctx)
+	p := &proof{bin: bin, dir: dir, started: time.Now()}
+	for _, name := range slices.Sorted(maps.Keys(series)) {
+		if err == nil && (only == "" || only == name) {
+			err = series[name](p, ctx)
 		}
 	}
 	if err != nil {
@@ -56,7 +76,10 @@ func run(bin string) int {
 type proof struct {
 	bin, dir string
 	started  time.Time
-	groups   groups // of the directory that the servers take turns on
+	// groups and transactions are those of the directory that the servers take turns on.
+	groups       groups
+	transactions *transactions
+	crashed      bool // the previous server was killed
 }
 
 func (p *proof) say(format string, args ...any) {
@@ -103,24 +126,27 @@ func (p *proof) ours(ctx context.Context) error {
 		return err
 	}
 	p.say("written and served: %s", before)
+	if p.transactions, err = beginTransactions(ctx, s.seed, 2); err != nil {
+		return err
+	}
 	if err := s.stop(); err != nil {
 		return err
 	}
 	return p.takeTurns(ctx, dir, id, ports, before, "kafka", "highwater", killed+"kafka", killed+"highwater", "kafka")
 }
 
-// kafkas is a directory that Kafka has made: the node takes it, and Kafka takes it back.
-func (p *proof) kafkas(ctx context.Context) error {
+// kafkas is a directory that Kafka has made at a transaction.version: the node takes it, and Kafka takes it back.
+func (p *proof) kafkas(ctx context.Context, level int, turns ...string) error {
 	id := identity{clusterID: "S2Fma2FEYXRhLXRoZWlyLQ"}
 	ports, err := freePorts()
 	if err != nil {
 		return err
 	}
-	dir := filepath.Join(p.dir, "1-kafkas")
+	dir := filepath.Join(p.dir, fmt.Sprint("1-kafkas-", level))
 	if err := os.MkdirAll(filepath.Join(dir, "data"), 0o755); err != nil {
 		return err
 	}
-	if err := format(ctx, dir, id.clusterID, ports); err != nil {
+	if err := format(ctx, dir, id.clusterID, ports, level); err != nil {
 		return err
 	}
 	s, err := startKafka(ctx, dir, ports)
@@ -128,7 +154,7 @@ func (p *proof) kafkas(ctx context.Context) error {
 		return err
 	}
 	defer s.kill()
-	p.say("Kafka has formatted a directory")
+	p.say("Kafka has formatted a directory at transaction.version %d", level)
 	if id.directoryID, err = directoryID(dir); err != nil {
 		return err
 	}
@@ -140,10 +166,13 @@ func (p *proof) kafkas(ctx context.Context) error {
 		return err
 	}
 	p.say("written and served: %s", before)
+	if p.transactions, err = beginTransactions(ctx, s.seed, level); err != nil {
+		return err
+	}
 	if err := s.stop(); err != nil {
 		return err
 	}
-	return p.takeTurns(ctx, dir, id, ports, before, "highwater", "kafka", killed+"highwater", "kafka")
+	return p.takeTurns(ctx, dir, id, ports, before, turns...)
 }
 
 // killed before a server's name says that it is ended by kill -9: the next one finds no mark of a clean shutdown, and
@@ -160,7 +189,7 @@ func (p *proof) takeTurns(ctx context.Context, dir string, id identity, ports po
 	for name := range topics {
 		names = append(names, name)
 	}
-	p.groups = groups{}
+	p.groups, p.crashed = groups{}, false
 	for i, who := range turns {
 		next, err := p.copyOf(dir, fmt.Sprintf("%d-%s-%s", i+2, who, filepath.Base(dir)))
 		if err != nil {
@@ -169,7 +198,7 @@ func (p *proof) takeTurns(ctx context.Context, dir string, id identity, ports po
 		if before, err = p.turn(ctx, who, next, id, ports, before, names); err != nil {
 			return fmt.Errorf("%s on what was left in %s: %w", who, dir, err)
 		}
-		dir = next
+		dir, p.crashed = next, strings.HasPrefix(who, killed)
 	}
 	return nil
 }
@@ -212,6 +241,13 @@ func (p *proof) turn(ctx context.Context, whose, dir string, id identity, ports 
 	if err != nil {
 		return nil, err
 	}
+	// Kafka follows a killed Highwater. If a transaction times out while Kafka 4.4 registers after a crash, it completes the abort
+	// without writing markers.
+	records, err := p.transactions.takeTurn(ctx, s.seed, whose != killed+"highwater")
+	if err != nil {
+		return nil, err
+	}
+	p.say("%s ends the open transactions, and serves %d committed records before and after compaction", who, records)
 	end := "stopped"
 	if kill {
 		end = "killed"
@@ -221,7 +257,7 @@ func (p *proof) turn(ctx context.Context, whose, dir string, id identity, ports 
 	}
 	p.say("%s has written on and is %s: %s", who, end, grown)
 	if who == "kafka" {
-		found, err := complaints(dir)
+		found, err := complaints(dir, p.crashed)
 		if err == nil && len(found) > 0 {
 			err = fmt.Errorf("kafka complains: %q", found)
 		}

@@ -84,8 +84,8 @@ func produce(ctx context.Context, seed, topic string, partitions int32, n, keys 
 	return nil
 }
 
-// transactions writes one that is committed and one that is aborted.
-func transactions(ctx context.Context, seed, topic string) error {
+// commitAndAbort writes 2 transactions.
+func commitAndAbort(ctx context.Context, seed, topic string) error {
 	c, err := client(seed, kgo.TransactionalID("kafkadata"), kgo.DefaultProduceTopic(topic))
 	if err != nil {
 		return err

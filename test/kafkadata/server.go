@@ -157,6 +157,7 @@ offsets.topic.num.partitions=1
 transaction.state.log.replication.factor=1
 transaction.state.log.min.isr=1
 transaction.state.log.num.partitions=1
+transaction.abort.timed.out.transaction.cleanup.interval.ms=500
 share.coordinator.state.topic.replication.factor=1
 share.coordinator.state.topic.min.isr=1
 group.initial.rebalance.delay.ms=0
@@ -183,23 +184,34 @@ func startKafka(ctx context.Context, dir string, p ports) (*server, error) {
 
 // format has Kafka format an empty dir/data, with the feature levels at which our nodes work: both refuse a broker that
 // knows less than what is finalized.
-func format(ctx context.Context, dir string, clusterID string, p ports) error {
+func format(ctx context.Context, dir string, clusterID string, p ports, level int) error {
 	return kafkaNode(dir, p).Format(ctx, clusterID, "--standalone", "--release-version", "4.1-IV1",
-		"--feature", "eligible.leader.replicas.version=0", "--feature", "transaction.version=0")
+		"--feature", "eligible.leader.replicas.version=0", "--feature", fmt.Sprint("transaction.version=", level))
 }
 
 // earlyRegistration is the error, with its stack trace, that Kafka logs if its controller registers before it is active.
 // Kafka retries, and no file is involved.
 var earlyRegistration = regexp.MustCompile(`(?m)^.*apiKey=CONTROLLER_REGISTRATION.*\n.*NotControllerException.*\n(\t.*\n|Caused by: .*NotControllerException.*\n)*`)
 
+// noAssignmentEpochs is the error that Kafka 4.4 logs for a member's record in the format of Kafka 4.1, which is also ours. Kafka
+// then uses the member's epoch.
+var noAssignmentEpochs = regexp.MustCompile(`(?m)^.*Size of assignment epochs 0 is not equal to partitions.*\n`)
+
+// crashRecovery matches what Kafka logs after our node was killed. A small active segment has no index file yet, and Kafka's
+// coordinators stop loading when it registers again.
+var crashRecovery = regexp.MustCompile(`Could not find offset index file|Stopped loading records from \S+ because the partition is not online`)
+
 // complaints are what Kafka's log says of files that it could not take as they are.
-func complaints(dir string) ([]string, error) {
+func complaints(dir string, crashed bool) ([]string, error) {
 	raw, err := os.ReadFile(filepath.Join(dir, "kafka.log"))
 	if err != nil {
 		return nil, err
 	}
 	var found []string
-	for line := range strings.Lines(earlyRegistration.ReplaceAllString(string(raw), "")) {
+	for line := range strings.Lines(noAssignmentEpochs.ReplaceAllString(earlyRegistration.ReplaceAllString(string(raw), ""), "")) {
+		if crashed && crashRecovery.MatchString(line) {
+			continue
+		}
 		for _, word := range []string{" ERROR ", " FATAL ", "orrupt", "ebuilding", "Could not find", "unknown file", "Exception"} {
 			if strings.Contains(line, word) {
 				found = append(found, strings.TrimSpace(line))
