@@ -3,14 +3,15 @@
 #   decode.sh DIR...
 # Metadata logs (folders __cluster_metadata-*) and snapshots (*.checkpoint) are read record by record with the
 # metadata decoder, other segments with deep iteration, offset and time indexes are compared with their segments
-# and sanity checked, producer snapshots are parsed, and SmallFiles.java has Kafka's own classes read checkpoints,
-# leader epochs, the mark of a clean shutdown, and the files that say whose a directory is. Every complaint is printed.
+# and sanity checked, producer snapshots, transaction indexes and the records of __transaction_state are parsed, and
+# SmallFiles.java has Kafka's own classes read checkpoints, leader epochs, the mark of a clean shutdown, and the files
+# that say whose a directory is. Every complaint is printed.
 # Exit status: 0 all readable; 1 a complaint, or nothing to read; 2 usage; 3 "NOT RUN: why" without Java or the jars.
 # DUMP=FILE keeps what the decoder printed. COMPACTED=yes says that logs are compacted: then gaps between offsets are
 # no complaint, nor is a time index entry of a batch whose records are gone, whose time the decoder takes from records.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-[ $# -gt 0 ] || { sed -n '2,12s/^# *//p' "$0" >&2; exit 2; }
+[ $# -gt 0 ] || { sed -n '2,11s/^# *//p' "$0" >&2; exit 2; }
 for dir in "$@"; do [ -d "$dir" ] || { echo "decode: $dir is no folder" >&2; exit 2; }; done
 "$here/fetch.sh" >/dev/null
 
@@ -31,6 +32,7 @@ decode() {
 	local what=$1 words='(key|payload): ' files n
 	shift
 	[ "${1:-}" != --cluster-metadata-decoder ] || words='payload: [{]'
+	[ "${1:-}" != --transaction-log-decoder ] || words='key: [{]'
 	files=$(sort | paste -sd,)
 	[ -n "$files" ] || return 0
 	n=$(tr -cd , <<<"$files" | wc -c)
@@ -67,6 +69,10 @@ decode "indexes for sanity" --index-sanity-check <"$work/list"
 decode "indexes alone" --verify-index-only <"$work/list"
 find "$@" -type f -name '*[0-9].snapshot' >"$work/list"
 decode "producer snapshots" <"$work/list"
+find "$@" -type f -name '*.txnindex' -size +0 >"$work/list"
+decode "transaction indexes" <"$work/list"
+find "$@" -type f -name '[0-9]*.log' -path '*/__transaction_state-*/*' -size +0 >"$work/list"
+decode "segments of __transaction_state" --transaction-log-decoder <"$work/list"
 
 small=$(find "$@" -type f \( -name '*-checkpoint' -o -name partition.metadata -o -name meta.properties -o -name quorum-state -o -name .kafka_cleanshutdown \) | wc -l)
 if [ "$small" -gt 0 ]; then
