@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/pkg/group"
+	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/quorum/observer"
@@ -265,12 +265,15 @@ func (a *audit) current() (*metadata.Image, error) {
 	return a.observer.Image(), nil
 }
 
+// createdTopics are the lasting topics that no manifest declares.
+var createdTopics = append([]string{coordinatortopic.Offsets, coordinatortopic.Transactions}, pipelineTopics...)
+
 // watchedTopics returns the topics whose data must survive the faults.
 func (a *audit) watchedTopics(image *metadata.Image) []string {
-	if _, exists := image.Topic(group.OffsetsTopic); exists {
-		return append(slices.Clone(a.topics), group.OffsetsTopic)
-	}
-	return a.topics
+	return slices.Concat(a.topics, slices.DeleteFunc(slices.Clone(createdTopics), func(name string) bool {
+		_, exists := image.Topic(name)
+		return !exists
+	}))
 }
 
 // whole is nil when by the committed metadata every node serves and every replica of the topics is in sync, with nothing

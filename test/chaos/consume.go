@@ -44,10 +44,7 @@ func (c *clients) poll(ctx context.Context, client *kgo.Client, op history.Op) k
 	fetches := client.PollFetches(ctx)
 	op.End = c.record.now()
 	fetches.EachPartition(func(p kgo.FetchTopicPartition) {
-		// The client does not report the errors that it retries, but it reports losses.
-		if _, lost := errors.AsType[*kgo.ErrDataLoss](p.Err); lost || errors.Is(p.Err, kerr.OffsetOutOfRange) {
-			c.record.complain("%s: %v", op.Client, p.Err)
-		}
+		c.complainOfLoss(op.Client, p.Err)
 		op.Partition, op.Records = p.Partition, nil
 		for _, r := range p.Records {
 			op.Records = append(op.Records, read(r))
@@ -57,6 +54,13 @@ func (c *clients) poll(ctx context.Context, client *kgo.Client, op history.Op) k
 		}
 	})
 	return fetches
+}
+
+// complainOfLoss checks a partition's fetch error. A client does not report the errors that it retries, but it reports losses.
+func (c *clients) complainOfLoss(consumer string, err error) {
+	if _, lost := errors.AsType[*kgo.ErrDataLoss](err); lost || errors.Is(err, kerr.OffsetOutOfRange) {
+		c.record.complain("%s: %v", consumer, err)
+	}
 }
 
 // tail reads until the end of everything, and notes how far it is.

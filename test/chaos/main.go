@@ -1,7 +1,8 @@
 // Command chaos has real clients write and read while faults are put into a cluster of real processes, and checks what
 // the clients saw: nothing that was acknowledged may be lost, doubled or out of order, nothing that was read may be
 // taken back. Small histories must be linear besides, and the Partitions must show what is committed and nothing else.
-// Consumer groups must skip no record and lose no acknowledged offset commit.
+// Consumer groups must skip no record and lose no acknowledged offset commit. Transactional pipelines must process each
+// input exactly once.
 //
 // The seed decides which faults come in which order, for how long and at whom; when each of them meets what, real time
 // decides. chaos -check DIR checks the histories again that a run has left in a directory.
@@ -104,6 +105,7 @@ type chaos struct {
 	clients             *clients
 	audit               *audit
 	background          *background
+	pipelines           *pipelines // nil with -unsafe and -soak
 	disks               *disks
 	// tap is set while a fault controls the download of a metadata snapshot.
 	tap atomic.Pointer[snapshottap.Tap]
@@ -142,7 +144,7 @@ func (c *chaos) run(ctx context.Context) error {
 	// In the meantime there is something on the disks.
 	err := c.Wait(ctx, 5*time.Second)
 	if err == nil && !c.unsafe {
-		err = c.clients.awaitGroups(ctx)
+		err = errors.Join(c.clients.awaitGroups(ctx), c.pipelines.catchUp(ctx))
 	}
 	if err == nil {
 		err = c.keepAll(ctx)
@@ -190,6 +192,13 @@ func (c *chaos) start(ctx context.Context) error {
 		return err
 	}
 	c.background = &background{chaos: c, random: rand.New(rand.NewPCG(c.seed, 3)), movable: partitionsOf(ordersTopic, ordersPartitions)}
+	if c.unsafe {
+		return nil
+	}
+	if c.pipelines, err = newPipelines(ctx, c); err != nil {
+		return err
+	}
+	c.pipelines.start()
 	return nil
 }
 
@@ -254,7 +263,8 @@ func (c *chaos) recovers(ctx context.Context) error {
 func (c *chaos) finish(ctx context.Context) error {
 	err := c.heal(ctx) // a step that failed may have left something
 	if !c.unsafe {     // there the logs were set back under them
-		err = errors.Join(err, c.clients.awaitTails(ctx), c.clients.awaitGroups(ctx))
+		err = errors.Join(err, c.clients.awaitTails(ctx), c.clients.awaitGroups(ctx), c.pipelines.settle(ctx))
+		c.pipelines.stop()
 	}
 	c.Say("stop writing and read everything back")
 	limited, cancel := context.WithTimeout(ctx, testscale.Duration(2*time.Minute))
@@ -270,7 +280,8 @@ func (c *chaos) finish(ctx context.Context) error {
 	if c.unsafe {
 		judged = verdict.mustBeBad()
 	} else {
-		judged = errors.Join(complaints, judged, c.background.moved())
+		fmt.Printf("  %s\n", c.pipelines)
+		judged = errors.Join(complaints, judged, c.background.moved(), c.clients.record.pipelines.judge(), c.pipelines.exercised())
 	}
 	err = errors.Join(err, judged)
 	if report != nil {

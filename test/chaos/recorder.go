@@ -29,9 +29,15 @@ type recorder struct {
 	// Operations on a partition that has a stream are checked immediately instead of being kept.
 	streams  map[topicPartition]*history.Stream
 	streamed history.Report
+
+	// Operations of pipelines are checked immediately, and also kept unless there are streams.
+	pipelines   pipelineCheckers
+	pipelineOps []history.PipelineOp
 }
 
-func newRecorder() *recorder { return &recorder{start: time.Now(), said: map[string]int{}} }
+func newRecorder() *recorder {
+	return &recorder{start: time.Now(), said: map[string]int{}, pipelines: pipelineCheckers{}}
+}
 
 // now is the history's clock, monotonic.
 func (r *recorder) now() int64 { return int64(time.Since(r.start)) + 1 }
@@ -85,11 +91,49 @@ func (r *recorder) skew(d time.Duration) {
 	}
 }
 
-// violated reports whether a stream has found a violation.
+// violated reports whether a stream or a pipeline has found a violation.
 func (r *recorder) violated() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	for _, p := range r.pipelines {
+		if p.Findings.Bad() > 0 {
+			return true
+		}
+	}
 	return r.streamed.Bad() > 0
+}
+
+// addPipelineOp checks an operation and returns its Txn, which it assigns for a TxnBegin.
+func (r *recorder) addPipelineOp(op history.PipelineOp) uint64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	checker := r.pipelines.of(op.Pipeline)
+	if op.Kind == history.TxnBegin {
+		op.Txn = checker.NextTxn()
+	}
+	if checker.Add(op); r.streams == nil {
+		r.pipelineOps = append(r.pipelineOps, op)
+	}
+	return op.Txn
+}
+
+// processed returns the number of a partition's inputs that a pipeline has in the log.
+func (r *recorder) processed(pipeline string, partition int32) int64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.pipelines.of(pipeline).Next(partition)
+}
+
+// tablesCompacted reports whether compaction has removed records of every pipeline.
+func (r *recorder) tablesCompacted() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, p := range r.pipelines {
+		if p.Compacted == 0 {
+			return false
+		}
+	}
+	return true
 }
 
 func (r *recorder) addTopic(op history.TopicOp) {
@@ -144,9 +188,10 @@ func (r *recorder) histories() (orders, small []history.Op, topics []history.Top
 
 // Files of a history.
 const (
-	ordersFile = "history-orders.jsonl"
-	smallFile  = "history-small.jsonl"
-	topicsFile = "history-topics.jsonl"
+	ordersFile    = "history-orders.jsonl"
+	smallFile     = "history-small.jsonl"
+	topicsFile    = "history-topics.jsonl"
+	pipelinesFile = "history-pipelines.jsonl"
 )
 
 // save writes the histories to a directory.
@@ -163,6 +208,7 @@ func (r *recorder) save(dir string) error {
 		write(ordersFile, func(f *os.File) error { return history.Save(f, orders) }),
 		write(smallFile, func(f *os.File) error { return history.Save(f, small) }),
 		write(topicsFile, func(f *os.File) error { return history.SaveTopics(f, topics) }),
+		write(pipelinesFile, func(f *os.File) error { return history.SavePipelines(f, r.pipelineOps) }),
 	)
 }
 

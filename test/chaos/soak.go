@@ -28,7 +28,7 @@ type soakWorkload interface {
 
 // soakWorkloads are created in this order, before any of them runs. To cover a new feature, add its workload here and
 // its manifests to test/chaos/soak.
-var soakWorkloads = []func(context.Context, *soak) (soakWorkload, error){newLogs, newGroupChurn, newTopicChurn, newStatusChecker}
+var soakWorkloads = []func(context.Context, *soak) (soakWorkload, error){newLogs, newGroupChurn, newTopicChurn, newSoakPipelines, newStatusChecker}
 
 // soak is the mode of the chaos test that can run for hours.
 type soak struct {
@@ -156,6 +156,7 @@ func (s *soak) report(err error, usage *usage) error {
 	for _, w := range s.workloads {
 		fmt.Printf("  %s\n", w)
 	}
+	err = errors.Join(err, s.clients.record.pipelines.judge())
 	r := &s.clients.record.streamed
 	fmt.Printf("  history: %d records sent, %d acknowledged, %d read by consumers, %d by groups and %d from replicas\n"+
 		"           %d latest offsets, %d offset commits acknowledged, %d offsets fetched\n  violations: %d\n",

@@ -55,15 +55,19 @@ func newGroupChurn(ctx context.Context, s *soak) (soakWorkload, error) {
 	for _, member := range groups {
 		g.lanes = append(g.lanes, &groupLane{clients: s.clients, protocol: member.Protocol, random: s.newRandom()})
 	}
-	// The offsets topic gets small segments too. Looking for a coordinator creates it.
+	return g, s.shortenSegments(ctx, group.OffsetsTopic, (*kadm.Client).FindGroupCoordinators)
+}
+
+// shortenSegments gives a coordinator's topic small segments too. Looking for a coordinator with find creates it.
+func (s *soak) shortenSegments(ctx context.Context, topic string, find func(*kadm.Client, context.Context, ...string) kadm.FindCoordinatorResponses) error {
 	admin := kadm.NewClient(s.clients.admin)
-	return g, s.Eventually(ctx, time.Minute, func(ctx context.Context) error {
-		if err := admin.FindGroupCoordinators(ctx, "any").Error(); err != nil {
+	return s.Eventually(ctx, time.Minute, func(ctx context.Context) error {
+		if err := find(admin, ctx, "any").Error(); err != nil {
 			return err
 		}
 		altered, err := admin.AlterTopicConfigs(ctx, []kadm.AlterConfig{
 			{Name: topicconfig.SegmentMs, Value: new("10000")}, {Name: topicconfig.DeleteRetentionMs, Value: new("3000")},
-		}, group.OffsetsTopic)
+		}, topic)
 		if err != nil {
 			return err
 		}

@@ -8,45 +8,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/test/history"
 )
-
-// replica is one copy of a partition.
-type replica struct {
-	topicPartition
-	topicID ident.UUID
-	node    ident.NodeID
-}
-
-// partition returns the committed state of a partition.
-func (a *audit) partition(p topicPartition) (topicID ident.UUID, _ *metadata.Partition, _ error) {
-	image, err := a.current()
-	if err != nil {
-		return topicID, nil, err
-	}
-	if topic, ok := image.Topic(p.topic); ok {
-		if partition, ok := topic.Partition(p.index); ok {
-			return topic.ID, partition, nil
-		}
-	}
-	return topicID, nil, fmt.Errorf("there is no partition %s", p)
-}
-
-func (a *audit) replicasOf(p topicPartition) (replicas []replica, err error) {
-	topicID, partition, err := a.partition(p)
-	if err != nil {
-		return nil, err
-	}
-	for _, node := range partition.Replicas {
-		replicas = append(replicas, replica{p, topicID, node})
-	}
-	return replicas, nil
-}
 
 // readReplicas checks one replica after another, skipping those that a fault makes unreadable.
 func (l *logs) readReplicas(ctx context.Context) {
@@ -89,7 +52,7 @@ func (l *logs) checkReplica(ctx context.Context, r replica) (history.Snapshot, e
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	_, acked := l.progress(r.topicPartition)
-	bounds, err := l.fetch(ctx, r, acked)
+	bounds, err := l.clients.fetchReplica(ctx, r, acked, readUncommitted)
 	if err != nil {
 		return history.Snapshot{}, err
 	}
@@ -107,45 +70,11 @@ func (l *logs) checkReplica(ctx context.Context, r replica) (history.Snapshot, e
 	return snapshot, nil
 }
 
-func (l *logs) readRange(ctx context.Context, r replica, from, to int64) (records []history.KeyedRecord, err error) {
-	for from < to {
-		response, err := l.fetch(ctx, r, from)
-		if err != nil {
-			return nil, err
-		}
-		fetched, next := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{Offset: from, Topic: r.topic, Partition: r.index}, response, kgo.DefaultDecompressor(), nil)
-		if fetched.Err != nil || next <= from {
-			return nil, errors.Join(fmt.Errorf("no progress at offset %d, below the high watermark %d", from, to), fetched.Err)
-		}
-		for _, record := range fetched.Records {
-			if record.Offset < to {
-				key, _ := strconv.ParseUint(string(record.Key), 10, 64) // a garbled key becomes 0, which no record has
-				records = append(records, history.KeyedRecord{Record: read(record), Key: key})
-			}
-		}
-		from = next
+func (l *logs) readRange(ctx context.Context, r replica, from, to int64) (keyed []history.KeyedRecord, _ error) {
+	records, err := l.clients.readReplica(ctx, r, from, to, readUncommitted)
+	for _, record := range records {
+		key, _ := strconv.ParseUint(string(record.Key), 10, 64) // a garbled key becomes 0, which no record has
+		keyed = append(keyed, history.KeyedRecord{Record: read(record), Key: key})
 	}
-	return records, nil
-}
-
-// fetch reads from the replica itself. An in-sync follower serves any consumer that names a rack (KIP-392), and a leader
-// does not redirect it because no broker is in that rack.
-func (l *logs) fetch(ctx context.Context, r replica, offset int64) (*kmsg.FetchResponseTopicPartition, error) {
-	partition := kmsg.NewFetchRequestTopicPartition()
-	partition.Partition, partition.FetchOffset, partition.PartitionMaxBytes = r.index, offset, 1<<20
-	request := kmsg.NewPtrFetchRequest()
-	request.Rack = "soak"
-	request.Topics = []kmsg.FetchRequestTopic{{Topic: r.topic, TopicID: r.topicID, Partitions: []kmsg.FetchRequestTopicPartition{partition}}}
-	response, err := request.RequestWith(ctx, l.clients.admin.Broker(int(r.node)))
-	if err != nil {
-		return nil, err
-	}
-	if len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
-		return nil, fmt.Errorf("the response to a fetch has the error code %d and no partition", response.ErrorCode)
-	}
-	p := &response.Topics[0].Partitions[0]
-	if p.ErrorCode != 0 || p.PreferredReadReplica >= 0 {
-		return nil, fmt.Errorf("a fetch at offset %d got the error code %d and the preferred replica %d", offset, p.ErrorCode, p.PreferredReadReplica)
-	}
-	return p, nil
+	return keyed, err
 }

@@ -15,7 +15,6 @@ import (
 
 	"github.com/highwater-io/highwater/internal/localkube"
 	"github.com/highwater-io/highwater/internal/testkit/scrape"
-	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/test/chaos/internal/growth"
 	"github.com/highwater-io/highwater/test/devcluster"
 )
@@ -73,7 +72,7 @@ func (s *soak) startUsage(ctx context.Context) (*usage, error) {
 	for _, p := range processes {
 		periodically(func() { s.sampleProcess(ctx, u, p) })
 	}
-	periodically(func() { u.add(0, volumeUse(volumes, append(slices.Clone(s.audit.topics), group.OffsetsTopic))) })
+	periodically(func() { u.add(0, volumeUse(volumes, slices.Concat(s.audit.topics, createdTopics))) })
 	periodically(func() {
 		var memory runtime.MemStats
 		runtime.ReadMemStats(&memory)

@@ -4,8 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -77,6 +79,32 @@ func judge(orders, small []history.Op, topics []history.TopicOp) (verdict, error
 	return v, errors.Join(errs...)
 }
 
+// pipelineCheckers has a checker for each pipeline, by name.
+type pipelineCheckers map[string]*history.Pipeline
+
+func (c pipelineCheckers) of(name string) *history.Pipeline {
+	if c[name] == nil {
+		c[name] = history.NewPipeline()
+	}
+	return c[name]
+}
+
+// judge prints what the pipelines' histories show.
+func (c pipelineCheckers) judge() (err error) {
+	for _, name := range slices.Sorted(maps.Keys(c)) {
+		r := &c[name].PipelineReport
+		fmt.Printf("  transactions of %s: %d committed, %d aborted, %d unknown; %d outputs, %d offsets, %d reads of a table replica (%d compacted); %d violations\n",
+			name, r.Committed, r.Aborted, r.Unknown, r.Outputs, r.OffsetsReads, r.TableReads, r.Compacted, r.Findings.Bad())
+		if r.Findings.Bad() > 0 {
+			err = errors.Join(err, fmt.Errorf("pipeline %s: %d violations, such as\n  %s", name, r.Findings.Bad(), strings.Join(r.Findings.Examples, "\n  ")))
+		}
+		if slices.Contains([]int{r.Committed, r.Aborted, r.Outputs, r.OffsetsReads, r.TableReads}, 0) {
+			err = errors.Join(err, fmt.Errorf("the history of pipeline %s proves nothing, because one of its counts is 0", name))
+		}
+	}
+	return err
+}
+
 // recheck judges the histories that an earlier run has left in a directory.
 func recheck(dir string) error {
 	orders, err := load(dir, ordersFile, history.Load)
@@ -91,8 +119,16 @@ func recheck(dir string) error {
 	if err != nil {
 		return err
 	}
+	ops, err := load(dir, pipelinesFile, history.LoadPipelines)
+	if err != nil {
+		return err
+	}
+	checkers := pipelineCheckers{}
+	for _, op := range ops {
+		checkers.of(op.Pipeline).Add(op)
+	}
 	_, err = judge(orders, small, topics)
-	return err
+	return errors.Join(err, checkers.judge())
 }
 
 func load[T any](dir, name string, from func(io.Reader) ([]T, error)) ([]T, error) {
