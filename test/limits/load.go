@@ -164,6 +164,12 @@ func errorCodes(response kmsg.Response) (codes []int16) {
 		return []int16{r.ErrorCode}
 	case *kmsg.ConsumerGroupHeartbeatResponse:
 		return []int16{r.ErrorCode}
+	case *kmsg.InitProducerIDResponse:
+		return []int16{r.ErrorCode}
+	case *kmsg.AddPartitionsToTxnResponse:
+		return []int16{r.Topics[0].Partitions[0].ErrorCode}
+	case *kmsg.EndTxnResponse:
+		return []int16{r.ErrorCode}
 	case *kmsg.CreateTopicsResponse:
 		return []int16{r.Topics[0].ErrorCode}
 	case *kmsg.DescribeConfigsResponse:

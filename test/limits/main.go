@@ -123,9 +123,18 @@ func measure(ctx context.Context, bin string, launcher []string, s scenario, sca
 	if err := prepare(ctx, node); err != nil {
 		return m, err
 	}
+	transactions := layouts[s.name].transactions
+	if transactions {
+		if err := prepareTransactions(ctx, node.External); err != nil {
+			return m, err
+		}
+	}
 	tenant, err := startTenant(ctx, cluster.tenantAddress)
 	if err != nil {
 		return m, err
+	}
+	if transactions {
+		tenant.repeat(ctx, "txn", 250*time.Millisecond, func(ctx context.Context, i int) error { return commitUnderNewID(ctx, cluster.tenantAddress, i) })
 	}
 	l := newLoad(node.External)
 	loadErr := s.run(ctx, l, scale)

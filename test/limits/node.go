@@ -79,6 +79,8 @@ type layout struct {
 	smallVoter bool
 	// openFiles, if positive, lowers the nodes' limit on open files.
 	openFiles int
+	// transactions creates __transaction_state, and has the second tenant commit transactions too.
+	transactions bool
 }
 
 func newTarget(bin, dir string, launcher []string, l layout) (*target, error) {

@@ -35,6 +35,8 @@ const (
 var layouts = map[string]layout{
 	tooLargeForVoterRow: {smallVoter: true},
 	fewFilesRow:         {openFiles: 1024},
+	manyIDsRow:          {transactions: true},
+	wideTransactionsRow: {transactions: true},
 }
 
 // scenarios pairs each oversized input with its more expensive sibling: many requests that are just within the limits.
@@ -76,6 +78,8 @@ func scenarios() []scenario {
 		{"[8] group offset commits of 8 MB", closed, withCoordinator(largeCommits(2000))},
 		{"[16] OffsetFetches that repeat a 2 MB group 3 times", served, withCoordinator(repeatedFetches(3))},
 		{"[16] OffsetFetches that repeat a 2 MB group 1,000 times", closed, withCoordinator(repeatedFetches(1000))},
+		{manyIDsRow, kerr.PolicyViolation.Message, manyTransactionalIDs},
+		{wideTransactionsRow, kerr.CoordinatorNotAvailable.Message, wideTransactions},
 		{"[1] of most of the above at once", served, together(stalledUploads(2, 100<<20, 99<<20), largeDescribes, oversizedProduce,
 			largeProduces, inflatingProduces, growingSessions, unreadResponses, largeElections, manyPartitions)},
 	}

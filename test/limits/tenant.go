@@ -27,7 +27,7 @@ const (
 	// latencyGoal is reported but not enforced, because latency also depends on the machine.
 	latencyGoal = time.Second
 
-	// tenantName names the second tenant's user, topic and group. Its ACLs cover nothing else.
+	// tenantName names the second tenant's user, topic and group. Its ACLs cover only these and tenantOutput.
 	tenantName     = "tenant"
 	tenantPassword = "secret"
 )
@@ -65,8 +65,12 @@ func createTenant(ctx context.Context, address string) error {
 	if err := errors.Join(err, altered.Error()); err != nil {
 		return err
 	}
-	created, err := admin.CreateACLs(ctx, kadm.NewACLs().Allow("User:"+tenantName).Topics(tenantName).Groups(tenantName).
+	return allowTenant(ctx, admin, kadm.NewACLs().Topics(tenantName).Groups(tenantName).
 		ResourcePatternType(kadm.ACLPatternLiteral).Operations(kadm.OpRead, kadm.OpWrite))
+}
+
+func allowTenant(ctx context.Context, admin *kadm.Client, acls *kadm.ACLBuilder) error {
+	created, err := admin.CreateACLs(ctx, acls.Allow("User:"+tenantName))
 	for _, result := range created {
 		err = errors.Join(err, result.Err)
 	}
@@ -125,9 +129,13 @@ func (t *tenant) start(ctx context.Context, address string) error {
 	return nil
 }
 
-func (t *tenant) connect(address string, options ...kgo.Opt) (*kgo.Client, error) {
+func connectTenant(address string, options ...kgo.Opt) (*kgo.Client, error) {
 	login := scram.Auth{User: tenantName, Pass: tenantPassword}.AsSha256Mechanism()
-	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(address), kgo.SASL(login))...)
+	return kgo.NewClient(append(options, kgo.SeedBrokers(address), kgo.SASL(login))...)
+}
+
+func (t *tenant) connect(address string, options ...kgo.Opt) (*kgo.Client, error) {
+	client, err := connectTenant(address, options...)
 	if err == nil {
 		t.clients = append(t.clients, client)
 	}
