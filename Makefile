@@ -324,7 +324,7 @@ example-test: ## Run the highwatertest example from outside the checkout.
 compat: compat-kcat kafka-decode kafka-data kafka-import kafka-peer kafka-diff compat-clients ## Run every test against Kafka's clients and Apache Kafka.
 
 .PHONY: compat-clients
-compat-clients: build ## Run clients, tools, Streams, Connect and MirrorMaker, and update docs/clients.md; CLIENTS=a,b KAFKA=1|3.
+compat-clients: build ## Run clients, tools, Streams, Connect, Flink and MirrorMaker, and update docs/clients.md; CLIENTS=a,b KAFKA=1|3.
 	go build -o $(BIN)/proofs/ ./test/compat
 	$(BIN)/proofs/compat -only='$(CLIENTS)' $(if $(KAFKA),-kafka=$(KAFKA),-write) $(COMPAT_ARGS)
 

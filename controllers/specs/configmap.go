@@ -31,6 +31,12 @@ type nodeTransactions struct {
 	IDExpiration hwv1alpha1.Duration `json:"idExpiration,omitempty"`
 }
 
+// LimitsTransactions reports whether the nodes' ConfigMap has a setting of spec.transactions.
+func LimitsTransactions(configMap *corev1.ConfigMap) bool {
+	var config nodeConfig
+	return yaml.Unmarshal([]byte(configMap.Data[configFile]), &config) == nil && config.Transactions != nodeTransactions{}
+}
+
 type nodeReassignment struct {
 	MaxBytesPerSecond int64 `json:"maxBytesPerSecond"`
 }

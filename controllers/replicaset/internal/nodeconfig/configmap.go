@@ -26,12 +26,12 @@ type Result struct {
 // Ensure creates or updates the ConfigMap. It leaves it unchanged while the voters' identities are incomplete. If keys
 // is nil, the brokers keep the ServiceAccount keys that they have.
 func Ensure(ctx context.Context, api *kube.API, keys *tokenkeys.Source, snap observed.Snapshot) (Result, error) {
+	current, err := ownConfigMap(ctx, api, snap.RS)
 	voters, complete := volumes.VoterIdentities(snap.Nodes, snap.Claims)
-	if !complete {
-		exists, err := hasConfigMap(ctx, api, snap.RS)
-		return Result{Exists: exists}, err
+	if !complete || err != nil {
+		return Result{Exists: current != nil}, err
 	}
-	wanted, err := specs.ConfigMap(applicableSpec(snap), snap.ClusterID, voters)
+	wanted, err := specs.ConfigMap(applicableSpec(snap, current), snap.ClusterID, voters)
 	if err != nil {
 		return Result{}, err
 	}
@@ -46,14 +46,11 @@ func Ensure(ctx context.Context, api *kube.API, keys *tokenkeys.Source, snap obs
 	return Result{Exists: exists, Current: exists && !rejected}, err
 }
 
-// applicableSpec returns the ReplicaSet without spec.transactions while nodes of an earlier release may have to start,
-// because they reject those settings. A cluster that has not started yet will be created with transactions.
-func applicableSpec(snap observed.Snapshot) *hwv1alpha1.ReplicaSet {
-	started := snap.Transactions() != nil
-	for _, claim := range snap.Claims {
-		started = started || claim.Formatted
-	}
-	if !started || snap.TransactionVersion() > 0 {
+// applicableSpec returns the ReplicaSet without spec.transactions at level 0, because nodes of an earlier release reject those
+// settings. While the level is unknown, the current ConfigMap keeps what it has. A new one gets them: a broker that started
+// with the default would delete ids that a longer idExpiration protects.
+func applicableSpec(snap observed.Snapshot, current *corev1.ConfigMap) *hwv1alpha1.ReplicaSet {
+	if snap.TransactionVersion() > 0 || snap.Transactions() == nil && (current == nil || specs.LimitsTransactions(current)) {
 		return snap.RS
 	}
 	rs := *snap.RS
@@ -61,12 +58,12 @@ func applicableSpec(snap observed.Snapshot) *hwv1alpha1.ReplicaSet {
 	return &rs
 }
 
-// hasConfigMap reports whether the nodes' ConfigMap exists, whatever its content.
-func hasConfigMap(ctx context.Context, api *kube.API, rs *hwv1alpha1.ReplicaSet) (bool, error) {
+// ownConfigMap returns the nodes' ConfigMap, or nil if there is none.
+func ownConfigMap(ctx context.Context, api *kube.API, rs *hwv1alpha1.ReplicaSet) (*corev1.ConfigMap, error) {
 	key := client.ObjectKey{Namespace: rs.Namespace, Name: specs.ConfigMapName(rs)}
 	var existing corev1.ConfigMap
-	if err := api.Client.Get(ctx, key, &existing); err != nil {
-		return false, client.IgnoreNotFound(err)
+	if err := api.Client.Get(ctx, key, &existing); err != nil || !specs.IsOwner(rs, &existing) {
+		return nil, client.IgnoreNotFound(err)
 	}
-	return specs.IsOwner(rs, &existing), nil
+	return &existing, nil
 }
