@@ -37,6 +37,7 @@ type upgrade struct {
 	access    access
 	committed int64                              // the offset in the archive at which the groups must resume
 	compacted [compactedPartitions][]*kgo.Record // the records written at or above each log start
+	ledger    []string                           // the values that transactions have committed
 	rounds    int                                // calls of writeCompacted
 }
 
@@ -76,7 +77,10 @@ func (u *upgrade) steps() []step {
 		only(u.rollback, change{u, &u.old, &u.new, "6s"}.steps("second upgrade")...),
 		[]step{
 			{"resume the groups", u.resumeGroups},
+			{"enable transactions", u.enableTransactions},
+			{"attempt a rollback with transactions", u.attemptRollback},
 			{"verify the produced records", u.verifyProduced},
+			{"hibernate and wake", u.hibernate},
 			{"edit a stored Partition", u.editStored},
 		},
 		only(u.secured, step{"delete a stored User", u.deleteUser}),
@@ -85,15 +89,20 @@ func (u *upgrade) steps() []step {
 }
 
 func (c change) steps(name string) []step {
+	upgrading := c.to == &c.new
 	steps := slices.Concat(
 		[]step{
 			{"apply the CRDs and RBAC", c.applyManifests},
 			{"replace the operator", c.replaceOperator},
 			{"restart nodes under the other operator", c.restartNodes},
+		},
+		only(upgrading, step{"request transactions too early", c.requestTransactionsEarly}),
+		[]step{
 			{"replace the nodes", c.replaceNodes},
 			{"verify the archive on every broker", c.verifyArchive},
 			{"consume through the groups", c.resumeGroups},
 		},
+		only(upgrading, step{"verify that transactions are rejected", c.verifyTransactionsRejected}),
 		only(c.secured, step{"verify the Users' access", c.verifyAccess}, step{"verify and write the compacted Topic", c.writeCompacted}),
 	)
 	for i := range steps {

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 
 	corev1 "k8s.io/api/core/v1"
@@ -96,12 +97,16 @@ func (c change) restartNodes(ctx context.Context) error {
 	return c.replacePod(ctx, brokers[0], c.from.version)
 }
 
-// replaceNodes changes spec.image, after which the operator must replace every pod by itself.
-func (c change) replaceNodes(ctx context.Context) error {
-	if err := c.install(c.to, "highwater-node"); err != nil {
+func (u *upgrade) setImage(ctx context.Context, b *build) error {
+	if err := u.install(b, "highwater-node"); err != nil {
 		return err
 	}
-	if err := c.patchSpec(ctx, replicaSet, `{"image":"highwater:`+c.to.version+`"}`); err != nil {
+	return u.patchSpec(ctx, replicaSet, `{"image":"highwater:`+b.version+`"}`)
+}
+
+// replaceNodes changes spec.image, after which the operator must replace every pod by itself.
+func (c change) replaceNodes(ctx context.Context) error {
+	if err := c.setImage(ctx, c.to); err != nil {
 		return err
 	}
 	if err := c.awaitSettled(ctx); err != nil {
@@ -162,14 +167,19 @@ func (u *upgrade) evict(ctx context.Context, pod string) error {
 }
 
 func (u *upgrade) awaitSettled(ctx context.Context) error {
+	return u.awaitProgressing(ctx, hwv1alpha1.ReasonSettled, "")
+}
+
+// awaitProgressing waits for a reason of the Progressing condition whose message contains text.
+func (u *upgrade) awaitProgressing(ctx context.Context, reason, text string) error {
 	return u.Eventually(ctx, waitTimeout, func(ctx context.Context) error {
 		rs, err := u.ReplicaSet(ctx, devcluster.SampleReplicaSet)
 		if err != nil {
 			return err
 		}
 		c := meta.FindStatusCondition(rs.Status.Conditions, hwv1alpha1.ReplicaSetProgressing)
-		if c == nil || c.Reason != hwv1alpha1.ReasonSettled || c.ObservedGeneration != rs.Generation {
-			return fmt.Errorf("got %v, want reason Settled at generation %d", c, rs.Generation)
+		if c == nil || c.Reason != reason || !strings.Contains(c.Message, text) || c.ObservedGeneration != rs.Generation {
+			return fmt.Errorf("got %v, want reason %s with %q at generation %d", c, reason, text, rs.Generation)
 		}
 		return nil
 	})

@@ -42,5 +42,7 @@ spec:
       operations: [All]
     - resource: {type: Group, name: "*"}
       operations: [All]
+    - resource: {type: TransactionalID, name: ledger}
+      operations: [Write]
     - resource: {type: Cluster}
       operations: [All]

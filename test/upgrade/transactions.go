@@ -1,0 +1,178 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/test/devcluster"
+)
+
+const (
+	// ledger is the name of a topic and of the transactional id that writes to it.
+	ledger              = "ledger"
+	enableTransactions  = `{"transactions":{"version":2,"maxTimeout":"1h"}}`
+	withoutTransactions = `{"transactions":null}`
+)
+
+// requestTransactionsEarly verifies that the spec change waits for old nodes, and that those can still start.
+func (u *upgrade) requestTransactionsEarly(ctx context.Context) error {
+	if err := u.patchSpec(ctx, replicaSet, enableTransactions); err != nil {
+		return err
+	}
+	if err := u.awaitProgressing(ctx, hwv1alpha1.ReasonSpecNotApplied, "nodes 0, 1, 2, 1000, 1001, 1002 run a release that does not support it"); err != nil {
+		return err
+	}
+	if err := u.replacePod(ctx, voters[1], u.old.version); err != nil {
+		return err
+	}
+	return u.patchSpec(ctx, replicaSet, withoutTransactions)
+}
+
+func (u *upgrade) verifyTransactionsRejected(ctx context.Context) error {
+	if err := u.awaitTransactionVersion(ctx, 0); err != nil {
+		return err
+	}
+	if err := u.transact(ctx, time.Minute); !errors.Is(err, kerr.UnsupportedVersion) {
+		return errors.Join(errors.New("want UNSUPPORTED_VERSION from a transactional producer"), err)
+	}
+	return nil
+}
+
+// enableTransactions verifies that the spec change enables transactions and raises their timeout, without a restart.
+func (u *upgrade) enableTransactions(ctx context.Context) error {
+	before, err := u.restartCounts(ctx)
+	if err != nil {
+		return err
+	}
+	if err := u.patchSpec(ctx, replicaSet, enableTransactions); err != nil {
+		return err
+	}
+	if err := u.awaitTransactionVersion(ctx, 2); err != nil {
+		return err
+	}
+	err = u.awaitAdmin(ctx, func(ctx context.Context, admin *kadm.Client) error {
+		_, err := admin.CreateTopic(ctx, 1, int16(len(brokers)), nil, ledger)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if err := u.Eventually(ctx, waitTimeout, func(ctx context.Context) error { return u.transact(ctx, time.Hour) }); err != nil {
+		return err
+	}
+	after, err := u.restartCounts(ctx)
+	if err == nil && !maps.Equal(before, after) {
+		err = fmt.Errorf("nodes restarted: restart counts by pod UID were %v and are %v", before, after)
+	}
+	return errors.Join(err, u.verifyLedger(ctx))
+}
+
+// attemptRollback verifies that the old image stalls the rolling update at a voter, and that restoring the image repairs it.
+func (u *upgrade) attemptRollback(ctx context.Context) error {
+	// Removing the field leaves the level. Without the limits in its configuration, an old voter starts and becomes ready.
+	if err := u.patchSpec(ctx, replicaSet, withoutTransactions); err != nil {
+		return err
+	}
+	if err := errors.Join(u.awaitSettled(ctx), u.setImage(ctx, &u.old)); err != nil {
+		return err
+	}
+	if err := u.awaitProgressing(ctx, hwv1alpha1.ReasonRollStalled, "does not support the cluster's transaction.version 2"); err != nil {
+		return err
+	}
+	if err := errors.Join(u.transact(ctx, time.Minute), u.awaitServing(ctx), u.nodesRun(ctx, u.new.version, brokers...)); err != nil {
+		return err
+	}
+	return change{upgrade: u, to: &u.new}.replaceNodes(ctx)
+}
+
+// hibernate verifies that the level and the outcomes of transactions outlast a stop of all nodes.
+func (u *upgrade) hibernate(ctx context.Context) error {
+	if err := u.patchSpec(ctx, replicaSet, `{"hibernate":true}`); err != nil {
+		return err
+	}
+	if _, err := u.Kubectl(ctx, "wait", replicaSet, "--for=jsonpath={.status.progress}=Hibernated", "--timeout="+testscale.Duration(waitTimeout).String()); err != nil {
+		return err
+	}
+	if err := u.patchSpec(ctx, replicaSet, `{"hibernate":false}`); err != nil {
+		return err
+	}
+	if err := u.Eventually(ctx, waitTimeout, u.Healthy); err != nil {
+		return err
+	}
+	if err := errors.Join(u.awaitTransactionVersion(ctx, 2), u.transact(ctx, time.Minute), u.verifyLedger(ctx)); err != nil {
+		return err
+	}
+	return u.awaitAdmin(ctx, func(ctx context.Context, admin *kadm.Client) error {
+		_, err := admin.DeleteTopic(ctx, ledger)
+		return err
+	})
+}
+
+func (u *upgrade) awaitTransactionVersion(ctx context.Context, version int32) error {
+	want := hwv1alpha1.TransactionsStatus{Enabled: version > 0, Version: version}
+	return u.Eventually(ctx, waitTimeout, func(ctx context.Context) error {
+		rs, err := u.ReplicaSet(ctx, devcluster.SampleReplicaSet)
+		if err == nil && (rs.Status.Transactions == nil || *rs.Status.Transactions != want) {
+			err = fmt.Errorf("status.transactions is %+v, want %+v", rs.Status.Transactions, want)
+		}
+		return err
+	})
+}
+
+// transact aborts one transaction and commits the next.
+func (u *upgrade) transact(ctx context.Context, timeout time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(waitTimeout))
+	defer cancel()
+	client, err := u.kafkaClient(ctx, adminUser, kgo.TransactionalID(ledger), kgo.TransactionTimeout(timeout))
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	for _, commit := range []kgo.TransactionEndTry{kgo.TryAbort, kgo.TryCommit} {
+		if err := client.BeginTransaction(); err != nil {
+			return err
+		}
+		value := "aborted"
+		if commit {
+			value = fmt.Sprint("committed ", len(u.ledger))
+		}
+		if err := client.ProduceSync(ctx, &kgo.Record{Topic: ledger, Value: []byte(value)}).FirstErr(); err != nil {
+			return err
+		}
+		if err := client.EndTransaction(ctx, commit); err != nil {
+			return err
+		}
+		if commit {
+			u.ledger = append(u.ledger, value)
+		}
+	}
+	return nil
+}
+
+func (u *upgrade) verifyLedger(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(waitTimeout))
+	defer cancel()
+	client, err := u.kafkaClient(ctx, adminUser, kgo.ConsumeTopics(ledger), kgo.FetchIsolationLevel(kgo.ReadCommitted()))
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	var read []string
+	for len(read) < len(u.ledger) && ctx.Err() == nil {
+		client.PollFetches(ctx).EachRecord(func(r *kgo.Record) { read = append(read, string(r.Value)) })
+	}
+	if !slices.Equal(read, u.ledger) {
+		return fmt.Errorf("a read_committed consumer got %q, want %q", read, u.ledger)
+	}
+	return nil
+}
