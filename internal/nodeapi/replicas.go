@@ -51,10 +51,35 @@ type Replica struct {
 	// Epochs has the last MaxEpochs leader epochs of the log, oldest first.
 	Epochs []EpochStart `json:"epochs,omitempty"`
 
+	// LastStableOffset is nil if the broker's release does not report it.
+	LastStableOffset *ident.Offset `json:"lastStableOffset,omitempty"`
+	// Transaction is the oldest open transaction, or nil.
+	Transaction *Transaction `json:"transaction,omitempty"`
+
 	// Followers is set on a leader.
 	Followers []Follower `json:"followers,omitempty"`
 	// PendingISRMillis is for how long the leader has waited for the controller to commit an ISR change, or 0.
 	PendingISRMillis int64 `json:"pendingISRMillis,omitempty"`
+}
+
+// Transaction is a transaction that has records in a replica, but no marker.
+type Transaction struct {
+	ProducerID    int64        `json:"producerId"`
+	ProducerEpoch int16        `json:"producerEpoch"`
+	FirstOffset   ident.Offset `json:"firstOffset"`
+	// CoordinatorEpoch is that of the producer's last marker, or -1.
+	CoordinatorEpoch int32 `json:"coordinatorEpoch"`
+	// Overdue is set on a leader that has found that the transaction should have ended.
+	Overdue *Overdue `json:"overdue,omitempty"`
+}
+
+// Overdue is the finding of a leader that has asked the coordinators about a transaction.
+type Overdue struct {
+	// Reason and Message are those of the Partition's condition TransactionOverdue.
+	Reason  string `json:"reason"`
+	Message string `json:"message"`
+	// TransactionalID is empty if it is unknown. Clients choose it.
+	TransactionalID string `json:"transactionalId,omitempty"`
 }
 
 // EpochStart is the first offset of a leader epoch.

@@ -24,6 +24,7 @@ type broker struct {
 	groups       *coordinator.Groups
 	transactions *coordinator.Transactions
 	lag          *coordinator.LagMonitor
+	overdue      *coordinator.OverdueMonitor
 	leaders      *wire.Pool // the coordinators' connections to brokers
 	api          *kafkaapi.Broker
 	// authenticator is nil unless a client listener authenticates.
@@ -62,7 +63,7 @@ func (n *Node) openBroker() (*broker, error) {
 	n.quorum.Subscribe(b.api, b.groups, b.transactions, manager)
 	manager.WatchLoops(n.watchdog)
 	session.WatchLoops(n.watchdog)
-	n.metrics.registry.MustRegister(lifecycle.NewCollector(session), logdir.NewCollector(n.dataDir), b.lag)
+	n.metrics.registry.MustRegister(lifecycle.NewCollector(session), logdir.NewCollector(n.dataDir), b.lag, b.overdue)
 	n.metrics.registry.MustRegister(append(manager.Collectors(), b.api.Collectors()...)...)
 	return b, nil
 }
@@ -89,6 +90,13 @@ func (n *Node) openCoordinators(b *broker) {
 			return b.leaders.Peer(address, lane).Request(ctx, request)
 		},
 	})
+	b.overdue = coordinator.NewOverdueMonitor(coordinator.OverdueOptions{
+		NodeID: n.cfg.NodeID, Logger: n.logger, Clock: n.clock, Settings: n.settings, Notify: n.facts.Add, Replicas: b.replicas, Each: b.transactions.Each,
+		Request: func(ctx context.Context, address string, request kmsg.Request) (kmsg.Response, error) {
+			return b.leaders.Peer(address, "overdue").Request(ctx, request)
+		},
+	})
+	n.facts.SetTransactions(b.overdue.Overdue)
 }
 
 func (b *broker) stopCoordinators() {

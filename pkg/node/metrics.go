@@ -95,7 +95,7 @@ func (l listenerMetrics) RequestDone(key, _ int16, _, _ int64, took time.Duratio
 // MetricDescriptions describes every metric of a node with both roles.
 func MetricDescriptions() []*prometheus.Desc {
 	m := newMetrics()
-	m.registry.MustRegister(lifecycle.NewCollector(nil), logdir.NewCollector(nil), logdir.NewMetadataCollector(nil), memoryCollector{}, &fdcache.Cache{}, &coordinator.LagMonitor{})
+	m.registry.MustRegister(lifecycle.NewCollector(nil), logdir.NewCollector(nil), logdir.NewMetadataCollector(nil), memoryCollector{}, &fdcache.Cache{}, &coordinator.LagMonitor{}, &coordinator.OverdueMonitor{})
 	m.registry.MustRegister(slices.Concat(kraft.Describers(), replicas.Describers(), kafkaapi.Describers(), authz.Describers())...)
 	out := make(chan *prometheus.Desc)
 	go func() {

@@ -168,6 +168,7 @@ func (n *Node) serve(ctx context.Context) (err error) {
 		n.broker.replicas.Start(loops, &n.running)
 		n.running.Go(func() { n.broker.session.Run(loops) })
 		n.running.Go(func() { n.broker.lag.Run(loops) })
+		n.running.Go(func() { n.broker.overdue.Run(loops) })
 		n.running.Go(func() { n.closeRevokedSessions(loops) })
 		n.running.Go(func() { n.watchDataDir(loops) })
 	}

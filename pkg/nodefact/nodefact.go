@@ -161,6 +161,9 @@ type Page struct {
 	// Compaction lists the replicas on this node whose compaction is overdue or held back now.
 	Compaction []CompactionProblem `json:"compaction,omitempty"`
 
+	// Transactions lists the replicas on this node whose last stable offset an overdue transaction holds back now.
+	Transactions []OverdueTransaction `json:"transactions,omitempty"`
+
 	// Defaults is zero if the node's version does not report it.
 	Defaults Defaults `json:"defaults,omitzero"`
 }

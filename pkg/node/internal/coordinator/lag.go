@@ -9,6 +9,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -23,7 +24,10 @@ const (
 )
 
 // logRange is the part of a partition that consumers can read.
-type logRange struct{ start, highWatermark int64 }
+type logRange struct {
+	start int64
+	tail  nodeapi.Tail
+}
 
 // rangeFunc returns the range of a partition, and false if it is unknown.
 type rangeFunc func(topic string, partition int32) (logRange, bool)
@@ -111,7 +115,7 @@ func measureTopic(now ident.Instant, positions []group.Position, ranges rangeFun
 		unmoved = unmoved && before[i].offset == p.Offset
 		behind := unmoved // unread records do not go away while their leader is unreachable
 		if r, known := ranges(p.Topic, p.Partition); known {
-			unread := max(r.highWatermark-max(p.Offset, r.start), 0)
+			unread := r.tail.Lag(max(p.Offset, r.start))
 			lag.records += unread
 			lag.worst = max(lag.worst, unread)
 			lag.deleted += max(r.start-p.Offset, 0)

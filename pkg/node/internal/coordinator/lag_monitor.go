@@ -15,23 +15,23 @@ import (
 // Lag is measured once per lagInterval, and the leaders have lagTimeout to respond.
 const lagInterval, lagTimeout = 10 * time.Second, 5 * time.Second
 
-func lagDesc(name, help string, labels ...string) *prometheus.Desc {
+func gaugeDesc(name, help string, labels ...string) *prometheus.Desc {
 	return prometheus.NewDesc("highwater_"+name, help, labels, nil)
 }
 
 var (
-	lagRecordsDesc = lagDesc("group_lag_records",
-		"Records between a group's committed offsets and the high watermarks, summed over a topic's partitions. Absent while the lag of a partition is unknown.", "group", "topic")
-	lagWorstDesc   = lagDesc("group_max_partition_lag_records", "Lag of the partition in which a group is furthest behind. Absent while the lag of a partition is unknown.", "group", "topic")
-	lagDeletedDesc = lagDesc("group_deleted_unread_records",
+	lagRecordsDesc = gaugeDesc("group_lag_records",
+		"Offsets between a group's committed offsets and the last records that it can consume, summed over a topic's partitions. Absent while the lag of a partition is unknown.", "group", "topic")
+	lagWorstDesc   = gaugeDesc("group_max_partition_lag_records", "Lag of the partition in which a group is furthest behind. Absent while the lag of a partition is unknown.", "group", "topic")
+	lagDeletedDesc = gaugeDesc("group_deleted_unread_records",
 		"Records between a group's committed offsets and the log start offsets, which were deleted before the group committed them.", "group", "topic")
-	lagUnknownDesc = lagDesc("group_lag_unknown_partitions", "Partitions with a committed offset whose leader has not reported a high watermark in the last minute.", "group", "topic")
-	lagStalledDesc = lagDesc("group_stalled_seconds", "Longest time for which a partition has had lag without a change of the group's committed offset.", "group", "topic")
-	membersDesc    = lagDesc("group_members", "Members of a group.", "group")
-	stateDesc      = lagDesc("group_state", "Always 1; the label is the group's state.", "group", "state")
-	groupsDesc     = lagDesc("groups", "Groups that this broker coordinates, by state.", "state")
-	loadingDesc    = lagDesc("group_partitions_loading", "Partitions of __consumer_offsets that this broker leads and has not loaded yet. Their groups are unavailable and have no metrics.")
-	omittedDesc    = lagDesc("group_metrics_omitted", "Groups (kind=group) and pairs of group and topic (kind=topic) that have no metrics because of the limit on series.", "kind")
+	lagUnknownDesc = gaugeDesc("group_lag_unknown_partitions", "Partitions with a committed offset whose leader has not reported a high watermark in the last minute.", "group", "topic")
+	lagStalledDesc = gaugeDesc("group_stalled_seconds", "Longest time for which a partition has had lag without a change of the group's committed offset.", "group", "topic")
+	membersDesc    = gaugeDesc("group_members", "Members of a group.", "group")
+	stateDesc      = gaugeDesc("group_state", "Always 1; the label is the group's state.", "group", "state")
+	groupsDesc     = gaugeDesc("groups", "Groups that this broker coordinates, by state.", "state")
+	loadingDesc    = gaugeDesc("group_partitions_loading", "Partitions of __consumer_offsets that this broker leads and has not loaded yet. Their groups are unavailable and have no metrics.")
+	omittedDesc    = gaugeDesc("group_metrics_omitted", "Groups (kind=group) and pairs of group and topic (kind=topic) that have no metrics because of the limit on series.", "kind")
 )
 
 // LagOptions are the dependencies of a LagMonitor.

@@ -82,15 +82,20 @@ func (f *lagFixture) respond(ctx context.Context, address string, request kmsg.R
 	return &kmsg.ListOffsetsResponse{Topics: []kmsg.ListOffsetsResponseTopic{topic}}, nil
 }
 
-// scrapeAfter measures the groups and returns each series by its name and label values.
 func (f *lagFixture) scrapeAfter(groups ...group.Summary) map[string]float64 {
 	f.t.Helper()
 	f.measure(f.t.Context(), groups)
+	return scrape(f.t, f.LagMonitor)
+}
+
+// scrape returns each gauge by its name and label values.
+func scrape(t *testing.T, collector prometheus.Collector) map[string]float64 {
+	t.Helper()
 	registry := prometheus.NewPedanticRegistry()
-	registry.MustRegister(f.LagMonitor)
+	registry.MustRegister(collector)
 	families, err := registry.Gather()
 	if err != nil {
-		f.t.Fatal(err)
+		t.Fatal(err)
 	}
 	series := map[string]float64{}
 	for _, family := range families {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -32,6 +33,8 @@ type leaderRange struct {
 	topic *metadata.Topic
 	index int32
 	epoch ident.Epoch
+	// searched is the offset up to which the leader of this epoch has looked for the visible end, so an idle log is not read.
+	searched int64
 	// expires is zero if the range was never reported.
 	expires ident.Instant
 }
@@ -79,6 +82,9 @@ func (c *rangeCache) track(image *metadata.Image, groups []group.Summary) map[id
 			if r == nil {
 				r = &leaderRange{index: p.Partition}
 			}
+			if r.epoch != state.LeaderEpoch {
+				r.searched = 0
+			}
 			r.topic, r.epoch = topic, state.LeaderEpoch
 			tracked[id], byLeader[state.Leader] = r, append(byLeader[state.Leader], r)
 		}
@@ -104,10 +110,18 @@ func (c *rangeCache) query(ctx context.Context, now ident.Instant, address strin
 			key := namedPartition{r.topic.Name, r.index}
 			start, hasStart := starts[key]
 			if end, hasEnd := ends[key]; hasStart && hasEnd {
-				r.logRange, r.expires = logRange{start: start, highWatermark: end}, now.Add(rangeMaxAge)
+				r.update(start.Offset, nodeapi.TailOf(end))
+				r.expires = now.Add(rangeMaxAge)
 			}
 		}
 	}
+}
+
+func (r *leaderRange) update(start int64, tail nodeapi.Tail) {
+	if r.searched > 0 && tail.VisibleEnd <= r.searched { // Nothing visible was added.
+		tail.VisibleEnd = min(tail.VisibleEnd, r.tail.VisibleEnd)
+	}
+	r.logRange, r.searched = logRange{start, tail}, tail.Stable
 }
 
 type namedPartition struct {
@@ -115,9 +129,9 @@ type namedPartition struct {
 	index int32
 }
 
-// listOffsets returns the offsets of the partitions that have no error. It asks as a consumer, for which the latest offset
+// listOffsets returns the results of the partitions that have no error. It asks as a consumer, for which the latest offset
 // is the high watermark.
-func (c *rangeCache) listOffsets(ctx context.Context, address string, partitions []*leaderRange, timestamp int64) (map[namedPartition]int64, error) {
+func (c *rangeCache) listOffsets(ctx context.Context, address string, partitions []*leaderRange, timestamp int64) (map[namedPartition]*kmsg.ListOffsetsResponseTopicPartition, error) {
 	request := kmsg.NewPtrListOffsetsRequest()
 	request.ReplicaID = -1
 	positions := map[string]int{}
@@ -128,18 +142,21 @@ func (c *rangeCache) listOffsets(ctx context.Context, address string, partitions
 			positions[r.topic.Name] = i
 			request.Topics = append(request.Topics, kmsg.ListOffsetsRequestTopic{Topic: r.topic.Name})
 		}
-		request.Topics[i].Partitions = append(request.Topics[i].Partitions,
-			kmsg.ListOffsetsRequestTopicPartition{Partition: r.index, CurrentLeaderEpoch: int32(r.epoch), Timestamp: timestamp})
+		p := kmsg.ListOffsetsRequestTopicPartition{Partition: r.index, CurrentLeaderEpoch: int32(r.epoch), Timestamp: timestamp}
+		if timestamp == timestampLatest {
+			nodeapi.RequestTail(&p, r.searched)
+		}
+		request.Topics[i].Partitions = append(request.Topics[i].Partitions, p)
 	}
 	response, err := c.request(ctx, address, request)
 	if err != nil {
 		return nil, err
 	}
-	offsets := make(map[namedPartition]int64, len(partitions))
+	offsets := make(map[namedPartition]*kmsg.ListOffsetsResponseTopicPartition, len(partitions))
 	for _, t := range response.(*kmsg.ListOffsetsResponse).Topics {
 		for _, p := range t.Partitions {
 			if p.ErrorCode == 0 && p.Offset >= 0 {
-				offsets[namedPartition{t.Topic, p.Partition}] = p.Offset
+				offsets[namedPartition{t.Topic, p.Partition}] = &p
 			}
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -35,7 +36,7 @@ func firstRanges(ranges ...logRange) rangeFunc {
 }
 
 func TestLagOfATopic(t *testing.T) {
-	ranges := firstRanges(logRange{0, 100}, logRange{40, 50})
+	ranges := firstRanges(plain(0, 100), plain(40, 50))
 	for name, c := range map[string]struct {
 		offsets []int64
 		want    topicLag
@@ -60,7 +61,7 @@ func TestLagOfATopic(t *testing.T) {
 func TestLagIsSeparateForEachTopic(t *testing.T) {
 	g := lagGroup("g", 1, 1, 2)
 	g.Positions = slices.Insert(g.Positions, 1, group.Position{Topic: "u", Offset: 7})
-	got := new(lagTracker).measure(0, []group.Summary{g, g}, firstRanges(logRange{0, 10}, logRange{0, 10}), maxLagSeries)
+	got := new(lagTracker).measure(0, []group.Summary{g, g}, firstRanges(plain(0, 10), plain(0, 10)), maxLagSeries)
 	if len(got.groups) != 1 || len(got.topics) != 2 || got.topics[0].records != 17 || got.topics[1].records != 3 {
 		t.Errorf("got %+v, want 1 group with a lag of 17 in t and 3 in u", got)
 	}
@@ -74,14 +75,14 @@ func TestStallLastsWhileAnOffsetWithLagIsUnchanged(t *testing.T) {
 		ranges  []logRange
 		want    time.Duration
 	}{
-		{"idle", []int64{5, 5}, []logRange{{0, 5}, {0, 5}}, 0},
-		{"the idle time does not count", []int64{5, 5}, []logRange{{0, 9}, {0, 9}}, 0},
-		{"one partition's progress does not hide the other", []int64{6, 5}, []logRange{{0, 9}, {0, 9}}, time.Minute},
+		{"idle", []int64{5, 5}, []logRange{plain(0, 5), plain(0, 5)}, 0},
+		{"the idle time does not count", []int64{5, 5}, []logRange{plain(0, 9), plain(0, 9)}, 0},
+		{"one partition's progress does not hide the other", []int64{6, 5}, []logRange{plain(0, 9), plain(0, 9)}, time.Minute},
 		{"an unreachable leader does not end it", []int64{7, 5}, nil, 2 * time.Minute},
-		{"nor does the leader's return", []int64{7, 5}, []logRange{{0, 9}, {0, 9}}, 3 * time.Minute},
-		{"the other partition remains", []int64{7, 9}, []logRange{{0, 9}, {0, 9}}, time.Minute},
-		{"a rewind is a change", []int64{0, 9}, []logRange{{0, 9}, {0, 9}}, 0},
-		{"nothing is left to read", []int64{0, 9}, []logRange{{9, 9}, {0, 9}}, 0},
+		{"nor does the leader's return", []int64{7, 5}, []logRange{plain(0, 9), plain(0, 9)}, 3 * time.Minute},
+		{"the other partition remains", []int64{7, 9}, []logRange{plain(0, 9), plain(0, 9)}, time.Minute},
+		{"a rewind is a change", []int64{0, 9}, []logRange{plain(0, 9), plain(0, 9)}, 0},
+		{"nothing is left to read", []int64{0, 9}, []logRange{plain(9, 9), plain(0, 9)}, 0},
 	} {
 		now := ident.Instant(0).Add(time.Duration(minute) * time.Minute)
 		report := tracker.measure(now, []group.Summary{lagGroup("g", 1, step.offsets...)}, firstRanges(step.ranges...), maxLagSeries)
@@ -95,7 +96,7 @@ func TestStallLastsWhileAnOffsetWithLagIsUnchanged(t *testing.T) {
 }
 
 func TestSeriesLimitKeepsTheMostUrgentGroups(t *testing.T) {
-	ranges := firstRanges(logRange{0, 1000})
+	ranges := firstRanges(plain(0, 1000))
 	byUrgency := func(progress int64) []group.Summary {
 		return []group.Summary{
 			lagGroup("stalled", 1, 999), lagGroup("slow", 1, 500+progress), lagGroup("busy", 1, 900+progress), lagGroup("unknown", 1, 1000, 0),
@@ -133,5 +134,33 @@ func TestGroupLabelsAreValidBoundedAndDistinct(t *testing.T) {
 			t.Errorf("id %q has the label %q", id, label)
 		}
 		seen[label] = true
+	}
+}
+
+// plain is the range of a partition without transactions.
+func plain(start, end int64) logRange {
+	return logRange{start, nodeapi.Tail{HighWatermark: end, Stable: end, VisibleEnd: end}}
+}
+
+func TestLagEndsAtTheLastRecordThatAGroupCanConsume(t *testing.T) {
+	var r leaderRange
+	for _, step := range []struct {
+		name string
+		tail nodeapi.Tail
+		lags map[int64]int64 // by committed offset
+	}{
+		{"a trailing marker", nodeapi.Tail{HighWatermark: 11, Stable: 11, VisibleEnd: 10}, map[int64]int64{4: 6, 10: 0, 11: 0}},
+		{"idle", nodeapi.Tail{HighWatermark: 11, Stable: 11, VisibleEnd: 11}, map[int64]int64{4: 6, 10: 0}},
+		{"an open transaction", nodeapi.Tail{HighWatermark: 20, Stable: 11, VisibleEnd: 11}, map[int64]int64{10: 0, 11: 0, 12: 8}},
+		{"aborted", nodeapi.Tail{HighWatermark: 21, Stable: 21, VisibleEnd: 11}, map[int64]int64{4: 6, 10: 0, 20: 0}},
+		{"a new record", nodeapi.Tail{HighWatermark: 22, Stable: 22, VisibleEnd: 22}, map[int64]int64{10: 12, 21: 1, 22: 0}},
+	} {
+		r.update(0, step.tail)
+		for offset, want := range step.lags {
+			lag, stalls := measureTopic(0, []group.Position{{Offset: offset}}, firstRanges(r.logRange), nil)
+			if lag.records != want || (len(stalls) > 0) != (want > 0) {
+				t.Errorf("%s: lag %d and stalls %v at offset %d, want %d", step.name, lag.records, stalls, offset, want)
+			}
+		}
 	}
 }

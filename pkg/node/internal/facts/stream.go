@@ -23,6 +23,7 @@ type Stream struct {
 	directory  ident.UUID
 	leftovers  func() ([]nodefact.Leftover, ident.Offset) // nil while there is no data directory to look into
 	compaction func() []nodefact.CompactionProblem        // likewise
+	overdue    func() []nodefact.OverdueTransaction       // likewise
 	facts      []nodefact.Fact
 	next       int64
 	grown      chan struct{}
@@ -58,17 +59,27 @@ func (s *Stream) SetCompaction(list func() []nodefact.CompactionProblem) {
 	s.compaction = list
 }
 
+// SetTransactions sets the function that lists, for each page, the replicas that have an overdue transaction.
+func (s *Stream) SetTransactions(list func() []nodefact.OverdueTransaction) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.overdue = list
+}
+
 // page is what is told with the facts.
 func (s *Stream) page(facts []nodefact.Fact) nodefact.Page {
 	s.mu.Lock()
 	p := nodefact.Page{Incarnation: s.incarnation, DirectoryID: s.directory, Facts: facts, Defaults: s.defaults}
-	leftovers, compaction := s.leftovers, s.compaction
+	leftovers, compaction, overdue := s.leftovers, s.compaction, s.overdue
 	s.mu.Unlock()
 	if leftovers != nil {
 		p.Leftovers, p.MetadataOffset = leftovers()
 	}
 	if compaction != nil {
 		p.Compaction = compaction()
+	}
+	if overdue != nil {
+		p.Transactions = overdue()
 	}
 	return p
 }
@@ -119,8 +130,8 @@ func supersededBy(f *nodefact.Fact) func(old *nodefact.Fact) bool {
 		return func(old *nodefact.Fact) bool {
 			return old.Kind == nodefact.ReplicaCopying && old.TopicID == f.TopicID && old.Index == f.Index && old.Replica == f.Replica
 		}
-	case nodefact.CompactionChanged:
-		return func(old *nodefact.Fact) bool { return old.Kind == nodefact.CompactionChanged }
+	case nodefact.CompactionChanged, nodefact.TransactionsChanged:
+		return func(old *nodefact.Fact) bool { return old.Kind == f.Kind }
 	case nodefact.LeaderSlow, nodefact.LeaderSlowOver:
 		return func(old *nodefact.Fact) bool {
 			return old.Kind == nodefact.LeaderSlow || old.Kind == nodefact.LeaderSlowOver

@@ -5,6 +5,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/compression"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas"
@@ -81,5 +82,12 @@ func listOffset(r *replicas.Replica, asked kmsg.ListOffsetsRequestTopicPartition
 		return code.Code
 	}
 	part.Offset, part.Timestamp, part.LeaderEpoch = int64(found.Offset), found.Timestamp, int32(found.LeaderEpoch)
+	if floor, requested := nodeapi.TailRequested(&asked); requested && asked.Timestamp == replicas.TimestampLatest && isolation == replicas.ReadUncommitted {
+		tail, open := r.Tail(ident.Offset(floor))
+		if !open {
+			return kerr.NotLeaderForPartition.Code
+		}
+		nodeapi.SetTail(part, tail)
+	}
 	return 0
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/highwater-io/highwater/internal/compression"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/replication"
@@ -79,6 +80,30 @@ func (r *Replica) ListOffset(current ident.Epoch, timestamp int64, isolation Iso
 		return none, kerr.OffsetNotAvailable
 	}
 	return none, nil
+}
+
+// Tail describes the end of the log, and returns false if the replica is closed. floor bounds the search for its visible end.
+func (r *Replica) Tail(floor ident.Offset) (nodeapi.Tail, bool) {
+	var l *log.Log
+	var highWatermark, stable ident.Offset
+	locked := func(f func()) {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		if !r.closed {
+			f()
+		}
+	}
+	locked(func() {
+		l, highWatermark, stable = r.partition.Log(), r.partition.Core().HighWatermark(), r.partition.LastStableOffset()
+	})
+	if l == nil {
+		return nodeapi.Tail{}, false
+	}
+	end, err := l.VisibleEnd(floor, stable, locked)
+	if err != nil { // The result is still an upper bound.
+		r.suspect(err)
+	}
+	return nodeapi.Tail{HighWatermark: int64(highWatermark), Stable: int64(stable), VisibleEnd: int64(end)}, true
 }
 
 // EpochEnd returns where an epoch ends in the leader's log (KIP-320). current is the leader epoch known to the caller.

@@ -28,6 +28,18 @@ func (m *Manager) View(selected func(topic string, index int32) bool) nodeapi.Br
 	return view
 }
 
+// InTransaction describes the replicas that have an open transaction, in no particular order.
+func (m *Manager) InTransaction() (views []nodeapi.Replica) {
+	m.eachReplica(func(r *Replica) {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		if !r.closed && r.partition.Log().Producers().OpenTransactions() > 0 {
+			views = append(views, r.view())
+		}
+	})
+	return views
+}
+
 // view requires the mutex.
 func (r *Replica) view() nodeapi.Replica {
 	core, log, now := r.partition.Core(), r.partition.Log(), r.manager.clock.Now()
@@ -37,7 +49,10 @@ func (r *Replica) view() nodeapi.Replica {
 		Leader: meta.Leader, LeaderEpoch: meta.LeaderEpoch, PartitionEpoch: meta.PartitionEpoch,
 		Replicas: slices.Clone(meta.Replicas), ISR: slices.Clone(meta.ISR), MinISR: meta.MinISR,
 		LogStartOffset: log.StartOffset(), HighWatermark: core.HighWatermark(), LogEndOffset: log.EndOffset(),
-		Bytes: log.Size(), Compacted: log.Compacted(), Corrupt: log.Damaged(),
+		Bytes: log.Size(), Compacted: log.Compacted(), Corrupt: log.Damaged(), LastStableOffset: new(r.partition.LastStableOffset()),
+	}
+	if p, open := log.Producers().OldestTransaction(); open {
+		view.Transaction = &nodeapi.Transaction{ProducerID: p.ID, ProducerEpoch: p.Epoch, FirstOffset: p.TransactionStart, CoordinatorEpoch: p.CoordinatorEpoch}
 	}
 	if view.Corrupt {
 		position := r.partition.Position()

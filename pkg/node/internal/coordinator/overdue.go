@@ -1,0 +1,119 @@
+package coordinator
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/nodefact"
+)
+
+const (
+	// overdueGrace is how long a transaction may exceed its timeout. Younger transactions cause no requests.
+	overdueGrace = 15 * time.Second
+	// maxSightings limits the memory of a partition whose transaction stays open.
+	maxSightings = 64
+	// maxQuotedIDRunes keeps a message within the size of a condition, even if every character of the id must be escaped.
+	maxQuotedIDRunes = 80
+)
+
+// sighting is a log end offset and when it was first seen. Every transaction that begins below is at least that old.
+type sighting struct {
+	end ident.Offset
+	at  ident.Instant
+}
+
+// watchedReplica follows the oldest open transaction of a replica, and decides whether it is overdue. It is pure. Ages come from
+// this broker's monotonic clock, because clients choose the timestamps of their records.
+type watchedReplica struct {
+	view      nodeapi.Replica
+	sightings []sighting
+	knowledge
+}
+
+// knowledge is what the coordinators have reported about one transaction.
+type knowledge struct {
+	id      string        // "" if unknown
+	timeout time.Duration // 0 if unknown
+	// state is that of the id while its coordinator has the partition in a transaction, and otherwise "".
+	state string
+	// denials counts the responses in a row in which no coordinator had the transaction. One proves nothing: the transaction may
+	// have ended since the replica was read, or its coordinator may have been moving.
+	denials int
+	// failed is set if the latest query got no response.
+	failed bool
+}
+
+// observe records a view that has an open transaction.
+func (w *watchedReplica) observe(now ident.Instant, view nodeapi.Replica) {
+	open := view.Transaction
+	if before := w.view.Transaction; before == nil || before.ProducerID != open.ProducerID || before.FirstOffset != open.FirstOffset {
+		w.knowledge = knowledge{}
+	}
+	w.view = view
+	w.sightings = slices.DeleteFunc(w.sightings, func(s sighting) bool { return s.end <= open.FirstOffset || s.end > view.LogEndOffset })
+	if len(w.sightings) == maxSightings { // Dropping every other one only makes later transactions seem younger.
+		for i := range maxSightings / 2 {
+			w.sightings[i] = w.sightings[2*i]
+		}
+		w.sightings = w.sightings[:maxSightings/2]
+	}
+	if n := len(w.sightings); n == 0 || w.sightings[n-1].end < view.LogEndOffset {
+		w.sightings = append(w.sightings, sighting{view.LogEndOffset, now})
+	}
+}
+
+// age is a lower bound.
+func (w *watchedReplica) age(now ident.Instant) time.Duration { return now.Sub(w.sightings[0].at) }
+
+// described records a coordinator's description of the transactional id.
+func (w *watchedReplica) described(d *kmsg.DescribeTransactionsResponseTransactionState) {
+	if d.ProducerID != w.view.Transaction.ProducerID || !slices.ContainsFunc(d.Topics, func(t kmsg.DescribeTransactionsResponseTransactionStateTopic) bool {
+		return t.Topic == w.view.Topic && slices.Contains(t.Partitions, w.view.Index)
+	}) {
+		w.denied()
+		return
+	}
+	w.knowledge = knowledge{id: w.id, timeout: time.Duration(d.TimeoutMillis) * time.Millisecond, state: d.State}
+}
+
+// denied records that no coordinator has the transaction.
+func (w *watchedReplica) denied() { w.state, w.denials, w.failed = "", w.denials+1, false }
+
+// unanswered records that a coordinator did not respond.
+func (w *watchedReplica) unanswered() { w.state, w.failed = "", true }
+
+// verdict returns nil unless the transaction is overdue.
+func (w *watchedReplica) verdict(now ident.Instant, maxTimeout time.Duration) *nodeapi.Overdue {
+	late := w.age(now) > cmp.Or(w.timeout, maxTimeout)+overdueGrace
+	var reason, cause string
+	switch {
+	case w.denials > 1 && w.id != "":
+		reason, cause = nodefact.TransactionHanging, "its coordinator has no open transaction for this partition, so it must be aborted"
+	case !late:
+		return nil
+	case w.denials > 1:
+		reason, cause = nodefact.TransactionHanging, "no coordinator knows the producer, so its transaction must be aborted"
+	case w.state != "":
+		reason, cause = nodefact.CoordinatorDelayed, fmt.Sprintf("its transaction is past its timeout of %s, in the state %s", w.timeout, w.state)
+	case w.failed:
+		reason, cause = nodefact.CoordinatorUnavailable, "its transaction is past its timeout, and its coordinator is unavailable"
+	default:
+		return nil
+	}
+	producer := fmt.Sprint("producer ", w.view.Transaction.ProducerID)
+	if runes := len([]rune(w.id)); runes > maxQuotedIDRunes {
+		producer += fmt.Sprintf(" (transactional id %.*q...)", maxQuotedIDRunes, w.id)
+	} else if runes > 0 {
+		producer += fmt.Sprintf(" (transactional id %q)", w.id)
+	}
+	return &nodeapi.Overdue{
+		Reason: reason, TransactionalID: w.id,
+		Message: fmt.Sprintf("%s holds back the last stable offset since offset %d: %s", producer, w.view.Transaction.FirstOffset, cause),
+	}
+}
