@@ -4,8 +4,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Condition types of a Partition. Every status has all of them, except Compacted. True is healthy, except for
-// Reassigning, where it means that an operation is in progress.
+// Condition types of a Partition. Every status has all of them, except Compacted and TransactionOverdue. True is healthy,
+// except for TransactionOverdue, and for Reassigning, where it means that an operation is in progress.
 const (
 	// PartitionAccepted indicates whether this object manages the partition and the cluster has accepted its spec.
 	PartitionAccepted = "Accepted"
@@ -24,6 +24,10 @@ const (
 	// cleanup.policy includes compact, and does not affect readiness. Its message names the broker with the most severe
 	// problem, and the cause. Each broker reports up to 1,000 problems, the most severe first.
 	PartitionCompacted = "Compacted"
+	// PartitionTransactionOverdue indicates that a transaction which should have ended holds back the last stable offset, so
+	// read_committed consumers wait. It is absent until it first becomes True, and does not affect readiness. Its message
+	// names the producer and, if it is known, the transactional id. Each broker reports up to 1,000 partitions.
+	PartitionTransactionOverdue = "TransactionOverdue"
 )
 
 // Condition types of a ReplicaSet. Every status has all of them. True is healthy, except for Progressing and
@@ -53,8 +57,8 @@ const (
 	ReplicaSetCertificatesValid = "CertificatesValid"
 )
 
-// Condition types of a Topic. Every status has all of them, except Compacted. Each summarizes the condition of the same
-// type of the Topic's Partitions, and its message lists the affected indexes.
+// Condition types of a Topic. Every status has all of them, except Compacted and TransactionOverdue. Each summarizes the
+// condition of the same type of the Topic's Partitions, and its message lists the affected indexes.
 const (
 	// TopicAccepted indicates whether this object manages the Kafka topic, and its partition count and settings are in
 	// force.
@@ -69,6 +73,8 @@ const (
 	TopicIntact = "Intact"
 	// TopicCompacted indicates whether log compaction keeps up on all partitions. It is present only if a Partition has it.
 	TopicCompacted = "Compacted"
+	// TopicTransactionOverdue indicates that a partition has an overdue transaction. It is present only if a Partition has it.
+	TopicTransactionOverdue = "TransactionOverdue"
 	// TopicReassigning indicates whether any partition has a reassignment in progress.
 	TopicReassigning = "Reassigning"
 )
@@ -153,6 +159,15 @@ const (
 	ReasonCompactionOverdue = "CompactionOverdue"
 	// ReasonTombstonesHeld: expired tombstones are kept because a replica outside the ISR has not fetched them.
 	ReasonTombstonesHeld = "TombstonesHeld"
+	// ReasonNoOverdueTransaction: the leader no longer reports an overdue transaction.
+	ReasonNoOverdueTransaction = "NoOverdueTransaction"
+	// ReasonTransactionHanging: no coordinator has the transaction open for the partition, so it lasts until it is aborted.
+	ReasonTransactionHanging = "TransactionHanging"
+	// ReasonCoordinatorDelayed: the transaction is 15 s past its timeout, and its coordinator has not ended it yet.
+	ReasonCoordinatorDelayed = "CoordinatorDelayed"
+	// ReasonCoordinatorUnavailable: the transaction is 15 s past its timeout, or past the maximum timeout if its own is
+	// unknown, and its coordinator does not respond.
+	ReasonCoordinatorUnavailable = "CoordinatorUnavailable"
 	// ReasonMoving: new replicas are catching up; old replicas are removed once all new ones are in sync.
 	ReasonMoving = "Moving"
 	// ReasonBlocked: the reassignment cannot complete because a target broker is unavailable or the partition has no
@@ -390,6 +405,11 @@ var ConditionTable = []ConditionRow{
 	{KindPartition, PartitionCompacted, no, ReasonCompactionOverdue},
 	{KindPartition, PartitionCompacted, no, ReasonTombstonesHeld},
 
+	{KindPartition, PartitionTransactionOverdue, no, ReasonNoOverdueTransaction},
+	{KindPartition, PartitionTransactionOverdue, yes, ReasonTransactionHanging},
+	{KindPartition, PartitionTransactionOverdue, yes, ReasonCoordinatorDelayed},
+	{KindPartition, PartitionTransactionOverdue, yes, ReasonCoordinatorUnavailable},
+
 	{KindPartition, ConditionReconciling, no, ReasonNotReconciling},
 	{KindPartition, ConditionReconciling, yes, ReasonInProgress},
 
@@ -531,6 +551,11 @@ var ConditionTable = []ConditionRow{
 	{KindTopic, TopicCompacted, no, ReasonTombstonesHeld},
 	{KindTopic, TopicCompacted, unknown, ReasonNotAccepted},
 	{KindTopic, TopicCompacted, unknown, ReasonPending},
+
+	{KindTopic, TopicTransactionOverdue, no, ReasonNoOverdueTransaction},
+	{KindTopic, TopicTransactionOverdue, yes, ReasonTransactionHanging},
+	{KindTopic, TopicTransactionOverdue, yes, ReasonCoordinatorDelayed},
+	{KindTopic, TopicTransactionOverdue, yes, ReasonCoordinatorUnavailable},
 
 	{KindTopic, TopicReassigning, yes, ReasonMoving},
 	{KindTopic, TopicReassigning, yes, ReasonBlocked},

@@ -51,6 +51,11 @@ const (
 	// EventCompactionProblem (Partition, Warning): the condition Compacted became False or changed its reason; the
 	// message gives the reason, the broker and the cause.
 	EventCompactionProblem = "CompactionProblem"
+	// EventTransactionOverdue (Partition, Warning): the condition TransactionOverdue became True, or its transaction or cause
+	// changed.
+	EventTransactionOverdue = "TransactionOverdue"
+	// EventTransactionResolved (Partition, Normal): the condition TransactionOverdue became False.
+	EventTransactionResolved = "TransactionResolved"
 	// EventPartitionCreated (Partition, Normal): the operator created the partition.
 	EventPartitionCreated = "PartitionCreated"
 	// EventPartitionAdopted (Partition, Normal): the Partition adopted an existing partition.

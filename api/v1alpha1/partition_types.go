@@ -284,7 +284,7 @@ type PartitionStatus struct {
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
 	// conditions has the types Accepted, Ready, InSync, MinISRSatisfied, Intact, Reassigning, Reconciling and Stalled.
-	// A partition of a compacted topic also has Compacted.
+	// A partition of a compacted topic also has Compacted. TransactionOverdue is absent until it first becomes True.
 	// +optional
 	// +listType=map
 	// +listMapKey=type

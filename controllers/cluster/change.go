@@ -21,6 +21,8 @@ type Change struct {
 	Partitions int
 	// Compaction lists the partitions whose compaction problems changed. The rest of their topics is not affected.
 	Compaction []PartitionRef
+	// Transactions lists the partitions whose overdue transactions changed, likewise.
+	Transactions []PartitionRef
 	// Principals are those whose ACLs, credentials or quotas changed. The list may contain repetitions.
 	Principals []string
 	// Everything indicates that any Partition of the ReplicaSet may be affected: a broker was fenced, the quorum was lost
@@ -37,16 +39,21 @@ func (c *Change) Merge(later Change) {
 			c.Topics = slices.Insert(c.Topics, i, topic)
 		}
 	}
-	if len(later.Compaction) > 0 {
-		all := slices.Concat(c.Compaction, later.Compaction)
-		slices.SortFunc(all, func(a, b PartitionRef) int {
-			return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Index, b.Index))
-		})
-		c.Compaction = slices.Compact(all)
-	}
+	c.Compaction, c.Transactions = mergeRefs(c.Compaction, later.Compaction), mergeRefs(c.Transactions, later.Transactions)
 	if c.Principals = append(c.Principals, later.Principals...); c.Everything {
 		c.Principals = nil
 	}
+}
+
+func mergeRefs(refs, later []PartitionRef) []PartitionRef {
+	if len(later) == 0 {
+		return refs
+	}
+	all := slices.Concat(refs, later)
+	slices.SortFunc(all, func(a, b PartitionRef) int {
+		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Index, b.Index))
+	})
+	return slices.Compact(all)
 }
 
 // changeOf tells which topics a step concerns. Most steps concern nothing: they are the quorum's sign of life.

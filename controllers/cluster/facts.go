@@ -28,8 +28,9 @@ type FactBook struct {
 	disks disks
 	// copies that come and go.
 	copies copies
-	// compaction has the compaction problems of each node.
-	compaction map[ident.NodeID]compactionReport
+	// compaction and transactions have the compaction problems and the overdue transactions of each node.
+	compaction   nodeReports[nodefact.CompactionProblem]
+	transactions nodeReports[nodefact.OverdueTransaction]
 	// slow are the nodes whose disks are slow beside their followers'.
 	slow map[ident.NodeID]nodefact.Fact
 
@@ -48,8 +49,8 @@ type FactBook struct {
 // NewFactBook returns an empty book.
 func NewFactBook() *FactBook {
 	return &FactBook{
-		compaction: map[ident.NodeID]compactionReport{},
-		facts:      map[ident.TopicPartition][]nodefact.Fact{}, disks: newDisks(), copies: newCopies(), slow: map[ident.NodeID]nodefact.Fact{},
+		compaction: nodeReports[nodefact.CompactionProblem]{}, transactions: nodeReports[nodefact.OverdueTransaction]{},
+		facts: map[ident.TopicPartition][]nodefact.Fact{}, disks: newDisks(), copies: newCopies(), slow: map[ident.NodeID]nodefact.Fact{},
 		metadata: map[ident.NodeID]*NodeMetadata{}, opened: map[ident.NodeID]ident.UUID{}, defaults: map[ident.NodeID]nodefact.Defaults{},
 		leaderless: map[ident.NodeID]map[ident.TopicPartition]leaderlessReplica{}, startups: map[ident.NodeID]*Startup{},
 	}

@@ -41,6 +41,8 @@ type factReader struct {
 	defaults func(nodefact.Defaults)
 	// compaction, if set, receives the node's compaction problems from each response.
 	compaction func([]nodefact.CompactionProblem)
+	// transactions, if set, receives the node's overdue transactions from each response.
+	transactions func([]nodefact.OverdueTransaction)
 	// take is given the new facts of an answer together.
 	take func(incarnation ident.UUID, facts []nodefact.Fact)
 	// settled is told of what the node has still to delete, after the facts of each answer.
@@ -115,6 +117,9 @@ func (r *factReader) read(ctx context.Context) error {
 	}
 	if r.compaction != nil {
 		r.compaction(page.Compaction)
+	}
+	if r.transactions != nil {
+		r.transactions(page.Transactions)
 	}
 	if page.Incarnation != r.incarnation {
 		// Another process counts from one again. What it sent in answer to the old number may begin later.

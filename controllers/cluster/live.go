@@ -129,8 +129,9 @@ func (l *live) listenTo(node ident.NodeID, address string) *teller {
 				l.notify(Change{ReplicaSet: l.replicaSet})
 			}
 		},
-		compaction: func(list []nodefact.CompactionProblem) { l.takeCompaction(node, list) },
-		take:       func(incarnation ident.UUID, facts []nodefact.Fact) { l.takeFacts(node, incarnation, facts) },
+		compaction:   func(list []nodefact.CompactionProblem) { l.takeCompaction(node, list) },
+		transactions: func(list []nodefact.OverdueTransaction) { l.takeTransactions(node, list) },
+		take:         func(incarnation ident.UUID, facts []nodefact.Fact) { l.takeFacts(node, incarnation, facts) },
 		settled: func(asOf ident.Offset, left []nodefact.Leftover) {
 			for _, partition := range l.facts.Settled(node, asOf, left) {
 				l.concerns(partition.Topic)

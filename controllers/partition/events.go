@@ -48,6 +48,7 @@ func events(before, after *hwv1alpha1.PartitionStatus, partition *metadata.Parti
 	flappingEvents(before, after, add)
 	damageEvents(before, after, f.refilled, add)
 	compactionEvent(before, after, f.p.ResourceVersion, add)
+	transactionEvents(before, after, f.p.ResourceVersion, add)
 	switch was, is := underMinISR(before), underMinISR(after); {
 	case is && !was:
 		add(hwv1alpha1.EventUnderMinISR, true, epoch, "ISR is [%s] and minInSyncReplicas is %d: writes with acks=all are rejected", list(after.ISR), *after.MinInSyncReplicas)

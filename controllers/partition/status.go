@@ -79,6 +79,10 @@ type nodeFacts interface {
 	Compaction(partition ident.TopicPartition, node ident.NodeID) (nodefact.CompactionProblem, bool)
 	// RestoreCompaction keeps a problem from a status until its broker has responded.
 	RestoreCompaction(node ident.NodeID, problem nodefact.CompactionProblem)
+	// Transaction returns the overdue transaction of a broker's replica.
+	Transaction(partition ident.TopicPartition, node ident.NodeID) (nodefact.OverdueTransaction, bool)
+	// RestoreTransaction keeps an overdue transaction from a status until its broker has responded.
+	RestoreTransaction(node ident.NodeID, transaction nodefact.OverdueTransaction)
 	// LeaderSlow tells of a node whose disk is too slow to lead.
 	LeaderSlow(node ident.NodeID) (nodefact.Fact, bool)
 	// Copied tells how much a replica has that is being added.
@@ -136,6 +140,7 @@ func status(f facts) hwv1alpha1.PartitionStatus {
 		next.DeletionPolicy = hwv1alpha1.DeletionDelete
 	}
 	setCompacted(conditions, f, partition)
+	setTransactionOverdue(conditions, f, partition)
 	setAccepted(conditions, f, partition, &next)
 	setReady(conditions, f, partition)
 	stall.Delay(conditions, nil)

@@ -53,6 +53,12 @@ func (told) Compaction(ident.TopicPartition, ident.NodeID) (nodefact.CompactionP
 
 func (told) RestoreCompaction(ident.NodeID, nodefact.CompactionProblem) {}
 
+func (told) Transaction(ident.TopicPartition, ident.NodeID) (nodefact.OverdueTransaction, bool) {
+	return nodefact.OverdueTransaction{}, false
+}
+
+func (told) RestoreTransaction(ident.NodeID, nodefact.OverdueTransaction) {}
+
 func (told) LeaderSlow(node ident.NodeID) (nodefact.Fact, bool) {
 	return nodefact.Fact{OwnAppendMillis: 800}, node == 1
 }

@@ -34,6 +34,7 @@ var summarized = []string{
 	hwv1alpha1.EventLeaderElected, hwv1alpha1.EventLeaderLost, hwv1alpha1.EventLeaderTooSlow,
 	hwv1alpha1.EventReassignmentStarted, hwv1alpha1.EventReassignmentCompleted, hwv1alpha1.EventReassignmentCancelled, hwv1alpha1.EventReplicaRemoved,
 	hwv1alpha1.EventPartitionCreated, hwv1alpha1.EventPartitionAdopted, hwv1alpha1.EventCompactionProblem,
+	hwv1alpha1.EventTransactionOverdue, hwv1alpha1.EventTransactionResolved,
 }
 
 // summaries collects the events of mass changes. It lives in memory, so a crash loses up to one window of summaries.

@@ -119,6 +119,7 @@ func (r *Reconciler) enqueueChange(ctx context.Context, change cluster.Change, q
 			r.enqueueAll(ctx, change.ReplicaSet, q, change.Topics...)
 		}
 		r.enqueuePartitions(ctx, change.ReplicaSet, q, change.Compaction)
+		r.enqueuePartitions(ctx, change.ReplicaSet, q, change.Transactions)
 	})
 }
 

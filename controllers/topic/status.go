@@ -47,6 +47,7 @@ func status(o observed, rejected rejection, sent outcome, obstacle rejection, no
 	next.UnderMinISRPartitions = minISRSatisfied.set(c, o).count(metav1.ConditionFalse)
 	intact.set(c, o)
 	compacted.set(c, o)
+	transactionOverdue.set(c, o)
 	next.ReassigningPartitions = reassigning.set(c, o).count(metav1.ConditionTrue)
 	c.SummarizeAccepted(o.set != nil && report.Settled(o.set))
 	next.Conditions = c.Done()

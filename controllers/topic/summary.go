@@ -82,7 +82,9 @@ type summary struct {
 	// followsSpec is set if the condition's value depends on the spec.
 	followsSpec bool
 	// optional is set if the Topic has the condition only while a Partition has it.
-	optional         bool
+	optional bool
+	// sparse is set if a Partition without the condition is normal.
+	sparse           bool
 	normal, abnormal metav1.ConditionStatus
 	normalReason     string
 	// abnormalReasons is ordered by severity. The Topic shows the last one that a Partition has, or else the first.
@@ -108,6 +110,11 @@ var (
 		abnormal: metav1.ConditionFalse, abnormalText: "with a compaction problem",
 		abnormalReasons: []string{hwv1alpha1.ReasonTombstonesHeld, hwv1alpha1.ReasonCompactionOverdue, hwv1alpha1.ReasonCompactionNoRoom, hwv1alpha1.ReasonCompactionFailed},
 	}
+	transactionOverdue = summary{
+		conditionType: hwv1alpha1.TopicTransactionOverdue, optional: true, sparse: true, normal: metav1.ConditionFalse, normalReason: hwv1alpha1.ReasonNoOverdueTransaction,
+		abnormal: metav1.ConditionTrue, abnormalText: "with an overdue transaction",
+		abnormalReasons: []string{hwv1alpha1.ReasonCoordinatorDelayed, hwv1alpha1.ReasonCoordinatorUnavailable, hwv1alpha1.ReasonTransactionHanging},
+	}
 	reassigning = summary{
 		conditionType: hwv1alpha1.TopicReassigning, followsSpec: true, normal: metav1.ConditionFalse, normalReason: hwv1alpha1.ReasonNotReassigning,
 		abnormal: metav1.ConditionTrue, abnormalReasons: []string{hwv1alpha1.ReasonMoving, hwv1alpha1.ReasonBlocked}, abnormalText: "being reassigned",
@@ -124,10 +131,10 @@ func (s summary) set(c *report.Conditions, o observed) tally {
 			worst = max(worst, slices.Index(s.abnormalReasons, children.conditions[index].Reason))
 		}
 		c.Set(s.conditionType, s.abnormal, s.abnormalReasons[worst], children.describe(abnormal, s.abnormalText))
-	case children.count(s.normal) == o.t.Spec.Partitions:
-		c.Set(s.conditionType, s.normal, s.normalReason, "")
 	case s.optional && children.count(s.normal) == 0:
 		c.Omit(s.conditionType)
+	case s.sparse || children.count(s.normal) == o.t.Spec.Partitions:
+		c.Set(s.conditionType, s.normal, s.normalReason, "")
 	case c.Get(hwv1alpha1.TopicAccepted).Status == metav1.ConditionFalse:
 		c.Set(s.conditionType, metav1.ConditionUnknown, hwv1alpha1.ReasonNotAccepted, "the Topic is not accepted")
 	case len(children.withReason(hwv1alpha1.ReasonMetadataUnavailable)) > 0:

@@ -35,6 +35,22 @@ func TestOnlyATopicWithCompactedPartitionsHasTheCondition(t *testing.T) {
 	}
 }
 
+func TestATopicShowsAnOverdueTransactionOfAnyPartition(t *testing.T) {
+	o := created(nil)
+	for _, own := range []metav1.Condition{
+		{},
+		{Type: hwv1alpha1.PartitionTransactionOverdue, Status: metav1.ConditionTrue, Reason: hwv1alpha1.ReasonTransactionHanging},
+		{Type: hwv1alpha1.PartitionTransactionOverdue, Status: metav1.ConditionFalse, Reason: hwv1alpha1.ReasonNoOverdueTransaction},
+	} {
+		o.children = map[int32]*hwv1alpha1.Partition{0: {}, 1: {Status: hwv1alpha1.PartitionStatus{Conditions: []metav1.Condition{own}}}}
+		c := report.NewConditions(hwv1alpha1.KindTopic, 1, nil, metav1.Unix(1, 0))
+		transactionOverdue.set(c, o)
+		if got := c.Get(hwv1alpha1.TopicTransactionOverdue); got.Status != own.Status || got.Reason != own.Reason {
+			t.Errorf("got %+v for a Partition with %+v", got, own)
+		}
+	}
+}
+
 func TestPartitionsOfARejectedSpecAreOnline(t *testing.T) {
 	o := created(nil)
 	child := func(leader int32, inSync metav1.ConditionStatus) *hwv1alpha1.Partition {

@@ -1,0 +1,52 @@
+package partition
+
+import (
+	"slices"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/nodefact"
+)
+
+// overdueReasons are the reasons of TransactionOverdue. Brokers report them under the same names.
+var overdueReasons = []string{hwv1alpha1.ReasonTransactionHanging, hwv1alpha1.ReasonCoordinatorDelayed, hwv1alpha1.ReasonCoordinatorUnavailable}
+
+const noOverdueText = "the leader no longer reports an overdue transaction"
+
+// setTransactionOverdue shows the leader's report. The condition stays as it is while the leader is unknown or has not
+// responded. partition is nil if none is committed, or the metadata has not been read yet.
+func setTransactionOverdue(c *report.Conditions, f facts, partition *metadata.Partition) {
+	const condition = hwv1alpha1.PartitionTransactionOverdue
+	c.Omit(condition)
+	switch {
+	case f.state.Image == nil && f.verdict.reason != hwv1alpha1.ReasonReplicaSetNotFound, partition != nil && partition.Leader == ident.NoNode:
+		c.Keep(condition)
+	case partition != nil:
+		key, shown := f.key(), meta.FindStatusCondition(f.p.Status.Conditions, condition)
+		if shown != nil && shown.Status == metav1.ConditionTrue {
+			f.told.RestoreTransaction(partition.Leader, nodefact.OverdueTransaction{TopicID: key.Topic, Index: key.Index, Reason: shown.Reason, Message: shown.Message})
+		}
+		if t, _ := f.told.Transaction(key, partition.Leader); slices.Contains(overdueReasons, t.Reason) { // A newer broker may have others.
+			c.Set(condition, metav1.ConditionTrue, t.Reason, t.Message)
+		} else if shown != nil {
+			c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonNoOverdueTransaction, noOverdueText)
+		}
+	}
+}
+
+// transactionEvents reports each change of TransactionOverdue. Their keys are like those of compactionEvent.
+func transactionEvents(before, after *hwv1alpha1.PartitionStatus, resourceVersion string, add eventAdder) {
+	was := meta.FindStatusCondition(before.Conditions, hwv1alpha1.PartitionTransactionOverdue)
+	switch is := meta.FindStatusCondition(after.Conditions, hwv1alpha1.PartitionTransactionOverdue); {
+	case is == nil || was != nil && was.Message == is.Message:
+	case is.Status == metav1.ConditionTrue:
+		add(hwv1alpha1.EventTransactionOverdue, true, resourceVersion+"/"+is.Reason, "%s: %s", is.Reason, is.Message)
+	default:
+		add(hwv1alpha1.EventTransactionResolved, false, resourceVersion, noOverdueText)
+	}
+}

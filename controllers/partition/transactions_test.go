@@ -1,0 +1,73 @@
+package partition
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/nodefact"
+)
+
+func TestTransactionOverdueFollowsTheLeadersReport(t *testing.T) {
+	p := member(0, nil)
+	book := cluster.NewFactBook()
+	f := facts{p: &p, leftAfter: -1, defaultMinISR: 1}
+	leads := func(leader ident.NodeID) {
+		delta := metadata.NewDelta(image(1, nil))
+		change := metadata.NewPartitionChange(0)
+		change.TopicID, change.Leader = topicID, leader
+		if err := delta.Replay(change); err != nil {
+			t.Fatal(err)
+		}
+		f.state.Image = delta.Image(100, 1)
+	}
+	reports := func(node ident.NodeID, reason, message string) {
+		book.SetTransactions(node, []nodefact.OverdueTransaction{{TopicID: topicID, Reason: reason, Message: message}})
+	}
+	const overdue, resolved = hwv1alpha1.EventTransactionOverdue, hwv1alpha1.EventTransactionResolved
+	const hanging = `TransactionHanging: a\x1b%s`
+	for _, step := range []struct {
+		name        string
+		do          func()
+		want, event string
+	}{
+		{"no report", func() { leads(0) }, "", ""},
+		{"a follower's report", func() { reports(1, nodefact.TransactionHanging, "a\x1b%s") }, "", ""},
+		{"unknown reason", func() { reports(0, "New", "a") }, "", ""},
+		{"delayed", func() { reports(0, nodefact.CoordinatorDelayed, "b") }, "CoordinatorDelayed: b", overdue},
+		{"hanging", func() { reports(0, nodefact.TransactionHanging, "a\x1b%s") }, hanging, overdue},
+		{"no leader", func() { leads(ident.NoNode) }, hanging, ""},
+		{"a leader that has it too", func() { leads(1) }, hanging, ""},
+		{"operator restarts", func() { book, f.state.Image = cluster.NewFactBook(), nil }, hanging, ""},
+		{"metadata is read", func() { leads(1) }, hanging, ""},
+		{"a follower responds", func() { book.SetTransactions(2, nil) }, hanging, ""},
+		{"the next transaction", func() { reports(1, nodefact.TransactionHanging, "c") }, "TransactionHanging: c", overdue},
+		{"a leader without it", func() { leads(2) }, "NoOverdueTransaction: " + noOverdueText, resolved},
+		{"another restart", func() { book = cluster.NewFactBook() }, "NoOverdueTransaction: " + noOverdueText, ""},
+	} {
+		step.do()
+		f.told = book
+		f.judge([]hwv1alpha1.Partition{p}, true)
+		next := status(f)
+		var got string
+		if c := meta.FindStatusCondition(next.Conditions, hwv1alpha1.PartitionTransactionOverdue); c != nil {
+			got = c.Reason + ": " + c.Message
+		}
+		var reasons []string
+		for _, e := range events(&p.Status, &next, f.committed(), &f) {
+			if strings.HasPrefix(e.Reason, "Transaction") {
+				reasons = append(reasons, e.Reason)
+			}
+		}
+		if got != step.want || !slices.Equal(reasons, strings.Fields(step.event)) {
+			t.Errorf("%s: condition %q and events %q, want %q and %q", step.name, got, reasons, step.want, step.event)
+		}
+		p.Status = next
+	}
+}
