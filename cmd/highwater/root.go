@@ -15,6 +15,7 @@ import (
 	"github.com/highwater-io/highwater/internal/cli/records"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/internal/cli/status"
+	"github.com/highwater-io/highwater/internal/cli/transactions"
 )
 
 // rootCommand has the commands that need no Kubernetes cluster.
@@ -46,7 +47,7 @@ func addClusterCommands(root *cobra.Command, s *session.Session) {
 	}
 	group("Inspection", status.Command(s), partition.Command(s), audit.Command(s))
 	group("Operations", plan.Command(s), operate.RestartCommand(s), operate.RebalanceCommand(s), partition.ElectCommand(s))
-	group("Topics and records", groups.Command(s), records.ProduceCommand(s), records.ConsumeCommand(s), importer.Command(s))
+	group("Topics and records", groups.Command(s), transactions.Command(s), records.ProduceCommand(s), records.ConsumeCommand(s), importer.Command(s))
 
 	root.AddCommand(optionsCommand(s))
 }

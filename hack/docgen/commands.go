@@ -13,7 +13,11 @@ var notPluginCommands = []string{"completion", "dev", "help", "options", "versio
 // writeCommands asks the binary for its commands, so that none can be forgotten.
 func writeCommands(out *markdown) error {
 	out.block("The help of each command. [kubectl plugin](../cli.md) explains installation, permissions and output.")
-	completions, err := runBinary("highwater", cobra.ShellCompRequestCmd, "")
+	return writeSubcommands(out)
+}
+
+func writeSubcommands(out *markdown, parent ...string) error {
+	completions, err := runBinary(slices.Concat([]string{"highwater", cobra.ShellCompRequestCmd}, parent, []string{""})...)
 	if err != nil {
 		return err
 	}
@@ -22,12 +26,18 @@ func writeCommands(out *markdown) error {
 		if !isCommand || slices.Contains(notPluginCommands, name) {
 			continue
 		}
-		help, err := runBinary("kubectl-highwater", name, "--help")
+		command := append(slices.Clone(parent), name)
+		help, err := runBinary(slices.Concat([]string{"kubectl-highwater"}, command, []string{"--help"})...)
 		if err != nil {
 			return err
 		}
-		out.block("## " + name)
+		out.block(strings.Repeat("#", 1+len(command)) + " " + strings.Join(command, " "))
 		out.block("```text\n" + help + "\n```")
+		if strings.Contains(help, "\nAvailable Commands:") {
+			if err := writeSubcommands(out, command...); err != nil {
+				return err
+			}
+		}
 	}
 	return nil
 }

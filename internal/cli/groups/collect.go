@@ -8,10 +8,12 @@ import (
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 )
 
 const (
@@ -28,6 +30,8 @@ type observation struct {
 	consumer  kadm.DescribedConsumerGroups
 	committed kadm.FetchOffsetsResponses
 	ends      kadm.ListedOffsets
+	// tails has the partitions in which a group is behind the end.
+	tails map[string]map[int32]nodeapi.Tail
 	// unlisted has the reasons why listed may lack groups.
 	unlisted []string
 	// denied has the groups and topics that the client has learned of, but may not describe.
@@ -56,7 +60,8 @@ func (o *observation) isDenied(resource hwv1alpha1.ACLResourceType, name string)
 
 // collect observes the named groups, or all groups if names is empty. It lists the groups first, because looking up
 // the coordinator of an unknown group would create the offsets topic.
-func collect(ctx context.Context, admin *kadm.Client, names []string) (*observation, error) {
+func collect(ctx context.Context, client *kgo.Client, names []string) (*observation, error) {
+	admin := kadm.NewClient(client)
 	o := &observation{classic: kadm.DescribedGroups{}, consumer: kadm.DescribedConsumerGroups{}, committed: kadm.FetchOffsetsResponses{}, ends: kadm.ListedOffsets{}}
 	if err := o.list(ctx, admin); err != nil {
 		return nil, err
@@ -99,10 +104,30 @@ func collect(ctx context.Context, admin *kadm.Client, names []string) (*observat
 		maps.Copy(o.ends, ends)
 		return err
 	})
+	o.tails = session.Tails(ctx, client, o.behind())
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return nil, ctx.Err()
 	}
 	return o, nil
+}
+
+// behind returns the lowest committed offset of each partition in which a group is behind the end.
+func (o *observation) behind() map[string]map[int32]int64 {
+	lowest := map[string]map[int32]int64{}
+	for _, group := range o.committed {
+		group.Fetched.Each(func(c kadm.OffsetResponse) {
+			if end, _ := o.ends.Lookup(c.Topic, c.Partition); c.Err != nil || c.At < 0 || c.At >= end.Offset {
+				return
+			}
+			if lowest[c.Topic] == nil {
+				lowest[c.Topic] = map[int32]int64{}
+			}
+			if other, found := lowest[c.Topic][c.Partition]; !found || c.At < other {
+				lowest[c.Topic][c.Partition] = c.At
+			}
+		})
+	}
+	return lowest
 }
 
 func (o *observation) list(ctx context.Context, admin *kadm.Client) error {

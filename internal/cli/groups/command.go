@@ -30,8 +30,8 @@ The exit code is 4 if the report is incomplete because a coordinator or a partit
 		Example: fmt.Sprintf("  %[1]s groups\n  %[1]s groups billing -o json", s.Program),
 		Args:    cobra.MaximumNArgs(1),
 		ValidArgsFunction: session.FirstArg(s.Complete(func(ctx context.Context) (names []string, err error) {
-			err = withAdmin(ctx, s, func(_ *session.Cluster, admin *kadm.Client) error {
-				listed, err := admin.ListGroups(ctx)
+			err = withClient(ctx, s, func(_ *session.Cluster, client *kgo.Client) error {
+				listed, err := kadm.NewClient(client).ListGroups(ctx)
 				names = listed.Groups()
 				return err
 			})
@@ -40,14 +40,14 @@ The exit code is 4 if the report is incomplete because a coordinator or a partit
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, cancel := s.WithTimeout(cmd.Context())
 			defer cancel()
-			return withAdmin(ctx, s, func(c *session.Cluster, admin *kadm.Client) error { return run(ctx, s, c, admin, args, format) })
+			return withClient(ctx, s, func(c *session.Cluster, client *kgo.Client) error { return run(ctx, s, c, client, args, format) })
 		},
 	}
 	format.AddFlag(cmd)
 	return s.BindClient(cmd)
 }
 
-func withAdmin(ctx context.Context, s *session.Session, use func(*session.Cluster, *kadm.Client) error) error {
+func withClient(ctx context.Context, s *session.Session, use func(*session.Cluster, *kgo.Client) error) error {
 	cluster, err := s.Connect(ctx, "")
 	if err != nil {
 		return err
@@ -58,12 +58,12 @@ func withAdmin(ctx context.Context, s *session.Session, use func(*session.Cluste
 		return err
 	}
 	defer client.Close()
-	return use(cluster, kadm.NewClient(client))
+	return use(cluster, client)
 }
 
 // run reports on the group in names, or on all groups if names is empty.
-func run(ctx context.Context, s *session.Session, c *session.Cluster, admin *kadm.Client, names []string, format session.Format) error {
-	observed, err := collect(ctx, admin, names)
+func run(ctx context.Context, s *session.Session, c *session.Cluster, client *kgo.Client, names []string, format session.Format) error {
+	observed, err := collect(ctx, client, names)
 	if err != nil {
 		return err
 	}

@@ -67,6 +67,13 @@ func renderGroup(w io.Writer, g Group) {
 		}
 		partitions.Flush()
 	}
+	var open []string
+	for _, p := range g.Partitions {
+		if p.LastStableOffset != nil {
+			open = append(open, fmt.Sprintf("%s/%d from offset %d", p.Topic, p.Partition, *p.LastStableOffset))
+		}
+	}
+	session.Section(w, "Open transactions, for which read_committed consumers wait", open)
 }
 
 func assignmentText(assignment map[string][]int32) string {

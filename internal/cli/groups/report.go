@@ -54,7 +54,10 @@ type Partition struct {
 	CommittedOffset *int64 `json:"committedOffset"`
 	// EndOffset is the high watermark.
 	EndOffset *int64 `json:"endOffset"`
-	Lag       *int64 `json:"lag"`
+	// LastStableOffset is set if an open transaction keeps it below EndOffset and a group is behind.
+	LastStableOffset *int64 `json:"lastStableOffset,omitempty"`
+	// Lag ends at the last record that the group can consume; see nodeapi.Tail.Lag.
+	Lag *int64 `json:"lag"`
 	// Member is the ID of the member that owns the partition.
 	Member string `json:"member,omitempty"`
 }
@@ -174,7 +177,15 @@ func (o *observation) addPartitions(g *Group) error {
 		if end, ok := o.ends.Lookup(p.Topic, p.Partition); ok && end.Err == nil && end.Offset >= 0 {
 			p.EndOffset = &end.Offset
 		}
-		if p.CommittedOffset != nil && p.EndOffset != nil {
+		tail, hasTail := o.tails[p.Topic][p.Partition]
+		if hasTail {
+			if p.EndOffset = &tail.HighWatermark; tail.Stable < tail.HighWatermark {
+				p.LastStableOffset = &tail.Stable
+			}
+		}
+		if p.CommittedOffset != nil && hasTail {
+			p.Lag = new(tail.Lag(*p.CommittedOffset))
+		} else if p.CommittedOffset != nil && p.EndOffset != nil {
 			p.Lag = new(max(*p.EndOffset-*p.CommittedOffset, 0))
 		}
 		g.Partitions = append(g.Partitions, *p)

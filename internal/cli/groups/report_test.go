@@ -7,6 +7,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/highwater-io/highwater/internal/nodeapi"
 )
 
 // observed has an empty classic group and a KIP-848 group that is handing over a partition.
@@ -58,6 +60,19 @@ orders   2           -           30    -     m1
 `
 	if diff := cmp.Diff(want, out.String()); diff != "" || len(report.Problems) > 0 {
 		t.Errorf("%s\nproblems: %q", diff, report.Problems)
+	}
+}
+
+func TestMarkersAndOpenTransactionsAreNoLag(t *testing.T) {
+	o := observed()
+	if diff := cmp.Diff(map[string]map[int32]int64{"orders": {0: 4, 1: 5}}, o.behind()); diff != "" {
+		t.Error(diff)
+	}
+	o.tails = map[string]map[int32]nodeapi.Tail{"orders": {0: {HighWatermark: 10, Stable: 10, VisibleEnd: 4}, 1: {HighWatermark: 20, Stable: 8, VisibleEnd: 7}}}
+	var out strings.Builder
+	g := o.report().Groups[1]
+	if renderGroup(&out, g); *g.Lag != 2 || !strings.HasSuffix(out.String(), "wait:\n  - orders/1 from offset 8\n") {
+		t.Errorf("want a lag of 2 and 1 open transaction:\n%s", &out)
 	}
 }
 

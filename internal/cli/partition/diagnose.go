@@ -46,6 +46,7 @@ func diagnose(o *observed, r *Report) {
 		r.add(fmt.Sprintf("The leader has waited %s for the controller to commit an ISR change.", millis(leader.PendingISRMillis)),
 			fmt.Sprintf("Check that the quorum has a leader, and that broker %d reaches it on port %d.", r.Leader, specs.PortController))
 	}
+	diagnoseTransaction(o, r)
 	diagnoseObject(o, r)
 	switch r.Health {
 	case partitionstate.Offline:

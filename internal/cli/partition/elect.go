@@ -1,13 +1,11 @@
 package partition
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"net/url"
-	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -83,7 +81,7 @@ func elect(ctx context.Context, s *session.Session, arg string, o electOptions) 
 		return err
 	}
 	defer client.Close()
-	if !o.yes && !confirm(ctx, s.In, s.ErrOut, fmt.Sprintf("Elect broker %d? Type yes to continue: ", report.Broker)) {
+	if !o.yes && !session.Confirm(ctx, s.In, s.ErrOut, fmt.Sprintf("Elect broker %d? Type yes to continue: ", report.Broker)) {
 		return errors.New("the election was not confirmed, and nothing was changed; type yes at the prompt, or pass --yes in a script")
 	}
 	electing, cancel := s.WithTimeout(ctx)
@@ -131,22 +129,6 @@ func prepareElection(ctx context.Context, c *session.Cluster, object *hwv1alpha1
 	o.views = c.Views(ctx, active, url.Values{"topic": {key.Topic}, "index": {fmt.Sprint(key.Index)}})
 	report := compareCandidates(o, broker)
 	return report, logposition.DesignationRequest(o.image, topic, key.Index, ident.NodeID(report.Broker)), nil
-}
-
-// confirm reports whether the user typed yes. The end of the input or of ctx means no.
-func confirm(ctx context.Context, in io.Reader, out io.Writer, prompt string) bool {
-	fmt.Fprint(out, "\n"+prompt)
-	typed := make(chan string, 1)
-	go func() {
-		line, _ := bufio.NewReader(io.LimitReader(in, 64)).ReadString('\n')
-		typed <- line
-	}()
-	select {
-	case line := <-typed:
-		return strings.EqualFold(strings.TrimSpace(line), "yes")
-	case <-ctx.Done():
-		return false
-	}
 }
 
 func electionError(response *kmsg.ElectLeadersResponse) error {

@@ -2,7 +2,6 @@ package partition
 
 import (
 	"errors"
-	"io"
 	"strings"
 	"testing"
 
@@ -50,13 +49,5 @@ func TestChoiceOfACandidate(t *testing.T) {
 				}
 			}
 		})
-	}
-}
-
-func TestOnlyYesConfirms(t *testing.T) {
-	for input, want := range map[string]bool{"yes\n": true, " YES ": true, "y\n": false, "\nyes\n": false, "": false} {
-		if got := confirm(t.Context(), strings.NewReader(input), io.Discard, "?"); got != want {
-			t.Errorf("%q confirms: %v", input, got)
-		}
 	}
 }

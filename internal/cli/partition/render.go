@@ -51,11 +51,15 @@ func objectSummary(r *Report) string {
 
 func renderReplicas(w io.Writer, r *Report) {
 	fmt.Fprintln(w)
-	table := session.NewTable(w, "BROKER", "STATE", "ROLE", "EPOCH", "LOG-START", "HIGH-WATERMARK", "LOG-END", "SIZE", "LAG", "LAG-TIME")
+	table := session.NewTable(w, "BROKER", "STATE", "ROLE", "EPOCH", "LOG-START", "STABLE", "HIGH-WATERMARK", "LOG-END", "SIZE", "LAG", "LAG-TIME")
 	for _, replica := range r.Replicas {
-		view := slices.Repeat([]any{""}, 6)
+		view := slices.Repeat([]any{""}, 7)
 		if v := replica.View; v != nil {
-			view = []any{v.Role, v.LeaderEpoch, v.LogStartOffset, v.HighWatermark, v.LogEndOffset, session.Bytes(v.Bytes)}
+			var stable any = ""
+			if v.LastStableOffset != nil {
+				stable = *v.LastStableOffset
+			}
+			view = []any{v.Role, v.LeaderEpoch, v.LogStartOffset, stable, v.HighWatermark, v.LogEndOffset, session.Bytes(v.Bytes)}
 		}
 		lag := []any{"", ""}
 		if replica.LagRecords != nil {

@@ -20,11 +20,18 @@ const (
 	consumerProtocol = "consumer"
 )
 
+// The values of --isolation-level.
+const (
+	readCommitted   = "read_committed"
+	readUncommitted = "read_uncommitted"
+)
+
 type consumeOptions struct {
 	partition             int32
 	offset, tail, count   int64
 	fromBeginning, follow bool
 	group, groupProtocol  string
+	isolation             string
 	printer               printer
 }
 
@@ -57,13 +64,14 @@ Control characters and invalid UTF-8 are escaped unless you pass --raw. With -o 
 	flags.BoolVarP(&o.follow, "follow", "f", false, "keep waiting for new records")
 	flags.StringVarP(&o.group, "group", "g", "", "resume from this group's offsets and commit what is printed; with --follow, join the group")
 	flags.StringVar(&o.groupProtocol, "group-protocol", classicProtocol, "protocol for joining the group: classic or consumer (KIP-848)")
+	flags.StringVar(&o.isolation, "isolation-level", readCommitted, "read_committed skips aborted records and stops at an open transaction; read_uncommitted prints both")
 	flags.StringSliceVar(&o.printer.fields, "show", nil, "fields to print before the value, separated by tabs: "+strings.Join(fieldNames, ", "))
 	flags.BoolVar(&o.printer.raw, "raw", false, "print keys, headers and values without escaping")
 	o.printer.format.AddFlag(cmd)
 	cmd.MarkFlagsMutuallyExclusive("from-beginning", "offset", "tail")
 	cmd.MarkFlagsMutuallyExclusive("output", "show")
 	cmd.MarkFlagsMutuallyExclusive("output", "raw")
-	for flag, values := range map[string][]string{"show": fieldNames, "group-protocol": {classicProtocol, consumerProtocol}} {
+	for flag, values := range map[string][]string{"show": fieldNames, "group-protocol": {classicProtocol, consumerProtocol}, "isolation-level": {readCommitted, readUncommitted}} {
 		utilruntime.Must(cmd.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp)))
 	}
 	return s.BindClient(cmd)
@@ -86,6 +94,8 @@ func (o *consumeOptions) validate(protocolIsSet bool) error {
 		return session.Usagef("the group assigns the partitions, so --follow --group cannot be combined with --partition")
 	case o.groupProtocol != classicProtocol && o.groupProtocol != consumerProtocol:
 		return session.Usagef("--group-protocol must be classic or consumer")
+	case o.isolation != readCommitted && o.isolation != readUncommitted:
+		return session.Usagef("--isolation-level must be read_committed or read_uncommitted")
 	case protocolIsSet && !o.joins():
 		return session.Usagef("--group-protocol needs --group and --follow")
 	}

@@ -64,9 +64,12 @@ func TestAGapEndsWhereTheLogContinues(t *testing.T) {
 		6:  {HighWatermark: 10, RecordBatches: batch(kmsg.Record{OffsetDelta: 2})},
 		5:  {HighWatermark: 10, ErrorCode: kerr.NotLeaderForPartition.Code},
 	} {
-		if got := endOfGap(&response, 5); got != want {
+		if got := endOfGap(&response, 5, kgo.ReadUncommitted()); got != want {
 			t.Errorf("got %d, want %d", got, want)
 		}
+	}
+	if got := endOfGap(&kmsg.FetchResponseTopicPartition{HighWatermark: 10, LastStableOffset: 7}, 5, kgo.ReadCommitted()); got != 7 {
+		t.Errorf("got %d, want the last stable offset", got)
 	}
 }
 

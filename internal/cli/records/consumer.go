@@ -15,7 +15,16 @@ import (
 )
 
 // fetchOptions keep a fetch small enough to cross the API server within the client's request timeout.
-var fetchOptions = []kgo.Opt{kgo.FetchMaxBytes(4 << 20), kgo.FetchMaxWait(time.Second), kgo.KeepRetryableFetchErrors()}
+func (o *consumeOptions) fetchOptions() []kgo.Opt {
+	return []kgo.Opt{kgo.FetchMaxBytes(4 << 20), kgo.FetchMaxWait(time.Second), kgo.KeepRetryableFetchErrors(), kgo.FetchIsolationLevel(o.isolationLevel())}
+}
+
+func (o *consumeOptions) isolationLevel() kgo.IsolationLevel {
+	if o.isolation == readCommitted {
+		return kgo.ReadCommitted()
+	}
+	return kgo.ReadUncommitted()
+}
 
 type consumer struct {
 	*consumeOptions
@@ -83,7 +92,7 @@ func (c *consumer) consumeAsMember(ctx context.Context) error {
 	if c.groupProtocol == consumerProtocol {
 		options = append(options, kgo.ServerSideBalancer(), kgo.Balancers(kgo.StickyBalancer()))
 	}
-	client, err := c.topic.newClient(ctx, append(options, fetchOptions...)...)
+	client, err := c.topic.newClient(ctx, append(options, c.fetchOptions()...)...)
 	if err != nil {
 		return err
 	}
@@ -121,7 +130,7 @@ func (c *consumer) consumeDirectly(ctx context.Context) error {
 		return nil
 	}
 	options := []kgo.Opt{kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{c.topic.name: starts}), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart())}
-	client, err := c.topic.newClient(ctx, append(options, fetchOptions...)...)
+	client, err := c.topic.newClient(ctx, append(options, c.fetchOptions()...)...)
 	if err != nil {
 		return err
 	}

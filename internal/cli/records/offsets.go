@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -41,7 +43,7 @@ func (c *consumer) plan(ctx context.Context) (spans, error) {
 	// These also fail for partitions that are not selected.
 	starts, startsErr := t.admin.ListStartOffsets(ctx, t.name)
 	ends, endsErr := t.admin.ListEndOffsets(ctx, t.name)
-	selected := spans{}
+	selected, floors := spans{}, map[int32]int64{}
 	for _, p := range partitions.Sorted() {
 		start, hasStart := starts.Lookup(t.name, p.Partition)
 		end, hasEnd := ends.Lookup(t.name, p.Partition)
@@ -56,8 +58,32 @@ func (c *consumer) plan(ctx context.Context) (spans, error) {
 		if selected[p.Partition], err = c.narrow(span{start.Offset, end.Offset}, position); err != nil {
 			return nil, err
 		}
+		floors[p.Partition] = start.Offset
 	}
-	return selected, nil
+	if c.isolation == readCommitted {
+		err = c.keepCommitted(ctx, selected, floors)
+	}
+	return selected, err
+}
+
+// keepCommitted applies committedPart to each span.
+func (c *consumer) keepCommitted(ctx context.Context, selected spans, logStarts map[int32]int64) error {
+	t := c.topic
+	tails := session.Tails(ctx, t.client, map[string]map[int32]int64{t.name: logStarts})[t.name]
+	var open []int32
+	for _, partition := range slices.Sorted(maps.Keys(selected)) {
+		tail, found := tails[partition]
+		if !found {
+			return fmt.Errorf("read the last stable offset of %s-%d: its leader did not return it\n%s", t.name, partition, t.statusHint())
+		}
+		if selected[partition] = c.committedPart(selected[partition], logStarts[partition], tail); tail.Stable < tail.HighWatermark {
+			open = append(open, partition)
+		}
+	}
+	if len(open) > 0 {
+		fmt.Fprintf(t.session.ErrOut, "An open transaction holds back records of %s:%s; --isolation-level=%s prints them.\n", t.name, session.IDs(open), readUncommitted)
+	}
+	return nil
 }
 
 // committedOffsets returns the offsets of --group, which must be empty to accept a commit from outside.
@@ -81,8 +107,9 @@ func (c *consumer) committedOffsets(ctx context.Context) (kadm.OffsetResponses, 
 	return offsets, nil
 }
 
-// skipRemoved advances the spans past offsets that compaction or retention removed. The client returns nothing for
-// those, so a span that ends in them would never close. Any failure leaves the spans for the next attempt.
+// skipRemoved advances the spans past markers, aborted records and offsets that compaction or retention removed. The
+// client returns nothing for those, so a span that ends in them would never close.
+// Any failure leaves the spans for the next attempt.
 func (c *consumer) skipRemoved(ctx context.Context, remaining spans) {
 	metadata, err := c.topic.admin.Metadata(ctx, c.topic.name)
 	if err != nil {
@@ -105,25 +132,29 @@ func (c *consumer) probe(ctx context.Context, topicID kadm.TopicID, p kadm.Parti
 	partition := kmsg.NewFetchRequestTopicPartition()
 	partition.Partition, partition.FetchOffset, partition.PartitionMaxBytes = p.Partition, offset, probeBytes
 	request := kmsg.NewPtrFetchRequest()
-	request.MaxBytes = probeBytes
+	if request.MaxBytes = probeBytes; c.isolation == readCommitted {
+		request.IsolationLevel = 1
+	}
 	request.Topics = []kmsg.FetchRequestTopic{{Topic: p.Topic, TopicID: topicID, Partitions: []kmsg.FetchRequestTopicPartition{partition}}}
 	response, err := request.RequestWith(ctx, c.topic.client.Broker(int(p.Leader)))
 	if err != nil || len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
 		return offset
 	}
-	return endOfGap(&response.Topics[0].Partitions[0], offset)
+	return endOfGap(&response.Topics[0].Partitions[0], offset, c.isolationLevel())
 }
 
 // probeBytes holds about 1,000 batches that compaction has emptied.
 const probeBytes = 64 << 10
 
-func endOfGap(response *kmsg.FetchResponseTopicPartition, offset int64) int64 {
-	fetched, next := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{Offset: offset}, response, kgo.DefaultDecompressor(), nil)
+func endOfGap(response *kmsg.FetchResponseTopicPartition, offset int64, isolation kgo.IsolationLevel) int64 {
+	fetched, next := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{Offset: offset, IsolationLevel: isolation}, response, kgo.DefaultDecompressor(), nil)
 	switch {
 	case fetched.Err != nil:
 		return offset
 	case len(fetched.Records) > 0:
 		return fetched.Records[0].Offset
+	case len(response.RecordBatches) == 0 && isolation == kgo.ReadCommitted():
+		return response.LastStableOffset
 	case len(response.RecordBatches) == 0:
 		return response.HighWatermark
 	}

@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/highwater-io/highwater/internal/nodeapi"
 )
 
 // span is the range of offsets that remains to be read in a partition.
@@ -29,6 +31,15 @@ func (o *consumeOptions) narrow(log span, committed int64) (span, error) {
 		log.next = max(log.next, committed)
 	}
 	return log, nil
+}
+
+// committedPart limits the result of narrow to what read_committed can return now. --tail then counts from the last record
+// instead of a marker.
+func (o *consumeOptions) committedPart(s span, logStart int64, tail nodeapi.Tail) span {
+	if s.end = min(s.end, tail.VisibleEnd); o.tail != unset {
+		s.next = max(logStart, s.end-o.tail)
+	}
+	return s
 }
 
 // unbound extends the spans to records that do not exist yet.

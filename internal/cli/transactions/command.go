@@ -1,0 +1,70 @@
+package transactions
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/cli/session"
+)
+
+// requestRetries is low, so that an unavailable coordinator leaves time to report on the others.
+const requestRetries = 3
+
+// Command returns the transactions command.
+func Command(s *session.Session) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:     "transactions",
+		Aliases: []string{"transaction", "txn"},
+		Short:   "Show transactions, and abort one that hangs",
+		Args:    cobra.NoArgs,
+		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	cmd.AddCommand(listCommand(s), describeCommand(s), hangingCommand(s), abortCommand(s))
+	return cmd
+}
+
+func withAdmin(ctx context.Context, s *session.Session, use func(context.Context, *session.Cluster, *kadm.Client) error) error {
+	ctx, cancel := s.WithTimeout(ctx)
+	defer cancel()
+	c, err := s.Connect(ctx, "")
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	client, err := c.Kafka(ctx, kgo.RequestRetries(requestRetries))
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	return use(ctx, c, kadm.NewClient(client))
+}
+
+// explainDenial names the missing ACL if a coordinator refused to describe an id.
+func explainDenial(err error, c *session.Cluster, id string) error {
+	if errors.Is(err, kerr.TransactionalIDAuthorizationFailed) {
+		return c.MissingACL(hwv1alpha1.OperationDescribe, hwv1alpha1.ResourceTransactionalID, id)
+	}
+	return err
+}
+
+// finish prints a report and the reasons why it is incomplete.
+func finish(s *session.Session, format session.Format, report any, render func(io.Writer), problems []string) error {
+	if err := format.Print(s.Out, report, render); err != nil {
+		return err
+	}
+	for _, problem := range problems {
+		fmt.Fprintln(s.ErrOut, "warning:", session.Text(problem))
+	}
+	if len(problems) > 0 {
+		return session.ErrProblem
+	}
+	return nil
+}

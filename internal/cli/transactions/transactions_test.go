@@ -1,0 +1,108 @@
+package transactions
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/cli/partitionstate"
+	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+func TestTransactionsShowTheirStateAndPartitions(t *testing.T) {
+	open := transactionOf(kadm.DescribedTransaction{
+		TxnID: "pay\x1b[2J", State: "Ongoing", Coordinator: 2, ProducerID: 7, ProducerEpoch: 3, TimeoutMillis: 60_000, StartTimestamp: 5000,
+		Topics: kadm.TopicsSet{"orders": {0: {}, 2: {}}, "audit": {1: {}}},
+	})
+	var out strings.Builder
+	renderList(&out, []Transaction{{ID: "idle", State: "Empty", ProducerID: 8}, open}, time.UnixMilli(47_000))
+	renderTransaction(&out, open, time.UnixMilli(47_000))
+	want := `TRANSACTIONAL-ID   STATE     PRODUCER   COORDINATOR   AGE   TIMEOUT   PARTITIONS
+idle               Empty     8          0             -     -         0
+pay\x1b[2J         Ongoing   7          2             42s   1m0s      3
+Transactional id:   pay\x1b[2J
+State:              Ongoing
+Producer:           7 in epoch 3
+Coordinator:        broker 2
+Age:                42s
+Timeout:            1m0s
+Partitions:         audit:1 orders:0,2
+`
+	if diff := cmp.Diff(want, out.String()); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func TestOnlyAHangingTransactionThatNoCoordinatorHasIsAborted(t *testing.T) {
+	const hanging = hwv1alpha1.ReasonTransactionHanging
+	has := func(producer int64, state string, index int32) []Transaction {
+		return []Transaction{{ID: "pay", ProducerID: producer, State: state, Partitions: map[string][]int32{"orders": {index}}}}
+	}
+	for _, c := range []struct {
+		reason   string
+		known    []Transaction
+		problems []string
+		want     string
+	}{
+		{reason: hanging},
+		{reason: hanging, known: has(7, "Ongoing", 2)},
+		{reason: hanging, known: has(8, "Ongoing", 1)},
+		{reason: hanging, known: has(7, "Ongoing", 1), want: "still has it open"},
+		{reason: hanging, known: has(7, "PrepareCommit", 1), want: "is committing it"},
+		{reason: hanging, known: has(7, "PrepareAbort", 1), want: "already aborting it"},
+		{reason: hanging, problems: []string{"broker 1 is down"}, want: "broker 1 is down"},
+		{reason: hwv1alpha1.ReasonCoordinatorUnavailable, want: "may still commit it"},
+		{reason: hwv1alpha1.ReasonCoordinatorDelayed, want: "may still commit it"},
+		{want: "does not report that it hangs"},
+	} {
+		b := Blocked{Key: partitionstate.Key{Topic: "orders", Index: 1}, Transaction: nodeapi.Transaction{ProducerID: 7}}
+		if c.reason != "" {
+			b.Overdue = &nodeapi.Overdue{Reason: c.reason}
+		}
+		if got := obstacle(b, c.known, c.problems); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
+			t.Errorf("%+v: got %q", c, got)
+		}
+	}
+}
+
+func TestHangingListsOnlyTheFindingsOfCurrentLeaders(t *testing.T) {
+	id, delta := ident.UUID{1}, metadata.NewDelta(metadata.Empty())
+	err := delta.Replay(&metadata.TopicRecord{Name: "orders", TopicID: id})
+	for index := range int32(3) {
+		err = errors.Join(err, delta.Replay(&metadata.PartitionRecord{
+			TopicID: id, PartitionID: index, Replicas: []ident.NodeID{0, 1}, ISR: []ident.NodeID{0, 1}, Leader: ident.NodeID(index / 2),
+		}))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	overdue := &nodeapi.Overdue{Reason: hwv1alpha1.ReasonTransactionHanging, TransactionalID: "pay\n"}
+	replica := func(index int32, overdue *nodeapi.Overdue) nodeapi.Replica {
+		return nodeapi.Replica{
+			Topic: "orders", TopicID: id, Index: index, Role: nodeapi.RoleLeader, HighWatermark: 90,
+			Transaction: &nodeapi.Transaction{ProducerID: 7, ProducerEpoch: 2, FirstOffset: 40, Overdue: overdue},
+		}
+	}
+	report := findOverdue(delta.Image(1, 1), session.Views{
+		0: {Value: nodeapi.Broker{Replicas: []nodeapi.Replica{replica(0, nil), replica(1, overdue), replica(2, overdue)}}},
+		1: {Err: errors.New("timeout")},
+	}, 1)
+	var out strings.Builder
+	report.render(&out, "abort")
+	want := `PARTITION   LEADER   PRODUCER   EPOCH   FIRST-OFFSET   HIGH-WATERMARK   REASON               TRANSACTIONAL-ID
+orders/1    0        7          2       40             90               TransactionHanging   pay\n
+
+To abort a hanging transaction, run: abort
+`
+	if diff := cmp.Diff(want, out.String()); diff != "" || len(report.Problems) != 2 {
+		t.Errorf("%s\nproblems: %q", diff, report.Problems)
+	}
+}
