@@ -260,3 +260,33 @@ tests:
       - expr: count by (alertname, pod) (ALERTS{alertstate="firing", pod!=""})
         eval_time: 75m
         exp_samples: []
+  - name: an overdue transaction alerts after 5 minutes, also if its leader and its reason change
+    interval: 1m
+    input_series:
+      - {series: 'highwater_transaction_overdue_partitions{namespace="n", replicaset="a", pod="a-0", reason="CoordinatorUnavailable"}', values: 1+0x2 0+0x9}
+      - {series: 'highwater_transaction_overdue_partitions{namespace="n", replicaset="a", pod="a-1", reason="TransactionHanging"}', values: 0+0x2 1+0x5 0+0x3}
+    promql_expr_test:
+      - expr: count by (replicaset) (ALERTS{alertname="HighwaterTransactionOverdue", alertstate="firing"})
+        eval_time: 4m
+        exp_samples: []
+      - expr: count by (replicaset) (ALERTS{alertname="HighwaterTransactionOverdue", alertstate="firing"})
+        eval_time: 6m
+        exp_samples: [{labels: '{replicaset="a"}', value: 1}]
+      - expr: count by (replicaset) (ALERTS{alertname="HighwaterTransactionOverdue", alertstate="firing"})
+        eval_time: 10m
+        exp_samples: []
+  - name: transaction memory alerts before ids are rejected, and a single rejection does not alert
+    interval: 1m
+    input_series:
+      - {series: 'highwater_memory_pool_capacity_bytes{namespace="n", replicaset="a", pod="a-0", pool="transactions"}', values: 100+0x20}
+      - {series: 'highwater_memory_pool_used_bytes{namespace="n", replicaset="a", pod="a-0", pool="transactions"}', values: 80+0x20}
+      - {series: 'highwater_memory_pool_capacity_bytes{namespace="n", replicaset="a", pod="a-1", pool="groups"}', values: 100+0x20}
+      - {series: 'highwater_memory_pool_used_bytes{namespace="n", replicaset="a", pod="a-1", pool="groups"}', values: 99+0x20}
+      - {series: 'highwater_transaction_limit_rejections_total{namespace="n", replicaset="a", pod="a-1"}', values: 0+0x13 1+0x6}
+      - {series: 'highwater_transaction_limit_rejections_total{namespace="n", replicaset="a", pod="a-2"}', values: 0+3x20}
+    promql_expr_test:
+      - expr: count by (alertname, pod) (ALERTS{alertname=~"HighwaterTransaction.*", alertstate="firing"})
+        eval_time: 16m
+        exp_samples:
+          - {labels: '{alertname="HighwaterTransactionMemoryShort", pod="a-0"}', value: 1}
+          - {labels: '{alertname="HighwaterTransactionRequestsRejected", pod="a-2"}', value: 1}

@@ -171,6 +171,36 @@ groups:
           summary: "A limit on {{ $labels.pod }} is rejecting group requests"
           description: Consumers cannot join or commit. The pod's log names the group, the limit and the remedy.
           runbook_url: docs/runbooks.md#highwatergrouprequestsrejected
+  - name: highwater-transactions
+    rules:
+      - alert: HighwaterTransactionOverdue
+        # Without the pod, so that the alert lasts when leadership moves.
+        expr: sum by (namespace, replicaset) (highwater_transaction_overdue_partitions) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "An overdue transaction blocks {{ $value }} partitions"
+          description: Consumers with read_committed cannot pass it. kubectl highwater transactions hanging names the partitions, the producers and the reasons.
+          runbook_url: docs/runbooks.md#highwatertransactionoverdue
+      - alert: HighwaterTransactionMemoryShort
+        # One principal gets no new transactional ids from 87.5% on.
+        expr: >-
+          max by (namespace, replicaset, pod) (highwater_memory_pool_used_bytes{pool="transactions"}
+          / highwater_memory_pool_capacity_bytes{pool="transactions"}) > 0.75
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Transactions use {{ $value | humanizePercentage }} of their memory on {{ $labels.pod }}"
+          description: New transactional ids will be rejected. Reuse ids, let them expire sooner, or raise the memory limit.
+          runbook_url: docs/runbooks.md#highwatertransactionmemoryshort
+      - alert: HighwaterTransactionRequestsRejected
+        expr: sum by (namespace, replicaset, pod) (rate(highwater_transaction_limit_rejections_total[5m])) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "A limit on {{ $labels.pod }} is rejecting transaction requests"
+          description: Producers cannot start or add partitions. The pod's log names the transactional id, the limit and the remedy.
+          runbook_url: docs/runbooks.md#highwatertransactionrequestsrejected
   - name: highwater-nodes
     rules:
       - alert: HighwaterNodeDown
