@@ -196,18 +196,21 @@ func notes(o *observed) []string {
 	if c := condition(o.rs, hwv1alpha1.ReplicaSetBalanced); c.Status == metav1.ConditionFalse {
 		all = append(all, "The brokers are not balanced: "+c.Message)
 	}
-	if note := compactionProblems(o); note != "" {
-		all = append(all, note)
+	if note := partitionsWith(o, hwv1alpha1.PartitionCompacted, metav1.ConditionFalse); note != "" {
+		all = append(all, "Compaction is behind on "+note)
+	}
+	if note := partitionsWith(o, hwv1alpha1.PartitionTransactionOverdue, metav1.ConditionTrue); note != "" {
+		all = append(all, "A transaction is overdue on "+note)
 	}
 	return all
 }
 
-// compactionProblems counts the Partitions with Compacted=False and quotes the first. Like readiness, health ignores them.
-func compactionProblems(o *observed) string {
+// partitionsWith counts the Partitions with a condition that readiness and health ignore, and quotes the first.
+func partitionsWith(o *observed, conditionType string, status metav1.ConditionStatus) string {
 	count, first := 0, ""
 	for i := range o.partitions {
 		p := &o.partitions[i]
-		if c := meta.FindStatusCondition(p.Status.Conditions, hwv1alpha1.PartitionCompacted); c != nil && c.Status == metav1.ConditionFalse {
+		if c := meta.FindStatusCondition(p.Status.Conditions, conditionType); c != nil && c.Status == status {
 			if count++; count == 1 {
 				first = fmt.Sprintf("%s (%s): %s", p.Name, c.Reason, c.Message)
 			}
@@ -216,7 +219,7 @@ func compactionProblems(o *observed) string {
 	if count == 0 {
 		return ""
 	}
-	return fmt.Sprintf("Compaction is behind on %s, including %s", session.Count(count, "partition"), first)
+	return fmt.Sprintf("%s, including %s", session.Count(count, "partition"), first)
 }
 
 // unresponsiveBrokers names the active brokers whose disk usage cannot be read. That is not a problem of the cluster

@@ -29,8 +29,8 @@ type AbortReport struct {
 }
 
 type abortOptions struct {
-	yes, dryRun bool
-	format      session.Format
+	yes, dryRun, force bool
+	format             session.Format
 }
 
 func abortCommand(s *session.Session) *cobra.Command {
@@ -39,8 +39,9 @@ func abortCommand(s *session.Session) *cobra.Command {
 		Use:   "abort TOPIC/INDEX",
 		Short: "Abort the hanging transaction of a partition",
 		Long: `After confirmation, write an abort marker for the oldest open transaction of a partition. Consumers with read_committed then
-skip its records in that partition and continue. The command refuses unless the partition's leader reports that the
-transaction hangs and no coordinator has it.
+skip its records in that partition and continue. The command changes nothing unless the partition's leader reports that the
+transaction hangs and no coordinator has it. Stop the producer first. If the transaction committed and this partition lost
+its marker, the abort hides committed records.
 
 With ACLs, the principal needs Alter on the cluster, and Describe on the topic and the transactional id.`,
 		Example:           fmt.Sprintf("  %[1]s transactions abort orders/3 --dry-run\n  %[1]s transactions abort __consumer_offsets/17 --user admin", s.Program),
@@ -59,6 +60,7 @@ With ACLs, the principal needs Alter on the cluster, and Describe on the topic a
 	}
 	cmd.Flags().BoolVarP(&o.yes, "yes", "y", false, "abort without asking for confirmation")
 	cmd.Flags().BoolVar(&o.dryRun, "dry-run", false, "check and print the transaction, and change nothing")
+	cmd.Flags().BoolVar(&o.force, "force", false, "abort even if the producer's latest transaction committed, which may hide committed records")
 	o.format.AddFlag(cmd)
 	return s.BindClient(cmd)
 }
@@ -76,7 +78,7 @@ func (o abortOptions) run(ctx context.Context, s *session.Session, key partition
 		return err
 	}
 	defer client.Close()
-	shown, err := abortable(reading, c, kadm.NewClient(client), key)
+	shown, err := o.abortable(reading, c, kadm.NewClient(client), key)
 	if err != nil {
 		return err
 	}
@@ -91,7 +93,7 @@ func (o abortOptions) run(ctx context.Context, s *session.Session, key partition
 	writing, cancel := s.WithTimeout(ctx)
 	defer cancel()
 	// The producer may have added the partition to a new transaction while the prompt waited.
-	current, err := abortable(writing, c, kadm.NewClient(client), key)
+	current, err := o.abortable(writing, c, kadm.NewClient(client), key)
 	if err != nil {
 		return err
 	} else if current.ProducerID != shown.ProducerID || current.FirstOffset != shown.FirstOffset {
@@ -108,7 +110,7 @@ func (o abortOptions) run(ctx context.Context, s *session.Session, key partition
 }
 
 // abortable returns the oldest open transaction of a partition, or the reason why it must not be aborted.
-func abortable(ctx context.Context, c *session.Cluster, admin *kadm.Client, key partitionstate.Key) (Blocked, error) {
+func (o abortOptions) abortable(ctx context.Context, c *session.Cluster, admin *kadm.Client, key partitionstate.Key) (Blocked, error) {
 	b, err := oldestTransaction(ctx, c, admin, key)
 	if err != nil {
 		return b, err
@@ -126,13 +128,13 @@ func abortable(ctx context.Context, c *session.Cluster, admin *kadm.Client, key 
 			known = append(known, *t)
 		}
 	}
-	if why := obstacle(b, known, problems); why != "" {
-		return b, fmt.Errorf("refusing to abort the transaction of producer %d in %s: %s", b.ProducerID, key, why)
+	if why := obstacle(b, known, problems, o.force); why != "" {
+		return b, fmt.Errorf("cannot abort the transaction of producer %d in %s: %s", b.ProducerID, key, why)
 	}
 	return b, nil
 }
 
-// oldestTransaction asks the leader. It fails unless the client may describe the topic, which coordinators would otherwise omit.
+// oldestTransaction queries the leader. It fails unless the client may describe the topic, which coordinators would otherwise omit.
 func oldestTransaction(ctx context.Context, c *session.Cluster, admin *kadm.Client, key partitionstate.Key) (Blocked, error) {
 	metadata, err := admin.Metadata(ctx, key.Topic)
 	p, exists := metadata.Topics[key.Topic].Partitions[key.Index]
@@ -161,7 +163,7 @@ func oldestTransaction(ctx context.Context, c *session.Cluster, admin *kadm.Clie
 
 // obstacle returns why a transaction must not be aborted, or "". known and problems are the coordinators' current responses.
 // They cannot replace the leader's finding, because ACLs can hide ids from this client.
-func obstacle(b Blocked, known []Transaction, problems []string) string {
+func obstacle(b Blocked, known []Transaction, problems []string, force bool) string {
 	for _, t := range known {
 		if t.ProducerID != b.ProducerID || !slices.Contains(t.Partitions[b.Topic], b.Index) {
 			continue
@@ -184,6 +186,11 @@ func obstacle(b Blocked, known []Transaction, problems []string) string {
 		return "its leader does not report that it hangs. That takes up to 1 minute, or the maximum timeout if no coordinator knows the producer"
 	case !b.hangs():
 		return fmt.Sprintf("its leader reports %s, so a coordinator may still commit it", b.Overdue.Reason)
+	}
+	committed := func(t Transaction) bool { return t.ProducerID == b.ProducerID && strings.HasSuffix(t.State, "Commit") }
+	if i := slices.IndexFunc(known, committed); i >= 0 && !force {
+		return fmt.Sprintf("the latest transaction of transactional id %q committed. If this partition lost its marker, an abort hides "+
+			"committed records. Save them with consume --isolation-level read_uncommitted, and then pass --force", known[i].ID)
 	}
 	return ""
 }

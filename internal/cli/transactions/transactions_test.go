@@ -50,6 +50,7 @@ func TestOnlyAHangingTransactionThatNoCoordinatorHasIsAborted(t *testing.T) {
 		reason   string
 		known    []Transaction
 		problems []string
+		force    bool
 		want     string
 	}{
 		{reason: hanging},
@@ -58,6 +59,9 @@ func TestOnlyAHangingTransactionThatNoCoordinatorHasIsAborted(t *testing.T) {
 		{reason: hanging, known: has(7, "Ongoing", 1), want: "still has it open"},
 		{reason: hanging, known: has(7, "PrepareCommit", 1), want: "is committing it"},
 		{reason: hanging, known: has(7, "PrepareAbort", 1), want: "already aborting it"},
+		{reason: hanging, known: has(7, "CompleteCommit", 2), want: "pass --force"},
+		{reason: hanging, known: has(7, "CompleteCommit", 2), force: true},
+		{reason: hanging, known: has(7, "Ongoing", 1), force: true, want: "still has it open"},
 		{reason: hanging, problems: []string{"broker 1 is down"}, want: "broker 1 is down"},
 		{reason: hwv1alpha1.ReasonCoordinatorUnavailable, want: "may still commit it"},
 		{reason: hwv1alpha1.ReasonCoordinatorDelayed, want: "may still commit it"},
@@ -67,7 +71,7 @@ func TestOnlyAHangingTransactionThatNoCoordinatorHasIsAborted(t *testing.T) {
 		if c.reason != "" {
 			b.Overdue = &nodeapi.Overdue{Reason: c.reason}
 		}
-		if got := obstacle(b, c.known, c.problems); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
+		if got := obstacle(b, c.known, c.problems, c.force); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%+v: got %q", c, got)
 		}
 	}

@@ -95,10 +95,7 @@ var _ = Describe("transactions", Ordered, Label("cli", "cli-transactions"), fw.N
 	It("reports a transaction that its coordinator has lost, and aborts it", limit, func(ctx SpecContext) {
 		admin := kadm.NewClient(client())
 		Expect(admin.DeleteTopic(ctx, coordinatortopic.Transactions)).To(HaveField("Err", Succeed()))
-		Eventually(ctx, func() *metav1.Condition {
-			admin.FindTxnCoordinators(ctx, "another") // creates the topic again
-			return overdue(ctx)
-		}).WithTimeout(fw.Seconds(90)).WithPolling(time.Second).
+		Eventually(ctx, func() *metav1.Condition { return overdue(ctx) }).WithTimeout(fw.Seconds(90)).WithPolling(time.Second).
 			Should(And(Not(BeNil()), HaveField("Reason", hwv1alpha1.ReasonTransactionHanging), HaveField("Message", ContainSubstring(`(transactional id "pay\x1b")`))))
 		found := p.run(ctx, "transactions", "hanging")
 		fw.Logf("%s", found)

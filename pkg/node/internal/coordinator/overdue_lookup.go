@@ -76,7 +76,12 @@ func findIDs(ctx context.Context, image *metadata.Image, request RequestFunc, re
 // describeIDs asks the coordinators about the transactions of replicas whose transactional ids are known.
 func describeIDs(ctx context.Context, image *metadata.Image, request RequestFunc, replicas []*watchedReplica) {
 	byID, byCoordinator := map[string][]*watchedReplica{}, map[ident.NodeID][]string{}
+	_, exists := image.Topic(txn.Topic)
 	for _, w := range replicas {
+		if !exists {
+			w.denied()
+			continue
+		}
 		w.unanswered() // until the response says otherwise
 		if byID[w.id] = append(byID[w.id], w); len(byID[w.id]) == 1 {
 			broker, _ := (&stateTopic{name: txn.Topic}).coordinator(image, w.id)
