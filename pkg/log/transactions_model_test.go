@@ -146,7 +146,8 @@ func (m *txnModel) expected() (stable ident.Offset, visible map[ident.Offset]bat
 			delete(open, h.ProducerID)
 			continue
 		}
-		for r := range batch.Records(raw) {
+		for r, err := range batch.Records(raw) {
+			m.must(err)
 			visible[h.BaseOffset] = r
 		}
 		if h.IsTransactional() {

@@ -67,7 +67,10 @@ func withoutAborted(t tb, raw []byte, aborted []AbortedTransaction) (records []b
 				delete(skipping, h.ProducerID)
 			}
 		} else if !h.IsTransactional() || !skipping[h.ProducerID] {
-			for r := range batch.Records(one) {
+			for r, err := range batch.Records(one) {
+				if err != nil {
+					t.Fatal(err)
+				}
 				records = append(records, r)
 			}
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/testkit/virtualtime"
 	"github.com/highwater-io/highwater/internal/txn"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -103,7 +104,7 @@ func (f *overdueFixture) respond(_ context.Context, _ string, request kmsg.Reque
 func (f *overdueFixture) after(d time.Duration, reason string) string {
 	f.t.Helper()
 	for range d / overdueInterval {
-		time.Sleep(overdueInterval)
+		virtualtime.Sleep(overdueInterval)
 		f.replica.LogEndOffset++
 		f.monitor.check(f.t.Context())
 	}

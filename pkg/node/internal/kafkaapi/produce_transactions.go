@@ -51,7 +51,7 @@ func (op *produceOp) verifyTransaction(id string) {
 		if r == (txn.Request{}) {
 			r = sender
 		}
-		needed := false
+		var needed bool
 		if sender != r {
 			op.rejectUnverified(i, &produceError{kerr.InvalidProducerIDMapping, "the transactional batches of a request must have one producer id and epoch"})
 		} else if p.verification, needed = p.replica.BeginVerification(h); needed {
