@@ -168,21 +168,23 @@ var _ = DescribeTableSubtree("A coordinator's topic", func(topic, summary string
 	})
 }, Entry("of offsets", "__consumer_offsets", "Replicating offsets"), Entry("of transactions", "__transaction_state", "Replicating transactions"))
 
-var _ = It("Both coordinators' topics share the limit on concurrent reassignments", func(ctx SpecContext) {
-	f := newFixture(ctx)
-	f.start(ctx, func(rs *hwv1alpha1.ReplicaSet) {
-		rs.Spec.Reassignment = &hwv1alpha1.ReassignmentSpec{MaxConcurrent: ptr(int32(3))}
+var _ = Describe("Both coordinators' topics", func() {
+	It("share the limit on concurrent reassignments", func(ctx SpecContext) {
+		f := newFixture(ctx)
+		f.start(ctx, func(rs *hwv1alpha1.ReplicaSet) {
+			rs.Spec.Reassignment = &hwv1alpha1.ReassignmentSpec{MaxConcurrent: ptr(int32(3))}
+		})
+		topics := []string{"__consumer_offsets", "__transaction_state"}
+		for _, name := range topics {
+			f.cluster.MakeTopic(cluster.NewTopic{Name: name, Assignments: [][]int32{{0}, {1}}})
+		}
+		f.eventuallyProgress(ctx, hwv1alpha1.ReasonRebalancing, "of __consumer_offsets and __transaction_state to 3")
+		f.settle(ctx)
+		Expect(f.calls("reassign")).To(HaveLen(3))
+		Eventually(func() []string {
+			f.completeMoves(topics[0])
+			return f.calls("reassign")
+		}).Should(HaveLen(4))
+		Expect(f.calls("alter __")).To(HaveLen(2))
 	})
-	topics := []string{"__consumer_offsets", "__transaction_state"}
-	for _, name := range topics {
-		f.cluster.MakeTopic(cluster.NewTopic{Name: name, Assignments: [][]int32{{0}, {1}}})
-	}
-	f.eventuallyProgress(ctx, hwv1alpha1.ReasonRebalancing, "of __consumer_offsets and __transaction_state to 3")
-	f.settle(ctx)
-	Expect(f.calls("reassign")).To(HaveLen(3))
-	Eventually(func() []string {
-		f.completeMoves(topics[0])
-		return f.calls("reassign")
-	}).Should(HaveLen(4))
-	Expect(f.calls("alter __")).To(HaveLen(2))
 })

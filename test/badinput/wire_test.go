@@ -150,35 +150,16 @@ func TestUnknownVersionOfApiVersionsIsAnsweredWithWhatIsServed(t *testing.T) {
 	}
 }
 
-func TestShareGroupsAndTransactionsAreRefusedWithAnErrorThatEndsTheClientsTries(t *testing.T) {
+func TestShareGroupsAreRejectedWithAnErrorThatClientsDoNotRetry(t *testing.T) {
 	n := newNode(t)
 	n.start()
-	for version := int16(1); version <= 6; version++ {
-		req := kmsg.NewPtrFindCoordinatorRequest()
-		want := "does not support transactions"
-		if req.CoordinatorType = 1; version == 6 {
-			req.CoordinatorType, want = 2, "does not support share groups"
-		}
-		req.Version, req.CoordinatorKey, req.CoordinatorKeys = version, "g", []string{"g"}
-		decoded, err := n.dial(t).exchange(req).into(kmsg.NewPtrFindCoordinatorResponse())
-		if err != nil {
-			t.Fatalf("version %d: %v", version, err)
-		}
-		resp := decoded.(*kmsg.FindCoordinatorResponse)
-		code, message := resp.ErrorCode, resp.ErrorMessage
-		fatal := kerr.TransactionalIDAuthorizationFailed // librdkafka retries every other error
-		if version >= 4 {
-			code, message, fatal = resp.Coordinators[0].ErrorCode, resp.Coordinators[0].ErrorMessage, kerr.UnsupportedVersion
-		}
-		if code != fatal.Code || message == nil || !strings.Contains(*message, want) {
-			t.Errorf("version %d: code %d, message %v", version, code, message)
-		}
+	req := &kmsg.FindCoordinatorRequest{Version: 6, CoordinatorType: 2, CoordinatorKeys: []string{"g"}}
+	decoded, err := n.dial(t).exchange(req).into(kmsg.NewPtrFindCoordinatorResponse())
+	if err != nil {
+		t.Fatal(err)
 	}
-	client := n.kgo()
-	req := kmsg.NewPtrInitProducerIDRequest()
-	id := "transfers"
-	req.TransactionalID = &id
-	if _, err := client.Request(n.context(), req); !errors.Is(err, kerr.UnsupportedVersion) {
-		t.Errorf("a transactional id: %v, want UNSUPPORTED_VERSION", err)
+	c := decoded.(*kmsg.FindCoordinatorResponse).Coordinators[0]
+	if c.ErrorCode != kerr.UnsupportedVersion.Code || c.ErrorMessage == nil || !strings.Contains(*c.ErrorMessage, "does not support share groups") {
+		t.Errorf("%+v", c)
 	}
 }

@@ -205,6 +205,11 @@ func TestExistingClusterRejectsTransactionsUntilItsLevelIsRaised(t *testing.T) {
 			t.Errorf("%+v", resp)
 		}
 	}
+	// librdkafka, which uses this version, retries every other error.
+	find = &kmsg.FindCoordinatorRequest{Version: 3, CoordinatorType: transactionKey, CoordinatorKey: "t"}
+	if resp := <-b.Send(t.Context(), find); !hasCode(resp, kerr.TransactionalIDAuthorizationFailed) {
+		t.Errorf("%+v", resp)
+	}
 	b.Apply(nodetest.TopicRecords(txn.Topic, ident.UUID{9}, 1, nil)...) // as in Kafka's data directory at level 0
 	b.expectProduce(11, 0, nil)
 }
