@@ -53,7 +53,7 @@ type Replica struct {
 
 	// LastStableOffset is nil if the broker's release does not report it.
 	LastStableOffset *ident.Offset `json:"lastStableOffset,omitempty"`
-	// Transaction is the oldest open transaction, or nil.
+	// Transaction is the one that determines the last stable offset, or nil.
 	Transaction *Transaction `json:"transaction,omitempty"`
 
 	// Followers is set on a leader.
@@ -62,7 +62,7 @@ type Replica struct {
 	PendingISRMillis int64 `json:"pendingISRMillis,omitempty"`
 }
 
-// Transaction is a transaction that has records in a replica, but no marker.
+// Transaction is a transaction that has records in a replica, but no marker below the high watermark.
 type Transaction struct {
 	ProducerID    int64        `json:"producerId"`
 	ProducerEpoch int16        `json:"producerEpoch"`

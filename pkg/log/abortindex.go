@@ -3,8 +3,9 @@ package log
 import (
 	"encoding/binary"
 	"errors"
-	"fmt"
+	"hash/crc32"
 	"os"
+	"slices"
 	"sort"
 
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -19,32 +20,66 @@ import (
 // the producer's later transactions. So it is written before its markers can be read, synced before they count as flushed,
 // truncated with them, and replaced together with its segment. abortrebuild.go derives it from the batches if it is stale.
 const (
-	abortEntryBytes  = 2 + 4*8
-	abortBufferBytes = 128 * abortEntryBytes
+	abortEntryBytes   = 2 + 4*8
+	abortBlockEntries = 512
+	abortBlockBytes   = abortBlockEntries * abortEntryBytes
 )
 
-// abortIndex summarizes a segment's file, so that most reads need not open it. It belongs to the owner.
+// abortIndex summarizes a segment's file. It belongs to the owner.
 type abortIndex struct {
-	entries                 int64
-	lowestFirst, lastMarker ident.Offset
-	stored                  bool // there is a file
-	dirty                   bool // it has unsynced bytes
-	// stale is set if the next replay must rebuild all but the entries that are counted.
+	blocks abortBlocks
+	stored bool // there is a file
+	dirty  bool // it has unsynced bytes
+	// stale is set if the next replay must rebuild all but the entries in blocks.
 	stale bool
 	// unindexed is set if Open found no offset index.
 	unindexed bool
 }
 
-func (x *abortIndex) note(c completion) {
-	if x.entries == 0 || c.first < x.lowestFirst {
-		x.lowestFirst = c.first
-	}
-	x.entries, x.lastMarker = x.entries+1, c.marker
+// abortBlock summarizes consecutive entries. A lookup reads only the blocks that can concern it, and verifies them.
+type abortBlock struct {
+	lowestFirst ident.Offset
+	// lastMarker and stableAfter are those of the last entry.
+	lastMarker, stableAfter ident.Offset
+	entries                 int32
+	// checksum covers the file from its start to the end of the block.
+	checksum uint32
 }
 
-// overlaps reports whether an aborted transaction may have records from one offset up to another.
-func (x *abortIndex) overlaps(from, below ident.Offset) bool {
-	return x.entries > 0 && x.lastMarker >= from && x.lowestFirst < below
+// abortBlocks covers a file from its start. Every block but the last has abortBlockEntries.
+type abortBlocks []abortBlock
+
+func (x abortBlocks) last() abortBlock {
+	if len(x) == 0 {
+		return abortBlock{lastMarker: -1}
+	}
+	return x[len(x)-1]
+}
+
+func (x abortBlocks) bytes() int64 {
+	return int64(max(len(x)-1, 0))*abortBlockBytes + int64(x.last().entries)*abortEntryBytes
+}
+
+// with counts another entry, whose encoding is given.
+func (x abortBlocks) with(c completion, entry []byte) abortBlocks {
+	if last := x.last(); last.entries%abortBlockEntries == 0 {
+		x = append(x, abortBlock{lowestFirst: c.first, checksum: last.checksum})
+	}
+	b := &x[len(x)-1]
+	*b = abortBlock{min(b.lowestFirst, c.first), c.marker, c.stableAfter, b.entries + 1, crc32.Update(b.checksum, crc32.IEEETable, entry)}
+	return x
+}
+
+// firstFrom returns the first block with a marker at or above an offset, or the number of blocks.
+func (x abortBlocks) firstFrom(marker ident.Offset) int {
+	return sort.Search(len(x), func(i int) bool { return x[i].lastMarker >= marker })
+}
+
+// encode appends an entry to dst and counts it.
+func (x *abortIndex) encode(dst []byte, c completion) []byte {
+	dst = c.appendTo(dst)
+	x.blocks = x.blocks.with(c, dst[len(dst)-abortEntryBytes:])
+	return dst
 }
 
 func (c completion) appendTo(dst []byte) []byte {
@@ -55,104 +90,11 @@ func (c completion) appendTo(dst []byte) []byte {
 	return dst
 }
 
-var errAbortIndexWrong = errors.New("the abort index is malformed")
+var errAbortIndexWrong = errors.New("the abort index is corrupt")
 
-func decodeAbort(entry []byte) (completion, error) {
+func decodeAbort(entry []byte) completion {
 	field := func(i int) int64 { return int64(binary.BigEndian.Uint64(entry[2+8*i:])) }
-	c := completion{field(0), ident.Offset(field(1)), ident.Offset(field(2)), ident.Offset(field(3))}
-	if binary.BigEndian.Uint16(entry) != 0 || c.producerID < 0 || c.first < 0 || c.first > c.marker || c.marker == 0 || c.stableAfter > c.marker+1 {
-		return c, fmt.Errorf("%w: entry %x", errAbortIndexWrong, entry)
-	}
-	return c, nil
-}
-
-// abortReader reads the entries of an index in order. The zero value has none.
-type abortReader struct {
-	file      vfs.File
-	pos, size int64
-	buf, rest []byte
-}
-
-// openAborts may run concurrently with the owner if the segment is sealed. The caller closes the result.
-func (s *segment) openAborts() (*abortReader, error) {
-	f, err := s.fsys.OpenFile(s.path(abortsSuffix), os.O_RDONLY, 0)
-	if err != nil {
-		return nil, err
-	}
-	r := &abortReader{file: f}
-	if r.size, err = f.Size(); err != nil {
-		r.close()
-		return nil, err
-	}
-	r.buf = make([]byte, min(r.size, abortBufferBytes))
-	return r, nil
-}
-
-func (r *abortReader) close() {
-	if r.file != nil {
-		_ = r.file.Close() // it was only read
-	}
-}
-
-// seek skips the entries whose markers are below an offset. It must precede the first peek.
-func (r *abortReader) seek(marker ident.Offset) (err error) {
-	r.pos = abortEntryBytes * int64(sort.Search(int(r.size/abortEntryBytes), func(i int) bool {
-		var c completion
-		if err == nil {
-			err = readFull(r.file, r.buf[:abortEntryBytes], int64(i)*abortEntryBytes)
-		}
-		if err == nil {
-			c, err = decodeAbort(r.buf)
-		}
-		return c.marker >= marker
-	}))
-	return err
-}
-
-// peek returns the next entry, and false after the last.
-func (r *abortReader) peek() (completion, bool, error) {
-	if len(r.rest) == 0 {
-		left := r.size - r.pos
-		if left == 0 {
-			return completion{}, false, nil
-		}
-		if left < abortEntryBytes {
-			return completion{}, false, fmt.Errorf("%w: %d bytes", errAbortIndexWrong, r.size)
-		}
-		r.rest = r.buf[:min(int64(len(r.buf)), left-left%abortEntryBytes)]
-		if err := readFull(r.file, r.rest, r.pos); err != nil {
-			return completion{}, false, err
-		}
-		r.pos += int64(len(r.rest))
-	}
-	c, err := decodeAbort(r.rest[:abortEntryBytes])
-	return c, err == nil, err
-}
-
-func (r *abortReader) skip() { r.rest = r.rest[abortEntryBytes:] }
-
-// eachAbort calls visit with the entries whose markers are at or above an offset, until it returns false.
-func (s *segment) eachAbort(from ident.Offset, visit func(completion) bool) error {
-	r, err := s.openAborts()
-	if err != nil {
-		return err
-	}
-	defer r.close()
-	if r.size < s.aborts.entries*abortEntryBytes {
-		return fmt.Errorf("%w: %d bytes for %d entries", errAbortIndexWrong, r.size, s.aborts.entries)
-	}
-	if from > s.base {
-		if err := r.seek(from); err != nil {
-			return err
-		}
-	}
-	for {
-		c, ok, err := r.peek()
-		if !ok || !visit(c) {
-			return err
-		}
-		r.skip()
-	}
+	return completion{field(0), ident.Offset(field(1)), ident.Offset(field(2)), ident.Offset(field(3))}
 }
 
 // appendAborts extends the index of the active segment. Aborts are rare, so the file does not stay open.
@@ -161,10 +103,9 @@ func (s *segment) appendAborts(aborted []completion) error {
 	if err != nil {
 		return err
 	}
-	pos, entries := s.aborts.entries*abortEntryBytes, make([]byte, 0, len(aborted)*abortEntryBytes)
+	pos, entries := s.aborts.blocks.bytes(), make([]byte, 0, len(aborted)*abortEntryBytes)
 	for _, c := range aborted {
-		entries = c.appendTo(entries)
-		s.aborts.note(c)
+		entries = s.aborts.encode(entries, c)
 	}
 	s.aborts.stored, s.aborts.dirty = true, true
 	_, err = f.WriteAt(entries, pos)
@@ -173,16 +114,19 @@ func (s *segment) appendAborts(aborted []completion) error {
 
 // truncateAborts durably removes the entries whose markers are at or above an offset.
 func (s *segment) truncateAborts(end ident.Offset) error {
-	if !s.aborts.overlaps(end, maxOffset) {
+	i := s.aborts.blocks.firstFrom(end)
+	if i == len(s.aborts.blocks) {
 		return nil
 	}
-	kept := abortIndex{stored: true}
-	err := s.eachAbort(0, func(c completion) bool {
+	r := abortReader{segment: s, blocks: s.aborts.blocks}
+	defer r.close()
+	kept := abortIndex{blocks: slices.Clone(r.blocks[:i]), stored: true}
+	entries, err := r.block(i)
+	for _, c := range entries {
 		if c.marker < end {
-			kept.note(c)
+			kept.encode(nil, c)
 		}
-		return c.marker < end
-	})
+	}
 	if isBrokenIndex(err) {
 		s.aborts = abortIndex{stored: true, stale: true} // a replay follows every truncation
 		return nil
@@ -194,7 +138,7 @@ func (s *segment) truncateAborts(end ident.Offset) error {
 	if err != nil {
 		return err
 	}
-	if err = f.Truncate(kept.entries * abortEntryBytes); err == nil {
+	if err = f.Truncate(kept.blocks.bytes()); err == nil {
 		err = f.Sync()
 	}
 	s.aborts = kept
@@ -214,8 +158,7 @@ type abortWriter struct {
 func (w *abortWriter) path() string { return w.segment.path(abortsSuffix + w.suffix) }
 
 func (w *abortWriter) add(c completion) error {
-	w.index.note(c)
-	if w.buf = c.appendTo(w.buf); len(w.buf) < abortBufferBytes {
+	if w.buf = w.index.encode(w.buf, c); len(w.buf) < abortBlockBytes {
 		return nil
 	}
 	return w.flush()
@@ -228,7 +171,7 @@ func (w *abortWriter) flush() (err error) {
 			return err
 		}
 	}
-	_, err = w.file.WriteAt(w.buf, w.index.entries*abortEntryBytes-int64(len(w.buf)))
+	_, err = w.file.WriteAt(w.buf, w.index.blocks.bytes()-int64(len(w.buf)))
 	w.buf = w.buf[:0]
 	return err
 }

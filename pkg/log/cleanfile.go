@@ -168,7 +168,7 @@ func (g *cleanedGroup) finish() error {
 		return err
 	}
 	g.buf = nil
-	if slices.ContainsFunc(g.sources, func(s segmentView) bool { return g.clean.indexed[s.segment] }) {
+	if slices.ContainsFunc(g.sources, func(s segmentView) bool { return len(g.clean.aborts[s.segment]) > 0 }) {
 		if err := g.aborts.finish(); err != nil {
 			return err
 		}

@@ -63,7 +63,7 @@ func (f *cleanFilter) note(raw []byte, h batch.Header) error {
 	if h.LastOffset() < f.stats.From || h.BaseOffset >= f.stats.To || h.IsControl() {
 		return nil
 	}
-	isAborted := f.transactions.isAborted(h)
+	isAborted := f.transactions.aborted.contains(h)
 	f.transactions.met = f.transactions.met || h.IsTransactional()
 	if !isAborted && !f.keys.fits(int(h.NumRecords)) {
 		f.stats.To, f.stats.MapFull = h.BaseOffset, true

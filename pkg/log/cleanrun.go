@@ -34,8 +34,8 @@ type Clean struct {
 	// staged, committed or deleted.
 	segments []segmentView
 	next     int
-	// indexed has the segments with entries in their abort indexes.
-	indexed map[*segment]bool
+	// aborts describes the abort indexes of the segments.
+	aborts map[*segment]abortBlocks
 	// staged groups await CommitClean, in offset order.
 	staged  []*cleanedGroup
 	unpaced int // bytes not yet passed to Pace
@@ -221,23 +221,13 @@ func (c *Clean) rewrite(g *cleanedGroup) error {
 	return g.finish()
 }
 
-func (c *Clean) rewriteSegment(g *cleanedGroup, s segmentView, lastOfGroup bool) (err error) {
-	aborts := &abortReader{}
-	if c.indexed[s.segment] {
-		if aborts, err = s.openAborts(); err == nil {
-			defer aborts.close()
-		}
-		if s.gone.Load() {
-			return errSegmentGone
-		}
-		if err != nil {
-			return &abortIndexError{s.segment, err}
-		}
-	}
+func (c *Clean) rewriteSegment(g *cleanedGroup, s segmentView, lastOfGroup bool) error {
+	aborts := &abortReader{segment: s.segment, blocks: c.aborts[s.segment]}
+	defer aborts.close()
 	return c.each(s, func(raw []byte, h batch.Header, pos int64, last bool) error {
 		kept, err := c.filter.apply(raw, h, last && lastOfGroup)
 		if err == nil && kept != nil && h.IsControl() {
-			err = g.copyAbort(s.segment, aborts, h.BaseOffset)
+			err = g.copyAbort(aborts, h.BaseOffset)
 		}
 		g.settled = g.settled || h.IsTransactional()
 		if err != nil {

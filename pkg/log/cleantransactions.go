@@ -1,9 +1,7 @@
 package log
 
 import (
-	"cmp"
 	"fmt"
-	"slices"
 
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -16,8 +14,8 @@ const maxAbortsPerRun = 1 << 17
 // the aborted records, and clears the transactional attribute of every batch that stays. A marker is then needed only by a
 // replica that copied those batches earlier, so it expires exactly like a tombstone (docs/adr/0035).
 type cleanTransactions struct {
-	// aborted overlap the dirty section, sorted by producer id and marker.
-	aborted []completion
+	// aborted overlap the dirty section.
+	aborted abortSet
 	// met is set if the dirty section has a transaction. The run then relies on markers up to reliedOn.
 	met           bool
 	reliedOn      ident.Offset
@@ -33,25 +31,12 @@ func (e unsettledError) Error() string {
 	return fmt.Sprintf("the transaction at offset %d was not compacted", e.offset)
 }
 
-func byProducerAndMarker(a, b completion) int {
-	return cmp.Or(cmp.Compare(a.producerID, b.producerID), cmp.Compare(a.marker, b.marker))
-}
-
 // transactionsToClean loads the aborts of a dirty section, and returns where it must end to stay within maxAbortsPerRun.
 func (l *Log) transactionsToClean(from, below, highWatermark ident.Offset) (t cleanTransactions, end ident.Offset, err error) {
 	t.reliedOn, t.keepProducers = min(highWatermark, l.FlushedOffset()), !l.cfg.CoordinatorLog
-	t.aborted, end, err = l.abortedBetween(from, below, maxAbortsPerRun)
-	slices.SortFunc(t.aborted, byProducerAndMarker)
+	found, end, err := l.abortedBetween(from, below, maxAbortsPerRun)
+	t.aborted = newAbortSet(found)
 	return t, end, err
-}
-
-// isAborted reports whether a batch of records belongs to an aborted transaction.
-func (t *cleanTransactions) isAborted(h batch.Header) bool {
-	if !h.IsTransactional() {
-		return false
-	}
-	i, _ := slices.BinarySearchFunc(t.aborted, completion{producerID: h.ProducerID, marker: h.BaseOffset}, byProducerAndMarker)
-	return i < len(t.aborted) && t.aborted[i].producerID == h.ProducerID && t.aborted[i].first <= h.LastOffset()
 }
 
 // applyTransactional returns what is kept of a transaction's batch, or nil.
@@ -60,7 +45,7 @@ func (f *cleanFilter) applyTransactional(raw []byte, h batch.Header, keepOffsets
 	switch {
 	case h.LastOffset() < f.stats.From && h.NumRecords > 0:
 		return nil, unsettledError{h.BaseOffset}
-	case !t.isAborted(h):
+	case !t.aborted.contains(h):
 		kept, err = f.applyRecords(raw, h, keepOffsets)
 	default:
 		if f.stats.Removed += int64(h.NumRecords); keepOffsets {
@@ -99,14 +84,14 @@ func (f *cleanFilter) applyMarker(raw []byte, h batch.Header, keepOffset bool) (
 }
 
 // copyAbort adds the index entry of a marker that stays, if it has one. source reads the index of the marker's segment.
-func (g *cleanedGroup) copyAbort(s *segment, source *abortReader, marker ident.Offset) error {
+func (g *cleanedGroup) copyAbort(source *abortReader, marker ident.Offset) error {
 	for {
 		c, ok, err := source.peek()
-		if err != nil {
-			return &abortIndexError{s, err}
+		if err != nil && source.segment.gone.Load() {
+			return errSegmentGone
 		}
 		if !ok || c.marker > marker {
-			return nil
+			return err
 		}
 		if source.skip(); c.marker == marker {
 			return g.aborts.add(c)

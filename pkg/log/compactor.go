@@ -66,12 +66,12 @@ func (l *Log) BeginClean(nowMs int64, upTo ident.Offset, options CleanOptions) (
 		return nil, err
 	}
 	c := &Clean{
-		log: l, fsys: l.fsys, dir: l.dir, settings: l.cfg.Settings, options: options, indexed: map[*segment]bool{},
+		log: l, fsys: l.fsys, dir: l.dir, settings: l.cfg.Settings, options: options, aborts: map[*segment]abortBlocks{},
 		Stats: CleanStats{From: from, To: to}, truncatedTo: maxOffset,
 	}
 	for _, s := range l.segments[:l.indexHolding(to-1)+1] {
 		c.segments, c.end = append(c.segments, segmentView{s, s.size, s.next}), s.next
-		c.indexed[s] = s.aborts.entries > 0
+		c.aborts[s] = slices.Clone(s.aborts.blocks)
 	}
 	c.filter = newCleanFilter(nowMs, l.cfg.Compaction, options, &c.Stats, l.epochs.Entries(), l.producers)
 	c.filter.transactions = transactions

@@ -51,7 +51,9 @@ type Log struct {
 	seals    []*seal   // of sealed segments, in offset order, to be written
 	doomed   []*doomed // dropped segments, to be unlinked
 	prepared bool      // nextSegmentFile is there
-	chores   *Chores   // between BeginChores and EndChores
+	// abortChecksums is set if Open found an AbortChecksumsFile.
+	abortChecksums bool
+	chores         *Chores // between BeginChores and EndChores
 
 	refilling  *Refill // set by Quarantine
 	damageFile string  // content of DamageCheckpointFile, empty when there is none
@@ -194,6 +196,9 @@ func (l *Log) closeCleanly() error {
 	l.dirDirty = true
 	if err := l.writeSegments(); err != nil {
 		return l.poison("write "+SegmentCheckpointFile, err)
+	}
+	if err := l.writeAbortChecksums(); err != nil {
+		return l.poison("write "+AbortChecksumsFile, err)
 	}
 	if err := l.producers.writeSnapshot(a.next); err != nil {
 		return l.poison("write producer snapshot", err)

@@ -159,6 +159,7 @@ func (l *Log) list(rec *Recovery) error {
 	if names, err = l.finishSwaps(names, rec); err != nil {
 		return err
 	}
+	l.abortChecksums = slices.Contains(names, AbortChecksumsFile)
 	var bases []ident.Offset
 	for _, name := range names {
 		if base, ok := parseFileName(name, logSuffix); ok {
@@ -170,7 +171,7 @@ func (l *Log) list(rec *Recovery) error {
 	for _, name := range names {
 		base, ofSegment := segmentFile(name)
 		_, hasLog := slices.BinarySearch(bases, base)
-		if isLeftover(name) && name != AbortsIndexedFile || ofSegment && !hasLog {
+		if isLeftover(name) && name != AbortsIndexedFile && name != AbortChecksumsFile || ofSegment && !hasLog {
 			if err := l.fsys.Remove(filepath.Join(l.dir, name)); err != nil {
 				return err
 			}

@@ -14,22 +14,29 @@ func (l *Log) rebuildProducers(rec *Recovery) error {
 	l.producers.seenFrom = l.active().next
 	l.producers.transactions.truncated(l.active().next)
 	latest := maxOffset
-	if i := slices.IndexFunc(l.segments, func(s *segment) bool { return s.aborts.stale }); i >= 0 {
+	if i := slices.IndexFunc(l.segments, hasStaleAborts); i >= 0 {
 		latest = l.segments[i].base
 	}
 	from, err := l.restoreProducers(latest, rec)
 	if err != nil {
 		return err
 	}
-	for _, s := range l.segments {
+	for i, s := range l.segments {
+		wasStale := s.aborts.stale
 		if err := l.replayProducers(s, from); err != nil {
 			return l.readError(s, err)
+		}
+		// One broken index in a large log must not cost a replay of all later segments.
+		if wasStale && s.next < l.newestSnapshot() && !slices.ContainsFunc(l.segments[i:], hasStaleAborts) {
+			return l.rebuildProducers(rec)
 		}
 	}
 	t := &l.producers.transactions
 	t.flushedStable = min(t.flushedStable, t.stableAtEnd(t.flushedStable)) // a truncation can reopen a transaction
 	return nil
 }
+
+func hasStaleAborts(s *segment) bool { return s.aborts.stale }
 
 // restoreProducers loads the newest usable snapshot at or below an offset, and returns the offset to replay from.
 func (l *Log) restoreProducers(latest ident.Offset, rec *Recovery) (ident.Offset, error) {
@@ -70,19 +77,32 @@ func (l *Log) replayProducers(s *segment, from ident.Offset) error {
 	if err := index.copyTrusted(); err != nil {
 		return err
 	}
+	lost, err := s.lostAborts()
+	if err != nil {
+		return err
+	}
+	endLost := func(below ident.Offset) {
+		for ; len(lost) > 0 && lost[0].marker < below; lost = lost[1:] {
+			if p := l.producers.byID[lost[0].producerID]; p != nil && p.txnFirst >= 0 && p.txnFirst < lost[0].marker {
+				l.producers.transactions.end(p, lost[0].marker)
+			}
+		}
+	}
 	if s.next > from && !s.lost(s.size) {
-		if err := l.replaySegment(s, from, &index); err != nil {
+		if err := l.replaySegment(s, from, &index, endLost); err != nil {
 			return err
 		}
 	}
+	endLost(maxOffset)
 	if !s.aborts.stale {
 		return nil
 	}
-	l.dirDirty = l.dirDirty || s.aborts.stored || index.index.entries > 0
+	l.dirDirty = l.dirDirty || s.aborts.stored || len(index.index.blocks) > 0
 	return index.install()
 }
 
-func (l *Log) replaySegment(s *segment, from ident.Offset, index *abortWriter) error {
+// replaySegment calls before with the offset of each batch that it is about to apply.
+func (l *Log) replaySegment(s *segment, from ident.Offset, index *abortWriter, before func(ident.Offset)) error {
 	pos := int64(0)
 	if from > s.base {
 		var err error
@@ -99,6 +119,7 @@ func (l *Log) replaySegment(s *segment, from ident.Offset, index *abortWriter) e
 		if h.LastOffset() < from || !h.HasProducer() {
 			return true, nil
 		}
+		before(h.BaseOffset)
 		var raw []byte
 		if h.IsControl() {
 			raw = make([]byte, h.Size())
@@ -107,7 +128,7 @@ func (l *Log) replaySegment(s *segment, from ident.Offset, index *abortWriter) e
 			}
 		}
 		c, o, err := l.producers.update(h, raw)
-		if o == aborted && s.aborts.stale && (s.aborts.entries == 0 || c.marker > s.aborts.lastMarker) {
+		if o == aborted && s.aborts.stale && c.marker > s.aborts.blocks.last().lastMarker {
 			err = index.add(c)
 		}
 		return true, err

@@ -1,8 +1,11 @@
 package log
 
 import (
+	"cmp"
 	"errors"
+	"slices"
 
+	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -57,25 +60,54 @@ func (l *Log) abortedBetween(from, below ident.Offset, limit int) (found []compl
 
 func (l *Log) searchAborts(from, below ident.Offset, limit int) (found []completion, end ident.Offset, err error) {
 	complete := false
-	for _, s := range l.segments[l.indexHolding(from):] {
-		if !s.aborts.overlaps(from, below) {
-			continue
-		}
-		err := s.eachAbort(from, func(c completion) bool {
-			if c.first < below {
-				if found = append(found, c); len(found) == limit {
-					below = min(below, c.marker+1)
+	search := func(s *segment) error {
+		r := abortReader{segment: s, blocks: s.aborts.blocks}
+		defer r.close()
+		for i := r.blocks.firstFrom(from); i < len(r.blocks) && !complete; i++ {
+			b := r.blocks[i]
+			if b.lowestFirst < below { // One long transaction keeps the search going, but the blocks on its way are not read.
+				entries, err := r.block(i)
+				if err != nil {
+					return err
+				}
+				for _, c := range entries {
+					if c.marker >= from && c.first < below {
+						if found = append(found, c); len(found) == limit {
+							below = min(below, c.marker+1)
+						}
+					}
 				}
 			}
-			complete = c.stableAfter >= below
-			return !complete
-		})
-		if err != nil {
-			return nil, 0, &abortIndexError{s, err}
+			complete = b.stableAfter >= below
 		}
-		if complete {
-			break
+		return nil
+	}
+	for i := l.indexHolding(from); i < len(l.segments) && !complete; i++ {
+		if err := search(l.segments[i]); err != nil {
+			return nil, 0, err
 		}
 	}
 	return found, below, nil
+}
+
+// abortSet has aborted transactions, sorted by producer id and marker.
+type abortSet []completion
+
+func byProducerAndMarker(a, b completion) int {
+	return cmp.Or(cmp.Compare(a.producerID, b.producerID), cmp.Compare(a.marker, b.marker))
+}
+
+// newAbortSet sorts its argument in place.
+func newAbortSet(aborted []completion) abortSet {
+	slices.SortFunc(aborted, byProducerAndMarker)
+	return aborted
+}
+
+// contains reports whether a batch of records belongs to one of the transactions.
+func (a abortSet) contains(h batch.Header) bool {
+	if !h.IsTransactional() {
+		return false
+	}
+	i, _ := slices.BinarySearchFunc(a, completion{producerID: h.ProducerID, marker: h.BaseOffset}, byProducerAndMarker)
+	return i < len(a) && a[i].producerID == h.ProducerID && a[i].first <= h.LastOffset()
 }

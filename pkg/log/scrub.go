@@ -27,6 +27,8 @@ type segmentScrub struct {
 	end     ident.Offset // of the segment at the beginning
 	// truncations is the log's count at the beginning. A truncation outdates checker and found.
 	truncations int
+	// aborts are the blocks of the abort index that are still to be verified.
+	aborts abortBlocks
 }
 
 // Scrub is a part of the check of a log, between BeginScrub and EndScrub.
@@ -85,7 +87,7 @@ func (l *Log) BeginScrub(limitBytes int64) *Scrub {
 		return nil
 	}
 	if c := st.current; c == nil || c.segment != s || c.truncations != l.truncations {
-		st.current = &segmentScrub{segment: s, checker: l.checkerOf(s), end: s.next, truncations: l.truncations}
+		st.current = &segmentScrub{segment: s, checker: l.checkerOf(s), end: s.next, truncations: l.truncations, aborts: slices.Clone(s.aborts.blocks)}
 	}
 	st.begun = true
 	after := s.base + 1
@@ -136,7 +138,10 @@ func (s *Scrub) Run() error {
 		return err
 	}
 	defer f.release()
-	c.f = f.file
+	if err := s.segment.eachAbort(s.aborts, func(completion) error { return nil }); err != nil {
+		return err
+	}
+	c.f, s.aborts = f.file, nil
 	from := c.pos
 	for c.pos < c.size {
 		_, damage, err := c.step()
@@ -165,6 +170,9 @@ func (l *Log) EndScrub(s *Scrub, runErr error) (found bool, err error) {
 	}
 	if s.truncations != l.truncations || !slices.Contains(l.segments, seg) {
 		return false, nil // what was read may have been cut off or written over meanwhile
+	}
+	if _, ok := errors.AsType[*abortIndexError](runErr); ok && isBrokenIndex(runErr) {
+		return false, l.repairAborts(seg)
 	}
 	if runErr != nil {
 		if errors.Is(runErr, io.ErrUnexpectedEOF) || errors.Is(runErr, errFileMissing) {

@@ -69,10 +69,12 @@ func (t *transactions) end(s *producer, marker ident.Offset) completion {
 // recovered completes the state of a log that Open has found to end at an offset, and is about to flush.
 func (p *Producers) recovered(end ident.Offset) {
 	p.transactions.flushedStable = p.transactions.stableAtEnd(end)
+	marked := p.transactions.forgottenMarker >= 0
 	for _, s := range p.byID {
-		if s.coordinatorEpoch >= 0 {
-			p.transactions.untracked = end
-		}
+		marked = marked || s.coordinatorEpoch >= 0 || s.lastMarker >= 0
+	}
+	if marked {
+		p.transactions.untracked = end
 	}
 }
 
@@ -91,13 +93,22 @@ func (t *transactions) stableAtEnd(end ident.Offset) ident.Offset {
 }
 
 // settledBelow returns the offset below which compaction may act on the outcomes of transactions: their markers are flushed and
-// below the high watermark.
+// below the high watermark, and no corruption lies before them.
 func (l *Log) settledBelow(highWatermark ident.Offset) ident.Offset {
 	t := &l.producers.transactions
 	if highWatermark < t.untracked {
 		return 0
 	}
-	return min(l.LastStableOffset(highWatermark), t.flushedStable)
+	below := min(l.LastStableOffset(highWatermark), t.flushedStable)
+	if damage := l.Damage(); len(damage) > 0 {
+		// A transaction whose commit marker is corrupt seems to be part of the producer's next one, which may be aborted.
+		for _, s := range l.segments {
+			for _, b := range s.aborts.blocks[s.aborts.blocks.firstFrom(damage[0].From):] {
+				below = min(below, b.lowestFirst)
+			}
+		}
+	}
+	return below
 }
 
 // CompactionAwaitsFlush reports whether only a flush of the latest markers would let compaction pass more sealed records. It
@@ -133,12 +144,22 @@ func (l *Log) LastStableOffset(highWatermark ident.Offset) ident.Offset {
 	return min(max(first, l.start), highWatermark)
 }
 
-// OldestTransaction returns the producer whose open transaction began first, if there is one.
-func (p *Producers) OldestTransaction() (ProducerState, bool) {
-	if len(p.transactions.open) == 0 {
+// OldestTransaction returns the transaction that determines the last stable offset, if there is one. It is open, or its marker is
+// not below the high watermark. It belongs to the owner.
+func (l *Log) OldestTransaction(highWatermark ident.Offset) (ProducerState, bool) {
+	t := &l.producers.transactions
+	if ended := t.endedFrom(highWatermark); len(ended) > 0 {
+		state := ProducerState{ID: ended[0].producerID, Epoch: -1, LastSequence: -1, CoordinatorEpoch: -1}
+		if s := l.producers.byID[state.ID]; s != nil {
+			state = s.state()
+		}
+		state.TransactionStart = ended[0].first
+		return state, true
+	}
+	if len(t.open) == 0 {
 		return ProducerState{}, false
 	}
-	return p.transactions.open[0].state(), true
+	return t.open[0].state(), true
 }
 
 // OpenTransactions returns the number of open transactions.
@@ -191,6 +212,6 @@ func (l *Log) updateProducers(batches []byte) error {
 		return nil
 	}
 	a := l.active()
-	l.dirDirty = l.dirDirty || a.aborts.entries == 0
+	l.dirDirty = l.dirDirty || len(a.aborts.blocks) == 0
 	return a.appendAborts(aborts)
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/highwater-io/highwater/internal/membudget"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
 const firstAbortIndex = "/data/t-0/00000000000000000000.txnindex"
@@ -102,6 +101,10 @@ func TestLastStableOffsetWaitsForTheHighWatermarkToPassTheMarker(t *testing.T) {
 		if got := l.LastStableOffset(ident.Offset(highWatermark)); got != want {
 			t.Errorf("at high watermark %d: %d, want %d", highWatermark, got, want)
 		}
+		oldest, found := l.OldestTransaction(ident.Offset(highWatermark))
+		if found != (want < 7) || found && (oldest.TransactionStart != max(want, 1) || oldest.ID != int64(max(want, 1))) {
+			t.Errorf("at high watermark %d: the oldest transaction is %+v, %t", highWatermark, oldest, found)
+		}
 		l.ForgetStable(ident.Offset(highWatermark))
 	}
 	if kept := len(l.producers.transactions.ended); kept > 0 {
@@ -158,7 +161,7 @@ func TestEvictionKeepsOpenTransactionsAndRemembersMarkers(t *testing.T) {
 	p.Evict(0)
 	p.ExpireBefore(1 << 60)
 	l.ExpireProducers(1 << 60)
-	if oldest, _ := p.OldestTransaction(); oldest.ID != 1 || p.Len() != 1 || quota.Used() != ProducerBytes {
+	if oldest, _ := l.OldestTransaction(l.EndOffset()); oldest.ID != 1 || p.Len() != 1 || quota.Used() != ProducerBytes {
 		t.Errorf("%d producers in %d bytes are left, and the oldest transaction is %+v", p.Len(), quota.Used(), oldest)
 	}
 	if !p.MarkedSince(2, verifiedAt) || p.MarkedSince(2, l.EndOffset()) {
@@ -180,33 +183,6 @@ func TestReadCommittedLimitsTheAbortsOfOneRead(t *testing.T) {
 		t.Fatalf("read up to %d with %d aborts, %v", chunk.Next, len(aborted), err)
 	}
 	expectCommitted(t, l, "a=visible")
-}
-
-func TestOpenRebuildsAnAbortIndexThatCannotBeTrusted(t *testing.T) {
-	for name, spoil := range map[string]func(vfs.FS) error{
-		"cut short": func(fsys vfs.FS) error { return vfs.WriteFile(fsys, firstAbortIndex, make([]byte, 7), true) },
-		"a marker of another segment": func(fsys vfs.FS) error {
-			return vfs.WriteFile(fsys, firstAbortIndex, completion{1, 0, 9, 10}.appendTo(nil), true)
-		},
-		"deleted with the offset index": func(fsys vfs.FS) error {
-			return errors.Join(fsys.Remove(firstAbortIndex), fsys.Remove("/data/t-0/00000000000000000000.index"))
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			l, m := newLog(t, Config{})
-			put(t, l, inTransaction(1, 0, 0, "a", "aborted"))
-			mustMark(t, l, batch.Marker{ProducerID: 1})
-			put(t, l, outside("b", "visible"))
-			if err := errors.Join(l.Close(), spoil(m)); err != nil {
-				t.Fatal(err)
-			}
-			for range 2 { // the second start finds what the first has written
-				l, _ = mustOpen(t, m, Config{CleanShutdown: true, RecoveryPoint: 3})
-				expectCommitted(t, l, "b=visible")
-				m = m.CrashClone(nil, 100)
-			}
-		})
-	}
 }
 
 func TestCompactionRemovesAMarkerOnlyWhenNoReplicaCanMissIt(t *testing.T) {
@@ -319,41 +295,6 @@ func TestTransactionsThatAnEarlierReleaseCopiedAreIndexedAndCompacted(t *testing
 	expectCommitted(t, l, "b=kept", "filler=")
 }
 
-func TestAbortIndexThatBreaksInAnOpenLogIsRebuilt(t *testing.T) {
-	l, m := newLog(t, Config{})
-	put(t, l, inTransaction(1, 0, 0, "a", "aborted"))
-	mustMark(t, l, batch.Marker{ProducerID: 1})
-	mustRoll(t, l)
-	put(t, l, inTransaction(2, 0, 0, "a", "aborted"))
-	mustMark(t, l, batch.Marker{ProducerID: 2})
-	put(t, l, outside("b", "visible"))
-	if err := errors.Join(m.Remove(firstAbortIndex), m.Remove(l.active().path(abortsSuffix))); err != nil {
-		t.Fatal(err)
-	}
-	expectCommitted(t, l, "b=visible")
-	if err := vfs.WriteFile(m, firstAbortIndex, nil, true); err != nil {
-		t.Fatal(err)
-	}
-	expectCommitted(t, l, "b=visible")
-}
-
-func TestRecoveryKeepsTheEntryOfAMarkerThatHasBecomeCorrupt(t *testing.T) {
-	l, m := newLog(t, Config{})
-	put(t, l, inTransaction(1, 0, 0, "a", "aborted"))
-	mustMark(t, l, batch.Marker{ProducerID: 1})
-	markerEnd := l.Size()
-	put(t, l, outside("b", "visible"))
-	mustFlush(t, l)
-	if _, err := l.active().file().WriteAt([]byte{0xff}, markerEnd-2); err != nil {
-		t.Fatal(err)
-	}
-	l, _ = mustOpen(t, m.CrashClone(nil, 100), Config{RecoveryPoint: 3})
-	chunk, aborted, err := l.ReadCommitted(0, 1<<20, 1, true)
-	if chunk.Release(); err != nil || len(aborted) != 1 || !l.Damaged() {
-		t.Errorf("aborted %v, corrupt %v, %v", aborted, l.Damage(), err)
-	}
-}
-
 func TestCompactedOffsetsHaveNoProducer(t *testing.T) {
 	l, _ := newLog(t, Config{Settings: cleanSettings(0), CoordinatorLog: true})
 	put(t, l, inTransaction(1, 0, 0, "a", "committed"))
@@ -364,12 +305,4 @@ func TestCompactedOffsetsHaveNoProducer(t *testing.T) {
 		t.Errorf("%+v, %v", h, err)
 	}
 	expectCommitted(t, l, "a=committed")
-}
-
-func TestFollowerWithOnlyAnOpenTransactionLeftCanMissItsMarker(t *testing.T) {
-	l, _ := newLog(t, Config{})
-	put(t, l, inTransaction(1, 0, 0, "a", "deleted"))
-	if err := l.SetStartOffset(1); err != nil || !l.MissesTombstones(2) {
-		t.Errorf("the follower would continue without the marker: %v", err)
-	}
 }

@@ -67,14 +67,6 @@ func (l *Log) headersBetween(from, below ident.Offset, limit int) (headers []bat
 
 // withoutAborted removes the batches of aborted transactions from headers, which are in order. It belongs to the owner.
 func (l *Log) withoutAborted(headers []batch.Header) ([]batch.Header, error) {
-	aborts := map[int64][]completion{}
 	found, _, err := l.abortedBetween(headers[0].BaseOffset, headers[len(headers)-1].NextOffset(), MaxTailBatches)
-	for _, c := range found {
-		aborts[c.producerID] = append(aborts[c.producerID], c)
-	}
-	return slices.DeleteFunc(headers, func(h batch.Header) bool {
-		return h.IsTransactional() && slices.ContainsFunc(aborts[h.ProducerID], func(c completion) bool {
-			return c.first <= h.BaseOffset && h.BaseOffset < c.marker
-		})
-	}), err
+	return slices.DeleteFunc(headers, newAbortSet(found).contains), err
 }

@@ -310,8 +310,9 @@ func (p *Partition) collect(e *replication.Effects) {
 // truncate returns false if the truncation must wait until the replica is withdrawn; see Replica.Withdrawn.
 func (p *Partition) truncate(t replication.Truncation) (bool, error) {
 	// A log that is durably empty at that offset has only leader epochs to drop, which needs no disk. Deleted records that
-	// remain in a segment must be removed, because the next records may have a lower epoch.
-	if t.Full && (p.log.Size() > 0 || p.log.DurableStartOffset() != t.To || p.log.EndOffset() != t.To) {
+	// remain in a segment must be removed, because the next records may have a lower epoch. So must an open transaction,
+	// whose marker may never arrive.
+	if t.Full && (p.log.Size() > 0 || p.log.DurableStartOffset() != t.To || p.log.EndOffset() != t.To || p.log.Producers().OpenTransactions() > 0) {
 		return true, p.log.TruncateFully(t.To)
 	}
 	if t.Full || p.core.Withdrawn() {

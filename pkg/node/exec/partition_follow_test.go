@@ -2,6 +2,7 @@ package exec
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"slices"
 	"testing"
@@ -99,6 +100,28 @@ func TestFollowerBehindTheLogStartIsReset(t *testing.T) {
 	}
 	if f.role(2, 4, 2); f.produce(-1, records("x").Build()).Code != 0 { // KAFKA-9491
 		t.Fatal("can't lead after a reset")
+	}
+}
+
+func TestEmptyFollowerDropsATransactionWhoseMarkerItHasMissed(t *testing.T) {
+	f := newRig(t, 2, false)
+	open := batch.NewBuilder(0, 3, 1).Producer(1, 0, 0).Transactional().Append(nil, []byte("deleted")).Build()
+	f.role(1, 3, 1)
+	asked, _ := f.NextFetch()
+	f.HandleFetchResponse(f.now, FetchResponse{Asked: asked, HighWatermark: 1, Diverging: replication.NoEpochEnd, Records: open})
+	l := f.Log()
+	if err := errors.Join(l.Roll(), l.SetStartOffset(1)); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := l.Flush(); err != nil || l.Size() > 0 || l.DurableStartOffset() != 1 || l.Producers().OpenTransactions() != 1 {
+		t.Fatalf("%d bytes from offset %d, %v", l.Size(), l.DurableStartOffset(), err)
+	}
+	asked, _ = f.NextFetch()
+	f.HandleFetchResponse(f.now, FetchResponse{
+		Asked: asked, HighWatermark: 5, LeaderLogStart: 1, Diverging: replication.NoEpochEnd, LeaderLog: replication.LeaderLog{TombstonesRemovedBelow: 2},
+	})
+	if l.Producers().OpenTransactions() > 0 {
+		t.Errorf("the transaction is still open after %+v", f.drain().Facts)
 	}
 }
 

@@ -28,12 +28,15 @@ func (m *Manager) View(selected func(topic string, index int32) bool) nodeapi.Br
 	return view
 }
 
-// InTransaction describes the replicas that have an open transaction, in no particular order.
+// InTransaction describes the replicas whose views have a transaction, in no particular order.
 func (m *Manager) InTransaction() (views []nodeapi.Replica) {
 	m.eachReplica(func(r *Replica) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		if !r.closed && r.partition.Log().Producers().OpenTransactions() > 0 {
+		if r.closed {
+			return
+		}
+		if _, found := r.partition.Log().OldestTransaction(r.partition.Core().HighWatermark()); found {
 			views = append(views, r.view())
 		}
 	})
@@ -51,7 +54,7 @@ func (r *Replica) view() nodeapi.Replica {
 		LogStartOffset: log.StartOffset(), HighWatermark: core.HighWatermark(), LogEndOffset: log.EndOffset(),
 		Bytes: log.Size(), Compacted: log.Compacted(), Corrupt: log.Damaged(), LastStableOffset: new(r.partition.LastStableOffset()),
 	}
-	if p, open := log.Producers().OldestTransaction(); open {
+	if p, found := log.OldestTransaction(view.HighWatermark); found {
 		view.Transaction = &nodeapi.Transaction{ProducerID: p.ID, ProducerEpoch: p.Epoch, FirstOffset: p.TransactionStart, CoordinatorEpoch: p.CoordinatorEpoch}
 	}
 	if view.Corrupt {
