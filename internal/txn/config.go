@@ -58,12 +58,26 @@ type Config struct {
 // Memory accounts the state of a node's shards to the principals that own it. The empty owner stands for records that
 // name none, and for uncommitted writes.
 type Memory interface {
-	// Fits reports whether an owner may take more bytes. running is set for the partitions of a transaction, which should
-	// still fit when new ids no longer do.
-	Fits(owner string, bytes int64, running bool) bool
-	// Charge adds bytes, which can be negative, whether or not they fit.
-	Charge(owner string, bytes int64)
+	// Fits reports whether an owner may take more bytes.
+	Fits(owner string, bytes int64, purpose Purpose) bool
+	// Charge adds bytes for ids and for open transactions. They can be negative, and need not fit.
+	Charge(owner string, ids, open int64)
 }
+
+// Purpose is what memory is needed for. Open transactions free theirs when they end, and ids only after days, so the former
+// should still fit when the latter no longer do.
+type Purpose uint8
+
+const (
+	// NewID is an id in addition to everything that is charged.
+	NewID Purpose = iota
+	// NewIDLater is an id once all open transactions have ended.
+	NewIDLater
+	// NewTransaction is the first partitions of a transaction.
+	NewTransaction
+	// MorePartitions is the growth of an open transaction.
+	MorePartitions
+)
 
 // EventKind classifies what Config.Observe receives.
 type EventKind int

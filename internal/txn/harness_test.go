@@ -29,13 +29,20 @@ type testingT interface {
 // quota limits each owner separately.
 type quota struct {
 	limit int64
-	used  map[string]int64
+	// ids is the part of used that is not for open transactions.
+	used, ids map[string]int64
 }
 
-func (q *quota) Fits(owner string, bytes int64, _ bool) bool { return q.used[owner]+bytes <= q.limit }
+func (q *quota) Fits(owner string, bytes int64, purpose Purpose) bool {
+	if purpose == NewIDLater {
+		return q.ids[owner]+bytes <= q.limit
+	}
+	return q.used[owner]+bytes <= q.limit
+}
 
-func (q *quota) Charge(owner string, bytes int64) {
-	if q.used[owner] += bytes; q.used[owner] == 0 {
+func (q *quota) Charge(owner string, ids, open int64) {
+	q.ids[owner] += ids
+	if q.used[owner] += ids + open; q.used[owner] == 0 {
 		delete(q.used, owner)
 	}
 }
@@ -64,7 +71,7 @@ type harness struct {
 
 func newHarness(t testingT) *harness {
 	h := &harness{
-		t: t, now: Time{WallMillis: 1_700_000_000_000}, memory: quota{limit: 1 << 30, used: map[string]int64{}},
+		t: t, now: Time{WallMillis: 1_700_000_000_000}, memory: quota{limit: 1 << 30, used: map[string]int64{}, ids: map[string]int64{}},
 		settings: Settings{Level: TV2, MaxTimeout: 15 * time.Minute, IDExpiration: 7 * 24 * time.Hour},
 	}
 	h.load()

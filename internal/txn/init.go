@@ -36,8 +36,10 @@ func (s *Shard) initProducer(r InitRequest) (Producer, *kerr.Error) {
 		return NoProducer, kerr.InvalidTransactionTimeout
 	case s.busy():
 		return NoProducer, kerr.CoordinatorNotAvailable
-	case !s.fits(r.ID, &entry{owner: unique.Make(r.Owner)}): // Not retriable, because ids expire only after days.
-		return NoProducer, kerr.PolicyViolation
+	}
+	switch err := s.admitID(r.ID, r.Owner); {
+	case err != nil:
+		return NoProducer, err
 	case e == nil:
 		return s.grant(r, NoProducer)
 	case e.ending() || !s.journal.IsCommitted(e.sequence): // Retries during an outage must not use up epochs (KAFKA-9666).

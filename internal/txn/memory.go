@@ -1,6 +1,10 @@
 package txn
 
-import "maps"
+import (
+	"maps"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+)
 
 // Estimates of the memory that state takes besides its strings. They allow for a map that has just grown.
 const (
@@ -11,51 +15,62 @@ const (
 	partitionOverhead = 1000
 )
 
-func (e *entry) bytes(id string) int64 {
-	if e == nil {
+func idBytes(id string) int64 { return int64(entryOverhead + len(id)) }
+
+func (e *entry) openBytes(id string) int64 {
+	if e.open == nil {
 		return 0
 	}
-	total := entryOverhead + len(id)
-	if e.open != nil {
-		total += transactionOverhead + len(id)
-		for _, p := range e.open.partitions {
-			total += partitionOverhead + len(p.Topic)
-		}
+	total := transactionOverhead + len(id)
+	for _, p := range e.open.partitions {
+		total += partitionOverhead + len(p.Topic)
 	}
 	return int64(total)
 }
 
 func (s *Shard) charge(id string, before, after *entry) {
 	if before != nil {
-		s.cfg.Memory.Charge(before.owner.Value(), -before.bytes(id))
+		s.cfg.Memory.Charge(before.owner.Value(), -idBytes(id), -before.openBytes(id))
 	}
 	if after != nil {
-		s.cfg.Memory.Charge(after.owner.Value(), after.bytes(id))
+		s.cfg.Memory.Charge(after.owner.Value(), idBytes(id), after.openBytes(id))
 	}
 }
 
 func (s *Shard) chargeBacklog(bytes int64) {
-	s.cfg.Memory.Charge("", bytes-s.backlogBytes)
+	s.cfg.Memory.Charge("", 0, bytes-s.backlogBytes)
 	s.backlogBytes = bytes
 }
 
-// fits reports whether an id's entry may grow to next.
-func (s *Shard) fits(id string, next *entry) bool {
-	growth := next.bytes(id)
+// admitID returns an error unless an owner has room for an id.
+func (s *Shard) admitID(id, owner string) *kerr.Error {
 	// An id without a known owner may have been this principal's all along.
-	if e := s.entries[id]; e != nil && (e.owner == next.owner || e.owner.Value() == "") {
-		growth -= e.bytes(id)
+	if e := s.entries[id]; e != nil && (e.owner.Value() == owner || e.owner.Value() == "") || s.cfg.Memory.Fits(owner, idBytes(id), NewID) {
+		return nil
 	}
-	if growth > 0 && !s.cfg.Memory.Fits(next.owner.Value(), growth, next.open != nil) {
+	s.cfg.Observe(MemoryExhausted, id)
+	if s.cfg.Memory.Fits(owner, idBytes(id), NewIDLater) {
+		return kerr.CoordinatorNotAvailable
+	}
+	return kerr.PolicyViolation // Not retriable, because ids expire only after days.
+}
+
+// transactionFits reports whether an id's transaction may grow from that of one entry to that of the next.
+func (s *Shard) transactionFits(id string, before, next *entry) bool {
+	purpose := MorePartitions
+	if before.open == nil {
+		purpose = NewTransaction
+	}
+	fits := s.cfg.Memory.Fits(next.owner.Value(), next.openBytes(id)-before.openBytes(id), purpose)
+	if !fits {
 		s.cfg.Observe(MemoryExhausted, id)
-		return false
 	}
-	return true
+	return fits
 }
 
 // busy reports whether requests that add records must be rejected, because the partition does not keep up.
 func (s *Shard) busy() bool {
-	return s.journal.Stalled(s.now.Monotonic) || s.journal.Backlogged() && !s.cfg.Memory.Fits("", 1, true)
+	return s.journal.Stalled(s.now.Monotonic) || s.journal.Backlogged() && !s.cfg.Memory.Fits("", 1, MorePartitions)
 }
 
 // shrink rebuilds the maps once half of the ids are gone, because a map keeps the memory of deleted entries.

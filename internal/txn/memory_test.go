@@ -15,13 +15,14 @@ func TestAnOwnerWithoutMemoryCanStillEndAndRestart(t *testing.T) {
 	p := h.begin(TV2)
 	h.memory.limit = h.memory.used[testOwner]
 	h.failover()
-	h.initAs(InitRequest{ID: "second"}).fails(kerr.PolicyViolation)
+	h.initAs(InitRequest{ID: "second"}).fails(kerr.CoordinatorNotAvailable) // it will fit once the transaction has ended
 	h.add(p, TV2, payments).fails(kerr.CoordinatorNotAvailable)
 	equal(t, h.events[0], MemoryExhausted)
 	h.initAs(InitRequest{ID: "second", Owner: "User:b"}).ok()
-	h.initAs(InitRequest{ID: "second"}).fails(kerr.PolicyViolation)
+	h.initAs(InitRequest{ID: "second"}).fails(kerr.CoordinatorNotAvailable)
 
 	h.memory.limit = 0
+	h.initAs(InitRequest{ID: "third"}).fails(kerr.PolicyViolation)
 	h.initAs(InitRequest{ID: testID, Owner: "User:b"}).fails(kerr.PolicyViolation)
 	h.end(p, TV2, commit).ok()
 	h.init(NoProducer).ok()

@@ -51,7 +51,7 @@ func (s *Shard) addPartitions(r Request, partitions []Partition) *kerr.Error {
 		s.cfg.Observe(TooManyPartitions, r.ID)
 		return kerr.PolicyViolation
 	}
-	if s.busy() || !s.fits(r.ID, &next) {
+	if s.busy() || !s.transactionFits(r.ID, e, &next) {
 		return kerr.CoordinatorNotAvailable // Retriable, because transactions free their memory when they end.
 	}
 	s.storeEncoded(r.ID, &next, value)

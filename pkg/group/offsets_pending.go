@@ -41,6 +41,7 @@ func (g *group) addPending(p *txnProducer, name partitionName, o committedOffset
 	g.pending[name] = append(g.pending[name], pendingOffset{producer: p, value: o})
 	p.pending[pendingKey{g, name}] = struct{}{}
 	g.usage.offsets += pendingBytes(o)
+	p.all.pendingBytes += pendingBytes(o)
 }
 
 func (p *txnProducer) open() {
@@ -61,6 +62,7 @@ func (g *group) resolvePending(p *txnProducer, name partitionName, commit bool) 
 		g.putOffset(name.topic, name.partition, list[i].value)
 	}
 	g.usage.offsets -= pendingBytes(list[i].value)
+	p.all.pendingBytes -= pendingBytes(list[i].value)
 	delete(p.pending, pendingKey{g, name})
 	if g.pending[name] = slices.Delete(list, i, i+1); len(list) == 1 {
 		delete(g.pending, name)
@@ -98,17 +100,22 @@ func (s *Shard) deletePending(g *group, match func(topic string, o committedOffs
 	}
 }
 
+// pendingAllowance is how many bytes of pending offsets a shard admits even without free memory, if they only replace offsets.
+// After a failover has overdrawn the memory, transactional consumers can thus continue like all others.
+const pendingAllowance = 256 << 10
+
 // admitPending is admitCommits for offsets that take memory besides the committed ones until their transaction ends.
 func (s *Shard) admitPending(id string, commits []commit) *kerr.Error {
 	g := s.groups[id]
 	growth, adds := g.growthBy(commits)
+	replaces := !adds && growth <= 0
 	for _, c := range commits {
 		growth += pendingBytes(c.value)
 	}
-	switch {
+	switch allowed := replaces && s.producers.pendingBytes+growth <= pendingAllowance; {
 	case !s.withinCommitLimit(id, commits):
 		return kerr.InvalidCommitOffsetSize
-	case s.busy(), !s.fits(id, offsetsShare(g, growth, adds), growth):
+	case s.busy(), !allowed && !s.fits(id, offsetsShare(g, growth, adds), growth):
 		return kerr.CoordinatorNotAvailable // Retriable, because other transactions free their memory when they end.
 	}
 	return nil

@@ -25,10 +25,13 @@ type txnProducers struct {
 	markers, forgotten int64
 	// pruned is the size of byID after the latest drop.
 	pruned int
+	// pendingBytes is the memory of all pending offsets.
+	pendingBytes int64
 }
 
 // txnProducer is a producer that has committed offsets within a transaction, or has had a marker.
 type txnProducer struct {
+	all              *txnProducers
 	id               int64
 	epoch            int16
 	coordinatorEpoch int32
@@ -41,7 +44,7 @@ type txnProducer struct {
 func (s *Shard) txnProducer(id int64, epoch int16) *txnProducer {
 	p := s.producers.byID[id]
 	if p == nil {
-		p = &txnProducer{id: id, coordinatorEpoch: -1}
+		p = &txnProducer{all: &s.producers, id: id, coordinatorEpoch: -1}
 		s.producers.byID[id] = p
 	}
 	p.epoch = epoch

@@ -238,10 +238,19 @@ func TestIdleProducersAreBoundedWithoutForgettingTheirMarkers(t *testing.T) {
 	}
 }
 
-func TestPendingOffsetsWithoutMemoryAreRetriable(t *testing.T) {
+func TestWithoutMemoryPendingOffsetsCanOnlyReplaceOthers(t *testing.T) {
 	h := newHarness(t)
-	h.commit("", -1, 5).ok()
-	h.leaveFree(pendingOverhead)
+	h.leaveFree(0)
 	h.producer(1).commit(7).expect(kerr.CoordinatorNotAvailable)
-	h.expectStable(5)
+
+	h = newHarness(t)
+	h.commit("", -1, 5).ok()
+	h.leaveFree(0)
+	fitting := pendingAllowance / pendingBytes(committedOffset{})
+	for id := range fitting {
+		h.producer(id).commit(7).ok()
+	}
+	h.producer(fitting).commit(7).expect(kerr.CoordinatorNotAvailable)
+	h.producer(0).end(true).ok()
+	h.producer(fitting).commit(8).ok()
 }

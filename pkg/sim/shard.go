@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/highwater-io/highwater/internal/txn"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -60,10 +61,10 @@ func (m *shardMemory) TryAcquire(bytes int64) bool {
 	return !m.full
 }
 
-func (m *shardMemory) Overdraw(bytes int64)          { m.used += bytes }
-func (m *shardMemory) Release(bytes int64)           { m.used -= bytes }
-func (m *shardMemory) Fits(string, int64, bool) bool { return !m.full }
-func (m *shardMemory) Charge(_ string, bytes int64)  { m.used += bytes }
+func (m *shardMemory) Overdraw(bytes int64)                 { m.used += bytes }
+func (m *shardMemory) Release(bytes int64)                  { m.used -= bytes }
+func (m *shardMemory) Fits(string, int64, txn.Purpose) bool { return !m.full }
+func (m *shardMemory) Charge(_ string, ids, open int64)     { m.used += ids + open }
 
 // updateShards starts and stops shards according to the node's image.
 func (n *isrNode) updateShards() {

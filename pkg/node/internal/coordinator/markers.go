@@ -1,10 +1,12 @@
 package coordinator
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -17,24 +19,57 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-var errNoLeader = errors.New("the partition has no leader")
+var errNoLeader = errors.New("the partition has no leader that can take the marker yet")
 
 type markerBatcher = batcher[int64, kmsg.WriteTxnMarkersRequestMarker]
 
 // markerSender writes transaction markers to the leaders of their partitions.
 type markerSender struct {
-	// again has its own connections, so that a partition that is stuck does not keep delaying the first attempts of others.
-	first, again *markerBatcher
-	logger       *slog.Logger
-	metrics      *TransactionMetrics
-	warnings     rate.Sometimes
+	// A response waits for its slowest partition. So the partitions in stalled have their own connections, those of slow.
+	fast, slow *markerBatcher
+	stalled    stalledPartitions
+	logger     *slog.Logger
+	metrics    *TransactionMetrics
+	warnings   rate.Sometimes
 }
 
 func newMarkerSender(p peers, logger *slog.Logger, metrics *TransactionMetrics) *markerSender {
 	return &markerSender{
-		first: newBatcher(p, "markers", encodeMarkers, decodeMarkers), again: newBatcher(p, "marker-retries", encodeMarkers, decodeMarkers),
+		fast: newBatcher(p, "markers", encodeMarkers, decodeMarkers), slow: newBatcher(p, "slow-markers", encodeMarkers, decodeMarkers),
 		logger: logger, metrics: metrics, warnings: rate.Sometimes{Interval: 10 * time.Second},
 	}
+}
+
+// stalledPartitions has the partitions whose latest marker failed only after a long wait. It is safe for concurrent use.
+type stalledPartitions struct {
+	mu  sync.Mutex
+	set map[txn.Partition]bool
+	// expires frees the entries of partitions that receive no more markers.
+	expires time.Time
+}
+
+const stalledAfter, stalledFor = journal.CommitTimeout / 2, time.Minute
+
+func (s *stalledPartitions) has(p txn.Partition) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.set != nil && time.Now().After(s.expires) {
+		s.set = nil
+	}
+	return s.set[p]
+}
+
+func (s *stalledPartitions) note(p txn.Partition, stalled bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !stalled {
+		delete(s.set, p)
+		return
+	}
+	if s.set == nil {
+		s.set = map[txn.Partition]bool{}
+	}
+	s.set[p], s.expires = true, time.Now().Add(stalledFor)
 }
 
 // delivery is one marker in flight. It uses timers rather than a goroutine, because an outage can delay every transaction.
@@ -54,69 +89,106 @@ type delivery struct {
 func (s *markerSender) deliver(ctx context.Context, marker txn.Marker, epoch func() ident.Epoch, written func()) {
 	d := &delivery{markerSender: s, ctx: ctx, marker: marker, epoch: epoch, written: written, started: time.Now()}
 	d.remaining.Store(int64(len(marker.Partitions)))
-	d.send(s.first, marker.Partitions, minBackoff)
+	d.send(attempt{partitions: marker.Partitions, backoff: minBackoff})
 }
 
-// send makes one attempt for some of the partitions. backoff is the pause before the next.
-func (d *delivery) send(batcher *markerBatcher, partitions []txn.Partition, backoff time.Duration) {
+// attempt is the sending of a marker to some of its partitions.
+type attempt struct {
+	partitions []txn.Partition
+	// backoff is the pause before the next attempt.
+	backoff time.Duration
+	// premature, if set, reports whether the outcome of the last attempt still forbids one at an address.
+	premature func(address string) bool
+}
+
+// route is where a partition's marker is sent. The zero value stands for none at present.
+type route struct {
+	address string
+	batcher *markerBatcher
+}
+
+func (d *delivery) send(a attempt) {
 	if d.ctx.Err() != nil {
 		return
 	}
-	image, byAddress, deleted := batcher.image(), map[string][]txn.Partition{}, 0
-	for _, p := range partitions {
+	image, routes, deleted := d.fast.image(), map[route][]txn.Partition{}, 0
+	for _, p := range a.partitions {
 		topic, exists := image.Topic(p.Topic)
 		if !exists || int(p.Index) >= topic.NumPartitions() {
 			deleted++
 			continue
 		}
 		state, _ := topic.Partition(p.Index)
-		address, _ := internalAddress(image, state.Leader)
-		byAddress[address] = append(byAddress[address], p)
+		var to route
+		if address, ok := internalAddress(image, state.Leader); ok && (a.premature == nil || !a.premature(address)) {
+			if to = (route{address, d.fast}); d.stalled.has(p) {
+				to.batcher = d.slow
+			}
+		}
+		routes[to] = append(routes[to], p)
 	}
-	d.retry(byAddress[""], errNoLeader, backoff)
-	delete(byAddress, "")
-	for address, led := range byAddress {
+	d.retry(attempt{routes[route{}], a.backoff, a.premature}, errNoLeader)
+	delete(routes, route{})
+	for to, led := range routes {
 		for part := range slices.Chunk(led, batchWeight) {
-			batcher.add(address, call[int64, kmsg.WriteTxnMarkersRequestMarker]{
-				ctx: d.ctx, key: d.marker.Producer.ID, entry: d.entry(part), weight: len(part),
-				done: func(codes partitionCodes, err error) { d.settle(part, codes, err, backoff) },
+			entry, queued := d.entry(part), time.Now()
+			to.batcher.add(to.address, call[int64, kmsg.WriteTxnMarkersRequestMarker]{
+				ctx: d.ctx, key: d.marker.Producer.ID, entry: entry, weight: len(part),
+				done: func(codes partitionCodes, err error) {
+					failed, cause := d.settle(part, codes, time.Since(queued))
+					d.retry(attempt{failed, a.backoff, d.holdAfter(to.address, ident.Epoch(entry.CoordinatorEpoch), codes, err)}, cmp.Or(err, cause))
+					d.finish(len(part) - len(failed))
+				},
 			})
 		}
 	}
 	d.finish(deleted)
 }
 
-// settle acts on the outcome of an attempt.
-func (d *delivery) settle(partitions []txn.Partition, codes partitionCodes, err error, backoff time.Duration) {
-	var failed []txn.Partition
+// settle returns the partitions that still lack the marker, and the error of the first.
+func (d *delivery) settle(partitions []txn.Partition, codes partitionCodes, took time.Duration) (failed []txn.Partition, cause error) {
 	for _, p := range partitions {
 		code, listed := codes[p]
 		// After INVALID_PRODUCER_EPOCH, the partition has a later epoch, so nothing of this transaction is open there.
-		if listed && (code == 0 || code == kerr.InvalidProducerEpoch.Code) {
-			continue
-		}
-		if failed = append(failed, p); err == nil {
-			err = kerr.ErrorForCode(code)
+		written := listed && (code == 0 || code == kerr.InvalidProducerEpoch.Code)
+		if d.stalled.note(p, listed && !written && took >= stalledAfter); !written {
+			failed, cause = append(failed, p), cmp.Or(cause, kerr.ErrorForCode(code))
 		}
 	}
-	d.retry(failed, err, backoff)
-	d.finish(len(partitions) - len(failed))
+	return failed, cause
+}
+
+// holdAfter returns the next attempt's premature. In the old protocol, a marker that is appended after its transaction has
+// completed can end the producer's next one, so no copy may outlive the one that succeeds.
+func (d *delivery) holdAfter(address string, epoch ident.Epoch, codes partitionCodes, err error) func(string) bool {
+	if err != nil && d.marker.Version < txn.TV2 {
+		// The leader may have the request, and appends it for up to CommitTimeout unless it is replaced.
+		until := time.Now().Add(journal.CommitTimeout)
+		return func(next string) bool { return next == address && time.Now().Before(until) }
+	}
+	for _, code := range codes {
+		if code == kerr.TransactionCoordinatorFenced.Code {
+			// Another coordinator has taken over, unless this one has merely got a new epoch.
+			return func(string) bool { return d.epoch() == epoch }
+		}
+	}
+	return nil
 }
 
 // retry applies to every error: a decided transaction can only be completed. A coordinator that has been replaced learns that
 // from its metadata.
-func (d *delivery) retry(partitions []txn.Partition, cause error, backoff time.Duration) {
-	if len(partitions) == 0 {
+func (d *delivery) retry(a attempt, cause error) {
+	if len(a.partitions) == 0 {
 		return
 	}
-	d.metrics.markerRetries.Add(float64(len(partitions)))
+	d.metrics.markerRetries.Add(float64(len(a.partitions)))
 	if time.Since(d.started) >= journal.CommitTimeout {
 		d.warnings.Do(func() {
 			d.logger.Warn("a transaction is waiting for its marker; check the partition's leader and in-sync replicas",
-				"transactionalId", d.marker.ID, "topic", partitions[0].Topic, "index", partitions[0].Index, "error", cause)
+				"transactionalId", d.marker.ID, "topic", a.partitions[0].Topic, "index", a.partitions[0].Index, "error", cause)
 		})
 	}
-	time.AfterFunc(backoff, func() { d.send(d.again, partitions, min(2*backoff, maxBackoff)) })
+	time.AfterFunc(a.backoff, func() { d.send(attempt{a.partitions, min(2*a.backoff, maxBackoff), a.premature}) })
 }
 
 func (d *delivery) finish(partitions int) {

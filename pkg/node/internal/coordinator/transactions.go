@@ -103,7 +103,7 @@ func (t *Transactions) Add(ctx context.Context, r txn.Request, partitions []txn.
 }
 
 // Verify has a producer's coordinator confirm that partitions are in its open transaction, or with txn.TV2 add them. It
-// waits for at most VerifyTimeout. The result has an error for each partition that is not confirmed. That is
+// waits for at most verifyTimeout. The result has an error for each partition that is not confirmed. That is
 // COORDINATOR_NOT_AVAILABLE or CONCURRENT_TRANSACTIONS if the producer should retry.
 func (t *Transactions) Verify(ctx context.Context, r txn.Request, partitions []txn.Partition) map[txn.Partition]*kerr.Error {
 	return t.verifier.verify(ctx, r, partitions)

@@ -4,6 +4,7 @@ import (
 	"sync"
 
 	"github.com/highwater-io/highwater/internal/membudget"
+	"github.com/highwater-io/highwater/internal/txn"
 )
 
 // A principal may hold a multiple of the memory that is still free, as with groups. Alone, it can fill 7/8 of the quota with
@@ -18,31 +19,50 @@ const (
 type transactionShares struct {
 	quota *membudget.Quota
 
-	mu   sync.Mutex
-	held map[string]int64
+	mu    sync.Mutex
+	total transactionUsage
+	held  map[string]transactionUsage
+}
+
+// transactionUsage is in bytes.
+type transactionUsage struct{ ids, open int64 }
+
+func (u transactionUsage) plus(ids, open int64) transactionUsage {
+	return transactionUsage{u.ids + ids, u.open + open}
 }
 
 func newTransactionShares(quota *membudget.Quota) *transactionShares {
-	return &transactionShares{quota: quota, held: map[string]int64{}}
+	return &transactionShares{quota: quota, held: map[string]transactionUsage{}}
 }
 
-func (s *transactionShares) Fits(owner string, bytes int64, running bool) bool {
-	share := int64(idleShare)
-	if running {
-		share = runningShare
+func (s *transactionShares) Fits(owner string, bytes int64, purpose txn.Purpose) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	own, all, capacity, share := s.held[owner], s.total, s.quota.Capacity(), int64(idleShare)
+	var reserve int64
+	switch purpose {
+	case txn.NewID:
+	case txn.NewIDLater:
+		own.open, all.open = 0, 0
+	case txn.NewTransaction:
+		reserve = own.open // The open ones may still have to grow, and free nothing until they have.
+		fallthrough
+	case txn.MorePartitions:
+		// A failover can load any amount of ids. That must not stop the transactions of all of them.
+		most := capacity / (idleShare + 1) * idleShare
+		own.ids, all.ids, share = min(own.ids, most), min(all.ids, most), runningShare
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return bytes+(s.held[owner]+bytes)/share <= s.quota.Capacity()-s.quota.Used()
+	return bytes+reserve+(own.ids+own.open+bytes)/share <= capacity-all.ids-all.open
 }
 
-func (s *transactionShares) Charge(owner string, bytes int64) {
+func (s *transactionShares) Charge(owner string, ids, open int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.held[owner] += bytes; s.held[owner] == 0 {
+	s.total = s.total.plus(ids, open)
+	if s.held[owner] = s.held[owner].plus(ids, open); s.held[owner] == (transactionUsage{}) {
 		delete(s.held, owner)
 	}
-	if bytes >= 0 {
+	if bytes := ids + open; bytes >= 0 {
 		s.quota.Overdraw(bytes)
 	} else {
 		s.quota.Release(-bytes)

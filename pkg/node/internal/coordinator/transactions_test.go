@@ -3,6 +3,7 @@ package coordinator
 import (
 	"context"
 	"errors"
+	"io"
 	"log/slog"
 	"maps"
 	"slices"
@@ -15,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/kafka/journal"
 	"github.com/highwater-io/highwater/internal/membudget"
 	"github.com/highwater-io/highwater/internal/txn"
 	"github.com/highwater-io/highwater/pkg/batch"
@@ -41,13 +43,20 @@ type txnRig struct {
 	// codes has the error with which the broker at a host responds. One in hanging does not respond.
 	codes   map[string]*kerr.Error
 	hanging map[string]bool
+	// broken has the hosts whose connections fail after they have received a marker.
+	broken map[string]bool
+	// connections has the connection of each host's latest marker.
+	connections map[string]string
 	// markers has the coordinator epochs that each host has received.
 	markers map[string][]int32
 }
 
 func withTxnRig(t *testing.T, test func(*txnRig)) {
 	synctest.Test(t, func(t *testing.T) {
-		r := &txnRig{t: t, image: metadata.Empty(), codes: map[string]*kerr.Error{}, hanging: map[string]bool{}, markers: map[string][]int32{}}
+		r := &txnRig{
+			t: t, image: metadata.Empty(), codes: map[string]*kerr.Error{}, hanging: map[string]bool{}, broken: map[string]bool{},
+			connections: map[string]string{}, markers: map[string][]int32{},
+		}
 		memory := membudget.NewQuota(1 << 20)
 		r.transactions = NewTransactions(TransactionOptions{
 			Options: Options{
@@ -92,7 +101,7 @@ func (r *txnRig) locked(f func()) {
 	f()
 }
 
-func (r *txnRig) send(ctx context.Context, address, _ string, request kmsg.Request) (kmsg.Response, error) {
+func (r *txnRig) send(ctx context.Context, address, connection string, request kmsg.Request) (kmsg.Response, error) {
 	host, code, hangs := address[:len(address)-len(":1")], int16(0), false
 	r.locked(func() {
 		if hangs = r.hanging[host]; r.codes[host] != nil {
@@ -110,7 +119,19 @@ func (r *txnRig) send(ctx context.Context, address, _ string, request kmsg.Reque
 		}}}, nil
 	}
 	m := request.(*kmsg.WriteTxnMarkersRequest).Markers[0]
-	r.locked(func() { r.markers[host] = append(r.markers[host], m.CoordinatorEpoch) })
+	var broken bool
+	r.locked(func() {
+		r.markers[host], r.connections[host], broken = append(r.markers[host], m.CoordinatorEpoch), connection, r.broken[host]
+	})
+	if broken {
+		return nil, io.ErrUnexpectedEOF
+	}
+	if code == kerr.RequestTimedOut.Code {
+		select {
+		case <-ctx.Done():
+		case <-time.After(journal.CommitTimeout):
+		}
+	}
 	topic := kmsg.WriteTxnMarkersResponseMarkerTopic{Topic: "orders"}
 	for _, index := range m.Topics[0].Partitions {
 		topic.Partitions = append(topic.Partitions, kmsg.WriteTxnMarkersResponseMarkerTopicPartition{Partition: index, ErrorCode: code})
@@ -185,6 +206,52 @@ func TestMarkerLeavesABrokerThatHangs(t *testing.T) {
 	})
 }
 
+func (r *txnRig) expectMarkers(host, connection string, epochs ...int32) {
+	r.t.Helper()
+	r.locked(func() {
+		if !slices.Equal(r.markers[host], epochs) || r.connections[host] != connection {
+			r.t.Errorf("%s got markers in the epochs %v, the last on %s; want %v and %s", host, r.markers[host], r.connections[host], epochs, connection)
+		}
+	})
+}
+
+func TestStalledPartitionGetsItsOwnConnections(t *testing.T) {
+	withTxnRig(t, func(r *txnRig) {
+		r.codes["one"] = kerr.RequestTimedOut
+		r.commit()
+		r.expectAfter(journal.CommitTimeout/2, kmsg.TransactionStatePrepareCommit)
+		r.locked(func() { clear(r.codes) })
+		r.expectAfter(journal.CommitTimeout, kmsg.TransactionStateCompleteCommit)
+		r.expectMarkers("one", "slow-markers-0", 0, 0)
+		r.expectMarkers("zero", "markers-0", 0)
+	})
+}
+
+func TestMarkerCannotOvertakeOneWhoseConnectionFailed(t *testing.T) {
+	withTxnRig(t, func(r *txnRig) {
+		r.broken["one"] = true
+		r.commit()
+		r.expectAfter(journal.CommitTimeout-time.Millisecond, kmsg.TransactionStatePrepareCommit)
+		r.expectMarkers("one", "markers-0", 0)
+		r.expectAfter(maxBackoff, kmsg.TransactionStatePrepareCommit)
+		r.expectMarkers("one", "markers-0", 0, 0)
+		r.lead(ordersID, 1, 0, 1) // a new leader need not wait
+		r.expectAfter(maxBackoff, kmsg.TransactionStateCompleteCommit)
+	})
+}
+
+func TestFencedMarkerIsRepeatedOnlyInANewEpoch(t *testing.T) {
+	withTxnRig(t, func(r *txnRig) {
+		r.codes["one"] = kerr.TransactionCoordinatorFenced
+		r.commit()
+		r.expectAfter(time.Minute, kmsg.TransactionStatePrepareCommit)
+		r.locked(func() { clear(r.codes) })
+		r.lead(stateID, 0, 0, 1)
+		r.expectAfter(maxBackoff, kmsg.TransactionStateCompleteCommit)
+		r.expectMarkers("one", "markers-0", 0, 1)
+	})
+}
+
 // KAFKA-16352, KAFKA-18137
 func TestOnlyTheCurrentTermSendsMarkers(t *testing.T) {
 	withTxnRig(t, func(r *txnRig) {
@@ -226,7 +293,7 @@ func TestVerificationErrorsAreThoseThatProducersHandle(t *testing.T) {
 		}
 		r.locked(func() { r.hanging["zero"] = true })
 		started := time.Now()
-		if got := r.transactions.Verify(r.t.Context(), payments, orders[:1])[orders[0]]; got != kerr.CoordinatorNotAvailable || time.Since(started) != VerifyTimeout {
+		if got := r.transactions.Verify(r.t.Context(), payments, orders[:1])[orders[0]]; got != kerr.CoordinatorNotAvailable || time.Since(started) != verifyTimeout {
 			t.Errorf("a coordinator that hangs: %v after %s", got, time.Since(started))
 		}
 	})
@@ -245,22 +312,6 @@ func TestTV2VerificationWaitsBrieflyForThePreviousMarkers(t *testing.T) {
 			t.Errorf("after the markers: %v", failed)
 		}
 	})
-}
-
-func TestNoPrincipalCanTakeAllMemory(t *testing.T) {
-	const capacity, step = 1 << 20, 256
-	shares := newTransactionShares(membudget.NewQuota(capacity))
-	fill := func(owner string, running bool) (bytes int64) {
-		for ; shares.Fits(owner, step, running); bytes += step {
-			shares.Charge(owner, step)
-		}
-		return bytes
-	}
-	ids := fill("greedy", false)
-	open := fill("greedy", true)
-	if ids != capacity/8*7 || ids+open != capacity/16*15 || fill("other", false) != capacity/16/8*7 {
-		t.Errorf("a principal got %d bytes of ids and %d of transactions, and left %v", ids, open, shares.held)
-	}
 }
 
 func TestKafkasAbortOfAnEmptyTransactionCompletesAfterLoading(t *testing.T) {

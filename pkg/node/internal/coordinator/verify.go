@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// VerifyTimeout limits how long a write waits for its transaction's coordinator.
-	VerifyTimeout = batchTimeout
+	// verifyTimeout limits how long a write waits for its transaction's coordinator.
+	verifyTimeout = batchTimeout
 	// concurrentWait limits how long a request waits for the markers of its producer's previous transaction.
 	concurrentWait = 100 * time.Millisecond
 )
@@ -57,7 +57,7 @@ func newVerifier(p peers, topic *stateTopic, logger *slog.Logger, metrics *Trans
 }
 
 func (v *verifier) verify(ctx context.Context, r txn.Request, partitions []txn.Partition) (failed map[txn.Partition]*kerr.Error) {
-	ctx, cancel := context.WithTimeout(ctx, VerifyTimeout)
+	ctx, cancel := context.WithTimeout(ctx, verifyTimeout)
 	defer cancel()
 	defer context.AfterFunc(v.batcher.ctx, cancel)()
 	entry := verifyEntry{TransactionalID: r.ID, ProducerID: r.Producer.ID, ProducerEpoch: r.Producer.Epoch, VerifyOnly: r.Version < txn.TV2}

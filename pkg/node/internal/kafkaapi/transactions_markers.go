@@ -61,19 +61,20 @@ func (op *markersOp) Run(in *loop.Inline) {
 
 // write returns an error if it did not start the append.
 func (op *markersOp) write(opts *replicas.AppendOptions, m batch.Marker, name string, index int32, slot int) *kerr.Error {
-	topic, exists := op.broker.replicas.Image().Topic(name)
+	image := op.broker.replicas.Image()
+	topic, exists := image.Topic(name)
 	switch {
 	case m.ProducerID < 0 || m.ProducerEpoch < 0:
 		return kerr.InvalidRequest
-	case !exists:
+	case name == coordinatortopic.Transactions:
+		return kerr.InvalidTopicException
+	case !exists, !coordinatortopic.TransactionsEnabled(image): // Retriable, because a coordinator's metadata can be newer.
 		return kerr.UnknownTopicOrPartition
 	}
 	r, code := op.broker.replicas.Hosted(topic, index)
 	switch {
 	case code != nil:
 		return code
-	case op.broker.clock.Now() > op.notAfter:
-		return kerr.RequestTimedOut
 	case name != coordinatortopic.Offsets:
 		r.AppendMarker(op.req.Context(), opts, m, op, slot)
 		return nil
@@ -84,8 +85,15 @@ func (op *markersOp) write(opts *replicas.AppendOptions, m batch.Marker, name st
 		}
 		op.finish(slot, transactionCode(op.req, code))
 	}
-	if code := op.broker.groups.DoPartition(index, func(s *group.Shard, now group.Time) { s.EndTransaction(now, m, finish) }); code != nil {
+	late := false
+	if code := op.broker.groups.DoPartition(index, func(s *group.Shard, now group.Time) {
+		if late = now.Monotonic > op.notAfter; !late {
+			s.EndTransaction(now, m, finish)
+		}
+	}); code != nil {
 		finish(nil, code)
+	} else if late {
+		return kerr.RequestTimedOut
 	}
 	return nil
 }

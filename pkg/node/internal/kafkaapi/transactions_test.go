@@ -30,8 +30,10 @@ type oneTxnShard struct {
 
 type quotaMemory struct{ *membudget.Quota }
 
-func (m quotaMemory) Fits(_ string, bytes int64, _ bool) bool { return m.Used()+bytes <= m.Capacity() }
-func (m quotaMemory) Charge(_ string, bytes int64)            { m.Overdraw(bytes) }
+func (m quotaMemory) Fits(_ string, bytes int64, _ txn.Purpose) bool {
+	return m.Used()+bytes <= m.Capacity()
+}
+func (m quotaMemory) Charge(_ string, ids, open int64) { m.Overdraw(ids + open) }
 
 func newOneTxnShard(memory *membudget.Budget) *oneTxnShard {
 	next := int64(0)
@@ -210,7 +212,15 @@ func TestExistingClusterRejectsTransactionsUntilItsLevelIsRaised(t *testing.T) {
 	if resp := <-b.Send(t.Context(), find); !hasCode(resp, kerr.TransactionalIDAuthorizationFailed) {
 		t.Errorf("%+v", resp)
 	}
+	if resp := <-b.Send(t.Context(), markerRequest(false)); !hasCode(resp, kerr.UnknownTopicOrPartition) {
+		t.Errorf("%+v", resp)
+	}
 	b.Apply(nodetest.TopicRecords(txn.Topic, ident.UUID{9}, 1, nil)...) // as in Kafka's data directory at level 0
+	toState := markerRequest(false)
+	toState.Markers[0].Topics[0].Topic = txn.Topic
+	if resp := <-b.Send(t.Context(), toState); !hasCode(resp, kerr.InvalidTopicException) {
+		t.Errorf("%+v", resp)
+	}
 	b.expectProduce(11, 0, nil)
 }
 
