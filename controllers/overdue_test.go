@@ -11,7 +11,7 @@ import (
 )
 
 var _ = Describe("An overdue transaction", func() {
-	It("is shown until its leader reports otherwise, also across a restart of the operator", func(ctx SpecContext) {
+	It("is shown until its leader confirms its end, also across a restart of the operator", func(ctx SpecContext) {
 		const overdue = hwv1alpha1.PartitionTransactionOverdue
 		f := newFixture(ctx)
 		f.start(ctx, nil)
@@ -25,6 +25,7 @@ var _ = Describe("An overdue transaction", func() {
 		f.restartOperatorSilently(ctx)
 
 		f.cluster.ReportTransactions(leader, "orders")
+		Eventually(func() bool { return f.cluster.EndTransaction("orders", 0) }).Should(BeTrue())
 		f.eventuallyPartition(ctx, "orders", overdue, metav1.ConditionFalse, hwv1alpha1.ReasonNoOverdueTransaction)
 		Expect(f.events(ctx, kindPartition, "orders", hwv1alpha1.EventTransactionOverdue)).To(ConsistOf("TransactionHanging: producer 7"))
 		Eventually(func() []string { return f.events(ctx, kindPartition, "orders", hwv1alpha1.EventTransactionResolved) }).Should(HaveLen(1))

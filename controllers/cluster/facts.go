@@ -31,6 +31,7 @@ type FactBook struct {
 	// compaction and transactions have the compaction problems and the overdue transactions of each node.
 	compaction   nodeReports[nodefact.CompactionProblem]
 	transactions nodeReports[nodefact.OverdueTransaction]
+	unreported   map[ident.TopicPartition]unreportedTransaction
 	// slow are the nodes whose disks are slow beside their followers'.
 	slow map[ident.NodeID]nodefact.Fact
 
@@ -50,7 +51,8 @@ type FactBook struct {
 func NewFactBook() *FactBook {
 	return &FactBook{
 		compaction: nodeReports[nodefact.CompactionProblem]{}, transactions: nodeReports[nodefact.OverdueTransaction]{},
-		facts: map[ident.TopicPartition][]nodefact.Fact{}, disks: newDisks(), copies: newCopies(), slow: map[ident.NodeID]nodefact.Fact{},
+		unreported: map[ident.TopicPartition]unreportedTransaction{},
+		facts:      map[ident.TopicPartition][]nodefact.Fact{}, disks: newDisks(), copies: newCopies(), slow: map[ident.NodeID]nodefact.Fact{},
 		metadata: map[ident.NodeID]*NodeMetadata{}, opened: map[ident.NodeID]ident.UUID{}, defaults: map[ident.NodeID]nodefact.Defaults{},
 		leaderless: map[ident.NodeID]map[ident.TopicPartition]leaderlessReplica{}, startups: map[ident.NodeID]*Startup{},
 	}

@@ -75,29 +75,19 @@ func (b *FactBook) AddLeaderless(broker *metadata.Broker, views []nodeapi.Replic
 	return slices.Compact(topics)
 }
 
-// watchLeaderless reads a node's leaderless replicas whenever a reconciler lacks one, until ctx ends.
-func (l *live) watchLeaderless(ctx context.Context, node ident.NodeID, address string) {
-	ticker := time.NewTicker(leaderlessInterval)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-		}
-		image := l.State().Image
-		if image == nil || !l.facts.pruneLeaderless(image, node) {
-			continue
-		}
-		var view nodeapi.Broker
-		target := url.URL{Host: address, Path: nodeapi.ReplicasPath, RawQuery: "leaderless=true"}
-		if err := l.getJSON(ctx, target, maxLeaderlessBytes, &view); err != nil {
-			l.log.V(1).Info("failed to read leaderless replicas", "address", address, "error", err.Error())
-			continue
-		}
-		broker, _ := image.Broker(node)
-		if topics := l.facts.AddLeaderless(broker, view.Replicas); len(topics) > 0 {
-			l.notify(Change{ReplicaSet: l.replicaSet, Topics: topics})
-		}
+// readLeaderless reads a node's leaderless replicas if a reconciler lacks one.
+func (l *live) readLeaderless(ctx context.Context, image *metadata.Image, node ident.NodeID, address string) {
+	if !l.facts.pruneLeaderless(image, node) {
+		return
+	}
+	var view nodeapi.Broker
+	target := url.URL{Host: address, Path: nodeapi.ReplicasPath, RawQuery: "leaderless=true"}
+	if err := l.getJSON(ctx, target, maxLeaderlessBytes, &view); err != nil {
+		l.log.V(1).Info("failed to read leaderless replicas", "address", address, "error", err.Error())
+		return
+	}
+	broker, _ := image.Broker(node)
+	if topics := l.facts.AddLeaderless(broker, view.Replicas); len(topics) > 0 {
+		l.notify(Change{ReplicaSet: l.replicaSet, Topics: topics})
 	}
 }

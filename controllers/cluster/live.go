@@ -140,7 +140,8 @@ func (l *live) listenTo(node ident.NodeID, address string) *teller {
 	}
 	l.running.Go(func() { acknowledger.run(ctx) })
 	l.running.Go(func() { reader.run(ctx) })
-	l.running.Go(func() { l.watchLeaderless(ctx, node, address) })
+	l.running.Go(func() { l.poll(ctx, leaderlessInterval, node, address, l.readLeaderless) })
+	l.running.Go(func() { l.poll(ctx, transactionInterval, node, address, l.settleTransactions) })
 	l.running.Go(func() { l.watchStartup(ctx, node, address) })
 	return &teller{address, acknowledger, l.readCertificates(ctx, address), stop}
 }

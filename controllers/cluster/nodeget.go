@@ -7,6 +7,10 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"time"
+
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // getJSON decodes a response of at most limit bytes from a node's HTTP listener.
@@ -28,4 +32,20 @@ func (l *live) getJSON(ctx context.Context, target url.URL, limit int64, into an
 		return fmt.Errorf("decode the response of %s: %w", target.String(), err)
 	}
 	return nil
+}
+
+// poll calls f for a node, with the current metadata, once per interval, until ctx ends.
+func (l *live) poll(ctx context.Context, interval time.Duration, node ident.NodeID, address string, f func(context.Context, *metadata.Image, ident.NodeID, string)) {
+	ticker := time.NewTicker(interval)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
+		}
+		if image := l.State().Image; image != nil {
+			f(ctx, image, node, address)
+		}
+	}
 }

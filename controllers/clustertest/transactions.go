@@ -2,6 +2,7 @@ package clustertest
 
 import (
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodefact"
 )
@@ -18,4 +19,14 @@ func (c *Cluster) ReportTransactions(node ident.NodeID, topic string, overdue ..
 	}
 	c.mu.Unlock()
 	c.broadcast(cluster.Change{Transactions: refs})
+}
+
+// EndTransaction has a partition's leader respond that it has no transaction, and reports whether a reconciler was waiting for that.
+func (c *Cluster) EndTransaction(topic string, index int32) bool {
+	view := &nodeapi.Replica{TopicID: c.TopicID(topic), Index: index, Role: nodeapi.RoleLeader}
+	c.mu.Lock()
+	awaited := c.facts.SettleTransaction(view)
+	c.mu.Unlock()
+	c.broadcast(cluster.Change{Transactions: []cluster.PartitionRef{{Topic: topic, Index: index}}})
+	return awaited
 }

@@ -81,8 +81,8 @@ type nodeFacts interface {
 	RestoreCompaction(node ident.NodeID, problem nodefact.CompactionProblem)
 	// Transaction returns the overdue transaction of a broker's replica.
 	Transaction(partition ident.TopicPartition, node ident.NodeID) (nodefact.OverdueTransaction, bool)
-	// RestoreTransaction keeps an overdue transaction from a status until its broker has responded.
-	RestoreTransaction(node ident.NodeID, transaction nodefact.OverdueTransaction)
+	// TransactionEnded reports whether the leader has confirmed the end of the transaction that begins at an offset.
+	TransactionEnded(partition ident.TopicPartition, first ident.Offset) bool
 	// LeaderSlow tells of a node whose disk is too slow to lead.
 	LeaderSlow(node ident.NodeID) (nodefact.Fact, bool)
 	// Copied tells how much a replica has that is being added.

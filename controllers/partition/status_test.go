@@ -57,7 +57,7 @@ func (told) Transaction(ident.TopicPartition, ident.NodeID) (nodefact.OverdueTra
 	return nodefact.OverdueTransaction{}, false
 }
 
-func (told) RestoreTransaction(ident.NodeID, nodefact.OverdueTransaction) {}
+func (told) TransactionEnded(ident.TopicPartition, ident.Offset) bool { return false }
 
 func (told) LeaderSlow(node ident.NodeID) (nodefact.Fact, bool) {
 	return nodefact.Fact{OwnAppendMillis: 800}, node == 1

@@ -8,18 +8,18 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodefact"
 )
 
 // overdueReasons are the reasons of TransactionOverdue. Brokers report them under the same names.
 var overdueReasons = []string{hwv1alpha1.ReasonTransactionHanging, hwv1alpha1.ReasonCoordinatorDelayed, hwv1alpha1.ReasonCoordinatorUnavailable}
 
-const noOverdueText = "the leader no longer reports an overdue transaction"
+const noOverdueText = "the leader no longer has the overdue transaction"
 
-// setTransactionOverdue shows the leader's report. The condition stays as it is while the leader is unknown or has not
-// responded. partition is nil if none is committed, or the metadata has not been read yet.
+// setTransactionOverdue shows the leader's report. The condition stays True until the leader confirms that the transaction has
+// ended. partition is nil if none is committed, or the metadata has not been read yet.
 func setTransactionOverdue(c *report.Conditions, f facts, partition *metadata.Partition) {
 	const condition = hwv1alpha1.PartitionTransactionOverdue
 	c.Omit(condition)
@@ -28,12 +28,13 @@ func setTransactionOverdue(c *report.Conditions, f facts, partition *metadata.Pa
 		c.Keep(condition)
 	case partition != nil:
 		key, shown := f.key(), meta.FindStatusCondition(f.p.Status.Conditions, condition)
-		if shown != nil && shown.Status == metav1.ConditionTrue {
-			f.told.RestoreTransaction(partition.Leader, nodefact.OverdueTransaction{TopicID: key.Topic, Index: key.Index, Reason: shown.Reason, Message: shown.Message})
-		}
-		if t, _ := f.told.Transaction(key, partition.Leader); slices.Contains(overdueReasons, t.Reason) { // A newer broker may have others.
+		switch t, _ := f.told.Transaction(key, partition.Leader); {
+		case slices.Contains(overdueReasons, t.Reason): // A newer broker may have others.
 			c.Set(condition, metav1.ConditionTrue, t.Reason, t.Message)
-		} else if shown != nil {
+		case shown == nil:
+		case shown.Status == metav1.ConditionTrue && !f.told.TransactionEnded(key, nodeapi.OverdueSince(shown.Message)):
+			c.Keep(condition)
+		default:
 			c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonNoOverdueTransaction, noOverdueText)
 		}
 	}

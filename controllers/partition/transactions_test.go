@@ -9,6 +9,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodefact"
@@ -30,6 +31,12 @@ func TestTransactionOverdueFollowsTheLeadersReport(t *testing.T) {
 	reports := func(node ident.NodeID, reason, message string) {
 		book.SetTransactions(node, []nodefact.OverdueTransaction{{TopicID: topicID, Reason: reason, Message: message}})
 	}
+	views := func(role string, oldest *nodeapi.Transaction) {
+		book.SettleTransaction(&nodeapi.Replica{TopicID: topicID, Role: role, Transaction: oldest})
+	}
+	open := &nodeapi.Transaction{ProducerID: 7, FirstOffset: 40}
+	message := nodeapi.OverdueMessage(open, " holds back the last stable offset since offset 41: ", "it hangs")
+	next, ended := "TransactionHanging: "+message, "NoOverdueTransaction: "+noOverdueText
 	const overdue, resolved = hwv1alpha1.EventTransactionOverdue, hwv1alpha1.EventTransactionResolved
 	const hanging = `TransactionHanging: a\x1b%s`
 	for _, step := range []struct {
@@ -42,25 +49,29 @@ func TestTransactionOverdueFollowsTheLeadersReport(t *testing.T) {
 		{"unknown reason", func() { reports(0, "New", "a") }, "", ""},
 		{"delayed", func() { reports(0, nodefact.CoordinatorDelayed, "b") }, "CoordinatorDelayed: b", overdue},
 		{"hanging", func() { reports(0, nodefact.TransactionHanging, "a\x1b%s") }, hanging, overdue},
-		{"no leader", func() { leads(ident.NoNode) }, hanging, ""},
-		{"a leader that has it too", func() { leads(1) }, hanging, ""},
-		{"operator restarts", func() { book, f.state.Image = cluster.NewFactBook(), nil }, hanging, ""},
-		{"metadata is read", func() { leads(1) }, hanging, ""},
-		{"a follower responds", func() { book.SetTransactions(2, nil) }, hanging, ""},
-		{"the next transaction", func() { reports(1, nodefact.TransactionHanging, "c") }, "TransactionHanging: c", overdue},
-		{"a leader without it", func() { leads(2) }, "NoOverdueTransaction: " + noOverdueText, resolved},
-		{"another restart", func() { book = cluster.NewFactBook() }, "NoOverdueTransaction: " + noOverdueText, ""},
+		{"the next transaction", func() { reports(0, nodefact.TransactionHanging, message) }, next, overdue},
+		{"no leader", func() { leads(ident.NoNode) }, next, ""},
+		{"the leader restarts", func() { leads(0); book.SetTransactions(0, nil) }, next, ""},
+		{"it has the transaction", func() { views(nodeapi.RoleLeader, open) }, next, ""},
+		{"operator restarts", func() { book, f.state.Image = cluster.NewFactBook(), nil }, next, ""},
+		{"another leader", func() { leads(1) }, next, ""},
+		{"it does not know yet that it leads", func() { views(nodeapi.RoleFollower, nil) }, next, ""},
+		{"it has a later transaction", func() { views(nodeapi.RoleLeader, &nodeapi.Transaction{FirstOffset: 41}) }, ended, resolved},
+		{"an unclean election revives it", func() { reports(1, nodefact.TransactionHanging, message) }, next, overdue},
+		{"that leader restarts", func() { book.SetTransactions(1, nil) }, next, ""},
+		{"it has no transaction", func() { views(nodeapi.RoleLeader, nil) }, ended, resolved},
+		{"another restart", func() { book = cluster.NewFactBook() }, ended, ""},
 	} {
 		step.do()
 		f.told = book
 		f.judge([]hwv1alpha1.Partition{p}, true)
-		next := status(f)
+		after := status(f)
 		var got string
-		if c := meta.FindStatusCondition(next.Conditions, hwv1alpha1.PartitionTransactionOverdue); c != nil {
+		if c := meta.FindStatusCondition(after.Conditions, hwv1alpha1.PartitionTransactionOverdue); c != nil {
 			got = c.Reason + ": " + c.Message
 		}
 		var reasons []string
-		for _, e := range events(&p.Status, &next, f.committed(), &f) {
+		for _, e := range events(&p.Status, &after, f.committed(), &f) {
 			if strings.HasPrefix(e.Reason, "Transaction") {
 				reasons = append(reasons, e.Reason)
 			}
@@ -68,6 +79,6 @@ func TestTransactionOverdueFollowsTheLeadersReport(t *testing.T) {
 		if got != step.want || !slices.Equal(reasons, strings.Fields(step.event)) {
 			t.Errorf("%s: condition %q and events %q, want %q and %q", step.name, got, reasons, step.want, step.event)
 		}
-		p.Status = next
+		p.Status = after
 	}
 }

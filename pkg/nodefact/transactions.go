@@ -5,7 +5,7 @@ import "github.com/highwater-io/highwater/pkg/ident"
 // TransactionsChanged reports that Page.Transactions has changed. Only the newest is kept.
 const TransactionsChanged = "TransactionsChanged"
 
-// MaxOverdueTransactions is the most entries of Page.Transactions. Those of leaders come first.
+// MaxOverdueTransactions is the most entries of Page.Transactions.
 const MaxOverdueTransactions = 1000
 
 // Reasons of an OverdueTransaction.
@@ -18,8 +18,8 @@ const (
 	CoordinatorUnavailable = "CoordinatorUnavailable"
 )
 
-// OverdueTransaction describes a transaction that holds back the last stable offset of a replica on this node and should have
-// ended. In-sync followers report it too, so that a new leader's report is there when leadership moves.
+// OverdueTransaction describes a transaction that holds back the last stable offset of a partition that this node leads, and
+// should have ended. A new or restarted leader needs time to find that out, so the absence of an entry proves nothing.
 type OverdueTransaction struct {
 	TopicID ident.UUID `json:"topicId"`
 	Index   int32      `json:"index"`

@@ -18,8 +18,6 @@ const (
 	overdueGrace = 15 * time.Second
 	// maxSightings limits the memory of a partition whose transaction stays open.
 	maxSightings = 64
-	// maxQuotedIDRunes keeps a message within the size of a condition, even if every character of the id must be escaped.
-	maxQuotedIDRunes = 80
 )
 
 // sighting is a log end offset and when it was first seen. Every transaction that begins below is at least that old.
@@ -28,7 +26,7 @@ type sighting struct {
 	at  ident.Instant
 }
 
-// watchedReplica follows the oldest open transaction of a replica, and decides whether it is overdue. It is pure. Ages come from
+// watchedReplica follows the transaction that holds back a replica's last stable offset, and decides whether it is overdue. It is pure. Ages come from
 // this broker's monotonic clock, because clients choose the timestamps of their records.
 type watchedReplica struct {
 	view      nodeapi.Replica
@@ -49,7 +47,7 @@ type knowledge struct {
 	failed bool
 }
 
-// observe records a view that has an open transaction.
+// observe records a view that has a transaction.
 func (w *watchedReplica) observe(now ident.Instant, view nodeapi.Replica) {
 	open := view.Transaction
 	if before := w.view.Transaction; before == nil || before.ProducerID != open.ProducerID || before.FirstOffset != open.FirstOffset {
@@ -106,14 +104,5 @@ func (w *watchedReplica) verdict(now ident.Instant, maxTimeout time.Duration) *n
 	default:
 		return nil
 	}
-	producer := fmt.Sprint("producer ", w.view.Transaction.ProducerID)
-	if runes := len([]rune(w.id)); runes > maxQuotedIDRunes {
-		producer += fmt.Sprintf(" (transactional id %.*q...)", maxQuotedIDRunes, w.id)
-	} else if runes > 0 {
-		producer += fmt.Sprintf(" (transactional id %q)", w.id)
-	}
-	return &nodeapi.Overdue{
-		Reason: reason, TransactionalID: w.id,
-		Message: fmt.Sprintf("%s holds back the last stable offset since offset %d: %s", producer, w.view.Transaction.FirstOffset, cause),
-	}
+	return &nodeapi.Overdue{Reason: reason, TransactionalID: w.id, Message: nodeapi.OverdueMessage(w.view.Transaction, w.id, cause)}
 }

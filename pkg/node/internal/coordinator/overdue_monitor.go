@@ -40,7 +40,7 @@ var (
 type WatchedReplicas interface {
 	Image() *metadata.Image
 	View(selected func(topic string, index int32) bool) nodeapi.Broker
-	// InTransaction returns the views of the replicas that have an open transaction.
+	// InTransaction returns the views of the replicas whose views have a transaction.
 	InTransaction() []nodeapi.Replica
 }
 
@@ -58,7 +58,7 @@ type OverdueOptions struct {
 	Notify func(nodefact.Fact) int64
 }
 
-// OverdueMonitor finds the transactions that should have ended on this broker's replicas. It reports them as facts and in
+// OverdueMonitor finds the transactions that should have ended in the partitions that this broker leads. It reports them as facts and in
 // views, and is a prometheus.Collector of the gauges about transactions. A replica without an open transaction costs one
 // acquisition of its mutex per check.
 type OverdueMonitor struct {
@@ -101,8 +101,8 @@ func (m *OverdueMonitor) check(ctx context.Context) {
 		key := ident.TopicPartition{Topic: view.TopicID, Index: view.Index}
 		w := cmp.Or(m.watched[key], &watchedReplica{})
 		w.observe(now, view)
-		// A follower outside the ISR may only lack the marker.
-		if watched[key] = w; !slices.Contains(view.ISR, m.options.NodeID) {
+		// A follower only measures the age, which it needs if it becomes leader.
+		if watched[key] = w; view.Role != nodeapi.RoleLeader {
 			w.knowledge = knowledge{}
 		} else if w.age(now) >= overdueGrace {
 			old = append(old, w)
@@ -143,23 +143,17 @@ func (m *OverdueMonitor) publish(now ident.Instant, candidates []*watchedReplica
 	slices.SortFunc(candidates, func(a, b *watchedReplica) int {
 		return cmp.Or(cmp.Compare(a.view.Topic, b.view.Topic), cmp.Compare(a.view.Index, b.view.Index))
 	})
-	var followed []nodefact.OverdueTransaction
 	for _, w := range candidates {
 		open, key := *w.view.Transaction, ident.TopicPartition{Topic: w.view.TopicID, Index: w.view.Index}
 		if open.Overdue = w.verdict(now, o.Settings.Transactions().MaxTimeout); open.Overdue == nil {
 			continue
 		}
 		fact := nodefact.OverdueTransaction{TopicID: key.Topic, Index: key.Index, Reason: open.Overdue.Reason, Message: open.Overdue.Message}
-		if w.view.Role != nodeapi.RoleLeader {
-			followed = append(followed, fact)
-			continue
-		}
 		report.led[key], report.facts = open, append(report.facts, fact)
 		if was := before.led[key].Overdue; (was == nil || *was != *open.Overdue) && m.warnings.Allow() {
 			o.Logger.Warn("a transaction is overdue, and read_committed consumers wait for it", "topic", w.view.Topic, "index", key.Index, "reason", fact.Reason, "detail", fact.Message)
 		}
 	}
-	report.facts = append(report.facts, followed...)
 	report.facts = report.facts[:min(len(report.facts), nodefact.MaxOverdueTransactions)]
 	m.report.Store(report)
 	if !slices.Equal(before.facts, report.facts) {

@@ -192,14 +192,13 @@ func TestTransactionIsOverdueWhenItShouldHaveEnded(t *testing.T) {
 			f.down = true
 			f.after(time.Minute, unavailable)
 		},
-		"only in-sync followers report": func(f *overdueFixture) {
-			f.id.Topics, f.replica.Role, f.replica.ISR = nil, nodeapi.RoleFollower, []ident.NodeID{1}
-			f.after(time.Hour, "")
-			f.replica.ISR = []ident.NodeID{0, 1}
-			f.after(2*tick, hanging)
-			if led := f.monitor.report.Load().led; len(led) > 0 {
-				f.t.Errorf("a follower counts %v", led)
+		"a follower only measures the age": func(f *overdueFixture) {
+			f.id.State, f.replica.Role = "PrepareCommit", nodeapi.RoleFollower
+			if f.after(time.Hour, ""); len(f.requests) > 0 {
+				f.t.Errorf("requests %v", f.requests)
 			}
+			f.replica.Role = nodeapi.RoleLeader
+			f.after(tick, delayed)
 		},
 		"the id is quoted and shortened": func(f *overdueFixture) {
 			f.id.Topics, f.id.TransactionalID = nil, "\"\n\xff"+strings.Repeat("\U000e0001", 250)
