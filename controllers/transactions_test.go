@@ -12,6 +12,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -21,7 +22,7 @@ var _ = Describe("Transactions", func() {
 	var (
 		f         *fixture
 		supported = []metadata.SupportedFeature{{Name: metadata.FeatureTransaction, MaxSupportedVersion: 2}}
-		voters    = []int32{1000, 1001, 1002}
+		nodes     = []int32{0, 1, 2, 1000, 1001, 1002}
 	)
 	BeforeEach(func(ctx SpecContext) { f = newFixture(ctx) })
 	enable := func(s *spec) {
@@ -33,14 +34,13 @@ var _ = Describe("Transactions", func() {
 	// runs sets what a node supports. The operator queries a voter again only for another container or spec.
 	runs := func(ctx SpecContext, features []metadata.SupportedFeature, ids ...int32) {
 		for _, id := range ids {
-			port := specs.PortController
-			if id < 1000 {
-				port = specs.PortInternal
-				f.cluster.Commit(&metadata.RegisterBrokerRecord{
-					BrokerID: ident.NodeID(id), BrokerEpoch: 1000, Features: features, LogDirs: []ident.UUID{directoryOf(f.claim(ctx, id))},
-				})
+			if id >= 1000 {
+				f.cluster.SetSupportedFeatures(fmt.Sprintf("%s:%d", specs.Host(f.getSet(ctx), id), specs.PortController), features...)
+				continue
 			}
-			f.cluster.SetSupportedFeatures(fmt.Sprintf("%s:%d", specs.Host(f.getSet(ctx), id), port), features...)
+			f.cluster.Commit(&metadata.RegisterBrokerRecord{
+				BrokerID: ident.NodeID(id), BrokerEpoch: 1000, Features: features, LogDirs: []ident.UUID{directoryOf(f.claim(ctx, id))},
+			})
 		}
 	}
 	status := func(ctx SpecContext) *hwv1alpha1.TransactionsStatus { return f.getSet(ctx).Status.Transactions }
@@ -52,12 +52,23 @@ var _ = Describe("Transactions", func() {
 		Expect(api.Get(ctx, client.ObjectKey{Namespace: f.namespace, Name: "logs-nodes"}, &config)).To(Succeed())
 		return config.Data["node.yaml"]
 	}
-	// startUpgraded starts a cluster at level 0 whose nodes all support level 2.
-	startUpgraded := func(ctx SpecContext) {
+	// startWith starts a cluster at level 0, in which only the given nodes report features.
+	startWith := func(ctx SpecContext, features []metadata.SupportedFeature, ids ...int32) {
 		f.cluster.Commit(&metadata.FeatureLevelRecord{Name: metadata.FeatureMetadataVersion, FeatureLevel: int16(metadata.Pinned)})
 		f.start(ctx, nil)
-		runs(ctx, supported, append([]int32{0, 1, 2}, voters...)...)
+		runs(ctx, features, ids...)
 		Expect(status(ctx)).To(beAt(0))
+	}
+	startUpgraded := func(ctx SpecContext) { startWith(ctx, supported, nodes...) }
+	importFromKafka := func() {
+		f.cluster.Commit(&metadata.TopicRecord{Name: coordinatortopic.Transactions, TopicID: ident.UUID{7}})
+	}
+	awaitEnabled := func(ctx SpecContext) {
+		Eventually(ctx, status).Should(HaveField("Enabled", true))
+		f.settle(ctx)
+	}
+	restarted := corev1.PodStatus{
+		Phase: running.Phase, Conditions: running.Conditions, ContainerStatuses: []corev1.ContainerStatus{{Name: specs.ContainerName, Ready: true, RestartCount: 1}},
 	}
 
 	It("are enabled without a restart, and stay so when the field is removed or the cluster hibernates", func(ctx SpecContext) {
@@ -88,9 +99,7 @@ var _ = Describe("Transactions", func() {
 		Expect(nodeYAML(ctx)).NotTo(ContainSubstring("transactions"))
 
 		runs(ctx, supported, id)
-		f.podStatus(ctx, f.pods(ctx)[podName(id)], corev1.PodStatus{
-			Phase: running.Phase, Conditions: running.Conditions, ContainerStatuses: []corev1.ContainerStatus{{Name: specs.ContainerName, Ready: true, RestartCount: 1}},
-		})
+		f.podStatus(ctx, f.pods(ctx)[podName(id)], restarted)
 		Eventually(ctx, status).Should(beAt(2))
 	}, Entry("a broker", int32(1)), Entry("a voter", int32(1002)))
 
@@ -121,12 +130,44 @@ var _ = Describe("Transactions", func() {
 		Expect(nodeYAML(ctx)).NotTo(ContainSubstring("transactions"))
 	})
 
-	It("are limited from the start in a new cluster", func(ctx SpecContext) {
-		rs := f.set(func(rs *hwv1alpha1.ReplicaSet) { enable(&rs.Spec) })
+	create := func(ctx SpecContext, change func(*spec)) {
+		rs := f.set(func(rs *hwv1alpha1.ReplicaSet) { change(&rs.Spec) })
 		Expect(api.Create(ctx, rs)).To(Succeed())
 		f.eventuallyPods(ctx, specs.Nodes(rs))
+	}
+
+	It("are limited from the start in a new cluster, until its level turns out to be 0", func(ctx SpecContext) {
+		create(ctx, func(s *spec) { enable(s); s.Transactions.Version = nil })
 		Expect(nodeYAML(ctx)).To(ContainSubstring(limits))
+		f.ready(ctx)
+		f.register(ctx, f.getSet(ctx))
+		f.settle(ctx)
+		Expect(status(ctx)).To(BeNil(), "the metadata has no feature levels yet")
+		Expect(nodeYAML(ctx)).To(ContainSubstring(limits))
+
+		f.cluster.Commit(&metadata.FeatureLevelRecord{Name: metadata.FeatureMetadataVersion, FeatureLevel: int16(metadata.Pinned)})
+		Eventually(ctx, nodeYAML).ShouldNot(ContainSubstring("transactions"))
 	})
+
+	It("are not limited while the level is unknown, if the nodes have started without limits", func(ctx SpecContext) {
+		create(ctx, func(*spec) {})
+		f.edit(ctx, enable)
+		f.settle(ctx)
+		Expect(nodeYAML(ctx)).NotTo(ContainSubstring("transactions"))
+	})
+
+	DescribeTable("explain the crash of a new cluster only if it rejects its configuration", func(ctx SpecContext, exitCode int32, remedy string) {
+		create(ctx, enable)
+		f.podStatus(ctx, f.pods(ctx)["logs-1000"], corev1.PodStatus{Phase: corev1.PodRunning, ContainerStatuses: []corev1.ContainerStatus{{
+			Name: specs.ContainerName, RestartCount: 3, State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}},
+			LastTerminationState: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: exitCode}},
+		}}})
+		f.eventuallyProgress(ctx, hwv1alpha1.ReasonPodStalled, remedy)
+		f.edit(ctx, func(s *spec) { s.Transactions = nil })
+		Eventually(ctx, nodeYAML).ShouldNot(ContainSubstring("transactions"))
+	},
+		Entry("an earlier release", int32(2), "set spec.image to a release with transactions, or remove spec.transactions"),
+		Entry("another failure", int32(1), "correct or revert the spec"))
 
 	It("return to the level in the spec after a client has lowered it", func(ctx SpecContext) {
 		startUpgraded(ctx)
@@ -137,17 +178,16 @@ var _ = Describe("Transactions", func() {
 		Eventually(ctx, status).Should(beAt(2))
 	})
 
-	It("stall a rollback at the first voter, before any broker stops", func(ctx SpecContext) {
+	DescribeTable("stall a rollback at the first voter, before any broker stops", func(ctx SpecContext, enableInCluster func()) {
 		startUpgraded(ctx)
-		setLevel(2)
-		Eventually(ctx, status).Should(beAt(2))
-		f.settle(ctx)
+		enableInCluster()
+		awaitEnabled(ctx)
 		replaced := f.replacedSince(ctx)
 		f.edit(ctx, newImage)
 		f.awaitNewPod(ctx, 1001)
 		runs(ctx, nil, 1001)
 		f.startPod(ctx, 1001)
-		f.eventuallyProgress(ctx, hwv1alpha1.ReasonRollStalled, "pod logs-1001 runs a release that does not support the cluster's transaction.version 2")
+		f.eventuallyProgress(ctx, hwv1alpha1.ReasonRollStalled, "pod logs-1001 runs a release that does not support the cluster's transactions")
 		f.eventuallySet(ctx, hwv1alpha1.ConditionStalled, metav1.ConditionTrue, hwv1alpha1.ReasonActionRequired)
 		f.settle(ctx)
 		Expect(replaced()).To(ConsistOf("logs-1001"))
@@ -156,17 +196,30 @@ var _ = Describe("Transactions", func() {
 		f.awaitNewPod(ctx, 1001)
 		runs(ctx, supported, 1001)
 		Expect(f.finishRoll(ctx)).To(Equal([]int32{1001}))
+	}, Entry("at level 2", func() { setLevel(2) }), Entry("at level 0 with Kafka's state topic", importFromKafka))
+
+	It("block a rolling update until the updated voter reports its release", func(ctx SpecContext) {
+		startWith(ctx, supported, 0, 1, 2)
+		setLevel(2)
+		awaitEnabled(ctx)
+		replaced := f.replacedSince(ctx)
+		f.edit(ctx, newImage)
+		f.startPod(ctx, 1001)
+		f.eventuallyProgress(ctx, hwv1alpha1.ReasonRollBlocked, "pod logs-1001 has not reported whether its release supports")
+		f.settle(ctx)
+		Expect(replaced()).To(ConsistOf("logs-1001"))
+
+		runs(ctx, supported, 1001)
+		f.podStatus(ctx, f.pods(ctx)["logs-1001"], restarted)
+		f.startPod(ctx, 1002)
+		f.awaitNewPod(ctx, 0) // Voter 1002 does not respond either, but has the image of 1001.
 	})
 
-	It("stall a rollback at a broker that cannot register", func(ctx SpecContext) {
-		startUpgraded(ctx)
-		setLevel(2)
-		f.edit(ctx, brokersOnly)
-		pod := f.awaitNewPod(ctx, 0)
-		runs(ctx, nil, 0)
-		f.podStatus(ctx, pod, corev1.PodStatus{Phase: corev1.PodRunning, ContainerStatuses: []corev1.ContainerStatus{{
-			Name: specs.ContainerName, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: metav1.Now()}},
-		}}})
-		f.eventuallyProgress(ctx, hwv1alpha1.ReasonRollStalled, "pod logs-0 runs a release that does not support")
+	It("from Kafka do not stall a cluster whose brokers have never supported them", func(ctx SpecContext) {
+		startWith(ctx, nil, 1000, 1001, 1002)
+		importFromKafka()
+		awaitEnabled(ctx)
+		f.edit(ctx, newImage)
+		Expect(f.finishRoll(ctx)).To(HaveLen(len(nodes)))
 	})
 })

@@ -241,13 +241,14 @@ const (
 	ReasonVolumeExpansionRefused = "VolumeExpansionRefused"
 	// ReasonPodsOutdated: some pods run an older revision of the spec; the message describes the rolling update.
 	ReasonPodsOutdated = "PodsOutdated"
-	// ReasonRollBlocked: the next restart would endanger the partition or quorum that the message names.
+	// ReasonRollBlocked: the next restart would endanger the partition or quorum that the message names, or the
+	// release of an updated voter is unknown in a cluster with transactions.
 	ReasonRollBlocked = "RollBlocked"
 	// ReasonRollStalled: a pod with the current spec cannot start, cannot pass a readiness gate or does not support the
-	// cluster's transaction.version, so no other pod is restarted.
+	// cluster's transactions, so no other pod is restarted.
 	ReasonRollStalled = "RollStalled"
 	// ReasonPodStalled: outside a rolling update, a new pod cannot start, or a pod cannot pass a readiness gate or does
-	// not support the cluster's transaction.version.
+	// not support the cluster's transactions.
 	ReasonPodStalled = "PodStalled"
 	// ReasonRollPaused: spec.paused holds back a restart, scale-down, voter change or rebalance.
 	ReasonRollPaused = "RollPaused"

@@ -172,10 +172,11 @@ func advanceOperations(ctx context.Context, api *kube.API, past *history, snap o
 	volumes.ProtectOnlyCopies(ctx, api.Notes, snap, view)
 	support := transactions.ReadSupport(ctx, api.Notes, &past.support, snap)
 	versionErr := transactions.Settle(ctx, api, snap, support, outdated)
+	tooOld, unverified := support.Suspects(snap)
 	rolled, rollErr := rollout.Advance(ctx, api, &past.rollout, rollout.Input{
 		Snapshot: snap, View: view, Disruptions: disruptions,
 		Template: template, Outdated: outdated, Removable: plan.Removable, ConfigCurrent: config.Current,
-		TooOld: support.Below(snap.TransactionVersion()),
+		TooOld: tooOld, Unverified: unverified,
 	})
 	// Replicas move after the rolling update has chosen its next nodes, so that none moves to a broker about to stop.
 	scaled, scaleErr := scaledown.Advance(ctx, api, &past.scaleDown, &past.sizes, scaledown.Input{

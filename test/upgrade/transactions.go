@@ -86,7 +86,7 @@ func (u *upgrade) attemptRollback(ctx context.Context) error {
 	if err := errors.Join(u.awaitSettled(ctx), u.setImage(ctx, &u.old)); err != nil {
 		return err
 	}
-	if err := u.awaitProgressing(ctx, hwv1alpha1.ReasonRollStalled, "does not support the cluster's transaction.version 2"); err != nil {
+	if err := u.awaitProgressing(ctx, hwv1alpha1.ReasonRollStalled, "does not support the cluster's transactions"); err != nil {
 		return err
 	}
 	if err := errors.Join(u.transact(ctx, time.Minute), u.awaitServing(ctx), u.nodesRun(ctx, u.new.version, brokers...)); err != nil {

@@ -38,17 +38,6 @@ func (o *operation) reportStalled(plan roll.Plan) bool {
 	return o.stall(problem, remedy)
 }
 
-// reportTooOld reports a pod that has the current spec and a release that is too old for the cluster. Such a voter becomes
-// ready, but a broker cannot register, so the rolling update must stop before it reaches one.
-func (o *operation) reportTooOld(plan roll.Plan) bool {
-	ids := nodeIDs(plan, func(n roll.Node) bool { return !n.Replace && slices.Contains(o.TooOld, int32(n.ID)) })
-	if len(ids) == 0 {
-		return false
-	}
-	return o.stall(fmt.Sprintf("pod %s runs a release that does not support the cluster's transaction.version %d", o.Snapshot.Pods[ids[0]].Name, o.Snapshot.TransactionVersion()),
-		"set spec.image to a release with transactions, because they cannot be disabled")
-}
-
 // stall reports whether there is a problem.
 func (o *operation) stall(problem, remedy string) bool {
 	switch {
@@ -108,7 +97,8 @@ func (o *operation) failedStart(plan roll.Plan) (problem, remedy string) {
 		case cause == "" && beingPlaced(pod):
 			return fmt.Sprintf("the kubelet does not start pod %s", pod.Name), "check the pod's events, volume and init containers"
 		default:
-			return fmt.Sprintf("pod %s does not start with the current spec (%s)", pod.Name, cmp.Or(cause, "not ready")), "correct or revert the spec"
+			return fmt.Sprintf("pod %s does not start with the current spec (%s)", pod.Name, cmp.Or(cause, "not ready")),
+				cmp.Or(limitsRemedy(o.Snapshot, container), "correct or revert the spec")
 		}
 	}
 	return "", ""

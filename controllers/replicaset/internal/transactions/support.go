@@ -59,10 +59,10 @@ func processOf(pod *corev1.Pod) (p process, running bool) {
 	return p, running || p.ready
 }
 
-// ReadSupport returns what the running nodes support, if the cluster or its spec has a level above 0. Voters do not
-// register, and a broker that lacks support cannot, so it queries each voter and each broker that is not ready.
+// ReadSupport returns what the running nodes support, if the cluster has transactions or its spec requests them. Voters do
+// not register, so it queries them. A broker accepts no connection until it has registered.
 func ReadSupport(ctx context.Context, notes *findings.Log, memory *Memory, snap observed.Snapshot) Support {
-	if snap.Features == nil || max(snap.TransactionVersion(), wantedVersion(snap.RS)) == 0 {
+	if snap.Features == nil || !enabled(snap) && wantedVersion(snap.RS) == 0 {
 		return nil
 	}
 	support, queries := Support{}, map[int32]*query{}
@@ -70,14 +70,14 @@ func ReadSupport(ctx context.Context, notes *findings.Log, memory *Memory, snap 
 	for _, node := range snap.Nodes {
 		switch p, running := processOf(snap.Pods[node.ID]); {
 		case !running:
-		case node.Role.Votes() || !p.ready:
+		case node.Role.Votes():
 			q := memory.queries[node.ID]
 			if q == nil || q.process != p || !q.answered && snap.Now.Sub(q.at) >= findings.BlockedPoll {
 				q = &query{process: p, at: snap.Now}
 				requests.Go(func() { q.send(ctx, snap, node) })
 			}
 			queries[node.ID] = q
-		case snap.State.Image != nil:
+		case p.ready && snap.State.Image != nil:
 			if broker, registered := snap.State.Image.Broker(ident.NodeID(node.ID)); registered && broker.Active() {
 				support[node.ID] = highestVersion(broker.Features)
 			}
@@ -98,9 +98,9 @@ func ReadSupport(ctx context.Context, notes *findings.Log, memory *Memory, snap 
 func (q *query) send(ctx context.Context, snap observed.Snapshot, node specs.Node) {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout+queryRoundTrips*snap.State.RoundTrip)
 	defer cancel()
-	port := specs.PortInternal
-	if observed.ListensAsVoter(snap.Pods[node.ID]) {
-		port = specs.PortController
+	port := specs.PortController
+	if !observed.ListensAsVoter(snap.Pods[node.ID]) { // A broker that is to become a voter has not restarted yet.
+		port = specs.PortInternal
 	}
 	features, err := snap.Features.SupportedFeatures(ctx, observed.Address(snap.RS, node.ID, port))
 	if err != nil {
@@ -117,8 +117,8 @@ func highestVersion(features []metadata.SupportedFeature) int32 {
 	return 0
 }
 
-// Below lists the nodes that are known not to support a level, in ascending order.
-func (s Support) Below(version int32) (ids []int32) {
+// below lists the nodes that are known not to support a level, in ascending order.
+func (s Support) below(version int32) (ids []int32) {
 	for id, highest := range s {
 		if highest < version {
 			ids = append(ids, id)

@@ -60,7 +60,7 @@ func obstacle(snap observed.Snapshot, support Support, want int32) string {
 	if snap.Features == nil {
 		return "the operator's connection to the cluster cannot change feature levels"
 	}
-	if old := support.Below(want); len(old) > 0 {
+	if old := support.below(want); len(old) > 0 {
 		return fmt.Sprintf("nodes %s run a release that does not support it; upgrade spec.image, or remove the field", findings.ListIDs(old))
 	}
 	var unknown []int32

@@ -1,0 +1,47 @@
+package transactions
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+)
+
+func enabled(snap observed.Snapshot) bool {
+	t := snap.Transactions()
+	return t != nil && t.Enabled
+}
+
+// requiredVersion returns the level that every node must support. At level 0, the controller admits any release. A cluster
+// with Kafka's transactions may then still run an earlier one, and needs support only from its first upgraded broker on.
+func requiredVersion(snap observed.Snapshot) int32 {
+	if version := snap.TransactionVersion(); version > 0 || !enabled(snap) {
+		return version
+	}
+	if snap.State.Image != nil {
+		for broker := range snap.State.Image.Brokers() {
+			if highestVersion(broker.Features) > 0 {
+				return 1
+			}
+		}
+	}
+	return 0
+}
+
+// Suspects returns the nodes whose release a rolling update must not spread. tooOld lack support for the cluster's
+// transactions. unverified are voters that do not respond, unless another node with their image shows what it supports.
+func (s Support) Suspects(snap observed.Snapshot) (tooOld, unverified []int32) {
+	required := requiredVersion(snap)
+	if s == nil || required == 0 {
+		return nil, nil
+	}
+	image := func(id int32) string { return snap.Pods[id].Spec.Containers[0].Image }
+	known := slices.Collect(maps.Keys(s))
+	for _, node := range snap.Nodes {
+		sameImage := func(id int32) bool { return image(id) == image(node.ID) }
+		if node.Role.Votes() && observed.IsReady(snap.Pods[node.ID]) && !slices.ContainsFunc(known, sameImage) {
+			unverified = append(unverified, node.ID)
+		}
+	}
+	return s.below(required), unverified
+}
