@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 
+	"k8s.io/utils/ptr"
+
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -26,13 +28,46 @@ func (k *kafka) UpgradeFeature(ctx context.Context, name string, level int16) er
 	if err := k.Requester.UpgradeFeature(ctx, name, level); err != nil {
 		return err
 	}
-	k.rec.step(UpdateFeatures, name, fmt.Sprintf("from %d to %d", before, level))
-	k.rec.assume("the voters and all new pods run a release that supports %s %d", name, level)
-	if before == 0 {
-		k.rec.plan.Warnings = append(k.rec.plan.Warnings, Notice{
-			Object: hwv1alpha1.KindReplicaSet + "/" + k.rec.plan.ReplicaSet, Reason: RollbackPrevented,
-			Message: fmt.Sprintf("%s cannot be lowered again, so the nodes cannot return to a release without it", name),
-		})
-	}
+	k.rec.upgrade(name, int32(before), int32(level))
 	return nil
+}
+
+func (r *recorder) upgrade(name string, from, to int32) {
+	r.step(UpdateFeatures, name, fmt.Sprintf("from %d to %d", from, to))
+	r.assume("the voters and all new pods run a release that supports %s %d", name, to)
+	if from == 0 {
+		r.warnOfRollback(name)
+	}
+}
+
+func (r *recorder) warnOfRollback(name string) {
+	r.plan.Warnings = append(r.plan.Warnings, Notice{
+		Object: hwv1alpha1.KindReplicaSet + "/" + r.plan.ReplicaSet, Reason: RollbackPrevented,
+		Message: fmt.Sprintf("%s cannot be lowered again, so the nodes cannot return to a release without it", name),
+	})
+}
+
+// upgradeWithoutMetadata plans spec.transactions.version from the status, once the reconcilers have come to rest without
+// the metadata. It reports whether it has raised the level. If something else delays that, the plan only warns.
+func (s *simulation) upgradeWithoutMetadata() bool {
+	rs := s.replicaSet()
+	from := ptr.Deref(rs.Status.Transactions, hwv1alpha1.TransactionsStatus{}).Version
+	to := ptr.Deref(ptr.Deref(rs.Spec.Transactions, hwv1alpha1.TransactionsSpec{}).Version, 0)
+	if s.kafka.controller != nil || to <= from {
+		return false
+	}
+	if rs.Status.Transactions == nil {
+		s.rec.assume("%s is 0, because the status does not have it", metadata.FeatureTransaction)
+	}
+	if blocker, _ := replicaSetBlocker(rs); blocker.Reason != hwv1alpha1.ReasonSpecNotApplied || s.lostQuorum() {
+		if from == 0 {
+			s.rec.warnOfRollback(metadata.FeatureTransaction)
+		}
+		return false
+	}
+	s.rec.upgrade(metadata.FeatureTransaction, from, to)
+	raised := rs.DeepCopy()
+	raised.Status.Transactions = &hwv1alpha1.TransactionsStatus{Enabled: true, Version: to}
+	s.api.write(rs, raised)
+	return true
 }

@@ -4,9 +4,15 @@ import (
 	"slices"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
+
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
+
+var rollbackPrevented = []Notice{{
+	Object: "ReplicaSet/logs", Reason: RollbackPrevented, Message: "transaction.version cannot be lowered again, so the nodes cannot return to a release without it",
+}}
 
 func enableTransactions(s *spec) {
 	s.Transactions = &hwv1alpha1.TransactionsSpec{Version: new(int32(2)), MaxTimeout: new(hwv1alpha1.Duration("1h"))}
@@ -35,16 +41,35 @@ func withoutTransactions(t *testing.T) *fixture {
 func TestANewClusterHasTransactions(t *testing.T) {
 	f := newFixture(t, newReplicaSet(2))
 	f.expect(f.plan(f.spec(enableTransactions)), "1 UpdateConfigMap logs-nodes: the nodes' configuration")
-	f.equal(true, slices.Contains(f.plan(f.spec(newImage)).Assumptions, "the new image supports transaction.version 2; otherwise the rolling update stalls"))
+	f.equal(true, slices.Contains(f.plan(f.spec(newImage)).Assumptions, "the new image supports transactions; otherwise the rolling update stalls"))
 }
 
 func TestEnablingTransactionsRestartsNothingAndPreventsARollback(t *testing.T) {
 	f := withoutTransactions(t)
 	plan := f.plan(f.spec(enableTransactions))
 	f.expect(plan, "1 UpdateFeatures transaction.version: from 0 to 2", "2 UpdateConfigMap logs-nodes: the nodes' configuration")
-	f.equal([]Notice{{
-		Object: "ReplicaSet/logs", Reason: RollbackPrevented, Message: "transaction.version cannot be lowered again, so the nodes cannot return to a release without it",
-	}}, plan.Warnings)
+	f.equal(rollbackPrevented, plan.Warnings)
+}
+
+func TestAHibernatedClusterEnablesTransactionsWhenItWakes(t *testing.T) {
+	for name, stored := range map[string]*hwv1alpha1.TransactionsStatus{"at level 0": {}, "hibernated by an earlier operator": nil} {
+		t.Run(name, func(t *testing.T) {
+			f := withoutTransactions(t)
+			config := get[*corev1.ConfigMap](f.last.api.store, "logs-nodes")
+			f.apply(f.spec(func(s *spec) { s.Hibernate = true }))
+			f.last.api.load(config) // The fixture keeps only the objects that the last simulation has read.
+			f.last.replicaSet().Status.Transactions = stored
+			plan := f.plan(f.spec(enableTransactions))
+			f.expect(plan)
+			f.equal(rollbackPrevented, plan.Warnings)
+
+			plan = f.plan(f.spec(func(s *spec) { enableTransactions(s); s.Hibernate = false }))
+			f.expect(plan,
+				"1 AddPod logs-0: broker", "1 AddPod logs-1: broker", "1 AddPod logs-1000: voter", "1 AddPod logs-1001: voter", "1 AddPod logs-1002: voter",
+				"2 UpdateFeatures transaction.version: from 0 to 2", "3 UpdateConfigMap logs-nodes: the nodes' configuration")
+			f.equal(rollbackPrevented, plan.Warnings)
+		})
+	}
 }
 
 func TestTransactionsAreEnabledOnlyAfterOldBrokersAreReplaced(t *testing.T) {

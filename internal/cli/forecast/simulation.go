@@ -79,7 +79,7 @@ func run(ctx context.Context, in Input) (*simulation, error) {
 	}
 	for range MaxRounds {
 		before := s.version()
-		if err := s.round(ctx); err != nil || s.version() == before {
+		if err := s.round(ctx); err != nil || s.version() == before && !s.upgradeWithoutMetadata() {
 			return s, err
 		}
 	}
