@@ -14,9 +14,6 @@ import (
 	"github.com/highwater-io/highwater/internal/cli/session"
 )
 
-// requestRetries is low, so that an unavailable coordinator or leader leaves time to report on the others.
-const requestRetries = 3
-
 // Command returns the groups command.
 func Command(s *session.Session) *cobra.Command {
 	var format session.Format
@@ -30,7 +27,7 @@ The exit code is 4 if the report is incomplete because a coordinator or a partit
 		Example: fmt.Sprintf("  %[1]s groups\n  %[1]s groups billing -o json", s.Program),
 		Args:    cobra.MaximumNArgs(1),
 		ValidArgsFunction: session.FirstArg(s.Complete(func(ctx context.Context) (names []string, err error) {
-			err = withClient(ctx, s, func(_ *session.Cluster, client *kgo.Client) error {
+			err = s.WithKafka(ctx, func(_ *session.Cluster, client *kgo.Client) error {
 				listed, err := kadm.NewClient(client).ListGroups(ctx)
 				names = listed.Groups()
 				return err
@@ -40,25 +37,11 @@ The exit code is 4 if the report is incomplete because a coordinator or a partit
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, cancel := s.WithTimeout(cmd.Context())
 			defer cancel()
-			return withClient(ctx, s, func(c *session.Cluster, client *kgo.Client) error { return run(ctx, s, c, client, args, format) })
+			return s.WithKafka(ctx, func(c *session.Cluster, client *kgo.Client) error { return run(ctx, s, c, client, args, format) })
 		},
 	}
 	format.AddFlag(cmd)
 	return s.BindClient(cmd)
-}
-
-func withClient(ctx context.Context, s *session.Session, use func(*session.Cluster, *kgo.Client) error) error {
-	cluster, err := s.Connect(ctx, "")
-	if err != nil {
-		return err
-	}
-	defer cluster.Close()
-	client, err := cluster.Kafka(ctx, kgo.RequestRetries(requestRetries))
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	return use(cluster, client)
 }
 
 // run reports on the group in names, or on all groups if names is empty.

@@ -19,6 +19,24 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 )
 
+// fewRetries leaves time to report on the others if a coordinator or a leader is unavailable.
+const fewRetries = 3
+
+// WithKafka calls use with the cluster and a client that retries only briefly, and then closes both. ctx bounds only connecting.
+func (s *Session) WithKafka(ctx context.Context, use func(*Cluster, *kgo.Client) error) error {
+	c, err := s.Connect(ctx, "")
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	client, err := c.Kafka(ctx, kgo.RequestRetries(fewRetries))
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	return use(c, client)
+}
+
 // Kafka returns a client of the listener and the principal that the flags of BindClient select; wrap it with
 // kadm.NewClient for admin requests. It fails with the cause if no broker responds or accepts the credentials, instead
 // of retrying until ctx ends. ctx bounds only this check. It is not safe for concurrent use.

@@ -60,7 +60,7 @@ With ACLs, the principal needs Alter on the cluster, and Describe on the topic a
 	}
 	cmd.Flags().BoolVarP(&o.yes, "yes", "y", false, "abort without asking for confirmation")
 	cmd.Flags().BoolVar(&o.dryRun, "dry-run", false, "check and print the transaction, and change nothing")
-	cmd.Flags().BoolVar(&o.force, "force", false, "abort even if the producer's latest transaction committed, which may hide committed records")
+	cmd.Flags().BoolVar(&o.force, "force", false, "abort even if the producer's latest transaction committed or is still open, which may hide committed records")
 	o.format.AddFlag(cmd)
 	return s.BindClient(cmd)
 }
@@ -68,20 +68,18 @@ With ACLs, the principal needs Alter on the cluster, and Describe on the topic a
 func (o abortOptions) run(ctx context.Context, s *session.Session, key partitionstate.Key) error {
 	reading, cancel := s.WithTimeout(ctx)
 	defer cancel()
-	c, err := s.Connect(reading, "")
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	client, err := c.Kafka(reading, kgo.RequestRetries(requestRetries))
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	shown, err := o.abortable(reading, c, kadm.NewClient(client), key)
-	if err != nil {
-		return err
-	}
+	return s.WithKafka(reading, func(c *session.Cluster, client *kgo.Client) error {
+		shown, err := o.abortable(reading, c, kadm.NewClient(client), key)
+		if err != nil {
+			return err
+		}
+		return o.confirmAndAbort(ctx, s, c, client, shown)
+	})
+}
+
+// confirmAndAbort starts its own timeout after the prompt.
+func (o abortOptions) confirmAndAbort(ctx context.Context, s *session.Session, c *session.Cluster, client *kgo.Client, shown Blocked) error {
+	key := shown.Key
 	if o.format == "" || o.dryRun {
 		if err := o.format.Print(s.Out, AbortReport{Blocked: shown}, func(w io.Writer) { renderBlocked(w, shown) }); err != nil || o.dryRun {
 			return err
@@ -187,10 +185,17 @@ func obstacle(b Blocked, known []Transaction, problems []string, force bool) str
 	case !b.hangs():
 		return fmt.Sprintf("its leader reports %s, so a coordinator may still commit it", b.Overdue.Reason)
 	}
-	committed := func(t Transaction) bool { return t.ProducerID == b.ProducerID && strings.HasSuffix(t.State, "Commit") }
-	if i := slices.IndexFunc(known, committed); i >= 0 && !force {
-		return fmt.Sprintf("the latest transaction of transactional id %q committed. If this partition lost its marker, an abort hides "+
-			"committed records. Save them with consume --isolation-level read_uncommitted, and then pass --force", known[i].ID)
+	for _, t := range known {
+		switch {
+		case force || t.ProducerID != b.ProducerID:
+		case strings.HasSuffix(t.State, "Commit"):
+			return fmt.Sprintf("the latest transaction of transactional id %q committed. If this partition lost its marker, an abort hides "+
+				"committed records. Save them with consume --isolation-level read_uncommitted, and then pass --force", t.ID)
+		case slices.Contains(unfinished, t.State) && (t.ProducerEpoch == nil || *t.ProducerEpoch <= b.ProducerEpoch):
+			// A marker names only the producer and its epoch, so it would also end what that epoch writes after this check.
+			return fmt.Sprintf("transactional id %q has a transaction in other partitions, and could write to this one before the marker arrives. "+
+				"Stop its producer, and then wait for that transaction to end or pass --force", t.ID)
+		}
 	}
 	return ""
 }

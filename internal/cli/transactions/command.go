@@ -1,22 +1,16 @@
 package transactions
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
 )
-
-// requestRetries is low, so that an unavailable coordinator leaves time to report on the others.
-const requestRetries = 3
 
 // Command returns the transactions command.
 func Command(s *session.Session) *cobra.Command {
@@ -29,22 +23,6 @@ func Command(s *session.Session) *cobra.Command {
 	}
 	cmd.AddCommand(listCommand(s), describeCommand(s), hangingCommand(s), abortCommand(s))
 	return cmd
-}
-
-func withAdmin(ctx context.Context, s *session.Session, use func(context.Context, *session.Cluster, *kadm.Client) error) error {
-	ctx, cancel := s.WithTimeout(ctx)
-	defer cancel()
-	c, err := s.Connect(ctx, "")
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	client, err := c.Kafka(ctx, kgo.RequestRetries(requestRetries))
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	return use(ctx, c, kadm.NewClient(client))
 }
 
 // explainDenial names the missing ACL if a coordinator refused to describe an id.

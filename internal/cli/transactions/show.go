@@ -1,7 +1,6 @@
 package transactions
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"maps"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/highwater-io/highwater/internal/cli/session"
 )
@@ -38,8 +38,10 @@ The exit code is 4 if the list is incomplete because a coordinator is unavailabl
 			if all {
 				states = nil
 			}
-			return withAdmin(cmd.Context(), s, func(ctx context.Context, c *session.Cluster, admin *kadm.Client) error {
-				listed, problems, err := list(ctx, admin, nil, states)
+			ctx, cancel := s.WithTimeout(cmd.Context())
+			defer cancel()
+			return s.WithKafka(ctx, func(c *session.Cluster, client *kgo.Client) error {
+				listed, problems, err := list(ctx, kadm.NewClient(client), nil, states)
 				if err != nil {
 					return err
 				}
@@ -67,8 +69,10 @@ func describeCommand(s *session.Session) *cobra.Command {
 			if args[0] == "" {
 				return session.Usagef("the transactional id is empty; to list the ids, run: %s", s.Suggest("transactions", "list", "--all"))
 			}
-			return withAdmin(cmd.Context(), s, func(ctx context.Context, c *session.Cluster, admin *kadm.Client) error {
-				t, err := describe(ctx, admin, args[0])
+			ctx, cancel := s.WithTimeout(cmd.Context())
+			defer cancel()
+			return s.WithKafka(ctx, func(c *session.Cluster, client *kgo.Client) error {
+				t, err := describe(ctx, kadm.NewClient(client), args[0])
 				if err != nil {
 					return explainDenial(err, c, args[0])
 				} else if t == nil {

@@ -44,7 +44,7 @@ Partitions:         audit:1 orders:0,2
 func TestOnlyAHangingTransactionThatNoCoordinatorHasIsAborted(t *testing.T) {
 	const hanging = hwv1alpha1.ReasonTransactionHanging
 	has := func(producer int64, state string, index int32) []Transaction {
-		return []Transaction{{ID: "pay", ProducerID: producer, State: state, Partitions: map[string][]int32{"orders": {index}}}}
+		return []Transaction{{ID: "pay", ProducerID: producer, ProducerEpoch: new(int16(0)), State: state, Partitions: map[string][]int32{"orders": {index}}}}
 	}
 	for _, c := range []struct {
 		reason   string
@@ -54,7 +54,10 @@ func TestOnlyAHangingTransactionThatNoCoordinatorHasIsAborted(t *testing.T) {
 		want     string
 	}{
 		{reason: hanging},
-		{reason: hanging, known: has(7, "Ongoing", 2)},
+		{reason: hanging, known: has(7, "Ongoing", 2), want: "Stop its producer"},
+		{reason: hanging, known: has(7, "Ongoing", 2), force: true},
+		{reason: hanging, known: []Transaction{{ProducerID: 7, ProducerEpoch: new(int16(1)), State: "Ongoing"}}},
+		{reason: hanging, known: has(7, "CompleteAbort", 2)},
 		{reason: hanging, known: has(8, "Ongoing", 1)},
 		{reason: hanging, known: has(7, "Ongoing", 1), want: "still has it open"},
 		{reason: hanging, known: has(7, "PrepareCommit", 1), want: "is committing it"},
