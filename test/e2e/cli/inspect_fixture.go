@@ -47,8 +47,6 @@ func newInspection() *inspection {
 		fw.Must(c.Kubectl(ctx, "-n", c.Namespace, "create", "rolebinding", "view", "--clusterrole=highwater-cli-view", "--user="+viewer, "--user="+oncall))
 		fw.Must(c.Kubectl(ctx, "-n", c.Namespace, "create", "rolebinding", "connect", "--clusterrole=highwater-cli-connect", "--user="+oncall))
 		Eventually(ctx, f.run).WithArguments("status").Should(HaveField("Code", session.ExitOK))
-		// On a slow machine, broker 0 may have been unavailable when the partition was created.
-		Eventually(ctx, f.Partition).WithArguments(fw.Topic).Should(HaveField("Status.Leader", HaveValue(BeZero())))
 	})
 	return f
 }

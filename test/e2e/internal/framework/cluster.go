@@ -3,12 +3,16 @@ package framework
 import (
 	"cmp"
 	"context"
+	"encoding/json"
+	"strings"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/test/devcluster"
 	"github.com/highwater-io/highwater/test/e2e/cluster"
 )
@@ -62,12 +66,29 @@ func NewCluster(setup Setup) *Cluster {
 		}
 		DeferCleanup(c.dumpOnFailure) // covers failures in a spec's own cleanup
 		if setup.Manifests != "" {
+			c.startReplicaSet(ctx, setup.Manifests)
 			c.Apply(ctx, setup.Manifests)
 			Eventually(ctx, c.Healthy).Within(Seconds(180)).Should(Succeed())
 		}
 	})
 	JustAfterEach(c.dumpOnFailure)
 	return c
+}
+
+// startReplicaSet applies only the ReplicaSet of the manifests, and waits until it is ready. The controller creates a
+// partition as soon as its brokers have registered, and leaves those that are still fenced out of the ISR. The first leader
+// and the history of a Partition that is applied with its ReplicaSet therefore vary.
+func (c *Cluster) startReplicaSet(ctx context.Context, path string) {
+	GinkgoHelper()
+	all := Must(c.Kubectl(ctx, "-n", c.Namespace, "create", "--dry-run=client", "-f", Path(cmp.Or(Flags.samples, path)), "-o", "json"))
+	for objects := json.NewDecoder(strings.NewReader(all)); objects.More(); {
+		var object unstructured.Unstructured
+		Expect(objects.Decode(&object)).To(Succeed())
+		if object.GetKind() == hwv1alpha1.KindReplicaSet {
+			Must(c.KubectlWithInput(ctx, string(Must(object.MarshalJSON())), "-n", c.Namespace, "apply", "--server-side", "-f", "-"))
+		}
+	}
+	Eventually(ctx, c.ReplicaSet).Within(Seconds(180)).Should(HaveTrue(hwv1alpha1.ReplicaSetReady))
 }
 
 // Apply applies manifests from the repository to the namespace.
