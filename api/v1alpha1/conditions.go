@@ -155,7 +155,7 @@ const (
 	ReasonCompactionOverdue = "CompactionOverdue"
 	// ReasonTombstonesHeld: expired tombstones are kept because a replica outside the ISR has not fetched them.
 	ReasonTombstonesHeld = "TombstonesHeld"
-	// ReasonNoOverdueTransaction: the leader no longer reports an overdue transaction.
+	// ReasonNoOverdueTransaction: the leader no longer has the overdue transaction.
 	ReasonNoOverdueTransaction = "NoOverdueTransaction"
 	// ReasonTransactionHanging: no coordinator has the transaction open for the partition, so it lasts until it is aborted.
 	ReasonTransactionHanging = "TransactionHanging"
