@@ -47,9 +47,6 @@ type consumerMember struct {
 	metadata record.MemberValue
 	current  record.CurrentAssignmentValue
 	target   partitions
-	// since holds, for each partition of held, the epoch from which the member has held it without interruption (KIP-1251). It
-	// is not stored. nil stands for the current epoch.
-	since []int32
 	// subscription backs metadata.Topics while the member is in a group.
 	subscription *subscription
 	// joined is the group epoch that added the member. Until it reaches that epoch it has no partitions and cannot commit,

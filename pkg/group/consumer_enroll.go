@@ -46,7 +46,7 @@ func (s *Shard) enroll(g *group, client Client, id string, previous *consumerMem
 	}
 	if restarted {
 		s.eraseMember(g, m.id)
-		m.id, m.step, m.since = id, ident.Never, nil
+		m.id, m.step = id, ident.Never
 		m.current = record.CurrentAssignmentValue{Assigned: m.current.Assigned}
 	}
 	m.metadata = metadata

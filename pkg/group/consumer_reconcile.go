@@ -31,9 +31,6 @@ func (s *Shard) reconcile(g *group, m *consumerMember, owned ownership) {
 	next := record.CurrentAssignmentValue{Epoch: c.assignmentEpoch, PreviousEpoch: m.current.Epoch, Assigned: kept}
 	if owned.mayInclude(lost) {
 		next.State, next.Revoking, next.Epoch = record.Unrevoked, lost, m.current.Epoch
-		if m.current.State == record.Unrevoked {
-			next.Epoch++ // a delayed acknowledgement of the first revocation must not count for this one
-		}
 	} else {
 		var blocked partitions
 		next.Assigned, blocked = m.target.split(func(p ident.TopicPartition) bool { return c.obtainable(m, p) })
@@ -56,35 +53,43 @@ func (c *consumerGroup) obtainable(m *consumerMember, p ident.TopicPartition) bo
 	return owner == nil || owner == m
 }
 
-// heldSince returns a function that reports the epoch since which the member has held a partition, or 0 if it does not hold it.
-// Later changes to the member do not affect the function.
-func (m *consumerMember) heldSince() func(ident.TopicPartition) int32 {
-	held, since, current := m.held(), m.since, m.current.Epoch
-	return func(p ident.TopicPartition) int32 {
-		i, found := slices.BinarySearchFunc(held, p, ident.TopicPartition.Compare)
-		switch {
-		case !found:
-			return 0
-		case since == nil:
-			return current
-		}
-		return since[i]
+// heldSince returns the epoch since which the member has held a partition, or 0 if it does not hold it. Where a record has no such
+// epochs, the member's current one is the earliest that is certain.
+func (m *consumerMember) heldSince(p ident.TopicPartition) int32 {
+	list, since := m.current.Assigned, m.current.AssignedSince
+	if !partitions(list).has(p) {
+		list, since = m.current.Revoking, m.current.RevokingSince
 	}
+	i, found := slices.BinarySearchFunc(list, p, ident.TopicPartition.Compare)
+	switch {
+	case !found:
+		return 0
+	case since == nil:
+		return m.current.Epoch
+	}
+	return since[i]
+}
+
+// datePartitions returns heldSince for each partition of the member's next assignment, which has the given epoch.
+func (m *consumerMember) datePartitions(list partitions, epoch int32) []int32 {
+	if len(list) == 0 {
+		return nil
+	}
+	since := make([]int32, len(list))
+	for i, p := range list {
+		if since[i] = m.heldSince(p); since[i] <= 0 {
+			since[i] = max(epoch, 0)
+		}
+	}
+	return since
 }
 
 // setCurrent replaces a member's current assignment, and times a revocation.
 func (s *Shard) setCurrent(g *group, m *consumerMember, next record.CurrentAssignmentValue) {
 	g.consumer.disown(m)
-	heldSince := m.heldSince()
 	next.Assigned, next.Revoking = slices.Clone(next.Assigned), slices.Clone(next.Revoking) // without spare capacity
+	next.AssignedSince, next.RevokingSince = m.datePartitions(next.Assigned, next.Epoch), m.datePartitions(next.Revoking, next.Epoch)
 	m.current, m.step = next, ident.Never
-	held := m.held()
-	m.since = make([]int32, len(held))
-	for i, p := range held {
-		if m.since[i] = heldSince(p); m.since[i] <= 0 {
-			m.since[i] = next.Epoch
-		}
-	}
 	g.consumer.own(m)
 	s.storeCurrent(g, m)
 	if next.State == record.Unrevoked && next.Epoch != staticLeaveEpoch {

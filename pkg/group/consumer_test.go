@@ -56,10 +56,51 @@ func TestCommitInAnEarlierEpochNeedsUninterruptedOwnership(t *testing.T) {
 	h.consumer("c").heartbeat("epoch 4:")
 	a.heartbeat("epoch 3: orders[0 1]")
 	commit(3, 0, 2).ok()
-	h.failover() // the next coordinator knows only the current epoch
-	commit(2, 0).expect(kerr.StaleMemberEpoch)
+	h.failover()
+	commit(1, 0).ok()
+	commit(2, 2).expect(kerr.StaleMemberEpoch)
 	a.heartbeat("epoch 4: orders[0 1]")
-	commit(3, 0).ok()
+	commit(1, 0).ok()
+
+	// Earlier releases and Kafka 4.1 store only the current epoch.
+	g := h.shard.groups[testGroup]
+	member := g.consumer.members["a"]
+	member.current.AssignedSince = nil
+	h.shard.storeCurrent(g, member)
+	h.shard.settle(g)
+	h.drain()
+	h.failover()
+	commit(3, 0).expect(kerr.StaleMemberEpoch)
+	commit(4, 0).ok()
+}
+
+func TestMemberKeepsItsEpochThroughConsecutiveRevocations(t *testing.T) {
+	h := newHarness(t)
+	a := h.consumer("a")
+	a.heartbeat("epoch 1: orders[0 1 2 3]")
+	h.consumer("b").heartbeat("epoch 2:")
+	a.heartbeat("epoch 1: orders[0 1]")
+	h.consumer("c").heartbeat("epoch 3:")
+	h.consumer("d").heartbeat("epoch 4:")
+	firstAcknowledgement := *a
+	a.heartbeat("epoch 1: orders[0]")
+	firstAcknowledgement.heartbeat("epoch 1: orders[0]") // a delayed copy does not release partition 1
+	a.heartbeat("epoch 4: orders[0]")
+}
+
+func TestDescribedMemberOwnsWhatItHasYetToRevoke(t *testing.T) {
+	h := newHarness(t)
+	a, b := h.consumer("a"), h.consumer("b")
+	a.heartbeat("epoch 1: orders[0 1 2 3]")
+	b.heartbeat("epoch 2:")
+	a.heartbeat("epoch 1: orders[0 1]")
+	member := h.shard.DescribeConsumerGroup(testGroup).Members[0]
+	expectEqual(t, "assignment", fmt.Sprint(member.Assignment.TopicPartitions[0].Partitions), "[0 1 2 3]")
+	expectEqual(t, "target", fmt.Sprint(member.TargetAssignment.TopicPartitions[0].Partitions), "[0 1]")
+
+	a.send(withEpoch(leaveEpoch)).ok()
+	b.send(withEpoch(leaveEpoch)).ok()
+	expectEqual(t, "assignment epoch of the empty group", h.shard.DescribeConsumerGroup(testGroup).AssignmentEpoch, 4)
 }
 
 func TestSteadyHeartbeatWritesNothingAndOmitsTheAssignment(t *testing.T) {

@@ -129,12 +129,15 @@ func (s *Shard) DescribeConsumerGroup(id string) kmsg.ConsumerGroupDescribeRespo
 	}
 	c := g.consumer
 	d.State, d.Epoch, d.AssignmentEpoch, d.AssignorName = c.state(), c.epoch, c.assignmentEpoch, c.assignor()
+	if len(c.members) == 0 {
+		d.AssignmentEpoch = c.epoch // no assignment is pending
+	}
 	for _, m := range c.sorted() {
 		v := &m.metadata
 		member := kmsg.ConsumerGroupDescribeResponseGroupMember{
 			MemberID: m.id, InstanceID: v.InstanceID, RackID: v.RackID, MemberEpoch: m.current.Epoch, ClientID: v.ClientID, ClientHost: v.ClientHost,
 			SubscribedTopics: v.Topics, SubscribedTopicRegex: kmsg.StringPtr(v.Regex),
-			Assignment: s.describePartitions(m.current.Assigned), TargetAssignment: s.describePartitions(m.target),
+			Assignment: s.describePartitions(m.held()), TargetAssignment: s.describePartitions(m.target),
 		}
 		if !m.classic() {
 			member.MemberType = 1 // KIP-1099

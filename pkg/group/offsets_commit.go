@@ -141,9 +141,8 @@ func (c *consumerGroup) authorizeCommit(req *kmsg.OffsetCommitRequest, commits [
 // keptSince reports whether the member has held all partitions of a commit ever since an epoch. Such a commit has merely
 // crossed a heartbeat, and cannot overwrite another owner's offset.
 func (m *consumerMember) keptSince(epoch int32, commits []commit) bool {
-	heldSince := m.heldSince()
 	return !slices.ContainsFunc(commits, func(c commit) bool {
-		since := heldSince(ident.TopicPartition{Topic: c.value.topicID, Index: c.partition})
+		since := m.heldSince(ident.TopicPartition{Topic: c.value.topicID, Index: c.partition})
 		return since <= 0 || since > epoch
 	})
 }

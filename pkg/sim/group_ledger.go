@@ -141,7 +141,7 @@ func (s *groupSim) heldSince(v *kbin.Reader, previous map[groupPartition]int32, 
 				p := groupPartition{topic.Name, v.Int32()}
 				held[p] = cmp.Or(previous[p], epoch)
 			}
-			v.Uvarint() // no tagged fields
+			kmsg.SkipTags(v)
 		}
 	}
 	return held

@@ -193,10 +193,6 @@ func format(ctx context.Context, dir string, clusterID string, p ports, level in
 // Kafka retries, and no file is involved.
 var earlyRegistration = regexp.MustCompile(`(?m)^.*apiKey=CONTROLLER_REGISTRATION.*\n.*NotControllerException.*\n(\t.*\n|Caused by: .*NotControllerException.*\n)*`)
 
-// noAssignmentEpochs is the error that Kafka 4.4 logs for a member's record in the format of Kafka 4.1, which is also ours. Kafka
-// then uses the member's epoch.
-var noAssignmentEpochs = regexp.MustCompile(`(?m)^.*Size of assignment epochs 0 is not equal to partitions.*\n`)
-
 // crashRecovery matches what Kafka logs after our node was killed. A small active segment has no index file yet, and Kafka's
 // coordinators stop loading when it registers again.
 var crashRecovery = regexp.MustCompile(`Could not find offset index file|Stopped loading records from \S+ because the partition is not online`)
@@ -208,7 +204,7 @@ func complaints(dir string, crashed bool) ([]string, error) {
 		return nil, err
 	}
 	var found []string
-	for line := range strings.Lines(noAssignmentEpochs.ReplaceAllString(earlyRegistration.ReplaceAllString(string(raw), ""), "")) {
+	for line := range strings.Lines(earlyRegistration.ReplaceAllString(string(raw), "")) {
 		if crashed && crashRecovery.MatchString(line) {
 			continue
 		}

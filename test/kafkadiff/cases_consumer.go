@@ -196,6 +196,7 @@ func regexSubscription(s *session) {
 	a.regex = new(s.name("orders-.."))
 	a.join("regex")
 	a.waitForPartitions(3)
+	s.names.epochShift += s.server.regexEpochs
 	s.describeConsumers("regex matches whole names", group)
 	s.check("topic that a regex matches", deleteOffsets(group, one(t, 0)))
 	s.topic("orders-jp", 4)

@@ -28,6 +28,8 @@ type server struct {
 	versions           versionTable
 	// epochShift is by how much the epochs of a new consumer group exceed Highwater's.
 	epochShift int64
+	// regexEpochs is how many more epochs a group takes to resolve its first regex.
+	regexEpochs int64
 	// verifying is held by requests that may have the broker verify a transaction; see isolate.
 	verifying sync.RWMutex
 }
@@ -120,7 +122,7 @@ super.users=User:ANONYMOUS
 
 func startKafka(ctx context.Context, addresses *nodes.Addresses, dir string, secured bool) (s *server, err error) {
 	n := &kafkacluster.Node{Dir: filepath.Join(dir, "kafka"), Env: []string{"KAFKA_HEAP=768m"}}
-	s = &server{name: "Kafka", log: n.Log(), epochShift: 1}
+	s = &server{name: "Kafka", log: n.Log(), epochShift: 1, regexEpochs: 1}
 	if s.client, err = addresses.Free(); err != nil {
 		return nil, err
 	}

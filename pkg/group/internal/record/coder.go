@@ -91,14 +91,51 @@ func appendPartitions(b []byte, sorted []ident.TopicPartition) []byte {
 }
 
 func readPartitions(r *kbin.Reader) []ident.TopicPartition {
-	var list []ident.TopicPartition
-	for n := r.CompactArrayLen(); n > 0 && r.Ok(); n-- {
-		topic := r.Uuid()
-		for _, index := range readArray(r, (*kbin.Reader).Int32) {
-			list = append(list, ident.TopicPartition{Topic: topic, Index: index})
+	list, _ := readHeld(r)
+	return list
+}
+
+// appendHeld is appendPartitions with an epoch for each partition, in a tagged field of its topic. Without epochs, the field is
+// null: Kafka 4.4 logs an error if it is absent.
+func appendHeld(b []byte, sorted []ident.TopicPartition, epochs []int32) []byte {
+	return appendArray(b, ByTopic(sorted), func(b []byte, t TopicPartitions) []byte {
+		field := kbin.AppendCompactNullableArrayLen(nil, 0, true)
+		if n := len(t.Partitions); epochs != nil {
+			field, epochs = appendArray(nil, epochs[:n], kbin.AppendInt32), epochs[n:]
 		}
-		readTags(r, nil)
+		return appendTag(appendArray(kbin.AppendUuid(b, t.Topic), t.Partitions, kbin.AppendInt32), field)
+	})
+}
+
+// readHeld returns the partitions sorted and without spare capacity. epochs is nil unless every partition has one.
+func readHeld(r *kbin.Reader) (sorted []ident.TopicPartition, epochs []int32) {
+	type held struct {
+		ident.TopicPartition
+		epoch int32
 	}
-	slices.SortFunc(list, ident.TopicPartition.Compare)
-	return slices.Clone(list) // without spare capacity
+	var list []held
+	dated := true
+	for n := r.CompactArrayLen(); n > 0 && r.Ok(); n-- {
+		topic, indexes := r.Uuid(), readArray(r, (*kbin.Reader).Int32)
+		var field []int32
+		readTags(r, func(r *kbin.Reader) { field = readArray(r, (*kbin.Reader).Int32) })
+		if len(field) != len(indexes) {
+			dated, field = false, make([]int32, len(indexes))
+		}
+		for i, index := range indexes {
+			list = append(list, held{ident.TopicPartition{Topic: topic, Index: index}, field[i]})
+		}
+	}
+	if len(list) == 0 {
+		return nil, nil
+	}
+	slices.SortStableFunc(list, func(a, b held) int { return a.Compare(b.TopicPartition) })
+	sorted, epochs = make([]ident.TopicPartition, len(list)), make([]int32, len(list))
+	for i, h := range list {
+		sorted[i], epochs[i] = h.TopicPartition, h.epoch
+	}
+	if !dated {
+		epochs = nil
+	}
+	return sorted, epochs
 }

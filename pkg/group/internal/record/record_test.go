@@ -8,7 +8,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// The expected bytes were written by the message classes of Apache Kafka 4.1.2.
+// The expected bytes were written by the message classes of Apache Kafka 4.1.2, and 4.4.0 for assignment epochs.
 
 func TestKeysHaveKafkasBytes(t *testing.T) {
 	for want, key := range map[string]Key{
@@ -47,8 +47,12 @@ var (
 		"00000301000000000000000000000000000000030000000000000002000200000000000000000000000000000002000000010000": &TargetAssignmentValue{
 			Partitions: []ident.TopicPartition{{Topic: first, Index: 0}, {Topic: first, Index: 2}, {Topic: second, Index: 1}},
 		},
-		"00000000000400000003010201000000000000000000000000000000020000000000020200000000000000000000000000000002000000010000": &CurrentAssignmentValue{
+		"000000000004000000030102010000000000000000000000000000000200000000010005020000000202020000000000000000000000000000000200000001010005020000000300": &CurrentAssignmentValue{
 			Epoch: 4, PreviousEpoch: 3, State: Unrevoked, Assigned: []ident.TopicPartition{{Topic: first}}, Revoking: []ident.TopicPartition{{Topic: second, Index: 1}},
+			AssignedSince: []int32{2}, RevokingSince: []int32{3},
+		},
+		"000000000004000000030002010000000000000000000000000000000200000000010001000100": &CurrentAssignmentValue{
+			Epoch: 4, PreviousEpoch: 3, Assigned: []ident.TopicPartition{{Topic: first}},
 		},
 		"0000020374310000000000000007000000000000000900": &RegexValue{Topics: []string{"t1"}, Version: 7, TimestampMillis: 9},
 	}
@@ -70,6 +74,29 @@ func TestValuesHaveKafkasBytes(t *testing.T) {
 			if Decode(encoded[:n], decoded) == nil {
 				t.Errorf("%T: accepted the first %d of %d bytes", value, n, len(encoded))
 			}
+		}
+	}
+}
+
+func TestCurrentAssignmentsOfKafkaAreDecoded(t *testing.T) {
+	assigned, revoking := []ident.TopicPartition{{Topic: first}}, []ident.TopicPartition{{Topic: second, Index: 1}}
+	for name, c := range map[string]struct {
+		encoded string
+		want    CurrentAssignmentValue
+	}{
+		"Kafka 4.1 has no epochs": {
+			"00000000000400000003010201000000000000000000000000000000020000000000020200000000000000000000000000000002000000010000",
+			CurrentAssignmentValue{Epoch: 4, PreviousEpoch: 3, State: Unrevoked, Assigned: assigned, Revoking: revoking},
+		},
+		"epochs are sorted with their partitions": {
+			"000000000004000000030003020000000000000000000000000000000200000001010005020000000301000000000000000000000000000000020000000001000502000000020100",
+			CurrentAssignmentValue{Epoch: 4, PreviousEpoch: 3, Assigned: append(assigned, revoking...), AssignedSince: []int32{2, 3}},
+		},
+	} {
+		encoded, _ := hex.DecodeString(c.encoded)
+		var got CurrentAssignmentValue
+		if err := Decode(encoded, &got); err != nil || !reflect.DeepEqual(got, c.want) {
+			t.Errorf("%s: decoded %+v, %v", name, got, err)
 		}
 	}
 }

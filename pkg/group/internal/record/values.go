@@ -139,17 +139,20 @@ type CurrentAssignmentValue struct {
 	Epoch, PreviousEpoch int32
 	State                MemberState
 	Assigned, Revoking   []ident.TopicPartition // sorted
+	// AssignedSince and RevokingSince hold, for each of those partitions, the epoch from which the member has held it without
+	// interruption (KIP-1251). They are nil if that is unknown, as in the records of Kafka 4.1.
+	AssignedSince, RevokingSince []int32
 }
 
 func (v *CurrentAssignmentValue) appendTo(b []byte) []byte {
 	b = kbin.AppendInt8(kbin.AppendInt32(kbin.AppendInt32(b, v.Epoch), v.PreviousEpoch), int8(v.State))
-	return appendNoTags(appendPartitions(appendPartitions(b, v.Assigned), v.Revoking))
+	return appendNoTags(appendHeld(appendHeld(b, v.Assigned, v.AssignedSince), v.Revoking, v.RevokingSince))
 }
 
 func (v *CurrentAssignmentValue) readFrom(r *kbin.Reader) {
-	*v = CurrentAssignmentValue{
-		Epoch: r.Int32(), PreviousEpoch: r.Int32(), State: MemberState(r.Int8()), Assigned: readPartitions(r), Revoking: readPartitions(r),
-	}
+	v.Epoch, v.PreviousEpoch, v.State = r.Int32(), r.Int32(), MemberState(r.Int8())
+	v.Assigned, v.AssignedSince = readHeld(r)
+	v.Revoking, v.RevokingSince = readHeld(r)
 	readTags(r, nil)
 }
 
