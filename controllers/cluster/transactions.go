@@ -66,7 +66,7 @@ func (b *FactBook) SettleTransaction(view *nodeapi.Replica) bool {
 	defer b.mu.Unlock()
 	partition := ident.TopicPartition{Topic: view.TopicID, Index: view.Index}
 	t, known := b.unreported[partition]
-	if !known || t.ended || view.Role != nodeapi.RoleLeader || view.Transaction != nil && view.Transaction.FirstOffset == t.first {
+	if !known || t.ended || view.Role != nodeapi.RoleLeader || view.Transaction != nil && view.Transaction.FirstOffset <= t.first {
 		return false
 	}
 	b.unreported[partition] = unreportedTransaction{first: t.first, ended: true}

@@ -69,6 +69,8 @@ type Transaction struct {
 	FirstOffset   ident.Offset `json:"firstOffset"`
 	// CoordinatorEpoch is that of the producer's last marker, or -1.
 	CoordinatorEpoch int32 `json:"coordinatorEpoch"`
+	// Marked is set if its marker is appended, and only waits to be replicated.
+	Marked bool `json:"marked,omitempty"`
 	// Overdue is set on a leader that has found that the transaction should have ended.
 	Overdue *Overdue `json:"overdue,omitempty"`
 }

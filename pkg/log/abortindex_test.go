@@ -28,7 +28,7 @@ func TestOpenRebuildsAnAbortIndexThatCannotBeTrusted(t *testing.T) {
 			return vfs.WriteFile(fsys, "/data/t-0/"+AbortChecksumsFile, []byte("x\n0 1\n"), true)
 		},
 		"deleted with the offset index": func(fsys vfs.FS) error {
-			return errors.Join(fsys.Remove(firstAbortIndex), fsys.Remove("/data/t-0/00000000000000000000.index"))
+			return errors.Join(fsys.Remove(firstAbortIndex), fsys.Remove("/data/t-0/"+AbortChecksumsFile), fsys.Remove("/data/t-0/00000000000000000000.index"))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

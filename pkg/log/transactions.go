@@ -144,9 +144,16 @@ func (l *Log) LastStableOffset(highWatermark ident.Offset) ident.Offset {
 	return min(max(first, l.start), highWatermark)
 }
 
-// OldestTransaction returns the transaction that determines the last stable offset, if there is one. It is open, or its marker is
-// not below the high watermark. It belongs to the owner.
-func (l *Log) OldestTransaction(highWatermark ident.Offset) (ProducerState, bool) {
+// UnstableTransaction is a transaction that holds back the last stable offset.
+type UnstableTransaction struct {
+	// Its epochs are -1 if the producer has been forgotten since the marker.
+	ProducerState
+	// Marked is set if the transaction has a marker, which is not below the high watermark yet.
+	Marked bool
+}
+
+// OldestTransaction returns the transaction that determines the last stable offset, if there is one. It belongs to the owner.
+func (l *Log) OldestTransaction(highWatermark ident.Offset) (UnstableTransaction, bool) {
 	t := &l.producers.transactions
 	if ended := t.endedFrom(highWatermark); len(ended) > 0 {
 		state := ProducerState{ID: ended[0].producerID, Epoch: -1, LastSequence: -1, CoordinatorEpoch: -1}
@@ -154,12 +161,12 @@ func (l *Log) OldestTransaction(highWatermark ident.Offset) (ProducerState, bool
 			state = s.state()
 		}
 		state.TransactionStart = ended[0].first
-		return state, true
+		return UnstableTransaction{state, true}, true
 	}
 	if len(t.open) == 0 {
-		return ProducerState{}, false
+		return UnstableTransaction{}, false
 	}
-	return t.open[0].state(), true
+	return UnstableTransaction{ProducerState: t.open[0].state()}, true
 }
 
 // OpenTransactions returns the number of open transactions.

@@ -102,7 +102,7 @@ func TestLastStableOffsetWaitsForTheHighWatermarkToPassTheMarker(t *testing.T) {
 			t.Errorf("at high watermark %d: %d, want %d", highWatermark, got, want)
 		}
 		oldest, found := l.OldestTransaction(ident.Offset(highWatermark))
-		if found != (want < 7) || found && (oldest.TransactionStart != max(want, 1) || oldest.ID != int64(max(want, 1))) {
+		if found != (want < 7) || found && (!oldest.Marked || oldest.TransactionStart != max(want, 1) || oldest.ID != int64(max(want, 1))) {
 			t.Errorf("at high watermark %d: the oldest transaction is %+v, %t", highWatermark, oldest, found)
 		}
 		l.ForgetStable(ident.Offset(highWatermark))

@@ -3,6 +3,7 @@ package coordinator
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"slices"
 	"strconv"
@@ -86,7 +87,11 @@ func newBatcher[K comparable, Q any](p peers, name string, encode func([]Q) kmsg
 	return &batcher[K, Q]{peers: p, name: name, encode: encode, decode: decode, queues: map[string]*callQueue[K, Q]{}}
 }
 
-var errUnlisted = errors.New("the response omits the transaction")
+var (
+	errUnlisted = errors.New("the response omits the transaction")
+	// errNotSent is wrapped by the error of a call that the broker cannot have received.
+	errNotSent = errors.New("the request was not sent")
+)
 
 func (b *batcher[K, Q]) add(address string, c call[K, Q]) {
 	b.mu.Lock()
@@ -140,11 +145,18 @@ func (b *batcher[K, Q]) exchange(address string, slot int, calls []call[K, Q]) {
 	if err == nil {
 		results, err = b.decode(response)
 	} else {
+		notSent := fmt.Errorf("%w: %w", errNotSent, err)
+		if failed, ok := errors.AsType[*net.OpError](err); ok && failed.Op == "dial" {
+			err = notSent
+		}
 		// The broker may be gone. The waiting calls fail too, so that their owners can choose another.
 		b.mu.Lock()
-		q := b.queues[address]
-		calls, q.calls = append(calls, q.calls...), nil
+		waiting := b.queues[address].calls
+		b.queues[address].calls = nil
 		b.mu.Unlock()
+		for _, c := range waiting {
+			c.done(nil, notSent)
+		}
 	}
 	for _, c := range calls {
 		if codes, listed := results[c.key]; listed || err != nil {

@@ -19,7 +19,10 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-var errNoLeader = errors.New("the partition has no leader that can take the marker yet")
+// fencedPause is ample for a replaced coordinator to learn of it. One that was fenced by an administrator's marker tries again then.
+const fencedPause = 30 * time.Second
+
+var errNoLeader = errors.New("the partition has no leader")
 
 type markerBatcher = batcher[int64, kmsg.WriteTxnMarkersRequestMarker]
 
@@ -99,6 +102,8 @@ type attempt struct {
 	backoff time.Duration
 	// premature, if set, reports whether the outcome of the last attempt still forbids one at an address.
 	premature func(address string) bool
+	// cause is the error of the last attempt.
+	cause error
 }
 
 // route is where a partition's marker is sent. The zero value stands for none at present.
@@ -127,7 +132,7 @@ func (d *delivery) send(a attempt) {
 		}
 		routes[to] = append(routes[to], p)
 	}
-	d.retry(attempt{routes[route{}], a.backoff, a.premature}, errNoLeader)
+	d.retry(attempt{routes[route{}], a.backoff, a.premature, cmp.Or(a.cause, errNoLeader)})
 	delete(routes, route{})
 	for to, led := range routes {
 		for part := range slices.Chunk(led, batchWeight) {
@@ -136,7 +141,7 @@ func (d *delivery) send(a attempt) {
 				ctx: d.ctx, key: d.marker.Producer.ID, entry: entry, weight: len(part),
 				done: func(codes partitionCodes, err error) {
 					failed, cause := d.settle(part, codes, time.Since(queued))
-					d.retry(attempt{failed, a.backoff, d.holdAfter(to.address, ident.Epoch(entry.CoordinatorEpoch), codes, err)}, cmp.Or(err, cause))
+					d.retry(attempt{failed, a.backoff, d.holdAfter(to.address, ident.Epoch(entry.CoordinatorEpoch), codes, err), cmp.Or(err, cause)})
 					d.finish(len(part) - len(failed))
 				},
 			})
@@ -159,9 +164,9 @@ func (d *delivery) settle(partitions []txn.Partition, codes partitionCodes, took
 }
 
 // holdAfter returns the next attempt's premature. In the old protocol, a marker that is appended after its transaction has
-// completed can end the producer's next one, so no copy may outlive the one that succeeds.
+// completed can end the producer's next one, so a copy should not outlive the one that succeeds. Only TV2 rules that out.
 func (d *delivery) holdAfter(address string, epoch ident.Epoch, codes partitionCodes, err error) func(string) bool {
-	if err != nil && d.marker.Version < txn.TV2 {
+	if err != nil && !errors.Is(err, errNotSent) && d.marker.Version < txn.TV2 {
 		// The leader may have the request, and appends it for up to CommitTimeout unless it is replaced.
 		until := time.Now().Add(journal.CommitTimeout)
 		return func(next string) bool { return next == address && time.Now().Before(until) }
@@ -169,7 +174,8 @@ func (d *delivery) holdAfter(address string, epoch ident.Epoch, codes partitionC
 	for _, code := range codes {
 		if code == kerr.TransactionCoordinatorFenced.Code {
 			// Another coordinator has taken over, unless this one has merely got a new epoch.
-			return func(string) bool { return d.epoch() == epoch }
+			until := time.Now().Add(fencedPause)
+			return func(string) bool { return d.epoch() == epoch && time.Now().Before(until) }
 		}
 	}
 	return nil
@@ -177,7 +183,7 @@ func (d *delivery) holdAfter(address string, epoch ident.Epoch, codes partitionC
 
 // retry applies to every error: a decided transaction can only be completed. A coordinator that has been replaced learns that
 // from its metadata.
-func (d *delivery) retry(a attempt, cause error) {
+func (d *delivery) retry(a attempt) {
 	if len(a.partitions) == 0 {
 		return
 	}
@@ -185,10 +191,10 @@ func (d *delivery) retry(a attempt, cause error) {
 	if time.Since(d.started) >= journal.CommitTimeout {
 		d.warnings.Do(func() {
 			d.logger.Warn("a transaction is waiting for its marker; check the partition's leader and in-sync replicas",
-				"transactionalId", d.marker.ID, "topic", a.partitions[0].Topic, "index", a.partitions[0].Index, "error", cause)
+				"transactionalId", d.marker.ID, "topic", a.partitions[0].Topic, "index", a.partitions[0].Index, "error", a.cause)
 		})
 	}
-	time.AfterFunc(a.backoff, func() { d.send(attempt{a.partitions, min(2*a.backoff, maxBackoff), a.premature}) })
+	time.AfterFunc(a.backoff, func() { d.send(attempt{a.partitions, min(2*a.backoff, maxBackoff), a.premature, a.cause}) })
 }
 
 func (d *delivery) finish(partitions int) {

@@ -90,11 +90,13 @@ func (w *watchedReplica) unanswered() { w.state, w.failed = "", true }
 func (w *watchedReplica) verdict(now ident.Instant, maxTimeout time.Duration) *nodeapi.Overdue {
 	late := w.age(now) > cmp.Or(w.timeout, maxTimeout)+overdueGrace
 	var reason, cause string
-	switch {
-	case w.denials > 1 && w.id != "":
+	switch marked := w.view.Transaction.Marked; {
+	case w.denials > 1 && w.id != "" && !marked:
 		reason, cause = nodefact.TransactionHanging, "its coordinator has no open transaction for this partition, so it must be aborted"
 	case !late:
 		return nil
+	case marked: // Its coordinator may have completed it with the previous leader.
+		reason, cause = nodefact.CoordinatorDelayed, "its transaction is past its timeout, and too few replicas have confirmed its marker"
 	case w.denials > 1:
 		reason, cause = nodefact.TransactionHanging, "no coordinator knows the producer, so its transaction must be aborted"
 	case w.state != "":

@@ -159,6 +159,12 @@ func TestTransactionIsOverdueWhenItShouldHaveEnded(t *testing.T) {
 			f.down, f.id.Topics[0].Partitions = false, []int32{0}
 			f.after(tick, "")
 		},
+		"a new leader cannot replicate its marker": func(f *overdueFixture) {
+			f.after(overdueGrace, "")
+			f.id.Topics, f.replica.Transaction.Marked = nil, true
+			f.after(time.Minute, "")
+			f.after(tick, delayed)
+		},
 		"the id has another producer": func(f *overdueFixture) {
 			f.after(overdueGrace, "")
 			f.id.ProducerID = 8

@@ -15,6 +15,9 @@ const (
 	runningShare = 15
 )
 
+// growthDivisor determines the part of the quota that a principal's new transactions leave to its open ones.
+const growthDivisor = 32
+
 // transactionShares implements txn.Memory for all shards of a broker.
 type transactionShares struct {
 	quota *membudget.Quota
@@ -45,7 +48,7 @@ func (s *transactionShares) Fits(owner string, bytes int64, purpose txn.Purpose)
 	case txn.NewIDLater:
 		own.open, all.open = 0, 0
 	case txn.NewTransaction:
-		reserve = own.open // The open ones may still have to grow, and free nothing until they have.
+		reserve = min(own.open, capacity/growthDivisor) // The open ones may still have to grow, and free nothing until they have.
 		fallthrough
 	case txn.MorePartitions:
 		// A failover can load any amount of ids. That must not stop the transactions of all of them.

@@ -44,7 +44,7 @@ func TestIDsFromAFailoverLeaveRoomForTransactions(t *testing.T) {
 
 func TestNewTransactionsLeaveRoomForOpenOnesToGrow(t *testing.T) {
 	shares := newTransactionShares(membudget.NewQuota(sharedBytes))
-	if begun, grown := fill(shares, "a", txn.NewTransaction), fill(shares, "a", txn.MorePartitions); begun > sharedBytes/2 || begun+grown != sharedBytes/16*15 {
+	if begun, grown := fill(shares, "a", txn.NewTransaction), fill(shares, "a", txn.MorePartitions); grown < sharedBytes/growthDivisor/2 || grown > sharedBytes/growthDivisor || begun+grown != sharedBytes/16*15 {
 		t.Errorf("transactions began with %d bytes and grew by %d", begun, grown)
 	}
 	if shares.Fits("a", 256, txn.NewID) || !shares.Fits("a", 256, txn.NewIDLater) {

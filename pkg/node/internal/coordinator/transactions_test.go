@@ -6,8 +6,10 @@ import (
 	"io"
 	"log/slog"
 	"maps"
+	"net"
 	"slices"
 	"sync"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -43,8 +45,8 @@ type txnRig struct {
 	// codes has the error with which the broker at a host responds. One in hanging does not respond.
 	codes   map[string]*kerr.Error
 	hanging map[string]bool
-	// broken has the hosts whose connections fail after they have received a marker.
-	broken map[string]bool
+	// broken has the errors of connections.
+	broken map[string]error
 	// connections has the connection of each host's latest marker.
 	connections map[string]string
 	// markers has the coordinator epochs that each host has received.
@@ -54,7 +56,7 @@ type txnRig struct {
 func withTxnRig(t *testing.T, test func(*txnRig)) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &txnRig{
-			t: t, image: metadata.Empty(), codes: map[string]*kerr.Error{}, hanging: map[string]bool{}, broken: map[string]bool{},
+			t: t, image: metadata.Empty(), codes: map[string]*kerr.Error{}, hanging: map[string]bool{}, broken: map[string]error{},
 			connections: map[string]string{}, markers: map[string][]int32{},
 		}
 		memory := membudget.NewQuota(1 << 20)
@@ -119,12 +121,12 @@ func (r *txnRig) send(ctx context.Context, address, connection string, request k
 		}}}, nil
 	}
 	m := request.(*kmsg.WriteTxnMarkersRequest).Markers[0]
-	var broken bool
+	var broken error
 	r.locked(func() {
 		r.markers[host], r.connections[host], broken = append(r.markers[host], m.CoordinatorEpoch), connection, r.broken[host]
 	})
-	if broken {
-		return nil, io.ErrUnexpectedEOF
+	if broken != nil {
+		return nil, broken
 	}
 	if code == kerr.RequestTimedOut.Code {
 		select {
@@ -229,7 +231,7 @@ func TestStalledPartitionGetsItsOwnConnections(t *testing.T) {
 
 func TestMarkerCannotOvertakeOneWhoseConnectionFailed(t *testing.T) {
 	withTxnRig(t, func(r *txnRig) {
-		r.broken["one"] = true
+		r.broken["one"] = io.ErrUnexpectedEOF
 		r.commit()
 		r.expectAfter(journal.CommitTimeout-time.Millisecond, kmsg.TransactionStatePrepareCommit)
 		r.expectMarkers("one", "markers-0", 0)
@@ -240,11 +242,21 @@ func TestMarkerCannotOvertakeOneWhoseConnectionFailed(t *testing.T) {
 	})
 }
 
-func TestFencedMarkerIsRepeatedOnlyInANewEpoch(t *testing.T) {
+func TestMarkerThatWasNotSentIsRepeatedSoon(t *testing.T) {
+	withTxnRig(t, func(r *txnRig) {
+		r.broken["one"] = &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}
+		r.commit()
+		r.expectAfter(0, kmsg.TransactionStatePrepareCommit)
+		r.locked(func() { clear(r.broken) })
+		r.expectAfter(minBackoff, kmsg.TransactionStateCompleteCommit)
+	})
+}
+
+func TestFencedMarkerWaitsForANewEpoch(t *testing.T) {
 	withTxnRig(t, func(r *txnRig) {
 		r.codes["one"] = kerr.TransactionCoordinatorFenced
 		r.commit()
-		r.expectAfter(time.Minute, kmsg.TransactionStatePrepareCommit)
+		r.expectAfter(fencedPause/2, kmsg.TransactionStatePrepareCommit)
 		r.locked(func() { clear(r.codes) })
 		r.lead(stateID, 0, 0, 1)
 		r.expectAfter(maxBackoff, kmsg.TransactionStateCompleteCommit)

@@ -55,7 +55,7 @@ func (r *Replica) view() nodeapi.Replica {
 		Bytes: log.Size(), Compacted: log.Compacted(), Corrupt: log.Damaged(), LastStableOffset: new(r.partition.LastStableOffset()),
 	}
 	if p, found := log.OldestTransaction(view.HighWatermark); found {
-		view.Transaction = &nodeapi.Transaction{ProducerID: p.ID, ProducerEpoch: p.Epoch, FirstOffset: p.TransactionStart, CoordinatorEpoch: p.CoordinatorEpoch}
+		view.Transaction = &nodeapi.Transaction{ProducerID: p.ID, ProducerEpoch: p.Epoch, FirstOffset: p.TransactionStart, CoordinatorEpoch: p.CoordinatorEpoch, Marked: p.Marked}
 	}
 	if view.Corrupt {
 		position := r.partition.Position()
