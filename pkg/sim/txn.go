@@ -89,6 +89,7 @@ type txnApp struct {
 
 	current   *txnProcess   // nil while the application is down
 	processes []*txnProcess // the running ones, including zombies
+	echoes    map[*isrPartition]txnEcho
 	txnHistory
 }
 
@@ -132,7 +133,7 @@ func newTxnSim(o TransactionOptions) *txnSim {
 
 	for i, share := range [txnAppCount]int{0, 1000, 1000, 500} {
 		app := &txnApp{id: fmt.Sprintf("x%d", i), input: int32(i), tv2Share: share, timeout: 2 * time.Second, inherited: txn.NoProducer}
-		app.ongoing = map[txn.Producer]ident.Offset{}
+		app.ongoing, app.echoes = map[txn.Producer]ident.Offset{}, map[*isrPartition]txnEcho{}
 		app.log = s.states[group.PartitionFor(app.id, int32(len(s.states)))]
 		if d.Chance(400) {
 			app.inherited = txn.Producer{ID: s.newProducerID(), Epoch: int16(32766 - d.IntN(12))}

@@ -180,7 +180,12 @@ func (p *txnProcess) write(name string, to *isrPartition, serve func(*isrNode, f
 			p.abort(true)
 		}
 	}
-	send := func() { p.request(name, to, true, serve, orAbort(next)) }
+	send := func() {
+		p.request(name, to, true, serve, orAbort(func() {
+			p.s.echo(p.app, to)
+			next()
+		}))
+	}
 	if a.request.Version >= txn.TV2 || slices.Contains(a.added, to) {
 		send()
 		return

@@ -89,7 +89,7 @@ func (m *txnMachine) deliver(marker txn.Marker) {
 			c.retry(func() { send(p) })
 			return
 		}
-		s.call(txnCall{
+		call := txnCall{
 			name: "WriteTxnMarkers", from: c.n.id, to: leader, timeout: txnRequestTimeout,
 			serve: func(n *isrNode, reply func(txnResult)) {
 				if remaining > 0 && !c.deposed() || !s.withholdsMarker(p, marker, epoch, decided) {
@@ -106,7 +106,9 @@ func (m *txnMachine) deliver(marker txn.Marker) {
 					c.after(0, func() { c.do(func(now txn.Time) { m.MarkerWritten(now, marker) }) })
 				}
 			},
-		})
+		}
+		s.app(marker.ID).keepEcho(p, marker.Producer, call)
+		s.call(call)
 	}
 	for _, name := range marker.Partitions {
 		send(s.parts[slices.IndexFunc(s.parts, func(p *isrPartition) bool { return p.name() == name })])

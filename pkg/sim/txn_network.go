@@ -92,6 +92,29 @@ func (s *txnSim) transmit(m txnMessage, deliver func()) {
 	}
 }
 
+// txnEcho is a copy of a marker's request, which the network keeps until the producer has another transaction open in the
+// partition. A random delay would rarely meet that moment after a failover of the coordinator.
+type txnEcho struct {
+	producer txn.Producer
+	call     txnCall
+}
+
+// keepEcho keeps the first marker of each identity, which has the lowest coordinator epoch.
+func (app *txnApp) keepEcho(p *isrPartition, producer txn.Producer, call txnCall) {
+	if echo, kept := app.echoes[p]; !kept || echo.producer != producer {
+		call.done = func(txnResult) {}
+		app.echoes[p] = txnEcho{producer, call}
+	}
+}
+
+// echo sometimes delivers an old marker to a partition to which an application has just written.
+func (s *txnSim) echo(app *txnApp, p *isrPartition) {
+	if echo, kept := app.echoes[p]; kept && s.faults && s.dice.Chance(300) {
+		s.tally.Stragglers++
+		s.call(echo.call)
+	}
+}
+
 // The old protocol identifies a transaction only by the producer's id and epoch, which the next transaction shares. So it
 // cannot reject 3 stragglers (KAFKA-17754): an EndTxn, a TxnOffsetCommit, which has no sequence number, and a repeated marker.
 // The following functions select exactly those, at the moment when they would take effect, and the schedule drops them.

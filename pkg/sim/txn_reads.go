@@ -7,6 +7,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
+	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
 // The invariants of read_committed consumers and of compaction:
@@ -90,20 +91,49 @@ func (s *txnSim) read(p *isrPartition, n *isrNode, from ident.Offset, records []
 	return next
 }
 
-// readAll reads every replica of a partition from its log start, in small chunks.
+// readAll reads every replica of a partition, and the copy that a new replica would make of it. Unlike the replica, the copy
+// knows only the transactions that the remaining batches show.
 func (s *txnSim) readAll(p *isrPartition) {
 	for _, r := range p.check.replicas() {
-		for from := r.part.Log().StartOffset(); from < r.end() && s.violation() == ""; {
-			chunk, aborted, err := r.part.Log().ReadCommitted(from, 1+s.dice.IntN(2000), r.part.LastStableOffset(), true)
-			var records []byte
-			if err == nil {
-				records, err = chunk.AppendTo(nil)
-				chunk.Release()
-			}
-			if err != nil || len(records) == 0 {
-				s.fail("LostRead: node %d returns nothing at offset %d of partition %d, which ends at %d: %v", r.n.id, from, p.index, r.end(), err)
-			}
-			from = s.read(p, r.n, from, records, aborted)
+		s.readLog(p, r.n, r.part.Log())
+		if copied, err := r.copyLog(); err != nil {
+			s.fail("ConsistentRead: partition %d cannot be copied from node %d: %v", p.index, r.n.id, err)
+		} else {
+			s.readLog(p, r.n, copied)
 		}
+	}
+}
+
+// copyLog returns a log on another disk that has followed the replica from its log start.
+func (r *isrReplica) copyLog() (*log.Log, error) {
+	l := r.part.Log()
+	records, err := r.bytesFrom(l.StartOffset())
+	if err != nil {
+		return nil, err
+	}
+	copied, _, err := log.Open(vfs.NewMem(), r.p.dir(), log.Config{Settings: l.Settings(), StartOffset: l.StartOffset()})
+	if err == nil && len(records) > 0 {
+		_, err = copied.AppendAsFollower(records)
+	}
+	return copied, err
+}
+
+// readLog reads all of a log whose transactions have ended, in small chunks.
+func (s *txnSim) readLog(p *isrPartition, n *isrNode, l *log.Log) {
+	end := l.EndOffset()
+	if stable := l.LastStableOffset(end); stable != end {
+		s.fail("StableOffsetAdvances: a transaction stays open at offset %d of partition %d from node %d", stable, p.index, n.id)
+	}
+	for from := l.StartOffset(); from < end && s.violation() == ""; {
+		chunk, aborted, err := l.ReadCommitted(from, 1+s.dice.IntN(2000), end, true)
+		var records []byte
+		if err == nil {
+			records, err = chunk.AppendTo(nil)
+			chunk.Release()
+		}
+		if err != nil || len(records) == 0 {
+			s.fail("LostRead: node %d returns nothing at offset %d of partition %d, which ends at %d: %v", n.id, from, p.index, end, err)
+		}
+		from = s.read(p, n, from, records, aborted)
 	}
 }

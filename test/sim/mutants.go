@@ -16,7 +16,7 @@ type mutant struct {
 	within        int
 	play          func(seed uint64) (violation string)
 	replay        func(seed uint64) string
-	overlay       *overlay // replaces play
+	overlay       *overlay // with it, play runs without the mutant
 	schedules     string   // the flag that selects the overlay's kind of schedule
 }
 
@@ -38,17 +38,20 @@ func mutants() (list []mutant) {
 	}
 	for _, m := range isrMutants {
 		replay := func(seed uint64) string { return sim.ReplayISR(sim.ISROptions{Seed: seed, Mutant: m.name}) }
-		list = append(list, mutant{name: m.name, mistake: m.mistake, within: m.within, replay: replay, overlay: &m, schedules: "-isr"})
+		play := func(seed uint64) string { return sim.RunISR(sim.ISROptions{Seed: seed}).Violation }
+		list = append(list, mutant{m.name, m.mistake, m.within, play, replay, &m, "-isr"})
 	}
 	for _, m := range groupMutants {
 		replay := func(seed uint64) string { return sim.ReplayGroups(sim.GroupOptions{Seed: seed}) + " -mutant=" + m.name }
-		list = append(list, mutant{name: m.name, mistake: m.mistake, within: m.within, replay: replay, overlay: &m, schedules: "-groups"})
+		play := func(seed uint64) string { return sim.RunGroups(sim.GroupOptions{Seed: seed}).Violation }
+		list = append(list, mutant{m.name, m.mistake, m.within, play, replay, &m, "-groups"})
 	}
 	for _, m := range transactionMutants {
 		replay := func(seed uint64) string {
 			return sim.ReplayTransactions(sim.TransactionOptions{Seed: seed}) + " -mutant=" + m.name
 		}
-		list = append(list, mutant{name: m.name, mistake: m.mistake, within: m.within, replay: replay, overlay: &m, schedules: "-transactions"})
+		play := func(seed uint64) string { return sim.RunTransactions(sim.TransactionOptions{Seed: seed}).Violation }
+		list = append(list, mutant{m.name, m.mistake, m.within, play, replay, &m, "-transactions"})
 	}
 	return list
 }
@@ -86,11 +89,16 @@ func (p *proof) hunt(only []string) int {
 
 // find is catch for any mutant.
 func (p *proof) find(m mutant) (seed uint64, violation string, n int, err error) {
-	if m.overlay != nil {
-		return p.catchOverlay(m.overlay, m.schedules)
+	if m.overlay == nil {
+		seed, violation, n = p.catch(m)
+		return seed, violation, n, nil
 	}
-	seed, violation, n = p.catch(m)
-	return seed, violation, n, nil
+	if seed, violation, n, err = p.catchOverlay(m.overlay, m.schedules); violation != "" {
+		if unmutated := m.play(seed); unmutated != "" {
+			err = fmt.Errorf("seed %d fails without the mutant too: %s", seed, unmutated)
+		}
+	}
+	return seed, violation, n, err
 }
 
 // catch returns the first schedule that catches a mutant, and which it was, from 1 on.

@@ -23,6 +23,10 @@ type overlay struct {
 	also []sourceoverlay.Edit
 }
 
+func (m *overlay) edits() []sourceoverlay.Edit {
+	return append(slices.Clone(m.also), sourceoverlay.Edit{File: m.file, From: m.from, To: m.to})
+}
+
 var failedLine = regexp.MustCompile(`(?m)^FAILED: seed (\d+)[^:]*: (.*)$`)
 
 // catchOverlay returns a schedule that catches the mutant, and its position from 1 on. schedules is the flag that selects
@@ -70,7 +74,7 @@ func (m *overlay) run(args ...string) (out []byte, failed bool, err error) {
 		return nil, false, err
 	}
 	defer os.RemoveAll(dir)
-	program, err := sourceoverlay.Build(dir, "github.com/highwater-io/highwater/test/sim", append(slices.Clone(m.also), sourceoverlay.Edit{File: m.file, From: m.from, To: m.to})...)
+	program, err := sourceoverlay.Build(dir, "github.com/highwater-io/highwater/test/sim", m.edits()...)
 	if err != nil {
 		return nil, false, err
 	}

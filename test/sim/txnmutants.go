@@ -1,5 +1,7 @@
 package main
 
+import sourceoverlay "github.com/highwater-io/highwater/internal/testkit/overlay"
+
 // transactionMutants break the transaction coordinator, transactional offsets, and transactions in partitions.
 var transactionMutants = []overlay{
 	{
@@ -55,12 +57,16 @@ var transactionMutants = []overlay{
 		file: "pkg/batch/marker.go", from: ", m.ProducerEpoch == producerEpoch && m.RaisesEpoch && open", to: "",
 	},
 	{
+		name: "any-coordinator-epoch", mistake: "a partition accepts the marker of a replaced coordinator", within: 500,
+		file: "pkg/batch/marker.go", from: "case m.CoordinatorEpoch < coordinatorEpoch:", to: "case false:",
+	},
+	{
 		name: "stable-past-open", mistake: "the last stable offset ignores open transactions", within: 200,
 		file: "pkg/log/transactions.go", from: "first := t.stableAtEnd(highWatermark)", to: "first := highWatermark",
 	},
 	{
-		name: "abort-search-short", mistake: "a read lists only the aborts whose markers are in its range", within: 200,
-		file: "pkg/log/readcommitted.go", from: "complete = c.stableAfter >= below", to: "complete = c.marker >= below",
+		name: "abort-search-short", mistake: "a read stops listing aborts at the first marker beyond its range", within: 200,
+		file: "pkg/log/readcommitted.go", from: "complete = b.stableAfter >= below", to: "complete = b.lastMarker >= below",
 	},
 	{
 		name: "aborts-not-rebuilt", mistake: "recovery leaves a stale abort index empty", within: 200,
@@ -68,6 +74,11 @@ var transactionMutants = []overlay{
 	},
 	{
 		name: "aborted-supersedes", mistake: "compaction treats aborted records as committed", within: 500,
-		file: "pkg/log/cleantransactions.go", from: "if !h.IsTransactional() {\n\t\treturn false", to: "if true {\n\t\treturn false",
+		file: "pkg/log/readcommitted.go", from: "if !h.IsTransactional() {\n\t\treturn false", to: "if true {\n\t\treturn false",
+	},
+	{
+		name: "commits-unsettled", mistake: "compaction leaves committed batches transactional, and removes their markers", within: 500,
+		file: "pkg/log/cleantransactions.go", from: "if kept == nil || err != nil {\n\t\treturn nil, err", to: "if true {\n\t\treturn kept, err",
+		also: []sourceoverlay.Edit{{File: "pkg/log/cleantransactions.go", From: "case h.LastOffset() < f.stats.From && h.NumRecords > 0:", To: "case false:"}},
 	},
 }
