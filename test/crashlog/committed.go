@@ -40,6 +40,12 @@ func (h *history) checkCommitted(l *log.Log, found []entry) error {
 	start, end := l.StartOffset(), l.EndOffset()
 	rng := rand.New(rand.NewPCG(uint64(start), uint64(end)))
 	aborted, open := h.transactions()
+	for _, f := range found {
+		// Compaction will remove the marker, so a new replica could not end this transaction (docs/adr/0035).
+		if f.IsTransactional() && !f.IsControl() && f.LastOffset() < l.CleanOffset() {
+			return fmt.Errorf("the batch at %d is still transactional, although the log is compacted up to %d", f.BaseOffset, l.CleanOffset())
+		}
+	}
 	// A log may forget the part of a transaction that it has deleted.
 	lowest, highest := end, end
 	for id, first := range open {

@@ -15,7 +15,8 @@ import (
 func (r *run) compact(p *part) {
 	switch {
 	case p.clean == nil:
-		// Only what is flushed, committed and sealed is compacted. What is committed is not truncated again.
+		// Only what is stable, flushed, committed and sealed is compacted. What is committed is not truncated again.
+		r.endTransactions(p)
 		if len(p.log.Segments()) < 3 {
 			r.named("roll", p.log.Roll)
 		}

@@ -25,9 +25,20 @@ func (r *run) boundary(op, path string) {
 // rngOf is the randomness of one case, so that it can be played without the ones before it.
 func (r *run) rngOf(n int) *rand.Rand { return rand.New(rand.NewPCG(r.seed, uint64(n)<<8|2)) }
 
+// One history in stride plays all its cases, and the others one case in stride. Most mistakes need a rare history and then
+// show in many of its cases. It must not be a multiple of the 3 cases of a boundary.
+const stride = 16
+
+// selected reports whether the current case is played.
+func (r *run) selected() bool {
+	if r.only > 0 {
+		return r.only == r.cases
+	}
+	return r.seed%stride == 0 || (r.seed+uint64(r.cases))%stride == 0
+}
+
 func (r *run) aCase(op, path string, percent int, damage bool) {
-	r.cases++
-	if r.only > 0 && r.only != r.cases {
+	if r.cases++; !r.selected() {
 		return
 	}
 	n := r.cases

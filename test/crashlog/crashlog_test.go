@@ -3,13 +3,15 @@ package main
 import (
 	"strings"
 	"testing"
+
+	"github.com/highwater-io/highwater/internal/testkit/overlay"
 )
 
 // A bounded part of what `make crash-log` plays for minutes.
 func TestNoCrashLosesWhatWasFlushedOrServesWhatWasNotWritten(t *testing.T) {
-	histories := uint64(8)
+	histories := uint64(3 * stride)
 	if testing.Short() {
-		histories = 2
+		histories = stride
 	}
 	st := &stats{}
 	for seed := range histories {
@@ -28,5 +30,16 @@ func TestExpiredProducerContinuesAfterARebuildFromACompactedLog(t *testing.T) {
 	}
 	if trace := strings.Join(f.trace, "\n"); !strings.Contains(trace, "expire-producers") || !strings.HasSuffix(trace, ".snapshot") {
 		t.Fatalf("the histories have changed; choose a case that corrupts a snapshot after producers expired:\n%s", trace)
+	}
+}
+
+func TestMutantsMatchTheSource(t *testing.T) {
+	for _, m := range mutants {
+		if m.file == "" {
+			continue
+		}
+		if _, err := overlay.Write(t.TempDir(), overlay.Edit{File: m.file, From: m.from, To: m.to}); err != nil {
+			t.Errorf("%s: %v", m.name, err)
+		}
 	}
 }

@@ -81,7 +81,7 @@ var mutants = []*mutant{
 	{name: "epochs-outlive-truncation", mistake: "leader epochs beyond the end stay after a truncation",
 		file: "pkg/log/truncate.go", from: "	l.epochs.TruncateFromEnd(end)\n", to: ""},
 	{name: "producers-before-a-gap", mistake: "producer state is taken from a snapshot though batches after it are gone",
-		file: "pkg/log/producerreplay.go", from: "len(p.snapshots) > 0 && l.newestSnapshot() < first", to: "false"},
+		file: "pkg/log/producerreplay.go", from: "return first, l.removeSnapshotsAbove(-1)", to: "if p.readSnapshot(l.newestSnapshot()) != nil {\np.clear()\n}\nreturn first, nil"},
 	{name: "forgotten-epochs", mistake: "leader epochs that were forgotten with a start that a crash takes back stay forgotten",
 		file: "pkg/log/open.go", from: "if _, ok := l.epochs.EpochAt(l.start); !ok && l.start < end {", to: "if false {"},
 	{name: "start-believed", mistake: "a log start is believed whatever the files say",
@@ -95,7 +95,11 @@ var mutants = []*mutant{
 	{name: "producer-end-removed", mistake: "compaction keeps only a producer's last batches, although they may be unflushed",
 		file: "pkg/log/producerretention.go", from: "slices.Contains(b.noted, last) || unsure && last < r.dirtyFrom", to: "unsure && false"},
 	{name: "aborted-key-counts", mistake: "compaction lets an aborted record replace a committed one",
-		file: "pkg/log/cleantransactions.go", from: "if !h.IsTransactional() {\n\t\treturn false", to: "if true {\n\t\treturn false"},
+		file: "pkg/log/readcommitted.go", from: "if !h.IsTransactional() {\n\t\treturn false", to: "if true {\n\t\treturn false"},
+	{name: "commits-unsettled", mistake: "compaction leaves committed batches transactional",
+		file: "pkg/log/cleantransactions.go", from: "if kept == nil || err != nil {\n\t\treturn nil, err", to: "if true {\n\t\treturn kept, err"},
+	{name: "aborts-outlive-truncation", mistake: "abort index entries beyond the end stay after a truncation",
+		file: "pkg/log/truncate.go", from: "if err := last.truncateAborts(end); err != nil {", to: "if err := error(nil); err != nil {"},
 }
 
 func mutantNamed(name string) *mutant {

@@ -78,11 +78,7 @@ func (r *run) newBatch(h *history, base ident.Offset, e ident.Epoch, id int64) [
 	switch {
 	case id == 0:
 	case known && state.txnFirst >= 0 && r.rng.IntN(2) == 0:
-		kind := batch.Commit
-		if aborts(id, state.txnFirst) {
-			kind = batch.Abort
-		}
-		return b.Producer(id, state.epoch, -1).Transactional().AppendControl(kind, []byte{0, 0, 0, 0, 0, 3}).Build()
+		return marker(b, id, state)
 	case known && state.txnFirst < 0 && r.rng.IntN(10) == 0:
 		b.Producer(id, state.epoch+1, 0)
 	default:
@@ -109,6 +105,36 @@ func (r *run) newBatch(h *history, base ident.Offset, e ident.Epoch, id int64) [
 	return b.Build()
 }
 
+// marker ends a producer's open transaction.
+func marker(b *batch.Builder, id int64, state producerState) []byte {
+	kind := batch.Commit
+	if aborts(id, state.txnFirst) {
+		kind = batch.Abort
+	}
+	return b.Producer(id, state.epoch, -1).Transactional().AppendControl(kind, []byte{0, 0, 0, 0, 0, 3}).Build()
+}
+
+// endTransactions appends markers for most of the open transactions.
+func (r *run) endTransactions(p *part) {
+	for id := int64(1); id <= r.settings.transactional; id++ {
+		state, known := producersOf(p.before.entries, p.before.end)[id]
+		if !known || state.txnFirst < 0 || r.rng.IntN(8) == 0 {
+			continue
+		}
+		raw := marker(batch.NewBuilder(p.before.end, p.epoch, r.clock), id, state)
+		p.after = p.before.appended([]entry{r.entryOf(raw)})
+		r.named("end-transaction", func() error { _, err := p.log.AppendAsFollower(raw); return err })
+	}
+}
+
+func (r *run) entryOf(raw []byte) entry {
+	header, err := batch.ParseHeader(raw)
+	if err != nil {
+		r.fail("built a batch: %v", err)
+	}
+	return entry{header, raw}
+}
+
 // batches makes what comes after h, each with an epoch of its own when step says so, and with gaps between them.
 func (r *run) batches(p *part, h *history, epochStep func(), gaps bool) (raw []byte, after *history) {
 	after = h
@@ -125,12 +151,8 @@ func (r *run) batches(p *part, h *history, epochStep func(), gaps bool) (raw []b
 			base += ident.Offset(1 + r.rng.IntN(300))
 		}
 		one := r.newBatch(after, base, p.epoch, producer())
-		header, err := batch.ParseHeader(one)
-		if err != nil {
-			r.fail("built a batch: %v", err)
-		}
 		raw = append(raw, one...)
-		after = after.appended([]entry{{header, one}})
+		after = after.appended([]entry{r.entryOf(one)})
 	}
 	return raw, after
 }
