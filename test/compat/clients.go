@@ -11,7 +11,7 @@ type client struct {
 	// transactional adds a suite for the library's transactional producer.
 	transactional bool
 	// needsOldCoordinator restarts a killed transaction coordinator before the producer continues. kafka-python drops a
-	// request if it cannot connect to the coordinator that it has cached, and then waits forever.
+	// request if it cannot connect to the coordinator that it has cached, and then waits forever, with Apache Kafka too.
 	needsOldCoordinator bool
 	// extraName names extra, a step that runs while the group has 2 members.
 	extraName string

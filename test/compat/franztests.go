@@ -45,7 +45,7 @@ func runFranzETL(t *trial) {
 		if len(t.brokers) == 1 {
 			return errNotApplicable
 		}
-		// The test fails on the errors of an OffsetFetch to a dead broker (see fetchOffsets), so it waits for the restart.
+		// The test fails if a group cannot connect to a dead broker, with Apache Kafka too, so it waits for the restart.
 		defer test.Signal(syscall.SIGCONT)
 		transaction, err := t.pauseInTransaction(test, "", func() error { return nil })
 		if err != nil {

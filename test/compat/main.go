@@ -54,7 +54,8 @@ func allSuites() []suite {
 			all = append(all, suite{name: c.name + securedSuffix, runtimes: []string{c.runtime}, run: c.runSecured, secured: true})
 		}
 		if c.transactional {
-			all = append(all, suite{name: c.name + transactionsSuffix, runtimes: []string{c.runtime}, run: c.runTransactions})
+			all = append(all, suite{name: c.name + transactionsSuffix, runtimes: []string{c.runtime}, run: c.runTransactions},
+				suite{name: c.name + securedSuffix + transactionsSuffix, runtimes: []string{c.runtime}, run: c.runTransactions, secured: true})
 		}
 	}
 	return all

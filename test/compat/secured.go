@@ -58,6 +58,23 @@ func (q *quickStart) prepareUsers() error {
 	return errors.Join(err, q.addUser(passwordUser), q.createTopic(q.topic))
 }
 
+// logInAsProducer gives the application on a secured cluster the fewest permissions with which it can run transactions.
+func (x *transactionTrial) logInAsProducer() error {
+	if x.security == nil {
+		return nil
+	}
+	const read, write = kmsg.ACLOperationRead, kmsg.ACLOperationWrite
+	return errors.Join(
+		x.allow(passwordUser, kmsg.ACLResourceTypeTransactionalId, x.name, write),
+		x.allow(passwordUser, kmsg.ACLResourceTypeTopic, x.topic, read, write),
+		x.allow(passwordUser, kmsg.ACLResourceTypeGroup, x.group, read),
+		// These are for the offsets in a transaction.
+		x.allow(passwordUser, kmsg.ACLResourceTypeTopic, x.name, read),
+		x.allow(passwordUser, kmsg.ACLResourceTypeGroup, x.name, read),
+		x.addUser(passwordUser), x.logIn(login{scram512, passwordUser, x.security.password}),
+	)
+}
+
 // roundTrip returns a step that produces records, receives them in a group, and commits.
 func roundTrip(mechanism string) func(*quickStart) error {
 	return func(q *quickStart) error {

@@ -139,7 +139,7 @@ func (x *transactionTrial) commitFirst() error {
 		return err
 	}
 	x.version = version[0]
-	return inOrder(func() error { return errors.Join(x.createTopic(x.topic), x.createTopic(x.name)) },
+	return inOrder(x.logInAsProducer, func() error { return errors.Join(x.createTopic(x.topic), x.createTopic(x.name)) },
 		func() error { return x.write(x.ctx, x.name, numbers(0, batchSize)) },
 		x.startProducer, x.begin, x.send, x.commitOpen)
 }
