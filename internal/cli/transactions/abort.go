@@ -178,7 +178,7 @@ func obstacle(b Blocked, known []Transaction, problems []string, force bool) str
 		}
 	}
 	switch {
-	case b.ProducerEpoch < 0: // The leader forgets a producer only after its marker.
+	case b.Marked:
 		return "it already has a marker, which is not replicated yet. Restore the partition's ISR"
 	case len(problems) > 0:
 		return "a coordinator may be committing it, because " + problems[0]

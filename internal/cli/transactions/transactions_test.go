@@ -51,11 +51,11 @@ func TestOnlyAHangingTransactionThatNoCoordinatorHasIsAborted(t *testing.T) {
 		known    []Transaction
 		problems []string
 		force    bool
-		epoch    int16
+		marked   bool
 		want     string
 	}{
 		{reason: hanging},
-		{reason: hanging, epoch: -1, force: true, want: "already has a marker"},
+		{reason: hanging, marked: true, force: true, want: "already has a marker"},
 		{reason: hanging, known: has(7, "Ongoing", 2), want: "Stop its producer"},
 		{reason: hanging, known: has(7, "Ongoing", 2), force: true},
 		{reason: hanging, known: []Transaction{{ProducerID: 7, ProducerEpoch: new(int16(1)), State: "Ongoing"}}},
@@ -72,7 +72,7 @@ func TestOnlyAHangingTransactionThatNoCoordinatorHasIsAborted(t *testing.T) {
 		{reason: hwv1alpha1.ReasonCoordinatorDelayed, want: "may still commit it"},
 		{want: "does not report that it hangs"},
 	} {
-		b := Blocked{Key: partitionstate.Key{Topic: "orders", Index: 1}, Transaction: nodeapi.Transaction{ProducerID: 7, ProducerEpoch: c.epoch}}
+		b := Blocked{Key: partitionstate.Key{Topic: "orders", Index: 1}, Transaction: nodeapi.Transaction{ProducerID: 7, Marked: c.marked}}
 		if c.reason != "" {
 			b.Overdue = &nodeapi.Overdue{Reason: c.reason}
 		}
