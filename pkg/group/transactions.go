@@ -39,6 +39,8 @@ type txnProducer struct {
 	pending map[pendingKey]struct{}
 	// lastMarker is txnProducers.markers after its latest marker.
 	lastMarker int64
+	// marked is set if a marker may have ended a transaction of this epoch. A TV2 marker only begins its epoch.
+	marked bool
 }
 
 func (s *Shard) txnProducer(id int64, epoch int16) *txnProducer {
@@ -47,7 +49,7 @@ func (s *Shard) txnProducer(id int64, epoch int16) *txnProducer {
 		p = &txnProducer{all: &s.producers, id: id, coordinatorEpoch: -1}
 		s.producers.byID[id] = p
 	}
-	p.epoch = epoch
+	p.epoch, p.marked = epoch, p.marked && p.epoch == epoch
 	return p
 }
 
@@ -70,7 +72,7 @@ func (s *Shard) checkTransaction(producerID int64, epoch int16, v Verification) 
 		return kerr.InvalidProducerEpoch
 	case p != nil && epoch == p.epoch && p.pending != nil:
 		return nil
-	case v.shard != s || s.producers.forgotten > v.markers || p != nil && p.lastMarker > v.markers:
+	case v.shard != s || s.producers.forgotten > v.markers || p != nil && p.lastMarker > v.markers && p.marked && p.epoch == epoch:
 		return kerr.CoordinatorNotAvailable // the retry is verified again
 	}
 	return nil
@@ -160,7 +162,7 @@ func (s *Shard) EndTransaction(now Time, m batch.Marker, reply Reply[struct{}]) 
 func (s *Shard) applyMarker(m batch.Marker) (groups []*group) {
 	s.producers.markers++
 	p := s.txnProducer(m.ProducerID, m.ProducerEpoch)
-	p.coordinatorEpoch, p.lastMarker = m.CoordinatorEpoch, s.producers.markers
+	p.coordinatorEpoch, p.lastMarker, p.marked = m.CoordinatorEpoch, s.producers.markers, p.marked || !m.RaisesEpoch
 	byID := map[string]*group{}
 	for key := range p.pending {
 		key.group.resolvePending(p, key.name, m.Commit)

@@ -133,6 +133,16 @@ func TestCommitAfterItsMarkerIsRejected(t *testing.T) {
 	h.expectStable(-1)
 }
 
+func TestCommitAfterThePreviousTV2MarkerNeedsNoSecondVerification(t *testing.T) {
+	h := newHarness(t)
+	p := h.producer(1)
+	p.commit(5).ok()
+	p.request.ProducerEpoch = 1
+	verified := p.verify()
+	h.mark(batch.Marker{ProducerID: 1, ProducerEpoch: 1, Commit: true, RaisesEpoch: true}).ok()
+	p.commitVerified(7, verified).ok()
+}
+
 func TestStaleMarkersCannotEndATransaction(t *testing.T) {
 	h := newHarness(t)
 	p, previous := h.producer(1), batch.Marker{ProducerID: 1, ProducerEpoch: 1, CoordinatorEpoch: 5, Commit: true, RaisesEpoch: true}

@@ -53,6 +53,7 @@ type producer struct {
 	n                int
 	whole            bool         // there are no more batches to be remembered: see recall
 	gapAfterLast     bool         // Log.outdated has found a gap behind the last batch
+	marked           bool         // a marker may have ended a transaction of this epoch
 	noGapBelow       ident.Offset // the log has no gap between the last batch and this offset: see Log.outdated
 }
 
@@ -174,7 +175,7 @@ func (p *Producers) update(h batch.Header, raw []byte) (c completion, o outcome,
 		return c, undecided, err
 	} else {
 		s.setEpoch(m.ProducerEpoch)
-		s.coordinatorEpoch, s.lastMarker, s.lastTimestamp = m.CoordinatorEpoch, h.BaseOffset, h.MaxTimestamp
+		s.coordinatorEpoch, s.lastMarker, s.lastTimestamp, s.marked = m.CoordinatorEpoch, h.BaseOffset, h.MaxTimestamp, true
 		if open {
 			if c, o = p.transactions.end(s, h.BaseOffset), aborted; m.Commit {
 				o = committed
@@ -192,7 +193,7 @@ func (p *Producers) update(h batch.Header, raw []byte) (c completion, o outcome,
 
 func (s *producer) setEpoch(epoch int16) {
 	if s.epoch != epoch {
-		s.epoch, s.n, s.whole = epoch, 0, true
+		s.epoch, s.n, s.whole, s.marked = epoch, 0, true, false
 	}
 }
 

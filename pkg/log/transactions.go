@@ -181,22 +181,32 @@ func (p *Producers) InTransaction(h batch.Header) (bool, error) {
 	return s.txnFirst >= 0 && s.epoch == h.ProducerEpoch, s.checkEpoch(h)
 }
 
-// MarkedSince reports whether a producer may have a marker at or above an offset, which was the log's end at some time
-// since the last truncation.
-func (p *Producers) MarkedSince(id int64, offset ident.Offset) bool {
-	s := p.byID[id]
-	return p.transactions.forgottenMarker >= offset || s != nil && s.lastMarker >= offset
+// MarkedSince reports whether a marker at or above an offset may have ended a batch's transaction. The offset was the log's end at
+// some time since the last truncation.
+func (p *Producers) MarkedSince(h batch.Header, offset ident.Offset) bool {
+	s := p.byID[h.ProducerID]
+	return p.transactions.forgottenMarker >= offset || s != nil && s.lastMarker >= offset && s.markedIn(h.ProducerEpoch)
 }
+
+// markedIn reports whether a marker may have ended a transaction of an epoch. The one that merely began the epoch is often appended
+// while the next transaction is verified, because the coordinator responds to EndTxn before it sends markers.
+func (s *producer) markedIn(epoch int16) bool { return s.epoch > epoch || s.epoch == epoch && s.marked }
 
 // AppendMarker appends a transaction marker as the leader. The errors of batch.Marker.Check leave the log as it was.
 // nowMs is in ms since 1970.
 func (l *Log) AppendMarker(m batch.Marker, epoch ident.Epoch, nowMs int64) (AppendInfo, error) {
+	marked := !m.RaisesEpoch
 	if s := l.producers.byID[m.ProducerID]; s != nil {
 		if err := m.Check(s.epoch, s.coordinatorEpoch, s.txnFirst >= 0); err != nil {
 			return AppendInfo{}, err
 		}
+		marked = marked || s.markedIn(m.ProducerEpoch)
 	}
-	return l.AppendAsCoordinator(m.Batch(nowMs), epoch)
+	info, err := l.AppendAsCoordinator(m.Batch(nowMs), epoch)
+	if s := l.producers.byID[m.ProducerID]; s != nil && err == nil {
+		s.marked = marked // The batch does not record RaisesEpoch.
+	}
+	return info, err
 }
 
 // updateProducers applies the batches that were just written, which l.headers describe.

@@ -164,7 +164,7 @@ func TestEvictionKeepsOpenTransactionsAndRemembersMarkers(t *testing.T) {
 	if oldest, _ := l.OldestTransaction(l.EndOffset()); oldest.ID != 1 || p.Len() != 1 || quota.Used() != ProducerBytes {
 		t.Errorf("%d producers in %d bytes are left, and the oldest transaction is %+v", p.Len(), quota.Used(), oldest)
 	}
-	if !p.MarkedSince(2, verifiedAt) || p.MarkedSince(2, l.EndOffset()) {
+	if h := (batch.Header{ProducerID: 2}); !p.MarkedSince(h, verifiedAt) || p.MarkedSince(h, l.EndOffset()) {
 		t.Error("the marker of an evicted producer must invalidate exactly the earlier verifications")
 	}
 }

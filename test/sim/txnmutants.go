@@ -30,7 +30,7 @@ var transactionMutants = []overlay{
 	},
 	{
 		name: "offsets-unverified", mistake: "an offset commit is accepted after a marker has overtaken its verification", within: 1000,
-		file: "pkg/group/transactions.go", from: " || p != nil && p.lastMarker > v.markers", to: "",
+		file: "pkg/group/transactions.go", from: " || p != nil && p.lastMarker > v.markers && p.marked && p.epoch == epoch", to: "",
 	},
 	{
 		name: "aborted-offsets-apply", mistake: "an abort marker commits the pending offsets", within: 200,
@@ -46,7 +46,7 @@ var transactionMutants = []overlay{
 	},
 	{
 		name: "batch-unverified", mistake: "a batch is appended after a marker has overtaken its verification", within: 500,
-		file: "pkg/node/exec/partition_transactions.go", from: " || producers.MarkedSince(h.ProducerID, v.end)", to: "",
+		file: "pkg/node/exec/partition_transactions.go", from: " || producers.MarkedSince(h, v.end)", to: "",
 	},
 	{
 		name: "aborts-not-listed", mistake: "Fetch does not list aborted transactions", within: 200,

@@ -47,7 +47,7 @@ func (p *Partition) CheckTransaction(h batch.Header, v Verification) (replicatio
 		return InvalidProducerEpoch, fenced.Error()
 	case open:
 		return replication.None, ""
-	case !v.Confirmed || v.leaderEpoch != p.core.LeaderEpoch() || producers.MarkedSince(h.ProducerID, v.end):
+	case !v.Confirmed || v.leaderEpoch != p.core.LeaderEpoch() || producers.MarkedSince(h, v.end):
 		// The marker may have been a repetition from the previous transaction, so the coordinator decides on the retry.
 		return replication.NotEnoughReplicas, fmt.Sprintf("the transaction of producer %d must be verified again; retry", h.ProducerID)
 	case v.NewEpoch && h.BaseSequence != 0 && !p.log.ChecksSequence(h):

@@ -16,6 +16,9 @@ import (
 const (
 	// overdueGrace is how long a transaction may exceed its timeout. Younger transactions cause no requests.
 	overdueGrace = 15 * time.Second
+	// maxSearches is how many searches must miss a producer's id. Unlike a query by id, a search does not reveal that a broker has
+	// yet to learn that it is the coordinator. These span a minute, after which such a broker would have been fenced.
+	maxSearches = 3
 	// maxSightings limits the memory of a partition whose transaction stays open.
 	maxSightings = 64
 )
@@ -93,12 +96,12 @@ func (w *watchedReplica) verdict(now ident.Instant, maxTimeout time.Duration) *n
 	switch marked := w.view.Transaction.Marked; {
 	case w.denials > 1 && w.id != "" && !marked:
 		reason, cause = nodefact.TransactionHanging, "its coordinator has no open transaction for this partition, so it must be aborted"
+	case w.denials >= maxSearches && !marked:
+		reason, cause = nodefact.TransactionHanging, "no coordinator knows the producer, so its transaction must be aborted"
 	case !late:
 		return nil
 	case marked: // Its coordinator may have completed it with the previous leader.
 		reason, cause = nodefact.CoordinatorDelayed, "its transaction is past its timeout, and too few replicas have confirmed its marker"
-	case w.denials > 1:
-		reason, cause = nodefact.TransactionHanging, "no coordinator knows the producer, so its transaction must be aborted"
 	case w.state != "":
 		reason, cause = nodefact.CoordinatorDelayed, fmt.Sprintf("its transaction is past its timeout of %s, in the state %s", w.timeout, w.state)
 	case w.failed:

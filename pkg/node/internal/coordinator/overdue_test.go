@@ -177,11 +177,12 @@ func TestTransactionIsOverdueWhenItShouldHaveEnded(t *testing.T) {
 		},
 		"no coordinator knows the producers": func(f *overdueFixture) {
 			f.id = nil
-			f.after(5*time.Minute+overdueGrace, "")
+			f.after(overdueGrace+2*findInterval-tick, "")
+			f.after(tick, hanging)
 			f.after(time.Hour, hanging)
 			f.replica.Transaction = &nodeapi.Transaction{ProducerID: 8, FirstOffset: 60}
 			f.after(tick, "")
-			f.after(2*findInterval, hanging) // It keeps the age that it had behind the first.
+			f.after(3*findInterval, hanging) // It keeps the age that it had behind the first.
 			if sightings := f.monitor.watched[ident.TopicPartition{}].sightings; len(sightings) > maxSightings {
 				f.t.Errorf("%d sightings", len(sightings))
 			}

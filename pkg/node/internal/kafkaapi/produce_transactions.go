@@ -81,7 +81,7 @@ func (op *produceOp) rejectUnverified(index int, err error) {
 func verificationError(req *wire.Request, r txn.Request, code *kerr.Error) error {
 	switch {
 	case code == kerr.CoordinatorNotAvailable, code == kerr.ConcurrentTransactions && r.Version < txn.TV2:
-		// Every client retries this code, and does so without refreshing its metadata.
+		// As in Kafka, because every client retries this code.
 		return &produceError{kerr.NotEnoughReplicas, "the transaction could not be verified: " + code.Message}
 	case code == kerr.TransactionAbortable:
 		return &produceError{kerr.TypedErrorForCode(transactionCode(req, code)), "the partition is not in the producer's open transaction"}

@@ -158,6 +158,23 @@ func TestMarkerBetweenVerificationAndAppendRejectsTheBatch(t *testing.T) {
 	}
 }
 
+func TestPreviousTV2MarkerDuringVerificationDoesNotRejectTheBatch(t *testing.T) {
+	b := newTxnBroker(t, nil)
+	previous := markerRequest(true)
+	previous.Markers[0].TransactionVersion = int8(txn.TV2)
+	repeatPrevious := func() { <-b.Send(t.Context(), previous) }
+	// Flink ends a TV2 transaction in the old protocol.
+	b.coordinator.during = func() { repeatPrevious(); b.mustMark(true); repeatPrevious() }
+	b.expectProduce(12, 0, kerr.NotEnoughReplicas)
+
+	b = newTxnBroker(t, nil)
+	b.coordinator.during = func() { repeatPrevious(); repeatPrevious() }
+	b.expectProduce(12, 0, nil)
+	if got := nodetest.FetchedPartitions(t, <-b.fetchCommitted(0))[0]; got.LastStableOffset != 2 {
+		t.Errorf("last stable offset %d, want the batch to follow 2 markers", got.LastStableOffset)
+	}
+}
+
 func TestBatchBehindAnUnverifiedOneIsNotAppended(t *testing.T) {
 	for version, errors := range map[int16][2]*kerr.Error{
 		11: {kerr.NotEnoughReplicas, kerr.NotEnoughReplicas},
