@@ -2,6 +2,7 @@ package session
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -12,6 +13,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/buildinfo"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
@@ -71,6 +73,14 @@ func (s *Session) ConnectTo(ctx context.Context, rs *hwv1alpha1.ReplicaSet) (*Cl
 		ClientID: clientID, SoftwareName: clientID, SoftwareVersion: buildinfo.Version,
 	}
 	return c, nil
+}
+
+// checkAwake explains why no node of a hibernated cluster would respond.
+func (c *Cluster) checkAwake() error {
+	if rs := c.ReplicaSet; rs.Spec.Hibernate && apiview.Hibernated(rs) {
+		return fmt.Errorf("ReplicaSet %s is hibernated; set spec.hibernate to false", rs.Name)
+	}
+	return nil
 }
 
 // kubeconfigOf returns the file that defines a server, or "" if none does.

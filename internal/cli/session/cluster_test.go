@@ -5,11 +5,14 @@ import (
 	"errors"
 	"net"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
@@ -53,5 +56,19 @@ func TestOnlyABrokerThatRespondsIsASeed(t *testing.T) {
 	seeds, _ := client.OptValue(kgo.SeedBrokers).([]string)
 	if want := []string{c.Address(1, specs.PortExternal)}; !slices.Equal(seeds, want) {
 		t.Errorf("seeds are %q, want %q", seeds, want)
+	}
+}
+
+func TestAHibernatedClusterIsNotContacted(t *testing.T) {
+	c := &Cluster{ReplicaSet: &hwv1alpha1.ReplicaSet{
+		Spec:   hwv1alpha1.ReplicaSetSpec{Hibernate: true},
+		Status: hwv1alpha1.ReplicaSetStatus{Conditions: []metav1.Condition{{Type: hwv1alpha1.ReplicaSetReady, Reason: hwv1alpha1.ReasonHibernated}}},
+	}}
+	_, kafkaErr := c.Kafka(t.Context())
+	_, metadataErr := c.Metadata(t.Context())
+	for _, err := range []error{kafkaErr, metadataErr} {
+		if err == nil || !strings.Contains(err.Error(), "set spec.hibernate to false") {
+			t.Errorf("got %v", err)
+		}
 	}
 }

@@ -41,6 +41,9 @@ func (s *Session) WithKafka(ctx context.Context, use func(*Cluster, *kgo.Client)
 // kadm.NewClient for admin requests. It fails with the cause if no broker responds or accepts the credentials, instead
 // of retrying until ctx ends. ctx bounds only this check. It is not safe for concurrent use.
 func (c *Cluster) Kafka(ctx context.Context, options ...kgo.Opt) (*kgo.Client, error) {
+	if err := c.checkAwake(); err != nil {
+		return nil, err
+	}
 	if c.connector == nil {
 		k, err := c.newConnector(ctx)
 		if err != nil {

@@ -39,6 +39,9 @@ type Metadata struct {
 // Metadata reads the committed metadata from the quorum leader. The first call downloads the snapshot and the log;
 // later calls need only the new records. It is not safe for concurrent use.
 func (c *Cluster) Metadata(ctx context.Context) (*Metadata, error) {
+	if err := c.checkAwake(); err != nil {
+		return nil, err
+	}
 	if c.follower == nil {
 		// The observer would retry without a certificate, and report that no voter is reachable.
 		if _, err := c.peerStore(ctx); err != nil {

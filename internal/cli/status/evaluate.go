@@ -216,10 +216,13 @@ func partitionsWith(o *observed, conditionType string, status metav1.ConditionSt
 			}
 		}
 	}
-	if count == 0 {
+	switch count {
+	case 0:
 		return ""
+	case 1:
+		return "the Partition " + first
 	}
-	return fmt.Sprintf("%s, including %s", session.Count(count, "partition"), first)
+	return fmt.Sprintf("%d Partitions, including %s", count, first)
 }
 
 // unresponsiveBrokers names the active brokers whose disk usage cannot be read. That is not a problem of the cluster

@@ -114,7 +114,7 @@ func TestVerdicts(t *testing.T) {
 			o.partitions[0].Status.Conditions = []metav1.Condition{{
 				Type: hwv1alpha1.PartitionCompacted, Status: metav1.ConditionFalse, Reason: hwv1alpha1.ReasonCompactionNoRoom, Message: "why",
 			}}
-		}, Healthy, "Compaction is behind on 1 partition, including t0 (CompactionNoRoom): why"},
+		}, Healthy, "Compaction is behind on the Partition t0 (CompactionNoRoom): why"},
 		{"hibernated", nil, func(o *observed) {
 			o.rs.Spec.Hibernate = true
 			o.set(hwv1alpha1.ReplicaSetReady, metav1.ConditionFalse, hwv1alpha1.ReasonHibernated, "")

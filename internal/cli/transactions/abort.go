@@ -48,7 +48,7 @@ With ACLs, the principal needs Alter on the cluster, and Describe on the topic a
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			topic, number, _ := strings.Cut(args[0], "/")
+			topic, number, _ := strings.Cut(strings.Replace(args[0], ":", "/", 1), "/") // describe prints TOPIC:INDEX
 			index, err := strconv.ParseUint(number, 10, 31)
 			if err != nil || topic == "" {
 				return session.Usagef("%q is not a partition; use TOPIC/INDEX such as orders/0", args[0])
@@ -80,8 +80,13 @@ func (o abortOptions) run(ctx context.Context, s *session.Session, key partition
 // confirmAndAbort starts its own timeout after the prompt.
 func (o abortOptions) confirmAndAbort(ctx context.Context, s *session.Session, c *session.Cluster, client *kgo.Client, shown Blocked) error {
 	key := shown.Key
+	render := func(w io.Writer) {
+		if renderBlocked(w, shown); o.dryRun {
+			fmt.Fprintln(w, "\nThis transaction can be aborted. Nothing was changed.")
+		}
+	}
 	if o.format == "" || o.dryRun {
-		if err := o.format.Print(s.Out, AbortReport{Blocked: shown}, func(w io.Writer) { renderBlocked(w, shown) }); err != nil || o.dryRun {
+		if err := o.format.Print(s.Out, AbortReport{Blocked: shown}, render); err != nil || o.dryRun {
 			return err
 		}
 	}
@@ -183,7 +188,7 @@ func obstacle(b Blocked, known []Transaction, problems []string, force bool) str
 	case len(problems) > 0:
 		return "a coordinator may be committing it, because " + problems[0]
 	case b.Overdue == nil:
-		return "its leader does not report that it hangs. That takes up to 1 minute, or the maximum timeout if no coordinator knows the producer"
+		return "its leader does not report that it hangs. That takes up to 2 minutes, also after the leader has changed or restarted"
 	case !b.hangs():
 		return fmt.Sprintf("its leader reports %s, so a coordinator may still commit it", b.Overdue.Reason)
 	}
