@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -92,6 +93,36 @@ func TestOpenTransactionOutlivesItsCoordinator(t *testing.T) {
 		c.must(producer.EndTransaction(ctx, kgo.TryCommit))
 		c.expectStableOffset(ctx, 4)
 		c.expectCommitted(ctx, "orders", "committed")
+	})
+}
+
+// produceErrors is a client's logger. It keeps the lines that report NOT_ENOUGH_REPLICAS, which the client only retries.
+type produceErrors struct{ lines chan string }
+
+func (produceErrors) Level() kgo.LogLevel { return kgo.LogLevelDebug }
+
+func (p produceErrors) Log(_ kgo.LogLevel, message string, fields ...any) {
+	if line := fmt.Sprint(message, fields); strings.Contains(line, kerr.NotEnoughReplicas.Message) {
+		select {
+		case p.lines <- line:
+		default:
+		}
+	}
+}
+
+func TestTransactionsWithoutAPauseAreVerifiedOnce(t *testing.T) {
+	withEachProtocol(t, func(ctx context.Context, c *testCluster, protocol kgo.Opt) {
+		rejected := produceErrors{make(chan string, 1)}
+		producer := c.client(protocol, kgo.TransactionalID("payments"), kgo.WithLogger(rejected))
+		const transactions = 50
+		for range transactions {
+			c.beginWith(ctx, producer, "value")
+			c.must(producer.EndTransaction(ctx, kgo.TryCommit))
+			if len(rejected.lines) > 0 {
+				c.t.Fatal(<-rejected.lines)
+			}
+		}
+		c.expectStableOffset(ctx, 2*transactions)
 	})
 }
 
