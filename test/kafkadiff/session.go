@@ -56,6 +56,8 @@ type call struct {
 	done    chan struct{}
 	resp    kmsg.Response
 	err     error
+	// epochShift is that of the normalizer when the request was sent.
+	epochShift int64
 }
 
 // wait returns the response, or an empty one if there was none.
@@ -97,6 +99,7 @@ func (s *session) play(scenario func(*session)) (t transcript) {
 			if t.err == nil && errors.Is(c.err, errTimedOut) {
 				t.err = fmt.Errorf("%s: %s: %w", s.server.name, c.label, c.err)
 			}
+			s.names.epochShift = c.epochShift
 			t.steps = append(t.steps, step{
 				label: c.label, key: kmsg.Key(c.request.Key()), version: c.request.GetVersion(),
 				request: s.names.message(c.request), response: s.names.outcome(c.resp, c.err),
@@ -133,7 +136,7 @@ func (s *session) record(label string, req kmsg.Request) *call {
 	if s.protocol != "" {
 		label = s.protocol + " " + label
 	}
-	c := &call{label: label, request: req, done: make(chan struct{})}
+	c := &call{label: label, request: req, done: make(chan struct{}), epochShift: s.names.epochShift}
 	s.calls = append(s.calls, c)
 	return c
 }
