@@ -31,6 +31,11 @@ func (s *Shard) reconcile(g *group, m *consumerMember, owned ownership) {
 	next := record.CurrentAssignmentValue{Epoch: c.assignmentEpoch, PreviousEpoch: m.current.Epoch, Assigned: kept}
 	if owned.mayInclude(lost) {
 		next.State, next.Revoking, next.Epoch = record.Unrevoked, lost, m.current.Epoch
+		if m.current.State == record.Unrevoked {
+			// The partitions of the first revocation pass on now, and a commit in the current epoch may name any partition. Kafka 4.4
+			// keeps the epoch, so a delayed commit can overwrite the next owner's offsets.
+			next.Epoch++
+		}
 	} else {
 		var blocked partitions
 		next.Assigned, blocked = m.target.split(func(p ident.TopicPartition) bool { return c.obtainable(m, p) })

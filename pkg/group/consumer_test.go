@@ -31,17 +31,20 @@ func TestPartitionMovesOnlyAfterItsOwnerReleasesIt(t *testing.T) {
 	h.expectState("consumer Stable")
 }
 
+// commitAsA commits partitions of orders for the member a.
+func (h *harness) commitAsA(epoch int32, indexes ...int32) *call[kmsg.OffsetCommitResponse] {
+	req := commitRequest("a", epoch, orders.Name, 1)
+	req.Topics[0].Partitions = nil
+	for _, index := range indexes {
+		req.Topics[0].Partitions = append(req.Topics[0].Partitions, kmsg.OffsetCommitRequestTopicPartition{Partition: index})
+	}
+	return h.sendCommit(req)
+}
+
 func TestCommitInAnEarlierEpochNeedsUninterruptedOwnership(t *testing.T) {
 	h := newHarness(t)
 	a, b := h.stableConsumers() // a had all partitions in epoch 1
-	commit := func(epoch int32, indexes ...int32) *call[kmsg.OffsetCommitResponse] {
-		req := commitRequest("a", epoch, orders.Name, 1)
-		req.Topics[0].Partitions = nil
-		for _, index := range indexes {
-			req.Topics[0].Partitions = append(req.Topics[0].Partitions, kmsg.OffsetCommitRequestTopicPartition{Partition: index})
-		}
-		return h.sendCommit(req)
-	}
+	commit := h.commitAsA
 	commit(1, 0, 1).ok()
 	commit(1, 0, 2).expect(kerr.StaleMemberEpoch) // b has 2
 	commit(0, 0).expect(kerr.StaleMemberEpoch)
@@ -74,7 +77,7 @@ func TestCommitInAnEarlierEpochNeedsUninterruptedOwnership(t *testing.T) {
 	commit(4, 0).ok()
 }
 
-func TestMemberKeepsItsEpochThroughConsecutiveRevocations(t *testing.T) {
+func TestSecondRevocationFencesCommitsForThePartitionsOfTheFirst(t *testing.T) {
 	h := newHarness(t)
 	a := h.consumer("a")
 	a.heartbeat("epoch 1: orders[0 1 2 3]")
@@ -82,9 +85,9 @@ func TestMemberKeepsItsEpochThroughConsecutiveRevocations(t *testing.T) {
 	a.heartbeat("epoch 1: orders[0 1]")
 	h.consumer("c").heartbeat("epoch 3:")
 	h.consumer("d").heartbeat("epoch 4:")
-	firstAcknowledgement := *a
-	a.heartbeat("epoch 1: orders[0]")
-	firstAcknowledgement.heartbeat("epoch 1: orders[0]") // a delayed copy does not release partition 1
+	a.heartbeat("epoch 2: orders[0]")
+	h.commitAsA(1, 3).expect(kerr.StaleMemberEpoch)
+	h.commitAsA(1, 0, 1).ok()
 	a.heartbeat("epoch 4: orders[0]")
 }
 
