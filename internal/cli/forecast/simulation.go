@@ -160,8 +160,8 @@ func (s *simulation) hasData() bool {
 // podDefaults infers the operator's flags from a pod that it has created. They affect only the dry runs of pods.
 func (s *simulation) podDefaults() specs.Defaults {
 	for _, pod := range all[*corev1.Pod](s.api.store) {
-		if security := pod.Spec.SecurityContext; len(pod.Spec.Containers) > 0 && security != nil {
-			return specs.Defaults{Image: pod.Spec.Containers[0].Image, PlatformAssignsIDs: security.RunAsUser == nil}
+		if image, security := apiview.ContainerImage(pod, specs.ContainerName), pod.Spec.SecurityContext; image != "" && security != nil {
+			return specs.Defaults{Image: image, PlatformAssignsIDs: security.RunAsUser == nil}
 		}
 	}
 	return specs.Defaults{Image: "highwater", PlatformAssignsIDs: true}

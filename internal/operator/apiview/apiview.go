@@ -44,3 +44,13 @@ func StartFailure(c corev1.ContainerStatus) string {
 	}
 	return ""
 }
+
+// ContainerImage returns the image of a pod's container, or "". Its position is no guide, because an injected sidecar can come first.
+func ContainerImage(pod *corev1.Pod, name string) string {
+	for _, c := range pod.Spec.Containers {
+		if c.Name == name {
+			return c.Image
+		}
+	}
+	return ""
+}

@@ -98,7 +98,7 @@ func (o *operation) failedStart(plan roll.Plan) (problem, remedy string) {
 			return fmt.Sprintf("the kubelet does not start pod %s", pod.Name), "check the pod's events, volume and init containers"
 		default:
 			return fmt.Sprintf("pod %s does not start with the current spec (%s)", pod.Name, cmp.Or(cause, "not ready")),
-				cmp.Or(limitsRemedy(o.Snapshot, container), "correct or revert the spec")
+				"correct or revert the spec" + limitsRemedy(o.Snapshot, container)
 		}
 	}
 	return "", ""

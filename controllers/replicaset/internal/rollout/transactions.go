@@ -43,7 +43,7 @@ func (o *operation) reportUnverified(plan roll.Plan) bool {
 	return pod != ""
 }
 
-// limitsRemedy returns the remedy for a container that may have rejected the limits of spec.transactions in node.yaml, or "".
+// limitsRemedy returns what to add to the remedy for a container that may have rejected the limits of spec.transactions in node.yaml, or "".
 func limitsRemedy(snap observed.Snapshot, container *corev1.ContainerStatus) string {
 	limits, status := snap.RS.Spec.Transactions, snap.Transactions()
 	if container == nil || limits == nil || limits.MaxTimeout == nil && limits.IDExpiration == nil || status != nil && status.Version == 0 {
@@ -52,7 +52,7 @@ func limitsRemedy(snap observed.Snapshot, container *corev1.ContainerStatus) str
 	if crash := cmp.Or(container.State.Terminated, container.LastTerminationState.Terminated); crash == nil || crash.ExitCode != exitBadConfig {
 		return ""
 	}
-	remedy := "0.2.0 and earlier releases reject the limits in spec.transactions, so check its log and " + useLaterRelease
+	remedy := "; 0.2.0 and earlier releases reject the limits in spec.transactions, so if its log names them, " + useLaterRelease
 	if status == nil {
 		remedy += ", or remove spec.transactions"
 	}

@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
 )
 
 func enabled(snap observed.Snapshot) bool {
@@ -35,7 +37,7 @@ func (s Support) Suspects(snap observed.Snapshot) (tooOld, unverified []int32) {
 	if s == nil || required == 0 {
 		return nil, nil
 	}
-	image := func(id int32) string { return snap.Pods[id].Spec.Containers[0].Image }
+	image := func(id int32) string { return apiview.ContainerImage(snap.Pods[id], specs.ContainerName) }
 	known := slices.Collect(maps.Keys(s))
 	for _, node := range snap.Nodes {
 		sameImage := func(id int32) bool { return image(id) == image(node.ID) }
