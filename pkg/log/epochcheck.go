@@ -14,6 +14,14 @@ import (
 // errEpochsWrong makes Open start again without the file of leader epochs.
 var errEpochsWrong = errors.New("they contradict " + EpochCheckpointFile)
 
+// laterEpochsWrongError is errEpochsWrong for a table that only batches above the log start contradict. A wrong recovery point
+// causes that too, and the table's first entry can still disprove a wrong log start.
+type laterEpochsWrongError struct{ table *epoch.Table }
+
+func (laterEpochsWrongError) Error() string { return errEpochsWrong.Error() }
+
+func (laterEpochsWrongError) Unwrap() error { return errEpochsWrong }
+
 // epochCheck decides whether the file of leader epochs or a batch is wrong when they disagree.
 //
 // The leader epochs determine where followers truncate, so one wrong digit in their file could remove committed records
@@ -73,15 +81,23 @@ func (c epochCheck) resolve(b *foundBatch) error {
 		return err
 	}
 	if c.changed || c.contradicts(previous) || c.disprovedAt(b.segment, b.pos, b.segment.size) || b.NextOffset() <= c.log.start {
-		return errEpochsWrong
+		return c.wrongAt(b.BaseOffset)
 	}
 	// Between gaps, a batch with a flipped base offset looks intact and may span the start of an epoch.
 	if c.splits(b) && !c.log.mayHaveGaps() {
-		return errEpochsWrong
+		return c.wrongAt(b.BaseOffset)
 	}
 	cause := fmt.Errorf("%w: leader epoch %d contradicts %s", batch.ErrCorrupt, b.LeaderEpoch, EpochCheckpointFile)
 	b.segment.setDamage(mergeBad(b.segment.damage(), []bad{{b.pos, b.pos + int64(b.Size()), b.BaseOffset, b.NextOffset(), cause}}))
 	return nil
+}
+
+// wrongAt returns the error for a table that the batch at an offset has disproved.
+func (c epochCheck) wrongAt(o ident.Offset) error {
+	if c.changed || o < c.log.cfg.StartOffset {
+		return errEpochsWrong
+	}
+	return laterEpochsWrongError{c.table}
 }
 
 // firstContradiction checks the first and the last batch of each epoch. Epochs only rise, so the batches in between need

@@ -1,6 +1,7 @@
 package log
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -25,11 +26,12 @@ func Open(fsys vfs.FS, dir string, cfg Config) (*Log, Recovery, error) {
 	if err != nil {
 		return nil, rec, fmt.Errorf("open log %s: %w", dir, err)
 	}
-	l, err := tryOpen(fsys, dir, cfg, 0, &rec)
-	if errors.Is(err, errEpochsWrong) {
+	l, err := tryOpen(fsys, dir, cfg, 0, nil, &rec)
+	if cause := err; errors.Is(cause, errEpochsWrong) {
 		rec.note("rebuilding leader epochs from the batches: %v", err)
 		if err = fsys.Remove(filepath.Join(dir, EpochCheckpointFile)); err == nil {
-			l, err = tryOpen(fsys, dir, cfg, l.exchanged, &rec)
+			wrong, _ := errors.AsType[laterEpochsWrongError](cause)
+			l, err = tryOpen(fsys, dir, cfg, l.exchanged, wrong.table, &rec)
 		}
 	}
 	if err != nil {
@@ -41,11 +43,12 @@ func Open(fsys vfs.FS, dir string, cfg Config) (*Log, Recovery, error) {
 	return l, rec, nil
 }
 
-// tryOpen takes Log.exchanged from an earlier attempt, which has renamed the files that showed it.
-func tryOpen(fsys vfs.FS, dir string, cfg Config, exchanged ident.Offset, rec *Recovery) (*Log, error) {
+// tryOpen takes Log.exchanged from an earlier attempt, which has renamed the files that showed it. discarded, which may be
+// nil, has that attempt's leader epochs for weighStart.
+func tryOpen(fsys vfs.FS, dir string, cfg Config, exchanged ident.Offset, discarded *epoch.Table, rec *Recovery) (*Log, error) {
 	l := &Log{fsys: fsys, dir: dir, cfg: cfg, exchanged: exchanged, producers: newProducers(fsys, dir)}
 	l.producers.wall, l.producers.budget = cfg.WallMillis, cfg.ProducerBudget
-	err := l.open(rec)
+	err := l.open(discarded, rec)
 	if err != nil {
 		for _, s := range l.segments {
 			s.drop()
@@ -55,7 +58,7 @@ func tryOpen(fsys vfs.FS, dir string, cfg Config, exchanged ident.Offset, rec *R
 	return l, err
 }
 
-func (l *Log) open(rec *Recovery) error {
+func (l *Log) open(discarded *epoch.Table, rec *Recovery) error {
 	if err := makeDir(l.fsys, l.dir); err != nil {
 		return err
 	}
@@ -126,7 +129,7 @@ func (l *Log) open(rec *Recovery) error {
 	if err != nil {
 		return err
 	}
-	return l.finishOpen(clean, table, rec)
+	return l.finishOpen(clean, cmp.Or(table, discarded), rec)
 }
 
 // makeDir makes a directory and those above it, durably.

@@ -140,7 +140,7 @@ func (l *Log) scan(i int, x *indexes, files *indexCheck, table *epoch.Table, rec
 		pos := c.pos
 		h, b, err := c.step()
 		if b != nil && c.epochAt != nil && epochs.disprovedAt(s, b.pos, size) {
-			return nil, errEpochsWrong
+			return nil, epochs.wrongAt(b.from)
 		}
 		if b != nil {
 			var isTorn bool

@@ -112,6 +112,28 @@ func TestLogStartWithAFlippedDigitHidesNothing(t *testing.T) {
 	}
 }
 
+func TestWrongLogStartHidesNothingIfTheRecoveryPointIsWrongToo(t *testing.T) {
+	for _, sealed := range []bool{false, true} {
+		l, m := newLog(t, Config{})
+		for epoch, flushed := range []bool{true, true, false, false} {
+			if _, err := l.AppendAsLeader(outside("k", "v").Build(), ident.Epoch(epoch)); err != nil {
+				t.Fatal(err)
+			}
+			if flushed {
+				mustFlush(t, l)
+			}
+		}
+		if sealed { // Recovery then checks the segment without a scan.
+			mustRoll(t, l)
+		}
+		// The recovery point makes the epochs that were not flushed contradict their file.
+		l, rec := mustOpen(t, m.CrashClone(nil, 100), Config{StartOffset: 1, RecoveryPoint: 6})
+		if l.StartOffset() != 0 || !strings.Contains(rec.Repairs[0], "rebuilding leader epochs") {
+			t.Errorf("sealed %t: the log starts at %d after %q", sealed, l.StartOffset(), rec.Repairs)
+		}
+	}
+}
+
 func TestLogStartIsWrittenDownOnceItIsFlushed(t *testing.T) {
 	l, _ := newLog(t, small)
 	mustAppend(t, l, 1, 10, 50)
