@@ -95,6 +95,9 @@ func (e *expectation) holds(l *log.Log, found []entry) (*history, error) {
 		return e.after, nil
 	}
 	err := e.before.isPrefix(found, start, end)
+	if err == nil && e.before.cleaned == 0 && e.after.cleaned > 0 {
+		err = e.before.lackOnly(found, start, end) // readAll has allowed gaps, which only the first compaction explains
+	}
 	if err == nil {
 		return e.before.recovered(start, end), nil
 	}
