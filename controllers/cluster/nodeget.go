@@ -34,8 +34,8 @@ func (l *live) getJSON(ctx context.Context, target url.URL, limit int64, into an
 	return nil
 }
 
-// poll calls f for a node, with the current metadata, once per interval, until ctx ends.
-func (l *live) poll(ctx context.Context, interval time.Duration, node ident.NodeID, address string, f func(context.Context, *metadata.Image, ident.NodeID, string)) {
+// every calls f once per interval, until ctx ends.
+func every(ctx context.Context, interval time.Duration, f func()) {
 	ticker := time.NewTicker(interval)
 	defer ticker.Stop()
 	for {
@@ -43,9 +43,16 @@ func (l *live) poll(ctx context.Context, interval time.Duration, node ident.Node
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
+			f()
 		}
+	}
+}
+
+// poll calls f for a node, with the current metadata, once per interval, until ctx ends.
+func (l *live) poll(ctx context.Context, interval time.Duration, node ident.NodeID, address string, f func(context.Context, *metadata.Image, ident.NodeID, string)) {
+	every(ctx, interval, func() {
 		if image := l.State().Image; image != nil {
 			f(ctx, image, node, address)
 		}
-	}
+	})
 }

@@ -32,18 +32,11 @@ func (b *FactBook) setStartup(node ident.NodeID, s *Startup) bool {
 // watchStartup samples a node's startup progress until ctx ends. It never pauses, because the metadata does not show that
 // a dedicated voter has restarted.
 func (l *live) watchStartup(ctx context.Context, node ident.NodeID, address string) {
-	ticker := time.NewTicker(startupInterval)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-		}
+	every(ctx, startupInterval, func() {
 		if sampled := l.facts.setStartup(node, l.readStartup(ctx, address)); l.facts.showWithheld(node) || sampled {
 			l.notify(Change{ReplicaSet: l.replicaSet})
 		}
-	}
+	})
 }
 
 // readStartup returns nil if the node is down or its release lacks the route.

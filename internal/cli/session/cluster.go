@@ -75,9 +75,12 @@ func (s *Session) ConnectTo(ctx context.Context, rs *hwv1alpha1.ReplicaSet) (*Cl
 	return c, nil
 }
 
+// Hibernated reports whether a cluster has stopped on request, and has not been asked to wake.
+func Hibernated(rs *hwv1alpha1.ReplicaSet) bool { return rs.Spec.Hibernate && apiview.Hibernated(rs) }
+
 // checkAwake explains why no node of a hibernated cluster would respond.
 func (c *Cluster) checkAwake() error {
-	if rs := c.ReplicaSet; rs.Spec.Hibernate && apiview.Hibernated(rs) {
+	if rs := c.ReplicaSet; Hibernated(rs) {
 		return fmt.Errorf("ReplicaSet %s is hibernated; set spec.hibernate to false", rs.Name)
 	}
 	return nil

@@ -35,7 +35,7 @@ func evaluate(o *observed) *Report {
 	if len(status.Listeners) > 0 {
 		r.Bootstrap = status.Listeners[0].Bootstrap
 	}
-	if hibernated(o.rs) {
+	if session.Hibernated(o.rs) {
 		r.Health, r.Notes = Hibernated, []string{"All pods are stopped and the volumes are kept. Set spec.hibernate to false to start them."}
 		return r
 	}
@@ -49,10 +49,6 @@ func evaluate(o *observed) *Report {
 		r.Health = Degraded
 	}
 	return r
-}
-
-func hibernated(rs *hwv1alpha1.ReplicaSet) bool {
-	return rs.Spec.Hibernate && apiview.Hibernated(rs)
 }
 
 // condition returns the zero value if the ReplicaSet does not have the condition.

@@ -52,7 +52,7 @@ type gatherer struct {
 func (g *gatherer) gather(ctx context.Context) (*observed, error) {
 	c := g.cluster
 	o := &observed{rs: &hwv1alpha1.ReplicaSet{}}
-	if !hibernated(c.ReplicaSet) {
+	if !session.Hibernated(c.ReplicaSet) {
 		o.metadata, o.metadataErr = c.Metadata(ctx)
 	}
 	// The ReplicaSet is read after the metadata, which gives the operator time to report the same state.
