@@ -13,6 +13,7 @@ func (b *FactBook) SetCompaction(node ident.NodeID, list []nodefact.CompactionPr
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	b.compactionReported[node] = true
 	return b.compaction.replace(node, problems)
 }
 
@@ -21,14 +22,20 @@ func (b *FactBook) SetCompaction(node ident.NodeID, list []nodefact.CompactionPr
 func (b *FactBook) RestoreCompaction(node ident.NodeID, p nodefact.CompactionProblem) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.compaction.restore(node, ident.TopicPartition{Topic: p.TopicID, Index: p.Index}, p)
+	if b.compactionReported[node] {
+		return
+	}
+	if b.compaction[node] == nil {
+		b.compaction[node] = map[ident.TopicPartition]nodefact.CompactionProblem{}
+	}
+	b.compaction[node][ident.TopicPartition{Topic: p.TopicID, Index: p.Index}] = p
 }
 
 // Compaction returns the problem that a node last reported for its replica of a partition.
 func (b *FactBook) Compaction(partition ident.TopicPartition, node ident.NodeID) (nodefact.CompactionProblem, bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	p, found := b.compaction[node].problems[partition]
+	p, found := b.compaction[node][partition]
 	return p, found
 }
 

@@ -32,6 +32,8 @@ type FactBook struct {
 	compaction   nodeReports[nodefact.CompactionProblem]
 	transactions nodeReports[nodefact.OverdueTransaction]
 	unreported   map[ident.TopicPartition]unreportedTransaction
+	// compactionReported has the nodes that have responded. The others' compaction problems were restored from statuses.
+	compactionReported map[ident.NodeID]bool
 	// slow are the nodes whose disks are slow beside their followers'.
 	slow map[ident.NodeID]nodefact.Fact
 
@@ -51,8 +53,8 @@ type FactBook struct {
 func NewFactBook() *FactBook {
 	return &FactBook{
 		compaction: nodeReports[nodefact.CompactionProblem]{}, transactions: nodeReports[nodefact.OverdueTransaction]{},
-		unreported: map[ident.TopicPartition]unreportedTransaction{},
-		facts:      map[ident.TopicPartition][]nodefact.Fact{}, disks: newDisks(), copies: newCopies(), slow: map[ident.NodeID]nodefact.Fact{},
+		unreported: map[ident.TopicPartition]unreportedTransaction{}, compactionReported: map[ident.NodeID]bool{},
+		facts: map[ident.TopicPartition][]nodefact.Fact{}, disks: newDisks(), copies: newCopies(), slow: map[ident.NodeID]nodefact.Fact{},
 		metadata: map[ident.NodeID]*NodeMetadata{}, opened: map[ident.NodeID]ident.UUID{}, defaults: map[ident.NodeID]nodefact.Defaults{},
 		leaderless: map[ident.NodeID]map[ident.TopicPartition]leaderlessReplica{}, startups: map[ident.NodeID]*Startup{},
 	}

@@ -4,18 +4,12 @@ import "github.com/highwater-io/highwater/pkg/ident"
 
 // nodeReports has one kind of lasting problem with replicas, which each node lists in full with every response. A node's
 // entries outlast its connection. FactBook's mutex guards it.
-type nodeReports[T comparable] map[ident.NodeID]nodeReport[T]
-
-type nodeReport[T comparable] struct {
-	// received is false until the node has responded. Until then, problems has only entries restored from statuses.
-	received bool
-	problems map[ident.TopicPartition]T
-}
+type nodeReports[T comparable] map[ident.NodeID]map[ident.TopicPartition]T
 
 // replace stores a node's problems, and returns the partitions whose entries changed.
 func (r nodeReports[T]) replace(node ident.NodeID, problems map[ident.TopicPartition]T) (changed []ident.TopicPartition) {
-	before := r[node].problems
-	r[node] = nodeReport[T]{received: true, problems: problems}
+	before := r[node]
+	r[node] = problems
 	for partition, p := range problems {
 		if before[partition] != p {
 			changed = append(changed, partition)
@@ -27,19 +21,6 @@ func (r nodeReports[T]) replace(node ident.NodeID, problems map[ident.TopicParti
 		}
 	}
 	return changed
-}
-
-// restore adds a problem unless the node has responded.
-func (r nodeReports[T]) restore(node ident.NodeID, partition ident.TopicPartition, problem T) {
-	report := r[node]
-	if report.received {
-		return
-	}
-	if report.problems == nil {
-		report.problems = map[ident.TopicPartition]T{}
-		r[node] = report
-	}
-	report.problems[partition] = problem
 }
 
 // refsOf names partitions. It skips a topic that is not in the image yet, because the topic's arrival causes a notification.

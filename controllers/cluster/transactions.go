@@ -45,7 +45,7 @@ func (b *FactBook) SetTransactions(node ident.NodeID, list []nodefact.OverdueTra
 func (b *FactBook) Transaction(partition ident.TopicPartition, node ident.NodeID) (nodefact.OverdueTransaction, bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	t, found := b.transactions[node].problems[partition]
+	t, found := b.transactions[node][partition]
 	return t, found
 }
 
