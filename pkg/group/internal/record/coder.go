@@ -91,8 +91,16 @@ func appendPartitions(b []byte, sorted []ident.TopicPartition) []byte {
 }
 
 func readPartitions(r *kbin.Reader) []ident.TopicPartition {
-	list, _ := readHeld(r)
-	return list
+	var list []ident.TopicPartition
+	for n := r.CompactArrayLen(); n > 0 && r.Ok(); n-- {
+		topic := r.Uuid()
+		for _, index := range readArray(r, (*kbin.Reader).Int32) {
+			list = append(list, ident.TopicPartition{Topic: topic, Index: index})
+		}
+		readTags(r, nil)
+	}
+	slices.SortFunc(list, ident.TopicPartition.Compare)
+	return slices.Clone(list) // without spare capacity
 }
 
 // appendHeld is appendPartitions with an epoch for each partition, in a tagged field of its topic. Without epochs, the field is
