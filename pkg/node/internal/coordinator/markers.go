@@ -6,7 +6,6 @@ import (
 	"errors"
 	"log/slog"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -41,38 +40,6 @@ func newMarkerSender(p peers, logger *slog.Logger, metrics *TransactionMetrics) 
 		fast: newBatcher(p, "markers", encodeMarkers, decodeMarkers), slow: newBatcher(p, "slow-markers", encodeMarkers, decodeMarkers),
 		logger: logger, metrics: metrics, warnings: rate.Sometimes{Interval: 10 * time.Second},
 	}
-}
-
-// stalledPartitions has the partitions whose latest marker failed only after a long wait. It is safe for concurrent use.
-type stalledPartitions struct {
-	mu  sync.Mutex
-	set map[txn.Partition]bool
-	// expires frees the entries of partitions that receive no more markers.
-	expires time.Time
-}
-
-const stalledAfter, stalledFor = journal.CommitTimeout / 2, time.Minute
-
-func (s *stalledPartitions) has(p txn.Partition) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.set != nil && time.Now().After(s.expires) {
-		s.set = nil
-	}
-	return s.set[p]
-}
-
-func (s *stalledPartitions) note(p txn.Partition, stalled bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if !stalled {
-		delete(s.set, p)
-		return
-	}
-	if s.set == nil {
-		s.set = map[txn.Partition]bool{}
-	}
-	s.set[p], s.expires = true, time.Now().Add(stalledFor)
 }
 
 // delivery is one marker in flight. It uses timers rather than a goroutine, because an outage can delay every transaction.
