@@ -52,7 +52,7 @@ func limitsRemedy(snap observed.Snapshot, container *corev1.ContainerStatus) str
 	if crash := cmp.Or(container.State.Terminated, container.LastTerminationState.Terminated); crash == nil || crash.ExitCode != exitBadConfig {
 		return ""
 	}
-	remedy := "; 0.2.0 and earlier releases reject the limits in spec.transactions, so if its log names them, " + useLaterRelease
+	remedy := "; 0.2.0 and earlier releases reject the limits in spec.transactions, so if the pod's log names them, " + useLaterRelease
 	if status == nil {
 		remedy += ", or remove spec.transactions"
 	}
