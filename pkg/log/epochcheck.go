@@ -15,7 +15,7 @@ import (
 var errEpochsWrong = errors.New("they contradict " + EpochCheckpointFile)
 
 // laterEpochsWrongError is errEpochsWrong for a table whose first entry may still have the right start. A wrong recovery point
-// causes that too, and the entry can then disprove a wrong log start.
+// can also make batches contradict the table, and the entry can then disprove a wrong log start.
 type laterEpochsWrongError struct{ table *epoch.Table }
 
 func (laterEpochsWrongError) Error() string { return errEpochsWrong.Error() }
@@ -61,7 +61,7 @@ func (c epochCheck) run() (err error) {
 	for again := true; again && err == nil; {
 		err = c.log.examineAnd(func() error {
 			b, err := c.firstContradiction()
-			if again = b != nil; !again {
+			if again = b != nil && err == nil; !again {
 				return err
 			}
 			return c.resolve(b)
@@ -92,11 +92,21 @@ func (c epochCheck) resolve(b *foundBatch) error {
 	return nil
 }
 
-// wrongAt returns the error for a table that a batch has disproved. A batch below the log start with an epoch before the table's
-// first shows that the first entry starts too early, and believing that would bring back deleted records.
+// wrongAt returns the error for a table that a batch has disproved. A batch below the log start shows that the first entry starts
+// too early, unless a crash lost the batch's own entry. Believing that start would bring back deleted records.
 func (c epochCheck) wrongAt(h batch.Header) error {
-	if c.changed || h.BaseOffset < c.log.cfg.StartOffset && h.LeaderEpoch < c.table.Entries()[0].Epoch {
+	if c.changed {
 		return errEpochsWrong
+	}
+	if start := c.log.cfg.StartOffset; h.BaseOffset < start {
+		kept, err := c.firstFrom(start)
+		if err != nil {
+			return err
+		}
+		// A crash loses only the last entries, and epochs fall only at a true log start (see misread.go).
+		if latest, _ := c.table.Latest(); h.LeaderEpoch <= latest || kept != nil && kept.LeaderEpoch < h.LeaderEpoch {
+			return errEpochsWrong
+		}
 	}
 	return laterEpochsWrongError{c.table}
 }

@@ -3,6 +3,8 @@ package log
 import (
 	"bytes"
 	"slices"
+	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/highwater-io/highwater/pkg/batch"
@@ -192,6 +194,46 @@ func TestOutdatedSegmentCheckpointRebuildsNothing(t *testing.T) {
 		l, _ := mustOpen(t, m, Config{RecoveryPoint: 8, CleanOffset: 8, CleanShutdown: true})
 		if e, _ := l.EpochAt(4); e != 2 {
 			t.Errorf("%q: epochs %v, want those of the file", old, l.Epochs())
+		}
+	}
+}
+
+// Release 0.2.0 could leave deleted batches of a higher epoch than the first entry's.
+func TestFirstLeaderEpochThatStartsTooEarlyRestoresNoDeletedRecords(t *testing.T) {
+	for _, first := range []ident.Epoch{0, 2} {
+		for _, last := range []ident.Epoch{0, 4} {
+			epochs := map[ident.Epoch]string{0: "0\n1\n0 1\n", 4: "0\n2\n0 1\n4 20\n"}[last] // 1 was 5
+			l, rec := mustOpen(t, logDirWith(t, map[string]string{
+				fileName(0, logSuffix): string(slices.Concat(fetched(0, first, 2), fetched(2, 2, 3), fetched(5, 0, 5), fetched(10, 0, 10), fetched(20, last, 1))),
+				EpochCheckpointFile:    epochs,
+			}), Config{StartOffset: 5, RecoveryPoint: 21, CleanShutdown: true})
+			mustRoll(t, l)
+			scrubAll(t, l)
+			if l.Damaged() || l.StartOffset() != 5 || l.EndOffset() != 21 {
+				t.Errorf("epochs %d to %d: offsets %d to %d, corrupt %v, %q", first, last, l.StartOffset(), l.EndOffset(), l.Damage(), rec.Repairs)
+			}
+		}
+	}
+}
+
+func TestReadErrorDisprovesNoLeaderEpochs(t *testing.T) {
+	for _, epochs := range []string{"0\n0\n", "0\n1\n1 2\n"} {
+		for failing, reads := 1, 0; reads >= failing-1; failing++ { // until no read fails
+			mem := logDirWith(t, map[string]string{
+				fileName(0, logSuffix): string(slices.Concat(fetched(0, 0, 2), fetched(2, 1, 3))), EpochCheckpointFile: epochs,
+			})
+			reads = 0
+			_, rec, _ := Open(vfs.Inject(mem, func(op, path string) error {
+				if op == vfs.OpRead && path == "/data/t-0/"+fileName(0, logSuffix) {
+					if reads++; reads == failing {
+						return syscall.EIO
+					}
+				}
+				return nil
+			}), "/data/t-0", Config{StartOffset: 2, RecoveryPoint: 5, CleanShutdown: true})
+			if slices.ContainsFunc(rec.Repairs, func(r string) bool { return strings.Contains(r, errEpochsWrong.Error()) }) {
+				t.Errorf("%q, read %d fails: %q", epochs, failing, rec.Repairs)
+			}
 		}
 	}
 }
