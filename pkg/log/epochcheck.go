@@ -14,8 +14,8 @@ import (
 // errEpochsWrong makes Open start again without the file of leader epochs.
 var errEpochsWrong = errors.New("they contradict " + EpochCheckpointFile)
 
-// laterEpochsWrongError is errEpochsWrong for a table whose first entry may still have the right start. A wrong recovery point
-// can also make batches contradict the table, and the entry can then disprove a wrong log start.
+// laterEpochsWrongError is errEpochsWrong for a table that only batches above the log start contradict. A wrong recovery point
+// causes that too, and the table's first entry can still disprove a wrong log start.
 type laterEpochsWrongError struct{ table *epoch.Table }
 
 func (laterEpochsWrongError) Error() string { return errEpochsWrong.Error() }
@@ -80,33 +80,24 @@ func (c epochCheck) resolve(b *foundBatch) error {
 	if err != nil {
 		return err
 	}
-	if c.changed || c.contradicts(previous) || c.disproves(b.Header, b.segment, b.pos, b.segment.size) || b.NextOffset() <= c.log.start {
-		return c.wrongAt(b.Header)
+	if c.changed || c.contradicts(previous) || c.disprovedAt(b.segment, b.pos, b.segment.size) || b.NextOffset() <= c.log.start {
+		return c.wrongAt(b.BaseOffset)
 	}
 	// Between gaps, a batch with a flipped base offset looks intact and may span the start of an epoch.
 	if c.splits(b) && !c.log.mayHaveGaps() {
-		return c.wrongAt(b.Header)
+		return c.wrongAt(b.BaseOffset)
 	}
 	cause := fmt.Errorf("%w: leader epoch %d contradicts %s", batch.ErrCorrupt, b.LeaderEpoch, EpochCheckpointFile)
 	b.segment.setDamage(mergeBad(b.segment.damage(), []bad{{b.pos, b.pos + int64(b.Size()), b.BaseOffset, b.NextOffset(), cause}}))
 	return nil
 }
 
-// wrongAt returns the error for a table that a batch has disproved. A batch below the log start shows that the first entry starts
-// too early, unless a crash lost the batch's own entry. Believing that start would bring back deleted records.
-func (c epochCheck) wrongAt(h batch.Header) error {
-	if c.changed {
+// wrongAt returns the error for a table that the batch at an offset has disproved. Below the log start, one wrong digit in the
+// first entry explains that, and believing the entry would bring back deleted records. The batch's epoch cannot rule this
+// out, because deleted batches may have any epoch.
+func (c epochCheck) wrongAt(o ident.Offset) error {
+	if c.changed || o < c.log.cfg.StartOffset {
 		return errEpochsWrong
-	}
-	if start := c.log.cfg.StartOffset; h.BaseOffset < start {
-		kept, err := c.firstFrom(start)
-		if err != nil {
-			return err
-		}
-		// A crash loses only the last entries, and epochs fall only at a true log start (see misread.go).
-		if latest, _ := c.table.Latest(); h.LeaderEpoch <= latest || kept != nil && kept.LeaderEpoch < h.LeaderEpoch {
-			return errEpochsWrong
-		}
 	}
 	return laterEpochsWrongError{c.table}
 }
@@ -128,14 +119,14 @@ func (c epochCheck) firstContradiction() (*foundBatch, error) {
 	return nil, nil
 }
 
-// disproves reports whether the batch h at pos and the next one in the log both contradict the table, which no single
+// disprovedAt reports whether the batch at pos and the next one in the log both contradict the table, which no single
 // flipped bit in a batch explains. size is that of the segment's file.
-func (c epochCheck) disproves(h batch.Header, s *segment, pos, size int64) bool {
-	if h.BaseOffset >= c.flushed || !c.contradicts(&foundBatch{Header: h}) {
+func (c epochCheck) disprovedAt(s *segment, pos, size int64) bool {
+	h, err := s.headerAt(pos, size)
+	if err != nil || h.BaseOffset >= c.flushed || !c.contradicts(&foundBatch{Header: h}) {
 		return false
 	}
 	var next batch.Header
-	var err error
 	if after := pos + int64(h.Size()); after < size {
 		next, err = s.headerAt(after, size)
 	} else if behind := c.log.headersBehind(s, 1); len(behind) > 0 {

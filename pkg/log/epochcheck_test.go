@@ -198,24 +198,6 @@ func TestOutdatedSegmentCheckpointRebuildsNothing(t *testing.T) {
 	}
 }
 
-// Release 0.2.0 could leave deleted batches of a higher epoch than the first entry's.
-func TestFirstLeaderEpochThatStartsTooEarlyRestoresNoDeletedRecords(t *testing.T) {
-	for _, first := range []ident.Epoch{0, 2} {
-		for _, last := range []ident.Epoch{0, 4} {
-			epochs := map[ident.Epoch]string{0: "0\n1\n0 1\n", 4: "0\n2\n0 1\n4 20\n"}[last] // 1 was 5
-			l, rec := mustOpen(t, logDirWith(t, map[string]string{
-				fileName(0, logSuffix): string(slices.Concat(fetched(0, first, 2), fetched(2, 2, 3), fetched(5, 0, 5), fetched(10, 0, 10), fetched(20, last, 1))),
-				EpochCheckpointFile:    epochs,
-			}), Config{StartOffset: 5, RecoveryPoint: 21, CleanShutdown: true})
-			mustRoll(t, l)
-			scrubAll(t, l)
-			if l.Damaged() || l.StartOffset() != 5 || l.EndOffset() != 21 {
-				t.Errorf("epochs %d to %d: offsets %d to %d, corrupt %v, %q", first, last, l.StartOffset(), l.EndOffset(), l.Damage(), rec.Repairs)
-			}
-		}
-	}
-}
-
 func TestReadErrorDisprovesNoLeaderEpochs(t *testing.T) {
 	for _, epochs := range []string{"0\n0\n", "0\n1\n1 2\n"} {
 		for failing, reads := 1, 0; reads >= failing-1; failing++ { // until no read fails
@@ -234,6 +216,28 @@ func TestReadErrorDisprovesNoLeaderEpochs(t *testing.T) {
 			if slices.ContainsFunc(rec.Repairs, func(r string) bool { return strings.Contains(r, errEpochsWrong.Error()) }) {
 				t.Errorf("%q, read %d fails: %q", epochs, failing, rec.Repairs)
 			}
+		}
+	}
+}
+
+// Release 0.2.0 could leave deleted batches of a higher epoch than the first entry's.
+func TestFirstLeaderEpochThatStartsTooEarlyRestoresNoDeletedRecords(t *testing.T) {
+	deleted, kept := string(slices.Concat(fetched(0, 2, 2), fetched(2, 2, 3))), string(slices.Concat(fetched(5, 0, 1), fetched(6, 0, 1)))
+	first, second := fileName(0, logSuffix), fileName(5, logSuffix)
+	for name, c := range map[string]struct {
+		start ident.Offset
+		clean bool
+		files map[string]string
+	}{
+		"one segment":         {5, true, map[string]string{first: deleted + kept, EpochCheckpointFile: "0\n1\n0 1\n"}},
+		"all are deleted":     {7, true, map[string]string{first: deleted + kept, EpochCheckpointFile: "0\n1\n0 3\n"}},
+		"the rest is scanned": {5, false, map[string]string{first: deleted, second: kept, EpochCheckpointFile: "0\n1\n0 1\n"}},
+	} {
+		l, rec := mustOpen(t, logDirWith(t, c.files), Config{StartOffset: c.start, RecoveryPoint: 7, CleanShutdown: c.clean})
+		mustRoll(t, l)
+		scrubAll(t, l)
+		if l.Damaged() || l.StartOffset() != c.start || l.EndOffset() != 7 {
+			t.Errorf("%s: offsets %d to %d, corrupt %v, %q", name, l.StartOffset(), l.EndOffset(), l.Damage(), rec.Repairs)
 		}
 	}
 }

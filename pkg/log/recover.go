@@ -139,10 +139,8 @@ func (l *Log) scan(i int, x *indexes, files *indexCheck, table *epoch.Table, rec
 	for c.pos < size {
 		pos := c.pos
 		h, b, err := c.step()
-		if b != nil && c.epochAt != nil {
-			if stored, err := s.headerAt(b.pos, size); err == nil && epochs.disproves(stored, s, b.pos, size) {
-				return nil, epochs.wrongAt(stored)
-			}
+		if b != nil && c.epochAt != nil && epochs.disprovedAt(s, b.pos, size) {
+			return nil, epochs.wrongAt(b.from)
 		}
 		if b != nil {
 			var isTorn bool

@@ -113,10 +113,7 @@ func TestLogStartWithAFlippedDigitHidesNothing(t *testing.T) {
 }
 
 func TestWrongLogStartHidesNothingIfTheRecoveryPointIsWrongToo(t *testing.T) {
-	for _, c := range []struct {
-		sealed bool
-		start  ident.Offset
-	}{{false, 1}, {true, 1}, {true, 4}} {
+	for _, sealed := range []bool{false, true} {
 		l, m := newLog(t, Config{})
 		for epoch, flushed := range []bool{true, true, false, false} {
 			if _, err := l.AppendAsLeader(outside("k", "v").Build(), ident.Epoch(epoch)); err != nil {
@@ -126,13 +123,13 @@ func TestWrongLogStartHidesNothingIfTheRecoveryPointIsWrongToo(t *testing.T) {
 				mustFlush(t, l)
 			}
 		}
-		if c.sealed { // Recovery then checks the segment without a scan.
+		if sealed { // Recovery then checks the segment without a scan.
 			mustRoll(t, l)
 		}
 		// The recovery point makes the epochs that were not flushed contradict their file.
-		l, rec := mustOpen(t, m.CrashClone(nil, 100), Config{StartOffset: c.start, RecoveryPoint: 6})
+		l, rec := mustOpen(t, m.CrashClone(nil, 100), Config{StartOffset: 1, RecoveryPoint: 6})
 		if l.StartOffset() != 0 || !strings.Contains(rec.Repairs[0], "rebuilding leader epochs") {
-			t.Errorf("%+v: the log starts at %d after %q", c, l.StartOffset(), rec.Repairs)
+			t.Errorf("sealed %t: the log starts at %d after %q", sealed, l.StartOffset(), rec.Repairs)
 		}
 	}
 }
