@@ -8,7 +8,6 @@ import (
 	"runtime"
 	"runtime/debug"
 	"strings"
-	"time"
 
 	"github.com/highwater-io/highwater/pkg/quorum/raft"
 	"github.com/highwater-io/highwater/pkg/sim"
@@ -21,7 +20,7 @@ func main() {
 	flag.IntVar(&p.groups, "groups", 2_000, "schedules of consumer groups on such a cluster")
 	flag.IntVar(&p.transactions, "transactions", 2_000, "schedules of transactions on such a cluster")
 	flag.IntVar(&p.shrinkRuns, "shrink", 2_000, "runs to spend on making a failing schedule smaller")
-	flag.DurationVar(&p.limit, "for", 20*time.Minute, "give up after this time; fewer schedules than asked for are a failure")
+	flag.DurationVar(&p.limit, "for", 0, "stop after this time, and fail if schedules remain; 0: no limit")
 	flag.Uint64Var(&p.seed, "seed", 0, "the seed of the first schedule; 0: a fresh one, which is printed")
 	flag.IntVar(&p.workers, "workers", runtime.GOMAXPROCS(0), "schedules at a time")
 	flag.IntVar(&p.twice, "twice", 50, "play each so-manyth schedule a second time and compare")

@@ -17,13 +17,13 @@ type proof struct {
 	seed                              uint64
 	workers, twice                    int
 	failed                            atomic.Pointer[string]
-	deadline                          time.Time
+	started                           time.Time
 }
 
 func (p *proof) run() int {
 	fmt.Printf("sim: %d schedules of the quorum, %d of the ISR protocol, %d of consumer groups and %d of transactions, %d at a time, SEED=%d\n",
 		p.quorum, p.isr, p.groups, p.transactions, p.workers, p.seed)
-	p.deadline = time.Now().Add(p.limit)
+	p.started = time.Now()
 	missed := false
 	if p.quorum > 0 {
 		t := &quorumTally{}
@@ -68,7 +68,7 @@ func (p *proof) playAll(what string, count int, one func(seed uint64), t tally) 
 	var wg sync.WaitGroup
 	for range p.workers {
 		wg.Go(func() {
-			for p.failed.Load() == nil && time.Now().Before(p.deadline) {
+			for p.failed.Load() == nil && (p.limit == 0 || time.Since(p.started) < p.limit) {
 				i := next.Add(1) - 1
 				if i >= int64(count) {
 					return
