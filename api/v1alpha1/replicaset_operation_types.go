@@ -40,7 +40,54 @@ type UpdateStrategy struct {
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=3600
 	MinReadySeconds *int32 `json:"minReadySeconds,omitempty"`
+
+	// maintenance limits when the operator restarts a working pod or replaces a volume to apply a change of the spec.
+	// Repairs, scaling, voter changes and restartedAt do not wait. Defaults to any time.
+	// +optional
+	Maintenance *MaintenanceSpec `json:"maintenance,omitempty"`
 }
+
+// MaintenanceSpec is a weekly schedule.
+type MaintenanceSpec struct {
+	// timeZone is the IANA name of the windows' time zone, such as Europe/Berlin. Defaults to UTC.
+	// +optional
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=64
+	TimeZone string `json:"timeZone,omitempty"`
+
+	// windows lists the periods in which a restart may begin.
+	// +required
+	// +listType=atomic
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=32
+	Windows []MaintenanceWindow `json:"windows"`
+}
+
+// MaintenanceWindow is a period of wall-clock time that recurs every week.
+type MaintenanceWindow struct {
+	// days lists the days on which the window opens. Defaults to every day.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=7
+	Days []Weekday `json:"days,omitempty"`
+
+	// start is when the window opens, such as "22:00".
+	// +required
+	Start TimeOfDay `json:"start"`
+
+	// end is when the window closes, such as "04:00". Unless it is later than start, it is on the next day.
+	// +required
+	End TimeOfDay `json:"end"`
+}
+
+// Weekday is the English name of a day of the week.
+// +kubebuilder:validation:Enum=Monday;Tuesday;Wednesday;Thursday;Friday;Saturday;Sunday
+type Weekday string
+
+// TimeOfDay is a time from 00:00 to 23:59.
+// +kubebuilder:validation:Pattern=`^([01][0-9]|2[0-3]):[0-5][0-9]$`
+type TimeOfDay string
 
 // RebalanceSpec configures when the operator rebalances. It never moves a Partition that has an explicit assignment.
 type RebalanceSpec struct {

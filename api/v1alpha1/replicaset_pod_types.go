@@ -114,6 +114,43 @@ type PodsSpec struct {
 	// +listMapKey=conditionType
 	// +kubebuilder:validation:MaxItems=16
 	ReadinessGates []ReadinessGate `json:"readinessGates,omitempty"`
+
+	// terminationGracePeriodSeconds is how long a node may take to stop before the kubelet kills it. A broker hands over
+	// its leaderships for up to 20s and then flushes its logs; one that is killed verifies them at its next start.
+	// Defaults to 60.
+	// +optional
+	// +kubebuilder:validation:Minimum=30
+	// +kubebuilder:validation:Maximum=3600
+	TerminationGracePeriodSeconds *int64 `json:"terminationGracePeriodSeconds,omitempty"`
+}
+
+// SchedulingSpec has the fields of PodsSpec that select Kubernetes nodes.
+type SchedulingSpec struct {
+	// nodeSelector that a Kubernetes node must match.
+	// +optional
+	// +kubebuilder:validation:MaxProperties=32
+	NodeSelector map[string]LabelText `json:"nodeSelector,omitempty"`
+
+	// tolerations of the pods.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=16
+	Tolerations []Toleration `json:"tolerations,omitempty"`
+
+	// topologySpread sets topology spread constraints. An entry replaces the default for its topologyKey.
+	// +optional
+	// +listType=map
+	// +listMapKey=topologyKey
+	// +kubebuilder:validation:MaxItems=4
+	TopologySpread []TopologySpread `json:"topologySpread,omitempty"`
+
+	// affinity sets scheduling rules, which apply in addition to the default spreading.
+	// +optional
+	Affinity *Affinity `json:"affinity,omitempty"`
+
+	// priorityClassName is the PriorityClass of the pods.
+	// +optional
+	PriorityClassName ObjectName `json:"priorityClassName,omitempty"`
 }
 
 // ReadinessGate references a pod condition.

@@ -18,6 +18,7 @@ const (
 //
 // +kubebuilder:validation:XValidation:rule="self.mode == 'Dedicated' || !has(self.storage)",message="quorum.storage requires mode Dedicated: Combined voters use the broker's volume"
 // +kubebuilder:validation:XValidation:rule="self.mode == 'Dedicated' || !has(self.resources)",message="quorum.resources requires mode Dedicated: Combined voters use spec.resources"
+// +kubebuilder:validation:XValidation:rule="self.mode == 'Dedicated' || !has(self.scheduling)",message="quorum.scheduling requires mode Dedicated: Combined voters use spec.pods"
 type QuorumSpec struct {
 	// voters is the number of voters (KRaft controllers). It must be odd. After a change, the operator adds or removes
 	// voters one at a time. It adds a voter once it has caught up, and removes lagging voters first and the leader
@@ -43,6 +44,11 @@ type QuorumSpec struct {
 	// rolling update of the voters.
 	// +optional
 	Resources *Resources `json:"resources,omitempty"`
+
+	// scheduling places the dedicated voters. If it is set, even to {}, they inherit none of its fields from spec.pods. A
+	// change starts a rolling update of the voters.
+	// +optional
+	Scheduling *SchedulingSpec `json:"scheduling,omitempty"`
 
 	// snapshots configures metadata snapshots and their retention. A change applies within about 2 minutes, without a
 	// restart.

@@ -2447,6 +2447,15 @@ spec:
                     maxLength: 253
                     pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*)?$
                     type: string
+                  terminationGracePeriodSeconds:
+                    description: |-
+                      terminationGracePeriodSeconds is how long a node may take to stop before the kubelet kills it. A broker hands over
+                      its leaderships for up to 20s and then flushes its logs; one that is killed verifies them at its next start.
+                      Defaults to 60.
+                    format: int64
+                    maximum: 3600
+                    minimum: 30
+                    type: integer
                   tolerations:
                     description: tolerations of the pods.
                     items:
@@ -2623,6 +2632,1088 @@ spec:
                     - message: the supported resources are cpu, memory and ephemeral-storage
                       rule: '!has(self.limits) || self.limits.all(k, k in [''cpu'',
                         ''memory'', ''ephemeral-storage''])'
+                  scheduling:
+                    description: |-
+                      scheduling places the dedicated voters. If it is set, even to {}, they inherit none of its fields from spec.pods. A
+                      change starts a rolling update of the voters.
+                    properties:
+                      affinity:
+                        description: affinity sets scheduling rules, which apply in
+                          addition to the default spreading.
+                        properties:
+                          nodeAffinity:
+                            description: nodeAffinity selects Kubernetes nodes.
+                            properties:
+                              preferredDuringSchedulingIgnoredDuringExecution:
+                                description: preferredDuringSchedulingIgnoredDuringExecution
+                                  lists weighted preferences.
+                                items:
+                                  description: WeightedNodeSelectorTerm is a preference
+                                    for Kubernetes nodes.
+                                  properties:
+                                    preference:
+                                      description: preference selects the preferred
+                                        nodes.
+                                      properties:
+                                        matchExpressions:
+                                          description: matchExpressions lists requirements
+                                            on labels.
+                                          items:
+                                            description: NodeSelectorRequirement compares
+                                              a label or field of a Kubernetes node
+                                              with values.
+                                            properties:
+                                              key:
+                                                description: key is the label or field.
+                                                maxLength: 317
+                                                minLength: 1
+                                                type: string
+                                              operator:
+                                                description: operator is In, NotIn,
+                                                  Exists, DoesNotExist, Gt or Lt.
+                                                enum:
+                                                - In
+                                                - NotIn
+                                                - Exists
+                                                - DoesNotExist
+                                                - Gt
+                                                - Lt
+                                                type: string
+                                              values:
+                                                description: values to compare with.
+                                                items:
+                                                  maxLength: 253
+                                                  type: string
+                                                maxItems: 128
+                                                type: array
+                                                x-kubernetes-list-type: atomic
+                                            required:
+                                            - key
+                                            - operator
+                                            type: object
+                                            x-kubernetes-validations:
+                                            - message: operators Exists and DoesNotExist
+                                                take no values, and the others require
+                                                values
+                                              rule: (has(self.values) && size(self.values)
+                                                > 0) != (self.operator in ['Exists',
+                                                'DoesNotExist'])
+                                          maxItems: 16
+                                          type: array
+                                          x-kubernetes-list-type: atomic
+                                        matchFields:
+                                          description: matchFields lists requirements
+                                            on metadata.name.
+                                          items:
+                                            description: NodeSelectorRequirement compares
+                                              a label or field of a Kubernetes node
+                                              with values.
+                                            properties:
+                                              key:
+                                                description: key is the label or field.
+                                                maxLength: 317
+                                                minLength: 1
+                                                type: string
+                                              operator:
+                                                description: operator is In, NotIn,
+                                                  Exists, DoesNotExist, Gt or Lt.
+                                                enum:
+                                                - In
+                                                - NotIn
+                                                - Exists
+                                                - DoesNotExist
+                                                - Gt
+                                                - Lt
+                                                type: string
+                                              values:
+                                                description: values to compare with.
+                                                items:
+                                                  maxLength: 253
+                                                  type: string
+                                                maxItems: 128
+                                                type: array
+                                                x-kubernetes-list-type: atomic
+                                            required:
+                                            - key
+                                            - operator
+                                            type: object
+                                            x-kubernetes-validations:
+                                            - message: operators Exists and DoesNotExist
+                                                take no values, and the others require
+                                                values
+                                              rule: (has(self.values) && size(self.values)
+                                                > 0) != (self.operator in ['Exists',
+                                                'DoesNotExist'])
+                                          maxItems: 16
+                                          type: array
+                                          x-kubernetes-list-type: atomic
+                                      type: object
+                                    weight:
+                                      description: weight of the preference.
+                                      format: int32
+                                      maximum: 100
+                                      minimum: 1
+                                      type: integer
+                                  required:
+                                  - preference
+                                  - weight
+                                  type: object
+                                maxItems: 16
+                                type: array
+                                x-kubernetes-list-type: atomic
+                              requiredDuringSchedulingIgnoredDuringExecution:
+                                description: requiredDuringSchedulingIgnoredDuringExecution
+                                  must be met for a pod to be scheduled.
+                                properties:
+                                  nodeSelectorTerms:
+                                    description: nodeSelectorTerms lists the alternatives.
+                                    items:
+                                      description: NodeSelectorTerm selects the Kubernetes
+                                        nodes that meet all of its requirements.
+                                      properties:
+                                        matchExpressions:
+                                          description: matchExpressions lists requirements
+                                            on labels.
+                                          items:
+                                            description: NodeSelectorRequirement compares
+                                              a label or field of a Kubernetes node
+                                              with values.
+                                            properties:
+                                              key:
+                                                description: key is the label or field.
+                                                maxLength: 317
+                                                minLength: 1
+                                                type: string
+                                              operator:
+                                                description: operator is In, NotIn,
+                                                  Exists, DoesNotExist, Gt or Lt.
+                                                enum:
+                                                - In
+                                                - NotIn
+                                                - Exists
+                                                - DoesNotExist
+                                                - Gt
+                                                - Lt
+                                                type: string
+                                              values:
+                                                description: values to compare with.
+                                                items:
+                                                  maxLength: 253
+                                                  type: string
+                                                maxItems: 128
+                                                type: array
+                                                x-kubernetes-list-type: atomic
+                                            required:
+                                            - key
+                                            - operator
+                                            type: object
+                                            x-kubernetes-validations:
+                                            - message: operators Exists and DoesNotExist
+                                                take no values, and the others require
+                                                values
+                                              rule: (has(self.values) && size(self.values)
+                                                > 0) != (self.operator in ['Exists',
+                                                'DoesNotExist'])
+                                          maxItems: 16
+                                          type: array
+                                          x-kubernetes-list-type: atomic
+                                        matchFields:
+                                          description: matchFields lists requirements
+                                            on metadata.name.
+                                          items:
+                                            description: NodeSelectorRequirement compares
+                                              a label or field of a Kubernetes node
+                                              with values.
+                                            properties:
+                                              key:
+                                                description: key is the label or field.
+                                                maxLength: 317
+                                                minLength: 1
+                                                type: string
+                                              operator:
+                                                description: operator is In, NotIn,
+                                                  Exists, DoesNotExist, Gt or Lt.
+                                                enum:
+                                                - In
+                                                - NotIn
+                                                - Exists
+                                                - DoesNotExist
+                                                - Gt
+                                                - Lt
+                                                type: string
+                                              values:
+                                                description: values to compare with.
+                                                items:
+                                                  maxLength: 253
+                                                  type: string
+                                                maxItems: 128
+                                                type: array
+                                                x-kubernetes-list-type: atomic
+                                            required:
+                                            - key
+                                            - operator
+                                            type: object
+                                            x-kubernetes-validations:
+                                            - message: operators Exists and DoesNotExist
+                                                take no values, and the others require
+                                                values
+                                              rule: (has(self.values) && size(self.values)
+                                                > 0) != (self.operator in ['Exists',
+                                                'DoesNotExist'])
+                                          maxItems: 16
+                                          type: array
+                                          x-kubernetes-list-type: atomic
+                                      type: object
+                                    maxItems: 16
+                                    minItems: 1
+                                    type: array
+                                    x-kubernetes-list-type: atomic
+                                required:
+                                - nodeSelectorTerms
+                                type: object
+                            type: object
+                          podAffinity:
+                            description: podAffinity places the pods near other pods.
+                            properties:
+                              preferredDuringSchedulingIgnoredDuringExecution:
+                                description: preferredDuringSchedulingIgnoredDuringExecution
+                                  lists weighted preferences.
+                                items:
+                                  description: WeightedPodAffinityTerm is a preference
+                                    that relates to other pods.
+                                  properties:
+                                    podAffinityTerm:
+                                      description: podAffinityTerm selects the other
+                                        pods.
+                                      properties:
+                                        labelSelector:
+                                          description: labelSelector selects the pods.
+                                            Without it, no pod matches.
+                                          properties:
+                                            matchExpressions:
+                                              description: matchExpressions lists
+                                                requirements on labels.
+                                              items:
+                                                description: LabelSelectorRequirement
+                                                  compares a label with values.
+                                                properties:
+                                                  key:
+                                                    description: key is the label.
+                                                    maxLength: 317
+                                                    minLength: 1
+                                                    type: string
+                                                  operator:
+                                                    description: operator is In, NotIn,
+                                                      Exists or DoesNotExist.
+                                                    enum:
+                                                    - In
+                                                    - NotIn
+                                                    - Exists
+                                                    - DoesNotExist
+                                                    type: string
+                                                  values:
+                                                    description: values to compare
+                                                      with.
+                                                    items:
+                                                      description: LabelText is the
+                                                        value of a label or node selector.
+                                                      maxLength: 63
+                                                      pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                                                      type: string
+                                                    maxItems: 128
+                                                    type: array
+                                                    x-kubernetes-list-type: atomic
+                                                required:
+                                                - key
+                                                - operator
+                                                type: object
+                                                x-kubernetes-validations:
+                                                - message: operators Exists and DoesNotExist
+                                                    take no values, and the others
+                                                    require values
+                                                  rule: (has(self.values) && size(self.values)
+                                                    > 0) != (self.operator in ['Exists',
+                                                    'DoesNotExist'])
+                                              maxItems: 16
+                                              type: array
+                                              x-kubernetes-list-type: atomic
+                                            matchLabels:
+                                              additionalProperties:
+                                                description: LabelText is the value
+                                                  of a label or node selector.
+                                                maxLength: 63
+                                                pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                                                type: string
+                                              description: matchLabels lists required
+                                                labels.
+                                              maxProperties: 32
+                                              type: object
+                                          type: object
+                                        matchLabelKeys:
+                                          description: matchLabelKeys lists labels
+                                            that must have the same value as on the
+                                            new pod.
+                                          items:
+                                            maxLength: 317
+                                            type: string
+                                          maxItems: 16
+                                          type: array
+                                          x-kubernetes-list-type: atomic
+                                        mismatchLabelKeys:
+                                          description: mismatchLabelKeys lists labels
+                                            that must not have the same value as on
+                                            the new pod.
+                                          items:
+                                            maxLength: 317
+                                            type: string
+                                          maxItems: 16
+                                          type: array
+                                          x-kubernetes-list-type: atomic
+                                        namespaceSelector:
+                                          description: namespaceSelector selects further
+                                            namespaces. An empty selector matches
+                                            all.
+                                          properties:
+                                            matchExpressions:
+                                              description: matchExpressions lists
+                                                requirements on labels.
+                                              items:
+                                                description: LabelSelectorRequirement
+                                                  compares a label with values.
+                                                properties:
+                                                  key:
+                                                    description: key is the label.
+                                                    maxLength: 317
+                                                    minLength: 1
+                                                    type: string
+                                                  operator:
+                                                    description: operator is In, NotIn,
+                                                      Exists or DoesNotExist.
+                                                    enum:
+                                                    - In
+                                                    - NotIn
+                                                    - Exists
+                                                    - DoesNotExist
+                                                    type: string
+                                                  values:
+                                                    description: values to compare
+                                                      with.
+                                                    items:
+                                                      description: LabelText is the
+                                                        value of a label or node selector.
+                                                      maxLength: 63
+                                                      pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                                                      type: string
+                                                    maxItems: 128
+                                                    type: array
+                                                    x-kubernetes-list-type: atomic
+                                                required:
+                                                - key
+                                                - operator
+                                                type: object
+                                                x-kubernetes-validations:
+                                                - message: operators Exists and DoesNotExist
+                                                    take no values, and the others
+                                                    require values
+                                                  rule: (has(self.values) && size(self.values)
+                                                    > 0) != (self.operator in ['Exists',
+                                                    'DoesNotExist'])
+                                              maxItems: 16
+                                              type: array
+                                              x-kubernetes-list-type: atomic
+                                            matchLabels:
+                                              additionalProperties:
+                                                description: LabelText is the value
+                                                  of a label or node selector.
+                                                maxLength: 63
+                                                pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                                                type: string
+                                              description: matchLabels lists required
+                                                labels.
+                                              maxProperties: 32
+                                              type: object
+                                          type: object
+                                        namespaces:
+                                          description: namespaces lists the namespaces
+                                            of the pods. Defaults to the ReplicaSet's,
+                                            unless namespaceSelector is set.
+                                          items:
+                                            maxLength: 63
+                                            type: string
+                                          maxItems: 16
+                                          type: array
+                                          x-kubernetes-list-type: atomic
+                                        topologyKey:
+                                          description: topologyKey is the Kubernetes
+                                            node label whose values define the topology
+                                            domains.
+                                          maxLength: 317
+                                          minLength: 1
+                                          type: string
+                                      required:
+                                      - topologyKey
+                                      type: object
+                                    weight:
+                                      description: weight of the preference.
+                                      format: int32
+                                      maximum: 100
+                                      minimum: 1
+                                      type: integer
+                                  required:
+                                  - podAffinityTerm
+                                  - weight
+                                  type: object
+                                maxItems: 16
+                                type: array
+                                x-kubernetes-list-type: atomic
+                              requiredDuringSchedulingIgnoredDuringExecution:
+                                description: requiredDuringSchedulingIgnoredDuringExecution
+                                  lists terms that must all be met for a pod to be
+                                  scheduled.
+                                items:
+                                  description: PodAffinityTerm selects the topology
+                                    domains that run certain pods.
+                                  properties:
+                                    labelSelector:
+                                      description: labelSelector selects the pods.
+                                        Without it, no pod matches.
+                                      properties:
+                                        matchExpressions:
+                                          description: matchExpressions lists requirements
+                                            on labels.
+                                          items:
+                                            description: LabelSelectorRequirement
+                                              compares a label with values.
+                                            properties:
+                                              key:
+                                                description: key is the label.
+                                                maxLength: 317
+                                                minLength: 1
+                                                type: string
+                                              operator:
+                                                description: operator is In, NotIn,
+                                                  Exists or DoesNotExist.
+                                                enum:
+                                                - In
+                                                - NotIn
+                                                - Exists
+                                                - DoesNotExist
+                                                type: string
+                                              values:
+                                                description: values to compare with.
+                                                items:
+                                                  description: LabelText is the value
+                                                    of a label or node selector.
+                                                  maxLength: 63
+                                                  pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                                                  type: string
+                                                maxItems: 128
+                                                type: array
+                                                x-kubernetes-list-type: atomic
+                                            required:
+                                            - key
+                                            - operator
+                                            type: object
+                                            x-kubernetes-validations:
+                                            - message: operators Exists and DoesNotExist
+                                                take no values, and the others require
+                                                values
+                                              rule: (has(self.values) && size(self.values)
+                                                > 0) != (self.operator in ['Exists',
+                                                'DoesNotExist'])
+                                          maxItems: 16
+                                          type: array
+                                          x-kubernetes-list-type: atomic
+                                        matchLabels:
+                                          additionalProperties:
+                                            description: LabelText is the value of
+                                              a label or node selector.
+                                            maxLength: 63
+                                            pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                                            type: string
+                                          description: matchLabels lists required
+                                            labels.
+                                          maxProperties: 32
+                                          type: object
+                                      type: object
+                                    matchLabelKeys:
+                                      description: matchLabelKeys lists labels that
+                                        must have the same value as on the new pod.
+                                      items:
+                                        maxLength: 317
+                                        type: string
+                                      maxItems: 16
+                                      type: array
+                                      x-kubernetes-list-type: atomic
+                                    mismatchLabelKeys:
+                                      description: mismatchLabelKeys lists labels
+                                        that must not have the same value as on the
+                                        new pod.
+                                      items:
+                                        maxLength: 317
+                                        type: string
+                                      maxItems: 16
+                                      type: array
+                                      x-kubernetes-list-type: atomic
+                                    namespaceSelector:
+                                      description: namespaceSelector selects further
+                                        namespaces. An empty selector matches all.
+                                      properties:
+                                        matchExpressions:
+                                          description: matchExpressions lists requirements
+                                            on labels.
+                                          items:
+                                            description: LabelSelectorRequirement
+                                              compares a label with values.
+                                            properties:
+                                              key:
+                                                description: key is the label.
+                                                maxLength: 317
+                                                minLength: 1
+                                                type: string
+                                              operator:
+                                                description: operator is In, NotIn,
+                                                  Exists or DoesNotExist.
+                                                enum:
+                                                - In
+                                                - NotIn
+                                                - Exists
+                                                - DoesNotExist
+                                                type: string
+                                              values:
+                                                description: values to compare with.
+                                                items:
+                                                  description: LabelText is the value
+                                                    of a label or node selector.
+                                                  maxLength: 63
+                                                  pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                                                  type: string
+                                                maxItems: 128
+                                                type: array
+                                                x-kubernetes-list-type: atomic
+                                            required:
+                                            - key
+                                            - operator
+                                            type: object
+                                            x-kubernetes-validations:
+                                            - message: operators Exists and DoesNotExist
+                                                take no values, and the others require
+                                                values
+                                              rule: (has(self.values) && size(self.values)
+                                                > 0) != (self.operator in ['Exists',
+                                                'DoesNotExist'])
+                                          maxItems: 16
+                                          type: array
+                                          x-kubernetes-list-type: atomic
+                                        matchLabels:
+                                          additionalProperties:
+                                            description: LabelText is the value of
+                                              a label or node selector.
+                                            maxLength: 63
+                                            pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                                            type: string
+                                          description: matchLabels lists required
+                                            labels.
+                                          maxProperties: 32
+                                          type: object
+                                      type: object
+                                    namespaces:
+                                      description: namespaces lists the namespaces
+                                        of the pods. Defaults to the ReplicaSet's,
+                                        unless namespaceSelector is set.
+                                      items:
+                                        maxLength: 63
+                                        type: string
+                                      maxItems: 16
+                                      type: array
+                                      x-kubernetes-list-type: atomic
+                                    topologyKey:
+                                      description: topologyKey is the Kubernetes node
+                                        label whose values define the topology domains.
+                                      maxLength: 317
+                                      minLength: 1
+                                      type: string
+                                  required:
+                                  - topologyKey
+                                  type: object
+                                maxItems: 16
+                                type: array
+                                x-kubernetes-list-type: atomic
+                            type: object
+                          podAntiAffinity:
+                            description: podAntiAffinity places the pods away from
+                              other pods.
+                            properties:
+                              preferredDuringSchedulingIgnoredDuringExecution:
+                                description: preferredDuringSchedulingIgnoredDuringExecution
+                                  lists weighted preferences.
+                                items:
+                                  description: WeightedPodAffinityTerm is a preference
+                                    that relates to other pods.
+                                  properties:
+                                    podAffinityTerm:
+                                      description: podAffinityTerm selects the other
+                                        pods.
+                                      properties:
+                                        labelSelector:
+                                          description: labelSelector selects the pods.
+                                            Without it, no pod matches.
+                                          properties:
+                                            matchExpressions:
+                                              description: matchExpressions lists
+                                                requirements on labels.
+                                              items:
+                                                description: LabelSelectorRequirement
+                                                  compares a label with values.
+                                                properties:
+                                                  key:
+                                                    description: key is the label.
+                                                    maxLength: 317
+                                                    minLength: 1
+                                                    type: string
+                                                  operator:
+                                                    description: operator is In, NotIn,
+                                                      Exists or DoesNotExist.
+                                                    enum:
+                                                    - In
+                                                    - NotIn
+                                                    - Exists
+                                                    - DoesNotExist
+                                                    type: string
+                                                  values:
+                                                    description: values to compare
+                                                      with.
+                                                    items:
+                                                      description: LabelText is the
+                                                        value of a label or node selector.
+                                                      maxLength: 63
+                                                      pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                                                      type: string
+                                                    maxItems: 128
+                                                    type: array
+                                                    x-kubernetes-list-type: atomic
+                                                required:
+                                                - key
+                                                - operator
+                                                type: object
+                                                x-kubernetes-validations:
+                                                - message: operators Exists and DoesNotExist
+                                                    take no values, and the others
+                                                    require values
+                                                  rule: (has(self.values) && size(self.values)
+                                                    > 0) != (self.operator in ['Exists',
+                                                    'DoesNotExist'])
+                                              maxItems: 16
+                                              type: array
+                                              x-kubernetes-list-type: atomic
+                                            matchLabels:
+                                              additionalProperties:
+                                                description: LabelText is the value
+                                                  of a label or node selector.
+                                                maxLength: 63
+                                                pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                                                type: string
+                                              description: matchLabels lists required
+                                                labels.
+                                              maxProperties: 32
+                                              type: object
+                                          type: object
+                                        matchLabelKeys:
+                                          description: matchLabelKeys lists labels
+                                            that must have the same value as on the
+                                            new pod.
+                                          items:
+                                            maxLength: 317
+                                            type: string
+                                          maxItems: 16
+                                          type: array
+                                          x-kubernetes-list-type: atomic
+                                        mismatchLabelKeys:
+                                          description: mismatchLabelKeys lists labels
+                                            that must not have the same value as on
+                                            the new pod.
+                                          items:
+                                            maxLength: 317
+                                            type: string
+                                          maxItems: 16
+                                          type: array
+                                          x-kubernetes-list-type: atomic
+                                        namespaceSelector:
+                                          description: namespaceSelector selects further
+                                            namespaces. An empty selector matches
+                                            all.
+                                          properties:
+                                            matchExpressions:
+                                              description: matchExpressions lists
+                                                requirements on labels.
+                                              items:
+                                                description: LabelSelectorRequirement
+                                                  compares a label with values.
+                                                properties:
+                                                  key:
+                                                    description: key is the label.
+                                                    maxLength: 317
+                                                    minLength: 1
+                                                    type: string
+                                                  operator:
+                                                    description: operator is In, NotIn,
+                                                      Exists or DoesNotExist.
+                                                    enum:
+                                                    - In
+                                                    - NotIn
+                                                    - Exists
+                                                    - DoesNotExist
+                                                    type: string
+                                                  values:
+                                                    description: values to compare
+                                                      with.
+                                                    items:
+                                                      description: LabelText is the
+                                                        value of a label or node selector.
+                                                      maxLength: 63
+                                                      pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                                                      type: string
+                                                    maxItems: 128
+                                                    type: array
+                                                    x-kubernetes-list-type: atomic
+                                                required:
+                                                - key
+                                                - operator
+                                                type: object
+                                                x-kubernetes-validations:
+                                                - message: operators Exists and DoesNotExist
+                                                    take no values, and the others
+                                                    require values
+                                                  rule: (has(self.values) && size(self.values)
+                                                    > 0) != (self.operator in ['Exists',
+                                                    'DoesNotExist'])
+                                              maxItems: 16
+                                              type: array
+                                              x-kubernetes-list-type: atomic
+                                            matchLabels:
+                                              additionalProperties:
+                                                description: LabelText is the value
+                                                  of a label or node selector.
+                                                maxLength: 63
+                                                pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                                                type: string
+                                              description: matchLabels lists required
+                                                labels.
+                                              maxProperties: 32
+                                              type: object
+                                          type: object
+                                        namespaces:
+                                          description: namespaces lists the namespaces
+                                            of the pods. Defaults to the ReplicaSet's,
+                                            unless namespaceSelector is set.
+                                          items:
+                                            maxLength: 63
+                                            type: string
+                                          maxItems: 16
+                                          type: array
+                                          x-kubernetes-list-type: atomic
+                                        topologyKey:
+                                          description: topologyKey is the Kubernetes
+                                            node label whose values define the topology
+                                            domains.
+                                          maxLength: 317
+                                          minLength: 1
+                                          type: string
+                                      required:
+                                      - topologyKey
+                                      type: object
+                                    weight:
+                                      description: weight of the preference.
+                                      format: int32
+                                      maximum: 100
+                                      minimum: 1
+                                      type: integer
+                                  required:
+                                  - podAffinityTerm
+                                  - weight
+                                  type: object
+                                maxItems: 16
+                                type: array
+                                x-kubernetes-list-type: atomic
+                              requiredDuringSchedulingIgnoredDuringExecution:
+                                description: requiredDuringSchedulingIgnoredDuringExecution
+                                  lists terms that must all be met for a pod to be
+                                  scheduled.
+                                items:
+                                  description: PodAffinityTerm selects the topology
+                                    domains that run certain pods.
+                                  properties:
+                                    labelSelector:
+                                      description: labelSelector selects the pods.
+                                        Without it, no pod matches.
+                                      properties:
+                                        matchExpressions:
+                                          description: matchExpressions lists requirements
+                                            on labels.
+                                          items:
+                                            description: LabelSelectorRequirement
+                                              compares a label with values.
+                                            properties:
+                                              key:
+                                                description: key is the label.
+                                                maxLength: 317
+                                                minLength: 1
+                                                type: string
+                                              operator:
+                                                description: operator is In, NotIn,
+                                                  Exists or DoesNotExist.
+                                                enum:
+                                                - In
+                                                - NotIn
+                                                - Exists
+                                                - DoesNotExist
+                                                type: string
+                                              values:
+                                                description: values to compare with.
+                                                items:
+                                                  description: LabelText is the value
+                                                    of a label or node selector.
+                                                  maxLength: 63
+                                                  pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                                                  type: string
+                                                maxItems: 128
+                                                type: array
+                                                x-kubernetes-list-type: atomic
+                                            required:
+                                            - key
+                                            - operator
+                                            type: object
+                                            x-kubernetes-validations:
+                                            - message: operators Exists and DoesNotExist
+                                                take no values, and the others require
+                                                values
+                                              rule: (has(self.values) && size(self.values)
+                                                > 0) != (self.operator in ['Exists',
+                                                'DoesNotExist'])
+                                          maxItems: 16
+                                          type: array
+                                          x-kubernetes-list-type: atomic
+                                        matchLabels:
+                                          additionalProperties:
+                                            description: LabelText is the value of
+                                              a label or node selector.
+                                            maxLength: 63
+                                            pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                                            type: string
+                                          description: matchLabels lists required
+                                            labels.
+                                          maxProperties: 32
+                                          type: object
+                                      type: object
+                                    matchLabelKeys:
+                                      description: matchLabelKeys lists labels that
+                                        must have the same value as on the new pod.
+                                      items:
+                                        maxLength: 317
+                                        type: string
+                                      maxItems: 16
+                                      type: array
+                                      x-kubernetes-list-type: atomic
+                                    mismatchLabelKeys:
+                                      description: mismatchLabelKeys lists labels
+                                        that must not have the same value as on the
+                                        new pod.
+                                      items:
+                                        maxLength: 317
+                                        type: string
+                                      maxItems: 16
+                                      type: array
+                                      x-kubernetes-list-type: atomic
+                                    namespaceSelector:
+                                      description: namespaceSelector selects further
+                                        namespaces. An empty selector matches all.
+                                      properties:
+                                        matchExpressions:
+                                          description: matchExpressions lists requirements
+                                            on labels.
+                                          items:
+                                            description: LabelSelectorRequirement
+                                              compares a label with values.
+                                            properties:
+                                              key:
+                                                description: key is the label.
+                                                maxLength: 317
+                                                minLength: 1
+                                                type: string
+                                              operator:
+                                                description: operator is In, NotIn,
+                                                  Exists or DoesNotExist.
+                                                enum:
+                                                - In
+                                                - NotIn
+                                                - Exists
+                                                - DoesNotExist
+                                                type: string
+                                              values:
+                                                description: values to compare with.
+                                                items:
+                                                  description: LabelText is the value
+                                                    of a label or node selector.
+                                                  maxLength: 63
+                                                  pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                                                  type: string
+                                                maxItems: 128
+                                                type: array
+                                                x-kubernetes-list-type: atomic
+                                            required:
+                                            - key
+                                            - operator
+                                            type: object
+                                            x-kubernetes-validations:
+                                            - message: operators Exists and DoesNotExist
+                                                take no values, and the others require
+                                                values
+                                              rule: (has(self.values) && size(self.values)
+                                                > 0) != (self.operator in ['Exists',
+                                                'DoesNotExist'])
+                                          maxItems: 16
+                                          type: array
+                                          x-kubernetes-list-type: atomic
+                                        matchLabels:
+                                          additionalProperties:
+                                            description: LabelText is the value of
+                                              a label or node selector.
+                                            maxLength: 63
+                                            pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                                            type: string
+                                          description: matchLabels lists required
+                                            labels.
+                                          maxProperties: 32
+                                          type: object
+                                      type: object
+                                    namespaces:
+                                      description: namespaces lists the namespaces
+                                        of the pods. Defaults to the ReplicaSet's,
+                                        unless namespaceSelector is set.
+                                      items:
+                                        maxLength: 63
+                                        type: string
+                                      maxItems: 16
+                                      type: array
+                                      x-kubernetes-list-type: atomic
+                                    topologyKey:
+                                      description: topologyKey is the Kubernetes node
+                                        label whose values define the topology domains.
+                                      maxLength: 317
+                                      minLength: 1
+                                      type: string
+                                  required:
+                                  - topologyKey
+                                  type: object
+                                maxItems: 16
+                                type: array
+                                x-kubernetes-list-type: atomic
+                            type: object
+                        type: object
+                      nodeSelector:
+                        additionalProperties:
+                          description: LabelText is the value of a label or node selector.
+                          maxLength: 63
+                          pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                          type: string
+                        description: nodeSelector that a Kubernetes node must match.
+                        maxProperties: 32
+                        type: object
+                      priorityClassName:
+                        description: priorityClassName is the PriorityClass of the
+                          pods.
+                        maxLength: 253
+                        pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*)?$
+                        type: string
+                      tolerations:
+                        description: tolerations of the pods.
+                        items:
+                          description: Toleration allows pods to run on Kubernetes
+                            nodes with a matching taint.
+                          properties:
+                            effect:
+                              description: effect is the taint effect to match. Defaults
+                                to all effects.
+                              enum:
+                              - NoSchedule
+                              - PreferNoSchedule
+                              - NoExecute
+                              type: string
+                            key:
+                              description: key is the taint key to match. Omit it
+                                with operator Exists to match all taints.
+                              maxLength: 317
+                              minLength: 1
+                              type: string
+                            operator:
+                              description: operator is Equal to match the taint's
+                                value, or Exists to match any value. Defaults to Equal.
+                              enum:
+                              - Exists
+                              - Equal
+                              type: string
+                            tolerationSeconds:
+                              description: tolerationSeconds is how long a pod tolerates
+                                a NoExecute taint before it is evicted. Defaults to
+                                no limit.
+                              format: int64
+                              minimum: 0
+                              type: integer
+                            value:
+                              description: value is the taint value to match.
+                              maxLength: 63
+                              pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                              type: string
+                          type: object
+                          x-kubernetes-validations:
+                          - message: a toleration without a key requires operator
+                              Exists
+                            rule: has(self.key) || self.?operator.orValue('Equal')
+                              == 'Exists'
+                          - message: a toleration with operator Exists must not have
+                              a value
+                            rule: '!has(self.value) || self.?operator.orValue(''Equal'')
+                              == ''Equal'''
+                        maxItems: 16
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      topologySpread:
+                        description: topologySpread sets topology spread constraints.
+                          An entry replaces the default for its topologyKey.
+                        items:
+                          description: TopologySpread spreads pods across topology
+                            domains.
+                          properties:
+                            maxSkew:
+                              description: maxSkew is the maximum difference in pod
+                                count between two domains. Defaults to 1.
+                              format: int32
+                              maximum: 100
+                              minimum: 1
+                              type: integer
+                            topologyKey:
+                              description: topologyKey is the Kubernetes node label
+                                whose values define the topology domains.
+                              maxLength: 317
+                              minLength: 1
+                              type: string
+                            whenUnsatisfiable:
+                              description: |-
+                                whenUnsatisfiable controls whether a pod that would violate the constraint stays pending (DoNotSchedule) or is
+                                scheduled (ScheduleAnyway). Defaults to ScheduleAnyway.
+                              enum:
+                              - DoNotSchedule
+                              - ScheduleAnyway
+                              type: string
+                          required:
+                          - topologyKey
+                          type: object
+                        maxItems: 4
+                        type: array
+                        x-kubernetes-list-map-keys:
+                        - topologyKey
+                        x-kubernetes-list-type: map
+                    type: object
                   snapshots:
                     description: |-
                       snapshots configures metadata snapshots and their retention. A change applies within about 2 minutes, without a
@@ -2705,7 +3796,7 @@ spec:
                       size:
                         description: |-
                           size is the requested volume size. It can be increased if the storage class allows volume expansion, and
-                          decreased down to status.volumes.voterSize.
+                          decreased down to status.volumes.voterSize. A lower size requires spec.storage.updatePolicy Replace.
                         maxLength: 32
                         x-kubernetes-int-or-string: true
                         x-kubernetes-validations:
@@ -2719,8 +3810,8 @@ spec:
                             && !quantity(string(self)).isGreaterThan(quantity('8Ei')))
                       storageClassName:
                         description: |-
-                          storageClassName is the StorageClass of the volume. Defaults to that of the brokers. Immutable once a voter has
-                          a volume.
+                          storageClassName is the StorageClass of the volume. Defaults to that of the brokers. Once a voter has a volume,
+                          a change requires spec.storage.updatePolicy Replace.
                         maxLength: 253
                         minLength: 1
                         type: string
@@ -2749,6 +3840,9 @@ spec:
                 - message: 'quorum.resources requires mode Dedicated: Combined voters
                     use spec.resources'
                   rule: self.mode == 'Dedicated' || !has(self.resources)
+                - message: 'quorum.scheduling requires mode Dedicated: Combined voters
+                    use spec.pods'
+                  rule: self.mode == 'Dedicated' || !has(self.scheduling)
               rack:
                 description: rack enables rack-aware replica placement and fetching
                   from followers. A change starts a rolling update.
@@ -2899,6 +3993,28 @@ spec:
               storage:
                 description: storage configures the volume of each broker.
                 properties:
+                  metadata:
+                    description: metadata is added to the PVCs of brokers and voters.
+                      A change applies to existing PVCs, without a restart.
+                    properties:
+                      annotations:
+                        additionalProperties:
+                          description: AnnotationText is the value of an annotation.
+                          maxLength: 4096
+                          type: string
+                        description: annotations to add to the PVCs.
+                        maxProperties: 32
+                        type: object
+                      labels:
+                        additionalProperties:
+                          description: LabelText is the value of a label or node selector.
+                          maxLength: 63
+                          pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                          type: string
+                        description: labels to add to the PVCs.
+                        maxProperties: 32
+                        type: object
+                    type: object
                   retention:
                     description: |-
                       retention controls whether the PVCs of brokers and voters are kept (Retain) or deleted with all their records
@@ -2911,7 +4027,7 @@ spec:
                   size:
                     description: |-
                       size is the requested volume size. It can be increased if the storage class allows volume expansion, and
-                      decreased down to status.volumes.brokerSize.
+                      decreased down to status.volumes.brokerSize. A lower size requires updatePolicy Replace.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -2926,9 +4042,18 @@ spec:
                   storageClassName:
                     description: |-
                       storageClassName is the StorageClass of the volume. Defaults to the Kubernetes cluster's default StorageClass.
-                      Immutable once a broker has a volume.
+                      Once a broker has a volume, a change requires updatePolicy Replace.
                     maxLength: 253
                     minLength: 1
+                    type: string
+                  updatePolicy:
+                    description: |-
+                      updatePolicy controls how the volumes of brokers and voters follow the spec. InPlace only expands them. Replace also
+                      replaces those of another storage class or a larger size, one at a time: the operator deletes the PVC, whatever
+                      the retention, and the node copies its data from the others. Defaults to InPlace.
+                    enum:
+                    - InPlace
+                    - Replace
                     type: string
                 required:
                 - size
@@ -3171,6 +4296,65 @@ spec:
               updateStrategy:
                 description: updateStrategy configures rolling updates.
                 properties:
+                  maintenance:
+                    description: |-
+                      maintenance limits when the operator restarts a working pod or replaces a volume to apply a change of the spec.
+                      Repairs, scaling, voter changes and restartedAt do not wait. Defaults to any time.
+                    properties:
+                      timeZone:
+                        description: timeZone is the IANA name of the windows' time
+                          zone, such as Europe/Berlin. Defaults to UTC.
+                        maxLength: 64
+                        minLength: 1
+                        type: string
+                      windows:
+                        description: windows lists the periods in which a restart
+                          may begin.
+                        items:
+                          description: MaintenanceWindow is a period of wall-clock
+                            time that recurs every week.
+                          properties:
+                            days:
+                              description: days lists the days on which the window
+                                opens. Defaults to every day.
+                              items:
+                                description: Weekday is the English name of a day
+                                  of the week.
+                                enum:
+                                - Monday
+                                - Tuesday
+                                - Wednesday
+                                - Thursday
+                                - Friday
+                                - Saturday
+                                - Sunday
+                                type: string
+                              maxItems: 7
+                              minItems: 1
+                              type: array
+                              x-kubernetes-list-type: set
+                            end:
+                              description: end is when the window closes, such as
+                                "04:00". Unless it is later than start, it is on the
+                                next day.
+                              pattern: ^([01][0-9]|2[0-3]):[0-5][0-9]$
+                              type: string
+                            start:
+                              description: start is when the window opens, such as
+                                "22:00".
+                              pattern: ^([01][0-9]|2[0-3]):[0-5][0-9]$
+                              type: string
+                          required:
+                          - end
+                          - start
+                          type: object
+                        maxItems: 32
+                        minItems: 1
+                        type: array
+                        x-kubernetes-list-type: atomic
+                    required:
+                    - windows
+                    type: object
                   minReadySeconds:
                     description: |-
                       minReadySeconds is how long a pod must be ready before it receives leaderships and another pod may be restarted or
