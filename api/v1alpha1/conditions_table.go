@@ -130,6 +130,7 @@ var ConditionTable = []ConditionRow{
 	{KindReplicaSet, ReplicaSetProgressing, no, ReasonHibernated},
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonCreating},
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonResourceRejected},
+	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonInvalidSpec},
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonSpecNotApplied},
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonAddressPending},
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonScaleDownBlocked},

@@ -65,7 +65,7 @@ const (
 	EventSpecNotApplied = "SpecNotApplied"
 	// EventUnmanagedConfig (Partition, Warning): an adopted topic has configs that the spec does not set; they stay in force.
 	EventUnmanagedConfig = "UnmanagedConfig"
-	// EventDriftReverted (Partition and ReplicaSet, Warning): another client changed a topic config, the replicas or the default min ISR
+	// EventDriftReverted (Partition and ReplicaSet, Warning): another client changed a topic config, a broker config or the replicas
 	// in a way that contradicts the spec, and the operator reverts the change; the message names the values.
 	EventDriftReverted = "DriftReverted"
 	// EventTopicCreated (Topic, Normal): the operator created the Kafka topic with all its partitions.

@@ -402,6 +402,10 @@ type ReplicaSetStatus struct {
 	// +optional
 	Transactions *TransactionsStatus `json:"transactions,omitempty"`
 
+	// config lists the broker configs that the operator manages, and those that have no effect.
+	// +optional
+	Config *ConfigStatus `json:"config,omitempty"`
+
 	// progress summarizes the Progressing condition for kubectl get, such as "Updating 2/6". Do not parse it.
 	// +optional
 	// +kubebuilder:validation:MaxLength=128

@@ -17,6 +17,7 @@ import (
 
 // progressOrder ranks the reasons. The Progressing condition shows the first that applies.
 var progressOrder = []string{
+	hwv1alpha1.ReasonInvalidSpec,
 	hwv1alpha1.ReasonResourceRejected,
 	hwv1alpha1.ReasonNodeUnreachable,
 	hwv1alpha1.ReasonHibernating,
