@@ -102,8 +102,12 @@ const (
 	ReasonNotAccepted = "NotAccepted"
 	// ReasonInvalidSpec: the spec has an invalid or conflicting value; the message names the field.
 	ReasonInvalidSpec = "InvalidSpec"
-	// ReasonReplicaSetNotFound: the referenced ReplicaSet does not exist in this namespace or is being deleted.
+	// ReasonReplicaSetNotFound: the referenced ReplicaSet does not exist, is being deleted, or is in another namespace
+	// and grants nothing to this one.
 	ReasonReplicaSetNotFound = "ReplicaSetNotFound"
+	// ReasonOutsideGrant: a tenant's object has a name outside its prefix, or exceeds a limit in the ReplicaSet's
+	// spec.tenants.
+	ReasonOutsideGrant = "OutsideGrant"
 	// ReasonAlreadyClaimed: another object manages the topic or partition: a Topic, or an older Partition with the same
 	// index. A Topic also has this reason while standalone Partitions name its Kafka topic, and a User while an older
 	// User has the same principal.

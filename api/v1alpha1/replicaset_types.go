@@ -12,6 +12,7 @@ import (
 // +kubebuilder:validation:XValidation:rule="!has(self.authorization) || has(self.tls)",message="authorization requires tls, because any pod could otherwise pose as a node: add tls: {}"
 // +kubebuilder:validation:XValidation:rule="has(self.tls) || !has(self.listeners) || self.listeners.all(l, !l.tls)",message="a listener with tls requires spec.tls: add tls: {} to the spec"
 // +kubebuilder:validation:XValidation:rule="has(self.networkPolicy) || !has(self.listeners) || self.listeners.all(l, !has(l.networkPolicyPeers))",message="networkPolicyPeers of a listener require spec.networkPolicy: add networkPolicy: {} to the spec"
+// +kubebuilder:validation:XValidation:rule="!has(self.tenants) || (has(self.authorization) && self.authorization.?mode.orValue('Enforce') == 'Enforce') || self.tenants.all(t, !has(t.users))",message="tenants with users require authorization in the mode Enforce, because only ACLs confine a User to its prefix: add authorization: {}, or remove users from the tenants"
 type ReplicaSetSpec struct {
 	// replicas is the number of brokers. After a decrease, the operator reassigns the replicas of the brokers with the
 	// highest IDs and removes those brokers one at a time.
@@ -89,6 +90,14 @@ type ReplicaSetSpec struct {
 	// update.
 	// +optional
 	Authorization *AuthorizationSpec `json:"authorization,omitempty"`
+
+	// tenants lists the other namespaces that may have Topics and Users for this ReplicaSet. Removing a tenant ends the
+	// access of its Users and deletes no records. A change restarts no node.
+	// +optional
+	// +listType=map
+	// +listMapKey=namespace
+	// +kubebuilder:validation:MaxItems=256
+	Tenants *[]Tenant `json:"tenants,omitempty"`
 
 	// networkPolicy makes the operator maintain a NetworkPolicy that restricts access to the nodes.
 	// +optional
