@@ -243,6 +243,13 @@ const (
 	ReasonVolumesGrowing = "VolumesGrowing"
 	// ReasonVolumeExpansionRefused: Kubernetes rejected a PVC expansion; the volumes keep their size.
 	ReasonVolumeExpansionRefused = "VolumeExpansionRefused"
+	// ReasonReplacingVolumes: the operator is replacing volumes, one at a time, to change their storage class or size.
+	ReasonReplacingVolumes = "ReplacingVolumes"
+	// ReasonVolumeReplacementBlocked: the remaining volumes are kept, because the data would not fit, a partition or the
+	// quorum cannot do without them, or the storage class provides no volume; the message has the remedy.
+	ReasonVolumeReplacementBlocked = "VolumeReplacementBlocked"
+	// ReasonAwaitingMaintenanceWindow: restarts or volume replacements wait for the window that the message names.
+	ReasonAwaitingMaintenanceWindow = "AwaitingMaintenanceWindow"
 	// ReasonPodsOutdated: some pods run an older revision of the spec; the message describes the rolling update.
 	ReasonPodsOutdated = "PodsOutdated"
 	// ReasonRollBlocked: the next restart would endanger the partition or quorum that the message names, or the
@@ -254,7 +261,7 @@ const (
 	// ReasonPodStalled: outside a rolling update, a new pod cannot start, or a pod cannot pass a readiness gate or does
 	// not support the cluster's transactions.
 	ReasonPodStalled = "PodStalled"
-	// ReasonRollPaused: spec.paused holds back a restart, scale-down, voter change or rebalance.
+	// ReasonRollPaused: spec.paused holds back a restart, volume replacement, scale-down, voter change or rebalance.
 	ReasonRollPaused = "RollPaused"
 	// ReasonNodesRejoining: a node whose pod was replaced is not back in the quorum or its ISRs yet.
 	ReasonNodesRejoining = "NodesRejoining"

@@ -30,6 +30,8 @@ var progressOrder = []string{
 	hwv1alpha1.ReasonVoterChangeBlocked,
 	hwv1alpha1.ReasonScalingDown,
 	hwv1alpha1.ReasonScaleDownBlocked,
+	hwv1alpha1.ReasonVolumeReplacementBlocked,
+	hwv1alpha1.ReasonReplacingVolumes,
 	hwv1alpha1.ReasonCreating,
 	hwv1alpha1.ReasonVotersChanging,
 	hwv1alpha1.ReasonVoterCatchingUp,
@@ -39,6 +41,7 @@ var progressOrder = []string{
 	hwv1alpha1.ReasonAddressPending,
 	hwv1alpha1.ReasonRebalancing,
 	hwv1alpha1.ReasonSpecNotApplied,
+	hwv1alpha1.ReasonAwaitingMaintenanceWindow,
 }
 
 // setProgressing sets the condition and returns its summary.

@@ -42,11 +42,11 @@ func tolerate(c *report.Conditions, in Input, counts *hwv1alpha1.PartitionCounts
 	if c.Get(hwv1alpha1.ReplicaSetReplicasAvailable).Reason == hwv1alpha1.ReasonReadinessGateUnmet {
 		c.Tolerate(hwv1alpha1.ReasonReplicasUnavailable) // Reconciling, until the gate is true or PodStalled is reported.
 	}
-	// A lower replication factor may have been applied together with the lower number of brokers.
-	if c.Get(hwv1alpha1.ReplicaSetProgressing).Reason == hwv1alpha1.ReasonScaleDownBlocked {
+	// Another replication factor or assignment may have been applied together with the ReplicaSet.
+	if reason := c.Get(hwv1alpha1.ReplicaSetProgressing).Reason; reason == hwv1alpha1.ReasonScaleDownBlocked || reason == hwv1alpha1.ReasonVolumeReplacementBlocked {
 		c.TolerateFor(hwv1alpha1.ReplicaSetProgressing, report.ApplyDelay)
-	}
-	if counts != nil && counts.Reassigning > 0 {
-		c.Tolerate(hwv1alpha1.ReasonScaleDownBlocked)
+		if counts != nil && counts.Reassigning > 0 {
+			c.Tolerate(reason)
+		}
 	}
 }

@@ -30,7 +30,8 @@ func Warnings(in Input) []report.Event {
 	}
 	for _, p := range in.Notes.Progress {
 		switch p.Reason {
-		case hwv1alpha1.ReasonInvalidSpec, hwv1alpha1.ReasonScaleDownBlocked, hwv1alpha1.ReasonRollStalled, hwv1alpha1.ReasonPodStalled, hwv1alpha1.ReasonNodeUnreachable:
+		case hwv1alpha1.ReasonScaleDownBlocked, hwv1alpha1.ReasonRollStalled, hwv1alpha1.ReasonPodStalled, hwv1alpha1.ReasonNodeUnreachable,
+			hwv1alpha1.ReasonVolumeReplacementBlocked, hwv1alpha1.ReasonInvalidSpec:
 			notApplied(p.Reason, "", p.Message)
 		case hwv1alpha1.ReasonVolumeTerminating:
 			warn(hwv1alpha1.EventVolumeTerminating, p.Subject, p.Message)
