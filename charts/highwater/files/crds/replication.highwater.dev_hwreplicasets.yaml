@@ -122,6 +122,20 @@ spec:
                     type: array
                     x-kubernetes-list-type: set
                 type: object
+              config:
+                additionalProperties:
+                  description: |-
+                    ConfigValue is the value of a topic config in Kafka's text form. A manifest may also give it as a number, a boolean
+                    or a list of strings.
+                  x-kubernetes-preserve-unknown-fields: true
+                description: |-
+                  config holds Kafka broker configs, such as log.retention.hours. A value is a string, number, boolean or list of
+                  strings. A config that also has a field in defaults or transactions may be set in both places if the values agree.
+                  Only replica.lag.time.max.ms needs a rolling update. A config that is removed returns to its default, which can
+                  shorten retention. The operator validates config, reports errors in the Progressing condition, and then applies none
+                  of it.
+                maxProperties: 128
+                type: object
               defaults:
                 description: |-
                   defaults holds cluster-wide replication and topic creation settings. A topic can override minInSyncReplicas and
@@ -4058,6 +4072,99 @@ spec:
                 required:
                 - size
                 type: object
+              tenants:
+                description: |-
+                  tenants lists the other namespaces that may have Topics and Users for this ReplicaSet. Removing a tenant ends the
+                  access of its Users and deletes no records. A change restarts no node.
+                items:
+                  description: Tenant grants another namespace the right to create
+                    Topics and Users for the ReplicaSet.
+                  properties:
+                    namespace:
+                      description: namespace is the tenant's namespace. The operator
+                        must watch it.
+                      maxLength: 63
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                      type: string
+                    prefix:
+                      description: |-
+                        prefix starts the name of each of the tenant's topics, groups, transactional ids and users. It starts with a
+                        letter or digit and ends with . _ or -, such as "shop.". It must not start with another tenant's prefix; . and _
+                        count as equal in that comparison. The tenant controls everything that has the prefix, including what exists
+                        already.
+                      maxLength: 48
+                      pattern: ^[a-zA-Z0-9][a-zA-Z0-9._-]*[._-]$
+                      type: string
+                    topics:
+                      description: topics allows Topics, within limits. Without it,
+                        the tenant's Topics are rejected.
+                      properties:
+                        maxPartitions:
+                          description: |-
+                            maxPartitions limits the total number of partitions of all Kafka topics that have the prefix, including those
+                            without a Topic object.
+                          format: int32
+                          maximum: 2147483647
+                          minimum: 0
+                          type: integer
+                        maxReplicationFactor:
+                          description: maxReplicationFactor limits the replicationFactor
+                            of each Topic. Defaults to no limit.
+                          format: int32
+                          maximum: 32
+                          minimum: 1
+                          type: integer
+                        maxRetentionSize:
+                          description: |-
+                            maxRetentionSize requires each Topic to have a retention.size of at most this, and a cleanup.policy that
+                            includes delete. Defaults to no limit.
+                          maxLength: 8
+                          pattern: ^[1-9][0-9]{0,5}(Ki|Mi|Gi|Ti|M|G|T)$
+                          type: string
+                      required:
+                      - maxPartitions
+                      type: object
+                    users:
+                      description: |-
+                        users allows Users, within limits. It requires authorization in the mode Enforce. Without it, the tenant's Users
+                        have no access.
+                      properties:
+                        consumerByteRate:
+                          description: consumerByteRate is the same for quotas.consumerByteRate.
+                          maxLength: 8
+                          pattern: ^[1-9][0-9]{0,5}(Ki|Mi|Gi|Ti|M|G|T)$
+                          type: string
+                        maxUsers:
+                          description: maxUsers limits the number of Users that have
+                            access. Lowering it ends no User's access.
+                          format: int32
+                          maximum: 2147483647
+                          minimum: 0
+                          type: integer
+                        producerByteRate:
+                          description: |-
+                            producerByteRate is the default and the maximum of each User's quotas.producerByteRate. Without it, a User cannot
+                            set that quota, and the cluster's default quota applies.
+                          maxLength: 8
+                          pattern: ^[1-9][0-9]{0,5}(Ki|Mi|Gi|Ti|M|G|T)$
+                          type: string
+                        topicAdmin:
+                          description: |-
+                            topicAdmin lets ACLs allow Create, Alter, AlterConfigs and All on the tenant's topics, as Kafka Streams requires.
+                            The limits in topics do not apply to the requests of such a client.
+                          type: boolean
+                      required:
+                      - maxUsers
+                      type: object
+                  required:
+                  - namespace
+                  - prefix
+                  type: object
+                maxItems: 256
+                type: array
+                x-kubernetes-list-map-keys:
+                - namespace
+                x-kubernetes-list-type: map
               tls:
                 description: |-
                   tls enables mutual TLS among the nodes and with the operator. Adding it to or removing it from a running cluster
@@ -4395,6 +4502,11 @@ spec:
                 add networkPolicy: {} to the spec'
               rule: has(self.networkPolicy) || !has(self.listeners) || self.listeners.all(l,
                 !has(l.networkPolicyPeers))
+            - message: 'tenants with users require authorization in the mode Enforce,
+                because only ACLs confine a User to its prefix: add authorization:
+                {}, or remove users from the tenants'
+              rule: '!has(self.tenants) || (has(self.authorization) && self.authorization.?mode.orValue(''Enforce'')
+                == ''Enforce'') || self.tenants.all(t, !has(t.users))'
           status:
             default:
               observedGeneration: 0
@@ -4488,6 +4600,31 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              config:
+                description: config lists the broker configs that the operator manages,
+                  and those that have no effect.
+                properties:
+                  managedKeys:
+                    description: |-
+                      managedKeys lists the cluster-wide broker configs that follow spec.config. The operator resets one that leaves the
+                      spec, and then removes it from this list. It never changes a config that is not listed.
+                    items:
+                      maxLength: 128
+                      type: string
+                    maxItems: 256
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  withoutEffect:
+                    description: |-
+                      withoutEffect lists the configs that spec.config or a Kafka client has set and that mean nothing in Highwater, such
+                      as num.io.threads.
+                    items:
+                      maxLength: 128
+                      type: string
+                    maxItems: 256
+                    type: array
+                    x-kubernetes-list-type: atomic
+                type: object
               disruptions:
                 description: |-
                   disruptions lists the nodes that are being restarted or removed. An entry stays until its node has rejoined the
@@ -5133,16 +5270,19 @@ spec:
           rule: size(self.metadata.name) <= 50 && self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')
         - fieldPath: .spec.storage.size
           message: 'storage.size cannot be decreased below the smallest volume, because
-            Kubernetes cannot shrink one: use at least status.volumes.brokerSize'
-          rule: '!isQuantity(string(self.spec.storage.size)) || !isQuantity(string(oldSelf.spec.storage.size))
+            Kubernetes cannot shrink one: use at least status.volumes.brokerSize,
+            or set storage.updatePolicy to Replace'
+          rule: self.spec.storage.?updatePolicy.orValue('') == 'Replace' || oldSelf.spec.storage.?updatePolicy.orValue('')
+            == 'Replace' || !isQuantity(string(self.spec.storage.size)) || !isQuantity(string(oldSelf.spec.storage.size))
             || !quantity(string(self.spec.storage.size)).isLessThan(quantity(string(oldSelf.spec.storage.size)))
             || (oldSelf.?status.volumes.hasValue() && (!has(oldSelf.status.volumes.brokerSize)
-            || !quantity(string(self.spec.storage.size)).isLessThan(quantity(oldSelf.status.volumes.brokerSize))))'
+            || !quantity(string(self.spec.storage.size)).isLessThan(quantity(oldSelf.status.volumes.brokerSize))))
         - fieldPath: .spec.quorum.storage.size
           message: 'quorum.storage.size cannot be decreased below the smallest volume,
             because Kubernetes cannot shrink one: use at least status.volumes.voterSize
-            (the default is 1Gi)'
-          rule: '(has(self.spec.quorum.storage) && !isQuantity(string(self.spec.quorum.storage.size)))
+            (the default is 1Gi), or set storage.updatePolicy to Replace'
+          rule: 'self.spec.storage.?updatePolicy.orValue('''') == ''Replace'' || oldSelf.spec.storage.?updatePolicy.orValue('''')
+            == ''Replace'' || (has(self.spec.quorum.storage) && !isQuantity(string(self.spec.quorum.storage.size)))
             || (has(oldSelf.spec.quorum.storage) && !isQuantity(string(oldSelf.spec.quorum.storage.size)))
             || !(has(self.spec.quorum.storage) ? quantity(string(self.spec.quorum.storage.size))
             : quantity(''1Gi'')).isLessThan((has(oldSelf.spec.quorum.storage) ? quantity(string(oldSelf.spec.quorum.storage.size))
@@ -5150,18 +5290,20 @@ spec:
             || !(has(self.spec.quorum.storage) ? quantity(string(self.spec.quorum.storage.size))
             : quantity(''1Gi'')).isLessThan(quantity(oldSelf.status.volumes.voterSize))))'
         - fieldPath: .spec.storage.storageClassName
-          message: 'storage.storageClassName is immutable once a broker has a volume:
-            restore it; for another class, create a ReplicaSet with another name,
-            and move the clients and records to it'
-          rule: (has(self.spec.storage.storageClassName) == has(oldSelf.spec.storage.storageClassName)
+          message: 'storage.storageClassName cannot change in place once a broker
+            has a volume: restore it, or set storage.updatePolicy to Replace to have
+            the operator replace the volumes'
+          rule: self.spec.storage.?updatePolicy.orValue('') == 'Replace' || oldSelf.spec.storage.?updatePolicy.orValue('')
+            == 'Replace' || (has(self.spec.storage.storageClassName) == has(oldSelf.spec.storage.storageClassName)
             && (!has(self.spec.storage.storageClassName) || self.spec.storage.storageClassName
             == oldSelf.spec.storage.storageClassName)) || (oldSelf.?status.volumes.hasValue()
             && !has(oldSelf.status.volumes.brokerSize))
         - fieldPath: .spec.quorum.storage.storageClassName
-          message: 'quorum.storage.storageClassName is immutable once a voter has
-            a volume: restore it; for another class, create a ReplicaSet with another
-            name, and move the clients and records to it'
-          rule: self.spec.quorum.?storage.storageClassName == oldSelf.spec.quorum.?storage.storageClassName
+          message: 'quorum.storage.storageClassName cannot change in place once a
+            voter has a volume: restore it, or set storage.updatePolicy to Replace
+            to have the operator replace the volumes'
+          rule: self.spec.storage.?updatePolicy.orValue('') == 'Replace' || oldSelf.spec.storage.?updatePolicy.orValue('')
+            == 'Replace' || self.spec.quorum.?storage.storageClassName == oldSelf.spec.quorum.?storage.storageClassName
             || (oldSelf.?status.volumes.hasValue() && !has(oldSelf.status.volumes.voterSize))
     served: true
     storage: true
