@@ -43,6 +43,9 @@ type Timing struct {
 	OffsetRetention, RetentionCheckInterval time.Duration
 }
 
+// Sessions returns what a group has instead of Timing.SessionTimeout and Timing.HeartbeatInterval, if it has configs.
+type Sessions func(group string) (timeout, heartbeat time.Duration, own bool)
+
 // DefaultTiming returns Kafka's defaults.
 func DefaultTiming() Timing {
 	return Timing{

@@ -166,7 +166,8 @@ func metadataBytes(v *record.MemberValue) int64 {
 
 // extendSession starts a new session for a member.
 func (s *Shard) extendSession(g *group, m *consumerMember) {
-	if m.session = s.now.Monotonic.Add(s.cfg.Timing.SessionTimeout); m.classic() {
+	timeout, _ := s.session(g)
+	if m.session = s.now.Monotonic.Add(timeout); m.classic() {
 		m.session = s.after(m.metadata.Classic.SessionTimeoutMillis)
 	}
 	s.wakeAt(g, m.session)

@@ -190,7 +190,7 @@ func (s *Shard) heartbeatDone(g *group, m *consumerMember, owned ownership, rese
 	s.reconcile(g, m, owned)
 	s.extendSession(g, m)
 	resp.MemberID, resp.MemberEpoch = kmsg.StringPtr(m.id), m.current.Epoch
-	interval := s.cfg.Timing.HeartbeatInterval
+	_, interval := s.session(g)
 	if c := g.consumer; c.epoch > c.assignmentEpoch || c.matching {
 		interval = min(interval, refreshInterval) // the next heartbeat continues the work
 	}

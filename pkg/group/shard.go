@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
@@ -14,12 +15,13 @@ import (
 // Shard coordinates the groups of one partition of OffsetsTopic for one term of leadership. Call Load until the partition
 // is read to its end, then Activate, and finally Close. It is not safe for concurrent use. It retains no request's bytes.
 type Shard struct {
-	cfg     Config
-	now     Time   // of the current call
-	caller  string // the principal of the latest call that can create a group
-	groups  map[string]*group
-	journal journal.Journal
-	loader  *loader // nil once active
+	cfg      Config
+	sessions Sessions // may be nil
+	now      Time     // of the current call
+	caller   string   // the principal of the latest call that can create a group
+	groups   map[string]*group
+	journal  journal.Journal
+	loader   *loader // nil once active
 	// removed is the latest record that deleted a group. Reporting that a group has no offsets waits for it.
 	removed journal.Sequence
 
@@ -70,6 +72,25 @@ func (s *Shard) TopicsChanged(now Time, topics Topics, deleted bool) {
 	if deleted {
 		s.eachGroup(s.deleteOrphanedOffsets)
 	}
+}
+
+// Configure replaces Config.Timing and the groups' own sessions, which may be nil. A member's session changes with its next
+// heartbeat.
+func (s *Shard) Configure(now Time, timing Timing, sessions Sessions) {
+	s.cfg.Timing, s.sessions = timing, sessions
+	if s.loader == nil {
+		s.retentionCheck = min(s.retentionCheck, now.Monotonic.Add(timing.RetentionCheckInterval))
+	}
+}
+
+// session returns the session timeout and the heartbeat interval of a group's members that use the consumer protocol.
+func (s *Shard) session(g *group) (timeout, heartbeat time.Duration) {
+	if s.sessions != nil {
+		if timeout, heartbeat, own := s.sessions(g.id); own {
+			return timeout, heartbeat
+		}
+	}
+	return s.cfg.Timing.SessionTimeout, s.cfg.Timing.HeartbeatInterval
 }
 
 // Close fails all waiting requests with NOT_COORDINATOR and returns the shard's memory. Only TakeReplies may follow.

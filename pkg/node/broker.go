@@ -6,7 +6,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/authn"
 	"github.com/highwater-io/highwater/pkg/node/internal/coordinator"
@@ -81,7 +80,7 @@ func (n *Node) openCoordinators(b *broker) {
 			return replica, nil
 		},
 	}
-	b.groups = coordinator.NewGroups(coordinator.GroupOptions{Options: options, Timing: group.DefaultTiming(), Memory: n.memory.Groups, Metrics: n.metrics.groups})
+	b.groups = coordinator.NewGroups(coordinator.GroupOptions{Options: options, Memory: n.memory.Groups, Metrics: n.metrics.groups})
 	b.lag = coordinator.NewLagMonitor(coordinator.LagOptions{Clock: n.clock, Each: b.groups.Each, Image: b.replicas.Image, Request: b.leaders.Request})
 	b.transactions = coordinator.NewTransactions(coordinator.TransactionOptions{
 		Options: options, Memory: n.memory.Transactions, Metrics: n.metrics.transactions, Settings: n.settings,

@@ -63,6 +63,8 @@ type Key struct {
 	Default string // Kafka's default, as text
 	Synonym string // the broker config that gives the default in Kafka; DescribeConfigs names it. Empty if there is none.
 	Doc     string
+	// NoEffect is the reason why every value is ignored, or empty.
+	NoEffect string
 
 	min, max int64    // of ConfigTypeInt and ConfigTypeLong, inclusive
 	maxRatio float64  // of ConfigTypeDouble, inclusive; the least is 0
@@ -103,8 +105,9 @@ var table = []Key{
 		Doc: "Time in milliseconds that a tombstone (a record with a null value) is kept after compaction removes the earlier records for its key. A consumer that takes longer to read the whole log can miss deletions.",
 	},
 	{
-		Name: FileDeleteDelayMs, Type: kmsg.ConfigTypeLong, Default: "60000", Synonym: "log.segment.delete.delay.ms", min: 0, max: math.MaxInt64, rule: shortDeleteDelay,
-		Doc: "Accepted up to 60000. Files of deleted segments are removed without a delay, and reads in progress still complete.",
+		Name: FileDeleteDelayMs, Type: kmsg.ConfigTypeLong, Default: "60000", Synonym: "log.segment.delete.delay.ms", min: 0, max: math.MaxInt64,
+		NoEffect: "the files of deleted segments are removed without a delay",
+		Doc:      "Has no effect. Files of deleted segments are removed without a delay, and reads in progress still complete.",
 	},
 	{
 		Name: FlushMessages, Type: kmsg.ConfigTypeLong, Default: "9223372036854775807", Synonym: "log.flush.interval.messages", min: 1, max: math.MaxInt64,
@@ -128,11 +131,11 @@ var table = []Key{
 	},
 	{
 		Name: LocalRetentionBytes, Type: kmsg.ConfigTypeLong, Default: "-2", Synonym: "log.local.retention.bytes", min: -2, max: math.MaxInt64,
-		Doc: tieredOnlyDoc,
+		NoEffect: "there is no tiered storage", Doc: tieredOnlyDoc,
 	},
 	{
 		Name: LocalRetentionMs, Type: kmsg.ConfigTypeLong, Default: "-2", Synonym: "log.local.retention.ms", min: -2, max: math.MaxInt64,
-		Doc: tieredOnlyDoc,
+		NoEffect: "there is no tiered storage", Doc: tieredOnlyDoc,
 	},
 	{
 		// Kafka's default for a topic, and that of the broker config that it comes from, is the largest number.
@@ -168,8 +171,9 @@ var table = []Key{
 		Doc: "Minimum ISR size for writes with acks=all. The effective value is capped at the replication factor.",
 	},
 	{
-		Name: Preallocate, Type: kmsg.ConfigTypeBoolean, Default: "false", Synonym: "log.preallocate", rule: onlyFalse("preallocation of segment files"),
-		Doc: "Only false is supported: segment files grow as they are written.",
+		Name: Preallocate, Type: kmsg.ConfigTypeBoolean, Default: "false", Synonym: "log.preallocate",
+		NoEffect: "segment files grow as they are written",
+		Doc:      "Has no effect: segment files grow as they are written.",
 	},
 	{
 		Name: RemoteLogCopyDisable, Type: kmsg.ConfigTypeBoolean, Default: "false",

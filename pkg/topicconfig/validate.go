@@ -97,15 +97,6 @@ func gzipLevel(value string) string {
 	return ""
 }
 
-// shortDeleteDelay accepts the values that ask for space to be freed no later than by default. A longer delay asks for
-// deleted files to stay recoverable, which they do not.
-func shortDeleteDelay(value string) string {
-	if asNumber(FileDeleteDelayMs, value) > 60000 {
-		return "keeping the files of deleted segments is not supported; use at most 60000, and raise retention.ms to keep records longer"
-	}
-	return ""
-}
-
 // onlyFalse is the rule of a boolean that enables a feature which Highwater lacks.
 func onlyFalse(feature string) func(string) string {
 	return func(value string) string {

@@ -18,7 +18,7 @@ type (
 	synonym = kmsg.DescribeConfigsResponseResourceConfigConfigSynonym
 )
 
-// Static is a read-only setting under its name in Kafka.
+// Static is a setting of the node under its name in Kafka.
 type Static struct {
 	Name string
 	Type kmsg.ConfigType
@@ -36,7 +36,8 @@ type Query struct {
 
 // Cluster describes the cluster default, which has only the configs that are set for it.
 func (q Query) Cluster(image *metadata.Image, defaults topicconfig.Defaults) []Entry {
-	entries := dynamicEntries(topicconfig.Set{Cluster: image.Config(metadata.ResourceBroker, metadata.ClusterDefault).Get}, defaults)
+	cluster := image.Config(metadata.ResourceBroker, metadata.ClusterDefault)
+	entries := overlay(topicDefaults(topicconfig.Set{Cluster: cluster.Get}, defaults), cluster, kmsg.ConfigSourceDynamicDefaultBrokerConfig)
 	entries = slices.DeleteFunc(entries, func(e Entry) bool { return e.Source != kmsg.ConfigSourceDynamicDefaultBrokerConfig })
 	for i := range entries {
 		entries[i].ConfigSynonyms = entries[i].ConfigSynonyms[:1]
@@ -44,14 +45,35 @@ func (q Query) Cluster(image *metadata.Image, defaults topicconfig.Defaults) []E
 	return q.filter(entries)
 }
 
-// Broker describes the effective configs of one broker.
+// Broker describes the effective configs of one broker. static has the values of the node's own configuration.
 func (q Query) Broker(image *metadata.Image, id ident.NodeID, defaults topicconfig.Defaults, static []Static) []Entry {
 	broker, cluster := dynamic(image, id)
-	return q.filter(append(dynamicEntries(topicconfig.Set{Broker: broker.Get, Cluster: cluster.Get}, defaults), staticEntries(static)...))
+	static = slices.Clip(static)
+	for name, s := range groupSettings {
+		static = append(static, Int(name, s.byDefault, s.byDefault, s.doc).As(s.kind))
+	}
+	entries := append(topicDefaults(topicconfig.Set{Broker: broker.Get, Cluster: cluster.Get}, defaults), staticEntries(static)...)
+	return q.filter(overlay(overlay(entries, cluster, kmsg.ConfigSourceDynamicDefaultBrokerConfig), broker, kmsg.ConfigSourceDynamicBrokerConfig))
 }
 
-// Static describes a resource that has only read-only settings.
-func (q Query) Static(static []Static) []Entry { return q.filter(staticEntries(static)) }
+// Group describes the configs that are in effect for a group, which need not exist.
+func (q Query) Group(image *metadata.Image, name string) []Entry {
+	groups, own := GroupsIn(image), image.Config(metadata.ResourceGroup, name)
+	var entries []Entry
+	for _, c := range groupConfigs {
+		s := groupSettings[c.byDefault]
+		e := Entry{Name: c.name, ConfigType: s.kind, Documentation: &s.doc}
+		override(&e, c.byDefault, strconv.FormatInt(s.byDefault, 10), kmsg.ConfigSourceDefaultConfig)
+		if value, set := stored(c.byDefault, groups.Cluster); set {
+			override(&e, c.byDefault, value, kmsg.ConfigSourceDynamicDefaultBrokerConfig)
+		}
+		if _, set := own.Get(c.name); set {
+			override(&e, c.name, strconv.FormatInt(groups.bounded(c, own.Get), 10), kmsg.ConfigSourceGroupConfig)
+		}
+		entries = append(entries, e)
+	}
+	return q.filter(entries)
+}
 
 func (q Query) filter(entries []Entry) []Entry {
 	if q.Names != nil {
@@ -69,8 +91,7 @@ func (q Query) filter(entries []Entry) []Entry {
 	return entries
 }
 
-// dynamicEntries describes all topic defaults and, like Kafka, only the throttles that are set.
-func dynamicEntries(set topicconfig.Set, defaults topicconfig.Defaults) []Entry {
+func topicDefaults(set topicconfig.Set, defaults topicconfig.Defaults) []Entry {
 	var entries []Entry
 	for _, e := range defaults.Describe(set, nil, true, true) {
 		if key, _ := topicconfig.Lookup(e.Name); key.Synonym != "" {
@@ -78,32 +99,38 @@ func dynamicEntries(set topicconfig.Set, defaults topicconfig.Defaults) []Entry 
 			entries = append(entries, e)
 		}
 	}
-	for _, rate := range rates {
-		var values []synonym
-		add := func(get topicconfig.Get, source kmsg.ConfigSource) {
-			if get == nil {
-				return
-			}
-			if value, ok := get(rate.name); ok {
-				values = append(values, synonym{Name: rate.name, Value: &value, Source: source})
-			}
+	return entries
+}
+
+// overlay applies the settings of one source. Throttles and configs without effect get an entry only if they are set.
+func overlay(entries []Entry, config metadata.Config, source kmsg.ConfigSource) []Entry {
+	for name, value := range config.All() {
+		s, ok := lookupSetting(name)
+		if !ok {
+			continue
 		}
-		add(set.Broker, kmsg.ConfigSourceDynamicBrokerConfig)
-		add(set.Cluster, kmsg.ConfigSourceDynamicDefaultBrokerConfig)
-		if len(values) > 0 {
-			entries = append(entries, Entry{
-				Name: rate.name, Value: values[0].Value, Source: values[0].Source, ConfigSynonyms: values, ConfigType: kmsg.ConfigTypeLong, Documentation: &rate.doc,
-			})
+		i := slices.IndexFunc(entries, func(e Entry) bool { return e.Name == name })
+		if i < 0 {
+			i, entries = len(entries), append(entries, Entry{Name: name, ConfigType: s.kind})
 		}
+		entries[i].Documentation = &s.doc
+		override(&entries[i], name, value, source)
 	}
 	return entries
+}
+
+// override gives an entry a value that takes precedence over those it has.
+func override(e *Entry, name, value string, source kmsg.ConfigSource) {
+	e.Value, e.Source = &value, source
+	e.ConfigSynonyms = slices.Insert(e.ConfigSynonyms, 0, synonym{Name: name, Value: &value, Source: source})
 }
 
 // staticEntries reports a value that differs from Kafka's default as STATIC_BROKER_CONFIG.
 func staticEntries(static []Static) []Entry {
 	entries := make([]Entry, 0, len(static))
 	for _, s := range static {
-		e := Entry{Name: s.Name, ReadOnly: true, Source: kmsg.ConfigSourceDefaultConfig, ConfigType: s.Type, Documentation: &s.Doc}
+		_, alterable := lookupSetting(s.Name)
+		e := Entry{Name: s.Name, ReadOnly: !alterable || IsGroupSetting(s.Name), Source: kmsg.ConfigSourceDefaultConfig, ConfigType: s.Type, Documentation: &s.Doc}
 		if s.Value != "" {
 			e.Value = &s.Value
 		}

@@ -1,3 +1,4 @@
-// Package brokerconfig defines the broker configs of the admin API: the dynamic ones that the metadata log stores for one
-// broker or for the cluster (KIP-226), and the static ones that DescribeConfigs reports.
+// Package brokerconfig defines what Kafka's broker and group configs mean in Highwater: which a ReplicaSet's spec may
+// have, which the metadata log stores for one broker, the cluster (KIP-226) or a group (KIP-848), and how DescribeConfigs
+// reports them.
 package brokerconfig

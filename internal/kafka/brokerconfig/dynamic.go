@@ -33,17 +33,17 @@ func TopicKey(name string) (topicconfig.Key, bool) {
 	return topicconfig.Key{}, false
 }
 
-// Validate checks a dynamic config.
+// Validate checks a config for the metadata log.
 func Validate(name, value string) error {
-	if isRate(name) {
-		if _, ok := parseRate(value); !ok {
-			return fmt.Errorf("invalid value %.64q for configuration %s: must be a whole number of bytes per second, at least 0", value, name)
-		}
-		return nil
+	if _, ok := dynamicWithoutEffect[name]; ok {
+		return checkWithoutEffect(name, value)
+	}
+	if s, ok := lookupSetting(name); ok {
+		return s.check(name, value)
 	}
 	key, ok := TopicKey(name)
 	if !ok {
-		return notDynamic(name)
+		return unsupported(name)
 	}
 	if err := topicconfig.Validate(key.Name, value); err != nil {
 		return errors.New(strings.Replace(err.Error(), "configuration "+key.Name, "configuration "+name, 1))
@@ -51,30 +51,31 @@ func Validate(name, value string) error {
 	return nil
 }
 
-// ClusterOnly reports whether the controller and all brokers must agree on a config's value.
+// ClusterOnly reports whether the controller and all brokers must agree on a topic default.
 func ClusterOnly(name string) bool {
 	return name == topicconfig.MinInsyncReplicas || name == topicconfig.UncleanLeaderElectionEnable
 }
 
-func notDynamic(name string) error {
-	if key, ok := topicconfig.Lookup(name); ok && key.Synonym != "" {
+// unsupported explains why the metadata log cannot store a config. Unlike Kafka, it rejects an unknown name: that may be a
+// misspelled retention.
+func unsupported(name string) error {
+	key, _ := topicconfig.Lookup(name)
+	a, isAlias := lookupAlias(name)
+	_, isField := fields[name]
+	switch {
+	case len(name) > maxNameBytes:
+	case key.Synonym != "":
 		return fmt.Errorf("%s is a topic config; the broker config for its default is %s", name, key.Synonym)
+	case isAlias:
+		return fmt.Errorf("broker config %s cannot be altered dynamically; set %s instead", name, a.target)
+	case isField:
+		return fmt.Errorf("broker config %s cannot be altered dynamically; set it in the ReplicaSet's spec.config", name)
+	case whyWithoutEffect(name) != "":
+		return fmt.Errorf("broker config %q cannot be altered dynamically, and would have no effect: %s", name, whyWithoutEffect(name))
+	case reasonIn(rejected, name) != "":
+		return fmt.Errorf("broker config %q is not supported: %s", name, reasonIn(rejected, name))
 	}
-	if stem, ok := coarserUnit(name); ok {
-		return fmt.Errorf("broker config %s cannot be altered dynamically; set %s.ms instead", name, stem)
-	}
-	return fmt.Errorf("broker config %.128q cannot be altered dynamically; only topic defaults and replication throttles can, and other settings come from the ReplicaSet's spec", name)
-}
-
-// coarserUnit recognizes Kafka's static aliases of dynamic configs, such as log.retention.hours.
-func coarserUnit(name string) (stem string, ok bool) {
-	for _, unit := range []string{".hours", ".minutes"} {
-		if stem, found := strings.CutSuffix(name, unit); found {
-			_, ok = TopicKey(stem + ".ms")
-			return stem, ok
-		}
-	}
-	return "", false
+	return fmt.Errorf("unknown broker config %.128q: correct its name, or remove it", name)
 }
 
 // dynamic returns the dynamic configs that apply to a broker, most specific first.

@@ -28,7 +28,7 @@ type Config struct {
 	MaxRecords int // 10,000: how many records one decision may have; they are appended as one batch
 	MaxBytes   int // 4 MiB: how large they may be together
 
-	// MaxReplicasPerBroker and MaxConfigBytes (of all configs together) bound what admin requests may add to the
+	// MaxReplicasPerBroker and MaxConfigBytes (of all topics and brokers) bound what admin requests may add to the
 	// metadata. Zero is no limit.
 	MaxReplicasPerBroker int
 	MaxConfigBytes       int64

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -13,7 +14,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
-// configTarget is a topic, a broker or the cluster default, with its current configs.
+// configTarget is a topic, a group, a broker or the cluster default, with its current configs.
 type configTarget struct {
 	metadata.ConfigResource
 	current  metadata.Config
@@ -57,7 +58,7 @@ func (c *Controller) alterConfigs(resource *kmsg.IncrementalAlterConfigsRequestR
 		records = append(records, &metadata.ConfigRecord{ResourceType: target.Type, ResourceName: target.Name, Name: change.Name, Value: value})
 		changed[change.Name] = value
 	}
-	if err := target.defaults.ValidateTogether(target.with(changed)); err != nil && target.changesCompactionLag(changed) {
+	if err := target.validateTogether(changed); err != nil {
 		return nil, refuse(kerr.InvalidConfig, err.Error())
 	}
 	if _, exists := image.Topic(target.Name); target.Type == metadata.ResourceTopic && !exists { // Kafka checks this last
@@ -66,15 +67,24 @@ func (c *Controller) alterConfigs(resource *kmsg.IncrementalAlterConfigsRequestR
 	return records, nil
 }
 
-// changesCompactionLag reports whether a conflict between the two lags can be due to the changes. A later cluster default
-// can also cause one, which must not block other changes such as throttles or the min ISR.
-func (t configTarget) changesCompactionLag(changed map[string]*string) bool {
-	for name := range changed {
-		if key, _ := t.topicKey(name); key.Name == topicconfig.MinCompactionLagMs || key.Name == topicconfig.MaxCompactionLagMs {
-			return true
+// validateTogether checks the configs that depend on a changed one. A later cluster default can also cause a conflict, which
+// must not block other changes such as throttles or the min ISR.
+func (t configTarget) validateTogether(changed map[string]*string) error {
+	for _, name := range slices.Sorted(maps.Keys(changed)) {
+		var err error
+		switch key, _ := t.topicKey(name); {
+		case t.Type == metadata.ResourceGroup:
+			err = brokerconfig.GroupsIn(t.image).ValidateGroup(t.after(changed))
+		case key.Name == topicconfig.MinCompactionLagMs || key.Name == topicconfig.MaxCompactionLagMs:
+			err = t.defaults.ValidateTogether(t.with(changed))
+		case brokerconfig.IsGroupSetting(name):
+			err = brokerconfig.Groups{Cluster: t.after(changed)}.Validate()
+		}
+		if err != nil {
+			return err
 		}
 	}
-	return false
+	return nil
 }
 
 // check rejects a resource with an invalid name or without alterable configs.
@@ -84,6 +94,10 @@ func (t configTarget) check() *refusal {
 		return refuse(kerr.InvalidRequest, "Default topic resources are not allowed.")
 	case kind == kmsg.ConfigResourceTypeTopic:
 		return checkTopicName(t.Name)
+	case kind == kmsg.ConfigResourceTypeGroupConfig:
+		if t.Name == "" || len(t.Name) > brokerconfig.MaxGroupNameBytes && t.current.Len() == 0 {
+			return refuse(kerr.InvalidRequest, *text("A group name must have 1 to %d bytes.", brokerconfig.MaxGroupNameBytes))
+		}
 	case kind != kmsg.ConfigResourceTypeBroker:
 		return refuse(kerr.InvalidRequest, brokerconfig.UnsupportedResource(kind))
 	case t.Name != metadata.ClusterDefault:
@@ -99,9 +113,9 @@ func (t configTarget) check() *refusal {
 	return nil
 }
 
-// with returns the sources of topic configs as they would be after the changes; a nil value is a deletion.
-func (t configTarget) with(changed map[string]*string) topicconfig.Set {
-	get := func(name string) (string, bool) {
+// after returns the resource's configs as they would be after the changes; a nil value is a deletion.
+func (t configTarget) after(changed map[string]*string) topicconfig.Get {
+	return func(name string) (string, bool) {
 		switch value, ok := changed[name]; {
 		case !ok:
 			return t.current.Get(name)
@@ -111,6 +125,11 @@ func (t configTarget) with(changed map[string]*string) topicconfig.Set {
 			return *value, true
 		}
 	}
+}
+
+// with returns the sources of topic configs after the changes.
+func (t configTarget) with(changed map[string]*string) topicconfig.Set {
+	get := t.after(changed)
 	set := topicconfig.Set{Cluster: t.image.Config(metadata.ResourceBroker, metadata.ClusterDefault).Get}
 	switch {
 	case t.Type == metadata.ResourceTopic:
@@ -160,22 +179,32 @@ func (t configTarget) newValue(change configChange) (*string, *refusal) {
 }
 
 func (t configTarget) topicKey(name string) (topicconfig.Key, bool) {
-	if t.Type == metadata.ResourceTopic {
+	switch t.Type {
+	case metadata.ResourceTopic:
 		return topicconfig.Lookup(name)
+	case metadata.ResourceBroker:
+		return brokerconfig.TopicKey(name)
 	}
-	return brokerconfig.TopicKey(name)
+	return topicconfig.Key{}, false
 }
 
-// validate uses Kafka's codes, which differ between topics and brokers.
+// validate uses Kafka's codes, which differ between the types of resources.
 func (t configTarget) validate(name, value string) *refusal {
-	if t.Type == metadata.ResourceTopic {
-		if err := topicconfig.Validate(name, value); err != nil {
+	if t.Type != metadata.ResourceBroker {
+		check := topicconfig.Validate
+		if t.Type == metadata.ResourceGroup {
+			check = brokerconfig.GroupsIn(t.image).ValidateGroupConfig
+		}
+		if err := check(name, value); err != nil {
 			return refuse(kerr.InvalidConfig, err.Error())
 		}
 		return nil
 	}
 	if err := brokerconfig.Validate(name, value); err != nil {
 		return refuse(kerr.InvalidRequest, err.Error())
+	}
+	if t.Name != metadata.ClusterDefault && brokerconfig.IsGroupSetting(name) {
+		return refuse(kerr.InvalidRequest, *text("%s cannot be set for one broker, because groups move between brokers; set it as the cluster default.", name))
 	}
 	if t.Name != metadata.ClusterDefault && brokerconfig.ClusterOnly(name) {
 		return refuse(kerr.InvalidConfig, *text("%s cannot be set for one broker, because the controller elects leaders by it; set it as the cluster default or on topics.", name))

@@ -98,7 +98,6 @@ func TestIncrementalAlterConfigs(t *testing.T) {
 		{"unknown topic and key", configRequest("b", configOp(opSet, "no.such", "1")), kerr.InvalidConfig, "unknown", before},
 		{"invalid topic name", configRequest("a b", configOp(opSet, "retention.bytes", "1")), kerr.InvalidTopicException, "'a b'", before},
 		{"no topic", configRequest("", configOp(opSet, "retention.bytes", "1")), kerr.InvalidRequest, "Default topic resources", before},
-		{"group", resource(kmsg.ConfigResourceTypeGroupConfig, "g"), kerr.InvalidRequest, "Group configs", before},
 		{"logger", resource(kmsg.ConfigResourceTypeBrokerLogger, "1"), kerr.InvalidRequest, "--log-level", before},
 		{"unknown resource type", resource(3, "a"), kerr.InvalidRequest, "type 3", before},
 		{"resource twice", twice, kerr.InvalidRequest, "at most once", before},

@@ -11,17 +11,25 @@ import (
 
 // A footprint counts the metadata that clients can create and that nodes keep in memory. It is immutable.
 type footprint struct {
-	load        placer.Load
-	configBytes int64
+	load placer.Load
+	// Groups have their own limit: a client that may configure only its groups must not use up that of topics.
+	configBytes, groupConfigBytes int64
 }
+
+const (
+	// groupConfigShare is the fraction of Config.MaxConfigBytes that the configs of groups may take in addition.
+	groupConfigShare = 4
+	// groupOverheadBytes is the memory of a group's entry in the image, apart from its strings.
+	groupOverheadBytes = 256
+)
 
 func newFootprint(image *metadata.Image) footprint {
 	f := footprint{load: placer.Load{}}
 	for topic := range image.Topics() {
 		f.load.AddTopic(topic, 1)
 	}
-	for _, config := range image.Configs() {
-		f.configBytes += configBytes(config)
+	for r, config := range image.Configs() {
+		f.addConfig(r, config, 1)
 	}
 	return f
 }
@@ -47,16 +55,22 @@ func (f footprint) after(image *metadata.Image, delta *metadata.Delta) footprint
 		f.load = f.load.Plus(added)
 	}
 	for _, r := range delta.ChangedConfigs() {
-		f.configBytes += configBytes(image.Config(r.Type, r.Name)) - configBytes(base.Config(r.Type, r.Name))
+		f.addConfig(r, image.Config(r.Type, r.Name), 1)
+		f.addConfig(r, base.Config(r.Type, r.Name), -1)
 	}
 	return f
 }
 
-func configBytes(config metadata.Config) (n int64) {
+func (f *footprint) addConfig(r metadata.ConfigResource, config metadata.Config, sign int64) {
+	var n int64
 	for key, value := range config.All() {
 		n += int64(len(key) + len(value))
 	}
-	return n
+	if r.Type != metadata.ResourceGroup {
+		f.configBytes += sign * n
+	} else if n > 0 {
+		f.groupConfigBytes += sign * (n + int64(len(r.Name)) + groupOverheadBytes)
+	}
 }
 
 // checkGrowth fails if a count has grown since before and is above its limit. A cluster that is already above a limit
@@ -64,6 +78,9 @@ func configBytes(config metadata.Config) (n int64) {
 func (f footprint) checkGrowth(before footprint, cfg *Config) error {
 	if limit := cfg.MaxConfigBytes; limit > 0 && f.configBytes > max(limit, before.configBytes) {
 		return fmt.Errorf("topic configs would take %d bytes, above the limit of %d; remove configs or raise the nodes' memory limit", f.configBytes, limit)
+	}
+	if limit := cfg.MaxConfigBytes / groupConfigShare; limit > 0 && f.groupConfigBytes > max(limit, before.groupConfigBytes) {
+		return fmt.Errorf("group configs would take %d bytes, above the limit of %d; remove those of unused groups or raise the nodes' memory limit", f.groupConfigBytes, limit)
 	}
 	for _, id := range slices.Sorted(maps.Keys(f.load)) {
 		if limit := cfg.MaxReplicasPerBroker; limit > 0 && f.load[id].Replicas > max(limit, before.load[id].Replicas) {

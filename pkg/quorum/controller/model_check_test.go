@@ -78,7 +78,8 @@ func (m *model) check() {
 		}
 	}
 	sameIndex(m.t, s.index, newIndex(s.image))
-	if want := newFootprint(s.image); !reflect.DeepEqual(s.footprint.load, want.load) || s.footprint.configBytes != want.configBytes {
+	if want := newFootprint(s.image); !reflect.DeepEqual(s.footprint.load, want.load) || s.footprint.configBytes != want.configBytes ||
+		s.footprint.groupConfigBytes != want.groupConfigBytes {
 		m.t.Fatalf("footprint is %+v, a recount gives %+v", s.footprint, want)
 	}
 	m.checked = s.image

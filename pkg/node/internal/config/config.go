@@ -100,6 +100,9 @@ const MinSegmentBytes = 1 << 20
 // DefaultCleanerMapBytes is Kafka's default of log.cleaner.dedupe.buffer.size.
 const DefaultCleanerMapBytes = 128 << 20
 
+// DefaultProducerIDExpiration is Kafka's default of producer.id.expiration.ms.
+const DefaultProducerIDExpiration = 24 * time.Hour
+
 // TopicDefaults expresses the cluster defaults as topic configs. It omits values that equal Kafka's defaults.
 func TopicDefaults(minInSyncReplicas int32, flushAlways bool) topicconfig.Defaults {
 	defaults := topicconfig.Defaults{}

@@ -18,7 +18,6 @@ const offsetsMaxMessageBytes = group.MaxChangeBytes * 3 / 2
 // GroupOptions are the dependencies of Groups.
 type GroupOptions struct {
 	Options
-	Timing  group.Timing
 	Memory  group.Memory
 	Metrics *Metrics
 }
@@ -31,7 +30,7 @@ type Groups struct {
 
 // NewGroups returns a coordinator without partitions. The caller subscribes it to metadata, and finally calls Stop.
 func NewGroups(o GroupOptions) *Groups {
-	cfg := group.Config{Timing: o.Timing, Memory: o.Memory, Tenants: &group.Tenants{Mutex: &sync.Mutex{}}, NewID: randomID, Observe: newEventLog(o.Logger, o.Metrics).observe}
+	cfg := group.Config{Timing: group.DefaultTiming(), Memory: o.Memory, Tenants: &group.Tenants{Mutex: &sync.Mutex{}}, NewID: randomID, Observe: newEventLog(o.Logger, o.Metrics).observe}
 	r := newRuntime[*groupMachine](o.Options, group.OffsetsTopic, o.Metrics.loaded)
 	r.newMachine = func(*partition[*groupMachine]) *groupMachine { return &groupMachine{Shard: group.NewShard(cfg)} }
 	topic := newStateTopic(o.Options, group.OffsetsTopic, &r.workers,
@@ -83,12 +82,18 @@ type groupMachine struct {
 
 func (m *groupMachine) Start(now group.Time, v *view) {
 	m.view = v
+	m.Configure(now, v.timing, v.session)
 	m.Activate(now, group.TopicsOf(v.image))
 }
 
 func (m *groupMachine) MetadataChanged(now group.Time, v *view) {
-	if previous := m.view; v.changes != previous.changes {
-		m.view = v
+	previous := m.view
+	if v == previous {
+		return
+	}
+	m.view = v
+	m.Configure(now, v.timing, v.session)
+	if v.changes != previous.changes {
 		m.TopicsChanged(now, group.TopicsOf(v.image), v.deletions != previous.deletions)
 	}
 }

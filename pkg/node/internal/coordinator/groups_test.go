@@ -82,7 +82,7 @@ func withRig(t *testing.T, test func(*rig)) {
 				Incarnation: incarnation, Logger: slog.New(slog.DiscardHandler), Clock: loop.NewClock(),
 				Log: func(*metadata.Topic, int32) (Log, error) { return &r.log, nil },
 			},
-			Timing: group.DefaultTiming(), Memory: memory, Metrics: NewMetrics(prometheus.NewRegistry()),
+			Memory: memory, Metrics: NewMetrics(prometheus.NewRegistry()),
 		})
 		defer func() {
 			if r.groups.Stop(); memory.Used() != 0 {

@@ -1,13 +1,17 @@
 package coordinator
 
 import (
+	"time"
+
+	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // view is an immutable metadata image with counters, from which a machine that has skipped images can tell what changed.
 type view struct {
-	image *metadata.Image
+	image  *metadata.Image
+	timing group.Timing
 	// changes counts the images that created, grew or deleted a topic, or changed the ACLs, which decide what a regular
 	// expression matches. deletions counts those that deleted a topic.
 	changes, deletions int
@@ -22,6 +26,16 @@ func (v view) after(delta *metadata.Delta, image *metadata.Image) *view {
 	if deleted {
 		v.deletions++
 	}
-	v.image = image
+	v.image, v.timing = image, group.Timing(brokerconfig.GroupsIn(image).Timing())
 	return &v
+}
+
+// session implements group.Sessions.
+func (v *view) session(id string) (timeout, heartbeat time.Duration, own bool) {
+	config := v.image.Config(metadata.ResourceGroup, id)
+	if config.Len() == 0 {
+		return 0, 0, false
+	}
+	timeout, heartbeat = brokerconfig.GroupsIn(v.image).Session(config.Get)
+	return timeout, heartbeat, true
 }

@@ -18,7 +18,7 @@ const (
 	// describedDefaultsBytes bounds the encoded default configs of one resource, with synonyms and documentation.
 	describedDefaultsBytes = 12 << 10
 	// describedStaticBytes does the same for the additional configs of a broker.
-	describedStaticBytes = 16 << 10
+	describedStaticBytes = 32 << 10
 )
 
 // describeConfigs handles DescribeConfigs. Resources that do not fit the response budget get POLICY_VIOLATION.
@@ -90,7 +90,7 @@ func (b *Broker) describeResource(req *wire.Request, image *metadata.Image, aske
 	case kind == kmsg.ConfigResourceTypeGroupConfig && name == "":
 		return rejectedResource(asked, kerr.InvalidRequest, "the group name must not be empty")
 	case kind == kmsg.ConfigResourceTypeGroupConfig:
-		described.Configs = query.Static(groupResourceConfigs())
+		described.Configs = query.Group(image, name)
 	default:
 		return rejectedResource(asked, kerr.InvalidRequest, brokerconfig.UnsupportedResource(kind))
 	}

@@ -55,7 +55,8 @@ func TestDescribeConfigsReportsEverySourceInOrderOfPrecedence(t *testing.T) {
 	b := newBrokerWithOrders(t)
 	b.settings.Set(config.Settings{DefaultPartitions: 6})
 	b.Apply(brokerConfigRecord("", "log.retention.ms", "30"), brokerConfigRecord("0", "log.retention.ms", "20"), brokerConfigRecord("1", "log.retention.ms", "10"),
-		brokerConfigRecord("0", rate, "5"))
+		brokerConfigRecord("0", rate, "5"), brokerConfigRecord("0", "num.io.threads", "4"), brokerConfigRecord("0", "producer.id.expiration.ms", "7"),
+		&metadata.ConfigRecord{ResourceType: metadata.ResourceGroup, ResourceName: "g", Name: "consumer.session.timeout.ms", Value: new("50000")})
 	for request, want := range map[*kmsg.DescribeConfigsRequest][]string{
 		describeRequest(kmsg.ConfigResourceTypeBroker, ""): {"log.retention.ms=30@3 LONG log.retention.ms=30@3"},
 		describeRequest(kmsg.ConfigResourceTypeBroker, "0", "log.retention.ms", rate, "follower.replication.throttled.rate", "retention.ms", "no.such"): {
@@ -71,8 +72,14 @@ func TestDescribeConfigsReportsEverySourceInOrderOfPrecedence(t *testing.T) {
 		describeRequest(kmsg.ConfigResourceTypeTopic, "orders", "retention.ms"): {
 			"retention.ms=20@2 LONG log.retention.ms=20@2 log.retention.ms=30@3 log.retention.ms=604800000@5",
 		},
-		describeRequest(kmsg.ConfigResourceTypeGroupConfig, "g", "consumer.session.timeout.ms"): {
-			"consumer.session.timeout.ms=45000@5 INT read-only consumer.session.timeout.ms=45000@5",
+		describeRequest(kmsg.ConfigResourceTypeBroker, "0", "num.io.threads", "num.network.threads", "offsets.retention.minutes", "producer.id.expiration.ms"): {
+			"num.io.threads=4@2 INT num.io.threads=4@2",
+			"offsets.retention.minutes=10080@5 INT read-only offsets.retention.minutes=10080@5",
+			"producer.id.expiration.ms=7@2 INT producer.id.expiration.ms=7@2 producer.id.expiration.ms=86400000@5",
+		},
+		describeRequest(kmsg.ConfigResourceTypeGroupConfig, "g"): {
+			"consumer.heartbeat.interval.ms=5000@5 INT group.consumer.heartbeat.interval.ms=5000@5",
+			"consumer.session.timeout.ms=50000@8 INT consumer.session.timeout.ms=50000@8 group.consumer.session.timeout.ms=45000@5",
 		},
 	} {
 		if got := configLines(b.describe(request).Configs); !slices.Equal(got, want) {

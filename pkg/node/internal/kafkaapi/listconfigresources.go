@@ -1,17 +1,19 @@
 package kafkaapi
 
 import (
+	"iter"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
+	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
-// listConfigResources handles ListConfigResources (KIP-1142). It lists live brokers and topics: no group, client metrics
-// subscription or logger has configs. Version 0 asks only for client metrics subscriptions.
+// listConfigResources handles ListConfigResources (KIP-1142). It lists live brokers, topics and the groups that have
+// configs. Version 0 asks only for client metrics subscriptions.
 func (b *Broker) listConfigResources(req *wire.Request) {
 	body := req.Body.(*kmsg.ListConfigResourcesRequest)
 	resp := kmsg.NewPtrListConfigResourcesResponse()
@@ -21,7 +23,11 @@ func (b *Broker) listConfigResources(req *wire.Request) {
 		return
 	}
 	image := b.replicas.Image()
-	if _, err := req.ReserveResponse(int64(image.NumBrokers()+image.NumTopics()) * describedEntryBytes); err != nil {
+	bytes := int64(image.NumBrokers()+image.NumTopics()) * describedEntryBytes
+	for name := range configuredGroups(image) {
+		bytes += describedEntryBytes + int64(len(name))
+	}
+	if _, err := req.ReserveResponse(bytes); err != nil {
 		req.Fail(err)
 		return
 	}
@@ -43,7 +49,22 @@ func (b *Broker) listConfigResources(req *wire.Request) {
 			add(kmsg.ConfigResourceTypeTopic, topic.Name)
 		}
 	}
+	if wanted(kmsg.ConfigResourceTypeGroupConfig) {
+		for name := range configuredGroups(image) {
+			add(kmsg.ConfigResourceTypeGroupConfig, name)
+		}
+	}
 	req.Reply(resp)
+}
+
+func configuredGroups(image *metadata.Image) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for resource := range image.Configs() {
+			if resource.Type == metadata.ResourceGroup && !yield(resource.Name) {
+				return
+			}
+		}
+	}
 }
 
 func unknownResourceType(kind int8) bool {

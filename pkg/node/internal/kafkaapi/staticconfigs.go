@@ -4,18 +4,18 @@ import (
 	"cmp"
 	"path/filepath"
 	"slices"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/node/internal/config"
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas"
 	"github.com/highwater-io/highwater/pkg/replication"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
-// staticConfigs lists the read-only broker configs of Kafka that have an equivalent on this broker. In each entry, the
+// staticConfigs lists the broker configs of Kafka that have an equivalent in the node's configuration. In each entry, the
 // value in effect precedes Kafka's default.
 func (b *Broker) staticConfigs(image *metadata.Image) []brokerconfig.Static {
 	return slices.Concat(b.identityConfigs(), b.topicHandlingConfigs(), b.replicationConfigs(), b.requestConfigs(), coordinatorConfigs(image), b.transactionConfigs(image))
@@ -50,11 +50,12 @@ func (b *Broker) topicHandlingConfigs() []brokerconfig.Static {
 		brokerconfig.Int("default.replication.factor", cmp.Or(live.DefaultReplicationFactor, b.cfg.DefaultReplicationFactor), 1, "The default replication factor of new topics."),
 		brokerconfig.Bool("delete.topic.enable", true, true, "Whether clients can delete topics."),
 		brokerconfig.Bool("log.cleaner.enable", true, true, "Whether logs can be compacted."),
-		brokerconfig.Long("log.cleaner.backoff.ms", b.cfg.Timing.CleanerInterval.Milliseconds(), 15_000, "The interval between searches for logs to compact."),
+		brokerconfig.Long(brokerconfig.CleanerRate, cmp.Or(b.cfg.CleanerIOBytes, brokerconfig.Unlimited), brokerconfig.Unlimited, "Bytes per second that compaction reads and writes.").As(kmsg.ConfigTypeDouble),
+		brokerconfig.Long(brokerconfig.CleanerBackoff, b.cfg.Timing.CleanerInterval.Milliseconds(), 15_000, "The interval between searches for logs to compact."),
 		brokerconfig.Int("log.retention.hours", 168, 168, "The built-in default of log.retention.ms, which takes precedence."),
 		brokerconfig.Int("log.roll.hours", 168, 168, "The built-in default of log.roll.ms, which takes precedence."),
 		brokerconfig.Long("log.retention.check.interval.ms", replicas.RetentionInterval.Milliseconds(), 300_000, "The interval between retention checks."),
-		brokerconfig.Int("producer.id.expiration.ms", cmp.Or(b.cfg.ProducerIDExpiration, 24*time.Hour).Milliseconds(), 86_400_000, "How long a partition remembers an idle producer."),
+		brokerconfig.Int(brokerconfig.ProducerIDExpiration, cmp.Or(b.cfg.ProducerIDExpiration, config.DefaultProducerIDExpiration).Milliseconds(), 86_400_000, "How long a partition remembers an idle producer."),
 		brokerconfig.Bool("remote.log.storage.system.enable", false, false, "Whether tiered storage is available."),
 	}
 }

@@ -1,8 +1,6 @@
 package kafkaapi
 
 import (
-	"time"
-
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
@@ -13,20 +11,12 @@ import (
 
 // coordinatorConfigs lists the read-only broker configs of the group coordinator.
 func coordinatorConfigs(image *metadata.Image) []brokerconfig.Static {
-	timing := group.DefaultTiming()
 	return []brokerconfig.Static{
 		brokerconfig.String("group.coordinator.rebalance.protocols", "classic,consumer", "classic,consumer,streams", "The supported group protocols.").As(kmsg.ConfigTypeList),
-		brokerconfig.Int("group.initial.rebalance.delay.ms", timing.InitialRebalanceDelay.Milliseconds(), 3000, "How long an empty classic group waits for more members."),
-		brokerconfig.Int("group.min.session.timeout.ms", timing.MinSessionTimeout.Milliseconds(), 6000, "The shortest session timeout of a classic member."),
-		brokerconfig.Int("group.max.session.timeout.ms", timing.MaxSessionTimeout.Milliseconds(), 1_800_000, "The longest session timeout of a classic member."),
 		brokerconfig.Int("group.max.size", group.MaxMembers, 1<<31-1, "The most members of a classic group."),
 		brokerconfig.Int("group.consumer.max.size", group.MaxMembers, 1<<31-1, "The most members of a group that uses the consumer protocol."),
-		brokerconfig.Int("group.consumer.session.timeout.ms", timing.SessionTimeout.Milliseconds(), 45_000, "The session timeout of the consumer protocol."),
-		brokerconfig.Int("group.consumer.heartbeat.interval.ms", timing.HeartbeatInterval.Milliseconds(), 5000, "The heartbeat interval of the consumer protocol."),
 		brokerconfig.String("group.consumer.assignors", "uniform,range", "uniform,range", "The server-side assignors; the first is the default.").As(kmsg.ConfigTypeList),
 		brokerconfig.Int("offset.metadata.max.bytes", group.MaxOffsetMetadataBytes, 4096, "The largest metadata of a committed offset."),
-		brokerconfig.Int("offsets.retention.minutes", timing.OffsetRetention/time.Minute, 10_080, "How long unused offsets are kept."),
-		brokerconfig.Long("offsets.retention.check.interval.ms", timing.RetentionCheckInterval.Milliseconds(), 600_000, "The interval between checks for expired offsets."),
 		brokerconfig.Int("offsets.topic.num.partitions", coordinatortopic.Partitions, 50, "The partition count with which __consumer_offsets is created."),
 		brokerconfig.Int("offsets.topic.segment.bytes", coordinatortopic.SegmentBytes, 100<<20, "The segment size with which __consumer_offsets is created."),
 		brokerconfig.Int("offsets.topic.replication.factor", coordinatorFactor(image), 3, "The target replication factor of __consumer_offsets: the number of brokers, up to 3.").As(kmsg.ConfigTypeShort),
@@ -47,14 +37,5 @@ func (b *Broker) transactionConfigs(image *metadata.Image) []brokerconfig.Static
 		brokerconfig.Int("transaction.state.log.num.partitions", coordinatortopic.Partitions, 50, "The partition count with which __transaction_state is created."),
 		brokerconfig.Int("transaction.state.log.segment.bytes", coordinatortopic.SegmentBytes, 100<<20, "The segment size with which __transaction_state is created."),
 		brokerconfig.Int("transaction.state.log.replication.factor", coordinatorFactor(image), 3, "The target replication factor of __transaction_state: the number of brokers, up to 3.").As(kmsg.ConfigTypeShort),
-	}
-}
-
-// groupResourceConfigs lists the configs of a group resource (KIP-848), which are the same for all groups.
-func groupResourceConfigs() []brokerconfig.Static {
-	timing := group.DefaultTiming()
-	return []brokerconfig.Static{
-		brokerconfig.Int("consumer.session.timeout.ms", timing.SessionTimeout.Milliseconds(), 45_000, "The session timeout of the consumer protocol."),
-		brokerconfig.Int("consumer.heartbeat.interval.ms", timing.HeartbeatInterval.Milliseconds(), 5000, "The heartbeat interval of the consumer protocol."),
 	}
 }

@@ -8,11 +8,11 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/node/exec"
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
-	"github.com/highwater-io/highwater/pkg/node/internal/loop"
 	"github.com/highwater-io/highwater/pkg/nodefact"
 )
 
@@ -28,6 +28,8 @@ type cleaner struct {
 	long, short *cleanWorker
 	pacer       pacer
 	writing     atomic.Int64 // log.CleanOptions.Writing
+	// reconfigured is signalled when the broker's configs change.
+	reconfigured chan struct{}
 
 	mu       sync.Mutex // never held with a replica's
 	statuses map[*Replica]*cleanStatus
@@ -44,8 +46,11 @@ func newCleaner(m *Manager) *cleaner {
 		mapBytes = min(config.DefaultCleanerMapBytes, m.memory.CleanerMapBytes)
 	}
 	c := &cleaner{
-		manager: m, pacer: pacer{rate: m.cfg.CleanerIOBytes},
+		manager: m, reconfigured: make(chan struct{}, 1),
 		statuses: map[*Replica]*cleanStatus{}, busy: map[string]bool{}, lastRun: time.Now(),
+	}
+	c.pacer.rate = func() float64 {
+		return brokerconfig.CleanerBytesPerSecond(m.Image(), m.cfg.NodeID, float64(m.cfg.CleanerIOBytes))
 	}
 	c.long, c.short = newCleanWorker(c, mapBytes), newCleanWorker(c, mapBytes/shortMapShare)
 	c.metrics = newCleanerMetrics(c)
@@ -59,11 +64,29 @@ func (c *cleaner) run(ctx context.Context) {
 		w.start(ctx)
 		defer w.queue.stop()
 	}
-	loop.Every(ctx, c.manager.cfg.Timing.CleanerInterval, func() {
-		if c.manager.dir.Offline() == nil {
-			c.survey(ctx)
+	for last := time.Now(); ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-c.reconfigured:
+		case <-time.After(c.interval() - time.Since(last)):
+			if last = time.Now(); c.manager.dir.Offline() == nil {
+				c.survey(ctx)
+			}
 		}
-	})
+	}
+}
+
+// The bounds of log.cleaner.backoff.ms. A survey locks every replica, and problems are reported only after one.
+const minCleanerBackoff, maxCleanerBackoff = 100 * time.Millisecond, time.Hour
+
+// interval returns the time between the starts of two surveys.
+func (c *cleaner) interval() time.Duration {
+	m := c.manager
+	if backoff := brokerconfig.Duration(m.Image(), m.cfg.NodeID, brokerconfig.CleanerBackoff, -1); backoff >= 0 {
+		return min(max(backoff, minCleanerBackoff), maxCleanerBackoff)
+	}
+	return m.cfg.Timing.CleanerInterval
 }
 
 // survey queues the logs that are due, and publishes the problems.

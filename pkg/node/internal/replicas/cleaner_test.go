@@ -257,7 +257,7 @@ func TestReplicaThatGoesEndsItsCompaction(t *testing.T) {
 
 func TestCompactionKeepsItsPaceAndStops(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &pacer{rate: 1 << 20}
+		c := &pacer{rate: func() float64 { return 1 << 20 }}
 		began := time.Now()
 		for range 4 {
 			if err := c.wait(t.Context(), 16<<10); err != nil {
@@ -282,4 +282,34 @@ func TestCleanerLeavesTheRoomThatTheDirectoryKeepsFree(t *testing.T) {
 	if got := newCleaner(b.Manager).long.options.MinFreeBytes; got != 5<<20 {
 		t.Errorf("%d bytes, a compaction could take the directory offline", got)
 	}
+}
+
+func TestCleanerAppliesItsDynamicConfigsWithoutWaitingForTheOldInterval(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newTestBroker(t, vfs.NewMem())
+		b.Register()
+		set := func(broker, name, value string) {
+			b.Apply(&metadata.ConfigRecord{ResourceType: metadata.ResourceBroker, ResourceName: broker, Name: name, Value: &value})
+		}
+		set("", "log.cleaner.backoff.ms", "9223372036854775807")
+		b.Apply(append(nodetest.TopicRecords("orders", nodetest.OrdersID, 1, nil), topicConfigs("orders", "cleanup.policy", "compact", "max.compaction.lag.ms", "1")...)...)
+		r := b.hostedReplica(nodetest.OrdersID, 0)
+		b.WriteBatch("orders", 0, nodetest.OrdersID, keyedBatch("a", "old", "a", "new"))
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		go b.cleaner.run(ctx)
+		expectAfter := func(d time.Duration, want int) {
+			<-time.After(d)
+			if synctest.Wait(); len(b.records(r)) != want {
+				t.Fatalf("the log has %v, want %d records", b.records(r), want)
+			}
+		}
+		expectAfter(time.Minute, 2)
+		set("0", "log.cleaner.backoff.ms", "0")
+		set("0", "log.cleaner.io.max.bytes.per.second", "1")
+		expectAfter(time.Second, 1)
+		if interval, rate := b.cleaner.interval(), b.cleaner.pacer.rate(); interval != minCleanerBackoff || rate != 64<<10 {
+			t.Errorf("the interval is %s and the rate %v, want their minimums", interval, rate)
+		}
+	})
 }

@@ -75,7 +75,7 @@ func (w *cleanWorker) compact(r *Replica) (stats log.CleanStats, done bool, err 
 
 // pacer limits the bytes that compaction reads and writes per second. It is safe for concurrent use.
 type pacer struct {
-	rate int64 // 0 is no limit
+	rate func() float64 // 0 is no limit
 
 	mu   sync.Mutex
 	free time.Time // when the bytes so far are paid for
@@ -83,13 +83,13 @@ type pacer struct {
 
 // wait returns when the bytes are within the rate, or log.ErrCleanStopped when ctx has ended.
 func (p *pacer) wait(ctx context.Context, bytes int) error {
-	if p.rate > 0 {
+	if rate := p.rate(); rate > 0 {
 		p.mu.Lock()
 		now := time.Now()
 		if p.free.Before(now) {
 			p.free = now
 		}
-		p.free = p.free.Add(time.Duration(float64(bytes) / float64(p.rate) * float64(time.Second)))
+		p.free = p.free.Add(time.Duration(float64(bytes) / rate * float64(time.Second)))
 		timer := time.NewTimer(p.free.Sub(now))
 		p.mu.Unlock()
 		defer timer.Stop()

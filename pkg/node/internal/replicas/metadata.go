@@ -13,6 +13,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/exec"
+	"github.com/highwater-io/highwater/pkg/node/internal/loop"
 	"github.com/highwater-io/highwater/pkg/replication"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -40,6 +41,7 @@ func (m *Manager) MetadataChanged(delta *metadata.Delta, image *metadata.Image) 
 }
 
 func (m *Manager) applyAll(image *metadata.Image) {
+	loop.Wake(m.cleaner.reconfigured)
 	for topic := range image.Topics() {
 		for index := range topic.Partitions() {
 			m.applyPartition(image, ident.TopicPartition{Topic: topic.ID, Index: index})
@@ -70,6 +72,7 @@ func (m *Manager) applyDelta(delta *metadata.Delta, image *metadata.Image) {
 		switch topic, ok := image.Topic(resource.Name); {
 		case resource.Type == metadata.ResourceBroker && (resource.Name == metadata.ClusterDefault || resource.Name == brokerconfig.ResourceName(m.cfg.NodeID)):
 			m.eachReplica(func(r *Replica) { m.applyPartition(image, r.id) })
+			loop.Wake(m.cleaner.reconfigured)
 		case resource.Type == metadata.ResourceTopic && ok:
 			for index := range topic.Partitions() {
 				m.applyPartition(image, ident.TopicPartition{Topic: topic.ID, Index: index})

@@ -236,13 +236,12 @@ func (m *Manager) openReplica(o *opening, progress func(bytes int64) error) (*Re
 	partition, recovery, err := exec.OpenPartition(exec.PartitionConfig{
 		FS: m.dir, Dir: o.dir, Topic: o.topic, ID: o.id,
 		Log: log.Config{
-			Settings:             logSettings(values),
-			WallMillis:           m.clock.WallMillis,
-			Files:                m.files,
-			StartOffset:          m.checkpoints.LogStart(o.topic, o.id.Index),
-			RecoveryPoint:        recoveryPoint,
-			ProducerExpirationMs: m.cfg.ProducerIDExpiration.Milliseconds(),
-			CleanOffset:          m.checkpoints.CleanOffset(o.topic, o.id.Index),
+			Settings:      logSettings(values),
+			WallMillis:    m.clock.WallMillis,
+			Files:         m.files,
+			StartOffset:   m.checkpoints.LogStart(o.topic, o.id.Index),
+			RecoveryPoint: recoveryPoint,
+			CleanOffset:   m.checkpoints.CleanOffset(o.topic, o.id.Index),
 			// A clean stop leaves the recovery point of every log that it closed. One without was not open then, and
 			// nobody knows how it was left; nor one whose directory did not say that it was there.
 			CleanShutdown: m.cleanStart && known && !claimed,

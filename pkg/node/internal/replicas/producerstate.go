@@ -1,14 +1,17 @@
 package replicas
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"slices"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/node/exec"
+	"github.com/highwater-io/highwater/pkg/node/internal/config"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
 )
 
@@ -35,9 +38,15 @@ func (m *Manager) producerExpirationLoop(ctx context.Context) {
 }
 
 func (m *Manager) expireProducers(nowMs int64) {
+	expiration := brokerconfig.Duration(m.Image(), m.cfg.NodeID, brokerconfig.ProducerIDExpiration, cmp.Or(m.cfg.ProducerIDExpiration, config.DefaultProducerIDExpiration))
 	forgotten := 0
 	m.eachReplica(func(r *Replica) {
-		r.do(func(_ ident.Instant, p *exec.Partition) { forgotten += p.ExpireProducers(nowMs) })
+		r.do(func(_ ident.Instant, p *exec.Partition) {
+			producers := p.Log().Producers()
+			before := producers.Len()
+			producers.ExpireBefore(nowMs - expiration.Milliseconds() + 1)
+			forgotten += before - producers.Len()
+		})
 	})
 	if forgotten > 0 {
 		m.logger.Info("expired idle producers", "producers", forgotten)

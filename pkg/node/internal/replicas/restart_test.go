@@ -194,6 +194,12 @@ func TestIdleProducersAreForgottenByTheNode(t *testing.T) {
 	if code := write(5); code != kerr.OutOfOrderSequenceNumber.Code {
 		t.Fatalf("code %d of a gap, the producer is forgotten too early", code)
 	}
+	b.Apply(&metadata.ConfigRecord{ResourceType: metadata.ResourceBroker, Name: "producer.id.expiration.ms", Value: new("7200000")})
+	b.expireProducers(time.Now().Add(61 * time.Minute).UnixMilli())
+	if code := write(5); code != kerr.OutOfOrderSequenceNumber.Code {
+		t.Fatalf("code %d of a gap, the dynamic config is ignored", code)
+	}
+	b.Apply(&metadata.ConfigRecord{ResourceType: metadata.ResourceBroker, Name: "producer.id.expiration.ms"})
 	b.expireProducers(time.Now().Add(61 * time.Minute).UnixMilli())
 	if code := write(5); code != 0 {
 		t.Fatalf("code %d of a producer that is not known any more", code)

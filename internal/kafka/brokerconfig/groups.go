@@ -1,0 +1,131 @@
+package brokerconfig
+
+import (
+	"fmt"
+	"math"
+	"time"
+
+	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
+)
+
+// The configs of a group resource (KIP-848).
+const (
+	groupSession   = "consumer.session.timeout.ms"
+	groupHeartbeat = "consumer.heartbeat.interval.ms"
+)
+
+// MaxGroupNameBytes is the limit on group ids.
+const MaxGroupNameBytes = 1024
+
+// groupConfig is a config of one group, with the cluster's configs for its default and its bounds.
+type groupConfig struct{ name, byDefault, min, max string }
+
+var (
+	sessionConfig   = groupConfig{groupSession, consumerSession, minConsumerSession, maxConsumerSession}
+	heartbeatConfig = groupConfig{groupHeartbeat, consumerHeartbeat, minConsumerHeartbeat, maxConsumerHeartbeat}
+	groupConfigs    = []groupConfig{heartbeatConfig, sessionConfig}
+)
+
+// Groups reads the group coordinator's settings from the cluster default.
+type Groups struct{ Cluster topicconfig.Get }
+
+// GroupsIn returns the settings in an image.
+func GroupsIn(image *metadata.Image) Groups {
+	return Groups{image.Config(metadata.ResourceBroker, metadata.ClusterDefault).Get}
+}
+
+// IsGroupSetting reports whether a broker config belongs to the group coordinator.
+func IsGroupSetting(name string) bool {
+	_, ok := groupSettings[name]
+	return ok
+}
+
+func (g Groups) number(name string) int64 {
+	if value, set := stored(name, g.Cluster); set {
+		n, _ := parseNumber(value)
+		return n
+	}
+	return groupSettings[name].byDefault
+}
+
+// GroupTiming is group.Timing.
+type GroupTiming struct {
+	MinSessionTimeout, MaxSessionTimeout    time.Duration
+	InitialRebalanceDelay                   time.Duration
+	SessionTimeout, HeartbeatInterval       time.Duration
+	OffsetRetention, RetentionCheckInterval time.Duration
+}
+
+// Timing returns the durations of a group without configs.
+func (g Groups) Timing() GroupTiming {
+	ms := func(name string) time.Duration { return time.Duration(g.number(name)) * time.Millisecond }
+	return GroupTiming{
+		MinSessionTimeout: ms(minClassicSession), MaxSessionTimeout: ms(maxClassicSession), InitialRebalanceDelay: ms(initialRebalanceDelay),
+		SessionTimeout: ms(consumerSession), HeartbeatInterval: ms(consumerHeartbeat), RetentionCheckInterval: ms(offsetsRetentionCheck),
+		// The largest value, which is the usual way to keep offsets forever, overflows a Duration.
+		OffsetRetention: time.Duration(min(g.number(OffsetsRetention), math.MaxInt64/int64(time.Minute))) * time.Minute,
+	}
+}
+
+// Session returns the session timeout and the heartbeat interval of a group with the configs own. The cluster's settings
+// may have changed since those were validated, so they are limited to the current bounds and to each other.
+func (g Groups) Session(own topicconfig.Get) (timeout, heartbeat time.Duration) {
+	timeoutMs, heartbeatMs := g.bounded(sessionConfig, own), g.bounded(heartbeatConfig, own)
+	if heartbeatMs >= timeoutMs {
+		heartbeatMs = max(timeoutMs/3, 1)
+	}
+	return time.Duration(timeoutMs) * time.Millisecond, time.Duration(heartbeatMs) * time.Millisecond
+}
+
+func (g Groups) bounded(c groupConfig, own topicconfig.Get) int64 {
+	value, _ := own(c.name)
+	if n, ok := parseNumber(value); ok {
+		return max(g.number(c.min), min(n, g.number(c.max)))
+	}
+	return g.number(c.byDefault)
+}
+
+// Validate checks that the cluster's settings fit each other.
+func (g Groups) Validate() error {
+	for _, pair := range [][2]string{
+		{minClassicSession, maxClassicSession},
+		{minConsumerSession, consumerSession},
+		{consumerSession, maxConsumerSession},
+		{minConsumerHeartbeat, consumerHeartbeat},
+		{consumerHeartbeat, maxConsumerHeartbeat},
+	} {
+		if low, high := g.number(pair[0]), g.number(pair[1]); low > high {
+			return fmt.Errorf("%s (%d) must not exceed %s (%d); change both together", pair[0], low, pair[1], high)
+		}
+	}
+	return checkHeartbeat(consumerHeartbeat, g.number(consumerHeartbeat), consumerSession, g.number(consumerSession))
+}
+
+// ValidateGroupConfig checks one config of a group.
+func (g Groups) ValidateGroupConfig(name, value string) error {
+	for _, c := range groupConfigs {
+		if c.name != name {
+			continue
+		}
+		t := intFrom(g.number(c.min))
+		t.max = g.number(c.max)
+		if err := t.check(name, value); err != nil {
+			return fmt.Errorf("%w; the broker configs %s and %s set that range", err, c.min, c.max)
+		}
+		return nil
+	}
+	return fmt.Errorf("unknown group config name: %.128q; supported configs: %s, %s", name, groupHeartbeat, groupSession)
+}
+
+// ValidateGroup checks that the configs of a group fit each other.
+func (g Groups) ValidateGroup(own topicconfig.Get) error {
+	return checkHeartbeat(groupHeartbeat, g.bounded(heartbeatConfig, own), groupSession, g.bounded(sessionConfig, own))
+}
+
+func checkHeartbeat(intervalName string, interval int64, timeoutName string, timeout int64) error {
+	if interval >= timeout {
+		return fmt.Errorf("%s (%d) must be less than %s (%d)", intervalName, interval, timeoutName, timeout)
+	}
+	return nil
+}
