@@ -32,6 +32,11 @@ func init() {
 		row{rule: "voter size stays at least the volumes'", spec: voters("size: 2Gi"), status: "volumes: {voterSize: 2Gi}", updated: replicaSet, wantError: "at least status.volumes.voterSize"},
 		row{rule: "voter storage changes without a volume", spec: voters("size: 2Ti, storageClassName: a"), status: unbound, updated: voters("size: 2Mi, storageClassName: b")},
 		row{rule: "voter class stays with a volume", spec: voters("size: 1Gi, storageClassName: a"), status: bound, updated: replicaSet, wantError: "once a voter has a volume"},
+		row{rule: "Replace allows any storage", spec: voters("size: 2Gi, storageClassName: a"), status: bound,
+			updated: "replicas: 3, quorum: {voters: 3, storage: {size: 500Mi}}, storage: {size: 500Mi, storageClassName: b, updatePolicy: Replace}"},
+		row{rule: "Replace is reverted with its class", spec: brokers("size: 2Gi, storageClassName: b, updatePolicy: Replace"), status: bound, updated: brokers("size: 1Gi")},
+		row{rule: "InPlace names the remedy", spec: brokers("size: 1Gi"), status: bound, updated: brokers("size: 500Mi, updatePolicy: InPlace"), wantError: "set storage.updatePolicy to Replace"},
+		row{rule: "Combined voters have no own scheduling", spec: "replicas: 3, quorum: {voters: 3, mode: Combined, scheduling: {}}, storage: {size: 1Gi}", wantError: "requires mode Dedicated"},
 	)
 
 	const elsewhere = "replicaSetRef: {name: other}, "

@@ -19,6 +19,7 @@ func TestPodSettingsAreValidated(t *testing.T) {
 		return fmt.Sprintf("pods: {affinity: {podAntiAffinity: {preferredDuringSchedulingIgnoredDuringExecution: "+
 			"[{weight: %d, podAffinityTerm: {topologyKey: a, labelSelector: {matchExpressions: [{%s}]}}}]}}}", weight, requirement)
 	}
+	window := func(fields string) string { return "updateStrategy: {maintenance: {windows: [{" + fields + "}]}}" }
 	// The expected error by spec fields; empty if they are valid.
 	cases := map[string]string{
 		"pods: {imagePullSecrets: [{name: registry}], priorityClassName: high, serviceAccountName: a.b, imagePullPolicy: Always}": "",
@@ -50,6 +51,11 @@ func TestPodSettingsAreValidated(t *testing.T) {
 		podTerm(100, "key: a, operator: DoesNotExist"):    "",
 		podTerm(101, "key: a, operator: DoesNotExist"):    "weight",
 		podTerm(1, "key: a, operator: NotIn, values: []"): "require values",
+
+		"pods: {terminationGracePeriodSeconds: 29}":            "terminationGracePeriodSeconds",
+		window("days: [Sunday], start: '22:00', end: '04:00'"): "",
+		window("days: [Sun], start: '22:00', end: '04:00'"):    "Sunday",
+		window("start: '22:00', end: '24:00'"):                 "windows[0].end",
 
 		"rack: {topologyKey: topology.kubernetes.io/zone}":        "",
 		"rack: {topologyKey: Rack_1}":                             "",

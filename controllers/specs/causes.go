@@ -40,7 +40,7 @@ func RestartCauses(before *hwv1alpha1.ReplicaSet, was Node, after *hwv1alpha1.Re
 	keys := slices.AppendSeq(slices.Collect(maps.Keys(oldPods)), maps.Keys(newPods))
 	slices.Sort(keys)
 	for _, key := range slices.Compact(keys) {
-		add("spec.pods."+key, !reflect.DeepEqual(oldPods[key], newPods[key]))
+		add(podsField(hasOwnScheduling(before, was) || hasOwnScheduling(after, is), key), !reflect.DeepEqual(oldPods[key], newPods[key]))
 	}
 	add("spec.listeners", !slices.EqualFunc(a.Listeners, b.Listeners, ServedListener.Equal))
 	add("spec.tls", a.Stage != b.Stage)

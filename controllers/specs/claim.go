@@ -35,7 +35,6 @@ type Identity struct {
 // Claim builds a node's PersistentVolumeClaim. It carries the node's identity, and the metadata of
 // BindClaim. firstVoters is of how many first voters a voter is one; 0 when it joins.
 func Claim(rs *hwv1alpha1.ReplicaSet, node Node, clusterID, directoryID ident.UUID, firstVoters int32) *corev1.PersistentVolumeClaim {
-	class := claimClass(rs, node)
 	claim := &corev1.PersistentVolumeClaim{
 		ObjectMeta: metav1.ObjectMeta{
 			Name:      ClaimName(rs, node.ID),
@@ -46,13 +45,7 @@ func Claim(rs *hwv1alpha1.ReplicaSet, node Node, clusterID, directoryID ident.UU
 				AnnotationDirectoryID: directoryID.String(),
 			},
 		},
-		Spec: corev1.PersistentVolumeClaimSpec{
-			AccessModes:      []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
-			StorageClassName: class,
-			Resources: corev1.VolumeResourceRequirements{
-				Requests: corev1.ResourceList{corev1.ResourceStorage: ClaimSize(rs, node)},
-			},
-		},
+		Spec: claimSpec(rs, node),
 	}
 	switch {
 	case node.Role.Votes() && firstVoters > 0:
@@ -60,11 +53,29 @@ func Claim(rs *hwv1alpha1.ReplicaSet, node Node, clusterID, directoryID ident.UU
 	case node.Role.Votes():
 		claim.Annotations[AnnotationJoins] = "true"
 	}
-	if class != nil {
+	if claim.Spec.StorageClassName != nil {
 		claim.Annotations[annotationExplicitClass] = "true"
 	}
+	SetClaimMetadata(rs, &claim.ObjectMeta)
 	BindClaim(rs, claim)
 	return claim
+}
+
+func claimSpec(rs *hwv1alpha1.ReplicaSet, node Node) corev1.PersistentVolumeClaimSpec {
+	return corev1.PersistentVolumeClaimSpec{
+		AccessModes:      []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
+		StorageClassName: claimClass(rs, node),
+		Resources:        corev1.VolumeResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceStorage: ClaimSize(rs, node)}},
+	}
+}
+
+// DescribeVolume names the size and the storage class that the spec requests for a node.
+func DescribeVolume(rs *hwv1alpha1.ReplicaSet, node Node) string {
+	size := ClaimSize(rs, node)
+	if class := claimClass(rs, node); class != nil {
+		return size.String() + " in storage class " + *class
+	}
+	return size.String() + " in the default storage class"
 }
 
 // claimClass returns nil for the default StorageClass.

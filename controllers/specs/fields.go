@@ -10,7 +10,7 @@ import (
 // SpecField maps a field path in a validation error of the node's pod to the ReplicaSet field that it comes from. It
 // returns "" for a field that the spec does not set.
 func SpecField(rs *hwv1alpha1.ReplicaSet, node Node, podField string) string {
-	p := podSettings(rs)
+	p, own := podSettings(rs, node), hasOwnScheduling(rs, node)
 	_, resources := specifiedResources(rs, node)
 	preferred := 0
 	if p.Affinity != nil && p.Affinity.PodAntiAffinity != nil {
@@ -34,11 +34,11 @@ func SpecField(rs *hwv1alpha1.ReplicaSet, node Node, podField string) string {
 	for from, to := range map[string]string{
 		"metadata.labels":                    "spec.pods.labels",
 		"metadata.annotations":               "spec.pods.annotations",
-		"spec.nodeSelector":                  "spec.pods.nodeSelector",
-		"spec.tolerations":                   "spec.pods.tolerations",
-		"spec.topologySpreadConstraints":     "spec.pods.topologySpread",
-		"spec.affinity":                      "spec.pods.affinity",
-		"spec.priorityClassName":             "spec.pods.priorityClassName",
+		"spec.nodeSelector":                  podsField(own, "nodeSelector"),
+		"spec.tolerations":                   podsField(own, "tolerations"),
+		"spec.topologySpreadConstraints":     podsField(own, "topologySpread"),
+		"spec.affinity":                      podsField(own, "affinity"),
+		"spec.priorityClassName":             podsField(own, "priorityClassName"),
 		"spec.serviceAccountName":            "spec.pods.serviceAccountName",
 		"spec.imagePullSecrets":              "spec.pods.imagePullSecrets",
 		"spec.securityContext":               "spec.pods.securityContext",

@@ -25,7 +25,7 @@ import (
 // hasLegacyRevision reports whether the first release created the pod from a spec equal to the current one.
 func hasLegacyRevision(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity, pod *corev1.Pod) bool {
 	recorded := pod.Annotations[AnnotationRevision]
-	if strings.HasPrefix(recorded, revisionPrefix) || usesNewerSettings(rs) || customListeners(rs, node) != nil {
+	if strings.HasPrefix(recorded, revisionPrefix) || usesNewerSettings(rs, node) || customListeners(rs, node) != nil {
 		return false
 	}
 	for _, image := range legacyImages(rs, pod) {
@@ -38,8 +38,8 @@ func hasLegacyRevision(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity, 
 }
 
 // usesNewerSettings reports whether the spec has pod settings that the first release could not have applied.
-func usesNewerSettings(rs *hwv1alpha1.ReplicaSet) bool {
-	p := canonicalPods(rs)
+func usesNewerSettings(rs *hwv1alpha1.ReplicaSet, node Node) bool {
+	p := canonicalPods(rs, node)
 	p.Labels, p.Annotations, p.NodeSelector, p.Tolerations, p.TopologySpread = nil, nil, nil, nil, nil
 	return rs.Spec.Rack != nil || Stage(rs) != hwv1alpha1.TLSOff || !equality.Semantic.DeepEqual(p, hwv1alpha1.PodsSpec{})
 }
@@ -67,7 +67,7 @@ type legacyPod struct {
 }
 
 func legacyPodOf(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity, image string) legacyPod {
-	p, role, id := podSettings(rs), component(node.Role), int64(65532)
+	p, role, id := podSettings(rs, node), component(node.Role), int64(65532)
 	pod := legacyPod{Labels: stringMap(p.Labels), Annotations: stringMap(p.Annotations), Spec: corev1.PodSpec{
 		Hostname: PodName(rs, node.ID), Subdomain: NodesServiceName(rs),
 		AutomountServiceAccountToken: new(false), EnableServiceLinks: new(false), TerminationGracePeriodSeconds: new(int64(60)),

@@ -40,7 +40,7 @@ func spreadsOver(p hwv1alpha1.PodsSpec, key string) bool {
 
 // topologySpread returns the constraints of the spec, followed by the default one for hosts.
 func topologySpread(rs *hwv1alpha1.ReplicaSet, node Node) []corev1.TopologySpreadConstraint {
-	p := podSettings(rs)
+	p := podSettings(rs, node)
 	if !spreadsOver(p, corev1.LabelHostname) {
 		p.TopologySpread = append(p.TopologySpread, hwv1alpha1.TopologySpread{TopologyKey: corev1.LabelHostname})
 	}
@@ -60,7 +60,7 @@ func topologySpread(rs *hwv1alpha1.ReplicaSet, node Node) []corev1.TopologySprea
 // constraints because the scheduler skips a Node that lacks the key of any constraint, which would turn off host
 // spreading in a cluster without zones. An anti-affinity term has no effect on a Node without its key.
 func affinity(rs *hwv1alpha1.ReplicaSet, node Node) (*corev1.Affinity, error) {
-	p := podSettings(rs)
+	p := podSettings(rs, node)
 	a, err := convert[corev1.Affinity](p.Affinity)
 	if err != nil {
 		return nil, err

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -28,7 +29,7 @@ const ContainerName = "node"
 // ExitBadVolume is the code that a node exits with when its volume is not the one it should have.
 const ExitBadVolume = 78
 
-// terminationGraceSeconds bounds the controlled shutdown, in which a node gives up its leaderships.
+// terminationGraceSeconds is the default of pods.terminationGracePeriodSeconds.
 const terminationGraceSeconds int64 = 60
 
 // Defaults are the operator's settings for new pods. They are not part of a pod's revision.
@@ -47,7 +48,7 @@ func Pod(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity, defaultImage s
 // Pod builds a node's pod for the volume with the given identity. The pod may format the volume only if the cluster has
 // not seen it yet, and only with its own directory id.
 func (d Defaults) Pod(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity) (*corev1.Pod, error) {
-	p := podSettings(rs)
+	p := podSettings(rs, node)
 	pod := &corev1.Pod{ObjectMeta: childMeta(rs, PodName(rs, node.ID))}
 	pod.Labels, pod.Annotations = stringMap(p.Labels), stringMap(p.Annotations)
 	maps.Copy(pod.Labels, operatorLabels(rs, node))
@@ -71,9 +72,27 @@ func (d Defaults) Pod(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity) (
 	return pod, nil
 }
 
-// podSettings returns a copy of spec.pods.
-func podSettings(rs *hwv1alpha1.ReplicaSet) hwv1alpha1.PodsSpec {
-	return *cmp.Or(rs.Spec.Pods.DeepCopy(), &hwv1alpha1.PodsSpec{})
+// podSettings returns a copy of spec.pods, with spec.quorum.scheduling for a dedicated voter.
+func podSettings(rs *hwv1alpha1.ReplicaSet, node Node) hwv1alpha1.PodsSpec {
+	p := *cmp.Or(rs.Spec.Pods.DeepCopy(), &hwv1alpha1.PodsSpec{})
+	if hasOwnScheduling(rs, node) {
+		own := rs.Spec.Quorum.Scheduling.DeepCopy()
+		p.NodeSelector, p.Tolerations, p.TopologySpread = own.NodeSelector, own.Tolerations, own.TopologySpread
+		p.Affinity, p.PriorityClassName = own.Affinity, own.PriorityClassName
+	}
+	return p
+}
+
+func hasOwnScheduling(rs *hwv1alpha1.ReplicaSet, node Node) bool {
+	return node.Role == hwv1alpha1.RoleVoter && rs.Spec.Quorum.Scheduling != nil
+}
+
+// podsField returns the path of the spec's field that sets a field of podSettings.
+func podsField(ownScheduling bool, name string) string {
+	if ownScheduling && slices.Contains([]string{"nodeSelector", "tolerations", "topologySpread", "affinity", "priorityClassName"}, name) {
+		return "spec.quorum.scheduling." + name
+	}
+	return "spec.pods." + name
 }
 
 func rackKey(rs *hwv1alpha1.ReplicaSet) string {
@@ -105,7 +124,7 @@ func operatorLabels(rs *hwv1alpha1.ReplicaSet, node Node) map[string]string {
 }
 
 func (d Defaults) podSpec(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity) (corev1.PodSpec, error) {
-	p := podSettings(rs)
+	p := podSettings(rs, node)
 	c, err := d.container(rs, node, identity)
 	if err != nil {
 		return corev1.PodSpec{}, err
@@ -116,7 +135,7 @@ func (d Defaults) podSpec(rs *hwv1alpha1.ReplicaSet, node Node, identity Identit
 		ServiceAccountName:            string(p.ServiceAccountName),
 		AutomountServiceAccountToken:  new(false), // Nodes hold no Kubernetes credentials.
 		EnableServiceLinks:            new(false),
-		TerminationGracePeriodSeconds: new(terminationGraceSeconds),
+		TerminationGracePeriodSeconds: cmp.Or(p.TerminationGracePeriodSeconds, new(terminationGraceSeconds)),
 		SecurityContext:               d.podSecurityContext(p),
 		Containers:                    []corev1.Container{c},
 		Volumes:                       volumes(rs, node),
@@ -139,7 +158,7 @@ func (d Defaults) podSpec(rs *hwv1alpha1.ReplicaSet, node Node, identity Identit
 }
 
 func (d Defaults) container(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity) (corev1.Container, error) {
-	p := podSettings(rs)
+	p := podSettings(rs, node)
 	env, err := convert[[]corev1.EnvVar](p.Env)
 	if err != nil {
 		return corev1.Container{}, err

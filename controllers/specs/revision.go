@@ -24,11 +24,17 @@ const revisionPrefix = "v2-"
 // UpToDate reports whether the pod was created from the current spec and has had the requested restart. It compares
 // annotations, so neither the operator's defaults nor changes made by admission affect the result.
 func UpToDate(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity, pod *corev1.Pod) bool {
-	if at := restartedAt(rs); at != "" && at != pod.Annotations[AnnotationRestartedAt] {
+	if RestartRequested(rs, pod) {
 		return false
 	}
 	wanted, err := revision(rs, node)
 	return err == nil && (pod.Annotations[AnnotationRevision] == wanted || hasLegacyRevision(rs, node, identity, pod))
+}
+
+// RestartRequested reports whether the pod has yet to be restarted for spec.restartedAt.
+func RestartRequested(rs *hwv1alpha1.ReplicaSet, pod *corev1.Pod) bool {
+	at := restartedAt(rs)
+	return at != "" && at != pod.Annotations[AnnotationRestartedAt]
 }
 
 // Repair restores the operator's labels on a pod of rs and converts a legacy revision that matches the spec. It keeps
@@ -95,7 +101,7 @@ func revision(rs *hwv1alpha1.ReplicaSet, node Node) (string, error) {
 func settingsOf(rs *hwv1alpha1.ReplicaSet, node Node) nodeSettings {
 	resources, _ := specifiedResources(rs, node)
 	s := nodeSettings{
-		Role: node.Role, Image: rs.Spec.Image, Pods: canonicalPods(rs), RackKey: rackKey(rs), tlsSettings: tlsSettingsOf(rs),
+		Role: node.Role, Image: rs.Spec.Image, Pods: canonicalPods(rs, node), RackKey: rackKey(rs), tlsSettings: tlsSettingsOf(rs),
 		Requests: canonicalQuantities(resources.Requests), Limits: canonicalQuantities(resources.Limits),
 	}
 	for name, limit := range s.Limits {
@@ -124,12 +130,15 @@ func canonicalQuantities(list corev1.ResourceList) map[corev1.ResourceName]strin
 	return texts
 }
 
-// canonicalPods returns spec.pods without default values. It cannot drop every zero value: tolerationSeconds 0, an
+// canonicalPods returns podSettings without default values. It cannot drop every zero value: tolerationSeconds 0, an
 // empty label value and an empty selector all differ from absent ones.
-func canonicalPods(rs *hwv1alpha1.ReplicaSet) hwv1alpha1.PodsSpec {
-	p := podSettings(rs)
+func canonicalPods(rs *hwv1alpha1.ReplicaSet, node Node) hwv1alpha1.PodsSpec {
+	p := podSettings(rs, node)
 	dropDefault(&p.ImagePullPolicy, corev1.PullIfNotPresent)
 	dropDefault(&p.ServiceAccountName, "default")
+	if grace := p.TerminationGracePeriodSeconds; grace != nil && *grace == terminationGraceSeconds {
+		p.TerminationGracePeriodSeconds = nil
+	}
 	for i := range p.Tolerations {
 		dropDefault(&p.Tolerations[i].Operator, corev1.TolerationOpEqual)
 	}

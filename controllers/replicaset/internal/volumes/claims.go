@@ -28,7 +28,7 @@ func Reconcile(ctx context.Context, api *kube.API, snap observed.Snapshot) (map[
 	if err := ensureClaims(ctx, api, snap); err != nil {
 		return nil, Growth{}, err
 	}
-	if err := errors.Join(recordVoters(ctx, api, snap), markJoined(ctx, api, snap), markSuperseded(ctx, api, snap)); err != nil {
+	if err := errors.Join(recordVoters(ctx, api, snap), markJoined(ctx, api, snap), markSuperseded(ctx, api, snap), applyMetadata(ctx, api, snap)); err != nil {
 		return nil, Growth{}, err
 	}
 	warnOfOutdatedClaims(api.Notes, snap)
