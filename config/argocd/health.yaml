@@ -27,7 +27,7 @@ data:
     if get("Stalled").status == "True" then
       return health("Degraded", get("Stalled"))
     end
-    if progressing.reason == "Hibernated" or progressing.reason == "RollPaused" then
+    if progressing.reason == "Hibernated" or progressing.reason == "RollPaused" or progressing.reason == "AwaitingMaintenanceWindow" then
       return health("Suspended", progressing)
     end
     if ready.reason == "NoLeader" then

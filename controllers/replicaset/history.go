@@ -9,6 +9,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/disruption"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/migration"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/minisr"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/moves"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/rebalancing"
@@ -29,11 +30,12 @@ type history struct {
 	minISR      minisr.Memory
 	disruptions disruption.Memory
 	rollout     rollout.Memory
+	migration   migration.Memory
 	scaleDown   scaledown.Memory
 	rebalancing rebalancing.Memory
 	balance     rebalancing.BalanceCheck
 	support     transactions.Memory
-	// sizes is shared by scale-downs and rebalances.
+	// sizes is shared by volume replacements, scale-downs and rebalances.
 	sizes moves.Sizes
 }
 

@@ -25,6 +25,7 @@ var stallingReasons = []string{
 	hwv1alpha1.ReasonVolumeIdentityMismatch,
 	hwv1alpha1.ReasonVolumeLost,
 	hwv1alpha1.ReasonVolumeExpansionRefused,
+	hwv1alpha1.ReasonVolumeReplacementBlocked,
 	hwv1alpha1.ReasonRollStalled,
 	hwv1alpha1.ReasonPodStalled,
 	hwv1alpha1.ReasonScaleDownBlocked,

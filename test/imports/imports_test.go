@@ -186,7 +186,7 @@ var nodeLayers = map[string][]string{
 func TestNodePackagesAreLayered(t *testing.T) { checkLayers(t, nodeInternal, nodeLayers, "nodetest") }
 
 // replicaSetLayers is the same for the steps of the ReplicaSet reconciler. No step imports status, and only the
-// reconciler imports the operations rollout, scaledown, rebalancing and hibernation, so it alone decides their order.
+// reconciler imports the operations migration, rollout, scaledown, rebalancing and hibernation, so it alone decides their order.
 var replicaSetLayers = map[string][]string{
 	"transactions": {"findings", "kube", "observed"},
 	"findings":     {},
@@ -206,7 +206,9 @@ var replicaSetLayers = map[string][]string{
 	"nodeconfig":   {"findings", "kube", "observed", "volumes"},
 	"pods":         {"findings", "kube", "observed", "tls", "volumes"},
 	"retention":    {"findings", "kube", "observed", "tls", "volumes"},
-	"rollout":      {"disruption", "findings", "kube", "observed", "pods"},
+	"maintenance":  {"findings"},
+	"rollout":      {"disruption", "findings", "kube", "maintenance", "observed", "pods"},
+	"migration":    {"disruption", "findings", "kube", "maintenance", "moves", "observed", "retention", "volumes"},
 	"scaledown":    {"disruption", "findings", "kube", "moves", "observed", "offsets", "retention"},
 	"rebalancing":  {"disruption", "findings", "leaders", "moves", "observed"},
 	"status":       {"findings", "listeners", "observed", "tls", "volumes", "voters"},

@@ -19,7 +19,7 @@ import (
 var stuckReasons = []string{
 	hwv1alpha1.ReasonRollBlocked, hwv1alpha1.ReasonRollStalled, hwv1alpha1.ReasonScaleDownBlocked, hwv1alpha1.ReasonVoterChangeBlocked,
 	hwv1alpha1.ReasonResourceRejected, hwv1alpha1.ReasonSpecNotApplied, hwv1alpha1.ReasonVolumeExpansionRefused,
-	hwv1alpha1.ReasonNodeUnreachable, hwv1alpha1.ReasonVolumeTerminating, hwv1alpha1.ReasonPodStalled,
+	hwv1alpha1.ReasonNodeUnreachable, hwv1alpha1.ReasonVolumeTerminating, hwv1alpha1.ReasonPodStalled, hwv1alpha1.ReasonVolumeReplacementBlocked,
 }
 
 // derivedReasons are the reasons of Ready=False that only repeat what the quorum and the nodes show.

@@ -116,16 +116,21 @@ func (g *Gate) Discard(id ident.NodeID, stopped ...ident.NodeID) string {
 	return ""
 }
 
+// Indispensable returns the broker's replicas without which a partition is offline or below min ISR, even if all its
+// other replicas are in sync.
+func (g *Gate) Indispensable(broker ident.NodeID) []Replica {
+	return slices.DeleteFunc(slices.Clone(g.Hosted(broker)), func(r Replica) bool {
+		return r.established() > r.minISR || slices.Contains(r.Adding, broker)
+	})
+}
+
 // Outages describes what is unavailable while a node is stopped because the topology cannot tolerate any loss.
 func (g *Gate) Outages(id ident.NodeID) []string {
 	var outages []string
 	if g.votes(id) && g.soleVoter() {
 		outages = append(outages, "the metadata quorum has no other voter, so no leader can be elected; use 3 voters")
 	}
-	intolerant := slices.DeleteFunc(slices.Clone(g.Hosted(id)), func(r Replica) bool {
-		return r.established() > r.minISR || slices.Contains(r.Adding, id)
-	})
-	if len(intolerant) > 0 {
+	if intolerant := g.Indispensable(id); len(intolerant) > 0 {
 		outages = append(outages, fmt.Sprintf("writes with acks=all to %s stop; raise the replication factor above min ISR", Names(intolerant)))
 	}
 	return outages

@@ -19,15 +19,16 @@ const (
 // Verb names a kind of write in messages.
 type Verb string
 
-// The kinds of writes. Replace is the dry run of a pod's replacement.
+// The kinds of writes. Replace is the dry run of a pod's replacement, and CreateProbe creates an object that no node needs.
 const (
-	Create   Verb = "create"
-	Adopt    Verb = "adopt"
-	Update   Verb = "update"
-	Annotate Verb = "annotate"
-	Expand   Verb = "expand"
-	Replace  Verb = "replace"
-	Delete   Verb = "delete"
+	Create      Verb = "create"
+	Adopt       Verb = "adopt"
+	Update      Verb = "update"
+	Annotate    Verb = "annotate"
+	Expand      Verb = "expand"
+	Replace     Verb = "replace"
+	Delete      Verb = "delete"
+	CreateProbe Verb = "create the probe"
 )
 
 // Write identifies a request across reconciliations.

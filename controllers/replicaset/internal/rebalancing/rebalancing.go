@@ -23,8 +23,10 @@ type Input struct {
 	Snapshot    observed.Snapshot
 	View        disruption.View
 	Disruptions disruption.Records
-	// Outdated lists the nodes that a rolling update has yet to restart.
+	// Outdated lists the nodes that a rolling update is about to restart.
 	Outdated []int32
+	// ReplacingVolumes means that a broker is being prepared for the replacement of its volume, which a rebalance would undo.
+	ReplacingVolumes bool
 	// Replicating names the coordinators' topics that have too few replicas, or is empty.
 	Replicating string
 }
@@ -95,6 +97,8 @@ func (o *operation) rebalanceStep(ctx context.Context, unelected int) string {
 		return "waiting for a quorum leader"
 	case len(snap.Surplus) > 0 || len(o.Disruptions.All()) > 0 || len(o.Outdated) > 0:
 		return "waiting for the restart or scale-down in progress"
+	case o.ReplacingVolumes:
+		return "waiting for the replacement of the volumes"
 	case o.Replicating != "":
 		return "waiting for the new replicas of " + o.Replicating
 	}

@@ -24,6 +24,10 @@ type Input struct {
 	// Template builds the replacements, and Outdated lists the nodes whose pods differ from it.
 	Template pods.Template
 	Outdated []int32
+	// Deferred lists those among Outdated that must not be restarted now.
+	Deferred []int32
+	// Vacate lists the nodes to stop so that their volumes can be replaced.
+	Vacate []int32
 	// Removable lists the brokers that a scale-down removes.
 	Removable []int32
 	// ConfigCurrent means that a node that starts now reads the current configuration.
@@ -50,7 +54,7 @@ type Memory struct {
 	admitted []hwv1alpha1.NodeRole
 }
 
-// Advance performs the next step in replacing outdated pods, and pods that keep a deleted PVC in use. It only deletes
+// Advance performs the next step in replacing outdated pods, and pods whose volume is being replaced. It only deletes
 // pods; pods.Ensure creates their replacements in a later reconciliation.
 func Advance(ctx context.Context, api *kube.API, memory *Memory, in Input) (Result, error) {
 	o := operation{Input: in, api: api, memory: memory}
@@ -76,7 +80,11 @@ func (o *operation) advance(ctx context.Context) error {
 	step := roll.Next(plan, o.View.Gate)
 	if step.Stop == nil && step.Await == nil && step.Blocked == nil {
 		o.reportStalled(plan)
-		return nil
+		if len(o.Deferred) == 0 {
+			return nil
+		}
+		_, err := o.admitReplacements(ctx, plan) // An invalid spec must not go unnoticed until its first restart.
+		return err
 	}
 	admitted, err := o.admitReplacements(ctx, plan)
 	switch {
@@ -114,7 +122,8 @@ func (o *operation) rollPlan() roll.Plan {
 			Rejoining: o.Disruptions.Of(node.ID) != nil, Warming: snap.WarmingFor(node.ID) > 0,
 			RecentlyReady: observed.RecentlyReady(snap.Pods[node.ID], snap.Now), Advancing: o.View.Advancing(node.ID),
 		}
-		outdated, released := slices.Contains(o.Outdated, node.ID), observed.IsLive(snap.Pods[node.ID]) && snap.VolumeDeleted(node.ID)
+		outdated := slices.Contains(o.Outdated, node.ID) && !slices.Contains(o.Deferred, node.ID)
+		released := observed.IsLive(snap.Pods[node.ID]) && o.losesVolume(node.ID)
 		n.Replace = outdated || released
 		// A broker that is about to be removed is restarted only if that may repair it.
 		if slices.Contains(o.Removable, node.ID) && !released && (!outdated || n.Health != gate.Broken) {
@@ -123,6 +132,15 @@ func (o *operation) rollPlan() roll.Plan {
 		plan.Nodes = append(plan.Nodes, n)
 	}
 	return plan
+}
+
+// updated reports whether the node needs no restart, now or later.
+func (o *operation) updated(n roll.Node) bool {
+	return !n.Replace && !slices.Contains(o.Deferred, int32(n.ID))
+}
+
+func (o *operation) losesVolume(id int32) bool {
+	return o.Snapshot.VolumeDeleted(id) || slices.Contains(o.Vacate, id)
 }
 
 func nodeIDs(plan roll.Plan, match func(roll.Node) bool) (ids []int32) {
@@ -141,7 +159,7 @@ func (o *operation) restart(ctx context.Context, step roll.Step) error {
 	persisted := true
 	for _, node := range step.Stop {
 		id, reason := int32(node), hwv1alpha1.DisruptionUpdate
-		if snap.VolumeDeleted(id) {
+		if o.losesVolume(id) {
 			reason = hwv1alpha1.DisruptionVolumeReplacement
 		}
 		var stored bool
@@ -154,7 +172,7 @@ func (o *operation) restart(ctx context.Context, step roll.Step) error {
 	}
 	for _, id := range ids {
 		event, why := hwv1alpha1.EventNodeStopping, "it does not match the current spec"
-		if snap.VolumeDeleted(id) {
+		if o.losesVolume(id) {
 			event, why = hwv1alpha1.EventNodeRetired, "its PVC "+specs.ClaimName(snap.RS, id)+" is being replaced"
 		}
 		if err := disruption.DeleteLivingPod(ctx, o.api, step.Verdict, snap.Pods[id], event, why); err != nil {
@@ -166,7 +184,7 @@ func (o *operation) restart(ctx context.Context, step roll.Step) error {
 
 func (o *operation) reportUpdating(activity string) {
 	o.api.Notes.RecheckAfter(findings.ActivePoll)
-	if len(o.Outdated) > 0 {
+	if len(o.Outdated) > len(o.Deferred) {
 		o.api.Notes.Report(hwv1alpha1.ReasonPodsOutdated, "Updating", "nodes %s run an older revision of the spec; %s", findings.ListIDs(o.Outdated), activity)
 	}
 }

@@ -54,7 +54,7 @@ func (o *operation) stall(problem, remedy string) bool {
 // failsToStart reports whether a node's pod has the current spec and does not start, for however long.
 func (o *operation) failsToStart(n roll.Node) bool {
 	pod := o.Snapshot.Pods[int32(n.ID)]
-	if n.Replace || !observed.IsLive(pod) {
+	if !o.updated(n) || !observed.IsLive(pod) {
 		return false
 	}
 	container := cmp.Or(observed.ContainerStatus(pod), &corev1.ContainerStatus{})
@@ -106,7 +106,7 @@ func (o *operation) failedStart(plan roll.Plan) (problem, remedy string) {
 
 // unmetGate describes a pod that has waited for a readiness gate for gateDelay.
 func (o *operation) unmetGate(plan roll.Plan) (problem, remedy string) {
-	for _, id := range nodeIDs(plan, func(n roll.Node) bool { return !n.Replace }) {
+	for _, id := range nodeIDs(plan, o.updated) {
 		pod := o.Snapshot.Pods[id]
 		unmet := observed.UnmetGate(pod)
 		if unmet == "" {

@@ -19,7 +19,7 @@ const useLaterRelease = "set spec.image to a release with transactions"
 
 // firstUpdated returns the name of a pod that has the current spec and belongs to one of the nodes, or "".
 func (o *operation) firstUpdated(plan roll.Plan, nodes []int32) string {
-	if ids := nodeIDs(plan, func(n roll.Node) bool { return !n.Replace && slices.Contains(nodes, int32(n.ID)) }); len(ids) > 0 {
+	if ids := nodeIDs(plan, func(n roll.Node) bool { return o.updated(n) && slices.Contains(nodes, int32(n.ID)) }); len(ids) > 0 {
 		return o.Snapshot.Pods[ids[0]].Name
 	}
 	return ""

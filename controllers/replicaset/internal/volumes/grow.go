@@ -31,7 +31,9 @@ func growClaims(ctx context.Context, api *kube.API, snap observed.Snapshot) (Gro
 	var g Growth
 	for _, node := range snap.Nodes {
 		c, has := snap.Claims[node.ID]
-		if !has || !c.DeletionTimestamp.IsZero() {
+		// The previous storage class may not allow expansion. A full disk needs it anyway, before it can be replaced.
+		_, offline := snap.Offline[node.ID]
+		if !has || !c.DeletionTimestamp.IsZero() || ToReplace(snap, node) && !offline {
 			continue
 		}
 		wanted, requested := specs.ClaimSize(snap.RS, node), c.Spec.Resources.Requests[corev1.ResourceStorage]

@@ -15,16 +15,21 @@ func Status(snap observed.Snapshot) *hwv1alpha1.VolumesStatus {
 	return &hwv1alpha1.VolumesStatus{BrokerSize: smallestSize(snap, true), VoterSize: smallestSize(snap, false)}
 }
 
-// smallestSize returns "" if no broker, or no dedicated voter, has a volume. It includes the requests, because storage
-// may round a capacity up.
+// SizeOf returns the capacity of a PVC, or its request if that is less: storage may round a capacity up.
+func SizeOf(c observed.Claim) resource.Quantity {
+	requested := c.Spec.Resources.Requests[corev1.ResourceStorage]
+	if capacity, known := c.Status.Capacity[corev1.ResourceStorage]; known && capacity.Cmp(requested) < 0 {
+		return capacity
+	}
+	return requested
+}
+
+// smallestSize returns "" if no broker, or no dedicated voter, has a volume.
 func smallestSize(snap observed.Snapshot, brokers bool) string {
 	var sizes []resource.Quantity
 	for _, node := range snap.Nodes {
 		if c, has := snap.Claims[node.ID]; has && node.Role.HoldsData() == brokers && !c.NeverProvisioned() {
-			sizes = append(sizes, c.Spec.Resources.Requests[corev1.ResourceStorage])
-			if capacity, known := c.Status.Capacity[corev1.ResourceStorage]; known {
-				sizes = append(sizes, capacity)
-			}
+			sizes = append(sizes, SizeOf(c))
 		}
 	}
 	if len(sizes) == 0 {

@@ -3,8 +3,6 @@ package volumes
 import (
 	"fmt"
 
-	corev1 "k8s.io/api/core/v1"
-
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
@@ -17,11 +15,10 @@ import (
 func warnOfOutdatedClaims(notes *findings.Log, snap observed.Snapshot) {
 	for _, node := range snap.Nodes {
 		c, has := snap.Claims[node.ID]
-		if !has || !c.DeletionTimestamp.IsZero() || !c.NeverProvisioned() {
+		if !has || !c.DeletionTimestamp.IsZero() || !c.NeverProvisioned() || Discardable(snap, node) {
 			continue
 		}
-		wanted := specs.ClaimSize(snap.RS, node)
-		if wanted.Cmp(c.Spec.Resources.Requests[corev1.ResourceStorage]) < 0 || !specs.ClaimHasClass(snap.RS, node, c.PersistentVolumeClaim) {
+		if mismatches(snap.RS, node, c) {
 			message := fmt.Sprintf("PVC %s has no volume and requests the size or storage class of an earlier spec: "+
 				"if it stays Pending, delete it and pod %s, and the operator recreates both", c.Name, specs.PodName(snap.RS, node.ID))
 			notes.Report(hwv1alpha1.ReasonCreating, "", "%s", message)

@@ -1,0 +1,224 @@
+package migration
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/maintenance"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/moves"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/volumes"
+	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/assignment/rebalance"
+	"github.com/highwater-io/highwater/internal/operator/gate"
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+// Input is what a migration depends on.
+type Input struct {
+	moves.Pool
+	// Pending is the result of the function of that name.
+	Pending []int32
+	// Restarting lists the nodes that a rolling update is about to restart.
+	Restarting []int32
+	Window     maintenance.Window
+	// Defaults apply to the pod that tests the storage class.
+	Defaults specs.Defaults
+}
+
+// Result is valid even if Advance returns an error.
+type Result struct {
+	// Vacate lists the nodes that the rolling update must stop.
+	Vacate []int32
+	// KeepStopped lists the nodes whose pods must not be recreated in this reconciliation.
+	KeepStopped []int32
+	// Active means that a broker is being prepared, so that nothing may move replicas to it.
+	Active bool
+}
+
+// Memory is what Advance keeps between reconciliations. The caller must reset it when the spec changes.
+type Memory struct {
+	// stoppedAt is when the node whose volume is to be deleted was first seen without a pod.
+	stoppedAt     time.Time
+	snapshotBytes int64
+}
+
+// Pending returns the nodes whose volumes the spec replaces, in order: dedicated voters, brokers, and the quorum leader last.
+func Pending(snap observed.Snapshot, removable []int32) (ids []int32) {
+	for _, node := range snap.Nodes {
+		if volumes.ToReplace(snap, node) && !slices.Contains(removable, node.ID) {
+			ids = append(ids, node.ID)
+		}
+	}
+	rank := func(id int32) int {
+		switch {
+		case ident.NodeID(id) == snap.State.Leader:
+			return 2
+		case id < specs.FirstVoterID:
+			return 1
+		}
+		return 0
+	}
+	slices.SortStableFunc(ids, func(a, b int32) int { return cmp.Compare(rank(a), rank(b)) })
+	return ids
+}
+
+// Advance performs the next step. Failed admin requests are reported and retried; only errors from the API server are
+// returned.
+func Advance(ctx context.Context, api *kube.API, memory *Memory, sizes *moves.Sizes, in Input) (Result, error) {
+	o := operation{Input: in, api: api, memory: memory, sizes: sizes}
+	err := o.advance(ctx)
+	if len(o.result.KeepStopped) == 0 {
+		memory.stoppedAt = time.Time{}
+	}
+	if err == nil && !o.keepProbe {
+		err = o.removeProbe(ctx)
+	}
+	return o.result, err
+}
+
+type operation struct {
+	Input
+	api    *kube.API
+	memory *Memory
+	sizes  *moves.Sizes
+	result Result
+	// keepProbe is true while a test of the storage class is running, or is only interrupted.
+	keepProbe bool
+}
+
+func (o *operation) advance(ctx context.Context) error {
+	snap := o.Snapshot
+	if snap.RS.Spec.Paused {
+		if o.keepProbe = len(o.Pending) > 0; o.keepProbe {
+			o.api.Notes.ReportPaused(o.subject())
+		}
+		return nil
+	}
+	if err := o.discardUnused(ctx); err != nil || len(o.Pending) == 0 {
+		return err
+	}
+	if node, found := o.stoppedNode(); found {
+		return o.release(ctx, node)
+	}
+	usage, awaited := o.survey(ctx, ident.NoNode)
+	if awaited != "" {
+		o.keepProbe = true
+		o.report("waiting for " + awaited)
+		return nil
+	}
+	if obstacle := usage.overflow(o.Pending); obstacle != "" {
+		o.block(obstacle)
+		return nil
+	}
+	// A node that must keep its volume does not hold up the others, which its partitions may have to move to.
+	var first string
+	for _, id := range o.Pending {
+		node, _ := snap.Node(id)
+		planned, obstacle := o.assess(node, usage)
+		if obstacle == "" {
+			return o.prepare(ctx, node, planned)
+		}
+		first = cmp.Or(first, obstacle)
+	}
+	o.block(first)
+	return nil
+}
+
+// assess returns the moves that must precede the replacement of a node's volume, or what prevents it.
+func (o *operation) assess(node specs.Node, usage usage) ([]rebalance.Move, string) {
+	if node.Role.Votes() && o.Snapshot.RS.Spec.Quorum.Voters == 1 {
+		return nil, fmt.Sprintf("node %d is the only voter, so the metadata quorum cannot do without its volume: set quorum.voters to 3 until it is replaced", node.ID)
+	}
+	return planEvacuation(o.Pool, usage, ident.NodeID(node.ID))
+}
+
+// prepare has the node stopped once its volume is no longer needed.
+func (o *operation) prepare(ctx context.Context, node specs.Node, planned []rebalance.Move) error {
+	if !verified(o.Snapshot, node) {
+		return o.probe(ctx, node)
+	}
+	if o.Window.Closed {
+		o.Window.ReportWaiting(o.api.Notes, o.subject())
+		return nil
+	}
+	o.result.Active = true
+	snap, id := o.Snapshot, ident.NodeID(node.ID)
+	slots := max(0, moves.FreeSlots(snap, moves.AnyReplica))
+	if err := moves.Start(ctx, snap.Admin, planned[:min(slots, len(planned))]); err != nil {
+		o.report("a reassignment failed: " + findings.ErrorText(err))
+		return nil
+	}
+	switch moving, obstacle := o.unsettled(id), o.View.Discard(id); {
+	case len(moving) > 0:
+		o.report(fmt.Sprintf("broker %d waits for the reassignment of %s", id, gate.Names(moving)))
+	case obstacle != "":
+		o.report(fmt.Sprintf("node %d cannot be stopped yet: %s", id, obstacle))
+	default:
+		o.result.Vacate = []int32{node.ID}
+		o.report(fmt.Sprintf("stopping node %d", id))
+	}
+	return nil
+}
+
+// unsettled returns the replicas that have yet to leave a broker, or else those that are being reassigned.
+func (o *operation) unsettled(broker ident.NodeID) []gate.Replica {
+	if needed := o.View.Indispensable(broker); len(needed) > 0 {
+		return needed
+	}
+	return slices.DeleteFunc(slices.Clone(o.View.Hosted(broker)), func(r gate.Replica) bool { return !r.Reassigning() })
+}
+
+// survey measures the data if all nodes but the stopped one are fully available. Otherwise awaited completes the
+// sentence "waiting for ...".
+func (o *operation) survey(ctx context.Context, stopped ident.NodeID) (_ usage, awaited string) {
+	snap := o.Snapshot
+	switch {
+	case !snap.Confirmed():
+		return usage{}, "a quorum leader"
+	case len(o.Removable) > 0:
+		return usage{}, "the scale-down"
+	case len(o.Restarting) > 0:
+		return usage{}, "the rolling update"
+	}
+	for _, node := range snap.Nodes {
+		switch awaited := o.Disruptions.Awaited(o.View, node.ID); {
+		case ident.NodeID(node.ID) == stopped:
+		case awaited != "":
+			return usage{}, awaited
+		case snap.VolumeDeleted(node.ID):
+			return usage{}, fmt.Sprintf("the deleted PVC of node %d to be replaced", node.ID)
+		case node.Role.Votes() && !slices.Contains(snap.State.Voters, observed.VoterOf(snap.Claims[node.ID].Identity)):
+			return usage{}, fmt.Sprintf("the change of voter %d in the quorum", node.ID)
+		}
+	}
+	sizes, err := o.sizes.Get(ctx, snap.Maintenance, snap.Now)
+	if err != nil {
+		return usage{}, "the partitions' sizes: " + findings.ErrorText(err)
+	}
+	if o.memory.snapshotBytes == 0 {
+		o.memory.snapshotBytes = snapshotBytes(snap.State.Image)
+	}
+	return measure(snap, o.View, sizes, o.memory.snapshotBytes), ""
+}
+
+func (o *operation) subject() string {
+	return "the replacement of the volumes of nodes " + findings.ListIDs(o.Pending)
+}
+
+func (o *operation) report(activity string) {
+	o.api.Notes.Report(hwv1alpha1.ReasonReplacingVolumes, fmt.Sprintf("Replacing volumes (%d left)", len(o.Pending)),
+		"nodes %s have volumes of an earlier spec; %s", findings.ListIDs(o.Pending), activity)
+	o.api.Notes.RecheckAfter(findings.ActivePoll)
+}
+
+func (o *operation) block(obstacle string) {
+	o.api.Notes.Report(hwv1alpha1.ReasonVolumeReplacementBlocked, "", "nodes %s keep their volumes: %s", findings.ListIDs(o.Pending), obstacle)
+	o.api.Notes.RecheckAfter(findings.BlockedPoll)
+}

@@ -1,0 +1,62 @@
+package specs
+
+import (
+	"cmp"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+)
+
+// AnnotationProbeFor identifies the spec and the volume that a probe tests.
+const AnnotationProbeFor = labelPrefix + "probe-for"
+
+// VolumeProbeName is the name of both objects of VolumeProbe.
+func VolumeProbeName(rs *hwv1alpha1.ReplicaSet) string { return rs.Name + "-volume-probe" }
+
+// VolumeProbe builds a PVC like the one that the node would get, and a pod that mounts it and exits. A class with
+// WaitForFirstConsumer provisions nothing without a pod.
+//
+// The pod may run wherever the node may. It has none of the nodes' labels, so that no Service, PodDisruptionBudget or
+// anti-affinity term selects it.
+func (d Defaults) VolumeProbe(rs *hwv1alpha1.ReplicaSet, node Node) (*corev1.PersistentVolumeClaim, *corev1.Pod, error) {
+	p, name := podSettings(rs, node), VolumeProbeName(rs)
+	meta := func(annotations map[string]string) metav1.ObjectMeta {
+		meta := childMeta(rs, name)
+		meta.Labels, meta.Annotations = map[string]string{labelManagedBy: ManagedBy}, annotations
+		meta.Annotations[AnnotationProbeFor] = fmt.Sprintf("generation %d: %s", rs.Generation, DescribeVolume(rs, node))
+		return meta
+	}
+	claim := &corev1.PersistentVolumeClaim{ObjectMeta: meta(map[string]string{}), Spec: claimSpec(rs, node)}
+	SetClaimMetadata(rs, &claim.ObjectMeta)
+
+	like, err := d.podSpec(rs, node, Identity{})
+	if err != nil {
+		return nil, nil, fmt.Errorf("build pod %s: %w", name, err)
+	}
+	// A quota can require both requests and limits.
+	small := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("100m"), corev1.ResourceMemory: resource.MustParse("128Mi")}
+	c := like.Containers[0]
+	return claim, &corev1.Pod{ObjectMeta: meta(stringMap(p.Annotations)), Spec: corev1.PodSpec{
+		RestartPolicy:                corev1.RestartPolicyNever,
+		ServiceAccountName:           like.ServiceAccountName,
+		AutomountServiceAccountToken: new(false),
+		SecurityContext:              like.SecurityContext,
+		ImagePullSecrets:             like.ImagePullSecrets,
+		NodeSelector:                 like.NodeSelector,
+		Tolerations:                  like.Tolerations,
+		Affinity:                     &corev1.Affinity{NodeAffinity: cmp.Or(like.Affinity, &corev1.Affinity{}).NodeAffinity},
+		Containers: []corev1.Container{{
+			Name: c.Name, Image: c.Image, ImagePullPolicy: c.ImagePullPolicy, SecurityContext: c.SecurityContext,
+			Command:      []string{c.Command[0], "--help"},
+			Resources:    corev1.ResourceRequirements{Requests: small, Limits: small},
+			VolumeMounts: []corev1.VolumeMount{{Name: "data", MountPath: volumeDir}},
+		}},
+		Volumes: []corev1.Volume{{Name: "data", VolumeSource: corev1.VolumeSource{
+			PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: name},
+		}}},
+	}}, nil
+}
