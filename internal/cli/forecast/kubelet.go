@@ -54,6 +54,8 @@ func (s *simulation) runKubelets() error {
 	for _, pod := range all[*corev1.Pod](s.api.store) {
 		previous := s.stopped[pod.Name]
 		switch {
+		case s.isProbe(pod):
+			s.runProbe(pod)
 		case pod.DeletionTimestamp != nil && time.Now().Before(pod.DeletionTimestamp.Time): // After that time, it is stuck.
 			s.api.remove(pod)
 			s.stop(pod, -1)
@@ -122,7 +124,7 @@ func (s *simulation) provisionVolumes() {
 		volume, known := specs.ClaimIdentity(rs, claim)
 		requested, capacity := claim.Spec.Resources.Requests.Storage(), claim.Status.Capacity.Storage()
 		switch {
-		case known && !claim.DeletionTimestamp.IsZero() && get[*corev1.Pod](s.api.store, specs.PodName(rs, volume.NodeID)) == nil:
+		case !claim.DeletionTimestamp.IsZero() && (s.isProbe(claim) || known && get[*corev1.Pod](s.api.store, specs.PodName(rs, volume.NodeID)) == nil):
 			s.api.write(claim, nil)
 		case !capacity.IsZero() && capacity.Cmp(*requested) < 0:
 			grown := claim.DeepCopy()

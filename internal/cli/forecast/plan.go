@@ -11,6 +11,8 @@ const (
 	CreatePVC       Action = "CreatePVC"
 	ExpandPVC       Action = "ExpandPVC"
 	DeletePVC       Action = "DeletePVC"
+	TestVolume      Action = "TestVolume"
+	AwaitWindow     Action = "AwaitWindow"
 	UpdateConfigMap Action = "UpdateConfigMap"
 	AddVoter        Action = "AddVoter"
 	RemoveVoter     Action = "RemoveVoter"
@@ -27,6 +29,8 @@ type Plan struct {
 	ReplicaSet string `json:"replicaSet"`
 	Steps      []Step `json:"steps"`
 	Moves      []Move `json:"moves"`
+	// Rereplications are the copies that fill replaced volumes.
+	Rereplications []Rereplication `json:"rereplications,omitempty"`
 	// Losses are the records, durability and access that the change gives up. A report lists those of all plans together.
 	Losses []Notice `json:"-"`
 	// Blockers say why the operator would stop before the change is complete.
@@ -58,6 +62,13 @@ type Move struct {
 	Bytes  *int64 `json:"bytes,omitempty"`
 }
 
+// Rereplication is what a broker copies to its new volume. Bytes is nil if it is unknown.
+type Rereplication struct {
+	Broker   int32  `json:"broker"`
+	Replicas int    `json:"replicas"`
+	Bytes    *int64 `json:"bytes,omitempty"`
+}
+
 // Notice is a loss, or a condition or an event that the operator would report.
 type Notice struct {
 	// Object is the kind and the name, such as ReplicaSet/logs.
@@ -78,16 +89,21 @@ func (p *Plan) Targets(action Action) (targets []string) {
 	return targets
 }
 
-// Copied returns how many replicas the moves copy, and their size. known is false if a size is missing.
+// Copied returns how many replicas the moves and the replaced volumes copy, and their size. known is false if a size is missing.
 func (p *Plan) Copied() (replicas int, bytes int64, known bool) {
 	known = true
-	for _, move := range p.Moves {
-		replicas += move.Copies
-		if move.Bytes == nil {
+	add := func(copies int, size *int64) {
+		if replicas += copies; size == nil {
 			known = false
-			continue
+		} else {
+			bytes += *size
 		}
-		bytes += *move.Bytes
+	}
+	for _, move := range p.Moves {
+		add(move.Copies, move.Bytes)
+	}
+	for _, r := range p.Rereplications {
+		add(r.Replicas, r.Bytes)
 	}
 	return replicas, bytes, known
 }

@@ -56,6 +56,8 @@ type simulation struct {
 	starting  map[string]bool
 	stopped   map[string]stoppedPod
 	lastEvent string
+	// probed has the PVCs with which the operator has tested storage classes.
+	probed []*corev1.PersistentVolumeClaim
 }
 
 // Change returns what the operator would do if the objects were applied now.
@@ -65,6 +67,7 @@ func Change(ctx context.Context, in Input) (*Plan, error) {
 		return nil, fmt.Errorf("plan for ReplicaSet %s: %w", in.ReplicaSet.Name, err)
 	}
 	s.reportBlockers(in.Applied)
+	s.warnOfMissingClasses(ctx)
 	plan := s.rec.finish(in.Observed.Sizes)
 	plan.Losses = s.losses(in)
 	s.reportAssumptions(plan)
@@ -79,7 +82,7 @@ func run(ctx context.Context, in Input) (*simulation, error) {
 	}
 	for range MaxRounds {
 		before := s.version()
-		if err := s.round(ctx); err != nil || s.version() == before && !s.upgradeWithoutMetadata() {
+		if err := s.round(ctx); err != nil || s.version() == before && !s.upgradeWithoutMetadata() && !s.openWindow() {
 			return s, err
 		}
 	}

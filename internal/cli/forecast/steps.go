@@ -28,6 +28,10 @@ func (s *simulation) onWrite(before, after client.Object) {
 	if after == nil {
 		subject = before
 	}
+	if s.isProbe(subject) {
+		s.onProbeWritten(before, after)
+		return
+	}
 	switch object := subject.(type) {
 	case *eventsv1.Event:
 		s.onEvent(object)
@@ -44,7 +48,7 @@ func (s *simulation) onWrite(before, after client.Object) {
 		case !existed:
 			s.rec.step(CreatePVC, object.Name, size.String())
 		case after == nil:
-			s.rec.step(DeletePVC, object.Name, "its data is destroyed")
+			s.onClaimDeleted(object)
 		case !size.Equal(*was.Spec.Resources.Requests.Storage()):
 			s.rec.step(ExpandPVC, object.Name, fmt.Sprintf("from %s to %s", was.Spec.Resources.Requests.Storage(), size))
 		}
@@ -106,8 +110,12 @@ var roleNames = map[hwv1alpha1.NodeRole]string{
 // causeOfMove names the operation of the ReplicaSet reconciler that a reassignment belongs to.
 func (s *simulation) causeOfMove(topic string, from, to []int32) string {
 	for _, node := range s.replicaSet().Status.Nodes {
-		if node.Removing && slices.Contains(from, node.ID) && !slices.Contains(to, node.ID) {
+		switch {
+		case !slices.Contains(from, node.ID) || slices.Contains(to, node.ID):
+		case node.Removing:
 			return fmt.Sprintf("to empty broker %d", node.ID)
+		case s.vacates(topic, from, node.ID):
+			return fmt.Sprintf("to stay available while the volume of broker %d is replaced", node.ID)
 		}
 	}
 	if len(to) > len(from) {

@@ -68,7 +68,18 @@ func (c *claims) setup(m manager.Manager) error {
 		}
 		return nil
 	}
+	ofClass := func(ctx context.Context, o client.Object) (out []reconcile.Request) {
+		var all corev1.PersistentVolumeClaimList
+		_ = c.List(ctx, &all) // The cache fails only while it stops.
+		for i := range all.Items {
+			if ptr.Deref(all.Items[i].Spec.StorageClassName, "") == o.GetName() {
+				out = append(out, reconcile.Request{NamespacedName: client.ObjectKeyFromObject(&all.Items[i])})
+			}
+		}
+		return out
+	}
 	return ctrl.NewControllerManagedBy(m).Named("claims").For(&corev1.PersistentVolumeClaim{}).
+		Watches(&storagev1.StorageClass{}, handler.EnqueueRequestsFromMapFunc(ofClass)).
 		Watches(&corev1.Pod{}, handler.EnqueueRequestsFromMapFunc(ofPod)).
 		Watches(&corev1.PersistentVolume{}, handler.EnqueueRequestsFromMapFunc(ofVolume)).
 		Complete(c)
@@ -149,9 +160,6 @@ func (c *claims) volume(ctx context.Context, claim *corev1.PersistentVolumeClaim
 		}
 	}
 	if volume == nil {
-		if ptr.Deref(claim.Spec.StorageClassName, "") != StorageClass {
-			return nil, nil
-		}
 		return c.provision(ctx, claim)
 	}
 	if ref := volume.Spec.ClaimRef; ref != nil && (ref.Namespace != claim.Namespace || ref.Name != claim.Name || ref.UID != "" && ref.UID != claim.UID) {
@@ -177,8 +185,11 @@ func reference(claim *corev1.PersistentVolumeClaim) *corev1.ObjectReference {
 // provision makes a directory and a volume for a claim. Its name is the claim's, so doing it twice is doing it once.
 func (c *claims) provision(ctx context.Context, claim *corev1.PersistentVolumeClaim) (*corev1.PersistentVolume, error) {
 	var class storagev1.StorageClass
-	if err := c.Get(ctx, types.NamespacedName{Name: StorageClass}, &class); err != nil {
+	if err := c.Get(ctx, types.NamespacedName{Name: ptr.Deref(claim.Spec.StorageClassName, "")}, &class); client.IgnoreNotFound(err) != nil {
 		return nil, fmt.Errorf("the class of claim %s: %w", claim.Name, err)
+	}
+	if class.Provisioner != provisioner {
+		return nil, nil
 	}
 	name := "pvc-" + string(claim.UID)
 	dir := filepath.Join(c.dir, name)
@@ -190,7 +201,7 @@ func (c *claims) provision(ctx context.Context, claim *corev1.PersistentVolumeCl
 		ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: map[string]string{provisionedBy: provisioner}},
 		Spec: corev1.PersistentVolumeSpec{
 			Capacity:    corev1.ResourceList{corev1.ResourceStorage: claim.Spec.Resources.Requests[corev1.ResourceStorage]},
-			AccessModes: modes, ClaimRef: reference(claim), StorageClassName: StorageClass,
+			AccessModes: modes, ClaimRef: reference(claim), StorageClassName: class.Name,
 			PersistentVolumeReclaimPolicy: ptr.Deref(class.ReclaimPolicy, corev1.PersistentVolumeReclaimDelete),
 			PersistentVolumeSource:        corev1.PersistentVolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: dir}},
 		},
