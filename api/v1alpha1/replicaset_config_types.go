@@ -2,6 +2,10 @@ package v1alpha1
 
 // ConfigStatus describes the cluster's broker configs.
 type ConfigStatus struct {
+	// appliedGeneration is the latest metadata.generation with which the committed configs have matched.
+	// +optional
+	AppliedGeneration int64 `json:"appliedGeneration,omitempty"`
+
 	// managedKeys lists the cluster-wide broker configs that follow spec.config. The operator resets one that leaves the
 	// spec, and then removes it from this list. It never changes a config that is not listed.
 	// +optional

@@ -122,6 +122,21 @@ func (a admin) AlterClusterConfig(_ context.Context, set map[string]string) erro
 	return nil
 }
 
+func (a admin) AlterBrokerConfigs(_ context.Context, set map[string]string, remove []string) error {
+	if err := a.call("alter brokers: set %v, remove %v", set, remove); err != nil {
+		return err
+	}
+	var records []metadata.Record
+	for _, key := range slices.Sorted(maps.Keys(set)) {
+		records = append(records, &metadata.ConfigRecord{ResourceType: metadata.ResourceBroker, Name: key, Value: new(set[key])})
+	}
+	for _, key := range remove {
+		records = append(records, &metadata.ConfigRecord{ResourceType: metadata.ResourceBroker, Name: key})
+	}
+	a.Commit(records...)
+	return nil
+}
+
 func (a admin) DeleteTopic(_ context.Context, id ident.UUID) error {
 	if err := a.call("delete %s", id); err != nil {
 		return err
@@ -216,4 +231,11 @@ func toIDs(ints []int32) []ident.NodeID {
 		ids = append(ids, ident.NodeID(id))
 	}
 	return ids
+}
+
+// BrokerConfigs returns the committed cluster default.
+func (c *Cluster) BrokerConfigs() metadata.Config {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.image.Config(metadata.ResourceBroker, metadata.ClusterDefault)
 }

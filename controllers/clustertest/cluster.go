@@ -307,7 +307,8 @@ func (c *Cluster) Commit(records ...metadata.Record) {
 	for _, resource := range delta.ChangedConfigs() {
 		topics = append(topics, resource.Name)
 	}
-	everything := len(delta.ChangedBrokers()) > 0
+	everything := len(delta.ChangedBrokers()) > 0 ||
+		slices.ContainsFunc(delta.ChangedConfigs(), func(r metadata.ConfigResource) bool { return r.Type == metadata.ResourceBroker })
 	c.mu.Unlock()
 	if delta.Changed() {
 		c.tell(topics, everything, delta.ChangedPrincipals()...)

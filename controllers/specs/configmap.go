@@ -8,6 +8,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/operator/clusterconfig"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -35,6 +36,18 @@ type nodeTransactions struct {
 func LimitsTransactions(configMap *corev1.ConfigMap) bool {
 	var config nodeConfig
 	return yaml.Unmarshal([]byte(configMap.Data[configFile]), &config) == nil && config.Transactions != nodeTransactions{}
+}
+
+// KeepSettings replaces the defaults and transaction limits in wanted with those in existing, unless that is unreadable.
+func KeepSettings(wanted, existing *corev1.ConfigMap) {
+	var next, stored nodeConfig
+	if yaml.Unmarshal([]byte(wanted.Data[configFile]), &next) != nil || yaml.Unmarshal([]byte(existing.Data[configFile]), &stored) != nil || stored.ClusterID.IsZero() {
+		return
+	}
+	next.Defaults, next.Transactions = stored.Defaults, stored.Transactions
+	if text, err := yaml.Marshal(next); err == nil {
+		wanted.Data[configFile] = string(text)
+	}
 }
 
 type nodeReassignment struct {
@@ -80,9 +93,7 @@ func ConfigMap(rs *hwv1alpha1.ReplicaSet, clusterID ident.UUID, voters []Identit
 		ClusterID: clusterID,
 		Defaults:  nodeDefaults{ReplicaLagTimeMax: ReplicaLagTimeMax(rs)},
 	}
-	if d := rs.Spec.Defaults; d != nil && d.MinInSyncReplicas != nil {
-		content.Defaults.MinInSyncReplicas = *d.MinInSyncReplicas
-	}
+	content.Defaults.MinInSyncReplicas = ptr.Deref(clusterconfig.Defaults(&rs.Spec).MinInSyncReplicas, 0)
 	if flush := Flush(rs); flush != hwv1alpha1.FlushPageCache {
 		content.Defaults.Flush = flush
 	}
@@ -94,9 +105,8 @@ func ConfigMap(rs *hwv1alpha1.ReplicaSet, clusterID ident.UUID, voters []Identit
 	if r := rs.Spec.Reassignment; r != nil && r.MaxBytesPerSecond != nil {
 		content.Reassignment = &nodeReassignment{r.MaxBytesPerSecond.Value()}
 	}
-	if t := rs.Spec.Transactions; t != nil {
-		content.Transactions = nodeTransactions{nodeDuration(ptr.Deref(t.MaxTimeout, "")), nodeDuration(ptr.Deref(t.IDExpiration, ""))}
-	}
+	t := clusterconfig.Transactions(&rs.Spec)
+	content.Transactions = nodeTransactions{nodeDuration(ptr.Deref(t.MaxTimeout, "")), nodeDuration(ptr.Deref(t.IDExpiration, ""))}
 	for _, v := range voters {
 		content.Voters = append(content.Voters, voterConfig{
 			ID: v.NodeID, DirectoryID: v.DirectoryID, Host: Host(rs, v.NodeID), Port: PortController, Joins: !v.First,
@@ -116,10 +126,7 @@ func ConfigMap(rs *hwv1alpha1.ReplicaSet, clusterID ident.UUID, voters []Identit
 const autoCreatedReplicas = 3
 
 func (n *nodeDefaults) setTopicCreation(rs *hwv1alpha1.ReplicaSet) {
-	d := rs.Spec.Defaults
-	if d == nil {
-		return
-	}
+	d := clusterconfig.Defaults(&rs.Spec)
 	n.AutoCreateTopics = d.AutoCreateTopics
 	if d.Partitions != nil {
 		n.Partitions = *d.Partitions
@@ -155,18 +162,12 @@ func snapshots(s *hwv1alpha1.SnapshotsSpec) *nodeSnapshots {
 
 // ReplicaLagTimeMax is the effective default of the set.
 func ReplicaLagTimeMax(rs *hwv1alpha1.ReplicaSet) string {
-	if d := rs.Spec.Defaults; d != nil && d.ReplicaLagTimeMax != nil {
-		return string(*d.ReplicaLagTimeMax)
-	}
-	return "30s"
+	return string(ptr.Deref(clusterconfig.Defaults(&rs.Spec).ReplicaLagTimeMax, "30s"))
 }
 
 // MinInSyncReplicas is the effective default of the set.
 func MinInSyncReplicas(rs *hwv1alpha1.ReplicaSet) int32 {
-	if d := rs.Spec.Defaults; d != nil && d.MinInSyncReplicas != nil {
-		return *d.MinInSyncReplicas
-	}
-	return 1
+	return ptr.Deref(clusterconfig.Defaults(&rs.Spec).MinInSyncReplicas, 1)
 }
 
 // Flush is the effective default of the set.

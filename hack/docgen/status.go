@@ -39,7 +39,7 @@ func writeConditions(out *markdown) error {
 var eventComment = regexp.MustCompile(`^\(([^,]+), ([^)]+)\):? (.+)$`)
 
 func writeEvents(out *markdown) error {
-	constants, err := readConstants("api/v1alpha1/events.go", "api/v1alpha1/events_groups.go", "api/v1alpha1/events_tls.go", "api/v1alpha1/events_users.go")
+	constants, err := readConstants("api/v1alpha1/events.go", "api/v1alpha1/events_config.go", "api/v1alpha1/events_groups.go", "api/v1alpha1/events_tls.go", "api/v1alpha1/events_users.go")
 	if err != nil {
 		return err
 	}

@@ -4604,6 +4604,11 @@ spec:
                 description: config lists the broker configs that the operator manages,
                   and those that have no effect.
                 properties:
+                  appliedGeneration:
+                    description: appliedGeneration is the latest metadata.generation
+                      with which the committed configs have matched.
+                    format: int64
+                    type: integer
                   managedKeys:
                     description: |-
                       managedKeys lists the cluster-wide broker configs that follow spec.config. The operator resets one that leaves the

@@ -81,11 +81,15 @@ func (a admin) AlterTopicConfig(ctx context.Context, topic string, set map[strin
 }
 
 func (a admin) AlterClusterConfig(ctx context.Context, set map[string]string) error {
+	return a.AlterBrokerConfigs(ctx, set, nil)
+}
+
+func (a admin) AlterBrokerConfigs(ctx context.Context, set map[string]string, remove []string) error {
 	before := a.k.controller.image.Config(metadata.ResourceBroker, metadata.ClusterDefault)
-	if err := a.Admin.AlterClusterConfig(ctx, set); err != nil {
+	if err := a.Admin.(cluster.BrokerConfigs).AlterBrokerConfigs(ctx, set, remove); err != nil {
 		return err
 	}
-	a.k.rec.step(AlterConfigs, "all brokers", describeConfigs(before, set, nil))
+	a.k.rec.step(AlterConfigs, "all brokers", describeConfigs(before, set, remove))
 	return nil
 }
 

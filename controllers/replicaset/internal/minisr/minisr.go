@@ -13,6 +13,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/operator/clusterconfig"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -27,9 +28,9 @@ type Memory struct {
 // Settle sets the cluster's default min ISR to the value in the spec, and reports whether to try again. With eligible
 // leader replicas (KIP-966) the default is in the metadata, where a change is ordered with the ISR changes that depend
 // on it, and the nodes' configuration no longer counts. At an older metadata level only that configuration exists, and
-// Settle does nothing.
+// Settle does nothing. Nor does it while spec.config is invalid.
 func Settle(ctx context.Context, notes *findings.Log, memory *Memory, snap observed.Snapshot) (again bool) {
-	if snap.State.Reach != cluster.Following || snap.State.Image == nil {
+	if snap.State.Reach != cluster.Following || snap.State.Image == nil || !clusterconfig.Valid(&snap.RS.Spec) {
 		return false
 	}
 	want := strconv.Itoa(int(specs.MinInSyncReplicas(snap.RS)))
@@ -41,14 +42,18 @@ func Settle(ctx context.Context, notes *findings.Log, memory *Memory, snap obser
 		memory.settledAt, _ = snap.State.Image.Position()
 		return false
 	}
+	field := "spec.defaults.minInSyncReplicas"
+	if _, inConfig := snap.RS.Spec.Config[topicconfig.MinInsyncReplicas]; inConfig {
+		field = topicconfig.MinInsyncReplicas + " in spec.config"
+	}
 	if memory.settledAt > 0 { // it matched this spec before, so another client changed it
 		notes.Emit(report.Event{
 			Reason: hwv1alpha1.EventDriftReverted, Warning: true, Key: fmt.Sprintf("min-isr/%d", memory.settledAt),
-			Message: fmt.Sprintf("reverting the cluster's %s from %s to %s; change spec.defaults.minInSyncReplicas instead", topicconfig.MinInsyncReplicas, committed, want),
+			Message: fmt.Sprintf("reverting the cluster's %s from %s to %s; change %s instead", topicconfig.MinInsyncReplicas, committed, want, field),
 		})
 	}
 	if err := snap.Admin.AlterClusterConfig(ctx, map[string]string{topicconfig.MinInsyncReplicas: want}); err != nil {
-		notes.Skip("spec.defaults.minInSyncReplicas is %s, but %s is still in force: %s", want, committed, findings.ErrorText(err))
+		notes.Skip("%s is %s, but %s is still in force: %s", field, want, committed, findings.ErrorText(err))
 		return true
 	}
 	log.FromContext(ctx).Info("changed the default minInSyncReplicas", "from", committed, "to", want)

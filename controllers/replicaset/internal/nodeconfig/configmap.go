@@ -2,6 +2,7 @@ package nodeconfig
 
 import (
 	"context"
+	"maps"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -13,6 +14,8 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/volumes"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/controllers/tokenkeys"
+	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
+	"github.com/highwater-io/highwater/internal/operator/clusterconfig"
 )
 
 // Result describes the nodes' ConfigMap.
@@ -25,10 +28,14 @@ type Result struct {
 
 // Ensure creates or updates the ConfigMap. It leaves it unchanged while the voters' identities are incomplete. If keys
 // is nil, the brokers keep the ServiceAccount keys that they have.
+//
+// While spec.config is invalid, the nodes keep their settings, and a cluster without any does not start: it would apply the
+// default retention.
 func Ensure(ctx context.Context, api *kube.API, keys *tokenkeys.Source, snap observed.Snapshot) (Result, error) {
 	current, err := ownConfigMap(ctx, api, snap.RS)
 	voters, complete := volumes.VoterIdentities(snap.Nodes, snap.Claims)
-	if !complete || err != nil {
+	valid := clusterconfig.Valid(&snap.RS.Spec)
+	if !complete || err != nil || !valid && current == nil && len(snap.Pods) == 0 {
 		return Result{Exists: current != nil}, err
 	}
 	wanted, err := specs.ConfigMap(applicableSpec(snap, current), snap.ClusterID, voters)
@@ -40,13 +47,16 @@ func Ensure(ctx context.Context, api *kube.API, keys *tokenkeys.Source, snap obs
 	addKeys(wanted, &corev1.ConfigMap{})
 	exists, err := kube.Ensure(ctx, api, wanted, &corev1.ConfigMap{}, func(existing *corev1.ConfigMap) bool {
 		addKeys(wanted, existing)
+		if !valid {
+			specs.KeepSettings(wanted, existing)
+		}
 		return kube.Change(&existing.Data, wanted.Data)
 	})
 	_, rejected := api.Rejected(findings.Update, wanted)
-	return Result{Exists: exists, Current: exists && !rejected}, err
+	return Result{Exists: exists, Current: exists && !rejected && valid}, err
 }
 
-// applicableSpec returns the ReplicaSet without spec.transactions at level 0, because nodes of an earlier release reject those
+// applicableSpec returns the ReplicaSet without transaction limits at level 0, because nodes of an earlier release reject those
 // settings. While the level is unknown, the current ConfigMap keeps what it has. A new one gets them: a broker that started
 // with the default would delete ids that a longer idExpiration protects.
 func applicableSpec(snap observed.Snapshot, current *corev1.ConfigMap) *hwv1alpha1.ReplicaSet {
@@ -54,7 +64,9 @@ func applicableSpec(snap observed.Snapshot, current *corev1.ConfigMap) *hwv1alph
 		return snap.RS
 	}
 	rs := *snap.RS
-	rs.Spec.Transactions = nil
+	rs.Spec.Transactions, rs.Spec.Config = nil, maps.Clone(rs.Spec.Config)
+	delete(rs.Spec.Config, brokerconfig.TransactionMaxTimeout)
+	delete(rs.Spec.Config, brokerconfig.TransactionalIDExpiration)
 	return &rs
 }
 

@@ -9,14 +9,16 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/assignment/rebalance"
 	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
+	"github.com/highwater-io/highwater/internal/operator/clusterconfig"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
 func specifiesMinISR(rs *hwv1alpha1.ReplicaSet) bool {
-	return rs.Spec.Defaults != nil && rs.Spec.Defaults.MinInSyncReplicas != nil
+	return clusterconfig.Defaults(&rs.Spec).MinInSyncReplicas != nil
 }
 
 func ownMinISR(snap observed.Snapshot, topic string) (value string, set bool) {
@@ -53,10 +55,10 @@ func resetMinISR(ctx context.Context, notes *findings.Log, snap observed.Snapsho
 // SettleMinISR lets a min ISR in the spec take precedence, and reports whether to try again. It waits until the
 // cluster's default has that value, so that a topic never passes through a lower one.
 func SettleMinISR(ctx context.Context, notes *findings.Log, snap observed.Snapshot) (again bool) {
-	if snap.State.Reach != cluster.Following || snap.State.Image == nil || !specifiesMinISR(snap.RS) {
+	if snap.State.Reach != cluster.Following || snap.State.Image == nil || !specifiesMinISR(snap.RS) || !clusterconfig.Valid(&snap.RS.Spec) {
 		return false
 	}
-	want := fmt.Sprint(*snap.RS.Spec.Defaults.MinInSyncReplicas)
+	want := fmt.Sprint(specs.MinInSyncReplicas(snap.RS))
 	committed, set := snap.State.Image.Config(metadata.ResourceBroker, metadata.ClusterDefault).Get(topicconfig.MinInsyncReplicas)
 	if want == coordinatortopic.MinISR || set && committed != want {
 		return false

@@ -10,6 +10,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/internal/operator/clusterconfig"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -24,8 +25,12 @@ func wantedVersion(rs *hwv1alpha1.ReplicaSet) int32 {
 // force. outdated lists the nodes that a rolling update has yet to restart. Only errors from the API server are returned.
 func Settle(ctx context.Context, api *kube.API, snap observed.Snapshot, support Support, outdated []int32) error {
 	want, current := wantedVersion(snap.RS), snap.TransactionVersion()
-	if t := snap.RS.Spec.Transactions; t != nil && want == 0 && current == 0 && snap.Transactions() != nil {
-		api.Notes.Skip("the limits in spec.transactions do not apply while %s is 0; set spec.transactions.version to 2, or remove them", metadata.FeatureTransaction)
+	if clusterconfig.Transactions(&snap.RS.Spec) != (hwv1alpha1.TransactionsSpec{}) && want == 0 && current == 0 && snap.Transactions() != nil {
+		limits := "the limits in spec.transactions"
+		if snap.RS.Spec.Transactions == nil {
+			limits = "the transaction limits in spec.config"
+		}
+		api.Notes.Skip("%s do not apply while %s is 0; set spec.transactions.version to 2, or remove them", limits, metadata.FeatureTransaction)
 	}
 	// The pods that replace the outdated ones may run an earlier release. The rolling update is reported meanwhile.
 	if want <= current || len(outdated) > 0 || snap.RS.Status.Rollout != nil {

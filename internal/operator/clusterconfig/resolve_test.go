@@ -1,0 +1,91 @@
+package clusterconfig
+
+import (
+	"fmt"
+	"reflect"
+	"strings"
+	"testing"
+
+	"sigs.k8s.io/yaml"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+
+	"github.com/highwater-io/highwater/pkg/topicconfig"
+)
+
+func specOf(t *testing.T, fields string) *hwv1alpha1.ReplicaSetSpec {
+	t.Helper()
+	spec := &hwv1alpha1.ReplicaSetSpec{Replicas: 3}
+	if err := yaml.UnmarshalStrict([]byte("{"+fields+"}"), spec); err != nil {
+		t.Fatal(err)
+	}
+	return spec
+}
+
+func TestConfigAndFieldAreTwoSpellingsThatMustAgree(t *testing.T) {
+	for _, c := range []struct{ field, name, same, other string }{
+		{"defaults: {minInSyncReplicas: 2}", "min.insync.replicas", "2", "1"},
+		{"defaults: {partitions: 6}", "num.partitions", "' 6'", "7"},
+		{"defaults: {replicationFactor: 3}", "default.replication.factor", "3", "2"},
+		{"defaults: {replicaLagTimeMax: 10s}", "replica.lag.time.max.ms", "10000", "10001"},
+		{"defaults: {autoCreateTopics: true}", "auto.create.topics.enable", "true", "false"},
+		{"transactions: {maxTimeout: 1h0m0s}", "transaction.max.timeout.ms", "3600000", "900000"},
+		{"transactions: {idExpiration: 48h0m0s}", "transactional.id.expiration.ms", "172800000", "2147483647"},
+	} {
+		config := func(value string) string { return fmt.Sprintf("config: {%s: %s}", c.name, value) }
+		typed, untyped := specOf(t, c.field), specOf(t, config(c.same))
+		if !reflect.DeepEqual(Defaults(typed), Defaults(untyped)) || !reflect.DeepEqual(Transactions(typed), Transactions(untyped)) {
+			t.Errorf("%s does not mean %s", config(c.same), c.field)
+		}
+		if resolved, err := Resolve(specOf(t, c.field+", "+config(c.same))); err != nil || len(resolved.Cluster) > 0 {
+			t.Errorf("%s in both places: got %v, %v", c.name, resolved.Cluster, err)
+		}
+		if _, err := Resolve(specOf(t, c.field+", "+config(c.other))); err == nil || !strings.Contains(err.Error(), "contradicts") {
+			t.Errorf("%s with %s: got %v, want a contradiction", c.field, config(c.other), err)
+		}
+	}
+}
+
+func TestResolveRejectsWhatWouldWeakenDurability(t *testing.T) {
+	for fields, want := range map[string]string{
+		"defaults: {flush: Always}, config: {log.flush.interval.messages: 1}":                      "",
+		"defaults: {flush: PageCache}, config: {log.flush.interval.messages: 9223372036854775807}": "",
+		"defaults: {flush: Always}, config: {log.flush.interval.messages: 10000}":                  "spec.defaults.flush",
+		"config: {transaction.state.log.min.isr: 2}":                                               "",
+		"replicas: 1, config: {transaction.state.log.min.isr: 2}":                                  "",
+		"replicas: 2, config: {transaction.state.log.min.isr: 2}":                                  "a min ISR of 1",
+		"config: {transaction.state.log.min.isr: 2, min.insync.replicas: 1}":                       "a min ISR of 1",
+		"config: {default.replication.factor: 4}":                                                  "exceeds spec.replicas",
+	} {
+		if _, err := Resolve(specOf(t, fields)); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", fields, err, want)
+		}
+	}
+}
+
+func TestResetOfATopicConfigWaitsOnlyIfItDeletesRecordsUnderOutdatedDefaults(t *testing.T) {
+	only := func(config string) topicconfig.Get {
+		key, value, _ := strings.Cut(config, "=")
+		return func(name string) (string, bool) { return value, name == key }
+	}
+	const forever, misspelled = "config: {log.retention.hours: -1}", "config: {log.retention.hour: -1}"
+	for _, c := range []struct {
+		fields, topic, cluster string
+		waits                  bool
+	}{
+		{forever, "retention.ms=-1", "", true},
+		{misspelled, "retention.ms=2592000000", "", true},
+		{misspelled, "cleanup.policy=compact", "", true},
+		{misspelled, "retention.bytes=-1", "log.retention.bytes=5", true},
+		{misspelled, "cleanup.policy=delete", "log.cleanup.policy=compact", true},
+		{misspelled, "retention.ms=1000", "", false},
+		{misspelled, "unclean.leader.election.enable=true", "", false},
+		{"config: {log.retention.hours: 1}", "retention.ms=-1", "log.retention.ms=3600000", false},
+		{"", "retention.ms=-1", "", false},
+	} {
+		key, _, _ := strings.Cut(c.topic, "=")
+		if err := CheckReset(specOf(t, c.fields), topicconfig.Set{Topic: only(c.topic), Cluster: only(c.cluster)}, []string{key}); (err != nil) != c.waits {
+			t.Errorf("%+v: got %v", c, err)
+		}
+	}
+}
