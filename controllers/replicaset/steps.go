@@ -7,6 +7,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/brokerconfigs"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/budget"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/disruption"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
@@ -89,6 +90,9 @@ func (r *Reconciler) runSteps(ctx context.Context, api *kube.API, past *history)
 		if snap.Claims, voterChange, err = settleCluster(ctx, api, &past.minISR, snap); err != nil {
 			return none, err
 		}
+	}
+	if err := brokerconfigs.Settle(ctx, api, snap); err != nil {
+		return none, err
 	}
 
 	// snap is final from here on. The gate comes after the voter change, so that it protects both voter sets.

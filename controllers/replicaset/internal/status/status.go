@@ -9,6 +9,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/brokerconfigs"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/listeners"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
@@ -67,6 +68,7 @@ func Compute(in Input) hwv1alpha1.ReplicaSetStatus {
 		Quorum:             quorumStatus(in),
 		Partitions:         before.Partitions,
 		Transactions:       in.Transactions(),
+		Config:             brokerconfigs.Status(in.Snapshot),
 		AsOf:               before.AsOf,
 		Disruptions:        in.Operations.Disruptions,
 		Rollout:            in.Operations.Rollout,
