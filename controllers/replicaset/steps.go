@@ -14,6 +14,8 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/hibernation"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/listeners"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/maintenance"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/migration"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/minisr"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/moves"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/nodeconfig"
@@ -158,7 +160,7 @@ type operationResults struct {
 	disruptions disruption.Records
 	// irreplaceable means that the API server would reject the replacement of a pod.
 	irreplaceable bool
-	// emptied lists the surplus brokers whose pods must not be recreated.
+	// emptied lists the nodes whose pods must not be recreated: surplus brokers, and those whose PVC is about to be deleted.
 	emptied []int32
 }
 
@@ -177,10 +179,17 @@ func advanceOperations(ctx context.Context, api *kube.API, past *history, snap o
 	support := transactions.ReadSupport(ctx, api.Notes, &past.support, snap)
 	versionErr := transactions.Settle(ctx, api, snap, support, outdated)
 	tooOld, unverified := support.Suspects(snap)
+	// A migration only chooses a node. The rolling update stops it, so that the same checks precede every restart.
+	window, replacing := maintenance.At(api.Notes, snap.RS, snap.Now), migration.Pending(snap, plan.Removable)
+	due, deferred := rollout.Schedule(api.Notes, snap, view, window, outdated, replacing)
+	migrated, migrateErr := migration.Advance(ctx, api, &past.migration, &past.sizes, migration.Input{
+		Pool:    moves.Pool{Snapshot: snap, View: view, Disruptions: disruptions, Removable: plan.Removable},
+		Pending: replacing, Restarting: due, Window: window, Defaults: template.Defaults,
+	})
 	rolled, rollErr := rollout.Advance(ctx, api, &past.rollout, rollout.Input{
 		Snapshot: snap, View: view, Disruptions: disruptions,
 		Template: template, Outdated: outdated, Removable: plan.Removable, ConfigCurrent: config.Current,
-		TooOld: tooOld, Unverified: unverified,
+		Deferred: deferred, Vacate: migrated.Vacate, TooOld: tooOld, Unverified: unverified,
 	})
 	// Replicas move after the rolling update has chosen its next nodes, so that none moves to a broker about to stop.
 	scaled, scaleErr := scaledown.Advance(ctx, api, &past.scaleDown, &past.sizes, scaledown.Input{
@@ -190,7 +199,7 @@ func advanceOperations(ctx context.Context, api *kube.API, past *history, snap o
 	raising := offsets.RaiseFactor(ctx, api.Notes, moves.Pool{Snapshot: snap, View: view, Disruptions: disruptions, Removable: plan.Removable})
 	// A rebalance only optimizes, so it waits for all of the above.
 	rebalanced := rebalancing.Advance(ctx, api.Notes, &past.rebalancing, &past.sizes, rebalancing.Input{
-		Snapshot: snap, View: view, Disruptions: disruptions, Outdated: outdated, Replicating: raising,
+		Snapshot: snap, View: view, Disruptions: disruptions, Outdated: due, ReplacingVolumes: migrated.Active, Replicating: raising,
 	})
 
 	volumes.ReportTerminating(api.Notes, snap, view, rolled.Awaits)
@@ -202,6 +211,6 @@ func advanceOperations(ctx context.Context, api *kube.API, past *history, snap o
 		status:        status.Operations{Disruptions: disruptions.All(), Rollout: rolled.Status, Rebalance: rebalanced, Removing: scaled.Removing},
 		disruptions:   disruptions,
 		irreplaceable: rolled.Irreplaceable,
-		emptied:       scaledown.EmptiedBrokers(snap, view, plan, disruptions),
-	}, errors.Join(versionErr, rollErr, scaleErr, warnErr)
+		emptied:       append(scaledown.EmptiedBrokers(snap, view, plan, disruptions), migrated.KeepStopped...),
+	}, errors.Join(versionErr, migrateErr, rollErr, scaleErr, warnErr)
 }
