@@ -14,13 +14,17 @@ func TestListenersAreValidated(t *testing.T) {
 		return "tls: {}, networkPolicy: {}, listeners: [{name: a, port: 9096, " + fields + "}]"
 	}
 	typed := func(kind, fields string) string { return listener("tls: true, type: " + kind + ", " + fields) }
+	oidc := func(fields string) string {
+		return listener("tls: true, authentication: [OIDC], oidc: {" + fields + "}")
+	}
 	// The expected error by spec fields; empty if they are valid.
 	cases := [][2]string{
 		{"listeners: [{name: a, port: 9092, tls: false}, {name: b, port: 9096, tls: false, authentication: [ScramSHA512]}]", ""},
 		{"listeners: []", "listeners"},
 		{"listeners: [{name: a, port: 9096, tls: false}, {name: b, port: 9096, tls: false}]", "the same port"},
-		{"listeners: [{name: a, port: 9093, tls: false}]", "reserved"},
-		{"listeners: [{name: a, port: 9095, tls: false}]", "reserved"},
+		{"listeners: [{name: a, port: 9093, tls: false}, {name: b, port: 9095, tls: false}, {name: c, port: 9294, tls: false}]", ""},
+		{"listeners: [{name: a, port: 9094, tls: false}, {name: b, port: 9294, tls: false}]", "use 9293 to 9295 on the pods"},
+		{"listeners: [{name: a, port: 9092, tls: false, bootstrapAlias: a.b}]", "bootstrapAlias"},
 		{"listeners: [{name: a, port: 9096, tls: true}]", "requires spec.tls"},
 		{"listeners: [{name: a, port: 9096, tls: false, networkPolicyPeers: [{podSelector: {}}]}]", "require spec.networkPolicy"},
 		{"pods: {env: [{name: HIGHWATER_CLIENT_LISTENER, value: a}]}", "reserved"},
@@ -33,6 +37,17 @@ func TestListenersAreValidated(t *testing.T) {
 		{listener("tls: true, authentication: [Certificate, Plain]"), "cannot be combined"},
 		{listener("tls: false, certificate: {name: a}"), "only used with encryption"},
 		{listener("tls: true, clientCA: {name: a}"), "only used for client certificates"},
+		{listener("tls: true, issuer: {secret: {name: a}, keySecret: {name: b}}"), ""},
+		{listener("tls: true, issuer: {secret: {name: a}}, certificate: {name: a}"), "keep one of the two"},
+		{listener("tls: false, issuer: {secret: {name: a}}"), "issuer requires encryption"},
+		{oidc("issuer: 'https://sso.example', audiences: [kafka], ca: {name: a, key: b.crt}, principal: {claim: azp, prefix: sso/}"), ""},
+		{oidc("issuer: 'http://sso.example', keysURL: 'https://sso.example/keys', allowAnyAudience: true"), ""},
+		{oidc("issuer: 'http://sso.example', allowAnyAudience: true"), "set keysURL"},
+		{oidc("issuer: a, keysURL: 'http://sso.example/keys', allowAnyAudience: true"), "oidc.keysURL"},
+		{oidc("issuer: 'https://sso.example'"), "set audiences"},
+		{oidc("issuer: 'https://sso.example', audiences: [kafka], allowAnyAudience: true"), "not both"},
+		{listener("tls: true, authentication: [OIDC]"), "require each other"},
+		{listener("tls: true, oidc: {issuer: 'https://sso.example', audiences: [kafka]}"), "require each other"},
 		{listener("tls: true, bootstrap: {host: a}"), "do not apply to an Internal listener"},
 
 		{typed("LoadBalancer", "service: {loadBalancerClass: a/b, loadBalancerSourceRanges: [192.0.2.0/24, '2001:db8::/32'], externalTrafficPolicy: Local}, "+

@@ -17,7 +17,7 @@ const (
 )
 
 // AuthenticationMethod is a way in which a client proves its identity.
-// +kubebuilder:validation:Enum=ScramSHA512;ScramSHA256;Plain;ServiceAccount;Certificate
+// +kubebuilder:validation:Enum=ScramSHA512;ScramSHA256;Plain;ServiceAccount;OIDC;Certificate
 type AuthenticationMethod string
 
 const (
@@ -29,6 +29,8 @@ const (
 	AuthenticationPlain AuthenticationMethod = "Plain"
 	// AuthenticationServiceAccount is the SASL mechanism OAUTHBEARER with a Kubernetes ServiceAccount token.
 	AuthenticationServiceAccount AuthenticationMethod = "ServiceAccount"
+	// AuthenticationOIDC is the SASL mechanism OAUTHBEARER with an access token from the listener's OIDC provider.
+	AuthenticationOIDC AuthenticationMethod = "OIDC"
 	// AuthenticationCertificate is a TLS client certificate.
 	AuthenticationCertificate AuthenticationMethod = "Certificate"
 )
@@ -36,10 +38,11 @@ const (
 // Listener is a port on which the brokers serve Kafka clients. A change of port, tls or authentication, or between
 // Internal and another type, starts a rolling update. Other changes apply without a restart.
 //
-// +kubebuilder:validation:XValidation:rule="self.port < 9093 || self.port > 9095",message="ports 9093 to 9095 are reserved for the nodes: use 9092, or 9096 and above"
-// +kubebuilder:validation:XValidation:rule="self.tls || !has(self.authentication) || self.authentication.all(m, m.startsWith('Scram'))",message="authentication methods Plain, ServiceAccount and Certificate require encryption: set tls to true"
+// +kubebuilder:validation:XValidation:rule="self.tls || !has(self.authentication) || self.authentication.all(m, m.startsWith('Scram'))",message="authentication methods Plain, ServiceAccount, OIDC and Certificate require encryption: set tls to true"
 // +kubebuilder:validation:XValidation:rule="!has(self.authentication) || size(self.authentication) == 1 || !('Certificate' in self.authentication)",message="authentication method Certificate cannot be combined with others: add a second listener for them"
 // +kubebuilder:validation:XValidation:rule="self.tls || !has(self.certificate)",message="certificate is only used with encryption: set tls to true or remove certificate"
+// +kubebuilder:validation:XValidation:rule="!has(self.issuer) || self.tls && !has(self.certificate)",message="issuer requires encryption and replaces certificate: set tls to true, and keep one of the two"
+// +kubebuilder:validation:XValidation:rule="has(self.oidc) == (has(self.authentication) && 'OIDC' in self.authentication)",message="the authentication method OIDC and the field oidc require each other: set both or neither"
 // +kubebuilder:validation:XValidation:rule="!has(self.clientCA) || has(self.authentication) && 'Certificate' in self.authentication",message="clientCA is only used for client certificates: set authentication to [Certificate] or remove clientCA"
 // +kubebuilder:validation:XValidation:rule="has(self.type) && self.type != 'Internal' || !has(self.service) && !has(self.advertised) && !has(self.bootstrap) && !has(self.brokers)",message="service, advertised, bootstrap and brokers do not apply to an Internal listener: set type to ClusterIP, NodePort or LoadBalancer"
 // +kubebuilder:validation:XValidation:rule="has(self.type) && self.type == 'LoadBalancer' || !self.?service.loadBalancerClass.hasValue() && !self.?service.loadBalancerSourceRanges.hasValue() && !self.?service.allocateLoadBalancerNodePorts.hasValue() && !self.?bootstrap.loadBalancerIP.hasValue() && (!has(self.brokers) || self.brokers.all(b, !has(b.loadBalancerIP)))",message="loadBalancerClass, loadBalancerSourceRanges, allocateLoadBalancerNodePorts and loadBalancerIP require type LoadBalancer: change the type or remove them"
@@ -53,7 +56,8 @@ type Listener struct {
 	// +kubebuilder:validation:Pattern=`^[a-z]([a-z0-9]*)$`
 	Name string `json:"name"`
 
-	// port is the port on the pods and Services, and part of the Services' names. The nodes use 9093 to 9095 themselves.
+	// port is the port on the Services, and part of their names. It is also the port on the pods, except that 9093 to 9095,
+	// which the nodes use themselves, become 9293 to 9295 there.
 	// +required
 	// +kubebuilder:validation:Minimum=1024
 	// +kubebuilder:validation:Maximum=65535
@@ -68,11 +72,20 @@ type Listener struct {
 	TLS bool `json:"tls"`
 
 	// authentication lists the methods that clients may use. Without any, every client is User:ANONYMOUS. Certificate
-	// cannot be combined with other methods. Certificate, Plain and ServiceAccount require tls.
+	// cannot be combined with other methods. All but ScramSHA512 and ScramSHA256 require tls.
 	// +optional
 	// +listType=set
-	// +kubebuilder:validation:MaxItems=4
+	// +kubebuilder:validation:MaxItems=5
 	Authentication []AuthenticationMethod `json:"authentication,omitempty"`
+
+	// oidc names the provider whose tokens the method OIDC accepts. A change applies without a restart.
+	// +optional
+	OIDC *OIDCProvider `json:"oidc,omitempty"`
+
+	// issuer names an existing CA with which the operator issues and renews the brokers' certificates for this listener,
+	// in place of the cluster CA. A change applies without a restart.
+	// +optional
+	Issuer *ListenerIssuer `json:"issuer,omitempty"`
 
 	// certificate names a Secret with tls.crt and tls.key that the brokers present on this listener, in place of the
 	// certificates that the operator issues. A change of its content applies without a restart.
@@ -83,6 +96,14 @@ type Listener struct {
 	// applies without a restart.
 	// +optional
 	ClientCA *SecretReference `json:"clientCA,omitempty"`
+
+	// bootstrapAlias is the name of a further ClusterIP Service that leads to this listener, such as Strimzi's
+	// my-cluster-kafka-bootstrap. Several listeners can share one. While another Service has the name, the operator waits
+	// for it to be deleted.
+	// +optional
+	// +kubebuilder:validation:MaxLength=63
+	// +kubebuilder:validation:Pattern=`^[a-z]([-a-z0-9]*[a-z0-9])?$`
+	BootstrapAlias string `json:"bootstrapAlias,omitempty"`
 
 	// service configures all Services of the listener.
 	// +optional
@@ -112,6 +133,18 @@ type Listener struct {
 	NetworkPolicyPeers []NetworkPolicyPeer `json:"networkPolicyPeers,omitempty"`
 }
 
+// ListenerIssuer names the Secrets of a CA. The operator never modifies them.
+type ListenerIssuer struct {
+	// secret names a Secret with the CA's tls.crt and tls.key, and optionally its root in ca.crt.
+	// +required
+	Secret SecretReference `json:"secret"`
+
+	// keySecret is for a CA that is kept in 2 Secrets, as Strimzi's is. It names the one with the key in ca.key; secret
+	// then has only the certificate, in ca.crt.
+	// +optional
+	KeySecret *SecretReference `json:"keySecret,omitempty"`
+}
+
 // ListenerState indicates whether the brokers serve a listener as specified.
 // +kubebuilder:validation:Enum=Ready;Pending;Changing;Removing
 type ListenerState string
@@ -136,6 +169,6 @@ type ListenerSecurity struct {
 	// authentication lists the methods that clients may use.
 	// +optional
 	// +listType=set
-	// +kubebuilder:validation:MaxItems=4
+	// +kubebuilder:validation:MaxItems=5
 	Authentication []AuthenticationMethod `json:"authentication,omitempty"`
 }

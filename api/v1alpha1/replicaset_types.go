@@ -79,6 +79,7 @@ type ReplicaSetSpec struct {
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=8
 	// +kubebuilder:validation:XValidation:rule="self.all(a, self.exists_one(b, a.port == b.port))",message="two listeners have the same port: give each its own"
+	// +kubebuilder:validation:XValidation:rule="self.all(a, a.port < 9093 || a.port > 9095 || self.all(b, b.port != a.port + 200))",message="listeners on ports 9093 to 9095 use 9293 to 9295 on the pods: give the listener with that port another one"
 	Listeners *[]Listener `json:"listeners,omitempty"`
 
 	// tls enables mutual TLS among the nodes and with the operator. Adding it to or removing it from a running cluster

@@ -274,7 +274,7 @@ spec:
                     authentication:
                       description: |-
                         authentication lists the methods that clients may use. Without any, every client is User:ANONYMOUS. Certificate
-                        cannot be combined with other methods. Certificate, Plain and ServiceAccount require tls.
+                        cannot be combined with other methods. All but ScramSHA512 and ScramSHA256 require tls.
                       items:
                         description: AuthenticationMethod is a way in which a client
                           proves its identity.
@@ -283,9 +283,10 @@ spec:
                         - ScramSHA256
                         - Plain
                         - ServiceAccount
+                        - OIDC
                         - Certificate
                         type: string
-                      maxItems: 4
+                      maxItems: 5
                       type: array
                       x-kubernetes-list-type: set
                     bootstrap:
@@ -348,6 +349,14 @@ spec:
                           minimum: 1
                           type: integer
                       type: object
+                    bootstrapAlias:
+                      description: |-
+                        bootstrapAlias is the name of a further ClusterIP Service that leads to this listener, such as Strimzi's
+                        my-cluster-kafka-bootstrap. Several listeners can share one. While another Service has the name, the operator waits
+                        for it to be deleted.
+                      maxLength: 63
+                      pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                      type: string
                     brokers:
                       description: brokers configures the Services and addresses of
                         single brokers. It takes precedence over service and advertised.
@@ -440,6 +449,41 @@ spec:
                           type: string
                       required:
                       - name
+                      type: object
+                    issuer:
+                      description: |-
+                        issuer names an existing CA with which the operator issues and renews the brokers' certificates for this listener,
+                        in place of the cluster CA. A change applies without a restart.
+                      properties:
+                        keySecret:
+                          description: |-
+                            keySecret is for a CA that is kept in 2 Secrets, as Strimzi's is. It names the one with the key in ca.key; secret
+                            then has only the certificate, in ca.crt.
+                          properties:
+                            name:
+                              description: name of the Secret.
+                              maxLength: 253
+                              minLength: 1
+                              pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*)?$
+                              type: string
+                          required:
+                          - name
+                          type: object
+                        secret:
+                          description: secret names a Secret with the CA's tls.crt
+                            and tls.key, and optionally its root in ca.crt.
+                          properties:
+                            name:
+                              description: name of the Secret.
+                              maxLength: 253
+                              minLength: 1
+                              pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*)?$
+                              type: string
+                          required:
+                          - name
+                          type: object
+                      required:
+                      - secret
                       type: object
                     name:
                       description: name identifies the listener in the status and
@@ -605,9 +649,117 @@ spec:
                       minItems: 1
                       type: array
                       x-kubernetes-list-type: atomic
+                    oidc:
+                      description: oidc names the provider whose tokens the method
+                        OIDC accepts. A change applies without a restart.
+                      properties:
+                        allowAnyAudience:
+                          description: |-
+                            allowAnyAudience accepts tokens that the provider issued for any application. Each of those applications can then
+                            connect as its users.
+                          type: boolean
+                        audiences:
+                          description: audiences lists the values of which a token's
+                            aud claim must have at least 1.
+                          items:
+                            maxLength: 256
+                            minLength: 1
+                            type: string
+                          maxItems: 16
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-type: set
+                        ca:
+                          description: ca names the CAs with which the brokers verify
+                            the provider's certificate. Defaults to the public CAs
+                            in the image.
+                          properties:
+                            key:
+                              description: key is the key in the Secret. Defaults
+                                to ca.crt.
+                              maxLength: 253
+                              pattern: ^[-._a-zA-Z0-9]+$
+                              type: string
+                            name:
+                              description: name of the Secret.
+                              maxLength: 253
+                              minLength: 1
+                              pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*)?$
+                              type: string
+                          required:
+                          - name
+                          type: object
+                        fallbackPrincipal:
+                          description: fallbackPrincipal applies to a token that lacks
+                            the claim of principal. By default such a token is rejected.
+                          properties:
+                            claim:
+                              description: claim is the name of a top-level claim
+                                whose value is a string. Choose one that the provider's
+                                users cannot edit.
+                              maxLength: 256
+                              minLength: 1
+                              type: string
+                            prefix:
+                              description: prefix keeps the provider's names apart
+                                from those of other authentication methods, such as
+                                oidc/.
+                              maxLength: 64
+                              pattern: ^[!-~]*$
+                              type: string
+                          required:
+                          - claim
+                          type: object
+                        issuer:
+                          description: issuer must equal the iss claim of a token,
+                            such as https://sso.example.com/realms/main.
+                          maxLength: 512
+                          pattern: ^[!-~]+$
+                          type: string
+                        keysURL:
+                          description: |-
+                            keysURL is the https:// URL of the provider's JSON Web Key Set. Defaults to the jwks_uri in the issuer's discovery
+                            document.
+                          maxLength: 512
+                          pattern: ^https://[!-~]+$
+                          type: string
+                        principal:
+                          description: principal selects the claim with the name of
+                            the principal. Defaults to sub, without a prefix.
+                          properties:
+                            claim:
+                              description: claim is the name of a top-level claim
+                                whose value is a string. Choose one that the provider's
+                                users cannot edit.
+                              maxLength: 256
+                              minLength: 1
+                              type: string
+                            prefix:
+                              description: prefix keeps the provider's names apart
+                                from those of other authentication methods, such as
+                                oidc/.
+                              maxLength: 64
+                              pattern: ^[!-~]*$
+                              type: string
+                          required:
+                          - claim
+                          type: object
+                      required:
+                      - issuer
+                      type: object
+                      x-kubernetes-validations:
+                      - message: 'the keys cannot be discovered from an issuer that
+                          is not an https:// URL: set keysURL'
+                        rule: has(self.keysURL) || self.issuer.startsWith('https://')
+                      - message: set audiences to the aud claim of tokens for this
+                          cluster, or allowAnyAudience to accept those for any application,
+                          but not both
+                        rule: has(self.audiences) != (has(self.allowAnyAudience) &&
+                          self.allowAnyAudience)
                     port:
-                      description: port is the port on the pods and Services, and
-                        part of the Services' names. The nodes use 9093 to 9095 themselves.
+                      description: |-
+                        port is the port on the Services, and part of their names. It is also the port on the pods, except that 9093 to 9095,
+                        which the nodes use themselves, become 9293 to 9295 there.
                       format: int32
                       maximum: 65535
                       minimum: 1024
@@ -706,11 +858,8 @@ spec:
                   - tls
                   type: object
                   x-kubernetes-validations:
-                  - message: 'ports 9093 to 9095 are reserved for the nodes: use 9092,
-                      or 9096 and above'
-                    rule: self.port < 9093 || self.port > 9095
-                  - message: 'authentication methods Plain, ServiceAccount and Certificate
-                      require encryption: set tls to true'
+                  - message: 'authentication methods Plain, ServiceAccount, OIDC and
+                      Certificate require encryption: set tls to true'
                     rule: self.tls || !has(self.authentication) || self.authentication.all(m,
                       m.startsWith('Scram'))
                   - message: 'authentication method Certificate cannot be combined
@@ -720,6 +869,13 @@ spec:
                   - message: 'certificate is only used with encryption: set tls to
                       true or remove certificate'
                     rule: self.tls || !has(self.certificate)
+                  - message: 'issuer requires encryption and replaces certificate:
+                      set tls to true, and keep one of the two'
+                    rule: '!has(self.issuer) || self.tls && !has(self.certificate)'
+                  - message: 'the authentication method OIDC and the field oidc require
+                      each other: set both or neither'
+                    rule: has(self.oidc) == (has(self.authentication) && 'OIDC' in
+                      self.authentication)
                   - message: 'clientCA is only used for client certificates: set authentication
                       to [Certificate] or remove clientCA'
                     rule: '!has(self.clientCA) || has(self.authentication) && ''Certificate''
@@ -759,6 +915,10 @@ spec:
                 x-kubernetes-validations:
                 - message: 'two listeners have the same port: give each its own'
                   rule: self.all(a, self.exists_one(b, a.port == b.port))
+                - message: 'listeners on ports 9093 to 9095 use 9293 to 9295 on the
+                    pods: give the listener with that port another one'
+                  rule: self.all(a, a.port < 9093 || a.port > 9095 || self.all(b,
+                    b.port != a.port + 200))
               networkPolicy:
                 description: networkPolicy makes the operator maintain a NetworkPolicy
                   that restricts access to the nodes.
@@ -4689,8 +4849,13 @@ spec:
                       description: name of the listener.
                       maxLength: 63
                       type: string
+                    oidcProblem:
+                      description: oidcProblem is set while a broker cannot fetch
+                        the keys of the listener's OIDC provider.
+                      maxLength: 1024
+                      type: string
                     port:
-                      description: port is the listener's port on the pods. Like the
+                      description: port is the listener's port in the spec. Like the
                         following fields, it is omitted without spec.listeners.
                       format: int32
                       maximum: 2147483647
@@ -4711,9 +4876,10 @@ spec:
                             - ScramSHA256
                             - Plain
                             - ServiceAccount
+                            - OIDC
                             - Certificate
                             type: string
-                          maxItems: 4
+                          maxItems: 5
                           type: array
                           x-kubernetes-list-type: set
                         tls:
@@ -5277,7 +5443,7 @@ spec:
           message: 'storage.size cannot be decreased below the smallest volume, because
             Kubernetes cannot shrink one: use at least status.volumes.brokerSize,
             or set storage.updatePolicy to Replace'
-          rule: self.spec.storage.?updatePolicy.orValue('') == 'Replace' || oldSelf.spec.storage.?updatePolicy.orValue('')
+          rule: self.spec.storage.?updatePolicy.orValue(”) == 'Replace' || oldSelf.spec.storage.?updatePolicy.orValue(”)
             == 'Replace' || !isQuantity(string(self.spec.storage.size)) || !isQuantity(string(oldSelf.spec.storage.size))
             || !quantity(string(self.spec.storage.size)).isLessThan(quantity(string(oldSelf.spec.storage.size)))
             || (oldSelf.?status.volumes.hasValue() && (!has(oldSelf.status.volumes.brokerSize)
@@ -5286,7 +5452,7 @@ spec:
           message: 'quorum.storage.size cannot be decreased below the smallest volume,
             because Kubernetes cannot shrink one: use at least status.volumes.voterSize
             (the default is 1Gi), or set storage.updatePolicy to Replace'
-          rule: 'self.spec.storage.?updatePolicy.orValue('''') == ''Replace'' || oldSelf.spec.storage.?updatePolicy.orValue('''')
+          rule: 'self.spec.storage.?updatePolicy.orValue(”) == ''Replace'' || oldSelf.spec.storage.?updatePolicy.orValue(”)
             == ''Replace'' || (has(self.spec.quorum.storage) && !isQuantity(string(self.spec.quorum.storage.size)))
             || (has(oldSelf.spec.quorum.storage) && !isQuantity(string(oldSelf.spec.quorum.storage.size)))
             || !(has(self.spec.quorum.storage) ? quantity(string(self.spec.quorum.storage.size))
@@ -5298,7 +5464,7 @@ spec:
           message: 'storage.storageClassName cannot change in place once a broker
             has a volume: restore it, or set storage.updatePolicy to Replace to have
             the operator replace the volumes'
-          rule: self.spec.storage.?updatePolicy.orValue('') == 'Replace' || oldSelf.spec.storage.?updatePolicy.orValue('')
+          rule: self.spec.storage.?updatePolicy.orValue(”) == 'Replace' || oldSelf.spec.storage.?updatePolicy.orValue(”)
             == 'Replace' || (has(self.spec.storage.storageClassName) == has(oldSelf.spec.storage.storageClassName)
             && (!has(self.spec.storage.storageClassName) || self.spec.storage.storageClassName
             == oldSelf.spec.storage.storageClassName)) || (oldSelf.?status.volumes.hasValue()
@@ -5307,7 +5473,7 @@ spec:
           message: 'quorum.storage.storageClassName cannot change in place once a
             voter has a volume: restore it, or set storage.updatePolicy to Replace
             to have the operator replace the volumes'
-          rule: self.spec.storage.?updatePolicy.orValue('') == 'Replace' || oldSelf.spec.storage.?updatePolicy.orValue('')
+          rule: self.spec.storage.?updatePolicy.orValue(”) == 'Replace' || oldSelf.spec.storage.?updatePolicy.orValue(”)
             == 'Replace' || self.spec.quorum.?storage.storageClassName == oldSelf.spec.quorum.?storage.storageClassName
             || (oldSelf.?status.volumes.hasValue() && !has(oldSelf.status.volumes.voterSize))
     served: true

@@ -1,0 +1,73 @@
+package v1alpha1
+
+// OIDCProvider describes an OpenID Connect provider and the access tokens that a listener accepts from it. Each broker
+// fetches the provider's public keys, and keeps using them while the provider is unavailable.
+//
+// +kubebuilder:validation:XValidation:rule="has(self.keysURL) || self.issuer.startsWith('https://')",message="the keys cannot be discovered from an issuer that is not an https:// URL: set keysURL"
+// +kubebuilder:validation:XValidation:rule="has(self.audiences) != (has(self.allowAnyAudience) && self.allowAnyAudience)",message="set audiences to the aud claim of tokens for this cluster, or allowAnyAudience to accept those for any application, but not both"
+type OIDCProvider struct {
+	// issuer must equal the iss claim of a token, such as https://sso.example.com/realms/main.
+	// +required
+	// +kubebuilder:validation:MaxLength=512
+	// +kubebuilder:validation:Pattern=`^[!-~]+$`
+	Issuer string `json:"issuer"`
+
+	// keysURL is the https:// URL of the provider's JSON Web Key Set. Defaults to the jwks_uri in the issuer's discovery
+	// document.
+	// +optional
+	// +kubebuilder:validation:MaxLength=512
+	// +kubebuilder:validation:Pattern=`^https://[!-~]+$`
+	KeysURL string `json:"keysURL,omitempty"`
+
+	// ca names the CAs with which the brokers verify the provider's certificate. Defaults to the public CAs in the image.
+	// +optional
+	CA *OIDCProviderCA `json:"ca,omitempty"`
+
+	// audiences lists the values of which a token's aud claim must have at least 1.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=16
+	// +kubebuilder:validation:items:MinLength=1
+	// +kubebuilder:validation:items:MaxLength=256
+	Audiences []string `json:"audiences,omitempty"`
+
+	// allowAnyAudience accepts tokens that the provider issued for any application. Each of those applications can then
+	// connect as its users.
+	// +optional
+	AllowAnyAudience bool `json:"allowAnyAudience,omitempty"`
+
+	// principal selects the claim with the name of the principal. Defaults to sub, without a prefix.
+	// +optional
+	Principal *OIDCPrincipal `json:"principal,omitempty"`
+
+	// fallbackPrincipal applies to a token that lacks the claim of principal. By default such a token is rejected.
+	// +optional
+	FallbackPrincipal *OIDCPrincipal `json:"fallbackPrincipal,omitempty"`
+}
+
+// OIDCPrincipal derives the principal User:PREFIX+VALUE from a token.
+type OIDCPrincipal struct {
+	// claim is the name of a top-level claim whose value is a string. Choose one that the provider's users cannot edit.
+	// +required
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=256
+	Claim string `json:"claim"`
+
+	// prefix keeps the provider's names apart from those of other authentication methods, such as oidc/.
+	// +optional
+	// +kubebuilder:validation:MaxLength=64
+	// +kubebuilder:validation:Pattern=`^[!-~]*$`
+	Prefix string `json:"prefix,omitempty"`
+}
+
+// OIDCProviderCA selects PEM certificates in a Secret.
+type OIDCProviderCA struct {
+	SecretReference `json:",inline"`
+
+	// key is the key in the Secret. Defaults to ca.crt.
+	// +optional
+	// +kubebuilder:validation:MaxLength=253
+	// +kubebuilder:validation:Pattern=`^[-._a-zA-Z0-9]+$`
+	Key string `json:"key,omitempty"`
+}
