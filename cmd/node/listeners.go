@@ -12,7 +12,7 @@ import (
 
 func addClientListenerFlag(s *pflag.FlagSet, listeners *[]node.ClientListener) {
 	s.Var((*clientListenerFlag)(listeners), "client-listener", "a listener for clients, as comma-separated key=value pairs: name, address, "+
-		"advertised or advertised-file, and optionally tls=true, client-certificates=true and mechanism (repeatable); "+
+		"advertised or advertised-file, and optionally tls=true, client-certificates=true, mechanism (repeatable), oidc-file and oidc-keys-file; "+
 		"repeat the flag for each listener; it replaces --listener-external and --advertised-external")
 }
 
@@ -32,7 +32,10 @@ func (f *clientListenerFlag) String() string {
 // Set rejects unknown and repeated keys, either of which could leave a listener less secure than intended.
 func (f *clientListenerFlag) Set(text string) error {
 	var l node.ClientListener
-	texts := map[string]*string{"name": &l.Name, "address": &l.Address, "advertised": &l.Advertised, "advertised-file": &l.AdvertisedFile}
+	texts := map[string]*string{
+		"name": &l.Name, "address": &l.Address, "advertised": &l.Advertised, "advertised-file": &l.AdvertisedFile,
+		"oidc-file": &l.OIDCFile, "oidc-keys-file": &l.OIDCKeysFile,
+	}
 	switches := map[string]*bool{"tls": &l.TLS, "client-certificates": &l.ClientCertificates}
 	seen := map[string]bool{}
 	for pair := range strings.SplitSeq(text, ",") {
@@ -53,7 +56,7 @@ func (f *clientListenerFlag) Set(text string) error {
 			}
 			*switches[key] = on
 		default:
-			return fmt.Errorf("unknown key %q; use name, address, advertised, advertised-file, tls, client-certificates or mechanism", key)
+			return fmt.Errorf("unknown key %q; use name, address, advertised, advertised-file, tls, client-certificates, mechanism, oidc-file or oidc-keys-file", key)
 		}
 		seen[key] = true
 	}

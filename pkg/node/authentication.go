@@ -11,6 +11,7 @@ import (
 	"github.com/highwater-io/highwater/internal/identity"
 	"github.com/highwater-io/highwater/pkg/node/internal/authn"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
+	"github.com/highwater-io/highwater/pkg/nodefact"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
@@ -44,7 +45,7 @@ func (n *Node) closeRevokedSessions(ctx context.Context) {
 	}
 }
 
-func (l ClientListener) authenticates() bool { return l.ClientCertificates || len(l.Mechanisms) > 0 }
+func (l ClientListener) authenticates() bool { return l.ClientCertificates || l.usesSASL() }
 
 func (l ClientListener) acceptsTokens() bool { return slices.Contains(l.Mechanisms, "OAUTHBEARER") }
 
@@ -66,8 +67,28 @@ func (n *Node) requireAuthentication(cfg *wire.ServerConfig, l ClientListener) (
 			return authenticator.Certificate(credential)
 		}
 	}
-	cfg.SASL, err = authenticator.Mechanisms(l.Mechanisms)
-	return err
+	if cfg.SASL, err = authenticator.Mechanisms(l.Mechanisms); err != nil || l.OIDCFile == "" {
+		return err
+	}
+	provider := authenticator.Provider(authn.ProviderOptions{Listener: l.Name, ConfigFile: l.OIDCFile, KeysFile: l.OIDCKeysFile, Logger: n.logger})
+	n.providers, cfg.SASL = append(n.providers, provider), provider.AddTo(cfg.SASL)
+	return nil
+}
+
+// followProviders keeps the keys of the OIDC providers current until ctx ends. Call it once all listeners are bound.
+func (n *Node) followProviders(ctx context.Context) {
+	for _, provider := range n.providers {
+		n.metrics.authentications.AddProvider(provider)
+		n.running.Go(func() { loop.Every(ctx, authn.ProviderPollInterval, func() { provider.Poll(ctx) }) })
+	}
+	n.facts.SetOIDC(func() (problems []nodefact.OIDCProblem) {
+		for _, provider := range n.providers {
+			if problem, failing := provider.Problem(); failing {
+				problems = append(problems, problem)
+			}
+		}
+		return problems
+	})
 }
 
 // followServiceAccountKeys loads the keys, and reloads them until ctx ends. Call it once all listeners are bound.

@@ -31,7 +31,14 @@ type ClientListener struct {
 	ClientCertificates bool
 	// Mechanisms lists the SASL mechanisms: SCRAM-SHA-512, SCRAM-SHA-256 and, only with TLS, PLAIN and OAUTHBEARER.
 	Mechanisms []string
+	// OIDCFile adds OAUTHBEARER with the tokens of an OIDC provider, which the file describes; the broker applies its
+	// changes. It requires TLS. Tokens of ServiceAccounts are accepted too only if Mechanisms has OAUTHBEARER.
+	OIDCFile string
+	// OIDCKeysFile, if set, is where the broker keeps the provider's keys across restarts.
+	OIDCKeysFile string
 }
+
+func (l ClientListener) usesSASL() bool { return len(l.Mechanisms) > 0 || l.OIDCFile != "" }
 
 // clientListeners returns the listeners on which the node serves clients.
 func (c *Config) clientListeners() []ClientListener {
@@ -56,7 +63,7 @@ func (c *Config) advertisedListeners() []config.ClientListener {
 }
 
 func (l ClientListener) securityProtocol() config.SecurityProtocol {
-	switch sasl := len(l.Mechanisms) > 0; {
+	switch sasl := l.usesSASL(); {
 	case sasl && l.TLS:
 		return config.SASLSSL
 	case sasl:
@@ -136,7 +143,13 @@ func (l ClientListener) securityProblems(security Security) (problems []error) {
 	if l.ClientCertificates && !l.TLS {
 		bad("client-certificates requires tls")
 	}
-	if l.ClientCertificates && len(l.Mechanisms) > 0 {
+	if l.OIDCFile != "" && !l.TLS {
+		bad("oidc-file would send credentials unencrypted; add tls")
+	}
+	if l.OIDCKeysFile != "" && l.OIDCFile == "" {
+		bad("oidc-keys-file requires oidc-file")
+	}
+	if l.ClientCertificates && l.usesSASL() {
 		bad("client-certificates cannot be combined with a mechanism; use a listener for each")
 	}
 	for i, mechanism := range l.Mechanisms {

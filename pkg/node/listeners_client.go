@@ -35,6 +35,7 @@ func (n *Node) listenForClients(ctx context.Context, open <-chan struct{}) error
 		}
 	}
 	n.followServiceAccountKeys(ctx)
+	n.followProviders(ctx)
 	return nil
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/highwater-io/highwater/internal/buildinfo"
 	"github.com/highwater-io/highwater/internal/membudget"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/node/internal/authn"
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
 	"github.com/highwater-io/highwater/pkg/node/internal/ctrlclient"
 	"github.com/highwater-io/highwater/pkg/node/internal/facts"
@@ -57,7 +58,8 @@ type Node struct {
 	router      *kafkaapi.Router
 
 	servers    []*wire.Server
-	revalidate chan struct{} // wakes closeRevokedSessions
+	revalidate chan struct{}     // wakes closeRevokedSessions
+	providers  []*authn.Provider // of the client listeners that have one
 	running    sync.WaitGroup
 
 	fatalOnce sync.Once

@@ -164,8 +164,20 @@ type Page struct {
 	// Transactions lists the replicas on this node whose last stable offset an overdue transaction holds back now.
 	Transactions []OverdueTransaction `json:"transactions,omitempty"`
 
+	// OIDC lists the client listeners for which the last attempt to fetch the provider's keys failed.
+	OIDC []OIDCProblem `json:"oidc,omitempty"`
+
 	// Defaults is zero if the node's version does not report it.
 	Defaults Defaults `json:"defaults,omitzero"`
+}
+
+// OIDCProblem is why a broker cannot fetch the keys of a listener's OIDC provider.
+type OIDCProblem struct {
+	// Listener is the name in the broker's registration.
+	Listener string `json:"listener"`
+	// HasKeys means that the broker still accepts tokens, with the keys that it fetched earlier.
+	HasKeys bool   `json:"hasKeys,omitempty"`
+	Message string `json:"message"`
 }
 
 // Defaults are the settings that a node reads only at startup, so they can differ from its configuration file.

@@ -1,4 +1,4 @@
-// Package tokentest issues ServiceAccount tokens for tests, as the Kubernetes API server does.
+// Package tokentest issues tokens for tests, as the Kubernetes API server and OIDC providers do.
 package tokentest
 
 import (
@@ -36,10 +36,14 @@ func Claims(subject, audience string, now time.Time) jwt.Claims {
 	}
 }
 
-// Sign returns a token.
-func (i Issuer) Sign(claims jwt.Claims) string {
+// Sign returns a token. It has the further claims too.
+func (i Issuer) Sign(claims jwt.Claims, further ...map[string]any) string {
 	signer := must(jose.NewSigner(jose.SigningKey{Algorithm: i.Algorithm, Key: jose.JSONWebKey{Key: i.Key, KeyID: i.KeyID}}, nil))
-	return must(jwt.Signed(signer).Claims(claims).Serialize())
+	builder := jwt.Signed(signer).Claims(claims)
+	for _, more := range further {
+		builder = builder.Claims(more)
+	}
+	return must(builder.Serialize())
 }
 
 // KeyFile returns the content of a node's --service-account-keys.

@@ -72,9 +72,13 @@ func readKeyFile(path string) ([]byte, error) {
 		return nil, err
 	}
 	defer file.Close()
-	content, err := io.ReadAll(io.LimitReader(file, maxKeyFileBytes+1))
+	return readLimited(file)
+}
+
+func readLimited(r io.Reader) ([]byte, error) {
+	content, err := io.ReadAll(io.LimitReader(r, maxKeyFileBytes+1))
 	if len(content) > maxKeyFileBytes {
-		return nil, fmt.Errorf("the file is larger than the limit of %d bytes", maxKeyFileBytes)
+		return nil, fmt.Errorf("the content is larger than the limit of %d bytes", maxKeyFileBytes)
 	}
 	return content, err
 }

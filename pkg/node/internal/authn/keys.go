@@ -18,7 +18,7 @@ const (
 	minRSABits = 2048
 )
 
-// keySet holds the issuer of ServiceAccount tokens and its public keys. It is immutable.
+// keySet holds the issuer of tokens and its public keys. It is immutable.
 type keySet struct {
 	issuer string
 	// previous has the issuers whose tokens are still in use. The keys apply to all issuers, as in the API server.
@@ -36,8 +36,9 @@ type signingKey struct {
 	der    string // identifies the key across reloads
 }
 
-// parseKeySet reads a JSON Web Key Set with the additional members "issuer" and "previousIssuers". It skips keys that
-// cannot verify a token (RFC 7517, section 5).
+func (k signingKey) equal(other signingKey) bool { return k.id == other.id && k.der == other.der }
+
+// parseKeySet reads a JSON Web Key Set with the additional members "issuer" and "previousIssuers".
 func parseKeySet(content []byte) (*keySet, error) {
 	var file struct {
 		Issuer   string            `json:"issuer"`
@@ -50,11 +51,16 @@ func parseKeySet(content []byte) (*keySet, error) {
 	if file.Issuer == "" {
 		return nil, errors.New(`the member "issuer" is missing`)
 	}
-	if len(file.Keys) > maxKeys {
-		return nil, fmt.Errorf("%d keys exceed the limit of %d", len(file.Keys), maxKeys)
+	return newKeySet(file.Issuer, file.Previous, file.Keys)
+}
+
+// newKeySet skips keys that cannot verify a token (RFC 7517, section 5).
+func newKeySet(issuer string, previous []previousIssuer, keys []json.RawMessage) (*keySet, error) {
+	if len(keys) > maxKeys {
+		return nil, fmt.Errorf("%d keys exceed the limit of %d", len(keys), maxKeys)
 	}
-	set := &keySet{issuer: file.Issuer, previous: file.Previous}
-	for _, raw := range file.Keys {
+	set := &keySet{issuer: issuer, previous: previous}
+	for _, raw := range keys {
 		var key jose.JSONWebKey
 		if key.UnmarshalJSON(raw) != nil || !verifiesTokens(key) {
 			continue
@@ -82,20 +88,22 @@ func verifiesTokens(key jose.JSONWebKey) bool {
 	return false
 }
 
-// verify checks a token's signature with the key that it names. Keys in the token's own header are never used.
-func (s *keySet) verify(token *jwt.JSONWebToken) (jwt.Claims, signingKey, error) {
-	err := errors.New("the token is signed with an unknown key; it is from another Kubernetes cluster, or the key has not reached this broker yet")
+var errUnknownKey = errors.New("the token is signed with an unknown key")
+
+// verify checks a token's signature with the key that it names, or with each if it names none, and decodes its claims
+// into each of claims. Keys in the token's own header are never used.
+func (s *keySet) verify(token *jwt.JSONWebToken, claims ...any) (signingKey, error) {
+	err := errUnknownKey
 	for _, key := range s.keys {
-		if key.id != token.Headers[0].KeyID {
+		if id := token.Headers[0].KeyID; id != key.id && id != "" {
 			continue
 		}
-		var claims jwt.Claims
-		if token.Claims(key.public, &claims) == nil {
-			return claims, key, nil
+		if token.Claims(key.public, claims...) == nil {
+			return key, nil
 		}
 		err = errors.New("the token's signature or claims are invalid")
 	}
-	return jwt.Claims{}, signingKey{}, err
+	return signingKey{}, err
 }
 
 func (s *keySet) accepts(issuer string) bool {

@@ -10,12 +10,13 @@ import (
 
 // Metrics counts authentications.
 type Metrics struct {
-	results *prometheus.CounterVec
+	results  *prometheus.CounterVec
+	registry prometheus.Registerer
 }
 
 // NewMetrics registers the metrics.
 func NewMetrics(registry prometheus.Registerer) *Metrics {
-	m := &Metrics{results: prometheus.NewCounterVec(prometheus.CounterOpts{
+	m := &Metrics{registry: registry, results: prometheus.NewCounterVec(prometheus.CounterOpts{
 		Namespace: "highwater", Name: "authentications_total",
 		Help: "Authentications and re-authentications, by result (success or failure). The mechanism is a SASL mechanism, or none for " +
 			"certificates and for failures before the client selected one.",
@@ -39,4 +40,25 @@ func (m *Metrics) Observer(listener string, mechanisms []wire.SASLMechanism) fun
 		}
 		m.results.WithLabelValues(listener, cmp.Or(mechanism, none), result).Inc()
 	}
+}
+
+// AddProvider exports the state of a listener's OIDC provider.
+func (m *Metrics) AddProvider(p *Provider) {
+	gauge := func(name, help string, value func(*providerState) int) {
+		m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+			Namespace: "highwater", Name: name, Help: help, ConstLabels: prometheus.Labels{"listener": p.Listener},
+		}, func() float64 { return float64(value(p.state.Load())) }))
+	}
+	gauge("oidc_provider_unavailable", "1 if the last attempt to fetch the keys of the listener's OIDC provider failed.", func(s *providerState) int {
+		if s.problem != nil {
+			return 1
+		}
+		return 0
+	})
+	gauge("oidc_keys", "Keys with which the broker verifies the tokens of the listener's OIDC provider.", func(s *providerState) int {
+		if s.keys == nil {
+			return 0
+		}
+		return len(s.keys.keys)
+	})
 }

@@ -14,11 +14,19 @@ const invalidToken = `{"status":"invalid_token"}`
 
 // oauthBearer verifies the ServiceAccount token in an initial client response.
 func (a *Authenticator) oauthBearer(_ context.Context, message []byte) ([]byte, *wire.Session, error) {
+	return exchangeToken(message, a.verifyToken)
+}
+
+// exchangeToken passes the token in an initial client response to verify.
+func exchangeToken(message []byte, verify func(token string) (*wire.Session, error)) ([]byte, *wire.Session, error) {
 	authorizationID, token, err := parseOAuthBearer(string(message))
 	if err != nil {
 		return nil, nil, &wire.SASLError{Cause: err}
 	}
-	session, err := a.verifyToken(token)
+	session, err := verify(token)
+	if errors.Is(err, errProviderUnavailable) { // The token may be valid, and clients do not retry after a rejection.
+		return nil, nil, err
+	}
 	if err != nil {
 		return []byte(invalidToken), nil, &wire.SASLError{Message: invalidToken, Cause: err}
 	}

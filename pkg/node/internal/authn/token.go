@@ -16,7 +16,7 @@ import (
 // tokenAlgorithms are those with which the API server signs ServiceAccount tokens.
 var tokenAlgorithms = []jose.SignatureAlgorithm{jose.RS256, jose.ES256, jose.ES384, jose.ES512}
 
-// clockSkew is how far the API server's clock may be ahead. It does not extend a token's life.
+// clockSkew is how far an issuer's clock may be ahead. It does not extend a token's life.
 const clockSkew = time.Minute
 
 var serviceAccountSubject = regexp.MustCompile(`^system:serviceaccount:[a-z0-9-]{1,63}:[a-z0-9.-]{1,253}$`)
@@ -34,7 +34,11 @@ func (a *Authenticator) verifyToken(text string) (*wire.Session, error) {
 	if keys == nil {
 		return nil, errNoKeys
 	}
-	claims, signer, err := keys.verify(token)
+	var claims jwt.Claims
+	signer, err := keys.verify(token, &claims)
+	if errors.Is(err, errUnknownKey) {
+		return nil, fmt.Errorf("%w; it is from another Kubernetes cluster, or the key has not reached this broker yet", err)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -24,6 +24,7 @@ type Stream struct {
 	leftovers  func() ([]nodefact.Leftover, ident.Offset) // nil while there is no data directory to look into
 	compaction func() []nodefact.CompactionProblem        // likewise
 	overdue    func() []nodefact.OverdueTransaction       // likewise
+	oidc       func() []nodefact.OIDCProblem              // nil until the client listeners are bound
 	facts      []nodefact.Fact
 	next       int64
 	grown      chan struct{}
@@ -66,11 +67,18 @@ func (s *Stream) SetTransactions(list func() []nodefact.OverdueTransaction) {
 	s.overdue = list
 }
 
+// SetOIDC sets the function that lists, for each page, the listeners whose OIDC provider is unavailable.
+func (s *Stream) SetOIDC(list func() []nodefact.OIDCProblem) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.oidc = list
+}
+
 // page is what is told with the facts.
 func (s *Stream) page(facts []nodefact.Fact) nodefact.Page {
 	s.mu.Lock()
 	p := nodefact.Page{Incarnation: s.incarnation, DirectoryID: s.directory, Facts: facts, Defaults: s.defaults}
-	leftovers, compaction, overdue := s.leftovers, s.compaction, s.overdue
+	leftovers, compaction, overdue, oidc := s.leftovers, s.compaction, s.overdue, s.oidc
 	s.mu.Unlock()
 	if leftovers != nil {
 		p.Leftovers, p.MetadataOffset = leftovers()
@@ -80,6 +88,9 @@ func (s *Stream) page(facts []nodefact.Fact) nodefact.Page {
 	}
 	if overdue != nil {
 		p.Transactions = overdue()
+	}
+	if oidc != nil {
+		p.OIDC = oidc()
 	}
 	return p
 }
