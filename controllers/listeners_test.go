@@ -129,3 +129,40 @@ var _ = Describe("An external listener", func() {
 		Eventually(f.externalServices).WithArguments(ctx).Should(And(HaveLen(4), Not(HaveKey("logs-9097-3"))))
 	})
 })
+
+var _ = Describe("A listener's bootstrapAlias", func() {
+	It("waits for another Service to give up the name, and is deleted with the field", func(ctx SpecContext) {
+		f := newFixture(ctx)
+		key := client.ObjectKey{Namespace: f.namespace, Name: "old-kafka-bootstrap"}
+		service := func() (*corev1.Service, error) {
+			s := &corev1.Service{}
+			return s, api.Get(ctx, key, s)
+		}
+		other := &corev1.Service{
+			ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}, Spec: corev1.ServiceSpec{Ports: []corev1.ServicePort{{Port: 9093}}},
+		}
+		Expect(api.Create(ctx, other)).To(Succeed())
+		f.start(ctx, withFields("listeners: [{name: a, port: 9092, tls: false}, {name: b, port: 9093, tls: false}, {name: c, port: 9094, tls: false}]"))
+		replaced := f.replacedSince(ctx)
+		alias := func(names ...string) {
+			f.edit(ctx, func(spec *hwv1alpha1.ReplicaSetSpec) {
+				for i, name := range names {
+					spec.DeclaredListeners()[i].BootstrapAlias = name
+				}
+			})
+		}
+		alias(key.Name, key.Name)
+		f.eventuallyProgress(ctx, hwv1alpha1.ReasonSpecNotApplied, "delete it to move its clients")
+		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetReady, metav1.ConditionTrue, hwv1alpha1.ReasonAllServing)
+		Expect(service()).To(HaveField("ResourceVersion", other.ResourceVersion))
+
+		Expect(api.Delete(ctx, other)).To(Succeed())
+		Eventually(service).Should(HaveField("Spec.Ports", HaveExactElements(HaveField("TargetPort.StrVal", "external"), HaveField("TargetPort.StrVal", "client-9093"))))
+		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetProgressing, metav1.ConditionFalse, hwv1alpha1.ReasonSettled)
+
+		alias("", "logs-nodes")
+		f.eventuallyProgress(ctx, hwv1alpha1.ReasonSpecNotApplied, "needs the name logs-nodes")
+		Eventually(func() error { return api.Get(ctx, key, &corev1.Service{}) }).Should(Satisfy(apierrors.IsNotFound))
+		Expect(replaced()).To(BeEmpty())
+	})
+})

@@ -44,9 +44,11 @@ type Holder struct {
 	hasPod bool
 	// listenerHosts has a broker's hosts on each TLS listener of the spec, by port. It is nil for other holders.
 	listenerHosts map[int32][]string
-	served        []specs.ServedListener
-	observed      bool
-	loaded        *mtls.Status
+	// issuedHosts has the names for its certificate on each listener with an issuer, by port.
+	issuedHosts map[int32][]string
+	served      []specs.ServedListener
+	observed    bool
+	loaded      *mtls.Status
 }
 
 func (h Holder) role() identity.Role { return h.request.Identity.Role }
@@ -81,7 +83,7 @@ func Holders(rs *hwv1alpha1.ReplicaSet, nodes []Node) []Holder {
 }
 
 func (h *Holder) addListeners(rs *hwv1alpha1.ReplicaSet, node Node) {
-	h.listenerHosts = map[int32][]string{}
+	h.listenerHosts, h.issuedHosts = map[int32][]string{}, map[int32][]string{}
 	h.request.Hosts = append(h.request.Hosts, node.ClientHosts...)
 	for _, l := range specs.Listeners(rs) {
 		if !l.TLS {
@@ -92,7 +94,12 @@ func (h *Holder) addListeners(rs *hwv1alpha1.ReplicaSet, node Node) {
 			hosts = slices.Clone(node.ExternalHosts[l.Port])
 		}
 		h.listenerHosts[l.Port] = slices.DeleteFunc(hosts, func(host string) bool { return host == "" })
-		if l.Certificate == nil {
+		switch {
+		case l.Issuer != nil && specs.Served(l).External: // A CA may be constrained to the organization's domain.
+			h.issuedHosts[l.Port] = slices.Concat(node.ClientHosts, specs.AliasHosts(rs, l))
+		case l.Issuer != nil:
+			h.issuedHosts[l.Port] = specs.NodeHosts(rs, node.Node)
+		case l.Certificate == nil:
 			h.dialed = append(h.dialed, h.listenerHosts[l.Port]...)
 		}
 	}

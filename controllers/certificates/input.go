@@ -41,6 +41,12 @@ func (in Input) SuppliedNames() (names []string) {
 	}
 	for _, l := range specs.Listeners(in.ReplicaSet) {
 		add(l.Certificate, l.ClientCA)
+		if l.Issuer != nil {
+			add(&l.Issuer.Secret, l.Issuer.KeySecret)
+		}
+		if l.OIDC != nil && l.OIDC.CA != nil {
+			add(&l.OIDC.CA.SecretReference)
+		}
 	}
 	for _, h := range in.Holders {
 		add(h.source)

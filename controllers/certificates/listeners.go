@@ -10,32 +10,35 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/mtls"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/pki"
 )
 
-// listenerFileNames are the files of one client listener in a broker's Secret. The last two also keep the ca.crt of
+// listenerFileNames are the files of one client listener in a broker's Secret. The last 3 also keep the CAs of
 // the listener's Secrets for the time in which those are missing or invalid. The node does not read issuers.
-type listenerFileNames struct{ certificate, key, clientCAs, issuers, suppliedClientCAs string }
+type listenerFileNames struct{ certificate, key, clientCAs, issuers, suppliedClientCAs, oidc string }
 
 func fileNamesOf(port int32) listenerFileNames {
 	name := specs.KafkaListenerName(port)
 	return listenerFileNames{
 		certificate: mtls.ListenerCertificateFile(name), key: mtls.ListenerKeyFile(name), clientCAs: mtls.ListenerClientCAFile(name),
-		issuers: strings.ToLower(name) + "-ca.crt", suppliedClientCAs: mtls.ListenerExternalCAFile(name),
+		issuers: strings.ToLower(name) + "-ca.crt", suppliedClientCAs: mtls.ListenerExternalCAFile(name), oidc: nodeapi.OIDCFile(name),
 	}
 }
 
-// listenerFiles are the files for the listeners of the spec. They are the same for all brokers.
+// listenerFiles are the files for the listeners of the spec. data is the same for all brokers.
 type listenerFiles struct {
 	listeners  []hwv1alpha1.Listener
 	clientsCAs pki.Bundle
 	data       map[string][]byte
+	// issued has the certificates from the listeners' issuers, by the name of the broker's Secret.
+	issued map[string]map[string][]byte
 	// required names the files without which a new pod would not serve the listeners as specified.
 	required []string
 }
 
 func (p *planner) listenerFiles(clientsCAs pki.Bundle) listenerFiles {
-	files := listenerFiles{listeners: specs.Listeners(p.ReplicaSet), clientsCAs: clientsCAs, data: map[string][]byte{}}
+	files := listenerFiles{listeners: specs.Listeners(p.ReplicaSet), clientsCAs: clientsCAs, data: map[string][]byte{}, issued: map[string]map[string][]byte{}}
 	for _, l := range files.listeners {
 		names := fileNamesOf(l.Port)
 		if l.Certificate != nil {
@@ -44,6 +47,13 @@ func (p *planner) listenerFiles(clientsCAs pki.Bundle) listenerFiles {
 				data := pair.Data()
 				files.data[names.certificate], files.data[names.key], files.data[names.issuers] = data[mtls.CertificateFile], data[mtls.KeyFile], issuers.PEM()
 			}
+		}
+		if l.Issuer != nil {
+			files.required = append(files.required, names.certificate)
+			p.issueListenerCertificates(l, names, files.issued)
+		}
+		if l.OIDC != nil {
+			files.required, files.data[names.oidc] = append(files.required, names.oidc), p.providerFile(l, names)
 		}
 		if slices.Contains(l.Authentication, hwv1alpha1.AuthenticationCertificate) {
 			var supplied pki.Bundle
@@ -122,7 +132,7 @@ func (f listenerFiles) addTo(data map[string][]byte, h Holder, existing map[stri
 			continue
 		}
 		names := fileNamesOf(served.Port)
-		for _, name := range []string{names.certificate, names.key, names.suppliedClientCAs} {
+		for _, name := range []string{names.certificate, names.key, names.suppliedClientCAs, names.oidc} {
 			if content := existing[name]; len(content) > 0 {
 				data[name] = content
 			}
@@ -133,4 +143,5 @@ func (f listenerFiles) addTo(data map[string][]byte, h Holder, existing map[stri
 		}
 	}
 	maps.Copy(data, f.data)
+	maps.Copy(data, f.issued[h.Secret])
 }

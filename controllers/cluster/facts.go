@@ -45,6 +45,8 @@ type FactBook struct {
 	opened map[ident.NodeID]ident.UUID
 	// defaults are the settings that nodes started with.
 	defaults map[ident.NodeID]nodefact.Defaults
+	// oidc has each broker's problems with OIDC providers.
+	oidc map[ident.NodeID][]nodefact.OIDCProblem
 	// leaderless has the replicas of leaderless partitions, by broker.
 	leaderless map[ident.NodeID]map[ident.TopicPartition]leaderlessReplica
 }
@@ -57,6 +59,7 @@ func NewFactBook() *FactBook {
 		facts: map[ident.TopicPartition][]nodefact.Fact{}, disks: newDisks(), copies: newCopies(), slow: map[ident.NodeID]nodefact.Fact{},
 		metadata: map[ident.NodeID]*NodeMetadata{}, opened: map[ident.NodeID]ident.UUID{}, defaults: map[ident.NodeID]nodefact.Defaults{},
 		leaderless: map[ident.NodeID]map[ident.TopicPartition]leaderlessReplica{}, startups: map[ident.NodeID]*Startup{},
+		oidc: map[ident.NodeID][]nodefact.OIDCProblem{},
 	}
 }
 

@@ -43,6 +43,8 @@ type factReader struct {
 	compaction func([]nodefact.CompactionProblem)
 	// transactions, if set, receives the node's overdue transactions from each response.
 	transactions func([]nodefact.OverdueTransaction)
+	// oidc, if set, receives the node's problems with OIDC providers from each response.
+	oidc func([]nodefact.OIDCProblem)
 	// take is given the new facts of an answer together.
 	take func(incarnation ident.UUID, facts []nodefact.Fact)
 	// settled is told of what the node has still to delete, after the facts of each answer.
@@ -120,6 +122,9 @@ func (r *factReader) read(ctx context.Context) error {
 	}
 	if r.transactions != nil {
 		r.transactions(page.Transactions)
+	}
+	if r.oidc != nil {
+		r.oidc(page.OIDC)
 	}
 	if page.Incarnation != r.incarnation {
 		// Another process counts from one again. What it sent in answer to the old number may begin later.

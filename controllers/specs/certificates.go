@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -51,12 +52,17 @@ func Scope(rs *hwv1alpha1.ReplicaSet) identity.Scope {
 func NodeHosts(rs *hwv1alpha1.ReplicaSet, node Node) []string {
 	hosts := []string{Host(rs, node.ID), Host(rs, node.ID) + ".cluster.local"}
 	if node.Role.HoldsData() {
-		for _, service := range []string{BootstrapServiceName(rs), NodesServiceName(rs)} {
-			qualified := fmt.Sprintf("%s.%s", service, rs.Namespace)
-			hosts = append(hosts, service, qualified, qualified+".svc", qualified+".svc.cluster.local")
+		hosts = slices.Concat(hosts, serviceHosts(rs, BootstrapServiceName(rs)), serviceHosts(rs, NodesServiceName(rs)))
+		for _, l := range Listeners(rs) {
+			hosts = append(hosts, AliasHosts(rs, l)...)
 		}
 	}
 	return hosts
+}
+
+func serviceHosts(rs *hwv1alpha1.ReplicaSet, service string) []string {
+	qualified := service + "." + rs.Namespace
+	return []string{service, qualified, qualified + ".svc", qualified + ".svc.cluster.local"}
 }
 
 // TLS returns spec.tls, or its zero value.

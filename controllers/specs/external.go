@@ -73,7 +73,7 @@ func ExternalService(rs *hwv1alpha1.ReplicaSet, l hwv1alpha1.Listener, id int32)
 	service := &corev1.Service{ObjectMeta: childMeta(rs, ExternalServiceName(rs, l.Port, id)), Spec: corev1.ServiceSpec{
 		Type:                          corev1.ServiceType(l.Type),
 		Selector:                      AllNodesSelector(rs),
-		Ports:                         []corev1.ServicePort{servicePort("kafka", l.Port)},
+		Ports:                         []corev1.ServicePort{listenerServicePort("kafka", l.Port)},
 		ExternalTrafficPolicy:         shared.ExternalTrafficPolicy,
 		AllocateLoadBalancerNodePorts: shared.AllocateLoadBalancerNodePorts,
 		LoadBalancerIP:                own.LoadBalancerIP,

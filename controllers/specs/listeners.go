@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 )
 
 // AnnotationListeners records, on a broker's pod, the listeners that it serves. A pod without it has the default one.
@@ -36,6 +37,15 @@ func Listeners(rs *hwv1alpha1.ReplicaSet) []hwv1alpha1.Listener {
 		listeners[i].Type = cmp.Or(listeners[i].Type, hwv1alpha1.ListenerInternal)
 	}
 	return listeners
+}
+
+// PodPort is the port on which the pods serve a client listener. It differs for those that the nodes use themselves,
+// so that a listener can have them on its Services in any cluster.
+func PodPort(port int32) int32 {
+	if port >= PortController && port <= PortHTTP {
+		return port + 200 // The schema keeps these free.
+	}
+	return port
 }
 
 // KafkaListenerName is the name of a client listener in the brokers' registrations and metrics.
@@ -138,19 +148,22 @@ func listenerFlags(rs *hwv1alpha1.ReplicaSet, node Node) []string {
 	}
 	var args []string
 	for _, l := range served {
-		pairs := []string{"name=" + KafkaListenerName(l.Port), fmt.Sprintf("address=0.0.0.0:%d", l.Port)}
+		pairs := []string{"name=" + KafkaListenerName(l.Port), fmt.Sprintf("address=0.0.0.0:%d", PodPort(l.Port))}
 		if l.External {
 			pairs = append(pairs, "advertised-file="+podInfoDir+"/"+advertisedFile(l.Port))
 		} else {
-			pairs = append(pairs, fmt.Sprintf("advertised=%s:%d", Host(rs, node.ID), l.Port))
+			pairs = append(pairs, fmt.Sprintf("advertised=%s:%d", Host(rs, node.ID), PodPort(l.Port)))
 		}
 		if l.TLS {
 			pairs = append(pairs, "tls=true")
 		}
 		for _, method := range l.Authentication {
-			if method == hwv1alpha1.AuthenticationCertificate {
+			switch name := KafkaListenerName(l.Port); method {
+			case hwv1alpha1.AuthenticationCertificate:
 				pairs = append(pairs, "client-certificates=true")
-			} else {
+			case hwv1alpha1.AuthenticationOIDC:
+				pairs = append(pairs, "oidc-file="+tlsDir+"/"+nodeapi.OIDCFile(name), "oidc-keys-file="+volumeDir+"/"+nodeapi.OIDCKeysFile(name))
+			default:
 				pairs = append(pairs, "mechanism="+saslMechanisms[method])
 			}
 		}
@@ -171,7 +184,7 @@ func listenerPorts(rs *hwv1alpha1.ReplicaSet, further ...int32) []int32 {
 
 func listenerContainerPorts(rs *hwv1alpha1.ReplicaSet) (ports []corev1.ContainerPort) {
 	for _, port := range listenerPorts(rs) {
-		ports = append(ports, corev1.ContainerPort{Name: ListenerPortName(port), ContainerPort: port, Protocol: corev1.ProtocolTCP})
+		ports = append(ports, corev1.ContainerPort{Name: ListenerPortName(port), ContainerPort: PodPort(port), Protocol: corev1.ProtocolTCP})
 	}
 	return ports
 }

@@ -18,12 +18,15 @@ func TestListenerFlags(t *testing.T) {
 	rs := with(t, set(nil), `listeners: [
 		{name: outside, port: 9097, type: NodePort, tls: true, authentication: [Certificate]},
 		{name: tls, port: 9096, tls: true, authentication: [ServiceAccount, ScramSHA512, ScramSHA256, Plain]},
+		{name: sso, port: 9093, tls: true, authentication: [OIDC]},
 		{name: plain, port: 9092, tls: false}]`)
 	got := slices.DeleteFunc(pod(t, rs, 1, true).Spec.Containers[0].Command, func(arg string) bool {
 		return !strings.HasPrefix(arg, "--client-listener=") && !strings.Contains(arg, "-external=")
 	})
 	want := []string{
 		"--client-listener=name=EXTERNAL,address=0.0.0.0:9092,advertised=logs-1.logs-nodes.team.svc:9092",
+		"--client-listener=name=CLIENT_9093,address=0.0.0.0:9293,advertised=logs-1.logs-nodes.team.svc:9293,tls=true," +
+			"oidc-file=/etc/highwater-tls/client_9093-oidc.json,oidc-keys-file=/var/lib/highwater/client_9093-oidc-keys.json",
 		"--client-listener=name=CLIENT_9096,address=0.0.0.0:9096,advertised=logs-1.logs-nodes.team.svc:9096,tls=true," +
 			"mechanism=PLAIN,mechanism=SCRAM-SHA-256,mechanism=SCRAM-SHA-512,mechanism=OAUTHBEARER",
 		"--client-listener=name=CLIENT_9097,address=0.0.0.0:9097,advertised-file=/etc/podinfo/advertised-9097,tls=true,client-certificates=true",
@@ -33,6 +36,36 @@ func TestListenerFlags(t *testing.T) {
 	}
 	if diff := cmp.Diff(pod(t, set(nil), 1000, true), pod(t, rs, 1000, true)); diff != "" {
 		t.Errorf("listeners change a voter's pod:\n%s", diff)
+	}
+}
+
+func TestAListenerOnANodesPortNeverLeadsToThatPort(t *testing.T) {
+	for _, listeners := range []string{
+		"{name: a, port: 9093, tls: false, bootstrapAlias: old}",
+		"{name: a, port: 9094, tls: false, type: NodePort}, {name: b, port: 9095, tls: false, bootstrapAlias: old}",
+	} {
+		rs := with(t, set(nil), "networkPolicy: {}, listeners: ["+listeners+"]")
+		targets := map[string]int32{}
+		for _, port := range pod(t, rs, 0, true).Spec.Containers[0].Ports {
+			targets[port.Name], targets[fmt.Sprint(port.ContainerPort)] = port.ContainerPort, port.ContainerPort
+		}
+		services := append(specs.AliasServices(rs), specs.BootstrapService(rs), specs.ExternalService(rs, specs.Listeners(rs)[0], 0))
+		for _, service := range services {
+			for _, port := range service.Spec.Ports {
+				if got := targets[port.TargetPort.String()]; got != port.Port+200 {
+					t.Errorf("%s: port %d of Service %s leads to %d", listeners, port.Port, service.Name, got)
+				}
+			}
+		}
+		policy, err := specs.NetworkPolicy(rs, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, rule := range policy.Spec.Ingress {
+			if port := rule.Ports[0].Port.IntVal; len(rule.From) == 0 && port <= specs.PortHTTP {
+				t.Errorf("%s: the NetworkPolicy opens port %d to everyone", listeners, port)
+			}
+		}
 	}
 }
 

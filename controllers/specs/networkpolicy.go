@@ -65,7 +65,7 @@ func NetworkPolicy(rs *hwv1alpha1.ReplicaSet, operator *OperatorPods) (*networki
 		admit(nil, peers, PortHTTP)
 	}
 	for _, l := range Listeners(rs) {
-		admit(nil, l.NetworkPolicyPeers, l.Port)
+		admit(nil, l.NetworkPolicyPeers, PodPort(l.Port))
 	}
 	if failure != nil {
 		return nil, fmt.Errorf("build NetworkPolicy %s: %w", policy.Name, failure)
@@ -73,12 +73,12 @@ func NetworkPolicy(rs *hwv1alpha1.ReplicaSet, operator *OperatorPods) (*networki
 	return policy, nil
 }
 
-// KeepListenerRules replaces the rules of wanted for the given ports with those of the existing policy. A port for which
-// that has no rule keeps the wanted one, or stays closed.
+// KeepListenerRules replaces the rules of wanted for the given listener ports with those of the existing policy. A port for
+// which that has no rule keeps the wanted one, or stays closed.
 func KeepListenerRules(wanted, existing *networkingv1.NetworkPolicy, ports []int32) {
 	for _, port := range ports {
 		isRule := func(rule networkingv1.NetworkPolicyIngressRule) bool {
-			return len(rule.Ports) == 1 && rule.Ports[0].Port != nil && *rule.Ports[0].Port == intstr.FromInt32(port)
+			return len(rule.Ports) == 1 && rule.Ports[0].Port != nil && *rule.Ports[0].Port == intstr.FromInt32(PodPort(port))
 		}
 		if i := slices.IndexFunc(existing.Spec.Ingress, isRule); i >= 0 {
 			wanted.Spec.Ingress = append(slices.DeleteFunc(wanted.Spec.Ingress, isRule), existing.Spec.Ingress[i])

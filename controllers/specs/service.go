@@ -28,7 +28,7 @@ func SharedServices(rs *hwv1alpha1.ReplicaSet, served []int32) []*corev1.Service
 func nodesService(rs *hwv1alpha1.ReplicaSet, clientPorts []int32) *corev1.Service {
 	ports := []corev1.ServicePort{servicePort("controller", PortController), servicePort("internal", PortInternal)}
 	for _, port := range clientPorts {
-		ports = append(ports, servicePort(ListenerPortName(port), port))
+		ports = append(ports, servicePort(ListenerPortName(port), PodPort(port)))
 	}
 	// The port also carries TLS, but Istio takes the protocol from its name unless appProtocol is set.
 	http := servicePort("http", PortHTTP)
@@ -50,7 +50,7 @@ func bootstrapService(rs *hwv1alpha1.ReplicaSet, clientPorts []int32) *corev1.Se
 	selector[LabelServes] = "clients"
 	service := &corev1.Service{ObjectMeta: childMeta(rs, BootstrapServiceName(rs)), Spec: corev1.ServiceSpec{Selector: selector}}
 	for _, number := range clientPorts {
-		port := servicePort(ListenerPortName(number), number)
+		port := listenerServicePort(ListenerPortName(number), number)
 		if number == PortExternal {
 			port.Name = "kafka"
 		}
@@ -68,6 +68,12 @@ const LabelServes = labelPrefix + "serves"
 
 func servicePort(name string, port int32) corev1.ServicePort {
 	return corev1.ServicePort{Name: name, Port: port, TargetPort: intstr.FromInt32(port), Protocol: corev1.ProtocolTCP}
+}
+
+func listenerServicePort(name string, port int32) corev1.ServicePort {
+	p := servicePort(name, port)
+	p.TargetPort = intstr.FromInt32(PodPort(port))
+	return p
 }
 
 func childMeta(rs *hwv1alpha1.ReplicaSet, name string) metav1.ObjectMeta {

@@ -126,7 +126,7 @@ func (k *connector) route(ctx context.Context, address string) (target, certifie
 		if err != nil || advertised != address && pods[i].Name != name {
 			continue
 		}
-		target = c.Address(int32(id), l.port)
+		target = c.Address(int32(id), specs.PodPort(l.port))
 		if l.ownCertificate {
 			return target, advertised, nil
 		}

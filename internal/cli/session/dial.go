@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -28,8 +27,10 @@ var peerPorts = map[int32]string{specs.PortController: "controller", specs.PortI
 
 // portName returns the name of a port in the pod spec, or "" if the port must not be dialed.
 func portName(rs *hwv1alpha1.ReplicaSet, port int32) string {
-	if slices.ContainsFunc(listenersOf(rs), func(l listener) bool { return l.port == port }) {
-		return specs.ListenerPortName(port)
+	for _, l := range listenersOf(rs) {
+		if specs.PodPort(l.port) == port {
+			return specs.ListenerPortName(l.port)
+		}
 	}
 	return peerPorts[port]
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/specs"
 )
 
 // fewRetries leaves time to report on the others if a coordinator or a leader is unavailable.
@@ -91,7 +92,7 @@ func (e rejectedError) Unwrap() error { return e.error }
 // the certificates of that broker may be behind.
 func (k *connector) findSeed(ctx context.Context) (string, error) {
 	var rejected, unreachable error
-	for address, err := range tryStaggered(ctx, k.cluster.addresses(hwv1alpha1.NodeRole.HoldsData, k.listener.port), k.login) {
+	for address, err := range tryStaggered(ctx, k.cluster.addresses(hwv1alpha1.NodeRole.HoldsData, specs.PodPort(k.listener.port)), k.login) {
 		switch {
 		case err == nil:
 			return address, nil

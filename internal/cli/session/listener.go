@@ -18,7 +18,7 @@ type listener struct {
 	state hwv1alpha1.ListenerState
 	// external listeners advertise the addresses of Services or Kubernetes nodes.
 	external bool
-	// ownCertificate is set if the brokers present the certificate of spec.listeners[].certificate.
+	// ownCertificate is set if the brokers present a certificate from spec.listeners[].certificate or issuer.
 	ownCertificate bool
 }
 
@@ -38,7 +38,7 @@ func listenersOf(rs *hwv1alpha1.ReplicaSet) []listener {
 			ListenerSecurity: *cmp.Or(s.Security, &hwv1alpha1.ListenerSecurity{}),
 			name:             s.Name, port: port, state: cmp.Or(s.State, hwv1alpha1.ListenerReady),
 			external:       s.Type != "" && s.Type != hwv1alpha1.ListenerInternal,
-			ownCertificate: slices.ContainsFunc(specified, func(l hwv1alpha1.Listener) bool { return l.Port == port && l.Certificate != nil }),
+			ownCertificate: slices.ContainsFunc(specified, func(l hwv1alpha1.Listener) bool { return l.Port == port && (l.Certificate != nil || l.Issuer != nil) }),
 		})
 	}
 	return all

@@ -24,10 +24,10 @@ import (
 func testListener(set *hwv1alpha1.ReplicaSet) (hwv1alpha1.ListenerStatus, error) {
 	enforced := set.Spec.Authorization != nil && set.Spec.Authorization.Mode != hwv1alpha1.AuthorizationAudit
 	usable := slices.DeleteFunc(slices.Clone(set.Status.Listeners), func(l hwv1alpha1.ListenerStatus) bool {
-		return cmp.Or(l.State, hwv1alpha1.ListenerReady) != hwv1alpha1.ListenerReady || enforced && userType(l) == ""
+		return cmp.Or(l.State, hwv1alpha1.ListenerReady) != hwv1alpha1.ListenerReady || (enforced || authenticates(l)) && userType(l) == ""
 	})
 	if len(usable) == 0 {
-		return hwv1alpha1.ListenerStatus{}, errors.New("none is Ready, or ACLs are enforced and none has authentication; see status.listeners")
+		return hwv1alpha1.ListenerStatus{}, errors.New("none is Ready and accepts a User, or anonymous clients while ACLs are not enforced; see status.listeners")
 	}
 	rank := func(l hwv1alpha1.ListenerStatus) (rank int) {
 		if cmp.Or(l.Type, hwv1alpha1.ListenerInternal) != hwv1alpha1.ListenerInternal {
@@ -41,12 +41,20 @@ func testListener(set *hwv1alpha1.ReplicaSet) (hwv1alpha1.ListenerStatus, error)
 	return slices.MinFunc(usable, func(a, b hwv1alpha1.ListenerStatus) int { return rank(a) - rank(b) }), nil
 }
 
-// userType returns a type of User that a listener accepts, or "" if it has no authentication.
+func authenticates(l hwv1alpha1.ListenerStatus) bool {
+	return l.Security != nil && len(l.Security.Authentication) > 0
+}
+
+// userType returns a type of User that a listener accepts, or "" if it has no authentication for which the operator
+// provides credentials.
 func userType(l hwv1alpha1.ListenerStatus) hwv1alpha1.UserAuthenticationType {
-	if l.Security == nil || len(l.Security.Authentication) == 0 {
+	if !authenticates(l) {
 		return ""
 	}
-	switch methods := l.Security.Authentication; {
+	methods := slices.DeleteFunc(slices.Clone(l.Security.Authentication), func(m hwv1alpha1.AuthenticationMethod) bool { return m == hwv1alpha1.AuthenticationOIDC })
+	switch {
+	case len(methods) == 0:
+		return ""
 	case methods[0] == hwv1alpha1.AuthenticationCertificate:
 		return hwv1alpha1.UserCertificate
 	case len(methods) == 1 && methods[0] == hwv1alpha1.AuthenticationServiceAccount:

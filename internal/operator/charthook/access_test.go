@@ -25,7 +25,9 @@ func TestTheRoundTripUsesAListenerThatThePodCanUse(t *testing.T) {
 	set.Spec.Authorization = &hwv1alpha1.AuthorizationSpec{}
 	g.Expect(testListener(set)).To(Equal(outside))
 	set.Status.Listeners = []hwv1alpha1.ListenerStatus{plain}
-	g.Expect(testListener(set)).Error().To(MatchError(ContainSubstring("none has authentication")))
+	g.Expect(testListener(set)).Error().To(MatchError(ContainSubstring("none is Ready and accepts a User")))
+	set.Spec.Authorization, set.Status.Listeners = nil, []hwv1alpha1.ListenerStatus{secured("sso", "OIDC"), plain}
+	g.Expect(testListener(set)).To(Equal(plain), "the test has no token from a provider")
 }
 
 func TestTheAPIServerAcceptsTheUserForEachKindOfListener(t *testing.T) {

@@ -2,6 +2,7 @@ package listeners
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -48,7 +49,7 @@ const (
 	maxBootstrapNodes = 3
 )
 
-// Reconcile maintains the NetworkPolicy and the Services of external listeners, and returns their addresses.
+// Reconcile maintains the NetworkPolicy and the Services of external listeners and aliases, and returns the external addresses.
 func Reconcile(ctx context.Context, api *kube.API, cache *NodeCache, snap observed.Snapshot, operator *specs.OperatorPods) (Addresses, error) {
 	if err := reconcileNetworkPolicy(ctx, api, snap, operator); err != nil {
 		return nil, err
@@ -67,7 +68,11 @@ func Reconcile(ctx context.Context, api *kube.API, cache *NodeCache, snap observ
 			}
 		}
 	}
-	return assigned, deleteUnusedServices(ctx, api, snap, assigned)
+	var existing corev1.ServiceList
+	if err := api.Client.List(ctx, &existing, client.InNamespace(snap.RS.Namespace), client.MatchingLabels{specs.LabelReplicaSet: snap.RS.Name}); err != nil {
+		return nil, fmt.Errorf("list Services of ReplicaSet %s: %w", client.ObjectKeyFromObject(snap.RS), err)
+	}
+	return assigned, errors.Join(deleteUnusedServices(ctx, api, snap, assigned, existing.Items), reconcileAliases(ctx, api, snap, existing.Items))
 }
 
 // outdatedListeners returns the listeners that a pod serves although the spec has changed or removed them.
@@ -175,13 +180,9 @@ func noteImmutableClass(notes *findings.Log, l hwv1alpha1.Listener, existing *co
 }
 
 // deleteUnusedServices deletes the Services of removed brokers and listeners once no pod needs them.
-func deleteUnusedServices(ctx context.Context, api *kube.API, snap observed.Snapshot, assigned Addresses) error {
-	var list corev1.ServiceList
-	if err := api.Client.List(ctx, &list, client.InNamespace(snap.RS.Namespace), client.MatchingLabels{specs.LabelReplicaSet: snap.RS.Name}); err != nil {
-		return fmt.Errorf("list Services of ReplicaSet %s: %w", client.ObjectKeyFromObject(snap.RS), err)
-	}
-	for i := range list.Items {
-		service := &list.Items[i]
+func deleteUnusedServices(ctx context.Context, api *kube.API, snap observed.Snapshot, assigned Addresses, existing []corev1.Service) error {
+	for i := range existing {
+		service := &existing[i]
 		port, id, ours := specs.ExternalServiceOf(snap.RS, service)
 		if _, wanted := assigned[endpoint{port, id}]; !ours || wanted || awaitsRestart(snap, endpoint{port, id}) {
 			continue

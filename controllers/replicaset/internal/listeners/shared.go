@@ -12,19 +12,22 @@ import (
 
 // EnsureSharedServices creates the headless and the bootstrap Service, and reverts edits to them.
 func EnsureSharedServices(ctx context.Context, api *kube.API, snap observed.Snapshot) error {
-	rs := snap.RS
-	for _, wanted := range specs.SharedServices(rs, servedPorts(snap)) {
-		_, err := kube.Ensure(ctx, api, wanted, &corev1.Service{}, func(existing *corev1.Service) bool {
-			selector := kube.Change(&existing.Spec.Selector, wanted.Spec.Selector)
-			publish := kube.Change(&existing.Spec.PublishNotReadyAddresses, wanted.Spec.PublishNotReadyAddresses)
-			ports := changePorts(existing, wanted)
-			return selector || publish || ports
-		})
-		if err != nil {
+	for _, wanted := range specs.SharedServices(snap.RS, servedPorts(snap)) {
+		if err := ensureClusterIP(ctx, api, wanted); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func ensureClusterIP(ctx context.Context, api *kube.API, wanted *corev1.Service) error {
+	_, err := kube.Ensure(ctx, api, wanted, &corev1.Service{}, func(existing *corev1.Service) bool {
+		selector := kube.Change(&existing.Spec.Selector, wanted.Spec.Selector)
+		publish := kube.Change(&existing.Spec.PublishNotReadyAddresses, wanted.Spec.PublishNotReadyAddresses)
+		ports := changePorts(existing, wanted)
+		return selector || publish || ports
+	})
+	return err
 }
 
 // changePorts compares only the fields that the operator sets. The API server assigns others, such as node ports.

@@ -19,7 +19,9 @@ const maxListenerStatuses = 16
 func Statuses(snap observed.Snapshot, assigned Addresses) []hwv1alpha1.ListenerStatus {
 	var all []hwv1alpha1.ListenerStatus
 	for _, l := range specs.Listeners(snap.RS) {
-		all = append(all, listenerStatus(snap, assigned, l))
+		s := listenerStatus(snap, assigned, l)
+		s.OIDCProblem, _ = oidcProblem(snap, l)
+		all = append(all, s)
 	}
 	for _, port := range servedPorts(snap) {
 		if slices.ContainsFunc(all, func(s hwv1alpha1.ListenerStatus) bool { return s.Port == port }) {
@@ -128,9 +130,12 @@ func pendingServices(snap observed.Snapshot, assigned Addresses, port int32) (na
 	return names
 }
 
-// Progress reports the addresses that are not assigned yet.
+// Progress reports the addresses that are not assigned yet, and the OIDC providers whose keys a broker lacks.
 func Progress(snap observed.Snapshot, assigned Addresses) (all []findings.Progress) {
 	for _, l := range specs.Listeners(snap.RS) {
+		if message, withoutKeys := oidcProblem(snap, l); withoutKeys {
+			all = append(all, findings.Progress{Reason: hwv1alpha1.ReasonSpecNotApplied, Message: message})
+		}
 		if names := pendingServices(snap, assigned, l.Port); len(names) > 0 {
 			all = append(all, findings.Progress{Reason: hwv1alpha1.ReasonAddressPending, Message: fmt.Sprintf(
 				"listener %s waits for the addresses of Services %s; if this lasts, check their events and that the cluster has a load balancer controller",

@@ -27,6 +27,8 @@ type Cluster struct {
 	Running map[ident.NodeID]nodefact.Defaults
 	// Offline has the nodes whose data directory is offline.
 	Offline map[int32]nodefact.Fact
+	// OIDC has each broker's problems with OIDC providers.
+	OIDC map[int32][]nodefact.OIDCProblem
 	// Metadata is how each node follows the metadata log. Call AckNodeEvents once that is in the status.
 	Metadata map[int32]cluster.NodeMetadata
 
@@ -58,12 +60,12 @@ func (c Cluster) WithNodeEvents(nodes []specs.Node) Cluster {
 	if c.Book == nil {
 		return c
 	}
-	c.Offline, c.Metadata = map[int32]nodefact.Fact{}, map[int32]cluster.NodeMetadata{}
+	c.Offline, c.OIDC, c.Metadata = map[int32]nodefact.Fact{}, map[int32][]nodefact.OIDCProblem{}, map[int32]cluster.NodeMetadata{}
 	for _, node := range nodes {
 		if fact, offline := c.Book.LogDirOffline(c.State.Image, ident.NodeID(node.ID)); offline {
 			c.Offline[node.ID] = fact
 		}
-		c.Metadata[node.ID] = c.Book.Metadata(ident.NodeID(node.ID))
+		c.OIDC[node.ID], c.Metadata[node.ID] = c.Book.OIDC(ident.NodeID(node.ID)), c.Book.Metadata(ident.NodeID(node.ID))
 	}
 	c.Running = c.Book.Defaults()
 	return c

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/listeners"
 	"github.com/highwater-io/highwater/controllers/report"
 )
 
@@ -42,5 +43,5 @@ func Warnings(in Input) []report.Event {
 	if in.Voters.Reason == hwv1alpha1.ReasonVoterChangeBlocked {
 		notApplied(in.Voters.Reason, "", in.Voters.Message)
 	}
-	return all
+	return append(all, listeners.Warnings(in.Snapshot)...)
 }

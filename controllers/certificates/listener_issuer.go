@@ -1,0 +1,78 @@
+package certificates
+
+import (
+	"fmt"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/mtls"
+	"github.com/highwater-io/highwater/internal/pki"
+)
+
+// splitKeyFile holds the key in a listener's issuer.keySecret.
+const splitKeyFile = "ca.key"
+
+// issueListenerCertificates adds each broker's files for a listener with an issuer to issued. While the CA is unusable,
+// the brokers keep the certificates that they have.
+func (p *planner) issueListenerCertificates(l hwv1alpha1.Listener, names listenerFileNames, issued map[string]map[string][]byte) {
+	ca := p.listenerIssuer(l)
+	for _, h := range p.Holders {
+		if h.listenerHosts == nil {
+			continue
+		}
+		stored := p.files(h)
+		pair, _ := pki.ParseKeyPair(map[string][]byte{mtls.CertificateFile: stored[names.certificate], mtls.KeyFile: stored[names.key]})
+		issuers, _ := pki.ParseBundle(stored[names.issuers])
+		if pair != nil {
+			p.Report.list("listener/"+l.Name, pair.Certificate())
+			p.Report.listIssuer("listener/"+l.Name+"/issuer", pair.Chain, issuers)
+			p.Report.clientTrust = pki.Union(p.Report.clientTrust, issuers)
+		}
+		request := h.request
+		request.Hosts = h.issuedHosts[l.Port]
+		if ca != nil && !p.Now.Before(ca.RenewAt(p.Now, pair, request)) {
+			if renewed, err := ca.Issue(p.Now, request); err != nil {
+				p.Report.problem("cannot issue the certificate of listener %s in Secret %s: %v", l.Name, h.Secret, err)
+			} else {
+				pair, issuers = renewed, pki.Union(ca.Chain[:1], ca.Roots())
+			}
+		}
+		if pair == nil {
+			continue
+		}
+		if issued[h.Secret] == nil {
+			issued[h.Secret] = map[string][]byte{}
+		}
+		files, data := issued[h.Secret], pair.Data()
+		files[names.certificate], files[names.key], files[names.issuers] = data[mtls.CertificateFile], data[mtls.KeyFile], issuers.PEM()
+	}
+}
+
+// listenerIssuer returns nil if the CA is missing or invalid.
+func (p *planner) listenerIssuer(l hwv1alpha1.Listener) (ca *pki.Authority) {
+	var splitKey []byte
+	if l.Issuer.KeySecret != nil && !p.validate(fmt.Sprintf("issuer.keySecret of listener %s", l.Name), l.Issuer.KeySecret, func(data map[string][]byte) error {
+		if splitKey = data[splitKeyFile]; len(splitKey) == 0 {
+			return fmt.Errorf("%s is missing", splitKeyFile)
+		}
+		return nil
+	}) {
+		return nil
+	}
+	probe := p.Holders[len(p.Holders)-1].request
+	probe.Hosts = nil
+	p.validate(fmt.Sprintf("issuer of listener %s", l.Name), &l.Issuer.Secret, func(data map[string][]byte) error {
+		if splitKey != nil {
+			data = map[string][]byte{mtls.CertificateFile: data[mtls.CAFile], mtls.KeyFile: splitKey}
+		}
+		pair, err := pki.ParseSuppliedCA(p.Now, data, probe)
+		switch {
+		case err == nil:
+			ca = &pki.Authority{KeyPair: pair}
+		case splitKey != nil:
+			return fmt.Errorf("its %s and the %s of Secret %s are not a CA's %s and %s: %w",
+				mtls.CAFile, splitKeyFile, l.Issuer.KeySecret.Name, mtls.CertificateFile, mtls.KeyFile, err)
+		}
+		return err
+	})
+	return ca
+}
