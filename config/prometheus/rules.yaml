@@ -391,6 +391,14 @@ groups:
           summary: "{{ $labels.pod }} has not loaded its renewed certificate"
           description: The kubelet has not updated the volume, or the node rejects the files. See GET /certificates on the pod's port 9095.
           runbook_url: docs/runbooks.md#highwatercertificatenotloaded
+      - alert: HighwaterOIDCProviderUnavailable
+        expr: max by (namespace, replicaset, listener) (highwater_oidc_provider_unavailable) == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Brokers cannot fetch the keys of the OIDC provider of listener {{ $labels.listener }}"
+          description: They accept tokens only from the keys that they have, including withdrawn ones. See oidcProblem in status.listeners.
+          runbook_url: docs/runbooks.md#highwateroidcproviderunavailable
   - name: highwater-operator
     rules:
       - alert: HighwaterOperatorDown

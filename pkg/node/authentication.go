@@ -78,8 +78,11 @@ func (n *Node) requireAuthentication(cfg *wire.ServerConfig, l ClientListener) (
 // followProviders keeps the keys of the OIDC providers current until ctx ends. Call it once all listeners are bound.
 func (n *Node) followProviders(ctx context.Context) {
 	for _, provider := range n.providers {
-		n.metrics.authentications.AddProvider(provider)
-		n.running.Go(func() { loop.Every(ctx, authn.ProviderPollInterval, func() { provider.Poll(ctx) }) })
+		poll := func() {
+			provider.Poll(ctx)
+			n.metrics.authentications.ObserveProvider(provider)
+		}
+		n.running.Go(func() { loop.Every(ctx, authn.ProviderPollInterval, poll) })
 	}
 	n.facts.SetOIDC(func() (problems []nodefact.OIDCProblem) {
 		for _, provider := range n.providers {

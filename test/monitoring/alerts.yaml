@@ -228,6 +228,16 @@ tests:
       - expr: count by (alertname, pod) (ALERTS{alertname=~"HighwaterCertificate.*", alertstate="firing"})
         eval_time: 12m
         exp_samples: [{labels: '{alertname="HighwaterCertificateNotLoaded", pod="a-1"}', value: 1}]
+  - name: an OIDC provider alerts once for all brokers, unless its outage is short
+    interval: 1m
+    input_series:
+      - {series: 'highwater_oidc_provider_unavailable{namespace="n", replicaset="a", pod="a-0", listener="CLIENT_9093"}', values: 1+0x20}
+      - {series: 'highwater_oidc_provider_unavailable{namespace="n", replicaset="a", pod="a-1", listener="CLIENT_9093"}', values: 1+0x20}
+      - {series: 'highwater_oidc_provider_unavailable{namespace="n", replicaset="a", pod="a-0", listener="CLIENT_9094"}', values: 1+0x10 0+0x9}
+    promql_expr_test:
+      - expr: count by (alertname, listener) (ALERTS{alertname=~"HighwaterOIDC.*", alertstate="firing"})
+        eval_time: 17m
+        exp_samples: [{labels: '{alertname="HighwaterOIDCProviderUnavailable", listener="CLIENT_9093"}', value: 1}]
   - name: overdue compaction alerts after an hour without a break, until the broker has caught up
     interval: 1m
     input_series:

@@ -8,20 +8,26 @@ import (
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
-// Metrics counts authentications.
+// Metrics counts authentications, and describes the OIDC providers.
 type Metrics struct {
-	results  *prometheus.CounterVec
-	registry prometheus.Registerer
+	results                           *prometheus.CounterVec
+	providerKeys, providerUnavailable *prometheus.GaugeVec
 }
 
 // NewMetrics registers the metrics.
 func NewMetrics(registry prometheus.Registerer) *Metrics {
-	m := &Metrics{registry: registry, results: prometheus.NewCounterVec(prometheus.CounterOpts{
+	m := &Metrics{results: prometheus.NewCounterVec(prometheus.CounterOpts{
 		Namespace: "highwater", Name: "authentications_total",
 		Help: "Authentications and re-authentications, by result (success or failure). The mechanism is a SASL mechanism, or none for " +
 			"certificates and for failures before the client selected one.",
 	}, []string{"listener", "mechanism", "result"})}
-	registry.MustRegister(m.results)
+	m.providerKeys = prometheus.NewGaugeVec(prometheus.GaugeOpts{
+		Namespace: "highwater", Name: "oidc_keys", Help: "Keys with which the broker verifies the tokens of the listener's OIDC provider.",
+	}, []string{"listener"})
+	m.providerUnavailable = prometheus.NewGaugeVec(prometheus.GaugeOpts{
+		Namespace: "highwater", Name: "oidc_provider_unavailable", Help: "1 if the last attempt to fetch the keys of the listener's OIDC provider failed.",
+	}, []string{"listener"})
+	registry.MustRegister(m.results, m.providerKeys, m.providerUnavailable)
 	return m
 }
 
@@ -42,23 +48,16 @@ func (m *Metrics) Observer(listener string, mechanisms []wire.SASLMechanism) fun
 	}
 }
 
-// AddProvider exports the state of a listener's OIDC provider.
-func (m *Metrics) AddProvider(p *Provider) {
-	gauge := func(name, help string, value func(*providerState) int) {
-		m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Namespace: "highwater", Name: name, Help: help, ConstLabels: prometheus.Labels{"listener": p.Listener},
-		}, func() float64 { return float64(value(p.state.Load())) }))
+// ObserveProvider exports the current state of a listener's OIDC provider.
+func (m *Metrics) ObserveProvider(p *Provider) {
+	var keys, unavailable float64
+	s := p.state.Load()
+	if s.keys != nil {
+		keys = float64(len(s.keys.keys))
 	}
-	gauge("oidc_provider_unavailable", "1 if the last attempt to fetch the keys of the listener's OIDC provider failed.", func(s *providerState) int {
-		if s.problem != nil {
-			return 1
-		}
-		return 0
-	})
-	gauge("oidc_keys", "Keys with which the broker verifies the tokens of the listener's OIDC provider.", func(s *providerState) int {
-		if s.keys == nil {
-			return 0
-		}
-		return len(s.keys.keys)
-	})
+	if s.problem != nil {
+		unavailable = 1
+	}
+	m.providerKeys.WithLabelValues(p.Listener).Set(keys)
+	m.providerUnavailable.WithLabelValues(p.Listener).Set(unavailable)
 }
