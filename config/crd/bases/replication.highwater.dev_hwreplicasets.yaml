@@ -5443,8 +5443,9 @@ spec:
           message: 'storage.size cannot be decreased below the smallest volume, because
             Kubernetes cannot shrink one: use at least status.volumes.brokerSize,
             or set storage.updatePolicy to Replace'
-          rule: self.spec.storage.?updatePolicy.orValue(”) == 'Replace' || oldSelf.spec.storage.?updatePolicy.orValue(”)
-            == 'Replace' || !isQuantity(string(self.spec.storage.size)) || !isQuantity(string(oldSelf.spec.storage.size))
+          rule: self.spec.storage.?updatePolicy.orValue('InPlace') == 'Replace' ||
+            oldSelf.spec.storage.?updatePolicy.orValue('InPlace') == 'Replace' ||
+            !isQuantity(string(self.spec.storage.size)) || !isQuantity(string(oldSelf.spec.storage.size))
             || !quantity(string(self.spec.storage.size)).isLessThan(quantity(string(oldSelf.spec.storage.size)))
             || (oldSelf.?status.volumes.hasValue() && (!has(oldSelf.status.volumes.brokerSize)
             || !quantity(string(self.spec.storage.size)).isLessThan(quantity(oldSelf.status.volumes.brokerSize))))
@@ -5452,8 +5453,9 @@ spec:
           message: 'quorum.storage.size cannot be decreased below the smallest volume,
             because Kubernetes cannot shrink one: use at least status.volumes.voterSize
             (the default is 1Gi), or set storage.updatePolicy to Replace'
-          rule: 'self.spec.storage.?updatePolicy.orValue(”) == ''Replace'' || oldSelf.spec.storage.?updatePolicy.orValue(”)
-            == ''Replace'' || (has(self.spec.quorum.storage) && !isQuantity(string(self.spec.quorum.storage.size)))
+          rule: 'self.spec.storage.?updatePolicy.orValue(''InPlace'') == ''Replace''
+            || oldSelf.spec.storage.?updatePolicy.orValue(''InPlace'') == ''Replace''
+            || (has(self.spec.quorum.storage) && !isQuantity(string(self.spec.quorum.storage.size)))
             || (has(oldSelf.spec.quorum.storage) && !isQuantity(string(oldSelf.spec.quorum.storage.size)))
             || !(has(self.spec.quorum.storage) ? quantity(string(self.spec.quorum.storage.size))
             : quantity(''1Gi'')).isLessThan((has(oldSelf.spec.quorum.storage) ? quantity(string(oldSelf.spec.quorum.storage.size))
@@ -5464,8 +5466,9 @@ spec:
           message: 'storage.storageClassName cannot change in place once a broker
             has a volume: restore it, or set storage.updatePolicy to Replace to have
             the operator replace the volumes'
-          rule: self.spec.storage.?updatePolicy.orValue(”) == 'Replace' || oldSelf.spec.storage.?updatePolicy.orValue(”)
-            == 'Replace' || (has(self.spec.storage.storageClassName) == has(oldSelf.spec.storage.storageClassName)
+          rule: self.spec.storage.?updatePolicy.orValue('InPlace') == 'Replace' ||
+            oldSelf.spec.storage.?updatePolicy.orValue('InPlace') == 'Replace' ||
+            (has(self.spec.storage.storageClassName) == has(oldSelf.spec.storage.storageClassName)
             && (!has(self.spec.storage.storageClassName) || self.spec.storage.storageClassName
             == oldSelf.spec.storage.storageClassName)) || (oldSelf.?status.volumes.hasValue()
             && !has(oldSelf.status.volumes.brokerSize))
@@ -5473,8 +5476,9 @@ spec:
           message: 'quorum.storage.storageClassName cannot change in place once a
             voter has a volume: restore it, or set storage.updatePolicy to Replace
             to have the operator replace the volumes'
-          rule: self.spec.storage.?updatePolicy.orValue(”) == 'Replace' || oldSelf.spec.storage.?updatePolicy.orValue(”)
-            == 'Replace' || self.spec.quorum.?storage.storageClassName == oldSelf.spec.quorum.?storage.storageClassName
+          rule: self.spec.storage.?updatePolicy.orValue('InPlace') == 'Replace' ||
+            oldSelf.spec.storage.?updatePolicy.orValue('InPlace') == 'Replace' ||
+            self.spec.quorum.?storage.storageClassName == oldSelf.spec.quorum.?storage.storageClassName
             || (oldSelf.?status.volumes.hasValue() && !has(oldSelf.status.volumes.voterSize))
     served: true
     storage: true
