@@ -25,34 +25,37 @@ type options struct {
 // Command returns the import command.
 func Command(s *session.Session) *cobra.Command {
 	var o options
-	var users bool
+	var users, clusters bool
 	cmd := &cobra.Command{
 		Use:   "import [FILE|DIRECTORY|-]...",
-		Short: "Print Topic and User manifests for Strimzi objects or a running Kafka cluster",
-		Long: `Print Topic and User manifests for Strimzi KafkaTopics and KafkaUsers, or for the topics, ACLs, SCRAM users and quotas of a
-running Kafka cluster. The command changes nothing and needs no kubeconfig. It names whatever it cannot carry over on stderr.
+		Short: "Print manifests for Strimzi objects, or for the topics and users of a running Kafka cluster",
+		Long: `Print a ReplicaSet, Topics and Users for Strimzi's Kafka, KafkaNodePools, KafkaTopics and KafkaUsers, or Topics and Users for
+the topics, ACLs, SCRAM users and quotas of a running Kafka cluster. The command changes nothing and needs no kubeconfig.
+It names whatever it cannot carry over on stderr.
 
 Exit codes: 0 everything was imported, 4 there are warnings, 1 the input could not be read or has nothing to import.`,
 		Example: fmt.Sprintf(`  %[1]s import -r logs topics/ > topics.yaml
-  kubectl get kafkas,kafkatopics,kafkausers -o yaml | %[1]s import -r logs -
+  kubectl get kafkas,kafkanodepools,kafkatopics,kafkausers -o yaml | %[1]s import -r logs --keep-ca -
   %[1]s import -r logs --bootstrap-server kafka:9093 --command-config client.properties`, s.Program),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			o.files, o.target.skipUsers = append(o.files, args...), !users
+			o.files, o.target.skipUsers, o.target.skipClusters = append(o.files, args...), !users, !clusters
 			return o.run(cmd.Context(), s)
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringArrayVarP(&o.files, "filename", "f", nil, "file or directory with KafkaTopics and KafkaUsers, or - for stdin; the same as an argument")
+	flags.StringArrayVarP(&o.files, "filename", "f", nil, "file or directory with Strimzi resources, or - for stdin; the same as an argument")
 	flags.StringVar(&o.bootstrapServer, "bootstrap-server", "", "comma-separated addresses of the Kafka cluster to read from")
 	flags.StringVar(&o.commandConfig, "command-config", "", "Kafka client properties file with the TLS and SASL settings of that cluster")
-	flags.StringVarP(&o.target.replicaSet, "replicaset", "r", "", "ReplicaSet that hosts the Topics and Users (default: each object's "+clusterLabel+" label)")
-	flags.StringVarP(&o.target.namespace, "namespace", "n", "", "namespace of the Topics and Users (default: that of each object, or none)")
+	flags.StringVarP(&o.target.replicaSet, "replicaset", "r", "", "name of the ReplicaSet (default: that of the Kafka resource, or each object's "+clusterLabel+" label)")
+	flags.StringVarP(&o.target.namespace, "namespace", "n", "", "namespace of the new objects (default: that of each object, or none)")
 	flags.StringVar(&o.include, "include", "", "import only the topics whose whole name matches this regular expression")
 	flags.StringVar(&o.exclude, "exclude", "", "skip the topics whose whole name matches this regular expression")
 	flags.Int64Var(&o.target.defaultPartitions, "default-partitions", 0, "partitions of a KafkaTopic without spec.partitions, if the input has no Kafka resource")
 	flags.Int64Var(&o.target.defaultReplicationFactor, "default-replication-factor", 0, "replication factor of a KafkaTopic without spec.replicas, if the input has no Kafka resource")
 	flags.BoolVar(&o.target.keepBrokerDefaults, "keep-broker-defaults", false, "set the source brokers' defaults on each Topic where Highwater's differ")
 	flags.StringVar((*string)(&o.target.deletionPolicy), "deletion-policy", "", "deletionPolicy of the Topics: Retain, or Delete as in Strimzi (default: unset, which means Retain)")
+	flags.BoolVar(&clusters, "clusters", true, "convert Kafka resources to ReplicaSets; --clusters=false only reads their topic defaults")
+	flags.BoolVar(&o.target.keepCA, "keep-ca", false, "reference the Secrets of Strimzi's CAs, so that clients keep their trust stores and certificates")
 	flags.BoolVar(&users, "users", true, "import users with their ACLs and quotas; --users=false imports only topics")
 	flags.BoolVar(&o.target.generatePasswords, "generate-passwords", false, "let the operator generate new passwords, instead of referencing the existing ones")
 	o.format.AddFlag(cmd)
@@ -91,12 +94,15 @@ func (o *options) run(ctx context.Context, s *session.Session) error {
 		return err
 	}
 	var r report
-	sources, accounts, err := o.read(ctx, s, selection{include, exclude}, &r)
+	d, err := o.read(ctx, s, selection{include, exclude}, &r)
 	if err != nil {
 		return err
 	}
-	topics, users := convert(sources, o.target, &r), convertUsers(accounts, o.target, &r)
+	topics, users := convert(d.topics, o.target, &r), convertUsers(d.accounts, o.target, &r)
 	var converted []string
+	if len(d.replicaSets) > 0 {
+		converted = append(converted, session.Count(len(d.replicaSets), "cluster"))
+	}
 	if len(topics) > 0 {
 		converted = append(converted, session.Count(len(topics), "topic"))
 	}
@@ -105,7 +111,7 @@ func (o *options) run(ctx context.Context, s *session.Session) error {
 	}
 	failed := r.count(failure) > 0
 	if !failed && len(converted) > 0 {
-		if err := render(s.Out, o.format, topics, users); err != nil {
+		if err := render(s.Out, o.format, d.replicaSets, topics, users); err != nil {
 			return err
 		}
 	}
@@ -116,7 +122,7 @@ func (o *options) run(ctx context.Context, s *session.Session) error {
 	case failed:
 		return errors.New("nothing was imported, because some input could not be read")
 	case len(converted) == 0:
-		return errors.New("found no topic or user that can be imported")
+		return errors.New("found no cluster, topic or user that can be imported")
 	}
 	fmt.Fprintf(s.ErrOut, "Converted %s with %s.\n", strings.Join(converted, " and "), session.Count(r.count(warning), "warning"))
 	if r.count(warning) > 0 {
@@ -125,25 +131,24 @@ func (o *options) run(ctx context.Context, s *session.Session) error {
 	return nil
 }
 
-func (o *options) read(ctx context.Context, s *session.Session, selected selection, r *report) (sources []source, accounts []account, err error) {
+func (o *options) read(ctx context.Context, s *session.Session, selected selection, r *report) (d definition, err error) {
 	if !o.live() {
-		sources, accounts = fromStrimzi(readPaths(o.files, s.In, r), selected, o.target, r)
-		return sources, accounts, nil
+		return fromStrimzi(readPaths(o.files, s.In, r), selected, o.target, r), nil
 	}
 	ctx, cancel := s.WithTimeout(ctx)
 	defer cancel()
 	client, err := connect(ctx, o.bootstrapServer, o.commandConfig)
 	if err != nil {
-		return nil, nil, err
+		return d, err
 	}
 	defer client.Close()
-	if sources, err = fromKafka(ctx, client, selected, r); err == nil && !o.target.skipUsers {
-		accounts = usersFromKafka(ctx, client, o.target, r)
+	if d.topics, err = fromKafka(ctx, client, selected, r); err == nil && !o.target.skipUsers {
+		d.accounts = usersFromKafka(ctx, client, o.target, r)
 	}
 	if errors.Is(ctx.Err(), context.Canceled) {
-		return nil, nil, ctx.Err()
+		return d, ctx.Err()
 	}
-	return sources, accounts, err
+	return d, err
 }
 
 // wholeName compiles a flag's regular expression so that it matches whole names, as in Kafka's tools. It returns nil

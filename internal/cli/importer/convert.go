@@ -26,7 +26,7 @@ const (
 	minRetentionSize     = 1 << 10
 )
 
-// target holds what the user specifies about the Topics and Users. A zero field is unset.
+// target holds what the user specifies about the new objects. A zero field is unset.
 type target struct {
 	replicaSet, namespace string
 	// defaultPartitions and defaultReplicationFactor apply where the source has no value.
@@ -34,6 +34,7 @@ type target struct {
 	keepBrokerDefaults                          bool
 	deletionPolicy                              hwv1alpha1.DeletionPolicy
 	skipUsers, generatePasswords                bool
+	skipClusters, keepCA                        bool
 }
 
 // locate returns where the copy of an object belongs.

@@ -58,17 +58,25 @@ func FuzzImport(f *testing.F) {
 	f.Add([]byte(jsonTopic))
 	f.Add([]byte(`{apiVersion: kafka.strimzi.io/v1, kind: KafkaUser, metadata: {name: a, labels: {strimzi.io/cluster: b}}, spec: {authentication: {type: tls},
   authorization: {type: simple, acls: [{resource: {type: topic, name: c}, operations: [Read]}]}, quotas: {producerByteRate: 1}}}`))
+	f.Add([]byte(`{apiVersion: kafka.strimzi.io/v1, kind: Kafka, metadata: {name: a}, spec: {zookeeper: {replicas: 1, storage: {type: ephemeral}}, kafka: {replicas: 1,
+  storage: {type: jbod, volumes: [{type: persistent-claim, size: 1Gi}]}, config: {log.retention.hours: 1}, template: {pod: {affinity: {podAffinity: {}}}},
+  listeners: [{name: a, port: 9093, type: nodeport, tls: true, authentication: {type: tls}, configuration: {brokers: [{broker: 1, nodePort: 30000}]}}]}}}`))
 	f.Add([]byte("a: &a [*a]"))
 	f.Add([]byte("? [a]\n: {<<: 1}"))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		var r report
-		sources, accounts := fromStrimzi(decode("fuzz", data, &r), selection{}, target{}, &r)
-		for _, user := range convertUsers(accounts, target{}, &r) {
+		d := fromStrimzi(decode("fuzz", data, &r), selection{}, target{}, &r)
+		for _, set := range d.replicaSets {
+			if set.Spec.Replicas < 1 || set.Spec.Quorum.Voters%2 != 1 || len(set.Spec.DeclaredListeners()) == 0 {
+				t.Errorf("ReplicaSet %q: %+v", set.Name, set.Spec)
+			}
+		}
+		for _, user := range convertUsers(d.accounts, target{}, &r) {
 			if problems := validation.IsDNS1123Subdomain(user.Name); len(problems) > 0 {
 				t.Errorf("name %q: %v", user.Name, problems)
 			}
 		}
-		for _, topic := range convert(sources, target{}, &r) {
+		for _, topic := range convert(d.topics, target{}, &r) {
 			if problems := validation.IsDNS1123Subdomain(topic.Name); len(problems) > 0 {
 				t.Errorf("name %q: %v", topic.Name, problems)
 			}

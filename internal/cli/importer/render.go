@@ -9,7 +9,7 @@ import (
 	"github.com/highwater-io/highwater/internal/cli/session"
 )
 
-// manifest is a Topic or User without a status.
+// manifest is an object without a status.
 type manifest struct {
 	metav1.TypeMeta `json:",inline"`
 	Metadata        metav1.ObjectMeta `json:"metadata"`
@@ -18,8 +18,11 @@ type manifest struct {
 
 // render writes a JSON List, or else YAML documents. Each document starts with a separator, so that the outputs of
 // several runs can be concatenated.
-func render(w io.Writer, format session.Format, topics []*hwv1alpha1.Topic, users []*hwv1alpha1.User) error {
+func render(w io.Writer, format session.Format, sets []*hwv1alpha1.ReplicaSet, topics []*hwv1alpha1.Topic, users []*hwv1alpha1.User) error {
 	var manifests []manifest
+	for _, set := range sets {
+		manifests = append(manifests, manifest{set.TypeMeta, set.ObjectMeta, set.Spec})
+	}
 	for _, topic := range topics {
 		manifests = append(manifests, manifest{topic.TypeMeta, topic.ObjectMeta, topic.Spec})
 	}

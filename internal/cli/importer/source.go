@@ -4,7 +4,16 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 )
+
+// definition is what was read from the other installation.
+type definition struct {
+	replicaSets []*hwv1alpha1.ReplicaSet
+	topics      []source
+	accounts    []account
+}
 
 // source is a topic as the other installation defines it.
 type source struct {

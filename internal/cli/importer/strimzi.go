@@ -7,6 +7,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 )
 
 const (
@@ -20,9 +22,9 @@ const (
 // strimziVersions are the API versions of KafkaTopic and KafkaUser. Their specs are compatible.
 var strimziVersions = []string{"v1alpha1", "v1beta1", "v1beta2", "v1"}
 
-// fromStrimzi describes the KafkaTopics and KafkaUsers among objects, and reports every other object.
-func fromStrimzi(objects []object, selected selection, to target, r *report) ([]source, []account) {
-	var topics []object
+// fromStrimzi describes the clusters, KafkaTopics and KafkaUsers among objects, and reports every other object.
+func fromStrimzi(objects []object, selected selection, to target, r *report) definition {
+	var topics, pools []object
 	var accounts []account
 	var clusters strimziClusters
 	for _, o := range objects {
@@ -46,22 +48,27 @@ func fromStrimzi(objects []object, selected selection, to target, r *report) ([]
 		case kind == "":
 			r.add(note, o.position, "ignored: not a Kubernetes object")
 		case kind == "Kafka" && group == strimziGroup:
-			clusters = append(clusters, o)
-			r.add(note, o.String(), "read only for its topic defaults; write a ReplicaSet to replace it")
-			reportTransactionLimits(o.String(), configTexts(o.mapping("spec", "kafka", "config")), r)
-			if superUsers := o.get("spec", "kafka", "authorization", "superUsers"); superUsers != nil && !to.skipUsers {
-				names, _ := valueText(superUsers)
-				r.add(warning, o.String(), "add its super users (%.200s) to the ReplicaSet's spec.authorization.superUsers, each as User:NAME", names)
-			}
-		case kind != "KafkaNodePool" && group == strimziGroup:
+			clusters = append(clusters, strimziCluster{object: o})
+		case kind == "KafkaNodePool" && group == strimziGroup:
+			pools = append(pools, o)
+		case group == strimziGroup:
 			r.add(warning, o.String(), "not imported: Highwater has no equivalent of the Strimzi kind %.100q", kind)
 		case kind == "Template" && o.get("objects") != nil:
 			r.add(warning, o.String(), "not imported: render the template first with oc process")
 		default:
-			r.add(note, o.String(), "ignored: not a KafkaTopic or KafkaUser")
+			r.add(note, o.String(), "ignored: not a Strimzi resource")
 		}
 	}
-	var sources []source
+	d := definition{accounts: accounts}
+	clusters.convert(pools, to, r)
+	for _, c := range clusters {
+		if c.replicaSet != nil {
+			d.replicaSets = append(d.replicaSets, c.replicaSet)
+		}
+	}
+	slices.SortFunc(d.replicaSets, func(a, b *hwv1alpha1.ReplicaSet) int {
+		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
+	})
 	for _, o := range topics {
 		name := cmp.Or(o.text("spec", "topicName"), o.text("metadata", "name"))
 		if !selected.admits(name, o.String(), r) {
@@ -72,10 +79,10 @@ func fromStrimzi(objects []object, selected selection, to target, r *report) ([]
 			r.add(warning, o.String(), "skipped: %v", err)
 			continue
 		}
-		clusters.applyDefaults(&s, r)
-		sources = append(sources, s)
+		clusters.applyDefaults(&s, to, r)
+		d.topics = append(d.topics, s)
 	}
-	return sources, accounts
+	return d
 }
 
 func readKafkaTopic(o object, r *report) (source, error) {

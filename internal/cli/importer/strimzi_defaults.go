@@ -12,16 +12,14 @@ import (
 )
 
 // strimziClusters are the Kafka resources in the input.
-type strimziClusters []object
+type strimziClusters []strimziCluster
 
 // applyDefaults completes s with the broker configuration of its cluster, if the input has it.
-func (clusters strimziClusters) applyDefaults(s *source, r *report) {
+func (clusters strimziClusters) applyDefaults(s *source, to target, r *report) {
 	var config map[string]any
-	found := false
+	found, converted := false, false
 	for _, o := range clusters {
-		// A manifest without a namespace is applied to one that the input does not name.
-		namespace := o.text("metadata", "namespace")
-		if o.text("metadata", "name") != s.cluster || namespace != s.namespace && namespace != "" && s.namespace != "" {
+		if !o.hosts(s.cluster, s.namespace) {
 			continue
 		}
 		next := o.mapping("spec", "kafka", "config")
@@ -29,7 +27,7 @@ func (clusters strimziClusters) applyDefaults(s *source, r *report) {
 			r.add(warning, s.subject, "several Kafka resources named %q have different configs, so none is used for defaults; pass only one", s.cluster)
 			return
 		}
-		config, found = next, true
+		config, found, converted = next, true, o.replicaSet != nil
 	}
 	if !found {
 		r.add(note, s.subject, "broker defaults such as retention were not compared; to compare them, add the Kafka resource to the input")
@@ -41,7 +39,9 @@ func (clusters strimziClusters) applyDefaults(s *source, r *report) {
 	partitions, _ := count(brokers["num.partitions"])
 	replicationFactor, _ := count(brokers["default.replication.factor"])
 	s.partitions, s.replicationFactor = cmp.Or(s.partitions, partitions), cmp.Or(s.replicationFactor, replicationFactor)
-	s.inherited = topicDefaults(brokers)
+	if !converted || to.keepBrokerDefaults { // The ReplicaSet has the same defaults.
+		s.inherited = topicDefaults(brokers)
+	}
 }
 
 // configTexts returns the broker configs of a Kafka resource that have a readable value.

@@ -57,11 +57,17 @@ func (a *account) readAuthentication(o object, to target, r *report) error {
 		return nil
 	case kind == "tls-external":
 		spec.Authentication.Type, spec.Username = hwv1alpha1.UserExternal, "CN="+a.user.Name
-		a.advise(warning, "its certificate works only on a listener whose clientCA has the CA that issued it")
+		if !to.keepCA {
+			a.advise(warning, "its certificate works only on a listener whose clientCA has the CA that issued it")
+		}
 		return nil
 	case kind == "tls":
 		spec.Authentication.Type = hwv1alpha1.UserCertificate
-		a.advise(warning, "the User gets a new certificate for the same principal; give its clients tls.crt, tls.key and ca.crt of the Secret NAME%s", secretSuffix)
+		if to.keepCA {
+			a.advise(warning, "nothing renews Strimzi's certificate; before it expires, give its clients tls.crt and tls.key of the Secret NAME%s", secretSuffix)
+		} else {
+			a.advise(warning, "the User gets a new certificate for the same principal; give its clients tls.crt, tls.key and ca.crt of the Secret NAME%s", secretSuffix)
+		}
 		if auth["validityDays"] != nil || auth["renewalDays"] != nil {
 			a.advise(warning, "dropped validityDays and renewalDays; set the ReplicaSet's spec.tls.userCertificateLifetime")
 		}

@@ -1,0 +1,124 @@
+package kafkaspec
+
+import (
+	"fmt"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+)
+
+// Resource is a Kafka or a KafkaNodePool.
+type Resource struct {
+	// Subject identifies it in findings.
+	Subject string
+	Name    string
+	// Spec is decoded from YAML or JSON.
+	Spec any
+}
+
+// Finding is something that was left out or behaves differently. Unless it is a warning, it needs no action.
+type Finding struct {
+	Subject, Message string
+	Warning          bool
+}
+
+// Options describe the ReplicaSet.
+type Options struct {
+	ReplicaSet string
+	// KeepCA references the Secrets of Strimzi's CAs, so that clients keep their trust stores and certificates.
+	KeepCA bool
+}
+
+// converter builds one spec.
+type converter struct {
+	Options
+	// cluster is the name of the Kafka resource, from which Strimzi derives those of its Services and Secrets.
+	cluster string
+	kafka   field
+	spec    hwv1alpha1.ReplicaSetSpec
+}
+
+// Convert returns the spec for a Kafka resource and the node pools that belong to it, or an error if no safe spec exists.
+// The findings may explain the error.
+func Convert(kafka Resource, pools []Resource, o Options) (hwv1alpha1.ReplicaSetSpec, []Finding, error) {
+	var findings []Finding
+	root := newDocument(kafka, &findings)
+	// Strimzi's nodes always use mutual TLS among themselves.
+	c := &converter{Options: o, cluster: kafka.Name, kafka: root.at("kafka"), spec: hwv1alpha1.ReplicaSetSpec{TLS: &hwv1alpha1.TLSSpec{}}}
+	documents := []field{root}
+	var groups []nodeGroup
+	for _, pool := range pools {
+		documents = append(documents, newDocument(pool, &findings))
+		groups = append(groups, nodeGroup{name: pool.Name, own: documents[len(documents)-1], inherited: c.kafka})
+	}
+	brokers, err := c.convertNodes(groups, root.at("zookeeper"))
+	if err == nil {
+		err = c.convertAuthorization(c.kafka.at("authorization"))
+	}
+	if err == nil {
+		err = c.convertListeners(brokers)
+	}
+	if err != nil {
+		return hwv1alpha1.ReplicaSetSpec{}, findings, err
+	}
+	c.convertConfig(c.kafka.at("config"))
+	c.convertOperations(root)
+	for _, document := range documents {
+		document.dropRest()
+	}
+	return c.spec, findings, nil
+}
+
+func (c *converter) convertAuthorization(f field) error {
+	if !f.isSet() {
+		return nil
+	}
+	superUsers, err := parse[[]string](f.at("superUsers"))
+	if err != nil {
+		return err
+	}
+	c.spec.Authorization = &hwv1alpha1.AuthorizationSpec{}
+	for _, name := range unique(superUsers) {
+		c.spec.Authorization.SuperUsers = append(c.spec.Authorization.SuperUsers, "User:"+name)
+	}
+	if kind := take[string](f.at("type")); kind != "simple" {
+		f.skip()
+		f.warn("has the type %.64q, and Highwater has only ACLs: it denies everything except to the super users until you give Users ACLs", kind)
+	}
+	return nil
+}
+
+// convertOperations converts the settings outside of nodes, listeners and configs.
+func (c *converter) convertOperations(root field) {
+	if key := take[string](c.kafka.at("rack", "topologyKey")); key != "" {
+		c.spec.Rack = &hwv1alpha1.RackSpec{TopologyKey: key}
+	}
+	if days := take[int](root.at("clientsCa", "validityDays")); days > 0 {
+		c.spec.TLS.UserCertificateLifetime = new(hwv1alpha1.Duration(fmt.Sprint(min(days, 3650), "d")))
+	}
+	for _, ca := range []string{"clusterCa", "clientsCa"} {
+		if f := root.at(ca, "generateCertificateAuthority"); f.isSet() && !take[bool](f) && !c.KeepCA {
+			f.warn("is false, but the ReplicaSet gets CAs of its own; pass --keep-ca to use yours")
+		}
+	}
+	for _, rule := range root.at("cruiseControl", "autoRebalance").items() {
+		if rule.at("mode").value == "add-brokers" {
+			c.spec.Rebalance = &hwv1alpha1.RebalanceSpec{AfterScaleUp: true}
+		}
+	}
+	for _, operator := range []string{"topicOperator", "userOperator"} {
+		if f := root.at("entityOperator", operator, "watchedNamespace"); f.isSet() {
+			f.warn("is not converted: pass --namespace to put the Topics and Users beside the ReplicaSet, or grant their namespace in spec.tenants")
+		}
+	}
+}
+
+// unique returns a list without repetitions, in its order.
+func unique[T comparable](list []T) (kept []T) {
+	seen := map[T]bool{}
+	for _, member := range list {
+		if !seen[member] {
+			seen[member], kept = true, append(kept, member)
+		}
+	}
+	return kept
+}
