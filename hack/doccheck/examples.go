@@ -28,6 +28,9 @@ func (s session) checkExamples(ctx context.Context, pages []*page) error {
 	var errs []error
 	count := 0
 	for _, p := range pages {
+		if p.path == strimziGuide { // Its commands run in full.
+			continue
+		}
 		for _, b := range p.blocks {
 			record := func(err error) {
 				count++

@@ -1,7 +1,7 @@
 // Command doccheck verifies the repository's Markdown files. It resolves links, anchors, source paths and make targets,
-// requires every page under docs/ to be in an index, runs the README's quick start on a temporary local cluster, and
-// submits every manifest and kubectl patch to that cluster as a server-side dry run. Run it from the repository root with
-// make docs-check.
+// requires every page under docs/ to be in an index, runs the README's quick start and the Strimzi guide on a temporary
+// local cluster, and submits every manifest and kubectl patch to that cluster as a server-side dry run. Run it from the
+// repository root with make docs-check.
 package main
 
 import (
@@ -44,5 +44,7 @@ func run(static bool) error {
 	if static {
 		return nil
 	}
-	return withQuickStart(ctx, docs.page("README.md"), func(s session) error { return s.checkExamples(ctx, docs.pages) })
+	return withQuickStart(ctx, docs.page("README.md"), func(s session) error {
+		return errors.Join(s.checkExamples(ctx, docs.pages), s.runStrimziGuide(ctx, docs.page(strimziGuide)))
+	})
 }
