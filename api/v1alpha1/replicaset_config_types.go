@@ -1,6 +1,7 @@
 package v1alpha1
 
 // ConfigStatus describes the cluster's broker configs.
+// +structType=atomic
 type ConfigStatus struct {
 	// appliedGeneration is the latest metadata.generation with which the committed configs have matched.
 	// +optional

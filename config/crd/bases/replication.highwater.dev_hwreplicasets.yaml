@@ -4790,6 +4790,7 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                 type: object
+                x-kubernetes-map-type: atomic
               disruptions:
                 description: |-
                   disruptions lists the nodes that are being restarted or removed. An entry stays until its node has rejoined the
