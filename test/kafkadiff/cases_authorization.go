@@ -233,7 +233,7 @@ var probes = map[kmsg.Key]func(probe){
 	},
 	kmsg.DescribeConfigs: func(p probe) {
 		req := &kmsg.DescribeConfigsRequest{}
-		for _, r := range append(p.configResources(), configResource{ResourceType: kmsg.ConfigResourceTypeGroupConfig, ResourceName: p.a.name}) {
+		for _, r := range p.configResources() {
 			req.Resources = append(req.Resources, describeConfigs(r.ResourceType, r.ResourceName, "cleanup.policy").Resources...)
 		}
 		p.try(req)
@@ -299,7 +299,7 @@ var probes = map[kmsg.Key]func(probe){
 type configResource = kmsg.IncrementalAlterConfigsRequestResource
 
 func (p probe) configResources() []configResource {
-	resources := []configResource{{ResourceType: kmsg.ConfigResourceTypeBroker}}
+	resources := []configResource{{ResourceType: kmsg.ConfigResourceTypeBroker}, {ResourceType: groupResource, ResourceName: p.a.name}}
 	for _, t := range p.all() {
 		resources = append(resources, configResource{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: t.name})
 	}

@@ -12,6 +12,8 @@ var configScenarios = []scenario{
 	{name: "config operations", keys: keys(kmsg.IncrementalAlterConfigs), play: configOperations},
 	{name: "topic config values", keys: keys(kmsg.IncrementalAlterConfigs), since: map[kmsg.Key]int16{kmsg.IncrementalAlterConfigs: 1}, play: topicConfigValues},
 	{name: "broker configs", keys: keys(kmsg.IncrementalAlterConfigs, kmsg.AlterConfigs), exclusive: true, play: brokerConfigs},
+	{name: "group config values", keys: keys(kmsg.IncrementalAlterConfigs, kmsg.AlterConfigs), play: groupConfigValues},
+	{name: "group configs", keys: keys(kmsg.IncrementalAlterConfigs, kmsg.AlterConfigs), exclusive: true, play: groupConfigs},
 	{name: "list config resources", keys: keys(kmsg.ListConfigResources), play: listConfigResources},
 }
 
@@ -38,6 +40,16 @@ func withSynonyms(req *kmsg.DescribeConfigsRequest) *kmsg.DescribeConfigsRequest
 type configChange = kmsg.IncrementalAlterConfigsRequestResourceConfig
 
 func set(name, value string) configChange { return configChange{Name: name, Value: &value} }
+
+func remove(name string) configChange {
+	return configChange{Name: name, Op: kmsg.IncrementalAlterConfigOpDelete}
+}
+
+// change sets "name=value", or a null value for "name".
+func change(config string) configChange {
+	name, value := splitConfig(config)
+	return configChange{Name: name, Value: value}
+}
 
 func incrementalAlter(kind kmsg.ConfigResourceType, name string, changes ...configChange) *kmsg.IncrementalAlterConfigsRequest {
 	return &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{ResourceType: kind, ResourceName: name, Configs: changes}}}
@@ -88,6 +100,10 @@ func describeConfigCases(s *session) {
 	s.check("transaction settings of a broker", withSynonyms(describeConfigs(brokerResource, thisBroker, "transaction.max.timeout.ms",
 		"transactional.id.expiration.ms", "transaction.partition.verification.enable", "transaction.state.log.num.partitions",
 		"transaction.state.log.replication.factor", "transaction.state.log.segment.bytes")))
+	s.check("group settings of a broker", withSynonyms(describeConfigs(brokerResource, thisBroker, "group.initial.rebalance.delay.ms",
+		"group.min.session.timeout.ms", "group.max.session.timeout.ms", "group.consumer.session.timeout.ms", "group.consumer.min.session.timeout.ms",
+		"group.consumer.max.session.timeout.ms", "group.consumer.heartbeat.interval.ms", "group.consumer.min.heartbeat.interval.ms",
+		"group.consumer.max.heartbeat.interval.ms", "offsets.retention.check.interval.ms", "producer.id.expiration.ms")))
 	s.check("JVM setting of a broker", describeConfigs(brokerResource, thisBroker, "num.io.threads"))
 	s.check("broker defaults", withSynonyms(describeConfigs(brokerResource, "")))
 	s.check("another broker", describeConfigs(brokerResource, "7"))
@@ -201,7 +217,20 @@ func brokerConfigs(s *session) {
 		{"invalid default", "", "log.retention.ms=soon"},
 		{"static broker config", "", "node.id=2"},
 		{"unknown broker config", "", "unknown=1"},
-		{"JVM setting of a broker", "", "num.io.threads=8"},
+		{"thread pool", "", "num.io.threads=8"},
+		{"invalid thread pool", "", "num.io.threads=0"},
+		{"connection limit", thisBroker, "max.connections.per.ip=1000"},
+		{"connection limit of 0", "", "max.connection.creation.rate=0"},
+		{"Kerberos setting", thisBroker, "sasl.kerberos.min.time.before.relogin=58000"},
+		{"TLS setting of a listener", thisBroker, "listener.name.external.ssl.client.auth=required"},
+		{"cleaner backoff", thisBroker, "log.cleaner.backoff.ms=20000"},
+		{"invalid cleaner backoff", thisBroker, "log.cleaner.backoff.ms=-1"},
+		{"cleaner rate", "", "log.cleaner.io.max.bytes.per.second=1.5e7"},
+		{"cleaner threads", "", "log.cleaner.threads=2"},
+		{"producer expiration", "", "producer.id.expiration.ms=3600000"},
+		{"retention in hours", "", "log.retention.hours=1"},
+		{"group setting of the cluster", "", "offsets.retention.minutes=20160"},
+		{"group setting of one broker", thisBroker, "offsets.retention.minutes=20160"},
 		{"throttle", thisBroker, "leader.replication.throttled.rate=1000000"},
 		{"invalid throttle", thisBroker, "leader.replication.throttled.rate=-1"},
 		{"min ISR of one broker", thisBroker, "min.insync.replicas=1"},
@@ -209,30 +238,26 @@ func brokerConfigs(s *session) {
 		{"another broker", "7", "leader.replication.throttled.rate=1000000"},
 		{"invalid broker id", "one", "leader.replication.throttled.rate=1000000"},
 	} {
-		name, value := splitConfig(c.config)
-		changes := []configChange{{Name: name, Value: value}}
+		changes := []configChange{change(c.config)}
 		if c.broker == "" {
 			changes = append(changes, minISR)
 		}
 		s.alter(c.label, validateOnly(incrementalAlter(brokerResource, c.broker, changes...)))
 	}
 	s.alter("min ISR 0", validateOnly(incrementalAlter(brokerResource, "", set("min.insync.replicas", "0"))))
-	remove := func(name string) configChange {
-		return configChange{Name: name, Op: kmsg.IncrementalAlterConfigOpDelete}
-	}
 	s.check("removal of the cluster's min ISR", validateOnly(incrementalAlter(brokerResource, "", remove("min.insync.replicas"))))
 
-	const retention, rate = "log.retention.ms", "follower.replication.throttled.rate"
-	s.alter("default set", incrementalAlter(brokerResource, "", set(retention, "86400000"), minISR))
+	const retention, rate, backoff = "log.retention.ms", "follower.replication.throttled.rate", "log.cleaner.backoff.ms"
+	s.alter("default set", incrementalAlter(brokerResource, "", set(retention, "86400000"), set(backoff, "20000"), minISR))
 	s.alter("throttle set", incrementalAlter(brokerResource, thisBroker, set(rate, "1000000")))
 	show := func(label string) {
 		s.settle()
 		s.check("topic "+label, withSynonyms(describeConfigs(topicResource, t.name, "retention.ms")))
 		s.check("defaults "+label, withSynonyms(describeConfigs(brokerResource, "")))
-		s.check("broker "+label, withSynonyms(describeConfigs(brokerResource, thisBroker, retention, rate)))
+		s.check("broker "+label, withSynonyms(describeConfigs(brokerResource, thisBroker, retention, rate, backoff)))
 	}
 	show("with dynamic configs")
-	s.check("default removed", incrementalAlter(brokerResource, "", remove(retention)))
+	s.check("default removed", incrementalAlter(brokerResource, "", remove(retention), remove(backoff)))
 	s.check("throttle removed", incrementalAlter(brokerResource, thisBroker, remove(rate)))
 	show("without dynamic configs")
 }

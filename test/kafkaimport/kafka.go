@@ -135,7 +135,7 @@ func (k *kafka) populate(ctx context.Context) error {
 	}
 	admin := kadm.NewClient(client)
 	_, ordersErr := admin.CreateTopic(ctx, 12, 1, map[string]*string{"retention.ms": new("86400000"), "compression.type": new("zstd")}, "orders")
-	_, auditErr := admin.CreateTopic(ctx, 1, 1, map[string]*string{"preallocate": new("true")}, "Audit_Log")
+	_, auditErr := admin.CreateTopic(ctx, 1, 1, nil, "Audit_Log")
 	_, internalErr := admin.CreateTopic(ctx, 1, 1, nil, "__strimzi_store_topic")
 	_, describeErr := admin.CreateACLs(ctx, kadm.NewACLs().Allow("User:viewer").Topics("*").ResourcePatternType(kadm.ACLPatternLiteral).Operations(kadm.OpDescribe))
 	_, configsErr := admin.CreateACLs(ctx, kadm.NewACLs().Allow("User:viewer").Topics("orders").ResourcePatternType(kadm.ACLPatternLiteral).Operations(kadm.OpDescribeConfigs))

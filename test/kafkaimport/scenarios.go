@@ -83,11 +83,10 @@ note: topic Audit_Log: the name is not a valid and unique object name, so the To
 note: User:admin: it has no ACLs; with spec.authorization, the ReplicaSet allows it nothing unless it is one of the superUsers
 warning: cluster: the source brokers have transaction.max.timeout.ms=3600000; set the ReplicaSet's spec.transactions.maxTimeout to 1h
 warning: client-id=batch: the quota is not imported, because it is not that of one user; set it with kafka-configs
-warning: topic Audit_Log: dropped a config: invalid value "true" for configuration preallocate: preallocation of segment files is not supported; remove the config or set it to false
 warning: topic Audit_Log: the source brokers default to retention.ms=2592000000, Highwater to 604800000: records would be deleted sooner; --keep-broker-defaults sets it on the Topic
 warning: User:admin: Kafka does not disclose passwords; put it into the key password of the Secret in passwordSecretRef, with the label replication.highwater.dev/password-source=true, or pass --generate-passwords
 warning: User:viewer: the User has the type External, so it needs credentials: a certificate from a listener's clientCA, a password from kafka-configs, or another type before you apply it
-Converted 2 topics and 2 users with 6 warnings.
+Converted 2 topics and 2 users with 5 warnings.
 `
 )
 
