@@ -68,7 +68,7 @@ func settingsIn(config *corev1.ConfigMap) map[string]string {
 
 func (s *simulation) onEvent(event *eventsv1.Event) {
 	s.lastEvent = event.Note
-	if event.Reason == hwv1alpha1.EventOutageExpected || event.Reason == hwv1alpha1.EventUnmanagedConfig {
+	if event.Reason == hwv1alpha1.EventOutageExpected || event.Reason == hwv1alpha1.EventUnmanagedConfig || event.Reason == hwv1alpha1.EventConfigWithoutEffect {
 		notice := Notice{Object: event.Regarding.Kind + "/" + event.Regarding.Name, Reason: event.Reason, Message: event.Note}
 		s.rec.plan.Warnings = appendNew(s.rec.plan.Warnings, notice)
 	}

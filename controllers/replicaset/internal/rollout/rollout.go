@@ -94,7 +94,7 @@ func (o *operation) advance(ctx context.Context) error {
 		o.api.Notes.ReportPaused("the restart of nodes " + findings.ListIDs(nodeIDs(plan, func(n roll.Node) bool { return n.Replace })))
 		return nil
 	case !o.ConfigCurrent:
-		return nil // A restarted node would read the previous configuration. The cause is reported as a rejected write.
+		return nil // A restarted node would read the previous configuration. The cause is reported as a rejected write or an invalid spec.
 	case o.Template.TLS.HoldsRestarts(o.api.Notes):
 		return nil
 	case step.Blocked != nil:

@@ -9,6 +9,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/internal/operator/clusterconfig"
 	"github.com/highwater-io/highwater/internal/operator/roll"
 )
 
@@ -45,8 +46,8 @@ func (o *operation) reportUnverified(plan roll.Plan) bool {
 
 // limitsRemedy returns what to add to the remedy for a container that may have rejected the limits of spec.transactions in node.yaml, or "".
 func limitsRemedy(snap observed.Snapshot, container *corev1.ContainerStatus) string {
-	limits, status := snap.RS.Spec.Transactions, snap.Transactions()
-	if container == nil || limits == nil || limits.MaxTimeout == nil && limits.IDExpiration == nil || status != nil && status.Version == 0 {
+	limits, status := clusterconfig.Transactions(&snap.RS.Spec), snap.Transactions()
+	if container == nil || limits.MaxTimeout == nil && limits.IDExpiration == nil || status != nil && status.Version == 0 {
 		return ""
 	}
 	if crash := cmp.Or(container.State.Terminated, container.LastTerminationState.Terminated); crash == nil || crash.ExitCode != exitBadConfig {
