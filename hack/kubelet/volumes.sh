@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # volumes.sh: creates $VOLUMES `local` volumes for each node, in folders that outlive pods and nodes, and $VOLUMES more in
-# the storage class `shared`, which any node can mount, like network storage.
+# the storage class `shared`, which any node can mount, like network storage. The specs that change the storage class
+# have their own pair, `migration-source` and `migration-target`.
 #
 # local and not hostPath: the kubelet applies a pod's fsGroup to the first and ignores it on the second. The folders
 # belong to root and to nobody else, so that a pod without fsGroup can't write to one. There is no provisioner: a
@@ -53,4 +54,8 @@ Y
   for node in "${NODES[@]}"; do volumes "$node" local "$node"; done
   storage_class shared false
   volumes shared shared "${NODES[@]}"
+  storage_class migration-source false
+  for node in "${NODES[@]}"; do volumes "source-$node" migration-source "$node"; done
+  storage_class migration-target false
+  volumes target migration-target "${NODES[@]}"
 } | kubectl apply --server-side -f - >/dev/null

@@ -34,26 +34,35 @@ type fixture struct {
 	monitor func(context.Context, monitor.Command) (monitor.Report, error)
 	// noBaseline is why the pods did not start on the released version, or "" if they did.
 	noBaseline string
+	// otherClass is the StorageClass to which the volumes change.
+	otherClass string
 	results    []string
 }
 
 func (f *fixture) start(ctx context.Context) {
+	f.startWith(ctx, func(spec *hwv1alpha1.ReplicaSetSpec) {
+		spec.Image = f.baselineImage(ctx)
+		if f.mode == hwv1alpha1.QuorumDedicated && fw.Flags.OwnsMachine() {
+			// A Node has a voter and a broker. With node-local volumes, the first to be evicted could not start elsewhere, and
+			// the budget would protect the second until the Node is uncordoned. Combined mode covers node-local volumes.
+			spec.Storage.StorageClassName = new("shared")
+		}
+	})
+}
+
+func (f *fixture) startWith(ctx context.Context, customize func(*hwv1alpha1.ReplicaSetSpec)) {
 	f.RequireOwnInstallation()
 	f.random = rand.New(rand.NewPCG(fw.Flags.Seed, uint64(len(f.mode))))
 	rs := &hwv1alpha1.ReplicaSet{
 		ObjectMeta: metav1.ObjectMeta{Namespace: f.Namespace, Name: fw.ReplicaSetName},
 		Spec: hwv1alpha1.ReplicaSetSpec{
-			Replicas: 3, Image: f.baselineImage(ctx),
+			Replicas:  3,
 			Quorum:    hwv1alpha1.QuorumSpec{Voters: 3, Mode: f.mode},
 			Storage:   hwv1alpha1.StorageSpec{Size: resource.MustParse("1Gi")},
 			Rebalance: &hwv1alpha1.RebalanceSpec{AfterScaleUp: true},
 		},
 	}
-	if f.mode == hwv1alpha1.QuorumDedicated && fw.Flags.OwnsMachine() {
-		// A Node has a voter and a broker. With node-local volumes, the first to be evicted could not start elsewhere, and
-		// the budget would protect the second until the Node is uncordoned. Combined mode covers node-local volumes.
-		rs.Spec.Storage.StorageClassName = new("shared")
-	}
+	customize(&rs.Spec)
 	Expect(f.Client.Create(ctx, rs)).To(Succeed())
 	for index := range int32(managedPartitions) {
 		Expect(f.Client.Create(ctx, &hwv1alpha1.Partition{

@@ -19,6 +19,26 @@ var _ = Describe("Operations in Combined mode", Ordered, Label("lifecycle", "ope
 	defineSpecs(hwv1alpha1.QuorumCombined)
 })
 
+var _ = Describe("Volume changes in Dedicated mode", Ordered, Label("lifecycle", "operations", "volumes", "dedicated", "slow"), func() {
+	defineMigrationSpecs(hwv1alpha1.QuorumDedicated)
+})
+
+var _ = Describe("Volume changes in Combined mode", Ordered, Label("lifecycle", "operations", "volumes", "combined", "slow"), func() {
+	defineMigrationSpecs(hwv1alpha1.QuorumCombined)
+})
+
+func defineMigrationSpecs(mode hwv1alpha1.QuorumMode) {
+	f := &fixture{Cluster: fw.NewCluster(fw.Setup{MaxRestartBackoff: time.Second}), mode: mode}
+	limit := fw.Limit(15 * time.Minute)
+
+	BeforeAll(f.startForMigration, limit)
+	AfterAll(f.printResults)
+
+	It("keeps every volume while the new storage class does not exist", limit, f.revertMissingClass)
+	It("changes the storage class of every node, one at a time", limit, f.changeClass)
+	It("shrinks the brokers' volumes under topics with 1 replica", fw.NeedsLocal, limit, f.shrinkUnreplicated)
+}
+
 func defineSpecs(mode hwv1alpha1.QuorumMode) {
 	f := &fixture{Cluster: fw.NewCluster(fw.Setup{CustomImages: true, MaxRestartBackoff: time.Second}), mode: mode}
 	limit := fw.Limit(15 * time.Minute)
