@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/test/devcluster"
 )
 
@@ -26,13 +27,14 @@ type background struct {
 	reassigned, cancelled int
 	moving                error  // why replicas are not moved
 	maxBytes              string // what max.message.bytes was set to last
+	defaultMaxBytes       string // the same for message.max.bytes in the ReplicaSet
 }
 
 func (b *background) pause()  { b.turn.Lock() }
 func (b *background) resume() { b.turn.Unlock() }
 
-// configKey is what is changed; any value does, and no record is as large.
-const configKey = "max.message.bytes"
+// configKey and its cluster default are what is changed; any value does, and no record is as large.
+const configKey, defaultKey = "max.message.bytes", "message.max.bytes"
 
 // start runs the changes until stop is called.
 func (b *background) start(ctx context.Context) (stop func()) {
@@ -57,7 +59,9 @@ func (b *background) run(ctx context.Context) {
 				b.count(&b.elections)
 			}
 		case 1:
-			b.setConfig(ctx, fmt.Sprint(1<<20+b.random.IntN(1<<20)))
+			value := fmt.Sprint(1<<20 + b.random.IntN(1<<20))
+			b.setConfig(ctx, &hwv1alpha1.Partition{}, devcluster.SamplePartition, configKey, value, &b.maxBytes)
+			b.setConfig(ctx, &hwv1alpha1.ReplicaSet{}, devcluster.SampleReplicaSet, defaultKey, value, &b.defaultMaxBytes)
 		default:
 			b.move(ctx)
 		}
@@ -71,19 +75,19 @@ func (b *background) count(what *int) {
 	*what++
 }
 
-// setConfig changes a key of the topic by its Partition.
-func (b *background) setConfig(ctx context.Context, value string) {
+// setConfig changes a key in an object's spec.config, and records the value in last.
+func (b *background) setConfig(ctx context.Context, object client.Object, name, key, value string, last *string) {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
-	p := &hwv1alpha1.Partition{}
-	p.Namespace, p.Name = devcluster.Namespace, devcluster.SamplePartition
-	patch := fmt.Appendf(nil, `{"spec":{"config":{%q:%q}}}`, configKey, value)
-	if b.Client.Patch(ctx, p, client.RawPatch("application/merge-patch+json", patch)) != nil {
+	object.SetNamespace(devcluster.Namespace)
+	object.SetName(name)
+	patch := fmt.Appendf(nil, `{"spec":{"config":{%q:%q}}}`, key, value)
+	if b.Client.Patch(ctx, object, client.RawPatch("application/merge-patch+json", patch)) != nil {
 		return
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.configs, b.maxBytes = b.configs+1, value
+	b.configs, *last = b.configs+1, value
 }
 
 // move gives a partition three drawn nodes (KIP-455), or takes back a move that is under way.
@@ -135,14 +139,16 @@ func (b *background) moved() error {
 // settled is nil when the last configuration that was asked for is committed.
 func (b *background) settled() error {
 	b.mu.Lock()
-	want := b.maxBytes
+	want, wantDefault := b.maxBytes, b.defaultMaxBytes
 	b.mu.Unlock()
 	image, err := b.audit.current()
 	if err != nil || want == "" {
 		return err
 	}
-	const topicResource = 2
-	if have, _ := image.Config(topicResource, ordersTopic).Get(configKey); have != want {
+	if have, _ := image.Config(metadata.ResourceBroker, metadata.ClusterDefault).Get(defaultKey); have != wantDefault {
+		return fmt.Errorf("the cluster's %s is %q, want %q", defaultKey, have, wantDefault)
+	}
+	if have, _ := image.Config(metadata.ResourceTopic, ordersTopic).Get(configKey); have != want {
 		return fmt.Errorf("%s of topic %s is %q, want %q", configKey, ordersTopic, have, want)
 	}
 	return nil
