@@ -3,6 +3,7 @@ package controllers_test
 import (
 	"context"
 	"slices"
+	"strings"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -26,7 +27,8 @@ func (c *observedClient) List(ctx context.Context, list client.ObjectList, optio
 	o := (&client.ListOptions{}).ApplyOptions(options)
 	if id := controller.ReconcileIDFromContext(ctx); id != "" && o.FieldSelector != nil {
 		if principal, ok := o.FieldSelector.RequiresExactMatch("principal"); ok {
-			c.observe(ctx, id, reconcileKey{o.Namespace, nameOf(list, principal)})
+			namespace, rest, _ := strings.Cut(principal, "/")
+			c.observe(ctx, id, reconcileKey{namespace, nameOf(list, rest)})
 		}
 	}
 	if _, partitions := list.(*hwv1alpha1.PartitionList); partitions && o.FieldSelector != nil {

@@ -16,8 +16,10 @@ import (
 // +kubebuilder:validation:XValidation:rule="!has(self.minInSyncReplicas) || !has(self.assignment) || self.minInSyncReplicas <= size(self.assignment)",message="minInSyncReplicas must not exceed the number of brokers in assignment"
 // +kubebuilder:validation:XValidation:rule="has(self.topic) == has(oldSelf.topic) && (!has(self.topic) || self.topic == oldSelf.topic)",message="topic is immutable: create a Partition with another name and delete this one, which applies its deletionPolicy"
 // +kubebuilder:validation:XValidation:rule="self.replicaSetRef.name == oldSelf.replicaSetRef.name",fieldPath=".replicaSetRef.name",message="replicaSetRef.name is immutable: create a Partition with another name and delete this one, which applies its deletionPolicy"
+// +kubebuilder:validation:XValidation:rule="(has(self.replicaSetRef.__namespace__) ? has(oldSelf.replicaSetRef.__namespace__) && self.replicaSetRef.__namespace__ == oldSelf.replicaSetRef.__namespace__ : !has(oldSelf.replicaSetRef.__namespace__))",fieldPath=".replicaSetRef.namespace",message="replicaSetRef.namespace is immutable"
 type PartitionSpec struct {
-	// replicaSetRef references the ReplicaSet in the same namespace that hosts the partition. Immutable.
+	// replicaSetRef references the ReplicaSet that hosts the partition. It must be in the same namespace, unless the
+	// Partition belongs to a Topic. Immutable.
 	// +required
 	ReplicaSetRef ReplicaSetReference `json:"replicaSetRef"`
 
@@ -89,13 +91,20 @@ type PartitionSpec struct {
 	DeletionPolicy *DeletionPolicy `json:"deletionPolicy,omitempty"`
 }
 
-// ReplicaSetReference references a Highwater ReplicaSet in the same namespace.
+// ReplicaSetReference references a Highwater ReplicaSet.
 type ReplicaSetReference struct {
 	// name of the ReplicaSet.
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=50
 	Name string `json:"name"`
+
+	// namespace of the ReplicaSet. Defaults to that of this object. A ReplicaSet in another namespace must list this one
+	// in spec.tenants.
+	// +optional
+	// +kubebuilder:validation:MaxLength=63
+	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`
+	Namespace string `json:"namespace,omitempty"`
 }
 
 // ConfigValue is the value of a topic config in Kafka's text form. A manifest may also give it as a number, a boolean

@@ -18,6 +18,9 @@ func (t *Topic) EffectiveTopic() string {
 func (t *Topic) PartitionSpec(index int32) PartitionSpec {
 	own := t.Spec.DeepCopy()
 	spec := PartitionSpec{ReplicaSetRef: own.ReplicaSetRef, Topic: t.EffectiveTopic(), Index: index, ReplicationFactor: own.ReplicationFactor}
+	if spec.ReplicaSetRef.Namespace == t.Namespace { // The Topic can gain it later, but a Partition's is immutable.
+		spec.ReplicaSetRef.Namespace = ""
+	}
 	if index == 0 {
 		spec.MinInSyncReplicas, spec.UncleanLeaderElection = own.MinInSyncReplicas, own.UncleanLeaderElection
 		spec.Retention, spec.Config = own.Retention, own.Config

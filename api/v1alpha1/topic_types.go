@@ -15,8 +15,8 @@ const TopicLabel = "replication.highwater.dev/topic"
 //
 // +kubebuilder:validation:XValidation:rule="!has(self.minInSyncReplicas) || self.minInSyncReplicas <= self.replicationFactor",message="minInSyncReplicas must not exceed replicationFactor"
 type TopicSpec struct {
-	// replicaSetRef references the ReplicaSet in the same namespace that hosts the topic. Immutable once
-	// status.origin is set.
+	// replicaSetRef references the ReplicaSet that hosts the topic. Immutable once status.origin is set, except that a
+	// namespace can be added while the ReplicaSet is not found.
 	// +required
 	ReplicaSetRef ReplicaSetReference `json:"replicaSetRef"`
 
@@ -162,7 +162,8 @@ type TopicStatus struct {
 // +kubebuilder:validation:XValidation:rule="has(self.spec.topic) || size(self.metadata.name) <= 249",message="the topic name must have at most 249 characters: set spec.topic or shorten metadata.name"
 // +kubebuilder:validation:XValidation:rule="self.spec.replicaSetRef.name == oldSelf.spec.replicaSetRef.name || (oldSelf.?status.observedGeneration.orValue(0) > 0 && !has(oldSelf.status.origin))",fieldPath=".spec.replicaSetRef.name",message="replicaSetRef.name is immutable once status.origin is set: create a Topic with another name and delete this one, which applies its deletionPolicy"
 // +kubebuilder:validation:XValidation:rule="(has(self.spec.topic) == has(oldSelf.spec.topic) && (!has(self.spec.topic) || self.spec.topic == oldSelf.spec.topic)) || (oldSelf.?status.observedGeneration.orValue(0) > 0 && !has(oldSelf.status.origin))",fieldPath=".spec.topic",message="topic is immutable once status.origin is set: create a Topic with another name and delete this one, which applies its deletionPolicy"
-// +kubebuilder:validation:XValidation:rule="self.spec.partitions >= oldSelf.spec.partitions || (oldSelf.?status.observedGeneration.orValue(0) > 0 && !has(oldSelf.status.origin)) || (has(oldSelf.status) && has(oldSelf.status.partitions) && self.spec.partitions >= oldSelf.status.partitions && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.type == 'Accepted' && c.reason in ['Refused', 'InvalidSpec', 'ReplicaSetNotFound', 'MetadataUnavailable']))",fieldPath=".spec.partitions",message="partitions cannot be decreased: Kafka cannot remove a partition, and its records would be lost; create a new Topic with fewer partitions and copy the records"
+// +kubebuilder:validation:XValidation:rule="self.spec.partitions >= oldSelf.spec.partitions || (oldSelf.?status.observedGeneration.orValue(0) > 0 && !has(oldSelf.status.origin)) || (has(oldSelf.status) && has(oldSelf.status.partitions) && self.spec.partitions >= oldSelf.status.partitions && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.type == 'Accepted' && c.reason in ['Refused', 'InvalidSpec', 'ReplicaSetNotFound', 'OutsideGrant', 'MetadataUnavailable']))",fieldPath=".spec.partitions",message="partitions cannot be decreased: Kafka cannot remove a partition, and its records would be lost; create a new Topic with fewer partitions and copy the records"
+// +kubebuilder:validation:XValidation:rule="(has(self.spec.replicaSetRef.__namespace__) ? has(oldSelf.spec.replicaSetRef.__namespace__) && self.spec.replicaSetRef.__namespace__ == oldSelf.spec.replicaSetRef.__namespace__ : !has(oldSelf.spec.replicaSetRef.__namespace__)) || (oldSelf.?status.observedGeneration.orValue(0) > 0 && !has(oldSelf.status.origin)) || (!has(oldSelf.spec.replicaSetRef.__namespace__) && oldSelf.?status.conditions.hasValue() && oldSelf.status.conditions.exists(c, c.type == 'Accepted' && c.reason == 'ReplicaSetNotFound'))",fieldPath=".spec.replicaSetRef.namespace",message="replicaSetRef.namespace is immutable once status.origin is set: create a Topic with another name and delete this one, which applies its deletionPolicy"
 type Topic struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`

@@ -29,8 +29,8 @@ const (
 // +kubebuilder:validation:XValidation:rule="!has(self.secret) || self.authentication.type != 'External'",fieldPath=".secret",message="a User of type External has no Secret: remove secret"
 // +kubebuilder:validation:XValidation:rule="!has(self.secret) || !has(self.secret.tokenPath) || self.authentication.type == 'ServiceAccount'",fieldPath=".secret.tokenPath",message="tokenPath requires the authentication type ServiceAccount"
 type UserSpec struct {
-	// replicaSetRef references the ReplicaSet in the same namespace that the User connects to. Immutable, except while
-	// that ReplicaSet is missing and the User has no Secret.
+	// replicaSetRef references the ReplicaSet that the User connects to. Immutable, except while that ReplicaSet is not
+	// found: a namespace can then be added, and a User without a Secret can change it freely.
 	// +required
 	ReplicaSetRef ReplicaSetReference `json:"replicaSetRef"`
 
@@ -220,6 +220,7 @@ type UserStatus struct {
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
 // +kubebuilder:validation:XValidation:rule="self.spec.authentication.type != 'Certificate' || size(has(self.spec.username) ? self.spec.username : self.metadata.name) <= 64",message="a certificate's common name has at most 64 characters: set a shorter spec.username"
 // +kubebuilder:validation:XValidation:rule="self.spec.replicaSetRef.name == oldSelf.spec.replicaSetRef.name || (oldSelf.?status.conditions.hasValue() && !has(oldSelf.status.secretName) && oldSelf.status.conditions.exists(c, c.type == 'Accepted' && c.reason == 'ReplicaSetNotFound'))",fieldPath=".spec.replicaSetRef.name",message="replicaSetRef.name is immutable: create another User, move the clients to it and delete this one"
+// +kubebuilder:validation:XValidation:rule="(has(self.spec.replicaSetRef.__namespace__) ? has(oldSelf.spec.replicaSetRef.__namespace__) && self.spec.replicaSetRef.__namespace__ == oldSelf.spec.replicaSetRef.__namespace__ : !has(oldSelf.spec.replicaSetRef.__namespace__)) || (oldSelf.?status.conditions.hasValue() && !(has(oldSelf.status.secretName) && has(oldSelf.spec.replicaSetRef.__namespace__)) && oldSelf.status.conditions.exists(c, c.type == 'Accepted' && c.reason == 'ReplicaSetNotFound'))",fieldPath=".spec.replicaSetRef.namespace",message="replicaSetRef.namespace is immutable: create another User, move the clients to it and delete this one"
 type User struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`

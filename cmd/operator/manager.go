@@ -93,7 +93,8 @@ func newManager(ctx context.Context, config *rest.Config, scheme *runtime.Scheme
 	}
 	ctrl.Log.Info("pod defaults", "image", o.nodeImage, "platformAssignsIDs", platformIDs, "minReady", o.minReady())
 	open := cluster.OpenLive(hosts, ctrl.Log.WithName("cluster"))
-	if err := setup.Controllers(ctx, mgr, open, setup.Options{NodeImage: o.nodeImage, PlatformAssignsIDs: platformIDs, MinReady: o.minReady(), Operator: own}); err != nil {
+	controllers := setup.Options{NodeImage: o.nodeImage, PlatformAssignsIDs: platformIDs, MinReady: o.minReady(), Operator: own, Namespaces: &namespaces}
+	if err := setup.Controllers(ctx, mgr, open, controllers); err != nil {
 		return nil, err
 	}
 	return mgr, nil

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	replicaSetField = "spec.replicaSetRef.name"
+	replicaSetField = "spec.replicaSetRef"
 	// shardField is the ReplicaSet and a hash of the object's name.
 	shardField = "shard"
 	// pinnedField is the ReplicaSet of a Partition with an explicit assignment.
@@ -36,7 +36,7 @@ const (
 func Add(ctx context.Context, indexer client.FieldIndexer) error {
 	for field, value := range map[string]func(*hwv1alpha1.Partition) string{
 		shardField: func(p *hwv1alpha1.Partition) string {
-			return key(p.Spec.ReplicaSetRef.Name, int(crc32.ChecksumIEEE([]byte(p.Name))%shards))
+			return key(p.ReplicaSetKey().String(), int(crc32.ChecksumIEEE([]byte(p.Name))%shards))
 		},
 		topicField: (*hwv1alpha1.Partition).EffectiveTopic,
 		blockField: func(p *hwv1alpha1.Partition) string { return key(p.EffectiveTopic(), int(p.Spec.Index/blockSize)) },
@@ -73,7 +73,7 @@ func PartitionsOf(ctx context.Context, reader client.Reader, replicaSet types.Na
 // meanwhile. Do not modify the objects.
 func EachPartitionOf(ctx context.Context, reader client.Reader, replicaSet types.NamespacedName, visit func(*hwv1alpha1.Partition)) error {
 	for shard := range shards {
-		partitions, err := cachedPartitions(ctx, reader, replicaSet, shardField, key(replicaSet.Name, shard))
+		partitions, err := cachedPartitions(ctx, reader, replicaSet, shardField, key(replicaSet.String(), shard))
 		if err != nil {
 			return err
 		}
@@ -106,5 +106,5 @@ func cachedPartitions(ctx context.Context, reader client.Reader, replicaSet type
 	if err != nil {
 		return nil, fmt.Errorf("list Partitions of ReplicaSet %s: %w", replicaSet, err)
 	}
-	return slices.DeleteFunc(list.Items, func(p hwv1alpha1.Partition) bool { return p.Spec.ReplicaSetRef.Name != replicaSet.Name }), nil
+	return slices.DeleteFunc(list.Items, func(p hwv1alpha1.Partition) bool { return p.ReplicaSetKey() != replicaSet }), nil
 }

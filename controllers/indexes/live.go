@@ -57,5 +57,5 @@ func ScanPartitionsOfTopic(ctx context.Context, live client.Reader, replicaSet t
 }
 
 func names(p *hwv1alpha1.Partition, replicaSet types.NamespacedName, topic string) bool {
-	return p.Spec.ReplicaSetRef.Name == replicaSet.Name && p.EffectiveTopic() == topic
+	return p.ReplicaSetKey() == replicaSet && p.EffectiveTopic() == topic
 }

@@ -10,13 +10,16 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 )
 
-// AddTopics registers the index of Topics. Call it once, when their CRD is served.
+// AddTopics registers the indexes of Topics. Call it once, when their CRD is served.
 func AddTopics(ctx context.Context, indexer client.FieldIndexer) error {
-	err := indexer.IndexField(ctx, &hwv1alpha1.Topic{}, topicField, func(object client.Object) []string {
-		return []string{object.(*hwv1alpha1.Topic).EffectiveTopic()}
-	})
-	if err != nil {
-		return fmt.Errorf("index Topics by %s: %w", topicField, err)
+	for field, value := range map[string]func(*hwv1alpha1.Topic) string{
+		topicField:      (*hwv1alpha1.Topic).EffectiveTopic,
+		replicaSetField: func(t *hwv1alpha1.Topic) string { return t.ReplicaSetKey().String() },
+	} {
+		err := indexer.IndexField(ctx, &hwv1alpha1.Topic{}, field, func(object client.Object) []string { return []string{value(object.(*hwv1alpha1.Topic))} })
+		if err != nil {
+			return fmt.Errorf("index Topics by %s: %w", field, err)
+		}
 	}
 	return nil
 }
@@ -36,6 +39,11 @@ func CachedTopicsOf(ctx context.Context, cache client.Reader, replicaSet types.N
 	return listTopics(ctx, cache, replicaSet, topic)
 }
 
+// AllCachedTopicsOf lists the cached Topics of a ReplicaSet. It requires AddTopics. Do not modify the results.
+func AllCachedTopicsOf(ctx context.Context, cache client.Reader, replicaSet types.NamespacedName) ([]*hwv1alpha1.Topic, error) {
+	return listTopics(ctx, cache, replicaSet, "", client.MatchingFields{replicaSetField: replicaSet.String()})
+}
+
 func listTopics(ctx context.Context, reader client.Reader, replicaSet types.NamespacedName, topic string, options ...client.ListOption) ([]*hwv1alpha1.Topic, error) {
 	var list hwv1alpha1.TopicList
 	if err := reader.List(ctx, &list, append(options, client.InNamespace(replicaSet.Namespace), client.UnsafeDisableDeepCopy)...); err != nil {
@@ -43,7 +51,7 @@ func listTopics(ctx context.Context, reader client.Reader, replicaSet types.Name
 	}
 	var topics []*hwv1alpha1.Topic
 	for i := range list.Items {
-		if t := &list.Items[i]; t.Spec.ReplicaSetRef.Name == replicaSet.Name && (topic == "" || t.EffectiveTopic() == topic) {
+		if t := &list.Items[i]; t.ReplicaSetKey() == replicaSet && (topic == "" || t.EffectiveTopic() == topic) {
 			topics = append(topics, t)
 		}
 	}

@@ -24,8 +24,8 @@ const AnyPasswordSource = "*"
 // AddUsers registers the indexes of Users and their Secrets. It is called once the User CRD is installed.
 func AddUsers(ctx context.Context, indexer client.FieldIndexer) error {
 	for field, values := range map[string]func(*hwv1alpha1.User) []string{
-		replicaSetField: func(u *hwv1alpha1.User) []string { return []string{u.Spec.ReplicaSetRef.Name} },
-		principalField:  func(u *hwv1alpha1.User) []string { return []string{u.Spec.ReplicaSetRef.Name + "/" + u.Principal()} },
+		replicaSetField: func(u *hwv1alpha1.User) []string { return []string{u.ReplicaSetKey().String()} },
+		principalField:  func(u *hwv1alpha1.User) []string { return []string{u.ReplicaSetKey().String() + "/" + u.Principal()} },
 		passwordSourceField: func(u *hwv1alpha1.User) []string {
 			if ref := u.Spec.Authentication.PasswordSecretRef; ref != nil {
 				return []string{string(ref.Name), AnyPasswordSource}
@@ -49,14 +49,14 @@ func AddUsers(ctx context.Context, indexer client.FieldIndexer) error {
 	return nil
 }
 
-// UsersOf lists the Users of a ReplicaSet. Do not modify the results.
+// UsersOf lists the Users of all namespaces that reference a ReplicaSet. Do not modify the results.
 func UsersOf(ctx context.Context, cache client.Reader, replicaSet types.NamespacedName) ([]hwv1alpha1.User, error) {
-	return listUsers(ctx, cache, replicaSet.Namespace, replicaSetField, replicaSet.Name, client.UnsafeDisableDeepCopy)
+	return listUsers(ctx, cache, metav1.NamespaceAll, replicaSetField, replicaSet.String(), client.UnsafeDisableDeepCopy)
 }
 
-// UsersOfPrincipal lists the Users of a ReplicaSet that have a principal.
+// UsersOfPrincipal lists the Users of all namespaces that reference a ReplicaSet and have a principal.
 func UsersOfPrincipal(ctx context.Context, cache client.Reader, replicaSet types.NamespacedName, principal string) ([]hwv1alpha1.User, error) {
-	return listUsers(ctx, cache, replicaSet.Namespace, principalField, replicaSet.Name+"/"+principal)
+	return listUsers(ctx, cache, metav1.NamespaceAll, principalField, replicaSet.String()+"/"+principal)
 }
 
 // UsersOfPasswordSource lists the Users whose passwordSecretRef names a Secret. Do not modify the results.
@@ -67,7 +67,7 @@ func UsersOfPasswordSource(ctx context.Context, cache client.Reader, secret type
 func listUsers(ctx context.Context, cache client.Reader, namespace, field, value string, options ...client.ListOption) ([]hwv1alpha1.User, error) {
 	var list hwv1alpha1.UserList
 	if err := cache.List(ctx, &list, append(options, client.InNamespace(namespace), client.MatchingFields{field: value})...); err != nil {
-		return nil, fmt.Errorf("list the Users in namespace %s by %s: %w", namespace, field, err)
+		return nil, fmt.Errorf("list the Users with %s %s: %w", field, value, err)
 	}
 	return list.Items, nil
 }

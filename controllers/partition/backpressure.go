@@ -39,7 +39,7 @@ func (u *unseenWrites) add(p *hwv1alpha1.Partition) {
 	if u.all == nil {
 		u.all = map[types.NamespacedName][]unseenWrite{}
 	}
-	u.all[replicaSetKey(p)] = append(u.all[replicaSetKey(p)], unseenWrite{client.ObjectKeyFromObject(p), time.Now()})
+	u.all[p.ReplicaSetKey()] = append(u.all[p.ReplicaSetKey()], unseenWrite{client.ObjectKeyFromObject(p), time.Now()})
 }
 
 // count forgets the oldest writes as long as they have been seen or have expired, and returns the number of the others.

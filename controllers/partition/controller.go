@@ -12,7 +12,6 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller"
@@ -25,9 +24,11 @@ import (
 	"github.com/highwater-io/highwater/controllers/internal/fairqueue"
 	"github.com/highwater-io/highwater/controllers/internal/precedence"
 	"github.com/highwater-io/highwater/controllers/internal/stall"
+	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/operator/apiview"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -103,7 +104,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		}
 	}
 	p.Status.Conditions = report.OwnConditions(hwv1alpha1.KindPartition, p.Status.Conditions)
-	set, err := r.replicaSet(ctx, &p)
+	set, denied, err := r.admit(ctx, &p)
 	if err != nil {
 		return ctrl.Result{}, err
 	}
@@ -117,7 +118,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	}
 	var result ctrl.Result
 	if p.DeletionTimestamp.IsZero() {
-		result, err = r.keep(ctx, &p, set, siblings)
+		result, err = r.keep(ctx, &p, set, denied, siblings)
 	} else {
 		result, err = r.finish(ctx, &p, set, siblings)
 	}
@@ -127,45 +128,29 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	return result, err
 }
 
-func replicaSetKey(p *hwv1alpha1.Partition) types.NamespacedName {
-	return types.NamespacedName{Namespace: p.Namespace, Name: p.Spec.ReplicaSetRef.Name}
-}
-
-// siblings returns the cached Partitions that p's reconciliation depends on, including p. For a Topic's Partition, those
-// are only index 0 and its own index, so the cost does not grow with the Topic.
+// siblings returns the cached Partitions that p's reconciliation depends on, including p. They are in p's namespace.
+// For a Topic's Partition, they are only index 0 and its own index, so the cost does not grow with the Topic.
 func (r *Reconciler) siblings(ctx context.Context, p *hwv1alpha1.Partition) ([]hwv1alpha1.Partition, error) {
-	set, topic := replicaSetKey(p), p.EffectiveTopic()
+	set, topic, cache := p.ReplicaSetKey(), p.EffectiveTopic(), indexes.In(r.Client, p.Namespace)
 	if p.OwningTopic() == nil || !p.DeletionTimestamp.IsZero() {
-		return indexes.PartitionsOfTopic(ctx, r.Client, set, topic)
+		return indexes.PartitionsOfTopic(ctx, cache, set, topic)
 	}
-	first, err := indexes.PartitionsAt(ctx, r.Client, set, topic, 0)
+	first, err := indexes.PartitionsAt(ctx, cache, set, topic, 0)
 	if err != nil || p.Spec.Index == 0 {
 		return first, err
 	}
-	own, err := indexes.PartitionsAt(ctx, r.Client, set, topic, p.Spec.Index)
+	own, err := indexes.PartitionsAt(ctx, cache, set, topic, p.Spec.Index)
 	return append(first, own...), err
 }
 
-// replicaSet returns nil when there is none, or it is being deleted: neither holds a Partition up. Do not modify the result.
-func (r *Reconciler) replicaSet(ctx context.Context, p *hwv1alpha1.Partition) (*hwv1alpha1.ReplicaSet, error) {
-	var set hwv1alpha1.ReplicaSet
-	err := r.Client.Get(ctx, replicaSetKey(p), &set, client.UnsafeDisableDeepCopy)
-	if apierrors.IsNotFound(err) || err == nil && !set.DeletionTimestamp.IsZero() {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, fmt.Errorf("ReplicaSet of Partition %s: %w", client.ObjectKeyFromObject(p), err)
-	}
-	return &set, nil
-}
-
 // keep judges, asks, and tells.
-func (r *Reconciler) keep(ctx context.Context, p *hwv1alpha1.Partition, set *hwv1alpha1.ReplicaSet, siblings []hwv1alpha1.Partition) (ctrl.Result, error) {
-	f := facts{p: p, leftAfter: -1, defaultMinISR: 1, now: metav1.NewTime(time.Now().Truncate(time.Second)), told: cluster.NewFactBook(), flapping: r.Flapping}
+func (r *Reconciler) keep(ctx context.Context, p *hwv1alpha1.Partition, set *hwv1alpha1.ReplicaSet, denied verdict, siblings []hwv1alpha1.Partition) (ctrl.Result, error) {
+	f := facts{p: p, denied: denied, leftAfter: -1, defaultMinISR: 1, now: metav1.NewTime(time.Now().Truncate(time.Second)), told: cluster.NewFactBook(), flapping: r.Flapping}
 	var err error
 	if f.owner, err = r.claimingTopic(ctx, p); err != nil {
 		return ctrl.Result{}, err
 	}
+	f.ownerExceedsGrant = exceedsGrant(set, f.owner)
 	var planned plan
 	var asked outcome
 	connection, connected := cluster.Connection(nil), false
@@ -196,6 +181,11 @@ func (r *Reconciler) keep(ctx context.Context, p *hwv1alpha1.Partition, set *hwv
 		planned = f.planRetentionRepair()
 		if f.verdict.accepted() {
 			planned = f.family.planFor(p, f.state.Image, r.withVolume(ctx, set, mayHold(set)))
+		}
+		if planned.alter != nil {
+			if current, err := tenants.GrantIsCurrent(ctx, r.liveReader(), p, set); err != nil || !current {
+				return ctrl.Result{RequeueAfter: afterRequest}, err
+			}
 		}
 		// The event comes first: once the drift is reverted, nothing shows that there was any.
 		if err := r.Events.Write(ctx, hwv1alpha1.KindPartition, p, f.driftEvents(planned)...); err != nil {
@@ -248,10 +238,12 @@ func mayHold(set *hwv1alpha1.ReplicaSet) func(ident.NodeID) bool {
 
 func (f *facts) judge(siblings []hwv1alpha1.Partition, hasSet bool) {
 	f.family = newFamily(f.p.EffectiveTopic(), siblings, f.state.Image).withOwner(f.owner)
+	f.family.ownerExceedsGrant = f.ownerExceedsGrant
 	switch {
+	case !f.denied.accepted():
+		f.verdict = f.denied
 	case !hasSet:
-		f.verdict = deny(hwv1alpha1.ReasonReplicaSetNotFound, "ReplicaSet %s does not exist in namespace %s or is being deleted",
-			f.p.Spec.ReplicaSetRef.Name, f.p.Namespace)
+		f.verdict = deny(hwv1alpha1.ReasonReplicaSetNotFound, "%s", tenancy.NotFound(f.p))
 	case f.state.Image == nil:
 		f.verdict = f.family.offline(f.p)
 	default:

@@ -11,6 +11,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
 )
 
 // intentAnnotation records, in the same write as the finalizer, that the partition did not exist and is to be created for
@@ -96,11 +97,11 @@ type topicKey struct {
 }
 
 func topicKeyOf(p *hwv1alpha1.Partition) topicKey {
-	return topicKey{replicaSetKey(p), p.EffectiveTopic()}
+	return topicKey{p.ReplicaSetKey(), p.EffectiveTopic()}
 }
 
 func needsFinalizer(p *hwv1alpha1.Partition) bool {
-	return p.DeletionTimestamp.IsZero() && p.OwningTopic() == nil && !controllerutil.ContainsFinalizer(p, finalizer)
+	return p.DeletionTimestamp.IsZero() && p.OwningTopic() == nil && !tenancy.IsTenant(p) && !controllerutil.ContainsFinalizer(p, finalizer)
 }
 
 func (a *arrivals) note(p *hwv1alpha1.Partition, now time.Time) {

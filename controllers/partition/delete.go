@@ -15,6 +15,8 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/indexes"
+	"github.com/highwater-io/highwater/controllers/internal/tenants"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
 )
 
 // finalizer lets the operator delete the topic with its last Partition.
@@ -98,7 +100,7 @@ func (r *Reconciler) deleteTopic(ctx context.Context, p *hwv1alpha1.Partition, s
 		return planned, nil
 	}
 	// One snapshot: between two reads, a sibling could hand over Retain and disappear.
-	live, err := indexes.ScanPartitionsOfTopic(ctx, r.liveReader(), replicaSetKey(p), p.EffectiveTopic())
+	live, err := indexes.ScanPartitionsOfTopic(ctx, r.liveReader(), p.ReplicaSetKey(), p.EffectiveTopic())
 	if err != nil {
 		return deletionPlan{}, err
 	}
@@ -113,6 +115,12 @@ func (r *Reconciler) deleteTopic(ctx context.Context, p *hwv1alpha1.Partition, s
 	}
 	if i := slices.IndexFunc(topics, func(t *hwv1alpha1.Topic) bool { return t.DeletionTimestamp.IsZero() }); i >= 0 {
 		return d.keep(fmt.Sprintf("Topic %s names it and adopts it", topics[i].Name)), nil
+	}
+	switch successor, err := tenants.Successor(ctx, r.liveReader(), set, p.EffectiveTopic()); {
+	case err != nil:
+		return deletionPlan{}, err
+	case successor != nil:
+		return d.keep(fmt.Sprintf("Topic %s names it and adopts it", tenancy.Name(successor))), nil
 	}
 	err = connection.Admin().DeleteTopic(ctx, planned.topic.ID)
 	var refused *cluster.RefusedError

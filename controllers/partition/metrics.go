@@ -10,7 +10,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/indexes"
+	"github.com/highwater-io/highwater/controllers/internal/tenants"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
 )
 
 // FlappingMetric describes what a FlappingCollector shows.
@@ -53,7 +54,7 @@ func (c FlappingCollector) countBySet(ctx context.Context) (flappingCounts, erro
 	}
 	counts := flappingCounts{}
 	for i := range sets.Items {
-		if err := indexes.EachPartitionOf(ctx, c.Cache, client.ObjectKeyFromObject(&sets.Items[i]), counts.add); err != nil {
+		if err := tenants.EachGrantedPartition(ctx, c.Cache, &sets.Items[i], counts.add); err != nil {
 			return nil, err
 		}
 	}
@@ -65,7 +66,9 @@ func (c FlappingCollector) countAll(ctx context.Context) (flappingCounts, error)
 	err := c.Cache.List(ctx, &all, client.UnsafeDisableDeepCopy)
 	counts := flappingCounts{}
 	for i := range all.Items {
-		counts.add(&all.Items[i])
+		if p := &all.Items[i]; !tenancy.IsTenant(p) {
+			counts.add(p)
+		}
 	}
 	return counts, err
 }
@@ -84,6 +87,6 @@ func (counts flappingCounts) add(p *hwv1alpha1.Partition) {
 		if replica.Flapping != nil {
 			n = 1
 		}
-		counts[brokerOfSet{p.Namespace, p.Spec.ReplicaSetRef.Name, replica.ID}] += n
+		counts[brokerOfSet{p.ReplicaSetKey().Namespace, p.Spec.ReplicaSetRef.Name, replica.ID}] += n
 	}
 }

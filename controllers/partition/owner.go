@@ -20,6 +20,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/indexes"
 	"github.com/highwater-io/highwater/internal/operator/salvage"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
 )
 
 // +kubebuilder:rbac:groups=replication.highwater.dev,resources=topics,verbs=get;list;watch
@@ -27,7 +28,7 @@ import (
 // WatchTopics makes the reconciler take Topics into account. Call it after SetUp, once the Topic CRD is installed.
 func (r *Reconciler) WatchTopics(informers cache.Cache) error {
 	members := func(ctx context.Context, t *hwv1alpha1.Topic, q queue) {
-		r.enqueueTopics(ctx, types.NamespacedName{Namespace: t.Namespace, Name: t.Spec.ReplicaSetRef.Name}, q, t.EffectiveTopic())
+		r.enqueueTopics(ctx, t.ReplicaSetKey(), q, t.EffectiveTopic())
 	}
 	r.TopicsServed.Store(true)
 	err := r.controller.Watch(source.Kind(informers, &hwv1alpha1.Topic{}, handler.TypedFuncs[*hwv1alpha1.Topic, reconcile.Request]{
@@ -39,6 +40,7 @@ func (r *Reconciler) WatchTopics(informers cache.Cache) error {
 		},
 		UpdateFunc: func(ctx context.Context, e event.TypedUpdateEvent[*hwv1alpha1.Topic], q queue) {
 			if before, after := e.ObjectOld, e.ObjectNew; before.UID != after.UID || before.Generation != after.Generation || before.Status.Origin != after.Status.Origin {
+				members(ctx, before, q)
 				members(ctx, after, q)
 			}
 		},
@@ -51,12 +53,12 @@ func (r *Reconciler) WatchTopics(informers cache.Cache) error {
 
 type topicLister func(context.Context, client.Reader, types.NamespacedName, string) ([]*hwv1alpha1.Topic, error)
 
-// topicsNaming returns the Topics that name p's Kafka topic.
+// topicsNaming returns the Topics in p's namespace that name its Kafka topic.
 func (r *Reconciler) topicsNaming(ctx context.Context, list topicLister, reader client.Reader, p *hwv1alpha1.Partition) ([]*hwv1alpha1.Topic, error) {
 	if !r.TopicsServed.Load() && p.OwningTopic() == nil {
 		return nil, nil
 	}
-	topics, err := list(ctx, reader, replicaSetKey(p), p.EffectiveTopic())
+	topics, err := list(ctx, indexes.In(reader, p.Namespace), p.ReplicaSetKey(), p.EffectiveTopic())
 	if apierrors.IsNotFound(err) || meta.IsNoMatchError(err) {
 		return nil, nil // The CRD has been removed, which must not block a Partition's finalizer.
 	}
@@ -76,10 +78,10 @@ func (r *Reconciler) claimingTopic(ctx context.Context, p *hwv1alpha1.Partition)
 }
 
 // DesiredSpec returns the spec that t requires of its Partition p. Only an assignment is p's own; it replaces the
-// replication factor.
+// replication factor. A tenant's Partition has none, because it could block a scale-down.
 func DesiredSpec(t *hwv1alpha1.Topic, p *hwv1alpha1.Partition) hwv1alpha1.PartitionSpec {
 	spec := t.PartitionSpec(p.Spec.Index)
-	if len(p.Spec.Assignment) > 0 {
+	if len(p.Spec.Assignment) > 0 && !tenancy.IsTenant(t) {
 		spec.ReplicationFactor, spec.Assignment = nil, slices.Clone(p.Spec.Assignment)
 	}
 	return spec
@@ -113,7 +115,7 @@ func (f family) displaced(p *hwv1alpha1.Partition) bool {
 // outOfStep reports whether p belongs to a Topic that does not require p's spec. Such a spec is not applied, so an edit
 // of a Topic's Partition, such as a shorter retention, has no effect before it is reverted.
 func (f family) outOfStep(p *hwv1alpha1.Partition) bool {
-	return p.OwningTopic() != nil && (!f.owns(p) || salvage.Problem(f.owner) != nil || !equality.Semantic.DeepEqual(p.Spec, DesiredSpec(f.owner, p)))
+	return p.OwningTopic() != nil && (!f.owns(p) || f.ownerExceedsGrant || salvage.Problem(f.owner) != nil || !equality.Semantic.DeepEqual(p.Spec, DesiredSpec(f.owner, p)))
 }
 
 // judgePin rejects an assignment that contradicts the replication factor of p's Topic.

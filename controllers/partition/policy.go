@@ -14,7 +14,7 @@ type topicMembers []*hwv1alpha1.Partition
 func membersOf(p *hwv1alpha1.Partition, all []hwv1alpha1.Partition) topicMembers {
 	var members topicMembers
 	for i := range all {
-		if m := &all[i]; m.Spec.ReplicaSetRef == p.Spec.ReplicaSetRef && m.EffectiveTopic() == p.EffectiveTopic() {
+		if m := &all[i]; m.ReplicaSetKey() == p.ReplicaSetKey() && m.EffectiveTopic() == p.EffectiveTopic() {
 			members = append(members, m)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/internal/fairqueue"
+	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -28,9 +29,9 @@ func (r *Reconciler) classify(request reconcile.Request) (types.NamespacedName, 
 		return types.NamespacedName{}, fairqueue.Recheck
 	}
 	if r.Statuses.Outdated(&p) { // It cannot be reconciled until the watch delivers its status, which ranks it again.
-		return replicaSetKey(&p), fairqueue.Recheck
+		return tenants.QueueKey(r.Client, &p), fairqueue.Recheck
 	}
-	return replicaSetKey(&p), queueRank(&p, r.image(replicaSetKey(&p)))
+	return tenants.QueueKey(r.Client, &p), queueRank(&p, r.image(p.ReplicaSetKey()))
 }
 
 // image returns the committed metadata of a ReplicaSet, or nil if it is unknown.

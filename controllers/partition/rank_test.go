@@ -67,7 +67,7 @@ func TestWorkersWaitWhileAMassChangeIsRanked(t *testing.T) {
 			r, q := h.reconciler, slowQueue{added: make(chan reconcile.Request)}
 			work, done := workQueue(t, r), make(chan struct{})
 			h.cluster.ISR("t", 0, 0, 0)
-			r.enqueueChange(t.Context(), cluster.Change{ReplicaSet: replicaSetKey(&p), Topics: []string{"t"}, Partitions: partitions}, q)
+			r.enqueueChange(t.Context(), cluster.Change{ReplicaSet: p.ReplicaSetKey(), Topics: []string{"t"}, Partitions: partitions}, q)
 			synctest.Wait()
 			go func() {
 				defer close(done)
@@ -93,7 +93,7 @@ func TestWorkersYieldToTheirReplicaSet(t *testing.T) {
 		r, began := h.reconciler, time.Now()
 		r.Precedence = &precedence.Table{}
 		work := workQueue(t, r)
-		r.Precedence.Changed(replicaSetKey(&p), 2000)
+		r.Precedence.Changed(p.ReplicaSetKey(), 2000)
 		work.Add(requestFor(&p))
 		if work.Get(); time.Since(began) != 500*time.Millisecond {
 			t.Errorf("the worker waited %s, want 500ms", time.Since(began))

@@ -28,7 +28,7 @@ func TestInvalidEditDuringAReconciliationIsNotApplied(t *testing.T) {
 	})
 	h.reconciler.Client = advancingCache{fakeClient{api: h.api}}
 	h.reconcile(p.Name)
-	if got := committedConfig(h.reconciler.image(replicaSetKey(&p)), "t")[topicconfig.MinInsyncReplicas]; got != "2" {
+	if got := committedConfig(h.reconciler.image(p.ReplicaSetKey()), "t")[topicconfig.MinInsyncReplicas]; got != "2" {
 		t.Errorf("min.insync.replicas is %q, want 2", got)
 	}
 }

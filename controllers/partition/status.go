@@ -61,6 +61,9 @@ type facts struct {
 	now              metav1.Time
 	// owner is the Topic that has claimed the Kafka topic, or nil.
 	owner *hwv1alpha1.Topic
+	// denied is the verdict of admit, and ownerExceedsGrant the result of exceedsGrant.
+	denied            verdict
+	ownerExceedsGrant bool
 	// clusterSettled is report.Settled of the ReplicaSet.
 	clusterSettled bool
 }

@@ -16,6 +16,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/internal/precedence"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
 )
 
 const (
@@ -74,7 +75,7 @@ func (s *summaries) filter(p *hwv1alpha1.Partition, events []report.Event, now t
 }
 
 func (s *summaries) withhold(p *hwv1alpha1.Partition, event report.Event, now time.Time) bool {
-	set := replicaSetKey(p)
+	set := p.ReplicaSetKey()
 	if s.windows == nil {
 		s.windows = map[types.NamespacedName]*window{}
 	}
@@ -82,14 +83,15 @@ func (s *summaries) withhold(p *hwv1alpha1.Partition, event report.Event, now ti
 		s.windows[set] = newWindow(now, false)
 	}
 	w := s.windows[set]
-	w.changed[p.Name] = true
+	name := tenancy.Name(p)
+	w.changed[name] = true
 	if w.mass = w.mass || len(w.changed) > massChange || s.backlog(set) > massChange; !w.mass {
 		return false
 	}
 	if w.withheld[event.Reason] == nil {
 		w.withheld[event.Reason] = map[string]report.Event{}
 	}
-	w.withheld[event.Reason][p.Name] = event
+	w.withheld[event.Reason][name] = event
 	return true
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/equality"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/client-go/util/workqueue"
@@ -18,7 +19,9 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/indexes"
+	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/internal/operator/apiview"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
 )
 
 type queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
@@ -43,8 +46,11 @@ func (r *Reconciler) ofPartition() handler.EventHandler {
 			r.shrinks.drop(p.UID)
 			r.Statuses.Forget(p.UID)
 			r.arrivals.forget(p)
-			r.unseen.count(replicaSetKey(p), r.cacheIsCurrent) // It may have been the ReplicaSet's last Partition.
+			r.unseen.count(p.ReplicaSetKey(), r.cacheIsCurrent) // It may have been the ReplicaSet's last Partition.
 			r.enqueueSiblings(ctx, p, q)
+			if !tenancy.IsTenant(p) { // It may have outranked a tenant's Partitions for longer than its Topic did.
+				r.enqueueTenants(ctx, p, q)
+			}
 		},
 		UpdateFunc: func(ctx context.Context, e event.UpdateEvent, q queue) {
 			before, after := e.ObjectOld.(*hwv1alpha1.Partition), e.ObjectNew.(*hwv1alpha1.Partition)
@@ -74,8 +80,20 @@ func judgedBy(p *hwv1alpha1.Partition) judged {
 }
 
 func (r *Reconciler) enqueueSiblings(ctx context.Context, p *hwv1alpha1.Partition, q queue) {
-	if p.OwningTopic() == nil { // The Partitions of a Topic do not depend on each other.
-		r.enqueueTopics(ctx, replicaSetKey(p), q, p.EffectiveTopic())
+	// The Partitions of a Topic do not depend on each other, and nothing depends on a tenant's standalone one.
+	if p.OwningTopic() == nil && !tenancy.IsTenant(p) {
+		r.enqueueTopics(ctx, p.ReplicaSetKey(), q, p.EffectiveTopic())
+	}
+}
+
+// enqueueTenants enqueues the Partitions of p's Kafka topic in the namespaces whose grants cover it.
+func (r *Reconciler) enqueueTenants(ctx context.Context, p *hwv1alpha1.Partition, q queue) {
+	set, _ := tenants.ReplicaSet(ctx, r.Client, p) // The cache fails only at shutdown.
+	for _, namespace := range tenancy.NamespacesOf(set, p.EffectiveTopic()) {
+		members, _ := indexes.PartitionsOfTopic(ctx, indexes.In(r.Client, namespace), p.ReplicaSetKey(), p.EffectiveTopic())
+		for i := range members {
+			q.Add(requestFor(&members[i]))
+		}
 	}
 }
 
@@ -125,7 +143,7 @@ func (r *Reconciler) enqueueChange(ctx context.Context, change cluster.Change, q
 
 func (r *Reconciler) enqueueAll(ctx context.Context, set types.NamespacedName, q queue, exceptTopics ...string) {
 	b, except := r.newBatch(set), sets.New(exceptTopics...)
-	err := indexes.EachPartitionOf(ctx, r.Client, set, func(p *hwv1alpha1.Partition) {
+	err := indexes.EachPartitionOf(ctx, indexes.In(r.Client, metav1.NamespaceAll), set, func(p *hwv1alpha1.Partition) {
 		if !except.Has(p.EffectiveTopic()) {
 			b.add(p)
 		}
@@ -139,7 +157,7 @@ func (r *Reconciler) enqueueAll(ctx context.Context, set types.NamespacedName, q
 func (r *Reconciler) enqueuePartitions(ctx context.Context, set types.NamespacedName, q queue, partitions []cluster.PartitionRef) {
 	b := r.newBatch(set)
 	for _, partition := range partitions {
-		members, err := indexes.PartitionsAt(ctx, r.Client, set, partition.Topic, partition.Index)
+		members, err := indexes.PartitionsAt(ctx, indexes.In(r.Client, metav1.NamespaceAll), set, partition.Topic, partition.Index)
 		if err != nil {
 			log.FromContext(ctx).Error(err, "failed to enqueue Partitions", "partition", partition.String())
 		}
@@ -153,7 +171,7 @@ func (r *Reconciler) enqueuePartitions(ctx context.Context, set types.Namespaced
 func (r *Reconciler) enqueueTopics(ctx context.Context, set types.NamespacedName, q queue, topics ...string) {
 	b := r.newBatch(set)
 	for _, topic := range topics {
-		members, err := indexes.PartitionsOfTopic(ctx, r.Client, set, topic)
+		members, err := indexes.PartitionsOfTopic(ctx, indexes.In(r.Client, metav1.NamespaceAll), set, topic)
 		if err != nil {
 			log.FromContext(ctx).Error(err, "failed to enqueue Partitions", "topic", topic)
 		}

@@ -2,8 +2,10 @@ package replicaset
 
 import (
 	"context"
+	"fmt"
 	"sync"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/event"
@@ -12,6 +14,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/indexes"
+	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 )
 
@@ -36,21 +39,29 @@ type managedCache struct {
 	all map[types.NamespacedName]*managedEntry // nil without a watch
 }
 
-type managedEntry struct{ partitions map[observed.TopicIndex]bool }
+type managedEntry struct {
+	partitions map[observed.TopicIndex]bool
+	// generation is that of the ReplicaSet, whose grants decide which tenants' Partitions count.
+	generation int64
+}
 
 // get must not be called concurrently for one ReplicaSet. Do not modify the result.
 func (c *managedCache) get(ctx context.Context, reader client.Reader, set types.NamespacedName) (map[observed.TopicIndex]bool, error) {
 	// The entry is added before it is filled, so a change during the read discards it.
 	entry := c.entry(set)
-	if entry.partitions == nil {
+	rs := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: set.Namespace, Name: set.Name}}
+	if err := reader.Get(ctx, set, rs, client.UnsafeDisableDeepCopy); client.IgnoreNotFound(err) != nil {
+		return nil, fmt.Errorf("read ReplicaSet %s: %w", set, err)
+	}
+	if entry.partitions == nil || entry.generation != rs.Generation {
 		partitions := map[observed.TopicIndex]bool{}
-		err := indexes.EachPartitionOf(ctx, reader, set, func(p *hwv1alpha1.Partition) {
+		err := tenants.EachGrantedPartition(ctx, reader, rs, func(p *hwv1alpha1.Partition) {
 			partitions[observed.TopicIndex{Topic: p.EffectiveTopic(), Index: p.Spec.Index}] = true
 		})
 		if err != nil {
 			return nil, err
 		}
-		entry.partitions = partitions
+		entry.partitions, entry.generation = partitions, rs.Generation
 	}
 	return entry.partitions, nil
 }
@@ -77,7 +88,7 @@ func (c *managedCache) forget(set types.NamespacedName) {
 func (c *managedCache) watch() handler.EventHandler {
 	c.all = map[types.NamespacedName]*managedEntry{}
 	changed := func(p client.Object, q queue) {
-		set := types.NamespacedName{Namespace: p.GetNamespace(), Name: p.(*hwv1alpha1.Partition).Spec.ReplicaSetRef.Name}
+		set := p.(*hwv1alpha1.Partition).ReplicaSetKey()
 		c.forget(set)
 		q.AddAfter(reconcile.Request{NamespacedName: set}, partitionDelay)
 	}

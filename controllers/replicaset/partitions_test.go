@@ -20,6 +20,10 @@ type emptyCache struct {
 	onList func()
 }
 
+func (emptyCache) Get(context.Context, client.ObjectKey, client.Object, ...client.GetOption) error {
+	return nil
+}
+
 func (c emptyCache) List(context.Context, client.ObjectList, ...client.ListOption) error {
 	c.onList()
 	return nil

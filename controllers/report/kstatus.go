@@ -16,6 +16,7 @@ import (
 var stallingReasons = []string{
 	hwv1alpha1.ReasonInvalidSpec,
 	hwv1alpha1.ReasonAlreadyClaimed,
+	hwv1alpha1.ReasonOutsideGrant,
 	hwv1alpha1.ReasonConflictingConfig,
 	hwv1alpha1.ReasonTooManyPartitions,
 	hwv1alpha1.ReasonTopicDeletedElsewhere,

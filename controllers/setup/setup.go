@@ -42,6 +42,8 @@ type Options struct {
 	MinReady time.Duration
 	// Operator identifies the operator in NetworkPolicies. It is nil outside the Kubernetes cluster.
 	Operator *specs.OperatorPods
+	// Namespaces are those that were given to CacheOptions. It is a pointer so that Options is comparable; nil means all.
+	Namespaces *[]string
 }
 
 // Controllers adds the controllers and the connections to the clusters that they share. open makes a connection. ctx
@@ -52,6 +54,11 @@ func Controllers(ctx context.Context, mgr ctrl.Manager, open cluster.Opener, o O
 	}
 	if o.Pace == 0 {
 		o.Pace = replicaset.DefaultPace
+	}
+	var watched []string
+	if o.Namespaces != nil && len(*o.Namespaces) > 0 {
+		watched = *o.Namespaces
+		mgr = scopedManager{mgr, watched}
 	}
 	// The Partition reconciler only checks whether pods and PVCs exist or are being deleted, which a summary shows. Completing
 	// them would cost several requests for each Partition during an outage.

@@ -55,6 +55,9 @@ func inStep(t *hwv1alpha1.Topic, p *hwv1alpha1.Partition) bool {
 // syncChildren creates missing Partitions, updates the others and deletes duplicates. It returns the first obstacle.
 // An invalid spec is not passed on, so the Partitions keep serving with the previous one.
 func (r *Reconciler) syncChildren(ctx context.Context, o observed) (obstacle rejection, err error) {
+	if o.outsideGrant() != nil {
+		return rejection{}, nil
+	}
 	for _, p := range o.duplicates {
 		if obstacle, err = classify(r.deleteChild(ctx, p), "delete", p.Name); err != nil {
 			return rejection{}, err
@@ -97,6 +100,9 @@ func (r *Reconciler) createChild(ctx context.Context, t *hwv1alpha1.Topic, index
 			return classify(r.Client.Create(ctx, newChild(t, index, name)), "create", name)
 		case err != nil:
 			return rejection{}, fmt.Errorf("read Partition %s: %w", name, err)
+		case metav1.IsControlledBy(&holder, t) && holder.ReplicaSetKey() != t.ReplicaSetKey():
+			// An operator or a CRD of release 0.2.0 has dropped the namespace from its reference.
+			return classify(r.deleteChild(ctx, &holder), "delete", name)
 		case metav1.IsControlledBy(&holder, t):
 			return rejection{}, nil // It reached the cache during this reconciliation.
 		}

@@ -17,7 +17,9 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/internal/precedence"
 	"github.com/highwater-io/highwater/controllers/internal/stall"
+	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
 )
 
 // finalizer lets the operator apply the deletion policy.
@@ -45,6 +47,7 @@ type Reconciler struct {
 
 	// deletionStarts maps the UID of a terminating Topic to the time of the first attempt to finalize it.
 	deletionStarts sync.Map
+	tenantLocks    tenants.Locks
 }
 
 // +kubebuilder:rbac:groups=replication.highwater.dev,resources=topics,verbs=get;list;watch;patch
@@ -57,15 +60,18 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	t := &hwv1alpha1.Topic{}
 	err := r.Client.Get(ctx, request.NamespacedName, t)
 	var again time.Duration
-	switch {
+	has := controllerutil.ContainsFinalizer(t, finalizer)
+	switch needs := r.needsFinalizer(ctx, t); {
 	case err != nil:
 		err = client.IgnoreNotFound(err)
 	case r.Statuses.Behind(t):
 		again = afterRace
 	case !t.DeletionTimestamp.IsZero():
 		again, err = r.finalize(ctx, t)
-	case !controllerutil.ContainsFinalizer(t, finalizer):
+	case needs && !has:
 		err = r.editFinalizers(ctx, t, controllerutil.AddFinalizer)
+	case has && !needs:
+		err = r.editFinalizers(ctx, t, controllerutil.RemoveFinalizer)
 	default:
 		t.Status.Conditions = report.OwnConditions(hwv1alpha1.KindTopic, t.Status.Conditions)
 		again, err = r.reconcile(ctx, t)
@@ -97,6 +103,16 @@ func (r *Reconciler) reconcile(ctx context.Context, t *hwv1alpha1.Topic) (again 
 		}
 	}
 	rejected := o.judge()
+	if rejected.reason == "" && tenancy.IsTenant(t) && o.plan() != (request{}) {
+		// The lock lasts until the metadata has the new partitions, which the next Topic then counts.
+		unlock := r.tenantLocks.TryLock(t)
+		if unlock == nil {
+			return afterRace, nil
+		}
+		defer unlock()
+		o.state = connection.State()
+		rejected = o.judge()
+	}
 	if rejected.reason == "" && o.claimPending() && o.state.Image != nil {
 		if err := r.observeLive(ctx, &o); err != nil {
 			return 0, err
@@ -114,7 +130,8 @@ func (r *Reconciler) reconcile(ctx context.Context, t *hwv1alpha1.Topic) (again 
 	obstacle, syncErr := r.syncChildren(ctx, o)
 	now := time.Now().Truncate(time.Second)
 	next := status(o, rejected, sent, obstacle, metav1.NewTime(now))
-	if sent.refused != nil || obstacle.reason != "" {
+	// The deletion of another topic can make room within the tenant's limit.
+	if sent.refused != nil || obstacle.reason != "" || rejected.reason == hwv1alpha1.ReasonOutsideGrant && connection != nil {
 		again = afterRejection
 	}
 	if after := stall.Recheck(next.Conditions, now); after > 0 {

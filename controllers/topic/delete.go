@@ -12,6 +12,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -65,6 +66,9 @@ func (r *Reconciler) deleteKafkaTopic(ctx context.Context, admin cluster.Admin, 
 	}
 	if latest.UID != d.t.UID || latest.Generation != d.t.Generation || orphaning(&latest) {
 		return deletionPlan{retry: true}, nil
+	}
+	if current, err := tenants.GrantIsCurrent(ctx, r.Live, d.t, d.set); err != nil || !current {
+		return deletionPlan{retry: true}, err
 	}
 	var refused *cluster.RefusedError
 	switch err := admin.DeleteTopic(ctx, id); {

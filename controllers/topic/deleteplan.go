@@ -10,6 +10,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -86,8 +87,16 @@ func (d deletion) retainCause() string {
 		return "standalone Partitions name it: " + abbreviate(d.foreign)
 	case rival >= 0:
 		return fmt.Sprintf("Topic %s names it and adopts it", d.rivals[rival].Name)
+	case d.successor != nil:
+		return fmt.Sprintf("Topic %s names it and adopts it", tenancy.Name(d.successor))
+	case d.set == nil && tenancy.IsTenant(d.t):
+		return tenancy.NotFound(d.t)
 	case d.set == nil:
 		return "its ReplicaSet is deleted, so the records stay on any retained volumes"
+	case d.outranked:
+		return "an object in the ReplicaSet's namespace names it"
+	case d.outsideGrant() != nil:
+		return "the Topic is outside its namespace's grant"
 	}
 	return ""
 }

@@ -2,72 +2,80 @@ package topic
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/indexes"
+	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/partition"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // observed is the state that one reconciliation decides on. Its objects may belong to the cache.
 type observed struct {
 	t *hwv1alpha1.Topic
-	// set is nil if the ReplicaSet does not exist or is being deleted.
+	// set is nil if the ReplicaSet does not exist, is being deleted or grants nothing to t's namespace.
 	set       *hwv1alpha1.ReplicaSet
 	clusterID string
 	state     cluster.State
 	// children are t's Partitions by index. duplicates are the younger ones for an index that has several.
 	children   map[int32]*hwv1alpha1.Partition
 	duplicates []*hwv1alpha1.Partition
-	// foreign are the names of the other Partitions, and rivals the other Topics, that name the same Kafka topic.
+	// foreign are the names of the other Partitions, and rivals the other Topics, that name the same Kafka topic
+	// in t's namespace.
 	foreign []string
 	rivals  []*hwv1alpha1.Topic
+	// outranked means that t is a tenant's, and an object in the ReplicaSet's namespace names the same Kafka topic.
+	outranked bool
+	// successor is a tenant's Topic that t outranks. Only observeLive sets it.
+	successor *hwv1alpha1.Topic
 }
 
-func replicaSetKey(t *hwv1alpha1.Topic) types.NamespacedName {
-	return types.NamespacedName{Namespace: t.Namespace, Name: t.Spec.ReplicaSetRef.Name}
-}
-
-// observe reads the cache. The connection is nil if the operator has none to t's cluster.
+// observe reads the cache. The connection is nil if the operator has none to t's cluster, or t's namespace may
+// not learn the state of the Kafka topic.
 func (r *Reconciler) observe(ctx context.Context, t *hwv1alpha1.Topic) (o observed, connection cluster.Connection, err error) {
 	o.t = t
-	var set hwv1alpha1.ReplicaSet
-	switch err := r.Client.Get(ctx, replicaSetKey(t), &set); {
-	case client.IgnoreNotFound(err) != nil:
-		return o, nil, fmt.Errorf("read ReplicaSet %s: %w", replicaSetKey(t), err)
-	case err == nil && set.DeletionTimestamp.IsZero():
-		o.set = &set
-		connection, o.clusterID, _ = r.Clusters.Lookup(replicaSetKey(t), set.UID)
+	if o.set, err = tenants.ReplicaSet(ctx, r.Client, t); err != nil {
+		return o, nil, err
+	}
+	if o.grant().CheckTopicName(t.EffectiveTopic()) == nil {
+		connection, o.clusterID, _ = r.Clusters.Lookup(t.ReplicaSetKey(), o.set.UID)
+		if tenancy.IsTenant(t) {
+			if o.outranked, err = tenants.Outranked(ctx, r.Client, t.ReplicaSetKey(), t.EffectiveTopic()); err != nil {
+				return o, nil, err
+			}
+		}
 	}
 	if connection != nil {
 		o.state = connection.State()
 	}
-	partitions, err := indexes.PartitionsOfTopic(ctx, r.Client, replicaSetKey(t), t.EffectiveTopic())
+	partitions, err := indexes.PartitionsOfTopic(ctx, indexes.In(r.Client, t.Namespace), t.ReplicaSetKey(), t.EffectiveTopic())
 	if err != nil {
 		return o, nil, err
 	}
 	o.setPartitions(partitions)
-	topics, err := indexes.CachedTopicsOf(ctx, r.Client, replicaSetKey(t), t.EffectiveTopic())
+	topics, err := indexes.CachedTopicsOf(ctx, indexes.In(r.Client, t.Namespace), t.ReplicaSetKey(), t.EffectiveTopic())
 	o.setRivals(topics)
 	return o, connection, err
 }
 
 // observeLive replaces the Partitions and rivals with those of the API server.
 func (r *Reconciler) observeLive(ctx context.Context, o *observed) error {
-	partitions, err := indexes.LivePartitionsOfTopic(ctx, r.Live, replicaSetKey(o.t), o.t.EffectiveTopic())
+	if err := r.observeOtherNamespace(ctx, o); err != nil {
+		return err
+	}
+	live := indexes.In(r.Live, o.t.Namespace)
+	partitions, err := indexes.LivePartitionsOfTopic(ctx, live, o.t.ReplicaSetKey(), o.t.EffectiveTopic())
 	if err != nil {
 		return err
 	}
 	o.setPartitions(partitions)
-	topics, err := indexes.TopicsOf(ctx, r.Live, replicaSetKey(o.t), o.t.EffectiveTopic())
+	topics, err := indexes.TopicsOf(ctx, live, o.t.ReplicaSetKey(), o.t.EffectiveTopic())
 	o.setRivals(topics)
 	return err
 }
@@ -82,7 +90,7 @@ func (o *observed) setPartitions(all []hwv1alpha1.Partition) {
 	o.children, o.duplicates, o.foreign = map[int32]*hwv1alpha1.Partition{}, nil, nil
 	for i := range all {
 		p := &all[i]
-		if p.Spec.ReplicaSetRef != o.t.Spec.ReplicaSetRef || p.EffectiveTopic() != o.t.EffectiveTopic() {
+		if p.ReplicaSetKey() != o.t.ReplicaSetKey() || p.EffectiveTopic() != o.t.EffectiveTopic() {
 			continue
 		}
 		switch other := o.children[p.Spec.Index]; {

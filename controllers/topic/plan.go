@@ -8,7 +8,9 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/partition"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -27,7 +29,13 @@ func reject(reason, format string, args ...any) rejection {
 func (o observed) judge() rejection {
 	t := o.t
 	if o.set == nil {
-		return reject(hwv1alpha1.ReasonReplicaSetNotFound, "ReplicaSet %s does not exist in namespace %s or is being deleted", t.Spec.ReplicaSetRef.Name, t.Namespace)
+		return reject(hwv1alpha1.ReasonReplicaSetNotFound, "%s", tenancy.NotFound(t))
+	}
+	if err := o.grant().CheckTopicName(t.EffectiveTopic()); err != nil {
+		return reject(hwv1alpha1.ReasonOutsideGrant, "%v", err)
+	}
+	if o.outranked {
+		return reject(hwv1alpha1.ReasonAlreadyClaimed, "%s", tenants.OutrankedText(t.EffectiveTopic()))
 	}
 	if conflict := o.conflict(); conflict.reason != "" {
 		return conflict
@@ -47,7 +55,7 @@ func (o observed) judge() rejection {
 		}
 		return reject(hwv1alpha1.ReasonTooManyPartitions, "topic %s has %d partitions, and Kafka cannot remove any: %s", t.EffectiveTopic(), n, remedy)
 	}
-	return rejection{}
+	return o.judgeLimits()
 }
 
 // conflict names the objects that manage the Kafka topic instead. Once a Topic has a topic ID it has no conflicts: it

@@ -25,7 +25,7 @@ func status(o observed, rejected rejection, sent outcome, obstacle rejection, no
 		offset, epoch := o.state.Image.Position()
 		next.ClusterID, next.AsOf = o.clusterID, &hwv1alpha1.MetadataPosition{Epoch: int32(epoch), Offset: int64(offset)}
 	}
-	if deletionRequested(t) && next.Origin == hwv1alpha1.OriginCreated {
+	if deletionRequested(t) && next.Origin == hwv1alpha1.OriginCreated && !o.outranked && o.outsideGrant() == nil {
 		next.DeletionPolicy = hwv1alpha1.DeletionDelete
 	}
 

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/equality"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/workqueue"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -22,6 +24,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/indexes"
 	"github.com/highwater-io/highwater/controllers/internal/fairqueue"
+	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/report"
 )
 
@@ -39,7 +42,7 @@ func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEv
 		Named("topic").
 		Watches(&hwv1alpha1.Topic{}, handler.EnqueueRequestsFromMapFunc(func(ctx context.Context, object client.Object) []reconcile.Request {
 			t := object.(*hwv1alpha1.Topic)
-			return r.requests(ctx, cluster.Change{ReplicaSet: replicaSetKey(t), Topics: []string{t.EffectiveTopic()}}) // t and its rivals
+			return r.requests(ctx, cluster.Change{ReplicaSet: t.ReplicaSetKey(), Topics: []string{t.EffectiveTopic()}}) // t and its rivals
 		}), builder.WithPredicates(predicate.Funcs{UpdateFunc: topicChanged, DeleteFunc: r.forget})).
 		Watches(&hwv1alpha1.Partition{}, handler.Funcs{
 			CreateFunc: func(ctx context.Context, e event.CreateEvent, q queue) { r.partitionChanged(ctx, e.Object, q) },
@@ -68,7 +71,7 @@ func (r *Reconciler) classify(request reconcile.Request) (types.NamespacedName, 
 	if err := r.Client.Get(context.Background(), request.NamespacedName, &t, client.UnsafeDisableDeepCopy); err != nil {
 		return types.NamespacedName{}, fairqueue.Recheck
 	}
-	return replicaSetKey(&t), fairqueue.Changed
+	return tenants.QueueKey(r.Client, &t), fairqueue.Changed
 }
 
 // topicChanged ignores updates of the summary. A rejection whose text varies would otherwise trigger its own retry.
@@ -80,7 +83,8 @@ func topicChanged(e event.UpdateEvent) bool {
 
 func replicaSetChanged(e event.UpdateEvent) bool {
 	before, after := e.ObjectOld.(*hwv1alpha1.ReplicaSet), e.ObjectNew.(*hwv1alpha1.ReplicaSet)
-	return before.UID != after.UID || !before.DeletionTimestamp.Equal(after.DeletionTimestamp) || report.Settled(before) != report.Settled(after)
+	return before.UID != after.UID || !before.DeletionTimestamp.Equal(after.DeletionTimestamp) || report.Settled(before) != report.Settled(after) ||
+		!equality.Semantic.DeepEqual(before.Spec.Tenants, after.Spec.Tenants)
 }
 
 // forget drops what the reconciler remembers about a deleted Topic, and lets the event pass.
@@ -93,8 +97,10 @@ func (r *Reconciler) forget(e event.DeleteEvent) bool {
 // partitionChanged enqueues the Topics that own a Partition or conflict with it.
 func (r *Reconciler) partitionChanged(ctx context.Context, object client.Object, q queue) {
 	p := object.(*hwv1alpha1.Partition)
-	set := types.NamespacedName{Namespace: p.Namespace, Name: p.Spec.ReplicaSetRef.Name}
-	for _, request := range r.requests(ctx, cluster.Change{ReplicaSet: set, Topics: []string{p.EffectiveTopic()}}) {
+	if owner := p.OwningTopic(); owner != nil { // It may reference another ReplicaSet than p does.
+		q.AddAfter(reconcile.Request{NamespacedName: types.NamespacedName{Namespace: p.Namespace, Name: owner.Name}}, childDelay)
+	}
+	for _, request := range r.requests(ctx, cluster.Change{ReplicaSet: p.ReplicaSetKey(), Topics: []string{p.EffectiveTopic()}}) {
 		q.AddAfter(request, childDelay)
 	}
 }
@@ -109,12 +115,13 @@ func (r *Reconciler) requests(ctx context.Context, change cluster.Change) (reque
 			requests = append(requests, reconcile.Request{NamespacedName: client.ObjectKeyFromObject(t)})
 		}
 	}
+	everywhere := indexes.In(r.Client, metav1.NamespaceAll)
 	if change.Everything {
-		add(indexes.TopicsOf(ctx, r.Client, change.ReplicaSet, ""))
+		add(indexes.AllCachedTopicsOf(ctx, everywhere, change.ReplicaSet))
 		return requests
 	}
 	for _, topic := range change.Topics {
-		add(indexes.CachedTopicsOf(ctx, r.Client, change.ReplicaSet, topic))
+		add(indexes.CachedTopicsOf(ctx, everywhere, change.ReplicaSet, topic))
 	}
 	return requests
 }

@@ -69,7 +69,7 @@ func secretData(u *hwv1alpha1.User, c credentials, e endpoint) map[string][]byte
 	username := ifSet(c.password, u.EffectiveUsername())
 	files[hwv1alpha1.UserKeyUsername] = username
 	if u.Spec.Authentication.Type == hwv1alpha1.UserServiceAccount {
-		files[hwv1alpha1.UserKeyAudience] = identity.Scope{Namespace: u.Namespace, Name: u.Spec.ReplicaSetRef.Name}.Audience()
+		files[hwv1alpha1.UserKeyAudience] = identity.Scope{Namespace: u.ReplicaSetKey().Namespace, Name: u.Spec.ReplicaSetRef.Name}.Audience()
 	}
 	var connection settings
 	if e.bootstrap != "" {

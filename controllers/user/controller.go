@@ -20,8 +20,10 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/internal/stall"
+	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/internal/operator/salvage"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
 )
 
 // finalizer keeps a deleted User until its access has ended.
@@ -41,7 +43,7 @@ type Request struct {
 }
 
 func requestFor(u *hwv1alpha1.User) Request {
-	return Request{types.NamespacedName{Namespace: u.Namespace, Name: u.Spec.ReplicaSetRef.Name}, u.Principal()}
+	return Request{u.ReplicaSetKey(), u.Principal()}
 }
 
 // Reconciler reconciles Users. Create it with New.
@@ -57,6 +59,7 @@ type Reconciler struct {
 	derivations derivations
 	restores    restores
 	handovers   handovers
+	tenantLocks tenants.Locks
 	// listenerCAs holds the ca.crt of the listeners' own certificates, by Secret.
 	listenerCAs *cache.Expiring
 	// started returns the time of the first reconciliation.
@@ -83,6 +86,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request Request) (ctrl.Resul
 	o, err := r.observe(ctx, request)
 	if err == nil {
 		err = r.reconcile(ctx, request, o)
+		r.reportDenials(ctx, o)
 	}
 	switch {
 	case lostRace(err):
@@ -121,7 +125,9 @@ func (r *Reconciler) reconcile(ctx context.Context, request Request, o *observed
 	return err
 }
 
-func lostRace(err error) bool { return apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) }
+func lostRace(err error) bool {
+	return apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) || errors.Is(err, errTenantBusy)
+}
 
 // reconcileUsers applies the User that manages the principal, and writes the status of all that have it.
 func (r *Reconciler) reconcileUsers(ctx context.Context, o *observed) error {
@@ -154,11 +160,27 @@ func (r *Reconciler) manage(ctx context.Context, o *observed, u *hwv1alpha1.User
 			return result, err
 		}
 	}
+	grant, _ := tenancy.For(o.set, u.Namespace)
+	confined, violation := grant.Confine(u)
+	if tenancy.IsTenant(u) && o.reachable() && !o.stored.heldBy(u) {
+		unlock := r.tenantLocks.TryLock(u)
+		if unlock == nil {
+			return result, errTenantBusy
+		}
+		defer unlock()
+		if rejected, err := r.admit(ctx, o, confined, grant); err != nil || rejected.reason != "" {
+			return unchanged(u, rejected), err
+		}
+	}
 	// Only the metadata can confirm a new User's claim, but an existing Secret is kept current without it.
 	if u.SecretName() != "" && (o.reachable() || u.Status.SecretName != "") {
 		if result, err = r.reconcileSecret(ctx, o, u); err != nil {
 			return result, err
 		}
+	}
+	planner := planApply
+	if violation != nil {
+		planner, result.rejected = planConfine, reject(hwv1alpha1.ReasonOutsideGrant, "%v", violation)
 	}
 	if !o.reachable() {
 		result.unreachable = true
@@ -171,7 +193,7 @@ func (r *Reconciler) manage(ctx context.Context, o *observed, u *hwv1alpha1.User
 		return result, nil
 	}
 	verify := r.derivations.verifier(result.password)
-	sent, err := o.converge(ctx, result.password, func(have stored) plan { return planApply(have, u, verify) })
+	sent, err := o.converge(ctx, result.password, func(have stored) plan { return planner(have, confined, verify) })
 	result.events = append(result.events, accessEvents(u, before, sent)...)
 	var refused *cluster.RefusedError
 	switch {

@@ -1,16 +1,20 @@
 package user
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
 )
 
 // deletePatience bounds how long an unavailable cluster delays the removal of the finalizer, and how long a handover
@@ -42,7 +46,7 @@ func (r *Reconciler) finalize(ctx context.Context, o *observed, u *hwv1alpha1.Us
 	revoked := o.reachable()
 	var events []report.Event
 	if revoked && o.stored.heldBy(u) {
-		events, revoked = o.revoke(ctx, u.Name)
+		events, revoked = o.revoke(ctx, "deleted User "+u.Name)
 	}
 	if !revoked && o.set != nil {
 		if !o.set.Spec.Hibernate && r.mayWait(u) {
@@ -61,40 +65,48 @@ func (r *Reconciler) finalize(ctx context.Context, o *observed, u *hwv1alpha1.Us
 }
 
 // removeOrphan ends the access of a principal that no successor has completely taken over from a User that no longer
-// exists. The cache can lack a User, so the API server has to confirm that.
+// exists or is denied. The cache can lack a User, so the API server has to confirm that it is gone.
 func (r *Reconciler) removeOrphan(ctx context.Context, o *observed) error {
 	missing := o.predecessors()
 	if !o.reachable() || o.outdated || len(missing) == 0 {
 		return nil
 	}
+	subject := "deleted User " + missing[0].String()
 	for _, h := range missing {
+		namespace := cmp.Or(h.namespace, o.set.Namespace)
+		if _, granted := tenancy.For(o.set, namespace); !granted || slices.ContainsFunc(o.denied, func(d denial) bool { return d.user.UID == h.uid }) {
+			subject = "rejected User " + h.String()
+			continue
+		}
 		if delay := r.restores.delay(time.Now(), o.set, h); delay > 0 {
-			log.FromContext(ctx).Info("keeping the access of a missing User, which may still be restored", "user", h.name, "for", delay.Round(time.Second).String())
+			log.FromContext(ctx).Info("keeping the access of a missing User, which may still be restored", "user", h.String(), "for", delay.Round(time.Second).String())
 			o.recheckAfter(delay)
 			return nil
 		}
 		u := &hwv1alpha1.User{}
-		if err := r.live.Get(ctx, client.ObjectKey{Namespace: o.set.Namespace, Name: h.name}, u); client.IgnoreNotFound(err) != nil {
-			return fmt.Errorf("read User %s: %w", h.name, err)
+		err := r.live.Get(ctx, client.ObjectKey{Namespace: namespace, Name: h.name}, u)
+		// The operator's Role is deleted with a tenant's namespace.
+		if client.IgnoreNotFound(err) != nil && (h.namespace == "" || !apierrors.IsForbidden(err)) {
+			return fmt.Errorf("read User %s: %w", h, err)
 		}
 		if u.UID == h.uid && u.DeletionTimestamp.IsZero() && requestFor(u) == (Request{client.ObjectKeyFromObject(o.set), o.principal}) {
 			return nil // The watch delivers it.
 		}
 	}
-	events, _ := o.revoke(ctx, missing[0].name)
+	events, _ := o.revoke(ctx, subject)
 	return r.events.Write(ctx, hwv1alpha1.KindReplicaSet, o.set, events...)
 }
 
-// revoke removes everything that the metadata holds for the principal of the named User. It schedules a retry if it fails.
-func (o *observed) revoke(ctx context.Context, name string) (events []report.Event, ok bool) {
+// revoke removes everything that the metadata holds for the principal of the described User. It schedules a retry if it fails.
+func (o *observed) revoke(ctx context.Context, subject string) (events []report.Event, ok bool) {
 	key := o.stored.position
 	sent, err := o.converge(ctx, "", planRevoke)
 	if err != nil {
-		log.FromContext(ctx).Info("failed to end the access of a deleted User; retrying", "user", name, "error", err.Error())
+		log.FromContext(ctx).Info("failed to end the access of a User; retrying", "user", subject, "error", err.Error())
 		o.recheckAfter(afterFailure)
 		return nil, false
 	}
 	return []report.Event{{
-		Reason: hwv1alpha1.EventAccessRevoked, Key: key, Message: fmt.Sprintf("ended the access of the deleted User %s (%s): %s", name, o.principal, sent),
+		Reason: hwv1alpha1.EventAccessRevoked, Key: key, Message: fmt.Sprintf("ended the access of the %s (%s): %s", subject, o.principal, sent),
 	}}, true
 }

@@ -92,7 +92,7 @@ func (r *Reconciler) endpoint(ctx context.Context, o *observed, u *hwv1alpha1.Us
 	if listener.Certificate == nil {
 		bundle, err = trust.BrokerCAs(ctx, r.client, o.set)
 	} else {
-		bundle, err = r.listenerCA(ctx, client.ObjectKey{Namespace: u.Namespace, Name: string(listener.Certificate.Name)})
+		bundle, err = r.listenerCA(ctx, client.ObjectKey{Namespace: o.set.Namespace, Name: string(listener.Certificate.Name)})
 		o.recheckAfter(listenerCATTL)
 	}
 	if errors.Is(err, trust.ErrUnavailable) {

@@ -8,6 +8,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/kafka/login"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
 )
 
 // holder identifies a User in the credential ID of its login grant. The UID keeps a recreated User from admitting the
@@ -16,24 +17,37 @@ type holder struct {
 	kind hwv1alpha1.UserAuthenticationType
 	name string
 	uid  types.UID
+	// namespace is set only for a tenant's User. Release 0.2.0 does not recognize such a credential, and leaves its
+	// principal alone.
+	namespace string
 }
 
 // credentialPrefix tells the operator's grants from similar ACLs. No part of a credential ID contains an underscore.
 const credentialPrefix = "hwuser_"
 
 func holderOf(u *hwv1alpha1.User) holder {
-	return holder{kind: u.Spec.Authentication.Type, name: u.Name, uid: u.UID}
+	h := holder{kind: u.Spec.Authentication.Type, name: u.Name, uid: u.UID}
+	if tenancy.IsTenant(u) {
+		h.namespace = u.Namespace
+	}
+	return h
 }
 
 func (h holder) credential() string {
-	return credentialPrefix + string(h.kind) + "_" + h.name + "_" + string(h.uid)
+	return credentialPrefix + string(h.kind) + "_" + h.name + "_" + string(h.uid) + ifSet(h.namespace, "_"+h.namespace)
+}
+
+// String names the User in the ReplicaSet's events.
+func (h holder) String() string {
+	return ifSet(h.namespace, h.namespace+"/") + h.name
 }
 
 func parseHolder(grant login.Grant) (holder, bool) {
 	rest, ours := strings.CutPrefix(grant.Credential, credentialPrefix)
 	parts := strings.Split(rest, "_")
-	if !ours || len(parts) != 3 || len(validation.IsDNS1123Subdomain(parts[1])) > 0 {
+	if !ours || len(parts) < 3 || len(validation.IsDNS1123Subdomain(parts[1])) > 0 {
 		return holder{}, false
 	}
-	return holder{kind: hwv1alpha1.UserAuthenticationType(parts[0]), name: parts[1], uid: types.UID(parts[2])}, true
+	h := holder{kind: hwv1alpha1.UserAuthenticationType(parts[0]), name: parts[1], uid: types.UID(parts[2]), namespace: strings.Join(parts[3:], "_")}
+	return h, len(parts) == 3 || len(validation.IsDNS1123Label(h.namespace)) == 0
 }

@@ -14,6 +14,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/indexes"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
 )
 
 // observed is what one reconciliation knows about a principal.
@@ -22,6 +23,8 @@ type observed struct {
 	now       time.Time
 	// users starts with the User that manages the principal. deleted are the Users that are being deleted.
 	users, deleted []*hwv1alpha1.User
+	// denied are the tenants' Users that may not have the principal. They are in neither of the lists above.
+	denied []denial
 	// set is nil if the ReplicaSet is absent or being deleted, and connection also while the operator has not opened one.
 	set        *hwv1alpha1.ReplicaSet
 	connection cluster.Connection
@@ -52,10 +55,17 @@ func (r *Reconciler) observe(ctx context.Context, request Request) (*observed, e
 			o.readMetadata()
 		}
 	}
+	outranked := slices.ContainsFunc(users, func(u hwv1alpha1.User) bool { return !tenancy.IsTenant(&u) && u.DeletionTimestamp.IsZero() })
 	for i := range users {
-		if u := &users[i]; u.DeletionTimestamp.IsZero() {
+		u := &users[i]
+		switch rejected := o.deny(u, outranked); {
+		case rejected.reason != "":
+			o.denied = append(o.denied, denial{u, rejected})
+		case r.released(ctx, u):
+			o.denied = append(o.denied, denial{u, reject(hwv1alpha1.ReasonOutsideGrant, "the namespace is being deleted")})
+		case u.DeletionTimestamp.IsZero():
 			o.users = append(o.users, u)
-		} else {
+		default:
 			o.deleted = append(o.deleted, u)
 		}
 	}

@@ -61,8 +61,11 @@ type verifier func(*metadata.UserScramCredentialRecord) bool
 // After every step, a request is allowed only if the old or the new ACLs allow it, and is allowed if both do. A replaced
 // credential never gains a permission. The grant is part of the first step, so that the operator finds everything that it
 // has written even if the User disappears.
-func planApply(have stored, u *hwv1alpha1.User, verify verifier) (p plan) {
-	want := wantedRules(u)
+func planApply(have stored, u *hwv1alpha1.User, verify verifier) plan {
+	return planRules(have, wantedRules(u), u, verify)
+}
+
+func planRules(have stored, want rules, u *hwv1alpha1.User, verify verifier) (p plan) {
 	p.create(without(want.denies, have.denies), without(want.grants, have.grants))
 	p.alterQuotas(have.quotas, wantedQuotas(u))
 	switch kind := u.Spec.Authentication.Type; {

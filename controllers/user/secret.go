@@ -111,7 +111,7 @@ func (r *Reconciler) findSecrets(ctx context.Context, o *observed, u *hwv1alpha1
 		owned[0], owned[i] = owned[i], owned[0]
 		return owned, obstacle, nil
 	}
-	if specs.IsReservedSecretName(o.set, name) {
+	if u.Namespace == o.set.Namespace && specs.IsReservedSecretName(o.set, name) {
 		return owned, reject(hwv1alpha1.ReasonInvalidSpec, "the Secret name %s is reserved for ReplicaSet %s; set spec.secret.name", name, o.set.Name), nil
 	}
 	// The cache lacks the Secrets of others, and one that was just created.

@@ -112,7 +112,7 @@ var mayKnow = map[string][]string{
 	"internal/kafka/scramcred":        {"pkg/metadata"},
 	"internal/assignment/rebalance":   {"internal/assignment/failover", "pkg/ident"},
 	"internal/pki":                    {"internal/identity", "internal/mtls"},
-	"controllers":                     {"internal/operator/salvage", "internal/operator/childcache", "internal/operator/clusterconfig", "internal/printable", "internal/kafka/coordinatortopic", "internal/operator/apiview", "internal/assignment/placer", "internal/kafka/logposition", "internal/nodeapi", "internal/pki", "internal/kafka/acl", "api", "controllers", "internal/kafka/brokerconfig", "internal/kafka/topicname", "internal/operator/gate", "internal/assignment/rebalance", "internal/operator/roll", "internal/identity", "internal/kafka/login", "internal/mtls", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/placement", "pkg/quorum/observer", "pkg/topicconfig", "pkg/wire", "internal/kafka/clientquota", "internal/kafka/scramcred"},
+	"controllers":                     {"internal/operator/tenancy", "internal/operator/salvage", "internal/operator/childcache", "internal/operator/clusterconfig", "internal/printable", "internal/kafka/coordinatortopic", "internal/operator/apiview", "internal/assignment/placer", "internal/kafka/logposition", "internal/nodeapi", "internal/pki", "internal/kafka/acl", "api", "controllers", "internal/kafka/brokerconfig", "internal/kafka/topicname", "internal/operator/gate", "internal/assignment/rebalance", "internal/operator/roll", "internal/identity", "internal/kafka/login", "internal/mtls", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/placement", "pkg/quorum/observer", "pkg/topicconfig", "pkg/wire", "internal/kafka/clientquota", "internal/kafka/scramcred"},
 	"internal/localkube":              {"internal/localkube", "internal/procs", "internal/buildinfo", "hack/kube", "config"},
 	"config":                          {},
 	"internal/kafka/brokerconfig":     {"pkg/ident", "pkg/metadata", "pkg/topicconfig"},
@@ -127,9 +127,10 @@ var mayKnow = map[string][]string{
 	"internal/operator/charthook":     {"api", "controllers/specs", "internal/cli/clientconfig", "internal/mtls"},
 	"internal/operator/childcache":    {"api", "controllers/specs"},
 	"internal/operator/salvage":       {"api"},
+	"internal/operator/tenancy":       {"api", "pkg/metadata", "pkg/topicconfig"},
 	"internal/operator/teardown":      {"api", "controllers/specs"},
-	"internal/cli/forecast":           {"internal/operator/apiview", "internal/operator/clusterconfig", "internal/kafka/brokerconfig", "api", "controllers", "internal/nodeapi", "internal/kafka/topicname", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/quorum/controller", "pkg/topicconfig"},
-	"internal/cli":                    {"internal/operator/salvage", "internal/operator/clusterconfig", "internal/kafka/brokerconfig", "internal/printable", "internal/kafka/coordinatortopic", "internal/operator/apiview", "api", "controllers/cluster", "controllers/specs", "internal/buildinfo", "internal/kafka/clientquota", "internal/cli/forecast", "internal/identity", "internal/kafka/logposition", "internal/mtls", "internal/nodeapi", "internal/kafka/topicname", "pkg/batch", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/quorum/observer", "pkg/topicconfig", "pkg/wire"},
+	"internal/cli/forecast":           {"internal/operator/tenancy", "internal/operator/apiview", "internal/operator/clusterconfig", "internal/kafka/brokerconfig", "api", "controllers", "internal/nodeapi", "internal/kafka/topicname", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/quorum/controller", "pkg/topicconfig"},
+	"internal/cli":                    {"internal/operator/tenancy", "internal/operator/salvage", "internal/operator/clusterconfig", "internal/kafka/brokerconfig", "internal/printable", "internal/kafka/coordinatortopic", "internal/operator/apiview", "api", "controllers/cluster", "controllers/specs", "internal/buildinfo", "internal/kafka/clientquota", "internal/cli/forecast", "internal/identity", "internal/kafka/logposition", "internal/mtls", "internal/nodeapi", "internal/kafka/topicname", "pkg/batch", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/quorum/observer", "pkg/topicconfig", "pkg/wire"},
 	"pkg/highwatertest":               {"api", "controllers/specs", "internal/localkube"},
 
 	// Commands.

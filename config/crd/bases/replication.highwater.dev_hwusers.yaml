@@ -296,13 +296,20 @@ spec:
                 type: object
               replicaSetRef:
                 description: |-
-                  replicaSetRef references the ReplicaSet in the same namespace that the User connects to. Immutable, except while
-                  that ReplicaSet is missing and the User has no Secret.
+                  replicaSetRef references the ReplicaSet that the User connects to. Immutable, except while that ReplicaSet is not
+                  found: a namespace can then be added, and a User without a Secret can change it freely.
                 properties:
                   name:
                     description: name of the ReplicaSet.
                     maxLength: 50
                     minLength: 1
+                    type: string
+                  namespace:
+                    description: |-
+                      namespace of the ReplicaSet. Defaults to that of this object. A ReplicaSet in another namespace must list this one
+                      in spec.tenants.
+                    maxLength: 63
+                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                     type: string
                 required:
                 - name
@@ -518,6 +525,15 @@ spec:
             (oldSelf.?status.conditions.hasValue() && !has(oldSelf.status.secretName)
             && oldSelf.status.conditions.exists(c, c.type == 'Accepted' && c.reason
             == 'ReplicaSetNotFound'))
+        - fieldPath: .spec.replicaSetRef.namespace
+          message: 'replicaSetRef.namespace is immutable: create another User, move
+            the clients to it and delete this one'
+          rule: '(has(self.spec.replicaSetRef.__namespace__) ? has(oldSelf.spec.replicaSetRef.__namespace__)
+            && self.spec.replicaSetRef.__namespace__ == oldSelf.spec.replicaSetRef.__namespace__
+            : !has(oldSelf.spec.replicaSetRef.__namespace__)) || (oldSelf.?status.conditions.hasValue()
+            && !(has(oldSelf.status.secretName) && has(oldSelf.spec.replicaSetRef.__namespace__))
+            && oldSelf.status.conditions.exists(c, c.type == ''Accepted'' && c.reason
+            == ''ReplicaSetNotFound''))'
     served: true
     storage: true
     subresources:

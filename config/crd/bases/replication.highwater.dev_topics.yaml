@@ -118,13 +118,20 @@ spec:
                 type: integer
               replicaSetRef:
                 description: |-
-                  replicaSetRef references the ReplicaSet in the same namespace that hosts the topic. Immutable once
-                  status.origin is set.
+                  replicaSetRef references the ReplicaSet that hosts the topic. Immutable once status.origin is set, except that a
+                  namespace can be added while the ReplicaSet is not found.
                 properties:
                   name:
                     description: name of the ReplicaSet.
                     maxLength: 50
                     minLength: 1
+                    type: string
+                  namespace:
+                    description: |-
+                      namespace of the ReplicaSet. Defaults to that of this object. A ReplicaSet in another namespace must list this one
+                      in spec.tenants.
+                    maxLength: 63
+                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                     type: string
                 required:
                 - name
@@ -392,7 +399,17 @@ spec:
             > 0 && !has(oldSelf.status.origin)) || (has(oldSelf.status) && has(oldSelf.status.partitions)
             && self.spec.partitions >= oldSelf.status.partitions && has(oldSelf.status.conditions)
             && oldSelf.status.conditions.exists(c, c.type == 'Accepted' && c.reason
-            in ['Refused', 'InvalidSpec', 'ReplicaSetNotFound', 'MetadataUnavailable']))
+            in ['Refused', 'InvalidSpec', 'ReplicaSetNotFound', 'OutsideGrant', 'MetadataUnavailable']))
+        - fieldPath: .spec.replicaSetRef.namespace
+          message: 'replicaSetRef.namespace is immutable once status.origin is set:
+            create a Topic with another name and delete this one, which applies its
+            deletionPolicy'
+          rule: '(has(self.spec.replicaSetRef.__namespace__) ? has(oldSelf.spec.replicaSetRef.__namespace__)
+            && self.spec.replicaSetRef.__namespace__ == oldSelf.spec.replicaSetRef.__namespace__
+            : !has(oldSelf.spec.replicaSetRef.__namespace__)) || (oldSelf.?status.observedGeneration.orValue(0)
+            > 0 && !has(oldSelf.status.origin)) || (!has(oldSelf.spec.replicaSetRef.__namespace__)
+            && oldSelf.?status.conditions.hasValue() && oldSelf.status.conditions.exists(c,
+            c.type == ''Accepted'' && c.reason == ''ReplicaSetNotFound''))'
     served: true
     storage: true
     subresources:

@@ -137,13 +137,21 @@ spec:
                 minimum: 1
                 type: integer
               replicaSetRef:
-                description: replicaSetRef references the ReplicaSet in the same namespace
-                  that hosts the partition. Immutable.
+                description: |-
+                  replicaSetRef references the ReplicaSet that hosts the partition. It must be in the same namespace, unless the
+                  Partition belongs to a Topic. Immutable.
                 properties:
                   name:
                     description: name of the ReplicaSet.
                     maxLength: 50
                     minLength: 1
+                    type: string
+                  namespace:
+                    description: |-
+                      namespace of the ReplicaSet. Defaults to that of this object. A ReplicaSet in another namespace must list this one
+                      in spec.tenants.
+                    maxLength: 63
+                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                     type: string
                 required:
                 - name
@@ -232,6 +240,11 @@ spec:
               message: 'replicaSetRef.name is immutable: create a Partition with another
                 name and delete this one, which applies its deletionPolicy'
               rule: self.replicaSetRef.name == oldSelf.replicaSetRef.name
+            - fieldPath: .replicaSetRef.namespace
+              message: replicaSetRef.namespace is immutable
+              rule: '(has(self.replicaSetRef.__namespace__) ? has(oldSelf.replicaSetRef.__namespace__)
+                && self.replicaSetRef.__namespace__ == oldSelf.replicaSetRef.__namespace__
+                : !has(oldSelf.replicaSetRef.__namespace__))'
           status:
             default:
               observedGeneration: 0

@@ -1,0 +1,112 @@
+// Package tenants has the reads and locks that the reconcilers need for objects outside their ReplicaSet's namespace.
+// The rules are in package tenancy.
+package tenants
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/indexes"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
+)
+
+// ReplicaSet returns the ReplicaSet of an object, or nil if it does not exist, is being deleted or grants nothing to the
+// object's namespace. Do not modify the result.
+func ReplicaSet(ctx context.Context, reader client.Reader, object tenancy.Object) (*hwv1alpha1.ReplicaSet, error) {
+	set := &hwv1alpha1.ReplicaSet{}
+	if err := reader.Get(ctx, object.ReplicaSetKey(), set, client.UnsafeDisableDeepCopy); apierrors.IsNotFound(err) {
+		return nil, nil
+	} else if err != nil {
+		return nil, fmt.Errorf("read ReplicaSet %s: %w", object.ReplicaSetKey(), err)
+	}
+	if _, granted := tenancy.For(set, object.GetNamespace()); !granted || !set.DeletionTimestamp.IsZero() {
+		return nil, nil
+	}
+	return set, nil
+}
+
+// GrantIsCurrent reports whether the API server still has the cached ReplicaSet that allows a tenant's request. Call it
+// before a request that can delete records.
+func GrantIsCurrent(ctx context.Context, live client.Reader, object tenancy.Object, cached *hwv1alpha1.ReplicaSet) (bool, error) {
+	if !tenancy.IsTenant(object) {
+		return true, nil
+	}
+	latest, err := ReplicaSet(ctx, live, object)
+	return latest != nil && latest.UID == cached.UID && latest.Generation == cached.Generation, err
+}
+
+// QueueKey returns the share of the work queue for an object. An object without a grant cannot delay a ReplicaSet's own.
+func QueueKey(cache client.Reader, object tenancy.Object) types.NamespacedName {
+	if tenancy.IsTenant(object) {
+		if set, _ := ReplicaSet(context.Background(), cache, object); set == nil {
+			return types.NamespacedName{Namespace: object.GetNamespace()}
+		}
+	}
+	return object.ReplicaSetKey()
+}
+
+// OutrankedText is the message for a tenant's object whose topic an object in the ReplicaSet's namespace names.
+func OutrankedText(topic string) string {
+	return fmt.Sprintf("an object in the ReplicaSet's namespace manages topic %s; this one takes over when the administrator deletes that", topic)
+}
+
+// Outranked reports whether a cached Topic or Partition in the ReplicaSet's namespace names a Kafka topic. These always
+// prevail, so no status that a tenant writes can affect them.
+func Outranked(ctx context.Context, cache client.Reader, set types.NamespacedName, topic string) (bool, error) {
+	topics, err := indexes.CachedTopicsOf(ctx, cache, set, topic)
+	if err != nil || len(topics) > 0 {
+		return true, err
+	}
+	partitions, err := indexes.PartitionsOfTopic(ctx, cache, set, topic)
+	return len(partitions) > 0, err
+}
+
+// Successor returns a tenant's Topic that is waiting to take over a Kafka topic, or nil.
+func Successor(ctx context.Context, live client.Reader, set *hwv1alpha1.ReplicaSet, topic string) (*hwv1alpha1.Topic, error) {
+	for _, namespace := range tenancy.NamespacesOf(set, topic) {
+		topics, err := indexes.TopicsOf(ctx, indexes.In(live, namespace), client.ObjectKeyFromObject(set), topic)
+		// The operator's Role is deleted with the tenant's namespace, and the Topic CRD is optional.
+		if err != nil && !apierrors.IsForbidden(err) && !apierrors.IsNotFound(err) && !meta.IsNoMatchError(err) {
+			return nil, err
+		}
+		if i := slices.IndexFunc(topics, func(t *hwv1alpha1.Topic) bool { return t.DeletionTimestamp.IsZero() }); i >= 0 {
+			return topics[i], nil
+		}
+	}
+	return nil, nil
+}
+
+// EachGrantedPartition visits the cached Partitions of a ReplicaSet, including those of its tenants' Topics. Do not modify
+// them.
+func EachGrantedPartition(ctx context.Context, cache client.Reader, set *hwv1alpha1.ReplicaSet, visit func(*hwv1alpha1.Partition)) error {
+	return indexes.EachPartitionOf(ctx, indexes.In(cache, metav1.NamespaceAll), client.ObjectKeyFromObject(set), func(p *hwv1alpha1.Partition) {
+		if tenancy.Includes(set, p) {
+			visit(p)
+		}
+	})
+}
+
+// Locks lets one reconciliation at a time check a tenant's limit and use it up. The zero value is ready.
+type Locks struct{ held sync.Map }
+
+// TryLock does not wait, so that one tenant cannot occupy a ReplicaSet's workers. unlock is nil if the lock is taken.
+func (l *Locks) TryLock(object tenancy.Object) (unlock func()) {
+	type tenant struct {
+		set       types.NamespacedName
+		namespace string
+	}
+	key := tenant{object.ReplicaSetKey(), object.GetNamespace()}
+	if _, taken := l.held.LoadOrStore(key, true); taken {
+		return nil
+	}
+	return func() { l.held.Delete(key) }
+}

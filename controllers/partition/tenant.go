@@ -1,0 +1,38 @@
+package partition
+
+import (
+	"context"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/internal/tenants"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
+)
+
+// admit returns p's ReplicaSet, which must not be modified. It is nil if there is none, or if the verdict denies a tenant's
+// Partition; nothing of the cluster is then read or changed for p.
+func (r *Reconciler) admit(ctx context.Context, p *hwv1alpha1.Partition) (*hwv1alpha1.ReplicaSet, verdict, error) {
+	set, err := tenants.ReplicaSet(ctx, r.Client, p)
+	if set == nil || !tenancy.IsTenant(p) {
+		return set, verdict{}, err
+	}
+	grant, _ := tenancy.For(set, p.Namespace)
+	if err := grant.CheckTopicName(p.EffectiveTopic()); err != nil {
+		return nil, deny(hwv1alpha1.ReasonOutsideGrant, "%v", err), nil
+	}
+	if p.OwningTopic() == nil || !p.DeletionTimestamp.IsZero() { // Only a Topic may create or delete a tenant's topic.
+		return nil, deny(hwv1alpha1.ReasonOutsideGrant, "a standalone Partition must be in its ReplicaSet's namespace: delete it, and create a Topic"), nil
+	}
+	if outranked, err := tenants.Outranked(ctx, r.Client, p.ReplicaSetKey(), p.EffectiveTopic()); err != nil || outranked {
+		return nil, deny(hwv1alpha1.ReasonAlreadyClaimed, "%s", tenants.OutrankedText(p.EffectiveTopic())), err
+	}
+	return set, verdict{}, nil
+}
+
+// exceedsGrant reports whether a Topic's spec must not be applied, because it is outside its tenant's limits.
+func exceedsGrant(set *hwv1alpha1.ReplicaSet, t *hwv1alpha1.Topic) bool {
+	if t == nil || !tenancy.IsTenant(t) {
+		return false
+	}
+	grant, _ := tenancy.For(set, t.Namespace)
+	return grant.CheckTopic(t, configsOf(&hwv1alpha1.Partition{Spec: t.PartitionSpec(0)})) != nil
+}

@@ -1,0 +1,140 @@
+package user
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/util/sets"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/kafka/login"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+var errTenantBusy = errors.New("another User of the tenant is being admitted")
+
+// denial is a tenant's User that may not have its principal. It takes no part in the reconciliation of the principal, so
+// any access that it has ends like that of a User that no longer exists.
+type denial struct {
+	user     *hwv1alpha1.User
+	rejected rejection
+}
+
+// deny returns why a User may not have the principal. outranked means that a User in the ReplicaSet's namespace has it.
+func (o *observed) deny(u *hwv1alpha1.User, outranked bool) rejection {
+	if !tenancy.IsTenant(u) {
+		return rejection{}
+	}
+	grant, found := tenancy.For(o.set, u.Namespace)
+	if !found {
+		return reject(hwv1alpha1.ReasonReplicaSetNotFound, "%s", tenancy.NotFound(u))
+	}
+	err := grant.CheckPrincipal(u)
+	if err == nil && !o.stored.heldBy(u) { // A User that has access keeps the part that is within the grant.
+		_, err = grant.Confine(u)
+	}
+	switch {
+	case err != nil:
+		return reject(hwv1alpha1.ReasonOutsideGrant, "%v", err)
+	case outranked:
+		return reject(hwv1alpha1.ReasonAlreadyClaimed,
+			"a User in the ReplicaSet's namespace manages the principal %s; this one takes over when the administrator deletes that", o.principal)
+	}
+	return rejection{}
+}
+
+// released reports whether a tenant's namespace is being deleted along with the operator's Role in it. The client's Get
+// then hides the User, which must not get its finalizer back.
+func (r *Reconciler) released(ctx context.Context, u *hwv1alpha1.User) bool {
+	return tenancy.IsTenant(u) && apierrors.IsNotFound(r.client.Get(ctx, client.ObjectKeyFromObject(u), &hwv1alpha1.User{}, client.UnsafeDisableDeepCopy))
+}
+
+// reportDenials removes the finalizers of the denied Users and writes their status. It returns no error, whose backoff
+// would delay the User that has the principal.
+func (r *Reconciler) reportDenials(ctx context.Context, o *observed) {
+	for _, d := range o.denied {
+		var err error
+		switch u := d.user; {
+		case r.statuses.Behind(u):
+			o.recheckAfter(afterRace)
+		case controllerutil.ContainsFinalizer(u, finalizer): // The watch delivers the change.
+			err = r.editFinalizers(ctx, u, controllerutil.RemoveFinalizer)
+		case u.DeletionTimestamp.IsZero():
+			err = r.writeStatus(ctx, o, u, unchanged(u, d.rejected))
+		}
+		if lostRace(err) {
+			o.recheckAfter(afterRace)
+		} else if err != nil {
+			log.FromContext(ctx).Info("failed to update a rejected User; retrying", "user", client.ObjectKeyFromObject(d.user).String(), "error", err.Error())
+			o.recheckAfter(afterRejection)
+		}
+	}
+}
+
+// admit decides whether a tenant's User that has no access may get it. The caller holds the tenant's lock until the
+// metadata shows the result. u is confined to the grant.
+func (r *Reconciler) admit(ctx context.Context, o *observed, u *hwv1alpha1.User, grant tenancy.Grant) (rejection, error) {
+	if o.readMetadata(); !o.reachable() {
+		return rejection{}, errTenantBusy
+	}
+	// A predecessor in the same namespace is being renamed: it has used the limit, and written the ACLs.
+	if !slices.ContainsFunc(o.stored.holders, func(h holder) bool { return h.namespace == u.Namespace }) {
+		if !o.stored.keptBy(u) {
+			return reject(hwv1alpha1.ReasonOutsideGrant, "%s already has ACLs or quotas that this User would remove or raise; "+
+				"list them in the spec, or have the ReplicaSet's administrator delete them", o.principal), nil
+		}
+		if err := grant.CheckUserCount(countPrincipals(o.state.Image, u.Namespace)); err != nil {
+			o.recheckAfter(afterRejection)
+			return reject(hwv1alpha1.ReasonOutsideGrant, "%v", err), nil
+		}
+	}
+	var pods corev1.PodList
+	if err := r.client.List(ctx, &pods, client.InNamespace(o.set.Namespace), client.MatchingLabels(specs.AllNodesSelector(o.set))); err != nil {
+		return rejection{}, fmt.Errorf("list the pods of ReplicaSet %s: %w", o.set.Name, err)
+	}
+	if slices.ContainsFunc(pods.Items, func(pod corev1.Pod) bool { return specs.IsOwner(o.set, &pod) && !specs.Restricts(&pod, o.principal) }) {
+		o.recheckAfter(afterRejection)
+		return reject(hwv1alpha1.ReasonPending, "waiting for the ReplicaSet's rolling update, after which all nodes enforce ACLs"), nil
+	}
+	return rejection{}, nil
+}
+
+// keptBy reports whether u has every stored ACL and no higher quota. A tenant takes over no other principal: it would
+// delete an administrator's ACLs, and could use them until then.
+func (s stored) keptBy(u *hwv1alpha1.User) bool {
+	want, quotas := wantedRules(u), wantedQuotas(u)
+	for key, value := range s.quotas {
+		if wanted, set := quotas[key]; !set || wanted > value {
+			return false
+		}
+	}
+	return len(without(s.allows, want.allows))+len(without(s.denies, want.denies)) == 0
+}
+
+// countPrincipals counts the principals that the Users of a tenant hold.
+func countPrincipals(image *metadata.Image, namespace string) int {
+	principals := sets.New[string]()
+	for grant := range login.Grants(image) {
+		if h, ours := parseHolder(grant); ours && h.namespace == namespace {
+			principals.Insert(grant.Principal)
+		}
+	}
+	return len(principals)
+}
+
+// planConfine is planApply for a User whose spec exceeds its grant, given the part that does not. The principal loses the
+// permissions outside that part, and gains none.
+func planConfine(have stored, confined *hwv1alpha1.User, verify verifier) plan {
+	want := wantedRules(confined)
+	want.allows, want.denies = without(have.allows, without(have.allows, want.allows)), have.denies
+	return planRules(have, want, confined, verify)
+}

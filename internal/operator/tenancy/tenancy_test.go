@@ -1,0 +1,188 @@
+package tenancy
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"sigs.k8s.io/yaml"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+)
+
+func decode[T any](t *testing.T, format string, args ...any) *T {
+	t.Helper()
+	object := new(T)
+	if err := yaml.UnmarshalStrict(fmt.Appendf(nil, format, args...), object); err != nil {
+		t.Fatal(err)
+	}
+	return object
+}
+
+func replicaSet(t *testing.T, tenants string) *hwv1alpha1.ReplicaSet {
+	t.Helper()
+	return decode[hwv1alpha1.ReplicaSet](t, `{metadata: {namespace: kafka, name: logs}, spec: {tenants: [%s],
+		authorization: {superUsers: ["User:shop.root", "User:system:serviceaccount:shop:root"]}}}`, tenants)
+}
+
+func shop(t *testing.T, fields string) Grant {
+	t.Helper()
+	grant, _ := For(replicaSet(t, `{namespace: shop, prefix: shop., `+fields+`}`), "shop")
+	return grant
+}
+
+func user(t *testing.T, fields string) *hwv1alpha1.User {
+	t.Helper()
+	return decode[hwv1alpha1.User](t, `{metadata: {namespace: shop, name: shop.app}, spec: {replicaSetRef: {namespace: kafka, name: logs}, %s}}`, fields)
+}
+
+// expect wants no error for an empty text.
+func expect(t *testing.T, input string, err error, text string) {
+	t.Helper()
+	if (err == nil) != (text == "") || err != nil && !strings.Contains(err.Error(), text) {
+		t.Errorf("%s: got %v, want %q", input, err, text)
+	}
+}
+
+func TestNothingIsAllowedWithoutAGrant(t *testing.T) {
+	none, found := For(replicaSet(t, `{namespace: shop, prefix: shop., topics: {maxPartitions: 9}, users: {maxUsers: 9}}`), "bank")
+	if found {
+		t.Error("an unlisted namespace has a grant")
+	}
+	for name, grant := range map[string]Grant{"unlisted": none, "only a prefix": shop(t, "")} {
+		expect(t, name, grant.CheckTopicName("shop.a"), "grants no Topics")
+		expect(t, name, grant.CheckPrincipal(user(t, "authentication: {type: Password}")), "grants no Users")
+		expect(t, name, grant.CheckUserCount(0), "limit")
+	}
+}
+
+func TestATopicNeedsThePrefixAndStaysWithinTheLimits(t *testing.T) {
+	grant := shop(t, "topics: {maxPartitions: 9, maxReplicationFactor: 3, maxRetentionSize: 1Ki}")
+	for _, name := range []string{"shop", "shop_a", "shopping", "Shop.a", "bank.shop.a", "__consumer_offsets"} {
+		expect(t, name, grant.CheckTopicName(name), "prefix")
+	}
+	for _, test := range []struct {
+		factor        int
+		configs, want string
+	}{
+		{3, `retention.bytes: " 1024"`, ""},
+		{3, `retention.bytes: "1024", cleanup.policy: "compact, delete"`, ""},
+		{4, `retention.bytes: "1024"`, "spec.replicationFactor"},
+		{3, ``, "spec.retention.size"},
+		{3, `retention.bytes: "-1"`, "spec.retention.size"},
+		{3, `retention.bytes: "1025"`, "spec.retention.size"},
+		{3, `retention.bytes: "1024", cleanup.policy: compact`, "cleanup.policy"},
+		{3, `retention.bytes: "1024", cleanup.policy: ""`, "cleanup.policy"},
+	} {
+		topic := decode[hwv1alpha1.Topic](t, `spec: {topic: shop.a, replicationFactor: %d}`, test.factor)
+		expect(t, test.configs, grant.CheckTopic(topic, *decode[map[string]string](t, "{%s}", test.configs)), test.want)
+	}
+}
+
+func TestAPrincipalNeedsThePrefixOrTheNamespace(t *testing.T) {
+	grant := shop(t, "users: {maxUsers: 9}")
+	for fields, want := range map[string]string{
+		"authentication: {type: Password}":                                                      "",
+		"authentication: {type: Certificate}":                                                   "",
+		"authentication: {type: External}, username: 'CN=shop.app,O=Example'":                   "",
+		"authentication: {type: ServiceAccount, serviceAccountRef: {name: a}}":                  "",
+		"authentication: {type: ServiceAccount, serviceAccountRef: {name: a, namespace: shop}}": "",
+		"authentication: {type: ServiceAccount, serviceAccountRef: {name: a, namespace: bank}}": "another namespace",
+		"authentication: {type: ServiceAccount, serviceAccountRef: {name: root}}":               "reserved",
+		"authentication: {type: Password}, username: shop.root":                                 "reserved",
+		"authentication: {type: Password}, username: shop_app":                                  "prefix",
+		"authentication: {type: Certificate}, username: admin":                                  "prefix",
+		"authentication: {type: External}, username: CN=admin":                                  "prefix",
+		"authentication: {type: External}, username: 'O=shop.,CN=admin'":                        "prefix",
+	} {
+		expect(t, fields, grant.CheckPrincipal(user(t, fields)), want)
+	}
+	for _, authorization := range []*hwv1alpha1.AuthorizationSpec{nil, {Mode: hwv1alpha1.AuthorizationAudit}} {
+		grant.set.Spec.Authorization = authorization
+		expect(t, "not enforced", grant.CheckPrincipal(user(t, "authentication: {type: Password}")), "Enforce")
+	}
+}
+
+func TestConfineRemovesEveryACLOutsideTheGrant(t *testing.T) {
+	for rule, want := range map[string]string{
+		"{type: Topic, name: shop., patternType: Prefixed}, operations: [Delete]": "",
+		"{type: Topic, name: shop.a}, operations: [All], permission: Deny":        "",
+		"{type: Group, name: shop.a}, operations: [All]":                          "",
+		"{type: TransactionalID, name: shop.a}, operations: [All]":                "",
+		"{type: Topic, name: shop, patternType: Prefixed}, operations: [Read]":    "prefix",
+		"{type: Topic, name: shop_a}, operations: [Read]":                         "prefix",
+		"{type: Topic, name: '*'}, operations: [Describe]":                        "prefix",
+		"{type: Topic, name: __consumer_offsets}, operations: [Read]":             "prefix",
+		"{type: Topic, name: bank.a}, operations: [Read], permission: Deny":       "prefix",
+		"{type: Group, name: '*'}, operations: [Read]":                            "prefix",
+		"{type: TransactionalID, name: bank.a}, operations: [Write]":              "prefix",
+		"{type: Cluster, name: shop.a}, operations: [Describe]":                   "Cluster",
+		"{type: Topic, name: shop.a}, operations: [All]":                          "topicAdmin",
+		"{type: Topic, name: shop.a}, operations: [Create]":                       "topicAdmin",
+		"{type: Topic, name: shop.a}, operations: [Alter]":                        "topicAdmin",
+		"{type: Topic, name: shop.a}, operations: [AlterConfigs]":                 "topicAdmin",
+	} {
+		for _, admin := range []bool{false, true} {
+			if admin && want == "topicAdmin" {
+				want = ""
+			}
+			confined, err := shop(t, fmt.Sprintf("users: {maxUsers: 9, topicAdmin: %t}", admin)).Confine(user(t, "acls: [{resource: "+rule+"}]"))
+			expect(t, rule, err, want)
+			if kept := len(confined.Spec.ACLs[0].Operations) > 0; kept != (want == "") {
+				t.Errorf("%s: kept is %t", rule, kept)
+			}
+		}
+	}
+	many := user(t, "acls: [{resource: {type: Topic, name: shop.a}, operations: [Read, Write]}]")
+	many.Spec.ACLs = slices.Repeat(many.Spec.ACLs, hwv1alpha1.MaxTenantACLs/2+1)
+	_, err := shop(t, "users: {maxUsers: 9}").Confine(many)
+	expect(t, "many", err, "258 operations")
+}
+
+func TestQuotasDefaultToTheLimitAndNeverExceedIt(t *testing.T) {
+	grant := shop(t, "users: {maxUsers: 9, producerByteRate: 1Mi}")
+	for quotas, want := range map[string]struct {
+		producer int64
+		text     string
+	}{
+		"":                      {1 << 20, ""},
+		"producerByteRate: 1Ki": {1 << 10, ""},
+		"producerByteRate: 2Mi": {1 << 20, "at most 1Mi"},
+		"consumerByteRate: 1Ki": {1 << 20, "not granted"},
+	} {
+		confined, err := grant.Confine(user(t, "quotas: {"+quotas+"}"))
+		expect(t, quotas, err, want.text)
+		if got := confined.Spec.Quotas; got.ProducerByteRate.Value() != want.producer || got.ConsumerByteRate != nil {
+			t.Errorf("%s: got %+v", quotas, got)
+		}
+	}
+}
+
+func TestOverlappingGrantsAreBothSuspendedWithoutNamingEachOther(t *testing.T) {
+	for prefix, overlapping := range map[string]bool{"shop.": true, "shop_": true, "shop_eu.": true, "shop-": false, "shops.": false} {
+		const rest = "topics: {maxPartitions: 9}, users: {maxUsers: 9}"
+		set := replicaSet(t, fmt.Sprintf("{namespace: first, prefix: shop., %s}, {namespace: second, prefix: %s, %[1]s}", rest, prefix))
+		for namespace, own := range map[string]string{"first": "shop.", "second": prefix} {
+			want := ""
+			if overlapping {
+				want = "the grant for namespace " + namespace + " is invalid; the administrator of ReplicaSet kafka/logs must correct spec.tenants"
+			}
+			grant, _ := For(set, namespace)
+			_, err := grant.Confine(user(t, ""))
+			expect(t, prefix, err, want)
+			expect(t, prefix, grant.CheckTopicName(own+"a"), want)
+		}
+		if problems := Problems(set, nil); (len(problems) == 2) != overlapping {
+			t.Errorf("%s: problems %q", prefix, problems)
+		}
+	}
+}
+
+func TestProblemsNameTheEntriesWithoutEffect(t *testing.T) {
+	set := replicaSet(t, "{namespace: kafka, prefix: a.}, {namespace: shop, prefix: a.b.}, {namespace: bank, prefix: b.}")
+	got := Problems(set, []string{"kafka", "shop"})
+	if len(got) != 2 || !strings.HasPrefix(got[0], "spec.tenants[kafka] has no effect") || !strings.HasPrefix(got[1], "spec.tenants[bank] has no effect") {
+		t.Errorf("got %q", got)
+	}
+}

@@ -1,0 +1,96 @@
+package tenancy
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/types"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
+)
+
+// CheckTopicName returns an error unless the namespace may manage a Kafka topic, and learn its state.
+func (g Grant) CheckTopicName(topic string) error {
+	switch {
+	case g.own:
+		return nil
+	case g.tenant.Topics == nil:
+		return errors.New("the ReplicaSet grants no Topics to this namespace; its administrator can add topics to the entry in spec.tenants")
+	case !g.covers(topic):
+		return fmt.Errorf("topic %s lacks this namespace's prefix %q: set spec.topic to a name that starts with it", topic, g.tenant.Prefix)
+	}
+	return g.checkOverlap()
+}
+
+// CheckTopic returns an error unless t's name and settings are within the grant. configs are its Kafka topic configs.
+func (g Grant) CheckTopic(t *hwv1alpha1.Topic, configs map[string]string) error {
+	if err := g.CheckTopicName(t.EffectiveTopic()); err != nil || g.own {
+		return err
+	}
+	limits := g.tenant.Topics
+	if limit, factor := limits.MaxReplicationFactor, t.Spec.ReplicationFactor; limit != nil && factor != nil && *factor > *limit {
+		return fmt.Errorf("spec.replicationFactor is %d, but this namespace's limit is %d: lower it", *factor, *limit)
+	}
+	if limits.MaxRetentionSize == "" {
+		return nil
+	}
+	size, err := strconv.ParseInt(strings.TrimSpace(configs[topicconfig.RetentionBytes]), 10, 64)
+	if err != nil || size < 0 || size > limits.MaxRetentionSize.Bytes() {
+		return fmt.Errorf("this namespace's partitions are limited in size: set spec.retention.size to at most %s", limits.MaxRetentionSize)
+	}
+	if policy, set := configs[topicconfig.CleanupPolicy]; set && !slices.Contains(topicconfig.SplitList(policy), "delete") {
+		return errors.New("this namespace's partitions are limited in size, which requires deletion: add delete to spec.config[cleanup.policy]")
+	}
+	return nil
+}
+
+// CheckGrowth returns an error unless the namespace may add partitions to the cluster.
+func (g Grant) CheckGrowth(image *metadata.Image, added int32) error {
+	if g.own || added <= 0 {
+		return nil
+	}
+	var used, limit int
+	if g.tenant.Topics != nil {
+		limit = int(g.tenant.Topics.MaxPartitions)
+	}
+	for topic := range image.Topics() {
+		if g.covers(topic.Name) {
+			used += topic.NumPartitions()
+		}
+	}
+	if used+int(added) > limit {
+		return fmt.Errorf("spec.partitions adds %d, but the topics with the prefix %q have %d of this namespace's %d partitions: lower it, or delete a topic",
+			added, g.tenant.Prefix, used, limit)
+	}
+	return nil
+}
+
+// NamespacesOf returns the tenants whose prefixes cover a Kafka topic: at most 1, unless they overlap. set may be nil.
+func NamespacesOf(set *hwv1alpha1.ReplicaSet, topic string) (namespaces []string) {
+	for _, tenant := range declared(set) {
+		if tenant.Namespace != set.Namespace && strings.HasPrefix(topic, tenant.Prefix) {
+			namespaces = append(namespaces, tenant.Namespace)
+		}
+	}
+	return namespaces
+}
+
+// TopicObject is a Topic or Partition.
+type TopicObject interface {
+	Object
+	EffectiveTopic() string
+}
+
+// Includes reports whether an object references a ReplicaSet, and may describe its Kafka topic there.
+func Includes(set *hwv1alpha1.ReplicaSet, object TopicObject) bool {
+	if p, isPartition := object.(*hwv1alpha1.Partition); isPartition && IsTenant(p) && p.OwningTopic() == nil {
+		return false
+	}
+	grant, _ := For(set, object.GetNamespace())
+	return object.ReplicaSetKey() == types.NamespacedName{Namespace: set.Namespace, Name: set.Name} && grant.CheckTopicName(object.EffectiveTopic()) == nil
+}

@@ -1,0 +1,115 @@
+package tenancy
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/resource"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+)
+
+// adminOperations let a client create, grow or configure topics, and so exceed the limits of Topics.
+var adminOperations = []hwv1alpha1.ACLOperation{
+	hwv1alpha1.OperationAll, hwv1alpha1.OperationCreate, hwv1alpha1.OperationAlter, hwv1alpha1.OperationAlterConfigs,
+}
+
+// CheckPrincipal returns an error unless the namespace may have u's principal. Such a User gets no access at all.
+func (g Grant) CheckPrincipal(u *hwv1alpha1.User) error {
+	switch {
+	case g.own:
+		return nil
+	case g.tenant.Users == nil:
+		return errors.New("the ReplicaSet grants no Users to this namespace; its administrator can add users to the entry in spec.tenants")
+	}
+	authorization, name := g.set.Spec.Authorization, u.EffectiveUsername()
+	if u.Spec.Authentication.Type == hwv1alpha1.UserExternal {
+		name = strings.TrimPrefix(name, "CN=")
+	}
+	switch account := u.Spec.Authentication.ServiceAccountRef; {
+	case authorization == nil || authorization.Mode == hwv1alpha1.AuthorizationAudit:
+		return errors.New("the ReplicaSet does not enforce ACLs; its administrator must set spec.authorization.mode to Enforce")
+	case u.Spec.Authentication.Type == hwv1alpha1.UserServiceAccount && account != nil:
+		if cmp.Or(account.Namespace, u.Namespace) != u.Namespace {
+			return errors.New("spec.authentication.serviceAccountRef is in another namespace: create the User in the ServiceAccount's namespace")
+		}
+	case !g.covers(name):
+		return fmt.Errorf("user name %s lacks this namespace's prefix %q: create a User whose spec.username starts with it", name, g.tenant.Prefix)
+	}
+	if slices.Contains(authorization.SuperUsers, u.Principal()) {
+		return fmt.Errorf("the principal %s is reserved: create a User with another name", u.Principal())
+	}
+	return nil
+}
+
+// Confine returns the part of a User that is within the grant, with the grant's default quotas. The error describes the
+// first thing that it removed or lowered, or an invalid grant. CheckPrincipal must have accepted u.
+func (g Grant) Confine(u *hwv1alpha1.User) (_ *hwv1alpha1.User, violation error) {
+	if g.own {
+		return u, nil
+	}
+	confined, count := u.DeepCopy(), 0
+	violation, confined.Spec.ACLs = g.checkOverlap(), nil
+	for i, rule := range u.Spec.ACLs {
+		kept := rule
+		kept.Operations = nil
+		for _, operation := range rule.Operations {
+			if err := g.checkACL(rule, operation); err != nil {
+				violation = cmp.Or(violation, fmt.Errorf("spec.acls[%d] %w", i, err))
+			} else {
+				kept.Operations = append(kept.Operations, operation)
+			}
+		}
+		confined.Spec.ACLs, count = append(confined.Spec.ACLs, kept), count+len(rule.Operations)
+	}
+	if count > hwv1alpha1.MaxTenantACLs {
+		violation = cmp.Or(violation, fmt.Errorf("spec.acls has %d operations in total, but the limit is %d: use Prefixed patterns", count, hwv1alpha1.MaxTenantACLs))
+	}
+	quotas := cmp.Or(confined.Spec.Quotas, &hwv1alpha1.UserQuotas{})
+	var producerErr, consumerErr error
+	quotas.ProducerByteRate, producerErr = confineRate("producerByteRate", quotas.ProducerByteRate, g.tenant.Users.ProducerByteRate)
+	quotas.ConsumerByteRate, consumerErr = confineRate("consumerByteRate", quotas.ConsumerByteRate, g.tenant.Users.ConsumerByteRate)
+	confined.Spec.Quotas = quotas
+	return confined, cmp.Or(violation, producerErr, consumerErr)
+}
+
+// checkACL applies to both pattern types: every name that either one matches starts with the rule's name, except for *,
+// which no prefix covers.
+func (g Grant) checkACL(rule hwv1alpha1.ACLRule, operation hwv1alpha1.ACLOperation) error {
+	switch resource := rule.Resource; {
+	case resource.Type == hwv1alpha1.ResourceCluster:
+		return errors.New("is for the Cluster, which is not granted to this namespace: remove it")
+	case !g.covers(resource.Name):
+		return fmt.Errorf("names %s %q: use a name that starts with this namespace's prefix %q", resource.Type, resource.Name, g.tenant.Prefix)
+	case resource.Type == hwv1alpha1.ResourceTopic && rule.Permission != hwv1alpha1.PermissionDeny && !g.tenant.Users.TopicAdmin && slices.Contains(adminOperations, operation):
+		return fmt.Errorf("allows %s on topics, which requires users.topicAdmin in the ReplicaSet's spec.tenants: remove the operation, and use Topic objects", operation)
+	}
+	return nil
+}
+
+// confineRate allows no quota without a limit, because a User's quota replaces the cluster's default.
+func confineRate(field string, wanted *resource.Quantity, limit hwv1alpha1.ByteSize) (*resource.Quantity, error) {
+	most := resource.NewQuantity(limit.Bytes(), resource.BinarySI)
+	switch {
+	case limit == "" && wanted != nil:
+		return nil, fmt.Errorf("spec.quotas.%s is not granted to this namespace: remove it", field)
+	case limit == "":
+		return nil, nil
+	case wanted == nil:
+		return most, nil
+	case wanted.Cmp(*most) > 0:
+		return most, fmt.Errorf("spec.quotas.%s exceeds this namespace's limit: set it to at most %s", field, limit)
+	}
+	return wanted, nil
+}
+
+// CheckUserCount returns an error unless the namespace may have one more User, when others have access.
+func (g Grant) CheckUserCount(others int) error {
+	if g.own || g.tenant.Users != nil && others < int(g.tenant.Users.MaxUsers) {
+		return nil
+	}
+	return errors.New("this namespace has reached its limit of Users: delete one, or have users.maxUsers raised in the ReplicaSet's spec.tenants")
+}
