@@ -9,6 +9,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 	"github.com/highwater-io/highwater/internal/operator/apiview"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
 )
 
 func compareObjects(s *sample, partitions committed) []Finding {
@@ -17,7 +18,11 @@ func compareObjects(s *sample, partitions committed) []Finding {
 		if observedGeneration < object.GetGeneration() {
 			d = append(d, fmt.Sprintf("the operator has not observed generation %d", object.GetGeneration()))
 		}
-		all = append(all, d.finding(StatusStale, kind+" "+object.GetName(), object.GetResourceVersion())...)
+		name := object.GetName()
+		if referrer, is := object.(tenancy.Object); is {
+			name = tenancy.Name(referrer)
+		}
+		all = append(all, d.finding(StatusStale, kind+" "+name, object.GetResourceVersion())...)
 	}
 	add(hwv1alpha1.KindReplicaSet, s.rs, s.rs.Status.ObservedGeneration, replicaSetDiff(s))
 	for i := range s.topics {

@@ -66,7 +66,7 @@ func (a *apiServer) lookup(ctx context.Context, key client.ObjectKey, like clien
 			return nil, err
 		}
 	}
-	return a.find(like, key.Name), nil
+	return a.find(like, key), nil
 }
 
 func (a *apiServer) Get(ctx context.Context, key client.ObjectKey, object client.Object, _ ...client.GetOption) error {
@@ -132,7 +132,7 @@ func (a *apiServer) Patch(ctx context.Context, object client.Object, _ client.Pa
 }
 
 func (a *apiServer) Update(ctx context.Context, object client.Object, _ ...client.UpdateOption) error {
-	before := a.find(object, object.GetName())
+	before := a.find(object, client.ObjectKeyFromObject(object))
 	if before == nil {
 		return apierrors.NewNotFound(schema.GroupResource{Resource: apiview.Kind(object)}, object.GetName())
 	}
@@ -149,7 +149,7 @@ func (a *apiServer) Update(ctx context.Context, object client.Object, _ ...clien
 }
 
 func (a *apiServer) Delete(_ context.Context, object client.Object, _ ...client.DeleteOption) error {
-	before := a.find(object, object.GetName())
+	before := a.find(object, client.ObjectKeyFromObject(object))
 	if before == nil {
 		return apierrors.NewNotFound(schema.GroupResource{Resource: apiview.Kind(object)}, object.GetName())
 	}
@@ -195,7 +195,7 @@ func (w statusWriter) Apply(_ context.Context, configuration runtime.ApplyConfig
 		return err
 	}
 	applied := decoded.(client.Object)
-	before := w.api.find(applied, applied.GetName())
+	before := w.api.find(applied, client.ObjectKeyFromObject(applied))
 	if before == nil {
 		return apierrors.NewNotFound(schema.GroupResource{Resource: header.Kind}, applied.GetName())
 	}

@@ -64,7 +64,7 @@ func Predecessor(created *hwv1alpha1.User, stored []hwv1alpha1.User) *hwv1alpha1
 	var oldest *hwv1alpha1.User
 	for i := range stored {
 		u := &stored[i]
-		same := u.Name != created.Name && u.Spec.ReplicaSetRef.Name == created.Spec.ReplicaSetRef.Name && u.Principal() == created.Principal()
+		same := u.Name != created.Name && u.ReplicaSetKey() == created.ReplicaSetKey() && u.Principal() == created.Principal()
 		if same && (oldest == nil || u.CreationTimestamp.Before(&oldest.CreationTimestamp)) {
 			oldest = u
 		}
@@ -100,6 +100,7 @@ func (s *simulation) losses(in Input) []Notice {
 	l := losses{object: idOf(rs, rs.Name)}
 	l.compareDurability(s.current, rs)
 	l.compareAccess(s.current, rs)
+	l.compareTenants(s.current, rs, in.Observed.Image)
 	if in.Observed.Image == nil {
 		return l.all
 	}

@@ -1,6 +1,7 @@
 package forecast
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"reflect"
@@ -11,9 +12,12 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
 )
 
-// store holds objects of one namespace by Go type, in name order. It replaces a stored object instead of modifying it.
+// store holds objects by Go type, in name order. It replaces a stored object instead of modifying it. Only Topics and
+// Partitions can be in several namespaces.
 type store struct {
 	objects map[reflect.Type][]client.Object
 	indexes map[index]client.IndexerFunc
@@ -34,14 +38,24 @@ func (s *store) IndexField(_ context.Context, object client.Object, field string
 	return nil
 }
 
-func (s *store) search(kind reflect.Type, name string) (int, bool) {
-	return slices.BinarySearchFunc(s.objects[kind], name, func(o client.Object, name string) int { return strings.Compare(o.GetName(), name) })
+// compareNamespace treats an empty namespace as equal to any.
+func compareNamespace(o client.Object, namespace string) int {
+	if _, several := o.(tenancy.TopicObject); !several || namespace == "" {
+		return 0
+	}
+	return strings.Compare(o.GetNamespace(), namespace)
 }
 
-// find returns the object with the type of like and the given name, or nil.
-func (s *store) find(like client.Object, name string) client.Object {
+func (s *store) search(kind reflect.Type, key client.ObjectKey) (int, bool) {
+	return slices.BinarySearchFunc(s.objects[kind], key, func(o client.Object, key client.ObjectKey) int {
+		return cmp.Or(strings.Compare(o.GetName(), key.Name), compareNamespace(o, key.Namespace))
+	})
+}
+
+// find returns the object with the type of like and the given key, or nil.
+func (s *store) find(like client.Object, key client.ObjectKey) client.Object {
 	kind := reflect.TypeOf(like)
-	if i, found := s.search(kind, name); found {
+	if i, found := s.search(kind, key); found {
 		return s.objects[kind][i]
 	}
 	return nil
@@ -49,7 +63,7 @@ func (s *store) find(like client.Object, name string) client.Object {
 
 func (s *store) put(object client.Object) {
 	kind := reflect.TypeOf(object)
-	if i, found := s.search(kind, object.GetName()); found {
+	if i, found := s.search(kind, client.ObjectKeyFromObject(object)); found {
 		s.objects[kind][i] = object
 	} else {
 		s.objects[kind] = slices.Insert(s.objects[kind], i, object)
@@ -58,15 +72,15 @@ func (s *store) put(object client.Object) {
 
 func (s *store) remove(object client.Object) {
 	kind := reflect.TypeOf(object)
-	if i, found := s.search(kind, object.GetName()); found {
+	if i, found := s.search(kind, client.ObjectKeyFromObject(object)); found {
 		s.objects[kind] = slices.Delete(s.objects[kind], i, i+1)
 	}
 }
 
-// list fills a list with the objects that match the label selector and the indexed fields.
+// list fills a list with the objects that match the namespace, the label selector and the indexed fields.
 func (s *store) list(list client.ObjectList, options *client.ListOptions) error {
 	kind := reflect.PointerTo(field(list, "Items").Type().Elem())
-	matches := slices.Clone(s.objects[kind])
+	matches := slices.DeleteFunc(slices.Clone(s.objects[kind]), func(o client.Object) bool { return compareNamespace(o, options.Namespace) != 0 })
 	if selector := options.LabelSelector; selector != nil {
 		matches = slices.DeleteFunc(matches, func(o client.Object) bool { return !selector.Matches(labels.Set(o.GetLabels())) })
 	}
@@ -98,7 +112,7 @@ func all[T client.Object](s *store) (objects []T) {
 
 // get returns a stored object, or nil. The caller must not modify it.
 func get[T client.Object](s *store, name string) (object T) {
-	object, _ = s.find(object, name).(T)
+	object, _ = s.find(object, client.ObjectKey{Name: name}).(T)
 	return object
 }
 

@@ -9,22 +9,22 @@ import (
 )
 
 // topicOf returns the ReplicaSet and the Kafka topic of a Topic or Partition, and its conditions.
-func topicOf(object client.Object) (replicaSet, topic string, conditions []metav1.Condition) {
+func topicOf(object client.Object) (replicaSet client.ObjectKey, topic string, conditions []metav1.Condition) {
 	switch object := object.(type) {
 	case *hwv1alpha1.Topic:
-		return object.Spec.ReplicaSetRef.Name, object.EffectiveTopic(), object.Status.Conditions
+		return object.ReplicaSetKey(), object.EffectiveTopic(), object.Status.Conditions
 	case *hwv1alpha1.Partition:
-		return object.Spec.ReplicaSetRef.Name, object.EffectiveTopic(), object.Status.Conditions
+		return object.ReplicaSetKey(), object.EffectiveTopic(), object.Status.Conditions
 	}
-	return "", "", nil
+	return replicaSet, "", nil
 }
 
-// ReplicaSetOf returns the name of the ReplicaSet that an object is or belongs to.
-func ReplicaSetOf(object client.Object) string {
-	if name, _, _ := topicOf(object); name != "" {
-		return name
+// ReplicaSetOf returns the ReplicaSet that an object is or belongs to.
+func ReplicaSetOf(object client.Object) client.ObjectKey {
+	if key, _, _ := topicOf(object); key.Name != "" {
+		return key
 	}
-	return object.GetName()
+	return client.ObjectKeyFromObject(object)
 }
 
 // selectTopics activates the topics of the change, and others that are waiting for something that it may provide.
@@ -47,7 +47,7 @@ func (s *simulation) selectTopics(applied []client.Object) {
 func (s *simulation) topicObjects() map[string][]client.Object {
 	objects := map[string][]client.Object{}
 	add := func(object client.Object) {
-		if set, name, _ := topicOf(object); set == s.current.Name && object.GetDeletionTimestamp().IsZero() {
+		if set, name, _ := topicOf(object); set == client.ObjectKeyFromObject(s.current) && object.GetDeletionTimestamp().IsZero() {
 			objects[name] = append(objects[name], object)
 		}
 	}

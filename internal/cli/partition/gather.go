@@ -17,6 +17,7 @@ import (
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -55,7 +56,11 @@ func connect(ctx context.Context, s *session.Session, arg string) (*hwv1alpha1.P
 		return nil, nil, err
 	}
 	replicaSet := ""
-	if object != nil {
+	if object != nil && tenancy.IsTenant(object) {
+		key := object.ReplicaSetKey()
+		return nil, nil, session.Usagef("Partition %s belongs to ReplicaSet %s; pass %s/%d --namespace=%s --replicaset=%s",
+			object.Name, key, object.EffectiveTopic(), object.Spec.Index, key.Namespace, key.Name)
+	} else if object != nil {
 		replicaSet = object.Spec.ReplicaSetRef.Name
 	}
 	c, err := s.Connect(ctx, replicaSet)

@@ -103,7 +103,7 @@ func printChange(ctx context.Context, s *session.Session, format session.Format,
 		if _, isUser := o.after.(*hwv1alpha1.User); isUser || o.after == nil {
 			continue
 		}
-		key := client.ObjectKey{Namespace: o.Namespace, Name: forecast.ReplicaSetOf(o.after)}
+		key := forecast.ReplicaSetOf(o.after)
 		if applied[key] == nil {
 			sets = append(sets, key)
 		}
@@ -116,6 +116,9 @@ func printChange(ctx context.Context, s *session.Session, format session.Format,
 		}
 		report.Plans, report.Blocked = append(report.Plans, plan), report.Blocked || len(plan.Blockers) > 0
 		report.Losses = append(report.Losses, plan.Losses...)
+	}
+	if err := checkTenantUsers(ctx, s, outcomes, &report); err != nil {
+		return err
 	}
 	forecast.SortLosses(report.Losses)
 	if err := format.Print(s.Out, report, func(w io.Writer) { writeChange(w, report) }); err != nil || !report.Blocked {
@@ -137,12 +140,19 @@ func planFor(ctx context.Context, s *session.Session, key client.ObjectKey, appl
 		in.ReplicaSet = applied[i].(*hwv1alpha1.ReplicaSet)
 	case apierrors.IsNotFound(err) || err == nil && !in.ReplicaSet.DeletionTimestamp.IsZero():
 		return forecast.WithoutReplicaSet(key), nil
+	case apierrors.IsForbidden(err) && !slices.ContainsFunc(applied, func(o client.Object) bool { return o.GetNamespace() == key.Namespace }):
+		return forecast.Unreadable(key), nil
 	case err != nil:
 		return nil, fmt.Errorf("read ReplicaSet %s: %w", key, err)
 	}
 	if in.Existing, err = listExisting(ctx, kube, in.ReplicaSet); err != nil {
 		return nil, err
 	}
+	ofTenants, err := listTenantObjects(ctx, kube, in)
+	if err != nil {
+		return nil, err
+	}
+	in.Existing = append(in.Existing, ofTenants...)
 	if in.Observed, err = observeIfRunning(ctx, s, in.ReplicaSet); err != nil {
 		return nil, err
 	}

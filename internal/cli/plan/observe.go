@@ -29,18 +29,24 @@ func listExisting(ctx context.Context, kube client.Reader, rs *hwv1alpha1.Replic
 		{"Topics", &hwv1alpha1.TopicList{}, nil},
 		{"Partitions", &hwv1alpha1.PartitionList{}, nil},
 	} {
-		err := session.List(ctx, kube, query.list, client.InNamespace(rs.Namespace), query.labels)
-		if err == nil {
-			err = meta.EachListItem(query.list, func(item runtime.Object) error {
-				objects = append(objects, item.(client.Object))
-				return nil
-			})
-		}
-		if err != nil && !meta.IsNoMatchError(err) { // The operator also runs without the Topic CRD.
+		found, err := listObjects(ctx, kube, query.list, client.InNamespace(rs.Namespace), query.labels)
+		if err != nil {
 			return nil, fmt.Errorf("list %s: %w", query.what, err)
 		}
+		objects = append(objects, found...)
 	}
 	return objects, nil
+}
+
+func listObjects(ctx context.Context, kube client.Reader, list client.ObjectList, options ...client.ListOption) (objects []client.Object, err error) {
+	if err := session.List(ctx, kube, list, options...); err != nil && !meta.IsNoMatchError(err) { // The operator also runs without the Topic CRD.
+		return nil, err
+	}
+	err = meta.EachListItem(list, func(item runtime.Object) error {
+		objects = append(objects, item.(client.Object))
+		return nil
+	})
+	return objects, err
 }
 
 // observeIfRunning reads the metadata and the partition sizes. It returns nothing if the operator has no quorum either.

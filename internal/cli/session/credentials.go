@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/sasl"
@@ -33,7 +34,7 @@ type clientFlags struct{ user, listener, commandConfig string }
 // BindClient is Bind for a command that calls Cluster.Kafka. Its --user replaces kubectl's.
 func (s *Session) BindClient(cmd *cobra.Command) *cobra.Command {
 	flags := cmd.Flags()
-	flags.StringVar(&s.clientFlags.user, "user", "", "act as this User object, with the credentials in its Secret or a token of its ServiceAccount")
+	flags.StringVar(&s.clientFlags.user, "user", "", "act as this User object (NAME, or NAMESPACE/NAME for a tenant's), with the credentials in its Secret or a token of its ServiceAccount")
 	flags.StringVar(&s.clientFlags.commandConfig, "command-config", "", "Kafka client properties file with the TLS and SASL settings, instead of --user")
 	flags.StringVar(&s.clientFlags.listener, "listener", "", "listener to connect to (default: the first that accepts the credentials)")
 	cmd.MarkFlagsMutuallyExclusive("user", "command-config")
@@ -115,20 +116,28 @@ func fileCredentials(path string) (*credentials, error) {
 }
 
 func userCredentials(ctx context.Context, kube client.Client, rs *hwv1alpha1.ReplicaSet, name string) (*credentials, error) {
-	u := &hwv1alpha1.User{}
-	if err := kube.Get(ctx, client.ObjectKey{Namespace: rs.Namespace, Name: name}, u); apierrors.IsNotFound(err) {
-		return nil, fmt.Errorf("namespace %s has no User %q; list them with kubectl get hwu -n %[1]s. To select a kubeconfig user, pass --context", rs.Namespace, name)
+	u, key := &hwv1alpha1.User{}, client.ObjectKey{Namespace: rs.Namespace, Name: name}
+	if namespace, rest, qualified := strings.Cut(name, "/"); qualified {
+		key = client.ObjectKey{Namespace: namespace, Name: rest}
+	}
+	if err := kube.Get(ctx, key, u); apierrors.IsNotFound(err) {
+		return nil, fmt.Errorf("namespace %s has no User %q; list them with kubectl get hwu -n %[1]s. To select a kubeconfig user, pass --context", key.Namespace, key.Name)
 	} else if err != nil {
 		return nil, fmt.Errorf("read User %s: %w", name, explainMissingCRD(err))
 	}
 	c := &credentials{source: "User " + name, user: u}
 	switch auth := u.Spec.Authentication; {
+	case u.ReplicaSetKey().Namespace != rs.Namespace:
+		return nil, Usagef("--user=%s belongs to ReplicaSet %s; pass --namespace=%s --user=%s", name, u.ReplicaSetKey(), u.ReplicaSetKey().Namespace, key)
 	case u.Spec.ReplicaSetRef.Name != rs.Name:
 		return nil, Usagef("--user=%s belongs to ReplicaSet %s, not to %s", name, u.Spec.ReplicaSetRef.Name, rs.Name)
 	case auth.Type == hwv1alpha1.UserExternal:
 		return nil, Usagef("--user=%s has the type External, so the operator has no credentials for it; pass them with --command-config", name)
 	case auth.ServiceAccountRef != nil:
 		account := client.ObjectKey{Namespace: cmp.Or(auth.ServiceAccountRef.Namespace, u.Namespace), Name: string(auth.ServiceAccountRef.Name)}
+		if key.Namespace != rs.Namespace && account.Namespace != key.Namespace { // The caller's permissions must not lend it that token.
+			return nil, Usagef("--user=%s names a ServiceAccount of another namespace, which a tenant may not; %s", name, c.describeUser())
+		}
 		c.offer(oauth.Oauth(func(ctx context.Context) (oauth.Auth, error) {
 			token, err := requestToken(ctx, kube, account, specs.Scope(rs).Audience())
 			return oauth.Auth{Token: token}, err

@@ -15,6 +15,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
 )
 
 // pageSize is the number of objects in one list response, as in kubectl.
@@ -93,13 +94,31 @@ func List(ctx context.Context, kube client.Reader, list client.ObjectList, optio
 	}
 }
 
-// Partitions lists the Partition objects of a ReplicaSet, in name order.
-func Partitions(ctx context.Context, kube client.Reader, rs *hwv1alpha1.ReplicaSet) ([]hwv1alpha1.Partition, error) {
-	var list hwv1alpha1.PartitionList
-	if err := List(ctx, kube, &list, client.InNamespace(rs.Namespace)); err != nil {
+// Partitions lists the Partition objects of a ReplicaSet, in name order, and then those of its tenants.
+func Partitions(ctx context.Context, kube client.Reader, rs *hwv1alpha1.ReplicaSet) (all []hwv1alpha1.Partition, _ error) {
+	err := eachNamespace(rs, func(namespace string) error {
+		var list hwv1alpha1.PartitionList
+		err := List(ctx, kube, &list, client.InNamespace(namespace))
+		all = append(all, slices.DeleteFunc(list.Items, func(p hwv1alpha1.Partition) bool { return !tenancy.Includes(rs, &p) })...)
+		return err
+	})
+	if err != nil {
 		return nil, fmt.Errorf("list Partitions: %w", err)
 	}
-	return slices.DeleteFunc(list.Items, func(p hwv1alpha1.Partition) bool { return p.Spec.ReplicaSetRef.Name != rs.Name }), nil
+	return all, nil
+}
+
+// eachNamespace visits a ReplicaSet's namespace, and then those of its tenants that the caller may read.
+func eachNamespace(rs *hwv1alpha1.ReplicaSet, visit func(namespace string) error) error {
+	if err := visit(rs.Namespace); err != nil {
+		return err
+	}
+	for _, tenant := range tenancy.Tenants(rs) {
+		if err := visit(tenant.Namespace); err != nil && !apierrors.IsForbidden(err) {
+			return err
+		}
+	}
+	return nil
 }
 
 // Pods lists the pods of a ReplicaSet's nodes, in name order.
@@ -111,11 +130,16 @@ func Pods(ctx context.Context, kube client.Reader, rs *hwv1alpha1.ReplicaSet) ([
 	return slices.DeleteFunc(list.Items, func(p corev1.Pod) bool { return !metav1.IsControlledBy(&p, rs) }), nil
 }
 
-// Topics lists the Topic objects of a ReplicaSet, in name order. An installation without the CRD has none.
-func Topics(ctx context.Context, kube client.Reader, rs *hwv1alpha1.ReplicaSet) ([]hwv1alpha1.Topic, error) {
-	var list hwv1alpha1.TopicList
-	if err := List(ctx, kube, &list, client.InNamespace(rs.Namespace)); err != nil && !meta.IsNoMatchError(err) {
+// Topics is like Partitions for Topic objects. An installation without the CRD has none.
+func Topics(ctx context.Context, kube client.Reader, rs *hwv1alpha1.ReplicaSet) (all []hwv1alpha1.Topic, _ error) {
+	err := eachNamespace(rs, func(namespace string) error {
+		var list hwv1alpha1.TopicList
+		err := List(ctx, kube, &list, client.InNamespace(namespace))
+		all = append(all, slices.DeleteFunc(list.Items, func(t hwv1alpha1.Topic) bool { return !tenancy.Includes(rs, &t) })...)
+		return err
+	})
+	if err != nil && !meta.IsNoMatchError(err) {
 		return nil, fmt.Errorf("list Topics: %w", err)
 	}
-	return slices.DeleteFunc(list.Items, func(t hwv1alpha1.Topic) bool { return t.Spec.ReplicaSetRef.Name != rs.Name }), nil
+	return all, nil
 }

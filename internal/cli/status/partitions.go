@@ -9,6 +9,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 	"github.com/highwater-io/highwater/internal/kafka/topicname"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
 )
 
 // partitionStates returns the committed state of all partitions, or else the reported state of those with an object.
@@ -29,7 +30,7 @@ func objectNames(o *observed) map[partitionstate.Key]string {
 	names := make(map[partitionstate.Key]string, len(o.partitions))
 	for i := range o.partitions {
 		if p := &o.partitions[i]; !partitionstate.Outbid(p) {
-			names[partitionstate.KeyOf(p)] = p.Name
+			names[partitionstate.KeyOf(p)] = tenancy.Name(p)
 		}
 	}
 	return names

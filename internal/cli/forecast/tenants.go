@@ -1,0 +1,80 @@
+package forecast
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+// Unreadable is the plan for a tenant's objects whose ReplicaSet the caller may not read.
+func Unreadable(key client.ObjectKey) *Plan {
+	rec := newRecorder(key.Namespace, key.Name)
+	rec.assume("the objects are within the grant of ReplicaSet %s, and their effects are not planned: you may not read it", key)
+	return rec.finish(nil)
+}
+
+// OfTenantUsers is the plan for tenants' Users, which has only blockers. set is nil if the ReplicaSet does not exist.
+func OfTenantUsers(key client.ObjectKey, set *hwv1alpha1.ReplicaSet, users []*hwv1alpha1.User) *Plan {
+	plan := newRecorder(key.Namespace, key.Name).finish(nil)
+	for _, u := range users {
+		notice := Notice{Object: idOf(u, tenancy.Name(u)), Reason: hwv1alpha1.ReasonReplicaSetNotFound, Message: tenancy.NotFound(u)}
+		if grant, found := tenancy.For(set, u.Namespace); found {
+			err := grant.CheckPrincipal(u)
+			if err == nil {
+				_, err = grant.Confine(u)
+			}
+			if err == nil {
+				continue
+			}
+			notice.Reason, notice.Message = hwv1alpha1.ReasonOutsideGrant, err.Error()
+		}
+		plan.Blockers = append(plan.Blockers, notice)
+	}
+	return plan
+}
+
+// compareTenants reports the access that a change of spec.tenants opens or cuts. image may be nil.
+func (l *losses) compareTenants(before, after *hwv1alpha1.ReplicaSet, image *metadata.Image) {
+	versions := map[string][2]hwv1alpha1.Tenant{}
+	for i, set := range []*hwv1alpha1.ReplicaSet{before, after} {
+		for _, tenant := range tenancy.Tenants(set) {
+			pair := versions[tenant.Namespace]
+			pair[i] = tenant
+			versions[tenant.Namespace] = pair
+		}
+	}
+	for _, namespace := range slices.Sorted(maps.Keys(versions)) {
+		was, is := versions[namespace][0], versions[namespace][1]
+		moved := was.Prefix != is.Prefix
+		if is.Topics != nil && (moved || was.Topics == nil) || is.Users != nil && (moved || was.Users == nil) {
+			l.add(true, AccessOpened, "namespace %s controls the names that start with %q%s", namespace, is.Prefix, existingTopics(after, namespace, image))
+		}
+		l.add(was.Users != nil && is.Users == nil, AccessCut, "the Users in namespace %s lose their access", namespace)
+		if was.Users == nil || is.Users == nil {
+			continue
+		}
+		l.add(moved, AccessCut, "the Users in namespace %s lose their access outside the prefix %q", namespace, is.Prefix)
+		from, to := was.Users.TopicAdmin, is.Users.TopicAdmin
+		l.add(to && !from, AccessOpened, "the clients of namespace %s may create and alter its topics without limits", namespace)
+		l.add(from && !to, AccessCut, "the clients of namespace %s may no longer create or alter topics", namespace)
+	}
+}
+
+func existingTopics(set *hwv1alpha1.ReplicaSet, namespace string, image *metadata.Image) string {
+	count := 0
+	for topic := range cmp.Or(image, metadata.Empty()).Topics() {
+		if slices.Contains(tenancy.NamespacesOf(set, topic.Name), namespace) {
+			count++
+		}
+	}
+	if count == 0 {
+		return ""
+	}
+	return ", including " + Count(count, "existing topic")
+}

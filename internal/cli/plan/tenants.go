@@ -1,0 +1,88 @@
+package plan
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/cli/forecast"
+	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
+)
+
+// checkTenantUsers compares the tenants' Users of a change with their grants, and adds the blockers to the report.
+func checkTenantUsers(ctx context.Context, s *session.Session, outcomes []outcome, report *ChangeReport) error {
+	users, applied := map[client.ObjectKey][]*hwv1alpha1.User{}, map[client.ObjectKey]*hwv1alpha1.ReplicaSet{}
+	for _, o := range outcomes {
+		switch object := o.after.(type) {
+		case *hwv1alpha1.ReplicaSet:
+			applied[client.ObjectKeyFromObject(object)] = object
+		case *hwv1alpha1.User:
+			if tenancy.IsTenant(object) {
+				users[object.ReplicaSetKey()] = append(users[object.ReplicaSetKey()], object)
+			}
+		}
+	}
+	for _, key := range slices.SortedFunc(maps.Keys(users), func(a, b client.ObjectKey) int { return strings.Compare(a.String(), b.String()) }) {
+		plan, err := planTenantUsers(ctx, s, key, applied[key], users[key])
+		if err != nil {
+			return err
+		}
+		report.Blocked = report.Blocked || len(plan.Blockers) > 0
+		if i := slices.IndexFunc(report.Plans, func(p *forecast.Plan) bool { return p.Namespace == key.Namespace && p.ReplicaSet == key.Name }); i >= 0 {
+			report.Plans[i].Blockers = append(report.Plans[i].Blockers, plan.Blockers...)
+		} else if len(plan.Blockers)+len(plan.Assumptions) > 0 {
+			report.Plans = append(report.Plans, plan)
+		}
+	}
+	return nil
+}
+
+// planTenantUsers reads the ReplicaSet if set is nil.
+func planTenantUsers(ctx context.Context, s *session.Session, key client.ObjectKey, set *hwv1alpha1.ReplicaSet, users []*hwv1alpha1.User) (*forecast.Plan, error) {
+	if set != nil {
+		return forecast.OfTenantUsers(key, set, users), nil
+	}
+	kube, err := s.Client()
+	if err != nil {
+		return nil, err
+	}
+	set = &hwv1alpha1.ReplicaSet{}
+	switch err := kube.Get(ctx, key, set); {
+	case apierrors.IsForbidden(err):
+		return forecast.Unreadable(key), nil
+	case apierrors.IsNotFound(err):
+		set = nil
+	case err != nil:
+		return nil, fmt.Errorf("read ReplicaSet %s: %w", key, err)
+	}
+	return forecast.OfTenantUsers(key, set, users), nil
+}
+
+// listTenantObjects returns the Topics and Partitions of the tenants that the ReplicaSet has before or after the change.
+func listTenantObjects(ctx context.Context, kube client.Reader, in forecast.Input) (objects []client.Object, err error) {
+	namespaces := map[string]bool{}
+	for _, object := range append([]client.Object{in.ReplicaSet}, in.Applied...) {
+		if set, is := object.(*hwv1alpha1.ReplicaSet); is {
+			for _, tenant := range tenancy.Tenants(set) {
+				namespaces[tenant.Namespace] = true
+			}
+		}
+	}
+	for namespace := range namespaces {
+		for _, list := range []client.ObjectList{&hwv1alpha1.TopicList{}, &hwv1alpha1.PartitionList{}} {
+			found, err := listObjects(ctx, kube, list, client.InNamespace(namespace))
+			if err != nil && !apierrors.IsForbidden(err) { // Their topics then count as unmanaged.
+				return nil, fmt.Errorf("list the Topics and Partitions of namespace %s: %w", namespace, err)
+			}
+			objects = append(objects, found...)
+		}
+	}
+	return objects, nil
+}
