@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/operator/clusterconfig"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -73,6 +74,16 @@ func ownershipRecorded(status *hwv1alpha1.PartitionStatus, change *alteration) b
 		}
 	}
 	return status.TopicID != ""
+}
+
+// awaitDefaults delays a config change that would leave the topic to defaults which the ReplicaSet has yet to replace.
+func (f facts) awaitDefaults(set *hwv1alpha1.ReplicaSet, planned plan) plan {
+	if planned.alter != nil {
+		if err := clusterconfig.CheckReset(&set.Spec, topicconfig.In(f.state.Image, f.family.topic), planned.alter.remove); err != nil {
+			return plan{impossible: err}
+		}
+	}
+	return planned
 }
 
 // planRetentionRepair removes a retention.bytes that an older operator derived from an invalid size, such as 1 from

@@ -181,6 +181,7 @@ func (r *Reconciler) keep(ctx context.Context, p *hwv1alpha1.Partition, set *hwv
 		planned = f.planRetentionRepair()
 		if f.verdict.accepted() {
 			planned = f.family.planFor(p, f.state.Image, r.withVolume(ctx, set, mayHold(set)))
+			planned = f.awaitDefaults(set, planned)
 		}
 		if planned.alter != nil {
 			if current, err := tenants.GrantIsCurrent(ctx, r.liveReader(), p, set); err != nil || !current {

@@ -101,6 +101,7 @@ func (s *simulation) losses(in Input) []Notice {
 	l.compareDurability(s.current, rs)
 	l.compareAccess(s.current, rs)
 	l.compareTenants(s.current, rs, in.Observed.Image)
+	l.compareBrokerConfigs(s, in.Observed.Image)
 	if in.Observed.Image == nil {
 		return l.all
 	}
