@@ -46,6 +46,7 @@ func allSuites() []suite {
 		{name: "mirrormaker", runtimes: []string{"java"}, run: runMirrorMaker},
 		{name: "franz-go-tests", runtimes: []string{"go"}, run: runFranzTests},
 		{name: "franz-go-etl", runtimes: []string{"go"}, run: runFranzETL},
+		{name: "keycloak", runtimes: []string{"java", "keycloak"}, run: runKeycloak, secured: true},
 		{name: "unsupported", runtimes: []string{"java"}, run: runUnsupported},
 	}
 	for _, c := range clients {

@@ -48,9 +48,13 @@ const (
 	serverFile   = "server.pem"
 	keysFile     = "keys.json"
 	tokenFile    = "token"
+	providerFile = "provider.json" // exists only once a suite has an OIDC provider
 )
 
 func (s *security) path(file string) string { return filepath.Join(s.dir, file) }
+
+// providerKeys is where the i-th node keeps the keys of the OIDC provider.
+func (s *security) providerKeys(i int) string { return s.path(fmt.Sprintf("provider-keys-%d.json", i)) }
 
 // newSecurity generates the credentials, and chooses the addresses of the listeners of count brokers.
 func newSecurity(dir string, ca *mtlstest.CA, addresses *nodes.Addresses, count int) (*security, error) {
@@ -85,7 +89,8 @@ func (s *security) secureNode(i int, n *nodes.Node) error {
 	}
 	n.Extra.Flags = []string{
 		listener("EXTERNAL", n.External),
-		listener("CLIENT_1", s.saslSeeds[i], "tls=true", "mechanism="+scram512, "mechanism="+scram256, "mechanism="+plain, "mechanism="+oauthBearer),
+		listener("CLIENT_1", s.saslSeeds[i], "tls=true", "mechanism="+scram512, "mechanism="+scram256, "mechanism="+plain, "mechanism="+oauthBearer,
+			"oidc-file="+s.path(providerFile), "oidc-keys-file="+s.providerKeys(i)),
 		listener("CLIENT_2", s.certificateSeeds[i], "tls=true", "client-certificates=true"),
 		"--listener-external=", "--advertised-external=",
 		"--authorization=enforce", "--super-user=User:ANONYMOUS", "--service-account-keys=" + s.path(keysFile),

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Installs the pinned clients of one runtime into the user's cache and prints their directory.
-# Usage: install.sh java|flink|python|node|go|kcat. Exits 3 with "NOT RUN: why" if a prerequisite is missing.
+# Usage: install.sh java|flink|keycloak|python|node|go|kcat. Exits 3 with "NOT RUN: why" if a prerequisite is missing.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
 dir=${XDG_CACHE_HOME:-$HOME/.cache}/highwater/compat/$1
@@ -43,6 +43,17 @@ build_flink_job() {
 	javac -J-XX:TieredStopAtLevel=1 -proc:none -cp "$dir/lib/*" -d "$dir/classes" flink/Copy.java
 }
 
+fetch_keycloak() {
+	need mvn Maven
+	mvn -B -q org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy \
+		-Dartifact="org.keycloak:keycloak-quarkus-dist:$version:zip" -DoutputDirectory="$dir" || not_run "Maven could not fetch Keycloak $version"
+	(cd "$dir" && jar xf "keycloak-quarkus-dist-$version.zip" && rm "keycloak-quarkus-dist-$version.zip")
+	chmod +x "$dir/keycloak-$version/bin/kc.sh"
+	# Keycloak would look for SSSD on the machine's D-Bus.
+	DBUS_SYSTEM_BUS_ADDRESS=unix:path=$dir/no-bus JAVA_OPTS="-Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1" \
+		"$dir/keycloak-$version/bin/kc.sh" build --db=dev-mem
+}
+
 create_venv() {
 	python3 -m venv "$dir/venv" || not_run "python3 could not create a virtual environment; install python3-venv"
 	"$dir/venv/bin/pip" install -q --disable-pip-version-check -r python/requirements.txt ||
@@ -67,6 +78,12 @@ flink)
 	need javac "a JDK, version 17 or newer"
 	once lib "$(java -version 2>&1 | cat - flink/* | cksum)" build_flink_job
 	;;
+keycloak)
+	need jar "a JDK, version 17 or newer"
+	version=26.7.3
+	once "keycloak-$version" "$(java -version 2>&1 | cksum)" fetch_keycloak
+	dir+=/keycloak-$version
+	;;
 python)
 	need python3 "Python 3.10 or newer"
 	once venv "$(python3 -V) $(cksum <python/requirements.txt)" create_venv
@@ -88,7 +105,7 @@ kcat)
 	need kcat "it, for example with apt-get install kcat"
 	;;
 *)
-	echo "unknown runtime $1; use java, flink, python, node, go or kcat" >&2
+	echo "unknown runtime $1; use java, flink, keycloak, python, node, go or kcat" >&2
 	exit 2
 	;;
 esac
