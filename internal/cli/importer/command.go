@@ -124,7 +124,7 @@ func (o *options) run(ctx context.Context, s *session.Session) error {
 	case len(converted) == 0:
 		return errors.New("found no cluster, topic or user that can be imported")
 	}
-	fmt.Fprintf(s.ErrOut, "Converted %s with %s.\n", strings.Join(converted, " and "), session.Count(r.count(warning), "warning"))
+	fmt.Fprintf(s.ErrOut, "Converted %s with %s.\n", strings.Replace(strings.Join(converted, " and "), " and ", ", ", max(0, len(converted)-2)), session.Count(r.count(warning), "warning"))
 	if r.count(warning) > 0 {
 		return session.ErrProblem
 	}
