@@ -329,6 +329,7 @@ var _ = Describe("A tenant's User", func() {
 		Expect(rejected(ctx, other.user(ctx, "shop.eu.app"), hwv1alpha1.ReasonOutsideGrant)).NotTo(ContainSubstring(shop.namespace))
 		Expect(f.aclsOf("User:shop.eu.app")).To(Equal([]string{"grant", "shop.eu.a"}))
 		Expect(f.credentialOf("shop.eu.app")).To(BeIdenticalTo(credential))
+		Expect(f.eventuallySet(ctx, hwv1alpha1.ReplicaSetProgressing, metav1.ConditionTrue, hwv1alpha1.ReasonSpecNotApplied).Message).To(ContainSubstring("overlaps"))
 	})
 
 	It("takes over no principal of the administrator", func(ctx SpecContext) {

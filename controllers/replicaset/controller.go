@@ -71,6 +71,8 @@ type Reconciler struct {
 	MinReady time.Duration
 	// Operator identifies the operator in NetworkPolicies. It is nil outside the Kubernetes cluster.
 	Operator *specs.OperatorPods
+	// WatchedNamespaces are those that the operator watches. It is empty for all.
+	WatchedNamespaces []string
 	// AssumeCertificates skips all Secrets, for a simulation that may not read them. Pods still go through the TLS stages.
 	AssumeCertificates bool
 

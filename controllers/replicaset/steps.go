@@ -32,6 +32,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/volumes"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/voters"
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
 )
 
 // runSteps observes the ReplicaSet, runs the steps in order and returns their results for the status. A step depends on
@@ -50,6 +51,9 @@ func (r *Reconciler) runSteps(ctx context.Context, api *kube.API, past *history)
 	}
 	if snap.ClusterID.IsZero() {
 		return status.Input{Snapshot: snap, Operations: status.StoredOperations(snap)}, nil
+	}
+	for _, problem := range tenancy.Problems(snap.RS, r.WatchedNamespaces) {
+		api.Notes.Skip("%s", problem)
 	}
 	security, err := tls.ChooseStage(ctx, r.Live, snap)
 	if err != nil {

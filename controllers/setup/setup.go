@@ -79,7 +79,7 @@ func Controllers(ctx context.Context, mgr ctrl.Manager, open cluster.Opener, o O
 	}
 	sets := &replicaset.Reconciler{
 		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Clusters: clusters, DefaultImage: o.NodeImage, Pace: o.Pace,
-		PlatformAssignsIDs: o.PlatformAssignsIDs, MinReady: o.MinReady, Operator: o.Operator,
+		PlatformAssignsIDs: o.PlatformAssignsIDs, MinReady: o.MinReady, Operator: o.Operator, WatchedNamespaces: watched,
 		Events: events, Statuses: report.NewStatuses(hwv1alpha1.KindReplicaSet, statuses), TokenKeys: tokenKeys, Precedence: first,
 	}
 	if err := sets.SetUp(mgr, clusters.Subscribe(ctx)); err != nil {

@@ -13,7 +13,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -24,7 +26,10 @@ import (
 
 const (
 	ledgerPrefix   = "ledger-"
+	scratchPrefix  = "scratch-"
 	scratchRecords = 200
+	// tenantNamespace has the Topic of every other round.
+	tenantNamespace = "tenant"
 )
 
 // topicChurn creates and deletes topics with names that never repeat, so that anything kept per topic accumulates. Each
@@ -36,13 +41,20 @@ type topicChurn struct {
 	requests int
 }
 
-func newTopicChurn(_ context.Context, s *soak) (soakWorkload, error) {
+func newTopicChurn(ctx context.Context, s *soak) (soakWorkload, error) {
+	namespace, set := &corev1.Namespace{}, &hwv1alpha1.ReplicaSet{}
+	namespace.Name, set.Namespace, set.Name = tenantNamespace, devcluster.Namespace, devcluster.SampleReplicaSet
+	grant := fmt.Appendf(nil, `{"spec":{"tenants":[{"namespace":%q,"prefix":%q,"topics":{"maxPartitions":100}}]}}`, tenantNamespace, scratchPrefix)
+	if err := errors.Join(s.Client.Create(ctx, namespace), s.Client.Patch(ctx, set, client.RawPatch(types.MergePatchType, grant))); err != nil {
+		return nil, err
+	}
 	return &topicChurn{soak: s, random: s.newRandom()}, nil
 }
 
 func (t *topicChurn) run(ctx context.Context) {
 	for n := 1; ctx.Err() == nil; n++ {
-		err := errors.Join(t.useTopicObject(ctx, fmt.Sprint("scratch-", n)), t.raceAdmins(ctx, fmt.Sprint(ledgerPrefix, n)))
+		namespace := []string{devcluster.Namespace, tenantNamespace}[n%2]
+		err := errors.Join(t.useTopicObject(ctx, namespace, fmt.Sprint(scratchPrefix, n)), t.raceAdmins(ctx, fmt.Sprint(ledgerPrefix, n)))
 		if err == nil {
 			t.rounds.Add(1)
 		} else if ctx.Err() == nil {
@@ -52,10 +64,11 @@ func (t *topicChurn) run(ctx context.Context) {
 }
 
 // useTopicObject has the operator create a topic, writes and reads it, and has the operator delete it.
-func (t *topicChurn) useTopicObject(ctx context.Context, name string) error {
+func (t *topicChurn) useTopicObject(ctx context.Context, namespace, name string) error {
 	const within = 4 * time.Minute // covers a long outage, or a rolling update with a restart of the operator
 	topic := &hwv1alpha1.Topic{Spec: hwv1alpha1.TopicSpec{Partitions: 2, ReplicationFactor: new(int32(3)), DeletionPolicy: new(hwv1alpha1.DeletionDelete)}}
-	topic.Namespace, topic.Name, topic.Spec.ReplicaSetRef.Name = devcluster.Namespace, name, devcluster.SampleReplicaSet
+	topic.Namespace, topic.Name = namespace, name
+	topic.Spec.ReplicaSetRef = hwv1alpha1.ReplicaSetReference{Namespace: devcluster.Namespace, Name: devcluster.SampleReplicaSet}
 	if err := t.Client.Create(ctx, topic); err != nil {
 		return err
 	}
