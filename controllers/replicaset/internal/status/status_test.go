@@ -43,7 +43,7 @@ func TestStatusIsAFixedPointOfTheFacts(t *testing.T) {
 				{ID: ident.UUID{4}, SnapshotID: "t", StartedAt: time.Unix(9, 7), End: ended},
 			}}}
 		},
-		"starting":   func(in *Input) { in.State = cluster.State{Leader: ident.NoNode} },
+		"starting":   func(in *Input) { in.State, in.Quorum = cluster.State{Leader: ident.NoNode}, nil },
 		"removing":   func(in *Input) { in.Operations.Removing = []int32{2} },
 		"hibernated": func(in *Input) { in.Hibernating, in.Pods = true, nil },
 		"operations": func(in *Input) {
@@ -94,7 +94,7 @@ func TestStatusIsAFixedPointOfTheFacts(t *testing.T) {
 func TestAfterAStartOfTheOperatorTheStatusStaysAsItWas(t *testing.T) {
 	in := healthy()
 	in.RS.Status = Compute(in)
-	in.State = cluster.State{Leader: ident.NoNode, Epoch: ident.UnknownEpoch}
+	in.State, in.Quorum = cluster.State{Leader: ident.NoNode, Epoch: ident.UnknownEpoch}, nil
 	if again := Compute(in); !equality.Semantic.DeepEqual(in.RS.Status, again) {
 		t.Errorf("before the metadata was read:\nwas %+v\nis  %+v", in.RS.Status, again)
 	}
