@@ -12,6 +12,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/internal/operator/apiview"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -103,12 +104,13 @@ func rejections(o *observed) []Rejection {
 	}
 	rejectedTopics := map[string]bool{}
 	for i := range o.topics {
-		rejectedTopics[o.topics[i].Name] = add(hwv1alpha1.KindTopic, o.topics[i].Name, o.topics[i].Status.Conditions)
+		t := &o.topics[i]
+		rejectedTopics[t.Namespace+"/"+t.Name] = add(hwv1alpha1.KindTopic, tenancy.Name(t), t.Status.Conditions)
 	}
 	for i := range o.partitions {
 		p := &o.partitions[i]
-		if owner := p.OwningTopic(); owner == nil || !rejectedTopics[owner.Name] {
-			add(hwv1alpha1.KindPartition, p.Name, p.Status.Conditions)
+		if owner := p.OwningTopic(); owner == nil || !rejectedTopics[p.Namespace+"/"+owner.Name] {
+			add(hwv1alpha1.KindPartition, tenancy.Name(p), p.Status.Conditions)
 		}
 	}
 	return all
@@ -208,7 +210,7 @@ func partitionsWith(o *observed, conditionType string, status metav1.ConditionSt
 		p := &o.partitions[i]
 		if c := meta.FindStatusCondition(p.Status.Conditions, conditionType); c != nil && c.Status == status {
 			if count++; count == 1 {
-				first = fmt.Sprintf("%s (%s): %s", p.Name, c.Reason, c.Message)
+				first = fmt.Sprintf("%s (%s): %s", tenancy.Name(p), c.Reason, c.Message)
 			}
 		}
 	}
