@@ -93,6 +93,7 @@ func (m *matrix) start(ctx context.Context) {
 	m.trust.ServerName = specs.BootstrapServiceName(rs)
 	By("creating the Users")
 	m.credentials = m.createUsers(ctx)
+	m.addTenants(ctx)
 
 	m.findController(ctx)
 	others := fw.Without([]int32{0, 1, 2}, m.controller)
