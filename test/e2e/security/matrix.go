@@ -88,6 +88,7 @@ func (m *matrix) start(ctx context.Context) {
 		{Name: mutualListener.name, Port: mutualPort, TLS: true, Authentication: []hwv1alpha1.AuthenticationMethod{hwv1alpha1.AuthenticationCertificate}},
 		{Name: openListener.name, Port: openPort, TLS: true},
 	}
+	addProviderPrincipals := m.addProvider(ctx, rs)
 	start(ctx, m.Cluster, rs)
 	m.trust = clientTLS(ctx, m.Cluster)
 	m.trust.ServerName = specs.BootstrapServiceName(rs)
@@ -100,6 +101,7 @@ func (m *matrix) start(ctx context.Context) {
 	m.broker, m.sender = others[0], others[1]
 	m.clusterID, m.senderHost = m.ReplicaSet(ctx).Status.ClusterID, specs.Host(rs, m.sender)
 	m.addPrincipals(ctx)
+	addProviderPrincipals()
 	By("creating the topics and groups")
 	m.createResources(ctx)
 }
