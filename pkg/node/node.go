@@ -12,6 +12,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/admission"
 	"github.com/highwater-io/highwater/internal/buildinfo"
+	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/internal/membudget"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/internal/authn"
@@ -115,7 +116,10 @@ func (n *Node) open() error {
 	// A restart would reopen a failed disk.
 	n.watchdog.SuspendWhile(func() bool { return n.dataDir.Offline() != nil })
 
-	backends := kafkaapi.Backends{ClusterID: n.cfg.Shared.ClusterID, Quorum: n.quorum, Controller: n.quorum, Authorizer: n.authorizer}
+	backends := kafkaapi.Backends{
+		ClusterID: n.cfg.Shared.ClusterID, Quorum: n.quorum, Controller: n.quorum, Authorizer: n.authorizer,
+		MaxGroupConfigBytes: brokerconfig.GroupBudget(n.memory.MaxConfigBytes),
+	}
 	if n.cfg.Data {
 		if n.broker, err = n.openBroker(); err != nil {
 			return err

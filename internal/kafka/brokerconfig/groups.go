@@ -18,6 +18,16 @@ const (
 // MaxGroupNameBytes is the limit on group ids.
 const MaxGroupNameBytes = 1024
 
+// maxGroupValueBytes keeps padding out of a value, so that GroupBytes need not depend on it.
+const maxGroupValueBytes = 16
+
+// GroupBytes is the memory that the configs of a group take in a metadata image.
+func GroupBytes(group string) int64 { return 352 + int64(len(group)) }
+
+// GroupBudget is the limit on the GroupBytes of all groups, given that on the other configs. It is separate, so that a client
+// that may configure only its groups cannot use up the room for topics.
+func GroupBudget(maxConfigBytes int64) int64 { return maxConfigBytes / 4 }
+
 // groupConfig is a config of one group, with the cluster's configs for its default and its bounds.
 type groupConfig struct{ name, byDefault, min, max string }
 
@@ -107,6 +117,9 @@ func (g Groups) ValidateGroupConfig(name, value string) error {
 	for _, c := range groupConfigs {
 		if c.name != name {
 			continue
+		}
+		if len(value) > maxGroupValueBytes {
+			return fmt.Errorf("invalid value %.64q for configuration %s: must be at most %d bytes long", value, name, maxGroupValueBytes)
 		}
 		t := intFrom(g.number(c.min))
 		t.max = g.number(c.max)

@@ -31,6 +31,7 @@ func TestAlterGroupConfigs(t *testing.T) {
 		"lowered bound":    {"g", configOp(opSet, groupSession, "6000"), nil, ""},
 		"below the bound":  {"g", configOp(opSet, groupHeartbeat, "4999"), kerr.InvalidConfig, "from 5000 to 15000"},
 		"within heartbeat": {"g", configOp(opSet, groupSession, "5000"), kerr.InvalidConfig, "must be less than"},
+		"padded":           {"g", configOp(opSet, groupSession, "60000"+strings.Repeat(" ", 12)), kerr.InvalidConfig, "at most 16 bytes"},
 		"append":           {"g", configOp(opAppend, groupSession, "60000"), kerr.InvalidConfig, "not LIST"},
 		"broker config":    {"g", configOp(opAppend, "log.cleanup.policy", "compact"), kerr.InvalidConfig, "unknown group config"},
 		"empty name":       {"", configOp(opSet, groupSession, "60000"), kerr.InvalidRequest, "1 to 1024 bytes"},
@@ -51,7 +52,7 @@ func TestAlterGroupConfigs(t *testing.T) {
 
 func TestGroupConfigsHaveTheirOwnLimit(t *testing.T) {
 	cfg := testConfig()
-	cfg.MaxConfigBytes = 4000 // room for 3 groups
+	cfg.MaxConfigBytes = 4400 // room for 3 groups
 	h := newHarness(t, cfg)
 	h.start(1)
 	h.create("a", []int32{1})

@@ -6,22 +6,15 @@ import (
 	"slices"
 
 	"github.com/highwater-io/highwater/internal/assignment/placer"
+	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // A footprint counts the metadata that clients can create and that nodes keep in memory. It is immutable.
 type footprint struct {
-	load placer.Load
-	// Groups have their own limit: a client that may configure only its groups must not use up that of topics.
+	load                          placer.Load
 	configBytes, groupConfigBytes int64
 }
-
-const (
-	// groupConfigShare is the fraction of Config.MaxConfigBytes that the configs of groups may take in addition.
-	groupConfigShare = 4
-	// groupOverheadBytes is the memory of a group's entry in the image, apart from its strings.
-	groupOverheadBytes = 256
-)
 
 func newFootprint(image *metadata.Image) footprint {
 	f := footprint{load: placer.Load{}}
@@ -62,14 +55,12 @@ func (f footprint) after(image *metadata.Image, delta *metadata.Delta) footprint
 }
 
 func (f *footprint) addConfig(r metadata.ConfigResource, config metadata.Config, sign int64) {
-	var n int64
-	for key, value := range config.All() {
-		n += int64(len(key) + len(value))
+	if r.Type == metadata.ResourceGroup && config.Len() > 0 {
+		f.groupConfigBytes += sign * brokerconfig.GroupBytes(r.Name)
+		return
 	}
-	if r.Type != metadata.ResourceGroup {
-		f.configBytes += sign * n
-	} else if n > 0 {
-		f.groupConfigBytes += sign * (n + int64(len(r.Name)) + groupOverheadBytes)
+	for key, value := range config.All() {
+		f.configBytes += sign * int64(len(key)+len(value))
 	}
 }
 
@@ -79,7 +70,7 @@ func (f footprint) checkGrowth(before footprint, cfg *Config) error {
 	if limit := cfg.MaxConfigBytes; limit > 0 && f.configBytes > max(limit, before.configBytes) {
 		return fmt.Errorf("topic configs would take %d bytes, above the limit of %d; remove configs or raise the nodes' memory limit", f.configBytes, limit)
 	}
-	if limit := cfg.MaxConfigBytes / groupConfigShare; limit > 0 && f.groupConfigBytes > max(limit, before.groupConfigBytes) {
+	if limit := brokerconfig.GroupBudget(cfg.MaxConfigBytes); limit > 0 && f.groupConfigBytes > max(limit, before.groupConfigBytes) {
 		return fmt.Errorf("group configs would take %d bytes, above the limit of %d; remove those of unused groups or raise the nodes' memory limit", f.groupConfigBytes, limit)
 	}
 	for _, id := range slices.Sorted(maps.Keys(f.load)) {

@@ -14,10 +14,10 @@ import (
 // The handlers in this file remove the entries that the caller may not change from an admin request, and pass the rest to
 // the controller.
 
-// decideRest is decide, with a function that completes the controller's response. That must put denied entries last,
+// decideRest calls decide, with a function that completes the controller's response. That must put denied entries last,
 // because the first entry indicates NOT_CONTROLLER.
-func decideRest[R kmsg.Response](r *Router, req *wire.Request, send exec.Send, complete func(R)) {
-	r.decide(req, func(resp kmsg.Response, inDoubt bool) {
+func decideRest[R kmsg.Response](decide controllerHandler, req *wire.Request, send exec.Send, complete func(R)) {
+	decide(req, func(resp kmsg.Response, inDoubt bool) {
 		complete(resp.(R))
 		send(resp, inDoubt)
 	})
@@ -42,7 +42,7 @@ func (r *Router) createTopics(req *wire.Request, send exec.Send) {
 	for _, t := range body.Topics {
 		hidden[t.Topic] = !req.Permits(wire.OpDescribeConfigs, topicResource(t.Topic))
 	}
-	decideRest(r, req, send, func(resp *kmsg.CreateTopicsResponse) {
+	decideRest(r.decide, req, send, func(resp *kmsg.CreateTopicsResponse) {
 		for i := range resp.Topics {
 			if t := &resp.Topics[i]; t.ErrorCode == 0 && hidden[t.Topic] { // KIP-525
 				t.ConfigErrorCode, t.NumPartitions, t.ReplicationFactor = kerr.TopicAuthorizationFailed.Code, -1, -1
@@ -57,7 +57,7 @@ func (r *Router) createPartitions(req *wire.Request, send exec.Send) {
 	body := req.Body.(*kmsg.CreatePartitionsRequest)
 	var denied []kmsg.CreatePartitionsRequestTopic
 	body.Topics, denied = splitTopics(req, wire.OpAlter, body.Topics, func(t *kmsg.CreatePartitionsRequestTopic) string { return t.Topic })
-	decideRest(r, req, send, func(resp *kmsg.CreatePartitionsResponse) {
+	decideRest(r.decide, req, send, func(resp *kmsg.CreatePartitionsResponse) {
 		for _, t := range denied {
 			resp.Topics = append(resp.Topics, kmsg.CreatePartitionsResponseTopic{
 				Topic: t.Topic, ErrorCode: kerr.TopicAuthorizationFailed.Code, ErrorMessage: notAuthorized("Alter"),
@@ -80,7 +80,7 @@ func (r *Router) deleteTopics(req *wire.Request, send exec.Send) {
 		body.Topics = slices.DeleteFunc(body.Topics, isDenied)
 		body.TopicNames = slices.DeleteFunc(body.TopicNames, func(name string) bool { return isDenied(kmsg.DeleteTopicsRequestTopic{Topic: &name}) })
 	}
-	decideRest(r, req, send, func(resp *kmsg.DeleteTopicsResponse) { resp.Topics = append(resp.Topics, denied...) })
+	decideRest(r.decide, req, send, func(resp *kmsg.DeleteTopicsResponse) { resp.Topics = append(resp.Topics, denied...) })
 }
 
 // checkDeletion returns the error for an entry of DeleteTopics, and the name to report with it. Only a caller that may
@@ -118,7 +118,7 @@ func (r *Router) alterConfigs(req *wire.Request, send exec.Send) {
 	body.Resources = slices.DeleteFunc(body.Resources, func(asked kmsg.AlterConfigsRequestResource) bool {
 		return denied.check(req, asked.ResourceType, asked.ResourceName)
 	})
-	decideRest(r, req, send, func(resp *kmsg.AlterConfigsResponse) { resp.Resources = append(resp.Resources, denied...) })
+	decideRest(r.decideConfigs, req, send, func(resp *kmsg.AlterConfigsResponse) { resp.Resources = append(resp.Resources, denied...) })
 }
 
 func (r *Router) incrementalAlterConfigs(req *wire.Request, send exec.Send) {
@@ -127,7 +127,7 @@ func (r *Router) incrementalAlterConfigs(req *wire.Request, send exec.Send) {
 	body.Resources = slices.DeleteFunc(body.Resources, func(asked kmsg.IncrementalAlterConfigsRequestResource) bool {
 		return denied.check(req, asked.ResourceType, asked.ResourceName)
 	})
-	decideRest(r, req, send, func(resp *kmsg.IncrementalAlterConfigsResponse) {
+	decideRest(r.decideConfigs, req, send, func(resp *kmsg.IncrementalAlterConfigsResponse) {
 		for _, resource := range denied {
 			resp.Resources = append(resp.Resources, kmsg.IncrementalAlterConfigsResponseResource(resource))
 		}

@@ -42,6 +42,8 @@ type Backends struct {
 	Broker     *Broker
 	// Authorizer checks the principals of forwarded requests. It must be the one that the listeners use.
 	Authorizer wire.Authorizer
+	// MaxGroupConfigBytes is the controller's limit on the configs of all groups, of which each principal gets a share. Zero is no limit.
+	MaxGroupConfigBytes int64
 	// OnPeerRejected, if set, is called for each request that a peer rule rejects.
 	OnPeerRejected func(*wire.Request, error)
 }
@@ -50,6 +52,8 @@ type Backends struct {
 type Router struct {
 	backends Backends
 	routes   map[routeKey]route
+	// undecidedGroups has the size of the group configs in each principal's requests that await the controller's response.
+	undecidedGroups principalBytes
 }
 
 type routeKey struct {
