@@ -12,8 +12,8 @@ import (
 )
 
 // providerFile describes a listener's OIDC provider to the brokers. It is in their Secrets rather than the ConfigMap,
-// because the CAs come from a Secret. While that is unusable, the file has the last CAs that the brokers were given. It
-// is nil if there are none: the image's public CAs are no substitute.
+// because the CAs come from a Secret. While that is unusable, the file has the last CAs that the brokers were given. If
+// there are none, the brokers keep the file that they have, if any: the image's public CAs are no substitute.
 func (p *planner) providerFile(l hwv1alpha1.Listener, names listenerFileNames) []byte {
 	spec := l.OIDC
 	provider := nodeapi.OIDCProvider{Issuer: spec.Issuer, KeysURL: spec.KeysURL, Audiences: spec.Audiences, AllowAnyAudience: spec.AllowAnyAudience}
@@ -23,21 +23,28 @@ func (p *planner) providerFile(l hwv1alpha1.Listener, names listenerFileNames) [
 		}
 	}
 	if spec.CA != nil {
-		if provider.CAs = p.providerCAs(l, names); provider.CAs == "" {
-			return nil
+		stored, storedCAs := p.storedProvider(names)
+		if provider.CAs = cmp.Or(p.providerCAs(l), storedCAs); provider.CAs == "" {
+			return stored
 		}
 	}
 	content, _ := json.Marshal(provider) // The type has no values that fail to encode.
 	return content
 }
 
-func (p *planner) providerCAs(l hwv1alpha1.Listener, names listenerFileNames) (cas string) {
+// storedProvider returns a file that a broker has, preferably one with CAs, and those.
+func (p *planner) storedProvider(names listenerFileNames) (file []byte, cas string) {
 	for _, h := range p.Holders {
 		var stored nodeapi.OIDCProvider
-		if json.Unmarshal(p.files(h)[names.oidc], &stored) == nil {
-			cas = cmp.Or(cas, stored.CAs)
+		if content := p.files(h)[names.oidc]; cas == "" && json.Unmarshal(content, &stored) == nil {
+			file, cas = content, stored.CAs
 		}
 	}
+	return file, cas
+}
+
+// providerCAs returns the supplied CAs, or "" if they are unusable.
+func (p *planner) providerCAs(l hwv1alpha1.Listener) (cas string) {
 	key := cmp.Or(l.OIDC.CA.Key, mtls.CAFile)
 	p.validate(fmt.Sprintf("oidc.ca of listener %s", l.Name), &l.OIDC.CA.SecretReference, func(data map[string][]byte) error {
 		if len(data[key]) > pki.MaxSuppliedBytes {

@@ -2,6 +2,7 @@ package authn
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -87,7 +88,8 @@ func (p *Provider) Problem() (nodefact.OIDCProblem, bool) {
 	if s.problem == nil {
 		return nodefact.OIDCProblem{}, false
 	}
-	return nodefact.OIDCProblem{Listener: p.Listener, HasKeys: s.keys != nil, Message: s.problem.Error()}, true
+	// The provider chooses parts of the error, such as the URL of its keys.
+	return nodefact.OIDCProblem{Listener: p.Listener, HasKeys: s.keys != nil, Message: fmt.Sprintf("%.1024s", s.problem)}, true
 }
 
 // Poll applies a changed ConfigFile, and fetches the keys if they are due or a login waits for them.
@@ -97,17 +99,19 @@ func (p *Provider) Poll(ctx context.Context) {
 	p.awaited = nil
 	p.mu.Unlock()
 
-	now, err := p.authenticator.options.Now, p.reload()
+	// While the file is unreadable, the keys still follow the provider of the previous settings.
+	now, unreadable := p.authenticator.options.Now, p.reload()
+	err, configured := unreadable, p.state.Load().config.Issuer != ""
 	// The wall clock may have been set back.
-	if wait := p.due.Sub(now()); err == nil && (awaited != nil || wait <= 0 || wait > refreshInterval) {
+	if wait := p.due.Sub(now()); configured && (awaited != nil || wait <= 0 || wait > refreshInterval) {
 		if err = p.update(ctx); err == nil {
 			p.due = now().Add(refreshInterval)
 		} else {
 			p.due = now().Add(retryInterval)
 		}
 	}
-	if err != nil && ctx.Err() == nil {
-		p.fail(err)
+	if problem := cmp.Or(unreadable, err); problem != nil && ctx.Err() == nil {
+		p.fail(problem)
 	}
 	if awaited != nil {
 		awaited.err = err

@@ -182,6 +182,32 @@ func TestKnownKeysOutlastAnOutageAndARestart(t *testing.T) {
 	f.mustLogin(second)
 }
 
+func TestKeysStillRotateWhileTheSettingsAreUnreadable(t *testing.T) {
+	f, second := newProviderFixture(t), tokentest.NewIssuer("second")
+	old := f.mustLogin(f.key)
+	f.config.Principals = nil
+	f.writeConfig()
+	f.server.Publish(second)
+	if f.pollAfter(refreshInterval); old.Check() == nil {
+		t.Error("the session outlasts its withdrawn key")
+	}
+	f.server.Publish(f.key)
+	f.mustLogin(f.key)
+	if problem, _ := f.provider.Problem(); !strings.Contains(problem.Message, "must have an issuer and principals") {
+		t.Errorf("got %+v", problem)
+	}
+}
+
+func TestAProviderCannotInflateTheReportedProblem(t *testing.T) {
+	f := newProviderFixture(t)
+	f.config.KeysURL, f.config.CAs = f.server.URL+"/"+strings.Repeat("k", 4096), ""
+	f.writeConfig()
+	f.pollAfter(0)
+	if problem, failing := f.provider.Problem(); !failing || len(problem.Message) > 1024 {
+		t.Errorf("got %t and a message of %d bytes", failing, len(problem.Message))
+	}
+}
+
 func TestChangedSettingsEndOnlyTheSessionsThatTheyAffect(t *testing.T) {
 	for name, test := range map[string]struct {
 		change func(*nodeapi.OIDCProvider)
