@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/rest"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -18,6 +19,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/partition"
 	"github.com/highwater-io/highwater/controllers/setup"
+	"github.com/highwater-io/highwater/internal/operator/stallmetric"
 	"github.com/highwater-io/highwater/internal/operator/teardown"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
@@ -77,11 +79,12 @@ func newManager(ctx context.Context, config *rest.Config, scheme *runtime.Scheme
 			return nil, fmt.Errorf("health check: %w", err)
 		}
 	}
-	if err := metrics.Registry.Register(partition.FlappingCollector{Cache: mgr.GetCache()}); err != nil {
-		return nil, fmt.Errorf("register the metrics: %w", err)
-	}
-	if err := metrics.Registry.Register(certificates.Collector{Cache: mgr.GetCache()}); err != nil {
-		return nil, fmt.Errorf("register the metrics: %w", err)
+	for _, collector := range []prometheus.Collector{
+		partition.FlappingCollector{Cache: mgr.GetCache()}, certificates.Collector{Cache: mgr.GetCache()}, stallmetric.Collector{Cache: mgr.GetCache()},
+	} {
+		if err := metrics.Registry.Register(collector); err != nil {
+			return nil, fmt.Errorf("register the metrics: %w", err)
+		}
 	}
 	platformIDs, err := platformAssignsIDs(config, o.podIDs)
 	if err != nil {

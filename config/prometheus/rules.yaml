@@ -219,6 +219,14 @@ groups:
           summary: "{{ $value }} brokers are fenced"
           description: See the ReplicasAvailable condition of the ReplicaSet for their pods.
           runbook_url: docs/runbooks.md#highwaternodesfenced
+      - alert: HighwaterReplicaSetStalled
+        expr: max by (namespace, replicaset, reason) (highwater_operator_replicaset_stalled) == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The operator cannot apply the spec of {{ $labels.replicaset }}: {{ $labels.reason }}"
+          description: It needs an action from you. The ReplicaSet's Stalled condition has the cause and the remedy.
+          runbook_url: docs/runbooks.md#highwaterreplicasetstalled
       - alert: HighwaterLogDirOffline
         expr: max by (namespace, replicaset, pod) (highwater_log_dir_offline) > 0
         labels: {severity: critical}

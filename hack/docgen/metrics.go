@@ -12,6 +12,7 @@ import (
 
 	"github.com/highwater-io/highwater/controllers/certificates"
 	"github.com/highwater-io/highwater/controllers/partition"
+	"github.com/highwater-io/highwater/internal/operator/stallmetric"
 	"github.com/highwater-io/highwater/pkg/node"
 )
 
@@ -22,7 +23,7 @@ func writeMetrics(out *markdown) error {
 		return err
 	}
 	out.block("## Operator")
-	return writeMetricTable(out, append(certificates.Metrics(), partition.FlappingMetric)...)
+	return writeMetricTable(out, append(certificates.Metrics(), partition.FlappingMetric, stallmetric.Desc)...)
 }
 
 // descFields parses the string form of a prometheus.Desc, which has no accessors.

@@ -228,6 +228,16 @@ tests:
       - expr: count by (alertname, pod) (ALERTS{alertname=~"HighwaterCertificate.*", alertstate="firing"})
         eval_time: 12m
         exp_samples: [{labels: '{alertname="HighwaterCertificateNotLoaded", pod="a-1"}', value: 1}]
+  - name: a stalled ReplicaSet alerts once for all operator pods, unless it is soon corrected
+    interval: 1m
+    input_series:
+      - {series: 'highwater_operator_replicaset_stalled{namespace="n", replicaset="a", pod="operator-0", reason="InvalidSpec"}', values: 1+0x20}
+      - {series: 'highwater_operator_replicaset_stalled{namespace="n", replicaset="a", pod="operator-1", reason="InvalidSpec"}', values: 1+0x20}
+      - {series: 'highwater_operator_replicaset_stalled{namespace="n", replicaset="b", pod="operator-0", reason="InvalidSpec"}', values: 1+0x10 stale}
+    promql_expr_test:
+      - expr: count by (replicaset, reason) (ALERTS{alertname="HighwaterReplicaSetStalled", alertstate="firing"})
+        eval_time: 16m
+        exp_samples: [{labels: '{replicaset="a", reason="InvalidSpec"}', value: 1}]
   - name: an OIDC provider alerts once for all brokers, unless its outage is short
     interval: 1m
     input_series:
