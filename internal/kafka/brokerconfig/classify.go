@@ -51,7 +51,7 @@ var fields = map[string]valueType{
 	TransactionalIDExpiration:     intFrom(1000),
 }
 
-const retentionMs = "log.retention.ms"
+const retentionMs, retentionBytes = "log.retention.ms", "log.retention.bytes"
 
 // alias is a static config that Kafka uses if the dynamic config target is not set.
 type alias struct {
@@ -105,7 +105,7 @@ func Classify(name, value string) (class Class, reason string) {
 	default:
 		err = Validate(name, value)
 	}
-	if n, _ := parseNumber(value); err == nil && n == 0 && (name == retentionMs || a.target == retentionMs) {
+	if n, _ := parseNumber(value); err == nil && n == 0 && (name == retentionMs || name == retentionBytes || a.target == retentionMs) {
 		err = fmt.Errorf("%s is 0, which would delete all records; use -1 for no limit", name)
 	}
 	if err != nil {

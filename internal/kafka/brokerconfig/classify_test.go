@@ -34,6 +34,7 @@ func TestClassify(t *testing.T) {
 		{"log.retention.hours", "30d", Rejected, "without a unit"},
 		{"log.retention.hours", "0", Rejected, "delete all records"},
 		{"log.retention.ms", " 0", Rejected, "delete all records"},
+		{"log.retention.bytes", "0", Rejected, "use -1 for no limit"},
 		{"retention.ms", "1", Rejected, "log.retention.ms"},
 		{"min.insync.replicas", "33", Rejected, "from 1 to 32"},
 		{"num.io.threads", "many", Rejected, "whole number"},

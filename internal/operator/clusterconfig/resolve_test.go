@@ -9,7 +9,6 @@ import (
 	"sigs.k8s.io/yaml"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
@@ -82,9 +81,14 @@ func TestResetOfATopicConfigWaitsOnlyIfItDeletesRecordsUnderOutdatedDefaults(t *
 		{misspelled, "unclean.leader.election.enable=true", "", false},
 		{"config: {log.retention.hours: 1}", "retention.ms=-1", "log.retention.ms=3600000", false},
 		{"", "retention.ms=-1", "", false},
+		{"", "retention.ms=604800000", "log.retention.ms=3600000", true},
+		{"", "retention.bytes=-1", "log.retention.bytes=5", false},
 	} {
 		key, _, _ := strings.Cut(c.topic, "=")
-		if err := CheckReset(specOf(t, c.fields), topicconfig.Set{Topic: only(c.topic), Cluster: only(c.cluster)}, []string{key}); (err != nil) != c.waits {
+		// The operator has set log.retention.ms, and a tool any other config.
+		rs := &hwv1alpha1.ReplicaSet{Spec: *specOf(t, c.fields)}
+		rs.Status.Config = &hwv1alpha1.ConfigStatus{ManagedKeys: []string{"log.retention.ms"}}
+		if err := CheckReset(rs, topicconfig.Set{Topic: only(c.topic), Cluster: only(c.cluster)}, []string{key}); (err != nil) != c.waits {
 			t.Errorf("%+v: got %v", c, err)
 		}
 	}

@@ -2,16 +2,19 @@ package clusterconfig
 
 import (
 	"fmt"
+	"maps"
 	"slices"
+
+	"k8s.io/utils/ptr"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
 // CheckReset fails if removing configs from a topic would delete records under committed defaults that spec.config is
-// about to replace. That happens when one commit moves a retention from the topics to the ReplicaSet.
-func CheckReset(spec *hwv1alpha1.ReplicaSetSpec, committed topicconfig.Set, remove []string) error {
-	if len(spec.Config) == 0 || inForce(spec, committed.Cluster) {
+// about to replace or reset. That happens when one commit moves a retention from the topics to the ReplicaSet.
+func CheckReset(rs *hwv1alpha1.ReplicaSet, committed topicconfig.Set, remove []string) error {
+	if len(remove) == 0 || inForce(rs, committed.Cluster) {
 		return nil
 	}
 	reset := committed
@@ -30,10 +33,13 @@ func CheckReset(spec *hwv1alpha1.ReplicaSetSpec, committed topicconfig.Set, remo
 	return nil
 }
 
-func inForce(spec *hwv1alpha1.ReplicaSetSpec, cluster topicconfig.Get) bool {
-	resolved, err := Resolve(spec)
-	for name, wanted := range resolved.Cluster {
-		if value, _ := cluster(name); value != wanted {
+// inForce reports whether the cluster has the configs of the spec, and none that the operator has yet to reset.
+func inForce(rs *hwv1alpha1.ReplicaSet, cluster topicconfig.Get) bool {
+	resolved, err := Resolve(&rs.Spec)
+	managed := ptr.Deref(rs.Status.Config, hwv1alpha1.ConfigStatus{}).ManagedKeys
+	for _, name := range slices.AppendSeq(slices.Clone(managed), maps.Keys(resolved.Cluster)) {
+		wanted, specified := resolved.Cluster[name]
+		if value, set := cluster(name); set != specified || set && value != wanted {
 			return false
 		}
 	}
