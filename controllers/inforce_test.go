@@ -30,6 +30,12 @@ func (f *fixture) deny(ctx context.Context, resource string, probe client.Object
 // denyAs is deny with the reason of the response.
 func (f *fixture) denyAs(ctx context.Context, reason metav1.StatusReason, resource string, probe client.Object) (allow func()) {
 	GinkgoHelper()
+	return f.denyUnless(ctx, fmt.Sprintf("object.metadata.name != %q", probe.GetName()), reason, resource, probe)
+}
+
+// denyUnless rejects the writes for which a CEL expression is false, as it must be for probe.
+func (f *fixture) denyUnless(ctx context.Context, expression string, reason metav1.StatusReason, resource string, probe client.Object) (allow func()) {
+	GinkgoHelper()
 	name := metav1.ObjectMeta{Name: f.namespace}
 	policy := &admissionv1.ValidatingAdmissionPolicy{ObjectMeta: name, Spec: admissionv1.ValidatingAdmissionPolicySpec{
 		MatchConstraints: &admissionv1.MatchResources{
@@ -39,7 +45,7 @@ func (f *fixture) denyAs(ctx context.Context, reason metav1.StatusReason, resour
 				Rule:       admissionv1.Rule{APIGroups: []string{"*"}, APIVersions: []string{"*"}, Resources: []string{resource}},
 			}}},
 		},
-		Validations: []admissionv1.Validation{{Expression: fmt.Sprintf("object.metadata.name != %q", probe.GetName()), Message: policyMessage, Reason: &reason}},
+		Validations: []admissionv1.Validation{{Expression: expression, Message: policyMessage, Reason: &reason}},
 	}}
 	binding := &admissionv1.ValidatingAdmissionPolicyBinding{ObjectMeta: name, Spec: admissionv1.ValidatingAdmissionPolicyBindingSpec{
 		PolicyName: policy.Name, ValidationActions: []admissionv1.ValidationAction{admissionv1.Deny},

@@ -202,7 +202,7 @@ var forbidden struct {
 }
 
 func noteForbidden(line string) {
-	if strings.Contains(line, "is forbidden") && !strings.Contains(line, "because it is being terminated") {
+	if strings.Contains(line, "is forbidden") && !strings.Contains(line, "because it is being terminated") && !strings.Contains(line, policyMessage) {
 		forbidden.Lock()
 		defer forbidden.Unlock()
 		forbidden.lines = append(forbidden.lines, line)

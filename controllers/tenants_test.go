@@ -332,6 +332,21 @@ var _ = Describe("A tenant's User", func() {
 		Expect(f.eventuallySet(ctx, hwv1alpha1.ReplicaSetProgressing, metav1.ConditionTrue, hwv1alpha1.ReasonSpecNotApplied).Message).To(ContainSubstring("overlaps"))
 	})
 
+	It("loses what a narrower grant excludes, even if the operator cannot write to its namespace", func(ctx SpecContext) {
+		f.grant(ctx, shop.entry(users, func(e *hwv1alpha1.Tenant) { e.Users.TopicAdmin, e.Users.ProducerByteRate = true, "2Mi" }))
+		u := eventuallyGranted(ctx, shop.user(ctx, "shop.eu.app", reads("shop.a", "shop.eu.a", "shop.eu.b"), func(s *hwv1alpha1.UserSpec) {
+			s.ACLs[2].Operations = []hwv1alpha1.ACLOperation{hwv1alpha1.OperationCreate}
+		}))
+		// The operator restores the finalizer before it applies a User, unless a policy rejects that.
+		probe := &hwv1alpha1.User{ObjectMeta: metav1.ObjectMeta{Namespace: u.Namespace, Name: "probe", Finalizers: u.Finalizers}, Spec: u.Spec}
+		shop.denyUnless(ctx, "!has(object.metadata.finalizers)", metav1.StatusReasonInvalid, "hwusers", probe)
+		change(ctx, u, func(u *hwv1alpha1.User) { u.Finalizers = nil })
+		f.grant(ctx, shop.entry(users, func(e *hwv1alpha1.Tenant) { e.Prefix = "shop.eu." }))
+		Eventually(f.aclsOf).WithArguments("User:shop.eu.app").Should(Equal([]string{"grant", "shop.eu.a"}))
+		Eventually(f.events).WithArguments(ctx, hwv1alpha1.KindReplicaSet, "logs", hwv1alpha1.EventAccessRevoked).Should(ConsistOf(ContainSubstring("beyond the grant")))
+		Expect(f.cluster.Image().QuotasOf([]metadata.QuotaEntity{{EntityType: "user", EntityName: ptr(u.Name)}})).To(ConsistOf(HaveField("Value", float64(1<<20))))
+	})
+
 	It("takes over no principal of the administrator", func(ctx SpecContext) {
 		rejected(ctx, shop.user(ctx, "shop.root"), hwv1alpha1.ReasonOutsideGrant)
 		legacy := metadata.AccessControlEntryRecord{ResourceType: 2, ResourceName: "*", PatternType: 3, Principal: "User:shop.legacy", Host: "*", Operation: 3, PermissionType: 3}

@@ -86,7 +86,12 @@ func (r *Reconciler) Reconcile(ctx context.Context, request Request) (ctrl.Resul
 	o, err := r.observe(ctx, request)
 	if err == nil {
 		err = r.reconcile(ctx, request, o)
+		narrowErr := r.narrow(ctx, o)
 		r.reportDenials(ctx, o)
+		if narrowErr != nil || err != nil && o.outdated { // The backoff after an error could leave access in force for minutes.
+			log.FromContext(ctx).Info("failed to apply a User; retrying", "error", errors.Join(err, narrowErr).Error())
+			return ctrl.Result{RequeueAfter: afterFailure}, nil
+		}
 	}
 	switch {
 	case lostRace(err):

@@ -87,7 +87,7 @@ func (r *Reconciler) admit(ctx context.Context, o *observed, u *hwv1alpha1.User,
 		return rejection{}, errTenantBusy
 	}
 	// A predecessor in the same namespace is being renamed: it has used the limit, and written the ACLs.
-	if !slices.ContainsFunc(o.stored.holders, func(h holder) bool { return h.namespace == u.Namespace }) {
+	if !o.stored.heldIn(u.Namespace) {
 		if !o.stored.keptBy(u) {
 			return reject(hwv1alpha1.ReasonOutsideGrant, "%s already has ACLs or quotas that this User would remove or raise; "+
 				"list them in the spec, or have the ReplicaSet's administrator delete them", o.principal), nil
@@ -106,6 +106,11 @@ func (r *Reconciler) admit(ctx context.Context, o *observed, u *hwv1alpha1.User,
 		return reject(hwv1alpha1.ReasonPending, "waiting for the ReplicaSet's rolling update, after which all nodes enforce ACLs"), nil
 	}
 	return rejection{}, nil
+}
+
+// heldIn reports whether a User in a tenant's namespace holds the principal.
+func (s stored) heldIn(namespace string) bool {
+	return slices.ContainsFunc(s.holders, func(h holder) bool { return h.namespace == namespace })
 }
 
 // keptBy reports whether u has every stored ACL and no higher quota. A tenant takes over no other principal: it would

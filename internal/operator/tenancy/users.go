@@ -76,6 +76,11 @@ func (g Grant) Confine(u *hwv1alpha1.User) (_ *hwv1alpha1.User, violation error)
 	return confined, cmp.Or(violation, producerErr, consumerErr)
 }
 
+// Allows reports whether the namespace's Users may have an ACL that allows an operation.
+func (g Grant) Allows(resource hwv1alpha1.ACLResource, operation hwv1alpha1.ACLOperation) bool {
+	return g.own || g.tenant.Users != nil && g.checkACL(hwv1alpha1.ACLRule{Resource: resource}, operation) == nil
+}
+
 // checkACL applies to both pattern types: every name that either one matches starts with the rule's name, except for *,
 // which no prefix covers.
 func (g Grant) checkACL(rule hwv1alpha1.ACLRule, operation hwv1alpha1.ACLOperation) error {
