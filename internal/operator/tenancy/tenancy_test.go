@@ -74,10 +74,20 @@ func TestATopicNeedsThePrefixAndStaysWithinTheLimits(t *testing.T) {
 		{3, `retention.bytes: "1025"`, "spec.retention.size"},
 		{3, `retention.bytes: "1024", cleanup.policy: compact`, "cleanup.policy"},
 		{3, `retention.bytes: "1024", cleanup.policy: ""`, "cleanup.policy"},
+		{3, `retention.bytes: "1024", segment.bytes: " 1048576"`, "segment.bytes"},
 	} {
 		topic := decode[hwv1alpha1.Topic](t, `spec: {topic: shop.a, replicationFactor: %d}`, test.factor)
 		expect(t, test.configs, grant.CheckTopic(topic, *decode[map[string]string](t, "{%s}", test.configs)), test.want)
 	}
+}
+
+func TestASizeLimitNeedsDeletionEvenIfTheClusterCompactsByDefault(t *testing.T) {
+	grant, topic := shop(t, "topics: {maxPartitions: 9, maxRetentionSize: 1Mi}"), decode[hwv1alpha1.Topic](t, "spec: {topic: shop.a}")
+	grant.set.Spec.Config = map[string]hwv1alpha1.ConfigValue{"log.cleanup.policy": "compact"}
+	configs := map[string]string{"retention.bytes": "1024", "segment.bytes": "1048576"}
+	expect(t, "inherited", grant.CheckTopic(topic, configs), "cleanup.policy")
+	configs["cleanup.policy"] = "delete"
+	expect(t, "overridden", grant.CheckTopic(topic, configs), "")
 }
 
 func TestAPrincipalNeedsThePrefixOrTheNamespace(t *testing.T) {

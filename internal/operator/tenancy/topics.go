@@ -1,6 +1,7 @@
 package tenancy
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -43,7 +44,15 @@ func (g Grant) CheckTopic(t *hwv1alpha1.Topic, configs map[string]string) error 
 	if err != nil || size < 0 || size > limits.MaxRetentionSize.Bytes() {
 		return fmt.Errorf("this namespace's partitions are limited in size: set spec.retention.size to at most %s", limits.MaxRetentionSize)
 	}
-	if policy, set := configs[topicconfig.CleanupPolicy]; set && !slices.Contains(topicconfig.SplitList(policy), "delete") {
+	// Retention deletes whole segments. Without this config, the brokers fit them to retention.bytes.
+	if segment, _ := strconv.ParseInt(strings.TrimSpace(configs[topicconfig.SegmentBytes]), 10, 64); segment > limits.MaxRetentionSize.Bytes() {
+		return fmt.Errorf("this namespace's partitions are limited to %s, which spec.config[segment.bytes] exceeds: lower or remove it", limits.MaxRetentionSize)
+	}
+	policy, set := configs[topicconfig.CleanupPolicy]
+	if !set {
+		policy = cmp.Or(string(g.set.Spec.Config["log.cleanup.policy"]), "delete")
+	}
+	if !slices.Contains(topicconfig.SplitList(policy), "delete") {
 		return errors.New("this namespace's partitions are limited in size, which requires deletion: add delete to spec.config[cleanup.policy]")
 	}
 	return nil
