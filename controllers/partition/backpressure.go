@@ -33,13 +33,14 @@ type unseenWrite struct {
 	at   time.Time
 }
 
-func (u *unseenWrites) add(p *hwv1alpha1.Partition) {
+// add takes the key of p's share of the work queue, whose workers then wait for the write.
+func (u *unseenWrites) add(set types.NamespacedName, p *hwv1alpha1.Partition) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if u.all == nil {
 		u.all = map[types.NamespacedName][]unseenWrite{}
 	}
-	u.all[p.ReplicaSetKey()] = append(u.all[p.ReplicaSetKey()], unseenWrite{client.ObjectKeyFromObject(p), time.Now()})
+	u.all[set] = append(u.all[set], unseenWrite{client.ObjectKeyFromObject(p), time.Now()})
 }
 
 // count forgets the oldest writes as long as they have been seen or have expired, and returns the number of the others.

@@ -67,3 +67,14 @@ func TestWorkersWaitWhileTheWatchIsFarBehind(t *testing.T) {
 		})
 	}
 }
+
+func TestWritesForANamespaceWithoutAGrantDoNotDelayTheReplicaSet(t *testing.T) {
+	h, p := newHarness(t), member(0, nil)
+	p.Spec.ReplicaSetRef.Namespace, h.api.set.Namespace = "kafka", "kafka"
+	h.api.add(p)
+	h.settle()
+	queued, _ := h.reconciler.classify(requestFor(&p))
+	if unseen := h.reconciler.unseen.all; len(unseen) != 1 || len(unseen[queued]) == 0 || queued == p.ReplicaSetKey() {
+		t.Errorf("the Partition is queued under %v, and its writes are counted as %v", queued, unseen)
+	}
+}

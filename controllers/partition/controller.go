@@ -317,7 +317,7 @@ func (r *Reconciler) tell(ctx context.Context, f *facts) (wait time.Duration, er
 	if err := r.Statuses.Apply(ctx, p, &next); err != nil {
 		return 0, err
 	}
-	r.unseen.add(p)
+	r.unseen.add(tenants.QueueKey(r.Client, p), p)
 	return wait, nil
 }
 

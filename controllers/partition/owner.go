@@ -19,6 +19,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/indexes"
+	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/internal/operator/salvage"
 	"github.com/highwater-io/highwater/internal/operator/tenancy"
 )
@@ -28,7 +29,7 @@ import (
 // WatchTopics makes the reconciler take Topics into account. Call it after SetUp, once the Topic CRD is installed.
 func (r *Reconciler) WatchTopics(informers cache.Cache) error {
 	members := func(ctx context.Context, t *hwv1alpha1.Topic, q queue) {
-		r.enqueueTopics(ctx, t.ReplicaSetKey(), q, t.EffectiveTopic())
+		r.enqueueTopics(ctx, t.ReplicaSetKey(), tenants.Reach(t), q, t.EffectiveTopic())
 	}
 	r.TopicsServed.Store(true)
 	err := r.controller.Watch(source.Kind(informers, &hwv1alpha1.Topic{}, handler.TypedFuncs[*hwv1alpha1.Topic, reconcile.Request]{

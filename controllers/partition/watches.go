@@ -46,7 +46,7 @@ func (r *Reconciler) ofPartition() handler.EventHandler {
 			r.shrinks.drop(p.UID)
 			r.Statuses.Forget(p.UID)
 			r.arrivals.forget(p)
-			r.unseen.count(p.ReplicaSetKey(), r.cacheIsCurrent) // It may have been the ReplicaSet's last Partition.
+			r.unseen.count(tenants.QueueKey(r.Client, p), r.cacheIsCurrent) // It may have been the ReplicaSet's last Partition.
 			r.enqueueSiblings(ctx, p, q)
 			if !tenancy.IsTenant(p) { // It may have outranked a tenant's Partitions for longer than its Topic did.
 				r.enqueueTenants(ctx, p, q)
@@ -82,7 +82,7 @@ func judgedBy(p *hwv1alpha1.Partition) judged {
 func (r *Reconciler) enqueueSiblings(ctx context.Context, p *hwv1alpha1.Partition, q queue) {
 	// The Partitions of a Topic do not depend on each other, and nothing depends on a tenant's standalone one.
 	if p.OwningTopic() == nil && !tenancy.IsTenant(p) {
-		r.enqueueTopics(ctx, p.ReplicaSetKey(), q, p.EffectiveTopic())
+		r.enqueueTopics(ctx, p.ReplicaSetKey(), metav1.NamespaceAll, q, p.EffectiveTopic())
 	}
 }
 
@@ -132,7 +132,7 @@ func (r *Reconciler) enqueueChange(ctx context.Context, change cluster.Change, q
 		if change.Partitions > massChange { // Workers would continue with an older backlog until the ranks are updated.
 			defer r.ranking.Take(ctx, change.ReplicaSet)()
 		}
-		r.enqueueTopics(ctx, change.ReplicaSet, q, change.Topics...)
+		r.enqueueTopics(ctx, change.ReplicaSet, metav1.NamespaceAll, q, change.Topics...)
 		if change.Everything {
 			r.enqueueAll(ctx, change.ReplicaSet, q, change.Topics...)
 		}
@@ -168,10 +168,10 @@ func (r *Reconciler) enqueuePartitions(ctx context.Context, set types.Namespaced
 	b.enqueue(q)
 }
 
-func (r *Reconciler) enqueueTopics(ctx context.Context, set types.NamespacedName, q queue, topics ...string) {
+func (r *Reconciler) enqueueTopics(ctx context.Context, set types.NamespacedName, namespace string, q queue, topics ...string) {
 	b := r.newBatch(set)
 	for _, topic := range topics {
-		members, err := indexes.PartitionsOfTopic(ctx, indexes.In(r.Client, metav1.NamespaceAll), set, topic)
+		members, err := indexes.PartitionsOfTopic(ctx, indexes.In(r.Client, namespace), set, topic)
 		if err != nil {
 			log.FromContext(ctx).Error(err, "failed to enqueue Partitions", "topic", topic)
 		}

@@ -26,6 +26,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/internal/fairqueue"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
 )
 
 // childDelay batches the status changes of a Topic's Partitions, such as those of a broker restart, into few writes.
@@ -42,7 +43,7 @@ func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEv
 		Named("topic").
 		Watches(&hwv1alpha1.Topic{}, handler.EnqueueRequestsFromMapFunc(func(ctx context.Context, object client.Object) []reconcile.Request {
 			t := object.(*hwv1alpha1.Topic)
-			return r.requests(ctx, cluster.Change{ReplicaSet: t.ReplicaSetKey(), Topics: []string{t.EffectiveTopic()}}) // t and its rivals
+			return r.requestsFor(ctx, t) // t and its rivals
 		}), builder.WithPredicates(predicate.Funcs{UpdateFunc: topicChanged, DeleteFunc: r.forget})).
 		Watches(&hwv1alpha1.Partition{}, handler.Funcs{
 			CreateFunc: func(ctx context.Context, e event.CreateEvent, q queue) { r.partitionChanged(ctx, e.Object, q) },
@@ -100,13 +101,22 @@ func (r *Reconciler) partitionChanged(ctx context.Context, object client.Object,
 	if owner := p.OwningTopic(); owner != nil { // It may reference another ReplicaSet than p does.
 		q.AddAfter(reconcile.Request{NamespacedName: types.NamespacedName{Namespace: p.Namespace, Name: owner.Name}}, childDelay)
 	}
-	for _, request := range r.requests(ctx, cluster.Change{ReplicaSet: p.ReplicaSetKey(), Topics: []string{p.EffectiveTopic()}}) {
+	for _, request := range r.requestsFor(ctx, p) {
 		q.AddAfter(request, childDelay)
 	}
 }
 
-// requests returns the Topics that a change affects.
-func (r *Reconciler) requests(ctx context.Context, change cluster.Change) (requests []reconcile.Request) {
+// requestsFor returns the Topics that a change of a Topic or Partition affects.
+func (r *Reconciler) requestsFor(ctx context.Context, object tenancy.TopicObject) []reconcile.Request {
+	return r.requestsIn(ctx, tenants.Reach(object), cluster.Change{ReplicaSet: object.ReplicaSetKey(), Topics: []string{object.EffectiveTopic()}})
+}
+
+// requests returns the Topics that a change of a cluster affects.
+func (r *Reconciler) requests(ctx context.Context, change cluster.Change) []reconcile.Request {
+	return r.requestsIn(ctx, metav1.NamespaceAll, change)
+}
+
+func (r *Reconciler) requestsIn(ctx context.Context, namespace string, change cluster.Change) (requests []reconcile.Request) {
 	add := func(topics []*hwv1alpha1.Topic, err error) {
 		if err != nil {
 			log.FromContext(ctx).Error(err, "failed to enqueue Topics")
@@ -115,13 +125,13 @@ func (r *Reconciler) requests(ctx context.Context, change cluster.Change) (reque
 			requests = append(requests, reconcile.Request{NamespacedName: client.ObjectKeyFromObject(t)})
 		}
 	}
-	everywhere := indexes.In(r.Client, metav1.NamespaceAll)
+	cache := indexes.In(r.Client, namespace)
 	if change.Everything {
-		add(indexes.AllCachedTopicsOf(ctx, everywhere, change.ReplicaSet))
+		add(indexes.AllCachedTopicsOf(ctx, cache, change.ReplicaSet))
 		return requests
 	}
 	for _, topic := range change.Topics {
-		add(indexes.CachedTopicsOf(ctx, everywhere, change.ReplicaSet, topic))
+		add(indexes.CachedTopicsOf(ctx, cache, change.ReplicaSet, topic))
 	}
 	return requests
 }

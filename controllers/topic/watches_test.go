@@ -38,3 +38,21 @@ func TestWorkersYieldOnlyToTheirOwnReplicaSet(t *testing.T) {
 		})
 	}
 }
+
+func TestAnotherNamespaceEnqueuesOnlyItsOwnTopics(t *testing.T) {
+	scheme := runtime.NewScheme()
+	if err := hwv1alpha1.AddToScheme(scheme); err != nil {
+		t.Fatal(err)
+	}
+	own := &hwv1alpha1.Topic{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "orders"}}
+	own.Spec.ReplicaSetRef = hwv1alpha1.ReplicaSetReference{Namespace: "kafka", Name: "logs"}
+	other := own.DeepCopy()
+	other.Namespace = "shop"
+	r := &Reconciler{Client: fake.NewClientBuilder().WithScheme(scheme).WithObjects(own, other).Build()}
+	if got := r.requestsFor(t.Context(), other); len(got) != 1 || got[0].Namespace != "shop" {
+		t.Errorf("a Topic in another namespace enqueues %v", got)
+	}
+	if got := r.requestsFor(t.Context(), own); len(got) != 2 {
+		t.Errorf("the Topic that outranks it enqueues %v", got)
+	}
+}

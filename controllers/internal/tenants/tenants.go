@@ -54,6 +54,15 @@ func QueueKey(cache client.Reader, object tenancy.Object) types.NamespacedName {
 	return object.ReplicaSetKey()
 }
 
+// Reach returns the namespace of the objects that a change of an object can affect, which may be metav1.NamespaceAll.
+// Each write in another namespace would otherwise have all Partitions of the topic that it names reconciled.
+func Reach(object tenancy.Object) string {
+	if tenancy.IsTenant(object) {
+		return object.GetNamespace()
+	}
+	return metav1.NamespaceAll
+}
+
 // OutrankedText is the message for a tenant's object whose topic an object in the ReplicaSet's namespace names.
 func OutrankedText(topic string) string {
 	return fmt.Sprintf("an object in the ReplicaSet's namespace manages topic %s; this one takes over when the administrator deletes that", topic)
