@@ -101,6 +101,10 @@ func (clusters strimziClusters) convertOne(i int, allPools []object, to target, 
 	if name == source {
 		r.add(note, c.String(), "to run beside Strimzi in one namespace, pass --replicaset with another name, because the names of their CA Secrets would collide")
 	}
+	if from := c.text("metadata", "namespace"); from != "" && from != namespace {
+		r.add(warning, c.String(), "the ReplicaSet is in another namespace: copy the Secrets that it references to %s, "+
+			"and give clients its bootstrap address there; networkPolicyPeers without a namespaceSelector also refer to that namespace", namespace)
+	}
 	reportUnknownFields(c.object, "", c.fields, r, "apiVersion", "kind", "metadata", "spec", "status")
 	labels, annotations := portableMetadata(c.object, r)
 	return &hwv1alpha1.ReplicaSet{
@@ -111,5 +115,5 @@ func (clusters strimziClusters) convertOne(i int, allPools []object, to target, 
 }
 
 func resourceOf(o object) kafkaspec.Resource {
-	return kafkaspec.Resource{Subject: o.String(), Name: o.text("metadata", "name"), Spec: o.get("spec")}
+	return kafkaspec.Resource{Subject: o.String(), Name: o.text("metadata", "name"), Labels: o.mapping("metadata", "labels"), Spec: o.get("spec")}
 }

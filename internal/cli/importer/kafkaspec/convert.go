@@ -11,8 +11,9 @@ type Resource struct {
 	// Subject identifies it in findings.
 	Subject string
 	Name    string
-	// Spec is decoded from YAML or JSON.
-	Spec any
+	// Labels and Spec are decoded from YAML or JSON.
+	Labels map[string]any
+	Spec   any
 }
 
 // Finding is something that was left out or behaves differently. Unless it is a warning, it needs no action.
@@ -33,8 +34,11 @@ type converter struct {
 	Options
 	// cluster is the name of the Kafka resource, from which Strimzi derives those of its Services and Secrets.
 	cluster string
-	kafka   field
-	spec    hwv1alpha1.ReplicaSetSpec
+	// labels are those of the Kafka resource, and pools the names of its node pools.
+	labels map[string]any
+	pools  []string
+	kafka  field
+	spec   hwv1alpha1.ReplicaSetSpec
 }
 
 // Convert returns the spec for a Kafka resource and the node pools that belong to it, or an error if no safe spec exists.
@@ -43,11 +47,11 @@ func Convert(kafka Resource, pools []Resource, o Options) (hwv1alpha1.ReplicaSet
 	var findings []Finding
 	root := newDocument(kafka, &findings)
 	// Strimzi's nodes always use mutual TLS among themselves.
-	c := &converter{Options: o, cluster: kafka.Name, kafka: root.at("kafka"), spec: hwv1alpha1.ReplicaSetSpec{TLS: &hwv1alpha1.TLSSpec{}}}
+	c := &converter{Options: o, cluster: kafka.Name, labels: kafka.Labels, kafka: root.at("kafka"), spec: hwv1alpha1.ReplicaSetSpec{TLS: &hwv1alpha1.TLSSpec{}}}
 	documents := []field{root}
 	var groups []nodeGroup
 	for _, pool := range pools {
-		documents = append(documents, newDocument(pool, &findings))
+		documents, c.pools = append(documents, newDocument(pool, &findings)), append(c.pools, pool.Name)
 		groups = append(groups, nodeGroup{name: pool.Name, own: documents[len(documents)-1], inherited: c.kafka})
 	}
 	brokers, err := c.convertNodes(groups, root.at("zookeeper"))
@@ -107,7 +111,8 @@ func (c *converter) convertOperations(root field) {
 	}
 	for _, operator := range []string{"topicOperator", "userOperator"} {
 		if f := root.at("entityOperator", operator, "watchedNamespace"); f.isSet() {
-			f.warn("is not converted: pass --namespace to put the Topics and Users beside the ReplicaSet, or grant their namespace in spec.tenants")
+			f.warn("is not converted: pass --namespace to put the Topics and Users in the ReplicaSet's namespace, " +
+				"or grant theirs in spec.tenants and add replicaSetRef.namespace to each")
 		}
 	}
 }

@@ -29,7 +29,9 @@ var explanations = []explanation{
 	{false, "brokers advertise names that end in .svc", "useServiceDnsDomain"},
 	{false, "brokers fetch a provider's keys every 5 minutes and for a new key, and end a session with its token", "jwksRefreshSeconds " +
 		"jwksExpirySeconds jwksMinRefreshPauseSeconds maxSecondsWithoutReauthentication connectTimeoutSeconds readTimeoutSeconds httpRetries " +
-		"httpRetryPauseMs failFast enableMetrics enableECDSA checkAccessTokenType accessTokenIsJwt clientSecret includeAcceptHeader enableOauthBearer"},
+		"httpRetryPauseMs failFast enableMetrics includeAcceptHeader"},
+	{false, "brokers verify the signatures of access tokens from OAUTHBEARER themselves", "enableECDSA checkAccessTokenType accessTokenIsJwt " +
+		"clientSecret enableOauthBearer"},
 	{true, "nodes export their own Prometheus metrics, including consumer lag, on port 9095; update scraping, dashboards and alerts",
 		"metrics metricsConfig jmxOptions kafkaExporter jmxTrans"},
 	{true, "it is usually for the JVM; if a variable still applies, add it to spec.pods.env", "kafkaContainer.env zookeeperContainer.env"},

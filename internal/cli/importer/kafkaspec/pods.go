@@ -102,35 +102,13 @@ func (c *converter) convertScheduling(g nodeGroup) hwv1alpha1.SchedulingSpec {
 			continue
 		}
 		for i := range a.Required {
-			c.retarget(affinity, &a.Required[i], g.broker)
+			c.retarget(affinity, &a.Required[i], g)
 		}
 		for i := range a.Preferred {
-			c.retarget(affinity, &a.Preferred[i].PodAffinityTerm, g.broker)
+			c.retarget(affinity, &a.Preferred[i].PodAffinityTerm, g)
 		}
 	}
 	return s
-}
-
-// retarget makes a term that selects Strimzi's pods select the ReplicaSet's instead.
-func (c *converter) retarget(affinity field, term *hwv1alpha1.PodAffinityTerm, broker bool) {
-	if term.LabelSelector == nil {
-		return
-	}
-	selector := fmt.Sprint(*term.LabelSelector)
-	ownLabel := strings.Contains(selector, "app.kubernetes.io/") && slices.ContainsFunc([]string{c.cluster, "kafka", "zookeeper"}, func(value string) bool {
-		return strings.Contains(selector, value)
-	})
-	if !ownLabel && !strings.Contains(selector, "strimzi.io/") {
-		return
-	}
-	labels, pods := map[string]hwv1alpha1.LabelText{specs.LabelReplicaSet: hwv1alpha1.LabelText(c.ReplicaSet)}, "brokers"
-	if broker && (!strings.Contains(selector, "zookeeper") || strings.Contains(selector, c.cluster+"-kafka")) {
-		labels[specs.LabelServes] = "clients"
-	} else {
-		labels[specs.LabelRole], pods = "voter", "voters"
-	}
-	term.LabelSelector, term.MatchLabelKeys, term.MismatchLabelKeys = &hwv1alpha1.LabelSelector{MatchLabels: labels}, nil, nil
-	affinity.note("has a term for Strimzi's pods, which now selects the ReplicaSet's %s", pods)
 }
 
 // takeMetadata returns the labels and annotations below f that the operator can set.
