@@ -74,8 +74,12 @@ var _ = Describe("An imported Strimzi cluster", Ordered, label, Label("strimzi")
 	It("serves a client with its original password, trust store and address on port 9093", func(ctx SpecContext) {
 		cl := connect(ctx, fmt.Sprintf("bootstrap.servers=%s:9093\nsecurity.protocol=SASL_SSL\nsasl.mechanism=SCRAM-SHA-512\n"+
 			`sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="shop" password=%q;`, service, strimzi.Password))
-		Eventually(ctx, func() error { return cl.ProduceSync(ctx, &kgo.Record{Topic: "orders", Value: []byte("first")}).FirstErr() }).Should(Succeed())
-		Eventually(ctx, func() []kadm.Config { return fw.Must(kadm.NewClient(cl).DescribeTopicConfigs(ctx, "orders"))[0].Configs }).Should(ContainElements(
+		Eventually(ctx, func() error {
+			return cl.ProduceSync(ctx, &kgo.Record{Topic: "orders", Value: []byte("first")}).FirstErr()
+		}).Should(Succeed())
+		Eventually(ctx, func() []kadm.Config {
+			return fw.Must(kadm.NewClient(cl).DescribeTopicConfigs(ctx, "orders"))[0].Configs
+		}).Should(ContainElements(
 			And(HaveField("Key", "retention.ms"), HaveField("Value", new("2592000000"))), And(HaveField("Key", "min.insync.replicas"), HaveField("Value", new("2")))))
 	})
 
