@@ -155,6 +155,10 @@ var _ = Describe("Changing the storage class", func() {
 		Entry("if the spec is reverted", func(ctx SpecContext) { f.edit(ctx, originalClass) }),
 		Entry("if the class changes to an untested one", func(ctx SpecContext) { f.edit(ctx, brokerClass("typo")) }),
 		Entry("if the ReplicaSet is paused", func(ctx SpecContext) { f.edit(ctx, func(s *spec) { s.Paused = true }) }),
+		Entry("if the other replicas turn out to be corrupt", func(SpecContext) {
+			f.cluster.Directory("a", 0, 1, ident.LostDirectory)
+			f.cluster.Directory("a", 0, 2, ident.LostDirectory)
+		}),
 		Entry("if another broker fails", func(ctx SpecContext) {
 			f.podStatus(ctx, f.pods(ctx)["logs-2"], corev1.PodStatus{Phase: corev1.PodRunning})
 			f.awaitNewPod(ctx, 0)

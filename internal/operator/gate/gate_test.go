@@ -156,6 +156,26 @@ func TestOutagesNameWhatCannotTolerateALoss(t *testing.T) {
 	}
 }
 
+func TestARetiredVolumeLeavesMinISRIntactReplicas(t *testing.T) {
+	replicas := ids{0, 1, 2}
+	for name, c := range map[string]struct {
+		partition partition
+		obstacle  string
+	}{
+		"running":                  {full, ""},
+		"stopped":                  {partition{Replicas: replicas, ISR: ids{1, 2}, MinISR: 2}, ""},
+		"the others are corrupt":   {partition{Replicas: replicas, ISR: ids{1, 2}, Corrupt: ids{1, 2}}, "t0-0 has 0 intact"},
+		"another has left the ISR": {partition{Replicas: replicas, ISR: ids{1}, ELR: ids{0}, MinISR: 2}, "t0-0 has 1 intact"},
+		"no leader":                {partition{Replicas: ids{0, 77}, ELR: ids{77}}, "t0-0 has 0 intact"},
+		"the only copy":            {partition{Replicas: ids{0}, ELR: ids{0}}, "only available in-sync copy"},
+	} {
+		got := gate.New(gatetest.Cluster(brokers, voters, c.partition)).Retire(0)
+		if (got == "") != (c.obstacle == "") || !strings.Contains(got, c.obstacle) {
+			t.Errorf("%s: got the obstacle %q, want %q", name, got, c.obstacle)
+		}
+	}
+}
+
 func subset(t *rapid.T, of ids, label string) ids {
 	return slices.DeleteFunc(slices.Clone(of), func(ident.NodeID) bool { return rapid.IntRange(0, 3).Draw(t, label) == 0 })
 }

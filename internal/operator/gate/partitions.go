@@ -116,6 +116,20 @@ func (g *Gate) Discard(id ident.NodeID, stopped ...ident.NodeID) string {
 	return ""
 }
 
+// Retire returns why the operator must not choose to delete the node's volume, or "". Unlike Discard, it also protects a
+// replica that has left the ISR, as that of a stopped node has: it may be the last intact one.
+func (g *Gate) Retire(id ident.NodeID) string {
+	if obstacle := g.Discard(id); obstacle != "" {
+		return obstacle
+	}
+	for _, r := range g.Hosted(id) {
+		if left := g.inSync(r, []ident.NodeID{id}); left < r.minISR {
+			return fmt.Sprintf("partition %s has %d intact in-sync replicas on other brokers and needs %d", r, left, r.minISR)
+		}
+	}
+	return ""
+}
+
 // Indispensable returns the broker's replicas without which a partition is offline or below min ISR, even if all its
 // other replicas are in sync.
 func (g *Gate) Indispensable(broker ident.NodeID) []Replica {

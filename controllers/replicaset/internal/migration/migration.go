@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/types"
+
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
@@ -47,6 +49,8 @@ type Memory struct {
 	// stoppedAt is when the node whose volume is to be deleted was first seen without a pod.
 	stoppedAt     time.Time
 	snapshotBytes int64
+	// discarded has the unused PVCs that were found obsolete, by node.
+	discarded map[int32]types.UID
 }
 
 // Pending returns the nodes whose volumes the spec replaces, in order: dedicated voters, brokers, and the quorum leader last.
@@ -155,24 +159,29 @@ func (o *operation) prepare(ctx context.Context, node specs.Node, planned []reba
 		o.report("a reassignment failed: " + findings.ErrorText(err))
 		return nil
 	}
-	switch moving, obstacle := o.unsettled(id), o.View.Discard(id); {
-	case len(moving) > 0:
-		o.report(fmt.Sprintf("broker %d waits for the reassignment of %s", id, gate.Names(moving)))
-	case obstacle != "":
-		o.report(fmt.Sprintf("node %d cannot be stopped yet: %s", id, obstacle))
-	default:
-		o.result.Vacate = []int32{node.ID}
-		o.report(fmt.Sprintf("stopping node %d", id))
+	if why := o.stillNeeded(id); why != "" {
+		o.report(why)
+		return nil
 	}
+	o.result.Vacate = []int32{node.ID}
+	o.report(fmt.Sprintf("stopping node %d", id))
 	return nil
 }
 
-// unsettled returns the replicas that have yet to leave a broker, or else those that are being reassigned.
-func (o *operation) unsettled(broker ident.NodeID) []gate.Replica {
-	if needed := o.View.Indispensable(broker); len(needed) > 0 {
-		return needed
+// stillNeeded returns why a node must keep its volume for now, or "". The same check precedes the stop and the deletion,
+// so a node restarts on its old volume only if something has changed in between.
+func (o *operation) stillNeeded(id ident.NodeID) string {
+	moving := o.View.Indispensable(id)
+	if len(moving) == 0 {
+		moving = slices.DeleteFunc(slices.Clone(o.View.Hosted(id)), func(r gate.Replica) bool { return !r.Reassigning() })
 	}
-	return slices.DeleteFunc(slices.Clone(o.View.Hosted(broker)), func(r gate.Replica) bool { return !r.Reassigning() })
+	if len(moving) > 0 {
+		return fmt.Sprintf("broker %d waits for the reassignment of %s", id, gate.Names(moving))
+	}
+	if obstacle := o.View.Retire(id); obstacle != "" {
+		return fmt.Sprintf("node %d must keep its volume for now: %s", id, obstacle)
+	}
+	return ""
 }
 
 // survey measures the data if all nodes but the stopped one are fully available. Otherwise awaited completes the

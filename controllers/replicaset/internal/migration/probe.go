@@ -16,6 +16,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/retention"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/volumes"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -43,9 +44,9 @@ func (o *operation) probe(ctx context.Context, node specs.Node) error {
 	if err != nil {
 		return err
 	}
-	volume, pod := specs.DescribeVolume(snap.RS, node), &corev1.Pod{}
+	volume, claim, pod := specs.DescribeVolume(snap.RS, node), &corev1.PersistentVolumeClaim{}, &corev1.Pod{}
 	testing := fmt.Sprintf("waiting for pod and PVC %s, which test a volume of %s", wantedPod.Name, volume)
-	for _, pair := range [][2]client.Object{{wantedClaim, &corev1.PersistentVolumeClaim{}}, {wantedPod, pod}} {
+	for _, pair := range [][2]client.Object{{wantedClaim, claim}, {wantedPod, pod}} {
 		wanted, existing := pair[0], pair[1]
 		switch err := o.api.Live.Get(ctx, client.ObjectKeyFromObject(wanted), existing); {
 		case apierrors.IsNotFound(err):
@@ -65,6 +66,9 @@ func (o *operation) probe(ctx context.Context, node specs.Node) error {
 	}
 	o.keepProbe = true
 	switch container := observed.ContainerStatus(pod); {
+	case volumes.Mismatches(snap.RS, node, observed.Claim{PersistentVolumeClaim: claim}): // Each new volume would be replaced again.
+		o.block(fmt.Sprintf("admission has changed PVC %s, which requested %s: put its class and size in the spec, or exempt the PVCs and delete that one and its pod to retry",
+			claim.Name, volume))
 	case container != nil && container.State.Terminated != nil && container.State.Terminated.ExitCode == 0:
 		o.report(testing)
 		c := snap.Claims[node.ID]

@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -57,7 +58,7 @@ func (o *operation) release(ctx context.Context, node specs.Node) error {
 	case awaited != "" && !otherDown && snap.Now.Sub(o.memory.stoppedAt) < releasePatience:
 		o.result.KeepStopped = append(o.result.KeepStopped, node.ID)
 		o.report("waiting for " + awaited)
-	case awaited != "" || len(o.View.Indispensable(id)) > 0 || o.View.Discard(id) != "" || usage.overflow(o.Pending) != "" || !verified(snap, node):
+	case awaited != "" || o.stillNeeded(id) != "" || usage.overflow(o.Pending) != "" || !verified(snap, node):
 		o.report(fmt.Sprintf("node %d restarts on its old volume, because the cluster or the spec has changed", id))
 	default:
 		o.report(fmt.Sprintf("deleting the PVC of node %d", id))
@@ -74,6 +75,15 @@ func (o *operation) discardUnused(ctx context.Context) error {
 		if !volumes.Discardable(snap, node) {
 			continue
 		}
+		// A second one was created from the current spec, so admission has changed it and would change a third too.
+		uid := snap.Claims[node.ID].UID
+		if first, again := o.memory.discarded[node.ID]; again && first != uid {
+			continue
+		}
+		if o.memory.discarded == nil {
+			o.memory.discarded = map[int32]types.UID{}
+		}
+		o.memory.discarded[node.ID] = uid
 		var err error
 		switch pod, verdict := snap.Pods[node.ID], o.View.Stop(ident.NodeID(node.ID)); {
 		case pod == nil:

@@ -8,8 +8,8 @@ import (
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
-// mismatches reports whether only a new PVC can give the node the storage class and size of the spec.
-func mismatches(rs *hwv1alpha1.ReplicaSet, node specs.Node, c observed.Claim) bool {
+// Mismatches reports whether only a new PVC can give the node the storage class and size of the spec.
+func Mismatches(rs *hwv1alpha1.ReplicaSet, node specs.Node, c observed.Claim) bool {
 	wanted := specs.ClaimSize(rs, node)
 	return wanted.Cmp(SizeOf(c)) < 0 || !specs.ClaimHasClass(rs, node, c.PersistentVolumeClaim)
 }
@@ -17,7 +17,7 @@ func mismatches(rs *hwv1alpha1.ReplicaSet, node specs.Node, c observed.Claim) bo
 // ToReplace reports whether the spec requests the replacement of the node's volume.
 func ToReplace(snap observed.Snapshot, node specs.Node) bool {
 	c, has := snap.Claims[node.ID]
-	return snap.RS.Spec.Storage.UpdatePolicy == hwv1alpha1.VolumesReplace && has && c.DeletionTimestamp.IsZero() && mismatches(snap.RS, node, c)
+	return snap.RS.Spec.Storage.UpdatePolicy == hwv1alpha1.VolumesReplace && has && c.DeletionTimestamp.IsZero() && Mismatches(snap.RS, node, c)
 }
 
 // Discardable reports whether the node's PVC is of an earlier spec and has never held data, so that the operator may
@@ -25,7 +25,7 @@ func ToReplace(snap observed.Snapshot, node specs.Node) bool {
 // removes the policy together with a storage class that does not work.
 func Discardable(snap observed.Snapshot, node specs.Node) bool {
 	c, has := snap.Claims[node.ID]
-	if !has || !c.DeletionTimestamp.IsZero() || c.Formatted || c.Recovers() || !mismatches(snap.RS, node, c) {
+	if !has || !c.DeletionTimestamp.IsZero() || c.Formatted || c.Recovers() || !Mismatches(snap.RS, node, c) {
 		return false
 	}
 	replacing := slices.ContainsFunc(snap.RS.Status.Disruptions, func(d hwv1alpha1.Disruption) bool {
@@ -34,5 +34,7 @@ func Discardable(snap observed.Snapshot, node specs.Node) bool {
 	if c.NeverProvisioned() {
 		return replacing || ToReplace(snap, node)
 	}
-	return replacing && c.Spec.DataSource == nil && c.Spec.DataSourceRef == nil && snap.Confirmed() && !observed.Registered(snap.State, c.Identity)
+	// The mark can be missing from a cached or restored PVC, and a dedicated voter does not register.
+	used := observed.Registered(snap.State, c.Identity) || slices.Contains(snap.State.Voters, observed.VoterOf(c.Identity))
+	return replacing && c.Spec.DataSource == nil && c.Spec.DataSourceRef == nil && snap.Confirmed() && !used
 }
