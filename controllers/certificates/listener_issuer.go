@@ -11,24 +11,22 @@ import (
 // splitKeyFile holds the key in a listener's issuer.keySecret.
 const splitKeyFile = "ca.key"
 
-// issueListenerCertificates adds each broker's files for a listener with an issuer to issued. While the CA is unusable,
-// the brokers keep the certificates that they have.
-func (p *planner) issueListenerCertificates(l hwv1alpha1.Listener, names listenerFileNames, issued map[string]map[string][]byte) {
+// issueListenerCertificates adds each broker's files for a listener with an issuer. While the CA is unusable, the brokers
+// keep the certificates that they have.
+func (p *planner) issueListenerCertificates(l hwv1alpha1.Listener, names listenerFileNames, files listenerFiles) {
 	ca := p.listenerIssuer(l)
 	for _, h := range p.Holders {
 		if h.listenerHosts == nil {
 			continue
 		}
-		stored := p.files(h)
-		pair, _ := pki.ParseKeyPair(map[string][]byte{mtls.CertificateFile: stored[names.certificate], mtls.KeyFile: stored[names.key]})
-		issuers, _ := pki.ParseBundle(stored[names.issuers])
+		pair, issuers := names.parse(p.files(h))
 		if pair != nil {
 			p.Report.list("listener/"+l.Name, pair.Certificate())
 			p.Report.listIssuer("listener/"+l.Name+"/issuer", pair.Chain, issuers)
 			p.Report.clientTrust = pki.Union(p.Report.clientTrust, issuers)
 		}
 		request := h.request
-		request.Hosts = h.issuedHosts[l.Port]
+		request.Hosts, request.ServerOnly = h.issuedHosts[l.Port], true // Other systems may accept the CA's client certificates.
 		if ca != nil && !p.Now.Before(ca.RenewAt(p.Now, pair, request)) {
 			if renewed, err := ca.Issue(p.Now, request); err != nil {
 				p.Report.problem("cannot issue the certificate of listener %s in Secret %s: %v", l.Name, h.Secret, err)
@@ -36,14 +34,7 @@ func (p *planner) issueListenerCertificates(l hwv1alpha1.Listener, names listene
 				pair, issuers = renewed, pki.Union(ca.Chain[:1], ca.Roots())
 			}
 		}
-		if pair == nil {
-			continue
-		}
-		if issued[h.Secret] == nil {
-			issued[h.Secret] = map[string][]byte{}
-		}
-		files, data := issued[h.Secret], pair.Data()
-		files[names.certificate], files[names.key], files[names.issuers] = data[mtls.CertificateFile], data[mtls.KeyFile], issuers.PEM()
+		names.store(files.own[h.Secret], pair, issuers)
 	}
 }
 
@@ -59,7 +50,7 @@ func (p *planner) listenerIssuer(l hwv1alpha1.Listener) (ca *pki.Authority) {
 		return nil
 	}
 	probe := p.Holders[len(p.Holders)-1].request
-	probe.Hosts = nil
+	probe.Hosts, probe.ServerOnly = nil, true
 	p.validate(fmt.Sprintf("issuer of listener %s", l.Name), &l.Issuer.Secret, func(data map[string][]byte) error {
 		if splitKey != nil {
 			data = map[string][]byte{mtls.CertificateFile: data[mtls.CAFile], mtls.KeyFile: splitKey}

@@ -26,31 +26,49 @@ func fileNamesOf(port int32) listenerFileNames {
 	}
 }
 
+// parse returns the certificate in a broker's files, or nil, and its CAs.
+func (n listenerFileNames) parse(files map[string][]byte) (*pki.KeyPair, pki.Bundle) {
+	pair, _ := pki.ParseKeyPair(map[string][]byte{mtls.CertificateFile: files[n.certificate], mtls.KeyFile: files[n.key]})
+	issuers, _ := pki.ParseBundle(files[n.issuers])
+	return pair, issuers
+}
+
+// store is the inverse of parse. It does nothing without a certificate.
+func (n listenerFileNames) store(files map[string][]byte, pair *pki.KeyPair, issuers pki.Bundle) {
+	if pair == nil {
+		return
+	}
+	data := pair.Data()
+	if files[n.certificate], files[n.key] = data[mtls.CertificateFile], data[mtls.KeyFile]; len(issuers) > 0 {
+		files[n.issuers] = issuers.PEM()
+	}
+}
+
 // listenerFiles are the files for the listeners of the spec. data is the same for all brokers.
 type listenerFiles struct {
 	listeners  []hwv1alpha1.Listener
 	clientsCAs pki.Bundle
 	data       map[string][]byte
-	// issued has the certificates from the listeners' issuers, by the name of the broker's Secret.
-	issued map[string]map[string][]byte
+	// own has the files that differ between brokers, by the name of the broker's Secret. They take precedence over data.
+	own map[string]map[string][]byte
 	// required names the files without which a new pod would not serve the listeners as specified.
 	required []string
 }
 
 func (p *planner) listenerFiles(clientsCAs pki.Bundle) listenerFiles {
-	files := listenerFiles{listeners: specs.Listeners(p.ReplicaSet), clientsCAs: clientsCAs, data: map[string][]byte{}, issued: map[string]map[string][]byte{}}
+	files := listenerFiles{listeners: specs.Listeners(p.ReplicaSet), clientsCAs: clientsCAs, data: map[string][]byte{}, own: map[string]map[string][]byte{}}
+	for _, h := range p.Holders {
+		files.own[h.Secret] = map[string][]byte{}
+	}
 	for _, l := range files.listeners {
 		names := fileNamesOf(l.Port)
 		if l.Certificate != nil {
 			files.required = append(files.required, names.certificate)
-			if pair, issuers := p.listenerCertificate(l, names); pair != nil {
-				data := pair.Data()
-				files.data[names.certificate], files.data[names.key], files.data[names.issuers] = data[mtls.CertificateFile], data[mtls.KeyFile], issuers.PEM()
-			}
+			p.supplyListenerCertificate(l, names, files)
 		}
 		if l.Issuer != nil {
 			files.required = append(files.required, names.certificate)
-			p.issueListenerCertificates(l, names, files.issued)
+			p.issueListenerCertificates(l, names, files)
 		}
 		if l.OIDC != nil {
 			files.required, files.data[names.oidc] = append(files.required, names.oidc), p.providerFile(l, names)
@@ -67,22 +85,25 @@ func (p *planner) listenerFiles(clientsCAs pki.Bundle) listenerFiles {
 	return files
 }
 
-// listenerCertificate returns the supplied certificate or, if that is unusable, the last one that the brokers were given.
-func (p *planner) listenerCertificate(l hwv1alpha1.Listener, names listenerFileNames) (pair *pki.KeyPair, issuers pki.Bundle) {
+// supplyListenerCertificate adds the supplied certificate. If that is unusable, each broker keeps the one that it has, which
+// an earlier issuer may have made for it alone, and a new broker gets the first of those.
+func (p *planner) supplyListenerCertificate(l hwv1alpha1.Listener, names listenerFileNames, files listenerFiles) {
 	var hosts []string
+	var pair *pki.KeyPair
 	for _, h := range p.Holders {
 		hosts = append(hosts, h.listenerHosts[l.Port]...)
-		if files := p.files(h); pair == nil {
-			pair, _ = pki.ParseKeyPair(map[string][]byte{mtls.CertificateFile: files[names.certificate], mtls.KeyFile: files[names.key]})
+		if pair == nil {
+			pair, _ = names.parse(p.files(h))
 		}
 	}
 	slices.Sort(hosts)
-	if issuers = p.published(names.issuers); pair != nil {
+	issuers := p.published(names.issuers)
+	if pair != nil {
 		p.Report.list("listener/"+l.Name, pair.Certificate())
 		p.Report.listIssuer("listener/"+l.Name+"/issuer", pair.Chain, issuers)
 		p.Report.clientTrust = pki.Union(p.Report.clientTrust, issuers)
 	}
-	p.validate(fmt.Sprintf("certificate of listener %s", l.Name), l.Certificate, func(data map[string][]byte) error {
+	valid := p.validate(fmt.Sprintf("certificate of listener %s", l.Name), l.Certificate, func(data map[string][]byte) error {
 		supplied, cas, err := pki.ParseSuppliedServer(p.Now, data)
 		if err != nil {
 			return err
@@ -98,7 +119,13 @@ func (p *planner) listenerCertificate(l hwv1alpha1.Listener, names listenerFileN
 		pair, issuers = supplied, cas
 		return nil
 	})
-	return pair, issuers
+	if names.store(files.data, pair, issuers); valid {
+		return
+	}
+	for _, h := range p.Holders {
+		kept, keptIssuers := names.parse(p.files(h))
+		names.store(files.own[h.Secret], kept, keptIssuers)
+	}
 }
 
 // listenerClientCAs returns the supplied CAs or, if those are unusable, the last ones that the brokers were given.
@@ -143,5 +170,5 @@ func (f listenerFiles) addTo(data map[string][]byte, h Holder, existing map[stri
 		}
 	}
 	maps.Copy(data, f.data)
-	maps.Copy(data, f.issued[h.Secret])
+	maps.Copy(data, f.own[h.Secret])
 }

@@ -1,6 +1,7 @@
 package certificates
 
 import (
+	"crypto/x509"
 	"encoding/json"
 	"testing"
 
@@ -40,6 +41,7 @@ func TestAListenersIssuerSignsAndRenewsEachBrokersCertificate(t *testing.T) {
 	c.Expect(string(c.settle(hwv1alpha1.ReasonCertificatesCurrent, "").Bundle)).To(ContainSubstring(string(ca.Trusted().PEM())))
 	first := c.served("logs-0-tls")
 	c.Expect(first.Verify(c.Now, ca.Trusted())).To(Succeed())
+	c.Expect(first.Certificate().ExtKeyUsage).To(HaveExactElements(x509.ExtKeyUsageServerAuth))
 	c.Expect(first.Certificate().DNSNames).To(ContainElements("old-kafka-bootstrap", "old-kafka-bootstrap.shop.svc", "logs-0.logs-nodes.shop.svc"))
 	c.Expect(c.served("logs-1-tls").Certificate().DNSNames).NotTo(ContainElement("logs-0.logs-nodes.shop.svc"))
 	for name, secret := range c.Secrets {
@@ -57,7 +59,13 @@ func TestAListenersIssuerSignsAndRenewsEachBrokersCertificate(t *testing.T) {
 
 	c.ReplicaSet.Spec.DeclaredListeners()[0].Issuer.KeySecret, c.Supplied["ca-cert"].Data = nil, other.Data()
 	c.settle(hwv1alpha1.ReasonCertificatesCurrent, "")
-	c.Expect(c.served("logs-1-tls").Verify(c.Now, other.Trusted())).To(Succeed())
+	last := c.served("logs-1-tls")
+	c.Expect(last.Verify(c.Now, other.Trusted())).To(Succeed())
+
+	l := &c.ReplicaSet.Spec.DeclaredListeners()[0]
+	l.Issuer, l.Certificate = nil, &hwv1alpha1.SecretReference{Name: "typo"}
+	c.settle(hwv1alpha1.ReasonCertificateUnavailable, "Secret typo")
+	c.Expect(c.served("logs-1-tls").Certificate().DNSNames).To(Equal(last.Certificate().DNSNames), "a broker has another's certificate")
 }
 
 func TestBrokersKeepAProvidersCAsAndNeverFallBackToThePublicOnes(t *testing.T) {

@@ -20,9 +20,14 @@ type Request struct {
 	// Hosts lists the DNS names and IP addresses of a node. The first is the one that other nodes dial.
 	Hosts    []string
 	Lifetime time.Duration
+	// ServerOnly keeps a node's certificate from authenticating a client.
+	ServerOnly bool
 }
 
 func (r Request) usages() []x509.ExtKeyUsage {
+	if r.ServerOnly {
+		return []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
+	}
 	if r.Identity.Role == identity.Node {
 		return []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}
 	}
