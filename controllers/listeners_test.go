@@ -131,6 +131,25 @@ var _ = Describe("An external listener", func() {
 })
 
 var _ = Describe("A listener's bootstrapAlias", func() {
+	It("keeps the listener's previous port until no pod serves it", func(ctx SpecContext) {
+		f := newFixture(ctx)
+		f.start(ctx, withFields("listeners: [{name: a, port: 9293, tls: false, bootstrapAlias: old}]"))
+		ports := func() ([]corev1.ServicePort, error) {
+			var s corev1.Service
+			err := api.Get(ctx, client.ObjectKey{Namespace: f.namespace, Name: "old"}, &s)
+			return s.Spec.Ports, err
+		}
+		previous, next := HaveField("Name", "client-9293"), HaveField("Name", "client-9093")
+		f.edit(ctx, func(s *spec) { s.DeclaredListeners()[0].Port, s.Paused = 9093, true })
+		// The headless Service would be rejected if it listed the pods' port 9293 for both.
+		f.eventuallyProgress(ctx, hwv1alpha1.ReasonRollPaused, "the restart of nodes 0, 1, 2")
+		Expect(ports()).To(ConsistOf(previous, next))
+
+		f.edit(ctx, func(s *spec) { s.Paused = false })
+		f.finishRoll(ctx)
+		Eventually(ports).Should(ConsistOf(next))
+	})
+
 	It("waits for another Service to give up the name, and is deleted with the field", func(ctx SpecContext) {
 		f := newFixture(ctx)
 		key := client.ObjectKey{Namespace: f.namespace, Name: "old-kafka-bootstrap"}

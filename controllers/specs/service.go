@@ -1,6 +1,8 @@
 package specs
 
 import (
+	"slices"
+
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
@@ -28,7 +30,10 @@ func SharedServices(rs *hwv1alpha1.ReplicaSet, served []int32) []*corev1.Service
 func nodesService(rs *hwv1alpha1.ReplicaSet, clientPorts []int32) *corev1.Service {
 	ports := []corev1.ServicePort{servicePort("controller", PortController), servicePort("internal", PortInternal)}
 	for _, port := range clientPorts {
-		ports = append(ports, servicePort(ListenerPortName(port), PodPort(port)))
+		// While a listener changes between 9093 and 9293, for example, both have the same port on the pods.
+		if !slices.ContainsFunc(ports, func(p corev1.ServicePort) bool { return p.Port == PodPort(port) }) {
+			ports = append(ports, servicePort(ListenerPortName(port), PodPort(port)))
+		}
 	}
 	// The port also carries TLS, but Istio takes the protocol from its name unless appProtocol is set.
 	http := servicePort("http", PortHTTP)

@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
@@ -28,8 +29,11 @@ func reconcileAliases(ctx context.Context, api *kube.API, snap observed.Snapshot
 	}
 	wanted := specs.AliasServices(snap.RS)
 	for _, service := range wanted {
-		known := slices.ContainsFunc(existing, func(s corev1.Service) bool { return s.Name == service.Name })
-		if err := ensureAlias(ctx, api, service, known); err != nil {
+		i := slices.IndexFunc(existing, func(s corev1.Service) bool { return s.Name == service.Name })
+		if i >= 0 {
+			keepServedPorts(snap, service, &existing[i])
+		}
+		if err := ensureAlias(ctx, api, service, i >= 0); err != nil {
 			return err
 		}
 	}
@@ -43,6 +47,18 @@ func reconcileAliases(ctx context.Context, api *kube.API, snap observed.Snapshot
 		}
 	}
 	return nil
+}
+
+// keepServedPorts keeps the ports of removed or renumbered listeners until no pod serves them, as the bootstrap Service
+// does. The restarts may be waiting for a maintenance window.
+func keepServedPorts(snap observed.Snapshot, wanted, existing *corev1.Service) {
+	served := servedPorts(snap)
+	for _, port := range existing.Spec.Ports {
+		specified := slices.ContainsFunc(specs.Listeners(snap.RS), func(l hwv1alpha1.Listener) bool { return l.Port == port.Port })
+		if !specified && slices.Contains(served, port.Port) {
+			wanted.Spec.Ports = append(wanted.Spec.Ports, port)
+		}
+	}
 }
 
 // ensureAlias waits while another Service has the name. That is the normal state before a migration's cutover, so unlike
