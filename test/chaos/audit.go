@@ -136,6 +136,9 @@ func (c *chaos) startAudit(ctx context.Context, recording bool, topics ...string
 // watchPods notes containers that ended and were not killed: a node must not end by itself, but on a disk that is not its.
 func (a *audit) watchPods(ctx context.Context) error {
 	return devcluster.Watch(ctx, a.client, &corev1.PodList{}, func(pod *corev1.Pod, _ bool) error {
+		if pod.Spec.RestartPolicy == corev1.RestartPolicyNever { // It only tests a new volume.
+			return nil
+		}
 		if pod.DeletionTimestamp != nil {
 			a.causes.Begin(pod.Name, hwv1alpha1.ReasonNodeShuttingDown)(time.Now())
 		}

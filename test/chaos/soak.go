@@ -64,6 +64,9 @@ func (s *soak) run(ctx context.Context) error {
 		err = s.playStatusFaults(ctx)
 	}
 	if err == nil {
+		err = s.round(ctx, len(statusKinds)+1, step{kind: volumeReplacement, seed: s.seed, hold: 5 * time.Second})
+	}
+	if err == nil {
 		err = s.recovers(ctx)
 	}
 	for _, w := range s.workloads {

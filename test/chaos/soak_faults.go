@@ -31,15 +31,55 @@ var faultsDuringUpdate = []string{"kill-node", "kill-operator", "pause-node", "c
 
 // rollingUpdate has the operator restart every node, and injects 2 other faults meanwhile.
 func (p *player) rollingUpdate() error {
-	return p.update(fmt.Sprintf(`{"restartedAt":%q}`, time.Now().UTC().Format(time.RFC3339)), func() error {
-		others := slices.DeleteFunc(slices.Clone(p.chosen), func(k kind) bool { return !slices.Contains(faultsDuringUpdate, k.name) })
-		plan := newSchedule(p.step.seed, others)
-		for range min(2, len(others)) {
-			if err := errors.Join(p.hold(), p.playOne(p.ctx, plan.next())); err != nil {
-				return err
-			}
+	return p.update(fmt.Sprintf(`{"restartedAt":%q}`, time.Now().UTC().Format(time.RFC3339)), p.disturbUpdate)
+}
+
+func (p *player) disturbUpdate() error {
+	others := slices.DeleteFunc(slices.Clone(p.chosen), func(k kind) bool { return !slices.Contains(faultsDuringUpdate, k.name) })
+	plan := newSchedule(p.step.seed, others)
+	for range min(2, len(others)) {
+		if err := errors.Join(p.hold(), p.playOne(p.ctx, plan.next())); err != nil {
+			return err
 		}
-		return nil
+	}
+	return nil
+}
+
+// volumeReplacement is the last fault of a run, because the disk faults and the samples keep the paths of the volumes.
+var volumeReplacement = kind{name: "volume-replacement", loss: true, play: (*player).replaceVolumes}
+
+// replaceVolumes has the operator shrink the volume of every broker and voter, and injects 2 other faults meanwhile.
+func (p *player) replaceVolumes() error {
+	before, err := p.ReplicaSet(p.ctx, devcluster.SampleReplicaSet)
+	if err := errors.Join(err, p.relaxProbe()); err != nil {
+		return err
+	}
+	if err := p.update(`{"storage":{"updatePolicy":"Replace","size":"900Mi"},"quorum":{"storage":{"size":"900Mi"}}}`, p.disturbUpdate); err != nil {
+		return fmt.Errorf("replace the volumes: %w", err)
+	}
+	after, err := p.ReplicaSet(p.ctx, devcluster.SampleReplicaSet)
+	for _, node := range before.Status.Nodes {
+		if slices.ContainsFunc(after.Status.Nodes, func(n hwv1alpha1.NodeStatus) bool { return n.DirectoryID == node.DirectoryID }) {
+			err = errors.Join(err, fmt.Errorf("%s has kept its volume", node.Pod))
+		}
+	}
+	return err
+}
+
+// relaxProbe lowers the min ISR of probe-all, which otherwise needs every broker and blocks the replacement of any volume.
+func (p *player) relaxProbe() error {
+	const minISR = dataNodes - 1
+	probe := &hwv1alpha1.Partition{}
+	probe.Namespace, probe.Name = devcluster.Namespace, "probe-all"
+	if err := p.Client.Patch(p.ctx, probe, client.RawPatch("application/merge-patch+json", fmt.Appendf(nil, `{"spec":{"minInSyncReplicas":%d}}`, minISR))); err != nil {
+		return err
+	}
+	return p.Eventually(p.ctx, time.Minute, func(ctx context.Context) error {
+		now, err := p.Partition(ctx, probe.Name)
+		if shown := now.Status.MinInSyncReplicas; err == nil && (shown == nil || *shown != minISR) {
+			err = fmt.Errorf("%s does not have the min ISR %d yet", probe.Name, minISR)
+		}
+		return err
 	})
 }
 

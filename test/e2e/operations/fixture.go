@@ -113,8 +113,14 @@ func (f *fixture) startMonitorPod(ctx context.Context, rs *hwv1alpha1.ReplicaSet
 	for _, id := range voterIDs(rs) {
 		voters = append(voters, fmt.Sprintf("%s:%d", specs.Host(rs, id), specs.PortController))
 	}
+	bootstrap := specs.BootstrapAddress(rs)
+	for _, l := range specs.Listeners(rs) {
+		if l.BootstrapAlias != "" {
+			bootstrap = fmt.Sprintf("%s:%d", l.BootstrapAlias, l.Port)
+		}
+	}
 	f.StartClientPod(ctx, fw.ClientPod{
-		Name: monitorPod, Args: []string{"monitor", "--brokers", specs.BootstrapAddress(rs), "--voters", strings.Join(voters, ",")},
+		Name: monitorPod, Args: []string{"monitor", "--brokers", bootstrap, "--voters", strings.Join(voters, ",")},
 	})
 	f.monitor = func(ctx context.Context, command monitor.Command) (report monitor.Report, err error) {
 		out, err := f.Exec(ctx, monitorPod, "query", string(command))

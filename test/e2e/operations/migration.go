@@ -33,6 +33,9 @@ func (f *fixture) startForMigration(ctx context.Context) {
 		if fw.Flags.OwnsMachine() {
 			spec.Storage.StorageClassName = new(sourceClass)
 		}
+		if f.Local == nil { // Only a real cluster routes a Service. The producers use this one.
+			spec.Listeners = &[]hwv1alpha1.Listener{{Name: "plain", Port: specs.PortExternal}, {Name: "kept", Port: 9093, BootstrapAlias: "old-kafka-bootstrap"}}
+		}
 	})
 	f.otherClass = f.findOtherClass(ctx)
 }
