@@ -11,9 +11,9 @@ import (
 )
 
 // windowFrom sets a daily maintenance window of 4 hours that starts so many hours from now.
-func windowFrom(hours time.Duration) func(*spec) {
-	at := func(hours time.Duration) hwv1alpha1.TimeOfDay {
-		return hwv1alpha1.TimeOfDay(time.Now().UTC().Add(hours * time.Hour).Format("15:04"))
+func windowFrom(hours int) func(*spec) {
+	at := func(hours int) hwv1alpha1.TimeOfDay {
+		return hwv1alpha1.TimeOfDay(time.Now().UTC().Add(time.Duration(hours) * time.Hour).Format("15:04"))
 	}
 	return func(s *spec) {
 		s.UpdateStrategy = &hwv1alpha1.UpdateStrategy{Maintenance: &hwv1alpha1.MaintenanceSpec{Windows: []hwv1alpha1.MaintenanceWindow{{Start: at(hours), End: at(hours + 4)}}}}

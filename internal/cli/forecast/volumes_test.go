@@ -23,8 +23,8 @@ func smallerBrokers(s *spec) {
 
 // closedWindow opens in about 12 hours.
 func closedWindow(s *spec) {
-	at := func(hours time.Duration) hwv1alpha1.TimeOfDay {
-		return hwv1alpha1.TimeOfDay(time.Now().UTC().Add(hours * time.Hour).Format("15:04"))
+	at := func(hours int) hwv1alpha1.TimeOfDay {
+		return hwv1alpha1.TimeOfDay(time.Now().UTC().Add(time.Duration(hours) * time.Hour).Format("15:04"))
 	}
 	s.UpdateStrategy = &hwv1alpha1.UpdateStrategy{Maintenance: &hwv1alpha1.MaintenanceSpec{Windows: []hwv1alpha1.MaintenanceWindow{{Start: at(12), End: at(13)}}}}
 }
