@@ -28,9 +28,9 @@ var _ = Describe("Broker configs", func() {
 	byTool := func(broker, name string, value *string) {
 		f.cluster.Commit(&metadata.ConfigRecord{ResourceType: metadata.ResourceBroker, ResourceName: broker, Name: name, Value: value})
 	}
-	startWith := func(ctx SpecContext, c config) { f.start(ctx, func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Config = c }) }
+	startWith := func(ctx SpecContext, c config) { f.start(ctx, func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Config = &c }) }
 	edit := func(ctx SpecContext, c config) {
-		f.edit(ctx, func(s *spec) { s.Config = c })
+		f.edit(ctx, func(s *spec) { s.Config = &c })
 		f.settle(ctx)
 	}
 	settles := func(ctx SpecContext) {
@@ -93,7 +93,7 @@ var _ = Describe("Broker configs", func() {
 		Expect(replaced()).To(BeEmpty())
 
 		f.edit(ctx, func(s *spec) {
-			s.Config = config{retention: "-1"}
+			s.Config = &config{retention: "-1"}
 			s.Defaults = &hwv1alpha1.Defaults{MinInSyncReplicas: new(int32(2)), ReplicaLagTimeMax: new(hwv1alpha1.Duration("10s"))}
 		})
 		settles(ctx)
@@ -101,7 +101,7 @@ var _ = Describe("Broker configs", func() {
 	})
 
 	It("keep a new cluster from starting while they are invalid", func(ctx SpecContext) {
-		rs := f.set(func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Config = config{"log.retention.hours": "30d"} })
+		rs := f.set(func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Config = &config{"log.retention.hours": "30d"} })
 		Expect(api.Create(ctx, rs)).To(Succeed())
 		f.eventuallyProgress(ctx, hwv1alpha1.ReasonInvalidSpec, "log.retention.hours: must be a whole number")
 		f.settle(ctx)

@@ -8,3 +8,11 @@ func (s *ReplicaSetSpec) DeclaredListeners() []Listener {
 	}
 	return *s.Listeners
 }
+
+// DeclaredConfig returns spec.config, or nil if it is unset. The field is a pointer for the same reason.
+func (s *ReplicaSetSpec) DeclaredConfig() map[string]ConfigValue {
+	if s.Config == nil {
+		return nil
+	}
+	return *s.Config
+}

@@ -49,7 +49,7 @@ type ReplicaSetSpec struct {
 	// of it.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=128
-	Config map[string]ConfigValue `json:"config,omitempty"`
+	Config *map[string]ConfigValue `json:"config,omitempty"`
 
 	// reassignment limits the rate and concurrency of partition reassignments.
 	// +optional

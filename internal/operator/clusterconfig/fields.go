@@ -15,7 +15,7 @@ import (
 
 // Defaults returns spec.defaults with the unset fields taken from the valid entries of spec.config.
 func Defaults(spec *hwv1alpha1.ReplicaSetSpec) hwv1alpha1.Defaults {
-	d, c := ptr.Deref(spec.Defaults, hwv1alpha1.Defaults{}), config(spec.Config)
+	d, c := ptr.Deref(spec.Defaults, hwv1alpha1.Defaults{}), config(spec.DeclaredConfig())
 	d.MinInSyncReplicas = cmp.Or(d.MinInSyncReplicas, c.count(topicconfig.MinInsyncReplicas))
 	d.Partitions = cmp.Or(d.Partitions, c.count(brokerconfig.NumPartitions))
 	d.ReplicationFactor = cmp.Or(d.ReplicationFactor, c.count(brokerconfig.DefaultReplicationFactor))
@@ -26,7 +26,7 @@ func Defaults(spec *hwv1alpha1.ReplicaSetSpec) hwv1alpha1.Defaults {
 
 // Transactions does the same for spec.transactions.
 func Transactions(spec *hwv1alpha1.ReplicaSetSpec) hwv1alpha1.TransactionsSpec {
-	t, c := ptr.Deref(spec.Transactions, hwv1alpha1.TransactionsSpec{}), config(spec.Config)
+	t, c := ptr.Deref(spec.Transactions, hwv1alpha1.TransactionsSpec{}), config(spec.DeclaredConfig())
 	t.MaxTimeout = cmp.Or(t.MaxTimeout, c.duration(brokerconfig.TransactionMaxTimeout))
 	t.IDExpiration = cmp.Or(t.IDExpiration, c.duration(brokerconfig.TransactionalIDExpiration))
 	return t

@@ -23,8 +23,8 @@ const (
 // spec.defaults or the limits of spec.transactions may be applied: a setting that has moved into a rejected spec.config
 // would otherwise return to its default.
 func Resolve(spec *hwv1alpha1.ReplicaSetSpec) (brokerconfig.Resolved, error) {
-	texts := make(map[string]string, len(spec.Config))
-	for name, value := range spec.Config {
+	texts := make(map[string]string, len(spec.DeclaredConfig()))
+	for name, value := range spec.DeclaredConfig() {
 		texts[name] = string(value)
 	}
 	resolved, err := brokerconfig.Resolve(texts)
@@ -45,7 +45,7 @@ func Valid(spec *hwv1alpha1.ReplicaSetSpec) bool {
 
 // conflicts describes the configs that disagree with their fields.
 func conflicts(spec *hwv1alpha1.ReplicaSetSpec, resolved brokerconfig.Resolved) (problems []string) {
-	c, d, t := config(spec.Config), Defaults(spec), Transactions(spec)
+	c, d, t := config(spec.DeclaredConfig()), Defaults(spec), Transactions(spec)
 	check := func(name, field string, agree bool) {
 		if value, set := c[name]; set && !agree {
 			problems = append(problems, fmt.Sprintf("%s is %s, which contradicts spec.%s; remove one of them", name, strings.TrimSpace(string(value)), field))
@@ -69,10 +69,10 @@ func conflicts(spec *hwv1alpha1.ReplicaSetSpec, resolved brokerconfig.Resolved) 
 
 // misfits describes the configs that the cluster cannot meet.
 func misfits(spec *hwv1alpha1.ReplicaSetSpec) (problems []string) {
-	if factor := config(spec.Config).count(brokerconfig.DefaultReplicationFactor); factor != nil && *factor > spec.Replicas {
+	if factor := config(spec.DeclaredConfig()).count(brokerconfig.DefaultReplicationFactor); factor != nil && *factor > spec.Replicas {
 		problems = append(problems, fmt.Sprintf("%s is %d, which exceeds spec.replicas; lower it, or add brokers", brokerconfig.DefaultReplicationFactor, *factor))
 	}
-	if value, set := spec.Config[transactionMinISR]; set {
+	if value, set := spec.DeclaredConfig()[transactionMinISR]; set {
 		replicas, minISR := min(int(spec.Replicas), coordinatortopic.ReplicationFactor), 1
 		if d := Defaults(spec); d.MinInSyncReplicas != nil {
 			minISR = int(*d.MinInSyncReplicas)

@@ -83,7 +83,7 @@ func TestATopicNeedsThePrefixAndStaysWithinTheLimits(t *testing.T) {
 
 func TestASizeLimitNeedsDeletionEvenIfTheClusterCompactsByDefault(t *testing.T) {
 	grant, topic := shop(t, "topics: {maxPartitions: 9, maxRetentionSize: 1Mi}"), decode[hwv1alpha1.Topic](t, "spec: {topic: shop.a}")
-	grant.set.Spec.Config = map[string]hwv1alpha1.ConfigValue{"log.cleanup.policy": "compact"}
+	grant.set.Spec.Config = &map[string]hwv1alpha1.ConfigValue{"log.cleanup.policy": "compact"}
 	configs := map[string]string{"retention.bytes": "1024", "segment.bytes": "1048576"}
 	expect(t, "inherited", grant.CheckTopic(topic, configs), "cleanup.policy")
 	configs["cleanup.policy"] = "delete"

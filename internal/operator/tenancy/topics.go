@@ -50,7 +50,7 @@ func (g Grant) CheckTopic(t *hwv1alpha1.Topic, configs map[string]string) error 
 	}
 	policy, set := configs[topicconfig.CleanupPolicy]
 	if !set {
-		policy = cmp.Or(string(g.set.Spec.Config["log.cleanup.policy"]), "delete")
+		policy = cmp.Or(string(g.set.Spec.DeclaredConfig()["log.cleanup.policy"]), "delete")
 	}
 	if !slices.Contains(topicconfig.SplitList(policy), "delete") {
 		return errors.New("this namespace's partitions are limited in size, which requires deletion: add delete to spec.config[cleanup.policy]")

@@ -43,7 +43,7 @@ func Settle(ctx context.Context, notes *findings.Log, memory *Memory, snap obser
 		return false
 	}
 	field := "spec.defaults.minInSyncReplicas"
-	if _, inConfig := snap.RS.Spec.Config[topicconfig.MinInsyncReplicas]; inConfig {
+	if _, inConfig := snap.RS.Spec.DeclaredConfig()[topicconfig.MinInsyncReplicas]; inConfig {
 		field = topicconfig.MinInsyncReplicas + " in spec.config"
 	}
 	if memory.settledAt > 0 { // it matched this spec before, so another client changed it

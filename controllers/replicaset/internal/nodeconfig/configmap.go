@@ -63,10 +63,10 @@ func applicableSpec(snap observed.Snapshot, current *corev1.ConfigMap) *hwv1alph
 	if snap.TransactionVersion() > 0 || snap.Transactions() == nil && (current == nil || specs.LimitsTransactions(current)) {
 		return snap.RS
 	}
-	rs := *snap.RS
-	rs.Spec.Transactions, rs.Spec.Config = nil, maps.Clone(rs.Spec.Config)
-	delete(rs.Spec.Config, brokerconfig.TransactionMaxTimeout)
-	delete(rs.Spec.Config, brokerconfig.TransactionalIDExpiration)
+	rs, config := *snap.RS, maps.Clone(snap.RS.Spec.DeclaredConfig())
+	delete(config, brokerconfig.TransactionMaxTimeout)
+	delete(config, brokerconfig.TransactionalIDExpiration)
+	rs.Spec.Transactions, rs.Spec.Config = nil, &config
 	return &rs
 }
 

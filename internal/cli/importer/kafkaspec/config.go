@@ -45,10 +45,11 @@ func (c *converter) convertConfig(f field) {
 		config[brokerconfig.DefaultReplicationFactor] = strconv.Itoa(int(c.spec.Replicas))
 		f.report(true, "lowered %s from %d to the number of brokers, %d", brokerconfig.DefaultReplicationFactor, factor, c.spec.Replicas)
 	}
-	c.spec.Config = map[string]hwv1alpha1.ConfigValue{}
+	values := map[string]hwv1alpha1.ConfigValue{}
 	for name, value := range config {
-		c.spec.Config[name] = hwv1alpha1.ConfigValue(value)
+		values[name] = hwv1alpha1.ConfigValue(value)
 	}
+	c.spec.Config = &values
 	if _, err := clusterconfig.Resolve(&c.spec); err != nil {
 		f.warn("must be corrected before the operator applies any of it: %v", err)
 		return
@@ -56,7 +57,7 @@ func (c *converter) convertConfig(f field) {
 	// Some configs have no effect only if the others already give as much protection.
 	with := c.spec.DeepCopy()
 	for _, name := range ignored {
-		with.Config[name] = take[hwv1alpha1.ConfigValue](f.at(name))
+		with.DeclaredConfig()[name] = take[hwv1alpha1.ConfigValue](f.at(name))
 	}
 	if _, err := clusterconfig.Resolve(with); err != nil {
 		f.warn("has a config that was dropped although it matters: %v", err)
