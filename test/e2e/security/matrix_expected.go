@@ -75,10 +75,13 @@ var apiRules = []apiRule{
 	// Configs.
 	{kmsg.DescribeConfigs, "topic", needs(onTopic("DescribeConfigs")), anyPeer, anyPeer},
 	{kmsg.DescribeConfigs, "broker", needs(onCluster("DescribeConfigs")), anyPeer, anyPeer},
+	{kmsg.DescribeConfigs, "group", needs(onGroup("DescribeConfigs")), anyPeer, anyPeer},
 	{kmsg.AlterConfigs, "topic", needs(onTopic("AlterConfigs")), notViewer, notViewer},
 	{kmsg.AlterConfigs, "broker", needs(onCluster("AlterConfigs")), notViewer, notViewer},
+	{kmsg.AlterConfigs, "group", needs(onGroup("AlterConfigs")), notViewer, notViewer},
 	{kmsg.IncrementalAlterConfigs, "topic", needs(onTopic("AlterConfigs")), notViewer, notViewer},
 	{kmsg.IncrementalAlterConfigs, "broker", needs(onCluster("AlterConfigs")), notViewer, notViewer},
+	{kmsg.IncrementalAlterConfigs, "group", needs(onGroup("AlterConfigs")), notViewer, notViewer},
 	{kmsg.ListConfigResources, "", needs(onCluster("DescribeConfigs")), anyPeer, unlisted},
 
 	// ACLs, credentials and quotas.

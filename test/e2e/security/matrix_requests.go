@@ -20,6 +20,7 @@ import (
 // The resources that the matrix's requests name. ACLs refer to them by their prefix.
 const (
 	scratchPrefix     = "matrix-"
+	groupAltered      = scratchPrefix + "altered"
 	topicRead         = scratchPrefix + "read"
 	topicWritten      = scratchPrefix + "written"
 	topicMarked       = scratchPrefix + "marked"
@@ -217,11 +218,13 @@ func (s scene) settingProbes() map[string]probe {
 	for variant, r := range map[string]struct {
 		kind      kmsg.ConfigResourceType
 		name, key string
+		value     int
 	}{
-		"topic":  {kmsg.ConfigResourceTypeTopic, topicAltered, "retention.ms"},
-		"broker": {kmsg.ConfigResourceTypeBroker, "", brokerconfig.LeaderRate},
+		"topic":  {kmsg.ConfigResourceTypeTopic, topicAltered, "retention.ms", 1 << 30},
+		"broker": {kmsg.ConfigResourceTypeBroker, "", brokerconfig.LeaderRate, 1 << 30},
+		"group":  {kmsg.ConfigResourceTypeGroupConfig, groupAltered, "consumer.session.timeout.ms", 50_000},
 	} {
-		value := new(strconv.Itoa(1 << 30))
+		value := new(strconv.Itoa(r.value))
 		probes["DescribeConfigs "+variant] = send(&kmsg.DescribeConfigsRequest{Resources: []kmsg.DescribeConfigsRequestResource{{
 			ResourceType: r.kind, ResourceName: r.name,
 		}}}, kerr.InvalidRequest) // CONTROLLER describes no configs.

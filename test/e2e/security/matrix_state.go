@@ -104,6 +104,9 @@ func (m *matrix) observe(ctx context.Context) map[string]any {
 		}
 		return values
 	}
+	groupConfig := fw.Must((&kmsg.DescribeConfigsRequest{Resources: []kmsg.DescribeConfigsRequestResource{{
+		ResourceType: kmsg.ConfigResourceTypeGroupConfig, ResourceName: groupAltered,
+	}}}).RequestWith(ctx, cl)).Resources[0].Configs
 	offsetOf := func(topic string, list func(context.Context, ...string) (kadm.ListedOffsets, error)) int64 {
 		listed := fw.Must(list(ctx, topic))
 		Expect(listed.Error()).To(Succeed())
@@ -123,6 +126,7 @@ func (m *matrix) observe(ctx context.Context) map[string]any {
 		"replicas":          topics[topicReassigned].Partitions[0].Replicas,
 		"topic config":      configOf(admin.DescribeTopicConfigs(ctx, topicAltered)),
 		"broker config":     configOf(admin.DescribeBrokerConfigs(ctx)),
+		"group config":      groupConfig,
 		"log start offset":  offsetOf(topicTrimmed, admin.ListStartOffsets),
 		"log end offset":    offsetOf(topicWritten, admin.ListEndOffsets),
 		"markers":           offsetOf(topicMarked, admin.ListEndOffsets),
