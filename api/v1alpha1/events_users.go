@@ -10,7 +10,7 @@ const (
 	// User's spec.
 	EventPrincipalAdopted = "PrincipalAdopted"
 	// EventAccessRevoked (User or ReplicaSet, Normal): the operator removed the credentials, ACLs and quotas of a deleted
-	// User. It is on the ReplicaSet if the User was already gone.
+	// User, or those beyond a tenant's grant. It is on the ReplicaSet in the latter case, or if the User was already gone.
 	EventAccessRevoked = "AccessRevoked"
 	// EventRevocationDeferred (User, Warning): the User was deleted while the cluster was unavailable. The operator ends
 	// its access when the cluster is back.

@@ -46,8 +46,8 @@ type TenantTopics struct {
 	// +kubebuilder:validation:Maximum=32
 	MaxReplicationFactor *int32 `json:"maxReplicationFactor,omitempty"`
 
-	// maxRetentionSize requires each Topic to have a retention.size of at most this, and a cleanup.policy that
-	// includes delete. Defaults to no limit.
+	// maxRetentionSize requires each Topic to have a retention.size of at most this, a segment.bytes that is no larger
+	// than that, and a cleanup.policy that includes delete. Defaults to no limit.
 	// +optional
 	MaxRetentionSize ByteSize `json:"maxRetentionSize,omitempty"`
 }

@@ -1824,9 +1824,13 @@ func (in *ReplicaSetSpec) DeepCopyInto(out *ReplicaSetSpec) {
 	}
 	if in.Config != nil {
 		in, out := &in.Config, &out.Config
-		*out = make(map[string]ConfigValue, len(*in))
-		for key, val := range *in {
-			(*out)[key] = val
+		*out = new(map[string]ConfigValue)
+		if **in != nil {
+			in, out := *in, *out
+			*out = make(map[string]ConfigValue, len(*in))
+			for key, val := range *in {
+				(*out)[key] = val
+			}
 		}
 	}
 	if in.Reassignment != nil {

@@ -4276,8 +4276,8 @@ spec:
                           type: integer
                         maxRetentionSize:
                           description: |-
-                            maxRetentionSize requires each Topic to have a retention.size of at most this, and a cleanup.policy that
-                            includes delete. Defaults to no limit.
+                            maxRetentionSize requires each Topic to have a retention.size of at most this, a segment.bytes that is no larger
+                            than that, and a cleanup.policy that includes delete. Defaults to no limit.
                           maxLength: 8
                           pattern: ^[1-9][0-9]{0,5}(Ki|Mi|Gi|Ti|M|G|T)$
                           type: string
