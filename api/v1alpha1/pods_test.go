@@ -55,7 +55,7 @@ func TestPodSettingsAreValidated(t *testing.T) {
 		"pods: {terminationGracePeriodSeconds: 29}":            "terminationGracePeriodSeconds",
 		window("days: [Sunday], start: '22:00', end: '04:00'"): "",
 		window("days: [Sun], start: '22:00', end: '04:00'"):    "Sunday",
-		window("start: '22:00', end: '24:00'"):                 "windows[0].end",
+		window("start: '22:00', end: '24:00'"):                 "midnight is 00:00",
 
 		"rack: {topologyKey: topology.kubernetes.io/zone}":        "",
 		"rack: {topologyKey: Rack_1}":                             "",

@@ -86,7 +86,8 @@ type MaintenanceWindow struct {
 type Weekday string
 
 // TimeOfDay is a time from 00:00 to 23:59.
-// +kubebuilder:validation:Pattern=`^([01][0-9]|2[0-3]):[0-5][0-9]$`
+// +kubebuilder:validation:MaxLength=16
+// +kubebuilder:validation:XValidation:rule="self.matches('^([01][0-9]|2[0-3]):[0-5][0-9]$')",message="must be a time of day as HH:MM, such as 02:00; midnight is 00:00"
 type TimeOfDay string
 
 // RebalanceSpec configures when the operator rebalances. It never moves a Partition that has an explicit assignment.

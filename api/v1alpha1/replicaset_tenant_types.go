@@ -19,7 +19,7 @@ type Tenant struct {
 	// already.
 	// +required
 	// +kubebuilder:validation:MaxLength=48
-	// +kubebuilder:validation:Pattern=`^[a-zA-Z0-9][a-zA-Z0-9._-]*[._-]$`
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-zA-Z0-9][a-zA-Z0-9._-]*[._-]$')",message="must start with a letter or digit, continue with those or . _ -, and end with one of . _ -"
 	Prefix string `json:"prefix"`
 
 	// topics allows Topics, within limits. Without it, the tenant's Topics are rejected.

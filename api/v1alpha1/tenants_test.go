@@ -17,7 +17,7 @@ func init() {
 		row{rule: "users without authorization", spec: users, wantError: "mode Enforce"},
 		row{rule: "users with an audit", spec: users + ", tls: {}, authorization: {mode: Audit}", wantError: "mode Enforce"},
 		row{rule: "a prefix is not empty", spec: tenant("prefix: ''"), wantError: "prefix"},
-		row{rule: "a prefix ends with a separator", spec: tenant("prefix: shop"), wantError: "prefix"},
+		row{rule: "a prefix ends with a separator", spec: tenant("prefix: shop"), wantError: "end with one of"},
 		row{rule: "a prefix is not internal", spec: tenant("prefix: __"), wantError: "prefix"},
 		row{rule: "a prefix is not a subject", spec: tenant("prefix: CN=a."), wantError: "prefix"},
 		row{rule: "a namespace has 1 entry", spec: tenant("prefix: a.}, {namespace: shop, prefix: b."), wantError: "Duplicate"},

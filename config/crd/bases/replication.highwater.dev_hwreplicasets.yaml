@@ -4253,8 +4253,11 @@ spec:
                         count as equal in that comparison. The tenant controls everything that has the prefix, including what exists
                         already.
                       maxLength: 48
-                      pattern: ^[a-zA-Z0-9][a-zA-Z0-9._-]*[._-]$
                       type: string
+                      x-kubernetes-validations:
+                      - message: must start with a letter or digit, continue with
+                          those or . _ -, and end with one of . _ -
+                        rule: self.matches('^[a-zA-Z0-9][a-zA-Z0-9._-]*[._-]$')
                     topics:
                       description: topics allows Topics, within limits. Without it,
                         the tenant's Topics are rejected.
@@ -4604,13 +4607,21 @@ spec:
                               description: end is when the window closes, such as
                                 "04:00". Unless it is later than start, it is on the
                                 next day.
-                              pattern: ^([01][0-9]|2[0-3]):[0-5][0-9]$
+                              maxLength: 16
                               type: string
+                              x-kubernetes-validations:
+                              - message: must be a time of day as HH:MM, such as 02:00;
+                                  midnight is 00:00
+                                rule: self.matches('^([01][0-9]|2[0-3]):[0-5][0-9]$')
                             start:
                               description: start is when the window opens, such as
                                 "22:00".
-                              pattern: ^([01][0-9]|2[0-3]):[0-5][0-9]$
+                              maxLength: 16
                               type: string
+                              x-kubernetes-validations:
+                              - message: must be a time of day as HH:MM, such as 02:00;
+                                  midnight is 00:00
+                                rule: self.matches('^([01][0-9]|2[0-3]):[0-5][0-9]$')
                           required:
                           - end
                           - start

@@ -116,13 +116,3 @@ func (s *simulation) reportAssumptions(plan *Plan) {
 		assume("nodes that are down and replicas that are out of sync stay so until the operator restarts them")
 	}
 }
-
-// WithoutReplicaSet is the plan for objects whose ReplicaSet does not exist or is being deleted.
-func WithoutReplicaSet(key client.ObjectKey) *Plan {
-	plan := newRecorder(key.Namespace, key.Name).finish(nil)
-	plan.Blockers = append(plan.Blockers, Notice{
-		Object: hwv1alpha1.KindReplicaSet + "/" + key.Name, Reason: hwv1alpha1.ReasonReplicaSetNotFound,
-		Message: "it does not exist or is being deleted; create it, or correct spec.replicaSetRef or the namespace",
-	})
-	return plan
-}

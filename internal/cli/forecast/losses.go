@@ -9,6 +9,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
@@ -53,6 +54,7 @@ func ObjectLosses(before, after client.Object) []Notice {
 	l := losses{object: idOf(after, after.GetName())}
 	if user, isUser := after.(*hwv1alpha1.User); isUser {
 		stored, _ := before.(*hwv1alpha1.User)
+		l.object = idOf(user, tenancy.Name(user))
 		l.compareUser(stored, user)
 	}
 	l.add(before != nil && !deletesRecords(before) && deletesRecords(after), DurabilityLowered, "deleting the object will delete the topic's records")
@@ -74,7 +76,7 @@ func Predecessor(created *hwv1alpha1.User, stored []hwv1alpha1.User) *hwv1alpha1
 
 // RenameLosses returns what changes for the clients when a new User takes over its predecessor's principal.
 func RenameLosses(predecessor, created *hwv1alpha1.User) []Notice {
-	l := losses{object: idOf(created, created.Name)}
+	l := losses{object: idOf(created, tenancy.Name(created))}
 	l.compareUser(predecessor, created)
 	l.add(predecessor.Spec.Authentication.Type == hwv1alpha1.UserCertificate, AccessCut, "clients must load a new certificate")
 	for i := range l.all {

@@ -19,6 +19,19 @@ func Unreadable(key client.ObjectKey) *Plan {
 	return rec.finish(nil)
 }
 
+// WithoutReplicaSet is the plan for objects whose ReplicaSet does not exist or is being deleted.
+func WithoutReplicaSet(key client.ObjectKey, objects []client.Object) *Plan {
+	plan := newRecorder(key.Namespace, key.Name).finish(nil)
+	for _, object := range objects {
+		notice := Notice{Object: idOf(object, object.GetName()), Reason: hwv1alpha1.ReasonReplicaSetNotFound, Message: "it is being deleted; apply it again when it is gone"}
+		if referrer, is := object.(tenancy.Object); is {
+			notice.Object, notice.Message = idOf(object, tenancy.Name(referrer)), tenancy.NotFound(referrer)
+		}
+		plan.Blockers = append(plan.Blockers, notice)
+	}
+	return plan
+}
+
 // OfTenantUsers is the plan for tenants' Users, which has only blockers. set is nil if the ReplicaSet does not exist.
 func OfTenantUsers(key client.ObjectKey, set *hwv1alpha1.ReplicaSet, users []*hwv1alpha1.User) *Plan {
 	plan := newRecorder(key.Namespace, key.Name).finish(nil)

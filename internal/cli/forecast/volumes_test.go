@@ -107,8 +107,8 @@ func TestDataThatDoesNotFitBlocksEveryReplacement(t *testing.T) {
 func TestAnOnlyReplicaMovesOnlyToABrokerWithRoom(t *testing.T) {
 	f := newFixture(t, newReplicaSet(3), partitions("single", 3, 1)...)
 	f.expectBlocked(f.planWithSizes(map[string]int64{"single": 250}, smallerBrokers), nil,
-		"nodes 0, 1, 2 keep their volumes: broker 0 has the only replica of partition "+f.hostedBy(0, "single")+", and its 250Mi do not fit on another broker, "+
-			"which have at most 150Mi left below 80% of their volumes: add a broker, or lower the topics' retention")
+		"nodes 0, 1, 2 keep their volumes: broker 0 has the only replica of partition "+f.hostedBy(0, "single")+", and its 250Mi do not fit on the other brokers, "+
+			"which have at most 150Mi left below 80% of their volumes: raise storage.size, add a broker, or lower the topics' retention")
 	plan := f.planWithSizes(map[string]int64{"single": 250}, func(s *spec) { smallerBrokers(s); s.Replicas = 4 })
 	f.equal([]int{3, 0}, []int{len(plan.Targets(DeletePVC)), len(plan.Blockers)})
 }

@@ -139,7 +139,7 @@ func planFor(ctx context.Context, s *session.Session, key client.ObjectKey, appl
 	case apierrors.IsNotFound(err) && i >= 0:
 		in.ReplicaSet = applied[i].(*hwv1alpha1.ReplicaSet)
 	case apierrors.IsNotFound(err) || err == nil && !in.ReplicaSet.DeletionTimestamp.IsZero():
-		return forecast.WithoutReplicaSet(key), nil
+		return forecast.WithoutReplicaSet(key, applied), nil
 	case apierrors.IsForbidden(err) && !slices.ContainsFunc(applied, func(o client.Object) bool { return o.GetNamespace() == key.Namespace }):
 		return forecast.Unreadable(key), nil
 	case err != nil:

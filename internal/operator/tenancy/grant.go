@@ -34,7 +34,7 @@ func NotFound(object Object) string {
 	if IsTenant(object) {
 		return fmt.Sprintf("ReplicaSet %s does not exist, is not watched by the operator, or does not list namespace %s in spec.tenants", key, object.GetNamespace())
 	}
-	return fmt.Sprintf("ReplicaSet %s does not exist in namespace %s or is being deleted", key.Name, key.Namespace)
+	return fmt.Sprintf("ReplicaSet %s does not exist in namespace %s or is being deleted: create it, or correct the name or namespace in spec.replicaSetRef", key.Name, key.Namespace)
 }
 
 // Tenants returns the entries of spec.tenants that have an effect. The ReplicaSet's own namespace needs no grant.

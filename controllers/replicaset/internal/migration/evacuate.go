@@ -72,6 +72,7 @@ func unmovable(pool moves.Pool, u usage, r gate.Replica, from ident.NodeID) stri
 	for _, id := range others {
 		most = max(most, u.free(id))
 	}
-	return fmt.Sprintf("%s, and its %s do not fit on another broker, which have at most %s left below %d%% of their volumes: add a broker, or lower the topics' retention",
+	return fmt.Sprintf("%s, and its %s do not fit on the other brokers, which have at most %s left below %d%% of their volumes: "+
+		"raise storage.size, add a broker, or lower the topics' retention",
 		needs(r, from), formatSize(u.partitions[observed.RefOf(r)]), formatSize(most), usablePercent)
 }
