@@ -24,6 +24,8 @@ type Node struct {
 	// external listener now, by port.
 	ClientHosts   []string
 	ExternalHosts map[int32][]string
+	// ClientHostsByPort divides ClientHosts among the external listeners.
+	ClientHostsByPort map[int32][]string
 	// Observed means that the node runs with a Secret and can report what it has loaded. Loaded is its last report.
 	Observed bool
 	Loaded   *mtls.Status
@@ -96,7 +98,7 @@ func (h *Holder) addListeners(rs *hwv1alpha1.ReplicaSet, node Node) {
 		h.listenerHosts[l.Port] = slices.DeleteFunc(hosts, func(host string) bool { return host == "" })
 		switch {
 		case l.Issuer != nil && specs.Served(l).External: // A CA may be constrained to the organization's domain.
-			h.issuedHosts[l.Port] = slices.Concat(node.ClientHosts, specs.AliasHosts(rs, l))
+			h.issuedHosts[l.Port] = slices.Concat(node.ClientHostsByPort[l.Port], specs.AliasHosts(rs, l))
 		case l.Issuer != nil:
 			h.issuedHosts[l.Port] = specs.NodeHosts(rs, node.Node)
 		case l.Certificate == nil:

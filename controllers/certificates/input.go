@@ -63,7 +63,7 @@ func (in Input) Fingerprint(suppliedAt time.Time) (sum [sha256.Size]byte) {
 		fmt.Fprintln(hash, name, in.Secrets[name].ResourceVersion)
 	}
 	for _, h := range in.Holders {
-		fmt.Fprintln(hash, h.Secret, h.request.Hosts, h.dialed, h.hasPod, h.listenerHosts, h.served, h.observed)
+		fmt.Fprintln(hash, h.Secret, h.request.Hosts, h.dialed, h.hasPod, h.listenerHosts, h.issuedHosts, h.served, h.observed)
 		if h.loaded != nil {
 			fmt.Fprintln(hash, h.loaded.Certificate, h.loaded.CAs, h.loaded.Error)
 		}

@@ -114,19 +114,19 @@ func Advertise(ctx context.Context, api *kube.API, snap observed.Snapshot, assig
 	return nil
 }
 
-// ClientHosts returns the DNS names and IP addresses at which clients reach a broker on its external TLS listeners.
-func ClientHosts(snap observed.Snapshot, assigned Addresses, id int32) []string {
-	var hosts []string
+// ClientHosts returns, by port, the DNS names and IP addresses at which clients reach a broker on its external TLS listeners.
+func ClientHosts(snap observed.Snapshot, assigned Addresses, id int32) map[int32][]string {
+	hosts := map[int32][]string{}
 	for _, l := range specs.Listeners(snap.RS) {
 		if !l.TLS {
 			continue
 		}
 		for _, e := range []external{assigned[endpoint{l.Port, id}], assigned[endpoint{l.Port, specs.Bootstrap}]} {
-			hosts = append(append(hosts, e.host), e.recentNodes...)
+			hosts[l.Port] = append(append(hosts[l.Port], e.host), e.recentNodes...)
 		}
 		if l.Bootstrap != nil {
 			for _, name := range l.Bootstrap.AlternativeNames {
-				hosts = append(hosts, string(name))
+				hosts[l.Port] = append(hosts[l.Port], string(name))
 			}
 		}
 	}
@@ -139,11 +139,14 @@ func ClientHosts(snap observed.Snapshot, assigned Addresses, id int32) []string 
 		previous := previousListener(snap.RS, l.Port)
 		for _, address := range append(strings.Split(previous.Bootstrap, ","), pod.Annotations[specs.AdvertisedAnnotation(l.Port)]) {
 			host, _, _ := net.SplitHostPort(address) // It is empty for a pending address.
-			hosts = append(hosts, host)
+			hosts[l.Port] = append(hosts[l.Port], host)
 		}
 	}
-	slices.Sort(hosts)
-	return slices.DeleteFunc(slices.Compact(hosts), func(host string) bool { return host == "" })
+	for port, names := range hosts {
+		slices.Sort(names)
+		hosts[port] = slices.DeleteFunc(slices.Compact(names), func(host string) bool { return host == "" })
+	}
+	return hosts
 }
 
 // ExternalHosts returns, by listener port, the hosts of a broker's Service and of the bootstrap Service. A host that is

@@ -133,7 +133,7 @@ func TestMovedBrokerAdvertisesItsNewNodeAndKeepsItsOldName(t *testing.T) {
 			t.Fatal(err)
 		}
 		advertised, bootstrap := pod.Annotations[specs.AdvertisedAnnotation(9096)], Statuses(snap, assigned)[0].Bootstrap
-		if names := ClientHosts(snap, assigned, 0); advertised != step.advertised || bootstrap != step.bootstrap || !slices.Equal(names, step.names) {
+		if names := ClientHosts(snap, assigned, 0)[9096]; advertised != step.advertised || bootstrap != step.bootstrap || !slices.Equal(names, step.names) {
 			t.Errorf("got %q, %q and %q, want %+v", advertised, bootstrap, names, step)
 		}
 	}

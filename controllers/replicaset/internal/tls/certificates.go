@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -101,7 +102,10 @@ func certificateNodes(snap observed.Snapshot, assigned listeners.Addresses) (nod
 	for _, node := range snap.Nodes {
 		n := certificates.Node{Node: node, Pod: snap.Pods[node.ID], ExternalHosts: map[int32][]string{}}
 		if node.Role.HoldsData() {
-			n.ClientHosts, n.ExternalHosts = listeners.ClientHosts(snap, assigned, node.ID), listeners.ExternalHosts(snap, assigned, node.ID)
+			n.ClientHostsByPort, n.ExternalHosts = listeners.ClientHosts(snap, assigned, node.ID), listeners.ExternalHosts(snap, assigned, node.ID)
+			n.ClientHosts = slices.Concat(slices.Collect(maps.Values(n.ClientHostsByPort))...)
+			slices.Sort(n.ClientHosts)
+			n.ClientHosts = slices.Compact(n.ClientHosts)
 		}
 		if runsWithSecret(n.Pod) {
 			n.Observed = snap.CertificateReports != nil || snap.Book == nil // The connection may not be open yet.
