@@ -75,6 +75,8 @@ type Reconciler struct {
 	WatchedNamespaces []string
 	// AssumeCertificates skips all Secrets, for a simulation that may not read them. Pods still go through the TLS stages.
 	AssumeCertificates bool
+	// OnProgress, if set, receives each reason for the Progressing condition that a step reports. The condition shows only one.
+	OnProgress func(reason, message string)
 
 	// Pace is the time between writes of what may wait, see DefaultPace.
 	Pace time.Duration
@@ -199,6 +201,11 @@ func (r *Reconciler) reconcile(ctx context.Context, rs *hwv1alpha1.ReplicaSet) (
 		return 0, err
 	}
 	results.Notes = *api.Notes
+	if r.OnProgress != nil {
+		for _, p := range results.Notes.Progress {
+			r.OnProgress(p.Reason, p.Message)
+		}
+	}
 	past.backoff = kube.BackoffOf(results.Notes.Rejected)
 	again = findings.Earliest(results.Notes.Again, results.Notes.RetryAfter(now))
 	warnErr := r.writeWarnings(ctx, results, past)

@@ -1,18 +1,21 @@
 package forecast
 
-import (
-	"k8s.io/apimachinery/pkg/api/meta"
+import hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 
-	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-)
+// onProgress notes a wait for a maintenance window. In the Progressing condition, any other reason hides it.
+func (s *simulation) onProgress(reason, message string) {
+	if reason == hwv1alpha1.ReasonAwaitingMaintenanceWindow && s.awaitsWindow == "" {
+		s.awaitsWindow = message
+	}
+}
 
-// openWindow adds a step and removes the maintenance windows, if only they keep the operator from continuing.
+// openWindow adds a step and removes the maintenance windows, if work waits for them.
 func (s *simulation) openWindow() bool {
-	rs := s.replicaSet()
-	if strategy := rs.Spec.UpdateStrategy; strategy == nil || strategy.Maintenance == nil || progressReason(rs) != hwv1alpha1.ReasonAwaitingMaintenanceWindow {
+	if s.awaitsWindow == "" {
 		return false
 	}
-	s.rec.step(AwaitWindow, rs.Name, meta.FindStatusCondition(rs.Status.Conditions, hwv1alpha1.ReplicaSetProgressing).Message)
+	rs := s.replicaSet()
+	s.rec.step(AwaitWindow, rs.Name, s.awaitsWindow)
 	s.rec.assume("the work fits into that maintenance window; otherwise it continues in the next")
 	open := rs.DeepCopy()
 	open.Spec.UpdateStrategy.Maintenance = nil

@@ -56,6 +56,8 @@ type simulation struct {
 	starting  map[string]bool
 	stopped   map[string]stoppedPod
 	lastEvent string
+	// awaitsWindow describes the work that waited for a maintenance window in the last round, if any.
+	awaitsWindow string
 	// probed has the PVCs with which the operator has tested storage classes.
 	probed []*corev1.PersistentVolumeClaim
 }
@@ -82,7 +84,7 @@ func run(ctx context.Context, in Input) (*simulation, error) {
 	}
 	for range MaxRounds {
 		before := s.version()
-		if err := s.round(ctx); err != nil || s.version() == before && !s.upgradeWithoutMetadata() && !s.openWindow() {
+		if err := s.round(ctx); err != nil || s.version() == before && !s.openWindow() && !s.upgradeWithoutMetadata() {
 			return s, err
 		}
 	}
@@ -111,11 +113,11 @@ func newSimulation(ctx context.Context, in Input) (s *simulation, err error) {
 	if id, err := ident.ParseUUID(in.ReplicaSet.Status.ClusterID); err == nil {
 		clusters.Ensure(cluster.Target{ReplicaSet: client.ObjectKeyFromObject(in.ReplicaSet), UID: in.ReplicaSet.UID, ClusterID: id})
 	}
-	s.reconcilers = newReconcilers(s.api, clusters, s.podDefaults())
+	s.reconcilers = newReconcilers(s.api, clusters, s.podDefaults(), s.onProgress)
 	return s, indexes.Add(ctx, s.api)
 }
 
-func newReconcilers(api client.Client, clusters *cluster.Registry, defaults specs.Defaults) map[string]reconcile.Reconciler {
+func newReconcilers(api client.Client, clusters *cluster.Registry, defaults specs.Defaults, onProgress func(reason, message string)) map[string]reconcile.Reconciler {
 	events := report.NewEvents(api)
 	partitions := &partition.Reconciler{
 		Client: api, Clusters: clusters, Flapping: partition.DefaultFlapping,
@@ -129,7 +131,7 @@ func newReconcilers(api client.Client, clusters *cluster.Registry, defaults spec
 		},
 		hwv1alpha1.KindReplicaSet: &replicaset.Reconciler{
 			Client: api, Live: api, Clusters: clusters, DefaultImage: defaults.Image, PlatformAssignsIDs: defaults.PlatformAssignsIDs,
-			Events: events, Statuses: report.NewStatuses(hwv1alpha1.KindReplicaSet, api), AssumeCertificates: true,
+			Events: events, Statuses: report.NewStatuses(hwv1alpha1.KindReplicaSet, api), AssumeCertificates: true, OnProgress: onProgress,
 		},
 	}
 }
@@ -179,7 +181,7 @@ func (s *simulation) version() int64 { return int64(s.rec.changes) + int64(s.kaf
 
 // round lets the surroundings react to the previous round, and then reconciles each object once.
 func (s *simulation) round(ctx context.Context) error {
-	s.rec.stageOpen = false
+	s.rec.stageOpen, s.awaitsWindow = false, ""
 	if err := s.runKubelets(); err != nil {
 		return err
 	}

@@ -186,6 +186,19 @@ func TestOnlyVoluntaryRestartsWaitForAMaintenanceWindow(t *testing.T) {
 		`blocked ReplicaSet/logs SpecNotApplied: spec.updateStrategy.maintenance.timeZone "Berlin" is unknown, so no maintenance window opens: use an IANA name such as Europe/Berlin`)
 }
 
+func TestAnotherReasonDoesNotHideTheStepsAfterAMaintenanceWindow(t *testing.T) {
+	rs := newReplicaSet(1)
+	closedWindow(&rs.Spec)
+	f := newFixture(t, rs)
+	plan := f.plan(f.spec(func(s *spec) {
+		newImage(s)
+		s.Storage.Metadata = &hwv1alpha1.VolumeMetadata{Labels: map[string]hwv1alpha1.LabelText{"a b": "c"}}
+	}))
+	f.equal([]string{"logs"}, plan.Targets(AwaitWindow))
+	f.equal(4, len(plan.Targets(RestartPod)))
+	f.equal(true, slices.ContainsFunc(plan.Blockers, func(n Notice) bool { return n.Reason == hwv1alpha1.ReasonSpecNotApplied }))
+}
+
 func TestVoterSchedulingRestartsOnlyVoters(t *testing.T) {
 	f := newFixture(t, newReplicaSet(1))
 	pool := map[string]hwv1alpha1.LabelText{"pool": "small"}
