@@ -130,6 +130,25 @@ var _ = Describe("Changing the storage class", func() {
 		Expect(f.events(ctx, kindSet, "logs", hwv1alpha1.EventVolumeRetired)).To(ConsistOf("deleting PVC data-logs-0 to replace it with 1Gi in storage class new"))
 	})
 
+	It("warns only of a PVC that it has not deleted itself", func(ctx SpecContext) {
+		stopFirstBroker(ctx)
+		fence()
+		f.eventuallyProgress(ctx, hwv1alpha1.ReasonReplacingVolumes, "waiting for pod logs-0 to be created")
+		Expect(f.claim(ctx, 0).DeletionTimestamp).NotTo(BeNil())
+		f.releaseClaim(ctx, 0)
+		f.startPod(ctx, 0)
+		f.eventuallyProgress(ctx, hwv1alpha1.ReasonReplacingVolumes, "waiting for broker 0 to rejoin")
+		for _, e := range f.allEvents(ctx) {
+			if e.Reason != hwv1alpha1.EventNodeFenced { // The fake broker is fenced without a controlled shutdown.
+				Expect(e.Type).To(Equal(corev1.EventTypeNormal), "%s: %s", e.Reason, e.Note)
+			}
+		}
+
+		f.loseVolume(ctx, 0)
+		f.cluster.Fence(0, true)
+		Eventually(f.events).WithArguments(ctx, kindSet, "logs", hwv1alpha1.EventVolumeReplaced).Should(HaveLen(1))
+	})
+
 	It("restarts a broker on its old volume if it receives an only replica while it stops", func(ctx SpecContext) {
 		old := directoryOf(f.claim(ctx, 0))
 		stopFirstBroker(ctx)

@@ -18,8 +18,8 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/transactions"
 )
 
-// history is what one reconciliation passes to the next for the same spec. Losing it costs only repeated requests. Each
-// step receives only its own part.
+// history is what one reconciliation passes to the next for the same spec. Losing it costs only repeated requests and
+// needless Warnings. Each step receives only its own part.
 type history struct {
 	uid        types.UID
 	generation int64

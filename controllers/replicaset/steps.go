@@ -49,6 +49,7 @@ func (r *Reconciler) runSteps(ctx context.Context, api *kube.API, past *history)
 	if err != nil {
 		return none, err
 	}
+	snap.Retired = past.migration.Retired(snap)
 	if snap.ClusterID.IsZero() {
 		return status.Input{Snapshot: snap, Operations: status.StoredOperations(snap)}, nil
 	}

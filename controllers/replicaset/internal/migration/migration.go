@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -51,6 +52,13 @@ type Memory struct {
 	snapshotBytes int64
 	// discarded has the unused PVCs that were found obsolete, by node.
 	discarded map[int32]types.UID
+	retired   map[int32]bool
+}
+
+// Retired returns the nodes whose PVCs Advance has deleted, and forgets those that have a pod again.
+func (m *Memory) Retired(snap observed.Snapshot) map[int32]bool {
+	maps.DeleteFunc(m.retired, func(id int32, _ bool) bool { return snap.Pods[id] != nil })
+	return maps.Clone(m.retired)
 }
 
 // Pending returns the nodes whose volumes the spec replaces, in order: dedicated voters, brokers, and the quorum leader last.

@@ -118,5 +118,9 @@ func (o *operation) deleteClaim(ctx context.Context, node specs.Node) error {
 	}); err != nil {
 		return err
 	}
+	if o.memory.retired == nil {
+		o.memory.retired = map[int32]bool{}
+	}
+	o.memory.retired[node.ID] = true
 	return retention.DeleteClaim(ctx, o.api, c)
 }

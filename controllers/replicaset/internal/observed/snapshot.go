@@ -40,6 +40,8 @@ type Snapshot struct {
 	Managed map[TopicIndex]bool
 	// Pinned has the Partitions with an explicit assignment. No operation may move those.
 	Pinned map[TopicIndex]*hwv1alpha1.Partition
+	// Retired has the nodes whose PVCs the operator is known to have deleted for a planned replacement.
+	Retired map[int32]bool
 
 	Volumes
 	Cluster

@@ -38,10 +38,14 @@ func ProtectOnlyCopies(ctx context.Context, notes *findings.Log, snap observed.S
 	}
 }
 
-// ReportTerminating reports the PVCs that an administrator has deleted and that still exist.
+// ReportTerminating reports the deleted PVCs that still exist.
 func ReportTerminating(notes *findings.Log, snap observed.Snapshot, view disruption.View, rollAwaits string) {
 	for _, node := range snap.Nodes {
-		if c, exists := snap.Claims[node.ID]; exists && !c.DeletionTimestamp.IsZero() {
+		switch c, exists := snap.Claims[node.ID]; {
+		case !exists || c.DeletionTimestamp.IsZero():
+		case snap.Retired[node.ID]:
+			notes.Report(hwv1alpha1.ReasonReplacingVolumes, fmt.Sprintf("Replacing volume %d", node.ID), "waiting for Kubernetes to remove PVC %s", c.Name)
+		default:
 			notes.Progress = append(notes.Progress, findings.Progress{
 				Reason: hwv1alpha1.ReasonVolumeTerminating, Summary: fmt.Sprintf("Replacing volume %d", node.ID), Subject: string(c.UID),
 				Message: fmt.Sprintf("PVC %s is being deleted, which destroys its data when pod %s stops. %s", c.Name, specs.PodName(snap.RS, node.ID), replacementState(snap, view, rollAwaits, node)),
@@ -129,7 +133,7 @@ func replaceClaim(ctx context.Context, api *kube.API, snap observed.Snapshot, no
 		annotations[observed.AnnotationJoining] = "true"
 	}
 	made, err := createClaim(ctx, api, snap, node, annotations)
-	if made == nil {
+	if made == nil || snap.Retired[node.ID] && len(only) == 0 { // VolumeRetired has announced a planned replacement.
 		return err
 	}
 	event := report.Event{
