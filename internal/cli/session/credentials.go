@@ -109,6 +109,9 @@ func fileCredentials(path string) (*credentials, error) {
 	}
 	if config.SASL != nil {
 		c.offer(config.SASL)
+		if token := c.mechanisms[hwv1alpha1.AuthenticationServiceAccount]; token != nil { // The file does not name the token's issuer.
+			c.methods, c.mechanisms[hwv1alpha1.AuthenticationOIDC] = append(c.methods, hwv1alpha1.AuthenticationOIDC), token
+		}
 	} else if config.TLS != nil && len(config.TLS.Certificates) > 0 {
 		c.present(config.TLS.Certificates...)
 	}

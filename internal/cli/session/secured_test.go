@@ -11,6 +11,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -283,6 +284,10 @@ func TestAPropertiesFileSuppliesTheCredentials(t *testing.T) {
 		} else if err != nil {
 			t.Errorf("%s: %v", properties, err)
 		}
+	}
+	c, err := fileCredentials(write("client.properties", "bootstrap.servers=ignored.invalid:1\nsecurity.protocol=SASL_SSL\n"+token))
+	if err != nil || !slices.Contains(c.methods, hwv1alpha1.AuthenticationOIDC) || c.mechanisms[hwv1alpha1.AuthenticationOIDC] == nil {
+		t.Errorf("a token is not offered to an OIDC listener: %v", err)
 	}
 }
 
