@@ -1,7 +1,9 @@
 package certificates
 
 import (
+	"errors"
 	"fmt"
+	"strings"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/mtls"
@@ -60,8 +62,10 @@ func (p *planner) listenerIssuer(l hwv1alpha1.Listener) (ca *pki.Authority) {
 		case err == nil:
 			ca = &pki.Authority{KeyPair: pair}
 		case splitKey != nil:
-			return fmt.Errorf("its %s and the %s of Secret %s are not a CA's %s and %s: %w",
-				mtls.CAFile, splitKeyFile, l.Issuer.KeySecret.Name, mtls.CertificateFile, mtls.KeyFile, err)
+			names := strings.NewReplacer(mtls.CertificateFile, mtls.CAFile, mtls.KeyFile, fmt.Sprintf("%s of Secret %s", splitKeyFile, l.Issuer.KeySecret.Name))
+			return errors.New(names.Replace(err.Error()))
+		case len(data[mtls.CertificateFile]) == 0 && len(data[mtls.CAFile]) > 0:
+			return fmt.Errorf("%s is missing; to use its %s with the %s of another Secret, set issuer.keySecret", mtls.CertificateFile, mtls.CAFile, splitKeyFile)
 		}
 		return err
 	})

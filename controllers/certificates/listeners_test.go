@@ -35,7 +35,7 @@ func TestAListenersIssuerSignsAndRenewsEachBrokersCertificate(t *testing.T) {
 	c.Expect(c.settle(hwv1alpha1.ReasonCertificateUnavailable, "Secret ca (issuer.keySecret of listener tls) does not exist").unfit).To(HaveLen(2))
 	ca, other := c.newCA(), c.newCA()
 	supply(ca, other)
-	c.settle(hwv1alpha1.ReasonCertificateUnavailable, "its ca.crt and the ca.key of Secret ca are not a CA's")
+	c.settle(hwv1alpha1.ReasonCertificateUnavailable, "ca.key of Secret ca is not the unencrypted PEM key of the first certificate in ca.crt")
 
 	supply(ca, ca)
 	c.Expect(string(c.settle(hwv1alpha1.ReasonCertificatesCurrent, "").Bundle)).To(ContainSubstring(string(ca.Trusted().PEM())))

@@ -27,7 +27,7 @@ func Settle(ctx context.Context, api *kube.API, snap observed.Snapshot) error {
 	notes, stored, image := api.Notes, storedStatus(snap), snap.State.Image
 	resolved, err := clusterconfig.Resolve(&snap.RS.Spec)
 	if err != nil {
-		notes.Report(hwv1alpha1.ReasonInvalidSpec, "", "spec.config: %s. Until it is corrected, no setting changes and no pod restarts", err)
+		notes.Report(hwv1alpha1.ReasonInvalidSpec, "", "spec.config: %s. Until it is corrected, no broker config changes and no pod restarts", err)
 		return nil
 	}
 	announceWithoutEffect(notes, snap, withoutEffect(snap, resolved))
