@@ -34,6 +34,7 @@ func (s *simulation) reportBlockers(applied []client.Object) {
 		})
 	}
 	objects := s.topicObjects()
+	s.reportOutsideGrant(objects)
 	for _, name := range slices.Sorted(maps.Keys(s.changed)) {
 		reasons := map[string]bool{} // Thousands of Partitions can be blocked for one reason.
 		for _, object := range objects[name] {

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/utils/ptr"
+
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
@@ -62,12 +64,49 @@ func (l *losses) compareListener(from, to hwv1alpha1.Listener) {
 	l.add(from.TLS != to.TLS, AccessCut, "the clients of %s must change their security protocol", name)
 	l.add(!isPublic(from) && isPublic(to), AccessOpened, "%s is reachable from outside Kubernetes", name)
 	l.add(from.Type != to.Type, AccessCut, "the addresses of %s change from type %s to %s", name, from.Type, to.Type)
+	l.add(from.BootstrapAlias != "" && from.BootstrapAlias != to.BootstrapAlias, AccessCut, "%s loses the address %s:%d", name, from.BootstrapAlias, from.Port)
+	was, is := certificateSource(from), certificateSource(to)
+	l.add(from.TLS && to.TLS && was != is, AccessCut, "the certificates of %s come from %s instead of %s; clients must trust their CA", name, is, was)
+	if from.OIDC != nil && to.OIDC != nil {
+		l.compareProvider(name, from.OIDC, to.OIDC)
+	}
 	admits, rejects := name+" admits %s", name+" no longer admits %s"
 	l.compareGrants(clientsOf(from), clientsOf(to), admits, rejects)
 	l.compareSources(texts(from.NetworkPolicyPeers), texts(to.NetworkPolicyPeers), admits, rejects)
 	if isPublic(from) && isPublic(to) {
 		l.compareSources(sourceRanges(from), sourceRanges(to), name+" admits %s from outside", name+" no longer admits %s from outside")
 	}
+}
+
+func certificateSource(l hwv1alpha1.Listener) string {
+	switch {
+	case l.Issuer != nil:
+		return "the CA in Secret " + string(l.Issuer.Secret.Name)
+	case l.Certificate != nil:
+		return "Secret " + string(l.Certificate.Name)
+	}
+	return "the cluster CA"
+}
+
+func (l *losses) compareProvider(name string, from, to *hwv1alpha1.OIDCProvider) {
+	admits, rejects := name+" admits tokens %s", name+" no longer admits tokens %s"
+	l.compareGrants([]string{tokenSource(from)}, []string{tokenSource(to)}, admits, rejects)
+	if from.AllowAnyAudience || to.AllowAnyAudience {
+		l.add(!from.AllowAnyAudience, AccessOpened, admits, "for any audience")
+		l.add(!to.AllowAnyAudience, AccessCut, rejects, "for audiences other than "+strings.Join(to.Audiences, ", "))
+	} else {
+		l.compareGrants(from.Audiences, to.Audiences, name+" admits tokens for %s", name+" no longer admits tokens for %s")
+	}
+	bySubject := &hwv1alpha1.OIDCPrincipal{Claim: "sub"}
+	l.add(*cmp.Or(from.Principal, bySubject) != *cmp.Or(to.Principal, bySubject) || !ptr.Equal(from.FallbackPrincipal, to.FallbackPrincipal),
+		AccessCut, "the tokens on %s map to other principals, which have other ACLs", name)
+}
+
+func tokenSource(p *hwv1alpha1.OIDCProvider) string {
+	if p.KeysURL == "" {
+		return "from " + p.Issuer
+	}
+	return "from " + p.Issuer + " with the keys at " + p.KeysURL
 }
 
 func isPublic(l hwv1alpha1.Listener) bool {

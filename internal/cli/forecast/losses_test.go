@@ -104,6 +104,18 @@ func TestLossesOfAReplicaSet(t *testing.T) {
 		{"authorization: {superUsers: ['User:a']}", "authorization: {superUsers: ['User:b']}", []string{
 			"AccessOpened: ACLs no longer restrict User:b", "AccessCut: ACLs now restrict User:a",
 		}},
+		{listener("tls: true, bootstrapAlias: old, issuer: {secret: {name: ca}}"), listener("tls: true"), []string{
+			"AccessCut: listener a loses the address old:9096",
+			"AccessCut: the certificates of listener a come from the cluster CA instead of the CA in Secret ca; clients must trust their CA",
+		}},
+		{listener("oidc: {issuer: a, audiences: [x]}"), listener("bootstrapAlias: new, oidc: {issuer: a, audiences: [x], principal: {claim: sub}}"), nil},
+		{listener("oidc: {issuer: a, audiences: [x]}"), listener("oidc: {issuer: a, allowAnyAudience: true}"), []string{
+			"AccessOpened: listener a admits tokens for any audience",
+		}},
+		{listener("oidc: {issuer: a, audiences: [x, z]}"), listener("oidc: {issuer: b, audiences: [x], principal: {claim: azp}}"), []string{
+			"AccessOpened: listener a admits tokens from b", "AccessCut: listener a no longer admits tokens from a",
+			"AccessCut: listener a no longer admits tokens for z", "AccessCut: the tokens on listener a map to other principals, which have other ACLs",
+		}},
 		{"", listener("type: NodePort"), []string{
 			"AccessOpened: new NodePort listener a on port 9096 admits anonymous clients", "AccessCut: listener internal on port 9092 is removed",
 		}},

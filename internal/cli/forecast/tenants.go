@@ -3,6 +3,7 @@ package forecast
 import (
 	"cmp"
 	"maps"
+	"reflect"
 	"slices"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -50,6 +51,26 @@ func OfTenantUsers(key client.ObjectKey, set *hwv1alpha1.ReplicaSet, users []*hw
 		plan.Blockers = append(plan.Blockers, notice)
 	}
 	return plan
+}
+
+// grantChanges reports whether the change edits a namespace's entry in spec.tenants.
+func (s *simulation) grantChanges(namespace string) bool {
+	entry := func(set *hwv1alpha1.ReplicaSet) []hwv1alpha1.Tenant {
+		return slices.DeleteFunc(tenancy.Tenants(set), func(t hwv1alpha1.Tenant) bool { return t.Namespace != namespace })
+	}
+	return namespace != s.current.Namespace && !reflect.DeepEqual(entry(s.current), entry(s.replicaSet()))
+}
+
+// reportOutsideGrant warns of the topics that the change does not name, but leaves without a grant.
+func (s *simulation) reportOutsideGrant(objects map[string][]client.Object) {
+	for _, name := range slices.Sorted(maps.Keys(objects)) {
+		if object := objects[name][0]; !s.changed[name] && s.grantChanges(object.GetNamespace()) {
+			if notice, stuck := topicBlocker(object); stuck {
+				notice.Object = idOf(object, object.GetNamespace()+"/"+object.GetName())
+				s.rec.plan.Warnings = append(s.rec.plan.Warnings, notice)
+			}
+		}
+	}
 }
 
 // compareTenants reports the access that a change of spec.tenants opens or cuts. image may be nil.

@@ -39,7 +39,14 @@ func TestTenantsWithTheSameObjectNamesArePlannedWithinTheirGrants(t *testing.T) 
 		f.equal(test.reasons, reasonsOf(plan))
 	}
 
-	plan := f.plan(f.spec(func(s *hwv1alpha1.ReplicaSetSpec) { s.Tenants = &[]hwv1alpha1.Tenant{grant("bank", "shop.")} }))
+	narrower := grant("shop", "shop.")
+	narrower.Topics.MaxRetentionSize = "10Mi"
+	plan := f.plan(f.spec(func(s *hwv1alpha1.ReplicaSetSpec) { s.Tenants = &[]hwv1alpha1.Tenant{narrower} }))
+	if w := plan.Warnings; len(w) != 1 || w[0].Object != "Topic/shop/orders" || w[0].Reason != hwv1alpha1.ReasonOutsideGrant {
+		t.Errorf("a narrower grant has the warnings %v", w)
+	}
+
+	plan = f.plan(f.spec(func(s *hwv1alpha1.ReplicaSetSpec) { s.Tenants = &[]hwv1alpha1.Tenant{grant("bank", "shop.")} }))
 	f.expect(plan)
 	f.equal([]string{
 		`AccessOpened: namespace bank controls the names that start with "shop.", including 1 existing topic`,

@@ -27,7 +27,8 @@ func ReplicaSetOf(object client.Object) client.ObjectKey {
 	return client.ObjectKeyFromObject(object)
 }
 
-// selectTopics activates the topics of the change, and others that are waiting for something that it may provide.
+// selectTopics activates the topics of the change, those whose grant it changes, and others that are waiting for something
+// that it may provide.
 func (s *simulation) selectTopics(applied []client.Object) {
 	for _, object := range applied {
 		if _, name, _ := topicOf(object); name != "" {
@@ -36,7 +37,7 @@ func (s *simulation) selectTopics(applied []client.Object) {
 	}
 	for name, objects := range s.topicObjects() {
 		for _, object := range objects {
-			if pending(object) {
+			if pending(object) || s.grantChanges(object.GetNamespace()) {
 				s.active[name] = true
 			}
 		}

@@ -86,8 +86,23 @@ func writeObject(w io.Writer, o Object) {
 	default:
 	}
 	fmt.Fprintln(w, session.Text(line))
-	for _, c := range o.Changes {
-		fmt.Fprintln(w, session.Text(fmt.Sprintf("  %s: %s -> %s", c.Path, shown(c.From), shown(c.To))))
+	writeFields(w, o.Changes)
+}
+
+// writeFields compares 2 lists item by item if one is too long to show.
+func writeFields(w io.Writer, changes []FieldChange) {
+	for _, c := range changes {
+		from, _ := c.From.([]any)
+		to, _ := c.To.([]any)
+		if len(from) == 0 || len(to) == 0 || !strings.HasSuffix(shown(from), "...") && !strings.HasSuffix(shown(to), "...") {
+			fmt.Fprintln(w, session.Text(fmt.Sprintf("  %s: %s -> %s", c.Path, shown(c.From), shown(c.To))))
+			continue
+		}
+		n := max(len(from), len(to))
+		from, to = slices.Concat(from, make([]any, n-len(from))), slices.Concat(to, make([]any, n-len(to)))
+		for i := range n {
+			writeFields(w, diff(fmt.Sprintf("%s[%d]", c.Path, i), from[i], to[i]))
+		}
 	}
 }
 

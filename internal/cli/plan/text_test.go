@@ -99,3 +99,13 @@ func TestLossTextCountsEveryPartitionAndListsTheWorst(t *testing.T) {
 		}
 	}
 }
+
+func TestALongListShowsTheItemsThatDiffer(t *testing.T) {
+	long := strings.Repeat("x", maxValueRunes)
+	var out strings.Builder
+	writeFields(&out, diff("spec.listeners",
+		[]any{map[string]any{"name": long, "port": 9093}}, []any{map[string]any{"name": long, "port": 9094}, map[string]any{"name": "b"}}))
+	if want := "  spec.listeners[0].port: 9093 -> 9094\n  spec.listeners[1].name: unset -> \"b\"\n"; out.String() != want {
+		t.Errorf("got\n%s", &out)
+	}
+}
