@@ -166,7 +166,7 @@ func (k *keycloakTrial) signingKey() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	signed, err := jose.ParseSigned(token, []jose.SignatureAlgorithm{jose.RS256})
+	signed, err := jose.ParseSignedCompact(token, []jose.SignatureAlgorithm{jose.RS256})
 	if err != nil {
 		return "", err
 	}
