@@ -104,9 +104,12 @@ func (m *matrix) observe(ctx context.Context) map[string]any {
 		}
 		return values
 	}
-	groupConfig := fw.Must((&kmsg.DescribeConfigsRequest{Resources: []kmsg.DescribeConfigsRequestResource{{
+	groupConfig := map[string]*string{}
+	for _, c := range fw.Must((&kmsg.DescribeConfigsRequest{Resources: []kmsg.DescribeConfigsRequestResource{{
 		ResourceType: kmsg.ConfigResourceTypeGroupConfig, ResourceName: groupAltered,
-	}}}).RequestWith(ctx, cl)).Resources[0].Configs
+	}}}).RequestWith(ctx, cl)).Resources[0].Configs {
+		groupConfig[c.Name] = c.Value
+	}
 	offsetOf := func(topic string, list func(context.Context, ...string) (kadm.ListedOffsets, error)) int64 {
 		listed := fw.Must(list(ctx, topic))
 		Expect(listed.Error()).To(Succeed())
