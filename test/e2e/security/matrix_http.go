@@ -2,6 +2,7 @@ package security
 
 import (
 	"context"
+	"errors"
 	"net"
 	"net/http"
 	"slices"
@@ -39,7 +40,7 @@ func (c *caller) call(ctx context.Context, route nodeapi.Route) verdict {
 		DialContext:       func(ctx context.Context, _, _ string) (net.Conn, error) { return c.dial(ctx) },
 	}
 	response, err := transport.RoundTrip(fw.Must(http.NewRequestWithContext(ctx, route.Method, url, nil)))
-	if closedByNode(err) {
+	if closedByNode(err) || errors.Is(err, net.ErrClosed) { // The transport closes its end on EOF, possibly before it has written.
 		return closed
 	} else if err != nil {
 		return verdict(err.Error())
