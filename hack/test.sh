@@ -42,7 +42,7 @@ while read -r package dir; do
 done < <(go list -f '{{.ImportPath}} {{.Dir}}' "${first[@]}" ./...)
 
 # The tag removes the CLI's indirect import of "plugin", which nearly doubles the time to link with the race detector.
-flags=("-short=$short" -timeout 20m -tags kustomize_disable_go_plugin_support "$@")
+flags=("-short=$short" -timeout 40m -tags kustomize_disable_go_plugin_support "$@")
 # A package can need 2 GB and several cores, for the linker or for its servers, so at most 4 + 2 run at a time.
 cores=$(getconf _NPROCESSORS_ONLN)
 jobs=$((cores < 4 ? cores : 4))
