@@ -17,7 +17,7 @@ import (
 )
 
 // checkTenantUsers compares the tenants' Users of a change with their grants, and adds the blockers to the report.
-// The operator applies nothing of a blocked User, so its losses are removed.
+// A blocked User gains no access, but it still loses the ACLs and credentials that its spec no longer has.
 func checkTenantUsers(ctx context.Context, s *session.Session, outcomes []outcome, report *ChangeReport) error {
 	users, applied := map[client.ObjectKey][]*hwv1alpha1.User{}, map[client.ObjectKey]*hwv1alpha1.ReplicaSet{}
 	for _, o := range outcomes {
@@ -37,7 +37,9 @@ func checkTenantUsers(ctx context.Context, s *session.Session, outcomes []outcom
 		}
 		report.Blocked = report.Blocked || len(plan.Blockers) > 0
 		for _, blocker := range plan.Blockers {
-			report.Losses = slices.DeleteFunc(report.Losses, func(loss forecast.Notice) bool { return loss.Object == blocker.Object })
+			report.Losses = slices.DeleteFunc(report.Losses, func(loss forecast.Notice) bool {
+				return loss.Object == blocker.Object && loss.Reason == forecast.AccessOpened
+			})
 		}
 		if i := slices.IndexFunc(report.Plans, func(p *forecast.Plan) bool { return p.Namespace == key.Namespace && p.ReplicaSet == key.Name }); i >= 0 {
 			report.Plans[i].Blockers = append(report.Plans[i].Blockers, plan.Blockers...)

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"slices"
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -9,23 +10,39 @@ import (
 	"github.com/highwater-io/highwater/internal/cli/forecast"
 )
 
-func TestABlockedUserOpensNoAccess(t *testing.T) {
+func tenantReaderOf(topic string) *hwv1alpha1.User {
+	user := &hwv1alpha1.User{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "shop.app"}}
+	user.Spec.ReplicaSetRef = hwv1alpha1.ReplicaSetReference{Namespace: "kafka", Name: "logs"}
+	user.Spec.Authentication.Type = hwv1alpha1.UserCertificate
+	user.Spec.ACLs = []hwv1alpha1.ACLRule{{
+		Resource: hwv1alpha1.ACLResource{Type: hwv1alpha1.ResourceTopic, Name: topic}, Operations: []hwv1alpha1.ACLOperation{"Read"},
+	}}
+	return user
+}
+
+func TestABlockedUserLosesAccessAndGainsNone(t *testing.T) {
 	set := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "logs"}}
 	set.Spec.Authorization = &hwv1alpha1.AuthorizationSpec{}
 	set.Spec.Tenants = &[]hwv1alpha1.Tenant{{Namespace: "shop", Prefix: "shop.", Users: &hwv1alpha1.TenantUsers{}}}
-	for topic, blocked := range map[string]bool{"shop.orders": false, "orders": true} {
-		user := &hwv1alpha1.User{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "shop.app"}}
-		user.Spec.ReplicaSetRef = hwv1alpha1.ReplicaSetReference{Namespace: "kafka", Name: "logs"}
-		user.Spec.Authentication.Type = hwv1alpha1.UserCertificate
-		user.Spec.ACLs = []hwv1alpha1.ACLRule{{
-			Resource: hwv1alpha1.ACLResource{Type: hwv1alpha1.ResourceTopic, Name: topic}, Operations: []hwv1alpha1.ACLOperation{"Read"},
-		}}
-		report := ChangeReport{Losses: forecast.ObjectLosses(nil, user)}
+	for _, c := range []struct {
+		topic   string
+		blocked bool
+		losses  []string
+	}{
+		{"shop.orders", false, []string{forecast.AccessCut, forecast.AccessOpened}},
+		{"orders", true, []string{forecast.AccessCut}},
+	} {
+		user := tenantReaderOf(c.topic)
+		report := ChangeReport{Losses: forecast.ObjectLosses(tenantReaderOf("shop.carts"), user)}
 		if err := checkTenantUsers(t.Context(), nil, []outcome{{after: set}, {after: user}}, &report); err != nil {
 			t.Fatal(err)
 		}
-		if report.Blocked != blocked || (len(report.Losses) == 0) != blocked {
-			t.Errorf("topic %s: blocked %t, losses %v", topic, report.Blocked, report.Losses)
+		var reasons []string
+		for _, loss := range report.Losses {
+			reasons = append(reasons, loss.Reason)
+		}
+		if slices.Sort(reasons); report.Blocked != c.blocked || !slices.Equal(reasons, c.losses) {
+			t.Errorf("topic %s: blocked %t, losses %v", c.topic, report.Blocked, report.Losses)
 		}
 	}
 }
