@@ -61,6 +61,9 @@ type OIDCPrincipal struct {
 	Prefix string `json:"prefix,omitempty"`
 }
 
+// DefaultOIDCClaim names the principal if a provider has no principal field.
+const DefaultOIDCClaim = "sub"
+
 // OIDCProviderCA selects PEM certificates in a Secret.
 type OIDCProviderCA struct {
 	SecretReference `json:",inline"`

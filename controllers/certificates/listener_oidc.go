@@ -17,7 +17,7 @@ import (
 func (p *planner) providerFile(l hwv1alpha1.Listener, names listenerFileNames) []byte {
 	spec := l.OIDC
 	provider := nodeapi.OIDCProvider{Issuer: spec.Issuer, KeysURL: spec.KeysURL, Audiences: spec.Audiences, AllowAnyAudience: spec.AllowAnyAudience}
-	for _, principal := range []*hwv1alpha1.OIDCPrincipal{cmp.Or(spec.Principal, &hwv1alpha1.OIDCPrincipal{Claim: "sub"}), spec.FallbackPrincipal} {
+	for _, principal := range []*hwv1alpha1.OIDCPrincipal{cmp.Or(spec.Principal, &hwv1alpha1.OIDCPrincipal{Claim: hwv1alpha1.DefaultOIDCClaim}), spec.FallbackPrincipal} {
 		if principal != nil {
 			provider.Principals = append(provider.Principals, nodeapi.OIDCPrincipal(*principal))
 		}

@@ -106,6 +106,21 @@ func ClaimSize(rs *hwv1alpha1.ReplicaSet, node Node) resource.Quantity {
 	}
 }
 
+// ClaimCapacity returns the capacity of a PVC, or its request if that is less: storage may round a capacity up.
+func ClaimCapacity(claim *corev1.PersistentVolumeClaim) resource.Quantity {
+	requested := claim.Spec.Resources.Requests[corev1.ResourceStorage]
+	if capacity, known := claim.Status.Capacity[corev1.ResourceStorage]; known && capacity.Cmp(requested) < 0 {
+		return capacity
+	}
+	return requested
+}
+
+// ClaimMismatches reports whether only a new PVC can give the node the storage class and size of the spec.
+func ClaimMismatches(rs *hwv1alpha1.ReplicaSet, node Node, claim *corev1.PersistentVolumeClaim) bool {
+	wanted := ClaimSize(rs, node)
+	return wanted.Cmp(ClaimCapacity(claim)) < 0 || !ClaimHasClass(rs, node, claim)
+}
+
 // SetClaimOwner gives the claim the owner that the retention wants, or none, and says whether that changed it.
 //
 // Deprecated: Use BindClaim. The garbage collector follows an owner reference even if the retention has since changed

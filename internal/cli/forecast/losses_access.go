@@ -97,7 +97,7 @@ func (l *losses) compareProvider(name string, from, to *hwv1alpha1.OIDCProvider)
 	} else {
 		l.compareGrants(from.Audiences, to.Audiences, name+" admits tokens for %s", name+" no longer admits tokens for %s")
 	}
-	bySubject := &hwv1alpha1.OIDCPrincipal{Claim: "sub"}
+	bySubject := &hwv1alpha1.OIDCPrincipal{Claim: hwv1alpha1.DefaultOIDCClaim}
 	l.add(*cmp.Or(from.Principal, bySubject) != *cmp.Or(to.Principal, bySubject) || !ptr.Equal(from.FallbackPrincipal, to.FallbackPrincipal),
 		AccessCut, "the tokens on %s map to other principals, which have other ACLs", name)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
+	eventsv1 "k8s.io/api/events/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
@@ -52,10 +53,13 @@ type simulation struct {
 	reconcilers map[string]reconcile.Reconciler
 	// changed has the Kafka topics that the change names, and active those whose objects may need reconciling.
 	changed, active map[string]bool
+	// regranted has the namespaces whose grant the change edits.
+	regranted map[string]bool
 
-	starting  map[string]bool
-	stopped   map[string]stoppedPod
-	lastEvent string
+	starting map[string]bool
+	stopped  map[string]stoppedPod
+	// lastEvent gives the reason for the deletion that follows it.
+	lastEvent eventsv1.Event
 	// awaitsWindow describes the work that waited for a maintenance window in the last round, if any.
 	awaitsWindow string
 	// probed has the PVCs with which the operator has tested storage classes.
@@ -101,6 +105,7 @@ func newSimulation(ctx context.Context, in Input) (s *simulation, err error) {
 	for _, object := range slices.Concat([]client.Object{in.ReplicaSet}, in.Existing, in.Applied) {
 		s.api.load(prepare(object))
 	}
+	s.regranted = changedGrants(s.current, s.replicaSet())
 	s.selectTopics(in.Applied)
 	s.resumeStarts()
 	if in.Observed.Image == nil && !s.hasData() {

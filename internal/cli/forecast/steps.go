@@ -39,7 +39,7 @@ func (s *simulation) onWrite(before, after client.Object) {
 		if before == nil {
 			s.onPodCreated(object)
 		} else if after == nil {
-			why, _ := strings.CutPrefix(s.lastEvent, "deleting pod "+object.Name+": ")
+			why, _ := strings.CutPrefix(s.lastEvent.Note, "deleting pod "+object.Name+": ")
 			s.stop(object, s.rec.step(RemovePod, object.Name, why))
 		}
 	case *corev1.PersistentVolumeClaim:
@@ -67,7 +67,7 @@ func settingsIn(config *corev1.ConfigMap) map[string]string {
 }
 
 func (s *simulation) onEvent(event *eventsv1.Event) {
-	s.lastEvent = event.Note
+	s.lastEvent = *event
 	if event.Reason == hwv1alpha1.EventOutageExpected || event.Reason == hwv1alpha1.EventUnmanagedConfig || event.Reason == hwv1alpha1.EventConfigWithoutEffect {
 		notice := Notice{Object: event.Regarding.Kind + "/" + event.Regarding.Name, Reason: event.Reason, Message: event.Note}
 		s.rec.plan.Warnings = appendNew(s.rec.plan.Warnings, notice)

@@ -53,18 +53,32 @@ func OfTenantUsers(key client.ObjectKey, set *hwv1alpha1.ReplicaSet, users []*hw
 	return plan
 }
 
-// grantChanges reports whether the change edits a namespace's entry in spec.tenants.
-func (s *simulation) grantChanges(namespace string) bool {
-	entry := func(set *hwv1alpha1.ReplicaSet) []hwv1alpha1.Tenant {
-		return slices.DeleteFunc(tenancy.Tenants(set), func(t hwv1alpha1.Tenant) bool { return t.Namespace != namespace })
+// grantVersions returns each namespace's entry in spec.tenants before and after a change. A missing entry is zero.
+func grantVersions(before, after *hwv1alpha1.ReplicaSet) map[string][2]hwv1alpha1.Tenant {
+	versions := map[string][2]hwv1alpha1.Tenant{}
+	for i, set := range []*hwv1alpha1.ReplicaSet{before, after} {
+		for _, tenant := range tenancy.Tenants(set) {
+			pair := versions[tenant.Namespace]
+			pair[i] = tenant
+			versions[tenant.Namespace] = pair
+		}
 	}
-	return namespace != s.current.Namespace && !reflect.DeepEqual(entry(s.current), entry(s.replicaSet()))
+	return versions
+}
+
+// changedGrants returns the namespaces whose entry in spec.tenants a change adds, edits or removes.
+func changedGrants(before, after *hwv1alpha1.ReplicaSet) map[string]bool {
+	changed := map[string]bool{}
+	for namespace, pair := range grantVersions(before, after) {
+		changed[namespace] = namespace != before.Namespace && !reflect.DeepEqual(pair[0], pair[1])
+	}
+	return changed
 }
 
 // reportOutsideGrant warns of the topics that the change does not name, but leaves without a grant.
 func (s *simulation) reportOutsideGrant(objects map[string][]client.Object) {
 	for _, name := range slices.Sorted(maps.Keys(objects)) {
-		if object := objects[name][0]; !s.changed[name] && s.grantChanges(object.GetNamespace()) {
+		if object := objects[name][0]; !s.changed[name] && s.regranted[object.GetNamespace()] {
 			if notice, stuck := topicBlocker(object); stuck {
 				notice.Object = idOf(object, object.GetNamespace()+"/"+object.GetName())
 				s.rec.plan.Warnings = append(s.rec.plan.Warnings, notice)
@@ -75,14 +89,7 @@ func (s *simulation) reportOutsideGrant(objects map[string][]client.Object) {
 
 // compareTenants reports the access that a change of spec.tenants opens or cuts. image may be nil.
 func (l *losses) compareTenants(before, after *hwv1alpha1.ReplicaSet, image *metadata.Image) {
-	versions := map[string][2]hwv1alpha1.Tenant{}
-	for i, set := range []*hwv1alpha1.ReplicaSet{before, after} {
-		for _, tenant := range tenancy.Tenants(set) {
-			pair := versions[tenant.Namespace]
-			pair[i] = tenant
-			versions[tenant.Namespace] = pair
-		}
-	}
+	versions := grantVersions(before, after)
 	for _, namespace := range slices.Sorted(maps.Keys(versions)) {
 		was, is := versions[namespace][0], versions[namespace][1]
 		moved := was.Prefix != is.Prefix

@@ -37,7 +37,7 @@ func (s *simulation) selectTopics(applied []client.Object) {
 	}
 	for name, objects := range s.topicObjects() {
 		for _, object := range objects {
-			if pending(object) || s.grantChanges(object.GetNamespace()) {
+			if pending(object) || s.regranted[object.GetNamespace()] {
 				s.active[name] = true
 			}
 		}

@@ -61,13 +61,16 @@ func progressReason(rs *hwv1alpha1.ReplicaSet) string {
 
 // onClaimDeleted adds a step, and counts the replicas that the node copies if the PVC is being replaced.
 func (s *simulation) onClaimDeleted(claim *corev1.PersistentVolumeClaim) {
-	volume, replaced := strings.CutPrefix(s.lastEvent, "deleting PVC "+claim.Name+" to replace it with ")
+	replaced := s.lastEvent.Reason == hwv1alpha1.EventVolumeRetired
+	s.lastEvent.Reason = ""
 	if !replaced {
 		s.rec.step(DeletePVC, claim.Name, "its data is destroyed")
 		return
 	}
-	s.rec.step(DeletePVC, claim.Name, "replaced with "+volume)
-	identity, _ := specs.ClaimIdentity(s.current, claim)
+	rs := s.replicaSet()
+	identity, _ := specs.ClaimIdentity(rs, claim)
+	node := specs.Node{ID: identity.NodeID, Role: specs.RoleOf(rs, identity.NodeID)}
+	s.rec.step(DeletePVC, claim.Name, "replaced with "+specs.DescribeVolume(rs, node))
 	if s.kafka.controller == nil {
 		return
 	}
@@ -97,8 +100,7 @@ func (s *simulation) vacates(topic string, from []int32, broker int32) bool {
 	if claim == nil || rs.Spec.Storage.UpdatePolicy != hwv1alpha1.VolumesReplace {
 		return false
 	}
-	outdated := !specs.ClaimHasClass(rs, node, claim) || rs.Spec.Storage.Size.Cmp(*claim.Spec.Resources.Requests.Storage()) < 0
-	return outdated && len(from) <= int(effectiveConfig(rs, topicconfig.In(s.kafka.controller.image, topic)).MinInsyncReplicas)
+	return specs.ClaimMismatches(rs, node, claim) && len(from) <= int(effectiveConfig(rs, topicconfig.In(s.kafka.controller.image, topic)).MinInsyncReplicas)
 }
 
 // warnOfMissingClasses cannot report a blocker, because PersistentVolumes can name a class that has no object.

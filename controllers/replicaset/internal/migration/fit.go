@@ -7,7 +7,6 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/disruption"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/volumes"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -54,7 +53,7 @@ func usable(volumeBytes int64) int64 { return volumeBytes / 100 * usablePercent 
 
 // free returns how much more a broker can store, both on its current volume and on one of the spec's size.
 func (u usage) free(broker int32) int64 {
-	current := volumes.SizeOf(u.snap.Claims[broker])
+	current := specs.ClaimCapacity(u.snap.Claims[broker].PersistentVolumeClaim)
 	return usable(min(current.Value(), u.snap.RS.Spec.Storage.Size.Value())) - u.stored[broker]
 }
 

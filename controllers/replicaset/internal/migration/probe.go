@@ -16,7 +16,6 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/retention"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/volumes"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -66,7 +65,7 @@ func (o *operation) probe(ctx context.Context, node specs.Node) error {
 	}
 	o.keepProbe = true
 	switch container := observed.ContainerStatus(pod); {
-	case volumes.Mismatches(snap.RS, node, observed.Claim{PersistentVolumeClaim: claim}): // Each new volume would be replaced again.
+	case specs.ClaimMismatches(snap.RS, node, claim): // Each new volume would be replaced again.
 		o.block(fmt.Sprintf("admission has changed PVC %s, which requested %s: put its class and size in the spec, or exempt the PVCs and delete that one and its pod to retry",
 			claim.Name, volume))
 	case container != nil && container.State.Terminated != nil && container.State.Terminated.ExitCode == 0:

@@ -8,16 +8,10 @@ import (
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
-// Mismatches reports whether only a new PVC can give the node the storage class and size of the spec.
-func Mismatches(rs *hwv1alpha1.ReplicaSet, node specs.Node, c observed.Claim) bool {
-	wanted := specs.ClaimSize(rs, node)
-	return wanted.Cmp(SizeOf(c)) < 0 || !specs.ClaimHasClass(rs, node, c.PersistentVolumeClaim)
-}
-
 // ToReplace reports whether the spec requests the replacement of the node's volume.
 func ToReplace(snap observed.Snapshot, node specs.Node) bool {
 	c, has := snap.Claims[node.ID]
-	return snap.RS.Spec.Storage.UpdatePolicy == hwv1alpha1.VolumesReplace && has && c.DeletionTimestamp.IsZero() && Mismatches(snap.RS, node, c)
+	return snap.RS.Spec.Storage.UpdatePolicy == hwv1alpha1.VolumesReplace && has && c.DeletionTimestamp.IsZero() && specs.ClaimMismatches(snap.RS, node, c.PersistentVolumeClaim)
 }
 
 // Discardable reports whether the node's PVC is of an earlier spec and has never held data, so that the operator may
@@ -25,7 +19,7 @@ func ToReplace(snap observed.Snapshot, node specs.Node) bool {
 // removes the policy together with a storage class that does not work.
 func Discardable(snap observed.Snapshot, node specs.Node) bool {
 	c, has := snap.Claims[node.ID]
-	if !has || !c.DeletionTimestamp.IsZero() || c.Formatted || c.Recovers() || !Mismatches(snap.RS, node, c) {
+	if !has || !c.DeletionTimestamp.IsZero() || c.Formatted || c.Recovers() || !specs.ClaimMismatches(snap.RS, node, c.PersistentVolumeClaim) {
 		return false
 	}
 	replacing := slices.ContainsFunc(snap.RS.Status.Disruptions, func(d hwv1alpha1.Disruption) bool {

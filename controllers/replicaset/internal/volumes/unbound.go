@@ -18,7 +18,7 @@ func warnOfOutdatedClaims(notes *findings.Log, snap observed.Snapshot) {
 		if !has || !c.DeletionTimestamp.IsZero() || !c.NeverProvisioned() || Discardable(snap, node) {
 			continue
 		}
-		if Mismatches(snap.RS, node, c) {
+		if specs.ClaimMismatches(snap.RS, node, c.PersistentVolumeClaim) {
 			message := fmt.Sprintf("PVC %s has no volume and requests the size or storage class of an earlier spec: "+
 				"if it stays Pending, delete it and pod %s, and the operator recreates both", c.Name, specs.PodName(snap.RS, node.ID))
 			notes.Report(hwv1alpha1.ReasonCreating, "", "%s", message)

@@ -82,7 +82,7 @@ func convertOAuth(f field) (*hwv1alpha1.OIDCProvider, error) {
 		f.warn("has no jwksEndpointUri with HTTPS, so brokers discover the keys from the issuer; the tokens must be signed JWTs")
 	}
 	if p.Principal != nil {
-		p.Principal.Claim = cmp.Or(p.Principal.Claim, "sub")
+		p.Principal.Claim = cmp.Or(p.Principal.Claim, hwv1alpha1.DefaultOIDCClaim)
 	}
 	if s.fallback.Claim != "" {
 		p.FallbackPrincipal = &s.fallback
