@@ -79,7 +79,7 @@ func ownershipRecorded(status *hwv1alpha1.PartitionStatus, change *alteration) b
 // awaitDefaults delays a config change that would leave the topic to defaults which the ReplicaSet has yet to replace.
 func (f facts) awaitDefaults(set *hwv1alpha1.ReplicaSet, planned plan) plan {
 	if planned.alter != nil {
-		if err := clusterconfig.CheckReset(set, topicconfig.In(f.state.Image, f.family.topic), planned.alter.remove); err != nil {
+		if err := clusterconfig.CheckInherited(set, topicconfig.In(f.state.Image, f.family.topic), planned.alter.set, planned.alter.remove); err != nil {
 			return plan{impossible: err}
 		}
 	}

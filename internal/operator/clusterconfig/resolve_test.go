@@ -88,7 +88,32 @@ func TestResetOfATopicConfigWaitsOnlyIfItDeletesRecordsUnderOutdatedDefaults(t *
 		// The operator has set log.retention.ms, and a tool any other config.
 		rs := &hwv1alpha1.ReplicaSet{Spec: *specOf(t, c.fields)}
 		rs.Status.Config = &hwv1alpha1.ConfigStatus{ManagedKeys: []string{"log.retention.ms"}}
-		if err := CheckReset(rs, topicconfig.Set{Topic: only(c.topic), Cluster: only(c.cluster)}, []string{key}); (err != nil) != c.waits {
+		if err := CheckInherited(rs, topicconfig.Set{Topic: only(c.topic), Cluster: only(c.cluster)}, nil, []string{key}); (err != nil) != c.waits {
+			t.Errorf("%+v: got %v", c, err)
+		}
+	}
+}
+
+func TestATopicStartsToDeleteOnlyUnderTheRetentionOfTheSpec(t *testing.T) {
+	type configs = map[string]string
+	get := func(c configs) topicconfig.Get {
+		return func(name string) (string, bool) { value, set := c[name]; return value, set }
+	}
+	rs := &hwv1alpha1.ReplicaSet{Spec: *specOf(t, "config: {log.retention.ms: -1}")}
+	for _, c := range []struct {
+		topic, set, cluster configs
+		remove              []string
+		waits               bool
+	}{
+		{configs{"cleanup.policy": "compact", "retention.ms": "-1"}, configs{"cleanup.policy": "compact,delete"}, nil, []string{"retention.ms"}, true},
+		{configs{"cleanup.policy": "compact"}, configs{"cleanup.policy": "delete"}, nil, nil, true},
+		{configs{"cleanup.policy": "compact", "retention.ms": "1000"}, nil, nil, []string{"cleanup.policy"}, true},
+		{configs{"cleanup.policy": "compact"}, configs{"cleanup.policy": "delete"}, configs{"log.retention.ms": "-1"}, nil, false},
+		{configs{"cleanup.policy": "compact"}, configs{"cleanup.policy": "delete", "retention.ms": "1000"}, nil, nil, false},
+		{nil, configs{"cleanup.policy": "compact"}, nil, nil, false},
+		{nil, configs{"retention.ms": "1000"}, nil, nil, false},
+	} {
+		if err := CheckInherited(rs, topicconfig.Set{Topic: get(c.topic), Cluster: get(c.cluster)}, c.set, c.remove); (err != nil) != c.waits {
 			t.Errorf("%+v: got %v", c, err)
 		}
 	}

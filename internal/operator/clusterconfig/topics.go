@@ -1,7 +1,7 @@
 package clusterconfig
 
 import (
-	"fmt"
+	"errors"
 	"maps"
 	"slices"
 
@@ -11,24 +11,32 @@ import (
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
-// CheckReset fails if removing configs from a topic would delete records under committed defaults that spec.config is
+// CheckInherited fails if a change of a topic's configs would delete records under committed defaults that spec.config is
 // about to replace or reset. That happens when one commit moves a retention from the topics to the ReplicaSet.
-func CheckReset(rs *hwv1alpha1.ReplicaSet, committed topicconfig.Set, remove []string) error {
-	if len(remove) == 0 || inForce(rs, committed.Cluster) {
+func CheckInherited(rs *hwv1alpha1.ReplicaSet, committed topicconfig.Set, set map[string]string, remove []string) error {
+	if inForce(rs, committed.Cluster) {
 		return nil
 	}
-	reset := committed
-	reset.Topic = func(name string) (string, bool) {
-		if slices.Contains(remove, name) {
-			return "", false
+	next := committed
+	next.Topic = func(name string) (string, bool) {
+		if value, isSet := set[name]; isSet || slices.Contains(remove, name) {
+			return value, isSet
 		}
 		return committed.Topic(name)
 	}
+	inherits := func(name string) bool {
+		_, own := next.Topic(name)
+		return !own
+	}
 	was, _ := topicconfig.Defaults{}.Values(committed) // Brokers also ignore an invalid value.
-	is, _ := topicconfig.Defaults{}.Values(reset)
-	lower := func(from, to int64) bool { return is.Delete && to >= 0 && (!was.Delete || from < 0 || to < from) }
-	if lower(was.RetentionMs, is.RetentionMs) || lower(was.RetentionBytes, is.RetentionBytes) || is.Compact && !was.Compact {
-		return fmt.Errorf("resetting %v waits until the ReplicaSet's spec.config is in force, because the current defaults would delete records; see its Progressing condition", remove)
+	is, _ := topicconfig.Defaults{}.Values(next)
+	lowered := func(name string, from, to int64) bool {
+		byDefault := inherits(name) || !was.Delete && inherits(topicconfig.CleanupPolicy)
+		return byDefault && is.Delete && to >= 0 && (!was.Delete || from < 0 || to < from)
+	}
+	if lowered(topicconfig.RetentionMs, was.RetentionMs, is.RetentionMs) || lowered(topicconfig.RetentionBytes, was.RetentionBytes, is.RetentionBytes) ||
+		inherits(topicconfig.CleanupPolicy) && is.Compact && !was.Compact {
+		return errors.New("the new configs wait until the ReplicaSet's spec.config is in force, because the current defaults would delete records; see its Progressing condition")
 	}
 	return nil
 }
