@@ -90,6 +90,15 @@ func TestASizeLimitNeedsDeletionEvenIfTheClusterCompactsByDefault(t *testing.T) 
 	expect(t, "overridden", grant.CheckTopic(topic, configs), "")
 }
 
+func TestASizeLimitAppliesToTheClustersSegmentSize(t *testing.T) {
+	grant, topic := shop(t, "topics: {maxPartitions: 9, maxRetentionSize: 1Mi}"), decode[hwv1alpha1.Topic](t, "spec: {topic: shop.a}")
+	grant.set.Spec.Config = &map[string]hwv1alpha1.ConfigValue{"log.segment.bytes": "1073741824"}
+	configs := map[string]string{"retention.bytes": "1024"}
+	expect(t, "inherited", grant.CheckTopic(topic, configs), "segment.bytes")
+	configs["segment.bytes"] = "1048576"
+	expect(t, "overridden", grant.CheckTopic(topic, configs), "")
+}
+
 func TestAPrincipalNeedsThePrefixOrTheNamespace(t *testing.T) {
 	grant := shop(t, "users: {maxUsers: 9}")
 	for fields, want := range map[string]string{

@@ -1,7 +1,6 @@
 package tenancy
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -44,18 +43,26 @@ func (g Grant) CheckTopic(t *hwv1alpha1.Topic, configs map[string]string) error 
 	if err != nil || size < 0 || size > limits.MaxRetentionSize.Bytes() {
 		return fmt.Errorf("this namespace's partitions are limited in size: set spec.retention.size to at most %s", limits.MaxRetentionSize)
 	}
-	// Retention deletes whole segments. Without this config, the brokers fit them to retention.bytes.
-	if segment, _ := strconv.ParseInt(strings.TrimSpace(configs[topicconfig.SegmentBytes]), 10, 64); segment > limits.MaxRetentionSize.Bytes() {
-		return fmt.Errorf("this namespace's partitions are limited to %s, which spec.config[segment.bytes] exceeds: lower or remove it", limits.MaxRetentionSize)
+	// Retention deletes whole segments. If neither the topic nor the cluster sets their size, brokers fit it to retention.bytes.
+	text, _ := g.effective(configs, topicconfig.SegmentBytes)
+	if segment, _ := strconv.ParseInt(strings.TrimSpace(text), 10, 64); segment > limits.MaxRetentionSize.Bytes() {
+		return fmt.Errorf("this namespace's partitions are limited to %s, but their segments would have %d bytes: set spec.config[segment.bytes] within the limit",
+			limits.MaxRetentionSize, segment)
 	}
-	policy, set := configs[topicconfig.CleanupPolicy]
-	if !set {
-		policy = cmp.Or(string(g.set.Spec.DeclaredConfig()["log.cleanup.policy"]), "delete")
-	}
-	if !slices.Contains(topicconfig.SplitList(policy), "delete") {
+	if policy, set := g.effective(configs, topicconfig.CleanupPolicy); set && !slices.Contains(topicconfig.SplitList(policy), "delete") {
 		return errors.New("this namespace's partitions are limited in size, which requires deletion: add delete to spec.config[cleanup.policy]")
 	}
 	return nil
+}
+
+// effective returns a topic's config, or else the default for it in the ReplicaSet's spec.config.
+func (g Grant) effective(configs map[string]string, name string) (string, bool) {
+	if value, set := configs[name]; set {
+		return value, true
+	}
+	key, _ := topicconfig.Lookup(name)
+	value, set := g.set.Spec.DeclaredConfig()[key.Synonym]
+	return string(value), set
 }
 
 // CheckGrowth returns an error unless the namespace may add partitions to the cluster.
