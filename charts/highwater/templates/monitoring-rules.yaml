@@ -16,6 +16,10 @@ alerts are restricted to its own operator and to the namespaces that it watches.
       {{- $job := `job="highwater-operator"` }}
       {{- $_ := set $rule "expr" (replace $job (printf "%s, namespace=%q" $job $.Release.Namespace) $rule.expr) }}
       {{- $_ := set $rule.labels "namespace" $.Release.Namespace }}
+    {{- else if and $.Values.watchNamespaces (eq $rule.alert "HighwaterReplicaSetStalled") }}
+      {{- /* A stalled ReplicaSet may have no pods to match. */}}
+      {{- $stalled := "highwater_operator_replicaset_stalled" }}
+      {{- $_ := set $rule "expr" (replace $stalled (printf "%s{namespace=~%q}" $stalled (join "|" $.Values.watchNamespaces)) $rule.expr) }}
     {{- else if $.Values.watchNamespaces }}
       {{- $watched := printf `up{job="highwater-nodes", namespace=~%q}` (join "|" $.Values.watchNamespaces) }}
       {{- $_ := set $rule "expr" (printf "(%s)\nand on (namespace) %s" (trim $rule.expr) $watched) }}

@@ -69,6 +69,12 @@ var _ = Describe("The chart's monitoring objects", Ordered, ContinueOnFailure, L
 		}
 	})
 
+	It("restrict the alerts to the watched namespaces, including those without pods", limit, func(ctx SpecContext) {
+		alerts := chart.rule(ctx, "watchNamespaces={a,b}").alerts()
+		Expect(alerts["HighwaterUnderMinISR"].Expr).To(HaveSuffix(`and on (namespace) up{job="highwater-nodes", namespace=~"a|b"}`))
+		Expect(alerts["HighwaterReplicaSetStalled"].Expr).To(HaveSuffix(`(highwater_operator_replicaset_stalled{namespace=~"a|b"}) == 1`))
+	})
+
 	It("ignore the operator if it serves no metrics", limit, func(ctx SpecContext) {
 		Expect(chart.podMonitors(ctx, "metrics.port=0")).To(HaveExactElements(HaveField("Name", "highwater-nodes")))
 		Expect(chart.rule(ctx, "metrics.port=0").alerts()).NotTo(HaveKey("HighwaterOperatorDown"))
