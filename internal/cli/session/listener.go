@@ -97,9 +97,14 @@ func chooseListener(rs *hwv1alpha1.ReplicaSet, name string, credentials *credent
 		}
 		subject = "listener " + name + " does not accept"
 	}
-	slices.SortStableFunc(all, func(a, b listener) int {
-		return slices.Index(statePreference, a.state) - slices.Index(statePreference, b.state)
-	})
+	rank := func(l listener) int {
+		// A token in a file is taken for a ServiceAccount's, if a listener accepts those.
+		if method, _ := credentials.method(l); method == hwv1alpha1.AuthenticationOIDC {
+			return len(statePreference) + slices.Index(statePreference, l.state)
+		}
+		return slices.Index(statePreference, l.state)
+	}
+	slices.SortStableFunc(all, func(a, b listener) int { return rank(a) - rank(b) })
 	for _, l := range all {
 		if _, fits := credentials.method(l); fits {
 			return l, nil

@@ -20,7 +20,8 @@ func TestTheFirstListenerThatFitsIsChosen(t *testing.T) {
 	add("old", hwv1alpha1.ListenerRemoving, false)
 	add("sasl", hwv1alpha1.ListenerReady, false, hwv1alpha1.AuthenticationScramSHA512)
 	add("tls", hwv1alpha1.ListenerReady, true, hwv1alpha1.AuthenticationScramSHA512)
-	scram := methods{hwv1alpha1.AuthenticationScramSHA512}
+	add("sso", hwv1alpha1.ListenerReady, true, hwv1alpha1.AuthenticationOIDC)
+	scram, token := methods{hwv1alpha1.AuthenticationScramSHA512}, methods{hwv1alpha1.AuthenticationServiceAccount, hwv1alpha1.AuthenticationOIDC}
 	for _, test := range []struct {
 		flag string
 		can  abilities
@@ -32,6 +33,8 @@ func TestTheFirstListenerThatFitsIsChosen(t *testing.T) {
 		{"new", abilities{methods: scram}, "new"},
 		{"", abilities{methods: methods{hwv1alpha1.AuthenticationServiceAccount}}, "new"},
 		{"", abilities{methods: methods{hwv1alpha1.AuthenticationCertificate}}, "no listener of ReplicaSet logs accepts the credentials of User a"},
+		{"", abilities{methods: token}, "new"},
+		{"sso", abilities{methods: token}, "sso"},
 		{"old", abilities{methods: scram}, "listener old does not accept the credentials of User a"},
 		{"tls", abilities{}, "listener tls does not accept anonymous clients; pass --user"},
 		{"typo", abilities{}, `no listener "typo"` + "\nListeners: new (TLS, ScramSHA512 or ServiceAccount); old (plaintext, no authentication)"},
