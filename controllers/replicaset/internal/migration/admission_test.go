@@ -67,3 +67,20 @@ func TestAnUnusedPVCIsRecreatedOnlyOnceForOneSpec(t *testing.T) {
 		g.Expect(claims.Items).To(HaveLen(left))
 	}
 }
+
+func TestAUsedPVCIsReplacedOnlyOnceForOneSpec(t *testing.T) {
+	g := NewWithT(t)
+	o := withForcedClass(g)
+	node, _ := o.Snapshot.Node(0)
+	o.Pending = []int32{node.ID}
+	create := func() {
+		claim := specs.Claim(o.Snapshot.RS, node, fixture.Directory(8), fixture.Directory(9), 0)
+		g.Expect(o.api.Client.Create(t.Context(), claim)).To(Succeed())
+		o.Snapshot.Claims[node.ID] = observed.Claim{PersistentVolumeClaim: claim, Identity: specs.Identity{Formatted: true}}
+	}
+	create()
+	g.Expect(o.deleteClaim(t.Context(), node)).To(Succeed())
+	g.Expect(o.replacedInVain()).To(BeEmpty(), "the cache still has the deleted PVC")
+	create()
+	g.Expect(o.replacedInVain()).To(HavePrefix("admission has changed the new PVC data-logs-0"))
+}

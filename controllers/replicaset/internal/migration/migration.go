@@ -53,6 +53,8 @@ type Memory struct {
 	// discarded has the unused PVCs that were found obsolete, by node.
 	discarded map[int32]types.UID
 	retired   map[int32]bool
+	// replaced has the used PVCs that were deleted, by node.
+	replaced map[int32]types.UID
 }
 
 // Retired returns the nodes whose PVCs Advance has deleted, and forgets those that have a pod again.
@@ -125,7 +127,7 @@ func (o *operation) advance(ctx context.Context) error {
 		o.report("waiting for " + awaited)
 		return nil
 	}
-	if obstacle := usage.overflow(o.Pending); obstacle != "" {
+	if obstacle := cmp.Or(o.replacedInVain(), usage.overflow(o.Pending)); obstacle != "" {
 		o.block(obstacle)
 		return nil
 	}
@@ -143,10 +145,26 @@ func (o *operation) advance(ctx context.Context) error {
 	return nil
 }
 
+// replacedInVain describes a new PVC that differs from the spec like its predecessor, or returns "". The probe does not
+// reveal an admission policy that selects only the nodes' PVCs.
+func (o *operation) replacedInVain() string {
+	for _, id := range o.Pending {
+		if old, replaced := o.memory.replaced[id]; replaced && old != o.Snapshot.Claims[id].UID {
+			return fmt.Sprintf("admission has changed the new PVC %s: put its class and size in the spec, or exempt the PVCs and restart the operator", o.Snapshot.Claims[id].Name)
+		}
+	}
+	return ""
+}
+
 // assess returns the moves that must precede the replacement of a node's volume, or what prevents it.
 func (o *operation) assess(node specs.Node, usage usage) ([]rebalance.Move, string) {
 	if node.Role.Votes() && o.Snapshot.RS.Spec.Quorum.Voters == 1 {
 		return nil, fmt.Sprintf("node %d is the only voter, so the metadata quorum cannot do without its volume: set quorum.voters to 3 until it is replaced", node.ID)
+	}
+	for _, r := range o.View.Hosted(ident.NodeID(node.ID)) {
+		if r.Leader == ident.NoNode || r.Corrupt(r.Leader) {
+			return nil, fmt.Sprintf("partition %s has no intact leader: follow the conditions of its Partition, or delete the topic", r)
+		}
 	}
 	return planEvacuation(o.Pool, usage, ident.NodeID(node.ID))
 }

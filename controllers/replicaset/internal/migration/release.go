@@ -119,8 +119,10 @@ func (o *operation) deleteClaim(ctx context.Context, node specs.Node) error {
 		return err
 	}
 	if o.memory.retired == nil {
-		o.memory.retired = map[int32]bool{}
+		o.memory.retired, o.memory.replaced = map[int32]bool{}, map[int32]types.UID{}
 	}
-	o.memory.retired[node.ID] = true
+	if o.memory.retired[node.ID] = true; c.Formatted {
+		o.memory.replaced[node.ID] = c.UID
+	}
 	return retention.DeleteClaim(ctx, o.api, c)
 }
