@@ -97,10 +97,8 @@ func (h *Holder) addListeners(rs *hwv1alpha1.ReplicaSet, node Node) {
 		}
 		h.listenerHosts[l.Port] = slices.DeleteFunc(hosts, func(host string) bool { return host == "" })
 		switch {
-		case l.Issuer != nil && specs.Served(l).External: // A CA may be constrained to the organization's domain.
-			h.issuedHosts[l.Port] = slices.Concat(node.ClientHostsByPort[l.Port], specs.AliasHosts(rs, l))
 		case l.Issuer != nil:
-			h.issuedHosts[l.Port] = specs.NodeHosts(rs, node.Node)
+			h.issuedHosts[l.Port] = hostsForIssuer(rs, node, l)
 		case l.Certificate == nil:
 			h.dialed = append(h.dialed, h.listenerHosts[l.Port]...)
 		}
@@ -118,4 +116,16 @@ func (h Holder) hasLoaded(pair *pki.KeyPair, cas pki.Bundle) bool {
 		slices.EqualFunc(h.loaded.CAs, cas, func(loaded mtls.CertificateStatus, ca *x509.Certificate) bool {
 			return loaded.Fingerprint == mtls.Fingerprint(ca)
 		})
+}
+
+// hostsForIssuer returns the names in a broker's certificate for a listener. An external one gets none of the pod's names,
+// because its CA may be constrained to the organization's domain. While the listener's type changes, it needs both kinds.
+func hostsForIssuer(rs *hwv1alpha1.ReplicaSet, node Node, l hwv1alpha1.Listener) []string {
+	hosts := slices.Concat(node.ClientHostsByPort[l.Port], specs.AliasHosts(rs, l))
+	isInternal := func(s specs.ServedListener) bool { return s.Port == l.Port && s.TLS && !s.External }
+	if isInternal(specs.Served(l)) || slices.ContainsFunc(specs.ServedListeners(node.Pod), isInternal) {
+		hosts = append(hosts, specs.NodeHosts(rs, node.Node)...)
+	}
+	slices.Sort(hosts)
+	return slices.Compact(hosts)
 }
