@@ -29,7 +29,7 @@ func (c *converter) retarget(affinity field, term *hwv1alpha1.PodAffinityTerm, g
 
 // selectsNodes reports whether a selector finds the cluster's nodes by a label that the ReplicaSet's pods will lack: one
 // of Strimzi's, or one that Strimzi copies from the Kafka resource. A selector for other pods, such as Kafka Connect's,
-// has another value.
+// has another value or another label.
 func (c *converter) selectsNodes(selector *hwv1alpha1.LabelSelector, g nodeGroup) (found bool) {
 	values := []string{"kafka", "Kafka", "zookeeper", "true", "false", "strimzi-cluster-operator", c.cluster, "strimzi-" + c.cluster}
 	for _, name := range append([]string{"kafka", "zookeeper"}, c.pools...) {
@@ -42,15 +42,16 @@ func (c *converter) selectsNodes(selector *hwv1alpha1.LabelSelector, g nodeGroup
 	for _, r := range requirements {
 		copied, isCopied := c.labels[r.Key]
 		isStrimzis := strings.HasPrefix(r.Key, "strimzi.io/") || strings.HasPrefix(r.Key, "app.kubernetes.io/")
+		templated := g.setting("template", "pod").at("metadata", "labels", r.Key).value
 		isOwn := func(value hwv1alpha1.LabelText) bool {
 			v := string(value)
-			return copied == v || isStrimzis && (slices.Contains(values, v) || g.setting("template", "pod").at("metadata", "labels", r.Key).value == v)
+			return copied == v || templated == v || isStrimzis && slices.Contains(values, v)
 		}
-		switch {
-		case !isCopied && !isStrimzis, r.Operator == metav1.LabelSelectorOpNotIn, r.Operator == metav1.LabelSelectorOpDoesNotExist:
-		case r.Operator == metav1.LabelSelectorOpIn && !slices.ContainsFunc(r.Values, isOwn):
+		switch lost := isCopied || isStrimzis; {
+		case r.Operator == metav1.LabelSelectorOpNotIn, r.Operator == metav1.LabelSelectorOpDoesNotExist:
+		case !lost && templated == nil, r.Operator == metav1.LabelSelectorOpIn && !slices.ContainsFunc(r.Values, isOwn):
 			return false
-		default:
+		case lost:
 			found = true
 		}
 	}
