@@ -98,8 +98,9 @@ func (l *losses) compareProvider(name string, from, to *hwv1alpha1.OIDCProvider)
 		l.compareGrants(from.Audiences, to.Audiences, name+" admits tokens for %s", name+" no longer admits tokens for %s")
 	}
 	bySubject := &hwv1alpha1.OIDCPrincipal{Claim: hwv1alpha1.DefaultOIDCClaim}
-	l.add(*cmp.Or(from.Principal, bySubject) != *cmp.Or(to.Principal, bySubject) || !ptr.Equal(from.FallbackPrincipal, to.FallbackPrincipal),
-		AccessCut, "the tokens on %s map to other principals, which have other ACLs", name)
+	remapped := *cmp.Or(from.Principal, bySubject) != *cmp.Or(to.Principal, bySubject) || !ptr.Equal(from.FallbackPrincipal, to.FallbackPrincipal)
+	l.add(remapped, AccessOpened, "the tokens on %s map to other principals, and gain their ACLs", name)
+	l.add(remapped, AccessCut, "the tokens on %s lose the ACLs of their current principals", name)
 }
 
 func tokenSource(p *hwv1alpha1.OIDCProvider) string {

@@ -113,8 +113,9 @@ func TestLossesOfAReplicaSet(t *testing.T) {
 			"AccessOpened: listener a admits tokens for any audience",
 		}},
 		{listener("oidc: {issuer: a, audiences: [x, z]}"), listener("oidc: {issuer: b, audiences: [x], principal: {claim: azp}}"), []string{
-			"AccessOpened: listener a admits tokens from b", "AccessCut: listener a no longer admits tokens from a",
-			"AccessCut: listener a no longer admits tokens for z", "AccessCut: the tokens on listener a map to other principals, which have other ACLs",
+			"AccessOpened: listener a admits tokens from b", "AccessOpened: the tokens on listener a map to other principals, and gain their ACLs",
+			"AccessCut: listener a no longer admits tokens from a", "AccessCut: listener a no longer admits tokens for z",
+			"AccessCut: the tokens on listener a lose the ACLs of their current principals",
 		}},
 		{"", listener("type: NodePort"), []string{
 			"AccessOpened: new NodePort listener a on port 9096 admits anonymous clients", "AccessCut: listener internal on port 9092 is removed",
