@@ -81,6 +81,7 @@ func (c *Controller) decideConfigs(now ident.Instant, request *kmsg.IncrementalA
 			break
 		}
 	}
+	t.fenceChangedLinks()
 	if c.appended.image.ELR() {
 		t.clearChangedELRs()
 	}

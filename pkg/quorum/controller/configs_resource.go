@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/kafka/topicname"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -35,7 +36,7 @@ func (c *Controller) alterConfigs(resource *kmsg.IncrementalAlterConfigsRequestR
 	changes := slices.Clone(resource.Configs)
 	if replace {
 		for name := range target.current.All() {
-			if !slices.ContainsFunc(resource.Configs, func(change configChange) bool { return change.Name == name }) {
+			if name != mirrorlink.ConfigName && !slices.ContainsFunc(resource.Configs, func(change configChange) bool { return change.Name == name }) {
 				changes = append(changes, configChange{Name: name, Op: kmsg.IncrementalAlterConfigOpDelete})
 			}
 		}
@@ -148,6 +149,9 @@ func (t configTarget) newValue(change configChange) (*string, *refusal) {
 		if t.Type == metadata.ResourceBroker && t.Name == metadata.ClusterDefault && change.Name == topicconfig.MinInsyncReplicas && t.image.ELR() {
 			return nil, refuse(kerr.InvalidConfig, *text("Cluster-wide %s cannot be removed while %s is enabled; set a value for it instead.", change.Name, metadata.FeatureELR))
 		}
+		if change.Name == mirrorlink.ConfigName {
+			return nil, refuse(kerr.InvalidConfig, *text("%s cannot be removed; promote the topic instead.", change.Name))
+		}
 		// Under the default policy, retention would delete the offsets of live groups.
 		if _, set := t.current.Get(change.Name); set && change.Name == topicconfig.CleanupPolicy && topicname.IsInternal(t.Name) {
 			return nil, refuse(kerr.InvalidConfig, *text("%s cannot be removed from the internal topic %s; include %s=compact in the request.", change.Name, t.Name, change.Name))
@@ -191,7 +195,7 @@ func (t configTarget) topicKey(name string) (topicconfig.Key, bool) {
 // validate uses Kafka's codes, which differ between the types of resources.
 func (t configTarget) validate(name, value string) *refusal {
 	if t.Type != metadata.ResourceBroker {
-		check := topicconfig.Validate
+		check := func(name, value string) error { return validateTopicConfig(t.image, t.Name, name, value) }
 		if t.Type == metadata.ResourceGroup {
 			check = brokerconfig.GroupsIn(t.image).ValidateGroupConfig
 		}

@@ -124,7 +124,7 @@ func (c *Controller) checkNewTopic(name string, names collisions) *refusal {
 // createTopic adds the records of one topic, or says why it can't be.
 func (t *tx) createTopic(topic *kmsg.CreateTopicsRequestTopic) (kmsg.CreateTopicsResponseTopic, *refusal) {
 	answer := kmsg.NewCreateTopicsResponseTopic()
-	configs, why := creationConfigs(topic)
+	configs, why := creationConfigs(t.state().image, topic)
 	if why != nil {
 		return answer, why
 	}
@@ -170,7 +170,7 @@ func (t *tx) createTopic(topic *kmsg.CreateTopicsRequestTopic) (kmsg.CreateTopic
 }
 
 // creationConfigs are the config records of a new topic, sorted by key. As in Kafka, the last value of a key counts.
-func creationConfigs(topic *kmsg.CreateTopicsRequestTopic) ([]metadata.ConfigRecord, *refusal) {
+func creationConfigs(image *metadata.Image, topic *kmsg.CreateTopicsRequestTopic) ([]metadata.ConfigRecord, *refusal) {
 	var out []metadata.ConfigRecord
 	for _, config := range slices.Backward(topic.Configs) {
 		if config.Value == nil {
@@ -179,7 +179,7 @@ func creationConfigs(topic *kmsg.CreateTopicsRequestTopic) ([]metadata.ConfigRec
 		if slices.ContainsFunc(out, func(r metadata.ConfigRecord) bool { return r.Name == config.Name }) {
 			continue
 		}
-		if err := topicconfig.Validate(config.Name, *config.Value); err != nil {
+		if err := validateTopicConfig(image, topic.Topic, config.Name, *config.Value); err != nil {
 			return nil, refuse(kerr.InvalidConfig, err.Error())
 		}
 		out = append(out, metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: topic.Topic, Name: config.Name, Value: config.Value})

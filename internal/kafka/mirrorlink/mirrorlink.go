@@ -1,0 +1,120 @@
+// Package mirrorlink defines the topic config that makes a topic the copy of one in another cluster.
+//
+// Only the operator changes a link. The controller raises the leader epoch of the topic's partitions in the same batch, so
+// every leader epoch has exactly one link, and no append that was prepared under one link can happen under the next.
+package mirrorlink
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+// ConfigName is not among Kafka's topic configs. Clients can neither see nor change it.
+const ConfigName = "highwater.mirror"
+
+const maxBytes = 1 << 10
+
+// State specifies what the leaders of a topic do.
+type State string
+
+// In every state but Promoted, the topic rejects producers.
+const (
+	// Seeding copies, and skips the records that the source deletes first. It ends when every partition has caught up once.
+	Seeding State = "Seeding"
+	// Copying copies, and stops where it would have to skip or discard records.
+	Copying State = "Copying"
+	// Checking compares a topic that had records before it was linked with the source, and changes nothing.
+	Checking State = "Checking"
+	// Discarding removes the records that the source does not have, and appends none.
+	Discarding State = "Discarding"
+	// Finishing is Copying during a planned promotion.
+	Finishing State = "Finishing"
+	// Closing aborts the open transactions. It does not need the source.
+	Closing State = "Closing"
+	// Promoted is an ordinary topic. The link remains so that its Mirror does not take it over again.
+	Promoted State = "Promoted"
+)
+
+// Copies reports whether leaders append the source's records.
+func (s State) Copies() bool { return s == Seeding || s == Copying || s == Finishing }
+
+// Link is the value of the config. The zero value means that a topic has none.
+type Link struct {
+	// Serial is 1 more than that of the previous link. The controller checks it, so a change based on stale metadata fails.
+	Serial int64  `json:"serial"`
+	Mirror string `json:"mirror"`
+	State  State  `json:"state"`
+	// SourceCluster and SourceTopic pin the source. They are zero if it reports no such id.
+	SourceCluster string     `json:"sourceCluster,omitempty"`
+	SourceTopic   ident.UUID `json:"sourceTopic,omitzero"`
+	// SeededAtMs is when the last Seeding began, in ms since 1970.
+	SeededAtMs int64 `json:"seededAtMs,omitempty"`
+	// Resync is the last request to discard records that was used or has expired.
+	Resync string `json:"resync,omitempty"`
+	// Forced is set from Closing on, if the promotion did not wait for the source.
+	Forced *Forced `json:"forced,omitempty"`
+}
+
+// Forced records what a forced promotion may have lost.
+type Forced struct {
+	// MissingOffsets counts the offsets that the source was last known to have beyond the copy.
+	MissingOffsets int64 `json:"missingOffsets"`
+	// CompleteAtMs is a time up to which the copy has all records, in ms since 1970, or 0 if none is known.
+	CompleteAtMs int64 `json:"completeAtMs,omitempty"`
+}
+
+// ReadOnly reports whether the topic rejects producers.
+func (l Link) ReadOnly() bool { return l.State != "" && l.State != Promoted }
+
+// String returns the config's value.
+func (l Link) String() string {
+	text, _ := json.Marshal(l) // Its fields always encode.
+	return string(text)
+}
+
+// Parse validates a value of the config.
+func Parse(value string) (l Link, err error) {
+	if len(value) > maxBytes {
+		return Link{}, fmt.Errorf("%s exceeds %d bytes", ConfigName, maxBytes)
+	}
+	if err := json.Unmarshal([]byte(value), &l); err != nil {
+		return Link{}, fmt.Errorf("%s is malformed: %w", ConfigName, err)
+	}
+	if l.Mirror == "" || !slices.Contains([]State{Seeding, Copying, Checking, Discarding, Finishing, Closing, Promoted}, l.State) {
+		return Link{}, errors.New(ConfigName + " needs a Mirror and a known state")
+	}
+	return l, nil
+}
+
+// Of returns a topic's link. One that this release cannot read keeps the topic read-only, and belongs to no Mirror.
+func Of(image *metadata.Image, topic string) Link {
+	value, set := image.Config(metadata.ResourceTopic, topic).Get(ConfigName)
+	if !set {
+		return Link{}
+	}
+	l, err := Parse(value)
+	if err != nil {
+		return Link{State: Copying}
+	}
+	return l
+}
+
+const staleText = ConfigName + " has changed"
+
+// IsStale reports whether the controller's message is that of CheckChange for a link that was based on an earlier one.
+func IsStale(message string) bool { return strings.HasPrefix(message, staleText) }
+
+// CheckChange returns an error unless a value may follow a topic's current link.
+func CheckChange(current Link, value string) error {
+	next, err := Parse(value)
+	if err == nil && next.Serial != current.Serial+1 {
+		err = fmt.Errorf("%s: its serial is %d, so the next cannot be %d", staleText, current.Serial, next.Serial)
+	}
+	return err
+}
