@@ -36,6 +36,9 @@ func Routes() []Route {
 		{Method: http.MethodPost, Path: "/facts/acknowledged", Roles: operator},
 		{Method: http.MethodGet, Path: StartupPath, Roles: operator},
 		{Method: http.MethodGet, Path: ReplicasPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},
+		{Method: http.MethodGet, Path: MirrorsPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},
+		{Method: http.MethodGet, Path: MirrorVerifyPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},
+		{Method: http.MethodGet, Path: MirrorSourcePath, Roles: operator},
 		{Method: http.MethodGet, Path: "/quorum/position", Roles: node},
 		{Method: http.MethodGet, Path: "/quorum/snapshot", Roles: node},
 	}

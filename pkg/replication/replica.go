@@ -111,6 +111,8 @@ type leaderState struct {
 	// startFloor is at least every log start that this or an earlier leader has acknowledged. A follower joins the ISR only
 	// when its durable log start has reached it, so no clean election lowers an acknowledged log start.
 	startFloor ident.Offset
+	// repositioning is set while the truncation of a Reposition is with the executor.
+	repositioning bool
 }
 
 // New makes a replica that knows no metadata yet.
@@ -152,6 +154,8 @@ func (r *Replica) Step(now ident.Instant, ev Event, out *Effects) {
 		r.appendFailed(ev, out)
 	case DeleteRecords:
 		r.deleteRecords(now, ev, out)
+	case Reposition:
+		r.reposition(ev.Truncation, out)
 	case LogStartRaised:
 		r.logStartRaised(now, out)
 	case LogStartCheckpointed:

@@ -91,6 +91,9 @@ func (r *Replica) truncateDone(now ident.Instant, out *Effects) {
 		r.hw = hw
 		out.HighWatermark = true
 	}
+	if r.leader.repositioning {
+		r.repositioned(out)
+	}
 	if r.role == Follower && r.fetcher.state == truncating {
 		r.fetcher.state = fetching
 		out.Flush = out.Flush || r.cfg.FlushAlways
@@ -100,6 +103,7 @@ func (r *Replica) truncateDone(now ident.Instant, out *Effects) {
 
 // truncateRefused retries after a backoff. By then the controller has usually taken the replica out of the ISR.
 func (r *Replica) truncateRefused(now ident.Instant, out *Effects) {
+	r.leader.repositioning = false
 	if r.role == Follower && r.fetcher.state == truncating {
 		r.fetcher.compared = false
 		r.backOff(now, out)

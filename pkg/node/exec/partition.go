@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
@@ -54,6 +55,8 @@ type Partition struct {
 	compression          batch.Target
 	limitAge             bool
 	timestampBeforeMaxMs int64
+
+	mirrorState mirrorlink.State
 
 	eff       replication.Effects
 	todo      []replication.Event

@@ -15,11 +15,15 @@ type offer struct {
 	write   func(leaderEpoch ident.Epoch) (log.AppendInfo, error)
 }
 
-func (o *offer) appendTo(l *log.Log, epoch ident.Epoch) (log.AppendInfo, error) {
-	if o.write != nil {
+func (p *Partition) appendOffer() (log.AppendInfo, error) {
+	switch o, epoch := &p.offer, p.core.LeaderEpoch(); {
+	case o.write != nil:
 		return o.write(epoch)
+	case p.Mirrored():
+		return log.AppendInfo{}, errReadOnly
+	default:
+		return p.log.AppendValidated(o.records, epoch)
 	}
-	return l.AppendValidated(o.records, epoch)
 }
 
 // append writes the records of the produce that the core has just accepted.
@@ -27,7 +31,7 @@ func (p *Partition) append(token replication.Token) replication.Event {
 	if p.failure != nil {
 		return replication.AppendFailed{Token: token, Code: replication.KafkaStorageError}
 	}
-	info, err := p.offer.appendTo(p.log, p.core.LeaderEpoch())
+	info, err := p.appendOffer()
 	if err == nil {
 		if info.LogAppendTime >= 0 {
 			p.stamps[token] = info.LogAppendTime
@@ -53,9 +57,11 @@ func appendCode(err error) replication.Code {
 		return InvalidTxnState
 	case errors.Is(err, batch.ErrCoordinatorFenced):
 		return TransactionCoordinatorFenced
+	case errors.Is(err, errReadOnly):
+		return PolicyViolation
 	case errors.Is(err, log.ErrTooLarge):
 		return RecordListTooLarge
-	case errors.Is(err, batch.ErrCorrupt), errors.Is(err, batch.ErrTruncated):
+	case errors.Is(err, batch.ErrCorrupt), errors.Is(err, batch.ErrTruncated), errors.Is(err, log.ErrNotContiguous):
 		return CorruptMessage
 	}
 	return replication.KafkaStorageError

@@ -38,7 +38,7 @@ func (p *Partition) BeginVerification(h batch.Header) (v Verification, needed bo
 // CheckTransaction returns replication.None if a batch may be passed to ProduceValidated, or else the producer's error and a
 // message. The caller keeps its mutex between the 2 calls.
 func (p *Partition) CheckTransaction(h batch.Header, v Verification) (replication.Code, string) {
-	if !h.IsTransactional() || p.core.Role() != replication.Leader {
+	if !h.IsTransactional() || p.core.Role() != replication.Leader || p.Mirrored() {
 		return replication.None, ""
 	}
 	producers := p.log.Producers()
@@ -58,7 +58,12 @@ func (p *Partition) CheckTransaction(h batch.Header, v Verification) (replicatio
 
 // ProduceMarker is ProduceValidated for a transaction marker. nowMs is the wall clock in ms since 1970.
 func (p *Partition) ProduceMarker(now ident.Instant, nowMs int64, ev replication.Produce, m batch.Marker) {
-	p.produce(now, ev, offer{write: func(e ident.Epoch) (log.AppendInfo, error) { return p.log.AppendMarker(m, e, nowMs) }})
+	p.produce(now, ev, offer{write: func(e ident.Epoch) (log.AppendInfo, error) {
+		if p.dropsMarkers() {
+			return log.AppendInfo{Last: -1, LogAppendTime: -1}, nil
+		}
+		return p.log.AppendMarker(m, e, nowMs)
+	}})
 }
 
 // ProduceAsCoordinator is ProduceValidated for the batches of the coordinator that owns the partition. They are appended all

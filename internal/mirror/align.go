@@ -1,0 +1,114 @@
+package mirror
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+func invalidf(format string, args ...any) error {
+	return fmt.Errorf("%w: %s", ErrInvalid, fmt.Sprintf(format, args...))
+}
+
+// OnBounds takes the response to a request of the kind Bounds, and starts a comparison.
+func (c *Copier) OnBounds(now Time, start, end ident.Offset) {
+	local, err := c.log.State()
+	if err == nil && (start < 0 || end < start) {
+		err = invalidf("its log spans the offsets from %d to %d", start, end)
+	}
+	if c.failed(now, err) {
+		return
+	}
+	c.sourceStart, c.progress.sourceEnd = start, end
+	if start > local.End {
+		c.skipTo(now, local, start)
+		return
+	}
+	c.search = newSearch(max(local.Start, start), min(local.End, end), !c.link.State.Copies())
+	if c.step = Compare; c.search.from >= c.search.to {
+		c.search.agreed = c.search.to
+		c.conclude(now, local)
+	}
+}
+
+// skipTo handles a source whose log starts beyond the end of the copy.
+func (c *Copier) skipTo(now Time, local LogState, start ident.Offset) {
+	switch state := c.link.State; {
+	case local.End == 0 && state == mirrorlink.Checking:
+		c.align(now, local.End)
+	case local.End == 0, state == mirrorlink.Seeding, state == mirrorlink.Discarding:
+		if c.reposition(now, start, true) && local.End > 0 && state == mirrorlink.Seeding {
+			c.progress.skipped += int64(start - local.End)
+		}
+	default:
+		c.stop(now, nodeapi.MirrorOvertaken, "the source has deleted the offsets from %d to %d before they were copied; "+
+			"spec.resync discards the copy and continues after them", local.End, start-1)
+	}
+}
+
+func (c *Copier) compare(now Time, local LogState, source []byte) {
+	if c.search.probe < local.Start { // Retention has passed it.
+		c.OnError(now, nil)
+		return
+	}
+	ours, err := c.log.Read(c.search.probe, CompareBytes)
+	if c.failed(now, err) {
+		return
+	}
+	o := compareChunks(ours, source)
+	switch _, _, _, err := batch.Next(source); {
+	case errors.Is(err, batch.ErrTruncated): // Other partitions have filled the response.
+		return
+	case err != nil:
+		o.different = true
+	}
+	for h := range headers(ours) {
+		if !o.different || h.NextOffset() <= o.agreed {
+			c.progress.estimate(min(h.MaxTimestamp, now.WallMillis))
+		}
+	}
+	if c.search.advance(o) {
+		c.conclude(now, local)
+	}
+}
+
+// conclude acts on the result of the search.
+func (c *Copier) conclude(now Time, local LogState) {
+	agreed := c.search.agreed
+	stale := c.link.State == mirrorlink.Discarding && local.End > local.Start && agreed < c.progress.sourceEnd && c.mayMissTombstones(now, local)
+	switch state := c.link.State; {
+	case agreed == local.End && !stale:
+		c.align(now, agreed)
+	case state == mirrorlink.Discarding && (stale || agreed <= c.search.from || agreed < local.CompactedBelow):
+		// Compaction may have removed records in favour of those that are discarded.
+		c.reposition(now, c.sourceStart, true)
+	case state == mirrorlink.Discarding:
+		c.reposition(now, agreed, false)
+	case state == mirrorlink.Checking:
+		c.stop(now, nodeapi.MirrorDiverged, "the offsets from %d to %d differ from the source's, or it no longer has them; spec.resync discards them", agreed, local.End-1)
+	default:
+		c.stop(now, nodeapi.MirrorTruncated, "the source has lost or replaced the offsets from %d to %d; spec.resync discards them here too, "+
+			"and a forced promotion keeps them", agreed, local.End-1)
+	}
+}
+
+func (c *Copier) reposition(now Time, to ident.Offset, full bool) bool {
+	if c.failed(now, c.log.Reposition(to, full)) {
+		return false
+	}
+	c.inFlight = [2]ident.Offset{}
+	c.OnError(now, nil) // The next comparison confirms the result.
+	return true
+}
+
+// align records that the log is a prefix of the source's.
+func (c *Copier) align(now Time, end ident.Offset) {
+	c.step, c.aligned, c.problem = Copy, end, nil
+	if !c.link.State.Copies() {
+		c.step, c.retryAt = Bounds, now.Monotonic.Add(recheckDelay)
+	}
+}

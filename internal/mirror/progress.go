@@ -1,0 +1,104 @@
+package mirror
+
+import (
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+// maxMarks limits the memory with which the lag is measured.
+const maxMarks = 16
+
+// mark is the source's high watermark at a time.
+type mark struct {
+	end  ident.Offset
+	atMs int64
+}
+
+// progress measures how far the copy is behind.
+type progress struct {
+	sourceEnd ident.Offset
+	// marks has the observations that the local high watermark has not reached yet, oldest first.
+	marks []mark
+	// completeAtMs is a time at which the source had no record that is not committed here, or 0. Until it is measured,
+	// it is estimated from the timestamps of the last records.
+	completeAtMs int64
+	measured     bool
+	// caughtUp is set once a mark was reached under this link.
+	caughtUp bool
+	// settledAt is since when, and observedAt until when, the source was seen to have nothing more to copy.
+	settledAt  *ident.Instant
+	observedAt ident.Instant
+
+	skipped           int64
+	mayMissTombstones bool
+}
+
+// inherited returns what remains true under another link.
+func (p *progress) inherited() progress {
+	return progress{sourceEnd: p.sourceEnd, completeAtMs: p.completeAtMs, measured: p.measured, skipped: p.skipped, mayMissTombstones: p.mayMissTombstones}
+}
+
+func (p *progress) estimate(timestampMs int64) {
+	if !p.measured {
+		p.completeAtMs = max(p.completeAtMs, timestampMs)
+	}
+}
+
+// observe takes the source's high watermark, which it had at or after sent.
+func (p *progress) observe(sent Time, end ident.Offset, settled bool) {
+	if !settled || end != p.sourceEnd {
+		p.settledAt = nil
+	} else if p.settledAt == nil {
+		p.settledAt = &sent.Monotonic
+	}
+	p.sourceEnd, p.observedAt = end, sent.Monotonic
+	if n := len(p.marks); n > 0 && p.marks[n-1].end >= end {
+		p.marks[n-1].atMs = sent.WallMillis
+		return
+	}
+	if len(p.marks) == maxMarks { // Dropping every other mark overstates the lag, but never hides any.
+		for i := range maxMarks / 2 {
+			p.marks[i] = p.marks[2*i]
+		}
+		p.marks = p.marks[:maxMarks/2]
+	}
+	p.marks = append(p.marks, mark{end, sent.WallMillis})
+}
+
+func (p *progress) committed(highWatermark ident.Offset) {
+	n := 0
+	for ; n < len(p.marks) && p.marks[n].end <= highWatermark; n++ {
+		p.completeAtMs, p.measured, p.caughtUp = p.marks[n].atMs, true, true
+	}
+	p.marks = p.marks[:copy(p.marks, p.marks[n:])]
+}
+
+// Progress returns the fields of the report that do not identify the partition.
+func (c *Copier) Progress(now Time) (nodeapi.MirrorPartition, error) {
+	local, err := c.log.State()
+	if err != nil {
+		return nodeapi.MirrorPartition{}, err
+	}
+	p := &c.progress
+	p.committed(local.HighWatermark)
+	report := nodeapi.MirrorPartition{
+		Problem: c.problem, HighWatermark: local.HighWatermark, SourceEnd: p.sourceEnd, LagMillis: -1, OpenTransactions: local.OpenTransactions,
+		Skipped: p.skipped, MayMissTombstones: p.mayMissTombstones,
+	}
+	if p.completeAtMs > 0 {
+		report.LagMillis = max(now.WallMillis-p.completeAtMs, 0)
+	}
+	if p.settledAt != nil && local.Replicated {
+		report.SettledMillis = p.observedAt.Sub(*p.settledAt).Milliseconds()
+	}
+	switch c.link.State {
+	case mirrorlink.Checking, mirrorlink.Discarding:
+		report.Done = c.aligned == local.End && local.Replicated
+	case mirrorlink.Closing:
+		report.Done = local.OpenTransactions == 0 && local.Replicated
+	default:
+		report.Done = p.caughtUp && c.problem == nil
+	}
+	return report, nil
+}

@@ -1,0 +1,100 @@
+package exec
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/internal/mirror"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log"
+	"github.com/highwater-io/highwater/pkg/replication"
+)
+
+// PolicyViolation is the error of a produce to a mirrored topic.
+const PolicyViolation replication.Code = 44
+
+var errReadOnly = errors.New("the topic is read-only because a Mirror copies it; produce to the source, or promote the topic")
+
+// SetMirrorState applies the state of the topic's mirror link. The caller applies the metadata of the same image before it
+// releases its mutex.
+func (p *Partition) SetMirrorState(state mirrorlink.State) { p.mirrorState = state }
+
+// Mirrored reports whether the partition rejects producers.
+func (p *Partition) Mirrored() bool { return mirrorlink.Link{State: p.mirrorState}.ReadOnly() }
+
+// dropsMarkers is true once the log is the source's. A local coordinator can still have a transaction from before the topic
+// was linked, and would retry a rejected marker for ever. The source decides the outcome of the records that remain.
+func (p *Partition) dropsMarkers() bool { return p.Mirrored() && p.mirrorState != mirrorlink.Checking }
+
+// MirrorLog is the partition as its mirror changes it in one leader epoch. It is valid while the caller holds its mutex.
+type MirrorLog struct {
+	p   *Partition
+	now ident.Instant
+}
+
+// AsMirror returns false unless the replica leads a mirrored partition in that epoch.
+func (p *Partition) AsMirror(now ident.Instant, epoch ident.Epoch) (MirrorLog, bool) {
+	return MirrorLog{p, now}, p.Mirrored() && p.core.Role() == replication.Leader && p.core.LeaderEpoch() == epoch
+}
+
+// State describes the log.
+func (m MirrorLog) State() mirror.LogState {
+	l, core := m.p.log, m.p.core
+	state := mirror.LogState{
+		Start: l.StartOffset(), End: l.EndOffset(), HighWatermark: core.HighWatermark(), Replicated: core.Replicated(),
+		OpenTransactions: l.Producers().OpenTransactions(), Compacted: l.Compacted(), DeleteRetentionMs: l.Settings().Compaction.DeleteRetentionMs,
+		CompactedBelow: max(l.CleanOffset(), l.CompactionBasis().End),
+	}
+	state.FirstOpen, _ = l.Producers().FirstOpenOffset()
+	return state
+}
+
+// Read returns batches up to the log end. The caller releases them.
+func (m MirrorLog) Read(from ident.Offset, maxBytes int) (log.Chunk, error) {
+	chunk, err := m.p.log.Read(from, maxBytes, m.p.log.EndOffset(), true)
+	m.p.suspect(err)
+	return chunk, err
+}
+
+// Append writes the source's batches at their offsets. Their result arrives in Output.Completed with the token 0.
+func (m MirrorLog) Append(batches []byte) error {
+	err := m.write(func(e ident.Epoch) (log.AppendInfo, error) { return m.p.log.AppendAsMirror(batches, e) })
+	if errors.Is(err, log.ErrNotContiguous) || errors.Is(err, log.ErrTooLarge) {
+		return fmt.Errorf("%w: their offsets overlap, or skip more than 2^31", mirror.ErrInvalid)
+	}
+	return err
+}
+
+// AbortTransactions appends a marker for each open transaction. nowMs is the wall clock in ms since 1970.
+func (m MirrorLog) AbortTransactions(nowMs int64) error {
+	var batches []byte
+	for _, marker := range m.p.log.Producers().AbortMarkers() {
+		batches = append(batches, marker.Batch(nowMs)...)
+	}
+	return m.write(func(e ident.Epoch) (log.AppendInfo, error) { return m.p.log.AppendAsCoordinator(batches, e) })
+}
+
+// write needs no acknowledgement, because the mirror watches the high watermark.
+func (m MirrorLog) write(appendTo func(ident.Epoch) (log.AppendInfo, error)) error {
+	err := mirror.ErrNotLeader
+	m.p.produce(m.now, replication.Produce{Acks: 1}, offer{write: func(e ident.Epoch) (info log.AppendInfo, _ error) {
+		info, err = appendTo(e)
+		return info, err
+	}})
+	return err
+}
+
+// Reposition removes the records from an offset on. With full, it removes all of them, and the log starts at that offset.
+func (m MirrorLog) Reposition(to ident.Offset, full bool) error {
+	m.p.step(m.now, replication.Reposition{Truncation: replication.Truncation{To: to, Full: full}})
+	if end := m.p.log.EndOffset(); end > to || full && end != to {
+		return fmt.Errorf("the log could not be truncated to offset %d", to)
+	}
+	return nil
+}
+
+// DeleteBelow raises the log start, whatever the topic's cleanup policy.
+func (m MirrorLog) DeleteBelow(offset ident.Offset) {
+	m.p.step(m.now, replication.DeleteRecords{Before: offset})
+}
