@@ -25,6 +25,8 @@ type Budget struct {
 	Clients, Peers Traffic
 	// Decompression covers codec state and windows while record batches are read.
 	Decompression *Pool
+	// Mirrors covers the responses of the clusters from which topics are copied.
+	Mirrors *Pool
 	// ProducerState covers the sequence numbers of idempotent producers.
 	ProducerState *Quota
 	// Groups covers the members and committed offsets of the groups that a broker coordinates.
@@ -108,6 +110,7 @@ func divide(limit int64, openFiles int) *Budget {
 			MaxConnections: peers,
 		},
 		Decompression:   NewPool(limit / 8),
+		Mirrors:         NewPool(limit / 16),
 		ProducerState:   NewQuota(limit / 16),
 		Groups:          NewQuota(limit / 16),
 		Transactions:    NewQuota(limit / 16),

@@ -17,6 +17,16 @@ func (s *Shard) StableOffsetFetch(now Time, req *kmsg.OffsetFetchRequestGroup, r
 	s.fetchOffsets(now, req, true, reply)
 }
 
+// HasOffset reports whether a group's latest offset in a partition is the given one, and committed.
+func (s *Shard) HasOffset(id, topic string, partition int32, offset int64, metadata string) bool {
+	g := s.groups[id]
+	if g == nil || !s.journal.IsCommitted(g.offsetsWritten) {
+		return false
+	}
+	o := g.offsets[topic][partition]
+	return o != nil && o.offset == offset && o.metadata == metadata
+}
+
 func (s *Shard) fetchOffsets(now Time, req *kmsg.OffsetFetchRequestGroup, stable bool, reply Reply[kmsg.OffsetFetchResponseGroup]) {
 	s.now = now
 	g := s.groups[req.Group]

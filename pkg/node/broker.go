@@ -12,6 +12,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/internal/kafkaapi"
 	"github.com/highwater-io/highwater/pkg/node/internal/lifecycle"
 	"github.com/highwater-io/highwater/pkg/node/internal/logdir"
+	"github.com/highwater-io/highwater/pkg/node/internal/mirrors"
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
@@ -26,6 +27,7 @@ type broker struct {
 	overdue      *coordinator.OverdueMonitor
 	leaders      *wire.Pool // the coordinators' connections to brokers
 	api          *kafkaapi.Broker
+	mirrors      *mirrors.Service
 	// authenticator is nil unless a client listener authenticates.
 	authenticator *authn.Authenticator
 }
@@ -58,11 +60,15 @@ func (n *Node) openBroker() (*broker, error) {
 		Controller: n.controllers, Replicas: manager, Followers: manager, Unreachable: unreachable, Epoch: session.Epoch,
 		Groups: b.groups, Transactions: b.transactions, Settings: n.settings, MultiTenant: n.multiTenant(),
 	})
+	b.mirrors = mirrors.New(mirrors.Options{
+		NodeID: n.cfg.NodeID, ClusterID: n.cfg.Shared.ClusterID, File: n.cfg.MirrorsFile, Logger: n.logger, Clock: n.clock, Memory: n.memory.Mirrors,
+		Resolve: n.hosts.Dial, Replicas: manager, Groups: b.groups, Request: b.leaders.Request, CheckProducerID: b.api.CheckProducerID,
+	})
 	n.quorum.SubscribeAccessControl(b.api.ACLsChanged)
-	n.quorum.Subscribe(b.api, b.groups, b.transactions, manager)
+	n.quorum.Subscribe(b.api, b.groups, b.transactions, manager, b.mirrors)
 	manager.WatchLoops(n.watchdog)
 	session.WatchLoops(n.watchdog)
-	n.metrics.registry.MustRegister(lifecycle.NewCollector(session), logdir.NewCollector(n.dataDir), b.lag, b.overdue)
+	n.metrics.registry.MustRegister(lifecycle.NewCollector(session), logdir.NewCollector(n.dataDir), b.lag, b.overdue, b.mirrors)
 	n.metrics.registry.MustRegister(append(manager.Collectors(), b.api.Collectors()...)...)
 	return b, nil
 }

@@ -74,7 +74,9 @@ type Config struct {
 	// SharedFile is the path of Shared. If set, the node reloads Snapshots, Reassignment, Transactions and, of Defaults,
 	// SlowLeaderDetection, AutoCreateTopics, Partitions and ReplicationFactor from it while running.
 	SharedFile string
-	Timing     Timing
+	// MirrorsFile has the sources of the mirrored topics, with their credentials. It is reloaded, and need not exist.
+	MirrorsFile string
+	Timing      Timing
 }
 
 // SharedConfig is the file (--config) that is the same on all nodes of a cluster.

@@ -58,7 +58,7 @@ func (n *Node) listen(ctx context.Context, started <-chan struct{}) error {
 	}
 	server := httpapi.New(n.live, n.ready, n.facts, n.metrics.registry).WithMetadataLog(n.quorum).WithProgress(n.startup)
 	if n.broker != nil {
-		server.WithReplicas(n.broker.overdue)
+		server.WithReplicas(n.broker.overdue).WithMirrors(n.broker.mirrors)
 	}
 	n.tls.secureHTTP(server)
 	n.running.Go(func() {

@@ -60,6 +60,7 @@ func (c memoryCollector) Collect(out chan<- prometheus.Metric) {
 		quota(prefix+"sessions", traffic.Sessions)
 	}
 	pool("decompression", c.budget.Decompression, c.budget.Decompression.Waiting())
+	pool("mirrors", c.budget.Mirrors, c.budget.Mirrors.Waiting())
 	quota("producer_state", c.budget.ProducerState)
 	quota("groups", c.budget.Groups)
 	quota("transactions", c.budget.Transactions)

@@ -175,6 +175,7 @@ func (n *Node) serve(ctx context.Context) (err error) {
 		n.running.Go(func() { n.broker.session.Run(loops) })
 		n.running.Go(func() { n.broker.lag.Run(loops) })
 		n.running.Go(func() { n.broker.overdue.Run(loops) })
+		n.running.Go(func() { n.broker.mirrors.Run(loops) })
 		n.running.Go(func() { n.closeRevokedSessions(loops) })
 		n.running.Go(func() { n.watchDataDir(loops) })
 	}

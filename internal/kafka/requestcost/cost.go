@@ -42,6 +42,7 @@ type walker struct {
 	version  int16
 	flexible bool
 	embedded bool // inside an Envelope
+	response bool // nothing quotes its names
 	cost     int64
 	err      error
 }
@@ -99,7 +100,9 @@ func (w *walker) skipField(f *field, nameBytes int) int {
 		}
 	case arrayKind:
 		for n := w.arrayLen(); n > 0 && w.ok(); n-- {
-			w.cost += f.entryCost + stringCopies*int64(nameBytes)
+			if w.cost += f.entryCost; !w.response {
+				w.cost += stringCopies * int64(nameBytes)
+			}
 			w.skipField(&f.fields[0], 0)
 		}
 	}

@@ -1,4 +1,5 @@
-// Package requestcost estimates the memory needed to serve a Kafka request, without decoding it.
+// Package requestcost estimates the memory needed to serve a Kafka request, without decoding it. It does the same for
+// the responses of a Mirror's source.
 //
 // The size on the wire is a poor guide: 3 bytes can decode to a topic of 64 bytes and cause a response entry of
 // hundreds, while 100 MiB of records decode to one slice header. kmsg offers no way to bound its allocations, so this

@@ -64,6 +64,17 @@ func (c *rangeCache) refresh(ctx context.Context, now ident.Instant, image *meta
 	}
 }
 
+// HighWatermarks queries the leaders of a group's partitions. The result is false for one that did not respond in time.
+func HighWatermarks(ctx context.Context, request RequestFunc, image *metadata.Image, g group.Summary) func(topic string, index int32) (int64, bool) {
+	ctx, cancel := context.WithTimeout(ctx, lagTimeout)
+	defer cancel()
+	ranges := (&rangeCache{request: request}).refresh(ctx, 0, image, []group.Summary{g})
+	return func(topic string, index int32) (int64, bool) {
+		r, known := ranges(topic, index)
+		return r.tail.HighWatermark, known
+	}
+}
+
 // track replaces the cached partitions with those of the groups, and returns them by leader.
 func (c *rangeCache) track(image *metadata.Image, groups []group.Summary) map[ident.NodeID][]*leaderRange {
 	tracked, byLeader := map[ident.TopicPartition]*leaderRange{}, map[ident.NodeID][]*leaderRange{}

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"encoding/json"
 	"net/http"
 	"slices"
 	"strconv"
@@ -21,16 +20,7 @@ type Replicas interface {
 
 // WithReplicas adds nodeapi.ReplicasPath to a server from New.
 func (s *Server) WithReplicas(replicas Replicas) *Server {
-	slots := make(chan struct{}, maxReplicaViews)
-	s.handle("GET "+nodeapi.ReplicasPath, func(w http.ResponseWriter, r *http.Request) {
-		select {
-		case slots <- struct{}{}:
-			defer func() { <-slots }()
-			serveReplicas(w, r, replicas)
-		default:
-			http.Error(w, "too many requests for the replicas are in progress; try again", http.StatusTooManyRequests)
-		}
-	})
+	s.handle("GET "+nodeapi.ReplicasPath, limited(maxReplicaViews, func(w http.ResponseWriter, r *http.Request) { serveReplicas(w, r, replicas) }))
 	return s
 }
 
@@ -49,6 +39,5 @@ func serveReplicas(w http.ResponseWriter, r *http.Request, replicas Replicas) {
 	if r.FormValue("leaderless") == "true" {
 		view.Replicas = slices.DeleteFunc(view.Replicas, func(r nodeapi.Replica) bool { return r.Leader != ident.NoNode })
 	}
-	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(view)
+	writeJSON(w, view)
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/pkg/node/exec"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
@@ -86,6 +87,10 @@ func (r *Router) envelope(req *wire.Request) {
 	})
 	embedded.Listener, embedded.RemoteAddr, embedded.Received, embedded.Forwarded = req.Listener, client, req.Received, true
 	if !inner.rule.admit(embedded) {
+		return
+	}
+	if setsMirrorLink(body) {
+		embedded.Reply(withErrorMessage(errorResponse(body, kerr.InvalidConfig), mirrorlink.ConfigName+" is set only by the operator; create a Mirror"))
 		return
 	}
 	// NOT_CONTROLLER on the envelope makes the broker retry at the new leader. A request that may have taken effect must not

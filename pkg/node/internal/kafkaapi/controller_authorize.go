@@ -57,7 +57,18 @@ func (r *Router) createPartitions(req *wire.Request, send exec.Send) {
 	body := req.Body.(*kmsg.CreatePartitionsRequest)
 	var denied []kmsg.CreatePartitionsRequestTopic
 	body.Topics, denied = splitTopics(req, wire.OpAlter, body.Topics, func(t *kmsg.CreatePartitionsRequestTopic) string { return t.Topic })
+	var mirrored []kmsg.CreatePartitionsResponseTopic
+	body.Topics = slices.DeleteFunc(body.Topics, func(t kmsg.CreatePartitionsRequestTopic) bool {
+		if !r.isMirrored(req, t.Topic) {
+			return false
+		}
+		mirrored = append(mirrored, kmsg.CreatePartitionsResponseTopic{
+			Topic: t.Topic, ErrorCode: kerr.PolicyViolation.Code, ErrorMessage: new("a Mirror copies the topic; add the partitions in its source"),
+		})
+		return true
+	})
 	decideRest(r.decide, req, send, func(resp *kmsg.CreatePartitionsResponse) {
+		resp.Topics = append(resp.Topics, mirrored...)
 		for _, t := range denied {
 			resp.Topics = append(resp.Topics, kmsg.CreatePartitionsResponseTopic{
 				Topic: t.Topic, ErrorCode: kerr.TopicAuthorizationFailed.Code, ErrorMessage: notAuthorized("Alter"),

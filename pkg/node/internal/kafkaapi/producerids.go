@@ -94,6 +94,11 @@ func (b *Broker) NewProducerID() (int64, bool) {
 	return id, asking == nil
 }
 
+// CheckProducerID returns an error for an id that this cluster may yet allocate. It can wait for the metadata.
+func (b *Broker) CheckProducerID(ctx context.Context, id int64) error {
+	return b.producerIDs.allocated.check(ctx, id, true)
+}
+
 // fetchBlock outlives whoever asked first: others may wait too. The channel to the controller bounds its time.
 func (p *producerIDs) fetchBlock(r *blockRequest) {
 	first, n, err := p.askBlock(context.Background())

@@ -128,7 +128,7 @@ func (r *Replica) append(ctx context.Context, opts *AppendOptions, w produceWait
 
 func (r *Replica) checkSequence(now ident.Instant, checker SequenceChecker, h batch.Header, slot int) (replication.Code, string) {
 	core, l := r.partition.Core(), r.partition.Log()
-	if checker == nil || !h.HasProducer() || h.BaseSequence == 0 || core.Role() != replication.Leader || l.ChecksSequence(h) {
+	if checker == nil || !h.HasProducer() || h.BaseSequence == 0 || core.Role() != replication.Leader || r.partition.Mirrored() || l.ChecksSequence(h) {
 		return replication.None, ""
 	}
 	return checker.CheckSequence(slot, UncheckedBatch{

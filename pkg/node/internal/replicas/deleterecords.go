@@ -12,8 +12,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
-const policyViolation replication.Code = 44
-
 type completedDelete struct {
 	done   func(replication.Deletion)
 	result replication.Deletion
@@ -25,7 +23,7 @@ func (r *Replica) DeleteRecords(before ident.Offset, timeout time.Duration, done
 	allowed, code := r.manager.mayDelete(r.topic), replication.NotLeaderOrFollower
 	r.do(func(now ident.Instant, p *exec.Partition) {
 		if !allowed && p.Core().Role() == replication.Leader {
-			code = policyViolation
+			code = exec.PolicyViolation
 			return
 		}
 		code = replication.None

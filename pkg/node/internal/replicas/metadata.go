@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -126,7 +127,9 @@ func (m *Manager) applyPartition(image *metadata.Image, id ident.TopicPartition)
 		m.keptEpoch.unflushed()
 	}
 	throttled := m.throttles.listed(set.Topic, m.cfg.NodeID, id.Index)
+	link := mirrorlink.Of(image, topic.Name)
 	r.do(func(now ident.Instant, p *exec.Partition) {
+		p.SetMirrorState(link.State)
 		p.SetMaxMessageBytes(int(values.MaxMessageBytes))
 		p.SetFlushPolicy(now, flush)
 		p.SetTimestampAfterMax(values.TimestampAfterMaxMs)

@@ -28,12 +28,13 @@ func (m *Manager) View(selected func(topic string, index int32) bool) nodeapi.Br
 	return view
 }
 
-// InTransaction describes the replicas whose views have a transaction, in no particular order.
+// InTransaction describes the replicas whose views have a transaction, in no particular order. It omits mirrored ones, whose
+// transactions belong to the source's coordinators.
 func (m *Manager) InTransaction() (views []nodeapi.Replica) {
 	m.eachReplica(func(r *Replica) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		if r.closed {
+		if r.closed || r.partition.Mirrored() {
 			return
 		}
 		if _, found := r.partition.Log().OldestTransaction(r.partition.Core().HighWatermark()); found {

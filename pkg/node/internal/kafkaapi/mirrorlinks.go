@@ -1,0 +1,35 @@
+package kafkaapi
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/pkg/wire"
+)
+
+// setsMirrorLink reports whether a request names the config that links a topic to a Mirror. With it, a client could have the
+// brokers read any topic that the Mirror's credentials allow, or make a mirrored topic writable.
+func setsMirrorLink(body kmsg.Request) bool {
+	switch r := body.(type) {
+	case *kmsg.CreateTopicsRequest:
+		return slices.ContainsFunc(r.Topics, func(t kmsg.CreateTopicsRequestTopic) bool {
+			return slices.ContainsFunc(t.Configs, func(c kmsg.CreateTopicsRequestTopicConfig) bool { return c.Name == mirrorlink.ConfigName })
+		})
+	case *kmsg.AlterConfigsRequest:
+		return slices.ContainsFunc(r.Resources, func(t kmsg.AlterConfigsRequestResource) bool {
+			return slices.ContainsFunc(t.Configs, func(c kmsg.AlterConfigsRequestResourceConfig) bool { return c.Name == mirrorlink.ConfigName })
+		})
+	case *kmsg.IncrementalAlterConfigsRequest:
+		return slices.ContainsFunc(r.Resources, func(t kmsg.IncrementalAlterConfigsRequestResource) bool {
+			return slices.ContainsFunc(t.Configs, func(c kmsg.IncrementalAlterConfigsRequestResourceConfig) bool { return c.Name == mirrorlink.ConfigName })
+		})
+	}
+	return false
+}
+
+// isMirrored reports whether a forwarded request concerns a topic whose partitions only its Mirror may add.
+func (r *Router) isMirrored(req *wire.Request, topic string) bool {
+	return req.Forwarded && mirrorlink.Of(r.backends.Controller.DecidedImage(), topic).ReadOnly()
+}

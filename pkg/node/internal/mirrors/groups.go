@@ -1,0 +1,216 @@
+package mirrors
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/pkg/group"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/node/internal/coordinator"
+	"github.com/highwater-io/highwater/pkg/node/internal/mirrors/source"
+)
+
+// A round starts groupsInterval after the last, or groupsRetry after one that failed or during a promotion.
+const groupsInterval, groupsRetry = 5 * time.Second, time.Second
+
+// groupCopier copies the offsets of the groups that this broker coordinates.
+type groupCopier struct {
+	options *Options
+	mirror  string
+	client  *source.Client
+	selects func(id string) bool
+
+	mu      sync.Mutex
+	last    *nodeapi.MirrorGroups
+	began   ident.Instant // of last
+	problem *nodeapi.MirrorProblem
+}
+
+// round is one copy of the offsets. The image at its start decides which topics and groups it covers.
+type round struct {
+	*groupCopier
+	image  *metadata.Image
+	links  map[string]mirrorlink.Link
+	result nodeapi.MirrorGroups
+}
+
+func (g *groupCopier) run(ctx context.Context) {
+	cluster, conns := g.client.Cluster(), map[string]*source.Conn{}
+	defer func() {
+		cluster.Close()
+		closeExcept(conns, nil)
+	}()
+	for interval := groupsRetry; sleep(ctx, interval); {
+		began, r := g.options.Clock.Now(), g.newRound()
+		if interval = groupsRetry; len(r.links) == 0 {
+			continue
+		}
+		problem := r.copyAll(ctx, cluster, conns)
+		g.mu.Lock()
+		if g.problem = problem; problem == nil {
+			g.last, g.began = &r.result, began
+		}
+		g.mu.Unlock()
+		if problem == nil && !r.finishing() {
+			interval = groupsInterval
+		}
+	}
+}
+
+func closeExcept(conns map[string]*source.Conn, addresses []string) {
+	for address, conn := range conns {
+		if !slices.Contains(addresses, address) {
+			conn.Close()
+			delete(conns, address)
+		}
+	}
+}
+
+func (g *groupCopier) report() (*nodeapi.MirrorGroups, *nodeapi.MirrorProblem) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.last == nil {
+		return nil, g.problem
+	}
+	last := *g.last
+	last.AgeMillis = g.options.Clock.Now().Sub(g.began).Milliseconds()
+	return &last, g.problem
+}
+
+func (g *groupCopier) newRound() *round {
+	r := &round{groupCopier: g, image: g.options.Replicas.Image(), links: map[string]mirrorlink.Link{}}
+	for topic := range r.image.Topics() {
+		if link := mirrorlink.Of(r.image, topic.Name); link.Mirror == g.mirror && link.State.Copies() {
+			r.links[topic.Name] = link
+		}
+	}
+	if topic, exists := r.image.Topic(group.OffsetsTopic); exists {
+		for index, state := range topic.Partitions() {
+			if state.Leader == g.options.NodeID {
+				r.result.Shards = append(r.result.Shards, index)
+			}
+		}
+	}
+	return r
+}
+
+func (r *round) finishing() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(r.links)), func(l mirrorlink.Link) bool { return l.State == mirrorlink.Finishing })
+}
+
+// copyAll continues after a problem with one broker or group, and returns the first.
+func (r *round) copyAll(ctx context.Context, cluster *source.Cluster, conns map[string]*source.Conn) (first *nodeapi.MirrorProblem) {
+	m, problem := cluster.Metadata(ctx, slices.Sorted(maps.Keys(r.links)), func(topic string) bool { return r.links[topic].Mirror != "" })
+	if problem != nil {
+		return problem
+	}
+	// The offsets of a recreated topic refer to other records.
+	maps.DeleteFunc(r.links, func(name string, link mirrorlink.Link) bool {
+		_, problem := pinnedTopic(m, name, link)
+		return problem != nil
+	})
+	addresses := slices.Sorted(maps.Values(m.Brokers))
+	closeExcept(conns, addresses)
+	_, hasCoordinators := r.image.Topic(group.OffsetsTopic)
+	for _, address := range addresses {
+		if conns[address] == nil {
+			conns[address] = r.client.Conn(address)
+		}
+		ids, problem := source.ListGroups(ctx, conns[address], func(id string) bool {
+			if !r.selects(id) {
+				return false
+			}
+			coordinator, _ := r.options.Groups.Find(r.image, id) // It creates the offsets topic.
+			return coordinator == r.options.NodeID || !hasCoordinators
+		})
+		if len(ids) > 0 && !hasCoordinators {
+			return nodeapi.Problemf(nodeapi.MirrorPending, "%s is being created", group.OffsetsTopic)
+		}
+		first = cmp.Or(first, problem)
+		for chunk := range slices.Chunk(ids, source.MaxGroupsPerRequest) {
+			first = cmp.Or(first, r.copyGroups(ctx, conns[address], chunk))
+		}
+	}
+	return first
+}
+
+func (r *round) copyGroups(ctx context.Context, conn *source.Conn, ids []string) *nodeapi.MirrorProblem {
+	groups, first := source.FetchOffsets(ctx, conn, ids, r.finishing(), func(topic string) bool { return r.links[topic].Mirror != "" })
+	// The copy's ends are read after the offsets, so that an offset is lowered only if its records are really missing.
+	var summary group.Summary
+	for _, offsets := range groups {
+		for _, o := range offsets {
+			summary.Positions = append(summary.Positions, group.Position{Topic: o.Topic, Partition: o.Partition})
+		}
+	}
+	ends := coordinator.HighWatermarks(ctx, r.options.Request, r.image, summary)
+	for id, offsets := range groups {
+		request := kmsg.NewPtrOffsetCommitRequest()
+		request.Version, request.Group = request.MaxVersion(), id
+		for _, o := range offsets {
+			topic, _ := r.image.Topic(o.Topic)
+			end, known := ends(o.Topic, o.Partition)
+			switch _, exists := topic.Partition(o.Partition); {
+			case exists && known && !o.Unstable:
+				// The source's leader epochs mean nothing here.
+				request.Topics = append(request.Topics, kmsg.OffsetCommitRequestTopic{Topic: o.Topic, Partitions: []kmsg.OffsetCommitRequestTopicPartition{
+					{Partition: o.Partition, Offset: min(o.Offset, end), LeaderEpoch: -1, Metadata: &o.Metadata},
+				}})
+			case r.links[o.Topic].State == mirrorlink.Finishing:
+				first = cmp.Or(first, nodeapi.Problemf(nodeapi.MirrorPending, "an offset in %s-%d belongs to an open transaction, or the partition is offline", o.Topic, o.Partition))
+			}
+		}
+		if len(request.Topics) > 0 {
+			first = cmp.Or(first, r.commit(ctx, request))
+		}
+	}
+	return first
+}
+
+// commit stores the offsets that differ.
+func (r *round) commit(ctx context.Context, request *kmsg.OffsetCommitRequest) *nodeapi.MirrorProblem {
+	done := make(chan *kerr.Error, 1)
+	code := r.options.Groups.Do(request.Group, func(s *group.Shard, now group.Time) {
+		image := r.options.Replicas.Image() // A promoted topic's offsets belong to this cluster's consumers.
+		request.Topics = slices.DeleteFunc(request.Topics, func(t kmsg.OffsetCommitRequestTopic) bool {
+			p := t.Partitions[0]
+			return !mirrorlink.Of(image, t.Topic).State.Copies() || s.HasOffset(request.Group, t.Topic, p.Partition, p.Offset, *p.Metadata)
+		})
+		if len(request.Topics) == 0 {
+			done <- nil
+			return
+		}
+		s.OffsetCommit(now, request, func(response *kmsg.OffsetCommitResponse, code *kerr.Error) {
+			for i := 0; code == nil && i < len(response.Topics); i++ {
+				code = kerr.TypedErrorForCode(response.Topics[i].Partitions[0].ErrorCode)
+			}
+			done <- code
+		})
+	})
+	if code == nil {
+		select {
+		case code = <-done:
+		case <-ctx.Done():
+			code = kerr.CoordinatorNotAvailable
+		}
+	}
+	switch code {
+	case nil:
+		r.result.Copied++
+	case kerr.UnknownMemberID, kerr.IllegalGeneration:
+		r.result.Active++
+	default:
+		return nodeapi.Problemf(nodeapi.MirrorLocalError, "the group coordinator rejected the copied offsets with %s", code.Message)
+	}
+	return nil
+}

@@ -1,0 +1,130 @@
+package mirrors
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+
+	"github.com/highwater-io/highwater/internal/compression"
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/internal/mirror"
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log"
+	"github.com/highwater-io/highwater/pkg/node/exec"
+	"github.com/highwater-io/highwater/pkg/node/internal/mirrors/source"
+)
+
+// partition is a mirrored partition in one local leader epoch.
+type partition struct {
+	id    ident.TopicPartition
+	topic string
+	epoch ident.Epoch
+	link  mirrorlink.Link
+	since ident.Instant
+
+	mu     sync.Mutex
+	copier *mirror.Copier
+	// route is nil while the source's leader is unknown. A response counts only if its request had the current pointer.
+	route *route
+}
+
+// route is where a partition is in the source.
+type route struct {
+	source.Leader
+	topicID ident.UUID
+}
+
+// reroute keeps the Copier's state if the route is the same. problem explains a nil route.
+func (p *partition) reroute(now mirror.Time, next *route, problem *nodeapi.MirrorProblem) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if next == nil || p.route == nil || *next != *p.route {
+		p.route = next
+		p.copier.OnError(now, problem)
+	}
+}
+
+// respond calls f unless the route has changed since the request.
+func (p *partition) respond(sent *route, f func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.route == sent {
+		f()
+	}
+}
+
+// localLog implements mirror.Log.
+type localLog struct {
+	ctx     context.Context
+	options *Options
+	id      ident.TopicPartition
+	epoch   ident.Epoch
+}
+
+func (l localLog) locked(f func(exec.MirrorLog) error) error {
+	return l.options.Replicas.Mirror(l.id, l.epoch, f)
+}
+
+func (l localLog) State() (state mirror.LogState, err error) {
+	err = l.locked(func(m exec.MirrorLog) error { state = m.State(); return nil })
+	return state, err
+}
+
+func (l localLog) Read(from ident.Offset, maxBytes int) ([]byte, error) {
+	var chunk log.Chunk
+	if err := l.locked(func(m exec.MirrorLog) (err error) { chunk, err = m.Read(from, maxBytes); return err }); err != nil {
+		return nil, err
+	}
+	defer chunk.Release()
+	return chunk.AppendTo(nil)
+}
+
+func (l localLog) Append(batches []byte) error {
+	valid, invalid := l.validate(batches)
+	if valid == 0 {
+		return invalid
+	}
+	return errors.Join(l.locked(func(m exec.MirrorLog) error { return m.Append(batches[:valid]) }), invalid)
+}
+
+// validate returns the size of the batches before the first that must not be appended. It runs with no replica locked.
+func (l localLog) validate(batches []byte) (size int, err error) {
+	for size < len(batches) {
+		one, _, h, err := batch.Next(batches[size:])
+		if err == nil {
+			err = batch.ValidateStored(one, h, l.options.Replicas.DecompressionJob(l.ctx))
+		}
+		if err != nil && !errors.Is(err, compression.ErrBusy) {
+			err = fmt.Errorf("%w: at offset %d: %w", mirror.ErrInvalid, h.BaseOffset, err)
+		}
+		if err == nil && h.HasProducer() {
+			err = l.options.CheckProducerID(l.ctx, h.ProducerID)
+		}
+		if err != nil {
+			return size, err
+		}
+		size += len(one)
+	}
+	return size, nil
+}
+
+func (l localLog) Reposition(to ident.Offset, full bool) error {
+	return l.locked(func(m exec.MirrorLog) error {
+		if before := m.State(); before.End > before.Start {
+			l.options.Logger.Warn("discarding records of a mirrored partition", "topicID", l.id.Topic, "index", l.id.Index,
+				"logStart", before.Start, "logEnd", before.End, "continuesAt", to, "all", full)
+		}
+		return m.Reposition(to, full)
+	})
+}
+
+func (l localLog) DeleteBelow(offset ident.Offset) {
+	_ = l.locked(func(m exec.MirrorLog) error { m.DeleteBelow(offset); return nil }) // The next leader repeats it.
+}
+
+func (l localLog) AbortTransactions(nowMs int64) error {
+	return l.locked(func(m exec.MirrorLog) error { return m.AbortTransactions(nowMs) })
+}

@@ -1,0 +1,92 @@
+package source
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/internal/nodeapi"
+)
+
+// MaxGroupsPerRequest limits the groups of one call of FetchOffsets.
+const MaxGroupsPerRequest = 50
+
+// batchedOffsetFetch is the first version of OffsetFetch for several groups (KIP-709).
+const batchedOffsetFetch = 8
+
+// Offset is a group's committed offset.
+type Offset struct {
+	Topic     string
+	Partition int32
+	Offset    int64
+	Metadata  string
+	// Unstable means that an open transaction has an offset for the partition. The other fields are then unset.
+	Unstable bool
+}
+
+// ListGroups returns the selected groups that a broker coordinates.
+func ListGroups(ctx context.Context, c *Conn, selected func(id string) bool) (ids []string, rejected *nodeapi.MirrorProblem) {
+	problem := Do(ctx, c, kmsg.NewPtrListGroupsRequest(), func(r *kmsg.ListGroupsResponse) {
+		rejected = ProblemOf(r.ErrorCode, "the request for its groups")
+		for _, g := range r.Groups {
+			// Other types, such as those of Kafka Connect and share groups, have no offsets.
+			if (g.ProtocolType == "consumer" || g.ProtocolType == "" || g.ProtocolType == "streams") && selected(g.Group) {
+				ids = append(ids, g.Group)
+			}
+		}
+	})
+	return ids, cmp.Or(problem, rejected)
+}
+
+// FetchOffsets returns the groups' offsets in the selected topics. With a problem, it still returns those of the other groups.
+func FetchOffsets(ctx context.Context, c *Conn, ids []string, stable bool, selected func(topic string) bool) (map[string][]Offset, *nodeapi.MirrorProblem) {
+	version, first := c.Version(ctx, kmsg.OffsetFetch)
+	if first != nil {
+		return nil, first
+	}
+	groups, size := map[string][]Offset{}, 1
+	if version >= batchedOffsetFetch {
+		size = MaxGroupsPerRequest
+	}
+	add := func(id, topic string, p kmsg.OffsetFetchResponseTopicPartition) {
+		o := Offset{Topic: topic, Partition: p.Partition, Offset: p.Offset, Unstable: p.ErrorCode == kerr.UnstableOffsetCommit.Code}
+		if p.Metadata != nil {
+			o.Metadata = *p.Metadata
+		}
+		switch {
+		case !selected(topic) || !slices.Contains(ids, id):
+		case o.Unstable || p.ErrorCode == 0 && p.Offset >= 0:
+			groups[id] = append(groups[id], o)
+		default:
+			first = cmp.Or(first, ProblemOf(p.ErrorCode, "the request for a group's offsets"))
+		}
+	}
+	for chunk := range slices.Chunk(ids, size) {
+		request := &kmsg.OffsetFetchRequest{Version: version, Group: chunk[0], RequireStable: stable}
+		for _, id := range chunk {
+			request.Groups = append(request.Groups, kmsg.OffsetFetchRequestGroup{Group: id})
+		}
+		if problem := Do(ctx, c, request, func(r *kmsg.OffsetFetchResponse) {
+			first = cmp.Or(first, ProblemOf(r.ErrorCode, "the request for a group's offsets"))
+			for _, t := range r.Topics {
+				for _, p := range t.Partitions {
+					add(chunk[0], t.Topic, p)
+				}
+			}
+			for _, g := range r.Groups {
+				first = cmp.Or(first, ProblemOf(g.ErrorCode, "the request for a group's offsets"))
+				for _, t := range g.Topics {
+					for _, p := range t.Partitions {
+						add(g.Group, t.Topic, kmsg.OffsetFetchResponseTopicPartition(p))
+					}
+				}
+			}
+		}); problem != nil {
+			return groups, problem
+		}
+	}
+	return groups, first
+}

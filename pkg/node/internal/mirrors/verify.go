@@ -1,0 +1,79 @@
+package mirrors
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/internal/mirror"
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/node/internal/mirrors/source"
+	"github.com/highwater-io/highwater/pkg/node/internal/replicas"
+)
+
+// One call of Verify reads verifyBytes of each side at a time, and returns after about verifyTime.
+const verifyBytes, verifyTime = 1 << 20, 2 * time.Second
+
+// Verify compares a partition that this broker leads with its source, from an offset on. The topic may have been promoted.
+func (s *Service) Verify(ctx context.Context, name string, index int32, from ident.Offset) (v nodeapi.MirrorVerification) {
+	_, workers := s.current()
+	image := s.options.Replicas.Image()
+	link := mirrorlink.Of(image, name)
+	w := workers[link.Mirror]
+	topic, exists := image.Topic(name)
+	if w == nil || !exists {
+		return nodeapi.MirrorVerification{Problem: nodeapi.Problemf(nodeapi.MirrorPending, "broker %d has no Mirror for the topic", s.options.NodeID)}
+	}
+	replica, code := s.options.Replicas.Hosted(topic, index)
+	if code != nil {
+		return nodeapi.MirrorVerification{Problem: nodeapi.Problemf(nodeapi.MirrorPending, "broker %d has no replica of the partition", s.options.NodeID)}
+	}
+	cluster := w.client.Cluster()
+	defer cluster.Close()
+	m, problem := cluster.Metadata(ctx, []string{name}, func(topic string) bool { return topic == name })
+	var leader *route
+	if problem == nil {
+		leader, problem = routeOf(m, name, index, link)
+	}
+	if problem == nil {
+		remote := source.Partition{Conn: w.client.Conn(leader.Address), Topic: name, Index: index, LeaderEpoch: leader.Epoch}
+		defer remote.Conn.Close()
+		v.Next = from
+		problem = w.verify(ctx, &v, replica, remote)
+	}
+	v.Problem = problem
+	return v
+}
+
+func (w *worker) verify(ctx context.Context, v *nodeapi.MirrorVerification, replica *replicas.Replica, remote source.Partition) *nodeapi.MirrorProblem {
+	start, problem := remote.Offset(ctx, source.Earliest)
+	end, endProblem := remote.Offset(ctx, source.Latest)
+	problem = cmp.Or(problem, endProblem)
+	localStart, committed, _, err := replica.Bounds(ident.UnknownEpoch)
+	v.Next, v.End, v.SourceEnd, v.HighWatermark = max(v.Next, start, localStart), min(end, committed), end, committed
+	compacted := replica.ProduceRules().RequireKeys
+	for deadline := time.Now().Add(verifyTime); err == nil && problem == nil && v.Next < v.End && !v.Differs && time.Now().Before(deadline); {
+		var local []byte
+		if local, _, err = replica.Read(nil, ident.UnknownEpoch, v.Next, verifyBytes); err != nil {
+			break
+		}
+		from, received := v.Next, 0
+		problem = remote.Read(ctx, from, verifyBytes, func(batches []byte) {
+			received, err = len(batches), mirror.Verify(v, local, batches, compacted, w.service.options.Replicas.DecompressionJob(ctx))
+		})
+		if err == nil && problem == nil && v.Next == from && !v.Differs {
+			problem = nodeapi.Problemf(nodeapi.MirrorInvalid, "one side returned no batch at offset %d", from)
+		}
+		sleep(ctx, w.pace.delay(time.Now(), received))
+	}
+	switch {
+	case errors.Is(err, mirror.ErrInvalid):
+		return nodeapi.Problemf(nodeapi.MirrorInvalid, "%v", err)
+	case err != nil:
+		return nodeapi.Problemf(nodeapi.MirrorLocalError, "%v", err)
+	}
+	return problem
+}
