@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"slices"
 	"time"
 
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -32,8 +33,9 @@ var allTraits = func() []string {
 	for _, name := range names {
 		seen[name] = true
 	}
-	for _, name := range isrTraitNames {
+	for _, name := range slices.Concat(isrTraitNames, mirrorTraitNames) {
 		if !seen[name] {
+			seen[name] = true
 			names = append(names, name)
 		}
 	}

@@ -113,6 +113,20 @@ func ReplayTransactions(o TransactionOptions) string {
 	return replay("-replay-transactions", o.Seed, "-skip", o.Skip.String())
 }
 
+// ShrinkMirror is ShrinkQuorum for a schedule of a mirror.
+func ShrinkMirror(o MirrorOptions, runs int) (MirrorOptions, MirrorReport) {
+	o.Skip = shrink(o.Skip, runs, newMirrorSim(MirrorOptions{Seed: o.Seed}).plan, func(skip Skip) Report {
+		return RunMirror(MirrorOptions{Seed: o.Seed, Skip: skip}).Report
+	})
+	o.Verbose = true
+	return o, RunMirror(o)
+}
+
+// ReplayMirror is ReplayQuorum for a schedule of a mirror.
+func ReplayMirror(o MirrorOptions) string {
+	return replay("-replay-mirror", o.Seed, "-skip", o.Skip.String())
+}
+
 // ReplayGroups is ReplayQuorum for a schedule of consumer groups.
 func ReplayGroups(o GroupOptions) string {
 	return replay("-replay-groups", o.Seed, "-skip", o.Skip.String())

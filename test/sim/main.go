@@ -19,6 +19,7 @@ func main() {
 	flag.IntVar(&p.isr, "isr", 10_000, "schedules of partitions, nodes, controllers and quorum together")
 	flag.IntVar(&p.groups, "groups", 2_000, "schedules of consumer groups on such a cluster")
 	flag.IntVar(&p.transactions, "transactions", 2_000, "schedules of transactions on such a cluster")
+	flag.IntVar(&p.mirrors, "mirrors", 2_000, "schedules of a mirror between 2 clusters")
 	flag.IntVar(&p.shrinkRuns, "shrink", 2_000, "runs to spend on making a failing schedule smaller")
 	flag.DurationVar(&p.limit, "for", 0, "stop after this time, and fail if schedules remain; 0: no limit")
 	flag.Uint64Var(&p.seed, "seed", 0, "the seed of the first schedule; 0: a fresh one, which is printed")
@@ -29,6 +30,7 @@ func main() {
 	replayISR := flag.Uint64("replay-isr", 0, "the same of an ISR schedule")
 	replayGroups := flag.Uint64("replay-groups", 0, "the same for a schedule of consumer groups")
 	replayTransactions := flag.Uint64("replay-transactions", 0, "the same for a schedule of transactions")
+	replayMirror := flag.Uint64("replay-mirror", 0, "the same for a schedule of a mirror")
 	disk := flag.String("disk", "", "with -replay-isr: the disk mode, where it does not follow from the seed")
 	skip := flag.String("skip", "", "with any -replay flag: what is left out of the schedule")
 	mutant := flag.String("mutant", "", "with any -replay flag: the rule that is broken; with -mutants: only these, separated by commas")
@@ -61,6 +63,13 @@ func main() {
 		os.Exit(2)
 	case *replayTransactions != 0:
 		os.Exit(playTransactions(sim.TransactionOptions{Seed: *replayTransactions, Skip: left, Verbose: true}))
+	case *replayMirror != 0 && findOverlay(mirrorMutants, *mutant) != nil:
+		os.Exit(findOverlay(mirrorMutants, *mutant).replay(fmt.Sprint("-replay-mirror=", *replayMirror), "-skip="+*skip))
+	case *replayMirror != 0 && *mutant != "":
+		fmt.Fprintf(os.Stderr, "sim: -mutant: %q is not a mutant of mirrors; test/sim/mirrormutants.go lists them\n", *mutant)
+		os.Exit(2)
+	case *replayMirror != 0:
+		os.Exit(playMirror(sim.MirrorOptions{Seed: *replayMirror, Skip: left, Verbose: true}))
 	}
 	if p.seed == 0 {
 		p.seed = rand.Uint64N(1 << 48)
@@ -97,6 +106,13 @@ func playTransactions(opts sim.TransactionOptions) int {
 	r := sim.RunTransactions(opts)
 	fmt.Print(r.Trace)
 	fmt.Printf("seed %d: %d steps, trace %016x, %+v\n", opts.Seed, r.Steps, r.Hash, r.Counts)
+	return verdict(r.Violation)
+}
+
+func playMirror(opts sim.MirrorOptions) int {
+	r := sim.RunMirror(opts)
+	fmt.Print(r.Trace)
+	fmt.Printf("seed %d: traits %v, %d steps, trace %016x, %+v\n", opts.Seed, r.Traits, r.Steps, r.Hash, r.Counts)
 	return verdict(r.Violation)
 }
 

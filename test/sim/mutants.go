@@ -53,13 +53,20 @@ func mutants() (list []mutant) {
 		play := func(seed uint64) string { return sim.RunTransactions(sim.TransactionOptions{Seed: seed}).Violation }
 		list = append(list, mutant{m.name, m.mistake, m.within, play, replay, &m, "-transactions"})
 	}
+	for _, m := range mirrorMutants {
+		replay := func(seed uint64) string {
+			return sim.ReplayMirror(sim.MirrorOptions{Seed: seed}) + " -mutant=" + m.name
+		}
+		play := func(seed uint64) string { return sim.RunMirror(sim.MirrorOptions{Seed: seed}).Violation }
+		list = append(list, mutant{m.name, m.mistake, m.within, play, replay, &m, "-mirrors"})
+	}
 	return list
 }
 
 // hunt plays schedules against each mutant until one catches it, and fails when one survives.
 func (p *proof) hunt(only []string) int {
-	fmt.Printf("sim: %d mutants of the quorum, %d of partitions and controllers, %d of consumer groups and %d of transactions, SEED=%d\n",
-		len(sim.QuorumMutants), len(sim.ISRMutants)+len(isrMutants), len(groupMutants), len(transactionMutants), p.seed)
+	fmt.Printf("sim: %d mutants of the quorum, %d of partitions and controllers, %d of consumer groups, %d of transactions and %d of mirrors, SEED=%d\n",
+		len(sim.QuorumMutants), len(sim.ISRMutants)+len(isrMutants), len(groupMutants), len(transactionMutants), len(mirrorMutants), p.seed)
 	started := time.Now()
 	survivors, tried := 0, 0
 	for _, m := range mutants() {

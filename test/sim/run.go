@@ -11,18 +11,18 @@ import (
 
 // proof plays schedules until there are as many as were asked for, or one fails.
 type proof struct {
-	quorum, isr, groups, transactions int
-	shrinkRuns                        int // bounds the work on making a failure smaller
-	limit                             time.Duration
-	seed                              uint64
-	workers, twice                    int
-	failed                            atomic.Pointer[string]
-	started                           time.Time
+	quorum, isr, groups, transactions, mirrors int
+	shrinkRuns                                 int // bounds the work on making a failure smaller
+	limit                                      time.Duration
+	seed                                       uint64
+	workers, twice                             int
+	failed                                     atomic.Pointer[string]
+	started                                    time.Time
 }
 
 func (p *proof) run() int {
-	fmt.Printf("sim: %d schedules of the quorum, %d of the ISR protocol, %d of consumer groups and %d of transactions, %d at a time, SEED=%d\n",
-		p.quorum, p.isr, p.groups, p.transactions, p.workers, p.seed)
+	fmt.Printf("sim: %d schedules of the quorum, %d of the ISR protocol, %d of consumer groups, %d of transactions and %d of mirrors, %d at a time, SEED=%d\n",
+		p.quorum, p.isr, p.groups, p.transactions, p.mirrors, p.workers, p.seed)
 	p.started = time.Now()
 	missed := false
 	if p.quorum > 0 {
@@ -40,6 +40,10 @@ func (p *proof) run() int {
 	if p.transactions > 0 && p.failed.Load() == nil {
 		t := &transactionTally{}
 		missed = p.playAll("transactions", p.transactions, func(seed uint64) { p.playTransactions(t, seed) }, t) || missed
+	}
+	if p.mirrors > 0 && p.failed.Load() == nil {
+		t := &mirrorTally{}
+		missed = p.playAll("mirrors", p.mirrors, func(seed uint64) { p.playMirror(t, seed) }, t) || missed
 	}
 	switch failure := p.failed.Load(); {
 	case failure != nil:
@@ -164,6 +168,22 @@ func (p *proof) playTransactions(t *transactionTally, seed uint64) {
 		shrink: func() (sim.Report, string) {
 			small, shrunk := sim.ShrinkTransactions(opts, p.shrinkRuns)
 			return shrunk.Report, sim.ReplayTransactions(small)
+		},
+	})
+	if held {
+		t.took(r.Steps, r.Counts, again)
+	}
+}
+
+func (p *proof) playMirror(t *mirrorTally, seed uint64) {
+	opts := sim.MirrorOptions{Seed: seed}
+	r := sim.RunMirror(opts)
+	again, held := p.judge(schedule{
+		name: fmt.Sprint(seed), seed: seed, report: r.Report, replay: sim.ReplayMirror(opts),
+		again: func() sim.Report { return sim.RunMirror(opts).Report },
+		shrink: func() (sim.Report, string) {
+			small, shrunk := sim.ShrinkMirror(opts, p.shrinkRuns)
+			return shrunk.Report, sim.ReplayMirror(small)
 		},
 	})
 	if held {

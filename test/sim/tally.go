@@ -76,6 +76,23 @@ func (t *isrTally) String() string {
 	return fmt.Sprintf("  %d steps, about %d distinct states, %d schedules played twice with the same trace\n  %s", t.steps, t.states.count(), t.twice, counted(t.counts))
 }
 
+// mirrorTally is the mirrors'.
+type mirrorTally struct {
+	played[sim.MirrorCounts, *sim.MirrorCounts]
+}
+
+func (t *mirrorTally) line() string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return fmt.Sprintf("%d appends, %d truncated sources, %d diverged failbacks, 0 failures", t.counts.Appends, t.counts.Truncated, t.counts.Diverged)
+}
+
+func (t *mirrorTally) String() string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return fmt.Sprintf("  %d steps, %d schedules played twice with the same trace\n  %s", t.steps, t.twice, counted(t.counts))
+}
+
 // groupTally is the consumer groups'.
 type groupTally struct {
 	played[sim.GroupCounts, *sim.GroupCounts]

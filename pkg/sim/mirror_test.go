@@ -1,0 +1,31 @@
+package sim
+
+import (
+	"reflect"
+	"testing"
+)
+
+func TestMirrorSchedulesKeepTheirInvariants(t *testing.T) {
+	t.Parallel()
+	var counts MirrorCounts
+	for seed := range uint64(60) {
+		o := MirrorOptions{Seed: seed + 1}
+		r := RunMirror(o)
+		if r.Violation != "" {
+			t.Fatalf("%s\nreplay: %s", r.Violation, ReplayMirror(o))
+		}
+		counts.Add(r.Counts)
+	}
+	for field, value := range reflect.ValueOf(counts).Fields() {
+		if value.IsZero() {
+			t.Errorf("no schedule has %s", field.Name)
+		}
+	}
+}
+
+func TestAMirrorScheduleFollowsFromItsSeed(t *testing.T) {
+	t.Parallel()
+	if a, b := RunMirror(MirrorOptions{Seed: 7}), RunMirror(MirrorOptions{Seed: 7}); a.Hash != b.Hash {
+		t.Errorf("got the traces %x and %x", a.Hash, b.Hash)
+	}
+}
