@@ -1,7 +1,7 @@
 package v1alpha1
 
-// Condition types of a Partition. Every status has all of them, except Compacted and TransactionOverdue. True is healthy,
-// except for TransactionOverdue, and for Reassigning, where it means that an operation is in progress.
+// Condition types of a Partition. Every status has all of them, except Compacted, TransactionOverdue and CaughtUp. True is
+// healthy, except for TransactionOverdue, and for Reassigning, where it means that an operation is in progress.
 const (
 	// PartitionAccepted indicates whether this object manages the partition and the cluster has accepted its spec.
 	PartitionAccepted = "Accepted"

@@ -6,7 +6,7 @@ import (
 
 // ConditionRow is a valid combination of kind, condition type, status and reason.
 type ConditionRow struct {
-	// Kind is KindPartition, KindReplicaSet, KindTopic or KindUser.
+	// Kind is KindMirror, KindPartition, KindReplicaSet, KindTopic or KindUser.
 	Kind string
 	// Type of the condition.
 	Type string
@@ -23,7 +23,7 @@ const (
 )
 
 // ConditionTable has every combination of kind, condition, status and reason that the operator writes.
-var ConditionTable = []ConditionRow{
+var ConditionTable = append([]ConditionRow{
 	{KindPartition, PartitionAccepted, yes, ReasonAccepted},
 	{KindPartition, PartitionAccepted, no, ReasonInvalidSpec},
 	{KindPartition, PartitionAccepted, no, ReasonReplicaSetNotFound},
@@ -275,7 +275,7 @@ var ConditionTable = []ConditionRow{
 
 	{KindUser, ConditionStalled, no, ReasonNotStalled},
 	{KindUser, ConditionStalled, yes, ReasonActionRequired},
-}
+}, mirrorRows()...)
 
 // ConditionTypes returns the condition types of a kind, in the order of ConditionTable.
 func ConditionTypes(kind string) []string {

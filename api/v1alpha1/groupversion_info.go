@@ -8,6 +8,7 @@ import (
 
 // Kinds of this group. They are written out, since TypeMeta is empty on objects that a typed client has read.
 const (
+	KindMirror     = "Mirror"
 	KindPartition  = "Partition"
 	KindReplicaSet = "ReplicaSet"
 	KindTopic      = "Topic"
@@ -25,7 +26,7 @@ var (
 )
 
 func addTypes(scheme *runtime.Scheme) error {
-	scheme.AddKnownTypes(GroupVersion, &Partition{}, &PartitionList{}, &ReplicaSet{}, &ReplicaSetList{}, &Topic{}, &TopicList{}, &User{}, &UserList{})
+	scheme.AddKnownTypes(GroupVersion, &Mirror{}, &MirrorList{}, &Partition{}, &PartitionList{}, &ReplicaSet{}, &ReplicaSetList{}, &Topic{}, &TopicList{}, &User{}, &UserList{})
 	metav1.AddToGroupVersion(scheme, GroupVersion)
 	return nil
 }

@@ -293,7 +293,8 @@ type PartitionStatus struct {
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
 	// conditions has the types Accepted, Ready, InSync, MinISRSatisfied, Intact, Reassigning, Reconciling and Stalled.
-	// A partition of a compacted topic also has Compacted. TransactionOverdue is absent until it first becomes True.
+	// A partition of a compacted topic also has Compacted, and one of a mirrored topic has CaughtUp. TransactionOverdue is
+	// absent until it first becomes True.
 	// +optional
 	// +listType=map
 	// +listMapKey=type

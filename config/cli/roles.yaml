@@ -5,7 +5,7 @@ metadata:
   name: highwater-cli-view
 rules:
   - apiGroups: [replication.highwater.dev]
-    resources: [hwreplicasets, topics, partitions, hwusers]
+    resources: [hwreplicasets, topics, partitions, hwusers, mirrors]
     verbs: [get, list]
   - apiGroups: [""]
     resources: [pods, persistentvolumeclaims]
@@ -36,7 +36,7 @@ metadata:
   name: highwater-cli-operate
 rules:
   - apiGroups: [replication.highwater.dev]
-    resources: [hwreplicasets, topics, partitions, hwusers]
+    resources: [hwreplicasets, topics, partitions, hwusers, mirrors]
     verbs: [create, patch]
   - apiGroups: [""]
     resources: [services, configmaps]

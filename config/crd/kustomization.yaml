@@ -5,3 +5,4 @@ resources:
 - bases/replication.highwater.dev_partitions.yaml
 - bases/replication.highwater.dev_topics.yaml
 - bases/replication.highwater.dev_hwusers.yaml
+- bases/replication.highwater.dev_mirrors.yaml

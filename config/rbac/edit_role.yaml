@@ -7,7 +7,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
 - apiGroups: [replication.highwater.dev]
-  resources: [hwreplicasets, hwusers, partitions, topics]
+  resources: [hwreplicasets, hwusers, mirrors, partitions, topics]
   verbs: [get, list, watch, create, update, patch, delete, deletecollection]
 - apiGroups: [replication.highwater.dev]
   resources: [hwreplicasets/scale]

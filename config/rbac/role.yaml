@@ -105,6 +105,7 @@ rules:
   resources:
   - hwreplicasets/finalizers
   - hwusers/finalizers
+  - mirrors/finalizers
   - topics/finalizers
   verbs:
   - update
@@ -113,10 +114,19 @@ rules:
   resources:
   - hwreplicasets/status
   - hwusers/status
+  - mirrors/status
   - partitions/status
   - topics/status
   verbs:
   - patch
+- apiGroups:
+  - replication.highwater.dev
+  resources:
+  - mirrors
+  verbs:
+  - get
+  - list
+  - watch
 - apiGroups:
   - replication.highwater.dev
   resources:

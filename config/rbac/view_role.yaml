@@ -6,8 +6,8 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
 - apiGroups: [replication.highwater.dev]
-  resources: [hwreplicasets, hwusers, partitions, topics]
+  resources: [hwreplicasets, hwusers, mirrors, partitions, topics]
   verbs: [get, list, watch]
 - apiGroups: [replication.highwater.dev]
-  resources: [hwreplicasets/scale, hwreplicasets/status, hwusers/status, partitions/status, topics/status]
+  resources: [hwreplicasets/scale, hwreplicasets/status, hwusers/status, mirrors/status, partitions/status, topics/status]
   verbs: [get]

@@ -23,6 +23,8 @@ type Change struct {
 	Compaction []PartitionRef
 	// Transactions lists the partitions whose overdue transactions changed, likewise.
 	Transactions []PartitionRef
+	// Mirrored lists the mirrored partitions whose verdicts changed, likewise.
+	Mirrored []PartitionRef
 	// Principals are those whose ACLs, credentials or quotas changed. The list may contain repetitions.
 	Principals []string
 	// Everything indicates that any Partition of the ReplicaSet may be affected: a broker was fenced, the quorum was lost
@@ -40,6 +42,7 @@ func (c *Change) Merge(later Change) {
 		}
 	}
 	c.Compaction, c.Transactions = mergeRefs(c.Compaction, later.Compaction), mergeRefs(c.Transactions, later.Transactions)
+	c.Mirrored = mergeRefs(c.Mirrored, later.Mirrored)
 	if c.Principals = append(c.Principals, later.Principals...); c.Everything {
 		c.Principals = nil
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodefact"
 )
@@ -34,6 +35,8 @@ type FactBook struct {
 	unreported   map[ident.TopicPartition]unreportedTransaction
 	// compactionReported has the nodes that have responded. The others' compaction problems were restored from statuses.
 	compactionReported map[ident.NodeID]bool
+	// mirrored has the verdicts of the Mirror reconciler.
+	mirrored map[PartitionRef]nodeapi.MirrorProblem
 	// slow are the nodes whose disks are slow beside their followers'.
 	slow map[ident.NodeID]nodefact.Fact
 

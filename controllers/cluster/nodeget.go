@@ -13,6 +13,14 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
+// statusError is a response other than 200.
+type statusError struct {
+	url, status string
+	code        int
+}
+
+func (e *statusError) Error() string { return "GET " + e.url + ": " + e.status }
+
 // getJSON decodes a response of at most limit bytes from a node's HTTP listener.
 func (l *live) getJSON(ctx context.Context, target url.URL, limit int64, into any) error {
 	target.Scheme = "http"
@@ -26,7 +34,7 @@ func (l *live) getJSON(ctx context.Context, target url.URL, limit int64, into an
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		return fmt.Errorf("GET %s: %s", target.String(), response.Status)
+		return &statusError{target.String(), response.Status, response.StatusCode}
 	}
 	if err := json.NewDecoder(io.LimitReader(response.Body, limit)).Decode(into); err != nil {
 		return fmt.Errorf("decode the response of %s: %w", target.String(), err)

@@ -7,14 +7,17 @@ import (
 	"strings"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/operator/clusterconfig"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
-// committedConfig returns the configs that are set on a topic.
+// committedConfig returns the configs that are set on a topic, without its mirror link.
 func committedConfig(image *metadata.Image, topic string) map[string]string {
-	return maps.Collect(image.Config(metadata.ResourceTopic, topic).All())
+	configs := maps.Collect(image.Config(metadata.ResourceTopic, topic).All())
+	delete(configs, mirrorlink.ConfigName)
+	return configs
 }
 
 // manages reports whether a config follows the spec. On an adopted topic that holds only for configs that the spec has

@@ -132,7 +132,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 // For a Topic's Partition, they are only index 0 and its own index, so the cost does not grow with the Topic.
 func (r *Reconciler) siblings(ctx context.Context, p *hwv1alpha1.Partition) ([]hwv1alpha1.Partition, error) {
 	set, topic, cache := p.ReplicaSetKey(), p.EffectiveTopic(), indexes.In(r.Client, p.Namespace)
-	if p.OwningTopic() == nil || !p.DeletionTimestamp.IsZero() {
+	if standalone(p) || !p.DeletionTimestamp.IsZero() {
 		return indexes.PartitionsOfTopic(ctx, cache, set, topic)
 	}
 	first, err := indexes.PartitionsAt(ctx, cache, set, topic, 0)

@@ -101,7 +101,7 @@ func topicKeyOf(p *hwv1alpha1.Partition) topicKey {
 }
 
 func needsFinalizer(p *hwv1alpha1.Partition) bool {
-	return p.DeletionTimestamp.IsZero() && p.OwningTopic() == nil && !tenancy.IsTenant(p) && !controllerutil.ContainsFinalizer(p, finalizer)
+	return p.DeletionTimestamp.IsZero() && standalone(p) && !tenancy.IsTenant(p) && !controllerutil.ContainsFinalizer(p, finalizer)
 }
 
 func (a *arrivals) note(p *hwv1alpha1.Partition, now time.Time) {

@@ -61,7 +61,7 @@ func newFamily(topic string, all []hwv1alpha1.Partition, image *metadata.Image) 
 func (f *family) resolveClaims() {
 	f.claims, f.outbid, f.settings = map[int32]*hwv1alpha1.Partition{}, map[types.UID]*hwv1alpha1.Partition{}, settings{}
 	claimants := slices.DeleteFunc(slices.Clone(f.members), func(p *hwv1alpha1.Partition) bool {
-		return !p.DeletionTimestamp.IsZero() || f.displaced(p)
+		return !p.DeletionTimestamp.IsZero() || f.displaced(p) || f.yields(p)
 	})
 	for _, p := range claimants {
 		if holder, taken := f.claims[p.Spec.Index]; !taken || Older(p, holder) {
@@ -119,7 +119,7 @@ func (f family) judge(p *hwv1alpha1.Partition, image *metadata.Image) verdict {
 			"topic %s with id %s no longer exists and is not recreated automatically: delete and re-apply this Partition to start with a new topic",
 			f.topic, p.Status.TopicID)
 	}
-	if f.partition(p.Spec.Index) == nil && p.OwningTopic() == nil {
+	if f.partition(p.Spec.Index) == nil && standalone(p) {
 		return f.judgeMissing(p, image)
 	}
 	return verdict{}

@@ -40,7 +40,7 @@ type alteration struct {
 func (f family) planFor(p *hwv1alpha1.Partition, image *metadata.Image, mayHold func(ident.NodeID) bool) plan {
 	first := f.count()
 	switch {
-	case f.claims[p.Spec.Index] == nil || f.claims[p.Spec.Index].UID != p.UID:
+	case p.OwningMirror() != nil, f.claims[p.Spec.Index] == nil || f.claims[p.Spec.Index].UID != p.UID:
 		return plan{}
 	case p.OwningTopic() != nil && (p.Spec.Index >= first || f.outOfStep(p)):
 		return plan{} // The Topic creates its partitions, and decides their specs.

@@ -86,6 +86,8 @@ type nodeFacts interface {
 	Transaction(partition ident.TopicPartition, node ident.NodeID) (nodefact.OverdueTransaction, bool)
 	// TransactionEnded reports whether the leader has confirmed the end of the transaction that begins at an offset.
 	TransactionEnded(partition ident.TopicPartition, first ident.Offset) bool
+	// Mirrored returns why a mirrored partition is not caught up.
+	Mirrored(partition cluster.PartitionRef) (nodeapi.MirrorProblem, bool)
 	// LeaderSlow tells of a node whose disk is too slow to lead.
 	LeaderSlow(node ident.NodeID) (nodefact.Fact, bool)
 	// Copied tells how much a replica has that is being added.
@@ -144,6 +146,7 @@ func status(f facts) hwv1alpha1.PartitionStatus {
 	}
 	setCompacted(conditions, f, partition)
 	setTransactionOverdue(conditions, f, partition)
+	setCaughtUp(conditions, f, partition)
 	setAccepted(conditions, f, partition, &next)
 	setReady(conditions, f, partition)
 	stall.Delay(conditions, nil)

@@ -76,12 +76,12 @@ type judged struct {
 }
 
 func judgedBy(p *hwv1alpha1.Partition) judged {
-	return judged{p.Generation, !p.DeletionTimestamp.IsZero(), p.OwningTopic() == nil, p.Status.Origin, p.Status.TopicID}
+	return judged{p.Generation, !p.DeletionTimestamp.IsZero(), standalone(p), p.Status.Origin, p.Status.TopicID}
 }
 
 func (r *Reconciler) enqueueSiblings(ctx context.Context, p *hwv1alpha1.Partition, q queue) {
-	// The Partitions of a Topic do not depend on each other, and nothing depends on a tenant's standalone one.
-	if p.OwningTopic() == nil && !tenancy.IsTenant(p) {
+	// The Partitions of a Topic or Mirror do not depend on each other, and nothing depends on a tenant's standalone one.
+	if standalone(p) && !tenancy.IsTenant(p) {
 		r.enqueueTopics(ctx, p.ReplicaSetKey(), metav1.NamespaceAll, q, p.EffectiveTopic())
 	}
 }
@@ -138,6 +138,7 @@ func (r *Reconciler) enqueueChange(ctx context.Context, change cluster.Change, q
 		}
 		r.enqueuePartitions(ctx, change.ReplicaSet, q, change.Compaction)
 		r.enqueuePartitions(ctx, change.ReplicaSet, q, change.Transactions)
+		r.enqueuePartitions(ctx, change.ReplicaSet, q, change.Mirrored)
 	})
 }
 

@@ -15,10 +15,10 @@ import (
 // maxMessage bounds a condition's message; the API server refuses more than 32768 bytes.
 const maxMessage = 1024
 
-// sanitize escapes and shortens a message, which may quote a spec, a client or a container's output. The result is one
+// Sanitize escapes and shortens a message, which may quote a spec, a client or a container's output. The result is one
 // line of valid UTF-8. For an invalid byte or a split character the API server would store a replacement character, and
 // the status would then differ from the computed one on every reconciliation.
-func sanitize(message string) string {
+func Sanitize(message string) string {
 	if message = printable.Escape(message); len(message) <= maxMessage {
 		return message
 	}
@@ -53,7 +53,7 @@ func (c *Conditions) Set(conditionType string, status metav1.ConditionStatus, re
 	if !inTable(hwv1alpha1.ConditionRow{Kind: c.kind, Type: conditionType, Status: status, Reason: reason}) {
 		panic(fmt.Sprintf("condition %s %s=%s with reason %s is not in the condition table", c.kind, conditionType, status, reason))
 	}
-	message = sanitize(message)
+	message = Sanitize(message)
 	condition := metav1.Condition{
 		Type: conditionType, Status: status, Reason: reason, Message: message,
 		ObservedGeneration: c.generation, LastTransitionTime: c.now,
@@ -62,6 +62,14 @@ func (c *Conditions) Set(conditionType string, status metav1.ConditionStatus, re
 		condition.LastTransitionTime = before.LastTransitionTime
 	}
 	c.set[conditionType] = condition
+}
+
+// SetReported sets a condition to False for a reason that a node has chosen. One of a later release becomes Pending.
+func (c *Conditions) SetReported(conditionType, reason, message string) {
+	if !inTable(hwv1alpha1.ConditionRow{Kind: c.kind, Type: conditionType, Status: metav1.ConditionFalse, Reason: reason}) {
+		reason, message = hwv1alpha1.ReasonPending, reason+": "+message
+	}
+	c.Set(conditionType, metav1.ConditionFalse, reason, message)
 }
 
 // Keep leaves a condition as it was, apart from the generation, and says whether there was one.

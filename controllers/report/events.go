@@ -73,7 +73,7 @@ func (e *Events) build(kind string, object client.Object, event Event) *eventsv1
 	if event.Warning {
 		eventType = corev1.EventTypeWarning
 	}
-	event.Message = sanitize(event.Message)
+	event.Message = Sanitize(event.Message)
 	return &eventsv1.Event{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: object.GetNamespace(),

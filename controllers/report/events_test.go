@@ -102,7 +102,7 @@ func TestMessagesAreOneLineOfText(t *testing.T) {
 			t.Errorf("the condition has %q, want %q", got, want)
 		}
 	}
-	if got := sanitize(strings.Repeat("\x00", maxMessage)); len(got) != maxMessage {
+	if got := Sanitize(strings.Repeat("\x00", maxMessage)); len(got) != maxMessage {
 		t.Errorf("an escaped message has %d bytes, want %d", len(got), maxMessage)
 	}
 }

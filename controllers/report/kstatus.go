@@ -111,6 +111,25 @@ func (c *Conditions) SummarizeUser() {
 	}
 }
 
+// SummarizeMirror derives Reconciling and Stalled of a Mirror. stopped means that CaughtUp has a reason that needs an action.
+func (c *Conditions) SummarizeMirror(stopped bool) {
+	accepted, caughtUp, promoted := c.Get(hwv1alpha1.MirrorAccepted), c.Get(hwv1alpha1.MirrorCaughtUp), c.Get(hwv1alpha1.MirrorPromoted)
+	switch {
+	case c.stalls(accepted.Reason):
+		c.summarize(&accepted, nil)
+	case stopped:
+		c.summarize(&caughtUp, nil)
+	case accepted.Status != metav1.ConditionTrue:
+		c.summarize(nil, &accepted)
+	case promoted.Reason == hwv1alpha1.ReasonPromoting:
+		c.summarize(nil, &promoted)
+	case caughtUp.Status != metav1.ConditionTrue:
+		c.summarize(nil, &caughtUp)
+	default:
+		c.summarize(nil, nil)
+	}
+}
+
 // summarize sets both conditions from the condition that causes one of them, if any.
 func (c *Conditions) summarize(stalled, reconciling *metav1.Condition) {
 	c.Set(hwv1alpha1.ConditionStalled, metav1.ConditionFalse, hwv1alpha1.ReasonNotStalled, "")

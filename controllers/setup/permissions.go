@@ -33,6 +33,7 @@ func CheckPermissions(ctx context.Context, c client.Writer, namespaces []string)
 		var missing []string
 		for _, resource := range []schema.GroupResource{
 			{Resource: "secrets"}, networkingv1.Resource("networkpolicies"), {Group: hwv1alpha1.GroupVersion.Group, Resource: "hwusers"},
+			{Group: hwv1alpha1.GroupVersion.Group, Resource: "mirrors"},
 		} {
 			if denied(resource) {
 				missing = append(missing, resource.String())

@@ -25,16 +25,16 @@ func (r reviewer) Create(_ context.Context, object client.Object, _ ...client.Cr
 
 func TestOutdatedRBACRulesAreNamed(t *testing.T) {
 	c := reviewer{allowed: map[string][]string{
-		"":        {"hwreplicasets", "secrets", "hwusers"},
-		"current": {"hwreplicasets", "secrets", "networkpolicies", "hwusers"},
+		"":        {"hwreplicasets", "secrets", "hwusers", "mirrors"},
+		"current": {"hwreplicasets", "secrets", "networkpolicies", "hwusers", "mirrors"},
 		"old":     {"hwreplicasets"},
 	}}
 	if err := CheckPermissions(t.Context(), c, []string{"current", "deleted"}); err != nil {
 		t.Error(err)
 	}
 	for want, namespaces := range map[string][]string{
-		"may not list networkpolicies.networking.k8s.io in all namespaces":                                            nil,
-		"may not list secrets, networkpolicies.networking.k8s.io, hwusers.replication.highwater.dev in namespace old": {"current", "old"},
+		"may not list networkpolicies.networking.k8s.io in all namespaces":                                                                               nil,
+		"may not list secrets, networkpolicies.networking.k8s.io, hwusers.replication.highwater.dev, mirrors.replication.highwater.dev in namespace old": {"current", "old"},
 	} {
 		if err := CheckPermissions(t.Context(), c, namespaces); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v: got %v, want %q", namespaces, err, want)

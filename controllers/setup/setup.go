@@ -11,6 +11,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/indexes"
 	"github.com/highwater-io/highwater/controllers/internal/precedence"
+	"github.com/highwater-io/highwater/controllers/mirror"
 	"github.com/highwater-io/highwater/controllers/partition"
 	"github.com/highwater-io/highwater/controllers/replicaset"
 	"github.com/highwater-io/highwater/controllers/report"
@@ -94,6 +95,12 @@ func Controllers(ctx context.Context, mgr ctrl.Manager, open cluster.Opener, o O
 	}
 	startUsers := func() error { return user.New(mgr, clusters, events).SetUp(ctx, mgr, clusters.Subscribe(ctx)) }
 	if err := whenServed(mgr, hwv1alpha1.KindUser, startUsers); err != nil {
+		return err
+	}
+	mirrors := &mirror.Reconciler{
+		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Clusters: clusters, Events: events, Statuses: report.NewStatuses(hwv1alpha1.KindMirror, statuses),
+	}
+	if err := whenServed(mgr, hwv1alpha1.KindMirror, func() error { return mirrors.SetUp(mgr, clusters.Subscribe(ctx)) }); err != nil {
 		return err
 	}
 	topics := &topic.Reconciler{

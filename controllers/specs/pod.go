@@ -153,6 +153,7 @@ func (d Defaults) podSpec(rs *hwv1alpha1.ReplicaSet, node Node, identity Identit
 		}
 	}
 	addTLS(rs, node, &spec)
+	addMirrors(rs, node, &spec)
 	spec.Affinity, err = affinity(rs, node)
 	return spec, err
 }

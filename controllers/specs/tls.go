@@ -102,13 +102,8 @@ func addTLS(rs *hwv1alpha1.ReplicaSet, node Node, spec *corev1.PodSpec) {
 	if s.Stage == "" {
 		return
 	}
-	// The files belong to root and the fsGroup. Without one in the spec, the platform need not assign any.
-	mode := int32(0o440)
-	if spec.SecurityContext.FSGroup == nil {
-		mode = 0o444
-	}
 	spec.Volumes = append(spec.Volumes, corev1.Volume{Name: "tls", VolumeSource: corev1.VolumeSource{
-		Secret: &corev1.SecretVolumeSource{SecretName: NodeSecretName(rs, node.ID), DefaultMode: &mode},
+		Secret: &corev1.SecretVolumeSource{SecretName: NodeSecretName(rs, node.ID), DefaultMode: secretMode(spec)},
 	}})
 	c := &spec.Containers[0]
 	c.VolumeMounts = append(c.VolumeMounts, corev1.VolumeMount{Name: "tls", MountPath: tlsDir, ReadOnly: true})
@@ -119,4 +114,13 @@ func addTLS(rs *hwv1alpha1.ReplicaSet, node Node, spec *corev1.PodSpec) {
 	for _, principal := range s.SuperUsers {
 		c.Command = append(c.Command, "--super-user="+strings.ReplaceAll(principal, "$", "$$")) // The kubelet expands $(NAME).
 	}
+}
+
+// secretMode returns the mode of a Secret's files. They belong to root and the fsGroup. Without one in the spec, the platform
+// need not assign any.
+func secretMode(spec *corev1.PodSpec) *int32 {
+	if spec.SecurityContext.FSGroup == nil {
+		return new(int32(0o444))
+	}
+	return new(int32(0o440))
 }

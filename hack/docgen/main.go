@@ -18,6 +18,7 @@ var pages = []struct {
 	{"topic.md", "Topic", "Spec and status fields of a topic", crdPage("topics")},
 	{"partition.md", "Partition", "Spec and status fields of a partition", crdPage("partitions")},
 	{"user.md", "User", "Spec and status fields of a user", crdPage("hwusers")},
+	{"mirror.md", "Mirror", "Spec and status fields of a mirror", crdPage("mirrors")},
 	{"conditions.md", "Conditions", "Condition types and their reasons", writeConditions},
 	{"events.md", "Events", "Kubernetes events", writeEvents},
 	{"metrics.md", "Metrics", "Prometheus metrics of nodes and the operator", writeMetrics},

@@ -84,17 +84,20 @@ var mayKnow = map[string][]string{
 	"pkg/placement":                   {"internal/assignment/placer", "pkg/ident"},
 	"internal/assignment/placer":      {"internal/assignment/failover", "pkg/ident", "pkg/metadata"},
 	"internal/assignment/failover":    {},
-	"pkg/quorum/controller":           {"internal/kafka/coordinatortopic", "internal/assignment/failover", "internal/assignment/placer", "internal/kafka/producerid", "internal/kafka/logposition", "internal/kafka/acl", "pkg/ident", "pkg/metadata", "pkg/placement", "pkg/topicconfig", "pkg/quorum/controller", "internal/kafka/brokerconfig", "internal/kafka/topicname", "internal/kafka/clientquota", "internal/kafka/scramcred"},
+	"pkg/quorum/controller":           {"internal/kafka/mirrorlink", "internal/kafka/coordinatortopic", "internal/assignment/failover", "internal/assignment/placer", "internal/kafka/producerid", "internal/kafka/logposition", "internal/kafka/acl", "pkg/ident", "pkg/metadata", "pkg/placement", "pkg/topicconfig", "pkg/quorum/controller", "internal/kafka/brokerconfig", "internal/kafka/topicname", "internal/kafka/clientquota", "internal/kafka/scramcred"},
 	"pkg/quorum/observer":             {"pkg/ident", "pkg/batch", "pkg/metadata", "pkg/wire"},
 	"pkg/group":                       {"internal/kafka/topicregex", "internal/kafka/coordinatortopic", "internal/kafka/journal", "pkg/batch", "pkg/ident", "pkg/metadata"},
 	"internal/kafka/journal":          {"pkg/batch", "pkg/ident"},
 	"internal/txn":                    {"internal/kafka/coordinatortopic", "internal/kafka/journal", "pkg/batch", "pkg/group", "pkg/ident"},
 	"pkg/replication":                 {"pkg/ident", "pkg/epoch"},
-	"pkg/node/exec":                   {"internal/kafka/logposition", "internal/compression", "pkg/ident", "pkg/vfs", "pkg/batch", "pkg/epoch", "pkg/log", "pkg/metadata", "pkg/quorum/raft", "pkg/quorum/controller", "pkg/replication"},
-	"pkg/sim":                         {"internal/txn", "internal/kafka/coordinatortopic", "internal/kafka/journal", "internal/kafka/logposition", "pkg/ident", "pkg/vfs", "pkg/batch", "pkg/epoch", "pkg/log", "pkg/metadata", "pkg/quorum/raft", "pkg/quorum/controller", "pkg/replication", "pkg/node/exec", "pkg/topicconfig", "pkg/group", "pkg/sim"},
-	"pkg/node":                        {"internal/txn", "internal/kafka/topicregex", "internal/kafka/coordinatortopic", "internal/kafka/producerid", "internal/kafka/logposition", "internal/kafka/acl", "pkg/", "internal/nodeapi", "internal/compression", "internal/admission", "internal/kafka/brokerconfig", "internal/buildinfo", "internal/kafka/journal", "internal/kafka/topicname", "internal/membudget", "internal/kafka/requestcost", "internal/identity", "internal/kafka/login", "internal/mtls", "internal/kafka/clientquota", "internal/kafka/scramcred", "internal/mtls/tlsaccept"},
+	"pkg/node/exec":                   {"internal/kafka/mirrorlink", "internal/mirror", "internal/kafka/logposition", "internal/compression", "pkg/ident", "pkg/vfs", "pkg/batch", "pkg/epoch", "pkg/log", "pkg/metadata", "pkg/quorum/raft", "pkg/quorum/controller", "pkg/replication"},
+	"pkg/sim":                         {"internal/kafka/mirrorlink", "internal/mirror", "internal/nodeapi", "internal/txn", "internal/kafka/coordinatortopic", "internal/kafka/journal", "internal/kafka/logposition", "pkg/ident", "pkg/vfs", "pkg/batch", "pkg/epoch", "pkg/log", "pkg/metadata", "pkg/quorum/raft", "pkg/quorum/controller", "pkg/replication", "pkg/node/exec", "pkg/topicconfig", "pkg/group", "pkg/sim"},
+	"pkg/node":                        {"internal/kafka/mirrorlink", "internal/mirror", "internal/txn", "internal/kafka/topicregex", "internal/kafka/coordinatortopic", "internal/kafka/producerid", "internal/kafka/logposition", "internal/kafka/acl", "pkg/", "internal/nodeapi", "internal/compression", "internal/admission", "internal/kafka/brokerconfig", "internal/buildinfo", "internal/kafka/journal", "internal/kafka/topicname", "internal/membudget", "internal/kafka/requestcost", "internal/identity", "internal/kafka/login", "internal/mtls", "internal/kafka/clientquota", "internal/kafka/scramcred", "internal/mtls/tlsaccept"},
 	"pkg/node/internal/nodetest":      {"pkg/", "internal/testkit/wait", "internal/testkit/testscale", "internal/identity", "internal/mtls"},
 	"internal/kafka/producerid":       {},
+	"internal/kafka/mirrorlink":       {"pkg/ident", "pkg/metadata", "pkg/topicconfig"},
+	"internal/mirror":                 {"internal/compression", "internal/kafka/mirrorlink", "internal/nodeapi", "pkg/batch", "pkg/ident"},
+	"internal/operator/mirrorplan":    {"api", "internal/kafka/coordinatortopic", "internal/kafka/mirrorlink", "internal/nodeapi", "pkg/ident", "pkg/metadata"},
 	"internal/membudget":              {},
 	"internal/admission":              {"internal/membudget"},
 	"internal/kafka/requestcost":      {},
@@ -112,7 +115,7 @@ var mayKnow = map[string][]string{
 	"internal/kafka/scramcred":        {"pkg/metadata"},
 	"internal/assignment/rebalance":   {"internal/assignment/failover", "pkg/ident"},
 	"internal/pki":                    {"internal/identity", "internal/mtls"},
-	"controllers":                     {"internal/operator/tenancy", "internal/operator/salvage", "internal/operator/childcache", "internal/operator/clusterconfig", "internal/printable", "internal/kafka/coordinatortopic", "internal/operator/apiview", "internal/assignment/placer", "internal/kafka/logposition", "internal/nodeapi", "internal/pki", "internal/kafka/acl", "api", "controllers", "internal/kafka/brokerconfig", "internal/kafka/topicname", "internal/operator/gate", "internal/assignment/rebalance", "internal/operator/roll", "internal/identity", "internal/kafka/login", "internal/mtls", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/placement", "pkg/quorum/observer", "pkg/topicconfig", "pkg/wire", "internal/kafka/clientquota", "internal/kafka/scramcred"},
+	"controllers":                     {"internal/kafka/mirrorlink", "internal/operator/mirrorplan", "internal/operator/tenancy", "internal/operator/salvage", "internal/operator/childcache", "internal/operator/clusterconfig", "internal/printable", "internal/kafka/coordinatortopic", "internal/operator/apiview", "internal/assignment/placer", "internal/kafka/logposition", "internal/nodeapi", "internal/pki", "internal/kafka/acl", "api", "controllers", "internal/kafka/brokerconfig", "internal/kafka/topicname", "internal/operator/gate", "internal/assignment/rebalance", "internal/operator/roll", "internal/identity", "internal/kafka/login", "internal/mtls", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/placement", "pkg/quorum/observer", "pkg/topicconfig", "pkg/wire", "internal/kafka/clientquota", "internal/kafka/scramcred"},
 	"internal/localkube":              {"internal/localkube", "internal/procs", "internal/buildinfo", "hack/kube", "config"},
 	"config":                          {},
 	"internal/kafka/brokerconfig":     {"pkg/ident", "pkg/metadata", "pkg/topicconfig"},
@@ -130,8 +133,8 @@ var mayKnow = map[string][]string{
 	"internal/operator/stallmetric":   {"api"},
 	"internal/operator/tenancy":       {"api", "pkg/metadata", "pkg/topicconfig"},
 	"internal/operator/teardown":      {"api", "controllers/specs"},
-	"internal/cli/forecast":           {"internal/operator/tenancy", "internal/operator/apiview", "internal/operator/clusterconfig", "internal/kafka/brokerconfig", "api", "controllers", "internal/nodeapi", "internal/kafka/topicname", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/quorum/controller", "pkg/topicconfig"},
-	"internal/cli":                    {"internal/operator/tenancy", "internal/operator/salvage", "internal/operator/clusterconfig", "internal/kafka/brokerconfig", "internal/printable", "internal/kafka/coordinatortopic", "internal/operator/apiview", "api", "controllers/cluster", "controllers/specs", "internal/buildinfo", "internal/kafka/clientquota", "internal/cli/forecast", "internal/identity", "internal/kafka/logposition", "internal/mtls", "internal/nodeapi", "internal/kafka/topicname", "pkg/batch", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/quorum/observer", "pkg/topicconfig", "pkg/wire"},
+	"internal/cli/forecast":           {"internal/kafka/mirrorlink", "internal/operator/mirrorplan", "internal/operator/tenancy", "internal/operator/apiview", "internal/operator/clusterconfig", "internal/kafka/brokerconfig", "api", "controllers", "internal/nodeapi", "internal/kafka/topicname", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/quorum/controller", "pkg/topicconfig"},
+	"internal/cli":                    {"internal/kafka/mirrorlink", "internal/operator/mirrorplan", "internal/operator/tenancy", "internal/operator/salvage", "internal/operator/clusterconfig", "internal/kafka/brokerconfig", "internal/printable", "internal/kafka/coordinatortopic", "internal/operator/apiview", "api", "controllers/cluster", "controllers/specs", "internal/buildinfo", "internal/kafka/clientquota", "internal/cli/forecast", "internal/identity", "internal/kafka/logposition", "internal/mtls", "internal/nodeapi", "internal/kafka/topicname", "pkg/batch", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/quorum/observer", "pkg/topicconfig", "pkg/wire"},
 	"pkg/highwatertest":               {"api", "controllers/specs", "internal/localkube"},
 
 	// Commands.
@@ -164,27 +167,29 @@ const nodeInternal = "pkg/node/internal"
 // nodeLayers lists, for each package under pkg/node/internal, the siblings that it may import. The larger components
 // reach each other through interfaces that pkg/node connects.
 var nodeLayers = map[string][]string{
-	"loop":        {},
-	"metric":      {},
-	"config":      {},
-	"facts":       {},
-	"fetchtag":    {},
-	"authz":       {},
-	"checkpoint":  {},
-	"ctrlclient":  {},
-	"quota":       {},
-	"sequence":    {},
-	"recovery":    {},
-	"authn":       {},
-	"coordinator": {"config", "ctrlclient", "loop", "metric"},
-	"httpapi":     {"facts", "recovery"},
-	"fdcache":     {},
-	"logdir":      {"config", "facts", "fdcache"},
-	"lifecycle":   {"config", "ctrlclient", "logdir", "loop"},
-	"kraft":       {"config", "ctrlclient", "facts", "logdir", "loop", "recovery"},
-	"replicas":    {"checkpoint", "config", "ctrlclient", "facts", "fetchtag", "logdir", "loop", "metric"},
-	"kafkaapi":    {"config", "ctrlclient", "fetchtag", "loop", "metric", "replicas", "quota", "sequence"},
-	"nodetest":    {"config"},
+	"loop":           {},
+	"metric":         {},
+	"config":         {},
+	"facts":          {},
+	"fetchtag":       {},
+	"authz":          {},
+	"checkpoint":     {},
+	"ctrlclient":     {},
+	"quota":          {},
+	"sequence":       {},
+	"recovery":       {},
+	"authn":          {},
+	"coordinator":    {"config", "ctrlclient", "loop", "metric"},
+	"httpapi":        {"facts", "recovery"},
+	"fdcache":        {},
+	"logdir":         {"config", "facts", "fdcache"},
+	"lifecycle":      {"config", "ctrlclient", "logdir", "loop"},
+	"kraft":          {"config", "ctrlclient", "facts", "logdir", "loop", "recovery"},
+	"replicas":       {"checkpoint", "config", "ctrlclient", "facts", "fetchtag", "logdir", "loop", "metric"},
+	"kafkaapi":       {"config", "ctrlclient", "fetchtag", "loop", "metric", "replicas", "quota", "sequence"},
+	"mirrors":        {"coordinator", "loop", "mirrors/source", "replicas"},
+	"mirrors/source": {},
+	"nodetest":       {"config"},
 }
 
 func TestNodePackagesAreLayered(t *testing.T) { checkLayers(t, nodeInternal, nodeLayers, "nodetest") }
@@ -330,7 +335,7 @@ func TestCoresImportNothingThatMovesByItself(t *testing.T) {
 	for _, p := range list(t) {
 		path := strings.TrimPrefix(p.ImportPath, module)
 		switch {
-		case within(path, "pkg/quorum/raft"), within(path, "pkg/quorum/controller"), within(path, "pkg/replication"), path == "pkg/epoch", path == "internal/kafka/logposition", path == "pkg/metadata":
+		case within(path, "pkg/quorum/raft"), within(path, "pkg/quorum/controller"), within(path, "pkg/replication"), path == "internal/mirror", path == "pkg/epoch", path == "internal/kafka/logposition", path == "pkg/metadata":
 			for _, imported := range p.Imports {
 				if forbidden[imported] {
 					t.Errorf("%s imports %s", path, imported)

@@ -13,10 +13,10 @@ metadata:
   {{- end }}
 rules:
 - apiGroups: [replication.highwater.dev]
-  resources: [hwreplicasets, hwusers, partitions, topics]
+  resources: [hwreplicasets, hwusers, mirrors, partitions, topics]
   verbs: [get, list, watch]
 - apiGroups: [replication.highwater.dev]
-  resources: [hwreplicasets/scale, hwreplicasets/status, hwusers/status, partitions/status, topics/status]
+  resources: [hwreplicasets/scale, hwreplicasets/status, hwusers/status, mirrors/status, partitions/status, topics/status]
   verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -33,7 +33,7 @@ metadata:
   {{- end }}
 rules:
 - apiGroups: [replication.highwater.dev]
-  resources: [hwreplicasets, hwusers, partitions, topics]
+  resources: [hwreplicasets, hwusers, mirrors, partitions, topics]
   verbs: [get, list, watch, create, update, patch, delete, deletecollection]
 - apiGroups: [replication.highwater.dev]
   resources: [hwreplicasets/scale]

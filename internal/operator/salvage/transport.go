@@ -20,6 +20,7 @@ import (
 var kinds = map[string]reflect.Type{
 	"hwreplicasets": reflect.TypeFor[hwv1alpha1.ReplicaSet](),
 	"hwusers":       reflect.TypeFor[hwv1alpha1.User](),
+	"mirrors":       reflect.TypeFor[hwv1alpha1.Mirror](),
 	"partitions":    reflect.TypeFor[hwv1alpha1.Partition](),
 	"topics":        reflect.TypeFor[hwv1alpha1.Topic](),
 }

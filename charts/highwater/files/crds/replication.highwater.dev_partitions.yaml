@@ -354,7 +354,8 @@ spec:
               conditions:
                 description: |-
                   conditions has the types Accepted, Ready, InSync, MinISRSatisfied, Intact, Reassigning, Reconciling and Stalled.
-                  A partition of a compacted topic also has Compacted. TransactionOverdue is absent until it first becomes True.
+                  A partition of a compacted topic also has Compacted, and one of a mirrored topic has CaughtUp. TransactionOverdue is
+                  absent until it first becomes True.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.

@@ -19,7 +19,7 @@ import (
 
 // CRDs are kubectl's names for the Highwater CRDs.
 var CRDs = []string{
-	"crd/hwreplicasets.replication.highwater.dev", "crd/hwusers.replication.highwater.dev",
+	"crd/hwreplicasets.replication.highwater.dev", "crd/hwusers.replication.highwater.dev", "crd/mirrors.replication.highwater.dev",
 	"crd/partitions.replication.highwater.dev", "crd/topics.replication.highwater.dev",
 }
 

@@ -1,0 +1,103 @@
+package mirror
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/operator/mirrorplan"
+)
+
+// requestsPerReconcile bounds the admin requests that change something, so that the reports stay recent.
+const requestsPerReconcile = 200
+
+// act sends the planned requests. A rejection becomes the topic's problem.
+func (r *Reconciler) act(ctx context.Context, admin cluster.Admin, set *hwv1alpha1.ReplicaSet, s *subject) error {
+	if !slices.ContainsFunc(s.topics, mirrorplan.Topic.Changes) {
+		return nil
+	}
+	// A promotion cannot be undone, and discarded records do not come back.
+	live := &hwv1alpha1.Mirror{}
+	if err := r.Live.Get(ctx, client.ObjectKeyFromObject(s), live); err != nil || live.UID != s.UID || live.Generation != s.Generation {
+		return client.IgnoreNotFound(err)
+	}
+	var changed []mirrorplan.Topic
+	for i := 0; i < len(s.topics) && len(changed) < requestsPerReconcile; i++ {
+		t := &s.topics[i]
+		if !t.Changes() {
+			continue
+		}
+		err := send(ctx, admin, *t, ptr.Deref(s.Spec.ReplicationFactor, min(set.Spec.Replicas, 3)))
+		if refused, is := errors.AsType[*cluster.RefusedError](err); err == nil {
+			changed = append(changed, *t)
+		} else if !is {
+			log.FromContext(ctx).Info("failed to change a mirrored topic; retrying", "topic", t.Name, "error", err.Error())
+			break
+		} else if !lostRace(refused) {
+			t.Problem = nodeapi.Problemf(hwv1alpha1.ReasonRefused, "%v", refused)
+		}
+	}
+	return r.Events.Write(ctx, hwv1alpha1.KindMirror, s.Mirror, linkEvents(changed)...)
+}
+
+// lostRace reports whether a request repeated one whose result the metadata did not show yet.
+func lostRace(refused *cluster.RefusedError) bool {
+	return refused.Code == kerr.TopicAlreadyExists || refused.Code == kerr.InvalidPartitions || mirrorlink.IsStale(refused.Message)
+}
+
+func send(ctx context.Context, admin cluster.Admin, t mirrorplan.Topic, replicationFactor int32) error {
+	configs := map[string]string{}
+	if maps.Copy(configs, t.Configs); t.Next != nil {
+		configs[mirrorlink.ConfigName] = t.Next.String()
+	}
+	switch {
+	case t.Create:
+		return admin.CreateTopic(ctx, cluster.NewTopic{Name: t.Name, Partitions: t.Partitions, ReplicationFactor: replicationFactor, Configs: configs})
+	case t.Partitions > 0:
+		return admin.GrowTopic(ctx, t.Name, t.Partitions, nil)
+	}
+	return admin.AlterTopicConfig(ctx, t.Name, configs, nil)
+}
+
+// linkEvents returns one event for each kind of change.
+func linkEvents(changed []mirrorplan.Topic) (events []report.Event) {
+	add := func(reason string, warning bool, matches func(mirrorplan.Topic) bool, describe func(links []*mirrorlink.Forced) string) {
+		var names []string
+		var forced []*mirrorlink.Forced
+		var key string
+		for _, t := range changed {
+			if t.Next != nil && matches(t) {
+				names, forced, key = append(names, t.Name), append(forced, t.Next.Forced), key+t.Name+t.Next.String()
+			}
+		}
+		if len(names) > 0 {
+			events = append(events, report.Event{Reason: reason, Warning: warning, Key: key, Message: fmt.Sprintf("%s: %s", mirrorplan.List(names), describe(forced))})
+		}
+	}
+	text := func(message string) func([]*mirrorlink.Forced) string {
+		return func([]*mirrorlink.Forced) string { return message }
+	}
+	promoted := func(byForce bool) func(mirrorplan.Topic) bool {
+		return func(t mirrorplan.Topic) bool {
+			return t.Next.State == mirrorlink.Promoted && (t.Next.Forced != nil) == byForce
+		}
+	}
+	add(hwv1alpha1.EventTopicsMirrored, false, func(t mirrorplan.Topic) bool { return t.Link.State == "" }, text("read-only, and following the source"))
+	add(hwv1alpha1.EventRecordsDiscarded, true, func(t mirrorplan.Topic) bool { return t.Next.State == mirrorlink.Discarding },
+		text("discarding the records that keep the copy from following the source"))
+	add(hwv1alpha1.EventTopicsPromoted, false, promoted(false), text("promoted with all of the source's records and group offsets"))
+	add(hwv1alpha1.EventPromotionForced, true, promoted(true), mirrorplan.DescribeLoss)
+	return events
+}

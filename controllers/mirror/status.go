@@ -1,0 +1,203 @@
+package mirror
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/operator/mirrorplan"
+)
+
+// lagInterval paces the writes of a status in which only the lag has changed.
+const lagInterval = 30 * time.Second
+
+func (r *Reconciler) writeStatus(ctx context.Context, s *subject) error {
+	if r.Statuses.Behind(s.Mirror) {
+		return nil
+	}
+	s.Status.Conditions = report.OwnConditions(hwv1alpha1.KindMirror, s.Status.Conditions)
+	now := time.Now()
+	next := status(s, now)
+	paced := next
+	if now.Sub(s.written) < lagInterval {
+		paced.LagRecords = s.Status.LagRecords
+	}
+	if equality.Semantic.DeepEqual(s.Status, paced) {
+		return nil
+	}
+	if err := r.Events.Write(ctx, hwv1alpha1.KindMirror, s.Mirror, statusEvents(s.Mirror, &next)...); err != nil {
+		return err
+	}
+	s.written = now
+	return r.Statuses.Apply(ctx, s.Mirror, &next)
+}
+
+// status keeps the counts and findings of the previous one while there is no plan.
+func status(s *subject, now time.Time) hwv1alpha1.MirrorStatus {
+	next := *s.Status.DeepCopy()
+	next.ObservedGeneration = s.Generation
+	c := report.NewConditions(hwv1alpha1.KindMirror, s.Generation, s.Status.Conditions, metav1.NewTime(now.Truncate(time.Second)))
+	if c.Set(hwv1alpha1.MirrorAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonAccepted, ""); s.rejected != nil {
+		c.Set(hwv1alpha1.MirrorAccepted, metav1.ConditionFalse, s.rejected.Reason, s.rejected.Message)
+	}
+	unknown := func(reason, message string) {
+		c.Set(hwv1alpha1.MirrorCaughtUp, metav1.ConditionUnknown, reason, message)
+		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionUnknown, reason, message)
+	}
+	switch {
+	case s.spec == nil:
+		unknown(hwv1alpha1.ReasonNotAccepted, "")
+	case s.observed == nil:
+		unknown(hwv1alpha1.ReasonMetadataUnavailable, "the metadata quorum has no leader or is unreachable (see the ReplicaSet)")
+	default:
+		count(s, &next)
+		setCaughtUp(c, s, &next, now)
+		setPromoted(c, s)
+		next.Gaps = gaps(s)
+	}
+	caughtUp := c.Get(hwv1alpha1.MirrorCaughtUp)
+	c.SummarizeMirror(caughtUp.Status == metav1.ConditionFalse && mirrorplan.NeedsAction(caughtUp.Reason))
+	next.Conditions = c.Done()
+	return next
+}
+
+func count(s *subject, next *hwv1alpha1.MirrorStatus) {
+	next.Topics, next.PromotedTopics, next.Partitions, next.CaughtUpPartitions, next.LagRecords, next.Problems = 0, 0, 0, 0, 0, nil
+	for _, t := range s.topics {
+		if t.Link.State == mirrorlink.Promoted {
+			next.PromotedTopics++
+		} else if t.Link.ReadOnly() {
+			next.Topics++
+		}
+		for _, p := range t.Progress {
+			if next.Partitions++; mirrorplan.Judge(t.Link, p) == nil {
+				next.CaughtUpPartitions++
+			} else if p != nil {
+				next.LagRecords += p.LagOffsets()
+			}
+		}
+		if t.Problem != nil && mirrorplan.Stops(t.Problem.Reason) && len(next.Problems) < hwv1alpha1.MaxMirrorFindings {
+			next.Problems = append(next.Problems, finding(t, t.Problem.Reason, t.Problem.Message))
+		}
+	}
+}
+
+func finding(t mirrorplan.Topic, reason, message string) hwv1alpha1.MirrorFinding {
+	f := hwv1alpha1.MirrorFinding{Topic: t.Name, Reason: reason, Message: report.Sanitize(message)}
+	if t.Local != nil {
+		f.TopicID = t.Local.ID.String()
+	}
+	return f
+}
+
+func setCaughtUp(c *report.Conditions, s *subject, next *hwv1alpha1.MirrorStatus, now time.Time) {
+	var worst *nodeapi.MirrorProblem
+	if len(s.observed.Outdated) > 0 {
+		worst = mirrorplan.OutdatedProblem(*s.observed)
+	}
+	// The source of a Mirror whose topics are all promoted may be gone for good.
+	finished := next.Topics == 0 && next.PromotedTopics > 0
+	if source, at, problem := s.discovery.result(s.source.config.Revision); !finished && (source == nil || now.Sub(at) > mirrorplan.MaxLag+discoveryInterval) {
+		worst = mirrorplan.Worse(worst, problem)
+	}
+	for _, t := range s.topics {
+		if mirrorplan.Worse(worst, t.Problem) != worst {
+			worst = nodeapi.Problemf(t.Problem.Reason, "topic %s: %s", t.Name, t.Problem.Message)
+		}
+	}
+	groups := s.observed.GroupsWithin(s.Name, mirrorplan.MaxLag)
+	if next.ActiveGroups = 0; s.isIn(mirrorlink.Seeding, mirrorlink.Copying, mirrorlink.Finishing) {
+		worst, next.ActiveGroups = mirrorplan.Worse(worst, groups.Problem), int32(groups.Active)
+	}
+	switch {
+	case s.rejected != nil && !finished:
+		c.Set(hwv1alpha1.MirrorCaughtUp, metav1.ConditionUnknown, hwv1alpha1.ReasonNotAccepted, "")
+	case worst != nil:
+		c.SetReported(hwv1alpha1.MirrorCaughtUp, worst.Reason, worst.Message)
+	case finished:
+		c.Set(hwv1alpha1.MirrorCaughtUp, metav1.ConditionTrue, hwv1alpha1.ReasonNothingToCopy, "all topics are promoted, so the Mirror can be deleted")
+	case next.Topics == 0:
+		c.Set(hwv1alpha1.MirrorCaughtUp, metav1.ConditionTrue, hwv1alpha1.ReasonNothingToCopy, "spec.topics matches no topic that the source lets the Mirror's principal describe")
+	default:
+		c.Set(hwv1alpha1.MirrorCaughtUp, metav1.ConditionTrue, hwv1alpha1.ReasonCaughtUp, "")
+	}
+}
+
+func setPromoted(c *report.Conditions, s *subject) {
+	var promoted int
+	var waiting []mirrorplan.Topic
+	var forced []*mirrorlink.Forced
+	for _, t := range s.topics {
+		switch {
+		case s.spec.Promotion(t.Name) == "" && t.Link.State != mirrorlink.Closing:
+		case t.Link.State != mirrorlink.Promoted:
+			waiting = append(waiting, t)
+		case t.Link.Forced != nil:
+			forced = append(forced, t.Link.Forced)
+		default:
+			promoted++
+		}
+	}
+	switch {
+	case len(waiting) > 0:
+		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionFalse, hwv1alpha1.ReasonPromoting,
+			fmt.Sprintf("%d left; topic %s waits for %s", len(waiting), waiting[0].Name, waiting[0].Awaits))
+	case len(forced) > 0:
+		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionTrue, hwv1alpha1.ReasonPromotedByForce, mirrorplan.DescribeLoss(forced))
+	case promoted > 0:
+		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionTrue, hwv1alpha1.ReasonPromoted, "")
+	case s.Spec.Promotion != nil:
+		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionFalse, hwv1alpha1.ReasonNotRequested, "spec.promotion selects none of the Mirror's topics")
+	default:
+		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionFalse, hwv1alpha1.ReasonNotRequested, "")
+	}
+}
+
+// gaps adds to the previous entries, because a broker forgets its findings when it stops leading.
+func gaps(s *subject) (all []hwv1alpha1.MirrorFinding) {
+	for _, previous := range s.Status.Gaps {
+		if topic, exists := s.observed.Image.Topic(previous.Topic); exists && topic.ID.String() == previous.TopicID {
+			all = append(all, previous)
+		}
+	}
+	add := func(f hwv1alpha1.MirrorFinding) {
+		if len(all) < hwv1alpha1.MaxMirrorFindings && !slices.ContainsFunc(all, func(o hwv1alpha1.MirrorFinding) bool { return o.Topic == f.Topic && o.Reason == f.Reason }) {
+			all = append(all, f)
+		}
+	}
+	for _, t := range s.topics {
+		for index, p := range t.Progress {
+			if p != nil && p.Skipped > 0 {
+				add(finding(t, hwv1alpha1.GapRecordsSkipped, fmt.Sprintf("partition %d: the source deleted %d offsets before the first copy reached them; "+
+					"the copy starts where the source now does", index, p.Skipped)))
+			}
+			if p != nil && p.MayMissTombstones {
+				add(finding(t, hwv1alpha1.GapTombstonesMayBeMissing, fmt.Sprintf("partition %d lagged by more than delete.retention.ms while the source compacted it, "+
+					"so it may keep keys that were deleted; raise that config in the source, and delete the topic here to copy it again", index)))
+			}
+		}
+	}
+	return all
+}
+
+func statusEvents(m *hwv1alpha1.Mirror, next *hwv1alpha1.MirrorStatus) (events []report.Event) {
+	was, is := meta.FindStatusCondition(m.Status.Conditions, hwv1alpha1.MirrorCaughtUp), meta.FindStatusCondition(next.Conditions, hwv1alpha1.MirrorCaughtUp)
+	if is.Status == metav1.ConditionFalse && mirrorplan.Stops(is.Reason) && (was == nil || was.Reason != is.Reason) {
+		events = append(events, report.Event{Reason: hwv1alpha1.EventMirrorStopped, Warning: true, Key: m.ResourceVersion, Message: is.Reason + ": " + is.Message})
+	}
+	for _, gap := range next.Gaps {
+		if !slices.Contains(m.Status.Gaps, gap) {
+			events = append(events, report.Event{Reason: hwv1alpha1.EventMirrorGap, Warning: true, Key: gap.TopicID + gap.Reason, Message: "topic " + gap.Topic + ": " + gap.Message})
+		}
+	}
+	return events
+}

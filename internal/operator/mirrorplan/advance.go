@@ -1,0 +1,124 @@
+package mirrorplan
+
+import (
+	"fmt"
+	"math"
+	"time"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/internal/nodeapi"
+)
+
+// maxSettledLag is how recently every partition must have heard from the source for a planned promotion.
+const maxSettledLag = 3 * time.Second
+
+// discardable are the reasons that spec.resync resolves.
+var discardable = []string{hwv1alpha1.ReasonSourceTruncated, hwv1alpha1.ReasonSourceRecreated, hwv1alpha1.ReasonDiverged, hwv1alpha1.ReasonOvertakenByRetention}
+
+// advance decides the next step of a mirrored topic.
+func (in Input) advance(t *Topic) {
+	t.Progress = in.Progress(t.Local)
+	done := true
+	for index, p := range t.Progress {
+		problem := Judge(t.Link, p)
+		if Worse(t.Problem, problem) != t.Problem {
+			t.Problem = nodeapi.Problemf(problem.Reason, "partition %d: %s", index, problem.Message)
+		}
+		done = done && p != nil && p.Done
+	}
+	state, mode := t.Link.State, in.Promotion(t.Name)
+	consent := in.consents(*t)
+	t.Awaits = "the copy to catch up"
+	switch {
+	case state == mirrorlink.Closing:
+		if t.Awaits = "its replicas to confirm the end of each log"; done {
+			t.enter(mirrorlink.Promoted)
+		}
+	case mode == hwv1alpha1.PromotionForced:
+		t.Awaits = "its replicas to confirm the end of each log"
+		t.enter(mirrorlink.Closing).Forced = Forced(t.Progress, in.Now)
+	case in.Discards(*t) && t.source != nil && usable(t) == nil:
+		next := t.enter(mirrorlink.Discarding)
+		next.Resync, next.SourceCluster, next.SourceTopic = in.resync, in.Source.ClusterID, t.source.ID
+	case state == mirrorlink.Discarding && done:
+		t.enter(mirrorlink.Seeding).SeededAtMs = in.Now.UnixMilli()
+	case consent && done && (state == mirrorlink.Checking || t.Problem == nil): // It must not cover a later divergence.
+		t.enter(state).Resync = in.resync
+	case state == mirrorlink.Finishing && mode == "", (state == mirrorlink.Seeding || state == mirrorlink.Checking) && done:
+		t.enter(mirrorlink.Copying)
+	case !state.Copies(): // The source's retention must not apply before the logs are known to be the same.
+	case state == mirrorlink.Copying && mode == hwv1alpha1.PromotionPlanned:
+		t.enter(mirrorlink.Finishing)
+	default:
+		if following := in.follow(t); state == mirrorlink.Finishing {
+			if t.Awaits = in.finishingAwaits(t, following); t.Awaits == "" {
+				t.Awaits = "its replicas to confirm the end of each log"
+				t.enter(mirrorlink.Closing)
+			}
+		}
+	}
+}
+
+func (t *Topic) enter(state mirrorlink.State) *mirrorlink.Link {
+	next := t.Link
+	next.Serial, next.State = next.Serial+1, state
+	t.Next = &next
+	return t.Next
+}
+
+// finishingAwaits returns "" once nothing of the source is missing. Entering Finishing has reset SettledMillis, so all that it
+// relies on was observed after the promotion was requested.
+func (in Input) finishingAwaits(t *Topic, following bool) string {
+	settled := time.Duration(math.MaxInt64)
+	for index, p := range t.Progress {
+		switch {
+		case p == nil || p.Problem != nil || p.LagMillis < 0 || p.LagMillis > maxSettledLag.Milliseconds():
+			return fmt.Sprintf("partition %d to catch up", index)
+		case p.OpenTransactions > 0 && p.LagOffsets() == 0:
+			return fmt.Sprintf("the open transactions in partition %d to end", index)
+		}
+		settled = min(settled, time.Duration(p.SettledMillis)*time.Millisecond)
+	}
+	// The offsets and the partition count must have been read after the quiet period.
+	since := settled - in.quietPeriod
+	if since < 0 {
+		return fmt.Sprintf("the source to receive no record for %s; stop its producers", in.quietPeriod)
+	}
+	if problem := in.GroupsWithin(in.Name, since).Problem; problem != nil {
+		return problem.Message
+	}
+	if !following || in.Now.Sub(in.SourceAt) > since {
+		return "the source's partitions and configs to be read once more"
+	}
+	return ""
+}
+
+// Forced returns what a forced promotion may lose, as far as the reports show.
+func Forced(progress []*nodeapi.MirrorPartition, now time.Time) *mirrorlink.Forced {
+	forced := &mirrorlink.Forced{CompleteAtMs: now.UnixMilli()}
+	for _, p := range progress {
+		if p == nil || p.LagMillis < 0 {
+			forced.CompleteAtMs = 0
+		} else {
+			forced.CompleteAtMs = min(forced.CompleteAtMs, now.UnixMilli()-p.LagMillis)
+		}
+		if p != nil {
+			forced.MissingOffsets += p.LagOffsets()
+		}
+	}
+	return forced
+}
+
+// DescribeLoss describes what the forced promotions of some topics may have lost.
+func DescribeLoss(promotions []*mirrorlink.Forced) string {
+	missing, completeAt := int64(0), int64(math.MaxInt64)
+	for _, f := range promotions {
+		missing, completeAt = missing+f.MissingOffsets, min(completeAt, f.CompleteAtMs)
+	}
+	since := "an unknown time"
+	if completeAt > 0 {
+		since = time.UnixMilli(completeAt).UTC().Format(time.RFC3339)
+	}
+	return fmt.Sprintf("records written to the source after %s may be missing, at least %d offsets; open transactions are aborted", since, missing)
+}

@@ -1,0 +1,167 @@
+package mirrorplan
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+// Input is what a plan depends on.
+type Input struct {
+	Spec
+	Observed
+	Now time.Time
+	// Source is the last description of the source that succeeded, or nil. It was requested at SourceAt.
+	Source   *nodeapi.MirrorSource
+	SourceAt time.Time
+	// Managed reports whether a Topic, or a Partition that is not the Mirror's, names a topic. That object then decides its configs.
+	Managed func(topic string) bool
+}
+
+// Topic is the state of one topic, and at most one change to it.
+type Topic struct {
+	Name string
+	// Local is nil if the ReplicaSet has no such topic. Link is zero unless it is this Mirror's.
+	Local    *metadata.Topic
+	Link     mirrorlink.Link
+	Progress []*nodeapi.MirrorPartition
+	// Problem is why the topic is not caught up, or nil.
+	Problem *nodeapi.MirrorProblem
+	// Awaits completes "waits for ..." while the topic is selected for a promotion.
+	Awaits string
+
+	// Next is the link to set, together with Configs. With Create, the topic is created with them and Partitions. Otherwise
+	// Partitions is 0, or the count to grow it to.
+	Next       *mirrorlink.Link
+	Configs    map[string]string
+	Create     bool
+	Partitions int32
+
+	source *nodeapi.SourceTopic
+}
+
+// Changes reports whether the plan has a request for the topic.
+func (t Topic) Changes() bool { return t.Next != nil || len(t.Configs) > 0 || t.Partitions > 0 }
+
+// Plan returns the Mirror's topics and the selected ones of the source, ordered by name.
+func Plan(in Input) (topics []Topic) {
+	byName := map[string]*Topic{}
+	for local := range in.Image.Topics() {
+		if link := mirrorlink.Of(in.Image, local.Name); link.Mirror == in.Name {
+			byName[local.Name] = &Topic{Name: local.Name, Local: local, Link: link}
+		}
+	}
+	for i, source := range cmp.Or(in.Source, &nodeapi.MirrorSource{}).Topics {
+		if byName[source.Name] == nil && in.selects(source.Name) {
+			byName[source.Name] = &Topic{Name: source.Name}
+		}
+		if t := byName[source.Name]; t != nil {
+			t.source = &in.Source.Topics[i]
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		switch t := byName[name]; {
+		case t.Link.ReadOnly():
+			in.advance(t)
+		case t.Link.State == mirrorlink.Promoted:
+		case in.Promotion(name) == hwv1alpha1.PromotionForced:
+			continue // It would be promoted while it is empty.
+		default:
+			in.begin(t)
+		}
+		topics = append(topics, *byName[name])
+	}
+	return topics
+}
+
+// begin creates or takes over a topic that has no link of this Mirror.
+func (in Input) begin(t *Topic) {
+	current := mirrorlink.Of(in.Image, t.Name)
+	t.Local, _ = in.Image.Topic(t.Name)
+	t.Awaits = "its first copy"
+	switch exists := t.Local != nil; {
+	case current.ReadOnly():
+		t.Problem = nodeapi.Problemf(hwv1alpha1.ReasonTopicExists, "Mirror %s copies the topic; exclude it in spec.topics", current.Mirror)
+	case exists && !in.TakesOver(t.Name, current):
+		t.Problem = nodeapi.Problemf(hwv1alpha1.ReasonTopicExists,
+			"the ReplicaSet already has the topic; exclude it in spec.topics, delete it, or set spec.existingTopics to TakeOver")
+	default:
+		t.Problem = cmp.Or(usable(t), in.unsupported())
+	}
+	if t.Problem != nil {
+		return
+	}
+	t.Problem = nodeapi.Problemf(hwv1alpha1.ReasonPending, "the topic is being set up")
+	t.Next = &mirrorlink.Link{Serial: current.Serial + 1, Mirror: in.Name, State: mirrorlink.Checking, SourceCluster: in.Source.ClusterID, SourceTopic: t.source.ID}
+	if t.Local == nil {
+		t.Next.State, t.Next.SeededAtMs, t.Next.Resync = mirrorlink.Seeding, in.Now.UnixMilli(), in.resync
+		t.Create, t.Partitions, t.Configs = true, t.source.Partitions, t.source.Configs
+	}
+}
+
+// usable returns why the description of a topic's source cannot be followed, or nil.
+func usable(t *Topic) *nodeapi.MirrorProblem {
+	switch {
+	case t.source.Problem != nil:
+		return t.source.Problem
+	case t.source.Partitions > hwv1alpha1.MaxTopicPartitions:
+		return nodeapi.Problemf(hwv1alpha1.ReasonInvalidSourceData, "the source's topic has more than %d partitions; exclude it in spec.topics", hwv1alpha1.MaxTopicPartitions)
+	case t.Local != nil && int(t.source.Partitions) < t.Local.NumPartitions():
+		return nodeapi.Problemf(hwv1alpha1.ReasonSourceMissing, "the source's topic has only %d partitions; add more there, or delete the topic here", t.source.Partitions)
+	}
+	return nil
+}
+
+// unsupported requires a report of every broker, because one of an earlier release would let producers write to the topic.
+func (in Input) unsupported() *nodeapi.MirrorProblem {
+	if len(in.Outdated) > 0 {
+		return OutdatedProblem(in.Observed)
+	}
+	for broker := range in.Image.Brokers() {
+		if _, reported := in.Reports[broker.ID]; !reported {
+			return nodeapi.Problemf(hwv1alpha1.ReasonPending, "topics are added only while all brokers respond, and broker %d does not", broker.ID)
+		}
+	}
+	return nil
+}
+
+// OutdatedProblem describes the first of the outdated brokers.
+func OutdatedProblem(o Observed) *nodeapi.MirrorProblem {
+	return nodeapi.Problemf(hwv1alpha1.ReasonBrokersOutdated, "broker %d cannot copy topics: upgrade the ReplicaSet's image, or set its spec.restartedAt if it has this release", o.Outdated[0])
+}
+
+// follow applies the source's partition count and configs, and reports whether the topic has them.
+func (in Input) follow(t *Topic) bool {
+	if t.source == nil || !in.pinned(t) {
+		return false
+	}
+	if problem := usable(t); problem != nil {
+		t.Problem = Worse(t.Problem, problem)
+		return false
+	}
+	if int(t.source.Partitions) > t.Local.NumPartitions() {
+		t.Partitions = t.source.Partitions
+		t.Problem = Worse(t.Problem, nodeapi.Problemf(hwv1alpha1.ReasonPending, "partitions are being added"))
+		return false
+	}
+	if !in.Managed(t.Name) {
+		current := in.Image.Config(metadata.ResourceTopic, t.Name)
+		t.Configs = maps.Clone(t.source.Configs)
+		maps.DeleteFunc(t.Configs, func(name, value string) bool {
+			own, set := current.Get(name)
+			return set && own == value
+		})
+	}
+	return len(t.Configs) == 0
+}
+
+func (in Input) pinned(t *Topic) bool {
+	return cmp.Or(t.Link.SourceCluster, in.Source.ClusterID) == in.Source.ClusterID &&
+		(t.source.Problem != nil || cmp.Or(t.Link.SourceTopic, t.source.ID) == t.source.ID)
+}

@@ -1,0 +1,108 @@
+// Package mirrorplan decides what the operator does for a Mirror. It is pure, and keeps no state: a topic's progress is the
+// state of its link in the metadata.
+//
+//	new topic ──► Seeding ──► Copying ◄──► Finishing ──► Closing ──► Promoted
+//	                 ▲           ▲
+//	            Discarding    Checking ◄── existing topic
+//
+// spec.resync leads from any stopped state to Discarding, and a forced promotion from any state to Closing.
+package mirrorplan
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/internal/nodeapi"
+)
+
+const defaultQuietPeriod, minQuietPeriod, maxQuietPeriod = 10 * time.Second, 5 * time.Second, time.Hour
+
+// Spec is a validated Mirror.
+type Spec struct {
+	*hwv1alpha1.Mirror
+	selects, resyncs, promotes func(topic string) bool
+	// resync orders like the time of the consent.
+	resync      string
+	quietPeriod time.Duration
+}
+
+func texts(patterns []hwv1alpha1.NamePattern) (all []string) {
+	for _, p := range patterns {
+		all = append(all, string(p))
+	}
+	return all
+}
+
+// Selectors returns the Mirror's selectors for the brokers.
+func Selectors(m *hwv1alpha1.Mirror) (topics, groups nodeapi.Selector) {
+	g := cmp.Or(m.Spec.Groups, &hwv1alpha1.NameSelector{Include: []hwv1alpha1.NamePattern{".*"}})
+	return nodeapi.Selector{Include: texts(m.Spec.Topics.Include), Exclude: append(texts(m.Spec.Topics.Exclude), "__.*")},
+		nodeapi.Selector{Include: texts(g.Include), Exclude: texts(g.Exclude)}
+}
+
+// Parse returns an error that names the invalid field.
+func Parse(m *hwv1alpha1.Mirror) (s Spec, err error) {
+	compile := func(field string, selector nodeapi.Selector) func(string) bool {
+		matches, invalid := selector.Compile()
+		if invalid != nil && err == nil {
+			err = fmt.Errorf("spec.%s: %w; write it in RE2 syntax, such as orders-.*", field, invalid)
+		}
+		return matches
+	}
+	var resyncs, promotes nodeapi.Selector
+	s = Spec{Mirror: m, quietPeriod: defaultQuietPeriod}
+	if r := m.Spec.Resync; r != nil {
+		resyncs.Include, s.resync = texts(r.Topics), r.RequestedAt.UTC().Format(time.RFC3339)
+	}
+	if p := m.Spec.Promotion; p != nil {
+		if promotes.Include = texts(p.Topics); len(p.Topics) == 0 {
+			promotes.Include = []string{".*"}
+		}
+		if p.QuietPeriod != nil {
+			if s.quietPeriod, _ = p.QuietPeriod.Parse(); s.quietPeriod < minQuietPeriod || s.quietPeriod > maxQuietPeriod {
+				return s, fmt.Errorf("spec.promotion.quietPeriod is %q: write a duration from 5s to 1h", *p.QuietPeriod)
+			}
+		}
+	}
+	topics, groups := Selectors(m)
+	compile("groups", groups)
+	s.selects, s.resyncs, s.promotes = compile("topics", topics), compile("resync.topics", resyncs), compile("promotion.topics", promotes)
+	return s, err
+}
+
+// Promotion returns the mode in which the spec promotes a topic, or "".
+func (s Spec) Promotion(topic string) hwv1alpha1.PromotionMode {
+	if !s.promotes(topic) {
+		return ""
+	}
+	return s.Spec.Promotion.Mode
+}
+
+// TakesOver reports whether the spec makes an existing topic with that link read-only, once the source lists it.
+func (s Spec) TakesOver(topic string, link mirrorlink.Link) bool {
+	return s.Spec.ExistingTopics == hwv1alpha1.ExistingTopicsTakeOver && s.selects(topic) && !link.ReadOnly() && link.Mirror != s.Name &&
+		s.Promotion(topic) != hwv1alpha1.PromotionForced
+}
+
+func (s Spec) consents(t Topic) bool { return s.resync > t.Link.Resync && s.resyncs(t.Name) }
+
+// Discards reports whether spec.resync applies to a topic.
+func (s Spec) Discards(t Topic) bool {
+	return s.consents(t) && s.Promotion(t.Name) != hwv1alpha1.PromotionForced && slices.ContainsFunc(t.Progress, func(p *nodeapi.MirrorPartition) bool {
+		return p != nil && p.Problem != nil && slices.Contains(discardable, p.Problem.Reason)
+	})
+}
+
+// List joins the first names for a message.
+func List(names []string) string {
+	const shown = 5
+	if len(names) <= shown {
+		return strings.Join(names, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
+}
