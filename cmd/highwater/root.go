@@ -9,6 +9,7 @@ import (
 	"github.com/highwater-io/highwater/internal/cli/audit"
 	"github.com/highwater-io/highwater/internal/cli/groups"
 	"github.com/highwater-io/highwater/internal/cli/importer"
+	"github.com/highwater-io/highwater/internal/cli/mirror"
 	"github.com/highwater-io/highwater/internal/cli/operate"
 	"github.com/highwater-io/highwater/internal/cli/partition"
 	"github.com/highwater-io/highwater/internal/cli/plan"
@@ -47,7 +48,7 @@ func addClusterCommands(root *cobra.Command, s *session.Session) {
 	}
 	group("Inspection", status.Command(s), partition.Command(s), audit.Command(s))
 	group("Operations", plan.Command(s), operate.RestartCommand(s), operate.RebalanceCommand(s), partition.ElectCommand(s))
-	group("Topics and records", groups.Command(s), transactions.Command(s), records.ProduceCommand(s), records.ConsumeCommand(s), importer.Command(s))
+	group("Topics and records", groups.Command(s), transactions.Command(s), mirror.Command(s), records.ProduceCommand(s), records.ConsumeCommand(s), importer.Command(s))
 
 	root.AddCommand(optionsCommand(s))
 }

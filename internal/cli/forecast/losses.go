@@ -16,13 +16,14 @@ import (
 // The reasons of what a change loses.
 const (
 	RecordsDeleted    = "RecordsDeleted"
+	RecordsLeftBehind = "RecordsLeftBehind"
 	DurabilityLowered = "DurabilityLowered"
 	AccessOpened      = "AccessOpened"
 	AccessCut         = "AccessCut"
 )
 
 // lossReasons starts with the reason that is hardest to undo.
-var lossReasons = []string{RecordsDeleted, DurabilityLowered, AccessOpened, AccessCut}
+var lossReasons = []string{RecordsDeleted, RecordsLeftBehind, DurabilityLowered, AccessOpened, AccessCut}
 
 // SortLosses orders losses by lossReasons, and then by falling size.
 func SortLosses(all []Notice) {

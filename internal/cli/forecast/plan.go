@@ -21,6 +21,7 @@ const (
 	AlterConfigs    Action = "AlterConfigs"
 	UpdateFeatures  Action = "UpdateFeatures"
 	Reassign        Action = "Reassign"
+	PromoteTopic    Action = "PromoteTopic"
 )
 
 // Plan is what the operator would do to one ReplicaSet and its topics.

@@ -103,6 +103,14 @@ func printChange(ctx context.Context, s *session.Session, format session.Format,
 		if _, isUser := o.after.(*hwv1alpha1.User); isUser || o.after == nil {
 			continue
 		}
+		if m, isMirror := o.after.(*hwv1alpha1.Mirror); isMirror {
+			plan, err := planMirror(ctx, s, m)
+			if err != nil {
+				return err
+			}
+			report.add(plan)
+			continue
+		}
 		key := forecast.ReplicaSetOf(o.after)
 		if applied[key] == nil {
 			sets = append(sets, key)
@@ -114,8 +122,7 @@ func printChange(ctx context.Context, s *session.Session, format session.Format,
 		if err != nil {
 			return err
 		}
-		report.Plans, report.Blocked = append(report.Plans, plan), report.Blocked || len(plan.Blockers) > 0
-		report.Losses = append(report.Losses, plan.Losses...)
+		report.add(plan)
 	}
 	if err := checkTenantUsers(ctx, s, outcomes, &report); err != nil {
 		return err
@@ -125,6 +132,10 @@ func printChange(ctx context.Context, s *session.Session, format session.Format,
 		return err
 	}
 	return session.ErrProblem
+}
+
+func (r *ChangeReport) add(plan *forecast.Plan) {
+	r.Plans, r.Losses, r.Blocked = append(r.Plans, plan), append(r.Losses, plan.Losses...), r.Blocked || len(plan.Blockers) > 0
 }
 
 // planFor plans the changes to one ReplicaSet and its topics.

@@ -57,8 +57,9 @@ func writeWarnings(w io.Writer, report ChangeReport) {
 // summarizeLosses completes the sentence "This change would ...". The losses must be sorted.
 func summarizeLosses(losses []forecast.Notice) string {
 	verbs := map[string]string{
-		forecast.RecordsDeleted: "delete records", forecast.DurabilityLowered: "lower durability",
-		forecast.AccessOpened: "open access", forecast.AccessCut: "cut access",
+		forecast.RecordsDeleted: "delete records", forecast.RecordsLeftBehind: "leave records behind in a source",
+		forecast.DurabilityLowered: "lower durability",
+		forecast.AccessOpened:      "open access", forecast.AccessCut: "cut access",
 	}
 	bytes, known := int64(0), true
 	var parts []string
@@ -145,6 +146,9 @@ func summarize(plan *forecast.Plan) string {
 	}
 	if n := len(plan.Targets(forecast.DeletePVC)); n > 0 {
 		parts = append(parts, "delete "+session.Count(n, "PVC"))
+	}
+	if n := len(plan.Targets(forecast.PromoteTopic)); n > 0 {
+		parts = append(parts, "promote "+session.Count(n, "topic"))
 	}
 	replicas, bytes, known := plan.Copied()
 	text := strings.Join(parts, ", ") + ", copy " + session.Count(replicas, "replica")

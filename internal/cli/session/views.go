@@ -24,8 +24,6 @@ const (
 	maxViewBytes = 256 << 20
 )
 
-var errNoViews = errors.New("the broker does not serve " + nodeapi.ReplicasPath + "; it is still starting, or its image predates the plugin")
-
 // NodeResult is the response of one node, or why there is none.
 type NodeResult[T any] struct {
 	Value T
@@ -61,17 +59,22 @@ type Views = map[int32]NodeResult[nodeapi.Broker]
 
 // Views queries brokers for the replicas that query selects; see nodeapi.ReplicasPath. It does not need the quorum.
 func (c *Cluster) Views(ctx context.Context, brokers []int32, query url.Values) Views {
+	return EachNode(ctx, brokers, Getter[nodeapi.Broker](ctx, c, nodeapi.ReplicasPath, query))
+}
+
+// Getter returns a function that requests a route from a broker's HTTP listener, as the viewer.
+func Getter[T any](ctx context.Context, c *Cluster, path string, query url.Values) func(ctx context.Context, broker int32) (T, error) {
 	transport := &http.Transport{DialContext: c.DialContext, DisableKeepAlives: true}
 	scheme := "http"
 	store, storeErr := c.peerStore(ctx)
 	if store != nil {
 		scheme, transport.DialTLSContext = "https", store.Dial(c.DialContext)
 	}
-	return EachNode(ctx, brokers, func(ctx context.Context, broker int32) (view nodeapi.Broker, err error) {
+	return func(ctx context.Context, broker int32) (view T, err error) {
 		if storeErr != nil {
 			return view, storeErr
 		}
-		target := url.URL{Scheme: scheme, Host: c.Address(broker, specs.PortHTTP), Path: nodeapi.ReplicasPath, RawQuery: query.Encode()}
+		target := url.URL{Scheme: scheme, Host: c.Address(broker, specs.PortHTTP), Path: path, RawQuery: query.Encode()}
 		request, err := http.NewRequestWithContext(ctx, http.MethodGet, target.String(), nil)
 		if err != nil {
 			return view, err
@@ -86,10 +89,10 @@ func (c *Cluster) Views(ctx context.Context, brokers []int32, query url.Values) 
 			err = json.NewDecoder(io.LimitReader(response.Body, maxViewBytes)).Decode(&view)
 			return view, err
 		case http.StatusNotFound:
-			return view, errNoViews
+			return view, fmt.Errorf("the broker does not serve %s; it is still starting, or its image predates the plugin", path)
 		default:
 			reason, _ := io.ReadAll(io.LimitReader(response.Body, 256))
 			return view, fmt.Errorf("%s: %s", response.Status, strings.TrimSpace(string(reason)))
 		}
-	})
+	}
 }

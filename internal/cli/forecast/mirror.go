@@ -1,0 +1,49 @@
+package forecast
+
+import (
+	"fmt"
+	"time"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/internal/operator/mirrorplan"
+)
+
+// OfMirror is the plan for a Mirror as a dry run returned it. observed has no image if the cluster is not running.
+func OfMirror(m *hwv1alpha1.Mirror, observed mirrorplan.Observed, now time.Time) *Plan {
+	rec, l := newRecorder(m.Namespace, m.Spec.ReplicaSetRef.Name), losses{object: idOf(m, m.Name)}
+	block := func(reason, message string) {
+		rec.plan.Blockers = append(rec.plan.Blockers, Notice{Object: l.object, Reason: reason, Message: message})
+	}
+	spec, err := mirrorplan.Parse(m)
+	if err != nil {
+		block(hwv1alpha1.ReasonInvalidSpec, err.Error())
+		return rec.finish(nil)
+	}
+	rec.assume("the topics that Mirror %s has yet to copy can be created: a plan reads neither its Secrets nor its source", m.Name)
+	if observed.Image == nil {
+		return rec.finish(nil)
+	}
+	for topic := range observed.Image.Topics() {
+		l.add(spec.TakesOver(topic.Name, mirrorlink.Of(observed.Image, topic.Name)), AccessCut, "topic %s rejects its producers, if the source has it too", topic.Name)
+	}
+	for _, t := range mirrorplan.Plan(mirrorplan.Input{Spec: spec, Observed: observed, Now: now}) {
+		behind, discards := mirrorplan.Forced(t.Progress, now), spec.Discards(t)
+		if discards {
+			l.add(true, RecordsDeleted, "topic %s is resynchronized: %s", t.Name, t.Problem.Message)
+		}
+		switch mode := spec.Promotion(t.Name); {
+		case mode == "" || !t.Link.ReadOnly() || t.Link.State == mirrorlink.Closing:
+		case mode == hwv1alpha1.PromotionForced:
+			rec.step(PromoteTopic, t.Name, "without waiting for the source")
+			l.add(true, RecordsLeftBehind, "topic %s: %s", t.Name, mirrorplan.DescribeLoss([]*mirrorlink.Forced{behind}))
+		case t.Problem != nil && mirrorplan.Stops(t.Problem.Reason) && !discards:
+			block(t.Problem.Reason, fmt.Sprintf("topic %s cannot be promoted as planned: %s", t.Name, t.Problem.Message))
+		default:
+			rec.step(PromoteTopic, t.Name, fmt.Sprintf("after %s, once the source is idle and the group offsets are copied", Count(int(behind.MissingOffsets), "more offset")))
+		}
+	}
+	plan := rec.finish(nil)
+	plan.Losses = l.all
+	return plan
+}

@@ -1,0 +1,89 @@
+package mirror
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/operator/mirrorplan"
+)
+
+// Report is the output of the mirror command.
+type Report struct {
+	Name   string  `json:"name"`
+	Topics []Topic `json:"topics"`
+	// Problems has those of the topics and the group offsets, and the operator's about topics that do not exist here.
+	Problems []string `json:"problems"`
+}
+
+// Topic is the progress of one topic.
+type Topic struct {
+	Name       string           `json:"name"`
+	State      mirrorlink.State `json:"state"`
+	Partitions int              `json:"partitions"`
+	LagRecords int64            `json:"lagRecords"`
+	// LagMillis is that of the partition that is furthest behind, or -1 if one is unknown or the topic is promoted.
+	LagMillis int64                  `json:"lagMillis"`
+	Problem   *nodeapi.MirrorProblem `json:"problem,omitempty"`
+	// Progress has the leaders' reports by index, or null where there is none.
+	Progress []*nodeapi.MirrorPartition `json:"progress,omitempty"`
+}
+
+func progress(ctx context.Context, s *session.Session, format session.Format, args []string) error {
+	m, err := open(ctx, s, args)
+	if err != nil {
+		return err
+	}
+	defer m.cluster.Close()
+	report := m.report()
+	if err := format.Print(s.Out, report, report.write); err != nil || len(report.Problems) == 0 {
+		return err
+	}
+	return session.ErrProblem
+}
+
+func (m *subject) report() Report {
+	report, copies := Report{Name: m.Name, Topics: []Topic{}, Problems: []string{}}, false
+	for _, t := range m.topics {
+		topic := Topic{Name: t.Name, State: t.Link.State, Partitions: t.Local.NumPartitions(), LagMillis: -1, Problem: t.Problem, Progress: t.Progress}
+		now := time.Now()
+		if behind := mirrorplan.Forced(t.Progress, now); t.Link.ReadOnly() {
+			if topic.LagRecords = behind.MissingOffsets; behind.CompleteAtMs > 0 {
+				topic.LagMillis = now.UnixMilli() - behind.CompleteAtMs
+			}
+		}
+		if t.Problem != nil {
+			report.Problems = append(report.Problems, fmt.Sprintf("%s: %s: %s", t.Name, t.Problem.Reason, t.Problem.Message))
+		}
+		report.Topics, copies = append(report.Topics, topic), copies || t.Link.State.Copies()
+	}
+	for _, p := range m.Status.Problems {
+		if mirrorlink.Of(m.observed.Image, p.Topic).Mirror != m.Name {
+			report.Problems = append(report.Problems, fmt.Sprintf("%s: %s: %s", p.Topic, p.Reason, p.Message))
+		}
+	}
+	if problem := m.observed.GroupsWithin(m.Name, mirrorplan.MaxLag).Problem; copies && problem != nil {
+		report.Problems = append(report.Problems, problem.Message)
+	}
+	if len(report.Topics) == 0 {
+		report.Problems = append(report.Problems, "the Mirror has no topic yet; see kubectl describe mirror "+m.Name)
+	}
+	return report
+}
+
+func (r Report) write(w io.Writer) {
+	table := session.NewTable(w, "TOPIC", "STATE", "PARTITIONS", "LAG", "BEHIND")
+	for _, t := range r.Topics {
+		behind := ""
+		if t.LagMillis >= 0 {
+			behind = (time.Duration(t.LagMillis) * time.Millisecond).Round(time.Second).String()
+		}
+		table.Row(t.Name, t.State, t.Partitions, t.LagRecords, behind)
+	}
+	table.Flush()
+	session.Section(w, "Problems", r.Problems)
+}
