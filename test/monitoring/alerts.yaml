@@ -310,3 +310,53 @@ tests:
         exp_samples:
           - {labels: '{alertname="HighwaterTransactionMemoryShort", pod="a-0"}', value: 1}
           - {labels: '{alertname="HighwaterTransactionRequestsRejected", pod="a-2"}', value: 1}
+  - name: a mirror that stays behind alerts once for all its topics, and a short lag does not
+    interval: 1m
+    input_series:
+      - {series: 'highwater_mirror_lag_seconds{namespace="n", replicaset="a", pod="a-0", mirror="slow", topic="t"}', values: 90+10x15 1+0x4}
+      - {series: 'highwater_mirror_lag_seconds{namespace="n", replicaset="a", pod="a-1", mirror="slow", topic="u"}', values: 90+0x15 1+0x4}
+      - {series: 'highwater_mirror_lag_seconds{namespace="n", replicaset="a", pod="a-0", mirror="burst", topic="v"}', values: 1+0x4 300+0x7 1+0x7}
+    promql_expr_test:
+      - expr: count by (mirror) (ALERTS{alertname="HighwaterMirrorLagging", alertstate="firing"})
+        eval_time: 9m
+        exp_samples: []
+      - expr: count by (mirror) (ALERTS{alertname="HighwaterMirrorLagging", alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{labels: '{mirror="slow"}', value: 1}]
+      - expr: count by (mirror) (ALERTS{alertname="HighwaterMirrorLagging", alertstate="firing"})
+        eval_time: 17m
+        exp_samples: []
+  - name: a stopped mirror alerts after 5 minutes, also if its leader and its reason change
+    interval: 1m
+    input_series:
+      - {series: 'highwater_mirror_stopped_partitions{namespace="n", replicaset="a", pod="a-0", mirror="m", reason="SourceUnreachable"}', values: 2+0x2 stale}
+      - {series: 'highwater_mirror_stopped_partitions{namespace="n", replicaset="a", pod="a-1", mirror="m", reason="SourceTruncated"}', values: _x3 1+0x5 stale}
+      - {series: 'highwater_mirror_stopped_partitions{namespace="n", replicaset="a", pod="a-0", mirror="election", reason="SourceUnreachable"}', values: _x5 1 stale}
+    promql_expr_test:
+      - expr: count by (mirror) (ALERTS{alertname="HighwaterMirrorStopped", alertstate="firing"})
+        eval_time: 4m
+        exp_samples: []
+      - expr: count by (mirror) (ALERTS{alertname="HighwaterMirrorStopped", alertstate="firing"})
+        eval_time: 6m
+        exp_samples: [{labels: '{mirror="m"}', value: 1}]
+      - expr: count by (mirror) (ALERTS{alertname="HighwaterMirrorStopped", alertstate="firing"})
+        eval_time: 10m
+        exp_samples: []
+  - name: group offsets that are old or were never copied alert, but not those of a promoted mirror
+    interval: 1m
+    input_series:
+      - {series: 'highwater_mirror_lag_seconds{namespace="n", replicaset="a", pod="a-0", mirror="healthy", topic="t"}', values: 1+0x15}
+      - {series: 'highwater_mirror_group_offsets_age_seconds{namespace="n", replicaset="a", pod="a-0", mirror="healthy"}', values: 4+0x15}
+      - {series: 'highwater_mirror_lag_seconds{namespace="n", replicaset="a", pod="a-0", mirror="old", topic="u"}', values: 1+0x15}
+      - {series: 'highwater_mirror_group_offsets_age_seconds{namespace="n", replicaset="a", pod="a-0", mirror="old"}', values: 4+0x15}
+      - {series: 'highwater_mirror_group_offsets_age_seconds{namespace="n", replicaset="a", pod="a-1", mirror="old"}', values: 70+60x15}
+      - {series: 'highwater_mirror_lag_seconds{namespace="n", replicaset="a", pod="a-0", mirror="never", topic="v"}', values: 1+0x15}
+      - {series: 'highwater_mirror_group_offsets_age_seconds{namespace="n", replicaset="a", pod="a-1", mirror="never"}', values: 4+0x15}
+      - {series: 'highwater_mirror_group_offsets_age_seconds{namespace="n", replicaset="a", pod="a-0", mirror="promoted"}', values: 70+60x15}
+    promql_expr_test:
+      - expr: count by (mirror) (ALERTS{alertname="HighwaterMirrorGroupOffsetsStale", alertstate="firing"})
+        eval_time: 9m
+        exp_samples: []
+      - expr: count by (mirror) (ALERTS{alertname="HighwaterMirrorGroupOffsetsStale", alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{labels: '{mirror="old"}', value: 1}, {labels: '{mirror="never"}', value: 1}]

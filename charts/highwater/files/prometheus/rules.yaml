@@ -201,6 +201,38 @@ groups:
           summary: "A limit on {{ $labels.pod }} is rejecting transaction requests"
           description: Producers cannot start or add partitions. The pod's log names the transactional id, the limit and the remedy.
           runbook_url: docs/runbooks.md#highwatertransactionrequestsrejected
+  - name: highwater-mirrors
+    rules:
+      - alert: HighwaterMirrorLagging
+        expr: max by (namespace, replicaset, mirror) (highwater_mirror_lag_seconds) > 60
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Mirror {{ $labels.mirror }} is {{ $value | humanizeDuration }} behind its source"
+          description: A forced promotion would lose the records of that time. kubectl highwater mirror shows the lag of each topic.
+          runbook_url: docs/runbooks.md#highwatermirrorlagging
+      - alert: HighwaterMirrorStopped
+        # Without the pod and the reason, so that the alert lasts when either changes.
+        expr: sum by (namespace, replicaset, mirror) (highwater_mirror_stopped_partitions) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Mirror {{ $labels.mirror }} cannot copy {{ $value }} partitions"
+          description: They keep their records and receive no new ones. kubectl highwater mirror gives the reasons.
+          runbook_url: docs/runbooks.md#highwatermirrorstopped
+      - alert: HighwaterMirrorGroupOffsetsStale
+        # The age keeps growing once all topics are promoted, which ends their lag series. It is absent until a broker's first complete copy.
+        expr: |
+          count by (namespace, replicaset, mirror) (
+            highwater_mirror_group_offsets_age_seconds > 60 and on (namespace, replicaset, mirror) highwater_mirror_lag_seconds
+            or highwater_mirror_lag_seconds unless on (namespace, replicaset, mirror, pod) highwater_mirror_group_offsets_age_seconds
+          )
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Mirror {{ $labels.mirror }} is not copying all group offsets"
+          description: After a forced promotion, groups would resume at old offsets. kubectl highwater mirror gives the cause.
+          runbook_url: docs/runbooks.md#highwatermirrorgroupoffsetsstale
   - name: highwater-nodes
     rules:
       - alert: HighwaterNodeDown
