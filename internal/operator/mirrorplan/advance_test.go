@@ -1,0 +1,206 @@
+package mirrorplan
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+const (
+	seeding    = mirrorlink.Seeding
+	checking   = mirrorlink.Checking
+	discarding = mirrorlink.Discarding
+	copying    = mirrorlink.Copying
+	finishing  = mirrorlink.Finishing
+	closing    = mirrorlink.Closing
+	promoted   = mirrorlink.Promoted
+)
+
+func TestEveryTransition(t *testing.T) {
+	overtaken, consent := stopped(nodeapi.MirrorOvertaken), resync("orders", now)
+	empty := func(w *world) { w.partitions[0].Empty, w.partitions[1].Empty = true, true }
+	from := [...]mirrorlink.State{seeding, checking, discarding, copying, finishing, closing, promoted}
+	type next = [len(from)]mirrorlink.State // "" keeps the link.
+	for name, c := range map[string]struct {
+		edits []edit
+		want  next
+	}{
+		"done":                    {nil, next{copying, copying, seeding, "", copying, promoted, ""}},
+		"done and empty":          {[]edit{empty}, next{copying, seeding, seeding, "", copying, promoted, ""}},
+		"not done":                {[]edit{notDone}, next{"", "", "", "", copying, "", ""}},
+		"planned":                 {[]edit{planned}, next{copying, copying, seeding, finishing, closing, promoted, ""}},
+		"planned, stopped":        {[]edit{planned, overtaken}, next{"", "", "", finishing, "", "", ""}},
+		"others are promoted":     {[]edit{promote(hwv1alpha1.PromotionForced, "billing")}, next{copying, copying, seeding, "", copying, promoted, ""}},
+		"forced":                  {[]edit{forced, sourceDown}, next{closing, closing, closing, closing, closing, promoted, ""}},
+		"forced, no report":       {[]edit{forced, sourceDown, silent}, next{closing, closing, closing, closing, closing, "", ""}},
+		"stopped":                 {[]edit{overtaken}, next{"", "", "", "", copying, "", ""}},
+		"resync":                  {[]edit{overtaken, consent}, next{discarding, discarding, discarding, discarding, discarding, "", ""}},
+		"resync of others":        {[]edit{overtaken, resync("billing", now)}, next{"", "", "", "", copying, "", ""}},
+		"resync has lapsed":       {[]edit{overtaken, resync("orders", now.Add(-time.Hour))}, next{"", "", "", "", copying, "", ""}},
+		"resync in the future":    {[]edit{overtaken, resync("orders", now.Add(time.Hour))}, next{"", "", "", "", copying, "", ""}},
+		"resync without a source": {[]edit{overtaken, consent, sourceDown}, next{"", "", "", "", copying, "", ""}},
+		"forced precedes resync":  {[]edit{overtaken, consent, forced}, next{closing, closing, closing, closing, closing, "", ""}},
+	} {
+		for i, state := range from {
+			if got := nextState(newWorld(state, c.edits...).plan(t)); got != c.want[i] {
+				t.Errorf("%s: %s leads to %q, want %q", name, state, got, c.want[i])
+			}
+		}
+	}
+}
+
+func TestStaleReportAdvancesNothing(t *testing.T) {
+	for name, stale := range map[string]edit{
+		"previous epoch":  func(w *world) { w.partitions[1].LeaderEpoch-- },
+		"later epoch":     func(w *world) { w.partitions[1].LeaderEpoch++ },
+		"former leader":   func(w *world) { w.partitions[0], w.partitions[1] = w.partitions[1], w.partitions[0] },
+		"recreated topic": func(w *world) { w.partitions[1].TopicID = ident.UUID{7} },
+		"none":            silent,
+	} {
+		for _, w := range []*world{
+			newWorld(seeding, stale), newWorld(checking, stale), newWorld(discarding, stale), newWorld(finishing, planned, stale), newWorld(closing, stale),
+			newWorld(copying, resync("orders", now), stopped(nodeapi.MirrorTruncated), stale),
+		} {
+			if plan := w.plan(t); plan.Next != nil || reasonOf(plan) != hwv1alpha1.ReasonPending {
+				t.Errorf("%s: %s leads to %q with the problem %v", name, w.link.State, nextState(plan), plan.Problem)
+			}
+		}
+	}
+}
+
+func TestPlannedPromotionWaitsUntilNothingIsMissing(t *testing.T) {
+	const catchUp, quiet, groups, describe = "partition 1 to catch up", "stop its producers", "group offsets", "to be read once more"
+	for name, c := range map[string]struct {
+		edit   edit
+		awaits string
+	}{
+		"problem":             {stopped(nodeapi.MirrorUnreachable), catchUp},
+		"unknown lag":         {func(w *world) { w.partitions[1].LagMillis = -1 }, catchUp},
+		"no recent response":  {func(w *world) { w.partitions[1].LagMillis = 3001 }, catchUp},
+		"open transaction":    {func(w *world) { w.partitions[1].OpenTransactions = 1 }, "open transactions in partition 1"},
+		"recent record":       {func(w *world) { w.partitions[1].SettledMillis = 9999 }, quiet},
+		"longer quiet period": {func(w *world) { w.spec.Promotion.QuietPeriod = new(hwv1alpha1.Duration("21s")) }, quiet},
+		"early group offsets": {func(w *world) { w.groups[1].Groups.AgeMillis = 10_001 }, groups},
+		"no group offsets":    {func(w *world) { w.groups[1].Groups = nil }, groups},
+		"coordinator moved":   {func(w *world) { w.groups[1].Groups.Shards = []int32{0} }, groups},
+		"another's offsets":   {func(w *world) { w.groups[1].Name = "other" }, groups},
+		"groups denied": {func(w *world) {
+			w.groups[1].Groups, w.groups[1].GroupsProblem = nil, nodeapi.Problemf(nodeapi.MirrorDenied, "denied")
+		}, "group offsets: denied"},
+		"early description": {func(w *world) { w.sourceAge = 11 * time.Second }, describe},
+		"no description":    {sourceDown, describe},
+		"added partition":   {func(w *world) { w.source.Topics[0].Partitions++ }, "partitions are being added"},
+		"changed config":    {func(w *world) { w.source.Topics[0].Configs["retention.ms"] = "1" }, describe},
+		"recreated source":  {func(w *world) { w.source.Topics[0].ID = ident.UUID{7} }, describe},
+	} {
+		if plan := newWorld(finishing, planned, c.edit).plan(t); plan.Next != nil || !strings.Contains(plan.Awaits, c.awaits) {
+			t.Errorf("%s: it leads to %q and waits for %q, want %q", name, nextState(plan), plan.Awaits, c.awaits)
+		}
+	}
+
+	w := newWorld(copying, planned, func(w *world) { w.groups[1].Groups.AgeMillis, w.sourceAge = 10_000, 10*time.Second })
+	for _, state := range []mirrorlink.State{finishing, closing, promoted, ""} {
+		w.step(t, state)
+	}
+	if w.link.Forced != nil {
+		t.Errorf("the promotion counts as forced: %v", w.link)
+	}
+}
+
+func TestPlannedPromotionClosesItsTopicsTogether(t *testing.T) {
+	w := newWorld(finishing, planned)
+	w.source.Topics = append(w.source.Topics, nodeapi.SourceTopic{Name: "billing", Partitions: 1})
+	if orders := w.plans(t)[1]; orders.Next != nil || !strings.Contains(orders.Awaits, "topic billing") {
+		t.Errorf("with billing, the plan is %+v", orders)
+	}
+	promote(hwv1alpha1.PromotionPlanned, "orders")(w)
+	if orders := w.plans(t)[1]; nextState(orders) != closing {
+		t.Errorf("without billing, the plan is %+v", orders)
+	}
+}
+
+func TestLinkRemembersATruncationUntilAllPartitionsHaveCaughtUp(t *testing.T) {
+	w := newWorld(copying, stopped(nodeapi.MirrorTruncated))
+	w.step(t, copying)
+	w.step(t, "")
+	w.partitions[1].Problem = nil // A new leader has not compared its log yet.
+	if w.step(t, ""); !w.link.Truncated {
+		t.Errorf("while stopped, the link is %v", w.link)
+	}
+	recovered(w)
+	if w.step(t, copying); w.link.Truncated {
+		t.Errorf("after catching up, the link is %v", w.link)
+	}
+}
+
+func TestForcedPromotionRecordsWhatMayBeMissing(t *testing.T) {
+	behind := func(w *world) {
+		w.partitions[0].SourceEnd, w.partitions[0].LagMillis = 53, 5000
+		w.partitions[1].SourceEnd, w.partitions[1].LagMillis = 54, 2000
+	}
+	for want, unknown := range map[string]edit{
+		"after 2026-01-02T03:04:00Z may be missing, at least 7 offsets": func(*world) {},
+		"after an unknown time may be missing, at least 3 offsets":      silent,
+		"after an unknown time may be missing, at least 4 offsets":      func(w *world) { w.partitions[0].SourceEnd, w.partitions[0].LagMillis = -1, -1 },
+	} {
+		w := newWorld(copying, forced, sourceDown, behind, unknown)
+		w.step(t, closing)
+		w.silent, w.spec.Promotion = [2]bool{}, nil // It cannot be undone.
+		w.step(t, promoted)
+		if got := DescribeLoss([]*mirrorlink.Forced{w.link.Forced}); !strings.Contains(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestResyncDiscardsOnlyWhereThatHelps(t *testing.T) {
+	for reason, want := range map[string]mirrorlink.State{
+		nodeapi.MirrorTruncated: discarding, nodeapi.MirrorRecreated: discarding, nodeapi.MirrorDiverged: discarding, nodeapi.MirrorOvertaken: discarding,
+		nodeapi.MirrorUnreachable: "", nodeapi.MirrorDenied: "", nodeapi.MirrorMissing: "", nodeapi.MirrorInvalid: "", nodeapi.MirrorLocalError: "",
+	} {
+		if got := nextState(newWorld(copying, resync("orders", now), stopped(reason)).plan(t)); got != want {
+			t.Errorf("%s leads to %q, want %q", reason, got, want)
+		}
+	}
+}
+
+func TestResyncConsentsOnceAndPinsTheNewSource(t *testing.T) {
+	w := newWorld(copying, resync("orders", now), stopped(nodeapi.MirrorRecreated))
+	w.source.ClusterID, w.source.Topics[0].ID = "west", ident.UUID{7}
+	w.step(t, discarding)
+	w.step(t, "")
+	recovered(w)
+	w.step(t, seeding)
+	w.step(t, copying)
+	if l := w.link; l.SourceCluster != "west" || l.SourceTopic != (ident.UUID{7}) || l.SeededAtMs != now.UnixMilli() {
+		t.Errorf("the link is %v", l)
+	}
+
+	stopped(nodeapi.MirrorOvertaken)(w)
+	for _, used := range []time.Time{now, now.Add(-time.Minute), now.In(time.FixedZone("east", 3600))} {
+		resync("orders", used)(w)
+		w.step(t, "")
+	}
+	resync("orders", now.Add(time.Second))(w)
+	w.step(t, discarding)
+}
+
+func TestUnusedResyncDoesNotCoverALaterDivergence(t *testing.T) {
+	for name, w := range map[string]*world{"copying": newWorld(copying), "seeding": newWorld(seeding), "checking": newWorld(checking), "new": newWorld("", absent)} {
+		t.Run(name, func(t *testing.T) {
+			resync("orders", now)(w)
+			plan := w.plan(t)
+			if plan.Next == nil || plan.Next.State == discarding {
+				t.Fatalf("the next link is %v", plan.Next)
+			}
+			w.link, w.absent = *plan.Next, false
+			stopped(nodeapi.MirrorOvertaken)(w)
+			w.step(t, "")
+		})
+	}
+}
