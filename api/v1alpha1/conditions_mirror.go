@@ -64,7 +64,7 @@ const (
 
 // Reasons of the entries in a Mirror's status.gaps.
 const (
-	// GapRecordsSkipped means that the source's retention deleted records during the first copy.
+	// GapRecordsSkipped means that the source's retention deleted records during the first copy, or while a partition's copy was empty.
 	GapRecordsSkipped = "RecordsSkipped"
 	// GapTombstonesMayBeMissing means that the copy of a compacted topic lagged by more than delete.retention.ms.
 	GapTombstonesMayBeMissing = "TombstonesMayBeMissing"
@@ -91,7 +91,7 @@ func mirrorRows() []ConditionRow {
 		{KindMirror, MirrorAccepted, no, ReasonNameTaken},
 		{KindMirror, MirrorAccepted, no, ReasonResourceRejected},
 	}...)
-	return append(append(rows, caughtUpRows(KindMirror, ReasonTopicExists, ReasonBrokersOutdated, ReasonRefused)...), []ConditionRow{
+	return append(append(rows, caughtUpRows(KindMirror, ReasonTopicExists, ReasonBrokersOutdated, ReasonRefused, ReasonConflictingConfig)...), []ConditionRow{
 		{KindMirror, MirrorCaughtUp, yes, ReasonNothingToCopy},
 		{KindMirror, MirrorCaughtUp, unknown, ReasonNotAccepted},
 		{KindMirror, MirrorCaughtUp, unknown, ReasonMetadataUnavailable},

@@ -7,6 +7,13 @@ import (
 // MirrorLabel is set on the Partitions of a Mirror. Its value is the Mirror's name.
 const MirrorLabel = "replication.highwater.dev/mirror"
 
+// MirrorSourceLabel must be "true" on a Secret with the credentials that a Mirror references. Otherwise, the permission to create
+// Mirrors would allow sending any Secret of the namespace to any address.
+const MirrorSourceLabel = "replication.highwater.dev/mirror-source"
+
+// MaxMirrorPartitions limits the Partitions that the Mirrors of a ReplicaSet create. Further topics are copied without them.
+const MaxMirrorPartitions = 2000
+
 // MaxMirrors limits the Mirrors of a ReplicaSet. The oldest are accepted.
 const MaxMirrors = 16
 
@@ -43,7 +50,7 @@ type MirrorSpec struct {
 
 	// existingTopics controls a selected topic that the ReplicaSet already has. Skip, the default, only reports it. TakeOver
 	// makes it read-only, compares it with the source, and continues after the records that both have. Use that for a
-	// failback. A topic that this Mirror has promoted is never taken over.
+	// failback. A topic that this Mirror has promoted, or that promotion selects, is not taken over.
 	// +optional
 	ExistingTopics ExistingTopicsPolicy `json:"existingTopics,omitempty"`
 
@@ -92,7 +99,7 @@ type MirrorTLS struct {
 	CA *MirrorCA `json:"ca,omitempty"`
 
 	// clientCertificate references a Secret with tls.crt and tls.key, or with user.crt and user.key. It must have the label
-	// replication.highwater.dev/password-source=true.
+	// replication.highwater.dev/mirror-source=true.
 	// +optional
 	ClientCertificate *SecretReference `json:"clientCertificate,omitempty"`
 }
@@ -122,7 +129,7 @@ type MirrorSASL struct {
 	Username string `json:"username"`
 
 	// passwordSecretRef references the password. The Secret must have the label
-	// replication.highwater.dev/password-source=true.
+	// replication.highwater.dev/mirror-source=true.
 	// +required
 	PasswordSecretRef PasswordSecretReference `json:"passwordSecretRef"`
 }
@@ -167,7 +174,7 @@ type MirrorResync struct {
 	// +kubebuilder:validation:MaxItems=64
 	Topics []NamePattern `json:"topics"`
 
-	// requestedAt identifies the consent. Set it to a later time to consent again.
+	// requestedAt is the current time. The consent lapses an hour later. Set it to a later time to consent again.
 	// +required
 	RequestedAt metav1.Time `json:"requestedAt"`
 }
@@ -184,9 +191,9 @@ const (
 
 // MirrorPromotion requests a promotion.
 type MirrorPromotion struct {
-	// mode Planned waits until a topic has all records and no open transaction, the source has been idle for quietPeriod,
-	// and the group offsets were copied once more. Forced works without the source, aborts open transactions, and can lose
-	// the latest records.
+	// mode Planned waits until all selected topics have all records and no open transaction, their source has been idle for
+	// quietPeriod, and the group offsets were copied once more. Forced works without the source, aborts open transactions, and
+	// can lose the latest records.
 	// +required
 	Mode PromotionMode `json:"mode"`
 

@@ -1,7 +1,7 @@
 package v1alpha1
 
-// PasswordSourceLabel must be "true" on a Secret with the credentials that a User or Mirror references. It keeps the permission to
-// create those from becoming a permission to read every Secret in the namespace.
+// PasswordSourceLabel must be "true" on a Secret that a User's passwordSecretRef references. It keeps the permission to
+// create Users from becoming a permission to read every Secret in the namespace.
 const PasswordSourceLabel = "replication.highwater.dev/password-source"
 
 // UserTypeLabel is on the Secret of a User. Its value is the authentication type.

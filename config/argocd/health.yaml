@@ -27,6 +27,9 @@ data:
     if get("Stalled").status == "True" then
       return health("Degraded", get("Stalled"))
     end
+    if obj.kind == "Mirror" then
+      return health(get("Reconciling").status == "True" and "Progressing" or "Healthy", get("Reconciling"))
+    end
     if progressing.reason == "Hibernated" or progressing.reason == "RollPaused" or progressing.reason == "AwaitingMaintenanceWindow" then
       return health("Suspended", progressing)
     end
@@ -46,3 +49,4 @@ data:
   resource.customizations.health.replication.highwater.dev_Topic: *health
   resource.customizations.health.replication.highwater.dev_Partition: *health
   resource.customizations.health.replication.highwater.dev_User: *health
+  resource.customizations.health.replication.highwater.dev_Mirror: *health

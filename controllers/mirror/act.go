@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"k8s.io/utils/ptr"
@@ -23,9 +23,29 @@ import (
 // requestsPerReconcile bounds the admin requests that change something, so that the reports stay recent.
 const requestsPerReconcile = 200
 
+// refusalInterval is the time after which a rejected request is repeated for an unchanged spec.
+const refusalInterval = 30 * time.Second
+
+type refusal struct {
+	problem    *nodeapi.MirrorProblem
+	generation int64
+	at         time.Time
+}
+
 // act sends the planned requests. A rejection becomes the topic's problem.
 func (r *Reconciler) act(ctx context.Context, admin cluster.Admin, set *hwv1alpha1.ReplicaSet, s *subject) error {
-	if !slices.ContainsFunc(s.topics, mirrorplan.Topic.Changes) {
+	maps.DeleteFunc(s.refusals, func(_ string, r refusal) bool {
+		return r.generation != s.Generation || time.Since(r.at) > refusalInterval
+	})
+	var due []*mirrorplan.Topic
+	for i := range s.topics {
+		if t := &s.topics[i]; t.Changes() && s.refusals[t.Name].problem != nil {
+			t.Problem = s.refusals[t.Name].problem
+		} else if t.Changes() && len(due) < requestsPerReconcile {
+			due = append(due, t)
+		}
+	}
+	if len(due) == 0 {
 		return nil
 	}
 	// A promotion cannot be undone, and discarded records do not come back.
@@ -34,11 +54,7 @@ func (r *Reconciler) act(ctx context.Context, admin cluster.Admin, set *hwv1alph
 		return client.IgnoreNotFound(err)
 	}
 	var changed []mirrorplan.Topic
-	for i := 0; i < len(s.topics) && len(changed) < requestsPerReconcile; i++ {
-		t := &s.topics[i]
-		if !t.Changes() {
-			continue
-		}
+	for _, t := range due {
 		err := send(ctx, admin, *t, ptr.Deref(s.Spec.ReplicationFactor, min(set.Spec.Replicas, 3)))
 		if refused, is := errors.AsType[*cluster.RefusedError](err); err == nil {
 			changed = append(changed, *t)
@@ -47,6 +63,7 @@ func (r *Reconciler) act(ctx context.Context, admin cluster.Admin, set *hwv1alph
 			break
 		} else if !lostRace(refused) {
 			t.Problem = nodeapi.Problemf(hwv1alpha1.ReasonRefused, "%v", refused)
+			s.refusals[t.Name] = refusal{t.Problem, s.Generation, time.Now()}
 		}
 	}
 	return r.Events.Write(ctx, hwv1alpha1.KindMirror, s.Mirror, linkEvents(changed)...)

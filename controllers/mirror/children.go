@@ -26,6 +26,8 @@ type objects struct {
 	managed map[string]bool
 	// children has the UIDs of each Mirror's Partitions, by name.
 	children map[types.UID]map[string]types.UID
+	// wanted counts the Partitions of the Mirrors that were reconciled so far.
+	wanted int
 }
 
 func (r *Reconciler) listObjects(ctx context.Context, set *hwv1alpha1.ReplicaSet) (objects, error) {
@@ -53,11 +55,15 @@ func (r *Reconciler) listObjects(ctx context.Context, set *hwv1alpha1.ReplicaSet
 
 // syncChildren keeps a Partition for each partition of the mirrored topics that have no other object. pending means that
 // writes remain.
-func (r *Reconciler) syncChildren(ctx context.Context, s *subject, o objects) (pending bool, err error) {
+func (r *Reconciler) syncChildren(ctx context.Context, s *subject, o *objects) (pending bool, err error) {
 	existing, writes := o.children[s.UID], 0
 	for _, t := range s.topics {
 		if !t.Link.ReadOnly() || o.managed[t.Name] {
 			continue
+		}
+		if o.wanted += t.Local.NumPartitions(); o.wanted > hwv1alpha1.MaxMirrorPartitions {
+			s.remark = fmt.Sprintf("the topics from %s on are copied without Partition objects, of which the ReplicaSet's Mirrors create at most %d", t.Name, hwv1alpha1.MaxMirrorPartitions)
+			break
 		}
 		for index, state := range t.Local.Partitions() {
 			name := childName(s.Name, t.Local, index)

@@ -51,6 +51,10 @@ type memory struct {
 	source    resolvedSource
 	discovery discovery
 	written   time.Time
+	// refusals has the topics whose last request the controller rejected.
+	refusals map[string]refusal
+	// reportedAt is when all partitions last had a report.
+	reportedAt time.Time
 }
 
 // subject is one Mirror in one reconciliation.
@@ -61,6 +65,8 @@ type subject struct {
 	spec     *mirrorplan.Spec
 	rejected *nodeapi.MirrorProblem
 	topics   []mirrorplan.Topic
+	// remark is the message of Accepted=True.
+	remark string
 	// observed is nil if the metadata is unavailable.
 	observed *mirrorplan.Observed
 }
@@ -135,7 +141,7 @@ func (r *Reconciler) subjects(ctx context.Context, set types.NamespacedName) (su
 	memories := map[types.UID]*memory{}
 	for i := range list.Items {
 		if m := &list.Items[i]; m.ReplicaSetKey() == set && m.DeletionTimestamp.IsZero() {
-			memories[m.UID] = cmp.Or(previous[m.UID], &memory{})
+			memories[m.UID] = cmp.Or(previous[m.UID], &memory{refusals: map[string]refusal{}})
 			subjects = append(subjects, &subject{Mirror: m, memory: memories[m.UID]})
 		}
 	}
@@ -179,18 +185,23 @@ func (r *Reconciler) follow(ctx context.Context, set *hwv1alpha1.ReplicaSet, sub
 		if s.observed = &observed; s.spec == nil {
 			continue
 		}
-		in := mirrorplan.Input{Spec: *s.spec, Observed: observed, Now: time.Now(), Managed: func(topic string) bool { return objects.managed[topic] }}
+		in := mirrorplan.Input{
+			Spec: *s.spec, Observed: observed, Now: time.Now(), Reported: s.Status.Problems, Managed: func(topic string) bool { return objects.managed[topic] },
+		}
 		if s.rejected == nil {
 			in.Source, in.SourceAt, _ = s.discovery.result(s.source.config.Revision)
 		}
 		s.topics = mirrorplan.Plan(in)
+		if !slices.ContainsFunc(s.topics, func(t mirrorplan.Topic) bool { return slices.Contains(t.Progress, nil) }) {
+			s.reportedAt = in.Now
+		}
 		if s.rejected == nil {
 			s.discovery.refresh(ctx, brokers, observed, s.source.config, s.isIn(mirrorlink.Finishing))
 		}
 		if err := r.act(ctx, connection.Admin(), set, s); err != nil {
 			return 0, err
 		}
-		pending, err := r.syncChildren(ctx, s, objects)
+		pending, err := r.syncChildren(ctx, s, &objects)
 		if err != nil {
 			return 0, err
 		}
@@ -221,10 +232,12 @@ func verdicts(o mirrorplan.Observed, subjects []*subject) map[cluster.PartitionR
 		if !link.ReadOnly() {
 			continue
 		}
-		exists := slices.ContainsFunc(subjects, func(s *subject) bool { return s.Name == link.Mirror })
+		owner := slices.IndexFunc(subjects, func(s *subject) bool { return s.Name == link.Mirror })
 		for index, p := range o.Progress(topic) {
 			problem := mirrorplan.Judge(link, p)
-			if !exists {
+			if owner >= 0 && p == nil && time.Since(subjects[owner].reportedAt) < mirrorplan.MaxLag {
+				continue // The Partition keeps its condition through an election or a missed report.
+			} else if owner < 0 {
 				problem = nodeapi.Problemf(hwv1alpha1.ReasonMirrorNotFound, "Mirror %s no longer exists; create it again to continue the copy, or to promote the topic", link.Mirror)
 			}
 			all[cluster.PartitionRef{Topic: topic.Name, Index: int32(index)}] = *cmp.Or(problem, &nodeapi.MirrorProblem{})

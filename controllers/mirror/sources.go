@@ -14,6 +14,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -94,9 +95,8 @@ func (r *Reconciler) resolve(ctx context.Context, m *hwv1alpha1.Mirror) (nodeapi
 		switch {
 		case apierrors.IsNotFound(err):
 			err = unavailable(field, "Secret %s does not exist", name)
-		case err == nil && credential && secret.Labels[hwv1alpha1.PasswordSourceLabel] != "true":
-			// Otherwise, the permission to create Mirrors would allow sending any Secret to any address.
-			err = unavailable(field, "allow the use of Secret %s with kubectl label secret %[1]s %s=true", name, hwv1alpha1.PasswordSourceLabel)
+		case err == nil && credential && secret.Labels[hwv1alpha1.MirrorSourceLabel] != "true":
+			err = unavailable(field, "allow the use of Secret %s with kubectl label secret %[1]s %s=true", name, hwv1alpha1.MirrorSourceLabel)
 		}
 		failure = cmp.Or(failure, err)
 		fmt.Fprintln(revision, secret.UID, secret.ResourceVersion)
@@ -153,19 +153,22 @@ func (r *Reconciler) writeSecret(ctx context.Context, set *hwv1alpha1.ReplicaSet
 		}
 		err = r.Live.Get(ctx, key, existing)
 	}
+	// A restored backup and an orphaning deletion leave it without an owner.
+	orphaned := metav1.GetControllerOf(existing) == nil && specs.CreatedFor(set, existing)
 	switch {
 	case err != nil:
 		return nil, client.IgnoreNotFound(err)
-	case !specs.IsOwner(set, existing):
+	case !orphaned && !specs.IsOwner(set, existing):
 		return nodeapi.Problemf(hwv1alpha1.ReasonNameTaken, "another application has a Secret named %s, which the brokers need: rename it", key.Name), nil
 	case len(configs) == 0:
 		return classify(client.IgnoreNotFound(r.Client.Delete(ctx, existing, client.Preconditions{UID: &existing.UID})), "delete Secret "+key.Name)
-	case bytes.Equal(existing.Data[specs.MirrorsKey], file):
+	case !orphaned && bytes.Equal(existing.Data[specs.MirrorsKey], file):
 		return nil, nil
 	}
-	changed := existing.DeepCopy()
-	changed.Data = wanted.Data
-	return classify(r.Client.Patch(ctx, changed, client.MergeFrom(existing)), "update Secret "+key.Name)
+	if existing.Data = wanted.Data; orphaned {
+		existing.OwnerReferences = append(existing.OwnerReferences, wanted.OwnerReferences...)
+	}
+	return classify(r.Client.Update(ctx, existing), "update Secret "+key.Name)
 }
 
 // classify turns a write that the API server did not admit into a problem. The response is left out, because a webhook may quote

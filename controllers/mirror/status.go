@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/internal/stall"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/nodeapi"
@@ -46,9 +47,10 @@ func status(s *subject, now time.Time) hwv1alpha1.MirrorStatus {
 	next := *s.Status.DeepCopy()
 	next.ObservedGeneration = s.Generation
 	c := report.NewConditions(hwv1alpha1.KindMirror, s.Generation, s.Status.Conditions, metav1.NewTime(now.Truncate(time.Second)))
-	if c.Set(hwv1alpha1.MirrorAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonAccepted, ""); s.rejected != nil {
+	if c.Set(hwv1alpha1.MirrorAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonAccepted, s.remark); s.rejected != nil {
 		c.Set(hwv1alpha1.MirrorAccepted, metav1.ConditionFalse, s.rejected.Reason, s.rejected.Message)
 	}
+	stall.Delay(c, nil)
 	unknown := func(reason, message string) {
 		c.Set(hwv1alpha1.MirrorCaughtUp, metav1.ConditionUnknown, reason, message)
 		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionUnknown, reason, message)
@@ -177,12 +179,12 @@ func gaps(s *subject) (all []hwv1alpha1.MirrorFinding) {
 	for _, t := range s.topics {
 		for index, p := range t.Progress {
 			if p != nil && p.Skipped > 0 {
-				add(finding(t, hwv1alpha1.GapRecordsSkipped, fmt.Sprintf("partition %d: the source deleted %d offsets before the first copy reached them; "+
+				add(finding(t, hwv1alpha1.GapRecordsSkipped, fmt.Sprintf("partition %d: the source deleted %d offsets before the copy reached them; "+
 					"the copy starts where the source now does", index, p.Skipped)))
 			}
 			if p != nil && p.MayMissTombstones {
 				add(finding(t, hwv1alpha1.GapTombstonesMayBeMissing, fmt.Sprintf("partition %d lagged by more than delete.retention.ms while the source compacted it, "+
-					"so it may keep keys that were deleted; raise that config in the source, and delete the topic here to copy it again", index)))
+					"so it may have missed deletions and transaction markers; raise that config in the source, and delete the topic here to copy it again", index)))
 			}
 		}
 	}

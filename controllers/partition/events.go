@@ -27,7 +27,7 @@ func events(before, after *hwv1alpha1.PartitionStatus, partition *metadata.Parti
 	epoch := fmt.Sprint(*after.PartitionEpoch)
 	if before.TopicID == "" {
 		switch {
-		case f.p.OwningTopic() != nil: // The Topic reports creation and adoption once.
+		case !standalone(f.p): // Its owner reports creation and adoption once.
 		case after.Origin == hwv1alpha1.OriginCreated:
 			add(hwv1alpha1.EventPartitionCreated, false, "", "created the partition on brokers %s", list(after.Assignment))
 		default:

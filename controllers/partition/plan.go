@@ -3,6 +3,7 @@ package partition
 import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -44,6 +45,8 @@ func (f family) planFor(p *hwv1alpha1.Partition, image *metadata.Image, mayHold 
 		return plan{}
 	case p.OwningTopic() != nil && (p.Spec.Index >= first || f.outOfStep(p)):
 		return plan{} // The Topic creates its partitions, and decides their specs.
+	case p.Spec.Index == first && mirrorlink.Of(image, f.topic).ReadOnly():
+		return plan{impossible: mirrorlink.ErrGrowth}
 	case p.Spec.Index == first:
 		return f.planMissing(first, image)
 	case p.Spec.Index == 0:

@@ -125,7 +125,7 @@ func status(f facts) hwv1alpha1.PartitionStatus {
 		setReassigning(conditions, f, partition)
 	case f.state.Image != nil && before.TopicID == "":
 		next.Origin = ""
-		if f.verdict.accepted() && !f.foreign && f.p.OwningTopic() == nil {
+		if f.verdict.accepted() && !f.foreign && standalone(f.p) {
 			next.Origin = hwv1alpha1.OriginCreated // the intent; see intends
 		}
 		setAll(conditions, f)
@@ -240,7 +240,7 @@ func refusedThis(p *hwv1alpha1.Partition) bool {
 // owned says of how many partitions the topic consists while each of them has, or had until it was deleted, a
 // Partition that made it. It is kept when a sibling goes, so that the last one knows.
 func owned(f facts, next *hwv1alpha1.PartitionStatus) *int32 {
-	if f.p.OwningTopic() != nil {
+	if !standalone(f.p) {
 		return nil
 	}
 	n := f.family.count()

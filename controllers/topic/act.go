@@ -8,6 +8,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 )
 
 // outcome is the result of a request.
@@ -30,6 +31,8 @@ func send(ctx context.Context, connection cluster.Connection, o *observed, plann
 	case planned.create != nil:
 		err = connection.Admin().CreateTopic(ctx, *planned.create)
 		result.created, result.exists = err == nil, errors.Is(err, kerr.TopicAlreadyExists)
+	case planned.growTo > 0 && mirrorlink.Of(o.state.Image, name).ReadOnly():
+		return outcome{refused: &cluster.RefusedError{Code: kerr.PolicyViolation, Message: mirrorlink.ErrGrowth.Error()}}
 	case planned.growTo > 0:
 		err, lastIndex = connection.Admin().GrowTopic(ctx, name, planned.growTo, nil), planned.growTo-1
 	default:

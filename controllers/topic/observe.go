@@ -90,7 +90,7 @@ func (o *observed) setPartitions(all []hwv1alpha1.Partition) {
 	o.children, o.duplicates, o.foreign = map[int32]*hwv1alpha1.Partition{}, nil, nil
 	for i := range all {
 		p := &all[i]
-		if p.ReplicaSetKey() != o.t.ReplicaSetKey() || p.EffectiveTopic() != o.t.EffectiveTopic() {
+		if p.ReplicaSetKey() != o.t.ReplicaSetKey() || p.EffectiveTopic() != o.t.EffectiveTopic() || p.OwningMirror() != nil {
 			continue
 		}
 		switch other := o.children[p.Spec.Index]; {

@@ -24,11 +24,17 @@ func (c *Copier) OnBounds(now Time, start, end ident.Offset) {
 		return
 	}
 	c.sourceStart, c.progress.sourceEnd = start, end
-	if start > local.End {
+	switch {
+	case !c.link.State.Copies() && local.Start == local.End && local.End != start: // Its offset proves nothing, and it has nothing to lose.
+		c.reposition(now, start, true)
+		return
+	case start > local.End:
 		c.skipTo(now, local, start)
 		return
 	}
-	c.search = newSearch(max(local.Start, start), min(local.End, end), !c.link.State.Copies())
+	// The source's compaction must not hide a truncation that was found.
+	truncated := c.link.Truncated || c.problem != nil && c.problem.Reason == nodeapi.MirrorTruncated
+	c.search = newSearch(max(local.Start, start), min(local.End, end), !c.link.State.Copies() || truncated)
 	if c.step = Compare; c.search.from >= c.search.to {
 		c.search.agreed = c.search.to
 		c.conclude(now, local)
@@ -38,10 +44,10 @@ func (c *Copier) OnBounds(now Time, start, end ident.Offset) {
 // skipTo handles a source whose log starts beyond the end of the copy.
 func (c *Copier) skipTo(now Time, local LogState, start ident.Offset) {
 	switch state := c.link.State; {
-	case local.End == 0 && state == mirrorlink.Checking:
-		c.align(now, local.End)
-	case local.End == 0, state == mirrorlink.Seeding, state == mirrorlink.Discarding:
-		if c.reposition(now, start, true) && local.End > 0 && state == mirrorlink.Seeding {
+	case state == mirrorlink.Discarding, state == mirrorlink.Seeding && local.End == 0:
+		c.reposition(now, start, true)
+	case local.End == 0, state == mirrorlink.Seeding:
+		if c.reposition(now, start, true) {
 			c.progress.skipped += int64(start - local.End)
 		}
 	default:

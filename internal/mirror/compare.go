@@ -33,16 +33,18 @@ func compareBatches(a, b batch.Header) (same, different bool) {
 		return !rewritten && h.NumRecords == h.LastOffsetDelta+1 && a.IsTransactional() == b.IsTransactional()
 	}
 	switch {
+	case isFiller(a) || isFiller(b):
+		return false, false
 	case a.BaseOffset != b.BaseOffset || a.LastOffsetDelta != b.LastOffsetDelta || a.IsControl() != b.IsControl():
 		return false, true
 	case a.CRC == b.CRC:
 		return true, false
 	case a.ProducerID != b.ProducerID || a.ProducerEpoch != b.ProducerEpoch || a.BaseSequence != b.BaseSequence:
 		return false, true
-	case a.HasProducer() && a.BaseSequence >= 0: // Its timestamps differ if the brokers set them.
-		return true, false
-	case intact(a) && intact(b) && a.Compression() == b.Compression():
+	case intact(a) && intact(b) && a.Compression() == b.Compression(): // Even with the same producer: every cluster starts its ids at 0.
 		return false, true
+	case a.HasProducer() && a.BaseSequence >= 0:
+		return true, false
 	}
 	return a.MaxTimestamp == b.MaxTimestamp, false
 }

@@ -151,10 +151,15 @@ func (c *Copier) OnFetch(sent, now Time, f Fetched) {
 		return
 	}
 	if compacted && local.End > local.Start && c.mayMissTombstones(now, local) {
+		if local.OpenTransactions > 0 && c.link.State != mirrorlink.Seeding { // The producer's next marker would decide its outcome.
+			c.stop(now, nodeapi.MirrorOvertaken, "the source may have compacted the marker of the transaction at offset %d before it was copied; "+
+				"spec.resync copies the partition again", local.FirstOpen)
+			return
+		}
 		c.progress.mayMissTombstones = true
 	}
 	if len(records) > 0 {
-		if c.failed(now, c.log.Append(records)) {
+		if c.failed(now, c.append(local.End, records)) {
 			return
 		}
 		var stateErr error
@@ -186,10 +191,12 @@ func (c *Copier) selectBatches(local LogState, records []byte) (selected []byte,
 			return records[:size], compacted, invalidf("at offset %d: %v", next, err)
 		case h.BaseOffset < next && (size > 0 || local.End > local.Start || h.NextOffset() <= next):
 			return nil, false, errStraddles
+		case h.BaseOffset-next > maxFillerOffsets && size > 0: // Only the gap before the first batch gets fillers.
+			return records[:size], compacted, nil
 		case h.IsTransactional() && !h.IsControl() && opening <= 0 && size > 0:
 			return records[:size], compacted, nil // The next fetch knows how many of them are still open.
 		case h.IsTransactional() && !h.IsControl() && opening <= 0:
-			return nil, false, invalidf("the partition has more than %d open transactions", MaxOpenTransactions)
+			return nil, false, invalidf("the partition has reached the limit of %d open transactions", MaxOpenTransactions)
 		case h.IsTransactional() && !h.IsControl():
 			opening--
 		}

@@ -84,7 +84,7 @@ func (c *Copier) Progress(now Time) (nodeapi.MirrorPartition, error) {
 	p.committed(local.HighWatermark)
 	report := nodeapi.MirrorPartition{
 		Problem: c.problem, HighWatermark: local.HighWatermark, SourceEnd: p.sourceEnd, LagMillis: -1, OpenTransactions: local.OpenTransactions,
-		Skipped: p.skipped, MayMissTombstones: p.mayMissTombstones,
+		Skipped: p.skipped, MayMissTombstones: p.mayMissTombstones, Empty: local.Start == local.End,
 	}
 	if p.completeAtMs > 0 {
 		report.LagMillis = max(now.WallMillis-p.completeAtMs, 0)

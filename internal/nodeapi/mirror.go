@@ -85,7 +85,7 @@ const (
 	MirrorLocalError  = "LocalError"
 )
 
-// MirrorProblem is why a mirror makes no progress. Its message has no text that the source chose.
+// MirrorProblem is why a mirror makes no progress. It never quotes the source's error messages.
 type MirrorProblem struct {
 	Reason  string `json:"reason"`
 	Message string `json:"message"`
@@ -136,7 +136,9 @@ type MirrorPartition struct {
 	LeaderEpoch ident.Epoch `json:"leaderEpoch"`
 
 	// Done means that the partition is ready for the next state of its link.
-	Done    bool           `json:"done,omitempty"`
+	Done bool `json:"done,omitempty"`
+	// Empty means that its log has no records.
+	Empty   bool           `json:"empty,omitempty"`
 	Problem *MirrorProblem `json:"problem,omitempty"`
 
 	HighWatermark ident.Offset `json:"highWatermark"`

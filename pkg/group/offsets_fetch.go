@@ -17,14 +17,22 @@ func (s *Shard) StableOffsetFetch(now Time, req *kmsg.OffsetFetchRequestGroup, r
 	s.fetchOffsets(now, req, true, reply)
 }
 
-// HasOffset reports whether a group's latest offset in a partition is the given one, and committed.
-func (s *Shard) HasOffset(id, topic string, partition int32, offset int64, metadata string) bool {
+// Commit is a group's offset in a partition. LeaderEpoch is -1 if its client sent none.
+type Commit struct {
+	Offset      int64
+	LeaderEpoch int32
+	Metadata    string
+	AtMillis    int64
+}
+
+// LatestCommit returns false if a group has no offset in a partition, or its latest offsets are not replicated yet.
+func (s *Shard) LatestCommit(id, topic string, partition int32) (Commit, bool) {
 	g := s.groups[id]
-	if g == nil || !s.journal.IsCommitted(g.offsetsWritten) {
-		return false
+	if g == nil || !s.journal.IsCommitted(g.offsetsWritten) || g.offsets[topic][partition] == nil {
+		return Commit{}, false
 	}
 	o := g.offsets[topic][partition]
-	return o != nil && o.offset == offset && o.metadata == metadata
+	return Commit{o.offset, o.leaderEpoch, o.metadata, o.commitMillis}, true
 }
 
 func (s *Shard) fetchOffsets(now Time, req *kmsg.OffsetFetchRequestGroup, stable bool, reply Reply[kmsg.OffsetFetchResponseGroup]) {

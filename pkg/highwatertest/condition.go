@@ -79,5 +79,8 @@ func conditionsOf(actual any) (metav1.Object, []metav1.Condition, error) {
 	if u, ok := actual.(*hwv1alpha1.User); ok && u != nil {
 		return u, u.Status.Conditions, nil
 	}
-	return nil, nil, fmt.Errorf("cannot match conditions of %T; pass a non-nil Highwater *ReplicaSet, *Topic, *Partition or *User", actual)
+	if m, ok := actual.(*hwv1alpha1.Mirror); ok && m != nil {
+		return m, m.Status.Conditions, nil
+	}
+	return nil, nil, fmt.Errorf("cannot match conditions of %T; pass a non-nil Highwater *ReplicaSet, *Topic, *Partition, *User or *Mirror", actual)
 }

@@ -98,8 +98,8 @@ func (c *Cluster) CreateUser(ctx context.Context, u *hwv1alpha1.User) error {
 	return c.WaitFor(ctx, u, HaveCondition(hwv1alpha1.UserReady, metav1.ConditionTrue))
 }
 
-// WaitFor refreshes a ReplicaSet, Topic, Partition or User in place until all conditions match. It waits until the deadline
-// of ctx, or for 2 minutes if there is none. The error reports the last mismatch.
+// WaitFor refreshes a ReplicaSet, Topic, Partition, User or Mirror in place until all conditions match. It waits until the
+// deadline of ctx, or for 2 minutes if there is none. The error reports the last mismatch.
 func (c *Cluster) WaitFor(ctx context.Context, object client.Object, conditions ...Condition) error {
 	if _, _, err := conditionsOf(object); err != nil {
 		return err

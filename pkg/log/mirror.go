@@ -35,3 +35,9 @@ func (p *Producers) AbortMarkers() (markers []batch.Marker) {
 func (p *Producers) FirstOpenOffset() (ident.Offset, bool) {
 	return p.transactions.stableAtEnd(0), len(p.transactions.open) > 0
 }
+
+// HasOpenTransaction reports whether a producer has records without a marker.
+func (p *Producers) HasOpenTransaction(producerID int64) bool {
+	s := p.byID[producerID]
+	return s != nil && s.txnFirst >= 0
+}

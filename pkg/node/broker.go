@@ -62,7 +62,8 @@ func (n *Node) openBroker() (*broker, error) {
 	})
 	b.mirrors = mirrors.New(mirrors.Options{
 		NodeID: n.cfg.NodeID, ClusterID: n.cfg.Shared.ClusterID, File: n.cfg.MirrorsFile, Logger: n.logger, Clock: n.clock, Memory: n.memory.Mirrors,
-		Resolve: n.hosts.Dial, Replicas: manager, Groups: b.groups, Request: b.leaders.Request, CheckProducerID: b.api.CheckProducerID,
+		ProducerState: n.memory.ProducerState, Resolve: n.hosts.Dial, Replicas: manager, Groups: b.groups, Request: b.leaders.Request,
+		CheckProducerID: b.api.CheckProducerID,
 	})
 	n.quorum.SubscribeAccessControl(b.api.ACLsChanged)
 	n.quorum.Subscribe(b.api, b.groups, b.transactions, manager, b.mirrors)

@@ -103,7 +103,7 @@ func (s *mirrorSim) checkPrefix(source, copied mirrorHistory) {
 
 func (s *mirrorSim) checkKept() {
 	p := s.target.leader()
-	if s.target.link.State == mirrorlink.Discarding {
+	if state := s.target.link.State; state == mirrorlink.Discarding || state == mirrorlink.Checking && p.Log().StartOffset() == p.Log().EndOffset() {
 		s.committed = 0
 	} else if end := p.Log().EndOffset(); end < s.committed {
 		s.fail("NothingDiscarded: the copy ends at %d, although it had committed records below %d", end, s.committed)
@@ -114,7 +114,9 @@ func (s *mirrorSim) checkKept() {
 
 func (s *mirrorSim) checkReposition(before mirror.LogState, to ident.Offset, full bool) {
 	s.w.Trace("the copy from %d to %d continues at %d, emptied: %t", before.Start, before.End, to, full)
-	if state := s.target.link.State; before.End > 0 && state != mirrorlink.Discarding && (state != mirrorlink.Seeding || to < before.End) {
+	state := s.target.link.State
+	empty := before.End == 0 || state == mirrorlink.Checking && before.Start == before.End
+	if !empty && state != mirrorlink.Discarding && (state != mirrorlink.Seeding || to < before.End) {
 		s.fail("NothingDiscarded: in %s, the copy that ends at %d continues at %d", state, before.End, to)
 	}
 	if full {

@@ -78,7 +78,7 @@ spec:
     name: logs
 `
 	findings = `note: topic __strimzi_store_topic: skipped: the topic is internal to the source cluster
-note: cluster: records and committed offsets are not copied; use MirrorMaker 2
+note: cluster: records and committed offsets are not copied; create a Mirror for them
 note: topic Audit_Log: the name is not a valid and unique object name, so the Topic has a derived name and sets spec.topic
 note: User:admin: it has no ACLs; with spec.authorization, the ReplicaSet allows it nothing unless it is one of the superUsers
 warning: cluster: the source brokers have transaction.max.timeout.ms=3600000; set the ReplicaSet's spec.transactions.maxTimeout to 1h

@@ -8,7 +8,7 @@ var mirrorMutants = []overlay{
 	},
 	{
 		name: "mirror-skips", mistake: "a mirror that has caught up skips what the source has deleted", within: 500,
-		file: "internal/mirror/align.go", from: "case local.End == 0, state == mirrorlink.Seeding,", to: "case local.End == 0, state.Copies(),",
+		file: "internal/mirror/align.go", from: "case local.End == 0, state == mirrorlink.Seeding:", to: "case state.Copies():",
 	},
 	{
 		name: "failback-unproven", mistake: "a failback keeps records that the source has compacted away", within: 2000,

@@ -1,7 +1,7 @@
 # Copies all topics and group offsets of another cluster into the ReplicaSet logs. See docs/mirrors.md. It needs 2 Secrets:
 #   kubectl create secret generic kafka-ca --from-file=ca.crt
 #   kubectl create secret generic kafka-mirror --from-file=password
-#   kubectl label secret kafka-mirror replication.highwater.dev/password-source=true
+#   kubectl label secret kafka-mirror replication.highwater.dev/mirror-source=true
 apiVersion: replication.highwater.dev/v1alpha1
 kind: Mirror
 metadata:

@@ -76,7 +76,7 @@ func Outranked(ctx context.Context, cache client.Reader, set types.NamespacedNam
 		return true, err
 	}
 	partitions, err := indexes.PartitionsOfTopic(ctx, cache, set, topic)
-	return len(partitions) > 0, err
+	return slices.ContainsFunc(partitions, func(p hwv1alpha1.Partition) bool { return p.OwningMirror() == nil }), err
 }
 
 // Successor returns a tenant's Topic that is waiting to take over a Kafka topic, or nil.

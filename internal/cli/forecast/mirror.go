@@ -25,10 +25,13 @@ func OfMirror(m *hwv1alpha1.Mirror, observed mirrorplan.Observed, now time.Time)
 		return rec.finish(nil)
 	}
 	for topic := range observed.Image.Topics() {
-		l.add(spec.TakesOver(topic.Name, mirrorlink.Of(observed.Image, topic.Name)), AccessCut, "topic %s rejects its producers, if the source has it too", topic.Name)
+		if spec.TakesOver(topic.Name, mirrorlink.Of(observed.Image, topic.Name)) {
+			l.add(true, AccessCut, "topic %s rejects its producers, if the source has it too", topic.Name)
+			l.add(spec.Consents(mirrorplan.Topic{Name: topic.Name}, now), RecordsDeleted, "topic %s loses the records that differ from the source's", topic.Name)
+		}
 	}
 	for _, t := range mirrorplan.Plan(mirrorplan.Input{Spec: spec, Observed: observed, Now: now}) {
-		behind, discards := mirrorplan.Forced(t.Progress, now), spec.Discards(t)
+		behind, discards := mirrorplan.Forced(t.Progress, now), spec.Discards(t, now)
 		if discards {
 			l.add(true, RecordsDeleted, "topic %s is resynchronized: %s", t.Name, t.Problem.Message)
 		}

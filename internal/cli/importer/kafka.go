@@ -51,7 +51,7 @@ func fromKafka(ctx context.Context, client *kgo.Client, selected selection, r *r
 		}
 	}
 	transactionLimitsFromKafka(ctx, admin, r)
-	r.add(note, "cluster", "records and committed offsets are not copied; use MirrorMaker 2")
+	r.add(note, "cluster", "records and committed offsets are not copied; create a Mirror for them")
 	return sources, nil
 }
 

@@ -105,6 +105,8 @@ func writeVerified(w io.Writer, results []Verified) {
 			result = "not verified: " + v.Problem.Message
 		case v.Differs:
 			result = fmt.Sprintf("differs at offset %d", v.Next)
+		case v.Equal == 0:
+			result = "no record is in both"
 		case v.HighWatermark > v.SourceEnd:
 			result = fmt.Sprintf("identical below offset %d, where the source ends", v.SourceEnd)
 		}

@@ -20,6 +20,9 @@ const ConfigName = "highwater.mirror"
 
 const maxBytes = 1 << 10
 
+// ErrGrowth rejects partitions that the source of a read-only topic does not have.
+var ErrGrowth = errors.New("a Mirror copies the topic; add the partitions in its source")
+
 // State specifies what the leaders of a topic do.
 type State string
 
@@ -44,6 +47,9 @@ const (
 // Copies reports whether leaders append the source's records.
 func (s State) Copies() bool { return s == Seeding || s == Copying || s == Finishing }
 
+// ReadOnly reports whether the topic rejects producers.
+func (s State) ReadOnly() bool { return s != "" && s != Promoted }
+
 // Link is the value of the config. The zero value means that a topic has none.
 type Link struct {
 	// Serial is 1 more than that of the previous link. The controller checks it, so a change based on stale metadata fails.
@@ -53,8 +59,11 @@ type Link struct {
 	// SourceCluster and SourceTopic pin the source. They are zero if it reports no such id.
 	SourceCluster string     `json:"sourceCluster,omitempty"`
 	SourceTopic   ident.UUID `json:"sourceTopic,omitzero"`
-	// SeededAtMs is when the last Seeding began, in ms since 1970.
-	SeededAtMs int64 `json:"seededAtMs,omitempty"`
+	// SeededAtMs is when the last Seeding began, and TakenOverAtMs when Checking did, in ms since 1970.
+	SeededAtMs    int64 `json:"seededAtMs,omitempty"`
+	TakenOverAtMs int64 `json:"takenOverAtMs,omitempty"`
+	// Truncated is set from when a partition finds that the source has lost records, until all have caught up again.
+	Truncated bool `json:"truncated,omitempty"`
 	// Resync is the last request to discard records that was used or has expired.
 	Resync string `json:"resync,omitempty"`
 	// Forced is set from Closing on, if the promotion did not wait for the source.
@@ -70,7 +79,7 @@ type Forced struct {
 }
 
 // ReadOnly reports whether the topic rejects producers.
-func (l Link) ReadOnly() bool { return l.State != "" && l.State != Promoted }
+func (l Link) ReadOnly() bool { return l.State.ReadOnly() }
 
 // String returns the config's value.
 func (l Link) String() string {

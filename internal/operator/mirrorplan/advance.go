@@ -3,6 +3,7 @@ package mirrorplan
 import (
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -19,16 +20,15 @@ var discardable = []string{hwv1alpha1.ReasonSourceTruncated, hwv1alpha1.ReasonSo
 // advance decides the next step of a mirrored topic.
 func (in Input) advance(t *Topic) {
 	t.Progress = in.Progress(t.Local)
-	done := true
+	done, empty := true, true
 	for index, p := range t.Progress {
 		problem := Judge(t.Link, p)
 		if Worse(t.Problem, problem) != t.Problem {
 			t.Problem = nodeapi.Problemf(problem.Reason, "partition %d: %s", index, problem.Message)
 		}
-		done = done && p != nil && p.Done
+		done, empty = done && p != nil && p.Done, empty && p != nil && p.Empty
 	}
 	state, mode := t.Link.State, in.Promotion(t.Name)
-	consent := in.consents(*t)
 	t.Awaits = "the copy to catch up"
 	switch {
 	case state == mirrorlink.Closing:
@@ -38,12 +38,14 @@ func (in Input) advance(t *Topic) {
 	case mode == hwv1alpha1.PromotionForced:
 		t.Awaits = "its replicas to confirm the end of each log"
 		t.enter(mirrorlink.Closing).Forced = Forced(t.Progress, in.Now)
-	case in.Discards(*t) && t.source != nil && usable(t) == nil:
+	case in.Discards(*t, in.Now) && t.source != nil && usable(t) == nil:
 		next := t.enter(mirrorlink.Discarding)
 		next.Resync, next.SourceCluster, next.SourceTopic = in.resync, in.Source.ClusterID, t.source.ID
-	case state == mirrorlink.Discarding && done:
+	case done && (state == mirrorlink.Discarding || state == mirrorlink.Checking && empty):
 		t.enter(mirrorlink.Seeding).SeededAtMs = in.Now.UnixMilli()
-	case consent && done && (state == mirrorlink.Checking || t.Problem == nil): // It must not cover a later divergence.
+	case !t.Link.Truncated && t.reports(hwv1alpha1.ReasonSourceTruncated), t.Link.Truncated && done:
+		t.enter(state).Truncated = !t.Link.Truncated
+	case in.Consents(*t, in.Now) && done: // It must not cover a later divergence.
 		t.enter(state).Resync = in.resync
 	case state == mirrorlink.Finishing && mode == "", (state == mirrorlink.Seeding || state == mirrorlink.Checking) && done:
 		t.enter(mirrorlink.Copying)
@@ -56,6 +58,28 @@ func (in Input) advance(t *Topic) {
 				t.Awaits = "its replicas to confirm the end of each log"
 				t.enter(mirrorlink.Closing)
 			}
+		}
+	}
+}
+
+// reports is true if a partition has a problem with one of the reasons.
+func (t *Topic) reports(reasons ...string) bool {
+	return slices.ContainsFunc(t.Progress, func(p *nodeapi.MirrorPartition) bool {
+		return p != nil && p.Problem != nil && slices.Contains(reasons, p.Problem.Reason)
+	})
+}
+
+// finishTogether keeps the topics of a planned promotion open until all are ready. A topic that is idle for the quiet period
+// proves little while the applications still write to the others.
+func (in Input) finishTogether(topics []Topic) {
+	closes := func(t Topic) bool { return t.Next != nil && t.Next.State == mirrorlink.Closing }
+	planned := func(t Topic) bool {
+		return in.Promotion(t.Name) == hwv1alpha1.PromotionPlanned && t.Link.State != mirrorlink.Closing && t.Link.State != mirrorlink.Promoted
+	}
+	last := slices.IndexFunc(topics, func(t Topic) bool { return planned(t) && !closes(t) })
+	for i, t := range topics {
+		if last >= 0 && planned(t) && closes(t) {
+			topics[i].Next, topics[i].Awaits = nil, fmt.Sprintf("topic %s, which waits for %s", topics[last].Name, topics[last].Awaits)
 		}
 	}
 }
@@ -87,6 +111,9 @@ func (in Input) finishingAwaits(t *Topic, following bool) string {
 	}
 	if problem := in.GroupsWithin(in.Name, since).Problem; problem != nil {
 		return problem.Message
+	}
+	if !following && t.Problem != nil {
+		return "this to be resolved: " + t.Problem.Message
 	}
 	if !following || in.Now.Sub(in.SourceAt) > since {
 		return "the source's partitions and configs to be read once more"
@@ -120,5 +147,5 @@ func DescribeLoss(promotions []*mirrorlink.Forced) string {
 	if completeAt > 0 {
 		since = time.UnixMilli(completeAt).UTC().Format(time.RFC3339)
 	}
-	return fmt.Sprintf("records written to the source after %s may be missing, at least %d offsets; open transactions are aborted", since, missing)
+	return fmt.Sprintf("records written to the source after %s may be missing, at least %d offsets; open transactions are aborted, and one can be committed in only some of its partitions", since, missing)
 }

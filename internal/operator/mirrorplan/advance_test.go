@@ -204,3 +204,10 @@ func TestUnusedResyncDoesNotCoverALaterDivergence(t *testing.T) {
 		})
 	}
 }
+
+func TestResyncExpiresForALaggingTopic(t *testing.T) {
+	w := newWorld(copying, resync("orders", now), func(w *world) { w.partitions[1].LagMillis = 60_000 })
+	w.step(t, copying)
+	stopped(nodeapi.MirrorOvertaken)(w)
+	w.step(t, "")
+}

@@ -6,10 +6,13 @@ import (
 	"slices"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
 // Input is what a plan depends on.
@@ -20,6 +23,8 @@ type Input struct {
 	// Source is the last description of the source that succeeded, or nil. It was requested at SourceAt.
 	Source   *nodeapi.MirrorSource
 	SourceAt time.Time
+	// Reported has the problems in the Mirror's status. Without a Source, they are all that is known of the topics that have no copy.
+	Reported []hwv1alpha1.MirrorFinding
 	// Managed reports whether a Topic, or a Partition that is not the Mirror's, names a topic. That object then decides its configs.
 	Managed func(topic string) bool
 }
@@ -65,11 +70,19 @@ func Plan(in Input) (topics []Topic) {
 			t.source = &in.Source.Topics[i]
 		}
 	}
+	for _, f := range in.Reported {
+		if in.Source == nil && byName[f.Topic] == nil && in.selects(f.Topic) {
+			byName[f.Topic] = &Topic{Name: f.Topic, Problem: &nodeapi.MirrorProblem{Reason: f.Reason, Message: f.Message}}
+		}
+	}
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
 		switch t := byName[name]; {
 		case t.Link.ReadOnly():
 			in.advance(t)
 		case t.Link.State == mirrorlink.Promoted:
+			if in.Spec.Spec.ExistingTopics == hwv1alpha1.ExistingTopicsTakeOver && in.selects(name) && in.Promotion(name) == "" {
+				t.Problem = nodeapi.Problemf(hwv1alpha1.ReasonTopicExists, "this Mirror has promoted the topic, so only one with another name can take it over")
+			}
 		case in.Promotion(name) == hwv1alpha1.PromotionForced:
 			continue // It would be promoted while it is empty.
 		default:
@@ -77,6 +90,7 @@ func Plan(in Input) (topics []Topic) {
 		}
 		topics = append(topics, *byName[name])
 	}
+	in.finishTogether(topics)
 	return topics
 }
 
@@ -86,11 +100,12 @@ func (in Input) begin(t *Topic) {
 	t.Local, _ = in.Image.Topic(t.Name)
 	t.Awaits = "its first copy"
 	switch exists := t.Local != nil; {
+	case t.source == nil: // It keeps its reported problem.
 	case current.ReadOnly():
 		t.Problem = nodeapi.Problemf(hwv1alpha1.ReasonTopicExists, "Mirror %s copies the topic; exclude it in spec.topics", current.Mirror)
 	case exists && !in.TakesOver(t.Name, current):
 		t.Problem = nodeapi.Problemf(hwv1alpha1.ReasonTopicExists,
-			"the ReplicaSet already has the topic; exclude it in spec.topics, delete it, or set spec.existingTopics to TakeOver")
+			"the ReplicaSet already has the topic; exclude it in spec.topics, delete it, or set spec.existingTopics to TakeOver while spec.promotion does not select it")
 	default:
 		t.Problem = cmp.Or(usable(t), in.unsupported())
 	}
@@ -99,7 +114,9 @@ func (in Input) begin(t *Topic) {
 	}
 	t.Problem = nodeapi.Problemf(hwv1alpha1.ReasonPending, "the topic is being set up")
 	t.Next = &mirrorlink.Link{Serial: current.Serial + 1, Mirror: in.Name, State: mirrorlink.Checking, SourceCluster: in.Source.ClusterID, SourceTopic: t.source.ID}
-	if t.Local == nil {
+	if t.Local != nil {
+		t.Next.TakenOverAtMs = in.Now.UnixMilli()
+	} else {
 		t.Next.State, t.Next.SeededAtMs, t.Next.Resync = mirrorlink.Seeding, in.Now.UnixMilli(), in.resync
 		t.Create, t.Partitions, t.Configs = true, t.source.Partitions, t.source.Configs
 	}
@@ -150,15 +167,31 @@ func (in Input) follow(t *Topic) bool {
 		t.Problem = Worse(t.Problem, nodeapi.Problemf(hwv1alpha1.ReasonPending, "partitions are being added"))
 		return false
 	}
-	if !in.Managed(t.Name) {
-		current := in.Image.Config(metadata.ResourceTopic, t.Name)
-		t.Configs = maps.Clone(t.source.Configs)
-		maps.DeleteFunc(t.Configs, func(name, value string) bool {
-			own, set := current.Get(name)
-			return set && own == value
-		})
+	if in.Managed(t.Name) {
+		problem := in.checkInherited(t)
+		t.Problem = Worse(t.Problem, problem)
+		return problem == nil
 	}
+	current := in.Image.Config(metadata.ResourceTopic, t.Name)
+	t.Configs = maps.Clone(t.source.Configs)
+	maps.DeleteFunc(t.Configs, func(name, value string) bool {
+		own, set := current.Get(name)
+		return set && own == value
+	})
 	return len(t.Configs) == 0
+}
+
+// checkInherited returns a problem if a managed topic leaves its retention to a default that is not the source's value.
+func (in Input) checkInherited(t *Topic) *nodeapi.MirrorProblem {
+	for _, name := range []string{topicconfig.CleanupPolicy, topicconfig.RetentionMs, topicconfig.RetentionBytes} {
+		key, _ := topicconfig.Lookup(name)
+		own, from := topicconfig.Defaults{}.Value(key, topicconfig.In(in.Image, t.Name))
+		if theirs, known := t.source.Configs[name]; known && from != kmsg.ConfigSourceDynamicTopicConfig && own != theirs {
+			return nodeapi.Problemf(hwv1alpha1.ReasonConflictingConfig,
+				"%s is %s by default, but %s in the source; set it in the Topic or Partition that manages the topic", name, own, theirs)
+		}
+	}
+	return nil
 }
 
 func (in Input) pinned(t *Topic) bool {

@@ -11,7 +11,6 @@ package mirrorplan
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -21,6 +20,10 @@ import (
 )
 
 const defaultQuietPeriod, minQuietPeriod, maxQuietPeriod = 10 * time.Second, 5 * time.Second, time.Hour
+
+// consentWindow keeps a spec.resync that stays in a manifest from covering a later divergence. It also applies before the
+// consent's time, because the user's clock may be ahead.
+const consentWindow = time.Hour
 
 // Spec is a validated Mirror.
 type Spec struct {
@@ -83,19 +86,21 @@ func (s Spec) Promotion(topic string) hwv1alpha1.PromotionMode {
 	return s.Spec.Promotion.Mode
 }
 
-// TakesOver reports whether the spec makes an existing topic with that link read-only, once the source lists it.
+// TakesOver reports whether the spec makes an existing topic with that link read-only, once the source lists it. A Mirror that
+// is left over from a failback does not: the source may then have copies of this cluster's topics.
 func (s Spec) TakesOver(topic string, link mirrorlink.Link) bool {
 	return s.Spec.ExistingTopics == hwv1alpha1.ExistingTopicsTakeOver && s.selects(topic) && !link.ReadOnly() && link.Mirror != s.Name &&
-		s.Promotion(topic) != hwv1alpha1.PromotionForced
+		s.Promotion(topic) == ""
 }
 
-func (s Spec) consents(t Topic) bool { return s.resync > t.Link.Resync && s.resyncs(t.Name) }
+// Consents reports whether spec.resync would apply to a topic if it stopped.
+func (s Spec) Consents(t Topic, now time.Time) bool {
+	return s.resyncs(t.Name) && s.resync > t.Link.Resync && now.Sub(s.Spec.Resync.RequestedAt.Time).Abs() < consentWindow
+}
 
 // Discards reports whether spec.resync applies to a topic.
-func (s Spec) Discards(t Topic) bool {
-	return s.consents(t) && s.Promotion(t.Name) != hwv1alpha1.PromotionForced && slices.ContainsFunc(t.Progress, func(p *nodeapi.MirrorPartition) bool {
-		return p != nil && p.Problem != nil && slices.Contains(discardable, p.Problem.Reason)
-	})
+func (s Spec) Discards(t Topic, now time.Time) bool {
+	return s.Consents(t, now) && s.Promotion(t.Name) != hwv1alpha1.PromotionForced && t.reports(discardable...)
 }
 
 // List joins the first names for a message.

@@ -21,11 +21,13 @@ var errReadOnly = errors.New("the topic is read-only because a Mirror copies it;
 func (p *Partition) SetMirrorState(state mirrorlink.State) { p.mirrorState = state }
 
 // Mirrored reports whether the partition rejects producers.
-func (p *Partition) Mirrored() bool { return mirrorlink.Link{State: p.mirrorState}.ReadOnly() }
+func (p *Partition) Mirrored() bool { return p.mirrorState.ReadOnly() }
 
-// dropsMarkers is true once the log is the source's. A local coordinator can still have a transaction from before the topic
-// was linked, and would retry a rejected marker for ever. The source decides the outcome of the records that remain.
-func (p *Partition) dropsMarkers() bool { return p.Mirrored() && p.mirrorState != mirrorlink.Checking }
+// dropsMarker is true for a marker of a local coordinator, which can still have a transaction from before the topic was linked,
+// and would retry a rejection for ever. Until the log is the source's, the marker may still end a transaction that is open in it.
+func (p *Partition) dropsMarker(producerID int64) bool {
+	return p.Mirrored() && (p.mirrorState != mirrorlink.Checking || !p.log.Producers().HasOpenTransaction(producerID))
+}
 
 // MirrorLog is the partition as its mirror changes it in one leader epoch. It is valid while the caller holds its mutex.
 type MirrorLog struct {
@@ -61,7 +63,7 @@ func (m MirrorLog) Read(from ident.Offset, maxBytes int) (log.Chunk, error) {
 func (m MirrorLog) Append(batches []byte) error {
 	err := m.write(func(e ident.Epoch) (log.AppendInfo, error) { return m.p.log.AppendAsMirror(batches, e) })
 	if errors.Is(err, log.ErrNotContiguous) || errors.Is(err, log.ErrTooLarge) {
-		return fmt.Errorf("%w: their offsets overlap, or skip more than 2^31", mirror.ErrInvalid)
+		return fmt.Errorf("%w: their offsets overlap, or one spans more than a segment can", mirror.ErrInvalid)
 	}
 	return err
 }

@@ -59,7 +59,7 @@ func (p *Partition) CheckTransaction(h batch.Header, v Verification) (replicatio
 // ProduceMarker is ProduceValidated for a transaction marker. nowMs is the wall clock in ms since 1970.
 func (p *Partition) ProduceMarker(now ident.Instant, nowMs int64, ev replication.Produce, m batch.Marker) {
 	p.produce(now, ev, offer{write: func(e ident.Epoch) (log.AppendInfo, error) {
-		if p.dropsMarkers() {
+		if p.dropsMarker(m.ProducerID) {
 			return log.AppendInfo{Last: -1, LogAppendTime: -1}, nil
 		}
 		return p.log.AppendMarker(m, e, nowMs)

@@ -220,7 +220,7 @@ spec:
                       passwordSecretRef:
                         description: |-
                           passwordSecretRef references the password. The Secret must have the label
-                          replication.highwater.dev/password-source=true.
+                          replication.highwater.dev/mirror-source=true.
                         properties:
                           key:
                             description: key that holds the password. Defaults to
@@ -274,7 +274,7 @@ spec:
                       clientCertificate:
                         description: |-
                           clientCertificate references a Secret with tls.crt and tls.key, or with user.crt and user.key. It must have the label
-                          replication.highwater.dev/password-source=true.
+                          replication.highwater.dev/mirror-source=true.
                         properties:
                           name:
                             description: name of the Secret.

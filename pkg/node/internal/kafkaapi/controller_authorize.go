@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/exec"
 	"github.com/highwater-io/highwater/pkg/wire"
@@ -63,7 +64,7 @@ func (r *Router) createPartitions(req *wire.Request, send exec.Send) {
 			return false
 		}
 		mirrored = append(mirrored, kmsg.CreatePartitionsResponseTopic{
-			Topic: t.Topic, ErrorCode: kerr.PolicyViolation.Code, ErrorMessage: new("a Mirror copies the topic; add the partitions in its source"),
+			Topic: t.Topic, ErrorCode: kerr.PolicyViolation.Code, ErrorMessage: new(mirrorlink.ErrGrowth.Error()),
 		})
 		return true
 	})
@@ -127,7 +128,7 @@ func (r *Router) alterConfigs(req *wire.Request, send exec.Send) {
 	body := req.Body.(*kmsg.AlterConfigsRequest)
 	var denied deniedConfigs
 	body.Resources = slices.DeleteFunc(body.Resources, func(asked kmsg.AlterConfigsRequestResource) bool {
-		return denied.check(req, asked.ResourceType, asked.ResourceName)
+		return denied.check(req, asked.ResourceType, asked.ResourceName) || r.denyMirrored(req, &denied, asked.ResourceType, asked.ResourceName)
 	})
 	decideRest(r.decideConfigs, req, send, func(resp *kmsg.AlterConfigsResponse) { resp.Resources = append(resp.Resources, denied...) })
 }
@@ -136,7 +137,8 @@ func (r *Router) incrementalAlterConfigs(req *wire.Request, send exec.Send) {
 	body := req.Body.(*kmsg.IncrementalAlterConfigsRequest)
 	var denied deniedConfigs
 	body.Resources = slices.DeleteFunc(body.Resources, func(asked kmsg.IncrementalAlterConfigsRequestResource) bool {
-		return denied.check(req, asked.ResourceType, asked.ResourceName)
+		return denied.check(req, asked.ResourceType, asked.ResourceName) ||
+			slices.ContainsFunc(asked.Configs, isFollowed) && r.denyMirrored(req, &denied, asked.ResourceType, asked.ResourceName)
 	})
 	decideRest(r.decideConfigs, req, send, func(resp *kmsg.IncrementalAlterConfigsResponse) {
 		for _, resource := range denied {

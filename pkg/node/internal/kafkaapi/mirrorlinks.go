@@ -3,6 +3,7 @@ package kafkaapi
 import (
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
@@ -29,7 +30,23 @@ func setsMirrorLink(body kmsg.Request) bool {
 	return false
 }
 
-// isMirrored reports whether a forwarded request concerns a topic whose partitions only its Mirror may add.
+// isMirrored reports whether a forwarded request concerns a topic that only its Mirror may grow or configure.
 func (r *Router) isMirrored(req *wire.Request, topic string) bool {
 	return req.Forwarded && mirrorlink.Of(r.backends.Controller.DecidedImage(), topic).ReadOnly()
+}
+
+func isFollowed(config kmsg.IncrementalAlterConfigsRequestResourceConfig) bool {
+	return slices.Contains(mirrorlink.FollowedConfigs(), config.Name)
+}
+
+// denyMirrored adds a resource, and returns true, if it is a mirrored topic. Retention could delete its records before the
+// operator restores the source's configs.
+func (r *Router) denyMirrored(req *wire.Request, denied *deniedConfigs, kind kmsg.ConfigResourceType, name string) bool {
+	if kind != kmsg.ConfigResourceTypeTopic || !r.isMirrored(req, name) {
+		return false
+	}
+	*denied = append(*denied, kmsg.AlterConfigsResponseResource{
+		ResourceType: kind, ResourceName: name, ErrorCode: kerr.PolicyViolation.Code, ErrorMessage: new("a Mirror copies the topic; change its configs in the source"),
+	})
+	return true
 }

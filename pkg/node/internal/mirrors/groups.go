@@ -110,13 +110,16 @@ func (r *round) finishing() bool {
 
 // copyAll continues after a problem with one broker or group, and returns the first.
 func (r *round) copyAll(ctx context.Context, cluster *source.Cluster, conns map[string]*source.Conn) (first *nodeapi.MirrorProblem) {
-	m, problem := cluster.Metadata(ctx, slices.Sorted(maps.Keys(r.links)), func(topic string) bool { return r.links[topic].Mirror != "" })
+	m, problem := cluster.Metadata(ctx, slices.Sorted(maps.Keys(r.links)), r.covers)
 	if problem != nil {
 		return problem
 	}
 	// The offsets of a recreated topic refer to other records.
 	maps.DeleteFunc(r.links, func(name string, link mirrorlink.Link) bool {
 		_, problem := pinnedTopic(m, name, link)
+		if link.State == mirrorlink.Finishing {
+			first = cmp.Or(first, problem)
+		}
 		return problem != nil
 	})
 	addresses := slices.Sorted(maps.Values(m.Brokers))
@@ -136,16 +139,18 @@ func (r *round) copyAll(ctx context.Context, cluster *source.Cluster, conns map[
 		if len(ids) > 0 && !hasCoordinators {
 			return nodeapi.Problemf(nodeapi.MirrorPending, "%s is being created", group.OffsetsTopic)
 		}
-		first = cmp.Or(first, problem)
-		for chunk := range slices.Chunk(ids, source.MaxGroupsPerRequest) {
-			first = cmp.Or(first, r.copyGroups(ctx, conns[address], chunk))
+		if len(ids) > 0 {
+			use := func(groups map[string][]source.Offset) { first = cmp.Or(first, r.copyGroups(ctx, groups)) }
+			problem = cmp.Or(problem, source.FetchOffsets(ctx, conns[address], ids, r.finishing(), r.covers, use))
 		}
+		first = cmp.Or(first, problem)
 	}
 	return first
 }
 
-func (r *round) copyGroups(ctx context.Context, conn *source.Conn, ids []string) *nodeapi.MirrorProblem {
-	groups, first := source.FetchOffsets(ctx, conn, ids, r.finishing(), func(topic string) bool { return r.links[topic].Mirror != "" })
+func (r *round) covers(topic string) bool { return r.links[topic].Mirror != "" }
+
+func (r *round) copyGroups(ctx context.Context, groups map[string][]source.Offset) (first *nodeapi.MirrorProblem) {
 	// The copy's ends are read after the offsets, so that an offset is lowered only if its records are really missing.
 	var summary group.Summary
 	for _, offsets := range groups {
@@ -177,14 +182,28 @@ func (r *round) copyGroups(ctx context.Context, conn *source.Conn, ids []string)
 	return first
 }
 
+// needsOffset reports whether a group's offset must change to the source's. It need not if a consumer in this cluster has read
+// further: the copies have no leader epoch, and an older commit may refer to discarded records.
+func needsOffset(link mirrorlink.Link, own group.Commit, copied kmsg.OffsetCommitRequestTopicPartition) bool {
+	if own.Offset > copied.Offset {
+		return own.LeaderEpoch < 0 || own.AtMillis <= max(link.SeededAtMs, link.TakenOverAtMs)
+	}
+	return own.Offset != copied.Offset || own.Metadata != *copied.Metadata
+}
+
 // commit stores the offsets that differ.
 func (r *round) commit(ctx context.Context, request *kmsg.OffsetCommitRequest) *nodeapi.MirrorProblem {
 	done := make(chan *kerr.Error, 1)
+	var behind string // a topic that is being promoted, in which the group would repeat records
 	code := r.options.Groups.Do(request.Group, func(s *group.Shard, now group.Time) {
 		image := r.options.Replicas.Image() // A promoted topic's offsets belong to this cluster's consumers.
 		request.Topics = slices.DeleteFunc(request.Topics, func(t kmsg.OffsetCommitRequestTopic) bool {
-			p := t.Partitions[0]
-			return !mirrorlink.Of(image, t.Topic).State.Copies() || s.HasOffset(request.Group, t.Topic, p.Partition, p.Offset, *p.Metadata)
+			link, p := mirrorlink.Of(image, t.Topic), t.Partitions[0]
+			own, found := s.LatestCommit(request.Group, t.Topic, p.Partition)
+			if link.State == mirrorlink.Finishing && (!found || own.Offset < p.Offset) {
+				behind = t.Topic
+			}
+			return !link.State.Copies() || found && !needsOffset(link, own, p)
 		})
 		if len(request.Topics) == 0 {
 			done <- nil
@@ -208,7 +227,9 @@ func (r *round) commit(ctx context.Context, request *kmsg.OffsetCommitRequest) *
 	case nil:
 		r.result.Copied++
 	case kerr.UnknownMemberID, kerr.IllegalGeneration:
-		r.result.Active++
+		if r.result.Active++; behind != "" {
+			return nodeapi.Problemf(nodeapi.MirrorPending, "group %.100q has members in this cluster, so its offsets in %s cannot be copied; stop them for a moment", request.Group, behind)
+		}
 	default:
 		return nodeapi.Problemf(nodeapi.MirrorLocalError, "the group coordinator rejected the copied offsets with %s", code.Message)
 	}

@@ -92,13 +92,17 @@ func (l localLog) Append(batches []byte) error {
 
 // validate returns the size of the batches before the first that must not be appended. It runs with no replica locked.
 func (l localLog) validate(batches []byte) (size int, err error) {
-	for size < len(batches) {
+	for job := l.options.Replicas.DecompressionJob(l.ctx); size < len(batches); {
 		one, _, h, err := batch.Next(batches[size:])
 		if err == nil {
-			err = batch.ValidateStored(one, h, l.options.Replicas.DecompressionJob(l.ctx))
+			err = batch.ValidateStored(one, h, job)
 		}
 		if err != nil && !errors.Is(err, compression.ErrBusy) {
 			err = fmt.Errorf("%w: at offset %d: %w", mirror.ErrInvalid, h.BaseOffset, err)
+		}
+		// Eviction keeps the state within its quota, except for the producers with open transactions.
+		if quota := l.options.ProducerState; err == nil && h.IsTransactional() && !h.IsControl() && quota.Used() > 2*quota.Capacity() {
+			err = errors.New("the open transactions exceed the memory for producer state; raise the brokers' memory limit")
 		}
 		if err == nil && h.HasProducer() {
 			err = l.options.CheckProducerID(l.ctx, h.ProducerID)

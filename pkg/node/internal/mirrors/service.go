@@ -39,6 +39,8 @@ type Options struct {
 	Logger *slog.Logger
 	Clock  loop.Clock
 	Memory *membudget.Pool
+	// ProducerState is the quota that the logs charge.
+	ProducerState *membudget.Quota
 	// Resolve maps an address of a source to the one that is dialed.
 	Resolve  func(address string) string
 	Replicas *replicas.Manager

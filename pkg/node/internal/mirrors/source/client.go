@@ -2,7 +2,7 @@
 //
 // That cluster is untrusted, and a general client such as franz-go's decodes whatever it receives. This one reserves the
 // memory of a response before it reads it, and checks what decoding will allocate. Every error is a *nodeapi.MirrorProblem
-// without text that the source has chosen, since that could repeat a credential.
+// without the source's own error message, since that could repeat a credential.
 package source
 
 import (

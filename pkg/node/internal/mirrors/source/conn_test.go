@@ -176,3 +176,10 @@ func TestOffsetsOfOtherGroupsSurviveADeniedOne(t *testing.T) {
 		}
 	}
 }
+
+func TestReadRejectsTheRecordsOfAnotherPartition(t *testing.T) {
+	p := Partition{Conn: always(fetched(kmsg.FetchResponseTopicPartition{Partition: 9})).conn(t, nodeapi.MirrorConfig{}), Topic: "orders"}
+	if p.Read(t.Context(), 0, 1<<20, func([]byte) { t.Error("orders-9 was passed on for orders-0") }) == nil {
+		t.Error("the read reported no problem")
+	}
+}

@@ -11,8 +11,7 @@ import (
 	"github.com/highwater-io/highwater/internal/nodeapi"
 )
 
-// MaxGroupsPerRequest limits the groups of one call of FetchOffsets.
-const MaxGroupsPerRequest = 50
+const maxGroupsPerRequest = 50
 
 // batchedOffsetFetch is the first version of OffsetFetch for several groups (KIP-709).
 const batchedOffsetFetch = 8
@@ -41,16 +40,36 @@ func ListGroups(ctx context.Context, c *Conn, selected func(id string) bool) (id
 	return ids, cmp.Or(problem, rejected)
 }
 
-// FetchOffsets returns the groups' offsets in the selected topics. With a problem, it still returns those of the other groups.
-func FetchOffsets(ctx context.Context, c *Conn, ids []string, stable bool, selected func(topic string) bool) (map[string][]Offset, *nodeapi.MirrorProblem) {
+// FetchOffsets passes the groups' offsets in the selected topics to use, while their response holds its memory. After a problem
+// with one group, it continues with the others.
+func FetchOffsets(ctx context.Context, c *Conn, ids []string, stable bool, selected func(topic string) bool, use func(map[string][]Offset)) *nodeapi.MirrorProblem {
 	version, first := c.Version(ctx, kmsg.OffsetFetch)
 	if first != nil {
-		return nil, first
+		return first
 	}
-	groups, size := map[string][]Offset{}, 1
+	size := 1
 	if version >= batchedOffsetFetch {
-		size = MaxGroupsPerRequest
+		size = maxGroupsPerRequest
 	}
+	for chunk := range slices.Chunk(ids, size) {
+		request := &kmsg.OffsetFetchRequest{Version: version, Group: chunk[0], RequireStable: stable}
+		for _, id := range chunk {
+			request.Groups = append(request.Groups, kmsg.OffsetFetchRequestGroup{Group: id})
+		}
+		if problem := Do(ctx, c, request, func(r *kmsg.OffsetFetchResponse) {
+			groups, problem := parseOffsets(r, chunk, selected)
+			first = cmp.Or(first, problem)
+			use(groups)
+		}); problem != nil {
+			return problem
+		}
+	}
+	return first
+}
+
+func parseOffsets(r *kmsg.OffsetFetchResponse, ids []string, selected func(topic string) bool) (map[string][]Offset, *nodeapi.MirrorProblem) {
+	const subject = "the request for a group's offsets"
+	groups, first := map[string][]Offset{}, ProblemOf(r.ErrorCode, subject)
 	add := func(id, topic string, p kmsg.OffsetFetchResponseTopicPartition) {
 		o := Offset{Topic: topic, Partition: p.Partition, Offset: p.Offset, Unstable: p.ErrorCode == kerr.UnstableOffsetCommit.Code}
 		if p.Metadata != nil {
@@ -61,31 +80,20 @@ func FetchOffsets(ctx context.Context, c *Conn, ids []string, stable bool, selec
 		case o.Unstable || p.ErrorCode == 0 && p.Offset >= 0:
 			groups[id] = append(groups[id], o)
 		default:
-			first = cmp.Or(first, ProblemOf(p.ErrorCode, "the request for a group's offsets"))
+			first = cmp.Or(first, ProblemOf(p.ErrorCode, subject))
 		}
 	}
-	for chunk := range slices.Chunk(ids, size) {
-		request := &kmsg.OffsetFetchRequest{Version: version, Group: chunk[0], RequireStable: stable}
-		for _, id := range chunk {
-			request.Groups = append(request.Groups, kmsg.OffsetFetchRequestGroup{Group: id})
+	for _, t := range r.Topics {
+		for _, p := range t.Partitions {
+			add(ids[0], t.Topic, p)
 		}
-		if problem := Do(ctx, c, request, func(r *kmsg.OffsetFetchResponse) {
-			first = cmp.Or(first, ProblemOf(r.ErrorCode, "the request for a group's offsets"))
-			for _, t := range r.Topics {
-				for _, p := range t.Partitions {
-					add(chunk[0], t.Topic, p)
-				}
+	}
+	for _, g := range r.Groups {
+		first = cmp.Or(first, ProblemOf(g.ErrorCode, subject))
+		for _, t := range g.Topics {
+			for _, p := range t.Partitions {
+				add(g.Group, t.Topic, kmsg.OffsetFetchResponseTopicPartition(p))
 			}
-			for _, g := range r.Groups {
-				first = cmp.Or(first, ProblemOf(g.ErrorCode, "the request for a group's offsets"))
-				for _, t := range g.Topics {
-					for _, p := range t.Partitions {
-						add(g.Group, t.Topic, kmsg.OffsetFetchResponseTopicPartition(p))
-					}
-				}
-			}
-		}); problem != nil {
-			return groups, problem
 		}
 	}
 	return groups, first

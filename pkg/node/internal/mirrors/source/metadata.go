@@ -1,6 +1,7 @@
 package source
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"net"
@@ -135,8 +136,9 @@ func parseTopic(t kmsg.MetadataResponseTopic, brokers map[int32]string) Topic {
 		return Topic{Problem: problem}
 	}
 	topic := Topic{ID: t.TopicID, Partitions: make([]Leader, len(t.Partitions))}
-	for _, p := range t.Partitions {
-		if p.Partition < 0 || int(p.Partition) >= len(t.Partitions) {
+	slices.SortFunc(t.Partitions, func(a, b kmsg.MetadataResponseTopicPartition) int { return cmp.Compare(a.Partition, b.Partition) })
+	for i, p := range t.Partitions {
+		if int(p.Partition) != i {
 			return Topic{Problem: nodeapi.Problemf(nodeapi.MirrorInvalid, "the source's partitions are not numbered consecutively")}
 		}
 		topic.Partitions[p.Partition] = Leader{Address: brokers[p.Leader], Epoch: p.LeaderEpoch}

@@ -128,3 +128,10 @@ func TestKnownBrokerReplacesABootstrapServerThatFails(t *testing.T) {
 		wantProblem(t, problem, "", "")
 	}
 }
+
+func TestRepeatedPartitionIsRejected(t *testing.T) {
+	r := validMetadata()
+	r.Topics[0].Partitions[0].Partition = r.Topics[0].Partitions[1].Partition
+	m, _ := always(r).cluster(t).Metadata(t.Context(), nil, everything)
+	wantProblem(t, m.Topics["orders"].Problem, nodeapi.MirrorInvalid, "consecutively")
+}

@@ -32,7 +32,7 @@ func (p Partition) Offset(ctx context.Context, timestamp int64) (offset ident.Of
 		{Partition: p.Index, CurrentLeaderEpoch: p.LeaderEpoch, Timestamp: timestamp},
 	}}}
 	problem := Do(ctx, p.Conn, request, func(r *kmsg.ListOffsetsResponse) {
-		if len(r.Topics) == 1 && len(r.Topics[0].Partitions) == 1 {
+		if len(r.Topics) == 1 && len(r.Topics[0].Partitions) == 1 && r.Topics[0].Topic == p.Topic && r.Topics[0].Partitions[0].Partition == p.Index {
 			offset, code = ident.Offset(r.Topics[0].Partitions[0].Offset), r.Topics[0].Partitions[0].ErrorCode
 		}
 	})
@@ -46,7 +46,7 @@ func (p Partition) Read(ctx context.Context, from ident.Offset, maxBytes int32, 
 	request.Version, request.MaxBytes = LastFetchWithNames, maxBytes
 	request.Topics = []kmsg.FetchRequestTopic{{Topic: p.Topic, Partitions: []kmsg.FetchRequestTopicPartition{partition}}}
 	problem := Do(ctx, p.Conn, request, func(r *kmsg.FetchResponse) {
-		if len(r.Topics) == 1 && len(r.Topics[0].Partitions) == 1 {
+		if len(r.Topics) == 1 && len(r.Topics[0].Partitions) == 1 && r.Topics[0].Topic == p.Topic && r.Topics[0].Partitions[0].Partition == p.Index {
 			if code = r.Topics[0].Partitions[0].ErrorCode; code == 0 {
 				use(r.Topics[0].Partitions[0].RecordBatches)
 			}

@@ -1,0 +1,149 @@
+package node
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/pkg/wire"
+)
+
+// mirroredCluster copies the topic orders from another cluster. The test plays the operator.
+type mirroredCluster struct {
+	*testCluster
+	source *testCluster
+	link   mirrorlink.Link
+}
+
+func newMirroredCluster(t *testing.T) *mirroredCluster {
+	t.Helper()
+	c := &mirroredCluster{testCluster: emptyCluster(t), source: newCombinedCluster(t, 1)}
+	all := nodeapi.Selector{Include: []string{".*"}}
+	content, err := json.Marshal([]nodeapi.MirrorConfig{{Name: "m", Bootstrap: []string{c.source.nodes[0].config.AdvertisedExternal}, Topics: all, Groups: all}})
+	file := filepath.Join(c.dir, "mirrors.json")
+	if err := errors.Join(err, os.WriteFile(file, content, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	c.prepare(1, 1)
+	c.nodes[0].config.MirrorsFile = file
+	c.startAll()
+	for _, side := range []*testCluster{c.source, c.testCluster} {
+		side.waitReady(0)
+		side.createTopic("orders", 1, 1, nil)
+	}
+	c.source.produce(c.source.client(), "orders", 0, 20)
+	c.link = mirrorlink.Link{Mirror: "m", SeededAtMs: time.Now().UnixMilli()}
+	c.enter(mirrorlink.Copying)
+	c.consume("orders", 20)
+	return c
+}
+
+// enter changes the link on the controller's own listener.
+func (c *mirroredCluster) enter(state mirrorlink.State) {
+	c.t.Helper()
+	conn, err := new(wire.Dialer).Dial(c.t.Context(), c.nodes[1000].config.AdvertisedController)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	defer conn.Close()
+	c.link.Serial, c.link.State = c.link.Serial+1, state
+	response, err := conn.Request(c.t.Context(), &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
+		ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: "orders",
+		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: mirrorlink.ConfigName, Value: new(c.link.String())}},
+	}}})
+	if err != nil || response.(*kmsg.IncrementalAlterConfigsResponse).Resources[0].ErrorCode != 0 {
+		c.t.Fatalf("set the link: %v %+v", err, response)
+	}
+}
+
+func TestClientsCannotChangeAMirroredTopicUntilItIsPromoted(t *testing.T) {
+	t.Parallel()
+	c := newMirroredCluster(t)
+	ctx, admin := t.Context(), kadm.NewClient(c.client())
+	alter := func(name, value string) error {
+		r, err := admin.AlterTopicConfigs(ctx, []kadm.AlterConfig{{Name: name, Value: &value}}, "orders")
+		if err != nil {
+			return err
+		}
+		return r[0].Err
+	}
+	promoted := mirrorlink.Link{Serial: 2, Mirror: "m", State: mirrorlink.Promoted}.String()
+	_, created := admin.CreateTopic(ctx, 1, 1, map[string]*string{mirrorlink.ConfigName: new(mirrorlink.Link{Serial: 1, Mirror: "m", State: mirrorlink.Copying}.String())}, "secrets")
+	if altered := alter(mirrorlink.ConfigName, promoted); !errors.Is(altered, kerr.InvalidConfig) || !errors.Is(created, kerr.InvalidConfig) {
+		t.Errorf("a client that sets a link gets %v, and %v for a new topic", altered, created)
+	}
+	if err := alter("min.insync.replicas", "1"); err != nil {
+		t.Errorf("a config that is not the source's: %v", err)
+	}
+	changes := map[string]func() error{
+		"Produce":                 func() error { return c.client().ProduceSync(ctx, &kgo.Record{Topic: "orders"}).FirstErr() },
+		"IncrementalAlterConfigs": func() error { return alter("retention.ms", "3600000") },
+		"AlterConfigs": func() error {
+			r, err := admin.AlterTopicConfigsState(ctx, nil, "orders")
+			if err != nil {
+				return err
+			}
+			return r[0].Err
+		},
+		"DeleteRecords": func() error {
+			r, err := admin.DeleteRecords(ctx, kadm.OffsetsList{{Topic: "orders", At: 5}}.Offsets())
+			return errors.Join(err, r.Error())
+		},
+		"CreatePartitions": func() error {
+			r, err := admin.CreatePartitions(ctx, 1, "orders")
+			return errors.Join(err, r.Error())
+		},
+	}
+	for name, change := range changes {
+		if err := change(); !errors.Is(err, kerr.PolicyViolation) {
+			t.Errorf("%s: got %v, want POLICY_VIOLATION", name, err)
+		}
+	}
+	c.consume("orders", 20)
+
+	c.enter(mirrorlink.Promoted)
+	for name, change := range changes {
+		c.eventually(name+" after the promotion", change)
+	}
+}
+
+func TestMirrorKeepsTheOffsetOfAGroupThatHasReadFurtherInTheCopy(t *testing.T) {
+	t.Parallel()
+	c := newMirroredCluster(t)
+	commit := func(side *testCluster, group string, at int64, epoch int32) {
+		c.eventually("a commit", func() error {
+			return kadm.NewClient(side.client()).CommitAllOffsets(t.Context(), group, kadm.OffsetsList{{Topic: "orders", At: at, LeaderEpoch: epoch}}.Offsets())
+		})
+	}
+	admin := kadm.NewClient(c.client())
+	await := func(group string, want int64) {
+		c.eventually("the offset of "+group, func() error {
+			offsets, err := admin.FetchOffsets(t.Context(), group)
+			if got := offsets["orders"][0].At; err != nil || got != want {
+				return errors.Join(err, fmt.Errorf("it is %d, want %d", got, want))
+			}
+			return nil
+		})
+	}
+	commit(c.testCluster, "moved", 15, 1)
+	commit(c.source, "moved", 10, 0)
+	// The second change is copied in a later round than the first, so that one round has covered both groups.
+	for _, at := range []int64{12, 3} {
+		commit(c.source, "rewound", at, 0)
+		await("rewound", at)
+	}
+	await("moved", 15)
+	commit(c.source, "moved", 18, 0)
+	await("moved", 18)
+}
