@@ -81,7 +81,12 @@ func (c *Copier) Progress(now Time) (nodeapi.MirrorPartition, error) {
 		return nodeapi.MirrorPartition{}, err
 	}
 	p := &c.progress
-	p.committed(local.HighWatermark)
+	if p.committed(local.HighWatermark); p.completeAtMs == 0 && local.End > local.Start { // The source may have been down since the election.
+		last, _ := c.log.Read(local.End-1, 1)
+		for h := range headers(last) {
+			p.estimate(min(h.MaxTimestamp, now.WallMillis))
+		}
+	}
 	report := nodeapi.MirrorPartition{
 		Problem: c.problem, HighWatermark: local.HighWatermark, SourceEnd: p.sourceEnd, LagMillis: -1, OpenTransactions: local.OpenTransactions,
 		Skipped: p.skipped, MayMissTombstones: p.mayMissTombstones, Empty: local.Start == local.End,

@@ -34,8 +34,9 @@ func TestLagIsTheTimeSinceAllRecordsWereCommittedHere(t *testing.T) {
 
 func TestNewLeaderEstimatesTheLagFromItsLastRecord(t *testing.T) {
 	h := newHarness(t, mirrorlink.Copying, logOf(batches(0, 50, "a")), logOf(batches(0, 20, "a"))).pass(time.Minute)
-	h.step() // Bounds
-	h.step() // Compare
+	h.wantLag(0, 60_000) // even if the source never responds
+	h.step()             // Bounds
+	h.step()             // Compare
 	h.wantLag(30, 60_000)
 }
 

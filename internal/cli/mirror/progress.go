@@ -6,6 +6,9 @@ import (
 	"io"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/nodeapi"
@@ -70,7 +73,13 @@ func (m *subject) report() Report {
 		report.Problems = append(report.Problems, problem.Message)
 	}
 	if len(report.Topics) == 0 {
-		report.Problems = append(report.Problems, "the Mirror has no topic yet; see kubectl describe mirror "+m.Name)
+		problem := "the Mirror has no topic yet"
+		for _, kind := range []string{hwv1alpha1.MirrorAccepted, hwv1alpha1.MirrorCaughtUp} {
+			if c := meta.FindStatusCondition(m.Status.Conditions, kind); c != nil && c.Message != "" {
+				problem += ": " + c.Message
+			}
+		}
+		report.Problems = append(report.Problems, problem)
 	}
 	return report
 }

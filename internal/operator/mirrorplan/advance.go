@@ -143,9 +143,12 @@ func DescribeLoss(promotions []*mirrorlink.Forced) string {
 	for _, f := range promotions {
 		missing, completeAt = missing+f.MissingOffsets, min(completeAt, f.CompleteAtMs)
 	}
-	since := "an unknown time"
+	loss := "the source's latest records may be missing"
 	if completeAt > 0 {
-		since = time.UnixMilli(completeAt).UTC().Format(time.RFC3339)
+		loss = fmt.Sprintf("records written to the source after %s may be missing", time.UnixMilli(completeAt).UTC().Format(time.RFC3339))
 	}
-	return fmt.Sprintf("records written to the source after %s may be missing, at least %d offsets; open transactions are aborted, and one can be committed in only some of its partitions", since, missing)
+	if missing > 0 {
+		loss += fmt.Sprintf(", at least %d offsets", missing)
+	}
+	return loss + "; open transactions are aborted, and one can be committed in only some of its partitions"
 }

@@ -145,8 +145,8 @@ func TestForcedPromotionRecordsWhatMayBeMissing(t *testing.T) {
 	}
 	for want, unknown := range map[string]edit{
 		"after 2026-01-02T03:04:00Z may be missing, at least 7 offsets": func(*world) {},
-		"after an unknown time may be missing, at least 3 offsets":      silent,
-		"after an unknown time may be missing, at least 4 offsets":      func(w *world) { w.partitions[0].SourceEnd, w.partitions[0].LagMillis = -1, -1 },
+		"latest records may be missing, at least 3 offsets":             silent,
+		"latest records may be missing, at least 4 offsets":             func(w *world) { w.partitions[0].SourceEnd, w.partitions[0].LagMillis = -1, -1 },
 	} {
 		w := newWorld(copying, forced, sourceDown, behind, unknown)
 		w.step(t, closing)
