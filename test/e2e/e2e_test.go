@@ -12,6 +12,7 @@ import (
 	_ "github.com/highwater-io/highwater/test/e2e/kcat"
 	_ "github.com/highwater-io/highwater/test/e2e/latency"
 	_ "github.com/highwater-io/highwater/test/e2e/lifecycle"
+	_ "github.com/highwater-io/highwater/test/e2e/mirror"
 	_ "github.com/highwater-io/highwater/test/e2e/monitoring"
 	_ "github.com/highwater-io/highwater/test/e2e/operations"
 	_ "github.com/highwater-io/highwater/test/e2e/reassign"
