@@ -346,8 +346,8 @@ func TestSamplesAreTaken(t *testing.T) {
 // kubectl apply stores the whole object in an annotation of at most 262144 bytes.
 func TestEachCRDIsSmallerThan200KB(t *testing.T) {
 	files, err := filepath.Glob(filepath.Join(checkout.Root(), "config", "crd", "bases", "*.yaml"))
-	if err != nil || len(files) != 4 {
-		t.Fatalf("want 4 CRDs, got %v: %v", files, err)
+	if err != nil || len(files) != 5 {
+		t.Fatalf("want 5 CRDs, got %v: %v", files, err)
 	}
 	for _, file := range files {
 		text, err := os.ReadFile(file)

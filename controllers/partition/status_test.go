@@ -59,6 +59,10 @@ func (told) Transaction(ident.TopicPartition, ident.NodeID) (nodefact.OverdueTra
 
 func (told) TransactionEnded(ident.TopicPartition, ident.Offset) bool { return false }
 
+func (told) Mirrored(cluster.PartitionRef) (nodeapi.MirrorProblem, bool) {
+	return nodeapi.MirrorProblem{}, false
+}
+
 func (told) LeaderSlow(node ident.NodeID) (nodefact.Fact, bool) {
 	return nodefact.Fact{OwnAppendMillis: 800}, node == 1
 }

@@ -152,8 +152,8 @@ func (d Defaults) podSpec(rs *hwv1alpha1.ReplicaSet, node Node, identity Identit
 			spec.ReadinessGates = append(spec.ReadinessGates, corev1.PodReadinessGate{ConditionType: corev1.PodConditionType(gate.ConditionType)})
 		}
 	}
-	addTLS(rs, node, &spec)
 	addMirrors(rs, node, &spec)
+	addTLS(rs, node, &spec)
 	spec.Affinity, err = affinity(rs, node)
 	return spec, err
 }

@@ -115,6 +115,8 @@ spec:
           name: s
     - name: HIGHWATER_RACK_FILE
       value: /etc/podinfo/rack
+    - name: HIGHWATER_MIRRORS_FILE
+      value: /etc/highwater-mirrors/mirrors.json
     image: example.com/own:v2
     imagePullPolicy: Always
     livenessProbe:
@@ -180,6 +182,9 @@ spec:
     - mountPath: /etc/podinfo
       name: podinfo
       readOnly: true
+    - mountPath: /etc/highwater-mirrors
+      name: mirrors
+      readOnly: true
   enableServiceLinks: false
   hostname: logs-2
   imagePullSecrets:
@@ -238,4 +243,12 @@ spec:
           fieldPath: metadata.annotations['replication.highwater.dev/rack']
         path: rack
     name: podinfo
+  - name: mirrors
+    secret:
+      defaultMode: 288
+      items:
+      - key: mirrors.json
+        path: mirrors.json
+      optional: true
+      secretName: logs-mirrors
 status: {}

@@ -70,6 +70,9 @@ spec:
     - --advertised-internal=logs-1.logs-nodes.team.svc:9094
     - --listener-external=0.0.0.0:9092
     - --advertised-external=logs-1.logs-nodes.team.svc:9092
+    env:
+    - name: HIGHWATER_MIRRORS_FILE
+      value: /etc/highwater-mirrors/mirrors.json
     image: example.com/highwater:v1
     imagePullPolicy: IfNotPresent
     livenessProbe:
@@ -137,6 +140,9 @@ spec:
     - mountPath: /etc/podinfo
       name: podinfo
       readOnly: true
+    - mountPath: /etc/highwater-mirrors
+      name: mirrors
+      readOnly: true
   enableServiceLinks: false
   hostname: logs-1
   securityContext:
@@ -172,4 +178,12 @@ spec:
           fieldPath: metadata.annotations['replication.highwater.dev/format-permit']
         path: format-permit
     name: podinfo
+  - name: mirrors
+    secret:
+      defaultMode: 288
+      items:
+      - key: mirrors.json
+        path: mirrors.json
+      optional: true
+      secretName: logs-mirrors
 status: {}

@@ -41,6 +41,9 @@ spec:
     - --advertised-internal=logs-2.logs-nodes.team.svc:9094
     - --listener-external=0.0.0.0:9092
     - --advertised-external=logs-2.logs-nodes.team.svc:9092
+    env:
+    - name: HIGHWATER_MIRRORS_FILE
+      value: /etc/highwater-mirrors/mirrors.json
     image: example.com/own:v2
     imagePullPolicy: IfNotPresent
     livenessProbe:
@@ -106,6 +109,9 @@ spec:
     - mountPath: /etc/podinfo
       name: podinfo
       readOnly: true
+    - mountPath: /etc/highwater-mirrors
+      name: mirrors
+      readOnly: true
   enableServiceLinks: false
   hostname: logs-2
   nodeSelector:
@@ -154,4 +160,12 @@ spec:
           fieldPath: metadata.annotations['replication.highwater.dev/format-permit']
         path: format-permit
     name: podinfo
+  - name: mirrors
+    secret:
+      defaultMode: 288
+      items:
+      - key: mirrors.json
+        path: mirrors.json
+      optional: true
+      secretName: logs-mirrors
 status: {}
