@@ -23,7 +23,7 @@ func (c *Copier) OnBounds(now Time, start, end ident.Offset) {
 	if c.failed(now, err) {
 		return
 	}
-	c.sourceStart, c.progress.sourceEnd = start, end
+	c.sourceStart, c.sourceStable, c.progress.sourceEnd = start, start, end
 	switch {
 	case !c.link.State.Copies() && local.Start == local.End && local.End != start: // Its offset proves nothing, and it has nothing to lose.
 		c.reposition(now, start, true)
@@ -85,7 +85,7 @@ func (c *Copier) compare(now Time, local LogState, source []byte) {
 // conclude acts on the result of the search.
 func (c *Copier) conclude(now Time, local LogState) {
 	agreed := c.search.agreed
-	stale := c.link.State == mirrorlink.Discarding && local.End > local.Start && agreed < c.progress.sourceEnd && c.mayMissTombstones(now, local)
+	stale := c.link.State == mirrorlink.Discarding && c.cannotContinue(now, local, agreed)
 	switch state := c.link.State; {
 	case agreed == local.End && !stale:
 		c.align(now, agreed)
@@ -100,6 +100,15 @@ func (c *Copier) conclude(now Time, local LogState) {
 		c.stop(now, nodeapi.MirrorTruncated, "the source has lost or replaced the offsets from %d to %d; spec.resync discards them here too, "+
 			"and a forced promotion keeps them", agreed, local.End-1)
 	}
+}
+
+// cannotContinue reports whether the source may lack a tombstone or a transaction marker that the common prefix needs.
+func (c *Copier) cannotContinue(now Time, local LogState, agreed ident.Offset) bool {
+	behind := agreed < c.progress.sourceEnd
+	if local.OpenTransactions > 0 && (local.FirstOpen < c.sourceStart || !behind && local.FirstOpen < c.sourceStable) {
+		return true
+	}
+	return behind && local.End > local.Start && c.mayMissTombstones(now, local)
 }
 
 func (c *Copier) reposition(now Time, to ident.Offset, full bool) bool {

@@ -70,8 +70,9 @@ type Copier struct {
 	// inFlight has the log ends after the last 2 appends. Copying waits for the earlier one to be committed.
 	inFlight [2]ident.Offset
 
-	sourceStart ident.Offset
-	progress    progress
+	// sourceStart and sourceStable are the source's log start and last stable offset in the last comparison.
+	sourceStart, sourceStable ident.Offset
+	progress                  progress
 }
 
 // New returns a Copier. previous is nil, or the partition's Copier in this broker's previous leader epoch.
@@ -142,6 +143,7 @@ func (c *Copier) OnFetch(sent, now Time, f Fetched) {
 		return
 	}
 	if c.step == Compare {
+		c.sourceStable = f.LastStable
 		c.compare(now, local, f.Records)
 		return
 	}
@@ -214,8 +216,8 @@ func (c *Copier) follow(sent Time, local LogState, f Fetched) {
 	}
 	caughtUp := local.End >= f.HighWatermark
 	if caughtUp && local.OpenTransactions > 0 && max(local.FirstOpen, f.LogStart) < f.LastStable {
-		c.problem = nodeapi.Problemf(nodeapi.MirrorOvertaken, "the source has removed the marker of the transaction at offset %d before it was copied; "+
-			"delete the topic here to copy it again", local.FirstOpen)
+		c.problem = nodeapi.Problemf(nodeapi.MirrorOvertaken, "the source has no marker for the transaction at offset %d, although it is not open there; "+
+			"spec.resync copies the partition again", local.FirstOpen)
 	}
 	c.progress.observe(sent, f.HighWatermark, caughtUp && local.OpenTransactions == 0)
 	c.progress.committed(local.HighWatermark)

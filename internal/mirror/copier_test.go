@@ -284,6 +284,8 @@ func TestTransactionWhoseMarkerTheSourceHasRemovedIsReported(t *testing.T) {
 	h.wantCaughtUp()
 	h.source = logOf(records(2, 10, "a"))
 	h.run().wantProblem(nodeapi.MirrorOvertaken, "transaction at offset 0")
+	h.enter(mirrorlink.Discarding).run().wantDone(true)
+	h.enter(mirrorlink.Seeding).run().wantCaughtUp()
 }
 
 func TestLaterMarkerDoesNotDecideATransactionWhoseOwnMayBeCompacted(t *testing.T) {
