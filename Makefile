@@ -131,6 +131,11 @@ bench-kafka: ## Compare CPU, latency, memory and failover with Apache Kafka (nee
 	go build -o $(BIN)/proofs/bench-kafka ./hack/benchkafka
 	$(BIN)/proofs/bench-kafka $(BENCH_ARGS)
 
+.PHONY: bench-mirror
+bench-mirror: build ## Compare the throughput and CPU of a Mirror with those of MirrorMaker 2 (needs Java and Maven).
+	go build -o $(BIN)/proofs/ ./test/kafkamirror
+	$(BIN)/proofs/kafkamirror -bench
+
 .PHONY: bench-log
 bench-log: ## Benchmark the log and check its allocation bounds.
 	go test -count=1 -run Allocations ./pkg/log ./pkg/wire ./pkg/node/exec
@@ -191,6 +196,11 @@ kafka-data: build ## Start Apache Kafka and Highwater on each other's data direc
 kafka-import: build ## Import the topics of Apache Kafka over plaintext, TLS and SASL (needs Java and Maven).
 	go build -o $(BIN)/proofs/kafka-import ./test/kafkaimport
 	$(BIN)/proofs/kafka-import
+
+.PHONY: kafka-mirror
+kafka-mirror: build ## Migrate from Apache Kafka with a Mirror while both sides are killed (needs Java and Maven); SOURCES="oracle 3.0.0".
+	go build -o $(BIN)/proofs/ ./test/kafkamirror
+	for version in $(or $(SOURCES),oracle 3.0.0); do KAFKA_VERSION=$$version $(BIN)/proofs/kafkamirror || exit; done
 
 .PHONY: kafka-peer
 kafka-peer: build ## Run Apache Kafka's tools, broker and controller in a Highwater cluster (needs Java and Maven).
@@ -321,7 +331,7 @@ example-test: ## Run the highwatertest example from outside the checkout.
 	hack/example-test.sh
 
 .PHONY: compat
-compat: compat-kcat kafka-decode kafka-data kafka-import kafka-peer kafka-diff compat-clients ## Run every test against Kafka's clients and Apache Kafka.
+compat: compat-kcat kafka-decode kafka-data kafka-import kafka-mirror kafka-peer kafka-diff compat-clients ## Run every test against Kafka's clients and Apache Kafka.
 
 .PHONY: compat-clients
 compat-clients: build ## Run clients, tools, Streams, Connect, Flink and MirrorMaker, and update docs/clients.md; CLIENTS=a,b KAFKA=1|3.

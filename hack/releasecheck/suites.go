@@ -51,6 +51,7 @@ func suites() []suite {
 		{Name: "kafka-decode"},
 		{Name: "kafka-data"},
 		{Name: "kafka-import"},
+		{Name: "kafka-mirror"},
 		{Name: "kafka-peer"},
 		{Name: "kafka-diff", docs: []string{"docs/compatibility.md"}},
 		{Name: "compat-clients", args: []string{"compat-clients", "COMPAT_ARGS=-write=false"}, docs: []string{"docs/migrating.md"}},

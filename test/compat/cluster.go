@@ -3,14 +3,13 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"path/filepath"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/testkit/kafkacluster"
 	"github.com/highwater-io/highwater/test/nodes"
 )
 
@@ -97,30 +96,6 @@ func (c *cluster) connect(options ...kgo.Opt) (*kgo.Client, error) {
 	return kgo.NewClient(append(options, kgo.SeedBrokers(c.seeds...), kgo.MetadataMinAge(100*time.Millisecond))...)
 }
 
-// healthy checks that every broker reports all brokers, the given topics, and a full ISR for every partition.
 func (c *cluster) healthy(ctx context.Context, topics ...string) error {
-	for _, seed := range c.client.SeedBrokers() {
-		metadata, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, seed)
-		if err != nil {
-			return err
-		}
-		if len(metadata.Brokers) != len(c.brokers) {
-			return fmt.Errorf("%d of %d brokers are available", len(metadata.Brokers), len(c.brokers))
-		}
-		known := map[string]bool{}
-		for _, topic := range metadata.Topics {
-			known[*topic.Topic] = true
-			for _, p := range topic.Partitions {
-				if p.Leader < 0 || len(p.ISR) < len(p.Replicas) {
-					return fmt.Errorf("%s-%d has leader %d and ISR %v", *topic.Topic, p.Partition, p.Leader, p.ISR)
-				}
-			}
-		}
-		for _, topic := range topics {
-			if !known[topic] {
-				return fmt.Errorf("topic %s does not exist", topic)
-			}
-		}
-	}
-	return nil
+	return kafkacluster.Healthy(ctx, c.client, len(c.brokers), topics...)
 }

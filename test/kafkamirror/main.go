@@ -1,0 +1,51 @@
+// Command kafkamirror migrates from a 3-node Apache Kafka to a local cluster with a Mirror, while producers write and brokers on
+// both sides and the operator are killed. KAFKA_VERSION selects the source's release.
+//
+// Run it from the root of the source tree. It exits 3 if Java or Kafka's jars are unavailable.
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"path/filepath"
+	"time"
+
+	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/test/devcluster"
+	"github.com/highwater-io/highwater/test/kafkajars"
+)
+
+// patience limits every wait, and timeout the whole migration.
+const patience, timeout = 4 * time.Minute, 30 * time.Minute
+
+func main() {
+	bench := flag.Bool("bench", false, "compare the throughput and CPU of a Mirror with those of MirrorMaker 2 instead")
+	(&devcluster.Proof{
+		Name: "kafka-mirror", Options: devcluster.Options{MaxBackoff: time.Second},
+		Ready: func(ctx context.Context) error {
+			err := kafkajars.FetchOracle(ctx)
+			if errors.Is(err, kafkajars.ErrMissing) {
+				return fmt.Errorf("%w: %w", devcluster.ErrNotRun, err)
+			}
+			return err
+		},
+		Run: func(ctx context.Context, p *devcluster.Proof) error { return run(ctx, p, *bench) },
+	}).Main()
+}
+
+func run(ctx context.Context, p *devcluster.Proof, bench bool) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(timeout))
+	defer cancel()
+	m := &migration{Proof: p, groups: []*group{{id: "billing", topic: plain}, {id: "audit", topic: transactional}}}
+	work, env := m.migrate, []string(nil)
+	if bench {
+		work, env = m.benchmark, []string{"KAFKA_JVM=server"}
+	}
+	if m.source, err = newKafka(ctx, filepath.Join(filepath.Dir(p.Dir), "kafka"), env); err != nil {
+		return err
+	}
+	defer m.source.stop()
+	return work(ctx)
+}
