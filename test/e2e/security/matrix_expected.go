@@ -135,6 +135,9 @@ var routeRules = map[string][]standing{
 	"POST /facts/acknowledged": {asOperator},
 	"GET /startup":             {asOperator},
 	"GET /replicas":            {asOperator, asViewer},
+	"GET /mirrors":             {asOperator, asViewer},
+	"GET /mirrors/verify":      {asOperator, asViewer},
+	"GET /mirrors/source":      {asOperator},
 	"GET /quorum/position":     {asNamedNode, asOtherNode},
 	"GET /quorum/snapshot":     {asNamedNode, asOtherNode},
 }

@@ -34,7 +34,7 @@ func (m *matrix) checkRoutes(ctx context.Context) {
 // call requests a route on a new connection.
 func (c *caller) call(ctx context.Context, route nodeapi.Route) verdict {
 	// The incarnation is not the node's, so that no event is acknowledged.
-	url := "http://" + c.address + route.Path + "?upto=0&incarnation=" + ident.UUID{0: 1}.String()
+	url := "http://" + c.address + route.Path + "?index=0&from=0&upto=0&incarnation=" + ident.UUID{0: 1}.String()
 	transport := &http.Transport{
 		DisableKeepAlives: true,
 		DialContext:       func(ctx context.Context, _, _ string) (net.Conn, error) { return c.dial(ctx) },
@@ -46,6 +46,9 @@ func (c *caller) call(ctx context.Context, route nodeapi.Route) verdict {
 		return verdict(err.Error())
 	}
 	defer response.Body.Close()
+	if route.Path == nodeapi.MirrorSourcePath && response.StatusCode == http.StatusNotFound { // The cluster has no Mirror.
+		return allowed
+	}
 	switch response.StatusCode {
 	case http.StatusOK, http.StatusConflict: // Conflicts are that incarnation, and a snapshot while the quorum has a leader.
 		return allowed
