@@ -156,15 +156,18 @@ func median(samples []sample) sample {
 
 func publish(base, ours, theirs sample) error {
 	table := benchpage.Table{Columns: []string{"Measure", "Mirror", "MirrorMaker 2", "Ratio", "Goal"}}
-	add := func(name string, a, b float64, goal string) float64 {
+	met := true
+	add := func(name string, a, b float64, goal string, meets func(ratio float64) bool) {
+		if !meets(a / b) {
+			goal, met = goal+" **missed**", false
+		}
 		table.Add(name, fmt.Sprintf("%.1f", a), fmt.Sprintf("%.1f", b), fmt.Sprintf("%.2f", a/b), goal)
-		return a / b
 	}
-	throughput := add("Throughput, MB/s", ours.megabytesPerSecond, theirs.megabytesPerSecond, fmt.Sprint("at least ", throughputGoal))
-	add("CPU seconds per GB, with the brokers'", ours.cpu, theirs.cpu, "")
-	cpu := add("CPU seconds per GB, beyond a direct producer's", ours.cpu-base.cpu, theirs.cpu-base.cpu, fmt.Sprint("at most ", cpuGoal))
+	add("Throughput, MB/s", ours.megabytesPerSecond, theirs.megabytesPerSecond, fmt.Sprint("at least ", throughputGoal), func(r float64) bool { return r >= throughputGoal })
+	add("CPU seconds per GB, with the brokers'", ours.cpu, theirs.cpu, "", func(float64) bool { return true })
+	add("CPU seconds per GB, beyond a direct producer's", ours.cpu-base.cpu, theirs.cpu-base.cpu, fmt.Sprint("at most ", cpuGoal), func(r float64) bool { return r <= cpuGoal })
 	fmt.Print("\n", table.String())
-	if err := benchpage.Write("bench-mirror", benchpage.Measured()+table.String()); err != nil || throughput >= throughputGoal && cpu <= cpuGoal {
+	if err := benchpage.Write("bench-mirror", benchpage.Measured()+table.String()); err != nil || met {
 		return err
 	}
 	return errors.New("a goal was missed")
