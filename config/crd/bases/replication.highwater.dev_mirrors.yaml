@@ -68,7 +68,7 @@ spec:
                 description: |-
                   existingTopics controls a selected topic that the ReplicaSet already has. Skip, the default, only reports it. TakeOver
                   makes it read-only, compares it with the source, and continues after the records that both have. Use that for a
-                  failback. A topic that this Mirror has promoted is never taken over.
+                  failback. A topic that this Mirror has promoted, or that promotion selects, is not taken over.
                 enum:
                 - Skip
                 - TakeOver
@@ -114,9 +114,9 @@ spec:
                 properties:
                   mode:
                     description: |-
-                      mode Planned waits until a topic has all records and no open transaction, the source has been idle for quietPeriod,
-                      and the group offsets were copied once more. Forced works without the source, aborts open transactions, and can lose
-                      the latest records.
+                      mode Planned waits until all selected topics have all records and no open transaction, their source has been idle for
+                      quietPeriod, and the group offsets were copied once more. Forced works without the source, aborts open transactions, and
+                      can lose the latest records.
                     enum:
                     - Planned
                     - Forced
@@ -172,8 +172,8 @@ spec:
                   from following the source.
                 properties:
                   requestedAt:
-                    description: requestedAt identifies the consent. Set it to a later
-                      time to consent again.
+                    description: requestedAt is the current time. The consent lapses
+                      an hour later. Set it to a later time to consent again.
                     format: date-time
                     pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                     type: string
