@@ -165,8 +165,8 @@ func (r *Reconciler) subjects(ctx context.Context, set types.NamespacedName) (su
 // follow does what needs the cluster, and returns when to poll again.
 func (r *Reconciler) follow(ctx context.Context, set *hwv1alpha1.ReplicaSet, subjects []*subject) (again time.Duration, err error) {
 	connection, _, connected := r.Clusters.Lookup(client.ObjectKeyFromObject(set), set.UID)
-	brokers, real := connection.(cluster.Mirroring)
-	if !connected || !real || connection.State().Image == nil || connection.State().Reach != cluster.Following {
+	brokers, hasBrokers := connection.(cluster.Mirroring)
+	if !connected || !hasBrokers || connection.State().Image == nil || connection.State().Reach != cluster.Following {
 		return idlePoll, nil
 	}
 	if len(subjects) == 0 {

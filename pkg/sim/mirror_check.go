@@ -44,7 +44,7 @@ func (s *mirrorSim) read(p *exec.Partition) mirrorHistory {
 		for rest := s.bytesOf(chunk); len(rest) > 0 && s.failed == ""; {
 			one, after, h, err := batch.Next(rest)
 			s.must(err)
-			history.add(one, h, open)
+			s.must(history.add(one, h, open))
 			rest = after
 		}
 	}
@@ -52,23 +52,27 @@ func (s *mirrorSim) read(p *exec.Partition) mirrorHistory {
 	return history
 }
 
-func (m mirrorHistory) add(raw []byte, h batch.Header, open map[int64][]ident.Offset) {
-	for r := range batch.Records(raw) {
+func (m mirrorHistory) add(raw []byte, h batch.Header, open map[int64][]ident.Offset) error {
+	for r, err := range batch.Records(raw) {
+		if err != nil {
+			return err
+		}
 		m.records[r.Offset] = mirrorRecord{string(r.Key), string(r.Value), r.Timestamp, !h.IsTransactional()}
 		if h.IsTransactional() && !h.IsControl() {
 			open[h.ProducerID] = append(open[h.ProducerID], r.Offset)
 		}
 	}
 	if !h.IsControl() {
-		return
+		return nil
 	}
-	marker, _, _ := batch.ParseMarker(raw, h)
+	marker, _, err := batch.ParseMarker(raw, h)
 	for _, offset := range open[h.ProducerID] {
 		r := m.records[offset]
 		r.visible = marker.Commit
 		m.records[offset] = r
 	}
 	delete(open, h.ProducerID)
+	return err
 }
 
 // table returns the latest visible value of each key.

@@ -8,7 +8,7 @@ import (
 func TestMirrorSchedulesKeepTheirInvariants(t *testing.T) {
 	t.Parallel()
 	var counts MirrorCounts
-	for seed := range uint64(60) {
+	for seed := range uint64(100) {
 		o := MirrorOptions{Seed: seed + 1}
 		r := RunMirror(o)
 		if r.Violation != "" {

@@ -59,13 +59,15 @@ func (p *producers) initTransactions() (*kgo.Client, error) {
 // transact writes transactions to all partitions, aborts every third, and starts a new client after any error.
 func (p *producers) transact(ctx context.Context) {
 	defer close(p.done)
+	pace := time.NewTicker(interval)
+	defer pace.Stop()
 	for n := uint64(0); ctx.Err() == nil; {
 		client, err := p.initTransactions()
 		for ; err == nil && ctx.Err() == nil; n++ {
 			err = client.BeginTransaction()
 			for i := uint64(0); err == nil && i < 2*partitions; i++ {
 				err = client.ProduceSync(ctx, numbered(2*partitions*n+i)).FirstErr()
-				time.Sleep(interval)
+				<-pace.C
 			}
 			if err == nil {
 				err = client.EndTransaction(ctx, n%3 != 0)
@@ -74,7 +76,7 @@ func (p *producers) transact(ctx context.Context) {
 		if client != nil {
 			client.Close()
 		}
-		time.Sleep(10 * interval)
+		<-pace.C
 	}
 }
 

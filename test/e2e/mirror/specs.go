@@ -12,11 +12,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/highwatertest"
 	"github.com/highwater-io/highwater/test/e2e/cluster"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
@@ -103,6 +105,16 @@ var _ = Describe("A Mirror", Ordered, Label("mirror"), fw.NeedsLocal, func() {
 			return described.Configs, err
 		}).Should(ContainElement(And(HaveField("Key", "retention.ms"), HaveField("Value", HaveValue(Equal("172800000"))))))
 		west.awaitCopy(ctx, east, orders)
+	})
+
+	It("passes a changed spec to the brokers, also through a Secret that was restored without its owner", func(ctx SpecContext) {
+		fw.Must(c.Kubectl(ctx, "-n", c.Namespace, "patch", "secret", "west-mirrors", "--type=merge", "-p", `{"metadata":{"ownerReferences":null}}`))
+		edit(ctx, c, standby, func() { standby.Spec.MaxBytesPerSecond = "10Mi" })
+		await(ctx, standby, fw.HaveTrue(hwv1alpha1.MirrorAccepted), caughtUp)
+		secret := &corev1.Secret{}
+		Expect(c.Client.Get(ctx, c.Key("west-mirrors"), secret)).To(Succeed())
+		Expect(secret.OwnerReferences).To(ConsistOf(HaveField("UID", west.set.UID)))
+		Expect(secret.Data[specs.MirrorsKey]).To(ContainSubstring(`"maxBytesPerSecond":10485760`))
 	})
 
 	It("reports a missing ACL, and continues once it is back", func(ctx SpecContext) {
@@ -203,9 +215,7 @@ var _ = Describe("A Mirror", Ordered, Label("mirror"), fw.NeedsLocal, func() {
 
 	It("has written the password to no log, metadata record, status or event", func(ctx SpecContext) {
 		password, searched := string(east.secret(ctx).Data[hwv1alpha1.UserKeyPassword]), 0
-		for _, kinds := range []string{"highwater", "events,pods,configmaps"} {
-			Expect(c.Kubectl(ctx, "get", kinds, "-A", "-o", "yaml")).NotTo(ContainSubstring(password))
-		}
+		Expect(c.Kubectl(ctx, "get", "mirrors,hwreplicasets,partitions,events,pods,configmaps", "-A", "-o", "yaml")).NotTo(ContainSubstring(password))
 		Expect(filepath.WalkDir(c.Local.Dir(), func(path string, entry fs.DirEntry, err error) error {
 			if err == nil && entry.Type().IsRegular() && filepath.Ext(path) == ".log" {
 				content, _ := os.ReadFile(path) // A segment can be deleted meanwhile.

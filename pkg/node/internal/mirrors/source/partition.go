@@ -12,7 +12,10 @@ import (
 )
 
 // The timestamps with which ListOffsets returns the ends of a log.
-const Earliest, Latest = -2, -1
+const (
+	Earliest = -2
+	Latest   = -1
+)
 
 // LastFetchWithNames is the last version of Fetch that needs no topic id.
 const LastFetchWithNames = 12
