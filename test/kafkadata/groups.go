@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -91,6 +92,32 @@ func heartbeat(ctx context.Context, client *kgo.Client, member string, epoch int
 		err = fmt.Errorf("heartbeat of %s in epoch %d: %w", member, epoch, kerr.ErrorForCode(resp.ErrorCode))
 	}
 	return resp, err
+}
+
+// keepAlive sends the resident's heartbeats until stop is called. Waiting for a timeout and then for a compaction can outlast
+// its session of 45 s.
+func (g *groups) keepAlive(ctx context.Context, seed string) (stop func(), err error) {
+	c, err := client(seed)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() {
+		for due := time.Tick(5 * time.Second); ; {
+			select {
+			case <-ctx.Done():
+				return
+			case <-due:
+				_, _ = heartbeat(ctx, c, consumerID, g.epoch, "ord.*") // The next turn fails if the member is gone.
+			}
+		}
+	})
+	return func() {
+		cancel()
+		running.Wait()
+		c.Close()
+	}, nil
 }
 
 // visit joins and leaves the consumer group, which leaves tombstones for the next server.

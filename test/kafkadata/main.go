@@ -241,10 +241,14 @@ func (p *proof) turn(ctx context.Context, whose, dir string, id identity, ports 
 	if err != nil {
 		return nil, err
 	}
+	stopHeartbeats, err := p.groups.keepAlive(ctx, s.seed)
+	if err != nil {
+		return nil, err
+	}
 	// Kafka follows a killed Highwater. If a transaction times out while Kafka 4.4 registers after a crash, it completes the abort
 	// without writing markers.
 	records, err := p.transactions.takeTurn(ctx, s.seed, whose != killed+"highwater")
-	if err != nil {
+	if stopHeartbeats(); err != nil {
 		return nil, err
 	}
 	p.say("%s ends the open transactions, and serves %d committed records before and after compaction", who, records)
