@@ -55,9 +55,6 @@ func checksums(batches []byte, from, below ident.Offset, job *compression.Job) (
 		if err != nil { // The piece ends, or it is invalid, which stops the verification there.
 			break
 		}
-		if err := batch.ValidateStored(one, h, job); err != nil {
-			return nil, from, err
-		}
 		if err := batch.Checksums(one, h, job, func(offset ident.Offset, checksum uint32) {
 			if len(all) == maxVerifiedRecords {
 				below = min(below, offset)

@@ -14,6 +14,11 @@ const maxControlBytes = 64 << 10
 // ValidateStored checks a batch from another cluster's log, which Next has returned. Unlike a client's, it may be a control
 // batch, and compaction may have removed any of its records. job may be nil. The batch is not changed.
 func ValidateStored(batch []byte, h Header, job *compression.Job) error {
+	return scanStored(batch, h, job, (*scanner).next)
+}
+
+// scanStored validates a stored batch, and reads each of its records with next.
+func scanStored(batch []byte, h Header, job *compression.Job, next func(*scanner) bool) error {
 	if err := VerifyCRC(batch, h); err != nil {
 		return err
 	}
@@ -27,14 +32,16 @@ func ValidateStored(batch []byte, h Header, job *compression.Job) error {
 	case h.IsControl() && (h.Compression() != None || h.Size() > maxControlBytes):
 		return fmt.Errorf("%w: a compressed or oversized control batch", ErrCorrupt)
 	case h.IsControl():
-		_, _, err := ParseMarker(batch, h)
-		return err
-	case h.NumRecords == 0 && h.Size() == HeaderSize:
+		if _, _, err := ParseMarker(batch, h); err != nil {
+			return err
+		}
+	}
+	if h.NumRecords == 0 && h.Size() == HeaderSize {
 		return nil
 	}
 	s := openScanner(batch, h, compression.Options{Job: job})
 	defer s.close()
-	for previous := int64(-1); s.next(); previous = s.offsetDelta {
+	for previous := int64(-1); next(s); previous = s.offsetDelta {
 		if s.offsetDelta <= previous || s.offsetDelta > int64(h.LastOffsetDelta) {
 			s.fail(fmt.Sprintf("offset delta %d is out of order", s.offsetDelta))
 		}
@@ -43,11 +50,12 @@ func ValidateStored(batch []byte, h Header, job *compression.Job) error {
 }
 
 // Checksums calls f with the offset of each record, and a CRC-32C of its timestamp, key, value and headers. That does not depend
-// on the batch's compression or other records. job may be nil.
+// on the batch's compression or other records. It rejects what ValidateStored does, except malformed fields in a record.
 func Checksums(batch []byte, h Header, job *compression.Job, f func(offset ident.Offset, checksum uint32)) error {
-	s := openScanner(batch, h, compression.Options{Job: job})
-	defer s.close()
-	for s.err == nil && s.nextPrefix() {
+	return scanStored(batch, h, job, func(s *scanner) bool {
+		if s.err != nil || !s.nextPrefix() {
+			return false
+		}
 		timestamp := s.timestamp
 		if h.IsLogAppendTime() {
 			timestamp = h.MaxTimestamp
@@ -55,6 +63,6 @@ func Checksums(batch []byte, h Header, job *compression.Job, f func(offset ident
 		checksum := UpdateCRC(0, binary.BigEndian.AppendUint64(nil, uint64(timestamp)))
 		s.read(s.remaining(), func(piece []byte) { checksum = UpdateCRC(checksum, piece) })
 		f(h.BaseOffset+ident.Offset(s.offsetDelta), checksum)
-	}
-	return s.err
+		return true
+	})
 }

@@ -36,6 +36,9 @@ type fetcher struct {
 	// request, so those that have waited longest go first.
 	served map[*partition]int64
 	round  int64
+	// suspects were in a fetch whose response was invalid, as it is if one batch is too large. Each is fetched on its own until
+	// that succeeds, so that it cannot stop the others.
+	suspects map[*partition]bool
 }
 
 // want is one partition's part of a request.
@@ -45,14 +48,8 @@ type want struct {
 	sent *route
 }
 
-type partitionKey struct {
-	topic string
-	id    ident.UUID
-	index int32
-}
-
 func startFetcher(ctx context.Context, w *worker, address string) *fetcher {
-	f := &fetcher{worker: w, address: address, conn: w.client.Conn(address), served: map[*partition]int64{}}
+	f := &fetcher{worker: w, address: address, conn: w.client.Conn(address), served: map[*partition]int64{}, suspects: map[*partition]bool{}}
 	f.assign(nil)
 	ctx, f.cancel = context.WithCancel(ctx)
 	w.running.Go(func() { f.run(ctx) })
@@ -75,18 +72,26 @@ func (f *fetcher) run(ctx context.Context) {
 			f.listBounds(ctx, bounds)
 			patience = 0 // They have their next requests.
 		}
+		fetches = slices.DeleteFunc(fetches, func(w want) bool {
+			suspect := f.suspects[w.partition]
+			if suspect {
+				f.fetch(ctx, []want{w}, 0)
+			}
+			return suspect
+		})
 		if len(fetches) == 0 {
 			sleep(ctx, min(patience, idleWait))
-		} else if delay := f.worker.pace.delay(time.Now(), f.fetch(ctx, fetches, patience)); delay > 0 {
-			sleep(ctx, delay)
+		} else {
+			f.fetch(ctx, fetches, patience)
 		}
 	}
 }
 
 func (f *fetcher) wants() (bounds, fetches []want, replicating bool) {
 	now, assigned := f.worker.service.now(), *f.assigned.Load()
-	if len(f.served) > 2*len(assigned) { // It has the partitions of earlier epochs.
+	if max(len(f.served), len(f.suspects)) > 2*len(assigned) { // They have the partitions of earlier epochs.
 		clear(f.served)
+		clear(f.suspects)
 	}
 	for _, p := range assigned {
 		w := want{partition: p}
@@ -117,51 +122,43 @@ func (f *fetcher) wants() (bounds, fetches []want, replicating bool) {
 	return bounds[:min(len(bounds), maxPartitionsPerRequest)], fetches, replicating
 }
 
-// fetch returns the bytes of records that it received.
-func (f *fetcher) fetch(ctx context.Context, wants []want, patience time.Duration) (received int) {
-	request := kmsg.NewPtrFetchRequest()
-	request.MaxWaitMillis, request.MinBytes, request.MaxBytes = int32(patience.Milliseconds()), 1, f.worker.client.MaxFetchBytes()
-	if limit := f.worker.pace.bytesPerSecond; limit > 0 {
-		request.MaxBytes = int32(min(int64(request.MaxBytes), limit/4+1))
-	}
-	pending := make(map[partitionKey]want, len(wants))
-	for _, w := range wants {
-		if n := len(request.Topics); n == 0 || request.Topics[n-1].Topic != w.topic {
-			request.Topics = append(request.Topics, kmsg.FetchRequestTopic{Topic: w.topic, TopicID: w.sent.topicID})
-		}
-		p, topic := kmsg.NewFetchRequestTopicPartition(), &request.Topics[len(request.Topics)-1]
-		p.Partition, p.CurrentLeaderEpoch, p.FetchOffset, p.PartitionMaxBytes = w.id.Index, w.sent.Epoch, int64(w.Offset), request.MaxBytes
+// requested describes the wants to the source. maxBytes applies to each that copies.
+func requested(wants []want, maxBytes int32) []source.Partition {
+	all := make([]source.Partition, len(wants))
+	for i, w := range wants {
+		all[i] = source.Partition{Topic: w.topic, TopicID: w.sent.topicID, Index: w.id.Index, LeaderEpoch: w.sent.Epoch, Offset: w.Offset, MaxBytes: maxBytes}
 		if w.Kind == mirror.Compare {
-			p.PartitionMaxBytes = mirror.CompareBytes
+			all[i].MaxBytes = mirror.CompareBytes
 		}
-		if topic.Partitions = append(topic.Partitions, p); w.sent.topicID.IsZero() {
-			request.Version = source.LastFetchWithNames
-		}
-		pending[partitionKey{topic: w.topic, index: w.id.Index}], pending[partitionKey{id: w.sent.topicID, index: w.id.Index}] = w, w
 	}
-	sent := f.worker.service.now()
-	problem := source.Do(ctx, f.conn, request, func(r *kmsg.FetchResponse) {
-		if r.ErrorCode != 0 {
-			f.fail(ctx, source.ProblemOf(r.ErrorCode, "a fetch"), wants...)
-			return
+	return all
+}
+
+// fetch returns when the Mirror's rate limit allows the next one.
+func (f *fetcher) fetch(ctx context.Context, wants []want, patience time.Duration) {
+	maxBytes := f.worker.client.MaxFetchBytes()
+	if limit := f.worker.pace.bytesPerSecond; limit > 0 {
+		maxBytes = int32(min(int64(maxBytes), limit/4+1))
+	}
+	sent, received := f.worker.service.now(), 0
+	problem := source.Fetch(ctx, f.conn, requested(wants, maxBytes), maxBytes, patience, func(i int, p *kmsg.FetchResponseTopicPartition) {
+		if wants[i].Kind == mirror.Copy {
+			delete(f.suspects, wants[i].partition)
 		}
-		for _, topic := range r.Topics {
-			for i := range topic.Partitions {
-				p := &topic.Partitions[i]
-				key := partitionKey{topic.Topic, topic.TopicID, p.Partition}
-				if w, requested := pending[key]; requested && (key.topic != "" || !key.id.IsZero()) {
-					delete(pending, key)
-					received += len(p.RecordBatches)
-					f.deliver(ctx, sent, w, p)
-				}
-			}
-		}
+		received += len(p.RecordBatches)
+		f.deliver(ctx, sent, wants[i], p)
 	})
-	if problem != nil {
+	if problem != nil && problem.Reason == nodeapi.MirrorInvalid && len(wants) > 1 {
+		for _, w := range wants {
+			f.suspects[w.partition] = true
+		}
+	} else if problem != nil {
 		f.fail(ctx, problem, wants...)
 	}
 	f.worker.service.metrics.received.WithLabelValues(f.worker.config.Name).Add(float64(received))
-	return received
+	if delay := f.worker.pace.delay(time.Now(), received); delay > 0 {
+		sleep(ctx, delay)
+	}
 }
 
 func (f *fetcher) deliver(ctx context.Context, sent mirror.Time, w want, p *kmsg.FetchResponseTopicPartition) {
@@ -179,54 +176,19 @@ func (f *fetcher) deliver(ctx context.Context, sent mirror.Time, w want, p *kmsg
 	})
 }
 
-// listBounds requests the log start before the end, so that they are in order.
 func (f *fetcher) listBounds(ctx context.Context, wants []want) {
-	starts := f.listOffsets(ctx, wants, source.Earliest)
-	wants = slices.DeleteFunc(wants, func(w want) bool { _, found := starts[w.partition]; return !found })
-	if len(wants) == 0 {
+	starts, ends, problem := source.ListBounds(ctx, f.conn, requested(wants, 0))
+	if problem != nil {
+		f.fail(ctx, problem, wants...)
 		return
 	}
-	ends := f.listOffsets(ctx, wants, source.Latest)
-	for _, w := range wants {
-		if end, found := ends[w.partition]; found {
-			w.respond(w.sent, func() { w.copier.OnBounds(f.worker.service.now(), starts[w.partition], end) })
+	for i, w := range wants {
+		if code := cmp.Or(starts[i].Code, ends[i].Code); code != 0 {
+			f.reject(ctx, w, code)
+		} else {
+			w.respond(w.sent, func() { w.copier.OnBounds(f.worker.service.now(), starts[i].Offset, ends[i].Offset) })
 		}
 	}
-}
-
-// listOffsets fails the partitions for which it has no result.
-func (f *fetcher) listOffsets(ctx context.Context, wants []want, timestamp int64) map[*partition]ident.Offset {
-	request, positions := kmsg.NewPtrListOffsetsRequest(), map[string]int{}
-	for _, w := range wants {
-		if _, listed := positions[w.topic]; !listed {
-			positions[w.topic] = len(request.Topics)
-			request.Topics = append(request.Topics, kmsg.ListOffsetsRequestTopic{Topic: w.topic})
-		}
-		topic := &request.Topics[positions[w.topic]]
-		topic.Partitions = append(topic.Partitions, kmsg.ListOffsetsRequestTopicPartition{Partition: w.id.Index, CurrentLeaderEpoch: w.sent.Epoch, Timestamp: timestamp})
-	}
-	offsets := map[*partition]ident.Offset{}
-	if problem := source.Do(ctx, f.conn, request, func(r *kmsg.ListOffsetsResponse) {
-		results := map[partitionKey]*kmsg.ListOffsetsResponseTopicPartition{}
-		for _, topic := range r.Topics {
-			for i, p := range topic.Partitions {
-				results[partitionKey{topic: topic.Topic, index: p.Partition}] = &topic.Partitions[i]
-			}
-		}
-		for _, w := range wants {
-			switch p := results[partitionKey{topic: w.topic, index: w.id.Index}]; {
-			case p == nil:
-				f.reject(ctx, w, kerr.UnknownServerError.Code)
-			case p.ErrorCode != 0:
-				f.reject(ctx, w, p.ErrorCode)
-			default:
-				offsets[w.partition] = ident.Offset(p.Offset)
-			}
-		}
-	}); problem != nil {
-		f.fail(ctx, problem, wants...)
-	}
-	return offsets
 }
 
 // reject handles the error code of a partition.
@@ -235,7 +197,7 @@ func (f *fetcher) reject(ctx context.Context, w want, code int16) {
 	case kerr.NotLeaderForPartition.Code, kerr.FencedLeaderEpoch.Code, kerr.UnknownLeaderEpoch.Code, kerr.OffsetNotAvailable.Code, kerr.OffsetOutOfRange.Code:
 		f.fail(ctx, nil, w)
 	default:
-		f.fail(ctx, source.ProblemOf(code, "a read of the partition"), w)
+		f.fail(ctx, source.ReadProblem(code), w)
 	}
 }
 

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/mirror"
 	"github.com/highwater-io/highwater/internal/nodeapi"
@@ -39,19 +41,21 @@ func (s *Service) Verify(ctx context.Context, name string, index int32, from ide
 		leader, problem = routeOf(m, name, index, link)
 	}
 	if problem == nil {
-		remote := source.Partition{Conn: w.client.Conn(leader.Address), Topic: name, Index: index, LeaderEpoch: leader.Epoch}
-		defer remote.Conn.Close()
+		conn := w.client.Conn(leader.Address)
+		defer conn.Close()
 		v.Next = from
-		problem = w.verify(ctx, &v, replica, remote)
+		problem = w.verify(ctx, &v, replica, conn, source.Partition{Topic: name, TopicID: leader.topicID, Index: index, LeaderEpoch: leader.Epoch, MaxBytes: verifyBytes})
 	}
 	v.Problem = problem
 	return v
 }
 
-func (w *worker) verify(ctx context.Context, v *nodeapi.MirrorVerification, replica *replicas.Replica, remote source.Partition) *nodeapi.MirrorProblem {
-	start, problem := remote.Offset(ctx, source.Earliest)
-	end, endProblem := remote.Offset(ctx, source.Latest)
-	problem = cmp.Or(problem, endProblem)
+func (w *worker) verify(ctx context.Context, v *nodeapi.MirrorVerification, replica *replicas.Replica, conn *source.Conn, remote source.Partition) *nodeapi.MirrorProblem {
+	starts, ends, problem := source.ListBounds(ctx, conn, []source.Partition{remote})
+	if problem != nil {
+		return problem
+	}
+	start, end, problem := starts[0].Offset, ends[0].Offset, source.ReadProblem(cmp.Or(starts[0].Code, ends[0].Code))
 	localStart, committed, _, err := replica.Bounds(ident.UnknownEpoch)
 	v.Next, v.End, v.SourceEnd, v.HighWatermark = max(v.Next, start, localStart), min(end, committed), end, committed
 	compacted := replica.ProduceRules().RequireKeys
@@ -60,12 +64,15 @@ func (w *worker) verify(ctx context.Context, v *nodeapi.MirrorVerification, repl
 		if local, _, err = replica.Read(nil, ident.UnknownEpoch, v.Next, verifyBytes); err != nil {
 			break
 		}
-		from, received := v.Next, 0
-		problem = remote.Read(ctx, from, verifyBytes, func(batches []byte) {
-			received, err = len(batches), mirror.Verify(v, local, batches, compacted, w.service.options.Replicas.DecompressionJob(ctx))
+		remote.Offset = v.Next
+		received, code := 0, int16(0)
+		problem = source.Fetch(ctx, conn, []source.Partition{remote}, verifyBytes, 0, func(_ int, p *kmsg.FetchResponseTopicPartition) {
+			if code = p.ErrorCode; code == 0 {
+				received, err = len(p.RecordBatches), mirror.Verify(v, local, p.RecordBatches, compacted, w.service.options.Replicas.DecompressionJob(ctx))
+			}
 		})
-		if err == nil && problem == nil && v.Next == from && !v.Differs {
-			problem = nodeapi.Problemf(nodeapi.MirrorInvalid, "one side returned no batch at offset %d", from)
+		if problem = cmp.Or(problem, source.ReadProblem(code)); err == nil && problem == nil && v.Next == remote.Offset && !v.Differs {
+			problem = nodeapi.Problemf(nodeapi.MirrorInvalid, "one side returned no batch at offset %d", v.Next)
 		}
 		sleep(ctx, w.pace.delay(time.Now(), received))
 	}

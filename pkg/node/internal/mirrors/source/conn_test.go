@@ -1,6 +1,7 @@
 package source
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"maps"
@@ -72,40 +73,37 @@ func TestBadResponseIsRejectedAndTheNextRequestReconnects(t *testing.T) {
 	}
 }
 
-func TestReadPassesOnOnlyWhatWasRequested(t *testing.T) {
+func TestFetchReportsWhatTheSourceRejectsOrInflates(t *testing.T) {
 	type partition = kmsg.FetchResponseTopicPartition
 	for name, c := range map[string]struct {
 		response     *kmsg.FetchResponse
 		reason, text string
 	}{
-		"no partition":    {fetched(), nodeapi.MirrorUnreachable, ""},
-		"2 partitions":    {fetched(partition{}, partition{Partition: 1}), nodeapi.MirrorUnreachable, ""},
 		"many partitions": {fetched(make([]partition, 1000)...), nodeapi.MirrorInvalid, "does not fit in the memory"},
 		"not authorized":  {fetched(partition{ErrorCode: kerr.TopicAuthorizationFailed.Code}), nodeapi.MirrorDenied, "to Read and DescribeConfigs"},
 		"deleted":         {fetched(partition{ErrorCode: kerr.UnknownTopicOrPartition.Code}), nodeapi.MirrorMissing, ""},
 		"unknown code":    {fetched(partition{ErrorCode: 30_000}), nodeapi.MirrorUnreachable, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := Partition{Conn: always(c.response).conn(t, nodeapi.MirrorConfig{}), Topic: "orders"}
-			wantProblem(t, p.Read(t.Context(), 0, 1<<20, func([]byte) { t.Error("it passed on records") }), c.reason, c.text)
+			wantProblem(t, read(t.Context(), always(c.response).conn(t, nodeapi.MirrorConfig{}), 1<<20, func([]byte) { t.Error("it passed on records") }), c.reason, c.text)
 		})
 	}
 }
 
 func TestLargestFetchWaitsForMemoryAndHoldsItWhileInUse(t *testing.T) {
-	p := Partition{Topic: "orders", Conn: mock{respond: func(r kmsg.Request) kmsg.Response {
+	conn := mock{respond: func(r kmsg.Request) kmsg.Response {
 		return fetched(kmsg.FetchResponseTopicPartition{RecordBatches: make([]byte, r.(*kmsg.FetchRequest).MaxBytes)})
-	}}.conn(t, nodeapi.MirrorConfig{})}
-	memory, size := p.Conn.client.memory, p.Conn.client.MaxFetchBytes()
+	}}.conn(t, nodeapi.MirrorConfig{})
+	memory, size := conn.client.memory, conn.client.MaxFetchBytes()
 	for _, canceled := range []bool{true, false} {
-		if _, problem := p.Conn.Version(t.Context(), kmsg.Fetch); problem != nil || !memory.TryAcquire(memory.Largest()) {
+		if _, problem := conn.Version(t.Context(), kmsg.Fetch); problem != nil || !memory.TryAcquire(memory.Largest()) {
 			t.Fatalf("cannot connect and exhaust the memory: %v", problem)
 		}
 		ctx, cancel := context.WithCancel(t.Context())
 		t.Cleanup(cancel)
 		result := make(chan *nodeapi.MirrorProblem, 1)
 		go func() {
-			result <- p.Read(ctx, 0, size, func(batches []byte) {
+			result <- read(ctx, conn, size, func(batches []byte) {
 				if len(batches) != int(size) || memory.Used() < int64(size) {
 					t.Errorf("got %d of %d bytes, with %d reserved", len(batches), size, memory.Used())
 				}
@@ -177,9 +175,22 @@ func TestOffsetsOfOtherGroupsSurviveADeniedOne(t *testing.T) {
 	}
 }
 
-func TestReadRejectsTheRecordsOfAnotherPartition(t *testing.T) {
-	p := Partition{Conn: always(fetched(kmsg.FetchResponseTopicPartition{Partition: 9})).conn(t, nodeapi.MirrorConfig{}), Topic: "orders"}
-	if p.Read(t.Context(), 0, 1<<20, func([]byte) { t.Error("orders-9 was passed on for orders-0") }) == nil {
-		t.Error("the read reported no problem")
+func TestFetchIgnoresOtherPartitionsAndRepeatedOnes(t *testing.T) {
+	response, calls := fetched(kmsg.FetchResponseTopicPartition{Partition: 9}), 0
+	response.Topics[0].Partitions = append(response.Topics[0].Partitions, make([]kmsg.FetchResponseTopicPartition, 2)...)
+	wantProblem(t, read(t.Context(), always(response).conn(t, nodeapi.MirrorConfig{}), 1<<20, func([]byte) { calls++ }), "", "")
+	if calls != 1 {
+		t.Errorf("records were passed on %d times", calls)
 	}
+}
+
+// read fetches orders-0.
+func read(ctx context.Context, conn *Conn, maxBytes int32, use func(batches []byte)) *nodeapi.MirrorProblem {
+	var code int16
+	problem := Fetch(ctx, conn, []Partition{{Topic: "orders", MaxBytes: maxBytes}}, maxBytes, 0, func(_ int, p *kmsg.FetchResponseTopicPartition) {
+		if code = p.ErrorCode; code == 0 {
+			use(p.RecordBatches)
+		}
+	})
+	return cmp.Or(problem, ReadProblem(code))
 }

@@ -3,6 +3,7 @@ package source
 import (
 	"cmp"
 	"context"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -11,49 +12,100 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// The timestamps with which ListOffsets returns the ends of a log.
-const (
-	Earliest = -2
-	Latest   = -1
-)
+// lastFetchWithNames is the last version of Fetch that needs no topic id.
+const lastFetchWithNames = 12
 
-// LastFetchWithNames is the last version of Fetch that needs no topic id.
-const LastFetchWithNames = 12
-
-// Partition reads one partition from its leader.
+// Partition is one partition of a request to its leader. Only Fetch uses TopicID, which may be zero, Offset and MaxBytes.
 type Partition struct {
-	Conn        *Conn
-	Topic       string
-	Index       int32
-	LeaderEpoch int32
+	Topic              string
+	TopicID            ident.UUID
+	Index, LeaderEpoch int32
+	Offset             ident.Offset
+	MaxBytes           int32
 }
 
-// Offset returns the offset for Earliest or Latest.
-func (p Partition) Offset(ctx context.Context, timestamp int64) (offset ident.Offset, _ *nodeapi.MirrorProblem) {
-	request, code := kmsg.NewPtrListOffsetsRequest(), kerr.UnknownServerError.Code
-	request.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: p.Topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{
-		{Partition: p.Index, CurrentLeaderEpoch: p.LeaderEpoch, Timestamp: timestamp},
-	}}}
-	problem := Do(ctx, p.Conn, request, func(r *kmsg.ListOffsetsResponse) {
-		if len(r.Topics) == 1 && len(r.Topics[0].Partitions) == 1 && r.Topics[0].Topic == p.Topic && r.Topics[0].Partitions[0].Partition == p.Index {
-			offset, code = ident.Offset(r.Topics[0].Partitions[0].Offset), r.Topics[0].Partitions[0].ErrorCode
+type partitionKey struct {
+	topic string
+	id    ident.UUID
+	index int32
+}
+
+// ReadProblem returns nil for the error code 0 of a partition.
+func ReadProblem(code int16) *nodeapi.MirrorProblem {
+	return ProblemOf(code, "a read of the partition")
+}
+
+// Listed is the result of ListOffsets for one partition.
+type Listed struct {
+	Offset ident.Offset
+	Code   int16
+}
+
+// ListBounds returns the log start offset and the high watermark of each partition. It requests the start first, so that it is
+// never beyond the end.
+func ListBounds(ctx context.Context, c *Conn, partitions []Partition) (starts, ends []Listed, problem *nodeapi.MirrorProblem) {
+	const earliest, latest = -2, -1
+	if starts, problem = listOffsets(ctx, c, partitions, earliest); problem == nil {
+		ends, problem = listOffsets(ctx, c, partitions, latest)
+	}
+	return starts, ends, problem
+}
+
+func listOffsets(ctx context.Context, c *Conn, partitions []Partition, timestamp int64) ([]Listed, *nodeapi.MirrorProblem) {
+	request, topics := kmsg.NewPtrListOffsetsRequest(), map[string]int{}
+	results, positions := make([]Listed, len(partitions)), make(map[partitionKey]int, len(partitions))
+	for i, p := range partitions {
+		if _, listed := topics[p.Topic]; !listed {
+			topics[p.Topic] = len(request.Topics)
+			request.Topics = append(request.Topics, kmsg.ListOffsetsRequestTopic{Topic: p.Topic})
 		}
-	})
-	return offset, cmp.Or(problem, ProblemOf(code, "a read of the partition"))
-}
-
-// Read passes the batches from an offset on to use.
-func (p Partition) Read(ctx context.Context, from ident.Offset, maxBytes int32, use func(batches []byte)) *nodeapi.MirrorProblem {
-	request, partition, code := kmsg.NewPtrFetchRequest(), kmsg.NewFetchRequestTopicPartition(), kerr.UnknownServerError.Code
-	partition.Partition, partition.CurrentLeaderEpoch, partition.FetchOffset, partition.PartitionMaxBytes = p.Index, p.LeaderEpoch, int64(from), maxBytes
-	request.Version, request.MaxBytes = LastFetchWithNames, maxBytes
-	request.Topics = []kmsg.FetchRequestTopic{{Topic: p.Topic, Partitions: []kmsg.FetchRequestTopicPartition{partition}}}
-	problem := Do(ctx, p.Conn, request, func(r *kmsg.FetchResponse) {
-		if len(r.Topics) == 1 && len(r.Topics[0].Partitions) == 1 && r.Topics[0].Topic == p.Topic && r.Topics[0].Partitions[0].Partition == p.Index {
-			if code = r.Topics[0].Partitions[0].ErrorCode; code == 0 {
-				use(r.Topics[0].Partitions[0].RecordBatches)
+		topic := &request.Topics[topics[p.Topic]]
+		topic.Partitions = append(topic.Partitions, kmsg.ListOffsetsRequestTopicPartition{Partition: p.Index, CurrentLeaderEpoch: p.LeaderEpoch, Timestamp: timestamp})
+		results[i].Code, positions[partitionKey{topic: p.Topic, index: p.Index}] = kerr.UnknownServerError.Code, i
+	}
+	return results, Do(ctx, c, request, func(r *kmsg.ListOffsetsResponse) {
+		for _, topic := range r.Topics {
+			for _, p := range topic.Partitions {
+				if i, requested := positions[partitionKey{topic: topic.Topic, index: p.Partition}]; requested {
+					results[i] = Listed{ident.Offset(p.Offset), p.ErrorCode}
+				}
 			}
 		}
 	})
-	return cmp.Or(problem, ProblemOf(code, "a read of the partition"))
+}
+
+// Fetch passes the response for each partition to use at most once, with its position. The source fills the response in the
+// order of the partitions.
+func Fetch(ctx context.Context, c *Conn, partitions []Partition, maxBytes int32, maxWait time.Duration, use func(int, *kmsg.FetchResponseTopicPartition)) *nodeapi.MirrorProblem {
+	request, pending := kmsg.NewPtrFetchRequest(), make(map[partitionKey]int, 2*len(partitions))
+	request.MaxWaitMillis, request.MinBytes, request.MaxBytes = int32(maxWait.Milliseconds()), 1, maxBytes
+	for i, p := range partitions {
+		if n := len(request.Topics); n == 0 || request.Topics[n-1].Topic != p.Topic {
+			request.Topics = append(request.Topics, kmsg.FetchRequestTopic{Topic: p.Topic, TopicID: p.TopicID})
+		}
+		entry, topic := kmsg.NewFetchRequestTopicPartition(), &request.Topics[len(request.Topics)-1]
+		entry.Partition, entry.CurrentLeaderEpoch, entry.FetchOffset, entry.PartitionMaxBytes = p.Index, p.LeaderEpoch, int64(p.Offset), p.MaxBytes
+		if topic.Partitions = append(topic.Partitions, entry); p.TopicID.IsZero() {
+			request.Version = lastFetchWithNames
+		} else {
+			pending[partitionKey{id: p.TopicID, index: p.Index}] = i
+		}
+		pending[partitionKey{topic: p.Topic, index: p.Index}] = i
+	}
+	var rejected *nodeapi.MirrorProblem
+	problem := Do(ctx, c, request, func(r *kmsg.FetchResponse) {
+		if rejected = ProblemOf(r.ErrorCode, "a fetch"); rejected != nil {
+			return
+		}
+		for _, topic := range r.Topics {
+			for i, p := range topic.Partitions {
+				key := partitionKey{topic.Topic, topic.TopicID, p.Partition}
+				if position, requested := pending[key]; requested {
+					delete(pending, key)
+					use(position, &topic.Partitions[i])
+				}
+			}
+		}
+	})
+	return cmp.Or(problem, rejected)
 }
