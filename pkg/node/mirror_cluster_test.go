@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -15,11 +16,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/internal/membudget"
 	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
-// mirroredCluster copies the topic orders from another cluster. The test plays the operator.
+// mirroredCluster copies the topic orders from broker 0 of another cluster, whose broker 1 coordinates all groups. The test plays the operator.
 type mirroredCluster struct {
 	*testCluster
 	source *testCluster
@@ -28,19 +31,22 @@ type mirroredCluster struct {
 
 func newMirroredCluster(t *testing.T) *mirroredCluster {
 	t.Helper()
-	c := &mirroredCluster{testCluster: emptyCluster(t), source: newCombinedCluster(t, 1)}
+	c := &mirroredCluster{testCluster: emptyCluster(t), source: newCluster(t, 1, 2)}
 	all := nodeapi.Selector{Include: []string{".*"}}
 	content, err := json.Marshal([]nodeapi.MirrorConfig{{Name: "m", Bootstrap: []string{c.source.nodes[0].config.AdvertisedExternal}, Topics: all, Groups: all}})
 	file := filepath.Join(c.dir, "mirrors.json")
 	if err := errors.Join(err, os.WriteFile(file, content, 0o600)); err != nil {
 		t.Fatal(err)
 	}
+	c.shared.ClusterID[0]++ // It selects the range of the producer ids.
 	c.prepare(1, 1)
-	c.nodes[0].config.MirrorsFile = file
+	c.nodes[0].config.MirrorsFile, c.nodes[0].config.MemoryLimitBytes = file, membudget.MinLimit
 	c.startAll()
+	c.source.waitReady(0, 1)
+	c.source.createOn(group.OffsetsTopic, 1)
 	for _, side := range []*testCluster{c.source, c.testCluster} {
 		side.waitReady(0)
-		side.createTopic("orders", 1, 1, nil)
+		side.createOn("orders", 0)
 	}
 	c.source.produce(c.source.client(), "orders", 0, 20)
 	c.link = mirrorlink.Link{Mirror: "m", SeededAtMs: time.Now().UnixMilli()}
@@ -52,19 +58,81 @@ func newMirroredCluster(t *testing.T) *mirroredCluster {
 // enter changes the link on the controller's own listener.
 func (c *mirroredCluster) enter(state mirrorlink.State) {
 	c.t.Helper()
+	c.link.Serial, c.link.State = c.link.Serial+1, state
+	c.setLink("orders", c.link)
+}
+
+func (c *mirroredCluster) setLink(topic string, link mirrorlink.Link) {
+	c.t.Helper()
 	conn, err := new(wire.Dialer).Dial(c.t.Context(), c.nodes[1000].config.AdvertisedController)
 	if err != nil {
 		c.t.Fatal(err)
 	}
 	defer conn.Close()
-	c.link.Serial, c.link.State = c.link.Serial+1, state
 	response, err := conn.Request(c.t.Context(), &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
-		ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: "orders",
-		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: mirrorlink.ConfigName, Value: new(c.link.String())}},
+		ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic,
+		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: mirrorlink.ConfigName, Value: new(link.String())}},
 	}}})
 	if err != nil || response.(*kmsg.IncrementalAlterConfigsResponse).Resources[0].ErrorCode != 0 {
 		c.t.Fatalf("set the link: %v %+v", err, response)
 	}
+}
+
+// awaitReport waits until the broker's report matches.
+func (c *mirroredCluster) awaitReport(what string, matches func(nodeapi.Mirrors) bool) {
+	c.t.Helper()
+	c.eventually(what, func() error {
+		var report nodeapi.Mirrors
+		if _, body := c.probe(0, nodeapi.MirrorsPath); json.Unmarshal([]byte(body), &report) != nil || !matches(report) {
+			return errors.New(body)
+		}
+		return nil
+	})
+}
+
+func TestOversizedBatchStopsOnlyItsOwnMirroredPartition(t *testing.T) {
+	t.Parallel()
+	const size = membudget.MinLimit / 16
+	c := newMirroredCluster(t)
+	c.source.createOn("images", 0)
+	c.createOn("images", 0)
+	producer := c.source.client(kgo.ProducerBatchMaxBytes(2*size), kgo.ProducerBatchCompression(kgo.NoCompression()))
+	_, err := kadm.NewClient(producer).AlterTopicConfigs(t.Context(), []kadm.AlterConfig{{Name: "max.message.bytes", Value: new(fmt.Sprint(2 * size))}}, "images")
+	c.must(err)
+	c.eventually("a large record", func() error {
+		return producer.ProduceSync(t.Context(), &kgo.Record{Topic: "images", Value: make([]byte, size)}).FirstErr()
+	})
+	c.setLink("images", c.link)
+	c.awaitReport("only images to stop", func(r nodeapi.Mirrors) bool {
+		return len(r.Partitions) == 2 && r.Partitions[0].Problem != nil && r.Partitions[0].Problem.Reason == nodeapi.MirrorInvalid && r.Partitions[1].Problem == nil
+	})
+	c.source.produce(producer, "orders", 20, 30)
+	c.consume("orders", 30)
+}
+
+func TestMirrorReportsAGroupWhoseCoordinatorIsDownAndForgetsADeletedOne(t *testing.T) {
+	t.Parallel()
+	c := newMirroredCluster(t)
+	admin := kadm.NewClient(c.source.client())
+	copied := func(groups int) func(nodeapi.Mirrors) bool {
+		return func(r nodeapi.Mirrors) bool {
+			return r.Mirrors[0].GroupsProblem == nil && r.Mirrors[0].Groups != nil && r.Mirrors[0].Groups.Copied == groups
+		}
+	}
+	c.enter(mirrorlink.Finishing)
+	for _, id := range []string{"billing", "temporary"} {
+		c.eventually("a commit", func() error {
+			return admin.CommitAllOffsets(t.Context(), id, kadm.OffsetsList{{Topic: "orders", At: 5}}.Offsets())
+		})
+	}
+	c.awaitReport("2 groups", copied(2))
+	_, err := admin.DeleteGroup(t.Context(), "temporary")
+	c.must(err)
+	c.awaitReport("1 group", copied(1))
+	c.must(c.source.stop(1))
+	c.awaitReport("a problem with billing", func(r nodeapi.Mirrors) bool {
+		return r.Mirrors[0].GroupsProblem != nil && strings.Contains(r.Mirrors[0].GroupsProblem.Message, `"billing"`)
+	})
 }
 
 func TestClientsCannotChangeAMirroredTopicUntilItIsPromoted(t *testing.T) {

@@ -23,12 +23,19 @@ import (
 // A round starts groupsInterval after the last, or groupsRetry after one that failed or during a promotion.
 const groupsInterval, groupsRetry = 5 * time.Second, time.Second
 
+// refreshMs is the age at which an unchanged offset is committed again. A copied group has no members, so its offsets would
+// otherwise expire although the source keeps them.
+const refreshMs = 3_600_000
+
 // groupCopier copies the offsets of the groups that this broker coordinates.
 type groupCopier struct {
 	options *Options
 	mirror  string
 	client  *source.Client
 	selects func(id string) bool
+	// known has the groups whose offsets were copied, until a coordinator of the source responds that they have none. ListGroups
+	// omits a group without an error while its coordinator is down or changes. Only run uses it.
+	known map[string]bool
 
 	mu      sync.Mutex
 	last    *nodeapi.MirrorGroups
@@ -42,6 +49,8 @@ type round struct {
 	image  *metadata.Image
 	links  map[string]mirrorlink.Link
 	result nodeapi.MirrorGroups
+	// unseen has the known groups for which no coordinator has responded yet.
+	unseen map[string]bool
 }
 
 func (g *groupCopier) run(ctx context.Context) {
@@ -89,8 +98,11 @@ func (g *groupCopier) report() (*nodeapi.MirrorGroups, *nodeapi.MirrorProblem) {
 
 func (g *groupCopier) newRound() *round {
 	r := &round{groupCopier: g, image: g.options.Replicas.Image(), links: map[string]mirrorlink.Link{}}
+	maps.DeleteFunc(g.known, func(id string, _ bool) bool { return !r.coordinates(id) })
+	r.unseen = maps.Clone(g.known)
 	for topic := range r.image.Topics() {
-		if link := mirrorlink.Of(r.image, topic.Name); link.Mirror == g.mirror && link.State.Copies() {
+		// After a truncation, the source's offsets refer to other records than the copy's.
+		if link := mirrorlink.Of(r.image, topic.Name); link.Mirror == g.mirror && link.State.Copies() && !link.Truncated {
 			r.links[topic.Name] = link
 		}
 	}
@@ -124,28 +136,37 @@ func (r *round) copyAll(ctx context.Context, cluster *source.Cluster, conns map[
 	})
 	addresses := slices.Sorted(maps.Values(m.Brokers))
 	closeExcept(conns, addresses)
+	use := func(groups map[string][]source.Offset) { first = cmp.Or(first, r.copyGroups(ctx, groups)) }
 	_, hasCoordinators := r.image.Topic(group.OffsetsTopic)
 	for _, address := range addresses {
 		if conns[address] == nil {
 			conns[address] = r.client.Conn(address)
 		}
-		ids, problem := source.ListGroups(ctx, conns[address], func(id string) bool {
-			if !r.selects(id) {
-				return false
-			}
-			coordinator, _ := r.options.Groups.Find(r.image, id) // It creates the offsets topic.
-			return coordinator == r.options.NodeID || !hasCoordinators
-		})
+		ids, problem := source.ListGroups(ctx, conns[address], func(id string) bool { return r.selects(id) && (r.coordinates(id) || !hasCoordinators) })
 		if len(ids) > 0 && !hasCoordinators {
 			return nodeapi.Problemf(nodeapi.MirrorPending, "%s is being created", group.OffsetsTopic)
 		}
 		if len(ids) > 0 {
-			use := func(groups map[string][]source.Offset) { first = cmp.Or(first, r.copyGroups(ctx, groups)) }
 			problem = cmp.Or(problem, source.FetchOffsets(ctx, conns[address], ids, r.finishing(), r.covers, use))
 		}
 		first = cmp.Or(first, problem)
 	}
+	for _, address := range addresses {
+		if first == nil && len(r.unseen) > 0 { // All brokers but a group's coordinator reject it.
+			_ = source.FetchOffsets(ctx, conns[address], slices.Collect(maps.Keys(r.unseen)), r.finishing(), r.covers, use)
+		}
+	}
+	if len(r.unseen) > 0 {
+		first = cmp.Or(first, nodeapi.Problemf(nodeapi.MirrorUnreachable, "no broker of the source returns the offsets of group %.100q; check its coordinator and its ACLs",
+			slices.Min(slices.Collect(maps.Keys(r.unseen)))))
+	}
 	return first
+}
+
+// coordinates also has the offsets topic created.
+func (r *round) coordinates(id string) bool {
+	coordinator, _ := r.options.Groups.Find(r.image, id)
+	return coordinator == r.options.NodeID
 }
 
 func (r *round) covers(topic string) bool { return r.links[topic].Mirror != "" }
@@ -160,6 +181,8 @@ func (r *round) copyGroups(ctx context.Context, groups map[string][]source.Offse
 	}
 	ends := coordinator.HighWatermarks(ctx, r.options.Request, r.image, summary)
 	for id, offsets := range groups {
+		delete(r.unseen, id)
+		delete(r.known, id)
 		request := kmsg.NewPtrOffsetCommitRequest()
 		request.Version, request.Group = request.MaxVersion(), id
 		for _, o := range offsets {
@@ -184,11 +207,11 @@ func (r *round) copyGroups(ctx context.Context, groups map[string][]source.Offse
 
 // needsOffset reports whether a group's offset must change to the source's. It need not if a consumer in this cluster has read
 // further: the copies have no leader epoch, and an older commit may refer to discarded records.
-func needsOffset(link mirrorlink.Link, own group.Commit, copied kmsg.OffsetCommitRequestTopicPartition) bool {
+func needsOffset(link mirrorlink.Link, own group.Commit, copied kmsg.OffsetCommitRequestTopicPartition, nowMs int64) bool {
 	if own.Offset > copied.Offset {
 		return own.LeaderEpoch < 0 || own.AtMillis <= max(link.SeededAtMs, link.TakenOverAtMs)
 	}
-	return own.Offset != copied.Offset || own.Metadata != *copied.Metadata
+	return own.Offset != copied.Offset || own.Metadata != *copied.Metadata || nowMs-own.AtMillis > refreshMs
 }
 
 // commit stores the offsets that differ.
@@ -203,7 +226,7 @@ func (r *round) commit(ctx context.Context, request *kmsg.OffsetCommitRequest) *
 			if link.State == mirrorlink.Finishing && (!found || own.Offset < p.Offset) {
 				behind = t.Topic
 			}
-			return !link.State.Copies() || found && !needsOffset(link, own, p)
+			return !link.State.Copies() || found && !needsOffset(link, own, p, now.WallMillis)
 		})
 		if len(request.Topics) == 0 {
 			done <- nil
@@ -226,6 +249,7 @@ func (r *round) commit(ctx context.Context, request *kmsg.OffsetCommitRequest) *
 	switch code {
 	case nil:
 		r.result.Copied++
+		r.known[request.Group] = true
 	case kerr.UnknownMemberID, kerr.IllegalGeneration:
 		if r.result.Active++; behind != "" {
 			return nodeapi.Problemf(nodeapi.MirrorPending, "group %.100q has members in this cluster, so its offsets in %s cannot be copied; stop them for a moment", request.Group, behind)

@@ -40,8 +40,8 @@ func ListGroups(ctx context.Context, c *Conn, selected func(id string) bool) (id
 	return ids, cmp.Or(problem, rejected)
 }
 
-// FetchOffsets passes the groups' offsets in the selected topics to use, while their response holds its memory. After a problem
-// with one group, it continues with the others.
+// FetchOffsets passes the groups' offsets in the selected topics to use, while their response holds its memory. A group without
+// offsets has an empty entry, and one that the broker rejects has none. After a problem with one, it continues with the others.
 func FetchOffsets(ctx context.Context, c *Conn, ids []string, stable bool, selected func(topic string) bool, use func(map[string][]Offset)) *nodeapi.MirrorProblem {
 	version, first := c.Version(ctx, kmsg.OffsetFetch)
 	if first != nil {
@@ -69,7 +69,14 @@ func FetchOffsets(ctx context.Context, c *Conn, ids []string, stable bool, selec
 
 func parseOffsets(r *kmsg.OffsetFetchResponse, ids []string, selected func(topic string) bool) (map[string][]Offset, *nodeapi.MirrorProblem) {
 	const subject = "the request for a group's offsets"
-	groups, first := map[string][]Offset{}, ProblemOf(r.ErrorCode, subject)
+	groups, first := map[string][]Offset{}, (*nodeapi.MirrorProblem)(nil)
+	begin := func(id string, code int16) {
+		if code != 0 && code != kerr.GroupIDNotFound.Code {
+			first = cmp.Or(first, ProblemOf(code, subject))
+		} else if slices.Contains(ids, id) {
+			groups[id] = nil
+		}
+	}
 	add := func(id, topic string, p kmsg.OffsetFetchResponseTopicPartition) {
 		o := Offset{Topic: topic, Partition: p.Partition, Offset: p.Offset, Unstable: p.ErrorCode == kerr.UnstableOffsetCommit.Code}
 		if p.Metadata != nil {
@@ -83,13 +90,16 @@ func parseOffsets(r *kmsg.OffsetFetchResponse, ids []string, selected func(topic
 			first = cmp.Or(first, ProblemOf(p.ErrorCode, subject))
 		}
 	}
+	if r.Version < batchedOffsetFetch {
+		begin(ids[0], r.ErrorCode)
+	}
 	for _, t := range r.Topics {
 		for _, p := range t.Partitions {
 			add(ids[0], t.Topic, p)
 		}
 	}
 	for _, g := range r.Groups {
-		first = cmp.Or(first, ProblemOf(g.ErrorCode, subject))
+		begin(g.Group, g.ErrorCode)
 		for _, t := range g.Topics {
 			for _, p := range t.Partitions {
 				add(g.Group, t.Topic, kmsg.OffsetFetchResponseTopicPartition(p))
