@@ -40,7 +40,9 @@ type Options struct {
 	AuditLog    string
 	// MaxBackoff bounds how long a pod's process that ended again and again waits before it runs again.
 	MaxBackoff time.Duration
-	Out        io.Writer // progress
+	// DirectPeers connects the pods without the fault proxies.
+	DirectPeers bool
+	Out         io.Writer // progress
 }
 
 // Cluster is a running local cluster. A value with only the exported fields set can inspect a cluster that was started
@@ -70,6 +72,9 @@ func Start(ctx context.Context, o Options) (*Cluster, error) {
 	}
 	if o.AuditLog != "" {
 		args = append(args, "--audit-log="+o.AuditLog)
+	}
+	if o.DirectPeers {
+		args = append(args, "--no-fault-proxies")
 	}
 	if o.MaxBackoff != 0 {
 		args = append(args, "--max-restart-backoff="+o.MaxBackoff.String())

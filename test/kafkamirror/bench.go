@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/localkube"
 	"github.com/highwater-io/highwater/internal/procs"
+	"github.com/highwater-io/highwater/internal/testkit/benchload"
 	"github.com/highwater-io/highwater/internal/testkit/benchpage"
 	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/test/devcluster"
@@ -76,6 +78,7 @@ func (b *benchmark) round(ctx context.Context, copier, topic string) (s sample, 
 	if copier == direct {
 		var both errgroup.Group
 		if _, err = b.admin.CreateTopic(ctx, benchPartitions, 3, nil, topic); err == nil {
+			err = settle()
 			both.Go(func() error { return fill(ctx, b.seeds, topic) })
 			both.Go(func() (err error) { s, err = b.measure(ctx, topic, nil); return err })
 		}
@@ -84,7 +87,7 @@ func (b *benchmark) round(ctx context.Context, copier, topic string) (s sample, 
 		if _, err := b.source.admin.CreateTopic(ctx, benchPartitions, 1, map[string]*string{"min.insync.replicas": new("1")}, topic); err != nil {
 			return s, err
 		}
-		if err := errors.Join(fill(ctx, b.source.seeds, topic), b.source.allowReading(ctx, copier, topic)); err != nil {
+		if err := errors.Join(fill(ctx, b.source.seeds, topic), settle(), b.source.allowReading(ctx, copier, topic)); err != nil {
 			return s, err
 		}
 		s, err = b.measure(ctx, topic, map[string][]int{mirrorMakerUser: {b.mirrorMaker.Pid()}}[copier])
@@ -93,6 +96,12 @@ func (b *benchmark) round(ctx context.Context, copier, topic string) (s sample, 
 	}
 	_, deleteErr := b.admin.DeleteTopic(ctx, topic)
 	return s, errors.Join(err, deleteErr)
+}
+
+// settle keeps the write-back of earlier records, and the hypervisor's page faults, out of a round.
+func settle() error {
+	syscall.Sync()
+	return benchload.TouchMemory(4 * benchRecords * benchRecordBytes)
 }
 
 // fill writes incompressible records in large batches.

@@ -23,7 +23,8 @@ const patience, timeout = 4 * time.Minute, 30 * time.Minute
 func main() {
 	bench := flag.Bool("bench", false, "compare the throughput and CPU of a Mirror with those of MirrorMaker 2 instead")
 	(&devcluster.Proof{
-		Name: "kafka-mirror", Options: devcluster.Options{MaxBackoff: time.Second},
+		// The fault proxies would use half as much CPU as the brokers, and only kills are needed.
+		Name: "kafka-mirror", Options: devcluster.Options{MaxBackoff: time.Second, DirectPeers: true},
 		Ready: func(ctx context.Context) error {
 			err := kafkajars.FetchOracle(ctx)
 			if errors.Is(err, kafkajars.ErrMissing) {

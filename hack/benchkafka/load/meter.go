@@ -3,7 +3,6 @@ package load
 import (
 	"context"
 	"errors"
-	"os"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -12,6 +11,7 @@ import (
 	"github.com/highwater-io/highwater/hack/benchkafka/report"
 	"github.com/highwater-io/highwater/hack/benchkafka/usage"
 	"github.com/highwater-io/highwater/internal/procs"
+	"github.com/highwater-io/highwater/internal/testkit/benchload"
 )
 
 // Meter measures what server processes use for a piece of work.
@@ -25,7 +25,7 @@ type Meter struct {
 // Measure waits until the servers are quiet, and then runs work, which produces about the given number of bytes and
 // returns its number of records.
 func (m *Meter) Measure(ctx context.Context, bytes int, work func() (records int, err error)) (report.Sample, error) {
-	if err := errors.Join(m.settle(ctx), touchMemory(bytes*cluster.Size*5/4), usage.ResetPeakRSS(m.Servers)); err != nil {
+	if err := errors.Join(m.settle(ctx), benchload.TouchMemory(bytes*cluster.Size*5/4), usage.ResetPeakRSS(m.Servers)); err != nil {
 		return report.Sample{}, err
 	}
 	var syscalls *usage.SyscallCounter
@@ -95,20 +95,4 @@ func (m *Meter) settle(ctx context.Context) error {
 		time.Sleep(window)
 	}
 	return nil
-}
-
-// touchMemory writes to memory and frees it. A hypervisor may take a guest's free pages back, and would then charge
-// their return to whichever server next extends the page cache.
-func touchMemory(bytes int) error {
-	if bytes == 0 {
-		return nil
-	}
-	memory, err := unix.Mmap(-1, 0, bytes, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANON)
-	if err != nil {
-		return err
-	}
-	for i := 0; i < bytes; i += os.Getpagesize() {
-		memory[i] = 1
-	}
-	return unix.Munmap(memory)
 }
