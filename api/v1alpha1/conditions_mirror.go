@@ -47,6 +47,8 @@ const (
 	ReasonLocalError = "LocalError"
 	// ReasonTopicExists: the ReplicaSet has a topic of that name, which the Mirror may not take over.
 	ReasonTopicExists = "TopicExists"
+	// ReasonNeverCopied: a forced promotion selects a topic of the source that has no copy.
+	ReasonNeverCopied = "NeverCopied"
 	// ReasonBrokersOutdated: a broker runs a release or a pod that cannot copy topics.
 	ReasonBrokersOutdated = "BrokersOutdated"
 	// ReasonMirrorNotFound: the Mirror was deleted. The topic stays read-only.
@@ -91,7 +93,7 @@ func mirrorRows() []ConditionRow {
 		{KindMirror, MirrorAccepted, no, ReasonNameTaken},
 		{KindMirror, MirrorAccepted, no, ReasonResourceRejected},
 	}...)
-	return append(append(rows, caughtUpRows(KindMirror, ReasonTopicExists, ReasonBrokersOutdated, ReasonRefused, ReasonConflictingConfig)...), []ConditionRow{
+	return append(append(rows, caughtUpRows(KindMirror, ReasonTopicExists, ReasonNeverCopied, ReasonBrokersOutdated, ReasonRefused, ReasonConflictingConfig)...), []ConditionRow{
 		{KindMirror, MirrorCaughtUp, yes, ReasonNothingToCopy},
 		{KindMirror, MirrorCaughtUp, unknown, ReasonNotAccepted},
 		{KindMirror, MirrorCaughtUp, unknown, ReasonMetadataUnavailable},

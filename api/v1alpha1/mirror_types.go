@@ -216,6 +216,11 @@ type MirrorStatus struct {
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
+	// listedGeneration is the last metadata.generation for which the source has listed the selected topics. A planned promotion
+	// is complete only after that.
+	// +optional
+	ListedGeneration int64 `json:"listedGeneration,omitempty"`
+
 	// conditions has the types Accepted, CaughtUp, Promoted, Reconciling and Stalled.
 	// +optional
 	// +listType=map
@@ -253,8 +258,8 @@ type MirrorStatus struct {
 	// +kubebuilder:validation:MaxItems=20
 	Problems []MirrorFinding `json:"problems,omitempty"`
 
-	// gaps lists up to 20 topics whose copy may differ from the source although it continues. An entry remains for as
-	// long as the topic.
+	// gaps lists up to 20 topics whose copy may differ from the source although it continues. An entry remains until the
+	// topic is deleted or taken over.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=20

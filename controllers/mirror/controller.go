@@ -65,6 +65,8 @@ type subject struct {
 	spec     *mirrorplan.Spec
 	rejected *nodeapi.MirrorProblem
 	topics   []mirrorplan.Topic
+	// listed is set if the topics include those that the source has for this spec.
+	listed bool
 	// remark is the message of Accepted=True.
 	remark string
 	// observed is nil if the metadata is unavailable.
@@ -173,6 +175,7 @@ func (r *Reconciler) follow(ctx context.Context, set *hwv1alpha1.ReplicaSet, sub
 		brokers.PublishMirrored(verdicts(mirrorplan.Observed{Image: connection.State().Image}, nil))
 		return idlePoll, nil
 	}
+	reportsAt := time.Now()
 	reports := brokers.MirrorReports(ctx)
 	observed := mirrorplan.Observe(connection.State().Image, reports)
 	brokers.PublishMirrored(verdicts(observed, subjects))
@@ -186,12 +189,13 @@ func (r *Reconciler) follow(ctx context.Context, set *hwv1alpha1.ReplicaSet, sub
 			continue
 		}
 		in := mirrorplan.Input{
-			Spec: *s.spec, Observed: observed, Now: time.Now(), Reported: s.Status.Problems, Managed: func(topic string) bool { return objects.managed[topic] },
+			Spec: *s.spec, Observed: observed, ReportsAt: reportsAt, Now: time.Now(), Reported: s.Status.Problems,
+			Managed: func(topic string) bool { return objects.managed[topic] },
 		}
 		if s.rejected == nil {
 			in.Source, in.SourceAt, _ = s.discovery.result(s.source.config.Revision)
 		}
-		s.topics = mirrorplan.Plan(in)
+		s.topics, s.listed = mirrorplan.Plan(in), in.Source != nil
 		if !slices.ContainsFunc(s.topics, func(t mirrorplan.Topic) bool { return slices.Contains(t.Progress, nil) }) {
 			s.reportedAt = in.Now
 		}

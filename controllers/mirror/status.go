@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -45,7 +46,9 @@ func (r *Reconciler) writeStatus(ctx context.Context, s *subject) error {
 // status keeps the counts and findings of the previous one while there is no plan.
 func status(s *subject, now time.Time) hwv1alpha1.MirrorStatus {
 	next := *s.Status.DeepCopy()
-	next.ObservedGeneration = s.Generation
+	if next.ObservedGeneration = s.Generation; s.listed {
+		next.ListedGeneration = s.Generation
+	}
 	c := report.NewConditions(hwv1alpha1.KindMirror, s.Generation, s.Status.Conditions, metav1.NewTime(now.Truncate(time.Second)))
 	if c.Set(hwv1alpha1.MirrorAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonAccepted, s.remark); s.rejected != nil {
 		c.Set(hwv1alpha1.MirrorAccepted, metav1.ConditionFalse, s.rejected.Reason, s.rejected.Message)
@@ -70,6 +73,11 @@ func status(s *subject, now time.Time) hwv1alpha1.MirrorStatus {
 	c.SummarizeMirror(caughtUp.Status == metav1.ConditionFalse && mirrorplan.NeedsAction(caughtUp.Reason))
 	next.Conditions = c.Done()
 	return next
+}
+
+// knowsTopics is false while a changed spec may select topics that the plan lacks. A forced promotion cannot wait for the source.
+func (s *subject) knowsTopics() bool {
+	return s.listed || s.Status.ListedGeneration == s.Generation || s.Spec.Promotion != nil && s.Spec.Promotion.Mode == hwv1alpha1.PromotionForced
 }
 
 func count(s *subject, next *hwv1alpha1.MirrorStatus) {
@@ -107,7 +115,7 @@ func setCaughtUp(c *report.Conditions, s *subject, next *hwv1alpha1.MirrorStatus
 		worst = mirrorplan.OutdatedProblem(*s.observed)
 	}
 	// The source of a Mirror whose topics are all promoted may be gone for good.
-	finished := next.Topics == 0 && next.PromotedTopics > 0
+	finished := next.Topics == 0 && next.PromotedTopics > 0 && s.knowsTopics()
 	if source, at, problem := s.discovery.result(s.source.config.Revision); !finished && (source == nil || now.Sub(at) > mirrorplan.MaxLag+discoveryInterval) {
 		worst = mirrorplan.Worse(worst, problem)
 	}
@@ -138,9 +146,12 @@ func setPromoted(c *report.Conditions, s *subject) {
 	var promoted int
 	var waiting []mirrorplan.Topic
 	var forced []*mirrorlink.Forced
+	var neverCopied []string
 	for _, t := range s.topics {
 		switch {
 		case s.spec.Promotion(t.Name) == "" && t.Link.State != mirrorlink.Closing:
+		case t.NeverCopied():
+			neverCopied = append(neverCopied, t.Name)
 		case t.Link.State != mirrorlink.Promoted:
 			waiting = append(waiting, t)
 		case t.Link.Forced != nil:
@@ -153,8 +164,17 @@ func setPromoted(c *report.Conditions, s *subject) {
 	case len(waiting) > 0:
 		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionFalse, hwv1alpha1.ReasonPromoting,
 			fmt.Sprintf("%d left; topic %s waits for %s", len(waiting), waiting[0].Name, waiting[0].Awaits))
-	case len(forced) > 0:
-		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionTrue, hwv1alpha1.ReasonPromotedByForce, mirrorplan.DescribeLoss(forced))
+	case s.Spec.Promotion != nil && !s.knowsTopics():
+		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionFalse, hwv1alpha1.ReasonPromoting, "waiting for the source to list the selected topics")
+	case len(forced)+promoted > 0 && len(forced)+len(neverCopied) > 0:
+		var losses []string
+		if len(neverCopied) > 0 {
+			losses = append(losses, "these topics were never copied: "+mirrorplan.List(neverCopied))
+		}
+		if len(forced) > 0 {
+			losses = append(losses, mirrorplan.DescribeLoss(forced))
+		}
+		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionTrue, hwv1alpha1.ReasonPromotedByForce, strings.Join(losses, "; "))
 	case promoted > 0:
 		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionTrue, hwv1alpha1.ReasonPromoted, "")
 	case s.Spec.Promotion != nil:
@@ -164,31 +184,17 @@ func setPromoted(c *report.Conditions, s *subject) {
 	}
 }
 
-// gaps adds to the previous entries, because a broker forgets its findings when it stops leading.
 func gaps(s *subject) (all []hwv1alpha1.MirrorFinding) {
-	for _, previous := range s.Status.Gaps {
-		if topic, exists := s.observed.Image.Topic(previous.Topic); exists && topic.ID.String() == previous.TopicID {
-			all = append(all, previous)
-		}
-	}
-	add := func(f hwv1alpha1.MirrorFinding) {
-		if len(all) < hwv1alpha1.MaxMirrorFindings && !slices.ContainsFunc(all, func(o hwv1alpha1.MirrorFinding) bool { return o.Topic == f.Topic && o.Reason == f.Reason }) {
-			all = append(all, f)
-		}
-	}
 	for _, t := range s.topics {
-		for index, p := range t.Progress {
-			if p != nil && p.Skipped > 0 {
-				add(finding(t, hwv1alpha1.GapRecordsSkipped, fmt.Sprintf("partition %d: the source deleted %d offsets before the copy reached them; "+
-					"the copy starts where the source now does", index, p.Skipped)))
-			}
-			if p != nil && p.MayMissTombstones {
-				add(finding(t, hwv1alpha1.GapTombstonesMayBeMissing, fmt.Sprintf("partition %d lagged by more than delete.retention.ms while the source compacted it, "+
-					"so it may have missed deletions and transaction markers; raise that config in the source, and delete the topic here to copy it again", index)))
-			}
+		if t.Link.Gaps&mirrorlink.SkippedRecords != 0 {
+			all = append(all, finding(t, hwv1alpha1.GapRecordsSkipped, "the source deleted records before the copy reached them; the copy starts where the source now does"))
+		}
+		if t.Link.Gaps&mirrorlink.MissedTombstones != 0 {
+			all = append(all, finding(t, hwv1alpha1.GapTombstonesMayBeMissing, "the copy lagged by more than delete.retention.ms while the source compacted the topic, "+
+				"so it may have missed deletions and transaction markers; raise that config in the source, and delete the topic here to copy it again"))
 		}
 	}
-	return all
+	return all[:min(len(all), hwv1alpha1.MaxMirrorFindings)]
 }
 
 func statusEvents(m *hwv1alpha1.Mirror, next *hwv1alpha1.MirrorStatus) (events []report.Event) {

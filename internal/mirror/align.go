@@ -28,13 +28,18 @@ func (c *Copier) OnBounds(now Time, start, end ident.Offset) {
 	case !c.link.State.Copies() && local.Start == local.End && local.End != start: // Its offset proves nothing, and it has nothing to lose.
 		c.reposition(now, start, true)
 		return
-	case start > local.End:
+	case start > local.End, start == local.End && start > local.Start && c.link.State == mirrorlink.Discarding:
 		c.skipTo(now, local, start)
 		return
 	}
 	// The source's compaction must not hide a truncation that was found.
 	truncated := c.link.Truncated || c.problem != nil && c.problem.Reason == nodeapi.MirrorTruncated
-	c.search = newSearch(max(local.Start, start), min(local.End, end), !c.link.State.Copies() || truncated)
+	from, to := max(local.Start, start), min(local.End, end)
+	if c.concluded && from == c.search.from && to == c.search.to { // A topic can wait for a consent for days.
+		c.conclude(now, local)
+		return
+	}
+	c.search, c.concluded = newSearch(from, to, !c.link.State.Copies() || truncated), false
 	if c.step = Compare; c.search.from >= c.search.to {
 		c.search.agreed = c.search.to
 		c.conclude(now, local)
@@ -47,8 +52,8 @@ func (c *Copier) skipTo(now Time, local LogState, start ident.Offset) {
 	case state == mirrorlink.Discarding, state == mirrorlink.Seeding && local.End == 0:
 		c.reposition(now, start, true)
 	case local.End == 0, state == mirrorlink.Seeding:
-		if c.reposition(now, start, true) {
-			c.progress.skipped += int64(start - local.End)
+		if c.mayCross(now, mirrorlink.SkippedRecords) {
+			c.reposition(now, start, true)
 		}
 	default:
 		c.stop(now, nodeapi.MirrorOvertaken, "the source has deleted the offsets from %d to %d before they were copied; "+
@@ -73,7 +78,7 @@ func (c *Copier) compare(now Time, local LogState, source []byte) {
 		o.different = true
 	}
 	for h := range headers(ours) {
-		if !o.different || h.NextOffset() <= o.agreed {
+		if h.NextOffset() <= o.agreed || !o.different && !c.search.strict {
 			c.progress.estimate(min(h.MaxTimestamp, now.WallMillis))
 		}
 	}
@@ -100,6 +105,7 @@ func (c *Copier) conclude(now Time, local LogState) {
 		c.stop(now, nodeapi.MirrorTruncated, "the source has lost or replaced the offsets from %d to %d; spec.resync discards them here too, "+
 			"and a forced promotion keeps them", agreed, local.End-1)
 	}
+	c.concluded = c.link.State != mirrorlink.Discarding
 }
 
 // cannotContinue reports whether the source may lack a tombstone or a transaction marker that the common prefix needs.
@@ -111,19 +117,17 @@ func (c *Copier) cannotContinue(now Time, local LogState, agreed ident.Offset) b
 	return behind && local.End > local.Start && c.mayMissTombstones(now, local)
 }
 
-func (c *Copier) reposition(now Time, to ident.Offset, full bool) bool {
-	if c.failed(now, c.log.Reposition(to, full)) {
-		return false
+func (c *Copier) reposition(now Time, to ident.Offset, full bool) {
+	if !c.failed(now, c.log.Reposition(to, full)) {
+		c.inFlight = [2]ident.Offset{}
+		c.OnError(now, nil) // The next comparison confirms the result.
 	}
-	c.inFlight = [2]ident.Offset{}
-	c.OnError(now, nil) // The next comparison confirms the result.
-	return true
 }
 
-// align records that the log is a prefix of the source's.
+// align records that the log is a prefix of the source's. While it copies, only a successful fetch ends a problem.
 func (c *Copier) align(now Time, end ident.Offset) {
-	c.step, c.aligned, c.problem = Copy, end, nil
+	c.step, c.aligned = Copy, end
 	if !c.link.State.Copies() {
-		c.step, c.retryAt = Bounds, now.Monotonic.Add(recheckDelay)
+		c.step, c.retryAt, c.problem = Bounds, now.Monotonic.Add(recheckDelay), nil
 	}
 }

@@ -65,6 +65,10 @@ type Copier struct {
 	search  search
 	retryAt ident.Instant
 	problem *nodeapi.MirrorProblem
+	// gaps has the findings that the link lacks.
+	gaps mirrorlink.Gaps
+	// concluded is set while the result of the search holds, because nothing can have truncated the source since.
+	concluded bool
 	// aligned is the log end at which the last comparison succeeded, or -1.
 	aligned ident.Offset
 	// inFlight has the log ends after the last 2 appends. Copying waits for the earlier one to be committed.
@@ -111,7 +115,7 @@ func (c *Copier) Close(now Time) {
 // OnError reports that a request has failed, or that the source's leader has changed. problem is nil if the error is
 // ordinary, such as an election.
 func (c *Copier) OnError(now Time, problem *nodeapi.MirrorProblem) {
-	c.step, c.aligned = Bounds, -1
+	c.step, c.aligned, c.concluded = Bounds, -1, false
 	c.progress.settledAt = nil
 	if problem != nil {
 		c.problem, c.retryAt = problem, now.Monotonic.Add(retryDelay)
@@ -136,6 +140,15 @@ func (c *Copier) stop(now Time, reason, format string, args ...any) {
 	c.retryAt = now.Monotonic.Add(recheckDelay)
 }
 
+// mayCross reports whether the link records a gap. If not, the Copier stops, and reports the gap to the operator.
+func (c *Copier) mayCross(now Time, gap mirrorlink.Gaps) bool {
+	if c.link.Gaps&gap == 0 {
+		c.gaps |= gap
+		c.stop(now, nodeapi.MirrorPending, "the copy has met a gap, and continues once the operator has recorded it")
+	}
+	return c.link.Gaps&gap != 0
+}
+
 // OnFetch takes the response to a request of the kinds Compare and Copy. sent is when it was sent.
 func (c *Copier) OnFetch(sent, now Time, f Fetched) {
 	local, err := c.log.State()
@@ -148,7 +161,10 @@ func (c *Copier) OnFetch(sent, now Time, f Fetched) {
 		return
 	}
 	records, compacted, err := c.selectBatches(local, f.Records)
-	if errors.Is(err, errStraddles) {
+	if errors.Is(err, errStraddles) && f.LogStart == local.End && local.End > local.Start { // No comparison could reveal it.
+		c.stop(now, nodeapi.MirrorTruncated, "the source has replaced and then deleted the offsets before %d; spec.resync discards the copy and continues after them", local.End)
+		return
+	} else if errors.Is(err, errStraddles) {
 		c.OnError(now, nodeapi.Problemf(nodeapi.MirrorInvalid, "%v", err))
 		return
 	}
@@ -158,7 +174,9 @@ func (c *Copier) OnFetch(sent, now Time, f Fetched) {
 				"spec.resync copies the partition again", local.FirstOpen)
 			return
 		}
-		c.progress.mayMissTombstones = true
+		if !c.mayCross(now, mirrorlink.MissedTombstones) {
+			return
+		}
 	}
 	if len(records) > 0 {
 		if c.failed(now, c.append(local.End, records)) {

@@ -46,9 +46,7 @@ func TestFillersSpanAGapInPiecesThatFitASegment(t *testing.T) {
 func TestCopyFollowsTheSourcesLogStart(t *testing.T) {
 	// After DeleteRecords, a log can start inside a batch.
 	h := newHarness(t, mirrorlink.Seeding, logOf(batches(0, 50, "a")).startingAt(15), logOf()).run()
-	if h.wantCaughtUp(); h.progress().Skipped != 0 {
-		t.Errorf("%d offsets that were deleted before the Mirror existed count as skipped", h.progress().Skipped)
-	}
+	h.wantCaughtUp()
 	h.source.DeleteBelow(30)
 	h.run().wantCaughtUp()
 }
@@ -65,20 +63,15 @@ func TestCopyingStopsWhenOvertakenByRetention(t *testing.T) {
 }
 
 func TestSeedingSkipsAndReportsWhatRetentionDeletesFirst(t *testing.T) {
-	h := newHarness(t, mirrorlink.Seeding, logOf(batches(0, 80, "a")).startingAt(50), logOf(batches(0, 20, "a"))).run()
-	h.wantCaughtUp()
-	if skipped := h.enter(mirrorlink.Copying).run().progress().Skipped; skipped != 30 {
-		t.Errorf("%d offsets are reported as skipped, want 30", skipped)
-	}
+	h := newHarness(t, mirrorlink.Seeding, logOf(batches(0, 80, "a")).startingAt(50), logOf(batches(0, 20, "a")))
+	h.recordGap(mirrorlink.SkippedRecords).run().wantCaughtUp()
 }
 
 func TestEmptyCopyReportsWhatRetentionDeletesFirst(t *testing.T) {
 	h := newHarness(t, mirrorlink.Copying, logOf(), logOf()).run()
 	h.source.write(batches(0, 80, "a"))
 	h.source.DeleteBelow(50)
-	if h.run().wantCaughtUp(); h.progress().Skipped != 50 {
-		t.Errorf("%d offsets are reported as skipped, want 50", h.progress().Skipped)
-	}
+	h.recordGap(mirrorlink.SkippedRecords).run().wantCaughtUp()
 }
 
 func TestCopyingStopsWhenTheSourceIsTruncated(t *testing.T) {
@@ -106,6 +99,14 @@ func TestCopyingStopsWhenTheSourceIsTruncated(t *testing.T) {
 			h.enter(mirrorlink.Seeding).run().wantCaughtUp()
 		})
 	}
+}
+
+func TestTruncationIsFoundAlthoughTheSourceHasDeletedAllThatWasCopied(t *testing.T) {
+	source := logOf(batches(0, 30, "a"), records(30, 55, "b")).startingAt(50)
+	h := newHarness(t, mirrorlink.Copying, source, logOf(batches(0, 50, "a"))).run()
+	h.wantProblem(nodeapi.MirrorTruncated, "before 50")
+	h.enter(mirrorlink.Discarding).run().wantDone(true)
+	h.enter(mirrorlink.Seeding).run().wantCaughtUp()
 }
 
 func TestCopyingResumesWhenTheSourceHasTheRecordsAgain(t *testing.T) {
@@ -152,15 +153,16 @@ func TestCheckingChangesNothingAndDiscardingKeepsTheCommonPrefix(t *testing.T) {
 		source, local []byte
 		agreed        ident.Offset
 	}{
-		"empty":              {batches(0, 60, "a"), nil, 0},
-		"prefix":             {batches(0, 60, "a"), batches(0, 30, "a"), 30},
-		"unreplicated tail":  {batches(0, 30, "a"), batches(0, 50, "a"), 30},
-		"diverged tail":      {slices.Concat(batches(0, 30, "a"), batches(30, 60, "b")), batches(0, 50, "a"), 30},
-		"same last batch":    {slices.Concat(batches(0, 30, "a"), records(30, 40, "b"), retried), slices.Concat(batches(0, 40, "a"), retried), 30},
-		"same producer id":   {slices.Concat(batches(0, 40, "a"), sameProducer), slices.Concat(batches(0, 40, "a"), retried), 40},
-		"aborted by force":   {slices.Concat(transactional(0, 1), marker(1, 1, false)), slices.Concat(transactional(0, 1), marker(1, 1, true)), 1},
-		"unrelated":          {batches(0, 60, "b"), batches(0, 50, "a"), 0},
-		"long diverged tail": {slices.Concat(batches(0, 33_330, "a"), batches(33_330, 90_000, "b")), batches(0, 80_000, "a"), 33_330},
+		"empty":                   {batches(0, 60, "a"), nil, 0},
+		"prefix":                  {batches(0, 60, "a"), batches(0, 30, "a"), 30},
+		"unreplicated tail":       {batches(0, 30, "a"), batches(0, 50, "a"), 30},
+		"diverged tail":           {slices.Concat(batches(0, 30, "a"), batches(30, 60, "b")), batches(0, 50, "a"), 30},
+		"same last batch":         {slices.Concat(batches(0, 30, "a"), records(30, 40, "b"), retried), slices.Concat(batches(0, 40, "a"), retried), 30},
+		"same producer id":        {slices.Concat(batches(0, 40, "a"), sameProducer), slices.Concat(batches(0, 40, "a"), retried), 40},
+		"aborted by force":        {slices.Concat(transactional(0, 1), marker(1, 1, false)), slices.Concat(transactional(0, 1), marker(1, 1, true)), 1},
+		"compacted in the source": {slices.Concat(batches(0, 30, "a"), batches(60, 70, "b")), batches(0, 50, "a"), 30},
+		"unrelated":               {batches(0, 60, "b"), batches(0, 50, "a"), 0},
+		"long diverged tail":      {slices.Concat(batches(0, 33_330, "a"), batches(33_330, 90_000, "b")), batches(0, 80_000, "a"), 33_330},
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := newHarness(t, mirrorlink.Checking, logOf(c.source), logOf(c.local))
@@ -198,6 +200,30 @@ func TestDiscardingEmptiesACompactedLogWhosePrefixMayBeIncomplete(t *testing.T) 
 			h.wantDone(true)
 			h.wantLog(0, c.kept, batches(0, c.kept, "a"))
 		})
+	}
+}
+
+func TestRecentRecordsOfADivergedTailDoNotHideExpiredTombstones(t *testing.T) {
+	const downtime = 2 * time.Hour
+	local := logOf(batches(0, 30, "a"), batch.NewBuilder(30, 0, startMs+downtime.Milliseconds()).Append(nil, nil).Build())
+	local.state.Compacted, local.state.DeleteRetentionMs = true, time.Hour.Milliseconds()
+	h := newHarness(t, mirrorlink.Checking, logOf(batches(0, 30, "a"), batches(50, 60, "b")), local).pass(downtime)
+	h.wantDone(false) // The operator polls before the first comparison.
+	h.run().wantProblem(nodeapi.MirrorDiverged, "from 30 to 30")
+	h.enter(mirrorlink.Discarding).run().wantLog(0, 0, nil)
+}
+
+func TestWaitingForConsentComparesAgainOnlyAfterAnError(t *testing.T) {
+	for _, tail := range []string{"a", "b"} {
+		h := newHarness(t, mirrorlink.Checking, logOf(batches(0, 30, "a"), batches(30, 60, tail)), logOf(batches(0, 50, "a"))).run()
+		want, requests := h.progress(), h.requests
+		h.source.write(batches(60, 70, tail))
+		if got := h.pass(recheckDelay).run().progress(); h.requests != requests+2 || got.Done != want.Done {
+			t.Errorf("tail %s: %d steps lead to %+v, want Bounds and Idle", tail, h.requests-requests, got)
+		}
+		h.source = logOf(batches(0, 20, "a"), batches(20, 70, "c"))
+		h.copier.OnError(h.now, nil)
+		h.pass(recheckDelay).run().wantProblem(nodeapi.MirrorDiverged, "from 20 to 49")
 	}
 }
 

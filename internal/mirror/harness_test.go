@@ -174,6 +174,18 @@ func (h *harness) enter(state mirrorlink.State) *harness {
 	return h
 }
 
+// recordGap expects the Copier to wait at a gap with an unchanged log, and then starts a leader epoch whose link has the gap.
+func (h *harness) recordGap(want mirrorlink.Gaps) *harness {
+	h.t.Helper()
+	before, link := h.local.state, h.copier.link
+	h.run().pass(recheckDelay).run().wantProblem(nodeapi.MirrorPending, "gap")
+	if link.Gaps = h.progress().Gaps; link.Gaps != want || h.local.state != before {
+		h.t.Fatalf("the gaps are %b, want %b; the log has changed from %+v to %+v", link.Gaps, want, before, h.local.state)
+	}
+	h.copier = New(link, h.local, nil)
+	return h
+}
+
 func (h *harness) pass(d time.Duration) *harness {
 	h.now = Time{Monotonic: h.now.Monotonic.Add(d), WallMillis: h.now.WallMillis + d.Milliseconds()}
 	return h

@@ -29,14 +29,11 @@ type progress struct {
 	// settledAt is since when, and observedAt until when, the source was seen to have nothing more to copy.
 	settledAt  *ident.Instant
 	observedAt ident.Instant
-
-	skipped           int64
-	mayMissTombstones bool
 }
 
 // inherited returns what remains true under another link.
 func (p *progress) inherited() progress {
-	return progress{sourceEnd: p.sourceEnd, completeAtMs: p.completeAtMs, measured: p.measured, skipped: p.skipped, mayMissTombstones: p.mayMissTombstones}
+	return progress{sourceEnd: p.sourceEnd, completeAtMs: p.completeAtMs, measured: p.measured}
 }
 
 func (p *progress) estimate(timestampMs int64) {
@@ -81,7 +78,8 @@ func (c *Copier) Progress(now Time) (nodeapi.MirrorPartition, error) {
 		return nodeapi.MirrorPartition{}, err
 	}
 	p := &c.progress
-	if p.committed(local.HighWatermark); p.completeAtMs == 0 && local.End > local.Start { // The source may have been down since the election.
+	// The source may have been down since the election. A log that is being compared can end with records of its own.
+	if p.committed(local.HighWatermark); p.completeAtMs == 0 && local.End > local.Start && c.link.State.Copies() {
 		last, _ := c.log.Read(local.End-1, 1)
 		for h := range headers(last) {
 			p.estimate(min(h.MaxTimestamp, now.WallMillis))
@@ -89,7 +87,7 @@ func (c *Copier) Progress(now Time) (nodeapi.MirrorPartition, error) {
 	}
 	report := nodeapi.MirrorPartition{
 		Problem: c.problem, HighWatermark: local.HighWatermark, SourceEnd: p.sourceEnd, LagMillis: -1, OpenTransactions: local.OpenTransactions,
-		Skipped: p.skipped, MayMissTombstones: p.mayMissTombstones, Empty: local.Start == local.End,
+		Gaps: c.gaps, Empty: local.Start == local.End,
 	}
 	if p.completeAtMs > 0 {
 		report.LagMillis = max(now.WallMillis-p.completeAtMs, 0)

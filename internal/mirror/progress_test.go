@@ -91,9 +91,11 @@ func TestGapAfterDeleteRetentionWarnsOfMissingTombstones(t *testing.T) {
 		h := newHarness(t, mirrorlink.Copying, logOf(batches(0, 10, "a")), logOf()).run()
 		h.local.state.Compacted, h.local.state.DeleteRetentionMs = true, time.Hour.Milliseconds()
 		h.source.write(c.fetched)
-		h.pass(c.downtime).run().wantCaughtUp()
-		if got := h.progress().MayMissTombstones; got != c.want {
-			t.Errorf("%s: the warning is %t", name, got)
+		if h.pass(c.downtime); c.want {
+			h.recordGap(mirrorlink.MissedTombstones)
+		}
+		if h.run().wantCaughtUp(); h.progress().Gaps != 0 {
+			t.Errorf("%s: a gap is left to record", name)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -71,7 +72,7 @@ func (s Selector) Compile() (func(name string) bool, error) {
 	return func(name string) bool { return sets[0].MatchString(name) && !sets[1].MatchString(name) }, nil
 }
 
-// Reasons of a MirrorProblem. They are also those of the conditions.
+// Reasons of a MirrorProblem. They repeat those of the conditions, because a broker does not link the Kubernetes API.
 const (
 	MirrorPending     = "Pending"
 	MirrorUnreachable = "SourceUnreachable"
@@ -150,10 +151,8 @@ type MirrorPartition struct {
 	SettledMillis    int64 `json:"settledMillis,omitempty"`
 	OpenTransactions int   `json:"openTransactions,omitempty"`
 
-	// Skipped counts the offsets that the source deleted during Seeding before they were copied.
-	Skipped int64 `json:"skipped,omitempty"`
-	// MayMissTombstones is set if the source compacted records that were not copied within delete.retention.ms.
-	MayMissTombstones bool `json:"mayMissTombstones,omitempty"`
+	// Gaps has those that the link must record before the copy continues.
+	Gaps mirrorlink.Gaps `json:"gaps,omitempty"`
 }
 
 // LagOffsets returns 0 if the source's end is unknown.

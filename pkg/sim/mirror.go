@@ -61,13 +61,17 @@ type mirrorSim struct {
 	consent bool
 	// healed ends the faults and the writes.
 	healed bool
+	// quiet pauses the writes, as for a planned failover.
+	quiet bool
 	// committed is the target's highest high watermark since records were last discarded with consent.
 	committed ident.Offset
 	records   int64 // produced so far
+	// keys and producers count those in use. Producer 0 has no id, and those from 3 on are transactional.
+	keys, producers int
 }
 
 func newMirrorSim(o MirrorOptions) *mirrorSim {
-	s := &mirrorSim{w: NewWorld(o.Seed), plan: &schedule{faultTime: 2 * mirrorPhase}}
+	s := &mirrorSim{w: NewWorld(o.Seed), plan: &schedule{faultTime: 2 * mirrorPhase}, keys: 12, producers: 5}
 	s.w.Verbose = o.Verbose
 	d := NewDice(o.Seed, planStream)
 	s.plan.drawTraits(d, mirrorTraitNames, []int{400, 700, 600, 600}, o.Skip)
@@ -147,6 +151,10 @@ func (s *mirrorSim) operate() {
 		mirrorlink.Seeding: mirrorlink.Copying, mirrorlink.Checking: mirrorlink.Copying, mirrorlink.Discarding: mirrorlink.Seeding, mirrorlink.Closing: mirrorlink.Promoted,
 	}[s.target.link.State]
 	switch {
+	case reported && p.Gaps != 0:
+		s.counts.Skipped++
+		s.target.link.Gaps |= p.Gaps
+		s.target.elect(s.target.meta.Leader)
 	case reported && p.Problem != nil && !stopped && p.Problem.Reason != nodeapi.MirrorUnreachable:
 		s.fail("Runs: %s: %s", p.Problem.Reason, p.Problem.Message)
 	case stopped && (s.consent || s.healed):
@@ -157,7 +165,6 @@ func (s *mirrorSim) operate() {
 		if s.target.link.State == mirrorlink.Checking {
 			s.counts.CleanFailbacks++
 		}
-		s.counts.Skipped += min(int(p.Skipped), 1)
 		s.target.relink(next)
 	}
 }
@@ -169,6 +176,7 @@ func (s *mirrorSim) countFinding(reason string) {
 // failOver promotes the copy by force. The clusters then swap their roles, so the old source becomes the target.
 func (s *mirrorSim) failOver() {
 	if s.w.Chance(300) {
+		s.quiet = true
 		s.runFor(5*time.Second, func() bool { return s.target.leader().Log().EndOffset() == s.source.leader().Log().EndOffset() })
 	}
 	s.counts.Aborts += s.target.leader().Log().Producers().OpenTransactions()
@@ -177,9 +185,28 @@ func (s *mirrorSim) failOver() {
 		s.fail("Promotes: the forced promotion has not finished")
 	}
 	s.checkPromoted()
+	s.quiet = false
+	s.diverge(s.w.IntN(1 << s.w.IntN(6)))
 	s.source, s.target, s.copy, s.committed = s.target, s.source, mirrorCopy{}, 0
+	// Later records of a key would hide a wrong value, and a marker survives compaction.
+	s.keys, s.producers = 1+s.w.IntN(s.keys), 1+s.w.IntN(s.producers)
+	s.diverge(s.w.IntN(60))
 	s.target.relink(mirrorlink.Checking)
 	s.copy.pausedUntil = s.w.Now().Add(s.w.Between(0, 5*time.Second))
+}
+
+// diverge writes to the source while nothing copies it, and lets compaction remove what the other cluster could compare.
+func (s *mirrorSim) diverge(writes int) {
+	if !s.plan.traits[traitCompact] {
+		return
+	}
+	for range writes {
+		s.write(plannedEvent{dice: s.w.Dice})
+		s.source.replicate(s.w.Dice)
+	}
+	for id := range s.source.replicas {
+		s.source.compact(ident.NodeID(id))
+	}
 }
 
 func (s *mirrorSim) fault(e plannedEvent) {
@@ -220,6 +247,9 @@ func (s *mirrorSim) fault(e plannedEvent) {
 
 // write appends a batch to the source, or ends a transaction. Each record has its own timestamp and value.
 func (s *mirrorSim) write(e plannedEvent) {
+	if s.quiet {
+		return
+	}
 	d, p := e.dice, s.source.leader()
 	defer s.source.settle()
 	if open := p.Log().Producers().AbortMarkers(); len(open) > 0 && d.Chance(300) {
@@ -229,7 +259,7 @@ func (s *mirrorSim) write(e plannedEvent) {
 		return
 	}
 	b := batch.NewBuilder(0, 0, mirrorEpochMs+s.records)
-	if kind := int64(d.IntN(5)); kind > 0 {
+	if kind := int64(d.IntN(s.producers)); kind > 0 {
 		if b.Producer(int64(s.source.name[0])*10+kind, 0, int32(s.records)); kind > 2 {
 			b.Transactional()
 		}
@@ -239,7 +269,7 @@ func (s *mirrorSim) write(e plannedEvent) {
 		if d.Chance(150) {
 			value = nil
 		}
-		b.AppendAt(mirrorEpochMs+s.records, fmt.Append(nil, "k", d.IntN(12)), value)
+		b.AppendAt(mirrorEpochMs+s.records, fmt.Append(nil, "k", d.IntN(s.keys)), value)
 		s.records++
 	}
 	p.ProduceAsCoordinator(s.w.Now(), replication.Produce{Acks: 1}, b.Build())

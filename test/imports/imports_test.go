@@ -101,7 +101,7 @@ var mayKnow = map[string][]string{
 	"internal/membudget":              {},
 	"internal/admission":              {"internal/membudget"},
 	"internal/kafka/requestcost":      {},
-	"internal/nodeapi":                {"internal/kafka/logposition", "internal/identity", "internal/mtls", "pkg/epoch", "pkg/ident"},
+	"internal/nodeapi":                {"internal/kafka/mirrorlink", "internal/kafka/logposition", "internal/identity", "internal/mtls", "pkg/epoch", "pkg/ident"},
 	"api":                             {},
 	"internal/operator/gate":          {"pkg/ident", "pkg/metadata", "pkg/topicconfig"},
 	"internal/operator/roll":          {"internal/operator/gate", "pkg/ident"},

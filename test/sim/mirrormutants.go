@@ -11,11 +11,7 @@ var mirrorMutants = []overlay{
 		file: "internal/mirror/align.go", from: "case local.End == 0, state == mirrorlink.Seeding:", to: "case state.Copies():",
 	},
 	{
-		name: "failback-unproven", mistake: "a failback keeps records that the source has compacted away", within: 2000,
-		file: "internal/mirror/compare.go", from: "case !o.different && !s.strict:", to: "case !o.different:",
-	},
-	{
-		name: "failback-compacted", mistake: "a failback truncates records in favour of which compaction has removed others", within: 2000,
+		name: "failback-compacted", mistake: "a failback truncates records in favour of which compaction has removed others", within: 1000,
 		file: "internal/mirror/align.go", from: " || agreed < local.CompactedBelow", to: "",
 	},
 	{

@@ -30,13 +30,15 @@ func OfMirror(m *hwv1alpha1.Mirror, observed mirrorplan.Observed, now time.Time)
 			l.add(spec.Consents(mirrorplan.Topic{Name: topic.Name}, now), RecordsDeleted, "topic %s loses the records that differ from the source's", topic.Name)
 		}
 	}
-	for _, t := range mirrorplan.Plan(mirrorplan.Input{Spec: spec, Observed: observed, Now: now}) {
+	for _, t := range mirrorplan.Plan(mirrorplan.Input{Spec: spec, Observed: observed, Now: now, Reported: m.Status.Problems}) {
 		behind, discards := mirrorplan.Forced(t.Progress, now), spec.Discards(t, now)
 		if discards {
 			l.add(true, RecordsDeleted, "topic %s is resynchronized: %s", t.Name, t.Problem.Message)
 		}
 		switch mode := spec.Promotion(t.Name); {
-		case mode == "" || !t.Link.ReadOnly() || t.Link.State == mirrorlink.Closing:
+		case mode == "" || t.Link.State == mirrorlink.Closing || t.Link.State == mirrorlink.Promoted:
+		case t.NeverCopied():
+			l.add(true, RecordsLeftBehind, "topic %s was never copied", t.Name)
 		case mode == hwv1alpha1.PromotionForced:
 			rec.step(PromoteTopic, t.Name, "without waiting for the source")
 			l.add(true, RecordsLeftBehind, "topic %s: %s", t.Name, mirrorplan.DescribeLoss([]*mirrorlink.Forced{behind}))

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -60,7 +61,7 @@ func open(ctx context.Context, s *session.Session, args []string) (*subject, err
 		c.Close()
 		return nil, err
 	}
-	return &subject{m, c, observed, mirrorplan.Plan(mirrorplan.Input{Spec: spec, Observed: observed})}, nil
+	return &subject{m, c, observed, mirrorplan.Plan(mirrorplan.Input{Spec: spec, Observed: observed, Now: time.Now(), Reported: m.Status.Problems})}, nil
 }
 
 func find(ctx context.Context, s *session.Session, args []string) (*hwv1alpha1.Mirror, error) {

@@ -19,7 +19,7 @@ import (
 type Report struct {
 	Name   string  `json:"name"`
 	Topics []Topic `json:"topics"`
-	// Problems has those of the topics and the group offsets, and the operator's about topics that do not exist here.
+	// Problems has those of the topics and the group offsets, including those that only the operator finds.
 	Problems []string `json:"problems"`
 }
 
@@ -52,6 +52,12 @@ func progress(ctx context.Context, s *session.Session, format session.Format, ar
 func (m *subject) report() Report {
 	report, copies := Report{Name: m.Name, Topics: []Topic{}, Problems: []string{}}, false
 	for _, t := range m.topics {
+		if t.Problem != nil {
+			report.Problems = append(report.Problems, fmt.Sprintf("%s: %s: %s", t.Name, t.Problem.Reason, t.Problem.Message))
+		}
+		if t.Link.State == "" {
+			continue
+		}
 		topic := Topic{Name: t.Name, State: t.Link.State, Partitions: t.Local.NumPartitions(), LagMillis: -1, Problem: t.Problem, Progress: t.Progress}
 		now := time.Now()
 		if behind := mirrorplan.Forced(t.Progress, now); t.Link.ReadOnly() {
@@ -59,15 +65,7 @@ func (m *subject) report() Report {
 				topic.LagMillis = now.UnixMilli() - behind.CompleteAtMs
 			}
 		}
-		if t.Problem != nil {
-			report.Problems = append(report.Problems, fmt.Sprintf("%s: %s: %s", t.Name, t.Problem.Reason, t.Problem.Message))
-		}
 		report.Topics, copies = append(report.Topics, topic), copies || t.Link.State.Copies()
-	}
-	for _, p := range m.Status.Problems {
-		if mirrorlink.Of(m.observed.Image, p.Topic).Mirror != m.Name {
-			report.Problems = append(report.Problems, fmt.Sprintf("%s: %s: %s", p.Topic, p.Reason, p.Message))
-		}
 	}
 	if problem := m.observed.GroupsWithin(m.Name, mirrorplan.MaxLag).Problem; copies && problem != nil {
 		report.Problems = append(report.Problems, problem.Message)

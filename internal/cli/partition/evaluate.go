@@ -11,6 +11,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/operator/apiview"
 )
@@ -37,6 +38,11 @@ func evaluate(o *observed) *Report {
 		r.Health = partitionstate.WritesFailing
 	}
 	diagnose(o, r)
+	if r.Writes.Accepted && o.image != nil { // A read-only topic is no problem.
+		if link := mirrorlink.Of(o.image, o.state.Topic); link.ReadOnly() {
+			r.Writes = Writes{Error: kerr.PolicyViolation.Message, Detail: fmt.Sprintf("Mirror %s copies the topic, which is read-only until it is promoted.", session.Text(link.Mirror))}
+		}
+	}
 	return r
 }
 

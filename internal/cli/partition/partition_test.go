@@ -13,6 +13,7 @@ import (
 	"github.com/highwater-io/highwater/internal/cli/clitest"
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/operator/gate/gatetest"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -70,6 +71,13 @@ func TestDiagnosis(t *testing.T) {
 			o.image, o.source, o.pods = nil, SourceStatus, o.pods[1:]
 			o.views[0] = session.NodeResult[nodeapi.Broker]{Err: errors.New("no such pod")}
 		}, 1, []string{"fail with NETWORK_EXCEPTION", "pod logs-0 is Missing"}},
+		{"mirrored", observe(full), func(o *observed) {
+			link := mirrorlink.Link{Mirror: "dr", State: mirrorlink.Copying}.String()
+			delta, record := metadata.NewDelta(o.image), &metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: "t0", Name: mirrorlink.ConfigName, Value: &link}
+			if metadata.Pinned.Stamp(record); delta.Replay(record) == nil {
+				o.image = delta.Image(1000, 1)
+			}
+		}, 0, []string{"Health: Healthy", "POLICY_VIOLATION. Mirror dr copies"}},
 		{"ISR change stuck", observe(full), func(o *observed) { viewOf(o.views, 0).PendingISRMillis = 8000 }, 1, []string{"waited 8s for the controller"}},
 		{"old node image", observe(full), func(o *observed) {
 			o.views[1] = session.NodeResult[nodeapi.Broker]{Err: errors.New("too old")}

@@ -62,6 +62,10 @@ type Link struct {
 	// SeededAtMs is when the last Seeding began, and TakenOverAtMs when Checking did, in ms since 1970.
 	SeededAtMs    int64 `json:"seededAtMs,omitempty"`
 	TakenOverAtMs int64 `json:"takenOverAtMs,omitempty"`
+	// PromotedAtMs is when the topic became writable.
+	PromotedAtMs int64 `json:"promotedAtMs,omitempty"`
+	// Gaps has those that a partition has met. Its leader waits for the entry, so that no restart can lose the finding.
+	Gaps Gaps `json:"gaps,omitempty"`
 	// Truncated is set from when a partition finds that the source has lost records, until all have caught up again.
 	Truncated bool `json:"truncated,omitempty"`
 	// Resync is the last request to discard records that was used or has expired.
@@ -69,6 +73,17 @@ type Link struct {
 	// Forced is set from Closing on, if the promotion did not wait for the source.
 	Forced *Forced `json:"forced,omitempty"`
 }
+
+// Gaps is a set of the ways in which a copy that continues can differ from its source.
+type Gaps uint8
+
+// The members of Gaps.
+const (
+	// SkippedRecords were deleted in the source before they were copied.
+	SkippedRecords Gaps = 1 << iota
+	// MissedTombstones may have been compacted away before they were copied.
+	MissedTombstones
+)
 
 // Forced records what a forced promotion may have lost.
 type Forced struct {

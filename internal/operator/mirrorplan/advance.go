@@ -20,27 +20,34 @@ var discardable = []string{hwv1alpha1.ReasonSourceTruncated, hwv1alpha1.ReasonSo
 // advance decides the next step of a mirrored topic.
 func (in Input) advance(t *Topic) {
 	t.Progress = in.Progress(t.Local)
-	done, empty := true, true
+	done, empty, gaps := true, true, t.Link.Gaps
 	for index, p := range t.Progress {
 		problem := Judge(t.Link, p)
 		if Worse(t.Problem, problem) != t.Problem {
 			t.Problem = nodeapi.Problemf(problem.Reason, "partition %d: %s", index, problem.Message)
 		}
-		done, empty = done && p != nil && p.Done, empty && p != nil && p.Empty
+		if done, empty = done && p != nil && p.Done, empty && p != nil && p.Empty; p != nil {
+			gaps |= p.Gaps
+		}
+	}
+	if t.reports(discardable...) && in.resyncs(t.Name) && in.resync > t.Link.Resync && !in.Consents(*t, in.Now) {
+		t.Problem = nodeapi.Problemf(t.Problem.Reason, "%s; spec.resync.requestedAt is more than an hour from the current time in UTC, so it does not apply", t.Problem.Message)
 	}
 	state, mode := t.Link.State, in.Promotion(t.Name)
 	t.Awaits = "the copy to catch up"
 	switch {
 	case state == mirrorlink.Closing:
 		if t.Awaits = "its replicas to confirm the end of each log"; done {
-			t.enter(mirrorlink.Promoted)
+			t.enter(mirrorlink.Promoted).PromotedAtMs = in.Now.UnixMilli()
 		}
 	case mode == hwv1alpha1.PromotionForced:
 		t.Awaits = "its replicas to confirm the end of each log"
-		t.enter(mirrorlink.Closing).Forced = Forced(t.Progress, in.Now)
+		t.enter(mirrorlink.Closing).Forced = Forced(t.Progress, in.ReportsAt)
 	case in.Discards(*t, in.Now) && t.source != nil && usable(t) == nil:
 		next := t.enter(mirrorlink.Discarding)
 		next.Resync, next.SourceCluster, next.SourceTopic = in.resync, in.Source.ClusterID, t.source.ID
+	case gaps != t.Link.Gaps:
+		t.enter(state).Gaps = gaps
 	case done && (state == mirrorlink.Discarding || state == mirrorlink.Checking && empty):
 		t.enter(mirrorlink.Seeding).SeededAtMs = in.Now.UnixMilli()
 	case !t.Link.Truncated && t.reports(hwv1alpha1.ReasonSourceTruncated), t.Link.Truncated && done:
@@ -109,6 +116,9 @@ func (in Input) finishingAwaits(t *Topic, following bool) string {
 	if since < 0 {
 		return fmt.Sprintf("the source to receive no record for %s; stop its producers", in.quietPeriod)
 	}
+	if in.Source != nil && in.hasOtherRevision(in.Name, in.Source.Revision) {
+		return "all brokers to receive the current spec from the kubelet"
+	}
 	if problem := in.GroupsWithin(in.Name, since).Problem; problem != nil {
 		return problem.Message
 	}
@@ -121,7 +131,7 @@ func (in Input) finishingAwaits(t *Topic, following bool) string {
 	return ""
 }
 
-// Forced returns what a forced promotion may lose, as far as the reports show.
+// Forced returns what a forced promotion may lose, as far as the reports show. They were requested at now or later.
 func Forced(progress []*nodeapi.MirrorPartition, now time.Time) *mirrorlink.Forced {
 	forced := &mirrorlink.Forced{CompleteAtMs: now.UnixMilli()}
 	for _, p := range progress {

@@ -88,6 +88,7 @@ func TestPlannedPromotionWaitsUntilNothingIsMissing(t *testing.T) {
 		"early group offsets": {func(w *world) { w.groups[1].Groups.AgeMillis = 10_001 }, groups},
 		"no group offsets":    {func(w *world) { w.groups[1].Groups = nil }, groups},
 		"coordinator moved":   {func(w *world) { w.groups[1].Groups.Shards = []int32{0} }, groups},
+		"earlier selector":    {func(w *world) { w.groups[1].Revision = "earlier" }, "receive the current spec"},
 		"another's offsets":   {func(w *world) { w.groups[1].Name = "other" }, groups},
 		"groups denied": {func(w *world) {
 			w.groups[1].Groups, w.groups[1].GroupsProblem = nil, nodeapi.Problemf(nodeapi.MirrorDenied, "denied")
@@ -107,8 +108,8 @@ func TestPlannedPromotionWaitsUntilNothingIsMissing(t *testing.T) {
 	for _, state := range []mirrorlink.State{finishing, closing, promoted, ""} {
 		w.step(t, state)
 	}
-	if w.link.Forced != nil {
-		t.Errorf("the promotion counts as forced: %v", w.link)
+	if w.link.Forced != nil || w.link.PromotedAtMs != now.UnixMilli() {
+		t.Errorf("after the promotion, the link is %v", w.link)
 	}
 }
 
@@ -138,13 +139,35 @@ func TestLinkRemembersATruncationUntilAllPartitionsHaveCaughtUp(t *testing.T) {
 	}
 }
 
+func TestLinkCollectsTheGapsOfItsPartitions(t *testing.T) {
+	w := newWorld(seeding, stopped(nodeapi.MirrorPending))
+	for _, gap := range []mirrorlink.Gaps{mirrorlink.SkippedRecords, mirrorlink.MissedTombstones} {
+		w.partitions[1].Gaps = gap
+		w.step(t, seeding)
+		w.step(t, "")
+	}
+	recovered(w)
+	if w.step(t, copying); w.link.Gaps != mirrorlink.SkippedRecords|mirrorlink.MissedTombstones {
+		t.Errorf("the link is %v", w.link)
+	}
+}
+
+func TestResyncWithAWrongTimeIsReported(t *testing.T) {
+	for offset, want := range map[time.Duration]bool{-2 * time.Hour: true, 0: false, 2 * time.Hour: true} {
+		problem := newWorld(checking, stopped(nodeapi.MirrorDiverged), resync("orders", now.Add(offset))).plan(t).Problem
+		if strings.Contains(problem.Message, "requestedAt") != want {
+			t.Errorf("a consent at %v: %v", offset, problem)
+		}
+	}
+}
+
 func TestForcedPromotionRecordsWhatMayBeMissing(t *testing.T) {
 	behind := func(w *world) {
 		w.partitions[0].SourceEnd, w.partitions[0].LagMillis = 53, 5000
 		w.partitions[1].SourceEnd, w.partitions[1].LagMillis = 54, 2000
 	}
 	for want, unknown := range map[string]edit{
-		"after 2026-01-02T03:04:00Z may be missing, at least 7 offsets": func(*world) {},
+		"after 2026-01-02T03:03:59Z may be missing, at least 7 offsets": func(*world) {},
 		"latest records may be missing, at least 3 offsets":             silent,
 		"latest records may be missing, at least 4 offsets":             func(w *world) { w.partitions[0].SourceEnd, w.partitions[0].LagMillis = -1, -1 },
 	} {

@@ -53,6 +53,16 @@ func (o Observed) Progress(topic *metadata.Topic) []*nodeapi.MirrorPartition {
 	return all
 }
 
+// hasOtherRevision reports whether a broker still runs another configuration of a Mirror, which may select other groups.
+func (o Observed) hasOtherRevision(mirror, revision string) bool {
+	for _, report := range o.Reports {
+		if slices.ContainsFunc(report.Mirrors, func(m nodeapi.MirrorReport) bool { return m.Name == mirror && m.Revision != revision }) {
+			return true
+		}
+	}
+	return false
+}
+
 // transient reasons pass by themselves.
 var transient = []string{hwv1alpha1.ReasonPending, hwv1alpha1.ReasonLagging, hwv1alpha1.ReasonSourceUnreachable, hwv1alpha1.ReasonLocalError}
 

@@ -15,15 +15,19 @@ import (
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
+// maxSourceAge is the age of the source's description up to which it can add a topic.
+const maxSourceAge = time.Minute
+
 // Input is what a plan depends on.
 type Input struct {
 	Spec
 	Observed
-	Now time.Time
+	// The brokers' reports were requested at ReportsAt, and had arrived by Now.
+	ReportsAt, Now time.Time
 	// Source is the last description of the source that succeeded, or nil. It was requested at SourceAt.
 	Source   *nodeapi.MirrorSource
 	SourceAt time.Time
-	// Reported has the problems in the Mirror's status. Without a Source, they are all that is known of the topics that have no copy.
+	// Reported has the problems in the Mirror's status. Without a Source, they replace what its description would reveal.
 	Reported []hwv1alpha1.MirrorFinding
 	// Managed reports whether a Topic, or a Partition that is not the Mirror's, names a topic. That object then decides its configs.
 	Managed func(topic string) bool
@@ -54,6 +58,14 @@ type Topic struct {
 // Changes reports whether the plan has a request for the topic.
 func (t Topic) Changes() bool { return t.Next != nil || len(t.Configs) > 0 || t.Partitions > 0 }
 
+// NeverCopied reports whether a forced promotion leaves the whole topic behind.
+func (t Topic) NeverCopied() bool {
+	return t.Problem != nil && t.Problem.Reason == hwv1alpha1.ReasonNeverCopied
+}
+
+// described are the reasons that only the operator finds for a linked topic, from the source's description.
+var described = []string{hwv1alpha1.ReasonConflictingConfig, hwv1alpha1.ReasonRefused, hwv1alpha1.ReasonNotAuthorized, hwv1alpha1.ReasonInvalidSourceData, hwv1alpha1.ReasonSourceMissing}
+
 // Plan returns the Mirror's topics and the selected ones of the source, ordered by name.
 func Plan(in Input) (topics []Topic) {
 	byName := map[string]*Topic{}
@@ -70,21 +82,29 @@ func Plan(in Input) (topics []Topic) {
 			t.source = &in.Source.Topics[i]
 		}
 	}
+	reported := map[string]*nodeapi.MirrorProblem{}
 	for _, f := range in.Reported {
-		if in.Source == nil && byName[f.Topic] == nil && in.selects(f.Topic) {
-			byName[f.Topic] = &Topic{Name: f.Topic, Problem: &nodeapi.MirrorProblem{Reason: f.Reason, Message: f.Message}}
+		if in.Source != nil {
+			break
+		}
+		reported[f.Topic] = &nodeapi.MirrorProblem{Reason: f.Reason, Message: f.Message}
+		if byName[f.Topic] == nil && in.selects(f.Topic) {
+			byName[f.Topic] = &Topic{Name: f.Topic, Problem: reported[f.Topic]}
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
 		switch t := byName[name]; {
 		case t.Link.ReadOnly():
-			in.advance(t)
+			if in.advance(t); t.Problem == nil && reported[name] != nil && slices.Contains(described, reported[name].Reason) {
+				t.Problem = reported[name]
+			}
 		case t.Link.State == mirrorlink.Promoted:
 			if in.Spec.Spec.ExistingTopics == hwv1alpha1.ExistingTopicsTakeOver && in.selects(name) && in.Promotion(name) == "" {
 				t.Problem = nodeapi.Problemf(hwv1alpha1.ReasonTopicExists, "this Mirror has promoted the topic, so only one with another name can take it over")
 			}
-		case in.Promotion(name) == hwv1alpha1.PromotionForced:
-			continue // It would be promoted while it is empty.
+		case in.Promotion(name) == hwv1alpha1.PromotionForced: // It would be promoted while it is empty.
+			t.Problem = nodeapi.Problemf(hwv1alpha1.ReasonNeverCopied, "the forced promotion selects the topic, which has no copy; "+
+				"leave it out of spec.promotion.topics to copy it, or exclude it in spec.topics")
 		default:
 			in.begin(t)
 		}
@@ -103,9 +123,14 @@ func (in Input) begin(t *Topic) {
 	case t.source == nil: // It keeps its reported problem.
 	case current.ReadOnly():
 		t.Problem = nodeapi.Problemf(hwv1alpha1.ReasonTopicExists, "Mirror %s copies the topic; exclude it in spec.topics", current.Mirror)
+	case exists && in.promotedLater(current):
+		t.Problem = nodeapi.Problemf(hwv1alpha1.ReasonTopicExists,
+			"Mirror %s promoted the topic after this one was created; exclude it in spec.topics, or create another Mirror to take it over", current.Mirror)
 	case exists && !in.TakesOver(t.Name, current):
 		t.Problem = nodeapi.Problemf(hwv1alpha1.ReasonTopicExists,
 			"the ReplicaSet already has the topic; exclude it in spec.topics, delete it, or set spec.existingTopics to TakeOver while spec.promotion does not select it")
+	case in.Now.Sub(in.SourceAt) > maxSourceAge:
+		t.Problem = cmp.Or(usable(t), nodeapi.Problemf(hwv1alpha1.ReasonPending, "the source has not listed the topic recently"))
 	default:
 		t.Problem = cmp.Or(usable(t), in.unsupported())
 	}

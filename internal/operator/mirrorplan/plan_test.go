@@ -40,6 +40,13 @@ func TestTopicIsCreatedOrTakenOverOnlyWhenThatIsSafe(t *testing.T) {
 		"failback is complete":         {newWorld(mirrorlink.Promoted, takeOver, planned), "", ""},
 		"left over from a failback":    {newWorld(mirrorlink.Promoted, other, takeOver, planned), "", hwv1alpha1.ReasonTopicExists},
 		"reported before an outage":    {newWorld("", absent, sourceDown, reported), "", hwv1alpha1.ReasonNotAuthorized},
+		"promoted since":               {newWorld(mirrorlink.Promoted, other, takeOver, func(w *world) { w.link.PromotedAtMs = now.UnixMilli() }), "", hwv1alpha1.ReasonTopicExists},
+		"old description":              {newWorld("", takeOver, func(w *world) { w.sourceAge = 2 * maxSourceAge }), "", hwv1alpha1.ReasonPending},
+		"new, but forced":              {newWorld("", absent, forced), "", hwv1alpha1.ReasonNeverCopied},
+		"existing, but forced":         {newWorld("", takeOver, forced), "", hwv1alpha1.ReasonNeverCopied},
+		"reported, and forced":         {newWorld("", absent, sourceDown, reported, forced), "", hwv1alpha1.ReasonNeverCopied},
+		"linked, and reported":         {newWorld(mirrorlink.Copying, sourceDown, reported), "", hwv1alpha1.ReasonNotAuthorized},
+		"linked, and resolved":         {newWorld(mirrorlink.Copying, reported), "", ""},
 		"copied by another":            {newWorld(mirrorlink.Copying, other, takeOver), "", hwv1alpha1.ReasonTopicExists},
 		"unreadable link":              {newWorld("OfALaterRelease", takeOver), "", hwv1alpha1.ReasonTopicExists},
 		"source with fewer partitions": {newWorld("", takeOver, partitions(1)), "", hwv1alpha1.ReasonSourceMissing},
@@ -63,8 +70,6 @@ func TestPlanHasOnlySelectedAndLinkedTopics(t *testing.T) {
 	}{
 		"excluded":              {newWorld("", absent, excluded), 0},
 		"internal":              {newWorld("", absent, func(w *world) { w.source.Topics[0].Name = "__cluster_metadata" }), 0},
-		"new, but forced":       {newWorld("", absent, forced), 0},
-		"existing, but forced":  {newWorld("", takeOver, forced), 0},
 		"excluded, but linked":  {newWorld(mirrorlink.Copying, excluded), 1},
 		"deleted in the source": {newWorld(mirrorlink.Copying, func(w *world) { w.source.Topics = nil }), 1},
 	} {

@@ -90,7 +90,13 @@ func (s Spec) Promotion(topic string) hwv1alpha1.PromotionMode {
 // is left over from a failback does not: the source may then have copies of this cluster's topics.
 func (s Spec) TakesOver(topic string, link mirrorlink.Link) bool {
 	return s.Spec.ExistingTopics == hwv1alpha1.ExistingTopicsTakeOver && s.selects(topic) && !link.ReadOnly() && link.Mirror != s.Name &&
-		s.Promotion(topic) == ""
+		s.Promotion(topic) == "" && !s.promotedLater(link)
+}
+
+// promotedLater reports whether a topic was promoted after the Mirror was created, so that its author cannot have meant to stop
+// the topic's producers.
+func (s Spec) promotedLater(link mirrorlink.Link) bool {
+	return !s.CreationTimestamp.IsZero() && link.PromotedAtMs/1000 > s.CreationTimestamp.Unix()
 }
 
 // Consents reports whether spec.resync would apply to a topic if it stopped.

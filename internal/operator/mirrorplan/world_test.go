@@ -91,7 +91,7 @@ func (w *world) image(t *testing.T) *metadata.Image {
 
 func (w *world) plans(t *testing.T) []Topic {
 	t.Helper()
-	spec, err := Parse(&hwv1alpha1.Mirror{ObjectMeta: metav1.ObjectMeta{Name: "dr"}, Spec: w.spec})
+	spec, err := Parse(&hwv1alpha1.Mirror{ObjectMeta: metav1.ObjectMeta{Name: "dr", CreationTimestamp: metav1.NewTime(now.Add(-time.Hour))}, Spec: w.spec})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -102,7 +102,7 @@ func (w *world) plans(t *testing.T) []Topic {
 		}
 	}
 	return Plan(Input{
-		Spec: spec, Observed: Observe(w.image(t), reports), Now: now, Source: w.source, SourceAt: now.Add(-w.sourceAge),
+		Spec: spec, Observed: Observe(w.image(t), reports), ReportsAt: now.Add(-time.Second), Now: now, Source: w.source, SourceAt: now.Add(-w.sourceAge),
 		Reported: w.reported, Managed: func(string) bool { return w.managed },
 	})
 }

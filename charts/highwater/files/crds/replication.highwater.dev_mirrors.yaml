@@ -408,8 +408,8 @@ spec:
                 x-kubernetes-list-type: map
               gaps:
                 description: |-
-                  gaps lists up to 20 topics whose copy may differ from the source although it continues. An entry remains for as
-                  long as the topic.
+                  gaps lists up to 20 topics whose copy may differ from the source although it continues. An entry remains until the
+                  topic is deleted or taken over.
                 items:
                   description: MirrorFinding is a finding about a topic.
                   properties:
@@ -442,6 +442,12 @@ spec:
               lagRecords:
                 description: lagRecords is the number of offsets that the other partitions
                   were last known to lack. It is updated every 30 s.
+                format: int64
+                type: integer
+              listedGeneration:
+                description: |-
+                  listedGeneration is the last metadata.generation for which the source has listed the selected topics. A planned promotion
+                  is complete only after that.
                 format: int64
                 type: integer
               observedGeneration:

@@ -32,7 +32,7 @@ func (s *Service) Source(ctx context.Context, name string) (nodeapi.MirrorSource
 		return w.selectsTopic(topic) || link.Mirror == name && link.ReadOnly()
 	})
 	if problem == nil && m.ClusterID == s.options.ClusterID.String() {
-		problem = nodeapi.Problemf(nodeapi.MirrorInvalid, "spec.source.bootstrapServers leads to the ReplicaSet itself")
+		problem = nodeapi.Problemf(nodeapi.MirrorInvalid, "spec.source.bootstrapServers leads to the ReplicaSet itself, or to a cluster with the same id, such as the original of a restored backup")
 	}
 	found := nodeapi.MirrorSource{Revision: w.config.Revision, ClusterID: m.ClusterID}
 	for names := range slices.Chunk(slices.Sorted(maps.Keys(m.Topics)), topicsPerDescribe) {

@@ -117,8 +117,8 @@ func (l localLog) validate(batches []byte) (size int, err error) {
 
 func (l localLog) Reposition(to ident.Offset, full bool) error {
 	return l.locked(func(m exec.MirrorLog) error {
-		if before := m.State(); before.End > before.Start {
-			l.options.Logger.Warn("discarding records of a mirrored partition", "topicID", l.id.Topic, "index", l.id.Index,
+		if before := m.State(); before.End > before.Start || before.End > 0 && to > before.End {
+			l.options.Logger.Warn("discarding or skipping records of a mirrored partition", "topicID", l.id.Topic, "index", l.id.Index,
 				"logStart", before.Start, "logEnd", before.End, "continuesAt", to, "all", full)
 		}
 		return m.Reposition(to, full)

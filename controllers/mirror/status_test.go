@@ -1,0 +1,69 @@
+package mirror
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/operator/mirrorplan"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+// promotedSubject is a Mirror in generation 2 that has promoted its topic orders, and has not reached its source since.
+func promotedSubject(t *testing.T, mode hwv1alpha1.PromotionMode) *subject {
+	t.Helper()
+	m := &hwv1alpha1.Mirror{Spec: hwv1alpha1.MirrorSpec{Promotion: &hwv1alpha1.MirrorPromotion{Mode: mode}}}
+	m.Generation = 2
+	spec, err := mirrorplan.Parse(m)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &subject{
+		Mirror: m, memory: &memory{}, spec: &spec, observed: &mirrorplan.Observed{Image: metadata.Empty()},
+		topics: []mirrorplan.Topic{{Name: "orders", Link: mirrorlink.Link{State: mirrorlink.Promoted}}},
+	}
+}
+
+func wantCondition(t *testing.T, s *subject, kind, reason, text string) {
+	t.Helper()
+	s.Status = status(s, time.Unix(1, 0))
+	if c := meta.FindStatusCondition(s.Status.Conditions, kind); c.Reason != reason || !strings.Contains(c.Message, text) {
+		t.Errorf("the condition is %+v, want %s with %q", c, reason, text)
+	}
+}
+
+func TestPlannedPromotionIsCompleteOnlyOnceTheSelectedTopicsAreKnown(t *testing.T) {
+	s := promotedSubject(t, hwv1alpha1.PromotionPlanned)
+	s.Status.ListedGeneration = 1
+	wantCondition(t, s, hwv1alpha1.MirrorPromoted, hwv1alpha1.ReasonPromoting, "to list the selected topics")
+	wantCondition(t, s, hwv1alpha1.MirrorCaughtUp, hwv1alpha1.ReasonPending, "")
+	for _, s.listed = range []bool{true, false} { // The source can then be shut down.
+		wantCondition(t, s, hwv1alpha1.MirrorPromoted, hwv1alpha1.ReasonPromoted, "")
+		wantCondition(t, s, hwv1alpha1.MirrorCaughtUp, hwv1alpha1.ReasonNothingToCopy, "can be deleted")
+	}
+}
+
+func TestForcedPromotionNeedsNoSourceAndNamesTheTopicsWithoutACopy(t *testing.T) {
+	s := promotedSubject(t, hwv1alpha1.PromotionForced)
+	s.topics[0].Link.Forced = &mirrorlink.Forced{}
+	wantCondition(t, s, hwv1alpha1.MirrorPromoted, hwv1alpha1.ReasonPromotedByForce, "latest records may be missing")
+	s.topics = append(s.topics, mirrorplan.Topic{Name: "payments", Problem: &nodeapi.MirrorProblem{Reason: hwv1alpha1.ReasonNeverCopied}})
+	wantCondition(t, s, hwv1alpha1.MirrorPromoted, hwv1alpha1.ReasonPromotedByForce, "never copied: payments; the source's latest")
+	wantCondition(t, s, hwv1alpha1.MirrorCaughtUp, hwv1alpha1.ReasonNeverCopied, "payments")
+}
+
+func TestEveryReasonOfABrokerIsOneOfCaughtUp(t *testing.T) {
+	for _, reason := range []string{
+		nodeapi.MirrorPending, nodeapi.MirrorUnreachable, nodeapi.MirrorDenied, nodeapi.MirrorMissing, nodeapi.MirrorRecreated, nodeapi.MirrorTruncated,
+		nodeapi.MirrorDiverged, nodeapi.MirrorOvertaken, nodeapi.MirrorInvalid, nodeapi.MirrorLocalError,
+	} {
+		s := promotedSubject(t, hwv1alpha1.PromotionForced)
+		s.topics[0].Problem = &nodeapi.MirrorProblem{Reason: reason}
+		wantCondition(t, s, hwv1alpha1.MirrorCaughtUp, reason, "")
+	}
+}
