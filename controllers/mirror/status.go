@@ -165,7 +165,7 @@ func setPromoted(c *report.Conditions, s *subject) {
 		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionFalse, hwv1alpha1.ReasonPromoting,
 			fmt.Sprintf("%d left; topic %s waits for %s", len(waiting), waiting[0].Name, waiting[0].Awaits))
 	case s.Spec.Promotion != nil && !s.knowsTopics():
-		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionFalse, hwv1alpha1.ReasonPromoting, "waiting for the source to list the selected topics")
+		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionFalse, hwv1alpha1.ReasonPromoting, "waiting for the source to list the selected topics; if it is gone, set the mode to Forced")
 	case len(forced)+promoted > 0 && len(forced)+len(neverCopied) > 0:
 		var losses []string
 		if len(neverCopied) > 0 {
@@ -177,6 +177,8 @@ func setPromoted(c *report.Conditions, s *subject) {
 		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionTrue, hwv1alpha1.ReasonPromotedByForce, strings.Join(losses, "; "))
 	case promoted > 0:
 		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionTrue, hwv1alpha1.ReasonPromoted, "")
+	case len(neverCopied) > 0:
+		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionFalse, hwv1alpha1.ReasonNotRequested, "spec.promotion selects only topics that were never copied: "+mirrorplan.List(neverCopied))
 	case s.Spec.Promotion != nil:
 		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionFalse, hwv1alpha1.ReasonNotRequested, "spec.promotion selects none of the Mirror's topics")
 	default:

@@ -55,6 +55,8 @@ func TestForcedPromotionNeedsNoSourceAndNamesTheTopicsWithoutACopy(t *testing.T)
 	s.topics = append(s.topics, mirrorplan.Topic{Name: "payments", Problem: &nodeapi.MirrorProblem{Reason: hwv1alpha1.ReasonNeverCopied}})
 	wantCondition(t, s, hwv1alpha1.MirrorPromoted, hwv1alpha1.ReasonPromotedByForce, "never copied: payments; the source's latest")
 	wantCondition(t, s, hwv1alpha1.MirrorCaughtUp, hwv1alpha1.ReasonNeverCopied, "payments")
+	s.topics = s.topics[1:]
+	wantCondition(t, s, hwv1alpha1.MirrorPromoted, hwv1alpha1.ReasonNotRequested, "never copied: payments")
 }
 
 func TestEveryReasonOfABrokerIsOneOfCaughtUp(t *testing.T) {

@@ -66,7 +66,7 @@ type Link struct {
 	PromotedAtMs int64 `json:"promotedAtMs,omitempty"`
 	// Gaps has those that a partition has met. Its leader waits for the entry, so that no restart can lose the finding.
 	Gaps Gaps `json:"gaps,omitempty"`
-	// Truncated is set from when a partition finds that the source has lost records, until all have caught up again.
+	// Truncated is set from when a partition finds that the source has lost records, until a resync has ended or all have caught up.
 	Truncated bool `json:"truncated,omitempty"`
 	// Resync is the last request to discard records that was used or has expired.
 	Resync string `json:"resync,omitempty"`

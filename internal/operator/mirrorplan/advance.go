@@ -17,6 +17,9 @@ const maxSettledLag = 3 * time.Second
 // discardable are the reasons that spec.resync resolves.
 var discardable = []string{hwv1alpha1.ReasonSourceTruncated, hwv1alpha1.ReasonSourceRecreated, hwv1alpha1.ReasonDiverged, hwv1alpha1.ReasonOvertakenByRetention}
 
+// ofPartition starts the message of a topic's problem that a broker has reported.
+const ofPartition = "partition "
+
 // advance decides the next step of a mirrored topic.
 func (in Input) advance(t *Topic) {
 	t.Progress = in.Progress(t.Local)
@@ -24,7 +27,7 @@ func (in Input) advance(t *Topic) {
 	for index, p := range t.Progress {
 		problem := Judge(t.Link, p)
 		if Worse(t.Problem, problem) != t.Problem {
-			t.Problem = nodeapi.Problemf(problem.Reason, "partition %d: %s", index, problem.Message)
+			t.Problem = nodeapi.Problemf(problem.Reason, "%s%d: %s", ofPartition, index, problem.Message)
 		}
 		if done, empty = done && p != nil && p.Done, empty && p != nil && p.Empty; p != nil {
 			gaps |= p.Gaps
@@ -49,7 +52,8 @@ func (in Input) advance(t *Topic) {
 	case gaps != t.Link.Gaps:
 		t.enter(state).Gaps = gaps
 	case done && (state == mirrorlink.Discarding || state == mirrorlink.Checking && empty):
-		t.enter(mirrorlink.Seeding).SeededAtMs = in.Now.UnixMilli()
+		next := t.enter(mirrorlink.Seeding)
+		next.SeededAtMs, next.Truncated = in.Now.UnixMilli(), false
 	case !t.Link.Truncated && t.reports(hwv1alpha1.ReasonSourceTruncated), t.Link.Truncated && done:
 		t.enter(state).Truncated = !t.Link.Truncated
 	case in.Consents(*t, in.Now) && done: // It must not cover a later divergence.

@@ -137,6 +137,10 @@ func TestLinkRemembersATruncationUntilAllPartitionsHaveCaughtUp(t *testing.T) {
 	if w.step(t, copying); w.link.Truncated {
 		t.Errorf("after catching up, the link is %v", w.link)
 	}
+	w.link.State, w.link.Truncated = discarding, true // The flag would keep the group offsets from being copied.
+	if w.step(t, seeding); w.link.Truncated {
+		t.Errorf("after a resync, the link is %v", w.link)
+	}
 }
 
 func TestLinkCollectsTheGapsOfItsPartitions(t *testing.T) {

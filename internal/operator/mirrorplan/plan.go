@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -63,9 +64,6 @@ func (t Topic) NeverCopied() bool {
 	return t.Problem != nil && t.Problem.Reason == hwv1alpha1.ReasonNeverCopied
 }
 
-// described are the reasons that only the operator finds for a linked topic, from the source's description.
-var described = []string{hwv1alpha1.ReasonConflictingConfig, hwv1alpha1.ReasonRefused, hwv1alpha1.ReasonNotAuthorized, hwv1alpha1.ReasonInvalidSourceData, hwv1alpha1.ReasonSourceMissing}
-
 // Plan returns the Mirror's topics and the selected ones of the source, ordered by name.
 func Plan(in Input) (topics []Topic) {
 	byName := map[string]*Topic{}
@@ -84,8 +82,8 @@ func Plan(in Input) (topics []Topic) {
 	}
 	reported := map[string]*nodeapi.MirrorProblem{}
 	for _, f := range in.Reported {
-		if in.Source != nil {
-			break
+		if in.Source != nil || f.Reason == hwv1alpha1.ReasonNeverCopied && in.Promotion(f.Topic) != hwv1alpha1.PromotionForced {
+			continue
 		}
 		reported[f.Topic] = &nodeapi.MirrorProblem{Reason: f.Reason, Message: f.Message}
 		if byName[f.Topic] == nil && in.selects(f.Topic) {
@@ -95,7 +93,7 @@ func Plan(in Input) (topics []Topic) {
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
 		switch t := byName[name]; {
 		case t.Link.ReadOnly():
-			if in.advance(t); t.Problem == nil && reported[name] != nil && slices.Contains(described, reported[name].Reason) {
+			if in.advance(t); t.Problem == nil && reported[name] != nil && !strings.HasPrefix(reported[name].Message, ofPartition) {
 				t.Problem = reported[name]
 			}
 		case t.Link.State == mirrorlink.Promoted:

@@ -46,6 +46,7 @@ func TestTopicIsCreatedOrTakenOverOnlyWhenThatIsSafe(t *testing.T) {
 		"existing, but forced":         {newWorld("", takeOver, forced), "", hwv1alpha1.ReasonNeverCopied},
 		"reported, and forced":         {newWorld("", absent, sourceDown, reported, forced), "", hwv1alpha1.ReasonNeverCopied},
 		"linked, and reported":         {newWorld(mirrorlink.Copying, sourceDown, reported), "", hwv1alpha1.ReasonNotAuthorized},
+		"resolved on its broker":       {newWorld(mirrorlink.Copying, sourceDown, reported, func(w *world) { w.reported[0].Message = "partition 1: denied" }), "", ""},
 		"linked, and resolved":         {newWorld(mirrorlink.Copying, reported), "", ""},
 		"copied by another":            {newWorld(mirrorlink.Copying, other, takeOver), "", hwv1alpha1.ReasonTopicExists},
 		"unreadable link":              {newWorld("OfALaterRelease", takeOver), "", hwv1alpha1.ReasonTopicExists},
@@ -68,8 +69,11 @@ func TestPlanHasOnlySelectedAndLinkedTopics(t *testing.T) {
 		world *world
 		want  int
 	}{
-		"excluded":              {newWorld("", absent, excluded), 0},
-		"internal":              {newWorld("", absent, func(w *world) { w.source.Topics[0].Name = "__cluster_metadata" }), 0},
+		"excluded": {newWorld("", absent, excluded), 0},
+		"internal": {newWorld("", absent, func(w *world) { w.source.Topics[0].Name = "__cluster_metadata" }), 0},
+		"no longer forced": {newWorld("", absent, sourceDown, planned, func(w *world) {
+			w.reported = []hwv1alpha1.MirrorFinding{{Topic: "orders", Reason: hwv1alpha1.ReasonNeverCopied}}
+		}), 0},
 		"excluded, but linked":  {newWorld(mirrorlink.Copying, excluded), 1},
 		"deleted in the source": {newWorld(mirrorlink.Copying, func(w *world) { w.source.Topics = nil }), 1},
 	} {

@@ -33,8 +33,8 @@ type groupCopier struct {
 	mirror  string
 	client  *source.Client
 	selects func(id string) bool
-	// known has the groups whose offsets were copied, until a coordinator of the source responds that they have none. ListGroups
-	// omits a group without an error while its coordinator is down or changes. Only run uses it.
+	// known has the groups of the source that exist here too, until their coordinator there responds that they have no offsets.
+	// ListGroups omits a group without an error while its coordinator is down or changes. Only run uses it.
 	known map[string]bool
 
 	mu      sync.Mutex
@@ -181,8 +181,9 @@ func (r *round) copyGroups(ctx context.Context, groups map[string][]source.Offse
 	}
 	ends := coordinator.HighWatermarks(ctx, r.options.Request, r.image, summary)
 	for id, offsets := range groups {
-		delete(r.unseen, id)
-		delete(r.known, id)
+		if delete(r.unseen, id); len(offsets) == 0 {
+			delete(r.known, id)
+		}
 		request := kmsg.NewPtrOffsetCommitRequest()
 		request.Version, request.Group = request.MaxVersion(), id
 		for _, o := range offsets {
@@ -251,6 +252,7 @@ func (r *round) commit(ctx context.Context, request *kmsg.OffsetCommitRequest) *
 		r.result.Copied++
 		r.known[request.Group] = true
 	case kerr.UnknownMemberID, kerr.IllegalGeneration:
+		r.known[request.Group] = true
 		if r.result.Active++; behind != "" {
 			return nodeapi.Problemf(nodeapi.MirrorPending, "group %.100q has members in this cluster, so its offsets in %s cannot be copied; stop them for a moment", request.Group, behind)
 		}
