@@ -73,11 +73,12 @@ func (d *discovery) refresh(ctx context.Context, brokers cluster.Mirroring, o mi
 		source, err := brokers.MirrorSource(context.WithoutCancel(ctx), broker, config.Name) // It has its own timeout.
 		d.mu.Lock()
 		defer d.mu.Unlock()
-		d.running, d.revision, d.problem = false, config.Revision, source.Problem
-		if err != nil {
+		if err == nil {
+			d.problem = source.Problem
+		} else if d.problem == nil || d.revision != config.Revision { // An earlier problem with the source explains more.
 			d.problem = nodeapi.Problemf(hwv1alpha1.ReasonPending, "no broker has listed the source's topics")
 		}
-		if d.problem != nil {
+		if d.running, d.revision = false, config.Revision; d.problem != nil {
 			d.attempts++
 		} else {
 			d.source, d.sourceAt = &source, started

@@ -22,6 +22,9 @@ import (
 // lagInterval paces the writes of a status in which only the lag has changed.
 const lagInterval = 30 * time.Second
 
+// patternHint is for a glob that is also a valid regular expression.
+const patternHint = "; patterns are regular expressions, such as orders-.*"
+
 func (r *Reconciler) writeStatus(ctx context.Context, s *subject) error {
 	if r.Statuses.Behind(s.Mirror) {
 		return nil
@@ -136,7 +139,7 @@ func setCaughtUp(c *report.Conditions, s *subject, next *hwv1alpha1.MirrorStatus
 	case finished:
 		c.Set(hwv1alpha1.MirrorCaughtUp, metav1.ConditionTrue, hwv1alpha1.ReasonNothingToCopy, "all topics are promoted, so the Mirror can be deleted")
 	case next.Topics == 0:
-		c.Set(hwv1alpha1.MirrorCaughtUp, metav1.ConditionTrue, hwv1alpha1.ReasonNothingToCopy, "spec.topics matches no topic that the source lets the Mirror's principal describe")
+		c.Set(hwv1alpha1.MirrorCaughtUp, metav1.ConditionTrue, hwv1alpha1.ReasonNothingToCopy, "spec.topics matches no topic that the source lets the Mirror's principal describe"+patternHint)
 	default:
 		c.Set(hwv1alpha1.MirrorCaughtUp, metav1.ConditionTrue, hwv1alpha1.ReasonCaughtUp, "")
 	}
@@ -180,7 +183,7 @@ func setPromoted(c *report.Conditions, s *subject) {
 	case len(neverCopied) > 0:
 		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionFalse, hwv1alpha1.ReasonNotRequested, "spec.promotion selects only topics that were never copied: "+mirrorplan.List(neverCopied))
 	case s.Spec.Promotion != nil:
-		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionFalse, hwv1alpha1.ReasonNotRequested, "spec.promotion selects none of the Mirror's topics")
+		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionFalse, hwv1alpha1.ReasonNotRequested, "spec.promotion selects none of the Mirror's topics"+patternHint)
 	default:
 		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionFalse, hwv1alpha1.ReasonNotRequested, "")
 	}

@@ -27,7 +27,7 @@ func OfMirror(m *hwv1alpha1.Mirror, observed mirrorplan.Observed, now time.Time)
 	for topic := range observed.Image.Topics() {
 		if spec.TakesOver(topic.Name, mirrorlink.Of(observed.Image, topic.Name)) {
 			l.add(true, AccessCut, "topic %s rejects its producers, if the source has it too", topic.Name)
-			l.add(spec.Consents(mirrorplan.Topic{Name: topic.Name}, now), RecordsDeleted, "topic %s loses the records that differ from the source's", topic.Name)
+			l.add(spec.Consents(mirrorplan.Topic{Name: topic.Name}, now), RecordsDeleted, "topic %s loses the records that differ from the source's, if the source has it too", topic.Name)
 		}
 	}
 	for _, t := range mirrorplan.Plan(mirrorplan.Input{Spec: spec, Observed: observed, Now: now, Reported: m.Status.Problems}) {

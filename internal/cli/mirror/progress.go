@@ -89,7 +89,11 @@ func (r Report) write(w io.Writer) {
 		if t.LagMillis >= 0 {
 			behind = (time.Duration(t.LagMillis) * time.Millisecond).Round(time.Second).String()
 		}
-		table.Row(t.Name, t.State, t.Partitions, t.LagRecords, behind)
+		lag := fmt.Sprint(t.LagRecords)
+		if t.Problem != nil && mirrorplan.Stops(t.Problem.Reason) { // The source's end may have moved since it was last read.
+			lag += " or more"
+		}
+		table.Row(t.Name, t.State, t.Partitions, lag, behind)
 	}
 	table.Flush()
 	session.Section(w, "Problems", r.Problems)

@@ -164,7 +164,10 @@ func (p *producer) send(ctx context.Context, chunk []input) error {
 			return p.unacknowledged(pending, timeoutCause(pending, partitions))
 		}
 	}
-	if rejected != nil {
+	if rejected != nil && errors.Is(rejected.err, kerr.PolicyViolation) { // The client drops the broker's explanation.
+		return fmt.Errorf("line %d was not written: %s: the topic is read-only because a Mirror copies it; produce to the source, or promote the topic",
+			rejected.line, kerr.PolicyViolation.Message)
+	} else if rejected != nil {
 		return fmt.Errorf("line %d was not written: %w", rejected.line, rejected.err)
 	}
 	return nil

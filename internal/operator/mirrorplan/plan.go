@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -191,7 +192,7 @@ func (in Input) follow(t *Topic) bool {
 		return false
 	}
 	if in.Managed(t.Name) {
-		problem := in.checkInherited(t)
+		problem := in.checkRetention(t)
 		t.Problem = Worse(t.Problem, problem)
 		return problem == nil
 	}
@@ -204,17 +205,29 @@ func (in Input) follow(t *Topic) bool {
 	return len(t.Configs) == 0
 }
 
-// checkInherited returns a problem if a managed topic leaves its retention to a default that is not the source's value.
-func (in Input) checkInherited(t *Topic) *nodeapi.MirrorProblem {
+// checkRetention returns a problem if a managed topic would delete records that the source keeps, or leaves its retention to a
+// default that is not the source's value.
+func (in Input) checkRetention(t *Topic) *nodeapi.MirrorProblem {
 	for _, name := range []string{topicconfig.CleanupPolicy, topicconfig.RetentionMs, topicconfig.RetentionBytes} {
 		key, _ := topicconfig.Lookup(name)
 		own, from := topicconfig.Defaults{}.Value(key, topicconfig.In(in.Image, t.Name))
-		if theirs, known := t.source.Configs[name]; known && from != kmsg.ConfigSourceDynamicTopicConfig && own != theirs {
+		theirs, known := t.source.Configs[name]
+		if known && own != theirs && (from != kmsg.ConfigSourceDynamicTopicConfig || keepsLess(name, own, theirs)) {
 			return nodeapi.Problemf(hwv1alpha1.ReasonConflictingConfig,
-				"%s is %s by default, but %s in the source; set it in the Topic or Partition that manages the topic", name, own, theirs)
+				"%s is %s here, but %s in the source; set it in the Topic or Partition that manages the topic", name, own, theirs)
 		}
 	}
 	return nil
+}
+
+// keepsLess compares 2 values of a config. A negative retention has no limit.
+func keepsLess(name, own, theirs string) bool {
+	if name == topicconfig.CleanupPolicy {
+		return slices.ContainsFunc([]string{"compact", "delete"}, func(policy string) bool { return strings.Contains(own, policy) && !strings.Contains(theirs, policy) })
+	}
+	a, _ := strconv.ParseInt(own, 10, 64)
+	b, _ := strconv.ParseInt(theirs, 10, 64)
+	return a >= 0 && (b < 0 || a < b)
 }
 
 func (in Input) pinned(t *Topic) bool {

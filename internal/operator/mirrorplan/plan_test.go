@@ -118,6 +118,20 @@ func TestManagedTopicMustSetARetentionThatIsNotTheDefault(t *testing.T) {
 	w.step(t, mirrorlink.Closing)
 }
 
+func TestManagedTopicMustNotKeepLessThanItsSource(t *testing.T) {
+	for theirs, want := range map[string]string{"999": "", "1000": "", "1001": hwv1alpha1.ReasonConflictingConfig, "-1": hwv1alpha1.ReasonConflictingConfig} {
+		w := newWorld(mirrorlink.Copying, func(w *world) { w.managed, w.source.Topics[0].Configs["retention.ms"] = true, theirs })
+		if got := reasonOf(w.plan(t)); got != want {
+			t.Errorf("1000 ms here and %s in the source: got %q, want %q", theirs, got, want)
+		}
+	}
+	for own, want := range map[string]bool{"compact": false, "delete": true, "compact,delete": true} {
+		if keepsLess("cleanup.policy", own, "compact") != want || keepsLess("cleanup.policy", own, "delete,compact") {
+			t.Errorf("%s: want %t against compact, and false against both", own, want)
+		}
+	}
+}
+
 func TestTopicReportsItsMostUrgentProblem(t *testing.T) {
 	lag := func(index int, millis int64) edit { return func(w *world) { w.partitions[index].LagMillis = millis } }
 	for name, c := range map[string]struct {

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// maxMirrorRequests limits the concurrent requests of each route.
-	maxMirrorRequests = 4
+	// maxMirrorRequests limits the concurrent requests of each route. The operator sends one for each of up to 16 Mirrors.
+	maxMirrorRequests = 16
 	// sourceTimeout limits the requests to a source on behalf of one HTTP request.
 	sourceTimeout = 20 * time.Second
 )
