@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -106,7 +107,7 @@ func createPod(ctx context.Context, api *kube.API, t Template, node specs.Node, 
 
 // noteBadVolume reports a node that stopped because its volume is empty or belongs to another node.
 func noteBadVolume(notes *findings.Log, snap observed.Snapshot, node specs.Node, pod *corev1.Pod) {
-	message, refused := badVolume(pod)
+	message, refused := badVolume(pod, snap.Now)
 	// A recovering voter that got no permit is meant to reject its new volume: see volumes.LacksRecoverySource.
 	if !refused || snap.Claims[node.ID].Recovers() && pod.Annotations[specs.AnnotationFormatPermit] == "" {
 		return
@@ -119,10 +120,18 @@ func noteBadVolume(notes *findings.Log, snap observed.Snapshot, node specs.Node,
 		pod.Name, message, specs.ClaimName(snap.RS, node.ID), lost)
 }
 
-// badVolume returns the termination message of a node that stopped because of its volume.
-func badVolume(pod *corev1.Pod) (message string, refused bool) {
+// volumeCheckTime is far more than a node needs to reject its volume.
+const volumeCheckTime = 30 * time.Second
+
+// badVolume returns the termination message of a node that stopped because of its volume. The kubelet keeps that message for as
+// long as the next container runs, so it no longer applies once that one has been ready or has passed the check.
+func badVolume(pod *corev1.Pod, now time.Time) (message string, refused bool) {
 	for _, status := range pod.Status.ContainerStatuses {
 		if status.Name != specs.ContainerName || status.Ready {
+			continue
+		}
+		if run := status.State.Running; run != nil &&
+			(now.Sub(run.StartedAt.Time) > volumeCheckTime || observed.LastTransition(pod, corev1.PodReady).After(run.StartedAt.Time)) {
 			continue
 		}
 		for _, state := range []corev1.ContainerState{status.State, status.LastTerminationState} {

@@ -3,8 +3,10 @@ package pods
 import (
 	"context"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -84,5 +86,29 @@ func TestTemplateHasTheChosenStageAndLeavesTheStoredOneAlone(t *testing.T) {
 	}
 	if built, stored := specs.StageOf(pod), snap.RS.Status.TLS.Stage; built != hwv1alpha1.TLSPrefer || stored != hwv1alpha1.TLSOff {
 		t.Errorf("the pod has stage %s and the status %s", built, stored)
+	}
+}
+
+func TestRestoredVolumeIsNotLostWhenItsNodeIsUnready(t *testing.T) {
+	started := time.Unix(1000, 0)
+	for name, c := range map[string]struct {
+		running, unreadySince time.Duration
+		want                  bool
+	}{
+		"next attempt of a crash loop": {time.Second, -time.Minute, true},
+		"long recovery":                {time.Minute, -time.Minute, false},
+		"was ready":                    {20 * time.Second, 15 * time.Second, false},
+	} {
+		pod := &corev1.Pod{Status: corev1.PodStatus{
+			Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionFalse, LastTransitionTime: metav1.NewTime(started.Add(c.unreadySince))}},
+			ContainerStatuses: []corev1.ContainerStatus{{
+				Name:                 specs.ContainerName,
+				State:                corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: metav1.NewTime(started)}},
+				LastTerminationState: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: specs.ExitBadVolume}},
+			}},
+		}}
+		if _, got := badVolume(pod, started.Add(c.running)); got != c.want {
+			t.Errorf("%s: got %t", name, got)
+		}
 	}
 }
