@@ -6,7 +6,6 @@ import (
 )
 
 func TestMirrorSchedulesKeepTheirInvariants(t *testing.T) {
-	t.Parallel()
 	var counts MirrorCounts
 	for seed := range uint64(100) {
 		o := MirrorOptions{Seed: seed + 1}
@@ -24,7 +23,6 @@ func TestMirrorSchedulesKeepTheirInvariants(t *testing.T) {
 }
 
 func TestAMirrorScheduleFollowsFromItsSeed(t *testing.T) {
-	t.Parallel()
 	if a, b := RunMirror(MirrorOptions{Seed: 7}), RunMirror(MirrorOptions{Seed: 7}); a.Hash != b.Hash {
 		t.Errorf("got the traces %x and %x", a.Hash, b.Hash)
 	}
