@@ -91,6 +91,7 @@ func (m *matrix) expectPodsWithoutCredentials(ctx context.Context) {
 	rs := m.ReplicaSet(ctx)
 	for id, pod := range m.NodePods(ctx) {
 		Expect(pod.Spec.AutomountServiceAccountToken).To(HaveValue(BeFalse()), pod.Name)
+		own := specs.NodeSecretName(rs, id)
 		var mounted []string
 		for _, volume := range pod.Spec.Volumes {
 			if volume.Secret != nil {
@@ -100,10 +101,10 @@ func (m *matrix) expectPodsWithoutCredentials(ctx context.Context) {
 				Expect(volume.Projected.Sources).To(HaveEach(And(HaveField("ServiceAccountToken", BeNil()), HaveField("Secret", BeNil()))), pod.Name)
 			}
 		}
-		Expect(mounted).To(ConsistOf(specs.NodeSecretName(rs, id)))
+		Expect(mounted).To(And(ContainElement(own), HaveEach(BeElementOf(own, specs.MirrorsSecret(rs, nil).Name))))
 		// The node's Secret has one private key, which belongs to the node's certificate.
 		keys := 0
-		for _, content := range readSecret(ctx, m.Cluster, mounted[0]).Data {
+		for _, content := range readSecret(ctx, m.Cluster, own).Data {
 			keys += strings.Count(string(content), "BEGIN PRIVATE KEY")
 		}
 		Expect(keys).To(Equal(1), mounted[0])
