@@ -2,7 +2,6 @@ package topic
 
 import (
 	"context"
-	"slices"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/indexes"
@@ -53,7 +52,7 @@ func (r *Reconciler) observeOtherNamespace(ctx context.Context, o *observed) (er
 		return err
 	}
 	partitions, err := indexes.LivePartitionsOfTopic(ctx, r.Live, key, name)
-	o.outranked = len(topics) > 0 || slices.ContainsFunc(partitions, func(p hwv1alpha1.Partition) bool { return p.OwningMirror() == nil })
+	o.outranked = len(topics) > 0 || tenants.AnyOutranks(partitions)
 	return err
 }
 

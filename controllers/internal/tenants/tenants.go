@@ -76,7 +76,12 @@ func Outranked(ctx context.Context, cache client.Reader, set types.NamespacedNam
 		return true, err
 	}
 	partitions, err := indexes.PartitionsOfTopic(ctx, cache, set, topic)
-	return slices.ContainsFunc(partitions, func(p hwv1alpha1.Partition) bool { return p.OwningMirror() == nil }), err
+	return AnyOutranks(partitions), err
+}
+
+// AnyOutranks reports whether one of a topic's Partitions takes precedence over a tenant's Topic. Those of a Mirror only report.
+func AnyOutranks(partitions []hwv1alpha1.Partition) bool {
+	return slices.ContainsFunc(partitions, func(p hwv1alpha1.Partition) bool { return p.OwningMirror() == nil })
 }
 
 // Successor returns a tenant's Topic that is waiting to take over a Kafka topic, or nil.

@@ -33,7 +33,7 @@ func (in Input) advance(t *Topic) {
 			gaps |= p.Gaps
 		}
 	}
-	if t.reports(discardable...) && in.resyncs(t.Name) && in.resync > t.Link.Resync && !in.Consents(*t, in.Now) {
+	if t.reports(discardable...) && in.requestsResync(*t) && !in.Consents(*t, in.Now) {
 		t.Problem = nodeapi.Problemf(t.Problem.Reason, "%s; spec.resync.requestedAt is more than an hour from the current time in UTC, so it does not apply", t.Problem.Message)
 	}
 	state, mode := t.Link.State, in.Promotion(t.Name)

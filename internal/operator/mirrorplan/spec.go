@@ -101,8 +101,11 @@ func (s Spec) promotedLater(link mirrorlink.Link) bool {
 
 // Consents reports whether spec.resync would apply to a topic if it stopped.
 func (s Spec) Consents(t Topic, now time.Time) bool {
-	return s.resyncs(t.Name) && s.resync > t.Link.Resync && now.Sub(s.Spec.Resync.RequestedAt.Time).Abs() < consentWindow
+	return s.requestsResync(t) && now.Sub(s.Spec.Resync.RequestedAt.Time).Abs() < consentWindow
 }
+
+// requestsResync reports whether spec.resync selects a topic that has not used it yet, whatever its time.
+func (s Spec) requestsResync(t Topic) bool { return s.resyncs(t.Name) && s.resync > t.Link.Resync }
 
 // Discards reports whether spec.resync applies to a topic.
 func (s Spec) Discards(t Topic, now time.Time) bool {

@@ -126,18 +126,17 @@ const volumeCheckTime = 30 * time.Second
 // badVolume returns the termination message of a node that stopped because of its volume. The kubelet keeps that message for as
 // long as the next container runs, so it no longer applies once that one has been ready or has passed the check.
 func badVolume(pod *corev1.Pod, now time.Time) (message string, refused bool) {
-	for _, status := range pod.Status.ContainerStatuses {
-		if status.Name != specs.ContainerName || status.Ready {
-			continue
-		}
-		if run := status.State.Running; run != nil &&
-			(now.Sub(run.StartedAt.Time) > volumeCheckTime || observed.LastTransition(pod, corev1.PodReady).After(run.StartedAt.Time)) {
-			continue
-		}
-		for _, state := range []corev1.ContainerState{status.State, status.LastTerminationState} {
-			if t := state.Terminated; t != nil && t.ExitCode == specs.ExitBadVolume {
-				return strings.TrimSpace(t.Message), true
-			}
+	status := observed.ContainerStatus(pod)
+	if status == nil || status.Ready {
+		return "", false
+	}
+	if run := status.State.Running; run != nil &&
+		(now.Sub(run.StartedAt.Time) > volumeCheckTime || observed.LastTransition(pod, corev1.PodReady).After(run.StartedAt.Time)) {
+		return "", false
+	}
+	for _, state := range []corev1.ContainerState{status.State, status.LastTerminationState} {
+		if t := state.Terminated; t != nil && t.ExitCode == specs.ExitBadVolume {
+			return strings.TrimSpace(t.Message), true
 		}
 	}
 	return "", false

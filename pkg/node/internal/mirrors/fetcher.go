@@ -72,17 +72,18 @@ func (f *fetcher) run(ctx context.Context) {
 			f.listBounds(ctx, bounds)
 			patience = 0 // They have their next requests.
 		}
-		fetches = slices.DeleteFunc(fetches, func(w want) bool {
-			suspect := f.suspects[w.partition]
-			if suspect {
+		together := fetches[:0]
+		for _, w := range fetches {
+			if f.suspects[w.partition] {
 				f.fetch(ctx, []want{w}, 0)
+			} else {
+				together = append(together, w)
 			}
-			return suspect
-		})
-		if len(fetches) == 0 {
+		}
+		if len(together) == 0 {
 			sleep(ctx, min(patience, idleWait))
 		} else {
-			f.fetch(ctx, fetches, patience)
+			f.fetch(ctx, together, patience)
 		}
 	}
 }
