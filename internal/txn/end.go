@@ -11,7 +11,7 @@ import (
 func (s *Shard) End(now Time, r Request, commit bool, reply group.Reply[Producer]) {
 	s.now = now
 	producer, err := s.end(r, commit)
-	respond(s, r.ID, reply, producer, err)
+	respondAsLeader(s, r.ID, reply, producer, err)
 }
 
 func (s *Shard) end(r Request, commit bool) (Producer, *kerr.Error) {

@@ -202,3 +202,31 @@ func TestATransactionThatKafkaBeganInTheMarkerOnlyEpochCanEnd(t *testing.T) {
 	h.wantMarker(p, abort, TV0, orders)
 	equal(t, h.init(p).ok(), Producer{ID: 1})
 }
+
+// A deposed shard commits nothing, so its state must not decide the response to a producer that has moved on with the successor.
+func TestResponsesThatChangeNothingWaitForAWrite(t *testing.T) {
+	h := newHarness(t)
+	p := h.begin(TV0)
+	h.stalled = true
+	added, fenced := h.add(p, TV0, orders).waits(), h.end(p.plus(1), TV0, true).waits()
+	missing, recovered := h.verify(p, payments).waits(), h.init(p.plus(1)).waits()
+	equal(t, len(h.verify(p, orders).ok()), 0)
+	h.failover()
+	added.fails(kerr.NotCoordinator)
+	fenced.fails(kerr.NotCoordinator)
+	missing.fails(kerr.NotCoordinator)
+	recovered.fails(kerr.NotCoordinator)
+
+	h.stalled = false
+	h.end(p, TV0, true).ok()
+	h.stalled = true
+	repeated, aborted := h.end(p, TV0, true).waits(), h.end(p, TV0, false).waits()
+	h.stalled = false
+	h.drain()
+	repeated.ok()
+	aborted.fails(kerr.InvalidTxnState)
+
+	h.failover()
+	equal(t, len(h.shard.entries), 1)
+	h.wantState(completeCommit)
+}

@@ -24,7 +24,7 @@ type InitRequest struct {
 func (s *Shard) Init(now Time, r InitRequest, reply group.Reply[Producer]) {
 	s.now = now
 	producer, err := s.initProducer(r)
-	respond(s, r.ID, reply, producer, err)
+	respondAsLeader(s, r.ID, reply, producer, err)
 }
 
 func (s *Shard) initProducer(r InitRequest) (Producer, *kerr.Error) {

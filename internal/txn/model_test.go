@@ -1,6 +1,7 @@
 package txn
 
 import (
+	"bytes"
 	"slices"
 	"testing"
 	"time"
@@ -25,6 +26,9 @@ type ledger struct {
 
 func (l *ledger) commit(records []byte) {
 	for record, err := range batch.Records(records) {
+		if err == nil && bytes.Equal(record.Key, barrierKey) {
+			continue
+		}
 		var next *entry
 		if err == nil {
 			next, err = decodeValue(record.Value)

@@ -22,7 +22,7 @@ type Request struct {
 // AddPartitionsToTxn and AddOffsetsToTxn.
 func (s *Shard) AddPartitions(now Time, r Request, partitions []Partition, reply group.Reply[struct{}]) {
 	s.now = now
-	respond(s, r.ID, reply, struct{}{}, s.addPartitions(r, partitions))
+	respondAsLeader(s, r.ID, reply, struct{}{}, s.addPartitions(r, partitions))
 }
 
 func (s *Shard) addPartitions(r Request, partitions []Partition) *kerr.Error {
@@ -64,7 +64,13 @@ func (s *Shard) addPartitions(r Request, partitions []Partition) *kerr.Error {
 func (s *Shard) Verify(now Time, r Request, partitions []Partition, reply group.Reply[[]Partition]) {
 	s.now = now
 	_, missing, err := s.missing(r, partitions)
-	respond(s, r.ID, reply, missing, err)
+	if err != nil || len(missing) > 0 {
+		respondAsLeader(s, r.ID, reply, missing, err)
+		return
+	}
+	// This precedes each transaction's first batch in a partition, so it does not pay for a write. The producer's own request to add
+	// the partition has waited for one, which leaves only the delayed batch of an earlier transaction exposed to a deposed shard.
+	respond(s, r.ID, reply, missing, nil)
 }
 
 // missing returns the entry of a producer that may write, and the partitions that its transaction lacks.

@@ -16,6 +16,9 @@ const previousTag = journal.OwnerTag + 1
 
 func encodeKey(id string) []byte { return (&kmsg.TxnMetadataKey{TransactionalID: id}).AppendTo(nil) }
 
+// barrierKey belongs to no entry, because the empty id is invalid. Kafka's coordinator ignores its tombstone too.
+var barrierKey = encodeKey("")
+
 func encodeValue(e *entry, level Version) []byte {
 	v := kmsg.NewTxnMetadataValue()
 	v.ProducerID, v.ProducerEpoch, v.TimeoutMillis, v.State = e.producer.ID, e.producer.Epoch, e.timeoutMillis, e.state

@@ -127,6 +127,24 @@ func respond[T any](s *Shard, id string, reply group.Reply[T], response T, err *
 	if e := s.entries[id]; e != nil {
 		sequence = e.sequence
 	}
+	respondAfter(s, sequence, reply, response, err)
+}
+
+// respondAsLeader is respond for a result that a producer acts on. Unless the producer will retry, it also waits for proof that
+// the shard is not deposed. Outdated state could fence the current producer. In the old protocol, it could also make a request of a
+// later transaction look like a retry, and so acknowledge a commit that has not happened.
+func respondAsLeader[T any](s *Shard, id string, reply group.Reply[T], response T, err *kerr.Error) {
+	switch err {
+	case nil, kerr.ProducerFenced, kerr.InvalidProducerIDMapping, kerr.InvalidTxnState:
+		barrier := s.journal.Barrier(s.now.Monotonic, barrierKey)
+		s.chargeBacklog(s.journal.Backlog())
+		respondAfter(s, barrier, reply, response, err)
+	default:
+		respond(s, id, reply, response, err)
+	}
+}
+
+func respondAfter[T any](s *Shard, sequence journal.Sequence, reply group.Reply[T], response T, err *kerr.Error) {
 	if s.journal.Stalled(s.now.Monotonic) && !s.journal.IsCommitted(sequence) {
 		// Brokers verify many producers in one request, and all of them would wait.
 		sequence, err = 0, kerr.CoordinatorNotAvailable

@@ -13,6 +13,9 @@ func (s *Shard) OffsetFetch(now Time, req *kmsg.OffsetFetchRequestGroup, reply R
 
 // StableOffsetFetch is OffsetFetch with RequireStable: a partition for which an open transaction has an offset gets
 // UNSTABLE_OFFSET_COMMIT (KIP-447).
+//
+// It responds only after a write has proved that the shard is not deposed. A member can join at the new coordinator and then reach the
+// old one. It would process the input again from an old offset, and its valid generation would let it commit the duplicates.
 func (s *Shard) StableOffsetFetch(now Time, req *kmsg.OffsetFetchRequestGroup, reply Reply[kmsg.OffsetFetchResponseGroup]) {
 	s.fetchOffsets(now, req, true, reply)
 }
@@ -64,7 +67,12 @@ func (s *Shard) fetchOffsets(now Time, req *kmsg.OffsetFetchRequestGroup, stable
 		}
 		resp.Topics = append(resp.Topics, topic)
 	}
-	respond(s, g.offsetsWritten, reply, resp)
+	written := g.offsetsWritten
+	if stable {
+		written = s.journal.Barrier(now.Monotonic, barrierKey)
+		s.charge()
+	}
+	respond(s, written, reply, resp)
 }
 
 func (g *group) fetched(topic string, partition int32, stable bool) kmsg.OffsetFetchResponseGroupTopicPartition {

@@ -92,6 +92,9 @@ func offsetKey(group, topic string, partition int32) []byte {
 	return record.Key{Type: record.Offset, Group: group, Name: topic, Partition: partition}.Encode()
 }
 
+// barrierKey belongs to no offset, because every topic has a name. Kafka's coordinator ignores its tombstone too.
+var barrierKey = offsetKey("", "", 0)
+
 // journalOffsets adds the records of offsets to the current change, and returns the sequence of the last.
 func (s *Shard) journalOffsets(g *group, commits []commit) (last journal.Sequence) {
 	tags := g.ownerTags()

@@ -115,6 +115,20 @@ func TestStableFetchWaitsForTheMarkerToBeCommitted(t *testing.T) {
 	expectEqual(t, "offset", fetch.ok().Topics[0].Partitions[0].Offset, 7)
 }
 
+// A deposed shard commits nothing, and its successor may have later offsets.
+func TestStableFetchWaitsForAWriteOfItsOwn(t *testing.T) {
+	h := newHarness(t)
+	h.commit("", -1, 5).ok()
+	h.stalled = true
+	fetch := h.fetchStable().waits()
+	h.expectOffset(orders.Name, 5)
+	h.stalled = false
+	h.drain()
+	expectEqual(t, "offset", fetch.ok().Topics[0].Partitions[0].Offset, 5)
+	h.replay()
+	expectEqual(t, "groups", len(h.shard.groups), 1)
+}
+
 // KAFKA-15449, KAFKA-14884
 func TestCommitAfterItsMarkerIsRejected(t *testing.T) {
 	h := newHarness(t)

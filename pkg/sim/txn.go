@@ -211,7 +211,9 @@ func (s *txnSim) finish() {
 	if !s.await("StableOffsetAdvances", s.unfinished) || !s.await("Progress", s.lacking) {
 		return
 	}
-	s.checkComplete()
+	if s.checkComplete(); !s.await("Progress", s.lacking) { // Its OffsetFetch requests write records.
+		return
+	}
 	for _, p := range s.parts {
 		s.readAll(p)
 		p.check.recoverable()

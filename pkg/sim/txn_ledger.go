@@ -6,8 +6,10 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/kafka/journal"
 	"github.com/highwater-io/highwater/internal/txn"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -101,6 +103,8 @@ func (s *txnSim) committed(p *isrPartition) {
 		switch producerID := int64(binary.BigEndian.Uint64([]byte(joined[:8]))); {
 		case producerID >= 0:
 			s.applyMarker(p, producerID, binary.BigEndian.Uint16(key[2:]) == 1, ident.Epoch(binary.BigEndian.Uint32(value[2:])))
+		case len(value) == 0 && !slices.Contains(s.outputs, p): // a coordinator's tombstone
+			r.outcome = txnCommitted
 		case slices.Contains(s.states, p):
 			r.outcome, err = txnCommitted, s.applyState(offset, key, value)
 		case p == s.offsets && binary.BigEndian.Uint16(key) > 1: // not an offset
@@ -281,8 +285,9 @@ func (s *txnSim) checkComplete() {
 		}
 	}
 	for _, app := range s.apps {
-		fetched := txnResult{offset: -1}
-		s.serveOffsetFetch(s.leaderOf(s.offsets), app, func(r txnResult) { fetched = r })
+		fetched, responded := txnResult{code: kerr.RequestTimedOut}, false
+		s.serveOffsetFetch(s.leaderOf(s.offsets), app, func(r txnResult) { fetched, responded = r, true })
+		s.w.RunUntil(s.w.Now().Add(journal.CommitTimeout), func() bool { return responded })
 		if fetched.code != nil || fetched.offset != app.next {
 			s.fail("StableOffsets: %s has committed offset %d, but OffsetFetch finally returns %d and %v", app.id, app.next, fetched.offset, fetched.code)
 		}

@@ -107,8 +107,7 @@ func (s *txnSim) serveOffsetCommit(n *isrNode, a *txnAttempt, reply func(txnResu
 	write(group.Verification{})
 }
 
-// serveOffsetFetch serves OffsetFetch with RequireStable. As in Kafka, a coordinator that does not know of its successor returns
-// old offsets. A member detects that when it joins the group; these clients do not join, so the schedule detects it for them.
+// serveOffsetFetch serves OffsetFetch with RequireStable.
 func (s *txnSim) serveOffsetFetch(n *isrNode, app *txnApp, reply func(txnResult)) {
 	c, acked := n.shard(s.offsets), app.lastAcked
 	req := &kmsg.OffsetFetchRequestGroup{Group: txnGroup, MemberEpoch: -1}
@@ -118,12 +117,10 @@ func (s *txnSim) serveOffsetFetch(n *isrNode, app *txnApp, reply func(txnResult)
 	}, func(resp *kmsg.OffsetFetchResponseGroup) txnResult {
 		fetched := resp.Topics[0].Partitions[0]
 		r := txnResult{code: kerr.TypedErrorForCode(fetched.ErrorCode), offset: max(fetched.Offset, 0)}
-		switch {
-		case c.deposed():
-			r.code = kerr.NotCoordinator
-		case r.code == kerr.UnstableOffsetCommit:
+		switch r.code {
+		case kerr.UnstableOffsetCommit:
 			s.tally.UnstableOffsets++
-		case r.code == nil:
+		case nil:
 			s.checkFetched(n, app, r.offset, acked)
 		}
 		return r

@@ -27,7 +27,7 @@ func neighbor(id string) string {
 }
 
 // confirmedCoordinator returns a group's coordinator after it has replicated a write. As in Kafka, a deposed coordinator
-// serves stale offsets until it learns of its successor, but it cannot commit for a neighboring group.
+// serves stale offsets without RequireStable until it learns of its successor, but it cannot commit for a neighboring group.
 func (c *clients) confirmedCoordinator(ctx context.Context, id string) (*kgo.Broker, error) {
 	find := kmsg.NewPtrFindCoordinatorRequest()
 	find.CoordinatorKeys = []string{id}

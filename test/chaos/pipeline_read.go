@@ -138,10 +138,6 @@ func (p *pipeline) readOffsets(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	p.add(history.PipelineOp{Kind: history.OffsetsRequested})
-	broker, err := p.confirmedCoordinator(ctx, p.name)
-	if err != nil {
-		return err
-	}
 	topic := kmsg.OffsetFetchRequestGroupTopic{Topic: inputTopic}
 	for index := range int32(pipelinePartitions) {
 		topic.Partitions = append(topic.Partitions, index)
@@ -149,7 +145,7 @@ func (p *pipeline) readOffsets(ctx context.Context) error {
 	request := kmsg.NewPtrOffsetFetchRequest()
 	request.RequireStable = true
 	request.Groups = []kmsg.OffsetFetchRequestGroup{{Group: p.name, MemberEpoch: -1, Topics: []kmsg.OffsetFetchRequestGroupTopic{topic}}}
-	response, err := request.RequestWith(ctx, broker)
+	response, err := request.RequestWith(ctx, p.admin)
 	if err != nil {
 		return err
 	}

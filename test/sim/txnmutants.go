@@ -6,7 +6,7 @@ import sourceoverlay "github.com/highwater-io/highwater/internal/testkit/overlay
 var transactionMutants = []overlay{
 	{
 		name: "end-acked-early", mistake: "the transaction coordinator responds before its record is committed", within: 1000,
-		file: "internal/txn/shard.go", from: "sequence = e.sequence", to: "sequence = 0",
+		file: "internal/txn/shard.go", from: "respondAfter(s, barrier, reply", to: "respondAfter(s, barrier*0, reply",
 	},
 	{
 		name: "marker-before-prepare", mistake: "markers are sent before the Prepare record is committed", within: 1000,
@@ -39,6 +39,10 @@ var transactionMutants = []overlay{
 	{
 		name: "unstable-offsets", mistake: "RequireStable ignores pending offsets", within: 200,
 		file: "pkg/group/offsets_fetch.go", from: "s.fetchOffsets(now, req, true, reply)", to: "s.fetchOffsets(now, req, false, reply)",
+	},
+	{
+		name: "deposed-serves-offsets", mistake: "a deposed group coordinator serves stable offsets", within: 1000,
+		file: "pkg/group/offsets_fetch.go", from: "written = s.journal.Barrier(now.Monotonic, barrierKey)", to: "",
 	},
 	{
 		name: "pending-load-applied", mistake: "a new group coordinator takes pending offsets for committed ones", within: 500,

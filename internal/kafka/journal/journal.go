@@ -118,6 +118,19 @@ func (j *Journal) AddMarker(now ident.Instant, m batch.Marker) Sequence {
 	return sequence
 }
 
+// Barrier returns a sequence whose commit proves that no other coordinator had taken over when Barrier was called. A deposed
+// coordinator can serve requests until it learns of its successor, but it can commit nothing that it appends from then on.
+//
+// Any change that NextWrite has not returned yet serves as the proof. If there is none, Barrier adds a tombstone for unusedKey, so
+// all callers share at most 1 record for each write. No change may be open.
+func (j *Journal) Barrier(now ident.Instant, unusedKey []byte) Sequence {
+	if len(j.changes) == j.writeChanges {
+		j.Add(Record{Key: unusedKey})
+		j.Seal(now)
+	}
+	return j.added
+}
+
 // Backlog returns the size of the uncommitted records in bytes.
 func (j *Journal) Backlog() int64 { return j.backlog }
 

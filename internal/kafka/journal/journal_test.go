@@ -114,3 +114,21 @@ func TestLoaderRejectsACorruptBatch(t *testing.T) {
 		t.Error("no error")
 	}
 }
+
+func TestBarrierNeedsAWriteThatBeginsAfterIt(t *testing.T) {
+	var j Journal
+	add := func(key string) {
+		j.Add(Record{Key: []byte(key)})
+		j.Seal(0)
+	}
+	add("a")
+	queued := j.Barrier(0, []byte("x"))
+	first := keysOf(t, j.NextWrite(0))
+	inFlight, shared := j.Barrier(0, []byte("y")), j.Barrier(0, []byte("z"))
+	if j.Committed(); !j.IsCommitted(queued) || j.IsCommitted(inFlight) || shared != inFlight {
+		t.Errorf("got the barriers %d, %d and %d; want 1, 2 and 2", queued, inFlight, shared)
+	}
+	if second := keysOf(t, j.NextWrite(0)); first != "a" || second != "y" {
+		t.Errorf("wrote the keys %q and %q, want a and y", first, second)
+	}
+}
