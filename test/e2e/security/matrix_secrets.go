@@ -101,13 +101,17 @@ func (m *matrix) expectPodsWithoutCredentials(ctx context.Context) {
 				Expect(volume.Projected.Sources).To(HaveEach(And(HaveField("ServiceAccountToken", BeNil()), HaveField("Secret", BeNil()))), pod.Name)
 			}
 		}
-		Expect(mounted).To(And(ContainElement(own), HaveEach(BeElementOf(own, specs.MirrorsSecret(rs, nil).Name))))
+		want := []string{own}
+		if specs.RoleOf(rs, id).HoldsData() {
+			want = append(want, specs.MirrorsSecret(rs, nil).Name)
+		}
+		Expect(mounted).To(ConsistOf(want), pod.Name)
 		// The node's Secret has one private key, which belongs to the node's certificate.
 		keys := 0
 		for _, content := range readSecret(ctx, m.Cluster, own).Data {
 			keys += strings.Count(string(content), "BEGIN PRIVATE KEY")
 		}
-		Expect(keys).To(Equal(1), mounted[0])
-		Expect(m.certificate(ctx, mounted[0]).Leaf.IsCA).To(BeFalse())
+		Expect(keys).To(Equal(1), own)
+		Expect(m.certificate(ctx, own).Leaf.IsCA).To(BeFalse())
 	}
 }
