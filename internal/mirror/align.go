@@ -23,6 +23,9 @@ func (c *Copier) OnBounds(now Time, start, end ident.Offset) {
 	if c.failed(now, err) {
 		return
 	}
+	if !c.link.State.Copies() && local.Start == local.End {
+		c.progress.restart()
+	}
 	c.sourceStart, c.sourceStable, c.progress.sourceEnd = start, start, end
 	switch {
 	case !c.link.State.Copies() && local.Start == local.End && local.End != start: // Its offset proves nothing, and it has nothing to lose.
@@ -119,7 +122,9 @@ func (c *Copier) cannotContinue(now Time, local LogState, agreed ident.Offset) b
 
 func (c *Copier) reposition(now Time, to ident.Offset, full bool) {
 	if !c.failed(now, c.log.Reposition(to, full)) {
-		c.inFlight = [2]ident.Offset{}
+		if c.inFlight = [2]ident.Offset{}; full {
+			c.progress.restart()
+		}
 		c.OnError(now, nil) // The next comparison confirms the result.
 	}
 }

@@ -244,5 +244,9 @@ func (c *Copier) follow(sent Time, local LogState, f Fetched) {
 // mayMissTombstones reports whether the source has had the time to remove a tombstone that the log needs. A tombstone stays for
 // delete.retention.ms after it was written, and the log has all that were written before it was last complete.
 func (c *Copier) mayMissTombstones(now Time, local LogState) bool {
-	return local.Compacted && now.WallMillis-max(c.progress.completeAtMs, c.link.SeededAtMs) > local.DeleteRetentionMs
+	completeAtMs := c.progress.completeAtMs
+	if !c.progress.measured { // A resync renews SeededAtMs even for the partitions that keep their records.
+		completeAtMs = max(completeAtMs, c.link.SeededAtMs)
+	}
+	return local.Compacted && now.WallMillis-completeAtMs > local.DeleteRetentionMs
 }

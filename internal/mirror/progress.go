@@ -36,6 +36,9 @@ func (p *progress) inherited() progress {
 	return progress{sourceEnd: p.sourceEnd, completeAtMs: p.completeAtMs, measured: p.measured}
 }
 
+// restart forgets that the log was ever complete, because it is about to be copied from the start.
+func (p *progress) restart() { *p = progress{sourceEnd: p.sourceEnd} }
+
 func (p *progress) estimate(timestampMs int64) {
 	if !p.measured {
 		p.completeAtMs = max(p.completeAtMs, timestampMs)

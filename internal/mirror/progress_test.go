@@ -99,3 +99,19 @@ func TestGapAfterDeleteRetentionWarnsOfMissingTombstones(t *testing.T) {
 		}
 	}
 }
+
+func TestEmptiedCopyIsNotCompleteAtAnyTime(t *testing.T) {
+	h := newHarness(t, mirrorlink.Copying, logOf(batches(0, 10, "a")), logOf()).run()
+	h.source = logOf(batches(0, 30, "b"))
+	h.pass(time.Minute).enter(mirrorlink.Discarding).run().wantLog(0, 0, nil)
+	h.enter(mirrorlink.Closing).wantLag(30, -1)
+}
+
+func TestResyncDoesNotHideTheLagOfAPartitionThatKeepsItsRecords(t *testing.T) {
+	h := newHarness(t, mirrorlink.Copying, logOf(batches(0, 10, "a")), logOf()).run()
+	h.local.state.Compacted, h.local.state.DeleteRetentionMs = true, time.Hour.Milliseconds()
+	h.pass(50 * time.Minute)
+	h.copier = New(mirrorlink.Link{State: mirrorlink.Seeding, SeededAtMs: h.now.WallMillis}, h.local, h.copier)
+	h.source.write(records(15, 20, "a"))
+	h.pass(20 * time.Minute).recordGap(mirrorlink.MissedTombstones)
+}
