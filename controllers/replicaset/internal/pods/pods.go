@@ -1,6 +1,7 @@
 package pods
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -134,10 +135,8 @@ func badVolume(pod *corev1.Pod, now time.Time) (message string, refused bool) {
 		(now.Sub(run.StartedAt.Time) > volumeCheckTime || observed.LastTransition(pod, corev1.PodReady).After(run.StartedAt.Time)) {
 		return "", false
 	}
-	for _, state := range []corev1.ContainerState{status.State, status.LastTerminationState} {
-		if t := state.Terminated; t != nil && t.ExitCode == specs.ExitBadVolume {
-			return strings.TrimSpace(t.Message), true
-		}
+	if t := cmp.Or(status.State.Terminated, status.LastTerminationState.Terminated); t != nil && t.ExitCode == specs.ExitBadVolume {
+		return strings.TrimSpace(t.Message), true
 	}
 	return "", false
 }

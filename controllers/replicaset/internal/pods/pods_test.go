@@ -112,3 +112,14 @@ func TestRestoredVolumeIsNotLostWhenItsNodeIsUnready(t *testing.T) {
 		}
 	}
 }
+
+func TestRestoredVolumeIsNotLostWhenItsNodeIsKilled(t *testing.T) {
+	pod := &corev1.Pod{Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{{
+		Name:                 specs.ContainerName,
+		State:                corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 137}},
+		LastTerminationState: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: specs.ExitBadVolume}},
+	}}}}
+	if _, lost := badVolume(pod, time.Unix(1000, 0)); lost {
+		t.Error("the exit before the last one counts")
+	}
+}
