@@ -36,8 +36,8 @@ type fetcher struct {
 	// request, so those that have waited longest go first.
 	served map[*partition]int64
 	round  int64
-	// suspects were in a fetch whose response was invalid, as it is if one batch is too large. Each is fetched on its own until
-	// that succeeds, so that it cannot stop the others.
+	// suspects were in a fetch whose response was invalid, as it is if one batch is too large or a partition is omitted. Each is
+	// fetched on its own until that succeeds, so that it cannot stop the others.
 	suspects map[*partition]bool
 }
 
@@ -135,14 +135,14 @@ func requested(wants []want, maxBytes int32) []source.Partition {
 	return all
 }
 
-// fetch returns when the Mirror's rate limit allows the next one.
+// fetch returns when the Mirror's rate limit and the source's quota allow the next one.
 func (f *fetcher) fetch(ctx context.Context, wants []want, patience time.Duration) {
 	maxBytes := f.worker.client.MaxFetchBytes()
 	if limit := f.worker.pace.bytesPerSecond; limit > 0 {
 		maxBytes = int32(min(int64(maxBytes), limit/4+1))
 	}
 	sent, received := f.worker.service.now(), 0
-	problem := source.Fetch(ctx, f.conn, requested(wants, maxBytes), maxBytes, patience, func(i int, p *kmsg.FetchResponseTopicPartition) {
+	throttle, problem := source.Fetch(ctx, f.conn, requested(wants, maxBytes), maxBytes, patience, func(i int, p *kmsg.FetchResponseTopicPartition) {
 		if wants[i].Kind == mirror.Copy {
 			delete(f.suspects, wants[i].partition)
 		}
@@ -157,7 +157,7 @@ func (f *fetcher) fetch(ctx context.Context, wants []want, patience time.Duratio
 		f.fail(ctx, problem, wants...)
 	}
 	f.worker.service.metrics.received.WithLabelValues(f.worker.config.Name).Add(float64(received))
-	if delay := f.worker.pace.delay(time.Now(), received); delay > 0 {
+	if delay := max(throttle, f.worker.pace.delay(time.Now(), received)); delay > 0 {
 		sleep(ctx, delay)
 	}
 }

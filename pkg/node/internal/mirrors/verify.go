@@ -19,6 +19,9 @@ import (
 // One call of Verify reads verifyBytes of each side at a time, and returns after about verifyTime.
 const verifyBytes, verifyTime = 1 << 20, 2 * time.Second
 
+// verifyPatience is how long Verify waits for the source's quota. It ends before the plugin's request times out.
+const verifyPatience = 20 * time.Second
+
 // Verify compares a partition that this broker leads with its source, from an offset on. The topic may have been promoted.
 func (s *Service) Verify(ctx context.Context, name string, index int32, from ident.Offset) (v nodeapi.MirrorVerification) {
 	_, workers := s.current()
@@ -66,7 +69,7 @@ func (w *worker) verify(ctx context.Context, v *nodeapi.MirrorVerification, repl
 		}
 		remote.Offset = v.Next
 		received, code := 0, int16(0)
-		problem = source.Fetch(ctx, conn, []source.Partition{remote}, verifyBytes, 0, func(_ int, p *kmsg.FetchResponseTopicPartition) {
+		problem = fetchToVerify(ctx, conn, remote, func(_ int, p *kmsg.FetchResponseTopicPartition) {
 			if code = p.ErrorCode; code == 0 {
 				received, err = len(p.RecordBatches), mirror.Verify(v, local, p.RecordBatches, compacted, w.service.options.Replicas.DecompressionJob(ctx))
 			}
@@ -83,4 +86,17 @@ func (w *worker) verify(ctx context.Context, v *nodeapi.MirrorVerification, repl
 		return nodeapi.Problemf(nodeapi.MirrorLocalError, "%v", err)
 	}
 	return problem
+}
+
+// fetchToVerify calls use once, or returns a problem. It repeats a throttled fetch.
+func fetchToVerify(ctx context.Context, conn *source.Conn, remote source.Partition, use func(int, *kmsg.FetchResponseTopicPartition)) *nodeapi.MirrorProblem {
+	for deadline := time.Now().Add(verifyPatience); ; {
+		throttle, problem := source.Fetch(ctx, conn, []source.Partition{remote}, verifyBytes, 0, use)
+		if throttle == 0 {
+			return problem
+		}
+		if throttle > time.Until(deadline) || !sleep(ctx, throttle) {
+			return nodeapi.Problemf(nodeapi.MirrorUnreachable, "the source throttles the fetch for too long; raise its quota for the Mirror, or try again later")
+		}
+	}
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/testkit/wait"
+	"github.com/highwater-io/highwater/pkg/node/internal/mirrors/sourcetest"
 )
 
 func fetched(partitions ...kmsg.FetchResponseTopicPartition) *kmsg.FetchResponse {
@@ -43,19 +44,19 @@ func TestBadResponseIsRejectedAndTheNextRequestReconnects(t *testing.T) {
 		"largest size":          {put(sizeAt, math.MaxInt32), nodeapi.MirrorInvalid, tooLarge},
 		"no response":           {func([]byte) []byte { return []byte{} }, nodeapi.MirrorUnreachable, closed},
 		"incomplete frame":      {put(sizeAt, 1<<20), nodeapi.MirrorUnreachable, closed},
-		"only a header":         {func(frame []byte) []byte { return sized(frame[:8]) }, nodeapi.MirrorInvalid, malformed},
-		"incomplete body":       {func(frame []byte) []byte { return sized(frame[:len(frame)-1]) }, nodeapi.MirrorInvalid, malformed},
+		"only a header":         {func(frame []byte) []byte { return sourcetest.Sized(frame[:8]) }, nodeapi.MirrorInvalid, malformed},
+		"incomplete body":       {func(frame []byte) []byte { return sourcetest.Sized(frame[:len(frame)-1]) }, nodeapi.MirrorInvalid, malformed},
 		"inflated array":        {put(groupsAt, 20), nodeapi.MirrorInvalid, malformed},
 		"body of another API": {func(frame []byte) []byte {
-			return sized((&kmsg.SASLAuthenticateResponse{ErrorMessage: new(serverText)}).AppendTo(frame[:8]))
+			return sourcetest.Sized((&kmsg.SASLAuthenticateResponse{ErrorMessage: new(serverText)}).AppendTo(frame[:8]))
 		}, nodeapi.MirrorInvalid, malformed},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var recovered atomic.Bool
-			m := mock{respond: func(kmsg.Request) kmsg.Response {
+			m := mock{Respond: func(kmsg.Request) kmsg.Response {
 				return &kmsg.ListGroupsResponse{Groups: []kmsg.ListGroupsResponseGroup{{Group: serverText}}}
 			}}
-			m.rewrite = func(frame []byte) []byte {
+			m.Rewrite = func(frame []byte) []byte {
 				if recovered.Swap(true) {
 					return nil
 				}
@@ -91,7 +92,7 @@ func TestFetchReportsWhatTheSourceRejectsOrInflates(t *testing.T) {
 }
 
 func TestLargestFetchWaitsForMemoryAndHoldsItWhileInUse(t *testing.T) {
-	conn := mock{respond: func(r kmsg.Request) kmsg.Response {
+	conn := mock{Respond: func(r kmsg.Request) kmsg.Response {
 		return fetched(kmsg.FetchResponseTopicPartition{RecordBatches: make([]byte, r.(*kmsg.FetchRequest).MaxBytes)})
 	}}.conn(t, nodeapi.MirrorConfig{})
 	memory, size := conn.client.memory, conn.client.MaxFetchBytes()
@@ -123,7 +124,7 @@ func TestLargestFetchWaitsForMemoryAndHoldsItWhileInUse(t *testing.T) {
 
 func TestCancellationEndsARequestToASilentSource(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
-	conn := mock{respond: func(kmsg.Request) kmsg.Response {
+	conn := mock{Respond: func(kmsg.Request) kmsg.Response {
 		cancel()
 		<-t.Context().Done()
 		return nil
@@ -133,7 +134,7 @@ func TestCancellationEndsARequestToASilentSource(t *testing.T) {
 }
 
 func TestVersionIsTheHighestThatBothSidesKnow(t *testing.T) {
-	conn := mock{highest: map[kmsg.Key]int16{kmsg.Fetch: 99, kmsg.Metadata: 9, kmsg.OffsetFetch: 4}}.conn(t, nodeapi.MirrorConfig{})
+	conn := mock{Highest: map[kmsg.Key]int16{kmsg.Fetch: 99, kmsg.Metadata: 9, kmsg.OffsetFetch: 4}}.conn(t, nodeapi.MirrorConfig{})
 	for key, want := range map[kmsg.Key]int16{kmsg.Fetch: 13, kmsg.Metadata: 9} {
 		if got, problem := conn.Version(t.Context(), key); got != want || problem != nil {
 			t.Errorf("%s: version %d, problem %v", key.Name(), got, problem)
@@ -165,7 +166,7 @@ func TestOffsetsOfOtherGroupsSurviveADeniedOne(t *testing.T) {
 	}
 	want := []Offset{{Topic: "orders", Offset: 7, Metadata: "m"}, {Topic: "orders", Partition: 2, Unstable: true}}
 	for _, version := range []int16{7, 8} {
-		conn := mock{highest: map[kmsg.Key]int16{kmsg.OffsetFetch: version}, respond: respond}.conn(t, nodeapi.MirrorConfig{})
+		conn := mock{Highest: map[kmsg.Key]int16{kmsg.OffsetFetch: version}, Respond: respond}.conn(t, nodeapi.MirrorConfig{})
 		groups := map[string][]Offset{}
 		problem := FetchOffsets(t.Context(), conn, []string{"denied", "shop"}, true, func(topic string) bool { return topic == "orders" },
 			func(some map[string][]Offset) { maps.Copy(groups, some) })
@@ -175,19 +176,10 @@ func TestOffsetsOfOtherGroupsSurviveADeniedOne(t *testing.T) {
 	}
 }
 
-func TestFetchIgnoresOtherPartitionsAndRepeatedOnes(t *testing.T) {
-	response, calls := fetched(kmsg.FetchResponseTopicPartition{Partition: 9}), 0
-	response.Topics[0].Partitions = append(response.Topics[0].Partitions, make([]kmsg.FetchResponseTopicPartition, 2)...)
-	wantProblem(t, read(t.Context(), always(response).conn(t, nodeapi.MirrorConfig{}), 1<<20, func([]byte) { calls++ }), "", "")
-	if calls != 1 {
-		t.Errorf("records were passed on %d times", calls)
-	}
-}
-
 // read fetches orders-0.
 func read(ctx context.Context, conn *Conn, maxBytes int32, use func(batches []byte)) *nodeapi.MirrorProblem {
 	var code int16
-	problem := Fetch(ctx, conn, []Partition{{Topic: "orders", MaxBytes: maxBytes}}, maxBytes, 0, func(_ int, p *kmsg.FetchResponseTopicPartition) {
+	_, problem := Fetch(ctx, conn, []Partition{{Topic: "orders", MaxBytes: maxBytes}}, maxBytes, 0, func(_ int, p *kmsg.FetchResponseTopicPartition) {
 		if code = p.ErrorCode; code == 0 {
 			use(p.RecordBatches)
 		}

@@ -67,7 +67,7 @@ func TestRequestIsSentOnlyAfterACompleteLogin(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var logins, requests atomic.Int32
-			conn := mock{respond: func(request kmsg.Request) kmsg.Response {
+			conn := mock{Respond: func(request kmsg.Request) kmsg.Response {
 				switch r := request.(type) {
 				case *kmsg.SASLHandshakeRequest:
 					return &kmsg.SASLHandshakeResponse{ErrorCode: c.handshakeCode, SupportedMechanisms: []string{serverText}}
@@ -116,7 +116,7 @@ func TestPasswordIsSentOnlyToAVerifiedServer(t *testing.T) {
 			var reached atomic.Bool
 			config, pair := loginWith(plainName), ca.Issue(mtlstest.Request{})
 			config.TLS = &nodeapi.MirrorTLS{CA: mtlstest.Bundle(ca), Certificate: pair.CertificatePEM, Key: pair.KeyPEM}
-			conn := mock{tls: c.server, respond: func(request kmsg.Request) kmsg.Response {
+			conn := mock{TLS: c.server, Respond: func(request kmsg.Request) kmsg.Response {
 				reached.Store(true)
 				return request.ResponseKind()
 			}}.conn(t, config)

@@ -39,7 +39,7 @@ func TestMetadataKeepsOnlyValidSelectedTopicsAndCreatesNone(t *testing.T) {
 		response.Topics = append(response.Topics, kmsg.MetadataResponseTopic{Topic: &name})
 	}
 	response.Topics = append(response.Topics, kmsg.MetadataResponseTopic{}, kmsg.MetadataResponseTopic{Topic: new("internal"), IsInternal: true})
-	cluster := mock{respond: func(r kmsg.Request) kmsg.Response {
+	cluster := mock{Respond: func(r kmsg.Request) kmsg.Response {
 		if r.(*kmsg.MetadataRequest).AllowAutoTopicCreation {
 			t.Error("the request can create topics in the source")
 		}
@@ -109,7 +109,7 @@ func TestProblemOfOneTopicLeavesTheOthers(t *testing.T) {
 
 func TestKnownBrokerReplacesABootstrapServerThatFails(t *testing.T) {
 	var served atomic.Bool
-	once := mock{respond: func(kmsg.Request) kmsg.Response {
+	once := mock{Respond: func(kmsg.Request) kmsg.Response {
 		if served.Swap(true) {
 			return nil
 		}

@@ -15,6 +15,9 @@ import (
 // lastFetchWithNames is the last version of Fetch that needs no topic id.
 const lastFetchWithNames = 12
 
+// maxThrottle limits the pause that a source can demand.
+const maxThrottle = 30 * time.Second
+
 // Partition is one partition of a request to its leader. Only Fetch uses TopicID, which may be zero, Offset and MaxBytes.
 type Partition struct {
 	Topic              string
@@ -75,8 +78,9 @@ func listOffsets(ctx context.Context, c *Conn, partitions []Partition, timestamp
 }
 
 // Fetch passes the response for each partition to use at most once, with its position. The source fills the response in the
-// order of the partitions.
-func Fetch(ctx context.Context, c *Conn, partitions []Partition, maxBytes int32, maxWait time.Duration, use func(int, *kmsg.FetchResponseTopicPartition)) *nodeapi.MirrorProblem {
+// order of the partitions. If it omits one, Fetch returns a problem, or the throttle time to wait before the next fetch.
+func Fetch(ctx context.Context, c *Conn, partitions []Partition, maxBytes int32, maxWait time.Duration, use func(int, *kmsg.FetchResponseTopicPartition),
+) (throttle time.Duration, _ *nodeapi.MirrorProblem) {
 	request, pending := kmsg.NewPtrFetchRequest(), make(map[partitionKey]int, 2*len(partitions))
 	request.MaxWaitMillis, request.MinBytes, request.MaxBytes = int32(maxWait.Milliseconds()), 1, maxBytes
 	for i, p := range partitions {
@@ -97,15 +101,23 @@ func Fetch(ctx context.Context, c *Conn, partitions []Partition, maxBytes int32,
 		if rejected = ProblemOf(r.ErrorCode, "a fetch"); rejected != nil {
 			return
 		}
+		omitted := len(partitions)
 		for _, topic := range r.Topics {
 			for i, p := range topic.Partitions {
 				key := partitionKey{topic.Topic, topic.TopicID, p.Partition}
 				if position, requested := pending[key]; requested {
 					delete(pending, key)
+					omitted--
 					use(position, &topic.Partitions[i])
 				}
 			}
 		}
+		// Without a fetch session, Kafka omits partitions only from a throttled response, which is empty (KIP-219).
+		if omitted > 0 && r.ThrottleMillis > 0 {
+			throttle = min(time.Duration(r.ThrottleMillis)*time.Millisecond, maxThrottle)
+		} else if omitted > 0 {
+			rejected = nodeapi.Problemf(nodeapi.MirrorInvalid, "the response of %s to Fetch omits the partition; check that broker and any proxy in front of it", c.address)
+		}
 	})
-	return cmp.Or(problem, rejected)
+	return throttle, cmp.Or(problem, rejected)
 }
