@@ -143,3 +143,13 @@ func Topics(ctx context.Context, kube client.Reader, rs *hwv1alpha1.ReplicaSet) 
 	}
 	return all, nil
 }
+
+// Mirrors lists the Mirrors of a ReplicaSet, in name order. An installation without the CRD has none.
+func Mirrors(ctx context.Context, kube client.Reader, rs *hwv1alpha1.ReplicaSet) ([]hwv1alpha1.Mirror, error) {
+	var list hwv1alpha1.MirrorList
+	// The error is NotFound if the CRD was removed after the client had discovered it.
+	if err := List(ctx, kube, &list, client.InNamespace(rs.Namespace)); err != nil && !meta.IsNoMatchError(err) && !apierrors.IsNotFound(err) {
+		return nil, fmt.Errorf("list Mirrors: %w", err)
+	}
+	return slices.DeleteFunc(list.Items, func(m hwv1alpha1.Mirror) bool { return m.Spec.ReplicaSetRef.Name != rs.Name }), nil
+}

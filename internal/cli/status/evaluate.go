@@ -42,7 +42,7 @@ func evaluate(o *observed) *Report {
 	}
 	states := partitionStates(o)
 	r.Counts, r.Partitions = counts(o, states), needAttention(o, states)
-	r.Nodes, r.Notes = nodes(o, states), notes(o)
+	r.Nodes, r.Mirrors, r.Notes = nodes(o, states), mirrors(o), notes(o)
 	if r.Problems = outages(o, r); len(r.Problems) > 0 {
 		r.Health = Unavailable
 	}
@@ -183,7 +183,7 @@ func notes(o *observed) []string {
 	if len(o.rs.Status.Conditions) > 0 && o.rs.Status.ObservedGeneration < o.rs.Generation || statusIsBehind(o) {
 		all = append(all, "The status of the ReplicaSet is behind. If that lasts, check that the operator runs.")
 	}
-	for _, err := range []error{o.podsErr, o.objectsErr} {
+	for _, err := range []error{o.podsErr, o.objectsErr, o.mirrorsErr} {
 		if err != nil {
 			all = append(all, fmt.Sprintf("The report is incomplete: %v.", err))
 		}

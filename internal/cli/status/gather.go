@@ -39,6 +39,8 @@ type slow struct {
 	partitions []hwv1alpha1.Partition
 	topics     []hwv1alpha1.Topic
 	objectsErr error
+	mirrors    []hwv1alpha1.Mirror
+	mirrorsErr error
 	disks      map[int32]session.NodeResult[*Disk]
 }
 
@@ -74,6 +76,7 @@ func readSlow(ctx context.Context, c *session.Cluster, o *observed) slow {
 	s.partitions, partitionsErr = session.Partitions(ctx, c.Kube, o.rs)
 	s.topics, topicsErr = session.Topics(ctx, c.Kube, o.rs)
 	s.objectsErr = errors.Join(partitionsErr, topicsErr)
+	s.mirrors, s.mirrorsErr = session.Mirrors(ctx, c.Kube, o.rs)
 	if o.metadata == nil {
 		return s
 	}

@@ -17,6 +17,7 @@ const (
 	maxProblems     = 6
 	maxNodes        = 9
 	maxPartitions   = 6
+	maxMirrors      = 2
 	maxRejections   = 2
 	maxMessageRunes = 320
 )
@@ -39,6 +40,9 @@ func (l layout) render(w io.Writer, r *Report) {
 	session.Field(w, "Quorum", quorumSummary(r.Quorum))
 	session.Field(w, "Brokers", brokerSummary(r.Nodes))
 	session.Field(w, "Partitions", partitionSummary(r.Counts))
+	if len(r.Mirrors) > 0 {
+		session.Field(w, "Mirrors", mirrorSummary(r.Mirrors))
+	}
 	if len(r.Operations) == 0 {
 		session.Field(w, "Operation", "none")
 	}
@@ -53,6 +57,7 @@ func (l layout) render(w io.Writer, r *Report) {
 		rejected = append(rejected, fmt.Sprintf("%s %s (%s): %s", object.Kind, object.Name, object.Reason, object.Message))
 	}
 	session.Section(w, "Not accepted", l.items(rejected, maxRejections))
+	session.Section(w, "Not caught up", l.items(mirrorsBehind(r.Mirrors), maxMirrors))
 	session.Section(w, "Notes", l.items(r.Notes, len(r.Notes)))
 	if len(r.Partitions) > 0 {
 		first := r.Partitions[0]

@@ -48,6 +48,8 @@ type Report struct {
 	Partitions []Partition `json:"partitions,omitempty"`
 	// Rejected has the Topics and Partitions whose spec is not accepted.
 	Rejected []Rejection `json:"rejected,omitempty"`
+	// Mirrors do not affect Health, because they depend on another cluster.
+	Mirrors []Mirror `json:"mirrors,omitempty"`
 }
 
 // Quorum is the state of the metadata quorum.
@@ -121,4 +123,13 @@ type Rejection struct {
 	Name    string `json:"name"`
 	Reason  string `json:"reason"`
 	Message string `json:"message"`
+}
+
+// Mirror is what the operator last reported on a Mirror.
+type Mirror struct {
+	Name     string `json:"name"`
+	CaughtUp bool   `json:"caughtUp"`
+	// Reason and Message are those of the condition CaughtUp, or of Accepted if that explains why it is not caught up.
+	Reason  string `json:"reason"`
+	Message string `json:"message,omitempty"`
 }
