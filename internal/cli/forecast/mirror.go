@@ -9,8 +9,9 @@ import (
 	"github.com/highwater-io/highwater/internal/operator/mirrorplan"
 )
 
-// OfMirror is the plan for a Mirror as a dry run returned it. observed has no image if the cluster is not running.
-func OfMirror(m *hwv1alpha1.Mirror, observed mirrorplan.Observed, now time.Time) *Plan {
+// OfMirror is the plan for a Mirror as a dry run returned it. isNew means that it does not exist yet. observed has no image if
+// the cluster is not running.
+func OfMirror(m *hwv1alpha1.Mirror, isNew bool, observed mirrorplan.Observed, now time.Time) *Plan {
 	rec, l := newRecorder(m.Namespace, m.Spec.ReplicaSetRef.Name), losses{object: idOf(m, m.Name)}
 	block := func(reason, message string) {
 		rec.plan.Blockers = append(rec.plan.Blockers, Notice{Object: l.object, Reason: reason, Message: message})
@@ -19,6 +20,10 @@ func OfMirror(m *hwv1alpha1.Mirror, observed mirrorplan.Observed, now time.Time)
 	if err != nil {
 		block(hwv1alpha1.ReasonInvalidSpec, err.Error())
 		return rec.finish(nil)
+	}
+	if isNew {
+		rec.step(CreateMirror, m.Name, describeSelection(m.Spec))
+		rec.stageOpen = false
 	}
 	rec.assume("the topics that Mirror %s has yet to copy can be created: a plan reads neither its Secrets nor its source", m.Name)
 	if observed.Image == nil {
@@ -51,4 +56,23 @@ func OfMirror(m *hwv1alpha1.Mirror, observed mirrorplan.Observed, now time.Time)
 	plan := rec.finish(nil)
 	plan.Losses = l.all
 	return plan
+}
+
+// describeSelection has patterns instead of names, because a plan does not read the source.
+func describeSelection(spec hwv1alpha1.MirrorSpec) string {
+	groups := "all groups"
+	if spec.Groups != nil {
+		groups = describeSelector("groups", *spec.Groups)
+	}
+	return fmt.Sprintf("copies %s and the offsets of %s from %s", describeSelector("topics", spec.Topics), groups, mirrorplan.List(spec.Source.BootstrapServers))
+}
+
+func describeSelector(noun string, s hwv1alpha1.NameSelector) string {
+	switch {
+	case len(s.Include) == 0:
+		return "no " + noun
+	case len(s.Exclude) == 0:
+		return fmt.Sprintf("%s %s", noun, s.Include)
+	}
+	return fmt.Sprintf("%s %s except %s", noun, s.Include, s.Exclude)
 }

@@ -1,6 +1,7 @@
 package forecast
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -15,7 +16,7 @@ func TestTopicWithoutACopyBlocksAPlannedPromotionAndIsLostInAForcedOne(t *testin
 	m.Status.Problems = []hwv1alpha1.MirrorFinding{{Topic: "payments", Reason: hwv1alpha1.ReasonNotAuthorized}}
 	plan := func(mode hwv1alpha1.PromotionMode) *Plan {
 		m.Spec.Promotion = &hwv1alpha1.MirrorPromotion{Mode: mode}
-		return OfMirror(m, mirrorplan.Observed{Image: metadata.Empty()}, time.Unix(1, 0))
+		return OfMirror(m, false, mirrorplan.Observed{Image: metadata.Empty()}, time.Unix(1, 0))
 	}
 	if p := plan(hwv1alpha1.PromotionPlanned); len(p.Blockers) != 1 || p.Blockers[0].Reason != hwv1alpha1.ReasonNotAuthorized {
 		t.Errorf("planned: %+v", p)
@@ -26,5 +27,26 @@ func TestTopicWithoutACopyBlocksAPlannedPromotionAndIsLostInAForcedOne(t *testin
 	m.Spec.Topics.Exclude = []hwv1alpha1.NamePattern{"payments"}
 	if p := plan(hwv1alpha1.PromotionPlanned); len(p.Blockers) != 0 {
 		t.Errorf("excluded: %+v", p)
+	}
+}
+
+func TestOnlyANewMirrorHasAStepWithWhatItSelects(t *testing.T) {
+	type patterns = []hwv1alpha1.NamePattern
+	m := &hwv1alpha1.Mirror{Spec: hwv1alpha1.MirrorSpec{
+		Source: hwv1alpha1.MirrorSource{BootstrapServers: []string{"kafka:9092"}},
+		Topics: hwv1alpha1.NameSelector{Include: patterns{"orders", "billing-.*"}, Exclude: patterns{"billing-test"}},
+	}}
+	m.Name = "dr"
+	for groups, selector := range map[string]*hwv1alpha1.NameSelector{"all groups": nil, "no groups": {}, "groups [shop]": {Include: patterns{"shop"}}} {
+		m.Spec.Groups = selector
+		want := []Step{{Stage: 1, Action: CreateMirror, Target: "dr", Detail: "copies topics [orders billing-.*] except [billing-test] and the offsets of " + groups + " from kafka:9092"}}
+		for _, observed := range []mirrorplan.Observed{{}, {Image: metadata.Empty()}} {
+			if got := OfMirror(m, true, observed, time.Unix(1, 0)).Steps; !slices.Equal(got, want) {
+				t.Errorf("got %+v, want %+v", got, want)
+			}
+			if got := OfMirror(m, false, observed, time.Unix(1, 0)).Steps; len(got) > 0 {
+				t.Errorf("an existing Mirror has the steps %+v", got)
+			}
+		}
 	}
 }

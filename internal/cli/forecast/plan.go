@@ -21,6 +21,7 @@ const (
 	AlterConfigs    Action = "AlterConfigs"
 	UpdateFeatures  Action = "UpdateFeatures"
 	Reassign        Action = "Reassign"
+	CreateMirror    Action = "CreateMirror"
 	PromoteTopic    Action = "PromoteTopic"
 )
 
@@ -47,7 +48,7 @@ type Step struct {
 	// Stage counts from 1. The steps of one stage start together.
 	Stage  int    `json:"stage"`
 	Action Action `json:"action"`
-	// Target names a pod, PVC, ConfigMap, voter or topic. For Reassign, it is the number of partitions.
+	// Target names a pod, PVC, ConfigMap, voter, topic or Mirror. For Reassign, it is the number of partitions.
 	Target string `json:"target"`
 	Detail string `json:"detail,omitempty"`
 }

@@ -104,7 +104,7 @@ func printChange(ctx context.Context, s *session.Session, format session.Format,
 			continue
 		}
 		if m, isMirror := o.after.(*hwv1alpha1.Mirror); isMirror {
-			plan, err := planMirror(ctx, s, m)
+			plan, err := planMirror(ctx, s, m, o.Result == Created)
 			if err != nil {
 				return err
 			}

@@ -138,6 +138,10 @@ func writePlan(w io.Writer, plan *forecast.Plan) {
 
 func summarize(plan *forecast.Plan) string {
 	parts := []string{"restart " + session.Count(len(plan.Targets(forecast.RestartPod)), "pod")}
+	mirrors := plan.Targets(forecast.CreateMirror)
+	if len(mirrors) > 0 { // A Mirror has its own plan, which affects no pod and no replica.
+		parts = []string{"create Mirror " + session.Text(mirrors[0])}
+	}
 	if n := len(plan.Targets(forecast.AddPod)); n > 0 {
 		parts = append(parts, "add "+session.Count(n, "pod"))
 	}
@@ -151,7 +155,10 @@ func summarize(plan *forecast.Plan) string {
 		parts = append(parts, "promote "+session.Count(n, "topic"))
 	}
 	replicas, bytes, known := plan.Copied()
-	text := strings.Join(parts, ", ") + ", copy " + session.Count(replicas, "replica")
+	if len(mirrors) == 0 {
+		parts = append(parts, "copy "+session.Count(replicas, "replica"))
+	}
+	text := strings.Join(parts, ", ")
 	if replicas > 0 && known {
 		text += " (" + session.Bytes(bytes) + ")"
 	}

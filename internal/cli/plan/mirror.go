@@ -15,7 +15,7 @@ import (
 )
 
 // planMirror plans a Mirror on its own, because it affects no node.
-func planMirror(ctx context.Context, s *session.Session, m *hwv1alpha1.Mirror) (*forecast.Plan, error) {
+func planMirror(ctx context.Context, s *session.Session, m *hwv1alpha1.Mirror, isNew bool) (*forecast.Plan, error) {
 	ctx, cancel := s.WithTimeout(ctx)
 	defer cancel()
 	kube, err := s.Client()
@@ -24,7 +24,7 @@ func planMirror(ctx context.Context, s *session.Session, m *hwv1alpha1.Mirror) (
 	}
 	rs := &hwv1alpha1.ReplicaSet{}
 	if err := kube.Get(ctx, m.ReplicaSetKey(), rs); apierrors.IsNotFound(err) || err == nil && (rs.Status.Quorum == nil || session.Hibernated(rs)) {
-		return forecast.OfMirror(m, mirrorplan.Observed{}, time.Now()), nil
+		return forecast.OfMirror(m, isNew, mirrorplan.Observed{}, time.Now()), nil
 	} else if err != nil {
 		return nil, fmt.Errorf("read ReplicaSet %s: %w", m.ReplicaSetKey(), err)
 	}
@@ -37,5 +37,5 @@ func planMirror(ctx context.Context, s *session.Session, m *hwv1alpha1.Mirror) (
 	if err != nil && (m.Spec.Promotion != nil || m.Spec.Resync != nil || !errors.Is(err, session.ErrNoQuorumLeader)) {
 		return nil, fmt.Errorf("read the state of Mirror %s: %w", m.Name, err)
 	}
-	return forecast.OfMirror(m, observed, time.Now()), nil
+	return forecast.OfMirror(m, isNew, observed, time.Now()), nil
 }

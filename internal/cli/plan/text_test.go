@@ -109,3 +109,12 @@ func TestALongListShowsTheItemsThatDiffer(t *testing.T) {
 		t.Errorf("got\n%s", &out)
 	}
 }
+
+func TestSummaryNamesANewMirror(t *testing.T) {
+	create, promote := forecast.Step{Action: forecast.CreateMirror, Target: "dr"}, forecast.Step{Action: forecast.PromoteTopic, Target: "orders"}
+	for want, steps := range map[string][]forecast.Step{"create Mirror dr": {create}, "create Mirror dr, promote 1 topic": {create, promote}} {
+		if got := summarize(&forecast.Plan{Steps: steps}); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
