@@ -281,6 +281,11 @@ type MirrorFinding struct {
 	// +kubebuilder:validation:MaxLength=22
 	TopicID string `json:"topicId,omitempty"`
 
+	// partition is the index of the partition whose leader has reported a problem. It is unset for a finding about the whole topic.
+	// +optional
+	// +kubebuilder:validation:Minimum=0
+	Partition *int32 `json:"partition,omitempty"`
+
 	// reason is that of the condition CaughtUp for a problem, and RecordsSkipped or TombstonesMayBeMissing for a gap.
 	// +required
 	// +kubebuilder:validation:MaxLength=64

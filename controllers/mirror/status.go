@@ -99,7 +99,9 @@ func count(s *subject, next *hwv1alpha1.MirrorStatus) {
 			}
 		}
 		if t.Problem != nil && mirrorplan.Stops(t.Problem.Reason) && len(next.Problems) < hwv1alpha1.MaxMirrorFindings {
-			next.Problems = append(next.Problems, finding(t, t.Problem.Reason, t.Problem.Message))
+			f := finding(t, t.Problem.Reason, t.Problem.Message)
+			f.Partition = t.Problem.Partition
+			next.Problems = append(next.Problems, f)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -57,6 +58,18 @@ func TestForcedPromotionNeedsNoSourceAndNamesTheTopicsWithoutACopy(t *testing.T)
 	wantCondition(t, s, hwv1alpha1.MirrorCaughtUp, hwv1alpha1.ReasonNeverCopied, "payments")
 	s.topics = s.topics[1:]
 	wantCondition(t, s, hwv1alpha1.MirrorPromoted, hwv1alpha1.ReasonNotRequested, "never copied: payments")
+}
+
+func TestProblemKeepsItsPartitionInTheStatus(t *testing.T) {
+	s := promotedSubject(t, hwv1alpha1.PromotionForced)
+	s.topics = []mirrorplan.Topic{
+		{Name: "billing", Problem: &nodeapi.MirrorProblem{Reason: hwv1alpha1.ReasonTopicExists}},
+		{Name: "orders", Problem: &nodeapi.MirrorProblem{Reason: hwv1alpha1.ReasonDiverged, Partition: new(int32(2))}},
+	}
+	want := []hwv1alpha1.MirrorFinding{{Topic: "billing", Reason: hwv1alpha1.ReasonTopicExists}, {Topic: "orders", Reason: hwv1alpha1.ReasonDiverged, Partition: new(int32(2))}}
+	if diff := cmp.Diff(want, status(s, time.Unix(1, 0)).Problems); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
 }
 
 func TestEveryReasonOfABrokerIsOneOfCaughtUp(t *testing.T) {

@@ -90,6 +90,8 @@ const (
 type MirrorProblem struct {
 	Reason  string `json:"reason"`
 	Message string `json:"message"`
+	// Partition is set in the problem of a topic if it comes from the report of that partition's leader.
+	Partition *int32 `json:"partition,omitempty"`
 }
 
 func (p *MirrorProblem) Error() string { return p.Message }

@@ -417,6 +417,14 @@ spec:
                       description: message has the details and the remedy.
                       maxLength: 1024
                       type: string
+                    partition:
+                      description: partition is the index of the partition whose leader
+                        has reported a problem. It is unset for a finding about the
+                        whole topic.
+                      format: int32
+                      maximum: 2147483647
+                      minimum: 0
+                      type: integer
                     reason:
                       description: reason is that of the condition CaughtUp for a
                         problem, and RecordsSkipped or TombstonesMayBeMissing for
@@ -472,6 +480,14 @@ spec:
                       description: message has the details and the remedy.
                       maxLength: 1024
                       type: string
+                    partition:
+                      description: partition is the index of the partition whose leader
+                        has reported a problem. It is unset for a finding about the
+                        whole topic.
+                      format: int32
+                      maximum: 2147483647
+                      minimum: 0
+                      type: integer
                     reason:
                       description: reason is that of the condition CaughtUp for a
                         problem, and RecordsSkipped or TombstonesMayBeMissing for

@@ -17,9 +17,6 @@ const maxSettledLag = 3 * time.Second
 // discardable are the reasons that spec.resync resolves.
 var discardable = []string{hwv1alpha1.ReasonSourceTruncated, hwv1alpha1.ReasonSourceRecreated, hwv1alpha1.ReasonDiverged, hwv1alpha1.ReasonOvertakenByRetention}
 
-// ofPartition starts the message of a topic's problem that a broker has reported.
-const ofPartition = "partition "
-
 // advance decides the next step of a mirrored topic.
 func (in Input) advance(t *Topic) {
 	t.Progress = in.Progress(t.Local)
@@ -27,14 +24,15 @@ func (in Input) advance(t *Topic) {
 	for index, p := range t.Progress {
 		problem := Judge(t.Link, p)
 		if Worse(t.Problem, problem) != t.Problem {
-			t.Problem = nodeapi.Problemf(problem.Reason, "%s%d: %s", ofPartition, index, problem.Message)
+			t.Problem = nodeapi.Problemf(problem.Reason, "partition %d: %s", index, problem.Message)
+			t.Problem.Partition = new(int32(index))
 		}
 		if done, empty = done && p != nil && p.Done, empty && p != nil && p.Empty; p != nil {
 			gaps |= p.Gaps
 		}
 	}
 	if t.reports(discardable...) && in.requestsResync(*t) && !in.Consents(*t, in.Now) {
-		t.Problem = nodeapi.Problemf(t.Problem.Reason, "%s; spec.resync.requestedAt is more than an hour from the current time in UTC, so it does not apply", t.Problem.Message)
+		t.Problem.Message += "; spec.resync.requestedAt is more than an hour from the current time in UTC, so it does not apply"
 	}
 	state, mode := t.Link.State, in.Promotion(t.Name)
 	t.Awaits = "the copy to catch up"

@@ -86,7 +86,7 @@ func Plan(in Input) (topics []Topic) {
 		if in.Source != nil || f.Reason == hwv1alpha1.ReasonNeverCopied && in.Promotion(f.Topic) != hwv1alpha1.PromotionForced {
 			continue
 		}
-		reported[f.Topic] = &nodeapi.MirrorProblem{Reason: f.Reason, Message: f.Message}
+		reported[f.Topic] = &nodeapi.MirrorProblem{Reason: f.Reason, Message: f.Message, Partition: f.Partition}
 		if byName[f.Topic] == nil && in.selects(f.Topic) {
 			byName[f.Topic] = &Topic{Name: f.Topic, Problem: reported[f.Topic]}
 		}
@@ -94,7 +94,8 @@ func Plan(in Input) (topics []Topic) {
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
 		switch t := byName[name]; {
 		case t.Link.ReadOnly():
-			if in.advance(t); t.Problem == nil && reported[name] != nil && !strings.HasPrefix(reported[name].Message, ofPartition) {
+			// A partition's problem is over once its leader no longer reports it.
+			if in.advance(t); t.Problem == nil && reported[name] != nil && reported[name].Partition == nil {
 				t.Problem = reported[name]
 			}
 		case t.Link.State == mirrorlink.Promoted:

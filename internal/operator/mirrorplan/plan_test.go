@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/nodeapi"
@@ -46,7 +48,8 @@ func TestTopicIsCreatedOrTakenOverOnlyWhenThatIsSafe(t *testing.T) {
 		"existing, but forced":         {newWorld("", takeOver, forced), "", hwv1alpha1.ReasonNeverCopied},
 		"reported, and forced":         {newWorld("", absent, sourceDown, reported, forced), "", hwv1alpha1.ReasonNeverCopied},
 		"linked, and reported":         {newWorld(mirrorlink.Copying, sourceDown, reported), "", hwv1alpha1.ReasonNotAuthorized},
-		"resolved on its broker":       {newWorld(mirrorlink.Copying, sourceDown, reported, func(w *world) { w.reported[0].Message = "partition 1: denied" }), "", ""},
+		"resolved on its broker":       {newWorld(mirrorlink.Copying, sourceDown, reported, func(w *world) { w.reported[0].Partition = new(int32(0)) }), "", ""},
+		"worded like a broker's":       {newWorld(mirrorlink.Copying, sourceDown, reported, func(w *world) { w.reported[0].Message = "partition 1: denied" }), "", hwv1alpha1.ReasonNotAuthorized},
 		"linked, and resolved":         {newWorld(mirrorlink.Copying, reported), "", ""},
 		"copied by another":            {newWorld(mirrorlink.Copying, other, takeOver), "", hwv1alpha1.ReasonTopicExists},
 		"unreadable link":              {newWorld("OfALaterRelease", takeOver), "", hwv1alpha1.ReasonTopicExists},
@@ -149,6 +152,22 @@ func TestTopicReportsItsMostUrgentProblem(t *testing.T) {
 	} {
 		if plan := c.world.plan(t); reasonOf(plan) != c.want || c.want != "" && !strings.HasPrefix(plan.Problem.Message, "partition 1: ") {
 			t.Errorf("%s: the problem is %#v, want %q", name, plan.Problem, c.want)
+		}
+	}
+}
+
+func TestProblemHasAPartitionOnlyIfItsLeaderReportedIt(t *testing.T) {
+	denied := func(w *world) { w.source.Topics[0].Problem = nodeapi.Problemf(nodeapi.MirrorDenied, "denied") }
+	for name, c := range map[string]struct {
+		world *world
+		want  *int32
+	}{
+		"stopped":               {newWorld(mirrorlink.Copying, stopped(nodeapi.MirrorOvertaken)), new(int32(1))},
+		"with a lapsed consent": {newWorld(mirrorlink.Copying, stopped(nodeapi.MirrorOvertaken), resync("orders", now.Add(-consentWindow))), new(int32(1))},
+		"outranked":             {newWorld(mirrorlink.Copying, silent, denied), nil},
+	} {
+		if diff := cmp.Diff(c.want, c.world.plan(t).Problem.Partition); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
 	}
 }
