@@ -23,8 +23,10 @@ const (
 
 	// ReasonCaughtUp: the copy follows the source.
 	ReasonCaughtUp = "CaughtUp"
-	// ReasonNothingToCopy: the source has no selected topic that is not promoted.
+	// ReasonNothingToCopy: all of the Mirror's topics are promoted.
 	ReasonNothingToCopy = "NothingToCopy"
+	// ReasonNoMatchingTopics: the Mirror has no topic, and spec.topics matches none that the source lists.
+	ReasonNoMatchingTopics = "NoMatchingTopics"
 	// ReasonLagging: the copy proceeds, but is more than 30 s behind.
 	ReasonLagging = "Lagging"
 	// ReasonSourceUnreachable: a connection or a request to the source fails.
@@ -93,7 +95,7 @@ func mirrorRows() []ConditionRow {
 		{KindMirror, MirrorAccepted, no, ReasonNameTaken},
 		{KindMirror, MirrorAccepted, no, ReasonResourceRejected},
 	}...)
-	return append(append(rows, caughtUpRows(KindMirror, ReasonTopicExists, ReasonNeverCopied, ReasonBrokersOutdated, ReasonRefused, ReasonConflictingConfig)...), []ConditionRow{
+	return append(append(rows, caughtUpRows(KindMirror, ReasonNoMatchingTopics, ReasonTopicExists, ReasonNeverCopied, ReasonBrokersOutdated, ReasonRefused, ReasonConflictingConfig)...), []ConditionRow{
 		{KindMirror, MirrorCaughtUp, yes, ReasonNothingToCopy},
 		{KindMirror, MirrorCaughtUp, unknown, ReasonNotAccepted},
 		{KindMirror, MirrorCaughtUp, unknown, ReasonMetadataUnavailable},

@@ -140,8 +140,11 @@ func setCaughtUp(c *report.Conditions, s *subject, next *hwv1alpha1.MirrorStatus
 		c.SetReported(hwv1alpha1.MirrorCaughtUp, worst.Reason, worst.Message)
 	case finished:
 		c.Set(hwv1alpha1.MirrorCaughtUp, metav1.ConditionTrue, hwv1alpha1.ReasonNothingToCopy, "all topics are promoted, so the Mirror can be deleted")
+	case next.Topics == 0 && !s.listed: // The source's description has arrived after the plan.
+		c.Set(hwv1alpha1.MirrorCaughtUp, metav1.ConditionFalse, hwv1alpha1.ReasonPending, "the source's topics are being selected")
 	case next.Topics == 0:
-		c.Set(hwv1alpha1.MirrorCaughtUp, metav1.ConditionTrue, hwv1alpha1.ReasonNothingToCopy, "spec.topics matches no topic that the source lets the Mirror's principal describe"+patternHint)
+		c.Set(hwv1alpha1.MirrorCaughtUp, metav1.ConditionFalse, hwv1alpha1.ReasonNoMatchingTopics,
+			"spec.topics matches no topic of the source; correct it, create the topics there, or allow the Mirror's principal to Read and DescribeConfigs them"+patternHint)
 	default:
 		c.Set(hwv1alpha1.MirrorCaughtUp, metav1.ConditionTrue, hwv1alpha1.ReasonCaughtUp, "")
 	}

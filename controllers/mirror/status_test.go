@@ -60,6 +60,33 @@ func TestForcedPromotionNeedsNoSourceAndNamesTheTopicsWithoutACopy(t *testing.T)
 	wantCondition(t, s, hwv1alpha1.MirrorPromoted, hwv1alpha1.ReasonNotRequested, "never copied: payments")
 }
 
+func TestMirrorThatMatchesNoTopicIsNotCaughtUpUnlessItHasPromotedSome(t *testing.T) {
+	for name, c := range map[string]struct {
+		listed, promoted  bool
+		caughtUp, stalled bool
+		reason, text      string
+	}{
+		"no match":                    {listed: true, stalled: true, reason: hwv1alpha1.ReasonNoMatchingTopics, text: "correct it"},
+		"listed after the plan":       {reason: hwv1alpha1.ReasonPending},
+		"promoted":                    {listed: true, promoted: true, caughtUp: true, reason: hwv1alpha1.ReasonNothingToCopy},
+		"promoted, with a newer spec": {promoted: true, reason: hwv1alpha1.ReasonPending},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := promotedSubject(t, hwv1alpha1.PromotionPlanned)
+			s.listed, s.discovery.source, s.discovery.sourceAt = c.listed, &nodeapi.MirrorSource{}, time.Unix(1, 0)
+			if !c.promoted {
+				s.topics = nil
+			}
+			events := statusEvents(s.Mirror, new(status(s, time.Unix(1, 0))))
+			wantCondition(t, s, hwv1alpha1.MirrorCaughtUp, c.reason, c.text)
+			caughtUp, stalled := meta.IsStatusConditionTrue(s.Status.Conditions, hwv1alpha1.MirrorCaughtUp), meta.IsStatusConditionTrue(s.Status.Conditions, hwv1alpha1.ConditionStalled)
+			if caughtUp != c.caughtUp || stalled != c.stalled || (len(events) == 1) != c.stalled {
+				t.Errorf("CaughtUp is %t and Stalled is %t, with the events %+v", caughtUp, stalled, events)
+			}
+		})
+	}
+}
+
 func TestProblemKeepsItsPartitionInTheStatus(t *testing.T) {
 	s := promotedSubject(t, hwv1alpha1.PromotionForced)
 	s.topics = []mirrorplan.Topic{
