@@ -20,7 +20,8 @@ import (
 	"github.com/highwater-io/highwater/internal/operator/mirrorplan"
 )
 
-// requestsPerReconcile bounds the admin requests that change something, so that the reports stay recent.
+// requestsPerReconcile bounds the admin requests that change something, so that the reports stay recent. It does not apply to the
+// topics that a promotion closes: a producer that resumed between 2 reconciliations would split them.
 const requestsPerReconcile = 200
 
 // refusalInterval is the time after which a rejected request is repeated for an unchanged spec.
@@ -37,14 +38,7 @@ func (r *Reconciler) act(ctx context.Context, admin cluster.Admin, set *hwv1alph
 	maps.DeleteFunc(s.refusals, func(_ string, r refusal) bool {
 		return r.generation != s.Generation || time.Since(r.at) > refusalInterval
 	})
-	var due []*mirrorplan.Topic
-	for i := range s.topics {
-		if t := &s.topics[i]; t.Changes() && s.refusals[t.Name].problem != nil {
-			t.Problem = s.refusals[t.Name].problem
-		} else if t.Changes() && len(due) < requestsPerReconcile {
-			due = append(due, t)
-		}
-	}
+	due := dueTopics(s)
 	if len(due) == 0 {
 		return nil
 	}
@@ -67,6 +61,18 @@ func (r *Reconciler) act(ctx context.Context, admin cluster.Admin, set *hwv1alph
 		}
 	}
 	return r.Events.Write(ctx, hwv1alpha1.KindMirror, s.Mirror, linkEvents(changed)...)
+}
+
+// dueTopics returns the topics whose requests are sent now. One that was recently rejected gets that problem instead.
+func dueTopics(s *subject) (due []*mirrorplan.Topic) {
+	for i := range s.topics {
+		if t := &s.topics[i]; t.Changes() && s.refusals[t.Name].problem != nil {
+			t.Problem = s.refusals[t.Name].problem
+		} else if t.Changes() && (len(due) < requestsPerReconcile || t.Closes()) {
+			due = append(due, t)
+		}
+	}
+	return due
 }
 
 // lostRace reports whether a request repeated one whose result the metadata did not show yet.
@@ -113,7 +119,7 @@ func linkEvents(changed []mirrorplan.Topic) (events []report.Event) {
 	}
 	add(hwv1alpha1.EventTopicsMirrored, false, func(t mirrorplan.Topic) bool { return t.Link.State == "" }, text("read-only, and following the source"))
 	add(hwv1alpha1.EventRecordsDiscarded, true, func(t mirrorplan.Topic) bool { return t.Next.State == mirrorlink.Discarding },
-		text("discarding the records that keep the copy from following the source"))
+		text("discarding the records that keep the copy from following the source; reset the groups that have no offset in the source, or they may skip records"))
 	add(hwv1alpha1.EventTopicsPromoted, false, promoted(false), text("promoted with all of the source's records and group offsets"))
 	add(hwv1alpha1.EventPromotionForced, true, promoted(true), mirrorplan.DescribeLoss)
 	return events

@@ -209,7 +209,8 @@ func gaps(s *subject) (all []hwv1alpha1.MirrorFinding) {
 
 func statusEvents(m *hwv1alpha1.Mirror, next *hwv1alpha1.MirrorStatus) (events []report.Event) {
 	was, is := meta.FindStatusCondition(m.Status.Conditions, hwv1alpha1.MirrorCaughtUp), meta.FindStatusCondition(next.Conditions, hwv1alpha1.MirrorCaughtUp)
-	if is.Status == metav1.ConditionFalse && mirrorplan.Stops(is.Reason) && (was == nil || was.Reason != is.Reason) {
+	stopped := is.Status == metav1.ConditionFalse && mirrorplan.Stops(is.Reason) && is.Reason != hwv1alpha1.ReasonConflictingConfig
+	if stopped && (was == nil || was.Reason != is.Reason) {
 		events = append(events, report.Event{Reason: hwv1alpha1.EventMirrorStopped, Warning: true, Key: m.ResourceVersion, Message: is.Reason + ": " + is.Message})
 	}
 	for _, gap := range next.Gaps {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
@@ -84,6 +85,15 @@ func TestMirrorThatMatchesNoTopicIsNotCaughtUpUnlessItHasPromotedSome(t *testing
 				t.Errorf("CaughtUp is %t and Stalled is %t, with the events %+v", caughtUp, stalled, events)
 			}
 		})
+	}
+}
+
+func TestConflictingConfigIsNotReportedAsAStop(t *testing.T) {
+	for reason, want := range map[string]int{hwv1alpha1.ReasonConflictingConfig: 0, hwv1alpha1.ReasonDiverged: 1} {
+		next := hwv1alpha1.MirrorStatus{Conditions: []metav1.Condition{{Type: hwv1alpha1.MirrorCaughtUp, Status: metav1.ConditionFalse, Reason: reason}}}
+		if events := statusEvents(&hwv1alpha1.Mirror{}, &next); len(events) != want {
+			t.Errorf("%s: got the events %+v, want %d", reason, events, want)
+		}
 	}
 }
 

@@ -81,13 +81,12 @@ func (t *Topic) reports(reasons ...string) bool {
 // finishTogether keeps the topics of a planned promotion open until all are ready. A topic that is idle for the quiet period
 // proves little while the applications still write to the others.
 func (in Input) finishTogether(topics []Topic) {
-	closes := func(t Topic) bool { return t.Next != nil && t.Next.State == mirrorlink.Closing }
 	planned := func(t Topic) bool {
 		return in.Promotion(t.Name) == hwv1alpha1.PromotionPlanned && t.Link.State != mirrorlink.Closing && t.Link.State != mirrorlink.Promoted
 	}
-	last := slices.IndexFunc(topics, func(t Topic) bool { return planned(t) && !closes(t) })
+	last := slices.IndexFunc(topics, func(t Topic) bool { return planned(t) && !t.Closes() })
 	for i, t := range topics {
-		if last >= 0 && planned(t) && closes(t) {
+		if last >= 0 && planned(t) && t.Closes() {
 			topics[i].Next, topics[i].Awaits = nil, fmt.Sprintf("topic %s, which waits for %s", topics[last].Name, topics[last].Awaits)
 		}
 	}

@@ -165,6 +165,14 @@ func TestResyncWithAWrongTimeIsReported(t *testing.T) {
 	}
 }
 
+func TestResyncWithAWrongTimeDoesNotOutrankItsCorrection(t *testing.T) {
+	w := newWorld("", absent, resync("orders", now.Add(48*time.Hour)))
+	w.link, w.absent = *w.plan(t).Next, false
+	stopped(nodeapi.MirrorTruncated)(w)
+	resync("orders", now)(w)
+	w.step(t, discarding)
+}
+
 func TestForcedPromotionRecordsWhatMayBeMissing(t *testing.T) {
 	behind := func(w *world) {
 		w.partitions[0].SourceEnd, w.partitions[0].LagMillis = 53, 5000

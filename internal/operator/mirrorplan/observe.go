@@ -69,7 +69,8 @@ var transient = []string{hwv1alpha1.ReasonPending, hwv1alpha1.ReasonLagging, hwv
 // NeedsAction reports whether a reason of CaughtUp=False lasts until a person acts.
 func NeedsAction(reason string) bool { return !slices.Contains(transient, reason) }
 
-// Stops reports whether a reason of CaughtUp=False means that nothing is copied.
+// Stops reports whether a reason of CaughtUp=False means that the copy does not follow the source: nothing is copied,
+// or with ConflictingConfig, less is kept.
 func Stops(reason string) bool {
 	return reason != hwv1alpha1.ReasonPending && reason != hwv1alpha1.ReasonLagging
 }

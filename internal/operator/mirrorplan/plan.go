@@ -60,6 +60,9 @@ type Topic struct {
 // Changes reports whether the plan has a request for the topic.
 func (t Topic) Changes() bool { return t.Next != nil || len(t.Configs) > 0 || t.Partitions > 0 }
 
+// Closes reports whether the plan begins the part of a promotion that cannot be cancelled.
+func (t Topic) Closes() bool { return t.Next != nil && t.Next.State == mirrorlink.Closing }
+
 // NeverCopied reports whether a forced promotion leaves the whole topic behind.
 func (t Topic) NeverCopied() bool {
 	return t.Problem != nil && t.Problem.Reason == hwv1alpha1.ReasonNeverCopied
@@ -142,7 +145,7 @@ func (in Input) begin(t *Topic) {
 	if t.Local != nil {
 		t.Next.TakenOverAtMs = in.Now.UnixMilli()
 	} else {
-		t.Next.State, t.Next.SeededAtMs, t.Next.Resync = mirrorlink.Seeding, in.Now.UnixMilli(), in.resync
+		t.Next.State, t.Next.SeededAtMs, t.Next.Resync = mirrorlink.Seeding, in.Now.UnixMilli(), in.usedResync(in.Now)
 		t.Create, t.Partitions, t.Configs = true, t.source.Partitions, t.source.Configs
 	}
 }

@@ -107,6 +107,15 @@ func (s Spec) Consents(t Topic, now time.Time) bool {
 // requestsResync reports whether spec.resync selects a topic that has not used it yet, whatever its time.
 func (s Spec) requestsResync(t Topic) bool { return s.resyncs(t.Name) && s.resync > t.Link.Resync }
 
+// usedResync returns the consent that a new topic starts with, so that it does not cover that topic's first divergence. A mistyped
+// time far in the future is left out, because it would outrank every corrected one.
+func (s Spec) usedResync(now time.Time) string {
+	if s.Spec.Resync == nil || s.Spec.Resync.RequestedAt.Sub(now) >= consentWindow {
+		return ""
+	}
+	return s.resync
+}
+
 // Discards reports whether spec.resync applies to a topic.
 func (s Spec) Discards(t Topic, now time.Time) bool {
 	return s.Consents(t, now) && s.Promotion(t.Name) != hwv1alpha1.PromotionForced && t.reports(discardable...)
