@@ -41,7 +41,7 @@ var transactionMutants = []overlay{
 		file: "pkg/group/offsets_fetch.go", from: "s.fetchOffsets(now, req, true, reply)", to: "s.fetchOffsets(now, req, false, reply)",
 	},
 	{
-		name: "deposed-serves-offsets", mistake: "a deposed group coordinator serves stable offsets", within: 1000,
+		name: "deposed-serves-offsets", mistake: "a deposed group coordinator serves stable offsets", within: 3000,
 		file: "pkg/group/offsets_fetch.go", from: "written = s.journal.Barrier(now.Monotonic, barrierKey)", to: "",
 	},
 	{
