@@ -72,7 +72,18 @@ func (s *Shard) fetchOffsets(now Time, req *kmsg.OffsetFetchRequestGroup, stable
 		written = s.journal.Barrier(now.Monotonic, barrierKey)
 		s.charge()
 	}
-	respond(s, written, reply, resp)
+	respond(s, written, retriedOnTimeout(reply), resp)
+}
+
+// retriedOnTimeout replaces the error after a timeout. Java consumers before 3.9 throw an exception if OffsetFetch returns
+// COORDINATOR_NOT_AVAILABLE (KAFKA-17267).
+func retriedOnTimeout(reply Reply[kmsg.OffsetFetchResponseGroup]) Reply[kmsg.OffsetFetchResponseGroup] {
+	return func(resp *kmsg.OffsetFetchResponseGroup, code *kerr.Error) {
+		if code == kerr.CoordinatorNotAvailable {
+			code = kerr.NotCoordinator
+		}
+		reply(resp, code)
+	}
 }
 
 func (g *group) fetched(topic string, partition int32, stable bool) kmsg.OffsetFetchResponseGroupTopicPartition {

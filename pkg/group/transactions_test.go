@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/kafka/journal"
 	"github.com/highwater-io/highwater/pkg/batch"
 )
 
@@ -127,6 +128,15 @@ func TestStableFetchWaitsForAWriteOfItsOwn(t *testing.T) {
 	expectEqual(t, "offset", fetch.ok().Topics[0].Partitions[0].Offset, 5)
 	h.replay()
 	expectEqual(t, "groups", len(h.shard.groups), 1)
+}
+
+// KAFKA-17267
+func TestStableFetchTimesOutWithAnErrorThatAllClientsRetry(t *testing.T) {
+	h := newHarness(t)
+	h.stalled = true
+	fetch := h.fetchStable().waits()
+	h.advance(journal.CommitTimeout)
+	fetch.expect(kerr.NotCoordinator)
 }
 
 // KAFKA-15449, KAFKA-14884

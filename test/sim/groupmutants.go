@@ -9,7 +9,7 @@ var groupMutants = []overlay{
 	},
 	{
 		name: "fetch-uncommitted", mistake: "OffsetFetch returns offsets that are not committed", within: 200,
-		file: "pkg/group/offsets_fetch.go", from: "respond(s, written, reply, resp)", to: "respond(s, 0, reply, resp)",
+		file: "pkg/group/offsets_fetch.go", from: "written := g.offsetsWritten", to: "written := g.offsetsWritten * 0",
 	},
 	{
 		name: "any-generation", mistake: "a classic member can commit in an old generation", within: 200,
