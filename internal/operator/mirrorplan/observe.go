@@ -94,15 +94,21 @@ func Judge(link mirrorlink.Link, p *nodeapi.MirrorPartition) *nodeapi.MirrorProb
 	return nil
 }
 
+// leastUrgent has the reasons that rank below all others, in rising order. The copy continues with ConflictingConfig, so that must
+// not hide a topic that has stopped.
+var leastUrgent = []string{
+	hwv1alpha1.ReasonPending, hwv1alpha1.ReasonLagging, hwv1alpha1.ReasonConflictingConfig, hwv1alpha1.ReasonSourceUnreachable, hwv1alpha1.ReasonLocalError,
+}
+
 // Worse returns the more urgent of 2 problems, either of which may be nil. It prefers a.
 func Worse(a, b *nodeapi.MirrorProblem) *nodeapi.MirrorProblem {
 	rank := func(p *nodeapi.MirrorProblem) int {
 		if p == nil {
 			return -1
-		} else if NeedsAction(p.Reason) {
-			return len(transient)
+		} else if i := slices.Index(leastUrgent, p.Reason); i >= 0 {
+			return i
 		}
-		return slices.Index(transient, p.Reason)
+		return len(leastUrgent)
 	}
 	if rank(b) > rank(a) {
 		return b

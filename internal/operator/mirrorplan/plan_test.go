@@ -156,6 +156,15 @@ func TestTopicReportsItsMostUrgentProblem(t *testing.T) {
 	}
 }
 
+func TestConflictingConfigHidesNoStoppedTopic(t *testing.T) {
+	conflict := &nodeapi.MirrorProblem{Reason: hwv1alpha1.ReasonConflictingConfig}
+	for reason, want := range map[string]bool{hwv1alpha1.ReasonLagging: true, hwv1alpha1.ReasonSourceUnreachable: false, hwv1alpha1.ReasonTopicExists: false} {
+		if got := Worse(conflict, &nodeapi.MirrorProblem{Reason: reason}) == conflict; got != want {
+			t.Errorf("it outranks %s: got %t, want %t", reason, got, want)
+		}
+	}
+}
+
 func TestProblemHasAPartitionOnlyIfItsLeaderReportedIt(t *testing.T) {
 	denied := func(w *world) { w.source.Topics[0].Problem = nodeapi.Problemf(nodeapi.MirrorDenied, "denied") }
 	for name, c := range map[string]struct {
