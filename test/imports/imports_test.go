@@ -189,7 +189,10 @@ var nodeLayers = map[string][]string{
 	"kafkaapi":       {"config", "ctrlclient", "fetchtag", "loop", "metric", "replicas", "quota", "sequence"},
 	"mirrors":        {"coordinator", "loop", "mirrors/source", "replicas"},
 	"mirrors/source": {},
-	"nodetest":       {"config"},
+
+	// Test support.
+	"mirrors/sourcetest": {},
+	"nodetest":           {"config"},
 }
 
 func TestNodePackagesAreLayered(t *testing.T) { checkLayers(t, nodeInternal, nodeLayers, "nodetest") }
