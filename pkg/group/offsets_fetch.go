@@ -75,12 +75,13 @@ func (s *Shard) fetchOffsets(now Time, req *kmsg.OffsetFetchRequestGroup, stable
 	respond(s, written, retriedOnTimeout(reply), resp)
 }
 
-// retriedOnTimeout replaces the error after a timeout. Java consumers before 3.9 throw an exception if OffsetFetch returns
-// COORDINATOR_NOT_AVAILABLE (KAFKA-17267).
+// retriedOnTimeout replaces the error after a timeout with the only one that every client retries. Java consumers before 3.9 throw
+// an exception for COORDINATOR_NOT_AVAILABLE (KAFKA-17267). After that error or NOT_COORDINATOR, librdkafka does not start to
+// fetch the partitions until they are assigned again.
 func retriedOnTimeout(reply Reply[kmsg.OffsetFetchResponseGroup]) Reply[kmsg.OffsetFetchResponseGroup] {
 	return func(resp *kmsg.OffsetFetchResponseGroup, code *kerr.Error) {
 		if code == kerr.CoordinatorNotAvailable {
-			code = kerr.NotCoordinator
+			code = kerr.CoordinatorLoadInProgress
 		}
 		reply(resp, code)
 	}

@@ -41,7 +41,7 @@ func TestUncommittedOffsetIsNeverReported(t *testing.T) {
 	committing, fetching := h.commit("", -1, 2).waits(), h.fetch(orders.Name).waits()
 	h.advance(5 * time.Second)
 	committing.expect(kerr.CoordinatorNotAvailable)
-	fetching.expect(kerr.NotCoordinator)
+	fetching.expect(kerr.CoordinatorLoadInProgress)
 	h.commit("", -1, 3).expect(kerr.CoordinatorNotAvailable)
 	h.stalled = false
 	h.drain()

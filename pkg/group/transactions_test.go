@@ -136,7 +136,7 @@ func TestStableFetchTimesOutWithAnErrorThatAllClientsRetry(t *testing.T) {
 	h.stalled = true
 	fetch := h.fetchStable().waits()
 	h.advance(journal.CommitTimeout)
-	fetch.expect(kerr.NotCoordinator)
+	fetch.expect(kerr.CoordinatorLoadInProgress)
 }
 
 // KAFKA-15449, KAFKA-14884
