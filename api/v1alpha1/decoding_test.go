@@ -158,6 +158,7 @@ func TestWhateverTheAPIServerAdmitsDecodes(t *testing.T) {
 		{"partitions", "Partition", partition + "index: 1", &hwv1alpha1.Partition{}},
 		{"topics", "Topic", topic + "partitions: 1", &hwv1alpha1.Topic{}},
 		{"hwusers", "User", partition + "authentication: {type: Password}", &hwv1alpha1.User{}},
+		{"mirrors", "Mirror", partition + "source: {bootstrapServers: ['kafka:9092']}, topics: {include: [orders]}", &hwv1alpha1.Mirror{}},
 	} {
 		t.Run(c.kind, func(t *testing.T) {
 			root, stored := installedSchema(t, c.plural), object(t, c.kind, "decoded-status", c.spec)

@@ -26,7 +26,7 @@ func TestEveryStatusObjectThatCanBeEmptyIsAtomic(t *testing.T) {
 			check(path+"."+name, field)
 		}
 	}
-	for _, plural := range []string{"hwreplicasets", "partitions", "topics", "hwusers"} {
+	for _, plural := range []string{"hwreplicasets", "partitions", "topics", "hwusers", "mirrors"} {
 		check(plural+": status", installedSchema(t, plural).Properties["status"])
 	}
 }

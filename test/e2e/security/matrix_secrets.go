@@ -56,7 +56,7 @@ func (m *matrix) secrets(ctx context.Context) map[string][]string {
 
 // expectNoLeak searches everything that can be read without permission to read Secrets.
 func (m *matrix) expectNoLeak(ctx context.Context) {
-	const kinds = "events.events.k8s.io,hwreplicasets,partitions,hwusers,pods,configmaps,services"
+	const kinds = "events.events.k8s.io,hwreplicasets,partitions,topics,hwusers,mirrors,pods,configmaps,services"
 	public := map[string]string{"objects and events": fw.Must(m.Kubectl(ctx, "get", kinds, "--namespace", m.Namespace, "--output", "json"))}
 	state := os.DirFS(m.Local.Dir())
 	for _, dir := range []string{"logs", "pods"} {
