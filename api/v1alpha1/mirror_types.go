@@ -252,7 +252,7 @@ type MirrorStatus struct {
 	// +optional
 	ActiveGroups int32 `json:"activeGroups,omitempty"`
 
-	// problems lists up to 20 topics that are not copied, and why.
+	// problems lists up to 20 topics that are not copied or have a conflicting config, and why.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=20

@@ -70,7 +70,7 @@ func status(s *subject, now time.Time) hwv1alpha1.MirrorStatus {
 		count(s, &next)
 		setCaughtUp(c, s, &next, now)
 		setPromoted(c, s)
-		next.Gaps = gaps(s)
+		next.Problems, next.Gaps = problems(s), gaps(s)
 	}
 	caughtUp := c.Get(hwv1alpha1.MirrorCaughtUp)
 	c.SummarizeMirror(caughtUp.Status == metav1.ConditionFalse && mirrorplan.NeedsAction(caughtUp.Reason))
@@ -84,7 +84,7 @@ func (s *subject) knowsTopics() bool {
 }
 
 func count(s *subject, next *hwv1alpha1.MirrorStatus) {
-	next.Topics, next.PromotedTopics, next.Partitions, next.CaughtUpPartitions, next.LagRecords, next.Problems = 0, 0, 0, 0, 0, nil
+	next.Topics, next.PromotedTopics, next.Partitions, next.CaughtUpPartitions, next.LagRecords = 0, 0, 0, 0, 0
 	for _, t := range s.topics {
 		if t.Link.State == mirrorlink.Promoted {
 			next.PromotedTopics++
@@ -98,12 +98,26 @@ func count(s *subject, next *hwv1alpha1.MirrorStatus) {
 				next.LagRecords += p.LagOffsets()
 			}
 		}
-		if t.Problem != nil && mirrorplan.Stops(t.Problem.Reason) && len(next.Problems) < hwv1alpha1.MaxMirrorFindings {
-			f := finding(t, t.Problem.Reason, t.Problem.Message)
-			f.Partition = t.Problem.Partition
-			next.Problems = append(next.Problems, f)
+	}
+}
+
+// problems lists conflicting configs last: those topics are still copied, so they must not displace one that has stopped.
+func problems(s *subject) []hwv1alpha1.MirrorFinding {
+	var stopped, conflicting []hwv1alpha1.MirrorFinding
+	for _, t := range s.topics {
+		if t.Problem == nil || !mirrorplan.Stops(t.Problem.Reason) {
+			continue
+		}
+		f := finding(t, t.Problem.Reason, t.Problem.Message)
+		f.Partition = t.Problem.Partition
+		if f.Reason == hwv1alpha1.ReasonConflictingConfig {
+			conflicting = append(conflicting, f)
+		} else {
+			stopped = append(stopped, f)
 		}
 	}
+	all := slices.Concat(stopped, conflicting)
+	return all[:min(len(all), hwv1alpha1.MaxMirrorFindings)]
 }
 
 func finding(t mirrorplan.Topic, reason, message string) hwv1alpha1.MirrorFinding {

@@ -1,6 +1,7 @@
 package mirror
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -106,6 +107,16 @@ func TestProblemKeepsItsPartitionInTheStatus(t *testing.T) {
 	want := []hwv1alpha1.MirrorFinding{{Topic: "billing", Reason: hwv1alpha1.ReasonTopicExists}, {Topic: "orders", Reason: hwv1alpha1.ReasonDiverged, Partition: new(int32(2))}}
 	if diff := cmp.Diff(want, status(s, time.Unix(1, 0)).Problems); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
+func TestConflictingConfigsDisplaceNoStoppedTopicFromTheStatus(t *testing.T) {
+	s := promotedSubject(t, hwv1alpha1.PromotionPlanned)
+	conflicting := mirrorplan.Topic{Name: "billing", Problem: &nodeapi.MirrorProblem{Reason: hwv1alpha1.ReasonConflictingConfig}}
+	s.topics = append(slices.Repeat([]mirrorplan.Topic{conflicting}, hwv1alpha1.MaxMirrorFindings),
+		mirrorplan.Topic{Name: "orders", Problem: &nodeapi.MirrorProblem{Reason: hwv1alpha1.ReasonTopicExists}})
+	if got := status(s, time.Unix(1, 0)).Problems; len(got) != hwv1alpha1.MaxMirrorFindings || got[0].Topic != "orders" {
+		t.Errorf("got %+v, want %d problems that start with orders", got, hwv1alpha1.MaxMirrorFindings)
 	}
 }
 

@@ -471,8 +471,8 @@ spec:
                 minimum: -2147483648
                 type: integer
               problems:
-                description: problems lists up to 20 topics that are not copied, and
-                  why.
+                description: problems lists up to 20 topics that are not copied or
+                  have a conflicting config, and why.
                 items:
                   description: MirrorFinding is a finding about a topic.
                   properties:
