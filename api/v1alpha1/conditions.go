@@ -117,7 +117,8 @@ const (
 	// ReasonWaitingForLowerIndex: a lower index of the topic is missing or not accepted; indexes must be contiguous.
 	ReasonWaitingForLowerIndex = "WaitingForLowerIndex"
 	// ReasonConflictingConfig: a topic-level field differs from the Partition with index 0, or the length of an
-	// assignment differs from the replication factor of the owning Topic.
+	// assignment differs from the replication factor of the owning Topic. On a Mirror, a Topic retains less than the source,
+	// or uses a default that differs from it.
 	ReasonConflictingConfig = "ConflictingConfig"
 	// ReasonTopicDeletedElsewhere: the topic was deleted outside the operator, which does not recreate it.
 	ReasonTopicDeletedElsewhere = "TopicDeletedElsewhere"

@@ -5,7 +5,7 @@ const (
 	// MirrorAccepted indicates whether the spec is valid, and the brokers can be given the source and its credentials.
 	MirrorAccepted = "Accepted"
 	// MirrorCaughtUp indicates whether every selected topic and the group offsets had all of the source's data within the
-	// last 30 s. status.problems lists the topics that are not copied.
+	// last 30 s. status.problems lists the topics that are not copied or have a conflicting config.
 	MirrorCaughtUp = "CaughtUp"
 	// MirrorPromoted indicates whether every topic that spec.promotion selects accepts producers. Until then, its message
 	// names what the promotion waits for.

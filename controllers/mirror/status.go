@@ -101,23 +101,33 @@ func count(s *subject, next *hwv1alpha1.MirrorStatus) {
 	}
 }
 
-// problems lists conflicting configs last: those topics are still copied, so they must not displace one that has stopped.
-func problems(s *subject) []hwv1alpha1.MirrorFinding {
-	var stopped, conflicting []hwv1alpha1.MirrorFinding
+// problems lists the topics without a copy first. A restart or a changed spec discards the source's description. If the source
+// is gone by then, the status is the only record of these topics, and a forced promotion must still name them.
+func problems(s *subject) (findings []hwv1alpha1.MirrorFinding) {
+	var uncopied, stopped, conflicting []mirrorplan.Topic
 	for _, t := range s.topics {
-		if t.Problem == nil || !mirrorplan.Stops(t.Problem.Reason) {
-			continue
-		}
-		f := finding(t, t.Problem.Reason, t.Problem.Message)
-		f.Partition = t.Problem.Partition
-		if f.Reason == hwv1alpha1.ReasonConflictingConfig {
-			conflicting = append(conflicting, f)
-		} else {
-			stopped = append(stopped, f)
+		switch {
+		case t.Problem == nil:
+		case !t.Linked() && (!t.Changes() || interruptsCopy(t.Problem.Reason)):
+			uncopied = append(uncopied, t)
+		case interruptsCopy(t.Problem.Reason):
+			stopped = append(stopped, t)
+		case t.Problem.Reason == hwv1alpha1.ReasonConflictingConfig:
+			conflicting = append(conflicting, t)
 		}
 	}
-	all := slices.Concat(stopped, conflicting)
-	return all[:min(len(all), hwv1alpha1.MaxMirrorFindings)]
+	all := slices.Concat(uncopied, stopped, conflicting)
+	for _, t := range all[:min(len(all), hwv1alpha1.MaxMirrorFindings)] {
+		f := finding(t, t.Problem.Reason, t.Problem.Message)
+		f.Partition = t.Problem.Partition
+		findings = append(findings, f)
+	}
+	return findings
+}
+
+// interruptsCopy reports whether a reason of CaughtUp=False means that no records are copied.
+func interruptsCopy(reason string) bool {
+	return mirrorplan.Stops(reason) && reason != hwv1alpha1.ReasonConflictingConfig
 }
 
 func finding(t mirrorplan.Topic, reason, message string) hwv1alpha1.MirrorFinding {
@@ -223,7 +233,7 @@ func gaps(s *subject) (all []hwv1alpha1.MirrorFinding) {
 
 func statusEvents(m *hwv1alpha1.Mirror, next *hwv1alpha1.MirrorStatus) (events []report.Event) {
 	was, is := meta.FindStatusCondition(m.Status.Conditions, hwv1alpha1.MirrorCaughtUp), meta.FindStatusCondition(next.Conditions, hwv1alpha1.MirrorCaughtUp)
-	stopped := is.Status == metav1.ConditionFalse && mirrorplan.Stops(is.Reason) && is.Reason != hwv1alpha1.ReasonConflictingConfig
+	stopped := is.Status == metav1.ConditionFalse && interruptsCopy(is.Reason)
 	if stopped && (was == nil || was.Reason != is.Reason) {
 		events = append(events, report.Event{Reason: hwv1alpha1.EventMirrorStopped, Warning: true, Key: m.ResourceVersion, Message: is.Reason + ": " + is.Message})
 	}

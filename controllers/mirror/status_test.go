@@ -110,13 +110,32 @@ func TestProblemKeepsItsPartitionInTheStatus(t *testing.T) {
 	}
 }
 
-func TestConflictingConfigsDisplaceNoStoppedTopicFromTheStatus(t *testing.T) {
-	s := promotedSubject(t, hwv1alpha1.PromotionPlanned)
-	conflicting := mirrorplan.Topic{Name: "billing", Problem: &nodeapi.MirrorProblem{Reason: hwv1alpha1.ReasonConflictingConfig}}
-	s.topics = append(slices.Repeat([]mirrorplan.Topic{conflicting}, hwv1alpha1.MaxMirrorFindings),
-		mirrorplan.Topic{Name: "orders", Problem: &nodeapi.MirrorProblem{Reason: hwv1alpha1.ReasonTopicExists}})
-	if got := status(s, time.Unix(1, 0)).Problems; len(got) != hwv1alpha1.MaxMirrorFindings || got[0].Topic != "orders" {
-		t.Errorf("got %+v, want %d problems that start with orders", got, hwv1alpha1.MaxMirrorFindings)
+func TestFullListOfProblemsKeepsTheMostImportant(t *testing.T) {
+	copying := mirrorlink.Link{Mirror: "from-east", State: mirrorlink.Copying}
+	because := func(reason string) *nodeapi.MirrorProblem { return &nodeapi.MirrorProblem{Reason: reason} }
+	unreachable := mirrorplan.Topic{Link: copying, Problem: because(hwv1alpha1.ReasonSourceUnreachable)}
+	conflicting := mirrorplan.Topic{Link: copying, Problem: because(hwv1alpha1.ReasonConflictingConfig)}
+	for name, test := range map[string]struct {
+		many, last mirrorplan.Topic
+		listed     bool
+	}{
+		"stopped":              {conflicting, unreachable, true},
+		"exists":               {unreachable, mirrorplan.Topic{Problem: because(hwv1alpha1.ReasonTopicExists)}, true},
+		"waits for a broker":   {unreachable, mirrorplan.Topic{Problem: because(hwv1alpha1.ReasonPending)}, true},
+		"creation is rejected": {unreachable, mirrorplan.Topic{Next: &copying, Problem: because(hwv1alpha1.ReasonRefused)}, true},
+		"is being created":     {conflicting, mirrorplan.Topic{Next: &copying, Problem: because(hwv1alpha1.ReasonPending)}, false},
+		"lags":                 {conflicting, mirrorplan.Topic{Link: copying, Problem: because(hwv1alpha1.ReasonLagging)}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := promotedSubject(t, hwv1alpha1.PromotionPlanned)
+			test.last.Name = "orders"
+			s.topics = append(slices.Repeat([]mirrorplan.Topic{test.many}, hwv1alpha1.MaxMirrorFindings), test.last)
+			got := status(s, time.Unix(1, 0)).Problems
+			listed := slices.ContainsFunc(got, func(f hwv1alpha1.MirrorFinding) bool { return f.Topic == "orders" })
+			if len(got) != hwv1alpha1.MaxMirrorFindings || listed != test.listed {
+				t.Errorf("got %+v, want %d problems; orders listed: want %t", got, hwv1alpha1.MaxMirrorFindings, test.listed)
+			}
+		})
 	}
 }
 

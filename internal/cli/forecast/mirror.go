@@ -47,7 +47,7 @@ func OfMirror(m *hwv1alpha1.Mirror, isNew bool, observed mirrorplan.Observed, no
 		case mode == hwv1alpha1.PromotionForced:
 			rec.step(PromoteTopic, t.Name, "without waiting for the source")
 			l.add(true, RecordsLeftBehind, "topic %s: %s", t.Name, mirrorplan.DescribeLoss([]*mirrorlink.Forced{behind}))
-		case t.Problem != nil && mirrorplan.Stops(t.Problem.Reason) && !discards:
+		case t.Problem != nil && (!t.Linked() || mirrorplan.Stops(t.Problem.Reason)) && !discards:
 			block(t.Problem.Reason, fmt.Sprintf("topic %s cannot be promoted as planned: %s", t.Name, t.Problem.Message))
 		default:
 			rec.step(PromoteTopic, t.Name, fmt.Sprintf("after %s, once the source is idle and the group offsets are copied", Count(int(behind.MissingOffsets), "more offset")))

@@ -24,6 +24,10 @@ func TestTopicWithoutACopyBlocksAPlannedPromotionAndIsLostInAForcedOne(t *testin
 	if p := plan(hwv1alpha1.PromotionForced); len(p.Blockers) != 0 || len(p.Losses) != 1 || !strings.Contains(p.Losses[0].Message, "payments was never copied") {
 		t.Errorf("forced: %+v", p)
 	}
+	m.Status.Problems[0].Reason = hwv1alpha1.ReasonPending
+	if p := plan(hwv1alpha1.PromotionPlanned); len(p.Blockers) != 1 || p.Blockers[0].Reason != hwv1alpha1.ReasonPending {
+		t.Errorf("pending: %+v", p)
+	}
 	m.Spec.Topics.Exclude = []hwv1alpha1.NamePattern{"payments"}
 	if p := plan(hwv1alpha1.PromotionPlanned); len(p.Blockers) != 0 {
 		t.Errorf("excluded: %+v", p)

@@ -63,6 +63,9 @@ func (t Topic) Changes() bool { return t.Next != nil || len(t.Configs) > 0 || t.
 // Closes reports whether the plan begins the part of a promotion that cannot be cancelled.
 func (t Topic) Closes() bool { return t.Next != nil && t.Next.State == mirrorlink.Closing }
 
+// Linked reports whether the Mirror has created or taken over the topic.
+func (t Topic) Linked() bool { return t.Link.Mirror != "" }
+
 // NeverCopied reports whether a forced promotion leaves the whole topic behind.
 func (t Topic) NeverCopied() bool {
 	return t.Problem != nil && t.Problem.Reason == hwv1alpha1.ReasonNeverCopied
@@ -86,12 +89,16 @@ func Plan(in Input) (topics []Topic) {
 	}
 	reported := map[string]*nodeapi.MirrorProblem{}
 	for _, f := range in.Reported {
-		if in.Source != nil || f.Reason == hwv1alpha1.ReasonNeverCopied && in.Promotion(f.Topic) != hwv1alpha1.PromotionForced {
-			continue
+		if in.Source != nil {
+			break
 		}
-		reported[f.Topic] = &nodeapi.MirrorProblem{Reason: f.Reason, Message: f.Message, Partition: f.Partition}
+		// What the topic waited for, or the promotion that left it behind, may be over. It still has no copy.
+		if f.Reason != hwv1alpha1.ReasonPending && f.Reason != hwv1alpha1.ReasonNeverCopied {
+			reported[f.Topic] = &nodeapi.MirrorProblem{Reason: f.Reason, Message: f.Message, Partition: f.Partition}
+		}
 		if byName[f.Topic] == nil && in.selects(f.Topic) {
-			byName[f.Topic] = &Topic{Name: f.Topic, Problem: reported[f.Topic]}
+			byName[f.Topic] = &Topic{Name: f.Topic, Problem: cmp.Or(reported[f.Topic],
+				nodeapi.Problemf(hwv1alpha1.ReasonPending, "the topic has no copy; it is added once the source and all brokers respond"))}
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(byName)) {

@@ -72,16 +72,24 @@ func TestPlanHasOnlySelectedAndLinkedTopics(t *testing.T) {
 		world *world
 		want  int
 	}{
-		"excluded": {newWorld("", absent, excluded), 0},
-		"internal": {newWorld("", absent, func(w *world) { w.source.Topics[0].Name = "__cluster_metadata" }), 0},
-		"no longer forced": {newWorld("", absent, sourceDown, planned, func(w *world) {
-			w.reported = []hwv1alpha1.MirrorFinding{{Topic: "orders", Reason: hwv1alpha1.ReasonNeverCopied}}
-		}), 0},
+		"excluded":              {newWorld("", absent, excluded), 0},
+		"internal":              {newWorld("", absent, func(w *world) { w.source.Topics[0].Name = "__cluster_metadata" }), 0},
 		"excluded, but linked":  {newWorld(mirrorlink.Copying, excluded), 1},
 		"deleted in the source": {newWorld(mirrorlink.Copying, func(w *world) { w.source.Topics = nil }), 1},
 	} {
 		if topics := c.world.plans(t); len(topics) != c.want {
 			t.Errorf("%s: the plan is %+v", name, topics)
+		}
+	}
+}
+
+func TestTopicWithoutACopyIsRememberedWhileTheSourceIsGone(t *testing.T) {
+	for _, reason := range []string{hwv1alpha1.ReasonNeverCopied, hwv1alpha1.ReasonPending} {
+		w := newWorld("", absent, sourceDown, planned)
+		w.reported = []hwv1alpha1.MirrorFinding{{Topic: "orders", Reason: reason, Message: "outdated"}}
+		topics := w.plans(t)
+		if len(topics) != 1 || topics[0].Changes() || topics[0].Problem.Reason != hwv1alpha1.ReasonPending || topics[0].Problem.Message == "outdated" {
+			t.Errorf("after %s, the plan is %+v", reason, topics)
 		}
 	}
 }
