@@ -65,6 +65,12 @@ func (c *conn) authenticateInLobby() error {
 		c.close(ClosedByClient, nil)
 	default:
 		c.reportAuthentication(err)
+		if isSASLError(err) {
+			c.mu.Lock()
+			c.rejection = err
+			c.mu.Unlock()
+			sleep(ctx, rejectionLinger)
+		}
 		c.close(ClosedAuthentication, err)
 	}
 	return err

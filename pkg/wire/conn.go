@@ -51,6 +51,7 @@ type conn struct {
 	writing    bool
 	readerDone bool
 	drainCause error // see Request.CloseAfterReply
+	rejection  error // of the login; it is the cause of any later close
 	closed     bool
 	reason     CloseReason
 	err        error
@@ -161,6 +162,9 @@ func (c *conn) close(reason CloseReason, err error) {
 	if c.closed {
 		c.mu.Unlock()
 		return
+	}
+	if c.rejection != nil {
+		reason, err = ClosedAuthentication, c.rejection
 	}
 	c.closed, c.reason, c.err = true, reason, err
 	dropped := c.queue

@@ -18,6 +18,9 @@ const (
 	maxSASLMessages = 8
 	// failedAuthenticationDelay is Kafka's default connection.failed.authentication.delay.ms.
 	failedAuthenticationDelay = 100 * time.Millisecond
+	// rejectionLinger separates a rejection from the end of its connection. kafka-python discards a response that it
+	// reads together with the EOF, and would report a disconnect instead of a wrong password.
+	rejectionLinger = 100 * time.Millisecond
 )
 
 // authenticateSASL serves the connection until its client has authenticated. It reads one message at a time and
@@ -116,12 +119,16 @@ func (c *conn) applySASL(ctx context.Context, step saslStep) error {
 		return c.beginSession(*step.session)
 	}
 	if isSASLError(step.err) {
-		select {
-		case <-time.After(failedAuthenticationDelay):
-		case <-ctx.Done():
-		}
+		sleep(ctx, failedAuthenticationDelay)
 	}
 	return nil
+}
+
+func sleep(ctx context.Context, d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
 }
 
 func isSASLError(err error) bool {

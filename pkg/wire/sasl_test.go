@@ -148,7 +148,21 @@ func TestHandshakeVersion0ExchangesRawTokens(t *testing.T) {
 	})
 }
 
+func TestRejectionArrivesBeforeTheConnectionCloses(t *testing.T) {
+	withSecuredServer(t, withSASL, func(t *testing.T, s *securedServer) {
+		c := s.connect()
+		c.handshake(1, "ONE", nil)
+		c.token("wrong", kerr.SaslAuthenticationFailed, invalidCredentials)
+		rejectedAt := time.Now()
+		s.expectClosed(c, ClosedAuthentication)
+		if open := time.Since(rejectedAt); open != rejectionLinger {
+			t.Fatalf("closed %v of virtual time after the response, want %v", open, rejectionLinger)
+		}
+	})
+}
+
 func TestFailedAuthenticationClosesTheConnection(t *testing.T) {
+	const rejected = failedAuthenticationDelay + rejectionLinger
 	afterHandshake := func(play func(*rawClient)) func(*rawClient) {
 		return func(c *rawClient) { c.handshake(1, "ONE", nil); play(c) }
 	}
@@ -157,9 +171,9 @@ func TestFailedAuthenticationClosesTheConnection(t *testing.T) {
 		result string
 		takes  time.Duration
 	}{
-		"unknown mechanism":      {func(c *rawClient) { c.handshake(1, "one", kerr.UnsupportedSaslMechanism) }, " failed", failedAuthenticationDelay},
-		"request first":          {func(c *rawClient) { c.send(1, describeCluster()) }, " failed", failedAuthenticationDelay},
-		"token before handshake": {func(c *rawClient) { c.send(1, tokenRequest("accept alice")) }, " failed", failedAuthenticationDelay},
+		"unknown mechanism":      {func(c *rawClient) { c.handshake(1, "one", kerr.UnsupportedSaslMechanism) }, " failed", rejected},
+		"request first":          {func(c *rawClient) { c.send(1, describeCluster()) }, " failed", rejected},
+		"token before handshake": {func(c *rawClient) { c.send(1, tokenRequest("accept alice")) }, " failed", rejected},
 		"oversized":              {func(c *rawClient) { _, _ = c.Write([]byte{0, 0, 0x40, 1}) }, " failed", 0},
 		"negative size":          {func(c *rawClient) { _, _ = c.Write([]byte{0xff, 0, 0, 0}) }, " failed", 0},
 		"endless ApiVersions": {func(c *rawClient) {
@@ -174,16 +188,16 @@ func TestFailedAuthenticationClosesTheConnection(t *testing.T) {
 		}, "ONE failed", DefaultAuthenticationTimeout},
 		"wrong credentials": {afterHandshake(func(c *rawClient) {
 			c.token("wrong", kerr.SaslAuthenticationFailed, invalidCredentials)
-		}), "ONE failed", failedAuthenticationDelay},
+		}), "ONE failed", rejected},
 		"no second try after an error challenge": {afterHandshake(func(c *rawClient) {
 			c.token("explain", nil, "")
 			c.token("accept alice", kerr.SaslAuthenticationFailed, "explained")
-		}), "ONE failed", failedAuthenticationDelay},
+		}), "ONE failed", rejected},
 		"transient error": {afterHandshake(func(c *rawClient) { c.send(1, tokenRequest("busy")) }), "ONE failed", 0},
 		"second handshake": {afterHandshake(func(c *rawClient) {
 			c.handshake(1, "ONE", kerr.IllegalSaslState)
-		}), "ONE failed", failedAuthenticationDelay},
-		"request during the exchange": {afterHandshake(func(c *rawClient) { c.send(1, describeCluster()) }), "ONE failed", failedAuthenticationDelay},
+		}), "ONE failed", rejected},
+		"request during the exchange": {afterHandshake(func(c *rawClient) { c.send(1, describeCluster()) }), "ONE failed", rejected},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withSecuredServer(t, withSASL, func(t *testing.T, s *securedServer) {
@@ -274,6 +288,25 @@ func TestUnauthenticatedConnectionsDisplaceOnlyEachOther(t *testing.T) {
 		s.expectServed(s.login("accept bob"), "User:bob")
 		s.metrics.expectClosed(t, ClosedOverloaded)
 		s.expectServed(idle, "User:alice")
+	})
+}
+
+func TestDisplacedConnectionKeepsItsRejectionAsTheCause(t *testing.T) {
+	withSecuredServer(t, withSASL, func(t *testing.T, s *securedServer) {
+		c := s.connect()
+		c.handshake(1, "ONE", nil)
+		virtualtime.Sleep(5 * time.Second)
+		for range 15 {
+			s.connect()
+		}
+		c.token("wrong", kerr.SaslAuthenticationFailed, invalidCredentials)
+		synctest.Wait()
+		displacedAt := time.Now()
+		s.connect()
+		s.expectClosed(c, ClosedAuthentication)
+		if open := time.Since(displacedAt); open != 0 {
+			t.Fatalf("the displaced connection stayed open for %v", open)
+		}
 	})
 }
 
