@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -24,16 +23,11 @@ import (
 type scheduler struct {
 	client.Client
 	// assumed is what was bound a moment ago and may not be in the cache yet. Reconcile runs one at a time.
-	assumed map[types.UID]assumption
-}
-
-type assumption struct {
-	node string
-	at   time.Time
+	assumed map[types.UID]string
 }
 
 func (s *scheduler) setup(m manager.Manager) error {
-	s.assumed = map[types.UID]assumption{}
+	s.assumed = map[types.UID]string{}
 	pending := func(ctx context.Context, _ client.Object) []reconcile.Request {
 		var pods corev1.PodList
 		if s.List(ctx, &pods) != nil {
@@ -77,7 +71,7 @@ func (s *scheduler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resul
 		return ctrl.Result{}, nil // bound or gone meanwhile; the cache will say so
 	}
 	if err == nil {
-		s.assumed[pod.UID] = assumption{node: node, at: time.Now()}
+		s.assumed[pod.UID] = node
 	}
 	return ctrl.Result{}, err
 }
@@ -110,21 +104,7 @@ func (s *scheduler) pick(ctx context.Context, pod *corev1.Pod) (node, why string
 	if err := s.List(ctx, &pods); err != nil {
 		return "", "", err
 	}
-	load := map[string]int{}
-	for i := range pods.Items {
-		at := pods.Items[i].Spec.NodeName
-		if at != "" {
-			delete(s.assumed, pods.Items[i].UID)
-			load[at]++
-		}
-	}
-	for uid, a := range s.assumed {
-		if time.Since(a.at) > time.Minute {
-			delete(s.assumed, uid)
-			continue
-		}
-		load[a.node]++
-	}
+	load := s.podsPerNode(pods.Items)
 	var refusals []string
 	for i := range nodes.Items {
 		n := &nodes.Items[i]
@@ -138,6 +118,22 @@ func (s *scheduler) pick(ctx context.Context, pod *corev1.Pod) (node, why string
 	}
 	slices.Sort(refusals)
 	return node, fmt.Sprintf("0/%d nodes are available: %s", len(nodes.Items), strings.Join(refusals, ", ")), nil
+}
+
+// podsPerNode counts the bound and the assumed pods. It forgets the assumptions about pods that are bound or deleted.
+func (s *scheduler) podsPerNode(cached []corev1.Pod) map[string]int {
+	counts, assumed := map[string]int{}, map[types.UID]string{}
+	for i := range cached {
+		pod := &cached[i]
+		if pod.Spec.NodeName != "" {
+			counts[pod.Spec.NodeName]++
+		} else if node, ok := s.assumed[pod.UID]; ok {
+			counts[node]++
+			assumed[pod.UID] = node
+		}
+	}
+	s.assumed = assumed
+	return counts
 }
 
 // refuses says why a pod can't be on a Node.
