@@ -1,2 +1,2 @@
-// Package mirror tests the Mirror kind between 2 ReplicaSets: a forced failover, and the way back.
+// Package mirror tests the Mirror kind between 2 ReplicaSets: a forced failover, a failback and a scale-down.
 package mirror

@@ -31,9 +31,9 @@ type region struct {
 	reader *hwv1alpha1.User
 }
 
-func createRegion(ctx context.Context, c *fw.Cluster, name string) region {
+func createRegion(ctx context.Context, c *fw.Cluster, name string, brokers int32) region {
 	GinkgoHelper()
-	set := highwatertest.NewReplicaSet(c.Namespace, name, 3)
+	set := highwatertest.NewReplicaSet(c.Namespace, name, brokers)
 	set.Spec.Quorum = hwv1alpha1.QuorumSpec{Voters: 3, Mode: hwv1alpha1.QuorumCombined}
 	set.Spec.TLS = &hwv1alpha1.TLSSpec{}
 	set.Spec.Authorization = &hwv1alpha1.AuthorizationSpec{SuperUsers: []string{"User:ANONYMOUS"}}

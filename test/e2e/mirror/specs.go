@@ -68,7 +68,7 @@ var _ = Describe("A Mirror", Ordered, Label("mirror"), fw.NeedsLocal, func() {
 	}
 
 	BeforeAll(func(ctx SpecContext) {
-		east, west = createRegion(ctx, c, "east"), createRegion(ctx, c, "west")
+		east, west = createRegion(ctx, c, "east", 3), createRegion(ctx, c, "west", 3)
 		fw.Must(east.admin(ctx).CreateTopic(ctx, 1, 3, map[string]*string{"retention.ms": new("86400000")}, orders))
 		fw.Must(produce(ctx, east.client(ctx), orders, "first", 100))
 		fw.Must(billing.Consume(ctx, east.seeds(ctx), 0, 40))
