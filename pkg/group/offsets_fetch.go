@@ -75,7 +75,7 @@ func (s *Shard) fetchOffsets(now Time, req *kmsg.OffsetFetchRequestGroup, stable
 	respond(s, written, retriedOnTimeout(reply), resp)
 }
 
-// retriedOnTimeout replaces the error after a timeout with the only one that every client retries. Java consumers before 3.9 throw
+// retriedOnTimeout replaces the error after a timeout with the one that the most clients retry. Java consumers before 3.9 throw
 // an exception for COORDINATOR_NOT_AVAILABLE (KAFKA-17267). After that error or NOT_COORDINATOR, librdkafka does not start to
 // fetch the partitions until they are assigned again.
 func retriedOnTimeout(reply Reply[kmsg.OffsetFetchResponseGroup]) Reply[kmsg.OffsetFetchResponseGroup] {
