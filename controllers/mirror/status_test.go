@@ -117,23 +117,23 @@ func TestFullListOfProblemsKeepsTheMostImportant(t *testing.T) {
 	conflicting := mirrorplan.Topic{Link: copying, Problem: because(hwv1alpha1.ReasonConflictingConfig)}
 	for name, test := range map[string]struct {
 		many, last mirrorplan.Topic
-		listed     bool
+		position   int // of last in the list, or -1
 	}{
-		"stopped":              {conflicting, unreachable, true},
-		"exists":               {unreachable, mirrorplan.Topic{Problem: because(hwv1alpha1.ReasonTopicExists)}, true},
-		"waits for a broker":   {unreachable, mirrorplan.Topic{Problem: because(hwv1alpha1.ReasonPending)}, true},
-		"creation is rejected": {unreachable, mirrorplan.Topic{Next: &copying, Problem: because(hwv1alpha1.ReasonRefused)}, true},
-		"is being created":     {conflicting, mirrorplan.Topic{Next: &copying, Problem: because(hwv1alpha1.ReasonPending)}, false},
-		"lags":                 {conflicting, mirrorplan.Topic{Link: copying, Problem: because(hwv1alpha1.ReasonLagging)}, false},
+		"stopped":              {conflicting, unreachable, 0},
+		"exists":               {unreachable, mirrorplan.Topic{Problem: because(hwv1alpha1.ReasonTopicExists)}, 0},
+		"waits for a broker":   {unreachable, mirrorplan.Topic{Problem: because(hwv1alpha1.ReasonPending)}, 0},
+		"creation is rejected": {unreachable, mirrorplan.Topic{Next: &copying, Problem: because(hwv1alpha1.ReasonRefused)}, 0},
+		"is being created":     {conflicting, mirrorplan.Topic{Next: &copying, Problem: because(hwv1alpha1.ReasonPending)}, -1},
+		"lags":                 {conflicting, mirrorplan.Topic{Link: copying, Problem: because(hwv1alpha1.ReasonLagging)}, -1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := promotedSubject(t, hwv1alpha1.PromotionPlanned)
 			test.last.Name = "orders"
 			s.topics = append(slices.Repeat([]mirrorplan.Topic{test.many}, hwv1alpha1.MaxMirrorFindings), test.last)
 			got := status(s, time.Unix(1, 0)).Problems
-			listed := slices.ContainsFunc(got, func(f hwv1alpha1.MirrorFinding) bool { return f.Topic == "orders" })
-			if len(got) != hwv1alpha1.MaxMirrorFindings || listed != test.listed {
-				t.Errorf("got %+v, want %d problems; orders listed: want %t", got, hwv1alpha1.MaxMirrorFindings, test.listed)
+			position := slices.IndexFunc(got, func(f hwv1alpha1.MirrorFinding) bool { return f.Topic == "orders" })
+			if len(got) != hwv1alpha1.MaxMirrorFindings || position != test.position {
+				t.Errorf("got %+v, want %d problems with orders at %d", got, hwv1alpha1.MaxMirrorFindings, test.position)
 			}
 		})
 	}
