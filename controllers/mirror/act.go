@@ -117,7 +117,7 @@ func linkEvents(changed []mirrorplan.Topic) (events []report.Event) {
 			return t.Next.State == mirrorlink.Promoted && (t.Next.Forced != nil) == byForce
 		}
 	}
-	add(hwv1alpha1.EventTopicsMirrored, false, func(t mirrorplan.Topic) bool { return t.Link.State == "" }, text("read-only, and following the source"))
+	add(hwv1alpha1.EventTopicsMirrored, false, func(t mirrorplan.Topic) bool { return !t.Linked() }, text("read-only, and following the source"))
 	add(hwv1alpha1.EventRecordsDiscarded, true, func(t mirrorplan.Topic) bool { return t.Next.State == mirrorlink.Discarding },
 		text("discarding the records that keep the copy from following the source; reset the groups that have no offset in the source, or they may skip records"))
 	add(hwv1alpha1.EventTopicsPromoted, false, promoted(false), text("promoted with all of the source's records and group offsets"))

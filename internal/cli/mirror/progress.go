@@ -55,7 +55,7 @@ func (m *subject) report() Report {
 		if t.Problem != nil {
 			report.Problems = append(report.Problems, fmt.Sprintf("%s: %s: %s", t.Name, t.Problem.Reason, t.Problem.Message))
 		}
-		if t.Link.State == "" {
+		if !t.Linked() {
 			continue
 		}
 		topic := Topic{Name: t.Name, State: t.Link.State, Partitions: t.Local.NumPartitions(), LagMillis: -1, Problem: t.Problem, Progress: t.Progress}

@@ -51,7 +51,7 @@ func verify(ctx context.Context, s *session.Session, format session.Format, args
 	defer m.cluster.Close()
 	results := []Verified{}
 	for _, t := range m.topics {
-		if t.Link.State != "" && (len(topics) == 0 || slices.Contains(topics, t.Name)) {
+		if t.Linked() && (len(topics) == 0 || slices.Contains(topics, t.Name)) {
 			for index, state := range t.Local.Partitions() {
 				results = append(results, Verified{t.Name, index, verifyPartition(ctx, m.cluster, t.Name, index, state.Leader)})
 			}

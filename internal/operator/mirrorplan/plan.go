@@ -64,7 +64,7 @@ func (t Topic) Changes() bool { return t.Next != nil || len(t.Configs) > 0 || t.
 func (t Topic) Closes() bool { return t.Next != nil && t.Next.State == mirrorlink.Closing }
 
 // Linked reports whether the Mirror has created or taken over the topic.
-func (t Topic) Linked() bool { return t.Link.Mirror != "" }
+func (t Topic) Linked() bool { return t.Link.State != "" }
 
 // NeverCopied reports whether a forced promotion leaves the whole topic behind.
 func (t Topic) NeverCopied() bool {
