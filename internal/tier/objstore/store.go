@@ -1,0 +1,45 @@
+// Package objstore is the part of an object store that tiered storage needs, and that S3, GCS and Azure all provide.
+package objstore
+
+import (
+	"context"
+	"errors"
+	"io"
+	"time"
+)
+
+var (
+	// ErrNotFound means that the object does not exist. A missing bucket is a different error, because callers take this
+	// one for a fact about the bucket's content.
+	ErrNotFound = errors.New("object not found")
+	// ErrExists is the result of Create for a key that is taken.
+	ErrExists = errors.New("object already exists")
+	// ErrDenied means that the store rejected the credentials, or that they lack a permission.
+	ErrDenied = errors.New("access denied")
+)
+
+// Store holds immutable objects under slash-separated keys. Reads and listings reflect all completed writes. A write that
+// returns an error may still take effect, even later. All methods are safe for concurrent use.
+type Store interface {
+	// Put stores the first size bytes of body, atomically. It may read them more than once, and buffers at most a few MiB.
+	Put(ctx context.Context, key string, body io.ReaderAt, size int64) error
+	// Create stores data unless the key exists. Of concurrent calls for one key, at most 1 succeeds. A call that the
+	// implementation has retried can return ErrExists for its own object.
+	Create(ctx context.Context, key string, data []byte) error
+	// Get returns up to length bytes from an offset, or the rest of the object if length is negative.
+	Get(ctx context.Context, key string, offset, length int64) (io.ReadCloser, error)
+	// List calls visit for each object whose key has the prefix, in ascending order of keys, until it returns false.
+	List(ctx context.Context, prefix string, visit func(Object) bool) error
+	// Dirs returns the distinct names that follow a prefix, which is empty or ends with a slash, and precede another slash.
+	Dirs(ctx context.Context, prefix string) ([]string, error)
+	// Delete removes an object. A missing one is no error.
+	Delete(ctx context.Context, key string) error
+}
+
+// Object is an entry of a listing.
+type Object struct {
+	Key  string
+	Size int64
+	// Modified is by the store's clock.
+	Modified time.Time
+}
