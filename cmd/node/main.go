@@ -132,6 +132,7 @@ func runCommand() *cobra.Command {
 	s.StringVar(&f.Rack, "rack", "", "rack or zone of this node (broker.rack)")
 	s.StringVar(&f.rackFile, "rack-file", "", "file with the rack if --rack is not set; the node waits up to 5 minutes while it is empty")
 	s.StringVar(&f.MirrorsFile, "mirrors-file", "", "file with the sources and credentials of the Mirrors; it is reloaded, and need not exist")
+	s.StringVar(&f.TieredStorage, "tiered-storage", "", "JSON object with the bucket for tiered storage, the backup interval and the source of a restore")
 	s.StringVar(&f.FormatPermitFile, "format-permit-file", "", "file that permits formatting an empty volume while it contains the directory id")
 	s.BoolVar(&f.AwaitWithdrawal, "await-permit-withdrawal", false, "keep a voter out of the quorum until its format permit is withdrawn, so that it cannot reformat a lost volume and vote twice")
 	s.StringSliceVar(&f.RecoverQuorumFrom, "recover-quorum-from", nil, "host:port of the HTTP listener of every other node that still has its volume; a voter that formats an empty volume starts a new quorum from their metadata")

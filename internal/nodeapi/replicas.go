@@ -56,10 +56,23 @@ type Replica struct {
 	// Transaction is the one that determines the last stable offset, or nil.
 	Transaction *Transaction `json:"transaction,omitempty"`
 
+	// Tier is set for a tiered partition, whose Bytes count only the local segments.
+	Tier *ReplicaTier `json:"tier,omitempty"`
+
 	// Followers is set on a leader.
 	Followers []Follower `json:"followers,omitempty"`
 	// PendingISRMillis is for how long the leader has waited for the controller to commit an ISR change, or 0.
 	PendingISRMillis int64 `json:"pendingISRMillis,omitempty"`
+}
+
+// ReplicaTier describes where the records of a tiered replica are.
+type ReplicaTier struct {
+	// LocalStartOffset is the first offset on the broker's volume.
+	LocalStartOffset ident.Offset `json:"localStartOffset"`
+	// UploadedEnd is the offset below which the replica knows all records to be in the bucket.
+	UploadedEnd ident.Offset `json:"uploadedEnd"`
+	// TailBytes is how much a new replica would copy from this one.
+	TailBytes int64 `json:"tailBytes"`
 }
 
 // Transaction is a transaction that has records in a replica, but no marker below the high watermark.

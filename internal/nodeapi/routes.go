@@ -39,6 +39,7 @@ func Routes() []Route {
 		{Method: http.MethodGet, Path: MirrorsPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},
 		{Method: http.MethodGet, Path: MirrorVerifyPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},
 		{Method: http.MethodGet, Path: MirrorSourcePath, Roles: operator},
+		{Method: http.MethodGet, Path: TieringPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},
 		{Method: http.MethodGet, Path: "/quorum/position", Roles: node},
 		{Method: http.MethodGet, Path: "/quorum/snapshot", Roles: node},
 	}

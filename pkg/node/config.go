@@ -10,6 +10,7 @@ import (
 
 	"sigs.k8s.io/yaml"
 
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
 )
@@ -76,7 +77,9 @@ type Config struct {
 	SharedFile string
 	// MirrorsFile has the sources of the mirrored topics, with their credentials. It is reloaded, and need not exist.
 	MirrorsFile string
-	Timing      Timing
+	// TieredStorage is a JSON object that names the cluster's bucket, or empty; see docs/node.md.
+	TieredStorage string
+	Timing        Timing
 }
 
 // SharedConfig is the file (--config) that is the same on all nodes of a cluster.
@@ -311,6 +314,9 @@ func (c *Config) Validate() error {
 	}
 	if err := c.validateRecovery(); err != nil {
 		bad("--recover-quorum-from: %w", err)
+	}
+	if _, err := nodeapi.ParseTiering(c.TieredStorage); c.TieredStorage != "" && err != nil {
+		bad("--tiered-storage: %w", err)
 	}
 	errs = append(errs, c.Security.validate())
 	seen := map[ident.NodeID]bool{}

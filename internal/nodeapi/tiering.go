@@ -1,0 +1,156 @@
+package nodeapi
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+// TieringPath is the route that returns a TieringReport. A node without tiered storage responds with 404.
+const TieringPath = "/tiering"
+
+// Tiering is the JSON value of the node's flag --tiered-storage. It is a flag so that a release without tiered storage, which
+// would take the local part of a log for all of it, does not start.
+type Tiering struct {
+	Bucket Bucket `json:"bucket"`
+	// BackupIntervalMillis is how often all topics and the metadata are uploaded. 0 uploads only tiered topics.
+	BackupIntervalMillis int64 `json:"backupIntervalMillis,omitempty"`
+	// DeletionDelayMillis is how long the objects of a deleted topic are kept. 0 is 1 hour.
+	DeletionDelayMillis int64    `json:"deletionDelayMillis,omitempty"`
+	Restore             *Restore `json:"restore,omitempty"`
+}
+
+// Restore makes a new cluster start with the backup of another.
+type Restore struct {
+	// From is only read.
+	From Bucket `json:"from"`
+	// Brokers is how many must be unfenced before the replicas are placed.
+	Brokers int `json:"brokers"`
+}
+
+// The values of Bucket.Provider.
+const (
+	ProviderS3        = "S3"
+	ProviderGCS       = "GCS"
+	ProviderAzure     = "Azure"
+	ProviderDirectory = "Directory"
+)
+
+// Bucket locates the objects of one cluster.
+type Bucket struct {
+	Provider string `json:"provider"`
+	// Bucket is the container on Azure, and the path of a directory.
+	Bucket   string `json:"bucket"`
+	Prefix   string `json:"prefix,omitempty"`
+	Endpoint string `json:"endpoint,omitempty"`
+	Region   string `json:"region,omitempty"`
+	// Account is Azure's storage account.
+	Account   string `json:"account,omitempty"`
+	PathStyle bool   `json:"pathStyle,omitempty"`
+	// CredentialsDir is a mounted Secret. Without one, the node uses its workload identity.
+	CredentialsDir string `json:"credentialsDir,omitempty"`
+}
+
+// ParseTiering validates the value of the flag.
+func ParseTiering(value string) (t Tiering, err error) {
+	decoder := json.NewDecoder(strings.NewReader(value))
+	decoder.DisallowUnknownFields()
+	if err := decoder.Decode(&t); err != nil {
+		return Tiering{}, err
+	}
+	switch {
+	case t.BackupIntervalMillis != 0 && t.BackupIntervalMillis < time.Second.Milliseconds():
+		return Tiering{}, errors.New("backupIntervalMillis must be at least 1000, or 0 for no backup")
+	case t.DeletionDelayMillis < 0:
+		return Tiering{}, errors.New("deletionDelayMillis must not be negative")
+	case t.Restore == nil:
+		return t, t.Bucket.validate()
+	case t.Restore.Brokers < 1:
+		return Tiering{}, errors.New("restore.brokers must be at least 1")
+	}
+	return t, errors.Join(t.Bucket.validate(), t.Restore.From.validate())
+}
+
+func (b Bucket) validate() error {
+	if providers := []string{ProviderS3, ProviderGCS, ProviderAzure, ProviderDirectory}; !slices.Contains(providers, b.Provider) || b.Bucket == "" {
+		return fmt.Errorf("a bucket needs a name and one of the providers %s", strings.Join(providers, ", "))
+	}
+	return nil
+}
+
+// Reasons of a TieringProblem.
+const (
+	// StoreUnreachable covers timeouts, server errors and a bucket that does not exist.
+	StoreUnreachable = "StoreUnreachable"
+	AccessDenied     = "AccessDenied"
+	// ForeignBucket means that the prefix belongs to another cluster.
+	ForeignBucket = "ForeignBucket"
+	// ConditionalWritesIgnored means that the store overwrites an object despite create-if-absent.
+	ConditionalWritesIgnored = "ConditionalWritesIgnored"
+	// ManifestInvalid means that a partition's manifest is missing, is corrupt, or does not connect to the local log.
+	ManifestInvalid = "ManifestInvalid"
+	// CorruptRecords means that the leader cannot read the next records to upload.
+	CorruptRecords = "CorruptRecords"
+	// TransactionOpen means that the next records to upload are not below the last stable offset.
+	TransactionOpen = "TransactionOpen"
+	// Uncommitted means that they are not below the high watermark.
+	Uncommitted = "Uncommitted"
+	// CopyDisabled means that remote.log.copy.disable keeps a partition out of the backup.
+	CopyDisabled = "CopyDisabled"
+	// Backlog means that uploads succeed, but have not caught up.
+	Backlog = "Backlog"
+	// Recovering means that a leader serves no clients until it has taken over the records in the bucket, after an unclean
+	// election or in a restore.
+	Recovering = "Recovering"
+	// BackupInvalid means that the source of a restore has no usable backup.
+	BackupInvalid = "BackupInvalid"
+	// ClusterNotEmpty means that a restore was requested for a cluster that has topics.
+	ClusterNotEmpty = "ClusterNotEmpty"
+	// WaitingForBrokers means that a restore has too few brokers to place the replicas.
+	WaitingForBrokers = "WaitingForBrokers"
+)
+
+// TieringProblem is a finding of a node. Its message contains no credentials.
+type TieringProblem struct {
+	Reason  string `json:"reason"`
+	Message string `json:"message"`
+}
+
+// TieringReport is a node's view of the bucket. Times are by its wall clock, in ms since 1970, and 0 if unknown.
+type TieringReport struct {
+	// Checked is set once a broker has checked the bucket, which it repeats every 30 s. Bucket is the result.
+	Checked bool            `json:"checked,omitempty"`
+	Bucket  *TieringProblem `json:"bucket,omitempty"`
+	// MetadataBackupAtMs is the time of the last metadata that this node has uploaded, and MetadataBackup why it has failed since.
+	MetadataBackupAtMs int64           `json:"metadataBackupAtMs,omitempty"`
+	MetadataBackup     *TieringProblem `json:"metadataBackup,omitempty"`
+	// Restore is why the active controller has not restored the metadata yet.
+	Restore *TieringProblem `json:"restore,omitempty"`
+	// Partitions has those that the broker leads and uploads or restores.
+	Partitions []TieredPartition `json:"partitions,omitempty"`
+}
+
+// TieredPartition is a leader's view of a partition.
+type TieredPartition struct {
+	TopicID     ident.UUID  `json:"topicId"`
+	Index       int32       `json:"index"`
+	LeaderEpoch ident.Epoch `json:"leaderEpoch"`
+	// Tiered is false for a partition that is only backed up.
+	Tiered bool `json:"tiered,omitempty"`
+	// UploadedEnd is the offset below which the bucket has all records, or -1 if the leader has not read the manifest.
+	UploadedEnd ident.Offset `json:"uploadedEnd"`
+	RemoteBytes int64        `json:"remoteBytes,omitempty"`
+	// PendingBytes have yet to be uploaded.
+	PendingBytes int64 `json:"pendingBytes,omitempty"`
+	// CompleteAtMs is a time up to which the bucket has all acknowledged records.
+	CompleteAtMs int64 `json:"completeAtMs,omitempty"`
+	// Restoring is set while the partition needs the source of a restore. A tiered one already serves clients while it copies.
+	Restoring bool `json:"restoring,omitempty"`
+	// Behind is set if an upload is overdue, or the partition is Recovering.
+	Behind *TieringProblem `json:"behind,omitempty"`
+}
