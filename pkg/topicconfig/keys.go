@@ -54,8 +54,6 @@ const (
 // producerCodec is the value of compression.type that disables recompression.
 const producerCodec = "producer"
 
-const tieredOnlyDoc = "Has no effect, as in Kafka, because remote.storage.enable is false."
-
 // A Key is one topic config.
 type Key struct {
 	Name    string
@@ -131,11 +129,11 @@ var table = []Key{
 	},
 	{
 		Name: LocalRetentionBytes, Type: kmsg.ConfigTypeLong, Default: "-2", Synonym: "log.local.retention.bytes", min: -2, max: math.MaxInt64,
-		NoEffect: "there is no tiered storage", Doc: tieredOnlyDoc,
+		Doc: "Log size in bytes per partition above which brokers delete their oldest uploaded segments of a tiered topic. -2 means retention.bytes, which it must not exceed, and -1 means no limit. Ignored unless remote.storage.enable is true.",
 	},
 	{
 		Name: LocalRetentionMs, Type: kmsg.ConfigTypeLong, Default: "-2", Synonym: "log.local.retention.ms", min: -2, max: math.MaxInt64,
-		NoEffect: "there is no tiered storage", Doc: tieredOnlyDoc,
+		Doc: "Time in milliseconds that brokers keep an uploaded segment of a tiered topic after its newest record. -2 means retention.ms, which it must not exceed, and -1 means no limit. Ignored unless remote.storage.enable is true.",
 	},
 	{
 		// Kafka's default for a topic, and that of the broker config that it comes from, is the largest number.
@@ -177,15 +175,15 @@ var table = []Key{
 	},
 	{
 		Name: RemoteLogCopyDisable, Type: kmsg.ConfigTypeBoolean, Default: "false",
-		Doc: tieredOnlyDoc,
+		Doc: "Stops the uploads of a tiered topic. Its records in the bucket remain readable until retention deletes them. local.retention.ms and local.retention.bytes must then be -2 or equal the total retention.",
 	},
 	{
 		Name: RemoteLogDeleteOnDisable, Type: kmsg.ConfigTypeBoolean, Default: "false",
-		Doc: tieredOnlyDoc,
+		Doc: "Allows remote.storage.enable to change from true to false, which deletes the records that are only in the bucket.",
 	},
 	{
-		Name: RemoteStorageEnable, Type: kmsg.ConfigTypeBoolean, Default: "false", rule: onlyFalse("tiered storage"),
-		Doc: "Only false is supported: there is no tiered storage.",
+		Name: RemoteStorageEnable, Type: kmsg.ConfigTypeBoolean, Default: "false",
+		Doc: "Uploads the topic to the cluster's bucket, so that brokers keep only the local retention. Needs spec.tieredStorage in the ReplicaSet and cleanup.policy=delete. Turning it off needs remote.log.delete.on.disable=true.",
 	},
 	{
 		Name: RetentionBytes, Type: kmsg.ConfigTypeLong, Default: "-1", Synonym: "log.retention.bytes", min: -1, max: math.MaxInt64,

@@ -95,7 +95,7 @@ func TestValidate(t *testing.T) {
 		{MessageTimestampType, "logappendtime", "must be one of: CreateTime, LogAppendTime"},
 		{MessageTimestampAfterMaxMs, "-1", "must be at least 0"},
 		{MessageTimestampBeforeMaxMs, "1000", ""},
-		{RemoteStorageEnable, "true", "remote.storage.enable: tiered storage is not supported"},
+		{RemoteStorageEnable, "true", ""},
 		{"retention.milliseconds", "1", "unknown topic config name"},
 		{"", "", "unknown topic config name"},
 	} {

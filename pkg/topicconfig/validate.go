@@ -97,16 +97,6 @@ func gzipLevel(value string) string {
 	return ""
 }
 
-// onlyFalse is the rule of a boolean that enables a feature which Highwater lacks.
-func onlyFalse(feature string) func(string) string {
-	return func(value string) string {
-		if IsTrue(value) {
-			return feature + " is not supported; remove the config or set it to false"
-		}
-		return ""
-	}
-}
-
 // unitHint is the remedy for a value such as 7d or 10GB.
 func (k Key) unitHint() string {
 	switch {
@@ -151,11 +141,20 @@ func parseRatio(value string) (float64, error) {
 // ValidateTogether says whether a topic's configs fit each other, in words that a person can act on. Each of them has
 // passed Validate.
 func (d Defaults) ValidateTogether(set Set) error {
+	return d.ValidateChanged(set, func(string) bool { return true })
+}
+
+// ValidateChanged is ValidateTogether for the rules that involve a changed key. A later cluster default can cause a conflict,
+// which must not block unrelated changes.
+func (d Defaults) ValidateChanged(set Set, changed func(name string) bool) error {
+	if err := d.validateTiering(set, changed); err != nil {
+		return err
+	}
 	values, err := d.Values(set)
 	if err != nil {
 		return nil // what is wrong by itself was there before, and counts as not set
 	}
-	if values.MinCompactionLagMs > values.MaxCompactionLagMs {
+	if (changed(MinCompactionLagMs) || changed(MaxCompactionLagMs)) && values.MinCompactionLagMs > values.MaxCompactionLagMs {
 		return fmt.Errorf("%s (%d) must not exceed %s (%d)", MinCompactionLagMs, values.MinCompactionLagMs, MaxCompactionLagMs, values.MaxCompactionLagMs)
 	}
 	return nil

@@ -38,6 +38,9 @@ func (d Defaults) Validate() error {
 			return err
 		}
 	}
+	if d.Tiered(Set{}) { // It would turn off the compaction of every topic.
+		return fmt.Errorf("%s cannot be a default; set it on topics", RemoteStorageEnable)
+	}
 	return d.ValidateTogether(Set{})
 }
 
@@ -159,6 +162,12 @@ type Values struct {
 	TimestampBeforeMaxMs  int64 // math.MaxInt64: no limit
 	// Compression is the codec that the leader recompresses to: the zero value for compression.type=producer.
 	Compression batch.Target
+	// RemoteStorage implies Delete and excludes Compact, whatever the cluster's default policy is. It can be set on a node
+	// without a bucket. RemoteCopyDisabled is set only together with it.
+	RemoteStorage, RemoteCopyDisabled bool
+	// LocalRetentionMs and LocalRetentionBytes never exceed the total retention, and equal it unless the topic is tiered and
+	// uploads. -1 is no limit.
+	LocalRetentionMs, LocalRetentionBytes int64
 }
 
 // codecs has the values of compression.type that name a codec.
@@ -206,7 +215,7 @@ func (d Defaults) Values(set Set) (Values, error) {
 			compression.Level = int(number(codec.levelKey))
 		}
 	}
-	return Values{
+	v := Values{
 		Compact:               slices.Contains(policy, "compact"),
 		Delete:                slices.Contains(policy, "delete"),
 		DeleteRetentionMs:     number(DeleteRetentionMs),
@@ -229,5 +238,15 @@ func (d Defaults) Values(set Set) (Values, error) {
 		UncleanLeaderElection: unclean,
 		TimestampBeforeMaxMs:  number(MessageTimestampBeforeMaxMs),
 		Compression:           compression,
-	}, first
+		RemoteStorage:         IsTrue(text(RemoteStorageEnable)),
+	}
+	v.LocalRetentionMs, v.LocalRetentionBytes = v.RetentionMs, v.RetentionBytes
+	if v.RemoteStorage {
+		v.Compact, v.Delete, v.RemoteCopyDisabled = false, true, IsTrue(text(RemoteLogCopyDisable))
+	}
+	if v.RemoteStorage && !v.RemoteCopyDisabled {
+		v.LocalRetentionMs = localRetention(number(LocalRetentionMs), v.RetentionMs)
+		v.LocalRetentionBytes = localRetention(number(LocalRetentionBytes), v.RetentionBytes)
+	}
+	return v, first
 }

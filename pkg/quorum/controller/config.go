@@ -39,6 +39,9 @@ type Config struct {
 	// It also reserves __transaction_state while the level is 0.
 	Transactions bool
 
+	// TieredStorage means that the cluster has a bucket, without which no topic can become tiered.
+	TieredStorage bool
+
 	// Mutant breaks one rule on purpose. Only the simulator's mutation check sets it.
 	Mutant Mutant
 }

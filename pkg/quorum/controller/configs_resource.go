@@ -62,6 +62,11 @@ func (c *Controller) alterConfigs(resource *kmsg.IncrementalAlterConfigsRequestR
 	if err := target.validateTogether(changed); err != nil {
 		return nil, refuse(kerr.InvalidConfig, err.Error())
 	}
+	if target.Type == metadata.ResourceTopic {
+		if err := c.cfg.checkTieringSwitch(target.Name, target.with(nil), target.with(changed)); err != nil {
+			return nil, refuse(kerr.InvalidConfig, err.Error())
+		}
+	}
 	if _, exists := image.Topic(target.Name); target.Type == metadata.ResourceTopic && !exists { // Kafka checks this last
 		return nil, refuse(kerr.UnknownTopicOrPartition, *text("The topic '%s' does not exist.", target.Name))
 	}
@@ -73,11 +78,11 @@ func (c *Controller) alterConfigs(resource *kmsg.IncrementalAlterConfigsRequestR
 func (t configTarget) validateTogether(changed map[string]*string) error {
 	for _, name := range slices.Sorted(maps.Keys(changed)) {
 		var err error
-		switch key, _ := t.topicKey(name); {
+		switch key, ofTopics := t.topicKey(name); {
 		case t.Type == metadata.ResourceGroup:
 			err = brokerconfig.GroupsIn(t.image).ValidateGroup(t.after(changed))
-		case key.Name == topicconfig.MinCompactionLagMs || key.Name == topicconfig.MaxCompactionLagMs:
-			err = t.defaults.ValidateTogether(t.with(changed))
+		case ofTopics:
+			err = t.defaults.ValidateChanged(t.with(changed), func(other string) bool { return other == key.Name })
 		case brokerconfig.IsGroupSetting(name):
 			err = brokerconfig.Groups{Cluster: t.after(changed)}.Validate()
 		}

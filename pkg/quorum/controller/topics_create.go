@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -139,7 +140,7 @@ func (t *tx) createTopic(topic *kmsg.CreateTopicsRequestTopic) (kmsg.CreateTopic
 	}
 	set := topicconfig.In(s.image, topic.Topic)
 	set.Topic = config // there is none of that name yet
-	if err := s.defaults.ValidateTogether(set); err != nil {
+	if err := cmp.Or(t.c.cfg.checkTieringSwitch(topic.Topic, topicconfig.Set{}, set), s.defaults.ValidateTogether(set)); err != nil {
 		return answer, refuse(kerr.InvalidConfig, err.Error())
 	}
 	assignments, why := t.c.assignments(s, topic)

@@ -1,0 +1,126 @@
+// Package restoremark defines how the metadata records a restore from the backup of another cluster.
+//
+// The records are configs of a broker resource whose name is no broker id. Clients can neither describe nor alter it, and
+// every reader of Kafka's metadata format can skip it.
+package restoremark
+
+import (
+	"encoding/json"
+	"iter"
+	"strings"
+
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+// ResourceName is the name of the resource of type metadata.ResourceBroker.
+const ResourceName = "highwater.restore"
+
+const (
+	progressKey = "import"
+	// A mark's key ends with the topic id, so that a recreated topic with the same name does not inherit it.
+	markPrefix = "topic."
+)
+
+// Source identifies the metadata that a cluster is restored from.
+type Source struct {
+	ClusterID string `json:"clusterId"`
+	// AtMs is the time of the metadata, in ms since 1970.
+	AtMs int64 `json:"atMs"`
+	// Offset is that of its last record.
+	Offset ident.Offset `json:"offset"`
+}
+
+// Progress is the state of the import of the source's metadata. It changes in the same batch as the records that it counts.
+type Progress struct {
+	Source Source `json:"source"`
+	// Items is how many of the source's entries the controller has handled, and Partitions how many of the next one's.
+	Items      int   `json:"items,omitempty"`
+	Partitions int32 `json:"partitions,omitempty"`
+	Done       bool  `json:"done,omitempty"`
+}
+
+// Mark is on a topic whose partitions are still being restored.
+type Mark struct {
+	Epoch ident.Epoch `json:"firstEpoch"`
+	// Partitions is the topic's partition count in the source.
+	Partitions int32 `json:"partitions"`
+}
+
+// FirstEpoch is the leader epoch at which every restored partition of the topic starts. It is at least 10,000 above each leader
+// epoch of the topic in the source's metadata.
+func (m Mark) FirstEpoch() ident.Epoch { return m.Epoch }
+
+// Started returns the progress of an import that has begun or is done.
+func Started(image *metadata.Image) (Progress, bool) { return read[Progress](image, progressKey) }
+
+// Imported returns the source of a restore, and whether all of its metadata has been imported. The source is zero until the
+// import begins.
+func Imported(image *metadata.Image) (source Source, done bool) {
+	p, _ := Started(image)
+	return p.Source, p.Done
+}
+
+// Of returns the mark of a topic whose partitions are still being restored.
+func Of(image *metadata.Image, topic string) (Mark, bool) {
+	t, ok := image.Topic(topic)
+	if !ok || configs(image).Len() == 0 {
+		return Mark{}, false
+	}
+	return read[Mark](image, markPrefix+t.ID.String())
+}
+
+// Pending returns the number of marked topics.
+func Pending(image *metadata.Image) int {
+	n := 0
+	for id := range Marked(image) {
+		if _, ok := image.TopicByID(id); ok {
+			n++
+		}
+	}
+	return n
+}
+
+// Marked iterates over the ids that have a mark. The mark of a deleted topic remains until the controller removes it.
+func Marked(image *metadata.Image) iter.Seq[ident.UUID] {
+	return func(yield func(ident.UUID) bool) {
+		for key := range configs(image).All() {
+			text, isMark := strings.CutPrefix(key, markPrefix)
+			if id, err := ident.ParseUUID(text); isMark && err == nil && !yield(id) {
+				return
+			}
+		}
+	}
+}
+
+// Record returns the record that stores the progress.
+func (p Progress) Record() *metadata.ConfigRecord { return record(progressKey, encode(p)) }
+
+// Record returns the record that marks a topic.
+func (m Mark) Record(topic ident.UUID) *metadata.ConfigRecord {
+	return record(markPrefix+topic.String(), encode(m))
+}
+
+// Removal returns the record that removes a topic's mark.
+func Removal(topic ident.UUID) *metadata.ConfigRecord { return record(markPrefix+topic.String(), nil) }
+
+func configs(image *metadata.Image) metadata.Config {
+	return image.Config(metadata.ResourceBroker, ResourceName)
+}
+
+func record(key string, value *string) *metadata.ConfigRecord {
+	return &metadata.ConfigRecord{ResourceType: metadata.ResourceBroker, ResourceName: ResourceName, Name: key, Value: value}
+}
+
+func encode[T Progress | Mark](value T) *string {
+	text, _ := json.Marshal(value) // Their fields always encode.
+	return new(string(text))
+}
+
+func read[T Progress | Mark](image *metadata.Image, key string) (T, bool) {
+	var value, none T
+	if text, set := configs(image).Get(key); !set || json.Unmarshal([]byte(text), &value) != nil {
+		return none, false
+	}
+	return value, true
+}
