@@ -1,0 +1,114 @@
+package metabackup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+
+	"github.com/highwater-io/highwater/internal/tier/objstore"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+const (
+	snapshotDir = "metadata/snapshots/"
+	// kept is how many snapshots survive an upload. The older ones replace a corrupt newest one.
+	kept = 5
+	// maxListed bounds the objects that one call reads or deletes.
+	maxListed = 100
+)
+
+// ErrNoBackup means that the store responded, but has no valid snapshot.
+var ErrNoBackup = errors.New("no valid metadata backup")
+
+var namePattern = regexp.MustCompile(`^\d{20}-\d{20}$`)
+
+func name(offset ident.Offset, atMs int64) string { return fmt.Sprintf("%020d-%020d", offset, atMs) }
+
+func (b Backup) name() string {
+	offset, _ := b.Image.Position()
+	return name(offset, b.AtMs)
+}
+
+// Upload stores a committed image, and deletes all but the newest snapshots.
+func Upload(ctx context.Context, store objstore.Store, image *metadata.Image, clusterID ident.UUID, nowMs int64) error {
+	b := Backup{Image: image, ClusterID: clusterID, AtMs: nowMs}
+	data, err := b.encode()
+	if err != nil {
+		return err
+	}
+	// An existing object has the same offset and time, and therefore the same content.
+	if err := store.Create(ctx, snapshotDir+b.name(), data); err != nil && !errors.Is(err, objstore.ErrExists) {
+		return fmt.Errorf("upload the metadata: %w", err)
+	}
+	return prune(ctx, store, snapshotDir, kept)
+}
+
+// Latest returns the valid snapshot with the highest offset, or ErrNoBackup. It skips a corrupt one, but not one that the store
+// fails to deliver: an outage must not select older metadata.
+func Latest(ctx context.Context, store objstore.Store) (Backup, error) {
+	return newestValid(ctx, store, snapshotDir, "")
+}
+
+func newestValid(ctx context.Context, store objstore.Store, dir, namePrefix string) (Backup, error) {
+	objects, err := list(ctx, store, dir, namePrefix)
+	if err != nil {
+		return Backup{}, err
+	}
+	var first error
+	for _, object := range slices.Backward(objects) {
+		b, err := read(ctx, store, object)
+		if err == nil {
+			return b, nil
+		}
+		if err = fmt.Errorf("read %s: %w", object.Key, err); !errors.Is(err, errInvalid) && !errors.Is(err, objstore.ErrNotFound) {
+			return Backup{}, err
+		}
+		first = cmp.Or(first, err)
+	}
+	return Backup{}, fmt.Errorf("%w: %w", ErrNoBackup, cmp.Or(first, fmt.Errorf("there is no object under %s%s", dir, namePrefix)))
+}
+
+func read(ctx context.Context, store objstore.Store, object objstore.Object) (Backup, error) {
+	body, err := store.Get(ctx, object.Key, 0, -1)
+	if err != nil {
+		return Backup{}, err
+	}
+	defer body.Close()
+	b, err := decode(body, object.Size)
+	if err == nil && b.name() != path.Base(object.Key) {
+		return Backup{}, fmt.Errorf("%w: it belongs under the name %s", errInvalid, b.name())
+	}
+	return b, err
+}
+
+// list returns the newest snapshots in a directory, the oldest of them first.
+func list(ctx context.Context, store objstore.Store, dir, namePrefix string) (objects []objstore.Object, err error) {
+	err = store.List(ctx, dir+namePrefix, func(o objstore.Object) bool {
+		if parent, base := path.Split(o.Key); parent == dir && namePattern.MatchString(base) {
+			objects = append(objects[max(0, len(objects)+1-maxListed):], o)
+		}
+		return true
+	})
+	if err != nil {
+		return nil, fmt.Errorf("list %s: %w", dir, err)
+	}
+	return objects, nil
+}
+
+func prune(ctx context.Context, store objstore.Store, dir string, keep int) error {
+	objects, err := list(ctx, store, dir, "")
+	if err != nil {
+		return err
+	}
+	for _, o := range objects[:max(0, len(objects)-keep)] {
+		if err := store.Delete(ctx, o.Key); err != nil {
+			return fmt.Errorf("delete %s: %w", o.Key, err)
+		}
+	}
+	return nil
+}
