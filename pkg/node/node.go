@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/highwater-io/highwater/internal/admission"
@@ -24,6 +25,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/internal/kraft"
 	"github.com/highwater-io/highwater/pkg/node/internal/logdir"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
+	"github.com/highwater-io/highwater/pkg/node/internal/restore"
 	"github.com/highwater-io/highwater/pkg/nodefact"
 	"github.com/highwater-io/highwater/pkg/vfs"
 	"github.com/highwater-io/highwater/pkg/wire"
@@ -57,6 +59,8 @@ type Node struct {
 	quorum      *kraft.Member
 	broker      *broker // nil without the data role
 	router      *kafkaapi.Router
+	// importer is nil except on a voter with a restore. The HTTP listener can read it during open.
+	importer atomic.Pointer[restore.Importer]
 
 	servers    []*wire.Server
 	revalidate chan struct{}     // wakes closeRevokedSessions

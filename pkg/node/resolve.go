@@ -3,6 +3,7 @@ package node
 import (
 	"time"
 
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
 )
 
@@ -12,6 +13,10 @@ func (c *Config) resolve() config.Config {
 	var voters []config.Voter
 	for _, v := range c.Shared.Voters {
 		voters = append(voters, config.Voter(v))
+	}
+	restoreBrokers := 0
+	if tiering, err := nodeapi.ParseTiering(c.TieredStorage); err == nil && tiering.Restore != nil {
+		restoreBrokers = tiering.Restore.Brokers
 	}
 	return config.Config{
 		NodeID: c.NodeID, DirectoryID: c.DirectoryID, Voter: c.Voter, Data: c.Data, Rack: c.Rack,
@@ -31,6 +36,8 @@ func (c *Config) resolve() config.Config {
 		ProducerIDExpiration:     time.Duration(defaults.ProducerIDExpiration),
 		BalanceInterval:          balanceInterval(c.Shared.LeaderBalance),
 		Timing:                   config.Timing(c.Timing),
+		TieredStorage:            c.TieredStorage != "",
+		RestoreBrokers:           restoreBrokers,
 	}
 }
 

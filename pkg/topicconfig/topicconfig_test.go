@@ -136,7 +136,7 @@ func TestValuesPreferTheTopicThenTheNodeThenKafka(t *testing.T) {
 		Delete: true, DeleteRetentionMs: 86_400_000, MaxCompactionLagMs: math.MaxInt64, MinCleanableRatio: 0.5,
 		FlushMessages: math.MaxInt64, FlushMs: math.MaxInt64,
 		IndexIntervalBytes: 4096, MaxMessageBytes: 1048588, MinInsyncReplicas: 2,
-		RetentionBytes: -1, RetentionMs: -1, SegmentBytes: 1 << 30, SegmentIndexBytes: 10 << 20, SegmentMs: 604800000, UncleanLeaderElection: true, TimestampAfterMaxMs: 3_600_000,
+		RetentionBytes: -1, RetentionMs: -1, LocalRetentionMs: -1, LocalRetentionBytes: -1, SegmentBytes: 1 << 30, SegmentIndexBytes: 10 << 20, SegmentMs: 604800000, UncleanLeaderElection: true, TimestampAfterMaxMs: 3_600_000,
 		TimestampBeforeMaxMs: math.MaxInt64,
 	}
 	if err != nil || got != want {

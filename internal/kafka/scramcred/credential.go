@@ -76,3 +76,12 @@ func Derive(u *kmsg.AlterUserSCRAMCredentialsRequestUpsertion) (*metadata.UserSc
 		Salt: bytes.Clone(u.Salt), StoredKey: stored.Sum(nil), ServerKey: key("Server Key"),
 	}, nil
 }
+
+// Acceptable reports whether a stored credential is one that Derive could have returned.
+func Acceptable(r *metadata.UserScramCredentialRecord) bool {
+	_, err := Derive(&kmsg.AlterUserSCRAMCredentialsRequestUpsertion{
+		Name: r.Name, Mechanism: r.Mechanism, Iterations: r.Iterations, Salt: r.Salt,
+		SaltedPassword: r.StoredKey, // It has the same size.
+	})
+	return err == nil && len(r.ServerKey) == len(r.StoredKey)
+}

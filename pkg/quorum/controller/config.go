@@ -41,6 +41,8 @@ type Config struct {
 
 	// TieredStorage means that the cluster has a bucket, without which no topic can become tiered.
 	TieredStorage bool
+	// RestoreBrokers, if positive, reserves a cluster without topics for Restore, which waits for that many unfenced brokers.
+	RestoreBrokers int
 
 	// Mutant breaks one rule on purpose. Only the simulator's mutation check sets it.
 	Mutant Mutant

@@ -30,7 +30,8 @@ type Controller struct {
 	sessions    map[ident.NodeID]*session
 	lastRecord  ident.Instant // when a record was last decided
 	nextBalance ident.Instant
-	unsettled   bool // settle has something to look at
+	nextUnmark  ident.Instant // see unmark
+	unsettled   bool          // settle has something to look at
 
 	gated []ident.NodeID // see SetGatedBrokers
 
@@ -71,7 +72,7 @@ func (c *Controller) BecomeLeader(now ident.Instant, epoch ident.Epoch, committe
 	c.active, c.epoch, c.nextOffset = true, epoch, nextOffset
 	c.appended = c.begun(committed)
 	c.now, c.deadline = now, ident.Never
-	c.lastRecord, c.unsettled, c.nextBalance = now, true, ident.Never
+	c.lastRecord, c.unsettled, c.nextBalance, c.nextUnmark = now, true, ident.Never, now
 	if c.cfg.BalanceInterval > 0 {
 		c.nextBalance = now.Add(c.cfg.BalanceInterval)
 	}
@@ -133,7 +134,7 @@ func (c *Controller) LoseAppends(image *metadata.Image, nextOffset ident.Offset)
 	}
 	c.appended = c.begun(image)
 	c.nextOffset = nextOffset
-	c.unsettled = true
+	c.unsettled, c.nextUnmark = true, c.now
 	for id, s := range c.sessions {
 		b := c.appended.broker(id)
 		if b == nil {
@@ -228,7 +229,7 @@ func (c *Controller) plan() {
 		c.deadline = c.now
 		return
 	}
-	c.deadline = max(c.now, min(c.lastRecord.Add(c.cfg.MaxIdleInterval), c.nextBalance, c.nextSurvey, c.nextExpiry()))
+	c.deadline = max(c.now, min(c.lastRecord.Add(c.cfg.MaxIdleInterval), c.nextBalance, c.nextUnmark, c.nextSurvey, c.nextExpiry()))
 }
 
 // NextDeadline returns when Tick is due, ident.Never while the controller is not active.
@@ -246,6 +247,7 @@ func (c *Controller) Tick(now ident.Instant) []Decision {
 	decisions = append(decisions, c.endSurveys()...)
 	decisions = append(decisions, c.settle()...)
 	decisions = append(decisions, c.balance()...)
+	decisions = append(decisions, c.unmark()...)
 	if c.now >= c.lastRecord.Add(c.cfg.MaxIdleInterval) {
 		t := c.begin()
 		t.add(&metadata.NoOpRecord{})

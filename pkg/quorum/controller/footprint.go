@@ -7,6 +7,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/assignment/placer"
 	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -55,6 +56,9 @@ func (f footprint) after(image *metadata.Image, delta *metadata.Delta) footprint
 }
 
 func (f *footprint) addConfig(r metadata.ConfigResource, config metadata.Config, sign int64) {
+	if r.Type == metadata.ResourceBroker && r.Name == restoremark.ResourceName { // A backup at the limit must remain restorable.
+		return
+	}
 	if r.Type == metadata.ResourceGroup && config.Len() > 0 {
 		f.groupConfigBytes += sign * brokerconfig.GroupBytes(r.Name)
 		return

@@ -36,7 +36,8 @@ func (r *refusal) put(code *int16, message **string) {
 // CreateTopics (19) creates topics. Per topic, in this order: INVALID_REQUEST for a duplicate name
 // or the metadata topic, INVALID_TOPIC_EXCEPTION, TOPIC_ALREADY_EXISTS, INVALID_CONFIG,
 // and then INVALID_REQUEST, INVALID_REPLICA_ASSIGNMENT, INVALID_REPLICATION_FACTOR or INVALID_PARTITIONS. What is
-// too large for one batch is POLICY_VIOLATION for all. The topics that are not refused are created together.
+// too large for one batch is POLICY_VIOLATION for all. The topics that are not refused are created together. Until
+// a restore has imported its metadata, all get LEADER_NOT_AVAILABLE.
 func (c *Controller) CreateTopics(now ident.Instant, request *kmsg.CreateTopicsRequest) Decision {
 	response := request.ResponseKind().(*kmsg.CreateTopicsResponse)
 	all := func(code *kerr.Error, message string) *kmsg.CreateTopicsResponse {
@@ -51,6 +52,10 @@ func (c *Controller) CreateTopics(now ident.Instant, request *kmsg.CreateTopicsR
 	}
 	c.enter(now)
 	defer c.plan()
+	if c.importing() {
+		why := refuseDuringRestore("The cluster")
+		return c.answer(all(why.code, why.message))
+	}
 	t := c.begin()
 	var names collisions
 	seen := map[string]int{}

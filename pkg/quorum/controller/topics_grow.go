@@ -5,14 +5,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/assignment/placer"
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // CreatePartitions (37) gives topics more partitions, with as many replicas as partition 0 has. Per topic:
 // INVALID_REQUEST for a name that stands there twice, UNKNOWN_TOPIC_OR_PARTITION, INVALID_PARTITIONS when it is no
-// increase, INVALID_REPLICA_ASSIGNMENT, INVALID_REPLICATION_FACTOR; POLICY_VIOLATION for all when one batch can't
-// hold it.
+// increase, INVALID_REPLICA_ASSIGNMENT, INVALID_REPLICATION_FACTOR, LEADER_NOT_AVAILABLE while it is being restored;
+// POLICY_VIOLATION for all when one batch can't hold it.
 func (c *Controller) CreatePartitions(now ident.Instant, request *kmsg.CreatePartitionsRequest) Decision {
 	response := request.ResponseKind().(*kmsg.CreatePartitionsResponse)
 	answer := func(name string, why *refusal) {
@@ -67,6 +68,9 @@ func (t *tx) growTopic(request *kmsg.CreatePartitionsRequestTopic) *refusal {
 	topic, ok := s.image.Topic(request.Topic)
 	if !ok {
 		return refuse(kerr.UnknownTopicOrPartition, "")
+	}
+	if _, marked := restoremark.Of(s.image, topic.Name); marked { // The mark would apply to partitions that the source lacks.
+		return refuseDuringRestore("The topic")
 	}
 	have := int32(topic.NumPartitions())
 	first, ok := topic.Partition(0)

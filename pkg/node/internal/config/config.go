@@ -38,6 +38,10 @@ type Config struct {
 	// BalanceInterval is 0 for the default, and negative if leader balancing is disabled.
 	BalanceInterval time.Duration
 	Timing          Timing
+
+	// TieredStorage means that the node has a bucket. RestoreBrokers is nodeapi.Restore's Brokers, or 0 without a restore.
+	TieredStorage  bool
+	RestoreBrokers int
 }
 
 // Voter is node.VoterConfig.

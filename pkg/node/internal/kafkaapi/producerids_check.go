@@ -55,10 +55,11 @@ func (a *allocatedIDs) reserved(id int64) bool {
 	return within(end) || within(max(end, a.first))
 }
 
-// own reports whether id is in the range that this cluster currently allocates from, and has been allocated.
+// own reports whether id is in the range that this cluster currently allocates from, and has been allocated. A restore
+// moves the range above that of its source, whose ids remain foreign.
 func (a *allocatedIDs) own(id int64) bool {
 	end := a.end.Load()
-	return id < end && (id >= a.first || end < a.first)
+	return id < end && (id >= max(a.first, end-producerid.Span) || end < a.first)
 }
 
 // check returns an error if id is reserved. A producer can get an id from another broker and use it here before the

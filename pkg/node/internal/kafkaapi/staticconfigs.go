@@ -56,7 +56,7 @@ func (b *Broker) topicHandlingConfigs() []brokerconfig.Static {
 		brokerconfig.Int("log.roll.hours", 168, 168, "The built-in default of log.roll.ms, which takes precedence."),
 		brokerconfig.Long("log.retention.check.interval.ms", replicas.RetentionInterval.Milliseconds(), 300_000, "The interval between retention checks."),
 		brokerconfig.Int(brokerconfig.ProducerIDExpiration, cmp.Or(b.cfg.ProducerIDExpiration, config.DefaultProducerIDExpiration).Milliseconds(), 86_400_000, "How long a partition remembers an idle producer."),
-		brokerconfig.Bool("remote.log.storage.system.enable", false, false, "Whether tiered storage is available."),
+		brokerconfig.Bool("remote.log.storage.system.enable", b.cfg.TieredStorage, false, "Whether tiered storage is available."),
 	}
 }
 

@@ -80,6 +80,8 @@ func newControllerLoop(cfg config.Config, logger *slog.Logger, c loop.Clock, log
 		MaxConfigBytes:           budget.MaxConfigBytes,
 		MaxACLBytes:              budget.MaxACLBytes,
 		TopicDefaults:            cfg.TopicDefaults,
+		TieredStorage:            cfg.TieredStorage,
+		RestoreBrokers:           cfg.RestoreBrokers,
 	}})
 	if err != nil {
 		return nil, err

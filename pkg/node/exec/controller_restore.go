@@ -1,0 +1,16 @@
+package exec
+
+import (
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/quorum/controller"
+)
+
+// Restore appends the next batch of an import. It does not wait for the commit: the metadata shows the progress, also of a batch
+// that could not be appended.
+func (c *Controller) Restore(now ident.Instant, backup *controller.Backup) error {
+	decision, err := c.core.Restore(now, backup)
+	if err == nil {
+		c.appendAll([]controller.Decision{decision})
+	}
+	return err
+}

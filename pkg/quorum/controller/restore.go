@@ -1,0 +1,153 @@
+package controller
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/highwater-io/highwater/internal/kafka/clientquota"
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
+	"github.com/highwater-io/highwater/internal/kafka/scramcred"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+// The errors of Restore and CheckRestore.
+var (
+	// ErrClusterNotEmpty means that the cluster had topics before the import could begin.
+	ErrClusterNotEmpty = errors.New("the cluster already has topics, so nothing is restored; restore into a new ReplicaSet")
+	// ErrTooFewBrokers means that the import waits for Config.RestoreBrokers.
+	ErrTooFewBrokers = errors.New("the restore is waiting for brokers")
+	// ErrBackupTooLarge means that the next batch would exceed a limit of the cluster's metadata.
+	ErrBackupTooLarge = errors.New("the backup does not fit this cluster")
+	// ErrRestoreOutdated means that the caller acted on an earlier state: the controller is inactive, the import is done, or it
+	// began with another backup.
+	ErrRestoreOutdated = errors.New("the state of the restore has changed")
+)
+
+// restoreBatchItems bounds how long one batch keeps the controller from heartbeats. It applies to items and, between items, to records.
+const restoreBatchItems = 1000
+
+// CheckRestore returns why an unfinished import cannot begin or continue, or nil.
+func CheckRestore(image *metadata.Image, brokers int) error {
+	if _, started := restoremark.Started(image); !started && image.NumTopics() > 0 {
+		return ErrClusterNotEmpty
+	}
+	active := 0
+	for b := range image.Brokers() {
+		if b.Active() {
+			active++
+		}
+	}
+	if active < brokers {
+		return fmt.Errorf("%w: %d of %d are unfenced", ErrTooFewBrokers, active, brokers)
+	}
+	return nil
+}
+
+// importing reports whether an import is in progress or has yet to begin.
+func (c *Controller) importing() bool {
+	progress, started := restoremark.Started(c.appended.image)
+	return c.cfg.RestoreBrokers > 0 && !progress.Done && (started || c.appended.image.NumTopics() == 0)
+}
+
+// refuseDuringRestore uses a code that clients retry, and that does not make them search for another controller.
+func refuseDuringRestore(subject string) *refusal {
+	return refuse(kerr.LeaderNotAvailable, subject+" is being restored from a backup; retry when the restore has finished.")
+}
+
+// Restore decides the next batch of the import of a backup. The caller repeats it until restoremark.Imported reports that it
+// is done. Each batch records the progress, so any later controller can continue with the same backup.
+func (c *Controller) Restore(now ident.Instant, backup *Backup) (Decision, error) {
+	if !c.active || c.cfg.RestoreBrokers < 1 {
+		return Decision{}, ErrRestoreOutdated
+	}
+	c.enter(now)
+	defer c.plan()
+	progress, started := restoremark.Started(c.appended.image)
+	if started && (progress.Done || progress.Source != backup.source) {
+		return Decision{}, ErrRestoreOutdated
+	}
+	if err := CheckRestore(c.appended.image, c.cfg.RestoreBrokers); err != nil {
+		return Decision{}, err
+	}
+	t := c.begin()
+	progress = t.restoreItems(backup, progress)
+	progress.Source, progress.Done = backup.source, progress.Items >= len(backup.items)
+	t.add(progress.Record())
+	if err := t.admitRestore(); err != nil {
+		return Decision{}, fmt.Errorf("%w: %w", ErrBackupTooLarge, err)
+	}
+	c.nextUnmark = c.now
+	d := t.commit(nil)
+	d.Reason = fmt.Sprintf("restoring the metadata of cluster %s: %d of %d entries", backup.source.ClusterID, progress.Items, len(backup.items))
+	return d, nil
+}
+
+// restoreItems fills a batch. It splits only a topic that needs more than a batch of its own, because clients that see a part of
+// the partitions map keys to the wrong ones.
+func (t *tx) restoreItems(backup *Backup, p restoremark.Progress) restoremark.Progress {
+	for end := min(len(backup.items), p.Items+restoreBatchItems); p.Items < end && len(t.records) < restoreBatchItems; p.Items++ {
+		before := *t
+		next := backup.items[p.Items](t, p.Partitions)
+		if len(before.records) > 0 && (next > 0 || !t.room()) {
+			*t = before
+			break
+		}
+		if p.Partitions = next; next > 0 {
+			break
+		}
+	}
+	return p
+}
+
+// admitRestore applies the limits of the requests that would create the same metadata.
+func (t *tx) admitRestore() error {
+	if code, why := t.admit(); code != nil {
+		return errors.New(why)
+	}
+	before, after := t.c.appended.image, t.state().image
+	switch limit := t.c.cfg.MaxACLBytes; {
+	case limit > 0 && aclBytes(after) > max(limit, aclBytes(before)):
+		return fmt.Errorf("ACLs would take %d bytes, above the limit of %d; raise the nodes' memory limit", aclBytes(after), limit)
+	case after.NumScramCredentials() > max(scramcred.MaxCredentials, before.NumScramCredentials()):
+		return fmt.Errorf("there would be more than %d SCRAM credentials", scramcred.MaxCredentials)
+	case after.NumQuotaEntities() > max(clientquota.MaxEntities, before.NumQuotaEntities()):
+		return fmt.Errorf("there would be more than %d entities with quotas", clientquota.MaxEntities)
+	}
+	return nil
+}
+
+// unmark removes the marks of the topics that are restored or deleted. It polls while there are marks, so that AlterPartition
+// does not have to scan a topic for each of its partitions.
+func (c *Controller) unmark() []Decision {
+	if c.now < c.nextUnmark {
+		return nil
+	}
+	c.nextUnmark = ident.Never
+	t, image := c.begin(), c.appended.image
+	for id := range restoremark.Marked(image) {
+		if topic, exists := image.TopicByID(id); t.room() && (!exists || isRestored(image, topic)) {
+			t.add(restoremark.Removal(id))
+		} else {
+			c.nextUnmark = c.now.Add(c.cfg.MaxIdleInterval)
+		}
+	}
+	if len(t.records) == 0 {
+		return nil
+	}
+	d := t.commit(nil)
+	d.Reason = fmt.Sprintf("%d topics are no longer being restored", len(d.Records))
+	return []Decision{d}
+}
+
+func isRestored(image *metadata.Image, topic *metadata.Topic) bool {
+	for _, p := range topic.Partitions() {
+		if p.RecoveryState == metadata.Recovering {
+			return false
+		}
+	}
+	mark, _ := restoremark.Of(image, topic.Name)
+	return topic.NumPartitions() >= int(mark.Partitions)
+}

@@ -1,0 +1,166 @@
+package controller
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/internal/kafka/acl"
+	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
+	"github.com/highwater-io/highwater/internal/kafka/clientquota"
+	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/internal/kafka/producerid"
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
+	"github.com/highwater-io/highwater/internal/kafka/scramcred"
+	"github.com/highwater-io/highwater/internal/kafka/topicname"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
+)
+
+// restoreEpochGap covers the elections in the source after its metadata was uploaded, whose epochs clients and records can have.
+const restoreEpochGap = 10_000
+
+// A Backup is the validated metadata of another cluster, ready for Restore. It is immutable.
+type Backup struct {
+	source restoremark.Source
+	// items are in the order of the import. restoremark.Progress counts them, so an entry that is dropped keeps its place, and
+	// the order must be the same in every release.
+	items []restoreItem
+}
+
+// A restoreItem adds the records for one entry of a backup, unless the cluster has its own. A topic continues at the partition
+// from, and returns where to continue if it did not fit. Every other result is 0.
+type restoreItem func(t *tx, from int32) (next int32)
+
+// NewBackup validates an untrusted image. It takes time in proportion to the image, so call it outside the controller's loop.
+//
+// It drops the configs, quotas, credentials and allowing ACLs that this controller would not accept, as a log that Kafka wrote can
+// have. It fails if dropping an entry would lose a topic or widen access.
+func NewBackup(image *metadata.Image, clusterID string, atMs int64) (*Backup, error) {
+	offset, _ := image.Position()
+	b := &Backup{source: restoremark.Source{ClusterID: clusterID, AtMs: atMs, Offset: offset}}
+	// The source may have allocated its first ids after the upload.
+	nextID := max(image.NextProducerID(), producerid.First(clusterID))
+	if nextID > math.MaxInt64-2*restoreIDRanges*producerid.Span {
+		return nil, errors.New("the source's producer ids are exhausted")
+	}
+	b.add(true, func(t *tx) { t.skipProducerIDs(nextID) })
+	// Access control comes first, so that no record is ever readable under fewer rules than in the source.
+	if err := b.addACLs(image); err != nil {
+		return nil, err
+	}
+	b.addUsers(image)
+	b.addConfigs(image)
+	for topic := range image.Topics() {
+		if err := b.addTopic(image, topic); err != nil {
+			return nil, fmt.Errorf("topic %.255q: %w", topic.Name, err)
+		}
+	}
+	return b, nil
+}
+
+// Source identifies the backup.
+func (b *Backup) Source() restoremark.Source { return b.source }
+
+func (b *Backup) add(valid bool, restore func(t *tx)) {
+	b.items = append(b.items, func(t *tx, _ int32) int32 {
+		if valid {
+			restore(t)
+		}
+		return 0
+	})
+}
+
+func (b *Backup) addACLs(image *metadata.Image) error {
+	denyFirst := func(x, y *acl.Entry) int { return cmp.Compare(x.PermissionType, y.PermissionType) }
+	for _, e := range slices.SortedStableFunc(image.ACLs(), denyFirst) {
+		err := acl.Validate(e)
+		if err != nil && e.PermissionType != int8(kmsg.ACLPermissionTypeAllow) {
+			return fmt.Errorf("ACL %s: %w", e.ID, err)
+		}
+		b.add(err == nil, func(t *tx) { t.restoreACL(*e) })
+	}
+	return nil
+}
+
+func (b *Backup) addUsers(image *metadata.Image) {
+	for credential := range image.ScramCredentials() {
+		b.add(scramcred.Acceptable(credential), func(t *tx) { t.restoreCredential(*credential) })
+	}
+	for entity, quota := range image.Quotas() {
+		valid := clientquota.CheckEntity(entity) == nil && clientquota.CheckQuota(entity, quota.Key, quota.Value) == nil
+		b.add(valid, func(t *tx) { t.restoreQuota(entity, quota) })
+	}
+}
+
+func (b *Backup) addConfigs(image *metadata.Image) {
+	cluster := keptConfigs(image.Config(metadata.ResourceBroker, metadata.ClusterDefault), func(name, value string) bool {
+		return name != brokerconfig.LeaderRate && name != brokerconfig.FollowerRate && brokerconfig.Validate(name, value) == nil
+	})
+	b.add(true, func(t *tx) { t.restoreClusterConfigs(cluster) })
+	for resource, config := range image.Configs() {
+		if resource.Type != metadata.ResourceGroup {
+			continue
+		}
+		group := keptConfigs(config, func(name, value string) bool {
+			return brokerconfig.GroupsIn(image).ValidateGroupConfig(name, value) == nil
+		})
+		b.add(resource.Name != "" && len(resource.Name) <= brokerconfig.MaxGroupNameBytes, func(t *tx) { t.restoreConfigs(resource, group) })
+	}
+}
+
+func (b *Backup) addTopic(image *metadata.Image, topic *metadata.Topic) error {
+	if topic.Name == coordinatortopic.Transactions { // A restore aborts the open transactions, so their state would be wrong.
+		b.add(false, nil)
+		return nil
+	}
+	if err := topicname.Check(topic.Name); err != nil {
+		return err
+	}
+	if topic.Name == ident.MetadataTopic || topic.ID.IsReserved() || topic.NumPartitions() == 0 {
+		return errors.New("its name or id is reserved, or it has no partitions")
+	}
+	config := image.Config(metadata.ResourceTopic, topic.Name)
+	if link, set := config.Get(mirrorlink.ConfigName); set {
+		if _, err := mirrorlink.Parse(link); err != nil {
+			return err
+		}
+	}
+	restored := &restoredTopic{name: topic.Name, id: topic.ID, configs: keptConfigs(config, func(name, value string) bool {
+		if topicconfig.IsThrottle(name) || name == topicconfig.RemoteStorageEnable && topicname.IsInternal(topic.Name) {
+			return false
+		}
+		return name == mirrorlink.ConfigName || topicconfig.Validate(name, value) == nil
+	})}
+	var epoch ident.Epoch
+	for index, p := range topic.Partitions() {
+		if int(index) != len(restored.factors) {
+			return fmt.Errorf("partition %d is missing", len(restored.factors))
+		}
+		epoch = max(epoch, p.LeaderEpoch)
+		restored.factors = append(restored.factors, max(1, len(p.Replicas)-len(p.Removing)))
+	}
+	if epoch > math.MaxInt32-2*restoreEpochGap {
+		return errors.New("its leader epochs are exhausted")
+	}
+	restored.mark = restoremark.Mark{Epoch: epoch + restoreEpochGap, Partitions: int32(topic.NumPartitions())}
+	b.items = append(b.items, restored.restore)
+	return nil
+}
+
+type configValue struct{ name, value string }
+
+func keptConfigs(config metadata.Config, keep func(name, value string) bool) (kept []configValue) {
+	for name, value := range config.All() {
+		if keep(name, value) {
+			kept = append(kept, configValue{name, value})
+		}
+	}
+	return kept
+}
