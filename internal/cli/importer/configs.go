@@ -51,6 +51,9 @@ func convertConfigs(s source, keepBrokerDefaults bool, r *report) (map[string]st
 		}
 	}
 	compareDefaults(s, configs, keepBrokerDefaults, r)
+	if topicconfig.IsTrue(configs[topicconfig.RemoteStorageEnable]) {
+		r.add(warning, s.subject, "kept %s=true, so the topic is not created until the ReplicaSet has spec.tieredStorage", topicconfig.RemoteStorageEnable)
+	}
 	return configs, topicconfig.Defaults(configs).ValidateTogether(topicconfig.Set{})
 }
 
@@ -135,6 +138,8 @@ func effectOfDefault(key topicconfig.Key, inherited string) string {
 		return "records would be flushed to disk later"
 	case name == topicconfig.MaxMessageBytes && theirs > ours:
 		return "large batches would be rejected"
+	case name == topicconfig.LocalRetentionMs, name == topicconfig.LocalRetentionBytes:
+		return "brokers would keep the whole retention of a tiered topic"
 	case name == topicconfig.MessageTimestampType:
 		return "producers would set the timestamps that retention uses"
 	}

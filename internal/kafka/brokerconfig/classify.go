@@ -82,8 +82,8 @@ func (a alias) convert(value string) string {
 	return strconv.FormatInt(max(n*a.unitMs, -1), 10)
 }
 
-// Classify returns the class of one config in a ReplicaSet's spec. For WithoutEffect, reason is a clause such as "there is
-// no tiered storage". For Rejected, it is a message that names the config and the remedy, and quotes no secret. Resolve
+// Classify returns the class of one config in a ReplicaSet's spec. For WithoutEffect, reason is a clause such as "a broker
+// has one log directory". For Rejected, it is a message that names the config and the remedy, and quotes no secret. Resolve
 // also checks the configs against each other.
 func Classify(name, value string) (class Class, reason string) {
 	var err error

@@ -58,7 +58,7 @@ var withoutEffect = []family{
 	{"a broker has one log directory", strings.Fields(`num.replica.alter.log.dirs.threads alter.log.dirs. ` + LogDirRate)},
 	{"nodes export Prometheus metrics and load no Java plugins", strings.Fields(`
 		metric.reporters metrics. kafka.metrics. telemetry.max.bytes auto.include.jmx.reporter config.providers config.providers.`)},
-	{"there is no tiered storage", strings.Fields(`remote. rsm.config. rlmm.config. log.remote.copy. follower.fetch.last.tiered.offset.enable`)},
+	{"tiered storage is built in, and spec.tieredStorage configures it", strings.Fields(`remote. rsm.config. rlmm.config. log.remote.copy. follower.fetch.last.tiered.offset.enable`)},
 	{"there are no share groups, Streams groups, two-phase commits or unstable APIs", strings.Fields(`
 		group.share. share. errors.deadletterqueue. group.streams. transaction.two.phase.commit.enable unstable.`)},
 	{"there is no Kerberos or delegation token, and nodes do not log in with SASL", strings.Fields(`
@@ -139,7 +139,7 @@ func unsafeValue(name, value string) string {
 		}
 	case "remote.log.storage.system.enable":
 		if topicconfig.IsTrue(value) {
-			return "there is no tiered storage; remove it, and size the volumes for the whole retention"
+			return "tiered storage needs a bucket; remove it, and set spec.tieredStorage"
 		}
 	case "connections.max.reauth.ms":
 		if !isNumber || n > 0 {

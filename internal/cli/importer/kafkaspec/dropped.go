@@ -35,7 +35,7 @@ var explanations = []explanation{
 	{true, "nodes export their own Prometheus metrics, including consumer lag, on port 9095; update scraping, dashboards and alerts",
 		"metrics metricsConfig jmxOptions kafkaExporter jmxTrans"},
 	{true, "it is usually for the JVM; if a variable still applies, add it to spec.pods.env", "kafkaContainer.env zookeeperContainer.env"},
-	{true, "there is no tiered storage; size the volumes for the whole retention", "tieredStorage"},
+	{true, "nodes load no storage plugin and cannot read its objects; set spec.tieredStorage with a new bucket or prefix", "tieredStorage"},
 	{true, "set quotas on Users, or default quotas with kafka-configs", "kafka.quotas"},
 	{true, "PLAIN does not accept tokens or client secrets; move those clients to OAUTHBEARER", "enablePlain tokenEndpointUri"},
 	{true, "brokers always verify the provider's host name", "disableTlsHostnameVerification"},
