@@ -1,7 +1,8 @@
 package v1alpha1
 
-// Condition types of a Partition. Every status has all of them, except Compacted, TransactionOverdue and CaughtUp. True is
-// healthy, except for TransactionOverdue, and for Reassigning, where it means that an operation is in progress.
+// Condition types of a Partition. Every status has all of them, except Compacted, TransactionOverdue, CaughtUp and
+// UploadsCurrent. True is healthy, except for TransactionOverdue, and for Reassigning, where it means that an operation is in
+// progress.
 const (
 	// PartitionAccepted indicates whether this object manages the partition and the cluster has accepted its spec.
 	PartitionAccepted = "Accepted"
@@ -53,8 +54,8 @@ const (
 	ReplicaSetCertificatesValid = "CertificatesValid"
 )
 
-// Condition types of a Topic. Every status has all of them, except Compacted and TransactionOverdue. Each summarizes the
-// condition of the same type of the Topic's Partitions, and its message lists the affected indexes.
+// Condition types of a Topic. Every status has all of them, except Compacted, TransactionOverdue and UploadsCurrent. Each
+// summarizes the condition of the same type of the Topic's Partitions, and its message lists the affected indexes.
 const (
 	// TopicAccepted indicates whether this object manages the Kafka topic, and its partition count and settings are in
 	// force.

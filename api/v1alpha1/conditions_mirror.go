@@ -18,7 +18,7 @@ const PartitionCaughtUp = "CaughtUp"
 
 // Reasons that concern Mirrors.
 const (
-	// ReasonCredentialsUnavailable: a Secret of the source is missing, lacks a key or lacks its label.
+	// ReasonCredentialsUnavailable: a Secret of a Mirror's source or of a bucket is missing, lacks a key or lacks its label.
 	ReasonCredentialsUnavailable = "CredentialsUnavailable"
 
 	// ReasonCaughtUp: the copy follows the source.

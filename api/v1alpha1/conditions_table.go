@@ -275,7 +275,7 @@ var ConditionTable = append([]ConditionRow{
 
 	{KindUser, ConditionStalled, no, ReasonNotStalled},
 	{KindUser, ConditionStalled, yes, ReasonActionRequired},
-}, mirrorRows()...)
+}, append(mirrorRows(), tieredRows()...)...)
 
 // ConditionTypes returns the condition types of a kind, in the order of ConditionTable.
 func ConditionTypes(kind string) []string {

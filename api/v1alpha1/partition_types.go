@@ -8,7 +8,8 @@ import (
 // PartitionSpec is the desired state of one partition of a topic.
 //
 // The Partition with index 0 sets the topic-level fields: replicationFactor, minInSyncReplicas,
-// uncleanLeaderElection, retention, config and deletionPolicy. Other indexes must omit them or set the same values.
+// uncleanLeaderElection, retention, tiering, config and deletionPolicy. Other indexes must omit them or set the same
+// values.
 //
 // +kubebuilder:validation:XValidation:rule="!(has(self.replicationFactor) && has(self.assignment))",message="set replicationFactor or assignment, not both"
 // +kubebuilder:validation:XValidation:rule="self.index > 0 || has(self.replicationFactor) || has(self.assignment)",message="index 0 configures the topic: set replicationFactor or assignment"
@@ -76,6 +77,11 @@ type PartitionSpec struct {
 	// retention limits the age and size of the log.
 	// +optional
 	Retention *Retention `json:"retention,omitempty"`
+
+	// tiering keeps older records in the bucket of the ReplicaSet's tieredStorage, while retention applies to the whole
+	// log. Set it to {} for the defaults. Removing it is rejected until its mode has been DeleteRemoteData.
+	// +optional
+	Tiering *Tiering `json:"tiering,omitempty"`
 
 	// config holds Kafka topic configs. A value is a string, number, boolean or list of strings. A config that also has
 	// a field here may be set in both places if the values agree. The operator validates config and reports errors in
@@ -294,7 +300,7 @@ type PartitionStatus struct {
 
 	// conditions has the types Accepted, Ready, InSync, MinISRSatisfied, Intact, Reassigning, Reconciling and Stalled.
 	// A partition of a compacted topic also has Compacted, and one of a mirrored topic has CaughtUp. TransactionOverdue is
-	// absent until it first becomes True.
+	// absent until it first becomes True. A partition that is tiered or backed up has UploadsCurrent.
 	// +optional
 	// +listType=map
 	// +listMapKey=type

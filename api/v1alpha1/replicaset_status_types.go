@@ -356,7 +356,8 @@ type ReplicaSetStatus struct {
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
 	// conditions has the types Ready, QuorumAvailable, ReplicasAvailable, PartitionsInSync, Progressing,
-	// SnapshotInstalling, Balanced, Secured, CertificatesValid, Reconciling and Stalled.
+	// SnapshotInstalling, Balanced, Secured, CertificatesValid, Reconciling and Stalled. Tiered storage adds
+	// BucketAvailable, BackupCurrent and Restored.
 	// +optional
 	// +listType=map
 	// +listMapKey=type
@@ -406,6 +407,19 @@ type ReplicaSetStatus struct {
 	// transactions shows whether the cluster serves transactions, and at which feature level.
 	// +optional
 	Transactions *TransactionsStatus `json:"transactions,omitempty"`
+
+	// bucket is the bucket that the cluster owns. It is set once a broker has verified it, and its location then never
+	// changes.
+	// +optional
+	Bucket *Bucket `json:"bucket,omitempty"`
+
+	// backup describes what a restore would recover. It is unset until the first backup is complete.
+	// +optional
+	Backup *BackupStatus `json:"backup,omitempty"`
+
+	// restore describes the restore that the cluster started with.
+	// +optional
+	Restore *RestoreStatus `json:"restore,omitempty"`
 
 	// config lists the broker configs that the operator manages, and those that have no effect.
 	// +optional
@@ -458,12 +472,15 @@ type ReplicaSetStatus struct {
 // +kubebuilder:printcolumn:name="Ready",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].status`
 // +kubebuilder:printcolumn:name="Progress",type=string,JSONPath=`.status.progress`
 // +kubebuilder:printcolumn:name="Bootstrap",type=string,priority=1,JSONPath=`.status.listeners[0].bootstrap`
+// +kubebuilder:printcolumn:name="Recovery-Point",type=date,priority=1,JSONPath=`.status.backup.recoveryPoint`
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
 // +kubebuilder:validation:XValidation:rule="size(self.metadata.name) <= 50 && self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')",message="metadata.name is part of pod and Service names: use at most 50 lowercase letters, digits and dashes, starting with a letter and not ending with a dash"
 // +kubebuilder:validation:XValidation:rule="self.spec.storage.?updatePolicy.orValue('InPlace') == 'Replace' || oldSelf.spec.storage.?updatePolicy.orValue('InPlace') == 'Replace' || !isQuantity(string(self.spec.storage.size)) || !isQuantity(string(oldSelf.spec.storage.size)) || !quantity(string(self.spec.storage.size)).isLessThan(quantity(string(oldSelf.spec.storage.size))) || (oldSelf.?status.volumes.hasValue() && (!has(oldSelf.status.volumes.brokerSize) || !quantity(string(self.spec.storage.size)).isLessThan(quantity(oldSelf.status.volumes.brokerSize))))",fieldPath=".spec.storage.size",message="storage.size cannot be decreased below the smallest volume, because Kubernetes cannot shrink one: use at least status.volumes.brokerSize, or set storage.updatePolicy to Replace"
 // +kubebuilder:validation:XValidation:rule="self.spec.storage.?updatePolicy.orValue('InPlace') == 'Replace' || oldSelf.spec.storage.?updatePolicy.orValue('InPlace') == 'Replace' || (has(self.spec.quorum.storage) && !isQuantity(string(self.spec.quorum.storage.size))) || (has(oldSelf.spec.quorum.storage) && !isQuantity(string(oldSelf.spec.quorum.storage.size))) || !(has(self.spec.quorum.storage) ? quantity(string(self.spec.quorum.storage.size)) : quantity('1Gi')).isLessThan((has(oldSelf.spec.quorum.storage) ? quantity(string(oldSelf.spec.quorum.storage.size)) : quantity('1Gi'))) || (oldSelf.?status.volumes.hasValue() && (!has(oldSelf.status.volumes.voterSize) || !(has(self.spec.quorum.storage) ? quantity(string(self.spec.quorum.storage.size)) : quantity('1Gi')).isLessThan(quantity(oldSelf.status.volumes.voterSize))))",fieldPath=".spec.quorum.storage.size",message="quorum.storage.size cannot be decreased below the smallest volume, because Kubernetes cannot shrink one: use at least status.volumes.voterSize (the default is 1Gi), or set storage.updatePolicy to Replace"
 // +kubebuilder:validation:XValidation:rule="self.spec.storage.?updatePolicy.orValue('InPlace') == 'Replace' || oldSelf.spec.storage.?updatePolicy.orValue('InPlace') == 'Replace' || (has(self.spec.storage.storageClassName) == has(oldSelf.spec.storage.storageClassName) && (!has(self.spec.storage.storageClassName) || self.spec.storage.storageClassName == oldSelf.spec.storage.storageClassName)) || (oldSelf.?status.volumes.hasValue() && !has(oldSelf.status.volumes.brokerSize))",fieldPath=".spec.storage.storageClassName",message="storage.storageClassName cannot change in place once a broker has a volume: restore it, or set storage.updatePolicy to Replace to have the operator replace the volumes"
 // +kubebuilder:validation:XValidation:rule="self.spec.storage.?updatePolicy.orValue('InPlace') == 'Replace' || oldSelf.spec.storage.?updatePolicy.orValue('InPlace') == 'Replace' || self.spec.quorum.?storage.storageClassName == oldSelf.spec.quorum.?storage.storageClassName || (oldSelf.?status.volumes.hasValue() && !has(oldSelf.status.volumes.voterSize))",fieldPath=".spec.quorum.storage.storageClassName",message="quorum.storage.storageClassName cannot change in place once a voter has a volume: restore it, or set storage.updatePolicy to Replace to have the operator replace the volumes"
+// +kubebuilder:validation:XValidation:rule="!oldSelf.?status.bucket.hasValue() || (has(self.spec.tieredStorage) ? (self.spec.tieredStorage.provider == oldSelf.status.bucket.provider && self.spec.tieredStorage.bucket == oldSelf.status.bucket.bucket && self.spec.tieredStorage.prefix == oldSelf.status.bucket.prefix && (!has(self.spec.tieredStorage.account) || (has(oldSelf.status.bucket.account) && self.spec.tieredStorage.account == oldSelf.status.bucket.account))) || (has(oldSelf.spec.tieredStorage) && self.spec.tieredStorage.provider == oldSelf.spec.tieredStorage.provider && self.spec.tieredStorage.bucket == oldSelf.spec.tieredStorage.bucket && self.spec.tieredStorage.prefix == oldSelf.spec.tieredStorage.prefix && (!has(self.spec.tieredStorage.account) || (has(oldSelf.spec.tieredStorage.account) && self.spec.tieredStorage.account == oldSelf.spec.tieredStorage.account))) : !has(oldSelf.spec.tieredStorage))",fieldPath=".spec.tieredStorage",message="tieredStorage cannot be removed, and its provider, account, bucket and prefix cannot change, because the cluster may have records only there: use the values in status.bucket, or restore into a new ReplicaSet"
+// +kubebuilder:validation:XValidation:rule="!self.spec.?tieredStorage.restore.hasValue() || oldSelf.spec.?tieredStorage.restore.hasValue() || oldSelf.?status.restore.hasValue()",fieldPath=".spec.tieredStorage.restore",message="tieredStorage.restore can be set only when the ReplicaSet is created: restore into a new ReplicaSet"
 type ReplicaSet struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`

@@ -37,6 +37,11 @@ type ReplicaSetSpec struct {
 	// +required
 	Storage StorageSpec `json:"storage"`
 
+	// tieredStorage gives the cluster a bucket for the older records of tiered topics, and for a backup. A change starts
+	// a rolling update. Once status.bucket is set, the field cannot be removed and its location cannot change.
+	// +optional
+	TieredStorage *TieredStorageSpec `json:"tieredStorage,omitempty"`
+
 	// defaults holds cluster-wide replication and topic creation settings. A topic can override minInSyncReplicas and
 	// flush.
 	// +optional

@@ -23,7 +23,7 @@ func (t *Topic) PartitionSpec(index int32) PartitionSpec {
 	}
 	if index == 0 {
 		spec.MinInSyncReplicas, spec.UncleanLeaderElection = own.MinInSyncReplicas, own.UncleanLeaderElection
-		spec.Retention, spec.Config = own.Retention, own.Config
+		spec.Retention, spec.Tiering, spec.Config = own.Retention, own.Tiering, own.Config
 	}
 	return spec
 }

@@ -59,6 +59,11 @@ type TopicSpec struct {
 	// +optional
 	Retention *Retention `json:"retention,omitempty"`
 
+	// tiering keeps older records in the bucket of the ReplicaSet's tieredStorage, while retention applies to the whole
+	// log. Set it to {} for the defaults. Removing it is rejected until its mode has been DeleteRemoteData.
+	// +optional
+	Tiering *Tiering `json:"tiering,omitempty"`
+
 	// config holds Kafka topic configs. A value is a string, number, boolean or list of strings. A config that also has
 	// a field here may be set in both places if the values agree. The operator validates config and reports errors in
 	// the Accepted condition. A config that is removed returns to its default.
@@ -79,7 +84,7 @@ type TopicStatus struct {
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
 	// conditions has the types Accepted, Ready, InSync, MinISRSatisfied, Intact, Reassigning, Reconciling and Stalled.
-	// A compacted topic also has Compacted.
+	// A compacted topic also has Compacted, and one that is tiered or backed up has UploadsCurrent.
 	// +optional
 	// +listType=map
 	// +listMapKey=type

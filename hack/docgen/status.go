@@ -14,11 +14,11 @@ import (
 )
 
 func writeConditions(out *markdown) error {
-	constants, err := readConstants("api/v1alpha1/conditions.go", "api/v1alpha1/conditions_mirror.go")
+	constants, err := readConstants("api/v1alpha1/conditions.go", "api/v1alpha1/conditions_mirror.go", "api/v1alpha1/conditions_tiered.go")
 	if err != nil {
 		return err
 	}
-	out.block("Every object has all the conditions of its kind, except `Compacted`, `TransactionOverdue` and a Partition's `CaughtUp`. `True` is healthy, except that `Reassigning`, " +
+	out.block("Every object has all the conditions of its kind, except `Compacted`, `TransactionOverdue`, a Partition's `CaughtUp` and those of tiered storage. `True` is healthy, except that `Reassigning`, " +
 		"`Progressing`, `SnapshotInstalling` and `Reconciling` report work in progress, and `Stalled` and `TransactionOverdue` report an obstacle.")
 	for _, kind := range []string{hwv1alpha1.KindPartition, hwv1alpha1.KindReplicaSet, hwv1alpha1.KindTopic, hwv1alpha1.KindUser, hwv1alpha1.KindMirror} {
 		out.block("## " + kind)
@@ -39,7 +39,7 @@ func writeConditions(out *markdown) error {
 var eventComment = regexp.MustCompile(`^\(([^,]+), ([^)]+)\):? (.+)$`)
 
 func writeEvents(out *markdown) error {
-	constants, err := readConstants("api/v1alpha1/events.go", "api/v1alpha1/events_config.go", "api/v1alpha1/events_groups.go", "api/v1alpha1/events_mirror.go", "api/v1alpha1/events_tls.go", "api/v1alpha1/events_users.go")
+	constants, err := readConstants("api/v1alpha1/events.go", "api/v1alpha1/events_config.go", "api/v1alpha1/events_groups.go", "api/v1alpha1/events_mirror.go", "api/v1alpha1/events_tiered.go", "api/v1alpha1/events_tls.go", "api/v1alpha1/events_users.go")
 	if err != nil {
 		return err
 	}

@@ -50,6 +50,10 @@ spec:
       name: Bootstrap
       priority: 1
       type: string
+    - jsonPath: .status.backup.recoveryPoint
+      name: Recovery-Point
+      priority: 1
+      type: date
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
@@ -4328,6 +4332,221 @@ spec:
                 x-kubernetes-list-map-keys:
                 - namespace
                 x-kubernetes-list-type: map
+              tieredStorage:
+                description: |-
+                  tieredStorage gives the cluster a bucket for the older records of tiered topics, and for a backup. A change starts
+                  a rolling update. Once status.bucket is set, the field cannot be removed and its location cannot change.
+                properties:
+                  account:
+                    description: account is the storage account. Azure requires it.
+                    maxLength: 24
+                    pattern: ^[a-z0-9]{3,24}$
+                    type: string
+                  backup:
+                    description: |-
+                      backup also uploads the metadata, the group offsets and the topics that are not tiered, so that a new ReplicaSet can
+                      restore the cluster from the bucket alone. Set it to {} for the defaults.
+                    properties:
+                      interval:
+                        description: |-
+                          interval is how often new records and the metadata are uploaded. Each partition with new records costs a few
+                          requests per interval. Defaults to 5m.
+                        maxLength: 32
+                        minLength: 2
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'tieredStorage.backup.interval must be between
+                            1s and 1d: write a duration like 30s, 5m or 1h'
+                          rule: 'self != '''' && self.matches(''^([0-9]{1,5}d)?([0-9]+([.][0-9]+)?(ms|s|m|h))*$'')
+                            && duration(self.replace(''d'', ''h'')) >= duration(''1s'')
+                            && duration(self.replace(''d'', ''h'')).getSeconds() +
+                            (self.contains(''d'') ? int(self.split(''d'')[0]) : 0)
+                            * 23 * 3600 <= 86400'
+                    type: object
+                  bucket:
+                    description: bucket is the name of the bucket, of the container
+                      on Azure, or of the PVC. It must exist.
+                    maxLength: 253
+                    pattern: ^[a-zA-Z0-9][a-zA-Z0-9._-]*$
+                    type: string
+                  credentialsSecretRef:
+                    description: |-
+                      credentialsSecretRef references a Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally
+                      AWS_SESSION_TOKEN for S3, GOOGLE_CREDENTIALS_JSON for GCS, or AZURE_STORAGE_KEY for Azure. It can also have ca.crt
+                      for the endpoint. Without it, the nodes use the workload identity that pods.serviceAccountName and pods.labels
+                      give them.
+                    properties:
+                      name:
+                        description: name of the Secret.
+                        maxLength: 253
+                        minLength: 1
+                        pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*)?$
+                        type: string
+                    required:
+                    - name
+                    type: object
+                  deletionDelay:
+                    description: deletionDelay is how long the objects of a deleted
+                      topic stay in the bucket. Defaults to 1h.
+                    maxLength: 32
+                    minLength: 2
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'tieredStorage.deletionDelay must be between 1s and
+                        3650d: write a duration like 90m, 7d or 1d12h (units: ms,
+                        s, m, h and whole days d)'
+                      rule: 'self != '''' && self.matches(''^([0-9]{1,5}d)?([0-9]+([.][0-9]+)?(ms|s|m|h))*$'')
+                        && duration(self.replace(''d'', ''h'')) >= duration(''1s'')
+                        && duration(self.replace(''d'', ''h'')).getSeconds() + (self.contains(''d'')
+                        ? int(self.split(''d'')[0]) : 0) * 23 * 3600 <= 3650 * 86400'
+                  endpoint:
+                    description: endpoint is the URL of the store. Defaults to the
+                      provider's own. A new value must lead to the same objects.
+                    maxLength: 512
+                    pattern: ^(https?://[^\s@?#/$][^\s@?#$]*)?$
+                    type: string
+                  pathStyle:
+                    description: pathStyle puts the name of an S3 bucket in the path
+                      instead of the host name, as most compatible stores require.
+                    type: boolean
+                  prefix:
+                    description: |-
+                      prefix is the path in the bucket, such as kafka/prod. It belongs to the first cluster that uses it, and must not be
+                      within the prefix of another.
+                    maxLength: 256
+                    pattern: ^[a-zA-Z0-9_][a-zA-Z0-9._=-]*(/[a-zA-Z0-9_][a-zA-Z0-9._=-]*)*$
+                    type: string
+                  provider:
+                    description: |-
+                      provider is S3 for Amazon S3 and compatible stores, GCS, Azure, or Directory for a ReadWriteMany PVC that all nodes
+                      mount, as in highwater dev. The store must support conditional writes.
+                    enum:
+                    - S3
+                    - GCS
+                    - Azure
+                    - Directory
+                    maxLength: 16
+                    type: string
+                  region:
+                    description: region is the region of an S3 bucket.
+                    maxLength: 64
+                    pattern: ^[a-zA-Z0-9._-]+$
+                    type: string
+                  restore:
+                    description: |-
+                      restore makes a new cluster start with the topics, configs, ACLs, credentials, quotas and group offsets in another
+                      cluster's backup. It can be set only when the ReplicaSet is created. Removing it cancels a restore that has not
+                      imported the metadata; any other continues.
+                    properties:
+                      from:
+                        description: |-
+                          from is the bucket and prefix of the source, which the nodes only read. Its location can be corrected until the
+                          metadata is imported.
+                        properties:
+                          account:
+                            description: account of the source on Azure. Defaults
+                              to that of tieredStorage.
+                            maxLength: 24
+                            pattern: ^[a-z0-9]{3,24}$
+                            type: string
+                          bucket:
+                            description: bucket of the source. Defaults to that of
+                              tieredStorage.
+                            maxLength: 253
+                            pattern: ^[a-zA-Z0-9][a-zA-Z0-9._-]*$
+                            type: string
+                          credentialsSecretRef:
+                            description: credentialsSecretRef references credentials
+                              that can read the source. Defaults to that of tieredStorage.
+                            properties:
+                              name:
+                                description: name of the Secret.
+                                maxLength: 253
+                                minLength: 1
+                                pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*)?$
+                                type: string
+                            required:
+                            - name
+                            type: object
+                          endpoint:
+                            description: endpoint of the source. Defaults to that
+                              of tieredStorage; an empty one selects the provider's
+                              own.
+                            maxLength: 512
+                            pattern: ^(https?://[^\s@?#/$][^\s@?#$]*)?$
+                            type: string
+                          pathStyle:
+                            description: pathStyle of the source on S3. Defaults to
+                              that of tieredStorage.
+                            type: boolean
+                          prefix:
+                            description: prefix of the source. Defaults to that of
+                              tieredStorage.
+                            maxLength: 256
+                            pattern: ^[a-zA-Z0-9_][a-zA-Z0-9._=-]*(/[a-zA-Z0-9_][a-zA-Z0-9._=-]*)*$
+                            type: string
+                          provider:
+                            description: provider of the source. Defaults to that
+                              of tieredStorage. With another provider, only prefix
+                              has a default.
+                            enum:
+                            - S3
+                            - GCS
+                            - Azure
+                            - Directory
+                            maxLength: 16
+                            type: string
+                          region:
+                            description: region of the source on S3. Defaults to that
+                              of tieredStorage.
+                            maxLength: 64
+                            pattern: ^[a-zA-Z0-9._-]+$
+                            type: string
+                        type: object
+                    required:
+                    - from
+                    type: object
+                required:
+                - bucket
+                - prefix
+                - provider
+                type: object
+                x-kubernetes-validations:
+                - message: account is required for the provider Azure, and applies
+                    to no other
+                  rule: has(self.account) == (self.provider == 'Azure')
+                - message: region and pathStyle apply only to the provider S3
+                  rule: self.provider == 'S3' || !(has(self.region) || has(self.pathStyle))
+                - message: 'the provider Directory has no endpoint and no credentialsSecretRef:
+                    set bucket to the name of a PVC'
+                  rule: self.provider != 'Directory' || !(has(self.endpoint) || has(self.credentialsSecretRef))
+                - fieldPath: .restore.from
+                  message: a source with another provider needs its own bucket, and
+                    on Azure its account
+                  rule: '!has(self.restore) || self.restore.from.?provider.orValue(self.provider)
+                    == self.provider || (has(self.restore.from.bucket) && (self.restore.from.provider
+                    != ''Azure'' || has(self.restore.from.account)))'
+                - fieldPath: .restore.from
+                  message: account applies only to Azure, region and pathStyle only
+                    to S3, and endpoint and credentialsSecretRef not to Directory
+                  rule: '!has(self.restore) || [self.restore.from.?provider.orValue(self.provider)].all(p,
+                    (p == ''Azure'' || !has(self.restore.from.account)) && (p == ''S3''
+                    || !(has(self.restore.from.region) || has(self.restore.from.pathStyle)))
+                    && (p != ''Directory'' || !(has(self.restore.from.endpoint) ||
+                    has(self.restore.from.credentialsSecretRef))))'
+                - fieldPath: .restore.from
+                  message: 'a restore never writes to its source: give this cluster
+                    a new prefix that neither contains the source''s nor is within
+                    it'
+                  rule: '!has(self.restore) || (has(self.restore.from.provider) &&
+                    self.restore.from.provider != self.provider) || (has(self.restore.from.bucket)
+                    && self.restore.from.bucket != self.bucket) || (has(self.restore.from.account)
+                    && (!has(self.account) || self.restore.from.account != self.account))
+                    || (has(self.restore.from.endpoint) && (has(self.endpoint) ? self.restore.from.endpoint
+                    != self.endpoint : size(self.restore.from.endpoint) > 0)) || (has(self.restore.from.prefix)
+                    && !(self.prefix + ''/'').startsWith(self.restore.from.prefix
+                    + ''/'') && !self.restore.from.prefix.startsWith(self.prefix +
+                    ''/''))'
               tls:
                 description: |-
                   tls enables mutual TLS among the nodes and with the operator. Adding it to or removing it from a running cluster
@@ -4702,6 +4921,90 @@ spec:
                 - epoch
                 - offset
                 type: object
+              backup:
+                description: backup describes what a restore would recover. It is
+                  unset until the first backup is complete.
+                properties:
+                  recoveryPoint:
+                    description: |-
+                      recoveryPoint is a time up to which the bucket has the metadata, the group offsets and all acknowledged records, by
+                      the brokers' clocks. It never decreases, and is updated at most every 30s.
+                    format: date-time
+                    pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    type: string
+                required:
+                - recoveryPoint
+                type: object
+              bucket:
+                description: |-
+                  bucket is the bucket that the cluster owns. It is set once a broker has verified it, and its location then never
+                  changes.
+                properties:
+                  account:
+                    description: account is the storage account. Azure requires it.
+                    maxLength: 24
+                    pattern: ^[a-z0-9]{3,24}$
+                    type: string
+                  bucket:
+                    description: bucket is the name of the bucket, of the container
+                      on Azure, or of the PVC. It must exist.
+                    maxLength: 253
+                    pattern: ^[a-zA-Z0-9][a-zA-Z0-9._-]*$
+                    type: string
+                  credentialsSecretRef:
+                    description: |-
+                      credentialsSecretRef references a Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally
+                      AWS_SESSION_TOKEN for S3, GOOGLE_CREDENTIALS_JSON for GCS, or AZURE_STORAGE_KEY for Azure. It can also have ca.crt
+                      for the endpoint. Without it, the nodes use the workload identity that pods.serviceAccountName and pods.labels
+                      give them.
+                    properties:
+                      name:
+                        description: name of the Secret.
+                        maxLength: 253
+                        minLength: 1
+                        pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*)?$
+                        type: string
+                    required:
+                    - name
+                    type: object
+                  endpoint:
+                    description: endpoint is the URL of the store. Defaults to the
+                      provider's own. A new value must lead to the same objects.
+                    maxLength: 512
+                    pattern: ^(https?://[^\s@?#/$][^\s@?#$]*)?$
+                    type: string
+                  pathStyle:
+                    description: pathStyle puts the name of an S3 bucket in the path
+                      instead of the host name, as most compatible stores require.
+                    type: boolean
+                  prefix:
+                    description: |-
+                      prefix is the path in the bucket, such as kafka/prod. It belongs to the first cluster that uses it, and must not be
+                      within the prefix of another.
+                    maxLength: 256
+                    pattern: ^[a-zA-Z0-9_][a-zA-Z0-9._=-]*(/[a-zA-Z0-9_][a-zA-Z0-9._=-]*)*$
+                    type: string
+                  provider:
+                    description: |-
+                      provider is S3 for Amazon S3 and compatible stores, GCS, Azure, or Directory for a ReadWriteMany PVC that all nodes
+                      mount, as in highwater dev. The store must support conditional writes.
+                    enum:
+                    - S3
+                    - GCS
+                    - Azure
+                    - Directory
+                    maxLength: 16
+                    type: string
+                  region:
+                    description: region is the region of an S3 bucket.
+                    maxLength: 64
+                    pattern: ^[a-zA-Z0-9._-]+$
+                    type: string
+                required:
+                - bucket
+                - prefix
+                - provider
+                type: object
               clusterId:
                 description: clusterId is the Kafka cluster ID. A ReplicaSet that
                   adopts retained PVCs keeps their cluster ID.
@@ -4710,7 +5013,8 @@ spec:
               conditions:
                 description: |-
                   conditions has the types Ready, QuorumAvailable, ReplicasAvailable, PartitionsInSync, Progressing,
-                  SnapshotInstalling, Balanced, Secured, CertificatesValid, Reconciling and Stalled.
+                  SnapshotInstalling, Balanced, Secured, CertificatesValid, Reconciling and Stalled. Tiered storage adds
+                  BucketAvailable, BackupCurrent and Restored.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -5326,6 +5630,96 @@ spec:
                 maximum: 2147483647
                 minimum: -2147483648
                 type: integer
+              restore:
+                description: restore describes the restore that the cluster started
+                  with.
+                properties:
+                  backupTime:
+                    description: backupTime is when the source uploaded the metadata
+                      that this cluster has imported. It is unset until the import.
+                    format: date-time
+                    pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    type: string
+                  completedAt:
+                    description: completedAt is when the operator observed that the
+                      cluster no longer needs the source.
+                    format: date-time
+                    pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    type: string
+                  from:
+                    description: from is the source. The nodes get it until the restore
+                      is complete, even if it is removed from the spec.
+                    properties:
+                      account:
+                        description: account is the storage account. Azure requires
+                          it.
+                        maxLength: 24
+                        pattern: ^[a-z0-9]{3,24}$
+                        type: string
+                      bucket:
+                        description: bucket is the name of the bucket, of the container
+                          on Azure, or of the PVC. It must exist.
+                        maxLength: 253
+                        pattern: ^[a-zA-Z0-9][a-zA-Z0-9._-]*$
+                        type: string
+                      credentialsSecretRef:
+                        description: |-
+                          credentialsSecretRef references a Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally
+                          AWS_SESSION_TOKEN for S3, GOOGLE_CREDENTIALS_JSON for GCS, or AZURE_STORAGE_KEY for Azure. It can also have ca.crt
+                          for the endpoint. Without it, the nodes use the workload identity that pods.serviceAccountName and pods.labels
+                          give them.
+                        properties:
+                          name:
+                            description: name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*)?$
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      endpoint:
+                        description: endpoint is the URL of the store. Defaults to
+                          the provider's own. A new value must lead to the same objects.
+                        maxLength: 512
+                        pattern: ^(https?://[^\s@?#/$][^\s@?#$]*)?$
+                        type: string
+                      pathStyle:
+                        description: pathStyle puts the name of an S3 bucket in the
+                          path instead of the host name, as most compatible stores
+                          require.
+                        type: boolean
+                      prefix:
+                        description: |-
+                          prefix is the path in the bucket, such as kafka/prod. It belongs to the first cluster that uses it, and must not be
+                          within the prefix of another.
+                        maxLength: 256
+                        pattern: ^[a-zA-Z0-9_][a-zA-Z0-9._=-]*(/[a-zA-Z0-9_][a-zA-Z0-9._=-]*)*$
+                        type: string
+                      provider:
+                        description: |-
+                          provider is S3 for Amazon S3 and compatible stores, GCS, Azure, or Directory for a ReadWriteMany PVC that all nodes
+                          mount, as in highwater dev. The store must support conditional writes.
+                        enum:
+                        - S3
+                        - GCS
+                        - Azure
+                        - Directory
+                        maxLength: 16
+                        type: string
+                      region:
+                        description: region is the region of an S3 bucket.
+                        maxLength: 64
+                        pattern: ^[a-zA-Z0-9._-]+$
+                        type: string
+                    required:
+                    - bucket
+                    - prefix
+                    - provider
+                    type: object
+                required:
+                - from
+                type: object
               rollout:
                 description: rollout is the progress of the rolling update. It is
                   unset if there is none.
@@ -5492,6 +5886,27 @@ spec:
             oldSelf.spec.storage.?updatePolicy.orValue('InPlace') == 'Replace' ||
             self.spec.quorum.?storage.storageClassName == oldSelf.spec.quorum.?storage.storageClassName
             || (oldSelf.?status.volumes.hasValue() && !has(oldSelf.status.volumes.voterSize))
+        - fieldPath: .spec.tieredStorage
+          message: 'tieredStorage cannot be removed, and its provider, account, bucket
+            and prefix cannot change, because the cluster may have records only there:
+            use the values in status.bucket, or restore into a new ReplicaSet'
+          rule: '!oldSelf.?status.bucket.hasValue() || (has(self.spec.tieredStorage)
+            ? (self.spec.tieredStorage.provider == oldSelf.status.bucket.provider
+            && self.spec.tieredStorage.bucket == oldSelf.status.bucket.bucket && self.spec.tieredStorage.prefix
+            == oldSelf.status.bucket.prefix && (!has(self.spec.tieredStorage.account)
+            || (has(oldSelf.status.bucket.account) && self.spec.tieredStorage.account
+            == oldSelf.status.bucket.account))) || (has(oldSelf.spec.tieredStorage)
+            && self.spec.tieredStorage.provider == oldSelf.spec.tieredStorage.provider
+            && self.spec.tieredStorage.bucket == oldSelf.spec.tieredStorage.bucket
+            && self.spec.tieredStorage.prefix == oldSelf.spec.tieredStorage.prefix
+            && (!has(self.spec.tieredStorage.account) || (has(oldSelf.spec.tieredStorage.account)
+            && self.spec.tieredStorage.account == oldSelf.spec.tieredStorage.account)))
+            : !has(oldSelf.spec.tieredStorage))'
+        - fieldPath: .spec.tieredStorage.restore
+          message: 'tieredStorage.restore can be set only when the ReplicaSet is created:
+            restore into a new ReplicaSet'
+          rule: '!self.spec.?tieredStorage.restore.hasValue() || oldSelf.spec.?tieredStorage.restore.hasValue()
+            || oldSelf.?status.restore.hasValue()'
     served: true
     storage: true
     subresources:

@@ -178,6 +178,61 @@ spec:
                       rule: self != '' && self.matches('^([0-9]{1,5}d)?([0-9]+([.][0-9]+)?(ms|s|m|h))*$')
                         && duration(self.replace('d', 'h')) >= duration('1s')
                 type: object
+              tiering:
+                description: |-
+                  tiering keeps older records in the bucket of the ReplicaSet's tieredStorage, while retention applies to the whole
+                  log. Set it to {} for the defaults. Removing it is rejected until its mode has been DeleteRemoteData.
+                properties:
+                  localRetention:
+                    description: |-
+                      localRetention limits the uploaded records that the brokers also keep on their volumes. It must not exceed retention,
+                      which is the default.
+                    minProperties: 1
+                    properties:
+                      size:
+                        description: |-
+                          size is the local size per partition above which the oldest uploaded segments leave the volume
+                          (local.retention.bytes), such as 500Mi.
+                        maxLength: 32
+                        x-kubernetes-int-or-string: true
+                        x-kubernetes-validations:
+                        - message: 'localRetention.size must be between 1Ki and 1Ei:
+                            write a size like 500Mi, 10Gi or 10G (no trailing B; m
+                            means thousandths of a byte)'
+                          rule: (type(self) == int || self.matches('^[+0-9.]+([kMGTPE]|[KMGTPE]i|[eE][+]?[0-9]{1,2}|[0-9]{9}m)?$'))
+                            && isQuantity(string(self)) && !quantity(string(self)).isLessThan(quantity('1Ki'))
+                            && !quantity(string(self)).isGreaterThan(quantity('1Ei'))
+                      time:
+                        description: time is how long an uploaded segment stays on
+                          the volume after its newest record (local.retention.ms),
+                          such as 6h.
+                        maxLength: 32
+                        minLength: 2
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'localRetention.time must be at least 1s and below
+                            100000d: write a duration like 90m, 7d or 1d12h (units:
+                            ms, s, m, h and whole days d)'
+                          rule: self != '' && self.matches('^([0-9]{1,5}d)?([0-9]+([.][0-9]+)?(ms|s|m|h))*$')
+                            && duration(self.replace('d', 'h')) >= duration('1s')
+                    type: object
+                  mode:
+                    description: |-
+                      mode is Enabled, the default, to upload records (remote.storage.enable). ReadOnly stops uploading, also for the
+                      backup, and keeps what was uploaded readable (remote.log.copy.disable). DeleteRemoteData ends tiering and deletes
+                      the records that are only in the bucket (remote.log.delete.on.disable).
+                    enum:
+                    - Enabled
+                    - ReadOnly
+                    - DeleteRemoteData
+                    maxLength: 16
+                    type: string
+                type: object
+                x-kubernetes-validations:
+                - message: 'localRetention applies only in the mode Enabled: remove
+                    it'
+                  rule: '!has(self.localRetention) || !has(self.mode) || self.mode
+                    == ''Enabled'''
               topic:
                 description: |-
                   topic is the name of the Kafka topic. Defaults to the name of the Topic object. Set it for names that Kubernetes
@@ -237,7 +292,7 @@ spec:
               conditions:
                 description: |-
                   conditions has the types Accepted, Ready, InSync, MinISRSatisfied, Intact, Reassigning, Reconciling and Stalled.
-                  A compacted topic also has Compacted.
+                  A compacted topic also has Compacted, and one that is tiered or backed up has UploadsCurrent.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.

@@ -1,0 +1,103 @@
+package v1alpha1
+
+import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+// Condition types of a ReplicaSet with spec.tieredStorage. None of them affects readiness.
+const (
+	// ReplicaSetBucketAvailable indicates whether the brokers can use the bucket. Each checks it every 30s.
+	ReplicaSetBucketAvailable = "BucketAvailable"
+	// ReplicaSetBackupCurrent indicates whether status.backup.recoveryPoint is at most 3 backup intervals and 1 minute
+	// old. It is present only with a backup.
+	ReplicaSetBackupCurrent = "BackupCurrent"
+	// ReplicaSetRestored indicates whether the restore is complete, so that its source can be deleted. It is present only
+	// if the cluster started with a restore.
+	ReplicaSetRestored = "Restored"
+)
+
+// PartitionUploadsCurrent indicates whether the leader's uploads to the bucket keep up. It is present only if the
+// partition is tiered or backed up, and does not affect readiness.
+const PartitionUploadsCurrent = "UploadsCurrent"
+
+// TopicUploadsCurrent indicates whether the uploads of all partitions keep up. It is present only if a Partition has it.
+const TopicUploadsCurrent = "UploadsCurrent"
+
+// Reasons that concern tiered storage.
+const (
+	// ReasonBucketVerified: the bucket is reachable, belongs to this cluster and honours conditional writes.
+	ReasonBucketVerified = "BucketVerified"
+	// ReasonStoreUnreachable: requests to the object store time out or fail, or the bucket or its PVC does not exist.
+	ReasonStoreUnreachable = "StoreUnreachable"
+	// ReasonAccessDenied: the object store rejects the credentials, or they lack a permission.
+	ReasonAccessDenied = "AccessDenied"
+	// ReasonForeignBucket: the prefix belongs to another cluster. Nothing is written there.
+	ReasonForeignBucket = "ForeignBucket"
+	// ReasonConditionalWritesIgnored: the object store overwrites an object despite create-if-absent, so it cannot fence a
+	// deposed leader.
+	ReasonConditionalWritesIgnored = "ConditionalWritesIgnored"
+
+	// ReasonUpToDate: no upload is overdue.
+	ReasonUpToDate = "UpToDate"
+	// ReasonManifestInvalid: a partition's manifest in the bucket is missing or corrupt, or does not connect to its log.
+	ReasonManifestInvalid = "ManifestInvalid"
+	// ReasonCorruptRecords: the leader cannot read the next records to upload.
+	ReasonCorruptRecords = "CorruptRecords"
+	// ReasonTransactionOpen: an open transaction keeps the next records from being uploaded.
+	ReasonTransactionOpen = "TransactionOpen"
+	// ReasonUncommitted: the next records to upload are above the high watermark.
+	ReasonUncommitted = "Uncommitted"
+	// ReasonCopyDisabled: remote.log.copy.disable keeps new records out of the backup.
+	ReasonCopyDisabled = "CopyDisabled"
+	// ReasonBacklog: uploads succeed, but have not caught up.
+	ReasonBacklog = "Backlog"
+	// ReasonRecovering: a leader serves no clients until it has taken over the records in the bucket, in a restore or after
+	// an unclean election.
+	ReasonRecovering = "Recovering"
+	// ReasonNotReported: a partition's leader does not report its uploads, for example because its pod is outdated.
+	ReasonNotReported = "NotReported"
+
+	// ReasonRestoreComplete: the cluster no longer needs the source.
+	ReasonRestoreComplete = "RestoreComplete"
+	// ReasonWaitingForBrokers: the restore places the replicas once all brokers are unfenced.
+	ReasonWaitingForBrokers = "WaitingForBrokers"
+	// ReasonBackupInvalid: the source of the restore has no usable backup.
+	ReasonBackupInvalid = "BackupInvalid"
+	// ReasonClusterNotEmpty: the cluster already has topics, so nothing is restored.
+	ReasonClusterNotEmpty = "ClusterNotEmpty"
+	// ReasonCopying: all restored partitions serve clients, but some still copy objects from the source.
+	ReasonCopying = "Copying"
+)
+
+func tieredRows() (rows []ConditionRow) {
+	add := func(kind, condition string, status metav1.ConditionStatus, reasons ...string) {
+		for _, reason := range reasons {
+			rows = append(rows, ConditionRow{kind, condition, status, reason})
+		}
+	}
+	store := []string{ReasonStoreUnreachable, ReasonAccessDenied, ReasonForeignBucket, ReasonConditionalWritesIgnored}
+	uploads := append([]string{
+		ReasonManifestInvalid, ReasonCorruptRecords, ReasonTransactionOpen, ReasonUncommitted, ReasonCopyDisabled, ReasonBacklog, ReasonRecovering,
+	}, store...)
+
+	add(KindReplicaSet, ReplicaSetBucketAvailable, yes, ReasonBucketVerified)
+	add(KindReplicaSet, ReplicaSetBucketAvailable, no, store...)
+	add(KindReplicaSet, ReplicaSetBucketAvailable, no, ReasonCredentialsUnavailable)
+	add(KindReplicaSet, ReplicaSetBucketAvailable, unknown, ReasonPending, ReasonHibernated)
+
+	add(KindReplicaSet, ReplicaSetBackupCurrent, yes, ReasonUpToDate)
+	add(KindReplicaSet, ReplicaSetBackupCurrent, no, uploads...)
+	add(KindReplicaSet, ReplicaSetBackupCurrent, no, ReasonCredentialsUnavailable, ReasonNoLeader, ReasonNotReported, ReasonMetadataUnavailable)
+	add(KindReplicaSet, ReplicaSetBackupCurrent, unknown, ReasonPending, ReasonHibernated)
+
+	add(KindReplicaSet, ReplicaSetRestored, yes, ReasonRestoreComplete)
+	add(KindReplicaSet, ReplicaSetRestored, no, ReasonPending, ReasonWaitingForBrokers, ReasonRecovering, ReasonCopying)
+	add(KindReplicaSet, ReplicaSetRestored, no, ReasonBackupInvalid, ReasonClusterNotEmpty, ReasonManifestInvalid, ReasonCredentialsUnavailable)
+	add(KindReplicaSet, ReplicaSetRestored, no, store...)
+
+	add(KindPartition, PartitionUploadsCurrent, yes, ReasonUpToDate)
+	add(KindPartition, PartitionUploadsCurrent, no, uploads...)
+
+	add(KindTopic, TopicUploadsCurrent, yes, ReasonUpToDate)
+	add(KindTopic, TopicUploadsCurrent, no, uploads...)
+	add(KindTopic, TopicUploadsCurrent, unknown, ReasonNotAccepted, ReasonPending)
+	return rows
+}

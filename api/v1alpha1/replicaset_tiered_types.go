@@ -1,0 +1,188 @@
+package v1alpha1
+
+import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+// BucketProvider is a kind of object store.
+// +kubebuilder:validation:Enum=S3;GCS;Azure;Directory
+// +kubebuilder:validation:MaxLength=16
+type BucketProvider string
+
+const (
+	// ProviderS3 is Amazon S3 or a compatible store.
+	ProviderS3 BucketProvider = "S3"
+	// ProviderGCS is Google Cloud Storage.
+	ProviderGCS BucketProvider = "GCS"
+	// ProviderAzure is Azure Blob Storage.
+	ProviderAzure BucketProvider = "Azure"
+	// ProviderDirectory is a PVC that all nodes mount.
+	ProviderDirectory BucketProvider = "Directory"
+)
+
+// BucketName is the name of a bucket, an Azure container or a PVC.
+// +kubebuilder:validation:MaxLength=253
+// +kubebuilder:validation:Pattern=`^[a-zA-Z0-9][a-zA-Z0-9._-]*$`
+type BucketName string
+
+// BucketPrefix is a path in a bucket, without a leading or trailing slash.
+// +kubebuilder:validation:MaxLength=256
+// +kubebuilder:validation:Pattern=`^[a-zA-Z0-9_][a-zA-Z0-9._=-]*(/[a-zA-Z0-9_][a-zA-Z0-9._=-]*)*$`
+type BucketPrefix string
+
+// BucketEndpoint is an http or https URL without credentials or a query. An empty one selects the provider's own.
+// +kubebuilder:validation:MaxLength=512
+// +kubebuilder:validation:Pattern=`^(https?://[^\s@?#/$][^\s@?#$]*)?$`
+type BucketEndpoint string
+
+// BucketRegion is a region of an S3 store.
+// +kubebuilder:validation:MaxLength=64
+// +kubebuilder:validation:Pattern=`^[a-zA-Z0-9._-]+$`
+type BucketRegion string
+
+// StorageAccount is the name of an Azure storage account.
+// +kubebuilder:validation:MaxLength=24
+// +kubebuilder:validation:Pattern=`^[a-z0-9]{3,24}$`
+type StorageAccount string
+
+// Bucket specifies where the objects of one cluster are, and how to reach them. provider, account, bucket and prefix are
+// its location.
+type Bucket struct {
+	// provider is S3 for Amazon S3 and compatible stores, GCS, Azure, or Directory for a ReadWriteMany PVC that all nodes
+	// mount, as in highwater dev. The store must support conditional writes.
+	// +required
+	Provider BucketProvider `json:"provider"`
+
+	// bucket is the name of the bucket, of the container on Azure, or of the PVC. It must exist.
+	// +required
+	Bucket BucketName `json:"bucket"`
+
+	// prefix is the path in the bucket, such as kafka/prod. It belongs to the first cluster that uses it, and must not be
+	// within the prefix of another.
+	// +required
+	Prefix BucketPrefix `json:"prefix"`
+
+	// account is the storage account. Azure requires it.
+	// +optional
+	Account StorageAccount `json:"account,omitempty"`
+
+	// endpoint is the URL of the store. Defaults to the provider's own. A new value must lead to the same objects.
+	// +optional
+	Endpoint BucketEndpoint `json:"endpoint,omitempty"`
+
+	// region is the region of an S3 bucket.
+	// +optional
+	Region BucketRegion `json:"region,omitempty"`
+
+	// pathStyle puts the name of an S3 bucket in the path instead of the host name, as most compatible stores require.
+	// +optional
+	PathStyle bool `json:"pathStyle,omitempty"`
+
+	// credentialsSecretRef references a Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally
+	// AWS_SESSION_TOKEN for S3, GOOGLE_CREDENTIALS_JSON for GCS, or AZURE_STORAGE_KEY for Azure. It can also have ca.crt
+	// for the endpoint. Without it, the nodes use the workload identity that pods.serviceAccountName and pods.labels
+	// give them.
+	// +optional
+	CredentialsSecretRef *SecretReference `json:"credentialsSecretRef,omitempty"`
+}
+
+// TieredStorageSpec gives a cluster a bucket.
+//
+// +kubebuilder:validation:XValidation:rule="has(self.account) == (self.provider == 'Azure')",message="account is required for the provider Azure, and applies to no other"
+// +kubebuilder:validation:XValidation:rule="self.provider == 'S3' || !(has(self.region) || has(self.pathStyle))",message="region and pathStyle apply only to the provider S3"
+// +kubebuilder:validation:XValidation:rule="self.provider != 'Directory' || !(has(self.endpoint) || has(self.credentialsSecretRef))",message="the provider Directory has no endpoint and no credentialsSecretRef: set bucket to the name of a PVC"
+// +kubebuilder:validation:XValidation:rule="!has(self.restore) || self.restore.from.?provider.orValue(self.provider) == self.provider || (has(self.restore.from.bucket) && (self.restore.from.provider != 'Azure' || has(self.restore.from.account)))",fieldPath=".restore.from",message="a source with another provider needs its own bucket, and on Azure its account"
+// +kubebuilder:validation:XValidation:rule="!has(self.restore) || [self.restore.from.?provider.orValue(self.provider)].all(p, (p == 'Azure' || !has(self.restore.from.account)) && (p == 'S3' || !(has(self.restore.from.region) || has(self.restore.from.pathStyle))) && (p != 'Directory' || !(has(self.restore.from.endpoint) || has(self.restore.from.credentialsSecretRef))))",fieldPath=".restore.from",message="account applies only to Azure, region and pathStyle only to S3, and endpoint and credentialsSecretRef not to Directory"
+// +kubebuilder:validation:XValidation:rule="!has(self.restore) || (has(self.restore.from.provider) && self.restore.from.provider != self.provider) || (has(self.restore.from.bucket) && self.restore.from.bucket != self.bucket) || (has(self.restore.from.account) && (!has(self.account) || self.restore.from.account != self.account)) || (has(self.restore.from.endpoint) && (has(self.endpoint) ? self.restore.from.endpoint != self.endpoint : size(self.restore.from.endpoint) > 0)) || (has(self.restore.from.prefix) && !(self.prefix + '/').startsWith(self.restore.from.prefix + '/') && !self.restore.from.prefix.startsWith(self.prefix + '/'))",fieldPath=".restore.from",message="a restore never writes to its source: give this cluster a new prefix that neither contains the source's nor is within it"
+type TieredStorageSpec struct {
+	Bucket `json:",inline"`
+
+	// backup also uploads the metadata, the group offsets and the topics that are not tiered, so that a new ReplicaSet can
+	// restore the cluster from the bucket alone. Set it to {} for the defaults.
+	// +optional
+	Backup *BackupSpec `json:"backup,omitempty"`
+
+	// deletionDelay is how long the objects of a deleted topic stay in the bucket. Defaults to 1h.
+	// +optional
+	// +kubebuilder:validation:XValidation:rule="self != '' && self.matches('^([0-9]{1,5}d)?([0-9]+([.][0-9]+)?(ms|s|m|h))*$') && duration(self.replace('d', 'h')) >= duration('1s') && duration(self.replace('d', 'h')).getSeconds() + (self.contains('d') ? int(self.split('d')[0]) : 0) * 23 * 3600 <= 3650 * 86400",message="tieredStorage.deletionDelay must be between 1s and 3650d: write a duration like 90m, 7d or 1d12h (units: ms, s, m, h and whole days d)"
+	DeletionDelay *Duration `json:"deletionDelay,omitempty"`
+
+	// restore makes a new cluster start with the topics, configs, ACLs, credentials, quotas and group offsets in another
+	// cluster's backup. It can be set only when the ReplicaSet is created. Removing it cancels a restore that has not
+	// imported the metadata; any other continues.
+	// +optional
+	Restore *RestoreSpec `json:"restore,omitempty"`
+}
+
+// BackupSpec configures the backup of a cluster.
+type BackupSpec struct {
+	// interval is how often new records and the metadata are uploaded. Each partition with new records costs a few
+	// requests per interval. Defaults to 5m.
+	// +optional
+	// +kubebuilder:validation:XValidation:rule="self != '' && self.matches('^([0-9]{1,5}d)?([0-9]+([.][0-9]+)?(ms|s|m|h))*$') && duration(self.replace('d', 'h')) >= duration('1s') && duration(self.replace('d', 'h')).getSeconds() + (self.contains('d') ? int(self.split('d')[0]) : 0) * 23 * 3600 <= 86400",message="tieredStorage.backup.interval must be between 1s and 1d: write a duration like 30s, 5m or 1h"
+	Interval *Duration `json:"interval,omitempty"`
+}
+
+// RestoreSpec selects the backup that a new cluster starts with.
+type RestoreSpec struct {
+	// from is the bucket and prefix of the source, which the nodes only read. Its location can be corrected until the
+	// metadata is imported.
+	// +required
+	From RestoreSource `json:"from"`
+}
+
+// RestoreSource is a Bucket whose fields default to those of tieredStorage. With another provider, only prefix does.
+type RestoreSource struct {
+	// provider of the source. Defaults to that of tieredStorage. With another provider, only prefix has a default.
+	// +optional
+	Provider BucketProvider `json:"provider,omitempty"`
+
+	// bucket of the source. Defaults to that of tieredStorage.
+	// +optional
+	Bucket BucketName `json:"bucket,omitempty"`
+
+	// prefix of the source. Defaults to that of tieredStorage.
+	// +optional
+	Prefix BucketPrefix `json:"prefix,omitempty"`
+
+	// account of the source on Azure. Defaults to that of tieredStorage.
+	// +optional
+	Account StorageAccount `json:"account,omitempty"`
+
+	// endpoint of the source. Defaults to that of tieredStorage; an empty one selects the provider's own.
+	// +optional
+	Endpoint *BucketEndpoint `json:"endpoint,omitempty"`
+
+	// region of the source on S3. Defaults to that of tieredStorage.
+	// +optional
+	Region BucketRegion `json:"region,omitempty"`
+
+	// pathStyle of the source on S3. Defaults to that of tieredStorage.
+	// +optional
+	PathStyle *bool `json:"pathStyle,omitempty"`
+
+	// credentialsSecretRef references credentials that can read the source. Defaults to that of tieredStorage.
+	// +optional
+	CredentialsSecretRef *SecretReference `json:"credentialsSecretRef,omitempty"`
+}
+
+// BackupStatus describes what a restore would recover.
+type BackupStatus struct {
+	// recoveryPoint is a time up to which the bucket has the metadata, the group offsets and all acknowledged records, by
+	// the brokers' clocks. It never decreases, and is updated at most every 30s.
+	// +required
+	RecoveryPoint metav1.Time `json:"recoveryPoint"`
+}
+
+// RestoreStatus describes the restore that a cluster started with.
+type RestoreStatus struct {
+	// from is the source. The nodes get it until the restore is complete, even if it is removed from the spec.
+	// +required
+	From Bucket `json:"from"`
+
+	// backupTime is when the source uploaded the metadata that this cluster has imported. It is unset until the import.
+	// +optional
+	BackupTime *metav1.Time `json:"backupTime,omitempty"`
+
+	// completedAt is when the operator observed that the cluster no longer needs the source.
+	// +optional
+	CompletedAt *metav1.Time `json:"completedAt,omitempty"`
+}
