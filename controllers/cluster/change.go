@@ -25,6 +25,8 @@ type Change struct {
 	Transactions []PartitionRef
 	// Mirrored lists the mirrored partitions whose verdicts changed, likewise.
 	Mirrored []PartitionRef
+	// Uploads lists the partitions whose entries in a tiering report changed, likewise.
+	Uploads []PartitionRef
 	// Principals are those whose ACLs, credentials or quotas changed. The list may contain repetitions.
 	Principals []string
 	// Everything indicates that any Partition of the ReplicaSet may be affected: a broker was fenced, the quorum was lost
@@ -42,7 +44,7 @@ func (c *Change) Merge(later Change) {
 		}
 	}
 	c.Compaction, c.Transactions = mergeRefs(c.Compaction, later.Compaction), mergeRefs(c.Transactions, later.Transactions)
-	c.Mirrored = mergeRefs(c.Mirrored, later.Mirrored)
+	c.Mirrored, c.Uploads = mergeRefs(c.Mirrored, later.Mirrored), mergeRefs(c.Uploads, later.Uploads)
 	if c.Principals = append(c.Principals, later.Principals...); c.Everything {
 		c.Principals = nil
 	}

@@ -37,6 +37,8 @@ type FactBook struct {
 	compactionReported map[ident.NodeID]bool
 	// mirrored has the verdicts of the Mirror reconciler.
 	mirrored map[PartitionRef]nodeapi.MirrorProblem
+	// tiering has each node's last tiering report.
+	tiering map[ident.NodeID]NodeTiering
 	// slow are the nodes whose disks are slow beside their followers'.
 	slow map[ident.NodeID]nodefact.Fact
 
@@ -62,7 +64,7 @@ func NewFactBook() *FactBook {
 		facts: map[ident.TopicPartition][]nodefact.Fact{}, disks: newDisks(), copies: newCopies(), slow: map[ident.NodeID]nodefact.Fact{},
 		metadata: map[ident.NodeID]*NodeMetadata{}, opened: map[ident.NodeID]ident.UUID{}, defaults: map[ident.NodeID]nodefact.Defaults{},
 		leaderless: map[ident.NodeID]map[ident.TopicPartition]leaderlessReplica{}, startups: map[ident.NodeID]*Startup{},
-		oidc: map[ident.NodeID][]nodefact.OIDCProblem{},
+		oidc: map[ident.NodeID][]nodefact.OIDCProblem{}, tiering: map[ident.NodeID]NodeTiering{},
 	}
 }
 

@@ -52,6 +52,8 @@ func OpenLive(hosts *wire.HostTable, log logr.Logger) Opener {
 			cancel:     cancel,
 			tellers:    map[ident.NodeID]*teller{},
 			state:      State{Leader: ident.NoNode, Epoch: ident.UnknownEpoch, Since: time.Now()},
+
+			tieringPollers: map[ident.NodeID]tieringPoller{},
 		}
 		dialer.Secure, l.factClient = l.secure, newFactClient(hosts, l.secure)
 		l.facts.OnWrittenDown(l.writtenDown)
@@ -83,6 +85,8 @@ type live struct {
 	leaderAt string   // address of the quorum's leader, empty when none is known
 	voters   []string // addresses, sorted
 	tellers  map[ident.NodeID]*teller
+
+	tieringPollers map[ident.NodeID]tieringPoller
 }
 
 // teller is a node whose facts are read.
@@ -110,6 +114,7 @@ func (l *live) Retarget(target Target) {
 			l.tellers[node] = l.listenTo(node, address)
 		}
 	}
+	l.retargetTiering(target)
 }
 
 // listenTo reads a node's facts until it is stopped.

@@ -182,5 +182,6 @@ func (t Target) sameCluster(other Target) bool {
 }
 
 func (t Target) equal(other Target) bool {
-	return t.sameCluster(other) && t.TLS == other.TLS && maps.Equal(t.Voters, other.Voters) && maps.Equal(t.Facts, other.Facts)
+	return t.sameCluster(other) && t.TLS == other.TLS && maps.Equal(t.Voters, other.Voters) && maps.Equal(t.Facts, other.Facts) &&
+		maps.Equal(t.Tiering, other.Tiering)
 }

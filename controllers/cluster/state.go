@@ -36,6 +36,8 @@ type State struct {
 	// Image is the committed metadata, nil until it reached the quorum leader's high watermark once. It stays as it
 	// was while the quorum can't be reached.
 	Image *metadata.Image
+	// AwaitsImport means that AfterImport has hidden Image.
+	AwaitsImport bool
 	// Leader of the metadata quorum, ident.NoNode when none is known, and its epoch.
 	Leader ident.NodeID
 	Epoch  ident.Epoch
@@ -74,7 +76,7 @@ func (s State) WithElections(d *metadata.Delta) State {
 		}
 	}
 	for _, e := range d.Elections() {
-		if e.Kind.Lossy() {
+		if e.Kind.Lossy() && !AwaitsRestore(s.Image, e.Partition) { // Such a partition has nothing to lose yet.
 			change()
 			lossy[e.Partition] = e
 		}
@@ -109,6 +111,8 @@ type Target struct {
 	Voters map[ident.NodeID]string
 	// Facts are the addresses, host:port, of the nodes' HTTP listeners.
 	Facts map[ident.NodeID]string
+	// Tiering has the pods of the nodes that have a bucket. Only those are asked for their tiering reports.
+	Tiering map[ident.NodeID]types.UID
 	// TLS has the operator's certificate for new connections. They use plaintext if it is nil.
 	TLS *mtls.Store
 }

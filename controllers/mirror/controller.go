@@ -168,7 +168,7 @@ func (r *Reconciler) subjects(ctx context.Context, set types.NamespacedName) (su
 func (r *Reconciler) follow(ctx context.Context, set *hwv1alpha1.ReplicaSet, subjects []*subject) (again time.Duration, err error) {
 	connection, _, connected := r.Clusters.Lookup(client.ObjectKeyFromObject(set), set.UID)
 	brokers, hasBrokers := connection.(cluster.Mirroring)
-	if !connected || !hasBrokers || connection.State().Image == nil || connection.State().Reach != cluster.Following {
+	if !connected || !hasBrokers || connection.State().AfterImport(set).Image == nil || connection.State().Reach != cluster.Following {
 		return idlePoll, nil
 	}
 	if len(subjects) == 0 {

@@ -158,10 +158,11 @@ func (r *Reconciler) keep(ctx context.Context, p *hwv1alpha1.Partition, set *hwv
 		f.defaultMinISR, f.defaultFlush = specs.MinInSyncReplicas(set), specs.Flush(set)
 		f.nodes, f.restarting, f.unavailable = set.Status.Nodes, r.restarting(ctx, set, p), apiview.Hibernated(set)
 		f.clusterSettled, f.disruptions = report.Settled(set), set.Status.Disruptions
+		f.backedUp = set.Spec.TieredStorage.BackupInterval() > 0
 		connection, f.clusterID, connected = r.Clusters.Lookup(client.ObjectKeyFromObject(set), set.UID)
 	}
 	if connected {
-		f.state, f.told = connection.State(), connection.Facts()
+		f.state, f.told = connection.State().AfterImport(set), connection.Facts()
 	}
 	if f.owner != nil && f.replaced(f.owner.Status.ClusterID) {
 		// The Topic starts over first, and deletes its Partitions.
@@ -181,7 +182,7 @@ func (r *Reconciler) keep(ctx context.Context, p *hwv1alpha1.Partition, set *hwv
 		planned = f.planRetentionRepair()
 		if f.verdict.accepted() {
 			planned = f.family.planFor(p, f.state.Image, r.withVolume(ctx, set, mayHold(set)))
-			planned = f.awaitDefaults(set, planned)
+			planned = f.awaitDefaults(set, f.keepRemoteData(planned))
 		}
 		if planned.alter != nil {
 			if current, err := tenants.GrantIsCurrent(ctx, r.liveReader(), p, set); err != nil || !current {
@@ -202,6 +203,9 @@ func (r *Reconciler) keep(ctx context.Context, p *hwv1alpha1.Partition, set *hwv
 		f.unasked = true
 	}
 	again := earliest(asked.again, f.checkAvailable(time.Now()))
+	if f.state.AwaitsImport {
+		again = earliest(again, cluster.ImportRecheck)
+	}
 	if wait := f.deferFirstStatus(planned); wait > 0 {
 		return ctrl.Result{RequeueAfter: earliest(again, wait)}, nil
 	}

@@ -15,6 +15,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/indexes"
+	"github.com/highwater-io/highwater/controllers/internal/departure"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/internal/operator/tenancy"
 )
@@ -98,6 +99,12 @@ func (r *Reconciler) deleteTopic(ctx context.Context, p *hwv1alpha1.Partition, s
 	}
 	if planned := d.plan(); planned.topic == nil {
 		return planned, nil
+	}
+	switch departing, err := departure.Begun(ctx, r.liveReader(), set); {
+	case err != nil:
+		return deletionPlan{}, err
+	case departing:
+		return d.keep(departure.Cause), nil
 	}
 	// One snapshot: between two reads, a sibling could hand over Retain and disappear.
 	live, err := indexes.ScanPartitionsOfTopic(ctx, r.liveReader(), p.ReplicaSetKey(), p.EffectiveTopic())

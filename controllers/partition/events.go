@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -41,13 +42,19 @@ func events(before, after *hwv1alpha1.PartitionStatus, partition *metadata.Parti
 		}
 		undoneViolationEvents(before, after, f, add)
 		slowLeaderEvent(before, after, f, add)
-		leaderEvents(before, after, partition, f.state.LossyElection(f.key()), add)
+		leading := partition
+		if cluster.AwaitsRestore(f.state.Image, f.key()) { // Its recovery state does not come from an election.
+			leading = new(*partition)
+			leading.RecoveryState = metadata.Recovered
+		}
+		leaderEvents(before, after, leading, f.state.LossyElection(f.key()), add)
 		moveEndEvents(before, after, partition, f.now.Time, add)
 		deletionEvents(before, after, f.registered, add)
 	}
 	flappingEvents(before, after, add)
 	damageEvents(before, after, f.refilled, add)
 	compactionEvent(before, after, f.p.ResourceVersion, add)
+	uploadsEvent(before, after, f.p.ResourceVersion, add)
 	transactionEvents(before, after, f.p.ResourceVersion, add)
 	switch was, is := underMinISR(before), underMinISR(after); {
 	case is && !was:

@@ -54,6 +54,7 @@ func configsOf(p *hwv1alpha1.Partition) map[string]string {
 			configs[topicconfig.RetentionBytes] = strconv.FormatInt(r.Size.Value(), 10)
 		}
 	}
+	maps.Copy(configs, tieringConfigs(p.Spec.Tiering))
 	return configs
 }
 
@@ -87,6 +88,8 @@ func fieldOf(key string) string {
 		return "spec.uncleanLeaderElection"
 	case topicconfig.RetentionMs, topicconfig.RetentionBytes:
 		return "spec.retention"
+	case topicconfig.RemoteStorageEnable, topicconfig.RemoteLogCopyDisable, topicconfig.RemoteLogDeleteOnDisable, topicconfig.LocalRetentionMs, topicconfig.LocalRetentionBytes:
+		return "spec.tiering"
 	default:
 		return "spec.config[" + key + "]"
 	}

@@ -56,6 +56,8 @@ type facts struct {
 	defaultMinISR int32
 	defaultFlush  hwv1alpha1.FlushPolicy
 	unavailable   bool
+	// backedUp means that the ReplicaSet has a backup.
+	backedUp bool
 	// awaitsRecreation is the message of a Partition whose cluster has been replaced, until its Topic deletes it.
 	awaitsRecreation string
 	now              metav1.Time
@@ -88,6 +90,8 @@ type nodeFacts interface {
 	TransactionEnded(partition ident.TopicPartition, first ident.Offset) bool
 	// Mirrored returns why a mirrored partition is not caught up.
 	Mirrored(partition cluster.PartitionRef) (nodeapi.MirrorProblem, bool)
+	// Tiering returns a node's last tiering report.
+	Tiering(node ident.NodeID) cluster.NodeTiering
 	// LeaderSlow tells of a node whose disk is too slow to lead.
 	LeaderSlow(node ident.NodeID) (nodefact.Fact, bool)
 	// Copied tells how much a replica has that is being added.
@@ -147,6 +151,7 @@ func status(f facts) hwv1alpha1.PartitionStatus {
 	setCompacted(conditions, f, partition)
 	setTransactionOverdue(conditions, f, partition)
 	setCaughtUp(conditions, f, partition)
+	setUploadsCurrent(conditions, f, partition)
 	setAccepted(conditions, f, partition, &next)
 	setReady(conditions, f, partition)
 	stall.Delay(conditions, nil)
@@ -349,7 +354,7 @@ func setAccepted(c *report.Conditions, f facts, partition *metadata.Partition, n
 	case f.state.Image == nil:
 		// An edited spec is not in force yet. Refused stays, because origin depends on it.
 		if edited := f.p.Status.ObservedGeneration != f.p.Generation; edited && !refusedLast(f.p) || !c.Keep(condition) {
-			c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonMetadataUnavailable, "the ReplicaSet's metadata has not been read yet")
+			c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonMetadataUnavailable, f.state.UnreadText())
 		}
 	case f.refused != nil:
 		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonRefused, text)
@@ -401,6 +406,8 @@ func setReady(c *report.Conditions, f facts, partition *metadata.Partition) {
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, accepted.Message)
 	case partition.Leader < 0:
 		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonNoLeader, "no leader: "+awaited(partition)+electionRemedy(f, partition))
+	case cluster.AwaitsRestore(f.state.Image, f.key()):
+		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, fmt.Sprintf("broker %d is restoring the partition, and serves no clients yet", partition.Leader))
 	default:
 		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonLeaderElected, fmt.Sprintf("broker %d is the leader", partition.Leader))
 	}

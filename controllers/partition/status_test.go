@@ -67,6 +67,8 @@ func (told) LeaderSlow(node ident.NodeID) (nodefact.Fact, bool) {
 	return nodefact.Fact{OwnAppendMillis: 800}, node == 1
 }
 
+func (told) Tiering(ident.NodeID) cluster.NodeTiering { return cluster.NodeTiering{} }
+
 func (f told) Copied(_ ident.TopicPartition, replica ident.NodeID) (int, bool) {
 	return 47, replica == 2
 }

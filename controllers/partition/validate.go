@@ -36,7 +36,7 @@ func validateSpec(p *hwv1alpha1.Partition) error {
 			return fmt.Errorf("spec.retention.size %s is not between 1Ki and 8Ei and is not applied: write a size like 500Mi or 10G (m means thousandths of a byte)", size.String())
 		}
 	}
-	if len(p.Spec.Config) == 0 {
+	if len(p.Spec.Config) == 0 && p.Spec.Tiering == nil {
 		return nil
 	}
 	configs := configsOf(p)
@@ -52,7 +52,10 @@ func validateSpec(p *hwv1alpha1.Partition) error {
 			return fmt.Errorf("spec.config[%s] is %s, but %s sets it to %s: remove one of them", key, value, fieldOf(key), configs[key])
 		}
 	}
-	if err := topicconfig.Defaults(configs).ValidateTogether(topicconfig.Set{}); err != nil {
+	if err := topicconfig.Defaults(withoutInheritedLimits(configs)).ValidateTogether(topicconfig.Set{}); err != nil {
+		if p.Spec.Tiering != nil {
+			return fmt.Errorf("spec.tiering, spec.retention and spec.config: %w", err)
+		}
 		return fmt.Errorf("spec.config: %w", err)
 	}
 	return nil

@@ -139,6 +139,7 @@ func (r *Reconciler) enqueueChange(ctx context.Context, change cluster.Change, q
 		r.enqueuePartitions(ctx, change.ReplicaSet, q, change.Compaction)
 		r.enqueuePartitions(ctx, change.ReplicaSet, q, change.Transactions)
 		r.enqueuePartitions(ctx, change.ReplicaSet, q, change.Mirrored)
+		r.enqueuePartitions(ctx, change.ReplicaSet, q, change.Uploads)
 	})
 }
 

@@ -73,7 +73,8 @@ type Reconciler struct {
 	Operator *specs.OperatorPods
 	// WatchedNamespaces are those that the operator watches. It is empty for all.
 	WatchedNamespaces []string
-	// AssumeCertificates skips all Secrets, for a simulation that may not read them. Pods still go through the TLS stages.
+	// AssumeCertificates skips all Secrets, and the PVC of a bucket, for a simulation that may not read them. Pods still go
+	// through the TLS stages.
 	AssumeCertificates bool
 	// OnProgress, if set, receives each reason for the Progressing condition that a step reports. The condition shows only one.
 	OnProgress func(reason, message string)
@@ -207,7 +208,7 @@ func (r *Reconciler) reconcile(ctx context.Context, rs *hwv1alpha1.ReplicaSet) (
 		}
 	}
 	past.backoff = kube.BackoffOf(results.Notes.Rejected)
-	again = findings.Earliest(results.Notes.Again, results.Notes.RetryAfter(now))
+	again = findings.Earliest(findings.Earliest(results.Notes.Again, results.Tiering.Recheck), results.Notes.RetryAfter(now))
 	warnErr := r.writeWarnings(ctx, results, past)
 	if deleted {
 		return again, warnErr

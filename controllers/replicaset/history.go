@@ -15,6 +15,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/rebalancing"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/rollout"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/scaledown"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/tiering"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/transactions"
 )
 
@@ -35,6 +36,7 @@ type history struct {
 	rebalancing rebalancing.Memory
 	balance     rebalancing.BalanceCheck
 	support     transactions.Memory
+	tiering     tiering.Memory
 	// sizes is shared by volume replacements, scale-downs and rebalances.
 	sizes moves.Sizes
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/disruption"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/tiering"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/volumes"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/mtls"
@@ -76,7 +77,7 @@ func (r *Reconciler) connect(snap observed.Snapshot, configured bool, store *mtl
 	}
 	target := cluster.Target{
 		ReplicaSet: key, UID: snap.RS.UID, ClusterID: snap.ClusterID, TLS: store,
-		Voters: map[ident.NodeID]string{}, Facts: map[ident.NodeID]string{},
+		Voters: map[ident.NodeID]string{}, Facts: map[ident.NodeID]string{}, Tiering: tiering.Pods(snap),
 	}
 	for _, voter := range voters {
 		target.Voters[ident.NodeID(voter.NodeID)] = observed.Address(snap.RS, voter.NodeID, specs.PortController)

@@ -6,6 +6,7 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/brokerconfigs"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/budget"
@@ -27,6 +28,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/rollout"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/scaledown"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/status"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/tiering"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/tls"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/transactions"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/volumes"
@@ -50,8 +52,14 @@ func (r *Reconciler) runSteps(ctx context.Context, api *kube.API, past *history)
 		return none, err
 	}
 	snap.Retired = past.migration.Retired(snap)
+	var missing tiering.Missing
+	if !r.AssumeCertificates {
+		if missing, err = tiering.FindMissing(ctx, api, &past.tiering); err != nil {
+			return none, err
+		}
+	}
 	if snap.ClusterID.IsZero() {
-		return status.Input{Snapshot: snap, Operations: status.StoredOperations(snap)}, nil
+		return status.Input{Snapshot: snap, Tiering: evaluateTiering(api.Notes, snap, missing), Operations: status.StoredOperations(snap)}, nil
 	}
 	for _, problem := range tenancy.Problems(snap.RS, r.WatchedNamespaces) {
 		api.Notes.Skip("%s", problem)
@@ -77,7 +85,7 @@ func (r *Reconciler) runSteps(ctx context.Context, api *kube.API, past *history)
 	}
 	if hibernating {
 		ops, err := r.stayHibernated(ctx, api, snap)
-		return status.Input{Snapshot: snap, Addresses: addresses, TLS: security, Hibernating: true, Operations: ops}, err
+		return status.Input{Snapshot: snap, Addresses: addresses, TLS: security, Tiering: evaluateTiering(api.Notes, snap, missing), Hibernating: true, Operations: ops}, err
 	}
 
 	// PVCs carry the nodes' identities. The configuration lists those of the voters, and the connection needs both.
@@ -98,15 +106,21 @@ func (r *Reconciler) runSteps(ctx context.Context, api *kube.API, past *history)
 			return none, err
 		}
 	}
-	if err := brokerconfigs.Settle(ctx, api, snap); err != nil {
+	if err := brokerconfigs.Settle(ctx, api, afterImport(snap)); err != nil {
 		return none, err
 	}
 
 	// snap is final from here on. The gate comes after the voter change, so that it protects both voter sets.
 	view := disruption.NewView(snap, voterChange)
 	api.Notes.RecheckAfter(view.StartupRecheck())
-	template := pods.NewTemplate(snap.RS, specs.Defaults{Image: r.DefaultImage, PlatformAssignsIDs: r.PlatformAssignsIDs}, security)
+	// The location of the bucket is pinned before a pod can get another one.
+	tiered := evaluateTiering(api.Notes, snap, missing)
+	template := pods.NewTemplate(tiered.Apply(snap.RS), specs.Defaults{Image: r.DefaultImage, PlatformAssignsIDs: r.PlatformAssignsIDs}, security)
 	outdated := template.Outdated(snap)
+	if claim := missing.Claim(); claim != "" && len(outdated) > 0 {
+		config.Current = false
+		api.Notes.Report(hwv1alpha1.ReasonRollBlocked, "Blocked", "a restarted node could not start: %s", claim)
+	}
 	ops, err := advanceOperations(ctx, api, past, snap, view, template, outdated, config)
 	if err != nil {
 		return none, err
@@ -126,8 +140,22 @@ func (r *Reconciler) runSteps(ctx context.Context, api *kube.API, past *history)
 	err = errors.Join(pods.AssignRacks(ctx, api, snap), listeners.Advertise(ctx, api, snap, addresses), scaledown.RemoveRetired(ctx, api, snap, view),
 		nodeconfig.RefreshPods(ctx, api, snap))
 	return status.Input{
-		Snapshot: snap, Addresses: addresses, TLS: security, Growth: grown, Voters: voterChange, Outdated: outdated, Operations: ops.status,
+		Snapshot: snap, Addresses: addresses, TLS: security, Tiering: tiered, Growth: grown, Voters: voterChange, Outdated: outdated, Operations: ops.status,
 	}, err
+}
+
+func evaluateTiering(notes *findings.Log, snap observed.Snapshot, missing tiering.Missing) tiering.Result {
+	result := tiering.Evaluate(tiering.Input{Snapshot: snap, Reports: tiering.Reports(snap), Missing: missing})
+	for _, text := range result.Skipped {
+		notes.Skip("%s", text)
+	}
+	return result
+}
+
+// afterImport is for the steps that change configs or topics, which a restore's import is still writing.
+func afterImport(snap observed.Snapshot) observed.Snapshot {
+	snap.State = snap.State.AfterImport(snap.RS)
+	return snap
 }
 
 // stayHibernated closes the budget, and the connection once the last pod is gone. Hibernation ends all restarts; a
@@ -151,7 +179,7 @@ func settleCluster(ctx context.Context, api *kube.API, memory *minisr.Memory, sn
 	}
 	step := voters.Advance(ctx, api.Notes, snap)
 	// The coordinators' topics fall back to the cluster's default min ISR, so the default changes first.
-	retry := minisr.Settle(ctx, api.Notes, memory, snap) || offsets.SettleMinISR(ctx, api.Notes, snap)
+	retry := minisr.Settle(ctx, api.Notes, memory, afterImport(snap)) || offsets.SettleMinISR(ctx, api.Notes, afterImport(snap))
 	unconfirmed := snap.State.Reach == cluster.Following && !snap.Confirmed()
 	if retry || waiting || unconfirmed || step.Reason != "" {
 		api.Notes.RecheckAfter(findings.ActivePoll)
@@ -201,10 +229,11 @@ func advanceOperations(ctx context.Context, api *kube.API, past *history, snap o
 		Snapshot: snap, View: view, Plan: plan, Disruptions: rolled.Disruptions,
 	})
 	disruptions = scaled.Disruptions
-	raising := offsets.RaiseFactor(ctx, api.Notes, moves.Pool{Snapshot: snap, View: view, Disruptions: disruptions, Removable: plan.Removable})
+	raising := offsets.RaiseFactor(ctx, api.Notes, moves.Pool{Snapshot: afterImport(snap), View: view, Disruptions: disruptions, Removable: plan.Removable})
 	// A rebalance only optimizes, so it waits for all of the above.
 	rebalanced := rebalancing.Advance(ctx, api.Notes, &past.rebalancing, &past.sizes, rebalancing.Input{
 		Snapshot: snap, View: view, Disruptions: disruptions, Outdated: due, ReplacingVolumes: migrated.Active, Replicating: raising,
+		Restoring: specs.RestoreSource(template.RS) != nil,
 	})
 
 	volumes.ReportTerminating(api.Notes, snap, view, rolled.Awaits)

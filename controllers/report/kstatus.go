@@ -30,6 +30,10 @@ var stallingReasons = []string{
 	hwv1alpha1.ReasonRollStalled,
 	hwv1alpha1.ReasonPodStalled,
 	hwv1alpha1.ReasonScaleDownBlocked,
+	hwv1alpha1.ReasonForeignBucket,
+	hwv1alpha1.ReasonConditionalWritesIgnored,
+	hwv1alpha1.ReasonBackupInvalid,
+	hwv1alpha1.ReasonClusterNotEmpty,
 }
 
 // How long an obstacle that may pass by itself must last before it stalls an object.
@@ -62,18 +66,27 @@ func (c *Conditions) stalls(reason string) bool {
 	return slices.Contains(stallingReasons, reason) && !slices.Contains(c.tolerated, reason)
 }
 
-// SummarizeReplicaSet derives Reconciling and Stalled from Ready and Progressing.
+// SummarizeReplicaSet derives Reconciling and Stalled from Ready, Progressing, BucketAvailable and Restored.
 func (c *Conditions) SummarizeReplicaSet() {
 	ready, progressing := c.Get(hwv1alpha1.ReplicaSetReady), c.Get(hwv1alpha1.ReplicaSetProgressing)
+	bucket, restored := c.Get(hwv1alpha1.ReplicaSetBucketAvailable), c.Get(hwv1alpha1.ReplicaSetRestored)
 	switch {
 	case c.stalls(ready.Reason):
 		c.summarize(&ready, nil)
 	case c.stalls(progressing.Reason):
 		c.summarize(&progressing, nil)
+	case c.stalls(bucket.Reason):
+		c.summarize(&bucket, nil)
+	case c.stalls(restored.Reason):
+		c.summarize(&restored, nil)
 	case progressing.Status == metav1.ConditionTrue:
 		c.summarize(nil, &progressing)
 	case slices.Contains(c.tolerated, ready.Reason):
 		c.summarize(nil, &ready)
+	case restored.Status == metav1.ConditionFalse:
+		c.summarize(nil, &restored)
+	case bucket.Status == metav1.ConditionFalse || bucket.Reason == hwv1alpha1.ReasonPending:
+		c.summarize(nil, &bucket)
 	default:
 		c.summarize(nil, nil)
 	}

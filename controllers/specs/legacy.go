@@ -41,7 +41,7 @@ func hasLegacyRevision(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity, 
 func usesNewerSettings(rs *hwv1alpha1.ReplicaSet, node Node) bool {
 	p := canonicalPods(rs, node)
 	p.Labels, p.Annotations, p.NodeSelector, p.Tolerations, p.TopologySpread = nil, nil, nil, nil, nil
-	return rs.Spec.Rack != nil || Stage(rs) != hwv1alpha1.TLSOff || !equality.Semantic.DeepEqual(p, hwv1alpha1.PodsSpec{})
+	return rs.Spec.Rack != nil || Bucket(rs) != nil || Stage(rs) != hwv1alpha1.TLSOff || !equality.Semantic.DeepEqual(p, hwv1alpha1.PodsSpec{})
 }
 
 // legacyImages returns the images that the pod may have been created with. The default image of that time is known only

@@ -66,6 +66,9 @@ func (d Defaults) Pod(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity) (
 		pod.Annotations[AnnotationRackKey] = rackKey(rs)
 	}
 	recordListeners(rs, node, pod)
+	if err := addTiering(rs, pod); err != nil {
+		return nil, err
+	}
 	if !identity.Formatted {
 		pod.Annotations[AnnotationFormatPermit] = identity.DirectoryID.String()
 	}

@@ -24,7 +24,7 @@ const revisionPrefix = "v2-"
 // UpToDate reports whether the pod was created from the current spec and has had the requested restart. It compares
 // annotations, so neither the operator's defaults nor changes made by admission affect the result.
 func UpToDate(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity, pod *corev1.Pod) bool {
-	if RestartRequested(rs, pod) {
+	if RestartRequested(rs, pod) || !restoreUpToDate(rs, pod) {
 		return false
 	}
 	wanted, err := revision(rs, node)
@@ -78,6 +78,7 @@ type nodeSettings struct {
 	Listeners         []ServedListener               `json:"listeners,omitempty"`
 	Flush             hwv1alpha1.FlushPolicy         `json:"flush,omitempty"`
 	ReplicaLagTimeMax time.Duration                  `json:"replicaLagTimeMax,omitempty"`
+	Tiering           *tieringSettings               `json:"tiering,omitempty"`
 	tlsSettings
 }
 
@@ -102,7 +103,7 @@ func settingsOf(rs *hwv1alpha1.ReplicaSet, node Node) nodeSettings {
 	resources, _ := specifiedResources(rs, node)
 	s := nodeSettings{
 		Role: node.Role, Image: rs.Spec.Image, Pods: canonicalPods(rs, node), RackKey: rackKey(rs), tlsSettings: tlsSettingsOf(rs),
-		Requests: canonicalQuantities(resources.Requests), Limits: canonicalQuantities(resources.Limits),
+		Requests: canonicalQuantities(resources.Requests), Limits: canonicalQuantities(resources.Limits), Tiering: tieringSettingsOf(rs),
 	}
 	for name, limit := range s.Limits {
 		if s.Requests[name] == limit { // A request defaults to the limit.

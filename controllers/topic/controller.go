@@ -134,6 +134,9 @@ func (r *Reconciler) reconcile(ctx context.Context, t *hwv1alpha1.Topic) (again 
 	if sent.refused != nil || obstacle.reason != "" || rejected.reason == hwv1alpha1.ReasonOutsideGrant && connection != nil {
 		again = afterRejection
 	}
+	if o.state.AwaitsImport {
+		again = cmp.Or(again, cluster.ImportRecheck)
+	}
 	if after := stall.Recheck(next.Conditions, now); after > 0 {
 		again = min(cmp.Or(again, after), after)
 	}

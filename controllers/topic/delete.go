@@ -12,6 +12,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/internal/departure"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -69,6 +70,12 @@ func (r *Reconciler) deleteKafkaTopic(ctx context.Context, admin cluster.Admin, 
 	}
 	if current, err := tenants.GrantIsCurrent(ctx, r.Live, d.t, d.set); err != nil || !current {
 		return deletionPlan{retry: true}, err
+	}
+	switch departing, err := departure.Begun(ctx, r.Live, d.set); {
+	case err != nil:
+		return deletionPlan{}, err
+	case departing:
+		return d.keep(departure.Cause), nil
 	}
 	var refused *cluster.RefusedError
 	switch err := admin.DeleteTopic(ctx, id); {

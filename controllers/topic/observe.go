@@ -52,7 +52,7 @@ func (r *Reconciler) observe(ctx context.Context, t *hwv1alpha1.Topic) (o observ
 		}
 	}
 	if connection != nil {
-		o.state = connection.State()
+		o.state = connection.State().AfterImport(o.set)
 	}
 	partitions, err := indexes.PartitionsOfTopic(ctx, indexes.In(r.Client, t.Namespace), t.ReplicaSetKey(), t.EffectiveTopic())
 	if err != nil {

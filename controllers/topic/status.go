@@ -48,6 +48,7 @@ func status(o observed, rejected rejection, sent outcome, obstacle rejection, no
 	intact.set(c, o)
 	compacted.set(c, o)
 	transactionOverdue.set(c, o)
+	uploadsCurrent.set(c, o)
 	next.ReassigningPartitions = reassigning.set(c, o).count(metav1.ConditionTrue)
 	c.SummarizeAccepted(o.set != nil && report.Settled(o.set))
 	next.Conditions = c.Done()
@@ -119,7 +120,7 @@ func setAccepted(c *report.Conditions, o observed, children tally, rejected reje
 	case children.count(metav1.ConditionTrue) == t.Spec.Partitions:
 		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonAccepted, "")
 	case o.state.Image == nil:
-		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonMetadataUnavailable, "the ReplicaSet's metadata has not been read yet")
+		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonMetadataUnavailable, o.state.UnreadText())
 	case t.Status.TopicID == "":
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, "the topic is being created or adopted")
 	case o.count() < t.Spec.Partitions:

@@ -115,6 +115,15 @@ var (
 		abnormal: metav1.ConditionTrue, abnormalText: "with an overdue transaction",
 		abnormalReasons: []string{hwv1alpha1.ReasonCoordinatorDelayed, hwv1alpha1.ReasonCoordinatorUnavailable, hwv1alpha1.ReasonTransactionHanging},
 	}
+	uploadsCurrent = summary{
+		conditionType: hwv1alpha1.TopicUploadsCurrent, optional: true, normal: metav1.ConditionTrue, normalReason: hwv1alpha1.ReasonUpToDate,
+		abnormal: metav1.ConditionFalse, abnormalText: "with uploads that are behind",
+		abnormalReasons: []string{
+			hwv1alpha1.ReasonBacklog, hwv1alpha1.ReasonCopyDisabled, hwv1alpha1.ReasonRecovering, hwv1alpha1.ReasonTransactionOpen, hwv1alpha1.ReasonUncommitted,
+			hwv1alpha1.ReasonStoreUnreachable, hwv1alpha1.ReasonAccessDenied, hwv1alpha1.ReasonConditionalWritesIgnored, hwv1alpha1.ReasonForeignBucket,
+			hwv1alpha1.ReasonCorruptRecords, hwv1alpha1.ReasonManifestInvalid,
+		},
+	}
 	reassigning = summary{
 		conditionType: hwv1alpha1.TopicReassigning, followsSpec: true, normal: metav1.ConditionFalse, normalReason: hwv1alpha1.ReasonNotReassigning,
 		abnormal: metav1.ConditionTrue, abnormalReasons: []string{hwv1alpha1.ReasonMoving, hwv1alpha1.ReasonBlocked}, abnormalText: "being reassigned",

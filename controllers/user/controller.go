@@ -187,6 +187,10 @@ func (r *Reconciler) manage(ctx context.Context, o *observed, u *hwv1alpha1.User
 	if violation != nil {
 		planner, result.rejected = planConfine, reject(hwv1alpha1.ReasonOutsideGrant, "%v", violation)
 	}
+	if o.state.AwaitsImport {
+		result.pending = o.state.UnreadText()
+		return result, nil
+	}
 	if !o.reachable() {
 		result.unreachable = true
 		return result, nil

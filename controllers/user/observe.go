@@ -14,6 +14,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/indexes"
+	"github.com/highwater-io/highwater/controllers/internal/departure"
 	"github.com/highwater-io/highwater/internal/operator/tenancy"
 )
 
@@ -70,6 +71,18 @@ func (r *Reconciler) observe(ctx context.Context, request Request) (*observed, e
 		}
 	}
 	slices.SortFunc(o.users, o.precedence)
+	if o.state.AwaitsImport {
+		o.recheckAfter(cluster.ImportRecheck)
+	}
+	if o.reachable() && len(o.predecessors()) > 0 { // Their access is about to end.
+		departing, err := departure.Begun(ctx, r.live, set)
+		if err != nil {
+			return nil, err
+		}
+		if departing { // The same as once the cache shows the ReplicaSet's deletion.
+			o.set, o.connection, o.state, o.stored = nil, nil, cluster.State{}, stored{}
+		}
+	}
 	if o.state.Image != nil {
 		r.restores.observe(o.now, set, o.state.Image, users)
 	}
@@ -77,7 +90,7 @@ func (r *Reconciler) observe(ctx context.Context, request Request) (*observed, e
 }
 
 func (o *observed) readMetadata() {
-	if o.state = o.connection.State(); o.state.Image != nil {
+	if o.state = o.connection.State().AfterImport(o.set); o.state.Image != nil {
 		o.stored = readStored(o.state.Image, o.principal)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/kafka/login"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -29,13 +30,27 @@ type restore struct {
 	awaited map[holder]bool
 }
 
+// graceEnd keeps moving while a restore from a bucket is in the spec or incomplete. Such a cluster may have nothing but its
+// bucket, and recovering the manifests of its Users can take any time.
+func graceEnd(now time.Time, set *hwv1alpha1.ReplicaSet) time.Time {
+	if set.Spec.TieredStorage.Source() != nil || specs.RestoreSource(set) != nil {
+		return now.Add(restoreGracePeriod)
+	}
+	return set.CreationTimestamp.Add(restoreGracePeriod)
+}
+
 // observe must see the metadata of a ReplicaSet before the operator writes a grant to it.
 func (r *restores) observe(now time.Time, set *hwv1alpha1.ReplicaSet, image *metadata.Image, seen []hwv1alpha1.User) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	maps.DeleteFunc(r.sets, func(_ types.UID, s restore) bool { return !now.Before(s.until) })
+	until := graceEnd(now, set)
 	s, known := r.sets[set.UID]
-	if until := set.CreationTimestamp.Add(restoreGracePeriod); !known && now.Before(until) {
+	if known {
+		s.until = until
+		r.sets[set.UID] = s
+	}
+	maps.DeleteFunc(r.sets, func(_ types.UID, s restore) bool { return !now.Before(s.until) })
+	if !known && now.Before(until) {
 		s = restore{until: until, awaited: map[holder]bool{}}
 		for grant := range login.Grants(image) {
 			if h, ours := parseHolder(grant); ours {

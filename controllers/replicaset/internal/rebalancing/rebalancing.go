@@ -29,6 +29,8 @@ type Input struct {
 	ReplacingVolumes bool
 	// Replicating names the coordinators' topics that have too few replicas, or is empty.
 	Replicating string
+	// Restoring means that partitions have yet to arrive or to get their records.
+	Restoring bool
 }
 
 // Memory is what Advance keeps between reconciliations. The zero value is ready for use.
@@ -99,6 +101,8 @@ func (o *operation) rebalanceStep(ctx context.Context, unelected int) string {
 		return "waiting for the restart or scale-down in progress"
 	case o.ReplacingVolumes:
 		return "waiting for the replacement of the volumes"
+	case o.Restoring:
+		return "waiting for the restore"
 	case o.Replicating != "":
 		return "waiting for the new replicas of " + o.Replicating
 	}

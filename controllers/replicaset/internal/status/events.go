@@ -8,6 +8,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/tiering"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/tls"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -16,7 +17,7 @@ import (
 // Events returns the events for the change from the stored status to next. Write them before the status: if the status
 // is then not written, the next reconciliation derives the same events, whose keys prevent duplicates.
 func Events(in Input, next *hwv1alpha1.ReplicaSetStatus) []report.Event {
-	return slices.Concat(events(in, &in.RS.Status, next), operationEvents(in, next), stageEvents(in, next))
+	return slices.Concat(events(in, &in.RS.Status, next), operationEvents(in, next), stageEvents(in, next), tiering.Events(&in.RS.Status, next))
 }
 
 // events describes the differences between two statuses. in supplies the details.

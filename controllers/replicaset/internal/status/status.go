@@ -13,6 +13,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/listeners"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/tiering"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/tls"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/volumes"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/voters"
@@ -28,6 +29,7 @@ type Input struct {
 	Notes     findings.Log
 	Addresses listeners.Addresses
 	TLS       tls.State
+	Tiering   tiering.Result
 	Growth    volumes.Growth
 	Voters    voters.Step
 	// Hibernating is true while spec.hibernate is in force.
@@ -69,6 +71,9 @@ func Compute(in Input) hwv1alpha1.ReplicaSetStatus {
 		Partitions:         before.Partitions,
 		Transactions:       in.Transactions(),
 		Config:             brokerconfigs.Status(in.Snapshot),
+		Bucket:             in.Tiering.Bucket,
+		Backup:             in.Tiering.Backup,
+		Restore:            in.Tiering.Restore,
 		AsOf:               before.AsOf,
 		Disruptions:        in.Operations.Disruptions,
 		Rollout:            in.Operations.Rollout,
@@ -100,6 +105,7 @@ func Compute(in Input) hwv1alpha1.ReplicaSetStatus {
 	setBalanced(conditions, in)
 	setSecured(conditions, in)
 	setCertificatesValid(conditions, in)
+	in.Tiering.SetConditions(conditions, in.hibernated())
 	setReady(conditions, in)
 	if in.hibernated() {
 		setHibernated(conditions)

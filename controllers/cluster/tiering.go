@@ -1,0 +1,136 @@
+package cluster
+
+import (
+	"context"
+	"maps"
+	"net/url"
+	"reflect"
+	"time"
+
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+const (
+	tieringInterval = 5 * time.Second
+	// tieringResponseBytes allows for 50,000 partitions with a message each.
+	tieringResponseBytes = 32 << 20
+)
+
+// NodeTiering is the result of the last request for a node's tiering report. Do not modify it.
+type NodeTiering struct {
+	// Pod is the one that was asked.
+	Pod types.UID
+	// Report is nil if the node did not respond. Its partitions are in Partitions instead.
+	Report     *nodeapi.TieringReport
+	Partitions map[ident.TopicPartition]nodeapi.TieredPartition
+}
+
+// NewNodeTiering indexes a report, which may be nil.
+func NewNodeTiering(pod types.UID, report *nodeapi.TieringReport) NodeTiering {
+	t := NodeTiering{Pod: pod}
+	if report != nil {
+		t.Report, t.Partitions = new(*report), make(map[ident.TopicPartition]nodeapi.TieredPartition, len(report.Partitions))
+		t.Report.Partitions = nil
+		for _, p := range report.Partitions {
+			t.Partitions[ident.TopicPartition{Topic: p.TopicID, Index: p.Index}] = p
+		}
+	}
+	return t
+}
+
+// Of returns the entry of a partition that the node leads. That of another leader epoch may describe another log.
+func (t NodeTiering) Of(id ident.TopicPartition, partition *metadata.Partition) (nodeapi.TieredPartition, bool) {
+	if p, found := t.Partitions[id]; found && p.LeaderEpoch == partition.LeaderEpoch {
+		return p, true
+	}
+	return nodeapi.TieredPartition{}, false
+}
+
+// reasons returns what in the report can change a condition of the ReplicaSet before its next periodic reconciliation.
+func (t NodeTiering) reasons() []any {
+	if t.Report == nil {
+		return []any{t.Pod}
+	}
+	return []any{t.Pod, t.Report.Checked, reasonOf(t.Report.Bucket), reasonOf(t.Report.MetadataBackup), reasonOf(t.Report.Restore)}
+}
+
+func reasonOf(problem *nodeapi.TieringProblem) string {
+	if problem == nil {
+		return ""
+	}
+	return problem.Reason
+}
+
+// SetTiering replaces a node's report. It returns whether the node's own findings changed, and the partitions whose
+// entries are new or have another reason. Offsets, times and messages change with most reports and do not count.
+func (b *FactBook) SetTiering(node ident.NodeID, t NodeTiering) (nodeChanged bool, changed []ident.TopicPartition) {
+	b.mu.Lock()
+	before := b.tiering[node]
+	b.tiering[node] = t
+	b.mu.Unlock()
+	for id, p := range t.Partitions {
+		if was, known := before.Partitions[id]; !known || was.LeaderEpoch != p.LeaderEpoch || reasonOf(was.Behind) != reasonOf(p.Behind) {
+			changed = append(changed, id)
+		}
+	}
+	for id, was := range before.Partitions {
+		if _, remains := t.Partitions[id]; !remains && was.Behind != nil {
+			changed = append(changed, id)
+		}
+	}
+	return !reflect.DeepEqual(before.reasons(), t.reasons()), changed
+}
+
+// Tiering returns a node's report. It is zero until the node has been asked.
+func (b *FactBook) Tiering(node ident.NodeID) NodeTiering {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.tiering[node]
+}
+
+// tieringPoller requests the reports of one pod.
+type tieringPoller struct {
+	pod  types.UID
+	stop context.CancelFunc
+}
+
+// retargetTiering starts and stops the pollers. The caller holds l.mu.
+func (l *live) retargetTiering(target Target) {
+	maps.DeleteFunc(l.tieringPollers, func(node ident.NodeID, p tieringPoller) bool {
+		if target.Tiering[node] != p.pod {
+			p.stop()
+		}
+		return target.Tiering[node] != p.pod
+	})
+	for node, pod := range target.Tiering {
+		if _, running := l.tieringPollers[node]; !running {
+			ctx, stop := context.WithCancel(l.ctx)
+			l.tieringPollers[node] = tieringPoller{pod, stop}
+			l.running.Go(func() {
+				read := func() { l.readTiering(ctx, node, pod, target.Facts[node]) }
+				read()
+				every(ctx, tieringInterval, read)
+			})
+		}
+	}
+}
+
+func (l *live) readTiering(ctx context.Context, node ident.NodeID, pod types.UID, address string) {
+	request, cancel := context.WithTimeout(ctx, tieringInterval)
+	defer cancel()
+	report := &nodeapi.TieringReport{}
+	if l.getJSON(request, url.URL{Host: address, Path: nodeapi.TieringPath}, tieringResponseBytes, report) != nil {
+		report = nil
+	}
+	if ctx.Err() != nil { // The pod has been replaced.
+		return
+	}
+	nodeChanged, changed := l.facts.SetTiering(node, NewNodeTiering(pod, report))
+	if refs := l.refsOf(changed); nodeChanged || len(refs) > 0 {
+		l.notify(Change{ReplicaSet: l.replicaSet, Uploads: refs})
+	}
+}

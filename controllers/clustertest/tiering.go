@@ -1,0 +1,27 @@
+package clustertest
+
+import (
+	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+// ReportTiering replaces a node's tiering report, as that of the pod which the operator last named for the node. It returns
+// false if the operator asks that node for no report.
+func (c *Cluster) ReportTiering(node ident.NodeID, report nodeapi.TieringReport) bool {
+	c.mu.Lock()
+	if len(c.targets) == 0 || c.targets[len(c.targets)-1].Tiering[node] == "" {
+		c.mu.Unlock()
+		return false
+	}
+	_, changed := c.facts.SetTiering(node, cluster.NewNodeTiering(c.targets[len(c.targets)-1].Tiering[node], &report))
+	var refs []cluster.PartitionRef
+	for _, partition := range changed {
+		if topic, found := c.image.TopicByID(partition.Topic); found {
+			refs = append(refs, cluster.PartitionRef{Topic: topic.Name, Index: partition.Index})
+		}
+	}
+	c.mu.Unlock()
+	c.broadcast(cluster.Change{Uploads: refs})
+	return true
+}

@@ -1,0 +1,131 @@
+package tiering
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+const (
+	// minAdvance limits the status writes for the recovery point, which advances continuously.
+	minAdvance = 30 * time.Second
+	// reportSlack covers minAdvance, the age of the reports, a failover and the skew between clocks.
+	reportSlack = time.Minute
+)
+
+func (in Input) backup(available finding) (*hwv1alpha1.BackupStatus, finding) {
+	const condition = hwv1alpha1.ReplicaSetBackupCurrent
+	interval, status := in.RS.Spec.TieredStorage.BackupInterval(), in.RS.Status.Backup
+	if interval == 0 {
+		return nil, finding{}
+	}
+	limit := 3*interval + reportSlack
+	point := in.recoveryPoint()
+	current := func(point time.Time) bool { return in.Now.Sub(point) <= limit }
+	if !point.IsZero() && (status == nil || point.Sub(status.RecoveryPoint.Time) >= max(minAdvance, interval/2) || current(point) && !current(status.RecoveryPoint.Time)) {
+		status = &hwv1alpha1.BackupStatus{RecoveryPoint: metav1.NewTime(point)}
+	}
+	pending := finding{metav1.ConditionUnknown, hwv1alpha1.ReasonPending, "the first backup is not complete yet"}
+	before := meta.FindStatusCondition(in.RS.Status.Conditions, condition)
+	subject := fmt.Sprintf("the recovery point is more than %s old", limit)
+	switch {
+	case status != nil && current(status.RecoveryPoint.Time):
+		return status, finding{metav1.ConditionTrue, hwv1alpha1.ReasonUpToDate, fmt.Sprintf("the recovery point is at most %s old", limit)}
+	case !in.allAsked() || in.State.Reach == cluster.Starting && in.Now.Sub(in.State.Since) < reportSlack:
+		return status, in.stored(condition, pending)
+	case status != nil:
+	case before == nil || before.Status == metav1.ConditionUnknown && current(before.LastTransitionTime.Time):
+		return nil, pending
+	default:
+		subject = "no backup is complete"
+	}
+	cause := in.backupObstacle(available)
+	cause.message = subject + "; " + cause.message
+	return status, in.steady(condition, cause)
+}
+
+// recoveryPoint returns the zero time unless the metadata and every partition have one.
+func (in Input) recoveryPoint() time.Time {
+	if in.State.Image == nil || in.State.Reach != cluster.Following || apiview.AwaitsImport(in.RS, in.State.Image) {
+		return time.Time{}
+	}
+	oldest := in.metadataBackupAtMs()
+	for p := range in.partitions() {
+		if backedUp(p) {
+			oldest = min(oldest, completeAtMs(p))
+		}
+	}
+	if oldest <= 0 {
+		return time.Time{}
+	}
+	return time.UnixMilli(oldest).Truncate(time.Second)
+}
+
+func (in Input) metadataBackupAtMs() (newest int64) {
+	for _, t := range in.Reports {
+		if t.Report != nil {
+			newest = max(newest, t.Report.MetadataBackupAtMs)
+		}
+	}
+	return newest
+}
+
+func backedUp(p partition) bool { return p.topic.Name != coordinatortopic.Transactions }
+
+// completeAtMs is 0 while a restore still needs its source, which a restore of this cluster would not have.
+func completeAtMs(p partition) int64 {
+	if !p.valid || p.entry.Restoring {
+		return 0
+	}
+	return p.entry.CompleteAtMs
+}
+
+// backupObstacle explains what holds the recovery point back: the bucket, or else whichever upload is the oldest.
+func (in Input) backupObstacle(available finding) finding {
+	const condition = hwv1alpha1.ReplicaSetBackupCurrent
+	switch {
+	case available.status == metav1.ConditionFalse:
+		return failed(available.reason, "see the condition %s", hwv1alpha1.ReplicaSetBucketAvailable)
+	case in.State.Image == nil || in.State.Reach != cluster.Following:
+		return failed(hwv1alpha1.ReasonMetadataUnavailable, "the metadata quorum has no leader or is unreachable")
+	case apiview.AwaitsImport(in.RS, in.State.Image):
+		return failed(hwv1alpha1.ReasonRecovering, "see the condition %s", hwv1alpha1.ReplicaSetRestored)
+	}
+	var oldest partition
+	for p := range in.partitions() {
+		if backedUp(p) && (oldest.topic == nil || completeAtMs(p) < completeAtMs(oldest)) {
+			oldest = p
+		}
+	}
+	if oldest.topic == nil || in.metadataBackupAtMs() < completeAtMs(oldest) {
+		for _, id := range slices.Sorted(maps.Keys(in.Reports)) {
+			if r := in.Reports[id].Report; r != nil {
+				if problem, known := reported(condition, fmt.Sprintf("broker %d cannot upload the metadata", id), r.MetadataBackup); known {
+					return problem
+				}
+			}
+		}
+		return failed(hwv1alpha1.ReasonNotReported, "no broker reports a recent upload of the metadata")
+	}
+	switch problem, known := reported(condition, oldest.String(), oldest.entry.Behind); {
+	case oldest.Leader == ident.NoNode:
+		return failed(hwv1alpha1.ReasonNoLeader, "%s has no leader", oldest)
+	case !oldest.valid:
+		return failed(hwv1alpha1.ReasonNotReported, "broker %d does not report the uploads of %s", oldest.Leader, oldest)
+	case known:
+		return problem
+	case oldest.entry.Restoring:
+		return failed(hwv1alpha1.ReasonRecovering, "see the condition %s", hwv1alpha1.ReplicaSetRestored)
+	}
+	return failed(hwv1alpha1.ReasonBacklog, "the uploads of %s have not caught up", oldest)
+}

@@ -1,0 +1,47 @@
+package tiering
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/report"
+)
+
+// advancing are the reasons of Restored=False that need no attention.
+var advancing = []string{hwv1alpha1.ReasonPending, hwv1alpha1.ReasonWaitingForBrokers, hwv1alpha1.ReasonRecovering, hwv1alpha1.ReasonCopying}
+
+// Events describes the differences between two statuses. No epoch marks them, so a key names the previous transition.
+func Events(before, after *hwv1alpha1.ReplicaSetStatus) (events []report.Event) {
+	// transition emits an event if a condition has a new status or, with everyReason, a new reason.
+	transition := func(condition, healthy, unhealthy string, everyReason bool) {
+		was, is := meta.FindStatusCondition(before.Conditions, condition), meta.FindStatusCondition(after.Conditions, condition)
+		if was == nil {
+			was = &metav1.Condition{}
+		}
+		if is == nil || was.Status == is.Status && (!everyReason || was.Reason == is.Reason) {
+			return
+		}
+		key := fmt.Sprintf("%s/%s/%d", is.Reason, was.Reason, was.LastTransitionTime.Unix())
+		switch {
+		case is.Status == metav1.ConditionTrue:
+			events = append(events, report.Event{Reason: healthy, Key: key, Message: is.Message})
+		case is.Status == metav1.ConditionFalse && (condition != hwv1alpha1.ReplicaSetRestored || !slices.Contains(advancing, is.Reason)):
+			events = append(events, report.Event{Reason: unhealthy, Warning: true, Key: key, Message: is.Reason + ": " + is.Message})
+		}
+	}
+	transition(hwv1alpha1.ReplicaSetBucketAvailable, hwv1alpha1.EventBucketAvailable, hwv1alpha1.EventBucketUnavailable, true)
+	transition(hwv1alpha1.ReplicaSetBackupCurrent, hwv1alpha1.EventBackupCurrent, hwv1alpha1.EventBackupBehind, false)
+	if is := after.Restore; is != nil && is.BackupTime != nil && (before.Restore == nil || before.Restore.BackupTime == nil) {
+		events = append(events, report.Event{
+			Reason:  hwv1alpha1.EventMetadataRestored,
+			Message: fmt.Sprintf("restoring the metadata that %s had at %s", is.From.Location(), is.BackupTime.UTC().Format(time.RFC3339)),
+		})
+	}
+	transition(hwv1alpha1.ReplicaSetRestored, hwv1alpha1.EventRestoreCompleted, hwv1alpha1.EventRestoreBlocked, true)
+	return events
+}

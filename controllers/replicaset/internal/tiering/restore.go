@@ -1,0 +1,148 @@
+package tiering
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
+)
+
+func (in Input) restore() (*hwv1alpha1.RestoreStatus, finding) {
+	const condition = hwv1alpha1.ReplicaSetRestored
+	status := in.restoreStatus()
+	if status == nil {
+		return nil, finding{}
+	}
+	pending := failed(hwv1alpha1.ReasonPending, "waiting for the active controller to import the metadata of %s", status.From.Location())
+	var progress finding
+	switch {
+	case status.CompletedAt != nil:
+	case in.Missing.source != finding{}:
+		return status, in.Missing.source
+	case in.State.Image == nil || in.State.Reach != cluster.Following || !in.allAsked():
+		return status, in.stored(condition, pending)
+	default:
+		if _, done := restoremark.Imported(in.State.Image); !done {
+			return status, in.importObstacle(pending)
+		}
+		progress = in.dataProgress()
+	}
+	if progress != (finding{}) {
+		return status, progress
+	}
+	status.CompletedAt = cmp.Or(status.CompletedAt, new(in.Timestamp()))
+	message := fmt.Sprintf("restored the backup of %s from %s, which is no longer needed", status.BackupTime.UTC().Format(time.RFC3339), status.From.Location())
+	if in.RS.Spec.TieredStorage.Source() != nil {
+		message += "; restored principals keep their access without a User until spec.tieredStorage.restore is removed"
+	}
+	return status, finding{metav1.ConditionTrue, hwv1alpha1.ReasonRestoreComplete, message}
+}
+
+// restoreStatus returns a new value, or nil if there is no restore or it has been cancelled.
+func (in Input) restoreStatus() *hwv1alpha1.RestoreStatus {
+	status := cmp.Or(in.RS.Status.Restore.DeepCopy(), &hwv1alpha1.RestoreStatus{})
+	from := specs.RestoreSource(in.RS)
+	if status.BackupTime == nil {
+		// A pod can still import from a source that has left the spec.
+		for _, id := range in.PodIDs() {
+			given, _ := specs.TieringOf(in.Pods[id])
+			from = cmp.Or(from, given.Source)
+		}
+		if progress, started := in.importProgress(); started {
+			active, _ := specs.TieringOf(in.Pods[int32(in.State.Leader)])
+			from = cmp.Or(active.Source, from)
+			status.BackupTime = new(metav1.NewTime(time.UnixMilli(progress.Source.AtMs).Truncate(time.Second)))
+		}
+	}
+	switch {
+	case from != nil:
+		status.From = *from
+	case in.RS.Status.Restore == nil, status.BackupTime == nil && in.Confirmed():
+		return nil
+	}
+	return status
+}
+
+func (in Input) importProgress() (restoremark.Progress, bool) {
+	if in.State.Image == nil {
+		return restoremark.Progress{}, false
+	}
+	return restoremark.Started(in.State.Image)
+}
+
+func (in Input) unrestoredTopics() int {
+	if in.State.Image == nil {
+		return 0
+	}
+	return restoremark.Pending(in.State.Image)
+}
+
+func (in Input) importObstacle(pending finding) finding {
+	given, _ := specs.TieringOf(in.Pods[int32(in.State.Leader)])
+	r, wanted := in.Reports[in.State.Leader].Report, specs.RestoreSource(in.RS)
+	switch {
+	case wanted == nil:
+		return failed(hwv1alpha1.ReasonPending, "the restore is cancelled once all nodes have restarted")
+	case r == nil || r.Restore == nil || given.Source == nil || given.Source.Location() != wanted.Location():
+		return pending
+	}
+	if problem, known := reported(hwv1alpha1.ReplicaSetRestored, "cannot import the metadata of "+wanted.Location(), r.Restore); known {
+		return problem
+	}
+	return failed(hwv1alpha1.ReasonPending, "%s: %s", r.Restore.Reason, r.Restore.Message)
+}
+
+// dataProgress returns the zero value once no partition needs the source.
+func (in Input) dataProgress() finding {
+	var total, recovering, copying int
+	var obstacle finding
+	var detail string
+	for p := range in.partitions() {
+		total++
+		switch {
+		case cluster.AwaitsRestore(in.State.Image, ident.TopicPartition{Topic: p.topic.ID, Index: p.index}):
+			recovering++
+		case in.mayNeedSource(p):
+			copying++
+		default:
+			continue
+		}
+		switch problem, known := reported(hwv1alpha1.ReplicaSetRestored, p.String(), p.entry.Behind); {
+		case known && problem.reason != hwv1alpha1.ReasonRecovering:
+			obstacle = cmp.Or(obstacle, problem)
+		case p.Leader == ident.NoNode:
+			detail = cmp.Or(detail, fmt.Sprintf("; %s has no leader", p))
+		case known:
+			detail = cmp.Or(detail, "; "+problem.message)
+		}
+	}
+	// Steps of 10% limit the status writes.
+	percent := func(remaining int) int { return (total - remaining) * 10 / max(total, 1) * 10 }
+	switch {
+	case obstacle != finding{}:
+		return obstacle
+	case recovering > 0:
+		return failed(hwv1alpha1.ReasonRecovering, "%d%% of %d partitions have their records%s", percent(recovering), total, detail)
+	case copying > 0 || in.unrestoredTopics() > 0:
+		return failed(hwv1alpha1.ReasonCopying, "all %d partitions have their records, and %d%% no longer need the source%s", total, percent(copying), detail)
+	}
+	return finding{}
+}
+
+// mayNeedSource is true in doubt, because a complete restore invites the deletion of the source. A leader knows only once it
+// has read the manifest, and does not list a tiered partition that neither uploads nor restores.
+func (in Input) mayNeedSource(p partition) bool {
+	if p.valid {
+		return p.entry.Restoring || p.entry.Tiered && p.entry.UploadedEnd < 0
+	}
+	values, _ := topicconfig.Defaults{}.Values(topicconfig.In(in.State.Image, p.topic.Name)) // An invalid value counts as unset.
+	return values.RemoteStorage && (!values.RemoteCopyDisabled || in.Reports[p.Leader].Report == nil)
+}

@@ -1,0 +1,20 @@
+package apiview
+
+import (
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+// AwaitsImport reports whether a restore has yet to import all of its source's metadata. image may be nil.
+func AwaitsImport(rs *hwv1alpha1.ReplicaSet, image *metadata.Image) bool {
+	if image != nil {
+		if progress, started := restoremark.Started(image); started {
+			return !progress.Done
+		}
+	}
+	if restore := rs.Status.Restore; restore != nil {
+		return restore.BackupTime == nil || image != nil // Such an image is older than the status.
+	}
+	return rs.Spec.TieredStorage.Source() != nil
+}
