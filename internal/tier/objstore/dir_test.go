@@ -30,7 +30,7 @@ func newDir(t *testing.T, path string) objstore.Store {
 }
 
 func TestDirConforms(t *testing.T) {
-	storetest.Conformance(t, newDir(t, t.TempDir()), newDir(t, filepath.Join(t.TempDir(), "missing")))
+	storetest.Conformance(t, newDir(t, t.TempDir()), newDir(t, filepath.Join(t.TempDir(), "missing")), storetest.Deviations{})
 }
 
 type readerAtFunc func([]byte, int64) (int, error)

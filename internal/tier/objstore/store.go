@@ -26,11 +26,14 @@ type Store interface {
 	// Create stores data unless the key exists. Of concurrent calls for one key, at most 1 succeeds. A call that the
 	// implementation has retried can return ErrExists for its own object.
 	Create(ctx context.Context, key string, data []byte) error
-	// Get returns up to length bytes from an offset, or the rest of the object if length is negative.
+	// Get returns up to length bytes from an offset, or the rest of the object if length is negative. An offset at or
+	// past the end gives no bytes and no error.
 	Get(ctx context.Context, key string, offset, length int64) (io.ReadCloser, error)
 	// List calls visit for each object whose key has the prefix, in ascending order of keys, until it returns false.
+	// Some S3-compatible stores compare segment by segment, so that "a/b" precedes "a-b".
 	List(ctx context.Context, prefix string, visit func(Object) bool) error
 	// Dirs returns the distinct names that follow a prefix, which is empty or ends with a slash, and precede another slash.
+	// They are sorted. Some S3-compatible stores include names that no longer have an object.
 	Dirs(ctx context.Context, prefix string) ([]string, error)
 	// Delete removes an object. A missing one is no error.
 	Delete(ctx context.Context, key string) error

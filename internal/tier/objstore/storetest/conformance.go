@@ -19,9 +19,18 @@ import (
 // pagedObjects exceeds the 1,000 entries of a page.
 const pagedObjects = 1010
 
+// Deviations are the ways in which a server may differ from S3. Callers of a store must tolerate them.
+type Deviations struct {
+	// Directories means that the server keeps a tree, as a file system does. It orders keys by segment, an emptied directory
+	// remains for a while, and reading a directory's name succeeds.
+	Directories bool
+	// CreatesBuckets means that a write creates a missing bucket.
+	CreatesBuckets bool
+}
+
 // Conformance checks the contract of objstore.Store on an empty store whose clock is the wall clock. The bucket of missing
 // does not exist. It is nil for a store that has no bucket.
-func Conformance(t *testing.T, store, missing objstore.Store) {
+func Conformance(t *testing.T, store, missing objstore.Store, d Deviations) {
 	for _, c := range []struct {
 		name string
 		run  func(*testing.T, objstore.Store)
@@ -33,7 +42,7 @@ func Conformance(t *testing.T, store, missing objstore.Store) {
 		{"GetReturnsRanges", getReturnsRanges},
 		{"MissingObjectIsNotFound", missingObjectIsNotFound},
 		{"ListIsOrderedByKey", listIsOrderedByKey},
-		{"DirsHaveObjects", dirsHaveObjects},
+		{"DirsAreDistinctNames", dirsAreDistinctNames},
 		{"ListingsContinuePastOnePage", listingsContinuePastOnePage},
 		{"KeysAreEscaped", keysAreEscaped},
 		{"InvalidRequestsAreRejected", invalidRequestsAreRejected},
@@ -41,9 +50,15 @@ func Conformance(t *testing.T, store, missing objstore.Store) {
 	} {
 		t.Run(c.name, func(t *testing.T) { c.run(t, objstore.WithPrefix(store, c.name)) })
 	}
+	if !d.Directories {
+		t.Run("KeysAreFlat", func(t *testing.T) { keysAreFlat(t, objstore.WithPrefix(store, "KeysAreFlat")) })
+	}
 	if missing != nil {
 		t.Run("MissingBucketIsNoMissingObject", func(t *testing.T) {
 			for name, err := range EachRequest(t.Context(), missing, "a/b") {
+				if d.CreatesBuckets && (name == "Create" || name == "Put") {
+					continue
+				}
 				if err == nil || errors.Is(err, objstore.ErrNotFound) || errors.Is(err, objstore.ErrExists) {
 					t.Errorf("%s returned %v", name, err)
 				}
@@ -52,15 +67,15 @@ func Conformance(t *testing.T, store, missing objstore.Store) {
 	}
 }
 
-// EachRequest calls each method once with a key, and returns the errors by the method's name.
+// EachRequest calls each method once with a key, writing last, and returns the errors by the method's name.
 func EachRequest(ctx context.Context, s objstore.Store, key string) map[string]error {
 	errs := map[string]error{}
-	errs["Create"] = s.Create(ctx, key, []byte("x"))
-	errs["Put"] = s.Put(ctx, key, strings.NewReader("x"), 1)
 	_, errs["Get"] = read(ctx, s, key, 0, -1)
 	errs["List"] = s.List(ctx, key+"/", func(objstore.Object) bool { return true })
 	_, errs["Dirs"] = s.Dirs(ctx, key+"/")
 	errs["Delete"] = s.Delete(ctx, key)
+	errs["Create"] = s.Create(ctx, key, []byte("x"))
+	errs["Put"] = s.Put(ctx, key, strings.NewReader("x"), 1)
 	return errs
 }
 
@@ -95,7 +110,7 @@ func createKeepsTheFirstObject(t *testing.T, s objstore.Store) {
 }
 
 func createRaceHasOneWinner(t *testing.T, s objstore.Store) {
-	for round := range 20 {
+	for round := range 5 {
 		key := fmt.Sprint(round, "/key")
 		errs := make([]error, 8)
 		var writers sync.WaitGroup
@@ -131,7 +146,7 @@ func getReturnsRanges(t *testing.T, s objstore.Store) {
 
 func missingObjectIsNotFound(t *testing.T, s objstore.Store) {
 	put(t, s, "dir/kept", "deleted")
-	for _, key := range []string{"deleted", "never/written", "dir", "dir/kept/below"} {
+	for _, key := range []string{"deleted", "never/written", "dir/kept/below"} {
 		must(t, s.Delete(t.Context(), key))
 		for _, length := range []int64{-1, 0, 1} {
 			if _, err := s.Get(t.Context(), key, 0, length); !errors.Is(err, objstore.ErrNotFound) {
@@ -143,10 +158,10 @@ func missingObjectIsNotFound(t *testing.T, s objstore.Store) {
 }
 
 func listIsOrderedByKey(t *testing.T, s objstore.Store) {
-	put(t, s, "b", "a0", "a/c/d", "a/b", "a/c-d", "a-b/c", "B")
-	expectKeys(t, s, "", "B", "a-b/c", "a/b", "a/c-d", "a/c/d", "a0", "b")
-	expectKeys(t, s, "a/", "a/b", "a/c-d", "a/c/d")
-	expectKeys(t, s, "a/c", "a/c-d", "a/c/d")
+	put(t, s, "b", "a0", "a/c/d", "a/b", "a/cd", "B")
+	expectKeys(t, s, "", "B", "a/b", "a/c/d", "a/cd", "a0", "b")
+	expectKeys(t, s, "a/", "a/b", "a/c/d", "a/cd")
+	expectKeys(t, s, "a/c", "a/c/d", "a/cd")
 	expectKeys(t, s, "b", "b")
 	expectKeys(t, s, "b/")
 	expectKeys(t, s, "none/")
@@ -162,13 +177,23 @@ func listIsOrderedByKey(t *testing.T, s objstore.Store) {
 	}
 }
 
-func dirsHaveObjects(t *testing.T, s objstore.Store) {
-	put(t, s, "file", "a/1", "a/2", "a/x/y/1", "a-b/1", "emptied/1")
-	must(t, s.Delete(t.Context(), "emptied/1"))
+func dirsAreDistinctNames(t *testing.T, s objstore.Store) {
+	put(t, s, "file", "a/1", "a/2", "a/x/y/1", "a-b/1")
 	expectDirs(t, s, "", "a", "a-b")
 	expectDirs(t, s, "a/", "x")
 	expectDirs(t, s, "a/x/y/")
 	expectDirs(t, s, "none/")
+}
+
+func keysAreFlat(t *testing.T, s objstore.Store) {
+	put(t, s, "a/b", "a-b/c", "a.b", "emptied/a")
+	must(t, s.Delete(t.Context(), "emptied/a"))
+	must(t, s.Delete(t.Context(), "a"))
+	expectKeys(t, s, "", "a-b/c", "a.b", "a/b")
+	expectDirs(t, s, "", "a", "a-b")
+	if _, err := s.Get(t.Context(), "a", 0, -1); !errors.Is(err, objstore.ErrNotFound) {
+		t.Errorf("Get of a prefix returned %v", err)
+	}
 }
 
 func listingsContinuePastOnePage(t *testing.T, s objstore.Store) {

@@ -10,7 +10,7 @@ import (
 
 var errInjected = errors.New("injected")
 
-func TestMemoryConforms(t *testing.T) { Conformance(t, NewMemory(time.Now), nil) }
+func TestMemoryConforms(t *testing.T) { Conformance(t, NewMemory(time.Now), nil, Deviations{}) }
 
 func TestDelayedPutStoresTheOriginalBodyAtTheLaterTime(t *testing.T) {
 	now := time.Unix(1, 0)
