@@ -154,6 +154,9 @@ func (l *Log) Segments() []ident.Offset {
 	return out
 }
 
+// ActiveBase is the base offset of the segment that is appended to.
+func (l *Log) ActiveBase() ident.Offset { return l.view.Load().active.base }
+
 // Err is the error that poisoned the log, nil while it is healthy.
 func (l *Log) Err() error { return l.err }
 

@@ -44,6 +44,35 @@ func (l *Log) SetStartOffset(o ident.Offset) error {
 // them. The active segment is sealed and goes too when all its records are too old. It returns how many segments
 // were removed and how many bytes they had. nowMs is in ms since 1970.
 func (l *Log) DeleteOldSegments(nowMs int64, limits Limits, upTo ident.Offset) (segments int, bytes int64, err error) {
+	if segments, bytes, err = l.oldSegments(nowMs, limits, upTo); err != nil || segments == 0 {
+		return 0, 0, err
+	}
+	if segments == len(l.segments) {
+		if err := l.roll(); err != nil {
+			return 0, 0, err
+		}
+	}
+	l.start = max(l.start, l.segments[segments].base)
+	if l.epochs.TruncateFromStart(l.start) {
+		l.epochsDirty = true
+	}
+	if err := l.dropFirst(segments); err != nil {
+		return 0, 0, err
+	}
+	return segments, bytes, l.damageChanged()
+}
+
+// RetentionEnd returns where the log would start after DeleteOldSegments. It belongs to the owner.
+func (l *Log) RetentionEnd(nowMs int64, limits Limits, upTo ident.Offset) (ident.Offset, error) {
+	segments, _, err := l.oldSegments(nowMs, limits, upTo)
+	if segments == 0 {
+		return l.start, err
+	}
+	return max(l.start, l.endOf(segments-1)), nil
+}
+
+// oldSegments counts the segments that DeleteOldSegments removes.
+func (l *Log) oldSegments(nowMs int64, limits Limits, upTo ident.Offset) (segments int, bytes int64, err error) {
 	if l.err != nil {
 		return 0, 0, l.err
 	}
@@ -66,22 +95,7 @@ func (l *Log) DeleteOldSegments(nowMs int64, limits Limits, upTo ident.Offset) (
 		bytes += s.size
 		segments++
 	}
-	if segments == 0 {
-		return 0, 0, nil
-	}
-	if segments == len(l.segments) {
-		if err := l.roll(); err != nil {
-			return 0, 0, err
-		}
-	}
-	l.start = max(l.start, l.segments[segments].base)
-	if l.epochs.TruncateFromStart(l.start) {
-		l.epochsDirty = true
-	}
-	if err := l.dropFirst(segments); err != nil {
-		return 0, 0, err
-	}
-	return segments, bytes, l.damageChanged()
+	return segments, bytes, nil
 }
 
 // endOf returns where segment i ends, including records that are missing from its end. The segment carries the only note

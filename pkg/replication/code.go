@@ -26,4 +26,5 @@ const (
 	UnknownTopicID               Code = 100
 	IneligibleReplica            Code = 107
 	NewLeaderElected             Code = 108
+	OffsetMovedToTieredStorage   Code = 109
 )

@@ -18,6 +18,8 @@ type Effects struct {
 	AppendFetched int
 	// Truncate the log, then TruncateDone or TruncateRefused. No fetch position is given out meanwhile.
 	Truncate *Truncation
+	// Seed: the truncation skips to the seed in the FetchResponse, and keeps the log start.
+	Seed bool
 	// RaiseLogStart: the log is to start here, because the leader's does or because records were deleted; then
 	// LogStartRaised.
 	RaiseLogStart *ident.Offset
@@ -89,6 +91,8 @@ type FetchAnswer struct {
 	// Superseded: since this fetch was first looked at, another one of the follower has named a lower offset, which counts
 	// now. It is answered without delay, so that the follower says again where it is.
 	Superseded bool
+	// Uploaded is Replica.Uploaded, for a follower.
+	Uploaded ident.Offset
 }
 
 // Proposal is one AlterPartition of this partition: the in-sync replicas that the leader wants. The recovery state

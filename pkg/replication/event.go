@@ -28,6 +28,9 @@ type MetadataChanged struct {
 	Recovering     bool           // the leader was elected though records may be lost by it, and has not said yet that it goes on
 	Lost           []ident.NodeID // replicas whose directory is LOST: they reported damaged records
 	MinISR         int            // min.insync.replicas as metadata.Partition.EffectiveMinISR has it; never above len(Replicas)
+	// Held keeps the leader idle, until the same state comes without it. Its executor may replace the log meanwhile, and then
+	// reports TruncateDone.
+	Held bool
 }
 
 // BrokersChanged says that what Cluster tells of nodes has changed: who may join the ISR, and with it who holds the
@@ -154,6 +157,8 @@ type FetchResponse struct {
 	MissesTombstones bool
 	// CompactedBelow ends the records that this log's compaction has relied on.
 	CompactedBelow ident.Offset
+	// SeedOffset is where to continue after OffsetMovedToTieredStorage, or 0.
+	SeedOffset ident.Offset
 }
 
 // LeaderLog is what a leader reports of its log to a follower, in addition to Kafka's fields. The zero value reports
@@ -168,6 +173,8 @@ type LeaderLog struct {
 	Hold                   TombstoneHold
 	// CompactionBasis ends the history that compaction of the fetched records has relied on. End is 0 if there is none.
 	CompactionBasis EpochEnd
+	// Uploaded is the leader's Replica.Uploaded, or 0 if it knows of no upload.
+	Uploaded ident.Offset
 }
 
 // Batch is what a core knows of a record batch. End is exclusive.

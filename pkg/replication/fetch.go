@@ -29,11 +29,15 @@ func (r *Replica) serveAsLeader(now ident.Instant, f Fetch, a *FetchAnswer, out 
 	}
 	a.LogStart = r.log.StartOffset()
 	if a.Diverging == NoEpochEnd {
+		if r.needsSeed(f) {
+			a.Code = OffsetMovedToTieredStorage
+			return
+		}
 		r.readRange(now, f, a, out)
 	}
 	a.HighWatermark = r.hw
 	if fol := r.follower(f.Replica); fol != nil {
-		a.Serves = fol.serves
+		a.Serves, a.Uploaded = fol.serves, r.Uploaded()
 	}
 }
 

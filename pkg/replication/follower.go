@@ -121,6 +121,8 @@ func (r *Replica) fetchResponse(now ident.Instant, ev FetchResponse, out *Effect
 		}
 	case OffsetOutOfRange:
 		r.outOfRange(now, ev, out)
+	case OffsetMovedToTieredStorage:
+		r.seed(now, ev, out)
 	case FencedLeaderEpoch:
 		r.fetcher.state = fenced
 		out.Fetcher = true
@@ -171,6 +173,9 @@ func (r *Replica) followLeader(now ident.Instant, out *Effects) {
 	if hw := min(r.fetcher.leaderHW, r.log.EndOffset()); hw > r.hw {
 		r.hw = hw
 		out.HighWatermark = true
+	}
+	if uploaded := r.fetcher.leaderLog.Uploaded; uploaded > 0 {
+		r.uploaded = min(uploaded, r.log.EndOffset())
 	}
 	r.wakeConsumers(now, out)
 	if start := r.fetcher.leaderLogStart; start > r.log.StartOffset() && start <= r.hw {

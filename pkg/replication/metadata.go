@@ -11,7 +11,7 @@ func (r *Replica) metadataChanged(now ident.Instant, m MetadataChanged, out *Eff
 	switch {
 	case r.role == Gone || m.LeaderEpoch < r.meta.LeaderEpoch:
 		return
-	case m.LeaderEpoch == r.meta.LeaderEpoch && m.PartitionEpoch <= r.meta.PartitionEpoch:
+	case m.LeaderEpoch == r.meta.LeaderEpoch && m.PartitionEpoch <= r.meta.PartitionEpoch && (m.Held || !r.meta.Held):
 		r.minISRChanged(now, m.MinISR, out) // also where the controller's answer has brought a later ISR already
 		return
 	case m.PartitionEpoch < r.meta.PartitionEpoch:
@@ -22,6 +22,8 @@ func (r *Replica) metadataChanged(now ident.Instant, m MetadataChanged, out *Eff
 		return
 	}
 	switch {
+	case m.Held:
+		r.loseRole(now, Idle, m, out)
 	case m.Leader == r.cfg.Self:
 		if r.role == Leader && m.LeaderEpoch == r.meta.LeaderEpoch {
 			r.leaderUpdated(now, m, out)
@@ -73,7 +75,7 @@ func (r *Replica) becomeLeader(now ident.Instant, m MetadataChanged, out *Effect
 	}
 	r.role = Leader
 	r.meta = m
-	if vouched := max(r.acked(), r.log.StartOffset()); m.Recovering && r.hw > vouched {
+	if vouched := max(r.acked(), r.localStart()); m.Recovering && r.hw > vouched {
 		// Out of sync it heard of what others had flushed. They are gone, and its own flush is still under way.
 		r.hw, out.HighWatermark = vouched, true
 	}

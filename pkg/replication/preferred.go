@@ -14,6 +14,9 @@ func (r *Replica) preferred(now ident.Instant, f Fetch, out *Effects) (ident.Nod
 	if f.Replica >= 0 || f.Rack == "" || r.role != Leader || r.rackOf(r.cfg.Self) == f.Rack {
 		return ident.NoNode, false
 	}
+	if f.Offset < max(r.uploaded, r.localStart()) { // A follower may have dropped it, and only the leader reads the bucket.
+		return ident.NoNode, false
+	}
 	var best *follower
 	for i := range r.leader.followers {
 		fol := &r.leader.followers[i]
@@ -52,7 +55,7 @@ func (r *Replica) servesConsumers() bool {
 // below the high watermark, for what lies above may not be the leader's.
 func (r *Replica) serveAsFollower(f Fetch, a *FetchAnswer) {
 	a.AtFollower = true
-	if !r.servesConsumers() || f.Offset < r.log.StartOffset() || f.Offset > r.log.EndOffset() {
+	if !r.servesConsumers() || f.Offset < r.localStart() || f.Offset > r.log.EndOffset() {
 		a.Redirect, a.Preferred = true, r.meta.Leader
 	} else if f.Offset <= r.hw {
 		r.position(f, a)

@@ -84,6 +84,7 @@ const longAgo = ident.Instant(math.MinInt64 / 2)
 type Replica struct {
 	cfg     Config
 	log     LogView
+	tiers   TieredLogView // log, or nil
 	cluster Cluster
 
 	role Role
@@ -91,6 +92,8 @@ type Replica struct {
 	hw   ident.Offset
 	// checkpointedStart is the log start that a restart would find.
 	checkpointedStart ident.Offset
+	// uploaded never exceeds the log end, and falls with it.
+	uploaded ident.Offset
 
 	leader    leaderState
 	fetcher   fetcherState
@@ -120,13 +123,15 @@ func New(cfg Config, log LogView, cluster Cluster) *Replica {
 	cfg.LagTimeMax = orDefault(cfg.LagTimeMax, 30*time.Second)
 	cfg.ProposalRetry = orDefault(cfg.ProposalRetry, 50*time.Millisecond)
 	cfg.FetchBackoff = orDefault(cfg.FetchBackoff, time.Second)
-	return &Replica{
+	r := &Replica{
 		cfg: cfg, log: log, cluster: cluster,
 		meta: MetadataChanged{Leader: ident.NoNode, LeaderEpoch: ident.UnknownEpoch, PartitionEpoch: -1},
-		hw:   clamp(cfg.HighWatermark, log.StartOffset(), log.EndOffset()),
 
 		checkpointedStart: log.StartOffset(),
 	}
+	r.tiers, _ = log.(TieredLogView)
+	r.hw = clamp(cfg.HighWatermark, r.localStart(), log.EndOffset())
+	return r
 }
 
 func orDefault(d, standard time.Duration) time.Duration {
@@ -160,6 +165,8 @@ func (r *Replica) Step(now ident.Instant, ev Event, out *Effects) {
 		r.logStartRaised(now, out)
 	case LogStartCheckpointed:
 		r.logStartCheckpointed(ev, out)
+	case Uploaded:
+		r.uploaded = min(ev.End, r.log.EndOffset())
 	case FlushDone:
 		r.flushDone(now, out)
 	case FlushPolicyChanged:

@@ -54,6 +54,7 @@ type SessionPartition[P any] struct {
 	told       bool
 	hw         ident.Offset
 	logStart   ident.Offset
+	uploaded   ident.Offset
 	next, prev *SessionPartition[P] // in the ring; nil outside of it
 	forgotten  bool
 }
@@ -160,10 +161,11 @@ func (s *FetchSession[P]) Return(round []*SessionPartition[P], verdict func(i in
 	}
 }
 
-// Tells says whether the reader has to be told of an answer: records, an error or a divergence, or a high watermark or
-// log start that it does not know.
+// Tells says whether the reader has to be told of an answer: records, an error or a divergence, or a high watermark,
+// log start or end of uploads that it does not know.
 func (p *SessionPartition[P]) Tells(a FetchAnswer, records bool) bool {
-	return records || a.Code != None || a.Redirect || a.Diverging != NoEpochEnd || !p.told || a.HighWatermark != p.hw || a.LogStart != p.logStart
+	return records || a.Code != None || a.Redirect || a.Diverging != NoEpochEnd || !p.told || a.HighWatermark != p.hw || a.LogStart != p.logStart ||
+		a.Uploaded != p.uploaded
 }
 
 // Urgent says whether the reader is answered without waiting for records: a follower that serves consumers and does not
@@ -174,7 +176,7 @@ func (p *SessionPartition[P]) Urgent(a FetchAnswer) bool {
 
 // Told notes that the reader is told. After an error it is told of whatever comes, so that it knows that the error is over.
 func (p *SessionPartition[P]) Told(a FetchAnswer) {
-	p.told, p.hw, p.logStart = a.Code == None, a.HighWatermark, a.LogStart
+	p.told, p.hw, p.logStart, p.uploaded = a.Code == None, a.HighWatermark, a.LogStart, a.Uploaded
 }
 
 // All calls f with each partition, in no order.

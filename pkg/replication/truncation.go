@@ -87,7 +87,8 @@ func (r *Replica) beginTruncation(t Truncation, out *Effects) {
 func (r *Replica) truncateDone(now ident.Instant, out *Effects) {
 	r.wakeAll(now, out) // who waits at an offset that is gone
 	r.checkpointedStart = min(r.checkpointedStart, r.log.StartOffset())
-	if hw := clamp(r.hw, r.log.StartOffset(), r.log.EndOffset()); hw != r.hw {
+	r.uploaded = min(r.uploaded, r.log.EndOffset())
+	if hw := clamp(r.hw, r.localStart(), r.log.EndOffset()); hw != r.hw {
 		r.hw = hw
 		out.HighWatermark = true
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/internal/tier/tierlog"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
@@ -57,6 +58,11 @@ type Partition struct {
 	timestampBeforeMaxMs int64
 
 	mirrorState mirrorlink.State
+
+	// tiers is log together with the offsets that only the bucket has, and is what the core sees.
+	tiers   *tierlog.Log
+	tiering Tiering
+	seed    tierlog.Seed // of the fetch response that is being used
 
 	eff       replication.Effects
 	todo      []replication.Event
@@ -132,8 +138,14 @@ func OpenPartition(cfg PartitionConfig) (*Partition, log.Recovery, error) {
 	if err != nil {
 		return nil, recovery, fmt.Errorf("open the log of %s-%d: %w", cfg.Topic, cfg.ID.Index, err)
 	}
+	tiers, repair, err := tierlog.Open(cfg.FS, l)
+	if err != nil {
+		return nil, recovery, errors.Join(fmt.Errorf("open the %s of %s-%d: %w", tierlog.CheckpointFile, cfg.Topic, cfg.ID.Index, err), l.Close())
+	} else if repair != "" {
+		recovery.Repairs = append(recovery.Repairs, repair)
+	}
 	cfg.Replication.FlushAlways, cfg.Replication.CheckpointsLogStart = cfg.Flush.Always, true
-	p := &Partition{cfg: cfg, log: l, stamps: map[replication.Token]int64{}}
+	p := &Partition{cfg: cfg, log: l, tiers: tiers, stamps: map[replication.Token]int64{}}
 	if cfg.Flush.Always {
 		// Recovery may have found records that were never flushed; only what is on the disk counts from now on.
 		if _, err := l.Flush(); err != nil {
@@ -141,7 +153,7 @@ func OpenPartition(cfg PartitionConfig) (*Partition, log.Recovery, error) {
 		}
 	}
 	p.start = l.DurableStartOffset()
-	p.core = replication.New(cfg.Replication, l, cfg.Cluster)
+	p.core = replication.New(cfg.Replication, tiers, cfg.Cluster)
 	p.noteDamage(0)
 	return p, recovery, nil
 }
@@ -164,9 +176,6 @@ func (p *Partition) SetMaxMessageBytes(n int) { p.cfg.MaxMessageBytes = n }
 // DeleteRecords asks the leader to drop the records below an offset. The answer comes in Output.Deleted, at once or
 // later.
 func (p *Partition) DeleteRecords(now ident.Instant, ev replication.DeleteRecords) { p.step(now, ev) }
-
-// ApplyMetadata takes over a committed state of the partition, known already or new.
-func (p *Partition) ApplyMetadata(now ident.Instant, m replication.MetadataChanged) { p.step(now, m) }
 
 // AlterPartitionDone answers a proposal; also when the sending failed, with NetworkException or RequestTimedOut.
 func (p *Partition) AlterPartitionDone(now ident.Instant, ev replication.AlterPartitionDone) {
@@ -277,11 +286,8 @@ func (p *Partition) perform() {
 		p.todo = append(p.todo, p.endRefill())
 	}
 	if e.RaiseLogStart != nil {
-		err := p.log.SetStartOffset(*e.RaiseLogStart)
-		p.do("raise the log start", err)
-		if err == nil {
-			p.todo = append(p.todo, replication.LogStartRaised{})
-		}
+		raised := p.raiseStart(*e.RaiseLogStart)
+		p.todo = append(p.todo, raised)
 	}
 	p.flush = p.flush || e.Flush
 }
@@ -312,6 +318,12 @@ func (p *Partition) collect(e *replication.Effects) {
 
 // truncate returns false if the truncation must wait until the replica is withdrawn; see Replica.Withdrawn.
 func (p *Partition) truncate(t replication.Truncation) (bool, error) {
+	if p.eff.Seed {
+		return true, p.reseed(p.seed)
+	}
+	if p.tiers.Attached() && (t.Full || t.To < p.log.StartOffset()) {
+		return true, p.restart(t)
+	}
 	// A log that is durably empty at that offset has only leader epochs to drop, which needs no disk. Deleted records that
 	// remain in a segment must be removed, because the next records may have a lower epoch. So must an open transaction,
 	// whose marker may never arrive.

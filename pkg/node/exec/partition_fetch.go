@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/highwater-io/highwater/internal/tier/tierlog"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
@@ -31,6 +32,10 @@ type FetchResult struct {
 	Aborted    []log.AbortedTransaction
 	// LeaderLog is set for a follower, and describes the log at the time when Records were read.
 	LeaderLog replication.LeaderLog
+	// Remote is set if the records for a consumer are in the bucket only. Records is then empty.
+	Remote bool
+	// Seed is sent in place of records with OffsetMovedToTieredStorage.
+	Seed []byte
 }
 
 // Fetch answers at once. When that is too little, the caller may Park the fetch and evaluate it again (with Again
@@ -41,7 +46,13 @@ func (p *Partition) Fetch(now ident.Instant, f Fetch) FetchResult {
 	if f.Replica >= 0 && p.core.Role() == replication.Leader {
 		res.LeaderLog = p.describeLog(now, f.Offset)
 	}
+	if res.Code == replication.OffsetMovedToTieredStorage {
+		res.Seed = p.seedFor(f)
+	}
 	if res.Code != replication.None || res.Diverging != replication.NoEpochEnd || res.From >= res.Below || f.MaxBytes <= 0 && !f.MinOne {
+		return res
+	}
+	if res.Remote = res.From < p.log.StartOffset(); res.Remote {
 		return res
 	}
 	var err error
@@ -67,7 +78,7 @@ func (p *Partition) describeLog(now ident.Instant, from ident.Offset) (l replica
 	if removed := p.log.TombstonesRemovedBelow(); removed > from {
 		l.TombstonesRemovedBelow = removed
 	}
-	l.CompactionBasis = p.basisBeyond(from)
+	l.CompactionBasis, l.Uploaded = p.basisBeyond(from), p.core.Uploaded()
 	if damage := p.log.Damage(); len(damage) > 0 {
 		l.CorruptBelow = damage[len(damage)-1].To
 	}
@@ -127,6 +138,9 @@ func (p *Partition) HandleFetchResponse(now ident.Instant, r FetchResponse) {
 		CompactedBelow: max(p.log.CleanOffset(), p.log.CompactionBasis().End), // an earlier release records no basis
 	}
 	p.fetched, p.batches = p.fetched[:0], p.batches[:0]
+	if r.Code == replication.OffsetMovedToTieredStorage {
+		ev.SeedOffset, r.Records = p.receiveSeed(r.Records), nil
+	}
 	for rest := r.Records; len(rest) > 0; {
 		one, next, h, err := batch.Next(rest)
 		if err != nil { // a tail that is not whole is how a bounded read ends; anything else the log refuses below
@@ -142,7 +156,7 @@ func (p *Partition) HandleFetchResponse(now ident.Instant, r FetchResponse) {
 	ev.Batches = p.batches // the core keeps none of them
 	p.response = r.Records
 	p.step(now, ev)
-	p.response = nil
+	p.response, p.seed = nil, tierlog.Seed{}
 	clear(p.fetched)
 }
 

@@ -44,7 +44,7 @@ func (p *Partition) AsMirror(now ident.Instant, epoch ident.Epoch) (MirrorLog, b
 func (m MirrorLog) State() mirror.LogState {
 	l, core := m.p.log, m.p.core
 	state := mirror.LogState{
-		Start: l.StartOffset(), End: l.EndOffset(), HighWatermark: core.HighWatermark(), Replicated: core.Replicated(),
+		Start: m.p.StartOffset(), End: l.EndOffset(), HighWatermark: core.HighWatermark(), Replicated: core.Replicated(),
 		OpenTransactions: l.Producers().OpenTransactions(), Compacted: l.Compacted(), DeleteRetentionMs: l.Settings().Compaction.DeleteRetentionMs,
 		CompactedBelow: max(l.CleanOffset(), l.CompactionBasis().End),
 	}
@@ -52,8 +52,14 @@ func (m MirrorLog) State() mirror.LogState {
 	return state
 }
 
-// Read returns batches up to the log end. The caller releases them.
+// ErrRemote reports records that only the bucket has.
+var ErrRemote = errors.New("the records are in the bucket")
+
+// Read returns batches up to the log end, or ErrRemote. The caller releases them.
 func (m MirrorLog) Read(from ident.Offset, maxBytes int) (log.Chunk, error) {
+	if from >= m.p.StartOffset() && from < m.p.log.StartOffset() {
+		return log.Chunk{}, ErrRemote
+	}
 	chunk, err := m.p.log.Read(from, maxBytes, m.p.log.EndOffset(), true)
 	m.p.suspect(err)
 	return chunk, err

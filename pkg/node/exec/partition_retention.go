@@ -21,7 +21,11 @@ func (p *Partition) DeleteOldSegments(now ident.Instant, nowMs int64, limits log
 	if p.failure != nil {
 		return 0, 0, p.failure
 	}
-	segments, bytes, err = p.log.DeleteOldSegments(nowMs, limits, p.core.HighWatermark())
+	if p.tiering.Enabled || p.tiers.Attached() {
+		segments, bytes, err = p.retainTiered(now, nowMs, limits)
+	} else {
+		segments, bytes, err = p.log.DeleteOldSegments(nowMs, limits, p.core.HighWatermark())
+	}
 	if p.suspect(err) {
 		return segments, bytes, nil
 	}

@@ -7,6 +7,9 @@ import (
 
 // LogStartCheckpointed reports the log start in log-start-offset-checkpoint; see PartitionConfig.CheckpointApart.
 func (p *Partition) LogStartCheckpointed(now ident.Instant, start ident.Offset) {
+	if p.tiers.Attached() { // That file then has only the local start.
+		start = p.StartOffset()
+	}
 	p.step(now, replication.LogStartCheckpointed{Start: start})
 }
 

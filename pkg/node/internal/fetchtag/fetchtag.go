@@ -1,6 +1,6 @@
 // Package fetchtag encodes what Highwater adds to a partition of a replica's Fetch request and response. The values are
 // tagged fields (KIP-482), which Apache Kafka and earlier versions of Highwater ignore. Each is a non-negative int64, and
-// is omitted while it has nothing to report, as it is for an intact partition whose replicas are in sync.
+// is omitted while it has nothing to report, as it is for an intact, untiered partition whose replicas are in sync.
 package fetchtag
 
 import (
@@ -21,6 +21,7 @@ const (
 	tombstonesHeldFrom
 	basisEnd
 	basisEpoch
+	uploaded
 )
 
 // SetLogStartPending adds replication.FetchPosition.LogStartPending to a request.
@@ -65,6 +66,9 @@ func SetLeaderLog(tags *kmsg.Tags, l replication.LeaderLog) {
 	if l.Hold.Active {
 		set(tags, tombstonesHeldFrom, l.Hold.From)
 	}
+	if l.Uploaded > 0 {
+		set(tags, uploaded, l.Uploaded)
+	}
 	SetCompactionBasis(tags, l.CompactionBasis)
 }
 
@@ -73,6 +77,7 @@ func LeaderLog(tags *kmsg.Tags) (l replication.LeaderLog) {
 	l.CorruptBelow, l.ReportsCorruption = get(tags, corruptBelow)
 	l.TombstonesRemovedBelow, _ = get(tags, tombstonesRemovedBelow)
 	l.Hold.From, l.Hold.Active = get(tags, tombstonesHeldFrom)
+	l.Uploaded, _ = get(tags, uploaded)
 	l.CompactionBasis = CompactionBasis(tags)
 	return l
 }

@@ -1,0 +1,121 @@
+package log
+
+import (
+	"cmp"
+	"encoding/binary"
+	"hash/crc32"
+	"slices"
+
+	"github.com/highwater-io/highwater/internal/compression"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/vfs"
+)
+
+// This file has what an owner needs to keep older records elsewhere. The log itself knows only its own segments.
+
+// Abort is an aborted transaction, from its first record to its marker.
+type Abort struct {
+	ProducerID    int64
+	First, Marker ident.Offset
+}
+
+// Aborts returns the aborted transactions that overlap a range below the last stable offset. If the range has more than limit
+// markers, it is shortened. It belongs to the owner.
+func (l *Log) Aborts(from, below ident.Offset, limit int) (aborts []Abort, end ident.Offset, err error) {
+	found, end, err := l.abortedBetween(from, below, limit)
+	for _, c := range found {
+		aborts = append(aborts, Abort{c.producerID, c.first, c.marker})
+	}
+	return aborts, end, err
+}
+
+// BytesFrom returns the size of the batches from an offset on. Like Read it needs no lock. Corruption makes it count a whole segment.
+func (l *Log) BytesFrom(from ident.Offset) (bytes int64) {
+	v := l.view.Load()
+	for i := v.find(from); i < v.count() && from < v.end; i++ {
+		s := v.at(i)
+		if bytes += s.size; s.base < from {
+			if pos, _, err := s.locate(s.size, from); err == nil {
+				bytes -= pos
+			}
+		}
+	}
+	return bytes
+}
+
+// MayHaveGaps reports whether compaction may have removed batches. It belongs to the owner.
+func (l *Log) MayHaveGaps() bool { return l.mayHaveGaps() }
+
+// HeadersHaveTimestamps reports whether the batch headers in a range have the largest timestamps of their records. Like Read it
+// needs no lock. It reads the records that this replica did not validate itself.
+func (l *Log) HeadersHaveTimestamps(from, below ident.Offset, job *compression.Job) (right bool, err error) {
+	err = l.onView(func(v *view) error {
+		right = true
+		for i := v.find(from); i < v.count() && v.at(i).base < below && right; i++ {
+			prefix, err := v.at(i).verifyTimes(job, func(p verifiedPrefix) bool { return p.wrongHeaders })
+			if err != nil {
+				return l.readError(v.at(i).segment, err)
+			}
+			right = !prefix.wrongHeaders
+		}
+		return nil
+	})
+	return right, err
+}
+
+// SnapshotOffset returns the last segment base at or below an offset for which there is a producer snapshot, or else the log's
+// start. It belongs to the owner.
+func (l *Log) SnapshotOffset(upTo ident.Offset) ident.Offset {
+	for _, o := range slices.Backward(l.producers.snapshots) {
+		if o <= upTo && o > l.start && l.holding(o).base == o {
+			return o
+		}
+	}
+	return l.start
+}
+
+// ProducerSnapshot returns the state of the producers before an offset from SnapshotOffset, or nil if it cannot be read. Beyond
+// maxBytes, it omits the producers that have been idle the longest, and open transactions last. It belongs to the owner.
+func (l *Log) ProducerSnapshot(at ident.Offset, maxBytes int) []byte {
+	if l.completeSeals(at) != nil {
+		return nil
+	}
+	data, err := vfs.ReadFile(l.fsys, l.producers.path(at))
+	be := binary.BigEndian
+	if err != nil || len(data) < producerSnapshotHeader || (len(data)-producerSnapshotHeader)%producerEntryBytes != 0 ||
+		crc32.Checksum(data[6:], castagnoli) != be.Uint32(data[2:]) {
+		return nil
+	}
+	if len(data) <= maxBytes {
+		return data
+	}
+	field := func(entry []byte, pos int) int64 { return int64(be.Uint64(entry[pos:])) }
+	entries := slices.SortedFunc(slices.Chunk(data[producerSnapshotHeader:], producerEntryBytes), func(a, b []byte) int {
+		const lastOffset, transactionStart = 14, 38
+		return cmp.Or(cmp.Compare(field(b, transactionStart), field(a, transactionStart)), cmp.Compare(field(b, lastOffset), field(a, lastOffset)))
+	})
+	entries = entries[:(maxBytes-producerSnapshotHeader)/producerEntryBytes]
+	out := slices.Concat(data[:producerSnapshotHeader], slices.Concat(entries...))
+	be.PutUint32(out[6:], uint32(len(entries)))
+	be.PutUint32(out[2:], crc32.Checksum(out[6:], castagnoli))
+	return out
+}
+
+// RestartAt is TruncateFully for a log that continues another replica's from an offset, with its ProducerSnapshot. A snapshot that
+// is empty or malformed is ignored.
+func (l *Log) RestartAt(start ident.Offset, snapshot []byte) error {
+	if err := l.TruncateFully(start); err != nil || len(snapshot) == 0 {
+		return err
+	}
+	l.producers.noteSnapshot(start)
+	l.dirDirty = true
+	err := vfs.WriteFile(l.fsys, l.producers.path(start), snapshot, false)
+	if err == nil {
+		err = l.rebuildProducers(nil)
+	}
+	if err != nil {
+		return l.poison("store the producer snapshot", err)
+	}
+	_, err = l.Flush()
+	return err
+}

@@ -1,0 +1,141 @@
+package exec
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/highwater-io/highwater/internal/tier/tierlog"
+	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/epoch"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log"
+	"github.com/highwater-io/highwater/pkg/replication"
+)
+
+// Archive is the partition as its archiver uses it in one leader epoch. It is valid while the caller holds its mutex.
+type Archive struct {
+	p   *Partition
+	now ident.Instant
+}
+
+// ArchiveState describes a leader's log at one instant.
+type ArchiveState struct {
+	// Start <= LocalStart <= Stable <= HighWatermark <= End. Sealed is the base of the active segment.
+	Start, LocalStart, Stable, HighWatermark, End, Sealed ident.Offset
+	// EpochStart changes within an epoch only if a mirror repositions the log. It is -1 while Held.
+	EpochStart ident.Offset
+	// Held is set while the leader waits for Release.
+	Held bool
+	// Tiered is Tiering.Enabled. StartStored is set if the replica has recorded Start as that of a tiered log.
+	Tiered, StartStored bool
+	Compacted           bool
+	// CompactedBelow ends the records in favour of which compaction has removed others.
+	CompactedBelow, TombstonesRemovedBelow ident.Offset
+}
+
+// AsArchive returns false unless the replica leads in that epoch, or is held.
+func (p *Partition) AsArchive(now ident.Instant, leaderEpoch ident.Epoch) (Archive, bool) {
+	role := p.core.Role()
+	return Archive{p, now}, p.core.LeaderEpoch() == leaderEpoch && (role == replication.Leader || role == replication.Idle && p.core.Metadata().Held)
+}
+
+// Log is the local log, for reading.
+func (a Archive) Log() *log.Log { return a.p.log }
+
+// State describes the log.
+func (a Archive) State() ArchiveState {
+	p, l := a.p, a.p.log
+	return ArchiveState{
+		Start: p.StartOffset(), LocalStart: l.StartOffset(), Stable: p.LastStableOffset(), HighWatermark: p.core.HighWatermark(), End: l.EndOffset(),
+		Sealed: l.ActiveBase(), EpochStart: p.core.EpochStart(), Held: p.core.Metadata().Held, Tiered: p.tiering.Enabled, StartStored: p.tiers.Attached(),
+		Compacted: l.Compacted(), CompactedBelow: max(l.CleanOffset(), l.CompactionBasis().End), TombstonesRemovedBelow: l.TombstonesRemovedBelow(),
+	}
+}
+
+// Epochs returns the leader epochs of both tiers.
+func (a Archive) Epochs() []epoch.Entry { return a.p.tiers.Epochs() }
+
+// Uploaded lets the replicas of a tiered partition drop the records below an offset.
+func (a Archive) Uploaded(end ident.Offset) {
+	if a.p.tiering.Enabled && end != a.p.core.Uploaded() {
+		a.p.step(a.now, replication.Uploaded{End: end})
+	}
+}
+
+// DeleteBelow raises the log start, at most to the high watermark.
+func (a Archive) DeleteBelow(offset ident.Offset) {
+	a.p.step(a.now, a.p.raiseStart(min(offset, a.p.core.HighWatermark())))
+}
+
+// Extend lowers the log start of a replica that has lost the record of it, to the start of the records in the bucket.
+func (a Archive) Extend(start ident.Offset, epochs []epoch.Entry) error {
+	return a.check("lower the log start", a.p.tiers.SetStart(start, epochs))
+}
+
+// Restart replaces the log of a held leader with an empty one that continues at end. The bucket has the records from start up to
+// there, in these epochs.
+func (a Archive) Restart(start, end ident.Offset, epochs []epoch.Entry) error {
+	var err error
+	if start == end && !a.p.tiers.Attached() {
+		err = a.p.log.TruncateFully(end)
+	} else {
+		err = a.p.reseed(tierlog.Seed{Start: start, Offset: end, Epochs: tierlog.Between(epochs, start, end)})
+	}
+	a.p.step(a.now, replication.TruncateDone{})
+	return a.check("restart the log", err)
+}
+
+// ErrRejected reports restored batches that are malformed or do not continue the log, which is unchanged.
+var ErrRejected = errors.New("the log has rejected the batches")
+
+// Append writes restored batches to the log of a held leader, at their offsets. Their leader epochs must be below a limit.
+func (a Archive) Append(batches []byte, belowEpoch ident.Epoch) error {
+	for rest := batches; len(rest) > 0; {
+		one, after, h, err := batch.Next(rest)
+		if err == nil && h.IsControl() {
+			_, _, err = batch.ParseMarker(one, h) // The log would take a malformed marker for a failure of its disk.
+		}
+		if rest = after; err != nil || h.LeaderEpoch >= belowEpoch {
+			return fmt.Errorf("%w: the one at offset %d is malformed or has leader epoch %d", ErrRejected, h.BaseOffset, h.LeaderEpoch)
+		}
+	}
+	_, err := a.p.log.AppendAsFollower(batches)
+	if err != nil && a.p.log.Err() == nil {
+		return fmt.Errorf("%w: %w", ErrRejected, err)
+	}
+	return a.check("append", err)
+}
+
+// EndTransactions appends a marker for each open transaction of a held leader, in the epoch of its last record.
+func (a Archive) EndTransactions(nowMs int64, committed func(producerID int64) bool) error {
+	var batches []byte
+	for _, marker := range a.p.log.Producers().AbortMarkers() {
+		marker.Commit = committed(marker.ProducerID)
+		batches = append(batches, marker.Batch(nowMs)...)
+	}
+	if len(batches) == 0 {
+		return nil
+	}
+	_, err := a.p.log.AppendAsCoordinator(batches, a.p.log.LatestEpoch())
+	return a.check("append", err)
+}
+
+// Release lets a held leader serve. Restored records must have been flushed.
+func (a Archive) Release() {
+	m := a.p.core.Metadata()
+	m.Held = false
+	a.p.step(a.now, m)
+}
+
+// Flush makes the log durable while the caller holds its mutex, which delays no client of a held leader.
+func (a Archive) Flush() error {
+	_, err := a.p.log.Flush()
+	return a.check("flush", err)
+}
+
+func (a Archive) check(what string, err error) error {
+	if err != nil {
+		a.p.step(a.now, a.p.fail(what, err))
+	}
+	return err
+}
