@@ -1,0 +1,211 @@
+package archive
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sort"
+	"time"
+
+	"github.com/highwater-io/highwater/internal/tier/layout"
+	"github.com/highwater-io/highwater/internal/tier/tierlog"
+	"github.com/highwater-io/highwater/pkg/epoch"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/node/exec"
+)
+
+// keepDiscarded is how long the objects of a history that the log has lost are kept for an administrator.
+const keepDiscarded = 7 * 24 * time.Hour
+
+// errUnusable reports a manifest that this leader cannot continue.
+var errUnusable = errors.New("the manifest is unusable")
+
+// claim fences earlier leaders, and makes the manifest a prefix of this leader's log.
+func (a *Archiver) claim(ctx context.Context, now Time, p Policy) error {
+	a.manifest = nil
+	found, sequence, err := Latest(ctx, a.o.Stores.Own)
+	if errors.Is(err, layout.ErrInvalid) {
+		return fmt.Errorf("%w: %w; restore it from the bucket's own versioning or backup", errUnusable, err)
+	} else if err != nil {
+		return err
+	}
+	if found != nil && found.LeaderEpoch > a.o.LeaderEpoch {
+		return fmt.Errorf("%w: leader epoch %d wrote it, and this leader has epoch %d; if that persists, another copy of this cluster uses the prefix",
+			errUnusable, found.LeaderEpoch, a.o.LeaderEpoch)
+	}
+	a.sequence, a.writer = sequence, layout.Writer{LeaderEpoch: a.o.LeaderEpoch, Claim: sequence + 1}
+	s, epochs, err := a.snapshot()
+	switch {
+	case err != nil:
+		return err
+	case s.Held:
+		return a.recoverLog(ctx, now, p, found)
+	}
+	next, err := a.reconcile(ctx, now, p, found, s, epochs)
+	if err != nil {
+		return err
+	}
+	a.readable.Store(next)
+	if found == nil && !s.Tiered && !p.Backup {
+		a.manifest, a.epochStart = next, s.EpochStart
+		return nil
+	}
+	if a.sweepSoon(now); !s.Tiered && !p.Backup { // The sweep is all that remains to do.
+		a.sweepAt = now.Monotonic
+	}
+	err = a.commit(ctx, now, next, nil)
+	if err == nil {
+		a.epochStart = s.EpochStart
+	}
+	return err
+}
+
+func (a *Archiver) snapshot() (s exec.ArchiveState, epochs []epoch.Entry, err error) {
+	err = a.o.Replica(func(r exec.Archive) error { s, epochs = r.State(), r.Epochs(); return nil })
+	return s, epochs, err
+}
+
+// stamped returns a copy of a manifest as this archiver's.
+func (a *Archiver) stamped(m layout.Manifest, tiered bool) *layout.Manifest {
+	m.Topic, m.MetadataOffset, m.Tiered = a.o.Topic, a.o.MetadataOffset, tiered
+	m.LeaderEpoch, m.ComparedEpoch = a.o.LeaderEpoch, a.o.LeaderEpoch
+	return &m
+}
+
+// reconcile returns the part of a manifest, which may be nil, that belongs to the log's history.
+func (a *Archiver) reconcile(ctx context.Context, now Time, p Policy, found *layout.Manifest, s exec.ArchiveState, epochs []epoch.Entry) (*layout.Manifest, error) {
+	if !s.Tiered && !p.Backup {
+		return a.stamped(layout.Manifest{}, false), nil
+	}
+	next := a.stamped(layout.Manifest{Start: s.Start, End: s.Start}, s.Tiered)
+	if found != nil {
+		next.KeepUntilMs = found.KeepUntilMs
+		limit := s.End
+		if a.epochStart != ident.UnknownOffset && a.epochStart != s.EpochStart { // A mirror has repositioned the log.
+			limit = s.EpochStart
+		}
+		common := commonEnd(found, epochs, limit)
+		if common < found.End && found.Start < found.End {
+			next.KeepUntilMs = now.WallMillis + keepDiscarded.Milliseconds()
+			a.o.Warn(fmt.Sprintf("dropping the offsets from %d to %d from the manifest, because the leader's log has lost or replaced them", common, found.End-1))
+		}
+		if common > found.Start || common == found.End && common > s.Start {
+			kept, err := a.cutEnd(ctx, *found, common)
+			if err != nil {
+				return nil, err
+			}
+			kept.KeepUntilMs = next.KeepUntilMs
+			next = a.stamped(kept, s.Tiered)
+		}
+	}
+	if next.End < s.LocalStart && s.Start < s.LocalStart {
+		return nil, fmt.Errorf("%w: it is missing or ends at offset %d, but the replica has dropped its records below %d; restore the manifest, or delete those records",
+			errUnusable, next.End, s.LocalStart)
+	}
+	if found != nil && found.Tiered && s.Tiered && !s.StartStored && next.Start < s.Start && s.Start <= next.End {
+		// A tiered replica records every deletion, so this one has lost that record.
+		return next, a.o.Replica(func(r exec.Archive) error { return r.Extend(next.Start, next.Epochs) })
+	}
+	return next, nil
+}
+
+// commonEnd returns the offset, at most limit, up to which a manifest and a log have the same records. One offset with the same
+// epoch in both proves all earlier ones. An offset whose epoch either has forgotten is no evidence of a difference.
+func commonEnd(m *layout.Manifest, epochs []epoch.Entry, limit ident.Offset) ident.Offset {
+	end := min(m.End, limit)
+	if i := slices.IndexFunc(epochs, func(e epoch.Entry) bool { return e.Epoch > m.ComparedEpoch }); i >= 0 {
+		end = min(end, epochs[i].Start) // This also holds for a manifest whose records have all expired.
+	}
+	for {
+		theirs, listed := entryAt(m.Epochs, end-1)
+		ours, known := entryAt(epochs, end-1)
+		if !listed || !known || theirs.Epoch == ours.Epoch {
+			return end
+		}
+		end = max(theirs.Start, ours.Start)
+	}
+}
+
+func entryAt(epochs []epoch.Entry, offset ident.Offset) (epoch.Entry, bool) {
+	i := sort.Search(len(epochs), func(i int) bool { return epochs[i].Start > offset })
+	if i == 0 {
+		return epoch.Entry{}, false
+	}
+	return epochs[i-1], true
+}
+
+// cutEnd removes the offsets from end on, which is a batch boundary.
+func (a *Archiver) cutEnd(ctx context.Context, m layout.Manifest, end ident.Offset) (layout.Manifest, error) {
+	if end == m.End {
+		return m, nil
+	}
+	i := layout.Find(m.Extents, end-1)
+	objects, err := a.history(&m).objects(ctx, m.Extents[i])
+	if err != nil {
+		return m, err
+	}
+	m.Extents = slices.Concat(m.Extents[:i], objects[:layout.Find(objects, end-1)+1])
+	last := &m.Extents[len(m.Extents)-1]
+	if last.End > end { // A lookup of the largest timestamp relies on that of the extent.
+		object := layout.Manifest{Extents: []layout.Extent{*last}, BorrowedBelow: m.BorrowedBelow}
+		switch record, ok, err := a.history(&object).MaxTimestamp(ctx, 0, last.Base, end, a.job(ctx)); {
+		case ok:
+			last.MaxTimestamp = record.Timestamp
+		case err != nil && !errors.Is(err, layout.ErrInvalid):
+			return m, err
+		}
+		last.End = end
+	}
+	m.End, m.BorrowedBelow, m.Epochs = end, min(m.BorrowedBelow, end), tierlog.Between(m.Epochs, m.Start, end)
+	return m, nil
+}
+
+// recoverLog gives a held leader the records that the bucket has beyond its log, and releases it. The next claim then finds a
+// log that continues the manifest.
+func (a *Archiver) recoverLog(ctx context.Context, now Time, p Policy, found *layout.Manifest) error {
+	s, epochs, err := a.snapshot()
+	if err != nil {
+		return err
+	}
+	served := p.Restore == nil || slices.ContainsFunc(epochs, func(e epoch.Entry) bool { return e.Epoch >= p.Restore.FirstEpoch && e.Start < s.End })
+	switch {
+	case !served && !s.Tiered:
+		err = a.download(ctx, now, p.Restore)
+	case !served && found == nil:
+		found, err = a.borrow(ctx, p.Restore)
+	}
+	if err != nil {
+		return err
+	}
+	if found != nil && s.Tiered {
+		// Fencing comes first, or the previous leader could still upload records that this one would then contradict.
+		fenced := a.stamped(*found, true)
+		fenced.ComparedEpoch = found.ComparedEpoch
+		if err := writeManifest(ctx, a.o.Stores.Own, a.sequence+1, fenced); err != nil {
+			return err
+		}
+	}
+	return a.o.Replica(func(r exec.Archive) error {
+		if found != nil && s.Tiered {
+			if common := commonEnd(found, epochs, s.End); common < found.End {
+				if common < s.End {
+					a.o.Warn(fmt.Sprintf("discarding the offsets from %d to %d, because the bucket has other committed records there", common, s.End-1))
+				}
+				if err := r.Restart(adoptedStart(found, s, common), found.End, found.Epochs); err != nil {
+					return err
+				}
+			}
+		}
+		r.Release()
+		return nil
+	})
+}
+
+// adoptedStart keeps the deletions that the replica knows of, as far as they concern the bucket's history.
+func adoptedStart(m *layout.Manifest, s exec.ArchiveState, common ident.Offset) ident.Offset {
+	if !s.StartStored {
+		return m.Start
+	}
+	return max(m.Start, min(s.Start, common))
+}

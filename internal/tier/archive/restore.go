@@ -1,0 +1,237 @@
+package archive
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+
+	"github.com/highwater-io/highwater/internal/tier/layout"
+	"github.com/highwater-io/highwater/internal/tier/objstore"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log"
+	"github.com/highwater-io/highwater/pkg/node/exec"
+)
+
+// RestoredEndKey holds an offset up to which a partition is restored, in decimal.
+const RestoredEndKey = "restored-end"
+
+var (
+	errNoSource      = errors.New("the records are still in the source of the restore, which is no longer configured; put it back")
+	errSourceInvalid = errors.New("the backup is damaged")
+)
+
+// Restore describes the restore of a partition. The source can be a live cluster, whose objects come and go.
+type Restore struct {
+	// FirstEpoch is above every leader epoch of the source.
+	FirstEpoch ident.Epoch
+	// SkipInvalid consents to the loss of the records in missing or corrupt objects.
+	SkipInvalid bool
+	// Rewrite, unless nil, changes downloaded batches in place.
+	Rewrite func(ctx context.Context, batches []byte) error
+}
+
+// RestoredEnd returns an offset that a restored partition reaches at least. The first caller fixes it, and the partition's leader
+// reads the source's manifest only afterwards. So it holds whether the partition is restored before or after the call.
+func RestoredEnd(ctx context.Context, stores Stores) (ident.Offset, error) {
+	if stores.Source == nil {
+		return 0, errNoSource
+	}
+	data, err := readAll(ctx, stores.Own, RestoredEndKey, 20)
+	if err == nil {
+		end, _ := strconv.ParseUint(string(data), 10, 63) // 0 is a valid bound.
+		return ident.Offset(end), nil
+	} else if !errors.Is(err, objstore.ErrNotFound) {
+		return 0, err
+	}
+	var end ident.Offset
+	if m, _, err := Latest(ctx, stores.Source); m != nil {
+		end = m.End
+	} else if err != nil && !errors.Is(err, layout.ErrInvalid) {
+		return 0, err
+	}
+	if err = stores.Own.Create(ctx, RestoredEndKey, strconv.AppendInt(nil, int64(end), 10)); errors.Is(err, objstore.ErrExists) {
+		return 0, errOvertaken
+	}
+	return end, err
+}
+
+// source returns the partition in the source. Its manifest is nil if the source has uploaded nothing.
+func (a *Archiver) source(ctx context.Context, r *Restore) (h History, sequence int64, err error) {
+	if _, err := RestoredEnd(ctx, a.o.Stores); err != nil {
+		return h, 0, err
+	}
+	h.Stores = Stores{Own: a.o.Stores.Source, MaxBlockBytes: a.o.Stores.MaxBlockBytes}
+	h.Manifest, sequence, err = Latest(ctx, h.Own)
+	switch {
+	case errors.Is(err, layout.ErrInvalid):
+		return h, 0, a.tolerate(r, err)
+	case err != nil || h.Manifest == nil:
+		return h, 0, err
+	case h.BorrowedBelow > h.Start:
+		return h, 0, fmt.Errorf("%w: its own restore has not finished; restore from the earlier source", errSourceInvalid)
+	case h.LeaderEpoch >= r.FirstEpoch:
+		return h, 0, fmt.Errorf("%w: its leader epoch %d is far beyond that in its metadata", errSourceInvalid, h.LeaderEpoch)
+	}
+	return h, sequence, nil
+}
+
+// tolerate decides on an invalid object of the source.
+func (a *Archiver) tolerate(r *Restore, err error) error {
+	if !r.SkipInvalid {
+		return fmt.Errorf("%w: %w; repair the object, or set the topic's unclean.leader.election.enable to restore the other records", errSourceInvalid, err)
+	}
+	a.o.Warn("skipping records of the backup: " + err.Error())
+	return nil
+}
+
+// unlessReplaced returns errOvertaken for an object that a live source may have deleted, and otherwise the result of damaged.
+func unlessReplaced(ctx context.Context, source History, sequence int64, err error, damaged func(error) error) error {
+	if !errors.Is(err, layout.ErrInvalid) {
+		return err
+	}
+	if latest, _, listErr := listManifests(ctx, source.Own); listErr != nil {
+		return listErr
+	} else if latest != sequence {
+		return errOvertaken
+	}
+	return damaged(err)
+}
+
+// download replaces the log of a held, untiered replica with the source's records. It always starts over, because a compacted
+// partition's objects may have been replaced since an earlier attempt.
+func (a *Archiver) download(ctx context.Context, now Time, r *Restore) error {
+	source, sequence, err := a.source(ctx, r)
+	if err != nil || source.Manifest == nil {
+		return err
+	}
+	if err := a.o.Replica(func(replica exec.Archive) error { return replica.Restart(source.Start, source.Start, nil) }); err != nil {
+		return err
+	}
+	check := func(err error) error {
+		return unlessReplaced(ctx, source, sequence, err, func(err error) error { return a.tolerate(r, err) })
+	}
+	var aborts []log.Abort
+	for _, e := range source.Extents {
+		objects, err := source.objects(ctx, e)
+		if err = check(err); err != nil {
+			return err
+		}
+		for _, object := range objects[layout.Find(objects, source.Start):] {
+			if aborts, err = a.downloadObject(ctx, source, object, r, check); err != nil {
+				return err
+			}
+		}
+	}
+	return a.o.Replica(func(replica exec.Archive) error {
+		// Only finished transactions are uploaded, but their markers can lie beyond the end.
+		committed := func(id int64) bool {
+			return aborts != nil && !slices.ContainsFunc(aborts, func(t log.Abort) bool { return t.ProducerID == id && t.Marker >= source.End })
+		}
+		return errors.Join(replica.EndTransactions(now.WallMillis, committed), replica.Flush())
+	})
+}
+
+// downloadObject returns the object's aborted transactions, which are nil only if it was skipped.
+func (a *Archiver) downloadObject(ctx context.Context, source History, object layout.Extent, r *Restore, check func(error) error) ([]log.Abort, error) {
+	index, err := source.Index(ctx, object)
+	if err != nil {
+		return nil, check(err)
+	}
+	for _, block := range index.Blocks[index.Find(source.Start) : index.Find(object.End-1)+1] {
+		data, err := source.block(ctx, object, block)
+		if err == nil {
+			data, _, err = layout.Selection{From: source.Start, Below: object.End, MaxBytes: len(data)}.Apply(data)
+		}
+		if err == nil && len(data) > 0 {
+			err = a.appendRestored(ctx, r, data)
+		}
+		if err = check(err); err != nil {
+			return nil, err
+		}
+	}
+	return index.Aborts, nil
+}
+
+func (a *Archiver) appendRestored(ctx context.Context, r *Restore, batches []byte) error {
+	if r.Rewrite != nil {
+		if err := r.Rewrite(ctx, batches); err != nil {
+			return err
+		}
+	}
+	return a.o.Replica(func(replica exec.Archive) error {
+		if err := replica.Append(batches, r.FirstEpoch); errors.Is(err, exec.ErrRejected) {
+			return fmt.Errorf("%w: %w", layout.ErrInvalid, err)
+		} else if err != nil {
+			return err
+		}
+		return nil
+	})
+}
+
+// borrow returns a manifest that refers to the source's objects, so that a tiered partition serves at once. It copies the pages
+// and the last object first, because a live source soon replaces those.
+func (a *Archiver) borrow(ctx context.Context, r *Restore) (*layout.Manifest, error) {
+	source, sequence, err := a.source(ctx, r)
+	if err != nil || source.Manifest == nil {
+		return nil, err
+	}
+	m := *source.Manifest
+	m.BorrowedBelow, m.KeepUntilMs = m.End, 0
+	for i, e := range m.Extents {
+		if !e.IsPage() && i < len(m.Extents)-1 {
+			continue
+		}
+		// Reads of a damaged object fail later, as they did in the source.
+		if err := unlessReplaced(ctx, source, sequence, a.copyObject(ctx, e), func(error) error { return nil }); err != nil {
+			return nil, err
+		}
+		if !e.IsPage() {
+			m.BorrowedBelow = e.Base
+		}
+	}
+	return &m, nil
+}
+
+// copyBorrowed copies the newest objects that are still in the source. The oldest may expire before their turn.
+func (a *Archiver) copyBorrowed(ctx context.Context, now Time, _ Policy) error {
+	m := *a.manifest
+	if m.BorrowedBelow <= m.Start {
+		return nil
+	}
+	e := m.Extents[layout.Find(m.Extents, m.BorrowedBelow-1)]
+	objects, err := a.history(&m).objects(ctx, e)
+	if err == nil {
+		e = objects[layout.Find(objects, m.BorrowedBelow-1)]
+		err = a.copyObject(ctx, e)
+	}
+	if errors.Is(err, layout.ErrInvalid) {
+		a.o.Warn("reads of these records will fail, because the source of the restore has lost or deleted them: " + err.Error())
+	} else if err != nil {
+		return err
+	}
+	m.BorrowedBelow = e.Base
+	return a.commit(ctx, now, &m, nil)
+}
+
+func (a *Archiver) copyObject(ctx context.Context, e layout.Extent) error {
+	stores := a.o.Stores
+	if stores.Source == nil {
+		return errNoSource
+	}
+	if e.IsPage() {
+		content, err := readAll(ctx, stores.Source, e.Key(), layout.MaxPageBytes)
+		if err != nil {
+			return about(e, err)
+		}
+		return put(ctx, stores.Own, e.Key(), content)
+	}
+	body := &stream{size: e.Bytes + e.IndexBytes, open: func(position int64) (io.ReadCloser, error) { return stores.Source.Get(ctx, e.Key(), position, -1) }}
+	err := stores.Own.Put(ctx, e.Key(), body, body.size)
+	if readErr := body.close(); err != nil && readErr != nil {
+		return about(e, readErr)
+	}
+	return err
+}

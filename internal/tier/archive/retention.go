@@ -1,0 +1,126 @@
+package archive
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/highwater-io/highwater/internal/tier/layout"
+	"github.com/highwater-io/highwater/internal/tier/objstore"
+	"github.com/highwater-io/highwater/internal/tier/tierlog"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log"
+	"github.com/highwater-io/highwater/pkg/node/exec"
+)
+
+const (
+	// sweepDelay follows a claim or a failure, which can leave unreferenced objects. sweepInterval is for those that a deposed
+	// leader uploads later still.
+	sweepDelay    = time.Minute
+	sweepInterval = 24 * time.Hour
+	// maxSwept limits the deletions of one sweep.
+	maxSwept = 1000
+)
+
+// newStart returns the log start after retention. While all records are local, each replica applies retention to its segments.
+func (a *Archiver) newStart(now Time, p Policy, s exec.ArchiveState, l *log.Log) ident.Offset {
+	m := a.manifest
+	if !s.Tiered && !p.Backup {
+		return m.Start
+	}
+	start := max(m.Start, s.Start)
+	if s.Start == s.LocalStart {
+		return start
+	}
+	var size int64
+	if p.Retention.Bytes >= 0 {
+		size = m.Bytes() + l.BytesFrom(m.End)
+	}
+	for _, e := range m.Extents {
+		newest := e.MaxTimestamp
+		if newest < 0 {
+			newest = e.UploadedMs
+		}
+		expired := p.Retention.Ms >= 0 && newest > 0 && now.WallMillis-newest > p.Retention.Ms
+		if size -= e.Bytes; e.End > start && !expired && (p.Retention.Bytes < 0 || size < p.Retention.Bytes) {
+			break
+		}
+		start = max(start, e.End)
+	}
+	return start
+}
+
+// expire raises the manifest's start, by retention or to follow the log's.
+func (a *Archiver) expire(ctx context.Context, now Time, p Policy) error {
+	s, l, err := a.state()
+	if err != nil {
+		return err
+	}
+	m := *a.manifest
+	if m.Start = a.newStart(now, p, s, l); m.Start == a.manifest.Start {
+		return nil
+	}
+	first := layout.Find(m.Extents, m.Start)
+	dropped := slices.Clone(m.Extents[:first])
+	if slices.ContainsFunc(dropped, layout.Extent.IsPage) {
+		a.sweepSoon(now)
+	}
+	if m.Extents = m.Extents[first:]; len(m.Extents) > 0 && m.Extents[0].IsPage() {
+		// Retention needs the oldest objects one by one. A corrupt page expires as a whole.
+		if objects, err := a.history(&m).Page(ctx, m.Extents[0]); err == nil {
+			first = layout.Find(objects, m.Start)
+			dropped = slices.Concat(dropped, objects[:first], m.Extents[:1])
+			m.Extents = slices.Concat(objects[first:], m.Extents[1:])
+		} else if !errors.Is(err, layout.ErrInvalid) {
+			return err
+		}
+	}
+	m.End = max(m.End, m.Start)
+	m.Epochs = tierlog.Between(m.Epochs, m.Start, m.End)
+	return a.commit(ctx, now, &m, dropped)
+}
+
+func (a *Archiver) sweepSoon(now Time) { a.sweepAt = min(a.sweepAt, now.Monotonic.Add(sweepDelay)) }
+
+// sweep deletes unreferenced objects. It needs no grace period, and is safe in a deposed leader: a later manifest lists only
+// objects of this one and objects of later claims.
+func (a *Archiver) sweep(ctx context.Context, now Time, _ Policy) error {
+	m := a.manifest
+	if now.Monotonic < a.sweepAt {
+		return nil
+	} else if now.WallMillis < m.KeepUntilMs {
+		a.sweepAt = now.Monotonic.Add(sweepInterval)
+		return nil
+	}
+	referenced := map[string]bool{}
+	for _, e := range m.Extents {
+		objects, err := a.history(m).objects(ctx, e)
+		if errors.Is(err, layout.ErrInvalid) { // Its objects may be intact.
+			a.o.Warn("not removing unreferenced objects: " + err.Error())
+			a.sweepAt = now.Monotonic.Add(sweepInterval)
+			return nil
+		} else if err != nil {
+			return err
+		}
+		for _, object := range append(objects, e) {
+			referenced[object.Name] = true
+		}
+	}
+	var garbage []string
+	err := a.o.Stores.Own.List(ctx, layout.DataDir, func(o objstore.Object) bool {
+		name := strings.TrimPrefix(o.Key, layout.DataDir)
+		if writer, ours := layout.ParseName(name); ours && !writer.After(a.writer) && !referenced[name] {
+			garbage = append(garbage, o.Key)
+		}
+		return len(garbage) < maxSwept
+	})
+	for i := 0; i < len(garbage) && err == nil; i++ {
+		err = a.o.Stores.Own.Delete(ctx, garbage[i])
+	}
+	if err == nil && len(garbage) < maxSwept {
+		a.sweepAt = now.Monotonic.Add(sweepInterval)
+	}
+	return err
+}

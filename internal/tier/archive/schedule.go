@@ -1,0 +1,179 @@
+package archive
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/tier/layout"
+	"github.com/highwater-io/highwater/internal/tier/objstore"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log"
+	"github.com/highwater-io/highwater/pkg/node/exec"
+)
+
+const (
+	// patience is how long an upload may take before the partition is behind, and errorPatience how long it may fail.
+	patience      = 30 * time.Second
+	errorPatience = 5 * time.Second
+
+	minBackoff, maxBackoff = 100 * time.Millisecond, 10 * time.Second
+)
+
+// schedule decides when to upload, and tracks how far the bucket lags. It does no I/O.
+type schedule struct {
+	// goal is the upload that is due, or nil.
+	goal *goal
+	// pendingSince is when the log first had records beyond the last complete upload, or ident.Never.
+	pendingSince ident.Instant
+	lastUpload   ident.Instant
+	completeAtMs int64
+	// state and policy are those of the last observation.
+	state  exec.ArchiveState
+	policy Policy
+	// firstSeen is the time of the first observation, or ident.Never.
+	firstSeen ident.Instant
+
+	err                   error
+	failingSince, retryAt ident.Instant
+	backoff               time.Duration
+}
+
+// goal is an offset that the manifest should reach.
+type goal struct {
+	end ident.Offset
+	at  Time
+	// complete is set if end was the log end at that time.
+	complete bool
+	// since is earlier than at while uploads have a backlog.
+	since ident.Instant
+}
+
+func newSchedule() schedule { return schedule{pendingSince: ident.Never, firstSeen: ident.Never} }
+
+// observe takes the state of the log, and the manifest if it is known.
+func (c *schedule) observe(now Time, p Policy, s exec.ArchiveState, m *layout.Manifest) {
+	c.state, c.policy, c.firstSeen = s, p, min(c.firstSeen, now.Monotonic)
+	if m == nil || s.Held {
+		return
+	}
+	complete := func(at Time) {
+		if m.BorrowedBelow <= m.Start {
+			c.completeAtMs = at.WallMillis
+		}
+	}
+	if m.End >= s.End || !s.Tiered && !p.Backup {
+		c.goal, c.pendingSince = nil, ident.Never
+		complete(now)
+		return
+	}
+	since := now.Monotonic
+	if g := c.goal; g != nil && m.End >= min(g.end, s.End) {
+		if c.goal = nil; g.complete {
+			c.pendingSince = g.at.Monotonic
+			complete(g.at)
+		}
+		since = g.at.Monotonic
+	}
+	c.pendingSince = min(c.pendingSince, now.Monotonic)
+	switch {
+	case c.goal != nil:
+	case now.Monotonic.Sub(c.pendingSince) >= p.Interval, p.Backup && c.lastUpload == 0 && c.completeAtMs == 0:
+		c.goal = &goal{end: s.End, at: now, complete: true, since: since}
+	case s.Sealed > m.End && !s.Compacted:
+		c.goal = &goal{end: s.Sealed, at: now, since: since}
+	}
+}
+
+// due waits for a transaction that holds back the goal, but not for long, so that its progress does not yield many small objects.
+func (c *schedule) due(now Time, p Policy, s exec.ArchiveState, m *layout.Manifest) bool {
+	if c.goal == nil || p.CopyDisabled || s.Stable <= m.End || s.Compacted && s.Stable < s.CompactedBelow {
+		return false
+	}
+	return s.Stable >= c.goal.end || now.Monotonic.Sub(max(c.lastUpload, c.goal.at.Monotonic)) >= min(p.Interval, patience)
+}
+
+func (c *schedule) failed(now Time, err error) {
+	if c.err == nil {
+		c.failingSince = now.Monotonic
+	}
+	c.err, c.backoff = err, min(max(2*c.backoff, minBackoff), maxBackoff)
+	c.retryAt = now.Monotonic.Add(c.backoff)
+}
+
+func (c *schedule) succeeded() { c.err, c.backoff = nil, 0 }
+
+// Status describes an archiver after its last Poll.
+type Status struct {
+	// Active is false for a partition that only has to be removed from the bucket.
+	Active, Tiered, Restoring bool
+	// UploadedEnd is -1 until the manifest is known.
+	UploadedEnd  ident.Offset
+	RemoteBytes  int64
+	CompleteAtMs int64
+	// Problem applies from OverdueAt on, which is ident.Never if nothing is pending.
+	Problem   nodeapi.TieringProblem
+	OverdueAt ident.Instant
+}
+
+// Status needs no lock and no request.
+func (a *Archiver) Status() Status {
+	c := &a.schedule
+	s := Status{
+		Active: c.state.Tiered || c.policy.Backup || c.state.Held, Tiered: c.state.Tiered, Restoring: c.state.Held && c.policy.Restore != nil,
+		UploadedEnd: ident.UnknownOffset, CompleteAtMs: c.completeAtMs,
+	}
+	m := a.readable.Load()
+	if m != nil {
+		s.UploadedEnd, s.RemoteBytes, s.Restoring = m.End, m.Bytes(), s.Restoring || m.BorrowedBelow > m.Start
+	}
+	s.Problem, s.OverdueAt = c.problem(m != nil)
+	return s
+}
+
+func (c *schedule) problem(claimed bool) (nodeapi.TieringProblem, ident.Instant) {
+	problem := func(reason, format string, args ...any) nodeapi.TieringProblem {
+		return nodeapi.TieringProblem{Reason: reason, Message: fmt.Sprintf(format, args...)}
+	}
+	s := c.state
+	switch {
+	case c.firstSeen == ident.Never:
+		return nodeapi.TieringProblem{}, ident.Never
+	case s.Held && errors.Is(c.err, errSourceInvalid):
+		return problem(nodeapi.BackupInvalid, "%v", c.err), c.firstSeen
+	case s.Held && c.err != nil:
+		return problem(nodeapi.Recovering, "the leader serves no clients until it has the records in the bucket: %v", c.err), c.firstSeen
+	case s.Held:
+		return problem(nodeapi.Recovering, "the leader serves no clients until it has the records in the bucket"), c.firstSeen
+	case c.err != nil:
+		return Classify(c.err), c.failingSince.Add(errorPatience)
+	case !claimed:
+		return problem(nodeapi.StoreUnreachable, "the leader has not read the manifest yet"), c.firstSeen.Add(patience)
+	case c.goal == nil, c.policy.CopyDisabled && !c.policy.Backup:
+		return nodeapi.TieringProblem{}, ident.Never
+	case c.policy.CopyDisabled:
+		return problem(nodeapi.CopyDisabled, "remote.log.copy.disable keeps new records out of the backup; remove that config"), c.goal.since
+	case s.Stable >= c.goal.end:
+		return problem(nodeapi.Backlog, "uploads have not reached offset %d", c.goal.end), c.goal.since.Add(patience)
+	case s.Stable < s.HighWatermark:
+		return problem(nodeapi.TransactionOpen, "the transaction that begins at offset %d is open", s.Stable), c.goal.at.Monotonic.Add(patience)
+	}
+	return problem(nodeapi.Uncommitted, "the records from offset %d on are not committed", s.HighWatermark), c.goal.at.Monotonic.Add(patience)
+}
+
+// Classify returns the problem for an error of an archiver or of a store.
+func Classify(err error) nodeapi.TieringProblem {
+	reason := nodeapi.StoreUnreachable
+	switch {
+	case errors.Is(err, objstore.ErrDenied):
+		reason = nodeapi.AccessDenied
+	case errors.Is(err, errUnusable), errors.Is(err, layout.ErrInvalid):
+		reason = nodeapi.ManifestInvalid
+	case errors.Is(err, log.ErrCorrupt):
+		reason = nodeapi.CorruptRecords
+	case errors.Is(err, errNoSource):
+		reason = nodeapi.BackupInvalid
+	}
+	return nodeapi.TieringProblem{Reason: reason, Message: err.Error()}
+}

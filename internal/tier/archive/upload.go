@@ -1,0 +1,174 @@
+package archive
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/highwater-io/highwater/internal/tier/layout"
+	"github.com/highwater-io/highwater/internal/tier/tierlog"
+	"github.com/highwater-io/highwater/pkg/epoch"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log"
+	"github.com/highwater-io/highwater/pkg/node/exec"
+)
+
+// maxAborts limits the abort markers in one upload, so that they fit an index.
+const maxAborts = 100_000
+
+// smallObjectRatio determines the size below which the last object is uploaded again together with the next records: 256 KiB by
+// default. Otherwise a slow partition would get a tiny object at every backup.
+const smallObjectRatio = 512
+
+// round is the part of the log that one commit adds. Its chunk keeps the segments readable, so compaction and retention do not
+// change it.
+type round struct {
+	// kept are the extents that precede it, and from is where they end.
+	kept   []layout.Extent
+	from   ident.Offset
+	log    *log.Log
+	chunk  log.Chunk
+	aborts []log.Abort
+	epochs []epoch.Entry
+	// gaps is set if compaction may have removed batches.
+	gaps bool
+}
+
+// upload adds the next records to the manifest, if they are due.
+func (a *Archiver) upload(ctx context.Context, now Time, p Policy) error {
+	r, err := a.beginRound(now, p)
+	if r == nil || err != nil {
+		return err
+	}
+	defer r.chunk.Release()
+	a.schedule.lastUpload = now.Monotonic
+	objects, err := a.putObjects(ctx, now, r)
+	if err != nil {
+		a.sweepSoon(now)
+		return err
+	}
+	m := *a.manifest
+	if len(objects) == 0 || objects[len(objects)-1].End <= m.End { // Compaction has left nothing there.
+		a.schedule.goal.end = m.End
+		return nil
+	}
+	replaced := m.Extents[len(r.kept):]
+	if len(r.kept) == 0 {
+		m.Start, m.BorrowedBelow = max(m.Start, r.from), 0
+	}
+	m.Extents, m.End = slices.Concat(r.kept, objects), objects[len(objects)-1].End
+	m.Epochs = tierlog.Between(r.epochs, m.Start, m.End)
+	if err := a.fold(ctx, &m); err != nil {
+		a.sweepSoon(now)
+		return err
+	}
+	if _, _, err := a.state(); err != nil { // After a truncation, the chunk may have held other records.
+		return err
+	}
+	if slices.ContainsFunc(replaced, layout.Extent.IsPage) {
+		a.sweepSoon(now)
+	}
+	return a.commit(ctx, now, &m, replaced)
+}
+
+func (a *Archiver) beginRound(now Time, p Policy) (r *round, err error) {
+	m := a.manifest
+	err = a.o.Replica(func(replica exec.Archive) error {
+		s, l := replica.State(), replica.Log()
+		if s.EpochStart != a.epochStart || m.End < s.LocalStart || !a.schedule.due(now, p, s, m) {
+			return nil
+		}
+		next := round{kept: m.Extents, from: m.End, log: l, epochs: replica.Epochs(), gaps: l.MayHaveGaps()}
+		maxBytes, below := int(a.o.ObjectBytes), s.Stable
+		if !a.schedule.goal.complete {
+			below = min(below, s.Sealed)
+		}
+		switch n := len(m.Extents); {
+		case s.Start == s.LocalStart && mustReplace(m, s, l.Size(), a.o.ObjectBytes):
+			next.kept, next.from, maxBytes, below = nil, max(s.Start, m.Start), math.MaxInt, s.Stable
+		case s.Compacted: // A part could lack a key whose newer record comes later.
+			maxBytes = math.MaxInt
+		case n > 0 && isSmall(m, m.Extents[n-1], a.o.ObjectBytes) && m.Extents[n-1].Base >= s.LocalStart && l.BytesFrom(m.End) < a.o.ObjectBytes/2:
+			next.kept, next.from = m.Extents[:n-1], m.Extents[n-1].Base
+		}
+		var err error
+		if next.aborts, below, err = l.Aborts(next.from, below, maxAborts); err == nil {
+			next.chunk, err = l.Read(next.from, maxBytes, below, true)
+		}
+		if err != nil {
+			l.Suspect(err)
+			return err
+		}
+		r = &next
+		return nil
+	})
+	return r, err
+}
+
+func isSmall(m *layout.Manifest, e layout.Extent, objectBytes int64) bool {
+	return !e.IsPage() && !m.Borrows(e) && e.Bytes < objectBytes/smallObjectRatio
+}
+
+// mustReplace reports whether to upload a compacted log again from its start. The objects keep the records that compaction
+// removes. That is correct while they also get every tombstone, and affordable while they are not much larger than the log.
+func mustReplace(m *layout.Manifest, s exec.ArchiveState, localBytes, objectBytes int64) bool {
+	return s.TombstonesRemovedBelow > m.End && m.End > m.Start || s.Compacted && m.Bytes() > 2*localBytes+objectBytes/8
+}
+
+// putObjects uploads a round. It reads the records twice, first to verify and index them, so it needs no buffer for an object.
+func (a *Archiver) putObjects(ctx context.Context, now Time, r *round) (objects []layout.Extent, err error) {
+	defer func() {
+		if corrupt, ok := asCorrupt(err); ok {
+			_ = a.o.Replica(func(replica exec.Archive) error { replica.Log().SuspectOffset(corrupt.offset); return nil })
+		}
+	}()
+	job := a.job(ctx)
+	trusted, err := r.log.HeadersHaveTimestamps(r.from, r.chunk.Next, job)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", corruptAt(r.from, "a batch's timestamps cannot be read"), err)
+	}
+	scanner := newScanner(r, trusted, job)
+	for base := r.from; scanner.more(); {
+		start := scanner.position
+		blocks, err := scanner.object(a.o.ObjectBytes)
+		if err != nil {
+			return nil, err
+		}
+		e := layout.Extent{
+			Name: a.name(base, layout.Records), Base: base, End: blocks[len(blocks)-1].End, Bytes: scanner.position - start, MaxTimestamp: -1, UploadedMs: now.WallMillis,
+		}
+		for _, b := range blocks {
+			e.MaxTimestamp = max(e.MaxTimestamp, b.MaxTimestamp)
+		}
+		index := (&layout.Index{Blocks: blocks, Aborts: layout.Overlapping(r.aborts, e.Base, e.End)}).Encode(e.Name)
+		if e.IndexBytes = int64(len(index)); e.IndexBytes > layout.MaxIndexBytes {
+			return nil, fmt.Errorf("%w: too many aborted transactions overlap the offsets from %d to %d", errUnusable, e.Base, e.End-1)
+		}
+		if err := a.o.Stores.Own.Put(ctx, e.Key(), scanner.body(start, e.Bytes, index), e.Bytes+e.IndexBytes); err != nil {
+			return nil, err
+		}
+		objects, base = append(objects, e), e.End
+	}
+	return objects, nil
+}
+
+// fold moves objects into pages, so that a manifest stays small. The oldest ones stay in it, for retention.
+func (a *Archiver) fold(ctx context.Context, m *layout.Manifest) error {
+	first := len(m.Extents)
+	for first > layout.PageExtents && !m.Extents[first-1].IsPage() {
+		first--
+	}
+	for ; len(m.Extents)-first > layout.PageExtents; first++ {
+		objects := m.Extents[first : first+layout.PageExtents]
+		page, content := layout.Fold(a.name(objects[0].Base, layout.Page), objects)
+		if err := put(ctx, a.o.Stores.Own, page.Key(), content); err != nil {
+			return err
+		}
+		m.Extents = slices.Replace(m.Extents, first, first+layout.PageExtents, page)
+	}
+	if len(m.Extents) > layout.MaxExtents-layout.PageExtents {
+		return fmt.Errorf("%w: the partition has reached the limit of about a million objects; lower its retention", errUnusable)
+	}
+	return nil
+}

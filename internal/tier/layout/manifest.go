@@ -1,0 +1,167 @@
+package layout
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"hash/crc32"
+	"sort"
+	"strings"
+
+	"github.com/highwater-io/highwater/pkg/epoch"
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+const (
+	// PageExtents is the number of extents in a page.
+	PageExtents = 64
+	// MaxExtents limits the extents of a manifest, and so a partition to about a million objects.
+	MaxExtents = 16 << 10
+	// MaxManifestBytes and MaxPageBytes limit what is read.
+	MaxManifestBytes = 4 << 20
+	MaxPageBytes     = 32 << 10
+	// maxExtentBytes keeps sums of sizes from overflowing.
+	maxExtentBytes = 1 << 40
+
+	manifestMagic = "highwater-manifest 1"
+	pageMagic     = "highwater-page 1"
+)
+
+// Manifest lists the uploaded records of a partition. They have a single history, and no gap. A published manifest is never
+// changed, and neither are its slices.
+type Manifest struct {
+	// Topic is for people. The key has the topic's id.
+	Topic string `json:"topic"`
+	// LeaderEpoch is the writer's. MetadataOffset is one at which the topic existed.
+	LeaderEpoch    ident.Epoch  `json:"leaderEpoch"`
+	MetadataOffset ident.Offset `json:"metadataOffset"`
+	// ComparedEpoch is that of the last leader whose log was known to continue the manifest. No later epoch begins below End.
+	ComparedEpoch ident.Epoch `json:"comparedEpoch"`
+	// Tiered is false if the records are only a backup of the replicas'.
+	Tiered bool `json:"tiered,omitempty"`
+	// Start is the log start offset. The first extent contains it, and the last one ends at End.
+	Start   ident.Offset  `json:"start"`
+	End     ident.Offset  `json:"end"`
+	Epochs  []epoch.Entry `json:"epochs,omitempty"`
+	Extents []Extent      `json:"extents,omitempty"`
+	// BorrowedBelow ends the records whose objects are still in the source of a restore.
+	BorrowedBelow ident.Offset `json:"borrowedBelow,omitempty"`
+	// KeepUntilMs suspends the removal of unreferenced objects, after the log has lost records that were uploaded.
+	KeepUntilMs int64 `json:"keepUntilMs,omitempty"`
+}
+
+// Extent is an object with records, or a page that lists such objects.
+type Extent struct {
+	Name string `json:"name"`
+	// Base and End bound its offsets. The object can hold more, which belong to a discarded history.
+	Base ident.Offset `json:"base"`
+	End  ident.Offset `json:"end"`
+	// Bytes counts batches. An object's index follows them.
+	Bytes      int64 `json:"bytes"`
+	IndexBytes int64 `json:"indexBytes,omitempty"`
+	// MaxTimestamp is -1 if no record has a timestamp. Retention then uses UploadedMs.
+	MaxTimestamp int64 `json:"maxTimestamp"`
+	UploadedMs   int64 `json:"uploadedMs,omitempty"`
+}
+
+// IsPage reports whether the extent lists others.
+func (e Extent) IsPage() bool { return strings.HasSuffix(e.Name, Page) }
+
+// Key is relative to the partition.
+func (e Extent) Key() string { return DataDir + e.Name }
+
+// Find returns the position of the extent that contains an offset, or the number of extents.
+func Find(extents []Extent, offset ident.Offset) int {
+	return sort.Search(len(extents), func(i int) bool { return extents[i].End > offset })
+}
+
+// Bytes returns the size of all batches.
+func (m *Manifest) Bytes() (bytes int64) {
+	for _, e := range m.Extents {
+		bytes += e.Bytes
+	}
+	return bytes
+}
+
+// Borrows reports whether an extent's object is in the source of a restore. Pages never are.
+func (m *Manifest) Borrows(e Extent) bool { return !e.IsPage() && e.Base < m.BorrowedBelow }
+
+// Encode returns a line with the format and the checksum, followed by JSON.
+func (m *Manifest) Encode() []byte { return seal(manifestMagic, m) }
+
+// ParseManifest decodes and validates a manifest.
+func ParseManifest(data []byte) (*Manifest, error) {
+	m, err := unseal[Manifest](manifestMagic, data)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := epoch.New(m.Epochs); err != nil {
+		return nil, invalidf("%v", err)
+	}
+	n := len(m.Extents)
+	if m.Start < 0 || m.End < m.Start || (n == 0) != (m.Start == m.End) || n > MaxExtents || m.BorrowedBelow > m.End ||
+		n > 0 && (m.Extents[0].Base > m.Start || m.Extents[0].End <= m.Start || m.Extents[n-1].End != m.End) {
+		return nil, invalidf("%d extents do not cover the offsets from %d to %d", n, m.Start, m.End)
+	}
+	return &m, checkExtents(m.Extents)
+}
+
+// Fold returns the page for consecutive objects, and its content.
+func Fold(name string, objects []Extent) (Extent, []byte) {
+	page := Extent{Name: name, Base: objects[0].Base, End: objects[len(objects)-1].End, MaxTimestamp: -1}
+	for _, e := range objects {
+		page.Bytes, page.MaxTimestamp = page.Bytes+e.Bytes, max(page.MaxTimestamp, e.MaxTimestamp)
+	}
+	return page, seal(pageMagic, objects)
+}
+
+// ParsePage returns the objects of a page.
+func ParsePage(page Extent, data []byte) ([]Extent, error) {
+	objects, err := unseal[[]Extent](pageMagic, data)
+	if err != nil {
+		return nil, err
+	}
+	if n := len(objects); n == 0 || n > PageExtents || objects[0].Base != page.Base || objects[n-1].End != page.End {
+		return nil, invalidf("the page does not cover the offsets from %d to %d", page.Base, page.End)
+	}
+	for _, e := range objects {
+		if e.IsPage() {
+			return nil, invalidf("the page lists another")
+		}
+	}
+	return objects, checkExtents(objects)
+}
+
+func checkExtents(extents []Extent) error {
+	for i, e := range extents {
+		if _, ok := ParseName(e.Name); !ok || e.Base < 0 || e.End <= e.Base || i > 0 && e.Base != extents[i-1].End ||
+			e.Bytes <= 0 || e.Bytes > maxExtentBytes || e.IndexBytes < 0 || e.IndexBytes > MaxIndexBytes {
+			return invalidf("extent %d is malformed, or does not continue the previous one", i)
+		}
+	}
+	return nil
+}
+
+func header(magic string, body []byte) []byte {
+	return fmt.Appendf(nil, "%s %08x\n", magic, crc32.Checksum(body, Castagnoli))
+}
+
+func seal[T any](magic string, value T) []byte {
+	body, _ := json.Marshal(value) // The types of this package always encode.
+	return append(header(magic, body), body...)
+}
+
+func unseal[T any](magic string, data []byte) (value T, err error) {
+	_, body, _ := bytes.Cut(data, []byte("\n"))
+	switch {
+	case !bytes.HasPrefix(data, []byte(magic+" ")):
+		return value, invalidf("it does not begin with %q; a later release may have written it", magic)
+	case !bytes.HasPrefix(data, header(magic, body)):
+		return value, invalidf("wrong checksum")
+	case bytes.Count(body, []byte(",")) > 10*MaxExtents: // Empty elements would decode to many times their size.
+		return value, invalidf("too many elements")
+	case json.Unmarshal(body, &value) != nil:
+		return value, invalidf("malformed JSON")
+	}
+	return value, nil
+}
