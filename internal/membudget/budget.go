@@ -27,6 +27,8 @@ type Budget struct {
 	Decompression *Pool
 	// Mirrors covers the responses of the clusters from which topics are copied.
 	Mirrors *Pool
+	// RemoteReads covers what was read from the bucket, until it is sent or evicted.
+	RemoteReads *Quota
 	// ProducerState covers the sequence numbers of idempotent producers.
 	ProducerState *Quota
 	// Groups covers the members and committed offsets of the groups that a broker coordinates.
@@ -111,6 +113,7 @@ func divide(limit int64, openFiles int) *Budget {
 		},
 		Decompression:   NewPool(limit / 8),
 		Mirrors:         NewPool(limit / 16),
+		RemoteReads:     NewQuota(limit / 16),
 		ProducerState:   NewQuota(limit / 16),
 		Groups:          NewQuota(limit / 16),
 		Transactions:    NewQuota(limit / 16),

@@ -14,6 +14,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/internal/logdir"
 	"github.com/highwater-io/highwater/pkg/node/internal/mirrors"
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas"
+	"github.com/highwater-io/highwater/pkg/node/internal/tiering"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
@@ -28,6 +29,7 @@ type broker struct {
 	leaders      *wire.Pool // the coordinators' connections to brokers
 	api          *kafkaapi.Broker
 	mirrors      *mirrors.Service
+	tiering      *tiering.Service // nil without a bucket
 	// authenticator is nil unless a client listener authenticates.
 	authenticator *authn.Authenticator
 }
@@ -55,10 +57,15 @@ func (n *Node) openBroker() (*broker, error) {
 	session.Attach(manager)
 	b := &broker{session: session, replicas: manager, leaders: &wire.Pool{Dialer: n.dialer}, authenticator: authenticator}
 	n.openCoordinators(b)
+	var remote kafkaapi.RemoteReader
+	if n.bucket != nil {
+		n.openTiering(b)
+		remote = b.tiering.Fetch
+	}
 	b.api = kafkaapi.NewBroker(kafkaapi.BrokerOptions{
 		Config: cfg, Logger: n.logger, Clock: n.clock, Memory: n.memory, Metrics: n.metrics.api,
 		Controller: n.controllers, Replicas: manager, Followers: manager, Unreachable: unreachable, Epoch: session.Epoch,
-		Groups: b.groups, Transactions: b.transactions, Settings: n.settings, MultiTenant: n.multiTenant(),
+		Groups: b.groups, Transactions: b.transactions, Settings: n.settings, MultiTenant: n.multiTenant(), Remote: remote,
 	})
 	b.mirrors = mirrors.New(mirrors.Options{
 		NodeID: n.cfg.NodeID, ClusterID: n.cfg.Shared.ClusterID, File: n.cfg.MirrorsFile, Logger: n.logger, Clock: n.clock, Memory: n.memory.Mirrors,
@@ -67,6 +74,9 @@ func (n *Node) openBroker() (*broker, error) {
 	})
 	n.quorum.SubscribeAccessControl(b.api.ACLsChanged)
 	n.quorum.Subscribe(b.api, b.groups, b.transactions, manager, b.mirrors)
+	if b.tiering != nil {
+		n.quorum.Subscribe(b.tiering)
+	}
 	manager.WatchLoops(n.watchdog)
 	session.WatchLoops(n.watchdog)
 	n.metrics.registry.MustRegister(lifecycle.NewCollector(session), logdir.NewCollector(n.dataDir), b.lag, b.overdue, b.mirrors)

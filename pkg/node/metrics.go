@@ -20,6 +20,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/internal/logdir"
 	"github.com/highwater-io/highwater/pkg/node/internal/mirrors"
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas"
+	"github.com/highwater-io/highwater/pkg/node/internal/tiering"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
@@ -97,7 +98,8 @@ func (l listenerMetrics) RequestDone(key, _ int16, _, _ int64, took time.Duratio
 func MetricDescriptions() []*prometheus.Desc {
 	m := newMetrics()
 	m.registry.MustRegister(lifecycle.NewCollector(nil), logdir.NewCollector(nil), logdir.NewMetadataCollector(nil), memoryCollector{}, &fdcache.Cache{}, &coordinator.LagMonitor{}, &coordinator.OverdueMonitor{})
-	m.registry.MustRegister(mirrors.New(mirrors.Options{}))
+	m.registry.MustRegister(mirrors.New(mirrors.Options{}), &tiering.Service{})
+	m.registry.MustRegister(tiering.NewMetrics().Collectors()...)
 	m.registry.MustRegister(slices.Concat(kraft.Describers(), replicas.Describers(), kafkaapi.Describers(), authz.Describers())...)
 	out := make(chan *prometheus.Desc)
 	go func() {

@@ -61,6 +61,7 @@ func (c memoryCollector) Collect(out chan<- prometheus.Metric) {
 	}
 	pool("decompression", c.budget.Decompression, c.budget.Decompression.Waiting())
 	pool("mirrors", c.budget.Mirrors, c.budget.Mirrors.Waiting())
+	quota("remote_reads", c.budget.RemoteReads)
 	quota("producer_state", c.budget.ProducerState)
 	quota("groups", c.budget.Groups)
 	quota("transactions", c.budget.Transactions)

@@ -59,6 +59,7 @@ type Node struct {
 	quorum      *kraft.Member
 	broker      *broker // nil without the data role
 	router      *kafkaapi.Router
+	bucket      *bucket // nil without tiered storage
 	// importer is nil except on a voter with a restore. The HTTP listener can read it during open.
 	importer atomic.Pointer[restore.Importer]
 
@@ -98,7 +99,10 @@ func newNode(cfg Config, logger *slog.Logger, fsys vfs.FS, backoff *logdir.Probe
 
 // open creates the node's components without starting them.
 func (n *Node) open() error {
-	var err error
+	err := n.openBucket()
+	if err != nil {
+		return err
+	}
 	n.dialer = &wire.Dialer{
 		Hosts: n.hosts, Timeout: n.cfg.Timing.RequestTimeout, ClientID: fmt.Sprintf("highwater-node-%d", n.cfg.NodeID),
 		SoftwareName: "highwater-node", SoftwareVersion: softwareVersion(),
@@ -168,6 +172,7 @@ func (n *Node) serve(ctx context.Context) (err error) {
 	}
 	n.quorum.Start(loops, &n.running)
 	close(started)
+	n.startRestore(loops)
 	if n.cfg.ClockOffsetFile != "" {
 		n.running.Go(func() { n.clock.FollowFile(loops, n.cfg.ClockOffsetFile, n.logger) })
 	}
@@ -180,6 +185,9 @@ func (n *Node) serve(ctx context.Context) (err error) {
 		n.running.Go(func() { n.broker.lag.Run(loops) })
 		n.running.Go(func() { n.broker.overdue.Run(loops) })
 		n.running.Go(func() { n.broker.mirrors.Run(loops) })
+		if n.broker.tiering != nil {
+			n.running.Go(func() { n.broker.tiering.Run(loops) })
+		}
 		n.running.Go(func() { n.closeRevokedSessions(loops) })
 		n.running.Go(func() { n.watchDataDir(loops) })
 	}

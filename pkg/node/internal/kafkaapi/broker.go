@@ -63,6 +63,8 @@ type BrokerOptions struct {
 	Groups       Groups
 	Transactions Transactions
 	Settings     *config.Live
+	// Remote is nil without a bucket.
+	Remote RemoteReader
 	// MultiTenant limits each client principal to a share of the fetch sessions and of decompression.
 	MultiTenant bool
 	// Epoch returns the broker epoch, or -1 before registration.
@@ -86,6 +88,7 @@ type Broker struct {
 	transactions Transactions
 	settings     *config.Live
 	multiTenant  bool
+	remote       RemoteReader
 
 	sessions       *fetchSessions
 	quotas         *quota.Limiter
@@ -103,7 +106,7 @@ func NewBroker(o BrokerOptions) *Broker {
 		controllers: o.Controller, replicas: o.Replicas, followers: o.Followers, unreachable: o.Unreachable, epoch: o.Epoch,
 		groups: o.Groups, transactions: o.Transactions, settings: cmp.Or(o.Settings, config.NewLive(config.Settings{})),
 		sessions: newFetchSessions(o.Clock), creator: newTopicCreator(o), quotas: quota.NewLimiter(o.Clock.Now, o.Logger),
-		sequences: sequence.NewGuard(), multiTenant: o.MultiTenant,
+		sequences: sequence.NewGuard(), multiTenant: o.MultiTenant, remote: o.Remote,
 	}
 	b.producerIDs = newProducerIDs(b)
 	return b

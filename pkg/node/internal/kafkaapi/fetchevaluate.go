@@ -122,7 +122,9 @@ func (op *fetchOp) lookAt(image *metadata.Image, rack string, p *readerPart, l *
 	if l.result.AtFollower {
 		r.broker.readAsFollower.Store(true)
 	}
-	l.fill(result)
+	if l.fill(result); result.Remote {
+		op.readRemote(l, slot)
+	}
 	fetchtag.SetLeaderLog(&l.answer.UnknownTags, result.LeaderLog)
 }
 
@@ -169,6 +171,9 @@ func (l *partitionFetchResult) fill(result exec.FetchResult) {
 	if len(records.Ranges) > 0 {
 		a.Records = segmentsOf(records)
 		a.Release = records.Release
+	}
+	if len(result.Seed) > 0 {
+		l.bytes, a.Records = len(result.Seed), []wire.Segment{{Bytes: result.Seed}}
 	}
 }
 

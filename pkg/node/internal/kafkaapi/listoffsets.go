@@ -1,6 +1,9 @@
 package kafkaapi
 
 import (
+	"context"
+	"time"
+
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -18,12 +21,22 @@ var timestampSince = map[int64]int16{
 	replicas.TimestampEarliestPendingUpload: 11,
 }
 
+// maxRemoteLookup limits the time that a request spends in the bucket. It is below the clients' default request timeout, so they
+// get the partitions that are done and retry the others.
+const maxRemoteLookup = 15 * time.Second
+
 // listOffsets answers where a partition begins, ends, or first has a record of some time.
 func (b *Broker) listOffsets(req *wire.Request) {
 	body := req.Body.(*kmsg.ListOffsetsRequest)
 	image, wait := b.replicas.Image(), b.newLeaderWait(maxLeaderWait)
 	resp := kmsg.NewPtrListOffsetsResponse()
 	job := b.decompressionJob(req)
+	timeout := maxRemoteLookup
+	if body.Version >= 10 && body.TimeoutMillis > 0 {
+		timeout = min(timeout, time.Duration(body.TimeoutMillis)*time.Millisecond)
+	}
+	ctx, cancel := context.WithTimeout(req.Context(), timeout)
+	defer cancel()
 	mentions := map[log.TopicIndex]int{}
 	for _, t := range body.Topics {
 		for _, p := range t.Partitions {
@@ -55,7 +68,7 @@ func (b *Broker) listOffsets(req *wire.Request) {
 				if r, code := wait.hosted(req.Context(), found, p.Partition); code != nil {
 					part.ErrorCode = code.Code
 				} else {
-					part.ErrorCode = listOffset(r, p, isolationOf(body), job, &part)
+					part.ErrorCode = listOffset(ctx, r, p, isolationOf(body), job, &part)
 				}
 			}
 			mentions[key] = 0
@@ -76,8 +89,8 @@ func isolationOf(body *kmsg.ListOffsetsRequest) replicas.Isolation {
 	return replicas.ReadUncommitted
 }
 
-func listOffset(r *replicas.Replica, asked kmsg.ListOffsetsRequestTopicPartition, isolation replicas.Isolation, job *compression.Job, part *kmsg.ListOffsetsResponseTopicPartition) int16 {
-	found, code := r.ListOffset(ident.Epoch(asked.CurrentLeaderEpoch), asked.Timestamp, isolation, job)
+func listOffset(ctx context.Context, r *replicas.Replica, asked kmsg.ListOffsetsRequestTopicPartition, isolation replicas.Isolation, job *compression.Job, part *kmsg.ListOffsetsResponseTopicPartition) int16 {
+	found, code := r.ListOffset(ctx, ident.Epoch(asked.CurrentLeaderEpoch), asked.Timestamp, isolation, job)
 	if code != nil {
 		return code.Code
 	}

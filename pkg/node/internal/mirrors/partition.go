@@ -75,7 +75,10 @@ func (l localLog) State() (state mirror.LogState, err error) {
 
 func (l localLog) Read(from ident.Offset, maxBytes int) ([]byte, error) {
 	var chunk log.Chunk
-	if err := l.locked(func(m exec.MirrorLog) (err error) { chunk, err = m.Read(from, maxBytes); return err }); err != nil {
+	if err := l.locked(func(m exec.MirrorLog) (err error) { chunk, err = m.Read(from, maxBytes); return err }); errors.Is(err, exec.ErrRemote) {
+		batches, _, err := l.options.Replicas.ReadRemote(l.ctx, l.id, from, maxBytes)
+		return batches, err
+	} else if err != nil {
 		return nil, err
 	}
 	defer chunk.Release()

@@ -108,7 +108,7 @@ func (r *Replica) append(ctx context.Context, opts *AppendOptions, w produceWait
 		code, message = r.checkSequence(now, opts.Sequences, h, w.slot)
 	}
 	if code != replication.None {
-		start := r.partition.Log().StartOffset()
+		start := r.partition.StartOffset()
 		r.mu.Unlock()
 		w.Appended(w.slot, exec.Produced{Code: code, Base: -1, LogStart: start, LogAppendTime: -1, Message: message}, opts.Inline)
 		return false

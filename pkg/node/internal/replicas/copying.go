@@ -119,7 +119,7 @@ func (r *Replica) copied(now ident.Instant, follower ident.NodeID) (percent int,
 	if core.Role() != replication.Leader {
 		return 0, false
 	}
-	start, end := l.StartOffset(), l.EndOffset()
+	start, end := core.SeedOffset(), l.EndOffset()
 	for _, f := range core.Followers(now) {
 		if f.ID != follower || f.End < 0 {
 			continue

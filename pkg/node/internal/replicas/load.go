@@ -1,6 +1,7 @@
 package replicas
 
 import (
+	"context"
 	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -19,7 +20,7 @@ func (r *Replica) Bounds(epoch ident.Epoch) (start, committed, end ident.Offset,
 	code := replication.NotLeaderOrFollower
 	r.do(func(_ ident.Instant, p *exec.Partition) {
 		_, code = p.EpochEnd(epoch, ident.UnknownEpoch)
-		start, committed, end = p.Log().StartOffset(), p.HighWatermark(), p.Log().EndOffset()
+		start, committed, end = p.StartOffset(), p.HighWatermark(), p.Log().EndOffset()
 	})
 	if code != replication.None {
 		err = fmt.Errorf("read the offsets of %s-%d: %w", r.topic, r.id.Index, kafkaError(int16(code)))
@@ -47,6 +48,10 @@ func (r *Replica) Read(dst []byte, epoch ident.Epoch, from ident.Offset, maxByte
 	}
 	if result.Code != replication.None {
 		return dst, from, fmt.Errorf("read %s-%d at offset %d: %w", r.topic, r.id.Index, from, kafkaError(int16(result.Code)))
+	}
+	if result.Remote {
+		batches, next, err := r.manager.ReadRemote(context.Background(), r.id, from, maxBytes)
+		return append(dst, batches...), max(from, next), err
 	}
 	defer result.Records.Release()
 	if request.Offset > from {

@@ -63,6 +63,10 @@ type Manager struct {
 	cleaner     *cleaner
 	scrubber    *scrubber
 
+	// bucket is nil without tiered storage. checkPressure wakes pressureLoop.
+	bucket        Bucket
+	checkPressure chan struct{}
+
 	// logStarts checkpoints the log starts that have moved.
 	logStarts *logStartWriter
 
@@ -113,7 +117,7 @@ func Open(o Options) (*Manager, error) {
 		facts: o.Facts, metrics: o.Metrics, memory: o.Memory, controllers: o.Controller, session: o.Session, leaders: o.Leaders, stop: o.Stop,
 		timers: newTimers(o.Clock), checkpoints: checkpoints, cleanStart: clean,
 		files:     log.NewFiles(min(openSegmentFiles, o.Memory.MaxFileDescriptors/4), min(segmentIndexBytes, o.Memory.IndexCacheBytes)),
-		logStarts: newLogStartWriter(), producerStateFull: make(chan struct{}, 1),
+		logStarts: newLogStartWriter(), producerStateFull: make(chan struct{}, 1), checkPressure: make(chan struct{}, 1),
 	}
 	m.current.Store(metadata.Empty())
 	m.openings, m.removals, m.copying = newOpenings(m), newRemovals(m), newCopying(m)
@@ -148,7 +152,7 @@ func (m *Manager) Start(ctx context.Context, running *sync.WaitGroup) {
 	for _, loop := range []func(context.Context){
 		m.offlineLoop, m.timers.run, m.alterer.run, m.assigner.run, m.scrubber.run, m.scrubber.suspectLoop,
 		m.checkpointLoop, m.sealedFlushLoop, m.retentionLoop, m.recoveryLoop, m.producerExpirationLoop,
-		m.cleaner.run, m.copying.run, m.slowLeader.run,
+		m.cleaner.run, m.copying.run, m.slowLeader.run, m.pressureLoop,
 	} {
 		running.Go(func() { loop(ctx) })
 	}

@@ -127,9 +127,10 @@ func (m *Manager) applyPartition(image *metadata.Image, id ident.TopicPartition)
 		m.keptEpoch.unflushed()
 	}
 	throttled := m.throttles.listed(set.Topic, m.cfg.NodeID, id.Index)
-	link := mirrorlink.Of(image, topic.Name)
+	link, tiering := mirrorlink.Of(image, topic.Name), m.tiering(image, topic.Name, values)
 	r.do(func(now ident.Instant, p *exec.Partition) {
 		p.SetMirrorState(link.State)
+		p.SetTiering(now, tiering)
 		p.SetMaxMessageBytes(int(values.MaxMessageBytes))
 		p.SetFlushPolicy(now, flush)
 		p.SetTimestampAfterMax(values.TimestampAfterMaxMs)

@@ -12,6 +12,7 @@ type Metrics struct {
 	logFlush            flushMetrics
 	chores              choreMetrics
 	fetchErrors         *prometheus.CounterVec
+	evicted             *prometheus.CounterVec
 	scrubbed            prometheus.Counter
 	producersEvicted    prometheus.Counter
 	replicationReceived prometheus.Counter
@@ -24,8 +25,10 @@ func NewMetrics(registry prometheus.Registerer) *Metrics {
 		scrubbed:            metric.NewCounter("log_scrubbed_bytes_total", "Bytes of sealed segments read to verify checksums."),
 		producersEvicted:    metric.NewCounter("producer_state_evictions_total", "Entries of idempotent producer state that were dropped before they expired, to stay within the memory budget."),
 		replicationReceived: metric.NewCounter("replication_received_bytes_total", "Bytes of records that this node received from leaders, including reassignment traffic."),
+		evicted: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "highwater_tiered_evicted_bytes_total",
+			Help: "Bytes of uploaded segments that were dropped from the volume, because of local retention or disk pressure."}, []string{"cause"}),
 	}
-	registry.MustRegister(m.fetchErrors, m.scrubbed, m.producersEvicted, m.replicationReceived)
+	registry.MustRegister(m.evicted, m.fetchErrors, m.scrubbed, m.producersEvicted, m.replicationReceived)
 	registry.MustRegister(m.chores.runs, m.chores.failures, m.logFlush.seconds, m.logFlush.records, m.logFlush.bytes)
 	registry.MustRegister(m.isr.collectors()...)
 	return m

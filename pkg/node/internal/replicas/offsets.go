@@ -1,12 +1,14 @@
 package replicas
 
 import (
+	"context"
 	"errors"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/highwater-io/highwater/internal/compression"
 	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/tier/layout"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/replication"
@@ -24,7 +26,7 @@ const (
 
 // ListOffset returns the first offset at or after a timestamp, or the offset that a special timestamp stands for. All
 // fields are -1 if there is none. current is the leader epoch known to the caller.
-func (r *Replica) ListOffset(current ident.Epoch, timestamp int64, isolation Isolation, job *compression.Job) (log.TimestampOffset, *kerr.Error) {
+func (r *Replica) ListOffset(ctx context.Context, current ident.Epoch, timestamp int64, isolation Isolation, job *compression.Job) (log.TimestampOffset, *kerr.Error) {
 	none := log.TimestampOffset{Timestamp: -1, Offset: ident.UnknownOffset, LeaderEpoch: ident.UnknownEpoch}
 	r.mu.Lock()
 	if r.closed {
@@ -33,8 +35,7 @@ func (r *Replica) ListOffset(current ident.Epoch, timestamp int64, isolation Iso
 	}
 	core, l := r.partition.Core(), r.partition.Log()
 	_, failure := r.partition.EpochEnd(current, ident.UnknownEpoch)
-	start := l.StartOffset()
-	first, _ := l.EpochAt(start)
+	boundary := r.boundary(timestamp)
 	epoch, end := core.LeaderEpoch(), core.HighWatermark()
 	if isolation == ReadCommitted {
 		end = r.partition.LastStableOffset()
@@ -54,16 +55,21 @@ func (r *Replica) ListOffset(current ident.Epoch, timestamp int64, isolation Iso
 	switch timestamp {
 	case TimestampLatest:
 		found, ok = log.TimestampOffset{Timestamp: -1, Offset: end, LeaderEpoch: epoch}, available
-	case TimestampEarliest, TimestampEarliestLocal:
-		return log.TimestampOffset{Timestamp: -1, Offset: start, LeaderEpoch: first}, nil
-	case TimestampLatestTiered, TimestampEarliestPendingUpload:
-		return none, nil // as Kafka without remote storage: no such offset
+	case TimestampEarliest, TimestampEarliestLocal, TimestampLatestTiered, TimestampEarliestPendingUpload:
+		return boundary, nil
 	case TimestampMax:
 		found, ok, err = l.MaxTimestampLimited(end, job)
-		ok = ok && found.Offset < end && available
 	default:
 		found, ok, err = l.OffsetForTimestampLimited(timestamp, job)
-		ok = ok && found.Offset < end
+	}
+	if timestamp != TimestampLatest && err == nil {
+		var remoteErr error
+		if found, ok, remoteErr = r.searchRemote(ctx, timestamp, found, ok, job); errors.Is(remoteErr, layout.ErrInvalid) {
+			err = remoteErr
+		} else if remoteErr != nil {
+			return none, kerr.RequestTimedOut
+		}
+		ok = ok && found.Offset < end && (available || timestamp != TimestampMax)
 	}
 	switch {
 	case errors.Is(err, compression.ErrBusy):
@@ -80,6 +86,27 @@ func (r *Replica) ListOffset(current ident.Epoch, timestamp int64, isolation Iso
 		return none, kerr.OffsetNotAvailable
 	}
 	return none, nil
+}
+
+// boundary returns the offset that a timestamp for the start of a tier or the end of uploads stands for. As in Kafka, there is no
+// tiered offset before the first upload. The mutex is held.
+func (r *Replica) boundary(timestamp int64) log.TimestampOffset {
+	p, offset := r.partition, ident.UnknownOffset
+	uploaded := max(p.Core().Uploaded(), p.Log().StartOffset())
+	switch tiered := p.Tiered() && uploaded > p.StartOffset(); {
+	case timestamp == TimestampEarliest:
+		offset = p.StartOffset()
+	case timestamp == TimestampEarliestLocal:
+		offset = p.Log().StartOffset()
+	case timestamp == TimestampLatestTiered && tiered:
+		offset = uploaded - 1
+	case timestamp == TimestampEarliestPendingUpload && tiered:
+		offset = uploaded
+	default:
+		return log.TimestampOffset{Timestamp: -1, Offset: offset, LeaderEpoch: ident.UnknownEpoch}
+	}
+	epoch, _ := p.EpochAt(offset)
+	return log.TimestampOffset{Timestamp: -1, Offset: offset, LeaderEpoch: epoch}
 }
 
 // Tail describes the end of the log, and returns false if the replica is closed. floor bounds the search for its visible end.
@@ -121,7 +148,7 @@ const (
 	TimestampLatest                = -1
 	TimestampEarliest              = -2
 	TimestampMax                   = -3 // KIP-734
-	TimestampEarliestLocal         = -4 // KIP-405: all of a log is local here
-	TimestampLatestTiered          = -5 // KIP-1005: nothing is tiered
-	TimestampEarliestPendingUpload = -6 // KIP-1023: nothing is to be uploaded
+	TimestampEarliestLocal         = -4 // KIP-405
+	TimestampLatestTiered          = -5 // KIP-1005
+	TimestampEarliestPendingUpload = -6 // KIP-1023
 )

@@ -33,6 +33,8 @@ type Replica struct {
 	leadershipWait leadershipWait
 	// toldHighWatermark and toldLogStart are those that the readers that are parked here were told of.
 	toldHighWatermark, toldLogStart ident.Offset
+	// uploaded is the last end of uploads that the readers and maintenance were told of.
+	uploaded ident.Offset
 }
 
 func newReplica(m *Manager, topic, dir string, p *exec.Partition) *Replica {
@@ -129,7 +131,8 @@ func (r *Replica) drain(now ident.Instant) *deferredEffects {
 	if out.Flush {
 		r.manager.flusher.want(r)
 	}
-	if out.Chores {
+	uploaded := r.partition.Core().Uploaded()
+	if out.Chores || uploaded > r.uploaded && !r.closed {
 		r.manager.maintenance.want(r)
 	}
 	for _, c := range out.Completed {
@@ -154,8 +157,8 @@ func (r *Replica) drain(now ident.Instant) *deferredEffects {
 			after.woken = append(after.woken, w)
 		}
 	}
-	if hw, start := r.partition.HighWatermark(), r.partition.Log().StartOffset(); hw != r.toldHighWatermark || start != r.toldLogStart {
-		r.toldHighWatermark, r.toldLogStart = hw, start
+	if hw, start := r.partition.HighWatermark(), r.partition.StartOffset(); hw != r.toldHighWatermark || start != r.toldLogStart || uploaded != r.uploaded {
+		r.toldHighWatermark, r.toldLogStart, r.uploaded = hw, start, uploaded
 		for _, w := range r.fetches {
 			if w.Session() != nil {
 				after.news = append(after.news, w)

@@ -29,8 +29,13 @@ func (m *Manager) retentionLoop(ctx context.Context) {
 
 // retain applies time and size retention. It reports whether timestamps remain to be verified.
 func (m *Manager) retain(ctx context.Context, r *Replica) (unfinished bool) {
-	if values, _ := m.defaults.Values(m.topicSet(m.Image(), r.topic)); values.Delete && values.RetentionMs >= 0 {
-		unfinished = r.verifyTimestamps(ctx, 0, m.clock.WallMillis()-values.RetentionMs)
+	values := m.TopicValues(m.Image(), r.topic)
+	ms := values.RetentionMs
+	if values.RemoteStorage {
+		ms = values.LocalRetentionMs
+	}
+	if values.Delete && ms >= 0 {
+		unfinished = r.verifyTimestamps(ctx, 0, m.clock.WallMillis()-ms)
 	}
 	m.applyRetention(r, true)
 	return unfinished
@@ -41,6 +46,10 @@ func (m *Manager) retain(ctx context.Context, r *Replica) (unfinished bool) {
 func (m *Manager) maintain(r *Replica) {
 	r.runChores()
 	m.applyRetention(r, false)
+	if m.bucket != nil {
+		m.bucket.Rolled(r.id)
+		loop.Wake(m.checkPressure)
+	}
 }
 
 // applyRetention deletes the segments below the high watermark that exceed the topic's limits. It also refits the segment
@@ -51,6 +60,10 @@ func (m *Manager) applyRetention(r *Replica, byTime bool) {
 		set := m.topicSet(m.Image(), r.topic)
 		values, _ := m.defaults.Values(set) // applyPartition logs invalid values and settings.
 		_ = p.Log().SetSettings(m.fittedLogSettings(set, values))
+		if p.Tiered() {
+			// Total retention comes first, or it would have to delete the same records from the bucket later.
+			defer m.evict(now, p, log.Limits{Ms: values.LocalRetentionMs, Bytes: values.LocalRetentionBytes}, "retention")
+		}
 		if !values.Delete || !byTime && values.RetentionBytes < 0 {
 			return
 		}
@@ -60,7 +73,7 @@ func (m *Manager) applyRetention(r *Replica, byTime bool) {
 		}
 		segments, bytes, err := p.DeleteOldSegments(now, m.clock.WallMillis(), limits)
 		if err == nil && segments > 0 {
-			m.logger.Info("deleted segments past retention", "topic", r.topic, "index", r.id.Index, "segments", segments, "bytes", bytes, "logStart", p.Log().StartOffset())
+			m.logger.Info("deleted segments past retention", "topic", r.topic, "index", r.id.Index, "segments", segments, "bytes", bytes, "logStart", p.StartOffset())
 		}
 	})
 }

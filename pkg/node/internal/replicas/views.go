@@ -52,11 +52,14 @@ func (r *Replica) view() nodeapi.Replica {
 		Topic: r.topic, TopicID: r.id.Topic, Index: r.id.Index, Role: core.Role().String(),
 		Leader: meta.Leader, LeaderEpoch: meta.LeaderEpoch, PartitionEpoch: meta.PartitionEpoch,
 		Replicas: slices.Clone(meta.Replicas), ISR: slices.Clone(meta.ISR), MinISR: meta.MinISR,
-		LogStartOffset: log.StartOffset(), HighWatermark: core.HighWatermark(), LogEndOffset: log.EndOffset(),
+		LogStartOffset: r.partition.StartOffset(), HighWatermark: core.HighWatermark(), LogEndOffset: log.EndOffset(),
 		Bytes: log.Size(), Compacted: log.Compacted(), Corrupt: log.Damaged(), LastStableOffset: new(r.partition.LastStableOffset()),
 	}
 	if p, found := log.OldestTransaction(view.HighWatermark); found {
 		view.Transaction = &nodeapi.Transaction{ProducerID: p.ID, ProducerEpoch: p.Epoch, FirstOffset: p.TransactionStart, CoordinatorEpoch: p.CoordinatorEpoch, Marked: p.Marked}
+	}
+	if r.partition.Tiered() {
+		view.Tier = &nodeapi.ReplicaTier{LocalStartOffset: log.StartOffset(), UploadedEnd: max(core.Uploaded(), log.StartOffset()), TailBytes: log.BytesFrom(core.SeedOffset())}
 	}
 	if view.Corrupt {
 		position := r.partition.Position()

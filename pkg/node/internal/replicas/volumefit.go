@@ -3,6 +3,7 @@ package replicas
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/tier/archive"
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -25,6 +26,11 @@ func fitSegmentBytes(values topicconfig.Values, volumeBytes, replicas int64) int
 	size := min(int64(values.SegmentBytes), volumeBytes/max(replicas, minReplicaShares)/segmentsPerReplica)
 	if values.Delete && values.RetentionBytes >= 0 {
 		size = min(size, values.RetentionBytes/segmentsPerRetention)
+	}
+	if values.RemoteStorage { // A new replica copies at least the active segment.
+		if size = min(size, archive.DefaultObjectBytes); values.LocalRetentionBytes >= 0 {
+			size = min(size, values.LocalRetentionBytes/segmentsPerRetention)
+		}
 	}
 	return max(size, config.MinSegmentBytes)
 }

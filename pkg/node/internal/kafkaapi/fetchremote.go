@@ -1,0 +1,48 @@
+package kafkaapi
+
+import (
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/internal/tier/layout"
+	"github.com/highwater-io/highwater/pkg/node/internal/tiering"
+	"github.com/highwater-io/highwater/pkg/wire"
+)
+
+// RemoteReader returns records that only the bucket has, without blocking.
+type RemoteReader func(tiering.Query) tiering.Records
+
+// readRemote adds a partition's records from the bucket. Until they are loaded, the partition counts as one without new records,
+// so it does not delay the others of the fetch.
+func (op *fetchOp) readRemote(l *partitionFetchResult, slot *readerSlot) {
+	b := op.reader.broker
+	records := tiering.Records{Invalid: true}
+	if b.remote != nil {
+		q := tiering.Query{Partition: l.id, Waiter: slot, Selection: layout.Selection{
+			From: l.result.From, Below: l.result.Below, MaxBytes: l.ask.MaxBytes, MinOne: l.ask.MinOne,
+		}}
+		if b.limitedToShare(op.req) {
+			q.Principal = op.req.Principal.String()
+		}
+		records = b.remote(q)
+	}
+	if records.Invalid {
+		l.answer = wire.NewFetchPartition(l.key.Index)
+		l.refuse(kerr.KafkaStorageError)
+	}
+	a := &l.answer
+	// Waiting for fetch.min.bytes would gain nothing, because a response gets no more than the cache has.
+	l.bytes, l.urgent, a.Release = records.Bytes, l.urgent || records.Bytes > 0, records.Release
+	for _, batches := range records.Batches {
+		a.Records = append(a.Records, wire.Segment{Bytes: batches})
+	}
+	if l.ask.ReadCommitted && records.Bytes > 0 {
+		for _, t := range records.Aborts {
+			a.AbortedTransactions = append(a.AbortedTransactions, kmsg.FetchResponseTopicPartitionAbortedTransaction{ProducerID: t.ProducerID, FirstOffset: int64(t.First)})
+		}
+	}
+	if records.Bytes == 0 && a.Release != nil {
+		a.Release()
+		a.Release = nil
+	}
+}

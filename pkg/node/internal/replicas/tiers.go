@@ -1,0 +1,155 @@
+package replicas
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/highwater-io/highwater/internal/compression"
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
+	"github.com/highwater-io/highwater/internal/tier/archive"
+	"github.com/highwater-io/highwater/internal/tier/layout"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log"
+	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/node/exec"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
+)
+
+// Bucket uploads and reads the partitions that this broker leads. Its methods are called with no replica locked.
+type Bucket interface {
+	// Rolled reports that a partition may have sealed a segment.
+	Rolled(id ident.TopicPartition)
+	// WithHistory calls f with a partition's uploaded records, and a limit on its time.
+	WithHistory(ctx context.Context, id ident.TopicPartition, f func(context.Context, archive.History) error) error
+}
+
+var errNoBucket = errors.New("the records are in a bucket, and this broker has none")
+
+// UseBucket must precede the first image.
+func (m *Manager) UseBucket(bucket Bucket) { m.bucket = bucket }
+
+// Archive calls f with the replica locked. It returns archive.ErrNotLeader unless this broker leads the partition in that epoch.
+func (m *Manager) Archive(id ident.TopicPartition, epoch ident.Epoch, f func(exec.Archive) error) error {
+	err := archive.ErrNotLeader
+	if r, hosted := m.replica(id); hosted {
+		r.do(func(now ident.Instant, p *exec.Partition) {
+			if a, leads := p.AsArchive(now, epoch); leads {
+				err = f(a)
+			}
+		})
+	}
+	return err
+}
+
+// TopicValues returns a topic's configs on this broker. applyPartition logs invalid ones.
+func (m *Manager) TopicValues(image *metadata.Image, topic string) topicconfig.Values {
+	values, _ := m.defaults.Values(m.topicSet(image, topic))
+	return values
+}
+
+// BackgroundJob returns a decompression budget that lasts until ctx ends.
+func (m *Manager) BackgroundJob(ctx context.Context) *compression.Job {
+	return m.decompression.BackgroundJob(ctx)
+}
+
+func (m *Manager) tiering(image *metadata.Image, topic string, values topicconfig.Values) exec.Tiering {
+	_, restoring := restoremark.Of(image, topic)
+	return exec.Tiering{Enabled: values.RemoteStorage, HoldRecovering: restoring || values.RemoteStorage && m.bucket != nil}
+}
+
+func (m *Manager) withHistory(ctx context.Context, id ident.TopicPartition, f func(context.Context, archive.History) error) error {
+	if m.bucket == nil {
+		return errNoBucket
+	}
+	return m.bucket.WithHistory(ctx, id, f)
+}
+
+// ReadRemote returns batches that only the bucket has, and the offset after them. It blocks.
+func (m *Manager) ReadRemote(ctx context.Context, id ident.TopicPartition, from ident.Offset, maxBytes int) (batches []byte, next ident.Offset, err error) {
+	err = m.withHistory(ctx, id, func(ctx context.Context, h archive.History) (err error) {
+		batches, next, _, err = h.Read(ctx, layout.Selection{From: from, Below: h.End, MaxBytes: maxBytes, MinOne: true})
+		return err
+	})
+	return batches, next, err
+}
+
+// searchRemote extends a search of the local log by timestamp to the records before it, which take precedence. It reads the local
+// start only now, so that it covers segments that were dropped during the local search.
+func (r *Replica) searchRemote(ctx context.Context, timestamp int64, local log.TimestampOffset, hit bool, job *compression.Job) (log.TimestampOffset, bool, error) {
+	var start, localStart ident.Offset
+	r.do(func(_ ident.Instant, p *exec.Partition) { start, localStart = p.StartOffset(), p.Log().StartOffset() })
+	if start == localStart {
+		return local, hit, nil
+	}
+	err := r.manager.withHistory(ctx, r.id, func(ctx context.Context, h archive.History) error {
+		if h.End < localStart {
+			return archive.ErrNotListed
+		}
+		search := h.OffsetForTimestamp
+		if timestamp == TimestampMax {
+			if search, timestamp = h.MaxTimestamp, 0; hit {
+				timestamp = local.Timestamp
+			}
+		}
+		remote, found, err := search(ctx, timestamp, start, localStart, job)
+		if found {
+			local, hit = remote, true
+		}
+		return err
+	})
+	return local, hit, err
+}
+
+// evict drops uploaded segments. The replica's mutex is held.
+func (m *Manager) evict(now ident.Instant, p *exec.Partition, limits log.Limits, cause string) int64 {
+	bytes := p.Evict(now, m.clock.WallMillis(), limits)
+	m.metrics.evicted.WithLabelValues(cause).Add(float64(bytes))
+	return bytes
+}
+
+// A volume is under pressure below lowFreePercent of free space beyond the reserve, and is then relieved up to highFreePercent.
+const (
+	lowFreePercent, highFreePercent = 20, 30
+	pressureInterval                = time.Second
+)
+
+// pressureLoop drops uploaded segments regardless of local retention before the volume is full. Every segment roll wakes it.
+func (m *Manager) pressureLoop(ctx context.Context) {
+	if m.bucket == nil {
+		return
+	}
+	ticker := time.NewTicker(pressureInterval)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
+		case <-m.checkPressure:
+		}
+		space, err := m.dir.Space(m.dir.Path())
+		if free := space.FreeBytes - m.dir.MinFreeBytes(); err == nil && space.TotalBytes > 0 && free < space.TotalBytes/100*lowFreePercent {
+			m.relieve(space.TotalBytes/100*highFreePercent - free)
+		}
+	}
+}
+
+// relieve frees some bytes if it can, from the largest replicas first.
+func (m *Manager) relieve(bytes int64) {
+	type candidate struct {
+		*Replica
+		size int64
+	}
+	var all []candidate
+	m.eachReplica(func(r *Replica) { all = append(all, candidate{r, r.partition.Log().Size()}) })
+	slices.SortFunc(all, func(a, b candidate) int { return cmp.Compare(b.size, a.size) })
+	for i := 0; i < len(all) && bytes > 0 && all[i].size > 0; i++ {
+		all[i].do(func(now ident.Instant, p *exec.Partition) {
+			keep := max(p.Log().Size()-bytes-p.Log().Settings().SegmentBytes, 0)
+			bytes -= m.evict(now, p, log.Limits{Ms: -1, Bytes: keep}, "pressure")
+		})
+	}
+}

@@ -1,0 +1,205 @@
+package tiering
+
+import (
+	"container/list"
+	"sync"
+	"time"
+
+	"github.com/highwater-io/highwater/internal/membudget"
+	"github.com/highwater-io/highwater/internal/tier/layout"
+	"github.com/highwater-io/highwater/pkg/buffer"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/node/internal/loop"
+)
+
+const (
+	// readPatience is how long an item that awaits its reader is safe from eviction. Without it, more readers than fit would
+	// evict each other's blocks before reading them, and none would progress.
+	readPatience = 5 * time.Second
+	// errorLifetime spaces the requests for an item that cannot be loaded.
+	errorLifetime = time.Second
+	// cacheLifetime frees the memory of an idle broker.
+	cacheLifetime = time.Minute
+	itemOverhead  = 512
+)
+
+// Waiter is a fetch that has missed the cache.
+type Waiter interface {
+	// Changed is called once, with no lock held, when a retry may succeed.
+	Changed(wake bool, in *loop.Inline)
+}
+
+// itemKey names a block. A page, or the index of an object, has the block -1. Objects are immutable, and names are never reused.
+type itemKey struct {
+	partition ident.TopicPartition
+	object    string
+	block     int
+}
+
+// content is a page, an index, a block or an error.
+type content struct {
+	page  []layout.Extent
+	index *layout.Index
+	block *buffer.Buffer
+	err   error
+}
+
+type item struct {
+	content
+	key   itemKey
+	owner string
+	bytes int64
+	// pins counts the load and the responses that use the item. Only an item without any is in a list, and can be evicted.
+	pins    int
+	loading bool
+	waiters []Waiter
+	// spent is set for a block that was read to its end.
+	spent  bool
+	usedAt ident.Instant
+	entry  *list.Element
+}
+
+// cache holds what was read from the bucket, within a quota. It never blocks. Its unexported methods that do not lock require mu.
+type cache struct {
+	quota *membudget.Quota
+	clock loop.Clock
+
+	mu    sync.Mutex
+	items map[itemKey]*item
+	// spent and awaited have the items without pins, the least recently used first.
+	spent, awaited list.List
+	spentBytes     int64
+	// held has the bytes of the items that are not in spent, by the principal that loaded them.
+	held map[string]int64
+	// starved have found no room.
+	starved map[Waiter]bool
+}
+
+func newCache(quota *membudget.Quota, clock loop.Clock) *cache {
+	return &cache{quota: quota, clock: clock, items: map[itemKey]*item{}, held: map[string]int64{}, starved: map[Waiter]bool{}}
+}
+
+// find returns an item, which may be loading, or nil.
+func (c *cache) find(key itemKey) *item {
+	it := c.items[key]
+	if it != nil && it.err != nil && it.pins == 0 && c.clock.Now().Sub(it.usedAt) > errorLifetime {
+		c.remove(it)
+		return nil
+	}
+	return it
+}
+
+// reserve adds an item that is loading, or returns nil if there is no room. owner is empty unless principals are limited to a
+// share. Reading ahead may fill only half of the cache, so that it never delays a block that a consumer waits for.
+func (c *cache) reserve(key itemKey, bytes int64, owner string, ahead bool) *item {
+	bytes += itemOverhead
+	capacity := c.quota.Capacity()
+	limit := capacity
+	if ahead {
+		limit /= 2
+	}
+	need := min(bytes, capacity/2) // A batch that is larger than that overdraws the quota, so there is one at a time.
+	fits := func() bool {
+		return c.quota.Used()-c.spentBytes+need <= limit && (owner == "" || c.held[owner]+need <= membudget.PrincipalShare(capacity))
+	}
+	for e := c.awaited.Front(); !fits() && e != nil && c.clock.Now().Sub(e.Value.(*item).usedAt) > readPatience; e = c.awaited.Front() {
+		c.remove(e.Value.(*item))
+	}
+	if !fits() || ahead && need < bytes {
+		return nil
+	}
+	for c.quota.Used()+bytes > capacity && c.spent.Len() > 0 {
+		c.remove(c.spent.Front().Value.(*item))
+	}
+	it := &item{key: key, owner: owner, bytes: bytes, pins: 1, loading: true}
+	c.quota.Overdraw(bytes)
+	c.items[key] = it
+	c.hold(it, bytes)
+	return it
+}
+
+func (c *cache) hold(it *item, bytes int64) {
+	if c.held[it.owner] += bytes; c.held[it.owner] == 0 {
+		delete(c.held, it.owner)
+	}
+}
+
+// pin takes an item out of its list.
+func (c *cache) pin(it *item) {
+	if it.pins++; it.pins > 1 {
+		return
+	}
+	if it.spent {
+		c.spent.Remove(it.entry)
+		c.spentBytes -= it.bytes
+		c.hold(it, it.bytes)
+	} else {
+		c.awaited.Remove(it.entry)
+	}
+}
+
+func (c *cache) unpin(it *item) {
+	if it.pins--; it.pins > 0 {
+		return
+	}
+	if it.usedAt = c.clock.Now(); it.spent {
+		it.entry = c.spent.PushBack(it)
+		c.spentBytes += it.bytes
+		c.hold(it, -it.bytes)
+	} else {
+		it.entry = c.awaited.PushBack(it)
+	}
+}
+
+// remove evicts an item without pins.
+func (c *cache) remove(it *item) {
+	c.pin(it)
+	c.hold(it, -it.bytes)
+	c.quota.Release(it.bytes)
+	delete(c.items, it.key)
+	if it.block != nil {
+		it.block.Release()
+	}
+}
+
+// loaded completes an item.
+func (c *cache) loaded(it *item, result content) {
+	c.mu.Lock()
+	waiters := it.waiters
+	it.content, it.loading, it.waiters, it.spent = result, false, nil, result.err != nil
+	c.unpin(it)
+	c.mu.Unlock()
+	for _, w := range waiters {
+		w.Changed(true, nil)
+	}
+}
+
+// release unpins the blocks of a response, of which the first spent were read to their ends.
+func (c *cache) release(blocks []*item, spent int) {
+	c.mu.Lock()
+	for i, it := range blocks {
+		it.spent = i < spent
+		c.unpin(it)
+	}
+	var starved map[Waiter]bool
+	if spent > 0 && len(c.starved) > 0 {
+		starved, c.starved = c.starved, map[Waiter]bool{}
+	}
+	c.mu.Unlock()
+	for w := range starved {
+		w.Changed(true, nil)
+	}
+}
+
+// dropUnused evicts the items that have not been used for some time. It also forgets the starved fetches, which try again when
+// their wait ends.
+func (c *cache) dropUnused(age time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	clear(c.starved)
+	for _, l := range []*list.List{&c.spent, &c.awaited} {
+		for e := l.Front(); e != nil && c.clock.Now().Sub(e.Value.(*item).usedAt) >= age; e = l.Front() {
+			c.remove(e.Value.(*item))
+		}
+	}
+}

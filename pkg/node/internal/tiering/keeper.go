@@ -1,0 +1,161 @@
+package tiering
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/tier/archive"
+	"github.com/highwater-io/highwater/internal/tier/layout"
+	"github.com/highwater-io/highwater/internal/tier/metabackup"
+	"github.com/highwater-io/highwater/internal/tier/objstore"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+const (
+	defaultDeletionDelay = time.Hour
+	// maxScanInterval is the longest pause between listings of the topics.
+	maxScanInterval = 10 * time.Minute
+	keeperRetry     = 5 * time.Second
+	deletionBatch   = 1000
+)
+
+// isKeeper selects the unfenced broker with the lowest id. Its tasks are safe even if several brokers believe to be that one.
+// An image without this incarnation's registration is being replayed, and may be of any age.
+func (o *Options) isKeeper(image *metadata.Image) bool {
+	for b := range image.Brokers() {
+		if !b.Fenced && b.ID < o.NodeID {
+			return false
+		}
+	}
+	b, registered := image.Broker(o.NodeID)
+	return registered && !b.Fenced && b.Incarnation == o.Incarnation
+}
+
+// keeper does the work that belongs to no partition. Each of its 2 tasks has one goroutine.
+type keeper struct {
+	o *Options
+
+	backUpAt ident.Instant
+	// backedUp is the last uploaded metadata, and backupProblem why uploads have failed since.
+	backedUp      atomic.Pointer[backupMark]
+	backupProblem atomic.Pointer[nodeapi.TieringProblem]
+
+	scanAt ident.Instant
+	// absent has the topics in the bucket that the metadata lacks.
+	absent map[ident.UUID]absence
+}
+
+type backupMark struct {
+	offset ident.Offset
+	atMs   int64
+}
+
+// absence is when a topic was first missed.
+type absence struct {
+	since  ident.Instant
+	offset ident.Offset
+}
+
+func newKeeper(o *Options) *keeper {
+	k := &keeper{o: o}
+	k.backedUp.Store(&backupMark{offset: ident.UnknownOffset})
+	return k
+}
+
+// backUpMetadata dates a backup by the arrival of its image. The controller writes a record every 500 ms, so a broker that has lost
+// the quorum cannot advance the recovery point.
+func (k *keeper) backUpMetadata(ctx context.Context, image *observedImage) {
+	interval, now := time.Duration(k.o.Config.BackupIntervalMillis)*time.Millisecond, k.o.Clock.Now()
+	if interval == 0 || now < k.backUpAt || image.offset == k.backedUp.Load().offset || k.awaitsImport(image.Image) {
+		return
+	}
+	if err := metabackup.Upload(ctx, k.o.Own, image.Image, k.o.ClusterID, image.atMs); err != nil {
+		if k.backupProblem.Swap(problemOf(err)) == nil && ctx.Err() == nil {
+			k.o.Logger.Warn("failed to back up the metadata; retrying", "error", err)
+		}
+		k.backUpAt = now.Add(min(interval, keeperRetry))
+		return
+	}
+	k.backUpAt = now.Add(interval)
+	k.backedUp.Store(&backupMark{image.offset, image.atMs})
+	k.backupProblem.Store(nil)
+}
+
+// awaitsImport reports whether a backup would show a restored cluster as empty or incomplete.
+func (k *keeper) awaitsImport(image *metadata.Image) bool {
+	if progress, started := restoremark.Started(image); started {
+		return !progress.Done
+	}
+	return k.o.Config.Restore != nil && image.NumTopics() == 0
+}
+
+// removeDeletedTopics waits for the deletion delay, and for a metadata backup without the topic.
+func (k *keeper) removeDeletedTopics(ctx context.Context, image *observedImage) {
+	delay, now := cmp.Or(time.Duration(k.o.Config.DeletionDelayMillis)*time.Millisecond, defaultDeletionDelay), k.o.Clock.Now()
+	if now < k.scanAt {
+		return
+	}
+	k.scanAt = now.Add(min(max(delay/2, pollInterval), maxScanInterval))
+	dirs, err := k.o.Own.Dirs(ctx, layout.TopicsDir)
+	if err != nil {
+		return // The check of the bucket reports it.
+	}
+	absent := map[ident.UUID]absence{}
+	for _, dir := range dirs {
+		if id, err := ident.ParseUUID(dir); err == nil {
+			if _, exists := image.TopicByID(id); !exists {
+				absent[id] = cmp.Or(k.absent[id], absence{now, image.offset})
+			}
+		}
+	}
+	k.absent = absent
+	for id, missed := range absent {
+		if now.Sub(missed.since) < delay || k.o.Config.BackupIntervalMillis > 0 && k.backedUp.Load().offset < missed.offset {
+			continue
+		}
+		if err := k.removeTopic(ctx, id, image.offset); err != nil && ctx.Err() == nil {
+			k.o.Logger.Warn("failed to remove the objects of a deleted topic; retrying", "topicID", id, "error", err)
+		}
+	}
+}
+
+// removeTopic deletes the objects of a topic that the metadata lacks at an offset.
+func (k *keeper) removeTopic(ctx context.Context, id ident.UUID, offset ident.Offset) error {
+	store := objstore.WithPrefix(k.o.Own, layout.TopicDir(id))
+	if deleted, err := existedBy(ctx, store, offset); !deleted {
+		return err
+	}
+	for {
+		var keys []string
+		err := store.List(ctx, "", func(o objstore.Object) bool { keys = append(keys, o.Key); return len(keys) < deletionBatch })
+		for i := 0; i < len(keys) && err == nil; i++ {
+			err = store.Delete(ctx, keys[i])
+		}
+		if err != nil {
+			return err
+		} else if len(keys) < deletionBatch {
+			k.o.Logger.Info("removed the objects of a deleted topic", "topicID", id)
+			return nil
+		}
+	}
+}
+
+// existedBy tells a deleted topic from one that is newer than this broker's metadata. A leader writes a manifest before any other
+// object, so a topic without one has only what an interrupted removal or a deposed leader has left.
+func existedBy(ctx context.Context, topic objstore.Store, offset ident.Offset) (bool, error) {
+	partitions, err := topic.Dirs(ctx, "")
+	for _, dir := range partitions {
+		m, _, latestErr := archive.Latest(ctx, objstore.WithPrefix(topic, dir+"/"))
+		if m != nil {
+			return m.MetadataOffset <= offset, nil
+		}
+		err = errors.Join(err, latestErr)
+	}
+	return err == nil, err
+}

@@ -1,0 +1,96 @@
+package tiering
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"sync"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
+	"github.com/highwater-io/highwater/internal/tier/archive"
+	"github.com/highwater-io/highwater/internal/tier/layout"
+	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+// offsetClamp lowers restored group offsets to the ends of the restored partitions. Partitions are uploaded independently, so a
+// group can have read records that the backup lacks, and would skip the new records that get their offsets.
+type offsetClamp struct {
+	// end returns an offset that a partition reaches. It is 0 for one that was not restored, which may be created later.
+	end func(ctx context.Context, topic string, index int32) (ident.Offset, error)
+}
+
+func (s *Service) newOffsetClamp() offsetClamp {
+	var ends sync.Map // ident.TopicPartition -> ident.Offset
+	return offsetClamp{func(ctx context.Context, name string, index int32) (ident.Offset, error) {
+		image := s.image.Load()
+		if _, done := restoremark.Imported(image.Image); !done {
+			return 0, errors.New("the metadata has not been restored yet")
+		}
+		topic, exists := image.Topic(name)
+		if exists {
+			_, exists = topic.Partition(index)
+		}
+		if !exists {
+			return 0, nil
+		}
+		id := ident.TopicPartition{Topic: topic.ID, Index: index}
+		if end, known := ends.Load(id); known {
+			return end.(ident.Offset), nil
+		}
+		end, err := archive.RestoredEnd(ctx, s.stores(id))
+		if err == nil {
+			ends.Store(id, end)
+		}
+		return end, err
+	}}
+}
+
+// rewrite changes batches of __consumer_offsets in place.
+func (c offsetClamp) rewrite(ctx context.Context, batches []byte) error {
+	for len(batches) > 0 {
+		one, rest, h, err := batch.Next(batches)
+		if err == nil {
+			err = batch.VerifyCRC(one, h)
+		}
+		if err != nil {
+			return fmt.Errorf("%w: %w", layout.ErrInvalid, err)
+		}
+		if batches = rest; h.IsControl() || h.Compression() != batch.None { // Coordinators do not compress.
+			continue
+		}
+		for record, err := range batch.Records(one) {
+			if err != nil {
+				return fmt.Errorf("%w: %w", layout.ErrInvalid, err)
+			}
+			if err := c.clamp(ctx, record.Key, record.Value); err != nil {
+				return err
+			}
+		}
+		binary.BigEndian.PutUint32(one[batch.CRCStart-4:], batch.UpdateCRC(0, one[batch.CRCStart:]))
+	}
+	return nil
+}
+
+// clamp changes the value of an offset commit. In every version, the offset follows the version. The leader epoch follows it from
+// version 3 on.
+func (c offsetClamp) clamp(ctx context.Context, rawKey, value []byte) error {
+	const offsetAt, epochAt, epochEnd = 2, 10, 14
+	var key kmsg.OffsetCommitKey
+	be := binary.BigEndian
+	if len(rawKey) < 2 || be.Uint16(rawKey) > 1 || len(value) < epochEnd || key.ReadFrom(rawKey) != nil {
+		return nil
+	}
+	end, err := c.end(ctx, key.Topic, key.Partition)
+	if err != nil || ident.Offset(be.Uint64(value[offsetAt:])) <= end {
+		return err
+	}
+	be.PutUint64(value[offsetAt:], uint64(end))
+	if be.Uint16(value) >= 3 {
+		be.PutUint32(value[epochAt:], ^uint32(0)) // Unknown
+	}
+	return nil
+}

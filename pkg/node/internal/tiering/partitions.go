@@ -1,0 +1,197 @@
+package tiering
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
+	"github.com/highwater-io/highwater/internal/tier/archive"
+	"github.com/highwater-io/highwater/internal/tier/layout"
+	"github.com/highwater-io/highwater/internal/tier/objstore"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log"
+	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/node/exec"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
+)
+
+// Without a backup, the records in an active segment are uploaded when local retention would drop them, within these bounds.
+const minUploadInterval, maxUploadInterval = 30 * time.Second, time.Hour
+
+// partition is one that the broker leads in one epoch.
+type partition struct {
+	id     ident.TopicPartition
+	topic  string
+	epoch  ident.Epoch
+	ctx    context.Context
+	cancel context.CancelFunc
+	policy atomic.Pointer[archive.Policy]
+	status atomic.Pointer[archive.Status]
+
+	// busy is set by the goroutine that uses archiver and logged. Only the archiver's History needs no such ownership.
+	busy     atomic.Bool
+	archiver *archive.Archiver
+	logged   string
+}
+
+// assign starts and ends archivers to match an image, and returns the new ones.
+func (s *Service) assign(image *observedImage) (started []*partition) {
+	led := map[ident.TopicPartition]*partition{}
+	for topic := range image.Topics() {
+		var policy *archive.Policy
+		for index, state := range topic.Partitions() {
+			if state.Leader != s.o.NodeID {
+				continue
+			}
+			if policy == nil {
+				if policy = s.policy(image.Image, topic); policy == nil {
+					break
+				}
+			}
+			id := ident.TopicPartition{Topic: topic.ID, Index: index}
+			p := s.partition(id)
+			if p == nil || p.epoch != state.LeaderEpoch {
+				p = s.newPartition(image, topic.Name, id, state.LeaderEpoch)
+				started = append(started, p)
+			}
+			p.policy.Store(policy)
+			led[id] = p
+		}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for id, p := range s.partitions {
+		if led[id] != p {
+			p.cancel()
+		}
+	}
+	s.partitions = led
+	return started
+}
+
+// policy returns nil for a topic that has nothing to do with the bucket.
+func (s *Service) policy(image *metadata.Image, topic *metadata.Topic) *archive.Policy {
+	values := s.o.Replicas.TopicValues(image, topic.Name)
+	backupInterval := time.Duration(s.o.Config.BackupIntervalMillis) * time.Millisecond
+	// A restore starts without transactional ids, because their transactions would not match the partitions.
+	p := &archive.Policy{
+		Backup: backupInterval > 0 && topic.Name != coordinatortopic.Transactions, CopyDisabled: values.RemoteStorage && values.RemoteCopyDisabled,
+		Interval: maxUploadInterval, Retention: log.Limits{Ms: values.RetentionMs, Bytes: values.RetentionBytes},
+	}
+	if values.RemoteStorage && values.LocalRetentionMs >= 0 {
+		p.Interval = max(minUploadInterval, time.Duration(min(values.LocalRetentionMs, maxUploadInterval.Milliseconds()))*time.Millisecond)
+	}
+	if p.Backup {
+		p.Interval = min(p.Interval, backupInterval)
+	}
+	if mark, restoring := restoremark.Of(image, topic.Name); restoring {
+		p.Restore = &archive.Restore{FirstEpoch: mark.FirstEpoch(), SkipInvalid: values.UncleanLeaderElection}
+		if topic.Name == coordinatortopic.Offsets {
+			p.Restore.Rewrite = s.newOffsetClamp().rewrite
+		}
+	}
+	deleteOnDisable, _ := image.Config(metadata.ResourceTopic, topic.Name).Get(topicconfig.RemoteLogDeleteOnDisable)
+	if !values.RemoteStorage && !p.Backup && p.Restore == nil && !topicconfig.IsTrue(deleteOnDisable) {
+		return nil
+	}
+	return p
+}
+
+func (s *Service) stores(id ident.TopicPartition) archive.Stores {
+	stores := archive.Stores{Own: objstore.WithPrefix(s.o.Own, layout.PartitionDir(id)), MaxBlockBytes: s.o.Memory.Limit / 4}
+	if s.o.Source != nil {
+		stores.Source = objstore.WithPrefix(s.o.Source, layout.PartitionDir(id))
+	}
+	return stores
+}
+
+func (s *Service) newPartition(image *observedImage, topic string, id ident.TopicPartition, epoch ident.Epoch) *partition {
+	p := &partition{id: id, topic: topic, epoch: epoch}
+	p.ctx, p.cancel = context.WithCancel(s.ctx)
+	p.archiver = archive.New(archive.Options{
+		Topic: topic, LeaderEpoch: epoch, MetadataOffset: image.offset, Stores: s.stores(id), ObjectBytes: archive.DefaultObjectBytes,
+		Replica: func(f func(exec.Archive) error) error { return s.o.Replicas.Archive(id, epoch, f) },
+		Job:     s.o.Replicas.BackgroundJob,
+		Warn:    func(message string) { s.o.Logger.Warn(message, "topic", topic, "index", id.Index) },
+	})
+	return p
+}
+
+// Rolled reports that a partition may have sealed a segment. No replica may be locked.
+func (s *Service) Rolled(id ident.TopicPartition) {
+	if p := s.partition(id); p != nil {
+		s.poll(p)
+	}
+}
+
+// poll starts a goroutine for the partition's work, if it has any and none is running.
+func (s *Service) poll(p *partition) {
+	if !p.busy.CompareAndSwap(false, true) {
+		return
+	}
+	if work := s.nextWork(p); work == archive.Idle || !s.running.Go(func() { s.work(p, work) }) {
+		p.busy.Store(false)
+	}
+}
+
+func (s *Service) nextWork(p *partition) archive.Work {
+	work := p.archiver.Poll(s.now(), *p.policy.Load())
+	p.status.Store(new(p.archiver.Status()))
+	if !s.owned.Load() {
+		return archive.Idle
+	}
+	return work
+}
+
+// work queues again after each step, so that a busy partition cannot starve the others.
+func (s *Service) work(p *partition, work archive.Work) {
+	defer p.busy.Store(false)
+	for ; work != archive.Idle; work = s.nextWork(p) {
+		slots := s.transfers
+		if work == archive.Claim {
+			slots = s.claims
+		}
+		if slots.Acquire(p.ctx, 1) != nil {
+			return
+		}
+		err := p.archiver.Step(p.ctx, s.now(), *p.policy.Load(), work)
+		slots.Release(1)
+		switch {
+		case p.ctx.Err() != nil:
+			return
+		case err == nil && work == archive.Transfer:
+			p.logged = ""
+		case err != nil && !errors.Is(err, archive.ErrNotLeader) && archive.Classify(err).Reason != p.logged:
+			p.logged = archive.Classify(err).Reason
+			s.o.Logger.Warn("failed to update a partition in the bucket; retrying", "topic", p.topic, "index", p.id.Index, "error", err)
+		}
+	}
+}
+
+// lookupTimeout limits a read that blocks its caller.
+const lookupTimeout = 10 * time.Second
+
+// WithHistory calls f with the uploaded records of a partition that the broker leads, for a read that bypasses the cache.
+func (s *Service) WithHistory(ctx context.Context, id ident.TopicPartition, f func(context.Context, archive.History) error) error {
+	history, known := s.history(id)
+	if !known {
+		return archive.ErrNotListed
+	}
+	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+	defer cancel()
+	if err := s.lookups.Acquire(ctx, 1); err != nil {
+		return err
+	}
+	defer s.lookups.Release(1)
+	return f(ctx, history)
+}
+
+func (s *Service) history(id ident.TopicPartition) (archive.History, bool) {
+	if p := s.partition(id); p != nil {
+		return p.archiver.History()
+	}
+	return archive.History{}, false
+}

@@ -1,0 +1,48 @@
+package tiering
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/pkg/log"
+	"github.com/highwater-io/highwater/pkg/node/exec"
+)
+
+// Report describes the bucket and the partitions that the broker uploads. It makes no request to the store.
+func (s *Service) Report() nodeapi.TieringReport {
+	report := nodeapi.TieringReport{MetadataBackupAtMs: s.keeper.backedUp.Load().atMs}
+	if s.o.isKeeper(s.image.Load().Image) {
+		report.MetadataBackup = s.keeper.backupProblem.Load()
+	}
+	s.mu.RLock()
+	report.Checked, report.Bucket = s.checked, s.problem
+	s.mu.RUnlock()
+	for _, p := range s.all() {
+		status := p.status.Load()
+		if status == nil || !status.Active {
+			continue
+		}
+		entry := nodeapi.TieredPartition{
+			TopicID: p.id.Topic, Index: p.id.Index, LeaderEpoch: p.epoch, Tiered: status.Tiered, UploadedEnd: status.UploadedEnd,
+			RemoteBytes: status.RemoteBytes, CompleteAtMs: status.CompleteAtMs, Restoring: status.Restoring,
+		}
+		var local *log.Log
+		if s.o.Replicas.Archive(p.id, p.epoch, func(a exec.Archive) error { local = a.Log(); return nil }) != nil {
+			continue
+		}
+		entry.PendingBytes = local.BytesFrom(status.UploadedEnd)
+		if s.o.Clock.Now() >= status.OverdueAt {
+			entry.Behind = &status.Problem
+			// A request that hangs, or was never made, has produced no error of its own.
+			if reason := status.Problem.Reason; report.Bucket != nil && (reason == nodeapi.Backlog || reason == nodeapi.StoreUnreachable) {
+				entry.Behind = report.Bucket
+			}
+		}
+		report.Partitions = append(report.Partitions, entry)
+	}
+	slices.SortFunc(report.Partitions, func(a, b nodeapi.TieredPartition) int {
+		return cmp.Or(slices.Compare(a.TopicID[:], b.TopicID[:]), cmp.Compare(a.Index, b.Index))
+	})
+	return report
+}

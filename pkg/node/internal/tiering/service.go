@@ -1,0 +1,196 @@
+package tiering
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/semaphore"
+	"golang.org/x/time/rate"
+
+	"github.com/highwater-io/highwater/internal/compression"
+	"github.com/highwater-io/highwater/internal/membudget"
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/tier/archive"
+	"github.com/highwater-io/highwater/internal/tier/objstore"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/node/exec"
+	"github.com/highwater-io/highwater/pkg/node/internal/loop"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
+)
+
+const (
+	pollInterval = time.Second
+	// checkInterval follows a successful check of the bucket, and recheckInterval one that has failed.
+	checkInterval, recheckInterval = 30 * time.Second, 2 * time.Second
+
+	// Concurrent requests of each kind. They have separate limits, so that none waits for another.
+	maxClaims, maxTransfers, maxLookups, maxLoads = 8, 4, 4, 32
+)
+
+// Replicas gives access to the broker's partitions.
+type Replicas interface {
+	// Archive calls f with the replica locked, or returns archive.ErrNotLeader.
+	Archive(id ident.TopicPartition, epoch ident.Epoch, f func(exec.Archive) error) error
+	// TopicValues returns a topic's configs on this broker.
+	TopicValues(image *metadata.Image, topic string) topicconfig.Values
+	// BackgroundJob limits decompression.
+	BackgroundJob(ctx context.Context) *compression.Job
+}
+
+// Options are the dependencies of a Service.
+type Options struct {
+	NodeID                 ident.NodeID
+	ClusterID, Incarnation ident.UUID
+	Config                 nodeapi.Tiering
+	// Own has the cluster's prefix as its root. Source has that of a restore, or is nil.
+	Own, Source objstore.Store
+	Logger      *slog.Logger
+	Clock       loop.Clock
+	Memory      *membudget.Budget
+	Metrics     *Metrics
+	Replicas    Replicas
+}
+
+// Service is a broker's use of the bucket. It is safe for concurrent use.
+type Service struct {
+	o Options
+	// ctx ends with Run, which then waits for running.
+	ctx     context.Context
+	cancel  context.CancelFunc
+	running loop.Group
+
+	claims, transfers, lookups, loads *semaphore.Weighted
+	cache                             *cache
+	keeper                            *keeper
+	invalidLog                        rate.Sometimes
+
+	image   atomic.Pointer[observedImage]
+	changed chan struct{}
+	// owned is set while the prefix is known to be this cluster's. An outage does not clear it.
+	owned atomic.Bool
+
+	mu         sync.RWMutex
+	partitions map[ident.TopicPartition]*partition
+	checked    bool
+	problem    *nodeapi.TieringProblem
+}
+
+// observedImage is committed metadata, and when it arrived by the wall clock.
+type observedImage struct {
+	*metadata.Image
+	offset ident.Offset
+	atMs   int64
+}
+
+// New returns a service that has made no request yet.
+func New(o Options) *Service {
+	s := &Service{
+		o: o, changed: make(chan struct{}, 1), partitions: map[ident.TopicPartition]*partition{}, cache: newCache(o.Memory.RemoteReads, o.Clock),
+		claims: semaphore.NewWeighted(maxClaims), transfers: semaphore.NewWeighted(maxTransfers),
+		lookups: semaphore.NewWeighted(maxLookups), loads: semaphore.NewWeighted(maxLoads),
+	}
+	s.ctx, s.cancel = context.WithCancel(context.Background())
+	s.keeper, s.invalidLog.Interval = newKeeper(&s.o), 10*time.Second
+	s.image.Store(&observedImage{Image: metadata.Empty()})
+	return s
+}
+
+// MetadataChanged must follow that of the replicas.
+func (s *Service) MetadataChanged(delta *metadata.Delta, image *metadata.Image) {
+	offset, _ := image.Position()
+	s.image.Store(&observedImage{image, offset, s.o.Clock.WallMillis()})
+	if len(delta.ChangedPartitions())+len(delta.ChangedConfigs())+len(delta.DeletedTopics())+len(delta.ChangedBrokers()) > 0 {
+		loop.Wake(s.changed)
+	}
+}
+
+// Run returns once ctx has ended and no request is in progress.
+func (s *Service) Run(ctx context.Context) {
+	defer func() {
+		s.cancel()
+		s.running.Stop()
+		s.cache.dropUnused(0)
+	}()
+	s.running.Go(s.checkBucket)
+	for _, task := range []func(context.Context, *observedImage){s.keeper.backUpMetadata, s.keeper.removeDeletedTopics} {
+		s.running.Go(func() {
+			loop.Every(s.ctx, pollInterval/4, func() {
+				if image := s.image.Load(); s.owned.Load() && s.o.isKeeper(image.Image) {
+					task(s.ctx, image)
+				}
+			})
+		})
+	}
+	ticker := time.NewTicker(pollInterval)
+	defer ticker.Stop()
+	for {
+		var due []*partition
+		select {
+		case <-ctx.Done():
+			return
+		case <-s.changed:
+			due = s.assign(s.image.Load())
+		case <-ticker.C:
+			due = s.all()
+			s.cache.dropUnused(cacheLifetime)
+		}
+		for _, p := range due {
+			s.poll(p)
+		}
+	}
+}
+
+func (s *Service) checkBucket() {
+	for {
+		problem := Claim(s.ctx, s.o.Own, s.o.ClusterID)
+		if s.ctx.Err() != nil {
+			return
+		}
+		wait := recheckInterval
+		switch {
+		case problem == nil:
+			s.owned.Store(true)
+			wait = checkInterval
+		case problem.Reason == nodeapi.ForeignBucket, problem.Reason == nodeapi.ConditionalWritesIgnored:
+			s.owned.Store(false)
+		}
+		s.mu.Lock()
+		previous := s.problem
+		s.checked, s.problem = true, problem
+		s.mu.Unlock()
+		if problem != nil && (previous == nil || previous.Reason != problem.Reason) {
+			s.o.Logger.Error("the bucket is not usable", "reason", problem.Reason, "error", problem.Message)
+		} else if problem == nil && previous != nil {
+			s.o.Logger.Info("the bucket is usable again")
+		}
+		select {
+		case <-s.ctx.Done():
+			return
+		case <-time.After(wait):
+		}
+	}
+}
+
+func (s *Service) now() archive.Time {
+	return archive.Time{Monotonic: s.o.Clock.Now(), WallMillis: s.o.Clock.WallMillis()}
+}
+
+func (s *Service) partition(id ident.TopicPartition) *partition {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.partitions[id]
+}
+
+func (s *Service) all() []*partition {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	all := make([]*partition, 0, len(s.partitions))
+	for _, p := range s.partitions {
+		all = append(all, p)
+	}
+	return all
+}

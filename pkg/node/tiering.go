@@ -1,0 +1,73 @@
+package node
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/tier/objstore"
+	"github.com/highwater-io/highwater/internal/tier/objstore/cloud"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/node/internal/tiering"
+)
+
+// bucket holds the stores of Config.TieredStorage.
+type bucket struct {
+	config  nodeapi.Tiering
+	cluster ident.UUID
+	// source is nil without a restore.
+	own, source objstore.Store
+	metrics     *tiering.Metrics
+}
+
+// openBucket makes no request, so a node starts while its store is down.
+func (n *Node) openBucket() error {
+	if n.cfg.TieredStorage == "" {
+		return nil
+	}
+	config, err := nodeapi.ParseTiering(n.cfg.TieredStorage)
+	b := &bucket{config: config, cluster: n.cfg.Shared.ClusterID, metrics: tiering.NewMetrics()}
+	if err == nil {
+		b.own, err = b.open(config.Bucket)
+	}
+	if err == nil && config.Restore != nil {
+		b.source, err = b.open(config.Restore.From)
+	}
+	if err != nil {
+		return fmt.Errorf("--tiered-storage: %w", err)
+	}
+	n.bucket = b
+	n.metrics.registry.MustRegister(b.metrics.Collectors()...)
+	return nil
+}
+
+func (b *bucket) open(location nodeapi.Bucket) (objstore.Store, error) {
+	store, err := cloud.Open(context.Background(), cloud.Config(location))
+	if err != nil {
+		return nil, err
+	}
+	return tiering.Supervise(store, b.metrics), nil
+}
+
+func (b *bucket) claim(ctx context.Context) *nodeapi.TieringProblem {
+	return tiering.Claim(ctx, b.own, b.cluster)
+}
+
+// openTiering connects a broker's replicas to the bucket.
+func (n *Node) openTiering(b *broker) {
+	b.tiering = tiering.New(tiering.Options{
+		NodeID: n.cfg.NodeID, ClusterID: n.bucket.cluster, Incarnation: n.incarnation, Config: n.bucket.config, Own: n.bucket.own, Source: n.bucket.source,
+		Logger: n.logger, Clock: n.clock, Memory: n.memory, Metrics: n.bucket.metrics, Replicas: b.replicas,
+	})
+	b.replicas.UseBucket(b.tiering)
+	n.metrics.registry.MustRegister(b.tiering)
+}
+
+// tieringReport backs nodeapi.TieringPath.
+func (n *Node) tieringReport() (report nodeapi.TieringReport) {
+	if n.broker != nil {
+		report = n.broker.tiering.Report()
+	}
+	report.Restore = n.restoreProblem()
+	return report
+}

@@ -1,0 +1,88 @@
+package node
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/pkg/group"
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+func withBackup(t *nodeapi.Tiering) { t.BackupIntervalMillis = 1000 }
+
+// awaitBackup waits until the recovery point of a cluster with a single broker has passed the present.
+func (c *tieredCluster) awaitBackup(partitions int) {
+	c.t.Helper()
+	now := time.Now().UnixMilli()
+	c.awaitReport(0, "the recovery point advances", func(r nodeapi.TieringReport) bool {
+		return r.MetadataBackupAtMs > now && len(r.Partitions) == partitions &&
+			!slices.ContainsFunc(r.Partitions, func(p nodeapi.TieredPartition) bool { return p.CompleteAtMs <= now })
+	})
+}
+
+// restored starts a new cluster from c's bucket, and waits until it no longer needs that.
+func (c *tieredCluster) restored(brokers, partitions int) *tieredCluster {
+	c.t.Helper()
+	r := prepareTiered(c.t, brokers, func(t *nodeapi.Tiering) {
+		withBackup(t)
+		t.Restore = &nodeapi.Restore{From: c.tiering.Bucket, Brokers: brokers}
+	})
+	r.shared.ClusterID[0], r.firstMs = c.shared.ClusterID[0]+1, c.firstMs
+	r.run()
+	for id := range brokers {
+		r.awaitReport(ident.NodeID(id), "the restore ends", func(report nodeapi.TieringReport) bool {
+			return len(report.Partitions) >= partitions/brokers && !slices.ContainsFunc(report.Partitions, func(p nodeapi.TieredPartition) bool { return p.Restoring })
+		})
+	}
+	return r
+}
+
+func TestNewClusterRestoresTopicsAndGroupsFromTheBucketAlone(t *testing.T) {
+	t.Parallel()
+	source := prepareTiered(t, 1, withBackup).run()
+	source.createOn(group.OffsetsTopic, 0)
+	source.createTiered(0)
+	source.createOn("plain", 0)
+	source.createTopic("table", 1, 1, map[string]*string{"cleanup.policy": new("compact")})
+	producer := source.producer()
+	source.fill(producer, "orders", 0, 700)
+	source.fill(producer, "plain", 0, 250)
+	want := map[string]string{}
+	for i := range 50 {
+		key, value := fmt.Sprint("key-", i%7), fmt.Sprint(i)
+		source.must(producer.ProduceSync(source.deadline(), &kgo.Record{Topic: "table", Key: []byte(key), Value: []byte(value)}).FirstErr())
+		want[key] = value
+	}
+	source.commitOffset("behind", 333)
+	source.commitOffset("ahead", 5000)
+	source.awaitEvicted(550, 0)
+	source.awaitBackup(4)
+	source.stopAll()
+
+	c := source.restored(1, 4)
+	c.must(os.RemoveAll(source.tiering.Bucket.Bucket))
+	c.fill(c.producer(), "orders", 700, 900)
+	c.expect("orders", 0, 900)
+	c.expect("orders", 333, 900, kgo.ConsumerGroup("behind"))
+	c.expect("orders", 700, 900, kgo.ConsumerGroup("ahead"))
+	c.expect("plain", 0, 250)
+	if got, _, err := c.table(c.deadline(), "table"); err != nil || !maps.Equal(got, want) {
+		t.Errorf("the table is %v, %v; want %v", got, err, want)
+	}
+	configs, err := kadm.NewClient(c.client()).DescribeTopicConfigs(c.deadline(), "orders")
+	if err != nil || !slices.ContainsFunc(configs[0].Configs, func(c kadm.Config) bool { return c.Key == "local.retention.bytes" && c.MaybeValue() == "1" }) {
+		t.Errorf("the configs of orders are %v, %v", configs, err)
+	}
+
+	// The restored cluster is a complete source in turn.
+	c.awaitBackup(4)
+	c.restored(1, 4).expect("orders", 0, 900)
+}
