@@ -41,12 +41,8 @@ func seaweedFS(data string) (launch, error) {
 		config:    config,
 		leftovers: sockets,
 		args:      args,
-		env: []string{
-			"AWS_ACCESS_KEY_ID=" + id, "AWS_SECRET_ACCESS_KEY=" + key, "AWS_EC2_METADATA_DISABLED=true",
-			// By default, the master still creates volumes after the first large write, and that stalls the next one.
-			"WEED_MASTER_VOLUME_GROWTH_COPY_1=1",
-		},
-		secret: map[string]string{cloud.AWSAccessKeyIDFile: id, cloud.AWSSecretAccessKeyFile: key},
+		env:       []string{"AWS_ACCESS_KEY_ID=" + id, "AWS_SECRET_ACCESS_KEY=" + key, "AWS_EC2_METADATA_DISABLED=true"},
+		secret:    map[string]string{cloud.AWSAccessKeyIDFile: id, cloud.AWSSecretAccessKeyFile: key},
 		createBucket: func(ctx context.Context) error {
 			_, err := client.CreateBucket(ctx, &s3.CreateBucketInput{Bucket: new(bucket)})
 			return err

@@ -3,7 +3,6 @@
 package storeserver
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -27,7 +26,8 @@ import (
 // Kind is a server program.
 type Kind string
 
-// The servers for S3, Azure and GCS.
+// The servers for S3, Azure and GCS. SeaweedFS can stall one of its first writes above 8 MiB for about 20 seconds, so a
+// benchmark must warm it up.
 const (
 	SeaweedFS Kind = "seaweedfs"
 	Azurite   Kind = "azurite"
@@ -142,9 +142,7 @@ func (s *Server) awaitBucket(ctx context.Context, create func(context.Context) e
 		return fmt.Errorf("creating the bucket: %w", err)
 	}
 	return poll.Until(ctx, func(ctx context.Context) error {
-		// SeaweedFS stalls a write of this size for about 15 seconds after its start, which must not count toward a measurement.
-		const size = 9 << 20
-		if err := store.Put(ctx, "ready", bytes.NewReader(make([]byte, size)), size); err != nil {
+		if err := store.Put(ctx, "ready", strings.NewReader("ready"), 5); err != nil {
 			return err
 		}
 		return store.Delete(ctx, "ready")
