@@ -137,7 +137,7 @@ func (k *keeper) removeTopic(ctx context.Context, id ident.UUID, offset ident.Of
 		for i := 0; i < len(keys) && err == nil; i++ {
 			err = store.Delete(ctx, keys[i])
 		}
-		if err != nil {
+		if err != nil || len(keys) == 0 { // Some stores keep listing an emptied directory.
 			return err
 		} else if len(keys) < deletionBatch {
 			k.o.Logger.Info("removed the objects of a deleted topic", "topicID", id)
