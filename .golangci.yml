@@ -3,7 +3,7 @@ run:
   timeout: 30m
   # Two clones may be linted at once: the later one waits.
   allow-serial-runners: true
-  build-tags: [kafkadecode]
+  build-tags: [kafkadecode, objstore]
 linters:
   default: none
   enable:

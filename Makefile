@@ -117,6 +117,10 @@ isr-load: ## Check ISR recovery after a broker restart with 2,000 partitions and
 alerts-test: ## Validate and test the Prometheus alerts (needs promtool).
 	hack/alerts-test.sh
 
+.PHONY: objstore-test
+objstore-test: ## Test the object store clients against SeaweedFS, Azurite and fake-gcs-server (needs micromamba and npm).
+	go test -count=1 -tags objstore ./internal/tier/objstore/storeserver
+
 .PHONY: monitoring-test
 monitoring-test: ## Check the chart's dashboards and alerts against a cluster under faults (needs prometheus).
 	hack/monitoring-test.sh $(MONITORING_ARGS)
@@ -135,6 +139,12 @@ bench-kafka: ## Compare CPU, latency, memory and failover with Apache Kafka (nee
 bench-mirror: build ## Compare the throughput and CPU of a Mirror with those of MirrorMaker 2 (needs Java and Maven).
 	go build -o $(BIN)/proofs/ ./test/kafkamirror
 	$(BIN)/proofs/kafkamirror -bench
+
+.PHONY: bench-tiered
+bench-tiered: ## Measure remote reads, new replicas, memory and requests of tiered storage on SeaweedFS (needs micromamba and 15 GB).
+	go build -ldflags '$(LDFLAGS)' -o $(BIN)/highwater-node ./cmd/node
+	go build -o $(BIN)/proofs/ ./hack/benchtiered
+	baseline=$$(BASELINE=0.2.0 hack/baseline-node.sh); $(BIN)/proofs/benchtiered -bin=$(BIN) -baseline="$$baseline" $(BENCH_ARGS)
 
 .PHONY: bench-log
 bench-log: ## Benchmark the log and check its allocation bounds.

@@ -39,6 +39,7 @@ func suites() []suite {
 		{Name: "isr-load"},
 		{Name: "limits"},
 		{Name: "dist-test"},
+		{Name: "objstore-test"},
 
 		{Name: "sim"},
 		{Name: "sim-mutants"},
