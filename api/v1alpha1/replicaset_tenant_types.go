@@ -47,7 +47,8 @@ type TenantTopics struct {
 	MaxReplicationFactor *int32 `json:"maxReplicationFactor,omitempty"`
 
 	// maxRetentionSize requires each Topic to have a retention.size of at most this, a segment.bytes that is no larger
-	// than that, and a cleanup.policy that includes delete. Defaults to no limit.
+	// than that, and a cleanup.policy that includes delete. The size of a tiered topic includes its records in the
+	// bucket. Defaults to no limit.
 	// +optional
 	MaxRetentionSize ByteSize `json:"maxRetentionSize,omitempty"`
 }

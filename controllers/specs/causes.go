@@ -46,7 +46,7 @@ func RestartCauses(before *hwv1alpha1.ReplicaSet, was Node, after *hwv1alpha1.Re
 	add("spec.tls", a.Stage != b.Stage)
 	add("spec.authorization", a.Authorization != b.Authorization || !slices.Equal(a.SuperUsers, b.SuperUsers))
 	add("spec.rack", a.RackKey != b.RackKey)
-	add("spec.tieredStorage", !reflect.DeepEqual(a.Tiering, b.Tiering) || RestoreSource(after) != nil && !reflect.DeepEqual(RestoreSource(before), RestoreSource(after)))
+	add("spec.tieredStorage", !reflect.DeepEqual(a.Tiering, b.Tiering) || !reflect.DeepEqual(restoreSettingsOf(before), restoreSettingsOf(after)))
 	add("spec.defaults.flush", a.Flush != b.Flush)
 	add("spec.defaults.replicaLagTimeMax", a.ReplicaLagTimeMax != b.ReplicaLagTimeMax)
 	add("spec.restartedAt", restartedAt(after) != "" && restartedAt(after) != restartedAt(before))

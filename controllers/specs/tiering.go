@@ -77,12 +77,28 @@ func tieringSettingsOf(rs *hwv1alpha1.ReplicaSet) *tieringSettings {
 	return s
 }
 
+// restoreSettings is what the nodes must have for a restore to advance. brokers is 0 once the replicas are placed.
+type restoreSettings struct {
+	source  *hwv1alpha1.Bucket
+	brokers int32
+}
+
+func restoreSettingsOf(rs *hwv1alpha1.ReplicaSet) restoreSettings {
+	s := restoreSettings{source: RestoreSource(rs)}
+	if s.source != nil && (rs.Status.Restore == nil || rs.Status.Restore.BackupTime == nil) {
+		s.brokers = rs.Spec.Replicas
+	}
+	return s
+}
+
 // restoreUpToDate reports whether a pod has what the restore still needs, and no restore that was cancelled.
 func restoreUpToDate(rs *hwv1alpha1.ReplicaSet, pod *corev1.Pod) bool {
-	restore := cmp.Or(rs.Status.Restore, &hwv1alpha1.RestoreStatus{})
+	if restore := rs.Status.Restore; restore != nil && restore.CompletedAt != nil {
+		return true
+	}
 	has, _ := TieringOf(pod)
-	return restore.CompletedAt != nil || equality.Semantic.DeepEqual(has.Source, RestoreSource(rs)) &&
-		(has.Source == nil || restore.BackupTime != nil || has.Brokers == rs.Spec.Replicas)
+	wanted := restoreSettingsOf(rs)
+	return equality.Semantic.DeepEqual(has.Source, wanted.source) && (wanted.brokers == 0 || has.Brokers == wanted.brokers)
 }
 
 // addTiering applies to voters too: the active controller admits tiered topics and imports the metadata of a restore.

@@ -75,3 +75,23 @@ func TestOnlyInheritedGrantsWaitForTheirUsers(t *testing.T) {
 		t.Error("the grace period does not end")
 	}
 }
+
+func TestGrantsFromABucketWaitWhileTheRestoreIsInTheSpec(t *testing.T) {
+	created := time.Unix(1_000_000, 0)
+	set := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{UID: "set", CreationTimestamp: metav1.NewTime(created)}}
+	set.Spec.TieredStorage = &hwv1alpha1.TieredStorageSpec{Restore: &hwv1alpha1.RestoreSpec{}}
+	b, missing := newBench(t), newUser(hwv1alpha1.UserExternal, "1")
+	b.apply(missing, "")
+	var r restores
+	waits := func(days int) bool {
+		now := created.AddDate(0, 0, days)
+		r.observe(now, set, b.Image(), nil)
+		return r.delay(now, set, holderOf(missing)) > 0
+	}
+	if !waits(1) || !waits(30) {
+		t.Error("the grant is not kept")
+	}
+	if set.Spec.TieredStorage.Restore = nil; waits(30) {
+		t.Error("the grant is kept without the restore")
+	}
+}

@@ -90,6 +90,14 @@ func TestASizeLimitNeedsDeletionEvenIfTheClusterCompactsByDefault(t *testing.T) 
 	expect(t, "overridden", grant.CheckTopic(topic, configs), "")
 }
 
+func TestASizeLimitIncludesTheRecordsInTheBucket(t *testing.T) {
+	grant, topic := shop(t, "topics: {maxPartitions: 9, maxRetentionSize: 1Mi}"), decode[hwv1alpha1.Topic](t, "spec: {topic: shop.a}")
+	configs := map[string]string{"remote.storage.enable": "true", "local.retention.bytes": "1024"}
+	expect(t, "only a local limit", grant.CheckTopic(topic, configs), "spec.retention.size")
+	configs["retention.bytes"] = "1048576"
+	expect(t, "a total limit", grant.CheckTopic(topic, configs), "")
+}
+
 func TestASizeLimitAppliesToTheClustersSegmentSize(t *testing.T) {
 	grant, topic := shop(t, "topics: {maxPartitions: 9, maxRetentionSize: 1Mi}"), decode[hwv1alpha1.Topic](t, "spec: {topic: shop.a}")
 	grant.set.Spec.Config = &map[string]hwv1alpha1.ConfigValue{"log.segment.bytes": "1073741824"}

@@ -4284,7 +4284,8 @@ spec:
                         maxRetentionSize:
                           description: |-
                             maxRetentionSize requires each Topic to have a retention.size of at most this, a segment.bytes that is no larger
-                            than that, and a cleanup.policy that includes delete. Defaults to no limit.
+                            than that, and a cleanup.policy that includes delete. The size of a tiered topic includes its records in the
+                            bucket. Defaults to no limit.
                           maxLength: 8
                           pattern: ^[1-9][0-9]{0,5}(Ki|Mi|Gi|Ti|M|G|T)$
                           type: string
