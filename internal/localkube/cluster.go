@@ -221,8 +221,10 @@ func (c *Cluster) startRuntime(ctx context.Context, o Options) error {
 
 // bootstrap makes what a cluster has from the start.
 func (c *Cluster) bootstrap(ctx context.Context, admin client.Client) error {
-	if err := admin.Create(ctx, controllermanager.StandardClass()); err != nil && !apierrors.IsAlreadyExists(err) {
-		return fmt.Errorf("make StorageClass %s: %w", controllermanager.StorageClass, err)
+	for _, class := range []client.Object{controllermanager.StandardClass(), controllermanager.SharedClass()} {
+		if err := admin.Create(ctx, class); err != nil && !apierrors.IsAlreadyExists(err) {
+			return fmt.Errorf("make StorageClass %s: %w", class.GetName(), err)
+		}
 	}
 	// The API server makes this namespace a moment after it is ready, and its first users should not have to wait.
 	ns := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: metav1.NamespaceDefault}}

@@ -187,3 +187,30 @@ func TestRetainedVolumeIsReleasedAndCanBeClaimedAgain(t *testing.T) {
 		}
 	}
 }
+
+func TestSharedClaimsOfOneNameHaveOneDirectoryThatOutlivesThem(t *testing.T) {
+	t.Parallel()
+	directory := func(e *env, name string) (string, *corev1.PersistentVolumeClaim) {
+		claim := e.claim(name)
+		claim.Spec.StorageClassName = new("shared")
+		e.create(claim)
+		volume := &corev1.PersistentVolume{}
+		e.eventually("the claim to have a volume", func() error {
+			if err := e.k.Get(t.Context(), client.ObjectKeyFromObject(claim), claim); err != nil {
+				return err
+			}
+			return e.k.Get(t.Context(), client.ObjectKey{Name: claim.Spec.VolumeName}, volume)
+		})
+		return volume.Spec.HostPath.Path, claim
+	}
+	east, west := newEnv(t), newEnv(t)
+	first, claim := directory(east, "bucket")
+	east.must(os.WriteFile(filepath.Join(first, "file"), []byte("kept"), 0o644))
+	east.must(east.k.Delete(t.Context(), claim))
+	east.isGone(claim)
+	same, _ := directory(west, "bucket")
+	other, _ := directory(west, "other")
+	if data, err := os.ReadFile(filepath.Join(same, "file")); err != nil || string(data) != "kept" || other == same {
+		t.Errorf("the file in %s: %q, %v; another name has %s", same, data, err, other)
+	}
+}

@@ -23,8 +23,11 @@ import (
 )
 
 const (
-	// StorageClass is the name of the class that a local cluster has. It is the default one.
+	// StorageClass is the name of the default class of a local cluster.
 	StorageClass = "standard"
+	// SharedStorageClass stands in for a bucket. Its claims with the same name share a directory, also across namespaces,
+	// and their deletion keeps it.
+	SharedStorageClass = "shared"
 	provisioner  = "highwater.dev/local-directory"
 	// Finalizers that the API server's StorageObjectInUseProtection admission puts on.
 	claimProtection  = "kubernetes.io/pvc-protection"
@@ -42,6 +45,13 @@ func StandardClass() *storagev1.StorageClass {
 		VolumeBindingMode:    ptr.To(storagev1.VolumeBindingImmediate),
 		AllowVolumeExpansion: ptr.To(true),
 	}
+}
+
+// SharedClass returns the class named SharedStorageClass.
+func SharedClass() *storagev1.StorageClass {
+	class := StandardClass()
+	class.ObjectMeta, class.ReclaimPolicy = metav1.ObjectMeta{Name: SharedStorageClass}, ptr.To(corev1.PersistentVolumeReclaimRetain)
+	return class
 }
 
 // claims binds each PersistentVolumeClaim to the volume that it names, else to a volume that is reserved for it, else
@@ -193,6 +203,9 @@ func (c *claims) provision(ctx context.Context, claim *corev1.PersistentVolumeCl
 	}
 	name := "pvc-" + string(claim.UID)
 	dir := filepath.Join(c.dir, name)
+	if class.Name == SharedStorageClass {
+		dir = filepath.Join(c.dir, SharedStorageClass, claim.Name)
+	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, fmt.Errorf("make the directory of claim %s: %w", claim.Name, err)
 	}
