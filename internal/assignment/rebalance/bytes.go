@@ -66,9 +66,11 @@ func (b band) admits(bytes []int64, shifts ...shift) bool {
 
 // worthwhile reports whether an exchange shifts enough bytes to justify those that it copies.
 func (b band) worthwhile(exchange []shift) bool {
-	copied := copiedBytes(exchange)
-	shifted := 2*exchange[0].partition.bytes - copied
-	return max(shifted, -shifted) >= max(b.minShift, copied/10)
+	shifted := exchange[0].partition.bytes
+	for _, back := range exchange[1:] {
+		shifted -= back.partition.bytes
+	}
+	return max(shifted, -shifted) >= max(b.minShift, copiedBytes(exchange)/10)
 }
 
 func (p *planner) excessChange(s shift) float64 {
@@ -113,7 +115,7 @@ func (p *planner) evenBytes() []shift {
 }
 
 // exchanges returns the first shifts of the exchanges between 2 brokers. The best is first: it comes closest to halving the
-// difference in bytes while it copies little in the wrong direction.
+// difference in bytes while it copies little for what it shifts.
 func (p *planner) exchanges(between pair) (firsts []shift) {
 	heavy, light := between.from, between.to
 	gap, countGap := p.byteGap(between), p.replicas.gap(heavy, light)
@@ -125,7 +127,9 @@ func (p *planner) exchanges(between pair) (firsts []shift) {
 		returnable = slices.Collect(p.shiftable(light, heavy))
 	}
 	costs := map[shift]float64{}
-	offer := func(first shift, cost float64) {
+	offer := func(first shift, shifted, copied int64) {
+		// Without tiering, the second term is the size of the replica that moves in the wrong direction.
+		cost := math.Abs(float64(shifted-ideal)) + float64(copied-shifted)/2
 		lowest, seen := costs[first]
 		if !seen {
 			firsts, lowest = append(firsts, first), cost
@@ -135,19 +139,27 @@ func (p *planner) exchanges(between pair) (firsts []shift) {
 	for large := range p.shiftable(heavy, light) {
 		forward := shift{large, heavy, light}
 		if countGap > 0 && large.bytes >= p.band.minShift && large.bytes <= most {
-			offer(forward, math.Abs(float64(large.bytes-ideal)))
+			offer(forward, large.bytes, large.copied)
 		}
-		// With 9/11 of the size in return, the swap shifts 10% of the bytes that it copies.
-		lowest, highest := large.bytes-most, min(large.bytes-p.band.minShift, large.bytes/11*9)
-		for _, small := range nearest(returnable, min(large.bytes-ideal, highest)) {
-			if small.bytes < lowest || small.bytes > highest {
+		// With 9/11 of the size in return, the swap shifts 10% of the bytes that it copies. Tiered replicas copy less, so
+		// their sizes can be closer.
+		lowest, highest, highestUntiered := large.bytes-most, large.bytes-p.band.minShift, large.bytes/11*9
+		candidates := nearest(returnable, min(large.bytes-ideal, highest, highestUntiered))
+		if closer := min(large.bytes-ideal, highest); closer > highestUntiered {
+			candidates = slices.Concat(candidates, slices.DeleteFunc(slices.Clone(nearest(returnable, closer)), func(small *partition) bool {
+				return small.copied+large.copied == small.bytes+large.bytes
+			}))
+		}
+		for _, small := range candidates {
+			shifted, copied := large.bytes-small.bytes, large.copied+small.copied
+			if small.bytes < lowest || small.bytes > highest || small.bytes > highestUntiered && shifted < copied/10 {
 				continue
 			}
 			first := forward
 			if !largeFirst {
 				first = shift{small, light, heavy}
 			}
-			offer(first, math.Abs(float64(large.bytes-small.bytes-ideal))+float64(small.bytes))
+			offer(first, shifted, copied)
 		}
 	}
 	slices.SortStableFunc(firsts, func(a, b shift) int { return cmp.Compare(costs[a], costs[b]) })

@@ -21,6 +21,9 @@ type Partition struct {
 	Replicas []ident.NodeID
 	// Bytes is the size of one replica, or 0 if it is unknown.
 	Bytes int64
+	// SkippedBytes is the part of Bytes that a new replica does not copy, because the bucket has it. The replica still grows
+	// to Bytes.
+	SkippedBytes int64
 	// Fixed marks a partition that counts as load but must not be changed: it has an explicit assignment, is being
 	// reassigned, or is unhealthy.
 	Fixed bool
@@ -41,7 +44,8 @@ type Cluster struct {
 func (c Cluster) Equal(other Cluster) bool {
 	return slices.Equal(c.Brokers, other.Brokers) && maps.Equal(c.Racks, other.Racks) && c.VolumeBytes == other.VolumeBytes &&
 		slices.EqualFunc(c.Partitions, other.Partitions, func(a, b Partition) bool {
-			return a.Topic == b.Topic && a.Index == b.Index && a.Bytes == b.Bytes && a.Fixed == b.Fixed && slices.Equal(a.Replicas, b.Replicas)
+			return a.Topic == b.Topic && a.Index == b.Index && a.Bytes == b.Bytes && a.SkippedBytes == b.SkippedBytes &&
+				a.Fixed == b.Fixed && slices.Equal(a.Replicas, b.Replicas)
 		})
 }
 

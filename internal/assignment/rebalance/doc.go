@@ -12,7 +12,8 @@
 //     even out a topic, and then those whose size evens out the bytes.
 //  3. Bytes. The tolerance is 10% of the mean per broker, and at least 256 MiB. Two brokers exchange replicas when one
 //     of them is further than that from the mean and they differ by more than that. An exchange must shift at least 10%
-//     of the bytes that it copies, at least 10% of the mean replica size, and at most 75% of the difference.
+//     of the bytes that it copies, at least 10% of the mean replica size, and at most 75% of the difference. A
+//     tiered replica shifts its whole size, but copies only its tail.
 //  4. Preferred leaders. Replicas are reordered until the counts are as even as the assignment allows.
 //  5. Failover. After any one failure, the survivors' leader counts should differ by at most 10% or 2, and so should the
 //     numbers of partitions that they inherit of each large topic. Plan predicts the controller's elections with package

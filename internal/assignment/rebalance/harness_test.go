@@ -101,6 +101,12 @@ func anyCluster(t *rapid.T) Cluster {
 	}
 	if rapid.Bool().Draw(t, "sized") {
 		withSizes(random, c.Partitions)
+		tieredTopics := rapid.IntRange(0, 4).Draw(t, "tiered topics")
+		for i, p := range c.Partitions {
+			if p.Topic < fmt.Sprintf("t%d", tieredTopics) {
+				c.Partitions[i].SkippedBytes = max(p.Bytes-random.Int64N(128*mib), 0)
+			}
+		}
 	}
 	return c
 }

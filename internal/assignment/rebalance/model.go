@@ -38,6 +38,7 @@ type partition struct {
 	replicas []int
 	input    []ident.NodeID // the assignment at the start
 	bytes    int64
+	copied   int64    // the part of bytes that a move copies
 	scopes   []member // the cluster's, and the topic's if it has one
 	// locked is set if the partition is Fixed or already has a move.
 	locked bool
@@ -74,7 +75,8 @@ func newModel(c Cluster) *model {
 		}
 		m.partitions[i] = partition{
 			number: i, name: p.Topic, index: p.Index, topic: number(topics, p.Topic),
-			replicas: replicas, input: p.Replicas, bytes: max(p.Bytes, 0), locked: p.Fixed || len(replicas) == 0,
+			replicas: replicas, input: p.Replicas, locked: p.Fixed || len(replicas) == 0,
+			bytes: max(p.Bytes, 0), copied: max(p.Bytes-max(p.SkippedBytes, 0), 0),
 		}
 	}
 	m.members = make([][]int, len(racks))

@@ -151,7 +151,7 @@ func (m *model) diversifyingShifts() (all []shift) {
 
 func copiedBytes(shifts []shift) (sum int64) {
 	for _, s := range shifts {
-		sum += s.partition.bytes
+		sum += s.partition.copied
 	}
 	return sum
 }

@@ -128,7 +128,7 @@ func (p *planner) closeSwap(first opening, between pair, together bool) (shift, 
 		}
 		if change := p.shiftChange(second); first.change+change < 0 {
 			topicGap := p.replicas.topicGap(second.from, second.to, candidate.topic)
-			best.offer(second, cost{float64(change), -float64(topicGap), float64(second.sharingChange()), float64(candidate.bytes)})
+			best.offer(second, cost{float64(change), -float64(topicGap), float64(second.sharingChange()), float64(candidate.copied)})
 		}
 	}
 	return best.value, best.found
