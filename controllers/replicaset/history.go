@@ -57,6 +57,10 @@ func (h *histories) of(rs *hwv1alpha1.ReplicaSet) *history {
 	key := client.ObjectKeyFromObject(rs)
 	if last := h.all[key]; last == nil || last.uid != rs.UID || last.generation != rs.Generation {
 		h.all[key] = &history{uid: rs.UID, generation: rs.Generation}
+		if last != nil && last.uid == rs.UID {
+			// Each rebalance is a change of the spec, and the replicas that the previous one moved may still be small.
+			h.all[key].sizes = last.sizes.Expired()
+		}
 	}
 	return h.all[key]
 }

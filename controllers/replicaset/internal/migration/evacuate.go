@@ -40,7 +40,7 @@ func planEvacuation(pool moves.Pool, u usage, from ident.NodeID) (planned []reba
 		for _, move := range rebalance.Evacuate(input, from, math.MaxInt) {
 			ref := cluster.PartitionRef{Topic: move.Topic, Index: move.Index}
 			i := slices.IndexFunc(move.Replicas, func(id ident.NodeID) bool { return !slices.Contains(left[ref].Replicas, id) })
-			if to, bytes := int32(move.Replicas[i]), u.partitions[ref]; bytes <= u.free(to) {
+			if to, bytes := int32(move.Replicas[i]), u.partitions[ref].CopiedBytes; bytes <= u.free(to) {
 				u.stored[to] += bytes
 				planned = append(planned, move)
 				delete(left, ref)
@@ -81,5 +81,5 @@ func unmovable(pool moves.Pool, u usage, r gate.Replica, from ident.NodeID) stri
 		}
 	}
 	return fmt.Sprintf("%s, and its %s do not fit on the other brokers, which have at most %s left below %d%% of their volumes: %s the topics' retention",
-		needs(r, from), formatSize(u.partitions[observed.RefOf(r)]), formatSize(most), usablePercent, remedy)
+		needs(r, from), formatSize(u.partitions[observed.RefOf(r)].CopiedBytes), formatSize(most), usablePercent, remedy)
 }

@@ -6,6 +6,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/disruption"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/moves"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -24,8 +25,9 @@ const (
 type usage struct {
 	snap observed.Snapshot
 	// partitions is nil if a broker does not report sizes.
-	partitions map[cluster.PartitionRef]int64
-	// stored includes the replicas that are being added.
+	partitions map[cluster.PartitionRef]moves.Size
+	// stored includes the replicas that are being added. Of a tiered replica it has only the tail, because a broker drops the
+	// uploaded segments before its volume is fuller than usablePercent.
 	stored map[int32]int64
 }
 
@@ -38,12 +40,12 @@ func snapshotBytes(image *metadata.Image) (n int64) {
 	return n
 }
 
-func measure(snap observed.Snapshot, view disruption.View, partitions map[cluster.PartitionRef]int64, snapshotBytes int64) usage {
+func measure(snap observed.Snapshot, view disruption.View, partitions map[cluster.PartitionRef]moves.Size, snapshotBytes int64) usage {
 	u := usage{snap: snap, partitions: partitions, stored: map[int32]int64{}}
 	for _, node := range snap.Nodes {
 		u.stored[node.ID] = snapshotsKept * snapshotBytes
 		for _, r := range view.Hosted(ident.NodeID(node.ID)) {
-			u.stored[node.ID] += partitions[observed.RefOf(r)]
+			u.stored[node.ID] += partitions[observed.RefOf(r)].CopiedBytes
 		}
 	}
 	return u

@@ -233,7 +233,7 @@ func (o *operation) survey(ctx context.Context, stopped ident.NodeID) (_ usage, 
 			return usage{}, fmt.Sprintf("the change of voter %d in the quorum", node.ID)
 		}
 	}
-	sizes, err := o.sizes.Get(ctx, snap.Maintenance, snap.Now)
+	sizes, err := o.sizes.Get(ctx, snap)
 	if err != nil {
 		return usage{}, "the partitions' sizes: " + findings.ErrorText(err)
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"time"
 
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/disruption"
@@ -15,11 +14,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
-const (
-	defaultMaxConcurrent = 8
-	// sizesMaxAge is how long partition sizes are reused. Measuring them takes a request to every broker.
-	sizesMaxAge = 30 * time.Second
-)
+const defaultMaxConcurrent = 8
 
 // AnyReplica matches every reassignment.
 func AnyReplica(gate.Replica) bool { return true }
@@ -46,7 +41,7 @@ func FreeSlots(snap observed.Snapshot, occupies func(gate.Replica) bool) int {
 }
 
 // PlacementInput describes the cluster to the planner. Partitions with an explicit assignment are always fixed.
-func PlacementInput(snap observed.Snapshot, sizes map[cluster.PartitionRef]int64, receives func(broker int32) bool, fixed func(gate.Replica) bool) rebalance.Cluster {
+func PlacementInput(snap observed.Snapshot, sizes map[cluster.PartitionRef]Size, receives func(broker int32) bool, fixed func(gate.Replica) bool) rebalance.Cluster {
 	c := rebalance.Cluster{Racks: map[ident.NodeID]string{}, Partitions: make([]rebalance.Partition, 0, len(snap.Managed))}
 	c.VolumeBytes = snap.RS.Spec.Storage.Size.Value()
 	own := snap.Brokers()
@@ -61,8 +56,9 @@ func PlacementInput(snap observed.Snapshot, sizes map[cluster.PartitionRef]int64
 	for topic := range snap.State.Image.Topics() {
 		for index, p := range topic.Partitions() {
 			r := gate.Replica{Topic: topic.Name, Index: index, Partition: p}
+			size := sizes[observed.RefOf(r)]
 			c.Partitions = append(c.Partitions, rebalance.Partition{
-				Topic: topic.Name, Index: index, Replicas: TargetOf(p), Bytes: sizes[observed.RefOf(r)],
+				Topic: topic.Name, Index: index, Replicas: TargetOf(p), Bytes: size.Bytes, SkippedBytes: size.Bytes - size.CopiedBytes,
 				Fixed: snap.Pinned[observed.TopicIndex{Topic: topic.Name, Index: index}] != nil || fixed(r),
 			})
 		}
@@ -76,24 +72,6 @@ func TargetOf(p *metadata.Partition) []ident.NodeID {
 		return p.Replicas
 	}
 	return p.Target()
-}
-
-// Sizes caches partition sizes between reconciliations. The zero value is ready for use.
-type Sizes struct {
-	bytes  map[cluster.PartitionRef]int64
-	readAt time.Time
-}
-
-// Get returns recent partition sizes. They are nil if a broker's version does not report them.
-func (s *Sizes) Get(ctx context.Context, maintenance cluster.Maintenance, now time.Time) (map[cluster.PartitionRef]int64, error) {
-	if now.Sub(s.readAt) > sizesMaxAge {
-		sizes, err := maintenance.PartitionBytes(ctx)
-		if err != nil && !errors.Is(err, cluster.ErrSizesUnsupported) {
-			return nil, err
-		}
-		s.bytes, s.readAt = sizes, now
-	}
-	return s.bytes, nil
 }
 
 // Start starts the moves. A rejected move does not hold up the others.

@@ -147,7 +147,7 @@ func (o *operation) startMoves(ctx context.Context) (started bool, err error) {
 	if slots <= 0 || snap.State.Image.NumTopics() == 0 {
 		return false, nil
 	}
-	sizes, err := o.sizes.Get(ctx, snap.Maintenance, snap.Now)
+	sizes, err := o.sizes.Get(ctx, snap)
 	if err != nil {
 		return false, err
 	}

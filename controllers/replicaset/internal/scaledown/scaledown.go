@@ -135,7 +135,7 @@ func (o *operation) evacuate(ctx context.Context, id int32) string {
 	// A reassignment towards this broker is redirected, so it does not occupy a slot.
 	slots := moves.FreeSlots(snap, func(r gate.Replica) bool { return !slices.Contains(r.Target(), broker) })
 	if slots > 0 {
-		sizes, _ := o.sizes.Get(ctx, snap.Maintenance, snap.Now) // Sizes only refine the choice of brokers.
+		sizes, _ := o.sizes.Get(ctx, snap) // Sizes only refine the choice of brokers.
 		input := moves.PlacementInput(snap, sizes, pool.CanReceive, func(r gate.Replica) bool { return r.Leader == ident.NoNode || offsets.ExceedsRemaining(pool, r) })
 		planned := o.memory.evacuation.Next(input, broker, slots)
 		if err := moves.Start(ctx, snap.Admin, planned); err != nil {

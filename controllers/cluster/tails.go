@@ -1,0 +1,80 @@
+package cluster
+
+import (
+	"context"
+	"net/url"
+	"sync"
+
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
+)
+
+// maxViewBytes limits a response with all replicas of a broker. A replica takes at most about 1.5 KiB.
+const maxViewBytes = 128 << 20
+
+// Tails measures tiered partitions. A Connection may implement it.
+type Tails interface {
+	// TailBytes returns how much a new replica of each tiered partition would copy. It omits the partitions whose leaders
+	// do not respond within AdminTimeout, and sends no request if no topic is tiered.
+	TailBytes(ctx context.Context) map[PartitionRef]int64
+}
+
+func (l *live) TailBytes(ctx context.Context) map[PartitionRef]int64 {
+	image := l.State().Image
+	if image == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, AdminTimeout)
+	defer cancel()
+	leaders := TieredLeaders(image)
+	views := make([]nodeapi.Broker, len(leaders))
+	var requests sync.WaitGroup
+	for i, id := range leaders {
+		l.mu.Lock()
+		node := l.tellers[ident.NodeID(id)]
+		l.mu.Unlock()
+		if node == nil {
+			continue
+		}
+		requests.Go(func() {
+			if err := l.getJSON(ctx, url.URL{Host: node.address, Path: nodeapi.ReplicasPath}, maxViewBytes, &views[i]); err != nil {
+				l.log.V(1).Info("failed to read the tails of tiered partitions", "address", node.address, "error", err.Error())
+			}
+		})
+	}
+	requests.Wait()
+	return TailsOf(image, views)
+}
+
+// TieredLeaders returns the brokers that lead a partition of a tiered topic.
+func TieredLeaders(image *metadata.Image) (leaders []int32) {
+	seen := map[ident.NodeID]bool{ident.NoNode: true}
+	for topic := range image.Topics() {
+		if !(topicconfig.Defaults{}).Tiered(topicconfig.In(image, topic.Name)) {
+			continue
+		}
+		for _, p := range topic.Partitions() {
+			if !seen[p.Leader] {
+				seen[p.Leader], leaders = true, append(leaders, int32(p.Leader))
+			}
+		}
+	}
+	return leaders
+}
+
+// TailsOf returns the tails that the current leaders report. A follower may not know how much has been uploaded.
+func TailsOf(image *metadata.Image, views []nodeapi.Broker) map[PartitionRef]int64 {
+	tails := map[PartitionRef]int64{}
+	for _, view := range views {
+		for i := range view.Replicas {
+			r := &view.Replicas[i]
+			p, exists := image.Partition(ident.TopicPartition{Topic: r.TopicID, Index: r.Index})
+			if exists && r.Tier != nil && r.Role == nodeapi.RoleLeader && r.LeaderEpoch == p.LeaderEpoch {
+				tails[PartitionRef{r.Topic, r.Index}] = max(r.Tier.TailBytes, 0)
+			}
+		}
+	}
+	return tails
+}
