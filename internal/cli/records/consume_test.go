@@ -46,7 +46,16 @@ func TestRecordsWrittenAfterTheStartAreNotPrinted(t *testing.T) {
 	}
 }
 
+func TestRecordsThatAreLoadingFromTheBucketAreNoGap(t *testing.T) {
+	for _, isolation := range []kgo.IsolationLevel{kgo.ReadUncommitted(), kgo.ReadCommitted()} {
+		if got := endOfGap(&kmsg.FetchResponseTopicPartition{HighWatermark: 10, LastStableOffset: 10}, 5, isolation, func() bool { return false }); got != 5 {
+			t.Errorf("skipped to offset %d", got)
+		}
+	}
+}
+
 func TestAGapEndsWhereTheLogContinues(t *testing.T) {
+	local := func() bool { return true }
 	batch := func(records ...kmsg.Record) []byte {
 		b := kmsg.RecordBatch{FirstOffset: 4, Magic: 2, LastOffsetDelta: 3, NumRecords: int32(len(records))}
 		for _, record := range records {
@@ -64,11 +73,11 @@ func TestAGapEndsWhereTheLogContinues(t *testing.T) {
 		6:  {HighWatermark: 10, RecordBatches: batch(kmsg.Record{OffsetDelta: 2})},
 		5:  {HighWatermark: 10, ErrorCode: kerr.NotLeaderForPartition.Code},
 	} {
-		if got := endOfGap(&response, 5, kgo.ReadUncommitted()); got != want {
+		if got := endOfGap(&response, 5, kgo.ReadUncommitted(), local); got != want {
 			t.Errorf("got %d, want %d", got, want)
 		}
 	}
-	if got := endOfGap(&kmsg.FetchResponseTopicPartition{HighWatermark: 10, LastStableOffset: 7}, 5, kgo.ReadCommitted()); got != 7 {
+	if got := endOfGap(&kmsg.FetchResponseTopicPartition{HighWatermark: 10, LastStableOffset: 7}, 5, kgo.ReadCommitted(), local); got != 7 {
 		t.Errorf("got %d, want the last stable offset", got)
 	}
 }

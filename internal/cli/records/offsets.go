@@ -140,16 +140,24 @@ func (c *consumer) probe(ctx context.Context, topicID kadm.TopicID, p kadm.Parti
 	if err != nil || len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
 		return offset
 	}
-	return endOfGap(&response.Topics[0].Partitions[0], offset, c.isolationLevel())
+	// The local start is read after the fetch, because it only grows.
+	isLocal := func() bool {
+		starts, _ := c.topic.admin.ListLocalLogStartOffsets(ctx, p.Topic)
+		start, found := starts.Lookup(p.Topic, p.Partition)
+		return found && start.Err == nil && start.Offset <= offset
+	}
+	return endOfGap(&response.Topics[0].Partitions[0], offset, c.isolationLevel(), isLocal)
 }
 
 // probeBytes holds about 1,000 batches that compaction has emptied.
 const probeBytes = 64 << 10
 
-func endOfGap(response *kmsg.FetchResponseTopicPartition, offset int64, isolation kgo.IsolationLevel) int64 {
+// endOfGap takes an empty response for the end of the log only if the offset is on the leader's volume. A leader also
+// responds without records while it loads them from the bucket.
+func endOfGap(response *kmsg.FetchResponseTopicPartition, offset int64, isolation kgo.IsolationLevel, isLocal func() bool) int64 {
 	fetched, next := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{Offset: offset, IsolationLevel: isolation}, response, kgo.DefaultDecompressor(), nil)
 	switch {
-	case fetched.Err != nil:
+	case fetched.Err != nil, len(response.RecordBatches) == 0 && !isLocal():
 		return offset
 	case len(fetched.Records) > 0:
 		return fetched.Records[0].Offset
