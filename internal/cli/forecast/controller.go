@@ -21,15 +21,21 @@ const instant ident.Instant = 0
 type activeController struct {
 	core  *controller.Controller
 	image *metadata.Image
+	// config is that of core.
+	config controller.Config
 }
 
 func newController(image *metadata.Image, defaultMinISR int32) (*activeController, error) {
-	core, err := controller.New(controller.Config{
+	return activate(image, controller.Config{
 		Random:          rand.NewPCG(1, 1), //nolint:gosec // a plan must be repeatable
 		BalanceInterval: -1,
 		Transactions:    true,
 		TopicDefaults:   minISRDefaults(defaultMinISR),
 	})
+}
+
+func activate(image *metadata.Image, config controller.Config) (*activeController, error) {
+	core, err := controller.New(config)
 	if err != nil {
 		return nil, err
 	}
@@ -38,7 +44,7 @@ func newController(image *metadata.Image, defaultMinISR int32) (*activeControlle
 	if err != nil {
 		return nil, fmt.Errorf("load the cluster's metadata: %w", err)
 	}
-	c := &activeController{core: core, image: image}
+	c := &activeController{core: core, image: image, config: config}
 	c.commit(decisions...)
 	// A plan knows no log positions. These heartbeats offer none, so unclean elections do not wait for them.
 	for broker := range image.Brokers() {

@@ -8,6 +8,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodefact"
@@ -19,6 +20,10 @@ type Observed struct {
 	Quorum cluster.QuorumState
 	// Sizes has the bytes of each partition's largest replica. It is nil if they are unknown.
 	Sizes map[cluster.PartitionRef]int64
+	// Tails has the bytes that a new replica of a tiered partition copies, and Uploads the leader's report on the bucket. They
+	// omit the partitions for which that is unknown.
+	Tails   map[cluster.PartitionRef]int64
+	Uploads map[cluster.PartitionRef]nodeapi.TieredPartition
 }
 
 // kafka is the simulated cluster, as the reconcilers' connection to it.
@@ -28,6 +33,7 @@ type kafka struct {
 	controller *activeController
 	quorum     cluster.QuorumState
 	sizes      map[cluster.PartitionRef]int64
+	tails      map[cluster.PartitionRef]int64
 	book       *cluster.FactBook
 	started    map[ident.NodeID]bool
 	rec        *recorder
@@ -41,7 +47,7 @@ var (
 )
 
 func newKafka(observed Observed, defaultMinISR int32, rec *recorder) (k *kafka, err error) {
-	k = &kafka{quorum: observed.Quorum, sizes: observed.Sizes, book: cluster.NewFactBook(), started: map[ident.NodeID]bool{}, rec: rec}
+	k = &kafka{quorum: observed.Quorum, sizes: observed.Sizes, tails: observed.Tails, book: cluster.NewFactBook(), started: map[ident.NodeID]bool{}, rec: rec}
 	k.quorum.Voters, k.quorum.Observers = slices.Clone(k.quorum.Voters), slices.Clone(k.quorum.Observers)
 	if observed.Image != nil {
 		k.controller, err = newController(observed.Image, defaultMinISR)

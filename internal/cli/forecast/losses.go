@@ -121,7 +121,10 @@ func (s *simulation) losses(in Input) []Notice {
 		was.MinInsyncReplicas, was.FlushMessages = min(was.MinInsyncReplicas, lowered.MinInsyncReplicas), max(was.FlushMessages, lowered.FlushMessages)
 		owner := append(objects[before.Name], rs)[0]
 		l.object = idOf(owner, owner.GetName())
-		l.compareTopic(topicState{before, was}, topicState{after, effectiveConfig(rs, newSet)}, in.Observed.Sizes)
+		is := effectiveConfig(rs, newSet)
+		l.compareTopic(topicState{before, was}, topicState{after, is}, in.Observed)
+		l.add(is.RemoteCopyDisabled && !was.RemoteCopyDisabled && rs.Spec.TieredStorage.BackupInterval() > 0, DurabilityLowered,
+			"the backup omits the new records of topic %s", before.Name)
 	}
 	return l.all
 }
@@ -146,6 +149,9 @@ func (l *losses) compareDurability(before, after *hwv1alpha1.ReplicaSet) {
 	l.add(before.Spec.Rack != nil && after.Spec.Rack == nil, DurabilityLowered, "new replicas are no longer spread over racks")
 	l.add(!isSet(before.Spec.Storage.Retention, hwv1alpha1.VolumesDelete) && isSet(after.Spec.Storage.Retention, hwv1alpha1.VolumesDelete),
 		DurabilityLowered, "deleting the ReplicaSet will delete its volumes")
+	from, to := before.Spec.TieredStorage.BackupInterval(), after.Spec.TieredStorage.BackupInterval()
+	l.add(from > 0 && to == 0, DurabilityLowered, "the cluster is no longer backed up")
+	l.add(from > 0 && to > from, DurabilityLowered, "the backup interval rises from %s to %s", period(from.Milliseconds()), period(to.Milliseconds()))
 }
 
 func isSet[T comparable](field *T, value T) bool { return field != nil && *field == value }

@@ -23,12 +23,19 @@ func (t topicState) limit(value int64) int64 {
 	return value
 }
 
-func (l *losses) compareTopic(before, after topicState, sizes map[cluster.PartitionRef]int64) {
+func (l *losses) compareTopic(before, after topicState, observed Observed) {
 	name, was, is := after.Name, before.config, after.config
+	untiered, sizeOf := was.RemoteStorage && !is.RemoteStorage, observed.localBytes
+	if was.RemoteStorage {
+		sizeOf = observed.bytesInBothTiers
+	}
 	// One loss per topic counts each byte once. Without the records' timestamps and keys, only a size limit spares any.
 	deletes := func(spared int64, format string, args ...any) {
+		if untiered {
+			spared, format = 0, format+", and those that only the bucket has"
+		}
 		l.add(true, RecordsDeleted, format, args...)
-		l.all[len(l.all)-1].Bytes = bytesAbove(before.Topic, sizes, spared)
+		l.all[len(l.all)-1].Bytes = bytesAbove(before.Topic, sizeOf, spared)
 	}
 	switch age, size := after.limit(is.RetentionMs), after.limit(is.RetentionBytes); {
 	case age < before.limit(was.RetentionMs):
@@ -37,6 +44,9 @@ func (l *losses) compareTopic(before, after topicState, sizes map[cluster.Partit
 		deletes(0, "topic %s loses all records but the latest of each key", name)
 	case size < before.limit(was.RetentionBytes):
 		deletes(size, "topic %s loses the oldest records of each partition that exceeds %d bytes", name, size)
+	case untiered:
+		l.add(true, RecordsDeleted, "topic %s loses the records that only the bucket has", name)
+		l.all[len(l.all)-1].Bytes = bytesAbove(before.Topic, observed.remoteBytes, 0)
 	}
 
 	var replicas, minISR decrease
@@ -53,16 +63,32 @@ func (l *losses) compareTopic(before, after topicState, sizes map[cluster.Partit
 }
 
 // bytesAbove sums what each partition holds beyond a size. It returns nil if a size is unknown.
-func bytesAbove(topic *metadata.Topic, sizes map[cluster.PartitionRef]int64, limit int64) *int64 {
+func bytesAbove(topic *metadata.Topic, sizeOf func(cluster.PartitionRef) (int64, bool), limit int64) *int64 {
 	var sum int64
 	for index := range topic.Partitions() {
-		size, known := sizes[cluster.PartitionRef{Topic: topic.Name, Index: index}]
+		size, known := sizeOf(cluster.PartitionRef{Topic: topic.Name, Index: index})
 		if !known {
 			return nil
 		}
 		sum += max(0, size-limit)
 	}
 	return &sum
+}
+
+func (o Observed) localBytes(ref cluster.PartitionRef) (bytes int64, known bool) {
+	bytes, known = o.Sizes[ref]
+	return bytes, known
+}
+
+// remoteBytes is unknown until the leader has read the manifest.
+func (o Observed) remoteBytes(ref cluster.PartitionRef) (bytes int64, known bool) {
+	uploads, reported := o.Uploads[ref]
+	return uploads.RemoteBytes, reported && uploads.UploadedEnd >= 0
+}
+
+func (o Observed) bytesInBothTiers(ref cluster.PartitionRef) (bytes int64, known bool) {
+	bytes, known = o.remoteBytes(ref)
+	return bytes + o.Uploads[ref].PendingBytes, known
 }
 
 // decrease counts the partitions in which a number falls, and keeps the one in which it ends lowest.

@@ -23,6 +23,7 @@ const (
 	Reassign        Action = "Reassign"
 	CreateMirror    Action = "CreateMirror"
 	PromoteTopic    Action = "PromoteTopic"
+	Restore         Action = "Restore"
 )
 
 // Plan is what the operator would do to one ReplicaSet and its topics.
@@ -48,7 +49,7 @@ type Step struct {
 	// Stage counts from 1. The steps of one stage start together.
 	Stage  int    `json:"stage"`
 	Action Action `json:"action"`
-	// Target names a pod, PVC, ConfigMap, voter, topic or Mirror. For Reassign, it is the number of partitions.
+	// Target names a pod, PVC, ConfigMap, voter, topic, Mirror or the source of a restore. For Reassign, it is the number of partitions.
 	Target string `json:"target"`
 	Detail string `json:"detail,omitempty"`
 }
@@ -59,7 +60,7 @@ type Move struct {
 	Partition int32   `json:"partition"`
 	From      []int32 `json:"from"`
 	To        []int32 `json:"to"`
-	// Copies is the number of replicas that brokers have to copy, and Bytes their total size if it is known.
+	// Copies is the number of replicas that brokers have to copy, and Bytes what they copy in total if it is known.
 	Copies int    `json:"copies"`
 	Bytes  *int64 `json:"bytes,omitempty"`
 }

@@ -74,14 +74,14 @@ func (r *recorder) assume(format string, args ...any) {
 	r.plan.Assumptions = appendNew(r.plan.Assumptions, fmt.Sprintf(format, args...))
 }
 
-// finish returns the plan. sizes is nil if they are unknown.
-func (r *recorder) finish(sizes map[cluster.PartitionRef]int64) *Plan {
+// finish returns the plan. copiedBytes returns what one new replica of a partition copies, if that is known.
+func (r *recorder) finish(copiedBytes func(cluster.PartitionRef) (int64, bool)) *Plan {
 	byName := func(a, b cluster.PartitionRef) int {
 		return cmp.Or(compareTopics(a.Topic, b.Topic), cmp.Compare(a.Index, b.Index))
 	}
 	for _, ref := range slices.SortedFunc(maps.Keys(r.moves), byName) {
 		move := *r.moves[ref]
-		if size, known := sizes[ref]; known || move.Copies == 0 {
+		if size, known := copiedBytes(ref); known || move.Copies == 0 {
 			move.Bytes = new(size * int64(move.Copies))
 		}
 		if move.Copies > 0 || !slices.Equal(move.From, move.To) {

@@ -74,7 +74,9 @@ func Change(ctx context.Context, in Input) (*Plan, error) {
 	}
 	s.reportBlockers(in.Applied)
 	s.warnOfMissingClasses(ctx)
-	plan := s.rec.finish(in.Observed.Sizes)
+	s.reportBucket()
+	s.reportRestore()
+	plan := s.rec.finish(s.kafka.copiedBytes)
 	plan.Losses = s.losses(in)
 	s.reportAssumptions(plan)
 	return plan, nil
@@ -188,6 +190,9 @@ func (s *simulation) version() int64 { return int64(s.rec.changes) + int64(s.kaf
 func (s *simulation) round(ctx context.Context) error {
 	s.rec.stageOpen, s.awaitsWindow = false, ""
 	if err := s.runKubelets(); err != nil {
+		return err
+	}
+	if err := s.followLeadersBucket(); err != nil {
 		return err
 	}
 	s.kafka.replicate()

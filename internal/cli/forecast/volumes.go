@@ -84,7 +84,8 @@ func (s *simulation) onClaimDeleted(claim *corev1.PersistentVolumeClaim) {
 				continue
 			}
 			if copied.Replicas++; copied.Bytes != nil {
-				*copied.Bytes += s.kafka.sizes[cluster.PartitionRef{Topic: topic.Name, Index: index}]
+				bytes, _ := s.kafka.copiedBytes(cluster.PartitionRef{Topic: topic.Name, Index: index}) // A new partition is empty.
+				*copied.Bytes += bytes
 			}
 		}
 	}

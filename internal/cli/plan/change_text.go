@@ -154,6 +154,9 @@ func summarize(plan *forecast.Plan) string {
 	if n := len(plan.Targets(forecast.PromoteTopic)); n > 0 {
 		parts = append(parts, "promote "+session.Count(n, "topic"))
 	}
+	if len(plan.Targets(forecast.Restore)) > 0 {
+		parts = append(parts, "restore a backup")
+	}
 	replicas, bytes, known := plan.Copied()
 	if len(mirrors) == 0 {
 		parts = append(parts, "copy "+session.Count(replicas, "replica"))

@@ -15,6 +15,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/cli/forecast"
 	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 )
 
 // listExisting returns the objects of forecast.Input.Existing.
@@ -70,5 +71,13 @@ func observeIfRunning(ctx context.Context, s *session.Session, rs *hwv1alpha1.Re
 		return forecast.Observed{}, fmt.Errorf("read the metadata of ReplicaSet %s: %w", rs.Name, err)
 	}
 	sizes, _ := cluster.PartitionBytes(ctx, c.Dialer, m.Image) // The plan states that sizes are unknown.
-	return forecast.Observed{Image: m.Image, Quorum: m.Quorum, Sizes: sizes}, nil
+	observed := forecast.Observed{Image: m.Image, Quorum: m.Quorum, Sizes: sizes}
+	if leaders := cluster.TieredLeaders(m.Image); len(leaders) > 0 {
+		var views []nodeapi.Broker
+		for _, view := range c.Views(ctx, leaders, nil) {
+			views = append(views, view.Value)
+		}
+		observed.Tails, observed.Uploads = cluster.TailsOf(m.Image, views), c.Uploads(ctx, m.Image, leaders)
+	}
+	return observed, nil
 }
