@@ -32,6 +32,7 @@ func diagnose(o *observed, r *Report) {
 				fmt.Sprintf("Check the disk of broker %d. It re-replicates the records if another replica is intact.", id))
 		case cause != "":
 			r.add(fmt.Sprintf("Broker %d %s.", id, strings.TrimSuffix(cause, ".")), remedy)
+		case o.awaitsBucket(): // The followers have nothing to fetch yet.
 		case r.Leader >= 0 && (!slices.Contains(r.ISR, id) || slices.Contains(stalled, id)):
 			diagnoseFollower(o, r, replica)
 		case replica.View == nil && (reachable || r.Source == SourceMetadata):
@@ -47,15 +48,19 @@ func diagnose(o *observed, r *Report) {
 			fmt.Sprintf("Check that the quorum has a leader, and that broker %d reaches it on port %d.", r.Leader, specs.PortController))
 	}
 	diagnoseTransaction(o, r)
+	diagnoseUploads(o, r)
 	diagnoseObject(o, r)
-	switch r.Health {
-	case partitionstate.Offline:
-		r.add("", fmt.Sprintf("As a last resort, elect another replica and lose the records that it lacks: kubectl highwater elect %s/%d -r %s -n %s",
-			r.Topic, r.Index, o.rs.Name, o.rs.Namespace))
-	case partitionstate.UnderMinISR:
+	switch {
+	case r.Health == partitionstate.Offline:
+		lost := "it lacks"
+		if o.tiered() {
+			lost = "neither it nor the bucket has"
+		}
+		r.add("", fmt.Sprintf("As a last resort, elect another replica and lose the records that %s: kubectl highwater elect %s/%d -r %s -n %s",
+			lost, r.Topic, r.Index, o.rs.Name, o.rs.Namespace))
+	case r.Health == partitionstate.UnderMinISR && !o.awaitsBucket():
 		r.add("", fmt.Sprintf("As a last resort, %s. Writes then resume with fewer copies, so a further failure can lose them.",
 			minISRSetting(o, r, len(r.ISR))))
-	default:
 	}
 	if !r.Writes.Accepted && len(r.Problems) == 0 {
 		r.add(r.Writes.Detail, "")
@@ -121,7 +126,7 @@ func diagnoseFollower(o *observed, r *Report, replica Replica) {
 	before := viewOf(o.earlier, id)
 	sampled := before != nil && replica.View != nil
 	if sampled && replica.View.LogEndOffset > before.LogEndOffset {
-		text := fmt.Sprintf("Broker %d %s, and copied %s in %s.", id, lag, session.Count(replica.View.LogEndOffset-before.LogEndOffset, "record"), sampleInterval)
+		text := fmt.Sprintf("Broker %d %s, and copied %s in %s.", id, lag, session.Count(copiedBetween(before, replica.View), "record"), sampleInterval)
 		if replica.State == hwv1alpha1.ReplicaAdding {
 			r.Notes = append(r.Notes, text)
 			return

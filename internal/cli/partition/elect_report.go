@@ -24,6 +24,9 @@ type ElectionReport struct {
 	Broker   int32    `json:"broker"`
 	Elected  bool     `json:"elected"`
 	Warnings []string `json:"warnings,omitempty"`
+	// Tiered means that the new leader continues at the end of the bucket, so that it loses fewer offsets than it lacks if
+	// some of them were uploaded.
+	Tiered bool `json:"tiered,omitempty"`
 
 	// obstacle is why no candidate was chosen.
 	obstacle error
@@ -37,7 +40,7 @@ func (r *ElectionReport) key() partitionstate.Key {
 func compareCandidates(o *observed, wanted *int32) *ElectionReport {
 	topic, _ := o.image.Topic(o.state.Topic)
 	p, _ := topic.Partition(o.state.Index)
-	r := &ElectionReport{Topic: o.state.Topic, Index: o.state.Index, Broker: -1}
+	r := &ElectionReport{Topic: o.state.Topic, Index: o.state.Index, Broker: -1, Tiered: o.tiered()}
 	r.Candidates = cluster.Candidates(o.image, p, func(b *metadata.Broker) *nodeapi.Replica {
 		if view := viewOf(o.views, int32(b.ID)); view != nil && view.TopicID == topic.ID {
 			return view
@@ -82,15 +85,20 @@ func compareCandidates(o *observed, wanted *int32) *ElectionReport {
 func (r *ElectionReport) warn(o *observed, unknown []int32) {
 	add := func(format string, args ...any) { r.Warnings = append(r.Warnings, fmt.Sprintf(format, args...)) }
 	chosen := r.Candidates[slices.IndexFunc(r.Candidates, func(c hwv1alpha1.CandidateStatus) bool { return c.ID == r.Broker })]
+	unlessUploaded := ""
+	if r.Tiered {
+		unlessUploaded = " Those that were uploaded are kept."
+		add("The partition is tiered. Broker %d continues at the end of the bucket if that is further, and serves no clients until the object store responds.", r.Broker)
+	}
 	if lost := chosen.MinLostOffsets; lost != nil && *lost > 0 {
-		add("Electing broker %d discards %s that another active broker has.", r.Broker, session.Count(*lost, "offset"))
+		add("Electing broker %d discards %s that another active broker has.%s", r.Broker, session.Count(*lost, "offset"), unlessUploaded)
 	}
 	if chosen.CorruptOffsets > 0 {
 		add("Broker %d cannot serve %s.", r.Broker, session.Count(chosen.CorruptOffsets, "corrupt offset"))
 	}
 	if len(unknown) > 0 {
-		add("The log on %s could not be compared. Any records that broker %d lacks are permanently lost, even if they were acknowledged.",
-			session.Brokers(unknown, "and"), r.Broker)
+		add("The log on %s could not be compared. Any records that broker %d lacks are permanently lost, even if they were acknowledged.%s",
+			session.Brokers(unknown, "and"), r.Broker, unlessUploaded)
 	}
 	complete := slices.DeleteFunc(slices.Concat(o.state.ISR, o.state.ELR), func(id int32) bool {
 		return slices.Contains(o.state.Corrupt, id) || o.brokerState(id) == hwv1alpha1.NodeUnfenced // it would lead if it had its volume
@@ -115,6 +123,8 @@ func (r *ElectionReport) render(w io.Writer) {
 			table.Row(c.ID, c.State, session.None, session.None, session.None)
 		case *c.MinLostOffsets == 0: // "at least 0" would look safe
 			table.Row(c.ID, c.State, *c.LastEpoch, *c.LogEndOffset, "unknown")
+		case r.Tiered:
+			table.Row(c.ID, c.State, *c.LastEpoch, *c.LogEndOffset, "at least "+session.Count(*c.MinLostOffsets, "offset")+", unless uploaded")
 		default:
 			table.Row(c.ID, c.State, *c.LastEpoch, *c.LogEndOffset, "at least "+session.Count(*c.MinLostOffsets, "offset"))
 		}

@@ -125,6 +125,8 @@ func writes(o *observed, r *Report) Writes {
 			"The leader, broker %d, is down. Reads fail too until the quorum elects another one.", s.Leader)}
 	case o.views[s.Leader].Value.DirOffline || leader != nil && leader.Role == nodeapi.RoleFailed:
 		return Writes{Error: kerr.KafkaStorageError.Message, Detail: fmt.Sprintf("The leader, broker %d, cannot use its disk.", s.Leader)}
+	case o.awaitsBucket():
+		return Writes{Error: kerr.NotLeaderForPartition.Message, Detail: fmt.Sprintf("Reads fail too until broker %d has taken over the records in the bucket.", s.Leader)}
 	case len(s.ISR) < int(s.MinISR):
 		return Writes{Error: kerr.NotEnoughReplicas.Message, Detail: fmt.Sprintf("The ISR has %s, and min ISR is %d. "+
 			"Writes with acks=0 or 1 are appended, but consumers see them only after the ISR has recovered.", session.Count(len(s.ISR), "replica"), s.MinISR)}

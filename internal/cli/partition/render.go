@@ -71,6 +71,22 @@ func renderReplicas(w io.Writer, r *Report) {
 		table.Row(slices.Concat([]any{replica.Broker, replica.State}, view, lag)...)
 	}
 	table.Flush()
+	renderTiers(w, r)
+}
+
+// renderTiers has its own table, because the first is as wide as a terminal.
+func renderTiers(w io.Writer, r *Report) {
+	tiered := slices.DeleteFunc(slices.Clone(r.Replicas), func(r Replica) bool { return r.View == nil || r.View.Tier == nil })
+	if len(tiered) == 0 {
+		return
+	}
+	fmt.Fprintln(w)
+	table := session.NewTable(w, "BROKER", "LOG-START", "LOCAL-START", "UPLOADED-END", "LOCAL-SIZE", "TAIL")
+	for _, replica := range tiered {
+		v := replica.View
+		table.Row(replica.Broker, v.LogStartOffset, v.Tier.LocalStartOffset, v.Tier.UploadedEnd, session.Bytes(v.Bytes), session.Bytes(v.Tier.TailBytes))
+	}
+	table.Flush()
 }
 
 func renderTimeline(w io.Writer, r *Report, all bool) {

@@ -31,7 +31,7 @@ func evaluate(o *observed) *Report {
 	r := &Report{
 		Namespace: o.rs.Namespace, Name: o.rs.Name, ObservedAt: o.now, Health: Healthy, Live: o.metadata != nil,
 		ClusterID: status.ClusterID, Quorum: quorum(o), Operations: operations(o.rs), Rejected: rejections(o), Nodes: []Node{},
-		Listeners: status.Listeners, Security: security(o.rs), Transactions: status.Transactions,
+		Listeners: status.Listeners, Security: security(o.rs), Transactions: status.Transactions, TieredStorage: tieredStorage(o),
 	}
 	if len(status.Listeners) > 0 {
 		r.Bootstrap = status.Listeners[0].Bootstrap
@@ -134,6 +134,7 @@ func outages(o *observed, r *Report) []string {
 	if n := r.Counts.Offline; n > 0 {
 		problems = append(problems, session.Count(n, "partition")+" without a leader: reads and writes fail.")
 	}
+	problems = append(problems, r.TieredStorage.outages(o)...)
 	if n := r.Counts.UnderMinISR; n > 0 {
 		problems = append(problems, session.Count(n, "partition")+" below min ISR: writes with acks=all are rejected.")
 	}
@@ -152,6 +153,7 @@ func degradations(o *observed, r *Report) []string {
 	if c := r.Security.CertificatesValid; c.Status == metav1.ConditionFalse {
 		problems = append(problems, fmt.Sprintf("A certificate needs attention (%s): %s", c.Reason, c.Message))
 	}
+	problems = append(problems, r.TieredStorage.degradations()...)
 	if n := r.Counts.Damaged; n > 0 {
 		problems = append(problems, session.Count(n, "partition")+" with a corrupt replica.")
 	}

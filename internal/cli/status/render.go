@@ -18,6 +18,7 @@ const (
 	maxNodes        = 9
 	maxPartitions   = 6
 	maxMirrors      = 2
+	maxUploads      = 2
 	maxRejections   = 2
 	maxMessageRunes = 320
 )
@@ -33,6 +34,7 @@ func (l layout) render(w io.Writer, r *Report) {
 	session.Field(w, "ReplicaSet", r.Namespace+"/"+r.Name)
 	session.Field(w, "Health", string(r.Health))
 	if r.Health == Hibernated {
+		l.tieredStorage(w, r)
 		session.Section(w, "Notes", r.Notes)
 		return
 	}
@@ -43,6 +45,7 @@ func (l layout) render(w io.Writer, r *Report) {
 	if len(r.Mirrors) > 0 {
 		session.Field(w, "Mirrors", mirrorSummary(r.Mirrors))
 	}
+	l.tieredStorage(w, r)
 	if len(r.Operations) == 0 {
 		session.Field(w, "Operation", "none")
 	}
@@ -58,6 +61,7 @@ func (l layout) render(w io.Writer, r *Report) {
 	}
 	session.Section(w, "Not accepted", l.items(rejected, maxRejections))
 	session.Section(w, "Not caught up", l.items(mirrorsBehind(r.Mirrors), maxMirrors))
+	session.Section(w, "Uploads behind", l.items(r.TieredStorage.uploadTexts(), maxUploads))
 	session.Section(w, "Notes", l.items(r.Notes, len(r.Notes)))
 	if len(r.Partitions) > 0 {
 		first := r.Partitions[0]

@@ -3,6 +3,8 @@ package status
 import (
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 )
@@ -50,6 +52,8 @@ type Report struct {
 	Rejected []Rejection `json:"rejected,omitempty"`
 	// Mirrors do not affect Health, because they depend on another cluster.
 	Mirrors []Mirror `json:"mirrors,omitempty"`
+	// TieredStorage is nil without a bucket.
+	TieredStorage *TieredStorage `json:"tieredStorage,omitempty"`
 }
 
 // Quorum is the state of the metadata quorum.
@@ -132,4 +136,24 @@ type Mirror struct {
 	// Reason and Message are those of the condition CaughtUp, or of Accepted if that explains why it is not caught up.
 	Reason  string `json:"reason"`
 	Message string `json:"message,omitempty"`
+}
+
+// TieredStorage is the state of the bucket. The conditions are the ReplicaSet's, and unset if it does not have them.
+type TieredStorage struct {
+	// Bucket is the location, such as S3:acme/kafka/prod.
+	Bucket          string                    `json:"bucket"`
+	BucketAvailable metav1.Condition          `json:"bucketAvailable,omitzero"`
+	Backup          *hwv1alpha1.BackupStatus  `json:"backup,omitempty"`
+	BackupCurrent   metav1.Condition          `json:"backupCurrent,omitzero"`
+	Restore         *hwv1alpha1.RestoreStatus `json:"restore,omitempty"`
+	Restored        metav1.Condition          `json:"restored,omitzero"`
+	// UploadsBehind is ordered by topic and index, with internal topics last.
+	UploadsBehind []UploadProblem `json:"uploadsBehind,omitempty"`
+}
+
+// UploadProblem is why the uploads of a partition are behind.
+type UploadProblem struct {
+	partitionstate.Key
+	Reason  string `json:"reason"`
+	Message string `json:"message"`
 }

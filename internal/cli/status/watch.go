@@ -112,5 +112,12 @@ func significant(r *Report) Report {
 	for i := range c.Nodes {
 		c.Nodes[i].Disk = nil
 	}
+	if r.TieredStorage != nil {
+		t := *r.TieredStorage
+		c.TieredStorage, t.UploadsBehind = &t, slices.Clone(t.UploadsBehind)
+		for i := range t.UploadsBehind {
+			t.UploadsBehind[i].Message = ""
+		}
+	}
 	return c
 }

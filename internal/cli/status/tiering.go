@@ -1,0 +1,141 @@
+package status
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/cli/partitionstate"
+	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/internal/kafka/topicname"
+)
+
+func tieredStorage(o *observed) *TieredStorage {
+	bucket := specs.Bucket(o.rs)
+	if bucket == nil {
+		return nil
+	}
+	return &TieredStorage{
+		Bucket: bucket.Location(), BucketAvailable: condition(o.rs, hwv1alpha1.ReplicaSetBucketAvailable),
+		Backup: o.rs.Status.Backup, BackupCurrent: condition(o.rs, hwv1alpha1.ReplicaSetBackupCurrent),
+		Restore: o.rs.Status.Restore, Restored: condition(o.rs, hwv1alpha1.ReplicaSetRestored), UploadsBehind: uploadsBehind(o),
+	}
+}
+
+// uploadsBehind prefers the leaders' reports, which also cover the partitions without an object.
+func uploadsBehind(o *observed) (all []UploadProblem) {
+	for ref, entry := range o.uploads {
+		if entry.Behind != nil {
+			all = append(all, UploadProblem{partitionstate.Key{Topic: ref.Topic, Index: ref.Index}, entry.Behind.Reason, entry.Behind.Message})
+		}
+	}
+	for i := range o.partitions {
+		p := &o.partitions[i]
+		key, c := partitionstate.KeyOf(p), meta.FindStatusCondition(p.Status.Conditions, hwv1alpha1.PartitionUploadsCurrent)
+		_, reported := o.uploads[cluster.PartitionRef{Topic: key.Topic, Index: key.Index}]
+		if !reported && c != nil && c.Status == metav1.ConditionFalse && !partitionstate.Outbid(p) {
+			all = append(all, UploadProblem{key, c.Reason, c.Message})
+		}
+	}
+	slices.SortFunc(all, func(a, b UploadProblem) int {
+		return cmp.Or(falseFirst(topicname.IsInternal(a.Topic), topicname.IsInternal(b.Topic)), strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Index, b.Index))
+	})
+	return all
+}
+
+// outages are the problems of tiered storage that keep partitions from serving. t may be nil.
+func (t *TieredStorage) outages(o *observed) (problems []string) {
+	if t == nil {
+		return nil
+	}
+	if t.Restore != nil && t.Restore.BackupTime == nil && t.Restored.Reason != hwv1alpha1.ReasonClusterNotEmpty {
+		problems = append(problems, "The restore has not imported the metadata, so the cluster has no topics yet.")
+	}
+	if n := t.recovering(o); n > 0 {
+		problems = append(problems, session.Count(n, "partition")+" waiting for the records in the bucket: reads and writes fail.")
+	}
+	return problems
+}
+
+// recovering counts the partitions whose leaders serve no clients. The reports are only a fallback, because they can be older
+// than the metadata.
+func (t *TieredStorage) recovering(o *observed) (n int) {
+	if o.metadata == nil {
+		return len(slices.DeleteFunc(slices.Clone(t.UploadsBehind), func(p UploadProblem) bool { return p.Reason != hwv1alpha1.ReasonRecovering }))
+	}
+	for topic := range o.metadata.Image.Topics() {
+		for index := range topic.Partitions() {
+			if partitionstate.AwaitsBucket(o.metadata.Image, partitionstate.Key{Topic: topic.Name, Index: index}) {
+				n++
+			}
+		}
+	}
+	return n
+}
+
+// degradations are its other problems. t may be nil.
+func (t *TieredStorage) degradations() (problems []string) {
+	if t == nil {
+		return nil
+	}
+	add := func(subject string, c metav1.Condition) {
+		if c.Status == metav1.ConditionFalse {
+			problems = append(problems, fmt.Sprintf("%s (%s): %s", subject, c.Reason, c.Message))
+		}
+	}
+	add("The bucket is unavailable", t.BucketAvailable)
+	if !slices.Contains(restoreAdvances, t.Restored.Reason) {
+		add("The restore is blocked", t.Restored)
+	}
+	add("The backup is behind", t.BackupCurrent)
+	return problems
+}
+
+// restoreAdvances has the reasons of Restored=False that need no administrator.
+var restoreAdvances = []string{hwv1alpha1.ReasonPending, hwv1alpha1.ReasonWaitingForBrokers, hwv1alpha1.ReasonRecovering, hwv1alpha1.ReasonCopying}
+
+func (l layout) tieredStorage(w io.Writer, r *Report) {
+	t := r.TieredStorage
+	if t == nil {
+		return
+	}
+	withReason := func(text string, c metav1.Condition) string {
+		return fmt.Sprintf("%s (%s)", text, cmp.Or(c.Reason, hwv1alpha1.ReasonPending))
+	}
+	session.Field(w, "Bucket", withReason(t.Bucket, t.BucketAvailable))
+	if t.Backup != nil {
+		point := t.Backup.RecoveryPoint.UTC()
+		session.Field(w, "Backup", withReason(fmt.Sprintf("recovery point %s ago, at %s", session.Age(point, r.ObservedAt), point.Format(time.RFC3339)), t.BackupCurrent))
+	} else if t.BackupCurrent.Status != "" {
+		session.Field(w, "Backup", withReason("no recovery point", t.BackupCurrent))
+	}
+	switch restore := t.Restore; {
+	case restore == nil:
+	case restore.CompletedAt != nil:
+		session.Field(w, "Restore", fmt.Sprintf("from %s; completed %s ago", restore.From.Location(), session.Age(restore.CompletedAt.Time, r.ObservedAt)))
+	case slices.Contains(restoreAdvances, t.Restored.Reason):
+		session.Field(w, "Restore", l.shorten(withReason("from "+restore.From.Location(), t.Restored)+": "+t.Restored.Message))
+	default: // The problems have the message.
+		session.Field(w, "Restore", withReason("from "+restore.From.Location(), t.Restored))
+	}
+}
+
+// uploadTexts describes the partitions whose uploads are behind. t may be nil.
+func (t *TieredStorage) uploadTexts() (items []string) {
+	if t == nil {
+		return nil
+	}
+	for _, p := range t.UploadsBehind {
+		items = append(items, fmt.Sprintf("%s (%s): %s", p.Key, p.Reason, p.Message))
+	}
+	return items
+}
