@@ -233,6 +233,43 @@ groups:
           summary: "Mirror {{ $labels.mirror }} is not copying all group offsets"
           description: After a forced promotion, groups would resume at old offsets. kubectl highwater mirror gives the cause.
           runbook_url: docs/runbooks.md#highwatermirrorgroupoffsetsstale
+  - name: highwater-tiered-storage
+    rules:
+      - alert: HighwaterBucketUnusable
+        expr: min by (namespace, replicaset) (highwater_tiered_bucket_usable) == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "A broker of {{ $labels.replicaset }} cannot use its bucket"
+          description: Records that are only in the bucket cannot be read, the volumes fill up, and the backup ages. The ReplicaSet's BucketAvailable condition has the cause.
+          runbook_url: docs/runbooks.md#highwaterbucketunusable
+      - alert: HighwaterUploadsBehind
+        # A restore is no fault, and neither is a topic whose uploads were turned off.
+        expr: |
+          sum by (namespace, replicaset) (highwater_tiered_partitions_behind{reason!~"Recovering|CopyDisabled"}) > 0
+          unless min by (namespace, replicaset) (highwater_tiered_bucket_usable) == 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The uploads of {{ $value }} partitions are behind"
+          description: Their records stay on the volumes and are missing from the backup. Their Partitions' UploadsCurrent condition has the cause.
+          runbook_url: docs/runbooks.md#highwateruploadsbehind
+      - alert: HighwaterRemoteObjectsInvalid
+        expr: sum by (namespace, replicaset) (increase(highwater_tiered_read_errors_total{reason="invalid"}[15m])) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The bucket of {{ $labels.replicaset }} has missing or corrupt objects"
+          description: Consumers get errors for the offsets in those objects. The brokers' logs name them.
+          runbook_url: docs/runbooks.md#highwaterremoteobjectsinvalid
+      - alert: HighwaterBackupBehind
+        # Without the reason, so that the alert lasts when it changes.
+        expr: max by (namespace, replicaset) (highwater_operator_backup_behind) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The recovery point of {{ $labels.replicaset }} is too old"
+          description: A restore would lose everything since status.backup.recoveryPoint. The ReplicaSet's BackupCurrent condition has the cause.
+          runbook_url: docs/runbooks.md#highwaterbackupbehind
   - name: highwater-nodes
     rules:
       - alert: HighwaterNodeDown

@@ -238,6 +238,42 @@ tests:
       - expr: count by (replicaset, reason) (ALERTS{alertname="HighwaterReplicaSetStalled", alertstate="firing"})
         eval_time: 16m
         exp_samples: [{labels: '{replicaset="a", reason="InvalidSpec"}', value: 1}]
+  - name: an unusable bucket alerts once, and silences the uploads that it holds back
+    interval: 1m
+    input_series:
+      - {series: 'highwater_tiered_bucket_usable{namespace="n", replicaset="outage", pod="outage-0"}', values: 0+0x20}
+      - {series: 'highwater_tiered_bucket_usable{namespace="n", replicaset="outage", pod="outage-1"}', values: 1+0x20}
+      - {series: 'highwater_tiered_partitions_behind{namespace="n", replicaset="outage", pod="outage-0", reason="StoreUnreachable"}', values: 4+0x20}
+      - {series: 'highwater_tiered_bucket_usable{namespace="n", replicaset="slow", pod="slow-0"}', values: 1+0x20}
+      - {series: 'highwater_tiered_partitions_behind{namespace="n", replicaset="slow", pod="slow-0", reason="Backlog"}', values: 2+0x20}
+      - {series: 'highwater_tiered_bucket_usable{namespace="n", replicaset="fine", pod="fine-0"}', values: 1+0x14 0 0 1+0x3}
+      - {series: 'highwater_tiered_partitions_behind{namespace="n", replicaset="fine", pod="fine-0", reason="CopyDisabled"}', values: 1+0x20}
+      - {series: 'highwater_tiered_partitions_behind{namespace="n", replicaset="restoring", pod="restoring-0", reason="Recovering"}', values: 9+0x20}
+    promql_expr_test:
+      - expr: count by (alertname, replicaset) (ALERTS{alertname=~"HighwaterBucket.*|HighwaterUploads.*", alertstate="firing"})
+        eval_time: 16m
+        exp_samples:
+          - {labels: '{alertname="HighwaterBucketUnusable", replicaset="outage"}', value: 1}
+          - {labels: '{alertname="HighwaterUploadsBehind", replicaset="slow"}', value: 1}
+  - name: an invalid object alerts immediately, and an unavailable one does not
+    interval: 1m
+    input_series:
+      - {series: 'highwater_tiered_read_errors_total{namespace="n", replicaset="a", pod="a-0", reason="invalid"}', values: 0+0x4 1+0x4}
+      - {series: 'highwater_tiered_read_errors_total{namespace="n", replicaset="b", pod="b-0", reason="unavailable"}', values: 0+5x9}
+    promql_expr_test:
+      - expr: count by (replicaset) (ALERTS{alertname="HighwaterRemoteObjectsInvalid", alertstate="firing"})
+        eval_time: 6m
+        exp_samples: [{labels: '{replicaset="a"}', value: 1}]
+  - name: a backup that is behind alerts also when its reason changes
+    interval: 1m
+    input_series:
+      - {series: 'highwater_operator_backup_behind{namespace="n", replicaset="a", reason="StoreUnreachable"}', values: 1+0x3 stale}
+      - {series: 'highwater_operator_backup_behind{namespace="n", replicaset="a", reason="Backlog"}', values: _x4 1+0x5}
+      - {series: 'highwater_operator_backup_behind{namespace="n", replicaset="b", reason="NoLeader"}', values: 1+0x2 stale}
+    promql_expr_test:
+      - expr: count by (replicaset) (ALERTS{alertname="HighwaterBackupBehind", alertstate="firing"})
+        eval_time: 6m
+        exp_samples: [{labels: '{replicaset="a"}', value: 1}]
   - name: an OIDC provider alerts once for all brokers, unless its outage is short
     interval: 1m
     input_series:

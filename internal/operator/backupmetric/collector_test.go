@@ -1,0 +1,52 @@
+package backupmetric
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/prometheus/client_golang/prometheus"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+)
+
+func TestOnlyReplicaSetsWithABackupAreExported(t *testing.T) {
+	scheme := runtime.NewScheme()
+	if err := hwv1alpha1.AddToScheme(scheme); err != nil {
+		t.Fatal(err)
+	}
+	current := func(status metav1.ConditionStatus, reason string) []metav1.Condition {
+		return []metav1.Condition{{Type: hwv1alpha1.ReplicaSetBackupCurrent, Status: status, Reason: reason}}
+	}
+	cache := fake.NewClientBuilder().WithScheme(scheme)
+	for name, status := range map[string]hwv1alpha1.ReplicaSetStatus{
+		"plain":   {},
+		"current": {Backup: &hwv1alpha1.BackupStatus{RecoveryPoint: metav1.Unix(500, 0)}, Conditions: current(metav1.ConditionTrue, hwv1alpha1.ReasonUpToDate)},
+		"never":   {Conditions: current(metav1.ConditionFalse, hwv1alpha1.ReasonAccessDenied)},
+	} {
+		cache.WithObjects(&hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: name}, Status: status})
+	}
+	registry := prometheus.NewPedanticRegistry()
+	registry.MustRegister(Collector{Cache: cache.Build()})
+	families, err := registry.Gather()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got []string
+	for _, family := range families {
+		for _, metric := range family.GetMetric() {
+			text := family.GetName()
+			for _, label := range metric.GetLabel() {
+				text += " " + label.GetValue()
+			}
+			got = append(got, fmt.Sprint(text, " ", metric.GetGauge().GetValue()))
+		}
+	}
+	want := []string{"highwater_operator_backup_behind n AccessDenied never 1", "highwater_operator_backup_recovery_point_timestamp_seconds n current 500"}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
