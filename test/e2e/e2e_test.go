@@ -19,6 +19,7 @@ import (
 	_ "github.com/highwater-io/highwater/test/e2e/replication"
 	_ "github.com/highwater-io/highwater/test/e2e/security"
 	_ "github.com/highwater-io/highwater/test/e2e/snapshot"
+	_ "github.com/highwater-io/highwater/test/e2e/tiered"
 	_ "github.com/highwater-io/highwater/test/e2e/topics"
 	_ "github.com/highwater-io/highwater/test/e2e/voters"
 )
