@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
 	"github.com/highwater-io/highwater/internal/tier/layout"
@@ -368,5 +369,58 @@ func TestClusterWritesNothingUnderAnotherOnesPrefix(t *testing.T) {
 	})
 	if entries, err := os.ReadDir(owner.tiering.Bucket.Bucket); err != nil || slices.ContainsFunc(entries, func(e os.DirEntry) bool { return e.Name() == "topics" || e.Name() == "metadata" }) {
 		t.Errorf("the bucket has %v, %v", entries, err)
+	}
+}
+
+// KAFKA-19795.
+func TestPartitionThatWaitsForTheStoreDoesNotDelayTheOthersOfAFetch(t *testing.T) {
+	t.Parallel()
+	c := prepareTiered(t, 1, nil).run()
+	c.createTiered(0)
+	c.createOn("plain", 0)
+	producer := c.producer()
+	c.fill(producer, "orders", 0, 400)
+	c.awaitEvicted(250, 0)
+	restore := c.cutBucket()
+	// Only a wake-up can end these fetches in time.
+	ctx, consumer := c.deadline(), c.client(kgo.ConsumeTopics("orders", "plain"), kgo.FetchMaxWait(time.Hour))
+	for i := range 3 {
+		c.fill(producer, "plain", i, i+1)
+		if records := consumer.PollFetches(ctx).Records(); len(records) != 1 || records[0].Topic != "plain" {
+			t.Fatalf("got %d records instead of record %d of plain", len(records), i)
+		}
+	}
+	restore()
+	c.expect("orders", 0, 400)
+}
+
+func TestMirrorCopiesComparesAndVerifiesAcrossBothTiersOfBothClusters(t *testing.T) {
+	t.Parallel()
+	source := prepareTiered(t, 1, nil).run()
+	source.createTiered(0)
+	source.fill(source.producer(), "orders", 0, 600)
+	source.awaitEvicted(450, 0)
+
+	c := prepareTiered(t, 1, nil)
+	c.shared.ClusterID[0]++
+	mirrors, err := json.Marshal([]nodeapi.MirrorConfig{{
+		Name: "m", Bootstrap: []string{source.nodes[0].config.AdvertisedExternal}, Topics: nodeapi.Selector{Include: []string{"orders"}},
+	}})
+	c.nodes[0].config.MirrorsFile = filepath.Join(c.dir, "mirrors.json")
+	c.must(errors.Join(err, os.WriteFile(c.nodes[0].config.MirrorsFile, mirrors, 0o600)))
+	c.run().createTiered(0)
+	mirrored := &mirroredCluster{testCluster: c.testCluster, link: mirrorlink.Link{Mirror: "m", SeededAtMs: time.Now().UnixMilli()}}
+	mirrored.enter(mirrorlink.Copying)
+	c.awaitEvicted(450, 0)
+	c.expect("orders", 0, 600)
+
+	mirrored.enter(mirrorlink.Checking) // It demands proof, from the start of this log.
+	mirrored.awaitReport("the logs agree", func(r nodeapi.Mirrors) bool { return len(r.Partitions) == 1 && r.Partitions[0].Done })
+	var verified nodeapi.MirrorVerification
+	for equal := int64(0); equal < 600; equal += verified.Equal {
+		_, body := c.probe(0, fmt.Sprintf("%s?topic=orders&index=0&from=%d", nodeapi.MirrorVerifyPath, verified.Next))
+		if err := json.Unmarshal([]byte(body), &verified); err != nil || verified.Differs || verified.Problem != nil || verified.Equal == 0 {
+			t.Fatalf("after %d equal records: %s", equal, body)
+		}
 	}
 }
