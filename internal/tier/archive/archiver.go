@@ -107,7 +107,7 @@ func (a *Archiver) Poll(now Time, p Policy) Work {
 	switch m := a.manifest; {
 	case now.Monotonic < a.schedule.retryAt:
 		return Idle
-	case m == nil || s.EpochStart != a.epochStart || m.Tiered != s.Tiered || !s.Tiered && !p.Backup && m.End > 0:
+	case m == nil || s.EpochStart != a.epochStart || m.Tiered != s.Tiered || s.Tiered && lacksEvicted(m, s) || !s.Tiered && !p.Backup && m.End > 0:
 		return Claim
 	case a.schedule.due(now, p, s, m) || a.newStart(now, p, s, l) > m.Start || m.BorrowedBelow > m.Start || now.Monotonic >= a.sweepAt:
 		return Transfer
@@ -119,7 +119,11 @@ func (a *Archiver) Poll(now Time, p Policy) Work {
 // inform passes on what the manifest implies for a tiered replica.
 func (a *Archiver) inform(r exec.Archive, s exec.ArchiveState) {
 	if m := a.manifest; m != nil && m.Tiered && s.Tiered && !s.Held && s.EpochStart == a.epochStart {
-		r.Uploaded(m.End)
+		if lacksTombstones(m, s) { // No replica may skip or drop records before they are uploaded again.
+			r.Uploaded(0)
+		} else {
+			r.Uploaded(m.End)
+		}
 		if min(m.Start, s.HighWatermark) > s.Start {
 			r.DeleteBelow(m.Start)
 		}

@@ -75,39 +75,46 @@ func (a *Archiver) stamped(m layout.Manifest, tiered bool) *layout.Manifest {
 
 // reconcile returns the part of a manifest, which may be nil, that belongs to the log's history.
 func (a *Archiver) reconcile(ctx context.Context, now Time, p Policy, found *layout.Manifest, s exec.ArchiveState, epochs []epoch.Entry) (*layout.Manifest, error) {
+	if found == nil {
+		found = &layout.Manifest{}
+	}
 	if !s.Tiered && !p.Backup {
-		return a.stamped(layout.Manifest{}, false), nil
+		return a.stamped(layout.Manifest{DroppedBelow: max(found.DroppedBelow, found.End)}, false), nil
 	}
-	next := a.stamped(layout.Manifest{Start: s.Start, End: s.Start}, s.Tiered)
-	if found != nil {
-		next.KeepUntilMs = found.KeepUntilMs
-		limit := s.End
-		if a.epochStart != ident.UnknownOffset && a.epochStart != s.EpochStart { // A mirror has repositioned the log.
-			limit = s.EpochStart
-		}
-		common := commonEnd(found, epochs, limit)
-		if common < found.End && found.Start < found.End {
-			next.KeepUntilMs = now.WallMillis + keepDiscarded.Milliseconds()
-			a.o.Warn(fmt.Sprintf("dropping the offsets from %d to %d from the manifest, because the leader's log has lost or replaced them", common, found.End-1))
-		}
-		if common > found.Start || common == found.End && common > s.Start {
-			kept, err := a.cutEnd(ctx, *found, common)
-			if err != nil {
-				return nil, err
-			}
-			kept.KeepUntilMs = next.KeepUntilMs
-			next = a.stamped(kept, s.Tiered)
+	limit := s.End
+	if a.epochStart != ident.UnknownOffset && a.epochStart != s.EpochStart { // A mirror has repositioned the log.
+		limit = s.EpochStart
+	}
+	next, common := layout.Manifest{Start: s.Start, End: s.Start}, commonEnd(found, epochs, limit)
+	if common > found.Start || common == found.End && common > s.Start {
+		var err error
+		if next, err = a.cutEnd(ctx, *found, common); err != nil {
+			return nil, err
 		}
 	}
-	if next.End < s.LocalStart && s.Start < s.LocalStart {
+	next.KeepUntilMs, next.DroppedBelow = found.KeepUntilMs, found.DroppedBelow
+	if common < found.End {
+		next.DroppedBelow = max(next.DroppedBelow, found.End)
+	}
+	if common < found.End && found.Start < found.End {
+		next.KeepUntilMs = now.WallMillis + keepDiscarded.Milliseconds()
+		a.o.Warn(fmt.Sprintf("dropping the offsets from %d to %d from the manifest, because the leader's log has lost or replaced them", common, found.End-1))
+	}
+	switch {
+	case !lacksEvicted(&next, s):
+		return a.stamped(next, s.Tiered), nil
+	case s.LocalStart > found.DroppedBelow:
 		return nil, fmt.Errorf("%w: it is missing or ends at offset %d, but the replica has dropped its records below %d; restore the manifest, or delete those records",
 			errUnusable, next.End, s.LocalStart)
 	}
-	if found != nil && found.Tiered && s.Tiered && !s.StartStored && next.Start < s.Start && s.Start <= next.End {
-		// A tiered replica records every deletion, so this one has lost that record.
-		return next, a.o.Replica(func(r exec.Archive) error { return r.Extend(next.Start, next.Epochs) })
-	}
-	return next, nil
+	// Turning tiering off has deleted these records from the bucket. Only the leader at that time has raised its log start.
+	a.o.Warn(fmt.Sprintf("raising the log start from %d to %d, because the records were removed from the bucket when tiering was turned off", s.Start, s.LocalStart))
+	return a.stamped(next, s.Tiered), a.o.Replica(func(r exec.Archive) error { r.DeleteBelow(s.LocalStart); return nil })
+}
+
+// lacksEvicted reports whether a log has records that are neither local nor listed.
+func lacksEvicted(m *layout.Manifest, s exec.ArchiveState) bool {
+	return m.End < s.LocalStart && s.Start < s.LocalStart
 }
 
 // commonEnd returns the offset, at most limit, up to which a manifest and a log have the same records. One offset with the same
@@ -178,34 +185,32 @@ func (a *Archiver) recoverLog(ctx context.Context, now Time, p Policy, found *la
 	if err != nil {
 		return err
 	}
-	if found != nil && s.Tiered {
-		// Fencing comes first, or the previous leader could still upload records that this one would then contradict.
-		fenced := a.stamped(*found, true)
-		fenced.ComparedEpoch = found.ComparedEpoch
-		if err := writeManifest(ctx, a.o.Stores.Own, a.sequence+1, fenced); err != nil {
-			return err
-		}
+	if !s.Tiered {
+		return a.o.Replica(func(r exec.Archive) error { r.Release(); return nil })
+	}
+	if found == nil {
+		found = &layout.Manifest{}
+	}
+	// Fencing comes first, or the previous leader could still upload records that this one would then contradict.
+	fenced := a.stamped(*found, true)
+	fenced.ComparedEpoch = found.ComparedEpoch
+	if err := writeManifest(ctx, a.o.Stores.Own, a.sequence+1, fenced); err != nil {
+		return err
 	}
 	return a.o.Replica(func(r exec.Archive) error {
-		if found != nil && s.Tiered {
-			if common := commonEnd(found, epochs, s.End); common < found.End {
-				if common < s.End {
-					a.o.Warn(fmt.Sprintf("discarding the offsets from %d to %d, because the bucket has other committed records there", common, s.End-1))
-				}
-				if err := r.Restart(adoptedStart(found, s, common), found.End, found.Epochs); err != nil {
-					return err
-				}
+		common := commonEnd(found, epochs, s.End)
+		// The log continues a history that was cut from the manifest, and has dropped a part of it.
+		orphaned := lacksEvicted(found, s) && found.Start < found.End && found.KeepUntilMs > 0 && s.LocalStart <= found.DroppedBelow
+		if common < found.End || orphaned {
+			if common < s.End {
+				a.o.Warn(fmt.Sprintf("discarding the offsets from %d to %d, because the bucket has another committed history", common, s.End-1))
+			}
+			// The deletions that the replica knows of stay, as far as they concern the bucket's history.
+			if err := r.Restart(max(found.Start, min(s.Start, common)), found.End, found.Epochs); err != nil {
+				return err
 			}
 		}
 		r.Release()
 		return nil
 	})
-}
-
-// adoptedStart keeps the deletions that the replica knows of, as far as they concern the bucket's history.
-func adoptedStart(m *layout.Manifest, s exec.ArchiveState, common ident.Offset) ident.Offset {
-	if !s.StartStored {
-		return m.Start
-	}
-	return max(m.Start, min(s.Start, common))
 }

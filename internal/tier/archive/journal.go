@@ -64,18 +64,25 @@ func writeManifest(ctx context.Context, store objstore.Store, sequence int64, m 
 	} else if err != nil {
 		return err
 	}
-	latest, older, err := listManifests(ctx, store)
-	if err != nil {
-		return err
-	} else if latest != sequence {
+	latest, err := pruneManifests(ctx, store, sequence)
+	if err == nil && latest != sequence {
 		return errOvertaken
+	}
+	return err
+}
+
+// pruneManifests returns the highest sequence number. If that is the caller's, it removes the lower ones.
+func pruneManifests(ctx context.Context, store objstore.Store, own int64) (latest int64, err error) {
+	latest, older, err := listManifests(ctx, store)
+	if err != nil || latest != own {
+		return latest, err
 	}
 	for _, n := range older {
 		if store.Delete(ctx, layout.ManifestKey(n)) != nil {
-			break // The next commit tries again.
+			break // The next commit or sweep tries again.
 		}
 	}
-	return nil
+	return latest, nil
 }
 
 // readAll returns an object, or its first limit bytes.

@@ -90,7 +90,12 @@ func (a *Archiver) sweep(ctx context.Context, now Time, _ Policy) error {
 	m := a.manifest
 	if now.Monotonic < a.sweepAt {
 		return nil
-	} else if now.WallMillis < m.KeepUntilMs {
+	}
+	// A fenced writer can leave a manifest behind, and an idle partition has no commit that would remove it.
+	if _, err := pruneManifests(ctx, a.o.Stores.Own, a.sequence); err != nil {
+		return err
+	}
+	if now.WallMillis < m.KeepUntilMs {
 		a.sweepAt = now.Monotonic.Add(sweepInterval)
 		return nil
 	}

@@ -88,7 +88,7 @@ func (c *schedule) observe(now Time, p Policy, s exec.ArchiveState, m *layout.Ma
 
 // due waits for a transaction that holds back the goal, but not for long, so that its progress does not yield many small objects.
 func (c *schedule) due(now Time, p Policy, s exec.ArchiveState, m *layout.Manifest) bool {
-	if c.goal == nil || p.CopyDisabled || s.Stable <= m.End || s.Compacted && s.Stable < s.CompactedBelow {
+	if c.goal == nil || p.CopyDisabled || s.Stable <= m.End || s.Stable < min(s.CompactedBelow, s.End) {
 		return false
 	}
 	return s.Stable >= c.goal.end || now.Monotonic.Sub(max(c.lastUpload, c.goal.at.Monotonic)) >= min(p.Interval, patience)

@@ -101,7 +101,7 @@ func (h History) MaxTimestamp(ctx context.Context, least int64, from, below iden
 func (s *timeSearch) raiseBound(ctx context.Context, e layout.Extent) error {
 	switch {
 	case e.MaxTimestamp <= s.least || e.End <= s.from || e.Base >= s.below:
-	case e.Base >= s.from && e.End <= s.below:
+	case e.Base > s.from && e.End <= s.below: // The first batch of the first object can begin below its Base.
 		s.least = e.MaxTimestamp
 	case e.IsPage():
 		objects, err := s.Page(ctx, e)

@@ -24,13 +24,13 @@ const smallObjectRatio = 512
 // round is the part of the log that one commit adds. Its chunk keeps the segments readable, so compaction and retention do not
 // change it.
 type round struct {
-	// kept are the extents that precede it, and from is where they end.
-	kept   []layout.Extent
-	from   ident.Offset
-	log    *log.Log
-	chunk  log.Chunk
-	aborts []log.Abort
-	epochs []epoch.Entry
+	// kept are the extents that precede it, and from is where they end. below is its limit.
+	kept        []layout.Extent
+	from, below ident.Offset
+	log         *log.Log
+	chunk       log.Chunk
+	aborts      []log.Abort
+	epochs      []epoch.Entry
 	// gaps is set if compaction may have removed batches.
 	gaps bool
 }
@@ -50,15 +50,17 @@ func (a *Archiver) upload(ctx context.Context, now Time, p Policy) error {
 	}
 	m := *a.manifest
 	if len(objects) == 0 || objects[len(objects)-1].End <= m.End { // Compaction has left nothing there.
-		a.schedule.goal.end = m.End
+		g := a.schedule.goal
+		g.end, g.complete = m.End, g.complete && r.below >= g.end
 		return nil
 	}
 	replaced := m.Extents[len(r.kept):]
+	epochs := slices.Concat(m.Epochs, tierlog.Between(r.epochs, m.End, r.chunk.Next)) // The replica may have lost the earlier ones.
 	if len(r.kept) == 0 {
 		m.Start, m.BorrowedBelow = max(m.Start, r.from), 0
 	}
 	m.Extents, m.End = slices.Concat(r.kept, objects), objects[len(objects)-1].End
-	m.Epochs = tierlog.Between(r.epochs, m.Start, m.End)
+	m.Epochs = tierlog.Between(epochs, m.Start, m.End)
 	if err := a.fold(ctx, &m); err != nil {
 		a.sweepSoon(now)
 		return err
@@ -87,14 +89,15 @@ func (a *Archiver) beginRound(now Time, p Policy) (r *round, err error) {
 		switch n := len(m.Extents); {
 		case s.Start == s.LocalStart && mustReplace(m, s, l.Size(), a.o.ObjectBytes):
 			next.kept, next.from, maxBytes, below = nil, max(s.Start, m.Start), math.MaxInt, s.Stable
-		case s.Compacted: // A part could lack a key whose newer record comes later.
-			maxBytes = math.MaxInt
-		case n > 0 && isSmall(m, m.Extents[n-1], a.o.ObjectBytes) && m.Extents[n-1].Base >= s.LocalStart && l.BytesFrom(m.End) < a.o.ObjectBytes/2:
+		case s.Compacted, s.CompactedBelow > m.End: // A part could lack a key whose newer record comes later.
+			maxBytes, below = math.MaxInt, s.Stable
+		case n > 0 && isSmall(m, m.Extents[n-1], a.o.ObjectBytes) && m.Extents[n-1].Base >= max(s.LocalStart, s.TombstonesRemovedBelow) &&
+			l.BytesFrom(m.End) < a.o.ObjectBytes/2:
 			next.kept, next.from = m.Extents[:n-1], m.Extents[n-1].Base
 		}
 		var err error
-		if next.aborts, below, err = l.Aborts(next.from, below, maxAborts); err == nil {
-			next.chunk, err = l.Read(next.from, maxBytes, below, true)
+		if next.aborts, next.below, err = l.Aborts(next.from, below, maxAborts); err == nil {
+			next.chunk, err = l.Read(next.from, maxBytes, next.below, true)
 		}
 		if err != nil {
 			l.Suspect(err)
@@ -113,7 +116,12 @@ func isSmall(m *layout.Manifest, e layout.Extent, objectBytes int64) bool {
 // mustReplace reports whether to upload a compacted log again from its start. The objects keep the records that compaction
 // removes. That is correct while they also get every tombstone, and affordable while they are not much larger than the log.
 func mustReplace(m *layout.Manifest, s exec.ArchiveState, localBytes, objectBytes int64) bool {
-	return s.TombstonesRemovedBelow > m.End && m.End > m.Start || s.Compacted && m.Bytes() > 2*localBytes+objectBytes/8
+	return lacksTombstones(m, s) || s.Compacted && m.Bytes() > 2*localBytes+objectBytes/8
+}
+
+// lacksTombstones reports whether the objects may have values whose tombstones they will never get.
+func lacksTombstones(m *layout.Manifest, s exec.ArchiveState) bool {
+	return s.TombstonesRemovedBelow > m.End && m.End > m.Start
 }
 
 // putObjects uploads a round. It reads the records twice, first to verify and index them, so it needs no buffer for an object.

@@ -48,6 +48,8 @@ type Manifest struct {
 	BorrowedBelow ident.Offset `json:"borrowedBelow,omitempty"`
 	// KeepUntilMs suspends the removal of unreferenced objects, after the log has lost records that were uploaded.
 	KeepUntilMs int64 `json:"keepUntilMs,omitempty"`
+	// DroppedBelow is the highest End of an earlier manifest whose records were removed on purpose. A replica may have dropped its copy.
+	DroppedBelow ident.Offset `json:"droppedBelow,omitempty"`
 }
 
 // Extent is an object with records, or a page that lists such objects.
@@ -106,18 +108,18 @@ func ParseManifest(data []byte) (*Manifest, error) {
 	return &m, checkExtents(m.Extents)
 }
 
-// Fold returns the page for consecutive objects, and its content.
+// Fold returns the page for consecutive objects, and its content. That has the name, so that no page passes for another.
 func Fold(name string, objects []Extent) (Extent, []byte) {
 	page := Extent{Name: name, Base: objects[0].Base, End: objects[len(objects)-1].End, MaxTimestamp: -1}
 	for _, e := range objects {
 		page.Bytes, page.MaxTimestamp = page.Bytes+e.Bytes, max(page.MaxTimestamp, e.MaxTimestamp)
 	}
-	return page, seal(pageMagic, objects)
+	return page, seal(pageMagic+" "+name, objects)
 }
 
 // ParsePage returns the objects of a page.
 func ParsePage(page Extent, data []byte) ([]Extent, error) {
-	objects, err := unseal[[]Extent](pageMagic, data)
+	objects, err := unseal[[]Extent](pageMagic+" "+page.Name, data)
 	if err != nil {
 		return nil, err
 	}
@@ -155,7 +157,7 @@ func unseal[T any](magic string, data []byte) (value T, err error) {
 	_, body, _ := bytes.Cut(data, []byte("\n"))
 	switch {
 	case !bytes.HasPrefix(data, []byte(magic+" ")):
-		return value, invalidf("it does not begin with %q; a later release may have written it", magic)
+		return value, invalidf("it does not begin with %q; it is another object, or a later release has written it", magic)
 	case !bytes.HasPrefix(data, header(magic, body)):
 		return value, invalidf("wrong checksum")
 	case bytes.Count(body, []byte(",")) > 10*MaxExtents: // Empty elements would decode to many times their size.

@@ -21,45 +21,61 @@ import (
 // CheckpointFile is in the partition's directory.
 const CheckpointFile = "tier-checkpoint"
 
+// witnessFile is empty, and exists only together with CheckpointFile. It shows when that file has been lost.
+const witnessFile = "tiered"
+
 // Log is a replica's log across both tiers. It belongs to the owner of the local log. After an error, the replica must be reopened.
 type Log struct {
 	local *log.Log
 	fsys  vfs.FS
 	// stored is the content of the file, or nil. Its start is at most the local start. Its epochs count only below the local
 	// start, and its Offset is unknown except during Restart.
-	stored *Seed
+	stored    *Seed
+	witnessed bool
 }
 
-// Open completes a change that a crash has interrupted. repair describes a corrupt file, and is otherwise empty.
+// Open completes a change that a crash has interrupted. repair describes a corrupt or missing file, and is otherwise empty.
 func Open(fsys vfs.FS, local *log.Log) (l *Log, repair string, err error) {
 	l = &Log{local: local, fsys: fsys}
-	data, err := vfs.ReadFile(fsys, l.path())
-	if errors.Is(err, fs.ErrNotExist) {
+	if _, err = fsys.Stat(l.path(witnessFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, "", err
+	}
+	l.witnessed = err == nil
+	data, err := vfs.ReadFile(fsys, l.path(CheckpointFile))
+	if missing := errors.Is(err, fs.ErrNotExist); missing && !l.witnessed {
 		return l, "", nil
-	} else if err != nil {
+	} else if err != nil && !missing {
 		return nil, "", err
 	}
 	stored, err := ParseSeed(data)
 	switch l.stored = &stored; {
 	case err != nil: // A start that is too low only shows deleted records until the leader or the manifest raises it.
-		return l, "replaced the corrupt " + CheckpointFile + ": " + err.Error(), l.store(Seed{Offset: ident.UnknownOffset})
+		return l, "replaced the corrupt or missing " + CheckpointFile + ": " + err.Error(), l.store(Seed{Offset: ident.UnknownOffset})
 	case stored.Offset != ident.UnknownOffset:
 		return l, "", l.Restart(stored)
 	case stored.Start > local.EndOffset(): // The crash has taken records that were deleted before they were flushed.
 		return l, "", l.Restart(Seed{Start: stored.Start, Offset: stored.Start})
 	}
-	return l, "", local.SetStartOffset(stored.Start)
+	return l, "", errors.Join(l.witness(), local.SetStartOffset(stored.Start))
 }
 
-func (l *Log) path() string { return filepath.Join(l.local.Dir(), CheckpointFile) }
+func (l *Log) path(name string) string { return filepath.Join(l.local.Dir(), name) }
 
 func (l *Log) store(s Seed) error {
-	s.Producers = nil
-	if err := vfs.WriteFileAtomic(l.fsys, l.path(), s.Encode()); err != nil {
+	if err := vfs.WriteFileAtomic(l.fsys, l.path(CheckpointFile), s.Encode()); err != nil {
 		return err
 	}
 	l.stored = &s
-	return nil
+	return l.witness()
+}
+
+// witness leaves it to the next sync of the directory to make the file durable.
+func (l *Log) witness() (err error) {
+	if !l.witnessed {
+		err = vfs.WriteFile(l.fsys, l.path(witnessFile), nil, false)
+		l.witnessed = err == nil
+	}
+	return err
 }
 
 // Attached reports whether CheckpointFile determines the log start, which is then always durable.
@@ -156,24 +172,20 @@ func (l *Log) Seed(at ident.Offset) Seed {
 	return Seed{Start: start, Offset: at, Epochs: Between(l.Epochs(), start, at), Producers: l.local.ProducerSnapshot(at, maxProducerBytes)}
 }
 
-// Restart replaces the whole log with a seed. After a crash, Open repeats it, without the producers unless they were stored.
+// Restart replaces the whole log with a seed. After a crash, Open repeats it.
 func (l *Log) Restart(s Seed) error {
-	interrupted := l.stored != nil && l.stored.Offset == s.Offset
 	if err := l.store(s); err != nil {
 		return err
 	}
-	if done := interrupted && l.local.StartOffset() == s.Offset && l.EndOffset() == s.Offset && l.local.Size() == 0; !done {
-		if err := l.local.RestartAt(s.Offset, s.Producers); err != nil {
-			return err
-		}
+	if err := l.local.RestartAt(s.Offset, s.Producers); err != nil {
+		return err
 	}
-	s.Offset = ident.UnknownOffset
-	return l.store(s)
+	return l.store(Seed{Start: s.Start, Offset: ident.UnknownOffset, Epochs: s.Epochs})
 }
 
-// SetStart moves the log start. remote has the epochs from there to the local start, which the bucket must cover.
-func (l *Log) SetStart(start ident.Offset, remote []epoch.Entry) error {
-	if err := l.store(Seed{Start: start, Offset: ident.UnknownOffset, Epochs: Between(remote, start, l.local.StartOffset())}); err != nil {
+// SetStart raises the log start.
+func (l *Log) SetStart(start ident.Offset) error {
+	if err := l.store(Seed{Start: start, Offset: ident.UnknownOffset, Epochs: Between(l.Epochs(), start, l.local.StartOffset())}); err != nil {
 		return err
 	}
 	return l.dropLocal(start)
@@ -199,14 +211,16 @@ func (l *Log) dropLocal(below ident.Offset) error {
 	return l.local.SetStartOffset(below)
 }
 
-// Detach removes the file of a log that is no longer tiered, once its segments alone yield the same start after a crash.
+// Detach removes the files of a log that is no longer tiered, once its segments alone yield the same start after a crash.
 func (l *Log) Detach() error {
 	if l.stored == nil || l.stored.Start != l.local.DurableStartOffset() || l.stored.Start != l.local.Segments()[0] {
 		return nil
 	}
-	if err := l.fsys.Remove(l.path()); err != nil {
-		return err
+	for _, name := range []string{witnessFile, CheckpointFile} {
+		if err := errors.Join(l.fsys.Remove(l.path(name)), l.fsys.SyncDir(l.local.Dir())); err != nil {
+			return err
+		}
 	}
-	l.stored = nil
-	return l.fsys.SyncDir(l.local.Dir())
+	l.stored, l.witnessed = nil, false
+	return nil
 }

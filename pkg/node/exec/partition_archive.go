@@ -26,9 +26,9 @@ type ArchiveState struct {
 	EpochStart ident.Offset
 	// Held is set while the leader waits for Release.
 	Held bool
-	// Tiered is Tiering.Enabled. StartStored is set if the replica has recorded Start as that of a tiered log.
-	Tiered, StartStored bool
-	Compacted           bool
+	// Tiered is Tiering.Enabled.
+	Tiered    bool
+	Compacted bool
 	// CompactedBelow ends the records in favour of which compaction has removed others.
 	CompactedBelow, TombstonesRemovedBelow ident.Offset
 }
@@ -47,7 +47,7 @@ func (a Archive) State() ArchiveState {
 	p, l := a.p, a.p.log
 	return ArchiveState{
 		Start: p.StartOffset(), LocalStart: l.StartOffset(), Stable: p.LastStableOffset(), HighWatermark: p.core.HighWatermark(), End: l.EndOffset(),
-		Sealed: l.ActiveBase(), EpochStart: p.core.EpochStart(), Held: p.core.Metadata().Held, Tiered: p.tiering.Enabled, StartStored: p.tiers.Attached(),
+		Sealed: l.ActiveBase(), EpochStart: p.core.EpochStart(), Held: p.core.Metadata().Held, Tiered: p.tiering.Enabled,
 		Compacted: l.Compacted(), CompactedBelow: max(l.CleanOffset(), l.CompactionBasis().End), TombstonesRemovedBelow: l.TombstonesRemovedBelow(),
 	}
 }
@@ -67,14 +67,15 @@ func (a Archive) DeleteBelow(offset ident.Offset) {
 	a.p.step(a.now, a.p.raiseStart(min(offset, a.p.core.HighWatermark())))
 }
 
-// Extend lowers the log start of a replica that has lost the record of it, to the start of the records in the bucket.
-func (a Archive) Extend(start ident.Offset, epochs []epoch.Entry) error {
-	return a.check("lower the log start", a.p.tiers.SetStart(start, epochs))
-}
+// errReleased protects the log of a leader that a change of its configs has released while its archiver waited for the store.
+var errReleased = errors.New("the leader has begun to serve")
 
 // Restart replaces the log of a held leader with an empty one that continues at end. The bucket has the records from start up to
 // there, in these epochs.
 func (a Archive) Restart(start, end ident.Offset, epochs []epoch.Entry) error {
+	if !a.p.core.Metadata().Held {
+		return errReleased
+	}
 	var err error
 	if start == end && !a.p.tiers.Attached() {
 		err = a.p.log.TruncateFully(end)
@@ -90,6 +91,9 @@ var ErrRejected = errors.New("the log has rejected the batches")
 
 // Append writes restored batches to the log of a held leader, at their offsets. Their leader epochs must be below a limit.
 func (a Archive) Append(batches []byte, belowEpoch ident.Epoch) error {
+	if !a.p.core.Metadata().Held {
+		return errReleased
+	}
 	for rest := batches; len(rest) > 0; {
 		one, after, h, err := batch.Next(rest)
 		if err == nil && h.IsControl() {
@@ -108,6 +112,9 @@ func (a Archive) Append(batches []byte, belowEpoch ident.Epoch) error {
 
 // EndTransactions appends a marker for each open transaction of a held leader, in the epoch of its last record.
 func (a Archive) EndTransactions(nowMs int64, committed func(producerID int64) bool) error {
+	if !a.p.core.Metadata().Held {
+		return errReleased
+	}
 	var batches []byte
 	for _, marker := range a.p.log.Producers().AbortMarkers() {
 		marker.Commit = committed(marker.ProducerID)

@@ -50,7 +50,7 @@ func (p *Partition) raiseStart(to ident.Offset) replication.Event {
 	case !p.tiering.Enabled && !p.tiers.Attached():
 		err = p.log.SetStartOffset(to)
 	case to > p.StartOffset():
-		err = p.tiers.SetStart(to, p.tiers.Epochs())
+		err = p.tiers.SetStart(to)
 		p.todo = append(p.todo, replication.LogStartCheckpointed{Start: p.StartOffset()})
 	}
 	if err != nil {
@@ -99,7 +99,8 @@ func (p *Partition) receiveSeed(data []byte) ident.Offset {
 // Evict drops the oldest local segments that are beyond a limit and that the bucket has, and returns their size. nowMs is in ms
 // since 1970.
 func (p *Partition) Evict(now ident.Instant, nowMs int64, limits log.Limits) int64 {
-	if !p.tiering.Enabled || p.closed || p.failure != nil {
+	// If compaction has removed tombstones that are not uploaded, this replica would have to upload its whole log again as leader.
+	if !p.tiering.Enabled || p.closed || p.failure != nil || p.log.TombstonesRemovedBelow() > p.core.Uploaded() {
 		return 0
 	}
 	size := p.log.Size()
