@@ -99,7 +99,7 @@ crd-check: ## Install the CRDs on the oldest supported Kubernetes, which checks 
 	hack/kube-versions.sh api oldest
 
 .PHONY: sim
-sim: ## Simulate 20,000 quorum, 10,000 cluster and 2,000 each of consumer group, transaction and mirror schedules under faults; SEED=n.
+sim: ## Simulate 20,000 quorum, 10,000 cluster and 2,000 each of consumer group, transaction, mirror and tier schedules under faults; SEED=n.
 	go build -o $(BIN)/proofs/sim ./test/sim
 	$(BIN)/proofs/sim -seed=$(SEED) $(SIM_ARGS)
 

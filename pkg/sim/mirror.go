@@ -10,7 +10,6 @@ import (
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
@@ -40,8 +39,6 @@ func (c *MirrorCounts) Add(o MirrorCounts) { addCounts(c, o) }
 
 const (
 	mirrorTick, mirrorPhase, mirrorHealTime = 40 * time.Millisecond, 15 * time.Second, 90 * time.Second
-	// mirrorEpochMs is the wall clock at the start.
-	mirrorEpochMs = 1_700_000_000_000
 
 	traitDelete, traitFailback = "delete", "failback"
 )
@@ -50,10 +47,8 @@ var mirrorTraitNames = []string{traitCompact, traitUnclean, traitDelete, traitFa
 
 // mirrorSim has 2 clusters with one partition each, and a model of the operator.
 type mirrorSim struct {
-	w      *World
-	plan   *schedule
+	scene
 	counts MirrorCounts
-	failed string
 
 	source, target *mirrorSide
 	copy           mirrorCopy
@@ -71,7 +66,7 @@ type mirrorSim struct {
 }
 
 func newMirrorSim(o MirrorOptions) *mirrorSim {
-	s := &mirrorSim{w: NewWorld(o.Seed), plan: &schedule{faultTime: 2 * mirrorPhase}, keys: 12, producers: 5}
+	s := &mirrorSim{scene: scene{w: NewWorld(o.Seed), plan: &schedule{faultTime: 2 * mirrorPhase}}, keys: 12, producers: 5}
 	s.w.Verbose = o.Verbose
 	d := NewDice(o.Seed, planStream)
 	s.plan.drawTraits(d, mirrorTraitNames, []int{400, 700, 600, 600}, o.Skip)
@@ -105,27 +100,7 @@ func RunMirror(o MirrorOptions) MirrorReport {
 }
 
 func (s *mirrorSim) now() mirror.Time {
-	return mirror.Time{Monotonic: s.w.Now(), WallMillis: mirrorEpochMs + int64(s.w.Now())/1e6}
-}
-
-func (s *mirrorSim) fail(format string, args ...any) {
-	if s.failed == "" {
-		s.failed = fmt.Sprintf(format, args...)
-		s.w.Trace("%s", s.failed)
-	}
-}
-
-func (s *mirrorSim) must(err error) {
-	if err != nil {
-		s.fail("Runs: %v", err)
-	}
-}
-
-func (s *mirrorSim) bytesOf(chunk log.Chunk) []byte {
-	defer chunk.Release()
-	records, err := chunk.AppendTo(nil)
-	s.must(err)
-	return records
+	return mirror.Time{Monotonic: s.w.Now(), WallMillis: s.wallMillis()}
 }
 
 // runFor reports whether done, which may be nil, became true in time.
@@ -258,7 +233,7 @@ func (s *mirrorSim) write(e plannedEvent) {
 		p.ProduceMarker(s.w.Now(), s.now().WallMillis, replication.Produce{Acks: 1}, marker)
 		return
 	}
-	b := batch.NewBuilder(0, 0, mirrorEpochMs+s.records)
+	b := batch.NewBuilder(0, 0, sceneEpochMs+s.records)
 	if kind := int64(d.IntN(s.producers)); kind > 0 {
 		if b.Producer(int64(s.source.name[0])*10+kind, 0, int32(s.records)); kind > 2 {
 			b.Transactional()
@@ -269,7 +244,7 @@ func (s *mirrorSim) write(e plannedEvent) {
 		if d.Chance(150) {
 			value = nil
 		}
-		b.AppendAt(mirrorEpochMs+s.records, fmt.Append(nil, "k", d.IntN(s.keys)), value)
+		b.AppendAt(sceneEpochMs+s.records, fmt.Append(nil, "k", d.IntN(s.keys)), value)
 		s.records++
 	}
 	p.ProduceAsCoordinator(s.w.Now(), replication.Produce{Acks: 1}, b.Build())

@@ -127,6 +127,20 @@ func ReplayMirror(o MirrorOptions) string {
 	return replay("-replay-mirror", o.Seed, "-skip", o.Skip.String())
 }
 
+// ShrinkTier is ShrinkQuorum for a schedule of tiered storage.
+func ShrinkTier(o TierOptions, runs int) (TierOptions, TierReport) {
+	o.Skip = shrink(o.Skip, runs, newTierSim(TierOptions{Seed: o.Seed}).plan, func(skip Skip) Report {
+		return RunTier(TierOptions{Seed: o.Seed, Skip: skip}).Report
+	})
+	o.Verbose = true
+	return o, RunTier(o)
+}
+
+// ReplayTier is ReplayQuorum for a schedule of tiered storage.
+func ReplayTier(o TierOptions) string {
+	return replay("-replay-tier", o.Seed, "-skip", o.Skip.String())
+}
+
 // ReplayGroups is ReplayQuorum for a schedule of consumer groups.
 func ReplayGroups(o GroupOptions) string {
 	return replay("-replay-groups", o.Seed, "-skip", o.Skip.String())

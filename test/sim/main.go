@@ -20,6 +20,7 @@ func main() {
 	flag.IntVar(&p.groups, "groups", 2_000, "schedules of consumer groups on such a cluster")
 	flag.IntVar(&p.transactions, "transactions", 2_000, "schedules of transactions on such a cluster")
 	flag.IntVar(&p.mirrors, "mirrors", 2_000, "schedules of a mirror between 2 clusters")
+	flag.IntVar(&p.tiers, "tier", 2_000, "schedules of a partition with tiered storage or a backup")
 	flag.IntVar(&p.shrinkRuns, "shrink", 2_000, "runs to spend on making a failing schedule smaller")
 	flag.DurationVar(&p.limit, "for", 0, "stop after this time, and fail if schedules remain; 0: no limit")
 	flag.Uint64Var(&p.seed, "seed", 0, "the seed of the first schedule; 0: a fresh one, which is printed")
@@ -31,6 +32,7 @@ func main() {
 	replayGroups := flag.Uint64("replay-groups", 0, "the same for a schedule of consumer groups")
 	replayTransactions := flag.Uint64("replay-transactions", 0, "the same for a schedule of transactions")
 	replayMirror := flag.Uint64("replay-mirror", 0, "the same for a schedule of a mirror")
+	replayTier := flag.Uint64("replay-tier", 0, "the same for a schedule of tiered storage")
 	disk := flag.String("disk", "", "with -replay-isr: the disk mode, where it does not follow from the seed")
 	skip := flag.String("skip", "", "with any -replay flag: what is left out of the schedule")
 	mutant := flag.String("mutant", "", "with any -replay flag: the rule that is broken; with -mutants: only these, separated by commas")
@@ -70,6 +72,13 @@ func main() {
 		os.Exit(2)
 	case *replayMirror != 0:
 		os.Exit(playMirror(sim.MirrorOptions{Seed: *replayMirror, Skip: left, Verbose: true}))
+	case *replayTier != 0 && findOverlay(tierMutants, *mutant) != nil:
+		os.Exit(findOverlay(tierMutants, *mutant).replay(fmt.Sprint("-replay-tier=", *replayTier), "-skip="+*skip))
+	case *replayTier != 0 && *mutant != "":
+		fmt.Fprintf(os.Stderr, "sim: -mutant: %q is not a mutant of tiered storage; test/sim/tiermutants.go lists them\n", *mutant)
+		os.Exit(2)
+	case *replayTier != 0:
+		os.Exit(playTier(sim.TierOptions{Seed: *replayTier, Skip: left, Verbose: true}))
 	}
 	if p.seed == 0 {
 		p.seed = rand.Uint64N(1 << 48)
@@ -111,6 +120,13 @@ func playTransactions(opts sim.TransactionOptions) int {
 
 func playMirror(opts sim.MirrorOptions) int {
 	r := sim.RunMirror(opts)
+	fmt.Print(r.Trace)
+	fmt.Printf("seed %d: traits %v, %d steps, trace %016x, %+v\n", opts.Seed, r.Traits, r.Steps, r.Hash, r.Counts)
+	return verdict(r.Violation)
+}
+
+func playTier(opts sim.TierOptions) int {
+	r := sim.RunTier(opts)
 	fmt.Print(r.Trace)
 	fmt.Printf("seed %d: traits %v, %d steps, trace %016x, %+v\n", opts.Seed, r.Traits, r.Steps, r.Hash, r.Counts)
 	return verdict(r.Violation)

@@ -60,13 +60,20 @@ func mutants() (list []mutant) {
 		play := func(seed uint64) string { return sim.RunMirror(sim.MirrorOptions{Seed: seed}).Violation }
 		list = append(list, mutant{m.name, m.mistake, m.within, play, replay, &m, "-mirrors"})
 	}
+	for _, m := range tierMutants {
+		replay := func(seed uint64) string {
+			return sim.ReplayTier(sim.TierOptions{Seed: seed}) + " -mutant=" + m.name
+		}
+		play := func(seed uint64) string { return sim.RunTier(sim.TierOptions{Seed: seed}).Violation }
+		list = append(list, mutant{m.name, m.mistake, m.within, play, replay, &m, "-tier"})
+	}
 	return list
 }
 
 // hunt plays schedules against each mutant until one catches it, and fails when one survives.
 func (p *proof) hunt(only []string) int {
-	fmt.Printf("sim: %d mutants of the quorum, %d of partitions and controllers, %d of consumer groups, %d of transactions and %d of mirrors, SEED=%d\n",
-		len(sim.QuorumMutants), len(sim.ISRMutants)+len(isrMutants), len(groupMutants), len(transactionMutants), len(mirrorMutants), p.seed)
+	fmt.Printf("sim: %d mutants of the quorum, %d of partitions and controllers, %d of consumer groups, %d of transactions, %d of mirrors and %d of tiered storage, SEED=%d\n",
+		len(sim.QuorumMutants), len(sim.ISRMutants)+len(isrMutants), len(groupMutants), len(transactionMutants), len(mirrorMutants), len(tierMutants), p.seed)
 	started := time.Now()
 	survivors, tried := 0, 0
 	for _, m := range mutants() {

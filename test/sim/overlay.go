@@ -32,7 +32,7 @@ var failedLine = regexp.MustCompile(`(?m)^FAILED: seed (\d+)[^:]*: (.*)$`)
 // catchOverlay returns a schedule that catches the mutant, and its position from 1 on. schedules is the flag that selects
 // their kind.
 func (p *proof) catchOverlay(m *overlay, schedules string) (seed uint64, violation string, n int, err error) {
-	out, failed, err := m.run("-quorum=0", "-isr=0", "-groups=0", "-transactions=0", "-mirrors=0", "-twice=0", "-shrink=0",
+	out, failed, err := m.run("-quorum=0", "-isr=0", "-groups=0", "-transactions=0", "-mirrors=0", "-tier=0", "-twice=0", "-shrink=0",
 		fmt.Sprint(schedules, "=", m.within), fmt.Sprint("-seed=", p.seed), fmt.Sprint("-workers=", p.workers))
 	if err != nil || !failed {
 		return 0, "", 0, err

@@ -11,18 +11,18 @@ import (
 
 // proof plays schedules until there are as many as were asked for, or one fails.
 type proof struct {
-	quorum, isr, groups, transactions, mirrors int
-	shrinkRuns                                 int // bounds the work on making a failure smaller
-	limit                                      time.Duration
-	seed                                       uint64
-	workers, twice                             int
-	failed                                     atomic.Pointer[string]
-	started                                    time.Time
+	quorum, isr, groups, transactions, mirrors, tiers int
+	shrinkRuns                                        int // bounds the work on making a failure smaller
+	limit                                             time.Duration
+	seed                                              uint64
+	workers, twice                                    int
+	failed                                            atomic.Pointer[string]
+	started                                           time.Time
 }
 
 func (p *proof) run() int {
-	fmt.Printf("sim: %d schedules of the quorum, %d of the ISR protocol, %d of consumer groups, %d of transactions and %d of mirrors, %d at a time, SEED=%d\n",
-		p.quorum, p.isr, p.groups, p.transactions, p.mirrors, p.workers, p.seed)
+	fmt.Printf("sim: %d schedules of the quorum, %d of the ISR protocol, %d of consumer groups, %d of transactions, %d of mirrors and %d of tiered storage, %d at a time, SEED=%d\n",
+		p.quorum, p.isr, p.groups, p.transactions, p.mirrors, p.tiers, p.workers, p.seed)
 	p.started = time.Now()
 	missed := false
 	if p.quorum > 0 {
@@ -44,6 +44,10 @@ func (p *proof) run() int {
 	if p.mirrors > 0 && p.failed.Load() == nil {
 		t := &mirrorTally{}
 		missed = p.playAll("mirrors", p.mirrors, func(seed uint64) { p.playMirror(t, seed) }, t) || missed
+	}
+	if p.tiers > 0 && p.failed.Load() == nil {
+		t := &tierTally{}
+		missed = p.playAll("tier", p.tiers, func(seed uint64) { p.playTier(t, seed) }, t) || missed
 	}
 	switch failure := p.failed.Load(); {
 	case failure != nil:
@@ -184,6 +188,22 @@ func (p *proof) playMirror(t *mirrorTally, seed uint64) {
 		shrink: func() (sim.Report, string) {
 			small, shrunk := sim.ShrinkMirror(opts, p.shrinkRuns)
 			return shrunk.Report, sim.ReplayMirror(small)
+		},
+	})
+	if held {
+		t.took(r.Steps, r.Counts, again)
+	}
+}
+
+func (p *proof) playTier(t *tierTally, seed uint64) {
+	opts := sim.TierOptions{Seed: seed}
+	r := sim.RunTier(opts)
+	again, held := p.judge(schedule{
+		name: fmt.Sprint(seed), seed: seed, report: r.Report, replay: sim.ReplayTier(opts),
+		again: func() sim.Report { return sim.RunTier(opts).Report },
+		shrink: func() (sim.Report, string) {
+			small, shrunk := sim.ShrinkTier(opts, p.shrinkRuns)
+			return shrunk.Report, sim.ReplayTier(small)
 		},
 	})
 	if held {

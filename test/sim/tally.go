@@ -93,6 +93,23 @@ func (t *mirrorTally) String() string {
 	return fmt.Sprintf("  %d steps, %d schedules played twice with the same trace\n  %s", t.steps, t.twice, counted(t.counts))
 }
 
+// tierTally is that of tiered storage.
+type tierTally struct {
+	played[sim.TierCounts, *sim.TierCounts]
+}
+
+func (t *tierTally) line() string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return fmt.Sprintf("%d manifests, %d evictions, %d restores, 0 failures", t.counts.Manifests, t.counts.Evictions, t.counts.Downloads+t.counts.Borrows)
+}
+
+func (t *tierTally) String() string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return fmt.Sprintf("  %d steps, %d schedules played twice with the same trace\n  %s", t.steps, t.twice, counted(t.counts))
+}
+
 // groupTally is the consumer groups'.
 type groupTally struct {
 	played[sim.GroupCounts, *sim.GroupCounts]

@@ -1,0 +1,108 @@
+package sim
+
+import (
+	"fmt"
+
+	"github.com/highwater-io/highwater/internal/tier/archive"
+	"github.com/highwater-io/highwater/internal/tier/layout"
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+// tierRestore is a cluster that restores the source's partition while the source keeps running. It must finish, have one history
+// with every record that was acknowledged before the reported recovery point, and leave no transaction open.
+type tierRestore struct {
+	*tierCluster
+	// acknowledged is the last batch before the recovery point.
+	acknowledged tierAck
+	deadline     ident.Instant
+}
+
+func (s *tierSim) beginRestore() {
+	source, m := s.source, &s.model
+	if s.restore != nil || !source.config.backup {
+		return
+	}
+	config := source.config
+	config.retention, config.restore = noLimits, &archive.Restore{FirstEpoch: source.meta.LeaderEpoch + 10_000}
+	r := &tierRestore{tierCluster: newTierCluster(s, fmt.Sprint("restore", len(s.store.clusters)), config), deadline: s.w.Now().Add(tierHealTime)}
+	r.stores.Source = source.stores.Own
+	for _, ack := range m.acknowledged {
+		if ack.atMs < m.complete.atMs && min(ack.epoch, m.complete.epoch) >= source.uncleanEpoch && ack.end > r.acknowledged.end {
+			r.acknowledged = ack
+		}
+	}
+	s.restore = r
+	r.start(config.restore.FirstEpoch)
+}
+
+// needs reports whether a restore must get an object. The source may have deleted it, or discarded it after an unclean election.
+func (r *tierRestore) needs(object layout.Extent) bool {
+	return r != nil && r.acknowledged.epoch >= r.s.source.uncleanEpoch && !r.s.mayStartAt(object.End)
+}
+
+func (s *tierSim) stepRestore() {
+	r := s.restore
+	if r == nil {
+		return
+	}
+	r.tick()
+	p, a := r.serving()
+	if status := r.archivers[0].Status(); p == nil || a.yield != nil || status.Restoring || status.UploadedEnd < 0 || len(r.meta.ISR) < 3 {
+		if s.w.Now() > r.deadline {
+			s.fail("Restores: it has not finished: ISR %v, %+v", r.meta.ISR, status)
+		}
+		return
+	}
+	s.checkRestored(r, a)
+	s.restore = nil
+}
+
+func (s *tierSim) checkRestored(r *tierRestore, a *tierArchiver) {
+	m, p := &s.model, a.replica
+	start, end := p.StartOffset(), p.Log().EndOffset()
+	if p.LastStableOffset() != end {
+		s.fail("Restores: the log is stable below %d and ends at %d", p.LastStableOffset(), end)
+	}
+	if !s.mayStartAt(start) {
+		s.fail("Restores: the log starts at %d, but only the offsets below %d may be deleted", start, m.mayDelete)
+	}
+	if r.config.tiered {
+		s.counts.Borrows++
+		s.mayStartAt(end)
+		start = max(start, min(m.mayDelete, end))
+	} else {
+		s.counts.Downloads++
+	}
+	read, err := s.consume(a, start, s.w.Dice)
+	// The restore has added the last markers. They have a later time than any of the source's at their offsets.
+	for end > start && read.records[end-1].marker && !s.wrote(end-1, read.records[end-1]) {
+		end--
+	}
+	if r.acknowledged.epoch < s.source.uncleanEpoch && err != nil {
+		return
+	} else if err != nil {
+		s.fail("Restores: %v", err)
+	}
+	if r.acknowledged.epoch >= s.source.uncleanEpoch && end < r.acknowledged.end && !s.mayStartAt(r.acknowledged.end) {
+		s.fail("Restores: the log ends at %d, but the records below %d were acknowledged before the recovery point", end, r.acknowledged.end)
+	}
+	if epoch, known := p.EpochAt(end - 1); known && end > start {
+		branch := m.branches[epoch]
+		for later := epoch; later <= s.source.meta.LeaderEpoch; later++ { // A later epoch can have the markers.
+			if other := m.branches[later]; int(end) <= min(len(branch), len(other)) && other[end-1] == branch[end-1] {
+				branch = other
+			}
+		}
+		s.compare("Restores", read, end, branch)
+	}
+}
+
+// wrote reports whether a leader of the source has written a marker at an offset.
+func (s *tierSim) wrote(offset ident.Offset, marker tierRecord) bool {
+	for _, branch := range s.model.branches {
+		if int(offset) < len(branch) && branch[offset] != nil && branch[offset].timestamp == marker.timestamp && branch[offset].marker {
+			return true
+		}
+	}
+	return false
+}

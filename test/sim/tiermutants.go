@@ -1,0 +1,47 @@
+package main
+
+// tierMutants break tiered storage, backups and restores.
+var tierMutants = []overlay{
+	{
+		name: "manifest-unlisted", mistake: "a writer trusts create-if-absent, and does not check the listing after it", within: 500,
+		file: "internal/tier/archive/journal.go", from: "err == nil && latest != sequence {", to: "err == nil && latest < sequence {",
+	},
+	{
+		name: "evicts-early", mistake: "replicas may drop records before a manifest lists them", within: 200,
+		file: "internal/tier/archive/archiver.go", from: "\ta.manifest = nil\n",
+		to: "\ta.manifest = nil\n\t_ = a.o.Replica(func(r exec.Archive) error { r.Uploaded(next.End); return nil })\n",
+	},
+	{
+		name: "recovering-not-held", mistake: "an unclean leader serves before it has read the manifest", within: 200,
+		file: "pkg/node/exec/partition_tiers.go", from: "m.Held = p.tiering.HoldRecovering &&", to: "m.Held = p.tiering.HoldRecovering && m.LeaderEpoch >= 10_000 &&",
+	},
+	{
+		name: "held-without-fence", mistake: "an unclean leader serves before it has fenced its predecessor", within: 1000,
+		file: "internal/tier/archive/claim.go", from: "a.sequence+1, fenced); err != nil {", to: "0, fenced); err != nil && !errors.Is(err, errOvertaken) {",
+	},
+	{
+		name: "sweep-ignores-writer", mistake: "a deposed leader's sweep deletes its successor's objects", within: 1000,
+		file: "internal/tier/archive/retention.go", from: "!writer.After(a.writer)", to: "writer.Claim > 0",
+	},
+	{
+		name: "uploads-unstable", mistake: "records of open transactions are uploaded", within: 200,
+		file: "pkg/node/exec/partition_archive.go", from: "Stable: p.LastStableOffset()", to: "Stable: p.core.HighWatermark()",
+	},
+	{
+		name: "stale-upload-mark", mistake: "a truncation keeps the offset below which a replica may drop records", within: 3000,
+		file: "pkg/replication/truncation.go", from: "\tr.uploaded = min(r.uploaded, r.log.EndOffset())\n", to: "",
+	},
+	{
+		name: "backup-lacks-tombstones", mistake: "a compacted log is not uploaded again after it has removed a tombstone that the bucket lacks", within: 1000,
+		file: "internal/tier/archive/upload.go", from: "return lacksTombstones(m, s) || ", to: "return ",
+	},
+	{
+		name: "evicts-unrecorded", mistake: "a replica drops segments before it has recorded the log start", within: 500,
+		file: "internal/tier/tierlog/log.go", from: "\tstart := l.StartOffset()\n\tif epochs := Between(l.Epochs(), start, below);",
+		to: "\tstart, all := l.StartOffset(), l.Epochs()\n\tif err := l.dropLocal(below); err != nil {\n\t\treturn err\n\t}\n\tif epochs := Between(all, start, below);",
+	},
+	{
+		name: "restore-leaves-open", mistake: "a downloaded log keeps the transactions whose markers were not uploaded", within: 500,
+		file: "pkg/node/exec/partition_archive.go", from: "if len(batches) == 0 {", to: "if len(batches) >= 0 {",
+	},
+}
