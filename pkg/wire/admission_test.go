@@ -186,6 +186,20 @@ func TestUnreadResponsesMakeRoom(t *testing.T) {
 	}
 }
 
+func TestLentBytesDisplaceNoResponseAndReturnFromAStalledConnection(t *testing.T) {
+	withBudgetedServer(t, func(t *testing.T, s *budgetedServer) {
+		released := make(chan struct{}, 2)
+		for range 2 {
+			s.connect(onWire(describeCluster()))
+			s.next().ReplyRaw(&Response{Segments: []Segment{{Bytes: make([]byte, 900_000), Lent: true}}, Release: func() { released <- struct{}{} }})
+		}
+		s.advance(lentTimeout-time.Second, 0)
+		if s.advance(time.Second, 0, ClosedWriteFailed, ClosedWriteFailed); len(released) != 2 {
+			t.Errorf("%d of 2 responses were released", len(released))
+		}
+	})
+}
+
 func TestLargeResponsesAreBuiltOneAtATime(t *testing.T) {
 	withBudgetedServer(t, func(t *testing.T, s *budgetedServer) {
 		granted := make(chan *Request, 2)

@@ -70,6 +70,7 @@ type outgoing struct {
 	body    *Response
 	failure error
 	silent  bool
+	lent    bool // a segment of body is
 
 	account      *admission.Account // that is charged for it
 	chargedBytes int64
@@ -83,7 +84,11 @@ func (o *outgoing) chargeTo(account *admission.Account) error {
 	bytes := int64(cap(o.prefix))
 	if o.body != nil {
 		for _, s := range o.body.Segments {
-			bytes += segmentBytes + int64(cap(s.Bytes))
+			if bytes += segmentBytes; s.Lent {
+				o.lent = true
+			} else {
+				bytes += int64(cap(s.Bytes))
+			}
 		}
 	}
 	if err := account.QueueResponse(bytes); err != nil {

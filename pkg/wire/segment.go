@@ -5,16 +5,23 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"time"
 )
 
 // sendfileMin is the length from which a file range is sent by sendfile; below it a read into the response
 // buffer is as cheap and saves a system call.
 const sendfileMin = 32 << 10
 
+// lentTimeout leaves a consumer time to process the records of its previous fetch.
+const lentTimeout = 30 * time.Second
+
 // Segment is a part of a response: bytes in memory, or a range of a file that need not pass through memory.
 type Segment struct {
 	// Bytes are sent when File is nil. They must not change until the response is released.
 	Bytes []byte
+	// Lent means that Bytes belong to a cache with a budget of its own, which others may be waiting for. They are not charged to
+	// the connection, which is closed if it reads nothing for lentTimeout.
+	Lent bool
 	// File is read from Offset, Length bytes. When it is an *os.File or has the method of vfs.OSFiler or
 	// vfs.OSFileLender, large ranges go by sendfile. The range must stay readable until the response is released: a
 	// file that turns out shorter breaks the connection, since the length is already promised.

@@ -80,6 +80,9 @@ func (c *conn) endBatch() {
 
 // writeAll writes the answers of a batch and releases them also when that fails.
 func (c *conn) writeAll(out *sender, batch []*exchange) (err error) {
+	if out.timeout = c.server.cfg.IdleTimeout; slices.ContainsFunc(batch, func(r *exchange) bool { return r.out.lent }) {
+		out.timeout = min(out.timeout, lentTimeout)
+	}
 	for _, r := range batch {
 		if err == nil && !r.out.silent {
 			err = out.add(r.remainder())

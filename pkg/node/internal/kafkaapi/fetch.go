@@ -41,6 +41,7 @@ type fetchOp struct {
 	looked   []partitionFetchResult // what was found, in the order of round
 
 	readCommitted bool
+	remoteHeld    int64 // of the cache of remote reads, by this evaluation
 
 	// Guarded by the reader's mutex.
 	evaluating bool

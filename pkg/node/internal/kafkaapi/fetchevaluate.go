@@ -69,7 +69,7 @@ func (op *fetchOp) look(in *loop.Inline) bool {
 	if cap(op.looked) < len(op.round) {
 		op.looked = make([]partitionFetchResult, len(op.round))
 	}
-	op.looked = op.looked[:len(op.round)]
+	op.looked, op.remoteHeld = op.looked[:len(op.round)], 0
 	// A fetch of nothing waits for nothing: no partition could ever wake it.
 	total, enough := 0, empty || op.minBytes <= 0
 	image := r.broker.replicas.Image()

@@ -18,7 +18,7 @@ func (op *fetchOp) readRemote(l *partitionFetchResult, slot *readerSlot) {
 	b := op.reader.broker
 	records := tiering.Records{Invalid: true}
 	if b.remote != nil {
-		q := tiering.Query{Partition: l.id, Waiter: slot, Selection: layout.Selection{
+		q := tiering.Query{Partition: l.id, Waiter: slot, Held: op.remoteHeld, Selection: layout.Selection{
 			From: l.result.From, Below: l.result.Below, MaxBytes: l.ask.MaxBytes, MinOne: l.ask.MinOne,
 		}}
 		if b.limitedToShare(op.req) {
@@ -30,19 +30,16 @@ func (op *fetchOp) readRemote(l *partitionFetchResult, slot *readerSlot) {
 		l.answer = wire.NewFetchPartition(l.key.Index)
 		l.refuse(kerr.KafkaStorageError)
 	}
+	op.remoteHeld += records.Held
 	a := &l.answer
 	// Waiting for fetch.min.bytes would gain nothing, because a response gets no more than the cache has.
 	l.bytes, l.urgent, a.Release = records.Bytes, l.urgent || records.Bytes > 0, records.Release
 	for _, batches := range records.Batches {
-		a.Records = append(a.Records, wire.Segment{Bytes: batches})
+		a.Records = append(a.Records, wire.Segment{Bytes: batches, Lent: true})
 	}
-	if l.ask.ReadCommitted && records.Bytes > 0 {
+	if l.ask.ReadCommitted {
 		for _, t := range records.Aborts {
 			a.AbortedTransactions = append(a.AbortedTransactions, kmsg.FetchResponseTopicPartitionAbortedTransaction{ProducerID: t.ProducerID, FirstOffset: int64(t.First)})
 		}
-	}
-	if records.Bytes == 0 && a.Release != nil {
-		a.Release()
-		a.Release = nil
 	}
 }

@@ -7,21 +7,30 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/tier/archive"
 	"github.com/highwater-io/highwater/internal/tier/objstore"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/node/internal/loop"
 )
 
 // ownerKey holds the id of the cluster that may write under a prefix.
 const ownerKey = "cluster-id"
+
+// checkInterval follows a successful check of the bucket, and recheckInterval one that has failed.
+const checkInterval, recheckInterval = 30 * time.Second, 2 * time.Second
 
 // Claim makes an unused prefix this cluster's. It returns nil if the cluster owns it, and the store honours create-if-absent.
 func Claim(ctx context.Context, store objstore.Store, cluster ident.UUID) *nodeapi.TieringProblem {
 	if problem := checkOwner(ctx, store, cluster); problem != nil {
 		return problem
 	}
+	return probe(ctx, store, cluster)
+}
+
+func probe(ctx context.Context, store objstore.Store, cluster ident.UUID) *nodeapi.TieringProblem {
 	// This also shows that the credentials allow writes. If it does overwrite the object, the content stays the same.
 	switch err := store.Create(ctx, ownerKey, []byte(cluster.String())); {
 	case err == nil:
@@ -72,3 +81,58 @@ func readOwner(ctx context.Context, store objstore.Store) (string, error) {
 }
 
 func problemOf(err error) *nodeapi.TieringProblem { return new(archive.Classify(err)) }
+
+// watchBucket checks the bucket until the service ends.
+func (s *Service) watchBucket() {
+	for claimedAt := (time.Time{}); ; {
+		problem := s.checkBucket(&claimedAt)
+		if s.ctx.Err() != nil {
+			return
+		}
+		s.mu.Lock()
+		previous := s.problem
+		s.checked, s.problem = true, problem
+		s.mu.Unlock()
+		wait := checkInterval
+		if problem != nil {
+			if wait = recheckInterval; previous == nil || previous.Reason != problem.Reason {
+				s.o.Logger.Error("the bucket is not usable", "reason", problem.Reason, "error", problem.Message)
+			}
+		} else if previous != nil {
+			s.o.Logger.Info("the bucket is usable again")
+		}
+		select {
+		case <-s.ctx.Done():
+			return
+		case <-time.After(wait):
+		}
+	}
+}
+
+// checkBucket updates owned and generation. claimedAt is when the owner's object was written, as of the last check.
+func (s *Service) checkBucket(claimedAt *time.Time) *nodeapi.TieringProblem {
+	problem := checkOwner(s.ctx, s.o.Own, s.o.ClusterID)
+	if problem != nil {
+		s.owned.Store(s.owned.Load() && problem.Reason != nodeapi.ForeignBucket)
+		return problem
+	}
+	// A store that rejects writes can still serve consumers, for which the archivers must read the manifests.
+	problem = probe(s.ctx, s.o.Own, s.o.ClusterID)
+	if s.owned.Store(problem == nil || problem.Reason != nodeapi.ConditionalWritesIgnored); problem != nil {
+		return problem
+	}
+	// Any broker may have recreated the object after the prefix was emptied. Archivers would go on reporting what is gone.
+	err := s.o.Own.List(s.ctx, ownerKey, func(o objstore.Object) bool {
+		if !claimedAt.IsZero() && !claimedAt.Equal(o.Modified) {
+			s.o.Logger.Warn("the prefix may have been emptied; reading all manifests again")
+			s.generation.Add(1)
+			loop.Wake(s.changed)
+		}
+		*claimedAt = o.Modified
+		return false
+	})
+	if err != nil {
+		return problemOf(err)
+	}
+	return nil
+}

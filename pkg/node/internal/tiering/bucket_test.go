@@ -1,6 +1,7 @@
 package tiering
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -19,16 +20,17 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
+func failingCreate(err error) func(storetest.Op, string, func() error) error {
+	return func(op storetest.Op, _ string, do func() error) error {
+		if op == storetest.OpCreate {
+			return err
+		}
+		return do()
+	}
+}
+
 func TestClaimReportsWhyAPrefixIsUnusable(t *testing.T) {
 	ours, theirs := ident.UUID{1}, ident.UUID{2}
-	failing := func(err error) func(storetest.Op, string, func() error) error {
-		return func(op storetest.Op, _ string, do func() error) error {
-			if op == storetest.OpCreate {
-				return err
-			}
-			return do()
-		}
-	}
 	for name, test := range map[string]struct {
 		key, content string
 		intercept    func(storetest.Op, string, func() error) error
@@ -39,9 +41,9 @@ func TestClaimReportsWhyAPrefixIsUnusable(t *testing.T) {
 		"unrelated objects": {key: "notes/readme"},
 		"another cluster's": {key: ownerKey, content: theirs.String(), want: nodeapi.ForeignBucket},
 		"without an owner":  {key: "topics/a/0/data/b", want: nodeapi.ForeignBucket},
-		"read-only":         {key: ownerKey, content: ours.String(), intercept: failing(objstore.ErrDenied), want: nodeapi.AccessDenied},
-		"down":              {intercept: failing(errors.New("timeout")), want: nodeapi.StoreUnreachable},
-		"unconditional":     {key: ownerKey, content: ours.String(), intercept: failing(nil), want: nodeapi.ConditionalWritesIgnored},
+		"read-only":         {key: ownerKey, content: ours.String(), intercept: failingCreate(objstore.ErrDenied), want: nodeapi.AccessDenied},
+		"down":              {intercept: failingCreate(errors.New("timeout")), want: nodeapi.StoreUnreachable},
+		"unconditional":     {key: ownerKey, content: ours.String(), intercept: failingCreate(nil), want: nodeapi.ConditionalWritesIgnored},
 	} {
 		store := storetest.NewMemory(time.Now)
 		if test.key != "" {
@@ -58,6 +60,29 @@ func TestClaimReportsWhyAPrefixIsUnusable(t *testing.T) {
 			t.Errorf("%s: got %q and the objects %v, want %q", name, got, store.Keys(), test.want)
 		}
 	}
+}
+
+func TestArchiversRunOnAReadOnlyPrefixAndRestartOnAnEmptiedOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newHarness(t)
+		var claimedAt time.Time
+		expect := func(reason string, generation int64) {
+			t.Helper()
+			virtualtime.Sleep(checkInterval)
+			problem := cmp.Or(h.checkBucket(&claimedAt), &nodeapi.TieringProblem{})
+			if problem.Reason != reason || !h.owned.Load() || h.generation.Load() != generation {
+				t.Errorf("got %+v in generation %d, owned: %t", problem, h.generation.Load(), h.owned.Load())
+			}
+		}
+		h.must(h.store.Create(t.Context(), ownerKey, []byte(h.o.ClusterID.String())))
+		h.store.Intercept = failingCreate(objstore.ErrDenied)
+		expect(nodeapi.AccessDenied, 0)
+		h.store.Intercept = nil
+		expect("", 0)
+		expect("", 0)
+		h.must(h.store.Delete(t.Context(), ownerKey))
+		expect("", 1)
+	})
 }
 
 func TestTopicIsRemovedOnlyAfterTheDelayAndByMetadataThatKnewIt(t *testing.T) {

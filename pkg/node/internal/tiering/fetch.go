@@ -17,8 +17,8 @@ const (
 	blocksAhead      = 12
 	// pageBytes is the memory of a decoded page.
 	pageBytes = layout.PageExtents * 128
-	// responseShare is the part of the cache that one partition of a response may hold.
-	responseShare = 8
+	// responseShare is the part of the cache that one response may hold.
+	responseShare = 4
 )
 
 // Query is a consumer's read of records that only the bucket has.
@@ -28,6 +28,8 @@ type Query struct {
 	// Principal limits the reader to a share of the cache, unless it is empty.
 	Principal string
 	Waiter    Waiter
+	// Held is the sum of Records.Held over the earlier partitions of the response.
+	Held int64
 }
 
 // Records is the result of a Query. It is empty while the records are loading, and while the store is unavailable: an error would
@@ -36,7 +38,8 @@ type Records struct {
 	Batches [][]byte
 	Bytes   int
 	Aborts  []log.Abort
-	// Release must be called once, unless it is nil.
+	// Release must be called once if there are batches, and frees Held bytes of the cache.
+	Held    int64
 	Release func()
 	// Invalid means that the object with the first record is missing or corrupt.
 	Invalid bool
@@ -45,7 +48,8 @@ type Records struct {
 // Fetch returns what the cache has, and loads what the reader needs next. It does not block.
 func (s *Service) Fetch(q Query) (r Records) {
 	history, known := s.history(q.Partition)
-	if !known || q.From < history.Start || q.From >= history.End {
+	full := q.Held >= s.cache.quota.Capacity()/responseShare || q.MaxBytes <= 0 && !q.MinOne
+	if !known || full || q.From < history.Start || q.From >= history.End {
 		return r
 	}
 	reader := reader{Service: s, history: history, query: q}
@@ -66,6 +70,13 @@ func (s *Service) Fetch(q Query) (r Records) {
 			break
 		}
 		spent++
+	}
+	if r.Bytes == 0 {
+		s.cache.release(blocks, 0)
+		return r
+	}
+	for _, it := range blocks {
+		r.Held += it.bytes
 	}
 	r.Aborts = layout.Overlapping(at.index.Aborts, q.From, selection.From)
 	r.Release = func() { s.cache.release(blocks, spent) }
@@ -97,7 +108,7 @@ func (r *reader) pinBlocks() (first position, blocks []*item) {
 	if !found {
 		return first, nil
 	}
-	room := min(int64(r.query.MaxBytes), r.cache.quota.Capacity()/responseShare)
+	room := min(int64(r.query.MaxBytes), r.cache.quota.Capacity()/responseShare-r.query.Held)
 	for at := first; at.block < len(at.index.Blocks) && (len(blocks) == 0 || at.index.Blocks[at.block].Bytes <= room); at.block++ {
 		it := r.ready(r.block(at))
 		if r.ahead = true; it == nil {

@@ -42,8 +42,6 @@ func (c *consumer) fetch() Records {
 	for timeout := time.After(fetchWait); ; {
 		if r := c.h.Fetch(c.query); r.Bytes > 0 || r.Invalid {
 			return r
-		} else if r.Release != nil {
-			r.Release()
 		}
 		select {
 		case <-c.woken:
@@ -159,6 +157,23 @@ func TestPrincipalThatReadsNoResponseLeavesRoomForOthers(t *testing.T) {
 		other := h.consumer(h.upload(ident.UUID{3}, 0, 30, 100_000), 1<<20)
 		other.query.Principal = "User:other"
 		other.readTo(30)
+	})
+}
+
+func TestOneResponseHoldsAboutAQuarterOfTheCache(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h, held := newHarness(t), int64(0)
+		for index := range int32(10) {
+			c := h.consumer(h.upload(ident.UUID{2}, index, 30, 100_000), 50<<20)
+			c.query.Held = held
+			if r := c.fetch(); r.Bytes > 0 {
+				defer r.Release()
+				held += r.Held
+			}
+		}
+		if quarter := h.cache.quota.Capacity() / 4; held < quarter || held > quarter+layout.BlockBytes {
+			t.Errorf("the response holds %d bytes", held)
+		}
 	})
 }
 

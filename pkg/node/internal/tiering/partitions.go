@@ -6,6 +6,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/tier/archive"
@@ -23,13 +25,15 @@ const minUploadInterval, maxUploadInterval = 30 * time.Second, time.Hour
 
 // partition is one that the broker leads in one epoch.
 type partition struct {
-	id     ident.TopicPartition
-	topic  string
-	epoch  ident.Epoch
-	ctx    context.Context
-	cancel context.CancelFunc
-	policy atomic.Pointer[archive.Policy]
-	status atomic.Pointer[archive.Status]
+	id    ident.TopicPartition
+	topic string
+	epoch ident.Epoch
+	// generation is that of the service when the archiver started.
+	generation int64
+	ctx        context.Context
+	cancel     context.CancelFunc
+	policy     atomic.Pointer[archive.Policy]
+	status     atomic.Pointer[archive.Status]
 
 	// busy is set by the goroutine that uses archiver and logged. Only the archiver's History needs no such ownership.
 	busy     atomic.Bool
@@ -53,7 +57,7 @@ func (s *Service) assign(image *observedImage) (started []*partition) {
 			}
 			id := ident.TopicPartition{Topic: topic.ID, Index: index}
 			p := s.partition(id)
-			if p == nil || p.epoch != state.LeaderEpoch {
+			if p == nil || p.epoch != state.LeaderEpoch || p.generation != s.generation.Load() {
 				p = s.newPartition(image, topic.Name, id, state.LeaderEpoch)
 				started = append(started, p)
 			}
@@ -109,7 +113,7 @@ func (s *Service) stores(id ident.TopicPartition) archive.Stores {
 }
 
 func (s *Service) newPartition(image *observedImage, topic string, id ident.TopicPartition, epoch ident.Epoch) *partition {
-	p := &partition{id: id, topic: topic, epoch: epoch}
+	p := &partition{id: id, topic: topic, epoch: epoch, generation: s.generation.Load()}
 	p.ctx, p.cancel = context.WithCancel(s.ctx)
 	p.archiver = archive.New(archive.Options{
 		Topic: topic, LeaderEpoch: epoch, MetadataOffset: image.offset, Stores: s.stores(id), ObjectBytes: archive.DefaultObjectBytes,
@@ -150,10 +154,7 @@ func (s *Service) nextWork(p *partition) archive.Work {
 func (s *Service) work(p *partition, work archive.Work) {
 	defer p.busy.Store(false)
 	for ; work != archive.Idle; work = s.nextWork(p) {
-		slots := s.transfers
-		if work == archive.Claim {
-			slots = s.claims
-		}
+		slots := s.slots(p, work)
 		if slots.Acquire(p.ctx, 1) != nil {
 			return
 		}
@@ -169,6 +170,17 @@ func (s *Service) work(p *partition, work archive.Work) {
 			s.o.Logger.Warn("failed to update a partition in the bucket; retrying", "topic", p.topic, "index", p.id.Index, "error", err)
 		}
 	}
+}
+
+func (s *Service) slots(p *partition, work archive.Work) *semaphore.Weighted {
+	if work != archive.Claim {
+		return s.transfers
+	}
+	// This claim downloads a whole partition. The groups' offsets are small, and every consumer waits for them.
+	if status := p.status.Load(); status.Restoring && !status.Tiered && p.topic != coordinatortopic.Offsets {
+		return s.restores
+	}
+	return s.claims
 }
 
 // lookupTimeout limits a read that blocks its caller.

@@ -24,11 +24,9 @@ import (
 
 const (
 	pollInterval = time.Second
-	// checkInterval follows a successful check of the bucket, and recheckInterval one that has failed.
-	checkInterval, recheckInterval = 30 * time.Second, 2 * time.Second
 
 	// Concurrent requests of each kind. They have separate limits, so that none waits for another.
-	maxClaims, maxTransfers, maxLookups, maxLoads = 8, 4, 4, 32
+	maxClaims, maxRestores, maxTransfers, maxLookups, maxLoads = 8, 4, 4, 4, 32
 )
 
 // Replicas gives access to the broker's partitions.
@@ -63,15 +61,17 @@ type Service struct {
 	cancel  context.CancelFunc
 	running loop.Group
 
-	claims, transfers, lookups, loads *semaphore.Weighted
-	cache                             *cache
-	keeper                            *keeper
-	invalidLog                        rate.Sometimes
+	claims, restores, transfers, lookups, loads *semaphore.Weighted
+	cache                                       *cache
+	keeper                                      *keeper
+	invalidLog                                  rate.Sometimes
 
 	image   atomic.Pointer[observedImage]
 	changed chan struct{}
 	// owned is set while the prefix is known to be this cluster's. An outage does not clear it.
 	owned atomic.Bool
+	// generation rises when the prefix may have been emptied, which ends the archivers of the earlier one.
+	generation atomic.Int64
 
 	mu         sync.RWMutex
 	partitions map[ident.TopicPartition]*partition
@@ -90,7 +90,7 @@ type observedImage struct {
 func New(o Options) *Service {
 	s := &Service{
 		o: o, changed: make(chan struct{}, 1), partitions: map[ident.TopicPartition]*partition{}, cache: newCache(o.Memory.RemoteReads, o.Clock),
-		claims: semaphore.NewWeighted(maxClaims), transfers: semaphore.NewWeighted(maxTransfers),
+		claims: semaphore.NewWeighted(maxClaims), restores: semaphore.NewWeighted(maxRestores), transfers: semaphore.NewWeighted(maxTransfers),
 		lookups: semaphore.NewWeighted(maxLookups), loads: semaphore.NewWeighted(maxLoads),
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
@@ -115,7 +115,7 @@ func (s *Service) Run(ctx context.Context) {
 		s.running.Stop()
 		s.cache.dropUnused(0)
 	}()
-	s.running.Go(s.checkBucket)
+	s.running.Go(s.watchBucket)
 	for _, task := range []func(context.Context, *observedImage){s.keeper.backUpMetadata, s.keeper.removeDeletedTopics} {
 		s.running.Go(func() {
 			loop.Every(s.ctx, pollInterval/4, func() {
@@ -140,37 +140,6 @@ func (s *Service) Run(ctx context.Context) {
 		}
 		for _, p := range due {
 			s.poll(p)
-		}
-	}
-}
-
-func (s *Service) checkBucket() {
-	for {
-		problem := Claim(s.ctx, s.o.Own, s.o.ClusterID)
-		if s.ctx.Err() != nil {
-			return
-		}
-		wait := recheckInterval
-		switch {
-		case problem == nil:
-			s.owned.Store(true)
-			wait = checkInterval
-		case problem.Reason == nodeapi.ForeignBucket, problem.Reason == nodeapi.ConditionalWritesIgnored:
-			s.owned.Store(false)
-		}
-		s.mu.Lock()
-		previous := s.problem
-		s.checked, s.problem = true, problem
-		s.mu.Unlock()
-		if problem != nil && (previous == nil || previous.Reason != problem.Reason) {
-			s.o.Logger.Error("the bucket is not usable", "reason", problem.Reason, "error", problem.Message)
-		} else if problem == nil && previous != nil {
-			s.o.Logger.Info("the bucket is usable again")
-		}
-		select {
-		case <-s.ctx.Done():
-			return
-		case <-time.After(wait):
 		}
 	}
 }

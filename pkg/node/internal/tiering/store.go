@@ -82,6 +82,7 @@ func (s supervised) Put(ctx context.Context, key string, body io.ReaderAt, size 
 
 func (s supervised) Create(ctx context.Context, key string, data []byte) error {
 	r := s.begin(ctx, "put")
+	r.timer.Reset(stallTimeout + time.Duration(len(data)>>20)*time.Second) // Its progress is invisible.
 	return r.end(s.store.Create(r.ctx, key, data))
 }
 
