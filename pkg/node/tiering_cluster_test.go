@@ -416,6 +416,9 @@ func TestMirrorCopiesComparesAndVerifiesAcrossBothTiersOfBothClusters(t *testing
 
 	mirrored.enter(mirrorlink.Checking) // It demands proof, from the start of this log.
 	mirrored.awaitReport("the logs agree", func(r nodeapi.Mirrors) bool { return len(r.Partitions) == 1 && r.Partitions[0].Done })
+	source.mustStop(0) // This empties its cache.
+	source.start(0)
+	source.listOffset(1)
 	var verified nodeapi.MirrorVerification
 	for equal := int64(0); equal < 600; equal += verified.Equal {
 		_, body := c.probe(0, fmt.Sprintf("%s?topic=orders&index=0&from=%d", nodeapi.MirrorVerifyPath, verified.Next))

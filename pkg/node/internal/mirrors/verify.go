@@ -19,6 +19,9 @@ import (
 // One call of Verify reads verifyBytes of each side at a time, and returns after about verifyTime.
 const verifyBytes, verifyTime = 1 << 20, 2 * time.Second
 
+// verifyWait lets a tiered source load the records from its bucket. Any other responds immediately.
+const verifyWait = 5 * time.Second
+
 // verifyPatience is how long Verify waits for the source's quota. It ends before the plugin's request times out.
 const verifyPatience = 20 * time.Second
 
@@ -91,7 +94,7 @@ func (w *worker) verify(ctx context.Context, v *nodeapi.MirrorVerification, repl
 // fetchToVerify calls use once, or returns a problem. It repeats a throttled fetch.
 func fetchToVerify(ctx context.Context, conn *source.Conn, remote source.Partition, use func(int, *kmsg.FetchResponseTopicPartition)) *nodeapi.MirrorProblem {
 	for deadline := time.Now().Add(verifyPatience); ; {
-		throttle, problem := source.Fetch(ctx, conn, []source.Partition{remote}, verifyBytes, 0, use)
+		throttle, problem := source.Fetch(ctx, conn, []source.Partition{remote}, verifyBytes, verifyWait, use)
 		if throttle == 0 {
 			return problem
 		}
