@@ -59,7 +59,9 @@ func walk(ctx context.Context, root *os.Root, prefix string, visit func(Object) 
 	if err != nil {
 		return false, err
 	}
-	for _, child := range found {
+	for len(found) > 0 {
+		child := found[0]
+		found = found[1:]
 		if err := ctx.Err(); err != nil {
 			return false, err
 		}
@@ -71,6 +73,11 @@ func walk(ctx context.Context, root *os.Root, prefix string, visit func(Object) 
 		}
 		info, err := root.Lstat(child)
 		if isAbsent(err) {
+			// Its writer may have created a successor first, and a listing must find one of the two.
+			if found, err = children(root, prefix); err != nil {
+				return false, err
+			}
+			found = slices.DeleteFunc(found, func(name string) bool { return name <= child })
 			continue
 		}
 		if err != nil {

@@ -83,6 +83,23 @@ func TestDirWritesSurviveTheRemovalOfEmptyDirectories(t *testing.T) {
 	writers.Wait()
 }
 
+func TestDirListingFindsTheSuccessorOfADeletedObject(t *testing.T) {
+	s, ctx := newDir(t, t.TempDir()), t.Context()
+	must(t, s.Create(ctx, "m/1", nil))
+	must(t, s.Create(ctx, "m/2", nil))
+	var keys []string
+	must(t, s.List(ctx, "m/", func(o objstore.Object) bool {
+		if keys = append(keys, o.Key); o.Key == "m/1" {
+			must(t, s.Create(ctx, "m/3", nil))
+			must(t, s.Delete(ctx, "m/2"))
+		}
+		return true
+	}))
+	if len(keys) != 2 || keys[1] != "m/3" {
+		t.Errorf("listed %v", keys)
+	}
+}
+
 func TestPrefixIsADirectory(t *testing.T) {
 	m := storetest.NewMemory(time.Now)
 	for i, prefix := range []string{"", "/", "a", "/a/", "a/b"} {
