@@ -137,12 +137,11 @@ func (in Input) dataProgress() finding {
 	return finding{}
 }
 
-// mayNeedSource is true in doubt, because a complete restore invites the deletion of the source. A leader knows only once it
-// has read the manifest, and does not list a tiered partition that neither uploads nor restores.
+// mayNeedSource is true in doubt, because a complete restore invites the deletion of the source. A tiered partition copies after
+// its topic has lost the mark, and its leader knows whether it must only once it has read the manifest.
 func (in Input) mayNeedSource(p partition) bool {
 	if p.valid {
 		return p.entry.Restoring || p.entry.Tiered && p.entry.UploadedEnd < 0
 	}
-	values, _ := topicconfig.Defaults{}.Values(topicconfig.In(in.State.Image, p.topic.Name)) // An invalid value counts as unset.
-	return values.RemoteStorage && (!values.RemoteCopyDisabled || in.Reports[p.Leader].Report == nil)
+	return topicconfig.Defaults{}.Tiered(topicconfig.In(in.State.Image, p.topic.Name))
 }

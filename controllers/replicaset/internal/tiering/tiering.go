@@ -74,11 +74,11 @@ func Pods(snap observed.Snapshot) (pods map[ident.NodeID]types.UID) {
 
 // Reports returns the reports of the current pods. A pod that has not been asked yet has no entry.
 func Reports(snap observed.Snapshot) map[ident.NodeID]cluster.NodeTiering {
+	if snap.Book == nil {
+		return nil
+	}
 	reports := map[ident.NodeID]cluster.NodeTiering{}
 	for node, pod := range Pods(snap) {
-		if snap.Book == nil {
-			break
-		}
 		if t := snap.Book.Tiering(node); t.Pod == pod {
 			reports[node] = t
 		}
