@@ -10,7 +10,7 @@ type EnvVar struct {
 	// +required
 	// +kubebuilder:validation:MaxLength=128
 	// +kubebuilder:validation:Pattern=`^[-._a-zA-Z][-._a-zA-Z0-9]*$`
-	// +kubebuilder:validation:XValidation:rule="!self.matches('^HIGHWATER_(NODE_ID|DIRECTORY_ID|ROLES|RACK|CONFIG|TERMINATION_LOG|AWAIT_PERMIT_WITHDRAWAL|CLIENT_LISTENER|REPLICASET|PEER_TLS|AUTHORIZATION|SUPER_USER|SERVICE_ACCOUNT_KEYS|(LISTENER|ADVERTISED|RECOVER)_.*|.*_(DIR|FILE))$')",message="this variable is reserved for the operator, which sets each node's identity, addresses, security and paths: remove it (for a rack, set spec.rack)"
+	// +kubebuilder:validation:XValidation:rule="!self.matches('^HIGHWATER_(NODE_ID|DIRECTORY_ID|ROLES|RACK|CONFIG|TERMINATION_LOG|AWAIT_PERMIT_WITHDRAWAL|CLIENT_LISTENER|REPLICASET|PEER_TLS|AUTHORIZATION|SUPER_USER|SERVICE_ACCOUNT_KEYS|TIERED_STORAGE|(LISTENER|ADVERTISED|RECOVER)_.*|.*_(DIR|FILE))$')",message="this variable is reserved for the operator, which sets each node's identity, addresses, security and paths: remove it (for a rack, set spec.rack)"
 	Name string `json:"name"`
 
 	// value of the variable. $(NAME) expands to an earlier variable.

@@ -36,6 +36,7 @@ func init() {
 		row{rule: "the interval is at least 1s", spec: tiered(s3 + ", backup: {interval: 500ms}"), wantError: "between 1s and 1d"},
 		row{rule: "the interval is at most 1d", spec: tiered(s3 + ", backup: {interval: 1d1s}"), wantError: "between 1s and 1d"},
 		row{rule: "the delay fits a duration", spec: tiered(s3 + ", deletionDelay: 99999d"), wantError: "between 1s and 3650d"},
+		row{rule: "no variable replaces the field", spec: replicaSet + ", pods: {env: [{name: HIGHWATER_TIERED_STORAGE, value: x}]}", wantError: "reserved"},
 
 		row{rule: "is added", spec: replicaSet, updated: tiered(s3)},
 		row{rule: "a typo is corrected", spec: tiered(s3), updated: tiered(azure)},

@@ -43,7 +43,7 @@ data:
       if progressing.status == "True" then
         return health("Progressing", progressing)
       end
-      return health("Progressing", get("Accepted").status == "True" and (conditions["Reassigning"] or ready) or get("Accepted"))
+      return health("Progressing", get("Accepted").status == "True" and (conditions["Reassigning"] or ready) or conditions["Accepted"] or get("Reconciling"))
     end
     return health(ready.status == "True" and "Healthy" or "Progressing", ready)
   resource.customizations.health.replication.highwater.dev_Topic: *health

@@ -2381,7 +2381,7 @@ spec:
                           - message: 'this variable is reserved for the operator,
                               which sets each node''s identity, addresses, security
                               and paths: remove it (for a rack, set spec.rack)'
-                            rule: '!self.matches(''^HIGHWATER_(NODE_ID|DIRECTORY_ID|ROLES|RACK|CONFIG|TERMINATION_LOG|AWAIT_PERMIT_WITHDRAWAL|CLIENT_LISTENER|REPLICASET|PEER_TLS|AUTHORIZATION|SUPER_USER|SERVICE_ACCOUNT_KEYS|(LISTENER|ADVERTISED|RECOVER)_.*|.*_(DIR|FILE))$'')'
+                            rule: '!self.matches(''^HIGHWATER_(NODE_ID|DIRECTORY_ID|ROLES|RACK|CONFIG|TERMINATION_LOG|AWAIT_PERMIT_WITHDRAWAL|CLIENT_LISTENER|REPLICASET|PEER_TLS|AUTHORIZATION|SUPER_USER|SERVICE_ACCOUNT_KEYS|TIERED_STORAGE|(LISTENER|ADVERTISED|RECOVER)_.*|.*_(DIR|FILE))$'')'
                         value:
                           description: value of the variable. $(NAME) expands to an
                             earlier variable.
