@@ -20,14 +20,14 @@ const (
 // fetcherState exists while role is Follower.
 type fetcherState struct {
 	state fetchState
+	// heard: the leader of this epoch has confirmed the log by an answer without an error or a divergence.
+	heard bool
 	until ident.Instant // of backingOff
 	// early is the last pause while one answer after the other says that the leader does not know yet what this follower
 	// knows, else 0.
 	early time.Duration
 
-	// heard: the leader of this epoch has confirmed the log by an answer without an error or a divergence.
-	heard bool
-	// What the last such answer said, also while its batches are being appended.
+	// What the last answer without an error or a divergence said, also while its batches are being appended.
 	leaderHW, leaderLogStart ident.Offset
 	leaderLog                LeaderLog
 	// keeping: KeptForCorruptLeader was reported in this leader epoch.

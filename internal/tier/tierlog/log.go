@@ -30,21 +30,19 @@ type Log struct {
 	fsys  vfs.FS
 	// stored is the content of the file, or nil. Its start is at most the local start. Its epochs count only below the local
 	// start, and its Offset is unknown except during Restart.
-	stored    *Seed
-	witnessed bool
+	stored *Seed
 }
 
 // Open completes a change that a crash has interrupted. repair describes a corrupt or missing file, and is otherwise empty.
 func Open(fsys vfs.FS, local *log.Log) (l *Log, repair string, err error) {
 	l = &Log{local: local, fsys: fsys}
-	if _, err = fsys.Stat(l.path(witnessFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, "", err
-	}
-	l.witnessed = err == nil
 	data, err := vfs.ReadFile(fsys, l.path(CheckpointFile))
-	if missing := errors.Is(err, fs.ErrNotExist); missing && !l.witnessed {
-		return l, "", nil
-	} else if err != nil && !missing {
+	if errors.Is(err, fs.ErrNotExist) {
+		if _, err = fsys.Stat(l.path(witnessFile)); errors.Is(err, fs.ErrNotExist) {
+			return l, "", nil
+		}
+	}
+	if err != nil {
 		return nil, "", err
 	}
 	stored, err := ParseSeed(data)
@@ -70,10 +68,10 @@ func (l *Log) store(s Seed) error {
 }
 
 // witness leaves it to the next sync of the directory to make the file durable.
-func (l *Log) witness() (err error) {
-	if !l.witnessed {
-		err = vfs.WriteFile(l.fsys, l.path(witnessFile), nil, false)
-		l.witnessed = err == nil
+func (l *Log) witness() error {
+	_, err := l.fsys.Stat(l.path(witnessFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return vfs.WriteFile(l.fsys, l.path(witnessFile), nil, false)
 	}
 	return err
 }
@@ -221,6 +219,6 @@ func (l *Log) Detach() error {
 			return err
 		}
 	}
-	l.stored, l.witnessed = nil, false
+	l.stored = nil
 	return nil
 }

@@ -62,7 +62,7 @@ type Partition struct {
 	// tiers is log together with the offsets that only the bucket has, and is what the core sees.
 	tiers   *tierlog.Log
 	tiering Tiering
-	seed    tierlog.Seed // of the fetch response that is being used
+	seed    *tierlog.Seed // of the fetch response that is being used
 
 	eff       replication.Effects
 	todo      []replication.Event
@@ -319,7 +319,7 @@ func (p *Partition) collect(e *replication.Effects) {
 // truncate returns false if the truncation must wait until the replica is withdrawn; see Replica.Withdrawn.
 func (p *Partition) truncate(t replication.Truncation) (bool, error) {
 	if p.eff.Seed {
-		return true, p.reseed(p.seed)
+		return true, p.reseed(*p.seed)
 	}
 	if p.tiers.Attached() && (t.Full || t.To < p.log.StartOffset()) {
 		return true, p.restart(t)

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/highwater-io/highwater/internal/tier/tierlog"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
@@ -156,7 +155,7 @@ func (p *Partition) HandleFetchResponse(now ident.Instant, r FetchResponse) {
 	ev.Batches = p.batches // the core keeps none of them
 	p.response = r.Records
 	p.step(now, ev)
-	p.response, p.seed = nil, tierlog.Seed{}
+	p.response, p.seed = nil, nil
 	clear(p.fetched)
 }
 

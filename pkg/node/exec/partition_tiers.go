@@ -92,7 +92,7 @@ func (p *Partition) receiveSeed(data []byte) ident.Offset {
 		return 0
 	}
 	seed.Start = max(seed.Start, p.StartOffset()) // What this replica has deleted stays deleted.
-	p.seed = seed
+	p.seed = &seed
 	return seed.Offset
 }
 
