@@ -133,6 +133,26 @@ func TestTierUncleanLeaderThatEvictedADiscardedHistoryContinuesTheBucket(t *test
 	s.expect(c.leader().StartOffset() == 0 && s.end() == kept, "the log spans %d to %d instead of 0 to %d", c.leader().StartOffset(), s.end(), kept)
 }
 
+// Random schedules do not get here: the replica must miss that tiering was off, and its leader must know of no upload.
+func TestTierTruncationLowersWhatAReplicaMayEvict(t *testing.T) {
+	s := newTierScenario(t, traitUnclean)
+	c := s.source
+	kept := s.fill(10)
+	s.isolate(1, 2)
+	s.fill(30)
+	s.awaitUpload()
+	c.staleUntil[0] = ident.Never
+	s.rejectRequests()
+	s.switchTiering()
+	c.elect(1)
+	s.switchTiering()
+	c.staleUntil[0] = 0
+	end := s.fill(40)
+	s.await("the old leader has the new history", func() bool { return c.replicas[0].HighWatermark() == end })
+	s.evict(0)
+	s.expect(c.replicas[0].Log().StartOffset() <= kept, "the replica has dropped the records below %d, but only those below %d are uploaded", c.replicas[0].Log().StartOffset(), kept)
+}
+
 func TestTierLeaderThatIsReleasedDuringItsClaimKeepsItsLog(t *testing.T) {
 	s := newTierScenario(t, traitUnclean)
 	c := s.source

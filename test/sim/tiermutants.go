@@ -17,7 +17,8 @@ var tierMutants = []overlay{
 	},
 	{
 		name: "held-without-fence", mistake: "an unclean leader serves before it has fenced its predecessor", within: 1000,
-		file: "internal/tier/archive/claim.go", from: "a.sequence+1, fenced); err != nil {", to: "0, fenced); err != nil && !errors.Is(err, errOvertaken) {",
+		file: "internal/tier/archive/claim.go", from: "\tif err := writeManifest(ctx, a.o.Stores.Own, a.sequence+1, fenced); err != nil {",
+		to: "\tif p.Restore == nil {\n\t} else if err := writeManifest(ctx, a.o.Stores.Own, a.sequence+1, fenced); err != nil {",
 	},
 	{
 		name: "sweep-ignores-writer", mistake: "a deposed leader's sweep deletes its successor's objects", within: 1000,
@@ -28,8 +29,8 @@ var tierMutants = []overlay{
 		file: "pkg/node/exec/partition_archive.go", from: "Stable: p.LastStableOffset()", to: "Stable: p.core.HighWatermark()",
 	},
 	{
-		name: "stale-upload-mark", mistake: "a truncation keeps the offset below which a replica may drop records", within: 3000,
-		file: "pkg/replication/truncation.go", from: "\tr.uploaded = min(r.uploaded, r.log.EndOffset())\n", to: "",
+		name: "histories-not-compared", mistake: "a leader continues a manifest without comparing the leader epochs", within: 500,
+		file: "internal/tier/archive/claim.go", from: "\tend := min(m.End, limit)\n", to: "\tend := min(m.End, limit)\n\tepochs = nil\n",
 	},
 	{
 		name: "backup-lacks-tombstones", mistake: "a compacted log is not uploaded again after it has removed a tombstone that the bucket lacks", within: 1000,
