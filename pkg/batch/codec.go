@@ -24,6 +24,20 @@ func decompress(batch []byte, h Header) ([]byte, error) {
 	return plain, s.err
 }
 
+// Uncompressed returns a copy of a batch without compression. An error wraps ErrTooLarge if its records exceed maxBytes.
+func Uncompressed(batch []byte, h Header, maxBytes int) ([]byte, error) {
+	s := openScanner(batch, h, compression.Options{})
+	defer s.close()
+	h.Attributes &^= attrCompression
+	out := h.appendTo(nil)
+	for s.fill() {
+		if out = append(out, s.chunk...); len(out)-HeaderSize > maxBytes {
+			return nil, fmt.Errorf("batch at offset %d: %w", h.BaseOffset, ErrTooLarge)
+		}
+	}
+	return setLengthAndCRC(out), s.err
+}
+
 // codecError classifies an error of a decoder. A limit of a Job does not make a batch corrupt, but no valid batch
 // exceeds MaxDecompressedBytes.
 func codecError(c Compression, err error) error {

@@ -317,6 +317,18 @@ func TestOnlyReplicaContinuesTheBucketAfterLosingItsVolume(t *testing.T) {
 	c.expect("orders", 0, end+300)
 }
 
+func TestOnlyReplicaThatLosesItsDirectoryKeepsTheHistoryInTheBucket(t *testing.T) {
+	t.Parallel()
+	c := prepareTiered(t, 1, nil).run()
+	c.createTiered(0)
+	c.fill(c.producer(), "orders", 0, 500)
+	c.awaitEvicted(350, 0)
+	c.mustStop(0)
+	c.must(os.RemoveAll(filepath.Join(c.nodes[0].config.DataDir, "orders-0")))
+	c.start(0)
+	c.expect("orders", 0, 350)
+}
+
 func TestDisablingTieringDeletesTheRemoteRecords(t *testing.T) {
 	t.Parallel()
 	c := prepareTiered(t, 1, nil).run()

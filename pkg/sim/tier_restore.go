@@ -19,7 +19,7 @@ type tierRestore struct {
 
 func (s *tierSim) beginRestore() {
 	source, m := s.source, &s.model
-	if s.restore != nil || !source.config.backup {
+	if s.restore != nil || !source.config.backup || source.manifest == nil {
 		return
 	}
 	config := source.config

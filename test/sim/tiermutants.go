@@ -22,7 +22,7 @@ var tierMutants = []overlay{
 	},
 	{
 		name: "sweep-ignores-writer", mistake: "a deposed leader's sweep deletes its successor's objects", within: 1000,
-		file: "internal/tier/archive/retention.go", from: "!writer.After(a.writer)", to: "writer.Claim > 0",
+		file: "internal/tier/archive/sweep.go", from: "!writer.After(a.writer)", to: "writer.Claim > 0",
 	},
 	{
 		name: "uploads-unstable", mistake: "records of open transactions are uploaded", within: 200,

@@ -175,7 +175,7 @@ func (a *Archiver) recoverLog(ctx context.Context, now Time, p Policy, found *la
 	if err != nil {
 		return err
 	}
-	served := p.Restore == nil || slices.ContainsFunc(epochs, func(e epoch.Entry) bool { return e.Epoch >= p.Restore.FirstEpoch && e.Start < s.End })
+	served := p.Restore == nil || isRestored(p.Restore, s, epochs)
 	switch {
 	case !served && !s.Tiered:
 		err = a.download(ctx, now, p.Restore)

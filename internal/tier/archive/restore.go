@@ -5,14 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strconv"
 
 	"github.com/highwater-io/highwater/internal/tier/layout"
 	"github.com/highwater-io/highwater/internal/tier/objstore"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/log"
-	"github.com/highwater-io/highwater/pkg/node/exec"
 )
 
 // RestoredEndKey holds an offset up to which a partition is restored, in decimal.
@@ -20,7 +17,7 @@ const RestoredEndKey = "restored-end"
 
 var (
 	errNoSource      = errors.New("the records are still in the source of the restore, which is no longer configured; put it back")
-	errSourceInvalid = errors.New("the backup is damaged")
+	errSourceInvalid = errors.New("the backup is incomplete or corrupt")
 )
 
 // Restore describes the restore of a partition. The source can be a live cluster, whose objects come and go.
@@ -29,8 +26,8 @@ type Restore struct {
 	FirstEpoch ident.Epoch
 	// SkipInvalid consents to the loss of the records in missing or corrupt objects.
 	SkipInvalid bool
-	// Rewrite, unless nil, changes downloaded batches in place.
-	Rewrite func(ctx context.Context, batches []byte) error
+	// Rewrite, unless nil, returns what to append in place of downloaded batches, which it may change.
+	Rewrite func(ctx context.Context, batches []byte) ([]byte, error)
 }
 
 // RestoredEnd returns an offset that a restored partition reaches at least. The first caller fixes it, and the partition's leader
@@ -58,7 +55,7 @@ func RestoredEnd(ctx context.Context, stores Stores) (ident.Offset, error) {
 	return end, err
 }
 
-// source returns the partition in the source. Its manifest is nil if the source has uploaded nothing.
+// source returns the partition in the source. Its manifest is nil if the restore may skip the partition, and has to.
 func (a *Archiver) source(ctx context.Context, r *Restore) (h History, sequence int64, err error) {
 	if _, err := RestoredEnd(ctx, a.o.Stores); err != nil {
 		return h, 0, err
@@ -68,8 +65,10 @@ func (a *Archiver) source(ctx context.Context, r *Restore) (h History, sequence 
 	switch {
 	case errors.Is(err, layout.ErrInvalid):
 		return h, 0, a.tolerate(r, err)
-	case err != nil || h.Manifest == nil:
+	case err != nil:
 		return h, 0, err
+	case h.Manifest == nil: // Even an empty partition has one, from its first second on.
+		return h, 0, a.tolerate(r, errors.New("the partition has no manifest"))
 	case h.BorrowedBelow > h.Start:
 		return h, 0, fmt.Errorf("%w: its own restore has not finished; restore from the earlier source", errSourceInvalid)
 	case h.LeaderEpoch >= r.FirstEpoch:
@@ -98,77 +97,6 @@ func unlessReplaced(ctx context.Context, source History, sequence int64, err err
 		return errOvertaken
 	}
 	return damaged(err)
-}
-
-// download replaces the log of a held, untiered replica with the source's records. It always starts over, because a compacted
-// partition's objects may have been replaced since an earlier attempt.
-func (a *Archiver) download(ctx context.Context, now Time, r *Restore) error {
-	source, sequence, err := a.source(ctx, r)
-	if err != nil || source.Manifest == nil {
-		return err
-	}
-	if err := a.o.Replica(func(replica exec.Archive) error { return replica.Restart(source.Start, source.Start, nil) }); err != nil {
-		return err
-	}
-	check := func(err error) error {
-		return unlessReplaced(ctx, source, sequence, err, func(err error) error { return a.tolerate(r, err) })
-	}
-	var aborts []log.Abort
-	for _, e := range source.Extents {
-		objects, err := source.objects(ctx, e)
-		if err = check(err); err != nil {
-			return err
-		}
-		for _, object := range objects[layout.Find(objects, source.Start):] {
-			if aborts, err = a.downloadObject(ctx, source, object, r, check); err != nil {
-				return err
-			}
-		}
-	}
-	return a.o.Replica(func(replica exec.Archive) error {
-		// Only finished transactions are uploaded, but their markers can lie beyond the end.
-		committed := func(id int64) bool {
-			return aborts != nil && !slices.ContainsFunc(aborts, func(t log.Abort) bool { return t.ProducerID == id && t.Marker >= source.End })
-		}
-		return errors.Join(replica.EndTransactions(now.WallMillis, committed), replica.Flush())
-	})
-}
-
-// downloadObject returns the object's aborted transactions, which are nil only if it was skipped.
-func (a *Archiver) downloadObject(ctx context.Context, source History, object layout.Extent, r *Restore, check func(error) error) ([]log.Abort, error) {
-	index, err := source.Index(ctx, object)
-	if err != nil {
-		return nil, check(err)
-	}
-	for _, block := range index.Blocks[index.Find(source.Start) : index.Find(object.End-1)+1] {
-		data, err := source.block(ctx, object, block)
-		if err == nil {
-			data, _, err = layout.Selection{From: source.Start, Below: object.End, MaxBytes: len(data)}.Apply(data)
-		}
-		if err == nil && len(data) > 0 {
-			err = a.appendRestored(ctx, r, data)
-		}
-		if err = check(err); err != nil {
-			return nil, err
-		}
-	}
-	return index.Aborts, nil
-}
-
-func (a *Archiver) appendRestored(ctx context.Context, r *Restore, batches []byte) error {
-	if r.Rewrite != nil {
-		if err := r.Rewrite(ctx, batches); err != nil {
-			return err
-		}
-	}
-	return a.o.Replica(func(replica exec.Archive) error {
-		if err := replica.Append(batches, r.FirstEpoch); errors.Is(err, exec.ErrRejected) {
-			return fmt.Errorf("%w: %w", layout.ErrInvalid, err)
-		} else if err != nil {
-			return err
-		}
-		return nil
-	})
 }
 
 // borrow returns a manifest that refers to the source's objects, so that a tiered partition serves at once. It copies the pages

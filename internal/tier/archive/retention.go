@@ -4,24 +4,12 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
-	"time"
 
 	"github.com/highwater-io/highwater/internal/tier/layout"
-	"github.com/highwater-io/highwater/internal/tier/objstore"
 	"github.com/highwater-io/highwater/internal/tier/tierlog"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/node/exec"
-)
-
-const (
-	// sweepDelay follows a claim or a failure, which can leave unreferenced objects. sweepInterval is for those that a deposed
-	// leader uploads later still.
-	sweepDelay    = time.Minute
-	sweepInterval = 24 * time.Hour
-	// maxSwept limits the deletions of one sweep.
-	maxSwept = 1000
 )
 
 // newStart returns the log start after retention. While all records are local, each replica applies retention to its segments.
@@ -80,52 +68,4 @@ func (a *Archiver) expire(ctx context.Context, now Time, p Policy) error {
 	m.End = max(m.End, m.Start)
 	m.Epochs = tierlog.Between(m.Epochs, m.Start, m.End)
 	return a.commit(ctx, now, &m, dropped)
-}
-
-func (a *Archiver) sweepSoon(now Time) { a.sweepAt = min(a.sweepAt, now.Monotonic.Add(sweepDelay)) }
-
-// sweep deletes unreferenced objects. It needs no grace period, and is safe in a deposed leader: a later manifest lists only
-// objects of this one and objects of later claims.
-func (a *Archiver) sweep(ctx context.Context, now Time, _ Policy) error {
-	m := a.manifest
-	if now.Monotonic < a.sweepAt {
-		return nil
-	}
-	// A fenced writer can leave a manifest behind, and an idle partition has no commit that would remove it.
-	if _, err := pruneManifests(ctx, a.o.Stores.Own, a.sequence); err != nil {
-		return err
-	}
-	if now.WallMillis < m.KeepUntilMs {
-		a.sweepAt = now.Monotonic.Add(sweepInterval)
-		return nil
-	}
-	referenced := map[string]bool{}
-	for _, e := range m.Extents {
-		objects, err := a.history(m).objects(ctx, e)
-		if errors.Is(err, layout.ErrInvalid) { // Its objects may be intact.
-			a.o.Warn("not removing unreferenced objects: " + err.Error())
-			a.sweepAt = now.Monotonic.Add(sweepInterval)
-			return nil
-		} else if err != nil {
-			return err
-		}
-		for _, object := range append(objects, e) {
-			referenced[object.Name] = true
-		}
-	}
-	var garbage []string
-	err := a.o.Stores.Own.List(ctx, layout.DataDir, func(o objstore.Object) bool {
-		name := strings.TrimPrefix(o.Key, layout.DataDir)
-		if writer, ours := layout.ParseName(name); ours && !writer.After(a.writer) && !referenced[name] {
-			garbage = append(garbage, o.Key)
-		}
-		return len(garbage) < maxSwept
-	})
-	for i := 0; i < len(garbage) && err == nil; i++ {
-		err = a.o.Stores.Own.Delete(ctx, garbage[i])
-	}
-	if err == nil && len(garbage) < maxSwept {
-		a.sweepAt = now.Monotonic.Add(sweepInterval)
-	}
-	return err
 }

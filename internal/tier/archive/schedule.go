@@ -35,6 +35,9 @@ type schedule struct {
 	// firstSeen is the time of the first observation, or ident.Never.
 	firstSeen ident.Instant
 
+	// lost is what the last sweep has missed of a tiered partition.
+	lost error
+
 	err                   error
 	failingSince, retryAt ident.Instant
 	backoff               time.Duration
@@ -148,6 +151,8 @@ func (c *schedule) problem(claimed bool) (nodeapi.TieringProblem, ident.Instant)
 		return problem(nodeapi.Recovering, "the leader serves no clients until it has the records in the bucket"), c.firstSeen
 	case c.err != nil:
 		return Classify(c.err), c.failingSince.Add(errorPatience)
+	case c.lost != nil:
+		return problem(nodeapi.ManifestInvalid, "%v", c.lost), c.firstSeen
 	case !claimed:
 		return problem(nodeapi.StoreUnreachable, "the leader has not read the manifest yet"), c.firstSeen.Add(patience)
 	case c.goal == nil, c.policy.CopyDisabled && !c.policy.Backup:

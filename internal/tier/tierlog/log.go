@@ -57,6 +57,12 @@ func Open(fsys vfs.FS, local *log.Log) (l *Log, repair string, err error) {
 	return l, "", errors.Join(l.witness(), local.SetStartOffset(stored.Start))
 }
 
+// MarkLost makes Open treat the CheckpointFile in a directory as lost, if there is none. It is for a tiered replica whose whole directory
+// had vanished, because the other checkpoints know only its local start.
+func MarkLost(fsys vfs.FS, dir string) error {
+	return vfs.WriteFileAtomic(fsys, filepath.Join(dir, witnessFile), nil)
+}
+
 func (l *Log) path(name string) string { return filepath.Join(l.local.Dir(), name) }
 
 func (l *Log) store(s Seed) error {

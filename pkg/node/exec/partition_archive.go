@@ -22,6 +22,8 @@ type Archive struct {
 type ArchiveState struct {
 	// Start <= LocalStart <= Stable <= HighWatermark <= End. Sealed is the base of the active segment.
 	Start, LocalStart, Stable, HighWatermark, End, Sealed ident.Offset
+	// FirstOpen is the first offset of the oldest transaction without a marker, or End.
+	FirstOpen ident.Offset
 	// EpochStart changes within an epoch only if a mirror repositions the log. It is -1 while Held.
 	EpochStart ident.Offset
 	// Held is set while the leader waits for Release.
@@ -47,7 +49,8 @@ func (a Archive) State() ArchiveState {
 	p, l := a.p, a.p.log
 	return ArchiveState{
 		Start: p.StartOffset(), LocalStart: l.StartOffset(), Stable: p.LastStableOffset(), HighWatermark: p.core.HighWatermark(), End: l.EndOffset(),
-		Sealed: l.ActiveBase(), EpochStart: p.core.EpochStart(), Held: p.core.Metadata().Held, Tiered: p.tiering.Enabled,
+		FirstOpen: l.LastStableOffset(l.EndOffset()),
+		Sealed:    l.ActiveBase(), EpochStart: p.core.EpochStart(), Held: p.core.Metadata().Held, Tiered: p.tiering.Enabled,
 		Compacted: l.Compacted(), CompactedBelow: max(l.CleanOffset(), l.CompactionBasis().End), TombstonesRemovedBelow: l.TombstonesRemovedBelow(),
 	}
 }
@@ -110,8 +113,8 @@ func (a Archive) Append(batches []byte, belowEpoch ident.Epoch) error {
 	return a.check("append", err)
 }
 
-// EndTransactions appends a marker for each open transaction of a held leader, in the epoch of its last record.
-func (a Archive) EndTransactions(nowMs int64, committed func(producerID int64) bool) error {
+// EndTransactions appends a marker for each open transaction of a held leader.
+func (a Archive) EndTransactions(nowMs int64, leaderEpoch ident.Epoch, committed func(producerID int64) bool) error {
 	if !a.p.core.Metadata().Held {
 		return errReleased
 	}
@@ -123,7 +126,7 @@ func (a Archive) EndTransactions(nowMs int64, committed func(producerID int64) b
 	if len(batches) == 0 {
 		return nil
 	}
-	_, err := a.p.log.AppendAsCoordinator(batches, a.p.log.LatestEpoch())
+	_, err := a.p.log.AppendAsCoordinator(batches, leaderEpoch)
 	return a.check("append", err)
 }
 
@@ -134,7 +137,7 @@ func (a Archive) Release() {
 	a.p.step(a.now, m)
 }
 
-// Flush makes the log durable while the caller holds its mutex, which delays no client of a held leader.
+// Flush makes the log durable while the caller holds its mutex.
 func (a Archive) Flush() error {
 	_, err := a.p.log.Flush()
 	return a.check("flush", err)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/internal/tier/tierlog"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -207,6 +208,11 @@ func (m *Manager) claimDirectory(o *opening) (claimed bool, err error) {
 	}
 	if err := m.dir.MkdirAll(dir, 0o755); err != nil {
 		return true, err
+	}
+	if m.checkpoints.LogStart(o.topic, o.id.Index) > 0 && m.TopicValues(m.Image(), o.topic).RemoteStorage {
+		if err := tierlog.MarkLost(m.dir, dir); err != nil {
+			return true, err
+		}
 	}
 	if err := log.WritePartitionMetadata(m.dir, dir, o.id.Topic); err != nil {
 		return true, err

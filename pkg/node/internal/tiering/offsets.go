@@ -16,6 +16,9 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
+// maxRewrittenBytes limits what a block decompresses to. A coordinator's largest batch has 12 MiB.
+const maxRewrittenBytes = 64 << 20
+
 // offsetClamp lowers restored group offsets to the ends of the restored partitions. Partitions are uploaded independently, so a
 // group can have read records that the backup lacks, and would skip the new records that get their offsets.
 type offsetClamp struct {
@@ -49,29 +52,40 @@ func (s *Service) newOffsetClamp() offsetClamp {
 	}}
 }
 
-// rewrite changes batches of __consumer_offsets in place.
-func (c offsetClamp) rewrite(ctx context.Context, batches []byte) error {
+// rewrite returns batches of __consumer_offsets with clamped offsets, and without compression.
+func (c offsetClamp) rewrite(ctx context.Context, batches []byte) (out []byte, err error) {
 	for len(batches) > 0 {
 		one, rest, h, err := batch.Next(batches)
 		if err == nil {
 			err = batch.VerifyCRC(one, h)
 		}
+		if err == nil && h.Compression() != batch.None {
+			one, err = batch.Uncompressed(one, h, maxRewrittenBytes-len(out))
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%w: %w", layout.ErrInvalid, err)
+		}
+		if !h.IsControl() {
+			if err := c.clampBatch(ctx, one); err != nil {
+				return nil, err
+			}
+		}
+		out, batches = append(out, one...), rest
+	}
+	return out, nil
+}
+
+// clampBatch changes an uncompressed batch in place.
+func (c offsetClamp) clampBatch(ctx context.Context, one []byte) error {
+	for record, err := range batch.Records(one) {
 		if err != nil {
 			return fmt.Errorf("%w: %w", layout.ErrInvalid, err)
 		}
-		if batches = rest; h.IsControl() || h.Compression() != batch.None { // Coordinators do not compress.
-			continue
+		if err := c.clamp(ctx, record.Key, record.Value); err != nil {
+			return err
 		}
-		for record, err := range batch.Records(one) {
-			if err != nil {
-				return fmt.Errorf("%w: %w", layout.ErrInvalid, err)
-			}
-			if err := c.clamp(ctx, record.Key, record.Value); err != nil {
-				return err
-			}
-		}
-		binary.BigEndian.PutUint32(one[batch.CRCStart-4:], batch.UpdateCRC(0, one[batch.CRCStart:]))
 	}
+	binary.BigEndian.PutUint32(one[batch.CRCStart-4:], batch.UpdateCRC(0, one[batch.CRCStart:]))
 	return nil
 }
 

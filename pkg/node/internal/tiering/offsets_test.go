@@ -2,6 +2,7 @@ package tiering
 
 import (
 	"context"
+	"slices"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -35,8 +36,11 @@ func TestRestoredGroupOffsetsNeverExceedTheirPartitions(t *testing.T) {
 		}
 		return 100, nil
 	}}
-	batches := got.Build()
-	if err := clamp.rewrite(t.Context(), batches); err != nil || string(batches) != string(want.Build()) {
+	compressed, err := new(batch.Rewriter).Compress(got.Build(), batch.Zstd)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if batches, err := clamp.rewrite(t.Context(), slices.Concat(got.Build(), compressed)); err != nil || !slices.Equal(batches, slices.Repeat(want.Build(), 2)) {
 		t.Errorf("got %x, %v", batches, err)
 	}
 }

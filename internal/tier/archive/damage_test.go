@@ -1,0 +1,174 @@
+package archive
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/tier/layout"
+	"github.com/highwater-io/highwater/internal/tier/objstore/storetest"
+	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log"
+	"github.com/highwater-io/highwater/pkg/node/exec"
+	"github.com/highwater-io/highwater/pkg/replication"
+	"github.com/highwater-io/highwater/pkg/vfs"
+)
+
+// These tests damage the bucket, which the simulator's invariants forbid.
+
+// leader is the only replica of a partition. Each of its batches gets an object of its own.
+type leader struct {
+	*Archiver
+	t       *testing.T
+	store   *storetest.Memory
+	replica *exec.Partition
+	policy  Policy
+	now     Time
+}
+
+func (*leader) Broker(ident.NodeID) (replication.Broker, bool) { return replication.Broker{}, true }
+
+func (l *leader) must(err error) {
+	l.t.Helper()
+	if err != nil {
+		l.t.Fatal(err)
+	}
+}
+
+// newLeader restores from a source, unless that is nil.
+func newLeader(t *testing.T, tiered bool, source *leader) *leader {
+	l := &leader{t: t, store: storetest.NewMemory(time.Now), policy: Policy{Backup: true, Retention: log.Limits{Ms: -1, Bytes: -1}}}
+	stores, state := Stores{Own: l.store}, replication.MetadataChanged{Replicas: []ident.NodeID{0}, ISR: []ident.NodeID{0}, MinISR: 1}
+	if source != nil {
+		stores.Source, state.LeaderEpoch, state.Recovering, l.policy.Restore = source.store, 10, true, &Restore{FirstEpoch: 10}
+	}
+	var err error
+	l.replica, _, err = exec.OpenPartition(exec.PartitionConfig{FS: vfs.NewMem(), Dir: "/p", Cluster: l})
+	l.must(err)
+	l.replica.SetTiering(0, exec.Tiering{Enabled: tiered, HoldRecovering: true})
+	l.replica.ApplyMetadata(0, state)
+	l.Archiver = New(Options{LeaderEpoch: state.LeaderEpoch, Stores: stores, ObjectBytes: 1, Warn: func(message string) { t.Log(message) },
+		Replica: func(f func(exec.Archive) error) error { a, _ := l.replica.AsArchive(0, state.LeaderEpoch); return f(a) }})
+	return l
+}
+
+// settle lets some time pass, and works until the archiver is idle or backs off.
+func (l *leader) settle(after time.Duration) {
+	l.now = Time{l.now.Monotonic.Add(after), l.now.WallMillis + after.Milliseconds()}
+	for work := l.Poll(l.now, l.policy); work != Idle; work = l.Poll(l.now, l.policy) {
+		_ = l.Step(context.Background(), l.now, l.policy, work) // Status reports it.
+	}
+}
+
+// write appends a record for each letter, in a transaction if it is upper case. A '+' commits, and a '-' aborts.
+func (l *leader) write(script string) *leader {
+	for i, c := range script {
+		b := batch.NewBuilder(0, 0, 1).Append(nil, []byte{byte(c)})
+		switch {
+		case c == '+' || c == '-':
+			l.replica.ProduceMarker(0, 1, replication.Produce{Acks: 1}, batch.Marker{ProducerID: 7, Commit: c == '+'})
+			continue
+		case c < 'a':
+			b.Producer(7, 0, int32(i)).Transactional()
+		}
+		l.replica.ProduceAsCoordinator(0, replication.Produce{Acks: 1}, b.Build())
+	}
+	l.settle(time.Second)
+	return l
+}
+
+// lose deletes the nth object with a prefix.
+func (l *leader) lose(prefix string, n int) {
+	keys := slices.DeleteFunc(l.store.Keys(), func(key string) bool { return !strings.HasPrefix(key, prefix) })
+	l.must(l.store.Delete(context.Background(), keys[n]))
+}
+
+// committed returns the local records that a read_committed consumer receives.
+func (l *leader) committed() (values string) {
+	local := l.replica.Log()
+	chunk, err := local.Read(0, 1<<20, l.replica.LastStableOffset(), true)
+	l.must(err)
+	defer chunk.Release()
+	rest, err := chunk.AppendTo(nil)
+	l.must(err)
+	for len(rest) > 0 {
+		one, after, h, err := batch.Next(rest)
+		l.must(err)
+		aborts, _, err := local.Aborts(h.BaseOffset, h.NextOffset(), 10)
+		l.must(err)
+		for record := range batch.Records(one) {
+			if !h.IsControl() && (!h.IsTransactional() || len(aborts) == 0) {
+				values += string(record.Value)
+			}
+		}
+		rest = after
+	}
+	return values
+}
+
+func (l *leader) expectProblem(reason string) {
+	l.t.Helper()
+	if s := l.Status(); s.Problem.Reason != reason || reason != "" && s.OverdueAt > l.now.Monotonic {
+		l.t.Fatalf("got %+v, want the problem %q", s, reason)
+	}
+}
+
+func TestRestoreSkipsLostRecordsOnlyWithConsentAndExposesNoAbortedOne(t *testing.T) {
+	const script = "aB-C+de"
+	for name, test := range map[string]struct {
+		prefix string
+		n      int
+		want   string
+		end    ident.Offset
+	}{
+		"an abort marker": {layout.DataDir, 2, "aCde", 7},
+		"the last record": {layout.DataDir, 6, "aCd", 7},
+		"the manifest":    {layout.ManifestsDir, 0, "", 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			source := newLeader(t, false, nil).write(script)
+			source.lose(test.prefix, test.n)
+			l := newLeader(t, false, source)
+			l.settle(time.Second)
+			l.expectProblem(nodeapi.BackupInvalid)
+			l.policy.Restore.SkipInvalid = true
+			l.settle(time.Minute)
+			l.expectProblem("")
+			if got, end := l.committed(), l.replica.Log().EndOffset(); got != test.want || end != test.end {
+				t.Errorf("restored %q up to offset %d, want %q up to %d", got, end, test.want, test.end)
+			}
+		})
+	}
+}
+
+func TestTieredPartitionWithoutAManifestIsNotRestoredAsEmpty(t *testing.T) {
+	source := newLeader(t, true, nil).write("ab")
+	source.lose(layout.ManifestsDir, 0)
+	l := newLeader(t, true, source)
+	l.settle(time.Second)
+	l.expectProblem(nodeapi.BackupInvalid)
+}
+
+func TestSweepUploadsALostBackupAgain(t *testing.T) {
+	source := newLeader(t, false, nil).write("abc")
+	source.lose(layout.DataDir, 1)
+	source.settle(sweepDelay)
+	l := newLeader(t, false, source)
+	if l.settle(time.Second); l.committed() != "abc" {
+		t.Errorf("restored %q: %+v", l.committed(), l.Status())
+	}
+}
+
+func TestSweepReportsALostTieredObjectUntilItIsDeleted(t *testing.T) {
+	l := newLeader(t, true, nil).write("abc")
+	l.lose(layout.DataDir, 1)
+	l.settle(sweepDelay)
+	l.expectProblem(nodeapi.ManifestInvalid)
+	l.replica.DeleteRecords(0, replication.DeleteRecords{Before: 2})
+	l.settle(recheckInterval)
+	l.expectProblem("")
+}

@@ -1,0 +1,138 @@
+package archive
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/highwater-io/highwater/internal/tier/layout"
+	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/epoch"
+	"github.com/highwater-io/highwater/pkg/log"
+	"github.com/highwater-io/highwater/pkg/node/exec"
+)
+
+// isRestored reports whether a leader of this cluster has completed the log. Such a leader appends in its own epoch only after the
+// last record of the source: first the markers of the open transactions, which a crash can tear, and then its clients' records.
+func isRestored(r *Restore, s exec.ArchiveState, epochs []epoch.Entry) bool {
+	i := slices.IndexFunc(epochs, func(e epoch.Entry) bool { return e.Epoch >= r.FirstEpoch })
+	return i >= 0 && epochs[i].Start < s.End && s.FirstOpen >= epochs[i].Start
+}
+
+// downloader copies the source's records into the log of a held, untiered replica.
+type downloader struct {
+	*Archiver
+	restore  *Restore
+	source   History
+	sequence int64
+	nowMs    int64
+	// aborts are those of the last object.
+	aborts []log.Abort
+}
+
+// download always starts over, because a compacted partition's objects may have been replaced since an earlier attempt.
+func (a *Archiver) download(ctx context.Context, now Time, r *Restore) (err error) {
+	d := downloader{Archiver: a, restore: r, nowMs: now.WallMillis}
+	if d.source, d.sequence, err = a.source(ctx, r); err != nil || d.source.Manifest == nil {
+		return err
+	}
+	start := d.source.Start
+	if err := a.o.Replica(func(replica exec.Archive) error { return replica.Restart(start, start, nil) }); err != nil {
+		return err
+	}
+	for _, e := range d.source.Extents {
+		objects, err := d.source.objects(ctx, e)
+		if err = d.skip(ctx, err); err != nil {
+			return err
+		}
+		for _, object := range objects[layout.Find(objects, start):] {
+			if err := d.object(ctx, object); err != nil {
+				return err
+			}
+		}
+	}
+	return d.finish()
+}
+
+func (d *downloader) object(ctx context.Context, object layout.Extent) error {
+	index, err := d.source.Index(ctx, object)
+	if err != nil {
+		return d.skip(ctx, err)
+	}
+	d.aborts = index.Aborts
+	for _, block := range index.Blocks[index.Find(d.source.Start) : index.Find(object.End-1)+1] {
+		data, err := d.source.block(ctx, object, block)
+		if err == nil {
+			data, _, err = layout.Selection{From: d.source.Start, Below: object.End, MaxBytes: len(data)}.Apply(data)
+		}
+		if err == nil && d.restore.Rewrite != nil {
+			data, err = d.restore.Rewrite(ctx, data)
+		}
+		if err == nil && len(data) > 0 {
+			err = d.append(data)
+		}
+		if err = d.skip(ctx, err); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (d *downloader) append(batches []byte) error {
+	err := d.o.Replica(func(replica exec.Archive) error { return replica.Append(batches, d.restore.FirstEpoch) })
+	if errors.Is(err, exec.ErrRejected) {
+		return fmt.Errorf("%w: %w", layout.ErrInvalid, err)
+	}
+	return err
+}
+
+// skip returns nil if the download can continue after an error, which may be nil. It then aborts the open transactions, because the
+// skipped records may hold their abort markers, and their producers' next markers would commit them.
+func (d *downloader) skip(ctx context.Context, err error) error {
+	return unlessReplaced(ctx, d.source, d.sequence, err, func(err error) error {
+		if err := d.tolerate(d.restore, err); err != nil {
+			return err
+		}
+		return d.o.Replica(func(replica exec.Archive) error {
+			return replica.EndTransactions(d.nowMs, replica.Log().LatestEpoch(), func(int64) bool { return false })
+		})
+	})
+}
+
+// finish makes the log durable and complete.
+func (d *downloader) finish() error {
+	var l *log.Log
+	if err := d.o.Replica(func(replica exec.Archive) error { l = replica.Log(); return nil }); err != nil {
+		return err
+	}
+	if end := d.source.End; l.EndOffset() < end { // The last records were skipped, and groups may have committed their offsets.
+		last, _ := entryAt(d.source.Epochs, end-1)
+		empty := batch.Header{BaseOffset: end - 1, LeaderEpoch: last.Epoch, MaxTimestamp: -1, ProducerID: -1, ProducerEpoch: -1, BaseSequence: -1}
+		if err := d.append(empty.Emptied(nil)); err != nil {
+			return err
+		}
+	}
+	if err := syncSegments(l); err != nil {
+		return err
+	}
+	// Only finished transactions are uploaded, but their markers can lie beyond the end. The new markers have this leader's epoch, so
+	// that a follower discards them if another leader downloads more records.
+	committed := func(id int64) bool {
+		return !slices.ContainsFunc(d.aborts, func(t log.Abort) bool { return t.ProducerID == id && t.Marker >= d.source.End })
+	}
+	return d.o.Replica(func(replica exec.Archive) error {
+		return errors.Join(replica.EndTransactions(d.nowMs, d.o.LeaderEpoch, committed), replica.Flush())
+	})
+}
+
+// syncSegments does most of the work of a flush without the replica's mutex, which the broker's other partitions can be waiting for.
+func syncSegments(l *log.Log) error {
+	chunk, err := l.Read(max(l.FlushedOffset(), l.StartOffset()), math.MaxInt, l.EndOffset(), true)
+	defer chunk.Release()
+	for _, part := range chunk.Ranges {
+		err = errors.Join(err, part.File.Sync())
+	}
+	return err
+}
