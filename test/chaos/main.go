@@ -2,7 +2,7 @@
 // the clients saw: nothing that was acknowledged may be lost, doubled or out of order, nothing that was read may be
 // taken back. Small histories must be linear besides, and the Partitions must show what is committed and nothing else.
 // Consumer groups must skip no record and lose no acknowledged offset commit. Transactional pipelines must process each
-// input exactly once.
+// input exactly once. The cluster is backed up to a bucket, and the readers of its tiered topics depend on that bucket.
 //
 // The seed decides which faults come in which order, for how long and at whom; when each of them meets what, real time
 // decides. chaos -check DIR checks the histories again that a run has left in a directory.
@@ -107,6 +107,7 @@ type chaos struct {
 	background          *background
 	pipelines           *pipelines // nil with -unsafe and -soak
 	disks               *disks
+	bucket              *bucket // nil with -unsafe
 	// tap is set while a fault controls the download of a metadata snapshot.
 	tap atomic.Pointer[snapshottap.Tap]
 
@@ -115,12 +116,15 @@ type chaos struct {
 }
 
 // prepare finds the pods and their volumes, and drops the faults that cannot run here.
-func (c *chaos) prepare(ctx context.Context) error {
+func (c *chaos) prepare(ctx context.Context) (err error) {
 	if c.seed == 0 {
 		c.seed = uint64(time.Now().UnixNano())
 	}
 	c.injected, c.remote = map[string]int{}, localkube.Connect(c.Dir)
 	if err := c.pods(ctx); err != nil {
+		return err
+	}
+	if c.bucket, err = c.openBucket(ctx); err != nil {
 		return err
 	}
 	if err := c.openDisks(ctx); err != nil {
@@ -156,6 +160,9 @@ func (c *chaos) run(ctx context.Context) error {
 	stopChanges()
 	if err == nil {
 		err = c.recovers(ctx)
+	}
+	if err == nil && !c.unsafe { // The final reads begin at offset 0, so they then span both tiers.
+		err = c.settleTiers(ctx, append(partitionsOf(ordersTopic, ordersPartitions), topicPartition{smallTopic, 0}), 0)
 	}
 	return errors.Join(err, c.finish(ctx))
 }

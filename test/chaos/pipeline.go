@@ -39,6 +39,8 @@ type pipelines struct {
 	feeder, reader *kgo.Client
 	// fed and read are the next offsets of the input's producer and of the log's consumer.
 	fed, read [pipelinePartitions]atomic.Int64
+	// fellBehind counts the times that the log's consumer had to continue in the bucket.
+	fellBehind atomic.Int64
 
 	// The log's consumer outlives the rest of the load.
 	load, reading *tasks
@@ -89,7 +91,10 @@ func newPipelines(ctx context.Context, c *chaos) (*pipelines, error) {
 
 func (p *pipelines) createTopic(ctx context.Context, topic string) error {
 	configs := map[string]*string{topicconfig.SegmentMs: new("5000")}
-	if topic == tableTopic {
+	switch topic {
+	case logTopic:
+		configs[topicconfig.RemoteStorageEnable], configs[topicconfig.LocalRetentionMs] = new("true"), new("1000")
+	case tableTopic:
 		configs[topicconfig.CleanupPolicy], configs[topicconfig.MinCleanableDirtyRatio] = new("compact"), new("0.1")
 		configs[topicconfig.DeleteRetentionMs] = new("3000")
 	}
@@ -115,6 +120,7 @@ func (p *pipelines) start() {
 	p.load.run(p.feed)
 	p.load.run(p.trim)
 	p.load.run(p.readTables)
+	p.load.run(p.fallBehind)
 	p.reading.run(p.readLog)
 }
 
@@ -223,7 +229,7 @@ func (p *pipelines) abandon(ctx context.Context) error {
 }
 
 func (p *pipelines) String() string {
-	text := "pipelines:"
+	text := fmt.Sprintf("pipelines: the log's consumer continued in the bucket %d times", p.fellBehind.Load())
 	for _, one := range p.all {
 		text += fmt.Sprintf("\n    %s: %d deliberate aborts, %d fenced and %d abandoned instances, %d replaced after an error (the last: %v)",
 			one.name, one.aborts.Load(), one.fenced.Load(), one.abandoned.Load(), one.failures.Load(), one.lastFailure.Load())
@@ -231,8 +237,12 @@ func (p *pipelines) String() string {
 	return text
 }
 
-// exercised returns an error unless each pipeline has used its protocol, aborted, and fenced an instance.
+// exercised returns an error unless each pipeline has used its protocol, aborted, and fenced an instance, and the log has been
+// read from the bucket.
 func (p *pipelines) exercised() (err error) {
+	if p.fellBehind.Load() == 0 {
+		err = fmt.Errorf("the consumer of %s never had to read from the bucket", logTopic)
+	}
 	for _, one := range p.all {
 		if added := one.addedPartitions.Load(); added != one.old {
 			err = errors.Join(err, fmt.Errorf("pipeline %s used the wrong protocol: sent AddPartitionsToTxn is %t", one.name, added))

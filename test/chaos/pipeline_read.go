@@ -52,6 +52,25 @@ func (p *pipelines) readLog(ctx context.Context) {
 	}
 }
 
+// fallBehind repeatedly pauses the consumer on the log's last partition until the leader has dropped its next records, so that
+// it gets them and their aborted transactions from the bucket. On the other partitions it stays close to the open transactions.
+func (p *pipelines) fallBehind(ctx context.Context) {
+	const following, maxPause = 10 * time.Second, 30 * time.Second
+	lagging := topicPartition{logTopic, pipelinePartitions - 1}
+	paused := map[string][]int32{logTopic: {lagging.index}}
+	for rest(ctx, following) {
+		p.reader.PauseFetchPartitions(paused)
+		for until := time.Now().Add(maxPause); time.Now().Before(until) && rest(ctx, time.Second); {
+			_, leader, err := p.tieredLeader(ctx, lagging)
+			if err == nil && int64(leader.Tier.LocalStartOffset) > p.read[lagging.index].Load() {
+				p.fellBehind.Add(1)
+				break
+			}
+		}
+		p.reader.ResumeFetchPartitions(paused)
+	}
+}
+
 // readTables reads one replica of the table after another, skipping those that a fault makes unreadable.
 func (p *pipelines) readTables(ctx context.Context) {
 	for i := int32(0); rest(ctx, 2*time.Second); i++ {
@@ -86,7 +105,7 @@ func (p *pipelines) readFinalTables(ctx context.Context) error {
 func (p *pipelines) readTable(ctx context.Context, r replica, minEnd int64) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
-	bounds, err := p.clients.fetchReplica(ctx, r, 0, readCommitted)
+	bounds, err := p.clients.fetchReplica(ctx, r, 0, readCommitted, 0)
 	if err != nil {
 		return err
 	}

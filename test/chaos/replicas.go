@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -47,6 +48,9 @@ func (a *audit) replicasOf(p topicPartition) (replicas []replica, err error) {
 // The isolation levels of a Fetch.
 const readUncommitted, readCommitted int8 = 0, 1
 
+// bucketWait lets a leader load records from the bucket. Until it has them, it responds without any.
+const bucketWait = time.Second
+
 // readReplica returns the records that a consumer of a replica receives from the offsets [from, to).
 func (c *clients) readReplica(ctx context.Context, r replica, from, to int64, isolation int8) (records []*kgo.Record, _ error) {
 	options := kgo.ProcessFetchPartitionOpts{Offset: from, Topic: r.topic, Partition: r.index}
@@ -54,7 +58,7 @@ func (c *clients) readReplica(ctx context.Context, r replica, from, to int64, is
 		options.IsolationLevel = kgo.ReadCommitted()
 	}
 	for options.Offset < to {
-		response, err := c.fetchReplica(ctx, r, options.Offset, isolation)
+		response, err := c.fetchReplica(ctx, r, options.Offset, isolation, bucketWait)
 		if err != nil {
 			return nil, err
 		}
@@ -74,11 +78,12 @@ func (c *clients) readReplica(ctx context.Context, r replica, from, to int64, is
 
 // fetchReplica reads from the replica itself. An in-sync follower serves any consumer that names a rack (KIP-392), and a leader
 // does not redirect it because no broker is in that rack.
-func (c *clients) fetchReplica(ctx context.Context, r replica, offset int64, isolation int8) (*kmsg.FetchResponseTopicPartition, error) {
+func (c *clients) fetchReplica(ctx context.Context, r replica, offset int64, isolation int8, wait time.Duration) (*kmsg.FetchResponseTopicPartition, error) {
 	partition := kmsg.NewFetchRequestTopicPartition()
 	partition.Partition, partition.FetchOffset, partition.PartitionMaxBytes = r.index, offset, 1<<20
 	request := kmsg.NewPtrFetchRequest()
 	request.Rack, request.IsolationLevel = "soak", isolation
+	request.MinBytes, request.MaxWaitMillis = 1, int32(wait.Milliseconds())
 	request.Topics = []kmsg.FetchRequestTopic{{Topic: r.topic, TopicID: r.topicID, Partitions: []kmsg.FetchRequestTopicPartition{partition}}}
 	response, err := request.RequestWith(ctx, c.admin.Broker(int(r.node)))
 	if err != nil {

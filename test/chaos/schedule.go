@@ -43,6 +43,7 @@ var kinds = []kind{
 	{name: "resets", play: (*player).resets},
 	{name: "half-open", play: (*player).halfOpen},
 	{name: "clock", play: (*player).clock},
+	{name: "store-outage", announced: true, play: (*player).storeOutage},
 	{name: "disk-full", alone: true, announced: true, needs: (*chaos).canFill, play: (*player).diskFull},
 	{name: "wiped-disk", loss: true, play: (*player).wipedDisk},
 	{name: "emptied-logs", loss: true, play: (*player).emptiedLogs},

@@ -63,8 +63,10 @@ func (s *soak) run(ctx context.Context) error {
 	if err == nil {
 		err = s.playStatusFaults(ctx)
 	}
-	if err == nil {
-		err = s.round(ctx, len(statusKinds)+1, step{kind: volumeReplacement, seed: s.seed, hold: 5 * time.Second})
+	for i, k := range []kind{longStoreOutage, volumeReplacement} {
+		if err == nil {
+			err = s.round(ctx, len(statusKinds)+1+i, step{kind: k, seed: s.seed + uint64(i), hold: 5 * time.Second})
+		}
 	}
 	if err == nil {
 		err = s.recovers(ctx)

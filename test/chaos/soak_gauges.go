@@ -38,6 +38,10 @@ var (
 	metadataSnapshot = gauge{"all volumes", resource{"largest metadata snapshot, KiB", 1 << 10, growth.Allowance{Absolute: 2}}}
 	// logDisk is a sum, because reassignments move logs between volumes.
 	logDisk = gauge{"all volumes", resource{"logs on disk, KiB", 1 << 10, growth.Allowance{Absolute: 512, Relative: 0.1}}}
+	// bucketSize covers all but the objects of the compacted topics that exist.
+	bucketSize = gauge{"the bucket", resource{"objects, KiB", 1 << 10, growth.Allowance{Absolute: 1 << 10, Relative: 0.1}}}
+	// compactedBackup allows for the 16 MiB of replaced records after which a leader uploads a compacted log again.
+	compactedBackup = gauge{"the bucket", resource{"largest compacted partition, KiB", 1 << 10, growth.Allowance{Absolute: 17 << 10}}}
 	// controllerConnections follows the role from voter to voter.
 	controllerConnections = gauge{"active controller", counted("connections", 20)}
 
@@ -112,7 +116,7 @@ func volumeUse(volumes map[string]string, topics []string) map[gauge]float64 {
 	for pod, volume := range volumes {
 		allocated := map[string]float64{} // by directory name
 		eachFile(volume, func(dir string, file fs.FileInfo) {
-			allocated[dir] += 512 * float64(file.Sys().(*syscall.Stat_t).Blocks)
+			allocated[dir] += allocatedBytes(file)
 			if topicOf(dir) == ident.MetadataTopic && strings.HasSuffix(file.Name(), ".checkpoint") {
 				values[metadataSnapshot] = max(values[metadataSnapshot], float64(file.Size()))
 			}
@@ -130,6 +134,10 @@ func volumeUse(volumes map[string]string, topics []string) map[gauge]float64 {
 		values[gauge{"topic " + topic, replicaDisk}] = largest[topic]
 	}
 	return values
+}
+
+func allocatedBytes(file fs.FileInfo) float64 {
+	return 512 * float64(file.Sys().(*syscall.Stat_t).Blocks)
 }
 
 func topicOf(dir string) string { return dir[:max(0, strings.LastIndexByte(dir, '-'))] }

@@ -184,7 +184,7 @@ func (l *logs) settle(ctx context.Context) error {
 	if l.deletions.Load() == 0 {
 		return errors.New("no DeleteRecords succeeded")
 	}
-	return nil
+	return l.settleBucket(ctx)
 }
 
 func (l *logs) settlePartition(ctx context.Context, p topicPartition, end int64) error {

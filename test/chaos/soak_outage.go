@@ -3,9 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
-	"net/http"
 	"slices"
 	"time"
 
@@ -91,24 +89,9 @@ func (p *player) awaitTombstonesRemoved(r replica) error {
 // lastTombstoneReset returns the sequence number of the last node event that reports the replica's reset for missed
 // tombstones, or -1.
 func (p *player) lastTombstoneReset(ctx context.Context, r replica) (int64, error) {
-	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(10*time.Second))
-	defer cancel()
-	address, err := p.remote.PodAddress(ctx, devcluster.Namespace, devcluster.SamplePod(int32(r.node)), "http")
-	if err != nil {
-		return 0, err
-	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+"/facts", http.NoBody)
-	if err != nil {
-		return 0, err
-	}
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return 0, err
-	}
-	defer response.Body.Close()
 	var page nodefact.Page
-	if err := json.NewDecoder(response.Body).Decode(&page); err != nil {
-		return 0, fmt.Errorf("read the events of node %d (%s): %w", r.node, response.Status, err)
+	if err := p.getJSON(ctx, devcluster.SamplePod(int32(r.node)), "/facts", &page); err != nil {
+		return 0, err
 	}
 	for _, f := range slices.Backward(page.Facts) {
 		if f.Kind == nodefact.ReplicaReset && f.Reason == nodefact.MissedTombstones && f.TopicID == r.topicID && f.Index == r.index {

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/test/history"
 )
 
@@ -52,15 +53,25 @@ func (l *logs) checkReplica(ctx context.Context, r replica) (history.Snapshot, e
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	_, acked := l.progress(r.topicPartition)
-	bounds, err := l.clients.fetchReplica(ctx, r, acked, readUncommitted)
+	bounds, err := l.clients.fetchReplica(ctx, r, acked, readUncommitted, 0)
 	if err != nil {
 		return history.Snapshot{}, err
 	}
 	snapshot := history.Snapshot{Replica: fmt.Sprint("node ", r.node), LogStart: bounds.LogStartOffset, HighWatermark: bounds.HighWatermark}
-	if snapshot.Records, err = l.readRange(ctx, r, snapshot.LogStart, snapshot.HighWatermark); err != nil {
+	if l.configs[r.topic].RemoteStorage {
+		state, err := l.tieredState(ctx, r)
+		if err != nil {
+			return snapshot, err
+		}
+		if state.Role != nodeapi.RoleLeader { // Only the leader reads the bucket.
+			snapshot.LocalStart = int64(state.Tier.LocalStartOffset)
+		}
+	}
+	from := max(snapshot.LogStart, snapshot.LocalStart)
+	if snapshot.Records, err = l.readRange(ctx, r, from, snapshot.HighWatermark); err != nil {
 		return snapshot, err
 	}
-	again, err := l.readRange(ctx, r, snapshot.LogStart, snapshot.HighWatermark)
+	again, err := l.readRange(ctx, r, from, snapshot.HighWatermark)
 	if err != nil || !slices.Equal(again, snapshot.Records) {
 		return snapshot, errors.Join(errors.New("the replica changed during the read"), err)
 	}

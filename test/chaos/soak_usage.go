@@ -73,6 +73,7 @@ func (s *soak) startUsage(ctx context.Context) (*usage, error) {
 		periodically(func() { s.sampleProcess(ctx, u, p) })
 	}
 	periodically(func() { u.add(0, volumeUse(volumes, slices.Concat(s.audit.topics, createdTopics))) })
+	periodically(func() { u.add(0, s.bucketUse()) })
 	periodically(func() {
 		var memory runtime.MemStats
 		runtime.ReadMemStats(&memory)

@@ -10,7 +10,9 @@ import (
 type Snapshot struct {
 	Replica                 string
 	LogStart, HighWatermark int64
-	Records                 []KeyedRecord
+	// LocalStart is set for a follower of a tiered log, which leaves the records below it to the leader.
+	LocalStart int64
+	Records    []KeyedRecord
 	// End is the time at which the read returned.
 	End int64
 }
@@ -99,7 +101,7 @@ func (s *Stream) CheckSnapshot(snap Snapshot) {
 	if offset, found := s.firstRequired(0, snap.LogStart, snap.End, s.removable); found {
 		s.violation(Lost, "%s starts at offset %d, but no cleanup may remove %d", snap.Replica, snap.LogStart, offset)
 	}
-	next, table := snap.LogStart, map[uint64]KeyedRecord{}
+	next, table := max(snap.LogStart, snap.LocalStart), map[uint64]KeyedRecord{}
 	requireUpTo := func(to int64) {
 		if offset, found := s.firstRequired(next, to, snap.End, s.compactable); found {
 			s.violation(Lost, "%s lacks offset %d, between its log start %d and high watermark %d", snap.Replica, offset, snap.LogStart, snap.HighWatermark)

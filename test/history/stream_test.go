@@ -204,3 +204,15 @@ func TestStreamMemoryIsBoundedByTheWindowAndTheLiveKeys(t *testing.T) {
 		t.Errorf("%d records, %d keys, %d older values and %d log starts", len(r.recent), len(r.last), len(r.older), len(r.starts))
 	}
 }
+
+func TestAFollowerOfATieredLogMustHaveEverythingFromItsLocalStart(t *testing.T) {
+	for localStart, wantLost := range map[int64]int{10: 0, 9: 1, 0: 1} {
+		r := newReplica(Cleanup{})
+		r.fill(20)
+		snapshot := r.snapshot()
+		snapshot.LocalStart, snapshot.Records = localStart, r.log[10:]
+		if r.CheckSnapshot(snapshot); r.report.Violations[Lost] != wantLost || r.report.Bad() != wantLost {
+			t.Errorf("records from offset 10 with the local start %d: got %v, want %d lost", localStart, r.report.Examples, wantLost)
+		}
+	}
+}

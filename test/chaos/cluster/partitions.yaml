@@ -1,4 +1,5 @@
 # Topic orders, four partitions, under all of the load; and topic small, whose whole history is checked for one order.
+# Both are tiered, so a reader that begins at offset 0 gets all but the last few seconds from the bucket.
 apiVersion: replication.highwater.dev/v1alpha1
 kind: Partition
 metadata:
@@ -8,6 +9,11 @@ spec:
     name: logs
   replicationFactor: 3
   minInSyncReplicas: 2
+  tiering:
+    localRetention:
+      time: 1s
+  config:
+    segment.ms: 3000
 ---
 apiVersion: replication.highwater.dev/v1alpha1
 kind: Partition
@@ -48,3 +54,8 @@ spec:
     name: logs
   replicationFactor: 3
   minInSyncReplicas: 2
+  tiering:
+    localRetention:
+      time: 1s
+  config:
+    segment.ms: 3000

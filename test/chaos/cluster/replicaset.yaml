@@ -1,4 +1,15 @@
-# Three voters and five data nodes.
+# Three voters and five data nodes, with a bucket and a backup.
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: bucket
+spec:
+  storageClassName: shared
+  accessModes: [ReadWriteMany]
+  resources:
+    requests:
+      storage: 10Gi
+---
 apiVersion: replication.highwater.dev/v1alpha1
 kind: ReplicaSet
 metadata:
@@ -15,3 +26,10 @@ spec:
   defaults:
     minInSyncReplicas: 2 # for __consumer_offsets: with 1, a single disk fault may lose commits
     replicaLagTimeMax: 4s
+  tieredStorage:
+    provider: Directory
+    bucket: bucket
+    prefix: logs
+    deletionDelay: 10s
+    backup:
+      interval: 5s

@@ -1,4 +1,15 @@
-# Three voters and five brokers, which keep little metadata so that its size can level off.
+# Three voters and five brokers, which keep little metadata so that its size can level off, with a bucket and a backup.
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: bucket
+spec:
+  storageClassName: shared
+  accessModes: [ReadWriteMany]
+  resources:
+    requests:
+      storage: 10Gi
+---
 apiVersion: replication.highwater.dev/v1alpha1
 kind: ReplicaSet
 metadata:
@@ -22,3 +33,10 @@ spec:
   defaults:
     minInSyncReplicas: 2
     replicaLagTimeMax: 4s
+  tieredStorage:
+    provider: Directory
+    bucket: bucket
+    prefix: logs
+    deletionDelay: 10s
+    backup:
+      interval: 5s

@@ -92,3 +92,21 @@ spec:
     delete.retention.ms: 3000
     min.cleanable.dirty.ratio: "0.1"
     segment.ms: 3000
+---
+# Retention and DeleteRecords act on records that only the bucket has.
+apiVersion: replication.highwater.dev/v1alpha1
+kind: Topic
+metadata:
+  name: archive
+spec:
+  replicaSetRef:
+    name: logs
+  partitions: 2
+  replicationFactor: 3
+  retention:
+    time: 1m
+  tiering:
+    localRetention:
+      time: 1s
+  config:
+    segment.ms: 3000

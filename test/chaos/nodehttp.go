@@ -1,0 +1,49 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/test/devcluster"
+)
+
+// getJSON decodes a node's response to a GET request.
+func (c *chaos) getJSON(ctx context.Context, pod, path string, into any) error {
+	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(10*time.Second))
+	defer cancel()
+	address, err := c.remote.PodAddress(ctx, devcluster.Namespace, pod, "http")
+	if err != nil {
+		return err
+	}
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+path, http.NoBody)
+	if err != nil {
+		return err
+	}
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	if err := json.NewDecoder(response.Body).Decode(into); err != nil {
+		return fmt.Errorf("read %s of %s (%s): %w", path, pod, response.Status, err)
+	}
+	return nil
+}
+
+// tieredState returns a broker's own view of its replica. Tier is never nil in it.
+func (c *chaos) tieredState(ctx context.Context, r replica) (nodeapi.Replica, error) {
+	var view nodeapi.Broker
+	path := fmt.Sprintf("%s?topic=%s&index=%d", nodeapi.ReplicasPath, r.topic, r.index)
+	if err := c.getJSON(ctx, devcluster.SamplePod(int32(r.node)), path, &view); err != nil {
+		return nodeapi.Replica{}, err
+	}
+	if len(view.Replicas) != 1 || view.Replicas[0].Tier == nil {
+		return nodeapi.Replica{}, fmt.Errorf("node %d has no tiered replica of %s", r.node, r.topicPartition)
+	}
+	return view.Replicas[0], nil
+}
