@@ -6,9 +6,9 @@ import (
 	"sync"
 
 	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
 // maxViewBytes limits a response with all replicas of a broker. A replica takes at most about 1.5 KiB.
@@ -52,7 +52,7 @@ func (l *live) TailBytes(ctx context.Context) map[PartitionRef]int64 {
 func TieredLeaders(image *metadata.Image) (leaders []int32) {
 	seen := map[ident.NodeID]bool{ident.NoNode: true}
 	for topic := range image.Topics() {
-		if !(topicconfig.Defaults{}).Tiered(topicconfig.In(image, topic.Name)) {
+		if !apiview.Tiered(image, topic.Name) {
 			continue
 		}
 		for _, p := range topic.Partitions() {

@@ -84,8 +84,12 @@ func (r *Reconciler) runSteps(ctx context.Context, api *kube.API, past *history)
 		}
 	}
 	if hibernating {
+		tiered := evaluateTiering(api.Notes, snap, missing)
+		if snap.Claims, err = volumes.RecordBucket(ctx, api, snap, tiered.Bucket, tiered.Restore); err != nil {
+			return none, err
+		}
 		ops, err := r.stayHibernated(ctx, api, snap)
-		return status.Input{Snapshot: snap, Addresses: addresses, TLS: security, Tiering: evaluateTiering(api.Notes, snap, missing), Hibernating: true, Operations: ops}, err
+		return status.Input{Snapshot: snap, Addresses: addresses, TLS: security, Tiering: tiered, Hibernating: true, Operations: ops}, err
 	}
 
 	// PVCs carry the nodes' identities. The configuration lists those of the voters, and the connection needs both.
@@ -109,17 +113,25 @@ func (r *Reconciler) runSteps(ctx context.Context, api *kube.API, past *history)
 	if err := brokerconfigs.Settle(ctx, api, afterImport(snap)); err != nil {
 		return none, err
 	}
+	// The location of the bucket is pinned before a pod can get another one.
+	tiered := evaluateTiering(api.Notes, snap, missing)
+	if snap.Claims, err = volumes.RecordBucket(ctx, api, snap, tiered.Bucket, tiered.Restore); err != nil {
+		return none, err
+	}
 
 	// snap is final from here on. The gate comes after the voter change, so that it protects both voter sets.
 	view := disruption.NewView(snap, voterChange)
 	api.Notes.RecheckAfter(view.StartupRecheck())
-	// The location of the bucket is pinned before a pod can get another one.
-	tiered := evaluateTiering(api.Notes, snap, missing)
 	template := pods.NewTemplate(tiered.Apply(snap.RS), specs.Defaults{Image: r.DefaultImage, PlatformAssignsIDs: r.PlatformAssignsIDs}, security)
 	outdated := template.Outdated(snap)
 	if claim := missing.Claim(); claim != "" && len(outdated) > 0 {
 		config.Current = false
 		api.Notes.Report(hwv1alpha1.ReasonRollBlocked, "Blocked", "a restarted node could not start: %s", claim)
+	}
+	if held := tiered.Held; held != nil {
+		config.Current = false
+		template.RS.Status.Bucket = held // After Outdated, so that the status shows the update as pending.
+		api.Notes.Report(hwv1alpha1.ReasonRollBlocked, "Blocked", "waiting for the nodes to report whether they have verified %s", held.Location())
 	}
 	ops, err := advanceOperations(ctx, api, past, snap, view, template, outdated, config)
 	if err != nil {

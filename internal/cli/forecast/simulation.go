@@ -195,6 +195,7 @@ func (s *simulation) round(ctx context.Context) error {
 	if err := s.followLeadersBucket(); err != nil {
 		return err
 	}
+	s.askReplacedLocations()
 	s.kafka.replicate()
 	s.kafka.cause = s.causeOfMove
 	if err := s.reconcile(ctx, s.current); err != nil {

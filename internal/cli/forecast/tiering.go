@@ -2,7 +2,6 @@ package forecast
 
 import (
 	"context"
-	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -13,7 +12,15 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/operator/apiview"
-	"github.com/highwater-io/highwater/pkg/topicconfig"
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+// Reasons of the warnings about the bucket.
+const (
+	// EndpointChanged is for another endpoint of a verified bucket.
+	EndpointChanged = "EndpointChanged"
+	// RestoredAccessEnds is for the removal of a restore that has imported the metadata.
+	RestoredAccessEnds = "RestoredAccessEnds"
 )
 
 var _ cluster.Tails = (*kafka)(nil)
@@ -22,7 +29,7 @@ func (k *kafka) TailBytes(context.Context) map[cluster.PartitionRef]int64 { retu
 
 // copiedBytes returns what a new replica copies: the tail while the topic is tiered, and otherwise the whole local log.
 func (k *kafka) copiedBytes(ref cluster.PartitionRef) (bytes int64, known bool) {
-	if tail, known := k.tails[ref]; known && (topicconfig.Defaults{}).Tiered(topicconfig.In(k.controller.image, ref.Topic)) {
+	if tail, known := k.tails[ref]; known && apiview.Tiered(k.controller.image, ref.Topic) {
 		return tail, true
 	}
 	bytes, known = k.sizes[ref]
@@ -46,6 +53,18 @@ func (s *simulation) followLeadersBucket() error {
 	return err
 }
 
+// askReplacedLocations lets the operator leave a location that is not pinned. It first waits for the pods that have it, which
+// a plan assumes not to have verified it.
+func (s *simulation) askReplacedLocations() {
+	wanted := specs.Bucket(s.replicaSet())
+	for _, node := range s.current.Status.Nodes {
+		pod := get[*corev1.Pod](s.api.store, specs.PodName(s.current, node.ID))
+		if given, has := specs.TieringOf(pod); has && (wanted == nil || wanted.Location() != given.Bucket.Location()) {
+			s.kafka.book.SetTiering(ident.NodeID(node.ID), cluster.NewNodeTiering(pod.UID, nil))
+		}
+	}
+}
+
 // reportBucket adds what follows from giving the nodes a bucket, or another way to reach it.
 func (s *simulation) reportBucket() {
 	rs := s.replicaSet()
@@ -54,6 +73,13 @@ func (s *simulation) reportBucket() {
 		return
 	}
 	s.rec.assume("%s exists, belongs to no other cluster and accepts the credentials: a plan does not connect to it", after.Location())
+	if owned := s.current.Status.Bucket; owned != nil && owned.Endpoint != after.Endpoint {
+		s.rec.plan.Warnings = append(s.rec.plan.Warnings, Notice{
+			Object: idOf(rs, rs.Name), Reason: EndpointChanged,
+			Message: "the new endpoint must lead to the same objects: the brokers would claim an empty " + after.Location() +
+				" in another store without an error, and could not read the uploaded records",
+		})
+	}
 	if before == nil && s.current.Status.Quorum != nil {
 		s.rec.plan.Warnings = append(s.rec.plan.Warnings, Notice{
 			Object: idOf(rs, rs.Name), Reason: RollbackPrevented,
@@ -63,18 +89,23 @@ func (s *simulation) reportBucket() {
 	}
 }
 
-// restoreAdvances has the reasons of Restored=False that need no administrator.
-var restoreAdvances = []string{hwv1alpha1.ReasonPending, hwv1alpha1.ReasonWaitingForBrokers, hwv1alpha1.ReasonRecovering, hwv1alpha1.ReasonCopying}
-
 // reportRestore adds a step for a restore that is not complete. The nodes carry it out, from a backup that a plan cannot read.
 func (s *simulation) reportRestore() {
 	rs := s.replicaSet()
+	if restore := s.current.Status.Restore; restore != nil && restore.BackupTime != nil &&
+		s.current.Spec.TieredStorage.Source() != nil && rs.Spec.TieredStorage.Source() == nil {
+		s.rec.plan.Warnings = append(s.rec.plan.Warnings, Notice{
+			Object: idOf(rs, rs.Name), Reason: RestoredAccessEnds,
+			Message: "once the restore is complete, principals that had a User in the source and have none here lose their ACLs, credentials and quotas: " +
+				"apply all Users and spec.tenants first",
+		})
+	}
 	source := specs.RestoreSource(rs)
 	if source == nil {
 		return
 	}
 	restored := meta.FindStatusCondition(s.current.Status.Conditions, hwv1alpha1.ReplicaSetRestored)
-	if restored != nil && restored.Status == metav1.ConditionFalse && !slices.Contains(restoreAdvances, restored.Reason) {
+	if restored != nil && restored.Status == metav1.ConditionFalse && !apiview.RestoreAdvances(restored.Reason) {
 		notice := noticeOf(rs, restored)
 		notice.Message = "the restore stays blocked unless this change removes the cause: " + notice.Message
 		s.rec.plan.Warnings = append(s.rec.plan.Warnings, notice)

@@ -93,6 +93,29 @@ func TestChangesOfAVerifiedBucket(t *testing.T) {
 		"blocked ReplicaSet/logs SpecNotApplied: the cluster already owns S3:acme/prod and keeps it: set spec.tieredStorage to the values in status.bucket")
 }
 
+func TestAnUnverifiedLocationCanBeCorrected(t *testing.T) {
+	rs := newReplicaSet(3)
+	withBucket(&rs.Spec)
+	f := newFixture(t, rs)
+	plan := f.plan(f.spec(func(s *spec) { s.TieredStorage.Prefix, s.TieredStorage.Endpoint = "other", "https://other.example" }))
+	f.equal([]Notice{}, slices.Concat(plan.Blockers, plan.Warnings))
+	f.equal(6, len(plan.Targets(RestartPod)))
+}
+
+func TestAnotherEndpointOfAVerifiedBucketIsAWarning(t *testing.T) {
+	f := newTieredFixture(t)
+	f.expectText(lossTexts(f.plan(f.spec(func(s *spec) { s.TieredStorage.Endpoint = "https://other.example" })).Warnings), EndpointChanged)
+}
+
+func TestRemovingAnImportedRestoreIsAWarning(t *testing.T) {
+	f := newTieredFixture(t)
+	rs, at := f.last.replicaSet(), new(metav1.Unix(5, 0))
+	rs.Spec.TieredStorage.Restore = &hwv1alpha1.RestoreSpec{From: hwv1alpha1.RestoreSource{Prefix: "old"}}
+	rs.Status.Restore = &hwv1alpha1.RestoreStatus{From: *rs.Spec.TieredStorage.Source(), BackupTime: at, CompletedAt: at}
+	f.equal([]Notice{}, f.plan(f.spec(func(*spec) {})).Warnings)
+	f.expectText(lossTexts(f.plan(f.spec(func(s *spec) { s.TieredStorage.Restore = nil })).Warnings), RestoredAccessEnds)
+}
+
 func TestATieredReplicaCopiesItsTail(t *testing.T) {
 	f := newTieredFixture(t)
 	moved := func(name string) client.Object {

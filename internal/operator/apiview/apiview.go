@@ -11,10 +11,16 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
 // Kind returns the kind of a typed object, whose TypeMeta may be empty.
 func Kind(object runtime.Object) string { return reflect.TypeOf(object).Elem().Name() }
+
+// Tiered reports whether a topic keeps its older records only in the bucket. No default of the cluster can enable that.
+func Tiered(image *metadata.Image, topic string) bool {
+	return topicconfig.Defaults{}.Tiered(topicconfig.In(image, topic))
+}
 
 // BrokerState returns a broker's committed registration state.
 func BrokerState(image *metadata.Image, id int32) hwv1alpha1.NodeState {

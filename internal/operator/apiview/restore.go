@@ -1,6 +1,8 @@
 package apiview
 
 import (
+	"slices"
+
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -17,4 +19,9 @@ func AwaitsImport(rs *hwv1alpha1.ReplicaSet, image *metadata.Image) bool {
 		return restore.BackupTime == nil || image != nil // Such an image is older than the status.
 	}
 	return rs.Spec.TieredStorage.Source() != nil
+}
+
+// RestoreAdvances reports whether a reason of Restored=False needs no administrator.
+func RestoreAdvances(reason string) bool {
+	return slices.Contains([]string{hwv1alpha1.ReasonPending, hwv1alpha1.ReasonWaitingForBrokers, hwv1alpha1.ReasonRecovering, hwv1alpha1.ReasonCopying}, reason)
 }

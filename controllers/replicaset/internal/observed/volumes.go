@@ -41,6 +41,10 @@ const (
 	AnnotationJoining = "replication.highwater.dev/joining"
 	// AnnotationVoter records on a broker's PVC whether the broker is a voter, once that differs from its role at creation.
 	AnnotationVoter = "replication.highwater.dev/voter"
+	// AnnotationBucket is the location of status.bucket, which may have records that the volume no longer has.
+	AnnotationBucket = "replication.highwater.dev/bucket"
+	// AnnotationRestoreSource is the location of a restore's source, from the import until the restore is complete.
+	AnnotationRestoreSource = "replication.highwater.dev/restore-source"
 )
 
 // Claim is a node's PVC and the identity in its labels and annotations. The PVC is nil in the zero value.

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 )
@@ -36,6 +37,9 @@ func (in Input) checks() iter.Seq[check] {
 // Until then a typo can be corrected. Afterwards only the way to reach the location follows the spec, once it has worked.
 func (in Input) ownedBucket() *hwv1alpha1.Bucket {
 	owned, wanted := in.RS.Status.Bucket, specs.Bucket(in.RS)
+	if owned == nil && wanted != nil && in.volumesUse(wanted) {
+		owned = wanted
+	}
 	for c := range in.checks() {
 		switch {
 		case c.problem != nil:
@@ -46,6 +50,31 @@ func (in Input) ownedBucket() *hwv1alpha1.Bucket {
 		}
 	}
 	return owned
+}
+
+// volumesUse reports whether an earlier ReplicaSet on the same PVCs has pinned a bucket's location.
+func (in Input) volumesUse(bucket *hwv1alpha1.Bucket) bool {
+	for _, c := range in.Claims {
+		if c.Annotations[observed.AnnotationBucket] == bucket.Location() {
+			return true
+		}
+	}
+	return false
+}
+
+// heldBucket returns the bucket of a pod that has not been asked yet, if the spec has left its location before it was pinned.
+func (in Input) heldBucket() *hwv1alpha1.Bucket {
+	if in.RS.Status.Bucket != nil {
+		return nil
+	}
+	wanted := specs.Bucket(in.RS)
+	for _, id := range slices.Sorted(maps.Keys(Pods(in.Snapshot))) {
+		given, _ := specs.TieringOf(in.Pods[int32(id)])
+		if _, asked := in.Reports[id]; !asked && (wanted == nil || wanted.Location() != given.Bucket.Location()) {
+			return &given.Bucket
+		}
+	}
+	return nil
 }
 
 func (in Input) availability() finding {

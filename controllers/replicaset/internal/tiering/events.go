@@ -2,7 +2,6 @@ package tiering
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -10,10 +9,8 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
 )
-
-// advancing are the reasons of Restored=False that need no attention.
-var advancing = []string{hwv1alpha1.ReasonPending, hwv1alpha1.ReasonWaitingForBrokers, hwv1alpha1.ReasonRecovering, hwv1alpha1.ReasonCopying}
 
 // Events describes the differences between two statuses. No epoch marks them, so a key names the previous transition.
 func Events(before, after *hwv1alpha1.ReplicaSetStatus) (events []report.Event) {
@@ -30,7 +27,7 @@ func Events(before, after *hwv1alpha1.ReplicaSetStatus) (events []report.Event) 
 		switch {
 		case is.Status == metav1.ConditionTrue:
 			events = append(events, report.Event{Reason: healthy, Key: key, Message: is.Message})
-		case is.Status == metav1.ConditionFalse && (condition != hwv1alpha1.ReplicaSetRestored || !slices.Contains(advancing, is.Reason)):
+		case is.Status == metav1.ConditionFalse && (condition != hwv1alpha1.ReplicaSetRestored || !apiview.RestoreAdvances(is.Reason)):
 			events = append(events, report.Event{Reason: unhealthy, Warning: true, Key: key, Message: is.Reason + ": " + is.Message})
 		}
 	}

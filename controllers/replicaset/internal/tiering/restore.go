@@ -3,6 +3,7 @@ package tiering
 import (
 	"cmp"
 	"fmt"
+	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -11,8 +12,8 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
 func (in Input) restore() (*hwv1alpha1.RestoreStatus, finding) {
@@ -25,18 +26,17 @@ func (in Input) restore() (*hwv1alpha1.RestoreStatus, finding) {
 	var progress finding
 	switch {
 	case status.CompletedAt != nil:
-	case in.Missing.source != finding{}:
-		return status, in.Missing.source
 	case in.State.Image == nil || in.State.Reach != cluster.Following || !in.allAsked():
-		return status, in.stored(condition, pending)
+		progress = in.stored(condition, pending)
 	default:
-		if _, done := restoremark.Imported(in.State.Image); !done {
-			return status, in.importObstacle(pending)
+		if _, done := restoremark.Imported(in.State.Image); done {
+			progress = in.steady(condition, in.dataProgress())
+		} else {
+			progress = in.importObstacle(pending)
 		}
-		progress = in.dataProgress()
 	}
 	if progress != (finding{}) {
-		return status, progress
+		return status, cmp.Or(in.Missing.source, progress)
 	}
 	status.CompletedAt = cmp.Or(status.CompletedAt, new(in.Timestamp()))
 	message := fmt.Sprintf("restored the backup of %s from %s, which is no longer needed", status.BackupTime.UTC().Format(time.RFC3339), status.From.Location())
@@ -110,7 +110,7 @@ func (in Input) dataProgress() finding {
 		switch {
 		case cluster.AwaitsRestore(in.State.Image, ident.TopicPartition{Topic: p.topic.ID, Index: p.index}):
 			recovering++
-		case in.mayNeedSource(p):
+		case in.mayNeedSource(p), in.lacksCopies(p):
 			copying++
 		default:
 			continue
@@ -120,7 +120,7 @@ func (in Input) dataProgress() finding {
 			obstacle = cmp.Or(obstacle, problem)
 		case p.Leader == ident.NoNode:
 			detail = cmp.Or(detail, fmt.Sprintf("; %s has no leader", p))
-		case known:
+		case known && strings.Contains(p.entry.Behind.Message, ": "): // The leader has appended an error.
 			detail = cmp.Or(detail, "; "+problem.message)
 		}
 	}
@@ -143,5 +143,10 @@ func (in Input) mayNeedSource(p partition) bool {
 	if p.valid {
 		return p.entry.Restoring || p.entry.Tiered && p.entry.UploadedEnd < 0
 	}
-	return topicconfig.Defaults{}.Tiered(topicconfig.In(in.State.Image, p.topic.Name))
+	return apiview.Tiered(in.State.Image, p.topic.Name)
+}
+
+// lacksCopies reports whether the source may have the only other copy of an untiered partition, which its leader alone downloads.
+func (in Input) lacksCopies(p partition) bool {
+	return len(p.ISR) < len(p.Replicas) && p.entry.CompleteAtMs <= 0 && !apiview.Tiered(in.State.Image, p.topic.Name)
 }

@@ -32,9 +32,11 @@ type Result struct {
 	Bucket  *hwv1alpha1.Bucket
 	Backup  *hwv1alpha1.BackupStatus
 	Restore *hwv1alpha1.RestoreStatus
+	// Held is the bucket that new pods get instead of the spec's, while running pods may have verified it unobserved.
+	Held *hwv1alpha1.Bucket
 	// Skipped describes the parts of the spec that are not in force.
 	Skipped []string
-	// Recheck is when to evaluate again, or 0 without a bucket.
+	// Recheck is when to evaluate again, or 0 without a bucket and during hibernation.
 	Recheck time.Duration
 
 	available, current, restored finding
@@ -103,13 +105,17 @@ func Evaluate(in Input) (r Result) {
 	if specs.Bucket(in.RS) == nil && len(Pods(in.Snapshot)) == 0 {
 		return Result{}
 	}
-	r.available = in.availability()
+	r.Held, r.available = in.heldBucket(), in.availability()
 	r.Restore, r.restored = in.restore()
 	staged.Status.Restore = r.Restore
 	r.Backup, r.current = in.backup(r.available)
-	r.Skipped, r.Recheck = in.skipped(), steadyRecheck
-	if r.restored.status == metav1.ConditionFalse || r.current.status == metav1.ConditionUnknown {
+	r.Skipped = in.skipped()
+	switch {
+	case in.RS.Spec.Hibernate && len(in.Pods) == 0:
+	case r.restored.status == metav1.ConditionFalse || r.current.status == metav1.ConditionUnknown:
 		r.Recheck = activeRecheck
+	default:
+		r.Recheck = steadyRecheck
 	}
 	return r
 }

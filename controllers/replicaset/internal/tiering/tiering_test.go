@@ -12,6 +12,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
@@ -147,6 +148,43 @@ func TestALocationIsPinnedByItsFirstSuccessfulCheck(t *testing.T) {
 	w.expectEvents(hwv1alpha1.EventBucketUnavailable, hwv1alpha1.EventBucketAvailable, hwv1alpha1.EventBucketUnavailable)
 }
 
+func TestALocationOnTheVolumesIsPinnedWithoutACheck(t *testing.T) {
+	w := newWorld(t, func(*hwv1alpha1.TieredStorageSpec) {})
+	w.Claims[0].Annotations = map[string]string{observed.AnnotationBucket: "S3:acme/a"}
+	if got := Evaluate(w.Input).Bucket; got == nil || got.Prefix != "a" {
+		t.Errorf("pinned %+v", got)
+	}
+}
+
+func TestThePodsLocationIsHeldUntilTheyAreAsked(t *testing.T) {
+	w := newWorld(t, func(*hwv1alpha1.TieredStorageSpec) {})
+	delete(w.Reports, 1)
+	if held := Evaluate(w.Input).Held; held != nil {
+		t.Errorf("%+v is held without a change", held)
+	}
+	w.RS.Spec.TieredStorage.Prefix = "b"
+	for _, spec := range []*hwv1alpha1.TieredStorageSpec{w.RS.Spec.TieredStorage, nil} {
+		w.RS.Spec.TieredStorage = spec
+		if r := Evaluate(w.Input); r.Held == nil || r.Held.Prefix != "a" || r.Bucket != nil {
+			t.Errorf("%+v is held, and %+v is pinned", r.Held, r.Bucket)
+		}
+	}
+	w.Reports[1] = cluster.NodeTiering{} // A pod that cannot start with its location never responds.
+	if held := Evaluate(w.Input).Held; held != nil {
+		t.Errorf("%+v is still held", held)
+	}
+}
+
+func TestAHibernatedReplicaSetIsNotPolled(t *testing.T) {
+	w := restoreWorld(t)
+	w.RS.Spec.Hibernate = true
+	stopping := Evaluate(w.Input).Recheck
+	w.Pods, w.Reports = nil, nil
+	if stopped := Evaluate(w.Input).Recheck; stopping == 0 || stopped != 0 {
+		t.Errorf("rechecks after %s with pods, and after %s without", stopping, stopped)
+	}
+}
+
 func backupWorld(t *testing.T) *world {
 	return newWorld(t, func(s *hwv1alpha1.TieredStorageSpec) {
 		s.Backup = &hwv1alpha1.BackupSpec{Interval: new(hwv1alpha1.Duration("10s"))}
@@ -267,6 +305,49 @@ func TestARestoreKeepsItsSourceUntilNoPartitionNeedsIt(t *testing.T) {
 	w.roll()
 	w.expect(restored, hwv1alpha1.ReasonRestoreComplete, "")
 	w.expectEvents(hwv1alpha1.EventRestoreBlocked, hwv1alpha1.EventMetadataRestored, hwv1alpha1.EventRestoreBlocked, hwv1alpha1.EventRestoreCompleted)
+}
+
+// importedWorld has imported the untiered topic t, whose leader is its only in-sync replica.
+func importedWorld(t *testing.T, state int8) *world {
+	w := restoreWorld(t)
+	fixture.Commit(&w.Snapshot, restoremark.Progress{Source: restoremark.Source{AtMs: 5_000}, Done: true}.Record())
+	w.recoveryState(state)
+	return w
+}
+
+func TestARestoreIsCompleteOnlyWithOtherCopiesOfUntieredRecords(t *testing.T) {
+	for _, secure := range []func(*world){
+		func(w *world) { w.upload(0, 0, 0, 10_000, nil) },
+		func(w *world) {
+			fixture.Commit(&w.Snapshot, &metadata.PartitionChangeRecord{TopicID: topicID, ISR: []ident.NodeID{0, 1, 2}, Leader: metadata.NoLeaderChange})
+		},
+	} {
+		w := importedWorld(t, metadata.Recovered)
+		w.expect(restored, hwv1alpha1.ReasonCopying, "0% no longer need")
+		secure(w)
+		w.expect(restored, hwv1alpha1.ReasonRestoreComplete, "")
+	}
+}
+
+func TestAMissingSourceDelaysOnlyAnUnfinishedRestore(t *testing.T) {
+	w := importedWorld(t, metadata.Recovered)
+	w.Missing.source = failed(hwv1alpha1.ReasonCredentialsUnavailable, "no Secret")
+	w.expect(restored, hwv1alpha1.ReasonCredentialsUnavailable, "no Secret")
+	w.upload(0, 0, 0, 10_000, nil)
+	w.expect(restored, hwv1alpha1.ReasonRestoreComplete, "")
+}
+
+func TestTheProgressNamesAPartitionOnlyForAnError(t *testing.T) {
+	w := importedWorld(t, metadata.Recovering)
+	fixture.Commit(&w.Snapshot, restoremark.Mark{Partitions: 1}.Record(topicID))
+	w.upload(0, 0, 0, 0, problem(nodeapi.Recovering))
+	if got := Evaluate(w.Input).restored.message; got != "0% of 1 partitions have their records" {
+		t.Errorf("got %q", got)
+	}
+	for _, text := range []string{"waiting: timeout 1", "waiting: timeout 2"} {
+		w.upload(0, 0, 0, 0, &nodeapi.TieringProblem{Reason: nodeapi.Recovering, Message: text})
+		w.expect(restored, hwv1alpha1.ReasonRecovering, "partition t-0: waiting: timeout 1")
+	}
 }
 
 func TestARestoreIsCancelledOnceNoPodHasIt(t *testing.T) {

@@ -61,6 +61,9 @@ func checkCompatible(rs *hwv1alpha1.ReplicaSet, c observed.Claim) error {
 		return fmt.Errorf("PVC %s comes from namespace %s, and its node would connect to the voters there: restore into a namespace of that name",
 			c.Name, namespace)
 	}
+	if err := checkLocations(rs, c); err != nil {
+		return err
+	}
 	combined := rs.Spec.Quorum.Mode == hwv1alpha1.QuorumCombined
 	var mode hwv1alpha1.QuorumMode
 	switch {
