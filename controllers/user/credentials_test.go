@@ -54,7 +54,7 @@ func TestChoosePassword(t *testing.T) {
 
 func TestOnlyInheritedGrantsWaitForTheirUsers(t *testing.T) {
 	created := time.Unix(1_000_000, 0)
-	set := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{UID: "set", CreationTimestamp: metav1.NewTime(created)}}
+	set := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", UID: "set", CreationTimestamp: metav1.NewTime(created)}}
 	b := newBench(t)
 	missing, restored, later := newUser(hwv1alpha1.UserExternal, "1"), newUser(hwv1alpha1.UserCertificate, "2"), newUser(hwv1alpha1.UserServiceAccount, "3")
 	b.apply(missing, "")
@@ -78,7 +78,7 @@ func TestOnlyInheritedGrantsWaitForTheirUsers(t *testing.T) {
 
 func TestGrantsFromABucketWaitWhileTheRestoreIsInTheSpec(t *testing.T) {
 	created := time.Unix(1_000_000, 0)
-	set := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{UID: "set", CreationTimestamp: metav1.NewTime(created)}}
+	set := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", UID: "set", CreationTimestamp: metav1.NewTime(created)}}
 	set.Spec.TieredStorage = &hwv1alpha1.TieredStorageSpec{Restore: &hwv1alpha1.RestoreSpec{}}
 	b, missing := newBench(t), newUser(hwv1alpha1.UserExternal, "1")
 	b.apply(missing, "")
@@ -90,6 +90,10 @@ func TestGrantsFromABucketWaitWhileTheRestoreIsInTheSpec(t *testing.T) {
 	}
 	if !waits(1) || !waits(30) {
 		t.Error("the grant is not kept")
+	}
+	set.Namespace = "other" // The User exists, but its namespace is no tenant yet.
+	if r.observe(created, set, b.Image(), []hwv1alpha1.User{*missing}); !waits(30) {
+		t.Error("a User without a grant ends the wait")
 	}
 	if set.Spec.TieredStorage.Restore = nil; waits(30) {
 		t.Error("the grant is kept without the restore")

@@ -74,14 +74,17 @@ func (r *Reconciler) removeOrphan(ctx context.Context, o *observed) error {
 	subject := "deleted User " + missing[0].String()
 	for _, h := range missing {
 		namespace := cmp.Or(h.namespace, o.set.Namespace)
-		if _, granted := tenancy.For(o.set, namespace); !granted || slices.ContainsFunc(o.denied, func(d denial) bool { return d.user.UID == h.uid }) {
-			subject = "rejected User " + h.String()
-			continue
-		}
-		if delay := r.restores.delay(time.Now(), o.set, h); delay > 0 {
+		_, granted := tenancy.For(o.set, namespace)
+		rejected := !granted || slices.ContainsFunc(o.denied, func(d denial) bool { return d.user.UID == h.uid })
+		// The bucket does not have spec.tenants either, which may still be added.
+		if delay := r.restores.delay(time.Now(), o.set, h); delay > 0 && (!rejected || !granted && restoresBucket(o.set)) {
 			log.FromContext(ctx).Info("keeping the access of a missing User, which may still be restored", "user", h.String(), "for", delay.Round(time.Second).String())
 			o.recheckAfter(delay)
 			return nil
+		}
+		if rejected {
+			subject = "rejected User " + h.String()
+			continue
 		}
 		u := &hwv1alpha1.User{}
 		err := r.live.Get(ctx, client.ObjectKey{Namespace: namespace, Name: h.name}, u)

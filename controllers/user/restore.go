@@ -10,6 +10,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/kafka/login"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -30,10 +31,15 @@ type restore struct {
 	awaited map[holder]bool
 }
 
-// graceEnd keeps moving while a restore from a bucket is in the spec or incomplete. Such a cluster may have nothing but its
-// bucket, and recovering the manifests of its Users can take any time.
+// restoresBucket reports whether a restore from a bucket is in the spec or incomplete.
+func restoresBucket(set *hwv1alpha1.ReplicaSet) bool {
+	return set.Spec.TieredStorage.Source() != nil || specs.RestoreSource(set) != nil
+}
+
+// graceEnd keeps moving during a restore from a bucket. Such a cluster may have nothing but its bucket, and recovering the
+// manifests of its Users can take any time.
 func graceEnd(now time.Time, set *hwv1alpha1.ReplicaSet) time.Time {
-	if set.Spec.TieredStorage.Source() != nil || specs.RestoreSource(set) != nil {
+	if restoresBucket(set) {
 		return now.Add(restoreGracePeriod)
 	}
 	return set.CreationTimestamp.Add(restoreGracePeriod)
@@ -63,7 +69,9 @@ func (r *restores) observe(now time.Time, set *hwv1alpha1.ReplicaSet, image *met
 		r.sets[set.UID] = s
 	}
 	for i := range seen {
-		delete(s.awaited, holderOf(&seen[i]))
+		if _, granted := tenancy.For(set, seen[i].Namespace); granted { // Otherwise it still waits for spec.tenants.
+			delete(s.awaited, holderOf(&seen[i]))
+		}
 	}
 }
 

@@ -98,6 +98,19 @@ func TestASizeLimitIncludesTheRecordsInTheBucket(t *testing.T) {
 	expect(t, "a total limit", grant.CheckTopic(topic, configs), "")
 }
 
+func TestATenantCannotStopTheBackup(t *testing.T) {
+	grant, topic := shop(t, "topics: {maxPartitions: 9}"), decode[hwv1alpha1.Topic](t, "spec: {topic: shop.a}")
+	configs := map[string]string{"remote.storage.enable": "true", "remote.log.copy.disable": "TRUE"}
+	grant.set.Spec.TieredStorage = &hwv1alpha1.TieredStorageSpec{}
+	expect(t, "without a backup", grant.CheckTopic(topic, configs), "")
+	grant.set.Spec.TieredStorage.Backup = &hwv1alpha1.BackupSpec{}
+	expect(t, "with a backup", grant.CheckTopic(topic, configs), "ReadOnly")
+	own, _ := For(grant.set, grant.set.Namespace)
+	expect(t, "the ReplicaSet's namespace", own.CheckTopic(topic, configs), "")
+	configs["remote.log.copy.disable"] = "false"
+	expect(t, "uploading", grant.CheckTopic(topic, configs), "")
+}
+
 func TestASizeLimitAppliesToTheClustersSegmentSize(t *testing.T) {
 	grant, topic := shop(t, "topics: {maxPartitions: 9, maxRetentionSize: 1Mi}"), decode[hwv1alpha1.Topic](t, "spec: {topic: shop.a}")
 	grant.set.Spec.Config = &map[string]hwv1alpha1.ConfigValue{"log.segment.bytes": "1073741824"}
