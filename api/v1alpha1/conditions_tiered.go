@@ -59,7 +59,7 @@ const (
 	ReasonRestoreComplete = "RestoreComplete"
 	// ReasonWaitingForBrokers: the restore places the replicas once all brokers are unfenced.
 	ReasonWaitingForBrokers = "WaitingForBrokers"
-	// ReasonBackupInvalid: the source of the restore has no usable backup.
+	// ReasonBackupInvalid: the source of the restore has no usable backup, or an object that a partition needs is missing or corrupt.
 	ReasonBackupInvalid = "BackupInvalid"
 	// ReasonClusterNotEmpty: the cluster already has topics, so nothing is restored.
 	ReasonClusterNotEmpty = "ClusterNotEmpty"
@@ -76,6 +76,7 @@ func tieredRows() (rows []ConditionRow) {
 	store := []string{ReasonStoreUnreachable, ReasonAccessDenied, ReasonForeignBucket, ReasonConditionalWritesIgnored}
 	uploads := append([]string{
 		ReasonManifestInvalid, ReasonCorruptRecords, ReasonTransactionOpen, ReasonUncommitted, ReasonCopyDisabled, ReasonBacklog, ReasonRecovering,
+		ReasonBackupInvalid,
 	}, store...)
 
 	add(KindReplicaSet, ReplicaSetBucketAvailable, yes, ReasonBucketVerified)

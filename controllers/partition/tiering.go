@@ -13,6 +13,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -58,7 +59,7 @@ var errUntiering = errors.New("the topic is tiered, and this spec would delete t
 // keepRemoteData rejects a change that ends tiering, unless the spec itself consents to the deletion. The controller would
 // also accept a consent that another client has left on the topic.
 func (f facts) keepRemoteData(planned plan) plan {
-	if planned.alter == nil || !isTiered(f.state.Image, f.family.topic) || topicconfig.IsTrue(f.family.settings.configs[topicconfig.RemoteLogDeleteOnDisable]) {
+	if planned.alter == nil || !apiview.Tiered(f.state.Image, f.family.topic) || topicconfig.IsTrue(f.family.settings.configs[topicconfig.RemoteLogDeleteOnDisable]) {
 		return planned
 	}
 	value, sets := planned.alter.set[topicconfig.RemoteStorageEnable]
@@ -66,10 +67,6 @@ func (f facts) keepRemoteData(planned plan) plan {
 		return plan{impossible: errUntiering}
 	}
 	return planned
-}
-
-func isTiered(image *metadata.Image, topic string) bool {
-	return topicconfig.Defaults{}.Tiered(topicconfig.In(image, topic))
 }
 
 // setUploadsCurrent shows the leader's report, and keeps the previous one until a new leader has reported. partition is nil
@@ -84,7 +81,7 @@ func setUploadsCurrent(c *report.Conditions, f facts, partition *metadata.Partit
 		return
 	}
 	entry, reported := f.told.Tiering(partition.Leader).Of(f.key(), partition)
-	uploaded := f.backedUp || isTiered(f.state.Image, f.family.topic)
+	uploaded := f.backedUp || apiview.Tiered(f.state.Image, f.family.topic)
 	switch {
 	case !reported && uploaded:
 		c.Keep(condition)

@@ -11,6 +11,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -19,6 +20,7 @@ const checkBucket = "Check the conditions BucketAvailable and Restored of the Re
 // uploadRemedies has the remedies for the reasons of UploadsCurrent=False that do not concern the whole bucket.
 var uploadRemedies = map[string]string{
 	hwv1alpha1.ReasonManifestInvalid: "Check the leader's log, and whether a lifecycle rule or another client changes the bucket's objects.",
+	hwv1alpha1.ReasonBackupInvalid:   "Repair the object that the message names. To skip its records permanently, set the topic's unclean.leader.election.enable.",
 	hwv1alpha1.ReasonCorruptRecords:  "Check the leader's disk. Uploads continue once an intact replica leads.",
 	hwv1alpha1.ReasonTransactionOpen: "Have the producer end its transaction. kubectl highwater transactions shows it.",
 	hwv1alpha1.ReasonUncommitted:     "Restore the ISR, so that the high watermark advances.",
@@ -28,7 +30,7 @@ var uploadRemedies = map[string]string{
 
 func (o *observed) tiered() bool {
 	if o.image != nil {
-		return partitionstate.Tiered(o.image, o.state.Topic)
+		return apiview.Tiered(o.image, o.state.Topic)
 	}
 	return slices.ContainsFunc(o.state.Assignment, func(id int32) bool { view := viewOf(o.views, id); return view != nil && view.Tier != nil })
 }

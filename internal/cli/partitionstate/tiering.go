@@ -2,15 +2,10 @@ package partitionstate
 
 import (
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
-
-// Tiered reports whether a topic keeps its older records only in the bucket.
-func Tiered(image *metadata.Image, topic string) bool {
-	return topicconfig.Defaults{}.Tiered(topicconfig.In(image, topic))
-}
 
 // AwaitsBucket reports whether a partition has a leader that serves no clients until it has taken over the records in the
 // bucket, after an unclean election or in a restore.
@@ -23,5 +18,5 @@ func AwaitsBucket(image *metadata.Image, key Key) bool {
 		return false
 	}
 	_, restoring := restoremark.Of(image, key.Topic)
-	return restoring || Tiered(image, key.Topic)
+	return restoring || apiview.Tiered(image, key.Topic)
 }

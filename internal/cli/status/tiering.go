@@ -17,6 +17,7 @@ import (
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/internal/kafka/topicname"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
 )
 
 func tieredStorage(o *observed) *TieredStorage {
@@ -93,15 +94,12 @@ func (t *TieredStorage) degradations() (problems []string) {
 		}
 	}
 	add("The bucket is unavailable", t.BucketAvailable)
-	if !slices.Contains(restoreAdvances, t.Restored.Reason) {
+	if !apiview.RestoreAdvances(t.Restored.Reason) {
 		add("The restore is blocked", t.Restored)
 	}
 	add("The backup is behind", t.BackupCurrent)
 	return problems
 }
-
-// restoreAdvances has the reasons of Restored=False that need no administrator.
-var restoreAdvances = []string{hwv1alpha1.ReasonPending, hwv1alpha1.ReasonWaitingForBrokers, hwv1alpha1.ReasonRecovering, hwv1alpha1.ReasonCopying}
 
 func (l layout) tieredStorage(w io.Writer, r *Report) {
 	t := r.TieredStorage
@@ -122,7 +120,7 @@ func (l layout) tieredStorage(w io.Writer, r *Report) {
 	case restore == nil:
 	case restore.CompletedAt != nil:
 		session.Field(w, "Restore", fmt.Sprintf("from %s; completed %s ago", restore.From.Location(), session.Age(restore.CompletedAt.Time, r.ObservedAt)))
-	case slices.Contains(restoreAdvances, t.Restored.Reason):
+	case apiview.RestoreAdvances(t.Restored.Reason):
 		session.Field(w, "Restore", l.shorten(withReason("from "+restore.From.Location(), t.Restored)+": "+t.Restored.Message))
 	default: // The problems have the message.
 		session.Field(w, "Restore", withReason("from "+restore.From.Location(), t.Restored))
