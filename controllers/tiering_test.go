@@ -13,6 +13,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/kafka/login"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/nodeapi"
@@ -84,6 +85,39 @@ var _ = Describe("Tiered storage", func() {
 		Expect(api.Update(ctx, rs)).To(MatchError(ContainSubstring("cannot be removed")))
 	})
 
+	It("keeps a location that the brokers verified unobserved, and requires it of a recreated ReplicaSet", func(ctx SpecContext) {
+		f := newFixture(ctx)
+		former := f.start(ctx, func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.TieredStorage = newBucket() })
+		replaced := f.replacedSince(ctx)
+		f.edit(ctx, func(spec *hwv1alpha1.ReplicaSetSpec) { spec.TieredStorage.Prefix = "other" })
+		f.eventuallyProgress(ctx, hwv1alpha1.ReasonRollBlocked, "verified S3:acme/logs")
+		f.settle(ctx)
+		Expect(replaced()).To(BeEmpty())
+		f.removePod(ctx, "logs-0")
+		f.eventuallyPods(ctx, specs.Nodes(former))
+		given, _ := specs.TieringOf(new(f.pods(ctx)["logs-0"]))
+		Expect(given.Bucket.Location()).To(Equal("S3:acme/logs"))
+		f.reportTiering(ctx, nodeapi.TieringReport{Checked: true})
+		f.eventuallySet(ctx, available, metav1.ConditionTrue, hwv1alpha1.ReasonBucketVerified)
+
+		By("applying a restore under the same name")
+		f.deleteSet(ctx)
+		f.collectGarbage(ctx)
+		Expect(api.Create(ctx, f.set(func(rs *hwv1alpha1.ReplicaSet) {
+			rs.Spec.TieredStorage = newBucket()
+			rs.Spec.TieredStorage.Prefix = "logs-2"
+			rs.Spec.TieredStorage.Restore = &hwv1alpha1.RestoreSpec{From: hwv1alpha1.RestoreSource{Prefix: "logs"}}
+		}))).To(Succeed())
+		Expect(f.eventuallySet(ctx, hwv1alpha1.ReplicaSetReady, metav1.ConditionFalse, hwv1alpha1.ReasonVolumeIdentityMismatch).Message).To(ContainSubstring("S3:acme/logs:"))
+		f.settle(ctx)
+		Expect(f.pods(ctx)).To(BeEmpty())
+		f.edit(ctx, func(spec *hwv1alpha1.ReplicaSetSpec) { spec.TieredStorage = newBucket() })
+		f.eventuallyPods(ctx, specs.Nodes(former))
+		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetReady, metav1.ConditionTrue, hwv1alpha1.ReasonAllServing)
+		f.settle(ctx)
+		Expect(f.getSet(ctx).Status).To(And(HaveField("ClusterID", former.Status.ClusterID), HaveField("Bucket", Not(BeNil()))))
+	})
+
 	It("shows a topic's uploads, and deletes its remote data only on request", func(ctx SpecContext) {
 		f := newTopicFixture(ctx)
 		f.start(ctx, func(rs *hwv1alpha1.ReplicaSet) {
@@ -116,6 +150,8 @@ var _ = Describe("Tiered storage", func() {
 		f.restartOperatorSilently(ctx)
 		f.eventuallyPartition(ctx, first.Name, uploads, metav1.ConditionFalse, hwv1alpha1.ReasonBacklog)
 		Expect(f.events(ctx, kindPartition, first.Name, hwv1alpha1.EventUploadsBehind)).To(ConsistOf("Backlog: broker 0: 1 MiB"))
+		report(&nodeapi.TieringProblem{Reason: nodeapi.BackupInvalid, Message: "an object is missing"})
+		eventuallyTopic(ctx, t, hwv1alpha1.TopicUploadsCurrent, metav1.ConditionFalse, hwv1alpha1.ReasonBackupInvalid)
 
 		change(ctx, t, func(t *hwv1alpha1.Topic) {
 			t.Spec.Retention = &hwv1alpha1.Retention{Time: ptr(hwv1alpha1.Duration("1d"))}
@@ -162,7 +198,9 @@ var _ = Describe("Tiered storage", func() {
 		}
 		grant := login.Grant{Credential: "hwuser_Password_legacy_of-the-source"}.ACL()
 		grant.Principal, grant.ID = "User:legacy", ident.UUID{9}
-		f.cluster.Commit(restoremark.Mark{Partitions: 1}.Record(id), lead(0, metadata.Recovering), &grant)
+		tenantGrant := login.Grant{Credential: "hwuser_Password_app_of-the-source_shop"}.ACL()
+		tenantGrant.Principal, tenantGrant.ID = "User:shop.app", ident.UUID{10}
+		f.cluster.Commit(restoremark.Mark{Partitions: 1}.Record(id), lead(0, metadata.Recovering), &grant, &tenantGrant)
 		f.reportTiering(ctx, nodeapi.TieringReport{Checked: true})
 		f.settleTopics(ctx)
 		Expect(f.cluster.Calls()).To(BeEmpty())
@@ -182,10 +220,16 @@ var _ = Describe("Tiered storage", func() {
 		}).Should(ContainSubstring("broker 1 is restoring"))
 		f.cluster.Commit(&metadata.PartitionChangeRecord{TopicID: id, Leader: metadata.NoLeaderChange, LeaderRecoveryState: metadata.Recovered}, restoremark.Removal(id))
 		eventuallyApplied(ctx, t)
+		f.eventuallySet(ctx, restored, metav1.ConditionFalse, hwv1alpha1.ReasonCopying)
+		Expect(f.claim(ctx, 0).Annotations).To(ContainElement("S3:acme/old"))
+		f.cluster.Commit(&metadata.PartitionChangeRecord{TopicID: id, Leader: metadata.NoLeaderChange, ISR: []ident.NodeID{0, 1, 2}})
 		f.eventuallySet(ctx, restored, metav1.ConditionTrue, hwv1alpha1.ReasonRestoreComplete)
 		Expect(f.events(ctx, kindPartition, first, hwv1alpha1.EventUncleanLeaderElected)).To(BeEmpty())
 		Expect(f.topicConfig("orders", topicconfig.RetentionMs)).To(Equal("-1"))
 		Expect(f.aclsOf("User:legacy")).To(ConsistOf("grant"))
+		f.reconcilePrincipal("User:shop.app")
+		Expect(f.aclsOf("User:shop.app")).To(ConsistOf("grant"), "the namespace is not in spec.tenants yet")
+		Expect(f.claim(ctx, 0).Annotations).NotTo(ContainElement("S3:acme/old"))
 
 		f.edit(ctx, func(spec *hwv1alpha1.ReplicaSetSpec) { spec.TieredStorage.Restore = nil })
 		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetProgressing, metav1.ConditionFalse, hwv1alpha1.ReasonSettled)
