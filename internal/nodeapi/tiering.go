@@ -119,6 +119,8 @@ const (
 type TieringProblem struct {
 	Reason  string `json:"reason"`
 	Message string `json:"message"`
+	// Retrying is set for Recovering if the leader's last attempt has failed. Message then has the error.
+	Retrying bool `json:"retrying,omitempty"`
 }
 
 // TieringReport is a node's view of the bucket. Times are by its wall clock, in ms since 1970, and 0 if unknown.

@@ -145,10 +145,12 @@ func (c *schedule) problem(claimed bool) (nodeapi.TieringProblem, ident.Instant)
 		return nodeapi.TieringProblem{}, ident.Never
 	case s.Held && errors.Is(c.err, errSourceInvalid):
 		return problem(nodeapi.BackupInvalid, "%v", c.err), c.firstSeen
-	case s.Held && c.err != nil:
-		return problem(nodeapi.Recovering, "the leader serves no clients until it has the records in the bucket: %v", c.err), c.firstSeen
 	case s.Held:
-		return problem(nodeapi.Recovering, "the leader serves no clients until it has the records in the bucket"), c.firstSeen
+		held := problem(nodeapi.Recovering, "the leader serves no clients until it has the records in the bucket")
+		if c.err != nil {
+			held.Message, held.Retrying = held.Message+": "+c.err.Error(), true
+		}
+		return held, c.firstSeen
 	case c.err != nil:
 		return Classify(c.err), c.failingSince.Add(errorPatience)
 	case c.lost != nil:

@@ -3,7 +3,6 @@ package tiering
 import (
 	"cmp"
 	"fmt"
-	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -120,7 +119,7 @@ func (in Input) dataProgress() finding {
 			obstacle = cmp.Or(obstacle, problem)
 		case p.Leader == ident.NoNode:
 			detail = cmp.Or(detail, fmt.Sprintf("; %s has no leader", p))
-		case known && strings.Contains(p.entry.Behind.Message, ": "): // The leader has appended an error.
+		case known && p.entry.Behind.Retrying:
 			detail = cmp.Or(detail, "; "+problem.message)
 		}
 	}

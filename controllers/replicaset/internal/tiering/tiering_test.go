@@ -345,7 +345,7 @@ func TestTheProgressNamesAPartitionOnlyForAnError(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 	for _, text := range []string{"waiting: timeout 1", "waiting: timeout 2"} {
-		w.upload(0, 0, 0, 0, &nodeapi.TieringProblem{Reason: nodeapi.Recovering, Message: text})
+		w.upload(0, 0, 0, 0, &nodeapi.TieringProblem{Reason: nodeapi.Recovering, Message: text, Retrying: true})
 		w.expect(restored, hwv1alpha1.ReasonRecovering, "partition t-0: waiting: timeout 1")
 	}
 }
