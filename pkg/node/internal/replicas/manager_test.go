@@ -32,6 +32,8 @@ type testBroker struct {
 	lifecycle  *lifecycle.Session
 	registry   *prometheus.Registry
 	installing bool
+	// onStop fails the test, unless the test replaces it.
+	onStop func(error)
 }
 
 // AttachAPI connects the request handlers to a driver. They import this package, so the external test package sets it.
@@ -64,8 +66,8 @@ func newTestBrokerWith(t testing.TB, fsys vfs.FS, change func(*config.Config)) *
 	if err := fsys.MkdirAll(cfg.DataDir, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	b := &testBroker{registry: prometheus.NewRegistry()}
-	dir, stop := logdir.New(fsys, cfg.DataDir, cfg.MinFreeBytes), func(err error) { t.Errorf("the broker stops: %v", err) }
+	b := &testBroker{registry: prometheus.NewRegistry(), onStop: func(err error) { t.Errorf("the broker stops: %v", err) }}
+	dir, stop := logdir.New(fsys, cfg.DataDir, cfg.MinFreeBytes), func(err error) { b.onStop(err) }
 	b.lifecycle = lifecycle.New(lifecycle.Options{
 		Config: cfg, Logger: logger, Dir: dir, Incarnation: nodetest.Incarnation, Controller: registrar{},
 		Installing: func() bool { return b.installing }, Stop: stop,

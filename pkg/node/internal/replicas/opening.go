@@ -277,12 +277,16 @@ func (m *Manager) openReplica(o *opening, progress func(bytes int64) error) (*Re
 	// Under flush: Always a follower may know of a high watermark beyond what it has flushed, and never answered for that.
 	if end := partition.Log().EndOffset(); end < committed && m.previousEpoch >= 0 && !flushPolicy(values).Always {
 		// The volume has lost its page cache though the machine ran on, so any other log may lack its end too.
-		m.logger.Error("a log ends below its high watermark; restarting to report an unclean shutdown to the controller",
-			"topic", o.topic, "index", o.id.Index, "end", end, "highWatermark", committed)
-		m.keptEpoch.forget()
-		m.stop(logdir.ErrReopen)
+		m.restartUnclean("a log ends below its high watermark", "topic", o.topic, "index", o.id.Index, "end", end, "highWatermark", committed)
 	}
 	return newReplica(m, o.topic, o.dir, partition), nil
+}
+
+// restartUnclean withdraws the registration's claim that no records were lost, which takes the broker out of every ELR.
+func (m *Manager) restartUnclean(finding string, attributes ...any) {
+	m.logger.Error(finding+"; restarting to report an unclean shutdown to the controller", attributes...)
+	m.keptEpoch.forget()
+	m.stop(logdir.ErrReopen)
 }
 
 // AwaitOpen waits until no log is being opened. It must not run concurrently with MetadataChanged.

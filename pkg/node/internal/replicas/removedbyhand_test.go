@@ -1,12 +1,16 @@
 package replicas
 
 import (
+	"errors"
+	"os"
 	"path/filepath"
 	"slices"
 	"testing"
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/node/internal/config"
+	"github.com/highwater-io/highwater/pkg/node/internal/logdir"
 	"github.com/highwater-io/highwater/pkg/node/internal/nodetest"
 	"github.com/highwater-io/highwater/pkg/nodefact"
 	"github.com/highwater-io/highwater/pkg/replication"
@@ -58,6 +62,40 @@ func TestReplicaWhoseDirectoryWasRemovedByHandIsDamagedNotEmpty(t *testing.T) {
 				if got := b.Write("orders", 0, nodetest.OrdersID, "later"); got.ErrorCode != 0 || got.BaseOffset < 3 {
 					t.Fatalf("code %d, offset %d", got.ErrorCode, got.BaseOffset)
 				}
+			}
+		})
+	}
+}
+
+// The log start is checkpointed as soon as it moves, so it can pass the checkpointed high watermark.
+func TestMissingDirectoryWithoutCheckpointedRecordsMakesTheRestartUnclean(t *testing.T) {
+	boot := filepath.Join(t.TempDir(), "boot")
+	if err := os.WriteFile(boot, []byte("same"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for name, at := range map[string]struct{ committed, start ident.Offset }{"empty": {0, 0}, "emptied": {3, 3}, "start ahead": {3, 5}} {
+		t.Run(name, func(t *testing.T) {
+			fsys := vfs.NewMem()
+			open := func() *testBroker { return newTestBrokerWith(t, fsys, func(c *config.Config) { c.BootIDFile = boot }) }
+			before := open()
+			before.SaveEpoch(7)
+			before.checkpoints.Set("orders", 0, at.committed, at.committed, at.start)
+			if err := before.checkpoints.Write(); err != nil {
+				t.Fatal(err)
+			}
+
+			b := open()
+			var stopped error
+			b.onStop = func(err error) { stopped = err }
+			b.Apply(append(b.Registrations(), nodetest.TopicRecords("orders", nodetest.OrdersID, 1, nil)...)...)
+			if b.PreviousEpoch() != 7 || !errors.Is(stopped, logdir.ErrReopen) || !b.NeedsFence(true) {
+				t.Fatalf("previous epoch %d, stopped by %v, needs a fence: %t", b.PreviousEpoch(), stopped, b.NeedsFence(true))
+			}
+
+			b = open()
+			b.Apply(append(b.Registrations(), nodetest.TopicRecords("orders", nodetest.OrdersID, 1, nil)...)...)
+			if got := b.PreviousEpoch(); got != -1 {
+				t.Fatalf("the next incarnation claims that nothing was lost since epoch %d", got)
 			}
 		})
 	}
