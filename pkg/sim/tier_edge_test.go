@@ -261,7 +261,7 @@ func TestTierManifestOfADeposedLeaderIsRemovedFromAnIdlePartition(t *testing.T) 
 	s.fill(10)
 	s.awaitUpload()
 	late := "source/" + layout.ManifestKey(1)
-	s.must(s.store.Memory.Create(context.Background(), late, s.source.manifest.Encode()))
+	s.must(s.store.Create(context.Background(), late, s.source.manifest.Encode()))
 	s.runFor(2*time.Minute, func() bool { return !s.store.objects[late] })
 	s.expect(!s.store.objects[late], "%s remains", late)
 }

@@ -28,7 +28,7 @@ const (
 	// SharedStorageClass stands in for a bucket. Its claims with the same name share a directory, also across namespaces,
 	// and their deletion keeps it.
 	SharedStorageClass = "shared"
-	provisioner  = "highwater.dev/local-directory"
+	provisioner        = "highwater.dev/local-directory"
 	// Finalizers that the API server's StorageObjectInUseProtection admission puts on.
 	claimProtection  = "kubernetes.io/pvc-protection"
 	volumeProtection = "kubernetes.io/pv-protection"

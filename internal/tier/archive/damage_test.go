@@ -100,7 +100,8 @@ func (l *leader) committed() (values string) {
 		l.must(err)
 		aborts, _, err := local.Aborts(h.BaseOffset, h.NextOffset(), 10)
 		l.must(err)
-		for record := range batch.Records(one) {
+		for record, err := range batch.Records(one) {
+			l.must(err)
 			if !h.IsControl() && (!h.IsTransactional() || len(aborts) == 0) {
 				values += string(record.Value)
 			}

@@ -110,7 +110,7 @@ func (s *scanner) object(maxBytes int64) (blocks []layout.Block, err error) {
 // header checks the fields that a batch's checksum does not cover.
 func (s *scanner) header() (batch.Header, error) {
 	raw, err := s.reader.Peek(batch.HeaderSize)
-	if errors.Is(err, io.ErrUnexpectedEOF) || err != nil && err != io.EOF && err != bufio.ErrBufferFull {
+	if errors.Is(err, io.ErrUnexpectedEOF) || err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, bufio.ErrBufferFull) {
 		return batch.Header{}, fmt.Errorf("%w: %w", corruptAt(s.next, "a segment cannot be read"), err)
 	}
 	h, err := batch.ParseHeader(raw)

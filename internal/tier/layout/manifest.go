@@ -17,9 +17,10 @@ const (
 	PageExtents = 64
 	// MaxExtents limits the extents of a manifest, and so a partition to about a million objects.
 	MaxExtents = 16 << 10
-	// MaxManifestBytes and MaxPageBytes limit what is read.
+	// MaxManifestBytes limits what is read of a manifest.
 	MaxManifestBytes = 4 << 20
-	MaxPageBytes     = 32 << 10
+	// MaxPageBytes limits what is read of a page.
+	MaxPageBytes = 32 << 10
 	// maxExtentBytes keeps sums of sizes from overflowing.
 	maxExtentBytes = 1 << 40
 

@@ -125,7 +125,8 @@ func (r *reader) pinBlocks() (first position, blocks []*item) {
 
 // readAhead makes sure that some blocks after a position are cached or loading.
 func (r *reader) readAhead(at position, blocks int) {
-	for found := true; blocks > 0; blocks-- {
+	var found bool
+	for range blocks {
 		if end := at.index.Blocks[at.block].End; end < at.object.End {
 			at.block++
 		} else if at, found = r.locate(at.object.End); !found {
