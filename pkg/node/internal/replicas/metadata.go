@@ -227,12 +227,7 @@ func (m *Manager) missDirectory(o *opening) error {
 	if err := m.checkpoints.SyncRemoval(o.topic, o.id.Index); err != nil {
 		return err
 	}
-	_, known := m.checkpoints.LookupRecoveryPoint(o.topic, o.id.Index)
-	reached, start := m.checkpoints.RaiseRecoveryPoint(o.topic, o.id.Index), m.checkpoints.LogStart(o.topic, o.id.Index)
-	// No offset can be marked as corrupt, yet the log may have grown since the last checkpoint.
-	if (known || start > 0) && reached <= start && !m.cleanStart && m.previousEpoch >= 0 {
-		m.restartUnclean("a replica's directory is missing", "topic", o.topic, "index", o.id.Index, "dir", o.dir)
-	}
+	reached := m.checkpoints.RaiseRecoveryPoint(o.topic, o.id.Index)
 	if reached == 0 {
 		return nil // it was never written, or not yet checkpointed
 	}

@@ -232,14 +232,14 @@ func (m *Manager) openReplica(o *opening, progress func(bytes int64) error) (*Re
 	}
 	values, _ := m.defaults.Values(m.topicSet(m.Image(), o.topic))
 	recoveryPoint, known := m.checkpoints.LookupRecoveryPoint(o.topic, o.id.Index)
-	committed := m.checkpoints.HighWatermark(o.topic, o.id.Index)
+	committed, start := m.checkpoints.HighWatermark(o.topic, o.id.Index), m.checkpoints.LogStart(o.topic, o.id.Index)
 	partition, recovery, err := exec.OpenPartition(exec.PartitionConfig{
 		FS: m.dir, Dir: o.dir, Topic: o.topic, ID: o.id,
 		Log: log.Config{
 			Settings:      logSettings(values),
 			WallMillis:    m.clock.WallMillis,
 			Files:         m.files,
-			StartOffset:   m.checkpoints.LogStart(o.topic, o.id.Index),
+			StartOffset:   start,
 			RecoveryPoint: recoveryPoint,
 			CleanOffset:   m.checkpoints.CleanOffset(o.topic, o.id.Index),
 			// A clean stop leaves the recovery point of every log that it closed. One without was not open then, and
@@ -273,6 +273,10 @@ func (m *Manager) openReplica(o *opening, progress func(bytes int64) error) (*Re
 			Kind: nodefact.LogRecovered, Time: m.clock.Wall().UTC(), TopicID: o.id.Topic, Topic: o.topic, Index: o.id.Index,
 			Replica: m.cfg.NodeID, Message: fmt.Sprint(recovery.Repairs),
 		})
+	}
+	// The log may have grown since the last checkpoint, and no offset is marked as corrupt if its start has passed that checkpoint.
+	if recovery.Created && o.first && (known || start > 0) && !m.cleanStart && m.previousEpoch >= 0 {
+		m.restartUnclean("a replica's segments are missing after a crash", "topic", o.topic, "index", o.id.Index, "dir", o.dir)
 	}
 	// Under flush: Always a follower may know of a high watermark beyond what it has flushed, and never answered for that.
 	if end := partition.Log().EndOffset(); end < committed && m.previousEpoch >= 0 && !flushPolicy(values).Always {

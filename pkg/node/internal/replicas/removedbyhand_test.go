@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
 	"github.com/highwater-io/highwater/pkg/node/internal/logdir"
@@ -68,12 +69,15 @@ func TestReplicaWhoseDirectoryWasRemovedByHandIsDamagedNotEmpty(t *testing.T) {
 }
 
 // The log start is checkpointed as soon as it moves, so it can pass the checkpointed high watermark.
-func TestMissingDirectoryWithoutCheckpointedRecordsMakesTheRestartUnclean(t *testing.T) {
+func TestMissingSegmentsMakeTheRestartAfterACrashUnclean(t *testing.T) {
 	boot := filepath.Join(t.TempDir(), "boot")
 	if err := os.WriteFile(boot, []byte("same"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for name, at := range map[string]struct{ committed, start ident.Offset }{"empty": {0, 0}, "emptied": {3, 3}, "start ahead": {3, 5}} {
+	for name, at := range map[string]struct {
+		committed, start ident.Offset
+		hasDirectory     bool
+	}{"empty": {0, 0, false}, "emptied": {3, 3, false}, "start ahead": {3, 5, false}, "start behind": {5, 3, false}, "only the segments": {3, 5, true}} {
 		t.Run(name, func(t *testing.T) {
 			fsys := vfs.NewMem()
 			open := func() *testBroker { return newTestBrokerWith(t, fsys, func(c *config.Config) { c.BootIDFile = boot }) }
@@ -82,6 +86,12 @@ func TestMissingDirectoryWithoutCheckpointedRecordsMakesTheRestartUnclean(t *tes
 			before.checkpoints.Set("orders", 0, at.committed, at.committed, at.start)
 			if err := before.checkpoints.Write(); err != nil {
 				t.Fatal(err)
+			}
+
+			if dir := filepath.Join(nodetest.DataDir, "orders-0"); at.hasDirectory {
+				if err := errors.Join(fsys.MkdirAll(dir, 0o755), log.WritePartitionMetadata(fsys, dir, nodetest.OrdersID)); err != nil {
+					t.Fatal(err)
+				}
 			}
 
 			b := open()
