@@ -154,6 +154,15 @@ func TestTieredPartitionWithoutAManifestIsNotRestoredAsEmpty(t *testing.T) {
 	l.expectProblem(nodeapi.BackupInvalid)
 }
 
+// A position without epochs would win an election against the longer logs that continue it.
+func TestPositionHasTheEpochsOfRecordsThatOnlyTheBucketHas(t *testing.T) {
+	l := newLeader(t, true, newLeader(t, true, nil).write("ab"))
+	l.settle(time.Second)
+	if p := l.replica.Position(); p.End != 2 || p.LastEpoch() != 0 || l.replica.Log().StartOffset() != 2 {
+		t.Errorf("got %+v, with local records from offset %d", p, l.replica.Log().StartOffset())
+	}
+}
+
 func TestSweepUploadsALostBackupAgain(t *testing.T) {
 	source := newLeader(t, false, nil).write("abc")
 	source.lose(layout.DataDir, 1)
@@ -164,11 +173,48 @@ func TestSweepUploadsALostBackupAgain(t *testing.T) {
 	}
 }
 
+func TestBackupKeepsItsOtherObjectsUntilItIsUploadedAgain(t *testing.T) {
+	source := newLeader(t, false, nil).write("abc")
+	source.lose(layout.DataDir, 1)
+	source.policy.CopyDisabled = true
+	source.settle(sweepDelay)
+	source.settle(recheckInterval)
+	source.expectProblem(nodeapi.ManifestInvalid)
+	l := newLeader(t, false, source)
+	l.settle(time.Second)
+	l.expectProblem(nodeapi.BackupInvalid)
+	l.policy.Restore.SkipInvalid = true
+	if l.settle(time.Minute); l.committed() != "ac" {
+		t.Errorf("restored %q", l.committed())
+	}
+	source.policy.CopyDisabled = false
+	source.settle(time.Second)
+	source.expectProblem("")
+}
+
+func TestDownloadOutlastsTheUploadsOfALiveSource(t *testing.T) {
+	source := newLeader(t, false, nil).write("ab")
+	l := newLeader(t, false, source)
+	source.o.ObjectBytes, l.o.ObjectBytes = 1<<20, 1<<20
+	l.policy.Restore.Rewrite = func(_ context.Context, batches []byte) ([]byte, error) {
+		source.write("x")
+		return batches, nil
+	}
+	if l.settle(time.Second); l.committed() != "ab" {
+		t.Errorf("restored %q: %+v", l.committed(), l.Status())
+	}
+	l.expectProblem("")
+}
+
 func TestSweepReportsALostTieredObjectUntilItIsDeleted(t *testing.T) {
 	l := newLeader(t, true, nil).write("abc")
 	l.lose(layout.DataDir, 1)
 	l.settle(sweepDelay)
 	l.expectProblem(nodeapi.ManifestInvalid)
+	before := l.Status().CompleteAtMs
+	if l.settle(time.Second); l.Status().CompleteAtMs != before {
+		t.Error("the recovery point advances although an object is missing")
+	}
 	l.replica.DeleteRecords(0, replication.DeleteRecords{Before: 2})
 	l.settle(recheckInterval)
 	l.expectProblem("")

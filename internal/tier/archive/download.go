@@ -1,13 +1,16 @@
 package archive
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"math"
 	"slices"
 
 	"github.com/highwater-io/highwater/internal/tier/layout"
+	"github.com/highwater-io/highwater/internal/tier/objstore"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/epoch"
 	"github.com/highwater-io/highwater/pkg/log"
@@ -38,6 +41,7 @@ func (a *Archiver) download(ctx context.Context, now Time, r *Restore) (err erro
 	if d.source, d.sequence, err = a.source(ctx, r); err != nil || d.source.Manifest == nil {
 		return err
 	}
+	d.holdLastObject(ctx)
 	start := d.source.Start
 	if err := a.o.Replica(func(replica exec.Archive) error { return replica.Restart(start, start, nil) }); err != nil {
 		return err
@@ -54,6 +58,34 @@ func (a *Archiver) download(ctx context.Context, now Time, r *Restore) (err erro
 		}
 	}
 	return d.finish()
+}
+
+// holdLastObject reads a small last object at once. A live source replaces it with every upload, so a download that takes longer than
+// that would never finish. An error is left to the object's turn.
+func (d *downloader) holdLastObject(ctx context.Context) {
+	extents, limit := d.source.Extents, d.o.ObjectBytes/smallObjectRatio
+	if len(extents) == 0 {
+		return
+	}
+	if last := extents[len(extents)-1]; !last.IsPage() && last.Bytes < limit && last.IndexBytes < limit {
+		if data, err := readAll(ctx, d.source.Own, last.Key(), last.Bytes+last.IndexBytes); err == nil {
+			d.source.Own = heldObject{d.source.Own, last.Key(), data}
+		}
+	}
+}
+
+// heldObject is a store that serves one object from memory.
+type heldObject struct {
+	objstore.Store
+	key  string
+	data []byte
+}
+
+func (h heldObject) Get(ctx context.Context, key string, offset, length int64) (io.ReadCloser, error) {
+	if key != h.key {
+		return h.Store.Get(ctx, key, offset, length)
+	}
+	return io.NopCloser(io.NewSectionReader(bytes.NewReader(h.data), offset, length)), nil
 }
 
 func (d *downloader) object(ctx context.Context, object layout.Extent) error {

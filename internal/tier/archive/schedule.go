@@ -35,7 +35,7 @@ type schedule struct {
 	// firstSeen is the time of the first observation, or ident.Never.
 	firstSeen ident.Instant
 
-	// lost is what the last sweep has missed of a tiered partition.
+	// lost is what the last sweep has missed.
 	lost error
 
 	err                   error
@@ -62,7 +62,7 @@ func (c *schedule) observe(now Time, p Policy, s exec.ArchiveState, m *layout.Ma
 		return
 	}
 	complete := func(at Time) {
-		if m.BorrowedBelow <= m.Start {
+		if m.BorrowedBelow <= m.Start && c.lost == nil {
 			c.completeAtMs = at.WallMillis
 		}
 	}
@@ -89,8 +89,16 @@ func (c *schedule) observe(now Time, p Policy, s exec.ArchiveState, m *layout.Ma
 	}
 }
 
+// canRepair reports whether the log can replace the objects of a backup that has lost some.
+func (c *schedule) canRepair(p Policy, s exec.ArchiveState, m *layout.Manifest) bool {
+	return c.lost != nil && !m.Tiered && p.Backup && !p.CopyDisabled && s.Start == s.LocalStart && s.Stable >= max(m.End, min(s.CompactedBelow, s.End))
+}
+
 // due waits for a transaction that holds back the goal, but not for long, so that its progress does not yield many small objects.
 func (c *schedule) due(now Time, p Policy, s exec.ArchiveState, m *layout.Manifest) bool {
+	if c.canRepair(p, s, m) {
+		return true
+	}
 	if c.goal == nil || p.CopyDisabled || s.Stable <= m.End || s.Stable < min(s.CompactedBelow, s.End) {
 		return false
 	}

@@ -39,7 +39,8 @@ func (a *Archiver) sweep(ctx context.Context, now Time, _ Policy) error {
 	}
 	unseen, err := a.referenced(ctx)
 	if errors.Is(err, layout.ErrInvalid) { // Nothing is deleted, because the objects of that page may be intact.
-		return a.noteLoss(ctx, now, err)
+		a.noteLoss(now, err)
+		return nil
 	} else if err != nil {
 		return err
 	}
@@ -61,7 +62,8 @@ func (a *Archiver) sweep(ctx context.Context, now Time, _ Policy) error {
 	}
 	if maps.DeleteFunc(unseen, func(_ string, own bool) bool { return !own }); len(unseen) > 0 {
 		first := slices.Min(slices.Collect(maps.Keys(unseen)))
-		return a.noteLoss(ctx, now, fmt.Errorf("%d objects are missing, the first of which is %s%s", len(unseen), layout.DataDir, first))
+		a.noteLoss(now, fmt.Errorf("%d objects are missing, the first of which is %s%s", len(unseen), layout.DataDir, first))
+		return nil
 	}
 	a.sweepAt, a.schedule.lost = now.Monotonic.Add(sweepInterval), nil
 	return nil
@@ -82,19 +84,8 @@ func (a *Archiver) referenced(ctx context.Context) (map[string]bool, error) {
 	return names, nil
 }
 
-// noteLoss handles objects that were deleted or corrupted behind the archiver's back. A backup starts over, because the replicas have
-// all of its records. A deposed leader can get here too, and then fails to commit.
-func (a *Archiver) noteLoss(ctx context.Context, now Time, loss error) error {
-	m := a.manifest
-	if m.Tiered {
-		a.sweepAt, a.schedule.lost = now.Monotonic.Add(recheckInterval), loss
-		return nil
-	}
-	empty := layout.Manifest{Start: m.Start, End: m.Start, KeepUntilMs: m.KeepUntilMs, DroppedBelow: m.DroppedBelow}
-	if err := a.commit(ctx, now, a.stamped(empty, false), nil); err != nil {
-		return err
-	}
-	a.o.Warn("uploading the partition again: " + loss.Error())
-	a.schedule, a.sweepAt = newSchedule(), now.Monotonic.Add(sweepDelay)
-	return nil
+// noteLoss records that objects were deleted or corrupted behind the archiver's back. The manifest stays, so that a restore reports
+// the loss and can still use the other objects.
+func (a *Archiver) noteLoss(now Time, loss error) {
+	a.sweepAt, a.schedule.lost = now.Monotonic.Add(recheckInterval), loss
 }

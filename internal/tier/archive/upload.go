@@ -33,6 +33,8 @@ type round struct {
 	epochs      []epoch.Entry
 	// gaps is set if compaction may have removed batches.
 	gaps bool
+	// repair is set if the round replaces lost objects, even though it may add no record.
+	repair bool
 }
 
 // upload adds the next records to the manifest, if they are due.
@@ -49,7 +51,11 @@ func (a *Archiver) upload(ctx context.Context, now Time, p Policy) error {
 		return err
 	}
 	m := *a.manifest
-	if len(objects) == 0 || objects[len(objects)-1].End <= m.End { // Compaction has left nothing there.
+	switch {
+	case r.repair && len(objects) == 0: // Retention or compaction has removed the lost records.
+		a.schedule.lost = nil
+		return nil
+	case !r.repair && (len(objects) == 0 || objects[len(objects)-1].End <= m.End): // Compaction has left nothing there.
 		g := a.schedule.goal
 		g.end, g.complete = m.End, g.complete && r.below >= g.end
 		return nil
@@ -71,7 +77,11 @@ func (a *Archiver) upload(ctx context.Context, now Time, p Policy) error {
 	if slices.ContainsFunc(replaced, layout.Extent.IsPage) {
 		a.sweepSoon(now)
 	}
-	return a.commit(ctx, now, &m, replaced)
+	if err = a.commit(ctx, now, &m, replaced); err == nil && r.repair {
+		a.o.Warn("uploaded the partition again: " + a.schedule.lost.Error())
+		a.schedule.lost = nil
+	}
+	return err
 }
 
 func (a *Archiver) beginRound(now Time, p Policy) (r *round, err error) {
@@ -81,13 +91,13 @@ func (a *Archiver) beginRound(now Time, p Policy) (r *round, err error) {
 		if s.EpochStart != a.epochStart || m.End < s.LocalStart || !a.schedule.due(now, p, s, m) {
 			return nil
 		}
-		next := round{kept: m.Extents, from: m.End, log: l, epochs: replica.Epochs(), gaps: l.MayHaveGaps()}
+		next := round{kept: m.Extents, from: m.End, log: l, epochs: replica.Epochs(), gaps: l.MayHaveGaps(), repair: a.schedule.canRepair(p, s, m)}
 		maxBytes, below := int(a.o.ObjectBytes), s.Stable
-		if !a.schedule.goal.complete {
+		if !next.repair && !a.schedule.goal.complete {
 			below = min(below, s.Sealed)
 		}
 		switch n := len(m.Extents); {
-		case s.Start == s.LocalStart && mustReplace(m, s, l.Size(), a.o.ObjectBytes):
+		case next.repair, s.Start == s.LocalStart && mustReplace(m, s, l.Size(), a.o.ObjectBytes):
 			next.kept, next.from, maxBytes, below = nil, max(s.Start, m.Start), math.MaxInt, s.Stable
 		case s.Compacted, s.CompactedBelow > m.End: // A part could lack a key whose newer record comes later.
 			maxBytes, below = math.MaxInt, s.Stable
