@@ -142,9 +142,10 @@ func (c *Controller) unmark() []Decision {
 	return []Decision{d}
 }
 
+// isRestored waits for a second copy. Only the leader downloads, and without the mark its successor would not.
 func isRestored(image *metadata.Image, topic *metadata.Topic) bool {
 	for _, p := range topic.Partitions() {
-		if p.RecoveryState == metadata.Recovering {
+		if p.RecoveryState == metadata.Recovering || len(p.ISR) < min(2, len(p.Replicas)) {
 			return false
 		}
 	}

@@ -113,8 +113,14 @@ func (h *harness) wantCreation(want string) {
 
 func (h *harness) finishRecovery(topic string, index int32) {
 	h.t.Helper()
-	leader := h.partition(topic, index).Leader
-	r := h.proposal(leader, sourceTopicID(topic), index, leader)
+	p := h.partition(topic, index)
+	h.reportRecovered(topic, index, p.Leader)
+	h.reportRecovered(topic, index, p.Replicas...)
+}
+
+func (h *harness) reportRecovered(topic string, index int32, isr ...ident.NodeID) {
+	h.t.Helper()
+	r := h.proposal(h.partition(topic, index).Leader, sourceTopicID(topic), index, isr...)
 	r.Topics[0].Partitions[0].LeaderRecoveryState = metadata.Recovered
 	if code := h.alter(r).ErrorCode; code != 0 {
 		h.t.Fatalf("AlterPartition: %s", name(code))
@@ -314,6 +320,11 @@ func TestRestoredPartitionIsRecoveringUntilItsLeaderReportsOtherwise(t *testing.
 		h.register(r)
 		h.run(PositionTimeout+time.Second, 0, 1)
 		want(fmt.Sprint("restarted, clean: ", clean), leader)
+	}
+	h.reportRecovered("a", 0, h.partition("a", 0).Leader)
+	h.run(time.Second, 0, 1)
+	if _, marked := restoremark.Of(h.committed, "a"); !marked {
+		t.Error("the mark was removed while only the leader had the records")
 	}
 	h.finishRecovery("a", 0)
 	h.run(time.Second, 0, 1)
