@@ -127,6 +127,9 @@ func (i *Importer) begin(ctx context.Context) (*controller.Backup, *nodeapi.Tier
 		return nil, problem
 	}
 	latest, err := metabackup.Latest(ctx, i.options.Source)
+	if errors.Is(err, metabackup.ErrNoBackup) {
+		err = fmt.Errorf("%w; restore.from must name the prefix of a cluster with a backup", err)
+	}
 	if err != nil {
 		return nil, problemOf(fmt.Errorf("the source of the restore: %w", err))
 	}

@@ -65,7 +65,7 @@ func checkOwner(ctx context.Context, store objstore.Store, cluster ident.UUID) *
 		return problemOf(err)
 	case owner != cluster.String():
 		return &nodeapi.TieringProblem{Reason: nodeapi.ForeignBucket, Message: fmt.Sprintf(
-			"the prefix belongs to cluster %q, and this is %s; use another prefix, and name that one as the source if you want to restore it", owner, cluster)}
+			"the prefix belongs to cluster %q, and this is %q; use another prefix, and put this one in restore.from if you want to restore it", owner, cluster.String())}
 	}
 	return nil
 }
