@@ -62,6 +62,8 @@ func (n *Node) listen(ctx context.Context, started <-chan struct{}) error {
 	}
 	if n.bucket != nil {
 		server.WithTiering(n.tieringReport)
+	} else {
+		server.WithTiering(nil)
 	}
 	n.tls.secureHTTP(server)
 	n.running.Go(func() {

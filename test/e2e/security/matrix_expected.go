@@ -138,6 +138,7 @@ var routeRules = map[string][]standing{
 	"GET /mirrors":             {asOperator, asViewer},
 	"GET /mirrors/verify":      {asOperator, asViewer},
 	"GET /mirrors/source":      {asOperator},
+	"GET /tiering":             {asOperator, asViewer},
 	"GET /quorum/position":     {asNamedNode, asOtherNode},
 	"GET /quorum/snapshot":     {asNamedNode, asOtherNode},
 }

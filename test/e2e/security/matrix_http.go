@@ -46,7 +46,8 @@ func (c *caller) call(ctx context.Context, route nodeapi.Route) verdict {
 		return verdict(err.Error())
 	}
 	defer response.Body.Close()
-	if route.Path == nodeapi.MirrorSourcePath && response.StatusCode == http.StatusNotFound { // The cluster has no Mirror.
+	// The cluster has neither a Mirror nor a bucket.
+	if (route.Path == nodeapi.MirrorSourcePath || route.Path == nodeapi.TieringPath) && response.StatusCode == http.StatusNotFound {
 		return allowed
 	}
 	switch response.StatusCode {
