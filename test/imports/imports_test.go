@@ -133,7 +133,7 @@ var mayKnow = map[string][]string{
 	"internal/kafka/coordinatortopic":    {"pkg/metadata"},
 	"internal/kafka/topicregex":          {},
 	"internal/operator/clusterconfig":    {"api", "internal/kafka/brokerconfig", "internal/kafka/coordinatortopic", "pkg/topicconfig"},
-	"internal/operator/apiview":          {"api", "internal/kafka/restoremark", "pkg/ident", "pkg/metadata"},
+	"internal/operator/apiview":          {"api", "internal/kafka/restoremark", "pkg/ident", "pkg/metadata", "pkg/topicconfig"},
 	"internal/operator/charthook":        {"api", "controllers/specs", "internal/cli/clientconfig", "internal/mtls"},
 	"internal/operator/childcache":       {"api", "controllers/specs"},
 	"internal/operator/salvage":          {"api"},

@@ -45,7 +45,8 @@ func TestTransfersAreStreamed(t *testing.T) {
 		n, err := io.Copy(io.Discard, body)
 		must(t, errors.Join(err, body.Close()))
 		runtime.ReadMemStats(&after)
-		if allocated := after.TotalAlloc - before.TotalAlloc; n != size || allocated > 8<<20 {
+		// Buffering either direction takes the whole size. Under the race detector, sync.Pool drops buffers worth a third of it.
+		if allocated := after.TotalAlloc - before.TotalAlloc; n != size || allocated >= size {
 			t.Errorf("%s read %d bytes and allocated %d", provider, n, allocated)
 		}
 	}
