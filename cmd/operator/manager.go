@@ -19,8 +19,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/partition"
 	"github.com/highwater-io/highwater/controllers/setup"
-	"github.com/highwater-io/highwater/internal/operator/backupmetric"
-	"github.com/highwater-io/highwater/internal/operator/stallmetric"
+	"github.com/highwater-io/highwater/internal/operator/statusmetric"
 	"github.com/highwater-io/highwater/internal/operator/teardown"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
@@ -81,8 +80,7 @@ func newManager(ctx context.Context, config *rest.Config, scheme *runtime.Scheme
 		}
 	}
 	for _, collector := range []prometheus.Collector{
-		partition.FlappingCollector{Cache: mgr.GetCache()}, certificates.Collector{Cache: mgr.GetCache()}, stallmetric.Collector{Cache: mgr.GetCache()},
-		backupmetric.Collector{Cache: mgr.GetCache()},
+		partition.FlappingCollector{Cache: mgr.GetCache()}, certificates.Collector{Cache: mgr.GetCache()}, statusmetric.Collector{Cache: mgr.GetCache()},
 	} {
 		if err := metrics.Registry.Register(collector); err != nil {
 			return nil, fmt.Errorf("register the metrics: %w", err)

@@ -12,8 +12,7 @@ import (
 
 	"github.com/highwater-io/highwater/controllers/certificates"
 	"github.com/highwater-io/highwater/controllers/partition"
-	"github.com/highwater-io/highwater/internal/operator/backupmetric"
-	"github.com/highwater-io/highwater/internal/operator/stallmetric"
+	"github.com/highwater-io/highwater/internal/operator/statusmetric"
 	"github.com/highwater-io/highwater/pkg/node"
 )
 
@@ -24,7 +23,7 @@ func writeMetrics(out *markdown) error {
 		return err
 	}
 	out.block("## Operator")
-	return writeMetricTable(out, append(certificates.Metrics(), partition.FlappingMetric, stallmetric.Desc, backupmetric.RecoveryPoint, backupmetric.Behind)...)
+	return writeMetricTable(out, append(append(certificates.Metrics(), partition.FlappingMetric), statusmetric.Metrics()...)...)
 }
 
 // descFields parses the string form of a prometheus.Desc, which has no accessors.

@@ -137,8 +137,7 @@ var mayKnow = map[string][]string{
 	"internal/operator/charthook":        {"api", "controllers/specs", "internal/cli/clientconfig", "internal/mtls"},
 	"internal/operator/childcache":       {"api", "controllers/specs"},
 	"internal/operator/salvage":          {"api"},
-	"internal/operator/stallmetric":      {"api"},
-	"internal/operator/backupmetric":     {"api"},
+	"internal/operator/statusmetric":     {"api"},
 	"internal/operator/tenancy":          {"api", "pkg/metadata", "pkg/topicconfig"},
 	"internal/operator/teardown":         {"api", "controllers/specs"},
 	"internal/cli/forecast":              {"internal/kafka/mirrorlink", "internal/operator/mirrorplan", "internal/operator/tenancy", "internal/operator/apiview", "internal/operator/clusterconfig", "internal/kafka/brokerconfig", "api", "controllers", "internal/nodeapi", "internal/kafka/topicname", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/quorum/controller", "pkg/topicconfig"},
@@ -148,7 +147,7 @@ var mayKnow = map[string][]string{
 	// Commands.
 	"cmd/highwater": {"api", "controllers/specs", "internal/buildinfo", "internal/cli", "internal/localkube", "internal/procs"},
 	"cmd/node":      {"internal/buildinfo", "internal/membudget", "internal/nodeapi", "pkg/ident", "pkg/node"},
-	"cmd/operator":  {"api", "controllers", "internal/buildinfo", "internal/operator/backupmetric", "internal/operator/charthook", "internal/operator/salvage", "internal/operator/stallmetric", "internal/operator/teardown", "pkg/wire"},
+	"cmd/operator":  {"api", "controllers", "internal/buildinfo", "internal/operator/charthook", "internal/operator/salvage", "internal/operator/statusmetric", "internal/operator/teardown", "pkg/wire"},
 
 	// Tests, benchmarks and their support.
 	"hack":                          {"api", "config", "controllers", "internal", "pkg", "test"},

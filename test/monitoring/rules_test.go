@@ -10,8 +10,7 @@ import (
 
 	"github.com/highwater-io/highwater/controllers/certificates"
 	"github.com/highwater-io/highwater/controllers/partition"
-	"github.com/highwater-io/highwater/internal/operator/backupmetric"
-	"github.com/highwater-io/highwater/internal/operator/stallmetric"
+	"github.com/highwater-io/highwater/internal/operator/statusmetric"
 	"github.com/highwater-io/highwater/pkg/node"
 )
 
@@ -20,7 +19,7 @@ func served(t *testing.T) map[string][]string {
 	t.Helper()
 	form := regexp.MustCompile(`fqName: "([a-z_]+)".*variableLabels: \{([^}]*)\}`)
 	all := map[string][]string{"up": nil, "ALERTS": {"alertname", "alertstate", "severity"}}
-	for _, d := range append(append(node.MetricDescriptions(), partition.FlappingMetric, stallmetric.Desc, backupmetric.RecoveryPoint, backupmetric.Behind), certificates.Metrics()...) {
+	for _, d := range slices.Concat(append(node.MetricDescriptions(), partition.FlappingMetric), statusmetric.Metrics(), certificates.Metrics()) {
 		found := form.FindStringSubmatch(d.String())
 		if found == nil {
 			if !strings.Contains(d.String(), `fqName: "go_`) && !strings.Contains(d.String(), `fqName: "process_`) {

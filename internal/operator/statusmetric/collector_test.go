@@ -1,4 +1,4 @@
-package stallmetric
+package statusmetric
 
 import (
 	"slices"

@@ -1,4 +1,4 @@
-package backupmetric
+package statusmetric
 
 import (
 	"fmt"
