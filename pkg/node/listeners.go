@@ -60,11 +60,7 @@ func (n *Node) listen(ctx context.Context, started <-chan struct{}) error {
 	if n.broker != nil {
 		server.WithReplicas(n.broker.overdue).WithMirrors(n.broker.mirrors)
 	}
-	if n.bucket != nil {
-		server.WithTiering(n.tieringReport)
-	} else {
-		server.WithTiering(nil)
-	}
+	server.WithTiering(n.tieringReport)
 	n.tls.secureHTTP(server)
 	n.running.Go(func() {
 		if err := server.Serve(ctx, http); err != nil {

@@ -64,10 +64,13 @@ func (n *Node) openTiering(b *broker) {
 }
 
 // tieringReport backs nodeapi.TieringPath.
-func (n *Node) tieringReport() (report nodeapi.TieringReport) {
+func (n *Node) tieringReport() (report nodeapi.TieringReport, hasBucket bool) {
+	if n.bucket == nil {
+		return report, false
+	}
 	if n.broker != nil {
 		report = n.broker.tiering.Report()
 	}
 	report.Restore = n.restoreProblem()
-	return report
+	return report, true
 }

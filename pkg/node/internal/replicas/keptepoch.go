@@ -181,8 +181,7 @@ func (m *Manager) allFlushAlways() bool {
 	always, image := true, m.Image()
 	m.eachReplica(func(r *Replica) {
 		if always {
-			values, _ := m.defaults.Values(m.topicSet(image, r.topic)) // applyPartition tells of the error
-			always = flushPolicy(values).Always
+			always = flushPolicy(m.TopicValues(image, r.topic)).Always
 		}
 	})
 	return always

@@ -230,7 +230,7 @@ func (m *Manager) openReplica(o *opening, progress func(bytes int64) error) (*Re
 	if err != nil {
 		return nil, err
 	}
-	values, _ := m.defaults.Values(m.topicSet(m.Image(), o.topic))
+	values := m.TopicValues(m.Image(), o.topic)
 	recoveryPoint, known := m.checkpoints.LookupRecoveryPoint(o.topic, o.id.Index)
 	committed, start := m.checkpoints.HighWatermark(o.topic, o.id.Index), m.checkpoints.LogStart(o.topic, o.id.Index)
 	partition, recovery, err := exec.OpenPartition(exec.PartitionConfig{

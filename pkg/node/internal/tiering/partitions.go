@@ -82,7 +82,7 @@ func (s *Service) policy(image *metadata.Image, topic *metadata.Topic) *archive.
 	backupInterval := time.Duration(s.o.Config.BackupIntervalMillis) * time.Millisecond
 	// A restore starts without transactional ids, because their transactions would not match the partitions.
 	p := &archive.Policy{
-		Backup: backupInterval > 0 && topic.Name != coordinatortopic.Transactions, CopyDisabled: values.RemoteStorage && values.RemoteCopyDisabled,
+		Backup: backupInterval > 0 && topic.Name != coordinatortopic.Transactions, CopyDisabled: values.RemoteCopyDisabled,
 		Interval: maxUploadInterval, Retention: log.Limits{Ms: values.RetentionMs, Bytes: values.RetentionBytes},
 	}
 	if values.RemoteStorage && values.LocalRetentionMs >= 0 {
