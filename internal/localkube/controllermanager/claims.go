@@ -25,7 +25,7 @@ import (
 const (
 	// StorageClass is the name of the default class of a local cluster.
 	StorageClass = "standard"
-	// SharedStorageClass stands in for a bucket. Its claims with the same name share a directory, also across namespaces,
+	// SharedStorageClass simulates a bucket. Its claims with the same name share a directory, also across namespaces,
 	// and their deletion keeps it.
 	SharedStorageClass = "shared"
 	provisioner        = "highwater.dev/local-directory"
