@@ -212,6 +212,12 @@ func (l *Log) dropLocal(below ident.Offset) error {
 			return err
 		}
 	}
+	// The snapshot before the first remaining segment becomes the only local source of the earlier producer state.
+	if bases := l.local.Segments(); len(bases) > 1 && bases[1] <= below && l.local.FlushedOffset() <= below {
+		if _, err := l.local.Flush(); err != nil {
+			return err
+		}
+	}
 	return l.local.SetStartOffset(below)
 }
 

@@ -117,9 +117,6 @@ func crashEverywhere(t *testing.T, evicted ident.Offset, change func(*Log) error
 	for i, disk := range crashes {
 		reopened, repair := open(t, disk)
 		got := stateOf(reopened)
-		if got.end == before.end { // As after retention, the snapshot before the first segment need not be durable yet.
-			got.transactions = before.transactions
-		}
 		if repair != "" || got != after && (got != before || i >= during) {
 			t.Fatalf("crash %d of %d left %+v (%s); want %+v or %+v", i, during, got, repair, before, after)
 		}
