@@ -2,6 +2,8 @@ package archive
 
 import (
 	"context"
+	"errors"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -24,7 +26,9 @@ import (
 type leader struct {
 	*Archiver
 	t       *testing.T
+	disk    vfs.FS
 	store   *storetest.Memory
+	stores  Stores
 	replica *exec.Partition
 	policy  Policy
 	now     Time
@@ -41,19 +45,27 @@ func (l *leader) must(err error) {
 
 // newLeader restores from a source, unless that is nil.
 func newLeader(t *testing.T, tiered bool, source *leader) *leader {
-	l := &leader{t: t, store: storetest.NewMemory(time.Now), policy: Policy{Backup: true, Retention: log.Limits{Ms: -1, Bytes: -1}}}
-	stores, state := Stores{Own: l.store}, replication.MetadataChanged{Replicas: []ident.NodeID{0}, ISR: []ident.NodeID{0}, MinISR: 1}
-	if source != nil {
-		stores.Source, state.LeaderEpoch, state.Recovering, l.policy.Restore = source.store, 10, true, &Restore{FirstEpoch: 10}
-	}
+	l := &leader{t: t, disk: vfs.NewMem(), store: storetest.NewMemory(time.Now), policy: Policy{Backup: true, Retention: log.Limits{Ms: -1, Bytes: -1}}}
+	l.stores.Own = l.store
 	var err error
-	l.replica, _, err = exec.OpenPartition(exec.PartitionConfig{FS: vfs.NewMem(), Dir: "/p", Cluster: l})
+	l.replica, _, err = exec.OpenPartition(exec.PartitionConfig{FS: l.disk, Dir: "/p", Cluster: l})
 	l.must(err)
 	l.replica.SetTiering(0, exec.Tiering{Enabled: tiered, HoldRecovering: true})
-	l.replica.ApplyMetadata(0, state)
-	l.Archiver = New(Options{LeaderEpoch: state.LeaderEpoch, Stores: stores, ObjectBytes: 1, Warn: func(message string) { t.Log(message) },
-		Replica: func(f func(exec.Archive) error) error { a, _ := l.replica.AsArchive(0, state.LeaderEpoch); return f(a) }})
+	if source == nil {
+		l.elect(0, false)
+	} else {
+		l.stores.Source, l.policy.Restore = source.store, &Restore{FirstEpoch: 10}
+		l.elect(10, true)
+	}
 	return l
+}
+
+func (l *leader) elect(epoch ident.Epoch, recovering bool) {
+	l.replica.ApplyMetadata(0, replication.MetadataChanged{
+		Replicas: []ident.NodeID{0}, ISR: []ident.NodeID{0}, MinISR: 1, LeaderEpoch: epoch, PartitionEpoch: int32(epoch), Recovering: recovering,
+	})
+	l.Archiver = New(Options{LeaderEpoch: epoch, Stores: l.stores, ObjectBytes: 1, Warn: func(message string) { l.t.Log(message) },
+		Replica: func(f func(exec.Archive) error) error { a, _ := l.replica.AsArchive(0, epoch); return f(a) }})
 }
 
 // settle lets some time pass, and works until the archiver is idle or backs off.
@@ -180,6 +192,9 @@ func TestBackupKeepsItsOtherObjectsUntilItIsUploadedAgain(t *testing.T) {
 	source.settle(sweepDelay)
 	source.settle(recheckInterval)
 	source.expectProblem(nodeapi.ManifestInvalid)
+	if source.Status().CompleteAtMs == source.now.WallMillis {
+		t.Error("the recovery point advances although an object is missing")
+	}
 	l := newLeader(t, false, source)
 	l.settle(time.Second)
 	l.expectProblem(nodeapi.BackupInvalid)
@@ -190,6 +205,40 @@ func TestBackupKeepsItsOtherObjectsUntilItIsUploadedAgain(t *testing.T) {
 	source.policy.CopyDisabled = false
 	source.settle(time.Second)
 	source.expectProblem("")
+}
+
+func TestCorruptLogDoesNotReplaceALongerBackup(t *testing.T) {
+	source := newLeader(t, false, nil).write("abcd")
+	local := source.replica.Log()
+	segment, err := source.disk.OpenFile("/p/00000000000000000000.log", os.O_RDWR, 0)
+	source.must(err)
+	_, err = segment.WriteAt([]byte{0xff}, local.Size()/2-2) // The value of the second record.
+	source.must(errors.Join(err, segment.Close()))
+	source.lose(layout.DataDir, 2)
+	source.settle(sweepDelay)
+	for scrub := source.replica.BeginScrub(1 << 20); scrub != nil; scrub = source.replica.BeginScrub(1 << 20) {
+		source.replica.EndScrub(0, scrub, scrub.Run())
+	}
+	source.settle(recheckInterval)
+	source.write("e").expectProblem(nodeapi.ManifestInvalid)
+
+	l := newLeader(t, false, source)
+	l.policy.Restore.SkipInvalid = true
+	if l.settle(time.Second); l.committed() != "abde" {
+		t.Errorf("restored %q: %+v", l.committed(), l.Status())
+	}
+}
+
+func TestRestoredLogThatWasEmptiedIsNotDownloadedAgain(t *testing.T) {
+	l := newLeader(t, false, newLeader(t, false, nil).write("ab"))
+	l.settle(time.Second)
+	l.write("cd").replica.DeleteRecords(0, replication.DeleteRecords{Before: 4})
+	l.elect(11, true)
+	l.settle(time.Second)
+	l.expectProblem("")
+	if start, end := l.replica.StartOffset(), l.replica.Log().EndOffset(); start != 4 || end != 4 {
+		t.Errorf("the log has the offsets from %d to %d", start, end)
+	}
 }
 
 func TestDownloadOutlastsTheUploadsOfALiveSource(t *testing.T) {
@@ -211,9 +260,8 @@ func TestSweepReportsALostTieredObjectUntilItIsDeleted(t *testing.T) {
 	l.lose(layout.DataDir, 1)
 	l.settle(sweepDelay)
 	l.expectProblem(nodeapi.ManifestInvalid)
-	before := l.Status().CompleteAtMs
-	if l.settle(time.Second); l.Status().CompleteAtMs != before {
-		t.Error("the recovery point advances although an object is missing")
+	if l.settle(time.Second); l.Status().CompleteAtMs != l.now.WallMillis {
+		t.Error("a loss that no backup can repair has stopped the recovery point")
 	}
 	l.replica.DeleteRecords(0, replication.DeleteRecords{Before: 2})
 	l.settle(recheckInterval)

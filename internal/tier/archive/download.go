@@ -41,6 +41,10 @@ func (a *Archiver) download(ctx context.Context, now Time, r *Restore) (err erro
 	if d.source, d.sequence, err = a.source(ctx, r); err != nil || d.source.Manifest == nil {
 		return err
 	}
+	// A log whose own records were all deleted no longer shows that it was restored. Starting over would reuse their offsets.
+	if s, _, err := a.snapshot(); err != nil || s.Start >= d.source.End {
+		return err
+	}
 	d.holdLastObject(ctx)
 	start := d.source.Start
 	if err := a.o.Replica(func(replica exec.Archive) error { return replica.Restart(start, start, nil) }); err != nil {
@@ -60,8 +64,8 @@ func (a *Archiver) download(ctx context.Context, now Time, r *Restore) (err erro
 	return d.finish()
 }
 
-// holdLastObject reads a small last object at once. A live source replaces it with every upload, so a download that takes longer than
-// that would never finish. An error is left to the object's turn.
+// holdLastObject reads a small last object first. A live source replaces it with every upload, so a download that takes longer than
+// that would never finish. The later read reports any error.
 func (d *downloader) holdLastObject(ctx context.Context) {
 	extents, limit := d.source.Extents, d.o.ObjectBytes/smallObjectRatio
 	if len(extents) == 0 {

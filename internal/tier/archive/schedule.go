@@ -35,8 +35,10 @@ type schedule struct {
 	// firstSeen is the time of the first observation, or ident.Never.
 	firstSeen ident.Instant
 
-	// lost is what the last sweep has missed.
-	lost error
+	// lost describes the objects that the last sweep found missing. Each such sweep permits one attempt to repair, so that a log
+	// which cannot replace them still gets its new records uploaded.
+	lost      error
+	repairDue bool
 
 	err                   error
 	failingSince, retryAt ident.Instant
@@ -62,7 +64,8 @@ func (c *schedule) observe(now Time, p Policy, s exec.ArchiveState, m *layout.Ma
 		return
 	}
 	complete := func(at Time) {
-		if m.BorrowedBelow <= m.Start && c.lost == nil {
+		// No backup can bring back a tiered object, so its loss must not hide the age of the records that can still be saved.
+		if m.BorrowedBelow <= m.Start && (c.lost == nil || m.Tiered) {
 			c.completeAtMs = at.WallMillis
 		}
 	}
@@ -91,7 +94,7 @@ func (c *schedule) observe(now Time, p Policy, s exec.ArchiveState, m *layout.Ma
 
 // canRepair reports whether the log can replace the objects of a backup that has lost some.
 func (c *schedule) canRepair(p Policy, s exec.ArchiveState, m *layout.Manifest) bool {
-	return c.lost != nil && !m.Tiered && p.Backup && !p.CopyDisabled && s.Start == s.LocalStart && s.Stable >= max(m.End, min(s.CompactedBelow, s.End))
+	return c.lost != nil && c.repairDue && !m.Tiered && p.Backup && !p.CopyDisabled && s.Start == s.LocalStart && s.Stable >= max(m.End, min(s.CompactedBelow, s.End))
 }
 
 // due waits for a transaction that holds back the goal, but not for long, so that its progress does not yield many small objects.

@@ -18,7 +18,7 @@ const (
 	// leader uploads later still.
 	sweepDelay    = time.Minute
 	sweepInterval = 24 * time.Hour
-	// recheckInterval follows a sweep that has missed an object, which an administrator may restore.
+	// recheckInterval follows a sweep that found an object missing, which an administrator may restore.
 	recheckInterval = 10 * time.Minute
 	// maxSwept limits the deletions of one sweep.
 	maxSwept = 1000
@@ -87,5 +87,5 @@ func (a *Archiver) referenced(ctx context.Context) (map[string]bool, error) {
 // noteLoss records that objects were deleted or corrupted behind the archiver's back. The manifest stays, so that a restore reports
 // the loss and can still use the other objects.
 func (a *Archiver) noteLoss(now Time, loss error) {
-	a.sweepAt, a.schedule.lost = now.Monotonic.Add(recheckInterval), loss
+	a.sweepAt, a.schedule.lost, a.schedule.repairDue = now.Monotonic.Add(recheckInterval), loss, true
 }

@@ -44,6 +44,9 @@ func (a *Archiver) upload(ctx context.Context, now Time, p Policy) error {
 		return err
 	}
 	defer r.chunk.Release()
+	if r.repair && r.chunk.Next < a.manifest.End { // The read has stopped at corruption or at maxAborts. The old objects have more.
+		return nil
+	}
 	a.schedule.lastUpload = now.Monotonic
 	objects, err := a.putObjects(ctx, now, r)
 	if err != nil {
@@ -92,6 +95,7 @@ func (a *Archiver) beginRound(now Time, p Policy) (r *round, err error) {
 			return nil
 		}
 		next := round{kept: m.Extents, from: m.End, log: l, epochs: replica.Epochs(), gaps: l.MayHaveGaps(), repair: a.schedule.canRepair(p, s, m)}
+		a.schedule.repairDue = a.schedule.repairDue && !next.repair
 		maxBytes, below := int(a.o.ObjectBytes), s.Stable
 		if !next.repair && !a.schedule.goal.complete {
 			below = min(below, s.Sealed)
