@@ -104,8 +104,6 @@ type Recovery struct {
 	RemovedSegments []ident.Offset
 	// RebuiltIndexes are base offsets of segments whose indexes were missing or wrong.
 	RebuiltIndexes []ident.Offset
-	// Created is set if the log had no segment.
-	Created bool
 	// Repairs tells all of it in words, for the node's log.
 	Repairs []string
 }

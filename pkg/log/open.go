@@ -202,7 +202,6 @@ func (l *Log) list(rec *Recovery) error {
 }
 
 func (l *Log) openEmpty(rec *Recovery) error {
-	rec.Created = true
 	if err := l.removeSnapshotsAbove(-1); err != nil {
 		return err
 	}

@@ -6,6 +6,8 @@ import (
 	"io"
 	"io/fs"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/epoch"
@@ -216,6 +218,16 @@ func RecoveryBytes(fsys vfs.FS, dir string, recoveryPoint ident.Offset) (int64, 
 		total += info.Size()
 	}
 	return total, nil
+}
+
+// LacksSegments reports whether something other than the log has removed all segments from its directory. A crash during
+// TruncateFully also leaves none, but their renamed files and a recovery point of 0.
+func LacksSegments(fsys vfs.FS, dir string, recoveryPoint ident.Offset) (bool, error) {
+	entries, err := fsys.ReadDir(dir)
+	return err == nil && !slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
+		name := e.Name()
+		return strings.Contains(name, logSuffix) && (recoveryPoint == 0 || !strings.HasSuffix(name, deletedSuffix))
+	}), err
 }
 
 func missing(base, from, to ident.Offset) error {

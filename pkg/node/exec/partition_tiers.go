@@ -2,6 +2,7 @@ package exec
 
 import (
 	"github.com/highwater-io/highwater/internal/tier/tierlog"
+	"github.com/highwater-io/highwater/pkg/epoch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/replication"
@@ -32,6 +33,9 @@ func (p *Partition) StartOffset() ident.Offset { return p.tiers.StartOffset() }
 
 // EpochAt returns the leader epoch of a record in either tier.
 func (p *Partition) EpochAt(o ident.Offset) (ident.Epoch, bool) { return p.tiers.EpochAt(o) }
+
+// Epochs returns the leader epochs of both tiers.
+func (p *Partition) Epochs() []epoch.Entry { return p.tiers.Epochs() }
 
 // ApplyMetadata takes over a committed state of the partition, known already or new.
 func (p *Partition) ApplyMetadata(now ident.Instant, m replication.MetadataChanged) {

@@ -233,6 +233,15 @@ func (m *Manager) openReplica(o *opening, progress func(bytes int64) error) (*Re
 	values := m.TopicValues(m.Image(), o.topic)
 	recoveryPoint, known := m.checkpoints.LookupRecoveryPoint(o.topic, o.id.Index)
 	committed, start := m.checkpoints.HighWatermark(o.topic, o.id.Index), m.checkpoints.LogStart(o.topic, o.id.Index)
+	// Opening marks missing segments as corrupt only up to the checkpoints, which a crash leaves behind the log, and that mark does
+	// not make a tiered leader recover from the bucket. Opening also creates a segment, so the check must come first.
+	if o.first && (known || start > 0) && (!m.cleanStart || values.RemoteStorage) && m.previousEpoch >= 0 {
+		if lost, err := log.LacksSegments(m.dir, o.dir, recoveryPoint); err != nil {
+			return nil, err
+		} else if lost {
+			m.restartUnclean("a replica's segments are missing", "topic", o.topic, "index", o.id.Index, "dir", o.dir)
+		}
+	}
 	partition, recovery, err := exec.OpenPartition(exec.PartitionConfig{
 		FS: m.dir, Dir: o.dir, Topic: o.topic, ID: o.id,
 		Log: log.Config{
@@ -273,10 +282,6 @@ func (m *Manager) openReplica(o *opening, progress func(bytes int64) error) (*Re
 			Kind: nodefact.LogRecovered, Time: m.clock.Wall().UTC(), TopicID: o.id.Topic, Topic: o.topic, Index: o.id.Index,
 			Replica: m.cfg.NodeID, Message: fmt.Sprint(recovery.Repairs),
 		})
-	}
-	// The log may have grown since the last checkpoint, and no offset is marked as corrupt if its start has passed that checkpoint.
-	if recovery.Created && o.first && (known || start > 0) && !m.cleanStart && m.previousEpoch >= 0 {
-		m.restartUnclean("a replica's segments are missing after a crash", "topic", o.topic, "index", o.id.Index, "dir", o.dir)
 	}
 	// Under flush: Always a follower may know of a high watermark beyond what it has flushed, and never answered for that.
 	if end := partition.Log().EndOffset(); end < committed && m.previousEpoch >= 0 && !flushPolicy(values).Always {

@@ -111,6 +111,33 @@ func TestMissingSegmentsMakeTheRestartAfterACrashUnclean(t *testing.T) {
 	}
 }
 
+func TestMissingSegmentsOfATieredReplicaMakeTheRestartAfterACleanStopUnclean(t *testing.T) {
+	fsys := vfs.NewMem()
+	topic := func() []metadata.Record {
+		return append(nodetest.TopicRecords("orders", nodetest.OrdersID, 1, nil),
+			&metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: "orders", Name: "remote.storage.enable", Value: new("true")})
+	}
+	before := newTestBroker(t, fsys)
+	before.startSession()
+	before.Register()
+	before.Apply(topic()...)
+	before.MustWrite("orders", 0, nodetest.OrdersID, "v")
+	if err := errors.Join(before.Close(), fsys.Remove(filepath.Join(nodetest.DataDir, "orders-0", "00000000000000000000.log"))); err != nil {
+		t.Fatal(err)
+	}
+
+	b := newTestBroker(t, fsys)
+	var stopped error
+	b.onStop = func(err error) { stopped = err }
+	b.Apply(append(b.Registrations(), topic()...)...)
+	if err := b.Close(); err != nil || !errors.Is(stopped, logdir.ErrReopen) {
+		t.Fatalf("stopped by %v, closed with %v", stopped, err)
+	}
+	if got := newTestBroker(t, fsys).PreviousEpoch(); got != -1 {
+		t.Fatalf("the next incarnation claims that nothing was lost since epoch %d", got)
+	}
+}
+
 // What a removal leaves in the checkpoints when the node is killed in the middle says nothing of a later topic.
 func TestCheckpointsOfARemovedReplicaDamageNoNamesake(t *testing.T) {
 	for _, killed := range []string{"before the directory is deleted", "after it was deleted"} {

@@ -65,7 +65,7 @@ func (r *Replica) view() nodeapi.Replica {
 		position := r.partition.Position()
 		view.CorruptTail, view.CorruptOffsets = int64(view.LogEndOffset-position.End), position.Corrupt
 	}
-	epochs := log.Epochs()
+	epochs := r.partition.Epochs()
 	for _, entry := range epochs[max(0, len(epochs)-nodeapi.MaxEpochs):] {
 		view.Epochs = append(view.Epochs, nodeapi.EpochStart{Epoch: entry.Epoch, Offset: entry.Start})
 	}
