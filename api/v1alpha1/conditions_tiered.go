@@ -37,7 +37,7 @@ const (
 
 	// ReasonUpToDate: no upload is overdue.
 	ReasonUpToDate = "UpToDate"
-	// ReasonManifestInvalid: a partition's manifest in the bucket is missing or corrupt, or does not connect to its log.
+	// ReasonManifestInvalid: a partition's manifest in the bucket is missing or corrupt, lists a missing object, or does not connect to its log.
 	ReasonManifestInvalid = "ManifestInvalid"
 	// ReasonCorruptRecords: the leader cannot read the next records to upload.
 	ReasonCorruptRecords = "CorruptRecords"

@@ -54,6 +54,15 @@ func (m Mark) FirstEpoch() ident.Epoch { return m.Epoch }
 // Started returns the progress of an import that has begun or is done.
 func Started(image *metadata.Image) (Progress, bool) { return read[Progress](image, progressKey) }
 
+// AwaitsImport reports whether an import is in progress, or has yet to begin in a cluster that has a source. A cluster with topics
+// of its own never begins one.
+func AwaitsImport(image *metadata.Image, hasSource bool) bool {
+	if progress, started := Started(image); started {
+		return !progress.Done
+	}
+	return hasSource && image.NumTopics() == 0
+}
+
 // Imported returns the source of a restore, and whether all of its metadata has been imported. The source is zero until the
 // import begins.
 func Imported(image *metadata.Image) (source Source, done bool) {

@@ -8,7 +8,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
-// AwaitsImport reports whether a restore has yet to import all of its source's metadata. image may be nil.
+// AwaitsImport reports whether a restore has yet to import all of its source's metadata. Unlike a node, the operator may have no
+// image or an outdated one, and then goes by the ReplicaSet.
 func AwaitsImport(rs *hwv1alpha1.ReplicaSet, image *metadata.Image) bool {
 	if image != nil {
 		if progress, started := restoremark.Started(image); started {

@@ -46,10 +46,9 @@ func CheckRestore(image *metadata.Image, brokers int) error {
 	return nil
 }
 
-// importing reports whether an import is in progress or has yet to begin.
+// importing is false without a source, so that a cluster whose import was abandoned can create topics.
 func (c *Controller) importing() bool {
-	progress, started := restoremark.Started(c.appended.image)
-	return c.cfg.RestoreBrokers > 0 && !progress.Done && (started || c.appended.image.NumTopics() == 0)
+	return c.cfg.RestoreBrokers > 0 && restoremark.AwaitsImport(c.appended.image, true)
 }
 
 // refuseDuringRestore uses a code that clients retry, and that does not make them search for another controller.

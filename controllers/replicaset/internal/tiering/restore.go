@@ -130,8 +130,10 @@ func (in Input) dataProgress() finding {
 		return obstacle
 	case recovering > 0:
 		return failed(hwv1alpha1.ReasonRecovering, "%d%% of %d partitions have their records%s", percent(recovering), total, detail)
-	case copying > 0 || in.unrestoredTopics() > 0:
+	case copying > 0:
 		return failed(hwv1alpha1.ReasonCopying, "all %d partitions have their records, and %d%% no longer need the source%s", total, percent(copying), detail)
+	case in.unrestoredTopics() > 0:
+		return failed(hwv1alpha1.ReasonCopying, "all %d partitions have their records; waiting until each replicated one has a second in-sync replica", total)
 	}
 	return finding{}
 }

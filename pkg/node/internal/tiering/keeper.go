@@ -72,7 +72,7 @@ func newKeeper(o *Options) *keeper {
 // the quorum cannot advance the recovery point.
 func (k *keeper) backUpMetadata(ctx context.Context, image *observedImage) {
 	interval, now := time.Duration(k.o.Config.BackupIntervalMillis)*time.Millisecond, k.o.Clock.Now()
-	if interval == 0 || now < k.backUpAt || image.offset == k.backedUp.Load().offset || k.awaitsImport(image.Image) {
+	if interval == 0 || now < k.backUpAt || image.offset == k.backedUp.Load().offset || restoremark.AwaitsImport(image.Image, k.o.Config.Restore != nil) {
 		return
 	}
 	if err := metabackup.Upload(ctx, k.o.Own, image.Image, k.o.ClusterID, image.atMs); err != nil {
@@ -85,14 +85,6 @@ func (k *keeper) backUpMetadata(ctx context.Context, image *observedImage) {
 	k.backUpAt = now.Add(interval)
 	k.backedUp.Store(&backupMark{image.offset, image.atMs})
 	k.backupProblem.Store(nil)
-}
-
-// awaitsImport reports whether a backup would show a restored cluster as empty or incomplete.
-func (k *keeper) awaitsImport(image *metadata.Image) bool {
-	if progress, started := restoremark.Started(image); started {
-		return !progress.Done
-	}
-	return k.o.Config.Restore != nil && image.NumTopics() == 0
 }
 
 // removeDeletedTopics waits for the deletion delay, and for a metadata backup without the topic.
