@@ -10,6 +10,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/operator/gate/gatetest"
+	"github.com/highwater-io/highwater/internal/testkit/imagetest"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -39,7 +40,7 @@ func TestTailsComeFromTheCurrentLeadersOfTieredTopics(t *testing.T) {
 		t.Errorf("without a tiered topic, got %v after %d requests", got, requests.Load())
 	}
 	for _, name := range []string{"t0", "t1", "t2"} {
-		l.state.Image = gatetest.WithConfig(l.state.Image, name, topicconfig.RemoteStorageEnable, "true")
+		l.state.Image = imagetest.WithConfig(l.state.Image, name, topicconfig.RemoteStorageEnable, "true")
 	}
 	if got, want := l.TailBytes(t.Context()), (map[PartitionRef]int64{{"t0", 0}: 7}); !maps.Equal(got, want) || requests.Load() != 1 {
 		t.Errorf("got %v after %d requests, want %v after 1", got, requests.Load(), want)

@@ -141,7 +141,7 @@ var mayKnow = map[string][]string{
 	"internal/operator/tenancy":          {"api", "pkg/metadata", "pkg/topicconfig"},
 	"internal/operator/teardown":         {"api", "controllers/specs"},
 	"internal/cli/forecast":              {"internal/kafka/mirrorlink", "internal/operator/mirrorplan", "internal/operator/tenancy", "internal/operator/apiview", "internal/operator/clusterconfig", "internal/kafka/brokerconfig", "api", "controllers", "internal/nodeapi", "internal/kafka/topicname", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/quorum/controller", "pkg/topicconfig"},
-	"internal/cli":                       {"internal/kafka/mirrorlink", "internal/kafka/restoremark", "internal/operator/mirrorplan", "internal/operator/tenancy", "internal/operator/salvage", "internal/operator/clusterconfig", "internal/kafka/brokerconfig", "internal/printable", "internal/kafka/coordinatortopic", "internal/operator/apiview", "api", "controllers/cluster", "controllers/specs", "internal/buildinfo", "internal/kafka/clientquota", "internal/cli/forecast", "internal/identity", "internal/kafka/logposition", "internal/mtls", "internal/nodeapi", "internal/kafka/topicname", "pkg/batch", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/quorum/observer", "pkg/topicconfig", "pkg/wire"},
+	"internal/cli":                       {"internal/testkit/imagetest", "internal/kafka/mirrorlink", "internal/kafka/restoremark", "internal/operator/mirrorplan", "internal/operator/tenancy", "internal/operator/salvage", "internal/operator/clusterconfig", "internal/kafka/brokerconfig", "internal/printable", "internal/kafka/coordinatortopic", "internal/operator/apiview", "api", "controllers/cluster", "controllers/specs", "internal/buildinfo", "internal/kafka/clientquota", "internal/cli/forecast", "internal/identity", "internal/kafka/logposition", "internal/mtls", "internal/nodeapi", "internal/kafka/topicname", "pkg/batch", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/quorum/observer", "pkg/topicconfig", "pkg/wire"},
 	"pkg/highwatertest":                  {"api", "controllers/specs", "internal/localkube"},
 
 	// Commands.
@@ -157,6 +157,7 @@ var mayKnow = map[string][]string{
 	"internal/testkit/benchpage":    {},
 	"internal/testkit/bigcluster":   {"pkg/ident", "pkg/metadata"},
 	"internal/testkit/checkout":     {},
+	"internal/testkit/imagetest":    {"pkg/metadata"},
 	"internal/testkit/kafkacluster": {"internal/procs"},
 	"internal/testkit/nodeproc":     {"internal/procs"},
 	"internal/testkit/overlay":      {},

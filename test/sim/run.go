@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -24,31 +25,14 @@ func (p *proof) run() int {
 	fmt.Printf("sim: %d schedules of the quorum, %d of the ISR protocol, %d of consumer groups, %d of transactions, %d of mirrors and %d of tiered storage, %d at a time, SEED=%d\n",
 		p.quorum, p.isr, p.groups, p.transactions, p.mirrors, p.tiers, p.workers, p.seed)
 	p.started = time.Now()
-	missed := false
-	if p.quorum > 0 {
-		t := &quorumTally{}
-		missed = p.playAll("quorum", p.quorum, func(seed uint64) { p.playQuorum(t, seed) }, t)
-	}
-	if p.isr > 0 && p.failed.Load() == nil {
-		t := &isrTally{}
-		missed = p.playAll("ISR", p.isr, func(seed uint64) { p.playISR(t, seed) }, t) || missed
-	}
-	if p.groups > 0 && p.failed.Load() == nil {
-		t := &groupTally{}
-		missed = p.playAll("groups", p.groups, func(seed uint64) { p.playGroups(t, seed) }, t) || missed
-	}
-	if p.transactions > 0 && p.failed.Load() == nil {
-		t := &transactionTally{}
-		missed = p.playAll("transactions", p.transactions, func(seed uint64) { p.playTransactions(t, seed) }, t) || missed
-	}
-	if p.mirrors > 0 && p.failed.Load() == nil {
-		t := &mirrorTally{}
-		missed = p.playAll("mirrors", p.mirrors, func(seed uint64) { p.playMirror(t, seed) }, t) || missed
-	}
-	if p.tiers > 0 && p.failed.Load() == nil {
-		t := &tierTally{}
-		missed = p.playAll("tier", p.tiers, func(seed uint64) { p.playTier(t, seed) }, t) || missed
-	}
+	missed := slices.Contains([]bool{
+		playSuite(p, "quorum", p.quorum, &quorumTally{}, p.playQuorum),
+		playSuite(p, "ISR", p.isr, &isrTally{}, p.playISR),
+		playSuite(p, "groups", p.groups, &groupTally{}, p.playGroups),
+		playSuite(p, "transactions", p.transactions, &transactionTally{}, p.playTransactions),
+		playSuite(p, "mirrors", p.mirrors, &mirrorTally{}, p.playMirror),
+		playSuite(p, "tier", p.tiers, &tierTally{}, p.playTier),
+	}, true)
 	switch failure := p.failed.Load(); {
 	case failure != nil:
 		fmt.Print(*failure)
@@ -67,6 +51,11 @@ type tally interface {
 	line() string
 	missing() []string
 	fmt.Stringer
+}
+
+// playSuite skips a suite that has no schedules, or follows a failure.
+func playSuite[T tally](p *proof, what string, count int, t T, one func(T, uint64)) (missed bool) {
+	return count > 0 && p.failed.Load() == nil && p.playAll(what, count, func(seed uint64) { one(t, seed) }, t)
 }
 
 // playAll plays a number of schedules, says every few seconds how far it is, and whether it missed something.

@@ -88,11 +88,12 @@ func Plan(in Input) (topics []Topic) {
 		}
 	}
 	reported := map[string]*nodeapi.MirrorProblem{}
-	for _, f := range in.Reported {
-		if in.Source != nil {
-			break
-		}
-		// What the topic waited for, or the promotion that left it behind, may be over. It still has no copy.
+	remembered := in.Reported
+	if in.Source != nil {
+		remembered = nil
+	}
+	for _, f := range remembered {
+		// Pending and NeverCopied may be outdated, but the topic still has no copy.
 		if f.Reason != hwv1alpha1.ReasonPending && f.Reason != hwv1alpha1.ReasonNeverCopied {
 			reported[f.Topic] = &nodeapi.MirrorProblem{Reason: f.Reason, Message: f.Message, Partition: f.Partition}
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/internal/operator/gate/gatetest"
+	"github.com/highwater-io/highwater/internal/testkit/imagetest"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
@@ -33,8 +34,8 @@ func (m measured) TailBytes(context.Context) map[cluster.PartitionRef]int64 {
 func TestAMovedTieredPartitionKeepsItsSizeWhileItGrowsBack(t *testing.T) {
 	var snap observed.Snapshot
 	p := gatetest.Partition{Replicas: gatetest.IDs{0}, ISR: gatetest.IDs{0}}
-	snap.Now, snap.State.Image = time.Unix(1e9, 0), gatetest.WithConfig(gatetest.Image(p, p), "t0", topicconfig.RemoteStorageEnable, "true")
-	snap.State.Image = gatetest.WithConfig(snap.State.Image, "t0", topicconfig.LocalRetentionMs, "3600000")
+	snap.Now, snap.State.Image = time.Unix(1e9, 0), imagetest.WithConfig(gatetest.Image(p, p), "t0", topicconfig.RemoteStorageEnable, "true")
+	snap.State.Image = imagetest.WithConfig(snap.State.Image, "t0", topicconfig.LocalRetentionMs, "3600000")
 	var sizes Sizes
 	for _, step := range []struct {
 		name        string
@@ -52,7 +53,7 @@ func TestAMovedTieredPartitionKeepsItsSizeWhileItGrowsBack(t *testing.T) {
 		{"grown", time.Minute, "-2", 200_000, 0, Size{200_000, 0}},
 	} {
 		snap.Now, snap.Maintenance = snap.Now.Add(step.after), measured{local: step.local, tail: step.tail}
-		snap.State.Image = gatetest.WithConfig(snap.State.Image, "t0", topicconfig.LocalRetentionBytes, step.limit)
+		snap.State.Image = imagetest.WithConfig(snap.State.Image, "t0", topicconfig.LocalRetentionBytes, step.limit)
 		sizes = sizes.Expired()
 		got, err := sizes.Get(t.Context(), snap)
 		if err != nil || got[tiered] != step.want || got[untiered] != (Size{step.local, step.local}) {
