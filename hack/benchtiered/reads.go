@@ -16,27 +16,29 @@ import (
 	"github.com/highwater-io/highwater/internal/tier/layout"
 	"github.com/highwater-io/highwater/internal/tier/objstore"
 	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/wire"
 )
 
 // rangeBytes is the size of a broker's requests.
 const rangeBytes = 4 << 20
 
-// fetch reads a range of offsets with a consumer's default limits, on a connection of its own. It decodes only batch headers.
-func (c *cluster) fetch(ctx context.Context, t topic, from, below int64) (bytes int64, err error) {
-	client, err := c.connect()
+// fetch reads a range of offsets with a consumer's default limits, on a connection of its own. It decodes only batch headers. Like the
+// download, it reuses its buffer if told to; otherwise it allocates each response, as client libraries do.
+func (c *cluster) fetch(ctx context.Context, t topic, from, below int64, reuse bool) (bytes int64, err error) {
+	conn, err := (&wire.Dialer{ClientID: "bench-tiered"}).Dial(ctx, c.Data[0].External)
 	if err != nil {
 		return 0, err
 	}
-	defer client.Close()
+	defer conn.Close()
 	request, p := kmsg.NewPtrFetchRequest(), kmsg.NewFetchRequestTopicPartition()
 	request.MaxWaitMillis, request.MinBytes, p.PartitionMaxBytes = 500, 1, 1<<20
 	for p.FetchOffset = from; p.FetchOffset < below; {
 		request.Topics = []kmsg.FetchRequestTopic{{Topic: t.name, TopicID: t.id, Partitions: []kmsg.FetchRequestTopicPartition{p}}}
-		response, err := request.RequestWith(ctx, client.Broker(0))
+		response, release, err := conn.RequestPooled(ctx, request)
 		if err != nil {
 			return 0, err
 		}
-		part := response.Topics[0].Partitions[0]
+		part := response.(*kmsg.FetchResponse).Topics[0].Partitions[0]
 		bytes, err = bytes+int64(len(part.RecordBatches)), kerr.ErrorForCode(part.ErrorCode)
 		for rest := part.RecordBatches; err == nil && len(rest) > 0; {
 			var h batch.Header
@@ -47,6 +49,9 @@ func (c *cluster) fetch(ctx context.Context, t topic, from, below int64) (bytes 
 		}
 		if err != nil {
 			return 0, fmt.Errorf("fetch %s at offset %d: %w", t.name, p.FetchOffset, err)
+		}
+		if reuse {
+			release()
 		}
 	}
 	return bytes, nil
@@ -80,9 +85,10 @@ func (c *cluster) download(ctx context.Context, t topic, concurrency int) (bytes
 
 func (b *bench) remoteRead(ctx context.Context, c *cluster, t topic) error {
 	readers := []func() (int64, error){
-		func() (int64, error) { return c.fetch(ctx, t, 0, t.remoteEnd) },
+		func() (int64, error) { return c.fetch(ctx, t, 0, t.remoteEnd, true) },
 		func() (int64, error) { return c.download(ctx, t, 1) },
 		func() (int64, error) { return c.download(ctx, t, 3) },
+		func() (int64, error) { return c.fetch(ctx, t, 0, t.remoteEnd, false) },
 	}
 	if err := b.countRequests(ctx, c, "Requests per GB read", readers[0]); err != nil {
 		return err
@@ -98,9 +104,10 @@ func (b *bench) remoteRead(ctx context.Context, c *cluster, t topic) error {
 			rates[i] = append(rates[i], float64(bytes)/1e6/time.Since(began).Seconds())
 		}
 	}
-	remote, single, parallel := median(rates[0]), median(rates[1]), median(rates[2])
+	remote, single, parallel, allocating := median(rates[0]), median(rates[1]), median(rates[2]), median(rates[3])
 	b.add(fmt.Sprintf("Remote read at %.0f MB/s", remote), fmt.Sprintf("%.0f%%", 100*remote/single), fmt.Sprintf("ranged download at %.0f MB/s", single), "at least 80%", remote >= 0.8*single)
 	b.add("The same read", fmt.Sprintf("%.0f%%", 100*remote/parallel), fmt.Sprintf("3 concurrent ranges at %.0f MB/s", parallel), "", true)
+	b.add(fmt.Sprintf("Remote read into new buffers at %.0f MB/s", allocating), fmt.Sprintf("%.0f%%", 100*allocating/single), "the single ranged download", "", true)
 	return nil
 }
 
@@ -113,7 +120,7 @@ func (b *bench) manyReaders(ctx context.Context, c *cluster, t topic) error {
 	group, ctx := errgroup.WithContext(ctx)
 	for i := range int64(readers) {
 		group.Go(func() error {
-			_, err := c.fetch(ctx, t, i*t.remoteEnd/readers, (i+1)*t.remoteEnd/readers)
+			_, err := c.fetch(ctx, t, i*t.remoteEnd/readers, (i+1)*t.remoteEnd/readers, true)
 			return err
 		})
 	}
