@@ -95,6 +95,7 @@ type Broker struct {
 	producerIDs    *producerIDs
 	sequences      *sequence.Guard
 	creator        *topicCreator
+	zones          *zoneTraffic
 	readAsFollower atomic.Bool
 	aclChanges     atomic.Uint64
 }
@@ -106,7 +107,7 @@ func NewBroker(o BrokerOptions) *Broker {
 		controllers: o.Controller, replicas: o.Replicas, followers: o.Followers, unreachable: o.Unreachable, epoch: o.Epoch,
 		groups: o.Groups, transactions: o.Transactions, settings: cmp.Or(o.Settings, config.NewLive(config.Settings{})),
 		sessions: newFetchSessions(o.Clock), creator: newTopicCreator(o), quotas: quota.NewLimiter(o.Clock.Now, o.Logger),
-		sequences: sequence.NewGuard(), multiTenant: o.MultiTenant, remote: o.Remote,
+		sequences: sequence.NewGuard(), multiTenant: o.MultiTenant, remote: o.Remote, zones: newZoneTraffic(o.Config.Rack),
 	}
 	b.producerIDs = newProducerIDs(b)
 	return b
@@ -120,13 +121,16 @@ func (b *Broker) ACLsChanged(delta *metadata.Delta, image *metadata.Image) {
 	}
 }
 
-// MetadataChanged records the allocated producer ids and the deleted topics, and applies the client quotas.
+// MetadataChanged records the allocated producer ids, the deleted topics and the brokers' racks, and applies the client quotas.
 func (b *Broker) MetadataChanged(delta *metadata.Delta, image *metadata.Image) {
 	b.producerIDs.allocated.advance(image.NextProducerID())
 	for _, topic := range delta.DeletedTopics() {
 		b.sequences.TopicDeleted(topic.Name)
 	}
 	b.quotas.Update(image)
+	if len(delta.ChangedBrokers()) > 0 {
+		b.zones.update(image)
+	}
 }
 
 // limitedToShare reports whether a request may use only its principal's share of a pool.

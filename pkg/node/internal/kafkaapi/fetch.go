@@ -217,13 +217,14 @@ func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 	if abandoned {
 		r.closed, resp.SessionID = true, replication.NoSession
 	}
-	answers := make([]*partitionFetchResult, 0, len(op.round))
+	answers, bytes := make([]*partitionFetchResult, 0, len(op.round)), 0
 	if resp.ErrorCode == 0 && !op.withheld {
 		for i, p := range op.round {
 			l := &op.looked[i]
 			if op.full || p.Tells(l.result, l.bytes > 0) {
 				p.Told(l.result)
 				answers = append(answers, l)
+				bytes += l.bytes
 			}
 		}
 	}
@@ -238,7 +239,8 @@ func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 	if ended {
 		r.unparkAll()
 	}
-	r.broker.metrics.fetched(r.consumer, answers, !enough && resp.ErrorCode == 0 && op.req.Context().Err() == nil)
+	r.broker.metrics.fetched(r.consumer, bytes, !enough && resp.ErrorCode == 0 && op.req.Context().Err() == nil)
+	r.broker.zones.sent(r, bytes)
 	if !r.consumer {
 		r.broker.metrics.copied(r.broker.replicas.Image(), r.replica, answers)
 	}

@@ -83,18 +83,14 @@ func (m *Metrics) produced(parts []producePart) {
 	}
 }
 
-// fetched notes the end of a Fetch.
-func (m *Metrics) fetched(consumer bool, answers []*partitionFetchResult, expired bool) {
+// fetched notes the end of a Fetch whose response has so many bytes of records.
+func (m *Metrics) fetched(consumer bool, bytes int, expired bool) {
 	m.fetch.Dec()
 	switch {
 	case expired && consumer:
 		m.consumerExpired.Inc()
 	case expired:
 		m.followersExpired.Inc()
-	}
-	bytes := 0
-	for _, a := range answers {
-		bytes += a.bytes
 	}
 	if consumer {
 		m.consumerSent.Add(float64(bytes))
@@ -116,12 +112,12 @@ func (m *Metrics) copied(image *metadata.Image, follower ident.NodeID, answers [
 	}
 }
 
-// Collectors returns the metrics of the broker's fetch sessions and client quotas.
+// Collectors returns the metrics of the broker's fetch sessions, client quotas and traffic by zone.
 func (b *Broker) Collectors() []prometheus.Collector {
-	return []prometheus.Collector{b.sessions, b.quotas}
+	return []prometheus.Collector{b.sessions, b.quotas, b.zones}
 }
 
 // Describers returns a broker's collectors in a form that supports only Describe.
 func Describers() []prometheus.Collector {
-	return []prometheus.Collector{newFetchSessions(loop.Clock{}), new(quota.Limiter)}
+	return []prometheus.Collector{newFetchSessions(loop.Clock{}), new(quota.Limiter), newZoneTraffic("")}
 }

@@ -157,6 +157,7 @@ func (op *produceOp) Run(in *loop.Inline) {
 		}
 		valid.Release()
 	}
+	op.broker.zones.produced.Add(float64(bytes))
 	op.req.ReleaseBody()
 	op.finishOne(in)
 	op.req.Flush() // with acks=1, the response does not wait until the followers are served
