@@ -3,7 +3,6 @@ package log
 import (
 	"errors"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -39,6 +38,8 @@ type PendingFlush struct {
 	epochs      []byte // content of leader-epoch-checkpoint, nil when it need not be written
 	number      int    // counts the flushes of this log
 	syncs       *syncs
+	journal     Journal // has the unsynced bytes of the files, or is nil
+	ticket      uint64
 }
 
 // syncs is what flushes of one log share, since the owner may have to flush while another flush runs.
@@ -113,13 +114,15 @@ func (f *PendingFlush) Records() int64 { return f.records }
 func (f *PendingFlush) Bytes() int64 { return f.bytes }
 
 // Sync does the flush. It may run beside appends.
-func (f *PendingFlush) Sync() error {
-	f.syncs.mu.Lock()
-	defer f.syncs.mu.Unlock()
-	if f.syncs.err == nil {
-		f.syncs.err = f.sync()
+func (f *PendingFlush) Sync() error { return f.syncs.do(f.sync) }
+
+func (s *syncs) do(sync func() error) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.err == nil {
+		s.err = sync()
 	}
-	return f.syncs.err
+	return s.err
 }
 
 func (f *PendingFlush) sync() error {
@@ -128,10 +131,8 @@ func (f *PendingFlush) sync() error {
 			return err
 		}
 	}
-	for _, h := range f.files {
-		if err := h.file.Sync(); err != nil {
-			return err
-		}
+	if err := f.syncSegments(); err != nil {
+		return err
 	}
 	for _, name := range f.indexes {
 		if err := syncFile(f.fsys, name); err != nil {
@@ -146,6 +147,18 @@ func (f *PendingFlush) sync() error {
 		}
 	} else if f.syncDir {
 		return f.fsys.SyncDir(f.dir)
+	}
+	return nil
+}
+
+func (f *PendingFlush) syncSegments() error {
+	if f.journal != nil {
+		return f.journal.Sync(f.ticket)
+	}
+	for _, h := range f.files {
+		if err := h.file.Sync(); err != nil {
+			return err
+		}
 	}
 	return nil
 }
@@ -188,16 +201,8 @@ func (l *Log) syncing(s *segment) bool {
 
 // syncFile syncs a file by name. One that was removed meanwhile, with its segment, needs no sync.
 func syncFile(fsys vfs.FS, name string) error {
-	f, err := fsys.OpenFile(name, os.O_RDWR, 0)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	if err != nil {
+	if err := vfs.SyncFile(fsys, name); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if err := f.Sync(); err != nil {
-		f.Close()
-		return err
-	}
-	return f.Close()
+	return nil
 }

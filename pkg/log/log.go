@@ -44,6 +44,7 @@ type Log struct {
 	pending        []*PendingFlush // between BeginFlush and EndFlush
 	flushes        int             // counts them
 	syncs          syncs
+	journaled      journaled
 	err            error
 	headers        []batch.Header // scratch of append
 	tail           tail
@@ -192,6 +193,9 @@ func (l *Log) Close() error {
 }
 
 func (l *Log) closeCleanly() error {
+	if err := l.leaveJournal(); err != nil {
+		return err
+	}
 	a := l.active()
 	if err := a.writeIndexes(); err != nil {
 		return l.poison("write index", err)

@@ -50,6 +50,9 @@ func (l *Log) Quarantine() (Quarantined, error) {
 		return Quarantined{}, err
 	}
 	q := Quarantined{Refill: *l.refilling}
+	if err := l.leaveJournal(); err != nil {
+		return q, err
+	}
 	if err := l.lower(end, l.start); err != nil {
 		return q, err
 	}

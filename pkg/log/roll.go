@@ -30,6 +30,9 @@ func (l *Log) roll() error {
 	if err := l.completeSeals(sealed.base); err != nil {
 		return err
 	}
+	if err := l.leaveJournal(); err != nil {
+		return err
+	}
 	l.seal(sealed)
 	next := l.newActive(sealed.next)
 	if err := l.createNext(next); err != nil {

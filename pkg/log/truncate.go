@@ -49,6 +49,9 @@ func (l *Log) truncate(to ident.Offset) error {
 		l.dropEmptyEpochs(to)
 		return nil
 	}
+	if err := l.leaveJournal(); err != nil {
+		return err
+	}
 	last := l.holding(to - 1)
 	keep := slices.Index(l.segments, last) + 1
 	gone := l.segments[keep:]
@@ -196,6 +199,9 @@ func (l *Log) TruncateFully(start ident.Offset) error {
 	}
 	if start < 0 {
 		return fmt.Errorf("log %s: %w: truncation to %d", l.dir, ErrOffsetOutOfRange, start)
+	}
+	if err := l.leaveJournal(); err != nil {
+		return err
 	}
 	// A crash on the way may leave it empty from any older start on.
 	if err := l.lower(0, start); err != nil {

@@ -104,7 +104,7 @@ func TestPowerLossOfWhatWasFlushedLeavesEligible(t *testing.T) {
 	c.createTopic("orders", 1, 2, map[string]*string{"min.insync.replicas": &two, "flush.messages": &one})
 	c.produce(c.client(kgo.RequiredAcks(kgo.AllISRAcks())), "orders", 0, 50)
 	for id, disk := range disks {
-		c.waitDurable(id, disk, KeptEpochFile, `"flushed":true`)
+		c.waitDurable(id, disk, KeptEpochFile, `"journaled":true`)
 		// A leader below min ISR does not advance the high watermark, so it serves only up to its checkpoint.
 		c.waitDurable(id, disk, log.HighWatermarkCheckpointFile, "orders 0 50")
 	}

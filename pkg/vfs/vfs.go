@@ -111,6 +111,19 @@ func WriteFile(fsys FS, name string, data []byte, sync bool) (err error) {
 	return nil
 }
 
+// SyncFile syncs a file by its name.
+func SyncFile(fsys FS, name string) error {
+	f, err := fsys.OpenFile(name, os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	if err := f.Sync(); err != nil {
+		f.Close()
+		return err
+	}
+	return f.Close()
+}
+
 func sameDirectory(oldName, newName string) error {
 	if filepath.Dir(filepath.Clean(oldName)) != filepath.Dir(filepath.Clean(newName)) {
 		return &fs.PathError{Op: "rename", Path: oldName,

@@ -116,6 +116,9 @@ func volumeUse(volumes map[string]string, topics []string) map[gauge]float64 {
 	for pod, volume := range volumes {
 		allocated := map[string]float64{} // by directory name
 		eachFile(volume, func(dir string, file fs.FileInfo) {
+			if strings.HasPrefix(file.Name(), "flush-journal-") { // It grows up to a fixed size.
+				return
+			}
 			allocated[dir] += allocatedBytes(file)
 			if topicOf(dir) == ident.MetadataTopic && strings.HasSuffix(file.Name(), ".checkpoint") {
 				values[metadataSnapshot] = max(values[metadataSnapshot], float64(file.Size()))

@@ -107,7 +107,7 @@ func (c *kase) damaged(disk *vfs.Mem, kind string) error {
 			err = scrub(l)
 		}
 		if err == nil {
-			err = c.serves(l, &c.expect[i], o.recoveries[i], kind, o.files[log.RecoveryPointCheckpointFile][topicIndex(i)])
+			err = c.serves(l, &c.expect[i], o.recoveries[i], kind, o.flushedBefore(i))
 		}
 		if err != nil {
 			return fmt.Errorf("with bits flipped in %s: partition %d, from %d to %d: %w; %v", kind, i, l.StartOffset(), l.EndOffset(), err, o.recoveries[i].Repairs)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"github.com/highwater-io/highwater/internal/flushjournal"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/vfs"
@@ -22,6 +23,7 @@ type owner struct {
 	files      map[string]map[log.TopicIndex]ident.Offset
 	logs       []*log.Log
 	recoveries []log.Recovery
+	journal    *flushjournal.Journal
 }
 
 // cleanerCheckpoint has the offsets up to which logs are compacted.
@@ -47,6 +49,11 @@ func startOwner(fsys vfs.FS, s *settings, m *mutant) (*owner, error) {
 		_, statErr := fsys.Stat(filepath.Join(dataDir, log.CleanShutdownFile))
 		o.clean = statErr == nil
 	} else if _, o.clean, err = log.TakeCleanShutdown(fsys, dataDir); err != nil {
+		return o, err
+	}
+	o.journal = flushjournal.New(flushjournal.Options{FS: fsys, Dir: dataDir, FileBytes: s.journalBytes, Seed: s.starts, Full: func() {}})
+	s.starts += 1 << 16
+	if _, err := o.journal.Replay(); err != nil {
 		return o, err
 	}
 	for _, name := range checkpointFiles {
@@ -81,6 +88,15 @@ func startOwner(fsys vfs.FS, s *settings, m *mutant) (*owner, error) {
 		_, _, err = log.TakeCleanShutdown(fsys, dataDir)
 	}
 	return o, err
+}
+
+// flushedBefore is the offset below which the start knew a log to be flushed. Only there can it tell a flipped leader epoch from
+// an epoch whose file a crash has lost.
+func (o *owner) flushedBefore(i int) ident.Offset {
+	if o.settings.stopOnCorruption && !o.clean {
+		return 0
+	}
+	return o.files[log.RecoveryPointCheckpointFile][topicIndex(i)]
 }
 
 // note takes over where the logs stand, as the checkpoints will say.
@@ -139,7 +155,7 @@ func (o *owner) stop() error {
 			return err
 		}
 	}
-	if err := o.checkpoint(); err != nil {
+	if err := errors.Join(o.journal.Close(true), o.checkpoint()); err != nil {
 		return err
 	}
 	if o.mutant.is(markBeforeClose) {

@@ -16,10 +16,13 @@ type settings struct {
 	compact          bool
 	gaps             bool // the leader's log was compacted, and the topic is no more: a follower copies its gaps
 	choresApart      bool
+	journal          bool // flushes use the journal if they can
+	journalBytes     int64
 	transactional    int64 // the producers up to this id use transactions
 	segmentMs        int64
 	steps            int
-	large            int // bytes of the largest value
+	large            int    // bytes of the largest value
+	starts           uint64 // seeds the next journal
 }
 
 func drawSettings(seed uint64, rng *rand.Rand) *settings {
@@ -37,6 +40,10 @@ func drawSettings(seed uint64, rng *rand.Rand) *settings {
 	s.choresApart = rng.IntN(2) == 0
 	s.segmentMs = []int64{0, 0, 1500, 8000}[rng.IntN(4)]
 	s.transactional = []int64{1, 0, 3}[seed%3]
+	if s.journal = !s.stopOnCorruption && seed%5 > 2; s.journal { // Only a flush within a segment can be shared.
+		s.segmentBytes, s.segmentMs, s.indexBytes, s.large = 4*s.segmentBytes, 4*s.segmentMs, 4*s.indexBytes, min(s.large, 300)
+		s.journalBytes = []int64{1, 1000}[seed/5%2]
+	}
 	return s
 }
 

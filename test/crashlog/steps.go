@@ -18,6 +18,8 @@ func (r *run) draw() {
 	switch k := r.rng.IntN(100); {
 	case r.settings.compact && (r.rng.IntN(4) == 0 || p.clean != nil && r.rng.IntN(3) > 0): // most runs end before a restart
 		r.compact(p)
+	case r.settings.journal && r.rng.IntN(4) == 0:
+		r.flushAlways(p)
 	case r.settings.choresApart && (p.chores != nil && r.rng.IntN(3) == 0 || p.log.ChoresWanted() && r.rng.IntN(2) == 0):
 		r.doChores(p)
 	case k < 34:
@@ -224,8 +226,29 @@ func (r *run) appendAgain(p *part) {
 	})
 }
 
+// flushAlways flushes after each of some appends. The last flush may remain under way.
+func (r *run) flushAlways(p *part) {
+	for range 1 + r.rng.IntN(8) {
+		if p.flush != nil {
+			r.flush(p)
+		}
+		if r.rng.IntN(3) > 0 {
+			r.named("recycle", r.owner.journal.Recycle)
+		}
+		r.appendAsLeader(p)
+		r.flush(p)
+	}
+}
+
 // flush makes everything durable, in one go or, as nodes do, beside other steps.
 func (r *run) flush(p *part) {
+	if p.flush == nil && r.settings.journal {
+		r.named("flush-share", func() (err error) { p.flush, err = p.log.BeginSharedFlush(r.owner.journal); return err })
+		if p.flush != nil {
+			r.stats.steps.add("flush-shared")
+			return
+		}
+	}
 	if p.flush == nil && r.rng.IntN(2) == 0 {
 		r.named("flush", func() error { _, err := p.log.Flush(); return err })
 		return

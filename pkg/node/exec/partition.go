@@ -100,6 +100,8 @@ type Output struct {
 	Fetcher bool
 	// Flush: with FlushApart, call BeginFlush; none is under way.
 	Flush bool
+	// SharedFlush accompanies Flush if the caller may call BeginSharedFlush instead.
+	SharedFlush bool
 	// Chores: with ChoresApart, call BeginChores; none are under way.
 	Chores bool
 	// HighWatermark has moved: worth a checkpoint.
@@ -209,6 +211,7 @@ func (p *Partition) Drain(now ident.Instant, out *Output) {
 	}
 	p.outputs.Chores = p.chores(now)
 	p.outputs.Flush = p.flush && !p.flushing && !p.closed && p.failure == nil
+	p.outputs.SharedFlush = p.outputs.Flush && p.cfg.Flush.Always && !p.unflushed.unshared
 	spare := Output{Completed: out.Completed[:0], Deleted: out.Deleted[:0], Wake: out.Wake[:0], Facts: out.Facts[:0]}
 	*out, p.outputs = p.outputs, spare
 }

@@ -32,6 +32,8 @@ type flushClock struct {
 	covered ident.Offset // by the flush under way
 	since   ident.Instant
 	running bool
+	// unshared is set if the flush that is due cannot use the journal.
+	unshared bool
 }
 
 // noteUnflushed runs after each step: it starts the clock of FlushPolicy.After and asks for the flush that is due. One
@@ -79,13 +81,25 @@ func (p *Partition) BeginFlush(now ident.Instant) (*log.PendingFlush, bool) {
 	if p.failure != nil || p.closed {
 		return nil, false
 	}
-	return p.startFlush(now)
+	return p.startFlush(now, p.log.BeginFlush)
 }
 
-func (p *Partition) startFlush(now ident.Instant) (*log.PendingFlush, bool) {
-	f, err := p.log.BeginFlush()
+// BeginSharedFlush is BeginFlush through a journal. If the log declines, the next Output asks for BeginFlush.
+func (p *Partition) BeginSharedFlush(now ident.Instant, j log.Journal) (*log.PendingFlush, bool) {
+	if !p.flush || p.flushing || p.failure != nil || p.closed {
+		return nil, false
+	}
+	f, ok := p.startFlush(now, func() (*log.PendingFlush, error) { return p.log.BeginSharedFlush(j) })
+	p.flush, p.unflushed.unshared = !ok, !ok
+	return f, ok
+}
+
+func (p *Partition) startFlush(now ident.Instant, begin func() (*log.PendingFlush, error)) (*log.PendingFlush, bool) {
+	f, err := begin()
 	if err != nil {
 		p.step(now, p.fail("flush", err))
+	}
+	if f == nil {
 		return nil, false
 	}
 	p.flushing = true

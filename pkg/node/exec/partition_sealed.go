@@ -17,5 +17,5 @@ func (p *Partition) BeginSealedFlush(now ident.Instant) (*log.PendingFlush, bool
 	if p.log.FlushedOffset() >= segments[len(segments)-1] && !p.log.CompactionAwaitsFlush() {
 		return nil, false
 	}
-	return p.startFlush(now)
+	return p.startFlush(now, p.log.BeginFlush)
 }

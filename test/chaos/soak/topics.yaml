@@ -74,7 +74,7 @@ spec:
     delete.retention.ms: 3000
     max.compaction.lag.ms: 10000
 ---
-# Compaction competes with both kinds of retention.
+# Compaction competes with both kinds of retention, and with the flush journal.
 apiVersion: replication.highwater.dev/v1alpha1
 kind: Topic
 metadata:
@@ -90,6 +90,7 @@ spec:
   config:
     cleanup.policy: compact,delete
     delete.retention.ms: 3000
+    flush.messages: 1
     min.cleanable.dirty.ratio: "0.1"
     segment.ms: 3000
 ---

@@ -214,7 +214,8 @@ func TestLogsTakeTurns(t *testing.T) {
 	}
 	var turns []string
 	w := b.cleaner.short
-	w.queue.do = func(r *Replica) {
+	w.queue.do = func(batch []*Replica) {
+		r := batch[0]
 		if turns = append(turns, r.topic); r.topic == "busy" && len(turns) < 4 {
 			b.cleaner.consider(b.hostedReplica(quiet, 0))
 			w.options.Pace = func(int) error { // a write during the run

@@ -93,10 +93,10 @@ func diskWork(b *testBroker) map[string]int {
 	turn.Lock()
 	for _, q := range []*replicaQueue{b.maintenance, b.flusher} {
 		do := q.do
-		q.limit, q.do = 1, func(r *Replica) {
+		q.limit, q.do = 1, func(batch []*Replica) {
 			turn.Lock()
 			defer turn.Unlock()
-			do(r)
+			do(batch)
 		}
 	}
 	rest := func() {

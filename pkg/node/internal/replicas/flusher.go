@@ -15,36 +15,66 @@ import (
 // gains little from more.
 const flushWorkers = 16
 
+// One worker completes its shared flushes while the other waits for the journal. The batch limits how long the last one waits.
+const sharedFlushWorkers, sharedFlushBatch = 2, 256
+
+// replicaFlush is a flush that has begun.
+type replicaFlush struct {
+	replica *Replica
+	pending *log.PendingFlush
+	work    replication.DiskTicket
+	began   time.Time
+}
+
 // flush does what begin, of the executor, notes. The disk works without the mutex.
 func (r *Replica) flush(begin func(*exec.Partition, ident.Instant) (*log.PendingFlush, bool)) {
+	if f, ok := r.beginFlush(begin); ok {
+		f.finish()
+	}
+}
+
+// flushShared begins all flushes before it waits for the first, so that one sync of the journal covers them.
+func (m *Manager) flushShared(batch []*Replica) {
+	begin := func(p *exec.Partition, now ident.Instant) (*log.PendingFlush, bool) {
+		return p.BeginSharedFlush(now, m.journal)
+	}
+	flushes := make([]replicaFlush, 0, len(batch))
+	for _, r := range batch {
+		if f, ok := r.beginFlush(begin); ok {
+			flushes = append(flushes, f)
+		}
+	}
+	m.metrics.logFlush.shared.Add(float64(len(flushes)))
+	for _, f := range flushes {
+		f.finish()
+	}
+}
+
+func (r *Replica) beginFlush(begin func(*exec.Partition, ident.Instant) (*log.PendingFlush, bool)) (f replicaFlush, ok bool) {
 	r.mu.Lock()
 	if r.closed {
 		r.mu.Unlock()
-		return
+		return f, false
 	}
 	now := r.manager.clock.Now()
-	pending, ok := begin(r.partition, now)
+	f.pending, ok = begin(r.partition, now)
 	role, waited := r.partition.Core().Role(), r.partition.Core().FlushAlways()
 	after := r.drain(now)
 	r.mu.Unlock()
 	r.act(after, nil)
-	if !ok {
-		return
+	if ok && waited {
+		f.work = r.manager.slowLeader.begin(replication.FlushWork, role)
 	}
-	var work replication.DiskTicket
-	if waited {
-		work = r.manager.slowLeader.begin(replication.FlushWork, role)
-	}
-	began := time.Now()
-	err := pending.Sync()
-	r.manager.slowLeader.end(work, err == nil)
-	r.manager.metrics.flushed(pending, time.Since(began))
-	r.mu.Lock()
-	now = r.manager.clock.Now()
-	r.partition.EndFlush(now, pending, err) // also when it was closed meanwhile: files are held by it
-	after = r.drain(now)
-	r.mu.Unlock()
-	r.act(after, nil)
+	f.replica, f.began = r, time.Now()
+	return f, ok
+}
+
+func (f replicaFlush) finish() {
+	m, err := f.replica.manager, f.pending.Sync()
+	m.slowLeader.end(f.work, err == nil)
+	m.metrics.flushed(f.pending, time.Since(f.began))
+	// The flush holds files, which must be released even if the replica was closed meanwhile.
+	f.replica.doEvenIfClosed(func(now ident.Instant, p *exec.Partition) { p.EndFlush(now, f.pending, err) })
 }
 
 // flushSealed makes durable what was written when a segment was sealed since the last time.

@@ -46,7 +46,10 @@ type keptEpochFile struct {
 	BrokerEpoch int64  `json:"brokerEpoch"`
 	BootID      string `json:"bootId"`
 	// Flushed: every replica of the node has flush: Always, and all in their logs was flushed once since.
-	Flushed bool `json:"flushed,omitempty"`
+	// Its key differs from that of releases without the flush journal, which would not replay it after a rollback.
+	Flushed bool `json:"journaled,omitempty"`
+	// Synced is Flushed as those releases write it.
+	Synced bool `json:"flushed,omitempty"`
 }
 
 // openKeptEpoch reads the machine's boot id. Without it every restart counts as one of the machine.
@@ -94,7 +97,7 @@ func (k *keptEpoch) read() int64 {
 	case err != nil:
 		k.logger.Warn("failed to read the broker epoch file; assuming a host crash that may have lost records", "file", KeptEpochFile, "error", err)
 		return -1
-	case kept.Version != 0 || kept.BootID != k.bootID && !kept.Flushed:
+	case kept.Version != 0 || kept.BootID != k.bootID && !kept.Flushed && !kept.Synced:
 		return -1
 	}
 	k.mu.Lock()

@@ -1,6 +1,7 @@
 package replicas
 
 import (
+	"slices"
 	"sync"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -12,7 +13,8 @@ import (
 // each replica by one worker at a time, if it asks again only once it is done. A worker lives while there is work.
 type replicaQueue struct {
 	limit int
-	do    func(*Replica)
+	batch int // replicas that a worker takes at once
+	do    func([]*Replica)
 
 	mu      sync.Mutex
 	queue   []*Replica
@@ -23,7 +25,11 @@ type replicaQueue struct {
 }
 
 func newReplicaQueue(workers int, do func(*Replica)) *replicaQueue {
-	return &replicaQueue{limit: workers, do: do, queued: map[*Replica]bool{}}
+	return newBatchQueue(workers, 1, func(batch []*Replica) { do(batch[0]) })
+}
+
+func newBatchQueue(workers, batch int, do func([]*Replica)) *replicaQueue {
+	return &replicaQueue{limit: workers, batch: batch, do: do, queued: map[*Replica]bool{}}
 }
 
 // want has it done for the replica soon. The replica's mutex may be held.
@@ -42,24 +48,27 @@ func (q *replicaQueue) want(r *Replica) {
 }
 
 func (q *replicaQueue) work() {
-	for r := q.next(); r != nil; r = q.next() {
-		q.do(r)
+	for batch := q.next(); batch != nil; batch = q.next() {
+		q.do(batch)
 	}
 }
 
-// next takes the replica that waits for longest; nil ends the worker.
-func (q *replicaQueue) next() *Replica {
+// next takes the replicas that have waited longest; nil ends the worker.
+func (q *replicaQueue) next() []*Replica {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if len(q.queue) == 0 || q.stopped {
 		q.workers--
 		return nil
 	}
-	r := q.queue[0]
-	q.queue[0] = nil
-	q.queue = q.queue[1:]
-	delete(q.queued, r) // before it begins: what comes up from then on asks anew
-	return r
+	n := min(len(q.queue), q.batch)
+	batch := slices.Clone(q.queue[:n])
+	clear(q.queue[:n])
+	q.queue = q.queue[n:]
+	for _, r := range batch {
+		delete(q.queued, r) // before it begins: what comes up from then on asks anew
+	}
+	return batch
 }
 
 // stop lets what is under way end and begins nothing more.

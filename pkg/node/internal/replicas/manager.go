@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/highwater-io/highwater/internal/compression"
+	"github.com/highwater-io/highwater/internal/flushjournal"
 	"github.com/highwater-io/highwater/internal/membudget"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
@@ -62,6 +63,11 @@ type Manager struct {
 	maintenance *replicaQueue
 	cleaner     *cleaner
 	scrubber    *scrubber
+
+	// sharedFlusher takes the flushes of flush: Always first, and passes on to flusher those that cannot use the journal.
+	sharedFlusher *replicaQueue
+	journal       *flushjournal.Journal
+	journalFull   chan struct{}
 
 	// bucket is nil without tiered storage. checkPressure wakes pressureLoop.
 	bucket        Bucket
@@ -120,12 +126,14 @@ func Open(o Options) (*Manager, error) {
 		logStarts: newLogStartWriter(), producerStateFull: make(chan struct{}, 1), checkPressure: make(chan struct{}, 1),
 	}
 	m.current.Store(metadata.Empty())
+	m.openJournal()
 	m.openings, m.removals, m.copying = newOpenings(m), newRemovals(m), newCopying(m)
 	m.facts.SetLeftovers(m.leftovers)
 	if err := m.finishRemovals(); err != nil && dir.Offline() == nil {
 		logger.Error("failed to resume the deletion of removed replicas", "dir", cfg.DataDir, "error", err)
 	}
 	m.flusher = newReplicaQueue(flushWorkers, func(r *Replica) { r.flush((*exec.Partition).BeginFlush) })
+	m.sharedFlusher = newBatchQueue(sharedFlushWorkers, sharedFlushBatch, m.flushShared)
 	m.maintenance = newReplicaQueue(choreWorkers, m.maintain)
 	m.volumeBytes.Store(dir.VolumeBytes())
 	m.throttles = newThrottles(m, o.Settings)
@@ -152,7 +160,7 @@ func (m *Manager) Start(ctx context.Context, running *sync.WaitGroup) {
 	for _, loop := range []func(context.Context){
 		m.offlineLoop, m.timers.run, m.alterer.run, m.assigner.run, m.scrubber.run, m.scrubber.suspectLoop,
 		m.checkpointLoop, m.sealedFlushLoop, m.retentionLoop, m.recoveryLoop, m.producerExpirationLoop,
-		m.cleaner.run, m.copying.run, m.slowLeader.run, m.pressureLoop,
+		m.cleaner.run, m.copying.run, m.slowLeader.run, m.pressureLoop, m.journalLoop,
 	} {
 		running.Go(func() { loop(ctx) })
 	}
@@ -276,17 +284,19 @@ func (m *Manager) Close() error {
 	m.fetchers.pool.Close()
 	m.openings.stop()
 	m.removals.stop()
+	m.sharedFlusher.stop()
 	m.flusher.stop()
 	m.maintenance.stop()
 	if m.dir.Offline() != nil {
 		_ = m.closeAll() // the files; there is nothing to be said of what is in them
+		_ = m.journal.Close(false)
 		m.persisting.Stop()
 		return nil
 	}
 	err := m.closeAll()
 	m.persisting.Stop() // closing has answered the last ones
 	m.checkpoints.MarkDirty()
-	if err := errors.Join(err, m.checkpoint()); err != nil {
+	if err := errors.Join(err, m.journal.Close(err == nil), m.checkpoint()); err != nil {
 		return fmt.Errorf("close the logs in %s: %w", filepath.Base(m.cfg.DataDir), err)
 	}
 	if !m.cleanStart && !m.openings.firstDone() {

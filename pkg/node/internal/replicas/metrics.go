@@ -29,7 +29,7 @@ func NewMetrics(registry prometheus.Registerer) *Metrics {
 			Help: "Bytes of uploaded segments that were dropped from the volume, because of local retention or disk pressure."}, []string{"cause"}),
 	}
 	registry.MustRegister(m.evicted, m.fetchErrors, m.scrubbed, m.producersEvicted, m.replicationReceived)
-	registry.MustRegister(m.chores.runs, m.chores.failures, m.logFlush.seconds, m.logFlush.records, m.logFlush.bytes)
+	registry.MustRegister(m.chores.runs, m.chores.failures, m.logFlush.seconds, m.logFlush.records, m.logFlush.bytes, m.logFlush.shared)
 	registry.MustRegister(m.isr.collectors()...)
 	return m
 }

@@ -6,11 +6,13 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/highwater-io/highwater/pkg/log"
+	"github.com/highwater-io/highwater/pkg/node/internal/metric"
 )
 
 // flushMetrics are about flushes of partition logs. The count of each histogram is the number of flushes.
 type flushMetrics struct {
 	seconds, records, bytes prometheus.Histogram
+	shared                  prometheus.Counter
 }
 
 func newFlushMetrics() flushMetrics {
@@ -24,6 +26,7 @@ func newFlushMetrics() flushMetrics {
 			prometheus.ExponentialBuckets(1, 4, 10)),
 		bytes: histogram("log_flush_bytes", "Bytes made durable by one flush of a partition log.",
 			prometheus.ExponentialBuckets(1024, 4, 11)),
+		shared: metric.NewCounter("log_shared_flushes_total", "Flushes of partition logs that used the flush journal, and so needed no sync of their own."),
 	}
 }
 

@@ -128,7 +128,9 @@ func (r *Replica) drain(now ident.Instant) *deferredEffects {
 		r.manager.scrubber.want(r)
 	}
 	after.damage = damageNews{damage: out.Damage, quarantined: out.Quarantined, refilled: out.Refilled}
-	if out.Flush {
+	if out.SharedFlush {
+		r.manager.sharedFlusher.want(r)
+	} else if out.Flush {
 		r.manager.flusher.want(r)
 	}
 	uploaded := r.partition.Core().Uploaded()

@@ -1,0 +1,55 @@
+package replicas
+
+import (
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/node/internal/nodetest"
+	"github.com/highwater-io/highwater/pkg/vfs"
+)
+
+func TestSharedFlushesSurviveAPowerLossAndLeaveNothingAfterACleanStop(t *testing.T) {
+	const partitions, records = 3, 4
+	open := func(fsys vfs.FS) *testBroker {
+		b := newTestBroker(t, fsys)
+		b.Apply(append(append(b.Registrations(), nodetest.TopicRecords("orders", nodetest.OrdersID, partitions, nil)...),
+			&metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: "orders", Name: "flush.messages", Value: new("1")})...)
+		return b
+	}
+	expectAll := func(when string, disk *vfs.Mem) {
+		b := open(disk.CrashClone(rand.New(rand.NewPCG(1, 1)), 0))
+		for i := range int32(partitions) {
+			if l := b.hostedReplica(nodetest.OrdersID, i).partition.Log(); l.EndOffset() != records || l.Damaged() {
+				t.Errorf("after %s, partition %d ends at %d, damaged: %v", when, i, l.EndOffset(), l.Damage())
+			}
+		}
+	}
+	disk := vfs.NewMem()
+	if err := disk.MkdirAll(nodetest.DataDir, 0o755); err != nil || disk.SyncDir("/") != nil {
+		t.Fatal(err)
+	}
+	b := open(disk)
+	for i := range int32(partitions * records) {
+		b.MustWrite("orders", i%partitions, nodetest.OrdersID, "v")
+	}
+	b.expectMetric("highwater_log_shared_flushes_total", "", partitions*(records-1)) // The first flush syncs the guard.
+	expectAll("a power loss", disk)
+
+	if err := b.Close(); err != nil {
+		t.Fatal(err)
+	}
+	for _, dir := range []string{nodetest.DataDir, nodetest.DataDir + "/orders-0"} {
+		entries, err := disk.ReadDir(dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, e := range entries {
+			if strings.Contains(e.Name(), "journal") {
+				t.Errorf("a clean stop has left %s", e.Name())
+			}
+		}
+	}
+	expectAll("a clean stop", disk)
+}
