@@ -247,6 +247,9 @@ func TestAbortedRecordsInTheBucketStayInvisible(t *testing.T) {
 	if tiered := c.listOffset(replicas.TimestampLatestTiered); tiered != -1 {
 		t.Errorf("offset %d is tiered although the first transaction is open", tiered)
 	}
+	if pending := c.listOffset(replicas.TimestampEarliestPendingUpload); pending != 0 {
+		t.Errorf("the first pending offset is %d, want 0", pending)
+	}
 	c.must(aborting.EndTransaction(c.deadline(), kgo.TryAbort))
 	c.awaitEvicted(150, 0)
 	c.expect("orders", 0, 300)

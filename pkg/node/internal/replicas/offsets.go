@@ -89,7 +89,7 @@ func (r *Replica) ListOffset(ctx context.Context, current ident.Epoch, timestamp
 }
 
 // boundary returns the offset that a timestamp for the start of a tier or the end of uploads stands for. As in Kafka, there is no
-// tiered offset before the first upload. The mutex is held.
+// tiered offset before the first upload, and the first record is then the one that is pending. The mutex is held.
 func (r *Replica) boundary(timestamp int64) log.TimestampOffset {
 	p, offset := r.partition, ident.UnknownOffset
 	uploaded := max(p.Core().Uploaded(), p.Log().StartOffset())
@@ -100,7 +100,7 @@ func (r *Replica) boundary(timestamp int64) log.TimestampOffset {
 		offset = p.Log().StartOffset()
 	case timestamp == TimestampLatestTiered && tiered:
 		offset = uploaded - 1
-	case timestamp == TimestampEarliestPendingUpload && tiered:
+	case timestamp == TimestampEarliestPendingUpload && (tiered || p.Tiered() && uploaded < p.Core().HighWatermark()):
 		offset = uploaded
 	default:
 		return log.TimestampOffset{Timestamp: -1, Offset: offset, LeaderEpoch: ident.UnknownEpoch}
