@@ -11,7 +11,8 @@ lib=${XDG_CACHE_HOME:-$HOME/.cache}/highwater/kafka/$version/lib
 
 not_run() { echo "NOT RUN: $*" >&2; exit 3; }
 command -v java >/dev/null || not_run "there is no java (17 or newer) on the PATH"
-if [ -f "$lib/.whole" ]; then echo "$lib"; exit 0; fi
+# .whole is the pom.xml that the jars were fetched for.
+if cmp -s "$here/pom.xml" "$lib/.whole"; then echo "$lib"; exit 0; fi
 command -v mvn >/dev/null || not_run "there is no mvn on the PATH to fetch Apache Kafka $version with"
 
 mkdir -p "$(dirname "$lib")"
@@ -26,7 +27,7 @@ if ! (cd "$part" && mvn -B -Dkafka.version="$version" -Dorg.slf4j.simpleLogger.s
 	tail -n 20 "$part/log" >&2
 	not_run "Maven could not fetch Apache Kafka $version"
 fi
-touch "$part/jars/.whole"
+cp "$part/pom.xml" "$part/jars/.whole"
 rm -rf "$lib"
 mv "$part/jars" "$lib"
 echo "kafka $version: $(find "$lib" -name '*.jar' | wc -l) jars in $lib" >&2

@@ -25,11 +25,12 @@ const (
 )
 
 type options struct {
-	bin         string
-	seed        uint64
-	apis        apiSet
-	verbose     bool
-	securedOnly bool
+	bin     string
+	seed    uint64
+	apis    apiSet
+	verbose bool
+	// only selects 1 pair of servers, unless it is the zero value.
+	only variant
 }
 
 func main() {
@@ -38,10 +39,15 @@ func main() {
 	flag.Uint64Var(&o.seed, "seed", 0, "seed of the generated requests; 0 picks one")
 	flag.Var(&o.apis, "api", "comma-separated APIs to compare, such as Fetch,JoinGroup (default all)")
 	flag.BoolVar(&o.verbose, "v", false, "also print the listed differences")
-	flag.BoolVar(&o.securedOnly, "secured", false, "compare only authentication and authorization")
+	flag.BoolVar(&o.only.secured, "secured", false, "compare only authentication and authorization")
+	flag.BoolVar(&o.only.tiered, "tiered", false, "compare only tiered storage")
 	flag.Parse()
 	if flag.NArg() > 0 {
 		fmt.Fprintf(os.Stderr, "kafka-diff: unexpected argument %q; select APIs with -api\n", flag.Arg(0))
+		os.Exit(exitUsage)
+	}
+	if o.only.secured && o.only.tiered {
+		fmt.Fprintln(os.Stderr, "kafka-diff: -secured and -tiered exclude each other; pass one")
 		os.Exit(exitUsage)
 	}
 	for o.seed == 0 {
@@ -84,13 +90,13 @@ func run(o options) int {
 func diff(ctx context.Context, o options, listed []listing, dir string) error {
 	var runs []*scenarioRun
 	var servers pair
-	for _, secured := range []bool{false, true} {
-		selected := slices.DeleteFunc(scenarios(), func(s scenario) bool { return s.secured != secured || o.securedOnly && !secured })
-		if len(selected) == 0 {
+	for i, v := range []variant{{}, {secured: true}, {tiered: true}} {
+		if o.only != (variant{}) && o.only != v {
 			continue
 		}
+		selected := slices.DeleteFunc(scenarios(), func(s scenario) bool { return s.secured != v.secured || s.tiered != v.tiered })
 		var err error
-		if servers, err = startServers(ctx, o.bin, filepath.Join(dir, fmt.Sprint("secured-", secured)), secured); err != nil {
+		if servers, err = startServers(ctx, o.bin, filepath.Join(dir, fmt.Sprint("pair-", i+1)), v); err != nil {
 			return err
 		}
 		planned := plan(selected, servers.highwater.versions, o.apis)
@@ -101,7 +107,12 @@ func diff(ctx context.Context, o options, listed []listing, dir string) error {
 		}
 		runs = append(runs, planned...)
 	}
-	if o.securedOnly && len(o.apis) == 0 {
+	if o.only.tiered && len(o.apis) == 0 {
+		for _, s := range tieringScenarios {
+			o.apis = append(o.apis, s.keys...)
+		}
+	}
+	if o.only.secured && len(o.apis) == 0 {
 		o.apis = slices.DeleteFunc(servers.highwater.versions.keys(), func(key kmsg.Key) bool { return key == kmsg.ApiVersions })
 	}
 	if err := writeTranscripts(filepath.Join(dir, "transcripts.txt"), runs); err != nil {

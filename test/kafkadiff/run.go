@@ -24,6 +24,8 @@ type scenario struct {
 	exclusive bool
 	// secured scenarios run on servers that enforce ACLs and have a second listener with SCRAM.
 	secured bool
+	// tiered scenarios run on servers that have tiered storage.
+	tiered bool
 	// generic scenarios know nothing about the API. They do not count as its cases.
 	generic bool
 	play    func(*session)
@@ -126,5 +128,5 @@ func (e *executor) run(ctx context.Context, r *scenarioRun, index int) {
 func scenarios() []scenario {
 	return slices.Concat(framingScenarios, saslScenarios, produceScenarios, fetchScenarios, offsetScenarios, metadataScenarios, topicScenarios,
 		configScenarios, quotaScenarios, scramScenarios, clusterScenarios, classicScenarios, commitScenarios, consumerScenarios, aclScenarios, authenticationScenarios, authorizationScenarios,
-		transactionScenarios, transactionalRecordScenarios, transactionalOffsetScenarios)
+		transactionScenarios, transactionalRecordScenarios, transactionalOffsetScenarios, tieringScenarios)
 }

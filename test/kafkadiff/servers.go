@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"sync"
 	"time"
@@ -37,7 +38,10 @@ type server struct {
 // pair is the 2 servers. They share the cluster id, node id, directory id and host.
 type pair struct{ kafka, highwater *server }
 
-func startServers(ctx context.Context, bin, dir string, secured bool) (p pair, err error) {
+// variant is the optional features of a pair.
+type variant struct{ secured, tiered bool }
+
+func startServers(ctx context.Context, bin, dir string, v variant) (p pair, err error) {
 	defer func() {
 		if err != nil {
 			p.stop()
@@ -47,10 +51,10 @@ func startServers(ctx context.Context, bin, dir string, secured bool) (p pair, e
 	if err != nil {
 		return p, err
 	}
-	if p.highwater, err = startHighwater(cluster, secured); err != nil {
+	if p.highwater, err = startHighwater(cluster, dir, v); err != nil {
 		return p, err
 	}
-	if p.kafka, err = startKafka(ctx, cluster.Addresses, dir, secured); err != nil {
+	if p.kafka, err = startKafka(ctx, cluster.Addresses, dir, v); err != nil {
 		return p, err
 	}
 	if err := p.highwater.waitReady(ctx); err != nil {
@@ -68,13 +72,13 @@ func (p pair) stop() {
 	}
 }
 
-func startHighwater(cluster *nodes.Cluster, secured bool) (s *server, err error) {
+func startHighwater(cluster *nodes.Cluster, dir string, v variant) (s *server, err error) {
 	if err := cluster.Configure("defaults: {autoCreateTopics: true}\n"); err != nil {
 		return nil, err
 	}
 	n := cluster.Voters[0]
 	s = &server{name: "Highwater", client: n.External, controller: n.Controller, log: n.Log()}
-	if secured {
+	if v.secured {
 		if s.sasl, err = cluster.Free(); err != nil {
 			return nil, err
 		}
@@ -84,6 +88,13 @@ func startHighwater(cluster *nodes.Cluster, secured bool) (s *server, err error)
 			fmt.Sprintf("--client-listener=name=EXTERNAL,address=%s,advertised=%[1]s", s.client),
 			fmt.Sprintf("--client-listener=name=SASL,address=%s,advertised=%[1]s,mechanism=%s", s.sasl, scramMechanism),
 		}
+	}
+	if v.tiered {
+		bucket := filepath.Join(dir, "bucket")
+		if err := os.Mkdir(bucket, 0o755); err != nil {
+			return nil, err
+		}
+		n.Extra.Flags = []string{fmt.Sprintf(`--tiered-storage={"bucket":{"provider":"Directory","bucket":%q}}`, bucket)}
 	}
 	if err := cluster.StartVoters(); err != nil {
 		return nil, err
@@ -120,7 +131,13 @@ authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
 super.users=User:ANONYMOUS
 `
 
-func startKafka(ctx context.Context, addresses *nodes.Addresses, dir string, secured bool) (s *server, err error) {
+// tieredKafkaProperties name plugins from Kafka's tests, which store nothing.
+const tieredKafkaProperties = `remote.log.storage.system.enable=true
+remote.log.storage.manager.class.name=org.apache.kafka.server.log.remote.storage.NoOpRemoteStorageManager
+remote.log.metadata.manager.class.name=org.apache.kafka.server.log.remote.storage.NoOpRemoteLogMetadataManager
+`
+
+func startKafka(ctx context.Context, addresses *nodes.Addresses, dir string, v variant) (s *server, err error) {
 	n := &kafkacluster.Node{Dir: filepath.Join(dir, "kafka"), Env: []string{"KAFKA_HEAP=768m"}}
 	s = &server{name: "Kafka", log: n.Log(), epochShift: 1, regexEpochs: 1}
 	if s.client, err = addresses.Free(); err != nil {
@@ -130,11 +147,14 @@ func startKafka(ctx context.Context, addresses *nodes.Addresses, dir string, sec
 		return nil, err
 	}
 	n.Properties = fmt.Sprintf(kafkaProperties, nodeID, s.controller, s.client)
-	if secured {
+	if v.secured {
 		if s.sasl, err = addresses.Free(); err != nil {
 			return nil, err
 		}
 		n.Properties += fmt.Sprintf(securedKafkaProperties, s.client, s.controller, s.sasl)
+	}
+	if v.tiered {
+		n.Properties += tieredKafkaProperties
 	}
 	err = n.Format(ctx, nodes.ClusterID.String(),
 		"--initial-controllers", fmt.Sprintf("%d@%s:%s", nodeID, s.controller, nodes.Directory(nodeID)),
