@@ -23,6 +23,7 @@ const (
 	throughput  = "highwater-throughput"
 	disks       = "highwater-disks"
 	consumers   = "highwater-consumers"
+	tiering     = "highwater-tiering"
 )
 
 // dashboard evaluates a dashboard's queries as Grafana does after a user has selected the ReplicaSet.

@@ -109,6 +109,15 @@ var _ = Describe("Prometheus", Ordered, Label("monitoring", "monitoring-faults",
 		Expect(boards[disks].current("Stored records")(ctx)).To(showAbout("Stored records", 3*orderBytes+archiveBytes))
 	})
 
+	It("shows the backup of those records", limit, func(ctx SpecContext) {
+		board := boards[tiering]
+		Eventually(ctx, board.current("In the bucket")).Should(showAbout("In the bucket", (orderRecords+archiveRecords)*recordBytes))
+		Eventually(ctx, board.total("Store traffic")).Should(showAbout("uploaded", (orderRecords+archiveRecords)*recordBytes))
+		Expect(board.total("Store requests")(ctx)).To(showAbove("put", 0))
+		board.expectStats(ctx, map[string]int{"Bucket unusable": 0, "Partitions behind": 0, "Backup behind": 0})
+		Expect(board.current("Recovery point age")(ctx)).To(HaveKeyWithValue("Recovery point age", BeNumerically("~", 45, 45)))
+	})
+
 	It("shows a group's lag", limit, func(ctx SpecContext) {
 		boards[consumers].expectStats(ctx, map[string]int{"Total lag": orderRecords - committedRecords, "Groups": 1, "Unknown lag": 0})
 		Expect(boards[consumers].current("Lag")(ctx)).To(show(group+" / "+fw.Topic, orderRecords-committedRecords))

@@ -75,7 +75,7 @@ func NewCluster(setup Setup) *Cluster {
 	return c
 }
 
-// startReplicaSet applies only the ReplicaSet of the manifests, and waits until it is ready. The controller creates a
+// startReplicaSet applies only the ReplicaSet and its bucket's PVC, and waits until it is ready. The controller creates a
 // partition as soon as its brokers have registered, and leaves those that are still fenced out of the ISR. The first leader
 // and the history of a Partition that is applied with its ReplicaSet therefore vary.
 func (c *Cluster) startReplicaSet(ctx context.Context, path string) {
@@ -84,7 +84,7 @@ func (c *Cluster) startReplicaSet(ctx context.Context, path string) {
 	for objects := json.NewDecoder(strings.NewReader(all)); objects.More(); {
 		var object unstructured.Unstructured
 		Expect(objects.Decode(&object)).To(Succeed())
-		if object.GetKind() == hwv1alpha1.KindReplicaSet {
+		if kind := object.GetKind(); kind == hwv1alpha1.KindReplicaSet || kind == "PersistentVolumeClaim" {
 			Must(c.KubectlWithInput(ctx, string(Must(object.MarshalJSON())), "-n", c.Namespace, "apply", "--server-side", "-f", "-"))
 		}
 	}
