@@ -36,7 +36,7 @@ func (g Grant) CheckTopic(t *hwv1alpha1.Topic, configs map[string]string) error 
 	if limit, factor := limits.MaxReplicationFactor, t.Spec.ReplicationFactor; limit != nil && factor != nil && *factor > *limit {
 		return fmt.Errorf("spec.replicationFactor is %d, but this namespace's limit is %d: lower it", *factor, *limit)
 	}
-	// The recovery point is that of the oldest partition, so this would stop it for all namespaces.
+	// The recovery point does not wait for such a topic, so no alert would report its missing records.
 	if g.set.Spec.TieredStorage.BackupInterval() > 0 && topicconfig.IsTrue(configs[topicconfig.RemoteLogCopyDisable]) {
 		return errors.New("the cluster has a backup, whose uploads a tenant cannot stop: remove spec.tiering.mode ReadOnly and spec.config[remote.log.copy.disable]")
 	}

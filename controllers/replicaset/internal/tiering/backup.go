@@ -12,7 +12,9 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/operator/apiview"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -61,7 +63,7 @@ func (in Input) recoveryPoint() time.Time {
 	}
 	oldest := in.metadataBackupAtMs()
 	for p := range in.partitions() {
-		if backedUp(p) {
+		if in.backedUp(p) {
 			oldest = min(oldest, completeAtMs(p))
 		}
 	}
@@ -80,7 +82,14 @@ func (in Input) metadataBackupAtMs() (newest int64) {
 	return newest
 }
 
-func backedUp(p partition) bool { return p.topic.Name != coordinatortopic.Transactions }
+// backedUp reports whether the recovery point covers a partition. A tenant's client can turn off the uploads of its own topics, which
+// must not stop the recovery point of all others.
+func (in Input) backedUp(p partition) bool {
+	if p.valid && !p.entry.Restoring && p.entry.Behind != nil && p.entry.Behind.Reason == nodeapi.CopyDisabled {
+		return len(tenancy.NamespacesOf(in.RS, p.topic.Name)) == 0
+	}
+	return p.topic.Name != coordinatortopic.Transactions
+}
 
 // completeAtMs is 0 while a restore still needs its source, which a restore of this cluster would not have.
 func completeAtMs(p partition) int64 {
@@ -103,7 +112,7 @@ func (in Input) backupObstacle(available finding) finding {
 	}
 	var oldest partition
 	for p := range in.partitions() {
-		if backedUp(p) && (oldest.topic == nil || completeAtMs(p) < completeAtMs(oldest)) {
+		if in.backedUp(p) && (oldest.topic == nil || completeAtMs(p) < completeAtMs(oldest)) {
 			oldest = p
 		}
 	}

@@ -257,6 +257,22 @@ func TestAnOldRecoveryPointNamesItsCause(t *testing.T) {
 	w.expect(current, "", "")
 }
 
+func TestATenantCannotStopTheRecoveryPointByDisablingUploads(t *testing.T) {
+	for _, c := range []struct{ prefix, behind, want string }{
+		{"t", nodeapi.CopyDisabled, hwv1alpha1.ReasonUpToDate},
+		{"t", nodeapi.Backlog, hwv1alpha1.ReasonBacklog},
+		{"other.", nodeapi.CopyDisabled, hwv1alpha1.ReasonCopyDisabled},
+	} {
+		w := backupWorld(t)
+		w.RS.Spec.Tenants = &[]hwv1alpha1.Tenant{{Namespace: "shop", Prefix: c.prefix}}
+		w.upload(0, 0, 10_000, 10_000, nil)
+		w.expect(current, hwv1alpha1.ReasonUpToDate, "")
+		w.Now = time.Unix(11_000, 0)
+		w.upload(0, 0, 11_000, 10_000, problem(c.behind))
+		w.expect(current, c.want, "")
+	}
+}
+
 func restoreWorld(t *testing.T) *world {
 	return newWorld(t, func(s *hwv1alpha1.TieredStorageSpec) {
 		s.Restore = &hwv1alpha1.RestoreSpec{From: hwv1alpha1.RestoreSource{Prefix: "old"}}
