@@ -130,7 +130,7 @@ bench: ## Run the Kafka, log, quorum and failover benchmarks, and fail at the en
 	$(MAKE) -k -j1 bench-kafka bench-log bench-quorum bench-failover
 
 .PHONY: bench-kafka
-bench-kafka: ## Compare CPU, latency, memory and failover with Apache Kafka (needs Java and Maven; up to 40 minutes).
+bench-kafka: ## Compare CPU, latency, memory and failover with Apache Kafka (needs Java and Maven; about 1 hour).
 	go build -ldflags '$(LDFLAGS)' -o $(BIN)/highwater-node ./cmd/node
 	go build -o $(BIN)/proofs/bench-kafka ./hack/benchkafka
 	$(BIN)/proofs/bench-kafka $(BENCH_ARGS)

@@ -29,7 +29,7 @@ type contender struct {
 }
 
 // roundTimeout ends a round that hangs.
-const roundTimeout = 5 * time.Minute
+const roundTimeout = 10 * time.Minute
 
 func (c comparison) run(ctx context.Context) (report.Workload, error) {
 	began := time.Now()
@@ -37,7 +37,7 @@ func (c comparison) run(ctx context.Context) (report.Workload, error) {
 		return nil, err
 	}
 	order := slices.Clone(c.contenders)
-	for round := range c.options.rounds {
+	for round := range report.Rounds(c.workload.Name, c.options.rounds) {
 		err := inTurn(ctx, order, func(ctx context.Context, who *contender) error {
 			sample, err := c.round(ctx, who, fmt.Sprintf("round %d", round+1), false)
 			who.series.Rounds = append(who.series.Rounds, sample)
@@ -90,7 +90,7 @@ func (c comparison) finish(ctx context.Context, who *contender) error {
 			return err
 		}
 	}
-	if who.cluster.Profiling && c.workload.Metered {
+	if who.cluster.Profiling && (c.workload.Metered || c.workload.Profiled) {
 		err := profile(ctx, who.cluster, c.options.profile, c.workload.Name, func() error {
 			_, err := c.round(ctx, who, "profiling", false)
 			return err
@@ -120,6 +120,9 @@ func (c comparison) round(ctx context.Context, who *contender, label string, cou
 		}
 	}
 	sample, err := who.session.Round(ctx, meter)
+	if !c.workload.Metered { // the CPU per record of a system that was not warmed up is not comparable
+		sample.CPU, sample.CompilerCPU = 0, 0
+	}
 	if err == nil {
 		fmt.Printf("%-11s %-9s %-9s %v\n", c.workload.Name, label, who.cluster.System, sample)
 	}

@@ -47,7 +47,7 @@ func parseOptions(args []string, usage io.Writer) (options, error) {
 	flags.SetOutput(usage)
 	only := flags.String("only", names(load.Workloads(), workloadName), "workloads to run")
 	systems := flags.String("systems", names(report.Systems(), systemName), "systems to run")
-	flags.IntVar(&o.rounds, "rounds", publishedRounds, fmt.Sprintf("measured rounds of each workload, 1 to %d", maxRounds))
+	flags.IntVar(&o.rounds, "rounds", publishedRounds, fmt.Sprintf("measured rounds of each workload, 1 to %d; create, rejoin and idle run at most 3", maxRounds))
 	flags.Float64Var(&o.scale, "scale", 1, fmt.Sprintf("factor for the length of a round, %v to %v", minScale, maxScale))
 	flags.DurationVar(&o.warmup, "warmup", 3*time.Minute, fmt.Sprintf("limit of a cluster's first warm-up, 0 to %v; later workloads get half", maxWarmup))
 	flags.StringVar(&o.node, "node", "bin/highwater-node", "Highwater's executable")
@@ -85,7 +85,7 @@ func (o options) validate() error {
 	case !versionPattern.MatchString(o.kafka):
 		return fmt.Errorf("-kafka is %q; use a version such as %s", o.kafka, kafkaVersion)
 	case !slices.ContainsFunc(o.workloads, func(w load.Workload) bool { return len(o.systemsFor(w)) > 0 }):
-		return errors.New("the floor runs none of these workloads; add highwater or kafka to -systems")
+		return errors.New("these systems run none of these workloads; add highwater to -systems")
 	case o.profile != "" && !slices.Contains(o.systems, report.Highwater):
 		return errors.New("-profile needs highwater in -systems")
 	case o.write && o.warmup == 0:
@@ -98,7 +98,7 @@ func (o options) validate() error {
 
 // systemsFor returns the selected systems that can run a workload.
 func (o options) systemsFor(w load.Workload) []report.System {
-	return slices.DeleteFunc(slices.Clone(o.systems), func(s report.System) bool { return s == report.Floor && !w.Floor })
+	return slices.DeleteFunc(slices.Clone(o.systems), func(s report.System) bool { return !w.RunsOn(s) })
 }
 
 func (o options) needsJavaClient() bool {

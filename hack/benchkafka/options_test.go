@@ -20,7 +20,8 @@ func TestBadOptionsNameTheRemedy(t *testing.T) {
 		"-write -warmup=0":                "remove -warmup",
 		"-warmup=1h":                      "use 0 to",
 		"-kafka=../4":                     "use a version such as",
-		"-systems=floor -only=kill":       "add highwater or kafka",
+		"-systems=floor -only=kill":       "add highwater to -systems",
+		"-systems=kafka -only=idle":       "add highwater to -systems",
 		"-systems=kafka -profile=x":       "needs highwater",
 		"-write -only=steady":             "-write needs every workload",
 		"-write -rounds=4":                "-write needs every workload",
@@ -41,15 +42,20 @@ func TestWorkloadsRunInTheirOwnOrder(t *testing.T) {
 	}
 }
 
-// allWorkloads returns results in which Highwater and Kafka ran every workload.
+// allWorkloads returns results in which every system ran all its workloads.
 func allWorkloads() report.Results {
 	series := report.Series{Rounds: make([]report.Sample, publishedRounds)}
 	for i := range series.Rounds {
-		series.Rounds[i] = report.Sample{Records: 1, Elapsed: 2, CPU: 3, P50: 4, P99: 5, PeakRSS: 6}
+		series.Rounds[i] = report.Sample{Records: 1, Elapsed: 2, CPU: 3, P50: 4, P99: 5, UndisturbedP99: 4, NodeCPU: 1, PeakRSS: 6}
 	}
 	results := report.Results{Scale: 1, Workloads: map[string]report.Workload{}}
 	for _, w := range load.Workloads() {
-		results.Workloads[w.Name] = report.Workload{report.Highwater: series, report.Kafka: series}
+		results.Workloads[w.Name] = report.Workload{}
+		for _, system := range report.Systems() {
+			if w.RunsOn(system) {
+				results.Workloads[w.Name][system] = report.Series{Rounds: series.Rounds[:report.Rounds(w.Name, publishedRounds)]}
+			}
+		}
 	}
 	return results
 }
@@ -64,6 +70,30 @@ func TestRowsAndWorkloadsMatch(t *testing.T) {
 		if results.Complete(publishedRounds) == nil {
 			t.Errorf("no row reports the workload %s", w.Name)
 		}
+	}
+}
+
+func TestARunIsIncompleteWithoutAGoalsReference(t *testing.T) {
+	for workload, system := range map[string]report.System{"steady": report.Floor, "create": report.Kafka} {
+		results := allWorkloads()
+		delete(results.Workloads[workload], system)
+		if results.Complete(publishedRounds) == nil {
+			t.Errorf("the run is complete without %s on %s", workload, system)
+		}
+	}
+}
+
+func TestEachWorkloadCanRunAloneOnHighwater(t *testing.T) {
+	for _, w := range load.Workloads() {
+		if _, err := parseOptions([]string{"-only=" + w.Name, "-systems=highwater", "-rounds=1"}, io.Discard); err != nil {
+			t.Errorf("%s: %v", w.Name, err)
+		}
+	}
+}
+
+func TestOnlySlowWorkloadsRunFewerRounds(t *testing.T) {
+	if got, want := [3]int{report.Rounds("steady", 5), report.Rounds("rejoin", 5), report.Rounds("rejoin", 1)}, [3]int{5, 3, 1}; got != want {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }
 

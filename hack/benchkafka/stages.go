@@ -13,7 +13,7 @@ import (
 
 // runStages adds each selected workload to results.
 func runStages(ctx context.Context, o options, dir string, results map[string]report.Workload) error {
-	for _, stage := range []load.Stage{load.Plaintext, load.TLS, load.Unstarted} {
+	for _, stage := range []load.Stage{load.Plaintext, load.TLS, load.Crowded, load.Alone, load.Unstarted} {
 		if err := runStage(ctx, o, stage, filepath.Join(dir, fmt.Sprint("stage-", stage)), results); err != nil {
 			return err
 		}
@@ -23,7 +23,7 @@ func runStages(ctx context.Context, o options, dir string, results map[string]re
 
 // runStage starts one cluster of each system, and runs the stage's workloads on them.
 func runStage(ctx context.Context, o options, stage load.Stage, dir string, results map[string]report.Workload) (err error) {
-	workloads := slices.DeleteFunc(slices.Clone(o.workloads), func(w load.Workload) bool { return w.Stage != stage })
+	workloads := slices.DeleteFunc(slices.Clone(o.workloads), func(w load.Workload) bool { return w.Stage != stage || len(o.systemsFor(w)) == 0 })
 	clusters := map[report.System]*cluster.Cluster{}
 	var running []*cluster.Cluster
 	defer func() {

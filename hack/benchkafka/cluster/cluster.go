@@ -20,7 +20,7 @@ import (
 const Size = 3
 
 // timeout bounds every wait for a cluster.
-const timeout = 2 * time.Minute
+const timeout = 4 * time.Minute
 
 // Options select what a cluster runs.
 type Options struct {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -17,18 +18,31 @@ func (c *Cluster) AwaitHealthy(ctx context.Context, topics ...string) error {
 		if len(metadata.Brokers) != Size {
 			return fmt.Errorf("%d of %d brokers are registered", len(metadata.Brokers), Size)
 		}
-		for _, topic := range metadata.Topics {
-			for _, p := range topic.Partitions {
-				if p.Leader < 0 || len(p.ISR) != Size {
-					return fmt.Errorf("partition %d has leader %d and ISR %v", p.Partition, p.Leader, p.ISR)
-				}
-			}
-		}
-		return nil
+		return checkISRs(metadata, Size)
 	})
 }
 
-// AwaitMetadata polls each of the nodes every 10 ms, until it knows the topics and check accepts its metadata.
+// AwaitISRs waits until the nodes report a leader and an ISR of exactly the given size for each partition of a topic.
+func (c *Cluster) AwaitISRs(ctx context.Context, of []Node, topic string, size int) error {
+	return c.AwaitMetadata(ctx, of, []string{topic}, func(metadata *kmsg.MetadataResponse) error { return checkISRs(metadata, size) })
+}
+
+func checkISRs(metadata *kmsg.MetadataResponse, size int) error {
+	for _, topic := range metadata.Topics {
+		for _, p := range topic.Partitions {
+			if p.Leader < 0 || len(p.ISR) != size {
+				return fmt.Errorf("partition %d has leader %d and ISR %v", p.Partition, p.Leader, p.ISR)
+			}
+		}
+	}
+	return nil
+}
+
+// pausePerPartition slows the polling of a large topic, whose responses would take CPU from the awaited work.
+const pausePerPartition = 20 * time.Microsecond
+
+// AwaitMetadata polls each of the nodes every 10 ms plus pausePerPartition, until it knows the topics and check accepts
+// its metadata.
 func (c *Cluster) AwaitMetadata(ctx context.Context, of []Node, topics []string, check func(*kmsg.MetadataResponse) error) error {
 	for _, n := range of {
 		seed := c.admin.SeedBrokers()[slices.Index(c.Addresses(), n.Address)]
@@ -41,12 +55,17 @@ func (c *Cluster) AwaitMetadata(ctx context.Context, of []Node, topics []string,
 			if err != nil {
 				return err
 			}
+			var partitions int
 			for _, topic := range response.Topics {
+				partitions += len(topic.Partitions)
 				if err := kerr.ErrorForCode(topic.ErrorCode); err != nil {
 					return err
 				}
 			}
-			return check(response)
+			if err = check(response); err != nil {
+				time.Sleep(time.Duration(partitions) * pausePerPartition)
+			}
+			return err
 		})
 		if err != nil {
 			return err

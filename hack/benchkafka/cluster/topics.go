@@ -1,10 +1,11 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
+	"maps"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -12,35 +13,72 @@ import (
 
 	"github.com/highwater-io/highwater/hack/benchkafka/floor"
 	"github.com/highwater-io/highwater/hack/benchkafka/report"
-	"github.com/highwater-io/highwater/test/nodes"
 )
 
-// CreateTopic creates a topic with min.insync.replicas=2 and a new name, and waits until it is healthy. If replicas are
-// given, the topic has one partition on those nodes, and the first leads it.
-func (c *Cluster) CreateTopic(ctx context.Context, partitions int32, replicas ...int32) (string, error) {
+// Topic describes a topic to create.
+type Topic struct {
+	Partitions int32
+	// Replicas, if given, are the nodes of the topic's only partition. The first leads it.
+	Replicas []int32
+	// Configs are added to min.insync.replicas=2, or replace it.
+	Configs map[string]string
+}
+
+// CreateTopic creates a topic with a new name, and waits until all its replicas are in sync.
+func (c *Cluster) CreateTopic(ctx context.Context, topic Topic) (string, error) {
+	name, err := c.RequestTopic(ctx, topic)
+	if err != nil || c.System == report.Floor {
+		return name, err
+	}
+	return name, c.AwaitISRs(ctx, c.Nodes, name, cmp.Or(len(topic.Replicas), Size))
+}
+
+// RequestTopic is CreateTopic without the wait: it returns when the controller has responded.
+func (c *Cluster) RequestTopic(ctx context.Context, topic Topic) (string, error) {
 	c.topics++
 	name := fmt.Sprintf("bench%d", c.topics)
 	if c.System == report.Floor {
-		return name, c.eachDir(func(dir string) error { return floor.CreateTopic(dir, name, partitions) })
+		return name, c.eachDir(func(dir string) error { return floor.CreateTopic(dir, name, topic.Partitions) })
 	}
-	topic := kmsg.CreateTopicsRequestTopic{
-		Topic: name, NumPartitions: partitions, ReplicationFactor: Size,
-		Configs: []kmsg.CreateTopicsRequestTopicConfig{{Name: "min.insync.replicas", Value: kmsg.StringPtr("2")}},
+	wanted := kmsg.CreateTopicsRequestTopic{Topic: name, NumPartitions: topic.Partitions, ReplicationFactor: Size}
+	configs := map[string]string{"min.insync.replicas": "2"}
+	maps.Copy(configs, topic.Configs)
+	for key, value := range configs {
+		wanted.Configs = append(wanted.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: key, Value: &value})
 	}
-	if replicas != nil {
-		topic.NumPartitions, topic.ReplicationFactor = -1, -1
-		topic.ReplicaAssignment = []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: replicas}}
+	if topic.Replicas != nil {
+		wanted.NumPartitions, wanted.ReplicationFactor = -1, -1
+		wanted.ReplicaAssignment = []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: topic.Replicas}}
 	}
 	request := kmsg.NewPtrCreateTopicsRequest()
-	request.Topics = append(request.Topics, topic)
+	request.Topics = append(request.Topics, wanted)
 	response, err := request.RequestWith(ctx, c.admin)
 	if err == nil {
-		err = kerr.ErrorForCode(response.Topics[0].ErrorCode)
+		err = responseError(response.Topics[0].ErrorCode, response.Topics[0].ErrorMessage)
 	}
 	if err != nil {
 		return "", fmt.Errorf("create topic %s: %w", name, err)
 	}
-	return name, c.AwaitHealthy(ctx, name)
+	return name, nil
+}
+
+// Reassign starts the reassignment of a topic's partition 0.
+func (c *Cluster) Reassign(ctx context.Context, name string, replicas ...int32) error {
+	var request kadm.AlterPartitionAssignmentsReq
+	request.Assign(name, 0, replicas)
+	response, err := kadm.NewClient(c.admin).AlterPartitionAssignments(ctx, request)
+	if err = errors.Join(err, response.Error()); err != nil {
+		return fmt.Errorf("reassign topic %s to %v: %w", name, replicas, err)
+	}
+	return nil
+}
+
+func responseError(code int16, message *string) error {
+	err := kerr.ErrorForCode(code)
+	if err != nil && message != nil {
+		return fmt.Errorf("%w: %s", err, *message)
+	}
+	return err
 }
 
 // DeleteTopic deletes a topic and waits until its files are gone, so that the kernel does not write them back during a
@@ -52,15 +90,7 @@ func (c *Cluster) DeleteTopic(ctx context.Context, name string) error {
 	if _, err := kadm.NewClient(c.admin).DeleteTopic(ctx, name); err != nil {
 		return fmt.Errorf("delete topic %s: %w", name, err)
 	}
-	return nodes.WaitFor(ctx, timeout, func(context.Context) error {
-		return c.eachDir(func(dir string) error {
-			left, err := filepath.Glob(filepath.Join(dir, name+"-*"))
-			if len(left) > 0 {
-				return fmt.Errorf("%s of a deleted topic still exists", left[0])
-			}
-			return err
-		})
-	})
+	return AwaitRemoval(ctx, c.Nodes, name)
 }
 
 // VerifyRecords checks that a topic's committed records number exactly want.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync/atomic"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -68,7 +69,7 @@ func (c consume) readAlone(ctx context.Context) error {
 		return err
 	}
 	defer client.Close()
-	return poll(ctx, client, c.records)
+	return poll(ctx, client, c.records, 0)
 }
 
 // readAsGroup makes each member rewind its partitions, read them and commit.
@@ -82,7 +83,7 @@ func (c consume) readAsGroup(ctx context.Context) error {
 			}
 			m.client.SetOffsets(map[string]map[int32]kgo.EpochOffset{c.filler.topic: start})
 			m.client.ResumeFetchTopics(c.filler.topic)
-			if err := poll(ctx, m.client, c.records/c.members); err != nil {
+			if err := poll(ctx, m.client, c.records/c.members, 0); err != nil {
 				return err
 			}
 			m.client.PauseFetchTopics(c.filler.topic)
@@ -92,11 +93,13 @@ func (c consume) readAsGroup(ctx context.Context) error {
 	return members.Wait()
 }
 
-// poll reads records, and checks that each partition's offsets count up from 0 without a gap.
-func poll(ctx context.Context, client *kgo.Client, records int) error {
+// poll reads records, and checks that each partition's offsets count up from 0 without a gap. A positive interval is the
+// least mean time per record.
+func poll(ctx context.Context, client *kgo.Client, records int, interval time.Duration) error {
 	var next [groupPartitions]int64
-	for records > 0 {
+	for due := time.Now(); records > 0; time.Sleep(time.Until(due)) {
 		fetches := client.PollFetches(ctx)
+		due = due.Add(time.Duration(fetches.NumRecords()) * interval)
 		for _, failure := range fetches.Errors() {
 			// A member also reports the errors that it retried while it joined.
 			if !kerr.IsRetriable(failure.Err) {

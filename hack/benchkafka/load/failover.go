@@ -31,13 +31,11 @@ func (f failover) open(_ context.Context, target Target) (Session, error) {
 
 func (f failover) Round(ctx context.Context, _ *Meter) (sample report.Sample, err error) {
 	c := f.target.Cluster
-	controller, err := c.QuorumLeader(ctx)
+	victim, survivors, err := chooseVictim(ctx, c)
 	if err != nil {
 		return sample, err
 	}
-	at := slices.IndexFunc(c.Nodes, func(n cluster.Node) bool { return n.ID != controller })
-	victim, survivors := c.Nodes[at], slices.Delete(slices.Clone(c.Nodes), at, at+1)
-	topic, err := c.CreateTopic(ctx, 1, victim.ID, survivors[0].ID, survivors[1].ID)
+	topic, err := c.CreateTopic(ctx, cluster.Topic{Replicas: []int32{victim.ID, survivors[0].ID, survivors[1].ID}})
 	if err != nil {
 		return sample, err
 	}
@@ -84,6 +82,16 @@ func (f failover) revive(victim cluster.Node) error {
 }
 
 func (failover) Close(context.Context) error { return nil }
+
+// chooseVictim returns a node that is not the active controller, and the other nodes.
+func chooseVictim(ctx context.Context, c *cluster.Cluster) (victim cluster.Node, survivors []cluster.Node, _ error) {
+	controller, err := c.QuorumLeader(ctx)
+	if err != nil {
+		return victim, nil, err
+	}
+	at := slices.IndexFunc(c.Nodes, func(n cluster.Node) bool { return n.ID != controller })
+	return c.Nodes[at], slices.Delete(slices.Clone(c.Nodes), at, at+1), nil
+}
 
 // produceOne writes a record to partition 0 with a new client.
 func produceOne(ctx context.Context, c *cluster.Cluster, topic string, options ...kgo.Opt) error {

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/hack/benchkafka/cluster"
 	"github.com/highwater-io/highwater/hack/benchkafka/report"
 )
 
@@ -20,6 +21,8 @@ type producer struct {
 	topic      string
 	partitions int
 	values     [][]byte
+	// key, if set, returns the key of the nth record.
+	key func(n int) []byte
 
 	sent            int
 	pending         sync.WaitGroup
@@ -29,13 +32,12 @@ type producer struct {
 
 // newProducer creates a topic and writes a record to each partition, which opens connections and files.
 func newProducer(ctx context.Context, target Target, partitions int, values [][]byte, options ...kgo.Opt) (*producer, error) {
-	p := &producer{target: target, partitions: partitions, values: values}
-	var err error
-	if p.topic, err = target.CreateTopic(ctx, int32(partitions)); err != nil {
+	topic, err := target.CreateTopic(ctx, cluster.Topic{Partitions: int32(partitions)})
+	if err != nil {
 		return nil, err
 	}
-	options = append(options, kgo.WithHooks(p), kgo.MetadataMinAge(100*time.Millisecond), kgo.RecordDeliveryTimeout(time.Minute))
-	if p.client, err = target.Client(options...); err != nil {
+	p, err := producerFor(target, topic, partitions, values, options...)
+	if err != nil {
 		return nil, err
 	}
 	if err := p.sendAll(ctx, partitions); err != nil {
@@ -43,6 +45,14 @@ func newProducer(ctx context.Context, target Target, partitions int, values [][]
 		return nil, err
 	}
 	return p, nil
+}
+
+// producerFor returns a producer for an existing topic.
+func producerFor(target Target, topic string, partitions int, values [][]byte, options ...kgo.Opt) (p *producer, err error) {
+	p = &producer{target: target, topic: topic, partitions: partitions, values: values}
+	defaults := []kgo.Opt{kgo.WithHooks(p), kgo.MetadataMinAge(100 * time.Millisecond), kgo.RecordDeliveryTimeout(time.Minute)}
+	p.client, err = target.Client(append(defaults, options...)...)
+	return p, err
 }
 
 // OnBrokerWrite implements kgo.HookBrokerWrite.
@@ -55,6 +65,9 @@ func (p *producer) OnBrokerWrite(_ kgo.BrokerMetadata, key int16, _ int, _, _ ti
 // send produces the next record. The callback must call finished.
 func (p *producer) send(ctx context.Context, callback func(*kgo.Record, error)) {
 	record := &kgo.Record{Topic: p.topic, Partition: int32(p.sent % p.partitions), Value: p.values[p.sent%len(p.values)]}
+	if p.key != nil {
+		record.Key = p.key(p.sent)
+	}
 	p.sent++
 	p.pending.Add(1)
 	p.client.Produce(ctx, record, callback)

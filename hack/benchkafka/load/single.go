@@ -21,7 +21,7 @@ type single struct {
 
 func (s single) open(ctx context.Context, target Target) (Session, error) {
 	var err error
-	s.duration = time.Duration(float64(s.duration) * target.Scale)
+	s.duration = target.scaledTime(s.duration)
 	s.producer, err = newProducer(ctx, target, 1, randomValues())
 	return s, err
 }

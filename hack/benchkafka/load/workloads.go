@@ -16,6 +16,8 @@ type Stage int
 const (
 	Plaintext Stage = iota
 	TLS
+	Crowded   // for one workload, whose partitions would take long to delete and are discarded with the clusters
+	Alone     // like Crowded, with only Highwater running
 	Unstarted // the workload starts its own clusters
 )
 
@@ -25,14 +27,23 @@ type Workload struct {
 	Stage Stage
 	// Floor is set if the floor can run it.
 	Floor bool
+	// HighwaterOnly is set if no other system runs it.
+	HighwaterOnly bool
 	// Java is set if its client needs Kafka's jars.
 	Java bool
-	// Metered is set if its rounds measure CPU time. Only such workloads are warmed up and profiled.
+	// Metered is set if its rounds measure CPU time. Such workloads are warmed up and profiled.
 	Metered bool
+	// Profiled is set if it is profiled although it is not metered.
+	Profiled bool
 	// Counted adds a round that counts system calls and context switches.
 	Counted bool
 	// Open prepares the rounds on one system.
 	Open func(context.Context, Target) (Session, error)
+}
+
+// RunsOn reports whether a system can run the workload.
+func (w Workload) RunsOn(system report.System) bool {
+	return system == report.Highwater || system == report.Kafka && !w.HighwaterOnly || system == report.Floor && w.Floor
 }
 
 // Target is the system under test.
@@ -45,11 +56,13 @@ type Target struct {
 
 func (t Target) scaled(records int) int { return max(1, int(float64(records)*t.Scale)) }
 
+func (t Target) scaledTime(d time.Duration) time.Duration { return time.Duration(float64(d) * t.Scale) }
+
 // Session is a workload that is prepared on one system.
 type Session interface {
 	// Round measures once, and fails unless every record that it counts was acknowledged or consumed.
 	Round(context.Context, *Meter) (report.Sample, error)
-	// Close deletes the session's topics.
+	// Close deletes the session's topics, unless its stage discards them.
 	Close(context.Context) error
 }
 
@@ -57,7 +70,7 @@ type Session interface {
 const steadyRate = 5000
 
 // Workloads returns all workloads in the order in which they run. Small requests come first because they warm up a JVM
-// fastest. Groups leave the partitions of __consumer_offsets behind and faults restart nodes, so those come last.
+// fastest. Groups and transactions leave internal topics behind and faults restart nodes, so those come late.
 func Workloads() []Workload {
 	large := bulk{partitions: 12, records: 200_000, values: randomValues}
 	wide := bulk{partitions: 500, records: 100_000, values: randomValues, keepTopic: true}
@@ -74,10 +87,19 @@ func Workloads() []Workload {
 		{Name: "java-steady", Java: true, Metered: true, Open: javaProducer{client: new(javaClient), records: 3 * steadyRate, paced: true}.open},
 		{Name: "group", Metered: true, Open: consume{records: 240_000, passes: 5, members: 3}.open},
 		{Name: "rebalance", Open: openRebalance},
+		{Name: "flush-12", Metered: true, Open: flush{partitions: 12, producers: 64, records: 6400}.open},
+		{Name: "flush-500", Metered: true, Open: flush{partitions: 500, producers: 64, records: 6400}.open},
+		{Name: "txn", Metered: true, Open: transactions{producers: 4, duration: 2 * time.Second}.open},
+		{Name: "cold-read", Profiled: true, Open: disturbed{newDisturbance: newColdRead}.open},
+		{Name: "compaction", Profiled: true, Open: disturbed{newDisturbance: newCompaction}.open},
+		{Name: "copy", Profiled: true, Open: replicaCopy{bytes: 1e9}.open},
+		{Name: "create", Profiled: true, Open: create{partitions: 4000}.open},
 		{Name: "freeze", Open: failover{freeze: true}.open},
 		{Name: "kill", Open: failover{}.open},
 		{Name: "tls-steady", Stage: TLS, Metered: true, Open: paced.open},
 		{Name: "tls-bulk", Stage: TLS, Metered: true, Open: large.open},
+		{Name: "rejoin", Stage: Crowded, Open: rejoin{partitions: 4000}.open},
+		{Name: "idle", Stage: Alone, HighwaterOnly: true, Profiled: true, Open: idle{topics: 5, partitions: 4000, duration: 30 * time.Second}.open},
 		{Name: "cold-start", Stage: Unstarted, Open: openColdStart},
 	}
 }

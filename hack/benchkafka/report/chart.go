@@ -33,7 +33,7 @@ func (r Results) Chart() string {
 	}
 	c := &canvas{}
 	c.text(12, 22, `font-weight="bold" font-size="15"`, "Highwater as a ratio to Apache Kafka")
-	c.text(12, 40, "", "Dot: median of the rounds. Line: minimum to maximum. Black bar: goal. Red: goal missed, or Kafka wins.")
+	c.text(12, 40, "", "Dot: median of the rounds. Line: minimum to maximum. Black bar: goal relative to Kafka. Red: any goal missed, or Kafka wins.")
 	c.y = headHeight
 	c.panel("Lower is better", lower)
 	c.panel("Higher is better", higher)
@@ -75,8 +75,8 @@ func (c *canvas) row(row comparison) {
 	}
 	c.text(plotLeft-10, middle+4, `text-anchor="end"`, row.title)
 	c.line(plotLeft, middle, plotRight, middle, colorGrid, 0.5)
-	if row.goal > 0 {
-		c.line(position(row.goal), middle-8, position(row.goal), middle+8, colorText, 3)
+	if row.goal.reference == Kafka {
+		c.line(position(row.goal.limit), middle-8, position(row.goal.limit), middle+8, colorText, 3)
 	}
 	c.line(position(row.toKafka.min), middle, position(row.toKafka.max), middle, color, 2)
 	fmt.Fprintf(&c.body, `<circle cx="%.1f" cy="%d" r="4" fill="%s"/>`+"\n", position(row.toKafka.median), middle, color)

@@ -14,6 +14,10 @@ type metric struct {
 	higherIsBetter bool
 	// noFloor is set if the floor does not minimize the figure.
 	noFloor bool
+	// relative is set if the figure compares a system with itself, so that a ratio between systems would mislead.
+	relative bool
+	// highwaterOnly is set if no other system has the figure.
+	highwaterOnly bool
 }
 
 var (
@@ -23,6 +27,11 @@ var (
 	elapsed    = metric{value: func(s Sample) float64 { return float64(s.Elapsed) }, format: formatNanoseconds}
 	rss        = metric{value: func(s Sample) float64 { return float64(s.PeakRSS) }, format: formatBytes, noFloor: true}
 	throughput = metric{value: Sample.perSecond, format: formatRate, higherIsBetter: true}
+	slowdown   = metric{value: Sample.slowdown, format: formatFactor, relative: true}
+	// elapsedFactor is for a row with a baseline.
+	elapsedFactor = metric{value: elapsed.value, format: formatFactor, relative: true}
+	nodeLoad      = metric{value: Sample.nodeLoad, format: formatLoad, highwaterOnly: true}
+	nodeRSS       = metric{value: rss.value, format: formatMebibytes, highwaterOnly: true}
 )
 
 // significant formats a value with the given number of significant digits, or more if its integer part is longer.
@@ -45,7 +54,18 @@ func formatNanoseconds(value float64) string {
 
 func formatBytes(value float64) string { return fmt.Sprintf("%.0f MB", value/1e6) }
 
-func formatRate(value float64) string { return significant(value/1e3, 3) + "k/s" }
+func formatMebibytes(value float64) string { return fmt.Sprintf("%.0f MiB", value/(1<<20)) }
+
+func formatFactor(value float64) string { return formatRatio(value) + " ×" }
+
+func formatLoad(cores float64) string { return fmt.Sprintf("%.1f%% of a core", 100*cores) }
+
+func formatRate(value float64) string {
+	if value < 1e3 {
+		return significant(value, 3) + "/s"
+	}
+	return significant(value/1e3, 3) + "k/s"
+}
 
 func formatPercent(fraction float64) string { return fmt.Sprintf("%.0f%%", 100*fraction) }
 
@@ -65,6 +85,12 @@ func (s Sample) String() string {
 	}
 	if s.P99 > 0 {
 		parts = append(parts, "p50 "+formatNanoseconds(float64(s.P50)), "p99 "+formatNanoseconds(float64(s.P99)))
+	}
+	if s.UndisturbedP99 > 0 {
+		parts = append(parts, "undisturbed p99 "+formatNanoseconds(float64(s.UndisturbedP99)))
+	}
+	if s.NodeCPU > 0 {
+		parts = append(parts, formatLoad(s.nodeLoad()), "RSS "+formatMebibytes(float64(s.PeakRSS)))
 	}
 	if s.Requests > 0 {
 		parts = append(parts, significant(recordsPerRequest(s), 3)+" records/request")

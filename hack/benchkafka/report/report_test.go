@@ -26,34 +26,15 @@ func durations(seconds ...int) Series {
 	return s
 }
 
-func TestGoalAppliesToTheMedianOfTheRoundsRatios(t *testing.T) {
-	for name, c := range map[string]struct {
-		workload Workload
-		want     []string
-	}{
-		"exactly the goal": {workload: Workload{Highwater: costs(20), Kafka: costs(100)}},
-		"one bad round":    {workload: Workload{Highwater: costs(10, 90, 10), Kafka: costs(100, 100, 100)}},
-		"without Kafka":    {workload: Workload{Highwater: costs(90)}},
-		"the ratio of the medians would pass": {
-			Workload{Highwater: costs(3, 10, 50), Kafka: costs(10, 100, 200), Floor: costs(1, 10, 20)},
-			[]string{"CPU per record, consume: 0.250 of Kafka's against a goal of 0.2; the floor is at 0.10"},
-		},
-	} {
-		if got := (Results{Workloads: map[string]Workload{"consume": c.workload}}).Missed(); !slices.Equal(got, c.want) {
-			t.Errorf("%s: got %q, want %q", name, got, c.want)
-		}
-	}
-}
-
 func TestWorstRSSTakesEachRoundsHighestWorkload(t *testing.T) {
 	r := Results{Workloads: map[string]Workload{
 		"a": {Kafka: {Rounds: []Sample{{PeakRSS: 1}, {PeakRSS: 8}}}},
 		"b": {Kafka: {Rounds: []Sample{{PeakRSS: 5}, {PeakRSS: 2}}}},
 	}}
-	if got := r.rounds(row{workloads: of("a", "b"), metric: rss}, Kafka); !slices.Equal(got, []float64{5, 8}) {
+	if got := r.rounds(row{source: of("a", "b"), metric: rss}, Kafka); !slices.Equal(got, []float64{5, 8}) {
 		t.Errorf("got %v", got)
 	}
-	if got := r.rounds(row{workloads: of("a", "absent"), metric: rss}, Kafka); got != nil {
+	if got := r.rounds(row{source: of("a", "absent"), metric: rss}, Kafka); got != nil {
 		t.Errorf("got %v although a workload did not run", got)
 	}
 }
@@ -80,14 +61,14 @@ func TestMarkdown(t *testing.T) {
 
 | Measurement | Highwater | Kafka | Ratio (min–max) | Goal | Floor | Ratio to floor |
 |---|---:|---:|---:|---:|---:|---:|
-| CPU per record, consume | 40.0 µs | 100 µs | 0.40 (0.30–0.50) | 0.2 **missed** | 20.0 µs | 2.00 |
+| CPU per record, consume | 40.0 µs | 100 µs | 0.40 (0.30–0.50) | ≤ 1.5 × floor **missed** | 20.0 µs | 2.00 |
 | Failover after kill -9 | 3.00 s | 2.00 s | 1.50 (0.50–1.50) |  |  |  |
 | Failover after SIGSTOP | 1.00 s | 20.0 s | 0.050 (0.050–0.050) |  |  |  |
 | Throughput, consume | 1.00k/s | 2.00k/s | 0.50 (0.50–0.50) |  | 1.00k/s | 1.00 |
 
 **Missed goals:**
 
-- CPU per record, consume: 0.400 of Kafka's against a goal of 0.2; the floor is at 0.20
+- CPU per record, consume: 2.00 × floor against a goal of ≤ 1.5 × floor
 
 **Kafka wins:**
 

@@ -40,7 +40,7 @@ type Series struct {
 	Counted *Sample `json:"counted,omitempty"`
 }
 
-// Sample is one round on one system. Server figures are sums over its 3 nodes, except PeakRSS.
+// Sample is one round on one system. Server figures are sums over its 3 nodes, except PeakRSS and NodeCPU.
 type Sample struct {
 	Records  int64         `json:"records,omitempty"`
 	Requests int64         `json:"requests,omitempty"`
@@ -50,6 +50,10 @@ type Sample struct {
 	P50        time.Duration `json:"p50,omitempty"`
 	P99        time.Duration `json:"p99,omitempty"`
 	CPU        time.Duration `json:"cpu,omitempty"`
+	// UndisturbedP99 is the P99 of the same load just before a disturbance.
+	UndisturbedP99 time.Duration `json:"undisturbedP99,omitempty"`
+	// NodeCPU is the CPU time of the busiest node.
+	NodeCPU time.Duration `json:"nodeCPU,omitempty"`
 	// CompilerCPU is the JIT compiler's part of CPU.
 	CompilerCPU time.Duration `json:"compilerCPU,omitempty"`
 	// IdleCPU is what the other systems used meanwhile.
@@ -69,6 +73,10 @@ func (s Sample) perRecord(total int64) float64 { return float64(total) / float64
 func (s Sample) cpuPerRecord() float64 { return s.perRecord(int64(s.CPU - s.CompilerCPU)) }
 
 func (s Sample) compilerShare() float64 { return float64(s.CompilerCPU) / float64(s.CPU) }
+
+func (s Sample) slowdown() float64 { return float64(s.P99) / float64(s.UndisturbedP99) }
+
+func (s Sample) nodeLoad() float64 { return float64(s.NodeCPU) / float64(s.Elapsed) }
 
 func (s Sample) perSecond() float64 {
 	if s.ClientRate > 0 {

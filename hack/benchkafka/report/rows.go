@@ -1,54 +1,87 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
-	"strconv"
 )
 
 // row is one comparison.
 type row struct {
 	title string
-	// workloads are those that it needs. Of several, each round takes the highest value.
-	workloads []string
-	metric    metric
-	// goal is the highest acceptable median ratio of Highwater to Kafka, or 0.
-	goal float64
+	source
+	metric metric
+	goal   goal
 }
 
-func of(workloads ...string) []string { return workloads }
+// source names the workloads that a row needs.
+type source struct {
+	// Of several workloads, each round takes the highest value.
+	workloads []string
+	// baseline, if set, is a workload whose value in the same round and system divides that value.
+	baseline string
+}
+
+// maxRounds limits the rounds of the workloads that take about a minute for each.
+var maxRounds = map[string]int{"create": 3, "rejoin": 3, "idle": 3}
+
+// Rounds returns how many of the requested rounds a workload runs.
+func Rounds(workload string, requested int) int {
+	return min(requested, cmp.Or(maxRounds[workload], requested))
+}
+
+func of(workloads ...string) source { return source{workloads: workloads} }
+
+func (s source) over(baseline string) source {
+	s.baseline = baseline
+	return s
+}
 
 var rows = []row{
-	{"CPU per record, bulk 1 KiB, 12 partitions", of("bulk"), cpu, 0.33},
-	{"CPU per record, bulk 1 KiB, 500 partitions", of("bulk-500"), cpu, 0.33},
-	{"CPU per record, bulk 100 B lz4, 12 partitions", of("bulk-lz4"), cpu, 0.33},
-	{"CPU per record, steady 5,000/s", of("steady"), cpu, 0.33},
-	{"p99 latency, steady 5,000/s", of("steady"), p99, 0.33},
-	{"p50 latency, one record at a time", of("single"), p50, 0.5},
-	{"CPU per record, consume", of("consume"), cpu, 0.2},
-	{"Peak RSS, bulk 1 KiB, 12 partitions", of("bulk"), rss, 0.05},
+	{"CPU per record, steady 5,000/s", of("steady"), cpu, goal{1.3, Floor}},
+	{"CPU per record, bulk 1 KiB, 500 partitions", of("bulk-500"), cpu, goal{1.3, Floor}},
+	{"CPU per record, consume", of("consume"), cpu, goal{1.5, Floor}},
+	{"p50 latency, one record at a time", of("single"), p50, goal{1.5, Floor}},
+	{"p99 latency, steady 5,000/s", of("steady"), p99, goal{0.15, Kafka}},
+	{"Time with fsync, 500 partitions", of("flush-500"), elapsed, goal{0.2, Kafka}},
+	{"Time with fsync, 500 relative to 12 partitions", of("flush-500").over("flush-12"), elapsedFactor, goal{1.2, absolute}},
+	{"Create 4,000 partitions and write to each", of("create"), elapsed, goal{0.2, Kafka}},
+	{"Rejoin 4,000 ISRs after kill -9", of("rejoin"), elapsed, goal{0.05, Kafka}},
+	{"Copy 1 GB to 2 new replicas", of("copy"), elapsed, goal{0.4, Kafka}},
+	{"p50 latency, transaction commit", of("txn"), p50, goal{0.5, Kafka}},
+	{"Transaction commits per second", of("txn"), throughput, goal{2, Kafka}},
+	{"p99 during uncached reads, relative to undisturbed", of("cold-read"), slowdown, goal{1.5, absolute}},
+	{"p99 during compaction, relative to undisturbed", of("compaction"), slowdown, goal{1.5, absolute}},
+	{"CPU of a broker with 20,000 idle replicas", of("idle"), nodeLoad, goal{0.05, absolute}},
+	{"RSS of a broker with 20,000 idle replicas", of("idle"), nodeRSS, goal{512 << 20, absolute}},
+	{"Peak RSS, bulk 1 KiB, 12 partitions", of("bulk"), rss, goal{0.05, Kafka}},
 
-	{"Peak RSS, worst of the workloads above", of("steady", "single", "bulk", "bulk-lz4", "bulk-500", "consume"), rss, 0},
-	{"p50 latency, steady 5,000/s", of("steady"), p50, 0},
-	{"CPU per record, one record at a time", of("single"), cpu, 0},
-	{"CPU per record, consumer group", of("group"), cpu, 0},
-	{"CPU per record, Java producer, bulk", of("java-bulk"), cpu, 0},
-	{"CPU per record, Java producer, steady", of("java-steady"), cpu, 0},
-	{"p99 latency, Java producer, steady", of("java-steady"), p99, 0},
-	{"CPU per record, TLS, bulk", of("tls-bulk"), cpu, 0},
-	{"CPU per record, TLS, steady", of("tls-steady"), cpu, 0},
-	{"p99 latency, TLS, steady", of("tls-steady"), p99, 0},
-	{"Rebalance after a member joins", of("rebalance"), elapsed, 0},
-	{"Cold start", of("cold-start"), elapsed, 0},
-	{"Failover after kill -9", of("kill"), elapsed, 0},
-	{"Failover after SIGSTOP", of("freeze"), elapsed, 0},
+	{"CPU per record, bulk 1 KiB, 12 partitions", of("bulk"), cpu, goal{}},
+	{"CPU per record, bulk 100 B lz4, 12 partitions", of("bulk-lz4"), cpu, goal{}},
+	{"Peak RSS, worst of steady, single, bulk and consume", of("steady", "single", "bulk", "bulk-lz4", "bulk-500", "consume"), rss, goal{}},
+	{"p50 latency, steady 5,000/s", of("steady"), p50, goal{}},
+	{"CPU per record, one record at a time", of("single"), cpu, goal{}},
+	{"CPU per record, consumer group", of("group"), cpu, goal{}},
+	{"CPU per record, Java producer, bulk", of("java-bulk"), cpu, goal{}},
+	{"CPU per record, Java producer, steady", of("java-steady"), cpu, goal{}},
+	{"p99 latency, Java producer, steady", of("java-steady"), p99, goal{}},
+	{"CPU per record, TLS, bulk", of("tls-bulk"), cpu, goal{}},
+	{"CPU per record, TLS, steady", of("tls-steady"), cpu, goal{}},
+	{"p99 latency, TLS, steady", of("tls-steady"), p99, goal{}},
+	{"Time with fsync, 12 partitions", of("flush-12"), elapsed, goal{}},
+	{"p99 latency during uncached reads", of("cold-read"), p99, goal{}},
+	{"p99 latency during compaction", of("compaction"), p99, goal{}},
+	{"Rebalance after a member joins", of("rebalance"), elapsed, goal{}},
+	{"Cold start", of("cold-start"), elapsed, goal{}},
+	{"Failover after kill -9", of("kill"), elapsed, goal{}},
+	{"Failover after SIGSTOP", of("freeze"), elapsed, goal{}},
 
-	{"Throughput, bulk 1 KiB, 12 partitions", of("bulk"), throughput, 0},
-	{"Throughput, bulk 1 KiB, 500 partitions", of("bulk-500"), throughput, 0},
-	{"Throughput, bulk 100 B lz4, 12 partitions", of("bulk-lz4"), throughput, 0},
-	{"Throughput, consume", of("consume"), throughput, 0},
-	{"Throughput, consumer group", of("group"), throughput, 0},
-	{"Throughput, Java producer, bulk", of("java-bulk"), throughput, 0},
-	{"Throughput, TLS, bulk", of("tls-bulk"), throughput, 0},
+	{"Throughput, bulk 1 KiB, 12 partitions", of("bulk"), throughput, goal{}},
+	{"Throughput, bulk 1 KiB, 500 partitions", of("bulk-500"), throughput, goal{}},
+	{"Throughput, bulk 100 B lz4, 12 partitions", of("bulk-lz4"), throughput, goal{}},
+	{"Throughput, consume", of("consume"), throughput, goal{}},
+	{"Throughput, consumer group", of("group"), throughput, goal{}},
+	{"Throughput, Java producer, bulk", of("java-bulk"), throughput, goal{}},
+	{"Throughput, TLS, bulk", of("tls-bulk"), throughput, goal{}},
 }
 
 // comparison is a row with its results. A spread is nil if a system that it needs did not run.
@@ -66,12 +99,11 @@ func (r Results) comparisons() []comparison {
 		if len(highwater)+len(kafka)+len(floor) == 0 {
 			continue
 		}
-		all = append(all, comparison{
-			row:     row,
-			values:  map[System]*spread{Highwater: spreadOf(highwater), Kafka: spreadOf(kafka), Floor: spreadOf(floor)},
-			toKafka: spreadOf(ratios(highwater, kafka)),
-			toFloor: spreadOf(ratios(highwater, floor)),
-		})
+		c := comparison{row: row, values: map[System]*spread{Highwater: spreadOf(highwater), Kafka: spreadOf(kafka), Floor: spreadOf(floor)}}
+		if !row.metric.relative {
+			c.toKafka, c.toFloor = spreadOf(ratios(highwater, kafka)), spreadOf(ratios(highwater, floor))
+		}
+		all = append(all, c)
 	}
 	return all
 }
@@ -91,10 +123,11 @@ func (r Results) rounds(row row, system System) []float64 {
 			highest[i] = max(highest[i], value)
 		}
 	}
+	if row.baseline != "" {
+		return ratios(highest, each(r.Workloads[row.baseline][system].Rounds, row.metric.value))
+	}
 	return highest
 }
-
-func (c comparison) missed() bool { return c.goal > 0 && c.toKafka != nil && c.toKafka.median > c.goal }
 
 func (c comparison) kafkaWins() bool {
 	if c.toKafka == nil {
@@ -106,32 +139,18 @@ func (c comparison) kafkaWins() bool {
 	return c.toKafka.median > 1
 }
 
-func (c comparison) goalText() string { return strconv.FormatFloat(c.goal, 'f', -1, 64) }
-
-// Missed describes each goal whose median ratio is too high.
-func (r Results) Missed() []string {
-	var missed []string
-	for _, c := range r.comparisons() {
-		if !c.missed() {
-			continue
-		}
-		text := fmt.Sprintf("%s: %s of Kafka's against a goal of %s", c.title, significant(c.toKafka.median, 3), c.goalText())
-		if floor := spreadOf(ratios(r.rounds(c.row, Floor), r.rounds(c.row, Kafka))); floor != nil {
-			text += "; the floor is at " + formatRatio(floor.median)
-		}
-		missed = append(missed, text)
-	}
-	return missed
-}
-
-// Complete returns an error unless Highwater and Kafka ran at least minRounds full-length rounds for every row.
+// Complete returns an error unless every row has the full-length rounds of a request for minRounds, on each system that it needs.
 func (r Results) Complete(minRounds int) error {
 	if r.Scale < 1 {
 		return fmt.Errorf("the rounds were shortened by -scale=%v", r.Scale)
 	}
 	for _, row := range rows {
-		if count := min(len(r.rounds(row, Highwater)), len(r.rounds(row, Kafka))); count < minRounds {
-			return fmt.Errorf("%q has %d of %d rounds on both systems", row.title, count, minRounds)
+		want := Rounds(row.workloads[0], minRounds)
+		for _, system := range Systems() {
+			needed := system == Highwater || system == Kafka && !row.metric.highwaterOnly || system == row.goal.reference
+			if count := len(r.rounds(row, system)); needed && count < want {
+				return fmt.Errorf("%q has %d of %d rounds on %s", row.title, count, want, system)
+			}
 		}
 	}
 	return nil

@@ -17,8 +17,11 @@ func (r Results) Markdown() string { return r.Comparison() + r.Diagnostics() }
 // Comparison is the part of Markdown with the results.
 func (r Results) Comparison() string {
 	text := strings.TrimSpace(r.Measured+" "+r.Peer) + "\n\n" + r.comparisonTable()
+	if slices.ContainsFunc(r.comparisons(), func(c comparison) bool { return c.judged() != nil }) {
+		text += list("Missed goals", r.Missed())
+	}
 	if slices.ContainsFunc(r.comparisons(), func(c comparison) bool { return c.toKafka != nil }) {
-		text += list("Missed goals", r.Missed()) + list("Kafka wins", r.kafkaWins())
+		text += list("Kafka wins", r.kafkaWins())
 	}
 	return text
 }
@@ -29,17 +32,11 @@ func (r Results) Diagnostics() string { return r.countTable() + r.conditions() }
 func (r Results) comparisonTable() string {
 	table := benchpage.Table{Columns: []string{"Measurement", "Highwater", "Kafka", "Ratio (min–max)", "Goal", "Floor", "Ratio to floor"}}
 	for _, c := range r.comparisons() {
-		ratio, goal := "", ""
+		var ratio string
 		if c.toKafka != nil {
 			ratio = fmt.Sprintf("%s (%s–%s)", formatRatio(c.toKafka.median), formatRatio(c.toKafka.min), formatRatio(c.toKafka.max))
 		}
-		switch {
-		case c.missed():
-			goal = c.goalText() + " **missed**"
-		case c.goal > 0:
-			goal = c.goalText()
-		}
-		table.Add(c.title, median(c.values[Highwater], c.metric.format), median(c.values[Kafka], c.metric.format), ratio, goal,
+		table.Add(c.title, median(c.values[Highwater], c.metric.format), median(c.values[Kafka], c.metric.format), ratio, c.verdict(),
 			median(c.values[Floor], c.metric.format), median(c.toFloor, formatRatio))
 	}
 	return table.String()

@@ -1,5 +1,5 @@
-// Package usage reads the Linux kernel's accounting of other processes: JIT compiler time, memory, context switches and
-// system calls.
+// Package usage reads the Linux kernel's accounting of other processes: JIT compiler time, memory, disk reads, context
+// switches and system calls.
 package usage
 
 import (
@@ -62,6 +62,19 @@ func PeakRSS(pids []int) (int64, error) {
 		highest = max(highest, peak)
 	}
 	return highest, nil
+}
+
+// DiskReads returns the bytes that the processes have read from storage, as opposed to the page cache.
+func DiskReads(pids []int) (int64, error) {
+	var total int64
+	for _, pid := range pids {
+		bytes, err := readFields(procPath(pid, "io"), "read_bytes")
+		if err != nil {
+			return 0, err
+		}
+		total += bytes
+	}
+	return total, nil
 }
 
 func procPath(pid int, name string) string { return fmt.Sprintf("/proc/%d/%s", pid, name) }
