@@ -26,7 +26,7 @@ const (
 // Options are fixed for a Journal.
 type Options struct {
 	FS vfs.FS
-	// Dir holds the journal, and all targets are below it.
+	// Dir holds the journal. The path of each target is the result of filepath.Join with it.
 	Dir string
 	// FileBytes is the size at which a file is full. It can be exceeded by what was staged by then.
 	FileBytes int64
@@ -39,6 +39,8 @@ type Options struct {
 // Journal is safe for concurrent use. After an error it stays failed, since a later sync would prove nothing.
 type Journal struct {
 	o Options
+	// prefix precedes the relative path of every target.
+	prefix string
 
 	// writing is held during a commit, and is taken before mu. Its holder owns current, spare and the file that current selects.
 	writing sync.Mutex
@@ -72,7 +74,7 @@ type file struct {
 
 // New does no I/O. The files are created when they are first needed.
 func New(o Options) *Journal {
-	j := &Journal{o: o}
+	j := &Journal{o: o, prefix: strings.TrimSuffix(filepath.Join(o.Dir, "x"), "x")}
 	for i := range j.files {
 		j.files[i] = file{path: filepath.Join(o.Dir, fmt.Sprint("flush-journal-", i)), targets: map[string]struct{}{}}
 	}
@@ -89,8 +91,7 @@ func (j *Journal) NewID() uint64 {
 
 // Add copies n bytes of a target, and returns a ticket for Sync. It returns 0 if the caller has to sync the target itself.
 func (j *Journal) Add(target, guard string, from io.ReaderAt, position int64, n int) (ticket uint64) {
-	relative, below := strings.CutPrefix(target, j.o.Dir)
-	relative = strings.TrimPrefix(relative, string(filepath.Separator))
+	relative, below := strings.CutPrefix(target, j.prefix)
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if !below || j.err != nil || j.saturated || len(j.staged.buf)+n > maxStagedBytes {
@@ -186,7 +187,7 @@ func (j *Journal) advance() {
 	}
 }
 
-// Recycle frees the full file, if there is one. It can run beside Add and Sync, but not beside itself or Close.
+// Recycle frees the full file, if there is one. It may run concurrently with Add and Sync, but not with itself or Close.
 func (j *Journal) Recycle() error {
 	j.mu.Lock()
 	f, err := j.retired, j.err

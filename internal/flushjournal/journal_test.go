@@ -118,6 +118,26 @@ func TestFailedSyncIsNeverRetried(t *testing.T) {
 	}
 }
 
+// The page cache keeps the bytes of a failed writeback, and marks them clean.
+func TestReplayWritesBytesThatItCanRead(t *testing.T) {
+	d, written := newDisk(t, 1<<10), false
+	d.must(d.Sync(d.add("/d/a", "1")))
+	d.before = func(op, path string) error {
+		written = written || op == vfs.OpWrite && path == "/d/a"
+		return nil
+	}
+	if restored, err := New(d.o).Replay(); err != nil || restored != 0 || !written {
+		t.Errorf("restored %d bytes with %v, written: %t", restored, err, written)
+	}
+}
+
+func TestRelativeDirectoryKeepsTheNamesOfTargets(t *testing.T) {
+	j := New(Options{Dir: "."})
+	if j.Add(".hidden-0/a", "guard", strings.NewReader("1"), 0, 1) == 0 || !bytes.Contains(j.staged.buf, []byte(".hidden-0/a")) {
+		t.Errorf("staged %q", j.staged.buf)
+	}
+}
+
 // A client can put what looks like an entry into a record, at the position where a later use of the file ends.
 func TestDataOfAnEarlierUseIsNoEntry(t *testing.T) {
 	forged := append(appendHeader(nil, "b", "guard", 0, 1), '!')

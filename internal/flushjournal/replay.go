@@ -52,13 +52,13 @@ func (j *Journal) restore(list []entry) (restored int64, err error) {
 	var found []byte
 	for _, e := range list {
 		found = slices.Grow(found[:0], len(e.data))[:len(e.data)]
-		if n, _ := f.ReadAt(found, e.position); bytes.Equal(found[:n], e.data) { // A full disk must not fail a replay that has nothing to do.
-			continue
+		if n, _ := f.ReadAt(found, e.position); !bytes.Equal(found[:n], e.data) {
+			restored += int64(len(e.data))
 		}
+		// Equal bytes are written too. After a failed writeback the page cache still has them, but a sync would skip them.
 		if _, err := f.WriteAt(e.data, e.position); err != nil {
 			return restored, err
 		}
-		restored += int64(len(e.data))
 	}
 	return restored, f.Sync()
 }

@@ -43,7 +43,7 @@ func (l *Log) BeginSharedFlush(j Journal) (*PendingFlush, error) {
 		l.journaled, l.dirDirty = journaled{a.path(logSuffix), guard}, true
 	}
 	// An ordinary flush must have completed since the guard was created. It has made the guard and all earlier bytes durable.
-	if l.dirDirty || len(l.pending) > 0 || l.epochsDirty || a.aborts.dirty {
+	if n > a.size || l.dirDirty || len(l.pending) > 0 || l.epochsDirty || a.aborts.dirty {
 		return nil, nil
 	}
 	ticket := j.Add(l.journaled.file, l.journaled.guard, a.file(), a.size-n, int(n))

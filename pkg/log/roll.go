@@ -18,7 +18,7 @@ func (l *Log) Roll() error {
 }
 
 // roll takes little: the files that belong to a sealed segment are written by a chore, unless the last one's are not
-// written yet.
+// written yet. Only a log that has used a Journal waits for syncs here.
 func (l *Log) roll() error {
 	if l.err != nil {
 		return l.err

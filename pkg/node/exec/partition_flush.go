@@ -84,7 +84,7 @@ func (p *Partition) BeginFlush(now ident.Instant) (*log.PendingFlush, bool) {
 	return p.startFlush(now, p.log.BeginFlush)
 }
 
-// BeginSharedFlush is BeginFlush through a journal. If the log declines, the next Output asks for BeginFlush.
+// BeginSharedFlush is BeginFlush through a journal. If the log declines, the next Output requests BeginFlush.
 func (p *Partition) BeginSharedFlush(now ident.Instant, j log.Journal) (*log.PendingFlush, bool) {
 	if !p.flush || p.flushing || p.failure != nil || p.closed {
 		return nil, false

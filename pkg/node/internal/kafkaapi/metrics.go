@@ -83,7 +83,7 @@ func (m *Metrics) produced(parts []producePart) {
 	}
 }
 
-// fetched notes the end of a Fetch whose response has so many bytes of records.
+// fetched records the end of a Fetch and the size of the records in its response.
 func (m *Metrics) fetched(consumer bool, bytes int, expired bool) {
 	m.fetch.Dec()
 	switch {

@@ -33,21 +33,41 @@ func (r *Replica) flush(begin func(*exec.Partition, ident.Instant) (*log.Pending
 	}
 }
 
-// flushShared begins all flushes before it waits for the first, so that one sync of the journal covers them.
+// flushShared begins all flushes before it waits for the first, so that one sync of the journal covers them. A replica whose mutex is
+// taken gets its own goroutine, because a roll or a truncation can hold that for several syncs.
 func (m *Manager) flushShared(batch []*Replica) {
-	begin := func(p *exec.Partition, now ident.Instant) (*log.PendingFlush, bool) {
-		return p.BeginSharedFlush(now, m.journal)
-	}
-	flushes := make([]replicaFlush, 0, len(batch))
+	flushes, begin := make([]replicaFlush, 0, len(batch)), m.beginSharedFlush
 	for _, r := range batch {
-		if f, ok := r.beginFlush(begin); ok {
+		if r.busy() {
+			m.sharedFlusher.running.Go(func() { r.flush(begin) })
+		} else if f, ok := r.beginFlush(begin); ok {
 			flushes = append(flushes, f)
 		}
 	}
-	m.metrics.logFlush.shared.Add(float64(len(flushes)))
 	for _, f := range flushes {
-		f.finish()
+		if f.replica.busy() {
+			m.sharedFlusher.running.Go(f.finish)
+		} else {
+			f.finish()
+		}
 	}
+}
+
+func (m *Manager) beginSharedFlush(p *exec.Partition, now ident.Instant) (*log.PendingFlush, bool) {
+	f, ok := p.BeginSharedFlush(now, m.journal)
+	if ok {
+		m.metrics.logFlush.shared.Inc()
+	}
+	return f, ok
+}
+
+// busy is a hint that taking the mutex would block.
+func (r *Replica) busy() bool {
+	if !r.mu.TryLock() {
+		return true
+	}
+	r.mu.Unlock()
+	return false
 }
 
 func (r *Replica) beginFlush(begin func(*exec.Partition, ident.Instant) (*log.PendingFlush, bool)) (f replicaFlush, ok bool) {

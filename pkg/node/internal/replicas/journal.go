@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"path/filepath"
 
 	"github.com/highwater-io/highwater/internal/flushjournal"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
@@ -17,7 +16,7 @@ const journalFileBytes, journalVolumeShare = 32 << 20, 64
 func (m *Manager) openJournal() {
 	m.journalFull = make(chan struct{}, 1)
 	m.journal = flushjournal.New(flushjournal.Options{
-		FS: m.dir, Dir: filepath.Clean(m.cfg.DataDir), FileBytes: min(journalFileBytes, m.dir.VolumeBytes()/journalVolumeShare),
+		FS: m.dir, Dir: m.cfg.DataDir, FileBytes: min(journalFileBytes, m.dir.VolumeBytes()/journalVolumeShare),
 		Seed: rand.Uint64(), Full: func() { loop.Wake(m.journalFull) },
 	})
 	if restored, err := m.journal.Replay(); err != nil {

@@ -48,8 +48,8 @@ type keptEpochFile struct {
 	// Flushed: every replica of the node has flush: Always, and all in their logs was flushed once since.
 	// Its key differs from that of releases without the flush journal, which would not replay it after a rollback.
 	Flushed bool `json:"journaled,omitempty"`
-	// Synced is Flushed as those releases write it.
-	Synced bool `json:"flushed,omitempty"`
+	// LegacyFlushed is Flushed as those releases write it.
+	LegacyFlushed bool `json:"flushed,omitempty"`
 }
 
 // openKeptEpoch reads the machine's boot id. Without it every restart counts as one of the machine.
@@ -97,7 +97,7 @@ func (k *keptEpoch) read() int64 {
 	case err != nil:
 		k.logger.Warn("failed to read the broker epoch file; assuming a host crash that may have lost records", "file", KeptEpochFile, "error", err)
 		return -1
-	case kept.Version != 0 || kept.BootID != k.bootID && !kept.Flushed && !kept.Synced:
+	case kept.Version != 0 || kept.BootID != k.bootID && !kept.Flushed && !kept.LegacyFlushed:
 		return -1
 	}
 	k.mu.Lock()

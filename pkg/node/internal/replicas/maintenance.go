@@ -13,7 +13,7 @@ import (
 // each replica by one worker at a time, if it asks again only once it is done. A worker lives while there is work.
 type replicaQueue struct {
 	limit int
-	batch int // replicas that a worker takes at once
+	batch int // replicas per call of do
 	do    func([]*Replica)
 
 	mu      sync.Mutex
