@@ -44,7 +44,7 @@ func (a *Archiver) upload(ctx context.Context, now Time, p Policy) error {
 		return err
 	}
 	defer r.chunk.Release()
-	if r.repair && r.chunk.Next < a.manifest.End { // The read has stopped at corruption or at maxAborts. The old objects have more.
+	if r.repair && r.chunk.Next < a.manifest.End { // The read has stopped at corruption, and the old objects have more.
 		return nil
 	}
 	a.schedule.lastUpload = now.Monotonic
@@ -109,8 +109,12 @@ func (a *Archiver) beginRound(now Time, p Policy) (r *round, err error) {
 			l.BytesFrom(m.End) < a.o.ObjectBytes/2:
 			next.kept, next.from = m.Extents[:n-1], m.Extents[n-1].Base
 		}
+		abortLimit := maxAborts
+		if next.repair { // It must cover the whole manifest in one commit.
+			abortLimit = math.MaxInt32
+		}
 		var err error
-		if next.aborts, next.below, err = l.Aborts(next.from, below, maxAborts); err == nil {
+		if next.aborts, next.below, err = l.Aborts(next.from, below, abortLimit); err == nil {
 			next.chunk, err = l.Read(next.from, maxBytes, next.below, true)
 		}
 		if err != nil {
