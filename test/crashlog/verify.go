@@ -67,7 +67,7 @@ func (e *expectation) checkContent(o *owner, i int, rng *rand.Rand, lookUps int)
 	if err == nil {
 		err = h.checkCommitted(l, found)
 	}
-	if err == nil && !e.expired {
+	if err == nil && !e.expired && !h.beheaded { // A full truncation that was cut short has removed the batches that superseded others.
 		err = h.keepsProducerEnds(found, l.StartOffset())
 	}
 	if err != nil {
@@ -98,7 +98,10 @@ func (e *expectation) holds(l *log.Log, found []entry) (*history, error) {
 	if err == nil && e.before.cleaned == 0 && e.after.cleaned > 0 {
 		err = e.before.lackOnly(found, start, end) // readAll has allowed gaps, which only the first compaction explains
 	}
-	if err == nil {
+	if err == nil && e.before.cleaned > 0 {
+		// A run that was cut short may have removed only empty batches, because of its producers' batches beyond the earlier end.
+		return e.before.cleanedTo(e.after.cleaned).recovered(start, end), nil
+	} else if err == nil {
 		return e.before.recovered(start, end), nil
 	}
 	if err2 := e.after.isPrefix(found, start, end); err2 != nil {
