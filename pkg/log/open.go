@@ -62,8 +62,12 @@ func (l *Log) open(discarded *epoch.Table, rec *Recovery) error {
 	if err := makeDir(l.fsys, l.dir); err != nil {
 		return err
 	}
-	if err := l.list(rec); err != nil {
+	unused, err := l.list(rec)
+	if err != nil {
 		return err
+	}
+	if unused && l.cfg.RecoveryPoint == 0 && l.cfg.StartOffset == 0 && !l.cfg.StopOnCorruption {
+		return l.create()
 	}
 	if err := l.readGaps(); err != nil {
 		return err
@@ -149,18 +153,19 @@ func makeDir(fsys vfs.FS, dir string) error {
 	return fsys.SyncDir(parent)
 }
 
-// list notes the segments, without opening them, the producer snapshots; leftovers of a crash are removed.
-func (l *Log) list(rec *Recovery) error {
+// list notes the segments, without opening them, the producer snapshots; leftovers of a crash are removed. unused is set
+// if the directory has no file of a log.
+func (l *Log) list(rec *Recovery) (unused bool, err error) {
 	entries, err := l.fsys.ReadDir(l.dir)
 	if err != nil {
-		return err
+		return false, err
 	}
 	names := make([]string, 0, len(entries))
 	for _, e := range entries {
 		names = append(names, e.Name())
 	}
 	if names, err = l.finishSwaps(names, rec); err != nil {
-		return err
+		return false, err
 	}
 	l.abortChecksums = slices.Contains(names, AbortChecksumsFile)
 	var bases []ident.Offset
@@ -176,7 +181,7 @@ func (l *Log) list(rec *Recovery) error {
 		_, hasLog := slices.BinarySearch(bases, base)
 		if isLeftover(name) && name != AbortsIndexedFile && name != AbortChecksumsFile || ofSegment && !hasLog {
 			if err := l.fsys.Remove(filepath.Join(l.dir, name)); err != nil {
-				return err
+				return false, err
 			}
 			if !strings.HasSuffix(name, deletedSuffix) && name != nextSegmentFile { // these every crash may leave
 				rec.note("removed leftover file %s", name)
@@ -187,7 +192,7 @@ func (l *Log) list(rec *Recovery) error {
 		s := l.newSegment(base)
 		info, err := l.fsys.Stat(s.path(logSuffix))
 		if err != nil {
-			return err
+			return false, err
 		}
 		s.size = info.Size()
 		_, s.aborts.stored = slices.BinarySearch(names, fileName(base, abortsSuffix))
@@ -198,6 +203,19 @@ func (l *Log) list(rec *Recovery) error {
 	for i, s := range l.segments[:max(0, len(l.segments)-1)] {
 		s.next = l.segments[i+1].base
 	}
+	return len(entries) == 0 || len(entries) == 1 && entries[0].Name() == PartitionMetadataFile, nil
+}
+
+// create begins a log that has never had a record. Its first flush syncs the new segment, because a crash before that loses nothing
+// that was promised, and leaves the same unused directory.
+func (l *Log) create() error {
+	s := l.newActive(0)
+	if err := s.create(); err != nil {
+		return err
+	}
+	s.dirty, l.dirDirty = true, true
+	l.segments, l.epochs = []*segment{s}, &epoch.Table{}
+	l.publish(true)
 	return nil
 }
 

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 	"math"
-	"path/filepath"
 	"slices"
 
 	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
@@ -217,7 +216,7 @@ func (m *Manager) claimDirectory(o *opening) (claimed bool, err error) {
 	if err := log.WritePartitionMetadata(m.dir, dir, o.id.Topic); err != nil {
 		return true, err
 	}
-	return true, m.dir.SyncDir(filepath.Dir(dir))
+	return true, m.openings.dataDir.do(func() error { return m.dir.SyncDir(m.cfg.DataDir) })
 }
 
 // missDirectory is for a directory that is not there, or does not say whose it is. The checkpoints have forgotten each

@@ -20,6 +20,9 @@ import (
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
+// createWorkers create new replicas concurrently. They mostly wait for syncs, which the file system and the disk then combine.
+const createWorkers = 16
+
 // opening is a replica whose log is being opened.
 type opening struct {
 	topic string
@@ -38,6 +41,7 @@ type openings struct {
 	ctx      context.Context
 	cancel   context.CancelFunc
 	working  sync.WaitGroup
+	dataDir  groupSync // makes new directories durable
 
 	// Guarded by Manager.applying. The directory names the opening: a topic that is deleted and made again under the
 	// same name waits for it.
@@ -129,7 +133,11 @@ func (q *openings) enqueue(list ...*opening) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.queue = append(q.queue, list...)
-	for q.workers < min(len(q.queue), max(1, q.manager.cfg.RecoveryThreads)) && q.ctx.Err() == nil {
+	limit := max(1, q.manager.cfg.RecoveryThreads)
+	if !q.queue[0].first { // The queue holds no recovery any more.
+		limit = max(limit, createWorkers)
+	}
+	for q.workers < min(len(q.queue), limit) && q.ctx.Err() == nil {
 		q.workers++
 		q.working.Go(q.work)
 	}
