@@ -20,8 +20,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
-// createWorkers create new replicas concurrently. They mostly wait for syncs, which the file system and the disk then combine.
-const createWorkers = 16
+// A log that is new or has little to scan mostly waits for syncs, which the file system and the disk combine if they are concurrent.
+const smallLogBytes, smallLogWorkers = 256 << 10, 16
 
 // opening is a replica whose log is being opened.
 type opening struct {
@@ -133,9 +133,14 @@ func (q *openings) enqueue(list ...*opening) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.queue = append(q.queue, list...)
+	q.startWorkers()
+}
+
+// startWorkers requires the mutex. The largest logs are queued first, so only small ones follow a small one.
+func (q *openings) startWorkers() {
 	limit := max(1, q.manager.cfg.RecoveryThreads)
-	if !q.queue[0].first { // The queue holds no recovery any more.
-		limit = max(limit, createWorkers)
+	if len(q.queue) > 0 && q.queue[0].bytes <= smallLogBytes {
+		limit = max(limit, smallLogWorkers)
 	}
 	for q.workers < min(len(q.queue), limit) && q.ctx.Err() == nil {
 		q.workers++
@@ -152,6 +157,7 @@ func (q *openings) next() *opening {
 	}
 	o := q.queue[0]
 	q.queue = q.queue[1:]
+	q.startWorkers()
 	return o
 }
 
