@@ -66,6 +66,9 @@ func (l *Log) ChoresWanted() bool {
 	return len(l.seals) > 0 || l.wantsNext() || l.writeBackDue() > 0 || l.firstUnused() != nil
 }
 
+// HasOldSegments reports whether the log has a sealed segment, or a dropped one that is not unlinked yet. It belongs to the owner.
+func (l *Log) HasOldSegments() bool { return len(l.segments) > 1 || len(l.doomed) > 0 }
+
 // BeginChores takes what there is to do; it is nil when there is nothing, or when chores are under way.
 func (l *Log) BeginChores() *Chores {
 	if !l.ChoresWanted() {

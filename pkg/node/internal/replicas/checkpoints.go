@@ -102,7 +102,7 @@ func (m *Manager) writeLogStarts() error {
 func (m *Manager) sealedFlushLoop(ctx context.Context) {
 	loop.Every(ctx, m.cfg.Timing.CheckpointInterval, func() {
 		m.eachReplica(func(r *Replica) {
-			if ctx.Err() == nil {
+			if r.hasOldSegments.Load() && ctx.Err() == nil {
 				r.flushSealed()
 			}
 		})

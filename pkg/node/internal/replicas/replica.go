@@ -2,6 +2,7 @@ package replicas
 
 import (
 	"sync"
+	"sync/atomic"
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/exec"
@@ -18,6 +19,8 @@ type Replica struct {
 	topic   string
 	dir     string
 	manager *Manager
+	// hasOldSegments lets sealedFlushLoop skip most idle replicas without their mutexes.
+	hasOldSegments atomic.Bool
 
 	mu        sync.Mutex
 	partition *exec.Partition
@@ -112,8 +115,9 @@ func (r *Replica) drain(now ident.Instant) *deferredEffects {
 	r.measure(now, out.Facts)
 	deadline := ident.Never
 	if !r.closed {
-		deadline = r.partition.NextDeadline()
+		deadline = coarse(now, r.partition.NextDeadline())
 	}
+	r.hasOldSegments.Store(r.partition.Log().HasOldSegments())
 	r.manager.timers.set(r, deadline)
 	if out.Fetcher {
 		r.manager.fetchers.follow(r, r.route())

@@ -33,6 +33,16 @@ func newTimers(c loop.Clock) *timers {
 	return &timers{clock: c, armed: ident.Never, byRep: map[*Replica]*deadline{}, kick: make(chan struct{}, 1)}
 }
 
+// coarse delays a distant deadline by less than 2%, to a time that it shares with others. Thousands of idle leaders would otherwise
+// each wake the process for their check of the ISR.
+func coarse(now, at ident.Instant) ident.Instant {
+	const distant, step = 5 * time.Second, ident.Instant(100 * time.Millisecond)
+	if at > ident.Never-step || at.Sub(now) < distant {
+		return at
+	}
+	return (at + step - 1) / step * step
+}
+
 // set replaces the replica's deadline; ident.Never removes it.
 func (t *timers) set(r *Replica, at ident.Instant) {
 	t.mu.Lock()

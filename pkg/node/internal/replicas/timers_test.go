@@ -30,3 +30,14 @@ func TestTimerLoopIsWokenOnlyForAnEarlierDeadline(t *testing.T) {
 		t.Fatal("the loop would sleep through a deadline")
 	}
 }
+
+func TestOnlyDistantDeadlinesAreDelayed(t *testing.T) {
+	const ms = ident.Instant(time.Millisecond)
+	for at, want := range map[ident.Instant]ident.Instant{
+		0: 0, 5999 * ms: 5999 * ms, 6000 * ms: 6000 * ms, 6001 * ms: 6100 * ms, ident.Never - 1: ident.Never - 1, ident.Never: ident.Never,
+	} {
+		if got := coarse(1000*ms, at); got != want {
+			t.Errorf("%d became %d, want %d", at, got, want)
+		}
+	}
+}
