@@ -29,9 +29,6 @@ func TestOnlyOutsideRemovalCountsAsLackingSegments(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := l.Flush(); err != nil {
-		t.Fatal(err)
-	}
 	opened = true
 	_, err = l.AppendAsCoordinator(batch.NewBuilder(0, 0, 1).Append(nil, []byte("v")).Build(), 0)
 	if err := errors.Join(err, l.TruncateFully(5), mem.Remove(filepath.Join("/p", fileName(5, logSuffix)))); err != nil {

@@ -153,7 +153,7 @@ func makeDir(fsys vfs.FS, dir string) error {
 	return fsys.SyncDir(parent)
 }
 
-// list notes the segments, without opening them, the producer snapshots; leftovers of a crash are removed. unused is set
+// list records the segments and producer snapshots without opening them, and removes the leftovers of a crash. unused is set
 // if the directory has no file of a log.
 func (l *Log) list(rec *Recovery) (unused bool, err error) {
 	entries, err := l.fsys.ReadDir(l.dir)
@@ -206,17 +206,17 @@ func (l *Log) list(rec *Recovery) (unused bool, err error) {
 	return len(entries) == 0 || len(entries) == 1 && entries[0].Name() == PartitionMetadataFile, nil
 }
 
-// create begins a log that has never had a record. Its first flush syncs the new segment, because a crash before that loses nothing
-// that was promised, and leaves the same unused directory.
+// create begins a log that has never had a record. The segment's name must be durable, or a crash would look like its
+// removal. The empty file has no earlier content to void, so its own sync waits for the first flush.
 func (l *Log) create() error {
 	s := l.newActive(0)
 	if err := s.create(); err != nil {
 		return err
 	}
-	s.dirty, l.dirDirty = true, true
+	s.dirty = true
 	l.segments, l.epochs = []*segment{s}, &epoch.Table{}
 	l.publish(true)
-	return nil
+	return l.fsys.SyncDir(l.dir)
 }
 
 func (l *Log) openEmpty(rec *Recovery) error {

@@ -51,7 +51,7 @@ type Config struct {
 	// recent metadata, with itself as the only voter. It has no effect on a formatted volume. Set it on 1 voter only.
 	RecoverQuorumFrom []string
 	TerminationLog    string
-	// RecoveryThreads is how many logs are opened at a time (num.recovery.threads.per.data.dir); 0 is 1.
+	// RecoveryThreads is how many logs are opened at a time (num.recovery.threads.per.data.dir), except new and small ones; 0 is 1.
 	RecoveryThreads int
 	// ScrubInterval is the interval between the starts of checksum scans of all sealed segments. 0 disables periodic
 	// scans; segments in which a lookup found corruption are still scanned.

@@ -18,10 +18,10 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// slowDisk has one kind of operation on a partition's log take so long.
+// slowDisk has one kind of operation on a partition's log or the flush journal take so long.
 func slowDisk(slow string, took time.Duration) func(op, path string) error {
 	return func(op, path string) error {
-		if op == slow && strings.HasSuffix(path, ".log") {
+		if op == slow && (strings.HasSuffix(path, ".log") || strings.Contains(path, "flush-journal")) {
 			<-time.After(took)
 		}
 		return nil

@@ -69,7 +69,7 @@ func (b *Broker) replicationConfigs() []brokerconfig.Static {
 		brokerconfig.Int("broker.session.timeout.ms", timing.SessionTimeout.Milliseconds(), 9000, "How long a broker can be silent before it is fenced."),
 		brokerconfig.Long("replica.lag.time.max.ms", b.cfg.ReplicaLagTimeMax.Milliseconds(), 30_000, "How long a follower can lag before it leaves the ISR."),
 		brokerconfig.Int("replica.fetch.wait.max.ms", timing.FetchMaxWait.Milliseconds(), 500, "How long a leader can delay an empty replica fetch."),
-		brokerconfig.Int("num.recovery.threads.per.data.dir", max(b.cfg.RecoveryThreads, 1), 2, "How many logs are opened concurrently."),
+		brokerconfig.Int("num.recovery.threads.per.data.dir", max(b.cfg.RecoveryThreads, 1), 2, "How many logs are opened concurrently, except new and small ones."),
 	}
 }
 

@@ -30,9 +30,10 @@ type opening struct {
 	dir   string
 	first bool  // one of those that the node waits for before it asks to be unfenced
 	bytes int64 // that a recovery will read, as far as the sizes of the files tell
+	small bool  // known to be new, or to have at most smallLogBytes to scan
 }
 
-// openings opens logs, a few at a time (num.recovery.threads.per.data.dir), in goroutines that live as long as there
+// openings opens logs, a few at a time (see limit), in goroutines that live as long as there
 // are any to be opened. Nothing else waits for it: after an unclean stop a log may have to be read for minutes.
 // Meanwhile metadata is followed; a replica that is not wanted any more goes as soon as it is open.
 type openings struct {
@@ -79,6 +80,7 @@ func (q *openings) open(topic string, id ident.TopicPartition) {
 		q.waiting++
 		return // startFirst
 	}
+	o.small = true
 	q.enqueue(o)
 }
 
@@ -118,6 +120,7 @@ func (q *openings) measure(first []*opening) {
 	for _, o := range first {
 		// Whatever is wrong with the files, opening the log will tell.
 		o.bytes, _ = log.RecoveryBytes(m.dir, o.dir, m.checkpoints.RecoveryPoint(o.topic, o.id.Index))
+		o.small = o.bytes <= smallLogBytes
 		total += o.bytes
 	}
 	q.progress.begin(len(first), total)
@@ -136,13 +139,17 @@ func (q *openings) enqueue(list ...*opening) {
 	q.startWorkers()
 }
 
-// startWorkers requires the mutex. The largest logs are queued first, so only small ones follow a small one.
-func (q *openings) startWorkers() {
-	limit := max(1, q.manager.cfg.RecoveryThreads)
-	if len(q.queue) > 0 && q.queue[0].bytes <= smallLogBytes {
-		limit = max(limit, smallLogWorkers)
+// limit is the number of workers for the next log. It requires the mutex.
+func (q *openings) limit() int {
+	if len(q.queue) > 0 && q.queue[0].small {
+		return max(q.manager.cfg.RecoveryThreads, smallLogWorkers)
 	}
-	for q.workers < min(len(q.queue), limit) && q.ctx.Err() == nil {
+	return max(q.manager.cfg.RecoveryThreads, 1)
+}
+
+// startWorkers requires the mutex.
+func (q *openings) startWorkers() {
+	for q.workers < min(len(q.queue), q.limit()) && q.ctx.Err() == nil {
 		q.workers++
 		q.working.Go(q.work)
 	}
@@ -151,7 +158,7 @@ func (q *openings) startWorkers() {
 func (q *openings) next() *opening {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if len(q.queue) == 0 || q.ctx.Err() != nil {
+	if len(q.queue) == 0 || q.workers > q.limit() || q.ctx.Err() != nil {
 		q.workers--
 		return nil
 	}
