@@ -168,7 +168,7 @@ type RestoreSource struct {
 type BackupStatus struct {
 	// recoveryPoint is a time up to which the bucket has the metadata, the group offsets and all acknowledged records, by
 	// the brokers' clocks. It never decreases, and is updated at most every 30s.
-	// It does not cover a tenant's topic that has remote.log.copy.disable.
+	// It does not cover a tenant's topic while it has remote.log.copy.disable, and until its uploads have caught up afterwards.
 	// +required
 	RecoveryPoint metav1.Time `json:"recoveryPoint"`
 }

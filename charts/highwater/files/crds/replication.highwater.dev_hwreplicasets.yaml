@@ -4930,7 +4930,7 @@ spec:
                     description: |-
                       recoveryPoint is a time up to which the bucket has the metadata, the group offsets and all acknowledged records, by
                       the brokers' clocks. It never decreases, and is updated at most every 30s.
-                      It does not cover a tenant's topic that has remote.log.copy.disable.
+                      It does not cover a tenant's topic while it has remote.log.copy.disable, and until its uploads have caught up afterwards.
                     format: date-time
                     pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                     type: string
