@@ -241,6 +241,20 @@ func TestRestoredLogThatWasEmptiedIsNotDownloadedAgain(t *testing.T) {
 	}
 }
 
+func TestPartialDownloadIsDiscardedWhenTheSourceHasLostItsRecords(t *testing.T) {
+	source := newLeader(t, false, nil).write("Abc+")
+	source.lose(layout.DataDir, 2)
+	l := newLeader(t, false, source)
+	l.settle(time.Second)
+	l.expectProblem(nodeapi.BackupInvalid)
+	l.o.Stores.Source = newLeader(t, false, nil).write("").store
+	l.settle(time.Minute)
+	l.expectProblem("")
+	if end := l.replica.Log().EndOffset(); end != 0 {
+		t.Errorf("the log ends at %d", end)
+	}
+}
+
 func TestDownloadOutlastsTheUploadsOfALiveSource(t *testing.T) {
 	source := newLeader(t, false, nil).write("ab")
 	l := newLeader(t, false, source)

@@ -42,7 +42,7 @@ func (a *Archiver) download(ctx context.Context, now Time, r *Restore) (err erro
 		return err
 	}
 	// A log whose own records were all deleted no longer shows that it was restored. Starting over would reuse their offsets.
-	if s, _, err := a.snapshot(); err != nil || s.Start >= d.source.End {
+	if s, _, err := a.snapshot(); err != nil || s.Start == s.End && s.Start >= d.source.End {
 		return err
 	}
 	d.holdLastObject(ctx)
