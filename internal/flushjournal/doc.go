@@ -7,5 +7,5 @@
 //   - The guard, the target and the target's earlier bytes are durable before an entry is added.
 //   - While the guard exists, the target only grows. To change it in another way, the owner syncs it and durably removes the guard.
 //
-// The journal alternates between 2 files. One is overwritten only after Recycle has synced the targets of all its entries.
+// The journal alternates between 2 files. One is overwritten or erased only after Recycle has synced the targets of all its entries.
 package flushjournal

@@ -1,9 +1,11 @@
 package flushjournal
 
 import (
+	"bufio"
 	"encoding/binary"
 	"hash/crc32"
-	"iter"
+	"io"
+	"math"
 	"path/filepath"
 )
 
@@ -20,16 +22,20 @@ import (
 // The salt changes whenever a file is reused. It ends the replay at the entries of an earlier use, and keeps their data, which
 // clients have chosen, from passing for an entry.
 const (
-	saltBytes   = 4
-	headerBytes = 20
+	saltBytes     = 4
+	headerBytes   = 20
+	maxEntryBytes = headerBytes + 2*math.MaxUint16 + maxStagedBytes
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-type entry struct {
-	target, guard string
-	position      int64
-	data          []byte
+// destination is the target and the guard of an entry.
+type destination struct{ target, guard string }
+
+// extent locates the n bytes of an entry's data: at source in the journal's file, and at position in the target.
+type extent struct {
+	source, position int64
+	n                int
 }
 
 // appendHeader appends all of an entry but its n bytes of data and its checksum.
@@ -51,25 +57,39 @@ func seal(buf []byte, salt uint32) {
 	}
 }
 
-// entries yields those of a file up to the first invalid one. No later entry can have been synced, unless the disk has corrupted it.
-func entries(file []byte) iter.Seq[entry] {
-	return func(yield func(entry) bool) {
-		if len(file) < saltBytes {
-			return
-		}
-		salt := binary.BigEndian.Uint32(file)
-		for rest := file[saltBytes:]; len(rest) >= headerBytes; {
-			size := int64(binary.BigEndian.Uint32(rest[4:]))
-			guardAt := headerBytes + int64(binary.BigEndian.Uint16(rest[16:]))
-			dataAt := guardAt + int64(binary.BigEndian.Uint16(rest[18:]))
-			if size < dataAt || size > int64(len(rest)) || binary.BigEndian.Uint32(rest) != crc32.Update(salt, castagnoli, rest[4:size]) {
-				return
-			}
-			e := entry{string(rest[headerBytes:guardAt]), string(rest[guardAt:dataAt]), int64(binary.BigEndian.Uint64(rest[8:])), rest[dataAt:size]}
-			if !filepath.IsLocal(e.target) || e.position < 0 || !yield(e) {
-				return
-			}
-			rest = rest[size:]
-		}
+// scan locates the entries of a file up to the first invalid one. No later entry can have been synced, unless the disk has corrupted it.
+func scan(file io.ReaderAt, fileBytes int64) (map[destination][]extent, error) {
+	found := map[destination][]extent{}
+	if fileBytes < saltBytes {
+		return found, nil
 	}
+	r := bufio.NewReaderSize(io.NewSectionReader(file, 0, fileBytes), int(min(fileBytes, maxEntryBytes)))
+	var salt uint32
+	if err := binary.Read(r, binary.BigEndian, &salt); err != nil {
+		return nil, err
+	}
+	for at := int64(saltBytes); at+headerBytes <= fileBytes; {
+		header, err := r.Peek(headerBytes)
+		if err != nil {
+			return nil, err
+		}
+		size, position := int64(binary.BigEndian.Uint32(header[4:])), int64(binary.BigEndian.Uint64(header[8:]))
+		guardAt := headerBytes + int64(binary.BigEndian.Uint16(header[16:]))
+		dataAt := guardAt + int64(binary.BigEndian.Uint16(header[18:]))
+		if size < dataAt || size > min(fileBytes-at, maxEntryBytes) || position < 0 {
+			break
+		}
+		entry, err := r.Peek(int(size))
+		if err != nil {
+			return nil, err
+		}
+		to := destination{string(entry[headerBytes:guardAt]), string(entry[guardAt:dataAt])}
+		if binary.BigEndian.Uint32(entry) != crc32.Update(salt, castagnoli, entry[4:]) || !filepath.IsLocal(to.target) {
+			break
+		}
+		found[to] = append(found[to], extent{at + dataAt, position, int(size - dataAt)})
+		_, _ = r.Discard(len(entry)) // It cannot fail for buffered bytes.
+		at += size
+	}
+	return found, nil
 }

@@ -1,6 +1,7 @@
 package flushjournal
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
@@ -34,6 +36,8 @@ type Options struct {
 	Seed uint64
 	// Full is called when Recycle has work. It must not block.
 	Full func()
+	// ReplaySyncs is the number of targets that Replay syncs concurrently. Below 2, it starts no goroutine.
+	ReplaySyncs int
 }
 
 // Journal is safe for concurrent use. After an error it stays failed, since a later sync would prove nothing.
@@ -55,7 +59,9 @@ type Journal struct {
 	// retired is the file that awaits Recycle, or nil. saturated is set if the other is full too.
 	retired   *file
 	saturated bool
-	err       error
+	// erasing counts the files that Erase has yet to empty. They are retired even if they are not full.
+	erasing int
+	err     error
 }
 
 // batch holds entries without checksums.
@@ -178,29 +184,43 @@ func (j *Journal) write(f *file, b batch) (err error) {
 	return f.handle.Sync()
 }
 
-// advance changes to the other file if this one is full and that one is free. It requires both mutexes.
+// advance changes to the other file if this one is full or to be erased, and that one is free. It requires both mutexes.
 func (j *Journal) advance() {
 	f := &j.files[j.current]
-	if j.saturated = f.used >= j.o.FileBytes; j.saturated && j.retired == nil {
+	if j.saturated = f.used >= j.o.FileBytes; (j.saturated || j.erasing > 0) && j.retired == nil {
 		j.retired, j.current, j.saturated = f, 1-j.current, false
 		j.o.Full()
 	}
 }
 
-// Recycle frees the full file, if there is one. It may run concurrently with Add and Sync, but not with itself or Close.
+// Erase durably empties both files, so that they keep no bytes that were since deleted from the targets. The rules for concurrent
+// use are those of Recycle. It does no I/O if the files are empty.
+func (j *Journal) Erase() error {
+	j.writing.Lock()
+	j.mu.Lock()
+	j.erasing = len(j.files)
+	j.advance()
+	j.mu.Unlock()
+	j.writing.Unlock()
+	for range len(j.files) { // Recycling the first file retires the second.
+		if err := j.Recycle(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Recycle frees the retired file, if there is one. It may run concurrently with Add and Sync, but not with itself, Erase or Close.
 func (j *Journal) Recycle() error {
 	j.mu.Lock()
-	f, err := j.retired, j.err
+	f, erase, err := j.retired, j.erasing > 0, j.err
 	j.mu.Unlock()
 	if f == nil || err != nil {
 		return err
 	}
-	for _, target := range slices.Sorted(maps.Keys(f.targets)) {
-		if err = vfs.SyncFile(j.o.FS, target); errors.Is(err, fs.ErrNotExist) {
-			err = nil
-		} else if err != nil {
-			break
-		}
+	err = j.syncTargets(f.targets, 1)
+	if err == nil && erase {
+		err = f.erase()
 	}
 	j.writing.Lock()
 	defer j.writing.Unlock()
@@ -211,9 +231,41 @@ func (j *Journal) Recycle() error {
 		return j.err
 	}
 	clear(f.targets)
-	f.used, j.retired = 0, nil
+	f.used, j.retired, j.erasing = 0, nil, max(0, j.erasing-1)
 	j.advance()
 	return nil
+}
+
+func (f *file) erase() error {
+	if f.allocated == 0 {
+		return nil
+	}
+	if err := f.handle.Truncate(0); err != nil {
+		return err
+	}
+	f.allocated = 0
+	return f.handle.Sync()
+}
+
+// syncTargets syncs those that exist, in name order. The caller is one of the workers, and each worker stops at its first error.
+func (j *Journal) syncTargets(targets map[string]struct{}, workers int) error {
+	names, errs := slices.Sorted(maps.Keys(targets)), make([]error, workers)
+	var taken atomic.Int64
+	work := func() error {
+		for n := taken.Add(1); n <= int64(len(names)); n = taken.Add(1) {
+			if err := vfs.SyncFile(j.o.FS, names[n-1]); err != nil && !errors.Is(err, fs.ErrNotExist) {
+				return err
+			}
+		}
+		return nil
+	}
+	var others sync.WaitGroup
+	for i := 1; i < workers; i++ {
+		others.Go(func() { errs[i] = work() })
+	}
+	errs[0] = work()
+	others.Wait()
+	return cmp.Or(errs...)
 }
 
 // Close ends the use of the journal. It removes the files if every guard is gone; otherwise the next Replay needs them.

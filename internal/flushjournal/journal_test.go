@@ -3,11 +3,15 @@ package flushjournal
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"math/rand/v2"
+	"runtime"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
+	"testing/synctest"
 
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
@@ -126,8 +130,8 @@ func TestReplayWritesBytesThatItCanRead(t *testing.T) {
 		written = written || op == vfs.OpWrite && path == "/d/a"
 		return nil
 	}
-	if restored, err := New(d.o).Replay(); err != nil || restored != 0 || !written {
-		t.Errorf("restored %d bytes with %v, written: %t", restored, err, written)
+	if got, err := New(d.o).Replay(); err != nil || got.RestoredBytes != 0 || !written {
+		t.Errorf("restored %d bytes with %v, written: %t", got.RestoredBytes, err, written)
 	}
 }
 
@@ -151,14 +155,160 @@ func TestDataOfAnEarlierUseIsNoEntry(t *testing.T) {
 	}
 }
 
+func (d *disk) expectErased(data string) {
+	d.t.Helper()
+	mem := d.mem.CrashClone(rand.New(rand.NewPCG(1, 1)), 0)
+	for _, f := range d.files {
+		if content, _ := vfs.ReadFile(mem, f.path); bytes.Contains(content, []byte(data)) {
+			d.t.Errorf("%s still has %q", f.path, data)
+		}
+	}
+}
+
+func TestEraseEmptiesFilesInEveryState(t *testing.T) {
+	// w writes, r recycles and e erases. 2 writes fill a file.
+	for _, steps := range []string{"", "w", "ww", "www", "wwww", "wwr", "wwrw", "wwrwwrw", "wew"} {
+		t.Run(steps, func(t *testing.T) {
+			d := newDisk(t, 50)
+			for _, step := range steps + "e" {
+				switch step {
+				case 'w':
+					d.must(d.Sync(d.add("/d/a", "secret")))
+				case 'r':
+					d.must(d.Recycle())
+				case 'e':
+					d.must(d.Erase())
+				}
+			}
+			d.expectErased("secret")
+			if a := d.afterPowerLoss("/d/a"); a != strings.Repeat("secret", strings.Count(steps, "w")) {
+				t.Errorf("got %q", a)
+			}
+			d.before = func(string, string) error { return errors.New("an empty journal needs no I/O") }
+			d.must(d.Erase())
+		})
+	}
+}
+
+func TestFlushesContinueDuringErase(t *testing.T) {
+	d := newDisk(t, 1<<10)
+	d.must(d.Sync(d.add("/d/a", "secret")))
+	d.before = func(op, _ string) error {
+		if op == vfs.OpTruncate {
+			return d.Sync(d.add("/d/a", "+"))
+		}
+		return nil
+	}
+	d.must(d.Erase())
+	d.expectErased("secret")
+	if a := d.afterPowerLoss("/d/a"); a != "secret++" {
+		t.Errorf("got %q", a)
+	}
+}
+
+func TestErrorsKeepTheEntries(t *testing.T) {
+	replayAgain := func(j *Journal) error { _, err := New(j.o).Replay(); return err }
+	for i, c := range []struct {
+		failing string
+		do      func(*Journal) error
+	}{{vfs.OpSync, (*Journal).Erase}, {vfs.OpSync, replayAgain}, {vfs.OpRead, replayAgain}} {
+		d := newDisk(t, 1<<10)
+		d.must(d.Sync(d.add("/d/a", "secret")))
+		d.before = func(op, _ string) error {
+			if op == c.failing {
+				return syscall.EIO
+			}
+			return nil
+		}
+		err := c.do(d.Journal)
+		if content, _ := vfs.ReadFile(d.mem, d.files[0].path); !errors.Is(err, syscall.EIO) || !bytes.Contains(content, []byte("secret")) {
+			t.Errorf("case %d: got %v, and the journal has %q", i, err, content)
+		}
+	}
+}
+
+func TestReplaySyncsEachTargetOnceAndConcurrently(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const targets, concurrent = 10, 4
+		d := newDisk(t, 1)
+		for i := range targets {
+			d.must(vfs.WriteFileAtomic(d.mem, fmt.Sprint("/d/", i), nil))
+		}
+		for range len(d.files) {
+			var ticket uint64
+			for i := range targets {
+				ticket = d.add(fmt.Sprint("/d/", i), "1")
+			}
+			d.must(d.Sync(ticket))
+		}
+		var syncs atomic.Int32
+		release := make(chan struct{})
+		d.before = func(op, _ string) error {
+			if op == vfs.OpSync {
+				syncs.Add(1)
+				<-release
+			}
+			return nil
+		}
+		go func() {
+			defer close(release)
+			synctest.Wait()
+			if n := syncs.Load(); n != concurrent {
+				t.Errorf("%d syncs are in progress", n)
+			}
+		}()
+		d.o.ReplaySyncs = concurrent
+		if got, err := New(d.o).Replay(); err != nil || got.Targets != targets || syncs.Load() != targets {
+			t.Errorf("got %+v and %v after %d syncs", got, err, syncs.Load())
+		}
+	})
+}
+
+func TestReplayOfTinyRecordsNeedsLessMemoryThanTheFile(t *testing.T) {
+	const fileBytes = 4 << 20
+	liveBytes := func() int64 {
+		var stats runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&stats)
+		return int64(stats.HeapAlloc)
+	}
+	d, record := newDisk(t, fileBytes), strings.Repeat("x", 100)
+	for d.full == 0 {
+		for range 1000 {
+			d.add("/d/a", record)
+		}
+		d.must(d.Sync(d.added))
+	}
+	var during int64
+	d.before = func(op, _ string) error {
+		if op == vfs.OpWrite && during == 0 {
+			during = liveBytes()
+		}
+		return nil
+	}
+	before := liveBytes()
+	if _, err := New(d.o).Replay(); err != nil || during-before > fileBytes/2 {
+		t.Errorf("the replay held %d bytes and returned %v", during-before, err)
+	}
+	if a := d.afterPowerLoss("/d/a"); a != strings.Repeat(record, int(d.added)) {
+		t.Errorf("got %d bytes from %d entries", len(a), d.added)
+	}
+}
+
 func FuzzEntries(f *testing.F) {
 	valid := append(appendHeader(make([]byte, saltBytes), "a", "guard", 7, 1), '!')
 	seal(valid[saltBytes:], 0)
 	f.Add(valid)
 	f.Fuzz(func(t *testing.T, file []byte) {
-		for e := range entries(file) {
-			if encoded := append(appendHeader(nil, e.target, e.guard, e.position, len(e.data)), e.data...); !bytes.Contains(file, encoded[4:]) {
-				t.Errorf("%+v is not in the file", e)
+		found, err := scan(bytes.NewReader(file), int64(len(file)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for to, extents := range found {
+			for _, e := range extents {
+				if header := appendHeader(nil, to.target, to.guard, e.position, e.n); !bytes.HasSuffix(file[:e.source], header[4:]) || e.n > len(file[e.source:]) {
+					t.Errorf("%+v of %+v is not in the file", e, to)
+				}
 			}
 		}
 	})

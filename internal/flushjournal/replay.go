@@ -2,6 +2,7 @@ package flushjournal
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -13,54 +14,93 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// Replay durably writes what a crash may have lost back to the targets, and returns the number of those bytes. It must succeed
-// before any target is opened or the journal is used.
-func (j *Journal) Replay() (restored int64, err error) {
-	for i := range j.files {
-		content, err := vfs.ReadFile(j.o.FS, j.files[i].path)
-		if errors.Is(err, fs.ErrNotExist) {
-			continue
-		} else if err != nil {
-			return restored, err
-		}
-		byTarget := map[[2]string][]entry{}
-		for e := range entries(content) {
-			key := [2]string{e.target, e.guard}
-			byTarget[key] = append(byTarget[key], e)
-		}
-		for _, key := range slices.SortedFunc(maps.Keys(byTarget), func(a, b [2]string) int { return slices.Compare(a[:], b[:]) }) {
-			n, err := j.restore(byTarget[key])
-			if restored += n; err != nil && !errors.Is(err, fs.ErrNotExist) {
-				return restored, fmt.Errorf("replay %s: %w", j.files[i].path, err)
-			}
-		}
-	}
-	return restored, j.remove()
+// Replayed describes a successful replay.
+type Replayed struct {
+	// Targets counts the files that were written and synced.
+	Targets int
+	// RestoredBytes counts the data of the entries that the targets had lost.
+	RestoredBytes int64
 }
 
-// restore applies entries that have the same target and guard. It does not create a target, whose owner must notice the loss.
-func (j *Journal) restore(list []entry) (restored int64, err error) {
-	target := filepath.Join(j.o.Dir, list[0].target)
-	if _, err := j.o.FS.Stat(filepath.Join(filepath.Dir(target), list[0].guard)); err != nil {
-		return 0, err
+// Replay durably writes what a crash may have lost back to the targets. It must succeed before any target is opened or the journal
+// is used.
+func (j *Journal) Replay() (Replayed, error) {
+	r := replay{fsys: j.o.FS, dir: j.o.Dir, written: map[string]struct{}{}}
+	for i := range j.files {
+		if err := r.writeBack(j.files[i].path); err != nil {
+			return Replayed{}, fmt.Errorf("replay %s: %w", j.files[i].path, err)
+		}
 	}
-	f, err := j.o.FS.OpenFile(target, os.O_RDWR, 0)
+	if err := j.syncTargets(r.written, max(1, j.o.ReplaySyncs)); err != nil {
+		return Replayed{}, err
+	}
+	return Replayed{Targets: len(r.written), RestoredBytes: r.restored}, j.remove()
+}
+
+type replay struct {
+	fsys     vfs.FS
+	dir      string
+	written  map[string]struct{}
+	restored int64
+	// buf holds the data of one entry, and what the target has in its place.
+	buf []byte
+}
+
+// writeBack applies the entries of one of the journal's files, without a sync.
+func (r *replay) writeBack(path string) error {
+	journal, err := r.fsys.OpenFile(path, os.O_RDONLY, 0)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	defer journal.Close()
+	size, err := journal.Size()
 	if err != nil {
-		return 0, err
+		return err
+	}
+	extents, err := scan(journal, size)
+	if err != nil {
+		return err
+	}
+	byName := func(a, b destination) int {
+		return cmp.Or(cmp.Compare(a.target, b.target), cmp.Compare(a.guard, b.guard))
+	}
+	for _, to := range slices.SortedFunc(maps.Keys(extents), byName) {
+		if err := r.restore(journal, to, extents[to]); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	return nil
+}
+
+// restore applies the entries of one destination. It does not create a target, whose owner must notice the loss.
+func (r *replay) restore(journal vfs.File, to destination, extents []extent) (err error) {
+	target := filepath.Join(r.dir, to.target)
+	if _, err := r.fsys.Stat(filepath.Join(filepath.Dir(target), to.guard)); err != nil {
+		return err
+	}
+	f, err := r.fsys.OpenFile(target, os.O_RDWR, 0)
+	if err != nil {
+		return err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
-	var found []byte
-	for _, e := range list {
-		found = slices.Grow(found[:0], len(e.data))[:len(e.data)]
-		if n, _ := f.ReadAt(found, e.position); !bytes.Equal(found[:n], e.data) {
-			restored += int64(len(e.data))
+	r.written[target] = struct{}{}
+	for _, e := range extents {
+		r.buf = slices.Grow(r.buf[:0], 2*e.n)
+		data, found := r.buf[:e.n], r.buf[e.n:2*e.n]
+		if n, err := journal.ReadAt(data, e.source); n < e.n {
+			return err
+		}
+		if n, _ := f.ReadAt(found, e.position); !bytes.Equal(found[:n], data) {
+			r.restored += int64(e.n)
 		}
 		// Equal bytes are written too. After a failed writeback the page cache still has them, but a sync would skip them.
-		if _, err := f.WriteAt(e.data, e.position); err != nil {
-			return restored, err
+		if _, err := f.WriteAt(data, e.position); err != nil {
+			return err
 		}
 	}
-	return restored, f.Sync()
+	return nil
 }
 
 // remove needs no sync, because it is harmless to replay the files again.

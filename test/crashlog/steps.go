@@ -232,7 +232,9 @@ func (r *run) flushAlways(p *part) {
 		if p.flush != nil {
 			r.flush(p)
 		}
-		if r.rng.IntN(3) > 0 {
+		if k := r.rng.IntN(12); k == 11 {
+			r.named("erase-journal", r.owner.journal.Erase)
+		} else if k > 3 {
 			r.named("recycle", r.owner.journal.Recycle)
 		}
 		r.appendAsLeader(p)
