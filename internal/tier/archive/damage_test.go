@@ -71,9 +71,14 @@ func (l *leader) elect(epoch ident.Epoch, recovering bool) {
 // settle lets some time pass, and works until the archiver is idle or backs off.
 func (l *leader) settle(after time.Duration) {
 	l.now = Time{l.now.Monotonic.Add(after), l.now.WallMillis + after.Milliseconds()}
-	for work := l.Poll(l.now, l.policy); work != Idle; work = l.Poll(l.now, l.policy) {
+	for range 500 {
+		work := l.Poll(l.now, l.policy)
+		if work == Idle {
+			return
+		}
 		_ = l.Step(context.Background(), l.now, l.policy, work) // Status reports it.
 	}
+	l.t.Fatalf("the archiver does not become idle: %+v", l.Status())
 }
 
 // write appends a record for each letter, in a transaction if it is upper case. A '+' commits, and a '-' aborts.
@@ -97,6 +102,23 @@ func (l *leader) write(script string) *leader {
 func (l *leader) lose(prefix string, n int) {
 	keys := slices.DeleteFunc(l.store.Keys(), func(key string) bool { return !strings.HasPrefix(key, prefix) })
 	l.must(l.store.Delete(context.Background(), keys[n]))
+}
+
+// corrupt changes the value of a local record. All batches must have the same size.
+func (l *leader) corrupt(offset int64) {
+	local := l.replica.Log()
+	segment, err := l.disk.OpenFile("/p/00000000000000000000.log", os.O_RDWR, 0)
+	l.must(err)
+	_, err = segment.WriteAt([]byte{0xff}, local.Size()/int64(local.EndOffset())*(offset+1)-2)
+	l.must(errors.Join(err, segment.Close()))
+}
+
+// scrub marks the corrupt records.
+func (l *leader) scrub() {
+	l.replica.Log().SuspectOffset(0)
+	for scrub := l.replica.BeginScrub(1 << 20); scrub != nil; scrub = l.replica.BeginScrub(1 << 20) {
+		l.replica.EndScrub(0, scrub, scrub.Run())
+	}
 }
 
 // committed returns the local records that a read_committed consumer receives.
@@ -209,16 +231,10 @@ func TestBackupKeepsItsOtherObjectsUntilItIsUploadedAgain(t *testing.T) {
 
 func TestCorruptLogDoesNotReplaceALongerBackup(t *testing.T) {
 	source := newLeader(t, false, nil).write("abcd")
-	local := source.replica.Log()
-	segment, err := source.disk.OpenFile("/p/00000000000000000000.log", os.O_RDWR, 0)
-	source.must(err)
-	_, err = segment.WriteAt([]byte{0xff}, local.Size()/2-2) // The value of the second record.
-	source.must(errors.Join(err, segment.Close()))
+	source.corrupt(1)
 	source.lose(layout.DataDir, 2)
 	source.settle(sweepDelay)
-	for scrub := source.replica.BeginScrub(1 << 20); scrub != nil; scrub = source.replica.BeginScrub(1 << 20) {
-		source.replica.EndScrub(0, scrub, scrub.Run())
-	}
+	source.scrub()
 	source.settle(recheckInterval)
 	source.write("e").expectProblem(nodeapi.ManifestInvalid)
 

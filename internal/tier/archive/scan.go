@@ -86,9 +86,9 @@ func (s *scanner) body(position, size int64, index []byte) io.ReaderAt {
 	return parts{io.NewSectionReader(s.source, position, size), io.NewSectionReader(bytes.NewReader(index), 0, int64(len(index)))}
 }
 
-// object scans at least one batch, and at most maxBytes otherwise.
+// object scans at least one batch, and at most maxBytes and maxAborts otherwise.
 func (s *scanner) object(maxBytes int64) (blocks []layout.Block, err error) {
-	for start := s.position; s.more(); {
+	for start, markers := s.position, 0; s.more() && markers < maxAborts; {
 		h, err := s.header()
 		if err != nil {
 			return nil, err
@@ -96,6 +96,9 @@ func (s *scanner) object(maxBytes int64) (blocks []layout.Block, err error) {
 		size := int64(h.Size())
 		if len(blocks) > 0 && s.position+size-start > maxBytes {
 			break
+		}
+		if h.IsControl() && len(s.round.aborts) > maxAborts { // A header does not distinguish an abort from a commit.
+			markers++
 		}
 		if len(blocks) == 0 || blocks[len(blocks)-1].Bytes+size > min(layout.BlockBytes, maxBytes/4) {
 			blocks = append(blocks, layout.Block{Position: s.position - start, MaxTimestamp: -1})

@@ -19,6 +19,8 @@ const (
 	errorPatience = 5 * time.Second
 
 	minBackoff, maxBackoff = 100 * time.Millisecond, 10 * time.Second
+	// gapPause follows a round that found nothing to upload.
+	gapPause = time.Second
 )
 
 // schedule decides when to upload, and tracks how far the bucket lags. It does no I/O.
@@ -28,6 +30,7 @@ type schedule struct {
 	// pendingSince is when the log first had records beyond the last complete upload, or ident.Never.
 	pendingSince ident.Instant
 	lastUpload   ident.Instant
+	pausedUntil  ident.Instant
 	completeAtMs int64
 	// state and policy are those of the last observation.
 	state  exec.ArchiveState
@@ -102,10 +105,16 @@ func (c *schedule) due(now Time, p Policy, s exec.ArchiveState, m *layout.Manife
 	if c.canRepair(p, s, m) {
 		return true
 	}
-	if c.goal == nil || p.CopyDisabled || s.Stable <= m.End || s.Stable < min(s.CompactedBelow, s.End) {
+	if c.goal == nil || now.Monotonic < c.pausedUntil || p.CopyDisabled || s.Stable <= m.End || s.Stable < min(s.CompactedBelow, s.End) {
 		return false
 	}
 	return s.Stable >= c.goal.end || now.Monotonic.Sub(max(c.lastUpload, c.goal.at.Monotonic)) >= min(p.Interval, patience)
+}
+
+// foundGap ends the goal, because compaction has left no batch between the manifest's end and below. The next goal may be the same.
+func (c *schedule) foundGap(now Time, end, below ident.Offset) {
+	c.goal.end, c.goal.complete = end, c.goal.complete && below >= c.goal.end
+	c.lastUpload, c.pausedUntil = now.Monotonic, now.Monotonic.Add(gapPause)
 }
 
 func (c *schedule) failed(now Time, err error) {

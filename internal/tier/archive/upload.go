@@ -14,7 +14,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/exec"
 )
 
-// maxAborts limits the abort markers in one upload, so that they fit an index.
+// maxAborts limits the abort markers in one object, so that they fit its index.
 const maxAborts = 100_000
 
 // smallObjectRatio determines the size below which the last object is uploaded again together with the next records: 256 KiB by
@@ -24,13 +24,13 @@ const smallObjectRatio = 512
 // round is the part of the log that one commit adds. Its chunk keeps the segments readable, so compaction and retention do not
 // change it.
 type round struct {
-	// kept are the extents that precede it, and from is where they end. below is its limit.
-	kept        []layout.Extent
-	from, below ident.Offset
-	log         *log.Log
-	chunk       log.Chunk
-	aborts      []log.Abort
-	epochs      []epoch.Entry
+	// kept are the extents that precede it, and from is where they end.
+	kept   []layout.Extent
+	from   ident.Offset
+	log    *log.Log
+	chunk  log.Chunk
+	aborts []log.Abort
+	epochs []epoch.Entry
 	// gaps is set if compaction may have removed batches.
 	gaps bool
 	// repair is set if the round replaces lost objects, even though it may add no record.
@@ -44,7 +44,7 @@ func (a *Archiver) upload(ctx context.Context, now Time, p Policy) error {
 		return err
 	}
 	defer r.chunk.Release()
-	if r.repair && r.chunk.Next < a.manifest.End { // The read has stopped at corruption, and the old objects have more.
+	if r.repair && r.chunk.Next < a.manifest.End { // The old objects have more.
 		return nil
 	}
 	a.schedule.lastUpload = now.Monotonic
@@ -58,10 +58,9 @@ func (a *Archiver) upload(ctx context.Context, now Time, p Policy) error {
 	case r.repair && len(objects) == 0: // Retention or compaction has removed the lost records.
 		a.schedule.lost = nil
 		return nil
-	case !r.repair && (len(objects) == 0 || objects[len(objects)-1].End <= m.End): // Compaction has left nothing there.
-		g := a.schedule.goal
-		g.end, g.complete = m.End, g.complete && r.below >= g.end
-		return nil
+	case !r.repair && (len(objects) == 0 || objects[len(objects)-1].End <= m.End): // beginRound has found a batch there.
+		a.sweepSoon(now)
+		return corruptAt(m.End, "a read has ended before the records to upload")
 	}
 	replaced := m.Extents[len(r.kept):]
 	epochs := slices.Concat(m.Epochs, tierlog.Between(r.epochs, m.End, r.chunk.Next)) // The replica may have lost the earlier ones.
@@ -75,6 +74,7 @@ func (a *Archiver) upload(ctx context.Context, now Time, p Policy) error {
 		return err
 	}
 	if _, _, err := a.state(); err != nil { // After a truncation, the chunk may have held other records.
+		a.sweepSoon(now)
 		return err
 	}
 	if slices.ContainsFunc(replaced, layout.Extent.IsPage) {
@@ -87,44 +87,79 @@ func (a *Archiver) upload(ctx context.Context, now Time, p Policy) error {
 	return err
 }
 
+// beginRound returns nil if there is nothing to upload.
 func (a *Archiver) beginRound(now Time, p Policy) (r *round, err error) {
 	m := a.manifest
-	err = a.o.Replica(func(replica exec.Archive) error {
+	err = a.o.Replica(func(replica exec.Archive) (err error) {
 		s, l := replica.State(), replica.Log()
 		if s.EpochStart != a.epochStart || m.End < s.LocalStart || !a.schedule.due(now, p, s, m) {
 			return nil
 		}
+		defer func() { l.Suspect(err) }()
 		next := round{kept: m.Extents, from: m.End, log: l, epochs: replica.Epochs(), gaps: l.MayHaveGaps(), repair: a.schedule.canRepair(p, s, m)}
 		a.schedule.repairDue = a.schedule.repairDue && !next.repair
-		maxBytes, below := int(a.o.ObjectBytes), s.Stable
+		maxBytes, abortLimit, below := int(a.o.ObjectBytes), maxAborts, s.Stable
 		if !next.repair && !a.schedule.goal.complete {
 			below = min(below, s.Sealed)
 		}
+		// A round that ends below minEnd would drop uploaded records, or could lack a key whose newer record comes later.
+		start, minEnd := max(s.Start, m.Start), max(m.End, s.CompactedBelow)
 		switch n := len(m.Extents); {
-		case next.repair, s.Start == s.LocalStart && mustReplace(m, s, l.Size(), a.o.ObjectBytes):
-			next.kept, next.from, maxBytes, below = nil, max(s.Start, m.Start), math.MaxInt, s.Stable
-		case s.Compacted, s.CompactedBelow > m.End: // A part could lack a key whose newer record comes later.
+		case next.repair, s.Start == s.LocalStart && mustReplace(m, s, l, a.o.ObjectBytes):
+			next.kept, next.from = nil, start
+			fallthrough
+		case minEnd > m.End:
+			maxBytes, abortLimit, below = math.MaxInt, math.MaxInt32, s.Stable
+		case s.Compacted:
 			maxBytes, below = math.MaxInt, s.Stable
 		case n > 0 && isSmall(m, m.Extents[n-1], a.o.ObjectBytes) && m.Extents[n-1].Base >= max(s.LocalStart, s.TombstonesRemovedBelow) &&
-			l.BytesFrom(m.End) < a.o.ObjectBytes/2:
+			l.BytesFrom(m.End) < a.o.ObjectBytes/2 && checkIntact(l, m.Extents[n-1].Base, m.End) == nil:
 			next.kept, next.from = m.Extents[:n-1], m.Extents[n-1].Base
 		}
-		abortLimit := maxAborts
-		if next.repair { // It must cover the whole manifest in one commit.
-			abortLimit = math.MaxInt32
-		}
-		var err error
-		if next.aborts, next.below, err = l.Aborts(next.from, below, abortLimit); err == nil {
-			next.chunk, err = l.Read(next.from, maxBytes, next.below, true)
-		}
-		if err != nil {
-			l.Suspect(err)
+		if err := checkIntact(l, next.from, minEnd); err != nil {
+			if next.repair { // The loss stays reported, and the next round uploads the new records.
+				return nil
+			}
 			return err
 		}
-		r = &next
-		return nil
+		if next.aborts, below, err = l.Aborts(next.from, below, abortLimit); err != nil {
+			return err
+		}
+		if !next.repair {
+			if empty, err := isEmpty(l, m.End, below); err != nil {
+				return err
+			} else if empty {
+				a.schedule.foundGap(now, m.End, below)
+				return nil
+			}
+		}
+		if next.chunk, err = l.Read(next.from, maxBytes, below, true); err == nil {
+			r = &next
+		}
+		return err
 	})
 	return r, err
+}
+
+// checkIntact fails if a range has known corruption, at which a read would stop without an error.
+func checkIntact(l *log.Log, from, below ident.Offset) error {
+	for _, d := range l.Damage() {
+		if first := max(from, d.From); first < min(below, d.To) {
+			return corruptAt(first, "the records are marked as corrupt")
+		}
+	}
+	return nil
+}
+
+// isEmpty reports whether a range has no batch, not even a corrupt one.
+func isEmpty(l *log.Log, from, below ident.Offset) (bool, error) {
+	chunk, err := l.Read(from, 1, below, true)
+	defer chunk.Release()
+	if err != nil || chunk.Bytes > 0 {
+		return false, err
+	}
+	err = checkIntact(l, from, below)
+	return err == nil, err
 }
 
 func isSmall(m *layout.Manifest, e layout.Extent, objectBytes int64) bool {
@@ -133,8 +168,9 @@ func isSmall(m *layout.Manifest, e layout.Extent, objectBytes int64) bool {
 
 // mustReplace reports whether to upload a compacted log again from its start. The objects keep the records that compaction
 // removes. That is correct while they also get every tombstone, and affordable while they are not much larger than the log.
-func mustReplace(m *layout.Manifest, s exec.ArchiveState, localBytes, objectBytes int64) bool {
-	return lacksTombstones(m, s) || s.Compacted && m.Bytes() > 2*localBytes+objectBytes/8
+// A corrupt log does not replace them to save space.
+func mustReplace(m *layout.Manifest, s exec.ArchiveState, l *log.Log, objectBytes int64) bool {
+	return lacksTombstones(m, s) || s.Compacted && !l.Damaged() && m.Bytes() > 2*l.Size()+objectBytes/8
 }
 
 // lacksTombstones reports whether the objects may have values whose tombstones they will never get.

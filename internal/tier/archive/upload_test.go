@@ -1,0 +1,63 @@
+package archive
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+// outgrow enables compaction, and pretends that the objects are much larger than the log.
+func (l *leader) outgrow() {
+	settings := l.replica.Log().Settings()
+	settings.Compaction.Enabled = true
+	l.must(l.replica.Log().SetSettings(settings))
+	l.manifest.Extents[0].Bytes += 1 << 28
+}
+
+func (l *leader) expectUploaded(end ident.Offset, complete bool) {
+	l.t.Helper()
+	if s := l.Status(); s.UploadedEnd != end || (s.CompleteAtMs == l.now.WallMillis) != complete {
+		l.t.Fatalf("got %+v at %d ms, want the end %d and complete=%t", s, l.now.WallMillis, end, complete)
+	}
+}
+
+func TestCorruptionOfUploadedRecordsDoesNotStopUploads(t *testing.T) {
+	for name, prepare := range map[string]func(*leader){"small object": func(*leader) {}, "outgrown objects": (*leader).outgrow} {
+		t.Run(name, func(t *testing.T) {
+			l := newLeader(t, false, nil)
+			l.o.ObjectBytes = DefaultObjectBytes
+			l.write("abcd").corrupt(1)
+			l.scrub()
+			prepare(l)
+			l.write("e").expectUploaded(5, true)
+		})
+	}
+}
+
+func TestCorruptionOfPendingRecordsStopsTheRecoveryPoint(t *testing.T) {
+	l := newLeader(t, false, nil)
+	l.o.ObjectBytes, l.policy.Interval = DefaultObjectBytes, time.Minute
+	l.write("ab").write("cd").corrupt(2)
+	l.scrub()
+	l.settle(time.Minute)
+	l.expectUploaded(2, false)
+	l.settle(errorPatience)
+	l.expectProblem(nodeapi.CorruptRecords)
+}
+
+func TestReplacementMayHaveMoreAbortsThanFitAnIndex(t *testing.T) {
+	if testing.Short() {
+		t.Skip("appends 400,000 batches")
+	}
+	const aborts = 2 * maxAborts
+	l := newLeader(t, false, nil)
+	l.o.ObjectBytes = DefaultObjectBytes
+	l.write(strings.Repeat("A-", aborts)).outgrow()
+	l.write("b").expectUploaded(2*aborts+1, true)
+	if remote, local := l.Status().RemoteBytes, l.replica.Log().Size(); remote != local {
+		t.Errorf("the objects have %d bytes, and the log has %d", remote, local)
+	}
+}
