@@ -27,10 +27,9 @@ func isRestored(r *Restore, s exec.ArchiveState, epochs []epoch.Entry) bool {
 // downloader copies the source's records into the log of a held, untiered replica.
 type downloader struct {
 	*Archiver
-	restore  *Restore
-	source   History
-	sequence int64
-	nowMs    int64
+	restore *Restore
+	source  History
+	nowMs   int64
 	// aborts are those of the last object.
 	aborts []log.Abort
 }
@@ -38,12 +37,23 @@ type downloader struct {
 // download always starts over, because a compacted partition's objects may have been replaced since an earlier attempt.
 func (a *Archiver) download(ctx context.Context, now Time, r *Restore) (err error) {
 	d := downloader{Archiver: a, restore: r, nowMs: now.WallMillis}
-	if d.source, d.sequence, err = a.source(ctx, r); err != nil || d.source.Manifest == nil {
+	if d.source, err = a.source(ctx, r); err != nil {
 		return err
 	}
-	// A log whose own records were all deleted no longer shows that it was restored. Starting over would reuse their offsets.
-	if s, _, err := a.snapshot(); err != nil || s.Start == s.End && s.Start >= d.source.End {
+	s, epochs, err := a.snapshot()
+	if err != nil {
 		return err
+	}
+	if d.source.Manifest == nil {
+		// A log gets an epoch of this cluster only after a complete download, which nothing could replace now.
+		if n := len(epochs); n > 0 && epochs[n-1].Epoch >= r.FirstEpoch && s.FirstOpen == s.End {
+			return nil
+		}
+		d.source.Manifest = &layout.Manifest{}
+	}
+	// A log whose own records were all deleted no longer shows that it was restored. Starting over would reuse their offsets.
+	if s.Start == s.End && s.Start >= d.source.End {
+		return nil
 	}
 	d.holdLastObject(ctx)
 	start := d.source.Start
@@ -52,7 +62,7 @@ func (a *Archiver) download(ctx context.Context, now Time, r *Restore) (err erro
 	}
 	for _, e := range d.source.Extents {
 		objects, err := d.source.objects(ctx, e)
-		if err = d.skip(ctx, err); err != nil {
+		if err = d.skip(ctx, e, err); err != nil {
 			return err
 		}
 		for _, object := range objects[layout.Find(objects, start):] {
@@ -95,7 +105,7 @@ func (h heldObject) Get(ctx context.Context, key string, offset, length int64) (
 func (d *downloader) object(ctx context.Context, object layout.Extent) error {
 	index, err := d.source.Index(ctx, object)
 	if err != nil {
-		return d.skip(ctx, err)
+		return d.skip(ctx, object, err)
 	}
 	d.aborts = index.Aborts
 	for _, block := range index.Blocks[index.Find(d.source.Start) : index.Find(object.End-1)+1] {
@@ -109,7 +119,7 @@ func (d *downloader) object(ctx context.Context, object layout.Extent) error {
 		if err == nil && len(data) > 0 {
 			err = d.append(data)
 		}
-		if err = d.skip(ctx, err); err != nil {
+		if err = d.skip(ctx, object, err); err != nil {
 			return err
 		}
 	}
@@ -126,8 +136,8 @@ func (d *downloader) append(batches []byte) error {
 
 // skip returns nil if the download can continue after an error, which may be nil. It then aborts the open transactions, because the
 // skipped records may hold their abort markers, and their producers' next markers would commit them.
-func (d *downloader) skip(ctx context.Context, err error) error {
-	return unlessReplaced(ctx, d.source, d.sequence, err, func(err error) error {
+func (d *downloader) skip(ctx context.Context, e layout.Extent, err error) error {
+	return unlessReplaced(ctx, d.source, e, err, func(err error) error {
 		if err := d.tolerate(d.restore, err); err != nil {
 			return err
 		}

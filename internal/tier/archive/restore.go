@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 
 	"github.com/highwater-io/highwater/internal/tier/layout"
@@ -56,25 +57,25 @@ func RestoredEnd(ctx context.Context, stores Stores) (ident.Offset, error) {
 }
 
 // source returns the partition in the source. Its manifest is nil if the restore may skip the partition, and has to.
-func (a *Archiver) source(ctx context.Context, r *Restore) (h History, sequence int64, err error) {
+func (a *Archiver) source(ctx context.Context, r *Restore) (h History, err error) {
 	if _, err := RestoredEnd(ctx, a.o.Stores); err != nil {
-		return h, 0, err
+		return h, err
 	}
 	h.Stores = Stores{Own: a.o.Stores.Source, MaxBlockBytes: a.o.Stores.MaxBlockBytes}
-	h.Manifest, sequence, err = Latest(ctx, h.Own)
+	h.Manifest, _, err = Latest(ctx, h.Own)
 	switch {
 	case errors.Is(err, layout.ErrInvalid):
-		return h, 0, a.tolerate(r, err)
+		return h, a.tolerate(r, err)
 	case err != nil:
-		return h, 0, err
+		return h, err
 	case h.Manifest == nil: // Even an empty partition has one, from its first second on.
-		return h, 0, a.tolerate(r, errors.New("the partition has no manifest"))
+		return h, a.tolerate(r, errors.New("the partition has no manifest"))
 	case h.BorrowedBelow > h.Start:
-		return h, 0, fmt.Errorf("%w: its own restore has not finished; restore from the earlier source", errSourceInvalid)
+		return h, fmt.Errorf("%w: its own restore has not finished; restore from the earlier source", errSourceInvalid)
 	case h.LeaderEpoch >= r.FirstEpoch:
-		return h, 0, fmt.Errorf("%w: its leader epoch %d is far beyond that in its metadata", errSourceInvalid, h.LeaderEpoch)
+		return h, fmt.Errorf("%w: its leader epoch %d is far beyond that in its metadata", errSourceInvalid, h.LeaderEpoch)
 	}
-	return h, sequence, nil
+	return h, nil
 }
 
 // tolerate decides on an invalid object of the source.
@@ -86,23 +87,40 @@ func (a *Archiver) tolerate(r *Restore, err error) error {
 	return nil
 }
 
-// unlessReplaced returns errOvertaken for an object that a live source may have deleted, and otherwise the result of damaged.
-func unlessReplaced(ctx context.Context, source History, sequence int64, err error, damaged func(error) error) error {
+// unlessReplaced returns errOvertaken for an object that a live source no longer lists, and otherwise the result of damaged.
+func unlessReplaced(ctx context.Context, source History, e layout.Extent, err error, damaged func(error) error) error {
 	if !errors.Is(err, layout.ErrInvalid) {
 		return err
 	}
-	if latest, _, listErr := listManifests(ctx, source.Own); listErr != nil {
+	// If the latest manifest or its page is invalid, the next attempt reports that.
+	if listed, listErr := stillListed(ctx, source.Stores, e); listErr != nil && !errors.Is(listErr, layout.ErrInvalid) {
 		return listErr
-	} else if latest != sequence {
+	} else if !listed {
 		return errOvertaken
 	}
 	return damaged(err)
 }
 
+// stillListed reports whether the latest manifest refers to an object or a page.
+func stillListed(ctx context.Context, stores Stores, e layout.Extent) (bool, error) {
+	m, _, err := Latest(ctx, stores.Own)
+	if m == nil {
+		return false, err
+	}
+	i := layout.Find(m.Extents, e.Base)
+	if i == len(m.Extents) {
+		return false, nil
+	} else if m.Extents[i].Name == e.Name {
+		return true, nil
+	}
+	objects, err := History{m, stores}.objects(ctx, m.Extents[i])
+	return slices.ContainsFunc(objects, func(o layout.Extent) bool { return o.Name == e.Name }), err
+}
+
 // borrow returns a manifest that refers to the source's objects, so that a tiered partition serves at once. It copies the pages
 // and the last object first, because a live source soon replaces those.
 func (a *Archiver) borrow(ctx context.Context, r *Restore) (*layout.Manifest, error) {
-	source, sequence, err := a.source(ctx, r)
+	source, err := a.source(ctx, r)
 	if err != nil || source.Manifest == nil {
 		return nil, err
 	}
@@ -113,7 +131,7 @@ func (a *Archiver) borrow(ctx context.Context, r *Restore) (*layout.Manifest, er
 			continue
 		}
 		// Reads of a damaged object fail later, as they did in the source.
-		if err := unlessReplaced(ctx, source, sequence, a.copyObject(ctx, e), func(error) error { return nil }); err != nil {
+		if err := unlessReplaced(ctx, source, e, a.copyObject(ctx, e), func(error) error { return nil }); err != nil {
 			return nil, err
 		}
 		if !e.IsPage() {
