@@ -46,13 +46,16 @@ type Settings struct {
 	IDExpiration time.Duration
 }
 
-// Config holds the dependencies of a Shard. All fields are required, and none may call the shard.
+// Config holds the dependencies of a Shard. All but MarkerWait are required, and none may call the shard.
 type Config struct {
 	Memory Memory
 	// NewProducerID returns an id that no producer has had, or false if none is available without waiting.
 	NewProducerID func() (int64, bool)
 	// Observe receives events for logs and metrics.
 	Observe func(kind EventKind, transactionalID string)
+	// MarkerWait is how long AddPartitions waits for the markers of the previous transaction before it responds with
+	// CONCURRENT_TRANSACTIONS.
+	MarkerWait time.Duration
 }
 
 // Memory accounts the state of a node's shards to the principals that own it. The empty owner stands for records that

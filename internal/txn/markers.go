@@ -55,6 +55,7 @@ func (s *Shard) MarkerWritten(now Time, m Marker) {
 	s.now = now
 	if e := s.entries[m.ID]; e != nil && e == m.entry {
 		s.complete(m.ID, e)
+		s.resumeDelayed(func(a delayedAddition) bool { return a.request.ID == m.ID })
 	}
 }
 

@@ -19,10 +19,12 @@ type Request struct {
 }
 
 // AddPartitions adds partitions to the producer's transaction, and begins one if none is open. It serves
-// AddPartitionsToTxn and AddOffsetsToTxn.
+// AddPartitionsToTxn and AddOffsetsToTxn. The arguments must stay valid until it responds.
 func (s *Shard) AddPartitions(now Time, r Request, partitions []Partition, reply group.Reply[struct{}]) {
 	s.now = now
-	respondAsLeader(s, r.ID, reply, struct{}{}, s.addPartitions(r, partitions))
+	if !s.delay(delayedAddition{request: r, partitions: partitions, reply: reply}) {
+		respondAsLeader(s, r.ID, reply, struct{}{}, s.addPartitions(r, partitions))
+	}
 }
 
 func (s *Shard) addPartitions(r Request, partitions []Partition) *kerr.Error {

@@ -12,7 +12,7 @@ import (
 
 // Shard coordinates the transactional ids of one partition of Topic for one term of leadership. Call Load until the
 // partition is read to its end, then Activate, and finally Close. It is not safe for concurrent use. It retains no
-// request's bytes.
+// request's bytes after its response.
 type Shard struct {
 	cfg      Config
 	settings Settings
@@ -25,6 +25,8 @@ type Shard struct {
 	ending  int // entries in a Prepare state
 	// markers wait for their Prepare records, in the order of those records.
 	markers []Marker
+	// delayed is in the order of the deadlines.
+	delayed []delayedAddition
 
 	journal journal.Journal
 	// latest is the last record of any id, and removed the last tombstone.
@@ -65,6 +67,7 @@ func (s *Shard) TakeReplies() []func() { return s.journal.TakeReady() }
 
 // Close fails all waiting requests with NOT_COORDINATOR and returns the shard's memory. Only TakeReplies may follow.
 func (s *Shard) Close() {
+	s.failDelayed()
 	s.journal.Close()
 	s.chargeBacklog(0)
 	for id := range s.entries {

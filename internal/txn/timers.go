@@ -18,13 +18,14 @@ const (
 
 // NextDeadline returns when Tick must be called next. Any call to the shard can change it.
 func (s *Shard) NextDeadline() ident.Instant {
-	return min(s.journal.NextDeadline(), max(s.nextTimeout, s.timeoutPause), s.expiryCheck)
+	return min(s.journal.NextDeadline(), s.delayedDeadline(), max(s.nextTimeout, s.timeoutPause), s.expiryCheck)
 }
 
 // Tick acts on the deadlines that have passed.
 func (s *Shard) Tick(now Time) {
 	s.now = now
 	s.journal.Tick(now.Monotonic)
+	s.resumeDelayed(func(a delayedAddition) bool { return a.deadline <= now.Monotonic })
 	if max(s.nextTimeout, s.timeoutPause) <= now.Monotonic {
 		s.abortTimedOut()
 	}

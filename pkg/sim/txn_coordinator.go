@@ -22,7 +22,7 @@ type txnMachine struct {
 
 func (s *txnSim) newTxnMachine(c *shard) shardMachine {
 	m := &txnMachine{s: s, c: c}
-	m.Shard = txn.NewShard(txn.Config{Memory: &c.memory, Observe: m.observe, NewProducerID: func() (int64, bool) {
+	m.Shard = txn.NewShard(txn.Config{Memory: &c.memory, Observe: m.observe, MarkerWait: txn.DefaultMarkerWait, NewProducerID: func() (int64, bool) {
 		return s.newProducerID(), !s.faults || !c.n.dice.Chance(200)
 	}})
 	for _, app := range s.apps {

@@ -43,7 +43,10 @@ func NewTransactions(o TransactionOptions) *Transactions {
 	ctx, stop := context.WithCancel(context.Background())
 	peers := peers{ctx: ctx, workers: &r.workers, send: o.Send, image: func() *metadata.Image { return r.view.Load().image }}
 	markers := newMarkerSender(peers, o.Logger, o.Metrics)
-	cfg := txn.Config{Memory: newTransactionShares(o.Memory), NewProducerID: o.NewProducerID, Observe: newTransactionLog(o.Logger, o.Metrics).observe}
+	cfg := txn.Config{
+		Memory: newTransactionShares(o.Memory), NewProducerID: o.NewProducerID, Observe: newTransactionLog(o.Logger, o.Metrics).observe,
+		MarkerWait: txn.DefaultMarkerWait,
+	}
 	r.newMachine = func(p *partition[*transactionMachine]) *transactionMachine {
 		m := &transactionMachine{Shard: txn.NewShard(cfg), partition: p, settings: o.Settings, markers: markers}
 		m.ctx, m.cancel = context.WithCancel(p.ctx)

@@ -21,8 +21,8 @@ const (
 	concurrentWait = 100 * time.Millisecond
 )
 
-// retryConcurrent repeats an attempt for a short time while it reports CONCURRENT_TRANSACTIONS. A producer that begins its next
-// transaction right after a commit nearly always gets that error, and would back off for much longer than the markers take.
+// retryConcurrent repeats an attempt for a short time while it reports CONCURRENT_TRANSACTIONS. The markers have then outlasted
+// the coordinator's own wait, but a producer would back off for much longer than they usually take.
 func retryConcurrent(ctx context.Context, attempt func() (concurrent bool)) {
 	started := time.Now()
 	for attempt() {

@@ -1,0 +1,70 @@
+package txn
+
+import (
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/highwater-io/highwater/pkg/group"
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+// DefaultMarkerWait is the broker's Config.MarkerWait. It is short, because a partition leader sends the additions of many
+// producers in one request, and they share the response.
+const DefaultMarkerWait = 20 * time.Millisecond
+
+// maxDelayed limits the additions that wait in a shard, all of which each completed transaction visits.
+const maxDelayed = 256
+
+// delayedAddition is an AddPartitions that waits for the markers of its id's previous transaction. Nothing is checked or
+// changed until it resumes, so it has the effect of a request that arrives then.
+//
+// A producer that begins a transaction right after a commit sends one through each partition leader. Resumed together, they share
+// a write with the record that completes the previous transaction.
+type delayedAddition struct {
+	request    Request
+	partitions []Partition
+	reply      group.Reply[struct{}]
+	deadline   ident.Instant
+}
+
+// delay reports whether it has queued an addition. Only a recent decision is waited for, so a transaction whose markers are
+// stuck does not delay each of its producer's retries.
+func (s *Shard) delay(a delayedAddition) bool {
+	e := s.entries[a.request.ID]
+	if e == nil || !e.ending() || len(s.delayed) == maxDelayed {
+		return false
+	}
+	if age := s.now.WallMillis - e.updateMillis; age < 0 || age >= s.cfg.MarkerWait.Milliseconds() {
+		return false
+	}
+	a.deadline = s.now.Monotonic.Add(s.cfg.MarkerWait)
+	s.delayed = append(s.delayed, a)
+	return true
+}
+
+// resumeDelayed serves the delayed additions that are due, in the order of their arrival.
+func (s *Shard) resumeDelayed(due func(delayedAddition) bool) {
+	s.delayed = slices.DeleteFunc(s.delayed, func(a delayedAddition) bool {
+		if !due(a) {
+			return false
+		}
+		respondAsLeader(s, a.request.ID, a.reply, struct{}{}, s.addPartitions(a.request, a.partitions))
+		return true
+	})
+}
+
+func (s *Shard) failDelayed() {
+	for _, a := range s.delayed {
+		respondAfter(s, 0, a.reply, struct{}{}, kerr.NotCoordinator)
+	}
+	s.delayed = nil
+}
+
+func (s *Shard) delayedDeadline() ident.Instant {
+	if len(s.delayed) == 0 {
+		return ident.Never
+	}
+	return s.delayed[0].deadline
+}

@@ -1,0 +1,62 @@
+package txn
+
+import (
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// awaitingMarkers returns a shard that delays additions, and the next identity of a producer whose markers are held.
+func awaitingMarkers(t *testing.T) (*harness, Producer) {
+	t.Helper()
+	h := newHarness(t)
+	h.shard.cfg.MarkerWait, h.holdMarkers = DefaultMarkerWait, true
+	return h, h.end(h.begin(TV2), TV2, true).ok()
+}
+
+func TestDelayedAdditionsShareTheWriteThatCompletesThePreviousTransaction(t *testing.T) {
+	h, p := awaitingMarkers(t)
+	stale := h.add(p.plus(-1), TV2, Partition{"late", 0}).waits()
+	first, second := h.add(p, TV2, orders).waits(), h.add(p, TV2, payments).waits()
+	writes := len(h.log)
+	h.holdMarkers = false
+	h.drain()
+	stale.fails(kerr.ProducerFenced)
+	first.ok()
+	second.ok()
+	equal(t, len(h.log), writes+1)
+	h.wantMarker(p, true, TV2, orders)
+
+	h.failover()
+	h.wantMarker(h.end(p, TV2, true).ok(), true, TV2, orders, payments)
+}
+
+func TestStuckMarkersDelayOnlyTheFirstAdditions(t *testing.T) {
+	h, p := awaitingMarkers(t)
+	addition := h.add(p, TV2, orders)
+	h.advance(DefaultMarkerWait - time.Millisecond)
+	addition.waits()
+	equal(t, h.shard.NextDeadline(), h.now.Monotonic.Add(time.Millisecond))
+	h.advance(time.Millisecond)
+	addition.fails(kerr.ConcurrentTransactions)
+	h.add(p, TV2, orders).fails(kerr.ConcurrentTransactions)
+}
+
+func TestDelayedAdditionFailsWithItsShard(t *testing.T) {
+	h, p := awaitingMarkers(t)
+	addition := h.add(p, TV2, orders).waits()
+	h.holdMarkers = false
+	h.failover()
+	addition.fails(kerr.NotCoordinator)
+	h.wantState(kmsg.TransactionStateCompleteCommit)
+}
+
+func TestDelayedAdditionsAreLimited(t *testing.T) {
+	h, p := awaitingMarkers(t)
+	for range maxDelayed {
+		h.add(p, TV2, orders).waits()
+	}
+	h.add(p, TV2, orders).fails(kerr.ConcurrentTransactions)
+}
