@@ -90,6 +90,13 @@ func (l *Log) writeEpochs() error {
 	return nil
 }
 
+// epochsStored reports whether the file already has the table, as it does for most logs after a crash. The file is synced before it
+// gets its name, so only its directory can still need a sync.
+func (l *Log) epochsStored() bool {
+	stored, err := readEpochs(l.fsys, l.dir)
+	return err == nil && stored != nil && slices.Equal(stored.Entries(), l.epochs.Entries())
+}
+
 // rebuildEpochs completes the table with the epochs of the batches below its first entry.
 func (l *Log) rebuildEpochs(segments []*segment) error {
 	known, below := l.Epochs(), maxOffset

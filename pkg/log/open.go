@@ -384,6 +384,7 @@ func (l *Log) finishOpen(clean bool, table *epoch.Table, rec *Recovery) error {
 	l.producers.recovered(end)
 	if !clean || l.epochsDirty || l.dirDirty {
 		// Not before all that was read is durable may anybody build on it: until now it may be page cache only.
+		l.epochsDirty = l.epochsDirty && !l.epochsStored()
 		l.dirDirty = true
 		if _, err := l.Flush(); err != nil {
 			return err
