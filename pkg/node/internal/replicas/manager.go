@@ -37,6 +37,7 @@ type Manager struct {
 	dir         *logdir.Dir // and the file system of all who write there
 	incarnation ident.UUID
 	defaults    topicconfig.Defaults
+	values      valuesCache
 	facts       *facts.Stream
 	metrics     *Metrics
 	memory      *membudget.Budget

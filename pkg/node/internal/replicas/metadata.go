@@ -118,7 +118,7 @@ func (m *Manager) applyPartition(image *metadata.Image, id ident.TopicPartition)
 		return
 	}
 	set := m.topicSet(image, topic.Name)
-	values, err := m.defaults.Values(set)
+	values, err := m.parseValues(image, topic.Name)
 	if err != nil {
 		m.logger.Warn("a topic config has an invalid value", "topic", topic.Name, "error", err)
 	}
@@ -148,11 +148,6 @@ func (m *Manager) applyPartition(image *metadata.Image, id ident.TopicPartition)
 		r.leadershipWait.changed(now, before, p.Core().Role())
 		r.setThrottled(throttled)
 	})
-}
-
-// topicSet returns the sources of a topic's configs on this broker.
-func (m *Manager) topicSet(image *metadata.Image, topic string) topicconfig.Set {
-	return brokerconfig.TopicSet(image, m.cfg.NodeID, topic)
 }
 
 // logSettings is what a topic's configuration says to the logs of its partitions.

@@ -57,9 +57,9 @@ func (m *Manager) maintain(r *Replica) {
 func (m *Manager) applyRetention(r *Replica, byTime bool) {
 	r.do(func(now ident.Instant, p *exec.Partition) {
 		// The image is read under the replica's mutex so that these settings cannot overwrite newer ones.
-		set := m.topicSet(m.Image(), r.topic)
-		values, _ := m.defaults.Values(set) // applyPartition logs invalid values and settings.
-		_ = p.Log().SetSettings(m.fittedLogSettings(set, values))
+		image := m.Image()
+		values := m.TopicValues(image, r.topic)
+		_ = p.Log().SetSettings(m.fittedLogSettings(m.topicSet(image, r.topic), values)) // applyPartition logs invalid settings.
 		if p.Tiered() {
 			// Total retention comes first, or it would have to delete the same records from the bucket later.
 			defer m.evict(now, p, log.Limits{Ms: values.LocalRetentionMs, Bytes: values.LocalRetentionBytes}, "retention")

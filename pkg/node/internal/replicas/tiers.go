@@ -44,12 +44,6 @@ func (m *Manager) Archive(id ident.TopicPartition, epoch ident.Epoch, f func(exe
 	return err
 }
 
-// TopicValues returns a topic's configs on this broker. applyPartition logs invalid ones.
-func (m *Manager) TopicValues(image *metadata.Image, topic string) topicconfig.Values {
-	values, _ := m.defaults.Values(m.topicSet(image, topic))
-	return values
-}
-
 // BackgroundJob returns a decompression budget that lasts until ctx ends.
 func (m *Manager) BackgroundJob(ctx context.Context) *compression.Job {
 	return m.decompression.BackgroundJob(ctx)
