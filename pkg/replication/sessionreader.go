@@ -1,5 +1,7 @@
 package replication
 
+import "slices"
+
 // ReaderSession is a follower's side of a fetch session with one leading node (KIP-227): which questions the node has,
 // and which it does not have yet. It is not safe for concurrent use.
 //
@@ -108,6 +110,7 @@ func (s *ReaderSession[K]) Next() ReaderRequest[K] {
 			s.put(&r, s.list[(s.start+i)%len(s.list)])
 		}
 	} else {
+		r.Ask = slices.Grow(r.Ask, len(s.changed))
 		for _, q := range s.changed {
 			if s.index[q.key] == q {
 				s.put(&r, q)

@@ -2,6 +2,7 @@ package kafkaapi
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -16,6 +17,10 @@ import (
 
 // fetchMaxBytes bounds the records of an answer, whatever is asked for: Kafka's fetch.max.bytes.
 const fetchMaxBytes = 55 << 20
+
+// maxCarriedOver limits the ready partitions that pass from one overtaken replica fetch to the next. Each request reads them again
+// until a response reports them, so adding thousands of empty partitions to a session would take quadratic time.
+const maxCarriedOver = 64
 
 // Isolation levels (KIP-98).
 const (
@@ -37,8 +42,8 @@ type fetchOp struct {
 	deadline ident.Instant
 	stopGone func() bool
 	timer    *time.Timer
-	round    []*readerPart          // that are looked at
-	looked   []partitionFetchResult // what was found, in the order of round
+	// fetchScratch is set only during Run, so a delayed fetch holds none.
+	*fetchScratch
 
 	readCommitted bool
 	remoteHeld    int64 // of the cache of remote reads, by this evaluation
@@ -153,6 +158,8 @@ func (op *fetchOp) wakeLocked(in *loop.Inline) {
 
 // Run evaluates the fetch once. It implements loop.Task.
 func (op *fetchOp) Run(in *loop.Inline) {
+	op.fetchScratch = fetchScratches.Get().(*fetchScratch)
+	defer op.fetchScratch.recycle() // evaluated here: after wait, another goroutine may run the fetch
 	if enough := op.look(in); enough || op.over() {
 		op.finish(enough, in)
 		return
@@ -180,6 +187,7 @@ func (op *fetchOp) wait() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.parts.Return(op.round, op.verdict)
+	op.fetchScratch = nil
 	if op.again {
 		op.again = false
 		return false
@@ -217,13 +225,13 @@ func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 	if abandoned {
 		r.closed, resp.SessionID = true, replication.NoSession
 	}
-	answers, bytes := make([]*partitionFetchResult, 0, len(op.round)), 0
+	bytes := 0
 	if resp.ErrorCode == 0 && !op.withheld {
 		for i, p := range op.round {
 			l := &op.looked[i]
 			if op.full || p.Tells(l.result, l.bytes > 0) {
 				p.Told(l.result)
-				answers = append(answers, l)
+				op.answers = append(op.answers, l)
 				bytes += l.bytes
 			}
 		}
@@ -231,6 +239,9 @@ func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 	r.parts.Return(op.round, op.verdict)
 	next := r.next
 	r.op, r.next = next, nil
+	if next != nil && !r.consumer && r.parts.Ready() >= maxCarriedOver {
+		next.minBytes = 0
+	}
 	ended := r.closed || !r.session
 	r.mu.Unlock()
 	if abandoned {
@@ -242,7 +253,7 @@ func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 	r.broker.metrics.fetched(r.consumer, bytes, !enough && resp.ErrorCode == 0 && op.req.Context().Err() == nil)
 	r.broker.zones.sent(r, bytes)
 	if !r.consumer {
-		r.broker.metrics.copied(r.broker.replicas.Image(), r.replica, answers)
+		r.broker.metrics.copied(r.broker.replicas.Image(), r.replica, op.answers)
 	}
 
 	op.req.HoldResponse()
@@ -251,13 +262,13 @@ func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 		op.req.ReplyRaw(wire.EncodeFetch(op.req.Version, &resp))
 	} else {
 		if !r.consumer && r.byID && op.req.Context().Err() == nil {
-			for _, l := range answers {
+			for _, l := range op.answers {
 				if l.bytes > 0 {
 					r.broker.followers.FollowerServed(r.replica, l.id, l.ask.Offset)
 				}
 			}
 		}
-		op.reply(&resp, answers)
+		op.reply(&resp)
 	}
 	op.req.Flush()
 	switch {
@@ -279,13 +290,14 @@ func (op *fetchOp) refuse(code *kerr.Error) {
 var noAbortedTransactions = []kmsg.FetchResponseTopicPartitionAbortedTransaction{}
 
 // reply sends the answers, those of one topic that follow each other together.
-func (op *fetchOp) reply(resp *wire.FetchResult, answers []*partitionFetchResult) {
+func (op *fetchOp) reply(resp *wire.FetchResult) {
 	b := op.reader.broker
 	image := b.replicas.Image()
 	hinted := map[ident.NodeID]bool{}
 	var last replication.FetchKey
-	partitions := make([]wire.FetchPartition, 0, len(answers)) // of all topics
-	for _, l := range answers {
+	op.partitions = slices.Grow(op.partitions, len(op.answers))[:len(op.answers)]
+	partitions := op.partitions[:0]
+	for _, l := range op.answers {
 		a := &l.answer
 		switch a.ErrorCode {
 		case kerr.NotLeaderForPartition.Code, kerr.FencedLeaderEpoch.Code:

@@ -1,6 +1,7 @@
 package kafkaapi
 
 import (
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -63,13 +64,12 @@ const lookLimit = 500 * time.Millisecond
 func (op *fetchOp) look(in *loop.Inline) bool {
 	r := op.reader
 	r.mu.Lock()
-	op.round = r.parts.Take(op.round[:0])
+	if !op.overtaken { // otherwise the next request reads them
+		op.round = r.parts.Take(op.round)
+	}
 	empty := r.parts.Len() == 0
 	r.mu.Unlock()
-	if cap(op.looked) < len(op.round) {
-		op.looked = make([]partitionFetchResult, len(op.round))
-	}
-	op.looked, op.remoteHeld = op.looked[:len(op.round)], 0
+	op.looked, op.remoteHeld = slices.Grow(op.looked, len(op.round))[:len(op.round)], 0
 	// A fetch of nothing waits for nothing: no partition could ever wake it.
 	total, enough := 0, empty || op.minBytes <= 0
 	image := r.broker.replicas.Image()
@@ -93,6 +93,7 @@ func (op *fetchOp) endRound(n int) {
 	op.reader.mu.Lock()
 	defer op.reader.mu.Unlock()
 	op.reader.parts.Return(op.round[n:], func(int) replication.Verdict { return replication.Waiting })
+	clear(op.round[n:])
 	op.round, op.looked = op.round[:n], op.looked[:n]
 }
 
@@ -154,7 +155,7 @@ func (l *partitionFetchResult) refuse(code *kerr.Error) {
 }
 
 func (l *partitionFetchResult) fill(result exec.FetchResult) {
-	a, records := &l.answer, result.Records
+	a := &l.answer
 	a.ErrorCode = int16(l.result.Code)
 	a.HighWatermark, a.LogStartOffset = int64(l.result.HighWatermark), int64(l.result.LogStart)
 	a.LastStableOffset = int64(result.LastStable)
@@ -167,8 +168,9 @@ func (l *partitionFetchResult) fill(result exec.FetchResult) {
 	if l.result.Diverging != replication.NoEpochEnd {
 		a.DivergingEpoch.Epoch, a.DivergingEpoch.EndOffset = int32(l.result.Diverging.Epoch), int64(l.result.Diverging.End)
 	}
-	l.bytes = records.Bytes
-	if len(records.Ranges) > 0 {
+	l.bytes = result.Records.Bytes
+	if len(result.Records.Ranges) > 0 {
+		records := result.Records // escapes, so it is copied only here
 		a.Records = segmentsOf(records)
 		a.Release = records.Release
 	}

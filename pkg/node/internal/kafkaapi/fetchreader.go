@@ -3,6 +3,7 @@ package kafkaapi
 import (
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -38,6 +39,8 @@ type fetchReader struct {
 	op          *fetchOp // under way
 	next        *fetchOp // that overtook it, and begins when it has ended
 	closed      bool     // the session is over
+	// early, if set, is closed when the session epoch advances. See awaitPredecessor.
+	early chan struct{}
 }
 
 type readerPart = replication.SessionPartition[readerSlot]
@@ -111,6 +114,34 @@ func (r *fetchReader) update(body *kmsg.FetchRequest) (forgotten []*readerPart) 
 		}
 	}
 	return forgotten
+}
+
+// reorderWait is how long a replica fetch waits for the one that was sent before it.
+const reorderWait = 100 * time.Millisecond
+
+// awaitPredecessor delays a follower's request that is one session epoch ahead. A follower sends on 2 connections, which a busy
+// leader often reads in the wrong order, and a new session would make it read every partition. The mutex is held, except while waiting.
+func (r *fetchReader) awaitPredecessor(epoch int32) {
+	if r.consumer || r.early != nil || epoch != replication.NextSessionEpoch(r.parts.Epoch) {
+		return
+	}
+	arrived := make(chan struct{})
+	r.early = arrived
+	r.mu.Unlock()
+	defer r.mu.Lock()
+	select {
+	case <-arrived:
+	case <-time.After(reorderWait):
+	}
+}
+
+// advanceEpoch accepts a request of the session. The mutex is held.
+func (r *fetchReader) advanceEpoch() {
+	r.parts.Epoch = replication.NextSessionEpoch(r.parts.Epoch)
+	if r.early != nil {
+		close(r.early)
+		r.early = nil
+	}
 }
 
 // optionalEpoch treats every negative epoch of a Fetch request as absent, as Kafka does.

@@ -143,6 +143,7 @@ func (s *fetchSessions) resume(op *fetchOp, body *kmsg.FetchRequest) {
 	}
 	op.reader = r
 	r.mu.Lock()
+	r.awaitPredecessor(body.SessionEpoch)
 	var code *kerr.Error
 	switch {
 	case r.closed:
@@ -160,7 +161,7 @@ func (s *fetchSessions) resume(op *fetchOp, body *kmsg.FetchRequest) {
 		op.refuse(code)
 		return
 	}
-	r.parts.Epoch = replication.NextSessionEpoch(r.parts.Epoch)
+	r.advanceEpoch()
 	if r.op == nil {
 		r.op = op
 		r.mu.Unlock()

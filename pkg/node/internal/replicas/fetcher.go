@@ -12,9 +12,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
-// fetchers follows the leaders of all partitions that this node follows. Each leading node has a loop for what is in
-// sync, one for what catches up and one for what a reassignment copies here: each with a session, connections and byte
-// limits of its own, so that a slow leader holds back nobody else's partitions, and large answers no small ones.
+// fetchers follows the leaders of all partitions that this node follows. Each leader has a loop for each fetchLane, with
+// its own session, connections and byte limits, so that a slow leader, a large response or a flush delays no other partitions.
 type fetchers struct {
 	manager   *Manager
 	pool      *wire.Pool
@@ -49,6 +48,7 @@ type fetchLane string
 
 const (
 	laneInSync  fetchLane = "in-sync"  // acks=all waits for these
+	laneFlushed fetchLane = "flushed"  // in sync with flush: Always: a request waits for the flushes of the last response
 	laneCatchUp fetchLane = "catch-up" // not in the ISR: large answers, cold data
 	laneCopy    fetchLane = "copy"     // that a reassignment adds here, until they have caught up: throttled
 )
@@ -89,6 +89,8 @@ func (r *Replica) route() fetchRoute {
 		if p, ok := r.manager.Image().Partition(r.id); ok && slices.Contains(p.Adding, self) && !core.ReachedLeader() {
 			route.lane = laneCopy
 		}
+	} else if core.FlushAlways() {
+		route.lane = laneFlushed
 	}
 	return route
 }
@@ -141,6 +143,7 @@ func (l *fetchLoop) changes() (changed, left []*Replica) {
 	f := l.owner
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	changed = make([]*Replica, 0, len(l.changed))
 	for _, r := range l.changed {
 		if f.of[r] == l {
 			changed = append(changed, r)

@@ -31,11 +31,11 @@ const (
 )
 
 const (
-	// overtakePause is between a request and one that overtakes it, so that they reach the leader in their order, and
-	// that what changes together is asked together.
+	// overtakePause is between a request and one that overtakes it, so that replicas that change together share it.
 	overtakePause = 2 * time.Millisecond
-	// flushLinger is how long a request waits for replicas whose log is being flushed, to ask for them too.
-	flushLinger = 2 * time.Millisecond
+	// flushLinger limits how long a request waits for the flushes of the last response. It exceeds an fsync of a network disk,
+	// because each replica that finishes later leaves the session and rejoins it with an overtaking request.
+	flushLinger = 10 * time.Millisecond
 	// replicaFetchPatience is the longest that an answer is waited for: Kafka's replica.socket.timeout.ms.
 	replicaFetchPatience = 30 * time.Second
 )
@@ -205,6 +205,7 @@ func (l *fetchLoop) next() (*fetchFlight, time.Duration) {
 	}
 	flight := &fetchFlight{connection: connection, request: l.session.Next()}
 	l.flights[connection], l.current, l.lastSent = flight, flight, now
+	clear(l.flushing) // a slow flush or a backoff delays only one request
 	var err error
 	if flight.peer, err = l.peer(connection); err != nil {
 		l.handle(flight, nil, err)

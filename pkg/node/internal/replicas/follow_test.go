@@ -191,7 +191,7 @@ func TestNewlyFollowedPartitionDoesNotWaitForTheFetchThatIsHeldBack(t *testing.T
 func TestFollowerThatFlushesDoesNotWaitForTheFetchThatIsHeldBack(t *testing.T) {
 	f := newFollowTest(t)
 	f.apply(f.topic("orders", nodetest.OrdersID, 5, nil)...)
-	f.apply(append(f.topic("payments", paymentsID, 1, nil),
+	f.apply(append(f.topic("payments", paymentsID, 2, nil),
 		&metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: "payments", Name: "flush.messages", Value: new(string("1"))})...)
 	f.waitFollowed(paymentsID, 0, 0)
 	var took []time.Duration
@@ -201,6 +201,24 @@ func TestFollowerThatFlushesDoesNotWaitForTheFetchThatIsHeldBack(t *testing.T) {
 	}
 	slices.Sort(took)
 	t.Logf("from the append to the next fetch behind the flush: median %v, slowest %v", took[len(took)/2], took[len(took)-1])
+}
+
+func TestOnlyReplicasThatFlushShareTheFetcherThatWaitsForFlushes(t *testing.T) {
+	f := newFollowTest(t)
+	f.apply(f.topic("orders", nodetest.OrdersID, 2, nil)...)
+	r, fetchers := f.follower.hostedReplica(nodetest.OrdersID, 0), f.follower.fetchers
+	flushMessages := map[fetchLane]*string{laneFlushed: new("1")}
+	for i, want := range []fetchLane{laneInSync, laneFlushed, laneInSync, laneFlushed} {
+		f.apply(&metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: "orders", Name: "flush.messages", Value: flushMessages[want]})
+		f.leader.MustWrite("orders", 0, nodetest.OrdersID, "v")
+		f.waitFollowed(nodetest.OrdersID, 0, ident.Offset(i+1))
+		fetchers.mu.Lock()
+		got := fetchers.of[r].route.lane
+		fetchers.mu.Unlock()
+		if got != want {
+			t.Fatalf("after change %d the replica is fetched as %s, want %s", i, got, want)
+		}
+	}
 }
 
 // What a request names is what has changed, however many partitions are followed.
