@@ -133,12 +133,33 @@ func (a *Archiver) beginRound(now Time, p Policy) (r *round, err error) {
 				return nil
 			}
 		}
-		if next.chunk, err = l.Read(next.from, maxBytes, below, true); err == nil {
+		if next.chunk, err = readAcrossStrayBytes(l, next.from, maxBytes, below); err == nil {
 			r = &next
 		}
 		return err
 	})
 	return r, err
+}
+
+// readAcrossStrayBytes is Log.Read, but continues after corrupt bytes that lie between consecutive batches. They stand for no record,
+// so checkIntact does not report them.
+func readAcrossStrayBytes(l *log.Log, from ident.Offset, maxBytes int, below ident.Offset) (log.Chunk, error) {
+	chunk := log.Chunk{First: from, Next: from}
+	for chunk.Bytes == 0 || chunk.Bytes < maxBytes && checkIntact(l, chunk.Next, chunk.Next+1) == nil {
+		part, err := l.Read(chunk.Next, maxBytes-chunk.Bytes, below, chunk.Bytes == 0)
+		if err != nil {
+			chunk.Release()
+			return log.Chunk{}, err
+		}
+		if part.Bytes == 0 {
+			break
+		}
+		if chunk.Bytes == 0 {
+			chunk.First = part.First
+		}
+		chunk.Ranges, chunk.Next, chunk.Bytes = append(chunk.Ranges, part.Ranges...), part.Next, chunk.Bytes+part.Bytes
+	}
+	return chunk, nil
 }
 
 // checkIntact fails if a range has known corruption, at which a read would stop without an error.

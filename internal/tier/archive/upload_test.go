@@ -1,12 +1,16 @@
 package archive
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log"
+	"github.com/highwater-io/highwater/pkg/node/exec"
+	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
 // outgrow enables compaction, and pretends that the objects are much larger than the log.
@@ -34,6 +38,27 @@ func TestCorruptionOfUploadedRecordsDoesNotStopUploads(t *testing.T) {
 			prepare(l)
 			l.write("e").expectUploaded(5, true)
 		})
+	}
+}
+
+func TestStrayBytesBetweenBatchesDoNotStopUploads(t *testing.T) {
+	const segment = "/p/00000000000000000000.log"
+	l := newLeader(t, false, nil)
+	l.o.ObjectBytes = DefaultObjectBytes
+	l.write("abcd")
+	data, err := vfs.ReadFile(l.disk, segment)
+	l.must(err)
+	l.must(vfs.WriteFile(l.disk, segment, slices.Insert(data, len(data)/2, []byte("stray bytes")...), true))
+	l.replica, _, err = exec.OpenPartition(exec.PartitionConfig{FS: l.disk, Dir: "/p", Cluster: l, Log: log.Config{RecoveryPoint: 4}})
+	l.must(err)
+	l.elect(1, false)
+	l.o.ObjectBytes = DefaultObjectBytes
+	l.write("e").expectUploaded(5, true)
+
+	restored := newLeader(t, false, l)
+	restored.settle(time.Second)
+	if got := restored.committed(); got != "abcde" {
+		t.Errorf("restored %q", got)
 	}
 }
 
