@@ -29,7 +29,20 @@ type Waiter interface {
 	Changed(wake bool, in *loop.Inline)
 }
 
-// itemKey names a block. A page, or the index of an object, has the block -1. Objects are immutable, and names are never reused.
+// The values of itemKey.block for the index of an object, and for a page.
+const indexBlock, pageBlock = -1, -2
+
+// summaryShare is the part of the cache, and of a principal's share, that indexes may take. Pages may take as much again. A waiting
+// reader keeps its page and index from eviction, so without these limits readers of many partitions could leave no room for any block.
+const summaryShare = 4
+
+// summaryKey counts the indexes or the pages of one owner, or with an empty owner those of all.
+type summaryKey struct {
+	block int
+	owner string
+}
+
+// itemKey names a block, an index or a page. Objects are immutable, and names are never reused.
 type itemKey struct {
 	partition ident.TopicPartition
 	object    string
@@ -71,12 +84,16 @@ type cache struct {
 	spentBytes     int64
 	// held has the bytes of the items that are not in spent, by the principal that loaded them.
 	held map[string]int64
+	// summaries has the part of held that is indexes and pages.
+	summaries map[summaryKey]int64
 	// starved have found no room.
 	starved map[Waiter]bool
 }
 
 func newCache(quota *membudget.Quota, clock loop.Clock) *cache {
-	return &cache{quota: quota, clock: clock, items: map[itemKey]*item{}, held: map[string]int64{}, starved: map[Waiter]bool{}}
+	return &cache{
+		quota: quota, clock: clock, items: map[itemKey]*item{}, held: map[string]int64{}, summaries: map[summaryKey]int64{}, starved: map[Waiter]bool{},
+	}
 }
 
 // find returns an item, which may be loading, or nil.
@@ -99,8 +116,14 @@ func (c *cache) reserve(key itemKey, bytes int64, owner string, ahead bool) *ite
 		limit /= 2
 	}
 	need := min(bytes, capacity/2) // A batch that is larger than that overdraws the quota, so there is one at a time.
+	share := membudget.PrincipalShare(capacity)
+	summaryFits := func(owner string, whole int64) bool { // The first always does, and blocks are not counted.
+		used := c.summaries[summaryKey{key.block, owner}]
+		return used == 0 || used+need <= whole/summaryShare
+	}
 	fits := func() bool {
-		return c.quota.Used()-c.spentBytes+need <= limit && (owner == "" || c.held[owner]+need <= membudget.PrincipalShare(capacity))
+		return c.quota.Used()-c.spentBytes+need <= limit && summaryFits("", capacity) &&
+			(owner == "" || c.held[owner]+need <= share && summaryFits(owner, share))
 	}
 	for e := c.awaited.Front(); !fits() && e != nil && c.clock.Now().Sub(e.Value.(*item).usedAt) > readPatience; e = c.awaited.Front() {
 		c.remove(e.Value.(*item))
@@ -119,8 +142,19 @@ func (c *cache) reserve(key itemKey, bytes int64, owner string, ahead bool) *ite
 }
 
 func (c *cache) hold(it *item, bytes int64) {
-	if c.held[it.owner] += bytes; c.held[it.owner] == 0 {
-		delete(c.held, it.owner)
+	addBytes(c.held, it.owner, bytes)
+	if it.key.block >= 0 {
+		return
+	}
+	addBytes(c.summaries, summaryKey{it.key.block, ""}, bytes)
+	if it.owner != "" {
+		addBytes(c.summaries, summaryKey{it.key.block, it.owner}, bytes)
+	}
+}
+
+func addBytes[K comparable](counts map[K]int64, key K, bytes int64) {
+	if counts[key] += bytes; counts[key] == 0 {
+		delete(counts, key)
 	}
 }
 

@@ -179,7 +179,10 @@ func (r *reader) locate(offset ident.Offset) (at position, found bool) {
 
 // summary returns a page or an index if it is cached, and otherwise loads it.
 func (r *reader) summary(e layout.Extent, bytes int64, load func() content) *item {
-	key := itemKey{r.query.Partition, e.Name, -1}
+	key := itemKey{r.query.Partition, e.Name, indexBlock}
+	if e.IsPage() {
+		key.block = pageBlock
+	}
 	it := r.cache.find(key)
 	if it == nil {
 		if it = r.cache.reserve(key, bytes, r.query.Principal, r.ahead); it != nil {

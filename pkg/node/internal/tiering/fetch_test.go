@@ -132,6 +132,27 @@ func TestMoreReadersThanFitTheCacheAllFinishWithinItsQuota(t *testing.T) {
 	})
 }
 
+func TestIndexesOfManyPartitionsLeaveRoomForTheirBlocks(t *testing.T) {
+	for _, principal := range []string{"", "User:wide"} {
+		synctest.Test(t, func(t *testing.T) {
+			h := newHarness(t)
+			h.cache.quota = membudget.NewQuota(32 << 10)
+			var consumers []*consumer
+			for index := range int32(60) {
+				c := h.consumer(h.upload(ident.UUID{2}, index, 1, 100), 1<<20)
+				c.query.Principal = principal
+				consumers = append(consumers, c)
+			}
+			h.onRead(func() error { virtualtime.Sleep(20 * time.Millisecond); return nil })
+			var readers sync.WaitGroup
+			for _, c := range consumers {
+				readers.Go(func() { c.readTo(1) })
+			}
+			readers.Wait()
+		})
+	}
+}
+
 func TestReaderThatStopsDoesNotKeepTheCache(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHarness(t)
