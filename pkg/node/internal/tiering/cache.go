@@ -32,14 +32,14 @@ type Waiter interface {
 // The values of itemKey.block for the index of an object, and for a page.
 const indexBlock, pageBlock = -1, -2
 
-// summaryShare is the part of the cache, and of a principal's share, that indexes may take. Pages may take as much again. A waiting
-// reader keeps its page and index from eviction, so without these limits readers of many partitions could leave no room for any block.
+// summaryShare is the part of an owner's share from which it gets no further index, and likewise no further page. A waiting reader
+// keeps those from eviction, so a reader of many partitions would otherwise leave no room for their blocks.
 const summaryShare = 4
 
-// summaryKey counts the indexes or the pages of one owner, or with an empty owner those of all.
-type summaryKey struct {
-	block int
+// holding is one owner's indexes, pages or, with the kind 0, blocks.
+type holding struct {
 	owner string
+	kind  int
 }
 
 // itemKey names a block, an index or a page. Objects are immutable, and names are never reused.
@@ -66,7 +66,7 @@ type item struct {
 	pins    int
 	loading bool
 	waiters []Waiter
-	// spent is set for a block that was read to its end.
+	// spent is set for a block that was read to its end, and for the index of such an object.
 	spent  bool
 	usedAt ident.Instant
 	entry  *list.Element
@@ -82,18 +82,15 @@ type cache struct {
 	// spent and awaited have the items without pins, the least recently used first.
 	spent, awaited list.List
 	spentBytes     int64
-	// held has the bytes of the items that are not in spent, by the principal that loaded them.
-	held map[string]int64
-	// summaries has the part of held that is indexes and pages.
-	summaries map[summaryKey]int64
+	// held has the bytes of the items that are not in spent, by the principal that loaded them. heldBlocks is the sum for blocks.
+	held       map[holding]int64
+	heldBlocks int64
 	// starved have found no room.
 	starved map[Waiter]bool
 }
 
 func newCache(quota *membudget.Quota, clock loop.Clock) *cache {
-	return &cache{
-		quota: quota, clock: clock, items: map[itemKey]*item{}, held: map[string]int64{}, summaries: map[summaryKey]int64{}, starved: map[Waiter]bool{},
-	}
+	return &cache{quota: quota, clock: clock, items: map[itemKey]*item{}, held: map[holding]int64{}, starved: map[Waiter]bool{}}
 }
 
 // find returns an item, which may be loading, or nil.
@@ -107,24 +104,12 @@ func (c *cache) find(key itemKey) *item {
 }
 
 // reserve adds an item that is loading, or returns nil if there is no room. owner is empty unless principals are limited to a
-// share. Reading ahead may fill only half of the cache, so that it never delays a block that a consumer waits for.
+// share.
 func (c *cache) reserve(key itemKey, bytes int64, owner string, ahead bool) *item {
 	bytes += itemOverhead
 	capacity := c.quota.Capacity()
-	limit := capacity
-	if ahead {
-		limit /= 2
-	}
 	need := min(bytes, capacity/2) // A batch that is larger than that overdraws the quota, so there is one at a time.
-	share := membudget.PrincipalShare(capacity)
-	summaryFits := func(owner string, whole int64) bool { // The first always does, and blocks are not counted.
-		used := c.summaries[summaryKey{key.block, owner}]
-		return used == 0 || used+need <= whole/summaryShare
-	}
-	fits := func() bool {
-		return c.quota.Used()-c.spentBytes+need <= limit && summaryFits("", capacity) &&
-			(owner == "" || c.held[owner]+need <= share && summaryFits(owner, share))
-	}
+	fits := func() bool { return c.fits(holding{owner, min(key.block, 0)}, need, ahead) }
 	for e := c.awaited.Front(); !fits() && e != nil && c.clock.Now().Sub(e.Value.(*item).usedAt) > readPatience; e = c.awaited.Front() {
 		c.remove(e.Value.(*item))
 	}
@@ -141,20 +126,49 @@ func (c *cache) reserve(key itemKey, bytes int64, owner string, ahead bool) *ite
 	return it
 }
 
-func (c *cache) hold(it *item, bytes int64) {
-	addBytes(c.held, it.owner, bytes)
-	if it.key.block >= 0 {
-		return
+// fits reports whether a holding may grow. Reading ahead may fill only half of the cache, so that it never delays a block that a
+// consumer waits for. Only reading blocks frees indexes and pages, so those alone never keep such a block out.
+func (c *cache) fits(h holding, need int64, ahead bool) bool {
+	limit := c.quota.Capacity()
+	share := limit
+	if h.owner != "" {
+		share = membudget.PrincipalShare(limit)
 	}
-	addBytes(c.summaries, summaryKey{it.key.block, ""}, bytes)
-	if it.owner != "" {
-		addBytes(c.summaries, summaryKey{it.key.block, it.owner}, bytes)
+	if ahead {
+		limit /= 2
+	}
+	if h.kind < 0 && c.held[h] >= share/summaryShare {
+		return false
+	}
+	awaitedBlock := h.kind == 0 && !ahead
+	own := c.held[holding{h.owner, 0}] + c.held[holding{h.owner, indexBlock}] + c.held[holding{h.owner, pageBlock}]
+	return (own+need <= share || awaitedBlock && c.held[h] == 0) &&
+		(c.quota.Used()-c.spentBytes+need <= limit || awaitedBlock && c.heldBlocks == 0)
+}
+
+func (c *cache) hold(it *item, bytes int64) {
+	h := holding{it.owner, min(it.key.block, 0)}
+	if c.held[h] += bytes; c.held[h] == 0 {
+		delete(c.held, h)
+	}
+	if h.kind == 0 {
+		c.heldBlocks += bytes
 	}
 }
 
-func addBytes[K comparable](counts map[K]int64, key K, bytes int64) {
-	if counts[key] += bytes; counts[key] == 0 {
-		delete(counts, key)
+// touch records the use of an index or a page that has loaded.
+func (c *cache) touch(it *item, spent bool) {
+	c.pin(it)
+	it.spent = spent
+	c.unpin(it)
+}
+
+// spendIndex lets other items replace the index of an object that was read to its end.
+func (c *cache) spendIndex(partition ident.TopicPartition, object string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if it := c.items[itemKey{partition, object, indexBlock}]; it != nil && !it.loading {
+		c.touch(it, true)
 	}
 }
 

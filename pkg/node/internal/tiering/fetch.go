@@ -78,6 +78,9 @@ func (s *Service) Fetch(q Query) (r Records) {
 	for _, it := range blocks {
 		r.Held += it.bytes
 	}
+	if selection.From >= at.object.End {
+		s.cache.spendIndex(q.Partition, at.object.Name)
+	}
 	r.Aborts = layout.Overlapping(at.index.Aborts, q.From, selection.From)
 	r.Release = func() { s.cache.release(blocks, spent) }
 	return r
@@ -190,8 +193,7 @@ func (r *reader) summary(e layout.Extent, bytes int64, load func() content) *ite
 		}
 	}
 	if it = r.ready(it); it != nil {
-		r.cache.pin(it)
-		r.cache.unpin(it)
+		r.cache.touch(it, false)
 	}
 	return it
 }

@@ -145,11 +145,36 @@ func TestIndexesOfManyPartitionsLeaveRoomForTheirBlocks(t *testing.T) {
 			}
 			h.onRead(func() error { virtualtime.Sleep(20 * time.Millisecond); return nil })
 			var readers sync.WaitGroup
+			began := time.Now()
 			for _, c := range consumers {
 				readers.Go(func() { c.readTo(1) })
 			}
-			readers.Wait()
+			if readers.Wait(); time.Since(began) >= readPatience {
+				t.Errorf("principal %q waited for the indexes of finished objects to expire", principal)
+			}
 		})
+	}
+}
+
+func TestLargeIndexesKeepOutNeitherABlockNorAnotherPrincipal(t *testing.T) {
+	c := newCache(membudget.NewQuota(16<<20), loop.NewClock())
+	for _, step := range []struct {
+		name, owner string
+		block       int
+		bytes       int64
+		fits        bool
+	}{
+		{"a small index", "a", indexBlock, 1 << 10, true},
+		{"a large index", "a", indexBlock, 5 << 20, true},
+		{"an index beyond the share", "a", indexBlock, 1 << 10, false},
+		{"a page", "a", pageBlock, pageBytes, true},
+		{"another principal's index", "b", indexBlock, 5 << 20, true},
+		{"the first block", "a", 0, 8 << 20, true},
+		{"a block while the cache is overdrawn", "b", 0, 1 << 20, false},
+	} {
+		if fits := c.reserve(itemKey{object: step.name, block: step.block}, step.bytes, step.owner, false) != nil; fits != step.fits {
+			t.Errorf("%s fits: %t", step.name, fits)
+		}
 	}
 }
 
