@@ -84,6 +84,9 @@ func readConstants(files ...string) ([]constant, error) {
 				if err != nil {
 					return nil, err
 				}
+				if !group.Lparen.IsValid() { // the comment of a single constant belongs to its declaration
+					value.Doc = group.Doc
+				}
 				name := value.Names[0].Name
 				doc := strings.Join(strings.Fields(value.Doc.Text()), " ")
 				all = append(all, constant{name, text, strings.TrimLeft(strings.TrimPrefix(doc, name), ": ")})
