@@ -159,7 +159,7 @@ func (op *fetchOp) wakeLocked(in *loop.Inline) {
 // Run evaluates the fetch once. It implements loop.Task.
 func (op *fetchOp) Run(in *loop.Inline) {
 	op.fetchScratch = fetchScratches.Get().(*fetchScratch)
-	defer op.fetchScratch.recycle() // evaluated here: after wait, another goroutine may run the fetch
+	defer op.recycle() // bound to this scratch now: after wait, another goroutine may run the fetch
 	if enough := op.look(in); enough || op.over() {
 		op.finish(enough, in)
 		return
