@@ -82,9 +82,10 @@ type cache struct {
 	// spent and awaited have the items without pins, the least recently used first.
 	spent, awaited list.List
 	spentBytes     int64
-	// held has the bytes of the items that are not in spent, by the principal that loaded them. heldBlocks is the sum for blocks.
-	held       map[holding]int64
-	heldBlocks int64
+	// held has the bytes of the items that are not in spent, by the principal that loaded them.
+	held map[holding]int64
+	// heldBlocks and heldIndexes are sums over all principals.
+	heldBlocks, heldIndexes int64
 	// starved have found no room.
 	starved map[Waiter]bool
 }
@@ -127,7 +128,8 @@ func (c *cache) reserve(key itemKey, bytes int64, owner string, ahead bool) *ite
 }
 
 // fits reports whether a holding may grow. Reading ahead may fill only half of the cache, so that it never delays a block that a
-// consumer waits for. Only reading blocks frees indexes and pages, so those alone never keep such a block out.
+// consumer waits for. Only reading blocks frees indexes and pages, so those alone never keep such a block out, and pages alone
+// never keep out the index that leads to it.
 func (c *cache) fits(h holding, need int64, ahead bool) bool {
 	limit := c.quota.Capacity()
 	share := limit
@@ -141,9 +143,10 @@ func (c *cache) fits(h holding, need int64, ahead bool) bool {
 		return false
 	}
 	awaitedBlock := h.kind == 0 && !ahead
+	awaitedIndex := h.kind == indexBlock && !ahead
+	unblocks := c.heldBlocks == 0 && (awaitedBlock || awaitedIndex && c.heldIndexes == 0)
 	own := c.held[holding{h.owner, 0}] + c.held[holding{h.owner, indexBlock}] + c.held[holding{h.owner, pageBlock}]
-	return (own+need <= share || awaitedBlock && c.held[h] == 0) &&
-		(c.quota.Used()-c.spentBytes+need <= limit || awaitedBlock && c.heldBlocks == 0)
+	return (own+need <= share || awaitedBlock && c.held[h] == 0) && (c.quota.Used()-c.spentBytes+need <= limit || unblocks)
 }
 
 func (c *cache) hold(it *item, bytes int64) {
@@ -151,8 +154,11 @@ func (c *cache) hold(it *item, bytes int64) {
 	if c.held[h] += bytes; c.held[h] == 0 {
 		delete(c.held, h)
 	}
-	if h.kind == 0 {
+	switch h.kind {
+	case 0:
 		c.heldBlocks += bytes
+	case indexBlock:
+		c.heldIndexes += bytes
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -174,6 +175,20 @@ func TestLargeIndexesKeepOutNeitherABlockNorAnotherPrincipal(t *testing.T) {
 	} {
 		if fits := c.reserve(itemKey{object: step.name, block: step.block}, step.bytes, step.owner, false) != nil; fits != step.fits {
 			t.Errorf("%s fits: %t", step.name, fits)
+		}
+	}
+}
+
+func TestPagesOfManyPrincipalsLeaveRoomForOneIndexAndOneBlock(t *testing.T) {
+	c := newCache(membudget.NewQuota(1<<20), loop.NewClock())
+	for i := range 200 {
+		c.reserve(itemKey{object: strconv.Itoa(i), block: pageBlock}, pageBytes, strconv.Itoa(i), false)
+	}
+	for _, block := range []int{indexBlock, 0} {
+		first := c.reserve(itemKey{object: "a", block: block}, 100<<10, "a", false)
+		second := c.reserve(itemKey{object: "b", block: block}, 100<<10, "b", false)
+		if first == nil || second != nil {
+			t.Errorf("kind %d: the first fits: %t, the second: %t", block, first != nil, second != nil)
 		}
 	}
 }

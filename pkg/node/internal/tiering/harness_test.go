@@ -43,7 +43,7 @@ func newHarness(t *testing.T) *harness {
 	t.Cleanup(func() {
 		h.cancel()
 		h.running.Stop()
-		if h.cache.dropUnused(0); h.cache.quota.Used() != 0 || len(h.cache.items)+len(h.cache.held) > 0 || h.cache.heldBlocks != 0 {
+		if h.cache.dropUnused(0); h.cache.quota.Used() != 0 || len(h.cache.items)+len(h.cache.held) > 0 || h.cache.heldBlocks != 0 || h.cache.heldIndexes != 0 {
 			t.Errorf("the cache still has %d bytes in %d items, held by %v", h.cache.quota.Used(), len(h.cache.items), h.cache.held)
 		}
 	})
