@@ -24,8 +24,13 @@ type Topic struct {
 	Configs map[string]string
 }
 
-// CreateTopic creates a topic with a new name, and waits until all its replicas are in sync.
-func (c *Cluster) CreateTopic(ctx context.Context, topic Topic) (string, error) {
+// CreateTopic is AddTopic for a topic with the default configs.
+func (c *Cluster) CreateTopic(ctx context.Context, partitions int32, replicas ...int32) (string, error) {
+	return c.AddTopic(ctx, Topic{Partitions: partitions, Replicas: replicas})
+}
+
+// AddTopic creates a topic with a new name, and waits until all its replicas are in sync.
+func (c *Cluster) AddTopic(ctx context.Context, topic Topic) (string, error) {
 	name, err := c.RequestTopic(ctx, topic)
 	if err != nil || c.System == report.Floor {
 		return name, err
@@ -33,7 +38,7 @@ func (c *Cluster) CreateTopic(ctx context.Context, topic Topic) (string, error) 
 	return name, c.AwaitISRs(ctx, c.Nodes, name, cmp.Or(len(topic.Replicas), Size))
 }
 
-// RequestTopic is CreateTopic without the wait: it returns when the controller has responded.
+// RequestTopic is AddTopic without the wait: it returns when the controller has responded.
 func (c *Cluster) RequestTopic(ctx context.Context, topic Topic) (string, error) {
 	c.topics++
 	name := fmt.Sprintf("bench%d", c.topics)

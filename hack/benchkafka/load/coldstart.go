@@ -34,7 +34,7 @@ func firstWrite(ctx context.Context, c *cluster.Cluster) (time.Duration, error) 
 	if err := c.Start(ctx); err != nil {
 		return 0, err
 	}
-	topic, err := c.CreateTopic(ctx, cluster.Topic{Partitions: 1})
+	topic, err := c.CreateTopic(ctx, 1)
 	if err != nil {
 		return 0, err
 	}

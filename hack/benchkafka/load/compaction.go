@@ -34,7 +34,7 @@ func (c *compaction) prepare(ctx context.Context) error {
 	if err := c.deleteTopic(ctx); err != nil {
 		return err
 	}
-	topic, err := c.target.CreateTopic(ctx, cluster.Topic{Partitions: 1, Configs: map[string]string{"segment.bytes": strconv.Itoa(c.segmentBytes)}})
+	topic, err := c.target.AddTopic(ctx, cluster.Topic{Partitions: 1, Configs: map[string]string{"segment.bytes": strconv.Itoa(c.segmentBytes)}})
 	if err != nil {
 		return err
 	}

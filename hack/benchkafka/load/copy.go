@@ -17,7 +17,7 @@ type replicaCopy struct {
 
 func (r replicaCopy) open(ctx context.Context, target Target) (Session, error) {
 	r.bytes = target.scaled(r.bytes)
-	topic, err := target.CreateTopic(ctx, cluster.Topic{Replicas: []int32{target.Nodes[0].ID}, Configs: map[string]string{"min.insync.replicas": "1"}})
+	topic, err := target.AddTopic(ctx, cluster.Topic{Replicas: []int32{target.Nodes[0].ID}, Configs: map[string]string{"min.insync.replicas": "1"}})
 	if err != nil {
 		return nil, err
 	}

@@ -35,7 +35,7 @@ func (f failover) Round(ctx context.Context, _ *Meter) (sample report.Sample, er
 	if err != nil {
 		return sample, err
 	}
-	topic, err := c.CreateTopic(ctx, cluster.Topic{Replicas: []int32{victim.ID, survivors[0].ID, survivors[1].ID}})
+	topic, err := c.CreateTopic(ctx, 1, victim.ID, survivors[0].ID, survivors[1].ID)
 	if err != nil {
 		return sample, err
 	}

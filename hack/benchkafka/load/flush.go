@@ -26,7 +26,7 @@ func (f flush) open(ctx context.Context, target Target) (_ Session, err error) {
 	f.target, f.records = target, target.scaled(f.records)
 	// In Highwater, this config selects flush: Always.
 	topic := cluster.Topic{Partitions: int32(f.partitions), Configs: map[string]string{"flush.messages": "1"}}
-	if f.topic, err = target.CreateTopic(ctx, topic); err != nil {
+	if f.topic, err = target.AddTopic(ctx, topic); err != nil {
 		return nil, err
 	}
 	for range f.producers {

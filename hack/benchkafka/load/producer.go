@@ -10,7 +10,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/hack/benchkafka/cluster"
 	"github.com/highwater-io/highwater/hack/benchkafka/report"
 )
 
@@ -32,7 +31,7 @@ type producer struct {
 
 // newProducer creates a topic and writes a record to each partition, which opens connections and files.
 func newProducer(ctx context.Context, target Target, partitions int, values [][]byte, options ...kgo.Opt) (*producer, error) {
-	topic, err := target.CreateTopic(ctx, cluster.Topic{Partitions: int32(partitions)})
+	topic, err := target.CreateTopic(ctx, int32(partitions))
 	if err != nil {
 		return nil, err
 	}

@@ -6,7 +6,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/highwater-io/highwater/hack/benchkafka/cluster"
 	"github.com/highwater-io/highwater/hack/benchkafka/report"
 )
 
@@ -17,7 +16,7 @@ type rebalance struct{ *group }
 const warmupRounds = 20
 
 func openRebalance(ctx context.Context, target Target) (Session, error) {
-	topic, err := target.CreateTopic(ctx, cluster.Topic{Partitions: groupPartitions})
+	topic, err := target.CreateTopic(ctx, groupPartitions)
 	if err != nil {
 		return nil, err
 	}

@@ -30,7 +30,7 @@ type transactions struct {
 
 func (t transactions) open(ctx context.Context, target Target) (_ Session, err error) {
 	t.target, t.duration = target, target.scaledTime(t.duration)
-	if t.topic, err = target.CreateTopic(ctx, cluster.Topic{Partitions: transactionPartitions}); err != nil {
+	if t.topic, err = target.CreateTopic(ctx, transactionPartitions); err != nil {
 		return nil, err
 	}
 	for i := range t.producers {

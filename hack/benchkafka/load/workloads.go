@@ -12,13 +12,13 @@ import (
 // Stage is the kind of cluster that a workload needs.
 type Stage int
 
-// The stages, in the order in which they run.
+// The stages.
 const (
 	Plaintext Stage = iota
 	TLS
+	Unstarted // the workload starts its own clusters
 	Crowded   // for one workload, whose partitions would take long to delete and are discarded with the clusters
 	Alone     // like Crowded, with only Highwater running
-	Unstarted // the workload starts its own clusters
 )
 
 // Workload is one kind of load.
