@@ -6,8 +6,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
-// maxPooledPartitions keeps the memory of a rare large request out of the pool.
-const maxPooledPartitions = 512
+// smallScratch is the number of partitions up to which a scratch is always pooled.
+const smallScratch = 512
 
 // fetchScratch is the memory in which a Fetch is evaluated, several hundred bytes for each partition. The encoded response does not
 // refer to it.
@@ -20,8 +20,9 @@ type fetchScratch struct {
 
 var fetchScratches = sync.Pool{New: func() any { return new(fetchScratch) }}
 
+// recycle pools a large scratch only while evaluations fill it, so that small requests do not retain the memory of a rare large one.
 func (s *fetchScratch) recycle() {
-	if cap(s.looked) <= maxPooledPartitions {
+	if cap(s.looked) <= max(smallScratch, 4*len(s.looked)) {
 		s.round, s.looked, s.answers, s.partitions = emptied(s.round), emptied(s.looked), emptied(s.answers), emptied(s.partitions)
 		fetchScratches.Put(s)
 	}
