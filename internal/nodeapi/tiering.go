@@ -156,3 +156,7 @@ type TieredPartition struct {
 	// Behind is set if an upload is overdue, or the partition is Recovering.
 	Behind *TieringProblem `json:"behind,omitempty"`
 }
+
+// MayNeedSource reports whether the partition may still read the source of a restore. A tiered partition's leader knows whether it
+// must copy only once it has read the manifest.
+func (p TieredPartition) MayNeedSource() bool { return p.Restoring || p.Tiered && p.UploadedEnd < 0 }

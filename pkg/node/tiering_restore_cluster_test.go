@@ -37,11 +37,9 @@ func (c *tieredCluster) restored(brokers, partitions int) *tieredCluster {
 	})
 	r.shared.ClusterID[0], r.firstMs = c.shared.ClusterID[0]+1, c.firstMs
 	r.run()
-	// This is the operator's rule. A tiered leader knows whether it must copy only once it has claimed its manifest.
-	mayNeedSource := func(p nodeapi.TieredPartition) bool { return p.Restoring || p.Tiered && p.UploadedEnd < 0 }
 	for id := range brokers {
 		r.awaitReport(ident.NodeID(id), "the restore ends", func(report nodeapi.TieringReport) bool {
-			return len(report.Partitions) >= partitions/brokers && !slices.ContainsFunc(report.Partitions, mayNeedSource)
+			return len(report.Partitions) >= partitions/brokers && !slices.ContainsFunc(report.Partitions, nodeapi.TieredPartition.MayNeedSource)
 		})
 	}
 	return r

@@ -83,8 +83,18 @@ func dynamic(image *metadata.Image, id ident.NodeID) (broker, cluster metadata.C
 	return image.Config(metadata.ResourceBroker, ResourceName(id)), image.Config(metadata.ResourceBroker, metadata.ClusterDefault)
 }
 
+// TopicSources are the inputs of a topic's configs on one broker. Configs are immutable and compare by identity, and images share
+// those that have not changed, so equal sources yield equal values.
+type TopicSources struct{ topic, broker, cluster metadata.Config }
+
+// SourcesOf looks up the TopicSources without allocating a topicconfig.Set.
+func SourcesOf(image *metadata.Image, id ident.NodeID, topic string) TopicSources {
+	broker, cluster := dynamic(image, id)
+	return TopicSources{image.Config(metadata.ResourceTopic, topic), broker, cluster}
+}
+
 // TopicSet returns the sources of a topic's configs on one broker.
 func TopicSet(image *metadata.Image, id ident.NodeID, topic string) topicconfig.Set {
-	broker, cluster := dynamic(image, id)
-	return topicconfig.Set{Topic: image.Config(metadata.ResourceTopic, topic).Get, Broker: broker.Get, Cluster: cluster.Get}
+	s := SourcesOf(image, id, topic)
+	return topicconfig.Set{Topic: s.topic.Get, Broker: s.broker.Get, Cluster: s.cluster.Get}
 }

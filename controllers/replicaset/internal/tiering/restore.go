@@ -139,10 +139,10 @@ func (in Input) dataProgress() finding {
 }
 
 // mayNeedSource is true in doubt, because a complete restore invites the deletion of the source. A tiered partition copies after
-// its topic has lost the mark, and its leader knows whether it must only once it has read the manifest.
+// its topic has lost the mark.
 func (in Input) mayNeedSource(p partition) bool {
 	if p.valid {
-		return p.entry.Restoring || p.entry.Tiered && p.entry.UploadedEnd < 0
+		return p.entry.MayNeedSource()
 	}
 	return apiview.Tiered(in.State.Image, p.topic.Name)
 }

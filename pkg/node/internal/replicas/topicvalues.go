@@ -11,10 +11,6 @@ import (
 // maxCachedValues limits valuesCache to about 500 KB. A full cache starts again empty.
 const maxCachedValues = 1024
 
-// configSources identifies the inputs of a topic's values. Configs are immutable and compare by identity, and images share those
-// that have not changed, so an entry can never be stale.
-type configSources struct{ topic, broker, cluster metadata.Config }
-
 type parsedValues struct {
 	values  topicconfig.Values
 	invalid error
@@ -23,7 +19,7 @@ type parsedValues struct {
 // valuesCache spares each partition the parsing of its topic's configs, which every ISR change and retention check needs.
 type valuesCache struct {
 	mu      sync.Mutex // may be taken with any other lock held
-	entries map[configSources]parsedValues
+	entries map[brokerconfig.TopicSources]parsedValues
 }
 
 // TopicValues returns a topic's configs on this broker. applyPartition logs invalid ones.
@@ -34,18 +30,14 @@ func (m *Manager) TopicValues(image *metadata.Image, topic string) topicconfig.V
 
 // parseValues is TopicValues with the error of the first invalid config, whose default applies.
 func (m *Manager) parseValues(image *metadata.Image, topic string) (topicconfig.Values, error) {
-	key := configSources{
-		topic:   image.Config(metadata.ResourceTopic, topic),
-		broker:  image.Config(metadata.ResourceBroker, brokerconfig.ResourceName(m.cfg.NodeID)),
-		cluster: image.Config(metadata.ResourceBroker, metadata.ClusterDefault),
-	}
+	key := brokerconfig.SourcesOf(image, m.cfg.NodeID, topic)
 	c := &m.values
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	entry, cached := c.entries[key]
 	if !cached {
 		if c.entries == nil || len(c.entries) == maxCachedValues {
-			c.entries = map[configSources]parsedValues{}
+			c.entries = map[brokerconfig.TopicSources]parsedValues{}
 		}
 		entry.values, entry.invalid = m.defaults.Values(m.topicSet(image, topic))
 		c.entries[key] = entry
