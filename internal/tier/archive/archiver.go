@@ -183,7 +183,7 @@ func (a *Archiver) commit(ctx context.Context, now Time, next *layout.Manifest, 
 		return nil
 	})
 	for _, e := range dropped {
-		if !previous.Borrows(e) && a.o.Stores.Own.Delete(ctx, e.Key()) != nil {
+		if !previous.Borrows(e) && !next.Keeps(e, now.WallMillis) && a.o.Stores.Own.Delete(ctx, e.Key()) != nil {
 			a.sweepSoon(now)
 			break
 		}

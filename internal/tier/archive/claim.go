@@ -15,7 +15,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/exec"
 )
 
-// keepDiscarded is how long the objects of a history that the log has lost are kept for an administrator.
+// keepDiscarded is how long the objects of a history that the log has lost stay restorable.
 const keepDiscarded = 7 * 24 * time.Hour
 
 // errUnusable reports a manifest that this leader cannot continue.
@@ -92,13 +92,18 @@ func (a *Archiver) reconcile(ctx context.Context, now Time, p Policy, found *lay
 			return nil, err
 		}
 	}
-	next.KeepUntilMs, next.DroppedBelow = found.KeepUntilMs, found.DroppedBelow
+	next.KeepUntilMs, next.Superseded, next.DroppedBelow = found.KeepUntilMs, found.Superseded, found.DroppedBelow
 	if common < found.End {
 		next.DroppedBelow = max(next.DroppedBelow, found.End)
 	}
 	if common < found.End && found.Start < found.End {
-		next.KeepUntilMs = now.WallMillis + keepDiscarded.Milliseconds()
-		a.o.Warn(fmt.Sprintf("dropping the offsets from %d to %d from the manifest, because the leader's log has lost or replaced them", common, found.End-1))
+		// The bucket may have the last copy of these records. With a fixed serial number, a repeated attempt adds no object.
+		next.KeepUntilMs, next.Superseded = now.WallMillis+keepDiscarded.Milliseconds(), a.writer.Name(common, 0, layout.Superseded)
+		if err := put(ctx, a.o.Stores.Own, layout.DataDir+next.Superseded, found.Encode()); err != nil {
+			return nil, err
+		}
+		a.o.Warn(fmt.Sprintf("dropping the offsets from %d to %d from the manifest, because the leader's log has lost or replaced them; "+
+			"they can be restored for 7 days with %s%s", common, found.End-1, layout.DataDir, next.Superseded))
 	}
 	switch {
 	case !lacksEvicted(&next, s):

@@ -125,7 +125,7 @@ func (a *Archiver) borrow(ctx context.Context, r *Restore) (*layout.Manifest, er
 		return nil, err
 	}
 	m := *source.Manifest
-	m.BorrowedBelow, m.KeepUntilMs = m.End, 0
+	m.BorrowedBelow, m.KeepUntilMs, m.Superseded = m.End, 0, ""
 	for i, e := range m.Extents {
 		if !e.IsPage() && i < len(m.Extents)-1 {
 			continue

@@ -54,12 +54,7 @@ func TestStrayBytesBetweenBatchesDoNotStopUploads(t *testing.T) {
 	l.elect(1, false)
 	l.o.ObjectBytes = DefaultObjectBytes
 	l.write("e").expectUploaded(5, true)
-
-	restored := newLeader(t, false, l)
-	restored.settle(time.Second)
-	if got := restored.committed(); got != "abcde" {
-		t.Errorf("restored %q", got)
-	}
+	l.expectRestored("abcde")
 }
 
 func TestCorruptionOfPendingRecordsStopsTheRecoveryPoint(t *testing.T) {

@@ -62,6 +62,8 @@ func (w Writer) After(other Writer) bool {
 const (
 	Records = "records"
 	Page    = "page"
+	// Superseded is a copy of a manifest that listed records which the log has since lost.
+	Superseded = "manifest"
 )
 
 // Name returns the name of the writer's object with this serial number.
@@ -74,7 +76,7 @@ func ParseName(name string) (w Writer, ok bool) {
 	stem, kind, _ := strings.Cut(name, ".")
 	fields := strings.Split(stem, "-")
 	var n [4]int64
-	if len(fields) != len(n) || kind != Records && kind != Page {
+	if len(fields) != len(n) || kind != Records && kind != Page && kind != Superseded {
 		return Writer{}, false
 	}
 	for i := range n {

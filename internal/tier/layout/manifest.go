@@ -49,8 +49,17 @@ type Manifest struct {
 	BorrowedBelow ident.Offset `json:"borrowedBelow,omitempty"`
 	// KeepUntilMs suspends the removal of unreferenced objects, after the log has lost records that were uploaded.
 	KeepUntilMs int64 `json:"keepUntilMs,omitempty"`
+	// Superseded names the copy of the manifest from before the latest such loss. It is unreferenced too.
+	Superseded string `json:"superseded,omitempty"`
 	// DroppedBelow is the highest End of an earlier manifest whose records were removed on purpose. A replica may have dropped its copy.
 	DroppedBelow ident.Offset `json:"droppedBelow,omitempty"`
+}
+
+// Keeps reports whether a superseded manifest may still need an extent.
+func (m *Manifest) Keeps(e Extent, nowMs int64) bool {
+	superseder, ok := ParseName(m.Superseded)
+	writer, _ := ParseName(e.Name)
+	return ok && nowMs < m.KeepUntilMs && superseder.After(writer)
 }
 
 // Extent is an object with records, or a page that lists such objects.

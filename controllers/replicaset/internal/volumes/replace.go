@@ -21,7 +21,11 @@ import (
 
 // acceptLossAdvice explains how to give up data that exists only on a node's volume.
 func acceptLossAdvice(snap observed.Snapshot, id int32) string {
-	return fmt.Sprintf("To give up its data permanently instead, annotate the ReplicaSet with %s=%s", hwv1alpha1.AnnotationAcceptDataLoss, snap.LastDirectory(id))
+	advice := fmt.Sprintf("To give up its data permanently instead, annotate the ReplicaSet with %s=%s", hwv1alpha1.AnnotationAcceptDataLoss, snap.LastDirectory(id))
+	if tiering := snap.RS.Spec.TieredStorage; tiering != nil && tiering.Backup != nil {
+		advice += " (untiered partitions do not recover from the backup, so restore it into another ReplicaSet first)"
+	}
+	return advice
 }
 
 // ProtectOnlyCopies cancels reassignments that would leave a partition's only replica on a deleted volume.
