@@ -97,12 +97,15 @@ func newCache(quota *membudget.Quota, clock loop.Clock) *cache {
 // find returns an item, which may be loading, or nil.
 func (c *cache) find(key itemKey) *item {
 	it := c.items[key]
-	if it != nil && it.err != nil && it.pins == 0 && c.clock.Now().Sub(it.usedAt) > errorLifetime {
+	if it != nil && it.err != nil && it.pins == 0 && c.mayRetry(it) {
 		c.remove(it)
 		return nil
 	}
 	return it
 }
+
+// mayRetry reports whether a failed item may be removed, which makes the next fetch load it again.
+func (c *cache) mayRetry(it *item) bool { return c.clock.Now().Sub(it.usedAt) > errorLifetime }
 
 // reserve adds an item that is loading, or returns nil if there is no room. owner is empty unless principals are limited to a
 // share.
@@ -117,8 +120,11 @@ func (c *cache) reserve(key itemKey, bytes int64, owner string, ahead bool) *ite
 	if !fits() || ahead && need < bytes {
 		return nil
 	}
-	for c.quota.Used()+bytes > capacity && c.spent.Len() > 0 {
-		c.remove(c.spent.Front().Value.(*item))
+	for e := c.spent.Front(); e != nil && c.quota.Used()+bytes > capacity; {
+		oldest := e.Value.(*item)
+		if e = e.Next(); oldest.err == nil || c.mayRetry(oldest) {
+			c.remove(oldest)
+		}
 	}
 	it := &item{key: key, owner: owner, bytes: bytes, pins: 1, loading: true}
 	c.quota.Overdraw(bytes)
@@ -169,11 +175,11 @@ func (c *cache) touch(it *item, spent bool) {
 	c.unpin(it)
 }
 
-// spendIndex lets other items replace the index of an object that was read to its end.
+// spendIndex lets other items replace the index of an object whose reader has reached its end or an invalid block.
 func (c *cache) spendIndex(partition ident.TopicPartition, object string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if it := c.items[itemKey{partition, object, indexBlock}]; it != nil && !it.loading {
+	if it := c.items[itemKey{partition, object, indexBlock}]; it != nil && !it.loading && it.err == nil {
 		c.touch(it, true)
 	}
 }
@@ -221,6 +227,11 @@ func (c *cache) loaded(it *item, result content) {
 	c.mu.Lock()
 	waiters := it.waiters
 	it.content, it.loading, it.waiters, it.spent = result, false, nil, result.err != nil
+	if unused := it.bytes - itemOverhead; it.err != nil {
+		c.hold(it, -unused)
+		c.quota.Release(unused)
+		it.bytes -= unused
+	}
 	c.unpin(it)
 	c.mu.Unlock()
 	for _, w := range waiters {

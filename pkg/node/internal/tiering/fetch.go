@@ -55,9 +55,6 @@ func (s *Service) Fetch(q Query) (r Records) {
 	reader := reader{Service: s, history: history, query: q}
 	at, blocks := reader.pinBlocks()
 	r.Invalid = errors.Is(reader.err, layout.ErrInvalid)
-	if len(blocks) == 0 {
-		return r
-	}
 	selection, spent := q.Selection, 0
 	selection.Below = min(q.Below, at.object.End)
 	for _, it := range blocks {
@@ -71,15 +68,15 @@ func (s *Service) Fetch(q Query) (r Records) {
 		}
 		spent++
 	}
+	if r.Invalid || r.Bytes > 0 && selection.From >= at.object.End {
+		s.cache.spendIndex(q.Partition, at.object.Name)
+	}
 	if r.Bytes == 0 {
 		s.cache.release(blocks, 0)
 		return r
 	}
 	for _, it := range blocks {
 		r.Held += it.bytes
-	}
-	if selection.From >= at.object.End {
-		s.cache.spendIndex(q.Partition, at.object.Name)
 	}
 	r.Aborts = layout.Overlapping(at.index.Aborts, q.From, selection.From)
 	r.Release = func() { s.cache.release(blocks, spent) }

@@ -89,6 +89,12 @@ func (h *harness) onRead(before func() error) {
 	}
 }
 
+// corrupt changes a byte of the first object with records.
+func (h *harness) corrupt(position int64) {
+	keys := h.store.Keys()
+	h.store.Corrupt(keys[slices.IndexFunc(keys, func(key string) bool { return strings.HasSuffix(key, layout.Records) })], position)
+}
+
 func TestSequentialReaderNeedsOneRequestFor4Blocks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHarness(t)
@@ -185,6 +191,9 @@ func TestPagesOfManyPrincipalsLeaveRoomForOneIndexAndOneBlock(t *testing.T) {
 		c.reserve(itemKey{object: strconv.Itoa(i), block: pageBlock}, pageBytes, strconv.Itoa(i), false)
 	}
 	for _, block := range []int{indexBlock, 0} {
+		if c.reserve(itemKey{object: "ahead", block: block}, 100<<10, "a", true) != nil {
+			t.Errorf("kind %d: reading ahead overdraws the cache", block)
+		}
 		first := c.reserve(itemKey{object: "a", block: block}, 100<<10, "a", false)
 		second := c.reserve(itemKey{object: "b", block: block}, 100<<10, "b", false)
 		if first == nil || second != nil {
@@ -249,13 +258,43 @@ func TestCorruptBlockFailsOnlyItsOwnOffsets(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHarness(t)
 		c := h.consumer(h.upload(ident.UUID{2}, 0, 30, 100_000), 4<<20)
-		keys := h.store.Keys()
-		h.store.Corrupt(keys[slices.IndexFunc(keys, func(key string) bool { return strings.HasSuffix(key, layout.Records) })], 1_500_000)
+		h.corrupt(1_500_000)
 		if c.readTo(10); !c.fetch().Invalid {
 			t.Error("the corrupt block was served")
 		}
 		c.query.From = 20
 		c.readTo(30)
+	})
+}
+
+func TestRetriesOfACorruptBlockDoNotKeepOtherIndexesOut(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newHarness(t)
+		h.cache.quota = membudget.NewQuota(summaryShare * itemOverhead) // One index reaches the limit.
+		stuck := h.consumer(h.upload(ident.UUID{2}, 0, 1, 100), 1<<20)
+		h.corrupt(80)
+		other := h.consumer(h.upload(ident.UUID{3}, 0, 1, 100), 1<<20)
+		if !stuck.fetch().Invalid {
+			t.Error("the corrupt block was served")
+		}
+		began := time.Now()
+		if other.readTo(1); time.Since(began) >= readPatience {
+			t.Error("the other reader waited for the index to expire, which a retry would prevent")
+		}
+	})
+}
+
+func TestFailedLoadsDoNotEvictEachOthersErrors(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for _, bytes := range []int64{1 << 20, 9 << 20} {
+			c := newCache(membudget.NewQuota(8<<20), loop.NewClock())
+			for block := range 10 {
+				c.loaded(c.reserve(itemKey{block: block}, bytes, "", false), content{err: errors.New("connection refused")})
+			}
+			if len(c.items) != 10 || c.quota.Used() != 10*itemOverhead || len(c.held) != 0 {
+				t.Errorf("blocks of %d bytes: %d errors use %d bytes, and hold %v", bytes, len(c.items), c.quota.Used(), c.held)
+			}
+		}
 	})
 }
 
