@@ -16,12 +16,13 @@ import (
 )
 
 // kafkaProperties give replication its own listener, as in Highwater. The delays free a deleted topic's disk space
-// before the next round instead of a minute later.
+// before the next round instead of a minute later. The default backoff of 20 ms would limit the rate of transactions.
 const kafkaProperties = `listeners=EXTERNAL://%[1]s,INTERNAL://%[2]s,CONTROLLER://%[3]s
 listener.security.protocol.map=EXTERNAL:%[4]s,INTERNAL:%[4]s,CONTROLLER:%[4]s
 inter.broker.listener.name=INTERNAL
 log.segment.delete.delay.ms=200
 log.initial.task.delay.ms=1000
+add.partitions.to.txn.retry.backoff.ms=1
 `
 
 const kafkaTLSProperties = `ssl.keystore.type=PEM

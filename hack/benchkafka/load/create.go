@@ -42,8 +42,10 @@ func (c create) Round(ctx context.Context, meter *Meter) (report.Sample, error) 
 func (create) Close(context.Context) error { return nil }
 
 // createAndWrite requests a topic and immediately writes a record to each partition. The producer retries every 100 ms
-// until ctx ends, because the brokers open thousands of replicas meanwhile.
+// for up to 10 minutes, because the brokers open thousands of replicas meanwhile.
 func createAndWrite(ctx context.Context, target Target, partitions int) (*producer, error) {
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Minute)
+	defer cancel()
 	topic, err := target.RequestTopic(ctx, cluster.Topic{Partitions: int32(partitions)})
 	if err != nil {
 		return nil, err

@@ -76,6 +76,8 @@ func Workloads() []Workload {
 	wide := bulk{partitions: 500, records: 100_000, values: randomValues, keepTopic: true}
 	small := bulk{partitions: 12, records: 1_200_000, values: textValues, lz4: true}
 	paced := steady{partitions: 12, records: 3 * steadyRate}
+	// Each round fills a file of Highwater's flush journal, so that it includes the deferred syncs of the segments.
+	const journalRecords = 32_000
 	return []Workload{
 		{Name: "steady", Floor: true, Metered: true, Counted: true, Open: paced.open},
 		{Name: "single", Floor: true, Metered: true, Counted: true, Open: single{duration: 1500 * time.Millisecond}.open},
@@ -87,8 +89,8 @@ func Workloads() []Workload {
 		{Name: "java-steady", Java: true, Metered: true, Open: javaProducer{client: new(javaClient), records: 3 * steadyRate, paced: true}.open},
 		{Name: "group", Metered: true, Open: consume{records: 240_000, passes: 5, members: 3}.open},
 		{Name: "rebalance", Open: openRebalance},
-		{Name: "flush-12", Metered: true, Open: flush{partitions: 12, producers: 64, records: 6400}.open},
-		{Name: "flush-500", Metered: true, Open: flush{partitions: 500, producers: 64, records: 6400}.open},
+		{Name: "flush-12", Metered: true, Open: flush{partitions: 12, producers: 64, records: journalRecords}.open},
+		{Name: "flush-500", Metered: true, Open: flush{partitions: 500, producers: 64, records: journalRecords}.open},
 		{Name: "txn", Metered: true, Open: transactions{producers: 4, duration: 2 * time.Second}.open},
 		{Name: "cold-read", Profiled: true, Open: disturbed{newDisturbance: newColdRead}.open},
 		{Name: "compaction", Profiled: true, Open: disturbed{newDisturbance: newCompaction}.open},
