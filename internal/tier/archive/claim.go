@@ -51,6 +51,11 @@ func (a *Archiver) claim(ctx context.Context, now Time, p Policy) error {
 		a.manifest, a.epochStart = next, s.EpochStart
 		return nil
 	}
+	if next.Superseded != "" && next.Superseded != found.Superseded { // The bucket may have the last copy of the dropped records.
+		if err := put(ctx, a.o.Stores.Own, layout.DataDir+next.Superseded, found.Encode()); err != nil {
+			return err
+		}
+	}
 	if a.sweepSoon(now); !s.Tiered && !p.Backup { // The sweep is all that remains to do.
 		a.sweepAt = now.Monotonic
 	}
@@ -97,11 +102,8 @@ func (a *Archiver) reconcile(ctx context.Context, now Time, p Policy, found *lay
 		next.DroppedBelow = max(next.DroppedBelow, found.End)
 	}
 	if common < found.End && found.Start < found.End {
-		// The bucket may have the last copy of these records. With a fixed serial number, a repeated attempt adds no object.
+		// With a fixed serial number, a repeated attempt adds no object.
 		next.KeepUntilMs, next.Superseded = now.WallMillis+keepDiscarded.Milliseconds(), a.writer.Name(common, 0, layout.Superseded)
-		if err := put(ctx, a.o.Stores.Own, layout.DataDir+next.Superseded, found.Encode()); err != nil {
-			return nil, err
-		}
 		a.o.Warn(fmt.Sprintf("dropping the offsets from %d to %d from the manifest, because the leader's log has lost or replaced them; "+
 			"they can be restored for 7 days with %s%s", common, found.End-1, layout.DataDir, next.Superseded))
 	}

@@ -1,11 +1,13 @@
 package archive
 
 import (
+	"errors"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/highwater-io/highwater/internal/tier/layout"
+	"github.com/highwater-io/highwater/internal/tier/objstore/storetest"
 )
 
 // afterLoss returns a partition that has backed up "abcd", lost all but the surviving records, and received "x" and "y" from 2 leaders.
@@ -46,6 +48,24 @@ func TestSupersededManifestRestoresRecordsThatTheLogHasLost(t *testing.T) {
 			l.must(l.store.Create(t.Context(), "manifests/01000000000000000000", saved))
 			l.expectRestored("abcd")
 		})
+	}
+}
+
+func TestManifestIsNotReplacedUntilItIsSaved(t *testing.T) {
+	old := newLeader(t, false, nil).write("abcd")
+	l := newLeader(t, false, nil).write("ab")
+	l.stores = old.stores
+	old.store.Intercept = func(op storetest.Op, _ string, do func() error) error {
+		if op == storetest.OpPut {
+			return errors.New("quota exceeded")
+		}
+		return do()
+	}
+	l.elect(1, false)
+	l.settle(time.Second)
+	old.expectRestored("abcd")
+	if history, known := l.History(); !known || history.End != 2 {
+		t.Errorf("readers see %+v, want only the surviving records", history.Manifest)
 	}
 }
 
