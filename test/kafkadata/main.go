@@ -112,7 +112,8 @@ func (p *proof) ours(ctx context.Context) error {
 	}
 	defer s.kill()
 	p.say("our node has formatted a directory")
-	if err := createTopic(ctx, s.seed, "orders", 2, map[string]string{"segment.bytes": "1048576", "retention.ms": "-1"}); err != nil {
+	// With flush.messages, a killed node leaves its flush journal and the guards in the directory.
+	if err := createTopic(ctx, s.seed, "orders", 2, map[string]string{"segment.bytes": "1048576", "retention.ms": "-1", "flush.messages": "1"}); err != nil {
 		return err
 	}
 	if err := createTopic(ctx, s.seed, "small", 1, nil); err != nil {

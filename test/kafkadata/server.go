@@ -193,6 +193,9 @@ func format(ctx context.Context, dir string, clusterID string, p ports, level in
 // Kafka retries, and no file is involved.
 var earlyRegistration = regexp.MustCompile(`(?m)^.*apiKey=CONTROLLER_REGISTRATION.*\n.*NotControllerException.*\n(\t.*\n|Caused by: .*NotControllerException.*\n)*`)
 
+// pauseRace is an error about the in-memory state of Kafka's cleaner, which a frequent retention check can hit while Kafka starts.
+var pauseRace = regexp.MustCompile(`(?m)^.*scheduled task 'kafka-log-retention'\n.*cannot be resumed since it is not paused.*\n(\t.*\n)*`)
+
 // crashRecovery matches what Kafka logs after our node was killed. A small active segment has no index file yet, and Kafka's
 // coordinators stop loading when it registers again.
 var crashRecovery = regexp.MustCompile(`Could not find offset index file|Stopped loading records from \S+ because the partition is not online`)
@@ -204,7 +207,8 @@ func complaints(dir string, crashed bool) ([]string, error) {
 		return nil, err
 	}
 	var found []string
-	for line := range strings.Lines(earlyRegistration.ReplaceAllString(string(raw), "")) {
+	raw = pauseRace.ReplaceAll(earlyRegistration.ReplaceAll(raw, nil), nil)
+	for line := range strings.Lines(string(raw)) {
 		if crashed && crashRecovery.MatchString(line) {
 			continue
 		}
