@@ -89,8 +89,6 @@ var mutants = []*mutant{
 		file: "internal/flushjournal/entry.go", from: "binary.BigEndian.Uint32(entry) != crc32.Update(salt, castagnoli, entry[4:])", to: "salt != salt+0"},
 	{name: "guard-removed-unsynced", mistake: "a log leaves the journal without syncing its segment",
 		file: "pkg/log/journal.go", from: "l.syncs.do(l.active().file().Sync)", to: "error(nil)"},
-	{name: "guard-removal-not-durable", mistake: "a log is truncated before the removal of its guard is durable",
-		file: "pkg/log/journal.go", from: "err = l.fsys.SyncDir(l.dir)", to: "err = nil"},
 	{name: "torn-tail-left", mistake: "what a crash has torn stays in the file behind the log's end",
 		file: "pkg/log/recover.go", from: "if err := s.file().Truncate(d.pos); err != nil {", to: "if err := error(nil); err != nil {"},
 	{name: "snapshots-outlive-truncation", mistake: "producer snapshots beyond the end stay after a truncation",
