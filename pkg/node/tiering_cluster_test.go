@@ -1,6 +1,7 @@
 package node
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -125,6 +126,13 @@ func (c *tieredCluster) expect(topic string, from, to int, opts ...kgo.Opt) {
 			from++
 		}
 	}
+}
+
+// fetchFrom returns the part of a Fetch request for a topic's first partition.
+func (c *tieredCluster) fetchFrom(topic string, offset int) kmsg.FetchRequestTopic {
+	p := kmsg.NewFetchRequestTopicPartition()
+	p.FetchOffset, p.PartitionMaxBytes = int64(offset), 1<<20
+	return kmsg.FetchRequestTopic{Topic: topic, TopicID: c.topicID(topic), Partitions: []kmsg.FetchRequestTopicPartition{p}}
 }
 
 // listOffset asks the leader of orders.
@@ -289,9 +297,8 @@ func TestDamagedObjectFailsOnlyItsOwnRange(t *testing.T) {
 	id := c.topicID("orders")
 	c.must(os.Remove(c.objects(id)[0]))
 
-	request, p := kmsg.NewPtrFetchRequest(), kmsg.NewFetchRequestTopicPartition()
-	p.PartitionMaxBytes, request.MinBytes, request.MaxWaitMillis = 1<<20, 1, 500
-	request.Topics = []kmsg.FetchRequestTopic{{Topic: "orders", TopicID: id, Partitions: []kmsg.FetchRequestTopicPartition{p}}}
+	request := kmsg.NewPtrFetchRequest()
+	request.MinBytes, request.MaxWaitMillis, request.Topics = 1, 500, []kmsg.FetchRequestTopic{c.fetchFrom("orders", 0)}
 	c.eventually("the fetch fails", func() error {
 		response, err := request.RequestWith(t.Context(), producer.Broker(0))
 		if err != nil || response.Topics[0].Partitions[0].ErrorCode != kerr.KafkaStorageError.Code {
@@ -394,16 +401,32 @@ func TestPartitionThatWaitsForTheStoreDoesNotDelayTheOthersOfAFetch(t *testing.T
 	c.createTiered(0)
 	c.createOn("plain", 0)
 	producer := c.producer()
+	c.fill(producer, "plain", 0, 1)
 	c.fill(producer, "orders", 0, 400)
 	c.awaitEvicted(250, 0)
 	restore := c.cutBucket()
-	// Only a wake-up can end these fetches in time.
-	ctx, consumer := c.deadline(), c.client(kgo.ConsumeTopics("orders", "plain"), kgo.FetchMaxWait(time.Hour))
-	for i := range 3 {
-		c.fill(producer, "plain", i, i+1)
-		if records := consumer.PollFetches(ctx).Records(); len(records) != 1 || records[0].Topic != "plain" {
-			t.Fatalf("got %d records instead of record %d of plain", len(records), i)
+	// Only a wake-up can end these fetches in time. A consumer cannot send them, because its first fetch may lack a topic.
+	request := kmsg.NewPtrFetchRequest()
+	request.MinBytes, request.MaxWaitMillis, request.SessionEpoch = 1, int32(time.Hour.Milliseconds()), 0
+	request.Topics = []kmsg.FetchRequestTopic{c.fetchFrom("orders", 0)}
+	for offset := 1; offset <= 3; offset++ {
+		request.Topics = append(request.Topics, c.fetchFrom("plain", offset))
+		var response *kmsg.FetchResponse
+		ctx, done := c.deadline(), make(chan error, 1)
+		go func() {
+			var err error
+			response, err = request.RequestWith(ctx, producer.Broker(0))
+			done <- err
+		}()
+		c.wantMetric(0, `highwater_purgatory_size{operation="Fetch"}`, 1)
+		c.fill(producer, "plain", offset, offset+1)
+		c.must(<-done)
+		if !slices.ContainsFunc(response.Topics, func(topic kmsg.FetchResponseTopic) bool {
+			return topic.TopicID == c.topicID("plain") && bytes.Contains(topic.Partitions[0].RecordBatches, bulkyValue(offset))
+		}) {
+			t.Fatalf("the response lacks offset %d of plain: %+v", offset, response)
 		}
+		request.SessionID, request.SessionEpoch, request.Topics = response.SessionID, request.SessionEpoch+1, nil
 	}
 	restore()
 	c.expect("orders", 0, 400)
