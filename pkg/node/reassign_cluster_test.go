@@ -38,10 +38,19 @@ func (c *testCluster) reassign(client *kgo.Client, topic string, replicas ...int
 // createOn makes a topic with one partition on the nodes.
 func (c *testCluster) createOn(topic string, replicas ...int32) {
 	c.t.Helper()
+	c.createWithConfigs(topic, replicas)
+}
+
+// createWithConfigs is createOn with configs, given as names and values. They apply from the first record on.
+func (c *testCluster) createWithConfigs(topic string, replicas []int32, configs ...string) {
+	c.t.Helper()
 	r := kmsg.NewPtrCreateTopicsRequest()
 	t, a := kmsg.NewCreateTopicsRequestTopic(), kmsg.NewCreateTopicsRequestTopicReplicaAssignment()
 	a.Replicas = replicas
 	t.Topic, t.NumPartitions, t.ReplicationFactor, t.ReplicaAssignment = topic, -1, -1, append(t.ReplicaAssignment, a)
+	for pair := range slices.Chunk(configs, 2) {
+		t.Configs = append(t.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: pair[0], Value: &pair[1]})
+	}
 	r.Topics = append(r.Topics, t)
 	answer, err := r.RequestWith(c.t.Context(), c.client())
 	if err != nil || answer.Topics[0].ErrorCode != 0 {

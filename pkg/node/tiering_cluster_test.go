@@ -81,8 +81,7 @@ func (c *tieredCluster) configure(topic string, configs ...string) {
 // createTiered creates orders, which keeps as little as possible on its volumes.
 func (c *tieredCluster) createTiered(replicas ...int32) {
 	c.t.Helper()
-	c.createOn("orders", replicas...)
-	c.configure("orders", "remote.storage.enable", "true", "segment.bytes", "1048576", "local.retention.bytes", "1")
+	c.createWithConfigs("orders", replicas, "remote.storage.enable", "true", "segment.bytes", "1048576", "local.retention.bytes", "1")
 }
 
 func bulkyValue(i int) []byte {
@@ -199,8 +198,11 @@ func TestClientsSeeOneLogAcrossTiersElectionsAndReassignments(t *testing.T) {
 	c := prepareTiered(t, 3, nil).run()
 	c.createTiered(0, 1)
 	producer := c.producer()
-	c.fill(producer, "orders", 0, 1000)
-	c.awaitEvicted(850, 0, 1)
+	c.fill(producer, "orders", 0, 800)
+	c.awaitEvicted(650, 0) // Retention removes whole objects, so it needs one that ends here.
+	c.fill(producer, "orders", 800, 1000)
+	c.awaitEvicted(850, 0)
+	c.awaitEvicted(750, 1) // A follower's segments can end elsewhere.
 	c.expect("orders", 0, 1000)
 
 	local, tiered := c.listOffset(replicas.TimestampEarliestLocal), c.listOffset(replicas.TimestampLatestTiered)
