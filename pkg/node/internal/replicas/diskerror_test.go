@@ -111,7 +111,10 @@ func diskWork(b *testBroker) map[string]int {
 	small := func(topic, key, value string) metadata.Record {
 		return &metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: topic, Name: key, Value: &value}
 	}
-	b.Apply(append(nodetest.TopicRecords("orders", nodetest.OrdersID, 2, nil), small("orders", "segment.bytes", "1048576"), small("orders", "retention.ms", "-1"))...)
+	// The partitions of one update are opened concurrently, so each gets its own.
+	orders := nodetest.TopicRecords("orders", nodetest.OrdersID, 2, nil)
+	b.Apply(orders[0], orders[1], small("orders", "segment.bytes", "1048576"), small("orders", "retention.ms", "-1"))
+	b.Apply(orders[2])
 	b.Apply(append(nodetest.TopicRecords("gone", gone, 1, nil), small("gone", "segment.bytes", "1048576"), small("gone", "retention.bytes", "1"))...)
 	for range 8 {
 		write("orders", 0, nodetest.OrdersID)
