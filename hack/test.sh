@@ -50,7 +50,7 @@ jobs=$((cores < 4 ? cores : 4))
 export GORACE="atexit_sleep_ms=0 ${GORACE:-}"
 status=0
 if ! $short; then
-  make --no-print-directory sim SEED="$seed" SIM_ARGS="-quorum=1000 -isr=500 -groups=200 -transactions=200" || status=1
+  make --no-print-directory sim SEED="$seed" SIM_ARGS="-quorum=1000 -isr=500 -groups=200 -transactions=200 -mirrors=200 -tier=200" || status=1
 fi
 logs=$(mktemp -d)
 trap 'rm -rf "$logs"' EXIT
