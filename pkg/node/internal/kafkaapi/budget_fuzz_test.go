@@ -14,11 +14,13 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/admission"
 	"github.com/highwater-io/highwater/internal/membudget"
 	"github.com/highwater-io/highwater/internal/testkit/virtualtime"
+	"github.com/highwater-io/highwater/internal/txn"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -30,7 +32,9 @@ import (
 )
 
 const (
-	fuzzPartitions = 8
+	fuzzPartitions      = 8
+	fuzzTransactionalID = "t"
+	fuzzProducerID      = 1
 	// unchargedBytes allows for a connection, free buffers, and the runtime's own allocations.
 	unchargedBytes = 256 << 10
 )
@@ -56,6 +60,8 @@ type requestGenerator struct {
 	random *rand.Rand
 	// inflate counts down to the array, string or byte field that gets entries elements.
 	inflate, entries int
+	// transactional makes the request come from the producer that initFuzzedProducer registers.
+	transactional bool
 }
 
 func oneOf[T any](g *requestGenerator, values ...T) T { return values[g.random.IntN(len(values))] }
@@ -76,11 +82,13 @@ func (g *requestGenerator) fill(v reflect.Value, name string) {
 		*value = oneOf(g, "orders", "orders", "orders", "0", fmt.Sprint(g.random.Int()), strings.Repeat("x", 249))
 		if name == "ServerAssignor" {
 			*value = "uniform"
+		} else if g.transactional && isTransactionalID(name) {
+			*value = fuzzTransactionalID
 		}
 	case *[]byte:
 		*value = make([]byte, g.length(1)*16)
 		if name == "Records" {
-			*value = batch.NewBuilder(0, -1, 1000).Append(nil, nil).Build()
+			*value = g.records()
 		}
 	case *bool:
 		*value = g.random.IntN(2) == 0
@@ -89,11 +97,23 @@ func (g *requestGenerator) fill(v reflect.Value, name string) {
 	}
 }
 
+func isTransactionalID(field string) bool {
+	return field == "TransactionID" || strings.HasPrefix(field, "TransactionalID")
+}
+
+func (g *requestGenerator) records() []byte {
+	builder := batch.NewBuilder(0, -1, 1000)
+	if g.transactional {
+		builder = builder.Producer(fuzzProducerID, 0, 0).Transactional()
+	}
+	return builder.Append(nil, nil).Build()
+}
+
 func (g *requestGenerator) fillByKind(v reflect.Value, name string) {
 	switch {
 	case v.CanInt():
 		v.SetInt(g.number(name))
-	case v.Kind() == reflect.Pointer && !slices.Contains([]string{"TransactionID", "TransactionalID", "SubscribedTopicRegex"}, name):
+	case v.Kind() == reflect.Pointer && name != "SubscribedTopicRegex" && (g.transactional || !isTransactionalID(name)):
 		v.Set(reflect.New(v.Type().Elem()))
 		g.fill(v.Elem(), name)
 	case v.Kind() == reflect.Slice:
@@ -118,12 +138,20 @@ func (g *requestGenerator) number(field string) int64 {
 		return -1
 	case "SessionID", "SessionEpoch", "FetchOffset", "MemberEpoch":
 		return 0
+	case "ProducerID":
+		if g.transactional {
+			return fuzzProducerID
+		}
+	case "ProducerEpoch":
+		if g.transactional {
+			return 0
+		}
 	case "Acks":
 		return oneOf[int64](g, 1, -1)
 	case "ResourceType":
 		return oneOf[int64](g, 2, 2, 4)
 	case "TimeoutMillis", "MaxWaitMillis", "MinBytes", "MaxBytes", "PartitionMaxBytes", "ResponsePartitionLimit",
-		"SessionTimeoutMillis", "RebalanceTimeoutMillis":
+		"SessionTimeoutMillis", "RebalanceTimeoutMillis", "TransactionTimeoutMillis":
 		return 10_000
 	}
 	return g.random.Int64N(4) - 1
@@ -166,7 +194,7 @@ func liveHeapBytes() int64 {
 }
 
 func chargedBytes(budget *membudget.Budget) int64 {
-	total := budget.Decompression.Used() + budget.ProducerState.Used() + budget.Groups.Used()
+	total := budget.Decompression.Used() + budget.ProducerState.Used() + budget.Groups.Used() + budget.Transactions.Used()
 	for _, t := range []membudget.Traffic{budget.Clients, budget.Peers} {
 		total += t.Bodies.Used() + t.Decoded.Used() + t.Fetches.Used() + t.Responses.Used() + t.Unsent.Used() + t.SendBuffers.Used() + t.Sessions.Used()
 	}
@@ -178,15 +206,19 @@ func chargedBytes(budget *membudget.Budget) int64 {
 // Package group fuzzes sequences of group requests.
 func FuzzHandlersRetainOnlyWhatIsCharged(f *testing.F) {
 	routes := fuzzedRoutes()
-	for i := range routes {
-		f.Add(uint8(i), uint8(0), uint8(0), uint16(3000), uint64(1))
-		f.Add(uint8(i), uint8(0), uint8(1), uint16(3000), uint64(1))
+	for i, route := range routes {
+		for inflate := range uint8(2) {
+			f.Add(uint8(i), uint8(0), inflate, uint16(3000), uint64(1), false)
+			if _, ok := transactionVersions[route.key]; ok {
+				f.Add(uint8(i), uint8(0), inflate, uint16(3000), uint64(1), true)
+			}
+		}
 	}
-	f.Fuzz(func(t *testing.T, route, versionsBack, inflate uint8, entries uint16, seed uint64) {
+	f.Fuzz(func(t *testing.T, route, versionsBack, inflate uint8, entries uint16, seed uint64, transactional bool) {
 		key := routes[int(route)%len(routes)]
 		row, _ := wire.TableFor(key.listener).Lookup(key.key.Int16())
 		request := key.key.Request()
-		generator := &requestGenerator{rand.New(rand.NewPCG(seed, 0)), int(inflate % 8), int(entries)}
+		generator := &requestGenerator{rand.New(rand.NewPCG(seed, 0)), int(inflate % 8), int(entries), transactional}
 		generator.fill(reflect.ValueOf(request).Elem(), "")
 		switch r := request.(type) { // only new members can join
 		case *kmsg.JoinGroupRequest:
@@ -201,10 +233,24 @@ func FuzzHandlersRetainOnlyWhatIsCharged(f *testing.F) {
 	})
 }
 
+// initFuzzedProducer enables transactions and registers a producer, so that its requests are not rejected early.
+func initFuzzedProducer(t *testing.T, b *testBroker) {
+	b.Apply(&metadata.FeatureLevelRecord{Name: metadata.FeatureTransaction, FeatureLevel: 2}, &metadata.ProducerIDsRecord{NextProducerID: 1000})
+	var producer *txn.Producer
+	b.transactions.Each(func(s *txn.Shard, now txn.Time) {
+		request := txn.InitRequest{ID: fuzzTransactionalID, TimeoutMillis: 10_000, Current: txn.NoProducer}
+		s.Init(now, request, func(p *txn.Producer, _ *kerr.Error) { producer = p })
+	})
+	if producer == nil || *producer != (txn.Producer{ID: fuzzProducerID}) {
+		t.Fatalf("the coordinator assigned producer %+v, want %d at epoch 0", producer, fuzzProducerID)
+	}
+}
+
 func expectHeapCharged(t *testing.T, name string, listener wire.Listener, frame []byte) {
 	b, voter := newTestBroker(t), &busyVoter{}
 	b.Register()
 	b.Apply(nodetest.TopicRecords("orders", nodetest.OrdersID, fuzzPartitions, nil)...)
+	initFuzzedProducer(t, b)
 	shard := group.NewShard(group.Config{Timing: group.DefaultTiming(), Memory: b.memory.Groups, NewID: func() ident.UUID { return ident.UUID{1} }})
 	shard.Activate(group.Time{}, group.TopicsOf(b.Committed))
 	b.groups = &oneShard{shard: shard}
