@@ -27,6 +27,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/exec"
 	"github.com/highwater-io/highwater/pkg/node/internal/nodetest"
+	"github.com/highwater-io/highwater/pkg/node/internal/sequence"
 	"github.com/highwater-io/highwater/pkg/quorum/raft"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
@@ -273,6 +274,7 @@ func expectHeapCharged(t *testing.T, name string, listener wire.Listener, frame 
 	before := liveHeapBytes()
 	compare := func(when string) {
 		synctest.Wait()
+		b.sequences = sequence.NewGuard() // sequence.Remembered bounds it instead of a pool
 		var retained, charged int64
 		for range 100 { // large free buffers are dropped in the background, after several collections
 			if retained, charged = liveHeapBytes()-before-stored(), chargedBytes(b.memory); retained <= charged+unchargedBytes {
