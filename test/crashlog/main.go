@@ -13,8 +13,8 @@ import (
 
 func main() {
 	p := &proof{stats: &stats{}}
-	flag.DurationVar(&p.duration, "for", 5*time.Minute, "how long to play histories")
-	flag.Int64Var(&p.least, "cases", 200_000, "fail when fewer cases than this were played")
+	flag.DurationVar(&p.duration, "for", 5*time.Minute, "the minimum time to play histories")
+	flag.Int64Var(&p.least, "cases", 200_000, "the minimum number of cases")
 	flag.Uint64Var(&p.seed, "seed", 1, "the first history")
 	flag.IntVar(&p.only, "case", 0, "play this case of the history -seed alone, and tell of it")
 	flag.IntVar(&p.workers, "workers", runtime.GOMAXPROCS(0), "histories at a time")
@@ -38,7 +38,7 @@ func main() {
 	os.Exit(p.run())
 }
 
-// proof plays histories one after the other until its time is over or one fails.
+// proof plays histories one after the other until it has reached both its time and its number of cases, or one fails.
 type proof struct {
 	duration time.Duration
 	least    int64
@@ -81,7 +81,7 @@ func (p *proof) run() int {
 	var wg sync.WaitGroup
 	for range p.workers {
 		wg.Go(func() {
-			for failed.Load() == nil && time.Since(started) < p.duration && p.stats.cases.Load() < p.stopAfter {
+			for failed.Load() == nil && (time.Since(started) < p.duration || p.stats.cases.Load() < p.least) && p.stats.cases.Load() < p.stopAfter {
 				if f := play(next.Add(1)-1, p.mutant, p.stats, 0); f != nil {
 					failures.Add(1)
 					failed.CompareAndSwap(nil, f)
@@ -103,7 +103,7 @@ func (p *proof) run() int {
 		return 1
 	}
 	if cases < p.least {
-		fmt.Printf("crash-log: MISSED: fewer than %d cases; give it more time (-for)\n", p.least)
+		fmt.Printf("crash-log: MISSED: fewer than %d cases; raise -stop-after or lower -cases\n", p.least)
 		return 1
 	}
 	fmt.Println("crash-log: ok")
