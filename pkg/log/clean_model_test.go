@@ -118,7 +118,7 @@ func (m *cleanMachine) check(t *rapid.T) {
 func (p *Producers) ends() map[int64]string {
 	out := map[int64]string{}
 	for id, s := range p.byID {
-		sequence, offset, _, _ := s.last()
+		sequence, offset := s.last().lastSequence, s.last().last
 		out[id] = fmt.Sprint(s.epoch, sequence, offset)
 	}
 	return out

@@ -372,6 +372,11 @@ func (l *Log) finishOpen(clean bool, table *epoch.Table, rec *Recovery) error {
 	if err := l.examineAnd(func() error { return l.rebuildProducers(rec) }); err != nil {
 		return err
 	}
+	if !clean {
+		if err := l.recoverSnapshots(rec); err != nil {
+			return err
+		}
+	}
 	if err := l.damageChanged(); err != nil {
 		return err
 	}

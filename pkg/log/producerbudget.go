@@ -71,8 +71,7 @@ func byLastAppend(a, b *producer) int {
 }
 
 func (s *producer) lastOffset() ident.Offset {
-	_, offset, _, _ := s.last()
-	return max(offset, s.lastMarker)
+	return max(s.last().last, s.lastMarker)
 }
 
 func (p *Producers) clear() {

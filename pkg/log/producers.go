@@ -3,7 +3,6 @@ package log
 import (
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 
 	"github.com/highwater-io/highwater/pkg/batch"
@@ -197,14 +196,18 @@ func (s *producer) setEpoch(epoch int16) {
 	}
 }
 
-func (s *producer) add(h batch.Header) {
-	s.setEpoch(h.ProducerEpoch)
+func (s *producer) remember(b producerBatch) {
 	if s.n == keptBatches {
 		copy(s.batches[:], s.batches[1:])
 		s.n--
 	}
-	s.batches[s.n] = producerBatch{h.BaseSequence, h.LastSequence(), h.BaseOffset, h.LastOffset(), h.MaxTimestamp}
+	s.batches[s.n] = b
 	s.n++
+}
+
+func (s *producer) add(h batch.Header) {
+	s.setEpoch(h.ProducerEpoch)
+	s.remember(producerBatch{h.BaseSequence, h.LastSequence(), h.BaseOffset, h.LastOffset(), h.MaxTimestamp})
 	s.lastTimestamp, s.gapAfterLast = h.MaxTimestamp, false
 	if h.IsTransactional() && s.txnFirst < 0 {
 		s.txnFirst = h.BaseOffset
@@ -227,11 +230,12 @@ func (l *Log) ExpireProducers(nowMs int64) int {
 	})
 }
 
-// lastSequence and lastOffset are what a snapshot keeps; -1 when there is no batch.
-func (s *producer) last() (sequence int32, offset ident.Offset, delta int32, timestamp int64) {
-	if s.n == 0 {
-		return -1, -1, 0, s.lastTimestamp
+// last returns the last batch with the timestamp of the last batch or marker. Without a batch, the other fields are -1.
+func (s *producer) last() producerBatch {
+	b := producerBatch{firstSequence: -1, lastSequence: -1, first: -1, last: -1}
+	if s.n > 0 {
+		b = s.batches[s.n-1]
 	}
-	b := s.batches[s.n-1]
-	return b.lastSequence, b.last, int32(min(b.last-b.first, math.MaxInt32)), s.lastTimestamp
+	b.timestamp = s.lastTimestamp
+	return b
 }

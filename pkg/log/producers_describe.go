@@ -31,8 +31,7 @@ func (p *Producers) States() []ProducerState {
 }
 
 func (s *producer) state() ProducerState {
-	sequence, _, _, timestamp := s.last()
 	return ProducerState{
-		ID: s.id, Epoch: s.epoch, LastSequence: sequence, LastTimestamp: timestamp, CoordinatorEpoch: s.coordinatorEpoch, TransactionStart: s.txnFirst,
+		ID: s.id, Epoch: s.epoch, LastSequence: s.last().lastSequence, LastTimestamp: s.lastTimestamp, CoordinatorEpoch: s.coordinatorEpoch, TransactionStart: s.txnFirst,
 	}
 }

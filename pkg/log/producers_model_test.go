@@ -109,11 +109,11 @@ func (m *producerModel) step() {
 		mustRoll(m.t, r.Log)
 		compact(m.t, r.Log, m.nowMs)
 	case 4:
-		restart := []func(*Log, *vfs.Mem, Config) *Log{stopped(m.t), func(l *Log, fsys *vfs.Mem, cfg Config) *Log {
+		restart := []func(*Log, *vfs.Mem, Config) *Log{stopped(m.t), stoppedByKafka(m.t), func(l *Log, fsys *vfs.Mem, cfg Config) *Log {
 			l.Abandon()
 			l, _ = mustOpen(m.t, fsys, cfg)
 			return l
-		}}[m.rand.IntN(2)]
+		}}[m.rand.IntN(3)]
 		cfg := m.cfg
 		cfg.StartOffset = r.StartOffset()
 		mustFlush(m.t, r.Log)

@@ -259,6 +259,7 @@ func FuzzProducerSnapshot(f *testing.F) {
 	h, _ := batch.ParseHeader(idempotent(5, 2, 10, 3))
 	_, _, _ = p.update(h, nil)
 	f.Add(p.encode())
+	f.Add(busyProducers(2).encode())
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if len(data) >= producerSnapshotHeader { // a right checksum leads deeper
 			binary.BigEndian.PutUint32(data[2:], crc32.Checksum(data[6:], castagnoli))

@@ -1,10 +1,8 @@
 package log
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"io/fs"
 	"path/filepath"
 	"slices"
@@ -13,87 +11,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
-
-// A producer snapshot, "<offset>.snapshot", is Kafka's: version 1, checksum of what follows it, number of
-// entries, entries. It holds the state before the record at that offset; of the batches only the last.
-const (
-	producerSnapshotVersion = 1
-	producerSnapshotHeader  = 2 + 4 + 4
-	producerEntryBytes      = 8 + 2 + 4 + 8 + 4 + 8 + 4 + 8
-)
-
-var castagnoli = crc32.MakeTable(crc32.Castagnoli)
-
-func (p *Producers) encode() []byte {
-	ids := make([]int64, 0, len(p.byID))
-	for id := range p.byID {
-		ids = append(ids, id)
-	}
-	slices.Sort(ids)
-	be := binary.BigEndian
-	out := make([]byte, producerSnapshotHeader, producerSnapshotHeader+len(ids)*producerEntryBytes)
-	be.PutUint16(out, producerSnapshotVersion)
-	be.PutUint32(out[6:], uint32(len(ids)))
-	for _, id := range ids {
-		s := p.byID[id]
-		sequence, offset, delta, timestamp := s.last()
-		out = be.AppendUint64(out, uint64(id))
-		out = be.AppendUint16(out, uint16(s.epoch))
-		out = be.AppendUint32(out, uint32(sequence))
-		out = be.AppendUint64(out, uint64(offset))
-		out = be.AppendUint32(out, uint32(delta))
-		out = be.AppendUint64(out, uint64(timestamp))
-		out = be.AppendUint32(out, uint32(s.coordinatorEpoch))
-		out = be.AppendUint64(out, uint64(s.txnFirst))
-	}
-	be.PutUint32(out[2:], crc32.Checksum(out[6:], castagnoli))
-	return out
-}
-
-func (p *Producers) decode(data []byte) error {
-	be := binary.BigEndian
-	if len(data) < producerSnapshotHeader {
-		return fmt.Errorf("%d bytes", len(data))
-	}
-	if v := be.Uint16(data); v != producerSnapshotVersion {
-		return fmt.Errorf("version %d, only %d is known", v, producerSnapshotVersion)
-	}
-	if got, want := crc32.Checksum(data[6:], castagnoli), be.Uint32(data[2:]); got != want {
-		return fmt.Errorf("checksum is %08x, file has %08x", got, want)
-	}
-	n := int64(be.Uint32(data[6:]))
-	data = data[producerSnapshotHeader:]
-	if n*producerEntryBytes != int64(len(data)) {
-		return fmt.Errorf("%d entries in %d bytes", n, len(data))
-	}
-	for ; len(data) > 0; data = data[producerEntryBytes:] {
-		s := &producer{
-			id:               int64(be.Uint64(data)),
-			epoch:            int16(be.Uint16(data[8:])),
-			lastTimestamp:    int64(be.Uint64(data[26:])),
-			coordinatorEpoch: int32(be.Uint32(data[34:])),
-			txnFirst:         ident.Offset(be.Uint64(data[38:])),
-			lastMarker:       -1,
-		}
-		sequence, last, delta := int32(be.Uint32(data[10:])), ident.Offset(be.Uint64(data[14:])), int32(be.Uint32(data[22:]))
-		if last >= 0 && sequence >= 0 && delta >= 0 && ident.Offset(delta) <= last {
-			s.n = 1
-			first := int32((int64(sequence) - int64(delta)) & 0x7fffffff)
-			s.batches[0] = producerBatch{first, sequence, last - ident.Offset(delta), last, s.lastTimestamp}
-		}
-		if p.wall != nil {
-			s.seenMs = p.wall()
-		}
-		if p.byID[s.id] != nil {
-			continue
-		}
-		if s.txnFirst >= 0 {
-			p.transactions.begin(s)
-		}
-		p.insert(s)
-	}
-	return nil
-}
 
 // writeSnapshot writes the state as the one before offset o, unless it is written already. It is durable with the
 // next flush.

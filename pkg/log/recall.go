@@ -14,10 +14,9 @@ const (
 	recallBytes      = 64 << 20
 )
 
-// recall is for batches of l.headers that seem to be out of order. A snapshot has only the last batch of each producer,
-// Kafka's form has no more; the ones before it, which a client may have in flight too, stand in the log. They are looked
-// for when they are asked for, once for each producer that a snapshot told of: at every start it would cost a read of each
-// log. It says whether more is remembered now.
+// recall searches the log for the earlier batches of the producers in l.headers, and reports whether it found any. A snapshot
+// lacks them if Kafka or an earlier release wrote it, or beyond maxProducerHistories. The search runs once for each producer,
+// when a batch seems out of order, because it would otherwise cost a read of every log at each start.
 //
 // Kafka answers OUT_OF_ORDER_SEQUENCE_NUMBER to a client that repeats such a batch, and the client writes it a second
 // time under a new producer epoch or id.

@@ -10,7 +10,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// A snapshot keeps the last batch of a producer. A client may have five in flight when a node stops, and repeats them all,
+// Kafka's snapshot keeps the last batch of a producer. A client may have five in flight when a node stops, and repeats them all,
 // the oldest first.
 func TestRepeatOfAnyOfFiveBatchesIsKnownAfterARestart(t *testing.T) {
 	for _, c := range []struct {
@@ -19,8 +19,8 @@ func TestRepeatOfAnyOfFiveBatchesIsKnownAfterARestart(t *testing.T) {
 		between int // batches of others
 		reopen  func(l *Log, m *vfs.Mem, cfg Config) *Log
 	}{
-		{"stopped", 1 << 20, 0, stopped(t)}, {"stopped, among others", 1 << 20, 7, stopped(t)}, {"stopped, over segments", 300, 3, stopped(t)},
-		{"stopped, far apart", 1 << 20, 600, stopped(t)},
+		{"stopped", 1 << 20, 0, stoppedByKafka(t)}, {"stopped, among others", 1 << 20, 7, stoppedByKafka(t)}, {"stopped, over segments", 300, 3, stoppedByKafka(t)},
+		{"stopped, far apart", 1 << 20, 600, stoppedByKafka(t)},
 		{"killed", 1 << 20, 3, killed(t)}, {"killed, over segments", 300, 3, killed(t)},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -83,7 +83,7 @@ func TestRecallFindsWhatIsOfTheSameEpochAndThere(t *testing.T) {
 	for i := range int32(3) {
 		produce(t, l, 9, 1, i, 1)
 	}
-	l = stopped(t)(l, m, cfg)
+	l = stoppedByKafka(t)(l, m, cfg)
 	if info := produce(t, l, 9, 1, 0, 1); !info.Duplicate || info.First != 3 {
 		t.Fatalf("%+v", info)
 	}
@@ -94,7 +94,7 @@ func TestRecallFindsWhatIsOfTheSameEpochAndThere(t *testing.T) {
 	if err := l.SetStartOffset(5); err != nil {
 		t.Fatal(err)
 	}
-	l = stopped(t)(l, m, cfg)
+	l = stoppedByKafka(t)(l, m, cfg)
 	if _, err := l.AppendAsLeader(idempotent(9, 1, 0, 1), 0); !errors.Is(err, ErrOutOfOrderSequence) {
 		t.Fatalf("a batch whose segment is gone: %v", err)
 	}

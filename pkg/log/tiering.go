@@ -1,9 +1,6 @@
 package log
 
 import (
-	"cmp"
-	"encoding/binary"
-	"hash/crc32"
 	"slices"
 
 	"github.com/highwater-io/highwater/internal/compression"
@@ -81,24 +78,10 @@ func (l *Log) ProducerSnapshot(at ident.Offset, maxBytes int) []byte {
 		return nil
 	}
 	data, err := vfs.ReadFile(l.fsys, l.producers.path(at))
-	be := binary.BigEndian
-	if err != nil || len(data) < producerSnapshotHeader || (len(data)-producerSnapshotHeader)%producerEntryBytes != 0 ||
-		crc32.Checksum(data[6:], castagnoli) != be.Uint32(data[2:]) {
+	if err != nil || checkProducerSnapshot(data) != nil {
 		return nil
 	}
-	if len(data) <= maxBytes {
-		return data
-	}
-	field := func(entry []byte, pos int) int64 { return int64(be.Uint64(entry[pos:])) }
-	entries := slices.SortedFunc(slices.Chunk(data[producerSnapshotHeader:], producerEntryBytes), func(a, b []byte) int {
-		const lastOffset, transactionStart = 14, 38
-		return cmp.Or(cmp.Compare(field(b, transactionStart), field(a, transactionStart)), cmp.Compare(field(b, lastOffset), field(a, lastOffset)))
-	})
-	entries = entries[:(maxBytes-producerSnapshotHeader)/producerEntryBytes]
-	out := slices.Concat(data[:producerSnapshotHeader], slices.Concat(entries...))
-	be.PutUint32(out[6:], uint32(len(entries)))
-	be.PutUint32(out[2:], crc32.Checksum(out[6:], castagnoli))
-	return out
+	return trimProducerSnapshot(data, maxBytes)
 }
 
 // RestartAt is TruncateFully for a log that continues another replica's from an offset, with its ProducerSnapshot. A snapshot that

@@ -251,6 +251,9 @@ func (s *tierSim) produce(p *exec.Partition, d Dice, producer int64) {
 		records[i], r.value = r, string(value)
 	}
 	raw := b.Build()
+	if producer != noProducer {
+		s.model.sent[records[0]] = slices.Clone(raw)
+	}
 	s.offer(p, records, len(raw), func(ev replication.Produce) { p.ProduceAsCoordinator(s.w.Now(), ev, raw) })
 }
 

@@ -23,6 +23,7 @@ import (
 //   - ListedStays: while a topic is tiered, even an unclean election loses no record that a manifest has listed.
 //   - StartRises: only a deletion, retention or the end of tiering raises a log start.
 //   - DeletedStays: without an unclean election, no leader has a record whose deletion was acknowledged.
+//   - Deduplicates: without an unclean election or compaction, the leader recognizes a retry of each producer's last 5 batches in either tier.
 //   - EvictedIsListed: the bucket has the records that a replica has dropped.
 //   - ListedExists: every object that the latest manifest lists exists.
 //   - CatchesUp, Evicts, Swept: after the faults, the bucket gets all records, every replica can drop them and still lead, and
@@ -152,7 +153,26 @@ func (s *tierSim) checkLeader(d Dice) bool {
 	if s.compare("OneHistory", read, read.end, branch); claimed {
 		s.checkLookups(history, branch, p.StartOffset(), d)
 	}
+	if !s.plan.traits[traitUnclean] && !s.plan.traits[traitCompact] {
+		s.checkRetries(p.Log(), branch, p.StartOffset())
+	}
 	return true
+}
+
+// checkRetries resends the batches that a producer may have in flight. A correct log appends none of them.
+func (s *tierSim) checkRetries(l *log.Log, branch tierBranch, start ident.Offset) {
+	const inFlight = 5
+	retried := map[int64]int{}
+	for offset := l.EndOffset() - 1; offset >= start && s.failed == ""; offset-- {
+		r := branch[offset]
+		if s.model.sent[r] == nil || retried[r.producer] == inFlight {
+			continue
+		}
+		retried[r.producer]++
+		if info, err := l.AppendAsLeader(slices.Clone(s.model.sent[r]), s.source.meta.LeaderEpoch); err != nil || info.First != offset {
+			s.fail("Deduplicates: a retry of producer %d's batch at %d got %+v, %v; the local log starts at %d", r.producer, offset, info, err, l.StartOffset())
+		}
+	}
 }
 
 func (s *tierSim) checkEvicts() {

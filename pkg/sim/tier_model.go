@@ -45,6 +45,8 @@ type tierModel struct {
 	doubtful      map[int64]bool
 	// outcomes is keyed by the first record of a transaction.
 	outcomes map[*tierRecord]bool
+	// sent has the producers' batches, keyed by their first record.
+	sent map[*tierRecord][]byte
 
 	retention log.Limits
 	// mayDelete is the highest log start that a client or a config has called for, and deleted the last that was acknowledged.
@@ -59,7 +61,7 @@ type tierModel struct {
 }
 
 func newTierModel() tierModel {
-	return tierModel{branches: map[ident.Epoch]tierBranch{}, doubtful: map[int64]bool{}, outcomes: map[*tierRecord]bool{}}
+	return tierModel{branches: map[ident.Epoch]tierBranch{}, doubtful: map[int64]bool{}, outcomes: map[*tierRecord]bool{}, sent: map[*tierRecord][]byte{}}
 }
 
 func (m *tierModel) noteComplete(epoch ident.Epoch, atMs int64) {

@@ -123,7 +123,13 @@ func checkSnapshot(raw []byte, h *history, first ident.Offset, expired bool) err
 	}
 	want := producersOf(h.entries, h.end)
 	for raw = raw[header:]; len(raw) > 0; raw = raw[size:] {
-		id := int64(be.Uint64(raw))
+		id, opening := int64(be.Uint64(raw)), raw[:size]
+		for len(raw) > size && int64(be.Uint64(raw[size:])) == id {
+			raw = raw[size:] // appendAgain checks the earlier batches.
+		}
+		if !slices.Equal(opening, raw[:size]) {
+			return fmt.Errorf("the first and last snapshot entries of producer %d differ: %x and %x", id, opening, raw[:size])
+		}
 		got := producerState{epoch: int16(be.Uint16(raw[8:])), lastSequence: int32(be.Uint32(raw[10:])),
 			lastOffset: ident.Offset(be.Uint64(raw[14:])), offsetDelta: int32(be.Uint32(raw[22:])),
 			timestamp: int64(be.Uint64(raw[26:])), txnFirst: ident.Offset(be.Uint64(raw[38:]))}

@@ -42,6 +42,14 @@ var tierMutants = []overlay{
 		to: "\tstart, all := l.StartOffset(), l.Epochs()\n\tif err := l.dropLocal(below); err != nil {\n\t\treturn err\n\t}\n\tif epochs := Between(all, start, below);",
 	},
 	{
+		name: "snapshot-lacks-retries", mistake: "a producer snapshot has only the last batch, although the earlier ones may leave the local log", within: 200,
+		file: "pkg/log/producerformat.go", from: "s.n < 2 ||", to: "s.n <= keptBatches ||",
+	},
+	{
+		name: "snapshot-stays-lost", mistake: "recovery does not rewrite a lost producer snapshot", within: 1000,
+		file: "pkg/log/producerrecovery.go", from: "checkProducerSnapshot(data) != nil", to: "len(data) < 0",
+	},
+	{
 		name: "restore-leaves-open", mistake: "a downloaded log keeps the transactions whose markers were not uploaded", within: 500,
 		file: "pkg/node/exec/partition_archive.go", from: "if len(batches) == 0 {", to: "if len(batches) >= 0 {",
 	},
