@@ -285,11 +285,24 @@ func (s *txnSim) checkComplete() {
 		}
 	}
 	for _, app := range s.apps {
-		fetched, responded := txnResult{code: kerr.RequestTimedOut}, false
-		s.serveOffsetFetch(s.leaderOf(s.offsets), app, func(r txnResult) { fetched, responded = r, true })
-		s.w.RunUntil(s.w.Now().Add(journal.CommitTimeout), func() bool { return responded })
-		if fetched.code != nil || fetched.offset != app.next {
-			s.fail("StableOffsets: %s has committed offset %d, but OffsetFetch finally returns %d and %v", app.id, app.next, fetched.offset, fetched.code)
-		}
+		s.await("StableOffsets", func() string { return s.checkFinalOffset(app) })
 	}
+}
+
+// checkFinalOffset returns why it must be repeated, or "". Even without faults, a preferred leader election moves the coordinator.
+func (s *txnSim) checkFinalOffset(app *txnApp) string {
+	coordinator := s.activeShard(s.offsets)
+	if coordinator == nil {
+		return "the group has no coordinator"
+	}
+	fetched, responded := txnResult{code: kerr.RequestTimedOut}, false
+	s.serveOffsetFetch(coordinator.n, app, func(r txnResult) { fetched, responded = r, true })
+	s.w.RunUntil(s.w.Now().Add(journal.CommitTimeout), func() bool { return responded })
+	if fetched.code == kerr.NotCoordinator {
+		return "the group's coordinator moves"
+	}
+	if fetched.code != nil || fetched.offset != app.next {
+		s.fail("StableOffsets: %s has committed offset %d, but OffsetFetch finally returns %d and %v", app.id, app.next, fetched.offset, fetched.code)
+	}
+	return ""
 }

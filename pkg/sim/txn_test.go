@@ -41,3 +41,9 @@ func TestTransactionRunRepeatsItself(t *testing.T) {
 		}
 	}
 }
+
+func TestFinalOffsetFetchFollowsAPreferredLeaderElection(t *testing.T) {
+	if r := RunTransactions(TransactionOptions{Seed: 6971873082488}); r.Violation != "" {
+		t.Error(r.Violation)
+	}
+}
