@@ -257,10 +257,12 @@ func (s *mirrorSim) heal() {
 	for _, marker := range p.Log().Producers().AbortMarkers() {
 		p.ProduceMarker(s.w.Now(), s.now().WallMillis, replication.Produce{Acks: 1}, marker)
 	}
+	// A paused follower can be in the ISR with all records, and still lack the high watermark.
+	resumed := slices.Max(s.target.pausedUntil[:]).Add(time.Second)
 	caughtUp := func() bool {
 		p, reported := s.progress()
 		return reported && s.target.link.State == mirrorlink.Copying && p.SettledMillis > 2000 && len(s.target.meta.ISR) == 3 &&
-			p.SourceEnd == s.source.leader().Log().EndOffset()
+			p.SourceEnd == s.source.leader().Log().EndOffset() && s.w.Now() > resumed
 	}
 	if !s.runFor(mirrorHealTime, caughtUp) {
 		p, _ := s.progress()

@@ -27,3 +27,9 @@ func TestAMirrorScheduleFollowsFromItsSeed(t *testing.T) {
 		t.Errorf("got the traces %x and %x", a.Hash, b.Hash)
 	}
 }
+
+func TestMirrorIsComparedAfterItsFollowersResume(t *testing.T) {
+	if r := RunMirror(MirrorOptions{Seed: 6971873082349}); r.Violation != "" {
+		t.Error(r.Violation)
+	}
+}
