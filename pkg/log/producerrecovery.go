@@ -5,19 +5,17 @@ import (
 	"io/fs"
 	"slices"
 
+	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
 // recoverSnapshots rewrites the producer snapshots that a crash has lost or torn, and has the next flush sync those that
 // survived. Each becomes the only source of the producer state once the segments before it are removed.
 //
-// It skips compacted logs, whose cleaner removes snapshots deliberately, and corrupt ones, whose replay is incomplete. The
-// abort indexes must be current.
+// It skips the compacted range, where the cleaner removes snapshots deliberately, and corrupt logs, whose replay is
+// incomplete. The abort indexes must be current.
 func (l *Log) recoverSnapshots(rec *Recovery) error {
 	p, replayed := l.producers, false
-	if l.cfg.Compaction.Enabled {
-		return nil
-	}
 	for i := l.firstToScan() + 1; i < len(l.segments); i++ {
 		at := l.segments[i].base
 		p.unsynced = append(p.unsynced, at)
@@ -25,7 +23,7 @@ func (l *Log) recoverSnapshots(rec *Recovery) error {
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
-		if checkProducerSnapshot(data) != nil {
+		if checkProducerSnapshot(data) != nil && at >= l.compactedBelow() {
 			if err := l.examineAnd(func() error { return l.rewriteSnapshot(i, rec) }); err != nil {
 				return err
 			}
@@ -44,16 +42,36 @@ func (l *Log) rewriteSnapshot(i int, rec *Recovery) error {
 		return nil
 	}
 	p, at := l.producers, l.segments[i].base
-	from, err := l.restoreProducers(at, rec) // This also removes a torn file.
+	// restoreProducers would decode all later snapshots, for each one that is lost.
+	below, _ := slices.BinarySearch(p.snapshots, at)
+	above, _ := slices.BinarySearch(p.snapshots, at+1)
+	later := slices.Clone(p.snapshots[above:])
+	p.snapshots = p.snapshots[:below]
+	defer func() { p.snapshots = append(p.snapshots, later...) }()
+
+	if err := removeIfThere(p.fsys, p.path(at)); err != nil {
+		return err
+	}
+	from, err := l.restoreProducers(at, rec)
 	if err != nil {
 		return err
 	}
-	for _, s := range l.segments[:i] {
+	for _, s := range l.segments[l.indexHolding(from):i] {
 		if err := l.replayProducers(s, from); err != nil {
 			return l.readError(s, err)
 		}
 	}
-	position, _ := slices.BinarySearch(p.snapshots, at)
-	p.snapshots = slices.Insert(p.snapshots, position, at)
-	return vfs.WriteFile(p.fsys, p.path(at), p.encode(), false)
+	return p.writeSnapshot(at)
+}
+
+// secureSnapshot makes the snapshot at a segment's base durable before the earlier segments are removed. A flush has usually
+// done that already.
+func (l *Log) secureSnapshot(at ident.Offset) error {
+	if err := l.completeSeals(at); err != nil || l.producers.Len() == 0 || l.FlushedOffset() > at {
+		return err
+	}
+	if err := errors.Join(syncFile(l.fsys, l.producers.path(at)), l.fsys.SyncDir(l.dir)); err != nil {
+		return l.poison("sync the producer snapshot", err)
+	}
+	return nil
 }

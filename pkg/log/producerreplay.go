@@ -21,10 +21,15 @@ func (l *Log) rebuildProducers(rec *Recovery) error {
 	if err != nil {
 		return err
 	}
+	// Without a snapshot, the replay lacks the producers of removed segments. It then switches to the first usable one.
+	incomplete := from > 0 && !slices.Contains(l.producers.snapshots, from)
 	for i, s := range l.segments {
 		wasStale := s.aborts.stale
 		if err := l.replayProducers(s, from); err != nil {
 			return l.readError(s, err)
+		}
+		if incomplete && s.next >= l.compactedBelow() && slices.Contains(l.producers.snapshots, s.next) {
+			return l.rebuildProducers(rec)
 		}
 		// One broken index in a large log must not cost a replay of all later segments.
 		if wasStale && s.next < l.newestSnapshot() && !slices.ContainsFunc(l.segments[i:], hasStaleAborts) {
@@ -35,6 +40,9 @@ func (l *Log) rebuildProducers(rec *Recovery) error {
 	t.flushedStable = min(t.flushedStable, t.stableAtEnd(t.flushedStable)) // a truncation can reopen a transaction
 	return nil
 }
+
+// compactedBelow returns the offset below which compaction may have settled transactions and removed their markers.
+func (l *Log) compactedBelow() ident.Offset { return max(l.tombstones.removedBelow, l.compactor.clean) }
 
 func hasStaleAborts(s *segment) bool { return s.aborts.stale }
 
@@ -51,7 +59,7 @@ func (l *Log) restoreProducers(latest ident.Offset, rec *Recovery) (ident.Offset
 		at := p.snapshots[i]
 		err := p.readSnapshot(at) // also above latest, or a torn one would stay
 		// If compaction has removed later markers, the snapshot's open transactions might never end.
-		if err == nil && at <= latest && (len(p.transactions.open) == 0 || at >= max(l.tombstones.removedBelow, l.compactor.clean)) {
+		if err == nil && at <= latest && (len(p.transactions.open) == 0 || at >= l.compactedBelow()) {
 			return at, nil
 		}
 		if p.clear(); err == nil {

@@ -126,7 +126,7 @@ func (s *segment) hasRecords() (bool, error) {
 func (l *Log) dropFirst(n int) error {
 	if n > 0 {
 		// The producers' state behind the last that goes is the one that the log begins with.
-		if err := l.completeSeals(l.segments[n].base); err != nil {
+		if err := l.secureSnapshot(l.segments[n].base); err != nil {
 			return err
 		}
 	}

@@ -1,10 +1,14 @@
 package main
 
 import (
-	"strings"
+	"slices"
 	"testing"
 
 	"github.com/highwater-io/highwater/internal/testkit/overlay"
+	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log"
+	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
 // A bounded part of what `make crash-log` plays for minutes.
@@ -22,14 +26,31 @@ func TestNoCrashLosesWhatWasFlushedOrServesWhatWasNotWritten(t *testing.T) {
 	t.Logf("%d cases\n%s", st.cases.Load(), st)
 }
 
-// The log rebuilds an expired producer from a batch that is not its last, because the snapshot is corrupt.
+// The log rebuilds an expired producer from a batch that is not its last, because compaction has removed that one.
 func TestExpiredProducerContinuesAfterARebuildFromACompactedLog(t *testing.T) {
-	f := play(361, nil, &stats{}, 834)
-	if f == nil || f.what != caseHolds {
-		t.Fatalf("the case must exist and hold: %v", f)
+	h := &history{end: 3, cleaned: 3}
+	for offset, producer := range []int64{1, 1, 2} {
+		raw := batch.NewBuilder(ident.Offset(offset), 0, 1000).Producer(producer, 0, int32(offset)).Append([]byte("k"), nil).Build()
+		header, err := batch.ParseHeader(raw)
+		if err != nil {
+			t.Fatal(err)
+		}
+		h.entries = append(h.entries, entry{header, raw})
 	}
-	if trace := strings.Join(f.trace, "\n"); !strings.Contains(trace, "expire-producers") || !strings.HasSuffix(trace, ".snapshot") {
-		t.Fatalf("the histories have changed; choose a case that corrupts a snapshot after producers expired:\n%s", trace)
+	l, _, err := log.Open(vfs.NewMem(), "/t-0", log.Config{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Abandon()
+	kept := []entry{h.entries[0], h.entries[2]}
+	if _, err := l.AppendAsFollower(slices.Concat(kept[0].raw, kept[1].raw)); err != nil {
+		t.Fatal(err)
+	}
+	if err := producersAgree(l, h, kept, true); err != nil {
+		t.Error(err)
+	}
+	if producersAgree(l, h, kept, false) == nil {
+		t.Error("the checker accepts the loss of a live producer's last batch")
 	}
 }
 
