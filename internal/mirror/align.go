@@ -26,7 +26,8 @@ func (c *Copier) OnBounds(now Time, start, end ident.Offset) {
 	if !c.link.State.Copies() && local.Start == local.End {
 		c.progress.restart()
 	}
-	c.sourceStart, c.sourceStable, c.progress.sourceEnd = start, start, end
+	c.sourceStart, c.sourceStable = start, start
+	c.progress.bound(end)
 	switch {
 	case !c.link.State.Copies() && local.Start == local.End && local.End != start: // Its offset proves nothing, and it has nothing to lose.
 		c.reposition(now, start, true)

@@ -1,6 +1,8 @@
 package mirror
 
 import (
+	"slices"
+
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -43,6 +45,13 @@ func (p *progress) estimate(timestampMs int64) {
 	if !p.measured {
 		p.completeAtMs = max(p.completeAtMs, timestampMs)
 	}
+}
+
+// bound takes the source's latest offset, and forgets the marks beyond it, which an idle source would never reach again.
+// Unlike the high watermark of a fetch, that offset decreases only if the source has lost records (KIP-207).
+func (p *progress) bound(end ident.Offset) {
+	p.sourceEnd = end
+	p.marks = slices.DeleteFunc(p.marks, func(m mark) bool { return m.end > end })
 }
 
 // observe takes the source's high watermark, which it had at or after sent.

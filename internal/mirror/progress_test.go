@@ -115,3 +115,12 @@ func TestResyncDoesNotHideTheLagOfAPartitionThatKeepsItsRecords(t *testing.T) {
 	h.source.write(records(15, 20, "a"))
 	h.pass(20 * time.Minute).recordGap(mirrorlink.MissedTombstones)
 }
+
+func TestRecordsThatTheSourceLostBeforeTheyWereCopiedAreNotAwaited(t *testing.T) {
+	h := newHarness(t, mirrorlink.Seeding, logOf(batches(0, 10, "a")), logOf())
+	h.step() // Bounds
+	h.copier.OnFetch(h.now, h.now, Fetched{HighWatermark: 20})
+	h.copier.OnError(h.now, nil) // an unclean election
+	h.pass(time.Minute).run().wantCaughtUp()
+	h.wantLag(0, 0)
+}
