@@ -27,9 +27,7 @@ func stoppedByKafka(t *testing.T) func(*Log, *vfs.Mem, Config) *Log {
 				t.Fatal(err)
 			}
 		}
-		cfg.CleanShutdown, cfg.RecoveryPoint = true, l.FlushedOffset()
-		l, _ = mustOpen(t, m, cfg)
-		return l
+		return reopenClean(t, l, m, cfg)
 	}
 }
 
@@ -37,7 +35,7 @@ func TestRetriesAreRecognizedAfterTheirSegmentIsRemoved(t *testing.T) {
 	for name, reload := range map[string]func(*Log, *vfs.Mem, Config) *Log{
 		"stop":  stopped(t),
 		"crash": killed(t),
-		"seed":  func(l *Log, _ *vfs.Mem, _ Config) *Log { return seeded(t, l.ProducerSnapshot(10, 1<<20)) },
+		"seed":  func(l *Log, _ *vfs.Mem, _ Config) *Log { return seeded(t, mustSnapshot(t, l, 10, 1<<20)) },
 		"truncation": func(l *Log, _ *vfs.Mem, _ Config) *Log {
 			produce(t, l, 9, 0, 10, 1)
 			if err := l.Truncate(10); err != nil {

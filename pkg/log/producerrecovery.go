@@ -2,7 +2,6 @@ package log
 
 import (
 	"errors"
-	"io/fs"
 	"slices"
 
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -19,11 +18,11 @@ func (l *Log) recoverSnapshots(rec *Recovery) error {
 	for i := l.firstToScan() + 1; i < len(l.segments); i++ {
 		at := l.segments[i].base
 		p.unsynced = append(p.unsynced, at)
-		data, err := vfs.ReadFile(p.fsys, p.path(at))
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		_, intact, err := p.snapshotFile(at)
+		if err != nil {
 			return err
 		}
-		if checkProducerSnapshot(data) != nil && at >= l.compactedBelow() {
+		if !intact && at >= l.compactedBelow() {
 			if err := l.examineAnd(func() error { return l.rewriteSnapshot(i, rec) }); err != nil {
 				return err
 			}
@@ -42,17 +41,8 @@ func (l *Log) rewriteSnapshot(i int, rec *Recovery) error {
 		return nil
 	}
 	p, at := l.producers, l.segments[i].base
-	// restoreProducers would decode all later snapshots, for each one that is lost.
-	below, _ := slices.BinarySearch(p.snapshots, at)
-	above, _ := slices.BinarySearch(p.snapshots, at+1)
-	later := slices.Clone(p.snapshots[above:])
-	p.snapshots = p.snapshots[:below]
-	defer func() { p.snapshots = append(p.snapshots, later...) }()
-
-	if err := removeIfThere(p.fsys, p.path(at)); err != nil {
-		return err
-	}
-	from, err := l.restoreProducers(at, rec)
+	earlier, _ := slices.BinarySearch(p.snapshots, at)
+	from, err := l.restoreProducers(earlier, at, rec)
 	if err != nil {
 		return err
 	}
@@ -61,7 +51,10 @@ func (l *Log) rewriteSnapshot(i int, rec *Recovery) error {
 			return l.readError(s, err)
 		}
 	}
-	return p.writeSnapshot(at)
+	if index, listed := slices.BinarySearch(p.snapshots, at); !listed {
+		p.snapshots = slices.Insert(p.snapshots, index, at)
+	}
+	return vfs.WriteFile(p.fsys, p.path(at), p.encode(), false)
 }
 
 // secureSnapshot makes the snapshot at a segment's base durable before the earlier segments are removed. A flush has usually

@@ -21,7 +21,7 @@ func TestRecoveryLeavesADurableSnapshotAtEverySegment(t *testing.T) {
 				produce(t, l, 9, 0, int32(i), 1)
 				mustRoll(t, l)
 				at := l.EndOffset()
-				want[at] = l.ProducerSnapshot(at, 1<<20)
+				want[at] = mustSnapshot(t, l, at, 1<<20)
 				var err error
 				switch fate {
 				case lost:

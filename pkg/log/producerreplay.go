@@ -17,7 +17,7 @@ func (l *Log) rebuildProducers(rec *Recovery) error {
 	if i := slices.IndexFunc(l.segments, hasStaleAborts); i >= 0 {
 		latest = l.segments[i].base
 	}
-	from, err := l.restoreProducers(latest, rec)
+	from, err := l.restoreProducers(len(l.producers.snapshots), latest, rec)
 	if err != nil {
 		return err
 	}
@@ -46,8 +46,9 @@ func (l *Log) compactedBelow() ident.Offset { return max(l.tombstones.removedBel
 
 func hasStaleAborts(s *segment) bool { return s.aborts.stale }
 
-// restoreProducers loads the newest usable snapshot at or below an offset, and returns the offset to replay from.
-func (l *Log) restoreProducers(latest ident.Offset, rec *Recovery) (ident.Offset, error) {
+// restoreProducers loads the newest usable snapshot at or below an offset, and returns the offset to replay from. It reads
+// only the first n snapshots.
+func (l *Log) restoreProducers(n int, latest ident.Offset, rec *Recovery) (ident.Offset, error) {
 	p, first := l.producers, l.segments[0].base
 	p.clear()
 	if len(p.snapshots) > 0 && l.newestSnapshot() < first {
@@ -55,7 +56,7 @@ func (l *Log) restoreProducers(latest ident.Offset, rec *Recovery) (ident.Offset
 		// known may continue.
 		return first, l.removeSnapshotsAbove(-1)
 	}
-	for i := len(p.snapshots) - 1; i >= 0 && p.snapshots[i] >= first; i-- {
+	for i := n - 1; i >= 0 && p.snapshots[i] >= first; i-- {
 		at := p.snapshots[i]
 		err := p.readSnapshot(at) // also above latest, or a torn one would stay
 		// If compaction has removed later markers, the snapshot's open transactions might never end.

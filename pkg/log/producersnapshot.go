@@ -34,6 +34,15 @@ func (p *Producers) path(o ident.Offset) string {
 	return filepath.Join(p.dir, fileName(o, snapshotSuffix))
 }
 
+// snapshotFile returns a snapshot's content. A missing or corrupt file is not intact, but no error.
+func (p *Producers) snapshotFile(o ident.Offset) (data []byte, intact bool, err error) {
+	data, err = vfs.ReadFile(p.fsys, p.path(o))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, false, err
+	}
+	return data, checkProducerSnapshot(data) == nil, nil
+}
+
 func (p *Producers) readSnapshot(o ident.Offset) error {
 	data, err := vfs.ReadFile(p.fsys, p.path(o))
 	if errors.Is(err, fs.ErrNotExist) {

@@ -57,13 +57,19 @@ func TestRepeatOfAnyOfFiveBatchesIsKnownAfterARestart(t *testing.T) {
 func stopped(t *testing.T) func(*Log, *vfs.Mem, Config) *Log {
 	return func(l *Log, m *vfs.Mem, cfg Config) *Log {
 		mustClose(t, l)
-		cfg.CleanShutdown, cfg.RecoveryPoint = true, l.FlushedOffset()
-		l, rec := mustOpen(t, m, cfg)
-		if rec.Repaired() || rec.Scanned > 0 {
-			t.Fatalf("%+v", rec)
-		}
-		return l
+		return reopenClean(t, l, m, cfg)
 	}
+}
+
+// reopenClean opens a closed log again, which must need no recovery.
+func reopenClean(t *testing.T, closed *Log, m *vfs.Mem, cfg Config) *Log {
+	t.Helper()
+	cfg.CleanShutdown, cfg.RecoveryPoint = true, closed.FlushedOffset()
+	l, rec := mustOpen(t, m, cfg)
+	if rec.Repaired() || rec.Scanned > 0 {
+		t.Fatalf("%+v", rec)
+	}
+	return l
 }
 
 func killed(t *testing.T) func(*Log, *vfs.Mem, Config) *Log {

@@ -71,17 +71,17 @@ func (l *Log) SnapshotOffset(upTo ident.Offset) ident.Offset {
 	return l.start
 }
 
-// ProducerSnapshot returns the state of the producers before an offset from SnapshotOffset, or nil if it cannot be read. Beyond
-// maxBytes, it omits the producers that have been idle the longest, and open transactions last. It belongs to the owner.
-func (l *Log) ProducerSnapshot(at ident.Offset, maxBytes int) []byte {
-	if l.completeSeals(at) != nil {
-		return nil
+// ProducerSnapshot returns the state of the producers before an offset from SnapshotOffset, or nil if its file is missing or
+// corrupt. Beyond maxBytes, it omits the producers that have been idle the longest, and open transactions last. It belongs to the owner.
+func (l *Log) ProducerSnapshot(at ident.Offset, maxBytes int) ([]byte, error) {
+	if err := l.completeSeals(at); err != nil {
+		return nil, err
 	}
-	data, err := vfs.ReadFile(l.fsys, l.producers.path(at))
-	if err != nil || checkProducerSnapshot(data) != nil {
-		return nil
+	data, intact, err := l.producers.snapshotFile(at)
+	if !intact {
+		return nil, err
 	}
-	return trimProducerSnapshot(data, maxBytes)
+	return trimProducerSnapshot(data, maxBytes), nil
 }
 
 // RestartAt is TruncateFully for a log that continues another replica's from an offset, with its ProducerSnapshot. A snapshot that

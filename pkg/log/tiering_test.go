@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 func sequencedBatch(producer int64, sequence int32, transactional bool) []byte {
@@ -50,7 +51,7 @@ func seeded(t *testing.T, snapshot []byte) *Log {
 }
 
 func TestSeededLogRejectsADuplicateBatch(t *testing.T) {
-	l := seeded(t, seedingLeader(t).ProducerSnapshot(10, 1<<20))
+	l := seeded(t, mustSnapshot(t, seedingLeader(t), 10, 1<<20))
 	if info, err := l.AppendAsLeader(sequencedBatch(5, 0, false), 2); err != nil || info.First != 5 || l.EndOffset() != 10 {
 		t.Errorf("a duplicate got %+v, %v, and the log ends at %d", info, err, l.EndOffset())
 	}
@@ -64,7 +65,7 @@ func TestSeededLogRejectsADuplicateBatch(t *testing.T) {
 
 func TestTrimmedProducerSnapshotKeepsOpenTransactionsAndRecentProducers(t *testing.T) {
 	const limit = producerSnapshotHeader + 3*producerEntryBytes + 1
-	snapshot := seedingLeader(t).ProducerSnapshot(10, limit)
+	snapshot := mustSnapshot(t, seedingLeader(t), 10, limit)
 	l := seeded(t, snapshot)
 	if open := l.Producers().OpenTransactions(); open != 2 || len(snapshot) > limit {
 		t.Errorf("got %d open transactions from %d bytes", open, len(snapshot))
@@ -75,10 +76,19 @@ func TestTrimmedProducerSnapshotKeepsOpenTransactionsAndRecentProducers(t *testi
 }
 
 func TestRestartAtIgnoresAMalformedSnapshot(t *testing.T) {
-	snapshot := seedingLeader(t).ProducerSnapshot(10, 1<<20)
+	snapshot := mustSnapshot(t, seedingLeader(t), 10, 1<<20)
 	for _, malformed := range [][]byte{nil, snapshot[:len(snapshot)-1], bytes.Repeat([]byte{1}, len(snapshot))} {
 		if open := seeded(t, malformed).Producers().OpenTransactions(); open != 0 {
 			t.Errorf("got %d open transactions from %x", open, malformed)
 		}
 	}
+}
+
+func mustSnapshot(t *testing.T, l *Log, at ident.Offset, maxBytes int) []byte {
+	t.Helper()
+	data, err := l.ProducerSnapshot(at, maxBytes)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return data
 }

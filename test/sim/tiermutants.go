@@ -47,7 +47,7 @@ var tierMutants = []overlay{
 	},
 	{
 		name: "snapshot-stays-lost", mistake: "recovery does not rewrite a lost producer snapshot", within: 1000,
-		file: "pkg/log/producerrecovery.go", from: "checkProducerSnapshot(data) != nil", to: "len(data) < 0",
+		file: "pkg/log/producerrecovery.go", from: "if !intact &&", to: "if false && !intact &&",
 	},
 	{
 		name: "restore-leaves-open", mistake: "a downloaded log keeps the transactions whose markers were not uploaded", within: 500,

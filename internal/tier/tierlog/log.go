@@ -171,9 +171,13 @@ func Between(entries []epoch.Entry, from, below ident.Offset) []epoch.Entry {
 }
 
 // Seed returns the log's state before an offset from SeedOffset.
-func (l *Log) Seed(at ident.Offset) Seed {
+func (l *Log) Seed(at ident.Offset) (Seed, error) {
+	producers, err := l.local.ProducerSnapshot(at, maxProducerBytes)
+	if err != nil {
+		return Seed{}, err
+	}
 	start := l.StartOffset()
-	return Seed{Start: start, Offset: at, Epochs: Between(l.Epochs(), start, at), Producers: l.local.ProducerSnapshot(at, maxProducerBytes)}
+	return Seed{Start: start, Offset: at, Epochs: Between(l.Epochs(), start, at), Producers: producers}, nil
 }
 
 // Restart replaces the whole log with a seed. After a crash, Open repeats it.
@@ -212,7 +216,8 @@ func (l *Log) dropLocal(below ident.Offset) error {
 			return err
 		}
 	}
-	// The snapshot before the first remaining segment becomes the only local source of the earlier producer state.
+	// A crash can undo some of the removals. The segments that return must be whole, or recovery would truncate the log below
+	// the only snapshot that has the earlier producer state.
 	if bases := l.local.Segments(); len(bases) > 1 && bases[1] <= below && l.local.FlushedOffset() <= below {
 		if _, err := l.local.Flush(); err != nil {
 			return err

@@ -63,8 +63,12 @@ func stateOf(l *Log) state {
 }
 
 func TestACrashAtAnyFileOperationLeavesTheOldOrTheNewLog(t *testing.T) {
-	seed := func(l *Log, start, offset ident.Offset) Seed {
-		return Seed{Start: start, Offset: offset, Epochs: []epoch.Entry{{Epoch: 9, Start: start}}, Producers: l.Seed(30).Producers}
+	restart := func(l *Log, start, offset ident.Offset) error {
+		own, err := l.Seed(30)
+		if err != nil {
+			return err
+		}
+		return l.Restart(Seed{Start: start, Offset: offset, Epochs: []epoch.Entry{{Epoch: 9, Start: start}}, Producers: own.Producers})
 	}
 	for name, change := range map[string]func(l *Log) error{
 		"Evict":                    func(l *Log) error { return l.Evict(30) },
@@ -72,9 +76,9 @@ func TestACrashAtAnyFileOperationLeavesTheOldOrTheNewLog(t *testing.T) {
 		"SetStart low":             func(l *Log) error { return l.SetStart(5) },
 		"SetStart into a segment":  func(l *Log) error { return l.SetStart(25) },
 		"SetStart to the end":      func(l *Log) error { return l.SetStart(40) },
-		"Restart beyond the end":   func(l *Log) error { return l.Restart(seed(l, 3, 100)) },
-		"Restart within the log":   func(l *Log) error { return l.Restart(seed(l, 3, 30)) },
-		"Restart below the start":  func(l *Log) error { return l.Restart(seed(l, 0, 5)) },
+		"Restart beyond the end":   func(l *Log) error { return restart(l, 3, 100) },
+		"Restart within the log":   func(l *Log) error { return restart(l, 3, 30) },
+		"Restart below the start":  func(l *Log) error { return restart(l, 0, 5) },
 		"Restart without a bucket": func(l *Log) error { return l.Restart(Seed{Start: 50, Offset: 50}) },
 		"SetStart and Detach": func(l *Log) error {
 			err := l.SetStart(30)

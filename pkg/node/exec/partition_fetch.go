@@ -45,8 +45,11 @@ func (p *Partition) Fetch(now ident.Instant, f Fetch) FetchResult {
 	if f.Replica >= 0 && p.core.Role() == replication.Leader {
 		res.LeaderLog = p.describeLog(now, f.Offset)
 	}
+	var err error
 	if res.Code == replication.OffsetMovedToTieredStorage {
-		res.Seed = p.seedFor(f)
+		if res.Seed, err = p.seedFor(f); err != nil {
+			return p.fetchFailed(now, f, res.LeaderLog, err)
+		}
 	}
 	if res.Code != replication.None || res.Diverging != replication.NoEpochEnd || res.From >= res.Below || f.MaxBytes <= 0 && !f.MinOne {
 		return res
@@ -54,22 +57,25 @@ func (p *Partition) Fetch(now ident.Instant, f Fetch) FetchResult {
 	if res.Remote = res.From < p.log.StartOffset(); res.Remote {
 		return res
 	}
-	var err error
 	if f.ReadCommitted && f.Replica < 0 {
 		res.Records, res.Aborted, err = p.log.ReadCommitted(res.From, f.MaxBytes, res.Below, f.MinOne)
 	} else {
 		res.Records, err = p.log.Read(res.From, f.MaxBytes, res.Below, f.MinOne)
 	}
 	if err != nil {
-		if !p.suspect(err) {
-			p.step(now, p.fail("read", err))
-		}
-		return FetchResult{LeaderLog: res.LeaderLog, LastStable: ident.UnknownOffset, FetchAnswer: replication.FetchAnswer{
-			Token: f.Token, Code: replication.KafkaStorageError, From: f.Offset, Below: f.Offset,
-			HighWatermark: ident.UnknownOffset, LogStart: ident.UnknownOffset, Diverging: replication.NoEpochEnd,
-		}}
+		return p.fetchFailed(now, f, res.LeaderLog, err)
 	}
 	return res
+}
+
+func (p *Partition) fetchFailed(now ident.Instant, f Fetch, leader replication.LeaderLog, err error) FetchResult {
+	if !p.suspect(err) {
+		p.step(now, p.fail("read", err))
+	}
+	return FetchResult{LeaderLog: leader, LastStable: ident.UnknownOffset, FetchAnswer: replication.FetchAnswer{
+		Token: f.Token, Code: replication.KafkaStorageError, From: f.Offset, Below: f.Offset,
+		HighWatermark: ident.UnknownOffset, LogStart: ident.UnknownOffset, Diverging: replication.NoEpochEnd,
+	}}
 }
 
 // describeLog omits what does not concern a follower that fetches from an offset.

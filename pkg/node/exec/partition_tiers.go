@@ -79,14 +79,18 @@ func (p *Partition) reseed(seed tierlog.Seed) error {
 }
 
 // seedFor returns the encoded seed for a follower, or nil if it exceeds the limits of its fetch.
-func (p *Partition) seedFor(f Fetch) []byte {
+func (p *Partition) seedFor(f Fetch) ([]byte, error) {
 	if f.MaxBytes <= 0 && !f.MinOne {
-		return nil
+		return nil, nil
 	}
-	if seed := p.tiers.Seed(p.core.SeedOffset()).Encode(); f.MinOne || len(seed) <= f.MaxBytes {
-		return seed
+	seed, err := p.tiers.Seed(p.core.SeedOffset())
+	if err != nil {
+		return nil, err
 	}
-	return nil
+	if data := seed.Encode(); f.MinOne || len(data) <= f.MaxBytes {
+		return data, nil
+	}
+	return nil, nil
 }
 
 // receiveSeed returns the offset of the seed in a response, or 0 if it has none.
