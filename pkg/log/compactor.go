@@ -121,6 +121,9 @@ func (l *Log) commitGroup(c *Clean, g *cleanedGroup) error {
 		// A transaction that is open in one of these would continue with batches that are no longer transactional, which Kafka
 		// rejects, and its marker may go.
 		if g.settled {
+			if err := l.secureSnapshot(g.last().next); err != nil {
+				return err
+			}
 			if err := l.removeSnapshotsBelow(g.last().next); err != nil {
 				return err
 			}

@@ -15,6 +15,7 @@ import (
 // incomplete. The abort indexes must be current.
 func (l *Log) recoverSnapshots(rec *Recovery) error {
 	p, replayed := l.producers, false
+	compacted := max(l.compactedBelow(), l.CompactionBasis().End) // The clean offset's checkpoint can lag.
 	for i := l.firstToScan() + 1; i < len(l.segments); i++ {
 		at := l.segments[i].base
 		p.unsynced = append(p.unsynced, at)
@@ -22,7 +23,7 @@ func (l *Log) recoverSnapshots(rec *Recovery) error {
 		if err != nil {
 			return err
 		}
-		if !intact && at >= l.compactedBelow() {
+		if !intact && at >= compacted {
 			if err := l.examineAnd(func() error { return l.rewriteSnapshot(i, rec) }); err != nil {
 				return err
 			}
@@ -57,10 +58,16 @@ func (l *Log) rewriteSnapshot(i int, rec *Recovery) error {
 	return vfs.WriteFile(p.fsys, p.path(at), p.encode(), false)
 }
 
-// secureSnapshot makes the snapshot at a segment's base durable before the earlier segments are removed. A flush has usually
-// done that already.
+// secureSnapshot makes the snapshot at a segment's base durable, if there is one, before the earlier segments or snapshots are
+// removed. A flush has usually done that already.
 func (l *Log) secureSnapshot(at ident.Offset) error {
 	if err := l.completeSeals(at); err != nil || l.producers.Len() == 0 || l.FlushedOffset() > at {
+		return err
+	}
+	// A crash can undo some of the removals. The segments that return must be whole, or recovery would truncate the log below
+	// this snapshot.
+	if l.FlushedOffset() < at {
+		_, err := l.Flush()
 		return err
 	}
 	if err := errors.Join(syncFile(l.fsys, l.producers.path(at)), l.fsys.SyncDir(l.dir)); err != nil {

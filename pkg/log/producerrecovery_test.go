@@ -2,8 +2,10 @@ package log
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"math/rand/v2"
+	"syscall"
 	"testing"
 
 	"github.com/highwater-io/highwater/pkg/batch"
@@ -63,6 +65,19 @@ func expectRetryKnown(t *testing.T, m *vfs.Mem, cfg Config) {
 	}
 }
 
+func expectRetryKnownAfterPowerLoss(t *testing.T, m *vfs.Mem, cfg Config) {
+	t.Helper()
+	for seed := range uint64(200) {
+		expectRetryKnown(t, m.CrashClone(rand.New(rand.NewPCG(seed, 1)), 50), cfg)
+	}
+}
+
+func commitKey(t *testing.T, l *Log, producer int64, key string) {
+	t.Helper()
+	put(t, l, inTransaction(producer, 0, 0, key, "b"))
+	mustMark(t, l, batch.Marker{ProducerID: producer, Commit: true})
+}
+
 func expireAll(t *testing.T, l *Log) {
 	t.Helper()
 	if _, _, err := l.DeleteOldSegments(1<<50, Limits{Ms: 1, Bytes: -1}, l.EndOffset()); err != nil || l.Size() > 0 {
@@ -75,9 +90,20 @@ func TestProducersSurviveAPowerLossAfterRetention(t *testing.T) {
 	put(t, l, firstKeyedBatch())
 	mustFlush(t, l)
 	expireAll(t, l)
-	for seed := range uint64(50) {
-		expectRetryKnown(t, m.CrashClone(rand.New(rand.NewPCG(seed, 1)), 50), Config{RecoveryPoint: 1})
+	expectRetryKnownAfterPowerLoss(t, m, Config{RecoveryPoint: 1})
+}
+
+func TestProducersSurviveAPowerLossAfterRetentionOfUnflushedSegments(t *testing.T) {
+	l, m := newLog(t, Config{})
+	put(t, l, firstKeyedBatch())
+	expireAll(t, l)
+	mustFlush(t, l)
+	for producer := range int64(2) {
+		put(t, l, batch.NewBuilder(0, -1, 1000).Producer(producer, 0, 0).Append(nil, nil))
+		mustRoll(t, l)
 	}
+	expireAll(t, l)
+	expectRetryKnownAfterPowerLoss(t, m, Config{RecoveryPoint: 1, StartOffset: 1})
 }
 
 func TestCompactedLogRecoversALostSnapshot(t *testing.T) {
@@ -100,16 +126,63 @@ func TestProducersSurviveACrashAfterTheCleanerRemovesTheFirstSnapshot(t *testing
 	l, m := newLog(t, cfg)
 	put(t, l, firstKeyedBatch())
 	expireAll(t, l)
-	commit := func(producer int64) {
-		put(t, l, inTransaction(producer, 0, 0, "a", "b"))
-		mustMark(t, l, batch.Marker{ProducerID: producer, Commit: true})
-	}
-	commit(7)
+	commitKey(t, l, 7, "a")
 	mustRoll(t, l)
 	mustFlush(t, l)
 	compact(t, l, 5000)
-	commit(8) // Recovery rebuilds the abort indexes on both sides of the remaining snapshot.
+	commitKey(t, l, 8, "a") // Recovery rebuilds the abort indexes on both sides of the remaining snapshot.
 	cfg.StartOffset, cfg.CleanOffset = l.StartOffset(), l.compactor.clean
 	l.Abandon()
 	expectRetryKnown(t, m, cfg)
+}
+
+func TestProducersSurviveAPowerLossAfterCompactionUpToAnUnsyncedSnapshot(t *testing.T) {
+	cfg := Config{Settings: cleanSettings(1000)}
+	l, m := newLog(t, cfg)
+	put(t, l, firstKeyedBatch())
+	expireAll(t, l)
+	commitKey(t, l, 1, "a")
+	commitKey(t, l, 2, "a")
+	mustFlush(t, l)
+	mustRoll(t, l)
+	c, err := l.BeginClean(5000, l.EndOffset(), CleanOptions{Map: NewOffsetMap(0)})
+	if c == nil {
+		t.Fatalf("compaction did not begin: %v", err)
+	}
+	if done, err := l.EndClean(c, c.Run()); !done {
+		t.Fatalf("compaction did not finish: %v", err)
+	}
+	cfg.StartOffset, cfg.RecoveryPoint = l.StartOffset(), l.FlushedOffset()
+	expectRetryKnownAfterPowerLoss(t, m, cfg)
+}
+
+func TestProducersSurviveTwoCrashesWithAStaleCleanOffset(t *testing.T) {
+	cfg := Config{Settings: cleanSettings(1000)}
+	cfg.SegmentBytes = 200
+	l, m := newLog(t, cfg)
+	put(t, l, firstKeyedBatch())
+	expireAll(t, l)
+	for producer, key := range []string{"a", "a", "c", "d"} {
+		commitKey(t, l, int64(producer), key)
+		mustRoll(t, l)
+	}
+	compact(t, l, 5000)
+	commitKey(t, l, 8, "z")
+	cfg.StartOffset = l.StartOffset()
+	l.Abandon()
+	l, _ = mustOpen(t, m, cfg)
+	l.Abandon()
+	expectRetryKnown(t, m, cfg)
+}
+
+func TestUnreadableSnapshotIsNotTakenForAnEmptyOne(t *testing.T) {
+	var failure error
+	l, _ := mustOpen(t, vfs.Inject(vfs.NewMem(), func(_, _ string) error { return failure }), Config{})
+	put(t, l, firstKeyedBatch())
+	mustRoll(t, l)
+	mustFlush(t, l)
+	failure = syscall.EIO
+	if data, err := l.ProducerSnapshot(1, 1<<20); !errors.Is(err, failure) {
+		t.Errorf("got %x, %v, want the read error", data, err)
+	}
 }

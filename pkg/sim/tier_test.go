@@ -27,9 +27,3 @@ func TestATierScheduleFollowsFromItsSeed(t *testing.T) {
 		t.Errorf("got the traces %x and %x", a.Hash, b.Hash)
 	}
 }
-
-func TestALeaderThatCannotReadItsProducerSnapshotSendsNoSeed(t *testing.T) {
-	if r := RunTier(TierOptions{Seed: 6971873082625}); r.Violation != "" {
-		t.Error(r.Violation)
-	}
-}

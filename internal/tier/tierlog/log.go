@@ -216,13 +216,6 @@ func (l *Log) dropLocal(below ident.Offset) error {
 			return err
 		}
 	}
-	// A crash can undo some of the removals. The segments that return must be whole, or recovery would truncate the log below
-	// the only snapshot that has the earlier producer state.
-	if bases := l.local.Segments(); len(bases) > 1 && bases[1] <= below && l.local.FlushedOffset() <= below {
-		if _, err := l.local.Flush(); err != nil {
-			return err
-		}
-	}
 	return l.local.SetStartOffset(below)
 }
 
