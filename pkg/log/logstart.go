@@ -27,7 +27,7 @@ func (l *Log) dropDeleted() error {
 	if err := l.roll(); err != nil {
 		return err
 	}
-	if err := l.dropFirst(len(l.segments) - 1); err != nil {
+	if err := l.dropFirst(len(l.segments)-1, l.start); err != nil {
 		return err
 	}
 	if err := l.fsys.SyncDir(l.dir); err != nil {

@@ -186,3 +186,11 @@ func TestUnreadableSnapshotIsNotTakenForAnEmptyOne(t *testing.T) {
 		t.Errorf("got %x, %v, want the read error", data, err)
 	}
 }
+
+func TestSecuringASnapshotDoesNotMakeTheNewStartDurable(t *testing.T) {
+	l, _ := newLog(t, Config{})
+	put(t, l, firstKeyedBatch())
+	if expireAll(t, l); l.DurableStartOffset() != 0 {
+		t.Errorf("the start %d counts as durable, but a crash can still bring back the segment before it", l.DurableStartOffset())
+	}
+}

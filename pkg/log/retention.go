@@ -25,15 +25,11 @@ func (l *Log) SetStartOffset(o ident.Offset) error {
 	case o <= l.start:
 		return nil
 	}
-	l.start = o
-	if l.epochs.TruncateFromStart(o) {
-		l.epochsDirty = true
-	}
 	gone := 0
 	for gone < len(l.segments)-1 && l.endOf(gone) <= o {
 		gone++
 	}
-	if err := l.dropFirst(gone); err != nil {
+	if err := l.dropFirst(gone, o); err != nil {
 		return err
 	}
 	return l.damageChanged()
@@ -52,11 +48,7 @@ func (l *Log) DeleteOldSegments(nowMs int64, limits Limits, upTo ident.Offset) (
 			return 0, 0, err
 		}
 	}
-	l.start = max(l.start, l.segments[segments].base)
-	if l.epochs.TruncateFromStart(l.start) {
-		l.epochsDirty = true
-	}
-	if err := l.dropFirst(segments); err != nil {
+	if err := l.dropFirst(segments, max(l.start, l.segments[segments].base)); err != nil {
 		return 0, 0, err
 	}
 	return segments, bytes, l.damageChanged()
@@ -122,13 +114,17 @@ func (s *segment) hasRecords() (bool, error) {
 	return some, err
 }
 
-// dropFirst removes the first n segments, the oldest first, so that a crash leaves a log without gaps.
-func (l *Log) dropFirst(n int) error {
+// dropFirst sets the log start and removes the first n segments, the oldest first, so that a crash leaves a log without gaps.
+func (l *Log) dropFirst(n int, start ident.Offset) error {
 	if n > 0 {
-		// The producers' state behind the last that goes is the one that the log begins with.
+		// This can flush, and a flush must not make the new start durable while the segments below it exist.
 		if err := l.secureSnapshot(l.segments[n].base); err != nil {
 			return err
 		}
+	}
+	l.start = start
+	if l.epochs.TruncateFromStart(start) {
+		l.epochsDirty = true
 	}
 	gone := l.segments[:n:n]
 	l.dirDirty = l.dirDirty || n > 0
