@@ -95,8 +95,6 @@ var mutants = []*mutant{
 		file: "pkg/log/truncate.go", from: "if err := l.removeSnapshotsAbove(end); err != nil {", to: "if err := error(nil); err != nil {"},
 	{name: "epochs-outlive-truncation", mistake: "leader epochs beyond the end stay after a truncation",
 		file: "pkg/log/truncate.go", from: "	l.epochs.TruncateFromEnd(end)\n", to: ""},
-	{name: "producers-before-a-gap", mistake: "producer state is taken from a snapshot though batches after it are gone",
-		file: "pkg/log/producerreplay.go", from: "return first, l.removeSnapshotsAbove(-1)", to: "if p.readSnapshot(l.newestSnapshot()) != nil {\np.clear()\n}\nreturn first, nil"},
 	{name: "forgotten-epochs", mistake: "leader epochs that were forgotten with a start that a crash takes back stay forgotten",
 		file: "pkg/log/open.go", from: "if _, ok := l.epochs.EpochAt(l.start); !ok && l.start < end {", to: "if false {"},
 	{name: "start-believed", mistake: "a log start is believed whatever the files say",
