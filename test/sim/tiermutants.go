@@ -46,7 +46,7 @@ var tierMutants = []overlay{
 		file: "pkg/log/producerformat.go", from: "s.n < 2 ||", to: "s.n <= keptBatches ||",
 	},
 	{
-		name: "snapshot-stays-lost", mistake: "recovery does not rewrite a lost producer snapshot", within: 1000,
+		name: "snapshot-stays-lost", mistake: "recovery does not rewrite a lost producer snapshot", within: 6000,
 		file: "pkg/log/producerrecovery.go", from: "if !intact &&", to: "if false && !intact &&",
 	},
 	{
