@@ -73,10 +73,8 @@ func (c *powerCluster) cutPower(keepPercent int, ids ...ident.NodeID) {
 // flushes is how many flushes of partition logs a node has counted.
 func (c *powerCluster) flushes(id ident.NodeID) float64 {
 	c.t.Helper()
-	n, err := c.metric(id, "highwater_log_flush_seconds_count")
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	var n float64
+	c.waitMetric(id, "highwater_log_flush_seconds_count", func(got float64) bool { n = got; return true })
 	return n
 }
 
