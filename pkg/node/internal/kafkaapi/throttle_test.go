@@ -115,12 +115,15 @@ func TestWithheldRecordsFollowInTheSameSession(t *testing.T) {
 		}
 		began := time.Now()
 		withheld := send(s.session.Request(0, map[int32]int64{0: 1})).(*kmsg.FetchResponse)
-		if withheld.ErrorCode != 0 || withheld.SessionID != s.session.ID || len(withheld.Topics) > 0 || withheld.ThrottleMillis != 11_000 || time.Since(began) > 0 {
+		if withheld.ErrorCode != 0 || withheld.SessionID != s.session.ID || len(withheld.Topics) > 0 || withheld.ThrottleMillis != 1000 || time.Since(began) > 0 {
 			t.Fatalf("got %+v after %v, want an immediate empty response in the session", withheld, time.Since(began))
 		}
-		next := send(s.session.Request(0, nil)).(*kmsg.FetchResponse)
+		next := withheld
+		for next.ThrottleMillis > 0 && time.Since(began) < time.Minute {
+			next = send(s.session.Request(0, nil)).(*kmsg.FetchResponse)
+		}
 		if got := partitionsWithRecords(next); !slices.Equal(got, []int32{1}) || time.Since(began) != 11*time.Second {
-			t.Errorf("records of the partitions %v after %v, want 1 after the throttle time", got, time.Since(began))
+			t.Errorf("records of the partitions %v after %v, want 1 after a whole window", got, time.Since(began))
 		}
 		if _, told := nodetest.FetchedPartitions(t, next)[0]; !told {
 			t.Error("the partition that the throttled request updated is not answered")

@@ -168,10 +168,28 @@ func TestRejectedFetchIsAdmittedAfterItsThrottleTimeAndNotBefore(t *testing.T) {
 				t.Fatalf("%d bytes were admitted at %v, before the throttle time of %v had passed", size, b.elapsed, throttle)
 			}
 			b.elapsed += time.Millisecond
+			if throttle == maxWithheldThrottle { // The wait may continue.
+				continue
+			}
 			if _, admitted = b.fetch(size); !admitted {
 				t.Fatalf("%d bytes were not admitted at %v, after the throttle time of %v", size, b.elapsed, throttle)
 			}
 		}
+	}
+}
+
+func TestWithheldFetchLetsHeartbeatsPassEverySecond(t *testing.T) {
+	b := newBench(t, "user")
+	b.fetch(burst)
+	for range retention / time.Second {
+		throttle, admitted := b.fetch(burst)
+		if admitted || throttle != time.Second {
+			t.Fatalf("at %v: admitted is %t with a throttle time of %v, want false and 1s", b.elapsed, admitted, throttle)
+		}
+		b.elapsed += throttle
+	}
+	if _, admitted := b.fetch(burst); !admitted {
+		t.Error("the fetch is still withheld after a whole window")
 	}
 }
 

@@ -16,6 +16,9 @@ const (
 
 	// maxThrottle bounds one throttle time, so that clients recover soon after a mistaken quota is corrected.
 	maxThrottle = 5 * time.Minute
+	// maxWithheldThrottle splits the wait for withheld records. Some clients, such as sarama, send heartbeats and commits on the
+	// connection of their fetches. Muted for a whole window, they would lose their session and read the same records forever.
+	maxWithheldThrottle = time.Second
 )
 
 // sample counts the bytes of up to sampleSpan. It expires when its last bytes are older than retention.
@@ -58,7 +61,7 @@ func (w *window) charge(now ident.Instant, n int64, bytesPerSecond float64) time
 	return min(max(0, timeFor(used+n, bytesPerSecond)-w.samples[0].span(now)), maxThrottle)
 }
 
-// admit counts n bytes if they are within the quota. Otherwise it returns the time until they will be.
+// admit counts n bytes if they are within the quota. Otherwise it returns the time until they will be, up to maxWithheldThrottle.
 //
 // An empty window admits any size and returns the throttle time for it, so that a batch above the quota of a whole window is
 // delayed but not unreadable.
@@ -78,7 +81,7 @@ func (w *window) admit(now ident.Instant, n int64, bytesPerSecond float64) (thro
 		used, at = used-oldest.bytes, oldest.expiry
 	}
 	if at > now {
-		return at.Sub(now), false
+		return min(at.Sub(now), maxWithheldThrottle), false
 	}
 	return w.charge(now, n, bytesPerSecond), true
 }
