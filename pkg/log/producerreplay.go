@@ -41,7 +41,9 @@ func (l *Log) rebuildProducers(rec *Recovery) error {
 	return nil
 }
 
-// compactedBelow returns the offset below which compaction may have settled transactions and removed their markers.
+// compactedBelow returns the offset below which compaction may have settled transactions and removed their markers. The
+// clean offset can lag after a crash. That is safe for choosing a snapshot: the cleaner removes the snapshots of a range before
+// it settles it, and removedBelow is durable before a marker goes.
 func (l *Log) compactedBelow() ident.Offset { return max(l.tombstones.removedBelow, l.compactor.clean) }
 
 func hasStaleAborts(s *segment) bool { return s.aborts.stale }

@@ -160,19 +160,17 @@ func TestRejectedFetchIsAdmittedAfterItsThrottleTimeAndNotBefore(t *testing.T) {
 		for b.elapsed < time.Minute {
 			b.elapsed += 3 * time.Millisecond
 			throttle, admitted := b.fetch(size)
-			if admitted {
-				continue
-			}
-			b.elapsed += throttle - time.Millisecond
-			if _, early := b.fetch(size); early {
-				t.Fatalf("%d bytes were admitted at %v, before the throttle time of %v had passed", size, b.elapsed, throttle)
-			}
-			b.elapsed += time.Millisecond
-			if throttle == maxWithheldThrottle { // The wait may continue.
-				continue
-			}
-			if _, admitted = b.fetch(size); !admitted {
-				t.Fatalf("%d bytes were not admitted at %v, after the throttle time of %v", size, b.elapsed, throttle)
+			for since := b.elapsed; !admitted; {
+				b.elapsed += throttle - time.Millisecond
+				if _, early := b.fetch(size); early {
+					t.Fatalf("%d bytes were admitted at %v, before the throttle time of %v had passed", size, b.elapsed, throttle)
+				}
+				b.elapsed += time.Millisecond
+				// Only a capped throttle may be followed by another, and only until the last admitted fetch is paid for.
+				mayContinue := throttle == maxWithheldThrottle && b.elapsed-since < retention+time.Duration(size)*time.Second/rate
+				if throttle, admitted = b.fetch(size); !admitted && !mayContinue {
+					t.Fatalf("%d bytes were not admitted at %v, after throttle times of %v", size, b.elapsed, b.elapsed-since)
+				}
 			}
 		}
 	}
