@@ -8,15 +8,22 @@ label=$1 packages=("${@:2}")
 time=${FUZZTIME:-30s}
 output=$(mktemp)
 trap 'rm -f "$output"' EXIT
-fuzz() { go test -run '^$' -fuzz "^$name\$" -fuzztime "$time" -fuzzminimizetime 100x -parallel "${FUZZPARALLEL:-2}" "$package" >"$output" 2>&1; }
+fuzz() { go test -run '^$' -fuzz "^$name\$" -fuzztime "$1" -fuzzminimizetime 100x -parallel "${FUZZPARALLEL:-2}" "$package" >"$output" 2>&1; }
 # Go's fuzzing engine sometimes reports the end of -fuzztime as a failure. Such a run is repeated once.
 time_was_up() { grep -qx '    context deadline exceeded' "$output" && ! grep -q 'Failing input written' "$output"; }
+run() { fuzz "$1" || { time_was_up && fuzz "$1"; }; }
+# On a busy machine, replaying the corpus can use up the time, and Go then passes the target. It gets one longer run.
+tried_inputs() { grep -q 'execs: [1-9]' "$output"; }
+run_longer() {
+	run 5m || return
+	tried_inputs || { echo "no new input was tried in 5m: run 'go clean -fuzzcache', or raise FUZZTIME" >>"$output"; false; }
+}
 targets=0 failed=0 total=0
 for package in "${packages[@]}"; do
 	names=$(go test -list '^Fuzz' "$package" | grep '^Fuzz') || { echo "$label: no fuzz target in $package" >&2; exit 1; }
 	for name in $names; do
 		targets=$((targets + 1))
-		if fuzz || { time_was_up && fuzz; }; then
+		if run "$time" && { tried_inputs || run_longer; }; then
 			verdict=ok
 		else
 			verdict=FAILED failed=$((failed + 1))
