@@ -157,7 +157,12 @@ func withoutISR(s, before *hwv1alpha1.PartitionStatus) *hwv1alpha1.PartitionStat
 	for i := range rest.Replicas {
 		r := &rest.Replicas[i]
 		if was := replicaOf(before.Replicas, r.ID); was != nil && was.Flapping != nil {
-			*r = hwv1alpha1.ReplicaStatus{ID: r.ID, Damage: r.Damage}
+			urgent := hwv1alpha1.ReplicaStatus{ID: r.ID, Damage: r.Damage}
+			// This cause is known only until the node reopens its directory. After a pause, the exit would appear as NodeFenced.
+			if r.Reason == hwv1alpha1.ReasonLogDirOffline {
+				urgent.Reason = r.Reason
+			}
+			*r = urgent
 		}
 	}
 	if c := meta.FindStatusCondition(rest.Conditions, hwv1alpha1.PartitionReassigning); c != nil {

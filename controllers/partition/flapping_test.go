@@ -298,6 +298,29 @@ func TestMinISRSatisfiedIsNeverLateDuringAnEpisode(t *testing.T) {
 	}
 }
 
+func TestAnOfflineLogDirIsNeverLateDuringAnEpisode(t *testing.T) {
+	w := watch(t)
+	w.flapThrice()
+	book := cluster.NewFactBook()
+	w.told = book
+	step := func(want string) {
+		t.Helper()
+		w.after(time.Second)
+		if r := w.replica(2); r.Flapping == nil || r.Reason != want {
+			t.Fatalf("got %+v, want a flapping replica with the reason %q", r, want)
+		}
+	}
+	for incarnation := range byte(3) {
+		book.Add(2, ident.UUID{incarnation}, nodefact.Fact{Kind: nodefact.LogDirOffline, Index: -1, Replica: 2})
+		w.commit(metadata.NoLeaderChange, 0, 1)
+		step(hwv1alpha1.ReasonLogDirOffline)
+		book.Began(2, ident.UUID{incarnation + 1}) // The node has reopened its directory.
+		step(hwv1alpha1.ReasonLogDirOffline)
+		w.commit(metadata.NoLeaderChange, 0, 1, 2)
+		step("")
+	}
+}
+
 // What leaders tell counts when the replica was back before the operator looked.
 func TestExitsThatOnlyTheLeaderToldCount(t *testing.T) {
 	w := watch(t)
