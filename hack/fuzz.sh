@@ -12,9 +12,13 @@ fuzz() { go test -run '^$' -fuzz "^$name\$" -fuzztime "$1" -fuzzminimizetime 100
 # Go's fuzzing engine sometimes reports the end of -fuzztime as a failure. Such a run is repeated once.
 time_was_up() { grep -qx '    context deadline exceeded' "$output" && ! grep -q 'Failing input written' "$output"; }
 run() { fuzz "$1" || { time_was_up && fuzz "$1"; }; }
+last_count() { { echo 0; sed -n "s|.*$1.*|\1|p" "$output"; } | tail -n 1; }
+execs() { last_count 'execs: \([0-9]*\)'; }
 # On a busy machine, replaying the corpus can use up the time, and Go then passes the target. It gets one longer run.
-tried_inputs() { grep -q 'execs: [1-9]' "$output"; }
+# Go's count of executions includes the replay.
+tried_inputs() { [ "$(execs)" -gt "$(last_count '/\([0-9]*\) completed')" ]; }
 run_longer() {
+	[[ $time != *x ]] || return 0 # A count of executions, such as 100x, does not depend on the load.
 	run 5m || return
 	tried_inputs || { echo "no new input was tried in 5m: run 'go clean -fuzzcache', or raise FUZZTIME" >>"$output"; false; }
 }
@@ -28,9 +32,8 @@ for package in "${packages[@]}"; do
 		else
 			verdict=FAILED failed=$((failed + 1))
 		fi
-		execs=$(sed -n 's/.*execs: \([0-9]*\).*/\1/p' "$output" | tail -n 1)
-		total=$((total + ${execs:-0}))
-		printf '%s: %-26s %-22s %10s execs  %s\n' "$label" "$package" "$name" "${execs:-0}" "$verdict"
+		total=$((total + $(execs)))
+		printf '%s: %-26s %-22s %10s execs  %s\n' "$label" "$package" "$name" "$(execs)" "$verdict"
 		[ $verdict = ok ] || tail -n 40 "$output"
 	done
 done
