@@ -99,10 +99,14 @@ func noteReason(is *hwv1alpha1.ReplicaStatus) {
 	if inSync(is.State) || is.Reason == "" {
 		return
 	}
-	if n := len(is.Exits); n > 0 && is.Exits[n-1].Reason == "" {
-		is.Exits[n-1].Reason = is.Reason
+	if n := len(is.Exits); n > 0 {
+		// A node that has lost its directory may be fenced before it reports the cause.
+		if last := &is.Exits[n-1]; last.Reason == "" || last.Reason == hwv1alpha1.ReasonNodeFenced && is.Reason == hwv1alpha1.ReasonLogDirOffline {
+			last.Reason = is.Reason
+		}
 	}
-	if is.Flapping != nil && is.Flapping.Reason == "" {
+	// The replica's reason is the most recent one, but a requested shutdown does not explain the episode.
+	if is.Flapping != nil && (is.Flapping.Reason == "" || is.Reason != hwv1alpha1.ReasonNodeShuttingDown) {
 		is.Flapping.Reason = is.Reason
 	}
 }

@@ -50,7 +50,6 @@ func watch(t *testing.T) *watched {
 // commit is a change of the partition. Who left an ISR that is too small now is eligible to lead (KIP-966).
 func (w *watched) commit(leader ident.NodeID, isr ...ident.NodeID) {
 	w.t.Helper()
-	delta := metadata.NewDelta(w.image)
 	record := &metadata.PartitionChangeRecord{TopicID: topicID, ISR: isr, Leader: leader, LeaderRecoveryState: metadata.NoLeaderRecoveryChanged, EligibleLeaderReplicas: []ident.NodeID{}}
 	if len(isr) < 2 {
 		for _, id := range []ident.NodeID{0, 1, 2} {
@@ -59,6 +58,12 @@ func (w *watched) commit(leader ident.NodeID, isr ...ident.NodeID) {
 			}
 		}
 	}
+	w.replay(record)
+}
+
+func (w *watched) replay(record metadata.Record) {
+	w.t.Helper()
+	delta := metadata.NewDelta(w.image)
 	metadata.Pinned.Stamp(record)
 	if err := delta.Replay(record); err != nil {
 		w.t.Fatal(err)
@@ -318,6 +323,31 @@ func TestAnOfflineLogDirIsNeverLateDuringAnEpisode(t *testing.T) {
 		step(hwv1alpha1.ReasonLogDirOffline)
 		w.commit(metadata.NoLeaderChange, 0, 1, 2)
 		step("")
+	}
+}
+
+func TestALateReportOfAnOfflineLogDirCorrectsTheExit(t *testing.T) {
+	for name, flaps := range map[string]bool{"before an episode": false, "during an episode": true} {
+		t.Run(name, func(t *testing.T) {
+			w := watch(t)
+			if flaps {
+				w.flapThrice()
+			}
+			book := cluster.NewFactBook()
+			w.told = book
+			step := func(want string) {
+				t.Helper()
+				w.after(DefaultFlapping.Pause)
+				if r := w.replica(2); flaps && r.Flapping.Reason != want || !flaps && r.Exits[0].Reason != want {
+					t.Fatalf("got the exits %+v and the episode %+v, want the reason %s", r.Exits, r.Flapping, want)
+				}
+			}
+			w.replay(&metadata.BrokerRegistrationChangeRecord{BrokerID: 2, BrokerEpoch: 1, Fenced: metadata.Fence})
+			w.commit(metadata.NoLeaderChange, 0, 1)
+			step(hwv1alpha1.ReasonNodeFenced)
+			book.Add(2, ident.UUID{}, nodefact.Fact{Kind: nodefact.LogDirOffline, Index: -1, Replica: 2})
+			step(hwv1alpha1.ReasonLogDirOffline)
+		})
 	}
 }
 

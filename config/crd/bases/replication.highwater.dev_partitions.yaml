@@ -718,7 +718,7 @@ spec:
                       description: |-
                         flapping is set from the replica's third removal from the ISR within 10 minutes until it has neither left nor
                         joined for 10 minutes. While it is set, ISR changes update the status only every 30s. Changes of the leader and of
-                        MinISRSatisfied are still reported immediately.
+                        MinISRSatisfied, and an offline log directory, are still reported immediately.
                       properties:
                         exits:
                           description: exits is the number of ISR removals in this
