@@ -71,7 +71,7 @@ func countExits(f facts, partition *metadata.Partition, next *hwv1alpha1.Partiti
 		case f.now.Sub(is.Flapping.LastChange.Time) >= f.flapping.Calm:
 			is.Flapping = nil
 		}
-		noteReason(is)
+		noteReason(is, f.lastExit(partition, is.ID).PartitionEpoch)
 	}
 }
 
@@ -94,18 +94,20 @@ func (rule FlappingRule) add(is *hwv1alpha1.ReplicaStatus, exits []hwv1alpha1.IS
 	}
 }
 
-// noteReason is for a reason that came after the exit.
-func noteReason(is *hwv1alpha1.ReplicaStatus) {
+// noteReason is for a reason that came after the exit. exitEpoch is the partition epoch of that exit, or 0 if it is unknown.
+func noteReason(is *hwv1alpha1.ReplicaStatus, exitEpoch int32) {
 	if inSync(is.State) || is.Reason == "" {
 		return
 	}
 	if n := len(is.Exits); n > 0 {
 		// A node that has lost its directory may be fenced before it reports the cause.
-		if last := &is.Exits[n-1]; last.Reason == "" || last.Reason == hwv1alpha1.ReasonNodeFenced && is.Reason == hwv1alpha1.ReasonLogDirOffline {
+		last := &is.Exits[n-1]
+		provisional := last.Reason == "" || last.Reason == hwv1alpha1.ReasonNodeFenced && is.Reason == hwv1alpha1.ReasonLogDirOffline
+		if provisional && last.PartitionEpoch >= exitEpoch { // A planned restart has no entry, so the last one may be older.
 			last.Reason = is.Reason
 		}
 	}
-	// The replica's reason is the most recent one, but a requested shutdown does not explain the episode.
+	// The replica's reason is the most recent one, but NodeShuttingDown would hide why it flaps.
 	if is.Flapping != nil && (is.Flapping.Reason == "" || is.Reason != hwv1alpha1.ReasonNodeShuttingDown) {
 		is.Flapping.Reason = is.Reason
 	}

@@ -351,6 +351,19 @@ func TestALateReportOfAnOfflineLogDirCorrectsTheExit(t *testing.T) {
 	}
 }
 
+func TestAPlannedRestartKeepsTheReasonsOfEarlierExits(t *testing.T) {
+	const fenced = hwv1alpha1.ReasonNodeFenced
+	for _, r := range []hwv1alpha1.ReplicaStatus{
+		{State: hwv1alpha1.ReplicaOffline, Reason: hwv1alpha1.ReasonLogDirOffline, Exits: []hwv1alpha1.ISRExit{{PartitionEpoch: 1, Reason: fenced}}},
+		{State: hwv1alpha1.ReplicaOffline, Reason: hwv1alpha1.ReasonNodeShuttingDown, Flapping: &hwv1alpha1.ReplicaFlapping{Reason: fenced}},
+	} {
+		got := r.DeepCopy()
+		if noteReason(got, 3); !equality.Semantic.DeepEqual(*got, r) {
+			t.Errorf("%s replaced the earlier reason: exits %+v, episode %+v", r.Reason, got.Exits, got.Flapping)
+		}
+	}
+}
+
 // What leaders tell counts when the replica was back before the operator looked.
 func TestExitsThatOnlyTheLeaderToldCount(t *testing.T) {
 	w := watch(t)
