@@ -29,6 +29,7 @@ const (
 	LaneVoters      = "voters"
 	LaneProducerIDs = "producer-ids"
 	LaneDirectories = "directories"
+	laneQuorum      = "quorum"
 )
 
 // Client sends requests to the active controller. It is safe for concurrent use.

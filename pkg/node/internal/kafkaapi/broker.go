@@ -96,6 +96,7 @@ type Broker struct {
 	sequences      *sequence.Guard
 	creator        *topicCreator
 	zones          *zoneTraffic
+	confirmer      *leaderConfirmer
 	readAsFollower atomic.Bool
 	aclChanges     atomic.Uint64
 }
@@ -108,6 +109,7 @@ func NewBroker(o BrokerOptions) *Broker {
 		groups: o.Groups, transactions: o.Transactions, settings: cmp.Or(o.Settings, config.NewLive(config.Settings{})),
 		sessions: newFetchSessions(o.Clock), creator: newTopicCreator(o), quotas: quota.NewLimiter(o.Clock.Now, o.Logger),
 		sequences: sequence.NewGuard(), multiTenant: o.MultiTenant, remote: o.Remote, zones: newZoneTraffic(o.Config.Rack),
+		confirmer: newLeaderConfirmer(o),
 	}
 	b.producerIDs = newProducerIDs(b)
 	return b

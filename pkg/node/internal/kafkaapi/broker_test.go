@@ -1,6 +1,7 @@
 package kafkaapi
 
 import (
+	"context"
 	"log/slog"
 	"testing"
 
@@ -61,6 +62,7 @@ func newTestBroker(t testing.TB) *testBroker {
 	})
 	o.Replicas, o.Followers, o.Transactions = manager, manager, newOneTxnShard(o.Memory)
 	b := NewBroker(o)
+	b.confirmer.highWatermark = func(context.Context) (ident.Offset, error) { return 0, nil }
 	router, err := NewRouter(Backends{Broker: b})
 	if err != nil {
 		t.Fatal(err)

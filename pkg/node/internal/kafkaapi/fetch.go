@@ -46,7 +46,8 @@ type fetchOp struct {
 	*fetchScratch
 
 	readCommitted bool
-	remoteHeld    int64 // of the cache of remote reads, by this evaluation
+	remoteHeld    int64      // of the cache of remote reads, by this evaluation
+	leads         leadership // nil until an evaluation has needed it
 
 	// Guarded by the reader's mutex.
 	evaluating bool
@@ -160,7 +161,18 @@ func (op *fetchOp) wakeLocked(in *loop.Inline) {
 func (op *fetchOp) Run(in *loop.Inline) {
 	op.fetchScratch = fetchScratches.Get().(*fetchScratch)
 	defer op.recycle() // bound to this scratch now: after wait, another goroutine may run the fetch
-	if enough := op.look(in); enough || op.over() {
+	enough := op.look(in)
+	if op.needsConfirmation() {
+		op.release()
+		op.endRound(0)
+		op.fetchScratch = nil
+		go func() { // in may belong to a loop, which must not wait
+			op.leads = op.reader.broker.confirmer.confirm(op.req.Context())
+			loop.Run(op)
+		}()
+		return
+	}
+	if enough || op.over() {
 		op.finish(enough, in)
 		return
 	}
@@ -301,7 +313,7 @@ func (op *fetchOp) reply(resp *wire.FetchResult) {
 		a := &l.answer
 		switch a.ErrorCode {
 		case kerr.NotLeaderForPartition.Code, kerr.FencedLeaderEpoch.Code:
-			if leader, epoch, ok := leaderOf(image, l.id); ok && op.req.Version >= 12 {
+			if leader, epoch, ok := leaderOf(image, l.id); ok && op.req.Version >= 12 && !l.unconfirmed {
 				a.CurrentLeader.LeaderID, a.CurrentLeader.LeaderEpoch = int32(leader), int32(epoch)
 				hinted[leader] = op.reader.consumer
 			}

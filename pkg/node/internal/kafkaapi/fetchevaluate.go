@@ -27,6 +27,25 @@ type partitionFetchResult struct {
 	answer wire.FetchPartition
 	bytes  int
 	urgent bool
+	// unconfirmed is set if only a confirmed leader may send the result; see leaderConfirmer.
+	unconfirmed bool
+}
+
+// lacksPosition reports whether the reader has got to an offset or epoch that this leader's log has not.
+func (l *partitionFetchResult) lacksPosition() bool {
+	return !l.result.AtFollower && l.result.Diverging != replication.NoEpochEnd && l.ask.Offset >= l.result.LogStart
+}
+
+// needsConfirmation reports whether the evaluation must be repeated once op.leads is known.
+func (op *fetchOp) needsConfirmation() bool {
+	if op.reader.consumer && op.leads == nil {
+		for i := range op.looked {
+			if op.looked[i].unconfirmed {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // idle says that there is nothing that the reader waits for.
@@ -94,6 +113,7 @@ func (op *fetchOp) endRound(n int) {
 	defer op.reader.mu.Unlock()
 	op.reader.parts.Return(op.round[n:], func(int) replication.Verdict { return replication.Waiting })
 	clear(op.round[n:])
+	clear(op.looked[n:])
 	op.round, op.looked = op.round[:n], op.looked[:n]
 }
 
@@ -116,7 +136,8 @@ func (op *fetchOp) lookAt(image *metadata.Image, rack string, p *readerPart, l *
 		l.result, l.urgent = result, r.session && p.Urgent(result)
 		return r.session && l.idle()
 	})
-	if !open {
+	l.unconfirmed = open && r.consumer && l.lacksPosition() && (op.leads == nil || !op.leads(l.id))
+	if !open || l.unconfirmed {
 		l.refuse(kerr.NotLeaderForPartition)
 		return
 	}

@@ -3,6 +3,7 @@ package kafkaapi
 import (
 	"cmp"
 	"slices"
+	"sync"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -246,6 +247,7 @@ func (b *Broker) offsetForLeaderEpoch(req *wire.Request) {
 	image, wait := b.replicas.Image(), b.newLeaderWait(maxLeaderWait)
 	resp := kmsg.NewPtrOffsetForLeaderEpochResponse()
 	replica := req.Holds(wire.OpClusterAction, wire.ClusterResource)
+	confirmed := sync.OnceValue(func() leadership { return b.confirmer.confirm(req.Context()) })
 	for _, askedTopic := range body.Topics {
 		topic := kmsg.NewOffsetForLeaderEpochResponseTopic()
 		topic.Topic = askedTopic.Topic
@@ -262,6 +264,13 @@ func (b *Broker) offsetForLeaderEpoch(req *wire.Request) {
 				part.ErrorCode = code.Code
 			} else {
 				epochEnd(r, asked, &part)
+				// Consumers reset their position if its epoch is unknown, but it may be that of this leader's successor.
+				if body.ReplicaID < 0 && part.ErrorCode == 0 && part.EndOffset < 0 {
+					leads := confirmed()
+					if epochEnd(r, asked, &part); !leads(ident.TopicPartition{Topic: found.ID, Index: asked.Partition}) {
+						part.ErrorCode = kerr.NotLeaderForPartition.Code
+					}
+				}
 			}
 			topic.Partitions = append(topic.Partitions, part)
 		}
