@@ -142,6 +142,7 @@ func (s *Service) lead(ctx context.Context, p, previous *partition) *partition {
 		previous.mu.Lock()
 		defer previous.mu.Unlock()
 		inherited, previous.route = previous.copier, nil
+		p.newest = previous.newest
 	}
 	p.since, p.copier = s.options.Clock.Now(), mirror.New(p.link, localLog{ctx, &s.options, p.id, p.epoch}, inherited)
 	return p

@@ -59,7 +59,11 @@ func (w *worker) stop() {
 func (w *worker) route(ctx context.Context) {
 	cluster, fetchers := w.client.Cluster(), map[string]*fetcher{}
 	defer cluster.Close()
-	for {
+	for rotated := time.Now(); ; {
+		if time.Since(rotated) >= maxRefreshInterval { // An isolated broker would name itself as the leader indefinitely.
+			cluster.Rotate()
+			rotated = time.Now()
+		}
 		partitions := w.partitions()
 		w.locate(ctx, cluster, partitions)
 		byLeader, interval := map[string][]*partition{}, maxRefreshInterval
@@ -116,14 +120,21 @@ func (w *worker) locate(ctx context.Context, cluster *source.Cluster, partitions
 		return
 	}
 	m, problem := cluster.Metadata(ctx, slices.Sorted(maps.Keys(topics)), func(topic string) bool { return topics[topic] })
-	now := w.service.now()
+	now, outdated := w.service.now(), false
 	for _, p := range partitions {
 		if problem == nil {
 			next, why := routeOf(m, p.topic, p.id.Index, p.link)
+			if p.outdated(next, cluster.Addresses()) {
+				outdated = true
+				continue
+			}
 			p.reroute(now, next, why)
 		} else if ctx.Err() == nil {
 			p.respond(nil, func() { p.copier.OnError(now, problem) })
 		}
+	}
+	if outdated {
+		cluster.Rotate()
 	}
 }
 

@@ -64,6 +64,15 @@ func (c *Cluster) Close() {
 	}
 }
 
+// Rotate directs the next request to another address.
+func (c *Cluster) Rotate() {
+	c.Close()
+	c.conn, c.attempt = nil, c.attempt+1
+}
+
+// Addresses returns the number of rotations after which every broker has had its turn.
+func (c *Cluster) Addresses() int { return len(c.client.bootstrap) + len(c.known) }
+
 // maxAttempts limits the brokers that one request tries.
 const maxAttempts = 3
 
@@ -80,8 +89,7 @@ func Any[R kmsg.Response](ctx context.Context, c *Cluster, build func() kmsg.Req
 		} else if first == nil {
 			first = problem
 		}
-		c.conn.Close()
-		c.conn, c.attempt = nil, c.attempt+1
+		c.Rotate()
 	}
 	return first
 }
