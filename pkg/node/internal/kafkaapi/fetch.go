@@ -56,6 +56,8 @@ type fetchOp struct {
 	expired    bool // before its deadline, to free memory
 	overtaken  bool // by the reader's next request
 	withheld   bool // the response is empty, because its records exceed the consumer's quota
+	// stopConfirming ends the wait for leads, if there is one.
+	stopConfirming context.CancelFunc
 }
 
 // fetch starts a Fetch request: in the session that it names, in a new one, or outside of any (KIP-227).
@@ -151,6 +153,9 @@ func (op *fetchOp) wakeLocked(in *loop.Inline) {
 	case op.answered:
 	case op.evaluating:
 		op.again = true
+		if op.stopConfirming != nil && op.interrupted() {
+			op.stopConfirming()
+		}
 	default:
 		op.evaluating = true
 		in.Go(op)
@@ -163,13 +168,7 @@ func (op *fetchOp) Run(in *loop.Inline) {
 	defer op.recycle() // bound to this scratch now: after wait, another goroutine may run the fetch
 	enough := op.look(in)
 	if op.needsConfirmation() {
-		op.release()
-		op.endRound(0)
-		op.fetchScratch = nil
-		go func() { // in may belong to a loop, which must not wait
-			op.leads = op.reader.broker.confirmer.confirm(op.req.Context())
-			loop.Run(op)
-		}()
+		op.confirmAndRepeat()
 		return
 	}
 	if enough || op.over() {
@@ -190,8 +189,11 @@ func (op *fetchOp) over() bool {
 	}
 	op.reader.mu.Lock()
 	defer op.reader.mu.Unlock()
-	return op.expired || op.overtaken || op.reader.closed
+	return op.interrupted()
 }
+
+// interrupted reports whether the request must stop waiting before its deadline. The reader's mutex is held.
+func (op *fetchOp) interrupted() bool { return op.expired || op.overtaken || op.reader.closed }
 
 // wait ends an evaluation that found too little, unless something has come meanwhile.
 func (op *fetchOp) wait() bool {

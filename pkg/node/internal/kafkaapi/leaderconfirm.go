@@ -2,6 +2,7 @@ package kafkaapi
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -16,21 +17,27 @@ const confirmInterval = 20 * time.Millisecond
 // committed. If it reported one as out of range, the consumer would reset its position, and repeat or skip records.
 type leaderConfirmer struct {
 	self    ident.NodeID
-	clock   loop.Clock
 	timeout time.Duration
 	image   func() *metadata.Image
 	// highWatermark asks the active controller for that of the metadata log.
 	highWatermark func(context.Context) (ident.Offset, error)
 
-	turn    chan struct{} // a mutex for the fields below, with a wait that can be cancelled
-	began   ident.Instant // of the last check
-	current bool          // its result
+	mu      sync.Mutex
+	next    *metadataCheck // not begun yet; nil if no caller needs one
+	running bool
+	failing bool // the last check failed
+}
+
+// metadataCheck is shared by all callers that arrive before it begins.
+type metadataCheck struct {
+	done    chan struct{}
+	current bool
 }
 
 func newLeaderConfirmer(o BrokerOptions) *leaderConfirmer {
 	return &leaderConfirmer{
-		self: o.Config.NodeID, clock: o.Clock, timeout: o.Config.Timing.RequestTimeout, image: o.Replicas.Image,
-		highWatermark: o.Controller.HighWatermark, turn: make(chan struct{}, 1),
+		self: o.Config.NodeID, timeout: o.Config.Timing.RequestTimeout, image: o.Replicas.Image,
+		highWatermark: o.Controller.HighWatermark,
 	}
 }
 
@@ -46,25 +53,51 @@ func (c *leaderConfirmer) confirm(ctx context.Context) leadership {
 	}
 }
 
-// sharedCheck returns the result of a check that began after the call. All callers that wait for their turn share the next one.
+// sharedCheck reports whether a check that began after the call succeeded. After a failure it does not wait for the next check,
+// so that a silent controller does not delay a consumer's other partitions in every fetch.
 func (c *leaderConfirmer) sharedCheck(ctx context.Context) bool {
-	called := c.clock.Now()
+	c.mu.Lock()
+	if c.next == nil {
+		c.next = &metadataCheck{done: make(chan struct{})}
+	}
+	if !c.running {
+		c.running = true
+		go c.run()
+	}
+	next, failing := c.next, c.failing
+	c.mu.Unlock()
+	if failing {
+		return false
+	}
 	select {
-	case c.turn <- struct{}{}:
-		defer func() { <-c.turn }()
+	case <-next.done:
+		return next.current
 	case <-ctx.Done():
 		return false
 	}
-	if c.began <= called {
-		time.Sleep(c.clock.Until(c.began.Add(confirmInterval)))
-		c.began = c.clock.Now()
-		c.current = c.check(context.WithoutCancel(ctx)) // One client's disconnect must not fail the others.
-	}
-	return c.current
 }
 
-func (c *leaderConfirmer) check(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, c.timeout)
+// run makes one check at a time until none is needed.
+func (c *leaderConfirmer) run() {
+	for {
+		c.mu.Lock()
+		next := c.next
+		c.next, c.running = nil, next != nil
+		c.mu.Unlock()
+		if next == nil {
+			return
+		}
+		next.current = c.check()
+		c.mu.Lock()
+		c.failing = !next.current
+		c.mu.Unlock()
+		close(next.done)
+		time.Sleep(confirmInterval)
+	}
+}
+
+func (c *leaderConfirmer) check() bool {
+	ctx, cancel := context.WithTimeout(context.Background(), c.timeout)
 	defer cancel()
 	end, err := c.highWatermark(ctx)
 	for ; err == nil; err = ctx.Err() {
@@ -74,4 +107,22 @@ func (c *leaderConfirmer) check(ctx context.Context) bool {
 		time.Sleep(confirmInterval)
 	}
 	return false
+}
+
+// confirmAndRepeat discards an evaluation, and starts another once op.leads is known. Its caller may be a loop, which must not wait.
+func (op *fetchOp) confirmAndRepeat() {
+	op.release()
+	op.endRound(0)
+	op.fetchScratch = nil
+	ctx, cancel := context.WithCancel(op.req.Context())
+	op.reader.mu.Lock()
+	if op.stopConfirming = cancel; op.interrupted() {
+		cancel()
+	}
+	op.reader.mu.Unlock()
+	go func() {
+		defer cancel()
+		op.leads = op.reader.broker.confirmer.confirm(ctx)
+		loop.Run(op)
+	}()
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/ctrlclient"
-	"github.com/highwater-io/highwater/pkg/node/internal/loop"
 	"github.com/highwater-io/highwater/pkg/node/internal/nodetest"
 )
 
@@ -92,13 +91,37 @@ func TestAnUnconfirmedLeaderServesTheOtherPartitionsOfASession(t *testing.T) {
 	}
 }
 
+func TestTheNextFetchOfASessionEndsTheWaitForConfirmation(t *testing.T) {
+	b := epochTest(t, 0)
+	asked := make(chan struct{})
+	b.confirmer.highWatermark = func(ctx context.Context) (ident.Offset, error) {
+		close(asked)
+		<-t.Context().Done()
+		return noController(ctx)
+	}
+	fetch := func(id, epoch int32, offset int64) chan kmsg.Response {
+		req := nodetest.FetchRequest(nodetest.OrdersID, 0, 1, offset)
+		req.SessionID, req.SessionEpoch = id, epoch
+		return b.Send(t.Context(), req)
+	}
+	id := (<-fetch(0, 0, 0)).(*kmsg.FetchResponse).SessionID
+	overtaken := fetch(id, 1, 5)
+	nodetest.Within(t, "the request to the controller", asked)
+	if next := (<-fetch(id, 2, 0)).(*kmsg.FetchResponse); len(next.Topics[0].Partitions[0].RecordBatches) == 0 {
+		t.Errorf("got %+v, want records", next)
+	}
+	if code := (<-overtaken).(*kmsg.FetchResponse).ErrorCode; code != kerr.InvalidFetchSessionEpoch.Code {
+		t.Errorf("the overtaken fetch got code %d", code)
+	}
+}
+
 func TestCallersShareOnlyACheckThatBeganAfterThem(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		requests := 0
-		c := &leaderConfirmer{clock: loop.NewClock(), timeout: time.Minute, image: metadata.Empty, turn: make(chan struct{}, 1)}
+		c := &leaderConfirmer{timeout: time.Minute, image: metadata.Empty}
 		c.highWatermark = func(ctx context.Context) (ident.Offset, error) {
 			<-time.After(time.Second)
-			if requests++; requests > 1 {
+			if requests++; requests == 2 {
 				return noController(ctx)
 			}
 			return 0, nil
@@ -115,5 +138,12 @@ func TestCallersShareOnlyACheckThatBeganAfterThem(t *testing.T) {
 		if callers.Wait(); requests != 2 {
 			t.Errorf("got %d requests, want 2", requests)
 		}
+		if start := time.Now(); c.sharedCheck(t.Context()) || time.Since(start) > 0 {
+			t.Error("a caller waited although the last check failed")
+		}
+		if <-time.After(2 * time.Second); !c.sharedCheck(t.Context()) {
+			t.Error("the failure outlasted a successful check")
+		}
+		<-time.After(time.Second) // run returns
 	})
 }

@@ -3,6 +3,7 @@ package replicas_test
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/highwater-io/highwater/pkg/node/internal/ctrlclient"
 	"github.com/highwater-io/highwater/pkg/node/internal/kafkaapi"
 	"github.com/highwater-io/highwater/pkg/node/internal/nodetest"
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas"
@@ -13,6 +14,7 @@ func init() {
 		broker := kafkaapi.NewBroker(kafkaapi.BrokerOptions{
 			Config: o.Config, Logger: o.Logger, Clock: o.Clock, Memory: o.Memory, Metrics: kafkaapi.NewMetrics(registry),
 			Replicas: m, Followers: m, Unreachable: kafkaapi.NewUnreachableLeaders(o.Config.Timing), Epoch: o.Session.Epoch,
+			Controller: ctrlclient.New(nil, 0), // It knows no controller.
 		})
 		router, err := kafkaapi.NewRouter(kafkaapi.Backends{Broker: broker})
 		if err != nil {
