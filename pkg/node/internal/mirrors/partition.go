@@ -38,23 +38,6 @@ type route struct {
 	topicID ident.UUID
 }
 
-// newestRoute recognizes outdated metadata of the source. A deposed leader's short log would look like a truncation.
-type newestRoute struct {
-	route
-	rejected int // in a row
-}
-
-// admit reports whether to use a route. One with an earlier leader epoch is rejected patience times in a row. If every broker
-// reports it, the source has really gone back, as after a restore of its volumes.
-func (n *newestRoute) admit(next route, patience int) bool {
-	if next.topicID == n.topicID && next.Epoch >= 0 && next.Epoch < n.Epoch && n.rejected < patience {
-		n.rejected++
-		return false
-	}
-	*n = newestRoute{route: next}
-	return true
-}
-
 // reroute keeps the Copier's state if the route is the same. problem explains a nil route.
 func (p *partition) reroute(now mirror.Time, next *route, problem *nodeapi.MirrorProblem) {
 	p.mu.Lock()
@@ -63,13 +46,6 @@ func (p *partition) reroute(now mirror.Time, next *route, problem *nodeapi.Mirro
 		p.route = next
 		p.copier.OnError(now, problem)
 	}
-}
-
-// outdated reports whether a route, which may be nil, must be ignored; see newestRoute.
-func (p *partition) outdated(next *route, patience int) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return next != nil && !p.newest.admit(*next, patience)
 }
 
 // respond calls f unless the route has changed since the request.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/pkg/node/internal/loop"
 	"github.com/highwater-io/highwater/pkg/node/internal/mirrors/source"
 )
 
@@ -47,6 +48,7 @@ func newWorker(s *Service, config nodeapi.MirrorConfig) (*worker, error) {
 func (w *worker) start(ctx context.Context) {
 	ctx, w.cancel = context.WithCancel(ctx)
 	w.running.Go(func() { w.route(ctx) })
+	w.running.Go(func() { w.crossCheck(ctx) })
 	w.running.Go(func() { w.groups.run(ctx) })
 }
 
@@ -59,11 +61,7 @@ func (w *worker) stop() {
 func (w *worker) route(ctx context.Context) {
 	cluster, fetchers := w.client.Cluster(), map[string]*fetcher{}
 	defer cluster.Close()
-	for rotated := time.Now(); ; {
-		if time.Since(rotated) >= maxRefreshInterval { // An isolated broker would name itself as the leader indefinitely.
-			cluster.Rotate()
-			rotated = time.Now()
-		}
+	for {
 		partitions := w.partitions()
 		w.locate(ctx, cluster, partitions)
 		byLeader, interval := map[string][]*partition{}, maxRefreshInterval
@@ -112,30 +110,34 @@ func (w *worker) partitions() []*partition {
 
 // locate updates the routes. Those that work outlast a failure of the request.
 func (w *worker) locate(ctx context.Context, cluster *source.Cluster, partitions []*partition) {
-	topics := map[string]bool{}
-	for _, p := range partitions {
-		topics[p.topic] = true
-	}
-	if len(topics) == 0 {
+	if len(partitions) == 0 {
 		return
 	}
-	m, problem := cluster.Metadata(ctx, slices.Sorted(maps.Keys(topics)), func(topic string) bool { return topics[topic] })
+	m, problem := metadataOf(ctx, cluster, partitions)
 	now, outdated := w.service.now(), false
 	for _, p := range partitions {
 		if problem == nil {
-			next, why := routeOf(m, p.topic, p.id.Index, p.link)
-			if p.outdated(next, cluster.Addresses()) {
+			if next, why := routeOf(m, p.topic, p.id.Index, p.link); p.outdated(next, cluster.Addresses()) {
 				outdated = true
-				continue
+			} else {
+				p.reroute(now, next, why)
 			}
-			p.reroute(now, next, why)
 		} else if ctx.Err() == nil {
 			p.respond(nil, func() { p.copier.OnError(now, problem) })
 		}
 	}
 	if outdated {
 		cluster.Rotate()
+		loop.Wake(w.refresh)
 	}
+}
+
+func metadataOf(ctx context.Context, cluster *source.Cluster, partitions []*partition) (source.Metadata, *nodeapi.MirrorProblem) {
+	topics := map[string]bool{}
+	for _, p := range partitions {
+		topics[p.topic] = true
+	}
+	return cluster.Metadata(ctx, slices.Sorted(maps.Keys(topics)), func(topic string) bool { return topics[topic] })
 }
 
 func routeOf(m source.Metadata, name string, index int32, link mirrorlink.Link) (*route, *nodeapi.MirrorProblem) {

@@ -3,9 +3,6 @@ package mirrors
 import (
 	"testing"
 	"time"
-
-	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/node/internal/mirrors/source"
 )
 
 func TestPacerKeepsToItsRateAndMakesUpForOneIdleSecond(t *testing.T) {
@@ -23,28 +20,6 @@ func TestPacerKeepsToItsRateAndMakesUpForOneIdleSecond(t *testing.T) {
 	} {
 		if got := p.delay(start.Add(step.at), step.bytes); got != step.want {
 			t.Errorf("%d bytes at %v: got a delay of %v, want %v", step.bytes, step.at, got, step.want)
-		}
-	}
-}
-
-func TestAnEarlierLeaderEpochCountsOnlyIfEveryBrokerReportsIt(t *testing.T) {
-	var newest newestRoute
-	for i, step := range []struct {
-		topic byte
-		epoch int32
-		want  bool
-	}{
-		{1, 5, true},
-		{1, 4, false},
-		{1, 5, true}, // The count starts again.
-		{1, 4, false},
-		{1, 4, false},
-		{1, 4, true},
-		{2, 1, true},  // The topic was created again.
-		{2, -1, true}, // The source reports no epochs.
-	} {
-		if got := newest.admit(route{source.Leader{Epoch: step.epoch}, ident.UUID{step.topic}}, 2); got != step.want {
-			t.Errorf("step %d: got %t, want %t", i, got, step.want)
 		}
 	}
 }
