@@ -44,6 +44,7 @@ type statusChecker struct {
 	writes      map[string]writeResult // the last of each probe
 	exits       map[replica]*claims.Exit
 	transfer    transfer
+	aided       bool // VolumeLost may set Stalled
 	// samples counts all of them, and excused those during a fault of the operator or the quorum.
 	samples, excused int
 }
@@ -130,10 +131,11 @@ func (c *statusChecker) sample(now time.Time) {
 // compareStalled relies on the run's other checks, which require every operation to finish. The test never corrects a
 // manifest, and acts as an administrator only by restoring a wiped volume.
 func (c *statusChecker) compareStalled(now time.Time, into claims.Sample) {
-	aided := slices.Contains(c.audit.causes.Of(now, claims.AnyPod), hwv1alpha1.ReasonVolumeLost)
+	// An operator that is killed just after the volume is restored cannot withdraw the condition.
+	c.aided = slices.Contains(c.audit.causes.Of(now, claims.AnyPod), hwv1alpha1.ReasonVolumeLost) || c.aided && c.audit.isDisturbed(now)
 	check := func(subject string, conditions []metav1.Condition) {
 		if stalled := meta.FindStatusCondition(conditions, hwv1alpha1.ConditionStalled); stalled != nil {
-			right := stalled.Status != metav1.ConditionTrue || aided && strings.HasPrefix(stalled.Message, hwv1alpha1.ReasonVolumeLost)
+			right := stalled.Status != metav1.ConditionTrue || c.aided && strings.HasPrefix(stalled.Message, hwv1alpha1.ReasonVolumeLost)
 			into.Check(subject, right, "no person has to act on %q", stalled.Message)
 		}
 	}
