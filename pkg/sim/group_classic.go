@@ -122,7 +122,13 @@ func (c *classicClient) sync(joined *kmsg.JoinGroupResponse) {
 		serve: func(coordinator *shard, now group.Time, reply group.Reply[kmsg.SyncGroupResponse]) {
 			coordinator.groups().SyncGroup(now, req, reply)
 		},
-		memberID: func(*kmsg.SyncGroupResponse) string { return req.MemberID },
+		memberID: func(*kmsg.SyncGroupResponse) string {
+			// The commit that releases this response can also contain a rebalance that the member missed while it waited.
+			if req.Generation < c.app.ledger.missed[req.MemberID] {
+				return ""
+			}
+			return req.MemberID
+		},
 		done: func(resp *kmsg.SyncGroupResponse, code *kerr.Error, grant groupGrant) {
 			if code != nil {
 				c.failed("SyncGroup", code)

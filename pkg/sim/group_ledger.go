@@ -43,6 +43,8 @@ type groupLedger struct {
 
 	// joined is the generation of the latest successful JoinGroup response to each member.
 	joined map[string]int32
+	// missed is the latest generation that was stored before each static member had been told of it.
+	missed map[string]int32
 
 	// offsets are committed, and promised were acknowledged or fetched.
 	offsets, promised map[groupPartition]int64
@@ -53,7 +55,7 @@ type groupLedger struct {
 func newGroupLedger() groupLedger {
 	return groupLedger{
 		classic: map[string]bool{}, epochs: map[string]int32{}, removals: map[string]int{}, erased: map[string]bool{}, joined: map[string]int32{},
-		held:    map[string]map[groupPartition]int32{},
+		held: map[string]map[groupPartition]int32{}, missed: map[string]int32{},
 		offsets: map[groupPartition]int64{}, promised: map[groupPartition]int64{}, lastOwner: map[groupPartition]*groupMember{},
 	}
 }
@@ -168,6 +170,7 @@ func (s *groupSim) applyClassic(app *groupApp, value []byte) {
 			delete(l.erased, m.MemberID)
 		} else if m.InstanceID != nil && v.Generation != generation && l.joined[m.MemberID] < v.Generation {
 			l.removals[m.MemberID]++ // a static member that misses a rebalance keeps its place but not its partitions (KIP-345)
+			l.missed[m.MemberID] = v.Generation
 		}
 	}
 	for id := range previous {

@@ -33,6 +33,14 @@ func TestGroupsHold(t *testing.T) {
 	}
 }
 
+// In this schedule, a static member's SyncGroup response waits for a commit for longer than the rebalance timeout.
+func TestSingleOwnerExemptsARebalanceMissedDuringSyncGroup(t *testing.T) {
+	opts := GroupOptions{Seed: 207537850268756}
+	if r := RunGroups(opts); r.Violation != "" {
+		t.Fatalf("%s\nreplay: %s", r.Violation, ReplayGroups(opts))
+	}
+}
+
 func TestGroupRunRepeatsItself(t *testing.T) {
 	for seed := uint64(1); seed <= 5; seed++ {
 		a, b := RunGroups(GroupOptions{Seed: seed}), RunGroups(GroupOptions{Seed: seed, Verbose: true})
