@@ -105,13 +105,18 @@ func (b *bucket) use(compacted []ident.UUID) map[gauge]float64 {
 	return values
 }
 
-// topicIDs lists the topics that have objects. It fails during an outage.
+// topicIDs lists the topics that have objects, ignoring the empty directories that a killed broker can leave. It fails during
+// an outage, and if a directory is deleted during the walk.
 func (b *bucket) topicIDs() (ids []string, _ error) {
-	entries, err := os.ReadDir(filepath.Join(b.dir, b.prefix, layout.TopicsDir))
-	for _, entry := range entries {
-		ids = append(ids, entry.Name())
-	}
-	return ids, err
+	topics := os.DirFS(filepath.Join(b.dir, b.prefix, layout.TopicsDir))
+	err := fs.WalkDir(topics, ".", func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && !entry.IsDir() {
+			id, _, _ := strings.Cut(path, "/")
+			ids = append(ids, id)
+		}
+		return err
+	})
+	return slices.Compact(ids), err
 }
 
 // storeOutage continues after its time until a broker reports failing uploads, which shows that it had an effect.

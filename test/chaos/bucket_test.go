@@ -5,7 +5,9 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
+	"testing/fstest"
 
 	"github.com/highwater-io/highwater/internal/tier/layout"
 	"github.com/highwater-io/highwater/internal/tier/objstore"
@@ -61,5 +63,21 @@ func TestTheBackupOfACompactedTopicIsMeasuredApartUntilTheTopicIsDeleted(t *test
 	}
 	if use := b.use(nil); use[compactedBackup] != 0 || use[bucketSize] < 3*objectBytes {
 		t.Errorf("without the topic: %v", use)
+	}
+}
+
+func TestEmptyDirectoriesAreNotObjects(t *testing.T) {
+	b := &bucket{dir: t.TempDir(), prefix: "logs"}
+	err := os.CopyFS(b.dir, fstest.MapFS{
+		"logs/topics/emptied/0/data":       {Mode: os.ModeDir},
+		"logs/topics/leaked/0/data":        {Mode: os.ModeDir},
+		"logs/topics/leaked/0/manifests/1": {},
+		"logs/topics/leaked/1/data/1":      {},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if ids, err := b.topicIDs(); err != nil || !slices.Equal(ids, []string{"leaked"}) {
+		t.Errorf("topicIDs() = %v, %v, want [leaked]", ids, err)
 	}
 }
