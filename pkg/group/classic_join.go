@@ -189,14 +189,16 @@ func (s *Shard) rejoin(g *group, m *classicMember, r *joinRequest) {
 }
 
 // replaceStaticMember handles the restart of a static member. A stable group does not rebalance, unless it now selects
-// another protocol (KIP-345) or the member subscribes to other topics. Kafka ignores the latter, so an added topic stays unread.
+// another protocol (KIP-345), the member subscribes to other topics, or its previous process had yet to revoke partitions.
+// Kafka ignores the last 2 cases, so the added topics or revoked partitions stay unread.
 func (s *Shard) replaceStaticMember(g *group, m *classicMember, id string, r *joinRequest) {
 	c := g.classic
-	previousLeader := c.leader
-	resubscribed := c.protocolType == consumerProtocolType && !sameTopics(m.subscription(c.protocol), r.metadata.subscription(c.protocol))
+	previousLeader, previous := c.leader, m.subscription(c.protocol)
+	outdated := c.protocolType == consumerProtocolType &&
+		(!sameTopics(previous, r.metadata.subscription(c.protocol)) || revokesPartitions(previous, m.assignment))
 	s.failMember(m, kerr.FencedInstanceID)
 	c.update(m, id, r.metadata)
-	if c.state != stateStable || resubscribed || c.selectProtocol() != c.protocol {
+	if c.state != stateStable || outdated || c.selectProtocol() != c.protocol {
 		m.join = r.reply
 		s.rebalance(g)
 		return

@@ -89,6 +89,33 @@ func sameTopics(a, b []byte) bool {
 	return errFirst != nil || errSecond != nil || slices.Equal(sortedNames(first.Topics), sortedNames(second.Topics))
 }
 
+// revokesPartitions reports whether an assignment lacks a partition that the member owned when it joined. A cooperative
+// leader leaves such a partition unassigned, and relies on its previous owner to start another rebalance (KIP-429). The
+// result is false if either argument is unreadable.
+func revokesPartitions(metadata, encodedAssignment []byte) bool {
+	subscription, errSubscription := parseSubscription(metadata)
+	assignment, errAssignment := decodeAssignment(encodedAssignment)
+	if errSubscription != nil || errAssignment != nil && len(encodedAssignment) > 0 {
+		return false
+	}
+	assigned := map[string][]int32{}
+	for _, t := range assignment.Topics {
+		assigned[t.Topic] = append(assigned[t.Topic], t.Partitions...)
+	}
+	for _, indexes := range assigned {
+		slices.Sort(indexes)
+	}
+	for _, t := range subscription.OwnedPartitions {
+		indexes := assigned[t.Topic]
+		for _, index := range t.Partitions {
+			if _, kept := slices.BinarySearch(indexes, index); !kept {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // memberValue describes a classic member as a member of a consumer group.
 func memberValue(m classicMetadata, subscription kmsg.ConsumerMemberMetadata) record.MemberValue {
 	return record.MemberValue{

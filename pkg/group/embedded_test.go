@@ -39,6 +39,38 @@ func TestStaticMemberThatRestartsWithOtherTopicsStartsARebalance(t *testing.T) {
 	}
 }
 
+func TestStaticMemberThatRestartsWhileRevokingStartsARebalance(t *testing.T) {
+	otherTopic := kmsg.ConsumerMemberAssignment{Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: payments.Name, Partitions: []int32{2, 3}}}}
+	for name, c := range map[string]struct {
+		assignment []byte
+		want       *kerr.Error
+	}{
+		"loses one":     {classicAssignment(2), kerr.RebalanceInProgress},
+		"loses all":     {nil, kerr.RebalanceInProgress},
+		"changes topic": {otherTopic.AppendTo(nil), kerr.RebalanceInProgress},
+		"keeps all":     {classicAssignment(3, 2), nil},
+		"gains one":     {classicAssignment(1, 2, 3), nil},
+		"unreadable":    {[]byte{1}, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := newHarness(t)
+			a, b := h.stableClassic("a", "b")
+			b.owned = []int32{2, 3}
+			b.join().waits()
+			a.join().ok()
+			a.sync(map[*classicClient][]byte{a: classicAssignment(0), b: c.assignment}).ok()
+			// The second failover loses a rebalance that has only begun.
+			for range 2 {
+				h.failover()
+				a.heartbeat(nil)
+				b.id, b.owned = "", nil
+				b.join()
+				a.heartbeat(c.want)
+			}
+		})
+	}
+}
+
 func TestEmbeddedDecodersAgreeWithKmsg(t *testing.T) {
 	for version := range int16(latestEmbeddedVersion + 2) {
 		encoded := (&kmsg.ConsumerMemberMetadata{

@@ -90,7 +90,7 @@ type groupSlot struct {
 	instance *string // nil for a dynamic member
 	topics   []string
 	process  *groupMember // nil while the instance is down
-	// assignedFor is the number of partitions that existed when this instance last assigned all of them as the leader.
+	// assignedFor is the number of partitions that existed when this instance last assigned them as the leader.
 	assignedFor int
 }
 

@@ -141,8 +141,7 @@ func (c *classicClient) sync(joined *kmsg.JoinGroupResponse) {
 }
 
 // assign deals the partitions out to their subscribers, and withholds those that another member still owns. It also returns
-// the number of partitions, or 0 if it withheld any. That makes the leader rejoin, because the owner does not if it is a
-// static member that restarts first.
+// the number of partitions.
 func (c *classicClient) assign(joined *kmsg.JoinGroupResponse) (list []kmsg.SyncGroupRequestGroupAssignment, assignedFor int) {
 	subscribers, owners := map[string][]int{}, map[groupPartition][]int{}
 	for i, member := range joined.Members {
@@ -161,13 +160,10 @@ func (c *classicClient) assign(joined *kmsg.JoinGroupResponse) (list []kmsg.Sync
 		}
 	}
 	all, shares := partitionsOf(c.s.image, groupTopics), make([][]groupPartition, len(joined.Members))
-	assignedFor = len(all)
 	for n, p := range all {
 		if candidates := subscribers[p.topic]; len(candidates) > 0 {
 			if i := candidates[n%len(candidates)]; len(owners[p]) == 0 || slices.Equal(owners[p], []int{i}) {
 				shares[i] = append(shares[i], p)
-			} else {
-				assignedFor = 0
 			}
 		}
 	}
@@ -180,7 +176,7 @@ func (c *classicClient) assign(joined *kmsg.JoinGroupResponse) (list []kmsg.Sync
 		}
 		list = append(list, kmsg.SyncGroupRequestGroupAssignment{MemberID: member.MemberID, MemberAssignment: assignment.AppendTo(nil)})
 	}
-	return list, assignedFor
+	return list, len(all)
 }
 
 func (c *classicClient) assigned(encoded []byte, grant groupGrant) {

@@ -33,11 +33,17 @@ func TestGroupsHold(t *testing.T) {
 	}
 }
 
-// In this schedule, a static member's SyncGroup response waits for a commit for longer than the rebalance timeout.
-func TestSingleOwnerExemptsARebalanceMissedDuringSyncGroup(t *testing.T) {
-	opts := GroupOptions{Seed: 207537850268756}
-	if r := RunGroups(opts); r.Violation != "" {
-		t.Fatalf("%s\nreplay: %s", r.Violation, ReplayGroups(opts))
+func TestGroupsHoldInRareSchedules(t *testing.T) {
+	for name, seed := range map[string]uint64{
+		"a static member misses a rebalance while its SyncGroup response waits for a commit": 207537850268756,
+		"a static leader withholds partitions, loses the SyncGroup response and restarts":    99630792461302,
+	} {
+		t.Run(name, func(t *testing.T) {
+			opts := GroupOptions{Seed: seed}
+			if r := RunGroups(opts); r.Violation != "" {
+				t.Fatalf("%s\nreplay: %s", r.Violation, ReplayGroups(opts))
+			}
+		})
 	}
 }
 
