@@ -85,9 +85,10 @@ func (c *classicClient) join() {
 	groupCall[kmsg.JoinGroupResponse]{
 		name: "JoinGroup", timeout: groupRebalance + 500*time.Millisecond,
 		serve: func(coordinator *shard, now group.Time, reply group.Reply[kmsg.JoinGroupResponse]) {
+			stored := c.app.ledger.generation
 			coordinator.groups().JoinGroup(now, c.client(), req, func(resp *kmsg.JoinGroupResponse, code *kerr.Error) {
-				if code == nil && resp.ErrorCode == 0 && !coordinator.deposed() {
-					c.app.ledger.joined[resp.MemberID] = resp.Generation
+				if code == nil && resp.ErrorCode == 0 && !coordinator.deposed() && stored < resp.Generation {
+					c.app.ledger.joinedInTime(resp.MemberID, resp.Generation)
 				}
 				reply(resp, code)
 			})

@@ -41,9 +41,7 @@ type groupLedger struct {
 	// stores them again in the other format within the same batch.
 	erased map[string]bool
 
-	// joined is the generation of the latest successful JoinGroup response to each member.
-	joined map[string]int32
-	// missed is the latest generation that was stored before each static member had been told of it.
+	// missed is the latest generation, for the static members that did not join it in time.
 	missed map[string]int32
 
 	// offsets are committed, and promised were acknowledged or fetched.
@@ -54,7 +52,7 @@ type groupLedger struct {
 
 func newGroupLedger() groupLedger {
 	return groupLedger{
-		classic: map[string]bool{}, epochs: map[string]int32{}, removals: map[string]int{}, erased: map[string]bool{}, joined: map[string]int32{},
+		classic: map[string]bool{}, epochs: map[string]int32{}, removals: map[string]int{}, erased: map[string]bool{},
 		held: map[string]map[groupPartition]int32{}, missed: map[string]int32{},
 		offsets: map[groupPartition]int64{}, promised: map[groupPartition]int64{}, lastOwner: map[groupPartition]*groupMember{},
 	}
@@ -168,7 +166,7 @@ func (s *groupSim) applyClassic(app *groupApp, value []byte) {
 		if wasClassic, erased := l.erased[m.MemberID]; erased && !wasClassic {
 			s.tally.Downgrades++
 			delete(l.erased, m.MemberID)
-		} else if m.InstanceID != nil && v.Generation != generation && l.joined[m.MemberID] < v.Generation {
+		} else if m.InstanceID != nil && v.Generation != generation {
 			l.removals[m.MemberID]++ // a static member that misses a rebalance keeps its place but not its partitions (KIP-345)
 			l.missed[m.MemberID] = v.Generation
 		}
@@ -179,6 +177,15 @@ func (s *groupSim) applyClassic(app *groupApp, value []byte) {
 		}
 	}
 	s.w.Trace("committed: %s has generation %d with %v", app.id, v.Generation, slices.Sorted(maps.Keys(l.classic)))
+}
+
+// joinedInTime restores the grant of a static member. A generation's record does not say who joined, so applyClassic
+// counts every static member as having missed it until the same commit releases the JoinGroup responses.
+func (l *groupLedger) joinedInTime(memberID string, generation int32) {
+	if l.missed[memberID] == generation {
+		l.removals[memberID]--
+		delete(l.missed, memberID)
+	}
 }
 
 // applyOffset checks the sender of an offset against the membership at that position of the log.
