@@ -37,6 +37,7 @@ import (
 //	SnapshotAsWritten     nobody is sent bytes of a snapshot that the disk has damaged, and only such a one is called damaged
 //	DownloadFromOne       a download goes on only at the leader, and in the epoch, where it began
 //	StopsForItsDisk       a node stops when, and only when, its disk fails, and says nothing more
+//	KnownPeers            a node sends requests only to nodes that exist
 //	Starts, AnswersOnce, Timers, Progress: it starts on what a crash left, answers each request once, sleeps until its
 //	                      deadline, and once all faults are over everything gets done
 type quorumChecker struct {

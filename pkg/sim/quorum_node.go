@@ -261,6 +261,10 @@ func (n *quorumNode) carryOut() {
 		s.w.Trace("%d -> %d %s", n.id, send.To, said{send.Msg})
 		from, life, correlation, msg := n.id, n.life, send.Correlation, s.wireRequest(send.Msg)
 		to := s.node(send.To)
+		if to == nil {
+			s.check.fail("KnownPeers: node %d sends a request to node %d, which never existed", n.id, send.To)
+			return
+		}
 		s.net.Send(from, send.To, func() { to.receive(from, life, correlation, msg) })
 	}
 	for _, d := range n.out.Damaged {

@@ -34,6 +34,14 @@ func failed(t *testing.T, opts QuorumOptions, r QuorumReport) {
 	t.Fatalf("seed %d: %s\nreplay: %s\nshrunk: %s\nreplay: %s\n%s", opts.Seed, r.Violation, ReplayQuorum(opts), shrunk.Violation, ReplayQuorum(small), shrunk.Trace)
 }
 
+// In this schedule, the mutant loads a snapshot in which a voter's id is corrupt.
+func TestRequestToAnUnknownNodeIsAViolation(t *testing.T) {
+	r := RunQuorum(QuorumOptions{Seed: 280837526955813, Mutant: MutateRottenLoaded})
+	if InvariantOf(r.Violation) != "KnownPeers" {
+		t.Fatalf("got violation %q, want KnownPeers", r.Violation)
+	}
+}
+
 func TestQuorumRunRepeatsItself(t *testing.T) {
 	first := firstSeed(t, *quorumFirst)
 	for seed := first; seed < first+10; seed++ {
