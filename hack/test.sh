@@ -57,7 +57,9 @@ trap 'rm -rf "$logs"' EXIT
 test_sequential() {
   local failed=0
   export CGO_ENABLED=0 GOGC=400
-  go test "${flags[@]}" ./pkg/sim -quorum.first="$seed" -isr.first="$seed" -groups.first="$seed" -transactions.first="$seed" || failed=1
+  # The group and transaction tests keep their fixed seeds, because they require rare events that a few random
+  # schedules can miss. With --long, make sim has already run their random schedules.
+  go test "${flags[@]}" ./pkg/sim -quorum.first="$seed" -isr.first="$seed" || failed=1
   go test -p $(((jobs + 1) / 2)) "${flags[@]}" "${plain[@]}" || failed=1
   return $failed
 }
