@@ -17,7 +17,7 @@ type groupGrant struct {
 	removals int
 }
 
-// granted is called when a shard sends a response that can carry an assignment.
+// granted is called when a shard sends a response that can carry or confirm an assignment.
 func (s *groupSim) granted(c *shard, app *groupApp, memberID string) groupGrant {
 	l := &app.ledger
 	if memberID == "" || c.deposed() {

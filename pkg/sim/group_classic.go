@@ -212,10 +212,17 @@ func (c *classicClient) heartbeat() {
 				reply(&kmsg.HeartbeatResponse{}, nil)
 			}
 		},
-		done: func(_ *kmsg.HeartbeatResponse, code *kerr.Error, _ groupGrant) {
+		memberID: func(*kmsg.HeartbeatResponse) string {
+			if c.rejoin { // its partitions can be those of an earlier generation
+				return ""
+			}
+			return req.MemberID
+		},
+		done: func(_ *kmsg.HeartbeatResponse, code *kerr.Error, grant groupGrant) {
 			if code != nil {
 				c.failed("Heartbeat", code)
 			} else {
+				c.confirm(grant)
 				c.after(groupHeartbeat, c.step)
 			}
 		},

@@ -96,6 +96,8 @@ func (c *consumerClient) answered(resp *kmsg.ConsumerGroupHeartbeatResponse, cod
 		c.generation = resp.MemberEpoch
 		if resp.Assignment != nil {
 			c.assigned(resp.Assignment, grant)
+		} else {
+			c.confirm(grant)
 		}
 		c.after(c.dice.Between(groupHeartbeat/2, time.Duration(resp.HeartbeatIntervalMillis)*time.Millisecond), c.step)
 	case kerr.UnknownMemberID, kerr.FencedMemberEpoch:

@@ -26,7 +26,7 @@ import (
 //	Reload          a shard that loads the log describes a stable group like the shard that wrote it
 //
 // As in Kafka, a deposed coordinator that has not learned of its successor can still repeat an old assignment or offset.
-// Those responses are exempt. It cannot store a commit.
+// Those responses are exempt, an assignment only until the successor accepts a heartbeat. It cannot store a commit.
 type groupLedger struct {
 	// generation and classic are those of the latest record of a classic group.
 	generation int32

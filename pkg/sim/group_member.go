@@ -248,6 +248,14 @@ func (m *groupMember) own(partitions []groupPartition, grant groupGrant) {
 	}
 }
 
+// confirm is called when a heartbeat has left the assignment unchanged. An assignment from a deposed coordinator has no
+// grant, and the current coordinator need not send it again, so the grant of the heartbeat takes its place.
+func (m *groupMember) confirm(grant groupGrant) {
+	if m.grant == (groupGrant{}) {
+		m.own(m.owned, grant)
+	}
+}
+
 // without returns the partitions of a that are not in b.
 func without(a, b []groupPartition) []groupPartition {
 	return slices.DeleteFunc(slices.Clone(a), func(p groupPartition) bool { return slices.Contains(b, p) })

@@ -37,6 +37,7 @@ func TestGroupsHoldInRareSchedules(t *testing.T) {
 	for name, seed := range map[string]uint64{
 		"a static member misses a rebalance while its SyncGroup response waits for a commit": 207537850268756,
 		"a static leader withholds partitions, loses the SyncGroup response and restarts":    99630792461302,
+		"a deposed coordinator repeats an assignment, and its successor does not":            192321253574418,
 	} {
 		t.Run(name, func(t *testing.T) {
 			opts := GroupOptions{Seed: seed}
