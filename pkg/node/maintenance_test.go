@@ -67,9 +67,7 @@ func TestSegmentsAreSealedUnlinkedAndClosedInTheBackground(t *testing.T) {
 		}
 		return nil
 	})
-	if n, err := c.metric(0, "highwater_log_chores_total"); err != nil || n < 1 {
-		t.Errorf("chores run: %v, %v", n, err)
-	}
+	c.waitMetric(0, "highwater_log_chores_total", atLeast(1))
 	c.wantMetric(0, "highwater_log_chore_failures_total", 0)
 	if n, err := c.metric(0, "highwater_log_open_segment_files"); err != nil || n < 1 || n > records {
 		t.Errorf("open segment files: %v, %v", n, err)

@@ -411,9 +411,8 @@ func TestCopiesKeepToTheirLimitAndNobodyElseDoes(t *testing.T) {
 	nodetest.Eventually(t, "time is counted in which copies were held back", func() bool { return f.follower.counter("highwater_reassignment_throttled_seconds_total", "") > 0 })
 	limit(0)
 	f.waitFollowed(auditID, 0, records)
-	if got := copied(); got < records*size {
-		t.Fatalf("%v bytes counted", got)
-	}
+	// The fetcher counts a response after it has appended the records.
+	nodetest.Eventually(t, "every copied byte is counted", func() bool { return copied() >= records*size })
 }
 
 // The leader's high watermark waits for a copy that has caught up, before metadata has it in the ISR.

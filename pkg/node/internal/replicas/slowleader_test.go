@@ -2,8 +2,6 @@ package replicas
 
 import (
 	"context"
-	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -33,20 +31,21 @@ func (m *measured) slowSecond(n int) {
 // asks says what the next heartbeat says.
 func (m *measured) asks() bool { return controller.SaysSlow(m.lifecycle.HeartbeatRequest()) }
 
-// kinds are those of the facts that tell of slowness.
-func (m *measured) slowFacts() (kinds []string) {
+// slowFacts returns the LeaderSlow and LeaderSlowOver facts.
+func (m *measured) slowFacts() (facts []nodefact.Fact) {
 	ctx, cancel := context.WithCancel(m.T.Context())
 	cancel()
 	for _, f := range m.facts.After(ctx, 0).Facts {
 		if strings.HasPrefix(f.Kind, "LeaderSlow") {
-			kinds = append(kinds, fmt.Sprintf("%s %d/%d", f.Kind, f.OwnAppendMillis, f.FollowersAppendMillis))
+			facts = append(facts, f)
 		}
 	}
-	return kinds
+	return facts
 }
 
 func TestSlowNodeTellsWhyAndThenAsksToLeadNothing(t *testing.T) {
 	m := newMeasured(t, []ident.NodeID{0, 1}, []ident.NodeID{0, 1}, "1")
+	began := time.Now()
 	for n := 0; len(m.slowFacts()) == 0; n++ {
 		if m.asks() {
 			t.Fatal("it asks before it has told why")
@@ -56,8 +55,13 @@ func TestSlowNodeTellsWhyAndThenAsksToLeadNothing(t *testing.T) {
 		}
 		m.slowSecond(n)
 	}
-	if facts := m.slowFacts(); m.asks() || !slices.Equal(facts, []string{nodefact.LeaderSlow + " 1000/1"}) {
+	facts := m.slowFacts()
+	if m.asks() || len(facts) != 1 || facts[0].Kind != nodefact.LeaderSlow || facts[0].FollowersAppendMillis != 1 {
 		t.Fatalf("asks %v, tells %v", m.asks(), facts)
+	}
+	// The broker's clock also advances with real time.
+	if own, most := facts[0].OwnAppendMillis, 1000+time.Since(began).Milliseconds(); own < 1000 || own > most {
+		t.Fatalf("an append takes %d ms, want 1000 to %d", own, most)
 	}
 	m.want("slow_leader", 1)
 	m.slowSecond(100)
@@ -71,7 +75,7 @@ func TestSlowNodeTellsWhyAndThenAsksToLeadNothing(t *testing.T) {
 	// Who is told to leave it takes all back.
 	m.slowLeader.settings.Set(config.Settings{SlowLeaderDetectionDisabled: true})
 	m.slowLeader.look()
-	if facts := m.slowFacts(); m.asks() || len(facts) != 1 || !strings.HasPrefix(facts[0], nodefact.LeaderSlowOver) {
+	if facts := m.slowFacts(); m.asks() || len(facts) != 1 || facts[0].Kind != nodefact.LeaderSlowOver {
 		t.Fatalf("disabled: asks %v, tells %v", m.asks(), facts)
 	}
 	m.want("slow_leader", 0)
