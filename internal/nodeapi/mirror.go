@@ -84,6 +84,8 @@ const (
 	MirrorOvertaken   = "OvertakenByRetention"
 	MirrorInvalid     = "InvalidSourceData"
 	MirrorLocalError  = "LocalError"
+	// MirrorRecordsMissing is the reason for a MirrorPartition with a MissingHead.
+	MirrorRecordsMissing = "RecordsMissing"
 )
 
 // MirrorProblem is why a mirror makes no progress. It never quotes the source's error messages.
@@ -128,7 +130,21 @@ type MirrorGroups struct {
 	Copied int     `json:"copied"`
 	// Active counts the groups that were skipped because they have members in this cluster.
 	Active int `json:"active,omitempty"`
+	// ActiveIDs has the first MaxActiveIDs of them in alphabetical order, each cut to 100 characters.
+	ActiveIDs []string `json:"activeIds,omitempty"`
 }
+
+// MaxActiveIDs limits MirrorGroups.ActiveIDs.
+const MaxActiveIDs = 20
+
+// OffsetRange has the offsets from From up to, but not including, To.
+type OffsetRange struct {
+	From ident.Offset `json:"from"`
+	To   ident.Offset `json:"to"`
+}
+
+// String names the first and the last offset.
+func (r OffsetRange) String() string { return fmt.Sprintf("from %d to %d", r.From, r.To-1) }
 
 // MirrorPartition is the progress of a partition in one leader epoch.
 type MirrorPartition struct {
@@ -153,6 +169,9 @@ type MirrorPartition struct {
 	SettledMillis    int64 `json:"settledMillis,omitempty"`
 	OpenTransactions int   `json:"openTransactions,omitempty"`
 
+	// MissingHead has the source's offsets before the start of the copy. It affects neither Done nor Problem, because the
+	// copy continues. It ends with a resync, or when the source deletes them too.
+	MissingHead *OffsetRange `json:"missingHead,omitempty"`
 	// Gaps has those that the link must record before the copy continues.
 	Gaps mirrorlink.Gaps `json:"gaps,omitempty"`
 }
@@ -188,6 +207,8 @@ type MirrorVerification struct {
 	// Equal counts the records that both sides have, and Compacted those that compaction has removed from one.
 	Equal     int64 `json:"equal"`
 	Compacted int64 `json:"compacted,omitempty"`
+	// MissingHead has the source's offsets before the start of the copy.
+	MissingHead *OffsetRange `json:"missingHead,omitempty"`
 
 	HighWatermark ident.Offset   `json:"highWatermark"`
 	SourceEnd     ident.Offset   `json:"sourceEnd"`

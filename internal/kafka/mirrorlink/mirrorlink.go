@@ -59,6 +59,8 @@ type Link struct {
 	// SourceCluster and SourceTopic pin the source. They are zero if it reports no such id.
 	SourceCluster string     `json:"sourceCluster,omitempty"`
 	SourceTopic   ident.UUID `json:"sourceTopic,omitzero"`
+	// Compaction is that of the source.
+	Compaction Compaction `json:"compaction,omitzero"`
 	// SeededAtMs is when the last Seeding began, and TakenOverAtMs when Checking did, in ms since 1970.
 	SeededAtMs    int64 `json:"seededAtMs,omitempty"`
 	TakenOverAtMs int64 `json:"takenOverAtMs,omitempty"`
