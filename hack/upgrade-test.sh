@@ -16,6 +16,8 @@ for baseline in "${baselines[@]}"; do
   flags=()
   # 0.1.0 has no TLS, Users, Topics or groups.
   [[ ! -d $work/src/config/samples/secured ]] || flags+=(-secured -samples test/upgrade/secured)
+  # Transactions came with 0.3.0.
+  [[ ! -d $work/src/internal/txn ]] || flags+=(-transactional)
   [[ $baseline != "${releases[${#releases[@]} - 1]}" ]] || flags+=(-rollback)
   if bin/proofs/upgrade -bin "$work/installed" -old-bin "$baseline_bin" -old-config "$work/src/config" ${flags[@]+"${flags[@]}"} "$@"; then
     results+=("ok: $baseline")

@@ -32,6 +32,7 @@ type upgrade struct {
 	*devcluster.Proof
 	old, new          build
 	secured, rollback bool
+	transactional     bool // the old build creates clusters with transactions enabled
 
 	producer  *workload.Producer
 	access    access
@@ -48,6 +49,7 @@ func main() {
 	flag.StringVar(&u.new.bin, "new-bin", "bin", "directory with the binaries to upgrade to")
 	flag.BoolVar(&u.secured, "secured", false, "use Users, a Topic and groups from the start; requires -samples test/upgrade/secured")
 	flag.BoolVar(&u.rollback, "rollback", false, "roll back after the upgrade, and upgrade again; requires -secured")
+	flag.BoolVar(&u.transactional, "transactional", false, "use transactions from the start")
 	u.Proof = &devcluster.Proof{Name: "upgrade", Samples: "test/upgrade/cluster", Ready: u.readVersions, Run: u.run}
 	u.Main()
 }
@@ -71,14 +73,16 @@ func (u *upgrade) steps() []step {
 		only(u.secured, step{"record the Users' access", u.recordAccess}),
 		[]step{{"write the archive", u.writeArchive}, {"start the producer", u.startProducer}},
 		only(u.secured, step{"start the groups", u.resumeGroups}, step{"write the compacted Topic", u.writeCompacted}),
+		only(u.transactional, step{"write transactions", u.enableTransactions}),
 		change{u, &u.old, &u.new, "6s"}.steps("upgrade"),
 		only(u.rollback, change{u, &u.new, &u.old, "5s"}.steps("rollback")...),
 		// The new version must not trust state that it left behind and that the old version did not maintain.
 		only(u.rollback, change{u, &u.old, &u.new, "6s"}.steps("second upgrade")...),
+		[]step{{"resume the groups", u.resumeGroups}},
+		only(!u.transactional,
+			step{"enable transactions", u.enableTransactions},
+			step{"attempt a rollback with transactions", u.attemptRollback}),
 		[]step{
-			{"resume the groups", u.resumeGroups},
-			{"enable transactions", u.enableTransactions},
-			{"attempt a rollback with transactions", u.attemptRollback},
 			{"verify the produced records", u.verifyProduced},
 			{"hibernate and wake", u.hibernate},
 			{"edit a stored Partition", u.editStored},
@@ -89,20 +93,21 @@ func (u *upgrade) steps() []step {
 }
 
 func (c change) steps(name string) []step {
-	upgrading := c.to == &c.new
+	gainsTransactions := c.to == &c.new && !c.transactional
 	steps := slices.Concat(
 		[]step{
 			{"apply the CRDs and RBAC", c.applyManifests},
 			{"replace the operator", c.replaceOperator},
 			{"restart nodes under the other operator", c.restartNodes},
 		},
-		only(upgrading, step{"request transactions too early", c.requestTransactionsEarly}),
+		only(gainsTransactions, step{"request transactions too early", c.requestTransactionsEarly}),
 		[]step{
 			{"replace the nodes", c.replaceNodes},
 			{"verify the archive on every broker", c.verifyArchive},
 			{"consume through the groups", c.resumeGroups},
 		},
-		only(upgrading, step{"verify that transactions are rejected", c.verifyTransactionsRejected}),
+		only(c.transactional, step{"write and verify transactions", c.extendLedger}),
+		only(gainsTransactions, step{"verify that transactions are rejected", c.verifyTransactionsRejected}),
 		only(c.secured, step{"verify the Users' access", c.verifyAccess}, step{"verify and write the compacted Topic", c.writeCompacted}),
 	)
 	for i := range steps {

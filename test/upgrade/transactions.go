@@ -109,13 +109,18 @@ func (u *upgrade) hibernate(ctx context.Context) error {
 	if err := u.Eventually(ctx, waitTimeout, u.Healthy); err != nil {
 		return err
 	}
-	if err := errors.Join(u.awaitTransactionVersion(ctx, 2), u.transact(ctx, time.Minute), u.verifyLedger(ctx)); err != nil {
+	if err := u.extendLedger(ctx); err != nil {
 		return err
 	}
 	return u.awaitAdmin(ctx, func(ctx context.Context, admin *kadm.Client) error {
 		_, err := admin.DeleteTopic(ctx, ledger)
 		return err
 	})
+}
+
+// extendLedger verifies that transactions work, and that the earlier ones have kept their outcomes.
+func (u *upgrade) extendLedger(ctx context.Context) error {
+	return errors.Join(u.awaitTransactionVersion(ctx, 2), u.transact(ctx, time.Minute), u.verifyLedger(ctx))
 }
 
 func (u *upgrade) awaitTransactionVersion(ctx context.Context, version int32) error {
