@@ -14,66 +14,51 @@ import (
 type mutant struct {
 	name, mistake string
 	within        int
-	play          func(seed uint64) (violation string)
-	replay        func(seed uint64) string
-	overlay       *overlay // with it, play runs without the mutant
-	schedules     string   // the flag that selects the overlay's kind of schedule
+	disk          sim.DiskMode // the only mode in which it shows, if any
+	overlay       *overlay     // nil if it is built in
+	of            simulation
 }
 
-// mutants are all of them, the quorum's first.
-func mutants() (list []mutant) {
+func builtInQuorumMutants() (list []mutant) {
 	for _, m := range sim.QuorumMutants {
-		opts := func(seed uint64) sim.QuorumOptions { return sim.QuorumOptions{Seed: seed, Mutant: m.Name} }
-		list = append(list, mutant{
-			string(m.Name), m.Mistake, m.Within, func(seed uint64) string { return sim.RunQuorum(opts(seed)).Violation },
-			func(seed uint64) string { return sim.ReplayQuorum(opts(seed)) }, nil, "",
-		})
-	}
-	for _, m := range sim.ISRMutants {
-		opts := func(seed uint64) sim.ISROptions { return sim.ISROptions{Seed: seed, Mutant: m.Name, Disk: m.Disk} }
-		list = append(list, mutant{
-			m.Name, m.Mistake, m.Within, func(seed uint64) string { return sim.RunISR(opts(seed)).Violation },
-			func(seed uint64) string { return sim.ReplayISR(opts(seed)) }, nil, "",
-		})
-	}
-	for _, m := range isrMutants {
-		replay := func(seed uint64) string { return sim.ReplayISR(sim.ISROptions{Seed: seed, Mutant: m.name}) }
-		play := func(seed uint64) string { return sim.RunISR(sim.ISROptions{Seed: seed}).Violation }
-		list = append(list, mutant{m.name, m.mistake, m.within, play, replay, &m, "-isr"})
-	}
-	for _, m := range groupMutants {
-		replay := func(seed uint64) string { return sim.ReplayGroups(sim.GroupOptions{Seed: seed}) + " -mutant=" + m.name }
-		play := func(seed uint64) string { return sim.RunGroups(sim.GroupOptions{Seed: seed}).Violation }
-		list = append(list, mutant{m.name, m.mistake, m.within, play, replay, &m, "-groups"})
-	}
-	for _, m := range transactionMutants {
-		replay := func(seed uint64) string {
-			return sim.ReplayTransactions(sim.TransactionOptions{Seed: seed}) + " -mutant=" + m.name
-		}
-		play := func(seed uint64) string { return sim.RunTransactions(sim.TransactionOptions{Seed: seed}).Violation }
-		list = append(list, mutant{m.name, m.mistake, m.within, play, replay, &m, "-transactions"})
-	}
-	for _, m := range mirrorMutants {
-		replay := func(seed uint64) string {
-			return sim.ReplayMirror(sim.MirrorOptions{Seed: seed}) + " -mutant=" + m.name
-		}
-		play := func(seed uint64) string { return sim.RunMirror(sim.MirrorOptions{Seed: seed}).Violation }
-		list = append(list, mutant{m.name, m.mistake, m.within, play, replay, &m, "-mirrors"})
-	}
-	for _, m := range tierMutants {
-		replay := func(seed uint64) string {
-			return sim.ReplayTier(sim.TierOptions{Seed: seed}) + " -mutant=" + m.name
-		}
-		play := func(seed uint64) string { return sim.RunTier(sim.TierOptions{Seed: seed}).Violation }
-		list = append(list, mutant{m.name, m.mistake, m.within, play, replay, &m, "-tier"})
+		list = append(list, mutant{name: string(m.Name), mistake: m.Mistake, within: m.Within})
 	}
 	return list
 }
 
+func builtInISRMutants() (list []mutant) {
+	for _, m := range sim.ISRMutants {
+		list = append(list, mutant{name: m.Name, mistake: m.Mistake, within: m.Within, disk: m.Disk})
+	}
+	return list
+}
+
+func (s simulation) mutants() []mutant {
+	list := slices.Clone(s.builtIn)
+	for _, o := range s.overlays {
+		list = append(list, mutant{name: o.name, mistake: o.mistake, within: o.within, overlay: &o})
+	}
+	for i := range list {
+		list[i].of = s
+	}
+	return list
+}
+
+// mutants returns those of every simulation.
+func mutants() (list []mutant) {
+	for _, s := range simulations {
+		list = append(list, s.mutants()...)
+	}
+	return list
+}
+
+func (m mutant) schedule(seed uint64) schedule {
+	return schedule{seed: seed, mutant: m.name, disk: m.disk}
+}
+
 // hunt plays schedules against each mutant until one catches it, and fails when one survives.
 func (p *proof) hunt(only []string) int {
-	fmt.Printf("sim: %d mutants of the quorum, %d of partitions and controllers, %d of consumer groups, %d of transactions, %d of mirrors and %d of tiered storage, SEED=%d\n",
-		len(sim.QuorumMutants), len(sim.ISRMutants)+len(isrMutants), len(groupMutants), len(transactionMutants), len(mirrorMutants), len(tierMutants), p.seed)
+	fmt.Printf("sim: %d mutants, SEED=%d\n", len(mutants()), p.seed)
 	started := time.Now()
 	survivors, tried := 0, 0
 	for _, m := range mutants() {
@@ -92,7 +77,8 @@ func (p *proof) hunt(only []string) int {
 			fmt.Printf("  SURVIVED %-20s %s: not caught within %d schedules\n", m.name, m.mistake, m.within)
 			continue
 		}
-		fmt.Printf("  caught   %-20s by %-27s schedule %5d of at most %5d: %s\n           %s\n", m.name, sim.InvariantOf(violation), n, m.within, m.mistake, m.replay(seed))
+		fmt.Printf("  caught   %-20s by %-27s schedule %5d of at most %5d: %s\n           %s\n",
+			m.name, sim.InvariantOf(violation), n, m.within, m.mistake, m.of.replayCommand(m.schedule(seed)))
 	}
 	fmt.Printf("sim: %d of %d mutants caught in %s\n", tried-survivors, tried, time.Since(started).Round(time.Second))
 	if survivors > 0 || tried == 0 {
@@ -107,8 +93,8 @@ func (p *proof) find(m mutant) (seed uint64, violation string, n int, err error)
 		seed, violation, n = p.catch(m)
 		return seed, violation, n, nil
 	}
-	if seed, violation, n, err = p.catchOverlay(m.overlay, m.schedules); violation != "" {
-		if unmutated := m.play(seed); unmutated != "" {
+	if seed, violation, n, err = p.catchOverlay(m.overlay, m.of.name); violation != "" {
+		if unmutated := m.of.run(schedule{seed: seed}).Violation; unmutated != "" {
 			err = fmt.Errorf("seed %d fails without the mutant too: %s", seed, unmutated)
 		}
 	}
@@ -131,7 +117,7 @@ func (p *proof) catch(m mutant) (seed uint64, violation string, n int) {
 				if over {
 					return
 				}
-				if found := m.play(p.seed + uint64(i) - 1); found != "" {
+				if found := m.of.run(m.schedule(p.seed + uint64(i) - 1)).Violation; found != "" {
 					mu.Lock()
 					if i < first {
 						first, violation = i, found

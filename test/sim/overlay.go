@@ -29,11 +29,13 @@ func (m *overlay) edits() []sourceoverlay.Edit {
 
 var failedLine = regexp.MustCompile(`(?m)^FAILED: seed (\d+)[^:]*: (.*)$`)
 
-// catchOverlay returns a schedule that catches the mutant, and its position from 1 on. schedules is the flag that selects
-// their kind.
-func (p *proof) catchOverlay(m *overlay, schedules string) (seed uint64, violation string, n int, err error) {
-	out, failed, err := m.run("-quorum=0", "-isr=0", "-groups=0", "-transactions=0", "-mirrors=0", "-tier=0", "-twice=0", "-shrink=0",
-		fmt.Sprint(schedules, "=", m.within), fmt.Sprint("-seed=", p.seed), fmt.Sprint("-workers=", p.workers))
+// catchOverlay returns a schedule of the named simulation that catches the mutant, and its position from 1 on.
+func (p *proof) catchOverlay(m *overlay, name string) (seed uint64, violation string, n int, err error) {
+	args := []string{"-twice=0", "-shrink=0", fmt.Sprint("-seed=", p.seed), fmt.Sprint("-workers=", p.workers)}
+	for _, s := range simulations {
+		args = append(args, "-"+s.name+"=0")
+	}
+	out, failed, err := m.run(append(args, fmt.Sprint("-", name, "=", m.within))...)
 	if err != nil || !failed {
 		return 0, "", 0, err
 	}
@@ -43,14 +45,6 @@ func (p *proof) catchOverlay(m *overlay, schedules string) (seed uint64, violati
 	}
 	seed, err = strconv.ParseUint(string(match[1]), 10, 64)
 	return seed, string(match[2]), int(seed-p.seed) + 1, err
-}
-
-// findOverlay returns nil if no mutant has the name.
-func findOverlay(list []overlay, name string) *overlay {
-	if i := slices.IndexFunc(list, func(m overlay) bool { return m.name == name }); i >= 0 {
-		return &list[i]
-	}
-	return nil
 }
 
 // replay prints the trace of one schedule with the mutant, and returns the exit code.

@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -12,27 +11,24 @@ import (
 
 // proof plays schedules until there are as many as were asked for, or one fails.
 type proof struct {
-	quorum, isr, groups, transactions, mirrors, tiers int
-	shrinkRuns                                        int // bounds the work on making a failure smaller
-	limit                                             time.Duration
-	seed                                              uint64
-	workers, twice                                    int
-	failed                                            atomic.Pointer[string]
-	started                                           time.Time
+	shrinkRuns     int // bounds the work on making a failure smaller
+	limit          time.Duration
+	seed           uint64
+	workers, twice int
+	failed         atomic.Pointer[string]
+	started        time.Time
 }
 
-func (p *proof) run() int {
-	fmt.Printf("sim: %d schedules of the quorum, %d of the ISR protocol, %d of consumer groups, %d of transactions, %d of mirrors and %d of tiered storage, %d at a time, SEED=%d\n",
-		p.quorum, p.isr, p.groups, p.transactions, p.mirrors, p.tiers, p.workers, p.seed)
+// run plays the given number of schedules of each simulation, and returns the exit code.
+func (p *proof) run(schedules []int) int {
+	fmt.Printf("sim: %d schedules at a time, SEED=%d\n", p.workers, p.seed)
 	p.started = time.Now()
-	missed := slices.Contains([]bool{
-		playSuite(p, "quorum", p.quorum, &quorumTally{}, p.playQuorum),
-		playSuite(p, "ISR", p.isr, &isrTally{}, p.playISR),
-		playSuite(p, "groups", p.groups, &groupTally{}, p.playGroups),
-		playSuite(p, "transactions", p.transactions, &transactionTally{}, p.playTransactions),
-		playSuite(p, "mirrors", p.mirrors, &mirrorTally{}, p.playMirror),
-		playSuite(p, "tier", p.tiers, &tierTally{}, p.playTier),
-	}, true)
+	missed := false
+	for i, count := range schedules {
+		if count > 0 && p.failed.Load() == nil {
+			missed = p.playAll(simulations[i], count) || missed
+		}
+	}
 	switch failure := p.failed.Load(); {
 	case failure != nil:
 		fmt.Print(*failure)
@@ -46,20 +42,9 @@ func (p *proof) run() int {
 	return 0
 }
 
-// tally says what was counted.
-type tally interface {
-	line() string
-	missing() []string
-	fmt.Stringer
-}
-
-// playSuite skips a suite that has no schedules, or follows a failure.
-func playSuite[T tally](p *proof, what string, count int, t T, one func(T, uint64)) (missed bool) {
-	return count > 0 && p.failed.Load() == nil && p.playAll(what, count, func(seed uint64) { one(t, seed) }, t)
-}
-
-// playAll plays a number of schedules, says every few seconds how far it is, and whether it missed something.
-func (p *proof) playAll(what string, count int, one func(seed uint64), t tally) (missed bool) {
+// playAll plays count schedules and prints its progress. It reports whether it missed a schedule or a kind of event.
+func (p *proof) playAll(s simulation, count int) (missed bool) {
+	t := &tally{}
 	started := time.Now()
 	var next, done atomic.Int64
 	var wg sync.WaitGroup
@@ -70,7 +55,7 @@ func (p *proof) playAll(what string, count int, one func(seed uint64), t tally) 
 				if i >= int64(count) {
 					return
 				}
-				one(p.seed + uint64(i))
+				p.play(s, p.seed+uint64(i), t)
 				done.Add(1)
 			}
 		})
@@ -82,16 +67,16 @@ func (p *proof) playAll(what string, count int, one func(seed uint64), t tally) 
 	for {
 		select {
 		case <-progress.C:
-			fmt.Printf("  %s %6d/%d in %4.0fs: %s\n", what, done.Load(), count, time.Since(started).Seconds(), t.line())
+			fmt.Printf("  %s %6d/%d in %4.0fs\n", s.name, done.Load(), count, time.Since(started).Seconds())
 			continue
 		case <-over:
 		}
 		break
 	}
 	took := time.Since(started)
-	fmt.Printf("%s: %d schedules, seeds %d to %d, in %s (%.1f ms of a core each)\n%s\n", what, done.Load(), p.seed, p.seed+uint64(max(done.Load(), 1))-1,
+	fmt.Printf("%s: %d schedules, seeds %d to %d, in %s (%.1f ms of a core each)\n%s\n", s.name, done.Load(), p.seed, p.seed+uint64(max(done.Load(), 1))-1,
 		took.Round(100*time.Millisecond), float64(took.Milliseconds())*float64(min(p.workers, count))/float64(max(done.Load(), 1)), t)
-	if names := t.missing(); done.Load() >= 1000 && len(names) > 0 {
+	if names := t.counts.zeros(); done.Load() >= 1000 && len(names) > 0 {
 		fmt.Printf("sim: MISSED: no schedule met %v\n", names)
 		missed = true
 	}
@@ -100,133 +85,26 @@ func (p *proof) playAll(what string, count int, one func(seed uint64), t tally) 
 
 func (p *proof) fail(text string) { p.failed.CompareAndSwap(nil, &text) }
 
-func (p *proof) playQuorum(t *quorumTally, seed uint64) {
-	opts := sim.QuorumOptions{Seed: seed}
-	visited := opts
-	visited.Visit = t.states.add
-	r := sim.RunQuorum(visited)
-	again, held := p.judge(schedule{
-		name: fmt.Sprint(seed), seed: seed, report: r.Report, replay: sim.ReplayQuorum(opts),
-		again: func() sim.Report { return sim.RunQuorum(opts).Report },
-		shrink: func() (sim.Report, string) {
-			small, shrunk := sim.ShrinkQuorum(opts, p.shrinkRuns)
-			return shrunk.Report, sim.ReplayQuorum(small)
-		},
-	})
-	if held {
-		t.took(r.Steps, r.Counts, again)
-	}
-}
-
-func (p *proof) playISR(t *isrTally, seed uint64) {
-	opts := sim.ISROptions{Seed: seed}
-	visited := opts
-	visited.Visit = t.states.add
-	r := sim.RunISR(visited)
-	again, held := p.judge(schedule{
-		name: fmt.Sprintf("%d (%s)", seed, r.Disk), seed: seed, report: r.Report, replay: sim.ReplayISR(opts),
-		again: func() sim.Report { return sim.RunISR(opts).Report },
-		shrink: func() (sim.Report, string) {
-			small, shrunk := sim.ShrinkISR(opts, p.shrinkRuns)
-			return shrunk.Report, sim.ReplayISR(small)
-		},
-	})
-	if held {
-		t.took(r.Steps, r.Counts, again)
-	}
-}
-
-func (p *proof) playGroups(t *groupTally, seed uint64) {
-	opts := sim.GroupOptions{Seed: seed}
-	r := sim.RunGroups(opts)
-	again, held := p.judge(schedule{
-		name: fmt.Sprint(seed), seed: seed, report: r.Report, replay: sim.ReplayGroups(opts),
-		again: func() sim.Report { return sim.RunGroups(opts).Report },
-		shrink: func() (sim.Report, string) {
-			small, shrunk := sim.ShrinkGroups(opts, p.shrinkRuns)
-			return shrunk.Report, sim.ReplayGroups(small)
-		},
-	})
-	if held {
-		t.took(r.Steps, r.Counts, again)
-	}
-}
-
-func (p *proof) playTransactions(t *transactionTally, seed uint64) {
-	opts := sim.TransactionOptions{Seed: seed}
-	r := sim.RunTransactions(opts)
-	again, held := p.judge(schedule{
-		name: fmt.Sprint(seed), seed: seed, report: r.Report, replay: sim.ReplayTransactions(opts),
-		again: func() sim.Report { return sim.RunTransactions(opts).Report },
-		shrink: func() (sim.Report, string) {
-			small, shrunk := sim.ShrinkTransactions(opts, p.shrinkRuns)
-			return shrunk.Report, sim.ReplayTransactions(small)
-		},
-	})
-	if held {
-		t.took(r.Steps, r.Counts, again)
-	}
-}
-
-func (p *proof) playMirror(t *mirrorTally, seed uint64) {
-	opts := sim.MirrorOptions{Seed: seed}
-	r := sim.RunMirror(opts)
-	again, held := p.judge(schedule{
-		name: fmt.Sprint(seed), seed: seed, report: r.Report, replay: sim.ReplayMirror(opts),
-		again: func() sim.Report { return sim.RunMirror(opts).Report },
-		shrink: func() (sim.Report, string) {
-			small, shrunk := sim.ShrinkMirror(opts, p.shrinkRuns)
-			return shrunk.Report, sim.ReplayMirror(small)
-		},
-	})
-	if held {
-		t.took(r.Steps, r.Counts, again)
-	}
-}
-
-func (p *proof) playTier(t *tierTally, seed uint64) {
-	opts := sim.TierOptions{Seed: seed}
-	r := sim.RunTier(opts)
-	again, held := p.judge(schedule{
-		name: fmt.Sprint(seed), seed: seed, report: r.Report, replay: sim.ReplayTier(opts),
-		again: func() sim.Report { return sim.RunTier(opts).Report },
-		shrink: func() (sim.Report, string) {
-			small, shrunk := sim.ShrinkTier(opts, p.shrinkRuns)
-			return shrunk.Report, sim.ReplayTier(small)
-		},
-	})
-	if held {
-		t.took(r.Steps, r.Counts, again)
-	}
-}
-
-// schedule is one of any kind that was played.
-type schedule struct {
-	name   string
-	seed   uint64
-	report sim.Report
-	replay string                      // the command
-	again  func() sim.Report           // plays it a second time
-	shrink func() (sim.Report, string) // makes it smaller, with the command that plays what is left
-}
-
-// judge says whether a schedule held, having been played a second time or not.
-func (p *proof) judge(s schedule) (again, held bool) {
-	r := s.report
+// play runs one schedule. It shrinks a failure, and repeats some schedules to check that they are deterministic.
+func (p *proof) play(s simulation, seed uint64, t *tally) {
+	sch := schedule{seed: seed}
+	r := s.run(schedule{seed: seed, visit: t.states.add})
 	if r.Violation != "" {
-		fmt.Printf("sim: schedule %d breaks %s; making it smaller\n", s.seed, sim.InvariantOf(r.Violation))
-		shrunk, replay := s.shrink()
-		p.fail(fmt.Sprintf("%s\nFAILED: seed %s: %s\nreplay:  %s\nshrunk to %d of %d events: %s\nreplay:  %s\n", shrunk.Trace, s.name, r.Violation,
-			s.replay, len(shrunk.Played), len(r.Played), shrunk.Violation, replay))
-		return false, false
+		fmt.Printf("sim: schedule %d breaks %s; making it smaller\n", seed, sim.InvariantOf(r.Violation))
+		small := schedule{seed: seed, skip: s.shrink(seed, p.shrinkRuns), verbose: true}
+		shrunk := s.run(small)
+		p.fail(fmt.Sprintf("%s\nFAILED: seed %d: %s\nreplay:  %s\nshrunk to %d of %d events: %s\nreplay:  %s\n",
+			shrunk.Trace, seed, r.Violation, s.replayCommand(sch),
+			len(shrunk.Played), len(r.Played), shrunk.Violation, s.replayCommand(small)))
+		return
 	}
-	if p.twice <= 0 || s.seed%uint64(p.twice) != 0 {
-		return false, true
+	twice := p.twice > 0 && seed%uint64(p.twice) == 0
+	if twice {
+		if second := s.run(sch); second.Hash != r.Hash || second.Steps != r.Steps {
+			p.fail(fmt.Sprintf("FAILED: seed %d is not played the same twice: trace %016x in %d steps, then %016x in %d\nreplay:  %s\n",
+				seed, r.Hash, r.Steps, second.Hash, second.Steps, s.replayCommand(sch)))
+			return
+		}
 	}
-	if second := s.again(); second.Hash != r.Hash || second.Steps != r.Steps {
-		p.fail(fmt.Sprintf("FAILED: seed %d is not played the same twice: trace %016x in %d steps, then %016x in %d\nreplay:  %s\n",
-			s.seed, r.Hash, r.Steps, second.Hash, second.Steps, s.replay))
-		return true, false
-	}
-	return true, true
+	t.add(r, twice)
 }

@@ -1,0 +1,133 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/highwater-io/highwater/pkg/quorum/raft"
+	"github.com/highwater-io/highwater/pkg/sim"
+)
+
+// simulation is one kind of schedule. Its row in simulations gives it flags, runs, replays and mutants.
+type simulation struct {
+	name       string // also the flag that sets the number of schedules
+	replayFlag string
+	about      string
+	schedules  int      // in a full run
+	builtIn    []mutant // selected by schedule.mutant
+	overlays   []overlay
+
+	run func(schedule) result
+	// shrink returns the events that a failing schedule does not need.
+	shrink func(seed uint64, runs int) sim.Skip
+}
+
+// schedule selects one run. A simulation ignores the fields that it does not support.
+type schedule struct {
+	seed    uint64
+	skip    sim.Skip
+	disk    sim.DiskMode
+	mutant  string
+	verbose bool
+	visit   func(state uint64)
+}
+
+type result struct {
+	sim.Report
+	counts counts
+}
+
+var simulations = []simulation{
+	{
+		name: "quorum", replayFlag: "replay", about: "the metadata quorum",
+		schedules: 20_000, builtIn: builtInQuorumMutants(),
+		run: func(s schedule) result {
+			r := sim.RunQuorum(sim.QuorumOptions{
+				Seed: s.seed, Skip: s.skip, Mutant: raft.Mutant(s.mutant), Verbose: s.verbose, Visit: s.visit,
+			})
+			return result{Report: r.Report, counts: countsOf(r.Counts)}
+		},
+		shrink: func(seed uint64, runs int) sim.Skip {
+			small, _ := sim.ShrinkQuorum(sim.QuorumOptions{Seed: seed}, runs)
+			return small.Skip
+		},
+	},
+	{
+		name: "isr", replayFlag: "replay-isr", about: "partitions, nodes, controllers and quorum together",
+		schedules: 10_000, builtIn: builtInISRMutants(), overlays: isrMutants,
+		run: func(s schedule) result {
+			r := sim.RunISR(sim.ISROptions{
+				Seed: s.seed, Skip: s.skip, Disk: s.disk, Mutant: s.mutant, Verbose: s.verbose, Visit: s.visit,
+			})
+			r.Traits = append(r.Traits, "disk="+string(r.Disk))
+			return result{Report: r.Report, counts: countsOf(r.Counts)}
+		},
+		shrink: func(seed uint64, runs int) sim.Skip {
+			small, _ := sim.ShrinkISR(sim.ISROptions{Seed: seed}, runs)
+			return small.Skip
+		},
+	},
+	{
+		name: "groups", replayFlag: "replay-groups", about: "consumer groups",
+		schedules: 2_000, overlays: groupMutants,
+		run: func(s schedule) result {
+			r := sim.RunGroups(sim.GroupOptions{Seed: s.seed, Skip: s.skip, Verbose: s.verbose})
+			return result{Report: r.Report, counts: countsOf(r.Counts)}
+		},
+		shrink: func(seed uint64, runs int) sim.Skip {
+			small, _ := sim.ShrinkGroups(sim.GroupOptions{Seed: seed}, runs)
+			return small.Skip
+		},
+	},
+	{
+		name: "transactions", replayFlag: "replay-transactions", about: "transactions",
+		schedules: 2_000, overlays: transactionMutants,
+		run: func(s schedule) result {
+			r := sim.RunTransactions(sim.TransactionOptions{Seed: s.seed, Skip: s.skip, Verbose: s.verbose})
+			return result{Report: r.Report, counts: countsOf(r.Counts)}
+		},
+		shrink: func(seed uint64, runs int) sim.Skip {
+			small, _ := sim.ShrinkTransactions(sim.TransactionOptions{Seed: seed}, runs)
+			return small.Skip
+		},
+	},
+	{
+		name: "mirrors", replayFlag: "replay-mirror", about: "a mirror between 2 clusters",
+		schedules: 2_000, overlays: mirrorMutants,
+		run: func(s schedule) result {
+			r := sim.RunMirror(sim.MirrorOptions{Seed: s.seed, Skip: s.skip, Verbose: s.verbose})
+			return result{Report: r.Report, counts: countsOf(r.Counts)}
+		},
+		shrink: func(seed uint64, runs int) sim.Skip {
+			small, _ := sim.ShrinkMirror(sim.MirrorOptions{Seed: seed}, runs)
+			return small.Skip
+		},
+	},
+	{
+		name: "tier", replayFlag: "replay-tier", about: "a partition with tiered storage or a backup",
+		schedules: 2_000, overlays: tierMutants,
+		run: func(s schedule) result {
+			r := sim.RunTier(sim.TierOptions{Seed: s.seed, Skip: s.skip, Verbose: s.verbose})
+			return result{Report: r.Report, counts: countsOf(r.Counts)}
+		},
+		shrink: func(seed uint64, runs int) sim.Skip {
+			small, _ := sim.ShrinkTier(sim.TierOptions{Seed: seed}, runs)
+			return small.Skip
+		},
+	},
+}
+
+// replayArgs returns the arguments with which this program prints the schedule's trace.
+func (s simulation) replayArgs(sch schedule) []string {
+	args := []string{fmt.Sprintf("-%s=%d", s.replayFlag, sch.seed)}
+	for _, flag := range [][2]string{{"-disk=", string(sch.disk)}, {"-mutant=", sch.mutant}, {"-skip=", sch.skip.String()}} {
+		if flag[1] != "" {
+			args = append(args, flag[0]+flag[1])
+		}
+	}
+	return args
+}
+
+func (s simulation) replayCommand(sch schedule) string {
+	return "go run ./test/sim " + strings.Join(s.replayArgs(sch), " ")
+}
