@@ -55,8 +55,12 @@ test-unit: ## Run the tests that need no Kubernetes client, process or real-time
 	hack/test-unit.sh $(TEST_ARGS)
 
 .PHONY: test
-test: ## Run the unit, simulation, envtest, process and smoke tests with fixed seeds.
+test: ## Test every package and each operation, with fixed seeds.
 	hack/test.sh $(TEST_ARGS)
+
+.PHONY: test-race
+test-race: ## Test the packages that have goroutines, and all controller specs, with the race detector.
+	hack/test.sh --race $(TEST_ARGS)
 
 .PHONY: e2e
 e2e: ## Run the end-to-end suite; LABEL=smoke, BACKEND=local|kubelet|kubeconfig (docs/e2e.md).
@@ -220,14 +224,14 @@ kafka-peer: build ## Run Apache Kafka's tools, broker and controller in a Highwa
 ##@ Release
 
 .PHONY: release-check
-release-check: ## Run every suite that has not passed on these sources (hours); SUITES="lint sim" selects some.
+release-check: ## Run every suite that has not passed on its inputs; FULL=1 adds the long ones, SUITES="lint sim" selects some.
 	@go build -o $(BIN)/proofs/ ./hack/releasecheck
-	@$(BIN)/proofs/releasecheck check $(SUITES)
+	@$(BIN)/proofs/releasecheck $(if $(FULL),-full) check $(SUITES)
 
 .PHONY: release-status
 release-status: ## Print the results of release-check for these sources, without running a suite.
 	@go build -o $(BIN)/proofs/ ./hack/releasecheck
-	@$(BIN)/proofs/releasecheck status $(SUITES)
+	@$(BIN)/proofs/releasecheck $(if $(FULL),-full) status $(SUITES)
 
 .PHONY: image-push
 image-push: ## Build the multi-platform image and push it to REGISTRY=host/path.

@@ -88,7 +88,7 @@ var _ = Describe("Retained volumes", func() {
 		}
 	}
 
-	It("are adopted by a re-applied ReplicaSet, and Partitions reattach", func(ctx SpecContext) {
+	It("are adopted by a re-applied ReplicaSet, and Partitions reattach", core, func(ctx SpecContext) {
 		Expect(api.Create(ctx, f.partition("orders", nil))).To(Succeed())
 		f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionReady, metav1.ConditionTrue, hwv1alpha1.ReasonLeaderElected)
 		before := f.getPartition(ctx, "orders").Status

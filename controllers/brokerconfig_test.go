@@ -43,7 +43,7 @@ var _ = Describe("Broker configs", func() {
 		return nodes.Data["node.yaml"]
 	}
 
-	It("follow the spec without a restart, and leave those of tools alone", func(ctx SpecContext) {
+	It("follow the spec without a restart, and leave those of tools alone", core, func(ctx SpecContext) {
 		byTool("", "log.retention.bytes", new("5000000"))
 		f.start(ctx, nil)
 		Expect(status(ctx)).To(BeNil())

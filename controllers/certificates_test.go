@@ -28,7 +28,7 @@ var _ = Describe("The certificates of a ReplicaSet", func() {
 		return func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Replicas, rs.Spec.Quorum.Voters, rs.Spec.TLS = 1, 1, tls }
 	}
 
-	It("are reissued when their Secrets are deleted, and the pods are notified", func(ctx SpecContext) {
+	It("are reissued when their Secrets are deleted, and the pods are notified", core, func(ctx SpecContext) {
 		rs := f.start(ctx, small(&hwv1alpha1.TLSSpec{}))
 		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetCertificatesValid, metav1.ConditionTrue, hwv1alpha1.ReasonCertificatesCurrent)
 		Expect(rs.Status.TLS.Stage).To(Equal(hwv1alpha1.TLSRequire))

@@ -10,7 +10,7 @@ import (
 )
 
 var _ = Describe("A compaction problem", func() {
-	It("is shown until its broker reports otherwise, also across a restart of the operator", func(ctx SpecContext) {
+	It("is shown until its broker reports otherwise, also across a restart of the operator", core, func(ctx SpecContext) {
 		const compacted = hwv1alpha1.PartitionCompacted
 		f := newFixture(ctx)
 		f.start(ctx, nil)

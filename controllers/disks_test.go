@@ -44,7 +44,7 @@ var _ = Describe("A disk that fails", func() {
 	silent := func(ctx SpecContext, something func()) { f.silent(ctx, something) }
 
 	Describe("as a whole", func() {
-		It("is told of once, also by an operator that starts meanwhile, and so is its return", func(ctx SpecContext) {
+		It("is told of once, also by an operator that starts meanwhile, and so is its return", core, func(ctx SpecContext) {
 			Eventually(logDir(ctx, 1)).Should(Equal("Online "))
 			Eventually(minAvailable(ctx, f)).Should(Equal(5))
 			const said = "/var/lib/highwater/data is offline (DiskFull): write 0.log: no space left on device"

@@ -67,7 +67,7 @@ var _ = Describe("The install of a metadata snapshot", func() {
 		Expect(api.DeleteAllOf(ctx, &eventsv1.Event{}, client.InNamespace(f.namespace))).To(Succeed())
 	}
 
-	It("stands on the set from its start to its end, with one event for each, whoever restarts meanwhile", func(ctx SpecContext) {
+	It("stands on the set from its start to its end, with one event for each, whoever restarts meanwhile", core, func(ctx SpecContext) {
 		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetSnapshotInstalling, metav1.ConditionFalse, hwv1alpha1.ReasonNoInstall)
 		Eventually(node(ctx)).Should(HaveField("Metadata", hwv1alpha1.MetadataCurrent))
 		f.cluster.Fence(1, true)

@@ -38,7 +38,7 @@ var _ = Describe("kstatus and Argo CD", Label("gitops"), func() {
 	}
 	BeforeEach(func(ctx SpecContext) { f = newTopicFixture(ctx) })
 
-	It("follow all kinds from creation to deletion", func(ctx SpecContext) {
+	It("follow all kinds from creation to deletion", core, func(ctx SpecContext) {
 		rs, t, p := f.set(nil), f.newTopic("orders", 2), f.partition("audit", nil)
 		for _, object := range []client.Object{t, p, rs} {
 			fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(object)

@@ -52,7 +52,7 @@ var _ = Describe("An external listener", func() {
 	}
 	listeners := func(ctx context.Context) []hwv1alpha1.ListenerStatus { return f.getSet(ctx).Status.Listeners }
 
-	It("gets its addresses from load balancers, which may be pending or change, without a restart", func(ctx SpecContext) {
+	It("gets its addresses from load balancers, which may be pending or change, without a restart", core, func(ctx SpecContext) {
 		rs := f.set(withFields("listeners: [" + plain + ", {name: outside, port: 9097, type: LoadBalancer, tls: false, " +
 			"service: {externalTrafficPolicy: Local, loadBalancerSourceRanges: [192.0.2.0/24]}}]"))
 		Expect(api.Create(ctx, rs)).To(Succeed())

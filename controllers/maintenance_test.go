@@ -29,7 +29,7 @@ var _ = Describe("Outside a maintenance window", func() {
 		replaced = f.replacedSince(context.WithoutCancel(ctx))
 	})
 
-	It("only broken pods restart, and evictions stay possible", func(ctx SpecContext) {
+	It("only broken pods restart, and evictions stay possible", core, func(ctx SpecContext) {
 		f.edit(ctx, brokersOnly)
 		f.eventuallyProgress(ctx, hwv1alpha1.ReasonAwaitingMaintenanceWindow, "the restart of nodes 0, 1, 2 waits")
 		f.restartOperatorSilently(ctx)

@@ -112,7 +112,7 @@ var _ = Describe("Changing the storage class", func() {
 		Expect(replaced()).To(BeEmpty())
 	})
 
-	It("waits until the replaced broker is in sync, also after a restart of the operator", func(ctx SpecContext) {
+	It("waits until the replaced broker is in sync, also after a restart of the operator", core, func(ctx SpecContext) {
 		stopFirstBroker(ctx)
 		f.restartOperator(ctx)
 		f.settle(ctx)

@@ -32,7 +32,7 @@ var _ = DescribeTableSubtree("A coordinator's topic", func(topic, summary string
 		return f.events(ctx, kindSet, "logs", hwv1alpha1.EventOffsetsMinISRChanged)
 	}
 
-	It("gains replicas in other racks after a scale-up, within the concurrency limit", func(ctx SpecContext) {
+	It("gains replicas in other racks after a scale-up, within the concurrency limit", core, func(ctx SpecContext) {
 		f.start(ctx, func(rs *hwv1alpha1.ReplicaSet) {
 			rs.Spec.Replicas, rs.Spec.Reassignment = 1, &hwv1alpha1.ReassignmentSpec{MaxConcurrent: ptr(int32(2))}
 		})

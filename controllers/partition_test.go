@@ -59,7 +59,7 @@ var _ = Describe("A Partition", func() {
 	calls := func() []string { return f.cluster.Calls() }
 
 	Describe("on its way to the cluster", func() {
-		It("is made and mirrored", func(ctx SpecContext) {
+		It("is made and mirrored", core, func(ctx SpecContext) {
 			f.start(ctx, nil)
 			create(ctx, "orders", func(p *hwv1alpha1.Partition) {
 				p.Spec.MinInSyncReplicas = ptr(int32(2))
@@ -360,7 +360,7 @@ var _ = Describe("A Partition", func() {
 			return f.getPartition(ctx, "orders").Status.Replicas[id]
 		}
 
-		It("tells of a follower that lagged, with the leader's reason and numbers", func(ctx SpecContext) {
+		It("tells of a follower that lagged, with the leader's reason and numbers", core, func(ctx SpecContext) {
 			start(ctx)
 			before, _ := f.cluster.Partition("orders", 0)
 			f.cluster.Fact(0, "orders", nodefact.Fact{Replica: 2, PartitionEpoch: before.PartitionEpoch + 1, Reason: cluster.ReasonLagTimeExceeded, LagOffsets: 120, LagMillis: 4300})
@@ -417,7 +417,7 @@ var _ = Describe("A Partition", func() {
 			Eventually(events(ctx, "orders", hwv1alpha1.EventISRShrunk)).Should(ConsistOf("ISR is [0, 1]: broker 2 left, OutOfSync"))
 		})
 
-		It("tells fencing from lagging, and when writes are refused", func(ctx SpecContext) {
+		It("tells fencing from lagging, and when writes are refused", core, func(ctx SpecContext) {
 			start(ctx)
 			for _, id := range nodes(1, 2) {
 				f.cluster.Fence(id, true)

@@ -35,7 +35,7 @@ var _ = Describe("The pods of a ReplicaSet", func() {
 		})).To(Succeed())
 	}
 
-	It("have the settings of the spec, and meet the restricted profile", func(ctx SpecContext) {
+	It("have the settings of the spec, and meet the restricted profile", core, func(ctx SpecContext) {
 		Expect(api.Create(ctx, &schedulingv1.PriorityClass{ObjectMeta: metav1.ObjectMeta{Name: "brokers"}, Value: 1000})).To(Succeed())
 		f.start(ctx, withFields(`resources: {limits: {memory: 1Gi}}, quorum: {resources: {requests: {cpu: 10m}}}, pods: {
 			imagePullSecrets: [{name: registry}], imagePullPolicy: Always, priorityClassName: brokers, serviceAccountName: kafka,

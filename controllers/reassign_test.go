@@ -65,7 +65,7 @@ var _ = Describe("A Partition that moves", func() {
 		}, setName) // The ReplicaSet may still have to write its partition counts.
 	}
 
-	It("tells of each step, also of the copy that is deleted in the end", func(ctx SpecContext) {
+	It("tells of each step, also of the copy that is deleted in the end", core, func(ctx SpecContext) {
 		assign(ctx, 0, 2)
 		Expect(reassigning(ctx, hwv1alpha1.ReasonMoving)).To(Equal("adding 2, removing 1"))
 		p := f.getPartition(ctx, "orders")

@@ -49,7 +49,7 @@ var _ = Describe("Deleting a PVC", func() {
 		f.start(ctx, nil)
 	})
 
-	It("gives the broker an empty volume once it can be stopped", func(ctx SpecContext) {
+	It("gives the broker an empty volume once it can be stopped", core, func(ctx SpecContext) {
 		f.topic("a", []int32{0, 1, 2})
 		f.cluster.ISR("a", 0, metadata.NoLeaderChange, 0, 1)
 		replaced, old := f.replacedSince(ctx), directoryOf(f.claim(ctx, 1))
@@ -123,7 +123,7 @@ var _ = Describe("Deleting a PVC", func() {
 		Expect(f.events(ctx, kindSet, "logs", hwv1alpha1.EventVolumeReplaced)).To(ConsistOf(ContainSubstring("records of partition a-0 are lost")))
 	})
 
-	It("of most voters starts a new quorum only with explicit consent", func(ctx SpecContext) {
+	It("of most voters starts a new quorum only with explicit consent", core, func(ctx SpecContext) {
 		f.cluster.Lose(cluster.NoLeader, time.Now())
 		lost := directoryOf(f.claim(ctx, 1001)).String()
 		f.loseVolume(ctx, 1001)

@@ -81,7 +81,7 @@ var _ = Describe("A ReplicaSet", func() {
 		}
 	})
 
-	It("becomes Ready and takes the permits back once the cluster has seen every directory", func(ctx SpecContext) {
+	It("becomes Ready and takes the permits back once the cluster has seen every directory", core, func(ctx SpecContext) {
 		rs := f.start(ctx, nil)
 		Expect(rs.Status.Replicas).To(BeEquivalentTo(3))
 		Expect(rs.Status.ClusterID).To(Equal(specs.ClusterID(rs.UID).String()))
@@ -243,7 +243,7 @@ var _ = Describe("A ReplicaSet", func() {
 		Expect(f.getSet(ctx).Status.Replicas).To(BeEquivalentTo(3))
 	})
 
-	It("grows by new nodes and touches no other pod", func(ctx SpecContext) {
+	It("grows by new nodes and touches no other pod", core, func(ctx SpecContext) {
 		rs := f.start(ctx, nil)
 		before := f.pods(ctx)
 		change(ctx, rs, func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Replicas = 5 })

@@ -36,7 +36,7 @@ var _ = Describe("A rolling update", func() {
 	var f *fixture
 	BeforeEach(func(ctx SpecContext) { f = newFixture(ctx) })
 
-	It("replaces one pod at a time, the quorum leader last", func(ctx SpecContext) {
+	It("replaces one pod at a time, the quorum leader last", core, func(ctx SpecContext) {
 		f.start(ctx, nil)
 		first := f.pods(ctx)["logs-1001"]
 		f.edit(ctx, newImage)
@@ -235,7 +235,7 @@ var _ = Describe("The disruption budget", func() {
 		Eventually(minAvailable(ctx, f)).Should(Equal(5))
 	})
 
-	It("follows the gate rather than readiness", func(ctx SpecContext) {
+	It("follows the gate rather than readiness", core, func(ctx SpecContext) {
 		f.cluster.MakeTopic(cluster.NewTopic{Name: "lax", Assignments: [][]int32{{0, 1, 2}}})
 		f.cluster.ISR("lax", 0, metadata.NoLeaderChange, 0, 1)
 		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetPartitionsInSync, metav1.ConditionFalse, hwv1alpha1.ReasonUnderReplicated)
@@ -277,7 +277,7 @@ var _ = Describe("The disruption budget", func() {
 })
 
 var _ = Describe("Hibernation", func() {
-	It("stops brokers before voters, keeps the PVCs and wakes all nodes at once", func(ctx SpecContext) {
+	It("stops brokers before voters, keeps the PVCs and wakes all nodes at once", core, func(ctx SpecContext) {
 		f := newFixture(ctx)
 		rs := f.start(ctx, nil)
 		Expect(api.Create(ctx, f.partition("orders", nil))).To(Succeed())

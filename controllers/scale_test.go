@@ -39,7 +39,7 @@ var _ = Describe("Scaling down", func() {
 	var f *fixture
 	BeforeEach(func(ctx SpecContext) { f = newFixture(ctx) })
 
-	It("empties, unregisters and stops one broker at a time", func(ctx SpecContext) {
+	It("empties, unregisters and stops one broker at a time", core, func(ctx SpecContext) {
 		f.start(ctx, func(rs *hwv1alpha1.ReplicaSet) {
 			rs.Spec.Replicas, rs.Spec.Reassignment = 5, &hwv1alpha1.ReassignmentSpec{MaxConcurrent: ptr(int32(1))}
 		})
@@ -191,7 +191,7 @@ var _ = Describe("Rebalancing", func() {
 		Expect(f.calls("reassign")).To(HaveLen(moves))
 	})
 
-	It("follows a scale-up within the concurrency limit", func(ctx SpecContext) {
+	It("follows a scale-up within the concurrency limit", core, func(ctx SpecContext) {
 		f.start(ctx, func(rs *hwv1alpha1.ReplicaSet) {
 			rs.Spec.Rebalance = &hwv1alpha1.RebalanceSpec{AfterScaleUp: true}
 			rs.Spec.Reassignment = &hwv1alpha1.ReassignmentSpec{MaxConcurrent: ptr(int32(2))}

@@ -47,7 +47,8 @@ func runShards(t *testing.T) {
 				output, err := exec.Command(self, slices.Concat(args, own)...).CombinedOutput()
 				t.Logf("%s", output)
 				if err != nil {
-					t.Errorf("%v; repeat with: go test ./controllers -shards=%d -shard=%d", err, *shards, index)
+					t.Errorf("%v; repeat with: go test ./controllers -shards=%d -shard=%d -ginkgo.label-filter=%q",
+						err, *shards, index, GinkgoLabelFilter())
 				}
 			})
 		})
@@ -74,7 +75,9 @@ func focusOnShard(t *testing.T, config types.SuiteConfig) []string {
 		if len(spec.ContainerHierarchyTexts) == 0 {
 			t.Fatalf("%s: Ginkgo drops a top-level It after a preview, so no shard would run it; put it in a Describe", spec.LeafNodeLocation)
 		}
-		patterns = append(patterns, "^"+regexp.QuoteMeta(suiteName+" "+spec.FullText())+"$")
+		if spec.State != types.SpecStateSkipped { // by a label filter
+			patterns = append(patterns, "^"+regexp.QuoteMeta(suiteName+" "+spec.FullText())+"$")
+		}
 	}
 	slices.Sort(patterns)
 	for i := *shard; i < len(patterns); i += *shards {

@@ -64,7 +64,7 @@ var _ = Describe("The volumes of a ReplicaSet", func() {
 		return rs
 	}
 
-	It("grow with the spec, and nothing restarts for it", func(ctx SpecContext) {
+	It("grow with the spec, and nothing restarts for it", core, func(ctx SpecContext) {
 		rs := start(ctx, true)
 		before := f.pods(ctx)
 		change(ctx, rs, sized("2Gi"))

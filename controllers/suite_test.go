@@ -46,6 +46,9 @@ var flappingRule = partition.FlappingRule{Exits: partition.DefaultFlapping.Exits
 // pace is the product's, in a shorter time.
 var pace = testscale.Duration(time.Second)
 
+// core marks the main spec of each operation. make test runs only these, and make test-race runs all specs.
+var core = Label("core")
+
 const suiteName = "Controllers on a real API server"
 
 func TestControllers(t *testing.T) {

@@ -101,7 +101,7 @@ var _ = Describe("A tenant's Topic", func() {
 		shop = f.newTenant(ctx, "shop")
 	})
 
-	It("waits for a grant, and is then created, configured, counted and deleted", func(ctx SpecContext) {
+	It("waits for a grant, and is then created, configured, counted and deleted", core, func(ctx SpecContext) {
 		t, absent := shop.topic("shop.orders", 2, deletes), shop.topic("shop.absent", 1)
 		absent.Spec.ReplicaSetRef.Name = "none"
 		for _, t := range []*hwv1alpha1.Topic{t, absent} {
@@ -285,7 +285,7 @@ var _ = Describe("A tenant's User", func() {
 		f.grant(ctx, shop.entry(users))
 	})
 
-	It("has a Secret in its namespace, and has access exactly as long as the grant", func(ctx SpecContext) {
+	It("has a Secret in its namespace, and has access exactly as long as the grant", core, func(ctx SpecContext) {
 		reserved := specs.ClusterCASecretName(f.getSet(ctx))
 		u := eventuallyGranted(ctx, shop.user(ctx, "shop.app", func(s *hwv1alpha1.UserSpec) { s.Secret = &hwv1alpha1.UserSecret{Name: hwv1alpha1.ObjectName(reserved)} }))
 		secret := shop.userSecret(ctx, reserved)

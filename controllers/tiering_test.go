@@ -48,7 +48,7 @@ func (f *fixture) topicConfig(topic, key string) string {
 var _ = Describe("Tiered storage", func() {
 	const available, uploads = hwv1alpha1.ReplicaSetBucketAvailable, hwv1alpha1.PartitionUploadsCurrent
 
-	It("rolls a bucket out to all nodes, also without its Secret, and pins it once it works", func(ctx SpecContext) {
+	It("rolls a bucket out to all nodes, also without its Secret, and pins it once it works", core, func(ctx SpecContext) {
 		f := newFixture(ctx)
 		f.start(ctx, nil)
 		Expect(f.cluster.ReportTiering(0, nodeapi.TieringReport{})).To(BeFalse(), "a node without a bucket is not polled")
@@ -170,7 +170,7 @@ var _ = Describe("Tiered storage", func() {
 		Expect(childrenOf(ctx, t)[0].Status.Config).To(BeEmpty())
 	})
 
-	It("changes nothing before a restore's import, and then adopts what has arrived", func(ctx SpecContext) {
+	It("changes nothing before a restore's import, and then adopts what has arrived", core, func(ctx SpecContext) {
 		const restored = hwv1alpha1.ReplicaSetRestored
 		f := newTopicFixture(ctx)
 		DeferCleanup(func(ctx SpecContext) {

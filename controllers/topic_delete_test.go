@@ -29,7 +29,7 @@ var _ = Describe("Deleting", Label("topic"), func() {
 		Eventually(func() []string { return f.topics(ctx, api)[0].Finalizers }).Should(Equal(finalizers))
 	}
 
-	It("a Topic with Delete deletes its Partitions and the Kafka topic", func(ctx SpecContext) {
+	It("a Topic with Delete deletes its Partitions and the Kafka topic", core, func(ctx SpecContext) {
 		Expect(t.Status.DeletionPolicy).To(Equal(hwv1alpha1.DeletionDelete))
 		deleteAndWait(ctx, t)
 		Expect(f.hasKafkaTopic("orders")).To(BeFalse())

@@ -30,7 +30,7 @@ var _ = Describe("A Topic", Label("topic"), func() {
 		return func() string { value, _ := f.cluster.Config("orders", key); return value }
 	}
 
-	It("is created and grown in one request each, and then stays silent", func(ctx SpecContext) {
+	It("is created and grown in one request each, and then stays silent", core, func(ctx SpecContext) {
 		t := f.newTopic("orders", 12, func(s *hwv1alpha1.TopicSpec) { s.MinInSyncReplicas = ptr(int32(2)) })
 		t.Labels = map[string]string{"app.kubernetes.io/instance": "shop", "kustomize.toolkit.fluxcd.io/name": "shop"}
 		t.Annotations = map[string]string{"argocd.argoproj.io/tracking-id": "shop:replication.highwater.dev/Topic:default/orders"}
@@ -270,7 +270,7 @@ var _ = Describe("A Topic", Label("topic"), func() {
 			f.cluster.MakeTopic(cluster.NewTopic{Name: "orders", Partitions: 4, ReplicationFactor: 3, Configs: map[string]string{"retention.ms": "-1"}})
 		})
 
-		It("adopts it with its configs, and never deletes it", func(ctx SpecContext) {
+		It("adopts it with its configs, and never deletes it", core, func(ctx SpecContext) {
 			t := createTopic(ctx, f.newTopic("orders", 4, deletes))
 			Expect(t.Status).To(And(HaveField("Origin", hwv1alpha1.OriginAdopted), HaveField("DeletionPolicy", hwv1alpha1.DeletionRetain)))
 			Expect(topicEvents(ctx, "orders", hwv1alpha1.EventSpecNotApplied)).To(ConsistOf(ContainSubstring("Delete has no effect")))

@@ -75,7 +75,7 @@ var _ = Describe("Topic settings", func() {
 		Expect(accepted).To(Equal(26))
 	})
 
-	It("are applied without rewriting the spec", func(ctx SpecContext) {
+	It("are applied without rewriting the spec", core, func(ctx SpecContext) {
 		applied := apply(ctx, "t", "retention: {time: 7d, size: 0.5Gi}, config: {retention.ms: 604800000, unclean.leader.election.enable: true, cleanup.policy: [compact, delete]}")
 		Expect(inForce(ctx, "t")).To(Equal(map[string]string{
 			"retention.ms": "604800000", "retention.bytes": "536870912", "unclean.leader.election.enable": "true", "cleanup.policy": "compact,delete",

@@ -71,7 +71,7 @@ var _ = Describe("Transactions", func() {
 		Phase: running.Phase, Conditions: running.Conditions, ContainerStatuses: []corev1.ContainerStatus{{Name: specs.ContainerName, Ready: true, RestartCount: 1}},
 	}
 
-	It("are enabled without a restart, and stay so when the field is removed or the cluster hibernates", func(ctx SpecContext) {
+	It("are enabled without a restart, and stay so when the field is removed or the cluster hibernates", core, func(ctx SpecContext) {
 		startUpgraded(ctx)
 		replaced := f.replacedSince(ctx)
 		f.edit(ctx, enable)

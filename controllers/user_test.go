@@ -20,7 +20,7 @@ var _ = Describe("A User", func() {
 	var f *fixture
 	BeforeEach(func(ctx SpecContext) { f = newUserFixture(ctx) })
 
-	It("gets a Secret and access, keeps both against drift, and loses access when it is deleted", func(ctx SpecContext) {
+	It("gets a Secret and access, keeps both against drift, and loses access when it is deleted", core, func(ctx SpecContext) {
 		u := eventuallyGranted(ctx, f.createUser(ctx, "orders", func(s *hwv1alpha1.UserSpec) {
 			s.Secret = &hwv1alpha1.UserSecret{Labels: map[string]hwv1alpha1.LabelText{"team": "shop"}}
 		}))

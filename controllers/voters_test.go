@@ -78,7 +78,7 @@ var _ = Describe("The voters of a ReplicaSet", func() {
 
 	one := func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Quorum.Voters = 1 }
 
-	It("come one at a time, each when it has caught up, and believe in no voter set before", func(ctx SpecContext) {
+	It("come one at a time, each when it has caught up, and believe in no voter set before", core, func(ctx SpecContext) {
 		f.start(ctx, one)
 		before := f.uids(ctx)
 		rs := f.voters(ctx, 3)
@@ -143,7 +143,7 @@ var _ = Describe("The voters of a ReplicaSet", func() {
 		Expect(f.claim(ctx, 1000).Annotations).To(HaveKeyWithValue(specs.AnnotationFirstVoters, "1"))
 	})
 
-	It("go one at a time, the leader last, and their pods after them; kept volumes come back as they are", func(ctx SpecContext) {
+	It("go one at a time, the leader last, and their pods after them; kept volumes come back as they are", core, func(ctx SpecContext) {
 		f.start(ctx, nil)
 		f.cluster.Follow(1002, 2)
 		directory := directoryOf(f.claim(ctx, 1001))

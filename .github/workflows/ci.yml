@@ -16,7 +16,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [lint, lint-workflows, generated-clean, apidiff, crd-check, test, example-test, docs-check, demo]
+        target: [lint, lint-workflows, generated-clean, apidiff, crd-check, test, test-race, example-test, docs-check, demo]
     steps:
       - uses: actions/checkout@v5
         with:

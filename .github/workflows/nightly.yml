@@ -17,7 +17,7 @@ jobs:
       - uses: ./.github/actions/setup
       - id: list
         run: |
-          suites=$(go run ./hack/releasecheck list)
+          suites=$(go run ./hack/releasecheck -full list)
           echo "suites=$suites" >>"$GITHUB_OUTPUT"
   check:
     name: ${{ matrix.suite.name }}

@@ -14,6 +14,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 )
 
 // resultsDir holds NAME.json and NAME.log for each suite. git ignores it.
@@ -75,7 +77,28 @@ func (c checkout) check(ctx context.Context, list []suite) error {
 		return err
 	}
 	defer lock.Close()
-	for i, s := range list {
+	lanes := map[lane][]suite{}
+	for _, s := range list {
+		lanes[s.lane] = append(lanes[s.lane], s)
+	}
+	if err := c.checkInOrder(ctx, lanes[alone]); err != nil {
+		return err
+	}
+	if len(lanes[e2eLane]) > 0 && len(lanes[peerLane]) > 0 {
+		// Otherwise one lane could replace a binary while the other starts it. If this fails, so do the suites.
+		if _, err := c.run(ctx, suite{Name: "build"}); err != nil {
+			return err
+		}
+	}
+	group, ctx := errgroup.WithContext(ctx)
+	for _, l := range []lane{e2eLane, peerLane} {
+		group.Go(func() error { return c.checkInOrder(ctx, lanes[l]) })
+	}
+	return group.Wait()
+}
+
+func (c checkout) checkInOrder(ctx context.Context, list []suite) error {
+	for _, s := range list {
 		before, err := readSources(ctx, c.root)
 		if err != nil {
 			return err
@@ -88,7 +111,7 @@ func (c checkout) check(ctx context.Context, list []suite) error {
 		if r.at(hash).Outcome == passed {
 			continue
 		}
-		fmt.Fprintf(c.out, "%s [%d/%d] %s; output in %s\n", time.Now().Format(time.TimeOnly), i+1, len(list), s.Name, c.file(s, ".log"))
+		fmt.Fprintf(c.out, "%s %s; output in %s\n", time.Now().Format(time.TimeOnly), s.Name, c.file(s, ".log"))
 		if r, err = c.run(ctx, s); err != nil {
 			return err
 		}
@@ -103,7 +126,7 @@ func (c checkout) check(ctx context.Context, list []suite) error {
 		if err := c.save(s, r); err != nil {
 			return err
 		}
-		fmt.Fprintf(c.out, "  %s after %s\n", r.Outcome, r.Duration.Round(time.Second))
+		fmt.Fprintf(c.out, "  %s: %s after %s\n", s.Name, r.Outcome, r.Duration.Round(time.Second))
 	}
 	return nil
 }

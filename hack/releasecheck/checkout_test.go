@@ -21,6 +21,9 @@ edits: ; @echo changed >>code.go
 fuzzes: ; @touch input docs/notes.md; rm code.go; false
 stubborn: ; @(trap '' TERM; exec tail -f /dev/null >out/held) & wait
 hangs: ; @echo >out/started; tail -f /dev/null
+build: ; @echo $@ >>out/ran
+sends: ; @echo sent >out/pipe
+receives: ; @cat out/pipe >>out/ran
 full: ; @test -z '$(DURATION)$(KUBECONFIG)' && test "$$HIGHWATER_TEST_SCALE" = 3
 `
 
@@ -94,6 +97,39 @@ func TestAChangeInvalidatesTheSuitesThatReadTheFile(t *testing.T) {
 		f.do(change)
 		f.expectRuns(list, "good", "guide")
 	}
+}
+
+func TestResultLastsWhileTheImportedPackagesDo(t *testing.T) {
+	f, list := newFake(t), []suite{{Name: "good", packages: []string{"suite"}}}
+	importing := func(dir string) string { return "package p\nimport _ \"" + modulePrefix + dir + "\"\n" }
+	f.write("suite/main.go", importing("log"))
+	f.write("suite/main_test.go", importing("fixture"))
+	f.write("log/log_linux.go", importing("vfs"))
+	f.expectRuns(list, "good")
+
+	f.write("log/log_test.go", importing("plugin"))
+	f.write("plugin/status.go", importing("log"))
+	f.write("plugin/testdata/status.golden", "")
+	f.expectRuns(list)
+
+	for _, input := range []string{"vfs/vfs.go", "fixture/f.go", "log/testdata/segment", "go.mod", "hack/fetch.sh"} {
+		t.Log(input)
+		f.write(input, "")
+		f.expectRuns(list, "good")
+	}
+	f.write("vfs/vfs.go", importing("plugin"))
+	f.expectRuns(list, "good")
+	f.write("plugin/status.go", "")
+	f.expectRuns(list, "good")
+	list[0].args = []string{"good", "KILLS=3"}
+	f.expectRuns(list, "good")
+}
+
+func TestLanesRunConcurrentlyAfterTheOtherSuites(t *testing.T) {
+	f, list := newFake(t), []suite{{Name: "sends", lane: e2eLane}, {Name: "receives", lane: peerLane}, {Name: "good"}}
+	f.do("mkfifo out/pipe") // Each end blocks until the other one is open.
+	f.expectRuns(list, "good", "build", "sent")
+	f.expectStatus(list, passed, passed, passed)
 }
 
 func TestResultIsDiscardedIfTheSourcesChangeDuringTheRun(t *testing.T) {

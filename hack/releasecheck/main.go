@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"os/signal"
@@ -20,8 +21,10 @@ const (
 )
 
 func main() {
+	full := flag.Bool("full", false, "add the full-length random runs and the mutants")
+	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP)
-	code, err := run(ctx, os.Args[1:])
+	code, err := run(ctx, flag.Args(), *full)
 	stop()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "releasecheck:", err)
@@ -30,12 +33,16 @@ func main() {
 	os.Exit(code)
 }
 
-func run(ctx context.Context, args []string) (code int, err error) {
+func run(ctx context.Context, args []string, full bool) (code int, err error) {
 	if len(args) == 0 || !slices.Contains([]string{"check", "status", "list"}, args[0]) {
-		return 0, errors.New("usage: releasecheck check|status|list [SUITE...]")
+		return 0, errors.New("usage: releasecheck [-full] check|status|list [SUITE...]")
 	}
+	names := args[1:]
 	all := suites()
-	chosen, err := choose(all, args[1:])
+	if len(names) == 0 {
+		all = ofLength(all, full)
+	}
+	chosen, err := choose(all, names)
 	if err != nil {
 		return 0, err
 	}

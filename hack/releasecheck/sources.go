@@ -17,10 +17,13 @@ import (
 
 // source is a file that git does not ignore, whether or not it is committed.
 type source struct {
-	path string
-	mode fs.FileMode // only the type and the owner's execute bit, which git preserves
-	sum  [sha256.Size]byte
+	path    string
+	mode    fs.FileMode // only the type and the owner's execute bit, which git preserves
+	sum     [sha256.Size]byte
+	imports []string // of a Go file
 }
+
+func (f source) fingerprint() string { return fmt.Sprintf("%q %o %x", f.path, f.mode, f.sum) }
 
 // readSources returns the sources below root, sorted by path.
 func readSources(ctx context.Context, root string) ([]source, error) {
@@ -47,7 +50,11 @@ func readSources(ctx context.Context, root string) ([]source, error) {
 		if err != nil {
 			return nil, err
 		}
-		sources = append(sources, source{path, mode & (fs.ModeType | 0o100), sha256.Sum256(content)})
+		f := source{path: path, mode: mode & (fs.ModeType | 0o100), sum: sha256.Sum256(content)}
+		if filepath.Ext(path) == ".go" {
+			f.imports = importsOf(content)
+		}
+		sources = append(sources, f)
 	}
 	return sources, nil
 }
@@ -66,36 +73,28 @@ func readFile(path string) (fs.FileMode, []byte, error) {
 	return info.Mode(), content, err
 }
 
-// hash identifies the sources that a result of the suite depends on.
+// hash identifies the suite's command and inputs.
 func (s suite) hash(sources []source) string {
 	h := sha256.New()
-	for _, f := range sources {
-		if s.dependsOn(f.path) {
-			fmt.Fprintf(h, "%q %o %x\n", f.path, f.mode, f.sum)
-		}
+	fmt.Fprintf(h, "%q\n", s.makeArgs())
+	for _, f := range s.inputs(sources) {
+		fmt.Fprintln(h, f.fingerprint())
 	}
 	return fmt.Sprintf("%x", h.Sum(nil))
 }
 
-// changed returns the sorted paths of the suite's sources that were added, modified or removed.
+// changed returns the sorted paths of the suite's inputs that were added, modified or removed.
 func (s suite) changed(before, after []source) []string {
-	count := map[source]int{}
-	for _, f := range slices.Concat(before, after) {
-		count[f]++
+	differing := map[string]string{}
+	for _, f := range s.inputs(before) {
+		differing[f.path] = f.fingerprint()
 	}
-	paths := map[string]bool{}
-	for f, n := range count {
-		if n == 1 && s.dependsOn(f.path) {
-			paths[f.path] = true
+	for _, f := range s.inputs(after) {
+		if differing[f.path] == f.fingerprint() {
+			delete(differing, f.path)
+		} else {
+			differing[f.path] = f.fingerprint()
 		}
 	}
-	return slices.Sorted(maps.Keys(paths))
-}
-
-func (s suite) dependsOn(path string) bool {
-	return !isDoc(path) || hasPrefix(path, s.docs)
-}
-
-func isDoc(path string) bool {
-	return strings.HasPrefix(path, "docs/") || strings.HasSuffix(path, ".md") && !strings.Contains(path, "/testdata/")
+	return slices.Sorted(maps.Keys(differing))
 }

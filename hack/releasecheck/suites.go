@@ -17,7 +17,30 @@ type suite struct {
 	label string
 	// docs are prefixes of the paths of the docs that the suite reads. A change to any other page keeps its result.
 	docs []string
+	// packages are the directories of the Go packages that the suite runs or tests; nil means all. A change to a package
+	// that they do not import keeps its result.
+	packages []string
+	lane     lane
+	length   length
 }
+
+// lane groups suites that run one at a time. The suites of e2eLane and peerLane mostly wait, so those 2 lanes run concurrently.
+type lane int
+
+const (
+	alone    lane = iota // uses every core, measures time, or changes the machine
+	e2eLane              // shares bin/e2e.test and out/e2e
+	peerLane             // shares the downloads of Kafka and the builds of earlier releases
+)
+
+// length selects the checks that include a suite.
+type length int
+
+const (
+	always length = iota
+	short         // a long suite replaces it with FULL=1
+	long          // only with FULL=1
+)
 
 var allDocs = []string{""}
 
@@ -25,6 +48,9 @@ var allDocs = []string{""}
 func suites() []suite {
 	runbooks := []string{"docs/runbooks.md", "docs/monitoring.md"}
 	guides := []string{"docs/cli.md", "docs/install.md"}
+	sim, crashLog := []string{"test/sim"}, []string{"test/crashlog"}
+	withNode := func(program string) []string { return []string{program, "cmd/node"} }
+	const fewSchedules = "-quorum=1000 -isr=500 -groups=200 -transactions=200 -mirrors=200 -tier=200"
 	list := []suite{
 		{Name: "lint"},
 		{Name: "lint-workflows"},
@@ -33,53 +59,74 @@ func suites() []suite {
 		{Name: "alerts-test"},
 		{Name: "example-test"},
 		{Name: "demo"},
-		{Name: "test", args: []string{"test", "TEST_ARGS=-count=1"}, docs: runbooks},
-		{Name: "upgrade-test"},
-		{Name: "e2e-versions"},
-		{Name: "isr-load"},
-		{Name: "limits"},
+		{Name: "test", args: []string{"test", "TEST_ARGS=-count=1"}, docs: runbooks, length: short},
+		{Name: "test-long", args: []string{"test-long", "TEST_ARGS=-count=1"}, docs: runbooks, length: long},
+		{Name: "test-race", args: []string{"test-race", "TEST_ARGS=-count=1"}, docs: runbooks},
+		{Name: "test-jitter", length: long},
+		{Name: "isr-load", packages: []string{"pkg/node"}},
+		{Name: "limits", packages: withNode("test/limits")},
 		{Name: "dist-test"},
-		{Name: "objstore-test"},
+		{Name: "objstore-test", packages: []string{"internal/tier/objstore/storeserver"}},
 
-		{Name: "sim"},
-		{Name: "sim-mutants"},
-		{Name: "crash-log"},
-		{Name: "crash-log-mutants"},
-		{Name: "fuzz"},
-		{Name: "test-long", args: []string{"test-long", "TEST_ARGS=-count=1"}},
-		{Name: "test-jitter"},
+		{Name: "sim-short", args: []string{"sim", "SIM_ARGS=" + fewSchedules}, packages: sim, length: short},
+		{Name: "sim", packages: sim, length: long},
+		{Name: "sim-mutants", packages: sim, length: long},
+		{Name: "crash-log-short", args: []string{"crash-log", "CRASH_LOG=-for=1m -cases=10000"}, packages: crashLog, length: short},
+		{Name: "crash-log", packages: crashLog, length: long},
+		{Name: "crash-log-mutants", packages: crashLog, length: long},
+		{Name: "fuzz", length: long}, // test replays the inputs in testdata
 
-		{Name: "kafka-decode"},
-		{Name: "kafka-data"},
-		{Name: "kafka-import"},
-		{Name: "kafka-mirror"},
-		{Name: "kafka-peer"},
-		{Name: "kafka-diff", docs: []string{"docs/compatibility.md"}},
-		{Name: "compat-clients", args: []string{"compat-clients", "COMPAT_ARGS=-write=false"}, docs: []string{"docs/migrating.md"}},
+		{Name: "upgrade-test", lane: peerLane},
+		{Name: "kafka-decode", lane: peerLane},
+		{Name: "kafka-data", lane: peerLane, packages: withNode("test/kafkadata")},
+		{Name: "kafka-import", lane: peerLane},
+		{Name: "kafka-mirror", lane: peerLane},
+		{Name: "kafka-peer", lane: peerLane, packages: withNode("test/kafkapeer")},
+		{Name: "kafka-diff", lane: peerLane, packages: withNode("test/kafkadiff"), docs: []string{"docs/compatibility.md"}},
+		{
+			Name: "compat-clients", args: []string{"compat-clients", "COMPAT_ARGS=-write=false"},
+			lane: peerLane, docs: []string{"docs/migrating.md"},
+		},
 
-		{Name: "compat-kcat", label: "kcat"},
-		{Name: "monitoring-test", label: "monitoring"},
+		{Name: "e2e-versions", lane: e2eLane},
+		{Name: "compat-kcat", label: "kcat", lane: e2eLane},
+		{Name: "monitoring-test", label: "monitoring", lane: e2eLane},
 		{Name: "verify-latency", label: "latency"},
-		{Name: "e2e-idle", label: "idle"},
-		{Name: "e2e-disk", label: "disk", Root: true},
-		{Name: "e2e-snapshot", label: "snapshot"},
-		{Name: "e2e-reassign", label: "reassign"},
-		{Name: "e2e-voters", label: "voters"},
-		{Name: "e2e-operations", label: "operations"},
-		{Name: "e2e-security", label: "security", args: []string{"e2e", "LABEL=security"}, docs: guides},
+		{Name: "e2e-idle", label: "idle", lane: e2eLane},
+		{Name: "e2e-disk", label: "disk", Root: true, lane: e2eLane},
+		{Name: "e2e-snapshot-short", args: []string{"e2e-snapshot", "KILLS=3"}, lane: e2eLane, length: short},
+		{Name: "e2e-snapshot", label: "snapshot", lane: e2eLane, length: long},
+		{Name: "e2e-reassign-short", args: []string{"e2e-reassign", "KILLS=3"}, lane: e2eLane, length: short},
+		{Name: "e2e-reassign", label: "reassign", lane: e2eLane, length: long},
+		{Name: "e2e-voters", label: "voters", lane: e2eLane},
+		{Name: "e2e-operations", label: "operations", lane: e2eLane},
+		{Name: "e2e-security", label: "security", args: []string{"e2e", "LABEL=security"}, lane: e2eLane, docs: guides},
 		{Name: "helm-test", label: "chart", Root: true, docs: []string{"charts/"}},
 	}
 	return append(list,
 		// The complements select every remaining spec, so a spec with a new label needs no entry.
-		suite{Name: "e2e-other", args: []string{"e2e", "LABEL=" + otherLabels(list)}},
-		suite{Name: "e2e-kubelet", Root: true},
-		suite{Name: "e2e-kubelet-other", args: []string{"e2e", "BACKEND=kubelet", "LABEL=!(lifecycle || smoke || helm)"}, Root: true, docs: guides},
+		suite{Name: "e2e-other", args: []string{"e2e", "LABEL=" + otherLabels(list)}, lane: e2eLane},
+		suite{Name: "e2e-kubelet-short", args: []string{"e2e", "BACKEND=kubelet", "LABEL=smoke"}, Root: true, length: short},
+		suite{Name: "e2e-kubelet", Root: true, length: long},
+		suite{
+			Name: "e2e-kubelet-other", args: []string{"e2e", "BACKEND=kubelet", "LABEL=!(lifecycle || smoke || helm)"},
+			Root: true, docs: guides, length: long,
+		},
 
 		suite{Name: "chaos-unsafe"},
 		suite{Name: "chaos", Root: true},
-		suite{Name: "soak-mutants"},
-		suite{Name: "soak", Root: true},
+		suite{Name: "soak-mutants", length: long},
+		suite{Name: "soak", Root: true, length: long},
 	)
+}
+
+// ofLength returns the suites of the usual check, or of the full one.
+func ofLength(list []suite, full bool) []suite {
+	omitted := long
+	if full {
+		omitted = short
+	}
+	return slices.DeleteFunc(slices.Clone(list), func(s suite) bool { return s.length == omitted })
 }
 
 // otherLabels returns the filter for the local end-to-end specs that none of the suites runs.
@@ -107,7 +154,7 @@ func choose(list []suite, names []string) ([]suite, error) {
 	}
 	for _, name := range names {
 		if !slices.ContainsFunc(list, func(s suite) bool { return s.Name == name }) {
-			return nil, fmt.Errorf("unknown suite %q; make release-status lists the suites", name)
+			return nil, fmt.Errorf("unknown suite %q; make release-status lists the suites, and with FULL=1 the long ones", name)
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(list), func(s suite) bool { return !slices.Contains(names, s.Name) }), nil

@@ -69,17 +69,47 @@ func TestEveryTargetIsASuiteOrExempt(t *testing.T) {
 	}
 }
 
-func TestSuitesHaveDistinctNamesAndReadExistingDocs(t *testing.T) {
+func TestSuitesHaveDistinctNamesAndExistingInputs(t *testing.T) {
 	seen := map[string]bool{}
 	for _, s := range suites() {
 		if seen[s.Name] {
 			t.Errorf("2 suites share the name %s, and so their result", s.Name)
 		}
 		seen[s.Name] = true
-		for _, path := range s.docs {
+		for _, path := range slices.Concat(s.docs, s.packages) {
 			if _, err := os.Stat(filepath.Join("../..", path)); err != nil {
 				t.Errorf("%s: %v", s.Name, err)
 			}
+		}
+	}
+}
+
+func TestSuitesListThePackagesThatTheyRun(t *testing.T) {
+	targets := recipes(t)
+	sources, err := readSources(t.Context(), "../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, s := range suites() {
+		if s.packages == nil {
+			continue
+		}
+		for _, dir := range regexp.MustCompile(` \./([\w/]+)`).FindAllStringSubmatch(targets[s.makeArgs()[0]], -1) {
+			if !slices.Contains(s.packages, dir[1]) {
+				t.Errorf("%s runs %s; add it to the suite's packages", s.Name, dir[1])
+			}
+		}
+		if s.usedPackages(sources)["internal/localkube"] {
+			t.Errorf("%s can start the local cluster, which runs every binary; remove the suite's packages", s.Name)
+		}
+	}
+}
+
+func TestFullCheckReplacesTheShortSuites(t *testing.T) {
+	list := []suite{{Name: "a"}, {Name: "b-short", length: short}, {Name: "b", length: long}}
+	for full, want := range map[bool]string{false: "b-short", true: "b"} {
+		if got := ofLength(list, full); len(got) != 2 || got[0].Name != "a" || got[1].Name != want {
+			t.Errorf("with full %t, got %v, want a and %s", full, got, want)
 		}
 	}
 }
@@ -104,7 +134,7 @@ func TestSuitesRunTheLabelsThatTheOthersExclude(t *testing.T) {
 
 func TestNightlyWorkflowUsesTheList(t *testing.T) {
 	workflow := read(t, ".github/workflows/nightly.yml")
-	for _, want := range []string{"go run ./hack/releasecheck list", `make release-check SUITES="$SUITE"`} {
+	for _, want := range []string{"go run ./hack/releasecheck -full list", `make release-check SUITES="$SUITE"`} {
 		if !strings.Contains(workflow, want) {
 			t.Errorf("nightly.yml does not run %s", want)
 		}
