@@ -16,6 +16,7 @@ const (
 	PartitionIntact = "Intact"
 	// PartitionReassigning indicates whether a reassignment is in progress. It reports the progress, or the result of
 	// the last reassignment.
+	// If it stays Unknown, check Accepted: the controller may have rejected the request.
 	PartitionReassigning = "Reassigning"
 	// PartitionCompacted indicates whether log compaction keeps up on all replicas. It is present only if the effective
 	// cleanup.policy includes compact, and does not affect readiness. Its message names the broker with the most severe
@@ -24,6 +25,8 @@ const (
 	// PartitionTransactionOverdue indicates that a transaction which should have ended holds back the last stable offset, so
 	// read_committed consumers wait. It is absent until it first becomes True, and does not affect readiness. Its message
 	// names the producer and, if it is known, the transactional id. Each broker reports up to 1,000 partitions.
+	// The id is cut to 80 characters. The condition outlasts leader changes and restarts, and becomes False about 5 s
+	// after the transaction has ended.
 	PartitionTransactionOverdue = "TransactionOverdue"
 )
 
@@ -45,6 +48,8 @@ const (
 	ReplicaSetSnapshotInstalling = "SnapshotInstalling"
 	// ReplicaSetBalanced indicates whether replicas and preferred leaders are spread evenly over the brokers and racks.
 	// It does not affect readiness.
+	// It ignores bytes, and tolerates the differences that random placement explains. After a scale-down, it reports
+	// any uneven failover that a rebalance would repair.
 	ReplicaSetBalanced = "Balanced"
 	// ReplicaSetSecured indicates whether all connections are encrypted and authenticated, and ACLs are enforced. Its
 	// message lists every gap. It does not affect readiness.
@@ -59,6 +64,8 @@ const (
 const (
 	// TopicAccepted indicates whether this object manages the Kafka topic, and its partition count and settings are in
 	// force.
+	// With InvalidSpec, no part of the spec is applied. If only the partition count or the replication factor is
+	// rejected, the other settings still take effect. After Refused, the operator retries every 10 s.
 	TopicAccepted = "Accepted"
 	// TopicReady indicates whether the Topic is accepted and all its partitions have a leader. It does not reflect the ISR.
 	TopicReady = "Ready"
@@ -94,6 +101,7 @@ const (
 )
 
 // Condition reasons. ConditionTable lists the condition types and statuses that use each one.
+// hack/docgen publishes these comments: the text after "Remedy:" has its own column, and paths under docs/ become links.
 const (
 	// ReasonAccepted: this object manages its partition, topic or principal, and the cluster matches the spec.
 	ReasonAccepted = "Accepted"
@@ -102,78 +110,105 @@ const (
 	// ReasonNotAccepted: the object is not accepted; see the Accepted condition.
 	ReasonNotAccepted = "NotAccepted"
 	// ReasonInvalidSpec: the spec has an invalid or conflicting value; the message names the field.
+	// Remedy: correct that field.
 	ReasonInvalidSpec = "InvalidSpec"
 	// ReasonReplicaSetNotFound: the referenced ReplicaSet does not exist, is being deleted, or is in another namespace
 	// and grants nothing to this one.
+	// Remedy: create the ReplicaSet, correct replicaSetRef, or get a grant. See docs/tenants.md.
 	ReasonReplicaSetNotFound = "ReplicaSetNotFound"
 	// ReasonOutsideGrant: a tenant's object has a name outside its prefix, or exceeds a limit in the ReplicaSet's
 	// spec.tenants.
+	// Remedy: use the tenant's prefix and stay within its limits. See docs/tenants.md.
 	ReasonOutsideGrant = "OutsideGrant"
 	// ReasonAlreadyClaimed: another object manages the topic or partition: a Topic, or an older Partition with the same
 	// index. A Topic also has this reason while standalone Partitions name its Kafka topic, and a User while an older
 	// User has the same principal.
+	// Remedy: delete this object, or delete the other one to take over.
 	ReasonAlreadyClaimed = "AlreadyClaimed"
 	// ReasonTooManyPartitions: the Kafka topic has more partitions than spec.partitions, and Kafka cannot remove any.
+	// Remedy: raise spec.partitions.
 	ReasonTooManyPartitions = "TooManyPartitions"
 	// ReasonWaitingForLowerIndex: a lower index of the topic is missing or not accepted; indexes must be contiguous.
+	// Remedy: create or correct that Partition.
 	ReasonWaitingForLowerIndex = "WaitingForLowerIndex"
 	// ReasonConflictingConfig: a topic-level field differs from the Partition with index 0, or the length of an
 	// assignment differs from the replication factor of the owning Topic. On a Mirror, a Topic retains less than the source,
 	// or uses a default that differs from it.
+	// Remedy: change or remove the value that the message names.
 	ReasonConflictingConfig = "ConflictingConfig"
 	// ReasonTopicDeletedElsewhere: the topic was deleted outside the operator, which does not recreate it.
+	// Remedy: delete the object and apply it again, which creates an empty topic.
 	ReasonTopicDeletedElsewhere = "TopicDeletedElsewhere"
 	// ReasonRefused: the active controller rejected the change.
+	// Remedy: remove the cause in the message, such as too few brokers. The operator retries.
 	ReasonRefused = "Refused"
 	// ReasonMetadataUnavailable: the operator cannot read the metadata because the quorum has no leader or is
 	// unreachable.
+	// Remedy: check the ReplicaSet's QuorumAvailable condition.
 	ReasonMetadataUnavailable = "MetadataUnavailable"
 	// ReasonLeaderElected: a leader is elected.
 	ReasonLeaderElected = "LeaderElected"
 	// ReasonNoLeader: no leader is elected. The message names the brokers to restore, and status.candidates shows what an
 	// unclean election would lose.
+	// Remedy: restore the nodes. For a partition, see docs/runbooks.md#highwaterofflinepartitions, and for the quorum,
+	// docs/quorum.md#quorum-loss.
 	ReasonNoLeader = "NoLeader"
 	// ReasonAllInSync: every replica is in sync.
 	ReasonAllInSync = "AllInSync"
 	// ReasonLagTimeExceeded: the leader removed a follower from the ISR because it lagged for longer than
 	// replicaLagTimeMax.
+	// Remedy: check the follower's disk, CPU and connection to the leader on port 9094. Remove forgotten throttles; see
+	// docs/scaling.md#throttling.
 	ReasonLagTimeExceeded = "LagTimeExceeded"
 	// ReasonNodeFenced: the controller fenced the broker of a replica.
+	// Remedy: check the pod's restarts and its connection to the voters on port 9093.
 	ReasonNodeFenced = "NodeFenced"
 	// ReasonLogDirOffline: a node cannot use its data directory, for example because the disk is full.
+	// Remedy: free space or repair the volume. See docs/storage.md#disk-failures.
 	ReasonLogDirOffline = "LogDirOffline"
 	// ReasonNodeShuttingDown: the replica left the ISR because its broker shut down on request, as when its pod is deleted.
+	// Remedy: wait for it to restart.
 	ReasonNodeShuttingDown = "NodeShuttingDown"
 	// ReasonOutOfSync: a replica is out of sync, and the operator has not received the cause from the leader.
+	// Remedy: run kubectl highwater partition, which queries the brokers.
 	ReasonOutOfSync = "OutOfSync"
 	// ReasonAllReplicasIntact: no replica has known corruption.
 	ReasonAllReplicasIntact = "AllReplicasIntact"
 	// ReasonReplicaDamaged: a replica has corrupt records.
+	// Remedy: check its disk, and keep the other replicas running. See docs/storage.md#corrupt-records.
 	ReasonReplicaDamaged = "ReplicaDamaged"
 	// ReasonNoCompactionProblem: no broker reports that compaction has failed, is overdue or keeps expired tombstones.
 	ReasonNoCompactionProblem = "NoCompactionProblem"
 	// ReasonCompactionFailed: a broker's last compaction failed; it retries after 5 minutes.
+	// Remedy: remove the cause in the message, such as corrupt records. See docs/runbooks.md#highwatercompactionstuck.
 	ReasonCompactionFailed = "CompactionFailed"
 	// ReasonCompactionNoRoom: a broker's volume has too little free space for compaction; it retries after 1 minute.
+	// Remedy: expand the volume. See docs/storage.md#expanding-volumes.
 	ReasonCompactionNoRoom = "CompactionNoRoom"
 	// ReasonCompactionOverdue: records have been due for compaction for 5 minutes by max.compaction.lag.ms, or for 1 hour
 	// by min.cleanable.dirty.ratio.
+	// Remedy: raise the cleaner's rate limit. See docs/runbooks.md#highwatercompactionoverdue.
 	ReasonCompactionOverdue = "CompactionOverdue"
 	// ReasonTombstonesHeld: expired tombstones are kept because a replica outside the ISR has not fetched them.
+	// Remedy: restore that replica's broker, or reassign the replica.
 	ReasonTombstonesHeld = "TombstonesHeld"
 	// ReasonNoOverdueTransaction: the leader no longer has the overdue transaction.
 	ReasonNoOverdueTransaction = "NoOverdueTransaction"
 	// ReasonTransactionHanging: no coordinator has the transaction open for the partition, so it lasts until it is aborted.
+	// Remedy: stop the producer and abort the transaction. See docs/transactions.md#abort.
 	ReasonTransactionHanging = "TransactionHanging"
 	// ReasonCoordinatorDelayed: the transaction is 15 s past its timeout, and its coordinator has not ended it yet.
+	// Remedy: make all of the transaction's partitions accept writes.
 	ReasonCoordinatorDelayed = "CoordinatorDelayed"
 	// ReasonCoordinatorUnavailable: the transaction is 15 s past its timeout, or past the maximum timeout if its own is
 	// unknown, and its coordinator does not respond.
+	// Remedy: restore the leaders and the min ISR of __transaction_state.
 	ReasonCoordinatorUnavailable = "CoordinatorUnavailable"
 	// ReasonMoving: new replicas are catching up; old replicas are removed once all new ones are in sync.
 	ReasonMoving = "Moving"
 	// ReasonBlocked: the reassignment cannot complete because a target broker is unavailable or the partition has no
 	// leader.
+	// Remedy: restore the broker, or cancel. See docs/scaling.md#cancelling.
 	ReasonBlocked = "Blocked"
 	// ReasonNotReassigning: the operator has observed no reassignment since the Partition was created.
 	ReasonNotReassigning = "NotReassigning"
@@ -184,27 +219,38 @@ const (
 	// ReasonEnoughInSync: the ISR has at least the effective minInSyncReplicas.
 	ReasonEnoughInSync = "EnoughInSyncReplicas"
 	// ReasonNotEnoughInSync: the ISR is smaller than the effective minInSyncReplicas.
+	// Remedy: restore the replicas. See docs/runbooks.md#highwaterunderminisr.
 	ReasonNotEnoughInSync = "NotEnoughInSyncReplicas"
 
 	// ReasonStarting: the operator is waiting for the cluster to start.
+	// Remedy: if it lasts, check the pods and PVCs, and that the operator reaches the voters on port 9095.
 	ReasonStarting = "Starting"
 	// ReasonObserverDisconnected: the operator cannot reach any voter.
+	// Remedy: check NetworkPolicies and cluster DNS. The round trip may take up to 1 s.
 	ReasonObserverDisconnected = "ObserverDisconnected"
 	// ReasonVotersUnavailable: the quorum has a leader, but some voter pods are not ready.
+	// Remedy: repair those pods. See docs/runbooks.md#highwatervotersmissing.
 	ReasonVotersUnavailable = "VotersUnavailable"
 	// ReasonAllUnfenced: all brokers are unfenced.
 	ReasonAllUnfenced = "AllUnfenced"
 	// ReasonNodesUnregistered: some brokers have not registered.
+	// Remedy: check their pods and their connections to the voters on port 9093.
 	ReasonNodesUnregistered = "NodesUnregistered"
 	// ReasonNodesFenced: some brokers are fenced or shutting down.
+	// Remedy: see docs/runbooks.md#highwaternodesfenced.
 	ReasonNodesFenced = "NodesFenced"
 	// ReasonReadinessGateUnmet: some brokers run, but a readiness gate keeps their pods out of Services and load balancers.
+	// Remedy: check the controller that sets the gate, or correct pods.readinessGates. See
+	// docs/pods.md#cloud-load-balancers.
 	ReasonReadinessGateUnmet = "ReadinessGateUnmet"
 	// ReasonUnderReplicated: some partitions have out-of-sync replicas.
+	// Remedy: see docs/runbooks.md#highwaterunderreplicated.
 	ReasonUnderReplicated = "UnderReplicated"
 	// ReasonUnderMinISR: some partitions have too few in-sync replicas to accept writes with acks=all.
+	// Remedy: see docs/runbooks.md#highwaterunderminisr.
 	ReasonUnderMinISR = "UnderMinISR"
 	// ReasonOffline: some partitions have no leader.
+	// Remedy: see docs/runbooks.md#highwaterofflinepartitions.
 	ReasonOffline = "Offline"
 	// ReasonAllServing: the metadata quorum and all brokers are available.
 	ReasonAllServing = "AllServing"
@@ -213,15 +259,21 @@ const (
 	// ReasonReplicasUnavailable: some brokers are unavailable; see the ReplicasAvailable condition.
 	ReasonReplicasUnavailable = "ReplicasUnavailable"
 	// ReasonVolumeIdentityMismatch: existing PVCs cannot be adopted, or none matches spec.adopt.clusterId.
+	// Remedy: see docs/backup.md#retained-volumes.
 	ReasonVolumeIdentityMismatch = "VolumeIdentityMismatch"
 	// ReasonVolumeLost: the PVC of an existing node is missing, or its volume is empty.
+	// Remedy: restore the volume or replace it. See docs/replacing.md#a-lost-or-unwanted-volume.
 	ReasonVolumeLost = "VolumeLost"
 	// ReasonNameTaken: an unrelated object has the name of a child object.
+	// Remedy: delete the other object or rename this one. A renamed Topic needs spec.topic; a User can set
+	// spec.secret.name instead.
 	ReasonNameTaken = "NameTaken"
 	// ReasonResourceRejected: the API server rejected a write to a pod, PVC, Service, ConfigMap, PodDisruptionBudget or
 	// Partition.
+	// Remedy: correct the field, quota, LimitRange or admission policy that the message quotes. The operator retries.
 	ReasonResourceRejected = "ResourceRejected"
 	// ReasonAddressPending: a Service of an external listener has no address yet. The brokers serve their other listeners.
+	// Remedy: check the events of that Service.
 	ReasonAddressPending = "AddressPending"
 	// ReasonSpecNotApplied: a field of the spec is not in force; the message names the field and the cause.
 	ReasonSpecNotApplied = "SpecNotApplied"
@@ -233,6 +285,7 @@ const (
 	ReasonScalingDown = "ScalingDown"
 	// ReasonScaleDownBlocked: a replication factor or an explicit assignment needs the remaining surplus brokers; the
 	// message names it.
+	// Remedy: change it, or raise spec.replicas. See docs/scaling.md#scaling-down.
 	ReasonScaleDownBlocked = "ScaleDownBlocked"
 	// ReasonVotersChanging: the operator is adding or removing voters, one at a time.
 	ReasonVotersChanging = "VotersChanging"
@@ -240,36 +293,48 @@ const (
 	ReasonVoterCatchingUp = "VoterCatchingUp"
 	// ReasonVoterChangeBlocked: a voter change would leave the quorum without a caught-up majority, or the quorum
 	// leader rejected it.
+	// Remedy: restore the voters that are down or behind.
 	ReasonVoterChangeBlocked = "VoterChangeBlocked"
 	// ReasonVolumesGrowing: PVCs are being expanded to the requested size.
+	// Remedy: if a PVC stays in FileSystemResizePending, set spec.restartedAt.
 	ReasonVolumesGrowing = "VolumesGrowing"
 	// ReasonVolumeExpansionRefused: Kubernetes rejected a PVC expansion; the volumes keep their size.
+	// Remedy: set allowVolumeExpansion on the StorageClass, or revert the size. The operator retries at least every 30
+	// s.
 	ReasonVolumeExpansionRefused = "VolumeExpansionRefused"
 	// ReasonReplacingVolumes: the operator is replacing volumes, one at a time, to change their storage class or size.
 	ReasonReplacingVolumes = "ReplacingVolumes"
 	// ReasonVolumeReplacementBlocked: the remaining volumes are kept, because the data would not fit, a partition or the
 	// quorum cannot do without them, or the storage class provides no volume; the message has the remedy.
+	// Remedy: see docs/replacing.md#changing-the-storage-class-or-shrinking.
 	ReasonVolumeReplacementBlocked = "VolumeReplacementBlocked"
 	// ReasonAwaitingMaintenanceWindow: restarts or volume replacements wait for the window that the message names.
+	// Remedy: wait, or set spec.restartedAt to restart now.
 	ReasonAwaitingMaintenanceWindow = "AwaitingMaintenanceWindow"
 	// ReasonPodsOutdated: some pods run an older revision of the spec; the message describes the rolling update.
 	ReasonPodsOutdated = "PodsOutdated"
 	// ReasonRollBlocked: the next restart would endanger the partition or quorum that the message names, or the
 	// release of an updated voter is unknown in a cluster with transactions.
+	// Remedy: restore that partition or voter, or the operator's connection to the voter.
 	ReasonRollBlocked = "RollBlocked"
 	// ReasonRollStalled: a pod with the current spec cannot start, cannot pass a readiness gate or does not support the
 	// cluster's transactions, so no other pod is restarted.
+	// Remedy: check the pod's events, and correct or revert the spec. The operator replaces that pod first.
 	ReasonRollStalled = "RollStalled"
 	// ReasonPodStalled: outside a rolling update, a new pod cannot start, or a pod cannot pass a readiness gate or does
 	// not support the cluster's transactions.
+	// Remedy: check the pod's events, and correct the image, the scheduling constraints or the gates.
 	ReasonPodStalled = "PodStalled"
 	// ReasonRollPaused: spec.paused holds back a restart, volume replacement, scale-down, voter change or rebalance.
+	// Remedy: set spec.paused to false.
 	ReasonRollPaused = "RollPaused"
 	// ReasonNodesRejoining: a node whose pod was replaced is not back in the quorum or its ISRs yet.
 	ReasonNodesRejoining = "NodesRejoining"
 	// ReasonNodeUnreachable: a pod cannot terminate because its Kubernetes node does not respond.
+	// Remedy: see docs/replacing.md#a-lost-kubernetes-node.
 	ReasonNodeUnreachable = "NodeUnreachable"
 	// ReasonVolumeTerminating: a PVC is being deleted, and its data is destroyed when its pod stops.
+	// Remedy: do not delete the pod. See docs/replacing.md#the-only-copy-of-a-partition.
 	ReasonVolumeTerminating = "VolumeTerminating"
 	// ReasonRebalancing: the operator is reassigning replicas to even out the brokers, or to raise the replication factor
 	// of __consumer_offsets or __transaction_state.
@@ -277,6 +342,7 @@ const (
 	// ReasonBalanced: a rebalance by replica and leader counts would change little or nothing.
 	ReasonBalanced = "Balanced"
 	// ReasonImbalanced: replicas or preferred leaders are spread unevenly; spec.rebalance corrects that.
+	// Remedy: run kubectl highwater rebalance. See docs/scaling.md#rebalancing.
 	ReasonImbalanced = "Imbalanced"
 	// ReasonFullySecured: the nodes require mutual TLS, every listener has TLS and authentication, and ACLs are enforced.
 	ReasonFullySecured = "FullySecured"
@@ -297,10 +363,13 @@ const (
 	// ReasonCARotating: the cluster CA is changing; the message says what the operator is waiting for.
 	ReasonCARotating = "CARotating"
 	// ReasonCertificateExpiring: a certificate has less than 30 days and less than a fifth of its validity left.
+	// Remedy: renew it. See docs/runbooks.md#highwatercertificateexpiring.
 	ReasonCertificateExpiring = "CertificateExpiring"
 	// ReasonCertificateExpired: a certificate has expired, and the operator cannot replace it.
+	// Remedy: renew the supplied Secret. See docs/runbooks.md#highwatercertificateexpired.
 	ReasonCertificateExpired = "CertificateExpired"
 	// ReasonCertificateNotLoaded: a running node has not loaded its Secret within 5 minutes.
+	// Remedy: check the node's clock and its kubelet, or delete the pod.
 	ReasonCertificateNotLoaded = "CertificateNotLoaded"
 	// ReasonHibernating: spec.hibernate is true, and some pods are still running.
 	ReasonHibernating = "Hibernating"
@@ -309,6 +378,7 @@ const (
 	// ReasonInstalling: some nodes are installing a metadata snapshot.
 	ReasonInstalling = "Installing"
 	// ReasonInstallStalled: a node that is installing a metadata snapshot has reported no progress for 40s.
+	// Remedy: check the node's disk and its connection to the quorum leader. See docs/quorum.md#snapshots.
 	ReasonInstallStalled = "InstallStalled"
 	// ReasonNoInstall: no node is installing a metadata snapshot.
 	ReasonNoInstall = "NoInstall"
@@ -317,14 +387,18 @@ const (
 
 	// ReasonPasswordUnavailable: the Secret in passwordSecretRef is missing, lacks the password-source label or has no
 	// valid password. A password that is already in force stays in force.
+	// Remedy: create, label or correct that Secret.
 	ReasonPasswordUnavailable = "PasswordUnavailable"
 	// ReasonCertificateUnavailable: the operator cannot issue a certificate, or a Secret that should hold one is missing or
 	// invalid. The message has the cause.
+	// Remedy: correct that Secret. For a User, set the ReplicaSet's spec.tls or check its CertificatesValid condition.
 	ReasonCertificateUnavailable = "CertificateUnavailable"
 	// ReasonCredentialExists: the principal has a password that no User manages, and a generated one would lock its
 	// clients out.
+	// Remedy: reference the existing password in passwordSecretRef. See docs/users.md.
 	ReasonCredentialExists = "CredentialExists"
 	// ReasonListenerUnavailable: no listener accepts the User's credentials, or the listener has no address yet.
+	// Remedy: add a listener for the User's type, or wait for its address.
 	ReasonListenerUnavailable = "ListenerUnavailable"
 	// ReasonAccessGranted: clients can connect as the User.
 	ReasonAccessGranted = "AccessGranted"
@@ -335,6 +409,7 @@ const (
 	ReasonNotReconciling = "NotReconciling"
 	// ReasonActionRequired: only a user can resolve the problem; the message starts with the reason of the condition
 	// that reports it.
+	// Remedy: follow the remedy for that reason.
 	ReasonActionRequired = "ActionRequired"
 	// ReasonNotStalled: the operator needs no action from a user to apply the spec.
 	ReasonNotStalled = "NotStalled"

@@ -45,3 +45,15 @@ func TestCompareRejectsMissingAndOutdatedPages(t *testing.T) {
 		t.Error("accepted an outdated page")
 	}
 }
+
+func TestRemedyIsSplitFromMeaningAndLinked(t *testing.T) {
+	for doc, want := range map[string][2]string{
+		"In sync.": {"In sync.", ""},
+		"Full. Remedy: see docs/storage.md#full-disk.": {"Full.", "See [storage](../storage.md#full-disk)."},
+		"See docs/broker-configs.md. Remedy: fix it.":  {"See [broker-configs](../broker-configs.md).", "Fix it."},
+	} {
+		if meaning, remedy := splitRemedy(doc); [2]string{meaning, remedy} != want {
+			t.Errorf("%q: got %q and %q, want %q", doc, meaning, remedy, want)
+		}
+	}
+}

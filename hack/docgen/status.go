@@ -23,17 +23,27 @@ func writeConditions(out *markdown) error {
 	for _, kind := range []string{hwv1alpha1.KindPartition, hwv1alpha1.KindReplicaSet, hwv1alpha1.KindTopic, hwv1alpha1.KindUser, hwv1alpha1.KindMirror} {
 		out.block("## " + kind)
 		for _, condition := range hwv1alpha1.ConditionTypes(kind) {
-			out.block("### " + condition)
+			// Kinds share condition types, so the kind keeps the anchor unique and stable.
+			out.block("### " + kind + " " + code(condition))
 			out.block(cmp.Or(docOf(constants, kind, condition), docOf(constants, "Condition", condition)))
-			out.table("Status", "Reason", "Meaning")
+			out.table("Status", "Reason", "Meaning", "Remedy")
 			for _, row := range hwv1alpha1.ConditionTable {
 				if row.Kind == kind && row.Type == condition {
-					out.row(string(row.Status), code(row.Reason), docOf(constants, "Reason", row.Reason))
+					meaning, remedy := splitRemedy(docOf(constants, "Reason", row.Reason))
+					out.row(string(row.Status), code(row.Reason), meaning, remedy)
 				}
 			}
 		}
 	}
 	return nil
+}
+
+var guidePath = regexp.MustCompile(`\bdocs/([a-z-]+)\.md(#[\w-]+)?`)
+
+// splitRemedy divides a reason's comment at "Remedy:", and turns the paths of guides into links.
+func splitRemedy(doc string) (meaning, remedy string) {
+	meaning, remedy, _ = strings.Cut(guidePath.ReplaceAllString(doc, "[$1](../$1.md$2)"), " Remedy: ")
+	return meaning, sentence(remedy)
 }
 
 var eventComment = regexp.MustCompile(`^\(([^,]+), ([^)]+)\):? (.+)$`)
