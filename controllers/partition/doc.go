@@ -9,4 +9,12 @@
 //
 // Outages are reconciled first (rank.go), the events of a mass change are summarized on the ReplicaSet (summary.go), and a
 // new Partition gets its finalizer and its status in one write each (creation.go).
+//
+// # Undone changes
+//
+// An ISR change can be undone before a status shows it. undone.go reports each replica's latest exit from the metadata
+// log in the past tense, if the replica is back in sync and not flapping. Lag then appears as OutOfSync unless the
+// leader's report has arrived, and a failed disk as OutOfSync or NodeFenced. UnderMinISR and MinISRRestored accompany
+// an exit that put the partition below an unchanged min ISR. Earlier exits, undone joins and undone clean elections
+// leave no event, nor does an exit that a metadata snapshot covers before it is reported.
 package partition

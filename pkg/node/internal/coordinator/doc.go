@@ -6,4 +6,9 @@
 //
 // Transactions also makes 2 kinds of requests to brokers, its own included: markers for the leaders of a transaction's
 // partitions (markers.go), and verifications for the coordinator of a producer that writes here (verify.go).
+//
+// A deposed coordinator serves requests until it learns of its successor, but cannot commit records. These responses
+// therefore wait for a write that begins after the request has arrived (journal.Journal.Barrier): OffsetFetch for
+// stable offsets, and InitProducerId, AddPartitionsToTxn, AddOffsetsToTxn and EndTxn if they succeed, fence the
+// producer or report an invalid state. A verification does not wait, as in Kafka.
 package coordinator
