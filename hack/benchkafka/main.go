@@ -1,5 +1,5 @@
 // Command benchkafka compares Highwater with Apache Kafka and with a minimal replicator, the floor. It exits 1 if a goal
-// is missed, and 3 if it cannot run here. Run it from the root of the repository; docs/benchmark-design.md has the method.
+// is missed, and 3 if it cannot run here. Run it from the root of the repository; README.md here has the method.
 package main
 
 import (

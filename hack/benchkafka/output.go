@@ -73,8 +73,7 @@ func publish(results report.Results, o options) error {
 	}
 	image := fmt.Sprintf("![Ratios of Highwater to Apache Kafka](%s)\n\n", filepath.Base(chartFile))
 	return errors.Join(
-		benchpage.Write("bench-kafka", image+results.Comparison()),
-		benchpage.WriteDesign("bench-kafka", results.Diagnostics()),
+		benchpage.Write("bench-kafka", image+results.Markdown()),
 		writeFile(chartFile, []byte(results.Chart())),
 	)
 }

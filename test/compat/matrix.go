@@ -33,16 +33,12 @@ func updateMatrix(page string, t *trial) (string, error) {
 	if !found {
 		return "", fmt.Errorf("%s lacks the markers %q and %q; restore them", matrixPage, matrixBegin, matrixEnd)
 	}
-	quickStarts, secured := header(append(clientColumns(quickStartSteps), "Extra step")...), header(clientColumns(securedSteps)...)
-	transactions, others := header(clientColumns(transactionSteps)...), header("Suite", "Version", "Passed", "Failed")
+	libraries, others := header("Client", "Version", "Steps"), header("Suite", "Version", "Passed", "Failed")
 	for _, s := range allSuites() {
 		table, format := &others, suiteRow
-		if slices.ContainsFunc(clients, func(c client) bool { return c.name == s.name }) {
-			table, format = &quickStarts, clientRow
-		} else if strings.HasSuffix(s.name, securedSuffix) {
-			table, format = &secured, outcomeRow
-		} else if strings.HasSuffix(s.name, transactionsSuffix) {
-			table, format = &transactions, outcomeRow
+		library := strings.TrimSuffix(strings.TrimSuffix(s.name, transactionsSuffix), securedSuffix)
+		if slices.ContainsFunc(clients, func(c client) bool { return c.name == library }) {
+			table, format = &libraries, clientRow
 		}
 		if s.name == t.name {
 			*table += format(t)
@@ -54,15 +50,7 @@ func updateMatrix(page string, t *trial) (string, error) {
 			}
 		}
 	}
-	return before + matrixBegin + "\n" + quickStarts + "\n" + secured + "\n" + transactions + "\n" + others + "\n" + matrixEnd + after, nil
-}
-
-func clientColumns[T any](steps []step[T]) []string {
-	columns := []string{"Client", "Version"}
-	for _, step := range steps {
-		columns = append(columns, step.name)
-	}
-	return columns
+	return before + matrixBegin + "\n" + libraries + "\n" + others + "\n" + matrixEnd + after, nil
 }
 
 func header(columns ...string) string {
@@ -71,24 +59,15 @@ func header(columns ...string) string {
 
 func row(cells ...string) string { return "| " + strings.Join(cells, " | ") + " |\n" }
 
+// clientRow counts the steps that passed, and names the others.
 func clientRow(t *trial) string {
-	cells, extra := []string{"`" + t.name + "`", t.version}, ""
-	for _, r := range t.results {
-		if slices.ContainsFunc(quickStartSteps, func(s step[*quickStart]) bool { return s.name == r.step }) {
-			cells = append(cells, string(r.outcome))
-		} else {
-			extra = r.step + ": " + string(r.outcome)
+	summary := []string{fmt.Sprintf("%d passed", len(t.steps(passed)))}
+	for _, o := range []outcome{failed, notReached, notApplicable} {
+		if steps := t.steps(o); len(steps) > 0 {
+			summary = append(summary, string(o)+": "+strings.Join(steps, ", "))
 		}
 	}
-	return row(append(cells, extra)...)
-}
-
-func outcomeRow(t *trial) string {
-	cells := []string{"`" + t.name + "`", t.version}
-	for _, r := range t.results {
-		cells = append(cells, string(r.outcome))
-	}
-	return row(cells...)
+	return row("`"+t.name+"`", t.version, strings.Join(summary, "; "))
 }
 
 func suiteRow(t *trial) string {

@@ -6,7 +6,7 @@ import (
 )
 
 func TestMatrixShowsFailuresAndKeepsRowsOfOtherSuites(t *testing.T) {
-	kept := "| `kafkajs` | 2.2.4 | pass |\n"
+	kept := "| `kafkajs` | 2.2.4 | 10 passed |\n"
 	page := "before\n" + matrixBegin + kept + "| `sarama` | old |\n| `removed` | old |\n" + matrixEnd + "after\n"
 	got := page
 	for _, finished := range []*trial{
@@ -21,8 +21,9 @@ func TestMatrixShowsFailuresAndKeepsRowsOfOtherSuites(t *testing.T) {
 		}
 	}
 	for _, want := range []string{
-		"before\n", kept, "| `sarama` | 1 | pass | FAIL | not reached |", "| `sarama-secured` | 1 | pass | FAIL |\n",
-		"| `kcat-transactions` | 3 | pass | n/a |\n", "| `tools` | 2 | a | b |\n", "after\n",
+		"before\n", kept, "| `sarama` | 1 | 1 passed; FAIL: produce; not reached: subscribe |",
+		"| `sarama-secured` | 1 | 1 passed; FAIL: SCRAM-SHA-256 |\n",
+		"| `kcat-transactions` | 3 | 1 passed; n/a: offsets |\n", "| `tools` | 2 | a | b |\n", "after\n",
 	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("the page lacks %q:\n%s", want, got)

@@ -2,7 +2,7 @@
 //
 // A scenario (cases_*.go) runs once per version of its API against each server, with the same seed and its own topics and
 // groups. A session records the responses, normalize.go replaces what legitimately differs between 2 clusters, and
-// compare.go finds the rest. Every difference must be listed in docs/compatibility.md.
+// compare.go finds the rest. Every difference must be listed in test/kafkadiff/testdata/differences.md.
 //
 // Secured scenarios run afterwards on a second pair of servers, which enforce ACLs, and tiered ones on a third.
 //

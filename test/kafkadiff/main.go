@@ -21,7 +21,7 @@ const (
 	exitUsage  = 2
 	exitNotRun = 3
 	// page lists the accepted differences.
-	page = "docs/compatibility.md"
+	page = "test/kafkadiff/testdata/differences.md"
 )
 
 type options struct {

@@ -10,28 +10,20 @@ import (
 	"time"
 )
 
-// The pages, relative to the root of the repository. Page has the results, and DesignPage explains how they are measured.
-const (
-	Page       = "docs/benchmarks.md"
-	DesignPage = "docs/benchmark-design.md"
-)
+// Page has the results. Its path is relative to the root of the repository.
+const Page = "docs/benchmarks.md"
 
 // Write puts text into Page, between the marks <!-- begin: make TARGET --> and <!-- end: make TARGET -->.
-func Write(target, text string) error { return write(Page, target, text) }
-
-// WriteDesign is Write for DesignPage.
-func WriteDesign(target, text string) error { return write(DesignPage, target, text) }
-
-func write(page, target, text string) error {
-	old, err := os.ReadFile(page)
+func Write(target, text string) error {
+	old, err := os.ReadFile(Page)
 	if err != nil {
 		return err
 	}
 	fresh, err := replace(old, target, text)
 	if err != nil {
-		return fmt.Errorf("%s: %w", page, err)
+		return fmt.Errorf("%s: %w", Page, err)
 	}
-	return os.WriteFile(page, fresh, 0o644)
+	return os.WriteFile(Page, fresh, 0o644)
 }
 
 func replace(old []byte, target, text string) ([]byte, error) {
