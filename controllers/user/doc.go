@@ -8,4 +8,8 @@
 // A reconciliation selects the managing User (observe.go), resolves its credentials (credentials.go), writes the Secret
 // (secret.go, clientconfig.go), plans the admin requests (plan.go), sends them (act.go) and writes the status
 // (status.go). delete.go handles deleted Users.
+//
+// While a change is applied, a request is allowed only if the old or the new spec allows it, and is never denied if
+// both do. A User outside its tenant's grant gains no ACL, but still loses those that leave its spec. A successor has
+// 30 s from its first attempt to take over a deleted User's principal, not counting time without a quorum.
 package user

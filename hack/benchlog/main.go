@@ -1,5 +1,15 @@
 // Command benchlog runs the log benchmarks and prints a table. With -write, it also updates docs/benchmarks.md. It
 // asserts nothing; tests enforce the allocation bounds.
+//
+// The operations are:
+//
+//   - AppendAsLeader, AppendAsFollower: Verify a batch's checksum and write it; the leader also assigns offsets.
+//     Excludes record validation.
+//   - Read, LookUp: Locate up to 64 KiB, or one batch, in a 32 MB log without copying records.
+//   - Recovery: Verify an entire log after a crash.
+//   - Roll: Seal a segment and start the next.
+//   - Send: Send a file range over loopback, with sendfile or copied through memory.
+//   - FlushGroupCommit: Concurrent producers each wait for the fsync of a 1 KiB record, as with flush: Always.
 package main
 
 import (

@@ -1,6 +1,23 @@
 // Command benchquorum measures the metadata quorum with 100,000 partitions, in memory and between processes, and
 // compares its commit latency and throughput with etcd's. It exits with 1 if a bound is missed. With -write, it also
 // updates docs/benchmarks.md.
+//
+// In memory. OnePartitionsChange applies one ISR change to a metadata image. Snapshot writes and loads an image, and
+// compares 2 unrelated images as after an install. Replay loads the initial log, and NewIndex is the startup work of a
+// new active controller. Tests bound the allocations: with 100 times the partitions, a change may take 6 more and a
+// controller decision 10 more, each with twice the bytes. Writing a snapshot allocates nothing per partition, and
+// loading allocates only the image and one record.
+//
+// Between processes. 3 voters hold partitions assigned to brokers that only send heartbeats. The voters write snapshots
+// continuously while 8 clients commit, then the leader is killed, and finally a new node installs a snapshot while 1
+// client commits. Snapshots must not cause an election. The installed file must equal the leader's, and the install may
+// use extra memory of at most 8 times its size. Times come from the files and the clients, and memory from the kernel.
+// A start ends when the quorum serves.
+//
+// Compared with etcd. 3 voters and 3 etcd members with default settings take turns on the same disk. Each client has
+// its own connection and one request in flight: an IncrementalAlterConfigs of 4 configs (about 300 bytes), or a put of
+// 256 bytes with etcd's Go client. Both systems fsync on a majority before responding. CPU time per commit is the
+// figure least sensitive to other load.
 package main
 
 import (

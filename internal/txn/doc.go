@@ -24,4 +24,15 @@
 //   - The old protocol can repeat the commit of a TV2 transaction.
 //   - No client gets epoch 32767, even after a timeout, and that epoch cannot add partitions or send a TV2 End.
 //   - An id above MaxIDBytes gets INVALID_REQUEST. The other limits, and an Init without memory, give POLICY_VIOLATION.
+//
+// # Memory
+//
+// An id is charged 176 bytes plus its length, to the principal that last initialized it. An open transaction adds 256
+// bytes plus the id, and 1,000 bytes plus the topic's name for each partition, which includes its producer state on the
+// replicas.
+//
+// A principal's ids may hold 7 times the free memory, and 15 times together with its open transactions. A new
+// transaction must leave up to 1/32 of the pool for open ones to grow. Loading after a failover ignores these limits,
+// so towards open transactions, ids count as at most 7/8 of the pool and existing producers continue. A new id that
+// will fit once the open transactions end gets the retriable COORDINATOR_NOT_AVAILABLE.
 package txn

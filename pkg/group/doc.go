@@ -8,4 +8,39 @@
 // The files follow the protocols: classic*.go, consumer*.go and offsets*.go. migrate.go converts a group from one protocol
 // to the other. store.go writes the state in Kafka's record format, and load.go reads it back. memory.go estimates what a
 // group retains, and shares.go and allowance.go decide whether it may grow.
+//
+// # Memory
+//
+// The state is charged as follows:
+//
+//   - Group: 1 KiB plus 3 times its id, which covers listing it; 1.5 KiB more while it has members.
+//   - Member: About 700 bytes, plus a classic member's metadata and assignment.
+//   - Topic name in a KIP-848 subscription, or match of a regular expression: 48 bytes plus the name. Members with the
+//     same subscription share it.
+//   - Partition to which a KIP-848 group subscribes: 136 bytes.
+//   - Offset in an open transaction: 384 bytes plus its metadata; without room, the commit gets the retriable
+//     COORDINATOR_NOT_AVAILABLE.
+//   - Offset: 128 bytes plus its metadata, and 512 bytes for each topic.
+//
+// A group counts towards the principal that created it. That principal's share is a multiple of the memory that is
+// still free, so it always leaves room for other principals. Without authentication, all clients are one principal, and
+// the first authenticated client that uses one of their groups takes it over. The multiple is:
+//
+//   - 3 times (alone, 3/4 of the pool) for offsets beyond 4 KiB in a group that has no members or no offsets yet.
+//   - 7 times (7/8) for the first member of a group without offsets, or a group's first 4 KiB of offsets.
+//   - 15 times (15/16) for any other growth.
+//
+// Abandoned groups therefore stop new groups before they affect running ones. Beyond the share, allowance.go lets
+// groups rebalance, and a shard always admits 256 KiB of pending offsets that replace committed ones.
+//
+// A broker that takes over groups after a failover loads them even if they do not fit. Each
+// offset's record names the group's principal, so shares survive a failover. Records from release 0.2.0 or earlier name
+// none, nor do commits that set a retention time (OffsetCommit up to version 4). A loaded group without a principal
+// counts towards the first one that joins it, sends a heartbeat or commits. Until then, it keeps 1/15 of its size free
+// from the first kind of growth, and 1/31 from the second.
+//
+// # CPU
+//
+// Matching a topic against a regular expression costs 24 steps plus, ordinarily, at most 1 per character of its name.
+// Members that wait for a match or an assignment are asked for a heartbeat every second.
 package group

@@ -1,6 +1,35 @@
 // Command benchoperator measures how the operator keeps status current with thousands of Partitions, on a local cluster
 // with a real API server and real nodes. It exits with 1 if a goal is missed. With -write, it also updates
-// docs/benchmarks.md. docs/benchmark-design.md describes the method.
+// docs/benchmarks.md.
+//
+// Half of the Partitions are standalone and half belong to Topics, in topics of 50 with 3 replicas. Min ISR is 3 on
+// every tenth topic and otherwise 2. One topic has a single replica on a fourth broker. BENCH_ARGS=-partitions=1000
+// runs one size.
+//
+//   - Mass change: kill -9 of a broker, and of the fourth when a quarter of the statuses are written. Every Partition
+//     changes once.
+//   - Recovery: Both pods are deleted while a new operator has every status to correct. It ends when the brokers have
+//     their preferred leaderships back.
+//   - Delays: From the append of the metadata record until a watch delivers a status with that state or a later one.
+//     Counts that keep reversing are written less often, and are not measured.
+//   - Writes: Every write request of the operator in the namespace, from the API server's audit log: also events,
+//     Topics, the ReplicaSet and conflicts.
+//   - Bare client: A program that only writes statuses, as a lower bound. It sends prepared minimal merge patches, 8 in
+//     flight as in the operator, that make and undo the same change on copies of 500 Partitions. For this phase,
+//     --watch-namespaces hides the copies from the operator.
+//   - In turns: Another broker is killed. From the metadata record on, the operator runs for 250 ms and is then
+//     suspended with SIGSTOP while the bare client writes as many statuses. A turn counts until its last status
+//     arrives, and is followed by a rest of 100 ms, during which the operator's timers still run. Both sides thus share
+//     changes in the machine's speed and the API server's garbage collections, which outweigh the goal's margin.
+//   - Order: Writes in flight cannot be recalled, so the goal allows 4 rounds of them. In arrival order, nearly every
+//     Partition could be ahead.
+//   - Another ReplicaSet: About every second, its metadata changes; the delay lasts from the request until its
+//     Partition or its counts show that. The frozen ReplicaSet's node gets SIGSTOP, and then 64 new Partitions.
+//
+// Unlike the bare client, the operator needs substantial CPU of its own, on cores that the API server already
+// saturates. The control rows fail a run whose comparison is skewed in the operator's favor by statuses that it wrote
+// twice, or by writes that outlasted its turn. If the API server used more CPU in the bare client's turns, the last
+// control scales that client's time down accordingly.
 package main
 
 import (

@@ -4,4 +4,8 @@
 //
 // Start with role.go (states) and node.go (the step function), then election.go, leader.go and follower.go. effects.go
 // defines the contract with the executor.
+//
+// A voter that loses its leader runs a pre-vote before it starts an election. Repeated failures lengthen the election
+// timeout up to 8 times, to allow for slow disks. A leader that loses contact with a majority resigns. Nodes locate the
+// leader through responses, the metadata log and node.yaml; a voter whose address changed sends UpdateRaftVoter.
 package raft

@@ -10,4 +10,7 @@
 //   - No operation fails with EMFILE or ENFILE. It evicts a file or waits, and retries.
 //
 // An operation holds at most one descriptor and never waits for a client while it does, so waiting cannot deadlock.
+//
+// Removed files that unread responses still refer to keep up to half of the budget. Beyond that, such a response fails
+// and its connection is closed.
 package fdcache

@@ -5,6 +5,11 @@
 // cases apart, and OUT_OF_ORDER_SEQUENCE_NUMBER for the oldest unacknowledged batch is fatal in librdkafka. The client
 // can: after a retriable error it resends its oldest unacknowledged batch first. So a doubtful batch is rejected once, and a
 // batch that is not ahead of the last rejected one is accepted.
+//
+// A batch is doubtful if this broker rejected an earlier one, the partition never had a record, or its leader changed
+// in the last 5 minutes. It gets NOT_ENOUGH_REPLICAS. OUT_OF_ORDER_SEQUENCE_NUMBER is used only if the partition never
+// had a record or a leader change, the id is from this cluster, and no topic of that name was seen deleted. A broker
+// remembers at least 16,384 rejections, and as many deleted topics, until it restarts.
 package sequence
 
 import (
