@@ -2,8 +2,11 @@ package replicas
 
 import (
 	"strconv"
+	"strings"
 	"testing"
+	"time"
 
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/nodetest"
 	"github.com/highwater-io/highwater/pkg/vfs"
@@ -31,4 +34,67 @@ func TestCachedTopicValuesFollowEverySource(t *testing.T) {
 	if n := len(b.values.entries); n > maxCachedValues {
 		t.Errorf("the cache has %d entries", n)
 	}
+}
+
+func ordersLink(state mirrorlink.State, promotedAgo time.Duration) metadata.Record {
+	link := mirrorlink.Link{Mirror: "m", State: state, PromotedAtMs: time.Now().Add(-promotedAgo).UnixMilli()}
+	return &metadata.ConfigRecord{
+		ResourceType: metadata.ResourceTopic, ResourceName: "orders", Name: mirrorlink.ConfigName, Value: new(link.String()),
+	}
+}
+
+// fillOrders writes records of 256 KiB, and waits for the maintenance after each.
+func (b *testBroker) fillOrders(bytes int) {
+	b.T.Helper()
+	for value := strings.Repeat("v", 256<<10); bytes > 0; bytes -= len(value) {
+		if code := b.Write("orders", 0, nodetest.OrdersID, value).ErrorCode; code != 0 {
+			b.T.Fatalf("error code %d with %d bytes left: %v", code, bytes, b.dir.Offline())
+		}
+		b.maintenance.running.Wait()
+		b.flusher.running.Wait()
+	}
+}
+
+func TestRetentionOfACopyStartsAfterItsPromotion(t *testing.T) {
+	for name, limit := range map[string]metadata.Record{
+		"size":    ordersConfig("retention.bytes", 1<<20),
+		"time":    ordersConfig("retention.ms", 0),
+		"default": &metadata.ConfigRecord{ResourceType: metadata.ResourceBroker, Name: "log.retention.ms", Value: new("0")},
+	} {
+		b := newTestBroker(t, vfs.NewMem())
+		b.Register()
+		b.Apply(append(nodetest.TopicRecords("orders", nodetest.OrdersID, 1, nil), ordersConfig("segment.bytes", 1<<20))...)
+		b.fillOrders(4 << 20)
+		r := b.hostedReplica(nodetest.OrdersID, 0)
+		deletes := func(link metadata.Record) bool {
+			b.Apply(link, limit)
+			b.retain(t.Context(), r)
+			return r.partition.Log().StartOffset() > 0
+		}
+		for _, state := range []mirrorlink.State{
+			mirrorlink.Checking, mirrorlink.Seeding, mirrorlink.Copying, mirrorlink.Closing, mirrorlink.Promoted,
+		} {
+			if deletes(ordersLink(state, mirrorlink.RetentionDelay/2)) {
+				t.Fatalf("%s: retention has deleted records in %s", name, state)
+			}
+		}
+		if !deletes(ordersLink(mirrorlink.Promoted, mirrorlink.RetentionDelay+time.Minute)) {
+			t.Errorf("%s: retention has not started after the delay", name)
+		}
+	}
+}
+
+func TestDelayedRetentionDoesNotFillTheVolume(t *testing.T) {
+	const volume = 64 << 20
+	disk := vfs.NewMem()
+	disk.SetCapacity(nodetest.DataDir, volume)
+	b := newTestBroker(t, disk)
+	b.Register()
+	b.Apply(nodetest.TopicRecords("orders", nodetest.OrdersID, 1, nil)...)
+	b.Apply(ordersConfig("retention.bytes", 4<<20), ordersLink(mirrorlink.Promoted, 0))
+	b.fillOrders(volume / 2)
+	if start := b.hostedReplica(nodetest.OrdersID, 0).partition.Log().StartOffset(); start > 0 {
+		t.Errorf("the log starts at %d, although half of the volume is free", start)
+	}
+	b.fillOrders(volume)
 }

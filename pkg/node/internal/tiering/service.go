@@ -125,6 +125,8 @@ func (s *Service) Run(ctx context.Context) {
 			})
 		})
 	}
+	// A policy can change without the metadata: the retention of a promoted topic starts after a delay.
+	s.running.Go(func() { loop.Every(s.ctx, time.Minute, func() { loop.Wake(s.changed) }) })
 	ticker := time.NewTicker(pollInterval)
 	defer ticker.Stop()
 	for {
