@@ -38,6 +38,12 @@ func (s *Shard) LatestCommit(id, topic string, partition int32) (Commit, bool) {
 	return Commit{o.offset, o.leaderEpoch, o.metadata, o.commitMillis}, true
 }
 
+// HasMembers reports whether a group accepts offsets only from its members.
+func (s *Shard) HasMembers(id string) bool {
+	g := s.groups[id]
+	return g != nil && !g.empty()
+}
+
 func (s *Shard) fetchOffsets(now Time, req *kmsg.OffsetFetchRequestGroup, stable bool, reply Reply[kmsg.OffsetFetchResponseGroup]) {
 	s.now = now
 	g := s.groups[req.Group]

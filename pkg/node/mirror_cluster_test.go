@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -132,6 +133,19 @@ func TestMirrorReportsAGroupWhoseCoordinatorIsDownAndForgetsADeletedOne(t *testi
 	c.must(c.source.stop(1))
 	c.awaitReport("a problem with billing", func(r nodeapi.Mirrors) bool {
 		return r.Mirrors[0].GroupsProblem != nil && strings.Contains(r.Mirrors[0].GroupsProblem.Message, `"billing"`)
+	})
+}
+
+func TestMirrorReportsAGroupWithMembersEvenIfItHasReadFurther(t *testing.T) {
+	t.Parallel()
+	c := newMirroredCluster(t)
+	c.createOn(group.OffsetsTopic, 0)
+	member := c.client(kgo.ConsumerGroup("app"), kgo.ConsumeTopics("orders"))
+	c.must(member.CommitRecords(t.Context(), member.PollFetches(t.Context()).Records()...))
+	c.source.commitOffset("app", 0)
+	c.awaitReport("an active group", func(r nodeapi.Mirrors) bool {
+		g := r.Mirrors[0].Groups
+		return g != nil && g.Active == 1 && g.Copied == 0 && slices.Equal(g.ActiveIDs, []string{"app"})
 	})
 }
 

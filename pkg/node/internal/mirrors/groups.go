@@ -3,6 +3,7 @@ package mirrors
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"sync"
@@ -229,6 +230,10 @@ func (r *round) commit(ctx context.Context, request *kmsg.OffsetCommitRequest) *
 			}
 			return !link.State.Copies() || found && !needsOffset(link, own, p, now.WallMillis)
 		})
+		if s.HasMembers(request.Group) { // It is skipped even if no offset has to change now.
+			done <- kerr.UnknownMemberID
+			return
+		}
 		if len(request.Topics) == 0 {
 			done <- nil
 			return
@@ -251,13 +256,22 @@ func (r *round) commit(ctx context.Context, request *kmsg.OffsetCommitRequest) *
 	case nil:
 		r.result.Copied++
 		r.known[request.Group] = true
-	case kerr.UnknownMemberID, kerr.IllegalGeneration:
+	case kerr.UnknownMemberID:
 		r.known[request.Group] = true
-		if r.result.Active++; behind != "" {
+		r.noteActive(request.Group)
+		if behind != "" {
 			return nodeapi.Problemf(nodeapi.MirrorPending, "group %.100q has members in this cluster, so its offsets in %s cannot be copied; stop them for a moment", request.Group, behind)
 		}
 	default:
 		return nodeapi.Problemf(nodeapi.MirrorLocalError, "the group coordinator rejected the copied offsets with %s", code.Message)
 	}
 	return nil
+}
+
+func (r *round) noteActive(id string) {
+	g := &r.result
+	g.Active++
+	g.ActiveIDs = append(g.ActiveIDs, fmt.Sprintf("%.100s", id))
+	slices.Sort(g.ActiveIDs)
+	g.ActiveIDs = g.ActiveIDs[:min(len(g.ActiveIDs), nodeapi.MaxActiveIDs)]
 }
