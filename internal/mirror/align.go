@@ -26,10 +26,13 @@ func (c *Copier) OnBounds(now Time, start, end ident.Offset) {
 	if !c.link.State.Copies() && local.Start == local.End {
 		c.progress.restart()
 	}
-	c.sourceStart, c.sourceStable = start, start
+	c.progress.sourceStart, c.sourceStable = start, start
 	c.progress.bound(end)
 	switch {
 	case !c.link.State.Copies() && local.Start == local.End && local.End != start: // Its offset proves nothing, and it has nothing to lose.
+		c.reposition(now, start, true)
+		return
+	case c.link.State == mirrorlink.Discarding && start < local.Start: // A log cannot grow at its start.
 		c.reposition(now, start, true)
 		return
 	case start > local.End, start == local.End && start > local.Start && c.link.State == mirrorlink.Discarding:
@@ -100,7 +103,7 @@ func (c *Copier) conclude(now Time, local LogState) {
 		c.align(now, agreed)
 	case state == mirrorlink.Discarding && (stale || agreed <= c.search.from || agreed < local.CompactedBelow):
 		// Compaction may have removed records in favour of those that are discarded.
-		c.reposition(now, c.sourceStart, true)
+		c.reposition(now, c.progress.sourceStart, true)
 	case state == mirrorlink.Discarding:
 		c.reposition(now, agreed, false)
 	case state == mirrorlink.Checking:
@@ -115,7 +118,8 @@ func (c *Copier) conclude(now Time, local LogState) {
 // cannotContinue reports whether the source may lack a tombstone or a transaction marker that the common prefix needs.
 func (c *Copier) cannotContinue(now Time, local LogState, agreed ident.Offset) bool {
 	behind := agreed < c.progress.sourceEnd
-	if local.OpenTransactions > 0 && (local.FirstOpen < c.sourceStart || !behind && local.FirstOpen < c.sourceStable) {
+	unmarked := c.markers.lost || local.FirstOpen < c.progress.sourceStart || !behind && local.FirstOpen < c.sourceStable
+	if local.OpenTransactions > 0 && unmarked {
 		return true
 	}
 	return behind && local.End > local.Start && c.mayMissTombstones(now, local)
@@ -123,7 +127,8 @@ func (c *Copier) cannotContinue(now Time, local LogState, agreed ident.Offset) b
 
 func (c *Copier) reposition(now Time, to ident.Offset, full bool) {
 	if !c.failed(now, c.log.Reposition(to, full)) {
-		if c.inFlight = [2]ident.Offset{}; full {
+		c.inFlight, c.markers = [2]ident.Offset{}, markerWatch{}
+		if full {
 			c.progress.restart()
 		}
 		c.OnError(now, nil) // The next comparison confirms the result.

@@ -74,16 +74,17 @@ type Copier struct {
 	// inFlight has the log ends after the last 2 appends. Copying waits for the earlier one to be committed.
 	inFlight [2]ident.Offset
 
-	// sourceStart and sourceStable are the source's log start and last stable offset in the last comparison.
-	sourceStart, sourceStable ident.Offset
-	progress                  progress
+	// sourceStable is the source's last stable offset in the last comparison.
+	sourceStable ident.Offset
+	progress     progress
+	markers      markerWatch
 }
 
 // New returns a Copier. previous is nil, or the partition's Copier in this broker's previous leader epoch.
 func New(link mirrorlink.Link, log Log, previous *Copier) *Copier {
 	c := &Copier{link: link, log: log, step: Bounds, aligned: -1, progress: progress{sourceEnd: -1}}
 	if previous != nil {
-		c.progress = previous.progress.inherited()
+		c.progress, c.markers = previous.progress.inherited(), previous.markers
 	}
 	return c
 }
@@ -168,18 +169,11 @@ func (c *Copier) OnFetch(sent, now Time, f Fetched) {
 		c.OnError(now, nodeapi.Problemf(nodeapi.MirrorInvalid, "%v", err))
 		return
 	}
-	if compacted && local.End > local.Start && c.mayMissTombstones(now, local) {
-		if local.OpenTransactions > 0 && c.link.State != mirrorlink.Seeding { // The producer's next marker would decide its outcome.
-			c.stop(now, nodeapi.MirrorOvertaken, "the source may have compacted the marker of the transaction at offset %d before it was copied; "+
-				"spec.resync copies the partition again", local.FirstOpen)
-			return
-		}
-		if !c.mayCross(now, mirrorlink.MissedTombstones) {
-			return
-		}
+	if !c.mayAppend(now, local, records, compacted) {
+		return
 	}
-	if len(records) > 0 {
-		if c.failed(now, c.append(local.End, records)) {
+	if end := local.End; len(records) > 0 {
+		if c.failed(now, c.append(end, records)) {
 			return
 		}
 		var stateErr error
@@ -187,6 +181,7 @@ func (c *Copier) OnFetch(sent, now Time, f Fetched) {
 			return
 		}
 		c.inFlight = [2]ident.Offset{c.inFlight[1], local.End}
+		c.markers.appended(sent.WallMillis, end, local)
 	}
 	if !c.failed(now, err) {
 		c.follow(sent, local, f)
@@ -228,17 +223,18 @@ func (c *Copier) selectBatches(local LogState, records []byte) (selected []byte,
 
 // follow applies what a fetch has revealed about the source, once its records are appended.
 func (c *Copier) follow(sent Time, local LogState, f Fetched) {
-	c.problem = nil
+	c.problem, c.progress.sourceStart = nil, f.LogStart
 	if start := min(f.LogStart, local.HighWatermark); start > local.Start {
 		c.log.DeleteBelow(start)
 	}
 	caughtUp := local.End >= f.HighWatermark
-	if caughtUp && local.OpenTransactions > 0 && max(local.FirstOpen, f.LogStart) < f.LastStable {
-		c.problem = nodeapi.Problemf(nodeapi.MirrorOvertaken, "the source has no marker for the transaction at offset %d, although it is not open there; "+
-			"spec.resync copies the partition again", local.FirstOpen)
-	}
 	c.progress.observe(sent, f.HighWatermark, caughtUp && local.OpenTransactions == 0)
 	c.progress.committed(local.HighWatermark)
+	// A last stable offset beyond the copy can be due to a marker that the next fetch returns.
+	ended := max(local.FirstOpen, f.LogStart) < f.LastStable && f.LastStable <= local.End
+	if caughtUp && local.OpenTransactions > 0 && ended {
+		c.stopWithoutMarker(sent, local)
+	}
 }
 
 // mayMissTombstones reports whether the source has had the time to remove a tombstone that the log needs. A tombstone stays for
@@ -248,5 +244,14 @@ func (c *Copier) mayMissTombstones(now Time, local LogState) bool {
 	if !c.progress.measured { // A resync renews SeededAtMs even for the partitions that keep their records.
 		completeAtMs = max(completeAtMs, c.link.SeededAtMs)
 	}
-	return local.Compacted && now.WallMillis-completeAtMs > local.DeleteRetentionMs
+	source := c.sourceCompaction(local)
+	return source.Enabled && now.WallMillis-completeAtMs > source.DeleteRetentionMs
+}
+
+// sourceCompaction assumes that the log has the source's configs, unless the link records them.
+func (c *Copier) sourceCompaction(local LogState) mirrorlink.Compaction {
+	if c.link.Compaction.Known {
+		return c.link.Compaction
+	}
+	return mirrorlink.Compaction{Enabled: local.Compacted, DeleteRetentionMs: local.DeleteRetentionMs}
 }

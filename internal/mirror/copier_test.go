@@ -310,16 +310,76 @@ func TestTransactionWhoseMarkerTheSourceHasRemovedIsReported(t *testing.T) {
 	h.wantCaughtUp()
 	h.source = logOf(records(2, 10, "a"))
 	h.run().wantProblem(nodeapi.MirrorOvertaken, "transaction at offset 0")
+	h.source.write(transactional(10, 1), marker(11, 1, true)) // That marker would commit the offset 0 too.
+	h.pass(recheckDelay).run().wantProblem(nodeapi.MirrorOvertaken, "transaction at offset 0")
+	h.enter(mirrorlink.Finishing).run().wantLog(0, 10, slices.Concat(transactional(0, 1), records(2, 10, "a")))
 	h.enter(mirrorlink.Discarding).run().wantDone(true)
 	h.enter(mirrorlink.Seeding).run().wantCaughtUp()
 }
 
 func TestLaterMarkerDoesNotDecideATransactionWhoseOwnMayBeCompacted(t *testing.T) {
-	h := newHarness(t, mirrorlink.Copying, logOf(transactional(0, 1)), logOf()).run()
+	for _, state := range []mirrorlink.State{mirrorlink.Seeding, mirrorlink.Copying} {
+		h := newHarness(t, state, logOf(transactional(0, 1)), logOf()).run()
+		h.local.state.Compacted, h.local.state.DeleteRetentionMs = true, time.Hour.Milliseconds()
+		h.source.write(transactional(2, 1), marker(3, 1, true))
+		h.pass(2*time.Hour).run().wantProblem(nodeapi.MirrorOvertaken, "transaction at offset 0")
+		h.wantLog(0, 1, transactional(0, 1))
+		h.enter(mirrorlink.Discarding).run().wantLog(0, 0, nil)
+	}
+}
+
+func TestSlowFirstCopyContinuesWhileItsOpenTransactionsAreRecent(t *testing.T) {
+	source := logOf(transactional(0, 0))
+	for i := range int64(20) { // A transaction is open at every gap.
+		source.write(transactional(ident.Offset(4*i+2), i+1), marker(ident.Offset(4*i+4), i, true))
+	}
+	h := newHarness(t, mirrorlink.Seeding, source, logOf())
 	h.local.state.Compacted, h.local.state.DeleteRetentionMs = true, time.Hour.Milliseconds()
-	h.source.write(transactional(2, 1), marker(3, 1, true))
-	h.pass(2*time.Hour).run().wantProblem(nodeapi.MirrorOvertaken, "transaction at offset 0")
-	h.wantLog(0, 1, transactional(0, 1))
+	h.fetchBytes, h.copier.link.Gaps = 1, mirrorlink.MissedTombstones
+	for h.step() {
+		h.pass(5 * time.Minute)
+	}
+	h.wantCaughtUp()
+}
+
+func TestTransactionThatTheSourceNeverMarkedIsAGap(t *testing.T) {
+	next := batch.NewBuilder(1, 0, startMs).Producer(1, 1, 0).Transactional().Append(nil, nil).Build()
+	for _, local := range []*fakeLog{logOf(), logOf(transactional(0, 1))} {
+		h := newHarness(t, mirrorlink.Copying, logOf(transactional(0, 1), next, marker(2, 1, true)), local)
+		h.recordGap(mirrorlink.MissedMarker).run().wantCaughtUp()
+	}
+	batch.SetBaseOffset(next, 2)
+	newHarness(t, mirrorlink.Copying, logOf(transactional(0, 1), marker(1, 1, false), next), logOf()).run().wantCaughtUp()
+}
+
+func TestTombstonesExpireByTheSourcesConfigs(t *testing.T) {
+	h := newHarness(t, mirrorlink.Copying, logOf(records(0, 10, "a")), logOf()).run()
+	h.local.state.Compacted, h.local.state.DeleteRetentionMs = true, 24*time.Hour.Milliseconds()
+	h.copier.link.Compaction = mirrorlink.Compaction{Known: true, Enabled: true, DeleteRetentionMs: 1000}
+	h.source.write(records(20, 30, "a"))
+	h.pass(time.Hour).recordGap(mirrorlink.MissedTombstones).run().wantCaughtUp()
+}
+
+func TestCopyThatStartsAfterItsSourceIsReportedUntilItIsComplete(t *testing.T) {
+	for name, resolve := range map[string]func(*harness){
+		"resync":             func(h *harness) { h.enter(mirrorlink.Discarding).run().enter(mirrorlink.Seeding) },
+		"source's retention": func(h *harness) { h.source.DeleteBelow(50) },
+	} {
+		for _, start := range []ident.Offset{30, 50} {
+			source, local := logOf(batches(0, 70, "a")).startingAt(10), logOf(batches(0, 50, "a")).startingAt(start)
+			h := newHarness(t, mirrorlink.Copying, source, local).run()
+			h.wantLog(start, 70, batches(start, 70, "a"))
+			want := nodeapi.OffsetRange{From: 10, To: start}
+			if got := h.enter(mirrorlink.Finishing).progress().MissingHead; got == nil || *got != want {
+				t.Errorf("the missing offsets are %v, want %v", got, want)
+			}
+			resolve(h.run())
+			h.run().wantCaughtUp()
+			if got := h.progress().MissingHead; got != nil {
+				t.Errorf("after the %s, the offsets %v are still reported", name, got)
+			}
+		}
+	}
 }
 
 func TestFailedAppendIsRetriedAfterADelay(t *testing.T) {

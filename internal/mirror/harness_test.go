@@ -146,6 +146,14 @@ func (l *fakeLog) DeleteBelow(offset ident.Offset) {
 	l.data, l.state.Start = l.data[l.position(offset):], offset
 }
 
+// AbortMarkers assumes the producer epoch 0.
+func (l *fakeLog) AbortMarkers() (markers []batch.Marker) {
+	for producer := range l.open() {
+		markers = append(markers, batch.Marker{ProducerID: producer})
+	}
+	return markers
+}
+
 func (l *fakeLog) AbortTransactions(int64) error {
 	for producer := range l.open() {
 		l.write(marker(l.state.End, producer, false))

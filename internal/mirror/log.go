@@ -3,6 +3,7 @@ package mirror
 import (
 	"errors"
 
+	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -21,6 +22,7 @@ type Log interface {
 	Append(batches []byte) error
 	Reposition(to ident.Offset, full bool) error
 	DeleteBelow(offset ident.Offset)
+	AbortMarkers() []batch.Marker
 	AbortTransactions(nowMs int64) error
 }
 

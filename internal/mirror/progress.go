@@ -11,7 +11,7 @@ import (
 // maxMarks limits the memory with which the lag is measured.
 const maxMarks = 16
 
-// mark is the source's high watermark at a time.
+// mark is the end of a log at a time.
 type mark struct {
 	end  ident.Offset
 	atMs int64
@@ -19,7 +19,8 @@ type mark struct {
 
 // progress measures how far the copy is behind.
 type progress struct {
-	sourceEnd ident.Offset
+	// sourceStart and sourceEnd are the source's last known bounds. sourceEnd is -1 until there are any.
+	sourceStart, sourceEnd ident.Offset
 	// marks has the observations that the local high watermark has not reached yet, oldest first.
 	marks []mark
 	// completeAtMs is a time at which the source had no record that is not committed here, or 0. Until it is measured,
@@ -35,11 +36,11 @@ type progress struct {
 
 // inherited returns what remains true under another link.
 func (p *progress) inherited() progress {
-	return progress{sourceEnd: p.sourceEnd, completeAtMs: p.completeAtMs, measured: p.measured}
+	return progress{sourceStart: p.sourceStart, sourceEnd: p.sourceEnd, completeAtMs: p.completeAtMs, measured: p.measured}
 }
 
 // restart forgets that the log was ever complete, because it is about to be copied from the start.
-func (p *progress) restart() { *p = progress{sourceEnd: p.sourceEnd} }
+func (p *progress) restart() { *p = progress{sourceStart: p.sourceStart, sourceEnd: p.sourceEnd} }
 
 func (p *progress) estimate(timestampMs int64) {
 	if !p.measured {
@@ -83,6 +84,14 @@ func (p *progress) committed(highWatermark ident.Offset) {
 	p.marks = p.marks[:copy(p.marks, p.marks[n:])]
 }
 
+// MissingHead returns the offsets that the source has before the start of a copy, or nil.
+func MissingHead(start, sourceStart, sourceEnd ident.Offset) *nodeapi.OffsetRange {
+	if to := min(start, sourceEnd); sourceStart < to {
+		return &nodeapi.OffsetRange{From: sourceStart, To: to}
+	}
+	return nil
+}
+
 // Progress returns the fields of the report that do not identify the partition.
 func (c *Copier) Progress(now Time) (nodeapi.MirrorPartition, error) {
 	local, err := c.log.State()
@@ -99,7 +108,7 @@ func (c *Copier) Progress(now Time) (nodeapi.MirrorPartition, error) {
 	}
 	report := nodeapi.MirrorPartition{
 		Problem: c.problem, HighWatermark: local.HighWatermark, SourceEnd: p.sourceEnd, LagMillis: -1, OpenTransactions: local.OpenTransactions,
-		Gaps: c.gaps, Empty: local.Start == local.End,
+		Gaps: c.gaps, Empty: local.Start == local.End, MissingHead: MissingHead(local.Start, p.sourceStart, p.sourceEnd),
 	}
 	if p.completeAtMs > 0 {
 		report.LagMillis = max(now.WallMillis-p.completeAtMs, 0)

@@ -29,7 +29,7 @@ type MirrorReport struct {
 // MirrorCounts shows what the schedules exercised.
 type MirrorCounts struct {
 	Appends, SourceElections, TargetElections, UncleanElections, Compactions, Deletions int
-	Truncated, Overtaken, Diverged, Skipped                                             int // findings of a Copier
+	Truncated, Overtaken, Diverged, Skipped, MissingHeads                               int // findings of a Copier
 	Truncations, Resets                                                                 int // of the target's leader
 	Aborts, CleanFailbacks                                                              int // at a promotion; without a resync
 }
@@ -136,6 +136,10 @@ func (s *mirrorSim) operate() {
 		s.countFinding(p.Problem.Reason)
 		s.consent = false
 		s.target.relink(mirrorlink.Discarding)
+	case reported && p.MissingHead != nil && s.target.link.State.Copies() && (s.consent || s.healed):
+		s.counts.MissingHeads++
+		s.consent = false
+		s.target.relink(mirrorlink.Discarding)
 	case reported && p.Done && next != "" && s.w.Chance(200):
 		if s.target.link.State == mirrorlink.Checking {
 			s.counts.CleanFailbacks++
@@ -216,6 +220,13 @@ func (s *mirrorSim) fault(e plannedEvent) {
 			s.w.Trace("the source deletes below %d", before)
 			p.DeleteRecords(s.w.Now(), replication.DeleteRecords{Before: before})
 			s.source.settle()
+		}},
+		{1, traitDelete, func() { // as retention does before a topic is taken over
+			p := s.target.leader()
+			before := max(p.HighWatermark()-ident.Offset(d.IntN(30)), 0)
+			s.w.Trace("the copy deletes below %d", before)
+			p.DeleteRecords(s.w.Now(), replication.DeleteRecords{Before: before})
+			s.target.settle()
 		}},
 	}, s.plan.traits)()
 }

@@ -142,10 +142,12 @@ func (s *mirrorSim) checkIdentical() {
 	source := s.read(s.source.leader())
 	for id, p := range s.target.replicas {
 		switch copied := s.read(p); {
-		case copied.end != source.end || copied.start < source.start || p.LastStableOffset() != source.end:
+		case copied.end != source.end || copied.start != source.start || p.LastStableOffset() != source.end:
 			s.fail("Identical: replica %d spans %d to %d and is stable below %d, but the source spans %d to %d", id, copied.start, copied.end, p.LastStableOffset(), source.start, source.end)
 		case s.difference(source, copied) != "":
 			s.fail("Identical: replica %d: %s", id, s.difference(source, copied))
+		case !s.plan.traits[traitCompact] && !maps.Equal(source.records, copied.records):
+			s.fail("Identical: a transaction has another outcome on replica %d than in the source", id)
 		case s.plan.traits[traitCompact] && !maps.Equal(source.table(), copied.table()):
 			s.fail("Identical: replica %d has the table %v, but the source has %v", id, copied.table(), source.table())
 		}

@@ -6,6 +6,7 @@ import (
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/mirror"
 	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/exec"
 	"github.com/highwater-io/highwater/pkg/replication"
@@ -147,3 +148,5 @@ func (l mirrorLog) DeleteBelow(offset ident.Offset) {
 func (l mirrorLog) AbortTransactions(nowMs int64) error {
 	return l.do(func(m exec.MirrorLog) error { return m.AbortTransactions(nowMs) })
 }
+
+func (l mirrorLog) AbortMarkers() []batch.Marker { return l.p.Log().Producers().AbortMarkers() }

@@ -11,6 +11,10 @@ var mirrorMutants = []overlay{
 		file: "internal/mirror/align.go", from: "case local.End == 0, state == mirrorlink.Seeding:", to: "case state.Copies():",
 	},
 	{
+		name: "mirror-ignores-start", mistake: "a mirror compares only the ends of the logs", within: 500,
+		file: "internal/mirror/progress.go", from: "sourceStart < to {", to: "sourceStart < to && to < 0 {",
+	},
+	{
 		name: "failback-compacted", mistake: "a failback truncates records in favour of which compaction has removed others", within: 1000,
 		file: "internal/mirror/align.go", from: " || agreed < local.CompactedBelow", to: "",
 	},

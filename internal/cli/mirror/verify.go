@@ -25,6 +25,8 @@ type Verified struct {
 	nodeapi.MirrorVerification
 }
 
+func (v Verified) failed() bool { return v.Differs || v.MissingHead != nil || v.Problem != nil }
+
 func verifyCommand(s *session.Session) *cobra.Command {
 	var format session.Format
 	var topics []string
@@ -34,7 +36,8 @@ func verifyCommand(s *session.Session) *cobra.Command {
 		Long: `Have each leader compare checksums of the timestamp, key, value and headers of every record that both clusters have now. That
 reads the topics again from the source, within the Mirror's bandwidth limit. Promoted topics can be verified too.
 
-The exit code is 4 if a record differs, or a partition could not be compared. Lag is shown, and is no difference.`,
+The exit code is 4 if a record differs, the copy starts after its source, or a partition could not be compared.
+Lag is shown, and is no difference.`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error { return verify(cmd.Context(), s, format, args, topics) },
 	}
@@ -68,7 +71,7 @@ func verify(ctx context.Context, s *session.Session, format session.Format, args
 	if err := format.Print(s.Out, results, func(w io.Writer) { writeVerified(w, results) }); err != nil {
 		return err
 	}
-	if slices.ContainsFunc(results, func(v Verified) bool { return v.Differs || v.Problem != nil }) {
+	if slices.ContainsFunc(results, Verified.failed) {
 		return session.ErrProblem
 	}
 	return nil
@@ -105,10 +108,14 @@ func writeVerified(w io.Writer, results []Verified) {
 			result = "not verified: " + v.Problem.Message
 		case v.Differs:
 			result = fmt.Sprintf("differs at offset %d", v.Next)
+		case v.MissingHead != nil:
+			result = fmt.Sprintf("the copy lacks the offsets %v", v.MissingHead)
 		case v.Equal == 0:
 			result = "no record is in both"
 		case v.HighWatermark > v.SourceEnd:
 			result = fmt.Sprintf("identical below offset %d, where the source ends", v.SourceEnd)
+		case v.HighWatermark < v.SourceEnd:
+			result = fmt.Sprintf("identical below offset %d, where the copy ends", v.HighWatermark)
 		}
 		table.Row(fmt.Sprintf("%s-%d", v.Topic, v.Index), v.Equal, v.Compacted, max(v.SourceEnd-v.HighWatermark, 0), result)
 	}

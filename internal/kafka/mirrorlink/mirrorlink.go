@@ -85,6 +85,8 @@ const (
 	SkippedRecords Gaps = 1 << iota
 	// MissedTombstones may have been compacted away before they were copied.
 	MissedTombstones
+	// MissedMarker means that the source's log lacks the marker of a transaction, whose producer has begun another since.
+	MissedMarker
 )
 
 // Forced records what a forced promotion may have lost.

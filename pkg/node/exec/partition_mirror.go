@@ -6,6 +6,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/mirror"
+	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/replication"
@@ -73,6 +74,9 @@ func (m MirrorLog) Append(batches []byte) error {
 	}
 	return err
 }
+
+// AbortMarkers returns the marker that would abort each open transaction.
+func (m MirrorLog) AbortMarkers() []batch.Marker { return m.p.log.Producers().AbortMarkers() }
 
 // AbortTransactions appends a marker for each open transaction. nowMs is the wall clock in ms since 1970.
 func (m MirrorLog) AbortTransactions(nowMs int64) error {

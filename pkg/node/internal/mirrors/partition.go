@@ -136,3 +136,8 @@ func (l localLog) DeleteBelow(offset ident.Offset) {
 func (l localLog) AbortTransactions(nowMs int64) error {
 	return l.locked(func(m exec.MirrorLog) error { return m.AbortTransactions(nowMs) })
 }
+
+func (l localLog) AbortMarkers() (markers []batch.Marker) {
+	_ = l.locked(func(m exec.MirrorLog) error { markers = m.AbortMarkers(); return nil }) // Append fails too.
+	return markers
+}

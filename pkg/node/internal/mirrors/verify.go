@@ -57,6 +57,11 @@ func (s *Service) Verify(ctx context.Context, name string, index int32, from ide
 }
 
 func (w *worker) verify(ctx context.Context, v *nodeapi.MirrorVerification, replica *replicas.Replica, conn *source.Conn, remote source.Partition) *nodeapi.MirrorProblem {
+	// The copy's start follows the source's, so a later reading could be beyond it although nothing is missing.
+	earlierStart, _, _, err := replica.Bounds(ident.UnknownEpoch)
+	if err != nil {
+		return nodeapi.Problemf(nodeapi.MirrorLocalError, "%v", err)
+	}
 	starts, ends, problem := source.ListBounds(ctx, conn, []source.Partition{remote})
 	if problem != nil {
 		return problem
@@ -64,7 +69,11 @@ func (w *worker) verify(ctx context.Context, v *nodeapi.MirrorVerification, repl
 	start, end, problem := starts[0].Offset, ends[0].Offset, source.ReadProblem(cmp.Or(starts[0].Code, ends[0].Code))
 	localStart, committed, _, err := replica.Bounds(ident.UnknownEpoch)
 	v.Next, v.End, v.SourceEnd, v.HighWatermark = max(v.Next, start, localStart), min(end, committed), end, committed
-	compacted := replica.ProduceRules().RequireKeys
+	if problem == nil {
+		v.MissingHead = mirror.MissingHead(earlierStart, start, end)
+	}
+	link := mirrorlink.Of(w.service.options.Replicas.Image(), remote.Topic)
+	compacted := replica.ProduceRules().RequireKeys || link.Compaction.Enabled
 	for deadline := time.Now().Add(verifyTime); err == nil && problem == nil && v.Next < v.End && !v.Differs && time.Now().Before(deadline); {
 		var local []byte
 		if local, _, err = replica.Read(nil, ident.UnknownEpoch, v.Next, verifyBytes); err != nil {
