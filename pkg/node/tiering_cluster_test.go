@@ -442,14 +442,8 @@ func TestMirrorCopiesComparesAndVerifiesAcrossBothTiersOfBothClusters(t *testing
 	source.awaitEvicted(450, 0)
 
 	c := prepareTiered(t, 1, nil)
-	c.shared.ClusterID[0]++
-	mirrors, err := json.Marshal([]nodeapi.MirrorConfig{{
-		Name: "m", Bootstrap: []string{source.nodes[0].config.AdvertisedExternal}, Topics: nodeapi.Selector{Include: []string{"orders"}},
-	}})
-	c.nodes[0].config.MirrorsFile = filepath.Join(c.dir, "mirrors.json")
-	c.must(errors.Join(err, os.WriteFile(c.nodes[0].config.MirrorsFile, mirrors, 0o600)))
-	c.run().createTiered(0)
-	mirrored := &mirroredCluster{testCluster: c.testCluster, link: mirrorlink.Link{Mirror: "m", SeededAtMs: time.Now().UnixMilli()}}
+	mirrored := c.runAsStandby(source)
+	c.createTiered(0)
 	mirrored.enter(mirrorlink.Copying)
 	c.awaitEvicted(450, 0)
 	c.expect("orders", 0, 600)
