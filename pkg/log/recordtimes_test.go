@@ -141,6 +141,24 @@ func TestUnverifiedRecordsAreKept(t *testing.T) {
 	expectStart(t, l, 10_000, 3)
 }
 
+func TestFutureTimestampDelaysDeletionButNotEviction(t *testing.T) {
+	l, _, err := Open(vfs.OS(), t.TempDir(), Config{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer mustClose(t, l)
+	appendUnvalidated(t, l, 1<<50, 1<<50)
+	if err := os.Chtimes(l.active().path(logSuffix), time.Time{}, time.UnixMilli(9000)); err != nil {
+		t.Fatal(err)
+	}
+	for want, nowMs := range []int64{10_000, 10_001} {
+		if end, err := l.EvictionEnd(nowMs, Limits{Ms: 1000, Bytes: -1}, 1); err != nil || int(end) != want {
+			t.Errorf("at %d ms, the eviction ends at %d instead of %d: %v", nowMs, end, want, err)
+		}
+	}
+	expectStart(t, l, 10_001, 0)
+}
+
 func TestRecordsWithoutTimestampsExpireByModificationTime(t *testing.T) {
 	l, _, err := Open(vfs.OS(), t.TempDir(), Config{})
 	if err != nil {

@@ -40,7 +40,7 @@ func (l *Log) SetStartOffset(o ident.Offset) error {
 // them. The active segment is sealed and goes too when all its records are too old. It returns how many segments
 // were removed and how many bytes they had. nowMs is in ms since 1970.
 func (l *Log) DeleteOldSegments(nowMs int64, limits Limits, upTo ident.Offset) (segments int, bytes int64, err error) {
-	if segments, bytes, err = l.oldSegments(nowMs, limits, upTo); err != nil || segments == 0 {
+	if segments, bytes, err = l.oldSegments(nowMs, limits, upTo, l.isExpired); err != nil || segments == 0 {
 		return 0, 0, err
 	}
 	if segments == len(l.segments) {
@@ -56,7 +56,26 @@ func (l *Log) DeleteOldSegments(nowMs int64, limits Limits, upTo ident.Offset) (
 
 // RetentionEnd returns where the log would start after DeleteOldSegments. It belongs to the owner.
 func (l *Log) RetentionEnd(nowMs int64, limits Limits, upTo ident.Offset) (ident.Offset, error) {
-	segments, _, err := l.oldSegments(nowMs, limits, upTo)
+	return l.endOfOldSegments(nowMs, limits, upTo, l.isExpired)
+}
+
+// EvictionEnd is RetentionEnd for records that have a copy elsewhere. A segment also expires by the time of its last
+// write, so that a timestamp in the future does not keep it and all later ones.
+func (l *Log) EvictionEnd(nowMs int64, limits Limits, upTo ident.Offset) (ident.Offset, error) {
+	return l.endOfOldSegments(nowMs, limits, upTo, func(i int, nowMs, ms int64) (bool, error) {
+		if expired, err := l.isExpired(i, nowMs, ms); expired || err != nil || ms < 0 {
+			return expired, err
+		}
+		modified, err := l.modifiedMs(l.segments[i])
+		return modified >= 0 && nowMs-modified > ms, err
+	})
+}
+
+// expiry reports whether segment i is older than ms.
+type expiry func(i int, nowMs, ms int64) (bool, error)
+
+func (l *Log) endOfOldSegments(nowMs int64, limits Limits, upTo ident.Offset, isExpired expiry) (ident.Offset, error) {
+	segments, _, err := l.oldSegments(nowMs, limits, upTo, isExpired)
 	if segments == 0 {
 		return l.start, err
 	}
@@ -64,7 +83,7 @@ func (l *Log) RetentionEnd(nowMs int64, limits Limits, upTo ident.Offset) (ident
 }
 
 // oldSegments counts the segments that DeleteOldSegments removes.
-func (l *Log) oldSegments(nowMs int64, limits Limits, upTo ident.Offset) (segments int, bytes int64, err error) {
+func (l *Log) oldSegments(nowMs int64, limits Limits, upTo ident.Offset, isExpired expiry) (segments int, bytes int64, err error) {
 	if l.err != nil {
 		return 0, 0, l.err
 	}
@@ -74,7 +93,7 @@ func (l *Log) oldSegments(nowMs int64, limits Limits, upTo ident.Offset) (segmen
 		if s == l.active() && s.size == 0 || l.endOf(segments) > upTo {
 			break
 		}
-		expired, err := l.isExpired(segments, nowMs, limits.Ms)
+		expired, err := isExpired(segments, nowMs, limits.Ms)
 		if err != nil {
 			return 0, 0, err
 		}

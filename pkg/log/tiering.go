@@ -84,6 +84,20 @@ func (l *Log) ProducerSnapshot(at ident.Offset, maxBytes int) ([]byte, error) {
 	return trimProducerSnapshot(data, maxBytes), nil
 }
 
+// TransactionSnapshot returns a snapshot for RestartAt with open transactions. It uses only each producer's ID, Epoch
+// and TransactionStart, so the producers may continue with any sequence number.
+func TransactionSnapshot(open []ProducerState) []byte {
+	if len(open) == 0 {
+		return nil
+	}
+	out := make([]byte, producerSnapshotHeader)
+	for _, t := range open {
+		s := producer{id: t.ID, epoch: t.Epoch, coordinatorEpoch: -1, txnFirst: t.TransactionStart}
+		out = s.appendEntry(out, s.last())
+	}
+	return finishProducerSnapshot(out)
+}
+
 // RestartAt is TruncateFully for a log that continues another replica's from an offset, with its ProducerSnapshot. A snapshot that
 // is empty or malformed is ignored.
 func (l *Log) RestartAt(start ident.Offset, snapshot []byte) error {

@@ -93,6 +93,8 @@ type FetchAnswer struct {
 	Superseded bool
 	// Uploaded is Replica.Uploaded, for a follower.
 	Uploaded ident.Offset
+	// UploadsLostBelow is the leader's Replica.UploadsLostBelow.
+	UploadsLostBelow ident.Offset
 }
 
 // Proposal is one AlterPartition of this partition: the in-sync replicas that the leader wants. The recovery state

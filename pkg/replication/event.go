@@ -175,6 +175,8 @@ type LeaderLog struct {
 	CompactionBasis EpochEnd
 	// Uploaded is the leader's Replica.Uploaded, or 0 if it knows of no upload.
 	Uploaded ident.Offset
+	// UploadsLostBelow is the leader's Replica.UploadsLostBelow.
+	UploadsLostBelow ident.Offset
 }
 
 // Batch is what a core knows of a record batch. End is exclusive.

@@ -37,7 +37,7 @@ func (r *Replica) serveAsLeader(now ident.Instant, f Fetch, a *FetchAnswer, out 
 	}
 	a.HighWatermark = r.hw
 	if fol := r.follower(f.Replica); fol != nil {
-		a.Serves, a.Uploaded = fol.serves, r.Uploaded()
+		a.Serves, a.Uploaded, a.UploadsLostBelow = fol.serves, r.Uploaded(), r.uploadsLostBelow
 	}
 }
 

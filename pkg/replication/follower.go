@@ -174,9 +174,8 @@ func (r *Replica) followLeader(now ident.Instant, out *Effects) {
 		r.hw = hw
 		out.HighWatermark = true
 	}
-	if uploaded := r.fetcher.leaderLog.Uploaded; uploaded > 0 {
-		r.uploaded = min(uploaded, r.log.EndOffset())
-	}
+	r.uploaded = min(r.fetcher.leaderLog.Uploaded, r.log.EndOffset())
+	r.uploadsLostBelow = r.fetcher.leaderLog.UploadsLostBelow
 	r.wakeConsumers(now, out)
 	if start := r.fetcher.leaderLogStart; start > r.log.StartOffset() && start <= r.hw {
 		out.RaiseLogStart = &start

@@ -93,7 +93,8 @@ type Replica struct {
 	// checkpointedStart is the log start that a restart would find.
 	checkpointedStart ident.Offset
 	// uploaded never exceeds the log end, and falls with it.
-	uploaded ident.Offset
+	uploaded         ident.Offset
+	uploadsLostBelow ident.Offset
 
 	leader    leaderState
 	fetcher   fetcherState
@@ -165,6 +166,8 @@ func (r *Replica) Step(now ident.Instant, ev Event, out *Effects) {
 		r.logStartRaised(now, out)
 	case LogStartCheckpointed:
 		r.logStartCheckpointed(ev, out)
+	case UploadsLost:
+		r.uploadsLostBelow = ev.Below
 	case Uploaded:
 		r.uploaded = min(ev.End, r.log.EndOffset())
 	case FlushDone:

@@ -55,6 +55,7 @@ type SessionPartition[P any] struct {
 	hw         ident.Offset
 	logStart   ident.Offset
 	uploaded   ident.Offset
+	lostBelow  ident.Offset
 	next, prev *SessionPartition[P] // in the ring; nil outside of it
 	forgotten  bool
 }
@@ -165,7 +166,7 @@ func (s *FetchSession[P]) Return(round []*SessionPartition[P], verdict func(i in
 // log start or end of uploads that it does not know.
 func (p *SessionPartition[P]) Tells(a FetchAnswer, records bool) bool {
 	return records || a.Code != None || a.Redirect || a.Diverging != NoEpochEnd || !p.told || a.HighWatermark != p.hw || a.LogStart != p.logStart ||
-		a.Uploaded != p.uploaded
+		a.Uploaded != p.uploaded || a.UploadsLostBelow != p.lostBelow
 }
 
 // Urgent says whether the reader is answered without waiting for records: a follower that serves consumers and does not
@@ -177,6 +178,7 @@ func (p *SessionPartition[P]) Urgent(a FetchAnswer) bool {
 // Told notes that the reader is told. After an error it is told of whatever comes, so that it knows that the error is over.
 func (p *SessionPartition[P]) Told(a FetchAnswer) {
 	p.told, p.hw, p.logStart, p.uploaded = a.Code == None, a.HighWatermark, a.LogStart, a.Uploaded
+	p.lostBelow = a.UploadsLostBelow
 }
 
 // All calls f with each partition, in no order.

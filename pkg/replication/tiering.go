@@ -19,9 +19,25 @@ type Uploaded struct{ End ident.Offset }
 
 func (Uploaded) event() {}
 
-// Uploaded returns the offset below which the bucket is known to have this log's records. It outlasts elections, because the
-// bucket loses only records that the log loses too. A restart forgets it.
-func (r *Replica) Uploaded() ident.Offset { return min(r.uploaded, r.hw) }
+// UploadsLost reports that the bucket has lost some records below an offset. 0 withdraws that.
+type UploadsLost struct{ Below ident.Offset }
+
+func (UploadsLost) event() {}
+
+// UploadsLostBelow returns the last UploadsLost of this replica or its leader.
+func (r *Replica) UploadsLostBelow() ident.Offset { return r.uploadsLostBelow }
+
+// Uploaded returns the offset below which the bucket is known to have this log's records. A follower knows what its
+// leader last reported, and keeps that when it is elected. A restart forgets it.
+//
+// It is 0 while this replica may have the last copy of a lost record. A loss below the local log does not stop
+// evictions, which would fill the volume and save nothing.
+func (r *Replica) Uploaded() ident.Offset {
+	if r.uploadsLostBelow > 0 && r.uploadsLostBelow > r.localStart() {
+		return 0
+	}
+	return min(r.uploaded, r.hw)
+}
 
 // SeedOffset returns where a new follower of this replica would begin to copy.
 func (r *Replica) SeedOffset() ident.Offset {

@@ -29,8 +29,8 @@ type TierReport struct {
 // TierCounts shows what the schedules exercised.
 type TierCounts struct {
 	Elections, UncleanElections, Crashes, CheckpointCrashes, NewVolumes int
-	FailedRequests, LostResponses, LateWrites, DeposedRequests          int
-	Manifests, Pages, Cuts, Adoptions                                   int
+	FailedRequests, LostResponses, LateWrites, DeposedRequests, Losses  int
+	Manifests, Pages, Cuts, Adoptions, RepeatedMarkers                  int
 	Evictions, Deletions, Expirations, Compactions, Switches            int
 	RemoteReads, RemoteAborts, Lookups                                  int
 	Downloads, Borrows                                                  int // restores of untiered and of tiered topics
@@ -290,6 +290,7 @@ func (s *tierSim) heal() {
 	}
 	s.beginRestore()
 	s.runFor(tierHealTime, func() bool { return s.restore == nil })
+	s.checkRepairs()
 	s.checkEvicts()
 	for i := 0; i < len(c.replicas) && s.failed == ""; i++ { // Each replica must be able to serve the whole log.
 		if c.elect((c.meta.Leader + 1) % 3); !s.runFor(tierHealTime, s.caughtUp) || !s.checkLeader(s.w.Dice) {

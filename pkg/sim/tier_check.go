@@ -28,6 +28,8 @@ import (
 //   - ListedExists: every object that the latest manifest lists exists.
 //   - CatchesUp, Evicts, Swept: after the faults, the bucket gets all records, every replica can drop them and still lead, and
 //     the store has only the latest manifest and its objects.
+//   - OneOutcome: a log that continues the bucket has the true marker of each uploaded transaction.
+//   - Repairs: the leader uploads a lost object or manifest again before it drops its own copy.
 //   - Restores: see tier_restore.go.
 
 // checkWrite runs after each change of the store.
@@ -57,7 +59,9 @@ func (s *tierSim) checkManifest(c *tierCluster) {
 		}
 		for _, object := range append(c.pages[e.Name], e) {
 			// A live source can delete expired objects before a restore has copied them.
-			if c.listed[object.Key()] = true; !s.store.objects[c.name+"/"+object.Key()] && !m.Borrows(object) && (c == s.source || s.restore.needs(object)) {
+			c.listed[object.Key()] = true
+			absent := !s.store.objects[c.name+"/"+object.Key()] && !c.lost[object.Key()]
+			if absent && !m.Borrows(object) && (c == s.source || s.restore.needs(object)) {
 				s.fail("ListedExists: manifest %d of %s lists the missing %s", sequence, c.name, object.Name)
 			}
 		}

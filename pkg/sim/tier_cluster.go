@@ -42,6 +42,8 @@ type tierCluster struct {
 	sequence int64
 	listed   map[string]bool
 	pages    map[string][]layout.Extent
+	// lost has the keys that a fault has deleted.
+	lost map[string]bool
 }
 
 // tierArchiver belongs to one process and one leader epoch.
@@ -62,6 +64,7 @@ func newTierCluster(s *tierSim, name string, config tierConfig) *tierCluster {
 	c := &tierCluster{trio: trio{scene: &s.scene, name: name}, s: s, config: config, pages: map[string][]layout.Extent{}}
 	c.stores.Own = objstore.WithPrefix(s.store, name+"/")
 	c.settings = log.Settings{SegmentBytes: 1 << 10, IndexBytes: log.MinIndexBytes, IndexIntervalBytes: 200, Compaction: log.Compaction{Enabled: config.compacted, DeleteRetentionMs: 200}}
+	c.lost = map[string]bool{}
 	c.apply = c.applyImage
 	s.store.clusters[name] = c
 	return c
@@ -184,4 +187,9 @@ func (c *tierCluster) serving() (*exec.Partition, *tierArchiver) {
 // crashing reports whether a replica has crashed, and the controller has yet to remove it from the ISR.
 func (c *tierCluster) crashing() bool {
 	return slices.ContainsFunc(c.disks[:], func(d trioDisk) bool { return d.remains != nil })
+}
+
+// lists reports whether the latest manifest has an offset.
+func (c *tierCluster) lists(offset ident.Offset) bool {
+	return c.manifest != nil && c.manifest.Start <= offset && offset < c.manifest.End
 }

@@ -77,14 +77,33 @@ func (s *tierSim) noteLeader(c *tierCluster, p *exec.Partition) {
 		return
 	}
 	branch := make(tierBranch, end)
-	if parent, known := p.EpochAt(end - 1); known && copy(branch, m.branches[parent]) < len(branch) {
+	for ; end > p.Log().StartOffset(); end-- { // A recovering leader has repeated markers.
+		written, _ := p.EpochAt(end - 1)
+		if _, served := m.branches[written]; served {
+			break
+		}
+		branch[end-1] = s.localRecord(p, end-1)
+		s.counts.RepeatedMarkers++
+	}
+	if parent, known := p.EpochAt(end - 1); known && copy(branch[:end], m.branches[parent]) < int(end) {
 		s.fail("OneHistory: the leader of epoch %d has offset %d in epoch %d, which never reached it", epoch, end-1, parent)
+	}
+	for offset := end; int(offset) < len(branch); offset++ {
+		r := branch[offset]
+		if !r.marker || !m.doubtful[r.producer] && m.outcome(branch[:offset], r.producer, r.commit) != r.commit {
+			s.fail("OneOutcome: the leader of epoch %d has added %+v at offset %d", epoch, *r, offset)
+		}
+		written, _ := p.EpochAt(offset) // That leader may have crashed before it served.
+		m.branches[written] = slices.Clone(branch[:offset+1])
 	}
 	m.branches[epoch] = branch
 	s.w.Trace("epoch %d serves from %d to %d, locally from %d", epoch, p.StartOffset(), end, p.Log().StartOffset())
 	if p.Core().Metadata().Recovering {
 		for offset, r := range branch {
 			if _, ended := branch.visible(offset); !ended {
+				if at := ident.Offset(offset); !m.everUntiered && at >= p.StartOffset() && c.lists(at) {
+					s.fail("OneOutcome: the uploaded transaction at offset %d has no marker in epoch %d", offset, epoch)
+				}
 				m.doubtful[r.producer] = true
 			}
 		}
@@ -148,7 +167,7 @@ func (m *tierModel) outcome(b tierBranch, producer int64, commit bool) bool {
 			first = r
 		}
 	}
-	if _, decided := m.outcomes[first]; !decided {
+	if _, decided := m.outcomes[first]; !decided || first == nil {
 		m.outcomes[first] = commit
 	}
 	return m.outcomes[first]

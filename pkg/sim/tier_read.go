@@ -153,3 +153,15 @@ func (s *tierSim) checkLookups(h archive.History, branch tierBranch, start ident
 	}
 	s.must(errors.Join(err, maxErr))
 }
+
+// localRecord returns the record of a batch that has only one.
+func (s *tierSim) localRecord(p *exec.Partition, offset ident.Offset) *tierRecord {
+	chunk, err := p.Log().Read(offset, 1, offset+1, true)
+	s.must(err)
+	raw := s.bytesOf(chunk)
+	read := tierRead{records: map[ident.Offset]tierRecord{}, visible: map[ident.Offset]bool{}}
+	s.must(read.add(raw, offset, nil))
+	record := read.records[offset]
+	record.bytes = int64(len(raw))
+	return &record
+}

@@ -83,6 +83,7 @@ func (s *tierSim) checkRestored(r *tierRestore, a *tierArchiver) {
 	} else if err != nil {
 		s.fail("Restores: %v", err)
 	}
+	s.checkMarkers(read)
 	if r.acknowledged.epoch >= s.source.uncleanEpoch && end < r.acknowledged.end && !s.mayStartAt(r.acknowledged.end) {
 		s.fail("Restores: the log ends at %d, but the records below %d were acknowledged before the recovery point", end, r.acknowledged.end)
 	}

@@ -50,6 +50,14 @@ var tierMutants = []overlay{
 		file: "pkg/log/producerrecovery.go", from: "if !intact &&", to: "if false && !intact &&",
 	},
 	{
+		name: "evicts-unconfirmed", mistake: "a leader drops records without checking that their objects still exist", within: 200,
+		file: "pkg/node/exec/partition_tiers.go", from: "min(p.bucket.confirmed, p.core.Uploaded())", to: "p.core.Uploaded()",
+	},
+	{
+		name: "repeats-wrong-marker", mistake: "a log that continues the bucket commits an aborted transaction", within: 500,
+		file: "pkg/node/exec/partition_archive.go", from: "= !t.Aborted", to: "= true",
+	},
+	{
 		name: "restore-leaves-open", mistake: "a downloaded log keeps the transactions whose markers were not uploaded", within: 500,
 		file: "pkg/node/exec/partition_archive.go", from: "if len(batches) == 0 {", to: "if len(batches) >= 0 {",
 	},

@@ -56,7 +56,7 @@ type Policy struct {
 	Restore *Restore
 }
 
-// Archiver maintains the manifest of one partition in one leader epoch. Only History may be called concurrently.
+// Archiver maintains the manifest of one partition in one leader epoch. Only History and Suspect may be called concurrently.
 type Archiver struct {
 	o Options
 
@@ -70,6 +70,11 @@ type Archiver struct {
 	epochStart ident.Offset
 	// readable lists records of this leader's history. It outlasts a failed write.
 	readable atomic.Pointer[layout.Manifest]
+	// readableFor is the log's epoch start at the time when readable was compared with it.
+	readableFor ident.Offset
+	// suspects are offsets whose reads have failed. suspected passes the latest one from the readers.
+	suspects  []ident.Offset
+	suspected atomic.Pointer[ident.Offset]
 
 	schedule schedule
 	sweepAt  ident.Instant
@@ -99,17 +104,26 @@ const (
 // Poll observes the replica without using the store, and returns what Step would do. now must precede the call.
 func (a *Archiver) Poll(now Time, p Policy) Work {
 	var s exec.ArchiveState
-	var l *log.Log
-	if a.o.Replica(func(r exec.Archive) error { s, l = r.State(), r.Log(); a.inform(r, s); return nil }) != nil {
+	err := a.o.Replica(func(r exec.Archive) error {
+		s = r.State()
+		a.inform(r, s)
+		if a.retain(now, p, r, s) {
+			s = r.State()
+		}
+		return nil
+	})
+	if err != nil {
 		return Idle
 	}
+	a.takeSuspect(now)
 	a.schedule.observe(now, p, s, a.readable.Load())
 	switch m := a.manifest; {
 	case now.Monotonic < a.schedule.retryAt:
 		return Idle
 	case m == nil || s.EpochStart != a.epochStart || m.Tiered != s.Tiered || s.Tiered && lacksEvicted(m, s) || !s.Tiered && !p.Backup && m.End > 0:
 		return Claim
-	case a.schedule.due(now, p, s, m) || a.newStart(now, p, s, l) > m.Start || m.BorrowedBelow > m.Start || now.Monotonic >= a.sweepAt:
+	case a.schedule.due(now, p, s, m) || startLags(p, s, m) || s.EvictionDue > 0,
+		m.BorrowedBelow > m.Start || now.Monotonic >= a.sweepAt:
 		return Transfer
 	}
 	a.schedule.succeeded()
@@ -118,15 +132,21 @@ func (a *Archiver) Poll(now Time, p Policy) Work {
 
 // inform passes on what the manifest implies for a tiered replica.
 func (a *Archiver) inform(r exec.Archive, s exec.ArchiveState) {
-	if m := a.manifest; m != nil && m.Tiered && s.Tiered && !s.Held && s.EpochStart == a.epochStart {
-		if lacksTombstones(m, s) { // No replica may skip or drop records before they are uploaded again.
-			r.Uploaded(0)
-		} else {
-			r.Uploaded(m.End)
-		}
-		if min(m.Start, s.HighWatermark) > s.Start {
-			r.DeleteBelow(m.Start)
-		}
+	m := a.readable.Load()
+	if m == nil || !s.Tiered || s.Held || s.EpochStart != a.readableFor {
+		return
+	}
+	r.Listed(m, a.schedule.missing.End())
+	switch {
+	case lacksTombstones(m, s) || keepsRemovedValues(m, s):
+		r.Uploaded(0) // No replica may skip or drop records before they are uploaded again.
+	case m == a.manifest && m.Tiered:
+		r.Uploaded(m.End)
+	case m.End < s.Uploaded: // A manifest that may not be stored can only withdraw records.
+		r.Uploaded(m.End)
+	}
+	if m.Tiered && min(m.Start, s.HighWatermark) > s.Start {
+		r.DeleteBelow(m.Start)
 	}
 }
 
@@ -135,6 +155,9 @@ func (a *Archiver) Step(ctx context.Context, now Time, p Policy, work Work) erro
 	var err error
 	if work == Claim {
 		err = a.claim(ctx, now, p)
+		if errors.Is(err, errUnusable) {
+			_ = a.o.Replica(func(r exec.Archive) error { r.Uploaded(0); return nil })
+		}
 	} else {
 		err = a.transfer(ctx, now, p)
 	}
@@ -149,7 +172,8 @@ func (a *Archiver) Step(ctx context.Context, now Time, p Policy, work Work) erro
 // transfer attempts each kind of work even if another fails, so that none starves the others.
 func (a *Archiver) transfer(ctx context.Context, now Time, p Policy) error {
 	var errs []error
-	for _, task := range []func(context.Context, Time, Policy) error{a.expire, a.upload, a.copyBorrowed, a.sweep} {
+	tasks := []func(context.Context, Time, Policy) error{a.expire, a.confirmEviction, a.upload, a.copyBorrowed, a.sweep}
+	for _, task := range tasks {
 		if a.manifest != nil {
 			errs = append(errs, task(ctx, now, p))
 		}
@@ -176,6 +200,7 @@ func (a *Archiver) commit(ctx context.Context, now Time, next *layout.Manifest, 
 		return err
 	}
 	a.manifest, a.sequence = next, a.sequence+1
+	a.schedule.missing = next.Missing.Within(next.Start, next.End)
 	// The log start must rise before readers lose the records, and they must find them before any replica drops its copy.
 	_ = a.o.Replica(func(r exec.Archive) error { // A deposed leader has no replica to inform.
 		a.readable.Store(next)

@@ -21,14 +21,21 @@ const keepDiscarded = 7 * 24 * time.Hour
 // errUnusable reports a manifest that this leader cannot continue.
 var errUnusable = errors.New("the manifest is unusable")
 
+// errLost is errUnusable for a manifest that is missing or corrupt.
+var errLost = fmt.Errorf("%w", errUnusable)
+
 // claim fences earlier leaders, and makes the manifest a prefix of this leader's log.
 func (a *Archiver) claim(ctx context.Context, now Time, p Policy) error {
 	a.manifest = nil
 	found, sequence, err := Latest(ctx, a.o.Stores.Own)
 	if errors.Is(err, layout.ErrInvalid) {
-		return fmt.Errorf("%w: %w; restore it from the bucket's own versioning or backup", errUnusable, err)
+		return fmt.Errorf("%w: %w; restore it from the bucket's own versioning or backup", errLost, err)
 	} else if err != nil {
 		return err
+	}
+	if known := a.readable.Load(); found == nil && known != nil && a.epochStart != ident.UnknownOffset && a.sequence > 0 {
+		// The bucket has lost the manifest. A write that failed may still arrive as the next number.
+		found, sequence = known, a.sequence+1
 	}
 	if found != nil && found.LeaderEpoch > a.o.LeaderEpoch {
 		return fmt.Errorf("%w: leader epoch %d wrote it, and this leader has epoch %d; if that persists, another copy of this cluster uses the prefix",
@@ -46,6 +53,8 @@ func (a *Archiver) claim(ctx context.Context, now Time, p Policy) error {
 	if err != nil {
 		return err
 	}
+	next.Missing = slices.Concat(next.Missing, a.schedule.missing).Within(next.Start, next.End)
+	a.schedule.missing, a.readableFor = next.Missing, s.EpochStart
 	a.readable.Store(next)
 	if found == nil && !s.Tiered && !p.Backup {
 		a.manifest, a.epochStart = next, s.EpochStart
@@ -56,7 +65,8 @@ func (a *Archiver) claim(ctx context.Context, now Time, p Policy) error {
 			return err
 		}
 	}
-	if a.sweepSoon(now); !s.Tiered && !p.Backup { // The sweep is all that remains to do.
+	a.sweepSoon(now)
+	if !s.Tiered && !p.Backup || len(next.Missing) > 0 { // Only the sweep remains to do, or lost objects may be back.
 		a.sweepAt = now.Monotonic
 	}
 	err = a.commit(ctx, now, next, nil)
@@ -91,9 +101,19 @@ func (a *Archiver) reconcile(ctx context.Context, now Time, p Policy, found *lay
 		limit = s.EpochStart
 	}
 	next, common := layout.Manifest{Start: s.Start, End: s.Start}, commonEnd(found, epochs, limit)
+	var err error
+	if common < found.End && common > max(found.Start, s.Start) && !found.Tiered && s.Start == s.LocalStart {
+		if common, err = a.decidedBelow(ctx, found, common); err != nil {
+			return nil, err
+		}
+	}
 	if common > found.Start || common == found.End && common > s.Start {
-		var err error
 		if next, err = a.cutEnd(ctx, *found, common); err != nil {
+			return nil, err
+		}
+	}
+	if common < found.End {
+		if next.Open, err = a.history(&next).openAtEnd(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -112,7 +132,7 @@ func (a *Archiver) reconcile(ctx context.Context, now Time, p Policy, found *lay
 		return a.stamped(next, s.Tiered), nil
 	case s.LocalStart > found.DroppedBelow:
 		return nil, fmt.Errorf("%w: it is missing or ends at offset %d, but the replica has dropped its records below %d; restore the manifest, or delete those records",
-			errUnusable, next.End, s.LocalStart)
+			errLost, next.End, s.LocalStart)
 	}
 	// Turning tiering off has deleted these records from the bucket. Only the leader at that time has raised its log start.
 	a.o.Warn(fmt.Sprintf("raising the log start from %d to %d, because the records were removed from the bucket when tiering was turned off", s.Start, s.LocalStart))
@@ -172,6 +192,7 @@ func (a *Archiver) cutEnd(ctx context.Context, m layout.Manifest, end ident.Offs
 		last.End = end
 	}
 	m.End, m.BorrowedBelow, m.Epochs = end, min(m.BorrowedBelow, end), tierlog.Between(m.Epochs, m.Start, end)
+	m.Open, m.CompactedBelow = nil, min(m.CompactedBelow, end)
 	return m, nil
 }
 
@@ -197,23 +218,34 @@ func (a *Archiver) recoverLog(ctx context.Context, now Time, p Policy, found *la
 	}
 	if found == nil {
 		found = &layout.Manifest{}
+		if p.Restore == nil { // If the manifest was lost, its objects may be the last copy.
+			found.KeepUntilMs = now.WallMillis + keepDiscarded.Milliseconds()
+		}
 	}
 	// Fencing comes first, or the previous leader could still upload records that this one would then contradict.
 	fenced := a.stamped(*found, true)
 	fenced.ComparedEpoch = found.ComparedEpoch
+	if fenced.Open, err = a.history(found).openAtEnd(ctx); err != nil {
+		return err
+	}
 	if err := writeManifest(ctx, a.o.Stores.Own, a.sequence+1, fenced); err != nil {
 		return err
 	}
 	return a.o.Replica(func(r exec.Archive) error {
 		common := commonEnd(found, epochs, s.End)
 		// The log continues a history that was cut from the manifest, and has dropped a part of it.
-		orphaned := lacksEvicted(found, s) && found.Start < found.End && found.KeepUntilMs > 0 && s.LocalStart <= found.DroppedBelow
+		orphaned := lacksEvicted(found, s) && found.Start < found.End && found.Superseded != "" && s.LocalStart <= found.DroppedBelow
 		if common < found.End || orphaned {
 			if common < s.End {
 				a.o.Warn(fmt.Sprintf("discarding the offsets from %d to %d, because the bucket has another committed history", common, s.End-1))
 			}
 			// The deletions that the replica knows of stay, as far as they concern the bucket's history.
-			if err := r.Restart(max(found.Start, min(s.Start, common)), found.End, found.Epochs); err != nil {
+			if err := r.Continue(max(found.Start, min(s.Start, common)), fenced); err != nil {
+				return err
+			}
+		}
+		if !s.AwaitsMarkers {
+			if err := errors.Join(r.RepeatMarkers(now.WallMillis, fenced), r.Flush()); err != nil {
 				return err
 			}
 		}

@@ -231,8 +231,8 @@ func TestBackupKeepsItsOtherObjectsUntilItIsUploadedAgain(t *testing.T) {
 
 func TestCorruptLogDoesNotReplaceALongerBackup(t *testing.T) {
 	source := newLeader(t, false, nil).write("abcd")
-	source.corrupt(1)
-	source.lose(layout.DataDir, 2)
+	source.corrupt(2)
+	source.lose(layout.DataDir, 1)
 	source.settle(sweepDelay)
 	source.scrub()
 	source.settle(recheckInterval)
@@ -240,7 +240,7 @@ func TestCorruptLogDoesNotReplaceALongerBackup(t *testing.T) {
 
 	l := newLeader(t, false, source)
 	l.policy.Restore.SkipInvalid = true
-	if l.settle(time.Second); l.committed() != "abde" {
+	if l.settle(time.Second); l.committed() != "acde" {
 		t.Errorf("restored %q: %+v", l.committed(), l.Status())
 	}
 }
@@ -286,7 +286,7 @@ func TestDownloadOutlastsTheUploadsOfALiveSource(t *testing.T) {
 }
 
 func TestSweepReportsALostTieredObjectUntilItIsDeleted(t *testing.T) {
-	l := newLeader(t, true, nil).write("abc")
+	l := newLeader(t, true, nil).write("abc").evict()
 	l.lose(layout.DataDir, 1)
 	l.settle(sweepDelay)
 	l.expectProblem(nodeapi.ManifestInvalid)

@@ -10,6 +10,8 @@
 //   - A manifest lists only records that were committed and stable in its writer's log. It has no gap.
 //   - Replicas learn that records are uploaded only after a manifest lists them, and objects are deleted only after one no
 //     longer does.
+//   - No replica drops a record that the bucket is known to have lost, and the leader checks before it drops any.
+//   - A transaction whose records are listed keeps its outcome in every log that continues the manifest.
 //   - A leader that may lack committed records continues the bucket's history before it serves. Any other difference between its
 //     log and the bucket is resolved in favour of the log, because it may have acknowledged those records.
 package archive

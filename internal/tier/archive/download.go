@@ -169,6 +169,9 @@ func (d *downloader) finish() error {
 		return !slices.ContainsFunc(d.aborts, func(t log.Abort) bool { return t.ProducerID == id && t.Marker >= d.source.End })
 	}
 	return d.o.Replica(func(replica exec.Archive) error {
+		if replica.State().AwaitsMarkers {
+			return replica.Flush()
+		}
 		return errors.Join(replica.EndTransactions(d.nowMs, d.o.LeaderEpoch, committed), replica.Flush())
 	})
 }

@@ -42,15 +42,31 @@ func (h History) get(ctx context.Context, e layout.Extent, position, length int6
 	return body, about(e, err)
 }
 
+// objectError is a failure to read an object or a page. A read of offset repeats it.
+type objectError struct {
+	extent layout.Extent
+	offset ident.Offset
+	err    error
+}
+
+func (e *objectError) Error() string {
+	return fmt.Sprintf("%s, with the offsets from %d to %d: %v", e.extent.Key(), e.extent.Base, e.extent.End-1, e.err)
+}
+
+func (e *objectError) Unwrap() error { return e.err }
+
 // about names the object in an error.
-func about(e layout.Extent, err error) error {
+func about(e layout.Extent, err error) error { return aboutBlock(e, e.End, err) }
+
+// aboutBlock is about for the block that ends at an offset.
+func aboutBlock(e layout.Extent, end ident.Offset, err error) error {
 	switch {
 	case err == nil:
 		return nil
 	case errors.Is(err, objstore.ErrNotFound):
 		err = fmt.Errorf("%w: it is missing", layout.ErrInvalid)
 	}
-	return fmt.Errorf("%s, with the offsets from %d to %d: %w", e.Key(), e.Base, e.End-1, err)
+	return &objectError{e, min(end, e.End) - 1, err}
 }
 
 // fill distinguishes an object that is too short from a response that broke off.
@@ -84,16 +100,18 @@ func (h History) objects(ctx context.Context, e layout.Extent) ([]layout.Extent,
 	return []layout.Extent{e}, nil
 }
 
-// object returns the one that contains an offset.
-func (h History) object(ctx context.Context, offset ident.Offset) (layout.Extent, error) {
+// indexAt returns the object that contains an offset, and its index.
+func (h History) indexAt(ctx context.Context, offset ident.Offset) (layout.Extent, *layout.Index, error) {
 	if offset < h.Start || offset >= h.End {
-		return layout.Extent{}, ErrNotListed
+		return layout.Extent{}, nil, ErrNotListed
 	}
 	objects, err := h.objects(ctx, h.Extents[layout.Find(h.Extents, offset)])
 	if err != nil {
-		return layout.Extent{}, err
+		return layout.Extent{}, nil, err
 	}
-	return objects[layout.Find(objects, offset)], nil
+	object := objects[layout.Find(objects, offset)]
+	index, err := h.Index(ctx, object)
+	return object, index, err
 }
 
 // Index returns the index of an object.
@@ -128,15 +146,15 @@ func (h History) OpenBlocks(ctx context.Context, object layout.Extent, blocks []
 // Next reads and verifies the next block. data has its size.
 func (r Blocks) Next(block layout.Block, data []byte) error {
 	if err := fill(r.body, data); err != nil {
-		return about(r.object, err)
+		return aboutBlock(r.object, block.End, err)
 	}
-	return about(r.object, block.Verify(data))
+	return aboutBlock(r.object, block.End, block.Verify(data))
 }
 
 // CheckSize rejects a block that a broker cannot hold in memory.
 func (h History) CheckSize(object layout.Extent, block layout.Block) error {
 	if block.Bytes > max(h.MaxBlockBytes, layout.BlockBytes) {
-		return about(object, fmt.Errorf("%w: it has a batch of %d bytes; raise the brokers' memory limit to 4 times that", layout.ErrInvalid, block.Bytes))
+		return aboutBlock(object, block.End, fmt.Errorf("%w: it has a batch of %d bytes; raise the brokers' memory limit to 4 times that", layout.ErrInvalid, block.Bytes))
 	}
 	return nil
 }
@@ -156,11 +174,7 @@ func (h History) block(ctx context.Context, object layout.Extent, block layout.B
 
 // Read returns the selected batches of one block, the offset after them, and the aborted transactions among them. It caches nothing.
 func (h History) Read(ctx context.Context, s layout.Selection) (batches []byte, next ident.Offset, aborts []log.Abort, err error) {
-	object, err := h.object(ctx, s.From)
-	if err != nil {
-		return nil, s.From, nil, err
-	}
-	index, err := h.Index(ctx, object)
+	object, index, err := h.indexAt(ctx, s.From)
 	if err != nil {
 		return nil, s.From, nil, err
 	}

@@ -40,18 +40,27 @@ func Latest(ctx context.Context, store objstore.Store) (*layout.Manifest, int64,
 	if err != nil || sequence == 0 {
 		return nil, 0, err
 	}
+	m, err := readManifest(ctx, store, sequence)
+	if err != nil {
+		return nil, 0, err
+	}
+	return m, sequence, nil
+}
+
+// readManifest returns a manifest that a listing has just shown.
+func readManifest(ctx context.Context, store objstore.Store, sequence int64) (*layout.Manifest, error) {
 	key := layout.ManifestKey(sequence)
 	data, err := readAll(ctx, store, key, layout.MaxManifestBytes)
 	if errors.Is(err, objstore.ErrNotFound) {
-		return nil, 0, errOvertaken
+		return nil, errOvertaken
 	} else if err != nil {
-		return nil, 0, err
+		return nil, err
 	}
 	m, err := layout.ParseManifest(data)
 	if err != nil {
-		return nil, 0, fmt.Errorf("%s: %w", key, err)
+		return nil, fmt.Errorf("%s: %w", key, err)
 	}
-	return m, sequence, nil
+	return m, nil
 }
 
 // writeManifest stores the successor of the latest manifest, and removes the earlier ones.

@@ -12,16 +12,23 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/exec"
 )
 
-// newStart returns the log start after retention. While all records are local, each replica applies retention to its segments.
-func (a *Archiver) newStart(now Time, p Policy, s exec.ArchiveState, l *log.Log) ident.Offset {
-	m := a.manifest
-	if !s.Tiered && !p.Backup {
-		return m.Start
+// retain applies the total retention to the records that only the bucket has, and reports whether the log start rose.
+// It needs no request, so it continues while the store is down. Once all records are local, each replica applies
+// retention to its segments.
+func (a *Archiver) retain(now Time, p Policy, r exec.Archive, s exec.ArchiveState) bool {
+	m := a.readable.Load()
+	if m == nil || s.Start == s.LocalStart || s.Held || s.EpochStart != a.readableFor {
+		return false
 	}
-	start := max(m.Start, s.Start)
-	if s.Start == s.LocalStart {
-		return start
+	start := min(retainedFrom(now, p, m, s.Start, r.Log()), s.HighWatermark)
+	if start > s.Start {
+		r.DeleteBelow(start)
 	}
+	return start > s.Start
+}
+
+// retainedFrom returns the log start after retention.
+func retainedFrom(now Time, p Policy, m *layout.Manifest, start ident.Offset, l *log.Log) ident.Offset {
 	var size int64
 	if p.Retention.Bytes >= 0 {
 		size = m.Bytes() + l.BytesFrom(m.End)
@@ -40,16 +47,19 @@ func (a *Archiver) newStart(now Time, p Policy, s exec.ArchiveState, l *log.Log)
 	return start
 }
 
-// expire raises the manifest's start, by retention or to follow the log's.
+// startLags reports whether the manifest lists records that the log has deleted.
+func startLags(p Policy, s exec.ArchiveState, m *layout.Manifest) bool {
+	return (s.Tiered || p.Backup) && s.Start > m.Start
+}
+
+// expire raises the manifest's start to the log's.
 func (a *Archiver) expire(ctx context.Context, now Time, p Policy) error {
-	s, l, err := a.state()
-	if err != nil {
+	s, _, err := a.state()
+	if err != nil || !startLags(p, s, a.manifest) {
 		return err
 	}
 	m := *a.manifest
-	if m.Start = a.newStart(now, p, s, l); m.Start == a.manifest.Start {
-		return nil
-	}
+	m.Start = s.Start
 	first := layout.Find(m.Extents, m.Start)
 	dropped := slices.Clone(m.Extents[:first])
 	if slices.ContainsFunc(dropped, layout.Extent.IsPage) {
@@ -65,7 +75,9 @@ func (a *Archiver) expire(ctx context.Context, now Time, p Policy) error {
 			return err
 		}
 	}
-	m.End = max(m.End, m.Start)
+	if m.End < m.Start {
+		m.End, m.Open = m.Start, nil
+	}
 	m.Epochs = tierlog.Between(m.Epochs, m.Start, m.End)
 	return a.commit(ctx, now, &m, dropped)
 }

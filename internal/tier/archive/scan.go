@@ -149,6 +149,7 @@ func (s *scanner) add(h batch.Header, block *layout.Block) error {
 	if batch.CheckCRC(crc, h) != nil {
 		return corruptAt(h.BaseOffset, "a batch has a wrong checksum")
 	}
+	s.round.open.add(h)
 	largest, err := s.largestTimestamp(h)
 	block.End, block.Bytes, block.MaxTimestamp = h.NextOffset(), block.Bytes+int64(h.Size()), max(block.MaxTimestamp, largest)
 	s.position, s.next = s.position+int64(h.Size()), h.NextOffset()

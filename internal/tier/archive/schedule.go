@@ -38,10 +38,11 @@ type schedule struct {
 	// firstSeen is the time of the first observation, or ident.Never.
 	firstSeen ident.Instant
 
-	// lost describes the objects that the last sweep found missing. Each such sweep permits one attempt to repair, so that a log
-	// which cannot replace them still gets its new records uploaded.
-	lost      error
-	repairDue bool
+	// missing has the listed offsets that the bucket has lost. The manifest has them too, unless its write has failed.
+	missing layout.Ranges
+	// replacingSince is when the log was first found to have records that must be uploaded again, or ident.Never. If it
+	// cannot provide them, the next attempt waits until replaceAt, so that its new records are still uploaded.
+	replacingSince, replaceAt ident.Instant
 
 	err                   error
 	failingSince, retryAt ident.Instant
@@ -58,7 +59,9 @@ type goal struct {
 	since ident.Instant
 }
 
-func newSchedule() schedule { return schedule{pendingSince: ident.Never, firstSeen: ident.Never} }
+func newSchedule() schedule {
+	return schedule{pendingSince: ident.Never, firstSeen: ident.Never, replacingSince: ident.Never}
+}
 
 // observe takes the state of the log, and the manifest if it is known.
 func (c *schedule) observe(now Time, p Policy, s exec.ArchiveState, m *layout.Manifest) {
@@ -66,9 +69,13 @@ func (c *schedule) observe(now Time, p Policy, s exec.ArchiveState, m *layout.Ma
 	if m == nil || s.Held {
 		return
 	}
+	c.replacingSince = min(c.replacingSince, now.Monotonic)
+	if _, needed := replaceFrom(m, s, c.missing); !needed {
+		c.replacingSince = ident.Never
+	}
 	complete := func(at Time) {
-		// No backup can bring back a tiered object, so its loss must not hide the age of the records that can still be saved.
-		if m.BorrowedBelow <= m.Start && (c.lost == nil || m.Tiered) {
+		// A loss that the log cannot repair must not hide the age of the records that can still be saved.
+		if m.BorrowedBelow <= m.Start && c.replacingSince == ident.Never {
 			c.completeAtMs = at.WallMillis
 		}
 	}
@@ -95,14 +102,16 @@ func (c *schedule) observe(now Time, p Policy, s exec.ArchiveState, m *layout.Ma
 	}
 }
 
-// canRepair reports whether the log can replace the objects of a backup that has lost some.
-func (c *schedule) canRepair(p Policy, s exec.ArchiveState, m *layout.Manifest) bool {
-	return c.lost != nil && c.repairDue && !m.Tiered && p.Backup && !p.CopyDisabled && s.Start == s.LocalStart && s.Stable >= max(m.End, min(s.CompactedBelow, s.End))
+// replacementDue is replaceFrom if the log can be uploaded now.
+func (c *schedule) replacementDue(now Time, p Policy, s exec.ArchiveState, m *layout.Manifest) (ident.Offset, bool) {
+	from, needed := replaceFrom(m, s, c.missing)
+	permitted := (s.Tiered || p.Backup) && !p.CopyDisabled && now.Monotonic >= c.replaceAt
+	return from, needed && permitted && s.Stable >= max(m.End, min(s.CompactedBelow, s.End))
 }
 
 // due waits for a transaction that holds back the goal, but not for long, so that its progress does not yield many small objects.
 func (c *schedule) due(now Time, p Policy, s exec.ArchiveState, m *layout.Manifest) bool {
-	if c.canRepair(p, s, m) {
+	if _, due := c.replacementDue(now, p, s, m); due {
 		return true
 	}
 	if c.goal == nil || now.Monotonic < c.pausedUntil || p.CopyDisabled || s.Stable <= m.End || s.Stable < min(s.CompactedBelow, s.End) {
@@ -135,6 +144,8 @@ type Status struct {
 	UploadedEnd  ident.Offset
 	RemoteBytes  int64
 	CompleteAtMs int64
+	// Missing has the offsets that were uploaded, and that the bucket has lost.
+	Missing layout.Ranges
 	// Problem applies from OverdueAt on, which is ident.Never if nothing is pending.
 	Problem   nodeapi.TieringProblem
 	OverdueAt ident.Instant
@@ -145,7 +156,7 @@ func (a *Archiver) Status() Status {
 	c := &a.schedule
 	s := Status{
 		Active: c.state.Tiered || c.policy.Backup || c.state.Held, Tiered: c.state.Tiered, Restoring: c.state.Held && c.policy.Restore != nil,
-		UploadedEnd: ident.UnknownOffset, CompleteAtMs: c.completeAtMs,
+		UploadedEnd: ident.UnknownOffset, CompleteAtMs: c.completeAtMs, Missing: c.lost(),
 	}
 	m := a.readable.Load()
 	if m != nil {
@@ -153,6 +164,15 @@ func (a *Archiver) Status() Status {
 	}
 	s.Problem, s.OverdueAt = c.problem(m != nil)
 	return s
+}
+
+// lost returns the missing offsets of the log. Without its manifest, the bucket provides none.
+func (c *schedule) lost() layout.Ranges {
+	missing := c.missing
+	if errors.Is(c.err, errLost) {
+		missing = layout.Ranges{{Below: c.state.End}}
+	}
+	return missing.Within(c.state.Start, c.state.End)
 }
 
 func (c *schedule) problem(claimed bool) (nodeapi.TieringProblem, ident.Instant) {
@@ -173,8 +193,15 @@ func (c *schedule) problem(claimed bool) (nodeapi.TieringProblem, ident.Instant)
 		return held, c.firstSeen
 	case c.err != nil:
 		return Classify(c.err), c.failingSince.Add(errorPatience)
-	case c.lost != nil:
-		return problem(nodeapi.ManifestInvalid, "%v", c.lost), c.firstSeen
+	case c.lost().End() > s.LocalStart:
+		return problem(nodeapi.ManifestInvalid, "the bucket has lost the objects with %v; the replicas keep their "+
+			"records until the leader has uploaded them again, or you restore the objects", c.lost()), c.firstSeen
+	case len(c.lost()) > 0:
+		return problem(nodeapi.ManifestInvalid, "the bucket has lost the objects with %v, and the leader has no copy; "+
+			"restore the objects, elect a replica that has the records, or delete the records", c.lost()), c.firstSeen
+	case c.replacingSince != ident.Never && !c.policy.CopyDisabled:
+		return problem(nodeapi.Backlog, "the objects have values that compaction has removed, "+
+			"and the log has not been uploaded again yet"), c.replacingSince.Add(patience)
 	case !claimed:
 		return problem(nodeapi.StoreUnreachable, "the leader has not read the manifest yet"), c.firstSeen.Add(patience)
 	case c.goal == nil, c.policy.CopyDisabled && !c.policy.Backup:

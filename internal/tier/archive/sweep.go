@@ -3,9 +3,6 @@ package archive
 import (
 	"context"
 	"errors"
-	"fmt"
-	"maps"
-	"slices"
 	"strings"
 	"time"
 
@@ -29,63 +26,72 @@ func (a *Archiver) sweepSoon(now Time) { a.sweepAt = min(a.sweepAt, now.Monotoni
 // sweep compares the bucket with the manifest. It deletes unreferenced objects, which needs no grace period and is safe in a deposed
 // leader: a later manifest lists only objects of this one and objects of later claims.
 func (a *Archiver) sweep(ctx context.Context, now Time, _ Policy) error {
-	m := a.manifest
 	if now.Monotonic < a.sweepAt {
 		return nil
 	}
-	// A fenced writer can leave a manifest behind, and an idle partition has no commit that would remove it.
-	if _, err := pruneManifests(ctx, a.o.Stores.Own, a.sequence); err != nil {
+	current, err := a.checkManifest(ctx, now)
+	if err != nil {
 		return err
 	}
-	unseen, err := a.referenced(ctx)
-	if errors.Is(err, layout.ErrInvalid) { // Nothing is deleted, because the objects of that page may be intact.
-		a.noteLoss(now, err)
-		return nil
-	} else if err != nil {
+	garbage, missing, err := a.compare(ctx, now)
+	if err != nil {
 		return err
 	}
-	var garbage []string
-	err = a.o.Stores.Own.List(ctx, layout.DataDir, func(o objstore.Object) bool {
-		name := strings.TrimPrefix(o.Key, layout.DataDir)
-		_, referenced := unseen[name]
-		delete(unseen, name)
-		if writer, ours := layout.ParseName(name); ours && !writer.After(a.writer) && !referenced && now.WallMillis >= m.KeepUntilMs {
-			garbage = append(garbage, o.Key)
+	if current { // Otherwise a successor may have removed the missing objects.
+		corrupt, err := a.readSuspects(ctx)
+		if err != nil {
+			return err
 		}
-		return len(garbage) < maxSwept
-	})
-	for i := 0; i < len(garbage) && err == nil; i++ {
-		err = a.o.Stores.Own.Delete(ctx, garbage[i])
+		if err := a.recordMissing(ctx, now, append(missing, corrupt...)); err != nil {
+			return err
+		}
 	}
-	if err != nil || len(garbage) == maxSwept {
-		return err
+	for _, key := range garbage {
+		if err := a.o.Stores.Own.Delete(ctx, key); err != nil {
+			return err
+		}
 	}
-	if maps.DeleteFunc(unseen, func(_ string, own bool) bool { return !own }); len(unseen) > 0 {
-		first := slices.Min(slices.Collect(maps.Keys(unseen)))
-		a.noteLoss(now, fmt.Errorf("%d objects are missing, the first of which is %s%s", len(unseen), layout.DataDir, first))
-		return nil
+	switch {
+	case len(garbage) == maxSwept:
+	case len(a.schedule.missing) > 0:
+		a.sweepAt = now.Monotonic.Add(recheckInterval)
+	default:
+		a.sweepAt = now.Monotonic.Add(sweepInterval)
 	}
-	a.sweepAt, a.schedule.lost = now.Monotonic.Add(sweepInterval), nil
 	return nil
 }
 
-// referenced returns the names in the manifest and its pages, and for each whether the own bucket must have it.
-func (a *Archiver) referenced(ctx context.Context) (map[string]bool, error) {
-	m, names := a.manifest, map[string]bool{}
+// compare returns the keys of objects to delete, and the offsets of the listed objects that are absent or too short.
+func (a *Archiver) compare(ctx context.Context, now Time) (garbage []string, missing layout.Ranges, err error) {
+	m, unseen := a.manifest, map[string]layout.Extent{}
 	for _, e := range m.Extents {
 		objects, err := a.history(m).objects(ctx, e)
-		if err != nil {
-			return nil, err
+		if errors.Is(err, layout.ErrInvalid) {
+			missing = append(missing, e.Range())
+		} else if err != nil {
+			return nil, nil, err
 		}
 		for _, object := range append(objects, e) {
-			names[object.Name] = !m.Borrows(object) && object.End > m.Start
+			unseen[object.Name] = object
 		}
 	}
-	return names, nil
-}
-
-// noteLoss records that objects were deleted or corrupted behind the archiver's back. The manifest stays, so that a restore reports
-// the loss and can still use the other objects.
-func (a *Archiver) noteLoss(now Time, loss error) {
-	a.sweepAt, a.schedule.lost, a.schedule.repairDue = now.Monotonic.Add(recheckInterval), loss, true
+	mayDelete := len(missing) == 0 && now.WallMillis >= m.KeepUntilMs // The objects of a lost page may be intact.
+	err = a.o.Stores.Own.List(ctx, layout.DataDir, func(o objstore.Object) bool {
+		name := strings.TrimPrefix(o.Key, layout.DataDir)
+		e, referenced := unseen[name]
+		if e.IsPage() || o.Size >= e.Bytes+e.IndexBytes {
+			delete(unseen, name)
+		}
+		writer, ours := layout.ParseName(name)
+		if ours && !writer.After(a.writer) && !referenced && mayDelete && len(garbage) < maxSwept {
+			garbage = append(garbage, o.Key)
+		}
+		return true
+	})
+	for _, e := range unseen {
+		if !m.Borrows(e) {
+			missing = append(missing, e.Range())
+		}
+	}
+	return garbage, missing, err
 }

@@ -2,6 +2,7 @@ package archive
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -33,82 +34,120 @@ type round struct {
 	epochs []epoch.Entry
 	// gaps is set if compaction may have removed batches.
 	gaps bool
-	// repair is set if the round replaces lost objects, even though it may add no record.
-	repair bool
+	// replacement is set if the round replaces lost or outdated objects, even though it may add no record.
+	replacement bool
+	// state is that of the log when the chunk was read.
+	state exec.ArchiveState
+	open  openTransactions
 }
 
-// upload adds the next records to the manifest, if they are due.
+// upload replaces objects or adds the next records, if that is due.
 func (a *Archiver) upload(ctx context.Context, now Time, p Policy) error {
-	r, err := a.beginRound(now, p)
-	if r == nil || err != nil {
-		return err
-	}
-	defer r.chunk.Release()
-	if r.repair && r.chunk.Next < a.manifest.End { // The old objects have more.
-		return nil
-	}
-	a.schedule.lastUpload = now.Monotonic
-	objects, err := a.putObjects(ctx, now, r)
+	s, _, err := a.state()
 	if err != nil {
-		a.sweepSoon(now)
 		return err
 	}
-	m := *a.manifest
-	switch {
-	case r.repair && len(objects) == 0: // Retention or compaction has removed the lost records.
-		a.schedule.lost = nil
+	from, due := a.schedule.replacementDue(now, p, s, a.manifest)
+	if !due {
+		return a.uploadRound(ctx, now, p, round{kept: a.manifest.Extents, from: a.manifest.End})
+	}
+	var kept layout.Manifest
+	if from > max(s.Start, a.manifest.Start) {
+		kept, err = a.cutEnd(ctx, *a.manifest, from)
+	}
+	if err == nil {
+		err = a.uploadRound(ctx, now, p, round{kept: kept.Extents, from: from, replacement: true})
+	}
+	if errors.Is(err, log.ErrCorrupt) || errors.Is(err, layout.ErrInvalid) {
+		a.o.Warn(fmt.Sprintf("failed to upload the records from offset %d again: %v", from, err))
+		a.schedule.replaceAt = now.Monotonic.Add(recheckInterval)
 		return nil
-	case !r.repair && (len(objects) == 0 || objects[len(objects)-1].End <= m.End): // beginRound has found a batch there.
-		a.sweepSoon(now)
-		return corruptAt(m.End, "a read has ended before the records to upload")
-	}
-	replaced := m.Extents[len(r.kept):]
-	epochs := slices.Concat(m.Epochs, tierlog.Between(r.epochs, m.End, r.chunk.Next)) // The replica may have lost the earlier ones.
-	if len(r.kept) == 0 {
-		m.Start, m.BorrowedBelow = max(m.Start, r.from), 0
-	}
-	m.Extents, m.End = slices.Concat(r.kept, objects), objects[len(objects)-1].End
-	m.Epochs = tierlog.Between(epochs, m.Start, m.End)
-	if err := a.fold(ctx, &m); err != nil {
-		a.sweepSoon(now)
-		return err
-	}
-	if _, _, err := a.state(); err != nil { // After a truncation, the chunk may have held other records.
-		a.sweepSoon(now)
-		return err
-	}
-	if slices.ContainsFunc(replaced, layout.Extent.IsPage) {
-		a.sweepSoon(now)
-	}
-	if err = a.commit(ctx, now, &m, replaced); err == nil && r.repair {
-		a.o.Warn("uploaded the partition again: " + a.schedule.lost.Error())
-		a.schedule.lost = nil
 	}
 	return err
 }
 
+func (a *Archiver) uploadRound(ctx context.Context, now Time, p Policy, planned round) error {
+	r, err := a.beginRound(now, p, planned)
+	if r == nil || err != nil {
+		return err
+	}
+	defer r.chunk.Release()
+	a.schedule.lastUpload = now.Monotonic
+	m, err := a.putRound(ctx, now, r)
+	if err == nil {
+		_, _, err = a.state() // After a truncation, the chunk may have held other records.
+	}
+	if err != nil {
+		a.sweepSoon(now)
+		return err
+	}
+	replaced := slices.DeleteFunc(slices.Clone(a.manifest.Extents), func(e layout.Extent) bool {
+		return len(r.kept) > 0 && e.Base < r.from
+	})
+	if r.replacement || slices.ContainsFunc(replaced, layout.Extent.IsPage) {
+		a.sweepSoon(now)
+	}
+	if r.replacement && m.Tiered { // A running restore may have borrowed the old objects.
+		m.KeepUntilMs = max(m.KeepUntilMs, now.WallMillis+sweepInterval.Milliseconds())
+		replaced = nil
+	}
+	return a.commit(ctx, now, m, replaced)
+}
+
+// putRound uploads a round, and returns the manifest that lists it.
+func (a *Archiver) putRound(ctx context.Context, now Time, r *round) (*layout.Manifest, error) {
+	m := *a.manifest
+	if r.chunk.Bytes == 0 || r.chunk.Next < m.End || r.chunk.Next == m.End && !r.replacement {
+		return nil, corruptAt(r.chunk.Next, "a read has ended before the records to upload")
+	}
+	r.open = openTransactions{}
+	if r.state.TombstonesRemovedBelow <= m.End { // Otherwise compaction may have removed their markers.
+		for _, t := range m.Open {
+			r.open[t.ProducerID] = t
+		}
+	}
+	objects, err := a.putObjects(ctx, now, r)
+	if err != nil {
+		return nil, err
+	}
+	// The replica may have lost the earlier epochs.
+	epochs := slices.Concat(m.Epochs, tierlog.Between(r.epochs, m.End, r.chunk.Next))
+	if len(r.kept) == 0 {
+		m.Start, m.BorrowedBelow, m.CompactedBelow = max(m.Start, r.from), 0, min(r.state.CompactedBelow, r.state.End)
+	}
+	if r.state.Compacted {
+		m.CompactedBelow = 0
+	}
+	m.Extents, m.End = slices.Concat(r.kept, objects), objects[len(objects)-1].End
+	m.Epochs = tierlog.Between(epochs, m.Start, m.End)
+	m.Open = r.open.decide(r.aborts, m.End)
+	m.Missing = m.Missing.Within(m.Start, r.from)
+	return &m, a.fold(ctx, &m)
+}
+
 // beginRound returns nil if there is nothing to upload.
-func (a *Archiver) beginRound(now Time, p Policy) (r *round, err error) {
+func (a *Archiver) beginRound(now Time, p Policy, next round) (r *round, err error) {
 	m := a.manifest
 	err = a.o.Replica(func(replica exec.Archive) (err error) {
 		s, l := replica.State(), replica.Log()
-		if s.EpochStart != a.epochStart || m.End < s.LocalStart || !a.schedule.due(now, p, s, m) {
+		_, replace := a.schedule.replacementDue(now, p, s, m)
+		changed := s.EpochStart != a.epochStart || next.from < s.LocalStart || replace != next.replacement
+		if changed || !a.schedule.due(now, p, s, m) {
 			return nil
 		}
 		defer func() { l.Suspect(err) }()
-		next := round{kept: m.Extents, from: m.End, log: l, epochs: replica.Epochs(), gaps: l.MayHaveGaps(), repair: a.schedule.canRepair(p, s, m)}
-		a.schedule.repairDue = a.schedule.repairDue && !next.repair
+		next.log, next.state, next.epochs, next.gaps = l, s, replica.Epochs(), l.MayHaveGaps()
 		maxBytes, abortLimit, below := int(a.o.ObjectBytes), maxAborts, s.Stable
-		if !next.repair && !a.schedule.goal.complete {
+		if !next.replacement && !a.schedule.goal.complete {
 			below = min(below, s.Sealed)
 		}
 		// A round that ends below minEnd would drop uploaded records, or could lack a key whose newer record comes later.
 		start, minEnd := max(s.Start, m.Start), max(m.End, s.CompactedBelow)
 		switch n := len(m.Extents); {
-		case next.repair, s.Start == s.LocalStart && mustReplace(m, s, l, a.o.ObjectBytes):
+		case s.Start == s.LocalStart && mustReplace(m, s, l, a.o.ObjectBytes):
 			next.kept, next.from = nil, start
 			fallthrough
-		case minEnd > m.End:
+		case next.replacement, minEnd > m.End:
 			maxBytes, abortLimit, below = math.MaxInt, math.MaxInt32, s.Stable
 		case s.Compacted:
 			maxBytes, below = math.MaxInt, s.Stable
@@ -117,15 +156,12 @@ func (a *Archiver) beginRound(now Time, p Policy) (r *round, err error) {
 			next.kept, next.from = m.Extents[:n-1], m.Extents[n-1].Base
 		}
 		if err := checkIntact(l, next.from, minEnd); err != nil {
-			if next.repair { // The loss stays reported, and the next round uploads the new records.
-				return nil
-			}
 			return err
 		}
 		if next.aborts, below, err = l.Aborts(next.from, below, abortLimit); err != nil {
 			return err
 		}
-		if !next.repair {
+		if !next.replacement {
 			if empty, err := isEmpty(l, m.End, below); err != nil {
 				return err
 			} else if empty {

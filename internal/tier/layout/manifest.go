@@ -17,6 +17,8 @@ const (
 	PageExtents = 64
 	// MaxExtents limits the extents of a manifest, and so a partition to about a million objects.
 	MaxExtents = 16 << 10
+	// MaxOpenTransactions limits Manifest.Open in the bucket.
+	MaxOpenTransactions = 5000
 	// MaxManifestBytes limits what is read of a manifest.
 	MaxManifestBytes = 4 << 20
 	// MaxPageBytes limits what is read of a page.
@@ -45,14 +47,28 @@ type Manifest struct {
 	End     ident.Offset  `json:"end"`
 	Epochs  []epoch.Entry `json:"epochs,omitempty"`
 	Extents []Extent      `json:"extents,omitempty"`
+	// Open has the transactions whose markers lie at or beyond End. It is nil, rather than empty, if they are unknown.
+	Open []Transaction `json:"open,omitzero"`
+	// Missing has the offsets whose objects the last sweep found missing or corrupt.
+	Missing Ranges `json:"missing,omitempty"`
+	// CompactedBelow is how far the log had been compacted when all of it was uploaded after compaction had ended.
+	CompactedBelow ident.Offset `json:"compactedBelow,omitempty"`
 	// BorrowedBelow ends the records whose objects are still in the source of a restore.
 	BorrowedBelow ident.Offset `json:"borrowedBelow,omitempty"`
-	// KeepUntilMs suspends the removal of unreferenced objects, after the log has lost records that were uploaded.
+	// KeepUntilMs suspends the removal of unreferenced objects, which a restore may still need.
 	KeepUntilMs int64 `json:"keepUntilMs,omitempty"`
-	// Superseded names the copy of the manifest from before the latest such loss. It is unreferenced too.
+	// Superseded names the copy of the manifest from before the log last lost uploaded records. It is unreferenced too.
 	Superseded string `json:"superseded,omitempty"`
 	// DroppedBelow is the highest End of an earlier manifest whose records were removed on purpose. A replica may have dropped its copy.
 	DroppedBelow ident.Offset `json:"droppedBelow,omitempty"`
+}
+
+// Transaction is one that has ended, with its first offset and its outcome.
+type Transaction struct {
+	ProducerID    int64        `json:"id"`
+	ProducerEpoch int16        `json:"epoch"`
+	First         ident.Offset `json:"first"`
+	Aborted       bool         `json:"aborted,omitempty"`
 }
 
 // Keeps reports whether a superseded manifest may still need an extent.
@@ -79,6 +95,9 @@ type Extent struct {
 // IsPage reports whether the extent lists others.
 func (e Extent) IsPage() bool { return strings.HasSuffix(e.Name, Page) }
 
+// Range returns its offsets.
+func (e Extent) Range() Range { return Range{e.Base, e.End} }
+
 // Key is relative to the partition.
 func (e Extent) Key() string { return DataDir + e.Name }
 
@@ -99,7 +118,13 @@ func (m *Manifest) Bytes() (bytes int64) {
 func (m *Manifest) Borrows(e Extent) bool { return !e.IsPage() && e.Base < m.BorrowedBelow }
 
 // Encode returns a line with the format and the checksum, followed by JSON.
-func (m *Manifest) Encode() []byte { return seal(manifestMagic, m) }
+func (m *Manifest) Encode() []byte {
+	stored := *m
+	if len(stored.Open) > MaxOpenTransactions {
+		stored.Open = nil
+	}
+	return seal(manifestMagic, stored)
+}
 
 // ParseManifest decodes and validates a manifest.
 func ParseManifest(data []byte) (*Manifest, error) {
@@ -114,6 +139,11 @@ func ParseManifest(data []byte) (*Manifest, error) {
 	if m.Start < 0 || m.End < m.Start || (n == 0) != (m.Start == m.End) || n > MaxExtents || m.BorrowedBelow > m.End ||
 		n > 0 && (m.Extents[0].Base > m.Start || m.Extents[0].End <= m.Start || m.Extents[n-1].End != m.End) {
 		return nil, invalidf("%d extents do not cover the offsets from %d to %d", n, m.Start, m.End)
+	}
+	for _, t := range m.Open {
+		if t.ProducerID < 0 || t.First < 0 || t.First >= m.End {
+			return nil, invalidf("the transaction of producer %d at offset %d is malformed", t.ProducerID, t.First)
+		}
 	}
 	return &m, checkExtents(m.Extents)
 }

@@ -62,6 +62,7 @@ type Partition struct {
 	// tiers is log together with the offsets that only the bucket has, and is what the core sees.
 	tiers   *tierlog.Log
 	tiering Tiering
+	bucket  bucketState
 	seed    *tierlog.Seed // of the fetch response that is being used
 
 	eff       replication.Effects
@@ -104,6 +105,8 @@ type Output struct {
 	SharedFlush bool
 	// Chores: with ChoresApart, call BeginChores; none are under way.
 	Chores bool
+	// Evict: the archiver has confirmed an eviction, so call EvictConfirmed again.
+	Evict bool
 	// HighWatermark has moved: worth a checkpoint.
 	HighWatermark bool
 	Facts         []replication.Fact

@@ -84,6 +84,7 @@ func (p *Partition) describeLog(now ident.Instant, from ident.Offset) (l replica
 		l.TombstonesRemovedBelow = removed
 	}
 	l.CompactionBasis, l.Uploaded = p.basisBeyond(from), p.core.Uploaded()
+	l.UploadsLostBelow = p.core.UploadsLostBelow()
 	if damage := p.log.Damage(); len(damage) > 0 {
 		l.CorruptBelow = damage[len(damage)-1].To
 	}

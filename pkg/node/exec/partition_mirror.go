@@ -80,8 +80,12 @@ func (m MirrorLog) AbortMarkers() []batch.Marker { return m.p.log.Producers().Ab
 
 // AbortTransactions appends a marker for each open transaction. nowMs is the wall clock in ms since 1970.
 func (m MirrorLog) AbortTransactions(nowMs int64) error {
+	markers, err := m.p.closingMarkers()
+	if err != nil {
+		return err
+	}
 	var batches []byte
-	for _, marker := range m.p.log.Producers().AbortMarkers() {
+	for _, marker := range markers {
 		batches = append(batches, marker.Batch(nowMs)...)
 	}
 	return m.write(func(e ident.Epoch) (log.AppendInfo, error) { return m.p.log.AppendAsCoordinator(batches, e) })

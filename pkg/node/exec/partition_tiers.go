@@ -1,6 +1,9 @@
 package exec
 
 import (
+	"slices"
+
+	"github.com/highwater-io/highwater/internal/tier/layout"
 	"github.com/highwater-io/highwater/internal/tier/tierlog"
 	"github.com/highwater-io/highwater/pkg/epoch"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -15,6 +18,14 @@ type Tiering struct {
 	// HoldRecovering keeps a leader that is Recovering from serving until Archive.Release. The bucket may have committed records
 	// that it lacks, and it must not give their offsets to new ones.
 	HoldRecovering bool
+}
+
+// bucketState is what a leader and its archiver exchange. It ends with the leader epoch.
+type bucketState struct {
+	// evictionDue ends the records that wait for the archiver's check, and confirmed those that have just passed it.
+	evictionDue, confirmed ident.Offset
+	// manifest is nil until the archiver has compared it with the log.
+	manifest *layout.Manifest
 }
 
 // SetTiering applies a topic's configs. The caller applies the metadata of the same image before it releases its mutex.
@@ -40,6 +51,9 @@ func (p *Partition) Epochs() []epoch.Entry { return p.tiers.Epochs() }
 // ApplyMetadata takes over a committed state of the partition, known already or new.
 func (p *Partition) ApplyMetadata(now ident.Instant, m replication.MetadataChanged) {
 	serving := p.core.Role() == replication.Leader && p.core.LeaderEpoch() == m.LeaderEpoch
+	if !serving {
+		p.bucket = bucketState{}
+	}
 	m.Held = p.tiering.HoldRecovering && m.Recovering && m.Leader == p.cfg.Replication.Self && !serving
 	p.step(now, m)
 	if !p.tiering.Enabled && p.tiers.HasRemote() && p.core.Role() == replication.Leader {
@@ -107,30 +121,68 @@ func (p *Partition) receiveSeed(data []byte) ident.Offset {
 // Evict drops the oldest local segments that are beyond a limit and that the bucket has, and returns their size. nowMs is in ms
 // since 1970.
 func (p *Partition) Evict(now ident.Instant, nowMs int64, limits log.Limits) int64 {
-	// If compaction has removed tombstones that are not uploaded, this replica would have to upload its whole log again as leader.
-	if !p.tiering.Enabled || p.closed || p.failure != nil || p.log.TombstonesRemovedBelow() > p.core.Uploaded() {
+	return p.evictBelow(now, p.evictionEnd(now, nowMs, limits, p.core.Uploaded()))
+}
+
+// EvictConfirmed is Evict, except that a leader first has its archiver check that the objects still exist. Output.Evict
+// then requests another call.
+func (p *Partition) EvictConfirmed(now ident.Instant, nowMs int64, limits log.Limits) int64 {
+	if p.core.Role() != replication.Leader {
+		return p.Evict(now, nowMs, limits)
+	}
+	bytes := p.evictBelow(now, p.evictionEnd(now, nowMs, limits, min(p.bucket.confirmed, p.core.Uploaded())))
+	p.bucket.confirmed = 0
+	p.bucket.evictionDue = p.evictionEnd(now, nowMs, limits, p.core.Uploaded())
+	return bytes
+}
+
+// evictionEnd returns the offset, at most upTo, below which to drop the local records, or 0.
+func (p *Partition) evictionEnd(now ident.Instant, nowMs int64, limits log.Limits, upTo ident.Offset) ident.Offset {
+	if !p.tiering.Enabled || p.closed || p.failure != nil {
+		return 0
+	}
+	end, err := p.log.EvictionEnd(nowMs, limits, upTo)
+	if err != nil || end <= p.log.StartOffset() {
+		p.evictionFailed(now, err)
+		return 0
+	}
+	// The objects can be those of a replica that has compacted less. Their values must not be followed by local segments
+	// that lack the tombstones, so those segments go together.
+	if removed := p.log.TombstonesRemovedBelow(); removed > end {
+		ends := append(p.log.Segments(), p.log.EndOffset())
+		i, _ := slices.BinarySearch(ends, removed)
+		if i == len(ends) || ends[i] > upTo {
+			return 0
+		}
+		return ends[i]
+	}
+	return end
+}
+
+func (p *Partition) evictBelow(now ident.Instant, end ident.Offset) (bytes int64) {
+	if end == 0 {
 		return 0
 	}
 	size := p.log.Size()
-	end, err := p.log.RetentionEnd(nowMs, limits, p.core.Uploaded())
-	if err == nil && end > p.log.StartOffset() {
-		err = p.tiers.Evict(end)
-	}
-	if err != nil && !p.suspect(err) {
-		p.step(now, p.fail("drop uploaded segments", err))
-	}
+	p.evictionFailed(now, p.tiers.Evict(end))
 	return size - p.log.Size()
 }
 
-// retainTiered is DeleteOldSegments for a log that is or was tiered. While the bucket alone has the oldest records, retention is
-// up to the leader's archiver, which knows their age and size.
+func (p *Partition) evictionFailed(now ident.Instant, err error) {
+	if err != nil && !p.suspect(err) {
+		p.step(now, p.fail("drop uploaded segments", err))
+	}
+}
+
+// retainTiered is DeleteOldSegments for a log that is or was tiered. Only the leader's archiver knows the age and size
+// of the records that are not local. But if a local segment is beyond the size limit, then so are all of those.
 func (p *Partition) retainTiered(now ident.Instant, nowMs int64, limits log.Limits) (segments int, bytes int64, err error) {
 	if p.tiers.HasRemote() {
-		return 0, 0, nil
+		limits.Ms = -1
 	}
 	segments, bytes = len(p.log.Segments()), p.log.Size()
 	end, err := p.log.RetentionEnd(nowMs, limits, p.core.HighWatermark())
-	if err == nil && end > p.StartOffset() {
+	if err == nil && end > p.log.StartOffset() {
 		p.step(now, p.raiseStart(end))
 	}
 	if err == nil && !p.tiering.Enabled {

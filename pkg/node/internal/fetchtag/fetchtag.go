@@ -22,6 +22,7 @@ const (
 	basisEnd
 	basisEpoch
 	uploaded
+	uploadsLostBelow
 )
 
 // SetLogStartPending adds replication.FetchPosition.LogStartPending to a request.
@@ -69,6 +70,9 @@ func SetLeaderLog(tags *kmsg.Tags, l replication.LeaderLog) {
 	if l.Uploaded > 0 {
 		set(tags, uploaded, l.Uploaded)
 	}
+	if l.UploadsLostBelow > 0 {
+		set(tags, uploadsLostBelow, l.UploadsLostBelow)
+	}
 	SetCompactionBasis(tags, l.CompactionBasis)
 }
 
@@ -78,6 +82,7 @@ func LeaderLog(tags *kmsg.Tags) (l replication.LeaderLog) {
 	l.TombstonesRemovedBelow, _ = get(tags, tombstonesRemovedBelow)
 	l.Hold.From, l.Hold.Active = get(tags, tombstonesHeldFrom)
 	l.Uploaded, _ = get(tags, uploaded)
+	l.UploadsLostBelow, _ = get(tags, uploadsLostBelow)
 	l.CompactionBasis = CompactionBasis(tags)
 	return l
 }

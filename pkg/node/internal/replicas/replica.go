@@ -36,8 +36,8 @@ type Replica struct {
 	leadershipWait leadershipWait
 	// toldHighWatermark and toldLogStart are those that the readers that are parked here were told of.
 	toldHighWatermark, toldLogStart ident.Offset
-	// uploaded is the last end of uploads that the readers and maintenance were told of.
-	uploaded ident.Offset
+	// uploaded and lostBelow are the state of the bucket that the readers and maintenance were last notified of.
+	uploaded, lostBelow ident.Offset
 }
 
 func newReplica(m *Manager, topic, dir string, p *exec.Partition) *Replica {
@@ -137,8 +137,8 @@ func (r *Replica) drain(now ident.Instant) *deferredEffects {
 	} else if out.Flush {
 		r.manager.flusher.want(r)
 	}
-	uploaded := r.partition.Core().Uploaded()
-	if out.Chores || uploaded > r.uploaded && !r.closed {
+	uploaded, lostBelow := r.partition.Core().Uploaded(), r.partition.Core().UploadsLostBelow()
+	if out.Chores || (out.Evict || uploaded > r.uploaded) && !r.closed {
 		r.manager.maintenance.want(r)
 	}
 	for _, c := range out.Completed {
@@ -163,8 +163,9 @@ func (r *Replica) drain(now ident.Instant) *deferredEffects {
 			after.woken = append(after.woken, w)
 		}
 	}
-	if hw, start := r.partition.HighWatermark(), r.partition.StartOffset(); hw != r.toldHighWatermark || start != r.toldLogStart || uploaded != r.uploaded {
-		r.toldHighWatermark, r.toldLogStart, r.uploaded = hw, start, uploaded
+	hw, start := r.partition.HighWatermark(), r.partition.StartOffset()
+	if hw != r.toldHighWatermark || start != r.toldLogStart || uploaded != r.uploaded || lostBelow != r.lostBelow {
+		r.toldHighWatermark, r.toldLogStart, r.uploaded, r.lostBelow = hw, start, uploaded, lostBelow
 		for _, w := range r.fetches {
 			if w.Session() != nil {
 				after.news = append(after.news, w)

@@ -62,7 +62,7 @@ func (m *Manager) applyRetention(r *Replica, byTime bool) {
 		_ = p.Log().SetSettings(m.fittedLogSettings(m.topicSet(image, r.topic), values)) // applyPartition logs invalid settings.
 		if p.Tiered() {
 			// Total retention comes first, or it would have to delete the same records from the bucket later.
-			defer m.evict(now, p, log.Limits{Ms: values.LocalRetentionMs, Bytes: values.LocalRetentionBytes}, "retention")
+			defer m.evict(now, p, log.Limits{Ms: values.LocalRetentionMs, Bytes: values.LocalRetentionBytes})
 		}
 		if !values.Delete || !byTime && values.RetentionBytes < 0 {
 			return

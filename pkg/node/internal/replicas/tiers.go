@@ -97,11 +97,10 @@ func (r *Replica) searchRemote(ctx context.Context, timestamp int64, local log.T
 	return local, hit, err
 }
 
-// evict drops uploaded segments. The replica's mutex is held.
-func (m *Manager) evict(now ident.Instant, p *exec.Partition, limits log.Limits, cause string) int64 {
-	bytes := p.Evict(now, m.clock.WallMillis(), limits)
-	m.metrics.evicted.WithLabelValues(cause).Add(float64(bytes))
-	return bytes
+// evict applies the local retention. The replica's mutex is held.
+func (m *Manager) evict(now ident.Instant, p *exec.Partition, limits log.Limits) {
+	bytes := p.EvictConfirmed(now, m.clock.WallMillis(), limits)
+	m.metrics.evicted.WithLabelValues("retention").Add(float64(bytes))
 }
 
 // A volume is under pressure below lowFreePercent of free space beyond the reserve, and is then relieved up to highFreePercent.
@@ -143,7 +142,10 @@ func (m *Manager) relieve(bytes int64) {
 	for i := 0; i < len(all) && bytes > 0 && all[i].size > 0; i++ {
 		all[i].do(func(now ident.Instant, p *exec.Partition) {
 			keep := max(p.Log().Size()-bytes-p.Log().Settings().SegmentBytes, 0)
-			bytes -= m.evict(now, p, log.Limits{Ms: -1, Bytes: keep}, "pressure")
+			// This waits for no confirmation, because it must also work while the store is down.
+			freed := p.Evict(now, m.clock.WallMillis(), log.Limits{Ms: -1, Bytes: keep})
+			m.metrics.evicted.WithLabelValues("pressure").Add(float64(freed))
+			bytes -= freed
 		})
 	}
 }

@@ -268,6 +268,7 @@ func (s *Service) noteRead(key itemKey, err error) {
 	switch {
 	case err == nil || s.ctx.Err() != nil:
 	case errors.Is(err, layout.ErrInvalid):
+		s.suspect(key.partition, err)
 		s.o.Metrics.readErrors.WithLabelValues("invalid").Inc()
 		s.invalidLog.Do(func() {
 			s.o.Logger.Error("failed to read an object", "topicID", key.partition.Topic, "index", key.partition.Index, "error", err)

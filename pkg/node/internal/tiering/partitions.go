@@ -35,7 +35,7 @@ type partition struct {
 	policy     atomic.Pointer[archive.Policy]
 	status     atomic.Pointer[archive.Status]
 
-	// busy is set by the goroutine that uses archiver and logged. Only the archiver's History needs no such ownership.
+	// busy is set by the goroutine that uses archiver and logged. Only the archiver's History and Suspect need no such ownership.
 	busy     atomic.Bool
 	archiver *archive.Archiver
 	logged   string
@@ -198,7 +198,16 @@ func (s *Service) WithHistory(ctx context.Context, id ident.TopicPartition, f fu
 		return err
 	}
 	defer s.lookups.Release(1)
-	return f(ctx, history)
+	err := f(ctx, history)
+	s.suspect(id, err)
+	return err
+}
+
+// suspect has the partition's archiver check the bucket if a read has met an invalid object.
+func (s *Service) suspect(id ident.TopicPartition, err error) {
+	if p := s.partition(id); p != nil {
+		p.archiver.Suspect(err)
+	}
 }
 
 func (s *Service) history(id ident.TopicPartition) (archive.History, bool) {
