@@ -8,6 +8,8 @@ const (
 	EventMirrorStopped = "MirrorStopped"
 	// EventMirrorGap (Mirror, Warning): status.gaps has a new entry.
 	EventMirrorGap = "MirrorGap"
+	// EventMirrorNotice (Mirror, Warning): status.notices has gained UnmatchedPattern, NotTiered or ConfigReplaced.
+	EventMirrorNotice = "MirrorNotice"
 	// EventRecordsDiscarded (Mirror, Warning): spec.resync is being applied, so the brokers discard what the source lacks.
 	EventRecordsDiscarded = "RecordsDiscarded"
 	// EventTopicsPromoted (Mirror, Normal): topics accept producers, and have all records of the source.

@@ -25,15 +25,23 @@ type MirrorSpec struct {
 	ReplicaSetRef LocalReplicaSetReference `json:"replicaSetRef"`
 
 	// source is the cluster to copy from. The brokers connect to it as consumers, and change nothing there.
+	// The operator reads its Secrets every 30 s. While one is missing or unusable, the copy stops.
 	// +required
 	Source MirrorSource `json:"source"`
 
 	// topics selects the topics to copy, including those that are created later. Names that start with __ are never
-	// selected. A topic that no longer matches is still copied until it is promoted or deleted.
+	// selected. A topic that no longer matches is still copied until it is promoted or deleted. Topics are added only
+	// while all brokers respond. Unless a Topic has adopted it, a copy follows the source's cleanup.policy,
+	// compression.type, delete.retention.ms, max.compaction.lag.ms, max.message.bytes, message.timestamp.after.max.ms,
+	// message.timestamp.before.max.ms, message.timestamp.type, min.cleanable.dirty.ratio, min.compaction.lag.ms,
+	// retention.bytes, retention.ms and segment.ms, and clients cannot change them. With a bucket, it also gets
+	// remote.storage.enable, local.retention.bytes and local.retention.ms, unless it has its own.
 	// +required
 	Topics NameSelector `json:"topics"`
 
-	// groups selects the consumer groups whose offsets in the mirrored topics are copied. Defaults to all.
+	// groups selects the consumer groups whose offsets in the mirrored topics are copied. Defaults to all, and an
+	// empty include selects none. An offset beyond the end of the copy is lowered to that end. The offsets in a topic
+	// with SourceTruncated are not copied.
 	// +optional
 	Groups *NameSelector `json:"groups,omitempty"`
 
@@ -50,7 +58,8 @@ type MirrorSpec struct {
 
 	// existingTopics controls a selected topic that the ReplicaSet already has. Skip, the default, only reports it. TakeOver
 	// makes it read-only, compares it with the source, and continues after the records that both have. Use that for a
-	// failback. A topic that this Mirror has promoted, or that promotion selects, is not taken over.
+	// failback. A topic is not taken over while the source copies it or promotion selects it, nor if it was promoted
+	// by a Mirror of this name or after this Mirror was created.
 	// +optional
 	ExistingTopics ExistingTopicsPolicy `json:"existingTopics,omitempty"`
 
@@ -165,7 +174,7 @@ const (
 )
 
 // MirrorResync consents once to discarding records. It applies to the topics that are stopped with SourceTruncated,
-// SourceRecreated, Diverged or OvertakenByRetention, and expires for those that are copying.
+// SourceRecreated, Diverged or OvertakenByRetention or have RecordsMissing, and expires for the others.
 type MirrorResync struct {
 	// topics lists patterns for the topics.
 	// +required
@@ -197,12 +206,20 @@ type MirrorPromotion struct {
 	// +required
 	Mode PromotionMode `json:"mode"`
 
-	// topics lists patterns for the topics to promote. Defaults to all.
+	// topics lists patterns for the topics to promote. Defaults to all. In the mode Planned, matching topics that appear
+	// in the source later are copied and then promoted too.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=64
 	Topics []NamePattern `json:"topics,omitempty"`
+
+	// exclude lists patterns for topics that stay mirrored and do not delay the others, such as a heartbeat topic. It
+	// takes precedence over topics.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=64
+	Exclude []NamePattern `json:"exclude,omitempty"`
 
 	// quietPeriod is for how long a topic's source must receive no record before a planned promotion, from 5s to 1h.
 	// Defaults to 10s.
@@ -249,21 +266,42 @@ type MirrorStatus struct {
 	LagRecords int64 `json:"lagRecords"`
 
 	// activeGroups is the number of groups whose offsets are not copied because they have members in this cluster.
+	// Once empty, such a group gets the source's offsets, except where it has read further.
 	// +optional
 	ActiveGroups int32 `json:"activeGroups,omitempty"`
 
-	// problems lists up to 20 topics that are not copied or have a conflicting config, and why.
+	// problems lists up to 20 topics: those without a copy, then those that have stopped, then those that lack records
+	// or have a conflicting config. If the source is gone, a forced promotion may know only these as never copied.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=20
 	Problems []MirrorFinding `json:"problems,omitempty"`
 
 	// gaps lists up to 20 topics whose copy may differ from the source although it continues. An entry remains until the
-	// topic is deleted or taken over.
+	// topic is deleted or taken over. RecordsMissing has an entry for each partition, which also ends with a resync.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=20
 	Gaps []MirrorFinding `json:"gaps,omitempty"`
+
+	// notices lists what to check before a promotion. They affect no condition, and remain while the source is unreachable.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=20
+	Notices []MirrorNotice `json:"notices,omitempty"`
+}
+
+// MirrorNotice is a difference from the source that may be intended.
+type MirrorNotice struct {
+	// reason is UnmatchedPattern, NotTiered, ConfigReplaced, ActiveGroups, Omitted or NotTakenOver.
+	// +required
+	// +kubebuilder:validation:MaxLength=64
+	Reason string `json:"reason"`
+
+	// message has the first names and the remedy.
+	// +required
+	// +kubebuilder:validation:MaxLength=1024
+	Message string `json:"message"`
 }
 
 // MaxMirrorFindings limits each list of a MirrorStatus.
@@ -286,7 +324,8 @@ type MirrorFinding struct {
 	// +kubebuilder:validation:Minimum=0
 	Partition *int32 `json:"partition,omitempty"`
 
-	// reason is that of the condition CaughtUp for a problem, and RecordsSkipped or TombstonesMayBeMissing for a gap.
+	// reason is that of the condition CaughtUp for a problem, and RecordsSkipped, RecordsMissing, MarkerMissing or
+	// TombstonesMayBeMissing for a gap.
 	// +required
 	// +kubebuilder:validation:MaxLength=64
 	Reason string `json:"reason"`

@@ -68,14 +68,17 @@ spec:
                 description: |-
                   existingTopics controls a selected topic that the ReplicaSet already has. Skip, the default, only reports it. TakeOver
                   makes it read-only, compares it with the source, and continues after the records that both have. Use that for a
-                  failback. A topic that this Mirror has promoted, or that promotion selects, is not taken over.
+                  failback. A topic is not taken over while the source copies it or promotion selects it, nor if it was promoted
+                  by a Mirror of this name or after this Mirror was created.
                 enum:
                 - Skip
                 - TakeOver
                 type: string
               groups:
-                description: groups selects the consumer groups whose offsets in the
-                  mirrored topics are copied. Defaults to all.
+                description: |-
+                  groups selects the consumer groups whose offsets in the mirrored topics are copied. Defaults to all, and an
+                  empty include selects none. An offset beyond the end of the copy is lowered to that end. The offsets in a topic
+                  with SourceTruncated are not copied.
                 properties:
                   exclude:
                     description: exclude lists patterns that take precedence.
@@ -112,6 +115,19 @@ spec:
                 description: promotion turns mirrored topics into ordinary ones, which
                   accept producers. That cannot be undone.
                 properties:
+                  exclude:
+                    description: |-
+                      exclude lists patterns for topics that stay mirrored and do not delay the others, such as a heartbeat topic. It
+                      takes precedence over topics.
+                    items:
+                      description: NamePattern is a regular expression in RE2 syntax
+                        that must match a whole name.
+                      maxLength: 256
+                      minLength: 1
+                      type: string
+                    maxItems: 64
+                    type: array
+                    x-kubernetes-list-type: atomic
                   mode:
                     description: |-
                       mode Planned waits until all selected topics have all records and no open transaction, their source has been idle for
@@ -129,8 +145,9 @@ spec:
                     minLength: 2
                     type: string
                   topics:
-                    description: topics lists patterns for the topics to promote.
-                      Defaults to all.
+                    description: |-
+                      topics lists patterns for the topics to promote. Defaults to all. In the mode Planned, matching topics that appear
+                      in the source later are copied and then promoted too.
                     items:
                       description: NamePattern is a regular expression in RE2 syntax
                         that must match a whole name.
@@ -194,8 +211,9 @@ spec:
                 - topics
                 type: object
               source:
-                description: source is the cluster to copy from. The brokers connect
-                  to it as consumers, and change nothing there.
+                description: |-
+                  source is the cluster to copy from. The brokers connect to it as consumers, and change nothing there.
+                  The operator reads its Secrets every 30 s. While one is missing or unusable, the copy stops.
                 properties:
                   bootstrapServers:
                     description: bootstrapServers lists addresses as host:port.
@@ -292,7 +310,12 @@ spec:
               topics:
                 description: |-
                   topics selects the topics to copy, including those that are created later. Names that start with __ are never
-                  selected. A topic that no longer matches is still copied until it is promoted or deleted.
+                  selected. A topic that no longer matches is still copied until it is promoted or deleted. Topics are added only
+                  while all brokers respond. Unless a Topic has adopted it, a copy follows the source's cleanup.policy,
+                  compression.type, delete.retention.ms, max.compaction.lag.ms, max.message.bytes, message.timestamp.after.max.ms,
+                  message.timestamp.before.max.ms, message.timestamp.type, min.cleanable.dirty.ratio, min.compaction.lag.ms,
+                  retention.bytes, retention.ms and segment.ms, and clients cannot change them. With a bucket, it also gets
+                  remote.storage.enable, local.retention.bytes and local.retention.ms, unless it has its own.
                 properties:
                   exclude:
                     description: exclude lists patterns that take precedence.
@@ -330,8 +353,9 @@ spec:
             description: status is the observed state of the mirror.
             properties:
               activeGroups:
-                description: activeGroups is the number of groups whose offsets are
-                  not copied because they have members in this cluster.
+                description: |-
+                  activeGroups is the number of groups whose offsets are not copied because they have members in this cluster.
+                  Once empty, such a group gets the source's offsets, except where it has read further.
                 format: int32
                 maximum: 2147483647
                 minimum: -2147483648
@@ -409,7 +433,7 @@ spec:
               gaps:
                 description: |-
                   gaps lists up to 20 topics whose copy may differ from the source although it continues. An entry remains until the
-                  topic is deleted or taken over.
+                  topic is deleted or taken over. RecordsMissing has an entry for each partition, which also ends with a resync.
                 items:
                   description: MirrorFinding is a finding about a topic.
                   properties:
@@ -426,9 +450,9 @@ spec:
                       minimum: 0
                       type: integer
                     reason:
-                      description: reason is that of the condition CaughtUp for a
-                        problem, and RecordsSkipped or TombstonesMayBeMissing for
-                        a gap.
+                      description: |-
+                        reason is that of the condition CaughtUp for a problem, and RecordsSkipped, RecordsMissing, MarkerMissing or
+                        TombstonesMayBeMissing for a gap.
                       maxLength: 64
                       type: string
                     topic:
@@ -458,6 +482,29 @@ spec:
                   is complete only after that.
                 format: int64
                 type: integer
+              notices:
+                description: notices lists what to check before a promotion. They
+                  affect no condition, and remain while the source is unreachable.
+                items:
+                  description: MirrorNotice is a difference from the source that may
+                    be intended.
+                  properties:
+                    message:
+                      description: message has the first names and the remedy.
+                      maxLength: 1024
+                      type: string
+                    reason:
+                      description: reason is UnmatchedPattern, NotTiered, ConfigReplaced,
+                        ActiveGroups, Omitted or NotTakenOver.
+                      maxLength: 64
+                      type: string
+                  required:
+                  - message
+                  - reason
+                  type: object
+                maxItems: 20
+                type: array
+                x-kubernetes-list-type: atomic
               observedGeneration:
                 description: observedGeneration is the metadata.generation that this
                   status reflects.
@@ -471,8 +518,9 @@ spec:
                 minimum: -2147483648
                 type: integer
               problems:
-                description: problems lists up to 20 topics that are not copied or
-                  have a conflicting config, and why.
+                description: |-
+                  problems lists up to 20 topics: those without a copy, then those that have stopped, then those that lack records
+                  or have a conflicting config. If the source is gone, a forced promotion may know only these as never copied.
                 items:
                   description: MirrorFinding is a finding about a topic.
                   properties:
@@ -489,9 +537,9 @@ spec:
                       minimum: 0
                       type: integer
                     reason:
-                      description: reason is that of the condition CaughtUp for a
-                        problem, and RecordsSkipped or TombstonesMayBeMissing for
-                        a gap.
+                      description: |-
+                        reason is that of the condition CaughtUp for a problem, and RecordsSkipped, RecordsMissing, MarkerMissing or
+                        TombstonesMayBeMissing for a gap.
                       maxLength: 64
                       type: string
                     topic:
