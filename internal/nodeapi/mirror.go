@@ -186,6 +186,8 @@ type MirrorSource struct {
 	Problem   *MirrorProblem `json:"problem,omitempty"`
 	ClusterID string         `json:"clusterId,omitempty"`
 	Topics    []SourceTopic  `json:"topics,omitempty"`
+	// Omitted has the first few names.
+	Omitted MirrorOmitted `json:"omitted,omitzero"`
 }
 
 // SourceTopic is a topic of the source.
@@ -196,6 +198,12 @@ type SourceTopic struct {
 	// Configs has the effective values of the configs that a mirror follows. It is nil if Problem is set.
 	Configs map[string]string `json:"configs,omitempty"`
 	Problem *MirrorProblem    `json:"problem,omitempty"`
+	// Replaced names those of Configs whose value in the source has no equivalent here.
+	Replaced []string `json:"replaced,omitempty"`
+	// Tiering has the tiering configs of a tiered topic. They apply only if this cluster has a bucket.
+	Tiering map[string]string `json:"tiering,omitempty"`
+	// Upstream has the ids of the topics of which this one is a read-only copy, the nearest first.
+	Upstream []ident.UUID `json:"upstream,omitempty"`
 }
 
 // MirrorVerification is the result of comparing a part of a partition with its source.

@@ -59,6 +59,8 @@ type Link struct {
 	// SourceCluster and SourceTopic pin the source. They are zero if it reports no such id.
 	SourceCluster string     `json:"sourceCluster,omitempty"`
 	SourceTopic   ident.UUID `json:"sourceTopic,omitzero"`
+	// Origin is the writable topic at the start of the chain, if the source is itself a copy.
+	Origin ident.UUID `json:"origin,omitzero"`
 	// Compaction is that of the source.
 	Compaction Compaction `json:"compaction,omitzero"`
 	// SeededAtMs is when the last Seeding began, and TakenOverAtMs when Checking did, in ms since 1970.
@@ -95,6 +97,19 @@ type Forced struct {
 	MissingOffsets int64 `json:"missingOffsets"`
 	// CompleteAtMs is a time up to which the copy has all records, in ms since 1970, or 0 if none is known.
 	CompleteAtMs int64 `json:"completeAtMs,omitempty"`
+	// Heads has the first MaxHeads partitions that started later than their source, and MoreHeads counts the others.
+	Heads     []Head `json:"heads,omitempty"`
+	MoreHeads int    `json:"moreHeads,omitempty"`
+}
+
+// MaxHeads keeps a link within its size limit.
+const MaxHeads = 4
+
+// Head has the source's offsets before the start of a partition's copy, which is To.
+type Head struct {
+	Partition int32        `json:"p"`
+	From      ident.Offset `json:"from"`
+	To        ident.Offset `json:"to"`
 }
 
 // ReadOnly reports whether the topic rejects producers.

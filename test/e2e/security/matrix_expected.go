@@ -137,6 +137,7 @@ var routeRules = map[string][]standing{
 	"GET /replicas":            {asOperator, asViewer},
 	"GET /mirrors":             {asOperator, asViewer},
 	"GET /mirrors/verify":      {asOperator, asViewer},
+	"GET /mirrors/omitted":     {asOperator, asViewer},
 	"GET /mirrors/source":      {asOperator},
 	"GET /tiering":             {asOperator, asViewer},
 	"GET /quorum/position":     {asNamedNode, asOtherNode},

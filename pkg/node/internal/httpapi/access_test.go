@@ -55,7 +55,8 @@ func TestEachRouteAdmitsOnlyItsRoles(t *testing.T) {
 		"GET /facts": {"operator"}, "POST /facts/acknowledged": {"operator"}, "GET /replicas": {"operator", "viewer"},
 		"GET /quorum/position": {"node"}, "GET /quorum/snapshot": {"node"}, "GET /startup": {"operator"},
 		"GET /mirrors": {"operator", "viewer"}, "GET /mirrors/verify": {"operator", "viewer"}, "GET /mirrors/source": {"operator"},
-		"GET /tiering": {"operator", "viewer"},
+		"GET /mirrors/omitted": {"operator", "viewer"},
+		"GET /tiering":         {"operator", "viewer"},
 	}
 	ca := mtlstest.NewCA("cluster")
 	clients := map[string]*http.Client{

@@ -22,6 +22,7 @@ const (
 type Mirrors interface {
 	Report() nodeapi.Mirrors
 	Source(ctx context.Context, name string) (nodeapi.MirrorSource, bool)
+	Omitted(ctx context.Context, name string) nodeapi.MirrorOmitted
 	Verify(ctx context.Context, topic string, index int32, from ident.Offset) nodeapi.MirrorVerification
 }
 
@@ -36,6 +37,11 @@ func (s *Server) WithMirrors(mirrors Mirrors) *Server {
 		} else {
 			http.Error(w, "this broker has no configuration for that Mirror yet", http.StatusNotFound)
 		}
+	}))
+	s.handle("GET "+nodeapi.MirrorOmittedPath, limited(1, func(w http.ResponseWriter, r *http.Request) {
+		ctx, cancel := context.WithTimeout(r.Context(), sourceTimeout)
+		defer cancel()
+		writeJSON(w, mirrors.Omitted(ctx, r.FormValue("name")))
 	}))
 	// One at a time, because it holds a piece of the log and the checksums of both sides.
 	s.handle("GET "+nodeapi.MirrorVerifyPath, limited(1, func(w http.ResponseWriter, r *http.Request) {

@@ -81,6 +81,7 @@ func (b *Broker) describeResource(req *wire.Request, image *metadata.Image, aske
 			return rejectedResource(asked, kerr.UnknownTopicOrPartition, "the topic does not exist")
 		}
 		described.Configs = b.defaults.Describe(brokerconfig.TopicSet(image, b.cfg.NodeID, name), query.Names, query.Synonyms, query.Documentation)
+		described.Configs = append(described.Configs, describeUpstream(image, name, query.Names)...)
 	case kind == kmsg.ConfigResourceTypeBroker && name == metadata.ClusterDefault:
 		described.Configs = query.Cluster(image, b.defaults)
 	case kind == kmsg.ConfigResourceTypeBroker && name == self:

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
@@ -49,4 +50,15 @@ func (r *Router) denyMirrored(req *wire.Request, denied *deniedConfigs, kind kms
 		ResourceType: kind, ResourceName: name, ErrorCode: kerr.PolicyViolation.Code, ErrorMessage: new("a Mirror copies the topic; change its configs in the source"),
 	})
 	return true
+}
+
+// describeUpstream returns the config that reveals a mirrored topic's source, if the request names it.
+func describeUpstream(image *metadata.Image, topic string, names []string) []kmsg.DescribeConfigsResponseResourceConfig {
+	if !slices.Contains(names, mirrorlink.UpstreamConfigName) {
+		return nil
+	}
+	return []kmsg.DescribeConfigsResponseResourceConfig{{
+		Name: mirrorlink.UpstreamConfigName, Value: new(mirrorlink.Of(image, topic).Upstream()), ReadOnly: true,
+		Source: kmsg.ConfigSourceDynamicTopicConfig, ConfigType: kmsg.ConfigTypeList,
+	}}
 }

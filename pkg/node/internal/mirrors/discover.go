@@ -4,18 +4,21 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/node/internal/mirrors/source"
-	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
 const (
 	topicsPerDescribe = 200
-	maxConfigBytes    = 64
+	// omittedExamples is the number of omitted names in a description.
+	omittedExamples = 5
+	// groupsTimeout keeps an unreachable broker of the source from delaying the description of the topics.
+	groupsTimeout = 3 * time.Second
 )
 
 // Source describes the topics that a Mirror selects or already copies. It returns false if the broker has no such Mirror.
@@ -25,12 +28,9 @@ func (s *Service) Source(ctx context.Context, name string) (nodeapi.MirrorSource
 	if w == nil {
 		return nodeapi.MirrorSource{}, false
 	}
-	cluster, image := w.client.Cluster(), s.options.Replicas.Image()
+	cluster := w.client.Cluster()
 	defer cluster.Close()
-	m, problem := cluster.Metadata(ctx, nil, func(topic string) bool {
-		link := mirrorlink.Of(image, topic)
-		return w.selectsTopic(topic) || link.Mirror == name && link.ReadOnly()
-	})
+	m, omitted, problem := w.listTopics(ctx, cluster, s.options.Replicas.Image(), omittedExamples)
 	if problem == nil && m.ClusterID == s.options.ClusterID.String() {
 		problem = nodeapi.Problemf(nodeapi.MirrorInvalid, "spec.source.bootstrapServers leads to the ReplicaSet itself, or to a cluster with the same id, such as the original of a restored backup")
 	}
@@ -44,15 +44,22 @@ func (s *Service) Source(ctx context.Context, name string) (nodeapi.MirrorSource
 	}
 	if found.Problem = problem; problem != nil {
 		found.Topics = nil
+		return found, true
 	}
+	ctx, cancel := context.WithTimeout(ctx, groupsTimeout)
+	defer cancel()
+	found.Omitted.Topics = omitted
+	found.Omitted.Groups, found.Omitted.Problem = w.omittedGroups(ctx, m, omittedExamples)
 	return found, true
 }
 
 func describeRequest(topics []string) kmsg.Request {
 	request := kmsg.NewPtrDescribeConfigsRequest()
+	configs := slices.Concat(mirrorlink.FollowedConfigs(), mirrorlink.TieringConfigs(),
+		[]string{mirrorlink.UpstreamConfigName})
 	for _, name := range topics {
 		request.Resources = append(request.Resources, kmsg.DescribeConfigsRequestResource{
-			ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: name, ConfigNames: mirrorlink.FollowedConfigs(),
+			ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: name, ConfigNames: configs,
 		})
 	}
 	return request
@@ -69,24 +76,22 @@ func describedTopics(m source.Metadata, names []string, r *kmsg.DescribeConfigsR
 		case r.Resources[i].ErrorCode != 0:
 			topic.Problem = source.ProblemOf(r.Resources[i].ErrorCode, "the request for the topic's configs")
 		default:
-			topic.Configs, topic.Problem = followedConfigs(r.Resources[i].Configs)
+			values := configValues(r.Resources[i].Configs)
+			topic.Configs, topic.Replaced = mirrorlink.Translate(values)
+			topic.Tiering = mirrorlink.TieringOf(values)
+			topic.Upstream = mirrorlink.ParseUpstream(values[mirrorlink.UpstreamConfigName])
 		}
 		topics = append(topics, topic)
 	}
 	return topics
 }
 
-// followedConfigs fails on a value that it cannot use, because the default in its place could delete records.
-func followedConfigs(configs []kmsg.DescribeConfigsResponseResourceConfig) (map[string]string, *nodeapi.MirrorProblem) {
+func configValues(configs []kmsg.DescribeConfigsResponseResourceConfig) map[string]string {
 	values := map[string]string{}
 	for _, c := range configs {
-		if c.Value == nil || !slices.Contains(mirrorlink.FollowedConfigs(), c.Name) {
-			continue
+		if c.Value != nil {
+			values[c.Name] = *c.Value
 		}
-		if len(*c.Value) > maxConfigBytes || topicconfig.Validate(c.Name, *c.Value) != nil {
-			return nil, nodeapi.Problemf(nodeapi.MirrorInvalid, "the source's %s has a value that is not valid here; change it there", c.Name)
-		}
-		values[c.Name] = *c.Value
 	}
-	return values, nil
+	return values
 }
