@@ -17,6 +17,9 @@ import (
 
 // specWarnings reports where the topic differs from what the spec requests, once per generation and cause.
 func specWarnings(f *facts, next *hwv1alpha1.PartitionStatus) []report.Event {
+	if f.p.OwningMirror() != nil { // Its spec requests nothing.
+		return nil
+	}
 	var warnings []report.Event
 	warn := func(reason, cause, format string, args ...any) {
 		warnings = append(warnings, report.Event{
