@@ -96,21 +96,23 @@ func send(ctx context.Context, admin cluster.Admin, t mirrorplan.Topic, replicat
 
 // linkEvents returns one event for each kind of change.
 func linkEvents(changed []mirrorplan.Topic) (events []report.Event) {
-	add := func(reason string, warning bool, matches func(mirrorplan.Topic) bool, describe func(links []*mirrorlink.Forced) string) {
+	add := func(reason string, warning bool, matches func(mirrorplan.Topic) bool, describe func([]mirrorplan.Topic) string) {
 		var names []string
-		var forced []*mirrorlink.Forced
+		var after []mirrorplan.Topic
 		var key string
 		for _, t := range changed {
 			if t.Next != nil && matches(t) {
-				names, forced, key = append(names, t.Name), append(forced, t.Next.Forced), key+t.Name+t.Next.String()
+				names = append(names, t.Name)
+				after = append(after, mirrorplan.Topic{Name: t.Name, Link: *t.Next})
+				key += t.Name + t.Next.String()
 			}
 		}
 		if len(names) > 0 {
-			events = append(events, report.Event{Reason: reason, Warning: warning, Key: key, Message: fmt.Sprintf("%s: %s", mirrorplan.List(names), describe(forced))})
+			events = append(events, report.Event{Reason: reason, Warning: warning, Key: key, Message: fmt.Sprintf("%s: %s", mirrorplan.List(names), describe(after))})
 		}
 	}
-	text := func(message string) func([]*mirrorlink.Forced) string {
-		return func([]*mirrorlink.Forced) string { return message }
+	text := func(message string) func([]mirrorplan.Topic) string {
+		return func([]mirrorplan.Topic) string { return message }
 	}
 	promoted := func(byForce bool) func(mirrorplan.Topic) bool {
 		return func(t mirrorplan.Topic) bool {
@@ -120,7 +122,10 @@ func linkEvents(changed []mirrorplan.Topic) (events []report.Event) {
 	add(hwv1alpha1.EventTopicsMirrored, false, func(t mirrorplan.Topic) bool { return !t.Linked() }, text("read-only, and following the source"))
 	add(hwv1alpha1.EventRecordsDiscarded, true, func(t mirrorplan.Topic) bool { return t.Next.State == mirrorlink.Discarding },
 		text("discarding the records that keep the copy from following the source; reset the groups that have no offset in the source, or they may skip records"))
-	add(hwv1alpha1.EventTopicsPromoted, false, promoted(false), text("promoted with all of the source's records and group offsets"))
-	add(hwv1alpha1.EventPromotionForced, true, promoted(true), mirrorplan.DescribeLoss)
+	add(hwv1alpha1.EventTopicsPromoted, false, promoted(false), func(topics []mirrorplan.Topic) string {
+		return "promoted with all of the source's records and the selected groups' offsets; " +
+			mirrorplan.DescribePromoted(topics)
+	})
+	add(hwv1alpha1.EventPromotionForced, true, promoted(true), mirrorplan.DescribePromoted)
 	return events
 }

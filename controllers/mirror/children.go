@@ -14,6 +14,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/indexes"
 	"github.com/highwater-io/highwater/internal/operator/tenancy"
+	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -22,7 +23,9 @@ const writesPerReconcile = 128
 
 // objects are the Topics and Partitions of a ReplicaSet.
 type objects struct {
-	// managed has the Kafka topics that an object names which is not a Mirror's.
+	// claimed has the names of the Kafka topics whose Partitions are not left to a Mirror.
+	claimed map[string]bool
+	// managed has the ids of the Kafka topics whose configs an object decides.
 	managed map[string]bool
 	// children has the UIDs of each Mirror's Partitions, by name.
 	children map[types.UID]map[string]types.UID
@@ -30,35 +33,58 @@ type objects struct {
 	wanted int
 }
 
+func newObjects() objects {
+	return objects{claimed: map[string]bool{}, managed: map[string]bool{}, children: map[types.UID]map[string]types.UID{}}
+}
+
 func (r *Reconciler) listObjects(ctx context.Context, set *hwv1alpha1.ReplicaSet) (objects, error) {
-	o := objects{managed: map[string]bool{}, children: map[types.UID]map[string]types.UID{}}
+	o := newObjects()
 	everywhere, key := indexes.In(r.Client, metav1.NamespaceAll), client.ObjectKeyFromObject(set)
 	topics, err := indexes.TopicsOf(ctx, everywhere, key, "")
 	if err != nil && !meta.IsNoMatchError(err) {
 		return o, err
 	}
 	for _, t := range topics {
-		o.managed[t.EffectiveTopic()] = o.managed[t.EffectiveTopic()] || tenancy.Includes(set, t)
-	}
-	return o, indexes.EachPartitionOf(ctx, r.Client, key, func(p *hwv1alpha1.Partition) {
-		owner := p.OwningMirror()
-		if owner == nil {
-			o.managed[p.EffectiveTopic()] = true
-			return
+		if tenancy.Includes(set, t) {
+			o.addTopic(t)
 		}
+	}
+	return o, indexes.EachPartitionOf(ctx, r.Client, key, o.addPartition)
+}
+
+// addTopic goes by the status: a Topic that was never accepted has claimed and adopted nothing.
+func (o objects) addTopic(t *hwv1alpha1.Topic) {
+	if t.Status.Origin != "" {
+		o.claimed[t.EffectiveTopic()] = true
+		o.managed[t.Status.TopicID] = true
+	}
+}
+
+func (o objects) addPartition(p *hwv1alpha1.Partition) {
+	if owner := p.OwningMirror(); owner != nil {
 		if o.children[owner.UID] == nil {
 			o.children[owner.UID] = map[string]types.UID{}
 		}
 		o.children[owner.UID][p.Name] = p.UID
-	})
+		return
+	}
+	o.claimed[p.EffectiveTopic()] = true
+	// Only index 0 configures a topic. It keeps doing so while the cluster refuses one of its requests.
+	accepted := meta.FindStatusCondition(p.Status.Conditions, hwv1alpha1.PartitionAccepted)
+	rejected := accepted != nil && accepted.Status == metav1.ConditionFalse && accepted.Reason != hwv1alpha1.ReasonRefused
+	if p.Spec.Index == 0 && !rejected {
+		o.managed[p.Status.TopicID] = true
+	}
 }
+
+func (o objects) manages(topic ident.UUID) bool { return o.managed[topic.String()] }
 
 // syncChildren keeps a Partition for each partition of the mirrored topics that have no other object. pending means that
 // writes remain.
 func (r *Reconciler) syncChildren(ctx context.Context, s *subject, o *objects) (pending bool, err error) {
 	existing, writes := o.children[s.UID], 0
 	for _, t := range s.topics {
-		if !t.Link.ReadOnly() || o.managed[t.Name] {
+		if !t.Link.ReadOnly() || o.claimed[t.Name] {
 			continue
 		}
 		if o.wanted += t.Local.NumPartitions(); o.wanted > hwv1alpha1.MaxMirrorPartitions {

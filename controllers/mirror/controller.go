@@ -55,6 +55,9 @@ type memory struct {
 	refusals map[string]refusal
 	// reportedAt is when all partitions last had a report.
 	reportedAt time.Time
+	// specAt is when specGeneration was first planned.
+	specGeneration int64
+	specAt         time.Time
 }
 
 // subject is one Mirror in one reconciliation.
@@ -67,6 +70,8 @@ type subject struct {
 	topics   []mirrorplan.Topic
 	// listed is set if the topics include those that the source has for this spec.
 	listed bool
+	// notices is known only if listed is set.
+	notices []hwv1alpha1.MirrorNotice
 	// remark is the message of Accepted=True.
 	remark string
 	// observed is nil if the metadata is unavailable.
@@ -188,19 +193,26 @@ func (r *Reconciler) follow(ctx context.Context, set *hwv1alpha1.ReplicaSet, sub
 		if s.observed = &observed; s.spec == nil {
 			continue
 		}
+		if s.specGeneration != s.Generation {
+			s.specGeneration, s.specAt = s.Generation, reportsAt
+		}
 		in := mirrorplan.Input{
 			Spec: *s.spec, Observed: observed, ReportsAt: reportsAt, Now: time.Now(), Reported: s.Status.Problems,
-			Managed: func(topic string) bool { return objects.managed[topic] },
+			SpecAt: s.specAt, Managed: objects.manages, HasBucket: set.Spec.TieredStorage != nil,
 		}
 		if s.rejected == nil {
 			in.Source, in.SourceAt, _ = s.discovery.result(s.source.config.Revision)
 		}
 		s.topics, s.listed = mirrorplan.Plan(in), in.Source != nil
+		if s.listed {
+			s.notices = mirrorplan.Notices(in, s.topics)
+		}
 		if !slices.ContainsFunc(s.topics, func(t mirrorplan.Topic) bool { return slices.Contains(t.Progress, nil) }) {
 			s.reportedAt = in.Now
 		}
 		if s.rejected == nil {
-			s.discovery.refresh(ctx, brokers, observed, s.source.config, s.isIn(mirrorlink.Finishing))
+			urgent := s.isIn(mirrorlink.Finishing) || in.SourceAt.Before(s.specAt)
+			s.discovery.refresh(ctx, brokers, observed, s.source.config, urgent)
 		}
 		if err := r.act(ctx, connection.Admin(), set, s); err != nil {
 			return 0, err

@@ -13,7 +13,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// The source is described every discoveryInterval, or every urgentInterval after a failure and during a planned promotion.
+// The source is described every discoveryInterval, or every urgentInterval after a failure, after a change of the
+// spec, and during a planned promotion.
 const discoveryInterval, urgentInterval = 15 * time.Second, 2 * time.Second
 
 // discovery has the brokers describe a source in the background, so that an unreachable one does not delay a forced promotion.

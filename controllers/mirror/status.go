@@ -22,9 +22,6 @@ import (
 // lagInterval paces the writes of a status in which only the lag has changed.
 const lagInterval = 30 * time.Second
 
-// patternHint is for a glob that is also a valid regular expression.
-const patternHint = "; patterns are regular expressions, such as orders-.*"
-
 func (r *Reconciler) writeStatus(ctx context.Context, s *subject) error {
 	if r.Statuses.Behind(s.Mirror) {
 		return nil
@@ -51,6 +48,10 @@ func status(s *subject, now time.Time) hwv1alpha1.MirrorStatus {
 	next := *s.Status.DeepCopy()
 	if next.ObservedGeneration = s.Generation; s.listed {
 		next.ListedGeneration = s.Generation
+		next.Notices = slices.Clone(s.notices)
+		for i, notice := range next.Notices {
+			next.Notices[i].Message = report.Sanitize(notice.Message)
+		}
 	}
 	c := report.NewConditions(hwv1alpha1.KindMirror, s.Generation, s.Status.Conditions, metav1.NewTime(now.Truncate(time.Second)))
 	if c.Set(hwv1alpha1.MirrorAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonAccepted, s.remark); s.rejected != nil {
@@ -104,34 +105,27 @@ func count(s *subject, next *hwv1alpha1.MirrorStatus) {
 // problems lists the topics without a copy first. A restart or a changed spec discards the source's description. If the source
 // is gone by then, the status is the only record of these topics, and a forced promotion must still name them.
 func problems(s *subject) (findings []hwv1alpha1.MirrorFinding) {
-	var uncopied, stopped, conflicting []mirrorplan.Topic
+	var uncopied, stopped, continuing []mirrorplan.Topic
 	for _, t := range s.topics {
 		switch {
 		case t.Problem == nil:
-		case !t.Linked() && (!t.Changes() || interruptsCopy(t.Problem.Reason)):
+		case !t.Linked() && (!t.Changes() || mirrorplan.Interrupts(t.Problem.Reason)):
 			uncopied = append(uncopied, t)
-		case interruptsCopy(t.Problem.Reason):
+		case mirrorplan.Interrupts(t.Problem.Reason):
 			stopped = append(stopped, t)
-		case t.Problem.Reason == hwv1alpha1.ReasonConflictingConfig:
-			conflicting = append(conflicting, t)
+		case mirrorplan.Stops(t.Problem.Reason):
+			continuing = append(continuing, t)
 		}
 	}
-	all := slices.Concat(uncopied, stopped, conflicting)
+	all := slices.Concat(uncopied, stopped, continuing)
 	for _, t := range all[:min(len(all), hwv1alpha1.MaxMirrorFindings)] {
-		f := finding(t, t.Problem.Reason, t.Problem.Message)
-		f.Partition = t.Problem.Partition
-		findings = append(findings, f)
+		findings = append(findings, finding(t, *t.Problem))
 	}
 	return findings
 }
 
-// interruptsCopy reports whether a reason of CaughtUp=False means that no records are copied.
-func interruptsCopy(reason string) bool {
-	return mirrorplan.Stops(reason) && reason != hwv1alpha1.ReasonConflictingConfig
-}
-
-func finding(t mirrorplan.Topic, reason, message string) hwv1alpha1.MirrorFinding {
-	f := hwv1alpha1.MirrorFinding{Topic: t.Name, Reason: reason, Message: report.Sanitize(message)}
+func finding(t mirrorplan.Topic, p nodeapi.MirrorProblem) hwv1alpha1.MirrorFinding {
+	f := hwv1alpha1.MirrorFinding{Topic: t.Name, Partition: p.Partition, Reason: p.Reason, Message: report.Sanitize(p.Message)}
 	if t.Local != nil {
 		f.TopicID = t.Local.ID.String()
 	}
@@ -168,16 +162,25 @@ func setCaughtUp(c *report.Conditions, s *subject, next *hwv1alpha1.MirrorStatus
 		c.Set(hwv1alpha1.MirrorCaughtUp, metav1.ConditionFalse, hwv1alpha1.ReasonPending, "the source's topics are being selected")
 	case next.Topics == 0:
 		c.Set(hwv1alpha1.MirrorCaughtUp, metav1.ConditionFalse, hwv1alpha1.ReasonNoMatchingTopics,
-			"spec.topics matches no topic of the source; correct it, create the topics there, or allow the Mirror's principal to Read and DescribeConfigs them"+patternHint)
+			"spec.topics matches no topic of the source; correct it, create the topics there, or allow the Mirror's principal to Read and DescribeConfigs them"+mirrorplan.PatternHint)
 	default:
-		c.Set(hwv1alpha1.MirrorCaughtUp, metav1.ConditionTrue, hwv1alpha1.ReasonCaughtUp, "")
+		c.Set(hwv1alpha1.MirrorCaughtUp, metav1.ConditionTrue, hwv1alpha1.ReasonCaughtUp, noticesHint(next.Notices))
 	}
 }
 
+func noticesHint(notices []hwv1alpha1.MirrorNotice) string {
+	if len(notices) == 0 {
+		return ""
+	}
+	var reasons []string
+	for _, notice := range notices {
+		reasons = append(reasons, notice.Reason)
+	}
+	return "see status.notices: " + strings.Join(reasons, ", ")
+}
+
 func setPromoted(c *report.Conditions, s *subject) {
-	var promoted int
-	var waiting []mirrorplan.Topic
-	var forced []*mirrorlink.Forced
+	var promoted, waiting []mirrorplan.Topic
 	var neverCopied []string
 	for _, t := range s.topics {
 		switch {
@@ -186,33 +189,29 @@ func setPromoted(c *report.Conditions, s *subject) {
 			neverCopied = append(neverCopied, t.Name)
 		case t.Link.State != mirrorlink.Promoted:
 			waiting = append(waiting, t)
-		case t.Link.Forced != nil:
-			forced = append(forced, t.Link.Forced)
 		default:
-			promoted++
+			promoted = append(promoted, t)
 		}
 	}
 	switch {
 	case len(waiting) > 0:
-		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionFalse, hwv1alpha1.ReasonPromoting,
-			fmt.Sprintf("%d left; topic %s waits for %s", len(waiting), waiting[0].Name, waiting[0].Awaits))
+		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionFalse, hwv1alpha1.ReasonPromoting, s.spec.DescribeWait(waiting))
 	case s.Spec.Promotion != nil && !s.knowsTopics():
 		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionFalse, hwv1alpha1.ReasonPromoting, "waiting for the source to list the selected topics; if it is gone, set the mode to Forced")
-	case len(forced)+promoted > 0 && len(forced)+len(neverCopied) > 0:
-		var losses []string
-		if len(neverCopied) > 0 {
-			losses = append(losses, "these topics were never copied: "+mirrorplan.List(neverCopied))
-		}
-		if len(forced) > 0 {
-			losses = append(losses, mirrorplan.DescribeLoss(forced))
-		}
-		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionTrue, hwv1alpha1.ReasonPromotedByForce, strings.Join(losses, "; "))
-	case promoted > 0:
-		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionTrue, hwv1alpha1.ReasonPromoted, "")
+	case len(promoted) > 0 && len(neverCopied) > 0:
+		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionTrue, hwv1alpha1.ReasonPromotedByForce,
+			fmt.Sprintf("these topics were never copied: %s; %s",
+				mirrorplan.List(neverCopied), mirrorplan.DescribePromoted(promoted)))
+	case slices.ContainsFunc(promoted, func(t mirrorplan.Topic) bool { return t.Link.Forced != nil }):
+		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionTrue, hwv1alpha1.ReasonPromotedByForce,
+			mirrorplan.DescribePromoted(promoted))
+	case len(promoted) > 0:
+		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionTrue, hwv1alpha1.ReasonPromoted,
+			mirrorplan.DescribePromoted(promoted))
 	case len(neverCopied) > 0:
 		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionFalse, hwv1alpha1.ReasonNotRequested, "spec.promotion selects only topics that were never copied: "+mirrorplan.List(neverCopied))
 	case s.Spec.Promotion != nil:
-		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionFalse, hwv1alpha1.ReasonNotRequested, "spec.promotion selects none of the Mirror's topics"+patternHint)
+		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionFalse, hwv1alpha1.ReasonNotRequested, "spec.promotion selects none of the Mirror's topics"+mirrorplan.PatternHint)
 	default:
 		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionFalse, hwv1alpha1.ReasonNotRequested, "")
 	}
@@ -220,22 +219,28 @@ func setPromoted(c *report.Conditions, s *subject) {
 
 func gaps(s *subject) (all []hwv1alpha1.MirrorFinding) {
 	for _, t := range s.topics {
-		if t.Link.Gaps&mirrorlink.SkippedRecords != 0 {
-			all = append(all, finding(t, hwv1alpha1.GapRecordsSkipped, "the source deleted records before the copy reached them; the copy starts where the source now does"))
-		}
-		if t.Link.Gaps&mirrorlink.MissedTombstones != 0 {
-			all = append(all, finding(t, hwv1alpha1.GapTombstonesMayBeMissing, "the copy lagged by more than delete.retention.ms while the source compacted the topic, "+
-				"so it may have missed deletions and transaction markers; raise that config in the source, and delete the topic here to copy it again"))
+		for _, gap := range t.Gaps() {
+			all = append(all, finding(t, gap))
 		}
 	}
 	return all[:min(len(all), hwv1alpha1.MaxMirrorFindings)]
 }
 
+// warnedNotices are likely to be mistakes.
+var warnedNotices = []string{hwv1alpha1.NoticeUnmatchedPattern, hwv1alpha1.NoticeNotTiered, hwv1alpha1.NoticeConfigReplaced}
+
 func statusEvents(m *hwv1alpha1.Mirror, next *hwv1alpha1.MirrorStatus) (events []report.Event) {
 	was, is := meta.FindStatusCondition(m.Status.Conditions, hwv1alpha1.MirrorCaughtUp), meta.FindStatusCondition(next.Conditions, hwv1alpha1.MirrorCaughtUp)
-	stopped := is.Status == metav1.ConditionFalse && interruptsCopy(is.Reason)
+	stopped := is.Status == metav1.ConditionFalse && mirrorplan.Interrupts(is.Reason)
 	if stopped && (was == nil || was.Reason != is.Reason) {
 		events = append(events, report.Event{Reason: hwv1alpha1.EventMirrorStopped, Warning: true, Key: m.ResourceVersion, Message: is.Reason + ": " + is.Message})
+	}
+	for _, n := range next.Notices {
+		if slices.Contains(warnedNotices, n.Reason) && !slices.Contains(m.Status.Notices, n) {
+			events = append(events, report.Event{
+				Reason: hwv1alpha1.EventMirrorNotice, Warning: true, Key: n.Message, Message: n.Reason + ": " + n.Message,
+			})
+		}
 	}
 	for _, gap := range next.Gaps {
 		if !slices.Contains(m.Status.Gaps, gap) {

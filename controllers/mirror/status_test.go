@@ -142,10 +142,22 @@ func TestFullListOfProblemsKeepsTheMostImportant(t *testing.T) {
 func TestEveryReasonOfABrokerIsOneOfCaughtUp(t *testing.T) {
 	for _, reason := range []string{
 		nodeapi.MirrorPending, nodeapi.MirrorUnreachable, nodeapi.MirrorDenied, nodeapi.MirrorMissing, nodeapi.MirrorRecreated, nodeapi.MirrorTruncated,
-		nodeapi.MirrorDiverged, nodeapi.MirrorOvertaken, nodeapi.MirrorInvalid, nodeapi.MirrorLocalError,
+		nodeapi.MirrorDiverged, nodeapi.MirrorOvertaken, nodeapi.MirrorInvalid, nodeapi.MirrorLocalError, nodeapi.MirrorRecordsMissing,
 	} {
 		s := promotedSubject(t, hwv1alpha1.PromotionForced)
 		s.topics[0].Problem = &nodeapi.MirrorProblem{Reason: reason}
 		wantCondition(t, s, hwv1alpha1.MirrorCaughtUp, reason, "")
+	}
+}
+
+func TestNoticeIsAnnouncedOnceAndOutlastsTheSource(t *testing.T) {
+	s := promotedSubject(t, hwv1alpha1.PromotionForced)
+	s.listed, s.notices = true, []hwv1alpha1.MirrorNotice{{Reason: hwv1alpha1.NoticeNotTiered}, {Reason: hwv1alpha1.NoticeOmitted}}
+	for _, want := range []int{1, 0} {
+		next := status(s, time.Unix(1, 0))
+		if events := statusEvents(s.Mirror, &next); len(events) != want || len(next.Notices) != 2 {
+			t.Errorf("got the notices %v and the events %v, want 2 and %d", next.Notices, events, want)
+		}
+		s.Status, s.listed, s.notices = next, false, nil
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/operator/mirrorplan"
 )
 
@@ -35,7 +36,14 @@ func OfMirror(m *hwv1alpha1.Mirror, isNew bool, observed mirrorplan.Observed, no
 			l.add(spec.Consents(mirrorplan.Topic{Name: topic.Name}, now), RecordsDeleted, "topic %s loses the records that differ from the source's, if the source has it too", topic.Name)
 		}
 	}
-	for _, t := range mirrorplan.Plan(mirrorplan.Input{Spec: spec, Observed: observed, Now: now, Reported: m.Status.Problems}) {
+	topics := mirrorplan.Plan(mirrorplan.Input{Spec: spec, Observed: observed, Now: now, Reported: m.Status.Problems})
+	if !isNew {
+		for _, notice := range mirrorNotices(spec, topics) {
+			rec.plan.Warnings = append(rec.plan.Warnings,
+				Notice{Object: l.object, Reason: notice.Reason, Message: notice.Message})
+		}
+	}
+	for _, t := range topics {
 		behind, discards := mirrorplan.Forced(t.Progress, now), spec.Discards(t, now)
 		if discards {
 			l.add(true, RecordsDeleted, "topic %s is resynchronized: %s", t.Name, t.Problem.Message)
@@ -47,8 +55,9 @@ func OfMirror(m *hwv1alpha1.Mirror, isNew bool, observed mirrorplan.Observed, no
 		case mode == hwv1alpha1.PromotionForced:
 			rec.step(PromoteTopic, t.Name, "without waiting for the source")
 			l.add(true, RecordsLeftBehind, "topic %s: %s", t.Name, mirrorplan.DescribeLoss([]*mirrorlink.Forced{behind}))
-		case t.Problem != nil && (!t.Linked() || mirrorplan.Stops(t.Problem.Reason)) && !discards:
-			block(t.Problem.Reason, fmt.Sprintf("topic %s cannot be promoted as planned: %s", t.Name, t.Problem.Message))
+		case blocksPromotion(t) && !discards:
+			block(t.Problem.Reason, fmt.Sprintf("topic %s cannot be promoted as planned: %s; "+
+				"spec.promotion.exclude lets the others proceed", t.Name, t.Problem.Message))
 		default:
 			rec.step(PromoteTopic, t.Name, fmt.Sprintf("after %s, once the source is idle and the group offsets are copied", Count(int(behind.MissingOffsets), "more offset")))
 		}
@@ -56,6 +65,38 @@ func OfMirror(m *hwv1alpha1.Mirror, isNew bool, observed mirrorplan.Observed, no
 	plan := rec.finish(nil)
 	plan.Losses = l.all
 	return plan
+}
+
+// blocksPromotion is false for a copy in a cycle, which a planned promotion ends.
+func blocksPromotion(t mirrorplan.Topic) bool {
+	if t.Problem == nil {
+		return false
+	}
+	return !t.Linked() || mirrorplan.Stops(t.Problem.Reason) && t.Problem.Reason != hwv1alpha1.ReasonMirrorCycle
+}
+
+// mirrorNotices returns the patterns that match none of the Mirror's topics, and what to check before a promotion.
+func mirrorNotices(spec mirrorplan.Spec, topics []mirrorplan.Topic) (notices []hwv1alpha1.MirrorNotice) {
+	add := func(reason, message string) {
+		notices = appendNew(notices, hwv1alpha1.MirrorNotice{Reason: reason, Message: message})
+	}
+	if unmatched := spec.Unmatched(nodeapi.MirrorOmitted{}, topics); len(unmatched) > 0 {
+		add(hwv1alpha1.NoticeUnmatchedPattern, "nothing matches "+mirrorplan.List(unmatched)+mirrorplan.PatternHint)
+	}
+	if spec.Spec.Promotion == nil {
+		return notices
+	}
+	for _, notice := range spec.Status.Notices {
+		add(notice.Reason, notice.Message)
+	}
+	for _, t := range topics {
+		if t.Link.ReadOnly() && spec.Promotion(t.Name) != "" {
+			for _, gap := range t.Gaps() {
+				add(gap.Reason, fmt.Sprintf("topic %s: %s", t.Name, gap.Message))
+			}
+		}
+	}
+	return notices
 }
 
 // describeSelection has patterns instead of names, because a plan does not read the source.

@@ -54,3 +54,16 @@ func TestOnlyANewMirrorHasAStepWithWhatItSelects(t *testing.T) {
 		}
 	}
 }
+
+func TestPlanOfAPromotionHonoursExcludeAndWarnsOfWhatIsLeftOut(t *testing.T) {
+	m := &hwv1alpha1.Mirror{Spec: hwv1alpha1.MirrorSpec{
+		Topics:    hwv1alpha1.NameSelector{Include: []hwv1alpha1.NamePattern{".*"}},
+		Promotion: &hwv1alpha1.MirrorPromotion{Mode: hwv1alpha1.PromotionPlanned, Exclude: []hwv1alpha1.NamePattern{"payments", "pulse"}},
+	}}
+	m.Status.Problems = []hwv1alpha1.MirrorFinding{{Topic: "payments", Reason: hwv1alpha1.ReasonNotAuthorized}}
+	m.Status.Notices = []hwv1alpha1.MirrorNotice{{Reason: hwv1alpha1.NoticeOmitted}}
+	p := OfMirror(m, false, mirrorplan.Observed{Image: metadata.Empty()}, time.Unix(1, 0))
+	if len(p.Blockers) != 0 || len(p.Warnings) != 2 || !strings.Contains(p.Warnings[0].Message, "matches 'pulse' in spec.promotion.exclude") {
+		t.Errorf("the plan is %+v", p)
+	}
+}

@@ -23,18 +23,27 @@ func Command(s *session.Session) *cobra.Command {
 		Short: "Show how far a Mirror has copied each topic",
 		Long: `Show the state and the lag of each topic of a Mirror, as its brokers report them now. NAME defaults to the only Mirror.
 
+  Seeding      the first copy, or the first after a resync
+  Copying      following the source
+  Checking     comparing a topic that was taken over
+  Discarding   applying a resync
+  Finishing    copying while a planned promotion waits
+  Closing      aborting open transactions; the promotion can no longer be cancelled
+  Promoted     an ordinary topic
+
 The exit code is 4 if a topic or the group offsets are not caught up.`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error { return progress(cmd.Context(), s, format, args) },
 	}
 	format.AddFlag(cmd)
-	cmd.AddCommand(verifyCommand(s))
+	cmd.AddCommand(verifyCommand(s), omittedCommand(s))
 	return s.Bind(cmd)
 }
 
 // subject is a Mirror with the state of its topics.
 type subject struct {
 	*hwv1alpha1.Mirror
+	spec     mirrorplan.Spec
 	cluster  *session.Cluster
 	observed mirrorplan.Observed
 	topics   []mirrorplan.Topic
@@ -61,7 +70,7 @@ func open(ctx context.Context, s *session.Session, args []string) (*subject, err
 		c.Close()
 		return nil, err
 	}
-	return &subject{m, c, observed, mirrorplan.Plan(mirrorplan.Input{Spec: spec, Observed: observed, Now: time.Now(), Reported: m.Status.Problems})}, nil
+	return &subject{m, spec, c, observed, mirrorplan.Plan(mirrorplan.Input{Spec: spec, Observed: observed, Now: time.Now(), Reported: m.Status.Problems})}, nil
 }
 
 func find(ctx context.Context, s *session.Session, args []string) (*hwv1alpha1.Mirror, error) {

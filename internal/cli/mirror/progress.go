@@ -21,6 +21,8 @@ type Report struct {
 	Topics []Topic `json:"topics"`
 	// Problems has those of the topics and the group offsets, including those that only the operator finds.
 	Problems []string `json:"problems"`
+	// Notices has the gaps of the topics, and the notices in the Mirror's status.
+	Notices []string `json:"notices,omitempty"`
 }
 
 // Topic is the progress of one topic.
@@ -58,6 +60,9 @@ func (m *subject) report() Report {
 		if !t.Linked() {
 			continue
 		}
+		for _, gap := range t.Gaps() {
+			report.Notices = append(report.Notices, fmt.Sprintf("%s: %s: %s", t.Name, gap.Reason, gap.Message))
+		}
 		topic := Topic{Name: t.Name, State: t.Link.State, Partitions: t.Local.NumPartitions(), LagMillis: -1, Problem: t.Problem, Progress: t.Progress}
 		now := time.Now()
 		if behind := mirrorplan.Forced(t.Progress, now); t.Link.ReadOnly() {
@@ -69,6 +74,9 @@ func (m *subject) report() Report {
 	}
 	if problem := m.observed.GroupsWithin(m.Name, mirrorplan.MaxLag).Problem; copies && problem != nil {
 		report.Problems = append(report.Problems, problem.Message)
+	}
+	for _, notice := range m.Status.Notices {
+		report.Notices = append(report.Notices, notice.Reason+": "+notice.Message)
 	}
 	if len(report.Topics) == 0 {
 		problem := "the Mirror has no topic yet"
@@ -90,11 +98,12 @@ func (r Report) write(w io.Writer) {
 			behind = (time.Duration(t.LagMillis) * time.Millisecond).Round(time.Second).String()
 		}
 		lag := fmt.Sprint(t.LagRecords)
-		if t.Problem != nil && mirrorplan.Stops(t.Problem.Reason) { // The source's end may have moved since it was last read.
+		if t.Problem != nil && mirrorplan.Interrupts(t.Problem.Reason) { // The source's end may have moved since it was last read.
 			lag += " or more"
 		}
 		table.Row(t.Name, t.State, t.Partitions, lag, behind)
 	}
 	table.Flush()
 	session.Section(w, "Problems", r.Problems)
+	session.Section(w, "Notices", r.Notices)
 }

@@ -1,6 +1,8 @@
 package mirrorplan
 
 import (
+	"math"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -198,7 +200,11 @@ func TestResyncDiscardsOnlyWhereThatHelps(t *testing.T) {
 		nodeapi.MirrorTruncated: discarding, nodeapi.MirrorRecreated: discarding, nodeapi.MirrorDiverged: discarding, nodeapi.MirrorOvertaken: discarding,
 		nodeapi.MirrorUnreachable: "", nodeapi.MirrorDenied: "", nodeapi.MirrorMissing: "", nodeapi.MirrorInvalid: "", nodeapi.MirrorLocalError: "",
 	} {
-		if got := nextState(newWorld(copying, resync("orders", now), stopped(reason)).plan(t)); got != want {
+		w := newWorld(copying, resync("orders", now), stopped(reason))
+		if reason == nodeapi.MirrorRecreated {
+			w.source.Topics[0].ID = ident.UUID{7}
+		}
+		if got := nextState(w.plan(t)); got != want {
 			t.Errorf("%s leads to %q, want %q", reason, got, want)
 		}
 	}
@@ -245,4 +251,93 @@ func TestResyncExpiresForALaggingTopic(t *testing.T) {
 	w.step(t, copying)
 	stopped(nodeapi.MirrorOvertaken)(w)
 	w.step(t, "")
+}
+
+func TestResyncWaitsForADescriptionThatIsNewerThanTheProblem(t *testing.T) {
+	w := newWorld(copying, resync("orders", now), stopped(nodeapi.MirrorRecreated))
+	w.step(t, "")
+	w.source.Topics[0].ID, w.sourceAge, w.specAt = ident.UUID{7}, time.Second, now // It may have been recreated again.
+	w.step(t, "")
+	w.source.Topics[0].ID, w.sourceAge = ident.UUID{8}, 0
+	w.step(t, discarding)
+	if w.link.SourceTopic != (ident.UUID{8}) {
+		t.Errorf("the link is %v", w.link)
+	}
+}
+
+func TestPromotionNamesTheTopicThatDelaysItAndCanExcludeIt(t *testing.T) {
+	w := newWorld(finishing, planned)
+	w.source.Topics = append(w.source.Topics, nodeapi.SourceTopic{Name: "pulse", Partitions: 1})
+	got := w.input(t).DescribeWait(w.plans(t))
+	if !strings.HasPrefix(got, "2 left; topic pulse waits") || !strings.HasSuffix(got, "spec.promotion.exclude: pulse") {
+		t.Errorf("the message is %q", got)
+	}
+	w.spec.Promotion.Exclude = []hwv1alpha1.NamePattern{"pul.*"}
+	if orders := w.plans(t)[0]; !orders.Closes() {
+		t.Errorf("the plan is %+v", orders)
+	}
+	for _, mode := range []edit{planned, forced} {
+		w := newWorld(finishing, mode)
+		w.spec.Promotion.Exclude = []hwv1alpha1.NamePattern{"orders"}
+		w.step(t, copying)
+	}
+}
+
+func missingHead(w *world) { w.partitions[1].MissingHead = &nodeapi.OffsetRange{From: 5, To: 20} }
+
+const missingText = "orders-1 lacks the source's offsets 5 to 19"
+
+func TestMissingHeadIsNamedAndDelaysAPlannedPromotionUntilAResync(t *testing.T) {
+	w := newWorld(finishing, planned, missingHead)
+	plan := w.plan(t)
+	if plan.Changes() || reasonOf(plan) != hwv1alpha1.ReasonRecordsMissing || len(plan.Gaps()) != 1 {
+		t.Fatalf("the plan is %+v", plan)
+	}
+	for _, message := range []string{plan.Problem.Message, plan.Awaits, plan.Gaps()[0].Message} {
+		if !strings.Contains(message, missingText) {
+			t.Errorf("%q lacks the range", message)
+		}
+	}
+	resync("orders", now)(w)
+	w.sourceAge, w.specAt = time.Second, now
+	w.step(t, "") // The consent does not expire while it waits for the description.
+	w.sourceAge = 0
+	w.step(t, discarding)
+}
+
+func TestForcedPromotionRemembersAMissingHead(t *testing.T) {
+	w := newWorld(copying, forced, missingHead)
+	w.step(t, closing)
+	w.step(t, promoted)
+	got := DescribePromoted(w.plans(t))
+	if !strings.Contains(got, missingText) || !strings.Contains(got, "retention applies from 2026-01-02T04:04:05Z") {
+		t.Errorf("the message is %q", got)
+	}
+	if gaps := w.plan(t).Gaps(); len(gaps) != 1 || gaps[0].Message != missingText {
+		t.Errorf("the gaps are %+v", gaps)
+	}
+}
+
+func TestLargestLinkIsValid(t *testing.T) {
+	const most = math.MaxInt64
+	p := &nodeapi.MirrorPartition{Index: math.MaxInt32, SourceEnd: most / 1000, MissingHead: &nodeapi.OffsetRange{From: most, To: most}}
+	link := mirrorlink.Link{
+		Serial: most, Mirror: strings.Repeat("m", 63), State: promoted, SourceCluster: strings.Repeat("c", 128),
+		SourceTopic: sourceID, Origin: localID, Gaps: math.MaxUint8, Truncated: true, Resync: now.Format(time.RFC3339),
+		SeededAtMs: now.UnixMilli(), TakenOverAtMs: now.UnixMilli(), PromotedAtMs: now.UnixMilli(),
+		Compaction: mirrorlink.Compaction{Known: true, Enabled: true, DeleteRetentionMs: most, MinLagMs: most},
+		Forced:     Forced(slices.Repeat([]*nodeapi.MirrorPartition{p}, 1000), now),
+	}
+	if _, err := mirrorlink.Parse(link.String()); err != nil || link.Forced.MoreHeads != 1000-mirrorlink.MaxHeads {
+		t.Errorf("%v: %v", link, err)
+	}
+}
+
+func TestPromotionMentionsEveryKindOfGap(t *testing.T) {
+	for _, gap := range []mirrorlink.Gaps{mirrorlink.SkippedRecords, mirrorlink.MissedTombstones, mirrorlink.MissedMarker} {
+		topics := newWorld(promoted, func(w *world) { w.link.Gaps = gap }).plans(t)
+		if got := DescribePromoted(topics); len(topics[0].Gaps()) != 1 || !strings.Contains(got, "status.gaps for orders") {
+			t.Errorf("gap %d: got %v and %q", gap, topics[0].Gaps(), got)
+		}
+	}
 }

@@ -69,13 +69,18 @@ var transient = []string{hwv1alpha1.ReasonPending, hwv1alpha1.ReasonLagging, hwv
 // NeedsAction reports whether a reason of CaughtUp=False lasts until a person acts.
 func NeedsAction(reason string) bool { return !slices.Contains(transient, reason) }
 
-// Stops reports whether a reason of CaughtUp=False means that the copy does not follow the source: nothing is copied,
-// or with ConflictingConfig, less is kept.
+// Stops reports whether a reason of CaughtUp=False means that waiting does not complete the copy. It includes the reasons
+// with which new records are still copied.
 func Stops(reason string) bool {
 	return reason != hwv1alpha1.ReasonPending && reason != hwv1alpha1.ReasonLagging
 }
 
-// Judge returns why a partition is not caught up, or nil if it is. The message has no figures that change. p may be nil.
+// Interrupts reports whether a reason of CaughtUp=False means that no records are copied.
+func Interrupts(reason string) bool {
+	return Stops(reason) && reason != hwv1alpha1.ReasonConflictingConfig && reason != hwv1alpha1.ReasonRecordsMissing
+}
+
+// Judge returns why a partition is not caught up, or nil if it is. The message does not change with the lag. p may be nil.
 func Judge(link mirrorlink.Link, p *nodeapi.MirrorPartition) *nodeapi.MirrorProblem {
 	switch recent := p != nil && p.LagMillis >= 0 && p.LagMillis <= MaxLag.Milliseconds(); {
 	case p == nil:
@@ -86,6 +91,8 @@ func Judge(link mirrorlink.Link, p *nodeapi.MirrorPartition) *nodeapi.MirrorProb
 		return nodeapi.Problemf(hwv1alpha1.ReasonPending, "the topic is being promoted")
 	case !link.State.Copies():
 		return nodeapi.Problemf(hwv1alpha1.ReasonPending, "the topic is being compared with the source")
+	case p.MissingHead != nil:
+		return nodeapi.Problemf(hwv1alpha1.ReasonRecordsMissing, "%s; %s", describeHead(p.Topic, headOf(p)), headRemedy)
 	case p.SourceEnd < 0:
 		return nodeapi.Problemf(hwv1alpha1.ReasonPending, "the leader is connecting to the source")
 	case !recent || link.State == mirrorlink.Seeding && !p.Done:
@@ -94,10 +101,11 @@ func Judge(link mirrorlink.Link, p *nodeapi.MirrorPartition) *nodeapi.MirrorProb
 	return nil
 }
 
-// leastUrgent has the reasons that rank below all others, in rising order. The copy continues with ConflictingConfig, so that must
-// not hide a topic that has stopped.
+// leastUrgent has the reasons that rank below all others, in rising order. A reason with which the copy continues
+// must not hide a topic that has stopped.
 var leastUrgent = []string{
-	hwv1alpha1.ReasonPending, hwv1alpha1.ReasonLagging, hwv1alpha1.ReasonConflictingConfig, hwv1alpha1.ReasonSourceUnreachable, hwv1alpha1.ReasonLocalError,
+	hwv1alpha1.ReasonPending, hwv1alpha1.ReasonLagging, hwv1alpha1.ReasonConflictingConfig, hwv1alpha1.ReasonRecordsMissing,
+	hwv1alpha1.ReasonSourceUnreachable, hwv1alpha1.ReasonLocalError,
 }
 
 // Worse returns the more urgent of 2 problems, either of which may be nil. It prefers a.
@@ -118,8 +126,9 @@ func Worse(a, b *nodeapi.MirrorProblem) *nodeapi.MirrorProblem {
 
 // Groups describes the copy of the group offsets.
 type Groups struct {
-	// Active counts the groups that were skipped because they have members.
-	Active int
+	// Active counts the groups that were skipped because they have members, and ActiveIDs has some of them.
+	Active    int
+	ActiveIDs []string
 	// Problem is set unless every group was copied within the age that was asked for.
 	Problem *nodeapi.MirrorProblem
 }
@@ -134,14 +143,16 @@ func (o Observed) GroupsWithin(mirror string, maxAge time.Duration) (g Groups) {
 			}
 			if g.Problem = Worse(g.Problem, m.GroupsProblem); m.Groups != nil && m.Groups.AgeMillis <= maxAge.Milliseconds() {
 				g.Active, complete = g.Active+m.Groups.Active, true
+				g.ActiveIDs = append(g.ActiveIDs, m.Groups.ActiveIDs...)
 				for _, shard := range m.Groups.Shards {
 					covered[shard] = true
 				}
 			}
 		}
 	}
+	slices.Sort(g.ActiveIDs)
 	if topic, exists := o.Image.Topic(coordinatortopic.Offsets); complete && (!exists || len(covered) == topic.NumPartitions()) {
-		return Groups{Active: g.Active}
+		return Groups{Active: g.Active, ActiveIDs: g.ActiveIDs}
 	}
 	g.Problem = cmp.Or(g.Problem, nodeapi.Problemf(hwv1alpha1.ReasonPending, "the copy is in progress"))
 	g.Problem = nodeapi.Problemf(g.Problem.Reason, "group offsets: %s", g.Problem.Message)

@@ -4,20 +4,16 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
-// maxSourceAge is the age of the source's description up to which it can add a topic.
+// maxSourceAge is the age of the source's description up to which it can add a topic or start a copy.
 const maxSourceAge = time.Minute
 
 // Input is what a plan depends on.
@@ -31,8 +27,12 @@ type Input struct {
 	SourceAt time.Time
 	// Reported has the problems in the Mirror's status. Without a Source, they replace what its description would reveal.
 	Reported []hwv1alpha1.MirrorFinding
-	// Managed reports whether a Topic, or a Partition that is not the Mirror's, names a topic. That object then decides its configs.
-	Managed func(topic string) bool
+	// SpecAt is when the operator first saw this generation of the spec.
+	SpecAt time.Time
+	// Managed reports whether a Topic or Partition object has adopted a topic. That object then decides its configs.
+	Managed func(topic ident.UUID) bool
+	// HasBucket is set if the ReplicaSet has tiered storage.
+	HasBucket bool
 }
 
 // Topic is the state of one topic, and at most one change to it.
@@ -55,6 +55,8 @@ type Topic struct {
 	Partitions int32
 
 	source *nodeapi.SourceTopic
+	// settled is set if a planned promotion waits for nothing in the topic itself.
+	settled bool
 }
 
 // Changes reports whether the plan has a request for the topic.
@@ -110,12 +112,14 @@ func Plan(in Input) (topics []Topic) {
 				t.Problem = reported[name]
 			}
 		case t.Link.State == mirrorlink.Promoted:
-			if in.Spec.Spec.ExistingTopics == hwv1alpha1.ExistingTopicsTakeOver && in.selects(name) && in.Promotion(name) == "" {
-				t.Problem = nodeapi.Problemf(hwv1alpha1.ReasonTopicExists, "this Mirror has promoted the topic, so only one with another name can take it over")
+			// Only a Mirror that was created again after the promotion can have been meant to copy the topic.
+			if in.cannotRetake(*t) && !in.promotedLater(t.Link) {
+				t.Problem = nodeapi.Problemf(hwv1alpha1.ReasonTopicExists,
+					"a Mirror of this name has promoted the topic; exclude it in spec.topics, or take it over under another name")
 			}
 		case in.Promotion(name) == hwv1alpha1.PromotionForced: // It would be promoted while it is empty.
 			t.Problem = nodeapi.Problemf(hwv1alpha1.ReasonNeverCopied, "the forced promotion selects the topic, which has no copy; "+
-				"leave it out of spec.promotion.topics to copy it, or exclude it in spec.topics")
+				"list it in spec.promotion.exclude to copy it, or exclude it in spec.topics")
 		default:
 			in.begin(t)
 		}
@@ -123,6 +127,23 @@ func Plan(in Input) (topics []Topic) {
 	}
 	in.finishTogether(topics)
 	return topics
+}
+
+// cannotRetake reports whether the spec asks to take over a topic that a Mirror of its name has promoted. While it has a
+// promotion, the topic is one of an earlier step.
+func (s Spec) cannotRetake(t Topic) bool {
+	return t.Link.State == mirrorlink.Promoted && s.Spec.ExistingTopics == hwv1alpha1.ExistingTopicsTakeOver &&
+		s.selects(t.Name) && s.Spec.Promotion == nil
+}
+
+// sourceIsCurrent reports whether the source's description is recent, and shows at least what the spec's author has seen.
+func (in Input) sourceIsCurrent() bool {
+	return in.Now.Sub(in.SourceAt) <= maxSourceAge && !in.SourceAt.Before(in.SpecAt)
+}
+
+// inCycle reports whether the source's topic is a copy of the local one.
+func (t Topic) inCycle() bool {
+	return t.Local != nil && t.source != nil && slices.Contains(t.source.Upstream, t.Local.ID)
 }
 
 // begin creates or takes over a topic that has no link of this Mirror.
@@ -140,7 +161,10 @@ func (in Input) begin(t *Topic) {
 	case exists && !in.TakesOver(t.Name, current):
 		t.Problem = nodeapi.Problemf(hwv1alpha1.ReasonTopicExists,
 			"the ReplicaSet already has the topic; exclude it in spec.topics, delete it, or set spec.existingTopics to TakeOver while spec.promotion does not select it")
-	case in.Now.Sub(in.SourceAt) > maxSourceAge:
+	case t.inCycle():
+		t.Problem = nodeapi.Problemf(hwv1alpha1.ReasonMirrorCycle, "the source still copies the topic from this cluster, "+
+			"so it stays writable here until it is promoted there; delete this Mirror if it is in the wrong cluster")
+	case !in.sourceIsCurrent():
 		t.Problem = cmp.Or(usable(t), nodeapi.Problemf(hwv1alpha1.ReasonPending, "the source has not listed the topic recently"))
 	default:
 		t.Problem = cmp.Or(usable(t), in.unsupported())
@@ -150,11 +174,12 @@ func (in Input) begin(t *Topic) {
 	}
 	t.Problem = nodeapi.Problemf(hwv1alpha1.ReasonPending, "the topic is being set up")
 	t.Next = &mirrorlink.Link{Serial: current.Serial + 1, Mirror: in.Name, State: mirrorlink.Checking, SourceCluster: in.Source.ClusterID, SourceTopic: t.source.ID}
+	t.recordSource(t.Next)
 	if t.Local != nil {
 		t.Next.TakenOverAtMs = in.Now.UnixMilli()
 	} else {
 		t.Next.State, t.Next.SeededAtMs, t.Next.Resync = mirrorlink.Seeding, in.Now.UnixMilli(), in.usedResync(in.Now)
-		t.Create, t.Partitions, t.Configs = true, t.source.Partitions, t.source.Configs
+		t.Create, t.Partitions, t.Configs = true, t.source.Partitions, in.configChanges(t)
 	}
 }
 
@@ -187,62 +212,4 @@ func (in Input) unsupported() *nodeapi.MirrorProblem {
 // OutdatedProblem describes the first of the outdated brokers.
 func OutdatedProblem(o Observed) *nodeapi.MirrorProblem {
 	return nodeapi.Problemf(hwv1alpha1.ReasonBrokersOutdated, "broker %d cannot copy topics: upgrade the ReplicaSet's image, or set its spec.restartedAt if it has this release", o.Outdated[0])
-}
-
-// follow applies the source's partition count and configs, and reports whether the topic has them.
-func (in Input) follow(t *Topic) bool {
-	if t.source == nil || !in.pinned(t) {
-		return false
-	}
-	if problem := usable(t); problem != nil {
-		t.Problem = Worse(t.Problem, problem)
-		return false
-	}
-	if int(t.source.Partitions) > t.Local.NumPartitions() {
-		t.Partitions = t.source.Partitions
-		t.Problem = Worse(t.Problem, nodeapi.Problemf(hwv1alpha1.ReasonPending, "partitions are being added"))
-		return false
-	}
-	if in.Managed(t.Name) {
-		problem := in.checkRetention(t)
-		t.Problem = Worse(t.Problem, problem)
-		return problem == nil
-	}
-	current := in.Image.Config(metadata.ResourceTopic, t.Name)
-	t.Configs = maps.Clone(t.source.Configs)
-	maps.DeleteFunc(t.Configs, func(name, value string) bool {
-		own, set := current.Get(name)
-		return set && own == value
-	})
-	return len(t.Configs) == 0
-}
-
-// checkRetention returns a problem if a managed topic would delete records that the source keeps, or leaves its retention to a
-// default that is not the source's value.
-func (in Input) checkRetention(t *Topic) *nodeapi.MirrorProblem {
-	for _, name := range []string{topicconfig.CleanupPolicy, topicconfig.RetentionMs, topicconfig.RetentionBytes} {
-		key, _ := topicconfig.Lookup(name)
-		own, from := topicconfig.Defaults{}.Value(key, topicconfig.In(in.Image, t.Name))
-		theirs, known := t.source.Configs[name]
-		if known && own != theirs && (from != kmsg.ConfigSourceDynamicTopicConfig || keepsLess(name, own, theirs)) {
-			return nodeapi.Problemf(hwv1alpha1.ReasonConflictingConfig,
-				"%s is %s here, but %s in the source; set it in the Topic or Partition that manages the topic", name, own, theirs)
-		}
-	}
-	return nil
-}
-
-// keepsLess compares 2 values of a config. A negative retention has no limit.
-func keepsLess(name, own, theirs string) bool {
-	if name == topicconfig.CleanupPolicy {
-		return slices.ContainsFunc([]string{"compact", "delete"}, func(policy string) bool { return strings.Contains(own, policy) && !strings.Contains(theirs, policy) })
-	}
-	a, _ := strconv.ParseInt(own, 10, 64)
-	b, _ := strconv.ParseInt(theirs, 10, 64)
-	return a >= 0 && (b < 0 || a < b)
-}
-
-func (in Input) pinned(t *Topic) bool {
-	return cmp.Or(t.Link.SourceCluster, in.Source.ClusterID) == in.Source.ClusterID &&
-		(t.source.Problem != nil || cmp.Or(t.Link.SourceTopic, t.source.ID) == t.source.ID)
 }

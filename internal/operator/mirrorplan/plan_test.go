@@ -95,7 +95,7 @@ func TestTopicWithoutACopyIsRememberedWhileTheSourceIsGone(t *testing.T) {
 }
 
 func TestTopicFollowsOnlyTheSourceThatItCopies(t *testing.T) {
-	changed := map[string]string{"cleanup.policy": "compact"}
+	changed := map[string]string{"retention.bytes": "5"}
 	reconfigured := func(w *world) { maps.Copy(w.source.Topics[0].Configs, changed) }
 	grown := func(w *world) { w.source.Topics[0].Partitions = 5 }
 	for name, c := range map[string]struct {
@@ -122,10 +122,12 @@ func TestTopicFollowsOnlyTheSourceThatItCopies(t *testing.T) {
 
 func TestManagedTopicMustSetARetentionThatIsNotTheDefault(t *testing.T) {
 	w := newWorld(mirrorlink.Finishing, planned, func(w *world) { w.managed, w.source.Topics[0].Configs["cleanup.policy"] = true, "compact" })
+	w.step(t, mirrorlink.Finishing) // The link records the source's compaction.
 	if plan := w.plan(t); plan.Changes() || reasonOf(plan) != hwv1alpha1.ReasonConflictingConfig || !strings.Contains(plan.Awaits, "cleanup.policy") {
 		t.Errorf("the plan is %+v", plan)
 	}
 	w.source.Topics[0].Configs = map[string]string{"cleanup.policy": "delete", "retention.ms": "5"} // The topic sets the latter itself.
+	w.step(t, mirrorlink.Finishing)
 	w.step(t, mirrorlink.Closing)
 }
 
@@ -198,6 +200,7 @@ func TestParseNamesTheInvalidField(t *testing.T) {
 		"spec.topics:":                         {Topics: hwv1alpha1.NameSelector{Exclude: invalid}},
 		"spec.groups:":                         {Groups: &hwv1alpha1.NameSelector{Include: invalid}},
 		"spec.resync.topics:":                  {Resync: &hwv1alpha1.MirrorResync{Topics: invalid}},
+		"spec.promotion.exclude:":              {Promotion: &hwv1alpha1.MirrorPromotion{Exclude: invalid}},
 		"spec.promotion.topics:":               {Promotion: &hwv1alpha1.MirrorPromotion{Topics: invalid}},
 		`spec.promotion.quietPeriod is "4s"`:   {Promotion: quiet("4s")},
 		`spec.promotion.quietPeriod is "61m"`:  {Promotion: quiet("61m")},
@@ -206,5 +209,59 @@ func TestParseNamesTheInvalidField(t *testing.T) {
 		if _, err := Parse(&hwv1alpha1.Mirror{Spec: spec}); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("error %v, want %s", err, want)
 		}
+	}
+}
+
+func upstream(ids ...ident.UUID) edit { return func(w *world) { w.source.Topics[0].Upstream = ids } }
+
+func TestEarlyFailbackLeavesThePrimaryWritable(t *testing.T) {
+	for _, chain := range []edit{upstream(localID), upstream(ident.UUID{7}, localID)} {
+		w := newWorld("", takeOver, chain)
+		if plan := w.plan(t); plan.Changes() || reasonOf(plan) != hwv1alpha1.ReasonMirrorCycle {
+			t.Errorf("the plan is %+v", plan)
+		}
+		upstream()(w)
+		w.step(t, checking)
+	}
+}
+
+func TestCopyOfACopyRecordsItsOrigin(t *testing.T) {
+	w := newWorld("", takeOver, upstream(ident.UUID{7}, ident.UUID{8}))
+	w.step(t, checking)
+	w.step(t, copying)
+	if diff := cmp.Diff([]ident.UUID{sourceID, {8}}, mirrorlink.ParseUpstream(w.link.Upstream())); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+	upstream()(w)
+	w.step(t, copying)
+	if w.link.Upstream() != sourceID.String() {
+		t.Errorf("after the source's promotion, the link is %v", w.link)
+	}
+}
+
+func TestExistingCycleIsReportedAndEndsWithAPlannedPromotion(t *testing.T) {
+	w := newWorld(copying, upstream(localID))
+	if plan := w.plan(t); plan.Changes() || reasonOf(plan) != hwv1alpha1.ReasonMirrorCycle {
+		t.Errorf("the plan is %+v", plan)
+	}
+	planned(w)
+	for _, state := range []mirrorlink.State{finishing, closing, promoted} {
+		w.step(t, state)
+	}
+	if w.link.Upstream() != "" {
+		t.Errorf("a promoted topic has the upstream %s", w.link.Upstream())
+	}
+	// The primary's records differ only because the standby lags.
+	newWorld(checking, upstream(localID), stopped(nodeapi.MirrorDiverged), resync("orders", now)).step(t, "")
+}
+
+func TestTopicOfAnEarlierPromotionIsNoProblem(t *testing.T) {
+	w := newWorld(promoted, takeOver, promote(hwv1alpha1.PromotionPlanned, "billing"))
+	if plan := w.plan(t); plan.Changes() || plan.Problem != nil {
+		t.Errorf("in the next step, the plan is %+v", plan)
+	}
+	w.spec.Promotion, w.link.PromotedAtMs = nil, now.UnixMilli()
+	if plan := w.plan(t); plan.Changes() || plan.Problem != nil || w.notice(t, hwv1alpha1.NoticeNotTakenOver) == "" {
+		t.Errorf("between 2 steps, the plan is %+v", plan)
 	}
 }

@@ -66,6 +66,8 @@ func Parse(m *hwv1alpha1.Mirror) (s Spec, err error) {
 		if promotes.Include = texts(p.Topics); len(p.Topics) == 0 {
 			promotes.Include = []string{".*"}
 		}
+		promotes.Exclude = texts(p.Exclude)
+		compile("promotion.exclude", nodeapi.Selector{Exclude: promotes.Exclude})
 		if p.QuietPeriod != nil {
 			if s.quietPeriod, _ = p.QuietPeriod.Parse(); s.quietPeriod < minQuietPeriod || s.quietPeriod > maxQuietPeriod {
 				return s, fmt.Errorf("spec.promotion.quietPeriod is %q: write a duration from 5s to 1h", *p.QuietPeriod)
@@ -118,14 +120,17 @@ func (s Spec) usedResync(now time.Time) string {
 
 // Discards reports whether spec.resync applies to a topic.
 func (s Spec) Discards(t Topic, now time.Time) bool {
-	return s.Consents(t, now) && s.Promotion(t.Name) != hwv1alpha1.PromotionForced && t.reports(discardable...)
+	return s.Consents(t, now) && s.Promotion(t.Name) != hwv1alpha1.PromotionForced && t.needsResync()
 }
 
 // List joins the first names for a message.
-func List(names []string) string {
-	const shown = 5
-	if len(names) <= shown {
+func List(names []string) string { return listOf(names, len(names)) }
+
+// listOf is List for the first of total names.
+func listOf(names []string, total int) string {
+	names = names[:min(len(names), 5)]
+	if total <= len(names) {
 		return strings.Join(names, ", ")
 	}
-	return fmt.Sprintf("%s and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
+	return fmt.Sprintf("%s and %d more", strings.Join(names, ", "), total-len(names))
 }

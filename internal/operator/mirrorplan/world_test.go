@@ -1,6 +1,7 @@
 package mirrorplan
 
 import (
+	"maps"
 	"testing"
 	"time"
 
@@ -35,13 +36,17 @@ type world struct {
 	source           *nodeapi.MirrorSource
 	sourceAge        time.Duration
 	reported         []hwv1alpha1.MirrorFinding
+	specAt           time.Time
+	bucket           bool
+	configs          map[string]string
 }
 
 type edit = func(*world)
 
 func newWorld(state mirrorlink.State, edits ...edit) *world {
 	w := &world{
-		spec: hwv1alpha1.MirrorSpec{Topics: hwv1alpha1.NameSelector{Include: []hwv1alpha1.NamePattern{".*"}}},
+		configs: map[string]string{"retention.ms": "1000"},
+		spec:    hwv1alpha1.MirrorSpec{Topics: hwv1alpha1.NameSelector{Include: []hwv1alpha1.NamePattern{".*"}}},
 		source: &nodeapi.MirrorSource{ClusterID: "east", Topics: []nodeapi.SourceTopic{
 			{Name: "orders", ID: sourceID, Partitions: 2, Configs: map[string]string{"retention.ms": "1000"}},
 		}},
@@ -50,7 +55,7 @@ func newWorld(state mirrorlink.State, edits ...edit) *world {
 		w.link = mirrorlink.Link{Serial: 4, Mirror: "dr", State: state, SourceCluster: "east", SourceTopic: sourceID}
 	}
 	for i := range int32(2) {
-		w.partitions[i] = nodeapi.MirrorPartition{TopicID: localID, Index: i, LeaderEpoch: leaderEpoch, Done: true, HighWatermark: 50, SourceEnd: 50, SettledMillis: 20_000}
+		w.partitions[i] = nodeapi.MirrorPartition{Topic: "orders", TopicID: localID, Index: i, LeaderEpoch: leaderEpoch, Done: true, HighWatermark: 50, SourceEnd: 50, SettledMillis: 20_000}
 		w.groups[i] = nodeapi.MirrorReport{Name: "dr", Groups: &nodeapi.MirrorGroups{Shards: []int32{i}}}
 	}
 	for _, e := range edits {
@@ -81,7 +86,9 @@ func (w *world) image(t *testing.T) *metadata.Image {
 	addTopic(coordinatortopic.Offsets, ident.UUID{9})
 	if !w.absent {
 		addTopic("orders", localID)
-		add(&metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: "orders", Name: "retention.ms", Value: new("1000")})
+		for name, value := range w.configs {
+			add(&metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: "orders", Name: name, Value: &value})
+		}
 	}
 	if w.link.State != "" {
 		add(&metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: "orders", Name: mirrorlink.ConfigName, Value: new(w.link.String())})
@@ -90,6 +97,22 @@ func (w *world) image(t *testing.T) *metadata.Image {
 }
 
 func (w *world) plans(t *testing.T) []Topic {
+	t.Helper()
+	return Plan(w.input(t))
+}
+
+// notice returns the message of the notice with a reason, or "".
+func (w *world) notice(t *testing.T, reason string) string {
+	t.Helper()
+	for _, n := range Notices(w.input(t), w.plans(t)) {
+		if n.Reason == reason {
+			return n.Message
+		}
+	}
+	return ""
+}
+
+func (w *world) input(t *testing.T) Input {
 	t.Helper()
 	spec, err := Parse(&hwv1alpha1.Mirror{ObjectMeta: metav1.ObjectMeta{Name: "dr", CreationTimestamp: metav1.NewTime(now.Add(-time.Hour))}, Spec: w.spec})
 	if err != nil {
@@ -101,10 +124,10 @@ func (w *world) plans(t *testing.T) []Topic {
 			reports[i] = nodeapi.Mirrors{Configured: !w.outdated[i], Mirrors: w.groups[i : i+1], Partitions: w.partitions[i : i+1]}
 		}
 	}
-	return Plan(Input{
+	return Input{
 		Spec: spec, Observed: Observe(w.image(t), reports), ReportsAt: now.Add(-time.Second), Now: now, Source: w.source, SourceAt: now.Add(-w.sourceAge),
-		Reported: w.reported, Managed: func(string) bool { return w.managed },
-	})
+		Reported: w.reported, Managed: func(ident.UUID) bool { return w.managed }, SpecAt: w.specAt, HasBucket: w.bucket,
+	}
 }
 
 // plan returns the only topic, and checks that the controller would accept its next link.
@@ -122,7 +145,7 @@ func (w *world) plan(t *testing.T) Topic {
 	return topics[0]
 }
 
-// step applies the next link. want is its state, or "" if the link must stay.
+// step applies the configs and the next link. want is its state, or "" if the link must stay.
 func (w *world) step(t *testing.T, want mirrorlink.State) {
 	t.Helper()
 	plan := w.plan(t)
@@ -131,6 +154,8 @@ func (w *world) step(t *testing.T, want mirrorlink.State) {
 	} else if got != "" {
 		w.link = *plan.Next
 	}
+	w.absent = w.absent && !plan.Create
+	maps.Copy(w.configs, plan.Configs)
 }
 
 func nextState(t Topic) mirrorlink.State {

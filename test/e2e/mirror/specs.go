@@ -91,6 +91,22 @@ var _ = Describe("A Mirror", Ordered, Label("mirror"), fw.NeedsLocal, func() {
 		Expect(plugin(ctx, "", "mirror verify")).To(MatchRegexp(`orders-0 +100 +0 +0 +identical`))
 	})
 
+	It("leaves the primary writable if the failback is applied too early", func(ctx SpecContext) {
+		west.labelSecret(ctx)
+		early := east.mirrorOf(ctx, west)
+		early.Spec.ExistingTopics = hwv1alpha1.ExistingTopicsTakeOver
+		early.Spec.Groups = &hwv1alpha1.NameSelector{Include: []hwv1alpha1.NamePattern{"bill*"}}
+		Expect(c.Client.Create(ctx, early)).To(Succeed())
+		await(ctx, early, stopped(hwv1alpha1.ReasonMirrorCycle))
+		Expect(early.Status.Topics).To(BeZero())
+
+		By("listing what its pattern leaves out")
+		output, err := plugin(ctx, "", "mirror omitted "+early.Name)
+		Expect(err).To(HaveOccurred())
+		Expect(output).To(And(MatchRegexp(`group +billing`), ContainSubstring("'bill*' in spec.groups.include")))
+		Expect(c.Client.Delete(ctx, early)).To(Succeed())
+	})
+
 	It("follows new topics, partitions, configs and the log start, although the operator is killed", func(ctx SpecContext) {
 		source, copied := east.admin(ctx), west.admin(ctx)
 		fw.Must(source.CreateTopic(ctx, 1, 3, nil, payments))
@@ -169,7 +185,6 @@ var _ = Describe("A Mirror", Ordered, Label("mirror"), fw.NeedsLocal, func() {
 
 	It("keeps the diverged records of the old primary until a resync discards them", func(ctx SpecContext) {
 		east.hibernate(ctx, false)
-		west.labelSecret(ctx)
 		firstEpoch := fw.Must(workload.ReadAll(ctx, east.seeds(ctx), orders))[0].LeaderEpoch
 		failback = east.mirrorOf(ctx, west)
 		Expect(c.Client.Create(ctx, failback)).To(Succeed())

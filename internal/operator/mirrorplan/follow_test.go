@@ -1,0 +1,76 @@
+package mirrorplan
+
+import (
+	"strings"
+	"testing"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+)
+
+func compacted(w *world) { w.source.Topics[0].Configs["cleanup.policy"] = "compact" }
+func bucket(w *world)    { w.bucket = true }
+func managed(w *world)   { w.managed = true }
+
+func tieredSource(w *world) {
+	w.source.Topics[0].Tiering = map[string]string{"remote.storage.enable": "true", "local.retention.ms": "100"}
+}
+
+func own(name, value string) edit { return func(w *world) { w.configs[name] = value } }
+
+func TestCopyStartsTogetherWithTheConfigsOfItsSource(t *testing.T) {
+	empty := func(w *world) { w.partitions[0].Empty, w.partitions[1].Empty = true, true }
+	for _, w := range []*world{newWorld(checking, compacted), newWorld(checking, compacted, empty), newWorld(discarding, compacted)} {
+		plan := w.plan(t)
+		if !nextState(plan).Copies() || plan.Configs["cleanup.policy"] != "compact" || !plan.Next.Compaction.Enabled {
+			t.Errorf("from %s, the plan is %+v", w.link.State, plan)
+		}
+		w.sourceAge = 2 * maxSourceAge
+		w.step(t, "")
+		w.source, w.sourceAge = nil, 0
+		w.step(t, "")
+	}
+}
+
+func TestLinkFollowsTheCompactionOfTheSourceAlsoForAManagedTopic(t *testing.T) {
+	w := newWorld(copying, managed, compacted)
+	w.step(t, copying)
+	w.step(t, "")
+	if !w.link.Compaction.Enabled || w.configs["cleanup.policy"] != "" {
+		t.Errorf("the link is %v, and the configs are %v", w.link, w.configs)
+	}
+}
+
+func TestCopyOfATieredTopicIsTieredOrReported(t *testing.T) {
+	for name, c := range map[string]struct {
+		world                 *world
+		tiered, local, notice string
+	}{
+		"new":             {newWorld("", absent, bucket), "true", "100", ""},
+		"taken over":      {newWorld(checking, bucket), "true", "100", ""},
+		"copied earlier":  {newWorld(copying, bucket), "true", "100", ""},
+		"own retention":   {newWorld(copying, bucket, own("local.retention.ms", "7")), "true", "7", ""},
+		"above the total": {newWorld(copying, bucket, own("local.retention.ms", "1001")), "true", "-2", ""},
+		"turned off":      {newWorld(copying, bucket, own("remote.storage.enable", "false")), "false", "100", "spec.tiering"},
+		"no bucket":       {newWorld("", absent), "", "", "spec.tieredStorage"},
+		"managed":         {newWorld(copying, bucket, managed), "", "", "spec.tiering"},
+		"compacted":       {newWorld("", absent, bucket, compacted), "", "", "not compacted"},
+	} {
+		w := c.world
+		tieredSource(w)
+		w.step(t, nextState(w.plan(t)))
+		if w.configs["remote.storage.enable"] != c.tiered || w.configs["local.retention.ms"] != c.local || len(w.plan(t).Configs) > 0 {
+			t.Errorf("%s: the configs are %v, followed by %v", name, w.configs, w.plan(t).Configs)
+		}
+		if got := w.notice(t, hwv1alpha1.NoticeNotTiered); !strings.Contains(got, c.notice) || c.notice == "" && got != "" {
+			t.Errorf("%s: the notice is %q, want %q", name, got, c.notice)
+		}
+	}
+}
+
+func TestTieredCopyOfACompactedTopicContinuesAndIsReported(t *testing.T) {
+	w := newWorld(checking, bucket, compacted, own("remote.storage.enable", "true"))
+	w.step(t, copying)
+	if plan := w.plan(t); w.configs["cleanup.policy"] != "" || reasonOf(plan) != hwv1alpha1.ReasonConflictingConfig {
+		t.Errorf("the configs are %v, and the plan is %+v", w.configs, plan)
+	}
+}
