@@ -108,7 +108,7 @@ func (l *fakeLog) open() map[int64]ident.Offset {
 
 func (l *fakeLog) State() (LogState, error) {
 	s := l.state
-	s.HighWatermark, s.FirstOpen = s.End, s.End
+	s.HighWatermark, s.FirstOpen, s.LatestStart = s.End, s.End, s.Start
 	if l.stalledAt != nil {
 		s.HighWatermark = min(s.End, *l.stalledAt)
 	}

@@ -108,7 +108,8 @@ func (c *Copier) Progress(now Time) (nodeapi.MirrorPartition, error) {
 	}
 	report := nodeapi.MirrorPartition{
 		Problem: c.problem, HighWatermark: local.HighWatermark, SourceEnd: p.sourceEnd, LagMillis: -1, OpenTransactions: local.OpenTransactions,
-		Gaps: c.gaps, Empty: local.Start == local.End, MissingHead: MissingHead(local.Start, p.sourceStart, p.sourceEnd),
+		Gaps: c.gaps, Empty: local.Start == local.End,
+		MissingHead: MissingHead(local.LatestStart, p.sourceStart, p.sourceEnd),
 	}
 	if p.completeAtMs > 0 {
 		report.LagMillis = max(now.WallMillis-p.completeAtMs, 0)
@@ -117,7 +118,9 @@ func (c *Copier) Progress(now Time) (nodeapi.MirrorPartition, error) {
 		report.SettledMillis = p.observedAt.Sub(*p.settledAt).Milliseconds()
 	}
 	switch c.link.State {
-	case mirrorlink.Checking, mirrorlink.Discarding:
+	case mirrorlink.Discarding: // A follower may have reported its start after the comparison.
+		report.Done = c.aligned == local.End && local.Replicated && report.MissingHead == nil
+	case mirrorlink.Checking:
 		report.Done = c.aligned == local.End && local.Replicated
 	case mirrorlink.Closing:
 		report.Done = local.OpenTransactions == 0 && local.Replicated

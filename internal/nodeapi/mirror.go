@@ -169,8 +169,8 @@ type MirrorPartition struct {
 	SettledMillis    int64 `json:"settledMillis,omitempty"`
 	OpenTransactions int   `json:"openTransactions,omitempty"`
 
-	// MissingHead has the source's offsets before the start of the copy. It affects neither Done nor Problem, because the
-	// copy continues. It ends with a resync, or when the source deletes them too.
+	// MissingHead has the source's offsets before the start of a replica that can be elected. It is no Problem, because
+	// the copy continues. It ends with a resync, or when the source deletes them too.
 	MissingHead *OffsetRange `json:"missingHead,omitempty"`
 	// Gaps has those that the link must record before the copy continues.
 	Gaps mirrorlink.Gaps `json:"gaps,omitempty"`

@@ -40,3 +40,15 @@ func (r *Replica) Replicated() bool {
 	}
 	return r.role == Leader && r.hw == end
 }
+
+// LatestLogStart returns the highest log start that a leader knows among the replicas that can be elected. Each replica
+// applies retention to its own segments, so a follower can start after its leader.
+func (r *Replica) LatestLogStart() ident.Offset {
+	start := r.log.StartOffset()
+	for i := range r.leader.followers {
+		if f := &r.leader.followers[i]; r.electable(f.id) {
+			start = max(start, f.logStart)
+		}
+	}
+	return start
+}

@@ -33,3 +33,9 @@ func TestMirrorIsComparedAfterItsFollowersResume(t *testing.T) {
 		t.Error(r.Violation)
 	}
 }
+
+func TestMirrorCopiesAgainWhatOnlyAFollowerLacks(t *testing.T) {
+	if r := RunMirror(MirrorOptions{Seed: 606}); r.Violation != "" {
+		t.Error(r.Violation)
+	}
+}

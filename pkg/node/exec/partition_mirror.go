@@ -47,7 +47,7 @@ func (m MirrorLog) State() mirror.LogState {
 	state := mirror.LogState{
 		Start: m.p.StartOffset(), End: l.EndOffset(), HighWatermark: core.HighWatermark(), Replicated: core.Replicated(),
 		OpenTransactions: l.Producers().OpenTransactions(), Compacted: l.Compacted(), DeleteRetentionMs: l.Settings().Compaction.DeleteRetentionMs,
-		CompactedBelow: max(l.CleanOffset(), l.CompactionBasis().End),
+		CompactedBelow: max(l.CleanOffset(), l.CompactionBasis().End), LatestStart: core.LatestLogStart(),
 	}
 	state.FirstOpen, _ = l.Producers().FirstOpenOffset()
 	return state
