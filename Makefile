@@ -260,7 +260,7 @@ manifests: ## CRDs and RBAC from the markers in the code.
 	$(TOOL) controller-gen rbac:roleName=highwater-operator paths=./controllers/... output:rbac:artifacts:config=config/rbac
 
 .PHONY: docs-check
-docs-check: build ## Check generated pages, links, manifests and the quick start.
+docs-check: build ## Check generated pages, links, manifests, the quick start and the tutorial.
 	go run ./hack/docgen -check
 	go build -o $(BIN)/proofs/ ./hack/doccheck
 	$(BIN)/proofs/doccheck $(DOCS_ARGS)
@@ -268,6 +268,15 @@ docs-check: build ## Check generated pages, links, manifests and the quick start
 .PHONY: docs
 docs: build ## Generate the reference pages.
 	go run ./hack/docgen
+
+.PHONY: docs-picture
+docs-picture: build ## Run the tutorial, and redraw the README's picture from its output.
+	go build -o $(BIN)/proofs/ ./hack/doccheck
+	$(BIN)/proofs/doccheck -picture docs/status.svg
+
+.PHONY: docs-site
+docs-site: ## Build the documentation site in out/site; needs Python and npm.
+	hack/docsite/build.sh
 
 .PHONY: chart-files
 chart-files: ## Copy CRDs, RBAC, alerts and dashboards from config/ into the chart.

@@ -28,10 +28,10 @@ func (s session) checkExamples(ctx context.Context, pages []*page) error {
 	var errs []error
 	count := 0
 	for _, p := range pages {
-		if p.path == strimziGuide { // Its commands run in full.
-			continue
-		}
 		for _, b := range p.blocks {
+			if p.path == tutorialPage || (p.path == migrationGuide && b.chapter == strimziChapter) {
+				continue // These commands run in full.
+			}
 			record := func(err error) {
 				count++
 				if err != nil {

@@ -1,7 +1,7 @@
 // Command doccheck verifies the repository's Markdown files. It resolves links, anchors, source paths and make targets,
-// requires every page under docs/ to be in an index, runs the README's quick start and the Strimzi guide on a temporary
-// local cluster, and submits every manifest and kubectl patch to that cluster as a server-side dry run. Run it from the
-// repository root with make docs-check.
+// requires every page under docs/ to be in an index, runs the README's quick start, the tutorial and the migration from
+// Strimzi on a temporary local cluster, and submits every manifest and kubectl patch to that cluster as a server-side
+// dry run. Run it from the repository root with make docs-check.
 package main
 
 import (
@@ -18,14 +18,15 @@ import (
 
 func main() {
 	static := flag.Bool("static", false, "check only references, without starting a cluster")
+	picture := flag.String("picture", "", "only run the tutorial, and draw the status during its outage in this SVG `file`")
 	flag.Parse()
-	if err := run(*static); err != nil {
+	if err := run(*static, *picture); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
 }
 
-func run(static bool) error {
+func run(static bool, picture string) error {
 	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer cancel()
 
@@ -37,6 +38,15 @@ func run(static bool) error {
 	if err != nil {
 		return err
 	}
+	if picture != "" {
+		return withQuickStart(ctx, docs.page("README.md"), func(s session) error {
+			status, err := s.runTutorial(ctx, docs.page(tutorialPage))
+			if err != nil {
+				return err
+			}
+			return os.WriteFile(picture, []byte(terminalPicture(pictureCommand, status)), 0o644)
+		})
+	}
 	if err := errors.Join(docs.checkReferences(), docs.checkIndexes()); err != nil {
 		return err
 	}
@@ -45,6 +55,9 @@ func run(static bool) error {
 		return nil
 	}
 	return withQuickStart(ctx, docs.page("README.md"), func(s session) error {
-		return errors.Join(s.checkExamples(ctx, docs.pages), s.runStrimziGuide(ctx, docs.page(strimziGuide)))
+		examplesErr := s.checkExamples(ctx, docs.pages)
+		strimziErr := s.runStrimziGuide(ctx, docs.page(migrationGuide))
+		_, tutorialErr := s.runTutorial(ctx, docs.page(tutorialPage)) // last, because it changes the current namespace
+		return errors.Join(examplesErr, strimziErr, tutorialErr)
 	})
 }

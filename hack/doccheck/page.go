@@ -20,17 +20,21 @@ type page struct {
 	blocks  []block
 }
 
-// block is a fenced code block. Its section is the anchor of the preceding heading.
-type block struct{ section, language, text string }
+// block is a fenced code block. Its section is the anchor of the preceding heading, and its chapter that of the
+// preceding heading of level 1 or 2.
+type block struct{ chapter, section, language, text string }
 
 func parsePage(path string, source []byte) *page {
 	p := &page{path: path, anchors: map[string]bool{}}
-	section := ""
+	chapter, section := "", ""
 	root := goldmark.New(goldmark.WithExtensions(extension.Table)).Parser().Parse(text.NewReader(source))
 	walk(root, func(n ast.Node) {
 		switch n := n.(type) {
 		case *ast.Heading:
 			section = p.addAnchor(plainText(n, source))
+			if n.Level <= 2 {
+				chapter = section
+			}
 		case *ast.Link:
 			p.links = append(p.links, string(n.Destination))
 		case *ast.Image:
@@ -38,7 +42,7 @@ func parsePage(path string, source []byte) *page {
 		case *ast.CodeSpan:
 			p.spans = append(p.spans, plainText(n, source))
 		case *ast.FencedCodeBlock:
-			p.blocks = append(p.blocks, block{section, string(n.Language(source)), string(n.Lines().Value(source))})
+			p.blocks = append(p.blocks, block{chapter, section, string(n.Language(source)), string(n.Lines().Value(source))})
 		}
 	})
 	return p

@@ -15,6 +15,9 @@ import (
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
 )
 
+// userShell prepares a script as the second terminal of the quick start does, and keeps its files out of the checkout.
+const userShell = `eval "$(bin/highwater dev env)"; PATH=$PWD/bin:$PATH; cd "$HIGHWATER_DEV_DIR"` + "\n"
+
 // session runs shell commands against the local cluster in a temporary directory.
 type session struct{ dir string }
 
@@ -91,7 +94,7 @@ func (s session) run(ctx context.Context, script, stdin string) (string, error) 
 	cmd.Stdin = strings.NewReader(stdin)
 	out, err := cmd.CombinedOutput()
 	if err != nil {
-		return "", fmt.Errorf("%w\n%s", err, out)
+		return string(out), fmt.Errorf("%w\n%s", err, out)
 	}
 	return string(out), nil
 }

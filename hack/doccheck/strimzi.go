@@ -7,9 +7,10 @@ import (
 	"github.com/highwater-io/highwater/internal/testkit/strimzitest"
 )
 
-const strimziGuide = "docs/strimzi.md"
+const migrationGuide, strimziChapter = "docs/migrating.md", "from-strimzi"
 
-// runStrimziGuide runs all commands of the guide, in a namespace with the objects of a Strimzi installation.
+// runStrimziGuide runs all commands of that chapter, in a namespace with the objects of a Strimzi installation.
+// No Kafka runs there, so its Mirror is validated but copies nothing.
 func (s session) runStrimziGuide(ctx context.Context, guide *page) error {
 	installation, err := strimzitest.New()
 	if err != nil {
@@ -25,9 +26,11 @@ func (s session) runStrimziGuide(ctx context.Context, guide *page) error {
 			return fmt.Errorf("prepare %s: %w", guide.path, err)
 		}
 	}
-	const prelude = `PATH=$PWD/bin:$PATH; kubectl() { highwater dev kubectl "$@"; }; cd "$HIGHWATER_DEV_DIR"` + "\n"
 	for _, b := range guide.blocks {
-		if _, err := s.run(ctx, prelude+b.text, ""); err != nil {
+		if b.chapter != strimziChapter {
+			continue
+		}
+		if _, err := s.run(ctx, userShell+b.text, ""); err != nil {
 			return fmt.Errorf("%s#%s: %w", guide.path, b.section, err)
 		}
 	}
