@@ -385,6 +385,11 @@ chaos: build ## Check client histories under process, network and disk faults; D
 	go build -o $(BIN)/proofs/ ./test/chaos
 	$(BIN)/proofs/chaos -duration $(DURATION) -seed $(SEED) $(CHAOS_ARGS)
 
+.PHONY: journeys
+journeys: build ## Check every record through random backups, restores, mirrors, promotions and losses; DURATION=5m SEED=1,2,3.
+	go build -o $(BIN)/proofs/ ./test/internal/journeys
+	$(BIN)/proofs/journeys -duration $(DURATION) -seed '$(SEED)' $(JOURNEYS_ARGS)
+
 .PHONY: soak
 soak: DURATION = 30m
 soak: build ## Check retention, compaction, statuses and leaks under faults and rolling updates; DURATION=30m SEED=n.

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"sync"
 
-	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/highwater-io/highwater/internal/nodeapi"
@@ -35,15 +34,11 @@ func (c *chaos) openBucket(ctx context.Context) (*bucket, error) {
 		return nil, err
 	}
 	spec := rs.Spec.TieredStorage.Bucket
-	var claim corev1.PersistentVolumeClaim
-	if err := c.Client.Get(ctx, client.ObjectKey{Namespace: rs.Namespace, Name: string(spec.Bucket)}, &claim); err != nil {
+	dir, err := c.VolumeDir(ctx, client.ObjectKey{Namespace: rs.Namespace, Name: string(spec.Bucket)})
+	if err != nil {
 		return nil, err
 	}
-	var volume corev1.PersistentVolume
-	if err := c.Client.Get(ctx, client.ObjectKey{Name: claim.Spec.VolumeName}, &volume); err != nil {
-		return nil, err
-	}
-	return &bucket{dir: volume.Spec.HostPath.Path, prefix: string(spec.Prefix)}, nil
+	return &bucket{dir: dir, prefix: string(spec.Prefix)}, nil
 }
 
 func (b *bucket) aside() string { return b.dir + ".down" }

@@ -43,25 +43,30 @@ func (c *Cluster) ClaimDir(ctx context.Context, name string) (string, error) {
 		return "", err
 	}
 	for _, v := range pod.Spec.Volumes {
-		if v.PersistentVolumeClaim == nil {
-			continue
-		}
-		var claim corev1.PersistentVolumeClaim
-		if err := c.Client.Get(ctx, client.ObjectKey{Namespace: Namespace, Name: v.PersistentVolumeClaim.ClaimName}, &claim); err != nil {
-			return "", err
-		}
-		var pv corev1.PersistentVolume
-		if err := c.Client.Get(ctx, client.ObjectKey{Name: claim.Spec.VolumeName}, &pv); err != nil {
-			return "", err
-		}
-		switch {
-		case pv.Spec.HostPath != nil:
-			return pv.Spec.HostPath.Path, nil
-		case pv.Spec.Local != nil:
-			return pv.Spec.Local.Path, nil
+		if v.PersistentVolumeClaim != nil {
+			return c.VolumeDir(ctx, client.ObjectKey{Namespace: Namespace, Name: v.PersistentVolumeClaim.ClaimName})
 		}
 	}
-	return "", fmt.Errorf("pod %s has no volume that is a directory of this machine", name)
+	return "", fmt.Errorf("pod %s has no PVC", name)
+}
+
+// VolumeDir returns the directory behind a bound PVC.
+func (c *Cluster) VolumeDir(ctx context.Context, key client.ObjectKey) (string, error) {
+	var claim corev1.PersistentVolumeClaim
+	if err := c.Client.Get(ctx, key, &claim); err != nil {
+		return "", err
+	}
+	var pv corev1.PersistentVolume
+	if err := c.Client.Get(ctx, client.ObjectKey{Name: claim.Spec.VolumeName}, &pv); err != nil {
+		return "", err
+	}
+	switch {
+	case pv.Spec.HostPath != nil:
+		return pv.Spec.HostPath.Path, nil
+	case pv.Spec.Local != nil:
+		return pv.Spec.Local.Path, nil
+	}
+	return "", fmt.Errorf("the volume of PVC %s is no directory of this machine", key)
 }
 
 // MetadataDir is the directory of this machine that has a node's metadata log and snapshots.

@@ -30,6 +30,8 @@ type Proof struct {
 	Options Options
 	// Samples is the directory of the manifests that are applied, config/samples unless set. It has the names of those.
 	Samples string
+	// NoSamples leaves the cluster empty.
+	NoSamples bool
 	// Ready is called when the flags are parsed and before anything is started; an ErrNotRun ends the proof there.
 	Ready func(ctx context.Context) error
 	// Run shows the property. The samples are applied and everything is healthy when it is called.
@@ -93,6 +95,9 @@ func (p *Proof) run(ctx context.Context, samples string) (err error) {
 		}
 		fmt.Fprintf(os.Stderr, "logs and state are kept in %s\n", dir)
 	}()
+	if p.NoSamples {
+		return p.Run(ctx, p)
+	}
 	p.Say("kubectl apply -f %s", samples)
 	if _, err := p.Kubectl(ctx, "apply", "-f", samples); err != nil {
 		return err
