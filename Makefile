@@ -63,7 +63,7 @@ test-race: ## Test the packages that have goroutines, and all controller specs, 
 	hack/test.sh --race $(TEST_ARGS)
 
 .PHONY: e2e
-e2e: ## Run the end-to-end suite; LABEL=smoke, BACKEND=local|kubelet|kubeconfig (docs/e2e.md).
+e2e: ## Run the end-to-end suite; LABEL=smoke, BACKEND=local|kubelet|kubeconfig (docs/testing.md#end-to-end-tests).
 	$(E2E) $(BACKEND) -label '$(LABEL)' -kills $(KILLS) -seed $(SEED) -minutes $(MINUTES) $(E2E_ARGS)
 
 .PHONY: lint

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# e2e.sh BACKEND [FLAG...]: builds test/e2e and runs it on local, kubelet or kubeconfig. See docs/e2e.md.
+# e2e.sh BACKEND [FLAG...]: builds test/e2e and runs it on local, kubelet or kubeconfig. See docs/testing.md#end-to-end-tests.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export GOFLAGS=-trimpath CGO_ENABLED=0

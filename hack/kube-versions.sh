@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # kube-versions.sh api|smoke [RELEASE...]: runs the API tests, which install the CRDs, on the API server of each minor
-# release of Kubernetes. smoke also runs the end-to-end smoke specs. See docs/e2e.md.
+# release of Kubernetes. smoke also runs the end-to-end smoke specs. See docs/testing.md#end-to-end-tests.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export GOFLAGS=-trimpath CGO_ENABLED=0

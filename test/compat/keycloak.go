@@ -105,7 +105,7 @@ func (k *keycloakTrial) awaitKeys() error {
 	})
 }
 
-// logInAs has the Java client request its own tokens, as docs/oidc.md describes.
+// logInAs has the Java client request its own tokens, as docs/authentication.md#oidc describes.
 func (k *keycloakTrial) logInAs(clientID string) error {
 	s, endpoint := k.security, k.tokenEndpoint("main")
 	if err := k.logIn(login{mechanism: oauthBearer}); err != nil {

@@ -40,7 +40,7 @@ func Run(t *testing.T) {
 	ReportAfterSuite("spec counts", func(report Report) {
 		fmt.Print(specCounts(report.SpecReports))
 		if report.PreRunStats.SpecsThatWillRun == 0 {
-			notRun = append(notRun, fmt.Sprintf("no spec matches %q on the %s backend; see docs/e2e.md", report.SuiteConfig.LabelFilter, Flags.backend))
+			notRun = append(notRun, fmt.Sprintf("no spec matches %q on the %s backend; see docs/testing.md#end-to-end-tests", report.SuiteConfig.LabelFilter, Flags.backend))
 		}
 	})
 
