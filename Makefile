@@ -1,4 +1,4 @@
-# Highwater. `make help` lists the common targets, and `make help-all` every target.
+# Highwater. `make help` lists the common targets, and `make help-all` the other entry points too.
 SHELL := /usr/bin/env bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
@@ -46,10 +46,6 @@ deploy: ## Build the image, push it to REGISTRY=host/path and install the chart 
 deploy-kind: ## Build the image, load it into kind and install the chart; KIND_CLUSTER=kind.
 	VERSION='$(VERSION)' hack/deploy.sh kind $(HELM_ARGS)
 
-.PHONY: dist
-dist: ## Build the release artifacts into dist/; VERSION, REGISTRY, DOWNLOAD_URL, PLATFORMS (docs/releasing.md).
-	go -C hack/dist run . build -root '$(CURDIR)' -out '$(DIST)' -version '$(VERSION)' -registry '$(REGISTRY)' -download-url '$(DOWNLOAD_URL)' -platforms '$(PLATFORMS)'
-
 .PHONY: test-unit
 test-unit: ## Run the tests that need no Kubernetes client, process or real-time wait (about a minute).
 	hack/test-unit.sh $(TEST_ARGS)
@@ -76,150 +72,88 @@ help:
 	@$(call HELP,1)
 
 .PHONY: help-all
-help-all: ## List every target.
+help-all: ## Also list the targets for generated files, long tests and releases.
 	@$(call HELP,-1)
 
-##@ Component tests and benchmarks
+##@ Generated files and docs
 
-.PHONY: test-long
-test-long: ## Run the tests of make test with full-length sweeps and a random seed; SEED=n.
-	hack/test.sh --long $(SEED) $(TEST_ARGS)
+.PHONY: generate
+generate: ## Deep copies of the API types.
+	$(TOOL) controller-gen object:headerFile=hack/boilerplate.go.txt paths=./api/...
 
-ROUNDS ?= 3
-.PHONY: test-jitter
-test-jitter: ## Run the tests that start nodes with random delays compiled into the node; ROUNDS=3.
-	hack/test-jitter.sh $(ROUNDS) $(TEST_ARGS)
+.PHONY: manifests
+manifests: ## CRDs and RBAC from the markers in the code.
+	$(TOOL) controller-gen crd paths=./api/... output:crd:artifacts:config=config/crd/bases
+	go run ./hack/crdbounds config/crd/bases/*.yaml
+	$(TOOL) controller-gen rbac:roleName=highwater-operator paths=./controllers/... output:rbac:artifacts:config=config/rbac
 
-.PHONY: lint-workflows
-lint-workflows: ## Check the GitHub Actions workflows with actionlint.
-	go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
+.PHONY: chart-files
+chart-files: ## Copy CRDs, RBAC, alerts and dashboards from config/ into the chart.
+	cp config/crd/bases/*.yaml charts/highwater/files/crds/
+	cp config/rbac/role.yaml config/rbac/leader_election_role.yaml charts/highwater/files/rbac/
+	cp config/prometheus/rules.yaml charts/highwater/files/prometheus/
+	rm -f charts/highwater/files/grafana/*.json
+	cp config/grafana/*.json charts/highwater/files/grafana/
 
-.PHONY: envtest
-envtest: ## Run the API and controller tests on envtest; FOCUS=text selects specs.
-	KUBEBUILDER_ASSETS=$$(go run ./cmd/highwater dev assets) go test $(if $(FOCUS),./controllers -ginkgo.focus='$(FOCUS)',./api/... ./controllers/...)
+.PHONY: docs
+docs: build ## Generate the reference pages.
+	go run ./hack/docgen
 
-.PHONY: crd-check
-crd-check: ## Install the CRDs on the oldest supported Kubernetes, which checks the cost of their rules, and run the API tests.
-	hack/kube-versions.sh api oldest
+.PHONY: docs-check
+docs-check: build ## Check generated pages, links, manifests, the quick start and the tutorial.
+	go run ./hack/docgen -check
+	go build -o $(BIN)/proofs/ ./hack/doccheck
+	$(BIN)/proofs/doccheck $(DOCS_ARGS)
+
+.PHONY: docs-site
+docs-site: ## Build the documentation site in out/site; needs Python and npm.
+	hack/docsite/build.sh
+
+##@ Faults, compatibility and speed
 
 .PHONY: sim
-sim: ## Simulate 20,000 quorum, 10,000 cluster and 2,000 each of consumer group, transaction, mirror and tier schedules under faults; SEED=n.
+sim: ## Simulate quorums, clusters, groups, transactions, mirrors and tiers under faults; SEED=n MUTANTS=1.
 	go build -o $(BIN)/proofs/sim ./test/sim
-	$(BIN)/proofs/sim -seed=$(SEED) $(SIM_ARGS)
-
-.PHONY: sim-mutants
-sim-mutants: ## Check that the simulator catches each of its deliberate bugs; SEED=n.
-	go build -o $(BIN)/proofs/sim ./test/sim
-	$(BIN)/proofs/sim -mutants -seed=$(SEED) $(SIM_ARGS)
-
-.PHONY: isr-load
-isr-load: ## Check ISR recovery after a broker restart with 2,000 partitions and a slow controller.
-	go test -count=1 -timeout 10m ./pkg/node -run TestISRsAreFullAFewRoundsAfterARestart -v -isr-partitions=2000 | \
-		awk '{print} /^--- PASS: / {passed = 1} END {if (!passed) {print "isr-load: the test did not pass; if it was renamed, update the Makefile"; exit 1}}'
-
-.PHONY: alerts-test
-alerts-test: ## Validate and test the Prometheus alerts (needs promtool).
-	hack/alerts-test.sh
-
-.PHONY: objstore-test
-objstore-test: ## Test the object store clients against SeaweedFS, Azurite and fake-gcs-server (needs micromamba and npm).
-	go test -count=1 -tags objstore ./internal/tier/objstore/storeserver
-
-.PHONY: monitoring-test
-monitoring-test: ## Check the chart's dashboards and alerts against a cluster under faults (needs prometheus).
-	hack/monitoring-test.sh $(MONITORING_ARGS)
-
-.PHONY: bench
-bench: ## Run the Kafka, log, quorum and failover benchmarks, and fail at the end if any failed.
-	$(MAKE) -k -j1 bench-kafka bench-log bench-quorum bench-failover
-
-.PHONY: bench-kafka
-bench-kafka: ## Compare CPU, latency, memory and failover with Apache Kafka (needs Java and Maven; about 1 hour).
-	go build -ldflags '$(LDFLAGS)' -o $(BIN)/highwater-node ./cmd/node
-	go build -o $(BIN)/proofs/bench-kafka ./hack/benchkafka
-	$(BIN)/proofs/bench-kafka $(BENCH_ARGS)
-
-.PHONY: bench-mirror
-bench-mirror: build ## Compare the throughput and CPU of a Mirror with those of MirrorMaker 2 (needs Java and Maven).
-	go build -o $(BIN)/proofs/ ./test/kafkamirror
-	$(BIN)/proofs/kafkamirror -bench
-
-.PHONY: bench-tiered
-bench-tiered: ## Measure remote reads, new replicas, memory and requests of tiered storage on SeaweedFS (needs micromamba and 15 GB).
-	go build -ldflags '$(LDFLAGS)' -o $(BIN)/highwater-node ./cmd/node
-	go build -o $(BIN)/proofs/ ./hack/benchtiered
-	baseline=$$(BASELINE=0.2.0 hack/baseline-node.sh); $(BIN)/proofs/benchtiered -bin=$(BIN) -baseline="$$baseline" $(BENCH_ARGS)
-
-.PHONY: bench-log
-bench-log: ## Benchmark the log and check its allocation bounds.
-	go test -count=1 -run Allocations ./pkg/log ./pkg/wire ./pkg/node/exec
-	go run ./hack/benchlog $(BENCH_ARGS)
-
-.PHONY: bench-quorum
-bench-quorum: build ## Benchmark the quorum with 100,000 partitions and compare commits with etcd.
-	go test -count=1 -run Allocations ./pkg/metadata ./pkg/quorum/controller
-	@mkdir -p $(BIN)/proofs
-	go build -o $(BIN)/proofs/bench-quorum ./hack/benchquorum
-	$(BIN)/proofs/bench-quorum $(BENCH_ARGS)
-
-.PHONY: bench-failover
-bench-failover: build ## Measure client pauses after leader kills, shutdowns and connection resets; KILLS=20 SEED=n.
-	@mkdir -p $(BIN)/proofs
-	go build -o $(BIN)/proofs/bench-failover ./test/failover
-	$(BIN)/proofs/bench-failover -kills=$(KILLS) -seed=$(SEED) $(BENCH_ARGS)
-
-.PHONY: bench-operator
-bench-operator: build ## Measure status delays, API writes and operator memory with 1,000 and 10,000 Partitions.
-	@mkdir -p $(BIN)/proofs
-	go build -o $(BIN)/proofs/bench-operator ./test/benchoperator
-	$(BIN)/proofs/bench-operator -bin=$(BIN) $(BENCH_ARGS)
-
-.PHONY: kafka-decode
-kafka-decode: build ## Apache Kafka's own decoder reads our metadata log, snapshots and segments (needs Java and Maven).
-	hack/kafka/verify.sh
-	go build -o $(BIN)/proofs/kafka-decode ./test/kafkadecode/live
-	$(BIN)/proofs/kafka-decode
+	$(BIN)/proofs/sim $(if $(MUTANTS),-mutants) -seed=$(SEED) $(SIM_ARGS)
 
 CRASH_LOG ?= -for=5m -cases=200000
 .PHONY: crash-log
-crash-log: ## Check log recovery after simulated power loss; CRASH_LOG="-for=1m -cases=10000".
-	go run ./test/crashlog $(CRASH_LOG)
-
-.PHONY: crash-log-mutants
-crash-log-mutants: ## Check that crash-log catches deliberate bugs, such as a missing fsync.
-	go run ./test/crashlog -mutants $(CRASH_LOG_MUTANTS)
+crash-log: ## Check log recovery after simulated power loss; CRASH_LOG="-for=1m -cases=10000" MUTANTS=1.
+	go run ./test/crashlog $(if $(MUTANTS),-mutants $(CRASH_LOG_MUTANTS),$(CRASH_LOG))
 
 .PHONY: fuzz
 fuzz: ## Run every fuzz target; FUZZTIME=30s each.
 	hack/fuzz.sh $@ $$(git grep -l '^func Fuzz' -- '*_test.go' | sed 's|^|./|; s|/[^/]*$$||' | sort -u)
 
-.PHONY: fuzz-log
-fuzz-log: ## Fuzz the file decoders and log recovery; FUZZTIME=30s each.
-	hack/fuzz.sh $@ ./pkg/batch ./pkg/log ./pkg/metadata ./pkg/node/exec
+DURATION ?= 5m
+.PHONY: chaos
+chaos: build ## Check client histories under process, network and disk faults; DURATION=5m SEED=n.
+	go build -o $(BIN)/proofs/ ./test/chaos
+	$(BIN)/proofs/chaos -duration $(DURATION) -seed $(SEED) $(CHAOS_ARGS)
 
-.PHONY: fuzz-sasl
-fuzz-sasl: ## Fuzz the request decoders, the SASL exchange and its mechanisms; FUZZTIME=30s each.
-	hack/fuzz.sh $@ ./pkg/wire ./pkg/node/internal/authn
+.PHONY: soak
+soak: DURATION = 30m
+soak: build ## Check retention, compaction, statuses and leaks under faults and rolling updates; DURATION=30m SEED=n MUTANTS=1.
+	go build -o $(BIN)/proofs/ ./test/chaos
+	$(BIN)/proofs/chaos -soak $(if $(MUTANTS),-mutants,-duration $(DURATION)) -seed $(SEED) $(CHAOS_ARGS)
 
-.PHONY: kafka-data
-kafka-data: build ## Start Apache Kafka and Highwater on each other's data directories (needs Java and Maven).
-	go build -o $(BIN)/proofs/kafka-data ./test/kafkadata
-	$(BIN)/proofs/kafka-data
+.PHONY: journeys
+journeys: build ## Check every record through random backups, restores, mirrors, promotions and losses; DURATION=5m SEED=1,2,3.
+	go build -o $(BIN)/proofs/ ./test/internal/journeys
+	$(BIN)/proofs/journeys -duration $(DURATION) -seed '$(SEED)' $(JOURNEYS_ARGS)
 
-.PHONY: kafka-import
-kafka-import: build ## Import the topics of Apache Kafka over plaintext, TLS and SASL (needs Java and Maven).
-	go build -o $(BIN)/proofs/kafka-import ./test/kafkaimport
-	$(BIN)/proofs/kafka-import
+.PHONY: upgrade-test
+upgrade-test: apidiff build ## Upgrade a cluster from each release under a producer, and roll back to the last; BASELINE=0.2.0 selects one.
+	hack/upgrade-test.sh $(UPGRADE_ARGS)
 
-.PHONY: kafka-mirror
-kafka-mirror: build ## Migrate from Apache Kafka with a Mirror while both sides are killed (needs Java and Maven); SOURCES="oracle 3.0.0".
-	go build -o $(BIN)/proofs/ ./test/kafkamirror
-	for version in $(or $(SOURCES),oracle 3.0.0); do KAFKA_VERSION=$$version $(BIN)/proofs/kafkamirror || exit; done
+COMPAT := compat-kcat kafka-decode kafka-data kafka-import kafka-mirror kafka-peer kafka-diff compat-clients
+.PHONY: compat
+compat: ## Test against Apache Kafka and its clients; ONLY="kcat decode data import mirror peer diff clients".
+compat: $(if $(ONLY),$(foreach part,$(ONLY),$(or $(filter %-$(part),$(COMPAT)),compat-$(part))),$(COMPAT))
 
-.PHONY: kafka-peer
-kafka-peer: build ## Run Apache Kafka's tools, broker and controller in a Highwater cluster (needs Java and Maven).
-	go build -o $(BIN)/proofs/kafka-peer ./test/kafkapeer
-	$(BIN)/proofs/kafka-peer
+.PHONY: bench
+bench: ## Run the benchmarks in ONLY="kafka log quorum failover"; there are also mirror, tiered and operator.
+	$(MAKE) -k -j1 $(addprefix bench-,$(or $(ONLY),kafka log quorum failover))
 
 ##@ Release
 
@@ -233,61 +167,154 @@ release-status: ## Print the results of release-check for these sources, without
 	@go build -o $(BIN)/proofs/ ./hack/releasecheck
 	@$(BIN)/proofs/releasecheck $(if $(FULL),-full) status $(SUITES)
 
+.PHONY: dist
+dist: ## Build the release artifacts into dist/; VERSION, REGISTRY, DOWNLOAD_URL, PLATFORMS (docs/releasing.md).
+	go -C hack/dist run . build -root '$(CURDIR)' -out '$(DIST)' -version '$(VERSION)' -registry '$(REGISTRY)' -download-url '$(DOWNLOAD_URL)' -platforms '$(PLATFORMS)'
+
 .PHONY: image-push
 image-push: ## Build the multi-platform image and push it to REGISTRY=host/path.
 	go -C hack/dist run . push -root '$(CURDIR)' -version '$(VERSION)' -registry '$(REGISTRY)' -platforms '$(PLATFORMS)'
 
+# The remaining targets are tools, and parts of the targets above. make release-status FULL=1 lists the checks among them.
+
+.PHONY: test-long
+test-long: # Run the tests of make test with full-length sweeps and a random seed; SEED=n.
+	hack/test.sh --long $(SEED) $(TEST_ARGS)
+
+ROUNDS ?= 3
+.PHONY: test-jitter
+test-jitter: # Run the tests that start nodes with random delays compiled into the node; ROUNDS=3.
+	hack/test-jitter.sh $(ROUNDS) $(TEST_ARGS)
+
+.PHONY: lint-workflows
+lint-workflows: # Check the GitHub Actions workflows with actionlint.
+	go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
+
+.PHONY: envtest
+envtest: # Run the API and controller tests on envtest; FOCUS=text selects specs.
+	KUBEBUILDER_ASSETS=$$(go run ./cmd/highwater dev assets) go test $(if $(FOCUS),./controllers -ginkgo.focus='$(FOCUS)',./api/... ./controllers/...)
+
+.PHONY: crd-check
+crd-check: # Install the CRDs on the oldest supported Kubernetes, which checks the cost of their rules, and run the API tests.
+	hack/kube-versions.sh api oldest
+
+.PHONY: sim-mutants
+sim-mutants:
+	go run ./test/sim -mutants -seed=$(SEED) $(SIM_ARGS)
+
+.PHONY: isr-load
+isr-load: # Check ISR recovery after a broker restart with 2,000 partitions and a slow controller.
+	go test -count=1 -timeout 10m ./pkg/node -run TestISRsAreFullAFewRoundsAfterARestart -v -isr-partitions=2000 | \
+		awk '{print} /^--- PASS: / {passed = 1} END {if (!passed) {print "isr-load: the test did not pass; if it was renamed, update the Makefile"; exit 1}}'
+
+.PHONY: alerts-test
+alerts-test: # Validate and test the Prometheus alerts (needs promtool).
+	hack/alerts-test.sh
+
+.PHONY: objstore-test
+objstore-test: # Test the object store clients against SeaweedFS, Azurite and fake-gcs-server (needs micromamba and npm).
+	go test -count=1 -tags objstore ./internal/tier/objstore/storeserver
+
+.PHONY: monitoring-test
+monitoring-test: # Check the chart's dashboards and alerts against a cluster under faults (needs prometheus).
+	hack/monitoring-test.sh $(MONITORING_ARGS)
+
+.PHONY: bench-kafka
+bench-kafka: # Compare CPU, latency, memory and failover with Apache Kafka (needs Java and Maven; about 1 hour).
+	go build -ldflags '$(LDFLAGS)' -o $(BIN)/highwater-node ./cmd/node
+	go build -o $(BIN)/proofs/bench-kafka ./hack/benchkafka
+	$(BIN)/proofs/bench-kafka $(BENCH_ARGS)
+
+.PHONY: bench-mirror
+bench-mirror: build # Compare the throughput and CPU of a Mirror with those of MirrorMaker 2 (needs Java and Maven).
+	go build -o $(BIN)/proofs/ ./test/kafkamirror
+	$(BIN)/proofs/kafkamirror -bench
+
+.PHONY: bench-tiered
+bench-tiered: # Measure remote reads, new replicas, memory and requests of tiered storage on SeaweedFS (needs micromamba and 15 GB).
+	go build -ldflags '$(LDFLAGS)' -o $(BIN)/highwater-node ./cmd/node
+	go build -o $(BIN)/proofs/ ./hack/benchtiered
+	baseline=$$(BASELINE=0.2.0 hack/baseline-node.sh); $(BIN)/proofs/benchtiered -bin=$(BIN) -baseline="$$baseline" $(BENCH_ARGS)
+
+.PHONY: bench-log
+bench-log: # Benchmark the log and check its allocation bounds.
+	go test -count=1 -run Allocations ./pkg/log ./pkg/wire ./pkg/node/exec
+	go run ./hack/benchlog $(BENCH_ARGS)
+
+.PHONY: bench-quorum
+bench-quorum: build # Benchmark the quorum with 100,000 partitions and compare commits with etcd.
+	go test -count=1 -run Allocations ./pkg/metadata ./pkg/quorum/controller
+	@mkdir -p $(BIN)/proofs
+	go build -o $(BIN)/proofs/bench-quorum ./hack/benchquorum
+	$(BIN)/proofs/bench-quorum $(BENCH_ARGS)
+
+.PHONY: bench-failover
+bench-failover: build # Measure client pauses after leader kills, shutdowns and connection resets; KILLS=20 SEED=n.
+	@mkdir -p $(BIN)/proofs
+	go build -o $(BIN)/proofs/bench-failover ./test/failover
+	$(BIN)/proofs/bench-failover -kills=$(KILLS) -seed=$(SEED) $(BENCH_ARGS)
+
+.PHONY: bench-operator
+bench-operator: build # Measure status delays, API writes and operator memory with 1,000 and 10,000 Partitions.
+	@mkdir -p $(BIN)/proofs
+	go build -o $(BIN)/proofs/bench-operator ./test/benchoperator
+	$(BIN)/proofs/bench-operator -bin=$(BIN) $(BENCH_ARGS)
+
+.PHONY: kafka-decode
+kafka-decode: build # Apache Kafka's own decoder reads our metadata log, snapshots and segments (needs Java and Maven).
+	hack/kafka/verify.sh
+	go build -o $(BIN)/proofs/kafka-decode ./test/kafkadecode/live
+	$(BIN)/proofs/kafka-decode
+
+.PHONY: crash-log-mutants
+crash-log-mutants:
+	go run ./test/crashlog -mutants $(CRASH_LOG_MUTANTS)
+
+.PHONY: fuzz-log
+fuzz-log: # Fuzz the file decoders and log recovery; FUZZTIME=30s each.
+	hack/fuzz.sh $@ ./pkg/batch ./pkg/log ./pkg/metadata ./pkg/node/exec
+
+.PHONY: fuzz-sasl
+fuzz-sasl: # Fuzz the request decoders, the SASL exchange and its mechanisms; FUZZTIME=30s each.
+	hack/fuzz.sh $@ ./pkg/wire ./pkg/node/internal/authn
+
+.PHONY: kafka-data
+kafka-data: build # Start Apache Kafka and Highwater on each other's data directories (needs Java and Maven).
+	go build -o $(BIN)/proofs/kafka-data ./test/kafkadata
+	$(BIN)/proofs/kafka-data
+
+.PHONY: kafka-import
+kafka-import: build # Import the topics of Apache Kafka over plaintext, TLS and SASL (needs Java and Maven).
+	go build -o $(BIN)/proofs/kafka-import ./test/kafkaimport
+	$(BIN)/proofs/kafka-import
+
+.PHONY: kafka-mirror
+kafka-mirror: build # Migrate from Apache Kafka with a Mirror while both sides are killed (needs Java and Maven); SOURCES="oracle 3.0.0".
+	go build -o $(BIN)/proofs/ ./test/kafkamirror
+	for version in $(or $(SOURCES),oracle 3.0.0); do KAFKA_VERSION=$$version $(BIN)/proofs/kafkamirror || exit; done
+
+.PHONY: kafka-peer
+kafka-peer: build # Run Apache Kafka's tools, broker and controller in a Highwater cluster (needs Java and Maven).
+	go build -o $(BIN)/proofs/kafka-peer ./test/kafkapeer
+	$(BIN)/proofs/kafka-peer
+
 .PHONY: dist-test
-dist-test: ## Verify the artifacts of make dist, and use Highwater from the archive and from a clone; PLATFORMS.
+dist-test: # Verify the artifacts of make dist, and use Highwater from the archive and from a clone; PLATFORMS.
 	go -C hack/dist test ./...
 	go build -o $(BIN)/proofs/ ./test/dist
 	$(BIN)/proofs/dist -platforms '$(PLATFORMS)'
 
-##@ Code generation and tools
-
 .PHONY: apiserver
-apiserver: ## Find, fetch or build the API server that the tests and the local cluster run (minutes when cold).
+apiserver: # Find, fetch or build the API server that the tests and the local cluster run (minutes when cold).
 	go run ./cmd/highwater dev assets
 
-.PHONY: generate
-generate: ## Deep copies of the API types.
-	$(TOOL) controller-gen object:headerFile=hack/boilerplate.go.txt paths=./api/...
-
-.PHONY: manifests
-manifests: ## CRDs and RBAC from the markers in the code.
-	$(TOOL) controller-gen crd paths=./api/... output:crd:artifacts:config=config/crd/bases
-	go run ./hack/crdbounds config/crd/bases/*.yaml
-	$(TOOL) controller-gen rbac:roleName=highwater-operator paths=./controllers/... output:rbac:artifacts:config=config/rbac
-
-.PHONY: docs-check
-docs-check: build ## Check generated pages, links, manifests, the quick start and the tutorial.
-	go run ./hack/docgen -check
-	go build -o $(BIN)/proofs/ ./hack/doccheck
-	$(BIN)/proofs/doccheck $(DOCS_ARGS)
-
-.PHONY: docs
-docs: build ## Generate the reference pages.
-	go run ./hack/docgen
-
 .PHONY: docs-picture
-docs-picture: build ## Run the tutorial, and redraw the README's picture from its output.
+docs-picture: build # Run the tutorial, and redraw the README's picture from its output.
 	go build -o $(BIN)/proofs/ ./hack/doccheck
 	$(BIN)/proofs/doccheck -picture docs/status.svg
 
-.PHONY: docs-site
-docs-site: ## Build the documentation site in out/site; needs Python and npm.
-	hack/docsite/build.sh
-
-.PHONY: chart-files
-chart-files: ## Copy CRDs, RBAC, alerts and dashboards from config/ into the chart.
-	cp config/crd/bases/*.yaml charts/highwater/files/crds/
-	cp config/rbac/role.yaml config/rbac/leader_election_role.yaml charts/highwater/files/rbac/
-	cp config/prometheus/rules.yaml charts/highwater/files/prometheus/
-	rm -f charts/highwater/files/grafana/*.json
-	cp config/grafana/*.json charts/highwater/files/grafana/
-
 .PHONY: generated-clean
-generated-clean: generate manifests docs chart-files ## Fail when generated files differ from what is committed.
+generated-clean: generate manifests docs chart-files # Fail when generated files differ from what is committed.
 	@changed=$$(git status --porcelain --untracked-files=all -- api config docs/reference.md docs/reference charts/highwater/files) && \
 		if [[ -n $$changed ]]; then printf 'generated-clean: these files differ from HEAD; review and commit them:\n%s\n' "$$changed" >&2; exit 1; fi
 	go mod tidy -diff
@@ -297,111 +324,83 @@ generated-clean: generate manifests docs chart-files ## Fail when generated file
 	go -C test/compat/clients/go mod tidy -diff
 
 .PHONY: fmt
-fmt: ## Format the Go code.
+fmt: # Format the Go code.
 	gofmt -w $$(git ls-files '*.go')
 
-##@ Parts of the end-to-end suite
-
 .PHONY: e2e-kubelet
-e2e-kubelet: ## Lifecycle and smoke specs on real kubelets (needs root or KUBECONFIG).
+e2e-kubelet: # Lifecycle and smoke specs on real kubelets (needs root or KUBECONFIG).
 	$(E2E) $(if $(KUBECONFIG),kubeconfig,kubelet) -label 'lifecycle || smoke' $(E2E_ARGS)
 
 .PHONY: e2e-versions
-e2e-versions: ## API validation and smoke specs on the supported Kubernetes versions; KUBERNETES="1.31 1.33 newest".
+e2e-versions: # API validation and smoke specs on the supported Kubernetes versions; KUBERNETES="1.31 1.33 newest".
 	hack/kube-versions.sh smoke $(KUBERNETES)
 
 .PHONY: helm-test
-helm-test: ## Render the chart, then install, test, upgrade and uninstall its package (needs root or KUBECONFIG).
+helm-test: # Render the chart, then install, test, upgrade and uninstall its package (needs root or KUBECONFIG).
 	hack/helm-test.sh $(HELM_TEST_ARGS)
 
 .PHONY: e2e-disk
-e2e-disk: ## Full, read-only and failing disks (needs root and loop devices).
+e2e-disk: # Full, read-only and failing disks (needs root and loop devices).
 	$(E2E) local -label disk $(DISK_ARGS)
 
 .PHONY: e2e-snapshot
-e2e-snapshot: ## Metadata snapshot installs under faults; KILLS=20 SEED=n.
+e2e-snapshot: # Metadata snapshot installs under faults; KILLS=20 SEED=n.
 	$(E2E) local -label snapshot -kills $(KILLS) -seed $(SEED) $(SNAPSHOT_ARGS)
 
 .PHONY: e2e-reassign
-e2e-reassign: ## Reassignments under faults, including KAFKA-1097; KILLS=20 SEED=n.
+e2e-reassign: # Reassignments under faults, including KAFKA-1097; KILLS=20 SEED=n.
 	$(E2E) local -label reassign -kills $(KILLS) -seed $(SEED) $(REASSIGN_ARGS)
 
 .PHONY: e2e-voters
-e2e-voters: ## Resize the metadata quorum and replace a voter.
+e2e-voters: # Resize the metadata quorum and replace a voter.
 	$(E2E) local -label voters $(VOTERS_ARGS)
 
 .PHONY: e2e-operations
-e2e-operations: ## Roll, scale, drain, replace volumes and hibernate while the operator is killed; SEED=n.
+e2e-operations: # Roll, scale, drain, replace volumes and hibernate while the operator is killed; SEED=n.
 	$(E2E) $(BACKEND) -label operations -seed $(SEED) $(OPERATIONS_ARGS)
 
 .PHONY: e2e-idle
-e2e-idle: ## Check that an idle operator writes nothing; MINUTES=2.
+e2e-idle: # Check that an idle operator writes nothing; MINUTES=2.
 	$(E2E) local -label idle -minutes $(MINUTES) $(IDLE_ARGS)
 
 .PHONY: verify-latency
-verify-latency: ## Measure the delay from an ISR change to the Partition status.
+verify-latency: # Measure the delay from an ISR change to the Partition status.
 	$(E2E) local -label latency -seed $(SEED) $(LATENCY_ARGS)
 
 .PHONY: compat-kcat
-compat-kcat: ## Produce and consume with kcat; as root, installs it with apt if it is missing.
+compat-kcat: # Produce and consume with kcat; as root, installs it with apt if it is missing.
 	@test/compat/clients/install.sh kcat >/dev/null
 	$(E2E) local -label kcat $(KCAT_ARGS)
 
-##@ Compatibility and fault injection
-
 .PHONY: example-test
-example-test: ## Run the highwatertest example from outside the checkout.
+example-test: # Run the highwatertest example from outside the checkout.
 	hack/example-test.sh
 
-.PHONY: compat
-compat: compat-kcat kafka-decode kafka-data kafka-import kafka-mirror kafka-peer kafka-diff compat-clients ## Run every test against Kafka's clients and Apache Kafka.
-
 .PHONY: compat-clients
-compat-clients: build ## Run clients, tools, Streams, Connect, Flink and MirrorMaker, and update docs/clients.md; CLIENTS=a,b KAFKA=1|3.
+compat-clients: build # Run clients, tools, Streams, Connect, Flink and MirrorMaker, and update docs/clients.md; CLIENTS=a,b KAFKA=1|3.
 	go build -o $(BIN)/proofs/ ./test/compat
 	$(BIN)/proofs/compat -only='$(CLIENTS)' $(if $(KAFKA),-kafka=$(KAFKA),-write) $(COMPAT_ARGS)
 
 .PHONY: kafka-diff
-kafka-diff: build ## Send the same requests to Apache Kafka and Highwater and compare the responses (needs Java and Maven); SEED=n.
+kafka-diff: build # Send the same requests to Apache Kafka and Highwater and compare the responses (needs Java and Maven); SEED=n.
 	go build -o $(BIN)/proofs/ ./test/kafkadiff
 	$(BIN)/proofs/kafkadiff -seed=$(SEED) $(DIFF_ARGS)
 
 .PHONY: apidiff
-apidiff: ## Fail on an incompatible change to a non-internal Go package since any release; BASELINE=0.2.0 selects one.
+apidiff: # Fail on an incompatible change to a non-internal Go package since any release; BASELINE=0.2.0 selects one.
 	hack/apidiff.sh
 
-.PHONY: upgrade-test
-upgrade-test: apidiff build ## Upgrade a cluster from each release under a producer, and roll back to the last; BASELINE=0.2.0 selects one.
-	hack/upgrade-test.sh $(UPGRADE_ARGS)
-
 .PHONY: limits
-limits: build ## Send oversized and stalling requests to a node limited to 512 MiB; print its peak RSS and a second tenant's worst latency.
+limits: build # Send oversized and stalling requests to a node limited to 512 MiB; print its peak RSS and a second tenant's worst latency.
 	go build -o $(BIN)/proofs/ ./test/limits
 	$(BIN)/proofs/limits $(LIMITS_ARGS)
 
-DURATION ?= 5m
-.PHONY: chaos
-chaos: build ## Check client histories under process, network and disk faults; DURATION=5m SEED=n.
-	go build -o $(BIN)/proofs/ ./test/chaos
-	$(BIN)/proofs/chaos -duration $(DURATION) -seed $(SEED) $(CHAOS_ARGS)
-
-.PHONY: journeys
-journeys: build ## Check every record through random backups, restores, mirrors, promotions and losses; DURATION=5m SEED=1,2,3.
-	go build -o $(BIN)/proofs/ ./test/internal/journeys
-	$(BIN)/proofs/journeys -duration $(DURATION) -seed '$(SEED)' $(JOURNEYS_ARGS)
-
-.PHONY: soak
-soak: DURATION = 30m
-soak: build ## Check retention, compaction, statuses and leaks under faults and rolling updates; DURATION=30m SEED=n.
-	go build -o $(BIN)/proofs/ ./test/chaos
-	$(BIN)/proofs/chaos -soak -duration $(DURATION) -seed $(SEED) $(CHAOS_ARGS)
-
 .PHONY: soak-mutants
-soak-mutants: build ## Check that the soak test's status checker catches an operator that reports false statuses.
+soak-mutants: build
 	go build -o $(BIN)/proofs/ ./test/chaos
 	$(BIN)/proofs/chaos -soak -mutants -seed $(SEED) $(CHAOS_ARGS)
 
 .PHONY: chaos-unsafe
-chaos-unsafe: build ## Check that chaos detects data loss when unreplicated partitions are rolled back; SEED=n.
+chaos-unsafe: build # Check that chaos detects data loss when unreplicated partitions are rolled back; SEED=n.
 	go build -o $(BIN)/proofs/ ./test/chaos
 	$(BIN)/proofs/chaos -unsafe -duration 30s -seed $(SEED) $(CHAOS_ARGS)

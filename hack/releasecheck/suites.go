@@ -56,6 +56,7 @@ func suites() []suite {
 		{Name: "lint-workflows"},
 		{Name: "generated-clean", docs: allDocs},
 		{Name: "docs-check", docs: allDocs},
+		{Name: "docs-site", docs: allDocs},
 		{Name: "alerts-test"},
 		{Name: "example-test"},
 		{Name: "demo"},
@@ -82,7 +83,7 @@ func suites() []suite {
 		{Name: "kafka-import", lane: peerLane},
 		{Name: "kafka-mirror", lane: peerLane},
 		{Name: "kafka-peer", lane: peerLane, packages: withNode("test/kafkapeer")},
-		{Name: "kafka-diff", lane: peerLane, packages: withNode("test/kafkadiff"), docs: []string{"docs/compatibility.md"}},
+		{Name: "kafka-diff", lane: peerLane, packages: withNode("test/kafkadiff")},
 		{
 			Name: "compat-clients", args: []string{"compat-clients", "COMPAT_ARGS=-write=false"},
 			lane: peerLane, docs: []string{"docs/migrating.md"},
@@ -113,6 +114,8 @@ func suites() []suite {
 			Root: true, docs: guides, length: long,
 		},
 
+		suite{Name: "journeys-short", args: []string{"journeys", "DURATION=4m"}, lane: peerLane, length: short},
+		suite{Name: "journeys", args: []string{"journeys", "DURATION=20m", "SEED=0,0,0"}, length: long},
 		suite{Name: "chaos-unsafe"},
 		suite{Name: "chaos", Root: true},
 		suite{Name: "soak-mutants", length: long},
