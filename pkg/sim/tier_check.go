@@ -69,6 +69,7 @@ func (s *tierSim) checkManifest(c *tierCluster) {
 	if c != s.source {
 		return
 	}
+	s.checkSettled(m)
 	if m.Tiered {
 		s.model.tieredEnd = max(s.model.tieredEnd, m.End)
 	}

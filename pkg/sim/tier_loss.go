@@ -71,3 +71,19 @@ func (s *tierSim) checkMarkers(read tierRead) {
 		}
 	}
 }
+
+// checkSettled cuts a manifest before its last extent and within it. The records that stay must keep their markers.
+func (s *tierSim) checkSettled(m *layout.Manifest) {
+	if s.plan.traits[traitCompact] || s.plan.traits[traitUnclean] || s.listedEnd(m) == 0 {
+		return
+	}
+	base := m.Extents[len(m.Extents)-1].Base
+	for _, cut := range []ident.Offset{base, base + 1, m.End} {
+		kept := s.branchOf(m)[:cut]
+		for offset := m.SettledBelow(cut) - 1; offset >= m.Start; offset-- {
+			if _, decided := kept.visible(int(offset)); !decided {
+				s.fail("OneOutcome: a cut at %d keeps offset %d without its marker", cut, offset)
+			}
+		}
+	}
+}

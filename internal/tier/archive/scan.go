@@ -65,6 +65,8 @@ type scanner struct {
 	// position and next are those after the last batch.
 	position int64
 	next     ident.Offset
+	// firstTransactional is the offset of the first transactional batch of the last object, or nil.
+	firstTransactional *ident.Offset
 	// trusted is set if the headers have the right timestamps.
 	trusted bool
 	job     *compression.Job
@@ -88,6 +90,7 @@ func (s *scanner) body(position, size int64, index []byte) io.ReaderAt {
 
 // object scans at least one batch, and at most maxBytes and maxAborts otherwise.
 func (s *scanner) object(maxBytes int64) (blocks []layout.Block, err error) {
+	s.firstTransactional = nil
 	for start, markers := s.position, 0; s.more() && markers < maxAborts; {
 		h, err := s.header()
 		if err != nil {
@@ -150,6 +153,9 @@ func (s *scanner) add(h batch.Header, block *layout.Block) error {
 		return corruptAt(h.BaseOffset, "a batch has a wrong checksum")
 	}
 	s.round.open.add(h)
+	if h.IsTransactional() && s.firstTransactional == nil {
+		s.firstTransactional = new(h.BaseOffset)
+	}
 	largest, err := s.largestTimestamp(h)
 	block.End, block.Bytes, block.MaxTimestamp = h.NextOffset(), block.Bytes+int64(h.Size()), max(block.MaxTimestamp, largest)
 	s.position, s.next = s.position+int64(h.Size()), h.NextOffset()

@@ -37,6 +37,16 @@ func (open openTransactions) add(h batch.Header) {
 	open[h.ProducerID] = t
 }
 
+// first returns the lowest offset of the transactions, or nil.
+func (open openTransactions) first() (first *ident.Offset) {
+	for _, t := range open {
+		if first == nil || t.First < *first {
+			first = new(t.First)
+		}
+	}
+	return first
+}
+
 // decide returns the transactions with their outcomes, given the aborts that overlap the last batch, which ends at end.
 func (open openTransactions) decide(aborts []log.Abort, end ident.Offset) []layout.Transaction {
 	for _, abort := range layout.Overlapping(aborts, end, end) {

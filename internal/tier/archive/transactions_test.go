@@ -110,3 +110,29 @@ func TestBackupFollowsTheOutcomeInALogThatHasLostTheMarker(t *testing.T) {
 		t.Errorf("got the aborts %v, %v", aborts, err)
 	}
 }
+
+// In a failback, the source has aborted a transaction that this log had committed.
+func TestResyncKeepsNoUploadedRecordOfACutTransaction(t *testing.T) {
+	for name, test := range map[string]struct {
+		before, after string
+		cut, want     ident.Offset
+	}{
+		"within":          {"aBcD", "+e", 3, 1},
+		"at the marker":   {"aBcD", "+e", 4, 1},
+		"at the start":    {"Ab", "+c", 2, 0},
+		"before":          {"abC", "+d", 1, 1},
+		"no transactions": {"ab", "cd", 3, 3},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for _, objectBytes := range []int64{1, DefaultObjectBytes} {
+				l := newLeader(t, true, nil)
+				l.o.ObjectBytes = objectBytes
+				l.write(test.before).write(test.after).evict().replica.SetMirrorState(mirrorlink.Discarding)
+				l.elect(1, false)
+				mirror, _ := l.write("").replica.AsMirror(0, 1)
+				l.must(mirror.Reposition(test.cut, false))
+				l.write("").expectUploaded(test.want, true)
+			}
+		})
+	}
+}

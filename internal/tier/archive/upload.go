@@ -249,13 +249,18 @@ func (a *Archiver) putObjects(ctx context.Context, now Time, r *round) (objects 
 	}
 	scanner := newScanner(r, trusted, job)
 	for base := r.from; scanner.more(); {
-		start := scanner.position
+		start, firstOpen := scanner.position, r.open.first()
 		blocks, err := scanner.object(a.o.ObjectBytes)
 		if err != nil {
 			return nil, err
 		}
 		e := layout.Extent{
 			Name: a.name(base, layout.Records), Base: base, End: blocks[len(blocks)-1].End, Bytes: scanner.position - start, MaxTimestamp: -1, UploadedMs: now.WallMillis,
+		}
+		e.LowerTransactionsFrom(firstOpen)
+		e.LowerTransactionsFrom(scanner.firstTransactional)
+		if old := a.manifest; len(r.kept) > 0 && base < old.End { // r.open lacks those that end below old.End.
+			e.LowerTransactionsFrom(old.Extents[layout.Find(old.Extents, base)].TransactionsFrom)
 		}
 		for _, b := range blocks {
 			e.MaxTimestamp = max(e.MaxTimestamp, b.MaxTimestamp)

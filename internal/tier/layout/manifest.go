@@ -90,6 +90,15 @@ type Extent struct {
 	// MaxTimestamp is -1 if no record has a timestamp. Retention then uses UploadedMs.
 	MaxTimestamp int64 `json:"maxTimestamp"`
 	UploadedMs   int64 `json:"uploadedMs,omitempty"`
+	// TransactionsFrom is at most the first offset of any transaction that overlaps it, or nil if none is known.
+	TransactionsFrom *ident.Offset `json:"transactionsFrom,omitempty"`
+}
+
+// LowerTransactionsFrom includes the transactions from an offset on, unless that is nil.
+func (e *Extent) LowerTransactionsFrom(first *ident.Offset) {
+	if first != nil && (e.TransactionsFrom == nil || *first < *e.TransactionsFrom) {
+		e.TransactionsFrom = new(*first)
+	}
 }
 
 // IsPage reports whether the extent lists others.
@@ -104,6 +113,17 @@ func (e Extent) Key() string { return DataDir + e.Name }
 // Find returns the position of the extent that contains an offset, or the number of extents.
 func Find(extents []Extent, offset ident.Offset) int {
 	return sort.Search(len(extents), func(i int) bool { return extents[i].End > offset })
+}
+
+// SettledBelow returns an offset, at most end, below which the marker of every listed transaction precedes end.
+func (m *Manifest) SettledBelow(end ident.Offset) ident.Offset {
+	if i := Find(m.Extents, end-1); i < len(m.Extents) && m.Extents[i].TransactionsFrom != nil {
+		end = min(end, *m.Extents[i].TransactionsFrom)
+	}
+	for _, t := range m.Open {
+		end = min(end, t.First)
+	}
+	return end
 }
 
 // Bytes returns the size of all batches.
@@ -153,6 +173,7 @@ func Fold(name string, objects []Extent) (Extent, []byte) {
 	page := Extent{Name: name, Base: objects[0].Base, End: objects[len(objects)-1].End, MaxTimestamp: -1}
 	for _, e := range objects {
 		page.Bytes, page.MaxTimestamp = page.Bytes+e.Bytes, max(page.MaxTimestamp, e.MaxTimestamp)
+		page.LowerTransactionsFrom(e.TransactionsFrom)
 	}
 	return page, seal(pageMagic+" "+name, objects)
 }

@@ -102,7 +102,17 @@ func (m MirrorLog) write(appendTo func(ident.Epoch) (log.AppendInfo, error)) err
 }
 
 // Reposition removes the records from an offset on. With full, it removes all of them, and the log starts at that offset.
+//
+// A tiered log also removes the uploaded records of the transactions whose markers it may lose, and copies them again.
+// Their objects have the old outcome, and the source may have another, as after its forced promotion.
 func (m MirrorLog) Reposition(to ident.Offset, full bool) error {
+	if m.p.tiering.Enabled && !full {
+		if m.p.bucket.manifest == nil {
+			return errors.New("a tiered log cannot be truncated until the bucket has responded")
+		}
+		to = max(m.p.bucket.manifest.SettledBelow(to), m.p.StartOffset())
+		full = to == m.p.StartOffset()
+	}
 	m.p.step(m.now, replication.Reposition{Truncation: replication.Truncation{To: to, Full: full}})
 	if end := m.p.log.EndOffset(); end > to || full && end != to {
 		return fmt.Errorf("the log could not be truncated to offset %d", to)
