@@ -55,6 +55,7 @@ func (a *Archiver) claim(ctx context.Context, now Time, p Policy) error {
 	}
 	next.Missing = slices.Concat(next.Missing, a.schedule.missing).Within(next.Start, next.End)
 	a.schedule.missing, a.readableFor = next.Missing, s.EpochStart
+	a.addSuspects(next.Unreadable...)
 	a.readable.Store(next)
 	if found == nil && !s.Tiered && !p.Backup {
 		a.manifest, a.epochStart = next, s.EpochStart
@@ -176,7 +177,9 @@ func (a *Archiver) cutEnd(ctx context.Context, m layout.Manifest, end ident.Offs
 	}
 	i := layout.Find(m.Extents, end-1)
 	objects, err := a.history(&m).objects(ctx, m.Extents[i])
-	if err != nil {
+	if errors.Is(err, layout.ErrInvalid) { // A lost page is cut like an object.
+		objects = m.Extents[i : i+1]
+	} else if err != nil {
 		return m, err
 	}
 	m.Extents = slices.Concat(m.Extents[:i], objects[:layout.Find(objects, end-1)+1])

@@ -27,10 +27,17 @@ func (a *Archiver) takeSuspect(now Time) {
 	if offset == nil || a.schedule.missing.Contains(*offset) {
 		return
 	}
-	if !slices.Contains(a.suspects, *offset) {
-		a.suspects = append(a.suspects[max(0, len(a.suspects)-layout.MaxRanges):], *offset)
-	}
+	a.addSuspects(*offset)
 	a.sweepAt = now.Monotonic
+}
+
+// addSuspects keeps the latest layout.MaxRanges offsets.
+func (a *Archiver) addSuspects(offsets ...ident.Offset) {
+	for _, offset := range offsets {
+		if !slices.Contains(a.suspects, offset) {
+			a.suspects = append(a.suspects[max(0, len(a.suspects)+1-layout.MaxRanges):], offset)
+		}
+	}
 }
 
 // readSuspects returns the objects in which a suspected block is still unreadable. A listing shows no corruption.
@@ -55,14 +62,14 @@ func (a *Archiver) recordMissing(ctx context.Context, now Time, missing layout.R
 	// A sweep does not list the source of a restore.
 	missing = append(missing, m.Missing.Within(m.Start, m.BorrowedBelow)...).Within(m.Start, m.End)
 	a.schedule.missing = missing
-	if slices.Equal(missing, m.Missing) {
+	if slices.Equal(missing, m.Missing) && slices.Equal(a.suspects, m.Unreadable) {
 		return nil
 	}
 	if len(missing) > 0 {
 		a.o.Warn("the bucket has lost the objects with " + missing.String())
 	}
 	_ = a.o.Replica(func(r exec.Archive) error { a.inform(r, r.State()); return nil }) // The commit may fail.
-	m.Missing = missing
+	m.Missing, m.Unreadable = missing, slices.Clone(a.suspects)
 	return a.commit(ctx, now, &m, nil)
 }
 

@@ -2,6 +2,7 @@ package archive
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -81,6 +82,24 @@ func TestLocalPartOfALostObjectIsUploadedAgain(t *testing.T) {
 	l.must(l.readRemote(2))
 }
 
+func TestLocalPartOfALostPageIsUploadedAgain(t *testing.T) {
+	const evicted = layout.PageExtents + 10
+	l := newLeader(t, true, nil).write(strings.Repeat("a", evicted)).evict().write(strings.Repeat("b", evicted))
+	page, size := l.manifest.Extents[layout.PageExtents], l.manifest.Bytes()
+	intact, err := readAll(t.Context(), l.store, page.Key(), layout.MaxPageBytes)
+	l.must(err)
+	l.must(l.store.Delete(t.Context(), page.Key()))
+	l.settle(sweepDelay)
+	l.expectMissing(layout.Range{From: page.Base, Below: evicted})
+	if start := l.evict().replica.Log().StartOffset(); start != 2*evicted || l.manifest.Bytes() != size {
+		t.Errorf("the local log starts at %d, and the manifest counts %d of %d bytes", start, l.manifest.Bytes(), size)
+	}
+	l.must(put(t.Context(), l.store, page.Key(), intact))
+	l.settle(recheckInterval)
+	l.expectMissing()
+	l.expectRestored(strings.Repeat("a", evicted) + strings.Repeat("b", evicted))
+}
+
 func TestFailedReadIsReportedUntilTheObjectIsBack(t *testing.T) {
 	l := newLeader(t, true, nil).write("abc").evict()
 	key := l.manifest.Extents[1].Key()
@@ -95,6 +114,8 @@ func TestFailedReadIsReportedUntilTheObjectIsBack(t *testing.T) {
 		l.expectProblem(nodeapi.ManifestInvalid)
 		l.expectMissing(layout.Range{From: 1, Below: 2})
 	}
+	l.elect(1, false)
+	l.write("").expectMissing(layout.Range{From: 1, Below: 2})
 	l.must(put(t.Context(), l.store, key, intact))
 	l.settle(recheckInterval)
 	l.expectMissing()

@@ -198,7 +198,7 @@ func (c *schedule) problem(claimed bool) (nodeapi.TieringProblem, ident.Instant)
 			"records until the leader has uploaded them again, or you restore the objects", c.lost()), c.firstSeen
 	case len(c.lost()) > 0:
 		return problem(nodeapi.ManifestInvalid, "the bucket has lost the objects with %v, and the leader has no copy; "+
-			"restore the objects, elect a replica that has the records, or delete the records", c.lost()), c.firstSeen
+			"a follower that has one grows until you elect it, restore the objects, or delete the records", c.lost()), c.firstSeen
 	case c.replacingSince != ident.Never && !c.policy.CopyDisabled:
 		return problem(nodeapi.Backlog, "the objects have values that compaction has removed, "+
 			"and the log has not been uploaded again yet"), c.replacingSince.Add(patience)

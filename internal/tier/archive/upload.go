@@ -43,7 +43,7 @@ type round struct {
 
 // upload replaces objects or adds the next records, if that is due.
 func (a *Archiver) upload(ctx context.Context, now Time, p Policy) error {
-	s, _, err := a.state()
+	s, l, err := a.state()
 	if err != nil {
 		return err
 	}
@@ -53,12 +53,16 @@ func (a *Archiver) upload(ctx context.Context, now Time, p Policy) error {
 	}
 	var kept layout.Manifest
 	if from > max(s.Start, a.manifest.Start) {
-		kept, err = a.cutEnd(ctx, *a.manifest, from)
+		if kept, err = a.cutEnd(ctx, *a.manifest, from); err != nil {
+			return err
+		}
+		if i := len(kept.Extents) - 1; kept.Extents[i].IsPage() { // Retention must not count its local part twice.
+			local := l.BytesFrom(from) - l.BytesFrom(a.manifest.Extents[i].End)
+			kept.Extents[i].Bytes = max(kept.Extents[i].Bytes-local, 1)
+		}
 	}
-	if err == nil {
-		err = a.uploadRound(ctx, now, p, round{kept: kept.Extents, from: from, replacement: true})
-	}
-	if errors.Is(err, log.ErrCorrupt) || errors.Is(err, layout.ErrInvalid) {
+	err = a.uploadRound(ctx, now, p, round{kept: kept.Extents, from: from, replacement: true})
+	if errors.Is(err, log.ErrCorrupt) {
 		a.o.Warn(fmt.Sprintf("failed to upload the records from offset %d again: %v", from, err))
 		a.schedule.replaceAt = now.Monotonic.Add(recheckInterval)
 		return nil

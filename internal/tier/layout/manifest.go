@@ -51,6 +51,8 @@ type Manifest struct {
 	Open []Transaction `json:"open,omitzero"`
 	// Missing has the offsets whose objects the last sweep found missing or corrupt.
 	Missing Ranges `json:"missing,omitempty"`
+	// Unreadable has offsets in Missing at which a read has failed. A listing cannot show that these are repaired.
+	Unreadable []ident.Offset `json:"unreadable,omitempty"`
 	// CompactedBelow is how far the log had been compacted when all of it was uploaded after compaction had ended.
 	CompactedBelow ident.Offset `json:"compactedBelow,omitempty"`
 	// BorrowedBelow ends the records whose objects are still in the source of a restore.
@@ -184,7 +186,7 @@ func ParsePage(page Extent, data []byte) ([]Extent, error) {
 	if err != nil {
 		return nil, err
 	}
-	if n := len(objects); n == 0 || n > PageExtents || objects[0].Base != page.Base || objects[n-1].End != page.End {
+	if n := len(objects); n == 0 || n > PageExtents || objects[0].Base != page.Base || objects[n-1].End < page.End {
 		return nil, invalidf("the page does not cover the offsets from %d to %d", page.Base, page.End)
 	}
 	for _, e := range objects {
@@ -192,7 +194,12 @@ func ParsePage(page Extent, data []byte) ([]Extent, error) {
 			return nil, invalidf("the page lists another")
 		}
 	}
-	return objects, checkExtents(objects)
+	if err := checkExtents(objects); err != nil {
+		return nil, err
+	}
+	objects = objects[:Find(objects, page.End-1)+1] // The extent may have been cut while the page was lost.
+	objects[len(objects)-1].End = page.End
+	return objects, nil
 }
 
 func checkExtents(extents []Extent) error {
