@@ -7,7 +7,7 @@ const (
 	// ReplicaSetBucketAvailable indicates whether the brokers can use the bucket. Each checks it every 30s.
 	ReplicaSetBucketAvailable = "BucketAvailable"
 	// ReplicaSetBackupCurrent indicates whether status.backup.recoveryPoint is at most 3 backup intervals and 1 minute
-	// old. It is present only with a backup.
+	// old, and no partition's backup is known to lack records. It is present only with a backup.
 	ReplicaSetBackupCurrent = "BackupCurrent"
 	// ReplicaSetRestored indicates whether the restore is complete, so that its source can be deleted. It is present only
 	// if the cluster started with a restore.
@@ -26,18 +26,25 @@ const (
 	// ReasonBucketVerified: the bucket is reachable, belongs to this cluster and honours conditional writes.
 	ReasonBucketVerified = "BucketVerified"
 	// ReasonStoreUnreachable: requests to the object store time out or fail, or the bucket or its PVC does not exist.
+	// Remedy: check the store, the endpoint and the PVC.
 	ReasonStoreUnreachable = "StoreUnreachable"
 	// ReasonAccessDenied: the object store rejects the credentials, or they lack a permission.
+	// Remedy: renew them, or allow them to read, write, list and delete under the prefix.
 	ReasonAccessDenied = "AccessDenied"
 	// ReasonForeignBucket: the prefix belongs to another cluster. Nothing is written there.
+	// Remedy: choose an unused prefix.
 	ReasonForeignBucket = "ForeignBucket"
+	// ReasonBucketAhead: the cluster has started on volumes that are older than its bucket, which it leaves unchanged.
+	// Remedy: restore from the bucket, or discard its newer state. See docs/backup.md#volumes-older-than-the-bucket.
+	ReasonBucketAhead = "BucketAhead"
 	// ReasonConditionalWritesIgnored: the object store overwrites an object despite create-if-absent, so it cannot fence a
-	// deposed leader.
+	// deposed leader. Remedy: upgrade the store, or use another.
 	ReasonConditionalWritesIgnored = "ConditionalWritesIgnored"
 
 	// ReasonUpToDate: no upload is overdue.
 	ReasonUpToDate = "UpToDate"
 	// ReasonManifestInvalid: a partition's manifest in the bucket is missing or corrupt, lists a missing object, or does not connect to its log.
+	// Remedy: restore the object. See docs/runbooks.md#highwaterremoteobjectsinvalid.
 	ReasonManifestInvalid = "ManifestInvalid"
 	// ReasonCorruptRecords: the leader cannot read the next records to upload.
 	ReasonCorruptRecords = "CorruptRecords"
@@ -57,13 +64,20 @@ const (
 
 	// ReasonRestoreComplete: the cluster no longer needs the source.
 	ReasonRestoreComplete = "RestoreComplete"
+	// ReasonRestoredWithLoss: the restore has ended without the data in status.restore.missing.
+	ReasonRestoredWithLoss = "RestoredWithLoss"
 	// ReasonWaitingForBrokers: the restore places the replicas once all brokers are unfenced.
+	// Remedy: check their pods.
 	ReasonWaitingForBrokers = "WaitingForBrokers"
 	// ReasonBackupInvalid: the source of the restore has no usable backup, or an object that a partition needs is missing or corrupt.
+	// Remedy: correct restore.from, put the object back, or accept the loss.
+	// See docs/backup.md#missing-or-corrupt-objects.
 	ReasonBackupInvalid = "BackupInvalid"
-	// ReasonClusterNotEmpty: the cluster already has topics, so nothing is restored.
+	// ReasonClusterNotEmpty: the cluster already has topics, so nothing is restored. Its Topics and Users wait.
+	// Remedy: remove restore, and restore under another name.
 	ReasonClusterNotEmpty = "ClusterNotEmpty"
-	// ReasonCopying: all restored partitions serve clients, but some still copy objects from the source.
+	// ReasonCopying: all restored partitions serve clients, but some still copy objects from the source,
+	// or wait for their followers.
 	ReasonCopying = "Copying"
 )
 
@@ -73,7 +87,10 @@ func tieredRows() (rows []ConditionRow) {
 			rows = append(rows, ConditionRow{kind, condition, status, reason})
 		}
 	}
-	store := []string{ReasonStoreUnreachable, ReasonAccessDenied, ReasonForeignBucket, ReasonConditionalWritesIgnored}
+	store := []string{
+		ReasonStoreUnreachable, ReasonAccessDenied, ReasonForeignBucket, ReasonConditionalWritesIgnored,
+		ReasonBucketAhead,
+	}
 	uploads := append([]string{
 		ReasonManifestInvalid, ReasonCorruptRecords, ReasonTransactionOpen, ReasonUncommitted, ReasonCopyDisabled, ReasonBacklog, ReasonRecovering,
 		ReasonBackupInvalid,
@@ -89,7 +106,7 @@ func tieredRows() (rows []ConditionRow) {
 	add(KindReplicaSet, ReplicaSetBackupCurrent, no, ReasonCredentialsUnavailable, ReasonNoLeader, ReasonNotReported, ReasonMetadataUnavailable)
 	add(KindReplicaSet, ReplicaSetBackupCurrent, unknown, ReasonPending, ReasonHibernated)
 
-	add(KindReplicaSet, ReplicaSetRestored, yes, ReasonRestoreComplete)
+	add(KindReplicaSet, ReplicaSetRestored, yes, ReasonRestoreComplete, ReasonRestoredWithLoss)
 	add(KindReplicaSet, ReplicaSetRestored, no, ReasonPending, ReasonWaitingForBrokers, ReasonRecovering, ReasonCopying)
 	add(KindReplicaSet, ReplicaSetRestored, no, ReasonBackupInvalid, ReasonClusterNotEmpty, ReasonManifestInvalid, ReasonCredentialsUnavailable)
 	add(KindReplicaSet, ReplicaSetRestored, no, store...)

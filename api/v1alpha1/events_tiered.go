@@ -16,6 +16,8 @@ const (
 	EventMetadataRestored = "MetadataRestored"
 	// EventRestoreCompleted (ReplicaSet, Normal): the cluster no longer needs the source of its restore.
 	EventRestoreCompleted = "RestoreCompleted"
+	// EventRestoredWithLoss (ReplicaSet, Warning): the restore ended without the data that the message names.
+	EventRestoredWithLoss = "RestoredWithLoss"
 	// EventUploadsBehind (Partition, Warning): the condition UploadsCurrent became False or changed its reason. A problem of
 	// the whole bucket has an event only on the ReplicaSet.
 	EventUploadsBehind = "UploadsBehind"

@@ -96,7 +96,9 @@ type TieredStorageSpec struct {
 	Bucket `json:",inline"`
 
 	// backup also uploads the metadata, the group offsets and the topics that are not tiered, so that a new ReplicaSet can
-	// restore the cluster from the bucket alone. Set it to {} for the defaults.
+	// restore the cluster from the bucket alone. Set it to {} for the defaults. After it is removed, the last metadata
+	// and untiered records stay in the bucket, even if the cluster deletes them, unless their topic is deleted or has
+	// remote.log.delete.on.disable. That backup does not stay restorable.
 	// +optional
 	Backup *BackupSpec `json:"backup,omitempty"`
 
@@ -107,7 +109,9 @@ type TieredStorageSpec struct {
 
 	// restore makes a new cluster start with the topics, configs, ACLs, credentials, quotas and group offsets in another
 	// cluster's backup. It can be set only when the ReplicaSet is created. Removing it cancels a restore that has not
-	// imported the metadata; any other continues.
+	// imported the metadata; any other continues. The replicas are placed afresh, with at most as many as there are
+	// brokers. A topic gets no new partitions until each of its replicated ones has 2 in-sync replicas. A source PVC
+	// stays mounted until the nodes' next restart.
 	// +optional
 	Restore *RestoreSpec `json:"restore,omitempty"`
 }
@@ -186,4 +190,12 @@ type RestoreStatus struct {
 	// completedAt is when the operator observed that the cluster no longer needs the source.
 	// +optional
 	CompletedAt *metav1.Time `json:"completedAt,omitempty"`
+
+	// missing names what the restore has skipped because the source's objects were missing or corrupt, such as
+	// "orders-0 offsets 100-199". It has up to 100 entries; restore-losses/ under the cluster's prefix has all.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=100
+	// +kubebuilder:validation:items:MaxLength=512
+	Missing []string `json:"missing,omitempty"`
 }

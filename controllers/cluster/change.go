@@ -6,6 +6,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/highwater-io/highwater/internal/kafka/terms"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/quorum/observer"
@@ -80,7 +81,7 @@ func changeOf(replicaSet types.NamespacedName, s observer.Step) (Change, bool) {
 		case metadata.ResourceTopic:
 			change.Topics = append(change.Topics, resource.Name)
 		case metadata.ResourceBroker: // what holds for topics that don't say
-			change.Everything = true
+			change.Everything = change.Everything || resource.Name != terms.ResourceName
 		}
 	}
 	return change, s.Delta.Changed() || s.VotersChanged

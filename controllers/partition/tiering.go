@@ -104,7 +104,7 @@ func setUploadsCurrent(c *report.Conditions, f facts, partition *metadata.Partit
 // withoutUploadEvent are the reasons that the ReplicaSet or the election has announced already.
 var withoutUploadEvent = []string{
 	hwv1alpha1.ReasonStoreUnreachable, hwv1alpha1.ReasonAccessDenied, hwv1alpha1.ReasonForeignBucket, hwv1alpha1.ReasonConditionalWritesIgnored,
-	hwv1alpha1.ReasonRecovering,
+	hwv1alpha1.ReasonBucketAhead, hwv1alpha1.ReasonRecovering,
 }
 
 // uploadsEvent has the same key as compactionEvent.

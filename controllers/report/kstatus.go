@@ -31,6 +31,7 @@ var stallingReasons = []string{
 	hwv1alpha1.ReasonPodStalled,
 	hwv1alpha1.ReasonScaleDownBlocked,
 	hwv1alpha1.ReasonForeignBucket,
+	hwv1alpha1.ReasonBucketAhead,
 	hwv1alpha1.ReasonConditionalWritesIgnored,
 	hwv1alpha1.ReasonBackupInvalid,
 	hwv1alpha1.ReasonClusterNotEmpty,

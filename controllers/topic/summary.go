@@ -122,6 +122,7 @@ var (
 			hwv1alpha1.ReasonBacklog, hwv1alpha1.ReasonCopyDisabled, hwv1alpha1.ReasonRecovering, hwv1alpha1.ReasonTransactionOpen, hwv1alpha1.ReasonUncommitted,
 			hwv1alpha1.ReasonStoreUnreachable, hwv1alpha1.ReasonAccessDenied, hwv1alpha1.ReasonConditionalWritesIgnored, hwv1alpha1.ReasonForeignBucket,
 			hwv1alpha1.ReasonCorruptRecords, hwv1alpha1.ReasonManifestInvalid, hwv1alpha1.ReasonBackupInvalid,
+			hwv1alpha1.ReasonBucketAhead,
 		},
 	}
 	reassigning = summary{

@@ -90,6 +90,8 @@ const (
 	AccessDenied     = "AccessDenied"
 	// ForeignBucket means that the prefix belongs to another cluster.
 	ForeignBucket = "ForeignBucket"
+	// BucketAhead means that the bucket has metadata or records that are newer than the cluster's volumes.
+	BucketAhead = "BucketAhead"
 	// ConditionalWritesIgnored means that the store overwrites an object despite create-if-absent.
 	ConditionalWritesIgnored = "ConditionalWritesIgnored"
 	// ManifestInvalid means that a partition's manifest is missing, is corrupt, or does not connect to the local log.
@@ -123,6 +125,9 @@ type TieringProblem struct {
 	Retrying bool `json:"retrying,omitempty"`
 }
 
+// Limits of TieringReport.RestoreLosses, which are those of the ReplicaSet's status.restore.missing.
+const MaxRestoreLosses, MaxRestoreLossBytes = 100, 512
+
 // TieringReport is a node's view of the bucket. Times are by its wall clock, in ms since 1970, and 0 if unknown.
 type TieringReport struct {
 	// Checked is set once a broker has checked the bucket, which it repeats every 30 s. Bucket is the result.
@@ -133,6 +138,10 @@ type TieringReport struct {
 	MetadataBackup     *TieringProblem `json:"metadataBackup,omitempty"`
 	// Restore is why the active controller has not restored the metadata yet.
 	Restore *TieringProblem `json:"restore,omitempty"`
+	// RestoreLosses names up to MaxRestoreLosses things that the cluster's restore has skipped. RestoreLossesPending is
+	// set while the broker may not know them all.
+	RestoreLosses        []string `json:"restoreLosses,omitempty"`
+	RestoreLossesPending bool     `json:"restoreLossesPending,omitempty"`
 	// Partitions has those that the broker leads and uploads or restores.
 	Partitions []TieredPartition `json:"partitions,omitempty"`
 }
@@ -153,6 +162,8 @@ type TieredPartition struct {
 	CompleteAtMs int64 `json:"completeAtMs,omitempty"`
 	// Restoring is set while the partition needs the source of a restore. A tiered one already serves clients while it copies.
 	Restoring bool `json:"restoring,omitempty"`
+	// Missing names the records that the bucket should have by now and lacks, as in "orders-0 offsets 100-199".
+	Missing string `json:"missing,omitempty"`
 	// Behind is set if an upload is overdue, or the partition is Recovering.
 	Behind *TieringProblem `json:"behind,omitempty"`
 }

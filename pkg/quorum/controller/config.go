@@ -41,6 +41,9 @@ type Config struct {
 
 	// TieredStorage means that the cluster has a bucket, without which no topic can become tiered.
 	TieredStorage bool
+	// StartedAtMs is when this process started, in ms since 1970. If it is set in a cluster with a bucket, the
+	// controller records each of its terms under it.
+	StartedAtMs int64
 	// RestoreBrokers, if positive, reserves a cluster without topics for Restore, which waits for that many unfenced brokers.
 	RestoreBrokers int
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/kafka/terms"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -103,6 +104,9 @@ func (c *Controller) BecomeLeader(now ident.Instant, epoch ident.Epoch, committe
 		t.add(&metadata.EndTransactionRecord{})
 	} else if committed.ELR() {
 		t.add(c.elrConfigs(committed)...)
+	}
+	if c.cfg.TieredStorage && c.cfg.StartedAtMs != 0 {
+		t.add(terms.Begin(committed, terms.Term{Offset: t.nextOffset(), StartedAtMs: c.cfg.StartedAtMs})...)
 	}
 	if len(t.records) == 0 {
 		return nil, nil

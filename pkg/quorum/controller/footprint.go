@@ -8,6 +8,7 @@ import (
 	"github.com/highwater-io/highwater/internal/assignment/placer"
 	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
+	"github.com/highwater-io/highwater/internal/kafka/terms"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -56,7 +57,8 @@ func (f footprint) after(image *metadata.Image, delta *metadata.Delta) footprint
 }
 
 func (f *footprint) addConfig(r metadata.ConfigResource, config metadata.Config, sign int64) {
-	if r.Type == metadata.ResourceBroker && r.Name == restoremark.ResourceName { // A backup at the limit must remain restorable.
+	// A backup at the limit must remain restorable.
+	if r.Type == metadata.ResourceBroker && (r.Name == restoremark.ResourceName || r.Name == terms.ResourceName) {
 		return
 	}
 	if r.Type == metadata.ResourceGroup && config.Len() > 0 {

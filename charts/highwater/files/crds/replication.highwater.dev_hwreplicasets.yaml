@@ -4346,7 +4346,9 @@ spec:
                   backup:
                     description: |-
                       backup also uploads the metadata, the group offsets and the topics that are not tiered, so that a new ReplicaSet can
-                      restore the cluster from the bucket alone. Set it to {} for the defaults.
+                      restore the cluster from the bucket alone. Set it to {} for the defaults. After it is removed, the last metadata
+                      and untiered records stay in the bucket, even if the cluster deletes them, unless their topic is deleted or has
+                      remote.log.delete.on.disable. That backup does not stay restorable.
                     properties:
                       interval:
                         description: |-
@@ -4437,7 +4439,9 @@ spec:
                     description: |-
                       restore makes a new cluster start with the topics, configs, ACLs, credentials, quotas and group offsets in another
                       cluster's backup. It can be set only when the ReplicaSet is created. Removing it cancels a restore that has not
-                      imported the metadata; any other continues.
+                      imported the metadata; any other continues. The replicas are placed afresh, with at most as many as there are
+                      brokers. A topic gets no new partitions until each of its replicated ones has 2 in-sync replicas. A source PVC
+                      stays mounted until the nodes' next restart.
                     properties:
                       from:
                         description: |-
@@ -5719,6 +5723,16 @@ spec:
                     - prefix
                     - provider
                     type: object
+                  missing:
+                    description: |-
+                      missing names what the restore has skipped because the source's objects were missing or corrupt, such as
+                      "orders-0 offsets 100-199". It has up to 100 entries; restore-losses/ under the cluster's prefix has all.
+                    items:
+                      maxLength: 512
+                      type: string
+                    maxItems: 100
+                    type: array
+                    x-kubernetes-list-type: atomic
                 required:
                 - from
                 type: object

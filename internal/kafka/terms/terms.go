@@ -1,0 +1,85 @@
+// Package terms identifies the history of a metadata log by the terms of its active controllers.
+//
+// A quorum that starts on an older copy of its volumes reuses offsets and epochs, so they cannot tell 2 histories
+// apart. But its first record begins a term of a new process, which the other history lacks for good.
+//
+// The terms are configs of a broker resource whose name is no broker id, like those of package restoremark.
+package terms
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+const (
+	// ResourceName is the name of the resource of type metadata.ResourceBroker.
+	ResourceName = "highwater.terms"
+	// Kept is how many terms the metadata keeps.
+	Kept = 1000
+)
+
+// Term is the time in which one process is the active controller.
+type Term struct {
+	// Offset is that of the record that begins the term.
+	Offset ident.Offset `json:"offset"`
+	// StartedAtMs is when the process started, in ms since 1970.
+	StartedAtMs int64 `json:"startedAtMs"`
+}
+
+// Begin returns the records that add a term, and that remove the oldest beyond Kept.
+func Begin(image *metadata.Image, t Term) []metadata.Record {
+	records := []metadata.Record{t.record(new(strconv.FormatInt(t.StartedAtMs, 10)))}
+	if known := Of(image).Terms; len(known) >= Kept {
+		records = append(records, known[0].record(nil))
+	}
+	return records
+}
+
+// record has a key that sorts by offset.
+func (t Term) record(value *string) metadata.Record {
+	return &metadata.ConfigRecord{
+		ResourceType: metadata.ResourceBroker, ResourceName: ResourceName,
+		Name: fmt.Sprintf("%020d", t.Offset), Value: value,
+	}
+}
+
+// History is a committed offset of a metadata log, and the latest terms up to there in ascending order.
+type History struct {
+	Offset ident.Offset `json:"offset"`
+	Terms  []Term       `json:"terms,omitempty"`
+}
+
+// Of returns the history of an image.
+func Of(image *metadata.Image) (h History) {
+	h.Offset, _ = image.Position()
+	for key, value := range image.Config(metadata.ResourceBroker, ResourceName).All() {
+		offset, keyErr := strconv.ParseInt(key, 10, 64)
+		startedAtMs, valueErr := strconv.ParseInt(value, 10, 64)
+		if keyErr == nil && valueErr == nil {
+			h.Terms = append(h.Terms, Term{ident.Offset(offset), startedAtMs})
+		}
+	}
+	return h
+}
+
+// Agrees reports whether one of 2 histories is a prefix of the other. It is false if h no longer has the terms that
+// would show it. Either may be the longer one, because brokers apply the log independently.
+func (h History) Agrees(other History) bool {
+	offset := min(h.Offset, other.Offset)
+	ours := h.termAt(offset)
+	return ours == other.termAt(offset) && (ours != Term{} || len(h.Terms) < Kept)
+}
+
+// termAt returns the zero value for an offset before the first term.
+func (h History) termAt(offset ident.Offset) Term {
+	for _, t := range slices.Backward(h.Terms) {
+		if t.Offset <= offset {
+			return t
+		}
+	}
+	return Term{}
+}
