@@ -235,8 +235,18 @@ groups:
           runbook_url: docs/runbooks.md#highwatermirrorgroupoffsetsstale
   - name: highwater-tiered-storage
     rules:
+      - alert: HighwaterBucketAhead
+        expr: max by (namespace, replicaset) (highwater_tiered_bucket_ahead) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.replicaset }} runs on volumes that are older than its bucket"
+          description: Clients see an outdated state, and new records are not uploaded. The ReplicaSet's BucketAvailable condition has the choices.
+          runbook_url: docs/runbooks.md#highwaterbucketahead
       - alert: HighwaterBucketUnusable
-        expr: min by (namespace, replicaset) (highwater_tiered_bucket_usable) == 0
+        expr: |
+          min by (namespace, replicaset) (highwater_tiered_bucket_usable) == 0
+          unless max by (namespace, replicaset) (highwater_tiered_bucket_ahead) == 1
         for: 5m
         labels: {severity: critical}
         annotations:

@@ -171,3 +171,14 @@ type TieredPartition struct {
 // MayNeedSource reports whether the partition may still read the source of a restore. A tiered partition's leader knows whether it
 // must copy only once it has read the manifest.
 func (p TieredPartition) MayNeedSource() bool { return p.Restoring || p.Tiered && p.UploadedEnd < 0 }
+
+// JoinRanges lists the names of missing records, as far as they leave room for the rest of a condition's message.
+func JoinRanges(names []string) string {
+	room := 500
+	for i, name := range names {
+		if room -= len(name) + len(", "); room < 0 && i > 0 {
+			return fmt.Sprintf("%s and %d more", strings.Join(names[:i], ", "), len(names)-i)
+		}
+	}
+	return strings.Join(names, ", ")
+}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/node/internal/restore"
+	"github.com/highwater-io/highwater/pkg/node/internal/tiering"
 )
 
 // startRestore runs the import of the source's metadata, on a voter whose configuration names one.
@@ -14,6 +15,7 @@ func (n *Node) startRestore(ctx context.Context) {
 	}
 	importer := restore.New(restore.Options{
 		Logger: n.logger, Voter: n.quorum, Brokers: n.bucket.config.Restore.Brokers, Own: n.bucket.own, Source: n.bucket.source, Claim: n.bucket.claim,
+		Skipped: func(ctx context.Context, text string) error { return tiering.RecordLoss(ctx, n.bucket.own, text) },
 	})
 	n.importer.Store(importer)
 	n.running.Go(func() { importer.Run(ctx) })

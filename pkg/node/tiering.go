@@ -5,9 +5,13 @@ import (
 	"fmt"
 
 	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/tier/lineage"
 	"github.com/highwater-io/highwater/internal/tier/objstore"
 	"github.com/highwater-io/highwater/internal/tier/objstore/cloud"
+	"github.com/highwater-io/highwater/pkg/epoch"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log"
+	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/tiering"
 )
 
@@ -58,6 +62,13 @@ func (n *Node) openTiering(b *broker) {
 	b.tiering = tiering.New(tiering.Options{
 		NodeID: n.cfg.NodeID, ClusterID: n.bucket.cluster, Incarnation: n.incarnation, Config: n.bucket.config, Own: n.bucket.own, Source: n.bucket.source,
 		Logger: n.logger, Clock: n.clock, Memory: n.memory, Metrics: n.bucket.metrics, Replicas: b.replicas,
+		Directory: n.cfg.DirectoryID, Volume: lineage.OpenVolume(n.dataDir.Unguarded(), n.dataDir.Path()),
+		History: func(topic *metadata.Topic, index int32) (*log.Log, []epoch.Entry) {
+			if replica, code := b.replicas.Hosted(topic, index); code == nil {
+				return replica.History()
+			}
+			return nil, nil
+		},
 	})
 	b.replicas.UseBucket(b.tiering)
 	n.metrics.registry.MustRegister(b.tiering)

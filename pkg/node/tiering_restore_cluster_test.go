@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -28,15 +30,21 @@ func (c *tieredCluster) awaitBackup(partitions int) {
 	})
 }
 
-// restored starts a new cluster from c's bucket, and waits until it no longer needs that.
-func (c *tieredCluster) restored(brokers, partitions int) *tieredCluster {
+// restoring starts a new cluster from c's bucket.
+func (c *tieredCluster) restoring(brokers int) *tieredCluster {
 	c.t.Helper()
 	r := prepareTiered(c.t, brokers, func(t *nodeapi.Tiering) {
 		withBackup(t)
 		t.Restore = &nodeapi.Restore{From: c.tiering.Bucket, Brokers: brokers}
 	})
 	r.shared.ClusterID[0], r.firstMs = c.shared.ClusterID[0]+1, c.firstMs
-	r.run()
+	return r.run()
+}
+
+// restored also waits until the new cluster no longer needs its source.
+func (c *tieredCluster) restored(brokers, partitions int) *tieredCluster {
+	c.t.Helper()
+	r := c.restoring(brokers)
 	for id := range brokers {
 		r.awaitReport(ident.NodeID(id), "the restore ends", func(report nodeapi.TieringReport) bool {
 			return len(report.Partitions) >= partitions/brokers && !slices.ContainsFunc(report.Partitions, nodeapi.TieredPartition.MayNeedSource)
@@ -85,4 +93,54 @@ func TestNewClusterRestoresTopicsAndGroupsFromTheBucketAlone(t *testing.T) {
 	// The restored cluster is a complete source in turn.
 	c.awaitBackup(4)
 	c.restored(1, 4).expect("orders", 0, 900)
+}
+
+func TestRestoreWaitsForLostObjectsAndRemembersWhatItSkipped(t *testing.T) {
+	t.Parallel()
+	source := backedUpCluster(t)
+	source.createOn(group.OffsetsTopic, 0)
+	source.createTopic("table", 1, 1, map[string]*string{"cleanup.policy": new("compact")})
+	source.must(source.producer().ProduceSync(source.deadline(), &kgo.Record{Topic: "table", Key: []byte("k")}).FirstErr())
+	source.commitOffset("readers", 33)
+	source.awaitBackup(4)
+	first := func(topic string) string { return source.objects(source.topicID(topic))[0] }
+	manifests := filepath.Join(first("orders"), "../../manifests")
+	late, lost := []string{first("orders"), first("plain"), first(group.OffsetsTopic)}, first("table")
+	source.stopAll()
+	snapshots, err := filepath.Glob(filepath.Join(source.tiering.Bucket.Bucket, "metadata/snapshots/*"))
+	source.must(err)
+	source.must(os.WriteFile(filepath.Join(snapshots[0], "..", fmt.Sprintf("%020d-%020d", 1_000_000, 1)), nil, 0o644))
+	for _, path := range append(late, lost, manifests) {
+		source.must(os.Rename(path, path+"-away"))
+	}
+
+	c := source.restoring(1)
+	await := func(texts ...string) {
+		t.Helper()
+		for _, text := range texts {
+			c.awaitReport(0, text, func(r nodeapi.TieringReport) bool {
+				return slices.ContainsFunc(r.Partitions, func(p nodeapi.TieredPartition) bool {
+					return p.Restoring && p.Behind != nil && strings.Contains(p.Behind.Message, text)
+				})
+			})
+		}
+	}
+	await("orders-0 all offsets", "plain-0 offsets 0-", "table-0 offsets 0-0", "__consumer_offsets-0 offsets 0-")
+	c.configure("table", "unclean.leader.election.enable", "true")
+	for _, path := range late[1:] {
+		c.must(os.Rename(path+"-away", path))
+	}
+	await("its groups wait for the manifest of orders-0")
+	c.must(os.Rename(manifests+"-away", manifests))
+	await("orders-0 offsets 0-")
+	c.must(os.Rename(late[0]+"-away", late[0]))
+	c.awaitBackup(4)
+
+	c.whileStopped(func() { c.must(os.RemoveAll(source.tiering.Bucket.Bucket)) })
+	c.awaitReport(0, "the losses are reported", func(r nodeapi.TieringReport) bool {
+		return !r.RestoreLossesPending && len(r.RestoreLosses) == 2 && r.RestoreLosses[0] == "table-0 offsets 0-0" &&
+			strings.Contains(r.RestoreLosses[1], "metadata")
+	})
+	c.expect("plain", 0, 150)
+	c.expect("orders", 33, 150, kgo.ConsumerGroup("readers"))
 }

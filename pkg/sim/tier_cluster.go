@@ -90,6 +90,7 @@ func (c *tierCluster) newArchiver(id ident.NodeID, p *exec.Partition) *tierArchi
 	a := &tierArchiver{cluster: c, id: id, replica: p, epoch: c.meta.LeaderEpoch}
 	a.Archiver = archive.New(archive.Options{
 		Topic: "t", LeaderEpoch: a.epoch, Stores: c.stores, ObjectBytes: c.s.objectBytes, Replica: a.withReplica,
+		Skipped: func(context.Context, string) error { return nil }, // ListedExists checks what may be skipped.
 		Warn: func(message string) {
 			if c.w.Trace("%s, epoch %d: %s", c.name, a.epoch, message); strings.HasPrefix(message, "dropping") {
 				c.s.counts.Cuts++
@@ -123,7 +124,11 @@ func (a *tierArchiver) now() archive.Time {
 
 func (a *tierArchiver) policy() archive.Policy {
 	config := a.cluster.known[a.id]
-	return archive.Policy{Backup: config.backup, Interval: a.cluster.s.interval, Retention: config.retention, Restore: config.restore}
+	return archive.Policy{
+		Backup: config.backup, Interval: a.cluster.s.interval, Retention: config.retention, Restore: config.restore,
+		// An unclean election in a live source can discard objects that a restore has borrowed.
+		SkipInvalid: config.tiered,
+	}
 }
 
 func (a *tierArchiver) poll() archive.Work {

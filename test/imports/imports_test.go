@@ -97,6 +97,7 @@ var mayKnow = map[string][]string{
 	"pkg/node/internal/nodetest":         {"pkg/", "internal/testkit/wait", "internal/testkit/testscale", "internal/identity", "internal/mtls"},
 	"internal/kafka/restoremark":         {"pkg/ident", "pkg/metadata"},
 	"internal/kafka/terms":               {"pkg/ident", "pkg/metadata"},
+	"internal/tier/lineage":              {"internal/kafka/terms", "internal/nodeapi", "internal/tier", "pkg/epoch", "pkg/ident", "pkg/log", "pkg/metadata", "pkg/vfs"},
 	"internal/tier/tierlog":              {"pkg/epoch", "pkg/ident", "pkg/log", "pkg/vfs"},
 	"internal/tier/layout":               {"pkg/batch", "pkg/epoch", "pkg/ident", "pkg/log"},
 	"internal/tier/archive":              {"internal/compression", "internal/nodeapi", "internal/tier/layout", "internal/tier/objstore", "internal/tier/tierlog", "pkg/batch", "pkg/epoch", "pkg/ident", "pkg/log", "pkg/node/exec"},

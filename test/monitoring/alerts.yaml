@@ -244,6 +244,8 @@ tests:
       - {series: 'highwater_tiered_bucket_usable{namespace="n", replicaset="outage", pod="outage-0"}', values: 0+0x20}
       - {series: 'highwater_tiered_bucket_usable{namespace="n", replicaset="outage", pod="outage-1"}', values: 1+0x20}
       - {series: 'highwater_tiered_partitions_behind{namespace="n", replicaset="outage", pod="outage-0", reason="StoreUnreachable"}', values: 4+0x20}
+      - {series: 'highwater_tiered_bucket_usable{namespace="n", replicaset="old", pod="old-0"}', values: 0+0x20}
+      - {series: 'highwater_tiered_bucket_ahead{namespace="n", replicaset="old", pod="old-0"}', values: 1+0x20}
       - {series: 'highwater_tiered_bucket_usable{namespace="n", replicaset="slow", pod="slow-0"}', values: 1+0x20}
       - {series: 'highwater_tiered_partitions_behind{namespace="n", replicaset="slow", pod="slow-0", reason="Backlog"}', values: 2+0x20}
       - {series: 'highwater_tiered_bucket_usable{namespace="n", replicaset="fine", pod="fine-0"}', values: 1+0x14 0 0 1+0x3}
@@ -253,6 +255,7 @@ tests:
       - expr: count by (alertname, replicaset) (ALERTS{alertname=~"HighwaterBucket.*|HighwaterUploads.*", alertstate="firing"})
         eval_time: 16m
         exp_samples:
+          - {labels: '{alertname="HighwaterBucketAhead", replicaset="old"}', value: 1}
           - {labels: '{alertname="HighwaterBucketUnusable", replicaset="outage"}', value: 1}
           - {labels: '{alertname="HighwaterUploadsBehind", replicaset="slow"}', value: 1}
   - name: an invalid object alerts immediately, and an unavailable one does not

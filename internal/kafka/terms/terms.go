@@ -20,6 +20,8 @@ const (
 	ResourceName = "highwater.terms"
 	// Kept is how many terms the metadata keeps.
 	Kept = 1000
+	// RecoveryGap is how many offsets the recovery of a lost quorum skips.
+	RecoveryGap = 1 << 32
 )
 
 // Term is the time in which one process is the active controller.

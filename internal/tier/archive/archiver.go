@@ -28,6 +28,7 @@ type Time struct {
 // Options are fixed for an Archiver.
 type Options struct {
 	Topic       string
+	Index       int32
 	LeaderEpoch ident.Epoch
 	// MetadataOffset is one at which the topic exists.
 	MetadataOffset ident.Offset
@@ -38,6 +39,8 @@ type Options struct {
 	Job func(context.Context) *compression.Job
 	// Warn reports that records were discarded or skipped.
 	Warn func(message string)
+	// Skipped durably records that a restore continues without the records that text names.
+	Skipped func(ctx context.Context, text string) error
 	// ObjectBytes is the size beyond which records go into the next object.
 	ObjectBytes int64
 }
@@ -54,6 +57,8 @@ type Policy struct {
 	Retention log.Limits
 	// Restore is set while the topic is being restored.
 	Restore *Restore
+	// SkipInvalid lets a restore continue without the records in missing or corrupt objects.
+	SkipInvalid bool
 }
 
 // Archiver maintains the manifest of one partition in one leader epoch. Only History and Suspect may be called concurrently.
@@ -77,6 +82,7 @@ type Archiver struct {
 	suspected atomic.Pointer[ident.Offset]
 
 	schedule schedule
+	blocked  blockage
 	sweepAt  ident.Instant
 }
 
@@ -123,7 +129,7 @@ func (a *Archiver) Poll(now Time, p Policy) Work {
 	case m == nil || s.EpochStart != a.epochStart || m.Tiered != s.Tiered || s.Tiered && lacksEvicted(m, s) || !s.Tiered && !p.Backup && m.End > 0:
 		return Claim
 	case a.schedule.due(now, p, s, m) || startLags(p, s, m) || s.EvictionDue > 0,
-		m.BorrowedBelow > m.Start || now.Monotonic >= a.sweepAt:
+		a.copyDue(now) || now.Monotonic >= a.sweepAt:
 		return Transfer
 	}
 	a.schedule.succeeded()

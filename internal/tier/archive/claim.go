@@ -46,6 +46,8 @@ func (a *Archiver) claim(ctx context.Context, now Time, p Policy) error {
 	switch {
 	case err != nil:
 		return err
+	case s.Held && found != nil && found.Foreign:
+		return a.recoverBesideForeign(ctx, now, p)
 	case s.Held:
 		return a.recoverLog(ctx, now, p, found)
 	}
@@ -86,6 +88,7 @@ func (a *Archiver) snapshot() (s exec.ArchiveState, epochs []epoch.Entry, err er
 func (a *Archiver) stamped(m layout.Manifest, tiered bool) *layout.Manifest {
 	m.Topic, m.MetadataOffset, m.Tiered = a.o.Topic, a.o.MetadataOffset, tiered
 	m.LeaderEpoch, m.ComparedEpoch = a.o.LeaderEpoch, a.o.LeaderEpoch
+	m.Foreign = false
 	return &m
 }
 
@@ -100,6 +103,12 @@ func (a *Archiver) reconcile(ctx context.Context, now Time, p Policy, found *lay
 	limit := s.End
 	if a.epochStart != ident.UnknownOffset && a.epochStart != s.EpochStart { // A mirror has repositioned the log.
 		limit = s.EpochStart
+	}
+	if found.Foreign {
+		var err error
+		if limit, err = a.foreignEnd(ctx, found, s); err != nil {
+			return nil, err
+		}
 	}
 	next, common := layout.Manifest{Start: s.Start, End: s.Start}, commonEnd(found, epochs, limit)
 	var err error
@@ -209,9 +218,9 @@ func (a *Archiver) recoverLog(ctx context.Context, now Time, p Policy, found *la
 	served := p.Restore == nil || isRestored(p.Restore, s, epochs)
 	switch {
 	case !served && !s.Tiered:
-		err = a.download(ctx, now, p.Restore)
+		err = a.download(ctx, now, p)
 	case !served && found == nil:
-		found, err = a.borrow(ctx, p.Restore)
+		found, err = a.borrow(ctx, p)
 	}
 	if err != nil {
 		return err

@@ -32,6 +32,8 @@ type leader struct {
 	replica *exec.Partition
 	policy  Policy
 	now     Time
+	// skipped has the losses that a restore has recorded.
+	skipped []string
 }
 
 func (*leader) Broker(ident.NodeID) (replication.Broker, bool) { return replication.Broker{}, true }
@@ -65,6 +67,7 @@ func (l *leader) elect(epoch ident.Epoch, recovering bool) {
 		Replicas: []ident.NodeID{0}, ISR: []ident.NodeID{0}, MinISR: 1, LeaderEpoch: epoch, PartitionEpoch: int32(epoch), Recovering: recovering,
 	})
 	l.Archiver = New(Options{LeaderEpoch: epoch, Stores: l.stores, ObjectBytes: 1, Warn: func(message string) { l.t.Log(message) },
+		Topic: "t", Skipped: func(_ context.Context, text string) error { l.skipped = append(l.skipped, text); return nil },
 		Replica: func(f func(exec.Archive) error) error { a, _ := l.replica.AsArchive(0, epoch); return f(a) }})
 }
 
@@ -170,7 +173,7 @@ func TestRestoreSkipsLostRecordsOnlyWithConsentAndExposesNoAbortedOne(t *testing
 			l := newLeader(t, false, source)
 			l.settle(time.Second)
 			l.expectProblem(nodeapi.BackupInvalid)
-			l.policy.Restore.SkipInvalid = true
+			l.policy.SkipInvalid = true
 			l.settle(time.Minute)
 			l.expectProblem("")
 			if got, end := l.committed(), l.replica.Log().EndOffset(); got != test.want || end != test.end {
@@ -220,7 +223,7 @@ func TestBackupKeepsItsOtherObjectsUntilItIsUploadedAgain(t *testing.T) {
 	l := newLeader(t, false, source)
 	l.settle(time.Second)
 	l.expectProblem(nodeapi.BackupInvalid)
-	l.policy.Restore.SkipInvalid = true
+	l.policy.SkipInvalid = true
 	if l.settle(time.Minute); l.committed() != "ac" {
 		t.Errorf("restored %q", l.committed())
 	}
@@ -239,7 +242,7 @@ func TestCorruptLogDoesNotReplaceALongerBackup(t *testing.T) {
 	source.write("e").expectProblem(nodeapi.ManifestInvalid)
 
 	l := newLeader(t, false, source)
-	l.policy.Restore.SkipInvalid = true
+	l.policy.SkipInvalid = true
 	if l.settle(time.Second); l.committed() != "acde" {
 		t.Errorf("restored %q: %+v", l.committed(), l.Status())
 	}

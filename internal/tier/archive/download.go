@@ -27,17 +27,18 @@ func isRestored(r *Restore, s exec.ArchiveState, epochs []epoch.Entry) bool {
 // downloader copies the source's records into the log of a held, untiered replica.
 type downloader struct {
 	*Archiver
-	restore *Restore
-	source  History
-	nowMs   int64
+	policy Policy
+	source History
+	nowMs  int64
 	// aborts are those of the last object.
-	aborts []log.Abort
+	aborts  []log.Abort
+	skipped layout.Ranges
 }
 
 // download always starts over, because a compacted partition's objects may have been replaced since an earlier attempt.
-func (a *Archiver) download(ctx context.Context, now Time, r *Restore) (err error) {
-	d := downloader{Archiver: a, restore: r, nowMs: now.WallMillis}
-	if d.source, err = a.source(ctx, r); err != nil {
+func (a *Archiver) download(ctx context.Context, now Time, p Policy) (err error) {
+	d := downloader{Archiver: a, policy: p, nowMs: now.WallMillis}
+	if d.source, err = a.source(ctx, p); err != nil {
 		return err
 	}
 	s, epochs, err := a.snapshot()
@@ -46,8 +47,11 @@ func (a *Archiver) download(ctx context.Context, now Time, r *Restore) (err erro
 	}
 	if d.source.Manifest == nil {
 		// A log gets an epoch of this cluster only after a complete download, which nothing could replace now.
-		if n := len(epochs); n > 0 && epochs[n-1].Epoch >= r.FirstEpoch && s.FirstOpen == s.End {
+		if n := len(epochs); n > 0 && epochs[n-1].Epoch >= p.Restore.FirstEpoch && s.FirstOpen == s.End {
 			return nil
+		}
+		if err := a.recordSkipped(ctx, allOffsets); err != nil {
+			return err
 		}
 		d.source.Manifest = &layout.Manifest{}
 	}
@@ -62,7 +66,7 @@ func (a *Archiver) download(ctx context.Context, now Time, r *Restore) (err erro
 	}
 	for _, e := range d.source.Extents {
 		objects, err := d.source.objects(ctx, e)
-		if err = d.skip(ctx, e, err); err != nil {
+		if err = d.skip(ctx, e, e.Range(), err); err != nil {
 			return err
 		}
 		for _, object := range objects[layout.Find(objects, start):] {
@@ -70,6 +74,9 @@ func (a *Archiver) download(ctx context.Context, now Time, r *Restore) (err erro
 				return err
 			}
 		}
+	}
+	if err := a.recordSkipped(ctx, d.skipped...); err != nil {
+		return err
 	}
 	return d.finish()
 }
@@ -105,21 +112,23 @@ func (h heldObject) Get(ctx context.Context, key string, offset, length int64) (
 func (d *downloader) object(ctx context.Context, object layout.Extent) error {
 	index, err := d.source.Index(ctx, object)
 	if err != nil {
-		return d.skip(ctx, object, err)
+		return d.skip(ctx, object, object.Range(), err)
 	}
 	d.aborts = index.Aborts
+	offsets := layout.Range{Below: object.Base}
 	for _, block := range index.Blocks[index.Find(d.source.Start) : index.Find(object.End-1)+1] {
+		offsets = layout.Range{From: offsets.Below, Below: min(block.End, object.End)}
 		data, err := d.source.block(ctx, object, block)
 		if err == nil {
 			data, _, err = layout.Selection{From: d.source.Start, Below: object.End, MaxBytes: len(data)}.Apply(data)
 		}
-		if err == nil && d.restore.Rewrite != nil {
-			data, err = d.restore.Rewrite(ctx, data)
+		if err == nil && d.policy.Restore.Rewrite != nil {
+			data, err = d.policy.Restore.Rewrite(ctx, data)
 		}
 		if err == nil && len(data) > 0 {
 			err = d.append(data)
 		}
-		if err = d.skip(ctx, object, err); err != nil {
+		if err = d.skip(ctx, object, offsets, err); err != nil {
 			return err
 		}
 	}
@@ -127,7 +136,7 @@ func (d *downloader) object(ctx context.Context, object layout.Extent) error {
 }
 
 func (d *downloader) append(batches []byte) error {
-	err := d.o.Replica(func(replica exec.Archive) error { return replica.Append(batches, d.restore.FirstEpoch) })
+	err := d.o.Replica(func(replica exec.Archive) error { return replica.Append(batches, d.policy.Restore.FirstEpoch) })
 	if errors.Is(err, exec.ErrRejected) {
 		return fmt.Errorf("%w: %w", layout.ErrInvalid, err)
 	}
@@ -136,11 +145,13 @@ func (d *downloader) append(batches []byte) error {
 
 // skip returns nil if the download can continue after an error, which may be nil. It then aborts the open transactions, because the
 // skipped records may hold their abort markers, and their producers' next markers would commit them.
-func (d *downloader) skip(ctx context.Context, e layout.Extent, err error) error {
+func (d *downloader) skip(ctx context.Context, e layout.Extent, offsets layout.Range, err error) error {
 	return unlessReplaced(ctx, d.source, e, err, func(err error) error {
-		if err := d.tolerate(d.restore, err); err != nil {
-			return err
+		h := d.source
+		if !d.policy.SkipInvalid {
+			return d.refusal(err, append(h.absent(ctx, h.Own), offsets).Within(h.Start, h.End)...)
 		}
+		d.skipped = append(d.skipped, offsets).Within(h.Start, h.End)
 		return d.o.Replica(func(replica exec.Archive) error {
 			return replica.EndTransactions(d.nowMs, replica.Log().LatestEpoch(), func(int64) bool { return false })
 		})

@@ -4,10 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
+	"math"
 	"slices"
 	"strconv"
 
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/tier/layout"
 	"github.com/highwater-io/highwater/internal/tier/objstore"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -25,15 +26,32 @@ var (
 type Restore struct {
 	// FirstEpoch is above every leader epoch of the source.
 	FirstEpoch ident.Epoch
-	// SkipInvalid consents to the loss of the records in missing or corrupt objects.
-	SkipInvalid bool
 	// Rewrite, unless nil, returns what to append in place of downloaded batches, which it may change.
 	Rewrite func(ctx context.Context, batches []byte) ([]byte, error)
 }
 
+// allOffsets stands for the records of a lost manifest.
+var allOffsets = layout.Range{Below: math.MaxInt64}
+
+// Describe names ranges of a partition for a message, as in "orders-0 offsets 100-199".
+func Describe(topic string, index int32, ranges ...layout.Range) string {
+	var names []string
+	for _, r := range ranges {
+		offsets := layout.Ranges{r}.String()
+		if r == allOffsets {
+			offsets = "all offsets"
+		}
+		names = append(names, fmt.Sprintf("%s-%d %s", topic, index, offsets))
+	}
+	return nodeapi.JoinRanges(names)
+}
+
 // RestoredEnd returns an offset that a restored partition reaches at least. The first caller fixes it, and the partition's leader
 // reads the source's manifest only afterwards. So it holds whether the partition is restored before or after the call.
-func RestoredEnd(ctx context.Context, stores Stores) (ident.Offset, error) {
+//
+// Without a valid manifest in the source, it is 0 if the partition may be empty, and otherwise an error that wraps
+// layout.ErrInvalid: the manifest may still return, and the partition's groups must not have been reset by then.
+func RestoredEnd(ctx context.Context, stores Stores, mayBeEmpty bool) (ident.Offset, error) {
 	if stores.Source == nil {
 		return 0, errNoSource
 	}
@@ -45,9 +63,9 @@ func RestoredEnd(ctx context.Context, stores Stores) (ident.Offset, error) {
 		return 0, err
 	}
 	var end ident.Offset
-	if m, _, err := Latest(ctx, stores.Source); m != nil {
+	if m, err := requireManifest(ctx, stores.Source); err == nil {
 		end = m.End
-	} else if err != nil && !errors.Is(err, layout.ErrInvalid) {
+	} else if !mayBeEmpty || !errors.Is(err, layout.ErrInvalid) {
 		return 0, err
 	}
 	if err = stores.Own.Create(ctx, RestoredEndKey, strconv.AppendInt(nil, int64(end), 10)); errors.Is(err, objstore.ErrExists) {
@@ -56,35 +74,72 @@ func RestoredEnd(ctx context.Context, stores Stores) (ident.Offset, error) {
 	return end, err
 }
 
-// source returns the partition in the source. Its manifest is nil if the restore may skip the partition, and has to.
-func (a *Archiver) source(ctx context.Context, r *Restore) (h History, err error) {
-	if _, err := RestoredEnd(ctx, a.o.Stores); err != nil {
-		return h, err
+// requireManifest is Latest for a source, in which even an empty partition has a manifest from its first second on.
+func requireManifest(ctx context.Context, store objstore.Store) (*layout.Manifest, error) {
+	m, _, err := Latest(ctx, store)
+	if m == nil && err == nil {
+		err = fmt.Errorf("%w: the partition has no manifest", layout.ErrInvalid)
 	}
-	h.Stores = Stores{Own: a.o.Stores.Source, MaxBlockBytes: a.o.Stores.MaxBlockBytes}
-	h.Manifest, _, err = Latest(ctx, h.Own)
+	return m, err
+}
+
+func (a *Archiver) sourceStores() Stores {
+	return Stores{Own: a.o.Stores.Source, MaxBlockBytes: a.o.Stores.MaxBlockBytes}
+}
+
+// source returns the partition in the source. Its manifest is nil if the restore may skip the partition, and has to.
+func (a *Archiver) source(ctx context.Context, p Policy) (h History, err error) {
+	h.Stores = a.sourceStores()
+	if _, err = RestoredEnd(ctx, a.o.Stores, p.SkipInvalid); err == nil {
+		h.Manifest, err = requireManifest(ctx, h.Own)
+	}
 	switch {
+	case errors.Is(err, layout.ErrInvalid) && p.SkipInvalid:
 	case errors.Is(err, layout.ErrInvalid):
-		return h, a.tolerate(r, err)
+		return h, a.refusal(err, allOffsets)
 	case err != nil:
 		return h, err
-	case h.Manifest == nil: // Even an empty partition has one, from its first second on.
-		return h, a.tolerate(r, errors.New("the partition has no manifest"))
 	case h.BorrowedBelow > h.Start:
 		return h, fmt.Errorf("%w: its own restore has not finished; restore from the earlier source", errSourceInvalid)
-	case h.LeaderEpoch >= r.FirstEpoch:
+	case h.LeaderEpoch >= p.Restore.FirstEpoch:
 		return h, fmt.Errorf("%w: its leader epoch %d is far beyond that in its metadata", errSourceInvalid, h.LeaderEpoch)
 	}
 	return h, nil
 }
 
-// tolerate decides on an invalid object of the source.
-func (a *Archiver) tolerate(r *Restore, err error) error {
-	if !r.SkipInvalid {
-		return fmt.Errorf("%w: %w; repair the object, or set the topic's unclean.leader.election.enable to restore the other records", errSourceInvalid, err)
+// refusalError reports records that the source lacks, and that the restore may not skip.
+type refusalError struct {
+	error
+	ranges layout.Ranges
+}
+
+func (e refusalError) Unwrap() error { return errSourceInvalid }
+
+func (a *Archiver) refusal(cause error, ranges ...layout.Range) error {
+	return refusalError{fmt.Errorf("the backup lacks %s (%w); put the objects back, "+
+		"or accept the loss by setting the topic's unclean.leader.election.enable",
+		Describe(a.o.Topic, a.o.Index, ranges...), cause), ranges}
+}
+
+// recordSkipped must succeed before the restore continues without some records.
+func (a *Archiver) recordSkipped(ctx context.Context, ranges ...layout.Range) error {
+	for _, r := range ranges {
+		text := Describe(a.o.Topic, a.o.Index, r)
+		a.o.Warn("the restore continues without " + text)
+		if err := a.o.Skipped(ctx, text); err != nil {
+			return err
+		}
 	}
-	a.o.Warn("skipping records of the backup: " + err.Error())
 	return nil
+}
+
+// describeRestore adds the records that a restore is waiting for.
+func (a *Archiver) describeRestore(s *Status) {
+	if refused, ok := errors.AsType[refusalError](errors.Join(a.schedule.err, a.blocked.err)); ok && s.Restoring {
+		s.Missing = refused.ranges
+		s.Problem = nodeapi.TieringProblem{Reason: nodeapi.BackupInvalid, Message: refused.Error()}
+		s.OverdueAt = a.schedule.firstSeen
+	}
 }
 
 // unlessReplaced returns errOvertaken for an object that a live source no longer lists, and otherwise the result of damaged.
@@ -115,69 +170,4 @@ func stillListed(ctx context.Context, stores Stores, e layout.Extent) (bool, err
 	}
 	objects, err := History{m, stores}.objects(ctx, m.Extents[i])
 	return slices.ContainsFunc(objects, func(o layout.Extent) bool { return o.Name == e.Name }), err
-}
-
-// borrow returns a manifest that refers to the source's objects, so that a tiered partition serves at once. It copies the pages
-// and the last object first, because a live source soon replaces those.
-func (a *Archiver) borrow(ctx context.Context, r *Restore) (*layout.Manifest, error) {
-	source, err := a.source(ctx, r)
-	if err != nil || source.Manifest == nil {
-		return nil, err
-	}
-	m := *source.Manifest
-	m.BorrowedBelow, m.KeepUntilMs, m.Superseded = m.End, 0, ""
-	for i, e := range m.Extents {
-		if !e.IsPage() && i < len(m.Extents)-1 {
-			continue
-		}
-		// Reads of a damaged object fail later, as they did in the source.
-		if err := unlessReplaced(ctx, source, e, a.copyObject(ctx, e), func(error) error { return nil }); err != nil {
-			return nil, err
-		}
-		if !e.IsPage() {
-			m.BorrowedBelow = e.Base
-		}
-	}
-	return &m, nil
-}
-
-// copyBorrowed copies the newest objects that are still in the source. The oldest may expire before their turn.
-func (a *Archiver) copyBorrowed(ctx context.Context, now Time, _ Policy) error {
-	m := *a.manifest
-	if m.BorrowedBelow <= m.Start {
-		return nil
-	}
-	e := m.Extents[layout.Find(m.Extents, m.BorrowedBelow-1)]
-	objects, err := a.history(&m).objects(ctx, e)
-	if err == nil {
-		e = objects[layout.Find(objects, m.BorrowedBelow-1)]
-		err = a.copyObject(ctx, e)
-	}
-	if errors.Is(err, layout.ErrInvalid) {
-		a.o.Warn("reads of these records will fail, because the source of the restore has lost or deleted them: " + err.Error())
-	} else if err != nil {
-		return err
-	}
-	m.BorrowedBelow = e.Base
-	return a.commit(ctx, now, &m, nil)
-}
-
-func (a *Archiver) copyObject(ctx context.Context, e layout.Extent) error {
-	stores := a.o.Stores
-	if stores.Source == nil {
-		return errNoSource
-	}
-	if e.IsPage() {
-		content, err := readAll(ctx, stores.Source, e.Key(), layout.MaxPageBytes)
-		if err != nil {
-			return about(e, err)
-		}
-		return put(ctx, stores.Own, e.Key(), content)
-	}
-	body := &stream{size: e.Bytes + e.IndexBytes, open: func(position int64) (io.ReadCloser, error) { return stores.Source.Get(ctx, e.Key(), position, -1) }}
-	err := stores.Own.Put(ctx, e.Key(), body, body.size)
-	if readErr := body.close(); err != nil && readErr != nil {
-		return about(e, readErr)
-	}
-	return err
 }

@@ -2,12 +2,16 @@ package archive
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/tier/layout"
+	"github.com/highwater-io/highwater/pkg/replication"
 )
 
 func TestCommitsOfALiveSourceDoNotHideALostObject(t *testing.T) {
@@ -24,7 +28,7 @@ func TestCommitsOfALiveSourceDoNotHideALostObject(t *testing.T) {
 			}
 			l.settle(time.Second)
 			l.expectProblem(nodeapi.BackupInvalid)
-			l.policy.Restore.SkipInvalid = true
+			l.policy.SkipInvalid = true
 			l.settle(time.Minute)
 			l.expectProblem("")
 			if got := strings.Count(l.committed(), "a"); got != records-1 {
@@ -38,7 +42,7 @@ func TestObjectThatALiveSourceHasReplacedIsNotSkipped(t *testing.T) {
 	source := newLeader(t, false, nil).write("abc")
 	source.lose(layout.DataDir, 1)
 	l := newLeader(t, false, source)
-	l.policy.Restore.SkipInvalid = true
+	l.policy.SkipInvalid = true
 	l.policy.Restore.Rewrite = func(_ context.Context, batches []byte) ([]byte, error) {
 		source.settle(sweepDelay)
 		return batches, nil
@@ -55,7 +59,7 @@ func TestSkippingAManifestDiscardsAPartialDownload(t *testing.T) {
 	l := newLeader(t, false, source)
 	l.settle(time.Second)
 	source.lose(layout.ManifestsDir, 0)
-	l.policy.Restore.SkipInvalid = true
+	l.policy.SkipInvalid = true
 	l.settle(time.Minute)
 	if got := l.write("d").committed(); got != "d" {
 		t.Errorf("the log has %q: %+v", got, l.Status())
@@ -67,9 +71,106 @@ func TestSkippingAManifestKeepsALogThatHasServed(t *testing.T) {
 	l := newLeader(t, false, source)
 	l.settle(time.Second)
 	source.lose(layout.ManifestsDir, 0)
-	l.policy.Restore.SkipInvalid = true
+	l.policy.SkipInvalid = true
 	l.elect(11, true)
 	if l.settle(time.Second); l.committed() != "ab" {
 		t.Errorf("the log has %q: %+v", l.committed(), l.Status())
 	}
+}
+
+// spoil removes or corrupts the nth object whose key contains part, and returns a function that repairs it.
+func (l *leader) spoil(part string, n int, remove bool) (repair func()) {
+	ctx := l.t.Context()
+	key := slices.DeleteFunc(l.store.Keys(), func(key string) bool { return !strings.Contains(key, part) })[n]
+	data, err := readAll(ctx, l.store, key, 1<<20)
+	l.must(errors.Join(err, l.store.Delete(ctx, key)))
+	if !remove {
+		l.must(put(ctx, l.store, key, slices.Concat(data[:30], []byte{^data[30]}, data[31:])))
+	}
+	return func() { l.must(put(ctx, l.store, key, data)) }
+}
+
+func TestRestoreNamesWhatTheSourceLacksAndWaitsForItOrForConsent(t *testing.T) {
+	const records = 3 * layout.PageExtents
+	for _, test := range []struct {
+		part string
+		n    int
+		want string
+	}{
+		{layout.Records, 1, "t-0 offsets 1-1"},
+		{layout.Records, records - 1, "t-0 offsets 191-191"},
+		{layout.Page, 0, "t-0 offsets 64-127"},
+		{layout.ManifestsDir, 0, "t-0 all offsets"},
+	} {
+		for variant := range 8 {
+			tiered, remove, consent := variant&1 > 0, variant&2 > 0, variant&4 > 0
+			t.Run(fmt.Sprintf("%s,tiered=%t,removed=%t,consent=%t", test.want, tiered, remove, consent), func(t *testing.T) {
+				source := newLeader(t, tiered, nil).write(strings.Repeat("a", records))
+				repair := source.spoil(test.part, test.n, remove)
+				l := newLeader(t, tiered, source)
+				l.settle(time.Second)
+				l.elect(11, l.replica.Log().EndOffset() < records)
+				l.settle(time.Hour)
+				l.expectProblem(nodeapi.BackupInvalid)
+				if s := l.Status(); !s.Restoring || !strings.Contains(s.Problem.Message, "lacks "+test.want+" (") {
+					t.Fatalf("got %+v", s)
+				}
+				wantSkipped := []string{test.want}
+				if l.policy.SkipInvalid = consent; !consent {
+					repair()
+					wantSkipped = nil
+				}
+				if l.settle(time.Minute); l.Status().Restoring || !slices.Equal(l.skipped, wantSkipped) {
+					t.Fatalf("skipped %q: %+v", l.skipped, l.Status())
+				} else if consent {
+					return
+				}
+				l.expectProblem("")
+				end, err := RestoredEnd(t.Context(), l.stores, false)
+				second := newLeader(t, false, l)
+				second.policy.Restore.FirstEpoch = 20
+				second.elect(20, true)
+				if second.settle(time.Second); len(second.committed()) != records || end != records {
+					t.Errorf("the own bucket has %d records, and groups end at %d, %v", len(second.committed()), end, err)
+				}
+			})
+		}
+	}
+}
+
+func TestRestoreNamesAllMissingObjectsBeforeConsent(t *testing.T) {
+	for _, tiered := range []bool{false, true} {
+		source := newLeader(t, tiered, nil).write("abcde")
+		source.lose(layout.DataDir, 3)
+		source.lose(layout.DataDir, 1)
+		l := newLeader(t, tiered, source)
+		if l.settle(time.Second); l.Status().Missing.String() != "offsets 1-1, offsets 3-3" {
+			t.Errorf("tiered: %t: %+v", tiered, l.Status())
+		}
+	}
+}
+
+func TestRestoreRecordsWhatALiveSourceHasDeleted(t *testing.T) {
+	source := newLeader(t, true, nil).write("abcd")
+	source.lose(layout.DataDir, 1)
+	l := newLeader(t, true, source)
+	l.settle(time.Second)
+	source.replica.DeleteRecords(0, replication.DeleteRecords{Before: 2})
+	source.settle(time.Second)
+	l.settle(time.Minute)
+	if l.Status().Restoring || l.replica.StartOffset() != 2 || !slices.Equal(l.skipped, []string{"t-0 offsets 0-1"}) {
+		t.Errorf("skipped %q: %+v", l.skipped, l.Status())
+	}
+}
+
+func TestBackupThatStartsAfterTheLogNamesTheDifference(t *testing.T) {
+	earlier, l := newLeader(t, false, nil).write("abcd"), newLeader(t, false, nil).write("abcd")
+	earlier.replica.DeleteRecords(0, replication.DeleteRecords{Before: 2})
+	earlier.settle(time.Second)
+	l.stores = earlier.stores
+	l.elect(1, false)
+	if l.settle(time.Second); l.Status().Missing.String() != "offsets 0-1" {
+		t.Errorf("got %+v", l.Status())
+	}
+	l.expectProblem(nodeapi.ManifestInvalid)
 }

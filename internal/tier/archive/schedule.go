@@ -163,7 +163,24 @@ func (a *Archiver) Status() Status {
 		s.UploadedEnd, s.RemoteBytes, s.Restoring = m.End, m.Bytes(), s.Restoring || m.BorrowedBelow > m.Start
 	}
 	s.Problem, s.OverdueAt = c.problem(m != nil)
+	if head := c.missingHead(a.manifest); head != nil {
+		s.Missing = append(head, s.Missing...)
+		if s.OverdueAt == ident.Never {
+			s.Problem = nodeapi.TieringProblem{Reason: nodeapi.ManifestInvalid, Message: fmt.Sprintf(
+				"an earlier leader has deleted %v from the backup; delete those records, or wait for retention", head)}
+			s.OverdueAt = c.firstSeen
+		}
+	}
+	a.describeRestore(&s)
 	return s
+}
+
+// missingHead returns the records before the start of a backup. A tiered log takes over the manifest's start instead.
+func (c *schedule) missingHead(m *layout.Manifest) layout.Ranges {
+	if m == nil || c.state.Tiered || !c.policy.Backup {
+		return nil
+	}
+	return layout.Ranges{{Below: m.Start}}.Within(c.state.Start, c.state.End)
 }
 
 // lost returns the missing offsets of the log. Without its manifest, the bucket provides none.

@@ -61,6 +61,8 @@ type Manifest struct {
 	KeepUntilMs int64 `json:"keepUntilMs,omitempty"`
 	// Superseded names the copy of the manifest from before the log last lost uploaded records. It is unreferenced too.
 	Superseded string `json:"superseded,omitempty"`
+	// Foreign is set while the manifest is of a newer state of the cluster that an administrator has discarded.
+	Foreign bool `json:"foreign,omitempty"`
 	// DroppedBelow is the highest End of an earlier manifest whose records were removed on purpose. A replica may have dropped its copy.
 	DroppedBelow ident.Offset `json:"droppedBelow,omitempty"`
 }

@@ -33,6 +33,8 @@ type Backup struct {
 	ClusterID ident.UUID
 	// AtMs is in ms since 1970.
 	AtMs int64
+	// Outdated is set if a newer backup is unreadable.
+	Outdated bool
 }
 
 type header struct {

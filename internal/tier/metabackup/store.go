@@ -54,6 +54,20 @@ func Latest(ctx context.Context, store objstore.Store) (Backup, error) {
 	return newestValid(ctx, store, snapshotDir, "")
 }
 
+// LatestAfter is Latest, but reads nothing unless a snapshot has a higher offset than the given one.
+func LatestAfter(ctx context.Context, store objstore.Store, offset ident.Offset) (Backup, error) {
+	objects, err := list(ctx, store, snapshotDir, "")
+	if err != nil {
+		return Backup{}, err
+	} else if len(objects) == 0 || objects[len(objects)-1].Key < snapshotDir+name(offset+1, 0) {
+		return Backup{}, ErrNoBackup
+	}
+	return Latest(ctx, store)
+}
+
+// Clear deletes the snapshots, the newest last.
+func Clear(ctx context.Context, store objstore.Store) error { return prune(ctx, store, snapshotDir, 0) }
+
 func newestValid(ctx context.Context, store objstore.Store, dir, namePrefix string) (Backup, error) {
 	objects, err := list(ctx, store, dir, namePrefix)
 	if err != nil {
@@ -63,6 +77,7 @@ func newestValid(ctx context.Context, store objstore.Store, dir, namePrefix stri
 	for _, object := range slices.Backward(objects) {
 		b, err := read(ctx, store, object)
 		if err == nil {
+			b.Outdated = first != nil
 			return b, nil
 		}
 		if err = fmt.Errorf("read %s: %w", object.Key, err); !errors.Is(err, errInvalid) && !errors.Is(err, objstore.ErrNotFound) {

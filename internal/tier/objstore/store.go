@@ -46,3 +46,9 @@ type Object struct {
 	// Modified is by the store's clock.
 	Modified time.Time
 }
+
+// Keys returns those with a prefix, in the order of List.
+func Keys(ctx context.Context, store Store, prefix string) (keys []string, err error) {
+	err = store.List(ctx, prefix, func(o Object) bool { keys = append(keys, o.Key); return true })
+	return keys, err
+}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -40,7 +41,11 @@ func (in Input) backup(available finding) (*hwv1alpha1.BackupStatus, finding) {
 	pending := finding{metav1.ConditionUnknown, hwv1alpha1.ReasonPending, "the first backup is not complete yet"}
 	before := meta.FindStatusCondition(in.RS.Status.Conditions, condition)
 	subject := fmt.Sprintf("the recovery point is more than %s old", limit)
-	switch {
+	switch gaps := in.backupGaps(); {
+	case available.reason == hwv1alpha1.ReasonBucketAhead:
+		return status, in.backupObstacle(available)
+	case gaps != finding{}:
+		return status, gaps
 	case status != nil && current(status.RecoveryPoint.Time):
 		return status, finding{metav1.ConditionTrue, hwv1alpha1.ReasonUpToDate, fmt.Sprintf("the recovery point is at most %s old", limit)}
 	case !in.allAsked() || in.State.Reach == cluster.Starting && in.Now.Sub(in.State.Since) < reportSlack:
@@ -54,6 +59,31 @@ func (in Input) backup(available finding) (*hwv1alpha1.BackupStatus, finding) {
 	cause := in.backupObstacle(available)
 	cause.message = subject + "; " + cause.message
 	return status, in.steady(condition, cause)
+}
+
+// backupGaps names the records that the bucket lacks however recent the recovery point is, or returns the zero value.
+// A stored finding ends only once every leader has read its manifest.
+func (in Input) backupGaps() finding {
+	const subject = "the bucket lacks "
+	var missing []string
+	known := in.State.Image != nil && in.allAsked()
+	if known {
+		for p := range in.partitions() {
+			known = known && (!in.backedUp(p) || p.valid && p.entry.UploadedEnd >= 0)
+			if p.entry.Missing != "" && !p.entry.Restoring {
+				missing = append(missing, p.entry.Missing)
+			}
+		}
+	}
+	stored := in.stored(hwv1alpha1.ReplicaSetBackupCurrent, finding{})
+	switch {
+	case len(missing) > 0:
+		return failed(hwv1alpha1.ReasonManifestInvalid, "%s%s; see the condition %s of their Partitions",
+			subject, nodeapi.JoinRanges(missing), hwv1alpha1.PartitionUploadsCurrent)
+	case !known && strings.HasPrefix(stored.message, subject):
+		return stored
+	}
+	return finding{}
 }
 
 // recoveryPoint returns the zero time unless the metadata and every partition have one.

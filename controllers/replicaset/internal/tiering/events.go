@@ -25,6 +25,9 @@ func Events(before, after *hwv1alpha1.ReplicaSetStatus) (events []report.Event) 
 		}
 		key := fmt.Sprintf("%s/%s/%d", is.Reason, was.Reason, was.LastTransitionTime.Unix())
 		switch {
+		case is.Reason == hwv1alpha1.ReasonRestoredWithLoss:
+			events = append(events,
+				report.Event{Reason: hwv1alpha1.EventRestoredWithLoss, Warning: true, Key: key, Message: is.Message})
 		case is.Status == metav1.ConditionTrue:
 			events = append(events, report.Event{Reason: healthy, Key: key, Message: is.Message})
 		case is.Status == metav1.ConditionFalse && (condition != hwv1alpha1.ReplicaSetRestored || !apiview.RestoreAdvances(is.Reason)):

@@ -3,6 +3,7 @@ package tiering
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -11,6 +12,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/operator/apiview"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -22,6 +24,7 @@ func (in Input) restore() (*hwv1alpha1.RestoreStatus, finding) {
 		return nil, finding{}
 	}
 	pending := failed(hwv1alpha1.ReasonPending, "waiting for the active controller to import the metadata of %s", status.From.Location())
+	status.Missing = in.restoreLosses(status.Missing)
 	var progress finding
 	switch {
 	case status.CompletedAt != nil:
@@ -29,7 +32,7 @@ func (in Input) restore() (*hwv1alpha1.RestoreStatus, finding) {
 		progress = in.stored(condition, pending)
 	default:
 		if _, done := restoremark.Imported(in.State.Image); done {
-			progress = in.steady(condition, in.dataProgress())
+			progress = cmp.Or(in.sourceGaps(), in.steady(condition, in.dataProgress()))
 		} else {
 			progress = in.importObstacle(pending)
 		}
@@ -38,11 +41,57 @@ func (in Input) restore() (*hwv1alpha1.RestoreStatus, finding) {
 		return status, cmp.Or(in.Missing.source, progress)
 	}
 	status.CompletedAt = cmp.Or(status.CompletedAt, new(in.Timestamp()))
-	message := fmt.Sprintf("restored the backup of %s from %s, which is no longer needed", status.BackupTime.UTC().Format(time.RFC3339), status.From.Location())
+	reason, outcome := hwv1alpha1.ReasonRestoreComplete, "which is no longer needed"
+	if len(status.Missing) > 0 {
+		reason, outcome = hwv1alpha1.ReasonRestoredWithLoss, "without "+nodeapi.JoinRanges(status.Missing)
+	}
+	message := fmt.Sprintf("restored the backup of %s from %s, %s",
+		status.BackupTime.UTC().Format(time.RFC3339), status.From.Location(), outcome)
 	if in.RS.Spec.TieredStorage.Source() != nil {
 		message += "; restored principals keep their access without a User until spec.tieredStorage.restore is removed"
 	}
-	return status, finding{metav1.ConditionTrue, hwv1alpha1.ReasonRestoreComplete, message}
+	return status, finding{metav1.ConditionTrue, reason, message}
+}
+
+// restoreLosses adds those that the brokers report, which they no longer do once they have restarted without the source.
+func (in Input) restoreLosses(known []string) []string {
+	for _, t := range in.Reports {
+		if t.Report != nil {
+			known = append(known, t.Report.RestoreLosses...)
+		}
+	}
+	slices.Sort(known)
+	known = slices.Compact(known)
+	return known[:min(len(known), nodeapi.MaxRestoreLosses)]
+}
+
+// knowsLosses reports whether the leaders have listed the losses since the restore's last progress. The metadata can
+// show that progress before their reports do.
+func (in Input) knowsLosses() bool {
+	for p := range in.partitions() {
+		if r := in.Reports[p.Leader].Report; r == nil || r.RestoreLossesPending {
+			return false
+		}
+	}
+	return true
+}
+
+// sourceGaps names the records that the restore is waiting for, or returns the zero value.
+func (in Input) sourceGaps() (gaps finding) {
+	var others []string
+	for p := range in.partitions() {
+		switch behind := p.entry.Behind; {
+		case behind == nil || behind.Reason != nodeapi.BackupInvalid || p.entry.Missing == "":
+		case gaps == finding{}:
+			gaps = failed(hwv1alpha1.ReasonBackupInvalid, "%s", behind.Message)
+		default:
+			others = append(others, p.entry.Missing)
+		}
+	}
+	if len(others) > 0 {
+		gaps.message += "; it also lacks " + nodeapi.JoinRanges(others)
+	}
+	return gaps
 }
 
 // restoreStatus returns a new value, or nil if there is no restore or it has been cancelled.
@@ -134,6 +183,8 @@ func (in Input) dataProgress() finding {
 		return failed(hwv1alpha1.ReasonCopying, "all %d partitions have their records, and %d%% no longer need the source%s", total, percent(copying), detail)
 	case in.unrestoredTopics() > 0:
 		return failed(hwv1alpha1.ReasonCopying, "all %d partitions have their records; waiting until each replicated one has a second in-sync replica", total)
+	case !in.knowsLosses():
+		return failed(hwv1alpha1.ReasonCopying, "waiting for the leaders to report whether they have skipped records")
 	}
 	return finding{}
 }

@@ -376,3 +376,41 @@ func TestARestoreIsCancelledOnceNoPodHasIt(t *testing.T) {
 		t.Errorf("the status keeps %+v", w.RS.Status.Restore)
 	}
 }
+
+func TestARestoreNamesWhatItWaitsForAndWhatItHasSkipped(t *testing.T) {
+	w := importedWorld(t, metadata.Recovered)
+	for _, missing := range []string{"t-0 offsets 1-9", "t-0 offsets 1-4"} {
+		behind := &nodeapi.TieringProblem{Reason: nodeapi.BackupInvalid, Message: "lacks: " + missing}
+		waiting := nodeapi.TieredPartition{TopicID: topicID, Restoring: true, Missing: missing, Behind: behind}
+		w.report(0, nodeapi.TieringReport{Partitions: []nodeapi.TieredPartition{waiting}})
+		w.expect(restored, hwv1alpha1.ReasonBackupInvalid, missing)
+	}
+	done := []nodeapi.TieredPartition{{TopicID: topicID, CompleteAtMs: 1}}
+	w.report(0, nodeapi.TieringReport{Partitions: done, RestoreLossesPending: true})
+	w.expect(restored, hwv1alpha1.ReasonCopying, "skipped")
+	w.report(0, nodeapi.TieringReport{Partitions: done, RestoreLosses: []string{"t-0 offsets 1-4"}})
+	w.expect(restored, hwv1alpha1.ReasonRestoredWithLoss, "without t-0 offsets 1-4")
+	w.roll()
+	w.expect(restored, hwv1alpha1.ReasonRestoredWithLoss, "without t-0 offsets 1-4")
+	w.expectEvents(hwv1alpha1.EventMetadataRestored, hwv1alpha1.EventRestoreBlocked, hwv1alpha1.EventRestoredWithLoss)
+}
+
+func TestARecentRecoveryPointDoesNotHideMissingRecordsOrOldVolumes(t *testing.T) {
+	w := newWorld(t, func(s *hwv1alpha1.TieredStorageSpec) { s.Backup = &hwv1alpha1.BackupSpec{} })
+	leader := func(missing string, bucket *nodeapi.TieringProblem) {
+		now := w.Now.UnixMilli()
+		w.report(0, nodeapi.TieringReport{
+			Checked: true, Bucket: bucket, MetadataBackupAtMs: now,
+			Partitions: []nodeapi.TieredPartition{{TopicID: topicID, CompleteAtMs: now, Missing: missing}},
+		})
+	}
+	leader("t-0 offsets 0-4", nil)
+	w.expect(current, hwv1alpha1.ReasonManifestInvalid, "t-0 offsets 0-4")
+	w.roll()
+	w.expect(current, hwv1alpha1.ReasonManifestInvalid, "t-0 offsets 0-4")
+	leader("", nil)
+	w.expect(current, hwv1alpha1.ReasonUpToDate, "")
+	leader("", problem(nodeapi.BucketAhead))
+	w.expect(available, hwv1alpha1.ReasonBucketAhead, "details")
+	w.expect(current, hwv1alpha1.ReasonBucketAhead, "")
+}

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/highwater-io/highwater/internal/kafka/terms"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -14,7 +15,7 @@ import (
 // reader such as the operator may have followed them.
 const (
 	EpochGap  = 1 << 20
-	offsetGap = 1 << 32
+	offsetGap = terms.RecoveryGap
 )
 
 // Survivor is a node that still has its volume.

@@ -11,6 +11,7 @@ import (
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/tier/archive"
 	"github.com/highwater-io/highwater/internal/tier/layout"
+	"github.com/highwater-io/highwater/pkg/epoch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -42,6 +43,12 @@ func (m *Manager) Archive(id ident.TopicPartition, epoch ident.Epoch, f func(exe
 		})
 	}
 	return err
+}
+
+// History returns the local log and the leader epochs of both tiers, in any role. They are nil once it is closed.
+func (r *Replica) History() (l *log.Log, epochs []epoch.Entry) {
+	r.do(func(_ ident.Instant, p *exec.Partition) { l, epochs = p.Log(), p.Epochs() })
+	return l, epochs
 }
 
 // BackgroundJob returns a decompression budget that lasts until ctx ends.

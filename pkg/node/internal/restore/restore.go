@@ -42,6 +42,8 @@ type Options struct {
 	// Source is only read. Own is written only after Claim has returned nil.
 	Own, Source objstore.Store
 	Claim       func(context.Context) *nodeapi.TieringProblem
+	// Skipped durably records that the restore continues without what text names.
+	Skipped func(ctx context.Context, text string) error
 }
 
 // An Importer runs on every voter, and acts while that is the active controller.
@@ -136,6 +138,12 @@ func (i *Importer) begin(ctx context.Context) (*controller.Backup, *nodeapi.Tier
 	backup, problem := validate(latest)
 	if problem != nil {
 		return nil, problem
+	}
+	if latest.Outdated {
+		at := time.UnixMilli(latest.AtMs).UTC().Format(time.RFC3339)
+		if err := i.options.Skipped(ctx, "the changes of the metadata after "+at); err != nil {
+			return nil, problemOf(err)
+		}
 	}
 	if err := metabackup.Pin(ctx, i.options.Own, latest); err != nil {
 		return nil, problemOf(err)

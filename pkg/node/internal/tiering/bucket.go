@@ -4,15 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/tier/archive"
+	"github.com/highwater-io/highwater/internal/tier/lineage"
 	"github.com/highwater-io/highwater/internal/tier/objstore"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
 )
 
@@ -71,19 +71,42 @@ func checkOwner(ctx context.Context, store objstore.Store, cluster ident.UUID) *
 }
 
 func readOwner(ctx context.Context, store objstore.Store) (string, error) {
-	body, err := store.Get(ctx, ownerKey, 0, -1)
-	if err != nil {
-		return "", err
-	}
-	defer body.Close()
-	id, err := io.ReadAll(io.LimitReader(body, 32))
-	return strings.TrimSpace(string(id)), err
+	return readText(ctx, store, ownerKey, 32)
 }
 
-func problemOf(err error) *nodeapi.TieringProblem { return new(archive.Classify(err)) }
+func problemOf(err error) *nodeapi.TieringProblem {
+	if ahead, ok := errors.AsType[*lineage.AheadError](err); ok {
+		return &nodeapi.TieringProblem{Reason: nodeapi.BucketAhead, Message: ahead.Error()}
+	}
+	return new(archive.Classify(err))
+}
+
+// logWins is lineage.Options.LogWins. A leader that is held takes over the bucket's records instead.
+func (s *Service) logWins(image *metadata.Image, topic *metadata.Topic, state *metadata.Partition) bool {
+	policy, tiered := s.policy(image, topic), s.o.Replicas.TopicValues(image, topic.Name).RemoteStorage
+	if policy == nil || state.RecoveryState == metadata.Recovering && (tiered || policy.Restore != nil) {
+		return false
+	}
+	return tiered || policy.Backup
+}
+
+// pause returns false if the service has ended.
+func (s *Service) pause(d time.Duration) bool {
+	select {
+	case <-s.ctx.Done():
+		return false
+	case <-time.After(d):
+		return true
+	}
+}
 
 // watchBucket checks the bucket until the service ends.
 func (s *Service) watchBucket() {
+	for !s.o.hasJoined(s.image.Load().Image) {
+		if !s.pause(pollInterval / 20) {
+			return
+		}
+	}
 	for claimedAt := (time.Time{}); ; {
 		problem := s.checkBucket(&claimedAt)
 		if s.ctx.Err() != nil {
@@ -93,7 +116,13 @@ func (s *Service) watchBucket() {
 		previous := s.problem
 		s.checked, s.problem = true, problem
 		s.mu.Unlock()
+		for _, p := range s.all() { // Clients may be waiting for a claim.
+			s.poll(p)
+		}
 		wait := checkInterval
+		if !s.guard.Settled() {
+			wait = recheckInterval
+		}
 		if problem != nil {
 			if wait = recheckInterval; previous == nil || previous.Reason != problem.Reason {
 				s.o.Logger.Error("the bucket is not usable", "reason", problem.Reason, "error", problem.Message)
@@ -101,23 +130,26 @@ func (s *Service) watchBucket() {
 		} else if previous != nil {
 			s.o.Logger.Info("the bucket is usable again")
 		}
-		select {
-		case <-s.ctx.Done():
+		if !s.pause(wait) {
 			return
-		case <-time.After(wait):
 		}
 	}
 }
 
 // checkBucket updates owned and generation. claimedAt is when the owner's object was written, as of the last check.
 func (s *Service) checkBucket(claimedAt *time.Time) *nodeapi.TieringProblem {
-	problem := checkOwner(s.ctx, s.o.Own, s.o.ClusterID)
+	problem := checkOwner(s.ctx, s.unmarked, s.o.ClusterID)
 	if problem != nil {
 		s.owned.Store(s.owned.Load() && problem.Reason != nodeapi.ForeignBucket)
 		return problem
 	}
+	if err := s.guard.Check(s.ctx, s.o.isKeeper(s.image.Load().Image)); err != nil {
+		problem = problemOf(err)
+		s.owned.Store(s.owned.Load() && problem.Reason != nodeapi.BucketAhead)
+		return problem
+	}
 	// A store that rejects writes can still serve consumers, for which the archivers must read the manifests.
-	problem = probe(s.ctx, s.o.Own, s.o.ClusterID)
+	problem = probe(s.ctx, s.unmarked, s.o.ClusterID)
 	if s.owned.Store(problem == nil || problem.Reason != nodeapi.ConditionalWritesIgnored); problem != nil {
 		return problem
 	}
@@ -131,6 +163,9 @@ func (s *Service) checkBucket(claimedAt *time.Time) *nodeapi.TieringProblem {
 		*claimedAt = o.Modified
 		return false
 	})
+	if err == nil { // The volume of a broker that uploads nothing ages too.
+		err = s.guard.Mark(s.ctx)
+	}
 	if err != nil {
 		return problemOf(err)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/highwater-io/highwater/internal/compression"
 	"github.com/highwater-io/highwater/internal/membudget"
 	"github.com/highwater-io/highwater/internal/tier/archive"
+	"github.com/highwater-io/highwater/internal/tier/lineage"
 	"github.com/highwater-io/highwater/internal/tier/objstore/storetest"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -39,6 +40,7 @@ func newHarness(t *testing.T) *harness {
 	h.Service = New(Options{
 		ClusterID: ident.UUID{1}, Own: Supervise(h.store, metrics), Logger: slog.New(slog.DiscardHandler), Clock: loop.NewClock(),
 		Memory: membudget.New(membudget.MinLimit), Metrics: metrics, Replicas: h,
+		Volume: lineage.OpenVolume(vfs.NewMem(), "/"),
 	})
 	t.Cleanup(func() {
 		h.cancel()

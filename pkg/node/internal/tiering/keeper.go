@@ -26,13 +26,18 @@ const (
 )
 
 // isKeeper selects the unfenced broker with the lowest id. Its tasks are safe even if several brokers believe to be that one.
-// An image without this incarnation's registration is being replayed, and may be of any age.
 func (o *Options) isKeeper(image *metadata.Image) bool {
 	for b := range image.Brokers() {
 		if !b.Fenced && b.ID < o.NodeID {
 			return false
 		}
 	}
+	return o.hasJoined(image)
+}
+
+// hasJoined reports whether this process is unfenced. An image without its registration is being replayed, and may be
+// of any age.
+func (o *Options) hasJoined(image *metadata.Image) bool {
 	b, registered := image.Broker(o.NodeID)
 	return registered && !b.Fenced && b.Incarnation == o.Incarnation
 }

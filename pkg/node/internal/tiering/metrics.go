@@ -37,7 +37,9 @@ func (m *Metrics) Collectors() []prometheus.Collector {
 }
 
 var (
-	usableDesc  = prometheus.NewDesc("highwater_tiered_bucket_usable", "1 if the broker's last check of the bucket succeeded, and otherwise 0.", nil, nil)
+	usableDesc = prometheus.NewDesc("highwater_tiered_bucket_usable", "1 if the broker's last check of the bucket succeeded, and otherwise 0.", nil, nil)
+	aheadDesc  = prometheus.NewDesc("highwater_tiered_bucket_ahead",
+		"1 if the broker leaves the bucket unchanged because it is newer than the volumes, and otherwise 0.", nil, nil)
 	behindDesc  = prometheus.NewDesc("highwater_tiered_partitions_behind", "Partitions led by this broker whose uploads are overdue.", []string{"reason"}, nil)
 	pendingDesc = prometheus.NewDesc("highwater_tiered_pending_bytes", "Bytes of the partitions led by this broker that have yet to be uploaded.", nil, nil)
 	remoteDesc  = prometheus.NewDesc("highwater_tiered_remote_bytes", "Bytes in the bucket of the partitions led by this broker.", nil, nil)
@@ -46,7 +48,7 @@ var (
 
 // Describe implements prometheus.Collector.
 func (s *Service) Describe(out chan<- *prometheus.Desc) {
-	for _, desc := range []*prometheus.Desc{usableDesc, behindDesc, pendingDesc, remoteDesc, cacheDesc} {
+	for _, desc := range []*prometheus.Desc{usableDesc, aheadDesc, behindDesc, pendingDesc, remoteDesc, cacheDesc} {
 		out <- desc
 	}
 }
@@ -71,6 +73,11 @@ func (s *Service) Collect(out chan<- prometheus.Metric) {
 		gauge(usableDesc, 0)
 	} else if report.Checked {
 		gauge(usableDesc, 1)
+	}
+	if report.Bucket != nil && report.Bucket.Reason == nodeapi.BucketAhead {
+		gauge(aheadDesc, 1)
+	} else {
+		gauge(aheadDesc, 0)
 	}
 	gauge(pendingDesc, pending)
 	gauge(remoteDesc, remote)

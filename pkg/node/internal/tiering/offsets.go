@@ -44,8 +44,11 @@ func (s *Service) newOffsetClamp() offsetClamp {
 		if end, known := ends.Load(id); known {
 			return end.(ident.Offset), nil
 		}
-		end, err := archive.RestoredEnd(ctx, s.stores(id))
-		if err == nil {
+		_, restoring := restoremark.Of(image.Image, name)
+		end, err := archive.RestoredEnd(ctx, s.stores(id), !restoring)
+		if errors.Is(err, layout.ErrInvalid) { // That error would blame the objects of the offsets topic.
+			return 0, fmt.Errorf("its groups wait for the manifest of %s-%d", name, index)
+		} else if err == nil {
 			ends.Store(id, end)
 		}
 		return end, err

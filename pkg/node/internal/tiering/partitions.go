@@ -84,6 +84,7 @@ func (s *Service) policy(image *metadata.Image, topic *metadata.Topic) *archive.
 	p := &archive.Policy{
 		Backup: backupInterval > 0 && topic.Name != coordinatortopic.Transactions, CopyDisabled: values.RemoteCopyDisabled,
 		Interval: maxUploadInterval, Retention: log.Limits{Ms: values.RetentionMs, Bytes: values.RetentionBytes},
+		SkipInvalid: values.UncleanLeaderElection,
 	}
 	if values.RemoteStorage && values.LocalRetentionMs >= 0 {
 		p.Interval = max(minUploadInterval, time.Duration(min(values.LocalRetentionMs, maxUploadInterval.Milliseconds()))*time.Millisecond)
@@ -92,7 +93,7 @@ func (s *Service) policy(image *metadata.Image, topic *metadata.Topic) *archive.
 		p.Interval = min(p.Interval, backupInterval)
 	}
 	if mark, restoring := restoremark.Of(image, topic.Name); restoring {
-		p.Restore = &archive.Restore{FirstEpoch: mark.FirstEpoch(), SkipInvalid: values.UncleanLeaderElection}
+		p.Restore = &archive.Restore{FirstEpoch: mark.FirstEpoch()}
 		if topic.Name == coordinatortopic.Offsets {
 			p.Restore.Rewrite = s.newOffsetClamp().rewrite
 		}
@@ -118,8 +119,9 @@ func (s *Service) newPartition(image *observedImage, topic string, id ident.Topi
 	p.archiver = archive.New(archive.Options{
 		Topic: topic, LeaderEpoch: epoch, MetadataOffset: image.offset, Stores: s.stores(id), ObjectBytes: archive.DefaultObjectBytes,
 		Replica: func(f func(exec.Archive) error) error { return s.o.Replicas.Archive(id, epoch, f) },
-		Job:     s.o.Replicas.BackgroundJob,
-		Warn:    func(message string) { s.o.Logger.Warn(message, "topic", topic, "index", id.Index) },
+		Index:   id.Index, Skipped: s.recordLoss,
+		Job:  s.o.Replicas.BackgroundJob,
+		Warn: func(message string) { s.o.Logger.Warn(message, "topic", topic, "index", id.Index) },
 	})
 	return p
 }
@@ -144,7 +146,7 @@ func (s *Service) poll(p *partition) {
 func (s *Service) nextWork(p *partition) archive.Work {
 	work := p.archiver.Poll(s.now(), *p.policy.Load())
 	p.status.Store(new(p.archiver.Status()))
-	if !s.owned.Load() {
+	if !s.owned.Load() || s.guard.Unverified(p.id) {
 		return archive.Idle
 	}
 	return work

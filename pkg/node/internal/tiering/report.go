@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/tier/archive"
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/node/exec"
 )
@@ -26,6 +28,7 @@ func (s *Service) Report() nodeapi.TieringReport {
 		entry := nodeapi.TieredPartition{
 			TopicID: p.id.Topic, Index: p.id.Index, LeaderEpoch: p.epoch, Tiered: status.Tiered, UploadedEnd: status.UploadedEnd,
 			RemoteBytes: status.RemoteBytes, CompleteAtMs: status.CompleteAtMs, Restoring: status.Restoring,
+			Missing: archive.Describe(p.topic, p.id.Index, status.Missing...),
 		}
 		var local *log.Log
 		if s.o.Replicas.Archive(p.id, p.epoch, func(a exec.Archive) error { local = a.Log(); return nil }) != nil {
@@ -44,5 +47,11 @@ func (s *Service) Report() nodeapi.TieringReport {
 	slices.SortFunc(report.Partitions, func(a, b nodeapi.TieredPartition) int {
 		return cmp.Or(slices.Compare(a.TopicID[:], b.TopicID[:]), cmp.Compare(a.Index, b.Index))
 	})
+	if s.o.Source != nil { // The losses are read last, so that they cover the progress that is reported.
+		image := s.image.Load().Image
+		texts, current := s.losses.report()
+		report.RestoreLosses = texts
+		report.RestoreLossesPending = !current || restoremark.AwaitsImport(image, true) || restoremark.Pending(image) > 0
+	}
 	return report
 }

@@ -14,8 +14,11 @@ import (
 	"github.com/highwater-io/highwater/internal/membudget"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/tier/archive"
+	"github.com/highwater-io/highwater/internal/tier/lineage"
 	"github.com/highwater-io/highwater/internal/tier/objstore"
+	"github.com/highwater-io/highwater/pkg/epoch"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/exec"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
@@ -51,11 +54,19 @@ type Options struct {
 	Memory      *membudget.Budget
 	Metrics     *Metrics
 	Replicas    Replicas
+	// Directory is the id of Volume. History is lineage.Options.Replica.
+	Directory ident.UUID
+	Volume    lineage.Volume
+	History   func(topic *metadata.Topic, index int32) (*log.Log, []epoch.Entry)
 }
 
 // Service is a broker's use of the bucket. It is safe for concurrent use.
 type Service struct {
-	o Options
+	// o.Own updates the broker's marker before each change. unmarked is the same store without that.
+	o        Options
+	unmarked objstore.Store
+	guard    *lineage.Guard
+	losses   losses
 	// ctx ends with Run, which then waits for running.
 	ctx     context.Context
 	cancel  context.CancelFunc
@@ -68,7 +79,7 @@ type Service struct {
 
 	image   atomic.Pointer[observedImage]
 	changed chan struct{}
-	// owned is set while the prefix is known to be this cluster's. An outage does not clear it.
+	// owned is set while the prefix is known to be this cluster's, and not to be ahead of it. An outage does not clear it.
 	owned atomic.Bool
 	// generation rises when the prefix may have been emptied, which ends the archivers of the earlier one.
 	generation atomic.Int64
@@ -94,6 +105,12 @@ func New(o Options) *Service {
 		lookups: semaphore.NewWeighted(maxLookups), loads: semaphore.NewWeighted(maxLoads),
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
+	s.guard = lineage.New(lineage.Options{
+		NodeID: o.NodeID, Directory: o.Directory, Volume: o.Volume, Store: o.Own, Stores: s.stores, Logger: o.Logger,
+		Now: o.Clock.Now, Image: func() *metadata.Image { return s.image.Load().Image },
+		LogWins: s.logWins, Replica: o.History,
+	})
+	s.unmarked, s.o.Own = o.Own, s.guard.Marking()
 	s.keeper, s.invalidLog.Interval = newKeeper(&s.o), 10*time.Second
 	s.image.Store(&observedImage{Image: metadata.Empty()})
 	return s
@@ -102,6 +119,9 @@ func New(o Options) *Service {
 // MetadataChanged must follow that of the replicas.
 func (s *Service) MetadataChanged(delta *metadata.Delta, image *metadata.Image) {
 	offset, _ := image.Position()
+	if len(delta.ChangedPartitions())+len(delta.ChangedConfigs()) > 0 { // Another broker may have skipped records.
+		s.losses.invalidate()
+	}
 	s.image.Store(&observedImage{image, offset, s.o.Clock.WallMillis()})
 	if len(delta.ChangedPartitions())+len(delta.ChangedConfigs())+len(delta.DeletedTopics())+len(delta.ChangedBrokers()) > 0 {
 		loop.Wake(s.changed)
@@ -116,6 +136,9 @@ func (s *Service) Run(ctx context.Context) {
 		s.cache.dropUnused(0)
 	}()
 	s.running.Go(s.watchBucket)
+	if s.o.Source != nil { // The check of the bucket reports a failure of the store.
+		s.running.Go(func() { loop.Every(s.ctx, pollInterval, func() { _ = s.losses.refresh(s.ctx, s.o.Own) }) })
+	}
 	for _, task := range []func(context.Context, *observedImage){s.keeper.backUpMetadata, s.keeper.removeDeletedTopics} {
 		s.running.Go(func() {
 			loop.Every(s.ctx, pollInterval/4, func() {

@@ -1,0 +1,91 @@
+package tiering
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/tier/objstore"
+)
+
+// lossDir has a text for each thing that the cluster's restore has skipped, under its hash.
+const lossDir = "restore-losses/"
+
+// RecordLoss must succeed before a restore continues without something, so that no crash or election hides the loss.
+func RecordLoss(ctx context.Context, store objstore.Store, text string) error {
+	err := store.Create(ctx, fmt.Sprintf("%s%x", lossDir, sha256.Sum256([]byte(text))), []byte(text))
+	if errors.Is(err, objstore.ErrExists) {
+		return nil
+	}
+	return err
+}
+
+// losses is a broker's copy of lossDir. It is safe for concurrent use, with one caller of refresh.
+type losses struct {
+	mu    sync.Mutex
+	texts map[string]string
+	// changes counts the events that may have followed a new loss, and listed is its value before the last listing.
+	changes, listed int64
+}
+
+// invalidate must precede the report of any progress that a loss may have enabled.
+func (l *losses) invalidate() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.changes++
+}
+
+func (l *losses) report() (texts []string, current bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.Sorted(maps.Values(l.texts)), l.listed == l.changes
+}
+
+func (l *losses) refresh(ctx context.Context, store objstore.Store) error {
+	l.mu.Lock()
+	known, changes, listed := l.texts, l.changes, l.listed
+	l.mu.Unlock()
+	if changes == listed {
+		return nil
+	}
+	keys, err := objstore.Keys(ctx, store, lossDir)
+	if err != nil {
+		return err
+	}
+	texts := map[string]string{}
+	for _, key := range keys[:min(len(keys), nodeapi.MaxRestoreLosses)] {
+		text, cached := known[key]
+		if !cached {
+			if text, err = readText(ctx, store, key, nodeapi.MaxRestoreLossBytes); err != nil {
+				return err
+			}
+		}
+		texts[key] = text
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.texts, l.listed = texts, changes
+	return nil
+}
+
+func readText(ctx context.Context, store objstore.Store, key string, limit int64) (string, error) {
+	body, err := store.Get(ctx, key, 0, -1)
+	if err != nil {
+		return "", err
+	}
+	defer body.Close()
+	text, err := io.ReadAll(io.LimitReader(body, limit))
+	return strings.TrimSpace(string(text)), err
+}
+
+func (s *Service) recordLoss(ctx context.Context, text string) error {
+	defer s.losses.invalidate()
+	return RecordLoss(ctx, s.o.Own, text)
+}
