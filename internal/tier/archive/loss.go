@@ -135,6 +135,8 @@ func replaceFrom(m *layout.Manifest, s exec.ArchiveState, missing layout.Ranges)
 	start := max(s.Start, m.Start)
 	lost := missing.Within(max(start, s.LocalStart), m.End)
 	switch {
+	case lacksHead(m, s):
+		return s.Start, true
 	case keepsRemovedValues(m, s):
 		return start, true
 	case len(lost) == 0:
@@ -143,6 +145,12 @@ func replaceFrom(m *layout.Manifest, s exec.ArchiveState, missing layout.Ranges)
 		return start, true
 	}
 	return lost[0].From, true
+}
+
+// lacksHead reports whether a backup starts after the log, because an earlier leader had deleted more. A tiered log
+// takes over the manifest's start instead.
+func lacksHead(m *layout.Manifest, s exec.ArchiveState) bool {
+	return !s.Tiered && !m.Tiered && s.Start == s.LocalStart && s.Start < min(m.Start, s.End)
 }
 
 // keepsRemovedValues reports whether compaction has ended, and the objects may have values that it has removed. Nothing

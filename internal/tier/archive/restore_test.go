@@ -163,14 +163,19 @@ func TestRestoreRecordsWhatALiveSourceHasDeleted(t *testing.T) {
 	}
 }
 
-func TestBackupThatStartsAfterTheLogNamesTheDifference(t *testing.T) {
+func TestBackupThatStartsAfterTheLogIsReportedUntilItIsUploadedAgain(t *testing.T) {
 	earlier, l := newLeader(t, false, nil).write("abcd"), newLeader(t, false, nil).write("abcd")
 	earlier.replica.DeleteRecords(0, replication.DeleteRecords{Before: 2})
 	earlier.settle(time.Second)
-	l.stores = earlier.stores
+	l.stores, l.policy.CopyDisabled = earlier.stores, true
 	l.elect(1, false)
 	if l.settle(time.Second); l.Status().Missing.String() != "offsets 0-1" {
 		t.Errorf("got %+v", l.Status())
 	}
-	l.expectProblem(nodeapi.ManifestInvalid)
+	l.policy.CopyDisabled = false
+	l.settle(time.Second)
+	restored := newLeader(t, false, earlier)
+	if restored.settle(time.Second); restored.committed() != "abcd" || l.Status().Missing != nil {
+		t.Errorf("restored %q: %+v", restored.committed(), l.Status())
+	}
 }

@@ -163,24 +163,11 @@ func (a *Archiver) Status() Status {
 		s.UploadedEnd, s.RemoteBytes, s.Restoring = m.End, m.Bytes(), s.Restoring || m.BorrowedBelow > m.Start
 	}
 	s.Problem, s.OverdueAt = c.problem(m != nil)
-	if head := c.missingHead(a.manifest); head != nil {
-		s.Missing = append(head, s.Missing...)
-		if s.OverdueAt == ident.Never {
-			s.Problem = nodeapi.TieringProblem{Reason: nodeapi.ManifestInvalid, Message: fmt.Sprintf(
-				"an earlier leader has deleted %v from the backup; delete those records, or wait for retention", head)}
-			s.OverdueAt = c.firstSeen
-		}
+	if m != nil && c.policy.Backup && lacksHead(m, c.state) {
+		s.Missing = append(layout.Ranges{{From: c.state.Start, Below: m.Start}}, s.Missing...)
 	}
 	a.describeRestore(&s)
 	return s
-}
-
-// missingHead returns the records before the start of a backup. A tiered log takes over the manifest's start instead.
-func (c *schedule) missingHead(m *layout.Manifest) layout.Ranges {
-	if m == nil || c.state.Tiered || !c.policy.Backup {
-		return nil
-	}
-	return layout.Ranges{{Below: m.Start}}.Within(c.state.Start, c.state.End)
 }
 
 // lost returns the missing offsets of the log. Without its manifest, the bucket provides none.
@@ -217,7 +204,7 @@ func (c *schedule) problem(claimed bool) (nodeapi.TieringProblem, ident.Instant)
 		return problem(nodeapi.ManifestInvalid, "the bucket has lost the objects with %v, and the leader has no copy; "+
 			"a follower that has one grows until you elect it, restore the objects, or delete the records", c.lost()), c.firstSeen
 	case c.replacingSince != ident.Never && !c.policy.CopyDisabled:
-		return problem(nodeapi.Backlog, "the objects have values that compaction has removed, "+
+		return problem(nodeapi.Backlog, "the objects lack the log's start or have values that compaction has removed, "+
 			"and the log has not been uploaded again yet"), c.replacingSince.Add(patience)
 	case !claimed:
 		return problem(nodeapi.StoreUnreachable, "the leader has not read the manifest yet"), c.firstSeen.Add(patience)

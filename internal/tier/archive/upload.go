@@ -116,6 +116,9 @@ func (a *Archiver) putRound(ctx context.Context, now Time, r *round) (*layout.Ma
 	}
 	// The replica may have lost the earlier epochs.
 	epochs := slices.Concat(m.Epochs, tierlog.Between(r.epochs, m.End, r.chunk.Next))
+	if r.replacement && r.from < m.Start {
+		m.Start, epochs = r.from, r.epochs
+	}
 	if len(r.kept) == 0 {
 		m.Start, m.BorrowedBelow, m.CompactedBelow = max(m.Start, r.from), 0, min(r.state.CompactedBelow, r.state.End)
 	}
