@@ -63,14 +63,15 @@ test_all() {
 # Tests do not run main.go.
 test_concurrent() {
   local concurrent='^[[:space:]]*go [[:alpha:]]|\.(Go|AfterFunc|Parallel)\(|<-|httptest|synctest'
-  local waiting package dir raced=()
+  local tested waiting package dir raced=()
   waiting=$(go list -test -f '{{if .ForTest}}{{.ForTest}} {{join .Deps " "}} {{end}}' ./... |
     awk '/\/internal\/(localkube|testkit\/testscale) / { print $1 }') || return
+  tested=$(go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}} {{.Dir}}{{end}}' "${packages[@]}") || return
   while read -r package dir; do
     if grep -qxF "$package" <<<"$waiting" || grep -qE --exclude=main.go "$concurrent" "$dir"/*.go; then
       raced+=("$package")
     fi
-  done < <(go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}} {{.Dir}}{{end}}' "${packages[@]}")
+  done <<<"$tested"
   # By default, every binary with the race detector sleeps for 1 s before it exits. The tag removes the CLI's indirect
   # import of "plugin", which nearly doubles the time to link with the race detector.
   GORACE="atexit_sleep_ms=0 ${GORACE:-}" CGO_ENABLED=1 \

@@ -86,7 +86,7 @@ func (c checkout) check(ctx context.Context, list []suite) error {
 	}
 	if len(lanes[e2eLane]) > 0 && len(lanes[peerLane]) > 0 {
 		// Otherwise one lane could replace a binary while the other starts it. If this fails, so do the suites.
-		if _, err := c.run(ctx, suite{Name: "build"}); err != nil {
+		if _, err := c.run(ctx, suite{Name: "build", lane: e2eLane}); err != nil {
 			return err
 		}
 	}
@@ -165,6 +165,10 @@ func (c checkout) run(ctx context.Context, s suite) (result, error) {
 	defer cancel()
 	command := exec.CommandContext(limited, "make", s.makeArgs()...)
 	command.Dir, command.Env, command.Stdout, command.Stderr = c.root, environment(os.Environ(), string(makefile)), log, log
+	if s.lane != alone {
+		// The default follows git, so committing a page would relink the binaries under the other lane.
+		command.Env = append(command.Env, "VERSION=release-check")
+	}
 	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	command.Cancel = func() error { return stopGroup(command.Process.Pid, c.grace) } // Wait waits for it
 	started := time.Now()
