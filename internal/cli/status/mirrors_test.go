@@ -23,7 +23,7 @@ func TestMirrorsAreShownAndDoNotAffectTheHealth(t *testing.T) {
 		mirrorWith("a", metav1.ConditionTrue, hwv1alpha1.ReasonCaughtUp, ""), mirrorWith("b", metav1.ConditionFalse, hwv1alpha1.ReasonLagging, "behind"),
 	}
 	r := evaluate(o)
-	for _, want := range []string{"Health:      Healthy\n", "Mirrors:     a (CaughtUp), b (Lagging)\n", "Not caught up:\n  - Mirror b (Lagging): behind\n"} {
+	for _, want := range []string{"conditions.md", "Health:      Healthy\n", "Mirrors:     a (CaughtUp), b (Lagging)\n", "Not caught up:\n  - Mirror b (Lagging): behind\n"} {
 		if got := text(testLayout, r); !strings.Contains(got, want) {
 			t.Errorf("%q is missing from:\n%s", want, got)
 		}

@@ -60,9 +60,13 @@ func (l layout) render(w io.Writer, r *Report) {
 		rejected = append(rejected, fmt.Sprintf("%s %s (%s): %s", object.Kind, object.Name, object.Reason, object.Message))
 	}
 	session.Section(w, "Not accepted", l.items(rejected, maxRejections))
-	session.Section(w, "Not caught up", l.items(mirrorsBehind(r.Mirrors), maxMirrors))
+	behind := mirrorsBehind(r.Mirrors)
+	session.Section(w, "Not caught up", l.items(behind, maxMirrors))
 	session.Section(w, "Uploads behind", l.items(r.TieredStorage.uploadTexts(), maxUploads))
 	session.Section(w, "Notes", l.items(r.Notes, len(r.Notes)))
+	if len(r.Problems)+len(rejected)+len(behind) > 0 {
+		fmt.Fprintln(w, "\nReasons and remedies: docs/reference/conditions.md")
+	}
 	if len(r.Partitions) > 0 {
 		first := r.Partitions[0]
 		fmt.Fprintln(w, "\nFor details:", session.Text(l.suggest("partition", cmp.Or(first.Object, first.String()))))
