@@ -59,6 +59,20 @@ type State struct {
 	Tried []string
 }
 
+// rewindAfter is far longer than a deposed quorum leader keeps responding.
+const rewindAfter = time.Minute
+
+// Lags reports whether Image has yet to reach the metadata offset of a stored status, as after a restart of the operator.
+// If a leader has been followed for rewindAfter without reaching it, the quorum has started on older volumes, and the
+// status is the outdated one.
+func (s State) Lags(statusOffset int64, now time.Time) bool {
+	if s.Image == nil || s.Reach == Following && now.Sub(s.Since) >= rewindAfter {
+		return false
+	}
+	offset, _ := s.Image.Position()
+	return int64(offset) < statusOffset
+}
+
 // LossyElection returns the last election of a partition by which records may have been lost, of those that the operator
 // has seen; the zero value when it saw none. The metadata itself may not tell of it any more.
 func (s State) LossyElection(partition ident.TopicPartition) metadata.Election {

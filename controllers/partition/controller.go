@@ -225,11 +225,7 @@ func (r *Reconciler) patch(ctx context.Context, p, changed *hwv1alpha1.Partition
 // nor told; what brings it up to date may not touch this partition, so that somebody has to look again.
 func (f *facts) stale() bool {
 	told := f.p.Status.AsOf
-	if f.state.Image == nil || told == nil || f.otherCluster() {
-		return false
-	}
-	offset, _ := f.state.Image.Position()
-	return int64(offset) < told.Offset
+	return told != nil && !f.otherCluster() && f.state.Lags(told.Offset, f.now.Time)
 }
 
 // mayHold says which nodes new replicas may be given to: those that the set is to keep.

@@ -224,10 +224,8 @@ func (r *Reconciler) reconcile(ctx context.Context, rs *hwv1alpha1.ReplicaSet) (
 // status, so one that was not written is derived again. later is nonzero if the write was postponed.
 func (r *Reconciler) writeStatus(ctx context.Context, in status.Input) (later time.Duration, err error) {
 	before := &in.RS.Status
-	if in.State.Image != nil && before.AsOf != nil {
-		if offset, _ := in.State.Image.Position(); int64(offset) < before.AsOf.Offset {
-			return time.Second, nil // The metadata is older than the status, and catching up may trigger no reconciliation.
-		}
+	if before.AsOf != nil && in.State.Lags(before.AsOf.Offset, in.Now) {
+		return time.Second, nil // Catching up may trigger no reconciliation.
 	}
 	next := status.Compute(in)
 	same := equality.Semantic.DeepEqual(*before, next)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -23,6 +24,7 @@ type observed struct {
 	set       *hwv1alpha1.ReplicaSet
 	clusterID string
 	state     cluster.State
+	now       time.Time
 	// children are t's Partitions by index. duplicates are the younger ones for an index that has several.
 	children   map[int32]*hwv1alpha1.Partition
 	duplicates []*hwv1alpha1.Partition
@@ -39,7 +41,7 @@ type observed struct {
 // observe reads the cache. The connection is nil if the operator has none to t's cluster, or t's namespace may
 // not learn the state of the Kafka topic.
 func (r *Reconciler) observe(ctx context.Context, t *hwv1alpha1.Topic) (o observed, connection cluster.Connection, err error) {
-	o.t = t
+	o.t, o.now = t, time.Now()
 	if o.set, err = tenants.ReplicaSet(ctx, r.Client, t); err != nil {
 		return o, nil, err
 	}
@@ -141,11 +143,7 @@ func (o observed) count() int32 {
 // stale reports whether the metadata is older than the status, as it can be after a restart of the operator.
 func (o observed) stale() bool {
 	status := &o.t.Status
-	if o.state.Image == nil || status.AsOf == nil || status.ClusterID != o.clusterID {
-		return false
-	}
-	offset, _ := o.state.Image.Position()
-	return int64(offset) < status.AsOf.Offset
+	return status.AsOf != nil && status.ClusterID == o.clusterID && o.state.Lags(status.AsOf.Offset, o.now)
 }
 
 // reachable reports whether the metadata is current and the cluster can receive requests.

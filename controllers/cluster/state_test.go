@@ -1,0 +1,27 @@
+package cluster
+
+import (
+	"testing"
+	"time"
+
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+func TestAStatusDoesNotWaitForMetadataThatOlderVolumesLack(t *testing.T) {
+	since := time.Unix(1000, 0)
+	for _, c := range []struct {
+		reach Reach
+		after time.Duration
+		want  bool
+	}{
+		{Following, rewindAfter - time.Second, true},
+		{Following, rewindAfter, false},
+		{NoLeader, time.Hour, true},
+		{Disconnected, time.Hour, true},
+	} {
+		state := State{Image: metadata.Empty(), Reach: c.reach, Since: since}
+		if got := state.Lags(500, since.Add(c.after)); got != c.want {
+			t.Errorf("%v for %v: got %t, want %t", c.reach, c.after, got, c.want)
+		}
+	}
+}
