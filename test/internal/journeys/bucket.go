@@ -101,11 +101,10 @@ func (j *journey) loseObjects() {
 			must(os.RemoveAll(lost))
 		}
 	}
-	unrepaired := attempt(j.awaitRepair)
-	must(errors.Join(unrepaired, attempt(func() { // Continuing shows what the missing repair costs.
+	regardless(j.awaitRepair, func() {
 		j.evict()
 		j.check(j.primary)
-	})))
+	})
 }
 
 func (j *journey) awaitRepair() {

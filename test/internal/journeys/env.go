@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -43,6 +44,12 @@ func attempt(f func()) (err error) {
 	}()
 	f()
 	return nil
+}
+
+// regardless runs then even if first fails, so that the report also shows what that failure costs.
+func regardless(first, then func()) {
+	err := attempt(first)
+	must(errors.Join(err, attempt(then)))
 }
 
 func expect(holds bool, format string, args ...any) error {

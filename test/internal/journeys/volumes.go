@@ -7,7 +7,6 @@ import (
 	"regexp"
 	"strings"
 	"syscall"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	corev1 "k8s.io/api/core/v1"
@@ -130,13 +129,11 @@ func (j *journey) oldVolumes() {
 	j.checkAll()
 	s.awaitBackup()
 	s.revert(0, 1)
-	started := time.Now()
-	j.await(s.set.Name+" to stall or back itself up", func(context.Context) error {
-		if s.backedUp(started) == nil {
-			return nil
-		}
-		return s.has(hwv1alpha1.ConditionStalled)
+	regardless(func() {
+		j.await(s.set.Name+" to stall", func(context.Context) error { return s.has(hwv1alpha1.ConditionStalled) })
+	}, func() {
+		j.primary = j.beginRestore(s)
+		j.resumeOnRestored()
+		j.check(j.primary)
 	})
-	j.primary = j.beginRestore(s)
-	j.resumeOnRestored()
 }
