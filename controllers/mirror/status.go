@@ -243,7 +243,8 @@ func statusEvents(m *hwv1alpha1.Mirror, next *hwv1alpha1.MirrorStatus) (events [
 		}
 	}
 	for _, gap := range next.Gaps {
-		if !slices.Contains(m.Status.Gaps, gap) {
+		announced := func(f hwv1alpha1.MirrorFinding) bool { return f.TopicID == gap.TopicID && f.Reason == gap.Reason }
+		if !slices.ContainsFunc(m.Status.Gaps, announced) {
 			events = append(events, report.Event{Reason: hwv1alpha1.EventMirrorGap, Warning: true, Key: gap.TopicID + gap.Reason, Message: "topic " + gap.Topic + ": " + gap.Message})
 		}
 	}

@@ -161,3 +161,15 @@ func TestNoticeIsAnnouncedOnceAndOutlastsTheSource(t *testing.T) {
 		s.Status, s.listed, s.notices = next, false, nil
 	}
 }
+
+func TestGapOfAPartitionIsAnnouncedOnce(t *testing.T) {
+	s := promotedSubject(t, hwv1alpha1.PromotionForced)
+	s.topics[0].Link.Forced = &mirrorlink.Forced{Heads: []mirrorlink.Head{{To: 5}}}
+	for _, want := range []int{1, 0} {
+		next := status(s, time.Unix(1, 0))
+		if events := statusEvents(s.Mirror, &next); len(events) != want {
+			t.Errorf("got the events %v, want %d", events, want)
+		}
+		s.Status = next
+	}
+}

@@ -310,6 +310,9 @@ func TestTransactionWhoseMarkerTheSourceHasRemovedIsReported(t *testing.T) {
 	h.wantCaughtUp()
 	h.source = logOf(records(2, 10, "a"))
 	h.run().wantProblem(nodeapi.MirrorOvertaken, "transaction at offset 0")
+	if gaps := h.progress().Gaps; gaps != mirrorlink.StoppedAtMarker {
+		t.Errorf("the gaps are %b, so an election would hide the lost marker", gaps)
+	}
 	h.source.write(transactional(10, 1), marker(11, 1, true)) // That marker would commit the offset 0 too.
 	h.pass(recheckDelay).run().wantProblem(nodeapi.MirrorOvertaken, "transaction at offset 0")
 	h.enter(mirrorlink.Finishing).run().wantLog(0, 10, slices.Concat(transactional(0, 1), records(2, 10, "a")))

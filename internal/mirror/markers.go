@@ -55,6 +55,7 @@ func (c *Copier) mayAppend(now Time, local LogState, batches []byte, compacted b
 
 func (c *Copier) stopWithoutMarker(now Time, local LogState) {
 	c.markers.lost = true
+	c.gaps |= mirrorlink.StoppedAtMarker &^ c.link.Gaps
 	c.stop(now, nodeapi.MirrorOvertaken, "the source has no marker for the transaction at offset %d, although it is not "+
 		"open there; spec.resync copies the partition again", local.FirstOpen)
 }

@@ -67,6 +67,7 @@ func TestMissingHeadIsReportedAndCopiedAgainIntoEveryReplicaAndTheBucket(t *test
 			c.awaitBackup(1)
 
 			reported := m.complete(mirrorlink.Checking).MissingHead
+			c.wantMetric(0, `highwater_mirror_stopped_partitions{mirror="m",reason="RecordsMissing"}`, 1)
 			var verified nodeapi.MirrorVerification
 			_, body := c.probe(0, nodeapi.MirrorVerifyPath+"?topic=orders&index=0&from=0")
 			c.must(json.Unmarshal([]byte(body), &verified))

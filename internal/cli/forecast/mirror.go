@@ -44,7 +44,7 @@ func OfMirror(m *hwv1alpha1.Mirror, isNew bool, observed mirrorplan.Observed, no
 		}
 	}
 	for _, t := range topics {
-		behind, discards := mirrorplan.Forced(t.Progress, now), spec.Discards(t, now)
+		behind, discards := t.Loss(now), spec.Discards(t, now)
 		if discards {
 			l.add(true, RecordsDeleted, "topic %s is resynchronized: %s", t.Name, t.Problem.Message)
 		}

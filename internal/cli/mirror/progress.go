@@ -65,7 +65,7 @@ func (m *subject) report() Report {
 		}
 		topic := Topic{Name: t.Name, State: t.Link.State, Partitions: t.Local.NumPartitions(), LagMillis: -1, Problem: t.Problem, Progress: t.Progress}
 		now := time.Now()
-		if behind := mirrorplan.Forced(t.Progress, now); t.Link.ReadOnly() {
+		if behind := t.Loss(now); t.Link.ReadOnly() {
 			if topic.LagRecords = behind.MissingOffsets; behind.CompleteAtMs > 0 {
 				topic.LagMillis = now.UnixMilli() - behind.CompleteAtMs
 			}

@@ -49,7 +49,7 @@ func (l Link) Effective(v topicconfig.Values) topicconfig.Values {
 	}
 	v.RetentionMs, v.RetentionBytes = -1, -1
 	switch source := l.Compaction; {
-	case l.State == Checking || l.State == Discarding:
+	case !l.State.Copies(): // A forced promotion also leads from a failed comparison to Closing.
 		// Records that the source lacks must not replace others. Followers still need to know that the log has been compacted.
 		v.MinCompactionLagMs, v.MaxCompactionLagMs = math.MaxInt64, math.MaxInt64
 	case source.Known:

@@ -21,11 +21,12 @@ func TestCopyIsCompactedOnlyAsItsSourceIs(t *testing.T) {
 	}{
 		"only the Topic compacts":  {Copying, plain, eager, false, 1, 0},
 		"only the source compacts": {Seeding, patient, plain, true, 9, 5},
-		"the Topic keeps less":     {Closing, patient, eager, true, 9, 5},
+		"the Topic keeps less":     {Finishing, patient, eager, true, 9, 5},
 		"the Topic keeps more":     {Copying, eager, patient, true, 9, 5},
 		"the Topic is tiered":      {Copying, eager, tiered, false, 1, 0},
 		"unknown source":           {Copying, nil, eager, true, 1, 0},
 		"not compared yet":         {Checking, eager, eager, true, 1, math.MaxInt64},
+		"diverged, and kept":       {Closing, eager, plain, false, 1, math.MaxInt64},
 		"promoted":                 {Promoted, plain, eager, true, 1, 0},
 	} {
 		own, _ := topicconfig.Defaults(c.own).Values(topicconfig.Set{})

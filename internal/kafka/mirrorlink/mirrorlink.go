@@ -89,6 +89,9 @@ const (
 	MissedTombstones
 	// MissedMarker means that the source's log lacks the marker of a transaction, whose producer has begun another since.
 	MissedMarker
+	// StoppedAtMarker means that a leader stopped because the source had removed the marker of an open transaction.
+	// A later leader may continue, because the producer's next transaction hides that.
+	StoppedAtMarker
 )
 
 // Forced records what a forced promotion may have lost.

@@ -14,6 +14,7 @@ var discardable = []string{hwv1alpha1.ReasonSourceTruncated, hwv1alpha1.ReasonSo
 // advance decides the next step of a mirrored topic.
 func (in Input) advance(t *Topic) {
 	t.Progress = in.Progress(t.Local)
+	t.heads = in.missingHeads(t)
 	done, empty, gaps := true, true, t.Link.Gaps
 	for index, p := range t.Progress {
 		problem := Judge(t.Link, p)
@@ -37,10 +38,13 @@ func (in Input) advance(t *Topic) {
 		}
 	case mode == hwv1alpha1.PromotionForced:
 		t.Awaits = "its replicas to confirm the end of each log"
-		t.enter(mirrorlink.Closing).Forced = Forced(t.Progress, in.ReportsAt)
+		t.enter(mirrorlink.Closing).Forced = t.Loss(in.ReportsAt)
 	case in.Discards(*t, in.Now) && in.canResync(t):
 		next := t.enter(mirrorlink.Discarding)
 		next.Resync, next.SourceCluster, next.SourceTopic = in.resync, in.Source.ClusterID, t.source.ID
+		if t.reports(hwv1alpha1.ReasonOvertakenByRetention) { // The copy is still stopped, so the resync replaces it.
+			next.Gaps &^= mirrorlink.StoppedAtMarker
+		}
 	case gaps != t.Link.Gaps:
 		t.enter(state).Gaps = gaps
 	case done && !state.Copies():
@@ -96,7 +100,7 @@ func (in Input) canResync(t *Topic) bool {
 
 // needsResync reports whether a partition has a problem that spec.resync resolves.
 func (t *Topic) needsResync() bool {
-	return t.reports(discardable...) || len(missingHeads(t.Progress)) > 0
+	return t.reports(discardable...) || slices.ContainsFunc(t.Progress, lacksHead)
 }
 
 // reports is true if a partition has a problem with one of the reasons.

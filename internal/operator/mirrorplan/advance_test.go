@@ -321,12 +321,14 @@ func TestForcedPromotionRemembersAMissingHead(t *testing.T) {
 func TestLargestLinkIsValid(t *testing.T) {
 	const most = math.MaxInt64
 	p := &nodeapi.MirrorPartition{Index: math.MaxInt32, SourceEnd: most / 1000, MissingHead: &nodeapi.OffsetRange{From: most, To: most}}
+	topic := Topic{Progress: slices.Repeat([]*nodeapi.MirrorPartition{p}, 1000)}
+	topic.heads = Input{}.missingHeads(&topic)
 	link := mirrorlink.Link{
 		Serial: most, Mirror: strings.Repeat("m", 63), State: promoted, SourceCluster: strings.Repeat("c", 128),
 		SourceTopic: sourceID, Origin: localID, Gaps: math.MaxUint8, Truncated: true, Resync: now.Format(time.RFC3339),
 		SeededAtMs: now.UnixMilli(), TakenOverAtMs: now.UnixMilli(), PromotedAtMs: now.UnixMilli(),
 		Compaction: mirrorlink.Compaction{Known: true, Enabled: true, DeleteRetentionMs: most, MinLagMs: most},
-		Forced:     Forced(slices.Repeat([]*nodeapi.MirrorPartition{p}, 1000), now),
+		Forced:     topic.Loss(now),
 	}
 	if _, err := mirrorlink.Parse(link.String()); err != nil || link.Forced.MoreHeads != 1000-mirrorlink.MaxHeads {
 		t.Errorf("%v: %v", link, err)
@@ -338,6 +340,38 @@ func TestPromotionMentionsEveryKindOfGap(t *testing.T) {
 		topics := newWorld(promoted, func(w *world) { w.link.Gaps = gap }).plans(t)
 		if got := DescribePromoted(topics); len(topics[0].Gaps()) != 1 || !strings.Contains(got, "status.gaps for orders") {
 			t.Errorf("gap %d: got %v and %q", gap, topics[0].Gaps(), got)
+		}
+	}
+}
+
+func TestMissingHeadOutlastsAnElectionWhileTheSourceIsDown(t *testing.T) {
+	gap := newWorld(copying, missingHead).plan(t).Gaps()[0]
+	inStatus := func(w *world) {
+		w.gaps = []hwv1alpha1.MirrorFinding{{TopicID: localID.String(), Partition: gap.Partition, Message: gap.Message}}
+	}
+	if gaps := newWorld(copying, inStatus).plan(t).Gaps(); len(gaps) > 0 {
+		t.Errorf("the gaps after a new comparison are %+v", gaps)
+	}
+	for _, election := range []edit{silent, func(w *world) { w.partitions[1].SourceEnd = -1 }} {
+		w := newWorld(copying, inStatus, sourceDown, election)
+		if gaps := w.plan(t).Gaps(); len(gaps) != 1 || gaps[0].Message != gap.Message {
+			t.Errorf("the gaps are %+v", gaps)
+		}
+		forced(w)
+		w.step(t, closing)
+		if got := DescribePromoted(w.plans(t)); !strings.Contains(got, missingText) {
+			t.Errorf("the message is %q", got)
+		}
+	}
+}
+
+func TestLostMarkerIsReportedUnlessTheStoppedCopyIsReplaced(t *testing.T) {
+	for reason, want := range map[string]int{hwv1alpha1.ReasonOvertakenByRetention: 0, hwv1alpha1.ReasonSourceTruncated: 1} {
+		w := newWorld(copying, stopped(reason), resync("orders", now))
+		w.link.Gaps = mirrorlink.StoppedAtMarker
+		w.step(t, discarding)
+		if gaps := w.plan(t).Gaps(); len(gaps) != want {
+			t.Errorf("the gaps after a resync for %s are %+v", reason, gaps)
 		}
 	}
 }

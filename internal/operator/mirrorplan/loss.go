@@ -11,10 +11,10 @@ import (
 	"github.com/highwater-io/highwater/internal/nodeapi"
 )
 
-// Forced returns what a forced promotion may lose, as far as the reports show. They were requested at now or later.
-func Forced(progress []*nodeapi.MirrorPartition, now time.Time) *mirrorlink.Forced {
+// Loss returns what a forced promotion may lose, as far as the reports show. They were requested at now or later.
+func (t Topic) Loss(now time.Time) *mirrorlink.Forced {
 	forced := &mirrorlink.Forced{CompleteAtMs: now.UnixMilli()}
-	for _, p := range progress {
+	for _, p := range t.Progress {
 		if p == nil || p.LagMillis < 0 {
 			forced.CompleteAtMs = 0
 		} else {
@@ -24,9 +24,8 @@ func Forced(progress []*nodeapi.MirrorPartition, now time.Time) *mirrorlink.Forc
 			forced.MissingOffsets += p.LagOffsets()
 		}
 	}
-	heads := missingHeads(progress)
-	forced.Heads = heads[:min(len(heads), mirrorlink.MaxHeads)]
-	forced.MoreHeads = len(heads) - len(forced.Heads)
+	forced.Heads = t.heads[:min(len(t.heads), mirrorlink.MaxHeads)]
+	forced.MoreHeads = len(t.heads) - len(forced.Heads)
 	return forced
 }
 
@@ -46,23 +45,48 @@ func DescribeLoss(promotions []*mirrorlink.Forced) string {
 	return loss + "; open transactions are aborted, and one can be committed in only some of its partitions"
 }
 
-const headRemedy = "spec.resync copies the partition again"
+const (
+	// headFormat follows the topic's name. reportedHead reads it back from the status.
+	headFormat = "-%d lacks the source's offsets %d to %d"
+	headRemedy = "spec.resync copies the whole partition again; if they are not needed, delete them in the source, " +
+		"or wait for its retention"
+)
 
 func headOf(p *nodeapi.MirrorPartition) mirrorlink.Head {
 	return mirrorlink.Head{Partition: p.Index, From: p.MissingHead.From, To: p.MissingHead.To}
 }
 
-func missingHeads(progress []*nodeapi.MirrorPartition) (heads []mirrorlink.Head) {
-	for _, p := range progress {
-		if p != nil && p.MissingHead != nil {
+func lacksHead(p *nodeapi.MirrorPartition) bool { return p != nil && p.MissingHead != nil }
+
+// missingHeads relies on the status for a partition whose leader has not reached the source. After an election during
+// an outage of the source, that is the only record of its start.
+func (in Input) missingHeads(t *Topic) (heads []mirrorlink.Head) {
+	for index, p := range t.Progress {
+		switch {
+		case lacksHead(p):
 			heads = append(heads, headOf(p))
+		case p == nil || p.SourceEnd < 0:
+			if h, found := in.reportedHead(t, int32(index)); found {
+				heads = append(heads, h)
+			}
 		}
 	}
 	return heads
 }
 
+func (in Input) reportedHead(t *Topic, index int32) (h mirrorlink.Head, found bool) {
+	for _, gap := range in.Status.Gaps {
+		if gap.Partition != nil && *gap.Partition == index && gap.TopicID == t.Local.ID.String() {
+			_, err := fmt.Sscanf(strings.TrimPrefix(gap.Message, t.Name), headFormat, &h.Partition, &h.From, &h.To)
+			h.To++
+			return h, err == nil
+		}
+	}
+	return h, false
+}
+
 func describeHead(topic string, h mirrorlink.Head) string {
-	return fmt.Sprintf("%s-%d lacks the source's offsets %d to %d", topic, h.Partition, h.From, h.To-1)
+	return topic + fmt.Sprintf(headFormat, h.Partition, h.From, h.To-1)
 }
 
 // Gaps returns the ways in which the topic differs from its source, other than by its lag.
@@ -79,7 +103,7 @@ func (t Topic) Gaps() (gaps []nodeapi.MirrorProblem) {
 				"kubectl highwater mirror verify lists them", forced.MoreHeads), nil)
 		}
 	} else {
-		for _, h := range missingHeads(t.Progress) {
+		for _, h := range t.heads {
 			add(hwv1alpha1.GapRecordsMissing, describeHead(t.Name, h)+"; "+headRemedy, &h.Partition)
 		}
 	}
@@ -92,9 +116,10 @@ func (t Topic) Gaps() (gaps []nodeapi.MirrorProblem) {
 			"compacted the topic, so it may have missed deletions and transaction markers; raise that config in the "+
 			"source, and delete the topic here to copy it again", nil)
 	}
-	if t.Link.Gaps&mirrorlink.MissedMarker != 0 {
+	if t.Link.Gaps&(mirrorlink.MissedMarker|mirrorlink.StoppedAtMarker) != 0 {
 		add(hwv1alpha1.GapMarkerMissing, "the source has lost a transaction's marker, so the producer's next marker "+
-			"decides it here, and read_committed consumers may get aborted records; delete those in the source", nil)
+			"decides it here, and read_committed consumers may get aborted records; resync the topic if it has "+
+			"stopped, and otherwise delete those in the source", nil)
 	}
 	return gaps
 }
@@ -126,7 +151,8 @@ func DescribePromoted(topics []Topic) string {
 	if len(differing) > 0 {
 		parts = append(parts, "see status.gaps for "+List(differing))
 	}
-	parts = append(parts, fmt.Sprintf("retention applies from %s, so raise it before then if a group needs longer",
+	parts = append(parts, fmt.Sprintf("retention applies from %s, or earlier on a nearly full volume, "+
+		"so raise it before then if a group needs longer",
 		time.UnixMilli(retentionAtMs).UTC().Format(time.RFC3339)))
 	return strings.Join(parts, "; ")
 }

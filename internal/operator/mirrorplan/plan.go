@@ -55,6 +55,8 @@ type Topic struct {
 	Partitions int32
 
 	source *nodeapi.SourceTopic
+	// heads has the partitions that start after their source.
+	heads []mirrorlink.Head
 	// settled is set if a planned promotion waits for nothing in the topic itself.
 	settled bool
 }

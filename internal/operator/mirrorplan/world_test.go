@@ -35,7 +35,7 @@ type world struct {
 	groups           [2]nodeapi.MirrorReport
 	source           *nodeapi.MirrorSource
 	sourceAge        time.Duration
-	reported         []hwv1alpha1.MirrorFinding
+	reported, gaps   []hwv1alpha1.MirrorFinding
 	specAt           time.Time
 	bucket           bool
 	configs          map[string]string
@@ -118,6 +118,7 @@ func (w *world) input(t *testing.T) Input {
 	if err != nil {
 		t.Fatal(err)
 	}
+	spec.Status.Gaps = w.gaps
 	reports := map[ident.NodeID]nodeapi.Mirrors{}
 	for i := range ident.NodeID(2) {
 		if !w.silent[i] {

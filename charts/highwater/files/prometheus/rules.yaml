@@ -218,7 +218,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Mirror {{ $labels.mirror }} cannot copy {{ $value }} partitions"
-          description: They keep their records and receive no new ones. kubectl highwater mirror gives the reasons.
+          description: They receive no new records, or lack the source's oldest. kubectl highwater mirror gives the reasons.
           runbook_url: docs/runbooks.md#highwatermirrorstopped
       - alert: HighwaterMirrorGroupOffsetsStale
         # The age keeps growing once all topics are promoted, which ends their lag series. It is absent until a broker's first complete copy.

@@ -46,7 +46,7 @@ var (
 	lagSecondsDesc = prometheus.NewDesc("highwater_mirror_lag_seconds",
 		"Longest time since one of those partitions had all of the source's records. It also grows while the source is unreachable.", []string{"mirror", "topic"}, nil)
 	stoppedDesc = prometheus.NewDesc("highwater_mirror_stopped_partitions",
-		"Mirrored partitions that this broker leads and cannot copy, by the reason in their conditions.", []string{"mirror", "reason"}, nil)
+		"Mirrored partitions that this broker leads and cannot copy in full, by the reason in their conditions.", []string{"mirror", "reason"}, nil)
 	groupsAgeDesc = prometheus.NewDesc("highwater_mirror_group_offsets_age_seconds",
 		"Time since the start of the last complete copy of the offsets of the groups that this broker coordinates.", []string{"mirror"}, nil)
 )
@@ -84,6 +84,8 @@ func (s *Service) Collect(out chan<- prometheus.Metric) {
 		records[topic], seconds[topic] = records[topic]+float64(p.LagOffsets()), max(seconds[topic], lag)
 		if p.Problem != nil {
 			stopped[[2]string{p.Mirror, p.Problem.Reason}]++
+		} else if p.MissingHead != nil {
+			stopped[[2]string{p.Mirror, nodeapi.MirrorRecordsMissing}]++
 		}
 	}
 	for desc, values := range map[*prometheus.Desc]map[[2]string]float64{lagRecordsDesc: records, lagSecondsDesc: seconds, stoppedDesc: stopped} {
