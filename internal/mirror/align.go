@@ -32,7 +32,8 @@ func (c *Copier) OnBounds(now Time, start, end ident.Offset) {
 	case !c.link.State.Copies() && local.Start == local.End && local.End != start: // Its offset proves nothing, and it has nothing to lose.
 		c.reposition(now, start, true)
 		return
-	case c.link.State == mirrorlink.Discarding && start < local.LatestStart: // A log cannot grow at its start.
+	case c.link.State == mirrorlink.Discarding && (start < local.LatestStart || c.link.Recopy && local.Start < local.End):
+		// A log grows only at its end.
 		c.reposition(now, start, true)
 		return
 	case start > local.End, start == local.End && start > local.Start && c.link.State == mirrorlink.Discarding:

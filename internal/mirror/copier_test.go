@@ -401,3 +401,10 @@ func TestCopyStaysAtMost2FetchesAheadOfItsFollowers(t *testing.T) {
 	h.local.stalledAt = nil
 	h.run().wantCaughtUp()
 }
+
+func TestRecopyFillsAHoleWithinTheLog(t *testing.T) {
+	h := newHarness(t, mirrorlink.Discarding, logOf(batches(0, 30, "a")), logOf(records(0, 10, "a"), records(20, 30, "a")))
+	h.copier.link.Recopy = true
+	h.run().wantDone(true)
+	h.enter(mirrorlink.Seeding).run().wantCaughtUp()
+}

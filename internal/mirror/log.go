@@ -29,7 +29,8 @@ type Log interface {
 // LogState describes a Log at one instant.
 type LogState struct {
 	Start, End, HighWatermark ident.Offset
-	// LatestStart is the highest Start of the replicas that can be elected.
+	// LatestStart is the highest Start of the replicas that can be elected, or the end of the evicted records that the
+	// bucket has lost, if that is higher.
 	LatestStart ident.Offset
 	// Replicated means that every replica that can be elected has the same end.
 	Replicated bool

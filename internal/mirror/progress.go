@@ -108,7 +108,7 @@ func (c *Copier) Progress(now Time) (nodeapi.MirrorPartition, error) {
 	}
 	report := nodeapi.MirrorPartition{
 		Problem: c.problem, HighWatermark: local.HighWatermark, SourceEnd: p.sourceEnd, LagMillis: -1, OpenTransactions: local.OpenTransactions,
-		Gaps: c.gaps, Empty: local.Start == local.End,
+		Gaps: c.gaps, Empty: local.Start == local.End, LogStart: local.Start,
 		MissingHead: MissingHead(local.LatestStart, p.sourceStart, p.sourceEnd),
 	}
 	if p.completeAtMs > 0 {

@@ -169,8 +169,10 @@ type MirrorPartition struct {
 	SettledMillis    int64 `json:"settledMillis,omitempty"`
 	OpenTransactions int   `json:"openTransactions,omitempty"`
 
-	// MissingHead has the source's offsets before the start of a replica that can be elected. It is no Problem, because
-	// the copy continues. It ends with a resync, or when the source deletes them too.
+	// LogStart is that of the leader.
+	LogStart ident.Offset `json:"logStart,omitempty"`
+	// MissingHead spans the source's offsets that an electable replica or the bucket has lost. It is no Problem,
+	// because the copy continues. It ends with a resync, or when the source deletes them too.
 	MissingHead *OffsetRange `json:"missingHead,omitempty"`
 	// Gaps has those that the link must record before the copy continues.
 	Gaps mirrorlink.Gaps `json:"gaps,omitempty"`

@@ -94,3 +94,25 @@ func TestMissingHeadIsReportedAndCopiedAgainIntoEveryReplicaAndTheBucket(t *test
 		})
 	}
 }
+
+func TestCopyWhoseBucketLostEvictedRecordsIsReportedAndCopiedAgain(t *testing.T) {
+	t.Parallel()
+	source := prepareTiered(t, 1, nil).run()
+	source.createOn("orders", 0)
+	source.fill(source.producer(), "orders", 0, 600)
+	c := prepareTiered(t, 1, nil)
+	m := c.runAsStandby(source)
+	c.createTiered(0)
+	m.complete(mirrorlink.Seeding)
+	c.awaitEvicted(1, 0)
+	c.must(os.Remove(c.objects(c.topicID("orders"))[0]))
+	c.probe(0, nodeapi.MirrorVerifyPath+"?topic=orders&index=0&from=0") // A failed read starts a sweep.
+	m.awaitReport("the loss", func(r nodeapi.Mirrors) bool {
+		return len(r.Partitions) == 1 && r.Partitions[0].MissingHead != nil
+	})
+	m.complete(mirrorlink.Discarding)
+	if missing := m.complete(mirrorlink.Seeding).MissingHead; missing != nil {
+		t.Fatalf("the offsets %v are missing after the resync", missing)
+	}
+	c.expect("orders", 0, 600)
+}

@@ -25,5 +25,7 @@ func (c *Cluster) Mirrors(ctx context.Context) (mirrorplan.Observed, error) {
 			reports[ident.NodeID(broker)] = result.Value
 		}
 	}
-	return mirrorplan.Observe(m.Image, reports), nil
+	observed := mirrorplan.Observe(m.Image, reports)
+	observed.AddRestoreLosses(c.ReplicaSet)
+	return observed, nil
 }

@@ -42,6 +42,7 @@ func (in Input) advance(t *Topic) {
 	case in.Discards(*t, in.Now) && in.canResync(t):
 		next := t.enter(mirrorlink.Discarding)
 		next.Resync, next.SourceCluster, next.SourceTopic = in.resync, in.Source.ClusterID, t.source.ID
+		next.Recopy = next.Recopy || in.holed[t.Local.ID]
 		if t.reports(hwv1alpha1.ReasonOvertakenByRetention) { // The copy is still stopped, so the resync replaces it.
 			next.Gaps &^= mirrorlink.StoppedAtMarker
 		}
@@ -78,7 +79,7 @@ func (in Input) startCopy(t *Topic, seed bool) {
 		return
 	}
 	next := t.enter(mirrorlink.Copying)
-	next.Truncated = false
+	next.Truncated, next.Recopy = false, false
 	if seed {
 		next.State, next.SeededAtMs = mirrorlink.Seeding, in.Now.UnixMilli()
 	}

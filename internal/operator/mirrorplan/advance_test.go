@@ -325,7 +325,7 @@ func TestLargestLinkIsValid(t *testing.T) {
 	topic.heads = Input{}.missingHeads(&topic)
 	link := mirrorlink.Link{
 		Serial: most, Mirror: strings.Repeat("m", 63), State: promoted, SourceCluster: strings.Repeat("c", 128),
-		SourceTopic: sourceID, Origin: localID, Gaps: math.MaxUint8, Truncated: true, Resync: now.Format(time.RFC3339),
+		SourceTopic: sourceID, Origin: localID, Gaps: math.MaxUint8, Truncated: true, Recopy: true, Resync: now.Format(time.RFC3339),
 		SeededAtMs: now.UnixMilli(), TakenOverAtMs: now.UnixMilli(), PromotedAtMs: now.UnixMilli(),
 		Compaction: mirrorlink.Compaction{Known: true, Enabled: true, DeleteRetentionMs: most, MinLagMs: most},
 		Forced:     topic.Loss(now),
@@ -373,5 +373,26 @@ func TestLostMarkerIsReportedUnlessTheStoppedCopyIsReplaced(t *testing.T) {
 		if gaps := w.plan(t).Gaps(); len(gaps) != want {
 			t.Errorf("the gaps after a resync for %s are %+v", reason, gaps)
 		}
+	}
+}
+
+func TestOffsetsThatARestoreSkippedAreMissingUntilTheyAreCopiedOrDeleted(t *testing.T) {
+	skipped := func(w *world) {
+		w.skipped = []string{"orders-1 offsets 5-9", "orders-1 offsets 15-19", "orders-0 all offsets", "gone-0 offsets 1-2"}
+	}
+	newWorld(finishing, planned, skipped, func(w *world) { w.partitions[1].LogStart = 20 }).step(t, closing)
+	w := newWorld(finishing, planned, skipped)
+	plan := w.plan(t)
+	if plan.Changes() || reasonOf(plan) != hwv1alpha1.ReasonRecordsMissing || !strings.Contains(plan.Awaits, missingText) {
+		t.Fatalf("the plan is %+v", plan)
+	}
+	resync("orders", now)(w)
+	w.step(t, discarding)
+	if !w.link.Recopy {
+		t.Error("the resync keeps the hole")
+	}
+	w.step(t, mirrorlink.Seeding)
+	if gaps := w.plan(t).Gaps(); len(gaps) > 0 || w.link.Recopy {
+		t.Errorf("after the resync, the link is %v and the gaps are %+v", w.link, gaps)
 	}
 }

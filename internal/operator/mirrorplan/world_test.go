@@ -37,6 +37,7 @@ type world struct {
 	sourceAge        time.Duration
 	reported, gaps   []hwv1alpha1.MirrorFinding
 	specAt           time.Time
+	skipped          []string // by a restore
 	bucket           bool
 	configs          map[string]string
 }
@@ -125,8 +126,11 @@ func (w *world) input(t *testing.T) Input {
 			reports[i] = nodeapi.Mirrors{Configured: !w.outdated[i], Mirrors: w.groups[i : i+1], Partitions: w.partitions[i : i+1]}
 		}
 	}
+	observed, set := Observe(w.image(t), reports), &hwv1alpha1.ReplicaSet{ObjectMeta: spec.ObjectMeta}
+	set.Status.Restore = &hwv1alpha1.RestoreStatus{Missing: w.skipped}
+	observed.AddRestoreLosses(set)
 	return Input{
-		Spec: spec, Observed: Observe(w.image(t), reports), ReportsAt: now.Add(-time.Second), Now: now, Source: w.source, SourceAt: now.Add(-w.sourceAge),
+		Spec: spec, Observed: observed, ReportsAt: now.Add(-time.Second), Now: now, Source: w.source, SourceAt: now.Add(-w.sourceAge),
 		Reported: w.reported, Managed: func(ident.UUID) bool { return w.managed }, SpecAt: w.specAt, HasBucket: w.bucket,
 	}
 }

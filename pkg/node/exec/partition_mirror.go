@@ -49,6 +49,9 @@ func (m MirrorLog) State() mirror.LogState {
 		OpenTransactions: l.Producers().OpenTransactions(), Compacted: l.Compacted(), DeleteRetentionMs: l.Settings().Compaction.DeleteRetentionMs,
 		CompactedBelow: max(l.CleanOffset(), l.CompactionBasis().End), LatestStart: core.LatestLogStart(),
 	}
+	if lost := core.UploadsLostBelow(); lost <= l.StartOffset() { // Local records are uploaded again.
+		state.LatestStart = max(state.LatestStart, lost)
+	}
 	state.FirstOpen, _ = l.Producers().FirstOpenOffset()
 	return state
 }
