@@ -104,13 +104,16 @@ func (a *Archiver) reconcile(ctx context.Context, now Time, p Policy, found *lay
 	if a.epochStart != ident.UnknownOffset && a.epochStart != s.EpochStart { // A mirror has repositioned the log.
 		limit = s.EpochStart
 	}
+	start := s.Start
 	if found.Foreign {
+		// Of the records that the other history has deleted, only the local ones are left.
+		start = max(start, min(found.Start, s.LocalStart))
 		var err error
 		if limit, err = a.foreignEnd(ctx, found, s); err != nil {
 			return nil, err
 		}
 	}
-	next, common := layout.Manifest{Start: s.Start, End: s.Start}, commonEnd(found, epochs, limit)
+	next, common := layout.Manifest{Start: start, End: start}, commonEnd(found, epochs, limit)
 	var err error
 	if common < found.End && common > max(found.Start, s.Start) && !found.Tiered && s.Start == s.LocalStart {
 		if common, err = a.decidedBelow(ctx, found, common); err != nil {

@@ -147,6 +147,13 @@ func (d *downloader) append(batches []byte) error {
 // skipped records may hold their abort markers, and their producers' next markers would commit them.
 func (d *downloader) skip(ctx context.Context, e layout.Extent, offsets layout.Range, err error) error {
 	return unlessReplaced(ctx, d.source, e, err, func(err error) error {
+		s, _, stateErr := d.snapshot()
+		if stateErr != nil {
+			return stateErr
+		}
+		if s.FirstOpen < s.End { // The loss includes the earlier records of those transactions.
+			offsets.From = min(offsets.From, s.FirstOpen)
+		}
 		h := d.source
 		if !d.policy.SkipInvalid {
 			return d.refusal(err, append(h.absent(ctx, h.Own), offsets).Within(h.Start, h.End)...)

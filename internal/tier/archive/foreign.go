@@ -71,7 +71,8 @@ func Disown(ctx context.Context, store objstore.Store) error {
 
 // foreignEnd returns the offset up to which a leader keeps a Foreign manifest.
 func (a *Archiver) foreignEnd(ctx context.Context, m *layout.Manifest, s exec.ArchiveState) (ident.Offset, error) {
-	if !s.Tiered { // The log has everything, including what the other history has since expired or compacted away.
+	// The log then has all shared records, and also those that the other history has deleted or compacted away.
+	if !s.Tiered || m.Start > s.LocalStart {
 		return 0, nil
 	}
 	var l *log.Log

@@ -179,3 +179,16 @@ func TestBackupThatStartsAfterTheLogIsReportedUntilItIsUploadedAgain(t *testing.
 		t.Errorf("restored %q: %+v", restored.committed(), l.Status())
 	}
 }
+
+func TestSkippedRangeIncludesTheTransactionsThatItAborts(t *testing.T) {
+	source := newLeader(t, false, nil).write("aB+c")
+	source.lose(layout.DataDir, 2)
+	l := newLeader(t, false, source)
+	l.settle(time.Second)
+	l.expectMissing(layout.Range{From: 1, Below: 3})
+	l.policy.SkipInvalid = true
+	l.settle(time.Minute)
+	if l.committed() != "ac" || !slices.Equal(l.skipped, []string{"t-0 offsets 1-2"}) {
+		t.Errorf("restored %q without %q", l.committed(), l.skipped)
+	}
+}

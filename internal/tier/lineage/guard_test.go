@@ -85,3 +85,16 @@ func TestUnknownTopicInABucketWithOnlyManifests(t *testing.T) {
 		}
 	}
 }
+
+func TestFullStoreCanBeFreed(t *testing.T) {
+	ctx, store := t.Context(), storetest.NewMemory(time.Now)
+	g := start(t, store, 0, 1)
+	must(t, errors.Join(g.Check(ctx, true), store.Create(ctx, "garbage", nil)))
+	store.Intercept = func(op storetest.Op, _ string, do func() error) error {
+		if op == storetest.OpPut {
+			return errors.New("quota exceeded")
+		}
+		return do()
+	}
+	must(t, g.Marking().Delete(ctx, "garbage"))
+}

@@ -93,8 +93,8 @@ func (g *Guard) mark(ctx context.Context) error {
 	return nil
 }
 
-// Marking returns the store, with a call of Mark before each change of what a restore would get. Put makes none,
-// because an object counts only once a manifest lists it.
+// Marking returns the store, with a call of Mark before each change of what a restore would get. Put and Delete make
+// none, because an object counts only while a manifest or the metadata lists it. So a full store can still be freed.
 func (g *Guard) Marking() objstore.Store { return markingStore{g.o.Store, g} }
 
 type markingStore struct {
@@ -107,11 +107,4 @@ func (s markingStore) Create(ctx context.Context, key string, data []byte) error
 		return err
 	}
 	return s.Store.Create(ctx, key, data)
-}
-
-func (s markingStore) Delete(ctx context.Context, key string) error {
-	if err := s.guard.Mark(ctx); err != nil {
-		return err
-	}
-	return s.Store.Delete(ctx, key)
 }

@@ -18,7 +18,7 @@ var (
 	ErrDenied = errors.New("access denied")
 )
 
-// Store holds immutable objects under slash-separated keys. Reads and listings reflect all completed writes. A write that
+// Store holds objects under slash-separated keys. Reads and listings reflect all completed writes. A write that
 // returns an error may still take effect, even later. All methods are safe for concurrent use.
 type Store interface {
 	// Put stores the first size bytes of body, atomically. It may read them more than once, and buffers at most a few MiB.

@@ -32,6 +32,10 @@ func (in Input) backup(available finding) (*hwv1alpha1.BackupStatus, finding) {
 	if interval == 0 {
 		return nil, finding{}
 	}
+	ahead := available.reason == hwv1alpha1.ReasonBucketAhead
+	if !ahead && in.stored(condition, finding{}).reason == hwv1alpha1.ReasonBucketAhead {
+		status = nil // The backup that had this recovery point may have been discarded.
+	}
 	limit := 3*interval + reportSlack
 	point := in.recoveryPoint()
 	current := func(point time.Time) bool { return in.Now.Sub(point) <= limit }
@@ -42,7 +46,7 @@ func (in Input) backup(available finding) (*hwv1alpha1.BackupStatus, finding) {
 	before := meta.FindStatusCondition(in.RS.Status.Conditions, condition)
 	subject := fmt.Sprintf("the recovery point is more than %s old", limit)
 	switch gaps := in.backupGaps(); {
-	case available.reason == hwv1alpha1.ReasonBucketAhead:
+	case ahead:
 		return status, in.backupObstacle(available)
 	case gaps != finding{}:
 		return status, gaps

@@ -413,4 +413,10 @@ func TestARecentRecoveryPointDoesNotHideMissingRecordsOrOldVolumes(t *testing.T)
 	leader("", problem(nodeapi.BucketAhead))
 	w.expect(available, hwv1alpha1.ReasonBucketAhead, "details")
 	w.expect(current, hwv1alpha1.ReasonBucketAhead, "")
+
+	// The newer state is discarded, and the older one is not uploaded yet.
+	w.report(0, nodeapi.TieringReport{Checked: true, Partitions: []nodeapi.TieredPartition{{TopicID: topicID}}})
+	w.expect(current, hwv1alpha1.ReasonBacklog, "no backup is complete")
+	leader("", nil)
+	w.expect(current, hwv1alpha1.ReasonUpToDate, "")
 }
