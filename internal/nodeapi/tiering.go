@@ -126,7 +126,10 @@ type TieringProblem struct {
 }
 
 // Limits of TieringReport.RestoreLosses, which are those of the ReplicaSet's status.restore.missing.
-const MaxRestoreLosses, MaxRestoreLossBytes = 100, 512
+const (
+	MaxRestoreLosses    = 100
+	MaxRestoreLossBytes = 512
+)
 
 // TieringReport is a node's view of the bucket. Times are by its wall clock, in ms since 1970, and 0 if unknown.
 type TieringReport struct {
