@@ -220,7 +220,7 @@ monitoring-test: # Check the chart's dashboards and alerts against a cluster und
 	hack/monitoring-test.sh $(MONITORING_ARGS)
 
 .PHONY: bench-kafka
-bench-kafka: # Compare CPU, latency, memory and failover with Apache Kafka (needs Java and Maven; about 1 hour).
+bench-kafka: # Compare CPU, latency, memory and failover with Apache Kafka and the last release (needs Java and Maven; over 1 hour).
 	go build -ldflags '$(LDFLAGS)' -o $(BIN)/highwater-node ./cmd/node
 	go build -o $(BIN)/proofs/bench-kafka ./hack/benchkafka
 	$(BIN)/proofs/bench-kafka $(BENCH_ARGS)
@@ -228,7 +228,7 @@ bench-kafka: # Compare CPU, latency, memory and failover with Apache Kafka (need
 .PHONY: bench-mirror
 bench-mirror: build # Compare the throughput and CPU of a Mirror with those of MirrorMaker 2 (needs Java and Maven).
 	go build -o $(BIN)/proofs/ ./test/kafkamirror
-	$(BIN)/proofs/kafkamirror -bench
+	$(BIN)/proofs/kafkamirror -bench $(BENCH_ARGS)
 
 .PHONY: bench-tiered
 bench-tiered: # Measure remote reads, new replicas, memory and requests of tiered storage on SeaweedFS (needs micromamba and 15 GB).

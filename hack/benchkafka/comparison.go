@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/highwater-io/highwater/hack/benchkafka/cluster"
 	"github.com/highwater-io/highwater/hack/benchkafka/load"
 	"github.com/highwater-io/highwater/hack/benchkafka/report"
+	"github.com/highwater-io/highwater/internal/testkit/benchload"
 )
 
 // comparison runs one workload on several systems in turns.
@@ -33,33 +33,33 @@ const roundTimeout = 10 * time.Minute
 
 func (c comparison) run(ctx context.Context) (report.Workload, error) {
 	began := time.Now()
-	if err := inTurn(ctx, c.contenders, c.prepare); err != nil {
+	if err := forEach(ctx, c.contenders, c.prepare); err != nil {
 		return nil, err
 	}
-	order := slices.Clone(c.contenders)
-	for round := range report.Rounds(c.workload.Name, c.options.rounds) {
-		err := inTurn(ctx, order, func(ctx context.Context, who *contender) error {
-			sample, err := c.round(ctx, who, fmt.Sprintf("round %d", round+1), false)
-			who.series.Rounds = append(who.series.Rounds, sample)
-			return err
-		})
+	rounds := report.Rounds(c.workload.Name, c.options.rounds)
+	samples, err := benchload.InTurns(rounds, c.contenders, func(round int, who *contender) (report.Sample, error) {
+		sample, err := c.round(ctx, who, fmt.Sprintf("round %d", round+1), false)
 		if err != nil {
-			return nil, err
+			err = fmt.Errorf("%s: %w", who.cluster.System, err)
 		}
-		slices.Reverse(order)
+		return sample, err
+	})
+	if err != nil {
+		return nil, err
 	}
-	if err := inTurn(ctx, c.contenders, c.finish); err != nil {
+	if err := forEach(ctx, c.contenders, c.finish); err != nil {
 		return nil, err
 	}
 	result := report.Workload{}
-	for _, who := range c.contenders {
+	for i, who := range c.contenders {
+		who.series.Rounds = samples[i]
 		result[who.cluster.System] = who.series
 	}
 	fmt.Printf("%-11s took %v\n", c.workload.Name, time.Since(began).Round(time.Second))
 	return result, nil
 }
 
-func inTurn(ctx context.Context, contenders []*contender, step func(context.Context, *contender) error) error {
+func forEach(ctx context.Context, contenders []*contender, step func(context.Context, *contender) error) error {
 	for _, who := range contenders {
 		if err := step(ctx, who); err != nil {
 			return fmt.Errorf("%s: %w", who.cluster.System, err)

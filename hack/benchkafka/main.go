@@ -1,12 +1,12 @@
-// Command benchkafka compares Highwater with Apache Kafka and with a minimal replicator, the floor. It exits 1 if a goal
-// is missed, and 3 if it cannot run here. Run it from the root of the repository; README.md here has the method.
+// Command benchkafka compares Highwater with its last release, Apache Kafka and a minimal replicator, the floor. It
+// exits 1 if Kafka wins a row or the release is faster, and 3 if it cannot run here. Run it from the root of the
+// repository; README.md here has the method.
 package main
 
 import (
 	"context"
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -14,7 +14,6 @@ import (
 	"runtime"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/highwater-io/highwater/hack/benchkafka/cluster"
@@ -27,29 +26,7 @@ import (
 // kafkaVersion is the newest release of Kafka 4. The compatibility tests use the version in hack/kafka/pom.xml.
 const kafkaVersion = "4.4.0"
 
-var errNotLinux = errors.New("the benchmark reads process statistics that only Linux provides")
-
-func main() {
-	var err error
-	if len(os.Args) == 3 && os.Args[1] == cluster.FloorCommand {
-		err = runFloorNode(os.Args[2])
-	} else {
-		ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-		err = run(ctx, os.Args[1:])
-		stop()
-	}
-	switch {
-	case err == nil, errors.Is(err, flag.ErrHelp):
-	case errors.Is(err, kafkajars.ErrMissing): // fetch.sh has printed NOT RUN
-		os.Exit(3)
-	case errors.Is(err, errNotLinux):
-		fmt.Fprintln(os.Stderr, "NOT RUN:", err)
-		os.Exit(3)
-	default:
-		fmt.Fprintln(os.Stderr, "bench-kafka:", err)
-		os.Exit(1)
-	}
-}
+func main() { benchpage.Main("bench-kafka", run) }
 
 func runFloorNode(argument string) error {
 	var config floor.Config
@@ -59,8 +36,12 @@ func runFloorNode(argument string) error {
 	return floor.Main(config)
 }
 
-func run(ctx context.Context, args []string) error {
-	o, err := parseOptions(args, os.Stderr)
+func run(ctx context.Context) error {
+	if len(os.Args) == 3 && os.Args[1] == cluster.FloorCommand {
+		signal.Reset() // The floor takes no context.
+		return runFloorNode(os.Args[2])
+	}
+	o, err := parseOptions(os.Args[1:], os.Stderr)
 	if err != nil {
 		return err
 	}
@@ -76,20 +57,15 @@ func run(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	if err := publish(results, o); err != nil {
-		return err
-	}
-	if missed := results.Missed(); len(missed) > 0 {
-		return fmt.Errorf("goals missed: %d", len(missed))
-	}
-	return nil
+	failures := benchpage.Failures(results.Missed())
+	return errors.Join(publish(results, o), failures.Err())
 }
 
 // measure runs the workloads. It saves and returns the finished ones even if a later one fails.
 func measure(ctx context.Context, o options) (report.Results, error) {
 	results := report.Results{Scale: o.scale, Workloads: map[string]report.Workload{}}
 	if runtime.GOOS != "linux" {
-		return results, errNotLinux
+		return results, fmt.Errorf("%w: only Linux provides the process statistics", benchpage.ErrNotRun)
 	}
 	var err error
 	if slices.Contains(o.systems, report.Kafka) || o.needsJavaClient() {
@@ -100,16 +76,15 @@ func measure(ctx context.Context, o options) (report.Results, error) {
 	if _, err := os.Stat(o.node); err != nil && slices.Contains(o.systems, report.Highwater) {
 		return results, fmt.Errorf("%w; run make build, or set -node", err)
 	}
-	dir, err := os.MkdirTemp("", "highwater-bench-kafka-")
-	if err != nil {
-		return results, err
+	if slices.Contains(o.systems, report.Release) {
+		if results.Release, o.releaseNode, err = buildRelease(ctx, o.release); err != nil {
+			return results, err
+		}
 	}
 	began := time.Now()
-	if err = runStages(ctx, o, dir, results.Workloads); err == nil || ctx.Err() != nil {
-		err = errors.Join(err, os.RemoveAll(dir))
-	} else {
-		err = fmt.Errorf("%w; the nodes' logs and data are in %s", err, dir)
-	}
+	err = benchpage.InTempDir(ctx, "bench-kafka", func(dir string) error {
+		return runStages(ctx, o, dir, results.Workloads)
+	})
 	if len(results.Workloads) == 0 {
 		return results, err
 	}
@@ -123,7 +98,9 @@ func fetchKafka(ctx context.Context, version string) (string, error) {
 	if err := os.Setenv("KAFKA_VERSION", version); err != nil {
 		return "", err
 	}
-	if err := kafkajars.Fetch(ctx); err != nil {
+	if err := kafkajars.Fetch(ctx); errors.Is(err, kafkajars.ErrMissing) {
+		return "", fmt.Errorf("%w: %w", benchpage.ErrNotRun, err)
+	} else if err != nil {
 		return "", err
 	}
 	output, err := exec.CommandContext(ctx, "java", "--version").Output()

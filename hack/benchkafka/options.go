@@ -27,6 +27,9 @@ type options struct {
 	profile           string
 	json, from, chart string
 	write             bool
+
+	// releaseNode is the executable of release, once that is built.
+	release, releaseNode string
 }
 
 const (
@@ -51,6 +54,7 @@ func parseOptions(args []string, usage io.Writer) (options, error) {
 	flags.Float64Var(&o.scale, "scale", 1, fmt.Sprintf("factor for the length of a round, %v to %v", minScale, maxScale))
 	flags.DurationVar(&o.warmup, "warmup", 3*time.Minute, fmt.Sprintf("limit of a cluster's first warm-up, 0 to %v; later workloads get half", maxWarmup))
 	flags.StringVar(&o.node, "node", "bin/highwater-node", "Highwater's executable")
+	flags.StringVar(&o.release, "release", "", "release or commit to compare with (default: the last release)")
 	flags.StringVar(&o.kafka, "kafka", kafkaVersion, "version of Apache Kafka")
 	flags.StringVar(&o.profile, "profile", "", "save CPU profiles of Highwater's nodes in this directory, from extra rounds")
 	flags.StringVar(&o.json, "json", "bin/bench-kafka.json", "save every round in this file")
@@ -74,7 +78,9 @@ func parseOptions(args []string, usage io.Writer) (options, error) {
 }
 
 func (o options) validate() error {
-	complete := len(o.workloads) == len(load.Workloads()) && len(o.systems) == len(report.Systems()) && o.rounds >= publishedRounds && o.scale >= 1
+	runs := func(s report.System) bool { return slices.Contains(o.systems, s) }
+	complete := len(o.workloads) == len(load.Workloads()) && o.rounds >= publishedRounds && o.scale >= 1 &&
+		runs(report.Highwater) && runs(report.Kafka) && runs(report.Floor)
 	switch {
 	case o.rounds < 1 || o.rounds > maxRounds:
 		return fmt.Errorf("-rounds is %d; use 1 to %d", o.rounds, maxRounds)
@@ -86,7 +92,7 @@ func (o options) validate() error {
 		return fmt.Errorf("-kafka is %q; use a version such as %s", o.kafka, kafkaVersion)
 	case !slices.ContainsFunc(o.workloads, func(w load.Workload) bool { return len(o.systemsFor(w)) > 0 }):
 		return errors.New("these systems run none of these workloads; add highwater to -systems")
-	case o.profile != "" && !slices.Contains(o.systems, report.Highwater):
+	case o.profile != "" && !runs(report.Highwater):
 		return errors.New("-profile needs highwater in -systems")
 	case o.write && o.warmup == 0:
 		return errors.New("-write does not publish results of a cold JVM; remove -warmup")

@@ -14,7 +14,7 @@ import (
 func TestBadOptionsNameTheRemedy(t *testing.T) {
 	for args, want := range map[string]string{
 		"-only=steady,fast":               `unknown name "fast"; choose from steady,`,
-		"-systems=":                       "choose from highwater,kafka,floor",
+		"-systems=":                       "choose from highwater,release,kafka,floor",
 		"-rounds=0":                       "use 1 to 50",
 		"-scale=NaN":                      "use 0.01 to",
 		"-write -warmup=0":                "remove -warmup",
@@ -48,7 +48,7 @@ func allWorkloads() report.Results {
 	for i := range series.Rounds {
 		series.Rounds[i] = report.Sample{Records: 1, Elapsed: 2, CPU: 3, P50: 4, P99: 5, UndisturbedP99: 4, NodeCPU: 1, PeakRSS: 6}
 	}
-	results := report.Results{Scale: 1, Workloads: map[string]report.Workload{}}
+	results := report.Results{Scale: 1, Release: "0.3.0", Workloads: map[string]report.Workload{}}
 	for _, w := range load.Workloads() {
 		results.Workloads[w.Name] = report.Workload{}
 		for _, system := range report.Systems() {
@@ -73,8 +73,9 @@ func TestRowsAndWorkloadsMatch(t *testing.T) {
 	}
 }
 
-func TestARunIsIncompleteWithoutAGoalsReference(t *testing.T) {
-	for workload, system := range map[string]report.System{"steady": report.Floor, "create": report.Kafka} {
+func TestARunIsIncompleteWithoutASystem(t *testing.T) {
+	omitted := map[string]report.System{"steady": report.Floor, "create": report.Kafka, "idle": report.Release}
+	for workload, system := range omitted {
 		results := allWorkloads()
 		delete(results.Workloads[workload], system)
 		if results.Complete(publishedRounds) == nil {

@@ -34,8 +34,10 @@ func readRuns(paths []string) (report.Results, error) {
 			return report.Results{}, err
 		case i == 0:
 			combined = run
-		case run.Peer != combined.Peer || run.Scale != combined.Scale:
-			return report.Results{}, fmt.Errorf("%s and %s differ in the Kafka version, JVM or -scale; report them separately", paths[0], path)
+		case run.Peer != combined.Peer || run.Release != combined.Release || run.Scale != combined.Scale:
+			return report.Results{}, fmt.Errorf(
+				"%s and %s differ in -kafka, -release, -scale or JVM; report them separately",
+				paths[0], path)
 		default:
 			maps.Copy(combined.Workloads, run.Workloads)
 		}
@@ -58,7 +60,7 @@ func readResults(path string) (report.Results, error) {
 	return results, nil
 }
 
-// publish writes the chart and the page, if the options request them. Missed goals are published as such.
+// publish writes the chart and the page, if the options request them. Failed checks are published as such.
 func publish(results report.Results, o options) error {
 	if o.chart != "" {
 		if err := writeFile(o.chart, []byte(results.Chart())); err != nil {

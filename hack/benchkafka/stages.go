@@ -42,6 +42,9 @@ func runStage(ctx context.Context, o options, stage load.Stage, dir string, resu
 			System: system, Dir: filepath.Join(dir, string(system)), Node: o.node, TLS: stage == load.TLS,
 			Profiling: o.profile != "" && system == report.Highwater,
 		}
+		if system == report.Release {
+			options.Node = o.releaseNode
+		}
 		if stage == load.Unstarted {
 			clusters[system] = &cluster.Cluster{Options: options}
 			continue

@@ -15,36 +15,24 @@ package main
 import (
 	"context"
 	"flag"
-	"fmt"
-	"os"
 
 	"github.com/highwater-io/highwater/internal/testkit/benchpage"
 )
 
-func main() {
+func main() { benchpage.Main("bench-log", run) }
+
+func run(ctx context.Context) error {
 	write := flag.Bool("write", false, "put the table into "+benchpage.Page)
 	benchtime := flag.String("benchtime", "300ms", "how long each benchmark runs")
 	flag.Parse()
-	if err := run(*write, *benchtime); err != nil {
-		fmt.Fprintln(os.Stderr, "benchlog:", err)
-		os.Exit(1)
-	}
-}
-
-func run(write bool, benchtime string) error {
 	table, err := benchpage.GoBench{
 		Pattern:   "^Benchmark(AppendAs|Read|LookUp|Roll|Recovery|Send|FlushGroupCommit)",
 		Packages:  []string{"./pkg/log", "./pkg/wire", "./pkg/node/exec"},
-		Benchtime: benchtime,
+		Benchtime: *benchtime,
 		Units:     []string{"ns/op", "MB/s", "records/flush", "B/op", "allocs/op"},
-	}.Run(context.Background())
+	}.Run(ctx)
 	if err != nil {
 		return err
 	}
-	text := benchpage.Measured() + table.String()
-	fmt.Print(text)
-	if !write {
-		return nil
-	}
-	return benchpage.Write("bench-log", text)
+	return benchpage.Report("bench-log", *write, table.String(), nil)
 }

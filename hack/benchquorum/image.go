@@ -201,8 +201,9 @@ func (r *imageRun) failover(ctx context.Context) error {
 // sameLeader misses the bound when there was an election.
 func (r *imageRun) sameLeader(ctx context.Context, before nodes.Quorum, when string) error {
 	now, err := r.cluster.AwaitQuorum(ctx, time.Minute)
-	if err == nil && (now.Leader != before.Leader || now.Epoch != before.Epoch) {
-		r.miss("%s: the quorum had another leader %s: epoch %d, then %d", r.shape, when, before.Epoch, now.Epoch)
+	if err == nil {
+		r.failures.Check(now.Leader == before.Leader && now.Epoch == before.Epoch,
+			"%s: the quorum had another leader %s: epoch %d, then %d", r.shape, when, before.Epoch, now.Epoch)
 	}
 	return err
 }
@@ -275,9 +276,8 @@ func (r *imageRun) install(ctx context.Context) error {
 	over := float64(peak-empty) / float64(file.size)
 	r.row("Snapshot install: peak memory (in an empty cluster)", "%.0f MB (%.0f MB)", float64(peak)/1e6, float64(empty)/1e6)
 	r.row("Snapshot install: p50 and longest commit of 1 client", "%s, %s", short(load.P50), short(load.Max))
-	if over > maxPeak {
-		r.miss("%s: a node that installs a snapshot takes %.1f times the file's size in memory, at most %d", r.shape, over, maxPeak)
-	}
+	r.failures.Check(over <= maxPeak,
+		"%s: installing a snapshot takes %.1f times its size in memory, above %d", r.shape, over, maxPeak)
 	return nil
 }
 

@@ -27,34 +27,15 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"os/signal"
 	"path/filepath"
+	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/highwater-io/highwater/internal/testkit/benchpage"
 )
 
-func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-	err := run(ctx)
-	stop()
-	switch {
-	case errors.Is(err, errNotRun):
-		fmt.Println(err)
-		os.Exit(exitNotRun)
-	case err != nil:
-		fmt.Fprintln(os.Stderr, "benchquorum:", err)
-		os.Exit(1)
-	}
-}
-
-// errNotRun says that the benchmark can't run here; what wraps it says why. Its exit code is one of its own, so that
-// nobody takes it for a run that met its bounds.
-var errNotRun = errors.New("NOT RUN")
-
-const exitNotRun = 3
+func main() { benchpage.Main("bench-quorum", run) }
 
 // bench is one run.
 type bench struct {
@@ -63,9 +44,9 @@ type bench struct {
 	rounds                   int
 	round                    time.Duration
 
-	began  time.Time
-	text   strings.Builder // the tables
-	missed []string
+	began    time.Time
+	text     strings.Builder // the tables
+	failures benchpage.Failures
 }
 
 func run(ctx context.Context) error {
@@ -87,47 +68,35 @@ func run(ctx context.Context) error {
 		name string
 		run  func(context.Context) error
 	}{{"memory", b.inMemory}, {"processes", b.betweenProcesses}, {"peers", b.comparePeers}}
-	if *only != "" && *write {
+	switch {
+	case b.rounds < 1:
+		return errors.New("-rounds must be 1 or more")
+	case !slices.Contains([]string{"", "memory", "processes", "peers"}, *only):
+		return fmt.Errorf("-only=%s: want memory, processes or peers", *only)
+	case *only != "" && *write:
 		return errors.New("-only measures a part, -write needs all of them")
 	}
-	if b.dir, err = os.MkdirTemp("", "highwater-bench-quorum-"); err != nil {
-		return err
-	}
-	if err := b.prepare(ctx, *only); err != nil {
-		return errors.Join(err, os.RemoveAll(b.dir))
-	}
-	ran := false
-	for _, part := range parts {
-		if *only != "" && *only != part.name {
-			continue
+	return benchpage.InTempDir(ctx, "bench-quorum", func(dir string) error {
+		b.dir = dir
+		if err := b.prepare(ctx, *only); err != nil {
+			return err
 		}
-		ran = true
-		if err := part.run(ctx); err != nil {
-			return fmt.Errorf("%s: %w; the processes' logs are in %s", part.name, err, b.dir)
+		for _, part := range parts {
+			if *only != "" && *only != part.name {
+				continue
+			}
+			if err := part.run(ctx); err != nil {
+				return fmt.Errorf("%s: %w", part.name, err)
+			}
 		}
-	}
-	if err := os.RemoveAll(b.dir); err != nil {
-		return err
-	}
-	if !ran {
-		return fmt.Errorf("-only=%s: want memory, processes or peers", *only)
-	}
-	text := benchpage.Measured() + b.text.String()
-	fmt.Printf("\n%s", text)
-	if len(b.missed) > 0 {
-		return fmt.Errorf("MISSED:\n  %s", strings.Join(b.missed, "\n  "))
-	}
-	fmt.Println("benchquorum: ok, all bounds are met")
-	if *write {
-		return benchpage.Write("bench-quorum", text)
-	}
-	return nil
+		return benchpage.Report("bench-quorum", *write, b.text.String(), b.failures)
+	})
 }
 
 // prepare finds or builds what the run needs besides highwater-node.
 func (b *bench) prepare(ctx context.Context, only string) error {
 	if _, err := os.Stat("/proc/self/stat"); err != nil {
-		return fmt.Errorf("%w: memory and processor time of processes come from Linux' /proc: %w", errNotRun, err)
+		return fmt.Errorf("%w: memory and CPU time come from Linux's /proc: %w", benchpage.ErrNotRun, err)
 	}
 	if only != "" && only != "peers" {
 		return nil
@@ -136,14 +105,14 @@ func (b *bench) prepare(ctx context.Context, only string) error {
 	find.Stderr = os.Stderr
 	found, err := find.Output()
 	if err != nil {
-		return fmt.Errorf("%w: etcd is neither there nor can it be fetched or built: %w", errNotRun, err)
+		return fmt.Errorf("%w: etcd is neither there nor can it be fetched or built: %w", benchpage.ErrNotRun, err)
 	}
 	b.etcd, b.etcdload = filepath.Join(strings.TrimSpace(string(found)), "etcd"), filepath.Join(b.dir, "etcdload")
 	b.say("building hack/etcdload, which has etcd's client")
 	build := exec.CommandContext(ctx, "go", "build", "-C", "hack/etcdload", "-o", b.etcdload, ".")
 	build.Stdout, build.Stderr = os.Stderr, os.Stderr
 	if err := build.Run(); err != nil {
-		return fmt.Errorf("%w: hack/etcdload can't be built: %w", errNotRun, err)
+		return fmt.Errorf("%w: hack/etcdload can't be built: %w", benchpage.ErrNotRun, err)
 	}
 	return nil
 }
@@ -151,10 +120,4 @@ func (b *bench) prepare(ctx context.Context, only string) error {
 // say shows progress.
 func (b *bench) say(format string, args ...any) {
 	fmt.Fprintf(os.Stderr, "%4.0fs  %s\n", time.Since(b.began).Seconds(), fmt.Sprintf(format, args...))
-}
-
-// miss notes a bound that was not met. The run goes on, to show all of it.
-func (b *bench) miss(format string, args ...any) {
-	b.missed = append(b.missed, fmt.Sprintf(format, args...))
-	b.say("MISSED: %s", b.missed[len(b.missed)-1])
 }

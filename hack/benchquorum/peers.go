@@ -25,6 +25,7 @@ const (
 
 // system is one of the two that take turns.
 type system struct {
+	name      string
 	processes []*procs.Process
 	run       func(context.Context, benchload.Settings) (benchload.Result, error)
 }
@@ -84,44 +85,36 @@ func (b *bench) comparePeers(ctx context.Context) error {
 	}
 	defer peer.stop()
 
-	ours := system{run: func(ctx context.Context, s benchload.Settings) (benchload.Result, error) {
+	ours := system{name: "Highwater"}
+	ours.run = func(ctx context.Context, s benchload.Settings) (benchload.Result, error) {
 		return loadController(ctx, s, quorum.Leader)
-	}}
+	}
 	for _, n := range cluster.Voters {
 		ours.processes = append(ours.processes, n.Process)
 	}
-	etcds := system{processes: peer.members, run: func(ctx context.Context, s benchload.Settings) (benchload.Result, error) {
+	etcds := system{name: "etcd", processes: peer.members}
+	etcds.run = func(ctx context.Context, s benchload.Settings) (benchload.Result, error) {
 		return runLoad(ctx, s, b.etcdload, "-endpoint="+peer.urls[peer.leader])
-	}}
+	}
 	table := &benchpage.Table{Columns: []string{"Clients", "Commits/s", "etcd", "Ratio", "p50", "etcd", "Ratio", "p99", "etcd", "Ratio", "Server CPU per commit", "etcd", "Ratio"}}
 	for _, clients := range b.clients {
 		settings := benchload.Settings{Clients: clients, Warmup: 500 * time.Millisecond, For: b.round}
-		var a, e []measured
-		for round := range b.rounds {
-			order := []system{ours, etcds}
-			into := []*[]measured{&a, &e}
-			if round%2 == 1 {
-				slices.Reverse(order)
-				slices.Reverse(into)
-			}
-			for i, s := range order {
-				m, err := s.measure(ctx, settings)
-				if err != nil {
-					return err
-				}
-				*into[i] = append(*into[i], m)
-			}
-			last := len(a) - 1
-			b.say("  %3d clients, round %d of %d: %.0f commits/s, p50 %s; etcd %.0f, %s", clients, round+1, b.rounds,
-				a[last].PerSecond(), short(a[last].P50), e[last].PerSecond(), short(e[last].P50))
+		samples, err := benchload.InTurns(b.rounds, []system{ours, etcds}, func(round int, s system) (measured, error) {
+			m, err := s.measure(ctx, settings)
+			b.say("%3d clients, round %d, %s: %.0f/s, p50 %s", clients, round+1, s.name, m.PerSecond(), short(m.P50))
+			return m, err
+		})
+		if err != nil {
+			return err
 		}
-		b.addRow(table, clients, a, e)
+		b.addRow(table, clients, samples[0], samples[1])
 	}
-	if now, err := cluster.Quorum(ctx); err != nil {
+	now, err := cluster.Quorum(ctx)
+	if err != nil {
 		return err
-	} else if now.Leader != quorum.Leader || now.Epoch != quorum.Epoch {
-		b.miss("the quorum's leader changed under the load: epoch %d, now %d", quorum.Epoch, now.Epoch)
 	}
+	b.failures.Check(now.Leader == quorum.Leader && now.Epoch == quorum.Epoch,
+		"the quorum's leader changed under the load: epoch %d, now %d", quorum.Epoch, now.Epoch)
 	leader := peer.leader
 	if err := peer.findLeader(ctx); err != nil {
 		return err
@@ -137,14 +130,9 @@ func (b *bench) comparePeers(ctx context.Context) error {
 func (b *bench) addRow(table *benchpage.Table, clients int, ours, etcds []measured) {
 	cells := []string{strconv.Itoa(clients)}
 	ratio := func(value func(measured) float64, show func(float64) string) float64 {
-		a, e := make([]float64, len(ours)), make([]float64, len(etcds))
-		ratios := make([]float64, len(ours))
-		for i := range ours {
-			a[i], e[i] = value(ours[i]), value(etcds[i])
-			ratios[i] = a[i] / e[i]
-		}
-		r := median(ratios)
-		cells = append(cells, show(median(a)), show(median(e)), fmt.Sprintf("%.2f", r))
+		a, e := benchload.Each(ours, value), benchload.Each(etcds, value)
+		r := benchload.Median(benchload.Ratios(a, e))
+		cells = append(cells, show(benchload.Median(a)), show(benchload.Median(e)), fmt.Sprintf("%.2f", r))
 		return r
 	}
 	duration := func(f float64) string { return short(time.Duration(f)) }
@@ -153,17 +141,10 @@ func (b *bench) addRow(table *benchpage.Table, clients int, ours, etcds []measur
 	ratio(func(m measured) float64 { return float64(m.P99) }, duration)
 	ratio(func(m measured) float64 { return float64(m.processor) }, duration)
 	table.Add(cells...)
-	if latency > maxLatencyRatio {
-		b.miss("%d clients: the median commit takes %.2f times etcd's, at most %.2f", clients, latency, maxLatencyRatio)
-	}
-	if clients >= manyClients && rate < minRateRatio {
-		b.miss("%d clients: %.2f times etcd's commits a second, at least %.2f", clients, rate, minRateRatio)
-	}
-}
-
-func median(values []float64) float64 {
-	sorted := slices.Sorted(slices.Values(values))
-	return sorted[len(sorted)/2]
+	b.failures.Check(latency <= maxLatencyRatio,
+		"%d clients: the median commit takes %.2f times etcd's, above %.2f", clients, latency, maxLatencyRatio)
+	b.failures.Check(clients < manyClients || rate >= minRateRatio,
+		"%d clients: %.2f times etcd's commits per second, below %.2f", clients, rate, minRateRatio)
 }
 
 // short shows a duration with three digits.

@@ -39,6 +39,8 @@ func (b *bench) idleMemory(ctx context.Context) error {
 	resetErr := usage.ResetPeakRSS(pids)
 	before, beforeErr := usage.PeakRSS(pids[:1])
 	after, afterErr := usage.PeakRSS(pids[1:])
-	b.add("Idle RSS without a bucket", fmt.Sprintf("%.1f MB", float64(after)/1e6), fmt.Sprintf("%.1f MB in 0.2.0", float64(before)/1e6), "at most 10 MB more", after-before <= 10e6)
+	b.add("Idle RSS without a bucket", fmt.Sprintf("%.1f MB", float64(after)/1e6),
+		fmt.Sprintf("%.1f MB in 0.2.0", float64(before)/1e6))
+	b.failures.Check(after-before <= 10e6, "idle RSS has grown by more than 10 MB")
 	return errors.Join(resetErr, beforeErr, afterErr)
 }

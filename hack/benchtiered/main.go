@@ -1,4 +1,5 @@
-// Command benchtiered measures tiered storage on SeaweedFS, and fails if a goal is missed. docs/benchmarks.md describes the rows.
+// Command benchtiered measures tiered storage on SeaweedFS, and fails if a figure is outside its bound.
+// docs/benchmarks.md describes the rows.
 package main
 
 import (
@@ -6,11 +7,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"os"
-	"os/signal"
 	"path/filepath"
-	"slices"
-	"syscall"
 
 	"github.com/highwater-io/highwater/internal/testkit/benchpage"
 	"github.com/highwater-io/highwater/internal/tier/objstore/storeserver"
@@ -21,27 +18,16 @@ const (
 	rounds   = 5
 )
 
-func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-	err := run(ctx)
-	stop()
-	if errors.Is(err, storeserver.ErrNotRun) {
-		fmt.Println(err)
-		os.Exit(3)
-	} else if err != nil {
-		fmt.Fprintln(os.Stderr, "bench-tiered:", err)
-		os.Exit(1)
-	}
-}
+func main() { benchpage.Main("bench-tiered", run) }
 
 type bench struct {
 	bin, baseline, dir string
 	table              *benchpage.Table
-	missed             int
+	failures           benchpage.Failures
 }
 
-func run(ctx context.Context) (err error) {
-	b := &bench{table: &benchpage.Table{Columns: []string{"Measure", "Result", "Compared with", "Goal"}}}
+func run(ctx context.Context) error {
+	b := &bench{table: &benchpage.Table{Columns: []string{"Measure", "Result", "Compared with"}}}
 	flag.StringVar(&b.bin, "bin", "bin", "absolute path of the directory with highwater-node")
 	flag.StringVar(&b.baseline, "baseline", "", "absolute path of the directory with the highwater-node of a release without tiered storage")
 	history := flag.Int64("history", 10, "GB in the larger topic")
@@ -49,25 +35,20 @@ func run(ctx context.Context) (err error) {
 	if flag.Parse(); b.baseline == "" || *history < 2 {
 		return errors.New("-baseline is required, and -history must be at least 2")
 	}
-	if b.dir, err = os.MkdirTemp("", "highwater-bench-tiered-"); err != nil {
+	if err := benchpage.InTempDir(ctx, "bench-tiered", func(dir string) error {
+		b.dir = dir
+		return errors.Join(b.idleMemory(ctx), b.withBucket(ctx, *history))
+	}); err != nil {
 		return err
 	}
-	if err := errors.Join(b.idleMemory(ctx), b.withBucket(ctx, *history)); err != nil {
-		return fmt.Errorf("%w; the logs are in %s", err, b.dir)
-	}
-	fmt.Printf("\n%s", b.table)
-	if *write {
-		err = benchpage.Write("bench-tiered", benchpage.Measured()+b.table.String())
-	}
-	if b.missed > 0 {
-		err = errors.Join(err, fmt.Errorf("%d goals were missed", b.missed))
-	}
-	return errors.Join(err, os.RemoveAll(b.dir))
+	return benchpage.Report("bench-tiered", *write, b.table.String(), b.failures)
 }
 
 func (b *bench) withBucket(ctx context.Context, history int64) error {
 	server, err := storeserver.Start(ctx, storeserver.SeaweedFS, filepath.Join(b.dir, "store"))
-	if err != nil {
+	if errors.Is(err, storeserver.ErrNotRun) {
+		return fmt.Errorf("%w: SeaweedFS is unavailable (%w)", benchpage.ErrNotRun, err)
+	} else if err != nil {
 		return err
 	}
 	defer server.Stop()
@@ -90,13 +71,7 @@ func (b *bench) withBucket(ctx context.Context, history int64) error {
 	return errors.Join(b.remoteRead(ctx, c, small), b.manyReaders(ctx, c, large), b.newReplica(ctx, c, small, large))
 }
 
-func (b *bench) add(measure, result, comparedWith, goal string, met bool) {
-	if !met {
-		b.missed++
-		goal += " **missed**"
-	}
+func (b *bench) add(measure, result, comparedWith string) {
 	fmt.Printf("%s: %s\n", measure, result)
-	b.table.Add(measure, result, comparedWith, goal)
+	b.table.Add(measure, result, comparedWith)
 }
-
-func median(samples []float64) float64 { return slices.Sorted(slices.Values(samples))[len(samples)/2] }

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/highwater-io/highwater/hack/benchkafka/usage"
+	"github.com/highwater-io/highwater/internal/testkit/benchload"
 	"github.com/highwater-io/highwater/internal/tier/layout"
 	"github.com/highwater-io/highwater/internal/tier/objstore"
 	"github.com/highwater-io/highwater/pkg/batch"
@@ -93,21 +94,23 @@ func (b *bench) remoteRead(ctx context.Context, c *cluster, t topic) error {
 	if err := b.countRequests(ctx, c, "Requests per GB read", readers[0]); err != nil {
 		return err
 	}
-	rates := make([][]float64, len(readers))
-	for range rounds {
-		for i, read := range readers {
-			began := time.Now()
-			bytes, err := read()
-			if err != nil {
-				return err
-			}
-			rates[i] = append(rates[i], float64(bytes)/1e6/time.Since(began).Seconds())
-		}
+	rates, err := benchload.InTurns(rounds, readers, func(_ int, read func() (int64, error)) (float64, error) {
+		began := time.Now()
+		bytes, err := read()
+		return float64(bytes) / 1e6 / time.Since(began).Seconds(), err
+	})
+	if err != nil {
+		return err
 	}
-	remote, single, parallel, allocating := median(rates[0]), median(rates[1]), median(rates[2]), median(rates[3])
-	b.add(fmt.Sprintf("Remote read at %.0f MB/s", remote), fmt.Sprintf("%.0f%%", 100*remote/single), fmt.Sprintf("ranged download at %.0f MB/s", single), "at least 80%", remote >= 0.8*single)
-	b.add("The same read", fmt.Sprintf("%.0f%%", 100*remote/parallel), fmt.Sprintf("3 concurrent ranges at %.0f MB/s", parallel), "", true)
-	b.add(fmt.Sprintf("Remote read into new buffers at %.0f MB/s", allocating), fmt.Sprintf("%.0f%%", 100*allocating/single), "the single ranged download", "", true)
+	medians := benchload.Each(rates, benchload.Median)
+	remote, single, parallel, allocating := medians[0], medians[1], medians[2], medians[3]
+	b.add(fmt.Sprintf("Remote read at %.0f MB/s", remote), fmt.Sprintf("%.0f%%", 100*remote/single),
+		fmt.Sprintf("ranged download at %.0f MB/s", single))
+	b.failures.Check(remote >= 0.8*single, "the remote read has less than 80%% of the ranged download's rate")
+	b.add("The same read", fmt.Sprintf("%.0f%%", 100*remote/parallel),
+		fmt.Sprintf("3 concurrent ranges at %.0f MB/s", parallel))
+	b.add(fmt.Sprintf("Remote read into new buffers at %.0f MB/s", allocating), fmt.Sprintf("%.0f%%", 100*allocating/single),
+		"the single ranged download")
 	return nil
 }
 
@@ -126,8 +129,9 @@ func (b *bench) manyReaders(ctx context.Context, c *cluster, t topic) error {
 	}
 	began, err := time.Now(), group.Wait()
 	peak, rssErr := usage.PeakRSS(broker)
-	b.add(fmt.Sprintf("Peak RSS with %d readers at %.0f MB/s in total", readers, float64(t.bytes)/1e6/time.Since(began).Seconds()), fmt.Sprintf("%d MiB", peak>>20), "",
-		"at most 512 MiB", peak <= memoryLimit)
+	b.add(fmt.Sprintf("Peak RSS with %d readers at %.0f MB/s in total", readers, float64(t.bytes)/1e6/time.Since(began).Seconds()),
+		fmt.Sprintf("%d MiB", peak>>20), "")
+	b.failures.Check(peak <= memoryLimit, "the peak RSS exceeds the memory limit of %d MiB", memoryLimit>>20)
 	return errors.Join(err, rssErr)
 }
 
@@ -149,6 +153,6 @@ func (b *bench) countRequests(ctx context.Context, c *cluster, measure string, w
 			parts = append(parts, fmt.Sprintf("%.0f %s", perGB, strings.ToUpper(operations[i])))
 		}
 	}
-	b.add(measure, strings.Join(parts, ", "), "", "", true)
+	b.add(measure, strings.Join(parts, ", "), "")
 	return errors.Join(err, workErr)
 }

@@ -4,25 +4,26 @@ import (
 	"context"
 	"fmt"
 	"time"
+
+	"github.com/highwater-io/highwater/internal/testkit/benchload"
 )
 
 // newReplica measures from the reassignment until the replica is in the ISR.
 func (b *bench) newReplica(ctx context.Context, c *cluster, small, large topic) error {
-	var seconds [2][]float64
-	for range rounds {
-		for i, t := range []topic{small, large} {
-			began := time.Now()
-			if err := c.reassign(ctx, t, 0, 1); err != nil {
-				return err
-			}
-			seconds[i] = append(seconds[i], time.Since(began).Seconds())
-			if err := c.reassign(ctx, t, 0); err != nil {
-				return err
-			}
+	seconds, err := benchload.InTurns(rounds, []topic{small, large}, func(_ int, t topic) (float64, error) {
+		began := time.Now()
+		if err := c.reassign(ctx, t, 0, 1); err != nil {
+			return 0, err
 		}
+		took := time.Since(began)
+		return took.Seconds(), c.reassign(ctx, t, 0)
+	})
+	if err != nil {
+		return err
 	}
-	short, long := median(seconds[0]), median(seconds[1])
+	short, long := benchload.Median(seconds[0]), benchload.Median(seconds[1])
 	b.add(fmt.Sprintf("New replica in sync with %.0f GB of history", float64(large.bytes)/gigabyte), fmt.Sprintf("%.2f s", long),
-		fmt.Sprintf("%.2f s with 1 GB", short), "the same, within 25%", long <= 1.25*short)
+		fmt.Sprintf("%.2f s with 1 GB", short))
+	b.failures.Check(long <= 1.25*short, "the longer history slows a new replica by more than 25%%")
 	return nil
 }

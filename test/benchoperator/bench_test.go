@@ -63,7 +63,7 @@ func TestCountWrites(t *testing.T) {
 	}
 }
 
-func TestMissedGoalsAreReported(t *testing.T) {
+func TestExceededBoundsAreReported(t *testing.T) {
 	met := results{partitions: 1000, operator: cost{5, 8}, bare: cost{4, 8}, timedWrites: 950, creation: 900}
 	slow := results{partitions: 2000, operator: cost{6, 8}, bare: cost{4, 8}, timedWrites: 1950, idleWrites: 1}
 	unfair := results{partitions: 1000, operator: cost{4, 6}, bare: cost{4, 8}, timedWrites: 1900, lateWrites: 100}
@@ -74,7 +74,7 @@ func TestMissedGoalsAreReported(t *testing.T) {
 		t.Errorf("missed %q", missed)
 	}
 	table, missed := tabulate([]results{met, slow})
-	if len(missed) != 3 || !strings.Contains(table.String(), "bare client | 1.25 | 1.50 | 1.25 | MISSED |") {
+	if len(missed) != 3 || !strings.Contains(table.String(), "bare client | 1.25 | 1.50 |\n") {
 		t.Errorf("missed %q in\n%s", missed, table.String())
 	}
 	if _, missed := tabulate([]results{{partitions: 1000}}); len(missed) == 0 || !strings.Contains(missed[0], "time relative") {

@@ -1,5 +1,5 @@
 // Command benchoperator measures how the operator keeps status current with thousands of Partitions, on a local cluster
-// with a real API server and real nodes. It exits with 1 if a goal is missed. With -write, it also updates
+// with a real API server and real nodes. It exits with 1 if a bound is exceeded. With -write, it also updates
 // docs/benchmarks.md.
 //
 // Half of the Partitions are standalone and half belong to Topics, in topics of 50 with 3 replicas. Min ISR is 3 on
@@ -20,8 +20,8 @@
 //   - In turns: Another broker is killed. From the metadata record on, the operator runs for 250 ms and is then
 //     suspended with SIGSTOP while the bare client writes as many statuses. A turn counts until its last status
 //     arrives, and is followed by a rest of 100 ms, during which the operator's timers still run. Both sides thus share
-//     changes in the machine's speed and the API server's garbage collections, which outweigh the goal's margin.
-//   - Order: Writes in flight cannot be recalled, so the goal allows 4 rounds of them. In arrival order, nearly every
+//     changes in the machine's speed and the API server's garbage collections, which outweigh the bound's margin.
+//   - Order: Writes in flight cannot be recalled, so the bound allows 4 rounds of them. In arrival order, nearly every
 //     Partition could be ahead.
 //   - Another ReplicaSet: About every second, its metadata changes; the delay lasts from the request until its
 //     Partition or its counts show that. The frozen ReplicaSet's node gets SIGSTOP, and then 64 new Partitions.
@@ -34,15 +34,11 @@ package main
 
 import (
 	"context"
-	"errors"
 	"flag"
 	"fmt"
-	"os"
-	"os/signal"
 	"runtime"
 	"strconv"
 	"strings"
-	"syscall"
 
 	"github.com/go-logr/logr"
 	"k8s.io/klog/v2"
@@ -54,24 +50,14 @@ import (
 const (
 	minPartitions = 1000
 	maxPartitions = 20000
-	exitNotRun    = 3
 )
 
-func main() {
-	if runtime.GOOS != "linux" {
-		fmt.Println("NOT RUN: the benchmark reads memory and CPU usage from Linux's /proc")
-		os.Exit(exitNotRun)
-	}
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-	err := run(ctx)
-	stop()
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "benchoperator:", err)
-		os.Exit(1)
-	}
-}
+func main() { benchpage.Main("bench-operator", run) }
 
 func run(ctx context.Context) error {
+	if runtime.GOOS != "linux" {
+		return fmt.Errorf("%w: the benchmark reads memory and CPU usage from Linux's /proc", benchpage.ErrNotRun)
+	}
 	partitions := flag.String("partitions", "1000,10000", "comma-separated numbers of Partitions; each gets a new cluster")
 	bin := flag.String("bin", "bin", "directory with highwater-node and highwater-operator")
 	write := flag.Bool("write", false, "put the table into "+benchpage.Page)
@@ -91,18 +77,8 @@ func run(ctx context.Context) error {
 		}
 		all = append(all, r)
 	}
-	table, missed := tabulate(all)
-	text := benchpage.Measured() + table.String()
-	fmt.Print("\n", text)
-	if *write {
-		if err := benchpage.Write("bench-operator", text); err != nil {
-			return err
-		}
-	}
-	if len(missed) > 0 {
-		return errors.New("missed goals:\n  " + strings.Join(missed, "\n  "))
-	}
-	return nil
+	table, failures := tabulate(all)
+	return benchpage.Report("bench-operator", *write, table.String(), failures)
 }
 
 func parseSizes(text string) (sizes []int, _ error) {

@@ -26,14 +26,14 @@ type results struct {
 	peakMB                                         float64
 }
 
-// row is a figure and its goal. A negative limit means that there is no goal.
+// row is a figure and its upper bound.
 type row struct {
 	name, format string
 	limit        float64
 	value        func(results) float64
 }
 
-const noGoal = -1
+const noLimit = -1
 
 var rows = []row{
 	{"ReplicaSet status after a broker is killed", "%.2f s", 1, func(r results) float64 { return r.setDelay }},
@@ -56,35 +56,29 @@ var rows = []row{
 	{"Control: relative time, corrected for API server CPU", "%.2f", 1.25, func(r results) float64 {
 		return r.operator.time / r.bare.time * max(1, r.bare.serverCPU/r.operator.serverCPU)
 	}},
-	{"Creation: time for all Partitions", "%.1f s", noGoal, func(r results) float64 { return r.creation }},
-	{"Mass change: time until all statuses agree", "%.1f s", noGoal, func(r results) float64 { return r.mass }},
-	{"In turns: operator's time", "%.1f s", noGoal, func(r results) float64 { return r.operator.time }},
-	{"In turns: bare client's time", "%.1f s", noGoal, func(r results) float64 { return r.bare.time }},
-	{"In turns: operator CPU per status", "%.2f ms", noGoal, func(r results) float64 { return 1000 * r.operatorCPU / r.timedWrites }},
-	{"In turns: API server CPU per status", "%.2f ms", noGoal, func(r results) float64 { return 1000 * r.operator.serverCPU / r.timedWrites }},
+	{"Creation: time for all Partitions", "%.1f s", noLimit, func(r results) float64 { return r.creation }},
+	{"Mass change: time until all statuses agree", "%.1f s", noLimit, func(r results) float64 { return r.mass }},
+	{"In turns: operator's time", "%.1f s", noLimit, func(r results) float64 { return r.operator.time }},
+	{"In turns: bare client's time", "%.1f s", noLimit, func(r results) float64 { return r.bare.time }},
+	{"In turns: operator CPU per status", "%.2f ms", noLimit, func(r results) float64 { return 1000 * r.operatorCPU / r.timedWrites }},
+	{"In turns: API server CPU per status", "%.2f ms", noLimit, func(r results) float64 { return 1000 * r.operator.serverCPU / r.timedWrites }},
 }
 
-// tabulate returns a table with a column for each cluster, and the goals that were missed.
-func tabulate(all []results) (table benchpage.Table, missed []string) {
+// tabulate returns a table with a column for each cluster, and the figures above their bounds.
+func tabulate(all []results) (table benchpage.Table, failures benchpage.Failures) {
 	table.Columns = []string{"Partitions"}
 	for _, r := range all {
 		table.Columns = append(table.Columns, fmt.Sprint(r.partitions))
 	}
-	table.Columns = append(table.Columns, "goal, at most", "verdict")
 	for _, row := range rows {
-		cells, goal, verdict := []string{row.name}, "", ""
-		if row.limit != noGoal {
-			goal, verdict = fmt.Sprintf(row.format, row.limit), "met"
-		}
+		cells := []string{row.name}
 		for _, r := range all {
 			value := row.value(r)
 			cells = append(cells, fmt.Sprintf(row.format, value))
-			if met := value <= row.limit; row.limit != noGoal && !met {
-				verdict = "MISSED"
-				missed = append(missed, fmt.Sprintf("%s, %d Partitions: "+row.format+", goal %s", row.name, r.partitions, value, goal))
-			}
+			failures.Check(row.limit == noLimit || value <= row.limit,
+				"%s, %d Partitions: "+row.format+", above "+row.format, row.name, r.partitions, value, row.limit)
 		}
-		table.Add(append(cells, goal, verdict)...)
+		table.Add(cells...)
 	}
-	return table, missed
+	return table, failures
 }

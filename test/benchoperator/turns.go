@@ -28,7 +28,7 @@ func (c *cost) add(turn cost) {
 }
 
 // compareWithBareClient times a mass change in which the operator and the bare client take turns. A shared machine's speed
-// drifts by more than the goal's margin within a minute, so 2 consecutive phases could not be compared.
+// drifts by more than the bound's margin within a minute, so 2 consecutive phases could not be compared.
 func (b *bench) compareWithBareClient(ctx context.Context, healthy, degraded snapshot) error {
 	if err := errors.Join(b.awaitHealthy(ctx, b.results.partitions), b.stopOperator()); err != nil {
 		return err

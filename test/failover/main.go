@@ -1,6 +1,6 @@
 // Command failover measures how long clients wait when a node dies or leaves: real processes with default settings, a
-// producer and an administrator with default settings, and the times as these see them. It fails when a goal of the
-// design is missed. KILLS and SEED are flags here.
+// producer and an administrator with default settings, and the times as these see them. It fails when a time exceeds
+// its bound. KILLS and SEED are flags here.
 package main
 
 import (
@@ -9,35 +9,26 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
-	"os"
-	"os/signal"
 	"path/filepath"
-	"syscall"
+	"slices"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/testkit/benchload"
 	"github.com/highwater-io/highwater/internal/testkit/benchpage"
 )
 
-func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-	err := run(ctx)
-	stop()
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "bench-failover:", err)
-		os.Exit(1)
-	}
-}
+func main() { benchpage.Main("bench-failover", run) }
 
 type bench struct {
 	bin, dir string
 	kills    int
 	random   *rand.Rand
 	table    *benchpage.Table
-	missed   []error
+	failures benchpage.Failures
 }
 
 func run(ctx context.Context) error {
-	b := &bench{table: &benchpage.Table{Columns: []string{"Fault", "Samples", "Min", "p50", "p90", "p99", "Max", "Goal"}}}
+	b := &bench{table: &benchpage.Table{Columns: []string{"Fault", "Samples", "Min", "p50", "p90", "p99", "Max"}}}
 	bin := flag.String("bin", "bin", "directory with highwater-node")
 	write := flag.Bool("write", false, "put the table into "+benchpage.Page)
 	only := flag.String("only", "", "one part: leader, both, quorum, stop or reset")
@@ -47,6 +38,8 @@ func run(ctx context.Context) error {
 	switch {
 	case b.kills < 1:
 		return errors.New("-kills must be 1 or more")
+	case !slices.Contains([]string{"", "leader", "both", "quorum", "stop", "reset"}, *only):
+		return fmt.Errorf("-only=%s: want leader, both, quorum, stop or reset", *only)
 	case *write && *only != "":
 		return errors.New("-only measures a part, -write needs all of them")
 	}
@@ -58,40 +51,27 @@ func run(ctx context.Context) error {
 	if b.bin, err = filepath.Abs(*bin); err != nil {
 		return err
 	}
-	if b.dir, err = os.MkdirTemp("", "highwater-bench-failover-"); err != nil {
-		return err
-	}
 	fmt.Printf("KILLS=%d SEED=%d\n", b.kills, *seed)
-	began := time.Now()
-	for _, part := range []struct {
+	parts := []struct {
 		name string
 		run  func(context.Context, *cluster) error
 		made func(context.Context, *bench, string) (*cluster, error)
 	}{
 		{"leader", b.killLeaders, dedicated}, {"quorum", b.killQuorumLeaders, dedicated}, {"stop", b.stopLeaders, dedicated},
 		{"both", b.killBoth, combined}, {"stop", b.stopBoth, combined}, {"reset", b.resetConnections, proxied},
-	} {
-		if *only != "" && *only != part.name {
-			continue
+	}
+	return benchpage.InTempDir(ctx, "bench-failover", func(dir string) error {
+		b.dir = dir
+		for _, part := range parts {
+			if *only != "" && *only != part.name {
+				continue
+			}
+			if err := b.part(ctx, part.name, part.made, part.run); err != nil {
+				return fmt.Errorf("%s: %w", part.name, err)
+			}
 		}
-		if err := b.part(ctx, part.name, part.made, part.run); err != nil {
-			return fmt.Errorf("%s: %w; the nodes' logs are in %s", part.name, err, b.dir)
-		}
-	}
-	if len(b.table.Rows) == 0 {
-		return errors.Join(fmt.Errorf("-only=%s: want leader, both, quorum, stop or reset", *only), os.RemoveAll(b.dir))
-	}
-	text := b.table.String()
-	fmt.Printf("\n%s\n%d s\n", text, int(time.Since(began).Seconds()))
-	if err := errors.Join(b.missed...); err != nil {
-		return fmt.Errorf("%w; the nodes' logs are in %s", err, b.dir)
-	}
-	if *write {
-		if err := benchpage.Write("bench-failover", benchpage.Measured()+text+"\n"); err != nil {
-			return err
-		}
-	}
-	return os.RemoveAll(b.dir)
+		return benchpage.Report("bench-failover", *write, b.table.String(), b.failures)
+	})
 }
 
 func (b *bench) part(ctx context.Context, name string, made func(context.Context, *bench, string) (*cluster, error), f func(context.Context, *cluster) error) error {
@@ -114,20 +94,16 @@ func (b *bench) moment(ctx context.Context, least time.Duration) {
 	}
 }
 
-// row adds what was measured; which of it is held against the goal is said by name.
-func (b *bench) row(what string, times *times, of string, goal time.Duration) {
-	got := times.median()
-	if of == "max" {
-		got = times.max()
-	}
-	b.add(what, times, fmt.Sprintf("%s below %s", of, ms(goal)))
-	if got >= goal {
-		b.missed = append(b.missed, fmt.Errorf("%s: the %s is %s, the goal is %s", what, of, ms(got), ms(goal)))
-	}
+// row adds a fault's times, and checks that their quantile q is below the bound.
+func (b *bench) row(fault string, times []time.Duration, q float64, bound time.Duration) {
+	b.add(fault, times)
+	got := benchload.Quantile(times, q)
+	b.failures.Check(got < bound, "%s: p%.0f is %s, not below %s", fault, 100*q, ms(got), ms(bound))
 }
 
-func (b *bench) add(what string, times *times, goal string) {
-	b.table.Add(what, fmt.Sprint(len(times.all)), ms(times.at(0)), ms(times.at(50)), ms(times.at(90)), ms(times.at(99)), ms(times.max()), goal)
+func (b *bench) add(fault string, times []time.Duration) {
+	at := func(q float64) string { return ms(benchload.Quantile(times, q)) }
+	b.table.Add(fault, fmt.Sprint(len(times)), at(0), at(0.5), at(0.9), at(0.99), at(1))
 }
 
 func ms(d time.Duration) string { return fmt.Sprintf("%d ms", d.Milliseconds()) }

@@ -14,11 +14,14 @@ import (
 
 // What a fail-over may cost a client.
 const (
-	leaderGoal = 3 * time.Second
-	bothGoal   = 5 * time.Second
-	quorumGoal = 1500 * time.Millisecond
-	stopGoal   = 200 * time.Millisecond
+	leaderBound = 3 * time.Second
+	bothBound   = 5 * time.Second
+	quorumBound = 1500 * time.Millisecond
+	stopBound   = 200 * time.Millisecond
 )
+
+// The quantiles that the bounds apply to.
+const median, maximum = 0.5, 1
 
 // steadyFor is for how long acknowledgements must have come again for a gap to be over.
 const steadyFor = 400 * time.Millisecond
@@ -64,22 +67,22 @@ func (b *bench) round(ctx context.Context, c *cluster, n *nodes.Node, before tim
 }
 
 func (b *bench) killLeaders(ctx context.Context, c *cluster) error {
-	var gaps times
+	var gaps []time.Duration
 	for i := range b.kills {
 		n := c.data[i%len(c.data)]
 		gap, err := b.round(ctx, c, n, settled, n.Kill)
 		if err != nil {
 			return err
 		}
-		gaps.add(gap)
+		gaps = append(gaps, gap)
 		say("%d of %d: leader %d killed: a gap of %s", i+1, b.kills, n.ID, ms(gap))
 	}
-	b.row("kill -9 of a partition leader: gap in acks", &gaps, "median", leaderGoal)
+	b.row("kill -9 of a partition leader: gap in acks", gaps, median, leaderBound)
 	return nil
 }
 
 func (b *bench) killBoth(ctx context.Context, c *cluster) error {
-	var gaps times
+	var gaps []time.Duration
 	for i := range b.kills {
 		q, err := c.AwaitQuorum(ctx, 30*time.Second)
 		if err != nil {
@@ -89,10 +92,10 @@ func (b *bench) killBoth(ctx context.Context, c *cluster) error {
 		if err != nil {
 			return err
 		}
-		gaps.add(gap)
+		gaps = append(gaps, gap)
 		say("%d of %d: node %d killed, which led the quorum too: a gap of %s", i+1, b.kills, q.Leader.ID, ms(gap))
 	}
-	b.row("kill -9 of a partition and quorum leader: gap in acks", &gaps, "median", bothGoal)
+	b.row("kill -9 of a partition and quorum leader: gap in acks", gaps, median, bothBound)
 	return nil
 }
 
@@ -108,7 +111,7 @@ func (b *bench) stopBoth(ctx context.Context, c *cluster) error {
 }
 
 func (b *bench) stopEach(ctx context.Context, c *cluster, what string, pick func(i int) (*nodes.Node, error)) error {
-	var gaps times
+	var gaps []time.Duration
 	for i := range b.kills {
 		n, err := pick(i)
 		if err != nil {
@@ -118,16 +121,16 @@ func (b *bench) stopEach(ctx context.Context, c *cluster, what string, pick func
 		if err != nil {
 			return err
 		}
-		gaps.add(gap)
+		gaps = append(gaps, gap)
 		say("%d of %d: node %d stopped: a gap of %s", i+1, b.kills, n.ID, ms(gap))
 	}
-	b.row(what+": gap in acks", &gaps, "max", stopGoal)
+	b.row(what+": gap in acks", gaps, maximum, stopBound)
 	return nil
 }
 
 // killQuorumLeaders measures from the kill to the first acknowledgement of a write that was asked for after it.
 func (b *bench) killQuorumLeaders(ctx context.Context, c *cluster) error {
-	var waits times
+	var waits []time.Duration
 	for i := range b.kills {
 		q, err := c.AwaitQuorum(ctx, 30*time.Second)
 		if err != nil {
@@ -152,7 +155,7 @@ func (b *bench) killQuorumLeaders(ctx context.Context, c *cluster) error {
 			}
 		}
 		took := time.Since(began)
-		waits.add(took)
+		waits = append(waits, took)
 		say("%d of %d: voter %d killed, which led the quorum: a metadata write is acknowledged after %s", i+1, b.kills, q.Leader.ID, ms(took))
 		if err := q.Leader.Start(); err != nil {
 			return err
@@ -167,7 +170,7 @@ func (b *bench) killQuorumLeaders(ctx context.Context, c *cluster) error {
 			return err
 		}
 	}
-	b.row("kill -9 of the quorum leader: time to a metadata write", &waits, "median", quorumGoal)
+	b.row("kill -9 of the quorum leader: time to a metadata write", waits, median, quorumBound)
 	return nil
 }
 
@@ -204,7 +207,7 @@ func (b *bench) resetConnections(ctx context.Context, c *cluster) (err error) {
 	if err != nil {
 		return err
 	}
-	var gaps times
+	var gaps []time.Duration
 	for range b.kills {
 		b.moment(ctx, shortly)
 		began := time.Now()
@@ -218,7 +221,7 @@ func (b *bench) resetConnections(ctx context.Context, c *cluster) (err error) {
 				}
 				longest = max(longest, gap)
 			}
-			gaps.add(longest)
+			gaps = append(gaps, longest)
 			return nil
 		}); err != nil {
 			return err
@@ -229,13 +232,7 @@ func (b *bench) resetConnections(ctx context.Context, c *cluster) (err error) {
 		return err
 	}
 	say("%d times all connections were reset; leader epochs %v, then %v", b.kills, before, after)
-	fenced := 0
-	for i := range before {
-		fenced += int(after[i] - before[i])
-	}
-	b.add("Reset of all connections of healthy nodes: gap in acks", &gaps, fmt.Sprintf("none fenced (actual: %d)", fenced))
-	if !slices.Equal(before, after) {
-		b.missed = append(b.missed, fmt.Errorf("connections were reset and somebody was fenced: leader epochs %v, then %v", before, after))
-	}
+	b.add("Reset of all connections of healthy nodes: gap in acks", gaps)
+	b.failures.Check(slices.Equal(before, after), "a reset fenced a broker: leader epochs %v, then %v", before, after)
 	return nil
 }

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/testkit/benchpage"
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
 	"github.com/highwater-io/highwater/test/devcluster"
 	"github.com/highwater-io/highwater/test/kafkajars"
@@ -22,6 +23,7 @@ const patience, timeout = 4 * time.Minute, 30 * time.Minute
 
 func main() {
 	bench := flag.Bool("bench", false, "compare the throughput and CPU of a Mirror with those of MirrorMaker 2 instead")
+	write := flag.Bool("write", false, "with -bench, put the table into "+benchpage.Page)
 	(&devcluster.Proof{
 		// The fault proxies would use half as much CPU as the brokers, and only kills are needed.
 		Name: "kafka-mirror", Options: devcluster.Options{MaxBackoff: time.Second, DirectPeers: true},
@@ -32,17 +34,18 @@ func main() {
 			}
 			return err
 		},
-		Run: func(ctx context.Context, p *devcluster.Proof) error { return run(ctx, p, *bench) },
+		Run: func(ctx context.Context, p *devcluster.Proof) error { return run(ctx, p, *bench, *write) },
 	}).Main()
 }
 
-func run(ctx context.Context, p *devcluster.Proof, bench bool) (err error) {
+func run(ctx context.Context, p *devcluster.Proof, bench, write bool) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(timeout))
 	defer cancel()
 	m := &migration{Proof: p, groups: []*group{{id: "billing", topic: plain}, {id: "audit", topic: transactional}}}
 	work, env := m.migrate, []string(nil)
 	if bench {
-		work, env = m.benchmark, []string{"KAFKA_JVM=server"}
+		work = func(ctx context.Context) error { return m.benchmark(ctx, write) }
+		env = []string{"KAFKA_JVM=server"}
 	}
 	if m.source, err = newKafka(ctx, filepath.Join(filepath.Dir(p.Dir), "kafka"), env); err != nil {
 		return err

@@ -70,7 +70,7 @@ func New(ctx context.Context, options Options) (*Cluster, error) {
 		return nil, err
 	}
 	switch c.System {
-	case report.Highwater:
+	case report.Highwater, report.Release:
 		err = c.configureHighwater()
 	case report.Kafka:
 		err = c.configureKafka(ctx)

@@ -41,7 +41,7 @@ func (d disturbed) open(ctx context.Context, target Target) (_ Session, err erro
 	if d.producer, err = newProducer(ctx, target, 12, randomValues()); err != nil {
 		return nil, err
 	}
-	// A slow first second would raise the undisturbed latency, in favor of the goal.
+	// A slow first second would raise the undisturbed latency, and hide the disturbance.
 	_, err = d.produceDuring(ctx, d.pause)
 	return d, err
 }

@@ -18,7 +18,7 @@ const (
 	TLS
 	Unstarted // the workload starts its own clusters
 	Crowded   // for one workload, whose partitions would take long to delete and are discarded with the clusters
-	Alone     // like Crowded, with only Highwater running
+	Alone     // like Crowded, with only Highwater and its release running
 )
 
 // Workload is one kind of load.
@@ -27,7 +27,7 @@ type Workload struct {
 	Stage Stage
 	// Floor is set if the floor can run it.
 	Floor bool
-	// HighwaterOnly is set if no other system runs it.
+	// HighwaterOnly is set if only Highwater and its release run it.
 	HighwaterOnly bool
 	// Java is set if its client needs Kafka's jars.
 	Java bool
@@ -43,7 +43,8 @@ type Workload struct {
 
 // RunsOn reports whether a system can run the workload.
 func (w Workload) RunsOn(system report.System) bool {
-	return system == report.Highwater || system == report.Kafka && !w.HighwaterOnly || system == report.Floor && w.Floor
+	return system == report.Highwater || system == report.Release ||
+		system == report.Kafka && !w.HighwaterOnly || system == report.Floor && w.Floor
 }
 
 // Target is the system under test.

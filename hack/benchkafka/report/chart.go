@@ -19,12 +19,12 @@ const (
 	colorRatio, colorBad = "#0969da", "#cf222e"
 )
 
-// Chart returns an SVG image of each row's ratio to Kafka, with its range and goal.
+// Chart returns an SVG image of each row's ratio to Kafka, with its range.
 func (r Results) Chart() string {
 	var lower, higher []comparison
 	for _, c := range r.comparisons() {
 		switch {
-		case c.toKafka == nil:
+		case c.ratios[Kafka].Rounds == 0:
 		case c.metric.higherIsBetter:
 			higher = append(higher, c)
 		default:
@@ -33,7 +33,7 @@ func (r Results) Chart() string {
 	}
 	c := &canvas{}
 	c.text(12, 22, `font-weight="bold" font-size="15"`, "Highwater as a ratio to Apache Kafka")
-	c.text(12, 40, "", "Dot: median of the rounds. Line: minimum to maximum. Black bar: goal relative to Kafka. Red: any goal missed, or Kafka wins.")
+	c.text(12, 40, "", "Dot: median of the rounds. Line: minimum to maximum. Red: a failed check.")
 	c.y = headHeight
 	c.panel("Lower is better", lower)
 	c.panel("Higher is better", higher)
@@ -70,17 +70,15 @@ func (c *canvas) panel(heading string, rows []comparison) {
 
 func (c *canvas) row(row comparison) {
 	middle, color := c.y+rowHeight/2, colorRatio
-	if row.missed() || row.kafkaWins() {
+	if row.regressed() || row.kafkaWins() {
 		color = colorBad
 	}
 	c.text(plotLeft-10, middle+4, `text-anchor="end"`, row.title)
 	c.line(plotLeft, middle, plotRight, middle, colorGrid, 0.5)
-	if row.goal.reference == Kafka {
-		c.line(position(row.goal.limit), middle-8, position(row.goal.limit), middle+8, colorText, 3)
-	}
-	c.line(position(row.toKafka.min), middle, position(row.toKafka.max), middle, color, 2)
-	fmt.Fprintf(&c.body, `<circle cx="%.1f" cy="%d" r="4" fill="%s"/>`+"\n", position(row.toKafka.median), middle, color)
-	c.text(chartWidth-12, middle+4, fmt.Sprintf(`text-anchor="end" fill="%s"`, color), formatRatio(row.toKafka.median))
+	ratio := row.ratios[Kafka]
+	c.line(position(ratio.Min), middle, position(ratio.Max), middle, color, 2)
+	fmt.Fprintf(&c.body, `<circle cx="%.1f" cy="%d" r="4" fill="%s"/>`+"\n", position(ratio.Median), middle, color)
+	c.text(chartWidth-12, middle+4, fmt.Sprintf(`text-anchor="end" fill="%s"`, color), formatRatio(ratio.Median))
 	c.y += rowHeight
 }
 

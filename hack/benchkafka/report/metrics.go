@@ -12,11 +12,11 @@ type metric struct {
 	value          func(Sample) float64
 	format         func(float64) string
 	higherIsBetter bool
-	// noFloor is set if the floor does not minimize the figure.
-	noFloor bool
+	// memory is set for a size, which the floor does not minimize.
+	memory bool
 	// relative is set if the figure compares a system with itself, so that a ratio between systems would mislead.
 	relative bool
-	// highwaterOnly is set if no other system has the figure.
+	// highwaterOnly is set if only Highwater and its release have the figure.
 	highwaterOnly bool
 }
 
@@ -25,13 +25,13 @@ var (
 	p50        = metric{value: func(s Sample) float64 { return float64(s.P50) }, format: formatNanoseconds}
 	p99        = metric{value: func(s Sample) float64 { return float64(s.P99) }, format: formatNanoseconds}
 	elapsed    = metric{value: func(s Sample) float64 { return float64(s.Elapsed) }, format: formatNanoseconds}
-	rss        = metric{value: func(s Sample) float64 { return float64(s.PeakRSS) }, format: formatBytes, noFloor: true}
+	rss        = metric{value: func(s Sample) float64 { return float64(s.PeakRSS) }, format: formatBytes, memory: true}
 	throughput = metric{value: Sample.perSecond, format: formatRate, higherIsBetter: true}
 	slowdown   = metric{value: Sample.slowdown, format: formatFactor, relative: true}
 	// elapsedFactor is for a row with a baseline.
 	elapsedFactor = metric{value: elapsed.value, format: formatFactor, relative: true}
 	nodeLoad      = metric{value: Sample.nodeLoad, format: formatLoad, highwaterOnly: true}
-	nodeRSS       = metric{value: rss.value, format: formatMebibytes, highwaterOnly: true}
+	nodeRSS       = metric{value: rss.value, format: formatMebibytes, memory: true, highwaterOnly: true}
 )
 
 // significant formats a value with the given number of significant digits, or more if its integer part is longer.

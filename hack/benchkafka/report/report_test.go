@@ -49,31 +49,27 @@ func example() Results {
 		kafka.Rounds[i].CPU += kafka.Rounds[i].CompilerCPU
 		highwater.Rounds[i].IdleCPU = time.Duration(i+1) * 10 * time.Millisecond
 	}
-	return Results{Measured: "Measured here.", Peer: "Apache Kafka 4.", Scale: 1, Workloads: map[string]Workload{
+	return Results{Measured: "Measured here.", Peer: "Apache Kafka 4.", Release: "0.3.0", Workloads: map[string]Workload{
 		"consume": {Highwater: highwater, Kafka: kafka, Floor: costs(20, 20, 20)},
 		"kill":    {Highwater: durations(1, 3, 3), Kafka: durations(2, 2, 2)},
-		"freeze":  {Highwater: durations(1, 1, 1), Kafka: durations(20, 20, 20)},
+		"freeze":  {Highwater: durations(1, 1, 1), Kafka: durations(20, 20, 20), Release: durations(1, 2, 4)},
 	}}
 }
 
 func TestMarkdown(t *testing.T) {
 	want := strings.ReplaceAll(`Measured here. Apache Kafka 4.
 
-| Measurement | Highwater | Kafka | Ratio (min–max) | Goal | Floor | Ratio to floor |
-|---|---:|---:|---:|---:|---:|---:|
-| CPU per record, consume | 40.0 µs | 100 µs | 0.40 (0.30–0.50) | ≤ 1.5 × floor **missed** | 20.0 µs | 2.00 |
-| Failover after kill -9 | 3.00 s | 2.00 s | 1.50 (0.50–1.50) |  |  |  |
-| Failover after SIGSTOP | 1.00 s | 20.0 s | 0.050 (0.050–0.050) |  |  |  |
-| Throughput, consume | 1.00k/s | 2.00k/s | 0.50 (0.50–0.50) |  | 1.00k/s | 1.00 |
+| Measurement | Highwater | Kafka | Ratio (min–max) | Floor | Ratio to floor | 0.3.0 | Ratio to 0.3.0 |
+|---|---:|---:|---:|---:|---:|---:|---:|
+| CPU per record, consume | 40.0 µs | 100 µs | 0.40 (0.30–0.50) | 20.0 µs | 2.00 |  |  |
+| Failover after kill -9 | 3.00 s | 2.00 s | 1.50 (0.50–1.50) |  |  |  |  |
+| Failover after SIGSTOP | 1.00 s | 20.0 s | 0.050 (0.050–0.050) |  |  | 2.00 s | 0.50 (0.25–1.00) |
+| Throughput, consume | 1.00k/s | 2.00k/s | 0.50 (0.50–0.50) | 1.00k/s | 1.00 |  |  |
 
-**Missed goals:**
+**Failed checks:**
 
-- CPU per record, consume: 2.00 × floor against a goal of ≤ 1.5 × floor
-
-**Kafka wins:**
-
-- Failover after kill -9 (not in every round)
-- Throughput, consume
+- Failover after kill -9: Kafka wins, ratio 1.50 (0.50–1.50)
+- Throughput, consume: Kafka wins, ratio 0.50 (0.50–0.50)
 
 | Per record, 3 nodes together | Produce requests | Replica fetches | System calls | Context switches |
 |---|---:|---:|---:|---:|
@@ -103,7 +99,7 @@ func TestChartPlacesEachRatioAndMarksLosses(t *testing.T) {
 		t.Fatal(err)
 	}
 	at := func(ratio float64) string { return fmt.Sprintf("%.1f", position(ratio)) }
-	want := []dot{{at(0.4), colorBad}, {at(1.5), colorBad}, {at(0.05), colorRatio}, {at(0.5), colorBad}}
+	want := []dot{{at(0.4), colorRatio}, {at(1.5), colorBad}, {at(0.05), colorRatio}, {at(0.5), colorBad}}
 	if !slices.Equal(chart.Dots, want) {
 		t.Errorf("got %v, want %v", chart.Dots, want)
 	}

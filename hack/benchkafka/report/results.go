@@ -12,10 +12,12 @@ const (
 	Highwater System = "highwater"
 	Kafka     System = "kafka"
 	Floor     System = "floor"
+	// Release is an earlier Highwater, which the checkout must keep up with.
+	Release System = "release"
 )
 
 // Systems returns all systems.
-func Systems() []System { return []System{Highwater, Kafka, Floor} }
+func Systems() []System { return []System{Highwater, Release, Kafka, Floor} }
 
 // Results is everything that a run measured. Durations are nanoseconds in JSON.
 type Results struct {
@@ -23,6 +25,8 @@ type Results struct {
 	Measured string `json:"measured"`
 	// Peer names the versions of Kafka and Java.
 	Peer string `json:"peer,omitempty"`
+	// Release names the release or commit that ran as the system Release.
+	Release string `json:"release,omitempty"`
 	// Scale is the length of the rounds relative to the default.
 	Scale     float64             `json:"scale"`
 	Workloads map[string]Workload `json:"workloads"`

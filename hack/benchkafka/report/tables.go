@@ -6,10 +6,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/highwater-io/highwater/internal/testkit/benchload"
 	"github.com/highwater-io/highwater/internal/testkit/benchpage"
 )
 
-var systemTitles = map[System]string{Highwater: "Highwater", Kafka: "Kafka", Floor: "Floor"}
+var systemTitles = map[System]string{Highwater: "Highwater", Release: "Release", Kafka: "Kafka", Floor: "Floor"}
 
 // Markdown returns the tables and verdicts.
 func (r Results) Markdown() string { return r.Comparison() + r.Diagnostics() }
@@ -17,58 +18,47 @@ func (r Results) Markdown() string { return r.Comparison() + r.Diagnostics() }
 // Comparison is the part of Markdown with the results.
 func (r Results) Comparison() string {
 	text := strings.TrimSpace(r.Measured+" "+r.Peer) + "\n\n" + r.comparisonTable()
-	if slices.ContainsFunc(r.comparisons(), func(c comparison) bool { return c.judged() != nil }) {
-		text += list("Missed goals", r.Missed())
+	if !slices.ContainsFunc(r.comparisons(), comparison.judged) {
+		text += fmt.Sprintf("This run has no check for regressions, which needs %d rounds with a release.\n\n",
+			minJudgedRounds)
 	}
-	if slices.ContainsFunc(r.comparisons(), func(c comparison) bool { return c.toKafka != nil }) {
-		text += list("Kafka wins", r.kafkaWins())
-	}
-	return text
+	failures := benchpage.Failures(r.Missed())
+	return text + failures.Markdown()
 }
 
 // Diagnostics is the part of Markdown that explains the results: the work per record and the conditions of the run.
 func (r Results) Diagnostics() string { return r.countTable() + r.conditions() }
 
 func (r Results) comparisonTable() string {
-	table := benchpage.Table{Columns: []string{"Measurement", "Highwater", "Kafka", "Ratio (min–max)", "Goal", "Floor", "Ratio to floor"}}
+	table := benchpage.Table{
+		Columns: []string{"Measurement", "Highwater", "Kafka", "Ratio (min–max)", "Floor", "Ratio to floor"},
+	}
+	if r.Release != "" {
+		table.Columns = append(table.Columns, r.Release, "Ratio to "+r.Release)
+	}
 	for _, c := range r.comparisons() {
-		var ratio string
-		if c.toKafka != nil {
-			ratio = fmt.Sprintf("%s (%s–%s)", formatRatio(c.toKafka.median), formatRatio(c.toKafka.min), formatRatio(c.toKafka.max))
+		value := func(system System) string { return median(c.values[system], c.metric.format) }
+		cells := []string{
+			c.title, value(Highwater), value(Kafka), formatSpread(c.ratios[Kafka]),
+			value(Floor), median(c.ratios[Floor], formatRatio), value(Release), formatSpread(c.ratios[Release]),
 		}
-		table.Add(c.title, median(c.values[Highwater], c.metric.format), median(c.values[Kafka], c.metric.format), ratio, c.verdict(),
-			median(c.values[Floor], c.metric.format), median(c.toFloor, formatRatio))
+		table.Add(cells[:len(table.Columns)]...)
 	}
 	return table.String()
 }
 
-func median(s *spread, format func(float64) string) string {
-	if s == nil {
+func median(s benchload.Spread, format func(float64) string) string {
+	if s.Rounds == 0 {
 		return ""
 	}
-	return format(s.median)
+	return format(s.Median)
 }
 
-func (r Results) kafkaWins() []string {
-	var wins []string
-	for _, c := range r.comparisons() {
-		if !c.kafkaWins() {
-			continue
-		}
-		if c.toKafka.min <= 1 && 1 <= c.toKafka.max {
-			wins = append(wins, c.title+" (not in every round)")
-		} else {
-			wins = append(wins, c.title)
-		}
+func formatSpread(ratio benchload.Spread) string {
+	if ratio.Rounds == 0 {
+		return ""
 	}
-	return wins
-}
-
-func list(heading string, items []string) string {
-	if len(items) == 0 {
-		return fmt.Sprintf("**%s:** none.\n\n", heading)
-	}
-	return fmt.Sprintf("**%s:**\n\n- %s\n\n", heading, strings.Join(items, "\n- "))
+	return fmt.Sprintf("%s (%s–%s)", formatRatio(ratio.Median), formatRatio(ratio.Min), formatRatio(ratio.Max))
 }
 
 // countTable shows what the servers do per record in the workloads that have a counted round.
@@ -97,7 +87,7 @@ func (r Results) countTable() string {
 // conditions reports how far the systems were warmed up, and how much the idle ones disturbed the measured one.
 func (r Results) conditions() string {
 	var sentences []string
-	for _, system := range []System{Highwater, Kafka} {
+	for _, system := range []System{Highwater, Release, Kafka} {
 		if sentence := r.warmup(system); sentence != "" {
 			sentences = append(sentences, sentence)
 		}
@@ -112,9 +102,9 @@ func (r Results) conditions() string {
 			}
 		}
 	}
-	if s := spreadOf(idle); s != nil {
+	if s := benchload.SpreadOf(idle); s.Rounds > 0 {
 		sentences = append(sentences, fmt.Sprintf("The idle systems used a median of %s of a core during a round, and at most %s.",
-			formatPercent(s.median), formatPercent(s.max)))
+			formatPercent(s.Median), formatPercent(s.Max)))
 	}
 	if len(sentences) == 0 {
 		return ""
@@ -135,8 +125,8 @@ func (r Results) warmup(system System) string {
 			continue
 		}
 		text := "`" + name + "`"
-		if share := spreadOf(each(series.Rounds, Sample.compilerShare)); share != nil && share.median > 0 {
-			text += fmt.Sprintf(" (JIT share %s)", formatPercent(share.median))
+		if share := benchload.SpreadOf(benchload.Each(series.Rounds, Sample.compilerShare)); share.Median > 0 {
+			text += fmt.Sprintf(" (JIT share %s)", formatPercent(share.Median))
 		}
 		unstable = append(unstable, text)
 	}

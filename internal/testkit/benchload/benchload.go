@@ -65,9 +65,8 @@ func Run(ctx context.Context, s Settings, operation func(ctx context.Context, cl
 	if len(all) == 0 {
 		return Result{}, errors.New("no operation ended in time")
 	}
-	slices.Sort(all)
-	at := func(q float64) time.Duration { return all[min(len(all)-1, int(q*float64(len(all))))] }
-	return Result{Operations: len(all), Elapsed: s.For, P50: at(0.5), P99: at(0.99), Max: all[len(all)-1]}, nil
+	p50, p99 := Quantile(all, 0.5), Quantile(all, 0.99)
+	return Result{Operations: len(all), Elapsed: s.For, P50: p50, P99: p99, Max: slices.Max(all)}, nil
 }
 
 // Print writes the result as ReadResult reads it.

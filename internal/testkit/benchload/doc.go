@@ -1,3 +1,3 @@
-// Package benchload is a closed-loop load generator: each client runs one operation at a time. The Highwater and etcd
-// benchmarks both use it, so their results are comparable.
+// Package benchload is how the benchmarks measure: a closed-loop load in which each client runs one operation at a
+// time, rounds in which systems take turns, and the statistics of both.
 package benchload

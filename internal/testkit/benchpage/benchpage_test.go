@@ -43,3 +43,13 @@ func TestFilesLieOnTheNearestMount(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAFailedCheckFailsTheReport(t *testing.T) {
+	for _, ok := range []bool{true, false} {
+		var failures Failures
+		failures.Check(ok, "too slow")
+		if err := Report("x", false, "", failures); (err == nil) != ok {
+			t.Errorf("a check that is %v: got %v", ok, err)
+		}
+	}
+}

@@ -1,3 +1,3 @@
-// Package benchpage runs Go benchmarks, formats results as Markdown tables with a description of the machine, and
-// writes them between the markers in docs/benchmarks.md.
+// Package benchpage is how the benchmarks report: Markdown tables with a description of the machine, failed checks,
+// the exit code, and the sections of docs/benchmarks.md.
 package benchpage
