@@ -9,19 +9,15 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"os/signal"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
-	"syscall"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/highwater-io/highwater/internal/testkit/program"
 )
-
-const exitNotRun = 3
-
-var errNotRun = errors.New("NOT RUN")
 
 // suite is a sequence of steps that runs on a cluster of its own.
 type suite struct {
@@ -76,21 +72,10 @@ func main() {
 	flag.IntVar(&o.parallel, "parallel", 3, "number of suites that run concurrently")
 	flag.BoolVar(&o.write, "write", false, "record the results in "+matrixPage)
 	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := run(ctx, o)
-	stop()
-	switch {
-	case errors.Is(err, errNotRun):
-		fmt.Println(err)
-		os.Exit(exitNotRun)
-	case err != nil:
-		fmt.Fprintln(os.Stderr, "compat:", err)
-		os.Exit(1)
-	}
-	fmt.Println("compat: ok")
+	program.Main("compat", o.run)
 }
 
-func run(ctx context.Context, o options) error {
+func (o options) run(ctx context.Context) error {
 	switch {
 	case o.kafka != 0 && o.kafka != 1 && o.kafka != 3:
 		return fmt.Errorf("-kafka is %d; use 1 or 3", o.kafka)
@@ -107,15 +92,10 @@ func run(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
-	dir, err := os.MkdirTemp("", "highwater-compat-")
-	if err != nil {
-		return err
-	}
-	trials, err := runSuites(ctx, o, suites, installed, dir)
-	if err = errors.Join(err, summarize(trials)); err != nil {
-		return fmt.Errorf("%w\nlogs are in %s", err, dir)
-	}
-	return os.RemoveAll(dir)
+	return program.InTempDir("compat", func(dir string) error {
+		trials, err := runSuites(ctx, o, suites, installed, dir)
+		return errors.Join(err, summarize(trials))
+	})
 }
 
 func selectSuites(only string) ([]suite, error) {
@@ -152,8 +132,9 @@ func install(ctx context.Context, suites []suite, kafka bool) (map[string]string
 		command := exec.CommandContext(ctx, clientsDir+"install.sh", runtime)
 		command.Stderr = os.Stderr
 		dir, err := command.Output()
-		if command.ProcessState.ExitCode() == exitNotRun {
-			return nil, fmt.Errorf("%w: the %s clients are not installed; see above, or select other suites", errNotRun, runtime)
+		if command.ProcessState.ExitCode() == program.ExitNotRun {
+			return nil, fmt.Errorf("%w: the %s clients are not installed; see above, or select other suites",
+				program.ErrNotRun, runtime)
 		} else if err != nil {
 			return nil, fmt.Errorf("install the %s clients: %w", runtime, err)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/highwater-io/highwater/internal/testkit/program"
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
 	"github.com/highwater-io/highwater/test/workload"
 )
@@ -35,13 +36,13 @@ func (d *demo) consumeInGroup(ctx context.Context, protocol workload.Protocol, t
 		return err
 	}
 	d.consumed = append(d.consumed, records...)
-	d.say("  read offsets %d to %d and committed after %.1f s", from, to-1, time.Since(began).Seconds())
+	program.Logf("  read offsets %d to %d and committed after %.1f s", from, to-1, time.Since(began).Seconds())
 	return nil
 }
 
 // startGroup commits an offset that must survive the faults that follow.
 func (d *demo) startGroup(ctx context.Context) error {
-	d.say("a consumer joins group billing (classic protocol), reads %d records and leaves", firstCommit)
+	program.Logf("a consumer joins group billing (classic protocol), reads %d records and leaves", firstCommit)
 	return d.consumeInGroup(ctx, workload.ClassicProtocol, firstCommit)
 }
 
@@ -67,13 +68,13 @@ func (d *demo) showLag(ctx context.Context) error {
 
 // resumeGroup reads the rest through the group, and compares all that the group read with the partition.
 func (d *demo) resumeGroup(ctx context.Context) error {
-	d.say("another consumer joins group billing (KIP-848) and resumes at the committed offset")
+	program.Logf("another consumer joins group billing (KIP-848) and resumes at the committed offset")
 	if err := d.consumeInGroup(ctx, workload.ConsumerProtocol, len(d.stored)); err != nil {
 		return err
 	}
 	if !slices.EqualFunc(d.consumed, d.stored, func(a, b *kgo.Record) bool { return bytes.Equal(a.Value, b.Value) }) {
 		return errors.New("the records that the group read differ from those in the partition")
 	}
-	d.say("  the group read each of the %d records once", len(d.consumed))
+	program.Logf("  the group read each of the %d records once", len(d.consumed))
 	return nil
 }

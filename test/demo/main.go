@@ -9,31 +9,26 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/signal"
 	"path/filepath"
-	"syscall"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/highwater-io/highwater/internal/testkit/program"
 	"github.com/highwater-io/highwater/test/devcluster"
 	"github.com/highwater-io/highwater/test/workload"
 )
 
 func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-	defer stop()
 	var o options
 	flag.StringVar(&o.bin, "bin", "bin", "directory with highwater, highwater-node and highwater-operator")
 	flag.StringVar(&o.samples, "samples", "config/samples", "manifests to apply")
 	flag.StringVar(&o.addressMode, "address-mode", "", "own or shared; see highwater dev up --help")
 	flag.StringVar(&o.events, "events", "events.json", "where to leave the events")
 	flag.Parse()
-	if err := run(ctx, o); err != nil {
-		fmt.Fprintf(os.Stderr, "\ndemo failed: %v\n", err)
-		stop()
-		os.Exit(1)
-	}
+	program.Main("demo", func(ctx context.Context) error {
+		return program.InTempDir("demo", func(dir string) error { return run(ctx, o, dir) })
+	})
 }
 
 type options struct {
@@ -44,7 +39,6 @@ type options struct {
 type demo struct {
 	options
 	*devcluster.Cluster
-	started  time.Time
 	seeds    []string
 	producer *workload.Producer
 	// consumed is what the group has read, and stored what the partition holds in the end.
@@ -56,17 +50,13 @@ const (
 	partition  = "orders"
 )
 
-func run(ctx context.Context, o options) (err error) {
-	dir, err := os.MkdirTemp("", "highwater-demo-")
-	if err != nil {
-		return err
-	}
+func run(ctx context.Context, o options, dir string) error {
 	bin, err := filepath.Abs(o.bin)
 	if err != nil {
 		return err
 	}
-	d := &demo{options: o, started: time.Now()}
-	d.say("starting a local cluster: etcd, kube-apiserver, the operator (state in %s)", dir)
+	d := &demo{options: o}
+	program.Logf("starting a local cluster: etcd, kube-apiserver, the operator (state in %s)", dir)
 	d.Cluster, err = devcluster.Start(ctx, devcluster.Options{
 		Bin: bin, Dir: filepath.Join(dir, "cluster"), AddressMode: o.addressMode, Out: os.Stdout,
 	})
@@ -74,13 +64,8 @@ func run(ctx context.Context, o options) (err error) {
 		return err
 	}
 	defer func() {
-		d.say("stopping the local cluster")
+		program.Logf("stopping the local cluster")
 		d.Stop()
-		if err == nil {
-			err = os.RemoveAll(dir)
-			return
-		}
-		fmt.Fprintf(os.Stderr, "logs and state are kept in %s\n", dir)
 	}()
 	for _, step := range []func(context.Context) error{
 		d.apply, d.cutFollower, d.pauseDataNodes, d.startGroup, d.killLeader, d.pauseVoters, d.showLag, d.readBack, d.resumeGroup,
@@ -96,13 +81,8 @@ func run(ctx context.Context, o options) (err error) {
 	if err := d.checkEvents(ctx); err != nil {
 		return err
 	}
-	d.say("demo complete; the events are in %s", d.events)
+	program.Logf("demo complete; the events are in %s", d.events)
 	return nil
-}
-
-// say prints a line of the timeline.
-func (d *demo) say(format string, args ...any) {
-	fmt.Printf("%7.1fs  %s\n", time.Since(d.started).Seconds(), fmt.Sprintf(format, args...))
 }
 
 // wait says what it waits for, waits, and says how long that took and what was seen.
@@ -116,7 +96,7 @@ func (d *demo) wait(ctx context.Context, within time.Duration, what string, chec
 	if err != nil {
 		return fmt.Errorf("%s: %w", what, err)
 	}
-	d.say("  %s after %.1f s: %s", what, time.Since(began).Seconds(), seen)
+	program.Logf("  %s after %.1f s: %s", what, time.Since(began).Seconds(), seen)
 	return nil
 }
 

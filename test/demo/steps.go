@@ -14,13 +14,14 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/testkit/program"
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
 	"github.com/highwater-io/highwater/test/workload"
 )
 
 // apply brings the samples up and starts to write.
 func (d *demo) apply(ctx context.Context) error {
-	d.say("kubectl apply -f %s: 3 voters, 3 brokers, 1 Partition with minInSyncReplicas 2", d.samples)
+	program.Logf("kubectl apply -f %s: 3 voters, 3 brokers, 1 Partition with minInSyncReplicas 2", d.samples)
 	if _, err := d.Kubectl(ctx, "apply", "-f", d.samples); err != nil {
 		return err
 	}
@@ -36,7 +37,7 @@ func (d *demo) apply(ctx context.Context) error {
 	if d.seeds, err = d.Bootstrap(ctx, replicaSet); err != nil {
 		return err
 	}
-	d.say("a franz-go producer (acks=all, idempotent) writes numbered records to %s", strings.Join(d.seeds, ","))
+	program.Logf("a franz-go producer (acks=all, idempotent) writes numbered records to %s", strings.Join(d.seeds, ","))
 	d.producer, err = workload.Start(d.seeds, partition, 20*time.Millisecond)
 	if err != nil {
 		return err
@@ -51,7 +52,7 @@ func (d *demo) cutFollower(ctx context.Context) error {
 		return err
 	}
 	leader, follower := p.Status.Leader, otherThan(p.Status.ISR, *p.Status.Leader)[0]
-	d.say("cut the link of follower %d to leader %d; its heartbeats to the controller continue", follower, *leader)
+	program.Logf("cut the link of follower %d to leader %d; its heartbeats to the controller continue", follower, *leader)
 	if _, err := d.Dev(ctx, "fault", "cut", pod(follower), pod(*leader), "INTERNAL"); err != nil {
 		return err
 	}
@@ -86,7 +87,7 @@ func (d *demo) cutFollower(ctx context.Context) error {
 			return fmt.Errorf("node %d is %s; only its link to the leader was cut", follower, n.State)
 		}
 	}
-	d.say("heal the link")
+	program.Logf("heal the link")
 	if _, err := d.Dev(ctx, "fault", "heal", pod(follower), pod(*leader), "INTERNAL"); err != nil {
 		return err
 	}
@@ -108,7 +109,7 @@ func (d *demo) pauseDataNodes(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	d.say("pause brokers %v (SIGSTOP): the controller fences them", followers)
+	program.Logf("pause brokers %v (SIGSTOP): the controller fences them", followers)
 	if err := d.signal(ctx, "pause", followers...); err != nil {
 		return err
 	}
@@ -138,7 +139,7 @@ func (d *demo) pauseDataNodes(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	d.say("resume the brokers (SIGCONT)")
+	program.Logf("resume the brokers (SIGCONT)")
 	if err := d.signal(ctx, "resume", followers...); err != nil {
 		return err
 	}
@@ -156,7 +157,7 @@ func (d *demo) killLeader(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	d.say("kill the pod of leader %d (SIGKILL)", *before.Status.Leader)
+	program.Logf("kill the pod of leader %d (SIGKILL)", *before.Status.Leader)
 	if err := d.signal(ctx, "kill", *before.Status.Leader); err != nil {
 		return err
 	}
@@ -180,7 +181,7 @@ func (d *demo) killLeader(ctx context.Context) error {
 	if err := d.waitEvent(ctx, hwv1alpha1.EventLeaderElected, ""); err != nil {
 		return err
 	}
-	d.say("the kubelet restarts the killed pod")
+	program.Logf("the kubelet restarts the killed pod")
 	if err := d.waitPartition(ctx, hwv1alpha1.PartitionInSync, metav1.ConditionTrue, 90*time.Second); err != nil {
 		return err
 	}
@@ -201,18 +202,18 @@ func (d *demo) pauseVoters(ctx context.Context) error {
 	}
 	leader := rs.Status.Quorum.LeaderID
 	stopped := []int32{leader, otherThan(rs.Status.Quorum.Voters, leader)[0]}
-	d.say("pause voters %v (SIGSTOP), including leader %d: the quorum has no majority", stopped, leader)
+	program.Logf("pause voters %v (SIGSTOP), including leader %d: the quorum has no majority", stopped, leader)
 	if err := d.signal(ctx, "pause", stopped...); err != nil {
 		return err
 	}
 	if err := d.waitReplicaSet(ctx, hwv1alpha1.ReplicaSetQuorumAvailable, metav1.ConditionFalse, 30*time.Second); err != nil {
 		return err
 	}
-	d.say("writes continue without a quorum: partitions keep their leaders")
+	program.Logf("writes continue without a quorum: partitions keep their leaders")
 	if err := d.waitAcks(ctx, 100); err != nil {
 		return err
 	}
-	d.say("resume the voters (SIGCONT)")
+	program.Logf("resume the voters (SIGCONT)")
 	if err := d.signal(ctx, "resume", stopped...); err != nil {
 		return err
 	}
@@ -227,7 +228,7 @@ func (d *demo) pauseVoters(ctx context.Context) error {
 
 // readBack ends the writing and compares what is there with what was acknowledged.
 func (d *demo) readBack(ctx context.Context) error {
-	d.say("stop writing and read everything back")
+	program.Logf("stop writing and read everything back")
 	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(90*time.Second))
 	defer cancel()
 	if err := d.producer.Stop(ctx); err != nil {
@@ -241,7 +242,7 @@ func (d *demo) readBack(ctx context.Context) error {
 		return err
 	}
 	d.stored = report.Records
-	d.say("  %s: every acknowledged record was read once and in order", report)
+	program.Logf("  %s: every acknowledged record was read once and in order", report)
 	return nil
 }
 

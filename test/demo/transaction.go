@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/highwater-io/highwater/internal/testkit/program"
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
 	"github.com/highwater-io/highwater/test/workload"
 )
@@ -17,7 +18,7 @@ func (d *demo) abortTransaction(ctx context.Context) error {
 	const aborted, committed = "cancelled order", "paid order"
 	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(time.Minute))
 	defer cancel()
-	d.say("a transactional producer writes %q and aborts, then writes %q and commits", aborted, committed)
+	program.Logf("a transactional producer writes %q and aborts, then writes %q and commits", aborted, committed)
 	producer, err := workload.NewClient(d.seeds, kgo.TransactionalID("checkout"), kgo.DefaultProduceTopic(partition))
 	if err != nil {
 		return err
@@ -45,7 +46,7 @@ func (d *demo) abortTransaction(ctx context.Context) error {
 		if !slices.Equal(got, consumer.want) {
 			return fmt.Errorf("a %s consumer received %q, want %q", consumer.name, got, consumer.want)
 		}
-		d.say("  a %s consumer receives %q", consumer.name, got)
+		program.Logf("  a %s consumer receives %q", consumer.name, got)
 	}
 	return nil
 }

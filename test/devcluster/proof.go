@@ -3,24 +3,20 @@ package devcluster
 import (
 	"cmp"
 	"context"
-	"errors"
 	"flag"
 	"fmt"
 	"os"
-	"os/signal"
 	"path/filepath"
-	"syscall"
 	"time"
 
 	"github.com/go-logr/logr"
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
+
+	"github.com/highwater-io/highwater/internal/testkit/program"
 )
 
 // ErrNotRun says that a proof can't run here; what wraps it says why.
-var ErrNotRun = errors.New("NOT RUN")
-
-// exitNotRun is the exit code of a proof that can't run here, so that nobody takes it for one that passed.
-const exitNotRun = 3
+var ErrNotRun = program.ErrNotRun
 
 // Proof is a program that shows one property of the whole product on a local cluster and exits non-zero when the
 // property does not hold. Its flags are Proof's and those that its main defines before Main.
@@ -38,43 +34,29 @@ type Proof struct {
 	Run func(ctx context.Context, p *Proof) error
 
 	*Cluster
-	started time.Time
 }
 
 // Main parses the flags, runs the proof and exits.
 func (p *Proof) Main() {
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	var samples string
 	flag.StringVar(&p.Options.Bin, "bin", "bin", "directory with highwater, highwater-node and highwater-operator")
 	flag.StringVar(&samples, "samples", "", "directory of the manifests to apply (default: the proof's own)")
 	flag.StringVar(&p.Options.AddressMode, "address-mode", p.Options.AddressMode, "own or shared; see highwater dev up --help")
 	flag.Parse()
 	ctrllog.SetLogger(logr.Discard()) // without a logger, controller-runtime prints a stack trace after 30 s
-	p.started = time.Now()
-	err := p.run(ctx, samples)
-	stop()
-	switch {
-	case errors.Is(err, ErrNotRun):
-		fmt.Println(err)
-		os.Exit(exitNotRun)
-	case err != nil:
-		fmt.Fprintf(os.Stderr, "\n%s: MISSED: %v\n", p.Name, err)
-		os.Exit(1)
-	}
-	fmt.Printf("\n%s: ok\n", p.Name)
+	err := program.Run(func(ctx context.Context) error {
+		if p.Ready != nil {
+			if err := p.Ready(ctx); err != nil {
+				return err
+			}
+		}
+		samples = cmp.Or(samples, p.Samples, "config/samples")
+		return program.InTempDir(p.Name, func(dir string) error { return p.run(ctx, dir, samples) })
+	})
+	program.Exit(p.Name, err) // Ready may have changed the name.
 }
 
-func (p *Proof) run(ctx context.Context, samples string) (err error) {
-	if p.Ready != nil {
-		if err := p.Ready(ctx); err != nil {
-			return err
-		}
-	}
-	samples = cmp.Or(samples, p.Samples, "config/samples")
-	dir, err := os.MkdirTemp("", "highwater-"+p.Name+"-")
-	if err != nil {
-		return err
-	}
+func (p *Proof) run(ctx context.Context, dir, samples string) (err error) {
 	p.Options.Dir, p.Options.Out = filepath.Join(dir, "cluster"), os.Stdout
 	if p.Options.Bin, err = filepath.Abs(p.Options.Bin); err != nil {
 		return err
@@ -84,16 +66,11 @@ func (p *Proof) run(ctx context.Context, samples string) (err error) {
 	}
 	p.Say("starting a local cluster (state in %s)", dir)
 	if p.Cluster, err = Start(ctx, p.Options); err != nil {
-		return errors.Join(err, os.RemoveAll(dir))
+		return err
 	}
 	defer func() {
 		p.Say("stopping the local cluster")
 		p.Stop()
-		if err == nil || errors.Is(err, ErrNotRun) {
-			err = errors.Join(err, os.RemoveAll(dir))
-			return
-		}
-		fmt.Fprintf(os.Stderr, "logs and state are kept in %s\n", dir)
 	}()
 	if p.NoSamples {
 		return p.Run(ctx, p)
@@ -109,9 +86,7 @@ func (p *Proof) run(ctx context.Context, samples string) (err error) {
 }
 
 // Say prints a line of progress with the time since the start.
-func (p *Proof) Say(format string, args ...any) {
-	fmt.Printf("%7.1fs  %s\n", time.Since(p.started).Seconds(), fmt.Sprintf(format, args...))
-}
+func (p *Proof) Say(format string, args ...any) { program.Logf(format, args...) }
 
 // WaitHealthy waits until everything stands as the samples want it, and says every ten seconds what is missing.
 func (p *Proof) WaitHealthy(ctx context.Context, within time.Duration) error {

@@ -12,17 +12,15 @@ import (
 	"net/http/httptest"
 	"os"
 	"os/exec"
-	"os/signal"
 	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
-	"syscall"
 
 	"github.com/go-logr/logr"
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
-	"github.com/highwater-io/highwater/test/devcluster"
+	"github.com/highwater-io/highwater/internal/testkit/program"
 )
 
 const (
@@ -43,36 +41,25 @@ func main() {
 	platforms := flag.String("platforms", "", "as PLATFORMS of make dist; must include this machine's")
 	flag.Parse()
 	ctrllog.SetLogger(logr.Discard())
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := run(ctx, strings.Fields(strings.ReplaceAll(*platforms, ",", " ")))
-	stop()
-	switch {
-	case errors.Is(err, devcluster.ErrNotRun):
-		fmt.Println(err)
-		os.Exit(3)
-	case err != nil:
-		fmt.Fprintln(os.Stderr, "dist-test:", err)
-		os.Exit(1)
-	}
-	fmt.Println("dist-test: ok")
+	selected := strings.Fields(strings.ReplaceAll(*platforms, ",", " "))
+	program.Main("dist-test", func(ctx context.Context) error {
+		return program.InTempDir("dist", func(dir string) error { return run(ctx, dir, selected) })
+	})
 }
 
-func run(ctx context.Context, platforms []string) (err error) {
+func run(ctx context.Context, work string, platforms []string) (err error) {
 	if len(platforms) == 0 {
 		platforms = []string{"darwin/amd64", "darwin/arm64", "linux/amd64", "linux/arm64"}
 	}
 	if !slices.Contains(platforms, host) {
-		return fmt.Errorf("%w: PLATFORMS does not include this machine's, %s", devcluster.ErrNotRun, host)
+		return fmt.Errorf("%w: PLATFORMS does not include this machine's, %s", program.ErrNotRun, host)
 	}
-	r := &release{platforms: slices.Compact(slices.Sorted(slices.Values(platforms)))}
+	r := &release{work: work, platforms: slices.Compact(slices.Sorted(slices.Values(platforms)))}
 	if r.checkout, err = os.Getwd(); err != nil {
 		return err
 	}
 	if _, err := output(ctx, r.checkout, nil, "git", "rev-parse", "HEAD"); err != nil {
-		return fmt.Errorf("%w: the test needs a git checkout: %w", devcluster.ErrNotRun, err)
-	}
-	if r.work, err = os.MkdirTemp("", "highwater-dist-"); err != nil {
-		return err
+		return fmt.Errorf("%w: the test needs a git checkout: %w", program.ErrNotRun, err)
 	}
 	r.dir = filepath.Join(r.work, "dist")
 	server := httptest.NewServer(http.FileServer(http.Dir(r.dir)))
@@ -93,13 +80,13 @@ func run(ctx context.Context, platforms []string) (err error) {
 		{"the clone reproduces the artifacts", r.checkReproducible},
 	} {
 		fmt.Println("==", step.name)
-		if err := step.run(ctx); errors.Is(err, devcluster.ErrNotRun) {
-			return errors.Join(err, os.RemoveAll(r.work))
+		if err := step.run(ctx); errors.Is(err, program.ErrNotRun) {
+			return err
 		} else if err != nil {
-			return fmt.Errorf("%s: %w\nthe files are kept in %s", step.name, err, r.work)
+			return fmt.Errorf("%s: %w", step.name, err)
 		}
 	}
-	return os.RemoveAll(r.work)
+	return nil
 }
 
 func (r *release) makeDist(ctx context.Context, source, out string) error {

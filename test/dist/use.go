@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/testkit/program"
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
 	"github.com/highwater-io/highwater/test/devcluster"
 )
@@ -84,7 +85,7 @@ func (r *release) checkReproducible(ctx context.Context) error {
 		return err
 	}
 	if changes != "" {
-		return fmt.Errorf("%w: the clone lacks the checkout's uncommitted changes; commit them", devcluster.ErrNotRun)
+		return fmt.Errorf("%w: the clone lacks the checkout's uncommitted changes; commit them", program.ErrNotRun)
 	}
 	again := filepath.Join(r.work, "dist-again")
 	if err := r.makeDist(ctx, r.clone(), again); err != nil {

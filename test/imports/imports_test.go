@@ -164,6 +164,7 @@ var mayKnow = map[string][]string{
 	"internal/testkit/kafkacluster": {"internal/procs"},
 	"internal/testkit/nodeproc":     {"internal/procs"},
 	"internal/testkit/overlay":      {},
+	"internal/testkit/program":      {},
 	"internal/testkit/scrape":       {},
 	"internal/testkit/testaddr":     {},
 	"internal/testkit/testenv":      {"internal/localkube/assets", "internal/testkit/checkout", "internal/testkit/testscale"},

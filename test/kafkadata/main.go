@@ -7,20 +7,15 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
-	"time"
 
+	"github.com/highwater-io/highwater/internal/testkit/program"
 	"github.com/highwater-io/highwater/test/kafkajars"
 )
 
-const (
-	exitUsage  = 2
-	exitNotRun = 3
-)
+const exitUsage = 2
 
 func main() {
 	bin := flag.String("bin", "bin", "directory with highwater-node")
@@ -30,7 +25,7 @@ func main() {
 		fmt.Fprintf(os.Stderr, "kafka-data: unknown series %q; use one of %q\n", *only, slices.Sorted(maps.Keys(series)))
 		os.Exit(exitUsage)
 	}
-	os.Exit(run(*bin, *only))
+	program.Main("kafka-data", func(ctx context.Context) error { return run(ctx, *bin, *only) })
 }
 
 // series are named after the server that formats the directory and, for Kafka, its transaction.version.
@@ -43,47 +38,27 @@ var series = map[string]func(*proof, context.Context) error{
 	},
 }
 
-func run(bin, only string) int {
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-	defer stop()
-	switch err := kafkajars.FetchOracle(ctx); {
-	case errors.Is(err, kafkajars.ErrMissing):
-		fmt.Println("NOT RUN:", err)
-		return exitNotRun
-	case err != nil:
-		fmt.Fprintln(os.Stderr, "kafka-data:", err)
-		return 1
+func run(ctx context.Context, bin, only string) error {
+	if err := kafkajars.FetchOracle(ctx); err != nil {
+		return err
 	}
-	dir, err := os.MkdirTemp("", "highwater-kafka-data-")
-	p := &proof{bin: bin, dir: dir, started: time.Now()}
-	for _, name := range slices.Sorted(maps.Keys(series)) {
-		if err == nil && (only == "" || only == name) {
-			err = series[name](p, ctx)
+	return program.InTempDir("kafka-data", func(dir string) (err error) {
+		for _, name := range slices.Sorted(maps.Keys(series)) {
+			if err == nil && (only == "" || only == name) {
+				err = series[name](&proof{bin: bin, dir: dir}, ctx)
+			}
 		}
-	}
-	if err != nil {
-		fmt.Fprintf(os.Stderr, "\nkafka-data: MISSED: %v\ndirectories and logs are in %s\n", err, dir)
-		return 1
-	}
-	if err := os.RemoveAll(dir); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-	}
-	fmt.Println("\nkafka-data: ok")
-	return 0
+		return err
+	})
 }
 
 // proof is one run.
 type proof struct {
 	bin, dir string
-	started  time.Time
 	// groups and transactions are those of the directory that the servers take turns on.
 	groups       groups
 	transactions *transactions
 	crashed      bool // the previous server was killed
-}
-
-func (p *proof) say(format string, args ...any) {
-	fmt.Printf("%5.1fs  %s\n", time.Since(p.started).Seconds(), fmt.Sprintf(format, args...))
 }
 
 // copyOf makes the next directory from what a stopped server has left.
@@ -111,7 +86,7 @@ func (p *proof) ours(ctx context.Context) error {
 		return err
 	}
 	defer s.kill()
-	p.say("our node has formatted a directory")
+	program.Logf("our node has formatted a directory")
 	// With flush.messages, a killed node leaves its flush journal and the guards in the directory.
 	if err := createTopic(ctx, s.seed, "orders", 2, map[string]string{"segment.bytes": "1048576", "retention.ms": "-1", "flush.messages": "1"}); err != nil {
 		return err
@@ -126,7 +101,7 @@ func (p *proof) ours(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	p.say("written and served: %s", before)
+	program.Logf("written and served: %s", before)
 	if p.transactions, err = beginTransactions(ctx, s.seed, 2); err != nil {
 		return err
 	}
@@ -155,7 +130,7 @@ func (p *proof) kafkas(ctx context.Context, level int, turns ...string) error {
 		return err
 	}
 	defer s.kill()
-	p.say("Kafka has formatted a directory at transaction.version %d", level)
+	program.Logf("Kafka has formatted a directory at transaction.version %d", level)
 	if id.directoryID, err = directoryID(dir); err != nil {
 		return err
 	}
@@ -166,7 +141,7 @@ func (p *proof) kafkas(ctx context.Context, level int, turns ...string) error {
 	if err != nil {
 		return err
 	}
-	p.say("written and served: %s", before)
+	program.Logf("written and served: %s", before)
 	if p.transactions, err = beginTransactions(ctx, s.seed, level); err != nil {
 		return err
 	}
@@ -227,11 +202,11 @@ func (p *proof) turn(ctx context.Context, whose, dir string, id identity, ports 
 	if err != nil {
 		return nil, err
 	}
-	p.say("%s serves the same bytes: %s", who, now)
+	program.Logf("%s serves the same bytes: %s", who, now)
 	if err := p.groups.takeTurn(ctx, s.seed); err != nil {
 		return nil, err
 	}
-	p.say("%s keeps the members of both groups, which commit offset %d", who, p.groups.offset)
+	program.Logf("%s keeps the members of both groups, which commit offset %d", who, p.groups.offset)
 	if err := produce(ctx, s.seed, "orders", 2, 60, 0); err != nil {
 		return nil, err
 	}
@@ -252,7 +227,7 @@ func (p *proof) turn(ctx context.Context, whose, dir string, id identity, ports 
 	if stopHeartbeats(); err != nil {
 		return nil, err
 	}
-	p.say("%s ends the open transactions, and serves %d committed records before and after compaction", who, records)
+	program.Logf("%s ends the open transactions, and serves %d committed records before and after compaction", who, records)
 	end := "stopped"
 	if kill {
 		end = "killed"
@@ -260,7 +235,7 @@ func (p *proof) turn(ctx context.Context, whose, dir string, id identity, ports 
 	} else if err := s.stop(); err != nil {
 		return nil, err
 	}
-	p.say("%s has written on and is %s: %s", who, end, grown)
+	program.Logf("%s has written on and is %s: %s", who, end, grown)
 	if who == "kafka" {
 		found, err := complaints(dir, p.crashed)
 		if err == nil && len(found) > 0 {

@@ -2,24 +2,21 @@ package main
 
 import (
 	"context"
-	"errors"
 	"flag"
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"slices"
-	"syscall"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/testkit/program"
 	"github.com/highwater-io/highwater/test/kafkajars"
 )
 
 const (
-	exitUsage  = 2
-	exitNotRun = 3
+	exitUsage = 2
 	// page lists the accepted differences.
 	page = "test/kafkadiff/testdata/differences.md"
 )
@@ -53,38 +50,22 @@ func main() {
 	for o.seed == 0 {
 		o.seed = uint64(rand.Uint32())
 	}
-	os.Exit(run(o))
+	program.Main("kafka-diff", o.run)
 }
 
-func run(o options) int {
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-	defer stop()
+func (o options) run(ctx context.Context) error {
 	listed, err := readListed(page)
-	if err == nil {
-		err = kafkajars.FetchOracle(ctx)
-	}
-	if errors.Is(err, kafkajars.ErrMissing) {
-		fmt.Println("NOT RUN:", err)
-		return exitNotRun
-	}
-	var dir string
-	if err == nil {
-		dir, err = os.MkdirTemp("", "highwater-kafka-diff-")
-	}
 	if err != nil {
-		fmt.Fprintln(os.Stderr, "kafka-diff:", err)
-		return 1
+		return err
+	}
+	if err := kafkajars.FetchOracle(ctx); err != nil {
+		return err
 	}
 	fmt.Println("seed", o.seed)
-	if err := diff(ctx, o, listed, dir); err != nil {
-		fmt.Fprintf(os.Stderr, "\nkafka-diff: FAILED: %v\nrepeat with -seed=%d; server logs and transcripts are in %s\n", err, o.seed, dir)
-		return 1
+	if err := program.InTempDir("kafka-diff", func(dir string) error { return diff(ctx, o, listed, dir) }); err != nil {
+		return fmt.Errorf("%w\nrepeat with -seed=%d", err, o.seed)
 	}
-	if err := os.RemoveAll(dir); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-	}
-	fmt.Println("\nkafka-diff: ok")
-	return 0
+	return nil
 }
 
 func diff(ctx context.Context, o options, listed []listing, dir string) error {

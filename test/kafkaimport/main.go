@@ -7,33 +7,19 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"os/signal"
 	"path/filepath"
 	"strings"
-	"syscall"
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/highwater-io/highwater/internal/testkit/program"
 	"github.com/highwater-io/highwater/test/kafkajars"
 )
-
-const exitNotRun = 3
 
 func main() {
 	bin := flag.String("bin", "bin", "directory with highwater")
 	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-	err := run(ctx, *bin)
-	stop()
-	switch {
-	case errors.Is(err, kafkajars.ErrMissing):
-		fmt.Println("NOT RUN:", err)
-		os.Exit(exitNotRun)
-	case err != nil:
-		fmt.Fprintln(os.Stderr, "kafka-import:", err)
-		os.Exit(1)
-	}
-	fmt.Println("kafka-import: ok")
+	program.Main("kafka-import", func(ctx context.Context) error { return run(ctx, *bin) })
 }
 
 func run(ctx context.Context, bin string) error {
@@ -41,14 +27,7 @@ func run(ctx context.Context, bin string) error {
 	if err := errors.Join(err, kafkajars.Fetch(ctx)); err != nil {
 		return err
 	}
-	dir, err := os.MkdirTemp("", "highwater-kafka-import-")
-	if err != nil {
-		return err
-	}
-	if err := check(ctx, binary, dir); err != nil {
-		return fmt.Errorf("%w\nKafka's log is in %s", err, dir)
-	}
-	return os.RemoveAll(dir)
+	return program.InTempDir("kafka-import", func(dir string) error { return check(ctx, binary, dir) })
 }
 
 func check(ctx context.Context, binary, dir string) error {

@@ -5,15 +5,15 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
+
+	"github.com/highwater-io/highwater/internal/testkit/program"
 )
 
 // ErrMissing says that Java, or what fetches Kafka's jars, is not on this machine. The script has told why.
-var ErrMissing = errors.New("there is no Apache Kafka here, see above")
-
-// exitNotRun is what the script exits with then.
-const exitNotRun = 3
+var ErrMissing = fmt.Errorf("%w: there is no Apache Kafka here, see above", program.ErrNotRun)
 
 // FetchOracle is Fetch after it has selected the newest Kafka for this process and its children, unless KAFKA_VERSION is set.
 func FetchOracle(ctx context.Context) error {
@@ -29,7 +29,7 @@ func Fetch(ctx context.Context) error {
 	command.Stderr = os.Stderr
 	err := command.Run()
 	var exit *exec.ExitError
-	if errors.As(err, &exit) && exit.ExitCode() == exitNotRun {
+	if errors.As(err, &exit) && exit.ExitCode() == program.ExitNotRun {
 		return ErrMissing
 	}
 	return err

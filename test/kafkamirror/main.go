@@ -6,9 +6,7 @@ package main
 
 import (
 	"context"
-	"errors"
 	"flag"
-	"fmt"
 	"path/filepath"
 	"time"
 
@@ -27,14 +25,8 @@ func main() {
 	(&devcluster.Proof{
 		// The fault proxies would use half as much CPU as the brokers, and only kills are needed.
 		Name: "kafka-mirror", Options: devcluster.Options{MaxBackoff: time.Second, DirectPeers: true},
-		Ready: func(ctx context.Context) error {
-			err := kafkajars.FetchOracle(ctx)
-			if errors.Is(err, kafkajars.ErrMissing) {
-				return fmt.Errorf("%w: %w", devcluster.ErrNotRun, err)
-			}
-			return err
-		},
-		Run: func(ctx context.Context, p *devcluster.Proof) error { return run(ctx, p, *bench, *write) },
+		Ready: kafkajars.FetchOracle,
+		Run:   func(ctx context.Context, p *devcluster.Proof) error { return run(ctx, p, *bench) },
 	}).Main()
 }
 

@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/testkit/program"
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -176,7 +177,7 @@ func (p *proof) controllersFiles(ctx context.Context) error {
 	out := filepath.Join(p.dir, "controller")
 	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(5*time.Minute))
 	defer cancel()
-	p.say("a controller and a broker of Apache Kafka's: topics, configurations, elections, reassignments, users, ACLs, quotas, tokens")
+	program.Logf("a controller and a broker of Apache Kafka's: topics, configurations, elections, reassignments, users, ACLs, quotas, tokens")
 	command := exec.CommandContext(ctx, script("make-golden.sh"), out, "features")
 	log, err := os.Create(filepath.Join(p.dir, "controller.log"))
 	if err != nil {

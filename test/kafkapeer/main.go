@@ -2,68 +2,46 @@ package main
 
 import (
 	"context"
-	"errors"
 	"flag"
 	"fmt"
-	"os"
-	"os/signal"
 	"path/filepath"
-	"syscall"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/highwater-io/highwater/internal/testkit/program"
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
 	"github.com/highwater-io/highwater/test/kafkajars"
 	"github.com/highwater-io/highwater/test/nodes"
-
-	"github.com/twmb/franz-go/pkg/kgo"
-)
-
-const (
-	exitMissed = 1
-	exitNotRun = 3
 )
 
 func main() {
 	bin := flag.String("bin", "bin", "directory with highwater-node")
 	flag.Parse()
-	os.Exit(run(*bin))
+	program.Main("kafka-peer", func(ctx context.Context) error { return run(ctx, *bin) })
 }
 
-func run(bin string) int {
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-	defer stop()
+func run(ctx context.Context, bin string) error {
 	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(15*time.Minute))
 	defer cancel()
-	switch err := kafkajars.Fetch(ctx); {
-	case errors.Is(err, kafkajars.ErrMissing):
-		fmt.Println("NOT RUN:", err)
-		return exitNotRun
-	case err != nil:
-		fmt.Fprintln(os.Stderr, "kafka-peer:", err)
-		return exitMissed
+	if err := kafkajars.Fetch(ctx); err != nil {
+		return err
 	}
-	dir, err := os.MkdirTemp("", "highwater-kafka-peer-")
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "kafka-peer:", err)
-		return exitMissed
-	}
-	p := &proof{report: &report{started: time.Now()}, bin: bin, dir: dir}
-	p.run(ctx)
-	p.end()
-	if p.failed > 0 || p.passed == 0 {
-		fmt.Fprintf(os.Stderr, "\nkafka-peer: MISSED: %d of %d checks failed\ndirectories and logs are in %s\n", p.failed, p.failed+p.passed, dir)
-		return exitMissed
-	}
-	if err := os.RemoveAll(dir); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-	}
-	fmt.Printf("\nkafka-peer: ok: %d checks in %s\n", p.passed, time.Since(p.started).Round(time.Second))
-	return 0
+	return program.InTempDir("kafka-peer", func(dir string) error {
+		p := &proof{bin: bin, dir: dir}
+		defer p.end()
+		p.run(ctx)
+		if p.failed > 0 || p.passed == 0 {
+			return fmt.Errorf("%d of %d checks failed", p.failed, p.failed+p.passed)
+		}
+		program.Logf("%d checks passed", p.passed)
+		return nil
+	})
 }
 
 // proof is one run: our cluster, Apache Kafka's broker in it, and what was found.
 type proof struct {
-	*report
+	report
 	bin, dir string
 	ours     *nodes.Cluster
 	client   *kgo.Client // asks our data nodes alone
@@ -88,7 +66,7 @@ func (p *proof) run(ctx context.Context) {
 		{"a controller of Apache Kafka's in our quorum", p.handover},
 		{"what Apache Kafka's controller writes, read by our decoder", p.controllersFiles},
 	} {
-		p.title(part.title)
+		program.Logf("== %s", part.title)
 		if err := part.run(ctx); err != nil {
 			p.fail(part.title, err)
 			return

@@ -1,20 +1,12 @@
 package main
 
 import (
-	"fmt"
-	"time"
+	"github.com/highwater-io/highwater/internal/testkit/program"
 )
 
 // report prints the checks and counts them.
 type report struct {
-	started        time.Time
 	passed, failed int
-}
-
-func (r *report) title(s string) { fmt.Printf("\n%6.1fs  %s\n", time.Since(r.started).Seconds(), s) }
-
-func (r *report) say(format string, args ...any) {
-	fmt.Printf("%6.1fs  . %s\n", time.Since(r.started).Seconds(), fmt.Sprintf(format, args...))
 }
 
 // check runs one and prints what it saw.
@@ -28,11 +20,11 @@ func (r *report) check(what string, f func() (saw string, err error)) bool {
 	if saw != "" {
 		saw = ": " + saw
 	}
-	fmt.Printf("%6.1fs  ok      %s%s\n", time.Since(r.started).Seconds(), what, saw)
+	program.Logf("ok      %s%s", what, saw)
 	return true
 }
 
 func (r *report) fail(what string, err error) {
 	r.failed++
-	fmt.Printf("%6.1fs  FAILED  %s: %v\n", time.Since(r.started).Seconds(), what, err)
+	program.Logf("FAILED  %s: %v", what, err)
 }

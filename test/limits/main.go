@@ -9,13 +9,13 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
+
+	"github.com/highwater-io/highwater/internal/testkit/program"
 )
 
 const (
@@ -29,10 +29,6 @@ func main() {
 	only := flag.String("only", "", "run only the scenarios whose name contains this text; separate alternatives with |")
 	scale := flag.Int("scale", 0, "run each scenario only at this multiple of its size (default: 1 and 10)")
 	flag.Parse()
-	if runtime.GOOS != "linux" {
-		fmt.Println("NOT RUN: peak RSS is read from Linux's /proc")
-		os.Exit(3)
-	}
 	scales := []int{1, 10}
 	if *scale < 0 {
 		fmt.Fprintln(os.Stderr, "limits: -scale must be positive")
@@ -40,16 +36,13 @@ func main() {
 	} else if *scale > 0 {
 		scales = []int{*scale}
 	}
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-	err := run(ctx, *bin, *only, scales)
-	stop()
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "limits:", err)
-		os.Exit(1)
-	}
+	program.Main("limits", func(ctx context.Context) error { return run(ctx, *bin, *only, scales) })
 }
 
 func run(ctx context.Context, bin, only string, scales []int) (err error) {
+	if runtime.GOOS != "linux" {
+		return fmt.Errorf("%w: peak RSS is read from Linux's /proc", program.ErrNotRun)
+	}
 	if bin, err = filepath.Abs(bin); err != nil {
 		return err
 	}
@@ -66,7 +59,11 @@ func run(ctx context.Context, bin, only string, scales []int) (err error) {
 				continue
 			}
 			began := time.Now()
-			m, err := measure(ctx, bin, launcher, s, scale)
+			var m measurement
+			err := program.InTempDir("limits", func(dir string) (err error) {
+				m, err = measure(ctx, bin, dir, launcher, s, scale)
+				return err
+			})
 			fmt.Printf(row, s.name, scale, fmt.Sprint(m.peakRSS>>20, " MiB"), m.worstLatency, time.Since(began).Round(time.Second), m.outcome)
 			if m.worstLatency.took >= latencyGoal {
 				fmt.Println("  SLOW: the goal is under", latencyGoal)
@@ -97,20 +94,9 @@ type measurement struct {
 }
 
 // measure runs one scenario against a new node.
-func measure(ctx context.Context, bin string, launcher []string, s scenario, scale int) (m measurement, err error) {
+func measure(ctx context.Context, bin, dir string, launcher []string, s scenario, scale int) (m measurement, err error) {
 	ctx, cancel := context.WithTimeout(ctx, scenarioTimeout)
 	defer cancel()
-	dir, err := os.MkdirTemp("", "highwater-limits-")
-	if err != nil {
-		return m, err
-	}
-	defer func() {
-		if err != nil {
-			err = fmt.Errorf("%w (the node's log is in %s)", err, dir)
-		} else {
-			err = os.RemoveAll(dir)
-		}
-	}()
 	cluster, err := newTarget(bin, dir, launcher, layouts[s.name])
 	if err != nil {
 		return m, err

@@ -5,7 +5,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -20,7 +19,7 @@ import (
 )
 
 func main() {
-	p := &devcluster.Proof{Name: "kafka-decode", Ready: findDecoder}
+	p := &devcluster.Proof{Name: "kafka-decode", Ready: kafkajars.Fetch}
 	p.Run = func(ctx context.Context, p *devcluster.Proof) error {
 		seeds, err := p.Bootstrap(ctx, devcluster.SampleReplicaSet)
 		if err != nil {
@@ -38,14 +37,6 @@ func main() {
 		return script(ctx, "hack/kafka/decode.sh", filepath.Join(p.Dir, "volumes"))
 	}
 	p.Main()
-}
-
-func findDecoder(ctx context.Context) error {
-	err := kafkajars.Fetch(ctx)
-	if errors.Is(err, kafkajars.ErrMissing) {
-		return fmt.Errorf("%w: %w", devcluster.ErrNotRun, err)
-	}
-	return err
 }
 
 func script(ctx context.Context, name string, args ...string) error {
