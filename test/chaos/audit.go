@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"slices"
 	"strings"
 	"sync"
@@ -20,6 +19,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/quorum/observer"
 	"github.com/highwater-io/highwater/test/chaos/internal/claims"
 	"github.com/highwater-io/highwater/test/devcluster"
+	"github.com/highwater-io/highwater/test/internal/follower"
 )
 
 // state is what is committed of a partition, or what its object shows.
@@ -68,7 +68,7 @@ type shown struct {
 
 // audit follows the committed metadata and the Partitions, apart from each other, and compares them in the end.
 type audit struct {
-	observer *observer.Observer
+	observer *follower.Follower
 	client   client.WithWatch
 	topics   []string // whose data must survive the faults
 	cancel   context.CancelFunc
@@ -112,9 +112,7 @@ func (c *chaos) startAudit(ctx context.Context, recording bool, topics ...string
 		}
 		return addresses
 	}
-	a.observer, err = observer.New(observer.Config{
-		Bootstrap: voters, OnStep: a.step, Log: slog.New(slog.DiscardHandler),
-	})
+	a.observer, err = follower.Start(ctx, observer.Config{Bootstrap: voters, OnStep: a.step})
 	if err != nil {
 		return nil, err
 	}
@@ -125,7 +123,6 @@ func (c *chaos) startAudit(ctx context.Context, recording bool, topics ...string
 			}
 		})
 	}
-	follow("committed metadata", a.observer.Run)
 	follow("pods", a.watchPods)
 	if recording {
 		follow("Partitions", a.watch)
@@ -177,6 +174,7 @@ func (a *audit) endedByThemselves() []string {
 
 func (a *audit) stop() {
 	a.cancel()
+	a.observer.Stop()
 	a.running.Wait()
 }
 
@@ -257,7 +255,7 @@ func (a *audit) quorumLeader() (ident.NodeID, bool) {
 // current is the committed metadata, when somebody can say what that is now.
 func (a *audit) current() (*metadata.Image, error) {
 	a.mu.Lock()
-	failed := a.failed
+	failed := errors.Join(a.failed, a.observer.State().Err)
 	a.mu.Unlock()
 	if failed != nil {
 		return nil, failed

@@ -6,18 +6,16 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
 	eventsv1 "k8s.io/api/events/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/test/devcluster"
+	"github.com/highwater-io/highwater/test/internal/rawlog"
 )
 
 // auditReport is what comparing the objects with the metadata showed.
@@ -81,30 +79,21 @@ type committed struct {
 
 // readHistory replays a metadata log, one record after the other.
 func readHistory(dir string, upTo ident.Offset) (committedHistory, error) {
-	names, err := filepath.Glob(filepath.Join(dir, "*.log"))
+	log, err := rawlog.ReadDir(dir, 0)
 	if err != nil {
 		return nil, err
 	}
-	slices.Sort(names)
 	history, loader := committedHistory{}, metadata.NewLoader(metadata.Empty(), -1)
-	for _, name := range names {
-		raw, err := os.ReadFile(name)
-		if err != nil {
-			return nil, err
+	for _, raw := range log {
+		if ident.Offset(raw.Next-1) > upTo {
+			return history, nil
 		}
-		for b, err := range metadata.ReadBatches(raw) {
-			if errors.Is(err, batch.ErrTruncated) && name == names[len(names)-1] {
-				break // it is being written
-			}
-			if err != nil {
-				return nil, fmt.Errorf("%s: %w", name, err)
-			}
-			if b.LastOffset > upTo {
-				return history, nil
-			}
-			if err := history.replay(loader, b); err != nil {
-				return nil, fmt.Errorf("%s: %w", name, err)
-			}
+		b, err := metadata.ReadBatch(raw.Raw)
+		if err == nil {
+			err = history.replay(loader, b)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("offset %d in %s: %w", raw.Base, dir, err)
 		}
 	}
 	if loader.NextOffset() <= upTo {

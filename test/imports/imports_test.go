@@ -155,6 +155,7 @@ var mayKnow = map[string][]string{
 	// Tests, benchmarks and their support.
 	"hack":                          {"api", "config", "controllers", "internal", "pkg", "test"},
 	"test":                          {"api", "config", "controllers", "internal", "pkg"},
+	"test/internal/rawlog":          {},
 	"internal/testkit/strimzitest":  {"api/v1alpha1"},
 	"internal/testkit/benchload":    {},
 	"internal/testkit/benchpage":    {},

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/highwater-io/highwater/test/internal/rawlog"
 )
 
 // isrChange is a committed change of the in-sync replica set.
@@ -39,31 +41,31 @@ func (h *history) follow(topic string) {
 func (h *history) add(c commit) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	switch r := c.record.(type) {
-	case topicMade:
-		if r.name == h.topic {
-			h.topicID, h.known = r.id, false
+	switch r := c.Value.(type) {
+	case rawlog.Topic:
+		if r.Name == h.topic {
+			h.topicID, h.known = r.ID, false
 		}
-	case partitionMade:
-		if r.topic == h.topicID && r.index == 0 {
-			h.known, h.epoch, h.isr = true, r.epoch, slices.Sorted(slices.Values(r.isr))
+	case rawlog.Partition:
+		if r.Topic == h.topicID && r.Index == 0 {
+			h.known, h.epoch, h.isr = true, r.Epoch, slices.Sorted(slices.Values(r.ISR))
 		}
-	case partitionChange:
-		if r.topic != h.topicID || r.index != 0 {
+	case rawlog.PartitionChange:
+		if r.Topic != h.topicID || r.Index != 0 {
 			return
 		}
 		h.epoch++
-		isr := slices.Sorted(slices.Values(r.isr))
-		if r.isr == nil || slices.Equal(isr, h.isr) {
+		isr := slices.Sorted(slices.Values(r.ISR))
+		if r.ISR == nil || slices.Equal(isr, h.isr) {
 			return
 		}
 		h.isr = isr
-		h.changes = append(h.changes, isrChange{epoch: h.epoch, isr: isr, at: c.at, appended: c.appended})
-	case fence:
+		h.changes = append(h.changes, isrChange{epoch: h.epoch, isr: isr, at: c.at, appended: c.Appended})
+	case rawlog.Fence:
 		h.fences = append(h.fences, struct {
 			node int32
 			at   time.Time
-		}{r.node, c.at})
+		}{r.Node, c.at})
 	}
 }
 

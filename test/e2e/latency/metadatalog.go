@@ -10,6 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/test/internal/rawlog"
 )
 
 // The metadata log's topic id, and the replica id of a reader that is no member (KIP-595).
@@ -23,10 +25,8 @@ const poll = 5 * time.Millisecond
 
 // commit is one record of the metadata log, seen below the high watermark.
 type commit struct {
-	at       time.Time // when it was seen there
-	appended time.Time // what the leader's clock said when it was appended
-	offset   int64
-	record   any // partitionChange or fence
+	rawlog.Record
+	at time.Time // when it was seen there
 }
 
 // metadataLog reads the log from the voters' CONTROLLER listeners with Kafka's Fetch.
@@ -125,7 +125,7 @@ func (l *metadataLog) fetch(ctx context.Context, client *kgo.Client) error {
 		return err
 	}
 	l.highWatermark = max(l.highWatermark, p.HighWatermark)
-	for len(l.pending) > 0 && l.pending[0].offset < l.highWatermark {
+	for len(l.pending) > 0 && l.pending[0].Offset < l.highWatermark {
 		c := l.pending[0]
 		l.pending = l.pending[1:]
 		c.at = now
@@ -136,69 +136,19 @@ func (l *metadataLog) fetch(ctx context.Context, client *kgo.Client) error {
 
 // receive takes whole batches.
 func (l *metadataLog) receive(raw []byte) error {
-	const upToLength = 12 // FirstOffset and Length
-	for len(raw) >= upToLength {
-		var b kmsg.RecordBatch
-		size := upToLength + int(int32(uint32(raw[8])<<24|uint32(raw[9])<<16|uint32(raw[10])<<8|uint32(raw[11])))
-		if size > len(raw) {
-			return nil
-		}
-		if err := b.ReadFrom(raw[:size]); err != nil {
-			return fmt.Errorf("batch at offset %d: %w", l.offset, err)
-		}
-		raw = raw[size:]
-		if b.FirstOffset < l.offset {
+	batches, _ := rawlog.Split(raw)
+	for _, b := range batches {
+		if b.Base < l.offset {
 			continue // Fetch may begin with the batch that holds the offset.
 		}
-		if err := l.receiveBatch(&b); err != nil {
-			return fmt.Errorf("batch at offset %d: %w", b.FirstOffset, err)
-		}
-		l.offset, l.lastEpoch = b.FirstOffset+int64(b.LastOffsetDelta)+1, b.PartitionLeaderEpoch
-	}
-	return nil
-}
-
-func (l *metadataLog) receiveBatch(b *kmsg.RecordBatch) error {
-	const compressed, control = 7, 0x20
-	if b.Attributes&control != 0 {
-		return nil
-	}
-	if b.Attributes&compressed != 0 {
-		return errors.New("compressed metadata")
-	}
-	records := b.Records
-	for i := range b.NumRecords {
-		length, n := varint(records)
-		if n == 0 || length < 0 || int(length) > len(records)-n {
-			return errors.New("a record runs over its batch")
-		}
-		var r kmsg.Record
-		if err := r.ReadFrom(records[:n+int(length)]); err != nil {
-			return err
-		}
-		records = records[n+int(length):]
-		found, err := decode(r.Value)
+		records, err := b.Records()
 		if err != nil {
-			return err
+			return fmt.Errorf("batch at offset %d: %w", b.Base, err)
 		}
-		if found != nil {
-			l.pending = append(l.pending, commit{
-				offset: b.FirstOffset + int64(i), appended: time.UnixMilli(b.FirstTimestamp + r.TimestampDelta64), record: found,
-			})
+		for _, r := range records {
+			l.pending = append(l.pending, commit{Record: r})
 		}
+		l.offset, l.lastEpoch = b.Next, b.LeaderEpoch
 	}
 	return nil
-}
-
-// varint reads a zig-zag number and says how many bytes it has; none when it is cut off.
-func varint(b []byte) (value int32, n int) {
-	var u uint32
-	for n < len(b) && n < 5 {
-		u |= uint32(b[n]&0x7f) << (7 * n)
-		n++
-		if b[n-1] < 0x80 {
-			return int32(u>>1) ^ -int32(u&1), n
-		}
-	}
-	return 0, 0
 }

@@ -34,13 +34,13 @@ func (f *fixture) killRound(ctx context.Context, random *rand.Rand) {
 // kill sends SIGKILL. For a broker, it waits until the next incarnation is registered and unfenced.
 func (f *fixture) kill(ctx context.Context, victim string) {
 	By("killing " + victim)
-	before, _ := f.watch.now()
+	before := f.watch.Image()
 	offset, _ := before.Position()
 	// The victim may still be restarting after the previous kill.
 	Eventually(ctx, f.Local.KillProcess).WithArguments(victim).Within(fw.Seconds(30)).ShouldNot(BeEmpty())
 	f.count.kills++
 	Eventually(ctx, func(g Gomega) {
-		image, _ := f.watch.now()
+		image := f.watch.Image()
 		for b := range image.Brokers() {
 			if fw.PodName(int32(b.ID)) == victim {
 				g.Expect(b.Epoch).To(BeNumerically(">", offset), "the broker epoch is the offset of the registration")

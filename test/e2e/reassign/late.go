@@ -47,7 +47,7 @@ func (f *fixture) reassignIdle(ctx context.Context, target []int32, whileOpen fu
 	whileOpen()
 	f.awaitCommitted(ctx, idle, open)
 
-	image, _ := f.watch.now()
+	image := f.watch.Image()
 	before, topicID := committedOf(image, idle)
 	delayed := append([]int32{int32(before.Leader)}, removed...)
 	f.delayMetadata(ctx, metadataDelay, delayed)
@@ -130,7 +130,7 @@ func (r removal) expectProposalsRejected(ctx context.Context) {
 
 // propose sends AlterPartition as the leader of state and returns the partition's error code.
 func (r removal) propose(ctx context.Context, state metadata.Partition) (int16, error) {
-	image, controller := r.watch.now()
+	image, controller := r.watch.Image(), r.watch.State().Leader
 	leader, ok := image.Broker(state.Leader)
 	if !ok || controller < 0 {
 		return 0, errors.New("no partition leader or no active controller")

@@ -54,7 +54,7 @@ var _ = Describe("Reassignment", Ordered, Label("reassign", "slow"), fw.NeedsLoc
 
 	BeforeAll(fw.Limit(2*time.Minute), func(ctx SpecContext) {
 		f.watch = fw.Must(startWatch(fw.Background(), f.voterAddresses))
-		DeferCleanup(f.watch.stop)
+		DeferCleanup(f.watch.Stop)
 		f.createTopics(ctx)
 		producer = f.Local.StartProducer(busy, 5*time.Millisecond)
 		consumer = fw.Must(workload.StartConsumer(fw.Must(f.Local.Seeds(ctx)), busy))

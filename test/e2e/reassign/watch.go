@@ -4,25 +4,22 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"slices"
 	"sync"
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/quorum/observer"
+	"github.com/highwater-io/highwater/test/internal/follower"
 )
 
 // watch follows what is committed, beside the operator and the nodes, and looks at every change of a partition.
 type watch struct {
-	cancel context.CancelFunc
-	done   chan struct{}
+	*follower.Follower
 
-	mu     sync.Mutex
-	image  *metadata.Image
-	leader ident.NodeID
-	seen   committed
-	wrong  error
+	mu    sync.Mutex
+	seen  committed
+	wrong error
 }
 
 // committed is what was looked at.
@@ -32,67 +29,24 @@ type committed struct {
 	removed int // replicas that left an assignment
 }
 
-func startWatch(ctx context.Context, voters func(context.Context) []string) (*watch, error) {
-	ctx, cancel := context.WithCancel(ctx)
-	w := &watch{cancel: cancel, done: make(chan struct{}), image: metadata.Empty(), leader: ident.NoNode}
-	o, err := observer.New(observer.Config{
-		Bootstrap: func() []string { return voters(ctx) },
-		OnStep:    w.step,
-		OnState: func(s observer.State) {
-			w.mu.Lock()
-			defer w.mu.Unlock()
-			w.leader = s.Leader
-		},
-		Log: slog.New(slog.DiscardHandler),
+func startWatch(ctx context.Context, voters func(context.Context) []string) (_ *watch, err error) {
+	w := &watch{}
+	w.Follower, err = follower.Start(ctx, observer.Config{
+		Bootstrap: func() []string { return voters(ctx) }, OnStep: w.step,
 	})
-	if err != nil {
-		cancel()
-		return nil, err
-	}
-	go func() {
-		defer close(w.done)
-		if err := o.Run(ctx); err != nil && ctx.Err() == nil {
-			w.fail(fmt.Errorf("the metadata can't be followed: %w", err))
-		}
-	}()
-	select {
-	case <-o.CaughtUpOnce():
-		return w, nil
-	case <-ctx.Done():
-		w.stop()
-		return nil, ctx.Err()
-	}
-}
-
-func (w *watch) stop() {
-	w.cancel()
-	<-w.done
-}
-
-func (w *watch) fail(err error) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.wrong = errors.Join(w.wrong, err)
+	return w, err
 }
 
 // look returns what was seen, and an error for what must not be.
 func (w *watch) look() (committed, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.seen, w.wrong
-}
-
-// now is what is committed, and who leads the quorum.
-func (w *watch) now() (image *metadata.Image, leader ident.NodeID) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.image, w.leader
+	return w.seen, errors.Join(w.wrong, w.State().Err)
 }
 
 // partition is what is committed of partition 0 of a topic.
 func (w *watch) partition(topic string) metadata.Partition {
-	image, _ := w.now()
-	state, _ := committedOf(image, topic)
+	state, _ := committedOf(w.Image(), topic)
 	return state
 }
 
@@ -107,8 +61,7 @@ func committedOf(image *metadata.Image, topic string) (state metadata.Partition,
 
 func (w *watch) step(s observer.Step) {
 	w.mu.Lock()
-	w.image = s.New
-	w.mu.Unlock()
+	defer w.mu.Unlock()
 	for _, id := range s.Delta.ChangedPartitions() {
 		after, ok := s.New.Partition(id)
 		if !ok {
@@ -117,13 +70,12 @@ func (w *watch) step(s observer.Step) {
 		before, _ := s.Old.Partition(id)
 		removed, err := judge(before, after)
 		if err != nil {
-			w.fail(fmt.Errorf("partition %v: %w:\n    %s\n    %s", id, err, show(before), show(after)))
+			w.wrong = errors.Join(w.wrong,
+				fmt.Errorf("partition %v: %w:\n    %s\n    %s", id, err, show(before), show(after)))
 		}
-		w.mu.Lock()
 		w.seen.changes++
 		w.seen.isrs += len(after.ISR)
 		w.seen.removed += removed
-		w.mu.Unlock()
 	}
 }
 

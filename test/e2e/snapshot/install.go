@@ -9,6 +9,7 @@ import (
 	. "github.com/onsi/gomega"
 
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
+	"github.com/highwater-io/highwater/test/internal/rawlog"
 	"github.com/highwater-io/highwater/test/internal/snapshottap"
 )
 
@@ -71,8 +72,8 @@ func (f *fixture) fallBehind(ctx context.Context, r role) *install {
 }
 
 func logEnd(dir string) int64 {
-	if log := fw.Must(readBatches(dir, 0)); len(log) > 0 {
-		return log[len(log)-1].next
+	if log := fw.Must(rawlog.ReadDir(dir, 0)); len(log) > 0 {
+		return log[len(log)-1].Next
 	}
 	if name := latestSnapshot(dir); name != "" {
 		return fw.Must(endOf(name))
@@ -143,12 +144,12 @@ func (in *install) verifyDisk(ctx context.Context, want outcome) {
 	in.awaitCaughtUp(ctx, in.id)
 	sent := in.transfer().Last
 	senderDir, end := in.metadataDir(ctx, sent.Server), fw.Must(endOf(sent.Snapshot))
-	log := fw.Must(readBatches(in.dir, end))
-	Expect(sameBatches(log, fw.Must(readBatches(senderDir, end)))).To(Succeed())
+	log := fw.Must(rawlog.ReadDir(in.dir, end))
+	Expect(sameBatches(log, fw.Must(rawlog.ReadDir(senderDir, end)))).To(Succeed())
 	if want.superseded {
 		return
 	}
-	Expect(log[0].base).To(Equal(end), "first offset after the snapshot")
+	Expect(log[0].Base).To(Equal(end), "first offset after the snapshot")
 	expectSnapshot(in.dir, sent.Snapshot, sent.Content)
 	expectSnapshot(senderDir, sent.Snapshot, sent.Content)
 	in.expectAcknowledgedConfigs(in.dir, sent.Snapshot)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/metadata"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
+	"github.com/highwater-io/highwater/test/internal/rawlog"
 )
 
 // expectIdenticalState makes every node write a snapshot of its in-memory state. Each must equal a replay of the
@@ -60,9 +61,10 @@ func expectSnapshot(dir, name string, want []byte) {
 // expectAcknowledgedConfigs replays a snapshot and the following log with the independent decoder.
 func (f *fixture) expectAcknowledgedConfigs(dir, snapshot string) {
 	state := newConfigs()
-	Expect(state.replayBatches(fw.Must(readSnapshot(dir, snapshot)))).To(Succeed(), dir)
-	for _, b := range fw.Must(readBatches(dir, fw.Must(endOf(snapshot)))) {
-		Expect(state.replay(b)).To(Succeed(), "offset %d in %s", b.base, dir)
+	batches, rest := rawlog.Split(fw.Must(readSnapshot(dir, snapshot)))
+	Expect(rest).To(BeEmpty(), "bytes after the last batch of %s in %s", snapshot, dir)
+	for _, b := range append(batches, fw.Must(rawlog.ReadDir(dir, fw.Must(endOf(snapshot))))...) {
+		Expect(state.replay(b)).To(Succeed(), "offset %d in %s", b.Base, dir)
 	}
 	Expect(state.differ(f.churn.want)).To(Succeed(), dir)
 }
@@ -95,16 +97,16 @@ func replayTo(dir, name string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	log, err := readBatches(dir, int64(id.EndOffset))
+	log, err := rawlog.ReadDir(dir, int64(id.EndOffset))
 	if err != nil {
 		return nil, err
 	}
 	loader := metadata.NewLoader(image, header.LastContainedLogTimestamp)
 	for _, b := range log {
-		if b.base >= int64(want.EndOffset) {
+		if b.Base >= int64(want.EndOffset) {
 			break
 		}
-		for decoded, err := range metadata.ReadBatches(b.raw) {
+		for decoded, err := range metadata.ReadBatches(b.Raw) {
 			if err == nil {
 				err = loader.Load(decoded)
 			}

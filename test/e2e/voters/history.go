@@ -3,8 +3,6 @@ package voters
 import (
 	"context"
 	"errors"
-	"os"
-	"path/filepath"
 
 	. "github.com/onsi/gomega"
 	"k8s.io/apimachinery/pkg/util/sets"
@@ -13,6 +11,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
+	"github.com/highwater-io/highwater/test/internal/rawlog"
 )
 
 // identity is a voter's node ID and directory ID (KIP-853).
@@ -36,22 +35,21 @@ func (f *fixture) expectSafeHistory(ctx context.Context) {
 
 // readVoterSets returns the voter sets in a metadata log directory, in log order.
 func readVoterSets(dir string) (history []sets.Set[identity]) {
-	for _, segment := range fw.Must(filepath.Glob(filepath.Join(dir, "*.log"))) {
-		for b, err := range metadata.ReadBatches(fw.Must(os.ReadFile(segment))) {
-			if errors.Is(err, batch.ErrTruncated) || errors.Is(err, batch.ErrCorrupt) {
-				break // an append is in progress
+	for _, raw := range fw.Must(rawlog.ReadDir(dir, 0)) {
+		b, err := metadata.ReadBatch(raw.Raw)
+		if errors.Is(err, batch.ErrCorrupt) {
+			break // an append is in progress
+		}
+		Expect(err).NotTo(HaveOccurred())
+		for _, control := range b.Control {
+			if control.Type != batch.VotersType {
+				continue
 			}
-			Expect(err).NotTo(HaveOccurred())
-			for _, control := range b.Control {
-				if control.Type != batch.VotersType {
-					continue
-				}
-				set := sets.New[identity]()
-				for _, voter := range fw.Must(batch.DecodeVoters(control.Value)).Voters {
-					set.Insert(identity{voter.ID, voter.DirectoryID})
-				}
-				history = append(history, set)
+			set := sets.New[identity]()
+			for _, voter := range fw.Must(batch.DecodeVoters(control.Value)).Voters {
+				set.Insert(identity{voter.ID, voter.DirectoryID})
 			}
+			history = append(history, set)
 		}
 	}
 	return history

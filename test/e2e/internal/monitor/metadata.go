@@ -3,7 +3,6 @@ package monitor
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"slices"
 	"sync"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/quorum/observer"
+	"github.com/highwater-io/highwater/test/internal/follower"
 )
 
 // Partition is the committed state of a partition.
@@ -26,9 +26,7 @@ func (p Partition) Name() string { return fmt.Sprintf("%s-%d", p.Topic, p.Index)
 
 // metadataLog follows the metadata log and checks each committed change of a partition.
 type metadataLog struct {
-	observer *observer.Observer
-	cancel   context.CancelFunc
-	done     chan struct{}
+	*follower.Follower
 
 	mu          sync.Mutex
 	changes     int
@@ -37,32 +35,12 @@ type metadataLog struct {
 
 // followMetadata returns once it has read everything that is committed.
 func followMetadata(ctx context.Context, voters func() []string) (_ *metadataLog, err error) {
-	l := &metadataLog{done: make(chan struct{})}
-	l.observer, err = observer.New(observer.Config{
-		Bootstrap: voters, OnStep: l.check, Log: slog.New(slog.DiscardHandler),
+	l := &metadataLog{}
+	l.Follower, err = follower.Start(ctx, observer.Config{
+		Bootstrap: voters, OnStep: l.check,
 		MaxBytes: 1, // One batch per fetch. Otherwise an observer that fell behind would skip intermediate states.
 	})
-	if err != nil {
-		return nil, err
-	}
-	running, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	l.cancel = cancel
-	go func() {
-		defer close(l.done)
-		_ = l.observer.Run(running) // A failure is in the observer's state.
-	}()
-	select {
-	case <-l.observer.CaughtUpOnce():
-		return l, nil
-	case <-ctx.Done():
-		l.stop()
-		return nil, fmt.Errorf("read the metadata log: %w; tried %s", ctx.Err(), l.observer.State().Tried())
-	}
-}
-
-func (l *metadataLog) stop() {
-	l.cancel()
-	<-l.done
+	return l, err
 }
 
 func (l *metadataLog) check(step observer.Step) {
@@ -100,7 +78,7 @@ func (l *metadataLog) reset() {
 }
 
 func (l *metadataLog) report(r *Report) {
-	image := l.observer.Image()
+	image := l.Image()
 	r.Offset, _ = image.Position()
 	r.Partitions, r.Racks = partitionsOf(image, metadata.Empty()), map[int32]string{}
 	for broker := range image.Brokers() {
@@ -109,7 +87,7 @@ func (l *metadataLog) report(r *Report) {
 			r.Racks[int32(broker.ID)] = *broker.Rack
 		}
 	}
-	if err := l.observer.State().Err; err != nil {
+	if err := l.State().Err; err != nil {
 		r.Failures = append(r.Failures, "follow the metadata log: "+err.Error())
 	}
 	l.mu.Lock()

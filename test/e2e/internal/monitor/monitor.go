@@ -129,7 +129,7 @@ func (m *Monitor) Stop() {
 	for _, p := range m.producers {
 		p.Abort()
 	}
-	m.log.stop()
+	m.log.Stop()
 }
 
 // Do runs a command. An error means that it can be retried.

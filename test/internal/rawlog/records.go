@@ -1,4 +1,4 @@
-package latency
+package rawlog
 
 import (
 	"fmt"
@@ -6,43 +6,54 @@ import (
 	"github.com/twmb/franz-go/pkg/kbin"
 )
 
-// The few of Apache Kafka's metadata records that are looked at, read by hand from the schemas in its source
-// (metadata/src/main/resources/common/metadata), so that this program shares no decoder with what it measures.
+// The API keys of Kafka's metadata records (metadata/src/main/resources/common/metadata in its source).
 const (
 	typeRegisterBroker     = 0
 	typeTopic              = 2
 	typePartition          = 3
+	typeConfig             = 4
 	typePartitionChange    = 5
 	typeFenceBroker        = 7
+	typeRemoveTopic        = 9
 	typeRegistrationChange = 17
-	frameVersion           = 1
 )
 
-// topicMade says which id a topic has.
-type topicMade struct {
-	name string
-	id   [16]byte
+const frameVersion, resourceTopic = 1, 2
+
+// Topic is a TopicRecord.
+type Topic struct {
+	Name string
+	ID   [16]byte
 }
 
-// partitionMade is a PartitionRecord.
-type partitionMade struct {
-	topic [16]byte
-	index int32
-	isr   []int32
-	epoch int32
+// RemoveTopic is a RemoveTopicRecord.
+type RemoveTopic struct{ ID [16]byte }
+
+// TopicConfig is the ConfigRecord of a topic. A nil Value deletes the key.
+type TopicConfig struct {
+	Topic, Key string
+	Value      *string
 }
 
-// partitionChange is a PartitionChangeRecord: each raises the partition's epoch by one. isr is nil when it stays.
-type partitionChange struct {
-	topic [16]byte
-	index int32
-	isr   []int32
+// Partition is a PartitionRecord.
+type Partition struct {
+	Topic [16]byte
+	Index int32
+	ISR   []int32
+	Epoch int32
 }
 
-// fence says that a node is fenced from here on: by a record that does so, or by registering anew.
-type fence struct{ node int32 }
+// PartitionChange is a PartitionChangeRecord, which raises the partition epoch by 1. ISR is nil if it is unchanged.
+type PartitionChange struct {
+	Topic [16]byte
+	Index int32
+	ISR   []int32
+}
 
-// decode returns what a record says, nil when nothing that is looked at.
+// Fence is any record that fences a broker, including a new registration.
+type Fence struct{ Node int32 }
+
+// decode returns nil for a record that has no type here.
 func decode(value []byte) (any, error) {
 	r := kbin.Reader{Src: value}
 	if frame := r.Uvarint(); frame != frameVersion {
@@ -52,29 +63,37 @@ func decode(value []byte) (any, error) {
 	var found any
 	switch kind {
 	case typeTopic:
-		found = topicMade{r.CompactString(), r.Uuid()}
+		found = Topic{r.CompactString(), r.Uuid()}
+	case typeRemoveTopic:
+		found = RemoveTopic{r.Uuid()}
+	case typeConfig:
+		resource := r.Int8()
+		config := TopicConfig{r.CompactString(), r.CompactString(), r.CompactNullableString()}
+		if resource == resourceTopic {
+			found = config
+		}
 	case typePartition:
-		p := partitionMade{index: r.Int32(), topic: r.Uuid()}
+		p := Partition{Index: r.Int32(), Topic: r.Uuid()}
 		ids(&r) // replicas
-		p.isr = ids(&r)
+		p.ISR = ids(&r)
 		ids(&r)   // removing
 		ids(&r)   // adding
 		r.Int32() // leader
 		r.Int32() // leader epoch
-		p.epoch = r.Int32()
+		p.Epoch = r.Int32()
 		found = p
 	case typePartitionChange:
-		p := partitionChange{index: r.Int32(), topic: r.Uuid()}
+		p := PartitionChange{Index: r.Int32(), Topic: r.Uuid()}
 		tags(&r, func(tag uint32, field *kbin.Reader) {
 			if tag == 0 {
-				p.isr = ids(field)
+				p.ISR = ids(field)
 			}
 		})
 		found = p
 	case typeFenceBroker, typeRegisterBroker:
-		found = fence{r.Int32()}
+		found = Fence{r.Int32()}
 	case typeRegistrationChange:
-		f := fence{r.Int32()}
+		f := Fence{r.Int32()}
 		r.Int64() // broker epoch
 		fenced := false
 		tags(&r, func(tag uint32, field *kbin.Reader) {
@@ -85,8 +104,6 @@ func decode(value []byte) (any, error) {
 		if fenced {
 			found = f
 		}
-	default:
-		return nil, nil
 	}
 	if !r.Ok() {
 		return nil, fmt.Errorf("record of type %d, version %d is cut off", kind, version)
