@@ -40,18 +40,19 @@ type soakMirror struct {
 
 func newSoakMirror(ctx context.Context, s *soak) (_ soakWorkload, err error) {
 	m := &soakMirror{soak: s}
-	if m.source, err = nodes.NewCombined(s.Options.Bin, filepath.Join(filepath.Dir(s.Dir), "upstream"), 1); err != nil {
-		return nil, err
-	}
-	if err := errors.Join(m.source.Configure("defaults: {replicationFactor: 1, minInSyncReplicas: 1}\n"), m.source.StartVoters()); err != nil {
+	m.source, err = nodes.Start(nodes.Options{
+		Bin: s.Options.Bin, Dir: filepath.Join(filepath.Dir(s.Dir), "upstream"), Voters: []int32{1},
+		Config: "defaults: {replicationFactor: 1, minInSyncReplicas: 1}\n",
+	})
+	if err != nil {
 		return nil, err
 	}
 	m.object = &hwv1alpha1.Mirror{ObjectMeta: metav1.ObjectMeta{Namespace: devcluster.Namespace, Name: "upstream"}, Spec: hwv1alpha1.MirrorSpec{
 		ReplicaSetRef: hwv1alpha1.LocalReplicaSetReference{Name: devcluster.SampleReplicaSet},
-		Source:        hwv1alpha1.MirrorSource{BootstrapServers: m.seeds()},
+		Source:        hwv1alpha1.MirrorSource{BootstrapServers: m.source.Seeds()},
 		Topics:        hwv1alpha1.NameSelector{Include: []hwv1alpha1.NamePattern{mirroredTopic}},
 	}}
-	admin, err := kadm.NewOptClient(kgo.SeedBrokers(m.seeds()...))
+	admin, err := kadm.NewOptClient(kgo.SeedBrokers(m.source.Seeds()...))
 	if err != nil {
 		return nil, err
 	}
@@ -67,8 +68,6 @@ func newSoakMirror(ctx context.Context, s *soak) (_ soakWorkload, err error) {
 	}
 	return m, s.Eventually(ctx, 2*time.Minute, m.caughtUp)
 }
-
-func (m *soakMirror) seeds() []string { return []string{m.source.Voters[0].External} }
 
 func (m *soakMirror) caughtUp(ctx context.Context) error {
 	if err := m.Client.Get(ctx, client.ObjectKeyFromObject(m.object), m.object); err != nil {
@@ -97,7 +96,7 @@ func (m *soakMirror) run(ctx context.Context) {
 // produce aborts every third transaction, whose numbers the next one repeats.
 func (m *soakMirror) produce(ctx context.Context) error {
 	const recordsEach = 5
-	producer, err := workload.NewClient(m.seeds(), kgo.TransactionalID(mirroredTopic), kgo.DefaultProduceTopic(mirroredTopic))
+	producer, err := workload.NewClient(m.source.Seeds(), kgo.TransactionalID(mirroredTopic), kgo.DefaultProduceTopic(mirroredTopic))
 	if err != nil {
 		return err
 	}

@@ -3,12 +3,13 @@ package main
 import (
 	"context"
 	"errors"
-	"path/filepath"
+	"fmt"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/highwater-io/highwater/internal/mtls/mtlstest"
 	"github.com/highwater-io/highwater/internal/testkit/kafkacluster"
 	"github.com/highwater-io/highwater/test/nodes"
 )
@@ -36,20 +37,13 @@ transactions: {maxTimeout: 1h}
 `
 
 func startHighwater(ctx context.Context, bin, dir string, secured bool) (*cluster, error) {
-	bin, err := filepath.Abs(bin)
+	highwater, err := nodes.Prepare(nodes.Options{Bin: bin, Dir: dir, Voters: []int32{1, 2, 3}, Config: highwaterConfig})
 	if err != nil {
 		return nil, err
 	}
-	highwater, err := nodes.NewCombined(bin, dir, 1, 2, 3)
-	if err != nil {
-		return nil, err
-	}
-	if err := highwater.Configure(highwaterConfig); err != nil {
-		return nil, err
-	}
-	c := &cluster{brokers: map[int32]broker{}, addresses: highwater.Addresses}
+	c := &cluster{brokers: map[int32]broker{}, addresses: highwater.Addresses, seeds: highwater.Seeds()}
 	if secured {
-		if c.security, err = newSecurity(dir, highwater.Secure(), c.addresses, len(highwater.Voters)); err != nil {
+		if c.security, err = newSecurity(dir, highwater.EnforceACLs(), highwater.Host); err != nil {
 			return nil, err
 		}
 	}
@@ -60,7 +54,41 @@ func startHighwater(ctx context.Context, bin, dir string, secured bool) (*cluste
 			}
 		}
 		c.brokers[n.ID] = n
-		c.seeds = append(c.seeds, n.External)
+	}
+	return c, c.start(ctx)
+}
+
+const kafkaProperties = `default.replication.factor=%d
+transaction.state.log.min.isr=1
+transaction.max.timeout.ms=3600000
+log.cleaner.dedupe.buffer.size=2097152
+`
+
+func startKafka(ctx context.Context, dir string, count int, secured bool) (_ *cluster, err error) {
+	c := &cluster{brokers: map[int32]broker{}, isKafka: true, addresses: nodes.NewAddresses()}
+	options := kafkacluster.Options{
+		Dir: dir, Size: count, Free: c.addresses.Free, Listeners: []string{"PLAINTEXT"},
+		Properties: fmt.Sprintf(kafkaProperties, count),
+	}
+	if secured {
+		if c.security, err = newSecurity(dir, mtlstest.NewCA("cluster"), c.addresses.Host); err != nil {
+			return nil, err
+		}
+		c.security.secureKafka(&options)
+	}
+	kafka, err := kafkacluster.New(options)
+	if err != nil {
+		return nil, err
+	}
+	c.seeds = kafka.Addresses("PLAINTEXT")
+	if secured {
+		c.security.saslSeeds, c.security.certificateSeeds = kafka.Addresses("SASL_SSL"), kafka.Addresses("SSL")
+	}
+	for i, n := range kafka {
+		c.brokers[int32(i+1)] = n
+	}
+	if err := kafka.Format(ctx, nodes.ClusterID.String()); err != nil {
+		return nil, err
 	}
 	return c, c.start(ctx)
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/mtls"
 	"github.com/highwater-io/highwater/internal/mtls/mtlstest"
+	"github.com/highwater-io/highwater/internal/testkit/kafkacluster"
 	"github.com/highwater-io/highwater/internal/testkit/tokentest"
 	"github.com/highwater-io/highwater/test/nodes"
 )
@@ -56,22 +57,14 @@ func (s *security) path(file string) string { return filepath.Join(s.dir, file) 
 // providerKeys is where the i-th node keeps the keys of the OIDC provider.
 func (s *security) providerKeys(i int) string { return s.path(fmt.Sprintf("provider-keys-%d.json", i)) }
 
-// newSecurity generates the credentials, and chooses the addresses of the listeners of count brokers.
-func newSecurity(dir string, ca *mtlstest.CA, addresses *nodes.Addresses, count int) (*security, error) {
+// newSecurity generates the credentials of a cluster on a host.
+func newSecurity(dir string, ca *mtlstest.CA, host string) (*security, error) {
 	s := &security{dir: filepath.Join(dir, "credentials"), password: rand.Text()}
-	for range count {
-		sasl, err1 := addresses.Free()
-		certificate, err2 := addresses.Free()
-		if err := errors.Join(err1, err2); err != nil {
-			return nil, err
-		}
-		s.saslSeeds, s.certificateSeeds = append(s.saslSeeds, sasl), append(s.certificateSeeds, certificate)
-	}
 	issuer := tokentest.NewIssuer("1")
 	s.token = issuer.Sign(tokentest.Claims(tokenUser, mtlstest.Scope.Audience(), time.Now()))
 	clientCA := mtlstest.NewCA("clients")
 	client := clientCA.Issue(mtlstest.Request{Subject: pkix.Name{CommonName: passwordUser}})
-	server := ca.Issue(mtlstest.Request{Subject: pkix.Name{CommonName: "broker"}, Hosts: []string{addresses.Host}})
+	server := ca.Issue(mtlstest.Request{Subject: pkix.Name{CommonName: "broker"}, Hosts: []string{host}})
 	err := os.MkdirAll(s.dir, 0o700)
 	for file, content := range map[string][]byte{
 		caFile: mtlstest.Bundle(ca), clientCAFile: mtlstest.Bundle(clientCA), keysFile: tokentest.KeyFile(issuer), tokenFile: []byte(s.token),
@@ -84,30 +77,23 @@ func newSecurity(dir string, ca *mtlstest.CA, addresses *nodes.Addresses, count 
 
 // secureNode configures the i-th Highwater node. It uses its own certificate on the listeners.
 func (s *security) secureNode(i int, n *nodes.Node) error {
-	listener := func(name, address string, options ...string) string {
-		return "--client-listener=" + strings.Join(append([]string{"name=" + name, "address=" + address, "advertised=" + address}, options...), ",")
-	}
-	n.Extra.Flags = []string{
-		listener("EXTERNAL", n.External),
-		listener("CLIENT_1", s.saslSeeds[i], "tls=true", "mechanism="+scram512, "mechanism="+scram256, "mechanism="+plain, "mechanism="+oauthBearer,
-			"oidc-file="+s.path(providerFile), "oidc-keys-file="+s.providerKeys(i)),
-		listener("CLIENT_2", s.certificateSeeds[i], "tls=true", "client-certificates=true"),
-		"--listener-external=", "--advertised-external=",
-		"--authorization=enforce", "--super-user=User:ANONYMOUS", "--service-account-keys=" + s.path(keysFile),
-	}
+	sasl, saslErr := n.AddListener("CLIENT_1", "tls=true",
+		"mechanism="+scram512, "mechanism="+scram256, "mechanism="+plain, "mechanism="+oauthBearer,
+		"oidc-file="+s.path(providerFile), "oidc-keys-file="+s.providerKeys(i))
+	certificate, certificateErr := n.AddListener("CLIENT_2", "tls=true", "client-certificates=true")
+	s.saslSeeds, s.certificateSeeds = append(s.saslSeeds, sasl), append(s.certificateSeeds, certificate)
+	n.Extra.Flags = append(n.Extra.Flags, "--service-account-keys="+s.path(keysFile))
 	clientCA, err := os.ReadFile(s.path(clientCAFile))
 	n.Extra.TLSFiles = map[string][]byte{mtls.ListenerClientCAFile("CLIENT_2"): clientCA, mtls.ListenerExternalCAFile("CLIENT_2"): clientCA}
-	return err
+	return errors.Join(saslErr, certificateErr, err)
 }
 
-// kafkaProperties configures the i-th Kafka node like secureNode. It overrides the property listeners, whose value it is given.
-func (s *security) kafkaProperties(i int, listeners string) string {
+// secureKafka configures Kafka like secureNode.
+func (s *security) secureKafka(o *kafkacluster.Options) {
 	const modules = "org.apache.kafka.common.security."
-	return strings.Join([]string{
-		fmt.Sprintf("listeners=%s,SASL_SSL://%s,SSL://%s", listeners, s.saslSeeds[i], s.certificateSeeds[i]),
-		"listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL_SSL:SASL_SSL,SSL:SSL",
-		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-		"super.users=User:ANONYMOUS",
+	o.Listeners = append(o.Listeners, "SASL_SSL", "SSL")
+	o.Env = []string{s.javaEnvironment()}
+	o.Properties += kafkacluster.Authorizer + strings.Join([]string{
 		"ssl.keystore.type=PEM", "ssl.keystore.location=" + s.path(serverFile),
 		"ssl.truststore.type=PEM", "ssl.truststore.location=" + s.path(clientCAFile),
 		"listener.name.ssl.ssl.client.auth=required",

@@ -32,18 +32,14 @@ func startCluster(t *testing.T) *cluster {
 	if err != nil {
 		t.Fatal(err)
 	}
-	base, err := nodes.New(bin, t.TempDir(), 100)
+	base, err := nodes.Start(nodes.Options{
+		Bin: bin, Dir: t.TempDir(), Voters: []int32{100}, Brokers: []int32{0, 1, 2},
+		Config: "defaults: {replicaLagTimeMax: 5s, minInSyncReplicas: 2}\n",
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &cluster{Cluster: base}
-	for id := range int32(3) {
-		n, err := c.AddData(id)
-		if err != nil {
-			t.Fatal(err)
-		}
-		c.seeds = append(c.seeds, n.External)
-	}
+	c := &cluster{Cluster: base, seeds: base.Seeds()}
 	t.Cleanup(func() {
 		c.Crash()
 		if t.Failed() {
@@ -54,9 +50,6 @@ func startCluster(t *testing.T) *cluster {
 			}
 		}
 	})
-	if err := errors.Join(c.Configure("defaults: {replicaLagTimeMax: 5s, minInSyncReplicas: 2}\n"), c.StartVoters(), c.StartData()); err != nil {
-		t.Fatal(err)
-	}
 	client, err := kgo.NewClient(kgo.SeedBrokers(c.seeds...), kgo.MetadataMinAge(50*time.Millisecond))
 	if err != nil {
 		t.Fatal(err)

@@ -12,22 +12,8 @@ import (
 	"github.com/highwater-io/highwater/internal/testkit/wait"
 )
 
-// directoryID is what stands in meta.properties.
-func directoryID(dir string) (string, error) {
-	raw, err := os.ReadFile(filepath.Join(dir, "data", "meta.properties"))
-	if err != nil {
-		return "", err
-	}
-	for line := range strings.Lines(string(raw)) {
-		if id, ok := strings.CutPrefix(strings.TrimSpace(line), "directory.id="); ok {
-			return id, nil
-		}
-	}
-	return "", errors.New("meta.properties has no directory.id")
-}
-
 // fillKafka writes an ordinary topic, a compacted one and one with transactions.
-func (p *proof) fillKafka(ctx context.Context, seed, dir string) error {
+func (p *proof) fillKafka(ctx context.Context, seed string) error {
 	err := errors.Join(
 		createTopic(ctx, seed, "orders", 2, map[string]string{"segment.bytes": "1048576", "retention.ms": "-1"}),
 		createTopic(ctx, seed, "paid", 1, nil),
@@ -44,7 +30,7 @@ func (p *proof) fillKafka(ctx context.Context, seed, dir string) error {
 		return err
 	}
 	return wait.Poll{Within: time.Minute, Every: 200 * time.Millisecond}.Until(ctx, func(context.Context) error {
-		raw, err := os.ReadFile(filepath.Join(dir, "data", "cleaner-offset-checkpoint"))
+		raw, err := os.ReadFile(filepath.Join(p.kafka.DataDir(), "cleaner-offset-checkpoint"))
 		if err != nil {
 			return err
 		}

@@ -11,8 +11,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/highwater-io/highwater/internal/testkit/kafkacluster"
 	"github.com/highwater-io/highwater/internal/testkit/program"
 	"github.com/highwater-io/highwater/test/kafkajars"
+	"github.com/highwater-io/highwater/test/nodes"
 )
 
 const exitUsage = 2
@@ -42,46 +44,47 @@ func run(ctx context.Context, bin, only string) error {
 	if err := kafkajars.FetchOracle(ctx); err != nil {
 		return err
 	}
-	return program.InTempDir("kafka-data", func(dir string) (err error) {
+	return program.InTempDir("kafka-data", func(dir string) error {
 		for _, name := range slices.Sorted(maps.Keys(series)) {
-			if err == nil && (only == "" || only == name) {
-				err = series[name](&proof{bin: bin, dir: dir}, ctx)
+			if only != "" && only != name {
+				continue
+			}
+			p, err := newProof(bin, filepath.Join(dir, name))
+			if err == nil {
+				err = series[name](p, ctx)
+			}
+			if err != nil {
+				return err
 			}
 		}
-		return err
+		return nil
 	})
 }
 
-// proof is one run.
+// proof is one series.
 type proof struct {
-	bin, dir string
+	highwater *nodes.Node
+	kafka     *kafkacluster.Node
 	// groups and transactions are those of the directory that the servers take turns on.
 	groups       groups
 	transactions *transactions
 	crashed      bool // the previous server was killed
 }
 
-// copyOf makes the next directory from what a stopped server has left.
-func (p *proof) copyOf(from, name string) (string, error) {
-	to := filepath.Join(p.dir, name)
-	if err := os.MkdirAll(to, 0o755); err != nil {
-		return "", err
+// archive moves the node's directory aside for diagnosis, and replaces it with a copy that lacks the servers' output.
+func (p *proof) archive(to string) error {
+	if err := os.Rename(p.kafka.Dir, to); err != nil {
+		return err
 	}
-	return to, os.CopyFS(filepath.Join(to, "data"), os.DirFS(filepath.Join(from, "data")))
+	if err := os.CopyFS(p.kafka.Dir, os.DirFS(to)); err != nil {
+		return err
+	}
+	return errors.Join(os.RemoveAll(p.kafka.Log()), os.RemoveAll(p.highwater.Log()))
 }
 
 // ours is a directory that a node has made: Kafka takes it, and the node takes it back.
 func (p *proof) ours(ctx context.Context) error {
-	id := identity{"S2Fma2FEYXRhLW91cnMtMQ", "RGlyZWN0b3J5LW91cnMtMQ"}
-	ports, err := freePorts()
-	if err != nil {
-		return err
-	}
-	dir := filepath.Join(p.dir, "1-ours")
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return err
-	}
-	s, err := startOurs(ctx, p.bin, dir, id, ports)
+	s, err := p.start(ctx, "highwater")
 	if err != nil {
 		return err
 	}
@@ -108,33 +111,21 @@ func (p *proof) ours(ctx context.Context) error {
 	if err := s.stop(); err != nil {
 		return err
 	}
-	return p.takeTurns(ctx, dir, id, ports, before, "kafka", "highwater", killed+"kafka", killed+"highwater", "kafka")
+	return p.takeTurns(ctx, before, "kafka", "highwater", killed+"kafka", killed+"highwater", "kafka")
 }
 
 // kafkas is a directory that Kafka has made at a transaction.version: the node takes it, and Kafka takes it back.
 func (p *proof) kafkas(ctx context.Context, level int, turns ...string) error {
-	id := identity{clusterID: "S2Fma2FEYXRhLXRoZWlyLQ"}
-	ports, err := freePorts()
-	if err != nil {
+	if err := p.format(ctx, level); err != nil {
 		return err
 	}
-	dir := filepath.Join(p.dir, fmt.Sprint("1-kafkas-", level))
-	if err := os.MkdirAll(filepath.Join(dir, "data"), 0o755); err != nil {
-		return err
-	}
-	if err := format(ctx, dir, id.clusterID, ports, level); err != nil {
-		return err
-	}
-	s, err := startKafka(ctx, dir, ports)
+	s, err := p.start(ctx, "kafka")
 	if err != nil {
 		return err
 	}
 	defer s.kill()
 	program.Logf("Kafka has formatted a directory at transaction.version %d", level)
-	if id.directoryID, err = directoryID(dir); err != nil {
-		return err
-	}
-	if err := p.fillKafka(ctx, s.seed, dir); err != nil {
+	if err := p.fillKafka(ctx, s.seed); err != nil {
 		return err
 	}
 	before, err := readAll(ctx, s.seed, "orders", "compacted", "paid")
@@ -148,7 +139,7 @@ func (p *proof) kafkas(ctx context.Context, level int, turns ...string) error {
 	if err := s.stop(); err != nil {
 		return err
 	}
-	return p.takeTurns(ctx, dir, id, ports, before, turns...)
+	return p.takeTurns(ctx, before, turns...)
 }
 
 // killed before a server's name says that it is ended by kill -9: the next one finds no mark of a clean shutdown, and
@@ -156,38 +147,28 @@ func (p *proof) kafkas(ctx context.Context, level int, turns ...string) error {
 const killed = "killed-"
 
 // takeTurns has one server after the other serve a copy of what the one before has left, and write on.
-func (p *proof) takeTurns(ctx context.Context, dir string, id identity, ports ports, before content, turns ...string) error {
+func (p *proof) takeTurns(ctx context.Context, before content, turns ...string) error {
 	topics := map[string]bool{}
 	for at := range before {
 		topics[at.topic] = true
 	}
-	var names []string
-	for name := range topics {
-		names = append(names, name)
-	}
-	p.groups, p.crashed = groups{}, false
 	for i, who := range turns {
-		next, err := p.copyOf(dir, fmt.Sprintf("%d-%s-%s", i+2, who, filepath.Base(dir)))
+		left := fmt.Sprintf("%s-before-turn-%d", p.kafka.Dir, i+1)
+		err := p.archive(left)
+		if err == nil {
+			before, err = p.turn(ctx, who, before, slices.Collect(maps.Keys(topics)))
+		}
 		if err != nil {
-			return err
+			return fmt.Errorf("%s on what was left in %s: %w", who, left, err)
 		}
-		if before, err = p.turn(ctx, who, next, id, ports, before, names); err != nil {
-			return fmt.Errorf("%s on what was left in %s: %w", who, dir, err)
-		}
-		dir, p.crashed = next, strings.HasPrefix(who, killed)
+		p.crashed = strings.HasPrefix(who, killed)
 	}
 	return nil
 }
 
-func (p *proof) turn(ctx context.Context, whose, dir string, id identity, ports ports, before content, topics []string) (content, error) {
-	var s *server
-	var err error
+func (p *proof) turn(ctx context.Context, whose string, before content, topics []string) (content, error) {
 	who, kill := strings.CutPrefix(whose, killed)
-	if who == "kafka" {
-		s, err = startKafka(ctx, dir, ports)
-	} else {
-		s, err = startOurs(ctx, p.bin, dir, id, ports)
-	}
+	s, err := p.start(ctx, who)
 	if err != nil {
 		return nil, err
 	}
@@ -237,7 +218,7 @@ func (p *proof) turn(ctx context.Context, whose, dir string, id identity, ports 
 	}
 	program.Logf("%s has written on and is %s: %s", who, end, grown)
 	if who == "kafka" {
-		found, err := complaints(dir, p.crashed)
+		found, err := complaints(p.kafka.Log(), p.crashed)
 		if err == nil && len(found) > 0 {
 			err = fmt.Errorf("kafka complains: %q", found)
 		}

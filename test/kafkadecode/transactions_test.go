@@ -28,10 +28,9 @@ func TestKafkaReadsOurTransactions(t *testing.T) {
 		}
 	}
 	ctx := t.Context()
-	cluster, err := nodes.NewCombined(filepath.Join("..", "..", "bin"), t.TempDir(), 1)
+	cluster, err := nodes.Start(nodes.Options{Bin: "../../bin", Dir: t.TempDir(), Voters: []int32{1}})
 	must(err)
 	defer cluster.Crash()
-	must(errors.Join(cluster.Configure(""), cluster.StartVoters()))
 	node := cluster.Voters[0]
 	client, err := kgo.NewClient(kgo.SeedBrokers(node.External))
 	must(err)

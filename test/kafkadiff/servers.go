@@ -47,7 +47,9 @@ func startServers(ctx context.Context, bin, dir string, v variant) (p pair, err 
 			p.stop()
 		}
 	}()
-	cluster, err := nodes.NewCombined(bin, dir, nodeID)
+	cluster, err := nodes.Prepare(nodes.Options{
+		Bin: bin, Dir: dir, Voters: []int32{nodeID}, Config: "defaults: {autoCreateTopics: true}\n",
+	})
 	if err != nil {
 		return p, err
 	}
@@ -73,20 +75,12 @@ func (p pair) stop() {
 }
 
 func startHighwater(cluster *nodes.Cluster, dir string, v variant) (s *server, err error) {
-	if err := cluster.Configure("defaults: {autoCreateTopics: true}\n"); err != nil {
-		return nil, err
-	}
 	n := cluster.Voters[0]
 	s = &server{name: "Highwater", client: n.External, controller: n.Controller, log: n.Log()}
 	if v.secured {
-		if s.sasl, err = cluster.Free(); err != nil {
+		cluster.EnforceACLs()
+		if s.sasl, err = n.AddListener("SASL", "mechanism="+scramMechanism); err != nil {
 			return nil, err
-		}
-		cluster.Secure()
-		n.Extra.Flags = []string{
-			"--authorization=enforce", "--super-user=User:ANONYMOUS",
-			fmt.Sprintf("--client-listener=name=EXTERNAL,address=%s,advertised=%[1]s", s.client),
-			fmt.Sprintf("--client-listener=name=SASL,address=%s,advertised=%[1]s,mechanism=%s", s.sasl, scramMechanism),
 		}
 	}
 	if v.tiered {
@@ -96,39 +90,22 @@ func startHighwater(cluster *nodes.Cluster, dir string, v variant) (s *server, e
 		}
 		n.Extra.Flags = []string{fmt.Sprintf(`--tiered-storage={"bucket":{"provider":"Directory","bucket":%q}}`, bucket)}
 	}
-	if err := cluster.StartVoters(); err != nil {
+	if err := cluster.Start(); err != nil {
 		return nil, err
 	}
 	s.process = n.Process
 	return s, nil
 }
 
-// kafkaProperties keeps Kafka's defaults, except where a single node needs another value. It also looks for timed-out
-// transactions more often, and assigns partitions during each heartbeat, so that its responses do not depend on timing.
-const kafkaProperties = `process.roles=broker,controller
-node.id=%d
-controller.quorum.bootstrap.servers=%[2]s
-controller.listener.names=CONTROLLER
-inter.broker.listener.name=EXTERNAL
-listeners=EXTERNAL://%[3]s,CONTROLLER://%[2]s
-listener.security.protocol.map=CONTROLLER:PLAINTEXT,EXTERNAL:PLAINTEXT
-offsets.topic.replication.factor=1
-transaction.state.log.replication.factor=1
-transaction.state.log.min.isr=1
-transaction.abort.timed.out.transaction.cleanup.interval.ms=200
+// kafkaProperties make Kafka look for timed-out transactions more often, and assign partitions during each heartbeat,
+// so that its responses do not depend on timing.
+const kafkaProperties = `transaction.abort.timed.out.transaction.cleanup.interval.ms=200
 group.consumer.assignment.interval.ms=0
 group.consumer.assignor.offload.enable=false
-share.coordinator.state.topic.replication.factor=1
-share.coordinator.state.topic.min.isr=1
 `
 
-// securedKafkaProperties follow kafkaProperties, and replace those of the same name.
-const securedKafkaProperties = `listeners=EXTERNAL://%s,CONTROLLER://%s,SASL://%s
-listener.security.protocol.map=CONTROLLER:PLAINTEXT,EXTERNAL:PLAINTEXT,SASL:SASL_PLAINTEXT
-sasl.enabled.mechanisms=SCRAM-SHA-256
+const securedKafkaProperties = kafkacluster.Authorizer + `sasl.enabled.mechanisms=SCRAM-SHA-256
 listener.name.sasl.scram-sha-256.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;
-authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
-super.users=User:ANONYMOUS
 `
 
 // tieredKafkaProperties name plugins from Kafka's tests, which store nothing.
@@ -138,23 +115,25 @@ remote.log.metadata.manager.class.name=org.apache.kafka.server.log.remote.storag
 `
 
 func startKafka(ctx context.Context, addresses *nodes.Addresses, dir string, v variant) (s *server, err error) {
-	n := &kafkacluster.Node{Dir: filepath.Join(dir, "kafka"), Env: []string{"KAFKA_HEAP=768m"}}
-	s = &server{name: "Kafka", log: n.Log(), epochShift: 1, regexEpochs: 1}
-	if s.client, err = addresses.Free(); err != nil {
-		return nil, err
+	options := kafkacluster.Options{
+		Dir: dir, Size: 1, Free: addresses.Free, Listeners: []string{"EXTERNAL:PLAINTEXT"},
+		DynamicQuorum: true, Properties: kafkaProperties, Env: []string{"KAFKA_HEAP=768m"},
 	}
-	if s.controller, err = addresses.Free(); err != nil {
-		return nil, err
-	}
-	n.Properties = fmt.Sprintf(kafkaProperties, nodeID, s.controller, s.client)
 	if v.secured {
-		if s.sasl, err = addresses.Free(); err != nil {
-			return nil, err
-		}
-		n.Properties += fmt.Sprintf(securedKafkaProperties, s.client, s.controller, s.sasl)
+		options.Listeners = append(options.Listeners, "SASL:SASL_PLAINTEXT")
+		options.Properties += securedKafkaProperties
 	}
 	if v.tiered {
-		n.Properties += tieredKafkaProperties
+		options.Properties += tieredKafkaProperties
+	}
+	cluster, err := kafkacluster.New(options)
+	if err != nil {
+		return nil, err
+	}
+	n := cluster[0]
+	s = &server{
+		name: "Kafka", log: n.Log(), epochShift: 1, regexEpochs: 1,
+		client: n.Addresses["EXTERNAL"], controller: n.Addresses["CONTROLLER"], sasl: n.Addresses["SASL"],
 	}
 	err = n.Format(ctx, nodes.ClusterID.String(),
 		"--initial-controllers", fmt.Sprintf("%d@%s:%s", nodeID, s.controller, nodes.Directory(nodeID)),

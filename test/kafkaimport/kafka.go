@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os/exec"
 	"strings"
 	"time"
@@ -12,21 +11,19 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/highwater-io/highwater/internal/procs"
 	"github.com/highwater-io/highwater/internal/testkit/kafkacluster"
 	"github.com/highwater-io/highwater/internal/testkit/wait"
+	"github.com/highwater-io/highwater/test/nodes"
 )
 
 // password protects every store and user of the test.
 const password = "test-only-password"
 
-var listeners = []string{"PLAINTEXT", "SSL", "SASL_SSL", "CONTROLLER"}
-
 // kafka is one node whose topic defaults differ from Highwater's.
 type kafka struct {
-	dir       string
-	addresses map[string]string // by listener
-	process   *procs.Process
+	*kafkacluster.Node
+	// dir has the stores and the client's properties.
+	dir string
 }
 
 func runIn(ctx context.Context, dir, program string, args ...string) error {
@@ -39,9 +36,9 @@ func runIn(ctx context.Context, dir, program string, args ...string) error {
 }
 
 // writeStores creates one certificate, which the broker and the client both present and trust.
-func writeStores(ctx context.Context, dir string) error {
+func writeStores(ctx context.Context, dir, host string) error {
 	for _, args := range []string{
-		"-genkeypair -keystore key.p12 -keyalg EC -dname CN=test -ext SAN=ip:127.0.0.1",
+		"-genkeypair -keystore key.p12 -keyalg EC -dname CN=test -ext SAN=ip:" + host,
 		"-exportcert -keystore key.p12 -rfc -file ca.pem",
 		"-importcert -keystore ca.p12 -file ca.pem",
 		"-importcert -keystore ca.jks -storetype JKS -file ca.pem",
@@ -54,78 +51,50 @@ func writeStores(ctx context.Context, dir string) error {
 	return nil
 }
 
-func freeAddresses() (map[string]string, error) {
-	addresses := map[string]string{}
-	for _, name := range listeners {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			return nil, err
-		}
-		defer l.Close()
-		addresses[name] = l.Addr().String()
-	}
-	return addresses, nil
-}
-
-func (k *kafka) properties() string {
-	var urls []string
-	for _, name := range listeners {
-		urls = append(urls, name+"://"+k.addresses[name])
-	}
-	return fmt.Sprintf(`process.roles=broker,controller
-node.id=1
-controller.quorum.bootstrap.servers=%[1]s
-controller.listener.names=CONTROLLER
-listeners=%[2]s
-listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_SSL:SASL_SSL
-ssl.keystore.location=%[3]s/key.p12
-ssl.keystore.password=%[4]s
-ssl.truststore.location=%[3]s/ca.p12
-ssl.truststore.password=%[4]s
+const properties = kafkacluster.Authorizer + `ssl.keystore.location=%[1]s/key.p12
+ssl.keystore.password=%[2]s
+ssl.truststore.location=%[1]s/ca.p12
+ssl.truststore.password=%[2]s
 ssl.client.auth=required
 sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512
-listener.name.sasl_ssl.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_admin="%[4]s" user_viewer="%[4]s";
+listener.name.sasl_ssl.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_admin="%[2]s" user_viewer="%[2]s";
 listener.name.sasl_ssl.scram-sha-256.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;
 listener.name.sasl_ssl.scram-sha-512.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;
-authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
 super.users=User:ANONYMOUS;User:admin;User:CN=test
 log.retention.hours=720
 transaction.max.timeout.ms=3600000
 log.cleaner.dedupe.buffer.size=1048577
-`, k.addresses["CONTROLLER"], strings.Join(urls, ","), k.dir, password)
-}
+`
 
 // startKafka formats and starts a node in dir. The caller must stop the process.
-func startKafka(ctx context.Context, dir string) (k *kafka, err error) {
-	k = &kafka{dir: dir}
-	if err := writeStores(ctx, dir); err != nil {
-		return nil, err
-	}
-	if k.addresses, err = freeAddresses(); err != nil {
+func startKafka(ctx context.Context, dir string) (*kafka, error) {
+	addresses := nodes.NewAddresses()
+	cluster, err := kafkacluster.New(kafkacluster.Options{
+		Dir: dir, Size: 1, Free: addresses.Free, Listeners: []string{"PLAINTEXT", "SSL", "SASL_SSL"},
+		DynamicQuorum: true, Properties: fmt.Sprintf(properties, dir, password),
+	})
+	if err := errors.Join(err, writeStores(ctx, dir, addresses.Host)); err != nil {
 		return nil, err
 	}
 	args := []string{"--standalone"}
 	for _, mechanism := range []string{"SCRAM-SHA-256", "SCRAM-SHA-512"} {
 		args = append(args, "--add-scram", mechanism+"=[name=admin,password="+password+"]")
 	}
-	n := &kafkacluster.Node{Dir: dir, Properties: k.properties()}
-	if err := n.Format(ctx, "aGlnaHdhdGVyLWltcG9ydA", args...); err != nil {
+	if err := cluster.Format(ctx, nodes.ClusterID.String(), args...); err != nil {
 		return nil, err
 	}
-	err = n.Start()
-	k.process = n.Process
-	return k, err
+	return &kafka{cluster[0], dir}, cluster[0].Start()
 }
 
 // await repeats step until it succeeds.
 func (k *kafka) await(ctx context.Context, step func() error) error {
-	poll := wait.Poll{Within: 2 * time.Minute, Every: time.Second, Exited: k.process.Done()}
+	poll := wait.Poll{Within: 2 * time.Minute, Every: time.Second, Exited: k.Done()}
 	return poll.Until(ctx, func(context.Context) error { return step() })
 }
 
 // populate creates topics, ACLs and a quota. The user viewer may read the configs of orders and no others.
 func (k *kafka) populate(ctx context.Context) error {
-	client, err := kgo.NewClient(kgo.SeedBrokers(k.addresses["PLAINTEXT"]))
+	client, err := kgo.NewClient(kgo.SeedBrokers(k.Addresses["PLAINTEXT"]))
 	if err != nil {
 		return err
 	}

@@ -35,10 +35,7 @@ func check(ctx context.Context, binary, dir string) error {
 	if err != nil {
 		return err
 	}
-	defer func() {
-		k.process.Kill()
-		<-k.process.Done()
-	}()
+	defer k.Crash()
 	if err := k.populate(ctx); err != nil {
 		return err
 	}
@@ -62,7 +59,7 @@ func (s scenario) run(ctx context.Context, binary string, k *kafka) error {
 		return err
 	}
 	var stdout, stderr strings.Builder
-	command := exec.CommandContext(ctx, binary, "import", "-r", "logs", "--bootstrap-server", k.addresses[s.listener], "--command-config", "client.properties")
+	command := exec.CommandContext(ctx, binary, "import", "-r", "logs", "--bootstrap-server", k.Addresses[s.listener], "--command-config", "client.properties")
 	command.Dir, command.Stdout, command.Stderr = k.dir, &stdout, &stderr
 	if err := command.Run(); err != nil && !errors.As(err, new(*exec.ExitError)) {
 		return err

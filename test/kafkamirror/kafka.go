@@ -24,15 +24,12 @@ const (
 
 var topics = []string{plain, compacted, transactional}
 
-// properties adds a listener for the Mirror. Kafka 3.0 needs the advertised listeners.
-const properties = `listeners=%[1]s,SASL_SSL://%[2]s
-advertised.listeners=PLAINTEXT://%[3]s,SASL_SSL://%[2]s
-listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL_SSL:SASL_SSL
-ssl.keystore.type=PEM
-ssl.keystore.certificate.chain=%[4]s
-ssl.keystore.key=%[5]s
+// properties configure the listener for the Mirror.
+const properties = `ssl.keystore.type=PEM
+ssl.keystore.certificate.chain=%[1]s
+ssl.keystore.key=%[2]s
 sasl.enabled.mechanisms=PLAIN
-listener.name.sasl_ssl.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_mirror="%[6]s" user_mirrormaker="%[6]s";
+listener.name.sasl_ssl.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_mirror="%[3]s" user_mirrormaker="%[3]s";
 min.insync.replicas=2
 offsets.topic.num.partitions=3
 transaction.state.log.num.partitions=3
@@ -41,14 +38,10 @@ log.cleaner.backoff.ms=1000
 log.cleaner.dedupe.buffer.size=2097152
 `
 
-const authorizerProperties = `authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
-super.users=User:ANONYMOUS
-`
-
 // kafka is the source. The test's own clients use seeds, and the Mirror secured.
 type kafka struct {
 	version        string
-	nodes          []*kafkacluster.Node
+	nodes          kafkacluster.Cluster
 	seeds, secured []string
 	ca             []byte
 	client         *kgo.Client
@@ -61,28 +54,19 @@ func (k *kafka) hasAuthorizer() bool { return !strings.HasPrefix(k.version, "3."
 func newKafka(ctx context.Context, dir string, env []string) (_ *kafka, err error) {
 	ca, free := mtlstest.NewCA("kafka"), nodes.NewAddresses()
 	k := &kafka{version: os.Getenv("KAFKA_VERSION"), ca: mtlstest.Bundle(ca)}
-	addresses := make([]kafkacluster.Addresses, 3)
-	k.seeds, k.secured = make([]string, len(addresses)), make([]string, len(addresses))
-	for i := range addresses {
-		for _, address := range []*string{&k.seeds[i], &k.secured[i], &addresses[i].Controller} {
-			if *address, err = free.Free(); err != nil {
-				return nil, err
-			}
-		}
-		addresses[i].Client = k.seeds[i]
+	pair, oneLine := ca.Issue(mtlstest.Request{Hosts: []string{free.Host}}), strings.NewReplacer("\n", `\n`).Replace
+	options := kafkacluster.Options{
+		Dir: dir, Size: 3, Free: free.Free, Listeners: []string{"PLAINTEXT", "SASL_SSL"}, Env: env,
+		Properties: fmt.Sprintf(properties, oneLine(string(pair.CertificatePEM)), oneLine(string(pair.KeyPEM)), password),
 	}
-	k.nodes = kafkacluster.Combined(dir, addresses)
-	host, _, _ := strings.Cut(k.secured[0], ":")
-	pair, oneLine := ca.Issue(mtlstest.Request{Hosts: []string{host}}), strings.NewReplacer("\n", `\n`)
-	for i, n := range k.nodes {
-		n.Env = env
-		n.Properties += fmt.Sprintf(properties, addresses[i].Listeners(), k.secured[i], k.seeds[i],
-			oneLine.Replace(string(pair.CertificatePEM)), oneLine.Replace(string(pair.KeyPEM)), password)
-		if k.hasAuthorizer() {
-			n.Properties += authorizerProperties
-		}
+	if k.hasAuthorizer() {
+		options.Properties += kafkacluster.Authorizer
 	}
-	if err := kafkacluster.Format(ctx, k.nodes, nodes.ClusterID.String()); err != nil {
+	if k.nodes, err = kafkacluster.New(options); err != nil {
+		return nil, err
+	}
+	k.seeds, k.secured = k.nodes.Addresses("PLAINTEXT"), k.nodes.Addresses("SASL_SSL")
+	if err := k.nodes.Format(ctx, nodes.ClusterID.String()); err != nil {
 		return nil, err
 	}
 	k.client, err = kgo.NewClient(kgo.SeedBrokers(k.seeds...))

@@ -32,21 +32,14 @@ func metric(ctx context.Context, n *nodes.Node, name string) (int64, error) {
 // start starts three voters and two data nodes whose metadata log is trimmed soon, and waits until they serve.
 func (p *proof) start(ctx context.Context) error {
 	var err error
-	if p.ours, err = nodes.New(p.bin, p.dir, ourVoters...); err != nil {
+	p.ours, err = nodes.Start(nodes.Options{
+		Bin: p.bin, Dir: p.dir, Voters: ourVoters, Brokers: ourData,
+		Config: "snapshots: {maxNewBytes: 4000, retentionBytes: 1}\n",
+	})
+	if err != nil {
 		return err
 	}
-	var external []string
-	for _, id := range ourData {
-		n, err := p.ours.AddData(id)
-		if err != nil {
-			return err
-		}
-		external = append(external, n.External)
-	}
-	if err := errors.Join(p.ours.Configure("snapshots: {maxNewBytes: 4000, retentionBytes: 1}\n"), p.ours.StartVoters(), p.ours.StartData()); err != nil {
-		return err
-	}
-	p.client, err = kgo.NewClient(kgo.SeedBrokers(external...),
+	p.client, err = kgo.NewClient(kgo.SeedBrokers(p.ours.Seeds()...),
 		kgo.RetryTimeout(testscale.Duration(10*time.Second)), kgo.MetadataMinAge(50*time.Millisecond))
 	if err != nil {
 		return err

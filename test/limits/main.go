@@ -97,14 +97,11 @@ type measurement struct {
 func measure(ctx context.Context, bin, dir string, launcher []string, s scenario, scale int) (m measurement, err error) {
 	ctx, cancel := context.WithTimeout(ctx, scenarioTimeout)
 	defer cancel()
-	cluster, err := newTarget(bin, dir, launcher, layouts[s.name])
+	cluster, err := startTarget(bin, dir, launcher, layouts[s.name])
 	if err != nil {
 		return m, err
 	}
 	defer cluster.Crash()
-	if err := errors.Join(cluster.StartVoters(), cluster.StartData()); err != nil {
-		return m, err
-	}
 	node := cluster.broker
 	if err := prepare(ctx, node); err != nil {
 		return m, err

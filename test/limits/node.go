@@ -83,34 +83,28 @@ type layout struct {
 	transactions bool
 }
 
-func newTarget(bin, dir string, launcher []string, l layout) (*target, error) {
-	cluster, err := nodes.NewCombined(bin, dir, 0)
+func startTarget(bin, dir string, launcher []string, l layout) (*target, error) {
+	options := nodes.Options{Bin: bin, Dir: dir, Voters: []int32{0}}
+	if l.smallVoter {
+		options.Brokers = []int32{1}
+	}
+	cluster, err := nodes.Prepare(options)
 	if err != nil {
 		return nil, err
 	}
-	cluster.Launcher = launcher
-	cluster.Secure()
-	t := &target{Cluster: cluster, broker: cluster.Node(0)}
-	if t.tenantAddress, err = cluster.Free(); err != nil {
-		return nil, err
+	if l.smallVoter {
+		cluster.Voters[0].Extra.Flags = []string{fmt.Sprint("--memory-limit-bytes=", limitBytes/4)}
 	}
 	if l.openFiles > 0 {
-		cluster.Launcher = append([]string{"/bin/sh", "-c", `ulimit -n "$0" && exec "$@"`, strconv.Itoa(l.openFiles)}, launcher...)
+		cluster.Launcher = []string{"/bin/sh", "-c", `ulimit -n "$0" && exec "$@"`, strconv.Itoa(l.openFiles)}
 	}
-	if l.smallVoter {
-		voter := cluster.Node(0)
-		voter.Data, voter.Extra.Flags = false, []string{fmt.Sprint("--memory-limit-bytes=", limitBytes/4)}
-		if t.broker, err = cluster.AddData(1); err != nil {
-			return nil, err
-		}
+	cluster.Launcher = append(cluster.Launcher, launcher...)
+	cluster.EnforceACLs()
+	t := &target{Cluster: cluster, broker: cluster.Brokers()[0]}
+	if t.tenantAddress, err = t.broker.AddListener("TENANT", "mechanism=SCRAM-SHA-256"); err != nil {
+		return nil, err
 	}
-	for _, node := range cluster.All() {
-		node.Extra.Flags = append(node.Extra.Flags, "--authorization=enforce", "--super-user=User:ANONYMOUS")
-	}
-	t.broker.Extra.Flags = append(t.broker.Extra.Flags,
-		fmt.Sprintf("--client-listener=name=EXTERNAL,address=%[1]s,advertised=%[1]s", t.broker.External),
-		fmt.Sprintf("--client-listener=name=TENANT,address=%[1]s,advertised=%[1]s,mechanism=SCRAM-SHA-256", t.tenantAddress))
-	return t, cluster.Configure("")
+	return t, cluster.Start()
 }
 
 // prepare creates the topics and the second tenant, and checks that the node has found its limit.

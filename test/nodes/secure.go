@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"path/filepath"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -48,4 +49,30 @@ func (n *Node) securityFlags() ([]string, error) {
 		return nil, fmt.Errorf("write the certificate of node %d: %w", n.ID, err)
 	}
 	return []string{"--replicaset=" + mtlstest.Scope.String(), "--tls-dir=" + dir, "--peer-tls=require"}, nil
+}
+
+// EnforceACLs is Secure with authorization. EXTERNAL stays anonymous, and its clients are super users.
+func (c *Cluster) EnforceACLs() *mtlstest.CA {
+	for _, n := range c.All() {
+		n.Extra.Flags = append(n.Extra.Flags, "--authorization=enforce", "--super-user=User:ANONYMOUS")
+		if n.Data {
+			n.declareListener("EXTERNAL", n.External)
+		}
+	}
+	return c.Secure()
+}
+
+// AddListener adds a client listener after EnforceACLs, and returns its address. The options are those of
+// --client-listener, such as "tls=true".
+func (n *Node) AddListener(name string, options ...string) (string, error) {
+	address, err := n.cluster.Free()
+	if err == nil {
+		n.declareListener(name, address, options...)
+	}
+	return address, err
+}
+
+func (n *Node) declareListener(name, address string, options ...string) {
+	fields := append([]string{"name=" + name, "address=" + address, "advertised=" + address}, options...)
+	n.Extra.Flags = append(n.Extra.Flags, "--client-listener="+strings.Join(fields, ","))
 }

@@ -22,8 +22,9 @@ func Healthy(ctx context.Context, client *kgo.Client, brokers int, topics ...str
 		for _, topic := range metadata.Topics {
 			known[*topic.Topic] = true
 			for _, p := range topic.Partitions {
-				if p.Leader < 0 || len(p.ISR) < len(p.Replicas) {
-					return fmt.Errorf("%s-%d has leader %d and ISR %v", *topic.Topic, p.Partition, p.Leader, p.ISR)
+				if p.ErrorCode != 0 || p.Leader < 0 || len(p.ISR) < len(p.Replicas) {
+					return fmt.Errorf("%s-%d has leader %d, ISR %v and error code %d",
+						*topic.Topic, p.Partition, p.Leader, p.ISR, p.ErrorCode)
 				}
 			}
 		}

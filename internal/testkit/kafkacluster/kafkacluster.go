@@ -7,9 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
-
-	"golang.org/x/sync/errgroup"
 
 	"github.com/highwater-io/highwater/internal/procs"
 )
@@ -31,46 +28,10 @@ type Node struct {
 	Properties string
 	// Env is added to the environment of the server process.
 	Env []string
+	// Addresses has the host:port of each listener of a Cluster's node, by name.
+	Addresses map[string]string
 	// Process is nil before Start and after Crash.
 	*procs.Process
-}
-
-// Addresses are the host:port of a combined node's listeners.
-type Addresses struct{ Client, Controller string }
-
-// Listeners returns the addresses as a value of the property listeners.
-func (a Addresses) Listeners() string {
-	return fmt.Sprintf("PLAINTEXT://%s,CONTROLLER://%s", a.Client, a.Controller)
-}
-
-// Combined returns nodes with ids from 1 that are both brokers and voters of a static quorum.
-func Combined(dir string, addresses []Addresses) []*Node {
-	var voters []string
-	for i, a := range addresses {
-		voters = append(voters, fmt.Sprintf("%d@%s", i+1, a.Controller))
-	}
-	var nodes []*Node
-	for i, a := range addresses {
-		nodes = append(nodes, &Node{
-			Dir: filepath.Join(dir, fmt.Sprintf("kafka-%d", i+1)),
-			Properties: fmt.Sprintf(`process.roles=broker,controller
-node.id=%d
-listeners=%s
-controller.listener.names=CONTROLLER
-controller.quorum.voters=%s
-`, i+1, a.Listeners(), strings.Join(voters, ",")),
-		})
-	}
-	return nodes
-}
-
-// Format formats the nodes of a static quorum concurrently.
-func Format(ctx context.Context, nodes []*Node, clusterID string) error {
-	var group errgroup.Group
-	for _, n := range nodes {
-		group.Go(func() error { return n.Format(ctx, clusterID) })
-	}
-	return group.Wait()
 }
 
 // Configure writes the node's configuration. It is enough for a data directory that is already formatted.
