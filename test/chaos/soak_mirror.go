@@ -106,7 +106,7 @@ func (m *soakMirror) produce(ctx context.Context) error {
 		for i := range uint64(recordsEach) {
 			records[i] = &kgo.Record{Value: encode(m.written.Load() + i + 1)}
 		}
-		err = errors.Join(producer.BeginTransaction(), producer.ProduceSync(ctx, records...).FirstErr(), producer.EndTransaction(ctx, kgo.TransactionEndTry(commit)))
+		err = workload.Transact(ctx, producer, kgo.TransactionEndTry(commit), records...)
 		if err == nil && commit {
 			m.written.Add(recordsEach)
 			err = kadm.NewClient(producer).CommitAllOffsets(ctx, mirroredGroup, kadm.OffsetsFromRecords(*records[0]))

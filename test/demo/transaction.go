@@ -25,10 +25,10 @@ func (d *demo) abortTransaction(ctx context.Context) error {
 	}
 	defer producer.Close()
 	first, last := kgo.StringRecord(aborted), kgo.StringRecord(committed)
-	if err := transact(ctx, producer, first, kgo.TryAbort); err != nil {
+	if err := workload.Transact(ctx, producer, kgo.TryAbort, first); err != nil {
 		return fmt.Errorf("abort a transaction: %w", err)
 	}
-	if err := transact(ctx, producer, last, kgo.TryCommit); err != nil {
+	if err := workload.Transact(ctx, producer, kgo.TryCommit, last); err != nil {
 		return fmt.Errorf("commit a transaction: %w", err)
 	}
 	for _, consumer := range []struct {
@@ -49,17 +49,6 @@ func (d *demo) abortTransaction(ctx context.Context) error {
 		program.Logf("  a %s consumer receives %q", consumer.name, got)
 	}
 	return nil
-}
-
-// transact writes one record in a transaction of its own.
-func transact(ctx context.Context, producer *kgo.Client, r *kgo.Record, end kgo.TransactionEndTry) error {
-	if err := producer.BeginTransaction(); err != nil {
-		return err
-	}
-	if err := producer.ProduceSync(ctx, r).FirstErr(); err != nil {
-		return err
-	}
-	return producer.EndTransaction(ctx, end)
 }
 
 // readValues returns what a consumer receives from the offset first up to and including last.

@@ -18,14 +18,17 @@ import (
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/test/workload"
 )
 
-var codecs = []kgo.CompressionCodec{kgo.NoCompression(), kgo.GzipCompression(), kgo.SnappyCompression(), kgo.Lz4Compression(), kgo.ZstdCompression()}
+// clientOptions leave the choice of partitions to the caller.
+func clientOptions(seed string) []kgo.Opt {
+	return []kgo.Opt{kgo.SeedBrokers(seed), kgo.RecordPartitioner(kgo.ManualPartitioner()),
+		kgo.RetryTimeout(testscale.Duration(30 * time.Second)), kgo.ProducerBatchMaxBytes(60_000)}
+}
 
-// client is one that does not choose partitions by itself.
 func client(seed string, opts ...kgo.Opt) (*kgo.Client, error) {
-	return kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(seed), kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		kgo.RetryTimeout(testscale.Duration(30 * time.Second)), kgo.ProducerBatchMaxBytes(60_000)}, opts...)...)
+	return kgo.NewClient(append(clientOptions(seed), opts...)...)
 }
 
 func createTopic(ctx context.Context, seed, name string, partitions int32, configs map[string]string) error {
@@ -34,30 +37,15 @@ func createTopic(ctx context.Context, seed, name string, partitions int32, confi
 		return err
 	}
 	defer c.Close()
-	values := map[string]*string{}
-	for k, v := range configs {
-		values[k] = &v
-	}
-	response, err := kadm.NewClient(c).CreateTopic(ctx, partitions, 1, values, name)
-	if err == nil {
-		err = response.Err
-	}
-	if err != nil {
-		return fmt.Errorf("create topic %s: %w", name, err)
-	}
-	return nil
+	return workload.CreateTopic(ctx, c, name, configs, slices.Repeat([][]int32{{nodeID}}, int(partitions))...)
 }
 
 // produce writes n records with each codec to each partition, of a size that makes segments roll.
-func produce(ctx context.Context, seed, topic string, partitions int32, n, keys int, opts ...kgo.Opt) error {
+func produce(ctx context.Context, seed, topic string, partitions int32, n, keys int) error {
 	rng := rand.New(rand.NewPCG(uint64(n), 1))
 	base := time.Now().Add(-time.Hour).Truncate(time.Millisecond)
-	for i, codec := range codecs {
-		c, err := client(seed, append(opts, kgo.ProducerBatchCompression(codec))...)
-		if err != nil {
-			return err
-		}
-		var records []*kgo.Record
+	var records []*kgo.Record
+	for i := range workload.Codecs {
 		for j := range n * int(partitions) {
 			value := make([]byte, 200+rng.IntN(1200))
 			for k := range value[:len(value)/2] {
@@ -75,13 +63,8 @@ func produce(ctx context.Context, seed, topic string, partitions int32, n, keys 
 			}
 			records = append(records, r)
 		}
-		err = c.ProduceSync(ctx, records...).FirstErr()
-		c.Close()
-		if err != nil {
-			return fmt.Errorf("produce to %s: %w", topic, err)
-		}
 	}
-	return nil
+	return workload.WriteWithEachCodec(ctx, records, clientOptions(seed)...)
 }
 
 // commitAndAbort writes 2 transactions.
@@ -92,13 +75,8 @@ func commitAndAbort(ctx context.Context, seed, topic string) error {
 	}
 	defer c.Close()
 	for _, end := range []kgo.TransactionEndTry{kgo.TryCommit, kgo.TryAbort} {
-		if err := c.BeginTransaction(); err != nil {
-			return err
-		}
-		if err := c.ProduceSync(ctx, kgo.StringRecord("in a transaction"), kgo.StringRecord("and another")).FirstErr(); err != nil {
-			return err
-		}
-		if err := c.EndTransaction(ctx, end); err != nil {
+		err := workload.Transact(ctx, c, end, kgo.StringRecord("in a transaction"), kgo.StringRecord("and another"))
+		if err != nil {
 			return err
 		}
 	}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -93,33 +92,6 @@ func (p *proof) quorum(ctx context.Context) (*quorum, error) {
 	return q, nil
 }
 
-// createTopic creates a topic with the given replicas of its partitions.
-func createTopic(ctx context.Context, client *kgo.Client, name string, configs map[string]string, assignment ...[]int32) error {
-	request := kmsg.NewPtrCreateTopicsRequest()
-	request.TimeoutMillis = 20_000
-	topic := kmsg.NewCreateTopicsRequestTopic()
-	topic.Topic, topic.NumPartitions, topic.ReplicationFactor = name, -1, -1
-	for i, replicas := range assignment {
-		a := kmsg.NewCreateTopicsRequestTopicReplicaAssignment()
-		a.Partition, a.Replicas = int32(i), replicas
-		topic.ReplicaAssignment = append(topic.ReplicaAssignment, a)
-	}
-	for key, value := range configs {
-		c := kmsg.NewCreateTopicsRequestTopicConfig()
-		c.Name, c.Value = key, &value
-		topic.Configs = append(topic.Configs, c)
-	}
-	request.Topics = append(request.Topics, topic)
-	resp, err := request.RequestWith(ctx, client)
-	if err == nil {
-		err = kerr.ErrorForCode(resp.Topics[0].ErrorCode)
-	}
-	if err != nil {
-		return fmt.Errorf("create topic %s: %w", name, err)
-	}
-	return nil
-}
-
 // partition is what the cluster says of a partition.
 func (p *proof) partition(ctx context.Context, topic string, index int32) (kadm.PartitionDetail, error) {
 	details, err := kadm.NewClient(p.client).ListTopics(ctx, topic)
@@ -144,17 +116,4 @@ func (p *proof) inSync(ctx context.Context, topic string, index, leader int32, i
 		return fmt.Errorf("%s-%d has leader %d and ISR %v, want %d and %v", topic, index, part.Leader, got, leader, isr)
 	}
 	return nil
-}
-
-// endOffset is where a partition ends.
-func (p *proof) endOffset(ctx context.Context, topic string, index int32) (int64, error) {
-	ends, err := kadm.NewClient(p.client).ListEndOffsets(ctx, topic)
-	if err != nil {
-		return 0, err
-	}
-	end, ok := ends.Lookup(topic, index)
-	if !ok {
-		return 0, fmt.Errorf("no end of %s-%d", topic, index)
-	}
-	return end.Offset, end.Err
 }

@@ -151,7 +151,7 @@ func (p *proof) killQuorumLeader(ctx context.Context) (string, error) {
 	}
 	defer client.Close()
 	if err := nodes.WaitFor(ctx, 30*time.Second, func(ctx context.Context) error {
-		err := createTopic(ctx, client, "after-the-leader", nil, []int32{kafkaID})
+		err := workload.CreateTopic(ctx, client, "after-the-leader", nil, []int32{kafkaID})
 		if errors.Is(err, kerr.TopicAlreadyExists) {
 			return nil // by a try whose answer died with the leader
 		}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
 	"github.com/highwater-io/highwater/test/nodes"
+	"github.com/highwater-io/highwater/test/workload"
 )
 
 // Topics. Partition 0 of mixed is led by our node 0 and followed by the broker, partition 1 the other way round. The
@@ -35,9 +36,9 @@ func (p *proof) records(ctx context.Context) error {
 	defer theirs.Close()
 	p.check("a topic is created through our node, another through the broker", func() (string, error) {
 		return "", errors.Join(
-			createTopic(ctx, p.client, topicKafkas, nil, []int32{kafkaID}),
-			createTopic(ctx, theirs, topicMixed, nil, []int32{0, kafkaID}, []int32{kafkaID, 0}),
-			createTopic(ctx, theirs, topicLoad, map[string]string{"min.insync.replicas": "2"}, []int32{kafkaID, 0, 1}),
+			workload.CreateTopic(ctx, p.client, topicKafkas, nil, []int32{kafkaID}),
+			workload.CreateTopic(ctx, theirs, topicMixed, nil, []int32{0, kafkaID}, []int32{kafkaID, 0}),
+			workload.CreateTopic(ctx, theirs, topicLoad, map[string]string{"min.insync.replicas": "2"}, []int32{kafkaID, 0, 1}),
 		)
 	})
 	if !p.check("the broker leads what it should and is in sync", func() (string, error) {
@@ -58,7 +59,7 @@ func (p *proof) records(ctx context.Context) error {
 			}
 		}
 		n, err := p.consume(ctx, topicMixed, 2)
-		if want := 2 * 50 * len(codecs()); err == nil && n != want {
+		if want := 2 * 50 * workload.Codecs; err == nil && n != want {
 			err = fmt.Errorf("%d records were read of %d", n, want)
 		}
 		return fmt.Sprintf("%d records", n), err
@@ -68,11 +69,6 @@ func (p *proof) records(ctx context.Context) error {
 	})
 	p.check("kafka-delete-records: either leader answers once the other's replica has followed", func() (string, error) { return p.deleteRecords(ctx) })
 	return nil
-}
-
-// codecs are what franz-go compresses with.
-func codecs() []kgo.CompressionCodec {
-	return []kgo.CompressionCodec{kgo.NoCompression(), kgo.GzipCompression(), kgo.SnappyCompression(), kgo.Lz4Compression(), kgo.ZstdCompression()}
 }
 
 // console sends lines through Kafka's console tools.
@@ -105,58 +101,37 @@ func (p *proof) produce(ctx context.Context, topic string, partition int32, n in
 func produceTo(ctx context.Context, seeds []string, topic string, partition int32, n int, acks kgo.Acks) error {
 	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(time.Minute))
 	defer cancel()
-	for i, codec := range codecs() {
-		options := []kgo.Opt{
-			kgo.SeedBrokers(seeds...), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchCompression(codec), kgo.RequiredAcks(acks), kgo.MetadataMinAge(100 * time.Millisecond),
-		}
-		if acks != kgo.AllISRAcks() {
-			options = append(options, kgo.DisableIdempotentWrite())
-		}
-		client, err := kgo.NewClient(options...)
-		if err != nil {
-			return err
-		}
-		records := make([]*kgo.Record, n)
-		for j := range records {
-			records[j] = &kgo.Record{
-				Topic: topic, Partition: partition, Key: fmt.Appendf(nil, "key-%d-%d", i, j),
-				Value: bytes.Repeat(fmt.Appendf(nil, "record %d ", j), 20),
-			}
-		}
-		err = client.ProduceSync(ctx, records...).FirstErr()
-		client.Close()
-		if err != nil {
-			return fmt.Errorf("produce to %s-%d: %w", topic, partition, err)
+	options := []kgo.Opt{
+		kgo.SeedBrokers(seeds...), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.RequiredAcks(acks),
+		kgo.MetadataMinAge(100 * time.Millisecond),
+	}
+	if acks != kgo.AllISRAcks() {
+		options = append(options, kgo.DisableIdempotentWrite())
+	}
+	records := make([]*kgo.Record, n*workload.Codecs)
+	for i := range records {
+		records[i] = &kgo.Record{
+			Topic: topic, Partition: partition, Key: fmt.Appendf(nil, "key-%d", i),
+			Value: bytes.Repeat(fmt.Appendf(nil, "record %d ", i), 20),
 		}
 	}
-	return nil
+	return workload.WriteWithEachCodec(ctx, records, options...)
 }
 
 // consume reads a topic from its start to its end and returns how many records it has.
 func (p *proof) consume(ctx context.Context, topic string, partitions int32) (int, error) {
 	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(time.Minute))
 	defer cancel()
-	starts, total := map[int32]kgo.Offset{}, int64(0)
+	n, seeds := 0, kgo.SeedBrokers(p.ours.Node(0).External, p.broker.external)
 	for index := range partitions {
-		starts[index] = kgo.NewOffset().AtStart()
-		end, err := p.endOffset(ctx, topic, index)
+		records, err := workload.ReadPartition(ctx, topic, index, seeds)
 		if err != nil {
-			return 0, err
+			return n, err
 		}
-		total += end
-	}
-	client, err := kgo.NewClient(kgo.SeedBrokers(p.ours.Node(0).External, p.broker.external), kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: starts}))
-	if err != nil {
-		return 0, err
-	}
-	defer client.Close()
-	n := 0
-	for int64(n) < total {
-		fetches := client.PollFetches(ctx)
-		if ctx.Err() != nil {
-			return n, fmt.Errorf("%d of %d records were read: %w", n, total, errors.Join(ctx.Err(), fetches.Err()))
+		n += len(records)
+		if last := len(records) - 1; last >= 0 && records[last].Offset != int64(last) {
+			return n, fmt.Errorf("%s-%d has %d records up to offset %d", topic, index, len(records), records[last].Offset)
 		}
-		n += fetches.NumRecords()
 	}
 	return n, nil
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/test/nodes"
+	"github.com/highwater-io/highwater/test/workload"
 )
 
 // metadataDir is where a node has its metadata log within its data directory.
@@ -58,7 +59,7 @@ func (p *proof) snapshot(ctx context.Context) error {
 	if !p.check("our log is trimmed beyond where the broker is", func() (string, error) {
 		var start int64
 		err := nodes.WaitFor(ctx, time.Minute, func(ctx context.Context) error {
-			if err := createTopic(ctx, p.client, fmt.Sprintf("churn-%d", churned), nil, []int32{0, 1}, []int32{1, 0}, []int32{0, 1}); err != nil {
+			if err := workload.CreateTopic(ctx, p.client, fmt.Sprintf("churn-%d", churned), nil, []int32{0, 1}, []int32{1, 0}, []int32{0, 1}); err != nil {
 				return err
 			}
 			churned++ // of three partitions

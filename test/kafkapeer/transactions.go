@@ -13,6 +13,7 @@ import (
 
 	"github.com/highwater-io/highwater/test/kafkaledger"
 	"github.com/highwater-io/highwater/test/nodes"
+	"github.com/highwater-io/highwater/test/workload"
 )
 
 const (
@@ -27,7 +28,7 @@ func (p *proof) transactions(ctx context.Context) error {
 	ledger := kafkaledger.New(kafkaledger.Partition{Topic: topicLedger}, kafkaledger.Partition{Topic: topicLedger, Index: 1})
 	defer ledger.Close()
 	if err := errors.Join(
-		createTopic(ctx, p.client, topicLedger, nil, []int32{0, kafkaID}, []int32{kafkaID, 0}), ledger.Connect(p.ours.Node(0).External, p.broker.external),
+		workload.CreateTopic(ctx, p.client, topicLedger, nil, []int32{0, kafkaID}, []int32{kafkaID, 0}), ledger.Connect(p.ours.Node(0).External, p.broker.external),
 	); err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/test/nodes"
+	"github.com/highwater-io/highwater/test/workload"
 )
 
 // changeVoters takes a voter out and brings it back in, through a data node and through the controllers.
@@ -154,7 +155,7 @@ func (p *proof) handover(ctx context.Context) error {
 		return errors.New("our voters do not lead again")
 	}
 	p.check("our controller goes on from there", func() (string, error) {
-		if err := createTopic(ctx, p.client, "after-kafka", nil, []int32{1, 0, kafkaID}); err != nil {
+		if err := workload.CreateTopic(ctx, p.client, "after-kafka", nil, []int32{1, 0, kafkaID}); err != nil {
 			return "", err
 		}
 		return "", nodes.WaitFor(ctx, time.Minute, func(ctx context.Context) error {
@@ -179,7 +180,7 @@ func (p *proof) leaderIs(ctx context.Context, kafkas bool) error {
 
 // underKafka kills one of our data nodes while Kafka's controller leads the quorum, and starts it again.
 func (p *proof) underKafka(ctx context.Context) (string, error) {
-	if err := createTopic(ctx, p.client, "under-kafka", nil, []int32{0, 1, kafkaID}); err != nil {
+	if err := workload.CreateTopic(ctx, p.client, "under-kafka", nil, []int32{0, 1, kafkaID}); err != nil {
 		return "", err
 	}
 	want := func(isr ...int32) error {

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/test/nodes"
+	"github.com/highwater-io/highwater/test/workload"
 )
 
 const (
@@ -124,11 +125,5 @@ func commitUnderNewID(ctx context.Context, address string, i int) error {
 	}
 	defer client.Close()
 	defer context.AfterFunc(ctx, client.Close)() // a producer ignores ctx for records in flight
-	if err := client.BeginTransaction(); err != nil {
-		return err
-	}
-	if err := client.ProduceSync(ctx, kgo.StringRecord("value")).FirstErr(); err != nil {
-		return err
-	}
-	return client.EndTransaction(ctx, kgo.TryCommit)
+	return workload.Transact(ctx, client, kgo.TryCommit, kgo.StringRecord("value"))
 }

@@ -79,20 +79,11 @@ func archive() []*kgo.Record {
 
 // writeArchive writes an equal share of the archive with each codec.
 func (u *upgrade) writeArchive(ctx context.Context) error {
-	codecs := []kgo.CompressionCodec{kgo.NoCompression(), kgo.GzipCompression(), kgo.SnappyCompression(), kgo.Lz4Compression(), kgo.ZstdCompression()}
-	shares := slices.Collect(slices.Chunk(archive(), archiveRecords/len(codecs)))
-	for i, codec := range codecs {
-		client, err := u.kafkaClient(ctx, adminUser, kgo.ProducerBatchCompression(codec))
-		if err != nil {
-			return err
-		}
-		err = client.ProduceSync(ctx, shares[i]...).FirstErr()
-		client.Close()
-		if err != nil {
-			return err
-		}
+	options, err := u.connect(ctx, adminUser)
+	if err != nil {
+		return err
 	}
-	return nil
+	return workload.WriteWithEachCodec(ctx, archive(), options...)
 }
 
 // verifyArchive makes each broker the leader in turn and reads its replica.

@@ -16,6 +16,7 @@ import (
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
 	"github.com/highwater-io/highwater/test/devcluster"
 	"github.com/highwater-io/highwater/test/kafkajars"
+	"github.com/highwater-io/highwater/test/workload"
 )
 
 func main() {
@@ -25,12 +26,8 @@ func main() {
 		if err != nil {
 			return err
 		}
-		for _, codec := range []kgo.CompressionCodec{
-			kgo.NoCompression(), kgo.GzipCompression(), kgo.SnappyCompression(), kgo.Lz4Compression(), kgo.ZstdCompression(),
-		} {
-			if err := write(ctx, seeds, codec); err != nil {
-				return err
-			}
+		if err := write(ctx, seeds); err != nil {
+			return err
 		}
 		p.Say("2,500 records written with five codecs; stopping the cluster, for the files to be whole")
 		p.Stop()
@@ -45,20 +42,15 @@ func script(ctx context.Context, name string, args ...string) error {
 	return command.Run()
 }
 
-func write(ctx context.Context, seeds []string, codec kgo.CompressionCodec) error {
+func write(ctx context.Context, seeds []string) error {
 	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(time.Minute))
 	defer cancel()
-	client, err := kgo.NewClient(kgo.SeedBrokers(seeds...), kgo.ProducerBatchCompression(codec))
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	records := make([]*kgo.Record, 500)
+	records := make([]*kgo.Record, 500*workload.Codecs)
 	for i := range records {
 		records[i] = &kgo.Record{
 			Topic: devcluster.SamplePartition, Key: fmt.Appendf(nil, "key-%d", i),
 			Value: fmt.Appendf(nil, "value %d of a record that compresses", i),
 		}
 	}
-	return client.ProduceSync(ctx, records...).FirstErr()
+	return workload.WriteWithEachCodec(ctx, records, kgo.SeedBrokers(seeds...))
 }
