@@ -20,13 +20,14 @@ import (
 	"github.com/highwater-io/highwater/hack/benchkafka/floor"
 	"github.com/highwater-io/highwater/hack/benchkafka/report"
 	"github.com/highwater-io/highwater/internal/testkit/benchpage"
+	"github.com/highwater-io/highwater/internal/testkit/program"
 	"github.com/highwater-io/highwater/test/kafkajars"
 )
 
 // kafkaVersion is the newest release of Kafka 4. The compatibility tests use the version in hack/kafka/pom.xml.
 const kafkaVersion = "4.4.0"
 
-func main() { benchpage.Main("bench-kafka", run) }
+func main() { program.Main("bench-kafka", run) }
 
 func runFloorNode(argument string) error {
 	var config floor.Config
@@ -65,7 +66,7 @@ func run(ctx context.Context) error {
 func measure(ctx context.Context, o options) (report.Results, error) {
 	results := report.Results{Scale: o.scale, Workloads: map[string]report.Workload{}}
 	if runtime.GOOS != "linux" {
-		return results, fmt.Errorf("%w: only Linux provides the process statistics", benchpage.ErrNotRun)
+		return results, fmt.Errorf("%w: only Linux provides the process statistics", program.ErrNotRun)
 	}
 	var err error
 	if slices.Contains(o.systems, report.Kafka) || o.needsJavaClient() {
@@ -98,9 +99,7 @@ func fetchKafka(ctx context.Context, version string) (string, error) {
 	if err := os.Setenv("KAFKA_VERSION", version); err != nil {
 		return "", err
 	}
-	if err := kafkajars.Fetch(ctx); errors.Is(err, kafkajars.ErrMissing) {
-		return "", fmt.Errorf("%w: %w", benchpage.ErrNotRun, err)
-	} else if err != nil {
+	if err := kafkajars.Fetch(ctx); err != nil {
 		return "", err
 	}
 	output, err := exec.CommandContext(ctx, "java", "--version").Output()

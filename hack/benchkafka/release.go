@@ -10,7 +10,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/highwater-io/highwater/internal/testkit/benchpage"
+	"github.com/highwater-io/highwater/internal/testkit/program"
 )
 
 // buildRelease builds a release or commit once, by default the last release, and returns its name and highwater-node.
@@ -29,7 +29,7 @@ func buildRelease(ctx context.Context, name string) (_, node string, _ error) {
 	dir, err := build.Output()
 	switch {
 	case build.ProcessState.ExitCode() == 3:
-		return "", "", fmt.Errorf("%w: fetch %s, or omit release from -systems", benchpage.ErrNotRun, name)
+		return "", "", fmt.Errorf("%w: fetch %s, or omit release from -systems", program.ErrNotRun, name)
 	case err != nil:
 		return "", "", fmt.Errorf("build %s: %w", name, err)
 	}

@@ -17,9 +17,10 @@ import (
 	"flag"
 
 	"github.com/highwater-io/highwater/internal/testkit/benchpage"
+	"github.com/highwater-io/highwater/internal/testkit/program"
 )
 
-func main() { benchpage.Main("bench-log", run) }
+func main() { program.Main("bench-log", run) }
 
 func run(ctx context.Context) error {
 	write := flag.Bool("write", false, "put the table into "+benchpage.Page)

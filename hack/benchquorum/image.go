@@ -17,13 +17,14 @@ import (
 	"github.com/highwater-io/highwater/internal/testkit/benchload"
 	"github.com/highwater-io/highwater/internal/testkit/benchpage"
 	"github.com/highwater-io/highwater/internal/testkit/bigcluster"
+	"github.com/highwater-io/highwater/internal/testkit/program"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/test/nodes"
 )
 
 // inMemory runs the Go benchmarks of an image of 100,000 partitions.
 func (b *bench) inMemory(ctx context.Context) error {
-	b.say("an image of 100,000 partitions in memory: a change, a snapshot, its load, a new leader's index")
+	program.Logf("an image of 100,000 partitions in memory: a change, a snapshot, its load, a new leader's index")
 	table, err := benchpage.GoBench{
 		Pattern:   "^Benchmark(OnePartitionsChange|Snapshot|Replay|NewIndex)$",
 		Packages:  []string{"./pkg/metadata", "./pkg/quorum/controller"},
@@ -46,7 +47,7 @@ const maxPeak = 8
 func (b *bench) betweenProcesses(ctx context.Context) error {
 	table := &benchpage.Table{Columns: []string{"Topics x partitions"}}
 	for i, shape := range bigcluster.Shapes {
-		b.say("real nodes with %s partitions", shape)
+		program.Logf("real nodes with %s partitions", shape)
 		m := &imageRun{bench: b, shape: shape}
 		if err := m.run(ctx, filepath.Join(b.dir, shape.String())); err != nil {
 			return err
@@ -72,7 +73,7 @@ type imageRun struct {
 
 func (r *imageRun) row(name, format string, args ...any) {
 	r.names, r.values = append(r.names, name), append(r.values, fmt.Sprintf(format, args...))
-	r.say("  %s: %s", name, r.values[len(r.values)-1])
+	program.Logf("  %s: %s", name, r.values[len(r.values)-1])
 }
 
 func (r *imageRun) run(ctx context.Context, dir string) (err error) {

@@ -33,9 +33,10 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/testkit/benchpage"
+	"github.com/highwater-io/highwater/internal/testkit/program"
 )
 
-func main() { benchpage.Main("bench-quorum", run) }
+func main() { program.Main("bench-quorum", run) }
 
 // bench is one run.
 type bench struct {
@@ -44,7 +45,6 @@ type bench struct {
 	rounds                   int
 	round                    time.Duration
 
-	began    time.Time
 	text     strings.Builder // the tables
 	failures benchpage.Failures
 }
@@ -53,7 +53,7 @@ func run(ctx context.Context) error {
 	if len(os.Args) > 1 && os.Args[1] == loadCommand {
 		return load(ctx, os.Args[2:])
 	}
-	b := &bench{clients: []int{1, 8, 64, 128}, began: time.Now()}
+	b := &bench{clients: []int{1, 8, 64, 128}}
 	write := flag.Bool("write", false, "put the tables into "+benchpage.Page)
 	bin := flag.String("bin", "bin", "directory with highwater and highwater-node")
 	flag.IntVar(&b.rounds, "rounds", 3, "how often the two systems take turns")
@@ -96,7 +96,7 @@ func run(ctx context.Context) error {
 // prepare finds or builds what the run needs besides highwater-node.
 func (b *bench) prepare(ctx context.Context, only string) error {
 	if _, err := os.Stat("/proc/self/stat"); err != nil {
-		return fmt.Errorf("%w: memory and CPU time come from Linux's /proc: %w", benchpage.ErrNotRun, err)
+		return fmt.Errorf("%w: memory and CPU time come from Linux's /proc: %w", program.ErrNotRun, err)
 	}
 	if only != "" && only != "peers" {
 		return nil
@@ -105,19 +105,14 @@ func (b *bench) prepare(ctx context.Context, only string) error {
 	find.Stderr = os.Stderr
 	found, err := find.Output()
 	if err != nil {
-		return fmt.Errorf("%w: etcd is neither there nor can it be fetched or built: %w", benchpage.ErrNotRun, err)
+		return fmt.Errorf("%w: etcd is neither there nor can it be fetched or built: %w", program.ErrNotRun, err)
 	}
 	b.etcd, b.etcdload = filepath.Join(strings.TrimSpace(string(found)), "etcd"), filepath.Join(b.dir, "etcdload")
-	b.say("building hack/etcdload, which has etcd's client")
+	program.Logf("building hack/etcdload, which has etcd's client")
 	build := exec.CommandContext(ctx, "go", "build", "-C", "hack/etcdload", "-o", b.etcdload, ".")
 	build.Stdout, build.Stderr = os.Stderr, os.Stderr
 	if err := build.Run(); err != nil {
-		return fmt.Errorf("%w: hack/etcdload can't be built: %w", benchpage.ErrNotRun, err)
+		return fmt.Errorf("%w: hack/etcdload can't be built: %w", program.ErrNotRun, err)
 	}
 	return nil
-}
-
-// say shows progress.
-func (b *bench) say(format string, args ...any) {
-	fmt.Fprintf(os.Stderr, "%4.0fs  %s\n", time.Since(b.began).Seconds(), fmt.Sprintf(format, args...))
 }

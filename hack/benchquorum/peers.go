@@ -13,6 +13,7 @@ import (
 	"github.com/highwater-io/highwater/internal/testkit/benchload"
 	"github.com/highwater-io/highwater/internal/testkit/benchpage"
 	"github.com/highwater-io/highwater/internal/testkit/bigcluster"
+	"github.com/highwater-io/highwater/internal/testkit/program"
 	"github.com/highwater-io/highwater/test/nodes"
 )
 
@@ -53,7 +54,7 @@ func (s system) measure(ctx context.Context, settings benchload.Settings) (m mea
 
 // comparePeers has three voters of ours and three members of etcd take turns on this machine and disk.
 func (b *bench) comparePeers(ctx context.Context) error {
-	b.say("commits beside etcd: three voters, three members, on the same disk, in turns")
+	program.Logf("commits beside etcd: three voters, three members, on the same disk, in turns")
 	dir := filepath.Join(b.dir, "peers")
 	cluster, err := nodes.New(b.bin, dir, 1, 2, 3)
 	if err != nil {
@@ -101,7 +102,7 @@ func (b *bench) comparePeers(ctx context.Context) error {
 		settings := benchload.Settings{Clients: clients, Warmup: 500 * time.Millisecond, For: b.round}
 		samples, err := benchload.InTurns(b.rounds, []system{ours, etcds}, func(round int, s system) (measured, error) {
 			m, err := s.measure(ctx, settings)
-			b.say("%3d clients, round %d, %s: %.0f/s, p50 %s", clients, round+1, s.name, m.PerSecond(), short(m.P50))
+			program.Logf("%3d clients, round %d, %s: %.0f/s, p50 %s", clients, round+1, s.name, m.PerSecond(), short(m.P50))
 			return m, err
 		})
 		if err != nil {

@@ -46,17 +46,13 @@ type topic struct {
 
 func startCluster(ctx context.Context, bin, dir string, bucket cloud.Config) (c *cluster, err error) {
 	c = &cluster{}
-	if c.Cluster, err = nodes.New(bin, dir, 100); err != nil {
-		return nil, err
-	}
-	for id := range int32(2) {
-		if _, err := c.AddData(id); err != nil {
-			return nil, err
-		}
-	}
 	tiering, _ := json.Marshal(nodeapi.Tiering{Bucket: nodeapi.Bucket(bucket)})
-	for _, n := range c.All() {
-		n.Extra.Flags = []string{"--tiered-storage=" + string(tiering), fmt.Sprint("--memory-limit-bytes=", memoryLimit)}
+	c.Cluster, err = nodes.Prepare(nodes.Options{
+		Bin: bin, Dir: dir, Voters: []int32{100}, Brokers: []int32{0, 1},
+		Flags: []string{"--tiered-storage=" + string(tiering), fmt.Sprint("--memory-limit-bytes=", memoryLimit)},
+	})
+	if err != nil {
+		return nil, err
 	}
 	if c.store, err = cloud.Open(ctx, bucket); err != nil {
 		return nil, err
@@ -64,7 +60,7 @@ func startCluster(ctx context.Context, bin, dir string, bucket cloud.Config) (c 
 	if c.client, err = c.connect(); err != nil {
 		return nil, err
 	}
-	if err := errors.Join(c.Configure(""), c.StartVoters(), c.StartData()); err != nil {
+	if err := c.Start(); err != nil {
 		c.close()
 		return nil, err
 	}

@@ -18,14 +18,11 @@ const idleTime = 10 * time.Second
 func (b *bench) idleMemory(ctx context.Context) error {
 	var pids []int
 	for i, bin := range []string{b.baseline, b.bin} {
-		c, err := nodes.NewCombined(bin, filepath.Join(b.dir, fmt.Sprint("idle-", i)), 0)
+		c, err := nodes.Start(nodes.Options{Bin: bin, Dir: filepath.Join(b.dir, fmt.Sprint("idle-", i)), Voters: []int32{0}})
 		if err != nil {
 			return err
 		}
 		defer c.Stop()
-		if err := errors.Join(c.Configure(""), c.StartVoters()); err != nil {
-			return err
-		}
 		if _, err := c.AwaitQuorum(ctx, time.Minute); err != nil {
 			return err
 		}

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 
 	"github.com/highwater-io/highwater/internal/testkit/benchpage"
+	"github.com/highwater-io/highwater/internal/testkit/program"
 	"github.com/highwater-io/highwater/internal/tier/objstore/storeserver"
 )
 
@@ -18,7 +19,7 @@ const (
 	rounds   = 5
 )
 
-func main() { benchpage.Main("bench-tiered", run) }
+func main() { program.Main("bench-tiered", run) }
 
 type bench struct {
 	bin, baseline, dir string
@@ -47,7 +48,7 @@ func run(ctx context.Context) error {
 func (b *bench) withBucket(ctx context.Context, history int64) error {
 	server, err := storeserver.Start(ctx, storeserver.SeaweedFS, filepath.Join(b.dir, "store"))
 	if errors.Is(err, storeserver.ErrNotRun) {
-		return fmt.Errorf("%w: SeaweedFS is unavailable (%w)", benchpage.ErrNotRun, err)
+		return fmt.Errorf("%w: SeaweedFS is unavailable (%w)", program.ErrNotRun, err)
 	} else if err != nil {
 		return err
 	}

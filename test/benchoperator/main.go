@@ -45,6 +45,7 @@ import (
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/highwater-io/highwater/internal/testkit/benchpage"
+	"github.com/highwater-io/highwater/internal/testkit/program"
 )
 
 const (
@@ -52,11 +53,11 @@ const (
 	maxPartitions = 20000
 )
 
-func main() { benchpage.Main("bench-operator", run) }
+func main() { program.Main("bench-operator", run) }
 
 func run(ctx context.Context) error {
 	if runtime.GOOS != "linux" {
-		return fmt.Errorf("%w: the benchmark reads memory and CPU usage from Linux's /proc", benchpage.ErrNotRun)
+		return fmt.Errorf("%w: the benchmark reads memory and CPU usage from Linux's /proc", program.ErrNotRun)
 	}
 	partitions := flag.String("partitions", "1000,10000", "comma-separated numbers of Partitions; each gets a new cluster")
 	bin := flag.String("bin", "bin", "directory with highwater-node and highwater-operator")

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"log/slog"
 	"net"
 	"path/filepath"
 	"slices"
@@ -14,6 +13,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/quorum/observer"
 	"github.com/highwater-io/highwater/pkg/wire"
+	"github.com/highwater-io/highwater/test/internal/follower"
 )
 
 // commit is a committed state, dated to when the quorum leader appended its last record.
@@ -24,7 +24,7 @@ type commit struct {
 
 // metadataLog records the changes of a ReplicaSet's metadata with an observer of its own.
 type metadataLog struct {
-	*observer.Observer
+	*follower.Follower
 
 	mu      sync.Mutex
 	commits []commit
@@ -46,8 +46,13 @@ func (b *bench) observe(ctx context.Context, set string) (*metadataLog, error) {
 		return nil, err
 	}
 	l := &metadataLog{}
-	l.Observer, err = observer.New(observer.Config{
-		Bootstrap: func() []string { return addresses }, Dialer: dialer, Log: slog.New(slog.DiscardHandler),
+	l.Follower, err = follower.Start(ctx, observer.Config{
+		Bootstrap: func() []string { return addresses }, Dialer: dialer,
+		OnState: func(s observer.State) {
+			if s.Status == observer.Failed {
+				b.logf("the metadata observer failed: %v", s.Err)
+			}
+		},
 		OnStep: func(s observer.Step) {
 			if s.Delta.Changed() {
 				l.mu.Lock()
@@ -59,11 +64,7 @@ func (b *bench) observe(ctx context.Context, set string) (*metadataLog, error) {
 	if err != nil {
 		return nil, err
 	}
-	go func() {
-		if err := l.Run(ctx); ctx.Err() == nil {
-			b.logf("the metadata observer failed: %v", err)
-		}
-	}()
+	context.AfterFunc(ctx, l.Stop)
 	return l, nil
 }
 

@@ -11,7 +11,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/localkube/fault"
+	"github.com/highwater-io/highwater/internal/testkit/kafkacluster"
 	"github.com/highwater-io/highwater/test/nodes"
+	"github.com/highwater-io/highwater/test/workload"
 )
 
 // cluster is three data nodes and a quorum of three, with a topic for each data node whose preferred leader it is.
@@ -31,15 +33,11 @@ func dedicated(ctx context.Context, b *bench, dir string) (*cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	return start(ctx, &cluster{Cluster: c, data: c.Data})
+	return start(ctx, &cluster{Cluster: c})
 }
 
 func votersAndData(b *bench, dir string) (*nodes.Cluster, error) {
-	c, err := nodes.New(b.bin, dir, 100, 101, 102)
-	for id := int32(0); err == nil && id < 3; id++ {
-		_, err = c.AddData(id)
-	}
-	return c, err
+	return nodes.Prepare(nodes.Options{Bin: b.bin, Dir: dir, Voters: []int32{100, 101, 102}, Brokers: []int32{0, 1, 2}})
 }
 
 func combined(ctx context.Context, b *bench, dir string) (*cluster, error) {
@@ -47,7 +45,7 @@ func combined(ctx context.Context, b *bench, dir string) (*cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	return start(ctx, &cluster{Cluster: c, data: c.Voters})
+	return start(ctx, &cluster{Cluster: c})
 }
 
 // proxied is dedicated with a proxy before each voter and before the replication of each data node.
@@ -69,17 +67,15 @@ func proxied(ctx context.Context, b *bench, dir string) (*cluster, error) {
 			return nil, err
 		}
 	}
-	return start(ctx, &cluster{Cluster: base, data: base.Data, links: links})
+	return start(ctx, &cluster{Cluster: base, links: links})
 }
 
 func start(ctx context.Context, c *cluster) (*cluster, error) {
-	if err := errors.Join(c.Configure(""), c.StartVoters(), c.StartData()); err != nil {
+	if err := errors.Join(c.Configure(""), c.Start()); err != nil {
 		c.close()
 		return nil, err
 	}
-	for _, n := range c.data {
-		c.seeds = append(c.seeds, n.External)
-	}
+	c.data, c.seeds = c.Brokers(), c.Seeds()
 	client, err := kgo.NewClient(kgo.SeedBrokers(c.seeds...))
 	if err != nil {
 		c.close()
@@ -87,15 +83,12 @@ func start(ctx context.Context, c *cluster) (*cluster, error) {
 	}
 	c.client, c.admin = client, kadm.NewClient(client)
 	err = nodes.WaitFor(ctx, 30*time.Second, func(ctx context.Context) error {
-		brokers, err := c.admin.ListBrokers(ctx)
-		if err == nil && len(brokers) != len(c.data) {
-			err = fmt.Errorf("%d nodes are there", len(brokers))
-		}
-		return err
+		return kafkacluster.Healthy(ctx, client, len(c.data))
 	})
 	for _, n := range c.data {
 		if err == nil {
-			err = c.addTopic(ctx, n.ID)
+			replicas := []int32{n.ID, (n.ID + 1) % 3, (n.ID + 2) % 3}
+			err = workload.CreateTopic(ctx, client, topicOf(n.ID), map[string]string{"min.insync.replicas": "2"}, replicas)
 		}
 	}
 	if err != nil {
@@ -103,32 +96,6 @@ func start(ctx context.Context, c *cluster) (*cluster, error) {
 		return nil, err
 	}
 	return c, nil
-}
-
-// addTopic makes the topic that a node should lead.
-func (c *cluster) addTopic(ctx context.Context, id int32) error {
-	req := kmsg.NewPtrCreateTopicsRequest()
-	req.TimeoutMillis = 10_000
-	topic := kmsg.NewCreateTopicsRequestTopic()
-	topic.Topic, topic.NumPartitions, topic.ReplicationFactor = topicOf(id), -1, -1
-	assignment := kmsg.NewCreateTopicsRequestTopicReplicaAssignment()
-	for i := range int32(len(c.data)) {
-		assignment.Replicas = append(assignment.Replicas, (id+i)%int32(len(c.data)))
-	}
-	topic.ReplicaAssignment = append(topic.ReplicaAssignment, assignment)
-	minISR := kmsg.NewCreateTopicsRequestTopicConfig()
-	two := "2"
-	minISR.Name, minISR.Value = "min.insync.replicas", &two
-	topic.Configs = append(topic.Configs, minISR)
-	req.Topics = append(req.Topics, topic)
-	resp, err := req.RequestWith(ctx, c.client)
-	if err != nil {
-		return err
-	}
-	if code := resp.Topics[0].ErrorCode; code != 0 {
-		return fmt.Errorf("creating %s: code %d", topic.Topic, code)
-	}
-	return nil
 }
 
 func (c *cluster) close() {

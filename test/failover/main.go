@@ -15,9 +15,10 @@ import (
 
 	"github.com/highwater-io/highwater/internal/testkit/benchload"
 	"github.com/highwater-io/highwater/internal/testkit/benchpage"
+	"github.com/highwater-io/highwater/internal/testkit/program"
 )
 
-func main() { benchpage.Main("bench-failover", run) }
+func main() { program.Main("bench-failover", run) }
 
 type bench struct {
 	bin, dir string

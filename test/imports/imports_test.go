@@ -158,7 +158,7 @@ var mayKnow = map[string][]string{
 	"test/internal/rawlog":          {},
 	"internal/testkit/strimzitest":  {"api/v1alpha1"},
 	"internal/testkit/benchload":    {},
-	"internal/testkit/benchpage":    {},
+	"internal/testkit/benchpage":    {"internal/testkit/program"},
 	"internal/testkit/bigcluster":   {"pkg/ident", "pkg/metadata"},
 	"internal/testkit/checkout":     {},
 	"internal/testkit/imagetest":    {"pkg/metadata"},

@@ -26,7 +26,7 @@ func main() {
 		// The fault proxies would use half as much CPU as the brokers, and only kills are needed.
 		Name: "kafka-mirror", Options: devcluster.Options{MaxBackoff: time.Second, DirectPeers: true},
 		Ready: kafkajars.FetchOracle,
-		Run:   func(ctx context.Context, p *devcluster.Proof) error { return run(ctx, p, *bench) },
+		Run:   func(ctx context.Context, p *devcluster.Proof) error { return run(ctx, p, *bench, *write) },
 	}).Main()
 }
 

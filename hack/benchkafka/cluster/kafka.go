@@ -15,12 +15,9 @@ import (
 	"github.com/highwater-io/highwater/test/nodes"
 )
 
-// kafkaProperties give replication its own listener, as in Highwater. The delays free a deleted topic's disk space
-// before the next round instead of a minute later. The default backoff of 20 ms would limit the rate of transactions.
-const kafkaProperties = `listeners=EXTERNAL://%[1]s,INTERNAL://%[2]s,CONTROLLER://%[3]s
-listener.security.protocol.map=EXTERNAL:%[4]s,INTERNAL:%[4]s,CONTROLLER:%[4]s
-inter.broker.listener.name=INTERNAL
-log.segment.delete.delay.ms=200
+// kafkaProperties free a deleted topic's disk space before the next round instead of a minute later.
+// The default backoff of 20 ms would limit the rate of transactions.
+const kafkaProperties = `log.segment.delete.delay.ms=200
 log.initial.task.delay.ms=1000
 add.partitions.to.txn.retry.backoff.ms=1
 `
@@ -35,12 +32,6 @@ listener.name.controller.ssl.client.auth=required
 
 func (c *Cluster) configureKafka(ctx context.Context) error {
 	free := nodes.NewAddresses()
-	addresses, internal := make([]kafkacluster.Addresses, Size), make([]string, Size)
-	for i := range Size {
-		if err := freeAddresses(free, &addresses[i].Client, &addresses[i].Controller, &internal[i]); err != nil {
-			return err
-		}
-	}
 	protocol, security := "PLAINTEXT", ""
 	if c.TLS {
 		ca := mtlstest.NewCA("cluster")
@@ -55,11 +46,16 @@ func (c *Cluster) configureKafka(ctx context.Context) error {
 		protocol, security = "SSL", fmt.Sprintf(kafkaTLSProperties, keystore, truststore)
 		c.clientTLS = &tls.Config{RootCAs: ca.Pool()}
 	}
-	combined := kafkacluster.Combined(c.Dir, addresses)
-	for i, n := range combined {
-		n.Properties += fmt.Sprintf(kafkaProperties, addresses[i].Client, internal[i], addresses[i].Controller, protocol) + security
-		n.Env = []string{"KAFKA_JVM=server"}
-		c.Nodes = append(c.Nodes, Node{Process: n, ID: int32(i + 1), Address: addresses[i].Client})
+	combined, err := kafkacluster.New(kafkacluster.Options{
+		Dir: c.Dir, Size: Size, Free: free.Free, Properties: kafkaProperties + security, Env: []string{"KAFKA_JVM=server"},
+		// Replication has its own listener, as in Highwater.
+		Listeners: []string{"INTERNAL:" + protocol, "EXTERNAL:" + protocol}, ControllerProtocol: protocol,
+	})
+	if err != nil {
+		return err
 	}
-	return kafkacluster.Format(ctx, combined, nodes.ClusterID.String())
+	for i, n := range combined {
+		c.Nodes = append(c.Nodes, Node{Process: n, ID: int32(i + 1), Address: n.Addresses["EXTERNAL"]})
+	}
+	return combined.Format(ctx, nodes.ClusterID.String())
 }

@@ -3,42 +3,21 @@ package benchpage
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
-	"os"
-	"os/signal"
 	"strings"
-	"syscall"
+
+	"github.com/highwater-io/highwater/internal/testkit/program"
 )
 
-// ErrNotRun reports that a benchmark cannot run here. The error that wraps it gives the reason.
-var ErrNotRun = errors.New("NOT RUN")
-
-// Main runs a benchmark until it ends or is interrupted. It exits 3 for ErrNotRun, and 1 for other errors.
-func Main(name string, run func(context.Context) error) {
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-	err := run(ctx)
-	stop()
-	switch {
-	case errors.Is(err, ErrNotRun):
-		fmt.Println(err)
-		os.Exit(3)
-	case err != nil && !errors.Is(err, flag.ErrHelp):
-		fmt.Fprintf(os.Stderr, "%s: %v\n", name, err)
-		os.Exit(1)
-	}
-}
-
-// InTempDir runs work in a new directory, which it keeps only after a failure.
+// InTempDir is program.InTempDir, but also removes the directory after an interrupt, because it may hold many GB.
 func InTempDir(ctx context.Context, name string, work func(dir string) error) error {
-	dir, err := os.MkdirTemp("", "highwater-"+name+"-")
-	if err != nil {
-		return err
-	}
-	if err = work(dir); err != nil && ctx.Err() == nil && !errors.Is(err, ErrNotRun) {
-		return fmt.Errorf("%w; the logs and data are in %s", err, dir)
-	}
-	return errors.Join(err, os.RemoveAll(dir))
+	err := program.InTempDir(name, func(dir string) error {
+		if err := work(dir); ctx.Err() == nil {
+			return err
+		}
+		return nil
+	})
+	return errors.Join(err, ctx.Err())
 }
 
 // Failures describes the checks that a run failed. A run continues after one, to report all its figures.

@@ -4,6 +4,7 @@ package program
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"os/signal"
@@ -32,6 +33,8 @@ func Run(run func(context.Context) error) error {
 // Exit prints the result. It exits with ExitNotRun for ErrNotRun and with 1 for another error, and returns for nil.
 func Exit(name string, err error) {
 	switch {
+	case errors.Is(err, flag.ErrHelp):
+		return
 	case errors.Is(err, ErrNotRun):
 		fmt.Println(err)
 		os.Exit(ExitNotRun)
