@@ -106,7 +106,14 @@ func (c *schedule) observe(now Time, p Policy, s exec.ArchiveState, m *layout.Ma
 func (c *schedule) replacementDue(now Time, p Policy, s exec.ArchiveState, m *layout.Manifest) (ident.Offset, bool) {
 	from, needed := replaceFrom(m, s, c.missing)
 	permitted := (s.Tiered || p.Backup) && !p.CopyDisabled && now.Monotonic >= c.replaceAt
-	return from, needed && permitted && s.Stable >= max(m.End, min(s.CompactedBelow, s.End))
+	return from, needed && permitted && s.Stable >= m.End && compactionIsStable(s)
+}
+
+// compactionIsStable reports whether the records that have replaced compacted ones lie below the last stable offset, so
+// that an upload lacks no key. They do once their markers are below the high watermark. The last stable offset itself
+// may never reach CompactedBelow, which includes whatever transactions were open during the latest compaction.
+func compactionIsStable(s exec.ArchiveState) bool {
+	return s.HighWatermark >= min(s.CompactedBelow, s.End)
 }
 
 // due waits for a transaction that holds back the goal, but not for long, so that its progress does not yield many small objects.
@@ -114,7 +121,7 @@ func (c *schedule) due(now Time, p Policy, s exec.ArchiveState, m *layout.Manife
 	if _, due := c.replacementDue(now, p, s, m); due {
 		return true
 	}
-	if c.goal == nil || now.Monotonic < c.pausedUntil || p.CopyDisabled || s.Stable <= m.End || s.Stable < min(s.CompactedBelow, s.End) {
+	if c.goal == nil || now.Monotonic < c.pausedUntil || p.CopyDisabled || s.Stable <= m.End || !compactionIsStable(s) {
 		return false
 	}
 	return s.Stable >= c.goal.end || now.Monotonic.Sub(max(c.lastUpload, c.goal.at.Monotonic)) >= min(p.Interval, patience)

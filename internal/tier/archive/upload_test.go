@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/tier/layout"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/node/exec"
@@ -38,6 +39,26 @@ func TestCorruptionOfUploadedRecordsDoesNotStopUploads(t *testing.T) {
 			prepare(l)
 			l.write("e").expectUploaded(5, true)
 		})
+	}
+}
+
+func TestTransactionThatWasOpenDuringCompactionDelaysOnlyItsOwnRecords(t *testing.T) {
+	l := newLeader(t, false, nil).write("a")
+	l.policy.CopyDisabled = true
+	l.write("B+cD")
+	l.must(l.replica.Log().FollowCompaction(0, log.CompactionBasis{End: 5}))
+	l.policy.CopyDisabled = false
+	l.settle(time.Second)
+	l.expectUploaded(4, false)
+	l.expectRestored("aBc")
+}
+
+func TestCompactedLogIsNotUploadedBeforeItsBasisIsCommitted(t *testing.T) {
+	s := exec.ArchiveState{Stable: 4, HighWatermark: 4, CompactedBelow: 5, End: 6}
+	c, p, m := newSchedule(), Policy{Backup: true}, &layout.Manifest{}
+	c.observe(Time{}, p, s, m)
+	if c.due(Time{}, p, s, m) {
+		t.Error("an upload is due that would lack the key of offset 4")
 	}
 }
 
