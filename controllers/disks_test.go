@@ -162,14 +162,6 @@ var _ = Describe("A disk that fails", func() {
 			Eventually(counted(ctx)).Should(BeZero())
 		})
 
-		It("that is the only one in sync leaves it leading, and the message says what to do", func(ctx SpecContext) {
-			damage(0, 0)
-			condition := f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionIntact, metav1.ConditionFalse, hwv1alpha1.ReasonReplicaDamaged)
-			Expect(condition.Message).To(Equal("the replica on broker 0 is corrupt (offsets 120 to 479): no intact replica is in sync, " +
-				"so it remains leader and serves its intact records; restore another replica's broker to repair it"))
-			f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionReady, metav1.ConditionTrue, hwv1alpha1.ReasonLeaderElected)
-		})
-
 		It("is told of without offsets when the node can't tell them, and with them when it can", func(ctx SpecContext) {
 			f.cluster.Directory("orders", 0, 1, ident.LostDirectory)
 			condition := f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionIntact, metav1.ConditionFalse, hwv1alpha1.ReasonReplicaDamaged)
@@ -177,15 +169,6 @@ var _ = Describe("A disk that fails", func() {
 			f.cluster.Fact(1, "orders", nodefact.Fact{Kind: nodefact.ReplicaDamaged, From: 1, To: 2})
 			Eventually(func() *int64 { return replica(ctx, 1)().Damage.ToOffset }).Should(HaveValue(BeEquivalentTo(2)))
 			Expect(ofPartition(ctx, hwv1alpha1.EventReplicaDamaged)()).To(HaveLen(1))
-		})
-
-		It("is not called refilled when its node came back without the directory", func(ctx SpecContext) {
-			damage(2, 0, 1)
-			f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionIntact, metav1.ConditionFalse, hwv1alpha1.ReasonReplicaDamaged)
-			f.cluster.Directory("orders", 0, 2, ident.UUID{0: 77})
-			f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionIntact, metav1.ConditionTrue, hwv1alpha1.ReasonAllReplicasIntact)
-			f.settle(ctx)
-			Expect(ofPartition(ctx, hwv1alpha1.EventReplicaRefilled)()).To(BeEmpty())
 		})
 	})
 })

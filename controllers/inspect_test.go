@@ -26,5 +26,3 @@ func directoryOf(claim *corev1.PersistentVolumeClaim) ident.UUID {
 }
 
 func nodes(ids ...ident.NodeID) []ident.NodeID { return ids }
-
-func noDirectories(n int) []ident.UUID { return make([]ident.UUID, n) }

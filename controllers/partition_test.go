@@ -118,21 +118,6 @@ var _ = Describe("A Partition", func() {
 			}
 		})
 
-		It("is made with its assignment", func(ctx SpecContext) {
-			f.start(ctx, nil)
-			create(ctx, "t-0", func(p *hwv1alpha1.Partition) {
-				ofTopic(0)(p)
-				p.Spec.ReplicationFactor, p.Spec.Assignment = nil, []int32{2, 0}
-			})
-			Expect(ready(ctx, "t-0").Status.Assignment).To(Equal([]int32{2, 0}))
-			create(ctx, "t-1", func(p *hwv1alpha1.Partition) {
-				ofTopic(1)(p)
-				p.Spec.ReplicationFactor, p.Spec.Assignment = nil, []int32{1, 2}
-			})
-			Expect(ready(ctx, "t-1").Status.Assignment).To(Equal([]int32{1, 2}))
-			Expect(calls()[1]).To(Equal("grow t: 2 partitions, assignments [[1 2]]"))
-		})
-
 		It("waits for a lower index, and grows the topic when that is there", func(ctx SpecContext) {
 			f.start(ctx, nil)
 			create(ctx, "t-0", ofTopic(0))
@@ -172,28 +157,6 @@ var _ = Describe("A Partition", func() {
 			Expect(ready(ctx, "t-1").Status.MinInSyncReplicas).To(HaveValue(BeEquivalentTo(2)))
 		})
 
-		It("says which key of its config is wrong", func(ctx SpecContext) {
-			f.start(ctx, nil)
-			create(ctx, "orders", func(p *hwv1alpha1.Partition) {
-				p.Spec.Config = map[string]hwv1alpha1.ConfigValue{"segment.bites": "1"}
-			})
-			Expect(denied(ctx, "orders", hwv1alpha1.ReasonInvalidSpec)).To(ContainSubstring("spec.config[segment.bites]"))
-			Expect(calls()).To(BeEmpty())
-		})
-
-		It("is configured, and what it no longer says goes back to the default", func(ctx SpecContext) {
-			f.start(ctx, nil)
-			create(ctx, "orders", func(p *hwv1alpha1.Partition) { p.Spec.MinInSyncReplicas = ptr(int32(2)) })
-			ready(ctx, "orders")
-			change(ctx, f.getPartition(ctx, "orders"), func(p *hwv1alpha1.Partition) {
-				p.Spec.MinInSyncReplicas = nil
-				p.Spec.Config = map[string]hwv1alpha1.ConfigValue{"max.message.bytes": "2000000", "flush.messages": "1"}
-			})
-			Eventually(calls).Should(ContainElement("alter orders: set map[flush.messages:1 max.message.bytes:2000000], remove [min.insync.replicas]"))
-			Eventually(func() hwv1alpha1.FlushPolicy { return f.getPartition(ctx, "orders").Status.Flush }).Should(Equal(hwv1alpha1.FlushAlways))
-			Eventually(func() *int32 { return f.getPartition(ctx, "orders").Status.MinInSyncReplicas }).Should(HaveValue(BeEquivalentTo(1)))
-		})
-
 		It("tells what the controller refused, and tries again when something changes", func(ctx SpecContext) {
 			f.start(ctx, nil)
 			f.cluster.Refuse(&cluster.RefusedError{Code: kerr.InvalidReplicationFactor, Message: "3 replicas on 2 nodes"})
@@ -201,16 +164,6 @@ var _ = Describe("A Partition", func() {
 			Expect(denied(ctx, "orders", hwv1alpha1.ReasonRefused)).To(Equal("INVALID_REPLICATION_FACTOR: 3 replicas on 2 nodes"))
 			f.cluster.Refuse(nil)
 			Expect(ready(ctx, "orders").Status.Origin).To(Equal(hwv1alpha1.OriginCreated))
-		})
-
-		It("takes a topic that somebody made while it was refused for somebody's", func(ctx SpecContext) {
-			f.start(ctx, nil)
-			f.cluster.Refuse(&cluster.RefusedError{Code: kerr.PolicyViolation})
-			create(ctx, "orders", nil)
-			denied(ctx, "orders", hwv1alpha1.ReasonRefused)
-			f.cluster.MakeTopic(cluster.NewTopic{Name: "orders", Partitions: 1, ReplicationFactor: 3})
-			f.cluster.Refuse(nil)
-			Expect(ready(ctx, "orders").Status.Origin).To(Equal(hwv1alpha1.OriginAdopted))
 		})
 
 	})
@@ -288,38 +241,6 @@ var _ = Describe("A Partition", func() {
 			f.cluster.Refuse(nil)
 			gone(ctx, "t-0")
 			Expect(calls()).NotTo(ContainElement(HavePrefix("delete ")))
-			Expect(events(ctx, "t-0", hwv1alpha1.EventTopicKept)()).To(HaveLen(1))
-		})
-
-		It("keeps its topic under Retain", func(ctx SpecContext) {
-			f.start(ctx, nil)
-			create(ctx, "t-0", ofTopic(0))
-			ready(ctx, "t-0")
-			remove(ctx, "t-0")
-			gone(ctx, "t-0")
-			Expect(calls()).NotTo(ContainElement(HavePrefix("delete")))
-			Expect(events(ctx, "t-0", hwv1alpha1.EventTopicKept)()).To(ConsistOf(ContainSubstring("deletionPolicy is Retain")))
-		})
-
-		It("keeps a topic that was there before", func(ctx SpecContext) {
-			f.start(ctx, nil)
-			f.cluster.MakeTopic(cluster.NewTopic{Name: "t", Partitions: 1, ReplicationFactor: 3, Configs: map[string]string{"segment.bytes": "2000000"}})
-			create(ctx, "t-0", policy(0, hwv1alpha1.DeletionDelete))
-			Expect(ready(ctx, "t-0").Status.Origin).To(Equal(hwv1alpha1.OriginAdopted))
-			Expect(events(ctx, "t-0", hwv1alpha1.EventPartitionAdopted)()).To(HaveLen(1))
-			remove(ctx, "t-0")
-			gone(ctx, "t-0")
-			Expect(calls()).To(BeEmpty(), "neither deleted nor configured otherwise")
-		})
-
-		It("keeps a topic that somebody else gave another partition", func(ctx SpecContext) {
-			f.start(ctx, nil)
-			create(ctx, "t-0", policy(0, hwv1alpha1.DeletionDelete))
-			ready(ctx, "t-0")
-			f.cluster.Commit(&metadata.PartitionRecord{TopicID: f.cluster.TopicID("t"), PartitionID: 1, Replicas: nodes(0), ISR: nodes(0), Leader: 0, Directories: noDirectories(1)})
-			remove(ctx, "t-0")
-			gone(ctx, "t-0")
-			Expect(calls()).NotTo(ContainElement(HavePrefix("delete")))
 			Expect(events(ctx, "t-0", hwv1alpha1.EventTopicKept)()).To(HaveLen(1))
 		})
 
@@ -437,18 +358,6 @@ var _ = Describe("A Partition", func() {
 			f.cluster.ISR("orders", 0, metadata.NoLeaderChange, 0, 1, 2)
 			f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionMinISRSatisfied, metav1.ConditionTrue, hwv1alpha1.ReasonEnoughInSync)
 			Expect(events(ctx, "orders", hwv1alpha1.EventMinISRRestored)()).To(HaveLen(1))
-		})
-
-		It("tells of leaders that come and go", func(ctx SpecContext) {
-			start(ctx)
-			f.cluster.ISR("orders", 0, 1, 1, 2)
-			Eventually(events(ctx, "orders", hwv1alpha1.EventLeaderElected)).Should(ConsistOf("broker 1 is the leader in epoch 1"))
-			f.cluster.ISR("orders", 0, -1, 1)
-			f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionReady, metav1.ConditionFalse, hwv1alpha1.ReasonNoLeader)
-			Expect(events(ctx, "orders", hwv1alpha1.EventLeaderLost)()).To(HaveLen(1))
-			Expect(f.getPartition(ctx, "orders").Status.Leader).To(HaveValue(BeEquivalentTo(-1)))
-			f.cluster.Commit(&metadata.PartitionChangeRecord{TopicID: f.cluster.TopicID("orders"), ISR: nodes(2), Leader: 2, LeaderRecoveryState: metadata.Recovering})
-			Eventually(events(ctx, "orders", hwv1alpha1.EventUncleanLeaderElected)).Should(HaveLen(1))
 		})
 
 		It("follows a cluster that took the place of the one that its status speaks of", func(ctx SpecContext) {

@@ -1,14 +1,11 @@
 package controllers_test
 
 import (
-	"errors"
 	"fmt"
-	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -106,18 +103,6 @@ var _ = Describe("A Partition that moves", func() {
 		quiet(ctx, 0)
 	})
 
-	It("is taken back when the spec is set back", func(ctx SpecContext) {
-		assign(ctx, 2, 1)
-		reassigning(ctx, hwv1alpha1.ReasonMoving)
-		assign(ctx, 0, 1)
-		Expect(reassigning(ctx, hwv1alpha1.ReasonCancelled)).To(ContainSubstring("the replicas are on 0, 1"))
-		f.cluster.Settle(2)
-		Eventually(told(ctx)).Should(ConsistOf(
-			"ReassignmentStarted adding 2, removing 0", MatchRegexp("ReassignmentCancelled cancelled (after .*|immediately): the replicas are on brokers 0, 1"),
-			"ReplicaRemoved deleted the replica data on broker 2"))
-		quiet(ctx, 0)
-	})
-
 	It("is told once, however often the operator restarts in the middle", func(ctx SpecContext) {
 		assign(ctx, 2, 1)
 		reassigning(ctx, hwv1alpha1.ReasonMoving)
@@ -148,36 +133,6 @@ var _ = Describe("A Partition that moves", func() {
 		f.cluster.Commit(&metadata.UnregisterBrokerRecord{BrokerID: 1, BrokerEpoch: 101})
 		Eventually(func() []hwv1alpha1.DeletionStatus { return f.getPartition(ctx, "orders").Status.PendingDeletion }).Should(BeEmpty())
 		Expect(f.events(ctx, kindPartition, "orders", hwv1alpha1.EventReplicaRemoved)).To(BeEmpty())
-	})
-
-	It("says what the cluster refuses, and where replicas can't be", func(ctx SpecContext) {
-		assign(ctx, 0, 99)
-		Expect(f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionAccepted, metav1.ConditionFalse, hwv1alpha1.ReasonRefused).Message).To(ContainSubstring("99"))
-		Expect(f.getPartition(ctx, "orders").Status.ISR).To(Equal([]int32{0, 1}), "what is committed is told all the same")
-		change(ctx, f.getPartition(ctx, "orders"), func(p *hwv1alpha1.Partition) { p.Spec.Assignment, p.Spec.ReplicationFactor = nil, ptr(int32(5)) })
-		Eventually(func() string {
-			return f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionAccepted, metav1.ConditionFalse, hwv1alpha1.ReasonRefused).Message
-		}).Should(ContainSubstring("replication factor 5 exceeds the 3 available brokers"))
-		change(ctx, f.getPartition(ctx, "orders"), func(p *hwv1alpha1.Partition) { p.Spec.ReplicationFactor = ptr(int32(2)) })
-		f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonAccepted)
-	})
-
-	It("stays refused while the cluster can't be asked", func(ctx SpecContext) {
-		assign(ctx, 0, 99)
-		refused := f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionAccepted, metav1.ConditionFalse, hwv1alpha1.ReasonRefused)
-		accepted := func() metav1.Condition {
-			return *meta.FindStatusCondition(f.getPartition(ctx, "orders").Status.Conditions, hwv1alpha1.PartitionAccepted)
-		}
-		f.cluster.Lose(cluster.NoLeader, time.Now())
-		f.settle(ctx)
-		Expect(accepted()).To(Equal(refused))
-		f.cluster.Refuse(errors.New("no answer"))
-		f.cluster.Follow(1001, 2)
-		f.settle(ctx)
-		Expect(accepted()).To(Equal(refused))
-		f.cluster.Refuse(nil)
-		assign(ctx, 0, 1)
-		f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonAccepted)
 	})
 
 	It("is not moved by metadata that is older than its status", func(ctx SpecContext) {

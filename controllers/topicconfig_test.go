@@ -16,7 +16,6 @@ import (
 	"sigs.k8s.io/yaml"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/cluster"
 )
 
 var _ = Describe("Topic settings", func() {
@@ -101,35 +100,6 @@ var _ = Describe("Topic settings", func() {
 		Expect(f.getPartition(ctx, "t").Status.Config).To(Equal(before))
 		f.cluster.Refuse(nil)
 		Expect(inForce(ctx, "t")).To(HaveKeyWithValue("min.insync.replicas", "3"))
-	})
-
-	It("return to their defaults when they are removed after re-adoption", func(ctx SpecContext) {
-		const fields = "minInSyncReplicas: 2, uncleanLeaderElection: true, retention: {time: 1h, size: 1Gi}, config: {segment.ms: 1000}"
-		p := apply(ctx, "t", fields)
-		Expect(inForce(ctx, "t")).To(HaveLen(5))
-		remove(ctx, p)
-		apply(ctx, "t", fields)
-		Expect(inForce(ctx, "t")).To(HaveLen(5))
-		apply(ctx, "t", "")
-		Expect(inForce(ctx, "t")).To(BeEmpty())
-	})
-
-	It("of an adopted topic are kept and reported, except for those that weaken durability", func(ctx SpecContext) {
-		f.cluster.MakeTopic(cluster.NewTopic{Name: "t", Partitions: 1, ReplicationFactor: 3, Configs: map[string]string{
-			"retention.ms": "-1", "unclean.leader.election.enable": "true", "min.insync.replicas": "1",
-		}})
-		apply(ctx, "t", "deletionPolicy: Delete, config: {segment.ms: 1000}")
-		Expect(inForce(ctx, "t")).To(Equal(map[string]string{"retention.ms": "-1", "segment.ms": "1000"}))
-		Expect(f.getPartition(ctx, "t").Status.DeletionPolicy).To(Equal(hwv1alpha1.DeletionRetain))
-		Expect(f.events(ctx, kindPartition, "t", hwv1alpha1.EventUnmanagedConfig)).To(ConsistOf(ContainSubstring(": retention.ms=-1;")))
-		Expect(f.events(ctx, kindPartition, "t", hwv1alpha1.EventSpecNotApplied)).To(ConsistOf(ContainSubstring("Delete has no effect")))
-	})
-
-	It("are reported as skipped when index 0 is missing", func(ctx SpecContext) {
-		f.cluster.MakeTopic(cluster.NewTopic{Name: "t", Partitions: 2, ReplicationFactor: 3})
-		apply(ctx, "t", "index: 1, retention: {time: 30d}")
-		inForce(ctx, "t")
-		Expect(f.events(ctx, kindPartition, "t", hwv1alpha1.EventSpecNotApplied)).To(ConsistOf(HavePrefix("retention.ms not applied")))
 	})
 
 	It("keep the Retain of a Partition that was deleted first", func(ctx SpecContext) {

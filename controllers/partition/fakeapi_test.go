@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	corev1 "k8s.io/api/core/v1"
 	eventsv1 "k8s.io/api/events/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -93,6 +94,9 @@ func (c fakeClient) Get(_ context.Context, key client.ObjectKey, into client.Obj
 	if set, ok := into.(*hwv1alpha1.ReplicaSet); ok && c.api.set != nil {
 		c.api.set.DeepCopyInto(set)
 		return nil
+	}
+	if _, ok := into.(*corev1.PersistentVolumeClaim); ok {
+		return nil // Every broker has its volume.
 	}
 	all, err := c.read()
 	if err != nil {
