@@ -68,6 +68,8 @@ test_concurrent() {
     awk '/\/internal\/(localkube|testkit\/testscale) / { print $1 }') || return
   tested=$(go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}} {{.Dir}}{{end}}' "${packages[@]}") || return
   while read -r package dir; do
+    # Its nodes and operator are the processes that make test runs, without the race detector.
+    [[ $package != */test/e2e ]] || continue
     if grep -qxF "$package" <<<"$waiting" || grep -qE --exclude=main.go "$concurrent" "$dir"/*.go; then
       raced+=("$package")
     fi

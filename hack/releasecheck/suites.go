@@ -90,7 +90,8 @@ func suites() []suite {
 			lane: peerLane, docs: []string{"docs/migrating.md"},
 		},
 
-		{Name: "e2e-versions", lane: e2eLane},
+		// test runs the smoke specs on the newest version.
+		{Name: "e2e-versions", args: []string{"e2e-versions", "KUBERNETES=oldest 1.33"}, lane: e2eLane},
 		{Name: "compat-kcat", label: "kcat", lane: e2eLane},
 		{Name: "monitoring-test", label: "monitoring", lane: e2eLane},
 		{Name: "verify-latency", label: "latency"},
@@ -135,7 +136,7 @@ func ofLength(list []suite, full bool) []suite {
 
 // otherLabels returns the filter for the local end-to-end specs that none of the suites runs.
 func otherLabels(list []suite) string {
-	var labels []string
+	labels := []string{"smoke"} // go test runs these
 	for _, s := range list {
 		if s.label != "" {
 			labels = append(labels, s.label)

@@ -127,7 +127,7 @@ func TestSuitesRunTheLabelsThatTheOthersExclude(t *testing.T) {
 			t.Errorf("%s does not select %s: update e2e-kubelet-other", target, label)
 		}
 	}
-	if got := otherLabels([]suite{{label: "a"}, {}, {label: "b"}}); got != "!(a || b)" {
+	if got := otherLabels([]suite{{label: "a"}, {}, {label: "b"}}); got != "!(smoke || a || b)" {
 		t.Errorf("the filter for the remaining specs is %s", got)
 	}
 }
