@@ -14,7 +14,7 @@ var discardable = []string{hwv1alpha1.ReasonSourceTruncated, hwv1alpha1.ReasonSo
 // advance decides the next step of a mirrored topic.
 func (in Input) advance(t *Topic) {
 	t.Progress = in.Progress(t.Local)
-	t.heads = in.missingHeads(t)
+	t.heads, t.holes = in.missingHeads(t), in.holesOf(t)
 	done, empty, gaps := true, true, t.Link.Gaps
 	for index, p := range t.Progress {
 		problem := Judge(t.Link, p)
@@ -25,6 +25,9 @@ func (in Input) advance(t *Topic) {
 		if done, empty = done && p != nil && p.Done, empty && p != nil && p.Empty; p != nil {
 			gaps |= p.Gaps
 		}
+	}
+	if t.holes == unlistedHoles {
+		t.Problem = Worse(t.Problem, nodeapi.Problemf(hwv1alpha1.ReasonRecordsMissing, unlistedProblem))
 	}
 	if t.Problem != nil && t.needsResync() && in.requestsResync(*t) && !in.Consents(*t, in.Now) {
 		t.Problem.Message += "; spec.resync.requestedAt is more than an hour from the current time in UTC, so it does not apply"
@@ -38,14 +41,17 @@ func (in Input) advance(t *Topic) {
 		}
 	case mode == hwv1alpha1.PromotionForced:
 		t.Awaits = "its replicas to confirm the end of each log"
-		t.enter(mirrorlink.Closing).Forced = t.Loss(in.ReportsAt)
+		next := t.enter(mirrorlink.Closing)
+		next.Forced, next.Recopy = t.Loss(in.ReportsAt), t.holes.remain()
 	case in.Discards(*t, in.Now) && in.canResync(t):
 		next := t.enter(mirrorlink.Discarding)
 		next.Resync, next.SourceCluster, next.SourceTopic = in.resync, in.Source.ClusterID, t.source.ID
-		next.Recopy = next.Recopy || in.holed[t.Local.ID]
+		next.Recopy = next.Recopy || t.holes.remain()
 		if t.reports(hwv1alpha1.ReasonOvertakenByRetention) { // The copy is still stopped, so the resync replaces it.
 			next.Gaps &^= mirrorlink.StoppedAtMarker
 		}
+	case t.holesChanged():
+		t.enter(state).Recopy = t.holes.remain()
 	case gaps != t.Link.Gaps:
 		t.enter(state).Gaps = gaps
 	case done && !state.Copies():
@@ -79,9 +85,9 @@ func (in Input) startCopy(t *Topic, seed bool) {
 		return
 	}
 	next := t.enter(mirrorlink.Copying)
-	next.Truncated, next.Recopy = false, false
+	next.Truncated = false
 	if seed {
-		next.State, next.SeededAtMs = mirrorlink.Seeding, in.Now.UnixMilli()
+		next.State, next.SeededAtMs, next.Recopy = mirrorlink.Seeding, in.Now.UnixMilli(), false
 	}
 	if in.Consents(*t, in.Now) && !t.needsResync() {
 		next.Resync = in.resync
@@ -101,7 +107,7 @@ func (in Input) canResync(t *Topic) bool {
 
 // needsResync reports whether a partition has a problem that spec.resync resolves.
 func (t *Topic) needsResync() bool {
-	return t.reports(discardable...) || slices.ContainsFunc(t.Progress, lacksHead)
+	return t.reports(discardable...) || slices.ContainsFunc(t.Progress, lacksHead) || t.holes == unlistedHoles
 }
 
 // reports is true if a partition has a problem with one of the reasons.

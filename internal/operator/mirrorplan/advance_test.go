@@ -382,6 +382,7 @@ func TestOffsetsThatARestoreSkippedAreMissingUntilTheyAreCopiedOrDeleted(t *test
 	}
 	newWorld(finishing, planned, skipped, func(w *world) { w.partitions[1].LogStart = 20 }).step(t, closing)
 	w := newWorld(finishing, planned, skipped)
+	w.step(t, finishing) // The link records the holes.
 	plan := w.plan(t)
 	if plan.Changes() || reasonOf(plan) != hwv1alpha1.ReasonRecordsMissing || !strings.Contains(plan.Awaits, missingText) {
 		t.Fatalf("the plan is %+v", plan)

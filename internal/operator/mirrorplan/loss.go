@@ -102,7 +102,13 @@ func (t Topic) Gaps() (gaps []nodeapi.MirrorProblem) {
 			add(hwv1alpha1.GapRecordsMissing, fmt.Sprintf("%d more partitions lack their first records; "+
 				"kubectl highwater mirror verify lists them", forced.MoreHeads), nil)
 		}
+		if t.Link.Recopy {
+			add(hwv1alpha1.GapRecordsMissing, "the topic was not copied again after a restore that skipped records", nil)
+		}
 	} else {
+		if t.holes == unlistedHoles {
+			add(hwv1alpha1.GapRecordsMissing, unlistedProblem, nil)
+		}
 		for _, h := range t.heads {
 			add(hwv1alpha1.GapRecordsMissing, describeHead(t.Name, h)+"; "+headRemedy, &h.Partition)
 		}
@@ -137,7 +143,7 @@ func DescribePromoted(topics []Topic) string {
 				heads = append(heads, describeHead(t.Name, h))
 			}
 		}
-		if t.Link.Gaps != 0 {
+		if t.Link.Gaps != 0 || t.Link.Recopy {
 			differing = append(differing, t.Name)
 		}
 		retentionAtMs = min(retentionAtMs, t.Link.RetentionStartsAtMs())

@@ -24,14 +24,14 @@ type Observed struct {
 	Outdated []ident.NodeID
 
 	progress map[ident.TopicPartition]*nodeapi.MirrorPartition
-	// holed has the topics in which a restore has skipped offsets.
-	holed map[ident.UUID]bool
+	// holes has what the ReplicaSet's status shows of each topic.
+	holes map[ident.UUID]holes
 }
 
 // Observe keeps only the reports of each partition's current leader epoch, which are those about its current link.
 func Observe(image *metadata.Image, reports map[ident.NodeID]nodeapi.Mirrors) Observed {
 	o := Observed{Image: image, Reports: reports, progress: map[ident.TopicPartition]*nodeapi.MirrorPartition{}}
-	o.holed = map[ident.UUID]bool{}
+	o.holes = map[ident.UUID]holes{}
 	for broker, report := range reports {
 		if !report.Configured {
 			o.Outdated = append(o.Outdated, broker)

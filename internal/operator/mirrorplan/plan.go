@@ -57,6 +57,7 @@ type Topic struct {
 	source *nodeapi.SourceTopic
 	// heads has the partitions that start after their source.
 	heads []mirrorlink.Head
+	holes holes
 	// settled is set if a planned promotion waits for nothing in the topic itself.
 	settled bool
 }
@@ -179,6 +180,7 @@ func (in Input) begin(t *Topic) {
 	t.recordSource(t.Next)
 	if t.Local != nil {
 		t.Next.TakenOverAtMs = in.Now.UnixMilli()
+		t.Next.SeededAtMs, t.Next.Recopy = current.SeededAtMs, current.Recopy // They describe the records, which stay.
 	} else {
 		t.Next.State, t.Next.SeededAtMs, t.Next.Resync = mirrorlink.Seeding, in.Now.UnixMilli(), in.usedResync(in.Now)
 		t.Create, t.Partitions, t.Configs = true, t.source.Partitions, in.configChanges(t)

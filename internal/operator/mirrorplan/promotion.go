@@ -31,6 +31,9 @@ func (in Input) finishTogether(topics []Topic) {
 // relies on was observed after the promotion was requested. A Highwater source returns the final group offsets only while
 // __consumer_offsets has its min ISR.
 func (in Input) finishingAwaits(t *Topic, following bool) string {
+	if t.holes == unlistedHoles {
+		return "a resync, because " + unlistedText
+	}
 	settled := time.Duration(math.MaxInt64)
 	for index, p := range t.Progress {
 		switch {
