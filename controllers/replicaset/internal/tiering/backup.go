@@ -32,8 +32,7 @@ func (in Input) backup(available finding) (*hwv1alpha1.BackupStatus, finding) {
 	if interval == 0 {
 		return nil, finding{}
 	}
-	ahead := available.reason == hwv1alpha1.ReasonBucketAhead
-	if !ahead && in.stored(condition, finding{}).reason == hwv1alpha1.ReasonBucketAhead {
+	if !voidsBackup(available) && voidsBackup(in.stored(condition, finding{})) {
 		status = nil // The backup that had this recovery point may have been discarded.
 	}
 	limit := 3*interval + reportSlack
@@ -46,7 +45,7 @@ func (in Input) backup(available finding) (*hwv1alpha1.BackupStatus, finding) {
 	before := meta.FindStatusCondition(in.RS.Status.Conditions, condition)
 	subject := fmt.Sprintf("the recovery point is more than %s old", limit)
 	switch gaps := in.backupGaps(); {
-	case ahead:
+	case voidsBackup(available):
 		return status, in.backupObstacle(available)
 	case gaps != finding{}:
 		return status, gaps
@@ -63,6 +62,12 @@ func (in Input) backup(available finding) (*hwv1alpha1.BackupStatus, finding) {
 	cause := in.backupObstacle(available)
 	cause.message = subject + "; " + cause.message
 	return status, in.steady(condition, cause)
+}
+
+// voidsBackup reports whether the prefix no longer has what this cluster uploaded, as after it was emptied. An outage
+// of the store only lets the recovery point age.
+func voidsBackup(f finding) bool {
+	return f.reason == hwv1alpha1.ReasonBucketAhead || f.reason == hwv1alpha1.ReasonForeignBucket
 }
 
 // backupGaps names the records that the bucket lacks however recent the recovery point is, or returns the zero value.
