@@ -64,9 +64,9 @@ const rewindAfter = time.Minute
 
 // Lags reports whether Image has yet to reach the metadata offset of a stored status, as after a restart of the operator.
 // If a leader has been followed for rewindAfter without reaching it, the quorum has started on older volumes, and the
-// status is the outdated one.
+// status is the outdated one. The wait also ends during an outage, or that status would stay Ready throughout it.
 func (s State) Lags(statusOffset int64, now time.Time) bool {
-	if s.Image == nil || s.Reach == Following && now.Sub(s.Since) >= rewindAfter {
+	if s.Image == nil || now.Sub(s.Since) >= rewindAfter {
 		return false
 	}
 	offset, _ := s.Image.Position()

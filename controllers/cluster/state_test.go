@@ -16,8 +16,9 @@ func TestAStatusDoesNotWaitForMetadataThatOlderVolumesLack(t *testing.T) {
 	}{
 		{Following, rewindAfter - time.Second, true},
 		{Following, rewindAfter, false},
-		{NoLeader, time.Hour, true},
-		{Disconnected, time.Hour, true},
+		{NoLeader, rewindAfter - time.Second, true},
+		{NoLeader, rewindAfter, false},
+		{Disconnected, rewindAfter, false},
 	} {
 		state := State{Image: metadata.Empty(), Reach: c.reach, Since: since}
 		if got := state.Lags(500, since.Add(c.after)); got != c.want {
