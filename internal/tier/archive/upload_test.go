@@ -43,14 +43,19 @@ func TestCorruptionOfUploadedRecordsDoesNotStopUploads(t *testing.T) {
 }
 
 func TestTransactionThatWasOpenDuringCompactionDelaysOnlyItsOwnRecords(t *testing.T) {
-	l := newLeader(t, false, nil).write("a")
-	l.policy.CopyDisabled = true
-	l.write("B+cD")
-	l.must(l.replica.Log().FollowCompaction(0, log.CompactionBasis{End: 5}))
-	l.policy.CopyDisabled = false
-	l.settle(time.Second)
-	l.expectUploaded(4, false)
-	l.expectRestored("aBc")
+	for _, stillCompacted := range []bool{true, false} {
+		l := newLeader(t, false, nil).write("a")
+		l.policy.CopyDisabled = true
+		local := l.write("B+cD").replica.Log()
+		settings := local.Settings()
+		settings.Compaction.Enabled = stillCompacted
+		l.must(local.SetSettings(settings))
+		l.must(local.FollowCompaction(0, log.CompactionBasis{End: 5}))
+		l.policy.CopyDisabled = false
+		l.settle(time.Second)
+		l.expectUploaded(4, false)
+		l.expectRestored("aBc")
+	}
 }
 
 func TestCompactedLogIsNotUploadedBeforeItsBasisIsCommitted(t *testing.T) {
