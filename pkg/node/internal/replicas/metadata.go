@@ -193,7 +193,7 @@ func (m *Manager) claimDirectory(o *opening) (claimed bool, err error) {
 			return true, err
 		}
 		m.removals.later([]removal{stray}, m.cfg.Timing.StrayDelay)
-	case errors.Is(err, fs.ErrNotExist):
+	case errors.Is(err, fs.ErrNotExist), errors.Is(err, log.ErrCorrupt):
 		if err := m.missDirectory(o); err != nil {
 			return true, fmt.Errorf("write the checkpoints: %w", err)
 		}
@@ -225,7 +225,7 @@ func (m *Manager) missDirectory(o *opening) error {
 	if reached == 0 {
 		return nil // it was never written, or not yet checkpointed
 	}
-	m.logger.Error("a replica's directory or its "+log.PartitionMetadataFile+" is missing; absent records below this offset count as corrupt, "+
+	m.logger.Error("a replica's directory or its "+log.PartitionMetadataFile+" is missing or corrupt; absent records below this offset count as corrupt, "+
 		"so the replica leaves the ISR and re-replicates them from the leader", "topic", o.topic, "index", o.id.Index, "dir", o.dir, "offset", reached)
 	return m.checkpoints.WriteFile(log.RecoveryPointCheckpointFile)
 }

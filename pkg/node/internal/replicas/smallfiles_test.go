@@ -1,0 +1,39 @@
+package replicas
+
+import (
+	"fmt"
+	"path/filepath"
+	"testing"
+
+	"github.com/highwater-io/highwater/internal/tier/tierlog"
+	"github.com/highwater-io/highwater/pkg/log"
+	"github.com/highwater-io/highwater/pkg/node/internal/nodetest"
+	"github.com/highwater-io/highwater/pkg/vfs"
+)
+
+func TestCorruptSmallFileCostsNoRecordAndNoOtherPartition(t *testing.T) {
+	const segment = "00000000000000000000"
+	for _, name := range []string{
+		log.PartitionMetadataFile, log.EpochCheckpointFile, log.SegmentCheckpointFile, log.DamageCheckpointFile,
+		log.TombstoneCheckpointFile, log.GapsFile, log.AbortChecksumsFile, log.AbortsIndexedFile, tierlog.CheckpointFile,
+		segment + ".index", segment + ".timeindex", segment + ".txnindex", "00000000000000000001.snapshot",
+	} {
+		for _, content := range []string{"", "\x00\x00\x00\x00\x00\x00\x00\x00", "version: 0\ntopic_id: AA"} {
+			t.Run(fmt.Sprintf("%s with %d bytes", name, len(content)), func(t *testing.T) {
+				fsys := whileDown(t)
+				if err := vfs.WriteFile(fsys, filepath.Join(nodetest.DataDir, "orders-0", name), []byte(content), true); err != nil {
+					t.Fatal(err)
+				}
+				b := newTestBroker(t, fsys)
+				b.Apply(append(nodetest.TopicRecords("orders", nodetest.OrdersID, 2, nil), b.Registrations(1)...)...)
+				if offline := b.dir.Offline(); offline != nil {
+					t.Fatalf("the data directory is offline: %v", offline)
+				}
+				b.MustWrite("orders", 1, nodetest.OrdersID, "w")
+				if got := b.records(b.hostedReplica(nodetest.OrdersID, 0)); len(got) != 1 {
+					t.Errorf("the replica has the records %v, want 1", got)
+				}
+			})
+		}
+	}
+}
