@@ -57,8 +57,8 @@ func (p *Partition) Fetch(now ident.Instant, f Fetch) FetchResult {
 	if res.Remote = res.From < p.log.StartOffset(); res.Remote {
 		return res
 	}
-	if f.ReadCommitted && f.Replica < 0 {
-		res.Records, res.Aborted, err = p.log.ReadCommitted(res.From, f.MaxBytes, res.Below, f.MinOne)
+	if f.Replica < 0 {
+		res.Records, res.Aborted, err = readForConsumer(p.log, f, res.From, res.Below)
 	} else {
 		res.Records, err = p.log.Read(res.From, f.MaxBytes, res.Below, f.MinOne)
 	}
