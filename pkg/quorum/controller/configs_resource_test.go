@@ -179,6 +179,18 @@ func TestInternalTopicKeepsItsCleanupPolicy(t *testing.T) {
 	}
 }
 
+func TestInternalTopicKeepsItsPartitionCount(t *testing.T) {
+	h := newHarness(t, testConfig())
+	h.start(1)
+	for _, topic := range []string{"__consumer_offsets", "__transaction_state"} {
+		h.createTopics(createRequest(automatic(topic, 1, 1)))
+		d := h.c.CreatePartitions(h.now, growRequest(topic, 2))
+		h.take(d)
+		result := d.Response.(*kmsg.CreatePartitionsResponse).Topics[0]
+		expectResult(t, result.ErrorCode, result.ErrorMessage, kerr.InvalidRequest, "Partitions cannot be added")
+	}
+}
+
 func TestEditList(t *testing.T) {
 	if got, want := editList("0:1, 1:1", "1:1,2:1,2:1", true), "0:1,1:1,2:1"; got != want {
 		t.Errorf("append: %q, want %q", got, want)

@@ -6,12 +6,13 @@ import (
 
 	"github.com/highwater-io/highwater/internal/assignment/placer"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
+	"github.com/highwater-io/highwater/internal/kafka/topicname"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // CreatePartitions (37) gives topics more partitions, with as many replicas as partition 0 has. Per topic:
-// INVALID_REQUEST for a name that stands there twice, UNKNOWN_TOPIC_OR_PARTITION, INVALID_PARTITIONS when it is no
+// INVALID_REQUEST for a duplicate or an internal topic, UNKNOWN_TOPIC_OR_PARTITION, INVALID_PARTITIONS when it is no
 // increase, INVALID_REPLICA_ASSIGNMENT, INVALID_REPLICATION_FACTOR, LEADER_NOT_AVAILABLE while it is being restored;
 // POLICY_VIOLATION for all when one batch can't hold it.
 func (c *Controller) CreatePartitions(now ident.Instant, request *kmsg.CreatePartitionsRequest) Decision {
@@ -71,6 +72,10 @@ func (t *tx) growTopic(request *kmsg.CreatePartitionsRequestTopic) *refusal {
 	}
 	if _, marked := restoremark.Of(s.image, topic.Name); marked { // The mark would apply to partitions that the source lacks.
 		return refuseDuringRestore("The topic")
+	}
+	if topicname.IsInternal(topic.Name) {
+		return refuse(kerr.InvalidRequest, *text("Partitions cannot be added to %s, because coordinators find their state by the "+
+			"partition count; reassign its partitions to spread the load.", topic.Name))
 	}
 	have := int32(topic.NumPartitions())
 	first, ok := topic.Partition(0)
