@@ -61,8 +61,8 @@ func newKeySet(issuer string, previous []previousIssuer, keys []json.RawMessage)
 	}
 	set := &keySet{issuer: issuer, previous: previous}
 	for _, raw := range keys {
-		var key jose.JSONWebKey
-		if key.UnmarshalJSON(raw) != nil || !verifiesTokens(key) {
+		key, err := parseKey(raw)
+		if err != nil || !verifiesTokens(key) {
 			continue
 		}
 		if der, err := x509.MarshalPKIXPublicKey(key.Key); err == nil {
@@ -73,6 +73,23 @@ func newKeySet(issuer string, previous []previousIssuer, keys []json.RawMessage)
 		return nil, fmt.Errorf("no key is a public ECDSA key or a public RSA key of at least %d bits", minRSABits)
 	}
 	return set, nil
+}
+
+// parseKey ignores the key's certificate. Trust comes from the source of the key set, and some providers publish certificates
+// that Go rejects, such as WSO2's with a negative serial number.
+func parseKey(raw json.RawMessage) (key jose.JSONWebKey, err error) {
+	var members map[string]json.RawMessage
+	if err := json.Unmarshal(raw, &members); err != nil {
+		return key, err
+	}
+	for _, name := range []string{"x5c", "x5t", "x5t#S256", "x5u"} {
+		delete(members, name)
+	}
+	if raw, err = json.Marshal(members); err != nil {
+		return key, err
+	}
+	err = key.UnmarshalJSON(raw)
+	return key, err
 }
 
 func verifiesTokens(key jose.JSONWebKey) bool {
