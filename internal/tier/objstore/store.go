@@ -14,6 +14,8 @@ var (
 	ErrNotFound = errors.New("object not found")
 	// ErrExists is the result of Create for a key that is taken.
 	ErrExists = errors.New("object already exists")
+	// ErrCreateUnsupported is the result of Create in a store that rejects conditional writes.
+	ErrCreateUnsupported = errors.New("the store does not support create-if-absent")
 	// ErrDenied means that the store rejected the credentials, or that they lack a permission.
 	ErrDenied = errors.New("access denied")
 )

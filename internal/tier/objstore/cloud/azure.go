@@ -71,6 +71,7 @@ func (b azureBucket) list(ctx context.Context, prefix, delimiter, token string) 
 	}
 	response, err := b.client.NewListBlobsFlatPager(&container.ListBlobsFlatOptions{
 		Prefix: optional(prefix), Marker: optional(token), MaxResults: new(int32(pageSize)),
+		Include: container.ListBlobsInclude{Metadata: true},
 	}).NextPage(ctx)
 	if err != nil {
 		return page{}, err
@@ -80,6 +81,9 @@ func (b azureBucket) list(ctx context.Context, prefix, delimiter, token string) 
 	}
 	p := page{next: value(response.NextMarker)}
 	for _, item := range response.Segment.BlobItems {
+		if value(item.Metadata["hdi_isfolder"]) == "true" {
+			continue // A hierarchical namespace lists its directories, which cannot be deleted like blobs.
+		}
 		properties := value(item.Properties)
 		p.objects = append(p.objects, objstore.Object{
 			Key: value(item.Name), Size: value(properties.ContentLength), Modified: value(properties.LastModified),

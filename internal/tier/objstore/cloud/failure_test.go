@@ -25,7 +25,7 @@ func TestResponsesMapToErrorsAndRetries(t *testing.T) {
 		{S3, 403, "InvalidAccessKeyId", objstore.ErrDenied, 1},
 		{S3, 400, "ExpiredToken", objstore.ErrDenied, 1},
 		{S3, 503, "SlowDown", nil, attempts},
-		{S3, 501, "NotImplemented", nil, 1},
+		{S3, 501, "NotImplemented", objstore.ErrCreateUnsupported, 1},
 		{Azure, 409, "BlobAlreadyExists", objstore.ErrExists, 1},
 		{Azure, 412, "ConditionNotMet", objstore.ErrExists, 1},
 		{Azure, 409, "ContainerBeingDeleted", nil, 1},
@@ -45,6 +45,42 @@ func TestResponsesMapToErrorsAndRetries(t *testing.T) {
 				t.Errorf("got %v after %d requests, want the kind %v after %d", err, m.requests.Load(), c.want, c.requests)
 			}
 		})
+	}
+}
+
+func TestDeniedReadIsAMissingObjectOnlyIfAListingProvesIt(t *testing.T) {
+	const complete = "<IsTruncated>false</IsTruncated>"
+	for listing, want := range map[string]error{
+		complete: objstore.ErrNotFound,
+		complete + "<Contents><Key>key2</Key></Contents>":                                 objstore.ErrNotFound,
+		complete + "<Contents><Key>key</Key></Contents>":                                  objstore.ErrDenied,
+		"<IsTruncated>true</IsTruncated><NextContinuationToken>a</NextContinuationToken>": objstore.ErrDenied,
+		"": objstore.ErrDenied,
+	} {
+		m := newMock(t, S3, func(w http.ResponseWriter, r *http.Request) {
+			if listing == "" || r.URL.Query().Get("prefix") != "key" {
+				reject(w, S3, http.StatusForbidden, "AccessDenied", "")
+				return
+			}
+			fmt.Fprintf(w, "<ListBucketResult>%s</ListBucketResult>", listing)
+		})
+		if _, err := m.Get(t.Context(), "key", 0, -1); !errors.Is(err, want) {
+			t.Errorf("with the listing %q: got %v, want %v", listing, err, want)
+		}
+	}
+}
+
+func TestDirectoriesOfAHierarchicalNamespaceAreNotObjects(t *testing.T) {
+	m := newMock(t, Azure, func(w http.ResponseWriter, r *http.Request) {
+		metadata := ""
+		if r.URL.Query().Get("include") == "metadata" {
+			metadata = "<Metadata><hdi_isfolder>true</hdi_isfolder></Metadata>"
+		}
+		fmt.Fprintf(w, "<EnumerationResults><Blobs><Blob><Name>a</Name>%s</Blob>"+
+			"<Blob><Name>a/b</Name><Metadata/></Blob></Blobs></EnumerationResults>", metadata)
+	})
+	if keys, err := objstore.Keys(t.Context(), m, ""); err != nil || len(keys) != 1 || keys[0] != "a/b" {
+		t.Errorf("got %q and error %v, want a/b", keys, err)
 	}
 }
 

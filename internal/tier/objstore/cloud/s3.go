@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"slices"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
@@ -51,18 +52,33 @@ func (b s3Bucket) put(ctx context.Context, key string, u *upload) error {
 	}
 	// The signature covers Content-MD5, so a second digest is not needed.
 	_, err := b.client.PutObject(ctx, input, s3.WithAPIOptions(v4.SwapComputePayloadSHA256ForUnsignedPayloadMiddleware))
-	if err != nil && u.ifAbsent && describe(err).status == http.StatusPreconditionFailed {
-		return withKind(objstore.ErrExists, err)
+	if err != nil && u.ifAbsent {
+		switch describe(err).status {
+		case http.StatusPreconditionFailed:
+			return withKind(objstore.ErrExists, err)
+		case http.StatusNotImplemented:
+			return withKind(objstore.ErrCreateUnsupported, err)
+		}
 	}
 	return err
 }
 
 func (b s3Bucket) get(ctx context.Context, key string, r byteRange) (io.ReadCloser, string, error) {
 	output, err := b.client.GetObject(ctx, &s3.GetObjectInput{Bucket: b.name, Key: &key, Range: optional(r.header())})
-	if err != nil {
-		return nil, "", notFoundIf("NoSuchKey", err)
+	if err == nil {
+		return output.Body, value(output.ContentRange), nil
 	}
-	return output.Body, value(output.ContentRange), nil
+	// Ceph RGW denies the read of a missing key if the policy limits listings to a prefix.
+	if describe(err).code == "AccessDenied" && b.lacks(ctx, key) {
+		return nil, "", withKind(objstore.ErrNotFound, err)
+	}
+	return nil, "", notFoundIf("NoSuchKey", err)
+}
+
+// lacks reports whether a complete listing proves that a key does not exist.
+func (b s3Bucket) lacks(ctx context.Context, key string) bool {
+	p, err := b.list(ctx, key, "", "")
+	return err == nil && p.next == "" && !slices.ContainsFunc(p.objects, func(o objstore.Object) bool { return o.Key == key })
 }
 
 func (b s3Bucket) list(ctx context.Context, prefix, delimiter, token string) (page, error) {

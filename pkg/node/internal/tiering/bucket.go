@@ -78,6 +78,10 @@ func problemOf(err error) *nodeapi.TieringProblem {
 	if ahead, ok := errors.AsType[*lineage.AheadError](err); ok {
 		return &nodeapi.TieringProblem{Reason: nodeapi.BucketAhead, Message: ahead.Error()}
 	}
+	if errors.Is(err, objstore.ErrCreateUnsupported) {
+		return &nodeapi.TieringProblem{Reason: nodeapi.ConditionalWritesIgnored,
+			Message: err.Error() + "; it cannot fence a deposed leader, so upgrade it, or use another"}
+	}
 	return new(archive.Classify(err))
 }
 

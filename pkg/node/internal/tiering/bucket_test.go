@@ -43,6 +43,7 @@ func TestClaimReportsWhyAPrefixIsUnusable(t *testing.T) {
 		"without an owner":  {key: "topics/a/0/data/b", want: nodeapi.ForeignBucket},
 		"read-only":         {key: ownerKey, content: ours.String(), intercept: failingCreate(objstore.ErrDenied), want: nodeapi.AccessDenied},
 		"down":              {intercept: failingCreate(errors.New("timeout")), want: nodeapi.StoreUnreachable},
+		"no conditions":     {intercept: failingCreate(objstore.ErrCreateUnsupported), want: nodeapi.ConditionalWritesIgnored},
 		"unconditional":     {key: ownerKey, content: ours.String(), intercept: failingCreate(nil), want: nodeapi.ConditionalWritesIgnored},
 	} {
 		store := storetest.NewMemory(time.Now)
