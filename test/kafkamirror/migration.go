@@ -54,7 +54,13 @@ func (m *migration) migrate(ctx context.Context) error {
 }
 
 func (m *migration) populate(ctx context.Context) (err error) {
-	if m.producers, err = startProducers(ctx, m.source.seeds); err != nil {
+	// A new Kafka 3.0 cluster can fail InitProducerId with UNKNOWN_SERVER_ERROR, which clients do not retry.
+	if err := m.Eventually(ctx, patience, func(context.Context) error {
+		if m.producers, err = startProducers(ctx, m.source.seeds); err != nil {
+			m.producers.abort()
+		}
+		return err
+	}); err != nil {
 		return err
 	}
 	if err := m.Eventually(ctx, patience, m.source.isCompacted); err != nil {
