@@ -69,7 +69,8 @@ func (a *Archiver) claim(ctx context.Context, now Time, p Policy) error {
 		}
 	}
 	a.sweepSoon(now)
-	if !s.Tiered && !p.Backup || len(next.Missing) > 0 { // Only the sweep remains to do, or lost objects may be back.
+	// Only the sweep remains to do, lost objects may be back, or any may be gone.
+	if !s.Tiered && !p.Backup || len(next.Missing) > 0 || a.schedule.unswept {
 		a.sweepAt = now.Monotonic
 	}
 	err = a.commit(ctx, now, next, nil)

@@ -21,6 +21,9 @@ func (a *Archiver) Suspect(err error) {
 	}
 }
 
+// SuspectAll makes a new archiver sweep right after its claim, and report no complete backup before that.
+func (a *Archiver) SuspectAll() { a.schedule.unswept = true }
+
 // takeSuspect schedules a sweep for a failed read, unless a known loss explains it.
 func (a *Archiver) takeSuspect(now Time) {
 	offset := a.suspected.Swap(nil)
@@ -62,6 +65,7 @@ func (a *Archiver) recordMissing(ctx context.Context, now Time, missing layout.R
 	// A sweep does not list the source of a restore.
 	missing = append(missing, m.Missing.Within(m.Start, m.BorrowedBelow)...).Within(m.Start, m.End)
 	a.schedule.missing = missing
+	a.schedule.unswept = false
 	if slices.Equal(missing, m.Missing) && slices.Equal(a.suspects, m.Unreadable) {
 		return nil
 	}

@@ -192,3 +192,19 @@ func TestSkippedRangeIncludesTheTransactionsThatItAborts(t *testing.T) {
 		t.Errorf("restored %q without %q", l.committed(), l.skipped)
 	}
 }
+
+func TestEmptiedPrefixHasNoCompleteBackupUntilItsObjectsAreBack(t *testing.T) {
+	l := newLeader(t, false, nil).write("abc")
+	l.lose(layout.DataDir, 0)
+	l.elect(1, false)
+	l.SuspectAll()
+	for work := l.Poll(l.now, l.policy); work != Idle && l.Status().CompleteAtMs == 0; work = l.Poll(l.now, l.policy) {
+		l.must(l.Step(t.Context(), l.now, l.policy, work))
+	}
+	l.expectUploaded(3, true)
+	restored := newLeader(t, false, l)
+	restored.settle(time.Second)
+	if restored.committed() != "abc" {
+		t.Errorf("restored %q from a backup that was reported as complete", restored.committed())
+	}
+}

@@ -25,6 +25,8 @@ const (
 
 // schedule decides when to upload, and tracks how far the bucket lags. It does no I/O.
 type schedule struct {
+	// unswept is set from SuspectAll until a sweep has compared the bucket with the manifest.
+	unswept bool
 	// goal is the upload that is due, or nil.
 	goal *goal
 	// pendingSince is when the log first had records beyond the last complete upload, or ident.Never.
@@ -75,7 +77,7 @@ func (c *schedule) observe(now Time, p Policy, s exec.ArchiveState, m *layout.Ma
 	}
 	complete := func(at Time) {
 		// A loss that the log cannot repair must not hide the age of the records that can still be saved.
-		if m.BorrowedBelow <= m.Start && c.replacingSince == ident.Never {
+		if m.BorrowedBelow <= m.Start && c.replacingSince == ident.Never && !c.unswept {
 			c.completeAtMs = at.WallMillis
 		}
 	}

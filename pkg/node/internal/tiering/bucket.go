@@ -162,6 +162,7 @@ func (s *Service) checkBucket(claimedAt *time.Time) *nodeapi.TieringProblem {
 		if !claimedAt.IsZero() && !claimedAt.Equal(o.Modified) {
 			s.o.Logger.Warn("the prefix may have been emptied; reading all manifests again")
 			s.generation.Add(1)
+			s.keeper.forgetBackup()
 			loop.Wake(s.changed)
 		}
 		*claimedAt = o.Modified

@@ -69,15 +69,20 @@ type absence struct {
 
 func newKeeper(o *Options) *keeper {
 	k := &keeper{o: o}
-	k.backedUp.Store(&backupMark{offset: ident.UnknownOffset})
+	k.forgetBackup()
 	return k
 }
+
+// forgetBackup makes the next upload of the metadata due. It is safe for concurrent use.
+func (k *keeper) forgetBackup() { k.backedUp.Store(&backupMark{offset: ident.UnknownOffset}) }
 
 // backUpMetadata dates a backup by the arrival of its image. The controller writes a record every 500 ms, so a broker that has lost
 // the quorum cannot advance the recovery point.
 func (k *keeper) backUpMetadata(ctx context.Context, image *observedImage) {
 	interval, now := time.Duration(k.o.Config.BackupIntervalMillis)*time.Millisecond, k.o.Clock.Now()
-	if interval == 0 || now < k.backUpAt || image.offset == k.backedUp.Load().offset || restoremark.AwaitsImport(image.Image, k.o.Config.Restore != nil) {
+	last := k.backedUp.Load().offset
+	due := now >= k.backUpAt || last == ident.UnknownOffset && k.backupProblem.Load() == nil
+	if interval == 0 || !due || image.offset == last || restoremark.AwaitsImport(image.Image, k.o.Config.Restore != nil) {
 		return
 	}
 	if err := metabackup.Upload(ctx, k.o.Own, image.Image, k.o.ClusterID, image.atMs); err != nil {

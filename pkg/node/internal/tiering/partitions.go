@@ -57,8 +57,12 @@ func (s *Service) assign(image *observedImage) (started []*partition) {
 			}
 			id := ident.TopicPartition{Topic: topic.ID, Index: index}
 			p := s.partition(id)
-			if p == nil || p.epoch != state.LeaderEpoch || p.generation != s.generation.Load() {
+			emptied := p != nil && p.generation != s.generation.Load()
+			if p == nil || p.epoch != state.LeaderEpoch || emptied {
 				p = s.newPartition(image, topic.Name, id, state.LeaderEpoch)
+				if emptied {
+					p.archiver.SuspectAll()
+				}
 				started = append(started, p)
 			}
 			p.policy.Store(policy)

@@ -22,7 +22,7 @@ func (s *Service) Report() nodeapi.TieringReport {
 	s.mu.RUnlock()
 	for _, p := range s.all() {
 		status := p.status.Load()
-		if status == nil || !status.Active {
+		if status == nil || !status.Active || p.generation != s.generation.Load() {
 			continue
 		}
 		entry := nodeapi.TieredPartition{
