@@ -110,6 +110,8 @@ type Mirrors struct {
 	Mirrors    []MirrorReport `json:"mirrors"`
 	// Partitions has the mirrored partitions that the broker leads.
 	Partitions []MirrorPartition `json:"partitions"`
+	// RestoreLosses is as in TieringReport, but outlasts the restore and the ReplicaSet's status.
+	RestoreLosses []string `json:"restoreLosses,omitempty"`
 }
 
 // MirrorReport describes an entry of the mirrors file.

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/restore"
 	"github.com/highwater-io/highwater/pkg/node/internal/tiering"
 )
@@ -16,6 +17,9 @@ func (n *Node) startRestore(ctx context.Context) {
 	importer := restore.New(restore.Options{
 		Logger: n.logger, Voter: n.quorum, Brokers: n.bucket.config.Restore.Brokers, Own: n.bucket.own, Source: n.bucket.source, Claim: n.bucket.claim,
 		Skipped: func(ctx context.Context, text string) error { return tiering.RecordLoss(ctx, n.bucket.own, text) },
+		Inherit: func(ctx context.Context, image *metadata.Image) error {
+			return tiering.InheritLosses(ctx, n.bucket.own, n.bucket.source, image)
+		},
 	})
 	n.importer.Store(importer)
 	n.running.Go(func() { importer.Run(ctx) })

@@ -143,4 +143,10 @@ func TestRestoreWaitsForLostObjectsAndRemembersWhatItSkipped(t *testing.T) {
 	})
 	c.expect("plain", 0, 150)
 	c.expect("orders", 33, 150, kgo.ConsumerGroup("readers"))
+
+	c.awaitBackup(4)
+	c.stopAll()
+	c.restoring(1).awaitReport(0, "the next restore inherits the hole", func(r nodeapi.TieringReport) bool {
+		return !r.RestoreLossesPending && slices.Equal(r.RestoreLosses, []string{"table-0 offsets 0-0"})
+	})
 }

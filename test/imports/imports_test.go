@@ -107,7 +107,7 @@ var mayKnow = map[string][]string{
 	"internal/kafka/producerid":          {},
 	"internal/kafka/mirrorlink":          {"pkg/ident", "pkg/metadata", "pkg/topicconfig"},
 	"internal/mirror":                    {"internal/compression", "internal/kafka/mirrorlink", "internal/nodeapi", "pkg/batch", "pkg/ident"},
-	"internal/operator/mirrorplan":       {"api", "internal/kafka/coordinatortopic", "internal/kafka/mirrorlink", "internal/nodeapi", "pkg/ident", "pkg/metadata", "pkg/topicconfig"},
+	"internal/operator/mirrorplan":       {"api", "internal/kafka/restoremark", "internal/kafka/coordinatortopic", "internal/kafka/mirrorlink", "internal/nodeapi", "pkg/ident", "pkg/metadata", "pkg/topicconfig"},
 	"internal/membudget":                 {},
 	"internal/admission":                 {"internal/membudget"},
 	"internal/kafka/requestcost":         {},

@@ -397,3 +397,11 @@ func TestOffsetsThatARestoreSkippedAreMissingUntilTheyAreCopiedOrDeleted(t *test
 		t.Errorf("after the resync, the link is %v and the gaps are %+v", w.link, gaps)
 	}
 }
+
+func TestBrokersReportTheHolesThatARecreatedReplicaSetHasForgotten(t *testing.T) {
+	w := newWorld(finishing, planned, func(w *world) { w.skippedByBrokers = []string{"orders-1 offsets 5-9"} })
+	w.step(t, finishing)
+	if plan := w.plan(t); plan.Changes() || reasonOf(plan) != hwv1alpha1.ReasonRecordsMissing {
+		t.Errorf("the plan is %+v", plan)
+	}
+}

@@ -1,18 +1,15 @@
 package mirrorplan
 
 import (
-	"regexp"
+	"cmp"
 	"slices"
-	"strconv"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
-
-// skippedRange matches an entry of status.restore.missing. A partition that lost all offsets is simply copied again.
-var skippedRange = regexp.MustCompile(`^(\S+)-(\d{1,9}) offsets (\d{1,18})-(\d{1,18})$`)
 
 // holes is what is known of the offsets that a restore has skipped in a topic. The higher value takes precedence.
 type holes int
@@ -35,8 +32,7 @@ const (
 	unlistedProblem = unlistedText + ", and spec.resync copies the whole topic again"
 )
 
-// holesOf falls back on the link. Unlike the status, it stays with the records when the ReplicaSet is recreated on its
-// volumes, or restored again.
+// holesOf falls back on the link, which needs neither the status nor the bucket.
 func (o Observed) holesOf(t *Topic) holes {
 	known := o.holes[t.Local.ID]
 	if known == noHoles && t.Link.Recopy && t.Link.State != mirrorlink.Discarding {
@@ -53,35 +49,33 @@ func (t *Topic) holesChanged() bool {
 // AddRestoreLosses extends each partition's MissingHead to span the offsets that the ReplicaSet's restore has skipped.
 // Leaders cannot report those, because compaction leaves the same holes.
 func (o Observed) AddRestoreLosses(set *hwv1alpha1.ReplicaSet) {
-	if set.Status.Restore == nil {
-		return
+	var entries []string
+	if set.Status.Restore != nil {
+		entries = slices.Clone(set.Status.Restore.Missing)
 	}
+	for _, report := range o.Reports { // A ReplicaSet that is recreated on its volumes has no such status.
+		entries = append(entries, report.RestoreLosses...)
+	}
+	slices.Sort(entries)
+	entries = slices.Compact(entries)
+	backup, _ := restoremark.Imported(o.Image)
+	restoredMs := cmp.Or(backup.AtMs, set.CreationTimestamp.UnixMilli())
 	copiedSince := func(topic string) bool {
 		link := mirrorlink.Of(o.Image, topic)
-		return link.Recopy && link.State == mirrorlink.Discarding || link.SeededAtMs > set.CreationTimestamp.UnixMilli()
+		return link.Recopy && link.State == mirrorlink.Discarding || link.SeededAtMs > restoredMs
 	}
-	if len(set.Status.Restore.Missing) >= nodeapi.MaxRestoreLosses { // The list may be truncated.
+	if len(entries) >= nodeapi.MaxRestoreLosses { // The list may be truncated.
 		for topic := range o.Image.Topics() {
 			if !copiedSince(topic.Name) {
 				o.holes[topic.ID] = unlistedHoles
 			}
 		}
 	}
-	for _, entry := range set.Status.Restore.Missing {
-		match := skippedRange.FindStringSubmatch(entry)
-		if match == nil {
-			continue
+	for _, entry := range entries {
+		name, index, hole, isHole := nodeapi.ParseRestoreLoss(entry)
+		if topic, exists := o.Image.Topic(name); isHole && exists && !copiedSince(name) {
+			o.addHole(ident.TopicPartition{Topic: topic.ID, Index: index}, hole)
 		}
-		topic, exists := o.Image.Topic(match[1])
-		if !exists || copiedSince(topic.Name) {
-			continue
-		}
-		number := func(i int) int64 {
-			n, _ := strconv.ParseInt(match[i], 10, 64) // The pattern has validated it.
-			return n
-		}
-		o.addHole(ident.TopicPartition{Topic: topic.ID, Index: int32(number(2))},
-			nodeapi.OffsetRange{From: ident.Offset(number(3)), To: ident.Offset(number(4) + 1)})
 	}
 }
 

@@ -1,7 +1,7 @@
 package mirrorplan
 
 import (
-	"slices"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -11,7 +11,10 @@ import (
 )
 
 func TestHolesThatTheStatusDoesNotListAreReportedUntilAResync(t *testing.T) {
-	full := slices.Repeat([]string{"other-0 offsets 1-2"}, nodeapi.MaxRestoreLosses)
+	var full []string
+	for index := range nodeapi.MaxRestoreLosses {
+		full = append(full, fmt.Sprintf("other-%d offsets 1-2", index))
+	}
 	for name, c := range map[string]struct{ first, later []string }{
 		"the status is lost": {first: []string{"orders-1 offsets 5-9"}},
 		"the list is full":   {first: full, later: full},

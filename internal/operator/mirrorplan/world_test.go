@@ -30,16 +30,16 @@ type world struct {
 	link            mirrorlink.Link
 	absent, managed bool
 	// silent brokers have not responded.
-	silent, outdated [2]bool
-	partitions       [2]nodeapi.MirrorPartition
-	groups           [2]nodeapi.MirrorReport
-	source           *nodeapi.MirrorSource
-	sourceAge        time.Duration
-	reported, gaps   []hwv1alpha1.MirrorFinding
-	specAt           time.Time
-	skipped          []string // by a restore
-	bucket           bool
-	configs          map[string]string
+	silent, outdated          [2]bool
+	partitions                [2]nodeapi.MirrorPartition
+	groups                    [2]nodeapi.MirrorReport
+	source                    *nodeapi.MirrorSource
+	sourceAge                 time.Duration
+	reported, gaps            []hwv1alpha1.MirrorFinding
+	specAt                    time.Time
+	skipped, skippedByBrokers []string // by a restore
+	bucket                    bool
+	configs                   map[string]string
 }
 
 type edit = func(*world)
@@ -123,7 +123,10 @@ func (w *world) input(t *testing.T) Input {
 	reports := map[ident.NodeID]nodeapi.Mirrors{}
 	for i := range ident.NodeID(2) {
 		if !w.silent[i] {
-			reports[i] = nodeapi.Mirrors{Configured: !w.outdated[i], Mirrors: w.groups[i : i+1], Partitions: w.partitions[i : i+1]}
+			reports[i] = nodeapi.Mirrors{
+				Configured: !w.outdated[i], Mirrors: w.groups[i : i+1], Partitions: w.partitions[i : i+1],
+				RestoreLosses: w.skippedByBrokers,
+			}
 		}
 	}
 	observed, set := Observe(w.image(t), reports), &hwv1alpha1.ReplicaSet{ObjectMeta: spec.ObjectMeta}

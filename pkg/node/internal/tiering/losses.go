@@ -11,8 +11,12 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/tier/objstore"
+	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/node/internal/loop"
 )
 
 // lossDir has a text for each thing that the cluster's restore has skipped, under its hash.
@@ -88,4 +92,46 @@ func readText(ctx context.Context, store objstore.Store, key string, limit int64
 func (s *Service) recordLoss(ctx context.Context, text string) error {
 	defer s.losses.invalidate()
 	return RecordLoss(ctx, s.o.Own, text)
+}
+
+// watchLosses also runs after the restore, because the holes stay in the logs.
+func (s *Service) watchLosses() {
+	s.losses.invalidate()
+	loop.Every(s.ctx, pollInterval, func() {
+		if _, restored := restoremark.Started(s.image.Load().Image); restored {
+			_ = s.losses.refresh(s.ctx, s.o.Own) // The check of the bucket reports a failure of the store.
+		}
+	})
+}
+
+// RestoreLosses names what the cluster's restore has skipped.
+func (s *Service) RestoreLosses() []string {
+	texts, _ := s.losses.report()
+	return texts
+}
+
+// InheritLosses records the holes that the source of a restore has from its own restore, since they look like compaction.
+// image is the source's metadata.
+func InheritLosses(ctx context.Context, own, source objstore.Store, image *metadata.Image) error {
+	earlier, _ := restoremark.Imported(image)
+	keys, err := objstore.Keys(ctx, source, lossDir)
+	if err != nil {
+		return err
+	}
+	for _, key := range keys {
+		text, err := readText(ctx, source, key, nodeapi.MaxRestoreLossBytes)
+		if err != nil {
+			return err
+		}
+		topic, _, _, isHole := nodeapi.ParseRestoreLoss(text)
+		_, exists := image.Topic(topic)
+		copiedAgain := mirrorlink.Of(image, topic).SeededAtMs > earlier.AtMs
+		if !isHole || !exists || copiedAgain {
+			continue
+		}
+		if err := RecordLoss(ctx, own, text); err != nil {
+			return err
+		}
+	}
+	return nil
 }

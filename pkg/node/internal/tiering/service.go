@@ -119,8 +119,8 @@ func New(o Options) *Service {
 // MetadataChanged must follow that of the replicas.
 func (s *Service) MetadataChanged(delta *metadata.Delta, image *metadata.Image) {
 	offset, _ := image.Position()
-	if len(delta.ChangedPartitions())+len(delta.ChangedConfigs()) > 0 { // Another broker may have skipped records.
-		s.losses.invalidate()
+	if s.o.Source != nil && len(delta.ChangedPartitions())+len(delta.ChangedConfigs()) > 0 {
+		s.losses.invalidate() // Another broker may have skipped records.
 	}
 	s.image.Store(&observedImage{image, offset, s.o.Clock.WallMillis()})
 	if len(delta.ChangedPartitions())+len(delta.ChangedConfigs())+len(delta.DeletedTopics())+len(delta.ChangedBrokers()) > 0 {
@@ -136,9 +136,7 @@ func (s *Service) Run(ctx context.Context) {
 		s.cache.dropUnused(0)
 	}()
 	s.running.Go(s.watchBucket)
-	if s.o.Source != nil { // The check of the bucket reports a failure of the store.
-		s.running.Go(func() { loop.Every(s.ctx, pollInterval, func() { _ = s.losses.refresh(s.ctx, s.o.Own) }) })
-	}
+	s.running.Go(s.watchLosses)
 	for _, task := range []func(context.Context, *observedImage){s.keeper.backUpMetadata, s.keeper.removeDeletedTopics} {
 		s.running.Go(func() {
 			loop.Every(s.ctx, pollInterval/4, func() {
