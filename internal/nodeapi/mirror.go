@@ -112,6 +112,8 @@ type Mirrors struct {
 	Partitions []MirrorPartition `json:"partitions"`
 	// RestoreLosses is as in TieringReport, but outlasts the restore and the ReplicaSet's status.
 	RestoreLosses []string `json:"restoreLosses,omitempty"`
+	// RestoreLossesUnread is set if the cluster was restored, and the broker has yet to read that list from the bucket.
+	RestoreLossesUnread bool `json:"restoreLossesUnread,omitempty"`
 }
 
 // MirrorReport describes an entry of the mirrors file.

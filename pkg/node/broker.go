@@ -58,7 +58,7 @@ func (n *Node) openBroker() (*broker, error) {
 	b := &broker{session: session, replicas: manager, leaders: &wire.Pool{Dialer: n.dialer}, authenticator: authenticator}
 	n.openCoordinators(b)
 	var remote kafkaapi.RemoteReader
-	var restoreLosses func() []string
+	var restoreLosses func() ([]string, bool)
 	if n.bucket != nil {
 		n.openTiering(b)
 		remote = b.tiering.Fetch

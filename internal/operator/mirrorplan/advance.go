@@ -29,6 +29,9 @@ func (in Input) advance(t *Topic) {
 	if t.holes == unlistedHoles {
 		t.Problem = Worse(t.Problem, nodeapi.Problemf(hwv1alpha1.ReasonRecordsMissing, unlistedProblem))
 	}
+	if t.holes == unknownHoles {
+		t.Problem = Worse(t.Problem, nodeapi.Problemf(hwv1alpha1.ReasonPending, "waiting for "+unknownText))
+	}
 	if t.Problem != nil && t.needsResync() && in.requestsResync(*t) && !in.Consents(*t, in.Now) {
 		t.Problem.Message += "; spec.resync.requestedAt is more than an hour from the current time in UTC, so it does not apply"
 	}
@@ -99,6 +102,9 @@ func (in Input) startCopy(t *Topic, seed bool) {
 // canResync reports whether the source's description can be pinned. The consent applies once, so it must not be spent on a
 // description that predates the problem.
 func (in Input) canResync(t *Topic) bool {
+	if t.holes == unknownHoles { // The topic would count as copied again, and keep its holes.
+		return false
+	}
 	if t.source == nil || usable(t) != nil || !in.sourceIsCurrent() || t.inCycle() {
 		return false
 	}

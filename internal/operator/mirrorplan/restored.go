@@ -16,6 +16,8 @@ type holes int
 
 const (
 	noHoles holes = iota
+	// unknownHoles may exist, because no broker has read the list in the bucket yet.
+	unknownHoles
 	// deletedHoles all lie below the log start by now.
 	deletedHoles
 	// listedHoles are part of their partitions' MissingHead.
@@ -30,12 +32,14 @@ const (
 	unlistedText = "a restore may have skipped records that the ReplicaSet's status.restore.missing does not list; " +
 		"kubectl highwater mirror verify finds them"
 	unlistedProblem = unlistedText + ", and spec.resync copies the whole topic again"
+	unknownText     = "a broker to read from the bucket what the restore has skipped; " +
+		"see the ReplicaSet's condition BucketAvailable"
 )
 
 // holesOf falls back on the link, which needs neither the status nor the bucket.
 func (o Observed) holesOf(t *Topic) holes {
 	known := o.holes[t.Local.ID]
-	if known == noHoles && t.Link.Recopy && t.Link.State != mirrorlink.Discarding {
+	if known <= unknownHoles && t.Link.Recopy && t.Link.State != mirrorlink.Discarding {
 		return unlistedHoles
 	}
 	return known
@@ -53,8 +57,11 @@ func (o Observed) AddRestoreLosses(set *hwv1alpha1.ReplicaSet) {
 	if set.Status.Restore != nil {
 		entries = slices.Clone(set.Status.Restore.Missing)
 	}
+	unread, known := false, set.Status.Restore != nil && set.Status.Restore.CompletedAt != nil
 	for _, report := range o.Reports { // A ReplicaSet that is recreated on its volumes has no such status.
 		entries = append(entries, report.RestoreLosses...)
+		unread = unread || report.RestoreLossesUnread
+		known = known || !report.RestoreLossesUnread && len(report.Partitions) > 0 // A leader has loaded the metadata.
 	}
 	slices.Sort(entries)
 	entries = slices.Compact(entries)
@@ -64,12 +71,17 @@ func (o Observed) AddRestoreLosses(set *hwv1alpha1.ReplicaSet) {
 		link := mirrorlink.Of(o.Image, topic)
 		return link.Recopy && link.State == mirrorlink.Discarding || link.SeededAtMs > restoredMs
 	}
-	if len(entries) >= nodeapi.MaxRestoreLosses { // The list may be truncated.
+	markAll := func(h holes) {
 		for topic := range o.Image.Topics() {
 			if !copiedSince(topic.Name) {
-				o.holes[topic.ID] = unlistedHoles
+				o.holes[topic.ID] = h
 			}
 		}
+	}
+	if len(entries) >= nodeapi.MaxRestoreLosses { // The list may be truncated.
+		markAll(unlistedHoles)
+	} else if unread && !known {
+		markAll(unknownHoles)
 	}
 	for _, entry := range entries {
 		name, index, hole, isHole := nodeapi.ParseRestoreLoss(entry)

@@ -70,3 +70,14 @@ func TestTakeOverKeepsTheHolesOfAnEarlierLink(t *testing.T) {
 		t.Errorf("the plan is %+v", plan)
 	}
 }
+
+func TestOnlyAForcedPromotionProceedsUntilABrokerHasReadTheLosses(t *testing.T) {
+	unread := func(w *world) { w.unread = [2]bool{true, true} }
+	w := newWorld(finishing, planned, unread)
+	if plan := w.plan(t); plan.Changes() || reasonOf(plan) != hwv1alpha1.ReasonPending {
+		t.Errorf("the plan is %+v", plan)
+	}
+	w.unread[0] = false
+	w.step(t, closing)
+	newWorld(finishing, forced, unread).step(t, closing)
+}

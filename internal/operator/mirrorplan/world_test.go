@@ -30,7 +30,7 @@ type world struct {
 	link            mirrorlink.Link
 	absent, managed bool
 	// silent brokers have not responded.
-	silent, outdated          [2]bool
+	silent, outdated, unread  [2]bool
 	partitions                [2]nodeapi.MirrorPartition
 	groups                    [2]nodeapi.MirrorReport
 	source                    *nodeapi.MirrorSource
@@ -125,7 +125,7 @@ func (w *world) input(t *testing.T) Input {
 		if !w.silent[i] {
 			reports[i] = nodeapi.Mirrors{
 				Configured: !w.outdated[i], Mirrors: w.groups[i : i+1], Partitions: w.partitions[i : i+1],
-				RestoreLosses: w.skippedByBrokers,
+				RestoreLosses: w.skippedByBrokers, RestoreLossesUnread: w.unread[i],
 			}
 		}
 	}

@@ -46,7 +46,7 @@ type Options struct {
 	Replicas *replicas.Manager
 	Groups   *coordinator.Groups
 	// RestoreLosses is nil without a bucket.
-	RestoreLosses func() []string
+	RestoreLosses func() (texts []string, unread bool)
 	// Request reaches the other brokers of this cluster.
 	Request coordinator.RequestFunc
 	// CheckProducerID returns an error for an id that this cluster may yet allocate.

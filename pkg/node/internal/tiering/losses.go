@@ -104,10 +104,12 @@ func (s *Service) watchLosses() {
 	})
 }
 
-// RestoreLosses names what the cluster's restore has skipped.
-func (s *Service) RestoreLosses() []string {
-	texts, _ := s.losses.report()
-	return texts
+// RestoreLosses names what the cluster's restore has skipped. unread is set until the first listing has succeeded.
+func (s *Service) RestoreLosses() (texts []string, unread bool) {
+	_, restored := restoremark.Started(s.image.Load().Image)
+	s.losses.mu.Lock()
+	defer s.losses.mu.Unlock()
+	return slices.Sorted(maps.Values(s.losses.texts)), restored && s.losses.listed == 0
 }
 
 // InheritLosses records the holes that the source of a restore has from its own restore, since they look like compaction.
