@@ -45,7 +45,8 @@ func (in Input) advance(t *Topic) {
 	case mode == hwv1alpha1.PromotionForced:
 		t.Awaits = "its replicas to confirm the end of each log"
 		next := t.enter(mirrorlink.Closing)
-		next.Forced, next.Recopy = t.Loss(in.ReportsAt), t.holes.remain()
+		next.Forced = t.Loss(in.ReportsAt)
+		next.Recopy = t.holes.remain() || next.Recopy && state == mirrorlink.Discarding // That may not have emptied them.
 	case in.Discards(*t, in.Now) && in.canResync(t):
 		next := t.enter(mirrorlink.Discarding)
 		next.Resync, next.SourceCluster, next.SourceTopic = in.resync, in.Source.ClusterID, t.source.ID

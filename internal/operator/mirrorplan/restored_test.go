@@ -81,3 +81,11 @@ func TestOnlyAForcedPromotionProceedsUntilABrokerHasReadTheLosses(t *testing.T) 
 	w.step(t, closing)
 	newWorld(finishing, forced, unread).step(t, closing)
 }
+
+func TestForcedPromotionDuringAResyncStillReportsTheHoles(t *testing.T) {
+	w := newWorld(discarding, forced, func(w *world) { w.link.Recopy = true })
+	w.step(t, closing)
+	if !w.link.Recopy {
+		t.Errorf("the link has forgotten the holes: %v", w.link)
+	}
+}

@@ -57,10 +57,9 @@ func (s *Service) assign(image *observedImage) (started []*partition) {
 			}
 			id := ident.TopicPartition{Topic: topic.ID, Index: index}
 			p := s.partition(id)
-			emptied := p != nil && p.generation != s.generation.Load()
-			if p == nil || p.epoch != state.LeaderEpoch || emptied {
+			if p == nil || p.epoch != state.LeaderEpoch || p.generation != s.generation.Load() {
 				p = s.newPartition(image, topic.Name, id, state.LeaderEpoch)
-				if emptied {
+				if p.generation > 0 { // The previous leader may not have swept since the prefix was emptied.
 					p.archiver.SuspectAll()
 				}
 				started = append(started, p)
