@@ -49,6 +49,7 @@ func prepareTiered(t *testing.T, brokers int, change func(*nodeapi.Tiering)) *ti
 	c.prepare(1, brokers)
 	for _, n := range c.nodes {
 		n.config.TieredStorage = string(flag)
+		n.disk = struct{ vfs.FS }{vfs.OS()} // Hides the host's free space, on which eviction and retention depend.
 	}
 	return c
 }
