@@ -197,5 +197,13 @@ type RestoreStatus struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=100
 	// +kubebuilder:validation:items:MaxLength=512
-	Missing []string `json:"missing,omitempty"`
+	Missing *[]string `json:"missing,omitempty"`
+}
+
+// GetMissing returns the entries of Missing, which is a pointer so that RestoreStatus stays comparable. s may be nil.
+func (s *RestoreStatus) GetMissing() []string {
+	if s == nil || s.Missing == nil {
+		return nil
+	}
+	return *s.Missing
 }

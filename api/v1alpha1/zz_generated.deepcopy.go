@@ -2623,8 +2623,12 @@ func (in *RestoreStatus) DeepCopyInto(out *RestoreStatus) {
 	}
 	if in.Missing != nil {
 		in, out := &in.Missing, &out.Missing
-		*out = make([]string, len(*in))
-		copy(*out, *in)
+		*out = new([]string)
+		if **in != nil {
+			in, out := *in, *out
+			*out = make([]string, len(*in))
+			copy(*out, *in)
+		}
 	}
 }
 

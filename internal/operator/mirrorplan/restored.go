@@ -53,10 +53,7 @@ func (t *Topic) holesChanged() bool {
 // AddRestoreLosses extends each partition's MissingHead to span the offsets that the ReplicaSet's restore has skipped.
 // Leaders cannot report those, because compaction leaves the same holes.
 func (o Observed) AddRestoreLosses(set *hwv1alpha1.ReplicaSet) {
-	var entries []string
-	if set.Status.Restore != nil {
-		entries = slices.Clone(set.Status.Restore.Missing)
-	}
+	entries := slices.Clone(set.Status.Restore.GetMissing())
 	unread, known := false, set.Status.Restore != nil && set.Status.Restore.CompletedAt != nil
 	for _, report := range o.Reports { // A ReplicaSet that is recreated on its volumes has no such status.
 		entries = append(entries, report.RestoreLosses...)

@@ -130,7 +130,7 @@ func (w *world) input(t *testing.T) Input {
 		}
 	}
 	observed, set := Observe(w.image(t), reports), &hwv1alpha1.ReplicaSet{ObjectMeta: spec.ObjectMeta}
-	set.Status.Restore = &hwv1alpha1.RestoreStatus{Missing: w.skipped}
+	set.Status.Restore = &hwv1alpha1.RestoreStatus{Missing: &w.skipped}
 	observed.AddRestoreLosses(set)
 	return Input{
 		Spec: spec, Observed: observed, ReportsAt: now.Add(-time.Second), Now: now, Source: w.source, SourceAt: now.Add(-w.sourceAge),

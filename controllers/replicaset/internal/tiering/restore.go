@@ -24,7 +24,10 @@ func (in Input) restore() (*hwv1alpha1.RestoreStatus, finding) {
 		return nil, finding{}
 	}
 	pending := failed(hwv1alpha1.ReasonPending, "waiting for the active controller to import the metadata of %s", status.From.Location())
-	status.Missing = in.restoreLosses(status.Missing)
+	missing := in.restoreLosses(status.GetMissing())
+	if len(missing) > 0 {
+		status.Missing = &missing
+	}
 	var progress finding
 	switch {
 	case status.CompletedAt != nil:
@@ -42,8 +45,8 @@ func (in Input) restore() (*hwv1alpha1.RestoreStatus, finding) {
 	}
 	status.CompletedAt = cmp.Or(status.CompletedAt, new(in.Timestamp()))
 	reason, outcome := hwv1alpha1.ReasonRestoreComplete, "which is no longer needed"
-	if len(status.Missing) > 0 {
-		reason, outcome = hwv1alpha1.ReasonRestoredWithLoss, "without "+nodeapi.JoinRanges(status.Missing)
+	if len(missing) > 0 {
+		reason, outcome = hwv1alpha1.ReasonRestoredWithLoss, "without "+nodeapi.JoinRanges(missing)
 	}
 	message := fmt.Sprintf("restored the backup of %s from %s, %s",
 		status.BackupTime.UTC().Format(time.RFC3339), status.From.Location(), outcome)
