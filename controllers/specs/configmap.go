@@ -8,6 +8,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/nodeapi/nodefile"
 	"github.com/highwater-io/highwater/internal/operator/clusterconfig"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -15,22 +16,22 @@ import (
 // configFile is the key of the ConfigMap and the name of the file.
 const configFile = "node.yaml"
 
+// nodeConfig lists the sections of node.yaml that the operator writes. It omits those that the spec does not have,
+// because nodes of an earlier release may reject them.
 type nodeConfig struct {
-	ClusterID ident.UUID    `json:"clusterId"`
-	Voters    []voterConfig `json:"voters"`
-	Defaults  nodeDefaults  `json:"defaults"`
-	// Snapshots are left out where the spec says nothing, for the same reason as Flush.
-	Snapshots *nodeSnapshots `json:"snapshots,omitempty"`
-	// Reassignment is left out where the spec sets no limit, for the same reason.
-	Reassignment *nodeReassignment `json:"reassignment,omitempty"`
-	// Transactions is left out where the spec sets no limit, for the same reason.
-	Transactions nodeTransactions `json:"transactions,omitzero"`
+	ClusterID    ident.UUID             `json:"clusterId"`
+	Voters       []nodefile.Voter       `json:"voters"`
+	Defaults     nodeDefaults           `json:"defaults"`
+	Snapshots    *nodeSnapshots         `json:"snapshots,omitempty"`
+	Reassignment *nodefile.Reassignment `json:"reassignment,omitempty"`
+	Transactions nodeTransactions       `json:"transactions,omitzero"`
 }
 
-type nodeTransactions struct {
-	MaxTimeout   hwv1alpha1.Duration `json:"maxTimeout,omitempty"`
-	IDExpiration hwv1alpha1.Duration `json:"idExpiration,omitempty"`
-}
+type (
+	nodeDefaults     nodefile.Defaults[string, hwv1alpha1.FlushPolicy, hwv1alpha1.SlowLeaderDetection]
+	nodeSnapshots    nodefile.Snapshots[hwv1alpha1.Duration]
+	nodeTransactions nodefile.Transactions[hwv1alpha1.Duration]
+)
 
 // LimitsTransactions reports whether the nodes' ConfigMap has a setting of spec.transactions.
 func LimitsTransactions(configMap *corev1.ConfigMap) bool {
@@ -50,42 +51,6 @@ func KeepSettings(wanted, existing *corev1.ConfigMap) {
 	}
 }
 
-type nodeReassignment struct {
-	MaxBytesPerSecond int64 `json:"maxBytesPerSecond"`
-}
-
-// nodeSnapshots has what the spec says; what it does not say is the node's to know.
-type nodeSnapshots struct {
-	MaxNewBytes    int64               `json:"maxNewBytes,omitempty"`
-	MaxInterval    hwv1alpha1.Duration `json:"maxInterval,omitempty"`
-	RetentionBytes int64               `json:"retentionBytes,omitempty"`
-	RetentionAge   hwv1alpha1.Duration `json:"retentionAge,omitempty"`
-}
-
-type voterConfig struct {
-	ID          int32      `json:"id"`
-	DirectoryID ident.UUID `json:"directoryId"`
-	Host        string     `json:"host"`
-	Port        int32      `json:"port"`
-	// Joins is left out for the first voters: a node of an older image shall start on them.
-	Joins bool `json:"joins,omitempty"`
-}
-
-type nodeDefaults struct {
-	ReplicaLagTimeMax string `json:"replicaLagTimeMax"`
-	// MinInSyncReplicas is left out unless the spec sets it, because the coordinators' topics have their own default.
-	MinInSyncReplicas int32 `json:"minInSyncReplicas,omitempty"`
-	// Flush is left out when it is what nodes do anyway: a node refuses fields that it does not know, and one of an
-	// older image shall start.
-	Flush hwv1alpha1.FlushPolicy `json:"flush,omitempty"`
-	// SlowLeaderDetection is left out when it is Enabled, for the same reason.
-	SlowLeaderDetection hwv1alpha1.SlowLeaderDetection `json:"slowLeaderDetection,omitempty"`
-	// These are left out at the node's defaults too.
-	AutoCreateTopics  bool  `json:"autoCreateTopics,omitempty"`
-	Partitions        int32 `json:"partitions,omitempty"`
-	ReplicationFactor int32 `json:"replicationFactor,omitempty"`
-}
-
 // ConfigMap builds the file that all nodes share. voters are the identities of the nodes that vote, in the order of
 // their ids.
 func ConfigMap(rs *hwv1alpha1.ReplicaSet, clusterID ident.UUID, voters []Identity) (*corev1.ConfigMap, error) {
@@ -93,6 +58,7 @@ func ConfigMap(rs *hwv1alpha1.ReplicaSet, clusterID ident.UUID, voters []Identit
 		ClusterID: clusterID,
 		Defaults:  nodeDefaults{ReplicaLagTimeMax: ReplicaLagTimeMax(rs)},
 	}
+	// Omitted unless the spec sets it, because the coordinators' topics have their own default.
 	content.Defaults.MinInSyncReplicas = ptr.Deref(clusterconfig.Defaults(&rs.Spec).MinInSyncReplicas, 0)
 	if flush := Flush(rs); flush != hwv1alpha1.FlushPageCache {
 		content.Defaults.Flush = flush
@@ -103,13 +69,14 @@ func ConfigMap(rs *hwv1alpha1.ReplicaSet, clusterID ident.UUID, voters []Identit
 	content.Defaults.setTopicCreation(rs)
 	content.Snapshots = snapshots(rs.Spec.Quorum.Snapshots)
 	if r := rs.Spec.Reassignment; r != nil && r.MaxBytesPerSecond != nil {
-		content.Reassignment = &nodeReassignment{r.MaxBytesPerSecond.Value()}
+		content.Reassignment = &nodefile.Reassignment{MaxBytesPerSecond: r.MaxBytesPerSecond.Value()}
 	}
 	t := clusterconfig.Transactions(&rs.Spec)
 	content.Transactions = nodeTransactions{nodeDuration(ptr.Deref(t.MaxTimeout, "")), nodeDuration(ptr.Deref(t.IDExpiration, ""))}
 	for _, v := range voters {
-		content.Voters = append(content.Voters, voterConfig{
-			ID: v.NodeID, DirectoryID: v.DirectoryID, Host: Host(rs, v.NodeID), Port: PortController, Joins: !v.First,
+		content.Voters = append(content.Voters, nodefile.Voter{
+			ID: ident.NodeID(v.NodeID), DirectoryID: v.DirectoryID,
+			Host: Host(rs, v.NodeID), Port: int(PortController), Joins: !v.First,
 		})
 	}
 	text, err := yaml.Marshal(content)
@@ -132,9 +99,9 @@ func (n *nodeDefaults) setTopicCreation(rs *hwv1alpha1.ReplicaSet) {
 		n.Partitions = *d.Partitions
 	}
 	if d.ReplicationFactor != nil {
-		n.ReplicationFactor = *d.ReplicationFactor
+		n.ReplicationFactor = int16(*d.ReplicationFactor)
 	} else if d.AutoCreateTopics {
-		n.ReplicationFactor = min(autoCreatedReplicas, rs.Spec.Replicas)
+		n.ReplicationFactor = int16(min(autoCreatedReplicas, rs.Spec.Replicas))
 	}
 }
 

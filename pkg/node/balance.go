@@ -3,16 +3,13 @@ package node
 import (
 	"errors"
 	"time"
+
+	"github.com/highwater-io/highwater/internal/nodeapi/nodefile"
 )
 
 // LeaderBalance controls when leadership returns to the preferred replicas. A round moves at most 1,000 leaders; if
 // more remain, the next round follows after 500 ms.
-type LeaderBalance struct {
-	// Disabled turns automatic balancing off (auto.leader.rebalance.enable=false).
-	Disabled bool `json:"disabled,omitempty"`
-	// Interval is the time between checks (leader.imbalance.check.interval.seconds). Defaults to 5 minutes.
-	Interval Duration `json:"interval,omitempty"`
-}
+type LeaderBalance nodefile.LeaderBalance[Duration]
 
 func (b LeaderBalance) validate() error {
 	if b.Interval != 0 && time.Duration(b.Interval) < time.Second {

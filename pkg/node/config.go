@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/nodeapi/nodefile"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
 )
@@ -105,68 +106,22 @@ type SharedConfig struct {
 }
 
 // Transactions holds the settings of the transaction coordinator. Each must fit a 32-bit number of milliseconds, as in Kafka.
-type Transactions struct {
-	// MaxTimeout is the longest timeout that a producer may request (transaction.max.timeout.ms); 0 is 15 minutes.
-	MaxTimeout Duration `json:"maxTimeout,omitempty"`
-	// IDExpiration is how long an unused transactional id is kept (transactional.id.expiration.ms); 0 is 7 days.
-	IDExpiration Duration `json:"idExpiration,omitempty"`
-}
+type Transactions nodefile.Transactions[Duration]
 
 // Reassignment throttles the replication caused by reassignments.
-type Reassignment struct {
-	// MaxBytesPerSecond limits each node's total fetch rate for replicas being added to it, until they are in sync.
-	// Existing replicas are never throttled. 0 means unlimited.
-	MaxBytesPerSecond int64 `json:"maxBytesPerSecond,omitempty"`
-}
+type Reassignment nodefile.Reassignment
 
 // Snapshots are the limits of metadata snapshots and of the log behind them.
-type Snapshots struct {
-	// MaxNewBytes of metadata make a snapshot due (metadata.log.max.record.bytes.between.snapshots); 0 is 20 MiB.
-	MaxNewBytes int64 `json:"maxNewBytes,omitempty"`
-	// MaxInterval after the last one a snapshot is due, if there is anything new
-	// (metadata.log.max.snapshot.interval.ms); 0 is an hour.
-	MaxInterval Duration `json:"maxInterval,omitempty"`
-	// RetentionBytes is how much snapshots and log may take together before the oldest go
-	// (metadata.max.retention.bytes); 0 is 100 MiB. Two snapshots and the log behind the older are kept always.
-	RetentionBytes int64 `json:"retentionBytes,omitempty"`
-	// RetentionAge is how old a snapshot may become before it goes (metadata.max.retention.ms); 0 is a week.
-	RetentionAge Duration `json:"retentionAge,omitempty"`
-}
+type Snapshots nodefile.Snapshots[Duration]
 
 // VoterConfig is a voter.
-type VoterConfig struct {
-	ID          ident.NodeID `json:"id"`
-	DirectoryID ident.UUID   `json:"directoryId"`
-	Host        string       `json:"host"`
-	Port        int          `json:"port"`
-	// Joins marks a voter that is not in the initial voter set and is added to the quorum later (KIP-853).
-	Joins bool `json:"joins,omitempty"`
-}
+type VoterConfig nodefile.Voter
 
 // Address is host:port of the voter's CONTROLLER listener.
 func (v VoterConfig) Address() string { return net.JoinHostPort(v.Host, strconv.Itoa(v.Port)) }
 
 // Defaults are the cluster-wide defaults of topic and replication settings.
-type Defaults struct {
-	// ReplicaLagTimeMax is how long a follower may lag before the leader takes it out of the ISR
-	// (replica.lag.time.max.ms).
-	ReplicaLagTimeMax Duration `json:"replicaLagTimeMax,omitempty"`
-	// MinInSyncReplicas is min.insync.replicas where the topic does not set it.
-	MinInSyncReplicas int32 `json:"minInSyncReplicas,omitempty"`
-	// Flush is the flush policy of topics that do not set one.
-	Flush FlushPolicy `json:"flush,omitempty"`
-	// ReplicationFactor is used for topics created automatically or with -1.
-	ReplicationFactor int16 `json:"replicationFactor,omitempty"`
-	// ProducerIDExpiration is how long a partition remembers an idempotent producer that writes nothing
-	// (producer.id.expiration.ms); a day when not set.
-	ProducerIDExpiration Duration `json:"producerIdExpiration,omitempty"`
-	// Partitions is used for topics created automatically or with -1.
-	Partitions int32 `json:"partitions,omitempty"`
-	// SlowLeaderDetection defaults to Enabled.
-	SlowLeaderDetection SlowLeaderDetection `json:"slowLeaderDetection,omitempty"`
-	// AutoCreateTopics lets a Metadata request create the topics that it names (auto.create.topics.enable).
-	AutoCreateTopics bool `json:"autoCreateTopics,omitempty"`
-}
+type Defaults nodefile.Defaults[Duration, FlushPolicy, SlowLeaderDetection]
 
 // SlowLeaderDetection controls whether a broker that appends much more slowly than its followers gives up its
 // leaderships.

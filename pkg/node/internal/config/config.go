@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/nodeapi/nodefile"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -45,13 +46,7 @@ type Config struct {
 }
 
 // Voter is node.VoterConfig.
-type Voter struct {
-	ID          ident.NodeID
-	DirectoryID ident.UUID
-	Host        string
-	Port        int
-	Joins       bool
-}
+type Voter nodefile.Voter
 
 // Timing is node.Timing.
 type Timing struct {

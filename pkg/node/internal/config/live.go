@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/nodeapi/nodefile"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -25,15 +26,10 @@ type Settings struct {
 }
 
 // Transactions is node.Transactions.
-type Transactions struct {
-	MaxTimeout, IDExpiration time.Duration
-}
+type Transactions nodefile.Transactions[time.Duration]
 
 // Snapshots is node.Snapshots.
-type Snapshots struct {
-	MaxNewBytes, RetentionBytes int64
-	MaxInterval, RetentionAge   time.Duration
-}
+type Snapshots nodefile.Snapshots[time.Duration]
 
 // Live holds the current Settings. It is safe for concurrent use.
 type Live struct {
