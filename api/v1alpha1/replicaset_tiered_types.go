@@ -192,7 +192,7 @@ type RestoreStatus struct {
 	CompletedAt *metav1.Time `json:"completedAt,omitempty"`
 
 	// missing names what the restore has skipped because the source's objects were missing or corrupt, such as
-	// "orders-0 offsets 100-199". It has up to 100 entries; restore-losses/ under the cluster's prefix has all.
+	// "orders-0 offsets 100-199". It has up to 100 entries; the brokers' logs name all.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=100

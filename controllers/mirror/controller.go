@@ -183,7 +183,6 @@ func (r *Reconciler) follow(ctx context.Context, set *hwv1alpha1.ReplicaSet, sub
 	reportsAt := time.Now()
 	reports := brokers.MirrorReports(ctx)
 	observed := mirrorplan.Observe(connection.State().Image, reports)
-	observed.AddRestoreLosses(set)
 	brokers.PublishMirrored(verdicts(observed, subjects))
 	objects, err := r.listObjects(ctx, set)
 	if err != nil {

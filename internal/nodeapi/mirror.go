@@ -110,10 +110,6 @@ type Mirrors struct {
 	Mirrors    []MirrorReport `json:"mirrors"`
 	// Partitions has the mirrored partitions that the broker leads.
 	Partitions []MirrorPartition `json:"partitions"`
-	// RestoreLosses is as in TieringReport, but outlasts the restore and the ReplicaSet's status.
-	RestoreLosses []string `json:"restoreLosses,omitempty"`
-	// RestoreLossesUnread is set if the cluster was restored, and the broker has yet to read that list from the bucket.
-	RestoreLossesUnread bool `json:"restoreLossesUnread,omitempty"`
 }
 
 // MirrorReport describes an entry of the mirrors file.

@@ -125,12 +125,6 @@ type TieringProblem struct {
 	Retrying bool `json:"retrying,omitempty"`
 }
 
-// Limits of TieringReport.RestoreLosses, which are those of the ReplicaSet's status.restore.missing.
-const (
-	MaxRestoreLosses    = 100
-	MaxRestoreLossBytes = 512
-)
-
 // TieringReport is a node's view of the bucket. Times are by its wall clock, in ms since 1970, and 0 if unknown.
 type TieringReport struct {
 	// Checked is set once a broker has checked the bucket, which it repeats every 30 s. Bucket is the result.
@@ -141,10 +135,9 @@ type TieringReport struct {
 	MetadataBackup     *TieringProblem `json:"metadataBackup,omitempty"`
 	// Restore is why the active controller has not restored the metadata yet.
 	Restore *TieringProblem `json:"restore,omitempty"`
-	// RestoreLosses names up to MaxRestoreLosses things that the cluster's restore has skipped. RestoreLossesPending is
-	// set while the broker may not know them all.
-	RestoreLosses        []string `json:"restoreLosses,omitempty"`
-	RestoreLossesPending bool     `json:"restoreLossesPending,omitempty"`
+	// RestoreLosses names what the cluster's restore has skipped. The reader's own metadata may be older than the
+	// progress in Partitions, but this list is not.
+	RestoreLosses []string `json:"restoreLosses,omitempty"`
 	// Partitions has those that the broker leads and uploads or restores.
 	Partitions []TieredPartition `json:"partitions,omitempty"`
 }

@@ -58,11 +58,9 @@ func (n *Node) openBroker() (*broker, error) {
 	b := &broker{session: session, replicas: manager, leaders: &wire.Pool{Dialer: n.dialer}, authenticator: authenticator}
 	n.openCoordinators(b)
 	var remote kafkaapi.RemoteReader
-	var restoreLosses func() ([]string, bool)
 	if n.bucket != nil {
 		n.openTiering(b)
 		remote = b.tiering.Fetch
-		restoreLosses = b.tiering.RestoreLosses
 	}
 	b.api = kafkaapi.NewBroker(kafkaapi.BrokerOptions{
 		Config: cfg, Logger: n.logger, Clock: n.clock, Memory: n.memory, Metrics: n.metrics.api,
@@ -72,7 +70,7 @@ func (n *Node) openBroker() (*broker, error) {
 	b.mirrors = mirrors.New(mirrors.Options{
 		NodeID: n.cfg.NodeID, ClusterID: n.cfg.Shared.ClusterID, File: n.cfg.MirrorsFile, Logger: n.logger, Clock: n.clock, Memory: n.memory.Mirrors,
 		ProducerState: n.memory.ProducerState, Resolve: n.hosts.Dial, Replicas: manager, Groups: b.groups, Request: b.leaders.Request,
-		CheckProducerID: b.api.CheckProducerID, RestoreLosses: restoreLosses,
+		CheckProducerID: b.api.CheckProducerID,
 	})
 	n.quorum.SubscribeAccessControl(b.api.ACLsChanged)
 	n.quorum.Subscribe(b.api, b.groups, b.transactions, manager, b.mirrors)

@@ -2,11 +2,15 @@ package node
 
 import (
 	"context"
+	"fmt"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/nodeapi"
-	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/node/internal/ctrlclient"
 	"github.com/highwater-io/highwater/pkg/node/internal/restore"
-	"github.com/highwater-io/highwater/pkg/node/internal/tiering"
 )
 
 // startRestore runs the import of the source's metadata, on a voter whose configuration names one.
@@ -16,13 +20,24 @@ func (n *Node) startRestore(ctx context.Context) {
 	}
 	importer := restore.New(restore.Options{
 		Logger: n.logger, Voter: n.quorum, Brokers: n.bucket.config.Restore.Brokers, Own: n.bucket.own, Source: n.bucket.source, Claim: n.bucket.claim,
-		Skipped: func(ctx context.Context, text string) error { return tiering.RecordLoss(ctx, n.bucket.own, text) },
-		Inherit: func(ctx context.Context, image *metadata.Image) error {
-			return tiering.InheritLosses(ctx, n.bucket.own, n.bucket.source, image)
-		},
+		RecordLoss: n.recordRestoreLoss,
 	})
 	n.importer.Store(importer)
 	n.running.Go(func() { importer.Run(ctx) })
+}
+
+// recordRestoreLoss returns once the controller has committed a loss.
+func (n *Node) recordRestoreLoss(ctx context.Context, loss restoremark.Loss) error {
+	response, err := n.controllers.Request(ctx, ctrlclient.LaneAdmin, loss.Request())
+	if err == nil {
+		for _, r := range response.(*kmsg.IncrementalAlterConfigsResponse).Resources {
+			err = kerr.ErrorForCode(r.ErrorCode)
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("report the loss of %s to the controller: %w", loss.Text, err)
+	}
+	return nil
 }
 
 // restoreProblem returns why this node, as the active controller, has not imported the metadata of a restore, or nil.

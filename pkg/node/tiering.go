@@ -63,6 +63,7 @@ func (n *Node) openTiering(b *broker) {
 		NodeID: n.cfg.NodeID, ClusterID: n.bucket.cluster, Incarnation: n.incarnation, Config: n.bucket.config, Own: n.bucket.own, Source: n.bucket.source,
 		Logger: n.logger, Clock: n.clock, Memory: n.memory, Metrics: n.bucket.metrics, Replicas: b.replicas,
 		Directory: n.cfg.DirectoryID, Volume: lineage.OpenVolume(n.dataDir.Unguarded(), n.dataDir.Path()),
+		RecordLoss: n.recordRestoreLoss,
 		History: func(topic *metadata.Topic, index int32) (*log.Log, []epoch.Entry) {
 			if replica, code := b.replicas.Hosted(topic, index); code == nil {
 				return replica.History()

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -138,15 +139,19 @@ func TestRestoreWaitsForLostObjectsAndRemembersWhatItSkipped(t *testing.T) {
 
 	c.whileStopped(func() { c.must(os.RemoveAll(source.tiering.Bucket.Bucket)) })
 	c.awaitReport(0, "the losses are reported", func(r nodeapi.TieringReport) bool {
-		return !r.RestoreLossesPending && len(r.RestoreLosses) == 2 && r.RestoreLosses[0] == "table-0 offsets 0-0" &&
+		return len(r.RestoreLosses) == 2 && r.RestoreLosses[0] == "table-0 offsets 0-0" &&
 			strings.Contains(r.RestoreLosses[1], "metadata")
 	})
 	c.expect("plain", 0, 150)
 	c.expect("orders", 33, 150, kgo.ConsumerGroup("readers"))
 
+	forged := restoremark.Loss{Topic: c.topicID("plain"), Text: "plain-0 offsets 1-2"}.Request()
+	if r, err := forged.RequestWith(c.deadline(), c.client().Broker(0)); err == nil && r.Resources[0].ErrorCode == 0 {
+		t.Error("a client has recorded a loss")
+	}
 	c.awaitBackup(4)
 	c.stopAll()
 	c.restoring(1).awaitReport(0, "the next restore inherits the hole", func(r nodeapi.TieringReport) bool {
-		return !r.RestoreLossesPending && slices.Equal(r.RestoreLosses, []string{"table-0 offsets 0-0"})
+		return slices.Equal(r.RestoreLosses, []string{"table-0 offsets 0-0"})
 	})
 }

@@ -5726,7 +5726,7 @@ spec:
                   missing:
                     description: |-
                       missing names what the restore has skipped because the source's objects were missing or corrupt, such as
-                      "orders-0 offsets 100-199". It has up to 100 entries; restore-losses/ under the cluster's prefix has all.
+                      "orders-0 offsets 100-199". It has up to 100 entries; the brokers' logs name all.
                     items:
                       maxLength: 512
                       type: string

@@ -25,7 +25,5 @@ func (c *Cluster) Mirrors(ctx context.Context) (mirrorplan.Observed, error) {
 			reports[ident.NodeID(broker)] = result.Value
 		}
 	}
-	observed := mirrorplan.Observe(m.Image, reports)
-	observed.AddRestoreLosses(c.ReplicaSet)
-	return observed, nil
+	return mirrorplan.Observe(m.Image, reports), nil
 }

@@ -63,7 +63,8 @@ type Link struct {
 	Origin ident.UUID `json:"origin,omitzero"`
 	// Compaction is that of the source.
 	Compaction Compaction `json:"compaction,omitzero"`
-	// Recopy is set while the topic has holes that no comparison finds. Discarding then empties every partition.
+	// Recopy is set by a resync or a forced promotion of a topic with holes that no comparison finds. Discarding then
+	// empties every partition.
 	Recopy bool `json:"recopy,omitempty"`
 	// SeededAtMs is when the last Seeding began, and TakenOverAtMs when Checking did, in ms since 1970.
 	SeededAtMs    int64 `json:"seededAtMs,omitempty"`

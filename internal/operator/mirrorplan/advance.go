@@ -14,7 +14,7 @@ var discardable = []string{hwv1alpha1.ReasonSourceTruncated, hwv1alpha1.ReasonSo
 // advance decides the next step of a mirrored topic.
 func (in Input) advance(t *Topic) {
 	t.Progress = in.Progress(t.Local)
-	t.heads, t.holes = in.missingHeads(t), in.holesOf(t)
+	t.heads, t.holes = in.missingHeads(t), in.holes[t.Local.ID]
 	done, empty, gaps := true, true, t.Link.Gaps
 	for index, p := range t.Progress {
 		problem := Judge(t.Link, p)
@@ -28,9 +28,6 @@ func (in Input) advance(t *Topic) {
 	}
 	if t.holes == unlistedHoles {
 		t.Problem = Worse(t.Problem, nodeapi.Problemf(hwv1alpha1.ReasonRecordsMissing, unlistedProblem))
-	}
-	if t.holes == unknownHoles {
-		t.Problem = Worse(t.Problem, nodeapi.Problemf(hwv1alpha1.ReasonPending, "waiting for "+unknownText))
 	}
 	if t.Problem != nil && t.needsResync() && in.requestsResync(*t) && !in.Consents(*t, in.Now) {
 		t.Problem.Message += "; spec.resync.requestedAt is more than an hour from the current time in UTC, so it does not apply"
@@ -46,16 +43,14 @@ func (in Input) advance(t *Topic) {
 		t.Awaits = "its replicas to confirm the end of each log"
 		next := t.enter(mirrorlink.Closing)
 		next.Forced = t.Loss(in.ReportsAt)
-		next.Recopy = t.holes.remain() || next.Recopy && state == mirrorlink.Discarding // That may not have emptied them.
+		next.Recopy = t.holes != noHoles || next.Recopy && state == mirrorlink.Discarding // That may not have emptied them.
 	case in.Discards(*t, in.Now) && in.canResync(t):
 		next := t.enter(mirrorlink.Discarding)
 		next.Resync, next.SourceCluster, next.SourceTopic = in.resync, in.Source.ClusterID, t.source.ID
-		next.Recopy = next.Recopy || t.holes.remain()
+		next.Recopy = next.Recopy || t.holes != noHoles
 		if t.reports(hwv1alpha1.ReasonOvertakenByRetention) { // The copy is still stopped, so the resync replaces it.
 			next.Gaps &^= mirrorlink.StoppedAtMarker
 		}
-	case t.holesChanged():
-		t.enter(state).Recopy = t.holes.remain()
 	case gaps != t.Link.Gaps:
 		t.enter(state).Gaps = gaps
 	case done && !state.Copies():
@@ -103,9 +98,6 @@ func (in Input) startCopy(t *Topic, seed bool) {
 // canResync reports whether the source's description can be pinned. The consent applies once, so it must not be spent on a
 // description that predates the problem.
 func (in Input) canResync(t *Topic) bool {
-	if t.holes == unknownHoles { // The topic would count as copied again, and keep its holes.
-		return false
-	}
 	if t.source == nil || usable(t) != nil || !in.sourceIsCurrent() || t.inCycle() {
 		return false
 	}

@@ -382,7 +382,6 @@ func TestOffsetsThatARestoreSkippedAreMissingUntilTheyAreCopiedOrDeleted(t *test
 	}
 	newWorld(finishing, planned, skipped, func(w *world) { w.partitions[1].LogStart = 20 }).step(t, closing)
 	w := newWorld(finishing, planned, skipped)
-	w.step(t, finishing) // The link records the holes.
 	plan := w.plan(t)
 	if plan.Changes() || reasonOf(plan) != hwv1alpha1.ReasonRecordsMissing || !strings.Contains(plan.Awaits, missingText) {
 		t.Fatalf("the plan is %+v", plan)
@@ -395,13 +394,5 @@ func TestOffsetsThatARestoreSkippedAreMissingUntilTheyAreCopiedOrDeleted(t *test
 	w.step(t, mirrorlink.Seeding)
 	if gaps := w.plan(t).Gaps(); len(gaps) > 0 || w.link.Recopy {
 		t.Errorf("after the resync, the link is %v and the gaps are %+v", w.link, gaps)
-	}
-}
-
-func TestBrokersReportTheHolesThatARecreatedReplicaSetHasForgotten(t *testing.T) {
-	w := newWorld(finishing, planned, func(w *world) { w.skippedByBrokers = []string{"orders-1 offsets 5-9"} })
-	w.step(t, finishing)
-	if plan := w.plan(t); plan.Changes() || reasonOf(plan) != hwv1alpha1.ReasonRecordsMissing {
-		t.Errorf("the plan is %+v", plan)
 	}
 }

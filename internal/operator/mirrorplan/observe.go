@@ -24,7 +24,7 @@ type Observed struct {
 	Outdated []ident.NodeID
 
 	progress map[ident.TopicPartition]*nodeapi.MirrorPartition
-	// holes has what the ReplicaSet's status shows of each topic.
+	// holes has the topics in which a restore has skipped records.
 	holes map[ident.UUID]holes
 }
 
@@ -44,6 +44,7 @@ func Observe(image *metadata.Image, reports map[ident.NodeID]nodeapi.Mirrors) Ob
 		}
 	}
 	slices.Sort(o.Outdated)
+	o.addRestoreLosses()
 	return o
 }
 

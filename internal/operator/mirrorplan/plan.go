@@ -180,7 +180,7 @@ func (in Input) begin(t *Topic) {
 	t.recordSource(t.Next)
 	if t.Local != nil {
 		t.Next.TakenOverAtMs = in.Now.UnixMilli()
-		t.Next.SeededAtMs, t.Next.Recopy = current.SeededAtMs, current.Recopy // They describe the records, which stay.
+		t.Next.SeededAtMs = current.SeededAtMs // It describes the records, which stay.
 	} else {
 		t.Next.State, t.Next.SeededAtMs, t.Next.Resync = mirrorlink.Seeding, in.Now.UnixMilli(), in.usedResync(in.Now)
 		t.Create, t.Partitions, t.Configs = true, t.source.Partitions, in.configChanges(t)

@@ -34,9 +34,6 @@ func (in Input) finishingAwaits(t *Topic, following bool) string {
 	if t.holes == unlistedHoles {
 		return "a resync, because " + unlistedText
 	}
-	if t.holes == unknownHoles {
-		return unknownText
-	}
 	settled := time.Duration(math.MaxInt64)
 	for index, p := range t.Progress {
 		switch {

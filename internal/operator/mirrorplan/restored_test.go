@@ -7,22 +7,17 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
-	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 )
 
-func TestHolesThatTheStatusDoesNotListAreReportedUntilAResync(t *testing.T) {
+func TestHolesAreReportedUntilAResync(t *testing.T) {
 	var full []string
-	for index := range nodeapi.MaxRestoreLosses {
+	for index := range restoremark.MaxLosses {
 		full = append(full, fmt.Sprintf("other-%d offsets 1-2", index))
 	}
-	for name, c := range map[string]struct{ first, later []string }{
-		"the status is lost": {first: []string{"orders-1 offsets 5-9"}},
-		"the list is full":   {first: full, later: full},
-	} {
+	for name, skipped := range map[string][]string{"listed": {"orders-1 offsets 5-9"}, "the list is full": full} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(finishing, planned, func(w *world) { w.skipped = c.first })
-			w.step(t, finishing)
-			w.skipped = c.later
+			w := newWorld(finishing, planned, func(w *world) { w.skipped = skipped })
 			plan := w.plan(t)
 			if plan.Changes() || reasonOf(plan) != hwv1alpha1.ReasonRecordsMissing || len(plan.Gaps()) != 1 {
 				t.Fatalf("the plan is %+v", plan)
@@ -33,7 +28,7 @@ func TestHolesThatTheStatusDoesNotListAreReportedUntilAResync(t *testing.T) {
 			failover.step(t, closing)
 			failover.step(t, promoted)
 			topics := failover.plans(t)
-			if text := DescribePromoted(topics); !strings.Contains(text, "status.gaps") || len(topics[0].Gaps()) != 1 {
+			if text := DescribePromoted(topics); !strings.Contains(text, "status.gaps") || len(topics[0].Gaps()) == 0 {
 				t.Errorf("a forced promotion reports %q and %+v", text, topics[0].Gaps())
 			}
 
@@ -50,36 +45,13 @@ func TestHolesThatTheStatusDoesNotListAreReportedUntilAResync(t *testing.T) {
 	}
 }
 
-func TestLinkForgetsDeletedHolesForGood(t *testing.T) {
-	w := newWorld(mirrorlink.Copying, func(w *world) { w.skipped = []string{"orders-1 offsets 5-9"} })
-	w.step(t, mirrorlink.Copying)
-	w.partitions[1].LogStart = 10
-	w.step(t, mirrorlink.Copying)
-	silent(w) // The new link has raised the leader epoch.
-	w.step(t, "")
-	if w.link.Recopy {
-		t.Errorf("the link is %v", w.link)
-	}
-}
-
 func TestTakeOverKeepsTheHolesOfAnEarlierLink(t *testing.T) {
-	w := newWorld(promoted, takeOver, func(w *world) { w.link.Mirror, w.link.Recopy = "earlier", true })
+	w := newWorld(promoted, takeOver, func(w *world) { w.link.Mirror, w.skipped = "earlier", []string{"orders-1 offsets 5-9"} })
 	w.step(t, mirrorlink.Checking)
 	w.step(t, mirrorlink.Copying)
 	if plan := w.plan(t); reasonOf(plan) != hwv1alpha1.ReasonRecordsMissing {
 		t.Errorf("the plan is %+v", plan)
 	}
-}
-
-func TestOnlyAForcedPromotionProceedsUntilABrokerHasReadTheLosses(t *testing.T) {
-	unread := func(w *world) { w.unread = [2]bool{true, true} }
-	w := newWorld(finishing, planned, unread)
-	if plan := w.plan(t); plan.Changes() || reasonOf(plan) != hwv1alpha1.ReasonPending {
-		t.Errorf("the plan is %+v", plan)
-	}
-	w.unread[0] = false
-	w.step(t, closing)
-	newWorld(finishing, forced, unread).step(t, closing)
 }
 
 func TestForcedPromotionDuringAResyncStillReportsTheHoles(t *testing.T) {

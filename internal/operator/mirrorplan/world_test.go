@@ -2,6 +2,7 @@ package mirrorplan
 
 import (
 	"maps"
+	"strings"
 	"testing"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -30,16 +32,16 @@ type world struct {
 	link            mirrorlink.Link
 	absent, managed bool
 	// silent brokers have not responded.
-	silent, outdated, unread  [2]bool
-	partitions                [2]nodeapi.MirrorPartition
-	groups                    [2]nodeapi.MirrorReport
-	source                    *nodeapi.MirrorSource
-	sourceAge                 time.Duration
-	reported, gaps            []hwv1alpha1.MirrorFinding
-	specAt                    time.Time
-	skipped, skippedByBrokers []string // by a restore
-	bucket                    bool
-	configs                   map[string]string
+	silent, outdated [2]bool
+	partitions       [2]nodeapi.MirrorPartition
+	groups           [2]nodeapi.MirrorReport
+	source           *nodeapi.MirrorSource
+	sourceAge        time.Duration
+	reported, gaps   []hwv1alpha1.MirrorFinding
+	specAt           time.Time
+	skipped          []string // by a restore
+	bucket           bool
+	configs          map[string]string
 }
 
 type edit = func(*world)
@@ -94,6 +96,13 @@ func (w *world) image(t *testing.T) *metadata.Image {
 	if w.link.State != "" {
 		add(&metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: "orders", Name: mirrorlink.ConfigName, Value: new(w.link.String())})
 	}
+	for _, text := range w.skipped {
+		loss := restoremark.Loss{Text: text}
+		if strings.HasPrefix(text, "orders-") {
+			loss.Topic = localID
+		}
+		add(loss.Record())
+	}
 	return delta.Image(1, 1)
 }
 
@@ -125,13 +134,10 @@ func (w *world) input(t *testing.T) Input {
 		if !w.silent[i] {
 			reports[i] = nodeapi.Mirrors{
 				Configured: !w.outdated[i], Mirrors: w.groups[i : i+1], Partitions: w.partitions[i : i+1],
-				RestoreLosses: w.skippedByBrokers, RestoreLossesUnread: w.unread[i],
 			}
 		}
 	}
-	observed, set := Observe(w.image(t), reports), &hwv1alpha1.ReplicaSet{ObjectMeta: spec.ObjectMeta}
-	set.Status.Restore = &hwv1alpha1.RestoreStatus{Missing: &w.skipped}
-	observed.AddRestoreLosses(set)
+	observed := Observe(w.image(t), reports)
 	return Input{
 		Spec: spec, Observed: observed, ReportsAt: now.Add(-time.Second), Now: now, Source: w.source, SourceAt: now.Add(-w.sourceAge),
 		Reported: w.reported, Managed: func(ident.UUID) bool { return w.managed }, SpecAt: w.specAt, HasBucket: w.bucket,

@@ -191,7 +191,7 @@ func (a *Archiver) transfer(ctx context.Context, now Time, p Policy) error {
 func (a *Archiver) state() (s exec.ArchiveState, l *log.Log, err error) {
 	err = a.o.Replica(func(r exec.Archive) error {
 		if s, l = r.State(), r.Log(); s.EpochStart != a.epochStart {
-			return errOvertaken
+			return ErrOvertaken
 		}
 		return nil
 	})

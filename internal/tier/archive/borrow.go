@@ -181,7 +181,7 @@ func (h History) verify(ctx context.Context, e layout.Extent) error {
 func (a *Archiver) copyObject(ctx context.Context, e layout.Extent) error {
 	stores := a.o.Stores
 	if e.IsPage() {
-		content, err := readAll(ctx, stores.Source, e.Key(), layout.MaxPageBytes)
+		content, err := objstore.Read(ctx, stores.Source, e.Key(), layout.MaxPageBytes)
 		if err != nil {
 			return about(e, err)
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/tier/layout"
+	"github.com/highwater-io/highwater/internal/tier/objstore"
 	"github.com/highwater-io/highwater/internal/tier/objstore/storetest"
 )
 
@@ -43,7 +44,7 @@ func TestSupersededManifestRestoresRecordsThatTheLogHasLost(t *testing.T) {
 			l.expectRestored(surviving + "xy")
 
 			// This is the procedure of docs/backup.md.
-			saved, err := readAll(t.Context(), l.store, layout.DataDir+l.manifest.Superseded, layout.MaxManifestBytes)
+			saved, err := objstore.Read(t.Context(), l.store, layout.DataDir+l.manifest.Superseded, layout.MaxManifestBytes)
 			l.must(err)
 			l.must(l.store.Create(t.Context(), "manifests/01000000000000000000", saved))
 			l.expectRestored("abcd")

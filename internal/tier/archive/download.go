@@ -89,7 +89,7 @@ func (d *downloader) holdLastObject(ctx context.Context) {
 		return
 	}
 	if last := extents[len(extents)-1]; !last.IsPage() && last.Bytes < limit && last.IndexBytes < limit {
-		if data, err := readAll(ctx, d.source.Own, last.Key(), last.Bytes+last.IndexBytes); err == nil {
+		if data, err := objstore.Read(ctx, d.source.Own, last.Key(), last.Bytes+last.IndexBytes); err == nil {
 			d.source.Own = heldObject{d.source.Own, last.Key(), data}
 		}
 	}

@@ -16,9 +16,6 @@ import (
 // This file compares a log with a manifest that a newer state of the cluster may have written. A cluster on older
 // volumes reuses leader epochs, so equal epochs do not prove equal records here.
 
-// ErrOvertaken is the error of Latest if the manifest was replaced during the call.
-var ErrOvertaken = errOvertaken
-
 // Beyond returns the listed offsets that a log lacks, or for which it has other records. The range may be empty.
 func (h History) Beyond(ctx context.Context, l *log.Log, epochs []epoch.Entry) (layout.Range, error) {
 	end := commonEnd(h.Manifest, epochs, l.EndOffset())

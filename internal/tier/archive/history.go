@@ -84,7 +84,7 @@ func fill(body io.Reader, data []byte) error {
 
 // Page returns the objects that a page lists.
 func (h History) Page(ctx context.Context, page layout.Extent) ([]layout.Extent, error) {
-	data, err := readAll(ctx, h.Own, page.Key(), layout.MaxPageBytes)
+	data, err := objstore.Read(ctx, h.Own, page.Key(), layout.MaxPageBytes)
 	if err != nil {
 		return nil, about(page, err)
 	}

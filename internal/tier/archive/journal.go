@@ -4,14 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 
 	"github.com/highwater-io/highwater/internal/tier/layout"
 	"github.com/highwater-io/highwater/internal/tier/objstore"
 )
 
-// errOvertaken reports that another archiver has written a manifest, or that an earlier write of this one has arrived late.
-var errOvertaken = errors.New("another manifest was written concurrently")
+// ErrOvertaken reports that another archiver has written a manifest, or that an earlier write of this one has arrived late.
+var ErrOvertaken = errors.New("another manifest was written concurrently")
 
 // maxListedManifests bounds the older manifests that one commit removes.
 const maxListedManifests = 100
@@ -50,9 +49,9 @@ func Latest(ctx context.Context, store objstore.Store) (*layout.Manifest, int64,
 // readManifest returns a manifest that a listing has just shown.
 func readManifest(ctx context.Context, store objstore.Store, sequence int64) (*layout.Manifest, error) {
 	key := layout.ManifestKey(sequence)
-	data, err := readAll(ctx, store, key, layout.MaxManifestBytes)
+	data, err := objstore.Read(ctx, store, key, layout.MaxManifestBytes)
 	if errors.Is(err, objstore.ErrNotFound) {
-		return nil, errOvertaken
+		return nil, ErrOvertaken
 	} else if err != nil {
 		return nil, err
 	}
@@ -69,13 +68,13 @@ func readManifest(ctx context.Context, store objstore.Store, sequence int64) (*l
 // one in the listing, and nothing ever reads what it wrote.
 func writeManifest(ctx context.Context, store objstore.Store, sequence int64, m *layout.Manifest) error {
 	if err := store.Create(ctx, layout.ManifestKey(sequence), m.Encode()); errors.Is(err, objstore.ErrExists) {
-		return errOvertaken
+		return ErrOvertaken
 	} else if err != nil {
 		return err
 	}
 	latest, err := pruneManifests(ctx, store, sequence)
 	if err == nil && latest != sequence {
-		return errOvertaken
+		return ErrOvertaken
 	}
 	return err
 }
@@ -92,14 +91,4 @@ func pruneManifests(ctx context.Context, store objstore.Store, own int64) (lates
 		}
 	}
 	return latest, nil
-}
-
-// readAll returns an object, or its first limit bytes.
-func readAll(ctx context.Context, store objstore.Store, key string, limit int64) ([]byte, error) {
-	body, err := store.Get(ctx, key, 0, -1)
-	if err != nil {
-		return nil, err
-	}
-	defer body.Close()
-	return io.ReadAll(io.LimitReader(body, limit))
 }

@@ -115,7 +115,7 @@ func (a *Archiver) confirmEviction(ctx context.Context, now Time, _ Policy) erro
 		return err
 	} else if !current {
 		a.manifest = nil
-		return errOvertaken
+		return ErrOvertaken
 	}
 	h := a.history(a.manifest)
 	checked := max(s.LocalStart, h.Start)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/tier/layout"
+	"github.com/highwater-io/highwater/internal/tier/objstore"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
 )
@@ -86,7 +87,7 @@ func TestLocalPartOfALostPageIsUploadedAgain(t *testing.T) {
 	const evicted = layout.PageExtents + 10
 	l := newLeader(t, true, nil).write(strings.Repeat("a", evicted)).evict().write(strings.Repeat("b", evicted))
 	page, size := l.manifest.Extents[layout.PageExtents], l.manifest.Bytes()
-	intact, err := readAll(t.Context(), l.store, page.Key(), layout.MaxPageBytes)
+	intact, err := objstore.Read(t.Context(), l.store, page.Key(), layout.MaxPageBytes)
 	l.must(err)
 	l.must(l.store.Delete(t.Context(), page.Key()))
 	l.settle(sweepDelay)
@@ -103,7 +104,7 @@ func TestLocalPartOfALostPageIsUploadedAgain(t *testing.T) {
 func TestFailedReadIsReportedUntilTheObjectIsBack(t *testing.T) {
 	l := newLeader(t, true, nil).write("abc").evict()
 	key := l.manifest.Extents[1].Key()
-	intact, err := readAll(t.Context(), l.store, key, 1<<20)
+	intact, err := objstore.Read(t.Context(), l.store, key, 1<<20)
 	l.must(err)
 	l.store.Corrupt(key, 30)
 	if l.readRemote(1) == nil {

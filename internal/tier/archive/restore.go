@@ -55,7 +55,7 @@ func RestoredEnd(ctx context.Context, stores Stores, mayBeEmpty bool) (ident.Off
 	if stores.Source == nil {
 		return 0, errNoSource
 	}
-	data, err := readAll(ctx, stores.Own, RestoredEndKey, 20)
+	data, err := objstore.Read(ctx, stores.Own, RestoredEndKey, 20)
 	if err == nil {
 		end, _ := strconv.ParseUint(string(data), 10, 63) // 0 is a valid bound.
 		return ident.Offset(end), nil
@@ -69,7 +69,7 @@ func RestoredEnd(ctx context.Context, stores Stores, mayBeEmpty bool) (ident.Off
 		return 0, err
 	}
 	if err = stores.Own.Create(ctx, RestoredEndKey, strconv.AppendInt(nil, int64(end), 10)); errors.Is(err, objstore.ErrExists) {
-		return 0, errOvertaken
+		return 0, ErrOvertaken
 	}
 	return end, err
 }
@@ -142,7 +142,7 @@ func (a *Archiver) describeRestore(s *Status) {
 	}
 }
 
-// unlessReplaced returns errOvertaken for an object that a live source no longer lists, and otherwise the result of damaged.
+// unlessReplaced returns ErrOvertaken for an object that a live source no longer lists, and otherwise the result of damaged.
 func unlessReplaced(ctx context.Context, source History, e layout.Extent, err error, damaged func(error) error) error {
 	if !errors.Is(err, layout.ErrInvalid) {
 		return err
@@ -151,7 +151,7 @@ func unlessReplaced(ctx context.Context, source History, e layout.Extent, err er
 	if listed, listErr := stillListed(ctx, source.Stores, e); listErr != nil && !errors.Is(listErr, layout.ErrInvalid) {
 		return listErr
 	} else if !listed {
-		return errOvertaken
+		return ErrOvertaken
 	}
 	return damaged(err)
 }

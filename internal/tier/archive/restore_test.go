@@ -11,6 +11,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/tier/layout"
+	"github.com/highwater-io/highwater/internal/tier/objstore"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
@@ -82,7 +83,7 @@ func TestSkippingAManifestKeepsALogThatHasServed(t *testing.T) {
 func (l *leader) spoil(part string, n int, remove bool) (repair func()) {
 	ctx := l.t.Context()
 	key := slices.DeleteFunc(l.store.Keys(), func(key string) bool { return !strings.Contains(key, part) })[n]
-	data, err := readAll(ctx, l.store, key, 1<<20)
+	data, err := objstore.Read(ctx, l.store, key, 1<<20)
 	l.must(errors.Join(err, l.store.Delete(ctx, key)))
 	if !remove {
 		l.must(put(ctx, l.store, key, slices.Concat(data[:30], []byte{^data[30]}, data[31:])))

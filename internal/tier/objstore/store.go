@@ -54,3 +54,13 @@ func Keys(ctx context.Context, store Store, prefix string) (keys []string, err e
 	err = store.List(ctx, prefix, func(o Object) bool { keys = append(keys, o.Key); return true })
 	return keys, err
 }
+
+// Read returns an object, or its first limit bytes.
+func Read(ctx context.Context, store Store, key string, limit int64) ([]byte, error) {
+	body, err := store.Get(ctx, key, 0, -1)
+	if err != nil {
+		return nil, err
+	}
+	defer body.Close()
+	return io.ReadAll(io.LimitReader(body, limit))
+}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/kafka/topicname"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -26,6 +27,12 @@ type configTarget struct {
 // alterConfigs returns the records for a resource's changes, sorted by key.
 func (c *Controller) alterConfigs(resource *kmsg.IncrementalAlterConfigsRequestResource, replace bool) ([]metadata.Record, *refusal) {
 	image := c.appended.image
+	if loss, ok := restoremark.RequestedLoss(resource); ok && !replace {
+		if loss.CoveredBy(image) {
+			return nil, nil
+		}
+		return []metadata.Record{loss.Record()}, nil
+	}
 	target := configTarget{
 		ConfigResource: metadata.ConfigResource{Type: int8(resource.ResourceType), Name: resource.ResourceName},
 		current:        image.Config(int8(resource.ResourceType), resource.ResourceName), image: image, defaults: c.cfg.TopicDefaults,

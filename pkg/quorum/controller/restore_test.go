@@ -353,3 +353,18 @@ func TestMarkStaysUntilAllPartitionsRecoverOrTheTopicIsDeleted(t *testing.T) {
 		t.Errorf("the marks of %v remain", ids)
 	}
 }
+
+func TestLossesAreRecordedOnceAndUpToTheLimit(t *testing.T) {
+	h := newRestoreHarness(t, nil)
+	for i := range restoremark.MaxLosses + 1 {
+		loss := restoremark.Loss{Topic: ident.UUID{byte(i)}, Text: "a-0 offsets 1-2"}
+		for range 2 {
+			if result := h.alterConfigs(loss.Request())[0]; result.ErrorCode != 0 || !loss.CoveredBy(h.committed) {
+				t.Fatalf("loss %d is not covered: %+v", i, result)
+			}
+		}
+		if got, want := len(restoremark.Losses(h.committed)), min(i+1, restoremark.MaxLosses); got != want {
+			t.Fatalf("the metadata has %d losses, want %d", got, want)
+		}
+	}
+}

@@ -56,8 +56,13 @@ func (in Input) restore() (*hwv1alpha1.RestoreStatus, finding) {
 	return status, finding{metav1.ConditionTrue, reason, message}
 }
 
-// restoreLosses adds those that the brokers report, which they no longer do once they have restarted without the source.
+// restoreLosses adds those in the metadata and in the brokers' reports, because either can show progress first.
 func (in Input) restoreLosses(known []string) []string {
+	if in.State.Image != nil {
+		for _, loss := range restoremark.Losses(in.State.Image) {
+			known = append(known, loss.Text)
+		}
+	}
 	for _, t := range in.Reports {
 		if t.Report != nil {
 			known = append(known, t.Report.RestoreLosses...)
@@ -65,18 +70,7 @@ func (in Input) restoreLosses(known []string) []string {
 	}
 	slices.Sort(known)
 	known = slices.Compact(known)
-	return known[:min(len(known), nodeapi.MaxRestoreLosses)]
-}
-
-// knowsLosses reports whether the leaders have listed the losses since the restore's last progress. The metadata can
-// show that progress before their reports do.
-func (in Input) knowsLosses() bool {
-	for p := range in.partitions() {
-		if r := in.Reports[p.Leader].Report; r == nil || r.RestoreLossesPending {
-			return false
-		}
-	}
-	return true
+	return known[:min(len(known), restoremark.MaxLosses)]
 }
 
 // sourceGaps names the records that the restore is waiting for, or returns the zero value.
@@ -186,8 +180,6 @@ func (in Input) dataProgress() finding {
 		return failed(hwv1alpha1.ReasonCopying, "all %d partitions have their records, and %d%% no longer need the source%s", total, percent(copying), detail)
 	case in.unrestoredTopics() > 0:
 		return failed(hwv1alpha1.ReasonCopying, "all %d partitions have their records; waiting until each replicated one has a second in-sync replica", total)
-	case !in.knowsLosses():
-		return failed(hwv1alpha1.ReasonCopying, "waiting for the leaders to report whether they have skipped records")
 	}
 	return finding{}
 }

@@ -386,12 +386,12 @@ func TestARestoreNamesWhatItWaitsForAndWhatItHasSkipped(t *testing.T) {
 		w.expect(restored, hwv1alpha1.ReasonBackupInvalid, missing)
 	}
 	done := []nodeapi.TieredPartition{{TopicID: topicID, CompleteAtMs: 1}}
-	w.report(0, nodeapi.TieringReport{Partitions: done, RestoreLossesPending: true})
-	w.expect(restored, hwv1alpha1.ReasonCopying, "skipped")
 	w.report(0, nodeapi.TieringReport{Partitions: done, RestoreLosses: []string{"t-0 offsets 1-4"}})
 	w.expect(restored, hwv1alpha1.ReasonRestoredWithLoss, "without t-0 offsets 1-4")
 	w.roll()
 	w.expect(restored, hwv1alpha1.ReasonRestoredWithLoss, "without t-0 offsets 1-4")
+	fixture.Commit(&w.Snapshot, restoremark.Loss{Topic: topicID, Text: "t-0 offsets 7-8"}.Record())
+	w.expect(restored, hwv1alpha1.ReasonRestoredWithLoss, "t-0 offsets 7-8")
 	w.expectEvents(hwv1alpha1.EventMetadataRestored, hwv1alpha1.EventRestoreBlocked, hwv1alpha1.EventRestoredWithLoss)
 }
 

@@ -15,9 +15,6 @@ import (
 func (s *Service) Report() nodeapi.Mirrors {
 	partitions, workers := s.current()
 	report := nodeapi.Mirrors{Configured: s.options.File != "", Mirrors: []nodeapi.MirrorReport{}, Partitions: []nodeapi.MirrorPartition{}}
-	if s.options.RestoreLosses != nil {
-		report.RestoreLosses, report.RestoreLossesUnread = s.options.RestoreLosses()
-	}
 	for name, w := range workers {
 		m := nodeapi.MirrorReport{Name: name, Revision: w.config.Revision}
 		m.Groups, m.GroupsProblem = w.groups.report()

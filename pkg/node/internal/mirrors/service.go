@@ -45,8 +45,6 @@ type Options struct {
 	Resolve  func(address string) string
 	Replicas *replicas.Manager
 	Groups   *coordinator.Groups
-	// RestoreLosses is nil without a bucket.
-	RestoreLosses func() (texts []string, unread bool)
 	// Request reaches the other brokers of this cluster.
 	Request coordinator.RequestFunc
 	// CheckProducerID returns an error for an id that this cluster may yet allocate.

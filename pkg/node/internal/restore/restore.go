@@ -42,10 +42,8 @@ type Options struct {
 	// Source is only read. Own is written only after Claim has returned nil.
 	Own, Source objstore.Store
 	Claim       func(context.Context) *nodeapi.TieringProblem
-	// Skipped durably records that the restore continues without what text names.
-	Skipped func(ctx context.Context, text string) error
-	// Inherit durably records what the source, with this metadata, had skipped in its own restore.
-	Inherit func(context.Context, *metadata.Image) error
+	// RecordLoss returns once the controller has committed a loss.
+	RecordLoss func(context.Context, restoremark.Loss) error
 }
 
 // An Importer runs on every voter, and acts while that is the active controller.
@@ -141,16 +139,8 @@ func (i *Importer) begin(ctx context.Context) (*controller.Backup, *nodeapi.Tier
 	if problem != nil {
 		return nil, problem
 	}
-	if latest.Outdated {
-		at := time.UnixMilli(latest.AtMs).UTC().Format(time.RFC3339)
-		if err := i.options.Skipped(ctx, "the changes of the metadata after "+at); err != nil {
-			return nil, problemOf(err)
-		}
-	}
-	if _, restored := restoremark.Started(latest.Image); restored {
-		if err := i.options.Inherit(ctx, latest.Image); err != nil {
-			return nil, problemOf(err)
-		}
+	if err := i.recordLosses(ctx, latest); err != nil {
+		return nil, problemOf(err)
 	}
 	if err := metabackup.Pin(ctx, i.options.Own, latest); err != nil {
 		return nil, problemOf(err)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/highwater-io/highwater/internal/nodeapi"
@@ -71,7 +72,8 @@ func checkOwner(ctx context.Context, store objstore.Store, cluster ident.UUID) *
 }
 
 func readOwner(ctx context.Context, store objstore.Store) (string, error) {
-	return readText(ctx, store, ownerKey, 32)
+	owner, err := objstore.Read(ctx, store, ownerKey, 32)
+	return strings.TrimSpace(string(owner)), err
 }
 
 func problemOf(err error) *nodeapi.TieringProblem {

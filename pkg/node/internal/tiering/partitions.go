@@ -122,7 +122,10 @@ func (s *Service) newPartition(image *observedImage, topic string, id ident.Topi
 	p.archiver = archive.New(archive.Options{
 		Topic: topic, LeaderEpoch: epoch, MetadataOffset: image.offset, Stores: s.stores(id), ObjectBytes: archive.DefaultObjectBytes,
 		Replica: func(f func(exec.Archive) error) error { return s.o.Replicas.Archive(id, epoch, f) },
-		Index:   id.Index, Skipped: s.recordLoss,
+		Index:   id.Index,
+		Skipped: func(ctx context.Context, text string) error {
+			return s.recordLoss(ctx, restoremark.Loss{Topic: id.Topic, Text: text})
+		},
 		Job:  s.o.Replicas.BackgroundJob,
 		Warn: func(message string) { s.o.Logger.Warn(message, "topic", topic, "index", id.Index) },
 	})

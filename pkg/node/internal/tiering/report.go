@@ -47,11 +47,9 @@ func (s *Service) Report() nodeapi.TieringReport {
 	slices.SortFunc(report.Partitions, func(a, b nodeapi.TieredPartition) int {
 		return cmp.Or(slices.Compare(a.TopicID[:], b.TopicID[:]), cmp.Compare(a.Index, b.Index))
 	})
-	if s.o.Source != nil { // The losses are read last, so that they cover the progress that is reported.
-		image := s.image.Load().Image
-		texts, current := s.losses.report()
-		report.RestoreLosses = texts
-		report.RestoreLossesPending = !current || restoremark.AwaitsImport(image, true) || restoremark.Pending(image) > 0
+	// The losses are read last, so that they cover the progress that is reported.
+	for _, loss := range restoremark.Losses(s.image.Load().Image) {
+		report.RestoreLosses = append(report.RestoreLosses, loss.Text)
 	}
 	return report
 }

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/highwater-io/highwater/internal/compression"
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/membudget"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/tier/archive"
@@ -54,6 +55,8 @@ type Options struct {
 	Memory      *membudget.Budget
 	Metrics     *Metrics
 	Replicas    Replicas
+	// RecordLoss returns once the controller has committed a loss.
+	RecordLoss func(context.Context, restoremark.Loss) error
 	// Directory is the id of Volume. History is lineage.Options.Replica.
 	Directory ident.UUID
 	Volume    lineage.Volume
@@ -66,7 +69,6 @@ type Service struct {
 	o        Options
 	unmarked objstore.Store
 	guard    *lineage.Guard
-	losses   losses
 	// ctx ends with Run, which then waits for running.
 	ctx     context.Context
 	cancel  context.CancelFunc
@@ -119,9 +121,6 @@ func New(o Options) *Service {
 // MetadataChanged must follow that of the replicas.
 func (s *Service) MetadataChanged(delta *metadata.Delta, image *metadata.Image) {
 	offset, _ := image.Position()
-	if s.o.Source != nil && len(delta.ChangedPartitions())+len(delta.ChangedConfigs()) > 0 {
-		s.losses.invalidate() // Another broker may have skipped records.
-	}
 	s.image.Store(&observedImage{image, offset, s.o.Clock.WallMillis()})
 	if len(delta.ChangedPartitions())+len(delta.ChangedConfigs())+len(delta.DeletedTopics())+len(delta.ChangedBrokers()) > 0 {
 		loop.Wake(s.changed)
@@ -136,7 +135,6 @@ func (s *Service) Run(ctx context.Context) {
 		s.cache.dropUnused(0)
 	}()
 	s.running.Go(s.watchBucket)
-	s.running.Go(s.watchLosses)
 	for _, task := range []func(context.Context, *observedImage){s.keeper.backUpMetadata, s.keeper.removeDeletedTopics} {
 		s.running.Go(func() {
 			loop.Every(s.ctx, pollInterval/4, func() {

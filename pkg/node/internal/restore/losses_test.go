@@ -1,0 +1,45 @@
+package restore
+
+import (
+	"context"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
+	"github.com/highwater-io/highwater/internal/tier/layout"
+	"github.com/highwater-io/highwater/internal/tier/metabackup"
+	"github.com/highwater-io/highwater/internal/tier/objstore/storetest"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+func TestOnlyTheHolesThatTheSourceStillHasAreInherited(t *testing.T) {
+	id, deleted := ident.UUID{1}, ident.UUID{2}
+	remaining := restoremark.Loss{Topic: id, Text: "t-0 offsets 10-10"}
+	delta := metadata.NewDelta(metadata.Empty())
+	for _, record := range []metadata.Record{
+		&metadata.TopicRecord{Name: "t", TopicID: id},
+		remaining.Record(),
+		restoremark.Loss{Topic: id, Text: "t-0 offsets 5-9"}.Record(),
+		restoremark.Loss{Topic: deleted, Text: "t-0 offsets 20-29"}.Record(),
+	} {
+		if err := delta.Replay(record); err != nil {
+			t.Fatal(err)
+		}
+	}
+	source := storetest.NewMemory(time.Now)
+	key := layout.PartitionDir(ident.TopicPartition{Topic: id}) + layout.ManifestKey(1)
+	if err := source.Create(t.Context(), key, (&layout.Manifest{Start: 10, End: 10}).Encode()); err != nil {
+		t.Fatal(err)
+	}
+	var got []restoremark.Loss
+	importer := New(Options{Source: source, RecordLoss: func(_ context.Context, loss restoremark.Loss) error {
+		got = append(got, loss)
+		return nil
+	}})
+	err := importer.recordLosses(t.Context(), metabackup.Backup{Image: delta.Image(1, 1)})
+	if err != nil || !slices.Equal(got, []restoremark.Loss{remaining}) {
+		t.Errorf("got %v, %v", got, err)
+	}
+}
