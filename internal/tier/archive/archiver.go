@@ -83,6 +83,7 @@ type Archiver struct {
 
 	schedule schedule
 	blocked  blockage
+	absent   absences
 	sweepAt  ident.Instant
 }
 

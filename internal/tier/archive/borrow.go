@@ -107,7 +107,7 @@ func (a *Archiver) skipBorrowed(ctx context.Context, p Policy, e layout.Extent, 
 		}
 		return a.o.Replica(func(r exec.Archive) error { r.DeleteBelow(e.End); return nil })
 	case !p.SkipInvalid:
-		return a.refusal(cause, append(h.absent(ctx, h.Source), e.Range()).Within(h.Start, h.BorrowedBelow)...)
+		return a.refusal(cause, a.absent.with(ctx, h, h.Source, e.Range()).Within(h.Start, h.BorrowedBelow)...)
 	}
 	// The intact blocks of a corrupt object stay readable.
 	if err := a.copyObject(ctx, e); err != nil && !errors.Is(err, layout.ErrInvalid) {
@@ -115,6 +115,20 @@ func (a *Archiver) skipBorrowed(ctx context.Context, p Policy, e layout.Extent, 
 	}
 	a.Suspect(cause)
 	return a.recordSkipped(ctx, layout.Range{From: max(e.Base, h.Start), Below: e.End})
+}
+
+// absences saves a restore that waits for an object from listing the whole partition at each attempt.
+type absences struct {
+	awaited layout.Range
+	all     layout.Ranges
+}
+
+// with returns the awaited range, and the others that were absent when the restore began to wait for it.
+func (a *absences) with(ctx context.Context, h History, store objstore.Store, awaited layout.Range) layout.Ranges {
+	if awaited != a.awaited {
+		*a = absences{awaited, append(h.absent(ctx, store), awaited)}
+	}
+	return a.all
 }
 
 // absent returns the offsets whose objects a store does not list, so that a message can name more than the first

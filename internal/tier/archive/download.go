@@ -156,7 +156,7 @@ func (d *downloader) skip(ctx context.Context, e layout.Extent, offsets layout.R
 		}
 		h := d.source
 		if !d.policy.SkipInvalid {
-			return d.refusal(err, append(h.absent(ctx, h.Own), offsets).Within(h.Start, h.End)...)
+			return d.refusal(err, d.absent.with(ctx, h, h.Own, offsets).Within(h.Start, h.End)...)
 		}
 		d.skipped = append(d.skipped, offsets).Within(h.Start, h.End)
 		return d.o.Replica(func(replica exec.Archive) error {

@@ -136,3 +136,16 @@ func TestResyncKeepsNoUploadedRecordOfACutTransaction(t *testing.T) {
 		})
 	}
 }
+
+func TestUploadDerivesTheOpenTransactionsThatAManifestDoesNotList(t *testing.T) {
+	l := newLeader(t, true, nil).write("")
+	l.policy.Interval, l.policy.CopyDisabled = time.Hour, true
+	l.must(l.write("A").replica.Log().Roll())
+	l.must(l.write("b").replica.Log().Roll())
+	l.write("+")
+	l.o.ObjectBytes, l.policy.CopyDisabled = 1, false
+	l.must(l.upload(t.Context(), l.now, l.policy))
+	l.manifest.Open = nil
+	l.write("").expectUploaded(2, false)
+	l.replaceVolume().expectMarker(2, "+")
+}

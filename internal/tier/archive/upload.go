@@ -106,7 +106,11 @@ func (a *Archiver) putRound(ctx context.Context, now Time, r *round) (*layout.Ma
 	}
 	r.open = openTransactions{}
 	if r.state.TombstonesRemovedBelow <= m.End { // Otherwise compaction may have removed their markers.
-		for _, t := range m.Open {
+		open, err := a.history(&m).openAtEnd(ctx)
+		if err != nil {
+			return nil, err
+		}
+		for _, t := range open {
 			r.open[t.ProducerID] = t
 		}
 	}

@@ -125,19 +125,20 @@ func (s *Service) watchBucket() {
 		for _, p := range s.all() { // Clients may be waiting for a claim.
 			s.poll(p)
 		}
-		wait := checkInterval
-		if !s.guard.Settled() {
-			wait = recheckInterval
-		}
-		if problem != nil {
-			if wait = recheckInterval; previous == nil || previous.Reason != problem.Reason {
-				s.o.Logger.Error("the bucket is not usable", "reason", problem.Reason, "error", problem.Message)
-			}
-		} else if previous != nil {
+		switch {
+		case problem != nil && (previous == nil || previous.Reason != problem.Reason):
+			s.o.Logger.Error("the bucket is not usable", "reason", problem.Reason, "error", problem.Message)
+		case problem == nil && previous != nil:
 			s.o.Logger.Info("the bucket is usable again")
 		}
-		if !s.pause(wait) {
-			return
+		// Between full checks, the guard verifies the replicas that have joined their ISR.
+		for range checkInterval / recheckInterval {
+			if !s.pause(recheckInterval) {
+				return
+			}
+			if problem != nil || s.guard.Check(s.ctx, s.o.isKeeper(s.image.Load().Image)) != nil {
+				break
+			}
 		}
 	}
 }
