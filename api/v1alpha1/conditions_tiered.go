@@ -25,6 +25,11 @@ const TopicUploadsCurrent = "UploadsCurrent"
 const (
 	// ReasonBucketVerified: the bucket is reachable, belongs to this cluster and honours conditional writes.
 	ReasonBucketVerified = "BucketVerified"
+	// ReasonDeletionsRejected: uploads work, but the store has denied a deletion in the last 2 hours, so the bucket grows.
+	ReasonDeletionsRejected = "DeletionsRejected"
+	// ReasonDeletedByNewerState: the cluster continues on older volumes without tiered records that its newer state had
+	// deleted. It is reported for 7 days.
+	ReasonDeletedByNewerState = "DeletedByNewerState"
 	// ReasonStoreUnreachable: requests to the object store time out or fail, or the bucket or its PVC does not exist.
 	// Remedy: check the store, the endpoint and the PVC.
 	ReasonStoreUnreachable = "StoreUnreachable"
@@ -96,7 +101,8 @@ func tieredRows() (rows []ConditionRow) {
 		ReasonBackupInvalid,
 	}, store...)
 
-	add(KindReplicaSet, ReplicaSetBucketAvailable, yes, ReasonBucketVerified)
+	add(KindReplicaSet, ReplicaSetBucketAvailable, yes,
+		ReasonBucketVerified, ReasonDeletionsRejected, ReasonDeletedByNewerState)
 	add(KindReplicaSet, ReplicaSetBucketAvailable, no, store...)
 	add(KindReplicaSet, ReplicaSetBucketAvailable, no, ReasonCredentialsUnavailable)
 	add(KindReplicaSet, ReplicaSetBucketAvailable, unknown, ReasonPending, ReasonHibernated)

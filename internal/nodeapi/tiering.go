@@ -130,6 +130,8 @@ type TieringReport struct {
 	// Checked is set once a broker has checked the bucket, which it repeats every 30 s. Bucket is the result.
 	Checked bool            `json:"checked,omitempty"`
 	Bucket  *TieringProblem `json:"bucket,omitempty"`
+	// DeletionsRejected is set if the store has denied a deletion in the last 2 hours.
+	DeletionsRejected bool `json:"deletionsRejected,omitempty"`
 	// MetadataBackupAtMs is the time of the last metadata that this node has uploaded, and MetadataBackup why it has failed since.
 	MetadataBackupAtMs int64           `json:"metadataBackupAtMs,omitempty"`
 	MetadataBackup     *TieringProblem `json:"metadataBackup,omitempty"`
@@ -160,6 +162,9 @@ type TieredPartition struct {
 	Restoring bool `json:"restoring,omitempty"`
 	// Missing names the records that the bucket should have by now and lacks, as in "orders-0 offsets 100-199".
 	Missing string `json:"missing,omitempty"`
+	// DeletedByNewerState names the records that the volumes expected in the bucket, but that a discarded newer state
+	// of the cluster had deleted.
+	DeletedByNewerState string `json:"deletedByNewerState,omitempty"`
 	// Behind is set if an upload is overdue, or the partition is Recovering.
 	Behind *TieringProblem `json:"behind,omitempty"`
 }

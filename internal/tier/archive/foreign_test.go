@@ -29,7 +29,11 @@ func TestDeletionsOfADiscardedHistorySpareTheLocalRecords(t *testing.T) {
 			if start := l.replica.StartOffset(); start != test.wantStart {
 				t.Fatalf("the log starts at %d, want %d", start, test.wantStart)
 			}
-			l.expectUploaded(5, true)
+			l.elect(2, false)
+			l.write("").expectUploaded(5, true)
+			if got := l.manifest.RecentlyDeletedByForeign(l.now.WallMillis); got.End() != test.wantStart {
+				t.Errorf("%v are reported as deleted, want the offsets below %d", got, test.wantStart)
+			}
 			l.must(l.readRemote(test.wantStart))
 		})
 	}

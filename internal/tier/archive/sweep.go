@@ -17,6 +17,8 @@ const (
 	sweepInterval = 24 * time.Hour
 	// recheckInterval follows a sweep that found an object missing, which an administrator may restore.
 	recheckInterval = 10 * time.Minute
+	// DeniedSweepInterval follows a sweep whose deletions the store has denied, as a write-once bucket does for a time.
+	DeniedSweepInterval = time.Hour
 	// maxSwept limits the deletions of one sweep.
 	maxSwept = 1000
 )
@@ -46,15 +48,18 @@ func (a *Archiver) sweep(ctx context.Context, now Time, _ Policy) error {
 			return err
 		}
 	}
-	for _, key := range garbage {
-		if err := a.o.Stores.Own.Delete(ctx, key); err != nil {
-			return err
-		}
+	for i := 0; i < len(garbage) && err == nil; i++ {
+		err = a.o.Stores.Own.Delete(ctx, garbage[i])
 	}
+	denied := errors.Is(err, objstore.ErrDenied)
 	switch {
-	case len(garbage) == maxSwept:
+	case err != nil && !denied:
+		return err
+	case len(garbage) == maxSwept && !denied:
 	case len(a.schedule.missing) > 0:
 		a.sweepAt = now.Monotonic.Add(recheckInterval)
+	case denied:
+		a.sweepAt = now.Monotonic.Add(DeniedSweepInterval)
 	default:
 		a.sweepAt = now.Monotonic.Add(sweepInterval)
 	}

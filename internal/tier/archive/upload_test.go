@@ -107,3 +107,17 @@ func TestReplacementMayHaveMoreAbortsThanFitAnIndex(t *testing.T) {
 		t.Errorf("the objects have %d bytes, and the log has %d", remote, local)
 	}
 }
+
+func TestWriteOnceBucketDelaysOnlyTheSweep(t *testing.T) {
+	l := newLeader(t, false, nil)
+	l.o.ObjectBytes = DefaultObjectBytes
+	l.store.Intercept = l.store.WriteOnce
+	l.write("a").write("b").settle(2 * sweepDelay)
+	l.expectProblem("")
+	l.expectUploaded(2, true)
+	l.store.Intercept = nil
+	l.settle(DeniedSweepInterval)
+	if keys := l.store.Keys(); len(keys) != 2 {
+		t.Errorf("got %v, want a manifest and its object", keys)
+	}
+}

@@ -63,6 +63,9 @@ type Manifest struct {
 	Superseded string `json:"superseded,omitempty"`
 	// Foreign is set while the manifest is of a newer state of the cluster that an administrator has discarded.
 	Foreign bool `json:"foreign,omitempty"`
+	// DeletedByForeign has the offsets that the log still had, but only in objects that a Foreign history had deleted.
+	// It is reported until KeepUntilMs.
+	DeletedByForeign Ranges `json:"deletedByForeign,omitempty"`
 	// DroppedBelow is the highest End of an earlier manifest whose records were removed on purpose. A replica may have dropped its copy.
 	DroppedBelow ident.Offset `json:"droppedBelow,omitempty"`
 }
@@ -80,6 +83,14 @@ func (m *Manifest) Keeps(e Extent, nowMs int64) bool {
 	superseder, ok := ParseName(m.Superseded)
 	writer, _ := ParseName(e.Name)
 	return ok && nowMs < m.KeepUntilMs && superseder.After(writer)
+}
+
+// RecentlyDeletedByForeign returns DeletedByForeign while it is to be reported.
+func (m *Manifest) RecentlyDeletedByForeign(nowMs int64) Ranges {
+	if nowMs >= m.KeepUntilMs {
+		return nil
+	}
+	return m.DeletedByForeign
 }
 
 // Extent is an object with records, or a page that lists such objects.

@@ -60,8 +60,11 @@ func (g *Guard) discardHistory(ctx context.Context, markers []marker) error {
 		err = metabackup.Clear(ctx, g.o.Store)
 	}
 	for _, m := range markers {
-		if err == nil && g.isForeign(m.History) {
-			err = g.o.Store.Delete(ctx, m.key)
+		if !g.isForeign(m.History) {
+			continue
+		}
+		for i := 0; i < len(m.keys) && err == nil; i++ {
+			err = g.o.Store.Delete(ctx, m.keys[i])
 		}
 	}
 	return err

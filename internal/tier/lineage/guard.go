@@ -78,8 +78,10 @@ func (g *Guard) Check(ctx context.Context, keeper bool) error {
 			return err
 		}
 		g.count = max(g.o.Volume.count, 0)
-		if i := slices.IndexFunc(markers, func(m marker) bool { return m.Directory == g.o.Directory }); i >= 0 {
-			g.count = max(g.count, markers[i].Count)
+		for _, m := range markers {
+			if m.Directory == g.o.Directory {
+				g.count = max(g.count, m.Count)
+			}
 		}
 		if err := g.checkMetadata(ctx, markers, keeper); err != nil {
 			return err

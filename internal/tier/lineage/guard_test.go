@@ -98,3 +98,19 @@ func TestFullStoreCanBeFreed(t *testing.T) {
 	}
 	must(t, g.Marking().Delete(ctx, "garbage"))
 }
+
+func TestWriteOnceBucketGetsNumberedMarkers(t *testing.T) {
+	ctx, store := t.Context(), storetest.NewMemory(time.Now)
+	store.Intercept = store.WriteOnce
+	must(t, errors.Join(store.Create(ctx, markerDir+"0", nil), store.Create(ctx, markerDir+"0.0", nil)))
+	newer := start(t, store, 0, 1)
+	must(t, errors.Join(newer.Check(ctx, true), newer.Marking().Create(ctx, "any", nil)))
+
+	older := start(t, store, 0, 2)
+	must(t, store.Create(ctx, expectAhead(t, older, true), nil))
+	store.Intercept = nil
+	must(t, older.Check(ctx, true))
+	if keys, _ := objstore.Keys(ctx, store, markerDir+"0."); len(keys) > 0 {
+		t.Errorf("the discarded markers %v remain", keys)
+	}
+}

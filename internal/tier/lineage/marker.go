@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/highwater-io/highwater/internal/kafka/terms"
@@ -32,7 +33,8 @@ type marker struct {
 	Directory ident.UUID `json:"directoryId"`
 	Count     int64      `json:"count"`
 
-	key string
+	// keys are the marker's own key, preceded by those of the numbered markers that it supersedes.
+	keys []string
 }
 
 // readMarkers returns the valid markers, the newest last.
@@ -41,16 +43,19 @@ func readMarkers(ctx context.Context, store objstore.Store) (markers []marker, e
 	if err != nil {
 		return nil, err
 	}
-	for _, key := range keys {
-		body, err := store.Get(ctx, key, 0, maxMarkerBytes)
+	first := 0
+	for i, key := range keys {
+		broker, _, numbered := strings.Cut(key, ".")
+		if numbered && i+1 < len(keys) && strings.HasPrefix(keys[i+1], broker+".") {
+			continue
+		}
+		m := marker{keys: keys[first : i+1]}
+		first = i + 1
+		data, err := objstore.Read(ctx, store, key, maxMarkerBytes)
 		if err != nil {
 			return nil, err
 		}
-		data, err := io.ReadAll(body)
-		if err := errors.Join(err, body.Close()); err != nil {
-			return nil, err
-		}
-		if m := (marker{key: key}); json.Unmarshal(data, &m) == nil {
+		if json.Unmarshal(data, &m) == nil {
 			markers = append(markers, m)
 		}
 	}
@@ -86,7 +91,11 @@ func (g *Guard) mark(ctx context.Context) error {
 		return err
 	}
 	key := fmt.Sprintf("%s%d", markerDir, g.o.NodeID)
-	if err := g.o.Store.Put(ctx, key, bytes.NewReader(data), int64(len(data))); err != nil {
+	err = g.o.Store.Put(ctx, key, bytes.NewReader(data), int64(len(data)))
+	if errors.Is(err, objstore.ErrDenied) { // A write-once bucket needs a new key for each marker.
+		err = g.o.Store.Create(ctx, fmt.Sprintf("%s.%020d", key, m.Offset), data)
+	}
+	if err != nil && !errors.Is(err, objstore.ErrExists) {
 		return fmt.Errorf("write %s: %w", key, err)
 	}
 	g.markAt = now.Add(markInterval)

@@ -171,3 +171,16 @@ func FuzzDecode(f *testing.F) {
 		}
 	})
 }
+
+func TestWriteOnceBucketTakesUploadsAndIsPrunedLater(t *testing.T) {
+	store := storetest.NewMemory(time.Now)
+	store.Intercept = store.WriteOnce
+	for offset := range ident.Offset(maxListed + 10) {
+		upload(t, store, offset+1, 1)
+	}
+	store.Intercept = nil
+	upload(t, store, 1000, 1)
+	if keys := store.Keys(); len(keys) != kept {
+		t.Errorf("%d snapshots remain, want %d", len(keys), kept)
+	}
+}

@@ -18,7 +18,7 @@ const (
 	snapshotDir = "metadata/snapshots/"
 	// kept is how many snapshots survive an upload. The older ones replace a corrupt newest one.
 	kept = 5
-	// maxListed bounds the objects that one call reads or deletes.
+	// maxListed bounds the objects that one call reads.
 	maxListed = 100
 )
 
@@ -34,7 +34,7 @@ func (b Backup) name() string {
 	return name(offset, b.AtMs)
 }
 
-// Upload stores a committed image, and deletes all but the newest snapshots.
+// Upload stores a committed image, and tries to delete all but the newest snapshots.
 func Upload(ctx context.Context, store objstore.Store, image *metadata.Image, clusterID ident.UUID, nowMs int64) error {
 	b := Backup{Image: image, ClusterID: clusterID, AtMs: nowMs}
 	data, err := b.encode()
@@ -45,7 +45,8 @@ func Upload(ctx context.Context, store objstore.Store, image *metadata.Image, cl
 	if err := store.Create(ctx, snapshotDir+b.name(), data); err != nil && !errors.Is(err, objstore.ErrExists) {
 		return fmt.Errorf("upload the metadata: %w", err)
 	}
-	return prune(ctx, store, snapshotDir, kept)
+	_ = prune(ctx, store, snapshotDir, kept) // The backup is stored, and the next upload prunes again.
+	return nil
 }
 
 // Latest returns the valid snapshot with the highest offset, or ErrNoBackup. It skips a corrupt one, but not one that the store
@@ -104,7 +105,7 @@ func read(ctx context.Context, store objstore.Store, object objstore.Object) (Ba
 // list returns the newest snapshots in a directory, the oldest of them first.
 func list(ctx context.Context, store objstore.Store, dir, namePrefix string) (objects []objstore.Object, err error) {
 	err = store.List(ctx, dir+namePrefix, func(o objstore.Object) bool {
-		if parent, base := path.Split(o.Key); parent == dir && namePattern.MatchString(base) {
+		if isSnapshot(dir, o.Key) {
 			objects = append(objects[max(0, len(objects)+1-maxListed):], o)
 		}
 		return true
@@ -115,15 +116,22 @@ func list(ctx context.Context, store objstore.Store, dir, namePrefix string) (ob
 	return objects, nil
 }
 
+// prune deletes the oldest snapshots first, because a write-once bucket releases them in that order.
 func prune(ctx context.Context, store objstore.Store, dir string, keep int) error {
-	objects, err := list(ctx, store, dir, "")
+	keys, err := objstore.Keys(ctx, store, dir)
 	if err != nil {
-		return err
+		return fmt.Errorf("list %s: %w", dir, err)
 	}
-	for _, o := range objects[:max(0, len(objects)-keep)] {
-		if err := store.Delete(ctx, o.Key); err != nil {
-			return fmt.Errorf("delete %s: %w", o.Key, err)
+	keys = slices.DeleteFunc(keys, func(key string) bool { return !isSnapshot(dir, key) })
+	for _, key := range keys[:max(0, len(keys)-keep)] {
+		if err := store.Delete(ctx, key); err != nil {
+			return fmt.Errorf("delete %s: %w", key, err)
 		}
 	}
 	return nil
+}
+
+func isSnapshot(dir, key string) bool {
+	parent, base := path.Split(key)
+	return parent == dir && namePattern.MatchString(base)
 }

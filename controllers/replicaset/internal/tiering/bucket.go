@@ -98,10 +98,42 @@ func (in Input) availability() finding {
 		case c.problem != nil:
 			return failed(hwv1alpha1.ReasonStoreUnreachable, "%s: %s: %s", c.broker, c.problem.Reason, c.problem.Message)
 		}
-		result = finding{metav1.ConditionTrue, hwv1alpha1.ReasonBucketVerified, "the cluster owns " + bucket.Location()}
+		result.status = metav1.ConditionTrue
+	}
+	if result.status == metav1.ConditionTrue {
+		result = in.usable(bucket)
 	}
 	if !in.allAsked() { // The broker with the stored problem may be among the others.
 		return in.stored(condition, result)
 	}
 	return result
+}
+
+// usable describes a bucket that has passed its checks.
+func (in Input) usable(bucket *hwv1alpha1.Bucket) finding {
+	var deleted []string
+	rejected := false
+	for _, t := range in.Reports {
+		if t.Report == nil {
+			continue
+		}
+		rejected = rejected || t.Report.DeletionsRejected
+		for _, p := range t.Report.Partitions {
+			if p.DeletedByNewerState != "" {
+				deleted = append(deleted, p.DeletedByNewerState)
+			}
+		}
+	}
+	f := finding{metav1.ConditionTrue, hwv1alpha1.ReasonBucketVerified, "the cluster owns " + bucket.Location()}
+	if rejected {
+		f.reason = hwv1alpha1.ReasonDeletionsRejected
+		f.message += "; the store denies deletions, so expired records and deleted topics stay: " +
+			"allow them, unless the bucket is meant to be write-once"
+	}
+	if len(deleted) > 0 {
+		slices.Sort(deleted)
+		f.reason = hwv1alpha1.ReasonDeletedByNewerState
+		f.message += "; the discarded newer state had deleted " + nodeapi.JoinRanges(slices.Compact(deleted))
+	}
+	return f
 }

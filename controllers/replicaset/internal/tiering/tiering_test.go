@@ -424,3 +424,12 @@ func TestARecentRecoveryPointDoesNotHideMissingRecordsOrOldVolumes(t *testing.T)
 	leader("", nil)
 	w.expect(current, hwv1alpha1.ReasonUpToDate, "")
 }
+
+func TestAUsableBucketReportsWhatItKeepsAndWhatANewerStateDeleted(t *testing.T) {
+	w := backupWorld(t)
+	w.report(0, nodeapi.TieringReport{Checked: true, DeletionsRejected: true})
+	w.expect(hwv1alpha1.ReplicaSetBucketAvailable, hwv1alpha1.ReasonDeletionsRejected, "write-once")
+	deleted := []nodeapi.TieredPartition{{TopicID: topicID, DeletedByNewerState: "t-0 offsets 0-4"}}
+	w.report(0, nodeapi.TieringReport{Checked: true, Partitions: deleted})
+	w.expect(hwv1alpha1.ReplicaSetBucketAvailable, hwv1alpha1.ReasonDeletedByNewerState, "t-0 offsets 0-4")
+}

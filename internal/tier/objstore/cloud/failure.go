@@ -56,7 +56,8 @@ func responseFailure(status int, code string) *failure {
 	}
 	switch {
 	case status == http.StatusUnauthorized, status == http.StatusForbidden,
-		code == "ExpiredToken", code == "InvalidToken", code == "TokenRefreshRequired":
+		code == "ExpiredToken", code == "InvalidToken", code == "TokenRefreshRequired",
+		code == "BlobImmutableDueToPolicy", code == "BlobImmutableDueToLegalHold":
 		f.kind = objstore.ErrDenied
 	case status >= http.StatusInternalServerError:
 		f.transient = status != http.StatusNotImplemented

@@ -57,6 +57,14 @@ func (m *Memory) Keys() []string {
 	return slices.Sorted(maps.Keys(m.objects))
 }
 
+// WriteOnce is an Intercept that denies deletions and overwrites, as a bucket's retention policy does.
+func (m *Memory) WriteOnce(op Op, key string, do func() error) error {
+	if op == OpDelete || op == OpPut && slices.Contains(m.Keys(), key) {
+		return objstore.ErrDenied
+	}
+	return do()
+}
+
 // Corrupt inverts 1 byte of an object. It panics if that byte does not exist.
 func (m *Memory) Corrupt(key string, position int64) {
 	m.mu.Lock()

@@ -177,7 +177,11 @@ func (i *Importer) cleanUp(ctx context.Context) bool {
 	i.problem.Store(nil)
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	return i.options.Claim(ctx) == nil && metabackup.Unpin(ctx, i.options.Own) == nil
+	if i.options.Claim(ctx) != nil {
+		return false
+	}
+	err := metabackup.Unpin(ctx, i.options.Own)
+	return err == nil || errors.Is(err, objstore.ErrDenied) // A write-once bucket keeps them.
 }
 
 func problemOf(err error) *nodeapi.TieringProblem {

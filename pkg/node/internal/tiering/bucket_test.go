@@ -142,3 +142,17 @@ func TestRequestFailsWhenItStallsAndNotWhileItIsSlow(t *testing.T) {
 		}
 	})
 }
+
+func TestRejectedDeletionIsReportedForAWhile(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newHarness(t)
+		h.store.Intercept = h.store.WriteOnce
+		h.upload(ident.UUID{2}, 0, 3, 100)
+		for _, want := range []bool{true, true, false} {
+			if got := h.Report().DeletionsRejected; got != want {
+				t.Errorf("got %t, want %t", got, want)
+			}
+			virtualtime.Sleep(time.Hour)
+		}
+	})
+}

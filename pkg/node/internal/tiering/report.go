@@ -17,6 +17,7 @@ func (s *Service) Report() nodeapi.TieringReport {
 	if s.o.isKeeper(s.image.Load().Image) {
 		report.MetadataBackup = s.keeper.backupProblem.Load()
 	}
+	report.DeletionsRejected = s.deletions.rejectedRecently()
 	s.mu.RLock()
 	report.Checked, report.Bucket = s.checked, s.problem
 	s.mu.RUnlock()
@@ -29,6 +30,10 @@ func (s *Service) Report() nodeapi.TieringReport {
 			TopicID: p.id.Topic, Index: p.id.Index, LeaderEpoch: p.epoch, Tiered: status.Tiered, UploadedEnd: status.UploadedEnd,
 			RemoteBytes: status.RemoteBytes, CompleteAtMs: status.CompleteAtMs, Restoring: status.Restoring,
 			Missing: archive.Describe(p.topic, p.id.Index, status.Missing...),
+		}
+		if history, known := p.archiver.History(); known {
+			deleted := history.RecentlyDeletedByForeign(s.o.Clock.WallMillis())
+			entry.DeletedByNewerState = archive.Describe(p.topic, p.id.Index, deleted...)
 		}
 		var local *log.Log
 		if s.o.Replicas.Archive(p.id, p.epoch, func(a exec.Archive) error { local = a.Log(); return nil }) != nil {

@@ -66,9 +66,10 @@ type Options struct {
 // Service is a broker's use of the bucket. It is safe for concurrent use.
 type Service struct {
 	// o.Own updates the broker's marker before each change. unmarked is the same store without that.
-	o        Options
-	unmarked objstore.Store
-	guard    *lineage.Guard
+	o         Options
+	unmarked  objstore.Store
+	deletions *watchedDeletions
+	guard     *lineage.Guard
 	// ctx ends with Run, which then waits for running.
 	ctx     context.Context
 	cancel  context.CancelFunc
@@ -112,7 +113,8 @@ func New(o Options) *Service {
 		Now: o.Clock.Now, Image: func() *metadata.Image { return s.image.Load().Image },
 		LogWins: s.logWins, Replica: o.History,
 	})
-	s.unmarked, s.o.Own = o.Own, s.guard.Marking()
+	s.deletions = &watchedDeletions{Store: s.guard.Marking(), clock: o.Clock}
+	s.unmarked, s.o.Own = o.Own, s.deletions
 	s.keeper, s.invalidLog.Interval = newKeeper(&s.o), 10*time.Second
 	s.image.Store(&observedImage{Image: metadata.Empty()})
 	return s
