@@ -236,5 +236,7 @@ var _ = Describe("A User", func() {
 		Eventually(f.aclsOf).WithArguments("User:gone").Should(BeEmpty())
 		Expect(f.credentialOf("gone")).To(BeNil())
 		Expect(f.aclsOf(kept.Principal())).To(Equal([]string{"grant", "kept"}))
+		Eventually(f.events).WithArguments(ctx, hwv1alpha1.KindReplicaSet, "logs", hwv1alpha1.EventAccessWithoutUser).
+			Should(ContainElement(ContainSubstring("had access until now")))
 	})
 })

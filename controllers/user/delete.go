@@ -71,19 +71,18 @@ func (r *Reconciler) removeOrphan(ctx context.Context, o *observed) error {
 	if !o.reachable() || o.outdated || len(missing) == 0 {
 		return nil
 	}
-	subject := "deleted User " + missing[0].String()
+	subject, gone := "deleted User "+missing[0].String(), len(o.deleted) == 0
 	for _, h := range missing {
 		namespace := cmp.Or(h.namespace, o.set.Namespace)
 		_, granted := tenancy.For(o.set, namespace)
 		rejected := !granted || slices.ContainsFunc(o.denied, func(d denial) bool { return d.user.UID == h.uid })
 		// The bucket does not have spec.tenants either, which may still be added.
 		if delay := r.restores.delay(time.Now(), o.set, h); delay > 0 && (!rejected || !granted && restoresBucket(o.set)) {
-			log.FromContext(ctx).Info("keeping the access of a missing User, which may still be restored", "user", h.String(), "for", delay.Round(time.Second).String())
 			o.recheckAfter(delay)
-			return nil
+			return r.events.Write(ctx, hwv1alpha1.KindReplicaSet, o.set, o.awaitedUserEvent(h))
 		}
 		if rejected {
-			subject = "rejected User " + h.String()
+			subject, gone = "rejected User "+h.String(), false
 			continue
 		}
 		u := &hwv1alpha1.User{}
@@ -96,7 +95,14 @@ func (r *Reconciler) removeOrphan(ctx context.Context, o *observed) error {
 			return nil // The watch delivers it.
 		}
 	}
-	events, _ := o.revoke(ctx, subject)
+	events, revoked := o.revoke(ctx, subject)
+	if revoked && gone {
+		events = append(events, report.Event{
+			Reason: hwv1alpha1.EventAccessWithoutUser, Warning: true, Key: events[0].Key + o.principal,
+			Message: fmt.Sprintf("%s had access until now although User %s does not exist; "+
+				"check whether it has used that", o.principal, missing[0]),
+		})
+	}
 	return r.events.Write(ctx, hwv1alpha1.KindReplicaSet, o.set, events...)
 }
 
