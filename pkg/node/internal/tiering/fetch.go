@@ -6,6 +6,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/tier/archive"
 	"github.com/highwater-io/highwater/internal/tier/layout"
+	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/buffer"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
@@ -19,6 +20,8 @@ const (
 	pageBytes = layout.PageExtents * 128
 	// responseShare is the part of the cache that one response may hold.
 	responseShare = 4
+	// maxEmptyBytes bounds the search for a record.
+	maxEmptyBytes = 1000 * batch.HeaderSize
 )
 
 // Query is a consumer's read of records that only the bucket has.
@@ -46,11 +49,45 @@ type Records struct {
 }
 
 // Fetch returns what the cache has, and loads what the reader needs next. It does not block.
-func (s *Service) Fetch(q Query) (r Records) {
+//
+// As in a local read, the empty batches that compaction leaves count as part of the next batch, because KafkaJS does not
+// advance past them. If that one is still loading, such a client gets it when it repeats the fetch.
+func (s *Service) Fetch(q Query) Records {
+	r, next := s.fetchBlocks(q)
+	for q.MinOne && r.Bytes < maxEmptyBytes && onlyEmpty(r.Batches) && next < q.Below {
+		empty := Records{Batches: [][]byte{slices.Concat(r.Batches...)}, Bytes: r.Bytes, Aborts: r.Aborts, Release: func() {}}
+		r.Release()
+		q.From, q.MaxBytes = next, 0
+		if r, next = s.fetchBlocks(q); r.Bytes == 0 {
+			return empty
+		}
+		r.Batches = append(empty.Batches, r.Batches...)
+		r.Bytes += empty.Bytes
+		r.Aborts = append(empty.Aborts, slices.DeleteFunc(r.Aborts, func(a log.Abort) bool { return a.First < q.From })...)
+	}
+	return r
+}
+
+// onlyEmpty reports whether there are batches, and none has a record.
+func onlyEmpty(runs [][]byte) bool {
+	for _, run := range runs {
+		for len(run) > 0 {
+			one, rest, _, err := batch.Next(run)
+			if err != nil || len(one) > batch.HeaderSize {
+				return false
+			}
+			run = rest
+		}
+	}
+	return len(runs) > 0
+}
+
+// fetchBlocks returns cached batches of one object, and the offset after them.
+func (s *Service) fetchBlocks(q Query) (r Records, end ident.Offset) {
 	history, known := s.history(q.Partition)
 	full := q.Held >= s.cache.quota.Capacity()/responseShare || q.MaxBytes <= 0 && !q.MinOne
 	if !known || full || q.From < history.Start || q.From >= history.End {
-		return r
+		return r, q.From
 	}
 	reader := reader{Service: s, history: history, query: q}
 	at, blocks := reader.pinBlocks()
@@ -73,14 +110,14 @@ func (s *Service) Fetch(q Query) (r Records) {
 	}
 	if r.Bytes == 0 {
 		s.cache.release(blocks, 0)
-		return r
+		return r, q.From
 	}
 	for _, it := range blocks {
 		r.Held += it.bytes
 	}
 	r.Aborts = layout.Overlapping(at.index.Aborts, q.From, selection.From)
 	r.Release = func() { s.cache.release(blocks, spent) }
-	return r
+	return r, selection.From
 }
 
 // reader is one Fetch.

@@ -316,3 +316,19 @@ func TestOutageGivesEmptyResponsesAndFewRequests(t *testing.T) {
 		}
 	})
 }
+
+func TestEmptyBatchesComeWithTheNextRecord(t *testing.T) {
+	for _, size := range []int{500, 2 * layout.BlockBytes} {
+		synctest.Test(t, func(t *testing.T) {
+			h := newHarness(t)
+			c := h.consumer(h.uploadSizes(ident.UUID{2}, 0, 0, 0, size, size), 100)
+			c.fetch().Release()
+			synctest.Wait()
+			r := c.fetch()
+			defer r.Release()
+			if r.Bytes < size+3*batch.HeaderSize || r.Bytes > 2*size || len(slices.Concat(r.Batches...)) != r.Bytes {
+				t.Errorf("got %d bytes, want 2 empty batches and a record of %d", r.Bytes, size)
+			}
+		})
+	}
+}

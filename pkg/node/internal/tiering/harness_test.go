@@ -3,6 +3,7 @@ package tiering
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -75,15 +76,23 @@ func (h *harness) must(err error) {
 // upload adds a partition with one batch at each offset, all of them in the bucket.
 func (h *harness) upload(topic ident.UUID, index int32, batches, batchBytes int) ident.TopicPartition {
 	h.t.Helper()
+	return h.uploadSizes(topic, index, slices.Repeat([]int{batchBytes}, batches)...)
+}
+
+// uploadSizes is upload with a size for each batch. One of size 0 has no record.
+func (h *harness) uploadSizes(topic ident.UUID, index int32, sizes ...int) ident.TopicPartition {
+	h.t.Helper()
 	id := ident.TopicPartition{Topic: topic, Index: index}
 	replica, _, err := exec.OpenPartition(exec.PartitionConfig{FS: vfs.NewMem(), Dir: "/p", ID: id, Cluster: h})
 	h.must(err)
 	h.replicas[id] = replica
 	replica.SetTiering(0, exec.Tiering{Enabled: true})
 	replica.ApplyMetadata(0, replication.MetadataChanged{Replicas: []ident.NodeID{0}, ISR: []ident.NodeID{0}, MinISR: 1})
-	for range batches {
+	for _, size := range sizes {
 		b := batch.NewBuilder(0, 0, 1)
-		b.AppendAt(1, nil, []byte(strings.Repeat("x", batchBytes)))
+		if size > 0 {
+			b.AppendAt(1, nil, []byte(strings.Repeat("x", size)))
+		}
 		replica.ProduceAsCoordinator(0, replication.Produce{Acks: 1}, b.Build())
 	}
 	p, policy := h.newPartition(&observedImage{offset: 100}, "orders", id, 0), archive.Policy{Retention: log.Limits{Ms: -1, Bytes: -1}}
@@ -91,8 +100,8 @@ func (h *harness) upload(topic ident.UUID, index int32, batches, batchBytes int)
 	for work := p.archiver.Poll(h.now(), policy); work != archive.Idle; work = p.archiver.Poll(h.now(), policy) {
 		h.must(p.archiver.Step(h.t.Context(), h.now(), policy, work))
 	}
-	if end := p.archiver.Status().UploadedEnd; end != ident.Offset(batches) {
-		h.t.Fatalf("uploaded %d of %d batches", end, batches)
+	if end := p.archiver.Status().UploadedEnd; end != ident.Offset(len(sizes)) {
+		h.t.Fatalf("uploaded %d of %d batches", end, len(sizes))
 	}
 	return id
 }
