@@ -118,7 +118,7 @@ func (in Input) usable(bucket *hwv1alpha1.Bucket) finding {
 			continue
 		}
 		rejected = rejected || t.Report.DeletionsRejected
-		for _, p := range t.Report.Partitions {
+		for _, p := range t.Partitions {
 			if p.DeletedByNewerState != "" {
 				deleted = append(deleted, p.DeletedByNewerState)
 			}
