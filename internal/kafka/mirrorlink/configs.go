@@ -36,7 +36,7 @@ func valid(name, value string) bool {
 func Translate(source map[string]string) (configs map[string]string, replaced []string) {
 	configs = map[string]string{}
 	for _, name := range FollowedConfigs() {
-		value, set := source[name]
+		value, set := effective(source, name)
 		if !set {
 			continue
 		}
@@ -60,6 +60,21 @@ func Translate(source map[string]string) (configs map[string]string, replaced []
 		replaced = append(replaced, topicconfig.MaxCompactionLagMs)
 	}
 	return configs, replaced
+}
+
+// TimestampDifferenceConfig limits timestamps in both directions in Kafka 3.
+const TimestampDifferenceConfig = "message.timestamp.difference.max.ms"
+
+// effective returns the value that the source applies. Kafka 3 falls back on TimestampDifferenceConfig for a limit that
+// is at its default, or that it does not know yet.
+func effective(source map[string]string, name string) (value string, set bool) {
+	value, set = source[name]
+	difference, known := source[TimestampDifferenceConfig]
+	isLimit := name == topicconfig.MessageTimestampAfterMaxMs || name == topicconfig.MessageTimestampBeforeMaxMs
+	if isLimit && known && (!set || value == mostLenient(name)) {
+		return difference, true
+	}
+	return value, set
 }
 
 // mostLenient returns the value of a followed config that sets no limit, or the default if the config is not a limit.

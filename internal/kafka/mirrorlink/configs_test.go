@@ -24,6 +24,10 @@ func TestTranslateKeepsAtLeastWhatTheSourceKeeps(t *testing.T) {
 		{configs{"max.message.bytes": "4294967295"}, configs{"max.message.bytes": "2147483647"}, "max.message.bytes"},
 		{configs{"compression.type": "brotli"}, configs{"compression.type": "producer"}, "compression.type"},
 		{
+			configs{"message.timestamp.difference.max.ms": unlimited, "message.timestamp.before.max.ms": "5"},
+			configs{"message.timestamp.after.max.ms": unlimited, "message.timestamp.before.max.ms": "5"}, "",
+		},
+		{
 			configs{"cleanup.policy": "", "retention.ms": "5"},
 			configs{"cleanup.policy": "delete", "retention.ms": "-1", "retention.bytes": "-1"}, "cleanup.policy",
 		},

@@ -56,7 +56,7 @@ func (s *Service) Source(ctx context.Context, name string) (nodeapi.MirrorSource
 func describeRequest(topics []string) kmsg.Request {
 	request := kmsg.NewPtrDescribeConfigsRequest()
 	configs := slices.Concat(mirrorlink.FollowedConfigs(), mirrorlink.TieringConfigs(),
-		[]string{mirrorlink.UpstreamConfigName})
+		[]string{mirrorlink.UpstreamConfigName, mirrorlink.TimestampDifferenceConfig})
 	for _, name := range topics {
 		request.Resources = append(request.Resources, kmsg.DescribeConfigsRequestResource{
 			ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: name, ConfigNames: configs,
