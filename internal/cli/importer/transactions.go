@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
 )
 
 // Limits of the durations in the ReplicaSet's spec.transactions.
@@ -19,8 +21,8 @@ var transactionLimits = []struct {
 	config, field string
 	byDefault     time.Duration
 }{
-	{"transaction.max.timeout.ms", "maxTimeout", 15 * time.Minute},
-	{"transactional.id.expiration.ms", "idExpiration", 7 * 24 * time.Hour},
+	{brokerconfig.TransactionMaxTimeout, "maxTimeout", brokerconfig.DefaultTransactionMaxTimeout},
+	{brokerconfig.TransactionalIDExpiration, "idExpiration", brokerconfig.DefaultTransactionalIDExpiration},
 }
 
 // reportTransactionLimits names the values that the ReplicaSet needs in order to match the brokers' configs.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -38,6 +39,13 @@ const (
 	ReplicaLagTimeMax         = "replica.lag.time.max.ms"
 	TransactionMaxTimeout     = "transaction.max.timeout.ms"
 	TransactionalIDExpiration = "transactional.id.expiration.ms"
+)
+
+// Kafka's defaults of TransactionMaxTimeout and TransactionalIDExpiration. Unlike the rows of settings, both travel in
+// node.yaml: 0.3.0 reads them only there, and would otherwise delete transactional ids early after a rollback.
+const (
+	DefaultTransactionMaxTimeout     = 15 * time.Minute
+	DefaultTransactionalIDExpiration = 7 * 24 * time.Hour
 )
 
 // fields has the ranges of the spec's fields.

@@ -49,8 +49,10 @@ func (q Query) Cluster(image *metadata.Image, defaults topicconfig.Defaults) []E
 func (q Query) Broker(image *metadata.Image, id ident.NodeID, defaults topicconfig.Defaults, static []Static) []Entry {
 	broker, cluster := dynamic(image, id)
 	static = slices.Clip(static)
-	for name, s := range groupSettings {
-		static = append(static, Int(name, s.byDefault, s.byDefault, s.doc).As(s.kind))
+	for name, s := range settings {
+		if s.scope != hiddenScope && !slices.ContainsFunc(static, func(own Static) bool { return own.Name == name }) {
+			static = append(static, NodeDefault(name, s.byDefault))
+		}
 	}
 	entries := append(topicDefaults(topicconfig.Set{Broker: broker.Get, Cluster: cluster.Get}, defaults), staticEntries(static)...)
 	return q.filter(overlay(overlay(entries, cluster, kmsg.ConfigSourceDynamicDefaultBrokerConfig), broker, kmsg.ConfigSourceDynamicBrokerConfig))
@@ -61,7 +63,7 @@ func (q Query) Group(image *metadata.Image, name string) []Entry {
 	groups, own := GroupsIn(image), image.Config(metadata.ResourceGroup, name)
 	var entries []Entry
 	for _, c := range groupConfigs {
-		s := groupSettings[c.byDefault]
+		s := settings[c.byDefault]
 		e := Entry{Name: c.name, ConfigType: s.kind, Documentation: &s.doc}
 		override(&e, c.byDefault, strconv.FormatInt(s.byDefault, 10), kmsg.ConfigSourceDefaultConfig)
 		if value, set := stored(c.byDefault, groups.Cluster); set {
@@ -144,6 +146,12 @@ func staticEntries(static []Static) []Entry {
 		entries = append(entries, e)
 	}
 	return entries
+}
+
+// NodeDefault returns a live setting with the value that applies while the metadata log has none.
+func NodeDefault(name string, value int64) Static {
+	s := settings[name]
+	return Int(name, value, s.byDefault, s.doc).As(s.kind)
 }
 
 // Int returns a setting of type INT.

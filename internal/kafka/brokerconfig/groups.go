@@ -47,17 +47,10 @@ func GroupsIn(image *metadata.Image) Groups {
 
 // IsGroupSetting reports whether a broker config belongs to the group coordinator.
 func IsGroupSetting(name string) bool {
-	_, ok := groupSettings[name]
-	return ok
+	return settings[name].scope == groupScope
 }
 
-func (g Groups) number(name string) int64 {
-	if value, set := stored(name, g.Cluster); set {
-		n, _ := parseNumber(value)
-		return n
-	}
-	return groupSettings[name].byDefault
-}
+func (g Groups) number(name string) int64 { return number(name, g.Cluster) }
 
 // GroupTiming is group.Timing.
 type GroupTiming struct {

@@ -35,49 +35,104 @@ const (
 	maxConsumerHeartbeat  = "group.consumer.max.heartbeat.interval.ms"
 )
 
+// scope is where a setting can be set, and when DescribeConfigs lists it.
+type scope int
+
+const (
+	// brokerScope settings can be set for the cluster and for one broker.
+	brokerScope scope = iota + 1
+	// hiddenScope is brokerScope for a setting that DescribeConfigs lists only while it is set.
+	hiddenScope
+	// groupScope settings can be set only for the cluster, because a coordinator moves between brokers. Kafka needs a
+	// restart to change them.
+	groupScope
+)
+
 // setting is a config that the metadata log can store, other than a topic default.
 type setting struct {
 	valueType
-	doc string
-}
-
-// brokerSettings can differ between brokers. Their defaults come from the node's configuration.
-var brokerSettings = map[string]setting{
-	CleanerBackoff:       {longFrom(0), "The interval between searches for logs to compact. It is at least 100 ms and at most 1 hour."},
-	CleanerRate:          {valueType{kind: kmsg.ConfigTypeDouble, min: 1}, "Bytes per second that compaction reads and writes. It is at least 64 KiB."},
-	ProducerIDExpiration: {intFrom(1), "How long a partition remembers an idle producer."},
-	FollowerRate:         {longFrom(0), "Bytes per second that a broker fetches for the lagging replicas in follower.replication.throttled.replicas."},
-	LeaderRate:           {longFrom(0), "Bytes per second that a broker sends to lagging followers of the replicas in leader.replication.throttled.replicas."},
-}
-
-// groupSettings exist only as cluster defaults, because a group moves between brokers. Kafka needs a restart to change them.
-var groupSettings = map[string]struct {
-	setting
+	scope     scope
 	byDefault int64
-}{
-	OffsetsRetention:      {setting{intFrom(1), "How long unused offsets are kept."}, 10_080},
-	offsetsRetentionCheck: {setting{valueType{kmsg.ConfigTypeLong, 100, math.MaxInt32}, "The interval between checks for expired offsets."}, 600_000},
-	initialRebalanceDelay: {setting{intFrom(0), "How long an empty classic group waits for more members."}, 3000},
-	minClassicSession:     {setting{intFrom(0), "The shortest session timeout of a classic member."}, 6000},
-	maxClassicSession:     {setting{intFrom(1), "The longest session timeout of a classic member."}, 1_800_000},
-	consumerSession:       {setting{intFrom(1), "The session timeout of the consumer protocol."}, 45_000},
-	minConsumerSession:    {setting{intFrom(1), "The lowest consumer.session.timeout.ms of a group."}, 45_000},
-	maxConsumerSession:    {setting{intFrom(1), "The highest consumer.session.timeout.ms of a group."}, 60_000},
-	consumerHeartbeat:     {setting{intFrom(1), "The heartbeat interval of the consumer protocol."}, 5000},
-	minConsumerHeartbeat:  {setting{intFrom(1), "The lowest consumer.heartbeat.interval.ms of a group."}, 5000},
-	maxConsumerHeartbeat:  {setting{intFrom(1), "The highest consumer.heartbeat.interval.ms of a group."}, 15_000},
+	doc       string
+}
+
+// settings has a row for each live setting. With a row, spec.config and Kafka's tools can set it, DescribeConfigs
+// reports it, a restore keeps it, and Number reads it.
+var settings = map[string]setting{
+	CleanerBackoff: {
+		longFrom(0), brokerScope, 15_000,
+		"The interval between searches for logs to compact. It is at least 100 ms and at most 1 hour.",
+	},
+	CleanerRate: {
+		valueType{kind: kmsg.ConfigTypeDouble, min: 1}, brokerScope, Unlimited,
+		"Bytes per second that compaction reads and writes. It is at least 64 KiB.",
+	},
+	ProducerIDExpiration: {
+		intFrom(1), brokerScope, 86_400_000,
+		"How long a partition remembers an idle producer.",
+	},
+	FollowerRate: {
+		longFrom(0), hiddenScope, Unlimited,
+		"Bytes per second that a broker fetches for the lagging replicas in follower.replication.throttled.replicas.",
+	},
+	LeaderRate: {
+		longFrom(0), hiddenScope, Unlimited,
+		"Bytes per second that a broker sends to lagging followers of the replicas in " +
+			"leader.replication.throttled.replicas.",
+	},
+	OffsetsRetention: {
+		intFrom(1), groupScope, 10_080,
+		"How long unused offsets are kept.",
+	},
+	offsetsRetentionCheck: {
+		valueType{kmsg.ConfigTypeLong, 100, math.MaxInt32}, groupScope, 600_000,
+		"The interval between checks for expired offsets.",
+	},
+	initialRebalanceDelay: {
+		intFrom(0), groupScope, 3000,
+		"How long an empty classic group waits for more members.",
+	},
+	minClassicSession: {
+		intFrom(0), groupScope, 6000,
+		"The shortest session timeout of a classic member.",
+	},
+	maxClassicSession: {
+		intFrom(1), groupScope, 1_800_000,
+		"The longest session timeout of a classic member.",
+	},
+	consumerSession: {
+		intFrom(1), groupScope, 45_000,
+		"The session timeout of the consumer protocol.",
+	},
+	minConsumerSession: {
+		intFrom(1), groupScope, 45_000,
+		"The lowest consumer.session.timeout.ms of a group.",
+	},
+	maxConsumerSession: {
+		intFrom(1), groupScope, 60_000,
+		"The highest consumer.session.timeout.ms of a group.",
+	},
+	consumerHeartbeat: {
+		intFrom(1), groupScope, 5000,
+		"The heartbeat interval of the consumer protocol.",
+	},
+	minConsumerHeartbeat: {
+		intFrom(1), groupScope, 5000,
+		"The lowest consumer.heartbeat.interval.ms of a group.",
+	},
+	maxConsumerHeartbeat: {
+		intFrom(1), groupScope, 15_000,
+		"The highest consumer.heartbeat.interval.ms of a group.",
+	},
 }
 
 // lookupSetting includes the configs that are stored without effect.
 func lookupSetting(name string) (setting, bool) {
-	if s, ok := brokerSettings[name]; ok {
+	if s, ok := settings[name]; ok {
 		return s, true
 	}
-	if s, ok := groupSettings[name]; ok {
-		return s.setting, true
-	}
 	if t, ok := dynamicWithoutEffect[name]; ok {
-		return setting{t, "Has no effect: " + whyWithoutEffect(name) + "."}, true
+		return setting{valueType: t, scope: hiddenScope, doc: "Has no effect: " + whyWithoutEffect(name) + "."}, true
 	}
 	return setting{}, false
 }
@@ -93,7 +148,24 @@ func stored(name string, sources ...topicconfig.Get) (string, bool) {
 	return "", false
 }
 
-// Duration returns CleanerBackoff or ProducerIDExpiration of a broker: its own, else the cluster default, else fallback.
+// Number returns an integer setting of a broker: its own value, else the cluster's, else the default of its row.
+func Number(image *metadata.Image, id ident.NodeID, name string) int64 {
+	broker, cluster := dynamic(image, id)
+	if IsGroupSetting(name) {
+		return number(name, cluster.Get)
+	}
+	return number(name, broker.Get, cluster.Get)
+}
+
+func number(name string, sources ...topicconfig.Get) int64 {
+	if value, set := stored(name, sources...); set {
+		n, _ := parseNumber(value)
+		return n
+	}
+	return settings[name].byDefault
+}
+
+// Duration is Number for a setting in milliseconds whose default, fallback, comes from the node's configuration.
 func Duration(image *metadata.Image, id ident.NodeID, name string, fallback time.Duration) time.Duration {
 	broker, cluster := dynamic(image, id)
 	value, set := stored(name, broker.Get, cluster.Get)

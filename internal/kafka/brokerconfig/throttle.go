@@ -19,11 +19,4 @@ const (
 const Unlimited int64 = math.MaxInt64
 
 // Rate returns a throttle of a broker: its own, else the cluster default, else Unlimited.
-func Rate(image *metadata.Image, id ident.NodeID, name string) int64 {
-	broker, cluster := dynamic(image, id)
-	if value, set := stored(name, broker.Get, cluster.Get); set {
-		rate, _ := parseNumber(value)
-		return rate
-	}
-	return Unlimited
-}
+func Rate(image *metadata.Image, id ident.NodeID, name string) int64 { return Number(image, id, name) }

@@ -24,7 +24,13 @@ func reasonIn(families []family, name string) string {
 	return ""
 }
 
-func whyWithoutEffect(name string) string { return reasonIn(withoutEffect, name) }
+// whyWithoutEffect returns "" for a config with a row in settings, even if the prefix of a family covers it.
+func whyWithoutEffect(name string) string {
+	if _, live := settings[name]; live {
+		return ""
+	}
+	return reasonIn(withoutEffect, name)
+}
 
 // withoutEffect can be ignored without weakening durability or security, unless unsafeValue objects.
 var withoutEffect = []family{

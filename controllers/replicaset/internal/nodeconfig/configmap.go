@@ -2,7 +2,6 @@ package nodeconfig
 
 import (
 	"context"
-	"maps"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -14,7 +13,6 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/volumes"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/controllers/tokenkeys"
-	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/internal/operator/clusterconfig"
 )
 
@@ -63,10 +61,8 @@ func applicableSpec(snap observed.Snapshot, current *corev1.ConfigMap) *hwv1alph
 	if snap.TransactionVersion() > 0 || snap.Transactions() == nil && (current == nil || specs.LimitsTransactions(current)) {
 		return snap.RS
 	}
-	rs, config := *snap.RS, maps.Clone(snap.RS.Spec.DeclaredConfig())
-	delete(config, brokerconfig.TransactionMaxTimeout)
-	delete(config, brokerconfig.TransactionalIDExpiration)
-	rs.Spec.Transactions, rs.Spec.Config = nil, &config
+	rs := *snap.RS
+	rs.Spec = clusterconfig.WithoutTransactions(rs.Spec)
 	return &rs
 }
 

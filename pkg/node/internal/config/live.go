@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/internal/nodeapi/nodefile"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -65,7 +66,10 @@ func (l *Live) SetVolume(bytes int64) { l.volumeBytes.Store(bytes) }
 // Transactions returns the limits of transactions with Kafka's defaults filled in.
 func (l *Live) Transactions() Transactions {
 	t := l.settings.Load().Transactions
-	return Transactions{MaxTimeout: cmp.Or(t.MaxTimeout, 15*time.Minute), IDExpiration: cmp.Or(t.IDExpiration, 7*24*time.Hour)}
+	return Transactions{
+		MaxTimeout:   cmp.Or(t.MaxTimeout, brokerconfig.DefaultTransactionMaxTimeout),
+		IDExpiration: cmp.Or(t.IDExpiration, brokerconfig.DefaultTransactionalIDExpiration),
+	}
 }
 
 // Snapshots returns the snapshot limits with defaults filled in. The default sizes are lower on a small volume.

@@ -50,12 +50,12 @@ func (b *Broker) topicHandlingConfigs() []brokerconfig.Static {
 		brokerconfig.Int("default.replication.factor", cmp.Or(live.DefaultReplicationFactor, b.cfg.DefaultReplicationFactor), 1, "The default replication factor of new topics."),
 		brokerconfig.Bool("delete.topic.enable", true, true, "Whether clients can delete topics."),
 		brokerconfig.Bool("log.cleaner.enable", true, true, "Whether logs can be compacted."),
-		brokerconfig.Long(brokerconfig.CleanerRate, cmp.Or(b.cfg.CleanerIOBytes, brokerconfig.Unlimited), brokerconfig.Unlimited, "Bytes per second that compaction reads and writes.").As(kmsg.ConfigTypeDouble),
-		brokerconfig.Long(brokerconfig.CleanerBackoff, b.cfg.Timing.CleanerInterval.Milliseconds(), 15_000, "The interval between searches for logs to compact."),
+		brokerconfig.NodeDefault(brokerconfig.CleanerRate, cmp.Or(b.cfg.CleanerIOBytes, brokerconfig.Unlimited)),
+		brokerconfig.NodeDefault(brokerconfig.CleanerBackoff, b.cfg.Timing.CleanerInterval.Milliseconds()),
 		brokerconfig.Int("log.retention.hours", 168, 168, "The built-in default of log.retention.ms, which takes precedence."),
 		brokerconfig.Int("log.roll.hours", 168, 168, "The built-in default of log.roll.ms, which takes precedence."),
 		brokerconfig.Long("log.retention.check.interval.ms", replicas.RetentionInterval.Milliseconds(), 300_000, "The interval between retention checks."),
-		brokerconfig.Int(brokerconfig.ProducerIDExpiration, cmp.Or(b.cfg.ProducerIDExpiration, config.DefaultProducerIDExpiration).Milliseconds(), 86_400_000, "How long a partition remembers an idle producer."),
+		brokerconfig.NodeDefault(brokerconfig.ProducerIDExpiration, cmp.Or(b.cfg.ProducerIDExpiration, config.DefaultProducerIDExpiration).Milliseconds()),
 		brokerconfig.Bool("remote.log.storage.system.enable", b.cfg.TieredStorage, false, "Whether tiered storage is available."),
 	}
 }

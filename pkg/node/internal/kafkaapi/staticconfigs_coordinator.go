@@ -31,8 +31,12 @@ func coordinatorFactor(image *metadata.Image) int {
 func (b *Broker) transactionConfigs(image *metadata.Image) []brokerconfig.Static {
 	limits := b.settings.Transactions()
 	return []brokerconfig.Static{
-		brokerconfig.Int("transaction.max.timeout.ms", limits.MaxTimeout.Milliseconds(), 900_000, "The longest timeout that a producer may set for its transactions."),
-		brokerconfig.Int("transactional.id.expiration.ms", limits.IDExpiration.Milliseconds(), 604_800_000, "How long an unused transactional id is kept."),
+		brokerconfig.Int(brokerconfig.TransactionMaxTimeout, limits.MaxTimeout.Milliseconds(),
+			brokerconfig.DefaultTransactionMaxTimeout.Milliseconds(),
+			"The longest timeout that a producer may set for its transactions."),
+		brokerconfig.Int(brokerconfig.TransactionalIDExpiration, limits.IDExpiration.Milliseconds(),
+			brokerconfig.DefaultTransactionalIDExpiration.Milliseconds(),
+			"How long an unused transactional id is kept."),
 		brokerconfig.Bool("transaction.partition.verification.enable", true, true, "A leader has the coordinator confirm a transaction before it appends its first batch."),
 		brokerconfig.Int("transaction.state.log.num.partitions", coordinatortopic.Partitions, 50, "The partition count with which __transaction_state is created."),
 		brokerconfig.Int("transaction.state.log.segment.bytes", coordinatortopic.SegmentBytes, 100<<20, "The segment size with which __transaction_state is created."),
