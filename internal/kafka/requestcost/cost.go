@@ -7,17 +7,15 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/internal/kafka/apitable"
 )
 
 // FetchPartitionBytes is the memory of one partition in a Fetch request or a fetch session.
-const FetchPartitionBytes = 1280
+const FetchPartitionBytes = apitable.FetchPartitionBytes
 
 const (
 	requestBytes = 2 << 10
-	// entryBytes covers a decoded array entry, the handler's state for it and its entry in the response.
-	entryBytes = 512
-	// scalarEntryBytes covers an entry that has no counterpart in the response.
-	scalarEntryBytes = 64
 	// stringCopies allows for the decoded string, its echo in the response, an error message, and forwarding.
 	stringCopies = 4
 	// taggedFieldBytes covers the map that kmsg allocates for the unknown tagged fields of a struct.
@@ -54,24 +52,25 @@ func (w *walker) request() {
 	w.version = w.in.Int16()
 	w.in.Int32() // correlation id
 	w.cost += requestBytes
-	l, known := layouts[key]
-	if !known || w.version < l.minVersion || w.version > l.maxVersion {
+	api, known := apitable.Served[key]
+	l := api.Request
+	if !known || w.version < l.MinVersion || w.version > l.MaxVersion {
 		w.cost += opaqueExpansion * int64(len(w.in.Src))
 		return
 	}
 	w.skipString() // the client id is never compact
-	w.flexible = w.version >= l.flexibleFrom
+	w.flexible = w.version >= l.FlexibleFrom
 	w.skipTaggedFields()
-	w.skipStruct(l.fields)
+	w.skipStruct(l.Fields)
 	if w.err == nil {
 		w.err = w.in.Complete()
 	}
 }
 
-func (w *walker) skipStruct(fields []field) {
+func (w *walker) skipStruct(fields []apitable.Field) {
 	nameBytes := 0
 	for i := range fields {
-		if f := &fields[i]; w.version >= f.minVersion && w.version <= f.maxVersion {
+		if f := &fields[i]; w.version >= f.MinVersion && w.version <= f.MaxVersion {
 			nameBytes += w.skipField(f, nameBytes)
 		}
 	}
@@ -80,30 +79,30 @@ func (w *walker) skipStruct(fields []field) {
 
 // skipField returns the length of a string field and 0 for any other. nameBytes is the length of the strings that
 // precede the field in its struct: an error message for each partition may quote the topic's name.
-func (w *walker) skipField(f *field, nameBytes int) int {
-	switch f.kind {
-	case fixedKind:
-		w.in.Span(f.size)
-	case stringKind:
+func (w *walker) skipField(f *apitable.Field, nameBytes int) int {
+	switch f.Kind {
+	case apitable.FixedKind:
+		w.in.Span(f.Size)
+	case apitable.StringKind:
 		return w.skipString()
-	case bytesKind:
+	case apitable.BytesKind:
 		w.bytes()
-	case requestKind:
+	case apitable.RequestKind:
 		w.skipEmbeddedRequest()
-	case opaqueKind:
+	case apitable.OpaqueKind:
 		w.cost += opaqueExpansion * int64(len(w.bytes()))
-	case structKind:
-		w.skipStruct(f.fields)
-	case nullableStructKind:
+	case apitable.StructKind:
+		w.skipStruct(f.Fields)
+	case apitable.NullableStructKind:
 		if w.in.Int8() != -1 {
-			w.skipStruct(f.fields)
+			w.skipStruct(f.Fields)
 		}
-	case arrayKind:
+	case apitable.ArrayKind:
 		for n := w.arrayLen(); n > 0 && w.ok(); n-- {
-			if w.cost += f.entryCost; !w.response {
+			if w.cost += f.EntryCost; !w.response {
 				w.cost += stringCopies * int64(nameBytes)
 			}
-			w.skipField(&f.fields[0], 0)
+			w.skipField(&f.Fields[0], 0)
 		}
 	}
 	return 0

@@ -60,7 +60,7 @@ func isReplicaFetch(req *wire.Request) bool {
 func (r rule) complete() bool { return r.public || r.resource != 0 || r.cluster != 0 && r.when == nil }
 
 // admit applies the cluster check. If it fails, admit responds to the request and returns false.
-func (r rule) admit(req *wire.Request) bool {
+func (r rule) admit(req *wire.Request, reject rejecter) bool {
 	if r.acls && req.Listener == wire.External && !req.AuthorizationEnabled() {
 		req.Reply(securityDisabled(req.Body))
 		return false
@@ -68,7 +68,7 @@ func (r rule) admit(req *wire.Request) bool {
 	if r.cluster == 0 || r.when != nil && !r.when(req) || r.allows(req) {
 		return true
 	}
-	req.Reply(errorResponse(req.Body, kerr.ClusterAuthorizationFailed))
+	req.Reply(reject(req.Body, kerr.ClusterAuthorizationFailed))
 	return false
 }
 

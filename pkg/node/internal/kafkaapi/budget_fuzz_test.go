@@ -43,7 +43,7 @@ const (
 // fuzzedRoutes returns every listener and API of the route table.
 func fuzzedRoutes() (routes []routeKey) {
 	for _, entry := range new(Router).table() {
-		listeners := entry.on
+		listeners := entry.listeners()
 		if entry.forwarded != nil {
 			listeners = slices.Concat(listeners, external)
 		}

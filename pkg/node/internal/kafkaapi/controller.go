@@ -87,7 +87,7 @@ func (r *Router) envelope(req *wire.Request) {
 		req.Reply(resp)
 	})
 	embedded.Listener, embedded.RemoteAddr, embedded.Received, embedded.Forwarded = req.Listener, client, req.Received, true
-	if !inner.rule.admit(embedded) {
+	if !inner.rule.admit(embedded, inner.reject) {
 		return
 	}
 	if setsMirrorLink(body) {

@@ -9,27 +9,15 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/exec"
 )
 
-// errorResponse returns a response that rejects a whole request with one error code.
+// rejecter returns a response that rejects a whole request with one error code.
+type rejecter func(body kmsg.Request, code *kerr.Error) kmsg.Response
+
+func rejectWith[R kmsg.Request](build func(R, *kerr.Error) kmsg.Response) rejecter {
+	return func(body kmsg.Request, code *kerr.Error) kmsg.Response { return build(body.(R), code) }
+}
+
+// errorResponse is the default rejecter. It fits a response with a top-level error code, and those of the controller.
 func errorResponse(body kmsg.Request, code *kerr.Error) kmsg.Response {
-	switch body := body.(type) {
-	case *kmsg.DescribeConfigsRequest:
-		return rejectedConfigs(body, code, code.Description)
-	case *kmsg.AlterReplicaLogDirsRequest:
-		return replicaLogDirsResponse(body, func(string, string, int32) *kerr.Error { return code })
-	case *kmsg.FetchRequest:
-		return rejectedFetch(body, code)
-	case *kmsg.ElectLeadersRequest:
-		return rejectedElections(body, code)
-	case *kmsg.AlterPartitionAssignmentsRequest:
-		return rejectedReassignments(body, code)
-	case *kmsg.AddPartitionsToTxnRequest:
-		return &kmsg.AddPartitionsToTxnResponse{ErrorCode: code.Code}
-	case *kmsg.WriteTxnMarkersRequest:
-		resp, _ := markersResponse(body, code.Code)
-		return resp
-	case *kmsg.InitProducerIDRequest:
-		return &kmsg.InitProducerIDResponse{ErrorCode: code.Code, ProducerID: -1, ProducerEpoch: -1}
-	}
 	resp := exec.NotController(body) // has an entry for each topic or resource of the request
 	for _, at := range errorCodes(resp) {
 		if *at == kerr.NotController.Code || *at == 0 {
@@ -46,64 +34,35 @@ func withErrorMessage(resp kmsg.Response, message string) kmsg.Response {
 		if field := v.FieldByName("ErrorMessage"); field.IsValid() {
 			field.Set(reflect.ValueOf(&message))
 		}
-		for i := range v.NumField() {
-			if entries := v.Field(i); entries.Kind() == reflect.Slice && entries.Type().Elem().Kind() == reflect.Struct {
-				for j := range entries.Len() {
-					set(entries.Index(j))
-				}
-			}
-		}
+		forEachEntry(v, set)
 	}
 	set(reflect.ValueOf(resp).Elem())
 	return resp
 }
 
-// errorCodes returns pointers to the error codes of a response.
+// errorCodes returns a pointer to a response's top-level error code or, if it has none, to those of its entries. kmsg
+// has no accessors for them.
 func errorCodes(resp kmsg.Response) []*int16 {
-	var codes []*int16
-	switch a := resp.(type) {
-	case *kmsg.CreateTopicsResponse:
-		for i := range a.Topics {
-			codes = append(codes, &a.Topics[i].ErrorCode)
-		}
-	case *kmsg.DeleteTopicsResponse:
-		for i := range a.Topics {
-			codes = append(codes, &a.Topics[i].ErrorCode)
-		}
-	case *kmsg.CreatePartitionsResponse:
-		for i := range a.Topics {
-			codes = append(codes, &a.Topics[i].ErrorCode)
-		}
-	case *kmsg.AlterConfigsResponse:
-		for i := range a.Resources {
-			codes = append(codes, &a.Resources[i].ErrorCode)
-		}
-	case *kmsg.IncrementalAlterConfigsResponse:
-		for i := range a.Resources {
-			codes = append(codes, &a.Resources[i].ErrorCode)
-		}
-	case *kmsg.AlterClientQuotasResponse:
-		for i := range a.Entries {
-			codes = append(codes, &a.Entries[i].ErrorCode)
-		}
-	case *kmsg.AlterUserSCRAMCredentialsResponse:
-		for i := range a.Results {
-			codes = append(codes, &a.Results[i].ErrorCode)
-		}
-	case *kmsg.CreateACLsResponse:
-		for i := range a.Results {
-			codes = append(codes, &a.Results[i].ErrorCode)
-		}
-	case *kmsg.DeleteACLsResponse:
-		for i := range a.Results {
-			codes = append(codes, &a.Results[i].ErrorCode)
-		}
-	default: // kmsg has no accessor for the top-level error code
-		if field := reflect.ValueOf(resp).Elem().FieldByName("ErrorCode"); field.IsValid() {
-			codes = append(codes, field.Addr().Interface().(*int16))
+	return appendErrorCodes(nil, reflect.ValueOf(resp).Elem())
+}
+
+func appendErrorCodes(codes []*int16, v reflect.Value) []*int16 {
+	if field := v.FieldByName("ErrorCode"); field.IsValid() {
+		return append(codes, field.Addr().Interface().(*int16))
+	}
+	forEachEntry(v, func(entry reflect.Value) { codes = appendErrorCodes(codes, entry) })
+	return codes
+}
+
+// forEachEntry visits the structs in the slices of a struct.
+func forEachEntry(v reflect.Value, visit func(reflect.Value)) {
+	for i := range v.NumField() {
+		if entries := v.Field(i); entries.Kind() == reflect.Slice && entries.Type().Elem().Kind() == reflect.Struct {
+			for j := range entries.Len() {
+				visit(entries.Index(j))
+			}
 		}
 	}
-	return codes
 }
 
 // isNotController reports whether a response indicates that this voter is not the leader.
@@ -165,6 +124,81 @@ func rejectedReassignments(body *kmsg.AlterPartitionAssignmentsRequest, code *ke
 		topic := kmsg.AlterPartitionAssignmentsResponseTopic{Topic: t.Topic}
 		for _, p := range t.Partitions {
 			topic.Partitions = append(topic.Partitions, kmsg.AlterPartitionAssignmentsResponseTopicPartition{Partition: p.Partition, ErrorCode: code.Code})
+		}
+		resp.Topics = append(resp.Topics, topic)
+	}
+	return resp
+}
+
+func rejectedDescribeConfigs(body *kmsg.DescribeConfigsRequest, code *kerr.Error) kmsg.Response {
+	return rejectedConfigs(body, code, code.Description)
+}
+
+func rejectedAlterReplicaLogDirs(body *kmsg.AlterReplicaLogDirsRequest, code *kerr.Error) kmsg.Response {
+	return replicaLogDirsResponse(body, func(string, string, int32) *kerr.Error { return code })
+}
+
+func rejectedAddPartitionsToTxn(_ *kmsg.AddPartitionsToTxnRequest, code *kerr.Error) kmsg.Response {
+	return &kmsg.AddPartitionsToTxnResponse{ErrorCode: code.Code}
+}
+
+func rejectedWriteTxnMarkers(body *kmsg.WriteTxnMarkersRequest, code *kerr.Error) kmsg.Response {
+	resp, _ := markersResponse(body, code.Code)
+	return resp
+}
+
+func rejectedInitProducerID(_ *kmsg.InitProducerIDRequest, code *kerr.Error) kmsg.Response {
+	return &kmsg.InitProducerIDResponse{ErrorCode: code.Code, ProducerID: -1, ProducerEpoch: -1}
+}
+
+// Only a peer rule rejects the following APIs as a whole. Their clients expect TOPIC_AUTHORIZATION_FAILED.
+
+func deniedMetadata(body *kmsg.MetadataRequest, _ *kerr.Error) kmsg.Response {
+	resp := kmsg.NewPtrMetadataResponse()
+	for _, t := range body.Topics {
+		resp.Topics = append(resp.Topics, failedTopic(t.Topic, t.TopicID, kerr.TopicAuthorizationFailed))
+	}
+	return resp
+}
+
+func deniedDeleteRecords(body *kmsg.DeleteRecordsRequest, _ *kerr.Error) kmsg.Response {
+	resp := kmsg.NewPtrDeleteRecordsResponse()
+	for _, t := range body.Topics {
+		topic := kmsg.DeleteRecordsResponseTopic{Topic: t.Topic}
+		for _, p := range t.Partitions {
+			topic.Partitions = append(topic.Partitions, kmsg.DeleteRecordsResponseTopicPartition{
+				Partition: p.Partition, ErrorCode: kerr.TopicAuthorizationFailed.Code, LowWatermark: -1,
+			})
+		}
+		resp.Topics = append(resp.Topics, topic)
+	}
+	return resp
+}
+
+func deniedListOffsets(body *kmsg.ListOffsetsRequest, _ *kerr.Error) kmsg.Response {
+	resp := kmsg.NewPtrListOffsetsResponse()
+	for _, t := range body.Topics {
+		topic := kmsg.ListOffsetsResponseTopic{Topic: t.Topic}
+		for _, p := range t.Partitions {
+			part := kmsg.NewListOffsetsResponseTopicPartition()
+			part.Partition = p.Partition
+			part.ErrorCode = kerr.TopicAuthorizationFailed.Code
+			topic.Partitions = append(topic.Partitions, part)
+		}
+		resp.Topics = append(resp.Topics, topic)
+	}
+	return resp
+}
+
+func deniedOffsetForLeaderEpoch(body *kmsg.OffsetForLeaderEpochRequest, _ *kerr.Error) kmsg.Response {
+	resp := kmsg.NewPtrOffsetForLeaderEpochResponse()
+	for _, t := range body.Topics {
+		topic := kmsg.OffsetForLeaderEpochResponseTopic{Topic: t.Topic}
+		for _, p := range t.Partitions {
+			part := kmsg.NewOffsetForLeaderEpochResponseTopicPartition()
+			part.Partition = p.Partition
+			part.ErrorCode = kerr.TopicAuthorizationFailed.Code
+			topic.Partitions = append(topic.Partitions, part)
 		}
 		resp.Topics = append(resp.Topics, topic)
 	}

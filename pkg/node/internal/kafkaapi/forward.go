@@ -17,9 +17,9 @@ import (
 const forwardTimeout = 15 * time.Second
 
 // forward passes an admin request to the active controller in an Envelope, with the caller's principal (KIP-590).
-// It tries again while nobody is in charge or the controller can't be reached; a request whose answer was lost is
-// not repeated, since it may have been carried out: the client is told NOT_CONTROLLER and decides.
-func (b *Broker) forward(req *wire.Request) {
+// It retries while there is no active controller or it is unreachable. A request whose response was lost may have
+// taken effect, so the client gets NOT_CONTROLLER and decides whether to retry.
+func (b *Broker) forward(req *wire.Request, reject rejecter) {
 	timeout := forwardTimeout
 	if t, ok := req.Body.(kmsg.TimeoutRequest); ok && t.Timeout() > 0 {
 		timeout = time.Duration(t.Timeout()) * time.Millisecond
@@ -34,7 +34,7 @@ func (b *Broker) forward(req *wire.Request) {
 		resp, err := b.forwardUntilDecided(ctx, req, envelope)
 		if err != nil {
 			b.logger.Info("forwarding to the controller failed", "api", kmsg.NameForKey(req.Key), "error", err)
-			resp = forwardingFailure(req.Body, err)
+			resp = forwardingFailure(req.Body, err, reject)
 		}
 		req.Reply(resp)
 	}()
@@ -43,14 +43,14 @@ func (b *Broker) forward(req *wire.Request) {
 const tooLargeForController = "the request is too large for the active controller; split it or raise the voters' memory limit"
 
 // forwardingFailure returns the client's response. Its code is retriable unless the request itself is at fault.
-func forwardingFailure(body kmsg.Request, err error) kmsg.Response {
+func forwardingFailure(body kmsg.Request, err error, reject rejecter) kmsg.Response {
 	switch {
 	case errors.Is(err, kerr.MessageTooLarge):
-		return withErrorMessage(errorResponse(body, kerr.PolicyViolation), tooLargeForController)
+		return withErrorMessage(reject(body, kerr.PolicyViolation), tooLargeForController)
 	case errors.Is(err, kerr.InvalidRequest):
-		return errorResponse(body, kerr.InvalidRequest)
+		return reject(body, kerr.InvalidRequest)
 	}
-	return errorResponse(body, kerr.NotController)
+	return reject(body, kerr.NotController)
 }
 
 func (b *Broker) forwardUntilDecided(ctx context.Context, req *wire.Request, envelope *kmsg.EnvelopeRequest) (kmsg.Response, error) {

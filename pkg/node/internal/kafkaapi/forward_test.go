@@ -82,7 +82,7 @@ func TestRefusalPutsTheCodeWhereEachKindHasIt(t *testing.T) {
 	for req, code := range forwardedRequests() {
 		key := kmsg.Key(req.Key())
 		seen[key] = true
-		resp := errorResponse(req, kerr.ClusterAuthorizationFailed)
+		resp := peerRoute(req).reject(req, kerr.ClusterAuthorizationFailed)
 		if resp.Key() != req.Key() {
 			t.Errorf("%s is answered by a %s", key.Name(), kmsg.NameForKey(resp.Key()))
 		} else if got := code(resp); got != kerr.ClusterAuthorizationFailed.Code {
@@ -144,7 +144,7 @@ func TestForwardedRequestWithoutAControllerIsAnsweredInTime(t *testing.T) {
 
 func TestRequestThatIsTooLargeForTheControllerGetsAFinalErrorInEveryAPI(t *testing.T) {
 	for req, code := range forwardedRequests() {
-		resp := forwardingFailure(req, kerr.MessageTooLarge)
+		resp := forwardingFailure(req, kerr.MessageTooLarge, peerRoute(req).reject)
 		resp.SetVersion(req.GetVersion())
 		if got, explained := code(resp), bytes.Contains(resp.AppendTo(nil), []byte(tooLargeForController)); got != kerr.PolicyViolation.Code || !explained {
 			t.Errorf("%s: code %d, explained: %v", kmsg.NameForKey(req.Key()), got, explained)

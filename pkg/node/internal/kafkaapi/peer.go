@@ -47,9 +47,9 @@ func peerOf(principal wire.Principal) (peer, error) {
 	return peer{}, errors.New("the principal has an unknown type")
 }
 
-// checkPeer applies the rule of a request's API. It does not restrict a User: on a peer listener that is a plaintext
+// check applies the rule to a request. It does not restrict a User: on a peer listener that is a plaintext
 // connection, which the listener rejects once it requires TLS.
-func checkPeer(principal wire.Principal, body kmsg.Request) error {
+func (rule peerRule) check(principal wire.Principal, body kmsg.Request) error {
 	if principal.Type == identity.UserType {
 		return nil
 	}
@@ -57,74 +57,21 @@ func checkPeer(principal wire.Principal, body kmsg.Request) error {
 	if err != nil {
 		return err
 	}
-	check := peerRules[kmsg.Key(body.Key())]
-	if check == nil {
-		return errors.New("the API has no peer rule")
-	}
-	return check(from, body)
+	return rule(from, body)
 }
 
 // admitPeer responds to a request that its peer rule rejects, and then returns false.
-func (r *Router) admitPeer(req *wire.Request) bool {
+func (r *Router) admitPeer(req *wire.Request, entry *route) bool {
 	if req.Listener == wire.External {
 		return true
 	}
-	err := checkPeer(req.Principal, req.Body)
+	err := entry.peer.check(req.Principal, req.Body)
 	if err == nil {
 		return true
 	}
 	if report := r.backends.OnPeerRejected; report != nil {
 		report(req, fmt.Errorf("%s from %s: %w", kmsg.NameForKey(req.Key), req.Principal, err))
 	}
-	req.Reply(peerRejection(req.Body))
+	req.Reply(entry.reject(req.Body, kerr.ClusterAuthorizationFailed))
 	return false
-}
-
-// peerRejection returns CLUSTER_AUTHORIZATION_FAILED, or TOPIC_AUTHORIZATION_FAILED for each topic of an API whose
-// clients expect that.
-func peerRejection(body kmsg.Request) kmsg.Response {
-	code := kerr.TopicAuthorizationFailed.Code
-	switch body := body.(type) {
-	case *kmsg.MetadataRequest:
-		resp := kmsg.NewPtrMetadataResponse()
-		for _, t := range body.Topics {
-			resp.Topics = append(resp.Topics, failedTopic(t.Topic, t.TopicID, kerr.TopicAuthorizationFailed))
-		}
-		return resp
-	case *kmsg.DeleteRecordsRequest:
-		resp := kmsg.NewPtrDeleteRecordsResponse()
-		for _, t := range body.Topics {
-			topic := kmsg.DeleteRecordsResponseTopic{Topic: t.Topic}
-			for _, p := range t.Partitions {
-				topic.Partitions = append(topic.Partitions, kmsg.DeleteRecordsResponseTopicPartition{Partition: p.Partition, ErrorCode: code, LowWatermark: -1})
-			}
-			resp.Topics = append(resp.Topics, topic)
-		}
-		return resp
-	case *kmsg.ListOffsetsRequest:
-		resp := kmsg.NewPtrListOffsetsResponse()
-		for _, t := range body.Topics {
-			topic := kmsg.ListOffsetsResponseTopic{Topic: t.Topic}
-			for _, p := range t.Partitions {
-				part := kmsg.NewListOffsetsResponseTopicPartition()
-				part.Partition, part.ErrorCode = p.Partition, code
-				topic.Partitions = append(topic.Partitions, part)
-			}
-			resp.Topics = append(resp.Topics, topic)
-		}
-		return resp
-	case *kmsg.OffsetForLeaderEpochRequest:
-		resp := kmsg.NewPtrOffsetForLeaderEpochResponse()
-		for _, t := range body.Topics {
-			topic := kmsg.OffsetForLeaderEpochResponseTopic{Topic: t.Topic}
-			for _, p := range t.Partitions {
-				part := kmsg.NewOffsetForLeaderEpochResponseTopicPartition()
-				part.Partition, part.ErrorCode = p.Partition, code
-				topic.Partitions = append(topic.Partitions, part)
-			}
-			resp.Topics = append(resp.Topics, topic)
-		}
-		return resp
-	}
-	return errorResponse(body, kerr.ClusterAuthorizationFailed)
 }

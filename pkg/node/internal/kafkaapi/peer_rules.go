@@ -15,69 +15,6 @@ import (
 // authorization is off.
 type peerRule func(from peer, body kmsg.Request) error
 
-// peerRules has an entry for every API of the CONTROLLER and INTERNAL listeners; NewRouter fails otherwise.
-var peerRules = map[kmsg.Key]peerRule{
-	// Logs.
-	kmsg.Fetch:                typed(peerFetch),
-	kmsg.FetchSnapshot:        typed(func(from peer, r *kmsg.FetchSnapshotRequest) error { return from.readsAs(r.ReplicaID) }),
-	kmsg.ListOffsets:          typed(func(from peer, r *kmsg.ListOffsetsRequest) error { return from.queriesAs(r.ReplicaID) }),
-	kmsg.OffsetForLeaderEpoch: typed(func(from peer, r *kmsg.OffsetForLeaderEpochRequest) error { return from.queriesAs(r.ReplicaID) }),
-
-	// Requests that change nothing.
-	kmsg.Metadata:                     typed(peerMetadata),
-	kmsg.DescribeACLs:                 anyPeer,
-	kmsg.DescribeClientQuotas:         anyPeer,
-	kmsg.DescribeCluster:              anyPeer,
-	kmsg.DescribeConfigs:              anyPeer,
-	kmsg.DescribeLogDirs:              anyPeer,
-	kmsg.DescribeProducers:            anyPeer,
-	kmsg.DescribeQuorum:               anyPeer,
-	kmsg.DescribeTopicPartitions:      anyPeer,
-	kmsg.DescribeTransactions:         anyPeer,
-	kmsg.DescribeUserSCRAMCredentials: anyPeer,
-	kmsg.ListConfigResources:          anyPeer,
-	kmsg.ListPartitionReassignments:   anyPeer,
-	kmsg.ListTransactions:             anyPeer,
-
-	// Transactions.
-	kmsg.AddPartitionsToTxn: func(from peer, _ kmsg.Request) error { return from.isNode() },
-	kmsg.WriteTxnMarkers:    typed(peerMarkers),
-
-	// Administration. The node ids in these requests name their subject, not their sender.
-	kmsg.AddRaftVoter:              administrator,
-	kmsg.AlterClientQuotas:         administrator,
-	kmsg.AlterConfigs:              administrator,
-	kmsg.AlterPartitionAssignments: administrator,
-	kmsg.AlterReplicaLogDirs:       administrator,
-	kmsg.AlterUserSCRAMCredentials: administrator,
-	kmsg.CreateACLs:                administrator,
-	kmsg.CreatePartitions:          administrator,
-	kmsg.CreateTopics:              administrator,
-	kmsg.DeleteACLs:                administrator,
-	kmsg.DeleteRecords:             administrator,
-	kmsg.DeleteTopics:              administrator,
-	kmsg.ElectLeaders:              administrator,
-	kmsg.IncrementalAlterConfigs:   administrator,
-	kmsg.RemoveRaftVoter:           administrator,
-	kmsg.UnregisterBroker:          administrator,
-	kmsg.UpdateFeatures:            administrator,
-
-	// Requests from brokers to the controller. An Envelope asserts a principal, which only a node is trusted to do.
-	kmsg.Envelope:               func(from peer, _ kmsg.Request) error { return from.isNode() },
-	kmsg.AllocateProducerIDs:    typed(func(from peer, r *kmsg.AllocateProducerIDsRequest) error { return from.isNode(r.BrokerID) }),
-	kmsg.AlterPartition:         typed(func(from peer, r *kmsg.AlterPartitionRequest) error { return from.isNode(r.BrokerID) }),
-	kmsg.AssignReplicasToDirs:   typed(func(from peer, r *kmsg.AssignReplicasToDirsRequest) error { return from.isNode(r.BrokerID) }),
-	kmsg.BrokerHeartbeat:        typed(func(from peer, r *kmsg.BrokerHeartbeatRequest) error { return from.isNode(r.BrokerID) }),
-	kmsg.BrokerRegistration:     typed(func(from peer, r *kmsg.BrokerRegistrationRequest) error { return from.isNode(r.BrokerID) }),
-	kmsg.ControllerRegistration: typed(func(from peer, r *kmsg.ControllerRegistrationRequest) error { return from.isNode(r.ControllerID) }),
-
-	// Raft. The VoterID of Vote and BeginQuorumEpoch is the receiver.
-	kmsg.Vote:             typed(peerVote),
-	kmsg.BeginQuorumEpoch: typed(peerBeginQuorumEpoch),
-	kmsg.EndQuorumEpoch:   typed(peerEndQuorumEpoch),
-	kmsg.UpdateRaftVoter:  typed(func(from peer, r *kmsg.UpdateRaftVoterRequest) error { return from.isNode(r.VoterID) }),
-}
-
 func typed[R kmsg.Request](check func(peer, R) error) peerRule {
 	return func(from peer, body kmsg.Request) error { return check(from, body.(R)) }
 }
@@ -88,8 +25,12 @@ var (
 	errNoRecords = errors.New("only a node may fetch anything but the metadata log")
 )
 
+// anyPeer is for requests that change nothing.
 func anyPeer(peer, kmsg.Request) error { return nil }
 
+func anyNode(from peer, _ kmsg.Request) error { return from.isNode() }
+
+// administrator admits the nodes and the operator. Node ids in such requests name their subject, not their sender.
 func administrator(from peer, _ kmsg.Request) error {
 	if from.role == identity.Viewer {
 		return errReadOnly
@@ -146,6 +87,7 @@ func peerMarkers(from peer, r *kmsg.WriteTxnMarkersRequest) error {
 	return administrator(from, r)
 }
 
+// peerVote ignores VoterID, which is the receiver, as it is in BeginQuorumEpoch.
 func peerVote(from peer, r *kmsg.VoteRequest) error {
 	var senders []int32
 	for _, t := range r.Topics {
@@ -174,4 +116,44 @@ func peerEndQuorumEpoch(from peer, r *kmsg.EndQuorumEpochRequest) error {
 		}
 	}
 	return from.isNode(senders...)
+}
+
+func peerFetchSnapshot(from peer, r *kmsg.FetchSnapshotRequest) error {
+	return from.readsAs(r.ReplicaID)
+}
+
+func peerListOffsets(from peer, r *kmsg.ListOffsetsRequest) error {
+	return from.queriesAs(r.ReplicaID)
+}
+
+func peerOffsetForLeaderEpoch(from peer, r *kmsg.OffsetForLeaderEpochRequest) error {
+	return from.queriesAs(r.ReplicaID)
+}
+
+func peerAllocateProducerIDs(from peer, r *kmsg.AllocateProducerIDsRequest) error {
+	return from.isNode(r.BrokerID)
+}
+
+func peerAlterPartition(from peer, r *kmsg.AlterPartitionRequest) error {
+	return from.isNode(r.BrokerID)
+}
+
+func peerAssignReplicasToDirs(from peer, r *kmsg.AssignReplicasToDirsRequest) error {
+	return from.isNode(r.BrokerID)
+}
+
+func peerBrokerHeartbeat(from peer, r *kmsg.BrokerHeartbeatRequest) error {
+	return from.isNode(r.BrokerID)
+}
+
+func peerBrokerRegistration(from peer, r *kmsg.BrokerRegistrationRequest) error {
+	return from.isNode(r.BrokerID)
+}
+
+func peerControllerRegistration(from peer, r *kmsg.ControllerRegistrationRequest) error {
+	return from.isNode(r.ControllerID)
+}
+
+func peerUpdateRaftVoter(from peer, r *kmsg.UpdateRaftVoterRequest) error {
+	return from.isNode(r.VoterID)
 }

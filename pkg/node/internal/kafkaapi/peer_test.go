@@ -196,11 +196,18 @@ func TestPeerRulesOfFieldsThatOnlySomeVersionsHave(t *testing.T) {
 	wantPeerRejection(t, "OffsetForLeaderEpoch", wire.Internal, testPeers[1], received(t, epoch, 3))
 }
 
-func TestRouteWithoutAPeerRuleFailsAtStartup(t *testing.T) {
-	rule := peerRules[kmsg.Vote]
-	delete(peerRules, kmsg.Vote) // parallel tests start only after this one
-	defer func() { peerRules[kmsg.Vote] = rule }()
-	if _, err := NewRouter(Backends{}); !strings.Contains(fmt.Sprint(err), "Vote on CONTROLLER has no peer rule") {
-		t.Errorf("got %v", err)
+// peerRoute returns the route of a request on INTERNAL, or else on CONTROLLER.
+func peerRoute(body kmsg.Request) route {
+	router, err := NewRouter(Backends{})
+	if err != nil {
+		panic(err)
 	}
+	if entry, ok := router.routes[routeKey{wire.Internal, kmsg.Key(body.Key())}]; ok {
+		return entry
+	}
+	return router.routes[routeKey{wire.Controller, kmsg.Key(body.Key())}]
+}
+
+func checkPeer(principal wire.Principal, body kmsg.Request) error {
+	return peerRoute(body).peer.check(principal, body)
 }

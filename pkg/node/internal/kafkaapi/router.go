@@ -71,9 +71,15 @@ func newRouter(backends Backends, table func(*Router) []route) (*Router, error) 
 	r := &Router{backends: backends, routes: map[routeKey]route{}}
 	var errs []error
 	for _, entry := range table(r) {
+		if entry.reject == nil {
+			entry.reject = errorResponse
+		}
 		if entry.forwarded != nil {
 			entry.handle = direct(entry.forwarded)
-			errs = append(errs, r.add(route{key: entry.key, on: brokers, rule: entry.rule.atForwarder(), handle: backends.Broker.forward}))
+			errs = append(errs, r.add(route{
+				key: entry.key, on: brokers, rule: entry.rule.atForwarder(), peer: entry.peer, reject: entry.reject,
+				handle: func(req *wire.Request) { backends.Broker.forward(req, entry.reject) },
+			}))
 		}
 		errs = append(errs, r.add(entry))
 	}
@@ -91,7 +97,11 @@ func newRouter(backends Backends, table func(*Router) []route) (*Router, error) 
 }
 
 func (r *Router) add(entry route) error {
-	for _, listener := range entry.on {
+	listeners := entry.listeners()
+	if len(listeners) == 0 {
+		return fmt.Errorf("%s has no listener; add it to apitable.Served", entry.key.Name())
+	}
+	for _, listener := range listeners {
 		key := routeKey{listener, entry.key}
 		if _, advertised := wire.TableFor(listener).Lookup(entry.key.Int16()); !advertised {
 			return fmt.Errorf("%s is not advertised", key)
@@ -99,7 +109,7 @@ func (r *Router) add(entry route) error {
 		if _, duplicate := r.routes[key]; duplicate {
 			return fmt.Errorf("%s has 2 routes", key)
 		}
-		if listener != wire.External && peerRules[entry.key] == nil {
+		if listener != wire.External && entry.peer == nil {
 			return fmt.Errorf("%s has no peer rule", key)
 		}
 		r.routes[key] = entry
@@ -115,7 +125,7 @@ func (r *Router) Handle(req *wire.Request) {
 	key := routeKey{req.Listener, kmsg.Key(req.Key)}
 	if entry, ok := r.routes[key]; !ok {
 		req.Fail(fmt.Errorf("%s has no route", key))
-	} else if r.admitPeer(req) && entry.rule.admit(req) {
+	} else if r.admitPeer(req, &entry) && entry.rule.admit(req, entry.reject) {
 		entry.handle(req)
 	}
 }

@@ -24,7 +24,8 @@ func TestInvalidRouteTableFailsAtStartup(t *testing.T) {
 		"no rule":        {func(r *route) { r.rule = rule{} }, "Produce has no authorization rule"},
 		"partial rule":   {func(r *route) { r.rule = rule{cluster: wire.OpWrite, when: isReplicaFetch} }, "Produce has no authorization rule"},
 		"no handler":     {func(r *route) { r.handle = nil }, "Produce on EXTERNAL has no handler"},
-		"no listener":    {func(r *route) { r.on = nil }, "Produce on EXTERNAL has no handler"},
+		"no listener":    {func(r *route) { r.key = kmsg.StopReplica }, "StopReplica has no listener"},
+		"no peer rule":   {func(r *route) { r.key = kmsg.Vote }, "Vote on CONTROLLER has no peer rule"},
 		"wrong listener": {func(r *route) { r.on = voters }, "Produce on CONTROLLER is not advertised"},
 		"duplicate":      {func(r *route) { r.key = kmsg.Fetch }, "Fetch on EXTERNAL has 2 routes"},
 	} {
