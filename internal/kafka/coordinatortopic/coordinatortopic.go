@@ -1,5 +1,7 @@
 // Package coordinatortopic has the names and settings of the topics in which coordinators store their state. A broker creates
 // each when a client first needs it, and the operator adapts it to the size of the cluster.
+//
+// Other packages read a topic's Descriptor instead of comparing its name; test/imports checks that.
 package coordinatortopic
 
 import "github.com/highwater-io/highwater/pkg/metadata"
@@ -30,7 +32,7 @@ const (
 // needs a transaction.version above 0, which those releases cannot join. One that has Kafka's transactions serves them at any
 // level, or the open ones would never end.
 func TransactionsEnabled(image *metadata.Image) bool {
-	return image.Feature(metadata.FeatureTransaction) > 0 || TransactionsFromKafka(image)
+	return Of(Transactions).Enabled(image)
 }
 
 // TransactionsFromKafka reports whether the cluster has transactions at level 0, which Highwater does not start by itself. An

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
 )
 
 // maxLength leaves room for what a log directory's name adds.
@@ -29,5 +31,5 @@ func Check(name string) error {
 
 // IsInternal reports whether a name is reserved for the state of a coordinator. Only brokers write to such a topic.
 func IsInternal(name string) bool {
-	return name == "__consumer_offsets" || name == "__transaction_state" || name == "__share_group_state"
+	return coordinatortopic.Of(name).Internal()
 }

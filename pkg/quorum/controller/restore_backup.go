@@ -116,7 +116,7 @@ func (b *Backup) addConfigs(image *metadata.Image) {
 }
 
 func (b *Backup) addTopic(image *metadata.Image, topic *metadata.Topic) error {
-	if topic.Name == coordinatortopic.Transactions { // A restore aborts the open transactions, so their state would be wrong.
+	if coordinatortopic.Of(topic.Name).Backup == coordinatortopic.BackupNothing {
 		b.add(false, nil)
 		return nil
 	}

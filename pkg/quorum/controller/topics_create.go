@@ -117,7 +117,7 @@ func (c *Controller) checkNewTopic(name string, names collisions) *refusal {
 	if _, ok := c.appended.image.Topic(name); ok {
 		return refuse(kerr.TopicAlreadyExists, *text("Topic '%s' already exists.", name))
 	}
-	if name == coordinatortopic.Transactions && c.cfg.Transactions && !coordinatortopic.TransactionsEnabled(c.appended.image) {
+	if c.cfg.Transactions && !coordinatortopic.Of(name).Enabled(c.appended.image) {
 		// The topic would enable transactions, possibly among brokers of an earlier release.
 		return refuse(kerr.PolicyViolation, "Transactions are not enabled; raise transaction.version first.")
 	}

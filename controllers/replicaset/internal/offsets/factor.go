@@ -19,13 +19,13 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
-var topics = []string{coordinatortopic.Offsets, coordinatortopic.Transactions}
+var topics = coordinatortopic.Topics()
 
-// summaries has the value of status.progress while the factor of a topic is too low.
-var summaries = map[string]string{coordinatortopic.Offsets: "Replicating offsets", coordinatortopic.Transactions: "Replicating transactions"}
+// summaryOf returns the value of status.progress while the factor of a topic is too low.
+func summaryOf(topic string) string { return "Replicating " + coordinatortopic.Of(topic).Contents }
 
 // Manages reports whether a topic's replication factor follows the size of the cluster.
-func Manages(topic string) bool { return slices.Contains(topics, topic) }
+func Manages(topic string) bool { return coordinatortopic.Of(topic).Served() }
 
 // RaiseFactor adds replicas to the topics. It names those that still have too few, or returns "".
 func RaiseFactor(ctx context.Context, notes *findings.Log, pool moves.Pool) (names string) {
@@ -34,7 +34,7 @@ func RaiseFactor(ctx context.Context, notes *findings.Log, pool moves.Pool) (nam
 	if snap.State.Image == nil {
 		// An operator that has just started must not report the ReplicaSet as settled.
 		c, summary := meta.FindStatusCondition(snap.RS.Status.Conditions, hwv1alpha1.ReplicaSetProgressing), snap.RS.Status.Progress
-		if c != nil && slices.ContainsFunc(topics, func(topic string) bool { return summaries[topic] == summary }) {
+		if c != nil && slices.ContainsFunc(topics, func(topic string) bool { return summaryOf(topic) == summary }) {
 			notes.Report(hwv1alpha1.ReasonRebalancing, summary, "%s", c.Message)
 		}
 		return ""
@@ -57,7 +57,7 @@ func RaiseFactor(ctx context.Context, notes *findings.Log, pool moves.Pool) (nam
 	} else {
 		announceFactor(notes, pool.Snapshot.RS, planned, "raising", factor)
 	}
-	notes.Report(hwv1alpha1.ReasonRebalancing, summaries[low[0]], "raising the replication factor of %s to %d: %s", names, factor, activity)
+	notes.Report(hwv1alpha1.ReasonRebalancing, summaryOf(low[0]), "raising the replication factor of %s to %d: %s", names, factor, activity)
 	notes.RecheckAfter(findings.BlockedPoll)
 	return names
 }

@@ -127,7 +127,7 @@ func (in Input) backedUp(p partition) bool {
 	if p.valid && !p.entry.Restoring && p.entry.Behind != nil && p.entry.Behind.Reason == nodeapi.CopyDisabled {
 		return len(tenancy.NamespacesOf(in.RS, p.topic.Name)) == 0
 	}
-	return p.topic.Name != coordinatortopic.Transactions
+	return coordinatortopic.Of(p.topic.Name).Backup != coordinatortopic.BackupNothing
 }
 
 // completeAtMs is 0 while a restore still needs its source, which a restore of this cluster would not have.

@@ -2,7 +2,6 @@ package coordinator
 
 import (
 	"crypto/rand"
-	"strconv"
 	"sync"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -11,9 +10,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
-
-// offsetsMaxMessageBytes leaves room for the largest change that pkg/group accepts.
-const offsetsMaxMessageBytes = group.MaxChangeBytes * 3 / 2
 
 // GroupOptions are the dependencies of Groups.
 type GroupOptions struct {
@@ -33,8 +29,7 @@ func NewGroups(o GroupOptions) *Groups {
 	cfg := group.Config{Timing: group.DefaultTiming(), Memory: o.Memory, Tenants: &group.Tenants{Mutex: &sync.Mutex{}}, NewID: randomID, Observe: newEventLog(o.Logger, o.Metrics).observe}
 	r := newRuntime[*groupMachine](o.Options, group.OffsetsTopic, o.Metrics.loaded)
 	r.newMachine = func(*partition[*groupMachine]) *groupMachine { return &groupMachine{Shard: group.NewShard(cfg)} }
-	topic := newStateTopic(o.Options, group.OffsetsTopic, &r.workers,
-		topicConfig("compression.type", "producer"), topicConfig("max.message.bytes", strconv.Itoa(offsetsMaxMessageBytes)))
+	topic := newStateTopic(o.Options, group.OffsetsTopic, &r.workers)
 	return &Groups{runtime: r, topic: topic}
 }
 

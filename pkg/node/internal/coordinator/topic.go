@@ -3,7 +3,6 @@ package coordinator
 import (
 	"context"
 	"log/slog"
-	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -27,9 +26,7 @@ type Controller interface {
 // stateTopic finds the coordinators in a topic, and creates it when the first client looks for one. A cluster without consumer
 // groups or transactions therefore has no replicas for them.
 type stateTopic struct {
-	name string
-	// configs are those that only this topic has.
-	configs          []kmsg.CreateTopicsRequestTopicConfig
+	name             string
 	logger           *slog.Logger
 	controller       Controller
 	minISRConfigured func() bool
@@ -38,9 +35,9 @@ type stateTopic struct {
 	warnings         rate.Sometimes
 }
 
-func newStateTopic(o Options, name string, workers *loop.Group, configs ...kmsg.CreateTopicsRequestTopicConfig) *stateTopic {
+func newStateTopic(o Options, name string, workers *loop.Group) *stateTopic {
 	return &stateTopic{
-		name: name, configs: configs, logger: o.Logger, controller: o.Controller, minISRConfigured: o.MinISRConfigured, workers: workers,
+		name: name, logger: o.Logger, controller: o.Controller, minISRConfigured: o.MinISRConfigured, workers: workers,
 		warnings: rate.Sometimes{Interval: 10 * time.Second},
 	}
 }
@@ -83,9 +80,9 @@ func (t *stateTopic) create(image *metadata.Image) error {
 	replicationFactor := min(image.NumBrokers(), coordinatortopic.ReplicationFactor)
 	topic := kmsg.CreateTopicsRequestTopic{
 		Topic: t.name, NumPartitions: coordinatortopic.Partitions, ReplicationFactor: int16(replicationFactor),
-		Configs: append([]kmsg.CreateTopicsRequestTopicConfig{
-			topicConfig("cleanup.policy", "compact"), topicConfig("segment.bytes", strconv.Itoa(coordinatortopic.SegmentBytes)),
-		}, t.configs...),
+	}
+	for name, value := range coordinatortopic.Of(t.name).Configs {
+		topic.Configs = append(topic.Configs, topicConfig(name, value))
 	}
 	clusterDefault := topicconfig.Defaults{}.MinISR(topicconfig.In(image, t.name))
 	if replicationFactor == coordinatortopic.ReplicationFactor && clusterDefault == 1 && !t.minISRConfigured() {

@@ -3,10 +3,14 @@ package coordinator
 import (
 	"context"
 	"log/slog"
+	"strconv"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
+	"github.com/highwater-io/highwater/internal/txn"
+	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
@@ -50,10 +54,18 @@ func TestNewOffsetsTopicWithThreeReplicasGetsMinISR2UnlessOneIsConfigured(t *tes
 		var workers loop.Group
 		configs := createdConfigs{}
 		o := Options{Logger: slog.New(slog.DiscardHandler), Controller: configs, MinISRConfigured: func() bool { return c.configured }}
-		newStateTopic(o, "state", &workers).request(delta.Image(0, 0))
+		newStateTopic(o, coordinatortopic.Offsets, &workers).request(delta.Image(0, 0))
 		workers.Stop()
 		if got := configs[topicconfig.MinInsyncReplicas]; got != c.want || len(configs) == 0 {
 			t.Errorf("%s: configs %v, want min ISR %q", name, configs, c.want)
+		}
+	}
+}
+
+func TestTopicsHaveRoomForTheLargestWrite(t *testing.T) {
+	for topic, want := range map[string]int{group.OffsetsTopic: group.MaxChangeBytes * 3 / 2, txn.Topic: 2 * txn.MaxRecordBytes} {
+		if got := coordinatortopic.Of(topic).Configs[topicconfig.MaxMessageBytes]; got != strconv.Itoa(want) {
+			t.Errorf("%s has max.message.bytes=%s, want %d", topic, got, want)
 		}
 	}
 }

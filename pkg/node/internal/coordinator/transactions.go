@@ -2,7 +2,6 @@ package coordinator
 
 import (
 	"context"
-	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
@@ -11,11 +10,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
-	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
-
-// transactionsMaxMessageBytes leaves room for the largest record of internal/txn, whatever the cluster's default is.
-const transactionsMaxMessageBytes = 2 * txn.MaxRecordBytes
 
 // TransactionOptions are the dependencies of Transactions.
 type TransactionOptions struct {
@@ -52,10 +47,7 @@ func NewTransactions(o TransactionOptions) *Transactions {
 		m.ctx, m.cancel = context.WithCancel(p.ctx)
 		return m
 	}
-	// An unclean election could turn a commit back into an open transaction, which its timeout would then abort.
-	topic := newStateTopic(o.Options, txn.Topic, &r.workers,
-		topicConfig("compression.type", "uncompressed"), topicConfig("max.message.bytes", strconv.Itoa(transactionsMaxMessageBytes)),
-		topicConfig(topicconfig.UncleanLeaderElectionEnable, "false"))
+	topic := newStateTopic(o.Options, txn.Topic, &r.workers)
 	return &Transactions{runtime: r, topic: topic, verifier: newVerifier(peers, topic, o.Logger, o.Metrics), stop: stop}
 }
 

@@ -10,13 +10,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
-// The key types of FindCoordinator.
-const (
-	groupKey       = 0
-	transactionKey = 1
-	shareKey       = 2
-)
-
 // finder locates the coordinator of a group or a transactional id, and creates its topic if necessary.
 type finder interface {
 	Find(image *metadata.Image, id string) (ident.NodeID, bool)
@@ -43,21 +36,22 @@ func (b *Broker) coordinatorOf(req *wire.Request, keyType int8, key string) kmsg
 	// The errors for unsupported features are those that clients report instead of retrying. For librdkafka, which uses
 	// versions before 4, only an authorization error is fatal.
 	image := b.replicas.Image()
-	coordinators, topic := finder(b.groups), coordinatortopic.Offsets
-	switch disabled := keyType == transactionKey && !coordinatortopic.TransactionsEnabled(image); {
-	case disabled && req.Version < 4:
+	descriptor, known := coordinatortopic.ForKeyType(keyType)
+	coordinators := finder(b.groups)
+	switch {
+	case !known:
+		return failed(kerr.InvalidRequest, "unknown coordinator key type")
+	case descriptor.Unsupported:
+		return failed(kerr.UnsupportedVersion, "Highwater does not support "+descriptor.Contents+"; use a consumer group")
+	case !descriptor.Enabled(image) && req.Version < 4:
 		return failed(kerr.TransactionalIDAuthorizationFailed, transactionsDisabled)
-	case disabled:
+	case !descriptor.Enabled(image):
 		return failed(kerr.UnsupportedVersion, transactionsDisabled)
-	case keyType == transactionKey:
+	case keyType == coordinatortopic.TransactionKey:
 		if code := authorizeTransaction(req, wire.OpDescribe, key); code != nil {
 			return failed(code, code.Description)
 		}
-		coordinators, topic = b.transactions, coordinatortopic.Transactions
-	case keyType == shareKey:
-		return failed(kerr.UnsupportedVersion, "Highwater does not support share groups; use a consumer group")
-	case keyType != groupKey:
-		return failed(kerr.InvalidRequest, "unknown coordinator key type")
+		coordinators = b.transactions
 	case !req.Authorize(wire.OpDescribe, groupResource(key)):
 		return failed(kerr.GroupAuthorizationFailed, kerr.GroupAuthorizationFailed.Description)
 	}
@@ -66,5 +60,6 @@ func (b *Broker) coordinatorOf(req *wire.Request, keyType int8, key string) kmsg
 			return kmsg.FindCoordinatorResponseCoordinator{Key: key, NodeID: int32(e.id), Host: e.host, Port: e.port}
 		}
 	}
-	return failed(kerr.CoordinatorNotAvailable, "the coordinator's partition of "+topic+" is being created or has no leader")
+	return failed(kerr.CoordinatorNotAvailable,
+		"the coordinator's partition of "+descriptor.Topic+" is being created or has no leader")
 }

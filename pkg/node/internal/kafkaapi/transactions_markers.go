@@ -66,7 +66,7 @@ func (op *markersOp) write(opts *replicas.AppendOptions, m batch.Marker, name st
 	switch {
 	case m.ProducerID < 0 || m.ProducerEpoch < 0:
 		return kerr.InvalidRequest
-	case name == coordinatortopic.Transactions:
+	case coordinatortopic.Of(name).Markers == coordinatortopic.MarkersRejected:
 		return kerr.InvalidTopicException
 	case !exists, !coordinatortopic.TransactionsEnabled(image): // Retriable, because a coordinator's metadata can be newer.
 		return kerr.UnknownTopicOrPartition
@@ -75,7 +75,7 @@ func (op *markersOp) write(opts *replicas.AppendOptions, m batch.Marker, name st
 	switch {
 	case code != nil:
 		return code
-	case name != coordinatortopic.Offsets:
+	case coordinatortopic.Of(name).Markers == coordinatortopic.MarkersToLog:
 		r.AppendMarker(op.req.Context(), opts, m, op, slot)
 		return nil
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/internal/membudget"
 	"github.com/highwater-io/highwater/internal/txn"
 	"github.com/highwater-io/highwater/pkg/batch"
@@ -216,7 +217,7 @@ func TestReadCommittedFetchWaitsUntilTheMarkerIsReplicated(t *testing.T) {
 
 func TestExistingClusterRejectsTransactionsUntilItsLevelIsRaised(t *testing.T) {
 	b := newTxnBroker(t, nil)
-	find := &kmsg.FindCoordinatorRequest{Version: 4, CoordinatorType: transactionKey, CoordinatorKeys: []string{"t"}}
+	find := &kmsg.FindCoordinatorRequest{Version: 4, CoordinatorType: coordinatortopic.TransactionKey, CoordinatorKeys: []string{"t"}}
 	b.Apply(&metadata.FeatureLevelRecord{Name: metadata.FeatureTransaction})
 	b.expectProduce(11, 0, kerr.TransactionalIDNotFound)
 	for _, req := range []kmsg.Request{find, &kmsg.InitProducerIDRequest{TransactionalID: new("t"), ProducerID: -1, ProducerEpoch: -1}} {
@@ -225,7 +226,7 @@ func TestExistingClusterRejectsTransactionsUntilItsLevelIsRaised(t *testing.T) {
 		}
 	}
 	// librdkafka, which uses this version, retries every other error.
-	find = &kmsg.FindCoordinatorRequest{Version: 3, CoordinatorType: transactionKey, CoordinatorKey: "t"}
+	find = &kmsg.FindCoordinatorRequest{Version: 3, CoordinatorType: coordinatortopic.TransactionKey, CoordinatorKey: "t"}
 	if resp := <-b.Send(t.Context(), find); !hasCode(resp, kerr.TransactionalIDAuthorizationFailed) {
 		t.Errorf("%+v", resp)
 	}

@@ -83,9 +83,9 @@ func (s *Service) assign(image *observedImage) (started []*partition) {
 func (s *Service) policy(image *metadata.Image, topic *metadata.Topic) *archive.Policy {
 	values := s.o.Replicas.TopicValues(image, topic.Name)
 	backupInterval := time.Duration(s.o.Config.BackupIntervalMillis) * time.Millisecond
-	// A restore starts without transactional ids, because their transactions would not match the partitions.
+	backup := coordinatortopic.Of(topic.Name).Backup
 	p := &archive.Policy{
-		Backup: backupInterval > 0 && topic.Name != coordinatortopic.Transactions, CopyDisabled: values.RemoteCopyDisabled,
+		Backup: backupInterval > 0 && backup != coordinatortopic.BackupNothing, CopyDisabled: values.RemoteCopyDisabled,
 		Interval: maxUploadInterval, Retention: log.Limits{Ms: values.RetentionMs, Bytes: values.RetentionBytes},
 		SkipInvalid: values.UncleanLeaderElection,
 	}
@@ -97,7 +97,7 @@ func (s *Service) policy(image *metadata.Image, topic *metadata.Topic) *archive.
 	}
 	if mark, restoring := restoremark.Of(image, topic.Name); restoring {
 		p.Restore = &archive.Restore{FirstEpoch: mark.FirstEpoch()}
-		if topic.Name == coordinatortopic.Offsets {
+		if backup == coordinatortopic.BackupOffsets {
 			p.Restore.Rewrite = s.newOffsetClamp().rewrite
 		}
 	}
@@ -185,7 +185,8 @@ func (s *Service) slots(p *partition, work archive.Work) *semaphore.Weighted {
 		return s.transfers
 	}
 	// This claim downloads a whole partition. The groups' offsets are small, and every consumer waits for them.
-	if status := p.status.Load(); status.Restoring && !status.Tiered && p.topic != coordinatortopic.Offsets {
+	if status := p.status.Load(); status.Restoring && !status.Tiered &&
+		coordinatortopic.Of(p.topic).Backup != coordinatortopic.BackupOffsets {
 		return s.restores
 	}
 	return s.claims
