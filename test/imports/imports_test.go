@@ -130,7 +130,7 @@ var mayKnow = map[string][]string{
 	"controllers":                        {"internal/kafka/terms", "internal/kafka/restoremark", "internal/kafka/mirrorlink", "internal/operator/mirrorplan", "internal/operator/tenancy", "internal/operator/salvage", "internal/operator/childcache", "internal/operator/clusterconfig", "internal/printable", "internal/kafka/coordinatortopic", "internal/operator/apiview", "internal/assignment/placer", "internal/kafka/logposition", "internal/nodeapi", "internal/pki", "internal/kafka/acl", "api", "controllers", "internal/kafka/brokerconfig", "internal/kafka/topicname", "internal/operator/gate", "internal/assignment/rebalance", "internal/operator/roll", "internal/identity", "internal/kafka/login", "internal/mtls", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/placement", "pkg/quorum/observer", "pkg/topicconfig", "pkg/wire", "internal/kafka/clientquota", "internal/kafka/scramcred"},
 	"internal/localkube":                 {"internal/localkube", "internal/procs", "internal/buildinfo", "hack/kube", "config"},
 	"config":                             {},
-	"internal/kafka/brokerconfig":        {"pkg/ident", "pkg/metadata", "pkg/topicconfig"},
+	"internal/kafka/brokerconfig":        {"internal/kafka/coordinatortopic", "pkg/ident", "pkg/metadata", "pkg/topicconfig"},
 	"internal/buildinfo":                 {},
 	"internal/procs":                     {},
 	"internal/printable":                 {},

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -85,16 +86,19 @@ func dynamic(image *metadata.Image, id ident.NodeID) (broker, cluster metadata.C
 
 // TopicSources are the inputs of a topic's configs on one broker. Configs are immutable and compare by identity, and images share
 // those that have not changed, so equal sources yield equal values.
-type TopicSources struct{ topic, broker, cluster metadata.Config }
+type TopicSources struct {
+	topic, broker, cluster metadata.Config
+	coordinator            *coordinatortopic.Descriptor
+}
 
 // SourcesOf looks up the TopicSources without allocating a topicconfig.Set.
 func SourcesOf(image *metadata.Image, id ident.NodeID, topic string) TopicSources {
 	broker, cluster := dynamic(image, id)
-	return TopicSources{image.Config(metadata.ResourceTopic, topic), broker, cluster}
+	return TopicSources{image.Config(metadata.ResourceTopic, topic), broker, cluster, coordinatortopic.Of(topic)}
 }
 
 // TopicSet returns the sources of a topic's configs on one broker.
 func TopicSet(image *metadata.Image, id ident.NodeID, topic string) topicconfig.Set {
 	s := SourcesOf(image, id, topic)
-	return topicconfig.Set{Topic: s.topic.Get, Broker: s.broker.Get, Cluster: s.cluster.Get}
+	return s.coordinator.Protect(topicconfig.Set{Topic: s.topic.Get, Broker: s.broker.Get, Cluster: s.cluster.Get})
 }

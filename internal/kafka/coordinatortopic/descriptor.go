@@ -22,7 +22,9 @@ type Descriptor struct {
 	Feature string
 	Markers Markers
 	Backup  Backup
-	// Configs are set when the topic is created.
+	// Permanent topics cannot be deleted while they work, because nothing would report the loss of their state.
+	Permanent bool
+	// Configs are set when the topic is created, and apply instead of the cluster's defaults.
 	Configs map[string]string
 }
 
@@ -60,8 +62,9 @@ const (
 var descriptors = []*Descriptor{
 	{
 		Topic: Offsets, Contents: "offsets", KeyType: GroupKey,
-		Markers: MarkersToCoordinator,
-		Backup:  BackupOffsets,
+		Markers:   MarkersToCoordinator,
+		Backup:    BackupOffsets,
+		Permanent: true,
 		Configs: map[string]string{
 			topicconfig.CleanupPolicy:   "compact",
 			topicconfig.CompressionType: "producer",

@@ -1,6 +1,9 @@
 package controller
 
 import (
+	"cmp"
+
+	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -12,7 +15,7 @@ func validateTopicConfig(image *metadata.Image, topic, name, value string) error
 	if name == mirrorlink.ConfigName {
 		return mirrorlink.CheckChange(mirrorlink.Of(image, topic), value)
 	}
-	return topicconfig.Validate(name, value)
+	return cmp.Or(topicconfig.Validate(name, value), coordinatortopic.Of(topic).CheckConfig(name, value))
 }
 
 // fenceChangedLinks starts a new leader epoch in the partitions of each topic whose mirror link the gathered records change.

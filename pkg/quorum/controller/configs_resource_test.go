@@ -173,10 +173,8 @@ func TestInternalTopicKeepsItsCleanupPolicy(t *testing.T) {
 	expectResult(t, omitted.ErrorCode, omitted.ErrorMessage, kerr.InvalidConfig, "cleanup.policy cannot be removed")
 	deleted := h.alterConfigs(configRequest(topic, configOp(opDelete, "cleanup.policy")))[0]
 	expectResult(t, deleted.ErrorCode, deleted.ErrorMessage, kerr.InvalidConfig, "cleanup.policy cannot be removed")
-	h.alterConfigs(configRequest(topic, configOp(opAppend, "cleanup.policy", "delete")))
-	if got, want := h.configs(topic), "cleanup.policy=compact,delete"; got != want {
-		t.Errorf("configs are %q, want %q", got, want)
-	}
+	appended := h.alterConfigs(configRequest(topic, configOp(opAppend, "cleanup.policy", "delete")))[0]
+	expectResult(t, appended.ErrorCode, appended.ErrorMessage, kerr.InvalidConfig, "must be compact")
 }
 
 func TestInternalTopicKeepsItsPartitionCount(t *testing.T) {

@@ -3,6 +3,7 @@ package controller
 import (
 	"fmt"
 
+	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -71,7 +72,7 @@ func (s *state) partition(tp ident.TopicPartition) (*metadata.Topic, *metadata.P
 // uncleanAllowed says whether a replica that is out of sync may lead the topic's partitions when no other can.
 func (s *state) uncleanAllowed(topic *metadata.Topic) bool {
 	key, _ := topicconfig.Lookup(topicconfig.UncleanLeaderElectionEnable)
-	v, _ := s.defaults.Value(key, topicconfig.In(s.image, topic.Name))
+	v, _ := s.defaults.Value(key, coordinatortopic.Of(topic.Name).Protect(topicconfig.In(s.image, topic.Name)))
 	return topicconfig.IsTrue(v)
 }
 

@@ -121,7 +121,8 @@ func (c *Controller) checkNewTopic(name string, names collisions) *refusal {
 		// The topic would enable transactions, possibly among brokers of an earlier release.
 		return refuse(kerr.PolicyViolation, "Transactions are not enabled; raise transaction.version first.")
 	}
-	if other, ok := names[collisionKey(name)]; ok {
+	// A topic such as __consumer.offsets must not keep a coordinator from starting.
+	if other, ok := names[collisionKey(name)]; ok && !coordinatortopic.Of(name).Served() {
 		return refuse(kerr.InvalidTopicException, *text("Topic '%s' collides with existing topic: %s", name, other))
 	}
 	return nil
@@ -189,6 +190,14 @@ func creationConfigs(image *metadata.Image, topic *kmsg.CreateTopicsRequestTopic
 			return nil, refuse(kerr.InvalidConfig, err.Error())
 		}
 		out = append(out, metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: topic.Topic, Name: config.Name, Value: config.Value})
+	}
+	// Brokers of an earlier release act only on stored configs, also if an administrator creates a coordinator's topic.
+	for name, value := range coordinatortopic.Of(topic.Topic).Configs {
+		if !slices.ContainsFunc(out, func(r metadata.ConfigRecord) bool { return r.Name == name }) {
+			out = append(out, metadata.ConfigRecord{
+				ResourceType: metadata.ResourceTopic, ResourceName: topic.Topic, Name: name, Value: &value,
+			})
+		}
 	}
 	slices.SortFunc(out, func(a, b metadata.ConfigRecord) int { return strings.Compare(a.Name, b.Name) })
 	return out, nil

@@ -4,13 +4,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // DeleteTopics (20) deletes topics by name or, from version 6 on, by id, with their partitions and configs
 // (KIP-516). Per topic: INVALID_REQUEST when it is named by both or neither or twice,
-// UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID.
+// UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, and POLICY_VIOLATION for a coordinator's permanent topic.
 func (c *Controller) DeleteTopics(now ident.Instant, request *kmsg.DeleteTopicsRequest) Decision {
 	response := request.ResponseKind().(*kmsg.DeleteTopicsResponse)
 	wanted := request.Topics
@@ -54,6 +55,8 @@ func (c *Controller) DeleteTopics(now ident.Instant, request *kmsg.DeleteTopicsR
 			continue
 		case mentions[target] > 1:
 			why = refuse(kerr.InvalidRequest, "The topic is named more than once.")
+		case why == nil:
+			why = checkDeletable(topic)
 		}
 		mentions[target] = 0
 		if why != nil {
@@ -67,6 +70,22 @@ func (c *Controller) DeleteTopics(now ident.Instant, request *kmsg.DeleteTopicsR
 		return c.answer(all(refuse(code, why)))
 	}
 	return t.commit(response)
+}
+
+// checkDeletable protects a coordinator's permanent topic. Deleting it remains the last resort for a partition that has
+// lost all its replicas.
+func checkDeletable(topic *metadata.Topic) *refusal {
+	coordinator := coordinatortopic.Of(topic.Name)
+	if !coordinator.Permanent {
+		return nil
+	}
+	for _, p := range topic.Partitions() {
+		if p.Leader == ident.NoNode {
+			return nil
+		}
+	}
+	return refuse(kerr.PolicyViolation, *text("The internal topic %s cannot be deleted while all its partitions have "+
+		"leaders; delete individual %s instead.", topic.Name, coordinator.Contents))
 }
 
 // deletionTarget is equal for entries of a request that mean the same topic.
