@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/highwater-io/highwater/internal/cli/importer/kafkaspec"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
@@ -15,8 +16,15 @@ const (
 	timestampDifference = "message.timestamp.difference.max.ms"
 )
 
+var timestampLimits = []string{topicconfig.MessageTimestampAfterMaxMs, topicconfig.MessageTimestampBeforeMaxMs}
+
 // obsolete has the configs that Kafka 4.0 removed with the message formats before v2.
 var obsolete = []string{"message.format.version", "message.downconversion.enable"}
+
+// layout has the configs that only arrange a log's files.
+var layout = []string{
+	topicconfig.SegmentBytes, topicconfig.SegmentIndexBytes, topicconfig.SegmentJitterMs, topicconfig.IndexIntervalBytes,
+}
 
 // protective has the configs whose default can delete or lose records that the source keeps. A topic with an invalid
 // value for one of them is skipped rather than imported without it.
@@ -58,8 +66,8 @@ func convertConfigs(s source, keepBrokerDefaults bool, r *report) (map[string]st
 }
 
 func splitTimestampDifference(s source, configs map[string]string, r *report) {
-	for _, name := range []string{topicconfig.MessageTimestampAfterMaxMs, topicconfig.MessageTimestampBeforeMaxMs} {
-		if _, set := s.config[name]; set {
+	for _, name := range timestampLimits {
+		if own, set := s.config[name]; set && own != kafkaspec.NoLimit {
 			r.add(note, s.subject, "%s takes precedence over %s, which Kafka 4.0 removed", name, timestampDifference)
 			continue
 		}
@@ -92,6 +100,9 @@ func nearestSupported(subject, name, value string, r *report) string {
 func compareDefaults(s source, configs map[string]string, keep bool, r *report) {
 	for _, key := range topicconfig.Keys() {
 		value, inherited := s.inherited[key.Name]
+		if difference, kafka3 := s.inherited[timestampDifference]; kafka3 && slices.Contains(timestampLimits, key.Name) {
+			value, inherited = kafkaspec.TimestampLimit(value, difference), true
+		}
 		_, own := s.config[key.Name]
 		_, converted := configs[key.Name]
 		if !inherited || own || converted || topicconfig.IsThrottle(key.Name) {
@@ -103,9 +114,11 @@ func compareDefaults(s source, configs map[string]string, keep bool, r *report) 
 		if keep {
 			value = nearestSupported(s.subject, key.Name, value, r)
 		}
-		level, difference := note, fmt.Sprintf("the source brokers default to %s=%.64s, Highwater to %s", key.Name, value, key.Default)
+		level, difference := warning, fmt.Sprintf("the source brokers default to %s=%.64s, Highwater to %s", key.Name, value, key.Default)
 		if effect := effectOfDefault(key, value); effect != "" {
-			level, difference = warning, difference+": "+effect
+			difference += ": " + effect
+		} else if key.NoEffect != "" || slices.Contains(layout, key.Name) {
+			level = note
 		}
 		if !keep {
 			r.add(level, s.subject, "%s; --keep-broker-defaults sets it on the Topic", difference)
@@ -140,6 +153,8 @@ func effectOfDefault(key topicconfig.Key, inherited string) string {
 		return "large batches would be rejected"
 	case name == topicconfig.LocalRetentionMs, name == topicconfig.LocalRetentionBytes:
 		return "brokers would keep the whole retention of a tiered topic"
+	case name == topicconfig.MessageTimestampAfterMaxMs && theirs > ours:
+		return "records with timestamps further ahead would be rejected"
 	case name == topicconfig.MessageTimestampType:
 		return "producers would set the timestamps that retention uses"
 	}

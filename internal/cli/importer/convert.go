@@ -34,7 +34,7 @@ type target struct {
 	keepBrokerDefaults                          bool
 	deletionPolicy                              hwv1alpha1.DeletionPolicy
 	skipUsers, generatePasswords                bool
-	skipClusters, keepCA                        bool
+	skipClusters, keepCA, keepAddresses         bool
 }
 
 // locate returns where the copy of an object belongs.

@@ -50,7 +50,7 @@ func fromKafka(ctx context.Context, client *kgo.Client, selected selection, r *r
 			sources = append(sources, s)
 		}
 	}
-	transactionLimitsFromKafka(ctx, admin, r)
+	brokerSettingsFromKafka(ctx, admin, r)
 	r.add(note, "cluster", "records and committed offsets are not copied; create a Mirror for them")
 	return sources, nil
 }

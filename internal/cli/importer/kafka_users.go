@@ -153,8 +153,9 @@ func (a *account) chooseAuthentication(hasPassword bool, to target) {
 	default:
 		auth.Type = hwv1alpha1.UserPassword
 		auth.PasswordSecretRef = &hwv1alpha1.PasswordSecretReference{Name: hwv1alpha1.ObjectName(a.user.Name + "-password")}
-		a.advise(warning, "Kafka does not disclose passwords; put it into the key password of the Secret in passwordSecretRef, with the label %s=true, "+
-			"or pass --generate-passwords", hwv1alpha1.PasswordSourceLabel)
+		a.advise(warning, "Kafka does not disclose passwords; create the Secret %s with this user's password "+
+			"under the key \"password\" and the label %s=true, or pass --generate-passwords",
+			auth.PasswordSecretRef.Name, hwv1alpha1.PasswordSourceLabel)
 	}
 }
 

@@ -28,6 +28,11 @@ func fromStrimzi(objects []object, selected selection, to target, r *report) def
 	var accounts []account
 	var clusters strimziClusters
 	for _, o := range objects {
+		if group, _, _ := strings.Cut(o.text("apiVersion"), "/"); group == strimziGroup && o.text("kind") == "Kafka" {
+			clusters = append(clusters, strimziCluster{object: o})
+		}
+	}
+	for _, o := range objects {
 		group, version, _ := strings.Cut(o.text("apiVersion"), "/")
 		switch kind := o.text("kind"); {
 		case kind == "KafkaUser" && to.skipUsers:
@@ -38,7 +43,7 @@ func fromStrimzi(objects []object, selected selection, to target, r *report) def
 			}
 			if kind == "KafkaTopic" {
 				topics = append(topics, o)
-			} else if a, err := readKafkaUser(o, to, r); err != nil {
+			} else if a, err := readKafkaUser(o, clusters.secretOf(o), to, r); err != nil {
 				r.add(warning, o.String(), "skipped: %v", err)
 			} else {
 				accounts = append(accounts, a)
@@ -47,8 +52,7 @@ func fromStrimzi(objects []object, selected selection, to target, r *report) def
 			r.add(warning, o.String(), "skipped: expected apiVersion %s/VERSION and kind KafkaTopic or KafkaUser, found %q and %q", strimziGroup, o.text("apiVersion"), kind)
 		case kind == "":
 			r.add(note, o.position, "ignored: not a Kubernetes object")
-		case kind == "Kafka" && group == strimziGroup:
-			clusters = append(clusters, strimziCluster{object: o})
+		case kind == "Kafka" && group == strimziGroup: // Collected above, because KafkaUsers depend on it.
 		case kind == "KafkaNodePool" && group == strimziGroup:
 			pools = append(pools, o)
 		case group == strimziGroup:
@@ -157,7 +161,7 @@ func reportUnknownFields(o object, prefix string, fields map[string]any, r *repo
 	}
 }
 
-// reportDivergence warns if Strimzi has not applied the spec to the topic or user.
+// reportDivergence warns if Strimzi has not applied the spec to the cluster, topic or user.
 func reportDivergence(o object, what string, r *report) {
 	if fmt.Sprint(o.get("metadata", "annotations", pausedKey)) == "true" {
 		r.add(warning, o.String(), "reconciliation is paused, so the %s may differ from the spec; to get its actual settings, %s", what, importLiveRemedy)

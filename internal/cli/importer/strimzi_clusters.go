@@ -1,9 +1,12 @@
 package importer
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -32,6 +35,41 @@ func (c strimziCluster) hasPool(pool object) bool {
 	return c.hosts(pool.text("metadata", "labels", clusterLabel), pool.text("metadata", "namespace")) && c.text("metadata", "annotations", nodePoolsKey) != "disabled"
 }
 
+// version returns the version of Kafka, the nearest one that the resource allows, or "".
+func (c strimziCluster) version() string {
+	specified, _ := valueText(c.get("spec", "kafka", "version"))
+	switch version := cmp.Or(specified, c.text("status", "kafkaVersion")); {
+	case version != "":
+		return version
+	case c.get("spec", "zookeeper") != nil:
+		return "3.9"
+	case c.text("apiVersion") == strimziGroup+"/v1":
+		return "4.0"
+	}
+	return ""
+}
+
+// brokerConfig returns the configs of the Kafka resource, with the results of kafkaspec.ImpliedConfig.
+func (c strimziCluster) brokerConfig() (config map[string]string, caveat string) {
+	config = configTexts(c.mapping("spec", "kafka", "config"))
+	implied, caveat := kafkaspec.ImpliedConfig(c.version(), config)
+	maps.Copy(config, implied)
+	return config, caveat
+}
+
+// secretOf returns the name of the Secret that Strimzi generates for a KafkaUser.
+func (clusters strimziClusters) secretOf(user object) string {
+	prefix, namespace := "", user.text("metadata", "namespace")
+	for _, c := range clusters {
+		operator := object{fields: c.mapping("spec", "entityOperator", "userOperator")}
+		cluster := user.text("metadata", "labels", clusterLabel)
+		if c.hosts(cluster, namespace) || c.hosts(cluster, "") && operator.text("watchedNamespace") == namespace {
+			prefix = operator.text("secretPrefix")
+		}
+	}
+	return cmp.Or(user.text("status", "secret"), prefix+user.text("metadata", "name"))
+}
+
 // convert gives each cluster its ReplicaSet, or reports what a ReplicaSet that is written by hand needs.
 func (clusters strimziClusters) convert(pools []object, to target, r *report) {
 	for i := range clusters {
@@ -44,7 +82,11 @@ func (clusters strimziClusters) convert(pools []object, to target, r *report) {
 		} else {
 			continue
 		}
-		reportTransactionLimits(c.String(), configTexts(c.mapping("spec", "kafka", "config")), r)
+		config, caveat := c.brokerConfig()
+		if caveat != "" {
+			r.add(warning, c.String(), "%s", caveat)
+		}
+		reportBrokerSettings(c.String(), config, r)
 		if superUsers := c.get("spec", "kafka", "authorization", "superUsers"); superUsers != nil && !to.skipUsers {
 			names, _ := valueText(superUsers)
 			r.add(warning, c.String(), "add its super users (%.200s) to the ReplicaSet's spec.authorization.superUsers, each as User:NAME", names)
@@ -85,9 +127,14 @@ func (clusters strimziClusters) convertOne(i int, allPools []object, to target, 
 		if slices.ContainsFunc(pools, func(p kafkaspec.Resource) bool { return p.Name == pool.text("metadata", "name") }) {
 			return nil, fmt.Errorf("KafkaNodePool %s is defined more than once; pass only one", pool.text("metadata", "name"))
 		}
+		reportUnknownFields(pool, "", pool.fields, r, "apiVersion", "kind", "metadata", "spec", "status")
+		reportPodLabels(pool, r)
 		pools = append(pools, resourceOf(pool))
 	}
-	spec, findings, err := kafkaspec.Convert(resourceOf(c.object), pools, kafkaspec.Options{ReplicaSet: name, KeepCA: to.keepCA})
+	kafka := resourceOf(c.object)
+	kafka.Version = c.version()
+	options := kafkaspec.Options{ReplicaSet: name, KeepCA: to.keepCA, KeepAddresses: to.keepAddresses}
+	spec, findings, err := kafkaspec.Convert(kafka, pools, options)
 	for _, f := range findings {
 		level := note
 		if f.Warning {
@@ -106,12 +153,25 @@ func (clusters strimziClusters) convertOne(i int, allPools []object, to target, 
 			"and give clients its bootstrap address there; networkPolicyPeers without a namespaceSelector also refer to that namespace", namespace)
 	}
 	reportUnknownFields(c.object, "", c.fields, r, "apiVersion", "kind", "metadata", "spec", "status")
+	reportDivergence(c.object, "cluster", r)
+	reportPodLabels(c.object, r)
 	labels, annotations := portableMetadata(c.object, r)
 	return &hwv1alpha1.ReplicaSet{
 		TypeMeta:   metav1.TypeMeta{APIVersion: hwv1alpha1.GroupVersion.String(), Kind: hwv1alpha1.KindReplicaSet},
 		ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: namespace, Labels: labels, Annotations: annotations},
 		Spec:       spec,
 	}, nil
+}
+
+// reportPodLabels names the labels that Strimzi copies from a resource to its pods, where policies may select them.
+func reportPodLabels(o object, r *report) {
+	keys := slices.DeleteFunc(slices.Sorted(maps.Keys(o.mapping("metadata", "labels"))), func(key string) bool {
+		return isOwnershipKey(key) || strings.HasPrefix(key, "app.kubernetes.io/")
+	})
+	if len(keys) > 0 {
+		r.add(warning, o.String(), "its labels (%.200s) are not copied to the pods; add those that you need to spec.pods.labels",
+			strings.Join(keys, ", "))
+	}
 }
 
 func resourceOf(o object) kafkaspec.Resource {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"math"
-	"reflect"
 	"strconv"
 	"time"
 
@@ -16,14 +15,14 @@ type strimziClusters []strimziCluster
 
 // applyDefaults completes s with the broker configuration of its cluster, if the input has it.
 func (clusters strimziClusters) applyDefaults(s *source, to target, r *report) {
-	var config map[string]any
+	var config map[string]string
 	found, converted := false, false
 	for _, o := range clusters {
 		if !o.hosts(s.cluster, s.namespace) {
 			continue
 		}
-		next := o.mapping("spec", "kafka", "config")
-		if found && !reflect.DeepEqual(config, next) {
+		next, _ := o.brokerConfig()
+		if found && !maps.Equal(config, next) {
 			r.add(warning, s.subject, "several Kafka resources named %q have different configs, so none is used for defaults; pass only one", s.cluster)
 			return
 		}
@@ -33,8 +32,8 @@ func (clusters strimziClusters) applyDefaults(s *source, to target, r *report) {
 		r.add(note, s.subject, "broker defaults such as retention were not compared; to compare them, add the Kafka resource to the input")
 		return
 	}
-	brokers := map[string]string{"num.partitions": "1", "default.replication.factor": "1"}
-	maps.Copy(brokers, configTexts(config))
+	brokers := map[string]string{"num.partitions": "1"}
+	maps.Copy(brokers, config)
 	// An unreadable default is 0, which convert reports as unknown.
 	partitions, _ := count(brokers["num.partitions"])
 	replicationFactor, _ := count(brokers["default.replication.factor"])

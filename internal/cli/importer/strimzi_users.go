@@ -26,7 +26,7 @@ const (
 )
 
 // readKafkaUser rejects whatever Strimzi's schema would reject and could change the access.
-func readKafkaUser(o object, to target, r *report) (account, error) {
+func readKafkaUser(o object, secret string, to target, r *report) (account, error) {
 	a := account{subject: o.String(), cluster: o.text("metadata", "labels", clusterLabel)}
 	err := o.checkMappings("metadata", "metadata.labels", "metadata.annotations", "spec", "spec.authentication", "spec.authorization", "spec.quotas",
 		"spec.template", "spec.template.secret", "spec.template.secret.metadata", "spec.template.secret.metadata.labels", "spec.template.secret.metadata.annotations")
@@ -38,7 +38,7 @@ func readKafkaUser(o object, to target, r *report) (account, error) {
 	a.user.Name, a.user.Namespace = o.text("metadata", "name"), o.text("metadata", "namespace")
 	reportUnknownFields(o, "", o.fields, r, "apiVersion", "kind", "metadata", "spec", "status")
 	reportUnknownFields(o, "spec.", o.mapping("spec"), r, "authentication", "authorization", "quotas", "template")
-	if err := cmp.Or(a.readAuthentication(o, to, r), a.readAuthorization(o, r), a.readQuotas(o, r)); err != nil {
+	if err := cmp.Or(a.readAuthentication(o, secret, to, r), a.readAuthorization(o, r), a.readQuotas(o, r)); err != nil {
 		return a, err
 	}
 	a.readSecretTemplate(o, r)
@@ -47,7 +47,7 @@ func readKafkaUser(o object, to target, r *report) (account, error) {
 	return a, nil
 }
 
-func (a *account) readAuthentication(o object, to target, r *report) error {
+func (a *account) readAuthentication(o object, secret string, to target, r *report) error {
 	spec, auth := &a.user.Spec, o.mapping("spec", "authentication")
 	reportUnknownFields(o, "spec.authentication.", auth, r, "type", "password", "validityDays", "renewalDays")
 	switch kind := o.text("spec", "authentication", "type"); {
@@ -73,7 +73,7 @@ func (a *account) readAuthentication(o object, to target, r *report) error {
 		}
 	case kind == "scram-sha-512":
 		spec.Authentication.Type = hwv1alpha1.UserPassword
-		if err := a.readPassword(o, to); err != nil {
+		if err := a.readPassword(o, secret, to); err != nil {
 			return err
 		}
 	default:
@@ -84,12 +84,12 @@ func (a *account) readAuthentication(o object, to target, r *report) error {
 }
 
 // readPassword references the Secret that the KafkaUser references, or else the one that Strimzi generates.
-func (a *account) readPassword(o object, to target) error {
+func (a *account) readPassword(o object, generated string, to target) error {
 	if to.generatePasswords {
 		a.advise(note, "the User gets a new password, in the Secret NAME%s", secretSuffix)
 		return nil
 	}
-	name, key := cmp.Or(o.text("status", "secret"), a.user.Name), hwv1alpha1.UserKeyPassword
+	name, key := generated, hwv1alpha1.UserKeyPassword
 	supplied := o.get("spec", "authentication", "password") != nil
 	if supplied {
 		ref := object{fields: o.mapping("spec", "authentication", "password", "valueFrom", "secretKeyRef")}

@@ -21,12 +21,17 @@ type addressing struct {
 	podName string
 	// ids has Strimzi's broker IDs in the order of the ReplicaSet's. It is nil if they are the same.
 	ids []int32
+	// guessed is set if ids does not have every broker, and pooled if node pools chose Strimzi's IDs.
+	guessed, pooled bool
+	// keep is Options.KeepAddresses.
+	keep bool
 	// bootstrapTemplate and brokerTemplate apply to the Services of all external listeners.
 	bootstrapTemplate, brokerTemplate field
 }
 
 func newAddressing(c *converter, brokers nodeGroup, listeners field) addressing {
 	a := addressing{
+		keep: c.KeepAddresses, pooled: len(c.pools) > 0,
 		podName:           c.cluster + "-" + brokers.name + "-{nodeId}",
 		bootstrapTemplate: c.kafka.at("template", "externalBootstrapService"), brokerTemplate: brokers.setting("template", "perPodService"),
 	}
@@ -41,6 +46,7 @@ func newAddressing(c *converter, brokers nodeGroup, listeners field) addressing 
 	if a.ids = slices.Compact(a.ids); len(a.ids) == 0 || a.ids[len(a.ids)-1] < c.spec.Replicas {
 		a.ids = nil
 	}
+	a.guessed = len(a.ids) != int(c.spec.Replicas)
 	return a
 }
 
@@ -75,10 +81,11 @@ func (a addressing) convert(listener field, kind string, l *hwv1alpha1.Listener)
 	for _, broker := range f.at("brokers").items() {
 		a.addBroker(broker, l, routed)
 	}
-	if bootstrap.NodePort != 0 || bootstrap.LoadBalancerIP != "" || slices.ContainsFunc(l.Brokers, func(b hwv1alpha1.ListenerBroker) bool {
-		return b.NodePort != 0 || b.LoadBalancerIP != ""
-	}) {
-		listener.warn("has fixed node ports or IP addresses, which its Services get only once Strimzi's are deleted")
+	if !a.keep {
+		releaseAddresses(listener, &bootstrap.ServiceOverride, l.Brokers)
+	}
+	if l.Type != hwv1alpha1.ListenerClusterIP {
+		listener.warn("gets new Services; when you switch, move its clients or their DNS names to those")
 	}
 	l.Service, l.Advertised, l.Bootstrap = unlessZero(service), unlessZero(advertised), unlessZero(bootstrap)
 	return nil
@@ -107,13 +114,16 @@ func (a addressing) hostTemplate(f field) string {
 		f.drop(true, "it gives all brokers one host; set advertised.host together with advertised.firstPort or node ports")
 		return ""
 	}
+	if host != "" && a.pooled {
+		f.warn("became %s with broker IDs from 0, which may not be Strimzi's; check that DNS has those names", host)
+	}
 	return host
 }
 
 func (a addressing) addBroker(f field, l *hwv1alpha1.Listener, routed bool) {
 	id, err := parse[int32](f.at("broker"))
 	if i := slices.Index(a.ids, id); i >= 0 && int32(i) != id {
-		f.note("is for Strimzi's broker %d, and applies to broker %d", id, i)
+		f.report(a.guessed, "%s is for Strimzi's broker %d, and applies to broker %d", f.path, id, i)
 		id = int32(i)
 	}
 	if err != nil || !f.at("broker").isSet() || id < 0 || slices.ContainsFunc(l.Brokers, func(b hwv1alpha1.ListenerBroker) bool { return b.ID == id }) {

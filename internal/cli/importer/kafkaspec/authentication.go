@@ -51,7 +51,11 @@ func readOAuth(f field) (s oauthSettings, err error) {
 			return s, fmt.Errorf("the fields of %s that select tokens must be strings", f.path)
 		}
 	}
-	f.at("checkIssuer").skip() // The issuer is always checked.
+	if check := f.at("checkIssuer"); fmt.Sprint(check.value) == "false" {
+		check.drop(true, "the issuer is always checked")
+	} else {
+		check.skip()
+	}
 	checkAudience, err := parse[bool](f.at("checkAudience"))
 	if err == nil && checkAudience && s.audience == "" {
 		err = errors.New("checkAudience requires clientId")
@@ -81,6 +85,7 @@ func convertOAuth(f field) (*hwv1alpha1.OIDCProvider, error) {
 		p.KeysURL = ""
 		f.warn("has no jwksEndpointUri with HTTPS, so brokers discover the keys from the issuer; the tokens must be signed JWTs")
 	}
+	f.warn("ends a session exactly when its token expires; clients must reauthenticate (KIP-368) or reconnect")
 	if p.Principal != nil {
 		p.Principal.Claim = cmp.Or(p.Principal.Claim, hwv1alpha1.DefaultOIDCClaim)
 	}

@@ -26,7 +26,9 @@ var (
 
 // convertCustom converts a custom listener that uses only Strimzi's OAuth module.
 func convertCustom(f field) (*hwv1alpha1.OIDCProvider, error) {
-	f.at("sasl").skip()
+	if !take[bool](f.at("sasl")) {
+		f.warn("does not enable sasl, but clients need a token here")
+	}
 	config := f.at("listenerConfig")
 	text := func(name string) string {
 		return strings.TrimSpace(string(take[hwv1alpha1.ConfigValue](config.at(name))))

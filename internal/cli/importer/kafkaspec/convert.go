@@ -11,6 +11,8 @@ type Resource struct {
 	// Subject identifies it in findings.
 	Subject string
 	Name    string
+	// Version is that of Kafka, or "" if it is unknown.
+	Version string
 	// Labels and Spec are decoded from YAML or JSON.
 	Labels map[string]any
 	Spec   any
@@ -27,6 +29,8 @@ type Options struct {
 	ReplicaSet string
 	// KeepCA references the Secrets of Strimzi's CAs, so that clients keep their trust stores and certificates.
 	KeepCA bool
+	// KeepAddresses keeps the node ports, IP addresses and DNS names that Strimzi's Services claim.
+	KeepAddresses bool
 }
 
 // converter builds one spec.
@@ -34,6 +38,7 @@ type converter struct {
 	Options
 	// cluster is the name of the Kafka resource, from which Strimzi derives those of its Services and Secrets.
 	cluster string
+	version string
 	// labels are those of the Kafka resource, and pools the names of its node pools.
 	labels map[string]any
 	pools  []string
@@ -47,7 +52,10 @@ func Convert(kafka Resource, pools []Resource, o Options) (hwv1alpha1.ReplicaSet
 	var findings []Finding
 	root := newDocument(kafka, &findings)
 	// Strimzi's nodes always use mutual TLS among themselves.
-	c := &converter{Options: o, cluster: kafka.Name, labels: kafka.Labels, kafka: root.at("kafka"), spec: hwv1alpha1.ReplicaSetSpec{TLS: &hwv1alpha1.TLSSpec{}}}
+	c := &converter{
+		Options: o, cluster: kafka.Name, version: kafka.Version, labels: kafka.Labels, kafka: root.at("kafka"),
+		spec: hwv1alpha1.ReplicaSetSpec{TLS: &hwv1alpha1.TLSSpec{}},
+	}
 	documents := []field{root}
 	var groups []nodeGroup
 	for _, pool := range pools {
@@ -91,13 +99,25 @@ func (c *converter) convertAuthorization(f field) error {
 	return nil
 }
 
+// maxValidityDays is the limit of spec.tls.userCertificateLifetime.
+const maxValidityDays = 3650
+
 // convertOperations converts the settings outside of nodes, listeners and configs.
 func (c *converter) convertOperations(root field) {
 	if key := take[string](c.kafka.at("rack", "topologyKey")); key != "" {
 		c.spec.Rack = &hwv1alpha1.RackSpec{TopologyKey: key}
+		if kind := c.kafka.at("rack", "type"); kind.value == "topology-label" {
+			kind.skip()
+		}
+		if !c.kafka.at("config", replicaSelector).isSet() {
+			c.kafka.at("rack").warn("also enables follower reads here; remove client.rack from consumers that must use leaders")
+		}
 	}
 	if days := take[int](root.at("clientsCa", "validityDays")); days > 0 {
-		c.spec.TLS.UserCertificateLifetime = new(hwv1alpha1.Duration(fmt.Sprint(min(days, 3650), "d")))
+		c.spec.TLS.UserCertificateLifetime = new(hwv1alpha1.Duration(fmt.Sprint(min(days, maxValidityDays), "d")))
+		if days > maxValidityDays {
+			root.at("clientsCa", "validityDays").warn("became %d, the maximum", maxValidityDays)
+		}
 	}
 	for _, ca := range []string{"clusterCa", "clientsCa"} {
 		if f := root.at(ca, "generateCertificateAuthority"); f.isSet() && !take[bool](f) && !c.KeepCA {

@@ -1,6 +1,8 @@
 package kafkaspec
 
 import (
+	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -14,12 +16,13 @@ type explanation struct {
 }
 
 var explanations = []explanation{
-	{false, "it applies to Kafka's images and JVM", "version metadataVersion image brokerRackInitImage jvmOptions logging tlsSidecar " +
+	{false, "it applies to Kafka's images and JVM", "metadataVersion image brokerRackInitImage jvmOptions logging tlsSidecar " +
 		"template.initContainer template.tlsSidecarContainer tmpDirSizeLimit zookeeper.config"},
 	{false, "the operator sets the probes", "livenessProbe readinessProbe"},
 	{false, "the operator creates the pods itself, and sizes their PodDisruptionBudget by the ISRs", "template.podSet template.statefulset " +
 		"template.podDisruptionBudget template.clusterRoleBinding"},
-	{false, "the containers always meet the restricted Pod Security Standard", "kafkaContainer.securityContext zookeeperContainer.securityContext enableServiceLinks"},
+	{false, "the containers always meet the restricted Pod Security Standard", "kafkaContainer.securityContext zookeeperContainer.securityContext " +
+		"enableServiceLinks runAsNonRoot seccompProfile"},
 	{false, "the operator reconciles Topics and Users itself", "entityOperator spec.topicOperator"},
 	{false, "the operator rebalances by itself; see spec.rebalance", "cruiseControl"},
 	{false, "renewing a certificate restarts no pod; to limit other restarts, set spec.updateStrategy.maintenance", "maintenanceTimeWindows"},
@@ -41,10 +44,51 @@ var explanations = []explanation{
 	{true, "brokers always verify the provider's host name", "disableTlsHostnameVerification"},
 }
 
+// exceptions are the fields, at or below one that needs no action, whose loss does change the behaviour.
+var exceptions = []struct {
+	suffixes string
+	// value is "" if every value matters.
+	value, reason string
+}{
+	{"podDisruptionBudget.maxUnavailable", "0", "the operator allows an eviction whenever the ISRs can spare the node"},
+	{"useServiceDnsDomain", "true", "brokers advertise names that end in .svc; check that clients resolve them"},
+	{"runAsUser runAsGroup", "", "set it in spec.pods.securityContext"},
+	{"seLinuxOptions appArmorProfile localhostProfile", "", "nodes run with the container runtime's default profiles"},
+	{"cruiseControl.config brokerCapacity apiUsers", "", "the operator rebalances without Cruise Control's goals, " +
+		"throttles and API; see spec.rebalance and spec.reassignment"},
+	{"log4j.logger.kafka.authorizer.logger logger.authorizer.level", "DEBUG", "brokers log only denied requests"},
+	{"accessTokenIsJwt", "false", "tokens must be signed JWTs"},
+	{"checkAccessTokenType", "false", "brokers reject a token whose typ claim is not that of an access token"},
+	{"enableOauthBearer", "false", "the listener accepts tokens through OAUTHBEARER"},
+}
+
+// components matches the settings of pods that a ReplicaSet has no counterpart of.
+var components = regexp.MustCompile(`\.(entityOperator|cruiseControl\.template|initContainer|tlsSidecarContainer)$`)
+
+// warnOfExceptions reports the exceptions at or below f, and returns whether f itself is one.
+func (f field) warnOfExceptions() bool {
+	for _, e := range exceptions {
+		if endsIn(f.path, e.suffixes) && (e.value == "" || e.value == fmt.Sprint(f.value)) {
+			f.drop(true, "%s", e.reason)
+			return true
+		}
+	}
+	if !components.MatchString(f.path) {
+		for _, name := range f.names() {
+			f.at(name).warnOfExceptions()
+		}
+	}
+	return false
+}
+
+func endsIn(path, suffixes string) bool {
+	return slices.ContainsFunc(strings.Fields(suffixes), func(s string) bool { return strings.HasSuffix("."+path, "."+s) })
+}
+
 // explain returns nil for a field without a particular reason.
 func explain(path string) *explanation {
 	for i, e := range explanations {
-		if slices.ContainsFunc(strings.Fields(e.suffixes), func(suffix string) bool { return strings.HasSuffix("."+path, "."+suffix) }) {
+		if endsIn(path, e.suffixes) {
 			return &explanations[i]
 		}
 	}
@@ -53,6 +97,6 @@ func explain(path string) *explanation {
 
 // isContainer reports whether a field only groups others, which are then reported one by one.
 func isContainer(path string) bool {
-	return slices.Contains([]string{"spec", "zookeeper", "template", "pod", "kafkaContainer", "zookeeperContainer", "configuration"},
-		path[strings.LastIndex(path, ".")+1:])
+	return slices.Contains([]string{"spec", "zookeeper", "template", "pod", "kafkaContainer", "zookeeperContainer", "configuration",
+		"securityContext"}, path[strings.LastIndex(path, ".")+1:])
 }

@@ -15,6 +15,8 @@ type document struct {
 	findings *[]Finding
 	// handled has the paths that were converted or reported, and entered those with such a path below them.
 	handled, entered map[string]bool
+	// overridden has the paths that a node pool replaces, and inherited those that one uses.
+	overridden, inherited map[string]bool
 }
 
 // field is a value in a document. It is nil if the field or one of its parents is absent.
@@ -26,7 +28,8 @@ type field struct {
 }
 
 func newDocument(r Resource, findings *[]Finding) field {
-	return field{doc: &document{r.Subject, findings, map[string]bool{}, map[string]bool{}}, path: "spec", value: r.Spec}
+	doc := &document{r.Subject, findings, map[string]bool{}, map[string]bool{}, map[string]bool{}, map[string]bool{}}
+	return field{doc: doc, path: "spec", value: r.Spec}
 }
 
 func (f field) child(suffix string, value any) field {
@@ -127,9 +130,12 @@ func take[T any](f field) T {
 func (f field) dropRest() {
 	switch {
 	case f.isHandled() || !f.isSet():
+	case f.doc.overridden[f.path] && !f.doc.inherited[f.path]:
 	case !f.doc.entered[f.path] && explain(f.path) != nil:
 		e := explain(f.path)
-		f.drop(e.warning, "%s", e.reason)
+		if e.warning || !f.warnOfExceptions() {
+			f.drop(e.warning, "%s", e.reason)
+		}
 	case len(f.names()) > 0 && (f.doc.entered[f.path] || isContainer(f.path)):
 		for _, name := range f.names() {
 			f.at(name).dropRest()

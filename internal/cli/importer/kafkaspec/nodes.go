@@ -27,7 +27,9 @@ type nodeGroup struct {
 func (g nodeGroup) setting(path ...string) field {
 	own, inherited := g.own.at(path...), g.inherited.at(path...)
 	if own.isSet() && own.doc != inherited.doc {
-		inherited.skip() // If another pool inherits it, that one converts it or is reported.
+		inherited.doc.overridden[inherited.path] = true
+	} else {
+		inherited.doc.inherited[inherited.path] = true
 	}
 	return own.or(inherited)
 }
@@ -135,7 +137,7 @@ func (c *converter) convertVoters(groups []nodeGroup, broker nodeGroup) error {
 	}
 	quorum.Storage = &hwv1alpha1.QuorumStorageSpec{Size: storage.Size, StorageClassName: storage.StorageClassName}
 	if storage.StorageClassName == nil && c.spec.Storage.StorageClassName != nil {
-		groups[0].own.at("storage").note("has no class, so the voters use that of the brokers")
+		groups[0].own.at("storage").warn("has no class, so the voters use that of the brokers")
 	}
 	if storage.Retention == nil && c.spec.Storage.Retention != nil { // One setting applies to all volumes.
 		c.spec.Storage.Retention = nil
@@ -146,10 +148,15 @@ func (c *converter) convertVoters(groups []nodeGroup, broker nodeGroup) error {
 		quorum.Resources = &hwv1alpha1.Resources{}
 	}
 	for _, name := range []string{"metadata", "securityContext", "imagePullSecrets", "terminationGracePeriodSeconds"} {
-		if own := voter.own.at("template", "pod", name); reflect.DeepEqual(own.value, broker.setting("template", "pod").at(name).value) {
+		own := voter.setting("template", "pod").at(name)
+		switch brokers := broker.setting("template", "pod").at(name); {
+		case own.doc == brokers.doc && own.path == brokers.path: // Converted for the brokers.
+		case reflect.DeepEqual(own.value, brokers.value):
 			own.skip()
-		} else {
+		case own.isSet():
 			own.drop(true, "voters have the brokers' pod settings, apart from resources and scheduling")
+		default:
+			brokers.warn("also applies to the voters")
 		}
 	}
 	scheduling := c.convertScheduling(voter)

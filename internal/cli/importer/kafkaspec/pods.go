@@ -56,9 +56,6 @@ func (c *converter) convertPods(g nodeGroup) *hwv1alpha1.PodsSpec {
 }
 
 func convertSecurityContext(f field) *hwv1alpha1.PodSecurityContext {
-	for _, name := range []string{"runAsNonRoot", "seccompProfile"} {
-		f.at(name).drop(false, "the pods always meet the restricted Pod Security Standard")
-	}
 	context := hwv1alpha1.PodSecurityContext{
 		RunAsUser: take[*int64](f.at("runAsUser")), RunAsGroup: take[*int64](f.at("runAsGroup")), FSGroup: take[*int64](f.at("fsGroup")),
 		FSGroupChangePolicy: take[corev1.PodFSGroupChangePolicy](f.at("fsGroupChangePolicy")),
@@ -89,7 +86,9 @@ func (c *converter) convertScheduling(g nodeGroup) hwv1alpha1.SchedulingSpec {
 			f.drop(true, "each constraint needs a topologyKey of its own")
 			continue
 		}
-		f.at("labelSelector").skip() // The operator selects the pods of the same role.
+		if selector := take[*hwv1alpha1.LabelSelector](f.at("labelSelector")); selector == nil || !c.selectsNodes(selector, g) {
+			f.warn("now counts the ReplicaSet's pods of the same role, whatever its labelSelector matched")
+		}
 		s.TopologySpread = append(s.TopologySpread, hwv1alpha1.TopologySpread{
 			TopologyKey: key, MaxSkew: take[*int32](f.at("maxSkew")), WhenUnsatisfiable: take[corev1.UnsatisfiableConstraintAction](f.at("whenUnsatisfiable")),
 		})

@@ -3,6 +3,9 @@ package importer
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -25,8 +28,21 @@ var transactionLimits = []struct {
 	{brokerconfig.TransactionalIDExpiration, "idExpiration", brokerconfig.DefaultTransactionalIDExpiration},
 }
 
-// reportTransactionLimits names the values that the ReplicaSet needs in order to match the brokers' configs.
-func reportTransactionLimits(subject string, brokers map[string]string, r *report) {
+// clientSettings has Highwater's defaults for the other broker configs that clients depend on and no Topic can set.
+var clientSettings = map[string]string{
+	"auto.create.topics.enable": "false", "num.partitions": "1", "offsets.retention.minutes": "10080",
+	"producer.id.expiration.ms": "86400000", "group.min.session.timeout.ms": "6000",
+	"group.max.session.timeout.ms": "1800000", "group.consumer.session.timeout.ms": "45000",
+}
+
+// reportBrokerSettings names the values that the ReplicaSet needs in order to match the brokers' configs.
+func reportBrokerSettings(subject string, brokers map[string]string, r *report) {
+	for _, name := range slices.Sorted(maps.Keys(clientSettings)) {
+		if value := brokers[name]; value != "" && !strings.EqualFold(value, clientSettings[name]) {
+			r.add(warning, subject, "the source brokers have %s=%.64s, and Highwater defaults to %s; "+
+				"set it in the ReplicaSet's spec.config", name, value, clientSettings[name])
+		}
+	}
 	for _, limit := range transactionLimits {
 		text, set := brokers[limit.config]
 		millis, valid := number(text)
@@ -41,13 +57,13 @@ func reportTransactionLimits(subject string, brokers map[string]string, r *repor
 	}
 }
 
-// transactionLimitsFromKafka reports the limits of a running cluster.
-func transactionLimitsFromKafka(ctx context.Context, admin *kadm.Client, r *report) {
+// brokerSettingsFromKafka reports the settings of a running cluster.
+func brokerSettingsFromKafka(ctx context.Context, admin *kadm.Client, r *report) {
 	configs, err := firstBrokerConfigs(ctx, admin)
 	if err != nil {
-		r.add(note, "cluster", "the limits on transactions were not compared, because reading a broker's configs failed: %v", err)
+		r.add(note, "cluster", "the brokers' settings were not compared, because reading a broker's configs failed: %v", err)
 	}
-	reportTransactionLimits("cluster", configs, r)
+	reportBrokerSettings("cluster", configs, r)
 }
 
 func firstBrokerConfigs(ctx context.Context, admin *kadm.Client) (map[string]string, error) {
