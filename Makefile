@@ -27,7 +27,7 @@ DIST ?= dist
 ##@ Common targets
 
 .PHONY: demo
-demo: build ## Run Highwater locally and show ISR changes and failover.
+demo: build ## Run Highwater locally and show ISR changes, failover, a snapshot install and a reassignment.
 	@hack/progress.sh "compiling the demo" go build -o $(BIN)/proofs/ ./test/demo
 	$(BIN)/proofs/demo $(DEMO_ARGS)
 

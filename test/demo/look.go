@@ -35,7 +35,10 @@ func condition(conditions []metav1.Condition, kind string, want metav1.Condition
 	if c == nil {
 		return "", fmt.Errorf("condition %s is not there yet", kind)
 	}
-	text := fmt.Sprintf("%s (%s)", c.Reason, c.Message)
+	text := c.Reason
+	if c.Message != "" {
+		text += " (" + c.Message + ")"
+	}
 	if c.Status != want {
 		return "", fmt.Errorf("condition %s is %s, want %s: %s", kind, c.Status, want, text)
 	}

@@ -68,8 +68,8 @@ func run(ctx context.Context, o options, dir string) error {
 		d.Stop()
 	}()
 	for _, step := range []func(context.Context) error{
-		d.apply, d.cutFollower, d.pauseDataNodes, d.startGroup, d.killLeader, d.pauseVoters, d.showLag, d.readBack, d.resumeGroup,
-		d.abortTransaction,
+		d.apply, d.cutFollower, d.pauseDataNodes, d.startGroup, d.killLeader, d.pauseVoters, d.showLag,
+		d.installSnapshot, d.reassign, d.readBack, d.resumeGroup, d.abortTransaction,
 	} {
 		if err := step(ctx); err != nil {
 			return errors.Join(err, d.show(ctx))
@@ -105,7 +105,7 @@ func (d *demo) show(ctx context.Context) error {
 	fmt.Println()
 	for _, args := range [][]string{
 		{"get", "hwp,hwrs"},
-		{"get", "events.events.k8s.io", "--sort-by=.metadata.creationTimestamp", "--field-selector=reportingController!=kubelet",
+		{"get", "events.events.k8s.io", "--sort-by=.eventTime", "--field-selector=reportingController!=kubelet",
 			"-o", "custom-columns=TYPE:.type,REASON:.reason,KIND:.regarding.kind,NAME:.regarding.name,NOTE:.note"},
 	} {
 		fmt.Println("$ kubectl", args[0], args[1])
