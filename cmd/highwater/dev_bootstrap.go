@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -34,7 +35,7 @@ func bootstrapCommand(dir *string) *cobra.Command {
 		Args:  cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			remote := localkube.Connect(*dir)
-			config, err := clientcmd.BuildConfigFromFlags("", remote.Kubeconfig())
+			config, namespace, err := loadContext(remote.Kubeconfig(), namespace)
 			if err != nil {
 				return fmt.Errorf("no local cluster in %s: %w", *dir, err)
 			}
@@ -66,9 +67,26 @@ func bootstrapCommand(dir *string) *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().StringVarP(&namespace, "namespace", "n", "default", "namespace of the ReplicaSet")
+	cmd.Flags().StringVarP(&namespace, "namespace", "n", "", "namespace of the ReplicaSet (default: the context's)")
 	cmd.Flags().StringVar(&listener, "listener", "", "name of the listener (default: the first)")
 	return cmd
+}
+
+// loadContext returns the current context of a kubeconfig, and its namespace unless one is given.
+func loadContext(path, namespace string) (*rest.Config, string, error) {
+	file, err := (&clientcmd.ClientConfigLoadingRules{ExplicitPath: path}).Load()
+	if err != nil {
+		return nil, "", err
+	}
+	var overrides clientcmd.ConfigOverrides
+	overrides.Context.Namespace = namespace
+	current := clientcmd.NewDefaultClientConfig(*file, &overrides)
+	config, err := current.ClientConfig()
+	if err != nil {
+		return nil, "", err
+	}
+	namespace, _, err = current.Namespace()
+	return config, namespace, err
 }
 
 func listenerNamed(rs *hwv1alpha1.ReplicaSet, name string) (hwv1alpha1.Listener, error) {

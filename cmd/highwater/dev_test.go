@@ -52,3 +52,18 @@ func TestCommandsThatNeedAClusterSaySo(t *testing.T) {
 		t.Errorf("without binaries: %v", err)
 	}
 }
+
+func TestBootstrapDefaultsToTheNamespaceOfTheContext(t *testing.T) {
+	unset := bootstrapCommand(new(string)).Flag("namespace").DefValue
+	for _, c := range []struct{ context, flag, want string }{{"", unset, "default"}, {"a", unset, "a"}, {"a", "b", "b"}} {
+		path := filepath.Join(t.TempDir(), "kubeconfig")
+		config := `{current-context: dev, clusters: [{name: dev, cluster: {server: "https://dev.invalid"}}],
+  contexts: [{name: dev, context: {cluster: dev, namespace: "` + c.context + `"}}]}`
+		if err := os.WriteFile(path, []byte("---\n"+config), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, got, err := loadContext(path, c.flag); err != nil || got != c.want {
+			t.Errorf("%+v: got %q, %v", c, got, err)
+		}
+	}
+}
