@@ -329,7 +329,7 @@ var _ = Describe("A Partition", func() {
 			f.cluster.Fact(0, "orders", nodefact.Fact{Replica: 2, PartitionEpoch: after.PartitionEpoch, Reason: cluster.ReasonLagTimeExceeded, LagOffsets: 1, LagMillis: 4000})
 			close(reported)
 			f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionInSync, metav1.ConditionFalse, hwv1alpha1.ReasonLagTimeExceeded)
-			Eventually(events(ctx, "orders", hwv1alpha1.EventISRShrunk)).Should(ConsistOf("ISR is [0, 1]: broker 2 left, LagTimeExceeded: 4s and 1 records behind"))
+			Eventually(events(ctx, "orders", hwv1alpha1.EventISRShrunk)).Should(ConsistOf("ISR is [0, 1]: broker 2 left, LagTimeExceeded: 4s and 1 record behind"))
 		})
 
 		It("tells of a shrink without a reason after half a second", func(ctx SpecContext) {
@@ -346,7 +346,7 @@ var _ = Describe("A Partition", func() {
 			f.cluster.ISR("orders", 0, metadata.NoLeaderChange, 0)
 			f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionInSync, metav1.ConditionFalse, hwv1alpha1.ReasonNodeFenced)
 			condition := f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionMinISRSatisfied, metav1.ConditionFalse, hwv1alpha1.ReasonNotEnoughInSync)
-			Expect(condition.Message).To(ContainSubstring("1 replicas are in sync (0) and minInSyncReplicas is 2"))
+			Expect(condition.Message).To(ContainSubstring("the ISR has 1 replica (0) and minInSyncReplicas is 2"))
 			f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionReady, metav1.ConditionTrue, hwv1alpha1.ReasonLeaderElected)
 			Expect(events(ctx, "orders", hwv1alpha1.EventISRShrunk)()).To(ConsistOf("ISR is [0]: broker 1 left, NodeFenced; broker 2 left, NodeFenced"))
 			Expect(events(ctx, "orders", hwv1alpha1.EventUnderMinISR)()).To(HaveLen(1))

@@ -106,3 +106,19 @@ func TestUnmanagedConfigIsReportedOnceTheSpecIsCorrected(t *testing.T) {
 		t.Error("no UnmanagedConfig event")
 	}
 }
+
+func TestDefaultsThatAMirrorCopiedAreNotReportedAsUnmanaged(t *testing.T) {
+	for clusterDefault, want := range map[string]bool{"604800000": false, "-1": true} {
+		h := newHarness(t)
+		h.cluster.Commit(&metadata.ConfigRecord{
+			ResourceType: metadata.ResourceBroker, ResourceName: metadata.ClusterDefault,
+			Name: "log.retention.ms", Value: &clusterDefault,
+		})
+		h.cluster.MakeTopic(existingTopic(map[string]string{"retention.ms": "604800000", "cleanup.policy": "delete"}))
+		h.api.add(member(0, nil))
+		h.settle()
+		if h.warnedOfUnmanaged("retention.ms") != want || h.warnedOfUnmanaged("cleanup.policy") {
+			t.Errorf("default %s: got %q", clusterDefault, h.notes(hwv1alpha1.EventUnmanagedConfig))
+		}
+	}
+}

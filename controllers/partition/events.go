@@ -168,12 +168,20 @@ func why(r hwv1alpha1.ReplicaStatus) string {
 		return ", " + hwv1alpha1.ReasonOutOfSync
 	case r.LagMillis != nil && r.LagOffsets != nil:
 		lag := time.Duration(*r.LagMillis) * time.Millisecond
-		return fmt.Sprintf(", %s: %s and %d records behind", r.Reason, lag, *r.LagOffsets)
+		return fmt.Sprintf(", %s: %s and %s behind", r.Reason, lag, counted(*r.LagOffsets, "record"))
 	case r.LagOffsets != nil:
-		return fmt.Sprintf(", %s: %d records behind", r.Reason, *r.LagOffsets)
+		return fmt.Sprintf(", %s: %s behind", r.Reason, counted(*r.LagOffsets, "record"))
 	default:
 		return ", " + r.Reason
 	}
+}
+
+// counted returns a number with its noun, such as "1 record" or "2 records".
+func counted[T int | int64](n T, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
 }
 
 func conditionStatus(s *hwv1alpha1.PartitionStatus, conditionType string) metav1.ConditionStatus {

@@ -297,11 +297,12 @@ func setISRConditions(c *report.Conditions, replicas []hwv1alpha1.ReplicaStatus,
 	}
 	if len(isr) < int(minISR) {
 		c.Set(hwv1alpha1.PartitionMinISRSatisfied, metav1.ConditionFalse, hwv1alpha1.ReasonNotEnoughInSync, fmt.Sprintf(
-			"%d replicas are in sync (%s) and minInSyncReplicas is %d: writes with acks=all are rejected", len(isr), list(isr), minISR))
+			"the ISR has %s (%s) and minInSyncReplicas is %d: writes with acks=all are rejected",
+			counted(len(isr), "replica"), list(isr), minISR))
 		return
 	}
 	c.Set(hwv1alpha1.PartitionMinISRSatisfied, metav1.ConditionTrue, hwv1alpha1.ReasonEnoughInSync,
-		fmt.Sprintf("%d replicas are in sync and minInSyncReplicas is %d", len(isr), minISR))
+		fmt.Sprintf("the ISR has %s and minInSyncReplicas is %d", counted(len(isr), "replica"), minISR))
 }
 
 // doubtISR withdraws the conditions that describe the ISR. Without a quorum, a failed replica stays in the ISR and blocks

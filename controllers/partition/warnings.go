@@ -11,6 +11,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -65,11 +66,24 @@ func differingKeys(wanted, committed map[string]string) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(wanted)), func(key string) bool { return sameValue(wanted[key], committed[key]) })
 }
 
+// repeatsDefault reports whether a topic would inherit the same value, for the configs that a Mirror sets on every topic.
+// The defaults of some others depend on the node, which the image does not show.
+func repeatsDefault(image *metadata.Image, name, value string) bool {
+	if !slices.Contains(mirrorlink.FollowedConfigs(), name) {
+		return false
+	}
+	key, _ := topicconfig.Lookup(name)
+	cluster := image.Config(metadata.ResourceBroker, metadata.ClusterDefault)
+	inherited, _ := topicconfig.Defaults{}.Value(key, topicconfig.Set{Cluster: cluster.Get})
+	return sameValue(value, inherited)
+}
+
 func unmanagedConfigs(status *hwv1alpha1.PartitionStatus, image *metadata.Image) string {
 	var configs []string
 	for _, key := range slices.Sorted(maps.Keys(status.Config)) {
-		if !topicconfig.IsThrottle(key) && !resets(status, image, key, status.Config[key]) {
-			configs = append(configs, key+"="+status.Config[key])
+		value := status.Config[key]
+		if !topicconfig.IsThrottle(key) && !resets(status, image, key, value) && !repeatsDefault(image, key, value) {
+			configs = append(configs, key+"="+value)
 		}
 	}
 	return strings.Join(configs, ", ")
