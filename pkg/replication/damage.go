@@ -51,9 +51,6 @@ func (r *Replica) directoryWish() DirectoryWish {
 		return NoWish
 	}
 	lost := r.damage.Damaged || r.damage.Refilling
-	if r.cfg.Mutant == RejoinDamaged && !r.inISR() {
-		lost = false
-	}
 	told := r.toldLost(r.cfg.Self)
 	if !told {
 		r.damage.saidOnline = false
@@ -86,26 +83,37 @@ func (r *Replica) damageChanged(ev DamageChanged) {
 
 // repair does what follows from damage by now. It runs after every event.
 func (r *Replica) repair(out *Effects) {
+	r.updateDirectoryWish(out)
+	if r.mayQuarantine() {
+		r.quarantine(out)
+	}
+}
+
+func (r *Replica) updateDirectoryWish(out *Effects) {
 	if wish := r.directoryWish(); wish != r.damage.wish {
 		r.damage.wish = wish
 		out.Directory = true
 	}
-	if r.mayQuarantine() {
-		r.damage.quarantining = true
-		r.fetcher.state = truncating
-		out.Quarantine = true
-		out.Fetcher = true
-	}
+}
+
+func (r *Replica) quarantine(out *Effects) {
+	r.damage.quarantining = true
+	r.fetcher.state = truncating
+	out.Quarantine = true
+	out.Fetcher = true
+}
+
+// awaitsQuarantine reports whether this is a corrupt follower with no change to its log in progress.
+func (r *Replica) awaitsQuarantine() bool {
+	return r.damage.Damaged && !r.damage.quarantining && r.role == Follower &&
+		r.fetcher.state != appending && r.fetcher.state != truncating
 }
 
 // mayQuarantine: the controller knows, and has taken this replica out of the ISR and the ELR; and there is somebody to
 // fetch from.
 func (r *Replica) mayQuarantine() bool {
-	if !r.damage.Damaged || r.damage.quarantining || r.role != Follower || r.fetcher.state == appending || r.fetcher.state == truncating {
+	if !r.awaitsQuarantine() {
 		return false
-	}
-	if r.cfg.Mutant == QuarantineInISR {
-		return true
 	}
 	// A leader that is corrupt above the cut cannot refill the log, and this replica may have the only intact copy there.
 	if r.leaderCorruptBelow(r.fetcher.leaderLog) > r.damage.QuarantineFrom {

@@ -57,7 +57,7 @@ func (r *Replica) refuseFetch(f Fetch) Code {
 		}
 		return NotLeaderOrFollower
 	}
-	if r.cfg.Mutant != StaleBrokerEpochAccepted && f.BrokerEpoch >= 0 {
+	if f.BrokerEpoch >= 0 {
 		b, ok := r.cluster.Broker(f.Replica)
 		if (ok && f.BrokerEpoch < b.Epoch) || f.BrokerEpoch < fol.brokerEpoch {
 			return NotLeaderOrFollower // sent before its restart
@@ -87,7 +87,6 @@ func (r *Replica) position(f Fetch, a *FetchAnswer) {
 	if f.LastFetchedEpoch != ident.UnknownEpoch && f.Offset >= r.log.StartOffset() {
 		epoch, end, ok := r.log.EpochEndOffset(f.LastFetchedEpoch)
 		switch {
-		case ok && !outOfRange && r.cfg.Mutant == DivergingRecordsUsed:
 		case !ok:
 			outOfRange = true
 		case epoch < f.LastFetchedEpoch || end < f.Offset:

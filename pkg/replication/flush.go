@@ -5,7 +5,7 @@ import "github.com/highwater-io/highwater/pkg/ident"
 // acked is the end of what this replica vouches for: all of the log, or what is flushed under flush: Always. A leader
 // counts it for the high watermark and answers acks=1 by it; a follower's fetch offset is it.
 func (r *Replica) acked() ident.Offset {
-	if !r.cfg.FlushAlways || (r.cfg.Mutant == AckBeforeFlush && r.role == Leader) {
+	if !r.cfg.FlushAlways {
 		return r.log.EndOffset()
 	}
 	return r.log.FlushedOffset()
@@ -15,7 +15,7 @@ func (r *Replica) acked() ident.Offset {
 // moves it again once the flush has come so far. While flush: Always is on, what is appended and not flushed always
 // has a flush under way or asked for.
 func (r *Replica) flushPolicyChanged(now ident.Instant, always bool, out *Effects) {
-	if r.cfg.FlushAlways == always || r.cfg.Mutant == FlushSwitchIgnored {
+	if r.cfg.FlushAlways == always {
 		return
 	}
 	r.cfg.FlushAlways = always

@@ -65,7 +65,7 @@ type FetchPosition struct {
 // NextFetch is the fetch that this replica wants to send now, if any. Effects.Fetcher tells when to ask again.
 // Under flush: Always there is none before the log is flushed, since the offset is what this replica vouches for.
 func (r *Replica) NextFetch() (FetchPosition, bool) {
-	flushed := r.acked() == r.log.EndOffset() || r.cfg.Mutant == FetchBeforeFlush
+	flushed := r.acked() == r.log.EndOffset()
 	if r.role != Follower || r.fetcher.state != fetching || !flushed {
 		return FetchPosition{}, false
 	}
@@ -84,11 +84,8 @@ func (r *Replica) LeaderLog() LeaderLog { return r.fetcher.leaderLog }
 func (r *Replica) fetchPosition() FetchPosition {
 	p := FetchPosition{
 		Leader: r.meta.Leader, LeaderEpoch: r.meta.LeaderEpoch, Offset: r.log.EndOffset(),
-		LastFetchedEpoch: ident.UnknownEpoch, LogStart: r.log.StartOffset(), HighWatermark: r.hw,
+		LastFetchedEpoch: r.log.LatestEpoch(), LogStart: r.log.StartOffset(), HighWatermark: r.hw,
 		LogStartPending: r.logStartPending(),
-	}
-	if r.cfg.Mutant != TruncateToHighWatermark {
-		p.LastFetchedEpoch = r.log.LatestEpoch()
 	}
 	if p.LastFetchedEpoch == ident.UnknownEpoch && r.fetcher.compared {
 		p.LastFetchedEpoch = r.fetcher.comparedEpoch
@@ -96,16 +93,17 @@ func (r *Replica) fetchPosition() FetchPosition {
 	return p
 }
 
-// fetchResponse uses an answer only if the replica still asks exactly that question.
-func (r *Replica) fetchResponse(now ident.Instant, ev FetchResponse, out *Effects) {
+// awaits reports whether a response is to exactly the fetch that this replica would send now. Any other is stale.
+func (r *Replica) awaits(ev *FetchResponse) bool {
 	if r.role != Follower || r.fetcher.state != fetching {
-		return
+		return false
 	}
 	p := r.fetchPosition()
-	same := ev.LeaderEpoch == p.LeaderEpoch && ev.Offset == p.Offset && ev.LastFetchedEpoch == p.LastFetchedEpoch
-	if !same && r.cfg.Mutant != StaleResponseUsed {
-		return
-	}
+	return ev.LeaderEpoch == p.LeaderEpoch && ev.Offset == p.Offset && ev.LastFetchedEpoch == p.LastFetchedEpoch
+}
+
+// fetchResponse applies a response that the replica awaits.
+func (r *Replica) fetchResponse(now ident.Instant, ev FetchResponse, out *Effects) {
 	if ev.Code == None || ev.LeaderLog.ReportsCorruption { // a read of corrupt records fails
 		r.fetcher.leaderLog = ev.LeaderLog
 	}

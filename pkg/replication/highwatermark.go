@@ -6,19 +6,27 @@ import "github.com/highwater-io/highwater/pkg/ident"
 // and the followers about to join; never back, and not at all while the committed ISR is below the effective min
 // ISR (KIP-966): what is committed then could be lost with one disk.
 func (r *Replica) advanceHighWatermark(now ident.Instant, out *Effects) {
-	if r.role != Leader || len(r.meta.ISR) < r.effectiveMinISR() && r.cfg.Mutant != HighWatermarkUnderMinISR {
+	if r.role != Leader || len(r.meta.ISR) < r.effectiveMinISR() {
 		return
 	}
-	hw := r.acked()
+	if end := r.replicatedEnd(now); end > r.hw {
+		r.raiseHighWatermark(now, end, out)
+	}
+}
+
+// replicatedEnd is the smallest position of the replicas that the high watermark waits for.
+func (r *Replica) replicatedEnd(now ident.Instant) ident.Offset {
+	end := r.acked()
 	for i := range r.leader.followers {
 		f := &r.leader.followers[i]
 		if r.inMaximalISR(f.id) || (r.caughtUp(now, f) && r.eligible(f)) {
-			hw = min(hw, f.end)
+			end = min(end, f.end)
 		}
 	}
-	if hw <= r.hw {
-		return
-	}
+	return end
+}
+
+func (r *Replica) raiseHighWatermark(now ident.Instant, hw ident.Offset, out *Effects) {
 	r.hw = hw
 	out.HighWatermark = true
 	r.completeProduces(out)

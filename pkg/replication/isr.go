@@ -29,9 +29,6 @@ func (p *pending) committedFacts(partitionEpoch int32) []Fact {
 // inMaximalISR: the maximal ISR is the committed one united with the proposed one. A shrink is never assumed to
 // have succeeded, an expansion always is, so it contains what the controller may have committed by now.
 func (r *Replica) inMaximalISR(id ident.NodeID) bool {
-	if r.cfg.Mutant == MinimalISR {
-		return r.inMinimalISR(id)
-	}
 	p := r.leader.pending
 	return slices.Contains(r.meta.ISR, id) || (p != nil && slices.Contains(p.isr, id))
 }
@@ -40,24 +37,6 @@ func (r *Replica) inMaximalISR(id ident.NodeID) bool {
 // response to an expansion, but the real one is empty at min ISR.
 func (r *Replica) electable(id ident.NodeID) bool {
 	return r.inMaximalISR(id) || r.UnderMinISR() && slices.Contains(r.meta.ELR, id)
-}
-
-// inMinimalISR is for mutants: the committed ISR without what a proposal in flight drops.
-func (r *Replica) inMinimalISR(id ident.NodeID) bool {
-	p := r.leader.pending
-	return slices.Contains(r.meta.ISR, id) && (p == nil || slices.Contains(p.isr, id))
-}
-
-// minimalISREnd is up to where the minimal ISR has the log.
-func (r *Replica) minimalISREnd() ident.Offset {
-	end := r.acked()
-	for i := range r.leader.followers {
-		f := &r.leader.followers[i]
-		if r.inMinimalISR(f.id) {
-			end = min(end, f.end)
-		}
-	}
-	return end
 }
 
 func (r *Replica) maximalISRSize() int {
@@ -206,9 +185,6 @@ func (r *Replica) propose(now ident.Instant, isr []ident.NodeID, facts []Fact, o
 // memberEpoch is the broker epoch that vouches for a member: its fetches', so that the controller refuses one that
 // has restarted since (KIP-903). A member that has not fetched yet in this leadership is known by -1.
 func (r *Replica) memberEpoch(id ident.NodeID) int64 {
-	if r.cfg.Mutant == StaleBrokerEpochAccepted {
-		return -1
-	}
 	if id == r.cfg.Self {
 		if b, ok := r.cluster.Broker(id); ok {
 			return b.Epoch
@@ -235,7 +211,7 @@ func (r *Replica) alterPartitionDone(now ident.Instant, ev AlterPartitionDone, o
 		case ev.NowPartitionEpoch == p.proposal.PartitionEpoch && p.unsure:
 			// As Kafka's controller answers what changes nothing. The earlier attempt could be taken yet.
 			p.retryAt = now.Add(r.cfg.ProposalRetry)
-		case r.shrinks(ev.NowISR) && r.cfg.Mutant != ShrinkByAnswer:
+		case r.shrinks(ev.NowISR):
 			// Metadata settles it.
 		default:
 			r.commitISR(now, ev, p, out)
@@ -247,7 +223,7 @@ func (r *Replica) alterPartitionDone(now ident.Instant, ev AlterPartitionDone, o
 		switch {
 		case p.withdrawn:
 			p.retryAt = now.Add(r.cfg.ProposalRetry)
-		case p.unsure && r.cfg.Mutant != RefusalSettlesEarlierAttempts:
+		case p.unsure:
 			out.Facts = append(out.Facts, r.refusedFacts(ev, p)...)
 			r.withdraw(p, out)
 		default:
@@ -257,14 +233,8 @@ func (r *Replica) alterPartitionDone(now ident.Instant, ev AlterPartitionDone, o
 	case UnknownTopicOrPartition, InvalidRequest, FencedLeaderEpoch, InvalidUpdateVersion, UnknownTopicID, NewLeaderElected:
 		// The controller knows more than this leader; metadata will tell. Until then it stays pending.
 		p.retryAt = ident.Never
-		if r.cfg.Mutant == UnclearAnswerIsRefusal {
-			r.settle(now, out)
-		}
 	default:
 		p.unsure, p.retryAt = true, now.Add(r.cfg.ProposalRetry)
-		if r.cfg.Mutant == UnclearAnswerIsRefusal {
-			r.settle(now, out)
-		}
 	}
 }
 

@@ -121,9 +121,6 @@ func (r *Replica) leaderUpdated(now ident.Instant, m MetadataChanged, out *Effec
 func (r *Replica) becomeFollower(now ident.Instant, m MetadataChanged, out *Effects) {
 	r.loseRole(now, Follower, m, out)
 	r.fetcher = fetcherState{state: fetching}
-	if r.cfg.Mutant == TruncateToHighWatermark {
-		r.truncate(Truncation{To: r.hw}, out)
-	}
 }
 
 // loseRole ends whatever role there was.

@@ -66,9 +66,6 @@ func (r *Replica) serveAsFollower(f Fetch, a *FetchAnswer) {
 	a.LogStart, a.HighWatermark = r.log.StartOffset(), r.visible()
 	if a.Diverging == NoEpochEnd && !a.Redirect {
 		a.Below = r.consumable(f.Offset, f.ReadCommitted)
-		if r.cfg.Mutant == FollowerServesAll {
-			a.Below = r.log.EndOffset()
-		}
 	}
 }
 

@@ -119,12 +119,6 @@ func (r *Replica) completeProduces(out *Effects) {
 	if r.maximalISRSize() < r.effectiveMinISR() {
 		code = NotEnoughReplicasAfterAppend
 	}
-	switch r.cfg.Mutant {
-	case AckOnAppend:
-		committed = acked
-	case AckOnMinimalISR:
-		committed = max(committed, r.minimalISREnd())
-	}
 	r.produces.local = completePrefix(r.produces.local, acked, None, start, out)
 	r.produces.all = completePrefix(r.produces.all, committed, code, start, out)
 }

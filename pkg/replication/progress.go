@@ -106,7 +106,7 @@ func (r *Replica) eligible(f *follower) bool {
 	if !ok || b.Fenced || b.ShuttingDown || r.toldLost(f.id) {
 		return false
 	}
-	return f.brokerEpoch == b.Epoch || r.cfg.Mutant == StaleBrokerEpochAccepted
+	return f.brokerEpoch == b.Epoch
 }
 
 func (r *Replica) caughtUp(now ident.Instant, f *follower) bool {

@@ -132,6 +132,9 @@ func New(cfg Config, log LogView, cluster Cluster) *Replica {
 	}
 	r.tiers, _ = log.(TieredLogView)
 	r.hw = clamp(cfg.HighWatermark, r.localStart(), log.EndOffset())
+	if cfg.Mutant != NoMutant {
+		mutated{r}.install()
+	}
 	return r
 }
 
@@ -146,6 +149,16 @@ func clamp(o, low, high ident.Offset) ident.Offset { return max(low, min(o, high
 
 // Step handles one event at now, which never goes back, and then whatever is due by the time. It only adds to out.
 func (r *Replica) Step(now ident.Instant, ev Event, out *Effects) {
+	if r.cfg.Mutant != NoMutant {
+		mutated{r}.step(now, ev, out)
+		return
+	}
+	r.handle(now, ev, out)
+	r.timers(now, out)
+	r.repair(out)
+}
+
+func (r *Replica) handle(now ident.Instant, ev Event, out *Effects) {
 	switch ev := ev.(type) {
 	case Tick:
 	case MetadataChanged:
@@ -183,7 +196,9 @@ func (r *Replica) Step(now ident.Instant, ev Event, out *Effects) {
 	case AlterPartitionDone:
 		r.alterPartitionDone(now, ev, out)
 	case FetchResponse:
-		r.fetchResponse(now, ev, out)
+		if r.awaits(&ev) {
+			r.fetchResponse(now, ev, out)
+		}
 	case FetchedAppended:
 		r.fetchedAppended(now, out)
 	case FetchedRefused:
@@ -201,7 +216,6 @@ func (r *Replica) Step(now ident.Instant, ev Event, out *Effects) {
 	case Removed:
 		r.stop(now, Gone, NotLeaderOrFollower, out)
 	}
-	r.timers(now, out)
 }
 
 // timers does what is due. It runs after the event: after a pause of the whole process the fetches that waited in
@@ -214,7 +228,6 @@ func (r *Replica) timers(now ident.Instant, out *Effects) {
 	r.checkLaggards(now, out)
 	r.expandStanding(now, out)
 	r.fetcherTimer(now, out)
-	r.repair(out)
 }
 
 // NextDeadline is when a Tick is wanted at the latest if no other event comes.

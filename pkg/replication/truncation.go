@@ -7,9 +7,6 @@ import "github.com/highwater-io/highwater/pkg/ident"
 // lies below the leader's log start, nobody can tell whether it is the leader's history: it goes, and this log begins
 // where the leader's does.
 func (r *Replica) diverged(now ident.Instant, ev FetchResponse, out *Effects) {
-	if r.cfg.Mutant == DivergenceIgnored {
-		return
-	}
 	d := ev.Diverging
 	to := min(d.End, r.log.EndOffset())
 	if epoch, end, ok := r.log.EpochEndOffset(d.Epoch); ok {

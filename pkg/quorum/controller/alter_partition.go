@@ -77,7 +77,11 @@ func (t *tx) alterPartition(request *kmsg.AlterPartitionRequest, topicID ident.U
 		}
 	}
 	sender := ident.NodeID(request.BrokerID)
-	if code := s.checkProposal(p, sender, proposal, members); code != nil {
+	code := s.checkProposal(p, sender, proposal, members)
+	if s.mutant != "" {
+		code = s.mutatedCheck(p, sender, *proposal, members)
+	}
+	if code != nil {
 		return refused(code)
 	}
 	if !t.room() {
@@ -117,11 +121,11 @@ func (s *state) checkProposal(p *metadata.Partition, sender ident.NodeID, propos
 	switch {
 	case le > p.LeaderEpoch || pe > p.PartitionEpoch:
 		return kerr.NotController // the leader knows what this controller does not: it is no controller any more
-	case le < p.LeaderEpoch && s.mutant != MutateLeaderEpoch:
+	case le < p.LeaderEpoch:
 		return kerr.FencedLeaderEpoch
 	case sender != p.Leader:
 		return kerr.InvalidRequest
-	case pe < p.PartitionEpoch && s.mutant != MutatePartitionEpoch && s.mutant != MutateLeaderEpoch:
+	case pe < p.PartitionEpoch:
 		return kerr.InvalidUpdateVersion
 	}
 	for i, m := range members {
@@ -140,16 +144,21 @@ func (s *state) checkProposal(p *metadata.Partition, sender ident.NodeID, propos
 		return kerr.InvalidRequest
 	}
 	for _, m := range members {
-		b := s.broker(m.id)
-		inactive := b == nil || !b.Active() && s.mutant != MutateFencedMember
-		if inactive || m.epoch != -1 && m.epoch != b.Epoch && s.mutant != MutateMemberEpoch {
+		if !s.active(m.id) || !s.holdsLog(p, m) {
 			return kerr.IneligibleReplica
-		}
-		if damagedIn(p, m.id) && !slices.Contains(p.ISR, m.id) {
-			return kerr.IneligibleReplica // until it has refilled what it had lost and says so
 		}
 	}
 	return nil
+}
+
+// holdsLog reports whether a proposed member still has the log that its leader saw: it has not restarted since, and if
+// it joins the ISR, it has re-replicated any corrupt records.
+func (s *state) holdsLog(p *metadata.Partition, m member) bool {
+	b := s.broker(m.id)
+	if b == nil || m.epoch != -1 && m.epoch != b.Epoch {
+		return false
+	}
+	return !damagedIn(p, m.id) || slices.Contains(p.ISR, m.id)
 }
 
 // adoptDirectories notes where replicas that join the ISR are. A member was known to the leader by the epoch of its

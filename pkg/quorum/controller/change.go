@@ -140,7 +140,8 @@ func (ch *change) record() *metadata.PartitionChangeRecord {
 		r.LastKnownELR = orEmpty(ch.lastKnown)
 	}
 	// Late fetches and proposals of a replica that leaves must fail on the leader epoch (KIP-455, KAFKA-1097).
-	if r.Leader == metadata.NoLeaderChange && ch.mutant != MutateKeepLeaderEpoch && slices.ContainsFunc(ch.old.Replicas, func(id ident.NodeID) bool { return !slices.Contains(ch.replicas, id) }) {
+	removed := func(id ident.NodeID) bool { return !slices.Contains(ch.replicas, id) }
+	if r.Leader == metadata.NoLeaderChange && slices.ContainsFunc(ch.old.Replicas, removed) {
 		r.Leader = ch.old.Leader
 	}
 	if !slices.Equal(ch.replicas, ch.old.Replicas) {
@@ -157,6 +158,9 @@ func (ch *change) record() *metadata.PartitionChangeRecord {
 	}
 	if ch.recovery != ch.old.RecoveryState {
 		r.LeaderRecoveryState = ch.recovery
+	}
+	if ch.mutant != "" {
+		ch.mutateRecord(r, from)
 	}
 	if r.ISR == nil && r.Leader == metadata.NoLeaderChange && r.Replicas == nil && r.AddingReplicas == nil && r.RemovingReplicas == nil &&
 		r.EligibleLeaderReplicas == nil && r.LastKnownELR == nil && r.Directories == nil && r.LeaderRecoveryState == metadata.NoLeaderRecoveryChanged {

@@ -65,9 +65,7 @@ func (ch *change) install(leader ident.NodeID, from electedFrom) {
 	case fromUnclean: // the partition is RECOVERING until its leader reports otherwise (KAFKA-18940)
 		ch.isr = []ident.NodeID{leader}
 		ch.elr = nil
-		if ch.mutant != MutateUnmarkedUnclean {
-			ch.recovery = metadata.Recovering
-		}
+		ch.recovery = metadata.Recovering
 		if !ch.online(leader) && !ch.damaged(leader) {
 			ch.setDirectory(leader, ch.dir(leader))
 		}

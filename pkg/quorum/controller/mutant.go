@@ -1,10 +1,20 @@
 package controller
 
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
 // Mutant names a rule that a Controller breaks on purpose. The simulator sets one to see that it is caught; its zero
 // value, the only one outside of that, breaks none.
 type Mutant string
 
-// Mutants.
+// These switches are public API; write a new mutant as an overlay in test/sim.
 const (
 	// MutateMemberEpoch: a proposed member may have another broker epoch than its registration.
 	MutateMemberEpoch Mutant = "member-epoch"
@@ -28,3 +38,37 @@ const (
 	// MutateGiveUpThin: a reassignment is given up though too few would be left that hold what is acknowledged.
 	MutateGiveUpThin Mutant = "give-up-thin"
 )
+
+// mutatedCheck is checkProposal without the check that the mutant omits.
+func (s *state) mutatedCheck(
+	p *metadata.Partition, sender ident.NodeID, proposal kmsg.AlterPartitionRequestTopicPartition, members []member,
+) *kerr.Error {
+	switch s.mutant {
+	case MutateLeaderEpoch:
+		proposal.LeaderEpoch = max(proposal.LeaderEpoch, int32(p.LeaderEpoch))
+		fallthrough
+	case MutatePartitionEpoch:
+		proposal.PartitionEpoch = max(proposal.PartitionEpoch, p.PartitionEpoch)
+	case MutateMemberEpoch:
+		members = slices.Clone(members)
+		for i := range members {
+			members[i].epoch = -1
+		}
+	}
+	code := s.checkProposal(p, sender, &proposal, members)
+	if s.mutant == MutateFencedMember && code != nil && code.Code == kerr.IneligibleReplica.Code &&
+		!slices.ContainsFunc(members, func(m member) bool { return !s.holdsLog(p, m) }) {
+		return nil
+	}
+	return code
+}
+
+// mutateRecord removes the part of a partition change that the mutant omits.
+func (ch *change) mutateRecord(r *metadata.PartitionChangeRecord, from electedFrom) {
+	switch {
+	case ch.mutant == MutateKeepLeaderEpoch && r.Leader == ch.old.Leader:
+		r.Leader = metadata.NoLeaderChange
+	case ch.mutant == MutateUnmarkedUnclean && from == fromUnclean:
+		r.LeaderRecoveryState = metadata.NoLeaderRecoveryChanged
+	}
+}

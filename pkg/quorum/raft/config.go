@@ -129,58 +129,6 @@ func (c *Config) validate() error {
 	return nil
 }
 
-// Mutant names a rule that is broken on purpose, to see that the simulator notices.
-type Mutant string
-
-// The rules that can be broken inside the core. Those about the disk (a vote or a log that is not fsynced)
-// are broken by the simulator's disk instead.
-const (
-	// MutateCommitOldEpoch commits entries of earlier epochs by counting replicas (figure 8 of the Raft paper).
-	MutateCommitOldEpoch Mutant = "commit-old-epoch"
-	// MutateCountUnflushed counts the leader's own appended records before they are fsynced (KAFKA-10533).
-	MutateCountUnflushed Mutant = "count-unflushed"
-	// MutateFetchUnflushed acknowledges, as a follower, what is appended and not yet fsynced.
-	MutateFetchUnflushed Mutant = "fetch-unflushed"
-	// MutateVoteAnyLog votes for candidates whose log is behind.
-	MutateVoteAnyLog Mutant = "vote-any-log"
-	// MutateVoteTwice forgets for whom it voted in this epoch.
-	MutateVoteTwice Mutant = "vote-twice"
-	// MutateLeadAgain goes on as leader of the same epoch after a restart (KAFKA-10661).
-	MutateLeadAgain Mutant = "lead-again"
-	// MutateIgnoreDivergence takes a diverging answer for an empty one, and leaders don't look for divergence.
-	MutateIgnoreDivergence Mutant = "ignore-divergence"
-	// MutateMinorityCommit commits with half of the voters.
-	MutateMinorityCommit Mutant = "minority-commit"
-	// MutateSkipPreVote stands without having asked whether it would be elected (KIP-996).
-	MutateSkipPreVote Mutant = "skip-pre-vote"
-	// MutateNoCheckQuorum never resigns, even when nobody fetches any more (KAFKA-15489).
-	MutateNoCheckQuorum Mutant = "no-check-quorum"
-	// MutateInstallKeepsLog leaves the log as it was when a snapshot is installed. (It is the executor's to break.)
-	MutateInstallKeepsLog Mutant = "install-keeps-log"
-	// MutateCountObservers counts observers towards a majority of the voters.
-	MutateCountObservers Mutant = "count-observers"
-	// MutateCountRemovedLeader has a leader that is no voter any more count itself.
-	MutateCountRemovedLeader Mutant = "count-removed-leader"
-	// MutateHighWatermarkBack takes any high watermark that it is told for the present one.
-	MutateHighWatermarkBack Mutant = "high-watermark-back"
-	// MutateResignedLeads has a leader that resigned lead on in the same epoch (KAFKA-16164).
-	MutateResignedLeads Mutant = "resigned-leads"
-	// MutateStaleSnapshot takes an offer of a snapshot whenever it comes, and whatever the node holds already.
-	MutateStaleSnapshot Mutant = "stale-snapshot"
-	// MutateResumeElsewhere goes on with a download at another leader than the one that began it.
-	MutateResumeElsewhere Mutant = "resume-elsewhere"
-	// MutateAddUncaught makes a voter of a replica that is not caught up.
-	MutateAddUncaught Mutant = "add-uncaught"
-	// MutateForgetVote starts without knowing for whom it voted. (This one and the next two are the executor's.)
-	MutateForgetVote Mutant = "forget-vote"
-	// MutateServeRotten serves pieces of a snapshot as they are on the disk, right or not.
-	MutateServeRotten Mutant = "serve-rotten"
-	// MutateTrimAhead trims the log beyond its snapshots.
-	MutateTrimAhead Mutant = "trim-ahead"
-	// MutateTwoChanges takes a change of the voters while another is not committed yet.
-	MutateTwoChanges Mutant = "two-changes"
-)
-
 // ReplicaKey is a replica's identity: its node id and the id of its metadata directory, so that a node whose
 // disk was wiped is not taken for the voter it was (KIP-853). A zero directory id is one that is not known.
 type ReplicaKey struct {

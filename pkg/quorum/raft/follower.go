@@ -53,9 +53,6 @@ func (n *Node) fetchBlocked() bool {
 	if n.fetch.appending || n.fetch.truncating || n.fetch.storing {
 		return true
 	}
-	if n.cfg.Mutant == MutateFetchUnflushed {
-		return false
-	}
 	return n.flushed < n.log.EndOffset()
 }
 
@@ -213,10 +210,6 @@ func (n *Node) heardLeader() {
 // onDiverging cuts the log to where it can still agree with the leader's. What is committed is never cut: if
 // the leader lacks it, the quorum is broken and going on would make it worse (KAFKA-12460).
 func (n *Node) onDiverging(d EpochEnd) {
-	if n.cfg.Mutant == MutateIgnoreDivergence {
-		n.fetch.retryAt = n.retryAt()
-		return
-	}
 	end := n.log.EndOffset()
 	to := n.log.StartOffset()
 	if epoch, own, ok := n.epochEnd(d.Epoch); ok {

@@ -108,39 +108,36 @@ func (n *Node) forgetObservers() {
 // majority, only below one of this epoch that is. The leader counts itself only when it is a voter and only
 // with what it has fsynced (KAFKA-10533).
 func (n *Node) advanceHighWatermark() {
-	if n.role != Leader {
+	if n.role != Leader || len(n.Voters()) == 0 {
 		return
 	}
-	voters := n.Voters()
-	if len(voters) == 0 {
-		return
+	var buffer [8]ident.Offset
+	ends := n.appendVoterEnds(buffer[:0])
+	slices.Sort(ends)
+	switch held := ends[len(ends)-n.Voters().Majority()]; {
+	case held > n.log.EndOffset():
+		n.fatal("a majority fetches from %d, beyond the log's end %d", held, n.log.EndOffset())
+	case held > n.lead.epochStart:
+		n.commit(held)
 	}
-	ends := make([]ident.Offset, 0, len(voters))
-	for _, v := range voters {
+}
+
+// appendVoterEnds appends the end of what each voter has on disk.
+func (n *Node) appendVoterEnds(ends []ident.Offset) []ident.Offset {
+	for _, v := range n.Voters() {
 		end := ident.UnknownOffset
 		if v.Key == n.cfg.Self {
 			end = n.flushed
-			if n.cfg.Mutant == MutateCountUnflushed {
-				end = n.log.EndOffset()
-			}
 		} else if r := n.lead.find(v.Key); r != nil {
 			end = r.end
 		}
 		ends = append(ends, end)
 	}
-	ends = n.mutantEnds(ends)
-	slices.Sort(ends)
-	held := ends[len(ends)-voters.Majority()]
-	if n.cfg.Mutant == MutateMinorityCommit && len(ends) > 1 {
-		held = ends[len(ends)-voters.Majority()+1]
-	}
-	if held > n.log.EndOffset() {
-		n.fatal("a majority fetches from %d, beyond the log's end %d", held, n.log.EndOffset())
-		return
-	}
-	if held <= n.lead.epochStart && n.cfg.Mutant != MutateCommitOldEpoch {
-		return
-	}
+	return ends
+}
+
+// commit raises the leader's high watermark and completes the requests that waited for it.
+func (n *Node) commit(held ident.Offset) {
 	before := n.highWatermark
 	n.raiseHighWatermark(held)
 	if !n.lead.begun && held > n.lead.epochStart {
@@ -151,21 +148,6 @@ func (n *Node) advanceHighWatermark() {
 		n.wakeParked()
 		n.changeCommitted()
 	}
-}
-
-// mutantEnds adds those that must not be counted, when that is the rule to be broken.
-func (n *Node) mutantEnds(ends []ident.Offset) []ident.Offset {
-	switch {
-	case n.cfg.Mutant == MutateCountRemovedLeader && !n.IsVoter():
-		return append(ends, n.flushed)
-	case n.cfg.Mutant == MutateCountObservers:
-		for _, r := range n.lead.replicas {
-			if !n.Voters().Has(r.key) {
-				ends = append(ends, r.end)
-			}
-		}
-	}
-	return ends
 }
 
 // checkQuorumDeadline is when this leader resigns unless a majority fetches.
@@ -180,7 +162,7 @@ func (n *Node) checkQuorumDeadline() ident.Instant {
 			contacts = append(contacts, r.contact)
 		}
 	}
-	if need <= 0 || need > len(contacts) || n.cfg.Mutant == MutateNoCheckQuorum {
+	if need <= 0 || need > len(contacts) {
 		return ident.Never
 	}
 	slices.Sort(contacts)

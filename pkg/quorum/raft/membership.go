@@ -44,8 +44,6 @@ func (n *Node) mayChange(token uint64, clusterID string) bool {
 		n.refuseChange(token, RequestTimedOut, "the leader of epoch %d has not committed anything yet; try again", n.vote.Epoch)
 	case n.voters.latest().Offset == BootstrapOffset:
 		n.refuseChange(token, UnsupportedVersion, "the voters are not in the log (kraft.version 0)")
-	case n.cfg.Mutant == MutateTwoChanges:
-		return true
 	case n.lead.change != nil || n.voters.latest().Offset >= n.highWatermark:
 		n.refuseChange(token, RequestTimedOut, "another voter change is not committed yet; try again")
 	default:
@@ -89,9 +87,6 @@ func (n *Node) sharesListener(v Voter) bool {
 
 func (n *Node) caughtUp(k ReplicaKey) bool {
 	r := n.lead.find(k)
-	if n.cfg.Mutant == MutateAddUncaught {
-		return true
-	}
 	return r != nil && r.everCaughtUp && n.now <= r.caughtUp.Add(n.cfg.VoterLagMax)
 }
 

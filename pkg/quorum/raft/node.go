@@ -96,9 +96,23 @@ func (n *Node) Step(now ident.Instant, ev Event, out *Effects) {
 		n.installed = false
 		n.fetchDeadline = max(n.fetchDeadline, n.now.Add(n.fetchTimeout()))
 	}
+	if n.cfg.Mutant != "" {
+		mutated{n}.step(ev)
+	} else {
+		n.handle(ev)
+		for out.Fatal == nil && n.started && n.poll() {
+		}
+	}
+	out.FlushWanted = n.log.EndOffset() > n.flushed
+	n.reportLeadership()
+	n.out = nil
+}
+
+func (n *Node) handle(ev Event) {
 	switch ev := ev.(type) {
 	case Start:
 		n.start()
+		n.resumeRole()
 	case Tick:
 	case Request:
 		n.onRequest(ev)
@@ -131,14 +145,9 @@ func (n *Node) Step(now ident.Instant, ev Event, out *Effects) {
 			n.becomeResigned(n.vote.Epoch, n.preferredSuccessors())
 		}
 	}
-	for out.Fatal == nil && n.started && n.poll() {
-	}
-	out.FlushWanted = n.log.EndOffset() > n.flushed
-	n.reportLeadership()
-	n.out = nil
 }
 
-// start enters the role that the saved vote asks for (KIP-595, "Leader election and voter states").
+// start takes the high watermark and the epoch that the log implies.
 func (n *Node) start() {
 	n.started = true
 	n.electionDeadline = n.now.Add(n.electionTimeout())
@@ -148,10 +157,12 @@ func (n *Node) start() {
 	if last := n.lastEpoch(); last > n.vote.Epoch {
 		n.transition(Unattached, VoteState{Epoch: last, Leader: ident.NoNode, Voted: Nobody})
 	}
+}
+
+// resumeRole enters the role that the saved vote implies (KIP-595, "Leader election and voter states").
+func (n *Node) resumeRole() {
 	self := n.cfg.Self
 	switch v := n.vote; {
-	case v.Leader == self.ID && n.cfg.Mutant == MutateLeadAgain:
-		n.startLeading([]ReplicaKey{self})
 	case v.Leader == self.ID:
 		n.becomeResigned(v.Epoch, nil)
 	case v.Voted == self && v.Leader < 0 && n.IsVoter():
@@ -202,10 +213,6 @@ func (n *Node) poll() bool {
 		}
 		n.sendCalls(n.voteRequest)
 	case Resigned:
-		if n.now >= n.electionDeadline && n.cfg.Mutant == MutateResignedLeads {
-			n.startLeading([]ReplicaKey{n.cfg.Self})
-			return true
-		}
 		if n.now >= n.electionDeadline {
 			// A new epoch: in this one the node may neither vote nor stand (KAFKA-16164).
 			n.becomeUnattached(n.vote.Epoch + 1)
@@ -282,9 +289,6 @@ func (n *Node) onResponse(r Response) {
 	if r.Correlation == 0 {
 		return
 	}
-	if late, ok := r.Msg.(*FetchResponse); ok && late.Snapshot != nil && n.cfg.Mutant == MutateStaleSnapshot {
-		r.Correlation = n.fetch.correlation
-	}
 	if r.Correlation == n.fetch.correlation {
 		n.onFetchResponse(r)
 		return
@@ -336,7 +340,7 @@ func (n *Node) setVoters(h voterHistory) {
 }
 
 func (n *Node) raiseHighWatermark(to ident.Offset) {
-	if to > n.highWatermark || n.cfg.Mutant == MutateHighWatermarkBack && to != n.highWatermark {
+	if to > n.highWatermark {
 		n.highWatermark = to
 		n.out.HighWatermark = &to
 	}

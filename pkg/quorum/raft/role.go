@@ -102,10 +102,6 @@ func (n *Node) becomeFollower(epoch ident.Epoch, leader ident.NodeID, endpoints 
 
 // becomeProspective asks the others whether they would vote for this node. Nothing is saved.
 func (n *Node) becomeProspective() {
-	if n.cfg.Mutant == MutateSkipPreVote {
-		n.becomeCandidate(n.vote.Epoch + 1)
-		return
-	}
 	n.transition(Prospective, n.vote)
 	n.electionDeadline = n.now.Add(n.electionTimeout())
 	n.openCalls()
