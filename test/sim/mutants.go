@@ -60,12 +60,18 @@ func (m mutant) schedule(seed uint64) schedule {
 func (p *proof) hunt(only []string) int {
 	fmt.Printf("sim: %d mutants, SEED=%d\n", len(mutants()), p.seed)
 	started := time.Now()
-	survivors, tried := 0, 0
-	for _, m := range mutants() {
-		if len(only) > 0 && !slices.Contains(only, m.name) {
-			continue
+	list := slices.DeleteFunc(mutants(), func(m mutant) bool { return len(only) > 0 && !slices.Contains(only, m.name) })
+	if slices.ContainsFunc(list, func(m mutant) bool { return m.overlay != nil }) {
+		program, remove, err := buildOverlays()
+		if err != nil {
+			fmt.Println("sim:", err)
+			return 1
 		}
-		tried++
+		defer remove()
+		p.mutated = program
+	}
+	survivors, tried := 0, len(list)
+	for _, m := range list {
 		seed, violation, n, err := p.find(m)
 		if err != nil {
 			survivors++

@@ -17,7 +17,7 @@ type overlay struct {
 	name, mistake string
 	// within is the number of schedules in which it must be caught, well above the average because seeds are random.
 	within int
-	// from must occur exactly once in file, and is replaced with to.
+	// from must occur exactly once in file, inside a function, and is replaced with to.
 	file, from, to string
 	// also are further edits, for a mistake that 2 rules prevent.
 	also []sourceoverlay.Edit
@@ -35,7 +35,7 @@ func (p *proof) catchOverlay(m *overlay, name string) (seed uint64, violation st
 	for _, s := range simulations {
 		args = append(args, "-"+s.name+"=0")
 	}
-	out, failed, err := m.run(append(args, fmt.Sprint("-", name, "=", m.within))...)
+	out, failed, err := m.run(p.mutated, append(args, fmt.Sprint("-", name, "=", m.within))...)
 	if err != nil || !failed {
 		return 0, "", 0, err
 	}
@@ -49,7 +49,13 @@ func (p *proof) catchOverlay(m *overlay, name string) (seed uint64, violation st
 
 // replay prints the trace of one schedule with the mutant, and returns the exit code.
 func (m *overlay) replay(args ...string) int {
-	out, failed, err := m.run(args...)
+	program, remove, err := buildOverlays()
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "sim:", err)
+		return 2
+	}
+	defer remove()
+	out, failed, err := m.run(program, args...)
 	fmt.Printf("%s", out)
 	switch {
 	case err != nil:
@@ -61,18 +67,30 @@ func (m *overlay) replay(args ...string) int {
 	return 0
 }
 
-// run builds the mutated program and runs it.
-func (m *overlay) run(args ...string) (out []byte, failed bool, err error) {
-	dir, err := os.MkdirTemp("", "sim-mutant-")
-	if err != nil {
-		return nil, false, err
+// buildOverlays builds one copy of this program that contains every overlay.
+func buildOverlays() (program string, remove func(), err error) {
+	variants := sourceoverlay.Variants{}
+	for _, m := range mutants() {
+		if m.overlay != nil {
+			variants[m.overlay.name] = m.overlay.edits()
+		}
 	}
-	defer os.RemoveAll(dir)
-	program, err := sourceoverlay.Build(dir, "github.com/highwater-io/highwater/test/sim", m.edits()...)
+	dir, err := os.MkdirTemp("", "sim-mutants-")
 	if err != nil {
-		return nil, false, err
+		return "", nil, err
 	}
-	out, err = exec.Command(program, args...).CombinedOutput()
+	remove = func() { _ = os.RemoveAll(dir) }
+	program, err = variants.Build(dir, "github.com/highwater-io/highwater/test/sim")
+	if err != nil {
+		remove()
+		return "", nil, err
+	}
+	return program, remove, nil
+}
+
+// run runs the program from buildOverlays with this mutant selected.
+func (m *overlay) run(program string, args ...string) (out []byte, failed bool, err error) {
+	out, err = sourceoverlay.Command(program, m.name, args...).CombinedOutput()
 	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {
 		return out, true, nil
 	}

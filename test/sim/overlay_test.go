@@ -7,12 +7,17 @@ import (
 )
 
 func TestMutantsMatchTheSource(t *testing.T) {
+	seen := map[string]bool{}
 	for _, m := range mutants() {
 		if m.overlay == nil {
 			continue
 		}
-		if _, err := sourceoverlay.Write(t.TempDir(), m.overlay.edits()...); err != nil {
-			t.Errorf("%s: %v", m.name, err)
+		if seen[m.name] {
+			t.Errorf("2 overlays are named %s", m.name)
+		}
+		seen[m.name] = true
+		if _, err := (sourceoverlay.Variants{m.name: m.overlay.edits()}).Write(t.TempDir()); err != nil {
+			t.Error(err)
 		}
 	}
 }
