@@ -201,11 +201,19 @@ var nodeLayers = map[string][]string{
 	"logdir":         {"config", "facts", "fdcache"},
 	"lifecycle":      {"config", "ctrlclient", "logdir", "loop"},
 	"kraft":          {"config", "ctrlclient", "facts", "logdir", "loop", "recovery"},
-	"replicas":       {"checkpoint", "config", "ctrlclient", "facts", "fetchtag", "logdir", "loop", "metric"},
+	"replicas":       {"checkpoint", "config", "ctrlclient", "facts", "logdir", "loop", "metric", "replicas/cleaner", "replicas/fetcher", "replicas/host", "replicas/removal", "replicas/throttle", "replicas/workqueue"},
 	"kafkaapi":       {"tiering", "config", "ctrlclient", "fetchtag", "loop", "metric", "replicas", "quota", "sequence"},
 	"mirrors":        {"coordinator", "loop", "mirrors/source", "replicas"},
 	"mirrors/source": {},
 	"tiering":        {"loop"},
+
+	// The parts of replicas, which cannot lock a replica or reach the Manager.
+	"replicas/workqueue": {},
+	"replicas/host":      {"config", "facts", "logdir", "loop"},
+	"replicas/removal":   {"checkpoint", "replicas/host"},
+	"replicas/throttle":  {"config", "metric", "replicas/host"},
+	"replicas/cleaner":   {"config", "loop", "metric", "replicas/host", "replicas/workqueue"},
+	"replicas/fetcher":   {"fetchtag", "loop", "metric", "replicas/host", "replicas/throttle"},
 
 	// Test support.
 	"mirrors/sourcetest": {},

@@ -15,13 +15,18 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/exec"
 	"github.com/highwater-io/highwater/pkg/node/internal/ctrlclient"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
+	"github.com/highwater-io/highwater/pkg/node/internal/replicas/host"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
 // alterPartitionManager sends the leaders' ISR proposals to the active controller: all that wait in one request, one request
 // at a time, as Kafka's AlterPartitionManager does.
 type alterPartitionManager struct {
-	manager *Manager
+	env        *host.Env
+	controller Controller
+	session    Session
+	metrics    *isrMetrics
+	activity   loop.Activity
 
 	mu      sync.Mutex
 	waiting map[*Replica]replication.Proposal
@@ -30,8 +35,11 @@ type alterPartitionManager struct {
 	trouble string // that the log has already; the loop's
 }
 
-func newAlterPartitionManager(m *Manager) *alterPartitionManager {
-	return &alterPartitionManager{manager: m, waiting: map[*Replica]replication.Proposal{}, kick: make(chan struct{}, 1)}
+func newAlterPartitionManager(env *host.Env, c Controller, s Session, metrics *isrMetrics) *alterPartitionManager {
+	return &alterPartitionManager{
+		env: env, controller: c, session: s, metrics: metrics,
+		waiting: map[*Replica]replication.Proposal{}, kick: make(chan struct{}, 1),
+	}
 }
 
 // propose queues a proposal; a newer one of the same replica takes the place of one that was not sent yet.
@@ -52,18 +60,18 @@ func (a *alterPartitionManager) take() map[*Replica]replication.Proposal {
 
 func (a *alterPartitionManager) run(ctx context.Context) {
 	for loop.Wait(ctx, a.kick) {
-		a.manager.activity.isrUpdates.Begin()
+		a.activity.Begin()
 		if batch := a.take(); len(batch) > 0 {
 			a.send(ctx, batch)
 		}
-		a.manager.activity.isrUpdates.Idle()
+		a.activity.Idle()
 	}
 }
 
 func (a *alterPartitionManager) send(ctx context.Context, batch map[*Replica]replication.Proposal) {
 	started := time.Now()
 	resp, err := a.request(ctx, batch)
-	a.manager.metrics.isr.altered(time.Since(started), err)
+	a.metrics.altered(time.Since(started), err)
 	a.settle(batch, resp, err)
 }
 
@@ -78,26 +86,26 @@ func (a *alterPartitionManager) settle(batch map[*Replica]replication.Proposal, 
 		code = replication.NetworkException
 		if err.Error() != a.trouble { // it is tried again many times a second
 			a.trouble = err.Error()
-			a.manager.logger.Info("AlterPartition failed; retrying", "error", err)
+			a.env.Logger.Info("AlterPartition failed; retrying", "error", err)
 		}
 	case resp.ErrorCode != 0:
 		code = replication.Code(resp.ErrorCode)
-		a.manager.metrics.isr.alterError(resp.ErrorCode)
-		if resp.ErrorCode == kerr.StaleBrokerEpoch.Code && a.manager.epoch() >= 0 {
+		a.metrics.alterError(resp.ErrorCode)
+		if resp.ErrorCode == kerr.StaleBrokerEpoch.Code && a.session.Epoch() >= 0 {
 			// A heartbeat finds out now, and the life cycle registers anew.
-			a.manager.session.Wake()
+			a.session.Wake()
 		}
 	default:
 		a.trouble = ""
 		for _, topic := range resp.Topics {
 			for _, p := range topic.Partitions {
 				results[ident.TopicPartition{Topic: topic.TopidID, Index: p.Partition}] = p
-				a.manager.metrics.isr.alterError(p.ErrorCode)
+				a.metrics.alterError(p.ErrorCode)
 			}
 		}
 	}
 	for r, proposal := range batch {
-		a.manager.activity.isrUpdates.Advance()
+		a.activity.Advance()
 		done := replication.AlterPartitionDone{
 			LeaderEpoch: proposal.LeaderEpoch, PartitionEpoch: proposal.PartitionEpoch, Code: code,
 		}
@@ -119,7 +127,7 @@ func (a *alterPartitionManager) settle(batch map[*Replica]replication.Proposal, 
 
 func (a *alterPartitionManager) request(ctx context.Context, batch map[*Replica]replication.Proposal) (*kmsg.AlterPartitionResponse, error) {
 	req := kmsg.NewPtrAlterPartitionRequest()
-	req.BrokerID, req.BrokerEpoch = int32(a.manager.cfg.NodeID), a.manager.epoch()
+	req.BrokerID, req.BrokerEpoch = int32(a.env.Config.NodeID), a.session.Epoch()
 	replicas := make([]*Replica, 0, len(batch))
 	for r := range batch {
 		replicas = append(replicas, r)
@@ -143,7 +151,7 @@ func (a *alterPartitionManager) request(ctx context.Context, batch map[*Replica]
 		topic := &req.Topics[len(req.Topics)-1]
 		topic.Partitions = append(topic.Partitions, part)
 	}
-	answer, err := a.manager.controllers.Request(ctx, ctrlclient.LaneAlter, req)
+	answer, err := a.controller.Request(ctx, ctrlclient.LaneAlter, req)
 	if err != nil {
 		return nil, err
 	}

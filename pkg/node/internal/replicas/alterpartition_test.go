@@ -87,7 +87,7 @@ func (c *crowd) ask(body kmsg.Request) kmsg.Response {
 	h := wire.Header{Key: body.Key(), Version: body.GetVersion(), CorrelationID: 1}
 	req := wire.NewRequest(c.T.Context(), h, body, wire.Anonymous, nil, func(raw []byte, err error) {
 		for index := range c.partitions {
-			if r, ok := c.replica(ident.TopicPartition{Topic: c.topic, Index: index}); ok {
+			if r, ok := c.hosted.get(ident.TopicPartition{Topic: c.topic, Index: index}); ok {
 				r.mu.Lock()
 				r.nextToken++
 				r.mu.Unlock()
@@ -157,7 +157,7 @@ func (c *crowd) fetch(id ident.NodeID, wait time.Duration) *kmsg.FetchRequest {
 func TestAnswersOfAlterPartitionStallNobody(t *testing.T) {
 	t.Parallel()
 	c := &crowd{testBroker: newTestBroker(t, vfs.NewMem()), topic: ident.UUID{0: 3, 15: 1}, partitions: 32}
-	c.cfg.ReplicaLagTimeMax = testscale.Duration(time.Second)
+	c.env.Config.ReplicaLagTimeMax = testscale.Duration(time.Second)
 	c.runTimers()
 	c.Register(1)
 	c.Apply(nodetest.TopicRecords("t", c.topic, c.partitions, func(p *metadata.PartitionRecord) {

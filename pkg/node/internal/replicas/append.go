@@ -87,7 +87,7 @@ func (r *Replica) BeginVerification(h batch.Header) (v exec.Verification, needed
 func (r *Replica) AppendMarker(ctx context.Context, opts *AppendOptions, m batch.Marker, w AppendWaiter, slot int) {
 	r.append(ctx, opts, produceWaiter{w, slot}, batch.Header{ProducerID: -1},
 		func(now ident.Instant, ev replication.Produce) {
-			r.partition.ProduceMarker(now, r.manager.clock.WallMillis(), ev, m)
+			r.partition.ProduceMarker(now, r.env.Clock.WallMillis(), ev, m)
 		})
 }
 
@@ -100,7 +100,7 @@ func (r *Replica) append(ctx context.Context, opts *AppendOptions, w produceWait
 		w.Appended(w.slot, exec.Produced{Code: replication.NotLeaderOrFollower, Base: -1, LogStart: -1, LogAppendTime: -1}, opts.Inline)
 		return false
 	}
-	now := r.manager.clock.Now()
+	now := r.env.Clock.Now()
 	code, message := r.partition.CheckTransaction(h, opts.Verification)
 	if opts.NotAfter != 0 && now > opts.NotAfter {
 		code = replication.RequestTimedOut
@@ -116,10 +116,10 @@ func (r *Replica) append(ctx context.Context, opts *AppendOptions, w produceWait
 	ev := replication.Produce{Token: r.token(), Acks: opts.Acks, Timeout: opts.Timeout}
 	r.produces[ev.Token] = w
 	before := r.partition.Log().EndOffset()
-	work := r.manager.slowLeader.begin(replication.WriteWork, r.partition.Core().Role())
+	work := r.services.slowLeader.begin(replication.WriteWork, r.partition.Core().Role())
 	produce(now, ev)
 	appended = r.partition.Log().EndOffset() > before
-	r.manager.slowLeader.end(work, appended)
+	r.services.slowLeader.end(work, appended)
 	after := r.drain(now)
 	r.mu.Unlock()
 	r.act(after, opts.Inline)

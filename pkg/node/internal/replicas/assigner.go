@@ -13,6 +13,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/internal/ctrlclient"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
+	"github.com/highwater-io/highwater/pkg/node/internal/replicas/host"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
@@ -22,7 +23,9 @@ const maxAssignments = 2250
 // assigner tells the active controller which replicas are damaged and which are whole again (AssignReplicasToDirs,
 // KIP-858): all that is to be said in one request, one request at a time, again until the controller has taken it.
 type assigner struct {
-	manager *Manager
+	env        *host.Env
+	controller Controller
+	session    Session
 
 	mu      sync.Mutex
 	waiting map[*Replica]int // and which of all the times it was that the replica asked last
@@ -32,8 +35,8 @@ type assigner struct {
 	trouble string // that the log has already; the loop's
 }
 
-func newAssigner(m *Manager) *assigner {
-	return &assigner{manager: m, waiting: map[*Replica]int{}, kick: make(chan struct{}, 1)}
+func newAssigner(env *host.Env, c Controller, s Session) *assigner {
+	return &assigner{env: env, controller: c, session: s, waiting: map[*Replica]int{}, kick: make(chan struct{}, 1)}
 }
 
 // want has the replica's wish looked at. The replica's mutex is held.
@@ -73,7 +76,7 @@ func (a *assigner) run(ctx context.Context) {
 		again := a.send(ctx)
 		var retry <-chan time.Time
 		if again {
-			retry = time.After(a.manager.cfg.Timing.RetryBackoff)
+			retry = time.After(a.env.Config.Timing.RetryBackoff)
 		}
 		select {
 		case <-ctx.Done():
@@ -104,7 +107,7 @@ func (a *assigner) wishes() map[ident.UUID][]waitingWish {
 			out[ident.LostDirectory] = append(out[ident.LostDirectory], r)
 			n++
 		default:
-			out[a.manager.cfg.DirectoryID] = append(out[a.manager.cfg.DirectoryID], r)
+			out[a.env.Config.DirectoryID] = append(out[a.env.Config.DirectoryID], r)
 			n++
 		}
 	}
@@ -127,21 +130,20 @@ func (a *assigner) send(ctx context.Context) (again bool) {
 	if len(wishes) == 0 {
 		return false
 	}
-	m := a.manager
-	if m.epoch() < 0 {
+	if a.session.Epoch() < 0 {
 		return true
 	}
 	resp, err := a.request(ctx, wishes)
 	if err == nil {
 		err = kerr.ErrorForCode(resp.ErrorCode)
 		if errors.Is(err, kerr.StaleBrokerEpoch) {
-			m.session.Wake() // a heartbeat finds out, and the life cycle registers anew
+			a.session.Wake() // a heartbeat finds out, and the life cycle registers anew
 		}
 	}
 	if err != nil {
 		if err.Error() != a.trouble && ctx.Err() == nil {
 			a.trouble = err.Error()
-			m.logger.Info("AssignReplicasToDirs failed; retrying", "error", err)
+			a.env.Logger.Info("AssignReplicasToDirs failed; retrying", "error", err)
 		}
 		return true
 	}
@@ -172,9 +174,8 @@ func (a *assigner) send(ctx context.Context) (again bool) {
 }
 
 func (a *assigner) request(ctx context.Context, wishes map[ident.UUID][]waitingWish) (*kmsg.AssignReplicasToDirsResponse, error) {
-	m := a.manager
 	req := kmsg.NewPtrAssignReplicasToDirsRequest()
-	req.BrokerID, req.BrokerEpoch = int32(m.cfg.NodeID), m.epoch()
+	req.BrokerID, req.BrokerEpoch = int32(a.env.Config.NodeID), a.session.Epoch()
 	for id, replicas := range wishes {
 		dir := kmsg.NewAssignReplicasToDirsRequestDirectory()
 		dir.ID = id
@@ -191,7 +192,7 @@ func (a *assigner) request(ctx context.Context, wishes map[ident.UUID][]waitingW
 		}
 		req.Directories = append(req.Directories, dir)
 	}
-	answer, err := m.controllers.Request(ctx, ctrlclient.LaneDirectories, req)
+	answer, err := a.controller.Request(ctx, ctrlclient.LaneDirectories, req)
 	if err != nil {
 		return nil, err
 	}

@@ -54,9 +54,9 @@ func TestDynamicBrokerDefaultsControlSegmentsAndRetention(t *testing.T) {
 	r := b.hostedReplica(nodetest.OrdersID, 0)
 	expectStart := func(want int) {
 		t.Helper()
-		b.maintenance.running.Wait()
-		b.flusher.running.Wait()
-		b.retain(t.Context(), r)
+		b.maintenance.queue.Wait()
+		b.flusher.direct.Wait()
+		b.maintenance.retain(t.Context(), r)
 		if got := r.partition.Log().StartOffset(); int(got) != want {
 			t.Errorf("the log starts at %d, want %d", got, want)
 		}

@@ -2,6 +2,7 @@ package replicas
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -9,21 +10,42 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/node/exec"
+	"github.com/highwater-io/highwater/pkg/node/internal/checkpoint"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
+	"github.com/highwater-io/highwater/pkg/node/internal/replicas/host"
 )
 
-// noteCheckpoints records the replica's offsets for the next checkpoint. Its mutex is held, or it is closed.
-func (r *Replica) noteCheckpoints() {
-	c := r.manager.checkpoints
-	l := r.partition.Log()
-	c.Set(r.topic, r.id.Index, r.partition.HighWatermark(), l.FlushedOffset(), l.DurableStartOffset())
-	c.SetCleanOffset(r.topic, r.id.Index, l.CleanOffset())
+// checkpointer writes the replicas' offsets to the checkpoint files.
+type checkpointer struct {
+	env    *host.Env
+	hosted *hostedReplicas
+	store  *checkpoint.Store
+	// A checkpoint takes every replica's mutex, so activity also reveals a produce or fetch that is stuck holding one.
+	activity   loop.Activity
+	persisting loop.Group // the goroutines of persistLogStarts
+	kick       chan struct{}
+
+	mu    sync.Mutex        // taken after a replica's
+	moved map[*Replica]bool // the replicas whose log start awaits a checkpoint
 }
 
-// checkpointLoop writes the checkpoints every few seconds, and log starts as soon as they have moved, because
-// DeleteRecords waits for those of the followers.
-func (m *Manager) checkpointLoop(ctx context.Context) {
-	ticker := time.NewTicker(m.cfg.Timing.CheckpointInterval)
+func newCheckpointer(env *host.Env, hosted *hostedReplicas, store *checkpoint.Store) *checkpointer {
+	return &checkpointer{
+		env: env, hosted: hosted, store: store, kick: make(chan struct{}, 1), moved: map[*Replica]bool{},
+	}
+}
+
+// note records the replica's offsets for the next checkpoint. Its mutex is held, or it is closed.
+func (c *checkpointer) note(r *Replica) {
+	l := r.partition.Log()
+	c.store.Set(r.topic, r.id.Index, r.partition.HighWatermark(), l.FlushedOffset(), l.DurableStartOffset())
+	c.store.SetCleanOffset(r.topic, r.id.Index, l.CleanOffset())
+}
+
+// run writes the checkpoints every few seconds and then calls afterInterval. It writes log starts as soon as they have
+// moved, because DeleteRecords waits for those of the followers.
+func (c *checkpointer) run(ctx context.Context, afterInterval func()) {
+	ticker := time.NewTicker(c.env.Config.Timing.CheckpointInterval)
 	defer ticker.Stop()
 	for {
 		var err error
@@ -31,97 +53,85 @@ func (m *Manager) checkpointLoop(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
-			m.dir.RefreshSpace()
-			err = m.checkpoint()
-			m.applying.Lock()
-			m.allFlushed()
-			m.applying.Unlock()
-		case <-m.logStarts.moved:
-			err = m.checkpointLogStarts()
+			c.env.Dir.RefreshSpace()
+			err = c.checkpoint()
+			afterInterval()
+		case <-c.kick:
+			err = c.checkpointLogStarts()
 		}
 		if err != nil {
-			m.takeOffline(fmt.Errorf("write the checkpoints: %w", err))
+			c.env.TakeOffline(fmt.Errorf("write the checkpoints: %w", err))
 		}
 	}
 }
 
-// logStartWriter collects the replicas whose log start awaits a checkpoint.
-type logStartWriter struct {
-	moved chan struct{}
-
-	mu       sync.Mutex
-	replicas map[*Replica]bool
+// logStartMoved requests a checkpoint of the replica's log start. The replica's mutex is held.
+func (c *checkpointer) logStartMoved(r *Replica) {
+	c.store.SetLogStart(r.topic, r.id.Index, r.partition.Log().DurableStartOffset())
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.moved[r] = true
+	loop.Wake(c.kick)
 }
 
-func newLogStartWriter() *logStartWriter {
-	return &logStartWriter{moved: make(chan struct{}, 1), replicas: map[*Replica]bool{}}
-}
-
-// add may be called with the replica's mutex held.
-func (w *logStartWriter) add(r *Replica) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.replicas[r] = true
-	loop.Wake(w.moved)
-}
-
-func (w *logStartWriter) take() map[*Replica]bool {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	taken := w.replicas
-	w.replicas = map[*Replica]bool{}
+func (c *checkpointer) takeMoved() map[*Replica]bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	taken := c.moved
+	c.moved = map[*Replica]bool{}
 	return taken
 }
 
 // checkpointLogStarts writes the log starts and notifies the replicas that waited for it.
-func (m *Manager) checkpointLogStarts() error {
-	moved := m.logStarts.take()
-	if err := m.writeLogStarts(); err != nil {
+func (c *checkpointer) checkpointLogStarts() error {
+	moved := c.takeMoved()
+	if err := c.writeLogStarts(); err != nil {
 		return err
 	}
 	for r := range moved {
 		// The value is read under the replica's mutex, so a truncation cannot lower it in between.
 		r.do(func(now ident.Instant, p *exec.Partition) {
-			p.LogStartCheckpointed(now, m.checkpoints.WrittenLogStart(r.topic, r.id.Index))
+			p.LogStartCheckpointed(now, c.store.WrittenLogStart(r.topic, r.id.Index))
 		})
 	}
 	return nil
 }
 
-// writeLogStarts makes durable where the logs start by now.
-func (m *Manager) writeLogStarts() error {
-	if m.dir.Offline() != nil {
+// writeLogStarts makes the current log start offsets durable.
+func (c *checkpointer) writeLogStarts() error {
+	if c.env.Dir.Offline() != nil {
 		return errOffline
 	}
-	return m.checkpoints.WriteFile(log.LogStartCheckpointFile)
+	return c.store.WriteFile(log.LogStartCheckpointFile)
 }
 
-// sealedFlushLoop flushes logs whose last flush lies before their last segment, one after the other, so that the
-// recovery points follow. Chores that had to wait, for a reader to let go of a dropped segment, come up again with it. It
-// has a loop of its own: no checkpoint waits for the disk to write gigabytes.
-func (m *Manager) sealedFlushLoop(ctx context.Context) {
-	loop.Every(ctx, m.cfg.Timing.CheckpointInterval, func() {
-		m.eachReplica(func(r *Replica) {
-			if r.hasOldSegments.Load() && ctx.Err() == nil {
-				r.flushSealed()
-			}
-		})
-	})
-}
-
-// checkpoint notes where every replica stands and writes the files.
-func (m *Manager) checkpoint() error {
-	if m.dir.Offline() != nil {
+// checkpoint records every replica's offsets and writes the files.
+func (c *checkpointer) checkpoint() error {
+	if c.env.Dir.Offline() != nil {
 		return nil
 	}
-	m.eachReplica(func(r *Replica) {
-		m.activity.checkpoints.Begin()
-		defer m.activity.checkpoints.Idle()
+	c.hosted.each(func(r *Replica) {
+		c.activity.Begin()
+		defer c.activity.Idle()
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		if !r.closed { // else it may be forgotten already
-			r.noteCheckpoints()
+			c.note(r)
 		}
 	})
-	return m.checkpoints.Write()
+	return c.store.Write()
+}
+
+// persistLogStarts implements Manager.PersistLogStarts.
+func (c *checkpointer) persistLogStarts(done func(error)) {
+	started := c.persisting.Go(func() {
+		err := c.writeLogStarts()
+		if err != nil {
+			c.env.TakeOffline(fmt.Errorf("write the log start offset checkpoint: %w", err))
+		}
+		done(err)
+	})
+	if !started {
+		done(errors.New("the node is shutting down"))
+	}
 }

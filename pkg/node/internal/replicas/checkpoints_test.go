@@ -37,7 +37,7 @@ func TestCheckpointsAreWrittenWhenSomethingHasChangedAndAtACleanStop(t *testing.
 		mu.Lock()
 		written = nil
 		mu.Unlock()
-		if err := b.checkpoint(); err != nil {
+		if err := b.checkpointer.checkpoint(); err != nil {
 			t.Fatal(err)
 		}
 		mu.Lock()
@@ -81,20 +81,20 @@ func TestNodeNoticesThatOthersFillItsVolume(t *testing.T) {
 		}
 		mem.SetCapacity("/data", 100<<20)
 		b := newTestBrokerWith(t, mem, func(c *config.Config) { c.MinFreeBytes, c.Timing.CheckpointInterval = 5<<20, 10*time.Millisecond })
-		if err := b.dir.Reserve("/data/a", 1); err != nil {
+		if err := b.env.Dir.Reserve("/data/a", 1); err != nil {
 			t.Fatal(err)
 		}
 		mem.SetCapacity("/data", 4<<20)
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan struct{})
-		go func() { defer close(done); b.checkpointLoop(ctx) }()
+		go func() { defer close(done); b.checkpointer.run(ctx, b.applier.checkFlushed) }()
 		deadline := time.Now().Add(testscale.Duration(30 * time.Second))
-		for b.dir.Reserve("/data/a", 1) == nil && time.Now().Before(deadline) {
+		for b.env.Dir.Reserve("/data/a", 1) == nil && time.Now().Before(deadline) {
 			<-time.After(20 * time.Millisecond)
 		}
 		cancel()
 		<-done
-		if err := b.dir.Reserve("/data/a", 1); !errors.Is(err, syscall.ENOSPC) {
+		if err := b.env.Dir.Reserve("/data/a", 1); !errors.Is(err, syscall.ENOSPC) {
 			t.Fatalf("a nearly full volume takes writes: %v", err)
 		}
 	})

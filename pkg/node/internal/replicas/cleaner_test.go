@@ -2,11 +2,11 @@ package replicas
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"os"
 	"slices"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -17,8 +17,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/node/internal/config"
 	"github.com/highwater-io/highwater/pkg/node/internal/nodetest"
+	"github.com/highwater-io/highwater/pkg/node/internal/replicas/cleaner"
 	"github.com/highwater-io/highwater/pkg/nodefact"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
@@ -105,10 +105,7 @@ func (b *testBroker) counter(name, label string) float64 {
 
 // compactDue runs one survey, waits for the runs that it starts, and publishes their outcome.
 func (b *testBroker) compactDue() {
-	b.cleaner.survey(b.T.Context())
-	b.cleaner.short.queue.running.Wait()
-	b.cleaner.long.queue.running.Wait()
-	b.cleaner.publish()
+	b.cleaner.RunOnce(b.T.Context())
 }
 
 func TestCleanerCompactsAndItsCheckpointSurvivesARestart(t *testing.T) {
@@ -127,11 +124,11 @@ func TestCleanerCompactsAndItsCheckpointSurvivesARestart(t *testing.T) {
 	if got := b.records(r); !maps.Equal(got, want) {
 		t.Fatalf("%v", got)
 	}
-	b.retain(b.T.Context(), r) // compaction alone decides
+	b.maintenance.retain(b.T.Context(), r) // compaction alone decides
 	if start := r.partition.Log().StartOffset(); start != 0 {
 		t.Fatalf("retention moved the start of a compacted log to %d", start)
 	}
-	if err := b.checkpoint(); err != nil {
+	if err := b.checkpointer.checkpoint(); err != nil {
 		t.Fatal(err)
 	}
 	offsets, err := log.ReadOffsetCheckpoint(mem, nodetest.DataDir, log.CleanerCheckpointFile)
@@ -154,7 +151,7 @@ func TestCleanerCompactsAndItsCheckpointSurvivesARestart(t *testing.T) {
 	// Both policies: retention goes on as well.
 	again.Apply(topicConfigs("orders", "cleanup.policy", "compact,delete")...)
 	r = again.hostedReplica(nodetest.OrdersID, 0)
-	again.retain(b.T.Context(), r)
+	again.maintenance.retain(b.T.Context(), r)
 	if start := r.partition.Log().StartOffset(); start != 10 {
 		t.Fatalf("log start %d", start)
 	}
@@ -173,7 +170,7 @@ func TestLogThatCantBeCompactedDoesNotHoldUpTheOthers(t *testing.T) {
 			b.WriteBatch(topic.name, 0, topic.id, keyedBatch("k", fmt.Sprint(i)))
 		}
 	}
-	b.eachReplica(func(r *Replica) { r.prepareCompaction(t.Context()) })
+	b.hosted.each(func(r *Replica) { (compactedReplica{r}).Prepare(t.Context()) })
 	f, err := mem.OpenFile(nodetest.DataDir+"/damaged-0/00000000000000000000.log", os.O_RDWR, 0)
 	if err != nil {
 		t.Fatal(err)
@@ -187,19 +184,42 @@ func TestLogThatCantBeCompactedDoesNotHoldUpTheOthers(t *testing.T) {
 	if got := b.records(b.hostedReplica(nodetest.UUID(4, 2), 0)); !maps.Equal(got, map[ident.Offset]string{2: "k=2"}) {
 		t.Fatalf("%v", got)
 	}
-	problems := b.facts.After(t.Context(), 0).Compaction
+	problems := b.env.Facts.After(t.Context(), 0).Compaction
 	if len(problems) != 1 || problems[0].TopicID != nodetest.UUID(4, 1) || problems[0].Reason != nodefact.CompactionFailed {
 		t.Fatalf("reported %+v", problems)
 	}
 	if n := b.counter("highwater_log_cleaner_uncleanable_partitions", ""); n != 1 {
 		t.Fatalf("%v uncleanable partitions", n)
 	}
-	if b.dir.Offline() != nil {
+	if b.env.Dir.Offline() != nil {
 		t.Fatal("the directory is offline for one damaged log")
 	}
 	if failed := b.counter("highwater_log_cleaner_runs_total", "failed"); failed != 1 {
 		t.Fatalf("%v failed runs", failed)
 	}
+}
+
+type interceptedReplica struct {
+	compactedReplica
+	surveyed chan struct{}
+	before   func(compactedReplica, *log.CleanOptions)
+}
+
+func (r *interceptedReplica) Compact(options log.CleanOptions) (*log.CleanStats, bool, error) {
+	<-r.surveyed
+	r.before(r.compactedReplica, &options)
+	return r.compactedReplica.Compact(options)
+}
+
+// interceptCompaction installs a cleaner that surveys the topics in order, and then calls before ahead of each run.
+func (b *testBroker) interceptCompaction(before func(compactedReplica, *log.CleanOptions), topics ...ident.UUID) {
+	b.cleaner = cleaner.New(b.env, func(visit func(cleaner.Replica)) {
+		surveyed := make(chan struct{})
+		defer close(surveyed)
+		for _, id := range topics {
+			visit(&interceptedReplica{compactedReplica{b.hostedReplica(id, 0)}, surveyed, before})
+		}
+	})
 }
 
 // A log that is dirty again after each run must not keep the cleaner from the others.
@@ -210,25 +230,20 @@ func TestLogsTakeTurns(t *testing.T) {
 	for name, id := range map[string]ident.UUID{"busy": busy, "quiet": quiet} {
 		b.Apply(append(nodetest.TopicRecords(name, id, 1, nil), topicConfigs(name, "cleanup.policy", "compact", "max.compaction.lag.ms", "1")...)...)
 		b.WriteBatch(name, 0, id, keyedBatch("k", "old", "k", "new"))
-		b.hostedReplica(id, 0).prepareCompaction(t.Context())
 	}
 	var turns []string
-	w := b.cleaner.short
-	w.queue.do = func(batch []*Replica) {
-		r := batch[0]
-		if turns = append(turns, r.topic); r.topic == "busy" && len(turns) < 4 {
-			b.cleaner.consider(b.hostedReplica(quiet, 0))
-			w.options.Pace = func(int) error { // a write during the run
-				w.options.Pace = nil
+	b.interceptCompaction(func(r compactedReplica, options *log.CleanOptions) {
+		turns = append(turns, r.topic)
+		if r.topic == "busy" && len(turns) < 4 {
+			write := sync.OnceValue(func() error { // during the run
 				b.WriteBatch("busy", 0, busy, keyedBatch("k", "newer"))
-				r.prepareCompaction(t.Context())
+				r.Prepare(t.Context())
 				return nil
-			}
+			})
+			options.Pace = func(int) error { return write() }
 		}
-		w.clean(r)
-	}
-	b.cleaner.consider(b.hostedReplica(busy, 0))
-	w.queue.running.Wait()
+	}, busy, quiet)
+	b.compactDue()
 	if want := []string{"busy", "quiet", "busy", "busy"}; !slices.Equal(turns, want) {
 		t.Fatalf("turns %v, want %v", turns, want)
 	}
@@ -243,45 +258,17 @@ func TestReplicaThatGoesEndsItsCompaction(t *testing.T) {
 		b.WriteBatch("orders", 0, nodetest.OrdersID, keyedBatch("k", fmt.Sprint(i)))
 	}
 	removed := false
-	b.cleaner.short.options.Pace = func(int) error {
+	pace := func(int) error {
 		if !removed {
 			removed = true
 			b.Apply(&metadata.RemoveTopicRecord{TopicID: nodetest.OrdersID})
 		}
 		return nil
 	}
+	b.interceptCompaction(func(_ compactedReplica, o *log.CleanOptions) { o.Pace = pace }, nodetest.OrdersID)
 	b.compactDue()
-	if !removed || b.dir.Offline() != nil || len(b.cleaner.reported()) != 0 {
-		t.Fatalf("removed %v, offline %v, %d problems", removed, b.dir.Offline() != nil, len(b.cleaner.reported()))
-	}
-}
-
-func TestCompactionKeepsItsPaceAndStops(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := &pacer{rate: func() float64 { return 1 << 20 }}
-		began := time.Now()
-		for range 4 {
-			if err := c.wait(t.Context(), 16<<10); err != nil {
-				t.Fatal(err)
-			}
-		}
-		if took := time.Since(began); took < 60*time.Millisecond { // 64 KiB at 1 MiB/s are 62.5 ms
-			t.Fatalf("64 KiB took %v", took)
-		}
-		ctx, cancel := context.WithCancel(t.Context())
-		cancel()
-		if err := c.wait(ctx, 1<<30); !errors.Is(err, log.ErrCleanStopped) {
-			t.Fatal(err)
-		}
-	})
-}
-
-// The configuration may leave it to the node how much is kept free (-1).
-func TestCleanerLeavesTheRoomThatTheDirectoryKeepsFree(t *testing.T) {
-	b := newTestBrokerWith(t, vfs.NewMem(), func(c *config.Config) { c.MinFreeBytes = 5 << 20 })
-	b.cfg.MinFreeBytes = -1
-	if got := newCleaner(b.Manager).long.options.MinFreeBytes; got != 5<<20 {
-		t.Errorf("%d bytes, a compaction could take the directory offline", got)
+	if !removed || b.env.Dir.Offline() != nil || len(b.cleaner.Problems()) != 0 {
+		t.Fatalf("removed %v, offline %v, %d problems", removed, b.env.Dir.Offline() != nil, len(b.cleaner.Problems()))
 	}
 }
 
@@ -298,7 +285,7 @@ func TestCleanerAppliesItsDynamicConfigsWithoutWaitingForTheOldInterval(t *testi
 		b.WriteBatch("orders", 0, nodetest.OrdersID, keyedBatch("a", "old", "a", "new"))
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		go b.cleaner.run(ctx)
+		go b.cleaner.Run(ctx)
 		expectAfter := func(d time.Duration, want int) {
 			<-time.After(d)
 			if synctest.Wait(); len(b.records(r)) != want {
@@ -309,8 +296,5 @@ func TestCleanerAppliesItsDynamicConfigsWithoutWaitingForTheOldInterval(t *testi
 		set("0", "log.cleaner.backoff.ms", "0")
 		set("0", "log.cleaner.io.max.bytes.per.second", "1")
 		expectAfter(time.Second, 1)
-		if interval, rate := b.cleaner.interval(), b.cleaner.pacer.rate(); interval != minCleanerBackoff || rate != 64<<10 {
-			t.Errorf("the interval is %s and the rate %v, want their minimums", interval, rate)
-		}
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
+	"github.com/highwater-io/highwater/pkg/node/internal/replicas/host"
 	"github.com/highwater-io/highwater/pkg/nodefact"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
@@ -24,8 +25,9 @@ const (
 // copying tells how much replicas have of the partitions that this node leads and a reassignment adds them to. Nothing
 // runs while there are none.
 type copying struct {
-	manager *Manager
-	kick    chan struct{}
+	env    *host.Env
+	hosted *hostedReplicas
+	kick   chan struct{}
 
 	told map[copyKey]toldCopy // belongs to run
 
@@ -43,14 +45,17 @@ type toldCopy struct {
 	at      ident.Instant
 }
 
-func newCopying(m *Manager) *copying {
-	return &copying{manager: m, kick: make(chan struct{}, 1), adding: map[ident.TopicPartition][]ident.NodeID{}, told: map[copyKey]toldCopy{}}
+func newCopying(env *host.Env, hosted *hostedReplicas) *copying {
+	return &copying{
+		env: env, hosted: hosted, kick: make(chan struct{}, 1), adding: map[ident.TopicPartition][]ident.NodeID{},
+		told: map[copyKey]toldCopy{},
+	}
 }
 
 // note takes what metadata says of a partition, nil when this node has no replica of it.
 func (c *copying) note(id ident.TopicPartition, state *metadata.Partition) {
 	var adding []ident.NodeID
-	if state != nil && state.Leader == c.manager.cfg.NodeID {
+	if state != nil && state.Leader == c.env.Config.NodeID {
 		for _, replica := range state.Adding {
 			if !slices.Contains(state.ISR, replica) {
 				adding = append(adding, replica)
@@ -88,9 +93,9 @@ func (c *copying) look() bool {
 	adding := maps.Clone(c.adding)
 	c.mu.Unlock()
 	maps.DeleteFunc(c.told, func(key copyKey, _ toldCopy) bool { return !slices.Contains(adding[key.TopicPartition], key.replica) })
-	now := c.manager.clock.Now()
+	now := c.env.Clock.Now()
 	for id, replicas := range adding {
-		r, ok := c.manager.replica(id)
+		r, ok := c.hosted.get(id)
 		if !ok {
 			continue
 		}
@@ -102,8 +107,9 @@ func (c *copying) look() bool {
 				continue
 			}
 			c.told[key] = toldCopy{percent, now}
-			c.manager.facts.Add(nodefact.Fact{
-				Kind: nodefact.ReplicaCopying, Time: c.manager.clock.Wall().UTC(), TopicID: id.Topic, Topic: r.topic, Index: id.Index,
+			c.env.Facts.Add(nodefact.Fact{
+				Kind: nodefact.ReplicaCopying, Time: c.env.Clock.Wall().UTC(), TopicID: id.Topic, Topic: r.topic,
+				Index:   id.Index,
 				Replica: replica, Percent: percent,
 			})
 		}

@@ -1,15 +1,11 @@
 package replicas
 
 import (
-	"errors"
-	"fmt"
-	"slices"
 	"time"
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/exec"
 	"github.com/highwater-io/highwater/pkg/replication"
-	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
 type completedDelete struct {
@@ -20,7 +16,7 @@ type completedDelete struct {
 // DeleteRecords advances the log start offset. done is called once, with no replica locked, when all live and electable
 // replicas have followed or the timeout expires. The new offset survives a crash only after PersistLogStarts.
 func (r *Replica) DeleteRecords(before ident.Offset, timeout time.Duration, done func(replication.Deletion)) {
-	allowed, code := r.manager.mayDelete(r.topic), replication.NotLeaderOrFollower
+	allowed, code := r.services.topics.mayDelete(r.topic), replication.NotLeaderOrFollower
 	r.do(func(now ident.Instant, p *exec.Partition) {
 		if (!allowed || p.Mirrored()) && p.Core().Role() == replication.Leader {
 			code = exec.PolicyViolation
@@ -36,24 +32,6 @@ func (r *Replica) DeleteRecords(before ident.Offset, timeout time.Duration, done
 	}
 }
 
-// mayDelete reports whether a topic's cleanup.policy includes delete.
-func (m *Manager) mayDelete(topic string) bool {
-	key, _ := topicconfig.Lookup(topicconfig.CleanupPolicy)
-	policy, _ := m.defaults.Value(key, m.topicSet(m.Image(), topic))
-	return slices.Contains(topicconfig.SplitList(policy), "delete")
-}
-
-// PersistLogStarts writes the log start offset checkpoint in the background and then calls done. A failure takes the data
-// directory offline.
-func (m *Manager) PersistLogStarts(done func(error)) {
-	started := m.persisting.Go(func() {
-		err := m.writeLogStarts()
-		if err != nil {
-			m.takeOffline(fmt.Errorf("write the log start offset checkpoint: %w", err))
-		}
-		done(err)
-	})
-	if !started {
-		done(errors.New("the node is shutting down"))
-	}
-}
+// PersistLogStarts writes the log start offset checkpoint in the background and then calls done. A failure takes the
+// data directory offline.
+func (m *Manager) PersistLogStarts(done func(error)) { m.checkpointer.persistLogStarts(done) }

@@ -123,7 +123,7 @@ func TestDeleteRecordsWhoseCheckpointFailsIsNotSuccess(t *testing.T) {
 	b.MustWrite("orders", 0, nodetest.OrdersID, "v")
 	broken.Store(true)
 	wantDeleted(t, <-b.DeleteRecords("orders", 0, 1, time.Minute), kerr.KafkaStorageError, -1)
-	if b.dir.Offline() == nil {
+	if b.env.Dir.Offline() == nil {
 		t.Fatal("the directory is still in service")
 	}
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/exec"
 	"github.com/highwater-io/highwater/pkg/node/internal/logdir"
 	"github.com/highwater-io/highwater/pkg/node/internal/nodetest"
+	"github.com/highwater-io/highwater/pkg/node/internal/replicas/workqueue"
 	"github.com/highwater-io/highwater/pkg/nodefact"
 	"github.com/highwater-io/highwater/pkg/replication"
 	"github.com/highwater-io/highwater/pkg/vfs"
@@ -72,7 +73,7 @@ func diskWork(b *testBroker) map[string]int {
 	gone := ident.UUID{0: 3, 15: 9}
 	write := func(topic string, index int32, id ident.UUID) {
 		// Segments below the minimum of segment.bytes keep the runs cheap. Retention restores the topic's size each time.
-		if r, ok := b.replica(ident.TopicPartition{Topic: id, Index: index}); ok {
+		if r, ok := b.hosted.get(ident.TopicPartition{Topic: id, Index: index}); ok {
 			r.do(func(_ ident.Instant, p *exec.Partition) {
 				settings := p.Log().Settings()
 				settings.SegmentBytes = 17_500
@@ -91,9 +92,9 @@ func diskWork(b *testBroker) map[string]int {
 	// just before another one fails, and reach the disk after it.
 	var turn sync.Mutex
 	turn.Lock()
-	for _, q := range []*replicaQueue{b.maintenance, b.flusher} {
-		do := q.do
-		q.limit, q.do = 1, func(batch []*Replica) {
+	for _, q := range []*workqueue.Queue[*Replica]{b.maintenance.queue, b.flusher.direct} {
+		do := q.Do
+		q.Workers, q.Do = 1, func(batch []*Replica) {
 			turn.Lock()
 			defer turn.Unlock()
 			do(batch)
@@ -102,10 +103,10 @@ func diskWork(b *testBroker) map[string]int {
 	rest := func() {
 		turn.Unlock()
 		defer turn.Lock()
-		b.maintenance.running.Wait() // size retention may request a flush
-		b.flusher.running.Wait()     // of a log whose start has moved
-		b.maintenance.running.Wait()
-		b.removals.working.Wait()
+		b.maintenance.queue.Wait() // size retention may request a flush
+		b.flusher.direct.Wait()    // of a log whose start has moved
+		b.maintenance.queue.Wait()
+		b.removals.Wait()
 	}
 	b.Register(1)
 	small := func(topic, key, value string) metadata.Record {
@@ -125,17 +126,17 @@ func diskWork(b *testBroker) map[string]int {
 	write("orders", 1, nodetest.OrdersID)
 	write("orders", 1, nodetest.OrdersID)
 	rest()
-	b.eachReplica(func(r *Replica) { r.flushSealed(); rest() })
-	if err := b.checkpoint(); err != nil {
-		b.takeOffline(err)
+	b.hosted.each(func(r *Replica) { b.flusher.flushSealed(r); rest() })
+	if err := b.checkpointer.checkpoint(); err != nil {
+		b.env.TakeOffline(err)
 	}
-	b.eachReplica(func(r *Replica) { b.retain(b.T.Context(), r); rest() })
+	b.hosted.each(func(r *Replica) { b.maintenance.retain(b.T.Context(), r); rest() })
 	// It follows, and its leader does not have the last record.
 	b.Apply(&metadata.PartitionRecord{
 		PartitionID: 1, TopicID: nodetest.OrdersID, Replicas: []ident.NodeID{0, 1}, ISR: []ident.NodeID{0, 1}, Leader: 1, LeaderEpoch: 2, PartitionEpoch: 2,
 		Directories: []ident.UUID{nodetest.UUID(9, 0), nodetest.UUID(9, 1)},
 	})
-	if r, ok := b.replica(ident.TopicPartition{Topic: nodetest.OrdersID, Index: 1}); ok {
+	if r, ok := b.hosted.get(ident.TopicPartition{Topic: nodetest.OrdersID, Index: 1}); ok {
 		r.do(func(now ident.Instant, p *exec.Partition) {
 			if asked, ok := p.NextFetch(); ok {
 				p.HandleFetchResponse(now, exec.FetchResponse{Asked: asked, Diverging: replication.EpochEnd{Epoch: 1, End: 1}})
@@ -188,7 +189,7 @@ func breakChange(t *testing.T, at int, errno syscall.Errno) {
 	disk := &faultyDisk{failAt: at, err: errno}
 	mem := vfs.NewMem()
 	b := newTestBroker(t, vfs.Inject(mem, disk.hook))
-	disk.dir.Store(b.dir)
+	disk.dir.Store(b.env.Dir)
 	acked := diskWork(b)
 	disk.mu.Lock()
 	defer disk.mu.Unlock()
@@ -200,7 +201,7 @@ func breakChange(t *testing.T, at int, errno syscall.Errno) {
 		}
 		return
 	}
-	failure := b.dir.Offline()
+	failure := b.env.Dir.Offline()
 	if failure == nil {
 		t.Fatalf("%s failed and the directory is online", disk.failed)
 	}
@@ -239,7 +240,7 @@ func breakChange(t *testing.T, at int, errno syscall.Errno) {
 	// The next start, on a disk that works, has all that was acknowledged.
 	next := newTestBroker(t, mem)
 	next.Apply(append(next.Registrations(1), nodetest.TopicRecords("orders", nodetest.OrdersID, 2, nil)...)...)
-	if f := next.dir.Offline(); f != nil {
+	if f := next.env.Dir.Offline(); f != nil {
 		t.Fatalf("the next start: %v", f)
 	}
 	for index := range int32(2) {
@@ -271,7 +272,7 @@ func TestOfflineDirectoryFailsReplicasAndTellsAFact(t *testing.T) {
 	}
 	var f nodefact.Fact
 	nodetest.Eventually(t, "the fact", func() bool {
-		told := b.facts.After(t.Context(), 0).Facts
+		told := b.env.Facts.After(t.Context(), 0).Facts
 		i := slices.IndexFunc(told, func(f nodefact.Fact) bool { return f.Kind == nodefact.LogDirOffline })
 		if i >= 0 {
 			f = told[i]
@@ -293,7 +294,7 @@ func TestUnreadableCheckpointTakesTheDirectoryOfflineAndNotTheNode(t *testing.T)
 		}))
 		b.Register()
 		b.Apply(nodetest.TopicRecords("orders", nodetest.OrdersID, 1, nil)...)
-		if f := b.dir.Offline(); f == nil || f.Reason != nodefact.IOError {
+		if f := b.env.Dir.Offline(); f == nil || f.Reason != nodefact.IOError {
 			t.Errorf("%s can't be read: %v", file, f)
 		}
 		if code := b.Write("orders", 0, nodetest.OrdersID, "v").ErrorCode; code != kerr.KafkaStorageError.Code {
@@ -307,17 +308,17 @@ func TestDeletedTopicLeavesAFullDiskOnWhichItsLogsWereNotOpened(t *testing.T) {
 	fsys := killedBroker(t, 3)
 	fsys.SetCapacity(nodetest.DataDir, 1)
 	b := newTestBroker(t, fsys)
-	_ = b.dir.Fail(vfs.OpWrite, syscall.ENOSPC) // as Open finds it
+	_ = b.env.Dir.Fail(vfs.OpWrite, syscall.ENOSPC) // as Open finds it
 	b.Apply(append(b.Registrations(1), nodetest.TopicRecords("orders", nodetest.OrdersID, 3, nil)...)...)
 	b.Apply(&metadata.PartitionChangeRecord{PartitionID: 1, TopicID: nodetest.OrdersID, Leader: 1, Replicas: []ident.NodeID{1}, ISR: []ident.NodeID{1}})
-	b.removals.working.Wait()
+	b.removals.Wait()
 	for i, want := range []bool{true, false, true} {
 		if _, err := fsys.Stat(filepath.Join(nodetest.DataDir, log.DirName("orders", int32(i)))); (err == nil) != want {
 			t.Errorf("after partition 1 was moved away, orders-%d: %v", i, err)
 		}
 	}
 	b.Apply(&metadata.RemoveTopicRecord{TopicID: nodetest.OrdersID})
-	b.removals.working.Wait()
+	b.removals.Wait()
 	entries, err := fsys.ReadDir(nodetest.DataDir)
 	if err != nil {
 		t.Fatal(err)
@@ -328,7 +329,7 @@ func TestDeletedTopicLeavesAFullDiskOnWhichItsLogsWereNotOpened(t *testing.T) {
 		}
 	}
 	deleted := 0
-	for _, f := range b.facts.After(t.Context(), 0).Facts {
+	for _, f := range b.env.Facts.After(t.Context(), 0).Facts {
 		if f.Kind == nodefact.ReplicaDeleted {
 			deleted++
 		}
@@ -353,7 +354,7 @@ func TestFullDiskGoesOnRemovingAfterARemovalThatFailed(t *testing.T) {
 		b.Commit(append(nodetest.TopicRecords("orders", nodetest.OrdersID, 2, nil), b.Registrations()...)...)
 		b.openings.working.Wait()
 		b.Apply(&metadata.RemoveTopicRecord{TopicID: nodetest.OrdersID})
-		b.removals.working.Wait()
+		b.removals.Wait()
 		entries, err := fsys.ReadDir(nodetest.DataDir)
 		if err != nil {
 			t.Fatal(err)
@@ -363,7 +364,7 @@ func TestFullDiskGoesOnRemovingAfterARemovalThatFailed(t *testing.T) {
 				t.Errorf("%s is left", e.Name())
 			}
 		}
-		if f := b.dir.Offline(); f == nil || f.Reason != nodefact.DiskFull {
+		if f := b.env.Dir.Offline(); f == nil || f.Reason != nodefact.DiskFull {
 			t.Errorf("offline %v", f)
 		}
 	})
@@ -376,11 +377,11 @@ func TestTopicThatIsDeletedWhileAFullDiskFailsToOpenItsLog(t *testing.T) {
 	b := newTestBroker(t, g)
 	b.Commit(append(nodetest.TopicRecords("orders", nodetest.OrdersID, 1, nil), b.Registrations()...)...)
 	<-g.reached
-	_ = b.dir.Fail(vfs.OpWrite, syscall.ENOSPC)
+	_ = b.env.Dir.Fail(vfs.OpWrite, syscall.ENOSPC)
 	b.Commit(&metadata.RemoveTopicRecord{TopicID: nodetest.OrdersID})
 	close(g.goOn)
 	b.openings.working.Wait()
-	b.removals.working.Wait()
+	b.removals.Wait()
 	if _, err := fsys.Stat(filepath.Join(nodetest.DataDir, "orders-0")); err == nil {
 		t.Error("orders-0 is left")
 	}

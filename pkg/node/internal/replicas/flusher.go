@@ -1,12 +1,17 @@
 package replicas
 
 import (
+	"context"
 	"math"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/flushjournal"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/node/exec"
+	"github.com/highwater-io/highwater/pkg/node/internal/loop"
+	"github.com/highwater-io/highwater/pkg/node/internal/replicas/host"
+	"github.com/highwater-io/highwater/pkg/node/internal/replicas/workqueue"
 	"github.com/highwater-io/highwater/pkg/replication"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -18,6 +23,38 @@ const flushWorkers = 16
 // One worker completes its shared flushes while the other waits for the journal. The batch limits how long the last one waits.
 const sharedFlushWorkers, sharedFlushBatch = 2, 256
 
+// flusher syncs the logs, and owns the flush journal. A log has one flush at a time, which all its waiters share (group
+// commit). At shutdown, call stop before closing the logs, and close the journal after them.
+type flusher struct {
+	env        *host.Env
+	hosted     *hostedReplicas
+	slowLeader *slowLeader
+	metrics    *flushMetrics
+
+	// shared takes the flushes of flush: Always. Those that cannot use the journal, and all others, go to direct.
+	shared, direct *workqueue.Queue[*Replica]
+	journal        *flushjournal.Journal
+	journalFull    chan struct{}
+}
+
+// openFlusher replays the journal, so it must precede the opening of logs.
+func openFlusher(env *host.Env, hosted *hostedReplicas, slow *slowLeader, metrics *flushMetrics) *flusher {
+	f := &flusher{env: env, hosted: hosted, slowLeader: slow, metrics: metrics}
+	f.direct = workqueue.New(flushWorkers, func(r *Replica) { f.flush(r, (*exec.Partition).BeginFlush) })
+	f.shared = workqueue.NewBatched(sharedFlushWorkers, sharedFlushBatch, f.flushShared)
+	f.openJournal()
+	return f
+}
+
+// stop waits for the flushes in progress.
+func (f *flusher) stop() {
+	f.shared.Stop()
+	f.direct.Stop()
+}
+
+// flushKind begins a flush with the replica locked, and returns false if none is needed.
+type flushKind func(*exec.Partition, ident.Instant) (*log.PendingFlush, bool)
+
 // replicaFlush is a flush that has begun.
 type replicaFlush struct {
 	replica *Replica
@@ -26,39 +63,39 @@ type replicaFlush struct {
 	began   time.Time
 }
 
-// flush does what begin, of the executor, notes. The disk works without the mutex.
-func (r *Replica) flush(begin func(*exec.Partition, ident.Instant) (*log.PendingFlush, bool)) {
-	if f, ok := r.beginFlush(begin); ok {
-		f.finish()
+// flush flushes a replica's log. The sync runs outside the replica's mutex.
+func (f *flusher) flush(r *Replica, begin flushKind) {
+	if flush, ok := f.beginFlush(r, begin); ok {
+		f.finish(flush)
 	}
 }
 
 // flushShared begins all flushes before it waits for the first, so that one sync of the journal covers them. A replica whose mutex is
 // taken gets its own goroutine, because a roll or a truncation can hold that for several syncs.
-func (m *Manager) flushShared(batch []*Replica) {
-	flushes, begin := make([]replicaFlush, 0, len(batch)), m.beginSharedFlush
+func (f *flusher) flushShared(batch []*Replica) {
+	flushes, begin := make([]replicaFlush, 0, len(batch)), f.beginSharedFlush
 	for _, r := range batch {
 		if r.busy() {
-			m.sharedFlusher.running.Go(func() { r.flush(begin) })
-		} else if f, ok := r.beginFlush(begin); ok {
-			flushes = append(flushes, f)
+			f.shared.Go(func() { f.flush(r, begin) })
+		} else if flush, ok := f.beginFlush(r, begin); ok {
+			flushes = append(flushes, flush)
 		}
 	}
-	for _, f := range flushes {
-		if f.replica.busy() {
-			m.sharedFlusher.running.Go(f.finish)
+	for _, flush := range flushes {
+		if flush.replica.busy() {
+			f.shared.Go(func() { f.finish(flush) })
 		} else {
-			f.finish()
+			f.finish(flush)
 		}
 	}
 }
 
-func (m *Manager) beginSharedFlush(p *exec.Partition, now ident.Instant) (*log.PendingFlush, bool) {
-	f, ok := p.BeginSharedFlush(now, m.journal)
+func (f *flusher) beginSharedFlush(p *exec.Partition, now ident.Instant) (*log.PendingFlush, bool) {
+	flush, ok := p.BeginSharedFlush(now, f.journal)
 	if ok {
-		m.metrics.logFlush.shared.Inc()
+		f.metrics.shared.Inc()
 	}
-	return f, ok
+	return flush, ok
 }
 
 // busy is a hint that taking the mutex would block.
@@ -70,35 +107,35 @@ func (r *Replica) busy() bool {
 	return false
 }
 
-func (r *Replica) beginFlush(begin func(*exec.Partition, ident.Instant) (*log.PendingFlush, bool)) (f replicaFlush, ok bool) {
+func (f *flusher) beginFlush(r *Replica, begin flushKind) (flush replicaFlush, ok bool) {
 	r.mu.Lock()
 	if r.closed {
 		r.mu.Unlock()
-		return f, false
+		return flush, false
 	}
-	now := r.manager.clock.Now()
-	f.pending, ok = begin(r.partition, now)
+	now := r.env.Clock.Now()
+	flush.pending, ok = begin(r.partition, now)
 	role, waited := r.partition.Core().Role(), r.partition.Core().FlushAlways()
 	after := r.drain(now)
 	r.mu.Unlock()
 	r.act(after, nil)
 	if ok && waited {
-		f.work = r.manager.slowLeader.begin(replication.FlushWork, role)
+		flush.work = f.slowLeader.begin(replication.FlushWork, role)
 	}
-	f.replica, f.began = r, time.Now()
-	return f, ok
+	flush.replica, flush.began = r, time.Now()
+	return flush, ok
 }
 
-func (f replicaFlush) finish() {
-	m, err := f.replica.manager, f.pending.Sync()
-	m.slowLeader.end(f.work, err == nil)
-	m.metrics.flushed(f.pending, time.Since(f.began))
+func (f *flusher) finish(flush replicaFlush) {
+	err := flush.pending.Sync()
+	f.slowLeader.end(flush.work, err == nil)
+	f.metrics.flushed(flush.pending, time.Since(flush.began))
 	// The flush holds files, which must be released even if the replica was closed meanwhile.
-	f.replica.doEvenIfClosed(func(now ident.Instant, p *exec.Partition) { p.EndFlush(now, f.pending, err) })
+	flush.replica.doEvenIfClosed(func(now ident.Instant, p *exec.Partition) { p.EndFlush(now, flush.pending, err) })
 }
 
 // flushSealed makes durable what was written when a segment was sealed since the last time.
-func (r *Replica) flushSealed() { r.flush((*exec.Partition).BeginSealedFlush) }
+func (f *flusher) flushSealed(r *Replica) { f.flush(r, (*exec.Partition).BeginSealedFlush) }
 
 // flushPolicy is what a topic's flush.messages and flush.ms ask for.
 func flushPolicy(v topicconfig.Values) exec.FlushPolicy {
@@ -110,4 +147,17 @@ func flushPolicy(v topicconfig.Values) exec.FlushPolicy {
 		policy.After = max(1, time.Duration(v.FlushMs)*time.Millisecond) // 0 ms: as soon as the disk is free
 	}
 	return policy
+}
+
+// sealedFlushLoop flushes the logs that have unflushed sealed segments, so that the recovery points advance. This also
+// retries maintenance that waited for a reader of a dropped segment. It is a separate loop so that no checkpoint waits
+// for the disk to write gigabytes.
+func (f *flusher) sealedFlushLoop(ctx context.Context) {
+	loop.Every(ctx, f.env.Config.Timing.CheckpointInterval, func() {
+		f.hosted.each(func(r *Replica) {
+			if r.hasOldSegments.Load() && ctx.Err() == nil {
+				f.flushSealed(r)
+			}
+		})
+	})
 }

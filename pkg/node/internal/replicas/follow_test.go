@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/testkit/testaddr"
@@ -23,6 +22,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/exec"
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
 	"github.com/highwater-io/highwater/pkg/node/internal/nodetest"
+	"github.com/highwater-io/highwater/pkg/node/internal/replicas/fetcher"
 	"github.com/highwater-io/highwater/pkg/replication"
 	"github.com/highwater-io/highwater/pkg/vfs"
 	"github.com/highwater-io/highwater/pkg/wire"
@@ -64,11 +64,11 @@ func newFollowTestWith(t *testing.T, maxWait time.Duration) *followTest {
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() { _ = server.Serve(bound) })
-	f.follower.fetchers.start(ctx, &running)
+	f.follower.fetchers.Start(ctx, &running)
 	t.Cleanup(func() {
 		cancel()
 		server.Close()
-		f.follower.fetchers.pool.Close()
+		f.follower.fetchers.Pool.Close()
 		running.Wait()
 	})
 	f.apply(f.registrations()...)
@@ -84,7 +84,7 @@ func (f *followTest) registrations() []metadata.Record {
 	records := f.leader.Registrations(1)
 	leading := records[0].(*metadata.RegisterBrokerRecord)
 	leading.EndPoints = []metadata.Endpoint{{Name: string(wire.Internal), Host: host, Port: uint16(n)}}
-	records[1].(*metadata.RegisterBrokerRecord).IncarnationID = f.follower.incarnation
+	records[1].(*metadata.RegisterBrokerRecord).IncarnationID = f.follower.applier.incarnation
 	return records
 }
 
@@ -142,13 +142,13 @@ func (f *followTest) polls() (n int) {
 
 // followed says how far the leader knows a partition's follower, -1 before its first fetch.
 func (f *followTest) followed(topic ident.UUID, index int32) ident.Offset {
-	r, ok := f.leader.replica(ident.TopicPartition{Topic: topic, Index: index})
+	r, ok := f.leader.hosted.get(ident.TopicPartition{Topic: topic, Index: index})
 	if !ok {
 		return -1
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.partition.Core().Followers(f.leader.clock.Now())[0].End
+	return r.partition.Core().Followers(f.leader.env.Clock.Now())[0].End
 }
 
 // waitFollowed waits until the leader knows it there and returns how long that took.
@@ -207,15 +207,12 @@ func TestOnlyReplicasThatFlushShareTheFetcherThatWaitsForFlushes(t *testing.T) {
 	f := newFollowTest(t)
 	f.apply(f.topic("orders", nodetest.OrdersID, 2, nil)...)
 	r, fetchers := f.follower.hostedReplica(nodetest.OrdersID, 0), f.follower.fetchers
-	flushMessages := map[fetchLane]*string{laneFlushed: new("1")}
-	for i, want := range []fetchLane{laneInSync, laneFlushed, laneInSync, laneFlushed} {
+	flushMessages := map[fetcher.Lane]*string{fetcher.LaneFlushed: new("1")}
+	for i, want := range []fetcher.Lane{fetcher.LaneInSync, fetcher.LaneFlushed, fetcher.LaneInSync, fetcher.LaneFlushed} {
 		f.apply(&metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: "orders", Name: "flush.messages", Value: flushMessages[want]})
 		f.leader.MustWrite("orders", 0, nodetest.OrdersID, "v")
 		f.waitFollowed(nodetest.OrdersID, 0, ident.Offset(i+1))
-		fetchers.mu.Lock()
-		got := fetchers.of[r].route.lane
-		fetchers.mu.Unlock()
-		if got != want {
+		if got, _ := fetchers.RouteOf(followerReplica{r}); got.Lane != want {
 			t.Fatalf("after change %d the replica is fetched as %s, want %s", i, got, want)
 		}
 	}
@@ -345,41 +342,37 @@ func TestFailingPartitionIsRetriedAloneWithPauses(t *testing.T) {
 	nodetest.Eventually(t, "no failing partition is left", func() bool { return failing() == 0 })
 }
 
-// An answer may be about a replica that was closed while it came, or that another loop fetches for by then.
-func TestFailureOfAReplicaThatIsNotFollowedAnyMoreIsNotNoted(t *testing.T) {
+func TestClosedReplicaLeavesItsFetcher(t *testing.T) {
 	f := newFollowTest(t)
 	f.apply(f.topic("orders", nodetest.OrdersID, 1, nil)...)
 	f.waitFollowed(nodetest.OrdersID, 0, 0)
-	r, fetchers := f.follower.hostedReplica(nodetest.OrdersID, 0), f.follower.fetchers
-	fetchers.mu.Lock()
-	loop := fetchers.of[r]
-	fetchers.mu.Unlock()
-	want := func(what string, n float64) {
-		t.Helper()
-		if got := f.follower.counter("highwater_replica_fetch_failing_partitions", ""); got != n {
-			t.Fatalf("%s: %v partitions are failing, want %v", what, got, n)
-		}
-	}
-	fetchers.failed(newFetchLoop(fetchers, loop.route), r, kerr.UnknownLeaderEpoch.Code)
-	want("by another loop", 0)
-	// The loop keeps fetching, and each successful response clears the failure.
-	nodetest.Eventually(t, "the failure of a followed replica is counted", func() bool {
-		fetchers.failed(loop, r, kerr.UnknownLeaderEpoch.Code)
-		return f.follower.counter("highwater_replica_fetch_failing_partitions", "") == 1
-	})
+	r := f.follower.hostedReplica(nodetest.OrdersID, 0)
 	if err := r.close(); err != nil {
 		t.Fatal(err)
 	}
-	want("closed", 0)
-	fetchers.failed(loop, r, kerr.UnknownLeaderEpoch.Code)
-	want("closed before the answer was noted", 0)
+	if route, ok := f.follower.fetchers.RouteOf(followerReplica{r}); ok {
+		t.Errorf("the replica is still fetched as %s", route)
+	}
+}
+
+func TestFetcherReachesAReplicaWithoutAllocations(t *testing.T) {
+	b := newTestBroker(t, vfs.NewMem())
+	b.Register()
+	b.Apply(nodetest.TopicRecords("orders", nodetest.OrdersID, 1, nil)...)
+	if n := testing.AllocsPerRun(1000, func() {
+		r, _ := b.fetchers.Lookup(ident.TopicPartition{Topic: nodetest.OrdersID})
+		r.NextFetch(1)
+		b.fetchers.Follow(r, fetcher.Route{Leader: 1})
+	}); n > 0 {
+		t.Errorf("%v allocations", n)
+	}
 }
 
 // Copies for a reassignment keep to their limit, which may change at any time; what is in sync does not.
 func TestCopiesKeepToTheirLimitAndNobodyElseDoes(t *testing.T) {
 	f := newFollowTest(t)
 	limit := func(bytesPerSecond int64) {
-		f.follower.throttles.settings.Set(config.Settings{ReassignmentBytesPerSecond: bytesPerSecond})
+		f.follower.settings.Set(config.Settings{ReassignmentBytesPerSecond: bytesPerSecond})
 	}
 	const rate, records, size = 4000, 60, 1000
 	limit(rate)
@@ -418,7 +411,7 @@ func TestCopiesKeepToTheirLimitAndNobodyElseDoes(t *testing.T) {
 // The leader's high watermark waits for a copy that has caught up, before metadata has it in the ISR.
 func TestCopyThatHasCaughtUpIsNotThrottled(t *testing.T) {
 	f := newFollowTest(t)
-	f.follower.throttles.settings.Set(config.Settings{ReassignmentBytesPerSecond: 1})
+	f.follower.settings.Set(config.Settings{ReassignmentBytesPerSecond: 1})
 	topic := f.topic("audit", auditID, 1, func(p *metadata.PartitionRecord) {
 		p.ISR, p.AddingReplicas = []ident.NodeID{0}, []ident.NodeID{1}
 	})
@@ -436,7 +429,7 @@ func TestFollowerGetsRecordsThoughEveryAnswerTakesLongerThanItWaitsAtFirst(t *te
 	timing := config.DefaultTiming()
 	timing.FetchMaxWait, timing.RequestTimeout = 100*time.Millisecond, 300*time.Millisecond
 	f := newFollowTestWith(t, timing.FetchMaxWait)
-	f.follower.cfg.Timing = timing
+	f.follower.env.Config.Timing = timing
 	f.hold = func(*kmsg.FetchRequest) <-chan struct{} {
 		return later(timing.FetchMaxWait+timing.RequestTimeout+200*time.Millisecond, func() {})
 	}
@@ -474,7 +467,7 @@ func TestFollowerHasEverythingInTheEndWhateverInterruptsIt(t *testing.T) {
 			f.forgetSession(f.sessionID())
 		case 4:
 			if dice.IntN(4) == 0 {
-				f.follower.fetchers.pool.Drop(f.address)
+				f.follower.fetchers.Pool.Drop(f.address)
 			}
 		case 5:
 			f.waitFollowed(nodetest.OrdersID, i, written[i])

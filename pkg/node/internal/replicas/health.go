@@ -3,7 +3,7 @@ package replicas
 import "github.com/highwater-io/highwater/pkg/node/internal/loop"
 
 // PreviousEpoch returns the broker epoch of the previous process, or -1 if records may have been lost since (KIP-966).
-func (m *Manager) PreviousEpoch() int64 { return m.previousEpoch }
+func (m *Manager) PreviousEpoch() int64 { return m.opener.previousEpoch }
 
 // SaveEpoch persists the broker epoch for the next process's PreviousEpoch.
 func (m *Manager) SaveEpoch(epoch int64) { m.keptEpoch.keep(epoch) }
@@ -23,17 +23,11 @@ func (m *Manager) SlowDisk() bool { return m.slowLeader.asking() }
 // RecoveryProgress describes how many of the logs found at startup are open.
 func (m *Manager) RecoveryProgress() string { return m.openings.progress.String() }
 
-// brokerActivity holds the activity of the broker's watched loops. The checkpoint loop takes every replica's mutex,
-// so it also reveals a produce or fetch that is stuck holding one.
-type brokerActivity struct {
-	metadata, isrUpdates, checkpoints loop.Activity
-}
-
 // WatchLoops registers the manager's loops with w, and suspends w while a restart would repeat log recovery.
 func (m *Manager) WatchLoops(w *loop.Watchdog) {
-	w.Watch("broker metadata", &m.activity.metadata)
-	w.Watch("ISR updates", &m.activity.isrUpdates)
-	w.Watch("replica checkpoints", &m.activity.checkpoints)
+	w.Watch("broker metadata", &m.applier.activity)
+	w.Watch("ISR updates", &m.alterer.activity)
+	w.Watch("replica checkpoints", &m.checkpointer.activity)
 	w.Watch("replica timers", &m.timers.activity)
 	w.SuspendWhile(func() bool {
 		logs, _, _ := m.openings.progress.remaining()

@@ -17,21 +17,21 @@ func TestWatchdogNamesTheReplicaLoopsThatADeadlockBlocks(t *testing.T) {
 	b := newTestBrokerWith(t, vfs.NewMem(), func(c *config.Config) { c.Timing.CheckpointInterval = 10 * time.Millisecond })
 	b.Register()
 	b.Apply(nodetest.TopicRecords("orders", nodetest.OrdersID, 1, nil)...)
-	w := loop.NewWatchdog(b.logger)
+	w := loop.NewWatchdog(b.env.Logger)
 	b.WatchLoops(w)
 	var running sync.WaitGroup
 	t.Cleanup(running.Wait)
-	nodetest.ExpectStuckWhileLocked(t, w, "broker metadata", &b.applying, func() { running.Go(func() { b.Apply() }) })
+	nodetest.ExpectStuckWhileLocked(t, w, "broker metadata", &b.applier.mu, func() { running.Go(func() { b.Apply() }) })
 	nodetest.ExpectStuckWhileLocked(t, w, "replica checkpoints", &b.hostedReplica(nodetest.OrdersID, 0).mu, func() {
-		running.Go(func() { b.checkpointLoop(t.Context()) })
+		running.Go(func() { b.checkpointer.run(t.Context(), b.applier.checkFlushed) })
 	})
 }
 
 func TestWatchdogIsSuspendedDuringLogRecovery(t *testing.T) {
 	b := newTestBroker(t, vfs.NewMem())
-	w := loop.NewWatchdog(b.logger)
+	w := loop.NewWatchdog(b.env.Logger)
 	b.WatchLoops(w)
-	b.activity.metadata.Begin()
+	b.applier.activity.Begin()
 	nodetest.ExpectSuspended(t, w, func() { b.openings.progress.begin(1, 1<<40) })
 }
 
@@ -44,13 +44,13 @@ func TestOfflineNodeAsksToBeFenced(t *testing.T) {
 	}
 	full := newTestBroker(t, vfs.NewMem())
 	full.Register()
-	full.takeOffline(syscall.ENOSPC)
+	full.env.TakeOffline(syscall.ENOSPC)
 	if req = full.lifecycle.HeartbeatRequest(); !req.WantFence || len(req.OfflineLogDirs) != 0 {
 		t.Fatalf("a node whose disk is full has lost nothing: %+v", req)
 	}
-	b.takeOffline(errors.New("input/output error"))
+	b.env.TakeOffline(errors.New("input/output error"))
 	req = b.lifecycle.HeartbeatRequest()
-	if !req.WantFence || len(req.OfflineLogDirs) != 1 || req.OfflineLogDirs[0] != [16]byte(b.cfg.DirectoryID) {
+	if !req.WantFence || len(req.OfflineLogDirs) != 1 || req.OfflineLogDirs[0] != [16]byte(b.env.Config.DirectoryID) {
 		t.Fatalf("an offline node: %+v", req)
 	}
 	if err := b.lifecycle.Shutdown(t.Context()); err != nil {

@@ -21,21 +21,23 @@ const (
 )
 
 // openJournal replays the flush journal. If that fails, the directory goes offline, because opening a log would void its entries.
-func (m *Manager) openJournal() {
-	m.journalFull = make(chan struct{}, 1)
-	m.journal = flushjournal.New(flushjournal.Options{
-		FS: m.dir, Dir: m.cfg.DataDir, FileBytes: min(journalFileBytes, m.dir.VolumeBytes()/journalVolumeShare),
-		Seed: rand.Uint64(), Full: func() { loop.Wake(m.journalFull) }, ReplaySyncs: journalReplaySyncs,
+func (f *flusher) openJournal() {
+	f.journalFull = make(chan struct{}, 1)
+	f.journal = flushjournal.New(flushjournal.Options{
+		FS: f.env.Dir, Dir: f.env.Config.DataDir,
+		FileBytes: min(journalFileBytes, f.env.Dir.VolumeBytes()/journalVolumeShare),
+		Seed:      rand.Uint64(), Full: func() { loop.Wake(f.journalFull) }, ReplaySyncs: journalReplaySyncs,
 	})
 	began := time.Now()
-	if replayed, err := m.journal.Replay(); err != nil {
-		m.takeOffline(fmt.Errorf("replay the flush journal: %w", err))
+	if replayed, err := f.journal.Replay(); err != nil {
+		f.env.TakeOffline(fmt.Errorf("replay the flush journal: %w", err))
 	} else if replayed.Targets > 0 {
-		m.logger.Info("replayed the flush journal", "segments", replayed.Targets, "restoredBytes", replayed.RestoredBytes, "took", time.Since(began))
+		f.env.Logger.Info("replayed the flush journal",
+			"segments", replayed.Targets, "restoredBytes", replayed.RestoredBytes, "took", time.Since(began))
 	}
 }
 
-func (m *Manager) journalLoop(ctx context.Context) {
+func (f *flusher) journalLoop(ctx context.Context) {
 	ticker := time.NewTicker(journalEraseInterval)
 	defer ticker.Stop()
 	for {
@@ -44,12 +46,12 @@ func (m *Manager) journalLoop(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
-			err = m.journal.Erase()
-		case <-m.journalFull:
-			err = m.journal.Recycle()
+			err = f.journal.Erase()
+		case <-f.journalFull:
+			err = f.journal.Recycle()
 		}
 		if err != nil {
-			m.takeOffline(err)
+			f.env.TakeOffline(err)
 		}
 	}
 }

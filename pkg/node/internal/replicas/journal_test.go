@@ -23,7 +23,7 @@ func TestJournalOfAQuietBrokerIsErased(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := vfs.NewMem()
 		b := newFlushingBroker(t, disk, 1)
-		go b.journalLoop(t.Context())
+		go b.flusher.journalLoop(t.Context())
 		for range 2 {
 			b.MustWrite("orders", 0, nodetest.OrdersID, "secret")
 		}

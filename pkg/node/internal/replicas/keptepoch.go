@@ -24,7 +24,7 @@ const KeptEpochFile = "broker-epoch"
 // written: that is in the page cache of a machine that goes on. A machine that dies loses what it had not flushed, and
 // so may have less than was acknowledged. The node tells the controller which broker epoch it had only when nothing was
 // lost since (KIP-966): after a clean stop, in the same boot of the same machine, or when all that it answered for had
-// been flushed (see allFlushed). Whatever is in doubt, such as a file that can't be read, counts as lost.
+// been flushed (see checkFlushed). Whatever is in doubt, such as a file that can't be read, counts as lost.
 type keptEpoch struct {
 	dir    *logdir.Dir
 	bootID string // empty: not known, and nothing is kept
@@ -37,7 +37,7 @@ type keptEpoch struct {
 	epoch   int64 // that the file has, -1 when it has none that counts
 	flushed bool  // so does this
 
-	// ends is for allFlushed: where the logs ended when it last looked.
+	// ends is for checkFlushed: where the logs ended when it last looked.
 	ends map[*Replica]ident.Offset
 }
 
@@ -150,22 +150,21 @@ func (k *keptEpoch) unflushed() {
 	}
 }
 
-// allFlushed has the file say that a loss of power loses nothing that this node answers for, once that is so: every
-// replica has flush: Always, and what was in its log when this was asked before is flushed by now, so that nothing is
-// left of a time when it was otherwise. Manager.applying is held: no replica comes, goes or changes its policy meanwhile.
-func (m *Manager) allFlushed() {
-	k := m.keptEpoch
+// checkFlushed records in the file that a power loss cannot lose acknowledged records. That holds once every replica
+// has flush: Always and has flushed what its log held at the previous call. steady reports whether the epoch is current
+// and all logs are open. applier.mu is held, so no replica is added, removed or reconfigured meanwhile.
+func (k *keptEpoch) checkFlushed(hosted *hostedReplicas, steady func(epoch int64) bool, flushAlways func() bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if k.flushed || k.epoch < 0 || k.epoch != m.epoch() || !m.following || !m.openings.firstDone() || len(m.openings.underWay) > 0 || m.dir.Offline() != nil {
+	if k.flushed || k.epoch < 0 || !steady(k.epoch) || k.dir.Offline() != nil {
 		return
 	}
-	if !m.allFlushAlways() {
+	if !flushAlways() {
 		k.ends = nil
 		return
 	}
 	ends, flushed := map[*Replica]ident.Offset{}, k.ends != nil
-	m.eachReplica(func(r *Replica) {
+	hosted.each(func(r *Replica) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		l := r.partition.Log()
@@ -173,21 +172,11 @@ func (m *Manager) allFlushed() {
 		flushed = flushed && known && !r.closed && l.FlushedOffset() >= end
 		ends[r] = l.EndOffset()
 	})
-	if k.ends = ends; flushed {
+	k.ends = ends
+	if flushed {
 		k.ends = nil
 		k.write(k.epoch, true)
 	}
-}
-
-// allFlushAlways goes by metadata and asks no replica: one that is in a slow write would hold Manager.applying up.
-func (m *Manager) allFlushAlways() bool {
-	always, image := true, m.Image()
-	m.eachReplica(func(r *Replica) {
-		if always {
-			always = flushPolicy(m.TopicValues(image, r.topic)).Always
-		}
-	})
-	return always
 }
 
 // forget is for a disk that failed: what was written to it may not be there, whatever the machine.

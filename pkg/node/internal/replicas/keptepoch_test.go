@@ -81,7 +81,7 @@ func TestFailedDiskIsNotedOnItAndAFullOneIsNot(t *testing.T) {
 		disk := vfs.NewMem()
 		b := newTestBrokerWith(t, disk, func(c *config.Config) { c.BootIDFile = boot })
 		b.keptEpoch.keep(5)
-		b.takeOffline(&fs.PathError{Op: vfs.OpWrite, Path: nodetest.DataDir, Err: failure})
+		b.env.TakeOffline(&fs.PathError{Op: vfs.OpWrite, Path: nodetest.DataDir, Err: failure})
 		b.offlineLoop(t.Context())
 		full := errors.Is(failure, syscall.ENOSPC)
 		if got, want := b.keptEpoch.read(), map[bool]int64{false: -1, true: 5}[full]; got != want {
@@ -117,9 +117,7 @@ func TestNoteThatAllIsFlushedGoesBeforeAPolicyThatDoesNotFlush(t *testing.T) {
 		return f
 	}
 	look := func() {
-		b.applying.Lock()
-		defer b.applying.Unlock()
-		b.allFlushed()
+		b.applier.checkFlushed()
 	}
 	b.Register()
 	b.startSession()

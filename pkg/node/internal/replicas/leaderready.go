@@ -39,21 +39,18 @@ func (p *imageProgress) next() <-chan struct{} {
 	return p.advanced
 }
 
-// noteProgress is called with Manager.applying held.
-func (m *Manager) noteProgress() { m.progress.advance(m.following && len(m.openings.underWay) == 0) }
-
 // Settled reports whether every replica is open and has applied all images that Image has returned.
-func (m *Manager) Settled() bool { return m.progress.settled.Load() }
+func (m *Manager) Settled() bool { return m.applier.progress.settled.Load() }
 
 // AwaitLeader waits while the image names this broker as a partition's leader and the replica is not ready to lead, but
 // not beyond until or the end of ctx.
 func (m *Manager) AwaitLeader(ctx context.Context, id ident.TopicPartition, until ident.Instant) {
 	for !m.Settled() {
-		advanced := m.progress.next() // before the check, so that no advance is missed
-		if !m.becomingLeader(id) || m.clock.Now() >= until || ctx.Err() != nil {
+		advanced := m.applier.progress.next() // before the check, so that no advance is missed
+		if !m.becomingLeader(id) || m.env.Clock.Now() >= until || ctx.Err() != nil {
 			return
 		}
-		timer := time.NewTimer(m.clock.Until(until))
+		timer := time.NewTimer(m.env.Clock.Until(until))
 		select {
 		case <-advanced:
 		case <-timer.C:
@@ -64,12 +61,12 @@ func (m *Manager) AwaitLeader(ctx context.Context, id ident.TopicPartition, unti
 }
 
 func (m *Manager) becomingLeader(id ident.TopicPartition) bool {
-	state, ok := m.Image().Partition(id)
-	if !ok || state.Leader != m.cfg.NodeID || m.dir.Offline() != nil {
+	state, ok := m.env.Image().Partition(id)
+	if !ok || state.Leader != m.env.Config.NodeID || m.env.Dir.Offline() != nil {
 		return false
 	}
 	behind := true
-	if r, ok := m.replica(id); ok {
+	if r, ok := m.hosted.get(id); ok {
 		r.do(func(_ ident.Instant, p *exec.Partition) { behind = p.Core().LeaderEpoch() < state.LeaderEpoch })
 	}
 	return behind

@@ -70,8 +70,8 @@ func TestBrokerThatNamesItselfLeaderServesTheRequest(t *testing.T) {
 					t.Fatal(err)
 				}
 				image := delta.Image(b.Offset+1, 1)
-				b.progress.advance(false)
-				b.current.Store(image)
+				b.applier.progress.advance(false)
+				b.env.SetImage(image)
 				done := later(time.Second, func() { b.MetadataChanged(delta, image) })
 				b.expectResponse(request, 0, time.Second)
 				<-done

@@ -69,7 +69,7 @@ func (r *Replica) awaitLeadership(ctx context.Context, opts *AppendOptions) {
 	if r.closed || core.Role() != replication.Follower {
 		return
 	}
-	now, epoch := r.manager.clock.Now(), core.LeaderEpoch()
+	now, epoch := r.env.Clock.Now(), core.LeaderEpoch()
 	if !r.mayLeadSoon(now) {
 		return
 	}
@@ -92,7 +92,7 @@ func (r *Replica) awaitLeadership(ctx context.Context, opts *AppendOptions) {
 		}
 		timer.Stop()
 		r.mu.Lock()
-		now = r.manager.clock.Now()
+		now = r.env.Clock.Now()
 	}
 	r.leadershipWait.last = now
 }
@@ -100,8 +100,8 @@ func (r *Replica) awaitLeadership(ctx context.Context, opts *AppendOptions) {
 // mayLeadSoon says whether a follower is asked as one that will lead. An image that has it lead already is ahead of the
 // replicas, which take it over one by one.
 func (r *Replica) mayLeadSoon(now ident.Instant) bool {
-	self := r.manager.cfg.NodeID
-	if p, ok := r.manager.Image().Partition(r.id); ok && p.Leader == self {
+	self := r.env.Config.NodeID
+	if p, ok := r.env.Image().Partition(r.id); ok && p.Leader == self {
 		return true
 	}
 	s := &r.leadershipWait

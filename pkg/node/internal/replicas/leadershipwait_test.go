@@ -137,7 +137,7 @@ func TestProduceWaitsForAReplicaThatIsBehindItsNodesImage(t *testing.T) {
 			t.Fatal(err)
 		}
 		image := delta.Image(b.Offset+1, 1)
-		b.current.Store(image)
+		b.env.SetImage(image)
 		done := later(25*time.Millisecond, func() { b.MetadataChanged(delta, image) })
 		b.expectWrite("while the image is taken over", 0, noHint, 25*time.Millisecond)
 		<-done

@@ -50,12 +50,13 @@ func (r *Replica) Read(dst []byte, epoch ident.Epoch, from ident.Offset, maxByte
 		return dst, from, fmt.Errorf("read %s-%d at offset %d: %w", r.topic, r.id.Index, from, kafkaError(int16(result.Code)))
 	}
 	if result.Remote {
-		batches, next, err := r.manager.ReadRemote(context.Background(), r.id, from, maxBytes)
+		batches, next, err := r.services.tiers.read(context.Background(), r.id, from, maxBytes)
 		return append(dst, batches...), max(from, next), err
 	}
 	defer result.Records.Release()
 	if request.Offset > from {
-		r.manager.logger.Error("skipped corrupt records that no other replica has", "topic", r.topic, "index", r.id.Index, "from", from, "to", request.Offset)
+		r.env.Logger.Error("skipped corrupt records that no other replica has",
+			"topic", r.topic, "index", r.id.Index, "from", from, "to", request.Offset)
 	}
 	if result.Records.Bytes == 0 {
 		return dst, request.Offset, nil

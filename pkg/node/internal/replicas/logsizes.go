@@ -26,19 +26,19 @@ type DirUsage struct {
 }
 
 // Count returns the number of replicas on this broker.
-func (m *Manager) Count() int64 { return m.replicaCount.Load() }
+func (m *Manager) Count() int64 { return m.hosted.count.Load() }
 
 // Usage describes the data directory and the selected logs in it. It takes no replica's mutex, so a slow write does not
 // delay it.
 func (m *Manager) Usage(selected func(topic string, index int32) bool) DirUsage {
-	usage := DirUsage{Path: m.dir.Path(), Offline: m.dir.Offline() != nil}
+	usage := DirUsage{Path: m.env.Dir.Path(), Offline: m.env.Dir.Offline() != nil}
 	if usage.Offline {
 		return usage
 	}
-	if space, err := m.dir.Space(usage.Path); err == nil {
+	if space, err := m.env.Dir.Space(usage.Path); err == nil {
 		usage.Space = space
 	}
-	m.eachReplica(func(r *Replica) {
+	m.hosted.each(func(r *Replica) {
 		if selected(r.topic, r.id.Index) {
 			usage.Logs = append(usage.Logs, LogSize{r.topic, r.id.Index, r.partition.Log().Size()})
 		}

@@ -1,82 +1,36 @@
 package replicas
 
 import (
-	"slices"
-	"sync"
-
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/node/exec"
 	"github.com/highwater-io/highwater/pkg/node/internal/metric"
+	"github.com/highwater-io/highwater/pkg/node/internal/replicas/host"
+	"github.com/highwater-io/highwater/pkg/node/internal/replicas/workqueue"
 )
 
-// replicaQueue has something done for replicas that want it, by a few workers, in the order in which they asked; for
-// each replica by one worker at a time, if it asks again only once it is done. A worker lives while there is work.
-type replicaQueue struct {
-	limit int
-	batch int // replicas per call of do
-	do    func([]*Replica)
-
-	mu      sync.Mutex
-	queue   []*Replica
-	queued  map[*Replica]bool
-	workers int
-	stopped bool
-	running sync.WaitGroup
+// maintenance runs the logs' background work and applies retention. A replica adds itself to the queue.
+type maintenance struct {
+	env    *host.Env
+	hosted *hostedReplicas
+	topics *topicSettings
+	tiers  *tiers
+	queue  *workqueue.Queue[*Replica]
 }
 
-func newReplicaQueue(workers int, do func(*Replica)) *replicaQueue {
-	return newBatchQueue(workers, 1, func(batch []*Replica) { do(batch[0]) })
+func newMaintenance(env *host.Env, hosted *hostedReplicas, topics *topicSettings, tiers *tiers) *maintenance {
+	m := &maintenance{env: env, hosted: hosted, topics: topics, tiers: tiers}
+	m.queue = workqueue.New(choreWorkers, m.maintain)
+	return m
 }
 
-func newBatchQueue(workers, batch int, do func([]*Replica)) *replicaQueue {
-	return &replicaQueue{limit: workers, batch: batch, do: do, queued: map[*Replica]bool{}}
-}
-
-// want has it done for the replica soon. The replica's mutex may be held.
-func (q *replicaQueue) want(r *Replica) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	if q.stopped || q.queued[r] {
-		return
-	}
-	q.queued[r] = true
-	q.queue = append(q.queue, r)
-	if q.workers < q.limit {
-		q.workers++
-		q.running.Go(q.work)
-	}
-}
-
-func (q *replicaQueue) work() {
-	for batch := q.next(); batch != nil; batch = q.next() {
-		q.do(batch)
-	}
-}
-
-// next takes the replicas that have waited longest; nil ends the worker.
-func (q *replicaQueue) next() []*Replica {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	if len(q.queue) == 0 || q.stopped {
-		q.workers--
-		return nil
-	}
-	n := min(len(q.queue), q.batch)
-	batch := slices.Clone(q.queue[:n])
-	clear(q.queue[:n])
-	q.queue = q.queue[n:]
-	for _, r := range batch {
-		delete(q.queued, r) // before it begins: what comes up from then on asks anew
-	}
-	return batch
-}
-
-// stop lets what is under way end and begins nothing more.
-func (q *replicaQueue) stop() {
-	q.mu.Lock()
-	q.stopped = true
-	q.mu.Unlock()
-	q.running.Wait()
+// maintain runs a log's background maintenance, which every segment roll requests, and then size retention: a producer
+// can fill a small volume within one RetentionInterval.
+func (m *maintenance) maintain(r *Replica) {
+	r.runChores()
+	m.applyRetention(r, false)
+	m.tiers.rolled(r.id)
 }
 
 // choreWorkers bounds the logs whose chores run at once: they must not take the disk from those who wait for it.
@@ -95,13 +49,8 @@ func (r *Replica) runChores() {
 		return
 	}
 	err := chores.Run()
-	r.manager.metrics.chores.ran(err)
-	r.mu.Lock()
-	now := r.manager.clock.Now()
-	r.partition.EndChores(now, chores, err) // also when it was closed meanwhile
-	after := r.drain(now)
-	r.mu.Unlock()
-	r.act(after, nil)
+	r.services.metrics.chores.ran(err)
+	r.doEvenIfClosed(func(now ident.Instant, p *exec.Partition) { p.EndChores(now, chores, err) })
 }
 
 // choreMetrics count the runs of chores.

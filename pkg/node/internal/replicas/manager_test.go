@@ -31,6 +31,7 @@ type testBroker struct {
 	*nodetest.Driver
 	lifecycle  *lifecycle.Session
 	registry   *prometheus.Registry
+	settings   *config.Live
 	installing bool
 	// onStop fails the test, unless the test replaces it.
 	onStop func(error)
@@ -78,6 +79,7 @@ func newTestBrokerWith(t testing.TB, fsys vfs.FS, change func(*config.Config)) *
 		Settings: config.NewLive(config.Settings{}), Facts: facts.NewStream(nodetest.Incarnation, nodefact.Defaults{}), Metrics: NewMetrics(b.registry),
 		Controller: registrar{}, Session: b.lifecycle, Leaders: ignoreLeaders{}, Stop: stop,
 	}
+	b.settings = options.Settings
 	var err error
 	if b.Manager, err = Open(options); err != nil {
 		t.Fatal(err)
@@ -88,7 +90,7 @@ func newTestBrokerWith(t testing.TB, fsys vfs.FS, change func(*config.Config)) *
 	AttachAPI(b.Driver, b.Manager, options, b.registry)
 	var running sync.WaitGroup
 	running.Go(func() { b.offlineLoop(t.Context()) })
-	t.Cleanup(func() { running.Wait(); b.removals.stop() })
+	t.Cleanup(func() { running.Wait(); b.removals.Stop() })
 	return b
 }
 
@@ -108,7 +110,7 @@ func newTestBroker(t testing.TB, fsys vfs.FS) *testBroker {
 // hostedReplica is a replica that must be here.
 func (b *testBroker) hostedReplica(topic ident.UUID, index int32) *Replica {
 	b.T.Helper()
-	r, ok := b.replica(ident.TopicPartition{Topic: topic, Index: index})
+	r, ok := b.hosted.get(ident.TopicPartition{Topic: topic, Index: index})
 	if !ok {
 		b.T.Fatalf("no replica of %s-%d", topic, index)
 	}

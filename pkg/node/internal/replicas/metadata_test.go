@@ -39,8 +39,8 @@ func namesakeBeginsAnew(t *testing.T, hear func(b *testBroker, topic []metadata.
 		t.Fatal(err)
 	}
 	// Retention moved the old topic's log start.
-	before.checkpoints.Set("orders", 0, 70, 70, 70)
-	if err := before.checkpoints.Write(); err != nil {
+	before.checkpointer.store.Set("orders", 0, 70, 70, 70)
+	if err := before.checkpointer.store.Write(); err != nil {
 		t.Fatal(err)
 	}
 
@@ -69,7 +69,7 @@ func TestDeletionThatACrashCutShortIsFinished(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	newTestBroker(t, fsys).removals.working.Wait()
+	newTestBroker(t, fsys).removals.Wait()
 	if _, err := fsys.Stat(filepath.Join(nodetest.DataDir, doomed)); err == nil {
 		t.Errorf("%s is still there", doomed)
 	}
@@ -86,12 +86,12 @@ func TestDeletedTopicLeavesNoDirectoryAndNoCheckpoint(t *testing.T) {
 	b.Register()
 	b.Apply(nodetest.TopicRecords("orders", nodetest.OrdersID, 2, nil)...)
 	b.MustWrite("orders", 1, nodetest.OrdersID, "v")
-	if err := b.checkpoint(); err != nil {
+	if err := b.checkpointer.checkpoint(); err != nil {
 		t.Fatal(err)
 	}
 	r := b.hostedReplica(nodetest.OrdersID, 1)
 	b.Apply(&metadata.RemoveTopicRecord{TopicID: nodetest.OrdersID})
-	b.removals.working.Wait()
+	b.removals.Wait()
 	entries, err := fsys.ReadDir(nodetest.DataDir)
 	if err != nil {
 		t.Fatal(err)
@@ -102,11 +102,11 @@ func TestDeletedTopicLeavesNoDirectoryAndNoCheckpoint(t *testing.T) {
 		}
 	}
 	// A checkpoint that had the replica in hand comes too late to bring its offsets back.
-	b.replicas.Store(r.id, r)
-	if err := b.checkpoint(); err != nil {
+	b.hosted.byID.Store(r.id, r)
+	if err := b.checkpointer.checkpoint(); err != nil {
 		t.Fatal(err)
 	}
-	if at := b.checkpoints.HighWatermark("orders", 1); at != 0 {
+	if at := b.checkpointer.store.HighWatermark("orders", 1); at != 0 {
 		t.Errorf("the checkpoint keeps %d of a topic that is gone", at)
 	}
 }
@@ -166,13 +166,13 @@ func TestDamagedCheckpointCountsAsMissing(t *testing.T) {
 	write(log.HighWatermarkCheckpointFile, "0\n2\norders 0 5\n")
 	write(log.RecoveryPointCheckpointFile, "0\n1\norders 0 7\n")
 	b := newTestBroker(t, fsys)
-	if got := b.checkpoints.HighWatermark("orders", 0); got != 0 {
+	if got := b.checkpointer.store.HighWatermark("orders", 0); got != 0 {
 		t.Errorf("high watermark %d of a file that announces more than it has", got)
 	}
-	if got := b.checkpoints.RecoveryPoint("orders", 0); got != 7 {
+	if got := b.checkpointer.store.RecoveryPoint("orders", 0); got != 7 {
 		t.Errorf("recovery point %d, want 7", got)
 	}
-	if err := b.checkpoint(); err != nil {
+	if err := b.checkpointer.checkpoint(); err != nil {
 		t.Fatal(err)
 	}
 	if offsets, err := log.ReadOffsetCheckpoint(fsys, nodetest.DataDir, log.HighWatermarkCheckpointFile); err != nil || len(offsets) != 0 {
@@ -241,14 +241,14 @@ func TestRecoveryPointFollowsSealedSegmentsWithoutHoldingUpAppends(t *testing.T)
 	r := b.hostedReplica(nodetest.OrdersID, 0)
 	recoveryPoint := func() ident.Offset {
 		t.Helper()
-		if err := b.checkpoint(); err != nil {
+		if err := b.checkpointer.checkpoint(); err != nil {
 			t.Fatal(err)
 		}
-		return b.checkpoints.RecoveryPoint("orders", 0)
+		return b.checkpointer.store.RecoveryPoint("orders", 0)
 	}
 	value := strings.Repeat("v", 700_000)
 	b.MustWrite("orders", 0, nodetest.OrdersID, value)
-	r.flushSealed()
+	b.flusher.flushSealed(r)
 	if at := recoveryPoint(); at != 0 {
 		t.Fatalf("recovery point %d although no segment was sealed", at)
 	}
@@ -256,7 +256,7 @@ func TestRecoveryPointFollowsSealedSegmentsWithoutHoldingUpAppends(t *testing.T)
 
 	hold.Store(true)
 	done := make(chan struct{})
-	go func() { defer close(done); r.flushSealed() }()
+	go func() { defer close(done); b.flusher.flushSealed(r) }()
 	<-syncing
 	b.MustWrite("orders", 0, nodetest.OrdersID, value) // the disk is at work, the replica is free
 	close(goOn)
@@ -270,12 +270,12 @@ func TestRecoveryPointFollowsSealedSegmentsWithoutHoldingUpAppends(t *testing.T)
 	goOn = make(chan struct{})
 	hold.Store(true)
 	done = make(chan struct{})
-	go func() { defer close(done); r.flushSealed() }()
+	go func() { defer close(done); b.flusher.flushSealed(r) }()
 	<-syncing
 	close(goOn)
 	b.Apply(&metadata.RemoveTopicRecord{TopicID: nodetest.OrdersID})
 	<-done
-	if b.dir.Offline() != nil {
-		t.Fatalf("the directory is offline: %s", b.dir.Offline())
+	if b.env.Dir.Offline() != nil {
+		t.Fatalf("the directory is offline: %s", b.env.Dir.Offline())
 	}
 }

@@ -4,31 +4,35 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/highwater-io/highwater/pkg/node/internal/metric"
+	"github.com/highwater-io/highwater/pkg/node/internal/replicas/cleaner"
+	"github.com/highwater-io/highwater/pkg/node/internal/replicas/fetcher"
+	"github.com/highwater-io/highwater/pkg/node/internal/replicas/throttle"
 )
 
 // Metrics are the package's counters and histograms.
 type Metrics struct {
-	isr                 isrMetrics
-	logFlush            flushMetrics
-	chores              choreMetrics
-	fetchErrors         *prometheus.CounterVec
-	evicted             *prometheus.CounterVec
-	scrubbed            prometheus.Counter
-	producersEvicted    prometheus.Counter
-	replicationReceived prometheus.Counter
+	isr              isrMetrics
+	logFlush         flushMetrics
+	chores           choreMetrics
+	fetcher          fetcher.Metrics
+	evicted          *prometheus.CounterVec
+	scrubbed         prometheus.Counter
+	producersEvicted prometheus.Counter
 }
 
 // NewMetrics creates and registers the metrics.
 func NewMetrics(registry prometheus.Registerer) *Metrics {
 	m := &Metrics{
-		isr: newISRMetrics(), logFlush: newFlushMetrics(), chores: newChoreMetrics(), fetchErrors: newFetchErrors(),
-		scrubbed:            metric.NewCounter("log_scrubbed_bytes_total", "Bytes of sealed segments read to verify checksums."),
-		producersEvicted:    metric.NewCounter("producer_state_evictions_total", "Entries of idempotent producer state that were dropped before they expired, to stay within the memory budget."),
-		replicationReceived: metric.NewCounter("replication_received_bytes_total", "Bytes of records that this node received from leaders, including reassignment traffic."),
+		isr: newISRMetrics(), logFlush: newFlushMetrics(), chores: newChoreMetrics(),
+		fetcher: fetcher.NewMetrics(registry),
+		scrubbed: metric.NewCounter("log_scrubbed_bytes_total",
+			"Bytes of sealed segments read to verify checksums."),
+		producersEvicted: metric.NewCounter("producer_state_evictions_total",
+			"Entries of idempotent producer state that were dropped before they expired, to stay within the memory budget."),
 		evicted: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "highwater_tiered_evicted_bytes_total",
 			Help: "Bytes of uploaded segments that were dropped from the volume, because of local retention or disk pressure."}, []string{"cause"}),
 	}
-	registry.MustRegister(m.evicted, m.fetchErrors, m.scrubbed, m.producersEvicted, m.replicationReceived)
+	registry.MustRegister(m.evicted, m.scrubbed, m.producersEvicted)
 	registry.MustRegister(m.chores.runs, m.chores.failures, m.logFlush.seconds, m.logFlush.records, m.logFlush.bytes, m.logFlush.shared)
 	registry.MustRegister(m.isr.collectors()...)
 	return m
@@ -36,12 +40,13 @@ func NewMetrics(registry prometheus.Registerer) *Metrics {
 
 // Collectors returns the metrics that exist only while the manager is open.
 func (m *Manager) Collectors() []prometheus.Collector {
-	return append(m.slowLeader.metrics.collectors(), m.cleaner.metrics, m.throttles.metrics,
-		bounded(partitionCollector{m}, damageCollector{m}), recoveryCollector{m.openings.progress}, logCollector{m.files}, fetchFailuresCollector{m.fetchers})
+	return append(m.slowLeader.metrics.collectors(), m.cleaner.Collector(), m.throttles.Metrics,
+		bounded(partitionCollector{m.env, m.hosted, m.assigner}, damageCollector{m.hosted}),
+		recoveryCollector{m.openings.progress}, logCollector{m.opener.files}, m.fetchers)
 }
 
 // Describers returns a manager's collectors in a form that supports only Describe.
 func Describers() []prometheus.Collector {
-	return append(newSlowLeaderMetrics().collectors(), newCleanerMetrics(nil), newThrottleMetrics(),
-		partitionCollector{}, damageCollector{}, recoveryCollector{}, logCollector{}, fetchFailuresCollector{})
+	return append(newSlowLeaderMetrics().collectors(), cleaner.Describer(), throttle.NewMetrics(),
+		partitionCollector{}, damageCollector{}, recoveryCollector{}, logCollector{}, new(fetcher.Fetchers))
 }

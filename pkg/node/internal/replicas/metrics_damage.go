@@ -3,7 +3,7 @@ package replicas
 import "github.com/prometheus/client_golang/prometheus"
 
 // damageCollector counts the replicas whose records are damaged when it is asked.
-type damageCollector struct{ manager *Manager }
+type damageCollector struct{ hosted *hostedReplicas }
 
 var (
 	damagedDesc = prometheus.NewDesc("highwater_log_damaged_replicas",
@@ -21,7 +21,7 @@ func (c damageCollector) Describe(ch chan<- *prometheus.Desc) {
 // Collect is prometheus.Collector's.
 func (c damageCollector) Collect(ch chan<- prometheus.Metric) {
 	damaged, bytes := 0, int64(0)
-	c.manager.eachReplica(func(r *Replica) {
+	c.hosted.each(func(r *Replica) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		if r.closed {

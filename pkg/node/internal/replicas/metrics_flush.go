@@ -31,8 +31,8 @@ func newFlushMetrics() flushMetrics {
 }
 
 // flushed notes one flush.
-func (m *Metrics) flushed(f *log.PendingFlush, took time.Duration) {
-	m.logFlush.seconds.Observe(took.Seconds())
-	m.logFlush.records.Observe(float64(f.Records()))
-	m.logFlush.bytes.Observe(float64(f.Bytes()))
+func (m *flushMetrics) flushed(f *log.PendingFlush, took time.Duration) {
+	m.seconds.Observe(took.Seconds())
+	m.records.Observe(float64(f.Records()))
+	m.bytes.Observe(float64(f.Bytes()))
 }

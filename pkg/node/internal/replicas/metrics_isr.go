@@ -122,7 +122,7 @@ func (r *Replica) measure(now ident.Instant, facts []replication.Fact) {
 	}
 	highWatermark := core.HighWatermark()
 	if u.end > 0 && highWatermark >= u.end {
-		r.manager.metrics.isr.commitSeconds.Observe(now.Sub(u.since).Seconds())
+		r.services.metrics.isr.commitSeconds.Observe(now.Sub(u.since).Seconds())
 		u.end = 0
 	}
 	if end := r.partition.Log().EndOffset(); u.end == 0 && end > highWatermark {
@@ -149,7 +149,7 @@ func (r *Replica) countISRChange(before []ident.NodeID, facts []replication.Fact
 		if !known {
 			reason = r.whyItLeft(id, meta)
 		}
-		r.manager.metrics.isr.shrinks.WithLabelValues(reason).Inc()
+		r.services.metrics.isr.shrinks.WithLabelValues(reason).Inc()
 	}
 	for _, id := range meta.ISR {
 		if slices.Contains(before, id) {
@@ -159,12 +159,12 @@ func (r *Replica) countISRChange(before []ident.NodeID, facts []replication.Fact
 		if !known {
 			reason = joinedElected
 		}
-		r.manager.metrics.isr.expands.WithLabelValues(reason).Inc()
+		r.services.metrics.isr.expands.WithLabelValues(reason).Inc()
 	}
 }
 
 func (r *Replica) whyItLeft(id ident.NodeID, meta replication.MetadataChanged) string {
-	registered, known := r.manager.Broker(id)
+	registered, known := r.env.Broker(id)
 	switch {
 	case !slices.Contains(meta.Replicas, id):
 		return leftReassigned

@@ -73,7 +73,7 @@ func (m *measured) value(name string) float64 {
 
 // later moves the clock, and has the replica do what is due.
 func (m *measured) later(d time.Duration) {
-	m.clock = m.clock.Advanced(d)
+	m.env.Clock = m.env.Clock.Advanced(d)
 	m.leader().tick()
 }
 
@@ -304,7 +304,7 @@ func TestFetchesWhoseTimeIsUpAreCountedByFetcher(t *testing.T) {
 func TestReplicasOfAnOfflineDirectoryAreCounted(t *testing.T) {
 	m := newMeasured(t, []ident.NodeID{0, 1}, []ident.NodeID{0, 1}, "1")
 	m.want("offline_replicas", 0)
-	m.takeOffline(errors.New("the disk is gone"))
+	m.env.TakeOffline(errors.New("the disk is gone"))
 	nodetest.Eventually(t, "the replica fails", func() bool { return m.value(`partitions{role="Failed"}`) == 1 })
 	m.want("offline_replicas", 1)
 }

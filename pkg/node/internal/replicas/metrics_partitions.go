@@ -7,11 +7,16 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/node/internal/replicas/host"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
 // partitionCollector looks at the replicas of a broker when it is asked to.
-type partitionCollector struct{ manager *Manager }
+type partitionCollector struct {
+	env      *host.Env
+	hosted   *hostedReplicas
+	assigner *assigner
+}
 
 func partitionDesc(name, help string, labels ...string) *prometheus.Desc {
 	return prometheus.NewDesc("highwater_"+name, help, labels, nil)
@@ -70,8 +75,8 @@ func (c partitionCollector) see() partitionsSeen {
 		roles:     map[replication.Role]int{replication.Leader: 0, replication.Follower: 0, replication.Idle: 0, replication.Failed: 0},
 		followers: map[ident.NodeID]*followerSeen{},
 	}
-	now, image := c.manager.clock.Now(), c.manager.Image()
-	c.manager.eachReplica(func(r *Replica) {
+	now, image := c.env.Clock.Now(), c.env.Image()
+	c.hosted.each(func(r *Replica) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		core := r.partition.Core()
@@ -114,16 +119,16 @@ func (c partitionCollector) see() partitionsSeen {
 			s.follower(f)
 		}
 	})
-	if c.manager.dir.Offline() != nil {
+	if c.env.Dir.Offline() != nil {
 		for topic := range image.Topics() {
 			for index := range topic.Partitions() {
-				if c.manager.isAssigned(image, ident.TopicPartition{Topic: topic.ID, Index: index}) {
+				if c.env.Assigned(image, ident.TopicPartition{Topic: topic.ID, Index: index}) {
 					s.offline++
 				}
 			}
 		}
 	}
-	s.assignmentsWaiting = c.manager.assigner.count()
+	s.assignmentsWaiting = c.assigner.count()
 	return s
 }
 

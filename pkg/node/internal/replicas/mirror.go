@@ -10,7 +10,7 @@ import (
 // that epoch.
 func (m *Manager) Mirror(id ident.TopicPartition, epoch ident.Epoch, f func(exec.MirrorLog) error) error {
 	err := mirror.ErrNotLeader
-	if r, hosted := m.replica(id); hosted {
+	if r, hosted := m.hosted.get(id); hosted {
 		r.do(func(now ident.Instant, p *exec.Partition) {
 			if l, leads := p.AsMirror(now, epoch); leads {
 				err = f(l)

@@ -3,6 +3,7 @@ package replicas
 import (
 	"context"
 	"errors"
+	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
@@ -76,7 +77,7 @@ func (r *Replica) ListOffset(ctx context.Context, current ident.Epoch, timestamp
 		return none, kerr.RequestTimedOut
 	case err != nil:
 		r.suspect(err)
-		r.manager.logger.Error("offset lookup by timestamp failed", "topic", r.topic, "index", r.id.Index, "error", err)
+		r.env.Logger.Error("offset lookup by timestamp failed", "topic", r.topic, "index", r.id.Index, "error", err)
 		return none, kerr.KafkaStorageError
 	case ok:
 		return found, nil
@@ -152,3 +153,11 @@ const (
 	TimestampLatestTiered          = -5 // KIP-1005
 	TimestampEarliestPendingUpload = -6 // KIP-1023
 )
+
+// kafkaError returns the error of a code. It is never nil.
+func kafkaError(code int16) *kerr.Error {
+	if err := kerr.TypedErrorForCode(code); err != nil {
+		return err
+	}
+	return &kerr.Error{Message: "CODE_" + strconv.Itoa(int(code)), Code: code}
+}

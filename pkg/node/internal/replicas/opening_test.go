@@ -14,6 +14,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/nodetest"
+	"github.com/highwater-io/highwater/pkg/node/internal/replicas/removal"
 	"github.com/highwater-io/highwater/pkg/nodefact"
 	"github.com/highwater-io/highwater/pkg/replication"
 	"github.com/highwater-io/highwater/pkg/vfs"
@@ -49,7 +50,7 @@ func killedBroker(t *testing.T, partitions int32) *vfs.Mem {
 		b.MustWrite("orders", i, nodetest.OrdersID, "one")
 		b.MustWrite("orders", i, nodetest.OrdersID, "two")
 	}
-	if err := b.checkpoint(); err != nil {
+	if err := b.checkpointer.checkpoint(); err != nil {
 		t.Fatal(err)
 	}
 	return fsys
@@ -58,12 +59,12 @@ func killedBroker(t *testing.T, partitions int32) *vfs.Mem {
 func TestNodeFollowsMetadataAndStaysFencedWhileItRecoversItsLogs(t *testing.T) {
 	g := newGate(killedBroker(t, 3), "orders-1")
 	b := newTestBroker(t, g)
-	b.cfg.RecoveryThreads = 2
+	b.env.Config.RecoveryThreads = 2
 	b.Commit(append(nodetest.TopicRecords("orders", nodetest.OrdersID, 3, nil), b.Registrations(1)...)...)
 	<-g.reached
 	nodetest.Eventually(t, "the other logs are open", func() bool {
 		for _, i := range []int32{0, 2} {
-			if _, ok := b.replica(ident.TopicPartition{Topic: nodetest.OrdersID, Index: i}); !ok {
+			if _, ok := b.hosted.get(ident.TopicPartition{Topic: nodetest.OrdersID, Index: i}); !ok {
 				return false
 			}
 		}
@@ -112,11 +113,11 @@ func TestReplicaThatGoesWhileItIsOpenedLeavesRoomForItsNamesake(t *testing.T) {
 	b.Commit(append([]metadata.Record{&metadata.RemoveTopicRecord{TopicID: nodetest.OrdersID}}, nodetest.TopicRecords("orders", namesake, 1, nil)...)...)
 	close(g.goOn)
 	b.openings.working.Wait()
-	b.removals.working.Wait()
+	b.removals.Wait()
 	if got := b.Write("orders", 0, namesake, "v"); got.ErrorCode != 0 || got.BaseOffset != 0 {
 		t.Errorf("code %d, offset %d in the new topic", got.ErrorCode, got.BaseOffset)
 	}
-	if _, ok := b.replica(ident.TopicPartition{Topic: nodetest.OrdersID}); ok {
+	if _, ok := b.hosted.get(ident.TopicPartition{Topic: nodetest.OrdersID}); ok {
 		t.Error("the old topic's replica is still here")
 	}
 	if dirs := partitionDirs(t, fsys); len(dirs) != 1 || dirs[0] != "orders-0" {
@@ -156,7 +157,7 @@ func TestStopInTheMiddleOfARecoveryIsNotClean(t *testing.T) {
 	if err := <-stopped; err != nil {
 		t.Fatal(err)
 	}
-	if _, ok := b.replica(ident.TopicPartition{Topic: nodetest.OrdersID, Index: 1}); ok {
+	if _, ok := b.hosted.get(ident.TopicPartition{Topic: nodetest.OrdersID, Index: 1}); ok {
 		t.Error("the recovery went on to its end")
 	}
 	if _, clean, err := log.TakeCleanShutdown(fsys, nodetest.DataDir); err != nil || clean {
@@ -183,7 +184,7 @@ func TestLogThatWasNotOpenAtTheCleanStopIsRecovered(t *testing.T) {
 	// After a clean stop it is.
 	b = newTestBroker(t, fsys)
 	b.Register()
-	if !b.cleanStart {
+	if !b.opener.cleanStart {
 		t.Fatal("the stop was not clean")
 	}
 	_, _, before := b.openings.progress.remaining()
@@ -201,7 +202,7 @@ func TestRemovedReplicaIsDeletedAsideAndTriedAgain(t *testing.T) {
 		fsys := vfs.Inject(mem, func(op, path string) error {
 			mu.Lock()
 			defer mu.Unlock()
-			if op == vfs.OpRemove && strings.Contains(path, doomedSuffix) && broken {
+			if op == vfs.OpRemove && strings.Contains(path, "-delete") && broken {
 				attempts++
 				return errors.New("device or resource busy")
 			}
@@ -229,13 +230,13 @@ func TestRemovedReplicaIsDeletedAsideAndTriedAgain(t *testing.T) {
 		mu.Lock()
 		broken = false
 		mu.Unlock()
-		b.removals.working.Wait()
+		b.removals.Wait()
 		if dirs := partitionDirs(t, mem); len(dirs) != 0 {
 			t.Fatalf("directories %q are left", dirs)
 		}
 		gone := 0
-		for _, f := range b.facts.After(t.Context(), 0).Facts {
-			if f.Kind == nodefact.ReplicaDeleted && f.TopicID == nodetest.OrdersID && f.Topic == "orders" && f.Reason == reassigned {
+		for _, f := range b.env.Facts.After(t.Context(), 0).Facts {
+			if f.Kind == nodefact.ReplicaDeleted && f.TopicID == nodetest.OrdersID && f.Topic == "orders" && f.Reason == removal.Reassigned {
 				gone++
 			}
 		}
@@ -243,18 +244,4 @@ func TestRemovedReplicaIsDeletedAsideAndTriedAgain(t *testing.T) {
 			t.Fatalf("%d facts of deleted copies", gone)
 		}
 	})
-}
-
-func TestDoomedNamesReadBack(t *testing.T) {
-	for n := range 3 {
-		topic, id, ok := parseDoomed(doomedName("my.topic-delete-7", nodetest.OrdersID, n, doomedSuffix), doomedSuffix)
-		if !ok || topic != "my.topic-delete" || id != (ident.TopicPartition{Topic: nodetest.OrdersID, Index: 7}) {
-			t.Errorf("%d: %q, %v, %v", n, topic, id, ok)
-		}
-	}
-	for _, name := range []string{"orders-0", "orders-delete", "a." + nodetest.OrdersID.String() + "-delete", "orders-1." + nodetest.OrdersID.String() + "~x-delete"} {
-		if _, _, ok := parseDoomed(name, doomedSuffix); ok {
-			t.Errorf("%s is taken for a doomed directory", name)
-		}
-	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/internal/facts"
 	"github.com/highwater-io/highwater/pkg/node/internal/logdir"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
+	"github.com/highwater-io/highwater/pkg/node/internal/replicas/fetcher"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
@@ -33,8 +34,7 @@ type Controller interface {
 
 // LeaderObserver learns from the replica fetchers which leaders are reachable.
 type LeaderObserver interface {
-	FetchFailed(leader ident.NodeID, err error)
-	FetchSucceeded(leader ident.NodeID)
+	fetcher.LeaderObserver
 	// MetadataChanged is called after the replicas have applied an image.
 	MetadataChanged(*metadata.Image)
 }

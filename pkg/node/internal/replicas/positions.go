@@ -7,7 +7,7 @@ import "github.com/highwater-io/highwater/internal/kafka/logposition"
 func (m *Manager) Positions(queries []logposition.Query) []logposition.Report {
 	var reports []logposition.Report
 	for _, q := range queries {
-		r, ok := m.replica(q.Partition)
+		r, ok := m.hosted.get(q.Partition)
 		if !ok {
 			continue
 		}

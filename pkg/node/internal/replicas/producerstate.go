@@ -7,12 +7,15 @@ import (
 	"slices"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/node/exec"
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
+	"github.com/highwater-io/highwater/pkg/node/internal/replicas/host"
 )
 
 // producerExpirationInterval is producer.id.expiration.check.interval.ms.
@@ -21,8 +24,20 @@ const producerExpirationInterval = 10 * time.Minute
 // producerRetryWindow is how long a producer is expected to retry a batch: 3 times librdkafka's delivery timeout.
 const producerRetryWindow = 15 * time.Minute
 
-// producerExpirationLoop drops the state of idle producers, and of the least recent ones when memory is short.
-func (m *Manager) producerExpirationLoop(ctx context.Context) {
+// producerExpirer keeps the producer state of all logs within its expiration time and memory quota. It has no lock.
+type producerExpirer struct {
+	env     *host.Env
+	hosted  *hostedReplicas
+	evicted prometheus.Counter
+	full    chan struct{} // signalled when a log exceeds the quota
+}
+
+func newProducerExpirer(env *host.Env, hosted *hostedReplicas, evicted prometheus.Counter) *producerExpirer {
+	return &producerExpirer{env: env, hosted: hosted, evicted: evicted, full: make(chan struct{}, 1)}
+}
+
+// run drops the state of idle producers, and of the least recent ones when memory is short.
+func (e *producerExpirer) run(ctx context.Context) {
 	ticker := time.NewTicker(producerExpirationInterval)
 	defer ticker.Stop()
 	for {
@@ -30,17 +45,18 @@ func (m *Manager) producerExpirationLoop(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
-			m.expireProducers(m.clock.WallMillis())
-		case <-m.producerStateFull:
-			m.evictProducers()
+			e.expire(e.env.Clock.WallMillis())
+		case <-e.full:
+			e.evict()
 		}
 	}
 }
 
-func (m *Manager) expireProducers(nowMs int64) {
-	expiration := brokerconfig.Duration(m.Image(), m.cfg.NodeID, brokerconfig.ProducerIDExpiration, cmp.Or(m.cfg.ProducerIDExpiration, config.DefaultProducerIDExpiration))
+func (e *producerExpirer) expire(nowMs int64) {
+	expiration := brokerconfig.Duration(e.env.Image(), e.env.Config.NodeID, brokerconfig.ProducerIDExpiration,
+		cmp.Or(e.env.Config.ProducerIDExpiration, config.DefaultProducerIDExpiration))
 	forgotten := 0
-	m.eachReplica(func(r *Replica) {
+	e.hosted.each(func(r *Replica) {
 		r.do(func(_ ident.Instant, p *exec.Partition) {
 			producers := p.Log().Producers()
 			before := producers.Len()
@@ -49,31 +65,31 @@ func (m *Manager) expireProducers(nowMs int64) {
 		})
 	})
 	if forgotten > 0 {
-		m.logger.Info("expired idle producers", "producers", forgotten)
+		e.env.Logger.Info("expired idle producers", "producers", forgotten)
 	}
 }
 
-// producerBudget connects a log to the node's limit on producer state.
-func (m *Manager) producerBudget() *log.ProducerBudget {
+// budget connects a log to the node's limit on producer state.
+func (e *producerExpirer) budget() *log.ProducerBudget {
 	return &log.ProducerBudget{
-		Quota:    m.memory.ProducerState,
-		Exceeded: func() { loop.Wake(m.producerStateFull) },
-		Evicted:  func(producers int) { m.metrics.producersEvicted.Add(float64(producers)) },
+		Quota:    e.env.Memory.ProducerState,
+		Exceeded: func() { loop.Wake(e.full) },
+		Evicted:  func(producers int) { e.evicted.Add(float64(producers)) },
 	}
 }
 
-// evictProducers shrinks producer state to 3/4 of its quota. It first drops the producers that can have no retry
+// evict shrinks producer state to 3/4 of its quota. It first drops the producers that can have no retry
 // pending, and then the least recent ones of the partitions with the most producers.
 // Rejecting new producers instead would let one client lock all others out until its state expires, and followers
 // cannot reject anything.
-func (m *Manager) evictProducers() {
-	quota := m.memory.ProducerState
+func (e *producerExpirer) evict() {
+	quota := e.env.Memory.ProducerState
 	if quota.Used() <= quota.Capacity() {
 		return // requested during the previous eviction
 	}
 	var counts []int
-	idleBefore := m.clock.WallMillis() - producerRetryWindow.Milliseconds()
-	m.eachReplica(func(r *Replica) {
+	idleBefore := e.env.Clock.WallMillis() - producerRetryWindow.Milliseconds()
+	e.hosted.each(func(r *Replica) {
 		r.do(func(_ ident.Instant, p *exec.Partition) {
 			p.Log().Producers().ExpireBefore(idleBefore)
 			counts = append(counts, p.Log().Producers().Len())
@@ -81,11 +97,11 @@ func (m *Manager) evictProducers() {
 	})
 	keep := fairShare(counts, int(quota.Capacity()/log.ProducerBytes*3/4))
 	evicted := 0
-	m.eachReplica(func(r *Replica) {
+	e.hosted.each(func(r *Replica) {
 		r.do(func(_ ident.Instant, p *exec.Partition) { evicted += p.Log().Producers().Evict(keep) })
 	})
 	if evicted > 0 {
-		m.logger.Warn("producer state exceeded its memory budget, so retries of the least recent producers are no longer deduplicated; "+
+		e.env.Logger.Warn("producer state exceeded its memory budget, so retries of the least recent producers are no longer deduplicated; "+
 			"reuse producer instances or raise the memory limit", "evicted", evicted, "keptPerPartition", keep)
 	}
 }

@@ -16,7 +16,7 @@ import (
 // newValidatingBroker leads 2 partitions of orders. It knows 1,000 producer ids and has room for the state of 100.
 func newValidatingBroker(t *testing.T) *testBroker {
 	b := newTestBroker(t, vfs.NewMem())
-	b.memory.ProducerState = membudget.NewQuota(100 * log.ProducerBytes)
+	b.env.Memory.ProducerState = membudget.NewQuota(100 * log.ProducerBytes)
 	b.Register()
 	b.Apply(append(nodetest.TopicRecords("orders", nodetest.OrdersID, 2, nil), &metadata.ProducerIDsRecord{NextProducerID: 1000})...)
 	return b
@@ -34,8 +34,8 @@ func TestRetentionIgnoresWrongHeaders(t *testing.T) {
 		b.MustWrite("orders", index, nodetest.OrdersID, "advances the high watermark")
 		r := b.hostedReplica(nodetest.OrdersID, index)
 		for i, want := range []ident.Offset{0, 3} {
-			b.clock.SetWallOffset(time.Duration(i) * 8 * 24 * time.Hour)
-			if b.retain(t.Context(), r); r.partition.Log().StartOffset() != want {
+			b.env.Clock.SetWallOffset(time.Duration(i) * 8 * 24 * time.Hour)
+			if b.maintenance.retain(t.Context(), r); r.partition.Log().StartOffset() != want {
 				t.Errorf("partition %d after %d days: log start %d, want %d", index, 8*i, r.partition.Log().StartOffset(), want)
 			}
 		}
@@ -51,11 +51,11 @@ func TestProducerEvictionSparesOtherPartitions(t *testing.T) {
 	for id := range int64(200) {
 		write(1, id)
 	}
-	if len(b.producerStateFull) == 0 {
+	if len(b.producers.full) == 0 {
 		t.Fatal("no eviction was requested")
 	}
-	b.evictProducers()
-	if kept := b.memory.ProducerState.Used() / log.ProducerBytes; kept != 75 {
+	b.producers.evict()
+	if kept := b.env.Memory.ProducerState.Used() / log.ProducerBytes; kept != 75 {
 		t.Errorf("%d producers kept, want 75", kept)
 	}
 	if quiet, recent := write(0, 999), write(1, 199); quiet != 0 || recent != 199 {
@@ -66,12 +66,12 @@ func TestProducerEvictionSparesOtherPartitions(t *testing.T) {
 func TestIdleProducersAreEvictedBeforeRecentOnes(t *testing.T) {
 	b := newValidatingBroker(t)
 	for index := range int32(2) {
-		b.clock.SetWallOffset(time.Duration(index+1) * 2 * producerRetryWindow)
+		b.env.Clock.SetWallOffset(time.Duration(index+1) * 2 * producerRetryWindow)
 		for id := range int64(70) {
 			b.WriteBatch("orders", index, nodetest.OrdersID, nodetest.FirstBatchOf(id).Build())
 		}
 	}
-	b.evictProducers()
+	b.producers.evict()
 	if offset := b.WriteBatch("orders", 1, nodetest.OrdersID, nodetest.FirstBatchOf(0).Build()).BaseOffset; offset != 0 {
 		t.Errorf("a recent producer's retry was appended again at offset %d", offset)
 	}

@@ -45,10 +45,10 @@ func TestSessionTakesItsFollowersNewBrokerEpoch(t *testing.T) {
 	session := b.OpenSession(3, 1)
 	session.BrokerEpoch = 201
 	<-b.Send(t.Context(), session.Request(0, nil))
-	b.eachReplica(func(r *Replica) {
+	b.hosted.each(func(r *Replica) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		if got := r.partition.Core().Followers(b.clock.Now())[0].BrokerEpoch; got != 201 {
+		if got := r.partition.Core().Followers(b.env.Clock.Now())[0].BrokerEpoch; got != 201 {
 			t.Errorf("partition %d: broker epoch %d", r.id.Index, got)
 		}
 	})

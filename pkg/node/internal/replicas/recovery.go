@@ -114,15 +114,6 @@ func (m *Manager) RemainingRecovery() (logs, bytes int64) {
 // recoveryLogInterval is how often a node that recovers says how far it is.
 const recoveryLogInterval = 5 * time.Second
 
-// recoveryLoop tells of a recovery that takes long.
-func (m *Manager) recoveryLoop(ctx context.Context) {
-	loop.Every(ctx, recoveryLogInterval, func() {
-		if rate, active := m.openings.progress.rate(); active {
-			m.logger.Info("opening logs", "done", m.openings.progress.String(), "rate", byteSize(rate)+"/s")
-		}
-	})
-}
-
 // recoveryCollector shows the progress when it is asked to.
 type recoveryCollector struct{ progress *recoveryProgress }
 
@@ -145,4 +136,13 @@ func (c recoveryCollector) Collect(out chan<- prometheus.Metric) {
 	out <- prometheus.MustNewConstMetric(recoveryLogsDesc, prometheus.GaugeValue, float64(logs))
 	out <- prometheus.MustNewConstMetric(recoveryBytesDesc, prometheus.GaugeValue, float64(bytes))
 	out <- prometheus.MustNewConstMetric(recoveryReadDesc, prometheus.CounterValue, float64(read))
+}
+
+// recoveryLoop logs the progress of a long recovery.
+func (q *openings) recoveryLoop(ctx context.Context) {
+	loop.Every(ctx, recoveryLogInterval, func() {
+		if rate, active := q.progress.rate(); active {
+			q.env.Logger.Info("opening logs", "done", q.progress.String(), "rate", byteSize(rate)+"/s")
+		}
+	})
 }

@@ -40,7 +40,7 @@ func TestReplicaWhoseDirectoryWasRemovedByHandIsDamagedNotEmpty(t *testing.T) {
 			if flushed {
 				before.flushLog(nodetest.OrdersID)
 			}
-			if err := before.checkpoint(); err != nil { // and it is killed
+			if err := before.checkpointer.checkpoint(); err != nil { // and it is killed
 				t.Fatal(err)
 			}
 			if err := fsys.RemoveAll(filepath.Join(nodetest.DataDir, "orders-0")); err != nil {
@@ -83,8 +83,8 @@ func TestMissingSegmentsMakeTheRestartAfterACrashUnclean(t *testing.T) {
 			open := func() *testBroker { return newTestBrokerWith(t, fsys, func(c *config.Config) { c.BootIDFile = boot }) }
 			before := open()
 			before.SaveEpoch(7)
-			before.checkpoints.Set("orders", 0, at.committed, at.committed, at.start)
-			if err := before.checkpoints.Write(); err != nil {
+			before.checkpointer.store.Set("orders", 0, at.committed, at.committed, at.start)
+			if err := before.checkpointer.store.Write(); err != nil {
 				t.Fatal(err)
 			}
 
@@ -148,14 +148,14 @@ func TestCheckpointsOfARemovedReplicaDamageNoNamesake(t *testing.T) {
 			before.Apply(nodetest.TopicRecords("orders", nodetest.OrdersID, 1, nil)...)
 			before.MustWrite("orders", 0, nodetest.OrdersID, "v")
 			before.flushLog(nodetest.OrdersID)
-			if err := before.checkpoint(); err != nil {
+			if err := before.checkpointer.checkpoint(); err != nil {
 				t.Fatal(err)
 			}
 			if killed == "before the directory is deleted" {
-				before.removals.stop()
+				before.removals.Stop()
 			}
 			before.Apply(&metadata.RemoveTopicRecord{TopicID: nodetest.OrdersID})
-			before.removals.stop()
+			before.removals.Stop()
 
 			namesake := ident.UUID{0: 3, 15: 2}
 			b := newTestBroker(t, fsys)
@@ -171,8 +171,8 @@ func TestCheckpointsOfARemovedReplicaDamageNoNamesake(t *testing.T) {
 func TestCheckpointsForgetWhatIsNotHere(t *testing.T) {
 	fsys := vfs.NewMem()
 	before := newTestBroker(t, fsys)
-	before.checkpoints.Set("orders", 0, 70, 70, 70)
-	if err := before.checkpoints.Write(); err != nil {
+	before.checkpointer.store.Set("orders", 0, 70, 70, 70)
+	if err := before.checkpointer.store.Write(); err != nil {
 		t.Fatal(err)
 	}
 	b := newTestBroker(t, fsys)

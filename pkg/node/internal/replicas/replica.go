@@ -7,6 +7,9 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/exec"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
+	"github.com/highwater-io/highwater/pkg/node/internal/replicas/fetcher"
+	"github.com/highwater-io/highwater/pkg/node/internal/replicas/host"
+	"github.com/highwater-io/highwater/pkg/node/internal/replicas/throttle"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
@@ -15,10 +18,11 @@ import (
 // counts (the deadline, the leader to fetch from, the proposed ISR) are passed on under the mutex to keep their order;
 // their receivers never call back.
 type Replica struct {
-	id      ident.TopicPartition
-	topic   string
-	dir     string
-	manager *Manager
+	id       ident.TopicPartition
+	topic    string
+	dir      string
+	env      *host.Env
+	services *services
 	// hasOldSegments lets sealedFlushLoop skip most idle replicas without their mutexes.
 	hasOldSegments atomic.Bool
 
@@ -28,7 +32,7 @@ type Replica struct {
 	closed    bool
 	nextToken replication.Token
 	seen      isrSeen
-	throttled throttledAs
+	throttled throttle.Listed
 	produces  map[replication.Token]produceWaiter
 	deletes   map[replication.Token]func(replication.Deletion)
 	fetches   map[replication.Token]Watcher
@@ -40,12 +44,40 @@ type Replica struct {
 	uploaded, lostBelow ident.Offset
 }
 
-func newReplica(m *Manager, topic, dir string, p *exec.Partition) *Replica {
+// services are the parts that a Replica calls. All replicas share one value, which does not change after Open. Only a
+// Replica's own methods use it, so a worker cannot reach another one through a replica.
+type services struct {
+	// drain queues work for these, with the replica locked.
+	timers       *timers
+	fetchers     *fetcher.Fetchers
+	alterer      *alterPartitionManager
+	assigner     *assigner
+	scrubber     *scrubber
+	flusher      *flusher
+	maintenance  *maintenance
+	checkpointer *checkpointer
+
+	// Reads and writes use these.
+	slowLeader *slowLeader
+	throttles  *throttle.Set
+	topics     *topicSettings
+	tiers      *tiers
+	metrics    *Metrics
+}
+
+func newReplica(env *host.Env, s *services, topic, dir string, p *exec.Partition) *Replica {
 	return &Replica{
-		id: p.ID(), topic: topic, dir: dir, manager: m, partition: p, seen: isrSeen{partitionEpoch: -1, leaderEpoch: -1},
+		id: p.ID(), topic: topic, dir: dir, env: env, services: s, partition: p,
+		seen:     isrSeen{partitionEpoch: -1, leaderEpoch: -1},
 		produces: map[replication.Token]produceWaiter{}, deletes: map[replication.Token]func(replication.Deletion){}, fetches: map[replication.Token]Watcher{},
 	}
 }
+
+// ID identifies the replica's partition.
+func (r *Replica) ID() ident.TopicPartition { return r.id }
+
+// Topic returns the name of the replica's topic.
+func (r *Replica) Topic() string { return r.topic }
 
 // deferredEffects are the results of a call that are acted on after the mutex is released.
 type deferredEffects struct {
@@ -88,7 +120,7 @@ func (r *Replica) doInline(in *loop.Inline, f func(now ident.Instant, p *exec.Pa
 		r.mu.Unlock()
 		return false
 	}
-	now := r.manager.clock.Now()
+	now := r.env.Clock.Now()
 	f(now, r.partition)
 	after := r.drain(now)
 	r.mu.Unlock()
@@ -99,7 +131,7 @@ func (r *Replica) doInline(in *loop.Inline, f func(now ident.Instant, p *exec.Pa
 // doEvenIfClosed is do for work that must be completed even if the replica was closed in the meantime.
 func (r *Replica) doEvenIfClosed(f func(now ident.Instant, p *exec.Partition)) {
 	r.mu.Lock()
-	now := r.manager.clock.Now()
+	now := r.env.Clock.Now()
 	f(now, r.partition)
 	after := r.drain(now)
 	r.mu.Unlock()
@@ -118,28 +150,28 @@ func (r *Replica) drain(now ident.Instant) *deferredEffects {
 		deadline = coarse(now, r.partition.NextDeadline())
 	}
 	r.hasOldSegments.Store(r.partition.Log().HasOldSegments())
-	r.manager.timers.set(r, deadline)
+	r.services.timers.set(r, deadline)
 	if out.Fetcher {
-		r.manager.fetchers.follow(r, r.route())
+		r.services.fetchers.Follow(followerReplica{r}, r.route())
 	}
 	if out.Proposal != nil && !r.closed {
-		r.manager.alterer.propose(r, *out.Proposal)
+		r.services.alterer.propose(r, *out.Proposal)
 	}
 	if out.Directory {
-		r.manager.assigner.want(r)
+		r.services.assigner.want(r)
 	}
 	if out.Scrub {
-		r.manager.scrubber.want(r)
+		r.services.scrubber.want(r)
 	}
 	after.damage = damageNews{damage: out.Damage, quarantined: out.Quarantined, refilled: out.Refilled}
 	if out.SharedFlush {
-		r.manager.sharedFlusher.want(r)
+		r.services.flusher.shared.Add(r)
 	} else if out.Flush {
-		r.manager.flusher.want(r)
+		r.services.flusher.direct.Add(r)
 	}
 	uploaded, lostBelow := r.partition.Core().Uploaded(), r.partition.Core().UploadsLostBelow()
 	if out.Chores || (out.Evict || uploaded > r.uploaded) && !r.closed {
-		r.manager.maintenance.want(r)
+		r.services.maintenance.queue.Add(r)
 	}
 	for _, c := range out.Completed {
 		if waiter, ok := r.produces[c.Token]; ok {
@@ -154,8 +186,7 @@ func (r *Replica) drain(now ident.Instant) *deferredEffects {
 		}
 	}
 	if out.LogStart && !r.closed {
-		r.manager.checkpoints.SetLogStart(r.topic, r.id.Index, r.partition.Log().DurableStartOffset())
-		r.manager.logStarts.add(r)
+		r.services.checkpointer.logStartMoved(r)
 	}
 	for _, token := range out.Wake {
 		if w, ok := r.fetches[token]; ok {
@@ -180,14 +211,15 @@ func (r *Replica) drain(now ident.Instant) *deferredEffects {
 func (r *Replica) act(after *deferredEffects, in *loop.Inline) {
 	defer after.forget()
 	for _, f := range after.facts {
-		r.manager.noteFact(r, f)
+		r.reportFact(f)
 	}
-	r.manager.tellDamage(r, after.damage)
+	r.reportCorruption(after.damage)
 	if after.refused != nil {
-		r.manager.logger.Error("received corrupt records from the leader", "topic", r.topic, "index", r.id.Index, "error", after.refused)
+		r.env.Logger.Error("received corrupt records from the leader",
+			"topic", r.topic, "index", r.id.Index, "error", after.refused)
 	}
 	if after.failed != nil {
-		r.manager.takeOffline(after.failed)
+		r.env.TakeOffline(after.failed)
 	}
 	for _, c := range after.completed {
 		c.waiter.Appended(c.waiter.slot, c.result, in)
@@ -247,10 +279,10 @@ func (r *Replica) end(how func(now ident.Instant, p *exec.Partition)) {
 	}
 	r.closed = true
 	r.leadershipWait.release()
-	now := r.manager.clock.Now()
+	now := r.env.Clock.Now()
 	how(now, r.partition)
 	after := r.drain(now)
-	r.manager.fetchers.follow(r, r.route())
+	r.services.fetchers.Follow(followerReplica{r}, r.route())
 	r.mu.Unlock()
 	r.act(after, nil)
 }

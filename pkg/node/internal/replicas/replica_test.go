@@ -43,11 +43,8 @@ func TestNewestWordOfAReplicaIsTheOneThatStays(t *testing.T) {
 		r.mu.Lock()
 		leader, deadline := r.partition.Core().CurrentLeader(), r.partition.NextDeadline()
 		r.mu.Unlock()
-		b.fetchers.mu.Lock()
-		loop := b.fetchers.of[r]
-		b.fetchers.mu.Unlock()
-		if loop == nil || loop.route.leader != leader {
-			t.Fatalf("round %d: the replica follows %d and is fetched for by %+v", round, leader, loop)
+		if route, ok := b.fetchers.RouteOf(followerReplica{r}); !ok || route.Leader != leader {
+			t.Fatalf("round %d: the replica follows %d and is fetched for by %+v", round, leader, route)
 		}
 		b.timers.mu.Lock()
 		entry := b.timers.byRep[r]

@@ -131,11 +131,11 @@ func TestFollowerResetToTheLeadersLogStartCanLeadAtOnce(t *testing.T) {
 		t.Fatalf("as leader: code %d, offset %d, log start %d", got.ErrorCode, got.BaseOffset, got.LogStartOffset)
 	}
 	// The checkpoints say so too.
-	if err := b.checkpoint(); err != nil {
+	if err := b.checkpointer.checkpoint(); err != nil {
 		t.Fatal(err)
 	}
 	again := newTestBroker(t, fsys)
-	if start, hw := again.checkpoints.LogStart("orders", 0), again.checkpoints.HighWatermark("orders", 0); start != 40 || hw != 41 {
+	if start, hw := again.checkpointer.store.LogStart("orders", 0), again.checkpointer.store.HighWatermark("orders", 0); start != 40 || hw != 41 {
 		t.Errorf("checkpoints: log start %d, high watermark %d", start, hw)
 	}
 }
@@ -160,8 +160,8 @@ func TestKillWhileLogsAreLoadedIsNotClean(t *testing.T) {
 		}
 		return nil
 	}))
-	if loading.previousEpoch != 100 || !loading.cleanStart {
-		t.Fatalf("previous epoch %d, clean %v", loading.previousEpoch, loading.cleanStart)
+	if loading.opener.previousEpoch != 100 || !loading.opener.cleanStart {
+		t.Fatalf("previous epoch %d, clean %v", loading.opener.previousEpoch, loading.opener.cleanStart)
 	}
 	loading.Apply(append(loading.Registrations(), nodetest.TopicRecords("orders", nodetest.OrdersID, 1, nil)...)...)
 	if !killed.Load() {
@@ -169,8 +169,8 @@ func TestKillWhileLogsAreLoadedIsNotClean(t *testing.T) {
 	}
 
 	b = newTestBroker(t, fsys)
-	if b.previousEpoch != -1 || b.cleanStart {
-		t.Fatalf("previous epoch %d, clean %v after a kill", b.previousEpoch, b.cleanStart)
+	if b.opener.previousEpoch != -1 || b.opener.cleanStart {
+		t.Fatalf("previous epoch %d, clean %v after a kill", b.opener.previousEpoch, b.opener.cleanStart)
 	}
 	b.Apply(append(b.Registrations(), nodetest.TopicRecords("orders", nodetest.OrdersID, 1, nil)...)...)
 	if _, _, read := b.openings.progress.remaining(); read == 0 {
@@ -180,7 +180,7 @@ func TestKillWhileLogsAreLoadedIsNotClean(t *testing.T) {
 
 func TestIdleProducersAreForgottenByTheNode(t *testing.T) {
 	b := newTestBroker(t, vfs.NewMem())
-	b.cfg.ProducerIDExpiration = time.Hour
+	b.env.Config.ProducerIDExpiration = time.Hour
 	b.Register()
 	b.Apply(&metadata.ProducerIDsRecord{NextProducerID: 1000})
 	b.Apply(nodetest.TopicRecords("orders", nodetest.OrdersID, 1, nil)...)
@@ -190,17 +190,17 @@ func TestIdleProducersAreForgottenByTheNode(t *testing.T) {
 	if code := write(0); code != 0 {
 		t.Fatalf("code %d", code)
 	}
-	b.expireProducers(time.Now().Add(59 * time.Minute).UnixMilli())
+	b.producers.expire(time.Now().Add(59 * time.Minute).UnixMilli())
 	if code := write(5); code != kerr.OutOfOrderSequenceNumber.Code {
 		t.Fatalf("code %d of a gap, the producer is forgotten too early", code)
 	}
 	b.Apply(&metadata.ConfigRecord{ResourceType: metadata.ResourceBroker, Name: "producer.id.expiration.ms", Value: new("7200000")})
-	b.expireProducers(time.Now().Add(61 * time.Minute).UnixMilli())
+	b.producers.expire(time.Now().Add(61 * time.Minute).UnixMilli())
 	if code := write(5); code != kerr.OutOfOrderSequenceNumber.Code {
 		t.Fatalf("code %d of a gap, the dynamic config is ignored", code)
 	}
 	b.Apply(&metadata.ConfigRecord{ResourceType: metadata.ResourceBroker, Name: "producer.id.expiration.ms"})
-	b.expireProducers(time.Now().Add(61 * time.Minute).UnixMilli())
+	b.producers.expire(time.Now().Add(61 * time.Minute).UnixMilli())
 	if code := write(5); code != 0 {
 		t.Fatalf("code %d of a producer that is not known any more", code)
 	}
@@ -218,7 +218,7 @@ func TestNamesakeOfADeletedTopicDoesNotBeginWithItsOffsetsAfterACrash(t *testing
 	if got := <-b.DeleteRecords("orders", 0, 5, 0); got.ErrorCode != 0 {
 		t.Fatalf("code %d", got.ErrorCode)
 	}
-	if err := b.checkpoint(); err != nil {
+	if err := b.checkpointer.checkpoint(); err != nil {
 		t.Fatal(err)
 	}
 	again := ident.UUID{0: 5, 15: 5}
@@ -275,7 +275,7 @@ func TestCleanStopRecordsThatEverythingIsFlushed(t *testing.T) {
 	if err := b.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if got := newTestBroker(t, fsys).checkpoints.RecoveryPoint("orders", 0); got != 1 {
+	if got := newTestBroker(t, fsys).checkpointer.store.RecoveryPoint("orders", 0); got != 1 {
 		t.Fatalf("recovery point %d, want the log's end", got)
 	}
 }

@@ -17,52 +17,42 @@ const RetentionInterval = 30 * time.Second
 
 // retentionLoop applies retention periodically and detects an expanded volume. It works in rounds, so that a log with
 // many timestamps to verify does not hold up the others.
-func (m *Manager) retentionLoop(ctx context.Context) {
+func (m *maintenance) retentionLoop(ctx context.Context) {
 	loop.Every(ctx, RetentionInterval, func() {
 		for again := true; again && ctx.Err() == nil; {
 			again = false
-			m.volumeBytes.Store(m.dir.VolumeBytes())
-			m.eachReplica(func(r *Replica) { again = m.retain(ctx, r) || again })
+			m.topics.measureVolume()
+			m.hosted.each(func(r *Replica) { again = m.retain(ctx, r) || again })
 		}
 	})
 }
 
 // retain applies time and size retention. It reports whether timestamps remain to be verified.
-func (m *Manager) retain(ctx context.Context, r *Replica) (unfinished bool) {
-	values := m.TopicValues(m.Image(), r.topic)
+func (m *maintenance) retain(ctx context.Context, r *Replica) (unfinished bool) {
+	values := m.topics.values(m.env.Image(), r.topic)
 	ms := values.RetentionMs
 	if values.RemoteStorage {
 		ms = values.LocalRetentionMs
 	}
 	if values.Delete && ms >= 0 {
-		unfinished = r.verifyTimestamps(ctx, 0, m.clock.WallMillis()-ms)
+		unfinished = r.verifyTimestamps(ctx, 0, m.env.Clock.WallMillis()-ms)
 	}
 	m.applyRetention(r, true)
 	return unfinished
 }
 
-// maintain runs a log's background maintenance, which every segment roll requests, and then size retention: a producer
-// can fill a small volume within one RetentionInterval.
-func (m *Manager) maintain(r *Replica) {
-	r.runChores()
-	m.applyRetention(r, false)
-	if m.bucket != nil {
-		m.bucket.Rolled(r.id)
-		loop.Wake(m.checkPressure)
-	}
-}
-
 // applyRetention deletes the segments below the high watermark that exceed the topic's limits. It also refits the segment
 // size to the current volume size and replica count.
-func (m *Manager) applyRetention(r *Replica, byTime bool) {
+func (m *maintenance) applyRetention(r *Replica, byTime bool) {
 	r.do(func(now ident.Instant, p *exec.Partition) {
 		// The image is read under the replica's mutex so that these settings cannot overwrite newer ones.
-		image := m.Image()
-		values := m.TopicValues(image, r.topic)
-		_ = p.Log().SetSettings(m.fittedLogSettings(m.topicSet(image, r.topic), values)) // applyPartition logs invalid settings.
+		image := m.env.Image()
+		values := m.topics.values(image, r.topic)
+		// applyPartition logs invalid settings.
+		_ = p.Log().SetSettings(m.topics.fittedLogSettings(m.topics.sources(image, r.topic), values))
 		if p.Tiered() {
 			// Total retention comes first, or it would have to delete the same records from the bucket later.
-			defer m.evict(now, p, log.Limits{Ms: values.LocalRetentionMs, Bytes: values.LocalRetentionBytes})
+			defer m.tiers.evict(now, p, log.Limits{Ms: values.LocalRetentionMs, Bytes: values.LocalRetentionBytes})
 		}
 		if !values.Delete || !byTime && values.RetentionBytes < 0 {
 			return
@@ -71,25 +61,27 @@ func (m *Manager) applyRetention(r *Replica, byTime bool) {
 		if byTime {
 			limits.Ms = values.RetentionMs
 		}
-		segments, bytes, err := p.DeleteOldSegments(now, m.clock.WallMillis(), limits)
+		segments, bytes, err := p.DeleteOldSegments(now, m.env.Clock.WallMillis(), limits)
 		if err == nil && segments > 0 {
-			m.logger.Info("deleted segments past retention", "topic", r.topic, "index", r.id.Index, "segments", segments, "bytes", bytes, "logStart", p.StartOffset())
+			m.env.Logger.Info("deleted segments past retention",
+				"topic", r.topic, "index", r.id.Index, "segments", segments, "bytes", bytes,
+				"logStart", p.StartOffset())
 		}
 	})
 }
 
 // verifyTimestamps runs log.VerifyTimestamps for a limited time, without the mutex, and reports whether work remains.
 func (r *Replica) verifyTimestamps(ctx context.Context, from ident.Offset, cutoffMs int64) (unfinished bool) {
-	m := r.manager
-	if m.dir.Offline() != nil {
+	if r.env.Dir.Offline() != nil {
 		return false
 	}
-	switch err := r.partition.Log().VerifyTimestamps(from, cutoffMs, m.decompression.BoundedJob(ctx)); {
+	switch err := r.partition.Log().VerifyTimestamps(from, cutoffMs, r.env.Decompression.BoundedJob(ctx)); {
 	case errors.Is(err, compression.ErrBusy):
 		return true
 	case err != nil && !errors.Is(err, log.ErrClosed):
 		r.suspect(err)
-		m.logger.Error("failed to read record timestamps; the segment is kept until they can be read", "topic", r.topic, "index", r.id.Index, "error", err)
+		r.env.Logger.Error("failed to read record timestamps; the segment is kept until they can be read",
+			"topic", r.topic, "index", r.id.Index, "error", err)
 	}
 	return false
 }

@@ -6,17 +6,22 @@ import (
 	"sync"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/node/exec"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
+	"github.com/highwater-io/highwater/pkg/node/internal/replicas/host"
 )
 
 // scrubber reads the sealed segments of all replicas and checks their checksums, which nobody else does: records go
 // from the disk to the socket unseen. A pass over everything takes an interval (--scrub-interval); segments that a
 // look-up found suspicious are checked at once.
 type scrubber struct {
-	manager *Manager
+	env      *host.Env
+	hosted   *hostedReplicas
+	scrubbed prometheus.Counter
 
 	// reading is held by the loop that reads: a log has one scrub at a time, and who finds it taken waits here and
 	// neither leaves the rest of that log out nor tries again and again.
@@ -32,7 +37,9 @@ const (
 	scrubMinRate   = 256 << 10 // bytes per second, however little there is to be read
 )
 
-func newScrubber(m *Manager) *scrubber { return &scrubber{manager: m, kick: make(chan struct{}, 1)} }
+func newScrubber(env *host.Env, hosted *hostedReplicas, scrubbed prometheus.Counter) *scrubber {
+	return &scrubber{env: env, hosted: hosted, scrubbed: scrubbed, kick: make(chan struct{}, 1)}
+}
 
 // want has the suspect segments of a replica checked now. The replica's mutex is held.
 func (s *scrubber) want(r *Replica) {
@@ -71,7 +78,7 @@ func (s *scrubber) suspectLoop(ctx context.Context) {
 // run makes one pass after the other, the first when the node starts. Each begins an interval after the one before, or
 // later when that took longer.
 func (s *scrubber) run(ctx context.Context) {
-	interval := s.manager.cfg.ScrubInterval
+	interval := s.env.Config.ScrubInterval
 	for interval > 0 {
 		next := time.Now().Add(interval)
 		s.pass(ctx, interval)
@@ -85,10 +92,9 @@ func (s *scrubber) run(ctx context.Context) {
 
 // pass checks all replicas once, spread over nine tenths of the interval.
 func (s *scrubber) pass(ctx context.Context, interval time.Duration) {
-	m := s.manager
 	var replicas []*Replica
 	total := int64(0)
-	m.eachReplica(func(r *Replica) {
+	s.hosted.each(func(r *Replica) {
 		replicas = append(replicas, r)
 		total += r.partition.Log().Size()
 	})
@@ -111,33 +117,26 @@ func (s *scrubber) pass(ctx context.Context, interval time.Duration) {
 			}
 		}
 	}
-	m.logger.Info("verified the checksums of all sealed segments", "replicas", len(replicas), "bytes", read, "took", time.Since(began).Round(time.Second))
+	s.env.Logger.Info("verified the checksums of all sealed segments",
+		"replicas", len(replicas), "bytes", read, "took", time.Since(began).Round(time.Second))
 }
 
-// step checks the next piece of a replica's log.
+// step checks the next piece of a replica's log and returns its size, or -1 if nothing is left.
 func (s *scrubber) step(r *Replica) int64 {
 	s.reading.Lock()
 	defer s.reading.Unlock()
-	return r.scrub(scrubStepBytes)
+	var scrub *log.Scrub
+	r.do(func(_ ident.Instant, p *exec.Partition) { scrub = p.BeginScrub(scrubStepBytes) })
+	if scrub == nil {
+		return -1
+	}
+	err := scrub.Run()
+	s.scrubbed.Add(float64(scrub.Bytes))
+	// The scrub holds a file, which must be released even if the replica was closed meanwhile.
+	r.doEvenIfClosed(func(now ident.Instant, p *exec.Partition) { p.EndScrub(now, scrub, err) })
+	return scrub.Bytes
 }
 
 func (r *Replica) suspects() (yes bool) {
 	return r.do(func(_ ident.Instant, p *exec.Partition) { yes = p.Log().Suspects() }) && yes
-}
-
-// scrub checks some of the replica's log and returns how many bytes; -1 when all of it has been checked.
-func (r *Replica) scrub(limitBytes int64) int64 {
-	var s *log.Scrub
-	if !r.do(func(_ ident.Instant, p *exec.Partition) { s = p.BeginScrub(limitBytes) }) || s == nil {
-		return -1
-	}
-	err := s.Run()
-	r.manager.metrics.scrubbed.Add(float64(s.Bytes))
-	r.mu.Lock()
-	now := r.manager.clock.Now()
-	r.partition.EndScrub(now, s, err) // also when it was closed meanwhile: a file is held by it
-	after := r.drain(now)
-	r.mu.Unlock()
-	r.act(after, nil)
-	return s.Bytes
 }

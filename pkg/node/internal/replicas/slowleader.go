@@ -12,6 +12,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
+	"github.com/highwater-io/highwater/pkg/node/internal/replicas/host"
 	"github.com/highwater-io/highwater/pkg/nodefact"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
@@ -19,7 +20,7 @@ import (
 // slowLeader watches how long this node's disk takes for what it leads, and has the node ask to lead nothing that others
 // can lead while it takes much longer than its followers' disks (docs/adr/0021).
 type slowLeader struct {
-	manager  *Manager
+	env      *host.Env
 	settings *config.Live
 	metrics  slowLeaderMetrics
 
@@ -32,8 +33,8 @@ type slowLeader struct {
 // slowLeaderInterval is how often it looks.
 const slowLeaderInterval = time.Second
 
-func newSlowLeader(m *Manager, settings *config.Live) *slowLeader {
-	return &slowLeader{manager: m, settings: settings, metrics: newSlowLeaderMetrics(), core: replication.NewSlowLeader()}
+func newSlowLeader(env *host.Env, settings *config.Live) *slowLeader {
+	return &slowLeader{env: env, settings: settings, metrics: newSlowLeaderMetrics(), core: replication.NewSlowLeader()}
 }
 
 // on says whether anything is watched at all.
@@ -47,7 +48,7 @@ func (s *slowLeader) begin(kind replication.DiskWork, role replication.Role) rep
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.core.Begin(s.manager.clock.Now(), kind, role == replication.Leader)
+	return s.core.Begin(s.env.Clock.Now(), kind, role == replication.Leader)
 }
 
 func (s *slowLeader) end(t replication.DiskTicket, counts bool) {
@@ -56,38 +57,34 @@ func (s *slowLeader) end(t replication.DiskTicket, counts bool) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.core.End(s.manager.clock.Now(), t, counts)
+	s.core.End(s.env.Clock.Now(), t, counts)
 }
 
 // inSync says whether a follower is in the ISR of a partition that this node leads. Others can't take the leadership, and
 // are slow for reasons of their own: throttled, catching up, or dead.
 func (s *slowLeader) inSync(id ident.TopicPartition, follower ident.NodeID) bool {
-	p, ok := s.manager.Image().Partition(id)
-	return ok && p.Leader == s.manager.cfg.NodeID && slices.Contains(p.ISR, follower)
+	p, ok := s.env.Image().Partition(id)
+	return ok && p.Leader == s.env.Config.NodeID && slices.Contains(p.ISR, follower)
 }
 
-// FollowerServed records that a follower is about to receive the records from an offset on. Together with
-// FollowerRequested it measures how long followers take to append.
-func (m *Manager) FollowerServed(follower ident.NodeID, id ident.TopicPartition, from ident.Offset) {
-	s := m.slowLeader
+// served and requested together measure how long followers take to append.
+func (s *slowLeader) served(follower ident.NodeID, id ident.TopicPartition, from ident.Offset) {
 	if !s.on() || !s.inSync(id, follower) {
 		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.core.Sent(m.clock.Now(), follower, id, from)
+	s.core.Sent(s.env.Clock.Now(), follower, id, from)
 }
 
-// FollowerRequested records a follower's fetch offsets. It must be called on arrival, before the request can be delayed
-// by this node's disk.
-func (m *Manager) FollowerRequested(follower ident.NodeID, body *kmsg.FetchRequest) {
-	s := m.slowLeader
+// requested records a follower's fetch offsets.
+func (s *slowLeader) requested(follower ident.NodeID, body *kmsg.FetchRequest) {
 	if !s.on() {
 		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	now := s.manager.clock.Now()
+	now := s.env.Clock.Now()
 	for i := range body.Topics {
 		t := &body.Topics[i]
 		for j := range t.Partitions {
@@ -109,12 +106,11 @@ func (s *slowLeader) run(ctx context.Context) { loop.Every(ctx, slowLeaderInterv
 // look asks the controller, by the next heartbeat, a second after it has told why: whoever sees that leadership moves
 // shall know by then.
 func (s *slowLeader) look() {
-	m := s.manager
 	on := s.on()
 	s.mu.Lock()
 	var v replication.SlowLeaderVerdict
 	if on {
-		v = s.core.Look(m.clock.Now(), s.inSync)
+		v = s.core.Look(s.env.Clock.Now(), s.inSync)
 	} else {
 		v.Changed = s.slow
 		s.core = replication.NewSlowLeader() // what it knows is of no use by the time that it is on again
@@ -124,17 +120,19 @@ func (s *slowLeader) look() {
 	if !v.Changed {
 		return
 	}
-	fact := nodefact.Fact{Kind: nodefact.LeaderSlow, Time: m.clock.Wall().UTC(), Index: -1, Replica: m.cfg.NodeID,
+	fact := nodefact.Fact{Kind: nodefact.LeaderSlow, Time: s.env.Clock.Wall().UTC(), Index: -1,
+		Replica:         s.env.Config.NodeID,
 		OwnAppendMillis: v.Own.Milliseconds(), FollowersAppendMillis: v.Followers.Milliseconds(), DurationMillis: replication.SlowLeaderAfter.Milliseconds()}
 	if v.Slow {
 		s.metrics.slow.Set(1)
-		m.logger.Warn("this node's disk is much slower than its followers'; requesting that its leaderships move to other replicas", "append", v.Own, "followers", v.Followers, "for", replication.SlowLeaderAfter)
+		s.env.Logger.Warn("this node's disk is much slower than its followers'; requesting that its leaderships move to other replicas",
+			"append", v.Own, "followers", v.Followers, "for", replication.SlowLeaderAfter)
 	} else {
 		s.metrics.slow.Set(0)
 		fact.Kind = nodefact.LeaderSlowOver
-		m.logger.Info("this node's disk is no longer slow", "append", v.Own)
+		s.env.Logger.Info("this node's disk is no longer slow", "append", v.Own)
 	}
-	m.facts.Add(fact)
+	s.env.Facts.Add(fact)
 }
 
 // metadataChanged counts what the node gave up: what it led and is still in sync for.
@@ -142,7 +140,7 @@ func (s *slowLeader) metadataChanged(delta *metadata.Delta, image *metadata.Imag
 	if !s.asking() {
 		return
 	}
-	self := s.manager.cfg.NodeID
+	self := s.env.Config.NodeID
 	for _, id := range delta.ChangedPartitions() {
 		before, was := delta.Base().Partition(id)
 		now, is := image.Partition(id)
@@ -150,4 +148,15 @@ func (s *slowLeader) metadataChanged(delta *metadata.Delta, image *metadata.Imag
 			s.metrics.moved.Inc()
 		}
 	}
+}
+
+// FollowerServed records that a follower is about to receive the records from an offset on.
+func (m *Manager) FollowerServed(follower ident.NodeID, id ident.TopicPartition, from ident.Offset) {
+	m.slowLeader.served(follower, id, from)
+}
+
+// FollowerRequested records a follower's fetch offsets. It must be called on arrival, before the request can be delayed
+// by this node's disk.
+func (m *Manager) FollowerRequested(follower ident.NodeID, body *kmsg.FetchRequest) {
+	m.slowLeader.requested(follower, body)
 }

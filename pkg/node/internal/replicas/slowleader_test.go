@@ -21,7 +21,7 @@ func (m *measured) slowSecond(n int) {
 	m.later(time.Second)
 	m.slowLeader.end(work, true)
 	m.slowLeader.mu.Lock()
-	now := m.clock.Now()
+	now := m.env.Clock.Now()
 	m.slowLeader.core.Sent(now, 1, id, ident.Offset(n))
 	m.slowLeader.core.Asked(now.Add(time.Millisecond), 1, id, ident.Offset(n+1))
 	m.slowLeader.mu.Unlock()
@@ -35,7 +35,7 @@ func (m *measured) asks() bool { return controller.SaysSlow(m.lifecycle.Heartbea
 func (m *measured) slowFacts() (facts []nodefact.Fact) {
 	ctx, cancel := context.WithCancel(m.T.Context())
 	cancel()
-	for _, f := range m.facts.After(ctx, 0).Facts {
+	for _, f := range m.env.Facts.After(ctx, 0).Facts {
 		if strings.HasPrefix(f.Kind, "LeaderSlow") {
 			facts = append(facts, f)
 		}
@@ -73,7 +73,7 @@ func TestSlowNodeTellsWhyAndThenAsksToLeadNothing(t *testing.T) {
 	m.want("slow_leader_moves_total", 1)
 
 	// Who is told to leave it takes all back.
-	m.slowLeader.settings.Set(config.Settings{SlowLeaderDetectionDisabled: true})
+	m.settings.Set(config.Settings{SlowLeaderDetectionDisabled: true})
 	m.slowLeader.look()
 	if facts := m.slowFacts(); m.asks() || len(facts) != 1 || facts[0].Kind != nodefact.LeaderSlowOver {
 		t.Fatalf("disabled: asks %v, tells %v", m.asks(), facts)
@@ -90,7 +90,7 @@ func TestSlowNodeTellsWhyAndThenAsksToLeadNothing(t *testing.T) {
 // Nobody looks at what is noted, and nobody would ever drop it.
 func TestNothingIsNotedWhileSlowLeaderDetectionIsOff(t *testing.T) {
 	m := newMeasured(t, []ident.NodeID{0, 1}, []ident.NodeID{0, 1}, "1")
-	m.slowLeader.settings.Set(config.Settings{SlowLeaderDetectionDisabled: true})
+	m.settings.Set(config.Settings{SlowLeaderDetectionDisabled: true})
 	m.slowLeader.core = nil // whoever notes something panics
 	m.MustWrite("t", 0, m.topic, "v")
 	m.follow(1, 0)

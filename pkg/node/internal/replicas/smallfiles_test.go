@@ -26,7 +26,7 @@ func TestCorruptSmallFileCostsNoRecordAndNoOtherPartition(t *testing.T) {
 				}
 				b := newTestBroker(t, fsys)
 				b.Apply(append(nodetest.TopicRecords("orders", nodetest.OrdersID, 2, nil), b.Registrations(1)...)...)
-				if offline := b.dir.Offline(); offline != nil {
+				if offline := b.env.Dir.Offline(); offline != nil {
 					t.Fatalf("the data directory is offline: %v", offline)
 				}
 				b.MustWrite("orders", 1, nodetest.OrdersID, "w")

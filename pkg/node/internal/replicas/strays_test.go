@@ -16,6 +16,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
 	"github.com/highwater-io/highwater/pkg/node/internal/nodetest"
+	"github.com/highwater-io/highwater/pkg/node/internal/replicas/removal"
 	"github.com/highwater-io/highwater/pkg/nodefact"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
@@ -33,7 +34,7 @@ func whileDown(t *testing.T) *vfs.Mem {
 	if err := before.closeAll(); err != nil {
 		t.Fatal(err)
 	}
-	if err := before.checkpoint(); err != nil {
+	if err := before.checkpointer.checkpoint(); err != nil {
 		t.Fatal(err)
 	}
 	return fsys
@@ -42,7 +43,7 @@ func whileDown(t *testing.T) *vfs.Mem {
 func (b *testBroker) deletedFacts() (reasons []string) {
 	noWait, cancel := context.WithCancel(b.T.Context())
 	cancel()
-	for _, f := range b.facts.After(noWait, 0).Facts {
+	for _, f := range b.env.Facts.After(noWait, 0).Facts {
 		if f.Kind == nodefact.ReplicaDeleted {
 			reasons = append(reasons, f.Topic+" "+f.Reason)
 		}
@@ -53,7 +54,7 @@ func (b *testBroker) deletedFacts() (reasons []string) {
 func (b *testBroker) factKinds() (kinds []string) {
 	noWait, cancel := context.WithCancel(b.T.Context())
 	cancel()
-	for _, f := range b.facts.After(noWait, 0).Facts {
+	for _, f := range b.env.Facts.After(noWait, 0).Facts {
 		kinds = append(kinds, f.Kind)
 	}
 	return kinds
@@ -68,14 +69,14 @@ func TestReplicaThatWasGivenAwayWhileItsNodeWasDownIsDeleted(t *testing.T) {
 		}
 	})...)
 	b.Apply(records...)
-	b.removals.working.Wait()
+	b.removals.Wait()
 	if dirs := partitionDirs(t, fsys); !slices.Equal(dirs, []string{"orders-0"}) {
 		t.Fatalf("directories %q are left", dirs)
 	}
-	if got := b.deletedFacts(); !slices.Equal(got, []string{"orders " + reassigned}) {
+	if got := b.deletedFacts(); !slices.Equal(got, []string{"orders " + removal.Reassigned}) {
 		t.Fatalf("facts of deletion: %q", got)
 	}
-	if at := b.checkpoints.HighWatermark("orders", 1); at != 0 {
+	if at := b.checkpointer.store.HighWatermark("orders", 1); at != 0 {
 		t.Fatalf("the checkpoints keep %d", at)
 	}
 }
@@ -83,28 +84,28 @@ func TestReplicaThatWasGivenAwayWhileItsNodeWasDownIsDeleted(t *testing.T) {
 func TestReplicaWhoseTopicIsUnknownIsMovedAsideAndDeletedLater(t *testing.T) {
 	fsys := whileDown(t)
 	b := newTestBroker(t, fsys)
-	b.cfg.Timing.StrayDelay = time.Hour
+	b.env.Config.Timing.StrayDelay = time.Hour
 	b.Register()
-	aside := []string{"orders-0." + nodetest.OrdersID.String() + straySuffix, "orders-1." + nodetest.OrdersID.String() + straySuffix}
+	aside := []string{"orders-0." + nodetest.OrdersID.String() + "-stray", "orders-1." + nodetest.OrdersID.String() + "-stray"}
 	for _, name := range aside {
 		if _, err := fsys.Stat(filepath.Join(nodetest.DataDir, name, log.PartitionMetadataFile)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	b.removals.stop()
+	b.removals.Stop()
 	if got := b.deletedFacts(); len(got) != 0 {
 		t.Fatalf("facts of deletion: %q", got)
 	}
 	b = newTestBroker(t, fsys) // and found by their names
-	b.cfg.Timing.StrayDelay = time.Nanosecond
+	b.env.Config.Timing.StrayDelay = time.Nanosecond
 	b.Register()
-	b.removals.working.Wait()
+	b.removals.Wait()
 	for _, name := range aside {
 		if _, err := fsys.Stat(filepath.Join(nodetest.DataDir, name)); err == nil {
 			t.Errorf("%s is still there", name)
 		}
 	}
-	if got := b.deletedFacts(); !slices.Equal(got, []string{"orders " + topicDeleted, "orders " + topicDeleted}) {
+	if got := b.deletedFacts(); !slices.Equal(got, []string{"orders " + removal.TopicDeleted, "orders " + removal.TopicDeleted}) {
 		t.Fatalf("facts of deletion: %q", got)
 	}
 }
@@ -115,9 +116,9 @@ func TestDirectoryThatDoesNotSayWhoseItIsStays(t *testing.T) {
 		t.Fatal(err)
 	}
 	b := newTestBroker(t, fsys)
-	b.cfg.Timing.StrayDelay = time.Nanosecond
+	b.env.Config.Timing.StrayDelay = time.Nanosecond
 	b.Register()
-	b.removals.working.Wait()
+	b.removals.Wait()
 	if dirs := partitionDirs(t, fsys); !slices.Equal(dirs, []string{"orders-0"}) {
 		t.Fatalf("directories %q are left", dirs)
 	}
@@ -156,12 +157,12 @@ func TestRemovalDuringALongFsyncHoldsUpNoMetadata(t *testing.T) {
 	namesake := ident.UUID{0: 3, 15: 2}
 	b.Apply(&metadata.RemoveTopicRecord{TopicID: nodetest.OrdersID})
 	b.Apply(nodetest.TopicRecords("orders", namesake, 1, nil)...)
-	if _, hosted := b.replica(ident.TopicPartition{Topic: namesake}); hosted {
+	if _, hosted := b.hosted.get(ident.TopicPartition{Topic: namesake}); hosted {
 		t.Fatal("two logs have one directory")
 	}
 	close(release)
 	flushing.Wait()
-	b.removals.working.Wait()
+	b.removals.Wait()
 	b.openings.working.Wait()
 	if l := b.hostedReplica(namesake, 0).partition.Log(); l.EndOffset() != 0 {
 		t.Fatalf("the new topic's log ends at %d", l.EndOffset())
@@ -174,13 +175,13 @@ func TestRemovalDuringALongFsyncHoldsUpNoMetadata(t *testing.T) {
 func TestNodeThatStartsOnAFullDiskDeletesWhatWasGivenAway(t *testing.T) {
 	fsys := whileDown(t)
 	b := newTestBroker(t, fsys)
-	b.takeOffline(syscall.ENOSPC)
+	b.env.TakeOffline(syscall.ENOSPC)
 	b.Apply(append(b.Registrations(1), nodetest.TopicRecords("orders", nodetest.OrdersID, 2, func(p *metadata.PartitionRecord) {
 		if p.PartitionID == 1 {
 			p.Replicas, p.ISR, p.Leader = []ident.NodeID{1}, []ident.NodeID{1}, 1
 		}
 	})...)...)
-	b.removals.working.Wait()
+	b.removals.Wait()
 	if dirs := partitionDirs(t, fsys); !slices.Equal(dirs, []string{"orders-0"}) {
 		t.Fatalf("directories %q are left", dirs)
 	}
@@ -215,20 +216,20 @@ func TestTopicWithTheLongestNameIsDeleted(t *testing.T) {
 	b.Register()
 	b.Apply(nodetest.TopicRecords(name, nodetest.OrdersID, 1, nil)...)
 	b.MustWrite(name, 0, nodetest.OrdersID, "v")
-	if err := b.checkpoint(); err != nil {
+	if err := b.checkpointer.checkpoint(); err != nil {
 		t.Fatal(err)
 	}
-	b.removals.stop()
+	b.removals.Stop()
 	b.Apply(&metadata.RemoveTopicRecord{TopicID: nodetest.OrdersID})
-	if failure := b.dir.Offline(); failure != nil {
+	if failure := b.env.Dir.Offline(); failure != nil {
 		t.Fatal(failure)
 	}
 	b = open()
-	b.removals.working.Wait()
+	b.removals.Wait()
 	if left, err := filepath.Glob(filepath.Join(dir, "xxx*")); err != nil || len(left) > 0 {
 		t.Errorf("left: %q, %v", left, err)
 	}
-	if left := open().checkpoints.Partitions(); len(left) > 0 {
+	if left := open().checkpointer.store.Partitions(); len(left) > 0 {
 		t.Errorf("the checkpoints name %v", left)
 	}
 }

@@ -1,6 +1,7 @@
 package replicas
 
 import (
+	"math"
 	"strconv"
 	"strings"
 	"testing"
@@ -173,15 +174,16 @@ func TestFollowerThrottleDelaysOnlyLaggingReplicasUntilItIsRemoved(t *testing.T)
 func TestAddedReplicaObeysTheStricterOfBothFollowerLimits(t *testing.T) {
 	for _, c := range []struct{ replicaSet, kafka, want int }{{100, 5000, 100}, {5000, 100, 100}, {0, 100, 100}} {
 		b := newTestBroker(t, vfs.NewMem())
-		b.throttles.settings.Set(config.Settings{ReassignmentBytesPerSecond: int64(c.replicaSet)})
+		b.settings.Set(config.Settings{ReassignmentBytesPerSecond: int64(c.replicaSet)})
 		b.Register(1)
 		b.Apply(append(nodetest.TopicRecords("orders", nodetest.OrdersID, 1, func(p *metadata.PartitionRecord) {
 			nodetest.WithNode1(p)
 			p.Leader, p.ISR, p.AddingReplicas = 1, []ident.NodeID{1}, []ident.NodeID{0}
 		}), brokerConfig("0", brokerconfig.FollowerRate, strconv.Itoa(c.kafka)), ordersList(topicconfig.FollowerThrottledReplicas, "0:0"))...)
-		limit := replicaFetchResponseMaxBytes
-		for _, throttle := range b.fetchers.of[b.hostedReplica(nodetest.OrdersID, 0)].throttles {
-			limit, _ = throttle.allow(0, limit)
+		limit := math.MaxInt32
+		route, _ := b.fetchers.RouteOf(followerReplica{b.hostedReplica(nodetest.OrdersID, 0)})
+		for _, each := range route.Throttles(b.throttles) {
+			limit, _ = each.Allow(0, limit)
 		}
 		if limit != c.want {
 			t.Errorf("%+v: the first response may have %d bytes", c, limit)

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/highwater-io/highwater/internal/compression"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/tier/archive"
@@ -16,6 +18,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/exec"
+	"github.com/highwater-io/highwater/pkg/node/internal/loop"
+	"github.com/highwater-io/highwater/pkg/node/internal/replicas/host"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
@@ -29,13 +33,34 @@ type Bucket interface {
 
 var errNoBucket = errors.New("the records are in a bucket, and this broker has none")
 
+// tiers connects the replicas to the bucket, and evicts uploaded segments from the volume. It has no lock.
+type tiers struct {
+	env           *host.Env
+	hosted        *hostedReplicas
+	evicted       *prometheus.CounterVec
+	bucket        Bucket        // nil without tiered storage; set before the first image
+	checkPressure chan struct{} // wakes pressureLoop
+}
+
+func newTiers(env *host.Env, hosted *hostedReplicas, evicted *prometheus.CounterVec) *tiers {
+	return &tiers{env: env, hosted: hosted, evicted: evicted, checkPressure: make(chan struct{}, 1)}
+}
+
+// rolled reports that a partition may have sealed a segment. No replica is locked.
+func (t *tiers) rolled(id ident.TopicPartition) {
+	if t.bucket != nil {
+		t.bucket.Rolled(id)
+		loop.Wake(t.checkPressure)
+	}
+}
+
 // UseBucket must precede the first image.
-func (m *Manager) UseBucket(bucket Bucket) { m.bucket = bucket }
+func (m *Manager) UseBucket(bucket Bucket) { m.tiers.bucket = bucket }
 
 // Archive calls f with the replica locked. It returns archive.ErrNotLeader unless this broker leads the partition in that epoch.
 func (m *Manager) Archive(id ident.TopicPartition, epoch ident.Epoch, f func(exec.Archive) error) error {
 	err := archive.ErrNotLeader
-	if r, hosted := m.replica(id); hosted {
+	if r, hosted := m.hosted.get(id); hosted {
 		r.do(func(now ident.Instant, p *exec.Partition) {
 			if a, leads := p.AsArchive(now, epoch); leads {
 				err = f(a)
@@ -45,32 +70,45 @@ func (m *Manager) Archive(id ident.TopicPartition, epoch ident.Epoch, f func(exe
 	return err
 }
 
+// BackgroundJob returns a decompression budget that lasts until ctx ends.
+func (m *Manager) BackgroundJob(ctx context.Context) *compression.Job {
+	return m.env.Decompression.BackgroundJob(ctx)
+}
+
+// ReadRemote returns batches that only the bucket has, and the offset after them. It blocks.
+func (m *Manager) ReadRemote(
+	ctx context.Context, id ident.TopicPartition, from ident.Offset, maxBytes int,
+) (batches []byte, next ident.Offset, err error) {
+	return m.tiers.read(ctx, id, from, maxBytes)
+}
+
 // History returns the local log and the leader epochs of both tiers, in any role. They are nil once it is closed.
 func (r *Replica) History() (l *log.Log, epochs []epoch.Entry) {
 	r.do(func(_ ident.Instant, p *exec.Partition) { l, epochs = p.Log(), p.Epochs() })
 	return l, epochs
 }
 
-// BackgroundJob returns a decompression budget that lasts until ctx ends.
-func (m *Manager) BackgroundJob(ctx context.Context) *compression.Job {
-	return m.decompression.BackgroundJob(ctx)
-}
-
-func (m *Manager) tiering(image *metadata.Image, topic string, values topicconfig.Values) exec.Tiering {
+func (t *tiers) policy(image *metadata.Image, topic string, values topicconfig.Values) exec.Tiering {
 	_, restoring := restoremark.Of(image, topic)
-	return exec.Tiering{Enabled: values.RemoteStorage, HoldRecovering: restoring || values.RemoteStorage && m.bucket != nil}
+	return exec.Tiering{
+		Enabled: values.RemoteStorage, HoldRecovering: restoring || values.RemoteStorage && t.bucket != nil,
+	}
 }
 
-func (m *Manager) withHistory(ctx context.Context, id ident.TopicPartition, f func(context.Context, archive.History) error) error {
-	if m.bucket == nil {
+func (t *tiers) withHistory(
+	ctx context.Context, id ident.TopicPartition, f func(context.Context, archive.History) error,
+) error {
+	if t.bucket == nil {
 		return errNoBucket
 	}
-	return m.bucket.WithHistory(ctx, id, f)
+	return t.bucket.WithHistory(ctx, id, f)
 }
 
-// ReadRemote returns batches that only the bucket has, and the offset after them. It blocks.
-func (m *Manager) ReadRemote(ctx context.Context, id ident.TopicPartition, from ident.Offset, maxBytes int) (batches []byte, next ident.Offset, err error) {
-	err = m.withHistory(ctx, id, func(ctx context.Context, h archive.History) (err error) {
+// read returns batches that only the bucket has, and the offset after them. It blocks.
+func (t *tiers) read(
+	ctx context.Context, id ident.TopicPartition, from ident.Offset, maxBytes int,
+) (batches []byte, next ident.Offset, err error) {
+	err = t.withHistory(ctx, id, func(ctx context.Context, h archive.History) (err error) {
 		batches, next, _, err = h.Read(ctx, layout.Selection{From: from, Below: h.End, MaxBytes: maxBytes, MinOne: true})
 		return err
 	})
@@ -85,7 +123,7 @@ func (r *Replica) searchRemote(ctx context.Context, timestamp int64, local log.T
 	if start == localStart {
 		return local, hit, nil
 	}
-	err := r.manager.withHistory(ctx, r.id, func(ctx context.Context, h archive.History) error {
+	err := r.services.tiers.withHistory(ctx, r.id, func(ctx context.Context, h archive.History) error {
 		if h.End < localStart {
 			return archive.ErrNotListed
 		}
@@ -105,9 +143,9 @@ func (r *Replica) searchRemote(ctx context.Context, timestamp int64, local log.T
 }
 
 // evict applies the local retention. The replica's mutex is held.
-func (m *Manager) evict(now ident.Instant, p *exec.Partition, limits log.Limits) {
-	bytes := p.EvictConfirmed(now, m.clock.WallMillis(), limits)
-	m.metrics.evicted.WithLabelValues("retention").Add(float64(bytes))
+func (t *tiers) evict(now ident.Instant, p *exec.Partition, limits log.Limits) {
+	bytes := p.EvictConfirmed(now, t.env.Clock.WallMillis(), limits)
+	t.evicted.WithLabelValues("retention").Add(float64(bytes))
 }
 
 // A volume is under pressure below lowFreePercent of free space beyond the reserve, and is then relieved up to highFreePercent.
@@ -117,8 +155,8 @@ const (
 )
 
 // pressureLoop drops uploaded segments regardless of local retention before the volume is full. Every segment roll wakes it.
-func (m *Manager) pressureLoop(ctx context.Context) {
-	if m.bucket == nil {
+func (t *tiers) pressureLoop(ctx context.Context) {
+	if t.bucket == nil {
 		return
 	}
 	ticker := time.NewTicker(pressureInterval)
@@ -128,30 +166,31 @@ func (m *Manager) pressureLoop(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
-		case <-m.checkPressure:
+		case <-t.checkPressure:
 		}
-		space, err := m.dir.Space(m.dir.Path())
-		if free := space.FreeBytes - m.dir.MinFreeBytes(); err == nil && space.TotalBytes > 0 && free < space.TotalBytes/100*lowFreePercent {
-			m.relieve(space.TotalBytes/100*highFreePercent - free)
+		space, err := t.env.Dir.Space(t.env.Dir.Path())
+		free := space.FreeBytes - t.env.Dir.MinFreeBytes()
+		if err == nil && space.TotalBytes > 0 && free < space.TotalBytes/100*lowFreePercent {
+			t.relieve(space.TotalBytes/100*highFreePercent - free)
 		}
 	}
 }
 
 // relieve frees some bytes if it can, from the largest replicas first.
-func (m *Manager) relieve(bytes int64) {
+func (t *tiers) relieve(bytes int64) {
 	type candidate struct {
 		*Replica
 		size int64
 	}
 	var all []candidate
-	m.eachReplica(func(r *Replica) { all = append(all, candidate{r, r.partition.Log().Size()}) })
+	t.hosted.each(func(r *Replica) { all = append(all, candidate{r, r.partition.Log().Size()}) })
 	slices.SortFunc(all, func(a, b candidate) int { return cmp.Compare(b.size, a.size) })
 	for i := 0; i < len(all) && bytes > 0 && all[i].size > 0; i++ {
 		all[i].do(func(now ident.Instant, p *exec.Partition) {
 			keep := max(p.Log().Size()-bytes-p.Log().Settings().SegmentBytes, 0)
 			// This waits for no confirmation, because it must also work while the store is down.
-			freed := p.Evict(now, m.clock.WallMillis(), log.Limits{Ms: -1, Bytes: keep})
-			m.metrics.evicted.WithLabelValues("pressure").Add(float64(freed))
+			freed := p.Evict(now, t.env.Clock.WallMillis(), log.Limits{Ms: -1, Bytes: keep})
+			t.evicted.WithLabelValues("pressure").Add(float64(freed))
 			bytes -= freed
 		})
 	}

@@ -1,12 +1,15 @@
 package replicas
 
 import (
+	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/logdir"
+	"github.com/highwater-io/highwater/pkg/node/internal/replicas/host"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
@@ -26,22 +29,35 @@ type valuesCache struct {
 	entries map[brokerconfig.TopicSources]parsedValues
 }
 
-// TopicValues returns the configs on which this broker acts for a topic. They differ from those that are set while a
+// topicSettings resolves the topic configs that apply on this broker. It may be called with any lock held.
+type topicSettings struct {
+	env   *host.Env
+	cache valuesCache
+	// The number of replicas and the volume's size determine the default segment size.
+	hosted      *hostedReplicas
+	volumeBytes atomic.Int64
+}
+
+// measureVolume reads the volume's size, which an expansion changes.
+func (t *topicSettings) measureVolume() { t.volumeBytes.Store(t.env.Dir.VolumeBytes()) }
+
+// values returns the configs on which this broker acts for a topic. They differ from those that are set while a
 // Mirror copies the topic, and for mirrorlink.RetentionDelay afterwards. applyPartition logs invalid ones.
-func (m *Manager) TopicValues(image *metadata.Image, topic string) topicconfig.Values {
-	values, _ := m.parseValues(image, topic)
+func (t *topicSettings) values(image *metadata.Image, topic string) topicconfig.Values {
+	values, _ := t.parse(image, topic)
 	return values
 }
 
-// parseValues is TopicValues with the error of the first invalid config, whose default applies.
-func (m *Manager) parseValues(image *metadata.Image, topic string) (topicconfig.Values, error) {
-	entry := m.values.get(brokerconfig.SourcesOf(image, m.cfg.NodeID, topic), func() parsedValues {
-		values, invalid := m.defaults.Values(m.topicSet(image, topic))
+// parse is values with the error of the first invalid config, whose default applies.
+func (t *topicSettings) parse(image *metadata.Image, topic string) (topicconfig.Values, error) {
+	entry := t.cache.get(brokerconfig.SourcesOf(image, t.env.Config.NodeID, topic), func() parsedValues {
+		values, invalid := t.env.Config.TopicDefaults.Values(t.sources(image, topic))
 		link := mirrorlink.Of(image, topic)
 		return parsedValues{link.Effective(values), invalid, link.RetentionStartsAtMs()}
 	})
 	// The delay must not let producers fill the volume. For a tiered topic, eviction prevents that.
-	if m.clock.WallMillis() < entry.retentionStartsAtMs && (entry.values.RemoteStorage || !underPressure(m.dir)) {
+	if t.env.Clock.WallMillis() < entry.retentionStartsAtMs &&
+		(entry.values.RemoteStorage || !underPressure(t.env.Dir)) {
 		entry.values.RetentionMs, entry.values.RetentionBytes = -1, -1
 	}
 	return entry.values, entry.invalid
@@ -66,7 +82,19 @@ func (c *valuesCache) get(key brokerconfig.TopicSources, parse func() parsedValu
 	return entry
 }
 
-// topicSet returns the sources of a topic's configs on this broker.
-func (m *Manager) topicSet(image *metadata.Image, topic string) topicconfig.Set {
-	return brokerconfig.TopicSet(image, m.cfg.NodeID, topic)
+// sources returns the sources of a topic's configs on this broker.
+func (t *topicSettings) sources(image *metadata.Image, topic string) topicconfig.Set {
+	return brokerconfig.TopicSet(image, t.env.Config.NodeID, topic)
+}
+
+// mayDelete reports whether a topic's cleanup.policy includes delete.
+func (t *topicSettings) mayDelete(topic string) bool {
+	key, _ := topicconfig.Lookup(topicconfig.CleanupPolicy)
+	policy, _ := t.env.Config.TopicDefaults.Value(key, t.sources(t.env.Image(), topic))
+	return slices.Contains(topicconfig.SplitList(policy), "delete")
+}
+
+// TopicValues returns the configs on which this broker acts for a topic, including the overrides for a Mirror.
+func (m *Manager) TopicValues(image *metadata.Image, topic string) topicconfig.Values {
+	return m.topics.values(image, topic)
 }

@@ -29,9 +29,9 @@ func TestCachedTopicValuesFollowEverySource(t *testing.T) {
 			t.Fatalf("retention.ms is %d after setting it to %d for %q", got, ms, record.ResourceName)
 		}
 	}
-	b.values.mu.Lock()
-	defer b.values.mu.Unlock()
-	if n := len(b.values.entries); n > maxCachedValues {
+	b.topics.cache.mu.Lock()
+	defer b.topics.cache.mu.Unlock()
+	if n := len(b.topics.cache.entries); n > maxCachedValues {
 		t.Errorf("the cache has %d entries", n)
 	}
 }
@@ -48,10 +48,10 @@ func (b *testBroker) fillOrders(bytes int) {
 	b.T.Helper()
 	for value := strings.Repeat("v", 256<<10); bytes > 0; bytes -= len(value) {
 		if code := b.Write("orders", 0, nodetest.OrdersID, value).ErrorCode; code != 0 {
-			b.T.Fatalf("error code %d with %d bytes left: %v", code, bytes, b.dir.Offline())
+			b.T.Fatalf("error code %d with %d bytes left: %v", code, bytes, b.env.Dir.Offline())
 		}
-		b.maintenance.running.Wait()
-		b.flusher.running.Wait()
+		b.maintenance.queue.Wait()
+		b.flusher.direct.Wait()
 	}
 }
 
@@ -68,7 +68,7 @@ func TestRetentionOfACopyStartsAfterItsPromotion(t *testing.T) {
 		r := b.hostedReplica(nodetest.OrdersID, 0)
 		deletes := func(link metadata.Record) bool {
 			b.Apply(link, limit)
-			b.retain(t.Context(), r)
+			b.maintenance.retain(t.Context(), r)
 			return r.partition.Log().StartOffset() > 0
 		}
 		for _, state := range []mirrorlink.State{

@@ -11,8 +11,8 @@ import (
 
 // View describes the selected replicas. It locks one replica at a time.
 func (m *Manager) View(selected func(topic string, index int32) bool) nodeapi.Broker {
-	view := nodeapi.Broker{DirOffline: m.dir.Offline() != nil, Replicas: []nodeapi.Replica{}}
-	m.eachReplica(func(r *Replica) {
+	view := nodeapi.Broker{DirOffline: m.env.Dir.Offline() != nil, Replicas: []nodeapi.Replica{}}
+	m.hosted.each(func(r *Replica) {
 		if !selected(r.topic, r.id.Index) {
 			return
 		}
@@ -31,7 +31,7 @@ func (m *Manager) View(selected func(topic string, index int32) bool) nodeapi.Br
 // InTransaction describes the replicas whose views have a transaction, in no particular order. It omits mirrored ones, whose
 // transactions belong to the source's coordinators.
 func (m *Manager) InTransaction() (views []nodeapi.Replica) {
-	m.eachReplica(func(r *Replica) {
+	m.hosted.each(func(r *Replica) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		if r.closed || r.partition.Mirrored() {
@@ -46,7 +46,7 @@ func (m *Manager) InTransaction() (views []nodeapi.Replica) {
 
 // view requires the mutex.
 func (r *Replica) view() nodeapi.Replica {
-	core, log, now := r.partition.Core(), r.partition.Log(), r.manager.clock.Now()
+	core, log, now := r.partition.Core(), r.partition.Log(), r.env.Clock.Now()
 	meta := core.Metadata()
 	view := nodeapi.Replica{
 		Topic: r.topic, TopicID: r.id.Topic, Index: r.id.Index, Role: core.Role().String(),

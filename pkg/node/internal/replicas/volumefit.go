@@ -1,6 +1,8 @@
 package replicas
 
 import (
+	"math"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/tier/archive"
@@ -37,11 +39,35 @@ func fitSegmentBytes(values topicconfig.Values, volumeBytes, replicas int64) int
 
 // fittedLogSettings is logSettings with the default segment size scaled to the volume. Apply it only to an open log:
 // recovery judges the recovery point by the segment size, and existing segments may be larger.
-func (m *Manager) fittedLogSettings(set topicconfig.Set, values topicconfig.Values) log.Settings {
+func (t *topicSettings) fittedLogSettings(set topicconfig.Set, values topicconfig.Values) log.Settings {
 	settings := logSettings(values)
 	key, _ := topicconfig.Lookup(topicconfig.SegmentBytes)
-	if _, source := m.defaults.Value(key, set); source == kmsg.ConfigSourceDefaultConfig || source == kmsg.ConfigSourceStaticBrokerConfig {
-		settings.SegmentBytes = fitSegmentBytes(values, m.volumeBytes.Load(), m.replicaCount.Load())
+	_, source := t.env.Config.TopicDefaults.Value(key, set)
+	if source == kmsg.ConfigSourceDefaultConfig || source == kmsg.ConfigSourceStaticBrokerConfig {
+		settings.SegmentBytes = fitSegmentBytes(values, t.volumeBytes.Load(), t.hosted.count.Load())
 	}
 	return settings
+}
+
+// logSettings is what a topic's configuration says to the logs of its partitions.
+func logSettings(values topicconfig.Values) log.Settings {
+	maxLag := values.MaxCompactionLagMs
+	if maxLag == math.MaxInt64 {
+		maxLag = 0
+	}
+	return log.Settings{
+		SegmentBytes:    int64(values.SegmentBytes),
+		SegmentMs:       values.SegmentMs,
+		SegmentJitterMs: values.SegmentJitterMs,
+		IndexBytes:      max(int64(values.SegmentIndexBytes), log.MinIndexBytes),
+		LogAppendTime:   values.LogAppendTime,
+		Compaction: log.Compaction{
+			Enabled:           values.Compact,
+			DeleteRetentionMs: values.DeleteRetentionMs,
+			MinDirtyRatio:     values.MinCleanableRatio,
+			MinLagMs:          values.MinCompactionLagMs,
+			MaxLagMs:          maxLag,
+		},
+		IndexIntervalBytes: max(int64(values.IndexIntervalBytes), 1), // with 0 every batch gets an entry, as with 1
+	}
 }

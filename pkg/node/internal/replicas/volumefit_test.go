@@ -45,10 +45,10 @@ func TestSizeRetentionKeepsASmallVolumeFromFilling(t *testing.T) {
 	value := strings.Repeat("v", record)
 	for i := range int32(2 * volume / record) {
 		if code := b.Write("orders", i%partitions, nodetest.OrdersID, value).ErrorCode; code != 0 {
-			t.Fatalf("error code %d after %d bytes: %v", code, i*record, b.dir.Offline())
+			t.Fatalf("error code %d after %d bytes: %v", code, i*record, b.env.Dir.Offline())
 		}
-		b.maintenance.running.Wait()
-		b.flusher.running.Wait()
+		b.maintenance.queue.Wait()
+		b.flusher.direct.Wait()
 	}
 	for index := range int32(partitions) {
 		if size := b.hostedReplica(nodetest.OrdersID, index).partition.Log().Size(); size < retention || size > retention+2*config.MinSegmentBytes {
@@ -66,7 +66,7 @@ func TestSegmentSizeFollowsReplicaCountUnlessTheTopicSetsIt(t *testing.T) {
 		t.Helper()
 		b.Apply(records...)
 		r := b.hostedReplica(nodetest.OrdersID, 0)
-		b.retain(b.T.Context(), r)
+		b.maintenance.retain(b.T.Context(), r)
 		if got := r.partition.Log().Settings().SegmentBytes; got != want {
 			t.Errorf("segment size %d, want %d", got, want)
 		}

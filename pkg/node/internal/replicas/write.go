@@ -43,7 +43,7 @@ func (r *Replica) Write(ctx context.Context, epoch ident.Epoch, batches []byte, 
 
 // prepare returns a copy of the batches, in which those with records follow the topic's rules and codec.
 func (r *Replica) prepare(ctx context.Context, batches []byte) ([]byte, error) {
-	rules, job := r.ProduceRules(), r.manager.DecompressionJob(ctx)
+	rules, job := r.ProduceRules(), r.env.Decompression.BoundedJob(ctx)
 	prepared := make([]byte, 0, len(batches))
 	for len(batches) > 0 {
 		one, rest, h, err := batch.Next(batches)

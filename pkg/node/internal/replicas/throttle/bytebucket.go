@@ -1,4 +1,4 @@
-package replicas
+package throttle
 
 import (
 	"time"
@@ -6,8 +6,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// byteBucket lets so many bytes pass in a second, and has as many for a start. What has come can't be refused any more:
-// it may go into debt, which is waited for.
+// byteBucket is a token bucket that holds one second's worth of bytes. Bytes that have arrived cannot be rejected, so
+// the level may become negative, which delays later transfers.
 type byteBucket struct {
 	rate  int64 // 0: no limit
 	level int64 // may be negative
@@ -49,8 +49,8 @@ func (b *byteBucket) take(now ident.Instant, n int64) {
 	}
 }
 
-// available is how many bytes may come now, or how long to wait until some may: those of a hundredth of a second, so
-// that answers are worth their while.
+// available returns how many bytes may be transferred now, or else how long to wait. It grants at least the bytes of 10
+// ms, to avoid tiny responses.
 func (b *byteBucket) available(now ident.Instant) (n int64, wait time.Duration) {
 	if b.rate == 0 {
 		return 1<<63 - 1, 0

@@ -1,16 +1,16 @@
-package replicas
+package workqueue
 
 import (
 	"sync"
 	"testing"
 )
 
-func TestReplicaQueueDoesOneReplicaAfterAnotherByAFewWorkers(t *testing.T) {
-	const replicas, workers = 50, 3
+func TestQueueLimitsItsWorkersAndMergesDuplicates(t *testing.T) {
+	const items, workers = 50, 3
 	var mu sync.Mutex
-	done, now, most := map[*Replica]int{}, 0, 0
+	done, now, most := map[*int]int{}, 0, 0
 	release := make(chan struct{})
-	q := newReplicaQueue(workers, func(r *Replica) {
+	q := New(workers, func(r *int) {
 		mu.Lock()
 		now++
 		most = max(most, now)
@@ -21,22 +21,22 @@ func TestReplicaQueueDoesOneReplicaAfterAnotherByAFewWorkers(t *testing.T) {
 		done[r]++
 		mu.Unlock()
 	})
-	for range replicas {
-		r := &Replica{}
+	for range items {
+		r := new(int)
 		for range 3 { // asking again before it has begun changes nothing
-			q.want(r)
+			q.Add(r)
 		}
 	}
 	close(release)
 	for finished := false; !finished; {
 		q.mu.Lock()
-		finished = q.workers == 0
+		finished = q.active == 0
 		q.mu.Unlock()
 	}
-	q.stop()
-	q.want(&Replica{})
-	if len(done) != replicas || most > workers {
-		t.Fatalf("%d replicas done, %d at once", len(done), most)
+	q.Stop()
+	q.Add(new(int))
+	if len(done) != items || most > workers {
+		t.Fatalf("%d items done, %d at once", len(done), most)
 	}
 	for _, times := range done {
 		if times > 2 { // one that had begun may have asked once more

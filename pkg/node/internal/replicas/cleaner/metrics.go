@@ -1,4 +1,4 @@
-package replicas
+package cleaner
 
 import (
 	"errors"
@@ -13,14 +13,20 @@ import (
 
 // cleanerMetrics are about log compaction.
 type cleanerMetrics struct {
-	cleaner       *cleaner // nil for the documentation
+	cleaner       *Cleaner // nil for the documentation
 	runs          *prometheus.CounterVec
 	read, written prometheus.Counter
 	removed       prometheus.Counter
 	seconds       prometheus.Histogram
 }
 
-func newCleanerMetrics(c *cleaner) *cleanerMetrics {
+// Collector returns the cleaner's metrics.
+func (c *Cleaner) Collector() prometheus.Collector { return c.metrics }
+
+// Describer returns the metrics in a form that supports only Describe.
+func Describer() prometheus.Collector { return newCleanerMetrics(nil) }
+
+func newCleanerMetrics(c *Cleaner) *cleanerMetrics {
 	m := &cleanerMetrics{
 		cleaner: c,
 		runs: prometheus.NewCounterVec(prometheus.CounterOpts{
@@ -58,11 +64,16 @@ func (m *cleanerMetrics) ran(s log.CleanStats, done bool, err error, took time.D
 }
 
 var (
-	dirtyRatioDesc     = prometheus.NewDesc("highwater_log_cleaner_max_dirty_ratio", "Highest dirty ratio (0 to 1) of any compacted log at the cleaner's last check.", nil, nil)
-	uncleanableDesc    = prometheus.NewDesc("highwater_log_cleaner_uncleanable_partitions", "Partitions whose compaction failed and which keep growing. The node logs the cause.", nil, nil)
-	sinceRunDesc       = prometheus.NewDesc("highwater_log_cleaner_seconds_since_last_run", "Time since the last successful compaction, or since the node started.", nil, nil)
-	overdueDesc        = prometheus.NewDesc("highwater_log_cleaner_overdue_partitions", "Partitions with records that have been due for compaction for 5 minutes by max.compaction.lag.ms, or for 1 hour by min.cleanable.dirty.ratio.", nil, nil)
-	tombstonesHeldDesc = prometheus.NewDesc("highwater_log_cleaner_tombstones_held_partitions", "Partitions that this broker leads and whose expired tombstones are kept until a follower has fetched them.", nil, nil)
+	dirtyRatioDesc = prometheus.NewDesc("highwater_log_cleaner_max_dirty_ratio",
+		"Highest dirty ratio (0 to 1) of any compacted log at the cleaner's last check.", nil, nil)
+	uncleanableDesc = prometheus.NewDesc("highwater_log_cleaner_uncleanable_partitions",
+		"Partitions whose compaction failed and which keep growing. The node logs the cause.", nil, nil)
+	sinceRunDesc = prometheus.NewDesc("highwater_log_cleaner_seconds_since_last_run",
+		"Time since the last successful compaction, or since the node started.", nil, nil)
+	overdueDesc = prometheus.NewDesc("highwater_log_cleaner_overdue_partitions",
+		"Partitions with records that have been due for compaction for 5 minutes by max.compaction.lag.ms, or for 1 hour by min.cleanable.dirty.ratio.", nil, nil)
+	tombstonesHeldDesc = prometheus.NewDesc("highwater_log_cleaner_tombstones_held_partitions",
+		"Partitions that this broker leads and whose expired tombstones are kept until a follower has fetched them.", nil, nil)
 )
 
 // Describe is prometheus.Collector's.

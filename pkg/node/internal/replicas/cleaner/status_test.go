@@ -1,4 +1,4 @@
-package replicas
+package cleaner
 
 import (
 	"testing"
@@ -12,9 +12,9 @@ import (
 
 func at(d time.Duration) ident.Instant { return ident.Instant(d) }
 
-func lateBelow(dirtyFrom, dueBelow ident.Offset) cleanObservation {
-	return cleanObservation{
-		CleanState: log.CleanState{DirtyBytes: 1, DueBelow: dueBelow, Late: true, Overdue: true}, dirtyFrom: dirtyFrom, holder: ident.NoNode,
+func lateBelow(dirtyFrom, dueBelow ident.Offset) Observation {
+	return Observation{
+		CleanState: log.CleanState{DirtyBytes: 1, DueBelow: dueBelow, Late: true, Overdue: true}, DirtyFrom: dirtyFrom, Holder: ident.NoNode,
 	}
 }
 
@@ -51,14 +51,14 @@ func TestFailedCompactionIsReportedAndRetried(t *testing.T) {
 			t.Errorf("%s: due before %v: %v, and then: %v", reason, c.retry, early, due)
 		}
 		s.ran(at(c.retry), log.CleanStats{}, true, true, nil)
-		s.observe(at(c.retry), cleanObservation{dirtyFrom: 10, holder: ident.NoNode})
+		s.observe(at(c.retry), Observation{DirtyFrom: 10, Holder: ident.NoNode})
 		wantProblem(t, &s, c.retry, "")
 	}
 }
 
 func TestCorruptionIsReportedAlthoughNothingIsDue(t *testing.T) {
 	var s cleanStatus
-	s.observe(at(time.Hour), cleanObservation{CleanState: log.CleanState{Corrupt: true}, holder: ident.NoNode})
+	s.observe(at(time.Hour), Observation{CleanState: log.CleanState{Corrupt: true}, Holder: ident.NoNode})
 	wantProblem(t, &s, time.Hour, nodefact.CompactionFailed)
 }
 
@@ -76,7 +76,7 @@ func TestHeldTombstonesAreReportedUntilTheFollowerHasThem(t *testing.T) {
 	var s cleanStatus
 	s.ran(0, log.CleanStats{HeldTombstones: 1, FirstHeld: 7}, true, true, nil)
 	for from, want := range map[ident.Offset]string{7: nodefact.TombstonesHeld, 8: ""} {
-		s.observe(0, cleanObservation{hold: replication.TombstoneHold{Active: true, From: from}, holder: 2})
+		s.observe(0, Observation{Hold: replication.TombstoneHold{Active: true, From: from}, Holder: 2})
 		wantProblem(t, &s, 0, want)
 	}
 }

@@ -1,4 +1,4 @@
-package replicas
+package cleaner
 
 import (
 	"errors"
@@ -25,18 +25,18 @@ const (
 	shortRunBytes = 256 << 20
 )
 
-// cleanObservation is what the cleaner reads from a compacted replica, under its mutex.
-type cleanObservation struct {
+// Observation is what the cleaner reads from a compacted replica, under its mutex.
+type Observation struct {
 	log.CleanState
-	start, dirtyFrom ident.Offset
-	minLag           time.Duration
-	hold             replication.TombstoneHold
-	holder           ident.NodeID // the follower that causes hold, if this replica leads
+	Start, DirtyFrom ident.Offset
+	MinLag           time.Duration
+	Hold             replication.TombstoneHold
+	Holder           ident.NodeID // the follower that causes Hold, if this replica leads
 }
 
 // cleanStatus follows the compaction of one replica, and decides when it runs and what is reported. It is pure.
 type cleanStatus struct {
-	seen cleanObservation
+	seen Observation
 
 	// target is the offset that was due at dueSince and has not been reached, or 0. A fixed target keeps a busy log, of
 	// which something is always due, from counting as overdue while compaction keeps up.
@@ -53,9 +53,9 @@ type cleanStatus struct {
 	firstHeld ident.Offset
 }
 
-func (s *cleanStatus) observe(now ident.Instant, o cleanObservation) {
+func (s *cleanStatus) observe(now ident.Instant, o Observation) {
 	s.seen = o
-	if s.target <= o.dirtyFrom || o.DueBelow == 0 || o.Late && !s.late {
+	if s.target <= o.DirtyFrom || o.DueBelow == 0 || o.Late && !s.late {
 		s.target, s.late, s.dueSince = o.DueBelow, o.Late, now
 	}
 	if o.DueBelow == 0 && now >= s.retryAt {
@@ -66,7 +66,9 @@ func (s *cleanStatus) observe(now ident.Instant, o cleanObservation) {
 // due reports whether a run should start, and whether it is a short one.
 func (s *cleanStatus) due(now ident.Instant) (due, short bool) {
 	o := &s.seen
-	return o.DueBelow > 0 && o.DirtyBytes > 0 && now >= s.retryAt, !s.manyKeys && o.CleanBytes+o.DirtyBytes <= shortRunBytes
+	due = o.DueBelow > 0 && o.DirtyBytes > 0 && now >= s.retryAt
+	short = !s.manyKeys && o.CleanBytes+o.DirtyBytes <= shortRunBytes
+	return due, short
 }
 
 // ran records the outcome of a run.
@@ -99,18 +101,18 @@ func (s *cleanStatus) problem(now ident.Instant) (reason, message string) {
 		return nodefact.CompactionFailed, "compaction does not pass corrupt records"
 	case s.failure != nil:
 		return nodefact.CompactionFailed, s.failure.Error()
-	case s.target > 0 && s.late && waited-o.minLag > maxLagGrace:
+	case s.target > 0 && s.late && waited-o.MinLag > maxLagGrace:
 		return nodefact.CompactionOverdue, "records are older than max.compaction.lag.ms, because " + o.delay()
 	case s.target > 0 && !s.late && waited > ratioGrace:
 		return nodefact.CompactionOverdue, "the log has exceeded min.cleanable.dirty.ratio for over an hour, because " + o.delay()
-	case s.held && o.holder != ident.NoNode && o.hold.From <= s.firstHeld && s.firstHeld >= o.start:
-		return nodefact.TombstonesHeld, fmt.Sprintf("expired tombstones are kept until the replica on broker %d has fetched them", o.holder)
+	case s.held && o.Holder != ident.NoNode && o.Hold.From <= s.firstHeld && s.firstHeld >= o.Start:
+		return nodefact.TombstonesHeld, fmt.Sprintf("expired tombstones are kept until the replica on broker %d has fetched them", o.Holder)
 	}
 	return "", ""
 }
 
 // delay explains why due records are not compacted yet.
-func (o *cleanObservation) delay() string {
+func (o *Observation) delay() string {
 	if o.Late && !o.Overdue {
 		return "their segment also holds records that are uncommitted or younger than min.compaction.lag.ms"
 	}

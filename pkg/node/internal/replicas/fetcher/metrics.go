@@ -1,0 +1,41 @@
+package fetcher
+
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/highwater-io/highwater/pkg/node/internal/metric"
+)
+
+// Metrics are the counters, which exist independently of any Fetchers.
+type Metrics struct {
+	errors   *prometheus.CounterVec
+	received prometheus.Counter
+}
+
+// NewMetrics creates and registers the counters.
+func NewMetrics(registry prometheus.Registerer) Metrics {
+	m := Metrics{
+		errors: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Namespace: "highwater", Name: "replica_fetch_errors_total",
+			Help: "Partition errors in replica fetch responses, by Kafka error name. A few are normal during leader changes.",
+		}, []string{"error"}),
+		received: metric.NewCounter("replication_received_bytes_total",
+			"Bytes of records that this node received from leaders, including reassignment traffic."),
+	}
+	registry.MustRegister(m.errors, m.received)
+	return m
+}
+
+var fetchFailingDesc = prometheus.NewDesc("highwater_replica_fetch_failing_partitions",
+	"Follower replicas whose fetches return an error. The node logs those that keep failing.", nil, nil)
+
+// Describe implements prometheus.Collector.
+func (f *Fetchers) Describe(out chan<- *prometheus.Desc) { out <- fetchFailingDesc }
+
+// Collect implements prometheus.Collector.
+func (f *Fetchers) Collect(out chan<- prometheus.Metric) {
+	f.mu.Lock()
+	n := len(f.failing)
+	f.mu.Unlock()
+	out <- prometheus.MustNewConstMetric(fetchFailingDesc, prometheus.GaugeValue, float64(n))
+}

@@ -1,0 +1,117 @@
+package fetcher
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/node/exec"
+	"github.com/highwater-io/highwater/pkg/node/internal/fetchtag"
+	"github.com/highwater-io/highwater/pkg/replication"
+)
+
+// handle processes the response to a request, or its failure.
+func (l *fetchLoop) handle(flight *fetchFlight, response kmsg.Response, err error) {
+	l.flights[flight.connection] = nil
+	if l.current == flight {
+		l.current = nil
+		l.patience = min(max(2*time.Since(l.lastSent), l.patience/2), replicaFetchPatience)
+	}
+	if err != nil {
+		l.owner.Leaders.FetchFailed(l.route.Leader, err)
+		if !flight.overtaken { // an overtaken request does not affect the session
+			l.failed(flight, err)
+		}
+		return
+	}
+	l.owner.Leaders.FetchSucceeded(l.route.Leader)
+	resp := response.(*kmsg.FetchResponse)
+	if resp.ErrorCode != 0 {
+		if !flight.overtaken {
+			l.rejected(flight, kerr.TypedErrorForCode(resp.ErrorCode))
+		}
+		return
+	}
+	if !l.session.Answered(&flight.request, resp.SessionID) {
+		l.failed(flight, fmt.Errorf("the leader responded with fetch session %d instead of %d", resp.SessionID,
+			flight.request.SessionID))
+		return
+	}
+	l.declined = flight.request.Full() && resp.SessionID == replication.NoSession
+	l.lost = 0
+	if l.lastError != "" {
+		l.owner.Env.Logger.Info("fetching from the leader again", "leader", l.route.Leader, "lane", l.route.String())
+		l.lastError = ""
+	}
+	bytes := 0
+	for t := range resp.Topics {
+		for p := range resp.Topics[t].Partitions {
+			part := &resp.Topics[t].Partitions[p]
+			l.take(flight, ident.TopicPartition{Topic: resp.Topics[t].TopicID, Index: part.Partition}, part)
+			bytes += len(part.RecordBatches)
+		}
+	}
+	l.owner.Metrics.received.Add(float64(bytes))
+	for _, t := range l.throttles {
+		t.Record(l.owner.Env.Clock.Now(), bytes)
+	}
+	l.linger = time.Now().Add(flushLinger)
+}
+
+// rejected handles a top-level error code.
+func (l *fetchLoop) rejected(flight *fetchFlight, err *kerr.Error) {
+	over := err == kerr.FetchSessionIDNotFound || err == kerr.InvalidFetchSessionEpoch ||
+		err == kerr.FetchSessionTopicIDError
+	l.lost++
+	if over && l.lost == 1 { // the leader has restarted, or evicted the session
+		l.session.Lost(&flight.request)
+		return
+	}
+	l.failed(flight, err)
+}
+
+// failed begins a new session after a pause.
+func (l *fetchLoop) failed(flight *fetchFlight, err error) {
+	l.session.Lost(&flight.request)
+	if err.Error() != l.lastError && !errors.Is(err, context.Canceled) {
+		l.lastError = err.Error()
+		l.owner.Env.Logger.Info("fetch from the leader failed; retrying",
+			"leader", l.route.Leader, "lane", l.route.String(), "error", err)
+	}
+	backoff := l.owner.Env.Config.Timing.RetryBackoff
+	l.pause = time.Now().Add(backoff + rand.N(backoff))
+}
+
+// take passes a partition's response to its replica, unless the fetch position has changed since the request.
+func (l *fetchLoop) take(flight *fetchFlight, id ident.TopicPartition, part *kmsg.FetchResponseTopicPartition) {
+	r, ok := l.owner.Lookup(id)
+	if !ok {
+		return
+	}
+	asked, ok := l.session.Question(&flight.request, r)
+	if !ok {
+		return
+	}
+	if part.ErrorCode != 0 {
+		l.owner.failed(l, r, part.ErrorCode)
+	} else {
+		l.owner.succeeded(l, r)
+	}
+	diverging := replication.NoEpochEnd
+	if part.DivergingEpoch.Epoch != -1 || part.DivergingEpoch.EndOffset != -1 {
+		diverging = replication.EpochEnd{
+			Epoch: ident.Epoch(part.DivergingEpoch.Epoch), End: ident.Offset(part.DivergingEpoch.EndOffset),
+		}
+	}
+	r.HandleResponse(exec.FetchResponse{
+		Asked: asked, Code: replication.Code(part.ErrorCode),
+		HighWatermark: ident.Offset(part.HighWatermark), LeaderLogStart: ident.Offset(part.LogStartOffset),
+		Diverging: diverging, Records: part.RecordBatches, LeaderLog: fetchtag.LeaderLog(&part.UnknownTags),
+	})
+}
