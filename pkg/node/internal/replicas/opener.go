@@ -73,7 +73,7 @@ func (l *logOpener) openReplica(o *opening, progress func(bytes int64) error) (*
 			LowerCheckpoints: func(recoveryPoint, logStart ident.Offset) error {
 				return l.checkpoints.Lower(o.topic, o.id.Index, recoveryPoint, logStart)
 			},
-			CoordinatorLog:        o.topic == coordinatortopic.Offsets,
+			CoordinatorLog:        coordinatortopic.Of(o.topic).Markers == coordinatortopic.MarkersToCoordinator,
 			IndexAborts:           coordinatortopic.TransactionsFromKafka(l.env.Image()),
 			Progress:              progress,
 			ProducerBudget:        l.producers.budget(),
