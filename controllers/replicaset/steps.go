@@ -42,7 +42,31 @@ import (
 //
 // A step that has to wait, or whose write is rejected, reports that in api.Notes and the others continue. An error ends
 // the reconciliation without a status; steps whose errors are joined all run first.
-func (r *Reconciler) runSteps(ctx context.Context, api *kube.API, past *history) (none status.Input, err error) {
+func (r *Reconciler) runSteps(ctx context.Context, api *kube.API, past *history) (status.Input, error) {
+	p, err := r.prepare(ctx, api, past)
+	switch {
+	case err != nil:
+		return status.Input{}, err
+	case p.ClusterID.IsZero():
+		p.Operations = status.StoredOperations(p.Snapshot)
+		return p.Input, nil
+	case p.Hibernating:
+		p.Operations, err = r.stayHibernated(ctx, api, p.Snapshot)
+		return p.Input, err
+	}
+	return r.operate(ctx, api, past, p)
+}
+
+// prepared has the final snapshot, and the results of the steps that led to it.
+type prepared struct {
+	status.Input
+	config  nodeconfig.Result
+	missing tiering.Missing
+}
+
+// prepare provides what pods depend on: Services, certificates, PVCs and the configuration. It is the only function
+// that changes the snapshot. It ends early without a cluster ID, and during hibernation.
+func (r *Reconciler) prepare(ctx context.Context, api *kube.API, past *history) (none prepared, err error) {
 	// The finalizer must exist before the first PVC that it is to delete.
 	if err := retention.SetFinalizer(ctx, api, retention.DeletesVolumes(api.Owner)); err != nil {
 		return none, err
@@ -59,7 +83,7 @@ func (r *Reconciler) runSteps(ctx context.Context, api *kube.API, past *history)
 		}
 	}
 	if snap.ClusterID.IsZero() {
-		return status.Input{Snapshot: snap, Tiering: evaluateTiering(api.Notes, snap, missing), Operations: status.StoredOperations(snap)}, nil
+		return prepared{Input: status.Input{Snapshot: snap, Tiering: evaluateTiering(api.Notes, snap, missing)}}, nil
 	}
 	for _, problem := range tenancy.Problems(snap.RS, r.WatchedNamespaces) {
 		api.Notes.Skip("%s", problem)
@@ -83,52 +107,55 @@ func (r *Reconciler) runSteps(ctx context.Context, api *kube.API, past *history)
 			return none, err
 		}
 	}
-	if hibernating {
-		tiered := evaluateTiering(api.Notes, snap, missing)
-		if snap.Claims, err = volumes.RecordBucket(ctx, api, snap, tiered.Bucket, tiered.Restore); err != nil {
+	p := prepared{
+		Input:   status.Input{Snapshot: snap, Addresses: addresses, TLS: security, Hibernating: hibernating},
+		missing: missing,
+	}
+	if !hibernating {
+		if err := r.prepareCluster(ctx, api, past, &p); err != nil {
 			return none, err
 		}
-		ops, err := r.stayHibernated(ctx, api, snap)
-		return status.Input{Snapshot: snap, Addresses: addresses, TLS: security, Tiering: tiered, Hibernating: true, Operations: ops}, err
-	}
-
-	// PVCs carry the nodes' identities. The configuration lists those of the voters, and the connection needs both.
-	var grown volumes.Growth
-	if snap.Claims, grown, err = volumes.Reconcile(ctx, api, snap); err != nil {
-		return none, err
-	}
-	config, err := nodeconfig.Ensure(ctx, api, r.TokenKeys, snap)
-	if err != nil {
-		return none, err
-	}
-	var voterChange voters.Step
-	if connection, connected := r.connect(snap, config.Exists, security.DialStore()); connected {
-		if snap.Book == nil { // The connection was opened after observe.
-			snap.Cluster = observed.ReadCluster(ctx, connection).WithNodeEvents(snap.Nodes)
-		}
-		if snap.Claims, voterChange, err = settleCluster(ctx, api, &past.minISR, snap); err != nil {
-			return none, err
-		}
-	}
-	if err := brokerconfigs.Settle(ctx, api, afterImport(snap)); err != nil {
-		return none, err
 	}
 	// The location of the bucket is pinned before a pod can get another one.
-	tiered := evaluateTiering(api.Notes, snap, missing)
-	if snap.Claims, err = volumes.RecordBucket(ctx, api, snap, tiered.Bucket, tiered.Restore); err != nil {
-		return none, err
-	}
+	p.Tiering = evaluateTiering(api.Notes, p.Snapshot, missing)
+	p.Claims, err = volumes.RecordBucket(ctx, api, p.Snapshot, p.Tiering.Bucket, p.Tiering.Restore)
+	return p, err
+}
 
-	// snap is final from here on. The gate comes after the voter change, so that it protects both voter sets.
-	view := disruption.NewView(snap, voterChange)
+// prepareCluster is the part of prepare that hibernation skips.
+func (r *Reconciler) prepareCluster(ctx context.Context, api *kube.API, past *history, p *prepared) (err error) {
+	// PVCs carry the nodes' identities. The configuration lists those of the voters, and the connection needs both.
+	if p.Claims, p.Growth, err = volumes.Reconcile(ctx, api, p.Snapshot); err != nil {
+		return err
+	}
+	if p.config, err = nodeconfig.Ensure(ctx, api, r.TokenKeys, p.Snapshot); err != nil {
+		return err
+	}
+	if connection, connected := r.connect(p.Snapshot, p.config.Exists, p.TLS.DialStore()); connected {
+		if p.Book == nil { // The connection was opened after observe.
+			p.Cluster = observed.ReadCluster(ctx, connection).WithNodeEvents(p.Nodes)
+		}
+		if p.Claims, p.Voters, err = settleCluster(ctx, api, &past.minISR, p.Snapshot); err != nil {
+			return err
+		}
+	}
+	return brokerconfigs.Settle(ctx, api, afterImport(p.Snapshot))
+}
+
+// operate stops and creates pods and moves replicas. All its steps decide on the same snapshot.
+func (r *Reconciler) operate(ctx context.Context, api *kube.API, past *history, p prepared) (none status.Input, _ error) {
+	snap, config := p.Snapshot, p.config
+	// The gate comes after the voter change, so that it protects both voter sets.
+	view := disruption.NewView(snap, p.Voters)
 	api.Notes.RecheckAfter(view.StartupRecheck())
-	template := pods.NewTemplate(tiered.Apply(snap.RS), specs.Defaults{Image: r.DefaultImage, PlatformAssignsIDs: r.PlatformAssignsIDs}, security)
+	defaults := specs.Defaults{Image: r.DefaultImage, PlatformAssignsIDs: r.PlatformAssignsIDs}
+	template := pods.NewTemplate(p.Tiering.Apply(snap.RS), defaults, p.TLS)
 	outdated := template.Outdated(snap)
-	if claim := missing.Claim(); claim != "" && len(outdated) > 0 {
+	if claim := p.missing.Claim(); claim != "" && len(outdated) > 0 {
 		config.Current = false
 		api.Notes.Report(hwv1alpha1.ReasonRollBlocked, "Blocked", "a restarted node could not start: %s", claim)
 	}
-	if held := tiered.Held; held != nil {
+	if held := p.Tiering.Held; held != nil {
 		config.Current = false
 		template.RS.Status.Bucket = held // After Outdated, so that the status shows the update as pending.
 		api.Notes.Report(hwv1alpha1.ReasonRollBlocked, "Blocked", "waiting for the nodes to report whether they have verified %s", held.Location())
@@ -139,7 +166,7 @@ func (r *Reconciler) runSteps(ctx context.Context, api *kube.API, past *history)
 	}
 	// The budget follows the operations, whose disruptions close it. It must close before a missing pod is recreated.
 	if err := budget.Ensure(ctx, api, budget.Input{
-		Snapshot: snap, View: view, Voters: voterChange, Disruptions: ops.disruptions, Irreplaceable: ops.irreplaceable,
+		Snapshot: snap, View: view, Voters: p.Voters, Disruptions: ops.disruptions, Irreplaceable: ops.irreplaceable,
 	}); err != nil {
 		return none, err
 	}
@@ -148,12 +175,13 @@ func (r *Reconciler) runSteps(ctx context.Context, api *kube.API, past *history)
 			return none, err
 		}
 	}
+	racksErr := pods.AssignRacks(ctx, api, snap)
 	// A client may learn an address only after the certificates name it.
-	err = errors.Join(pods.AssignRacks(ctx, api, snap), listeners.Advertise(ctx, api, snap, addresses), scaledown.RemoveRetired(ctx, api, snap, view),
-		nodeconfig.RefreshPods(ctx, api, snap))
-	return status.Input{
-		Snapshot: snap, Addresses: addresses, TLS: security, Tiering: tiered, Growth: grown, Voters: voterChange, Outdated: outdated, Operations: ops.status,
-	}, err
+	advertiseErr := listeners.Advertise(ctx, api, snap, p.Addresses)
+	removeErr := scaledown.RemoveRetired(ctx, api, snap, view)
+	refreshErr := nodeconfig.RefreshPods(ctx, api, snap)
+	p.Outdated, p.Operations = outdated, ops.status
+	return p.Input, errors.Join(racksErr, advertiseErr, removeErr, refreshErr)
 }
 
 func evaluateTiering(notes *findings.Log, snap observed.Snapshot, missing tiering.Missing) tiering.Result {
