@@ -132,6 +132,7 @@ func (c *ControlPlane) startAPIServer(ctx context.Context, o Options, cert Pair,
 		// Without it every pod would wait for its namespace's default ServiceAccount, which nobody makes, and
 		// would get a token that no pod here wants.
 		"--disable-admission-plugins=ServiceAccount",
+		"--enable-admission-plugins=OwnerReferencesPermissionEnforcement", // As on OpenShift.
 	}
 	if o.AuditLog != "" {
 		policy := filepath.Join(o.Dir, "audit-policy.yaml")

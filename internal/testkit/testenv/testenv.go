@@ -48,6 +48,9 @@ func Start(ctx context.Context) (stop func() error, config *rest.Config, err err
 	}
 	// Nothing collects the Services of finished tests, and the default range has 254 addresses.
 	environment.ControlPlane.GetAPIServer().Configure().Set("service-cluster-ip-range", "10.0.0.0/16")
+	// OpenShift enables this plugin, which requires further RBAC permissions.
+	environment.ControlPlane.GetAPIServer().Configure().
+		Set("enable-admission-plugins", "OwnerReferencesPermissionEnforcement")
 	// Nothing here competes for the server, and classifying and queueing each request costs CPU time.
 	environment.ControlPlane.GetAPIServer().Configure().Set("enable-priority-and-fairness", "false")
 	// So does garbage collection. envtest cannot set the servers' environment; they inherit this one.

@@ -18,8 +18,6 @@ import (
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
-// +kubebuilder:rbac:groups="",resources=services,verbs=delete
-
 // endpoint identifies a Service of an external listener. id is a broker's or specs.Bootstrap.
 type endpoint struct{ port, id int32 }
 

@@ -61,6 +61,7 @@ func (c *Cluster) startLocal(ctx context.Context, setup Setup) {
 		ControlPlaneStartTimeout: Seconds(180), ControlPlaneStopTimeout: Seconds(90),
 	}
 	server := env.ControlPlane.GetAPIServer()
+	server.Configure().Set("enable-admission-plugins", "OwnerReferencesPermissionEnforcement") // As on OpenShift.
 	server.Err = openLog("kube-apiserver.log")
 	if setup.Audit {
 		local.AuditLog = enableAudit(server, dir)
