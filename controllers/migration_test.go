@@ -13,8 +13,10 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/nodefact"
 )
 
 const probeName = "logs-volume-probe"
@@ -100,6 +102,11 @@ var _ = Describe("Changing the storage class", func() {
 		f.restartOperator(ctx)
 		f.settle(ctx)
 		Expect(f.awaitProbe(ctx, "typo").UID).To(Equal(probe.UID))
+
+		f.podStatus(ctx, probe, corev1.PodStatus{Phase: corev1.PodPending, Conditions: []corev1.PodCondition{{
+			Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: "Unschedulable", Message: "unbound PVC",
+		}}})
+		f.eventuallyProgress(ctx, hwv1alpha1.ReasonReplacingVolumes, "(Unschedulable: unbound PVC)")
 
 		f.edit(ctx, brokerClass("broken"))
 		f.podStatus(ctx, f.awaitProbe(ctx, "broken"), ended(corev1.PodFailed, 128))
@@ -223,5 +230,52 @@ var _ = Describe("The metadata of PVCs", func() {
 			HaveKeyWithValue("team", "b"), HaveKey("foreign"), Not(HaveKey("backup")), HaveKeyWithValue(specs.LabelNodeID, "0")))
 		Expect(f.claim(ctx, 0).Annotations).To(HaveKeyWithValue(syncOptions, "Prune=false,Delete=false"))
 		Expect(replaced()).To(BeEmpty())
+	})
+})
+
+var _ = Describe("While the OIDC provider is down", func() {
+	It("at most one broker loses its keys with its volume", func(ctx SpecContext) {
+		f := newFixture(ctx)
+		f.start(ctx, func(rs *hwv1alpha1.ReplicaSet) {
+			withFields("tls: {}, listeners: [{name: sso, port: 9096, tls: true, authentication: [OIDC], " +
+				"oidc: {issuer: 'https://sso.example', audiences: [kafka]}}]")(rs)
+			originalClass(&rs.Spec)
+			rs.Spec.Quorum.Storage = &hwv1alpha1.QuorumStorageSpec{Size: rs.Spec.Storage.Size, StorageClassName: ptr("old")}
+		})
+		f.cluster.SetPartitionBytes(map[cluster.PartitionRef]int64{})
+		replaced := f.replacedSince(ctx)
+		report := func(id ident.NodeID, problems ...nodefact.OIDCProblem) {
+			f.cluster.SetOIDC(id, problems)
+			f.cluster.Tell(id, nodefact.Fact{Kind: nodefact.MetadataCurrent})
+		}
+		report(0, nodefact.OIDCProblem{Listener: "CLIENT_9096", HasKeys: true, Message: "status 503"})
+		report(1)
+		report(2)
+		f.edit(ctx, brokerClass("new"))
+		f.podStatus(ctx, f.awaitProbe(ctx, "new"), ended(corev1.PodSucceeded, 0))
+		f.eventuallyProgress(ctx, hwv1alpha1.ReasonReplacingVolumes, "broker 0 keeps its volume")
+
+		By("an outage that no broker has noticed yet")
+		report(0)
+		f.eventuallyProgress(ctx, hwv1alpha1.ReasonReplacingVolumes, "waiting for broker 0 to be fenced")
+		f.cluster.Fence(0, true)
+		f.releaseClaim(ctx, 0)
+		f.cluster.Begin(0)
+		f.startPod(ctx, 0)
+		f.eventuallyProgress(ctx, hwv1alpha1.ReasonReplacingVolumes, "broker 0 to report that it accepts OIDC tokens")
+		report(0, nodefact.OIDCProblem{Listener: "CLIENT_9096", Message: "status 503"})
+		f.eventuallyProgress(ctx, hwv1alpha1.ReasonReplacingVolumes, "Also: broker 0 accepts no OIDC token")
+		f.topic("a", []int32{0, 1, 2})
+		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetReplicasAvailable, metav1.ConditionFalse, hwv1alpha1.ReasonLeadersUnreachable)
+		f.settle(ctx)
+		Expect(replaced()).To(ConsistOf("logs-0"))
+		Expect(minAvailable(ctx, f)()).To(Equal(6))
+		var config corev1.ConfigMap
+		Expect(api.Get(ctx, client.ObjectKey{Namespace: f.namespace, Name: "logs-nodes"}, &config)).To(Succeed())
+		Expect(config.Data).To(HaveKeyWithValue(nodeapi.GatedBrokersFile, "[0]"))
+
+		f.cluster.SetPartitionBytes(map[cluster.PartitionRef]int64{{Topic: "a"}: 1})
+		report(0)
+		Eventually(replaced).Should(ConsistOf("logs-0", "logs-1"))
 	})
 })

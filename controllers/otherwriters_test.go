@@ -54,6 +54,25 @@ var _ = Describe("Other writers", func() {
 		Entry("by removing its owner", func(p *corev1.Pod) { p.OwnerReferences = nil }),
 	)
 
+	It("permit no further eviction with a pod that has a node's labels", func(ctx SpecContext) {
+		f.start(ctx, nil)
+		foreign := &corev1.Pod{
+			ObjectMeta: metav1.ObjectMeta{Namespace: f.namespace, Name: "web", Labels: f.pods(ctx)["logs-0"].Labels},
+			Spec:       f.pods(ctx)["logs-0"].Spec,
+		}
+		Expect(api.Create(ctx, foreign)).To(Succeed())
+		f.eventuallyProgress(ctx, hwv1alpha1.ReasonSpecNotApplied, "pods web are not nodes")
+		Eventually(minAvailable(ctx, f)).Should(Equal(6))
+
+		f.edit(ctx, brokersOnly)
+		f.awaitNewPod(ctx, 0)
+		Expect(minAvailable(ctx, f)()).To(Equal(7))
+
+		Expect(api.Delete(ctx, foreign, client.Preconditions{ResourceVersion: &foreign.ResourceVersion})).To(Succeed())
+		f.finishRoll(ctx)
+		Eventually(minAvailable(ctx, f)).Should(Equal(5))
+	})
+
 	It("remain the only managers of the spec", func(ctx SpecContext) {
 		f.applyYAML(ctx, "user", kindSet, "logs", "spec: {replicas: 3, quorum: {voters: 3}, storage: {size: 1Gi, retention: Delete}}")
 		f.applyYAML(ctx, "user", kindPartition, "orders", "spec: {replicaSetRef: {name: logs}, replicationFactor: 3}")

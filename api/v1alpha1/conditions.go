@@ -243,6 +243,9 @@ const (
 	// Remedy: check the controller that sets the gate, or correct pods.readinessGates. See
 	// docs/pods.md#cloud-load-balancers.
 	ReasonReadinessGateUnmet = "ReadinessGateUnmet"
+	// ReasonLeadersUnreachable: a broker leads partitions, but the clients of a listener in the status cannot use it.
+	// Remedy: let the rolling update finish, or restore the load balancer or OIDC provider that the message names.
+	ReasonLeadersUnreachable = "LeadersUnreachable"
 	// ReasonUnderReplicated: some partitions have out-of-sync replicas.
 	// Remedy: see docs/runbooks.md#highwaterunderreplicated.
 	ReasonUnderReplicated = "UnderReplicated"

@@ -116,6 +116,7 @@ var ConditionTable = append([]ConditionRow{
 	{KindReplicaSet, ReplicaSetReplicasAvailable, no, ReasonLogDirOffline},
 	{KindReplicaSet, ReplicaSetReplicasAvailable, no, ReasonNodesFenced},
 	{KindReplicaSet, ReplicaSetReplicasAvailable, no, ReasonReadinessGateUnmet},
+	{KindReplicaSet, ReplicaSetReplicasAvailable, no, ReasonLeadersUnreachable},
 	{KindReplicaSet, ReplicaSetReplicasAvailable, no, ReasonHibernated},
 	{KindReplicaSet, ReplicaSetReplicasAvailable, unknown, ReasonStarting},
 

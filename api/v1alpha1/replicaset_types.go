@@ -124,7 +124,7 @@ type ReplicaSetSpec struct {
 	Rebalance *RebalanceSpec `json:"rebalance,omitempty"`
 
 	// paused suspends rolling updates, scale-downs, rebalancing, voter changes and the restarts that release deleted
-	// PVCs. The operator still recreates missing pods, from the current spec, and updates the status.
+	// PVCs. The operator still recreates missing pods and updates the status.
 	// +optional
 	Paused bool `json:"paused,omitempty"`
 

@@ -59,6 +59,9 @@ func (in Input) SuppliedNames() (names []string) {
 func (in Input) Fingerprint(suppliedAt time.Time) (sum [sha256.Size]byte) {
 	hash := sha256.New()
 	fmt.Fprintln(hash, in.ReplicaSet.Generation, suppliedAt.UnixNano())
+	for _, l := range specs.Listeners(in.ReplicaSet) { // They also change when a maintenance window opens.
+		fmt.Fprintln(hash, specs.Served(l))
+	}
 	for _, name := range slices.Sorted(maps.Keys(in.Secrets)) {
 		fmt.Fprintln(hash, name, in.Secrets[name].ResourceVersion)
 	}

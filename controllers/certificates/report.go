@@ -138,7 +138,8 @@ func (r *Report) Statuses() (all []hwv1alpha1.CertificateStatus) {
 		c := r.listed[name]
 		all = append(all, hwv1alpha1.CertificateStatus{Name: name, NotBefore: metav1.NewTime(c.NotBefore), NotAfter: metav1.NewTime(c.NotAfter)})
 	}
-	return all
+	const schemaLimit = 32 // Only earlier listeners together with those of the spec can exceed it.
+	return all[:min(len(all), schemaLimit)]
 }
 
 // Condition returns the value of CertificatesValid.

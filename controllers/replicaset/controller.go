@@ -121,6 +121,7 @@ func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEv
 			}
 		}}).
 		Owns(&corev1.Pod{}).
+		Watches(&corev1.Pod{}, byLabel). // The budget depends on other pods with the nodes' labels.
 		Owns(&corev1.Service{}).
 		Owns(&corev1.ConfigMap{}).
 		Owns(&networkingv1.NetworkPolicy{}).

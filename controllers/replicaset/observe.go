@@ -31,7 +31,7 @@ func (r *Reconciler) observe(ctx context.Context, api *kube.API) (snap observed.
 	}
 	if mayDeletePods(snap) { // That decision must not rest on the cache.
 		reader = r.Live
-		if snap.EvictionsExcluded, err = budget.EvictionsExcluded(ctx, api, len(snap.Pods)); err != nil {
+		if snap.EvictionsExcluded, err = budget.EvictionsExcluded(ctx, api, snap); err != nil {
 			return snap, err
 		}
 		if snap.Pods, err = observed.ListPods(ctx, reader, rs); err != nil {

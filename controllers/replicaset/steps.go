@@ -8,6 +8,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/access"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/brokerconfigs"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/budget"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/disruption"
@@ -62,6 +63,7 @@ type prepared struct {
 	status.Input
 	config  nodeconfig.Result
 	missing tiering.Missing
+	access  access.Plan
 }
 
 // prepare provides what pods depend on: Services, certificates, PVCs and the configuration. It is the only function
@@ -93,23 +95,26 @@ func (r *Reconciler) prepare(ctx context.Context, api *kube.API, past *history) 
 		return none, err
 	}
 
+	plan := access.Decide(api.Notes, snap)
+	provided := plan.Provided(snap)
+
 	// These steps also apply during hibernation, which keeps its addresses, renews its certificates and can end up with
 	// stuck pods. Certificates follow the listeners, because they must name the addresses of the Services.
 	servicesErr := listeners.EnsureSharedServices(ctx, api, snap)
-	addresses, listenersErr := listeners.Reconcile(ctx, api, &r.nodeCache, snap, r.Operator)
+	addresses, listenersErr := listeners.Reconcile(ctx, api, &r.nodeCache, snap, provided, r.Operator)
 	stuckErr := pods.ReleaseStuck(ctx, api, snap)
 	hibernating, err := hibernation.Advance(ctx, api, snap)
 	if err := errors.Join(servicesErr, listenersErr, stuckErr, err); err != nil {
 		return none, err
 	}
 	if !r.AssumeCertificates {
-		if security, err = tls.Reconcile(ctx, api, &r.rings, snap, security, addresses); err != nil {
+		if security, err = tls.Reconcile(ctx, api, &r.rings, provided, security, addresses); err != nil {
 			return none, err
 		}
 	}
 	p := prepared{
 		Input:   status.Input{Snapshot: snap, Addresses: addresses, TLS: security, Hibernating: hibernating},
-		missing: missing,
+		missing: missing, access: plan,
 	}
 	if !hibernating {
 		if err := r.prepareCluster(ctx, api, past, &p); err != nil {
@@ -150,6 +155,7 @@ func (r *Reconciler) operate(ctx context.Context, api *kube.API, past *history, 
 	api.Notes.RecheckAfter(view.StartupRecheck())
 	defaults := specs.Defaults{Image: r.DefaultImage, PlatformAssignsIDs: r.PlatformAssignsIDs}
 	template := pods.NewTemplate(p.Tiering.Apply(snap.RS), defaults, p.TLS)
+	template.RS = p.access.ForPods(template.RS)
 	outdated := template.Outdated(snap)
 	if claim := p.missing.Claim(); claim != "" && len(outdated) > 0 {
 		config.Current = false
@@ -160,7 +166,7 @@ func (r *Reconciler) operate(ctx context.Context, api *kube.API, past *history, 
 		template.RS.Status.Bucket = held // After Outdated, so that the status shows the update as pending.
 		api.Notes.Report(hwv1alpha1.ReasonRollBlocked, "Blocked", "waiting for the nodes to report whether they have verified %s", held.Location())
 	}
-	ops, err := advanceOperations(ctx, api, past, snap, view, template, outdated, config)
+	ops, err := advanceOperations(ctx, api, past, snap, view, template, outdated, config, p.access.Window)
 	if err != nil {
 		return none, err
 	}
@@ -177,7 +183,7 @@ func (r *Reconciler) operate(ctx context.Context, api *kube.API, past *history, 
 	}
 	racksErr := pods.AssignRacks(ctx, api, snap)
 	// A client may learn an address only after the certificates name it.
-	advertiseErr := listeners.Advertise(ctx, api, snap, p.Addresses)
+	advertiseErr := listeners.Advertise(ctx, api, p.access.Provided(snap), p.Addresses)
 	removeErr := scaledown.RemoveRetired(ctx, api, snap, view)
 	refreshErr := nodeconfig.RefreshPods(ctx, api, snap)
 	p.Outdated, p.Operations = outdated, ops.status
@@ -241,7 +247,7 @@ type operationResults struct {
 // disruptions that those before it have recorded. Failed admin requests appear in the status and are retried; only
 // errors from the API server are returned.
 func advanceOperations(ctx context.Context, api *kube.API, past *history, snap observed.Snapshot, view disruption.View,
-	template pods.Template, outdated []int32, config nodeconfig.Result,
+	template pods.Template, outdated []int32, config nodeconfig.Result, window maintenance.Window,
 ) (operationResults, error) {
 	// The plan comes first, so that the rolling update skips the brokers that are about to be removed.
 	plan := scaledown.PlanOf(snap)
@@ -253,7 +259,7 @@ func advanceOperations(ctx context.Context, api *kube.API, past *history, snap o
 	versionErr := transactions.Settle(ctx, api, snap, support, outdated)
 	tooOld, unverified := support.Suspects(snap)
 	// A migration only chooses a node. The rolling update stops it, so that the same checks precede every restart.
-	window, replacing := maintenance.At(api.Notes, snap.RS, snap.Now), migration.Pending(snap, plan.Removable)
+	replacing := migration.Pending(snap, plan.Removable)
 	due, deferred := rollout.Schedule(api.Notes, snap, view, window, outdated, replacing)
 	migrated, migrateErr := migration.Advance(ctx, api, &past.migration, &past.sizes, migration.Input{
 		Pool:    moves.Pool{Snapshot: snap, View: view, Disruptions: disruptions, Removable: plan.Removable},

@@ -12,7 +12,8 @@ import (
 // otherwise. It counts from the nodes that should exist, so a missing pod uses the budget up.
 //
 // It uses minAvailable because Kubernetes derives maxUnavailable from the owner's scale, which counts only brokers. The
-// selector includes the ReplicaSet's UID, so that a pod with copied labels does not count as a healthy node.
+// selector includes the ReplicaSet's UID, so that few other pods match, and the label that the operator's cache selects,
+// so that the operator sees those that do.
 func Budget(rs *hwv1alpha1.ReplicaSet, nodes int, canSpareOne bool) *policyv1.PodDisruptionBudget {
 	available := nodes
 	if canSpareOne {
@@ -22,6 +23,7 @@ func Budget(rs *hwv1alpha1.ReplicaSet, nodes int, canSpareOne bool) *policyv1.Po
 	policy := policyv1.AlwaysAllow
 	selector := AllNodesSelector(rs)
 	selector[LabelReplicaSetUID] = string(rs.UID)
+	selector[labelManagedBy] = ManagedBy
 	return &policyv1.PodDisruptionBudget{
 		ObjectMeta: childMeta(rs, BudgetName(rs)),
 		Spec: policyv1.PodDisruptionBudgetSpec{

@@ -115,6 +115,7 @@ func recordListeners(rs *hwv1alpha1.ReplicaSet, node Node, pod *corev1.Pod) {
 		content, _ := json.Marshal(served) // The type has no values that fail to encode.
 		pod.Annotations[AnnotationListeners] = string(content)
 		maps.Copy(pod.Labels, listenerLabels(pod))
+		recordListenerSpecs(rs, pod)
 	}
 }
 

@@ -37,9 +37,10 @@ func RestartRequested(rs *hwv1alpha1.ReplicaSet, pod *corev1.Pod) bool {
 	return at != "" && at != pod.Annotations[AnnotationRestartedAt]
 }
 
-// Repair restores the operator's labels on a pod of rs and converts a legacy revision that matches the spec. It keeps
-// the role label, which describes the running process.
+// Repair restores the operator's labels on a pod of rs, updates the record of its listeners and converts a legacy
+// revision that matches the spec. It keeps the role label, which describes the running process.
 func Repair(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity, pod *corev1.Pod) (changed bool) {
+	changed = recordListenerSpecs(rs, pod)
 	labels := operatorLabels(rs, node)
 	maps.Copy(labels, listenerLabels(pod))
 	delete(labels, LabelRole)
@@ -67,7 +68,8 @@ func restartedAt(rs *hwv1alpha1.ReplicaSet) string {
 }
 
 // nodeSettings is the part of the spec that a node applies only when its pod is created, with default values removed.
-// A new field must be omitted when empty, so that it leaves existing revisions unchanged.
+// A new field must be omitted when empty, so that it leaves existing revisions unchanged. If clients fail while
+// the nodes differ in it, controllers/replicaset/internal/access must hold it too.
 type nodeSettings struct {
 	Role              hwv1alpha1.NodeRole            `json:"role"`
 	Image             string                         `json:"image,omitempty"`

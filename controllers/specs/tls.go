@@ -14,6 +14,7 @@ const (
 	tlsDir            = "/etc/highwater-tls"
 	peerTLSFlag       = "--peer-tls="
 	authorizationFlag = "--authorization="
+	superUserFlag     = "--super-user="
 )
 
 // stages is in the order in which a cluster turns mutual TLS on.
@@ -112,7 +113,7 @@ func addTLS(rs *hwv1alpha1.ReplicaSet, node Node, spec *corev1.PodSpec) {
 		c.Command = append(c.Command, authorizationFlag+strings.ToLower(string(s.Authorization)))
 	}
 	for _, principal := range s.SuperUsers {
-		c.Command = append(c.Command, "--super-user="+strings.ReplaceAll(principal, "$", "$$")) // The kubelet expands $(NAME).
+		c.Command = append(c.Command, superUserFlag+strings.ReplaceAll(principal, "$", "$$")) // The kubelet expands $(NAME).
 	}
 }
 

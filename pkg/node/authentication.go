@@ -77,21 +77,30 @@ func (n *Node) requireAuthentication(cfg *wire.ServerConfig, l ClientListener) (
 
 // followProviders keeps the keys of the OIDC providers current until ctx ends. Call it once all listeners are bound.
 func (n *Node) followProviders(ctx context.Context) {
-	for _, provider := range n.providers {
-		poll := func() {
-			provider.Poll(ctx)
-			n.metrics.authentications.ObserveProvider(provider)
-		}
-		n.running.Go(func() { loop.Every(ctx, authn.ProviderPollInterval, poll) })
-	}
 	n.facts.SetOIDC(func() (problems []nodefact.OIDCProblem) {
 		for _, provider := range n.providers {
-			if problem, failing := provider.Problem(); failing {
+			if problem, failing := provider.Report(); failing {
 				problems = append(problems, problem)
 			}
 		}
 		return problems
 	})
+	notify := func() {
+		n.facts.Add(nodefact.Fact{Kind: nodefact.OIDCChanged, Time: n.clock.Wall().UTC(), Replica: n.cfg.NodeID})
+	}
+	for _, provider := range n.providers {
+		notify()
+		poll := func() {
+			before, failed := provider.Report()
+			provider.Poll(ctx)
+			n.metrics.authentications.ObserveProvider(provider)
+			after, fails := provider.Report()
+			if fails != failed || after.HasKeys != before.HasKeys || after.Pending != before.Pending {
+				notify()
+			}
+		}
+		n.running.Go(func() { loop.Every(ctx, authn.ProviderPollInterval, poll) })
+	}
 }
 
 // followServiceAccountKeys loads the keys, and reloads them until ctx ends. Call it once all listeners are bound.

@@ -164,12 +164,15 @@ type Page struct {
 	// Transactions lists the replicas on this node whose last stable offset an overdue transaction holds back now.
 	Transactions []OverdueTransaction `json:"transactions,omitempty"`
 
-	// OIDC lists the client listeners for which the last attempt to fetch the provider's keys failed.
+	// OIDC lists the client listeners for which the last attempt to fetch the provider's keys failed, or is pending.
 	OIDC []OIDCProblem `json:"oidc,omitempty"`
 
 	// Defaults is zero if the node's version does not report it.
 	Defaults Defaults `json:"defaults,omitzero"`
 }
+
+// OIDCChanged reports that Page.OIDC has changed. Only the newest is kept.
+const OIDCChanged = "OIDCChanged"
 
 // OIDCProblem is why a broker cannot fetch the keys of a listener's OIDC provider.
 type OIDCProblem struct {
@@ -178,6 +181,8 @@ type OIDCProblem struct {
 	// HasKeys means that the broker still accepts tokens, with the keys that it fetched earlier.
 	HasKeys bool   `json:"hasKeys,omitempty"`
 	Message string `json:"message"`
+	// Pending means that the broker has no keys, and that its first attempt to fetch them has not ended.
+	Pending bool `json:"pending,omitempty"`
 }
 
 // Defaults are the settings that a node reads only at startup, so they can differ from its configuration file.

@@ -245,6 +245,7 @@ var replicaSetLayers = map[string][]string{
 	"pods":          {"findings", "kube", "observed", "tls", "volumes"},
 	"retention":     {"findings", "kube", "observed", "tls", "volumes"},
 	"maintenance":   {"findings"},
+	"access":        {"findings", "listeners", "maintenance", "observed"},
 	"rollout":       {"disruption", "findings", "kube", "maintenance", "observed", "pods"},
 	"migration":     {"disruption", "findings", "kube", "maintenance", "moves", "observed", "retention", "volumes"},
 	"scaledown":     {"disruption", "findings", "kube", "moves", "observed", "offsets", "retention"},

@@ -17,6 +17,7 @@ spec:
   minAvailable: 5
   selector:
     matchLabels:
+      app.kubernetes.io/managed-by: highwater-operator
       app.kubernetes.io/name: highwater
       replication.highwater.dev/replicaset: logs
       replication.highwater.dev/replicaset-uid: 0b7b7d2c-5a8e-4d3c-9a55-1f0de4f3c001

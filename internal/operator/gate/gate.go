@@ -27,7 +27,7 @@ const (
 type Node struct {
 	Pod    types.UID
 	Health Health
-	// Gated means that the node is Down only because of a readiness gate: it replicates, but clients may not reach it.
+	// Gated means that the node is Down only for clients: it replicates, but awaits a readiness gate or its OIDC keys.
 	Gated bool
 	// VolumeDeleted means that the node's data does not outlive its pod.
 	VolumeDeleted bool
@@ -121,7 +121,7 @@ func (g *Gate) remains(id ident.NodeID, stopped []ident.NodeID) bool {
 	return !slices.Contains(stopped, id) && (!managed || node.Health == Up || node.Gated && g.allGated(stopped))
 }
 
-// Gated reports whether only a readiness gate keeps a node from being up.
+// Gated reports whether a node is down only for clients.
 func (g *Gate) Gated(id ident.NodeID) bool { return g.cluster.Nodes[id].Gated }
 
 // allGated reports whether clients lose nothing if gated nodes take over from these. Otherwise a readiness gate that

@@ -1403,7 +1403,7 @@ spec:
               paused:
                 description: |-
                   paused suspends rolling updates, scale-downs, rebalancing, voter changes and the restarts that release deleted
-                  PVCs. The operator still recreates missing pods, from the current spec, and updates the status.
+                  PVCs. The operator still recreates missing pods and updates the status.
                 type: boolean
               pods:
                 description: pods customizes the pods. A change starts a rolling update.

@@ -124,6 +124,8 @@ func (r Records) Awaited(view View, id int32) string {
 		return "pod " + name + " to terminate"
 	case view.Health[id] != gate.Up && observed.UnmetGate(pod) != "":
 		return "readiness gate " + observed.UnmetGate(pod) + " of pod " + name
+	case view.Gated(ident.NodeID(id)):
+		return fmt.Sprintf("broker %d to report that it accepts OIDC tokens on port %d", id, view.awaitingKeys[id])
 	case view.Health[id] != gate.Up:
 		if cause := cmp.Or(observed.StuckOn(pod), view.StartupWork(id)); cause != "" {
 			return fmt.Sprintf("pod %s to become ready (%s)", name, cause)

@@ -21,6 +21,8 @@ type View struct {
 	Health   map[int32]gate.Health
 	nodes    map[int32]hwv1alpha1.NodeStatus
 	snapshot observed.Snapshot
+	// awaitingKeys is the result of Snapshot.AwaitingKeys.
+	awaitingKeys map[int32]int32
 }
 
 // NewView builds the gate. step is the voter change that this reconciliation has requested, which snap does not show yet.
@@ -30,7 +32,7 @@ func NewView(snap observed.Snapshot, step voters.Step) View {
 		Nodes: map[ident.NodeID]gate.Node{},
 	}
 	health, nodes := map[int32]gate.Health{}, map[int32]hwv1alpha1.NodeStatus{}
-	gated := map[int32]bool{}
+	gated, awaitingKeys := map[int32]bool{}, snap.AwaitingKeys()
 	for _, node := range observed.NodeStatuses(snap) {
 		health[node.ID], nodes[node.ID] = healthOf(snap.Pods[node.ID], node, snap.Now), node
 		if observed.IsLive(snap.Pods[node.ID]) && snap.Claims[node.ID].Recovers() {
@@ -39,6 +41,9 @@ func NewView(snap observed.Snapshot, step voters.Step) View {
 		if health[node.ID] == gate.Down && observed.UnmetGate(snap.Pods[node.ID]) != "" {
 			node.PodReady = true
 			gated[node.ID] = healthOf(snap.Pods[node.ID], node, snap.Now) == gate.Up
+		}
+		if health[node.ID] == gate.Up && awaitingKeys[node.ID] != 0 {
+			health[node.ID], gated[node.ID] = gate.Down, true
 		}
 	}
 	for id, pod := range snap.Pods {
@@ -56,7 +61,7 @@ func NewView(snap observed.Snapshot, step voters.Step) View {
 		}
 		c.ChangingVoters = changingVoters(snap, step)
 	}
-	return View{gate.New(c), health, nodes, snap}
+	return View{gate.New(c), health, nodes, snap, awaitingKeys}
 }
 
 // changingVoters returns the committed, appended and requested voters if those sets may differ.

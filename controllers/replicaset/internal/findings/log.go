@@ -26,6 +26,8 @@ type Log struct {
 	Skipped []string
 	// Progress has the candidates for the Progressing condition.
 	Progress []Progress
+	// Details are added to the message of the Progressing condition, if that is True.
+	Details []string
 	// Events announce actions that leave no trace in the status. Consecutive reconciliations write a key only once.
 	Events []report.Event
 	// Rejected has the writes that the API server rejected, including those not repeated because of their backoff.
@@ -55,6 +57,9 @@ func (l *Log) Skip(format string, args ...any) {
 func (l *Log) Report(reason, summary, format string, args ...any) {
 	l.Progress = append(l.Progress, Progress{Reason: reason, Summary: summary, Message: fmt.Sprintf(format, args...)})
 }
+
+// Explain adds to Details.
+func (l *Log) Explain(text string) { l.Details = append(l.Details, text) }
 
 // ReportPaused reports work that spec.paused delays.
 func (l *Log) ReportPaused(what string) {

@@ -48,20 +48,23 @@ const (
 )
 
 // Reconcile maintains the NetworkPolicy and the Services of external listeners and aliases, and returns the external addresses.
-func Reconcile(ctx context.Context, api *kube.API, cache *NodeCache, snap observed.Snapshot, operator *specs.OperatorPods) (Addresses, error) {
+// provided is snap with any earlier listeners that new pods still get.
+func Reconcile(ctx context.Context, api *kube.API, cache *NodeCache, snap, provided observed.Snapshot,
+	operator *specs.OperatorPods,
+) (Addresses, error) {
 	if err := reconcileNetworkPolicy(ctx, api, snap, operator); err != nil {
 		return nil, err
 	}
 	assigned := Addresses{}
-	for _, l := range specs.Listeners(snap.RS) {
+	for _, l := range specs.Listeners(provided.RS) {
 		if !specs.Served(l).External {
 			continue
 		}
 		for _, id := range append(snap.BrokerIDs(), specs.Bootstrap) {
-			if awaitsRestart(snap, endpoint{l.Port, id}) {
+			if awaitsRestart(provided, endpoint{l.Port, id}) {
 				continue
 			}
-			if err := ensureExternal(ctx, api, cache, snap, assigned, l, id); err != nil {
+			if err := ensureExternal(ctx, api, cache, provided, assigned, l, id); err != nil {
 				return nil, err
 			}
 		}

@@ -16,7 +16,7 @@ import (
 func oidcProblem(snap observed.Snapshot, l hwv1alpha1.Listener) (message string, withoutKeys bool) {
 	for _, id := range snap.BrokerIDs() {
 		for _, p := range snap.OIDC[id] {
-			if l.OIDC == nil || p.Listener != specs.KafkaListenerName(l.Port) || !observed.IsLive(snap.Pods[id]) {
+			if l.OIDC == nil || p.Pending || p.Listener != specs.KafkaListenerName(l.Port) || !observed.IsLive(snap.Pods[id]) {
 				continue
 			}
 			cause := findings.ErrorText(errors.New(p.Message))

@@ -21,6 +21,7 @@ import (
 	"github.com/highwater-io/highwater/internal/assignment/rebalance"
 	"github.com/highwater-io/highwater/internal/operator/gate"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/nodefact"
 )
 
 // Input is what a migration depends on.
@@ -206,6 +207,9 @@ func (o *operation) stillNeeded(id ident.NodeID) string {
 	}
 	if obstacle := o.View.Retire(id); obstacle != "" {
 		return fmt.Sprintf("node %d must keep its volume for now: %s", id, obstacle)
+	}
+	if slices.ContainsFunc(o.Snapshot.OIDC[int32(id)], func(p nodefact.OIDCProblem) bool { return p.HasKeys }) {
+		return fmt.Sprintf("broker %d keeps its volume, which has the keys of an OIDC provider that it cannot reach", id)
 	}
 	return ""
 }

@@ -76,11 +76,23 @@ func (o *operation) probe(ctx context.Context, node specs.Node) error {
 		_, err = o.api.Attempt(findings.Annotate, changed, func() error { return o.api.Client.Patch(ctx, changed, client.MergeFrom(c.PersistentVolumeClaim)) })
 	case observed.HasEnded(pod) || snap.Now.Sub(pod.CreationTimestamp.Time) >= probeDelay:
 		o.block(fmt.Sprintf("pod %s has not run on a volume of %s (%s): check the events of that pod and its PVC, then correct the spec or delete the pod to retry",
-			pod.Name, volume, cmp.Or(observed.StuckOn(pod), string(pod.Status.Phase))))
+			pod.Name, volume, cmp.Or(probeObstacle(pod), string(pod.Status.Phase))))
+	case probeObstacle(pod) != "":
+		o.report(fmt.Sprintf("%s (%s)", testing, probeObstacle(pod)))
 	default:
 		o.report(testing)
 	}
 	return err
+}
+
+// probeObstacle returns why the pod does not run, with the scheduler's explanation, or "" if that is not known.
+func probeObstacle(pod *corev1.Pod) string {
+	for _, c := range pod.Status.Conditions {
+		if c.Type == corev1.PodScheduled && c.Status == corev1.ConditionFalse && c.Message != "" {
+			return fmt.Sprintf("%s: %.400s", c.Reason, c.Message)
+		}
+	}
+	return observed.StuckOn(pod)
 }
 
 func (o *operation) removeProbe(ctx context.Context) error {

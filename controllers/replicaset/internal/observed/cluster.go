@@ -65,7 +65,9 @@ func (c Cluster) WithNodeEvents(nodes []specs.Node) Cluster {
 		if fact, offline := c.Book.LogDirOffline(c.State.Image, ident.NodeID(node.ID)); offline {
 			c.Offline[node.ID] = fact
 		}
-		c.OIDC[node.ID], c.Metadata[node.ID] = c.Book.OIDC(ident.NodeID(node.ID)), c.Book.Metadata(ident.NodeID(node.ID))
+		// In this order, OIDC is at least as recent as the incarnation in Metadata.
+		c.Metadata[node.ID] = c.Book.Metadata(ident.NodeID(node.ID))
+		c.OIDC[node.ID] = c.Book.OIDC(ident.NodeID(node.ID))
 	}
 	c.Running = c.Book.Defaults()
 	return c

@@ -14,13 +14,14 @@ import (
 // Schedule divides the outdated nodes into those to restart now and those that wait. A node in replacing gets its new pod
 // together with its new volume: that saves a restart, and its old volume may not be reachable from where the new pod runs.
 func Schedule(notes *findings.Log, snap observed.Snapshot, view disruption.View, window maintenance.Window, outdated, replacing []int32) (due, deferred []int32) {
-	var waiting []int32
+	var waiting, withVolume []int32
 	for _, id := range outdated {
 		switch {
 		case urgent(snap, view, id):
 			due = append(due, id)
 			continue
 		case slices.Contains(replacing, id):
+			withVolume = append(withVolume, id)
 		case window.Closed && !snap.RS.Spec.Paused:
 			waiting = append(waiting, id)
 		default:
@@ -33,6 +34,9 @@ func Schedule(notes *findings.Log, snap observed.Snapshot, view disruption.View,
 	}
 	if len(waiting) > 0 {
 		window.ReportWaiting(notes, "the restart of nodes "+findings.ListIDs(waiting))
+	}
+	if len(withVolume) > 0 {
+		notes.Explain("the restart of nodes " + findings.ListIDs(withVolume) + " waits for the replacement of their volumes")
 	}
 	return due, deferred
 }

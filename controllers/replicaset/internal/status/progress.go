@@ -15,7 +15,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/report"
 )
 
-// progressOrder ranks the reasons. The Progressing condition shows the first that applies.
+// progressOrder ranks the reasons. The Progressing condition has the first that applies, and the messages of all.
 var progressOrder = []string{
 	hwv1alpha1.ReasonInvalidSpec,
 	hwv1alpha1.ReasonResourceRejected,
@@ -59,10 +59,11 @@ func setProgressing(c *report.Conditions, in Input, nodes []hwv1alpha1.NodeStatu
 		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonSettled, "")
 		return hwv1alpha1.ReasonSettled
 	}
-	first := slices.MinFunc(all, func(a, b findings.Progress) int {
+	slices.SortStableFunc(all, func(a, b findings.Progress) int {
 		return cmp.Compare(slices.Index(progressOrder, a.Reason), slices.Index(progressOrder, b.Reason))
 	})
-	c.Set(condition, metav1.ConditionTrue, first.Reason, first.Message)
+	first := all[0]
+	c.Set(condition, metav1.ConditionTrue, first.Reason, progressMessage(all, in.Notes.Details))
 	if rollout := in.Operations.Rollout; rollout != nil {
 		switch first.Reason {
 		case hwv1alpha1.ReasonRollPaused, hwv1alpha1.ReasonRollStalled, hwv1alpha1.ReasonRollBlocked:
@@ -72,6 +73,27 @@ func setProgressing(c *report.Conditions, in Input, nodes []hwv1alpha1.NodeStatu
 		}
 	}
 	return cmp.Or(first.Summary, first.Reason)
+}
+
+// progressMessage lists everything that is in progress or waits. It shortens the longest items until all fit.
+func progressMessage(all []findings.Progress, details []string) string {
+	const separator, maxBytes, minItemBytes = ". Also: ", 1024, 64
+	var items []string
+	for _, p := range all {
+		text, _, _ := strings.Cut(p.Message, separator) // A step may repeat the stored message.
+		if !slices.ContainsFunc(items, func(item string) bool { return strings.HasSuffix(item, text) }) {
+			items = append(items, text)
+		}
+	}
+	items = append(items, details...)
+	for limit := maxBytes; len(strings.Join(items, separator)) > maxBytes && limit >= minItemBytes; limit -= 16 {
+		for i, item := range items {
+			if len(item) > limit {
+				items[i] = strings.ToValidUTF8(item[:limit-3], "") + "..."
+			}
+		}
+	}
+	return strings.Join(items, separator)
 }
 
 // childProgress describes the child objects and voters that are not as the spec requests.

@@ -98,7 +98,7 @@ func Compute(in Input) hwv1alpha1.ReplicaSetStatus {
 	}
 	conditions := report.NewConditions(hwv1alpha1.KindReplicaSet, in.RS.Generation, previous, in.Timestamp())
 	setQuorumAvailable(conditions, in, next.Nodes)
-	setReplicasAvailable(conditions, in, next.Nodes)
+	setReplicasAvailable(conditions, in, next.Nodes, next.Listeners)
 	setPartitionsInSync(conditions, in, next.Partitions)
 	next.Progress = setProgressing(conditions, in, next.Nodes)
 	setSnapshotInstalling(conditions, in, next.Nodes)
@@ -191,7 +191,7 @@ func setQuorumAvailable(c *report.Conditions, in Input, nodes []hwv1alpha1.NodeS
 	}
 }
 
-func setReplicasAvailable(c *report.Conditions, in Input, nodes []hwv1alpha1.NodeStatus) {
+func setReplicasAvailable(c *report.Conditions, in Input, nodes []hwv1alpha1.NodeStatus, served []hwv1alpha1.ListenerStatus) {
 	const condition = hwv1alpha1.ReplicaSetReplicasAvailable
 	if in.State.Image == nil {
 		if !c.Keep(condition) {
@@ -226,6 +226,7 @@ func setReplicasAvailable(c *report.Conditions, in Input, nodes []hwv1alpha1.Nod
 		}
 	}
 	offline := offlineText(nodes, true)
+	unreachable := listeners.UnreachableLeaders(in.Snapshot, served)
 	switch {
 	case offline != "":
 		if down = append(down, unregistered...); len(down) > 0 {
@@ -238,6 +239,9 @@ func setReplicasAvailable(c *report.Conditions, in Input, nodes []hwv1alpha1.Nod
 		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonNodesUnregistered, "brokers not registered yet: "+strings.Join(unregistered, ", "))
 	case len(gated) > 0:
 		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonReadinessGateUnmet, "brokers waiting for a readiness gate: "+strings.Join(gated, ", "))
+	case len(unreachable) > 0:
+		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonLeadersUnreachable,
+			"some clients cannot reach every leader: "+strings.Join(unreachable, "; "))
 	default:
 		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonAllUnfenced, fmt.Sprintf("all %d brokers are available", total))
 	}

@@ -141,7 +141,7 @@ func supersededBy(f *nodefact.Fact) func(old *nodefact.Fact) bool {
 		return func(old *nodefact.Fact) bool {
 			return old.Kind == nodefact.ReplicaCopying && old.TopicID == f.TopicID && old.Index == f.Index && old.Replica == f.Replica
 		}
-	case nodefact.CompactionChanged, nodefact.TransactionsChanged:
+	case nodefact.CompactionChanged, nodefact.TransactionsChanged, nodefact.OIDCChanged:
 		return func(old *nodefact.Fact) bool { return old.Kind == f.Kind }
 	case nodefact.LeaderSlow, nodefact.LeaderSlowOver:
 		return func(old *nodefact.Fact) bool {

@@ -1,0 +1,155 @@
+package access
+
+import (
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/listeners"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/maintenance"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/specs"
+)
+
+// Plan is the decision for one reconciliation. The zero value applies the spec now.
+type Plan struct {
+	// Window is the maintenance window that restarts must observe.
+	Window maintenance.Window
+	// listeners and authorization replace those of the spec unless they are nil. stage is that of a pod that has them.
+	listeners     []hwv1alpha1.Listener
+	authorization *authorization
+	stage         hwv1alpha1.TLSStage
+}
+
+type authorization struct {
+	mode       hwv1alpha1.AuthorizationMode
+	superUsers []string
+}
+
+func authorizationOf(pod *corev1.Pod) authorization {
+	return authorization{specs.AuthorizationOf(pod), specs.SuperUsersOf(pod)}
+}
+
+func (a authorization) equal(b authorization) bool {
+	return a.mode == b.mode && slices.Equal(a.superUsers, b.superUsers)
+}
+
+// Decide chooses the settings of new pods, and reports a change that it holds back.
+func Decide(notes *findings.Log, snap observed.Snapshot) Plan {
+	p := Plan{Window: maintenance.At(notes, snap.RS, snap.Now)}
+	var nodes, brokers []*corev1.Pod
+	restarting := false
+	for _, node := range snap.Nodes {
+		pod := snap.Pods[node.ID]
+		if !observed.IsLive(pod) {
+			continue
+		}
+		restarting = restarting || specs.RestartRequested(snap.RS, pod)
+		nodes = append(nodes, pod)
+		if node.Role.HoldsData() {
+			brokers = append(brokers, pod)
+		}
+	}
+	switch {
+	case snap.RS.Spec.Paused:
+	case !p.Window.Closed || restarting:
+		return p
+	case listeners.Split(snap) || !agree(nodes, sameAuthorization):
+		notes.Explain("the update continues outside the maintenance window until the nodes agree on listeners and authorization")
+		return Plan{}
+	}
+
+	if pod := model(notes, snap, brokers, sameListeners); pod != nil && !servesSpec(snap.RS, pod) {
+		if served, complete := specs.ListenersOf(snap.RS, pod); complete {
+			p.listeners, p.stage = served, specs.StageOf(pod)
+			p.report(notes, snap, "the restart of nodes "+findings.ListIDs(snap.BrokerIDs())+" for spec.listeners")
+		}
+	}
+	if pod := model(notes, snap, nodes, sameAuthorization); pod != nil {
+		running, wanted := authorizationOf(pod), specs.Authorization(snap.RS)
+		if !running.equal(authorization{wanted.Mode, wanted.SuperUsers}) {
+			p.authorization, p.stage = &running, specs.StageOf(pod)
+			p.report(notes, snap, "the restart of all nodes for spec.authorization")
+		}
+	}
+	return p
+}
+
+func (p Plan) report(notes *findings.Log, snap observed.Snapshot, what string) {
+	if snap.RS.Spec.Paused {
+		notes.ReportPaused(what)
+	} else {
+		p.Window.ReportWaiting(notes, what)
+	}
+}
+
+// model returns the pod whose settings new pods keep. It is nil if the pods disagree, and if none works: the spec may be
+// what repairs them.
+func model(notes *findings.Log, snap observed.Snapshot, pods []*corev1.Pod, same func(a, b *corev1.Pod) bool) *corev1.Pod {
+	if !agree(pods, same) {
+		return nil
+	}
+	for _, pod := range pods {
+		if observed.IsReady(pod) {
+			return pod
+		}
+		if observed.RecentlyReady(pod, snap.Now) {
+			notes.RecheckAfter(findings.BlockedPoll)
+			return pod
+		}
+	}
+	return nil
+}
+
+func agree(pods []*corev1.Pod, same func(a, b *corev1.Pod) bool) bool {
+	return !slices.ContainsFunc(pods, func(pod *corev1.Pod) bool { return !same(pods[0], pod) })
+}
+
+func sameAuthorization(a, b *corev1.Pod) bool { return authorizationOf(a).equal(authorizationOf(b)) }
+
+func sameListeners(a, b *corev1.Pod) bool {
+	return slices.EqualFunc(specs.ServedListeners(a), specs.ServedListeners(b), specs.ServedListener.Equal)
+}
+
+func servesSpec(rs *hwv1alpha1.ReplicaSet, pod *corev1.Pod) bool {
+	served, wanted := specs.ServedListeners(pod), specs.Listeners(rs)
+	lacks := func(l hwv1alpha1.Listener) bool { return !slices.ContainsFunc(served, specs.Served(l).Equal) }
+	return len(served) == len(wanted) && !slices.ContainsFunc(wanted, lacks)
+}
+
+// ForPods returns a copy of a pod template's ReplicaSet with the settings that are held.
+func (p Plan) ForPods(template *hwv1alpha1.ReplicaSet) *hwv1alpha1.ReplicaSet {
+	rs := *template
+	if p.listeners != nil {
+		rs.Spec.Listeners = &p.listeners
+	}
+	if a := p.authorization; a != nil {
+		rs.Spec.Authorization = nil
+		if a.mode != "" {
+			rs.Spec.Authorization = &hwv1alpha1.AuthorizationSpec{Mode: a.mode, SuperUsers: a.superUsers}
+		}
+	}
+	if p.stage != "" && rs.Spec.TLS == nil { // The held settings may need the TLS that the spec turns off.
+		rs.Status.TLS = &hwv1alpha1.TLSStatus{Stage: p.stage}
+	}
+	return &rs
+}
+
+// Provided returns snap with the listeners that need Services and certificates: those that are held, and those that the
+// spec has on other ports, so that they are ready when the restarts begin.
+func (p Plan) Provided(snap observed.Snapshot) observed.Snapshot {
+	if p.listeners == nil {
+		return snap
+	}
+	rs, all := *snap.RS, slices.Clone(p.listeners)
+	for _, l := range specs.Listeners(snap.RS) {
+		if !slices.ContainsFunc(all, func(held hwv1alpha1.Listener) bool { return held.Port == l.Port }) {
+			all = append(all, l)
+		}
+	}
+	rs.Spec.Listeners = &all
+	snap.RS = &rs
+	return snap
+}

@@ -1,0 +1,92 @@
+package access
+
+import (
+	"strings"
+	"testing"
+
+	. "github.com/onsi/gomega"
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/yaml"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/specs"
+)
+
+const (
+	closed = "updateStrategy: {maintenance: {windows: [{start: '12:00', end: '13:00'}]}}"
+	plain  = "listeners: [{name: a, port: 9092}]"
+	moved  = "listeners: [{name: a, port: 9099}]"
+	scram  = "tls: {}, listeners: [{name: a, port: 9092, tls: true, authentication: [ScramSHA512]}]"
+	acls   = scram + ", authorization: {superUsers: ['User:$a']}"
+)
+
+// changing returns a cluster with the fields in spec. Its first broker was created with first, the other nodes with rest.
+func changing(g *WithT, spec, first, rest string) observed.Snapshot {
+	snap := fixture.Healthy()
+	with := func(fields string) *hwv1alpha1.ReplicaSet {
+		rs := snap.RS.DeepCopy()
+		g.Expect(yaml.UnmarshalStrict([]byte("{"+fields+"}"), &rs.Spec)).To(Succeed())
+		return rs
+	}
+	for _, node := range snap.Nodes {
+		rs := with(rest)
+		if node.ID == 0 {
+			rs = with(first)
+		}
+		pod, err := specs.Pod(rs, node, specs.Identity{}, "image")
+		g.Expect(err).NotTo(HaveOccurred())
+		pod.Status = snap.Pods[node.ID].Status
+		snap.Pods[node.ID] = pod
+	}
+	snap.RS = with(spec)
+	return snap
+}
+
+func TestAChangeThatClientsDependOnReachesNoPodOrAll(t *testing.T) {
+	for name, c := range map[string]struct {
+		before, after string
+		harmless      bool
+	}{
+		"port":              {before: plain, after: moved},
+		"default listener":  {after: moved},
+		"type":              {before: "listeners: [{name: a, port: 9092, type: NodePort}]", after: plain},
+		"listener's TLS":    {before: "tls: {}", after: scram},
+		"mechanism":         {before: scram, after: strings.Replace(scram, "512", "256", 1)},
+		"authorization":     {before: scram, after: acls},
+		"super users":       {before: acls, after: scram + ", authorization: {}"},
+		"no more TLS":       {before: acls, after: plain},
+		"further listener":  {plain, "listeners: [{name: a, port: 9092}, {name: b, port: 9099}]", true},
+		"further mechanism": {scram, strings.Replace(scram, "512", "512, Plain", 1), true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			g := NewWithT(t)
+			for _, wait := range []string{closed, "paused: true"} {
+				snap, notes := changing(g, c.after+", "+wait, c.before, c.before), &findings.Log{}
+				evicted := snap.Pods[1]
+				delete(snap.Pods, 1)
+				node, _ := snap.Node(1)
+				g.Expect(specs.Pod(Decide(notes, snap).ForPods(snap.RS), node, specs.Identity{}, "image")).To(And(
+					HaveField("Spec", evicted.Spec), HaveField("Annotations", evicted.Annotations)))
+				g.Expect(notes.Progress).NotTo(BeEmpty())
+			}
+			begun := changing(g, c.after+", "+closed, c.after, c.before)
+			g.Expect(Decide(&findings.Log{}, begun).Window.Closed).To(Equal(c.harmless))
+		})
+	}
+}
+
+func TestNothingIsHeldFromARequestedRestartOrARepair(t *testing.T) {
+	g := NewWithT(t)
+	broken := changing(g, moved+", "+closed, plain, plain)
+	for _, id := range broken.BrokerIDs() {
+		broken.Pods[id].Status = corev1.PodStatus{}
+	}
+	for _, snap := range []observed.Snapshot{
+		broken, changing(g, moved, plain, plain), changing(g, moved+", restartedAt: '2026-01-31T12:00:00Z', "+closed, plain, plain),
+	} {
+		g.Expect(Decide(&findings.Log{}, snap).ForPods(snap.RS)).To(Equal(snap.RS))
+	}
+}
