@@ -272,7 +272,7 @@ crash-log-mutants:
 
 .PHONY: fuzz-log
 fuzz-log: # Fuzz the file decoders and log recovery; FUZZTIME=30s each.
-	hack/fuzz.sh $@ ./pkg/batch ./pkg/log ./pkg/metadata ./pkg/node/exec
+	hack/fuzz.sh $@ ./pkg/batch ./pkg/log ./pkg/log/internal/producerstate ./pkg/metadata ./pkg/node/exec
 
 .PHONY: fuzz-sasl
 fuzz-sasl: # Fuzz the request decoders, the SASL exchange and its mechanisms; FUZZTIME=30s each.

@@ -64,6 +64,6 @@ func (l *Log) Abandon() {
 	for _, s := range l.segments {
 		s.drop()
 	}
-	l.producers.releaseBudget()
+	l.producers.ReleaseBudget()
 	l.err = a.closed
 }

@@ -7,19 +7,20 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log/internal/abortindex"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
 // misattribute replaces the first index with a well-formed one that blames producer 2 for offset 0.
 func misattribute(fsys vfs.FS) error {
-	return vfs.WriteFile(fsys, firstAbortIndex, completion{2, 0, 1, 2}.appendTo(nil), true)
+	return vfs.WriteFile(fsys, firstAbortIndex, abortEntry(2, 0, 1, 2), true)
 }
 
 func TestOpenRebuildsAnAbortIndexThatCannotBeTrusted(t *testing.T) {
 	for name, spoil := range map[string]func(vfs.FS) error{
 		"cut short": func(fsys vfs.FS) error { return vfs.WriteFile(fsys, firstAbortIndex, make([]byte, 7), true) },
 		"a marker of another segment": func(fsys vfs.FS) error {
-			return vfs.WriteFile(fsys, firstAbortIndex, completion{1, 0, 9, 10}.appendTo(nil), true)
+			return vfs.WriteFile(fsys, firstAbortIndex, abortEntry(1, 0, 9, 10), true)
 		},
 		"another producer's id": misattribute,
 		"emptied":               func(fsys vfs.FS) error { return vfs.WriteFile(fsys, firstAbortIndex, nil, true) },
@@ -85,13 +86,13 @@ func TestScrubRepairsAnAbortIndexWithoutReplayingLaterSegments(t *testing.T) {
 	scrub := l.BeginScrub(1 << 20)
 	_, endErr := l.EndScrub(scrub, scrub.Run())
 	got, err := vfs.ReadFile(m, firstAbortIndex)
-	if err := errors.Join(endErr, err); err != nil || !bytes.Equal(got, completion{1, 0, 1, 2}.appendTo(nil)) || l.Damaged() || l.LastStableOffset(3) != 2 {
+	if err := errors.Join(endErr, err); err != nil || !bytes.Equal(got, abortEntry(1, 0, 1, 2)) || l.Damaged() || l.LastStableOffset(3) != 2 {
 		t.Errorf("index %x, corruption %v, last stable offset %d, %v", got, l.Damage(), l.LastStableOffset(3), err)
 	}
 }
 
 func TestLookupsAndTruncationsSpanTheBlocksOfAnAbortIndex(t *testing.T) {
-	const aborts = 3*abortBlockEntries + 7
+	const aborts = 3*abortindex.BlockEntries + 7
 	l, m := newLog(t, Config{})
 	put(t, l, inTransaction(2, 0, 0, "long", "aborted last"))
 	for i := range int32(aborts) {
@@ -103,18 +104,18 @@ func TestLookupsAndTruncationsSpanTheBlocksOfAnAbortIndex(t *testing.T) {
 	// The blocks between those of the 2 results are not read, so this goes unnoticed.
 	intact, err := vfs.ReadFile(m, firstAbortIndex)
 	spoiled := bytes.Clone(intact)
-	clear(spoiled[abortBlockBytes : 3*abortBlockBytes])
+	clear(spoiled[abortindex.BlockBytes : 3*abortindex.BlockBytes])
 	if err := errors.Join(err, vfs.WriteFile(m, firstAbortIndex, spoiled, true)); err != nil {
 		t.Fatal(err)
 	}
-	if found, _, err := l.searchAborts(0, 2, MaxAbortsPerRead); err != nil || len(found) != 2 || found[1].producerID != 2 {
+	if found, _, err := l.searchAborts(0, 2, MaxAbortsPerRead); err != nil || len(found) != 2 || found[1].ProducerID != 2 {
 		t.Errorf("found %v, %v", found, err)
 	}
 	if err := vfs.WriteFile(m, firstAbortIndex, intact, true); err != nil {
 		t.Fatal(err)
 	}
 
-	for _, kept := range []int{2*abortBlockEntries + 1, 2 * abortBlockEntries, abortBlockEntries - 1} {
+	for _, kept := range []int{2*abortindex.BlockEntries + 1, 2 * abortindex.BlockEntries, abortindex.BlockEntries - 1} {
 		if err := l.Truncate(ident.Offset(1 + 2*kept)); err != nil {
 			t.Fatal(err)
 		}
@@ -168,7 +169,12 @@ func TestCompactionStopsBeforeATransactionWhoseCommitMarkerMayBeCorrupt(t *testi
 	l, _ = mustOpen(t, m.CrashClone(nil, 100), Config{RecoveryPoint: 4})
 	mustMark(t, l, batch.Marker{ProducerID: 1})
 	mustFlush(t, l)
-	if got := l.settledBelow(5); got != 1 {
+	if got := l.compactor.settledBelow(5); got != 1 {
 		t.Errorf("compaction may pass offset %d, want 1", got)
 	}
+}
+
+func abortEntry(producerID int64, first, marker, stableAfter ident.Offset) []byte {
+	entry := abortindex.Transaction{ProducerID: producerID, First: first, Marker: marker, StableAfter: stableAfter}
+	return entry.AppendTo(nil)
 }

@@ -3,7 +3,6 @@ package log
 import (
 	"errors"
 	"io/fs"
-	"math"
 
 	"github.com/highwater-io/highwater/internal/compression"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -17,7 +16,7 @@ func (l *Log) VerifyTimestamps(from ident.Offset, cutoffMs int64, job *compressi
 		for i := v.find(from); i < v.count(); i++ {
 			s := v.at(i)
 			if err := s.verifyUntil(cutoffMs, job); err != nil {
-				return l.readError(s.segment, err)
+				return s.readError(err)
 			}
 			if s.next > v.start && s.times.verified().largest > cutoffMs {
 				break
@@ -25,26 +24,6 @@ func (l *Log) VerifyTimestamps(from ident.Offset, cutoffMs int64, job *compressi
 		}
 		return nil
 	})
-}
-
-func (s *segmentView) verifyUntil(cutoffMs int64, job *compression.Job) error {
-	_, err := s.verifyTimes(job, func(p verifiedPrefix) bool { return p.largest > cutoffMs })
-	return err
-}
-
-// newestRecord returns the largest record timestamp of a segment, or -1 if it has none. If a record is, or may be,
-// after cutoffMs, the result is only guaranteed to be after cutoffMs too.
-func (l *Log) newestRecord(s *segment, cutoffMs int64) (int64, error) {
-	v := segmentView{s, s.size, s.next}
-	if !l.cfg.VerifyTimestampsApart {
-		if err := v.verifyUntil(cutoffMs, nil); err != nil {
-			return 0, l.readError(s, err)
-		}
-	}
-	if prefix := s.times.verified(); v.covers(prefix) {
-		return prefix.largest, nil
-	}
-	return math.MaxInt64, nil
 }
 
 // isExpired reports whether all records of segment i are older than ms. As in Kafka, a segment without timestamps
@@ -75,7 +54,7 @@ func (l *Log) isExpired(i int, nowMs, ms int64) (bool, error) {
 	}
 	if !corrupt {
 		if records, err := s.hasRecords(); err != nil || !records {
-			return !records, l.readError(s, err)
+			return !records, s.readError(err)
 		}
 	}
 	if corrupt || modified < 0 {
@@ -93,7 +72,7 @@ func (l *Log) modifiedMs(s *segment) (int64, error) {
 	switch info, err := l.fsys.Stat(s.path(logSuffix)); {
 	case errors.Is(err, fs.ErrNotExist):
 	case err != nil:
-		return -1, l.readError(s, err)
+		return -1, s.readError(err)
 	case !info.ModTime().IsZero():
 		return info.ModTime().UnixMilli(), nil
 	}

@@ -9,6 +9,7 @@ import (
 
 // TestAllocationsAreBounded: what happens for every batch or every fetch allocates little, and nothing for a record.
 func TestAllocationsAreBounded(t *testing.T) {
+	skipSweepUnderRace(t)
 	allowed := func(what string, bound float64, op func()) {
 		t.Helper()
 		n := testing.AllocsPerRun(500, op)

@@ -98,18 +98,23 @@ func (l *Log) appendParsed(batches []byte, epoch ident.Epoch) (AppendInfo, error
 	if err := l.lowerEpoch(epoch); err != nil {
 		return AppendInfo{}, err
 	}
-	info, found, err := l.producers.checkAll(l.headers)
+	earlier, found, err := l.producers.CheckAll(l.headers)
 	if errors.Is(err, ErrOutOfOrderSequence) {
-		more, failed := l.recall()
+		more, failed := l.producers.Recall(l.headers, &l.replayer)
 		if failed != nil {
 			return AppendInfo{}, l.poison("read a producer's earlier batches", failed)
 		}
-		if l.forgetOutdated() || more {
-			info, found, err = l.producers.checkAll(l.headers)
+		if l.producers.ForgetOutdated(l.headers, &l.replayer) || more {
+			earlier, found, err = l.producers.CheckAll(l.headers)
 		}
 	}
 	if found || err != nil {
-		if info.LogAppendTime = -1; l.cfg.LogAppendTime {
+		var info AppendInfo
+		if found {
+			info = duplicateOf(earlier)
+		}
+		info.LogAppendTime = -1
+		if l.cfg.LogAppendTime {
 			info.LogAppendTime = info.MaxTimestamp
 		}
 		return info, err
@@ -163,7 +168,7 @@ func (l *Log) AppendAsFollower(batches []byte) (AppendInfo, error) {
 		next = min(next, first.BaseOffset)
 	}
 	for _, h := range l.headers {
-		if !l.mayFollow(h.BaseOffset, next) {
+		if !l.gaps.mayFollow(h.BaseOffset, next) {
 			return AppendInfo{}, fmt.Errorf("log %s: %w: batch at offset %d, the log ends at %d", l.dir, ErrNotContiguous, h.BaseOffset, next)
 		}
 		if h.LeaderEpoch < latest {
@@ -174,10 +179,10 @@ func (l *Log) AppendAsFollower(batches []byte) (AppendInfo, error) {
 		next, latest = h.NextOffset(), h.LeaderEpoch
 	}
 	if gaps {
-		if err := l.noteGaps(); err != nil {
+		if err := l.gaps.record(); err != nil {
 			return AppendInfo{}, err
 		}
-		l.producers.seenFrom = next
+		l.producers.MissedBelow(next)
 	}
 	if empty {
 		if err := l.prepareEmpty(first, batches); err != nil {

@@ -6,6 +6,7 @@ import (
 	"github.com/highwater-io/highwater/internal/compression"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log/internal/logfile"
 )
 
 // headerTimestamp estimates the time of a batch without reading its records. Some clients leave the maximum unset.
@@ -31,7 +32,7 @@ func (r *headerReader) withVerified(pos int64, h batch.Header, job *compression.
 		return verify(r.buf[start:][:h.Size()])
 	}
 	return job.WithBuffer(h.Size(), func(raw []byte) error {
-		if err := readFull(r.f, raw, pos); err != nil {
+		if err := logfile.ReadFull(r.f, raw, pos); err != nil {
 			return err
 		}
 		return verify(raw)

@@ -10,20 +10,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// bad is a run of a segment's bytes that is no part of the log: records were there and are not whole. Offsets from to
-// to are lost with it. It has no bytes where records are missing from between two batches or segments.
-type bad struct {
-	pos, end int64
-	from, to ident.Offset
-	err      error
-}
-
-// stray reports whether no offset is lost with the bytes.
-func (b bad) stray() bool { return b.from >= b.to }
-
-// noOffset stands for an offset that nothing tells.
-const noOffset = ident.Offset(-1)
-
 // A checker reads the batches of a segment one after the other and checks each: offsets and epochs that follow on,
 // the checksum. Where one is not as it must be it goes on at the next valid batch.
 type checker struct {

@@ -1,14 +1,11 @@
 package log
 
 import (
-	"errors"
-	"io/fs"
-	"os"
 	"path/filepath"
-	"strconv"
 	"sync"
 	"sync/atomic"
 
+	"github.com/highwater-io/highwater/pkg/log/internal/logfile"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
@@ -22,24 +19,16 @@ import (
 // Whatever the order, nothing is lost: a flush writes what is pending of the segments that it covers, a truncation
 // completes or cancels it, Close does all that is left, and a start removes what a crash has left.
 
-const (
-	// nextSegmentFile is the file that the next segment will get. It is empty until it is renamed. Apache Kafka ignores
-	// it, and a start removes it.
-	nextSegmentFile = "next-segment.tmp"
-	// unlinkStepBytes is how much of a dropped segment is given back at once: file systems free the blocks of a file
-	// while others wait for their journal.
-	unlinkStepBytes = 64 << 20
-	// writeBackBytes is how much may be appended before the kernel is told to begin writing it, so that it never has
-	// gigabytes to write when somebody waits.
-	writeBackBytes = 8 << 20
-)
+// writeBackBytes is how much may be appended before the kernel is told to begin writing it, so that it never has
+// gigabytes to write when somebody waits.
+const writeBackBytes = 8 << 20
 
 // Chores are between BeginChores and EndChores.
 type Chores struct {
 	fsys      vfs.FS
 	dir       string
 	seals     []*seal
-	doomed    []*doomed
+	deletions []*deletion
 	prepare   bool
 	writeBack *handle // of the active segment, one reference
 	from, to  int64   // what is to be written of it
@@ -50,24 +39,16 @@ type Chores struct {
 	err      error // the outcome of Run
 }
 
-// doomed are the files of a segment that was dropped, by their new names.
-type doomed struct {
-	segment *segment
-	bytes   int64
-	files   []string // the batches first
-	gone    atomic.Bool
-}
-
 // ChoresWanted says whether BeginChores has something to do.
 func (l *Log) ChoresWanted() bool {
 	if l.chores != nil || l.err != nil {
 		return false
 	}
-	return len(l.seals) > 0 || l.wantsNext() || l.writeBackDue() > 0 || l.firstUnused() != nil
+	return len(l.seals) > 0 || l.wantsNext() || l.writeBackDue() > 0 || l.deletions.firstUnused() != nil
 }
 
 // HasOldSegments reports whether the log has a sealed segment, or a dropped one that is not unlinked yet. It belongs to the owner.
-func (l *Log) HasOldSegments() bool { return len(l.segments) > 1 || len(l.doomed) > 0 }
+func (l *Log) HasOldSegments() bool { return len(l.segments) > 1 || len(l.deletions) > 0 }
 
 // BeginChores takes what there is to do; it is nil when there is nothing, or when chores are under way.
 func (l *Log) BeginChores() *Chores {
@@ -76,9 +57,9 @@ func (l *Log) BeginChores() *Chores {
 	}
 	c := &Chores{fsys: l.fsys, dir: l.dir, prepare: l.wantsNext()}
 	c.seals = append(c.seals, l.seals...)
-	for _, d := range l.doomed {
+	for _, d := range l.deletions {
 		if d.segment.unused() {
-			c.doomed = append(c.doomed, d)
+			c.deletions = append(c.deletions, d)
 		}
 	}
 	if a := l.active(); l.writeBackDue() > 0 {
@@ -120,45 +101,12 @@ func (c *Chores) run() error {
 			return err
 		}
 	}
-	for _, d := range c.doomed {
+	for _, d := range c.deletions {
 		if err := d.unlink(c.fsys, true, c.stopped.Load); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-// unlink removes the files, the large one in steps if nobody reads from it. What is missing is gone already.
-func (d *doomed) unlink(fsys vfs.FS, inSteps bool, stopped func() bool) error {
-	if inSteps && d.bytes > unlinkStepBytes {
-		if err := d.shrink(fsys, stopped); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return err
-		}
-	}
-	if stopped() {
-		return nil
-	}
-	for _, name := range d.files {
-		if err := removeIfThere(fsys, name); err != nil {
-			return err
-		}
-	}
-	d.gone.Store(true)
-	return nil
-}
-
-func (d *doomed) shrink(fsys vfs.FS, stopped func() bool) error {
-	f, err := fsys.OpenFile(d.files[0], os.O_RDWR, 0)
-	if err != nil {
-		return err
-	}
-	for size := d.bytes - unlinkStepBytes; size > 0 && !stopped(); size -= unlinkStepBytes {
-		if err := f.Truncate(size); err != nil {
-			f.Close()
-			return err
-		}
-	}
-	return f.Close()
 }
 
 // stop makes sure that no chore runs from now on.
@@ -192,7 +140,7 @@ func (l *Log) takeChores() {
 		l.dirDirty = true
 	}
 	l.collectSeals()
-	l.collectDoomed()
+	l.deletions.collect()
 }
 
 // RunChores does the chores that there are, here and now.
@@ -237,67 +185,6 @@ func (l *Log) createNext(s *segment) error {
 	return s.pin()
 }
 
-// doom renames the files of a segment that the view no longer holds, to be unlinked by a chore, once nobody reads from
-// them. The batches go first: an index alone is removed at the next start, batches without it would be batches still.
-func (l *Log) doom(s *segment) error {
-	s.drop()
-	d := &doomed{segment: s, bytes: s.size}
-	for _, suffix := range []string{logSuffix, timeIndexSuffix, indexSuffix, abortsSuffix} {
-		if suffix == abortsSuffix && !s.aborts.stored {
-			continue
-		}
-		from := s.path(suffix)
-		to := l.doomedName(from)
-		if err := renameIfThere(l.fsys, from, to); err != nil {
-			return err
-		}
-		d.files = append(d.files, to)
-	}
-	l.doomed = append(l.doomed, d)
-	return nil
-}
-
-// doomedName is Kafka's, with a number when a file of that name waits to be unlinked.
-func (l *Log) doomedName(name string) string {
-	out := name + deletedSuffix
-	for n := 1; l.isDoomed(out); n++ {
-		out = name + "." + strconv.Itoa(n) + deletedSuffix
-	}
-	return out
-}
-
-func (l *Log) isDoomed(name string) bool {
-	for _, d := range l.doomed {
-		for _, f := range d.files {
-			if f == name {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-// firstUnused returns a dropped segment that nobody reads from any more.
-func (l *Log) firstUnused() *doomed {
-	for _, d := range l.doomed {
-		if d.segment.unused() {
-			return d
-		}
-	}
-	return nil
-}
-
-func (l *Log) collectDoomed() {
-	kept := l.doomed[:0]
-	for _, d := range l.doomed {
-		if !d.gone.Load() {
-			kept = append(kept, d)
-		}
-	}
-	clear(l.doomed[len(kept):])
-	l.doomed = kept
-}
-
 // stopChores ends the chores under way, for a log that is being closed.
 func (l *Log) stopChores() {
 	if c := l.chores; c != nil {
@@ -312,15 +199,15 @@ func (l *Log) stopChores() {
 // finishChores does all that is left, for a log that is closed in order.
 func (l *Log) finishChores() error {
 	if l.prepared {
-		if err := removeIfThere(l.fsys, filepath.Join(l.dir, nextSegmentFile)); err != nil {
+		if err := logfile.RemoveIfThere(l.fsys, filepath.Join(l.dir, nextSegmentFile)); err != nil {
 			return err
 		}
 	}
-	for _, d := range l.doomed {
+	for _, d := range l.deletions {
 		if err := d.unlink(l.fsys, d.segment.unused(), func() bool { return false }); err != nil {
 			return err
 		}
 	}
-	l.collectDoomed()
+	l.deletions.collect()
 	return nil
 }

@@ -207,7 +207,7 @@ func TestALargeSegmentIsUnlinkedInSteps(t *testing.T) {
 	if err := vfs.WriteFile(mem, name, nil, false); err != nil {
 		t.Fatal(err)
 	}
-	d := &doomed{bytes: 3*unlinkStepBytes + 5, files: []string{name}}
+	d := &deletion{bytes: 3*unlinkStepBytes + 5, files: []string{name}}
 	if err := d.unlink(fsys, true, func() bool { return false }); err != nil {
 		t.Fatal(err)
 	}
@@ -351,8 +351,8 @@ func TestAFlushCompletesWhatNoChoreHasDone(t *testing.T) {
 	if rec.Repaired() || again.EndOffset() != 4 {
 		t.Fatalf("ends at %d, %v", again.EndOffset(), rec.Repairs)
 	}
-	if want := []ident.Offset{1, 2, 3}; !slices.Equal(l.producers.snapshots, want) || !slices.Equal(again.producers.snapshots, want) {
-		t.Fatalf("snapshots %v, then %v", l.producers.snapshots, again.producers.snapshots)
+	if want := []ident.Offset{1, 2, 3}; !slices.Equal(l.producers.Snapshots(), want) || !slices.Equal(again.producers.Snapshots(), want) {
+		t.Fatalf("snapshots %v, then %v", l.producers.Snapshots(), again.producers.Snapshots())
 	}
 }
 
@@ -361,7 +361,7 @@ func TestUnlinkOfALargeSegmentWhoseFileIsMissingIsDone(t *testing.T) {
 	if err := m.MkdirAll("/data/t-0", 0o755); err != nil {
 		t.Fatal(err)
 	}
-	d := &doomed{bytes: 3 * unlinkStepBytes, files: []string{"/data/t-0/00000000000000000000.log.deleted"}}
+	d := &deletion{bytes: 3 * unlinkStepBytes, files: []string{"/data/t-0/00000000000000000000.log.deleted"}}
 	if err := d.unlink(m, true, func() bool { return false }); err != nil || !d.gone.Load() {
 		t.Fatalf("gone %v, %v", d.gone.Load(), err)
 	}

@@ -2,58 +2,11 @@ package log
 
 import (
 	"errors"
-	"fmt"
 	"sync/atomic"
 
 	"github.com/highwater-io/highwater/internal/compression"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
-
-// Log compaction, Kafka's cleanup.policy=compact, keeps the last record of each key. Offsets never change, so it leaves
-// gaps. A run first maps each key of the dirty section to its last offset. It then rewrites the log from its first
-// segment, one group of segments at a time, without the records whose key occurs again later.
-//
-// The owner drives a run and holds its lock only for the calls on the Log:
-//
-//	c := l.BeginClean(...)
-//	for c.Step() reports more { l.CommitClean(c) }
-//	l.EndClean(c, err)
-//
-// Each commit replaces one group, so a run needs room for one segment and keeps its progress if it ends early. Readers
-// keep the old segments until they release them.
-//
-//	cleanstate.go         what can be compacted, and when that is due
-//	compactor.go          the part of a run that holds the lock
-//	cleanrun.go           the steps
-//	cleanfilter.go        which records stay
-//	cleantransactions.go  which transactions are aborted, and which markers stay
-//	cleanfile.go          writing a group
-//	swap.go               replacing segments, and completing that after a crash
-//	tombstones.go         the tombstones that a follower may have missed
-
-// Compaction is what Settings say of it.
-type Compaction struct {
-	// Enabled: cleanup.policy holds compact.
-	Enabled bool
-	// DeleteRetentionMs is how long a tombstone stays after the run that removed what it deletes
-	// (delete.retention.ms).
-	DeleteRetentionMs int64
-	// MinDirtyRatio is how much of the log, from 0 to 1, has to be dirty for a run to be worth it
-	// (min.cleanable.dirty.ratio).
-	MinDirtyRatio float64
-	// MinLagMs is how long every record stays (min.compaction.lag.ms, KIP-58).
-	MinLagMs int64
-	// MaxLagMs is how long a record may stay dirty, also when little is; 0 is no limit (max.compaction.lag.ms,
-	// KIP-354).
-	MaxLagMs int64
-}
-
-func (c Compaction) validate() error {
-	if c.DeleteRetentionMs < 0 || c.MinDirtyRatio < 0 || c.MinDirtyRatio > 1 || c.MinLagMs < 0 || c.MaxLagMs < 0 {
-		return fmt.Errorf("compaction settings %+v: want 0 or more, and a ratio of at most 1", c)
-	}
-	return nil
-}
 
 // ErrOffsetMapFull says that a single batch has more records than the offset map has room for.
 var ErrOffsetMapFull = errors.New("a batch has more records than the cleaner's offset map can hold")

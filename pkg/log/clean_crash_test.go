@@ -84,13 +84,13 @@ func (c *cleanCrash) verify(disk *vfs.Mem, rng *rand.Rand) error {
 	if err := model.holds(l, c.now, c.retention, 0); err != nil {
 		return fmt.Errorf("%w; %v", err, rec.Repairs)
 	}
-	got := l.producers.ends()
-	l.producers.snapshots = nil
-	if err := l.rebuildProducers(nil); err != nil {
+	got := l.Producers().ends()
+	l.forgetSnapshots()
+	if err := l.replayer.rebuild(nil); err != nil {
 		return err
 	}
-	if l.segments[0].base == 0 && !maps.Equal(got, l.producers.ends()) {
-		return fmt.Errorf("producers are %v, the batches say %v", got, l.producers.ends())
+	if l.segments[0].base == 0 && !maps.Equal(got, l.Producers().ends()) {
+		return fmt.Errorf("producers are %v, the batches say %v", got, l.Producers().ends())
 	}
 	// It goes on from there, with another compaction, and what that leaves survives a restart.
 	raw := sequence(c.t, l, model.batchForEnd(l.EndOffset(), rng.IntN, c.now))
@@ -181,6 +181,7 @@ func (c *cleanCrash) clean(between func()) bool {
 }
 
 func TestEveryCrashInACompactionLeavesTheOldOrTheNew(t *testing.T) {
+	skipSweepUnderRace(t)
 	seeds := uint64(2)
 	if testing.Short() {
 		seeds = 1

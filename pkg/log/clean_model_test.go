@@ -2,6 +2,7 @@ package log
 
 import (
 	"bytes"
+	"encoding/binary"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -117,9 +118,9 @@ func (m *cleanMachine) check(t *rapid.T) {
 // ends are the producers as far as they must survive.
 func (p *Producers) ends() map[int64]string {
 	out := map[int64]string{}
-	for id, s := range p.byID {
-		sequence, offset := s.last().lastSequence, s.last().last
-		out[id] = fmt.Sprint(s.epoch, sequence, offset)
+	for _, entry := range lastBatches(p.state().Encode()) {
+		epoch, sequence, offset := entry[8:10], entry[10:14], entry[14:22]
+		out[int64(binary.BigEndian.Uint64(entry))] = fmt.Sprintf("%x %x %x", epoch, sequence, offset)
 	}
 	return out
 }
@@ -155,7 +156,7 @@ func TestCompactionAgainstAModel(t *testing.T) {
 			"clean":      m.clean,
 			"clean 2":    m.clean,
 			"restart": func(t *rapid.T) {
-				before := m.log.producers.ends()
+				before := m.log.Producers().ends()
 				// The checkpoint may be an older one, and is none when its file is damaged.
 				m.cfg.CleanOffset = rapid.SampledFrom([]ident.Offset{0, m.log.CleanOffset() / 2, m.log.CleanOffset()}).Draw(t, "checkpoint")
 				m.cfg.RecoveryPoint = rapid.SampledFrom([]ident.Offset{0, m.log.FlushedOffset()}).Draw(t, "recovery point")
@@ -168,7 +169,7 @@ func TestCompactionAgainstAModel(t *testing.T) {
 					m.mem = m.mem.CrashClone(nil, 100)
 				}
 				m.open(t)
-				if after := m.log.producers.ends(); !maps.Equal(before, after) {
+				if after := m.log.Producers().ends(); !maps.Equal(before, after) {
 					t.Fatalf("producers were %v, are %v", before, after)
 				}
 			},

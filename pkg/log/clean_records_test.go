@@ -118,8 +118,8 @@ func TestProducerSurvivesTheLossOfItsRecords(t *testing.T) {
 		t.Fatalf("%v", got)
 	}
 	again, _ := mustOpen(t, m.CrashClone(nil, 100), Config{Settings: cleanSettings(0)})
-	again.producers.snapshots = nil // from the batches alone
-	if err := again.rebuildProducers(nil); err != nil {
+	again.forgetSnapshots() // from the batches alone
+	if err := again.replayer.rebuild(nil); err != nil {
 		t.Fatal(err)
 	}
 	dup := batch.NewBuilder(0, -1, 1000).Producer(7, 2, 0).Append([]byte("k"), nil).Append([]byte("k"), nil).Build()

@@ -150,7 +150,7 @@ func TestFollowerKnowsWhetherItMissesTombstones(t *testing.T) {
 	want := func(safeUpTo ident.Offset, why string) {
 		t.Helper()
 		if l.MissesTombstones(safeUpTo) || !l.MissesTombstones(safeUpTo+1) {
-			t.Fatalf("%s: want it to miss tombstones only above %d; marks %+v", why, safeUpTo, l.tombstones)
+			t.Fatalf("%s: want it to miss tombstones only above %d; marks %+v", why, safeUpTo, l.compactor.tombstones)
 		}
 	}
 	if l.MissesTombstones(100) {

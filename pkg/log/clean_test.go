@@ -12,6 +12,7 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log/internal/logfile"
 )
 
 func TestSmallSegmentsBecomeOne(t *testing.T) {
@@ -65,7 +66,7 @@ func TestOnlyWhatIsOldCommittedFlushedAndSealedIsCompacted(t *testing.T) {
 		if c.want > 0 {
 			mustFlush(t, l)
 		}
-		if n, err := l.cleanable(c.now, c.hw); n != c.want || err != nil {
+		if n, err := l.compactor.cleanable(c.now, c.hw); n != c.want || err != nil {
 			t.Errorf("at %d, high watermark %d: %d segments, %v; want %d", c.now, c.hw, n, err, c.want)
 		}
 	}
@@ -196,7 +197,7 @@ func TestDamageStopsACompactionAndNothingIsDropped(t *testing.T) {
 	mustRoll(t, l)
 	mustFlush(t, l)
 	before := l.Segments()
-	f, err := m.OpenFile("/data/t-0/"+fileName(before[1], logSuffix), 2, 0)
+	f, err := m.OpenFile("/data/t-0/"+logfile.Name(before[1], logSuffix), 2, 0)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,6 +9,8 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log/internal/abortindex"
+	"github.com/highwater-io/highwater/pkg/log/internal/logfile"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
@@ -20,7 +22,7 @@ type cleanedGroup struct {
 	sources []segmentView
 	extent  *segment // of what is kept, with its indexes
 	indexes *indexes
-	aborts  abortWriter
+	aborts  abortindex.Writer
 
 	// file is nil while all of a single segment stays as it is: then there is nothing to be written.
 	file     vfs.File
@@ -37,8 +39,15 @@ type cleanedGroup struct {
 
 func (c *Clean) newGroup(first, n int) *cleanedGroup {
 	sources := c.segments[first : first+n]
-	extent := &segment{fsys: c.fsys, dir: c.dir, base: sources[0].base, next: sources[0].base, maxTS: -1, interval: c.settings.IndexIntervalBytes}
-	return &cleanedGroup{clean: c, first: first, sources: sources, extent: extent, indexes: newIndexes(nil, nil), aborts: abortWriter{segment: extent, suffix: cleanedSuffix}}
+	base := sources[0].base
+	extent := &segment{
+		fsys: c.fsys, dir: c.dir, base: base, next: base, maxTS: -1,
+		interval: c.settings.IndexIntervalBytes, aborts: abortindex.New(c.fsys, c.dir, base),
+	}
+	return &cleanedGroup{
+		clean: c, first: first, sources: sources, extent: extent,
+		indexes: newIndexes(nil, nil), aborts: extent.aborts.NewWriter(cleanedSuffix),
+	}
 }
 
 func (g *cleanedGroup) path(suffix string) string { return g.extent.path(suffix) }
@@ -134,7 +143,7 @@ func (g *cleanedGroup) begin(upTo int64) error {
 	defer h.release()
 	for pos := int64(0); pos < upTo; pos = g.written {
 		g.buf = g.buf[:min(upTo-pos, cleanBytes)]
-		if err := readFull(h.file, g.buf, pos); err != nil {
+		if err := logfile.ReadFull(h.file, g.buf, pos); err != nil {
 			return err
 		}
 		if err := g.flush(); err != nil {
@@ -161,15 +170,15 @@ func (g *cleanedGroup) flush() error {
 // finish makes the files durable under their temporary names.
 func (g *cleanedGroup) finish() error {
 	if g.file == nil {
-		g.aborts.discard()
+		g.aborts.Discard()
 		return nil
 	}
 	if err := g.flush(); err != nil {
 		return err
 	}
 	g.buf = nil
-	if slices.ContainsFunc(g.sources, func(s segmentView) bool { return len(g.clean.aborts[s.segment]) > 0 }) {
-		if err := g.aborts.finish(); err != nil {
+	if slices.ContainsFunc(g.sources, func(s segmentView) bool { return !g.clean.aborts[s.segment].Empty() }) {
+		if err := g.aborts.Finish(); err != nil {
 			return err
 		}
 	}
@@ -196,10 +205,11 @@ func (g *cleanedGroup) discard() {
 	if g.file != nil {
 		_ = g.file.Close()
 	}
-	if g.aborts.discard(); !g.changed {
+	g.aborts.Discard()
+	if !g.changed {
 		return
 	}
 	for _, suffix := range segmentSuffixes {
-		_ = removeIfThere(g.clean.fsys, g.path(suffix+cleanedSuffix))
+		_ = logfile.RemoveIfThere(g.clean.fsys, g.path(suffix+cleanedSuffix))
 	}
 }

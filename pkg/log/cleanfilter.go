@@ -8,13 +8,14 @@ import (
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/epoch"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log/internal/producerstate"
 )
 
 // cleanFilter decides which records a compaction run keeps. It does no I/O. Besides the last record of each key, it keeps:
 //   - a tombstone, for DeleteRetentionMs after the run that removed the values that it deletes. Its batch records the end
 //     of that time, the delete horizon (KIP-534). Only a run that finds it below the clean offset removes it, because
 //     those values are then durably gone.
-//   - the offsets, without records, of each known producer's last batches: see producerRetention;
+//   - the offsets, without records, of each known producer's last batches: see producerstate.Retention;
 //   - the offsets of the first batch of each leader epoch. A follower learns an epoch's start from the batches. If it took
 //     a later batch for the first, uncommitted records of the previous epoch on another replica would not look divergent.
 //   - the offsets of each segment's last batch, so that a lost end is detected and a follower reaches the log end.
@@ -33,7 +34,7 @@ type cleanFilter struct {
 	holdFrom, removedBelow ident.Offset
 
 	epochStarts  map[ident.Offset]bool
-	producers    producerRetention
+	producers    producerstate.Retention
 	transactions cleanTransactions
 }
 
@@ -45,12 +46,12 @@ type keyOffset struct {
 // errMapFull ends the mapping of keys.
 var errMapFull = errors.New("the offset map is full")
 
-func newCleanFilter(nowMs int64, settings Compaction, options CleanOptions, stats *CleanStats, epochs []epoch.Entry, producers *Producers) cleanFilter {
+func newCleanFilter(nowMs int64, settings Compaction, options CleanOptions, stats *CleanStats, epochs []epoch.Entry, producers *producerstate.State) cleanFilter {
 	options.Map.reset()
 	f := cleanFilter{
 		nowMs: nowMs, horizonMs: nowMs + min(settings.DeleteRetentionMs, math.MaxInt64-nowMs),
 		stats: stats, keys: options.Map, rewriter: batch.Rewriter{Job: options.Job}, holdFrom: maxOffset,
-		epochStarts: map[ident.Offset]bool{}, producers: producers.retention(stats.From),
+		epochStarts: map[ident.Offset]bool{}, producers: producers.Retention(stats.From),
 	}
 	for _, e := range epochs {
 		f.epochStarts[e.Start] = true
@@ -63,7 +64,7 @@ func (f *cleanFilter) note(raw []byte, h batch.Header) error {
 	if h.LastOffset() < f.stats.From || h.BaseOffset >= f.stats.To || h.IsControl() {
 		return nil
 	}
-	isAborted := f.transactions.aborted.contains(h)
+	isAborted := f.transactions.aborted.Contains(h)
 	f.transactions.met = f.transactions.met || h.IsTransactional()
 	if !isAborted && !f.keys.fits(int(h.NumRecords)) {
 		f.stats.To, f.stats.MapFull = h.BaseOffset, true
@@ -72,7 +73,7 @@ func (f *cleanFilter) note(raw []byte, h batch.Header) error {
 		}
 		return errMapFull
 	}
-	f.producers.note(h)
+	f.producers.Note(h)
 	if isAborted {
 		return nil
 	}
@@ -104,9 +105,9 @@ func (f *cleanFilter) apply(raw []byte, h batch.Header, lastOfSegment bool) ([]b
 	case h.IsControl():
 		return f.applyMarker(raw, h, keepOffset)
 	case h.IsTransactional():
-		return f.applyTransactional(raw, h, keepOffset || f.producers.retains(h))
+		return f.applyTransactional(raw, h, keepOffset || f.producers.Retains(h))
 	}
-	return f.applyRecords(raw, h, keepOffset || f.producers.retains(h))
+	return f.applyRecords(raw, h, keepOffset || f.producers.Retains(h))
 }
 
 func (f *cleanFilter) applyRecords(raw []byte, h batch.Header, keepOffsets bool) ([]byte, error) {

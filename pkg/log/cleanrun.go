@@ -10,13 +10,13 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log/internal/abortindex"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
 // Clean is a compaction run between BeginClean and EndClean. Its methods may run concurrently with the log's owner, but
 // not with each other or with CommitClean.
 type Clean struct {
-	log      *Log // only for readError
 	fsys     vfs.FS
 	dir      string
 	settings Settings
@@ -35,7 +35,7 @@ type Clean struct {
 	segments []segmentView
 	next     int
 	// aborts describes the abort indexes of the segments.
-	aborts map[*segment]abortBlocks
+	aborts map[*segment]abortindex.View
 	// staged groups await CommitClean, in offset order.
 	staged  []*cleanedGroup
 	unpaced int // bytes not yet passed to Pace
@@ -138,7 +138,7 @@ func (c *Clean) each(s segmentView, f func(raw []byte, h batch.Header, pos int64
 			err = fmt.Errorf("%w: offsets %d to %d are out of order", batch.ErrCorrupt, h.BaseOffset, h.LastOffset())
 		}
 		if err != nil {
-			return c.log.readError(s.segment, fmt.Errorf("compaction at position %d: %w", pos, err))
+			return s.readError(fmt.Errorf("compaction at position %d: %w", pos, err))
 		}
 		c.Stats.BytesRead += int64(len(raw))
 		if err := c.pace(len(raw), false); err != nil {
@@ -183,7 +183,7 @@ func (c *Clean) groupSize() (int, error) {
 	for n, s := range rest {
 		x, err := s.index(s.size)
 		if err != nil {
-			return 0, c.log.readError(s.segment, err)
+			return 0, s.readError(err)
 		}
 		bytes += s.size
 		indexBytes += int64(max(len(*x.offsets.Load())*offsetEntryBytes, len(*x.times.Load())*timeEntryBytes))
@@ -222,12 +222,12 @@ func (c *Clean) rewrite(g *cleanedGroup) error {
 }
 
 func (c *Clean) rewriteSegment(g *cleanedGroup, s segmentView, lastOfGroup bool) error {
-	aborts := &abortReader{segment: s.segment, blocks: c.aborts[s.segment]}
-	defer aborts.close()
+	aborts := c.aborts[s.segment].Reader()
+	defer aborts.Close()
 	return c.each(s, func(raw []byte, h batch.Header, pos int64, last bool) error {
 		kept, err := c.filter.apply(raw, h, last && lastOfGroup)
 		if err == nil && kept != nil && h.IsControl() {
-			err = g.copyAbort(aborts, h.BaseOffset)
+			err = g.copyAbort(s.segment, aborts, h.BaseOffset)
 		}
 		g.settled = g.settled || h.IsTransactional()
 		if err != nil {

@@ -2,7 +2,7 @@ package log
 
 import "github.com/highwater-io/highwater/pkg/ident"
 
-// CleanState says how dirty a log is.
+// CleanState reports how dirty a log is.
 type CleanState struct {
 	// CleanBytes were compacted before, DirtyBytes could be now.
 	CleanBytes, DirtyBytes int64
@@ -24,56 +24,21 @@ func (s CleanState) Ratio() float64 {
 	return float64(s.DirtyBytes) / float64(s.CleanBytes+s.DirtyBytes)
 }
 
-// RollForCompaction seals the active segment if its first batch is committed and older than MaxLagMs. It does not wait
-// for the whole segment to be committed: under steady writes, a follower's high watermark never reaches its log end.
-// upTo is the high watermark, and nowMs is in ms since 1970. It belongs to the owner.
-func (l *Log) RollForCompaction(nowMs int64, upTo ident.Offset) error {
-	if l.err != nil || !l.cfg.Compaction.Enabled {
-		return l.err
-	}
-	late, err := l.pastMaxLag(l.active(), nowMs, upTo)
-	if err != nil {
-		return l.poison("age of the segment", err)
-	}
-	if !late {
-		return nil
-	}
-	return l.Roll()
-}
-
-// pastMaxLag reports whether a segment's first batch is committed and older than MaxLagMs. A batch without a timestamp
-// ages from the time when its segment was opened.
-func (l *Log) pastMaxLag(s *segment, nowMs int64, upTo ident.Offset) (bool, error) {
-	maxLag := l.cfg.Compaction.MaxLagMs
-	if maxLag == 0 || s.size == 0 || s.base >= upTo {
-		return false, nil
-	}
-	first, err := l.firstTimestamp(s)
-	if err != nil {
-		return false, l.readError(s, err)
-	}
-	if first < 0 && l.cfg.WallMillis != nil {
-		first = s.openedMs
-	}
-	return first >= 0 && nowMs-first > maxLag, nil
-}
-
-// CleanState says how dirty the log is below upTo, the high watermark. It belongs to the owner. nowMs is in ms since
-// 1970.
-func (l *Log) CleanState(nowMs int64, upTo ident.Offset) (CleanState, error) {
+// state reports how dirty the log is below upTo, the high watermark.
+func (k *compactor) state(nowMs int64, upTo ident.Offset, pastMaxLag func(*segment) (bool, error)) (CleanState, error) {
 	var state CleanState
-	if l.err != nil {
-		return state, l.err
+	if k.err != nil {
+		return state, k.err
 	}
-	n, err := l.cleanable(nowMs, upTo)
+	n, err := k.cleanable(nowMs, upTo)
 	if err != nil {
 		return state, err
 	}
-	for i, s := range l.segments[:len(l.segments)-1] {
-		dirty := s.next > l.dirtyFrom()
+	for i, s := range k.segments[:len(k.segments)-1] {
+		dirty := s.next > k.firstDirty()
 		switch {
 		case i >= n:
-			state.Corrupt = state.Corrupt || dirty && len(l.segments[n].damage()) > 0
+			state.Corrupt = state.Corrupt || dirty && len(k.segments[n].damage()) > 0
 		case dirty:
 			state.DirtyBytes += s.size
 		default:
@@ -82,32 +47,33 @@ func (l *Log) CleanState(nowMs int64, upTo ident.Offset) (CleanState, error) {
 		if !dirty || state.Late {
 			continue
 		}
-		if state.Late, err = l.pastMaxLag(s, nowMs, upTo); err != nil {
+		if state.Late, err = pastMaxLag(s); err != nil {
 			return state, err
 		}
 		if state.Late {
-			state.DueBelow, state.Overdue = s.next, i < n
+			state.DueBelow = s.next
+			state.Overdue = i < n
 		}
 	}
-	if !state.Late && state.Ratio() > l.cfg.Compaction.MinDirtyRatio {
-		state.DueBelow = l.segments[n-1].next
+	if !state.Late && state.Ratio() > k.cfg.Compaction.MinDirtyRatio {
+		state.DueBelow = k.segments[n-1].next
 	}
 	return state, nil
 }
 
-func (l *Log) dirtyFrom() ident.Offset { return max(l.compactor.dirtyFrom(), l.start) }
+func (k *compactor) firstDirty() ident.Offset { return max(k.dirtyFrom(), k.start) }
 
 // cleanable returns how many of the oldest segments may be compacted: those that are sealed, intact, stable, flushed
-// and older than MinLagMs. They must be flushed because a rewrite is durable immediately: if a crash then took the record
-// that replaced an older one, both would be lost.
-func (l *Log) cleanable(nowMs int64, upTo ident.Offset) (int, error) {
-	minLag, upTo := l.cfg.Compaction.MinLagMs, l.settledBelow(upTo)
-	for i, s := range l.segments[:len(l.segments)-1] {
-		if s.next > min(upTo, l.FlushedOffset()) || len(s.damage()) > 0 {
+// and older than MinLagMs. They must be flushed because a rewrite is durable immediately: if a crash then took the
+// record that replaced an older one, both would be lost.
+func (k *compactor) cleanable(nowMs int64, upTo ident.Offset) (int, error) {
+	minLag, upTo := k.cfg.Compaction.MinLagMs, k.settledBelow(upTo)
+	for i, s := range k.segments[:len(k.segments)-1] {
+		if s.next > min(upTo, ident.Offset(k.flushed.Load())) || len(s.damage()) > 0 {
 			return i, nil
 		}
-		if minLag > 0 && s.next > l.dirtyFrom() {
-			largest, err := l.newestRecord(s, nowMs-minLag)
+		if minLag > 0 && s.next > k.firstDirty() {
+			largest, err := k.newestRecord(s, nowMs-minLag)
 			if err != nil {
 				return 0, err
 			}
@@ -116,5 +82,18 @@ func (l *Log) cleanable(nowMs int64, upTo ident.Offset) (int, error) {
 			}
 		}
 	}
-	return len(l.segments) - 1, nil
+	return len(k.segments) - 1, nil
+}
+
+// settledBelow returns the offset below which compaction may act on the outcomes of transactions: their markers are
+// flushed and below the high watermark, and no corruption lies before them.
+func (k *compactor) settledBelow(highWatermark ident.Offset) ident.Offset {
+	below := k.producers.SettledBelow(k.start, highWatermark)
+	if damage := k.damage(); len(damage) > 0 {
+		// A transaction whose commit marker is corrupt seems to be part of the producer's next one, which may be aborted.
+		for _, s := range k.segments {
+			below = min(below, s.aborts.LowestFirst(damage[0].From))
+		}
+	}
+	return below
 }

@@ -22,9 +22,9 @@ const SegmentCheckpointFile = "segment-checkpoint"
 // minDescribedBytes is the size below which a log of one segment gets no file. Checking it costs less than the syncs.
 const minDescribedBytes = 1 << 20
 
-func (l *Log) describeSegments() []byte {
-	b := fmt.Appendf(nil, "0\n%d\n", len(l.segments))
-	for _, s := range l.segments[:len(l.segments)-1] {
+func (st *store) describeSegments() []byte {
+	b := fmt.Appendf(nil, "0\n%d\n", len(st.segments))
+	for _, s := range st.segments[:len(st.segments)-1] {
 		b = fmt.Appendf(b, "%d %d\n", s.base, s.size)
 	}
 	return b
@@ -35,8 +35,8 @@ func describeEpochs(table *epoch.Table) []byte {
 }
 
 // readSegments returns the content of the file, or nil if there is none.
-func (l *Log) readSegments() ([]byte, error) {
-	data, err := vfs.ReadFile(l.fsys, filepath.Join(l.dir, SegmentCheckpointFile))
+func (st *store) readSegments() ([]byte, error) {
+	data, err := vfs.ReadFile(st.fsys, filepath.Join(st.dir, SegmentCheckpointFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -44,32 +44,11 @@ func (l *Log) readSegments() ([]byte, error) {
 }
 
 // writeSegments durably describes the log for the next start.
-func (l *Log) writeSegments() error {
-	old, err := l.readSegments()
-	now := append(l.describeSegments(), describeEpochs(l.epochs)...)
-	if err != nil || bytes.Equal(old, now) || old == nil && len(l.segments) == 1 && l.Size() < minDescribedBytes {
+func (st *store) writeSegments() error {
+	old, err := st.readSegments()
+	now := append(st.describeSegments(), describeEpochs(st.epochs)...)
+	if err != nil || bytes.Equal(old, now) || old == nil && len(st.segments) == 1 && st.view.Load().size() < minDescribedBytes {
 		return err
 	}
-	return vfs.WriteFileAtomic(l.fsys, filepath.Join(l.dir, SegmentCheckpointFile), now)
-}
-
-// sinceClose is what has happened to a log's files since its clean shutdown.
-type sinceClose uint8
-
-const (
-	changeUnknown sinceClose = iota
-	nothingChanged
-	epochsChanged // the sealed segments are unchanged
-)
-
-// compareWithClose compares the sealed segments and the leader epochs, which may be nil, with the file.
-func (l *Log) compareWithClose(table *epoch.Table) (sinceClose, error) {
-	data, err := l.readSegments()
-	switch epochs, sameSegments := bytes.CutPrefix(data, l.describeSegments()); {
-	case !sameSegments || table == nil || !bytes.HasPrefix(epochs, []byte("epochs ")):
-		return changeUnknown, err
-	case bytes.Equal(epochs, describeEpochs(table)):
-		return nothingChanged, nil
-	}
-	return epochsChanged, nil
+	return vfs.WriteFileAtomic(st.fsys, filepath.Join(st.dir, SegmentCheckpointFile), now)
 }

@@ -5,18 +5,29 @@ import (
 	"slices"
 
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log/internal/abortindex"
+	"github.com/highwater-io/highwater/pkg/log/internal/producerstate"
 )
 
-// compactor is the compaction state of a log. It belongs to the owner.
+// compactor owns the clean offset, the run in progress, the tombstone marks and their file. It reads the producer
+// state, and replaces sealed segments in the store. The owner's lock guards it; only the methods of Clean work outside
+// the lock. The caller must report each truncation, with beforeTruncation if the history may change, and with truncated
+// or emptied.
 type compactor struct {
+	*store
+	producers *producerstate.State
+
 	// clean is the first dirty offset. No stored record below it, deleted ones included, has a key that occurs again
 	// below it. That is what makes a tombstone below it safe to remove. It advances with each committed group.
 	clean ident.Offset
-	// repeat is how far below clean the dirty section starts, after a run has found unsettled transactions there. clean itself
-	// must not fall, because it is checkpointed, and recovery accepts the gaps between Kafka's segments only below it.
+	// repeat is how far below clean the dirty section starts, after a run has found unsettled transactions there. clean
+	// itself must not fall, because it is checkpointed, and recovery accepts the gaps between Kafka's segments only
+	// below it.
 	repeat ident.Offset
 	// run is set between BeginClean and EndClean.
 	run *Clean
+	// tombstones change only after their file has.
+	tombstones tombstoneMarks
 }
 
 // truncated records that the log now ends at end. A run survives a truncation above its segments, which is the usual
@@ -26,7 +37,8 @@ func (k *compactor) truncated(end ident.Offset) {
 	if k.run == nil {
 		return
 	}
-	if k.run.truncatedTo = min(k.run.truncatedTo, end); end <= k.run.end {
+	k.run.truncatedTo = min(k.run.truncatedTo, end)
+	if end <= k.run.end {
 		k.run.overtaken.Store(true)
 	}
 }
@@ -34,7 +46,8 @@ func (k *compactor) truncated(end ident.Offset) {
 func (k *compactor) dirtyFrom() ident.Offset { return k.clean - k.repeat }
 
 func (k *compactor) restart(dirtyFrom, clean ident.Offset) {
-	k.clean, k.repeat = clean, clean-dirtyFrom
+	k.clean = clean
+	k.repeat = clean - dirtyFrom
 }
 
 // advance records that the log is compacted below an offset.
@@ -46,42 +59,59 @@ func (k *compactor) emptied(start ident.Offset) {
 	k.restart(start, start)
 }
 
-// CleanOffset is the offset below which the log is compacted: the first dirty one, for cleaner-offset-checkpoint.
-func (l *Log) CleanOffset() ident.Offset { return l.compactor.clean }
-
-// BeginClean prepares a compaction of what lies below upTo, the high watermark, and below the last stable offset. It returns
-// nil if nothing is dirty, whatever the ratio, or if a run is in progress. nowMs is in ms since 1970.
-func (l *Log) BeginClean(nowMs int64, upTo ident.Offset, options CleanOptions) (*Clean, error) {
-	if l.err != nil || l.compactor.run != nil || !l.cfg.Compaction.Enabled {
-		return nil, l.err
+// overtake keeps a run in progress from committing anything more.
+func (k *compactor) overtake() {
+	if k.run != nil {
+		k.run.overtaken.Store(true)
 	}
-	n, err := l.cleanable(nowMs, upTo)
-	if err != nil || n == 0 || l.segments[n-1].next <= l.dirtyFrom() {
+}
+
+// compactedBelow returns the offset below which compaction may have settled transactions and removed their markers. The
+// clean offset can lag after a crash. That is safe for choosing a snapshot: the cleaner removes the snapshots of a
+// range before it settles it, and removedBelow is durable before a marker goes.
+func (k *compactor) compactedBelow() ident.Offset { return max(k.tombstones.removedBelow, k.clean) }
+
+// abortSearch returns the aborted transactions that overlap a range, which it shortens to limit markers.
+type abortSearch func(from, below ident.Offset, limit int) ([]abortindex.Transaction, ident.Offset, error)
+
+// begin starts a run, or returns nil if there is nothing to do.
+func (k *compactor) begin(
+	nowMs int64, upTo ident.Offset, options CleanOptions, abortedBetween abortSearch,
+) (*Clean, error) {
+	if k.err != nil || k.run != nil || !k.cfg.Compaction.Enabled {
+		return nil, k.err
+	}
+	n, err := k.cleanable(nowMs, upTo)
+	if err != nil || n == 0 || k.segments[n-1].next <= k.firstDirty() {
 		return nil, err
 	}
 	// Deleted records are mapped too, because a crash can restore a log start that was not checkpointed.
-	from := max(l.compactor.dirtyFrom(), l.segments[0].base)
-	transactions, to, err := l.transactionsToClean(from, l.segments[n-1].next, upTo)
+	from := max(k.dirtyFrom(), k.segments[0].base)
+	aborted, to, err := abortedBetween(from, k.segments[n-1].next, maxAbortsPerRun)
 	if err != nil {
 		return nil, err
 	}
 	c := &Clean{
-		log: l, fsys: l.fsys, dir: l.dir, settings: l.cfg.Settings, options: options, aborts: map[*segment]abortBlocks{},
-		Stats: CleanStats{From: from, To: to}, truncatedTo: maxOffset,
+		fsys: k.fsys, dir: k.dir, settings: k.cfg.Settings, options: options,
+		aborts: map[*segment]abortindex.View{}, Stats: CleanStats{From: from, To: to}, truncatedTo: maxOffset,
 	}
-	for _, s := range l.segments[:l.indexHolding(to-1)+1] {
-		c.segments, c.end = append(c.segments, segmentView{s, s.size, s.next}), s.next
-		c.aborts[s] = slices.Clone(s.aborts.blocks)
+	for _, s := range k.segments[:k.indexHolding(to-1)+1] {
+		c.segments = append(c.segments, segmentView{s, s.size, s.next})
+		c.end = s.next
+		c.aborts[s] = s.aborts.View()
 	}
-	c.filter = newCleanFilter(nowMs, l.cfg.Compaction, options, &c.Stats, l.epochs.Entries(), l.producers)
-	c.filter.transactions = transactions
-	l.compactor.run = c
+	c.filter = newCleanFilter(nowMs, k.cfg.Compaction, options, &c.Stats, k.epochs.Entries(), k.producers)
+	c.filter.transactions = cleanTransactions{
+		aborted:       abortindex.NewSet(aborted),
+		reliedOn:      min(upTo, ident.Offset(k.flushed.Load())),
+		keepProducers: !k.cfg.CoordinatorLog,
+	}
+	k.run = c
 	return c, nil
 }
 
-// CommitClean swaps in the groups that Step has written. It discards a group that retention has shortened in the
-// meantime, and the next step rewrites the remainder. An error poisons the log.
-func (l *Log) CommitClean(c *Clean) error {
+// commit decides which staged groups are still valid, and calls install for those that differ from their sources.
+func (k *compactor) commit(c *Clean, install func(*Clean, *cleanedGroup) error) error {
 	staged := c.staged
 	c.staged = nil
 	for i, g := range staged {
@@ -92,7 +122,7 @@ func (l *Log) CommitClean(c *Clean) error {
 			c.overtaken.Store(true)
 		}
 		switch {
-		case l.err != nil || c.overtaken.Load() || g.last().gone.Load():
+		case k.err != nil || c.overtaken.Load() || g.last().gone.Load():
 			g.discard()
 		case g.sources[0].gone.Load():
 			// Later groups wait for this one, or the clean offset would pass records that were not compacted.
@@ -102,69 +132,56 @@ func (l *Log) CommitClean(c *Clean) error {
 			c.next = g.first
 			return nil
 		default:
-			if err := l.commitGroup(c, g); err != nil {
-				return l.poison("exchange compacted segments", err)
+			if g.changed {
+				if err := install(c, g); err != nil {
+					return k.poison("exchange compacted segments", err)
+				}
 			}
+			k.committed(c, g)
 		}
 	}
-	return l.err
+	return k.err
 }
 
-func (l *Log) commitGroup(c *Clean, g *cleanedGroup) error {
-	if g.changed {
-		if err := l.noteGaps(); err != nil {
-			return err
-		}
-		if err := l.setTombstoneMarks(l.tombstones.removed(g.tombstonesBelow, l.basisAt(c.basis()))); err != nil {
-			return err
-		}
-		// A transaction that is open in one of these would continue with batches that are no longer transactional, which Kafka
-		// rejects, and its marker may go.
-		if g.settled {
-			if err := l.secureSnapshot(g.last().next); err != nil {
-				return err
-			}
-			if err := l.removeSnapshotsBelow(g.last().next); err != nil {
-				return err
-			}
-		}
-		if err := l.swap(g); err != nil {
-			return err
-		}
-	}
-	l.compactor.advance(min(g.last().next, c.Stats.To))
+// committed records the progress of a group.
+func (k *compactor) committed(c *Clean, g *cleanedGroup) {
+	k.advance(min(g.last().next, c.Stats.To))
 	c.Stats.SegmentsBefore += len(g.sources)
 	c.Stats.SegmentsAfter++
 	c.Stats.BytesBefore += g.sourceBytes()
 	c.Stats.BytesAfter += g.extent.size
-	return nil
 }
 
-// EndClean ends a run with the error of its last step, and commits what is staged if there is none. done reports that
-// the run reached Stats.To; otherwise the log keeps the groups that were committed earlier. An error is the step's own,
-// which leaves the log usable, or else has poisoned it.
-func (l *Log) EndClean(c *Clean, runErr error) (done bool, err error) {
-	l.compactor.run = nil
+// end detaches a run. The caller continues with failed, or with commit and completed.
+func (k *compactor) end(c *Clean) {
+	k.run = nil
 	c.options.Map.reset()
-	if runErr != nil {
-		for _, g := range c.staged {
-			g.discard()
-		}
-		if l.err != nil || c.overtaken.Load() {
-			return false, l.err // an error in segments that were truncated or closed means nothing
-		}
-		if unsettled, ok := errors.AsType[unsettledError](runErr); ok {
-			l.compactor.restart(min(l.compactor.dirtyFrom(), unsettled.offset), l.compactor.clean)
-			return false, nil
-		}
-		if broken, ok := errors.AsType[*abortIndexError](runErr); ok && isBrokenIndex(runErr) {
-			return false, l.repairAborts(broken.segment)
-		}
-		return false, l.readError(l.active(), runErr)
+}
+
+// failed discards what a run has staged. It returns the abort index that the caller must rebuild, or the error to
+// report.
+func (k *compactor) failed(c *Clean, runErr error) (broken *abortindex.Index, err error) {
+	for _, g := range c.staged {
+		g.discard()
 	}
-	if err := l.CommitClean(c); err != nil || c.overtaken.Load() || c.next < len(c.segments) {
-		return false, err
+	if k.err != nil || c.overtaken.Load() {
+		return nil, k.err // an error in segments that were truncated or closed means nothing
 	}
-	l.compactor.advance(c.Stats.To)
-	return true, nil
+	if unsettled, ok := errors.AsType[unsettledError](runErr); ok {
+		k.restart(min(k.dirtyFrom(), unsettled.offset), k.clean)
+		return nil, nil
+	}
+	if broken := abortindex.Broken(runErr); broken != nil {
+		return broken, nil
+	}
+	return nil, k.active().readError(runErr)
+}
+
+// completed reports whether a run has committed all its groups, and then advances to the end of its dirty section.
+func (k *compactor) completed(c *Clean) bool {
+	if c.overtaken.Load() || c.next < len(c.segments) {
+		return false
+	}
+	k.advance(c.Stats.To)
+	return true
 }

@@ -1,24 +1,10 @@
 package log
 
 import (
-	"errors"
 	"fmt"
 
+	"github.com/highwater-io/highwater/internal/membudget"
 	"github.com/highwater-io/highwater/pkg/ident"
-)
-
-var (
-	// ErrOffsetOutOfRange says that an offset is below the log start or beyond its end. Kafka:
-	// OFFSET_OUT_OF_RANGE (1).
-	ErrOffsetOutOfRange = errors.New("offset out of range")
-	// ErrCorrupt says that records which must be there and whole are not. Kafka: KAFKA_STORAGE_ERROR (56).
-	ErrCorrupt = errors.New("log is corrupt")
-	// ErrNotContiguous says that the batches of a follower don't continue its log; nothing was appended.
-	ErrNotContiguous = errors.New("batches do not continue the log")
-	// ErrTooLarge says that an append does not fit in one segment. Kafka: RECORD_LIST_TOO_LARGE (18).
-	ErrTooLarge = errors.New("append exceeds the maximum segment size")
-	// ErrClosed says that the log was closed.
-	ErrClosed = errors.New("log is closed")
 )
 
 // Config of one log. The zero value of every field is usable.
@@ -113,4 +99,15 @@ func (r Recovery) Repaired() bool { return len(r.Repairs) > 0 }
 
 func (r *Recovery) note(format string, args ...any) {
 	r.Repairs = append(r.Repairs, fmt.Sprintf(format, args...))
+}
+
+// ProducerBudget bounds the producer state of all logs that share its Quota. All fields are required. The functions
+// are called by the log's owner and must not block.
+type ProducerBudget struct {
+	Quota *membudget.Quota
+	// Exceeded requests a call of Producers.Evict on the logs with the most producers. Until then the Quota is
+	// overdrawn. Beyond an overdraft of 1/8, as during recovery, a log that grows evicts its own producers.
+	Exceeded func()
+	// Evicted reports how many producers were evicted.
+	Evicted func(producers int)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log/internal/logfile"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
@@ -97,8 +98,9 @@ func wantLost(t *testing.T, what string, l *Log, from, to ident.Offset) {
 }
 
 func TestEveryFlippedBitOfASealedSegmentCostsItsBatchOnly(t *testing.T) {
+	skipSweepUnderRace(t)
 	whole, segments := filled(t)
-	name := fileName(segments[1], logSuffix)
+	name := logfile.Name(segments[1], logSuffix)
 	var size int64
 	patch(t, whole, name, func(_ vfs.File, s int64) error { size = s; return nil })
 	l, _ := mustOpen(t, whole, small)
@@ -169,7 +171,7 @@ func TestZeroedBlocksAndForeignBytesAreFoundByTheScrub(t *testing.T) {
 	} {
 		m, segments := filled(t)
 		l, _ := mustOpen(t, m, flushedSmall())
-		patch(t, m, fileName(segments[1], logSuffix), func(f vfs.File, size int64) error {
+		patch(t, m, logfile.Name(segments[1], logSuffix), func(f vfs.File, size int64) error {
 			b := make([]byte, size/2)
 			change(b)
 			_, err := f.WriteAt(b, size/4)
@@ -193,17 +195,17 @@ func TestMissingAndShortFilesAreFoundAtTheStart(t *testing.T) {
 	for _, clean := range []bool{false, true} {
 		for name, damage := range map[string]func(m *vfs.Mem, segments []ident.Offset) (from, to ident.Offset){
 			"missing": func(m *vfs.Mem, s []ident.Offset) (ident.Offset, ident.Offset) {
-				if err := m.Remove("/data/t-0/" + fileName(s[1], logSuffix)); err != nil {
+				if err := m.Remove("/data/t-0/" + logfile.Name(s[1], logSuffix)); err != nil {
 					t.Fatal(err)
 				}
 				return s[1], s[2]
 			},
 			"short": func(m *vfs.Mem, s []ident.Offset) (ident.Offset, ident.Offset) {
-				patch(t, m, fileName(s[1], logSuffix), func(f vfs.File, size int64) error { return f.Truncate(size - 1) })
+				patch(t, m, logfile.Name(s[1], logSuffix), func(f vfs.File, size int64) error { return f.Truncate(size - 1) })
 				return s[2] - 2, s[2]
 			},
 			"empty": func(m *vfs.Mem, s []ident.Offset) (ident.Offset, ident.Offset) {
-				patch(t, m, fileName(s[1], logSuffix), func(f vfs.File, _ int64) error { return f.Truncate(0) })
+				patch(t, m, logfile.Name(s[1], logSuffix), func(f vfs.File, _ int64) error { return f.Truncate(0) })
 				return s[1], s[2]
 			},
 		} {
@@ -230,7 +232,7 @@ func TestLastFileThatIsGoneAfterACleanShutdownIsMissed(t *testing.T) {
 	m, segments := filled(t)
 	l, _ := mustOpen(t, m, flushedSmall())
 	mustClose(t, l)
-	if err := m.Remove("/data/t-0/" + fileName(segments[len(segments)-1], logSuffix)); err != nil {
+	if err := m.Remove("/data/t-0/" + logfile.Name(segments[len(segments)-1], logSuffix)); err != nil {
 		t.Fatal(err)
 	}
 	cfg := flushedSmall()
@@ -244,7 +246,7 @@ func TestLastFileThatIsGoneAfterACleanShutdownIsMissed(t *testing.T) {
 
 func TestDamagedEndIsNotWrittenOver(t *testing.T) {
 	m, segments := filled(t)
-	patch(t, m, fileName(segments[len(segments)-1], logSuffix), flipAt(-1))
+	patch(t, m, logfile.Name(segments[len(segments)-1], logSuffix), flipAt(-1))
 	for _, point := range []ident.Offset{0, 40} {
 		cfg := small
 		cfg.RecoveryPoint = point
@@ -266,7 +268,7 @@ func TestDamagedEndIsNotWrittenOver(t *testing.T) {
 
 func TestTimestampBehindDamageIsNotGuessed(t *testing.T) {
 	m, segments := filled(t)
-	patch(t, m, fileName(segments[1], logSuffix), flipAt(70)) // the first batch of the segment
+	patch(t, m, logfile.Name(segments[1], logSuffix), flipAt(70)) // the first batch of the segment
 	l, _ := mustOpen(t, m, flushedSmall())
 	scrubAll(t, l)
 	d := l.Damage()[0]
@@ -282,7 +284,7 @@ func TestTimestampBehindDamageIsNotGuessed(t *testing.T) {
 
 func TestCleanStateShowsThatCorruptionBlocksCompaction(t *testing.T) {
 	m, segments := filled(t)
-	patch(t, m, fileName(segments[0], logSuffix), flipAt(400))
+	patch(t, m, logfile.Name(segments[0], logSuffix), flipAt(400))
 	l, _ := mustOpen(t, m, flushedSmall())
 	for _, want := range []bool{false, true} {
 		if state, err := l.CleanState(0, l.EndOffset()); err != nil || state.Corrupt != want {
@@ -300,7 +302,7 @@ func TestDamageGoesWithTheRecords(t *testing.T) {
 		"full truncation": func(l *Log) error { return l.TruncateFully(7) },
 	} {
 		m, segments := filled(t)
-		patch(t, m, fileName(segments[1], logSuffix), flipAt(400))
+		patch(t, m, logfile.Name(segments[1], logSuffix), flipAt(400))
 		l, _ := mustOpen(t, m, flushedSmall())
 		scrubAll(t, l)
 		if !l.Damaged() {
@@ -344,7 +346,7 @@ func TestScrubBesideTruncationFindsNothing(t *testing.T) {
 
 func TestDamageCheckpointThatCannotBeReadHasAllChecked(t *testing.T) {
 	m, segments := filled(t)
-	patch(t, m, fileName(segments[1], logSuffix), flipAt(100))
+	patch(t, m, logfile.Name(segments[1], logSuffix), flipAt(100))
 	if err := vfs.WriteFileAtomic(m, "/data/t-0/"+DamageCheckpointFile, []byte("0\n1\nrotten\n")); err != nil {
 		t.Fatal(err)
 	}
@@ -360,7 +362,7 @@ func TestDamageBeforeATornTailIsKept(t *testing.T) {
 		mustAppend(t, l, 0, 2, 400)
 	}
 	mustFlush(t, l)
-	name := fileName(0, logSuffix)
+	name := logfile.Name(0, logSuffix)
 	patch(t, m, name, flipAt(1200)) // in the second batch, below the recovery point
 	patch(t, m, name, func(f vfs.File, size int64) error { return f.Truncate(size - 1) })
 	for _, what := range []string{"first start", "second start"} {
@@ -378,7 +380,7 @@ func TestFileThatLostItsEndMeanwhileIsCorruption(t *testing.T) {
 	}
 	mustFlush(t, l)
 	segments := l.Segments()
-	patch(t, m, fileName(segments[1], logSuffix), func(f vfs.File, size int64) error { return f.Truncate(size / 2) })
+	patch(t, m, logfile.Name(segments[1], logSuffix), func(f vfs.File, size int64) error { return f.Truncate(size / 2) })
 	_, err := l.Read(segments[2]-1, 300, 40, true)
 	if !errors.Is(err, ErrCorrupt) || errors.Is(err, ErrOffsetOutOfRange) {
 		t.Fatal(err)
@@ -407,7 +409,7 @@ func TestFileThatIsGoneMeanwhileHoldsNothingUp(t *testing.T) {
 	mustFlush(t, l)
 	segments := l.Segments()
 	l.cfg.Files.forget(l.segments[0])
-	if err := m.Remove("/data/t-0/" + fileName(0, logSuffix)); err != nil {
+	if err := m.Remove("/data/t-0/" + logfile.Name(0, logSuffix)); err != nil {
 		t.Fatal(err)
 	}
 	if !scrubAll(t, l) {
@@ -445,7 +447,7 @@ func TestASuspectWhoseFileIsGoneIsCheckedOnce(t *testing.T) {
 	}
 	mustFlush(t, l)
 	l.cfg.Files.forget(l.segments[0])
-	if err := m.Remove("/data/t-0/" + fileName(0, logSuffix)); err != nil {
+	if err := m.Remove("/data/t-0/" + logfile.Name(0, logSuffix)); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := l.Read(0, 100, 40, true); !l.Suspect(err) {
@@ -464,7 +466,7 @@ func TestTruncationBehindAFileThatLostItsEndCutsThatOff(t *testing.T) {
 	}
 	mustFlush(t, l)
 	segments := l.Segments()
-	patch(t, m, fileName(segments[1], logSuffix), func(f vfs.File, size int64) error { return f.Truncate(size - 20) })
+	patch(t, m, logfile.Name(segments[1], logSuffix), func(f vfs.File, size int64) error { return f.Truncate(size - 20) })
 	scrubAll(t, l)
 	wantLost(t, "short", l, segments[2]-2, segments[2])
 	mustTruncate(t, l, segments[2])

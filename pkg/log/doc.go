@@ -11,6 +11,27 @@
 // A record is durable once Flush has returned a higher offset. After a failed write or sync, the state of the disk is
 // unknown, so every later write returns that first error.
 //
+// # Parts
+//
+// Each part may use only those above it, and none refers to [Log]. A part's fields are assigned only by that part,
+// except for those of segment and store, which all later parts share. test/imports enforces both rules, and lists the
+// files of each part.
+//
+//	Part                    Owns                                       May touch
+//	internal/abortindex     a segment's N.txnindex and its checksums   nothing else
+//	internal/producerstate  producers, open transactions, N.snapshot   batches, through its History interface
+//	segment                 N.log, its indexes and corrupt ranges      its abort index, and Files
+//	store                   segment list, offsets, epochs, view        segments
+//	compactor               clean offset, run, tombstone-checkpoint    replaces segments; reads producer state
+//	gapRules                the file "gaps"                            reads segments and the clean offset
+//	replayer                no state                                   rebuilds producer state and abort indexes
+//	corruption              scrub, quarantine, damage-checkpoint       marks ranges in segments; uses gapRules
+//	recovery                what it learns during Open                 all of the above, until Open returns
+//	Log                     flushes, journal, seals, chores            all of the above
+//
+// Log orders the operations that span parts: append, roll, flush, truncation, retention and quarantine. Where a part
+// needs such an operation, it returns a request or takes a function for the duration of one call.
+//
 // # Recovery
 //
 // Kafka's checkpoint files have no checksum, so recovery verifies them against the segments. It relies on 2 rules:

@@ -28,8 +28,8 @@ func (laterEpochsWrongError) Unwrap() error { return errEpochsWrong }
 // or hide a divergence. Kafka's format has no checksum, and a batch's checksum does not cover its epoch, so a
 // contradiction alone does not tell which of the two is wrong.
 type epochCheck struct {
-	log   *Log
-	table *epoch.Table
+	corruption *corruption
+	table      *epoch.Table
 	// segments are those that recovery does not scan. run searches them; the scan reports the others' contradictions itself.
 	segments []*segment
 	// flushed is the offset up to which the table is complete. A crash may have lost its later entries.
@@ -50,7 +50,7 @@ type foundBatch struct {
 // run returns errEpochsWrong if the batches prove the table wrong. A batch that contradicts it without proving that is
 // recorded as corrupt. The log's own table must still be empty.
 func (c epochCheck) run() (err error) {
-	c.start = c.log.start
+	c.start = c.corruption.start
 	if entries := c.table.Entries(); len(entries) > 0 && entries[0].Start < c.start {
 		// weighStart would believe the table, and make the records from there on readable again.
 		if c.start = entries[0].Start; c.changed {
@@ -59,7 +59,7 @@ func (c epochCheck) run() (err error) {
 	}
 	// Every round that finds a contradiction records more corruption, which the next one skips.
 	for again := true; again && err == nil; {
-		err = c.log.examineAnd(func() error {
+		err = c.corruption.examineAnd(func() error {
 			b, err := c.firstContradiction()
 			if again = b != nil && err == nil; !again {
 				return err
@@ -73,18 +73,18 @@ func (c epochCheck) run() (err error) {
 // resolve returns errEpochsWrong if one flipped bit in b cannot explain the contradiction. Otherwise it records corruption.
 func (c epochCheck) resolve(b *foundBatch) error {
 	// The batch's checksum or the offsets around it may show the flipped bit.
-	if found, err := c.log.examine(b.segment); err != nil || found {
+	if found, err := c.corruption.examine(b.segment); err != nil || found {
 		return err
 	}
 	previous, err := c.lastBelow(b.BaseOffset)
 	if err != nil {
 		return err
 	}
-	if c.changed || c.contradicts(previous) || c.disprovedAt(b.segment, b.pos, b.segment.size) || b.NextOffset() <= c.log.start {
+	if c.changed || c.contradicts(previous) || c.disprovedAt(b.segment, b.pos, b.segment.size) || b.NextOffset() <= c.corruption.start {
 		return c.wrongAt(b.BaseOffset)
 	}
 	// Between gaps, a batch with a flipped base offset looks intact and may span the start of an epoch.
-	if c.splits(b) && !c.log.mayHaveGaps() {
+	if c.splits(b) && !c.corruption.gaps.possible() {
 		return c.wrongAt(b.BaseOffset)
 	}
 	cause := fmt.Errorf("%w: leader epoch %d contradicts %s", batch.ErrCorrupt, b.LeaderEpoch, EpochCheckpointFile)
@@ -96,7 +96,7 @@ func (c epochCheck) resolve(b *foundBatch) error {
 // first entry explains that, and believing the entry would bring back deleted records. The batch's epoch cannot rule this
 // out, because deleted batches may have any epoch.
 func (c epochCheck) wrongAt(o ident.Offset) error {
-	if c.changed || o < c.log.cfg.StartOffset {
+	if c.changed || o < c.corruption.cfg.StartOffset {
 		return errEpochsWrong
 	}
 	return laterEpochsWrongError{c.table}
@@ -105,7 +105,7 @@ func (c epochCheck) wrongAt(o ident.Offset) error {
 // firstContradiction checks the first and the last batch of each epoch. Epochs only rise, so the batches in between need
 // not be read.
 func (c epochCheck) firstContradiction() (*foundBatch, error) {
-	boundaries := []ident.Offset{c.log.start, c.segments[len(c.segments)-1].next}
+	boundaries := []ident.Offset{c.corruption.start, c.segments[len(c.segments)-1].next}
 	for _, e := range c.table.Entries() {
 		boundaries = append(boundaries, e.Start)
 	}
@@ -129,7 +129,7 @@ func (c epochCheck) disprovedAt(s *segment, pos, size int64) bool {
 	var next batch.Header
 	if after := pos + int64(h.Size()); after < size {
 		next, err = s.headerAt(after, size)
-	} else if behind := c.log.headersBehind(s, 1); len(behind) > 0 {
+	} else if behind := c.corruption.headersBehind(s, 1); len(behind) > 0 {
 		next = behind[0]
 	}
 	if err != nil || next.BaseOffset < h.NextOffset() {
@@ -171,7 +171,7 @@ func (c epochCheck) firstFrom(o ident.Offset) (b *foundBatch, err error) {
 			return err
 		})
 		if b != nil || err != nil {
-			return b, c.log.readError(s, err)
+			return b, s.readError(err)
 		}
 	}
 	return nil, nil
@@ -185,11 +185,11 @@ func (c epochCheck) lastBelow(o ident.Offset) (*foundBatch, error) {
 		}
 		pos, _, err := s.locate(s.size, min(o, s.next))
 		if err != nil {
-			return nil, c.log.readError(s, err)
+			return nil, s.readError(err)
 		}
 		switch end, err := s.endBefore(s.size, pos); {
 		case err != nil:
-			return nil, c.log.readError(s, err)
+			return nil, s.readError(err)
 		case end > s.base:
 			return c.firstFrom(end - 1)
 		}

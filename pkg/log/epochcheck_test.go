@@ -9,6 +9,7 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log/internal/logfile"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
@@ -62,7 +63,7 @@ func TestWrongLeaderEpochsAreFoundAcrossGaps(t *testing.T) {
 	} {
 		dir := map[string]string{EpochCheckpointFile: "0\n2\n" + c.wrong + "\n"}
 		for base, batches := range c.segments {
-			dir[fileName(base, logSuffix)] = string(slices.Concat(batches...))
+			dir[logfile.Name(base, logSuffix)] = string(slices.Concat(batches...))
 		}
 		l, _ := mustOpen(t, logDirWith(t, dir), Config{StartOffset: c.start, RecoveryPoint: 11, CleanOffset: 11, CleanShutdown: true})
 		if got := string(encodeEpochs(l.Epochs())); l.Damaged() != (c.right == "") || !l.Damaged() && got != "0\n2\n"+c.right+"\n" {
@@ -77,7 +78,7 @@ func TestWrongLeaderEpochIsFoundWhereverSegmentsAndFlushesEnd(t *testing.T) {
 		for rolls := range 1 << (len(batches) - 1) {
 			dir, base := map[string]string{EpochCheckpointFile: "0\n2\n3 0\n9 2\n"}, ident.Offset(0)
 			for i, b := range batches {
-				if dir[fileName(base, logSuffix)] += string(b); rolls&(1<<i) != 0 {
+				if dir[logfile.Name(base, logSuffix)] += string(b); rolls&(1<<i) != 0 {
 					base = ident.Offset(2*i + 2)
 				}
 			}
@@ -99,22 +100,22 @@ func TestOnlyTheBatchInDisputeIsCorrupt(t *testing.T) {
 		corrupt, to, end ident.Offset
 	}{
 		"before the last batch, which is not flushed": {files{
-			fileName(0, logSuffix): string(slices.Concat(fetched(0, 3, 2), fetched(2, 5, 2), fetched(4, 7, 2))), EpochCheckpointFile: "0\n2\n3 0\n4 2\n",
+			logfile.Name(0, logSuffix): string(slices.Concat(fetched(0, 3, 2), fetched(2, 5, 2), fetched(4, 7, 2))), EpochCheckpointFile: "0\n2\n3 0\n4 2\n",
 		}, Config{RecoveryPoint: 4}, 2, 4, 6},
 		"after a gap between segments": {files{
-			fileName(0, logSuffix): string(slices.Concat(fetched(0, 2, 2), fetched(2, 6, 2))), EpochCheckpointFile: "0\n1\n2 0\n", GapsFile: "",
-			fileName(4, logSuffix): string(slices.Concat(fetched(8, 3, 2), fetched(10, 7, 2))),
+			logfile.Name(0, logSuffix): string(slices.Concat(fetched(0, 2, 2), fetched(2, 6, 2))), EpochCheckpointFile: "0\n1\n2 0\n", GapsFile: "",
+			logfile.Name(4, logSuffix): string(slices.Concat(fetched(8, 3, 2), fetched(10, 7, 2))),
 		}, Config{RecoveryPoint: 2}, 4, 10, 12},
 		"before a gap between segments": {files{
-			fileName(0, logSuffix): string(slices.Concat(fetched(0, 2, 2), fetched(2, 66, 2))), EpochCheckpointFile: "0\n1\n2 0\n", GapsFile: "",
-			fileName(4, logSuffix): string(slices.Concat(fetched(8, 2, 2), fetched(10, 2, 2), fetched(12, 3, 2))),
+			logfile.Name(0, logSuffix): string(slices.Concat(fetched(0, 2, 2), fetched(2, 66, 2))), EpochCheckpointFile: "0\n1\n2 0\n", GapsFile: "",
+			logfile.Name(4, logSuffix): string(slices.Concat(fetched(8, 2, 2), fetched(10, 2, 2), fetched(12, 3, 2))),
 		}, Config{RecoveryPoint: 2}, 2, 4, 14},
 		"around the log start": {files{
-			fileName(0, logSuffix): string(slices.Concat(fetched(0, 0, 2), fetched(2, 2, 2))), EpochCheckpointFile: "0\n1\n2 1\n",
+			logfile.Name(0, logSuffix): string(slices.Concat(fetched(0, 0, 2), fetched(2, 2, 2))), EpochCheckpointFile: "0\n1\n2 1\n",
 		}, Config{StartOffset: 1, RecoveryPoint: 4}, 1, 2, 4},
 		"before superseded batches": {files{
-			fileName(0, logSuffix): string(slices.Concat(fetched(0, 4, 5), fetched(5, 2, 1))), EpochCheckpointFile: "0\n2\n3 5\n7 6\n",
-			fileName(6, logSuffix): string(fetched(6, 7, 3)), fileName(6, supersededSuffix): string(fetched(6, 3, 4)),
+			logfile.Name(0, logSuffix): string(slices.Concat(fetched(0, 4, 5), fetched(5, 2, 1))), EpochCheckpointFile: "0\n2\n3 5\n7 6\n",
+			logfile.Name(6, logSuffix): string(fetched(6, 7, 3)), logfile.Name(6, supersededSuffix): string(fetched(6, 3, 4)),
 		}, Config{StartOffset: 5, RecoveryPoint: 9}, 5, 6, 9},
 	} {
 		l, _ := mustOpen(t, logDirWith(t, c.dir), c.cfg)
@@ -128,7 +129,7 @@ func TestOnlyTheBatchInDisputeIsCorrupt(t *testing.T) {
 func TestRebuildingLeaderEpochsTruncatesNoCompactedSegment(t *testing.T) {
 	swap := slices.Concat(fetched(0, 3, 2), fetched(2, 3, 2), fetched(4, 3, 2), make([]byte, 2*sectorBytes), fetched(8, 3, 2))
 	l, _ := mustOpen(t, logDirWith(t, map[string]string{
-		fileName(0, logSuffix+swapSuffix): string(swap), fileName(10, logSuffix): string(fetched(10, 3, 2)), EpochCheckpointFile: "0\n1\n9 0\n",
+		logfile.Name(0, logSuffix+swapSuffix): string(swap), logfile.Name(10, logSuffix): string(fetched(10, 3, 2)), EpochCheckpointFile: "0\n1\n9 0\n",
 	}), Config{RecoveryPoint: 4})
 	if d := l.Damage(); l.EndOffset() != 12 || l.LatestEpoch() != 3 || len(d) != 1 || d[0].From != 6 || d[0].To != 8 {
 		t.Errorf("log end %d, epochs %v, corrupt %v", l.EndOffset(), l.Epochs(), d)
@@ -136,6 +137,7 @@ func TestRebuildingLeaderEpochsTruncatesNoCompactedSegment(t *testing.T) {
 }
 
 func TestFlippedBitInABatchDoesNotChangeTheLeaderEpochs(t *testing.T) {
+	skipSweepUnderRace(t)
 	whole, _ := filled(t)
 	intact, _ := mustOpen(t, whole, flushedSmall())
 	for _, o := range []ident.Offset{8, 10} { // the last batch of epoch 0, and the first of epoch 1
@@ -146,7 +148,7 @@ func TestFlippedBitInABatchDoesNotChangeTheLeaderEpochs(t *testing.T) {
 		}
 		for bit := range batch.HeaderSize * 8 {
 			m := whole.CrashClone(nil, 100)
-			patch(t, m, fileName(s.base, logSuffix), flipBitAt(pos+int64(bit/8), bit%8))
+			patch(t, m, logfile.Name(s.base, logSuffix), flipBitAt(pos+int64(bit/8), bit%8))
 			l, _ := mustOpen(t, m, flushedSmall())
 			if scrubAll(t, l); !slices.Equal(l.Epochs(), intact.Epochs()) || !l.Damaged() {
 				t.Errorf("offset %d, bit %d: epochs %v, want %v; corrupt %v", o, bit, l.Epochs(), intact.Epochs(), l.Damage())
@@ -158,7 +160,7 @@ func TestFlippedBitInABatchDoesNotChangeTheLeaderEpochs(t *testing.T) {
 func TestEpochThatOnlyACorruptBatchHasDoesNotBlockTheNextLeaderEpoch(t *testing.T) {
 	for _, clean := range []bool{false, true} {
 		m := logDirWith(t, map[string]string{
-			fileName(0, logSuffix): string(slices.Concat(fetched(0, 3, 2), fetched(2, 5, 2))), EpochCheckpointFile: "0\n2\n3 0\n9 2\n",
+			logfile.Name(0, logSuffix): string(slices.Concat(fetched(0, 3, 2), fetched(2, 5, 2))), EpochCheckpointFile: "0\n2\n3 0\n9 2\n",
 		})
 		l, _ := mustOpen(t, m, Config{RecoveryPoint: 4, CleanShutdown: clean})
 		if err := l.AssignEpoch(2); err == nil {
@@ -175,8 +177,8 @@ func TestEpochThatOnlyACorruptBatchHasDoesNotBlockTheNextLeaderEpoch(t *testing.
 
 func TestRebuiltLeaderEpochsIgnoreAFlippedBatch(t *testing.T) {
 	m := logDirWith(t, map[string]string{
-		fileName(0, logSuffix): string(slices.Concat(fetched(0, 2, 1), fetched(1, 5, 1), fetched(2, 1, 1), fetched(3, 5, 1), fetched(4, 6, 1))),
-		fileName(5, logSuffix): string(fetched(5, 6, 1)),
+		logfile.Name(0, logSuffix): string(slices.Concat(fetched(0, 2, 1), fetched(1, 5, 1), fetched(2, 1, 1), fetched(3, 5, 1), fetched(4, 6, 1))),
+		logfile.Name(5, logSuffix): string(fetched(5, 6, 1)),
 	})
 	l, _ := mustOpen(t, m, Config{RecoveryPoint: 6})
 	if got, d := string(encodeEpochs(l.Epochs())), l.Damage(); got != "0\n3\n2 0\n5 1\n6 4\n" || len(d) != 1 || d[0].To-d[0].From != 1 {
@@ -188,7 +190,7 @@ func TestRebuiltLeaderEpochsIgnoreAFlippedBatch(t *testing.T) {
 func TestOutdatedSegmentCheckpointRebuildsNothing(t *testing.T) {
 	for _, old := range []string{"0\n1\n0 1234\n", "0\n1\nepochs 1\n"} {
 		m := logDirWith(t, map[string]string{
-			fileName(0, logSuffix): string(slices.Concat(fetched(0, 1, 2), fetched(6, 2, 2))), EpochCheckpointFile: "0\n2\n1 0\n2 4\n",
+			logfile.Name(0, logSuffix): string(slices.Concat(fetched(0, 1, 2), fetched(6, 2, 2))), EpochCheckpointFile: "0\n2\n1 0\n2 4\n",
 			SegmentCheckpointFile: old,
 		})
 		l, _ := mustOpen(t, m, Config{RecoveryPoint: 8, CleanOffset: 8, CleanShutdown: true})
@@ -202,11 +204,11 @@ func TestReadErrorDisprovesNoLeaderEpochs(t *testing.T) {
 	for _, epochs := range []string{"0\n0\n", "0\n1\n1 2\n"} {
 		for failing, reads := 1, 0; reads >= failing-1; failing++ { // until no read fails
 			mem := logDirWith(t, map[string]string{
-				fileName(0, logSuffix): string(slices.Concat(fetched(0, 0, 2), fetched(2, 1, 3))), EpochCheckpointFile: epochs,
+				logfile.Name(0, logSuffix): string(slices.Concat(fetched(0, 0, 2), fetched(2, 1, 3))), EpochCheckpointFile: epochs,
 			})
 			reads = 0
 			_, rec, _ := Open(vfs.Inject(mem, func(op, path string) error {
-				if op == vfs.OpRead && path == "/data/t-0/"+fileName(0, logSuffix) {
+				if op == vfs.OpRead && path == "/data/t-0/"+logfile.Name(0, logSuffix) {
 					if reads++; reads == failing {
 						return syscall.EIO
 					}
@@ -223,7 +225,7 @@ func TestReadErrorDisprovesNoLeaderEpochs(t *testing.T) {
 // Release 0.2.0 could leave deleted batches of a higher epoch than the first entry's.
 func TestFirstLeaderEpochThatStartsTooEarlyRestoresNoDeletedRecords(t *testing.T) {
 	deleted, kept := string(slices.Concat(fetched(0, 2, 2), fetched(2, 2, 3))), string(slices.Concat(fetched(5, 0, 1), fetched(6, 0, 1)))
-	first, second := fileName(0, logSuffix), fileName(5, logSuffix)
+	first, second := logfile.Name(0, logSuffix), logfile.Name(5, logSuffix)
 	for name, c := range map[string]struct {
 		start ident.Offset
 		clean bool

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/log/internal/logfile"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
@@ -19,7 +20,7 @@ func TestTruncationRemovesNothingIntactAfterAFlippedBit(t *testing.T) {
 	for bit := range batch.HeaderSize * 8 {
 		m := whole.CrashClone(nil, 100)
 		l, _ := mustOpen(t, m, flushedSmall())
-		patch(t, m, fileName(segments[1], logSuffix), flipBitAt(int64(bit/8), bit%8))
+		patch(t, m, logfile.Name(segments[1], logSuffix), flipBitAt(int64(bit/8), bit%8))
 		to := segments[1] + 4 // an intact batch lies in between
 		if err := l.Truncate(to); err != nil || l.EndOffset() != to {
 			t.Errorf("bit %d: ends at %d after a truncation to %d: %v", bit, l.EndOffset(), to, err)
@@ -34,7 +35,7 @@ func TestMetadataLogStopsInsteadOfTruncatingTooFar(t *testing.T) {
 	for bit := range batch.HeaderSize * 8 {
 		m := whole.CrashClone(nil, 100)
 		l, _ := mustOpen(t, m, cfg)
-		patch(t, m, fileName(segments[1], logSuffix), flipBitAt(int64(bit/8), bit%8))
+		patch(t, m, logfile.Name(segments[1], logSuffix), flipBitAt(int64(bit/8), bit%8))
 		to := segments[1] + 2
 		if err := l.Truncate(to); l.EndOffset() < to || err != nil && !errors.Is(err, ErrCorrupt) {
 			t.Errorf("bit %d: ends at %d after a truncation to %d: %v", bit, l.EndOffset(), to, err)
@@ -50,7 +51,7 @@ func TestRetentionKeepsARecentRecordAfterAFlippedBit(t *testing.T) {
 		recent := l.Size()
 		put(t, l, batch.NewBuilder(0, -1, now).Append(nil, []byte("recent")))
 		mustFlush(t, l)
-		patch(t, m, fileName(0, logSuffix), flipBitAt(recent+int64(bit/8), bit%8))
+		patch(t, m, logfile.Name(0, logSuffix), flipBitAt(recent+int64(bit/8), bit%8))
 		for range 2 { // before and after the corruption is known
 			deleted, _, err := l.DeleteOldSegments(now+1000, Limits{Ms: 60_000, Bytes: -1}, 2)
 			if deleted > 0 || err != nil && !l.Suspect(err) {
@@ -70,7 +71,7 @@ func TestCompactionStopsAtAFlippedBaseOffset(t *testing.T) {
 		put(t, l, batch.NewBuilder(0, -1, 1000).Append([]byte("key"), []byte("latest")))
 		mustRoll(t, l)
 		mustFlush(t, l)
-		patch(t, m, fileName(0, logSuffix), flipBitAt(latest+int64(bit/8), bit%8))
+		patch(t, m, logfile.Name(0, logSuffix), flipBitAt(latest+int64(bit/8), bit%8))
 		c, err := l.BeginClean(2000, l.EndOffset(), CleanOptions{Map: NewOffsetMap(0)})
 		if err != nil || c == nil {
 			t.Fatalf("bit %d: nothing to compact: %v", bit, err)
@@ -84,7 +85,7 @@ func TestCompactionStopsAtAFlippedBaseOffset(t *testing.T) {
 func TestTruncationBetweenTwoScrubsRestartsTheSegment(t *testing.T) {
 	m, segments := filled(t)
 	l, _ := mustOpen(t, m, flushedSmall())
-	patch(t, m, fileName(segments[0], logSuffix), flipAt(100))
+	patch(t, m, logfile.Name(segments[0], logSuffix), flipAt(100))
 	s := l.BeginScrub(1) // finds the corrupt batch, but records it only at the end of the segment
 	if _, err := l.EndScrub(s, s.Run()); err != nil || l.Damaged() {
 		t.Fatalf("after the first batch: %v, %v", l.Damage(), err)
@@ -104,7 +105,7 @@ func TestAppendsDuringAScrubAreNotCorrupt(t *testing.T) {
 		mustAppend(t, l, 1, 2, 50)
 		mustAppend(t, l, 1, 2, 50)
 		if corrupt {
-			patch(t, m, fileName(0, logSuffix), flipAt(-1))
+			patch(t, m, logfile.Name(0, logSuffix), flipAt(-1))
 		}
 		l.SuspectOffset(0)
 		s := l.BeginScrub(1 << 20)
@@ -126,7 +127,7 @@ func TestCorruptLastSegmentExpiresByItsModificationTime(t *testing.T) {
 	}
 	defer mustClose(t, l)
 	mustAppend(t, l, 1, 2, 50)
-	name, modified := filepath.Join(dir, fileName(0, logSuffix)), time.UnixMilli(1_700_000_000_000)
+	name, modified := filepath.Join(dir, logfile.Name(0, logSuffix)), time.UnixMilli(1_700_000_000_000)
 	if err := errors.Join(os.WriteFile(name, make([]byte, l.Size()), 0o644), os.Chtimes(name, modified, modified)); err != nil {
 		t.Fatal(err)
 	}
@@ -142,7 +143,7 @@ func TestCorruptLastSegmentExpiresByItsModificationTime(t *testing.T) {
 func TestSuspectSegmentDoesNotEndTheScrubEarly(t *testing.T) {
 	m, segments := filled(t)
 	l, _ := mustOpen(t, m, flushedSmall())
-	patch(t, m, fileName(segments[0], logSuffix), flipAt(100))
+	patch(t, m, logfile.Name(segments[0], logSuffix), flipAt(100))
 	l.SuspectOffset(l.EndOffset() - 1)
 	if !scrubAll(t, l) {
 		t.Fatal("the pass skipped the segments before the suspect one")

@@ -72,7 +72,7 @@ func (l *Log) BeginFlush() (*PendingFlush, error) {
 	l.flushes++
 	f := &PendingFlush{fsys: l.fsys, dir: l.dir, upTo: l.active().next, truncations: l.truncations, syncDir: l.dirDirty,
 		indexes: indexes, number: l.flushes, syncs: &l.syncs, bytes: l.unflushedBytes, start: l.start}
-	f.stable = l.producers.transactions.stableAtEnd(f.upTo)
+	f.stable = l.producers.StableAtEnd(f.upTo)
 	f.records = int64(f.upTo - l.FlushedOffset())
 	l.unflushedBytes = 0
 	for _, s := range l.segments {
@@ -86,15 +86,12 @@ func (l *Log) BeginFlush() (*PendingFlush, error) {
 			f.indexes = append(f.indexes, s.path(indexSuffix), s.path(timeIndexSuffix))
 			s.indexDirty = false
 		}
-		if s.aborts.dirty {
+		if s.aborts.Dirty() {
 			f.indexes = append(f.indexes, s.path(abortsSuffix))
-			s.aborts.dirty = false
+			s.aborts.MarkSyncing()
 		}
 	}
-	for _, o := range l.producers.unsynced {
-		f.indexes = append(f.indexes, l.producers.path(o))
-	}
-	l.producers.unsynced = nil
+	f.indexes = l.producers.TakeUnsynced(f.indexes)
 	if l.epochsDirty {
 		f.epochs = encodeEpochs(l.epochs.Entries())
 		l.epochsDirty = false
@@ -189,7 +186,7 @@ func (l *Log) EndFlush(f *PendingFlush, syncErr error) (ident.Offset, error) {
 	if f.truncations == l.truncations {
 		l.flushed.Store(max(l.flushed.Load(), int64(f.upTo)))
 		l.durable = max(l.durable, f.start)
-		l.producers.transactions.flushedStable = max(l.producers.transactions.flushedStable, f.stable)
+		l.producers.Flushed(f.stable)
 	}
 	return l.FlushedOffset(), nil
 }

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/log/internal/logfile"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
@@ -38,9 +39,9 @@ func FuzzRecovery(f *testing.F) {
 		if err := m.MkdirAll("/data/t-0", 0o755); err != nil {
 			t.Fatal(err)
 		}
-		for name, content := range map[string][]byte{fileName(0, logSuffix): data, fileName(0, indexSuffix): index,
-			fileName(0, timeIndexSuffix): index, EpochCheckpointFile: epochs} {
-			if len(content) > 0 || name == fileName(0, logSuffix) {
+		for name, content := range map[string][]byte{logfile.Name(0, logSuffix): data, logfile.Name(0, indexSuffix): index,
+			logfile.Name(0, timeIndexSuffix): index, EpochCheckpointFile: epochs} {
+			if len(content) > 0 || name == logfile.Name(0, logSuffix) {
 				if err := vfs.WriteFile(m, "/data/t-0/"+name, content, true); err != nil {
 					t.Fatal(err)
 				}

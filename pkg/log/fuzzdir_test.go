@@ -8,6 +8,7 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log/internal/logfile"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
@@ -16,12 +17,12 @@ import (
 var fuzzedNames = func() (names []string) {
 	for _, base := range []ident.Offset{0, 2, 3, 40} {
 		for _, suffix := range []string{logSuffix, indexSuffix, timeIndexSuffix, snapshotSuffix} {
-			names = append(names, fileName(base, suffix))
+			names = append(names, logfile.Name(base, suffix))
 			for _, more := range []string{swapSuffix, cleanedSuffix, deletedSuffix} {
-				names = append(names, fileName(base, suffix+more))
+				names = append(names, logfile.Name(base, suffix+more))
 			}
 		}
-		names = append(names, fileName(base, logSuffix+quarantineSuffix))
+		names = append(names, logfile.Name(base, logSuffix+quarantineSuffix))
 	}
 	return append(names, EpochCheckpointFile, EpochCheckpointFile+tempSuffix, PartitionMetadataFile, DamageCheckpointFile, "surprise")
 }()
@@ -46,12 +47,12 @@ func FuzzDirectory(f *testing.F) {
 		}
 		return all
 	}
-	f.Add(join(file(fileName(0, logSuffix), join(two, three))), uint16(0), false)
-	f.Add(join(file(fileName(0, logSuffix), two), file(fileName(2, logSuffix), three), file(EpochCheckpointFile, []byte("0\n2\n1 0\n2 2\n"))), uint16(2), true)
-	f.Add(join(file(fileName(0, logSuffix+swapSuffix), two), file(fileName(2, logSuffix), three), file(fileName(0, indexSuffix+swapSuffix), nil)), uint16(3), false)
-	f.Add(join(file(fileName(0, logSuffix), two), file(fileName(0, logSuffix+cleanedSuffix), two), file(fileName(0, snapshotSuffix+deletedSuffix), two)), uint16(0), true)
-	f.Add(join(file(fileName(0, logSuffix), two), file(fileName(3, snapshotSuffix), stateAfter(1, 2)), file(DamageCheckpointFile, []byte("0\n2\ndamaged 0 2\nrefilling 0 9\n"))), uint16(9), false)
-	f.Add(join(file(fileName(40, logSuffix), nil), file(fileName(2, logSuffix+quarantineSuffix), three), file(DamageCheckpointFile, []byte("0\n1\nrefilling 2 9\n"))), uint16(40), false)
+	f.Add(join(file(logfile.Name(0, logSuffix), join(two, three))), uint16(0), false)
+	f.Add(join(file(logfile.Name(0, logSuffix), two), file(logfile.Name(2, logSuffix), three), file(EpochCheckpointFile, []byte("0\n2\n1 0\n2 2\n"))), uint16(2), true)
+	f.Add(join(file(logfile.Name(0, logSuffix+swapSuffix), two), file(logfile.Name(2, logSuffix), three), file(logfile.Name(0, indexSuffix+swapSuffix), nil)), uint16(3), false)
+	f.Add(join(file(logfile.Name(0, logSuffix), two), file(logfile.Name(0, logSuffix+cleanedSuffix), two), file(logfile.Name(0, snapshotSuffix+deletedSuffix), two)), uint16(0), true)
+	f.Add(join(file(logfile.Name(0, logSuffix), two), file(logfile.Name(3, snapshotSuffix), stateAfter(1, 2)), file(DamageCheckpointFile, []byte("0\n2\ndamaged 0 2\nrefilling 0 9\n"))), uint16(9), false)
+	f.Add(join(file(logfile.Name(40, logSuffix), nil), file(logfile.Name(2, logSuffix+quarantineSuffix), three), file(DamageCheckpointFile, []byte("0\n1\nrefilling 2 9\n"))), uint16(40), false)
 	f.Fuzz(func(t *testing.T, data []byte, point uint16, clean bool) {
 		m := vfs.NewMem()
 		if err := m.MkdirAll("/data/t-0", 0o755); err != nil {

@@ -66,7 +66,7 @@ func TestGapsOfACompactedLogAreKnownAfterItsPolicyChanged(t *testing.T) {
 		t.Fatal(err)
 	}
 	again, _ := mustOpen(t, m, small)
-	if !again.mayHaveGaps() {
+	if !again.gaps.possible() {
 		t.Error("gaps are forgotten")
 	}
 }

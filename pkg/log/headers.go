@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"sync"
 
 	"github.com/highwater-io/highwater/pkg/batch"
@@ -82,44 +81,6 @@ func (s *segment) headerAt(pos, size int64) (batch.Header, error) {
 	return readHeader(f.file, pos, size)
 }
 
-// headersBehind returns the headers of the first n batches after a segment. It stops at one that is unreadable.
-func (l *Log) headersBehind(s *segment, n int) (headers []batch.Header) {
-	for _, next := range l.segments {
-		for pos := int64(0); next.base > s.base && pos < next.size && len(headers) < n; {
-			h, err := next.headerAt(pos, next.size)
-			if err != nil {
-				return headers
-			}
-			headers, pos = append(headers, h), pos+int64(h.Size())
-		}
-	}
-	return headers
-}
-
-// epochBehind returns the leader epoch that the last batch of a segment cannot exceed, or UnknownEpoch.
-func (l *Log) epochBehind(s *segment) ident.Epoch {
-	i := slices.Index(l.segments, s) + 1
-	if i == 0 || i == len(l.segments) {
-		return ident.UnknownEpoch
-	}
-	end := l.segments[i].base
-	if i == 1 { // undoMisreading may have moved that batch out of the log
-		if h, ok := l.firstSuperseded(end); ok {
-			return h.LeaderEpoch
-		}
-	}
-	next := l.headersBehind(s, 2)
-	switch {
-	case len(next) == 0 || next[0].BaseOffset < end:
-		return ident.UnknownEpoch
-	case next[0].BaseOffset == end:
-		return next[0].LeaderEpoch
-	}
-	// The first batch after a gap may be the flipped one, so the second must not contradict it. Without a second,
-	// either side of the gap may be wrong. Blaming the earlier batch truncates nothing.
-	return max(next[0].LeaderEpoch, next[len(next)-1].LeaderEpoch)
-}
-
 // eachHeader calls visit for the batches of the segment's first size bytes that are not damaged, from the one at pos on,
 // as long as it says so.
 func (s *segment) eachHeader(f vfs.File, pos, size int64, visit func(h batch.Header, pos int64) (more bool, err error)) error {
@@ -148,14 +109,54 @@ func (s *segment) visitHeaders(visit func(h batch.Header, pos int64) bool) error
 	return s.eachHeader(f.file, 0, s.size, func(h batch.Header, pos int64) (bool, error) { return visit(h, pos), nil })
 }
 
-// readFull reads exactly len(p) bytes.
-func readFull(f vfs.File, p []byte, pos int64) error {
-	n, err := f.ReadAt(p, pos)
-	if n == len(p) {
+type vfsFile interface {
+	io.ReaderAt
+	Name() string
+}
+
+// batchReader reads whole batches through a buffer that grows with them, bounded by the file.
+type batchReader struct {
+	f    vfsFile
+	size int64
+	buf  []byte
+	pos  int64
+	n    int
+}
+
+func (r *batchReader) at(pos int64) ([]byte, batch.Header, error) {
+	if err := r.fill(pos, batch.HeaderSize); err != nil {
+		return nil, batch.Header{}, err
+	}
+	h, err := batch.ParseHeader(r.buf[pos-r.pos : r.n])
+	if err != nil {
+		return nil, h, err
+	}
+	if int64(h.Size()) > r.size-pos {
+		return nil, h, fmt.Errorf("%w: %d of %d bytes", batch.ErrTruncated, r.size-pos, h.Size())
+	}
+	if err := r.fill(pos, h.Size()); err != nil {
+		return nil, h, err
+	}
+	return r.buf[pos-r.pos:][:h.Size()], h, nil
+}
+
+// fill makes the bytes from pos on available, n of them or what the file has.
+func (r *batchReader) fill(pos int64, n int) error {
+	n = int(min(int64(n), r.size-pos))
+	if pos >= r.pos && pos+int64(n) <= r.pos+int64(r.n) {
 		return nil
 	}
-	if err == nil || errors.Is(err, io.EOF) {
-		err = io.ErrUnexpectedEOF
+	if len(r.buf) < max(n, scanBytes) {
+		r.buf = make([]byte, max(n, scanBytes))
 	}
-	return fmt.Errorf("read %s at %d: %w", f.Name(), pos, err)
+	want := int(min(int64(len(r.buf)), r.size-pos))
+	got, err := r.f.ReadAt(r.buf[:want], pos)
+	if got < want {
+		if err == nil || errors.Is(err, io.EOF) {
+			err = io.ErrUnexpectedEOF
+		}
+		return fmt.Errorf("read %s at %d: %w", r.f.Name(), pos, err)
+	}
+	r.pos, r.n = pos, want
+	return nil
 }

@@ -168,3 +168,11 @@ func compressed(t tb, raw []byte, c batch.Compression) []byte {
 	}
 	return out
 }
+
+// skipSweepUnderRace skips a long test of one goroutine, in which the race detector can find nothing.
+func skipSweepUnderRace(t *testing.T) {
+	t.Helper()
+	if raceDetector {
+		t.Skip("a sweep of one goroutine runs only without the race detector")
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strconv"
 
+	"github.com/highwater-io/highwater/pkg/log/internal/logfile"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
@@ -43,7 +44,7 @@ func (l *Log) BeginSharedFlush(j Journal) (*PendingFlush, error) {
 		l.journaled, l.dirDirty = journaled{a.path(logSuffix), guard}, true
 	}
 	// An ordinary flush must have completed since the guard was created. It has made the guard and all earlier bytes durable.
-	if n > a.size || l.dirDirty || len(l.pending) > 0 || l.epochsDirty || a.aborts.dirty {
+	if n > a.size || l.dirDirty || len(l.pending) > 0 || l.epochsDirty || a.aborts.Dirty() {
 		return nil, nil
 	}
 	ticket := j.Add(l.journaled.file, l.journaled.guard, a.file(), a.size-n, int(n))
@@ -65,7 +66,7 @@ func (l *Log) leaveJournal() error {
 	}
 	err := l.syncs.do(l.active().file().Sync)
 	if err == nil {
-		err = removeIfThere(l.fsys, filepath.Join(l.dir, l.journaled.guard))
+		err = logfile.RemoveIfThere(l.fsys, filepath.Join(l.dir, l.journaled.guard))
 	}
 	if err == nil {
 		err = l.fsys.SyncDir(l.dir)

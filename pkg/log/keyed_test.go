@@ -147,8 +147,10 @@ func sequence(t tb, l *Log, raw []byte) []byte {
 		return raw
 	}
 	next := int32(0)
-	if p := l.producers.byID[h.ProducerID]; p != nil && p.n > 0 {
-		next = batch.AddSequence(p.batches[p.n-1].lastSequence, 1)
+	for _, p := range l.Producers().States() {
+		if p.ID == h.ProducerID && p.LastSequence >= 0 {
+			next = batch.AddSequence(p.LastSequence, 1)
+		}
 	}
 	return resequenced(raw, next)
 }

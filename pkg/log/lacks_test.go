@@ -8,6 +8,7 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log/internal/logfile"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
@@ -31,7 +32,7 @@ func TestOnlyOutsideRemovalCountsAsLackingSegments(t *testing.T) {
 	}
 	opened = true
 	_, err = l.AppendAsCoordinator(batch.NewBuilder(0, 0, 1).Append(nil, []byte("v")).Build(), 0)
-	if err := errors.Join(err, l.TruncateFully(5), mem.Remove(filepath.Join("/p", fileName(5, logSuffix)))); err != nil {
+	if err := errors.Join(err, l.TruncateFully(5), mem.Remove(filepath.Join("/p", logfile.Name(5, logSuffix)))); err != nil {
 		t.Fatal(err)
 	}
 	expect(mem, true)

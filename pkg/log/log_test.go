@@ -12,6 +12,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/epoch"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log/internal/logfile"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
@@ -186,7 +187,7 @@ func TestSegmentsThatKafkaHasCleanedMayEndEarly(t *testing.T) {
 			t.Fatal(err)
 		}
 		for base, data := range files {
-			if err := vfs.WriteFile(m, "/data/t-0/"+fileName(base, logSuffix), data, true); err != nil {
+			if err := vfs.WriteFile(m, "/data/t-0/"+logfile.Name(base, logSuffix), data, true); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -1,12 +1,16 @@
 package log
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"io/fs"
 	"math"
+	"os"
 
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log/internal/logfile"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
@@ -105,4 +109,33 @@ func (s *segment) endBefore(size, pos int64) (end ident.Offset, err error) {
 		return nil
 	})
 	return end, err
+}
+
+// lastIndexed returns the position in the last entry of the index file, 0 if the file is empty, or -1 if it is missing
+// or malformed.
+func (s *segment) lastIndexed() (int64, error) {
+	f, err := s.fsys.OpenFile(s.path(indexSuffix), os.O_RDONLY, 0)
+	if errors.Is(err, fs.ErrNotExist) {
+		return -1, nil
+	}
+	if err != nil {
+		return -1, err
+	}
+	defer f.Close()
+	size, err := f.Size()
+	switch {
+	case err != nil || size%offsetEntryBytes != 0:
+		return -1, err
+	case size == 0:
+		return 0, nil
+	}
+	raw := make([]byte, offsetEntryBytes)
+	if err := logfile.ReadFull(f, raw, size-offsetEntryBytes); err != nil {
+		return -1, err
+	}
+	pos := int64(binary.BigEndian.Uint32(raw[4:]))
+	if pos == 0 || pos >= s.size {
+		return -1, nil
+	}
+	return pos, nil
 }

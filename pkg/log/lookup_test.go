@@ -6,13 +6,14 @@ import (
 	"testing"
 
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log/internal/logfile"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
 func TestIndexWithAFlippedBitLeadsNobodyAstray(t *testing.T) {
 	whole, segments := filled(t)
 	for _, suffix := range []string{indexSuffix, timeIndexSuffix} {
-		name := "/data/t-0/" + fileName(segments[1], suffix)
+		name := "/data/t-0/" + logfile.Name(segments[1], suffix)
 		raw, err := vfs.ReadFile(whole, name)
 		if err != nil || len(raw) == 0 {
 			t.Fatalf("%d bytes, %v", len(raw), err)
@@ -61,8 +62,8 @@ func TestReadsOmitCorruptBytesBetweenConsecutiveBatches(t *testing.T) {
 		parts := slices.Clone(batches)
 		parts[at] = slices.Concat([]byte("stray bytes"), parts[at])
 		dir := logDirWith(t, map[string]string{
-			fileName(0, logSuffix): string(slices.Concat(parts[:3]...)),
-			fileName(6, logSuffix): string(slices.Concat(parts[3:]...)),
+			logfile.Name(0, logSuffix): string(slices.Concat(parts[:3]...)),
+			logfile.Name(6, logSuffix): string(slices.Concat(parts[3:]...)),
 		})
 		l, _ := mustOpen(t, dir, Config{RecoveryPoint: 12, Settings: Settings{IndexIntervalBytes: 1}})
 		var got []byte

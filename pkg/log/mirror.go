@@ -21,23 +21,3 @@ func (l *Log) AppendAsMirror(batches []byte, epoch ident.Epoch) (AppendInfo, err
 	}
 	return l.AppendAsFollower(batches)
 }
-
-// AbortMarkers returns a marker for each open transaction. They keep the producers' and coordinators' epochs, because a
-// coordinator may use those again when its cluster has copied the markers back.
-func (p *Producers) AbortMarkers() (markers []batch.Marker) {
-	for _, s := range p.transactions.open {
-		markers = append(markers, batch.Marker{ProducerID: s.id, ProducerEpoch: s.epoch, CoordinatorEpoch: max(s.coordinatorEpoch, 0)})
-	}
-	return markers
-}
-
-// FirstOpenOffset returns the first offset of the oldest transaction that has no marker.
-func (p *Producers) FirstOpenOffset() (ident.Offset, bool) {
-	return p.transactions.stableAtEnd(0), len(p.transactions.open) > 0
-}
-
-// HasOpenTransaction reports whether a producer has records without a marker.
-func (p *Producers) HasOpenTransaction(producerID int64) bool {
-	s := p.byID[producerID]
-	return s != nil && s.txnFirst >= 0
-}

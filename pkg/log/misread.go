@@ -4,35 +4,35 @@ import (
 	"errors"
 	"io"
 	"io/fs"
-	"math"
 	"os"
 	"path/filepath"
 
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/epoch"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log/internal/logfile"
 )
 
-// Release 0.2.0 could leave deleted batches of a higher leader epoch before the log start. Its recovery then misread the
-// log: it recorded the records from the start on as corrupt, and listed them under the deleted batches' epoch. If that
-// range reached the end of the file, it also guessed the log end from the recovery point and began a segment there, in the
-// middle of the intact records. This file undoes that.
+// Release 0.2.0 could leave deleted batches of a higher leader epoch before the log start. Its recovery then misread
+// the log: it recorded the records from the start on as corrupt, and listed them under the deleted batches' epoch. If
+// that range reached the end of the file, it also guessed the log end from the recovery point and began a segment
+// there, in the middle of the intact records. This file undoes that.
 
 // misreadDeletedEpochs recognizes such a log. A flipped bit lowers the epoch of only one batch, so at least 2 must be
-// lower, and none in the recorded range may differ. If later records begin inside one of those batches, no repair can keep
-// both, and the range stays corrupt.
-func (l *Log) misreadDeletedEpochs(known []Damage, table *epoch.Table) bool {
-	if table == nil || len(known) == 0 || known[0].From != l.start {
+// lower, and none in the recorded range may differ. If later records begin inside one of those batches, no repair can
+// keep both, and the range stays corrupt.
+func (r *recovery) misreadDeletedEpochs(known []Damage, table *epoch.Table) bool {
+	if table == nil || len(known) == 0 || known[0].From != r.start {
 		return false
 	}
-	listed, ok := table.EpochAt(l.start)
+	listed, ok := table.EpochAt(r.start)
 	if !ok {
 		return false
 	}
 	deleted, lower, others := ident.UnknownEpoch, 0, 0
-	first, written := l.segments[0], l.lastWritten() > 0
+	first, written := r.segments[0], r.lastWritten() > 0
 	// An interrupted repair may have moved batches aside, and left what follows the others half removed.
-	aside, resumed := l.firstSuperseded(first.next)
+	aside, resumed := r.corruption.firstSuperseded(first.next)
 	if resumed && aside.LeaderEpoch < listed {
 		lower++
 	}
@@ -40,7 +40,7 @@ func (l *Log) misreadDeletedEpochs(known []Damage, table *epoch.Table) bool {
 		switch {
 		case written && h.BaseOffset < first.next && h.NextOffset() > first.next:
 			others++
-		case h.NextOffset() <= l.start:
+		case h.NextOffset() <= r.start:
 			deleted = h.LeaderEpoch
 		case h.LeaderEpoch < listed:
 			lower++
@@ -55,9 +55,9 @@ func (l *Log) misreadDeletedEpochs(known []Damage, table *epoch.Table) bool {
 }
 
 // lastWritten returns the index of the last segment that is not empty, or 0.
-func (l *Log) lastWritten() int {
-	i := len(l.segments) - 1
-	for i > 0 && l.segments[i].size == 0 {
+func (r *recovery) lastWritten() int {
+	i := len(r.segments) - 1
+	for i > 0 && r.segments[i].size == 0 {
 		i--
 	}
 	return i
@@ -65,44 +65,31 @@ func (l *Log) lastWritten() int {
 
 // undoMisreading removes what was derived from the misread log, and has Open recover it. The epochs go last, so that a
 // crash leaves a log that is still recognized.
-func (l *Log) undoMisreading(rec *Recovery) error {
-	rec.note("rebuilding leader epochs from the batches: an earlier recovery took the epoch of deleted batches for that of the log start")
-	n := l.lastWritten() + 1
-	if err := l.removeSegments(l.segments[n:]); err != nil {
+func (r *recovery) undoMisreading() error {
+	r.report.note("rebuilding leader epochs from the batches: " +
+		"an earlier recovery took the epoch of deleted batches for that of the log start")
+	n := r.lastWritten() + 1
+	if err := r.removeSegments(r.segments[n:]); err != nil {
 		return err
 	}
-	l.segments = l.segments[:n:n]
-	for _, s := range l.segments[:n-1] {
-		if err := s.cutReusedOffsets(rec); err != nil {
+	r.segments = r.segments[:n:n]
+	for _, s := range r.segments[:n-1] {
+		if err := s.cutReusedOffsets(r.report); err != nil {
 			return err
 		}
 	}
-	if err := l.removeSnapshotsAbove(l.start); err != nil {
+	if err := r.producers.RemoveSnapshotsAbove(r.start); err != nil {
 		return err
 	}
-	if err := l.fsys.SyncDir(l.dir); err != nil {
+	if err := r.fsys.SyncDir(r.dir); err != nil {
 		return err
 	}
-	l.cfg.CleanShutdown = false
-	return removeIfThere(l.fsys, filepath.Join(l.dir, EpochCheckpointFile))
+	r.cfg.CleanShutdown = false
+	return logfile.RemoveIfThere(r.fsys, filepath.Join(r.dir, EpochCheckpointFile))
 }
 
-// supersededSuffix names a file that keeps what cutReusedOffsets removes. Its stem is the first offset in it, so a second
-// repair of the same segment gets its own file. Only an administrator deletes it.
-const supersededSuffix = logSuffix + ".superseded"
-
-// firstSuperseded returns the first batch that was moved aside at an offset. It confirms the epoch of the batch before it.
-func (l *Log) firstSuperseded(o ident.Offset) (batch.Header, bool) {
-	f, err := l.fsys.OpenFile(filepath.Join(l.dir, fileName(o, supersededSuffix)), os.O_RDONLY, 0)
-	if err != nil {
-		return batch.Header{}, false
-	}
-	h, err := readHeader(f, 0, math.MaxInt64)
-	return h, errors.Join(err, f.Close()) == nil
-}
-
-// cutReusedOffsets moves aside the batches of a sealed segment whose offsets the next segment has given to later records.
-// Consumers may have read the later ones, so those stay.
+// cutReusedOffsets moves aside the batches of a sealed segment whose offsets the next segment has given to later
+// records. Consumers may have read the later ones, so those stay.
 func (s *segment) cutReusedOffsets(rec *Recovery) error {
 	cut := s.size
 	err := s.visitHeaders(func(h batch.Header, pos int64) bool {
@@ -121,11 +108,12 @@ func (s *segment) cutReusedOffsets(rec *Recovery) error {
 		return err
 	}
 	defer s.unpin()
-	aside := filepath.Join(s.dir, fileName(s.next, supersededSuffix))
+	aside := filepath.Join(s.dir, logfile.Name(s.next, supersededSuffix))
 	if err := s.copyTail(cut, aside); err != nil {
 		return err
 	}
-	rec.note("moved the records from offset %d on to %s, because an earlier release has reused their offsets", s.next, aside)
+	rec.note("moved the records from offset %d on to %s, because an earlier release has reused their offsets",
+		s.next, aside)
 	if err := s.file().Truncate(cut); err != nil {
 		return err
 	}

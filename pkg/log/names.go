@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log/internal/abortindex"
+	"github.com/highwater-io/highwater/pkg/log/internal/producerstate"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
@@ -16,11 +18,11 @@ const (
 	logSuffix       = ".log"
 	indexSuffix     = ".index"
 	timeIndexSuffix = ".timeindex"
-	snapshotSuffix  = ".snapshot"
-	abortsSuffix    = ".txnindex" // see abortindex.go
-	deletedSuffix   = ".deleted"  // Kafka renames a file before it removes it
-	cleanedSuffix   = ".cleaned"  // a compacted segment, half made
-	swapSuffix      = ".swap"     // a compacted segment, made and not yet in place
+	snapshotSuffix  = producerstate.SnapshotSuffix
+	abortsSuffix    = abortindex.Suffix
+	deletedSuffix   = ".deleted" // Kafka renames a file before it removes it
+	cleanedSuffix   = ".cleaned" // a compacted segment, half made
+	swapSuffix      = ".swap"    // a compacted segment, made and not yet in place
 	tempSuffix      = ".tmp"
 )
 
@@ -30,8 +32,6 @@ func renameIfThere(fsys vfs.FS, oldName, newName string) error {
 	}
 	return nil
 }
-
-func fileName(o ident.Offset, suffix string) string { return fmt.Sprintf("%020d%s", o, suffix) }
 
 // parseFileName returns the offset in a name with this suffix.
 func parseFileName(name, suffix string) (ident.Offset, bool) {
@@ -59,3 +59,27 @@ func ParseDirName(name string) (topic string, index int32, err error) {
 	}
 	return name[:dash], int32(n), nil
 }
+
+// supersededSuffix names a file that keeps what cutReusedOffsets removes. Its stem is the first offset in it, so a second
+// repair of the same segment gets its own file. Only an administrator deletes it.
+const supersededSuffix = logSuffix + ".superseded"
+
+// segmentSuffixes are the files of a segment; the batches come last, for they say that the others are there.
+var segmentSuffixes = []string{indexSuffix, timeIndexSuffix, logSuffix}
+
+// indexSuffixes are the files that are derived from a segment's batches.
+var indexSuffixes = []string{indexSuffix, timeIndexSuffix, abortsSuffix}
+
+// segmentFile returns the base offset of a segment that a file belongs to.
+func segmentFile(name string) (ident.Offset, bool) {
+	for _, suffix := range []string{logSuffix, indexSuffix, timeIndexSuffix, abortsSuffix} {
+		if base, ok := parseFileName(name, suffix); ok {
+			return base, true
+		}
+	}
+	return 0, false
+}
+
+// nextSegmentFile is the file that the next segment will get. It is empty until it is renamed. Apache Kafka ignores it,
+// and a start removes it.
+const nextSegmentFile = "next-segment.tmp"

@@ -27,9 +27,9 @@ func TestRecoveryLeavesADurableSnapshotAtEverySegment(t *testing.T) {
 				var err error
 				switch fate {
 				case lost:
-					err = m.Remove(l.producers.path(at))
+					err = m.Remove(l.producers.SnapshotPath(at))
 				case torn:
-					err = vfs.WriteFile(m, l.producers.path(at), want[at][:20], false)
+					err = vfs.WriteFile(m, l.producers.SnapshotPath(at), want[at][:20], false)
 				}
 				if err != nil {
 					t.Fatal(err)
@@ -44,7 +44,7 @@ func TestRecoveryLeavesADurableSnapshotAtEverySegment(t *testing.T) {
 			}
 			afterPowerLoss := m.CrashClone(rand.New(rand.NewPCG(1, 1)), 0)
 			for at, snapshot := range want {
-				if got, err := vfs.ReadFile(afterPowerLoss, l.producers.path(at)); err != nil || !bytes.Equal(got, snapshot) {
+				if got, err := vfs.ReadFile(afterPowerLoss, l.producers.SnapshotPath(at)); err != nil || !bytes.Equal(got, snapshot) {
 					t.Errorf("the snapshot at %d is %x, %v, want %x", at, got, err, snapshot)
 				}
 			}
@@ -112,7 +112,7 @@ func TestCompactedLogRecoversALostSnapshot(t *testing.T) {
 	put(t, l, firstKeyedBatch())
 	mustRoll(t, l)
 	l.Abandon()
-	if err := m.Remove(l.producers.path(1)); err != nil {
+	if err := m.Remove(l.producers.SnapshotPath(1)); err != nil {
 		t.Fatal(err)
 	}
 	l, _ = mustOpen(t, m, cfg)

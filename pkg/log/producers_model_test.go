@@ -7,6 +7,7 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log/internal/producerstate"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
@@ -77,7 +78,7 @@ func (m *producerModel) write(p *modelProducer) {
 		m.must(err)
 	}
 	p.retries = append(p.retries, sentBatch{p.next, records, info.First})
-	p.retries = p.retries[max(0, len(p.retries)-keptBatches):]
+	p.retries = p.retries[max(0, len(p.retries)-producerstate.KeptBatches):]
 	p.next, p.activeMs = p.next+int32(records), m.nowMs
 }
 
@@ -159,6 +160,7 @@ func (m *producerModel) check(step int) {
 }
 
 func TestEveryReplicaGivesAProducerTheSameVerdict(t *testing.T) {
+	skipSweepUnderRace(t)
 	for seed := range uint64(30) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			m := &producerModel{t: t, rand: rand.New(rand.NewPCG(seed, 0)), nowMs: 1000}

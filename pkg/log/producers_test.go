@@ -10,6 +10,8 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log/internal/logfile"
+	"github.com/highwater-io/highwater/pkg/log/internal/producerstate"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
@@ -101,13 +103,13 @@ func TestProducersSurviveRestartFollowAndTruncate(t *testing.T) {
 		produce(t, l, 1, 0, i, 1)
 		produce(t, l, int64(100+i), 0, 0, 1)
 	}
-	want := l.Producers().encode()
+	want := l.producers.Encode()
 	for name, reopen := range map[string]func() *Log{
 		"killed": func() *Log { l, _ := mustOpen(t, m.CrashClone(nil, 100), cfg); return l },
 		"killed, without snapshots": func() *Log {
 			c := m.CrashClone(nil, 100)
-			for _, o := range l.producers.snapshots {
-				if err := c.Remove(l.producers.path(o)); err != nil {
+			for _, o := range l.producers.Snapshots() {
+				if err := c.Remove(l.producers.SnapshotPath(o)); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -116,8 +118,8 @@ func TestProducersSurviveRestartFollowAndTruncate(t *testing.T) {
 		},
 		"killed, with a damaged snapshot": func() *Log {
 			c := m.CrashClone(nil, 100)
-			newest := l.producers.snapshots[len(l.producers.snapshots)-1]
-			patch(t, c, fileName(newest, snapshotSuffix), flipAt(-1))
+			newest := l.producers.Snapshots()[len(l.producers.Snapshots())-1]
+			patch(t, c, logfile.Name(newest, snapshotSuffix), flipAt(-1))
 			l, rec := mustOpen(t, c, cfg)
 			if !rec.Repaired() {
 				t.Error("not reported")
@@ -145,7 +147,7 @@ func TestProducersSurviveRestartFollowAndTruncate(t *testing.T) {
 		},
 	} {
 		got := reopen()
-		if diff := cmp.Diff(want, got.Producers().encode()); diff != "" {
+		if diff := cmp.Diff(want, got.producers.Encode()); diff != "" {
 			t.Errorf("%s: %s", name, diff)
 		}
 		if info := produce(t, got, 1, 0, 11, 1); !info.Duplicate || info.First != 22 {
@@ -162,13 +164,13 @@ func TestProducersSurviveRestartFollowAndTruncate(t *testing.T) {
 }
 
 func TestSnapshotBytesAreKafkas(t *testing.T) {
-	p := newProducers(nil, "")
+	p := producerstate.New(nil, "", nil, nil)
 	h, err := batch.ParseHeader(idempotent(5, 2, 10, 3))
 	if err != nil {
 		t.Fatal(err)
 	}
 	h.BaseOffset = 100
-	if _, _, err := p.update(h, nil); err != nil {
+	if _, _, err := p.Update(h, nil); err != nil {
 		t.Fatal(err)
 	}
 	be := binary.BigEndian
@@ -182,7 +184,7 @@ func TestSnapshotBytesAreKafkas(t *testing.T) {
 	want = be.AppendUint32(want, 0xffffffff) // coordinator epoch
 	want = be.AppendUint64(want, 1<<64-1)    // no open transaction
 	be.PutUint32(want[2:], crc32.Checksum(want[6:], crc32.MakeTable(crc32.Castagnoli)))
-	if diff := cmp.Diff(want, p.encode()); diff != "" {
+	if diff := cmp.Diff(want, p.Encode()); diff != "" {
 		t.Fatal(diff)
 	}
 }
@@ -200,8 +202,8 @@ func TestTransactionMarkerEndsTheTransactionAndRaisesTheEpoch(t *testing.T) {
 	if _, err := l.AppendAsLeader(marker, 0); err != nil {
 		t.Fatal(err)
 	}
-	s := l.producers.byID[7]
-	if s.epoch != 2 || s.txnFirst != -1 || s.coordinatorEpoch != 3 || s.n != 0 {
+	s := l.Producers().States()[0]
+	if s.ID != 7 || s.Epoch != 2 || s.TransactionStart != -1 || s.CoordinatorEpoch != 3 || s.LastSequence != -1 {
 		t.Fatalf("%+v", s)
 	}
 	if _, err := l.AppendAsLeader(idempotent(7, 1, 1, 1), 0); !errors.Is(err, ErrProducerFenced) {
@@ -254,30 +256,6 @@ func TestIdleProducersAreForgotten(t *testing.T) {
 	}
 }
 
-func FuzzProducerSnapshot(f *testing.F) {
-	p := newProducers(nil, "")
-	h, _ := batch.ParseHeader(idempotent(5, 2, 10, 3))
-	_, _, _ = p.update(h, nil)
-	f.Add(p.encode())
-	f.Add(busyProducers(2).encode())
-	f.Fuzz(func(t *testing.T, data []byte) {
-		if len(data) >= producerSnapshotHeader { // a right checksum leads deeper
-			binary.BigEndian.PutUint32(data[2:], crc32.Checksum(data[6:], castagnoli))
-		}
-		p := newProducers(vfs.NewMem(), "/")
-		if p.decode(data) != nil {
-			return
-		}
-		again := newProducers(vfs.NewMem(), "/")
-		if err := again.decode(p.encode()); err != nil {
-			t.Fatal(err)
-		}
-		if diff := cmp.Diff(p.encode(), again.encode()); diff != "" {
-			t.Fatal(diff)
-		}
-	})
-}
-
 func TestProducerStateFromBeforeBatchesThatAreGoneIsNotUsed(t *testing.T) {
 	l, m := newLog(t, Config{})
 	add := func(sequence int32) {
@@ -298,11 +276,11 @@ func TestProducerStateFromBeforeBatchesThatAreGoneIsNotUsed(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, o := range []ident.Offset{2, 3} { // as a crash may leave it: all but the first snapshot lost
-		if err := removeIfThere(m, "/data/t-0/"+fileName(o, snapshotSuffix)); err != nil {
+		if err := logfile.RemoveIfThere(m, "/data/t-0/"+logfile.Name(o, snapshotSuffix)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if err := vfs.WriteFile(m, "/data/t-0/"+fileName(1, snapshotSuffix), stateAfter(7, 0), true); err != nil {
+	if err := vfs.WriteFile(m, "/data/t-0/"+logfile.Name(1, snapshotSuffix), stateAfter(7, 0), true); err != nil {
 		t.Fatal(err)
 	}
 	l, _ = mustOpen(t, m.CrashClone(nil, 100), Config{})
@@ -311,11 +289,9 @@ func TestProducerStateFromBeforeBatchesThatAreGoneIsNotUsed(t *testing.T) {
 
 // stateAfter is the snapshot of a producer that has written one record.
 func stateAfter(id int64, sequence int32) []byte {
-	p := newProducers(nil, "")
-	s := newProducer(batch.Header{ProducerID: id})
-	s.add(batch.Header{ProducerID: id, BaseSequence: sequence})
-	p.byID[id] = s
-	return p.encode()
+	p := producerstate.New(nil, "", nil, nil)
+	_, _, _ = p.Update(batch.Header{ProducerID: id, BaseSequence: sequence}, nil) // only a marker can fail
+	return p.Encode()
 }
 
 func TestLeaderGivesRecordsItsTimeWhereTheTopicSaysSo(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/highwater-io/highwater/pkg/log/internal/logfile"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
@@ -18,7 +19,7 @@ func TestQuarantineRefillsByteForByte(t *testing.T) {
 	want := readAll(t, leader, 1<<20)
 	m := whole.CrashClone(nil, 100)
 	segments := leader.Segments()
-	patch(t, m, fileName(segments[2], logSuffix), flipAt(100))
+	patch(t, m, logfile.Name(segments[2], logSuffix), flipAt(100))
 	w := lowered{40, 0}
 	cfg := flushedSmall()
 	cfg.LowerCheckpoints = w.lower
@@ -83,7 +84,7 @@ func TestCrashAtEachStepOfAQuarantineLeavesItKnownAndRefillable(t *testing.T) {
 	for _, keep := range []int{0, 50, 100} {
 		for step := 0; ; step++ {
 			m := whole.CrashClone(nil, 100)
-			patch(t, m, fileName(segments[2], logSuffix), flipAt(100))
+			patch(t, m, logfile.Name(segments[2], logSuffix), flipAt(100))
 			left := -1
 			power := errors.New("power lost")
 			w, cfg := lowered{40, 0}, flushedSmall()
@@ -138,7 +139,7 @@ func TestCrashAtEachStepOfAQuarantineLeavesItKnownAndRefillable(t *testing.T) {
 
 func TestQuarantineNeverEndsTheLogBelowItsStart(t *testing.T) {
 	m, segments := filled(t)
-	patch(t, m, fileName(segments[2], logSuffix), flipAt(100))
+	patch(t, m, logfile.Name(segments[2], logSuffix), flipAt(100))
 	l, _ := mustOpen(t, m, flushedSmall())
 	start := segments[2] + 1 // within the segment that is damaged
 	if err := l.SetStartOffset(start); err != nil {
@@ -156,7 +157,7 @@ func TestQuarantineNeverEndsTheLogBelowItsStart(t *testing.T) {
 // The refill happens without a restart, which would forget what is only in memory.
 func TestEveryKindOfCorruptionIsGoneAfterARefill(t *testing.T) {
 	whole, segments := filled(t)
-	name := fileName(segments[2], logSuffix)
+	name := logfile.Name(segments[2], logSuffix)
 	for kind, corrupt := range map[string]func(*vfs.Mem){
 		"flipped bit": func(m *vfs.Mem) { patch(t, m, name, flipAt(100)) },
 		"empty file":  func(m *vfs.Mem) { patch(t, m, name, func(f vfs.File, _ int64) error { return f.Truncate(0) }) },

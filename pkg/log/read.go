@@ -6,8 +6,10 @@ import (
 	"io"
 	"slices"
 
+	"github.com/highwater-io/highwater/internal/compression"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log/internal/logfile"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
@@ -44,7 +46,7 @@ func (c *Chunk) AppendTo(dst []byte) ([]byte, error) {
 	for _, r := range c.Ranges {
 		n := len(dst)
 		dst = append(dst, make([]byte, r.Len)...)
-		if err := readFull(r.File, dst[n:], r.Pos); err != nil {
+		if err := logfile.ReadFull(r.File, dst[n:], r.Pos); err != nil {
 			return dst[:n], err
 		}
 	}
@@ -87,9 +89,6 @@ func (l *Log) onView(f func(v *view) error) error {
 	}
 }
 
-// errSegmentGone says that the view was overtaken: a segment of it has been dropped.
-var errSegmentGone = errors.New("segment was deleted")
-
 func (l *Log) read(v *view, from ident.Offset, maxBytes int64, below ident.Offset, minOne bool) (c Chunk, err error) {
 	c.First, c.Next = from, from
 	if from < v.start || from > v.end {
@@ -123,7 +122,7 @@ func (l *Log) read(v *view, from ident.Offset, maxBytes int64, below ident.Offse
 		}
 		h, err := s.acquire()
 		if err != nil {
-			return c, l.readError(s.segment, err)
+			return c, s.readError(err)
 		}
 		piece := piece{segmentView: s, below: below,
 			maxBytes: maxBytes - int64(c.Bytes), minOne: minOne && c.Bytes == 0}
@@ -143,7 +142,7 @@ func (l *Log) read(v *view, from ident.Offset, maxBytes int64, below ident.Offse
 			if err == nil && piece.start == s.size {
 				continue // nothing in it from there on: compaction, by Kafka, has dropped its end
 			}
-			return c, l.readError(s.segment, err)
+			return c, s.readError(err)
 		}
 		if len(c.Ranges) == 0 {
 			c.First = piece.first
@@ -156,19 +155,6 @@ func (l *Log) read(v *view, from ident.Offset, maxBytes int64, below ident.Offse
 		}
 	}
 	return c, nil
-}
-
-func (l *Log) readError(s *segment, err error) error {
-	var corrupt *CorruptError
-	switch {
-	case err == nil, errors.Is(err, errSegmentGone):
-		return err
-	case errors.As(err, &corrupt):
-		return err
-	case isCorrupt(err), errors.Is(err, batch.ErrCompression):
-		return &CorruptError{l.dir, s.base, err}
-	}
-	return fmt.Errorf("log %s: %w", l.dir, err)
 }
 
 // piece is what one segment gives to a chunk.
@@ -248,4 +234,80 @@ func (p *piece) findEndBy(f vfs.File, x *indexes) error {
 	}
 	p.next = p.segmentView.next
 	return nil
+}
+
+// recentTail returns the view's tail, or nil if it has expired. Without a clock it never does.
+func (l *Log) recentTail(v *view) tail {
+	if wall := l.cfg.WallMillis; wall != nil && v.tail != nil {
+		if age := wall() - v.appendedMs; age < 0 || age > tailLifeMs {
+			return nil
+		}
+	}
+	return v.tail
+}
+
+// OffsetForTimestamp returns the first record, not before the log's start, that is not older than ts. ok is
+// false when there is none. Like Read it may run beside the owner. When damaged records lie directly before it, one of
+// them may have been the first: ErrCorrupt.
+func (l *Log) OffsetForTimestamp(ts int64) (found TimestampOffset, ok bool, err error) {
+	return l.OffsetForTimestampLimited(ts, nil)
+}
+
+// OffsetForTimestampLimited is OffsetForTimestamp within the limits of job.
+func (l *Log) OffsetForTimestampLimited(ts int64, job *compression.Job) (found TimestampOffset, ok bool, err error) {
+	err = l.onView(func(v *view) error {
+		for i := range v.count() {
+			s := v.at(i)
+			if s.next <= v.start || s.lost(s.size) {
+				continue
+			}
+			found, ok, err = s.firstNotBefore(ts, v.start, job)
+			if err != nil {
+				ok = false
+				return s.readError(err)
+			}
+			if !ok {
+				continue
+			}
+			for _, d := range v.damage {
+				if d.To == found.Offset {
+					ok = false
+					return fmt.Errorf("log %s: lookup of timestamp %d: %w: %s", l.dir, ts, ErrCorrupt, d)
+				}
+			}
+			return nil
+		}
+		return nil
+	})
+	return found, ok, err
+}
+
+// MaxTimestamp returns the first record that has the largest timestamp of those from the log's start up to, but not
+// including, an offset: what lies beyond the high watermark may yet go (ListOffsets -3, KIP-734).
+func (l *Log) MaxTimestamp(below ident.Offset) (found TimestampOffset, ok bool, err error) {
+	return l.MaxTimestampLimited(below, nil)
+}
+
+// MaxTimestampLimited is MaxTimestamp within the limits of job.
+func (l *Log) MaxTimestampLimited(below ident.Offset, job *compression.Job) (found TimestampOffset, ok bool, err error) {
+	var largest int64
+	err = l.onView(func(v *view) error {
+		largest = -1
+		for i := range v.count() {
+			s := v.at(i)
+			if s.size == 0 || s.next <= v.start || s.base >= below {
+				continue
+			}
+			ts, err := s.largestBetween(v.start, below, job)
+			if err != nil {
+				return s.readError(err)
+			}
+			largest = max(largest, ts)
+		}
+		return nil
+	})
+	if err != nil || largest < 0 {
+		return TimestampOffset{}, false, err
+	}
+	return l.OffsetForTimestampLimited(largest, job)
 }

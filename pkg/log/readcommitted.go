@@ -1,12 +1,8 @@
 package log
 
 import (
-	"cmp"
-	"errors"
-	"slices"
-
-	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log/internal/abortindex"
 )
 
 // MaxAbortsPerRead limits the abort markers in the result of ReadCommitted. The list of aborted transactions can be longer
@@ -30,7 +26,7 @@ func (l *Log) ReadCommitted(from ident.Offset, maxBytes int, below ident.Offset,
 	found, end, err := l.abortedBetween(from, chunk.Next, MaxAbortsPerRead)
 	var aborted []AbortedTransaction
 	for _, c := range found {
-		aborted = append(aborted, AbortedTransaction{c.producerID, c.first})
+		aborted = append(aborted, AbortedTransaction{c.ProducerID, c.First})
 	}
 	if err == nil && end == chunk.Next {
 		return chunk, aborted, nil
@@ -44,70 +40,44 @@ func (l *Log) ReadCommitted(from ident.Offset, maxBytes int, below ident.Offset,
 
 // abortedBetween returns the aborted transactions that overlap the offsets from one up to another, in the order of their
 // markers. If the range has more than limit such markers, it is shortened to end after that many, and the new end is returned.
-func (l *Log) abortedBetween(from, below ident.Offset, limit int) (found []completion, end ident.Offset, err error) {
-	for repaired := map[*segment]bool{}; ; {
+func (l *Log) abortedBetween(from, below ident.Offset, limit int) (found []abortindex.Transaction, end ident.Offset, err error) {
+	for repaired := map[*abortindex.Index]bool{}; ; {
 		found, end, err = l.searchAborts(from, below, limit)
-		broken, ok := errors.AsType[*abortIndexError](err)
-		if !ok || !isBrokenIndex(err) || l.err != nil || repaired[broken.segment] {
+		broken := abortindex.Broken(err)
+		if broken == nil || l.err != nil || repaired[broken] {
 			return found, end, err
 		}
-		if err := l.repairAborts(broken.segment); err != nil {
+		if err := l.repairAborts(broken); err != nil {
 			return nil, 0, err
 		}
-		repaired[broken.segment] = true
+		repaired[broken] = true
 	}
 }
 
-func (l *Log) searchAborts(from, below ident.Offset, limit int) (found []completion, end ident.Offset, err error) {
-	complete := false
-	search := func(s *segment) error {
-		r := abortReader{segment: s, blocks: s.aborts.blocks}
-		defer r.close()
-		for i := r.blocks.firstFrom(from); i < len(r.blocks) && !complete; i++ {
-			b := r.blocks[i]
-			if b.lowestFirst < below { // One long transaction keeps the search going, but the blocks on its way are not read.
-				entries, err := r.block(i)
-				if err != nil {
-					return err
-				}
-				for _, c := range entries {
-					if c.marker >= from && c.first < below {
-						if found = append(found, c); len(found) == limit {
-							below = min(below, c.marker+1)
-						}
-					}
-				}
-			}
-			complete = b.stableAfter >= below
-		}
-		return nil
-	}
-	for i := l.indexHolding(from); i < len(l.segments) && !complete; i++ {
-		if err := search(l.segments[i]); err != nil {
+func (l *Log) searchAborts(from, below ident.Offset, limit int) ([]abortindex.Transaction, ident.Offset, error) {
+	search := abortindex.Search{From: from, Below: below, Limit: limit}
+	for i := l.indexHolding(from); i < len(l.segments) && !search.Complete; i++ {
+		if err := search.In(&l.segments[i].aborts); err != nil {
 			return nil, 0, err
 		}
 	}
-	return found, below, nil
+	return search.Found, search.Below, nil
 }
 
-// abortSet has aborted transactions, sorted by producer id and marker.
-type abortSet []completion
-
-func byProducerAndMarker(a, b completion) int {
-	return cmp.Or(cmp.Compare(a.producerID, b.producerID), cmp.Compare(a.marker, b.marker))
-}
-
-// newAbortSet sorts its argument in place.
-func newAbortSet(aborted []completion) abortSet {
-	slices.SortFunc(aborted, byProducerAndMarker)
-	return aborted
-}
-
-// contains reports whether a batch of records belongs to one of the transactions.
-func (a abortSet) contains(h batch.Header) bool {
-	if !h.IsTransactional() {
-		return false
+// repairAborts rebuilds an index that has become unreadable while the log was open. An error poisons the log.
+func (l *Log) repairAborts(index *abortindex.Index) error {
+	index.Invalidate()
+	l.compactor.overtake() // it may have copied the broken entries
+	err := l.completeSeals(l.active().base)
+	if err == nil {
+		err = l.corruption.examineAnd(func() error { return l.replayer.rebuild(nil) })
 	}
-	i, _ := slices.BinarySearchFunc(a, completion{producerID: h.ProducerID, marker: h.BaseOffset}, byProducerAndMarker)
-	return i < len(a) && a[i].producerID == h.ProducerID && a[i].first <= h.LastOffset()
+	if err == nil {
+		err = l.fsys.SyncDir(l.dir)
+	}
+	if err != nil {
+		return l.poison("rebuild the abort index", err)
+	}
+	l.producers.ForgetMarkersBelow(l.active().next) // a snapshot has no offsets of markers
+	return nil
 }

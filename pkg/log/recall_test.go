@@ -6,6 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
@@ -93,8 +94,13 @@ func TestRecallFindsWhatIsOfTheSameEpochAndThere(t *testing.T) {
 	if info := produce(t, l, 9, 1, 0, 1); !info.Duplicate || info.First != 3 {
 		t.Fatalf("%+v", info)
 	}
-	if p := l.producers.byID[9]; p.n != 3 || !p.whole {
-		t.Fatalf("%d batches are remembered", p.n)
+	// A snapshot has the last batch twice.
+	if n := (len(l.producers.Encode())-producerSnapshotHeader)/producerEntryBytes - 1; n != 3 {
+		t.Fatalf("%d batches are remembered", n)
+	}
+	// A second search would use the nil history.
+	if more, err := l.producers.Recall([]batch.Header{{ProducerID: 9, ProducerEpoch: 1}}, nil); more || err != nil {
+		t.Fatalf("a second recall: %t, %v", more, err)
 	}
 
 	if err := l.SetStartOffset(5); err != nil {

@@ -123,3 +123,8 @@ func (s *segmentView) verifyTimes(job *compression.Job, enough func(verifiedPref
 	}
 	return prefix, nil
 }
+
+func (s *segmentView) verifyUntil(cutoffMs int64, job *compression.Job) error {
+	_, err := s.verifyTimes(job, func(p verifiedPrefix) bool { return p.largest > cutoffMs })
+	return err
+}

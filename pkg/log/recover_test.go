@@ -13,6 +13,7 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/epoch"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log/internal/logfile"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
@@ -77,9 +78,10 @@ func TestKilledProcessLosesNothing(t *testing.T) {
 }
 
 func TestTornTailIsCutAtEveryByteAlsoOfTheMetadataLog(t *testing.T) {
+	skipSweepUnderRace(t)
 	for _, stop := range []bool{false, true} {
 		whole, segments := filled(t)
-		last := fileName(segments[len(segments)-1], logSuffix)
+		last := logfile.Name(segments[len(segments)-1], logSuffix)
 		var size int64
 		patch(t, whole, last, func(f vfs.File, s int64) error { size = s; return nil })
 		for cut := size - 1; cut > 0; cut-- {
@@ -108,7 +110,7 @@ func TestZeroedTailSectorIsTornButAFlippedBitIsCorruption(t *testing.T) {
 		mustFlush(t, l)
 		return m
 	}
-	name := fileName(0, logSuffix)
+	name := logfile.Name(0, logSuffix)
 	metadata := Config{StopOnCorruption: true}
 
 	m := build()
@@ -139,7 +141,7 @@ func TestZeroedTailSectorIsTornButAFlippedBitIsCorruption(t *testing.T) {
 
 func TestFlippedLengthInTheMiddleOfTheMetadataLogIsCorruption(t *testing.T) {
 	m, segments := filled(t)
-	patch(t, m, fileName(segments[len(segments)-1], logSuffix), flipAt(9)) // length field: beyond the file
+	patch(t, m, logfile.Name(segments[len(segments)-1], logSuffix), flipAt(9)) // length field: beyond the file
 	cfg := small
 	cfg.StopOnCorruption = true
 	if _, _, err := Open(m, "/data/t-0", cfg); !errors.Is(err, ErrCorrupt) {
@@ -150,7 +152,7 @@ func TestFlippedLengthInTheMiddleOfTheMetadataLogIsCorruption(t *testing.T) {
 func TestDamageBelowTheRecoveryPointIsCorruptionWhateverItLooksLike(t *testing.T) {
 	m, segments := filled(t)
 	last := segments[len(segments)-1]
-	patch(t, m, fileName(last, logSuffix), func(f vfs.File, size int64) error { return f.Truncate(size - 1) })
+	patch(t, m, logfile.Name(last, logSuffix), func(f vfs.File, size int64) error { return f.Truncate(size - 1) })
 	cfg := small
 	cfg.StopOnCorruption, cfg.RecoveryPoint = true, 40
 	if _, _, err := Open(m, "/data/t-0", cfg); !errors.Is(err, ErrCorrupt) {
@@ -160,7 +162,7 @@ func TestDamageBelowTheRecoveryPointIsCorruptionWhateverItLooksLike(t *testing.T
 
 func TestTornWriteInAnEarlierSegmentRemovesTheLaterOnes(t *testing.T) {
 	m, segments := filled(t)
-	patch(t, m, fileName(segments[2], logSuffix), func(f vfs.File, size int64) error { return f.Truncate(size - 1) })
+	patch(t, m, logfile.Name(segments[2], logSuffix), func(f vfs.File, size int64) error { return f.Truncate(size - 1) })
 	l, rec := mustOpen(t, m, small)
 	if diff := cmp.Diff(segments[3:], rec.RemovedSegments); diff != "" {
 		t.Fatal(diff)
@@ -174,7 +176,7 @@ func TestTornWriteInAnEarlierSegmentRemovesTheLaterOnes(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, e := range entries {
-		if strings.HasPrefix(e.Name(), fileName(segments[3], "")) {
+		if strings.HasPrefix(e.Name(), logfile.Name(segments[3], "")) {
 			t.Errorf("%s is still there", e.Name())
 		}
 	}
@@ -249,23 +251,23 @@ func TestIndexesAreMadeAgainWhenMissingOrWrong(t *testing.T) {
 		}
 	}
 	for name, damage := range map[string]func(m *vfs.Mem, segment ident.Offset){
-		"missing": func(m *vfs.Mem, s ident.Offset) { remove(m, fileName(s, indexSuffix)) },
+		"missing": func(m *vfs.Mem, s ident.Offset) { remove(m, logfile.Name(s, indexSuffix)) },
 		"time index missing": func(m *vfs.Mem, s ident.Offset) {
-			remove(m, fileName(s, timeIndexSuffix))
+			remove(m, logfile.Name(s, timeIndexSuffix))
 		},
-		"wrong": func(m *vfs.Mem, s ident.Offset) { patch(t, m, fileName(s, indexSuffix), flipAt(6)) },
+		"wrong": func(m *vfs.Mem, s ident.Offset) { patch(t, m, logfile.Name(s, indexSuffix), flipAt(6)) },
 		"zero": func(m *vfs.Mem, s ident.Offset) {
-			patch(t, m, fileName(s, indexSuffix), func(f vfs.File, size int64) error {
+			patch(t, m, logfile.Name(s, indexSuffix), func(f vfs.File, size int64) error {
 				_, err := f.WriteAt(make([]byte, size), 0)
 				return err
 			})
 		},
 		"half": func(m *vfs.Mem, s ident.Offset) {
-			patch(t, m, fileName(s, indexSuffix), func(f vfs.File, size int64) error { return f.Truncate(size - 3) })
+			patch(t, m, logfile.Name(s, indexSuffix), func(f vfs.File, size int64) error { return f.Truncate(size - 3) })
 		},
 	} {
 		m, segments := filled(t)
-		want, err := vfs.ReadFile(m, "/data/t-0/"+fileName(segments[1], indexSuffix))
+		want, err := vfs.ReadFile(m, "/data/t-0/"+logfile.Name(segments[1], indexSuffix))
 		if err != nil || len(want) == 0 {
 			t.Fatalf("index of %d bytes, %v", len(want), err)
 		}
@@ -275,7 +277,7 @@ func TestIndexesAreMadeAgainWhenMissingOrWrong(t *testing.T) {
 			t.Errorf("%s: rebuilt %v", name, rec.RebuiltIndexes)
 		}
 		check(t, l)
-		if got, err := vfs.ReadFile(m, "/data/t-0/"+fileName(segments[1], indexSuffix)); err != nil || !slices.Equal(got, want) {
+		if got, err := vfs.ReadFile(m, "/data/t-0/"+logfile.Name(segments[1], indexSuffix)); err != nil || !slices.Equal(got, want) {
 			t.Errorf("%s: index differs from the one of the append, %v", name, err)
 		}
 		damage(m, segments[0])
@@ -291,7 +293,7 @@ func TestMissingIndexAfterCleanShutdownIsMadeAgain(t *testing.T) {
 	l, _ := mustOpen(t, m, small)
 	mustClose(t, l)
 	last := segments[len(segments)-1]
-	if err := m.Remove("/data/t-0/" + fileName(last, indexSuffix)); err != nil {
+	if err := m.Remove("/data/t-0/" + logfile.Name(last, indexSuffix)); err != nil {
 		t.Fatal(err)
 	}
 	cfg := small
@@ -307,7 +309,7 @@ func TestDamageAfterCleanShutdownIsFoundInTheLastSegment(t *testing.T) {
 	m, segments := filled(t)
 	l, _ := mustOpen(t, m, small)
 	mustClose(t, l)
-	patch(t, m, fileName(segments[len(segments)-1], logSuffix), func(f vfs.File, size int64) error { return f.Truncate(size - 1) })
+	patch(t, m, logfile.Name(segments[len(segments)-1], logSuffix), func(f vfs.File, size int64) error { return f.Truncate(size - 1) })
 	cfg := small
 	cfg.CleanShutdown = true
 	l, rec := mustOpen(t, m, cfg)
@@ -347,7 +349,7 @@ func TestEpochsAreRebuiltFromTheBatchesEpochZeroIncluded(t *testing.T) {
 
 func TestLeftoversAreRemoved(t *testing.T) {
 	m, _ := filled(t)
-	for _, name := range []string{fileName(0, logSuffix) + deletedSuffix, fileName(7, indexSuffix), fileName(0, logSuffix) + cleanedSuffix, nextSegmentFile} {
+	for _, name := range []string{logfile.Name(0, logSuffix) + deletedSuffix, logfile.Name(7, indexSuffix), logfile.Name(0, logSuffix) + cleanedSuffix, nextSegmentFile} {
 		if err := vfs.WriteFile(m, "/data/t-0/"+name, []byte("x"), true); err != nil {
 			t.Fatal(err)
 		}
@@ -394,14 +396,14 @@ func TestSwapFileTakesThePlaceOfWhatItReplaces(t *testing.T) {
 		}
 		for base, data := range map[ident.Offset][]byte{0: batchOf(0, 3, 1), 3: batchOf(3, 3, 1), 6: batchOf(6, 2, 1)} {
 			if !slices.Contains(c.gone, base) {
-				write(m, fileName(base, logSuffix), data)
+				write(m, logfile.Name(base, logSuffix), data)
 			}
-			write(m, fileName(base, indexSuffix), []byte{0, 0, 0, 0, 0, 0, 0, 0}) // of the old content
+			write(m, logfile.Name(base, indexSuffix), []byte{0, 0, 0, 0, 0, 0, 0, 0}) // of the old content
 		}
-		write(m, fileName(0, logSuffix)+swapSuffix, c.swap)
-		write(m, fileName(0, timeIndexSuffix)+swapSuffix, nil)
+		write(m, logfile.Name(0, logSuffix)+swapSuffix, c.swap)
+		write(m, logfile.Name(0, timeIndexSuffix)+swapSuffix, nil)
 		if c.cleaned {
-			write(m, fileName(0, logSuffix)+cleanedSuffix, replaced)
+			write(m, logfile.Name(0, logSuffix)+cleanedSuffix, replaced)
 		}
 		if c.lost > 0 {
 			for _, clean := range []bool{true, false} {
@@ -480,7 +482,7 @@ func TestEmptiedIndexIsMadeAgain(t *testing.T) {
 	m, segments := filled(t)
 	l, _ := mustOpen(t, m, small)
 	mustClose(t, l)
-	patch(t, m, fileName(segments[1], indexSuffix), func(f vfs.File, _ int64) error { return f.Truncate(0) })
+	patch(t, m, logfile.Name(segments[1], indexSuffix), func(f vfs.File, _ int64) error { return f.Truncate(0) })
 	cfg := small
 	cfg.CleanShutdown = true
 	l, _ = mustOpen(t, m, cfg)

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/highwater-io/highwater/pkg/log/internal/logfile"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
@@ -13,7 +14,7 @@ func TestTruncationIntoASegmentThatVanishedIsDamage(t *testing.T) {
 	m, segments := filled(t)
 	leader, _ := mustOpen(t, m.CrashClone(nil, 100), small)
 	l, _ := mustOpen(t, m, flushedSmall())
-	if err := m.Remove("/data/t-0/" + fileName(segments[1], logSuffix)); err != nil {
+	if err := m.Remove("/data/t-0/" + logfile.Name(segments[1], logSuffix)); err != nil {
 		t.Fatal(err)
 	}
 	to := segments[1] + 4
@@ -37,7 +38,7 @@ func TestTruncationIntoASegmentThatVanishedIsDamage(t *testing.T) {
 func TestScrubFindsMoreDamageInADamagedSegment(t *testing.T) {
 	m, segments := filled(t)
 	l, _ := mustOpen(t, m, flushedSmall())
-	name := fileName(segments[1], logSuffix)
+	name := logfile.Name(segments[1], logSuffix)
 	patch(t, m, name, flipAt(100))
 	scrubAll(t, l)
 	wantLost(t, "first", l, segments[1], segments[1]+2)
@@ -76,7 +77,7 @@ func TestSecondQuarantineKeepsTheFirst(t *testing.T) {
 	l, _ := mustOpen(t, m, cfg)
 	want := int64(0)
 	for range 3 {
-		patch(t, m, fileName(segments[1], logSuffix), flipAt(100))
+		patch(t, m, logfile.Name(segments[1], logSuffix), flipAt(100))
 		scrubAll(t, l)
 		q, err := l.Quarantine()
 		if err != nil || q.From != segments[1] || q.To != 40 {
@@ -114,7 +115,7 @@ func TestEmptySealedSegmentBelowTheCleanersOffsetIsMissed(t *testing.T) {
 		mustClose(t, l)
 		cfg := flushedSmall()
 		cfg.CleanShutdown, cfg.CleanOffset = clean, segments[3]
-		patch(t, m, fileName(segments[1], logSuffix), func(f vfs.File, _ int64) error { return f.Truncate(0) })
+		patch(t, m, logfile.Name(segments[1], logSuffix), func(f vfs.File, _ int64) error { return f.Truncate(0) })
 		l, _ = mustOpen(t, m, cfg)
 		if d := l.Damage(); len(d) != 1 || d[0].From != segments[1] || d[0].To != segments[2] {
 			t.Errorf("clean %v: %v", clean, d)

@@ -3,7 +3,6 @@ package log
 import (
 	"fmt"
 
-	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -32,7 +31,7 @@ func (l *Log) SetStartOffset(o ident.Offset) error {
 	if err := l.dropFirst(gone, o); err != nil {
 		return err
 	}
-	return l.damageChanged()
+	return l.corruption.save()
 }
 
 // DeleteOldSegments removes the oldest segments that are beyond a limit, but none with records at or above
@@ -51,7 +50,7 @@ func (l *Log) DeleteOldSegments(nowMs int64, limits Limits, upTo ident.Offset) (
 	if err := l.dropFirst(segments, max(l.start, l.segments[segments].base)); err != nil {
 		return 0, 0, err
 	}
-	return segments, bytes, l.damageChanged()
+	return segments, bytes, l.corruption.save()
 }
 
 // RetentionEnd returns where the log would start after DeleteOldSegments. It belongs to the owner.
@@ -109,30 +108,6 @@ func (l *Log) oldSegments(nowMs int64, limits Limits, upTo ident.Offset, isExpir
 	return segments, bytes, nil
 }
 
-// endOf returns where segment i ends, including records that are missing from its end. The segment carries the only note
-// of those, so it must stay until they are deleted too.
-func (l *Log) endOf(i int) ident.Offset {
-	if i+1 < len(l.segments) {
-		return l.segments[i+1].base
-	}
-	return l.segments[i].next
-}
-
-// hasRecords says whether any batch of the segment has records: compaction may have emptied all of them.
-func (s *segment) hasRecords() (bool, error) {
-	file, err := s.acquire()
-	if err != nil {
-		return false, err
-	}
-	defer file.release()
-	some := false
-	err = s.eachHeader(file.file, 0, s.size, func(h batch.Header, _ int64) (bool, error) {
-		some = h.NumRecords > 0
-		return !some, nil
-	})
-	return some, err
-}
-
 // dropFirst sets the log start and removes the first n segments, the oldest first, so that a crash leaves a log without gaps.
 func (l *Log) dropFirst(n int, start ident.Offset) error {
 	if n > 0 {
@@ -150,11 +125,11 @@ func (l *Log) dropFirst(n int, start ident.Offset) error {
 	l.segments = append([]*segment(nil), l.segments[n:]...)
 	l.publish(true)
 	for _, s := range gone {
-		if err := l.doom(s); err != nil {
+		if err := l.deletions.add(s); err != nil {
 			return l.poison("remove segment", err)
 		}
 	}
-	if err := l.removeSnapshotsBelow(l.segments[0].base); err != nil {
+	if err := l.producers.RemoveSnapshotsBelow(l.segments[0].base); err != nil {
 		return l.poison("remove producer snapshot", err)
 	}
 	return l.settle()

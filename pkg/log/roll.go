@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log/internal/logfile"
 )
 
 // Roll seals the active segment, unless it is empty, and starts the next one at the log's end. Appends roll by
@@ -57,7 +58,7 @@ func (l *Log) rollFor(bytes int64, last ident.Offset, ts int64) error {
 	if !full && l.cfg.SegmentMs > 0 {
 		age, err := l.age(a, ts)
 		if err != nil {
-			return l.poison("age of the segment", l.readError(a, err))
+			return l.poison("age of the segment", a.readError(err))
 		}
 		full = age > l.cfg.SegmentMs-l.jitter(a.base)
 	}
@@ -95,7 +96,7 @@ func (l *Log) firstTimestamp(s *segment) (int64, error) {
 		h, err := s.headerAt(pos, s.size)
 		switch {
 		case isCorrupt(err):
-			l.Suspect(l.readError(s, err))
+			l.Suspect(s.readError(err))
 			return -1, nil
 		case err != nil:
 			return 0, err
@@ -115,6 +116,6 @@ func (l *Log) jitter(base ident.Offset) int64 {
 		return 0
 	}
 	h := fnv.New64a()
-	h.Write([]byte(filepath.Join(filepath.Base(l.dir), fileName(base, logSuffix))))
+	h.Write([]byte(filepath.Join(filepath.Base(l.dir), logfile.Name(base, logSuffix))))
 	return int64(h.Sum64() % uint64(limit))
 }

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log/internal/logfile"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
@@ -62,8 +63,8 @@ func (l *Log) seal(s *segment) {
 	s.noteMaxTimestamp(x)
 	s.indexDirty = true
 	p := &seal{segment: s, indexes: x}
-	if l.producers.noteSnapshot(s.next) {
-		p.snapshot, p.content = filepath.Join(l.dir, fileName(s.next, snapshotSuffix)), l.producers.encode()
+	if l.producers.NoteSnapshot(s.next) {
+		p.snapshot, p.content = filepath.Join(l.dir, logfile.Name(s.next, snapshotSuffix)), l.producers.Encode()
 	}
 	l.seals = append(l.seals, p)
 }

@@ -2,6 +2,7 @@ package log
 
 import (
 	"container/list"
+	"errors"
 	"fmt"
 	"math"
 	"os"
@@ -11,6 +12,8 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log/internal/abortindex"
+	"github.com/highwater-io/highwater/pkg/log/internal/logfile"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
@@ -46,27 +49,14 @@ type segment struct {
 	bad atomic.Pointer[[]bad] // what is damaged of it, in order; nil: nothing that is known
 
 	times  recordTimes
-	aborts abortIndex
+	aborts abortindex.Index
 
 	loadMu sync.Mutex
 	loaded atomic.Pointer[indexes] // nil until a sealed segment is first read
 }
 
-func (s *segment) path(suffix string) string { return filepath.Join(s.dir, fileName(s.base, suffix)) }
-
-func (l *Log) newSegment(base ident.Offset) *segment {
-	s := &segment{fsys: l.fsys, files: l.cfg.Files, dir: l.dir, base: base, next: base, maxTS: -1, interval: l.cfg.IndexIntervalBytes}
-	if l.cfg.WallMillis != nil {
-		s.openedMs = l.cfg.WallMillis()
-	}
-	return s
-}
-
-// newActive is an empty segment whose file is yet to be created.
-func (l *Log) newActive(base ident.Offset) *segment {
-	s := l.newSegment(base)
-	s.loaded.Store(newIndexes(nil, nil))
-	return s
+func (s *segment) path(suffix string) string {
+	return filepath.Join(s.dir, logfile.Name(s.base, suffix))
 }
 
 // create makes the segment's file. One of this name is what a crash left of an earlier segment; Open has seen that it
@@ -296,4 +286,28 @@ func (s *segment) loadTail(f vfs.File, x *indexes) error {
 	}
 	s.sinceIndex = s.size - lastEntry
 	return last.err()
+}
+
+type segmentView struct {
+	*segment
+	size int64
+	next ident.Offset
+}
+
+// errSegmentGone reports that a segment of a view has been dropped since.
+var errSegmentGone = errors.New("segment was deleted")
+
+// hasRecords reports whether any batch has records. Compaction may have emptied all of them.
+func (s *segment) hasRecords() (bool, error) {
+	file, err := s.acquire()
+	if err != nil {
+		return false, err
+	}
+	defer file.release()
+	some := false
+	err = s.eachHeader(file.file, 0, s.size, func(h batch.Header, _ int64) (bool, error) {
+		some = h.NumRecords > 0
+		return !some, nil
+	})
+	return some, err
 }

@@ -53,20 +53,26 @@ func setDefault(v *int64, to int64) {
 	}
 }
 
-// StampsAppends says whether appends get the leader's time.
-func (l *Log) StampsAppends() bool { return l.cfg.LogAppendTime }
+// Compaction is what Settings say of it.
+type Compaction struct {
+	// Enabled: cleanup.policy holds compact.
+	Enabled bool
+	// DeleteRetentionMs is how long a tombstone stays after the run that removed what it deletes
+	// (delete.retention.ms).
+	DeleteRetentionMs int64
+	// MinDirtyRatio is how much of the log, from 0 to 1, has to be dirty for a run to be worth it
+	// (min.cleanable.dirty.ratio).
+	MinDirtyRatio float64
+	// MinLagMs is how long every record stays (min.compaction.lag.ms, KIP-58).
+	MinLagMs int64
+	// MaxLagMs is how long a record may stay dirty, also when little is; 0 is no limit (max.compaction.lag.ms,
+	// KIP-354).
+	MaxLagMs int64
+}
 
-// Settings are those in force. They belong to the owner.
-func (l *Log) Settings() Settings { return l.cfg.Settings }
-
-// Compacted says whether the log is compacted, so that every record needs a key. It belongs to the owner.
-func (l *Log) Compacted() bool { return l.cfg.Compaction.Enabled }
-
-// SetSettings replaces the settings for what is to come. One that is out of range is an error and changes nothing.
-func (l *Log) SetSettings(s Settings) error {
-	s, err := s.withDefaults()
-	if err == nil {
-		l.cfg.Settings = s
+func (c Compaction) validate() error {
+	if c.DeleteRetentionMs < 0 || c.MinDirtyRatio < 0 || c.MinDirtyRatio > 1 || c.MinLagMs < 0 || c.MaxLagMs < 0 {
+		return fmt.Errorf("compaction settings %+v: want 0 or more, and a ratio of at most 1", c)
 	}
-	return err
+	return nil
 }

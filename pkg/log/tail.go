@@ -22,16 +22,6 @@ type batchStart struct {
 	pos  int64
 }
 
-// recentTail returns the view's tail, or nil if it has expired. Without a clock it never does.
-func (l *Log) recentTail(v *view) tail {
-	if wall := l.cfg.WallMillis; wall != nil && v.tail != nil {
-		if age := wall() - v.appendedMs; age < 0 || age > tailLifeMs {
-			return nil
-		}
-	}
-	return v.tail
-}
-
 // with returns the tail after a batch was appended.
 func (t tail) with(base ident.Offset, pos int64) tail {
 	if len(t) == cap(t) {

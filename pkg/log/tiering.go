@@ -5,6 +5,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/compression"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log/internal/producerstate"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
@@ -21,7 +22,7 @@ type Abort struct {
 func (l *Log) Aborts(from, below ident.Offset, limit int) (aborts []Abort, end ident.Offset, err error) {
 	found, end, err := l.abortedBetween(from, below, limit)
 	for _, c := range found {
-		aborts = append(aborts, Abort{c.producerID, c.first, c.marker})
+		aborts = append(aborts, Abort{c.ProducerID, c.First, c.Marker})
 	}
 	return aborts, end, err
 }
@@ -41,7 +42,7 @@ func (l *Log) BytesFrom(from ident.Offset) (bytes int64) {
 }
 
 // MayHaveGaps reports whether compaction may have removed batches. It belongs to the owner.
-func (l *Log) MayHaveGaps() bool { return l.mayHaveGaps() }
+func (l *Log) MayHaveGaps() bool { return l.gaps.possible() }
 
 // HeadersHaveTimestamps reports whether the batch headers in a range have the largest timestamps of their records. Like Read it
 // needs no lock. It reads the records that this replica did not validate itself.
@@ -51,7 +52,7 @@ func (l *Log) HeadersHaveTimestamps(from, below ident.Offset, job *compression.J
 		for i := v.find(from); i < v.count() && v.at(i).base < below && right; i++ {
 			prefix, err := v.at(i).verifyTimes(job, func(p verifiedPrefix) bool { return p.wrongHeaders })
 			if err != nil {
-				return l.readError(v.at(i).segment, err)
+				return v.at(i).readError(err)
 			}
 			right = !prefix.wrongHeaders
 		}
@@ -63,7 +64,7 @@ func (l *Log) HeadersHaveTimestamps(from, below ident.Offset, job *compression.J
 // SnapshotOffset returns the last segment base at or below an offset for which there is a producer snapshot, or else the log's
 // start. It belongs to the owner.
 func (l *Log) SnapshotOffset(upTo ident.Offset) ident.Offset {
-	for _, o := range slices.Backward(l.producers.snapshots) {
+	for _, o := range slices.Backward(l.producers.Snapshots()) {
 		if o <= upTo && o > l.start && l.holding(o).base == o {
 			return o
 		}
@@ -77,11 +78,11 @@ func (l *Log) ProducerSnapshot(at ident.Offset, maxBytes int) ([]byte, error) {
 	if err := l.completeSeals(at); err != nil {
 		return nil, err
 	}
-	data, intact, err := l.producers.snapshotFile(at)
+	data, intact, err := l.producers.SnapshotFile(at)
 	if !intact {
 		return nil, err
 	}
-	return trimProducerSnapshot(data, maxBytes), nil
+	return producerstate.TrimSnapshot(data, maxBytes), nil
 }
 
 // TransactionSnapshot returns a snapshot for RestartAt with open transactions. It uses only each producer's ID, Epoch
@@ -90,12 +91,11 @@ func TransactionSnapshot(open []ProducerState) []byte {
 	if len(open) == 0 {
 		return nil
 	}
-	out := make([]byte, producerSnapshotHeader)
-	for _, t := range open {
-		s := producer{id: t.ID, epoch: t.Epoch, coordinatorEpoch: -1, txnFirst: t.TransactionStart}
-		out = s.appendEntry(out, s.last())
+	described := make([]producerstate.Description, len(open))
+	for i, t := range open {
+		described[i] = producerstate.Description(t)
 	}
-	return finishProducerSnapshot(out)
+	return producerstate.EncodeOpen(described)
 }
 
 // RestartAt is TruncateFully for a log that continues another replica's from an offset, with its ProducerSnapshot. A snapshot that
@@ -104,11 +104,11 @@ func (l *Log) RestartAt(start ident.Offset, snapshot []byte) error {
 	if err := l.TruncateFully(start); err != nil || len(snapshot) == 0 {
 		return err
 	}
-	l.producers.noteSnapshot(start)
+	l.producers.NoteSnapshot(start)
 	l.dirDirty = true
-	err := vfs.WriteFile(l.fsys, l.producers.path(start), snapshot, false)
+	err := vfs.WriteFile(l.fsys, l.producers.SnapshotPath(start), snapshot, false)
 	if err == nil {
-		err = l.rebuildProducers(nil)
+		err = l.replayer.rebuild(nil)
 	}
 	if err != nil {
 		return l.poison("store the producer snapshot", err)

@@ -1,7 +1,6 @@
 package log
 
 import (
-	"fmt"
 	"sort"
 
 	"github.com/highwater-io/highwater/internal/compression"
@@ -106,72 +105,6 @@ func (s *segmentView) largestBetween(from, below ident.Offset, job *compression.
 		return last.err()
 	})
 	return largest, err
-}
-
-// OffsetForTimestamp returns the first record, not before the log's start, that is not older than ts. ok is
-// false when there is none. Like Read it may run beside the owner. When damaged records lie directly before it, one of
-// them may have been the first: ErrCorrupt.
-func (l *Log) OffsetForTimestamp(ts int64) (found TimestampOffset, ok bool, err error) {
-	return l.OffsetForTimestampLimited(ts, nil)
-}
-
-// OffsetForTimestampLimited is OffsetForTimestamp within the limits of job.
-func (l *Log) OffsetForTimestampLimited(ts int64, job *compression.Job) (found TimestampOffset, ok bool, err error) {
-	err = l.onView(func(v *view) error {
-		for i := range v.count() {
-			s := v.at(i)
-			if s.next <= v.start || s.lost(s.size) {
-				continue
-			}
-			found, ok, err = s.firstNotBefore(ts, v.start, job)
-			if err != nil {
-				ok = false
-				return l.readError(s.segment, err)
-			}
-			if !ok {
-				continue
-			}
-			for _, d := range v.damage {
-				if d.To == found.Offset {
-					ok = false
-					return fmt.Errorf("log %s: lookup of timestamp %d: %w: %s", l.dir, ts, ErrCorrupt, d)
-				}
-			}
-			return nil
-		}
-		return nil
-	})
-	return found, ok, err
-}
-
-// MaxTimestamp returns the first record that has the largest timestamp of those from the log's start up to, but not
-// including, an offset: what lies beyond the high watermark may yet go (ListOffsets -3, KIP-734).
-func (l *Log) MaxTimestamp(below ident.Offset) (found TimestampOffset, ok bool, err error) {
-	return l.MaxTimestampLimited(below, nil)
-}
-
-// MaxTimestampLimited is MaxTimestamp within the limits of job.
-func (l *Log) MaxTimestampLimited(below ident.Offset, job *compression.Job) (found TimestampOffset, ok bool, err error) {
-	var largest int64
-	err = l.onView(func(v *view) error {
-		largest = -1
-		for i := range v.count() {
-			s := v.at(i)
-			if s.size == 0 || s.next <= v.start || s.base >= below {
-				continue
-			}
-			ts, err := s.largestBetween(v.start, below, job)
-			if err != nil {
-				return l.readError(s.segment, err)
-			}
-			largest = max(largest, ts)
-		}
-		return nil
-	})
-	if err != nil || largest < 0 {
-		return TimestampOffset{}, false, err
-	}
-	return l.OffsetForTimestampLimited(largest, job)
 }
 
 func (s *segmentView) firstNotBefore(ts int64, start ident.Offset, job *compression.Job) (found TimestampOffset, ok bool, err error) {

@@ -17,13 +17,13 @@ import (
 const TombstoneCheckpointFile = "tombstone-checkpoint"
 
 // tombstoneMarks detect a follower that holds a value whose tombstone its leader no longer has. If that follower
-// continued to fetch, it would keep the value for ever, and the deleted key would return when it leads. A transaction marker
-// counts as the tombstone of its transaction's batches, which would otherwise stay open for ever.
+// continued to fetch, it would keep the value for ever, and the deleted key would return when it leads. A transaction
+// marker counts as the tombstone of its transaction's batches, which would otherwise stay open for ever.
 type tombstoneMarks struct {
 	// removedBelow is an upper bound: the log lacks no tombstone at or above it. It is durable before a tombstone goes.
 	removedBelow ident.Offset
-	// purgedBelow is a lower bound: the log holds no value that a tombstone below it deletes. It exceeds the log end while
-	// a follower copies a compacted log, because the leader removed those values before their tombstones.
+	// purgedBelow is a lower bound: the log holds no value that a tombstone below it deletes. It exceeds the log end
+	// while a follower copies a compacted log, because the leader removed those values before their tombstones.
 	purgedBelow ident.Offset
 	// basis.End is at least removedBelow. It is durable before a record goes.
 	basis CompactionBasis
@@ -62,8 +62,8 @@ func (m tombstoneMarks) leading(all CompactionBasis) tombstoneMarks {
 	return tombstoneMarks{min(m.removedBelow, all.End), min(m.purgedBelow, all.End), m.basis}
 }
 
-// following returns the marks for a non-empty log that continues from end with the records of a leader, which has removed
-// tombstones below leaderRemoved.
+// following returns the marks for a non-empty log that continues from end with the records of a leader, which has
+// removed tombstones below leaderRemoved.
 func (m tombstoneMarks) following(end, leaderRemoved ident.Offset, leaderBasis CompactionBasis) tombstoneMarks {
 	m.basis = m.basis.extended(leaderBasis)
 	m.removedBelow = min(m.removedBelow, end)
@@ -74,72 +74,83 @@ func (m tombstoneMarks) following(end, leaderRemoved ident.Offset, leaderBasis C
 	return m
 }
 
-// TombstonesRemovedBelow returns the offset below which the log may lack expired tombstones. A leader reports it to its
-// followers together with the records. It belongs to the owner.
-func (l *Log) TombstonesRemovedBelow() ident.Offset { return l.tombstones.removedBelow }
-
-// MissesTombstones reports whether the log may hold values whose tombstones it can no longer fetch from a leader with
-// that TombstonesRemovedBelow. The follower must then empty its log and copy the leader's. It belongs to the owner.
-func (l *Log) MissesTombstones(leaderRemoved ident.Offset) bool {
-	end := l.active().next
-	return (end > l.start || l.producers.OpenTransactions() > 0) && leaderRemoved > max(end, l.tombstones.purgedBelow)
-}
-
-// CompactionBasis returns the history that the log's compaction has relied on. It belongs to the owner.
-func (l *Log) CompactionBasis() CompactionBasis {
-	basis, end := l.tombstones.basis, l.active().next
-	if end > l.start && basis.End > end {
+// basis returns the history that compaction has relied on.
+func (k *compactor) basis() CompactionBasis {
+	basis, end := k.tombstones.basis, k.active().next
+	if end > k.start && basis.End > end {
 		return basis
 	}
 	// A leader must find the basis that it reports in its own epochs, or its followers would copy the log endlessly.
-	if epoch, known := l.EpochAt(basis.End - 1); known && basis.End > l.start && basis.End <= end {
+	if epoch, known := k.epochs.EpochAt(basis.End - 1); known && basis.End > k.start && basis.End <= end {
 		return CompactionBasis{Epoch: epoch, End: basis.End}
 	}
 	return CompactionBasis{}
 }
 
+// missesTombstones reports whether the log may hold values whose tombstones a leader has removed.
+func (k *compactor) missesTombstones(leaderRemoved ident.Offset) bool {
+	end := k.active().next
+	return (end > k.start || k.producers.OpenTransactions() > 0) && leaderRemoved > max(end, k.tombstones.purgedBelow)
+}
+
+// follow updates the marks before a leader's records are appended.
+func (k *compactor) follow(leaderRemoved ident.Offset, leaderBasis CompactionBasis) error {
+	if end := k.active().next; end > k.start {
+		return k.setTombstoneMarks(k.tombstones.following(end, leaderRemoved, leaderBasis))
+	}
+	return k.setTombstoneMarks(tombstoneMarks{leaderRemoved, leaderRemoved, leaderBasis})
+}
+
+// lead updates the marks when the log's own replica becomes the leader.
+func (k *compactor) lead() error {
+	return k.setTombstoneMarks(k.tombstones.leading(k.basisAt(k.active().next)))
+}
+
+// beforeTruncation updates the marks before the records from an offset on are removed.
+func (k *compactor) beforeTruncation(end ident.Offset) error {
+	return k.setTombstoneMarks(k.tombstones.truncated(end))
+}
+
+// beforeSwap updates the marks before a group replaces its sources.
+func (k *compactor) beforeSwap(c *Clean, g *cleanedGroup) error {
+	return k.setTombstoneMarks(k.tombstones.removed(g.tombstonesBelow, k.basisAt(c.basis())))
+}
+
 // basisAt describes the log's records below an offset.
-func (l *Log) basisAt(end ident.Offset) CompactionBasis {
-	epoch, _ := l.EpochAt(end - 1)
+func (k *compactor) basisAt(end ident.Offset) CompactionBasis {
+	epoch, _ := k.epochs.EpochAt(end - 1)
 	return CompactionBasis{Epoch: max(epoch, 0), End: end}
 }
 
-// FollowCompaction must precede each AppendAsFollower, with the leader's TombstonesRemovedBelow and CompactionBasis at the
-// time of the read. It uses the disk only while the follower copies compacted records, and they have changed.
-func (l *Log) FollowCompaction(leaderRemoved ident.Offset, leaderBasis CompactionBasis) error {
-	if end := l.active().next; end > l.start {
-		return l.setTombstoneMarks(l.tombstones.following(end, leaderRemoved, leaderBasis))
+func (k *compactor) setTombstoneMarks(m tombstoneMarks) error {
+	if k.err != nil || m == k.tombstones {
+		return k.err
 	}
-	return l.setTombstoneMarks(tombstoneMarks{leaderRemoved, leaderRemoved, leaderBasis})
-}
-
-func (l *Log) setTombstoneMarks(m tombstoneMarks) error {
-	if l.err != nil || m == l.tombstones {
-		return l.err
+	if err := vfs.WriteFileAtomic(k.fsys, filepath.Join(k.dir, TombstoneCheckpointFile), m.encode()); err != nil {
+		return k.poison("write "+TombstoneCheckpointFile, err)
 	}
-	if err := vfs.WriteFileAtomic(l.fsys, filepath.Join(l.dir, TombstoneCheckpointFile), m.encode()); err != nil {
-		return l.poison("write "+TombstoneCheckpointFile, err)
-	}
-	l.tombstones = m
+	k.tombstones = m
 	return nil
 }
 
 // readTombstoneMarks replaces a corrupt file's marks with the clean offset, below which this replica may have removed
 // tombstones. A higher guess could make an in-sync follower empty its log.
-func (l *Log) readTombstoneMarks(rec *Recovery) error {
-	data, err := vfs.ReadFile(l.fsys, filepath.Join(l.dir, TombstoneCheckpointFile))
+func (k *compactor) readTombstoneMarks(rec *Recovery) error {
+	data, err := vfs.ReadFile(k.fsys, filepath.Join(k.dir, TombstoneCheckpointFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	if l.tombstones, err = decodeTombstoneMarks(data); err != nil {
+	if k.tombstones, err = decodeTombstoneMarks(data); err != nil {
 		rec.note("ignoring corrupt %s: %v", TombstoneCheckpointFile, err)
-		l.tombstones = tombstoneMarks{removedBelow: l.cfg.CleanOffset, basis: CompactionBasis{End: l.cfg.CleanOffset}}
+		k.tombstones = tombstoneMarks{removedBelow: k.cfg.CleanOffset, basis: CompactionBasis{End: k.cfg.CleanOffset}}
 	}
 	return nil
 }
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 func (m tombstoneMarks) encode() []byte {
 	offsets := fmt.Appendf(nil, "%d %d %d %d", m.removedBelow, m.purgedBelow, m.basis.End, m.basis.Epoch)
@@ -150,7 +161,8 @@ func decodeTombstoneMarks(data []byte) (m tombstoneMarks, err error) {
 	err = parseCheckpoint(data, func(fields []string) error {
 		n, err := parseInts(fields, 63, 63, 63, 31, 32)
 		if err == nil {
-			m = tombstoneMarks{ident.Offset(n[0]), ident.Offset(n[1]), CompactionBasis{End: ident.Offset(n[2]), Epoch: ident.Epoch(n[3])}}
+			basis := CompactionBasis{End: ident.Offset(n[2]), Epoch: ident.Epoch(n[3])}
+			m = tombstoneMarks{ident.Offset(n[0]), ident.Offset(n[1]), basis}
 		}
 		return err
 	})

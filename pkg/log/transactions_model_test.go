@@ -188,6 +188,7 @@ func (m *txnModel) check() {
 }
 
 func TestTransactionsSurviveCrashesTruncationAndCompaction(t *testing.T) {
+	skipSweepUnderRace(t)
 	const seeds = 15
 	expired := 0
 	for seed := range uint64(seeds) {

@@ -107,8 +107,8 @@ func TestLastStableOffsetWaitsForTheHighWatermarkToPassTheMarker(t *testing.T) {
 		}
 		l.ForgetStable(ident.Offset(highWatermark))
 	}
-	if kept := len(l.producers.transactions.ended); kept > 0 {
-		t.Errorf("%d stable transactions are still in memory", kept)
+	if kept, found := l.OldestTransaction(0); found {
+		t.Errorf("a stable transaction is still in memory: %+v", kept)
 	}
 }
 

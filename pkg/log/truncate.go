@@ -1,11 +1,8 @@
 package log
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
 	"slices"
-	"sort"
 
 	"github.com/highwater-io/highwater/pkg/epoch"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -18,7 +15,7 @@ import (
 // durable when it returns; if no record goes, it does not use the disk. FlushedOffset may fall, see
 // Config.LowerCheckpoints.
 func (l *Log) Truncate(to ident.Offset) error {
-	corrupt, err := l.corruptBelowCut(to)
+	corrupt, err := l.corruption.corruptBelowCut(to)
 	if err != nil {
 		return err
 	}
@@ -32,7 +29,7 @@ func (l *Log) Truncate(to ident.Offset) error {
 // TruncateIfIntact is Truncate, unless the records at or just below to are corrupt, so that it might remove more than
 // those that diverge. It then only records the corruption and returns false.
 func (l *Log) TruncateIfIntact(to ident.Offset) (bool, error) {
-	corrupt, err := l.corruptBelowCut(to)
+	corrupt, err := l.corruption.corruptBelowCut(to)
 	if err != nil || corrupt || to >= l.start && l.holding(to).corruptBetween(to, to+1) {
 		return false, err
 	}
@@ -59,16 +56,16 @@ func (l *Log) truncate(to ident.Offset) error {
 		return err
 	}
 	l.cancelSeals(last.base)
-	if err := l.pinAgain(last); err != nil {
+	if err := l.corruption.pinAgain(last); err != nil {
 		return l.poison("truncate", err)
 	}
-	if err := l.examineAnd(func() error {
+	if err := l.corruption.examineAnd(func() error {
 		_, err := last.pinIndex()
-		return l.readError(last, err)
+		return last.readError(err)
 	}); err != nil {
 		return l.poison("truncate", err)
 	}
-	cut, end, err := l.cutAt(last, to)
+	cut, end, err := l.corruption.cutAt(last, to)
 	if err != nil {
 		return l.poison("truncate", err)
 	}
@@ -83,11 +80,11 @@ func (l *Log) truncate(to ident.Offset) error {
 	if err := l.lower(end, l.start); err != nil {
 		return err
 	}
-	if err := l.setTombstoneMarks(l.tombstones.truncated(end)); err != nil {
+	if err := l.compactor.beforeTruncation(end); err != nil {
 		return err
 	}
 	if last.corruptBetween(end, to) {
-		if err := l.lacks(Refill{end, to}); err != nil {
+		if err := l.corruption.beginRefill(Refill{end, to}); err != nil {
 			return err
 		}
 	}
@@ -112,7 +109,7 @@ func (l *Log) truncate(to ident.Offset) error {
 		return l.poison("sync after truncation", err)
 	}
 	last.dirty = false
-	if err := last.truncateAborts(end); err != nil {
+	if err := last.aborts.Truncate(end); err != nil {
 		return l.poison("truncate the abort index", err)
 	}
 	if err := last.lookUp(cut, last.loadTail); err != nil {
@@ -121,73 +118,20 @@ func (l *Log) truncate(to ident.Offset) error {
 	if last.next != end {
 		return l.poison("truncate", fmt.Errorf("%w: ends at offset %d after a truncation to %d", ErrCorrupt, last.next, end))
 	}
-	if err := l.removeSnapshotsAbove(end); err != nil {
+	if err := l.producers.RemoveSnapshotsAbove(end); err != nil {
 		return l.poison("truncate", err)
 	}
-	if err := l.examineAnd(func() error { return l.rebuildProducers(nil) }); err != nil {
+	if err := l.corruption.examineAnd(func() error { return l.replayer.rebuild(nil) }); err != nil {
 		return l.poison("rebuild producer state", err)
 	}
 	l.epochs.TruncateFromEnd(end)
 	if err := l.writeEpochs(); err != nil {
 		return err
 	}
-	if err := l.damageChanged(); err != nil {
+	if err := l.corruption.save(); err != nil {
 		return err
 	}
 	return l.settle()
-}
-
-// holding returns the last segment that begins at or below an offset, or the first one.
-func (l *Log) holding(o ident.Offset) *segment { return l.segments[l.indexHolding(o)] }
-
-func (l *Log) indexHolding(o ident.Offset) int {
-	return max(sort.Search(len(l.segments), func(i int) bool { return l.segments[i].base > o })-1, 0)
-}
-
-func (s *segment) corruptBetween(from, to ident.Offset) bool {
-	return slices.ContainsFunc(s.damage(), func(b bad) bool { return b.from < to && b.to > from })
-}
-
-// pinAgain opens the file of a segment that is to be the active one again. One that has vanished is damage; what is
-// appended goes to a new one.
-func (l *Log) pinAgain(s *segment) error {
-	err := s.pin()
-	if !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	if err := l.noteVanished(s); err != nil {
-		return err
-	}
-	s.loaded.Store(newIndexes(nil, nil))
-	if err := s.create(); err != nil {
-		return err
-	}
-	return l.fsys.SyncDir(l.dir)
-}
-
-// cutAt finds where a segment ends that is truncated to offset to: the file position, and the offset after what is
-// left. Damage has no batches to be cut at; it goes with the truncation.
-func (l *Log) cutAt(s *segment, to ident.Offset) (cut int64, end ident.Offset, err error) {
-	err = l.examineAnd(func() error {
-		for _, b := range s.damage() {
-			if to >= b.from && to <= b.to {
-				cut, end = b.pos, b.from
-				return nil
-			}
-		}
-		if cut, _, err = s.locate(s.size, to); err != nil {
-			return l.readError(s, err)
-		}
-		for _, b := range s.damage() {
-			if b.end == cut && b.pos < cut {
-				cut, end = b.pos, b.from // an end that is damaged would say nothing of where it is
-				return nil
-			}
-		}
-		end, err = s.endBefore(s.size, cut)
-		return l.readError(s, err)
-	})
-	return cut, end, err
 }
 
 // TruncateFully removes all records and makes the log begin and end at start, which may lie anywhere. Leader
@@ -215,15 +159,14 @@ func (l *Log) TruncateFully(start ident.Offset) error {
 	l.segments = []*segment{next}
 	l.start = start
 	l.epochs = &epoch.Table{}
-	l.producers.clear()
-	l.producers.transactions.truncated(0)
+	l.producers.Reset()
 	l.compactor.emptied(start)
 	// Readers first: they must not find what is being removed.
 	l.publish(true)
 	if err := l.removeSegments(gone); err != nil {
 		return err
 	}
-	if err := l.removeSnapshotsAbove(-1); err != nil {
+	if err := l.producers.RemoveSnapshotsAbove(-1); err != nil {
 		return l.poison("truncate", err)
 	}
 	if err := next.create(); err != nil {
@@ -237,35 +180,8 @@ func (l *Log) TruncateFully(start ident.Offset) error {
 	}
 	l.flushed.Store(int64(start))
 	l.durable = start
-	if err := l.damageChanged(); err != nil {
+	if err := l.corruption.save(); err != nil {
 		return err
 	}
 	return l.settle()
-}
-
-// lower has the owner write down that no more than this is flushed, and where the log starts.
-func (l *Log) lower(recoveryPoint, start ident.Offset) error {
-	if l.cfg.LowerCheckpoints == nil {
-		return nil
-	}
-	if err := l.cfg.LowerCheckpoints(recoveryPoint, start); err != nil {
-		return l.poison("write the checkpoints", err)
-	}
-	return nil
-}
-
-// removeSegments removes segments that the view no longer holds, the last one first, so that a crash leaves a
-// log without gaps.
-func (l *Log) removeSegments(gone []*segment) error {
-	for i := len(gone) - 1; i >= 0; i-- {
-		if err := l.doom(gone[i]); err != nil {
-			return l.poison("remove segment", err)
-		}
-	}
-	if len(gone) > 0 {
-		if err := l.fsys.SyncDir(l.dir); err != nil {
-			return l.poison("sync directory", err)
-		}
-	}
-	return nil
 }

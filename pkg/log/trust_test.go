@@ -8,6 +8,7 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log/internal/logfile"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
@@ -38,7 +39,7 @@ func TestRecoveryPointWithAFlippedDigitMovesNoEnd(t *testing.T) {
 			mustClose(t, l)
 		}
 		if c.keep > 0 {
-			patch(t, m, fileName(segments[len(segments)-1], logSuffix), func(f vfs.File, size int64) error { return f.Truncate(size - c.keep) })
+			patch(t, m, logfile.Name(segments[len(segments)-1], logSuffix), func(f vfs.File, size int64) error { return f.Truncate(size - c.keep) })
 		}
 		cfg.RecoveryPoint, cfg.CleanShutdown, cfg.LowerCheckpoints = c.point, c.clean, w.lower
 		l, rec := mustOpen(t, m, cfg)
@@ -55,7 +56,7 @@ func TestRecoveryPointWithAFlippedDigitMovesNoEnd(t *testing.T) {
 
 func TestFlushedRecordsThatAreGoneAreDamage(t *testing.T) {
 	m, segments := filled(t)
-	if err := m.Remove("/data/t-0/" + fileName(segments[len(segments)-1], logSuffix)); err != nil {
+	if err := m.Remove("/data/t-0/" + logfile.Name(segments[len(segments)-1], logSuffix)); err != nil {
 		t.Fatal(err)
 	}
 	l, _ := mustOpen(t, m, flushedSmall())
@@ -67,7 +68,7 @@ func TestFlushedRecordsThatAreGoneAreDamage(t *testing.T) {
 func TestLogOfWhichNoFileIsLeftIsDamage(t *testing.T) {
 	m, segments := filled(t)
 	for _, s := range segments {
-		if err := m.Remove("/data/t-0/" + fileName(s, logSuffix)); err != nil {
+		if err := m.Remove("/data/t-0/" + logfile.Name(s, logSuffix)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -185,7 +186,7 @@ func TestBaseOffsetThatRoseAtTheEndIsNoGap(t *testing.T) {
 				mustClose(t, l)
 			}
 			cfg.Compaction.Enabled = compact
-			patch(t, m, fileName(segments[len(segments)-1], logSuffix), raise)
+			patch(t, m, logfile.Name(segments[len(segments)-1], logSuffix), raise)
 			l, _ := mustOpen(t, m, cfg)
 			if compact && !clean {
 				if l.EndOffset() != 40+256 || l.Damaged() {

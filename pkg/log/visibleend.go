@@ -6,6 +6,7 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log/internal/abortindex"
 )
 
 // MaxTailBatches limits the batch headers that one call of VisibleEnd reads.
@@ -68,5 +69,5 @@ func (l *Log) headersBetween(from, below ident.Offset, limit int) (headers []bat
 // withoutAborted removes the batches of aborted transactions from headers, which are in order. It belongs to the owner.
 func (l *Log) withoutAborted(headers []batch.Header) ([]batch.Header, error) {
 	found, _, err := l.abortedBetween(headers[0].BaseOffset, headers[len(headers)-1].NextOffset(), MaxTailBatches)
-	return slices.DeleteFunc(headers, newAbortSet(found).contains), err
+	return slices.DeleteFunc(headers, abortindex.NewSet(found).Contains), err
 }

@@ -43,11 +43,11 @@ var tierMutants = []overlay{
 	},
 	{
 		name: "snapshot-lacks-retries", mistake: "a producer snapshot has only the last batch, although the earlier ones may leave the local log", within: 200,
-		file: "pkg/log/producerformat.go", from: "s.n < 2 ||", to: "s.n <= keptBatches ||",
+		file: "pkg/log/internal/producerstate/format.go", from: "s.n < 2 ||", to: "s.n <= KeptBatches ||",
 	},
 	{
 		name: "snapshot-stays-lost", mistake: "recovery does not rewrite a lost producer snapshot", within: 6000,
-		file: "pkg/log/producerrecovery.go", from: "if !intact &&", to: "if false && !intact &&",
+		file: "pkg/log/recoverproducers.go", from: "if !intact &&", to: "if false && !intact &&",
 	},
 	{
 		name: "evicts-unconfirmed", mistake: "a leader drops records without checking that their objects still exist", within: 200,

@@ -66,19 +66,19 @@ var transactionMutants = []overlay{
 	},
 	{
 		name: "stable-past-open", mistake: "the last stable offset ignores open transactions", within: 200,
-		file: "pkg/log/transactions.go", from: "first := t.stableAtEnd(highWatermark)", to: "first := highWatermark",
+		file: "pkg/log/internal/producerstate/transactions.go", from: "first := t.stableAtEnd(highWatermark)", to: "first := highWatermark",
 	},
 	{
 		name: "abort-search-short", mistake: "a read stops listing aborts at the first marker beyond its range", within: 200,
-		file: "pkg/log/readcommitted.go", from: "complete = b.stableAfter >= below", to: "complete = b.lastMarker >= below",
+		file: "pkg/log/internal/abortindex/search.go", from: "q.Complete = b.stableAfter >= q.Below", to: "q.Complete = b.lastMarker >= q.Below",
 	},
 	{
 		name: "aborts-not-rebuilt", mistake: "recovery leaves a stale abort index empty", within: 200,
-		file: "pkg/log/producerreplay.go", from: "err = index.add(c)", to: "_ = c",
+		file: "pkg/log/producerreplay.go", from: "err = index.Add(c)", to: "_ = c",
 	},
 	{
 		name: "aborted-supersedes", mistake: "compaction treats aborted records as committed", within: 500,
-		file: "pkg/log/readcommitted.go", from: "if !h.IsTransactional() {\n\t\treturn false", to: "if true {\n\t\treturn false",
+		file: "pkg/log/internal/abortindex/search.go", from: "if !h.IsTransactional() {\n\t\treturn false", to: "if true {\n\t\treturn false",
 	},
 	{
 		name: "commits-unsettled", mistake: "compaction leaves committed batches transactional, and removes their markers", within: 500,

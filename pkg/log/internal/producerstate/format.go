@@ -1,4 +1,4 @@
-package log
+package producerstate
 
 import (
 	"cmp"
@@ -13,17 +13,17 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// A producer snapshot, "<offset>.snapshot", has the state before that offset in Kafka's format: the version, a checksum of
-// the rest, the number of entries, and the entries.
+// A producer snapshot, "<offset>.snapshot", has the state before that offset in Kafka's format: the version, a checksum
+// of the rest, the number of entries, and the entries.
 //
-// An entry describes one batch, and Kafka writes only a producer's last. But a client can retry its earlier batches after
-// tiering or retention has removed them from the log. A producer with several batches therefore has a run of entries: the last
-// batch, the earlier ones in order, and the last batch again. Readers that expect one entry for each producer keep either the
-// first or the last of a run, so Kafka and earlier releases load the right state.
+// An entry describes one batch, and Kafka writes only a producer's last. But a client can retry its earlier batches
+// after tiering or retention has removed them from the log. A producer with several batches therefore has a run of
+// entries: the last batch, the earlier ones in order, and the last batch again. Readers that expect one entry for each
+// producer keep either the first or the last of a run, so Kafka and earlier releases load the right state.
 const (
-	producerSnapshotVersion = 1
-	producerSnapshotHeader  = 2 + 4 + 4
-	producerEntryBytes      = 8 + 2 + 4 + 8 + 4 + 8 + 4 + 8
+	snapshotVersion = 1
+	headerBytes     = 2 + 4 + 4
+	entryBytes      = 8 + 2 + 4 + 8 + 4 + 8 + 4 + 8
 
 	// maxProducerHistories limits the producers whose earlier batches a snapshot has. They add at most 460 KiB.
 	maxProducerHistories = 2048
@@ -47,49 +47,51 @@ func (e producerEntry) coordinatorEpoch() int32  { return e.int32At(34) }
 func (e producerEntry) txnFirst() ident.Offset   { return ident.Offset(e.int64At(38)) }
 
 // batch returns false for a producer that is known only by a marker.
-func (e producerEntry) batch() (producerBatch, bool) {
+func (e producerEntry) batch() (Batch, bool) {
 	sequence, last, delta := e.lastSequence(), e.lastOffset(), e.offsetDelta()
-	b := producerBatch{(sequence - delta) & math.MaxInt32, sequence, last - ident.Offset(delta), last, e.timestamp()}
+	b := Batch{(sequence - delta) & math.MaxInt32, sequence, last - ident.Offset(delta), last, e.timestamp()}
 	return b, sequence >= 0 && delta >= 0 && ident.Offset(delta) <= last
 }
 
-func (s *producer) appendEntry(out []byte, b producerBatch) []byte {
+func (s *producer) appendEntry(out []byte, b Batch) []byte {
 	be := binary.BigEndian
 	out = be.AppendUint64(out, uint64(s.id))
 	out = be.AppendUint16(out, uint16(s.epoch))
-	out = be.AppendUint32(out, uint32(b.lastSequence))
-	out = be.AppendUint64(out, uint64(b.last))
-	out = be.AppendUint32(out, uint32(min(b.last-b.first, math.MaxInt32)))
-	out = be.AppendUint64(out, uint64(b.timestamp))
+	out = be.AppendUint32(out, uint32(b.LastSequence))
+	out = be.AppendUint64(out, uint64(b.Last))
+	out = be.AppendUint32(out, uint32(min(b.Last-b.First, math.MaxInt32)))
+	out = be.AppendUint64(out, uint64(b.Timestamp))
 	out = be.AppendUint32(out, uint32(s.coordinatorEpoch))
 	return be.AppendUint64(out, uint64(s.txnFirst))
 }
 
-func (p *Producers) encode() []byte {
+// Encode returns a snapshot of the state.
+func (p *State) Encode() []byte {
 	historyFrom, histories := p.recentHistories()
-	out := make([]byte, producerSnapshotHeader, producerSnapshotHeader+(p.Len()+histories*keptBatches)*producerEntryBytes)
+	out := make([]byte, headerBytes, headerBytes+(p.Len()+histories*KeptBatches)*entryBytes)
 	for _, id := range slices.Sorted(maps.Keys(p.byID)) {
 		s := p.byID[id]
 		last := s.last()
-		if out = s.appendEntry(out, last); s.n < 2 || last.last < historyFrom {
+		out = s.appendEntry(out, last)
+		if s.n < 2 || last.Last < historyFrom {
 			continue
 		}
 		for _, b := range s.batches[:s.n-1] {
 			// Kafka skips each entry that has expired by its timestamp. An earlier batch must not outlive the last one.
-			b.timestamp = min(b.timestamp, last.timestamp)
+			b.Timestamp = min(b.Timestamp, last.Timestamp)
 			out = s.appendEntry(out, b)
 		}
 		out = s.appendEntry(out, last)
 	}
-	return finishProducerSnapshot(out)
+	return finishSnapshot(out)
 }
 
 // recentHistories selects the producers whose earlier batches are stored: those whose last batch ends at or after from.
-func (p *Producers) recentHistories() (from ident.Offset, count int) {
+func (p *State) recentHistories() (from ident.Offset, count int) {
 	var ends []ident.Offset
 	for _, s := range p.byID {
 		if s.n > 1 {
-			ends = append(ends, s.last().last)
+			ends = append(ends, s.last().Last)
 		}
 	}
 	if len(ends) <= maxProducerHistories {
@@ -99,27 +101,27 @@ func (p *Producers) recentHistories() (from ident.Offset, count int) {
 	return ends[len(ends)-maxProducerHistories], maxProducerHistories
 }
 
-// finishProducerSnapshot fills in the header.
-func finishProducerSnapshot(data []byte) []byte {
+// finishSnapshot fills in the header.
+func finishSnapshot(data []byte) []byte {
 	be := binary.BigEndian
-	be.PutUint16(data, producerSnapshotVersion)
-	be.PutUint32(data[6:], uint32((len(data)-producerSnapshotHeader)/producerEntryBytes))
+	be.PutUint16(data, snapshotVersion)
+	be.PutUint32(data[6:], uint32((len(data)-headerBytes)/entryBytes))
 	be.PutUint32(data[2:], crc32.Checksum(data[6:], castagnoli))
 	return data
 }
 
-func checkProducerSnapshot(data []byte) error {
+func checkSnapshot(data []byte) error {
 	be := binary.BigEndian
-	if len(data) < producerSnapshotHeader {
+	if len(data) < headerBytes {
 		return fmt.Errorf("%d bytes", len(data))
 	}
-	if v := be.Uint16(data); v != producerSnapshotVersion {
-		return fmt.Errorf("version %d, only %d is known", v, producerSnapshotVersion)
+	if v := be.Uint16(data); v != snapshotVersion {
+		return fmt.Errorf("version %d, only %d is known", v, snapshotVersion)
 	}
 	if got, want := crc32.Checksum(data[6:], castagnoli), be.Uint32(data[2:]); got != want {
 		return fmt.Errorf("checksum is %08x, file has %08x", got, want)
 	}
-	if n, size := int64(be.Uint32(data[6:])), int64(len(data)-producerSnapshotHeader); n*producerEntryBytes != size {
+	if n, size := int64(be.Uint32(data[6:])), int64(len(data)-headerBytes); n*entryBytes != size {
 		return fmt.Errorf("%d entries in %d bytes", n, size)
 	}
 	return nil
@@ -128,10 +130,10 @@ func checkProducerSnapshot(data []byte) error {
 // producerRuns yields each producer's entries in a checked snapshot.
 func producerRuns(data []byte) iter.Seq[producerEntry] {
 	return func(yield func(producerEntry) bool) {
-		for rest := producerEntry(data[producerSnapshotHeader:]); len(rest) > 0; {
-			end := producerEntryBytes
+		for rest := producerEntry(data[headerBytes:]); len(rest) > 0; {
+			end := entryBytes
 			for end < len(rest) && rest[end:].id() == rest.id() {
-				end += producerEntryBytes
+				end += entryBytes
 			}
 			if !yield(rest[:end]) {
 				return
@@ -141,8 +143,8 @@ func producerRuns(data []byte) iter.Seq[producerEntry] {
 	}
 }
 
-func (p *Producers) decode(data []byte) error {
-	if err := checkProducerSnapshot(data); err != nil {
+func (p *State) decode(data []byte) error {
+	if err := checkSnapshot(data); err != nil {
 		return err
 	}
 	for run := range producerRuns(data) {
@@ -162,13 +164,16 @@ func (p *Producers) decode(data []byte) error {
 }
 
 func decodeProducer(run producerEntry) *producer {
-	s := &producer{id: run.id(), epoch: run.epoch(), lastTimestamp: run.timestamp(), coordinatorEpoch: run.coordinatorEpoch(), txnFirst: run.txnFirst(), lastMarker: -1}
+	s := &producer{
+		id: run.id(), epoch: run.epoch(), lastTimestamp: run.timestamp(),
+		coordinatorEpoch: run.coordinatorEpoch(), txnFirst: run.txnFirst(), lastMarker: -1,
+	}
 	last, ok := run.batch()
 	if !ok {
 		return s
 	}
-	for entry := range slices.Chunk(run, producerEntryBytes) {
-		if earlier, ok := entry.batch(); ok && earlier.last < last.first {
+	for entry := range slices.Chunk(run, entryBytes) {
+		if earlier, ok := entry.batch(); ok && earlier.Last < last.First {
 			s.remember(earlier)
 		}
 	}
@@ -176,29 +181,41 @@ func decodeProducer(run producerEntry) *producer {
 	return s
 }
 
-// trimProducerSnapshot shortens a checked snapshot to at most maxBytes. It keeps one entry for each open transaction, and
+// TrimSnapshot shortens a checked snapshot to at most maxBytes. It keeps one entry for each open transaction, and
 // then as much as fits of the producers that wrote last.
-func trimProducerSnapshot(data []byte, maxBytes int) []byte {
+func TrimSnapshot(data []byte, maxBytes int) []byte {
 	if len(data) <= maxBytes {
 		return data
 	}
-	runs := slices.SortedFunc(producerRuns(data), func(a, b producerEntry) int { return cmp.Compare(b.lastOffset(), a.lastOffset()) })
+	runs := slices.SortedFunc(producerRuns(data), func(a, b producerEntry) int {
+		return cmp.Compare(b.lastOffset(), a.lastOffset())
+	})
 	reserved := 0
 	for _, run := range runs {
 		if run.txnFirst() >= 0 {
-			reserved += producerEntryBytes
+			reserved += entryBytes
 		}
 	}
-	out := make([]byte, producerSnapshotHeader, maxBytes)
+	out := make([]byte, headerBytes, maxBytes)
 	for _, run := range runs {
 		if run.txnFirst() >= 0 {
-			reserved -= producerEntryBytes
+			reserved -= entryBytes
 		}
 		if room := maxBytes - len(out) - reserved; len(run) <= room {
 			out = append(out, run...)
-		} else if producerEntryBytes <= room {
-			out = append(out, run[:producerEntryBytes]...)
+		} else if entryBytes <= room {
+			out = append(out, run[:entryBytes]...)
 		}
 	}
-	return finishProducerSnapshot(out)
+	return finishSnapshot(out)
+}
+
+// EncodeOpen returns a snapshot that has only open transactions, and no sequence numbers.
+func EncodeOpen(open []Description) []byte {
+	out := make([]byte, headerBytes)
+	for _, t := range open {
+		s := producer{id: t.ID, epoch: t.Epoch, coordinatorEpoch: -1, txnFirst: t.TransactionStart}
+		out = s.appendEntry(out, s.last())
+	}
+	return finishSnapshot(out)
 }

@@ -1,4 +1,4 @@
-package log
+package producerstate
 
 import (
 	"cmp"
@@ -14,19 +14,15 @@ const ProducerBytes = 320
 // minProducers is the number of producers up to which a log never evicts on its own.
 const minProducers = 1024
 
-// ProducerBudget bounds the producer state of all logs that share its Quota. All fields are required. The functions
-// are called by the log's owner and must not block.
-type ProducerBudget struct {
-	Quota *membudget.Quota
-	// Exceeded requests a call of Producers.Evict on the logs with the most producers. Until then the Quota is
-	// overdrawn. Beyond an overdraft of 1/8, as during recovery, a log that grows evicts its own producers.
+// Budget is log.ProducerBudget, which documents the fields.
+type Budget struct {
+	Quota    *membudget.Quota
 	Exceeded func()
-	// Evicted reports how many producers were evicted.
-	Evicted func(producers int)
+	Evicted  func(producers int)
 }
 
 // insert adds a producer that is not in the map yet.
-func (p *Producers) insert(s *producer) {
+func (p *State) insert(s *producer) {
 	p.byID[s.id] = s
 	b := p.budget
 	if b == nil || b.Quota.TryAcquire(ProducerBytes) {
@@ -41,7 +37,7 @@ func (p *Producers) insert(s *producer) {
 
 // Evict drops all but the keep producers that appended last, and returns how many it dropped. Like an expired
 // producer, an evicted one may continue with any sequence number. A producer with an open transaction always stays.
-func (p *Producers) Evict(keep int) int {
+func (p *State) Evict(keep int) int {
 	excess := p.Len() - max(keep, p.OpenTransactions())
 	if excess <= 0 {
 		return 0
@@ -61,26 +57,31 @@ func (p *Producers) Evict(keep int) int {
 }
 
 // ExpireBefore drops the producers that last appended before the given time, ahead of their regular expiry.
-func (p *Producers) ExpireBefore(ms int64) {
+func (p *State) ExpireBefore(ms int64) {
 	p.removeIf(func(s *producer) bool { return s.seenMs < ms })
 }
 
 // byLastAppend falls back to timestamps, because a snapshot has no offset for a producer whose last batch is a marker.
 func byLastAppend(a, b *producer) int {
-	return cmp.Or(cmp.Compare(a.lastOffset(), b.lastOffset()), cmp.Compare(a.lastTimestamp, b.lastTimestamp), cmp.Compare(a.id, b.id))
+	return cmp.Or(
+		cmp.Compare(a.lastOffset(), b.lastOffset()),
+		cmp.Compare(a.lastTimestamp, b.lastTimestamp),
+		cmp.Compare(a.id, b.id),
+	)
 }
 
 func (s *producer) lastOffset() ident.Offset {
-	return max(s.last().last, s.lastMarker)
+	return max(s.last().Last, s.lastMarker)
 }
 
-func (p *Producers) clear() {
+func (p *State) clear() {
 	p.transactions.open = nil
 	p.replace(map[int64]*producer{})
 }
 
-// removeIf drops producers without an open transaction and returns how many. It builds a new map, because a map never shrinks.
-func (p *Producers) removeIf(drop func(*producer) bool) int {
+// removeIf drops producers without an open transaction and returns how many. It builds a new map, because a map never
+// shrinks.
+func (p *State) removeIf(drop func(*producer) bool) int {
 	kept := map[int64]*producer{}
 	for id, s := range p.byID {
 		if s.txnFirst >= 0 || !drop(s) {
@@ -92,7 +93,7 @@ func (p *Producers) removeIf(drop func(*producer) bool) int {
 	return p.replace(kept)
 }
 
-func (p *Producers) replace(kept map[int64]*producer) int {
+func (p *State) replace(kept map[int64]*producer) int {
 	removed := p.Len() - len(kept)
 	p.byID = kept
 	if p.budget != nil {
@@ -101,10 +102,21 @@ func (p *Producers) replace(kept map[int64]*producer) int {
 	return removed
 }
 
-// releaseBudget ends the accounting for a log that is being closed.
-func (p *Producers) releaseBudget() {
+// ReleaseBudget ends the accounting for a log that is being closed.
+func (p *State) ReleaseBudget() {
 	if p.budget != nil {
 		p.budget.Quota.Release(int64(p.Len()) * ProducerBytes)
 		p.budget = nil
 	}
+}
+
+// Expire drops the producers that have been idle for expirationMs, and returns how many.
+func (p *State) Expire(nowMs, expirationMs int64) int {
+	return p.removeIf(func(s *producer) bool {
+		activeMs := s.seenMs
+		if p.wall == nil {
+			activeMs = max(s.lastTimestamp, 0)
+		}
+		return nowMs-activeMs >= expirationMs
+	})
 }

@@ -1,0 +1,56 @@
+package log
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"strings"
+
+	"github.com/highwater-io/highwater/pkg/epoch"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/vfs"
+)
+
+// EpochCheckpointFile holds a log's leader epochs: "0", the number of entries, then "<epoch> <start offset>".
+const EpochCheckpointFile = "leader-epoch-checkpoint"
+
+func encodeEpochs(entries []epoch.Entry) []byte {
+	var b strings.Builder
+	fmt.Fprintf(&b, "0\n%d\n", len(entries))
+	for _, e := range entries {
+		fmt.Fprintf(&b, "%d %d\n", e.Epoch, e.Start)
+	}
+	return []byte(b.String())
+}
+
+func decodeEpochs(data []byte) (*epoch.Table, error) {
+	var entries []epoch.Entry
+	err := parseCheckpoint(data, func(fields []string) error {
+		e, err := parseInts(fields, 31, 63)
+		if err == nil {
+			entries = append(entries, epoch.Entry{Epoch: ident.Epoch(e[0]), Start: ident.Offset(e[1])})
+		}
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return epoch.New(entries)
+}
+
+// readEpochs reads the table; it is nil, without error, when there is no file.
+func readEpochs(fsys vfs.FS, dir string) (*epoch.Table, error) {
+	data, err := vfs.ReadFile(fsys, filepath.Join(dir, EpochCheckpointFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	t, err := decodeEpochs(data)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %s: %w", ErrCorrupt, EpochCheckpointFile, err)
+	}
+	return t, nil
+}

@@ -1,0 +1,101 @@
+package log
+
+import (
+	"sort"
+
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+// view is what readers see.
+type view struct {
+	sealed []segmentView // shared by all views until a segment is added or goes
+	active segmentView
+	start  ident.Offset
+	end    ident.Offset
+	damage []Damage
+
+	tail       tail  // of the active segment
+	appendedMs int64 // Config.WallMillis when the tail last grew
+}
+
+func (v *view) count() int { return len(v.sealed) + 1 }
+
+func (v *view) at(i int) *segmentView {
+	if i == len(v.sealed) {
+		return &v.active
+	}
+	return &v.sealed[i]
+}
+
+// find returns the index of the segment that holds offset o, at least 0.
+func (v *view) find(o ident.Offset) int {
+	return max(0, sort.Search(v.count(), func(i int) bool { return v.at(i).base > o })-1)
+}
+
+// damageAt returns the damage that covers o, and else where the next one begins, at most below.
+func (v *view) damageAt(o, below ident.Offset) (*Damage, ident.Offset) {
+	for i := range v.damage {
+		d := &v.damage[i]
+		switch {
+		case o >= d.To:
+		case o >= d.From:
+			return d, below
+		default:
+			return nil, min(below, d.From)
+		}
+	}
+	return nil, below
+}
+
+// publish shows the log's state to readers. sealedChanged is set for any change but an append.
+func (st *store) publish(sealedChanged bool) {
+	a := st.active()
+	if sealedChanged {
+		st.tail = nil
+	}
+	v := &view{active: segmentView{a, a.size, a.next}, start: st.start, end: a.next, tail: st.tail}
+	if st.tail != nil && st.cfg.WallMillis != nil {
+		v.appendedMs = st.cfg.WallMillis()
+	}
+	if old := st.view.Load(); old != nil && !sealedChanged {
+		v.sealed = old.sealed
+		v.damage = old.damage
+	} else {
+		v.damage = st.allDamage()
+		for _, s := range st.segments[:len(st.segments)-1] {
+			v.sealed = append(v.sealed, segmentView{s, s.size, s.next})
+		}
+	}
+	st.view.Store(v)
+}
+
+// allDamage collects the corrupt ranges of all segments, clipped to the log.
+func (st *store) allDamage() []Damage {
+	var out []Damage
+	end := st.active().next
+	for _, s := range st.segments {
+		for _, b := range s.damage() {
+			d := Damage{max(b.from, st.start), min(b.to, end), b.err}
+			if d.From >= d.To {
+				continue
+			}
+			if n := len(out); n > 0 && out[n-1].To >= d.From {
+				out[n-1].To = max(out[n-1].To, d.To)
+				continue
+			}
+			out = append(out, d)
+		}
+	}
+	return out
+}
+
+func (v *view) size() int64 {
+	n := v.active.size
+	for i := range v.sealed {
+		n += v.sealed[i].size
+	}
+	return n
+}
+
+// damage returns the corrupt ranges that were last published.
+func (st *store) damage() []Damage { return st.view.Load().damage }

@@ -1,0 +1,144 @@
+package imports
+
+import (
+	"go/ast"
+	"go/build"
+	"go/importer"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// logLayers lists the siblings that each package under pkg/log/internal may import. pkg/log imports all of them, so none
+// can import it.
+var logLayers = map[string][]string{
+	"logfile":       {},
+	"abortindex":    {"logfile"},
+	"producerstate": {"abortindex", "logfile"},
+}
+
+func TestLogPackagesAreLayered(t *testing.T) { checkLayers(t, "pkg/log/internal", logLayers, "") }
+
+// logPart is a group of files in pkg/log. The parts share a package because they declare its exported types.
+type logPart struct {
+	name  string
+	files string // patterns, without ".go"
+	// shared is set if later parts may assign to the fields of its types.
+	shared bool
+}
+
+// logParts are in order: a part may use only itself and those before it. See pkg/log/doc.go.
+var logParts = []logPart{
+	{name: "formats", files: "checkpoint datadir epochfile errors names"},
+	{name: "segment", shared: true, files: "badrange batchtimes check files headers index indexcheck lookup " +
+		"recordtimes segment timestamp*"},
+	{name: "store", shared: true, files: "abortchecksums closed config deletions settings store tail view"},
+	{name: "compactor", files: "clean* compactor offsetmap swap tombstones"},
+	{name: "gapRules", files: "gaps"},
+	{name: "replayer", files: "producerhistory producerreplay"},
+	{name: "corruption", files: "corruption examine quarantine scrub truncatecheck"},
+	{name: "recovery", files: "epochcheck misread recover* trust"},
+	{name: "Log", files: "*"},
+}
+
+// logSource is pkg/log without its tests.
+type logSource struct {
+	fset  *token.FileSet
+	files []*ast.File
+	pkg   *types.Package
+	info  types.Info
+}
+
+func loadLog(t *testing.T) *logSource {
+	t.Helper()
+	dir, err := build.ImportDir(filepath.Join(root, "pkg/log"), 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := &logSource{fset: token.NewFileSet(), info: types.Info{Uses: map[*ast.Ident]types.Object{}}}
+	for _, name := range dir.GoFiles {
+		file, err := parser.ParseFile(s.fset, filepath.Join(dir.Dir, name), nil, parser.SkipObjectResolution)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.files = append(s.files, file)
+	}
+	args := append([]string{"list", "-export", "-f", "{{.ImportPath}} {{.Export}}"}, dir.Imports...)
+	out, err := exec.Command("go", args...).Output()
+	if err != nil {
+		t.Fatalf("go list -export: %v", err)
+	}
+	exports := map[string]string{}
+	for line := range strings.Lines(string(out)) {
+		path, file, _ := strings.Cut(strings.TrimSpace(line), " ")
+		exports[path] = file
+	}
+	open := func(path string) (io.ReadCloser, error) { return os.Open(exports[path]) }
+	config := types.Config{Importer: importer.ForCompiler(s.fset, "gc", open)}
+	if s.pkg, err = config.Check(module+"pkg/log", s.fset, s.files, &s.info); err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func (s *logSource) fileAt(pos token.Pos) string { return filepath.Base(s.fset.File(pos).Name()) }
+
+// partAt returns an index of logParts.
+func (s *logSource) partAt(pos token.Pos) int {
+	return slices.IndexFunc(logParts, func(p logPart) bool {
+		return slices.ContainsFunc(strings.Fields(p.files), func(pattern string) bool {
+			matched, _ := filepath.Match(pattern+".go", s.fileAt(pos))
+			return matched
+		})
+	})
+}
+
+// assignedFields returns the names of the fields that statements assign to.
+func (s *logSource) assignedFields() map[*ast.Ident]bool {
+	assigned := map[*ast.Ident]bool{}
+	for _, file := range s.files {
+		for node := range ast.Preorder(file) {
+			var targets []ast.Expr
+			switch statement := node.(type) {
+			case *ast.AssignStmt:
+				targets = statement.Lhs
+			case *ast.IncDecStmt:
+				targets = []ast.Expr{statement.X}
+			}
+			for _, target := range targets {
+				if field, ok := target.(*ast.SelectorExpr); ok {
+					assigned[field.Sel] = true
+				}
+			}
+		}
+	}
+	return assigned
+}
+
+func TestLogPartsPointOneWayAndOwnTheirFields(t *testing.T) {
+	s := loadLog(t)
+	assigned := s.assignedFields()
+	for name, object := range s.info.Uses {
+		if object.Pkg() != s.pkg {
+			continue
+		}
+		user, owner := s.partAt(name.Pos()), s.partAt(object.Pos())
+		at, part := s.fset.Position(name.Pos()), logParts[owner]
+		switch {
+		case user == owner:
+		case user < owner:
+			t.Errorf("%s: the part %s must not use %s of the later part %s", at, logParts[user].name, name, part.name)
+		case assigned[name] && !part.shared:
+			t.Errorf("%s: only the part %s may assign to %s; call a method of it", at, part.name, name)
+		case part.name == "recovery" && s.fileAt(name.Pos()) != "open.go":
+			t.Errorf("%s: %s belongs to recovery, which only Open may use", at, name)
+		}
+	}
+}
