@@ -226,3 +226,23 @@ func TestProblemsNameTheEntriesWithoutEffect(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestATenantsPrefixMayFollowAnOIDCPrefix(t *testing.T) {
+	set := replicaSet(t, `{namespace: shop, prefix: shop., users: {maxUsers: 9}}, {namespace: bank, prefix: bank.}`)
+	set.Spec.Authorization.SuperUsers = []string{"User:sso/shop.root"}
+	set.Spec.Listeners = decode[[]hwv1alpha1.Listener](t, `[{name: plain}, {oidc: {issuer: a}},
+		{oidc: {principal: {prefix: sso/}, fallbackPrincipal: {prefix: sso/client/}}},
+		{oidc: {principal: {prefix: bank.}, fallbackPrincipal: {prefix: sso/shop.staff/}}},
+		{oidc: {principal: {prefix: "system:serviceaccount:bank:"}}}]`)
+	grant, _ := For(set, "shop")
+	for name, want := range map[string]string{
+		"shop.app": "", "sso/shop.app": "", "sso/client/shop.app": "",
+		"sso/shop.root": "reserved",
+		"sso/bank.app":  "prefix", "other/shop.app": "prefix", "sso/CN=shop.app": "prefix", "CN=sso/shop.app": "prefix",
+		"bank.shop.app": "prefix", "sso/shop.staff/admin": "prefix", "system:serviceaccount:bank:shop.app": "prefix",
+	} {
+		expect(t, name, grant.CheckPrincipal(user(t, "authentication: {type: External}, username: '"+name+"'")), want)
+	}
+	// A password would let the tenant log in as the provider's client.
+	expect(t, "password", grant.CheckPrincipal(user(t, "authentication: {type: Password}, username: sso/shop.app")), "prefix")
+}

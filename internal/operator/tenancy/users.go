@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"k8s.io/apimachinery/pkg/api/resource"
+	"k8s.io/utils/ptr"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 )
@@ -27,7 +28,7 @@ func (g Grant) CheckPrincipal(u *hwv1alpha1.User) error {
 	}
 	authorization, name := g.set.Spec.Authorization, u.EffectiveUsername()
 	if u.Spec.Authentication.Type == hwv1alpha1.UserExternal {
-		name = strings.TrimPrefix(name, "CN=")
+		name = g.externalName(name)
 	}
 	switch account := u.Spec.Authentication.ServiceAccountRef; {
 	case authorization == nil || authorization.Mode == hwv1alpha1.AuthorizationAudit:
@@ -37,12 +38,36 @@ func (g Grant) CheckPrincipal(u *hwv1alpha1.User) error {
 			return errors.New("spec.authentication.serviceAccountRef is in another namespace: create the User in the ServiceAccount's namespace")
 		}
 	case !g.covers(name):
-		return fmt.Errorf("user name %s lacks this namespace's prefix %q: create a User whose spec.username starts with it", name, g.tenant.Prefix)
+		return fmt.Errorf("user name %s lacks this namespace's prefix %q: create a User whose spec.username starts with it; "+
+			"for the type External, it may follow CN= or the principal prefix of an OIDC listener", name, g.tenant.Prefix)
 	}
 	if slices.Contains(authorization.SuperUsers, u.Principal()) {
 		return fmt.Errorf("the principal %s is reserved: create a User with another name", u.Principal())
 	}
 	return nil
+}
+
+// externalName returns the part of an External User's name that must have the tenant's prefix: what follows CN=, or the
+// longest principal prefix of an OIDC listener. A name that already belongs to a tenant or a ServiceAccount is not read
+// in the second way, so that no choice of prefixes gives a principal 2 owners.
+func (g Grant) externalName(username string) string {
+	name := strings.TrimPrefix(username, "CN=")
+	owns := func(t hwv1alpha1.Tenant) bool { return strings.HasPrefix(name, t.Prefix) }
+	if slices.ContainsFunc(Tenants(g.set), owns) || strings.HasPrefix(username, "system:serviceaccount:") {
+		return name
+	}
+	for _, l := range g.set.Spec.DeclaredListeners() {
+		provider := ptr.Deref(l.OIDC, hwv1alpha1.OIDCProvider{})
+		for _, p := range []*hwv1alpha1.OIDCPrincipal{provider.Principal, provider.FallbackPrincipal} {
+			if p == nil {
+				continue
+			}
+			if rest := strings.TrimPrefix(username, p.Prefix); len(rest) < len(name) {
+				name = rest
+			}
+		}
+	}
+	return name
 }
 
 // Confine returns the part of a User that is within the grant, with the grant's default quotas. The error describes the
