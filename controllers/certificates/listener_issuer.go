@@ -8,6 +8,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/mtls"
 	"github.com/highwater-io/highwater/internal/pki"
+	"github.com/highwater-io/highwater/internal/secretdata"
 )
 
 // splitKeyFile holds the key in a listener's issuer.keySecret.
@@ -45,7 +46,7 @@ func (p *planner) listenerIssuer(l hwv1alpha1.Listener) (ca *pki.Authority) {
 	var splitKey []byte
 	if l.Issuer.KeySecret != nil && !p.validate(fmt.Sprintf("issuer.keySecret of listener %s", l.Name), l.Issuer.KeySecret, func(data map[string][]byte) error {
 		if splitKey = data[splitKeyFile]; len(splitKey) == 0 {
-			return fmt.Errorf("%s is missing", splitKeyFile)
+			return fmt.Errorf("%s %w", splitKeyFile, secretdata.Check(data, splitKeyFile))
 		}
 		return nil
 	}) {
@@ -55,6 +56,9 @@ func (p *planner) listenerIssuer(l hwv1alpha1.Listener) (ca *pki.Authority) {
 	probe.Hosts, probe.ServerOnly = nil, true
 	p.validate(fmt.Sprintf("issuer of listener %s", l.Name), &l.Issuer.Secret, func(data map[string][]byte) error {
 		if splitKey != nil {
+			if _, err := pki.ParseBundleIn(data, mtls.CAFile); err != nil {
+				return err
+			}
 			data = map[string][]byte{mtls.CertificateFile: data[mtls.CAFile], mtls.KeyFile: splitKey}
 		}
 		pair, err := pki.ParseSuppliedCA(p.Now, data, probe)

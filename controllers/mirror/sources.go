@@ -5,8 +5,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
-	"crypto/tls"
-	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -89,7 +87,7 @@ func (r *Reconciler) resolve(ctx context.Context, m *hwv1alpha1.Mirror) (nodeapi
 		Source hwv1alpha1.MirrorSource
 	}{c, source})
 	var failure error
-	read := func(field string, name hwv1alpha1.ObjectName, credential bool) map[string][]byte {
+	read := func(field string, name hwv1alpha1.ObjectName, credential bool, parse func(map[string][]byte) error) {
 		secret := &corev1.Secret{}
 		err := r.Live.Get(ctx, client.ObjectKey{Namespace: m.Namespace, Name: string(name)}, secret)
 		switch {
@@ -97,35 +95,34 @@ func (r *Reconciler) resolve(ctx context.Context, m *hwv1alpha1.Mirror) (nodeapi
 			err = unavailable(field, "Secret %s does not exist", name)
 		case err == nil && credential && secret.Labels[hwv1alpha1.MirrorSourceLabel] != "true":
 			err = unavailable(field, "allow the use of Secret %s with kubectl label secret %[1]s %s=true", name, hwv1alpha1.MirrorSourceLabel)
+		case err == nil:
+			if invalid := parse(secret.Data); invalid != nil {
+				err = unavailable(field, "in Secret %s, %v", name, invalid)
+			}
 		}
 		failure = cmp.Or(failure, err)
 		fmt.Fprintln(revision, secret.UID, secret.ResourceVersion)
-		return secret.Data
 	}
 	if t := source.TLS; t != nil {
 		if c.TLS = (&nodeapi.MirrorTLS{}); t.CA != nil {
-			key := cmp.Or(t.CA.Key, "ca.crt")
-			if c.TLS.CA = read("tls.ca", t.CA.Name, false)[key]; !x509.NewCertPool().AppendCertsFromPEM(c.TLS.CA) {
-				failure = cmp.Or(failure, unavailable("tls.ca", "Secret %s has no PEM certificate in %s", t.CA.Name, key))
-			}
+			read("tls.ca", t.CA.Name, false, func(data map[string][]byte) (err error) {
+				c.TLS.CA, err = caIn(data, cmp.Or(t.CA.Key, "ca.crt"))
+				return err
+			})
 		}
 		if ref := t.ClientCertificate; ref != nil {
-			data := read("tls.clientCertificate", ref.Name, true)
-			if c.TLS.Certificate, c.TLS.Key = data[corev1.TLSCertKey], data[corev1.TLSPrivateKeyKey]; c.TLS.Certificate == nil {
-				c.TLS.Certificate, c.TLS.Key = data["user.crt"], data["user.key"]
-			}
-			if _, err := tls.X509KeyPair(c.TLS.Certificate, c.TLS.Key); err != nil {
-				failure = cmp.Or(failure, unavailable("tls.clientCertificate", "Secret %s has no matching tls.crt and tls.key, or user.crt and user.key", ref.Name))
-			}
+			read("tls.clientCertificate", ref.Name, true, func(data map[string][]byte) (err error) {
+				c.TLS.Certificate, c.TLS.Key, err = clientCertificateIn(data)
+				return err
+			})
 		}
 	}
 	if s := source.SASL; s != nil {
-		ref := s.PasswordSecretRef
-		key := cmp.Or(ref.Key, hwv1alpha1.UserKeyPassword)
-		c.SASL = &nodeapi.MirrorSASL{Mechanism: mechanisms[s.Mechanism], Username: s.Username, Password: string(read("sasl.passwordSecretRef", ref.Name, true)[key])}
-		if c.SASL.Password == "" {
-			failure = cmp.Or(failure, unavailable("sasl.passwordSecretRef", "Secret %s has no key %s", ref.Name, key))
-		}
+		c.SASL = &nodeapi.MirrorSASL{Mechanism: mechanisms[s.Mechanism], Username: s.Username}
+		read("sasl.passwordSecretRef", s.PasswordSecretRef.Name, true, func(data map[string][]byte) (err error) {
+			c.SASL.Password, err = passwordIn(data, cmp.Or(s.PasswordSecretRef.Key, hwv1alpha1.UserKeyPassword))
+			return err
+		})
 	}
 	c.Revision = fmt.Sprintf("%x", revision.Sum(nil)[:8])
 	if encoded, _ := json.Marshal(c); len(encoded) > maxSourceBytes {

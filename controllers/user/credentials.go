@@ -11,6 +11,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/trust"
 	"github.com/highwater-io/highwater/internal/pki"
+	"github.com/highwater-io/highwater/internal/secretdata"
 )
 
 // resolved are the credentials that a User's Secret should have. With a rejection, they are the present ones, if any.
@@ -62,9 +63,12 @@ func choosePassword(u *hwv1alpha1.User, have stored, current string, source map[
 		return c
 	}
 	key := cmp.Or(ref.Key, hwv1alpha1.UserKeyPassword)
-	switch supplied, invalid := string(source[key]), checkPassword(string(source[key])); {
+	supplied := string(source[key]) // Not trimmed: an application that reads the same Secret would send another password.
+	switch unreadable, invalid := secretdata.Check(source, key), checkPassword(supplied); {
 	case source == nil:
 		c.rejected = reject(hwv1alpha1.ReasonPasswordUnavailable, "Secret %s does not exist or lacks the label %s=true", ref.Name, hwv1alpha1.PasswordSourceLabel)
+	case unreadable != nil:
+		c.rejected = reject(hwv1alpha1.ReasonPasswordUnavailable, "key %s of Secret %s %v", key, ref.Name, unreadable)
 	case invalid != nil:
 		c.rejected = reject(hwv1alpha1.ReasonPasswordUnavailable, "key %s of Secret %s is not a valid password: %v", key, ref.Name, invalid)
 	case supplied != c.password:

@@ -27,6 +27,8 @@ func TestChoosePassword(t *testing.T) {
 		"follows the source":                 {referenced: true, source: source("n3w"), current: "s3cret", foreign: "other", want: "n3w"},
 		"survives the loss of the source":    {referenced: true, current: "s3cret", want: "s3cret", wantError: "lacks the label"},
 		"needs the key":                      {referenced: true, source: map[string][]byte{}, wantError: "missing or empty"},
+		"names the other keys":               {referenced: true, source: map[string][]byte{"pw.txt": []byte("s3cret")}, wantError: "has the keys pw.txt"},
+		"rejects a byte order mark":          {referenced: true, source: source("\ufeffs3cret"), wantError: "byte order mark"},
 		"rejects a line break":               {referenced: true, source: source("s3cret\n"), wantError: "echo -n"},
 		"rejects an injected setting":        {referenced: true, source: source("s3cret\ndebug=all"), wantError: "printable ASCII"},
 		"rejects Unicode":                    {referenced: true, source: source("s3cretß"), wantError: "printable ASCII"},

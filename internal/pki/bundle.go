@@ -2,12 +2,15 @@ package pki
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/x509"
 	"encoding/pem"
+	"fmt"
 	"slices"
 	"time"
 
 	"github.com/highwater-io/highwater/internal/mtls"
+	"github.com/highwater-io/highwater/internal/secretdata"
 )
 
 const certificateBlock = "CERTIFICATE"
@@ -15,8 +18,23 @@ const certificateBlock = "CERTIFICATE"
 // Bundle is a list of certificates. Its methods do not modify it.
 type Bundle []*x509.Certificate
 
-// ParseBundle parses at least 1 PEM certificate, by the rules with which nodes load it.
-func ParseBundle(text []byte) (Bundle, error) { return mtls.ParseCertificates(text) }
+// ParseBundle parses at least 1 PEM certificate, by the rules with which nodes load it, but skips a byte order mark.
+func ParseBundle(text []byte) (Bundle, error) {
+	bundle, err := mtls.ParseCertificates(secretdata.Trim(text))
+	if err != nil {
+		return nil, cmp.Or(secretdata.ExplainPEM(text), err)
+	}
+	return bundle, nil
+}
+
+// ParseBundleIn parses one key in the data of a Secret. Its error starts with the key.
+func ParseBundleIn(data map[string][]byte, key string) (Bundle, error) {
+	bundle, err := ParseBundle(data[key])
+	if err != nil {
+		return nil, fmt.Errorf("%s %w", key, cmp.Or(secretdata.Check(data, key), err))
+	}
+	return bundle, nil
+}
 
 // PEM encodes the certificates in order.
 func (b Bundle) PEM() []byte {

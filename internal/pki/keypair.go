@@ -1,6 +1,7 @@
 package pki
 
 import (
+	"cmp"
 	"crypto"
 	"crypto/rsa"
 	"crypto/tls"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/mtls"
+	"github.com/highwater-io/highwater/internal/secretdata"
 )
 
 const minRSABits = 2048
@@ -23,17 +25,34 @@ type KeyPair struct {
 	keyPEM []byte
 }
 
+// LoadCertificate parses a certificate and its private key in the data of a Secret. Its error starts with the name of
+// the faulty file.
+func LoadCertificate(data map[string][]byte, certificateFile, keyFile string) (tls.Certificate, error) {
+	pair, err := tls.X509KeyPair(secretdata.Trim(data[certificateFile]), secretdata.Trim(data[keyFile]))
+	if err == nil {
+		return pair, nil
+	}
+	// That error is omitted, because it can quote the file.
+	if _, err := ParseBundleIn(data, certificateFile); err != nil {
+		return pair, err
+	}
+	return pair, fmt.Errorf("%s %w", keyFile, cmp.Or(secretdata.Check(data, keyFile), secretdata.ExplainPEM(data[keyFile]),
+		fmt.Errorf("is not the unencrypted PEM key of the first certificate in %s", certificateFile)))
+}
+
 // ParseKeyPair parses tls.crt and tls.key in the data of a Secret.
 func ParseKeyPair(data map[string][]byte) (*KeyPair, error) {
-	chain, err := ParseBundle(data[mtls.CertificateFile])
+	chain, err := ParseBundleIn(data, mtls.CertificateFile)
 	if err != nil {
-		return nil, fmt.Errorf("%s %w", mtls.CertificateFile, err)
+		return nil, err
 	}
-	// The cause is omitted, because it can quote the file.
-	pair, err := tls.X509KeyPair(data[mtls.CertificateFile], data[mtls.KeyFile])
+	pair, err := LoadCertificate(data, mtls.CertificateFile, mtls.KeyFile)
+	if err != nil {
+		return nil, err
+	}
 	key, signs := pair.PrivateKey.(crypto.Signer)
-	if err != nil || !signs {
-		return nil, fmt.Errorf("%s is not the unencrypted PEM key of the first certificate in %s", mtls.KeyFile, mtls.CertificateFile)
+	if !signs {
+		return nil, fmt.Errorf("%s is not a signing key", mtls.KeyFile)
 	}
 	if public, ok := key.Public().(*rsa.PublicKey); ok && public.N.BitLen() < minRSABits {
 		return nil, fmt.Errorf("%s is an RSA key of %d bits, and the minimum is %d", mtls.KeyFile, public.N.BitLen(), minRSABits)

@@ -73,9 +73,9 @@ func ParseSuppliedCAs(now time.Time, data map[string][]byte) (Bundle, error) {
 	if err := checkSize(data, mtls.CAFile); err != nil {
 		return nil, err
 	}
-	all, err := ParseBundle(data[mtls.CAFile])
+	all, err := ParseBundleIn(data, mtls.CAFile)
 	if err != nil {
-		return nil, fmt.Errorf("%s %w", mtls.CAFile, err)
+		return nil, err
 	}
 	cas := all.Unexpired(now).filter(func(c *x509.Certificate) bool { return c.IsCA })
 	if len(cas) == 0 {

@@ -26,6 +26,22 @@ func TestRotatedKeysTakeEffect(t *testing.T) {
 	expect("FIRST", sessionToken)
 	m.writeSecret(t, secret{AWSAccessKeyIDFile: "SECOND", AWSSessionTokenFile: ""})
 	expect("SECOND", "")
+	m.writeSecret(t, secret{AWSAccessKeyIDFile: "\ufeffTHIRD\r\n"})
+	expect("THIRD", "")
+}
+
+func TestAMistakeInTheSecretIsNamed(t *testing.T) {
+	for value, want := range map[string]string{
+		"": "accessKey", `"s3cret"`: "in quotes", "[default]\nkey=s3cret": "several lines", "\xff\xfes\x00": "UTF-16",
+		"AccountName=a;AccountKey=s3cret": "connection string",
+	} {
+		m := newMock(t, S3, http.NotFound)
+		m.writeSecret(t, secret{AWSAccessKeyIDFile: value, "accessKey": "s3cret"})
+		err := m.Create(t.Context(), "key", nil)
+		if !errors.Is(err, objstore.ErrDenied) || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "s3cret") {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
 }
 
 func TestCAIsTrustedWhileItIsInTheSecret(t *testing.T) {

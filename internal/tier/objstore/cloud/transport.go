@@ -1,12 +1,16 @@
 package cloud
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"net"
 	"net/http"
 	"time"
+
+	"github.com/highwater-io/highwater/internal/secretdata"
 )
 
 const (
@@ -26,7 +30,8 @@ func newHTTPClient(caPEM string) (*http.Client, error) {
 			config.RootCAs = x509.NewCertPool()
 		}
 		if !config.RootCAs.AppendCertsFromPEM([]byte(caPEM)) {
-			return nil, &failure{text: "the Secret's " + CAFile + " has no PEM certificate"}
+			cause := cmp.Or(secretdata.ExplainPEM([]byte(caPEM)), errors.New("has no PEM certificate"))
+			return nil, &failure{text: "the Secret's " + CAFile + " " + cause.Error()}
 		}
 	}
 	return clientOf(&http.Transport{
