@@ -198,6 +198,17 @@ var _ = Describe("Transactions", func() {
 		Expect(f.finishRoll(ctx)).To(Equal([]int32{1001}))
 	}, Entry("at level 2", func() { setLevel(2) }), Entry("at level 0 with Kafka's state topic", importFromKafka))
 
+	It("do not suffice for a rollback once ACLs have host ranges", func(ctx SpecContext) {
+		startUpgraded(ctx)
+		f.cluster.Commit(&metadata.FeatureLevelRecord{Name: metadata.FeatureACL, FeatureLevel: 1})
+		Eventually(ctx, f.getSet).Should(HaveField("Status.ACLHostRanges", true))
+		Expect(f.events(ctx, kindSet, "logs", hwv1alpha1.EventACLHostRangesChanged)).To(HaveLen(1))
+		f.edit(ctx, newImage)
+		f.awaitNewPod(ctx, 1001)
+		f.startPod(ctx, 1001)
+		f.eventuallyProgress(ctx, hwv1alpha1.ReasonRollStalled, "pod logs-1001 runs a release that ignores ACLs for CIDR ranges")
+	})
+
 	It("block a rolling update until the updated voter reports its release", func(ctx SpecContext) {
 		startWith(ctx, supported, 0, 1, 2)
 		setLevel(2)

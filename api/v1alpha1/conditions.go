@@ -139,7 +139,7 @@ const (
 	// ReasonTopicDeletedElsewhere: the topic was deleted outside the operator, which does not recreate it.
 	// Remedy: delete the object and apply it again, which creates an empty topic.
 	ReasonTopicDeletedElsewhere = "TopicDeletedElsewhere"
-	// ReasonRefused: the active controller rejected the change.
+	// ReasonRefused: the active controller rejected the change, or a User has an ACL that would not be enforced.
 	// Remedy: remove the cause in the message, such as too few brokers. The operator retries.
 	ReasonRefused = "Refused"
 	// ReasonMetadataUnavailable: the operator cannot read the metadata because the quorum has no leader or is
@@ -361,6 +361,9 @@ const (
 	ReasonAuthorizationDisabled = "AuthorizationDisabled"
 	// ReasonAuthorizationAuditing: the nodes log the requests that no ACL allows, but serve them.
 	ReasonAuthorizationAuditing = "AuthorizationAuditing"
+	// ReasonACLsNotEnforced: stored ACLs match no request, such as those for a DNS name or for a CIDR range that is not enabled.
+	// Remedy: replace or delete them, or enable ranges. See docs/users.md#acls-that-cannot-match.
+	ReasonACLsNotEnforced = "ACLsNotEnforced"
 	// ReasonCertificatesCurrent: all certificates are valid, and none is overdue for renewal.
 	ReasonCertificatesCurrent = "CertificatesCurrent"
 	// ReasonCARotating: the cluster CA is changing; the message says what the operator is waiting for.

@@ -171,6 +171,7 @@ var ConditionTable = append([]ConditionRow{
 	{KindReplicaSet, ReplicaSetSecured, no, ReasonAnonymousListener},
 	{KindReplicaSet, ReplicaSetSecured, no, ReasonAuthorizationDisabled},
 	{KindReplicaSet, ReplicaSetSecured, no, ReasonAuthorizationAuditing},
+	{KindReplicaSet, ReplicaSetSecured, no, ReasonACLsNotEnforced},
 
 	{KindReplicaSet, ReplicaSetCertificatesValid, yes, ReasonCertificatesCurrent},
 	{KindReplicaSet, ReplicaSetCertificatesValid, yes, ReasonCARotating},

@@ -18,4 +18,6 @@ const (
 	// EventRevocationDeferred (User, Warning): the User was deleted while the cluster was unavailable. The operator ends
 	// its access when the cluster is back.
 	EventRevocationDeferred = "RevocationDeferred"
+	// EventACLHostRangesChanged (ReplicaSet, Normal): ACLs whose host is a CIDR range were enabled or disabled.
+	EventACLHostRangesChanged = "ACLHostRangesChanged"
 )

@@ -5,6 +5,7 @@ package v1alpha1
 //
 // +kubebuilder:validation:XValidation:rule="has(self.keysURL) || self.issuer.startsWith('https://')",message="the keys cannot be discovered from an issuer that is not an https:// URL: set keysURL"
 // +kubebuilder:validation:XValidation:rule="has(self.audiences) != (has(self.allowAnyAudience) && self.allowAnyAudience)",message="set audiences to the aud claim of tokens for this cluster, or allowAnyAudience to accept those for any application, but not both"
+// +kubebuilder:validation:XValidation:rule="!has(self.audienceClaim) || has(self.audiences)",message="audienceClaim restricts nothing without audiences: set them in place of allowAnyAudience"
 type OIDCProvider struct {
 	// issuer must equal the iss claim of a token, such as https://sso.example.com/realms/main.
 	// +required
@@ -23,7 +24,7 @@ type OIDCProvider struct {
 	// +optional
 	CA *OIDCProviderCA `json:"ca,omitempty"`
 
-	// audiences lists the values of which a token's aud claim must have at least 1.
+	// audiences lists the values of which a token's audience claim must have at least 1.
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MinItems=1
@@ -31,6 +32,13 @@ type OIDCProvider struct {
 	// +kubebuilder:validation:items:MinLength=1
 	// +kubebuilder:validation:items:MaxLength=256
 	Audiences []string `json:"audiences,omitempty"`
+
+	// audienceClaim names the top-level claim that is compared with audiences. Its value is a string or a list of
+	// strings. Defaults to aud. Set it to client_id for the access tokens of Amazon Cognito.
+	// +optional
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=256
+	AudienceClaim string `json:"audienceClaim,omitempty"`
 
 	// allowAnyAudience accepts tokens that the provider issued for any application. Each of those applications can then
 	// connect as its users.

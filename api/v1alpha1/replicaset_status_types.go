@@ -408,6 +408,10 @@ type ReplicaSetStatus struct {
 	// +optional
 	Transactions *TransactionsStatus `json:"transactions,omitempty"`
 
+	// aclHostRanges is true if ACLs whose host is a CIDR range are in force. See spec.authorization.hostRanges.
+	// +optional
+	ACLHostRanges bool `json:"aclHostRanges,omitempty"`
+
 	// bucket is the bucket that the cluster owns. It is set once a broker has verified it, and its location then never
 	// changes.
 	// +optional

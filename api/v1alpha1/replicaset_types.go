@@ -93,7 +93,7 @@ type ReplicaSetSpec struct {
 	TLS *TLSSpec `json:"tls,omitempty"`
 
 	// authorization enables ACLs: a client may do only what an ACL allows. It requires tls. A change starts a rolling
-	// update.
+	// update, except for one of hostRanges.
 	// +optional
 	Authorization *AuthorizationSpec `json:"authorization,omitempty"`
 

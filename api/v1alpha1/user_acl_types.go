@@ -78,10 +78,11 @@ type ACLRule struct {
 	// +optional
 	Permission ACLPermission `json:"permission,omitempty"`
 
-	// host restricts the rule to clients with this IP address, as the broker sees it. Defaults to *, which is any address.
+	// host restricts the rule to clients with this IP address, as the broker sees it. A CIDR range requires the
+	// ReplicaSet's authorization.hostRanges. Defaults to *, which is any address.
 	// +optional
 	// +kubebuilder:validation:MaxLength=45
-	// +kubebuilder:validation:XValidation:rule="self == '*' || isIP(self)",message="host must be * or an IP address: Kafka's ACLs match neither DNS names nor CIDR ranges"
+	// +kubebuilder:validation:XValidation:rule="self == '*' || isIP(self) || isCIDR(self)",message="host must be *, an IP address or a CIDR range: ACLs do not match DNS names"
 	Host string `json:"host,omitempty"`
 }
 

@@ -57,7 +57,8 @@ func init() {
 		{rule: "no write to a group", spec: withACL("resource: {type: Group, name: a}, operations: [Write]"), wantError: "operations on a Group"},
 		{rule: "no read of the cluster", spec: withACL("resource: {type: Cluster}, operations: [Read]"), wantError: "do not apply to the Cluster"},
 		{rule: "no login grant", spec: withACL("resource: {type: User, name: a}, operations: [Describe]"), wantError: "Unsupported value"},
-		{rule: "no CIDR range", spec: withACL("resource: {type: Topic, name: a}, operations: [Read], host: 192.0.2.0/24"), wantError: "IP address"},
+		{rule: "a CIDR range", spec: withACL("resource: {type: Topic, name: a}, operations: [Read], host: 192.0.2.0/24")},
+		{rule: "a valid range", spec: withACL("resource: {type: Topic, name: a}, operations: [Read], host: 192.0.2.0/33"), wantError: "CIDR range"},
 		{rule: "a rate is a size", spec: passwordUser + "quotas: {producerByteRate: 10MB}", wantError: "between 1Ki and 1Ti"},
 		{rule: "a rate is positive", spec: passwordUser + "quotas: {consumerByteRate: 0}", wantError: "between 1Ki and 1Ti"},
 	} {

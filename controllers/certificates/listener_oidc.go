@@ -17,6 +17,9 @@ import (
 func (p *planner) providerFile(l hwv1alpha1.Listener, names listenerFileNames) []byte {
 	spec := l.OIDC
 	provider := nodeapi.OIDCProvider{Issuer: spec.Issuer, KeysURL: spec.KeysURL, Audiences: spec.Audiences, AllowAnyAudience: spec.AllowAnyAudience}
+	if spec.AudienceClaim != "aud" {
+		provider.AudienceClaim = spec.AudienceClaim
+	}
 	for _, principal := range []*hwv1alpha1.OIDCPrincipal{cmp.Or(spec.Principal, &hwv1alpha1.OIDCPrincipal{Claim: hwv1alpha1.DefaultOIDCClaim}), spec.FallbackPrincipal} {
 		if principal != nil {
 			provider.Principals = append(provider.Principals, nodeapi.OIDCPrincipal(*principal))
@@ -51,9 +54,9 @@ func (p *planner) providerCAs(l hwv1alpha1.Listener) (cas string) {
 			return fmt.Errorf("%s has %d bytes, and the limit is %d", key, len(data[key]), pki.MaxSuppliedBytes)
 		}
 		// They need not be CAs, because a provider's self-signed certificate can be trusted directly.
-		supplied, err := pki.ParseBundle(data[key])
+		supplied, err := pki.ParseBundleIn(data, key)
 		if err != nil {
-			return fmt.Errorf("%s %w", key, err)
+			return err
 		}
 		cas = string(supplied.PEM())
 		return nil

@@ -66,7 +66,7 @@ func mergeRefs(refs, later []PartitionRef) []PartitionRef {
 func changeOf(replicaSet types.NamespacedName, s observer.Step) (Change, bool) {
 	change := Change{
 		ReplicaSet: replicaSet, Partitions: len(s.Delta.ChangedPartitions()) + rejoining(s), Principals: s.Delta.ChangedPrincipals(),
-		Everything: len(s.Delta.ChangedBrokers()) > 0,
+		Everything: len(s.Delta.ChangedBrokers()) > 0 || slices.Contains(s.Delta.ChangedFeatures(), metadata.FeatureACL),
 	}
 	for _, id := range s.Delta.ChangedTopics() {
 		if topic, found := s.New.TopicByID(id); found {

@@ -72,6 +72,8 @@ type stored struct {
 	holders     []holder
 	quotas      map[string]float64
 	credentials map[int8]*metadata.UserScramCredentialRecord
+	// hostRanges is set if the cluster enforces ACLs for CIDR ranges.
+	hostRanges bool
 }
 
 // nameOf returns the name under which Kafka stores a principal's SCRAM credentials and quotas.
@@ -79,6 +81,7 @@ func nameOf(principal string) string { return strings.TrimPrefix(principal, "Use
 
 func readStored(image *metadata.Image, principal string) stored {
 	s := stored{quotas: map[string]float64{}, credentials: map[int8]*metadata.UserScramCredentialRecord{}}
+	s.hostRanges = image.ACLHostRanges()
 	offset, epoch := image.Position()
 	s.position = fmt.Sprintf("%s/%d/%d", principal, epoch, offset)
 	for e := range image.ACLsOfPrincipal(principal) {

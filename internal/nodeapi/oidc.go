@@ -19,6 +19,8 @@ type OIDCProvider struct {
 	// A token must have one of Audiences, unless AllowAnyAudience is set.
 	Audiences        []string `json:"audiences,omitempty"`
 	AllowAnyAudience bool     `json:"allowAnyAudience,omitempty"`
+	// AudienceClaim has the audiences of a token. It is empty for aud, because 0.3.0 rejects a file with the field.
+	AudienceClaim string `json:"audienceClaim,omitempty"`
 	// The first of Principals whose claim a token has determines its principal.
 	Principals []OIDCPrincipal `json:"principals"`
 }

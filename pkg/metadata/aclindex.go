@@ -50,12 +50,37 @@ type ACLSet struct {
 // aclEntries are the ACLs of one subject and resource pattern.
 type aclEntries []*AccessControlEntryRecord
 
-type prefixLength struct{ bytes, acls int }
+// prefixLength counts the ACLs whose prefix has a size: in bytes for a resource name, and in bits for a host.
+type prefixLength struct{ size, acls int }
 
 // ACLSet returns the ACLs of a subject. Like the lookups in the result, it does not allocate or scan.
 func (im *Image) ACLSet(subject ACLSubject) ACLSet {
 	set, _ := im.aclIndex.subjects.Get(aclKey{ACLSubject: subject})
 	return set
+}
+
+// ACLHostRanges reports whether ACLs whose host is a CIDR range are in force.
+func (im *Image) ACLHostRanges() bool { return im.Feature(FeatureACL) > 0 }
+
+// AppendACLRangeSets appends the subject's ACLs for each CIDR range that contains its host, if ranges are in force. It
+// makes one lookup for each prefix length that the principal's ACLs on the resource type have.
+func (im *Image) AppendACLRangeSets(sets []ACLSet, subject ACLSubject) []ACLSet {
+	if im.aclIndex.rangeLengths.Len() == 0 || !im.ACLHostRanges() {
+		return sets
+	}
+	host := subject.Host
+	subject.Host = netip.Addr{}
+	lengths, _ := im.aclIndex.rangeLengths.Get(aclKey{ACLSubject: subject})
+	for _, length := range lengths {
+		hosts, _ := host.Prefix(length.size)
+		if !hosts.IsValid() { // The host is unknown, or the remaining lengths are those of IPv6.
+			break
+		}
+		if set, found := im.aclIndex.subjects.Get(aclKey{ACLSubject: subject, hosts: hosts}); found {
+			sets = append(sets, set)
+		}
+	}
+	return sets
 }
 
 // HasACL reports whether an ACL exists that equals acl in all but its ID.
@@ -82,10 +107,10 @@ func (s ACLSet) On(name string) ACLRights {
 func (s ACLSet) OnPrefix(prefix string) ACLRights {
 	rights := entriesOf(s.literal, ACLWildcard).rights(aclLiteral)
 	for _, length := range s.lengths {
-		if length.bytes > len(prefix) {
+		if length.size > len(prefix) {
 			break
 		}
-		rights = rights.Union(entriesOf(s.prefixed, prefix[:length.bytes]).rights(aclPrefixed))
+		rights = rights.Union(entriesOf(s.prefixed, prefix[:length.size]).rights(aclPrefixed))
 	}
 	return rights
 }
@@ -159,10 +184,10 @@ func (s ACLSet) with(acl *AccessControlEntryRecord, change int) ACLSet {
 	return s
 }
 
-func countLength(lengths []prefixLength, bytes, change int) []prefixLength {
-	i, found := slices.BinarySearchFunc(lengths, bytes, func(l prefixLength, bytes int) int { return cmp.Compare(l.bytes, bytes) })
+func countLength(lengths []prefixLength, size, change int) []prefixLength {
+	i, found := slices.BinarySearchFunc(lengths, size, func(l prefixLength, size int) int { return cmp.Compare(l.size, size) })
 	if !found {
-		lengths = slices.Insert(lengths, i, prefixLength{bytes: bytes})
+		lengths = slices.Insert(lengths, i, prefixLength{size: size})
 	}
 	if lengths[i].acls += change; lengths[i].acls == 0 {
 		return slices.Delete(lengths, i, i+1)
@@ -173,20 +198,27 @@ func countLength(lengths []prefixLength, bytes, change int) []prefixLength {
 // aclIndex finds ACLs by subject. It is part of the image, so that no reader can see an index and ACLs that disagree.
 type aclIndex struct {
 	// subjects is never iterated over, so the seed of its hash has no visible effect.
-	subjects  *immutable.Map[aclKey, ACLSet]
-	textBytes int64
+	subjects *immutable.Map[aclKey, ACLSet]
+	// rangeLengths has the prefix lengths of the CIDR ranges of each subject without a host, in ascending order.
+	rangeLengths *immutable.Map[aclKey, []prefixLength]
+	textBytes    int64
 }
 
 type aclKey struct {
 	ACLSubject
-	// unusableHost is set for a host that is neither an address nor the wildcard. No client matches it.
+	// hosts is set instead of Host for a CIDR range.
+	hosts netip.Prefix
+	// unusableHost is set for a host that is not an address, a range or the wildcard. No client matches it.
 	unusableHost bool
 }
 
 func aclKeyOf(acl *AccessControlEntryRecord) aclKey {
 	key := aclKey{ACLSubject: ACLSubject{ResourceType: acl.ResourceType}}
 	key.PrincipalType, key.PrincipalName, _ = strings.Cut(acl.Principal, ":")
-	if acl.Host != ACLWildcard {
+	if strings.Contains(acl.Host, "/") {
+		hosts, err := netip.ParsePrefix(acl.Host)
+		key.hosts, key.unusableHost = hosts.Masked(), err != nil || hosts.Addr().Is4In6()
+	} else if acl.Host != ACLWildcard {
 		host, err := netip.ParseAddr(acl.Host)
 		key.Host, key.unusableHost = host.Unmap().WithZone(""), err != nil
 	}
@@ -199,7 +231,11 @@ func (h aclHasher) Hash(key aclKey) uint32 { return uint32(maphash.Comparable(h.
 func (aclHasher) Equal(a, b aclKey) bool   { return a == b }
 
 func newACLIndex() aclIndex {
-	return aclIndex{subjects: immutable.NewMap[aclKey, ACLSet](aclHasher{maphash.MakeSeed()})}
+	hasher := aclHasher{maphash.MakeSeed()}
+	return aclIndex{
+		subjects:     immutable.NewMap[aclKey, ACLSet](hasher),
+		rangeLengths: immutable.NewMap[aclKey, []prefixLength](hasher),
+	}
 }
 
 // with returns the index after adding (change is 1) or removing (-1) an ACL.
@@ -210,6 +246,15 @@ func (x aclIndex) with(acl *AccessControlEntryRecord, change int) aclIndex {
 		x.subjects = x.subjects.Delete(key)
 	} else {
 		x.subjects = x.subjects.Set(key, set)
+	}
+	if key.hosts.IsValid() {
+		subject := aclKey{ACLSubject: key.ACLSubject}
+		lengths, _ := x.rangeLengths.Get(subject)
+		if lengths = countLength(slices.Clone(lengths), key.hosts.Bits(), change); len(lengths) == 0 {
+			x.rangeLengths = x.rangeLengths.Delete(subject)
+		} else {
+			x.rangeLengths = x.rangeLengths.Set(subject, lengths)
+		}
 	}
 	x.textBytes += int64(change * (len(acl.ResourceName) + len(acl.Principal) + len(acl.Host)))
 	return x

@@ -45,6 +45,9 @@ const (
 	FeatureTransaction     = "transaction.version"
 	FeatureGroup           = "group.version"
 	FeatureKRaft           = "kraft.version"
+	// FeatureACL is Highwater's own. At level 1, the host of an ACL can be a CIDR range (KIP-1276). Kafka ties that to
+	// a metadata.version whose other records this build does not have.
+	FeatureACL = "highwater.acl.version"
 )
 
 // LatestELRVersion is the highest level of FeatureELR that is known: an ISR may be empty, and who left it while it was

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -9,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/mtls/mtlstest"
+	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
@@ -54,14 +56,19 @@ func decision[R kmsg.Response](c authorizedCluster, dialer *wire.Dialer, address
 // addACL makes the operator allow or deny everything on the topics with a prefix.
 func (c authorizedCluster) addACL(permission kmsg.ACLPermissionType, prefix string) {
 	c.t.Helper()
+	if err := c.addACLFor("*", permission, prefix); err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+func (c authorizedCluster) addACLFor(host string, permission kmsg.ACLPermissionType, prefix string) error {
+	c.t.Helper()
 	req := &kmsg.CreateACLsRequest{Creations: []kmsg.CreateACLsRequestCreation{{
 		ResourceType: kmsg.ACLResourceTypeTopic, ResourceName: prefix, ResourcePatternType: kmsg.ACLResourcePatternTypePrefixed,
-		Principal: "User:ANONYMOUS", Host: "*", Operation: kmsg.ACLOperationAll, PermissionType: permission,
+		Principal: "User:ANONYMOUS", Host: host, Operation: kmsg.ACLOperationAll, PermissionType: permission,
 	}}}
 	code := func(r *kmsg.CreateACLsResponse) int16 { return r.Results[0].ErrorCode }
-	if code := decision(c, c.operator, c.nodes[1000].config.ControllerListener, req, code); code != 0 {
-		c.t.Fatal(kerr.ErrorForCode(code))
-	}
+	return kerr.ErrorForCode(decision(c, c.operator, c.nodes[1000].config.ControllerListener, req, code))
 }
 
 // mayCreate is decided by the controller.
@@ -112,6 +119,36 @@ func TestRestartedNodesNeverDecideByOutdatedACLs(t *testing.T) {
 	c.start(1000)
 	if !c.mayCreate("app-2") || c.mayCreate("app-1") {
 		t.Error("the voter's first decisions miss ACLs")
+	}
+}
+
+func TestADenialForARangeIsRejectedOrEnforced(t *testing.T) {
+	t.Parallel()
+	c := newAuthorizedCluster(t, AuthorizationEnforce)
+	if err := c.addACLFor("127.0.0.0/8", kmsg.ACLPermissionTypeDeny, "app-1"); !errors.Is(err, kerr.UnsupportedVersion) {
+		t.Fatalf("before ranges are enabled: %v", err)
+	}
+	enable := &kmsg.UpdateFeaturesRequest{TimeoutMillis: 30_000, FeatureUpdates: []kmsg.UpdateFeaturesRequestFeatureUpdate{
+		{Feature: metadata.FeatureACL, MaxVersionLevel: 1, UpgradeType: 1},
+	}}
+	code := func(r *kmsg.UpdateFeaturesResponse) int16 { return r.ErrorCode }
+	if code := decision(c, c.operator, c.nodes[1000].config.ControllerListener, enable, code); code != 0 {
+		t.Fatal(kerr.ErrorForCode(code))
+	}
+	for host, topic := range map[string]string{"127.0.0.0/8": "app-1", "192.0.2.0/24": "app-2"} {
+		if err := c.addACLFor(host, kmsg.ACLPermissionTypeDeny, topic); err != nil {
+			t.Fatal(err)
+		}
+	}
+	c.addACL(kmsg.ACLPermissionTypeAllow, "app-")
+	c.eventually("the denial for another range does not apply", func() error {
+		if !c.mayDescribe("app-2") || !c.mayCreate("app-2") {
+			return kerr.TopicAuthorizationFailed
+		}
+		return nil
+	})
+	if c.mayDescribe("app-1") || c.mayCreate("app-1") {
+		t.Error("a client in the denied range is served")
 	}
 }
 

@@ -95,7 +95,8 @@ func invalidACLs(s *session) {
 	try("empty name", func(b *binding) { b.ResourceName = "" })
 	try("another cluster", func(b *binding) { b.ResourceType = onCluster })
 	try("inapplicable operation", func(b *binding) { b.Operation = kmsg.ACLOperationClusterAction })
-	try("host name", func(b *binding) { b.Host = "localhost" })
+	try("IPv4 range", func(b *binding) { b.Host = "127.0.0.0/8" }) // Neither server has ranges enabled.
+	try("IPv6 range", func(b *binding) { b.Host = "2001:db8::/32" })
 	for _, kind := range []kmsg.ACLResourceType{kmsg.ACLResourceTypeTransactionalId, kmsg.ACLResourceTypeDelegationToken, kmsg.ACLResourceTypeUser} {
 		try("resource type "+kind.String(), func(b *binding) { b.ResourceType = kind })
 	}
@@ -110,6 +111,11 @@ func invalidACLs(s *session) {
 	s.check("ACL code 0", describeACLs(aclFilter{}))
 	s.check("ACL code 0", deleteACLs(aclFilter{}))
 	try("empty host", func(b *binding) { b.Host = "" })
+	try("unmatchable host", func(b *binding) { b.Host = "localhost" })
+	try("unmatchable topic", func(b *binding) { b.ResourceName += "*" })
+	try("unmatchable denial", func(b *binding) {
+		b.Operation, b.PermissionType = kmsg.ACLOperationClusterAction, kmsg.ACLPermissionTypeDeny
+	})
 	try("long ACL name", func(b *binding) { b.ResourceName = strings.Repeat("x", 1025) })
 	s.must(deleteACLs(aclsOf(principal)))
 }

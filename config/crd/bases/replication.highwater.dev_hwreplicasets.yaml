@@ -105,8 +105,14 @@ spec:
               authorization:
                 description: |-
                   authorization enables ACLs: a client may do only what an ACL allows. It requires tls. A change starts a rolling
-                  update.
+                  update, except for one of hostRanges.
                 properties:
+                  hostRanges:
+                    description: |-
+                      hostRanges lets the host of an ACL be a CIDR range, and puts the stored ACLs with such hosts into force. It
+                      applies once every node supports it, without a restart; 0.3.0 and earlier can then no longer run the cluster.
+                      Removing the field leaves ranges enabled.
+                    type: boolean
                   mode:
                     description: |-
                       mode is Enforce to reject the requests that no ACL allows, or Audit to log, count and serve them. Defaults to
@@ -662,9 +668,16 @@ spec:
                             allowAnyAudience accepts tokens that the provider issued for any application. Each of those applications can then
                             connect as its users.
                           type: boolean
+                        audienceClaim:
+                          description: |-
+                            audienceClaim names the top-level claim that is compared with audiences. Its value is a string or a list of
+                            strings. Defaults to aud. Set it to client_id for the access tokens of Amazon Cognito.
+                          maxLength: 256
+                          minLength: 1
+                          type: string
                         audiences:
                           description: audiences lists the values of which a token's
-                            aud claim must have at least 1.
+                            audience claim must have at least 1.
                           items:
                             maxLength: 256
                             minLength: 1
@@ -760,6 +773,9 @@ spec:
                           but not both
                         rule: has(self.audiences) != (has(self.allowAnyAudience) &&
                           self.allowAnyAudience)
+                      - message: 'audienceClaim restricts nothing without audiences:
+                          set them in place of allowAnyAudience'
+                        rule: '!has(self.audienceClaim) || has(self.audiences)'
                     port:
                       description: |-
                         port is the port on the Services, and part of their names. It is also the port on the pods, except that 9093 to 9095,
@@ -4907,6 +4923,10 @@ spec:
               observedGeneration: 0
             description: status is the observed state of the cluster.
             properties:
+              aclHostRanges:
+                description: aclHostRanges is true if ACLs whose host is a CIDR range
+                  are in force. See spec.authorization.hostRanges.
+                type: boolean
               asOf:
                 description: asOf is the metadata log position that this status reflects.
                   It advances only when the status changes.

@@ -83,15 +83,15 @@ spec:
                     becomes one Kafka ACL for each operation.
                   properties:
                     host:
-                      description: host restricts the rule to clients with this IP
-                        address, as the broker sees it. Defaults to *, which is any
-                        address.
+                      description: |-
+                        host restricts the rule to clients with this IP address, as the broker sees it. A CIDR range requires the
+                        ReplicaSet's authorization.hostRanges. Defaults to *, which is any address.
                       maxLength: 45
                       type: string
                       x-kubernetes-validations:
-                      - message: 'host must be * or an IP address: Kafka''s ACLs match
-                          neither DNS names nor CIDR ranges'
-                        rule: self == '*' || isIP(self)
+                      - message: 'host must be *, an IP address or a CIDR range: ACLs
+                          do not match DNS names'
+                        rule: self == '*' || isIP(self) || isCIDR(self)
                     operations:
                       description: |-
                         operations lists the operations. A producer needs Write on its topics. A consumer needs Read on its topics and on

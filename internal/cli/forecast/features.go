@@ -41,33 +41,60 @@ func (r *recorder) upgrade(name string, from, to int32) {
 }
 
 func (r *recorder) warnOfRollback(name string) {
+	message := name + " cannot be lowered again, so the nodes cannot return to a release without it"
+	if name == metadata.FeatureACL {
+		message = "the nodes cannot return to a release without " + name + " until you delete the ACLs for ranges and lower it"
+	}
 	r.plan.Warnings = append(r.plan.Warnings, Notice{
 		Object: hwv1alpha1.KindReplicaSet + "/" + r.plan.ReplicaSet, Reason: RollbackPrevented,
-		Message: fmt.Sprintf("%s cannot be lowered again, so the nodes cannot return to a release without it", name),
+		Message: message,
 	})
 }
 
-// upgradeWithoutMetadata plans spec.transactions.version from the status, once the reconcilers have come to rest without
-// the metadata. It reports whether it has raised the level. If something else delays that, the plan only warns.
+// upgradeWithoutMetadata plans the feature levels from the status, once the reconcilers have come to rest without
+// the metadata. It reports whether it has raised a level. If something else delays that, the plan only warns.
 func (s *simulation) upgradeWithoutMetadata() bool {
+	return s.kafka.controller == nil && (s.upgradeTransactions() || s.enableHostRanges())
+}
+
+func (s *simulation) upgradeTransactions() bool {
 	rs := s.replicaSet()
 	from := ptr.Deref(rs.Status.Transactions, hwv1alpha1.TransactionsStatus{}).Version
 	to := ptr.Deref(ptr.Deref(rs.Spec.Transactions, hwv1alpha1.TransactionsSpec{}).Version, 0)
-	if s.kafka.controller != nil || to <= from {
+	if to <= from {
 		return false
 	}
 	if rs.Status.Transactions == nil {
 		s.rec.assume("%s is 0, because the status does not have it", metadata.FeatureTransaction)
 	}
+	raised := rs.DeepCopy()
+	raised.Status.Transactions = &hwv1alpha1.TransactionsStatus{Enabled: true, Version: to}
+	return s.raise(metadata.FeatureTransaction, from, to, raised)
+}
+
+func (s *simulation) enableHostRanges() bool {
+	raised := s.replicaSet().DeepCopy()
+	if !wantsHostRanges(raised) || raised.Status.ACLHostRanges {
+		return false
+	}
+	raised.Status.ACLHostRanges = true
+	return s.raise(metadata.FeatureACL, 0, 1, raised)
+}
+
+func wantsHostRanges(rs *hwv1alpha1.ReplicaSet) bool {
+	return rs.Spec.Authorization != nil && rs.Spec.Authorization.HostRanges
+}
+
+// raise stores the status with the new level, unless something other than the missing metadata delays the upgrade.
+func (s *simulation) raise(name string, from, to int32, raised *hwv1alpha1.ReplicaSet) bool {
+	rs := s.replicaSet()
 	if blocker, _ := replicaSetBlocker(rs); blocker.Reason != hwv1alpha1.ReasonSpecNotApplied || s.lostQuorum() {
 		if from == 0 {
-			s.rec.warnOfRollback(metadata.FeatureTransaction)
+			s.rec.warnOfRollback(name)
 		}
 		return false
 	}
-	s.rec.upgrade(metadata.FeatureTransaction, from, to)
-	raised := rs.DeepCopy()
-	raised.Status.Transactions = &hwv1alpha1.TransactionsStatus{Enabled: true, Version: to}
+	s.rec.upgrade(name, from, to)
 	s.api.write(rs, raised)
 	return true
 }

@@ -85,3 +85,19 @@ func TestTransactionsAreEnabledOnlyAfterOldBrokersAreReplaced(t *testing.T) {
 	}
 	f.equal([]Action{RestartPod, UpdateFeatures, UpdateConfigMap}, slices.Compact(actions))
 }
+
+func TestHostRangesNeedNoRestartButEveryNodesSupport(t *testing.T) {
+	rs := newReplicaSet(2)
+	rs.Spec.TLS, rs.Spec.Authorization = &hwv1alpha1.TLSSpec{}, &hwv1alpha1.AuthorizationSpec{}
+	f := newFixture(t, rs)
+	enable := func(s *spec) { s.Authorization.HostRanges = true }
+	f.expect(f.plan(f.spec(enable)), "1 UpdateFeatures highwater.acl.version: from 0 to 1")
+
+	broker, _ := f.last.kafka.controller.image.Broker(1)
+	f.commit(&metadata.RegisterBrokerRecord{
+		BrokerID: 1, BrokerEpoch: broker.Epoch, LogDirs: broker.LogDirs,
+		Features: []metadata.SupportedFeature{{Name: metadata.FeatureTransaction, MaxSupportedVersion: 2}},
+	})
+	f.expect(f.plan(f.spec(enable)), "blocked ReplicaSet/logs SpecNotApplied: spec.authorization.hostRanges is not in force yet: "+
+		"nodes 1 run a release that does not support it; upgrade spec.image, or remove the field")
+}

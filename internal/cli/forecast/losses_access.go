@@ -29,6 +29,9 @@ func (l *losses) compareAccess(before, after *hwv1alpha1.ReplicaSet) {
 		l.add(enforced, AccessOpened, "ACLs are no longer enforced, so every client may read, write and delete everything")
 		l.add(enforces, AccessCut, "ACLs are enforced, so requests that no ACL allows are rejected")
 	}
+	ranges := wantsHostRanges(after) && !wantsHostRanges(before) && !before.Status.ACLHostRanges
+	l.add(ranges, AccessOpened, "any stored Allow ACL for a CIDR range takes effect")
+	l.add(ranges, AccessCut, "any stored Deny ACL for a CIDR range takes effect")
 
 	if from, to := was.NetworkPolicy, is.NetworkPolicy; from != nil && to != nil {
 		l.compareGrants(texts(from.AdminPeers), texts(to.AdminPeers), "the admin ports admit %s", "the admin ports no longer admit %s")
@@ -93,14 +96,24 @@ func (l *losses) compareProvider(name string, from, to *hwv1alpha1.OIDCProvider)
 	l.compareGrants([]string{tokenSource(from)}, []string{tokenSource(to)}, admits, rejects)
 	if from.AllowAnyAudience || to.AllowAnyAudience {
 		l.add(!from.AllowAnyAudience, AccessOpened, admits, "for any audience")
-		l.add(!to.AllowAnyAudience, AccessCut, rejects, "for audiences other than "+strings.Join(to.Audiences, ", "))
+		l.add(!to.AllowAnyAudience, AccessCut, rejects, "for audiences other than "+strings.Join(audiencesOf(to), ", "))
 	} else {
-		l.compareGrants(from.Audiences, to.Audiences, name+" admits tokens for %s", name+" no longer admits tokens for %s")
+		l.compareGrants(audiencesOf(from), audiencesOf(to), name+" admits tokens for %s", name+" no longer admits tokens for %s")
 	}
 	bySubject := &hwv1alpha1.OIDCPrincipal{Claim: hwv1alpha1.DefaultOIDCClaim}
 	remapped := *cmp.Or(from.Principal, bySubject) != *cmp.Or(to.Principal, bySubject) || !ptr.Equal(from.FallbackPrincipal, to.FallbackPrincipal)
 	l.add(remapped, AccessOpened, "the tokens on %s map to other principals, and gain their ACLs", name)
 	l.add(remapped, AccessCut, "the tokens on %s lose the ACLs of their current principals", name)
+}
+
+func audiencesOf(p *hwv1alpha1.OIDCProvider) (audiences []string) {
+	if p.AudienceClaim == "" || p.AudienceClaim == "aud" {
+		return p.Audiences
+	}
+	for _, audience := range p.Audiences {
+		audiences = append(audiences, p.AudienceClaim+"="+audience)
+	}
+	return audiences
 }
 
 func tokenSource(p *hwv1alpha1.OIDCProvider) string {

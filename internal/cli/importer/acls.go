@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/kafka/acl"
 )
 
 // Limits of the User CRD.
@@ -62,6 +63,10 @@ func (a *account) convertACLs() ([]hwv1alpha1.ACLRule, error) {
 			a.advise(warning, "dropped the Allow ACL on %s %.100q: %v", b.resource, b.name, err)
 			continue
 		}
+		if strings.Contains(b.host, "/") {
+			a.advise(warning, "its ACLs for the range %s have no effect before Kafka 4.4, but will have here; review them, "+
+				"and set the ReplicaSet's spec.authorization.hostRanges, without which the User is rejected", b.host)
+		}
 		key := b
 		key.operation = ""
 		i, known := index[key]
@@ -88,8 +93,11 @@ func (b binding) rule() (rule hwv1alpha1.ACLRule, err error) {
 		rule.Permission = hwv1alpha1.PermissionDeny
 	}
 	if b.host != "*" {
-		if address, err := netip.ParseAddr(b.host); err != nil || address.Zone() != "" || address.Is4In6() {
-			return rule, fmt.Errorf("the host %.100q is neither * nor an IP address", b.host)
+		if err := acl.CheckHost(b.host, true); err != nil {
+			return rule, err
+		}
+		if address, _ := netip.ParseAddr(b.host); address.Zone() != "" || address.Is4In6() {
+			return rule, fmt.Errorf("the host %.100q has a zone or is IPv4-mapped; write the plain address", b.host)
 		}
 		rule.Host = b.host
 	}

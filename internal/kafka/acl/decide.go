@@ -28,31 +28,38 @@ const (
 	Allowed
 )
 
-// Rules are the ACLs that apply to one caller and resource type: those for its principal or User:*, and for its host or
-// all hosts.
-type Rules [4]metadata.ACLSet
+// Rules are the ACLs that apply to one caller and resource type: those for its principal or User:*, and for its host, a
+// range that contains it, or all hosts.
+type Rules []metadata.ACLSet
 
 // RulesFor looks up a caller's rules.
-func RulesFor(image *metadata.Image, caller Caller, resourceType kmsg.ACLResourceType) (r Rules) {
+func RulesFor(image *metadata.Image, caller Caller, resourceType kmsg.ACLResourceType) Rules {
+	// Inlining keeps the slice on the caller's stack, unless more than 4 ranges match.
+	return appendRules(make(Rules, 0, 8), image, caller, resourceType)
+}
+
+func appendRules(r Rules, image *metadata.Image, caller Caller, resourceType kmsg.ACLResourceType) Rules {
 	own := metadata.ACLSubject{PrincipalType: caller.PrincipalType, PrincipalName: caller.PrincipalName, ResourceType: int8(resourceType)}
 	everyone := metadata.ACLSubject{PrincipalType: identity.UserType, PrincipalName: metadata.ACLWildcard, ResourceType: int8(resourceType)}
-	r[0], r[1] = image.ACLSet(own), image.ACLSet(everyone)
+	r = append(r, image.ACLSet(own), image.ACLSet(everyone))
 	if host := caller.Host.Unmap().WithZone(""); host.IsValid() {
 		own.Host, everyone.Host = host, host
-		r[2], r[3] = image.ACLSet(own), image.ACLSet(everyone)
+		r = append(r, image.ACLSet(own), image.ACLSet(everyone))
+		r = image.AppendACLRangeSets(r, own)
+		r = image.AppendACLRangeSets(r, everyone)
 	}
 	return r
 }
 
 // Check decides an operation on one resource, as Kafka's StandardAuthorizer does. It does not allocate, and its cost
 // depends on the number of different prefix lengths among the rules, not on the number of ACLs.
-func (r *Rules) Check(op kmsg.ACLOperation, name string) Verdict {
+func (r Rules) Check(op kmsg.ACLOperation, name string) Verdict {
 	return r.check(op, name, metadata.ACLSet.On)
 }
 
 // CheckAny decides whether an operation is allowed on at least one resource, existing or not (KIP-679). It looks for an
 // ACL among the caller's rules that allows the operation and that no denial covers completely.
-func (r *Rules) CheckAny(op kmsg.ACLOperation) Verdict {
+func (r Rules) CheckAny(op kmsg.ACLOperation) Verdict {
 	verdict := NotAllowed
 	for _, set := range r {
 		for e := range set.All() {
@@ -74,7 +81,7 @@ func (r *Rules) CheckAny(op kmsg.ACLOperation) Verdict {
 	return verdict
 }
 
-func (r *Rules) check(op kmsg.ACLOperation, name string, rightsOn func(metadata.ACLSet, string) metadata.ACLRights) Verdict {
+func (r Rules) check(op kmsg.ACLOperation, name string, rightsOn func(metadata.ACLSet, string) metadata.ACLRights) Verdict {
 	var rights metadata.ACLRights
 	for _, set := range r {
 		rights = rights.Union(rightsOn(set, name))

@@ -49,13 +49,15 @@ func readTopic(principal string, pattern int8, name string) Entry {
 	return Entry{ResourceType: int8(topic), PatternType: pattern, ResourceName: name, Principal: principal, Host: "*", Operation: int8(read), PermissionType: allow}
 }
 
+var enableRanges = &metadata.FeatureLevelRecord{Name: metadata.FeatureACL, FeatureLevel: 1}
+
 // model decides by scanning every ACL.
-func model(entries []Entry, principal, host string, kind kmsg.ACLResourceType, op kmsg.ACLOperation, name string) Verdict {
+func model(entries []Entry, principal string, hosts []string, kind kmsg.ACLResourceType, op kmsg.ACLOperation, name string) Verdict {
 	implied := map[string]string{"READ": "DESCRIBE", "WRITE": "DESCRIBE", "DELETE": "DESCRIBE", "ALTER": "DESCRIBE", "ALTER_CONFIGS": "DESCRIBE_CONFIGS"}
 	verdict := NotAllowed
 	for _, e := range entries {
 		named := e.PatternType == literal && (e.ResourceName == name || e.ResourceName == "*") || e.PatternType == prefixed && strings.HasPrefix(name, e.ResourceName)
-		if !named || e.ResourceType != int8(kind) || e.Principal != principal && e.Principal != "User:*" || e.Host != host && e.Host != "*" {
+		if !named || e.ResourceType != int8(kind) || e.Principal != principal && e.Principal != "User:*" || !slices.Contains(hosts, e.Host) {
 			continue
 		}
 		switch granted := kmsg.ACLOperation(e.Operation); {
@@ -71,6 +73,13 @@ func model(entries []Entry, principal, host string, kind kmsg.ACLResourceType, o
 func TestIndexDecidesLikeAScanWhileACLsChange(t *testing.T) {
 	names := []string{"*", "a", "ab", "abc", "b", "*a"}
 	hosts := map[string]string{"10.0.0.1": "::ffff:10.0.0.1", "0:0:0:0:0:0:0:1": "::1"} // as Java prints them, and as a socket may
+	containing := map[string][]string{
+		"10.0.0.1":        {"0.0.0.0/0", "10.0.0.0/8", "10.9.9.9/8", "10.0.0.0/31", "10.0.0.1/32"},
+		"0:0:0:0:0:0:0:1": {"::/0", "::/64", "::1/128"},
+	}
+	stored := slices.Concat([]string{"*", "*", "*", "10.0.0.1", "0:0:0:0:0:0:0:1", "localhost", ""},
+		containing["10.0.0.1"], containing["0:0:0:0:0:0:0:1"],
+		[]string{"11.0.0.0/8", "10.0.0.2/31", "10.0.0.1/33", "2001:db8::/32", "::ffff:10.0.0.0/104"})
 	rapid.Check(t, func(t *rapid.T) {
 		var entries []Entry
 		image := metadata.Empty()
@@ -84,7 +93,7 @@ func TestIndexDecidesLikeAScanWhileACLsChange(t *testing.T) {
 				ID: id(step), ResourceType: rapid.SampledFrom([]int8{2, 2, 2, 3}).Draw(t, "type"), ResourceName: rapid.SampledFrom(names).Draw(t, "name"),
 				PatternType:    rapid.Int8Range(literal, prefixed).Draw(t, "pattern"),
 				Principal:      rapid.SampledFrom([]string{"User:a:b", "User:*", "User:a", "Group:a:b", "Group:*"}).Draw(t, "principal"),
-				Host:           rapid.SampledFrom([]string{"*", "*", "10.0.0.1", "0:0:0:0:0:0:0:1", "localhost", ""}).Draw(t, "host"),
+				Host:           rapid.SampledFrom(stored).Draw(t, "host"),
 				Operation:      rapid.Int8Range(2, 12).Draw(t, "operation"),
 				PermissionType: rapid.SampledFrom([]int8{allow, allow, deny}).Draw(t, "permission"),
 			}
@@ -94,13 +103,21 @@ func TestIndexDecidesLikeAScanWhileACLsChange(t *testing.T) {
 			}
 			image, entries = apply(image, &e), append(entries, e)
 		}
+		ranges := rapid.Bool().Draw(t, "ranges")
+		if ranges {
+			image = apply(image, enableRanges)
+		}
 		for host, socket := range hosts {
+			matching := []string{"*", host}
+			if ranges {
+				matching = append(matching, containing[host]...)
+			}
 			rules := RulesFor(image, Caller{"User", "a:b", netip.MustParseAddr(socket)}, topic)
 			for op := read; op <= kmsg.ACLOperationIdempotentWrite; op++ {
 				some := false
 				for _, base := range append(names, "") {
 					for _, name := range []string{base, base + "z"} { // the second is covered only by prefixes and the wildcard
-						want := model(entries, "User:a:b", host, topic, op, name)
+						want := model(entries, "User:a:b", matching, topic, op, name)
 						if got := rules.Check(op, name); got != want {
 							t.Fatalf("%s on %q from %s: got %d, want %d", op, name, host, got, want)
 						}
@@ -144,7 +161,9 @@ func check(image *metadata.Image) Verdict {
 }
 
 func TestCheckDoesNotAllocate(t *testing.T) {
-	image := manyACLs(2000)
+	ranged := readTopic("User:a", literal, "t")
+	ranged.ID, ranged.Host = id(5000), "10.0.0.0/8"
+	image := apply(manyACLs(2000), enableRanges, &ranged)
 	if n := testing.AllocsPerRun(100, func() { check(image) }); n != 0 || check(image) != Allowed {
 		t.Errorf("%v allocations, verdict %d", n, check(image))
 	}

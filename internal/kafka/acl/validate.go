@@ -34,8 +34,7 @@ func EntryOf(c *kmsg.CreateACLsRequestCreation) Entry {
 	}
 }
 
-// Validate checks a new ACL. Like Kafka, it accepts operations that do not apply to the resource type and hosts that are
-// not addresses; such an ACL has no effect.
+// Validate checks that an ACL is well-formed and within the limits. A new ACL must also pass CheckEnforceable.
 func Validate(e *Entry) error {
 	switch {
 	case !within(e.ResourceType, kmsg.ACLResourceTypeTopic, kmsg.ACLResourceTypeUser):

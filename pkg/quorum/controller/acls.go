@@ -1,6 +1,8 @@
 package controller
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -18,7 +20,7 @@ const aclOverheadBytes = 640
 // maxACLComparisons bounds the filters of a DeleteAcls request times the ACLs, and so how long it occupies the controller.
 const maxACLComparisons = 50_000_000
 
-// CreateACLs (30) adds ACLs. An invalid one gets INVALID_REQUEST, and one that exists already succeeds. The others are
+// CreateACLs (30) adds ACLs. One that checkNewACL rejects fails alone, and one that exists already succeeds. The others are
 // created together, or all get POLICY_VIOLATION if they exceed one batch or MaxACLBytes.
 func (c *Controller) CreateACLs(now ident.Instant, request *kmsg.CreateACLsRequest) Decision {
 	response := request.ResponseKind().(*kmsg.CreateACLsResponse)
@@ -42,8 +44,8 @@ func (c *Controller) CreateACLs(now ident.Instant, request *kmsg.CreateACLsReque
 	t, added := c.begin(), map[creation]bool{}
 	for i := range request.Creations {
 		e := acl.EntryOf(&request.Creations[i])
-		if err := acl.Validate(&e); err != nil {
-			refuse(kerr.InvalidRequest, err.Error()).put(&response.Results[i].ErrorCode, &response.Results[i].ErrorMessage)
+		if why := checkNewACL(c.appended.image, &e); why != nil {
+			why.put(&response.Results[i].ErrorCode, &response.Results[i].ErrorMessage)
 			continue
 		}
 		key := creation{e.ResourceName, e.Principal, e.Host, [...]int8{e.ResourceType, e.PatternType, e.Operation, e.PermissionType}}
@@ -60,6 +62,21 @@ func (c *Controller) CreateACLs(now ident.Instant, request *kmsg.CreateACLsReque
 		return c.answer(all(refuse(kerr.PolicyViolation, why)))
 	}
 	return t.commit(response)
+}
+
+// checkNewACL accepts only an ACL that will be enforced. As in Kafka, a range that is not enabled is UNSUPPORTED_VERSION.
+func checkNewACL(image *metadata.Image, e *acl.Entry) *refusal {
+	switch err := cmp.Or(acl.Validate(e), acl.CheckEnforceable(e, image.ACLHostRanges())); {
+	case errors.Is(err, acl.ErrRangesDisabled):
+		return refuse(kerr.UnsupportedVersion, err.Error())
+	case err != nil:
+		return refuse(kerr.InvalidRequest, err.Error())
+	}
+	return nil
+}
+
+func hasRangeACLs(image *metadata.Image) bool {
+	return slices.ContainsFunc(slices.Collect(image.ACLs()), acl.NeedsRanges)
 }
 
 func aclBytes(image *metadata.Image) int64 {

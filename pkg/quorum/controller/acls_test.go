@@ -8,6 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 func readACL(principal, topic string) kmsg.CreateACLsRequestCreation {
@@ -103,5 +105,55 @@ func TestDeleteACLsBoundsItsWork(t *testing.T) {
 	result := h.deleteACLs(slices.Repeat([]kmsg.DeleteACLsRequestFilter{aclFilter(nil, new("other"))}, 10_001)...)[0]
 	if result.ErrorCode != kerr.InvalidRequest.Code || !strings.Contains(*result.ErrorMessage, "limit of 10000 for 5000 ACLs") {
 		t.Errorf("got %+v", result)
+	}
+}
+
+func TestRangeACLsExistOnlyWhileRangesAreEnabled(t *testing.T) {
+	h := newHarness(t, testConfig())
+	create := func(host, want string) {
+		t.Helper()
+		creation := readACL("User:a", "orders")
+		creation.Host = host
+		if got := name(h.createACLs(creation)[0].ErrorCode); got != want {
+			t.Errorf("host %s: got %s, want %s", host, got, want)
+		}
+	}
+	setLevel := func(level int16, kind int8, want string) {
+		t.Helper()
+		if got, why := h.update(featureRequest(metadata.FeatureACL, level, kind)); got != want {
+			t.Errorf("level %d: got %s (%s), want %s", level, got, why, want)
+		}
+	}
+	create("127.0.0.0/8", "UNSUPPORTED_VERSION")
+	setLevel(1, upgrade, "NONE")
+	create("localhost", "INVALID_REQUEST")
+	h.wantACLs(0)
+	create("127.0.0.0/8", "NONE")
+	setLevel(0, unsafeDowngrade, "INVALID_UPDATE_VERSION")
+	h.deleteACLs(aclFilter(nil, nil))
+	setLevel(0, safeDowngrade, "NONE")
+}
+
+func TestRestoreEnforcesRangesOnlyIfTheSourceDid(t *testing.T) {
+	ranged := sourceACL(1, "User:a", kmsg.ACLPermissionTypeDeny).(*metadata.AccessControlEntryRecord)
+	ranged.Host = "10.0.0.0/8"
+	for level := range int16(2) {
+		h := newRestoreHarness(t, nil)
+		backup := backupOf(t, ranged, &metadata.FeatureLevelRecord{Name: metadata.FeatureACL, FeatureLevel: level})
+		if level > 0 { // The harness's brokers lack the feature.
+			h.wantRestoreError(backup, ErrBackupTooLarge)
+		}
+		upgraded := h.c.begin()
+		for b := range h.committed.Brokers() {
+			upgraded.add(&metadata.RegisterBrokerRecord{
+				BrokerID: b.ID, BrokerEpoch: b.Epoch, LogDirs: b.LogDirs, Features: SupportedFeatures(),
+			})
+		}
+		h.take(upgraded.commit(nil))
+		h.restore(backup)
+		h.wantACLs(1)
+		if got := h.committed.Feature(metadata.FeatureACL); got != level {
+			t.Errorf("the level is %d, and was %d in the source", got, level)
+		}
 	}
 }

@@ -20,6 +20,8 @@ func SupportedFeatures() []metadata.SupportedFeature {
 		{Name: metadata.FeatureELR, MinSupportedVersion: 0, MaxSupportedVersion: metadata.LatestELRVersion},
 		// Brokers serve both group protocols at either level. Apache Kafka's brokers and tools go by it.
 		{Name: metadata.FeatureGroup, MinSupportedVersion: 0, MaxSupportedVersion: groupVersion},
+		// Even a new cluster starts at 0, because neither 0.3.0 nor Apache Kafka can join at level 1.
+		{Name: metadata.FeatureACL, MinSupportedVersion: 0, MaxSupportedVersion: aclVersion},
 		{Name: metadata.FeatureMetadataVersion, MinSupportedVersion: int16(minimumLevel), MaxSupportedVersion: int16(metadata.Pinned)},
 		{Name: metadata.FeatureTransaction, MinSupportedVersion: 0, MaxSupportedVersion: transactionVersion},
 	}
@@ -27,6 +29,9 @@ func SupportedFeatures() []metadata.SupportedFeature {
 
 // groupVersion is the level of group.version that has the consumer protocol (KIP-848).
 const groupVersion int16 = 1
+
+// aclVersion is the level of highwater.acl.version that has host ranges.
+const aclVersion int16 = 1
 
 // transactionVersion is the level of transaction.version at which each transaction has its own epoch (KIP-890).
 const transactionVersion int16 = 2
@@ -135,6 +140,8 @@ func (t *tx) updateFeature(update *kmsg.UpdateFeaturesRequestFeatureUpdate, vers
 		return invalid("Can't downgrade to a newer version.")
 	case name == metadata.FeatureMetadataVersion && level < current:
 		return invalid("Downgrades of metadata.version are not supported.")
+	case name == metadata.FeatureACL && level == 0 && hasRangeACLs(t.state().image):
+		return invalid("ACLs whose host is a CIDR range would lose their effect. Delete them first.")
 	case name == metadata.FeatureTransaction && level == 0 && kind != unsafeDowngrade && t.state().hasTransactions():
 		return invalid("Clients have used transactions, and level 0 admits earlier releases, which would expose aborted records. Use an unsafe downgrade to accept that.")
 	}

@@ -19,7 +19,7 @@ var (
 	ErrClusterNotEmpty = errors.New("the cluster already has topics, so nothing is restored; restore into a new ReplicaSet")
 	// ErrTooFewBrokers means that the import waits for Config.RestoreBrokers.
 	ErrTooFewBrokers = errors.New("the restore is waiting for brokers")
-	// ErrBackupTooLarge means that the next batch would exceed a limit of the cluster's metadata.
+	// ErrBackupTooLarge means that the next batch would exceed a limit of the cluster's metadata, or a node's features.
 	ErrBackupTooLarge = errors.New("the backup does not fit this cluster")
 	// ErrRestoreOutdated means that the caller acted on an earlier state: the controller is inactive, the import is done, or it
 	// began with another backup.
@@ -72,6 +72,13 @@ func (c *Controller) Restore(now ident.Instant, backup *Backup) (Decision, error
 		return Decision{}, err
 	}
 	t := c.begin()
+	if backup.hostRanges && !c.appended.image.ACLHostRanges() { // Otherwise the source's denials would lose their effect.
+		if why := t.state().unsupported(metadata.FeatureACL, aclVersion); why != "" {
+			return Decision{}, fmt.Errorf("%w: its ACLs need %s, so upgrade the nodes: %s",
+				ErrBackupTooLarge, metadata.FeatureACL, why)
+		}
+		t.add(&metadata.FeatureLevelRecord{Name: metadata.FeatureACL, FeatureLevel: aclVersion})
+	}
 	progress = t.restoreItems(backup, progress)
 	progress.Source, progress.Done = backup.source, progress.Items >= len(backup.items)
 	t.add(progress.Record())

@@ -32,6 +32,8 @@ type Backup struct {
 	// items are in the order of the import. restoremark.Progress counts them, so an entry that is dropped keeps its place, and
 	// the order must be the same in every release.
 	items []restoreItem
+	// hostRanges is set if the source enforced ACLs for CIDR ranges.
+	hostRanges bool
 }
 
 // A restoreItem adds the records for one entry of a backup, unless the cluster has its own. A topic continues at the partition
@@ -78,6 +80,7 @@ func (b *Backup) add(valid bool, restore func(t *tx)) {
 }
 
 func (b *Backup) addACLs(image *metadata.Image) error {
+	b.hostRanges = image.ACLHostRanges() && hasRangeACLs(image)
 	denyFirst := func(x, y *acl.Entry) int { return cmp.Compare(x.PermissionType, y.PermissionType) }
 	for _, e := range slices.SortedStableFunc(image.ACLs(), denyFirst) {
 		err := acl.Validate(e)

@@ -30,6 +30,10 @@ func (o *operation) firstUpdated(plan roll.Plan, nodes []int32) string {
 // ready, so the rolling update would otherwise reach a broker, which cannot register or exposes aborted records.
 func (o *operation) reportTooOld(plan roll.Plan) bool {
 	pod := o.firstUpdated(plan, o.TooOld)
+	if pod != "" && o.Snapshot.ACLHostRanges() {
+		return o.stall(fmt.Sprintf("pod %s runs a release that ignores ACLs for CIDR ranges", pod),
+			"restore spec.image, or disable host ranges as docs/upgrading.md describes")
+	}
 	return pod != "" && o.stall(fmt.Sprintf("pod %s runs a release that does not support the cluster's transactions", pod),
 		useLaterRelease+", because they cannot be disabled")
 }
@@ -39,7 +43,7 @@ func (o *operation) reportUnverified(plan roll.Plan) bool {
 	pod := o.firstUpdated(plan, o.Unverified)
 	if pod != "" {
 		o.api.Notes.Report(hwv1alpha1.ReasonRollBlocked, "Blocked", "cannot restart another node yet: pod %s has not reported whether its release "+
-			"supports the cluster's transactions; check that the operator can connect to it", pod)
+			"supports the cluster's features; check that the operator can connect to it", pod)
 	}
 	return pod != ""
 }

@@ -28,7 +28,8 @@ func events(in Input, before, after *hwv1alpha1.ReplicaSetStatus) []report.Event
 		at = fmt.Sprintf("%d/%d", before.AsOf.Epoch, before.AsOf.Offset)
 	}
 	return slices.Concat(quorumEvents(before.Quorum, after.Quorum), voterEvents(before.Quorum, after.Quorum, at), nodeEvents(in, before, after, at),
-		logDirEvents(before, after, in.Offline, at), installEvents(before, after, in.Metadata), transactionEvents(before.Transactions, after.Transactions, at))
+		logDirEvents(before, after, in.Offline, at), installEvents(before, after, in.Metadata), transactionEvents(before.Transactions, after.Transactions, at),
+		hostRangeEvents(before.ACLHostRanges, after.ACLHostRanges, at))
 }
 
 // transactionEvents reports a change of the feature level. The first level that the operator reads is not a change.

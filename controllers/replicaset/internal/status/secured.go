@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -12,6 +13,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/tls"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/kafka/acl"
 )
 
 // setSecured considers both the spec and the existing pods, so it is True only once a protection is in force. Its
@@ -45,12 +47,37 @@ func setSecured(c *report.Conditions, in Input) {
 	gap(modes[0] == "", hwv1alpha1.ReasonAuthorizationDisabled, "every client may do everything: set spec.authorization")
 	gap(modes[0] != "" && slices.Contains(modes, ""), hwv1alpha1.ReasonAuthorizationDisabled, "ACLs apply only when the rolling update has finished")
 	gap(slices.Contains(modes, hwv1alpha1.AuthorizationAudit), hwv1alpha1.ReasonAuthorizationAuditing, "ACLs are audited but not enforced")
+	unenforced := unenforcedACLs(in)
+	gap(modes[0] != "" && unenforced != "", hwv1alpha1.ReasonACLsNotEnforced, "%s", unenforced)
 
 	if len(reasons) > 0 {
 		c.Set(condition, metav1.ConditionFalse, reasons[0], strings.Join(messages, "; "))
 		return
 	}
 	c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonFullySecured, "all connections are encrypted and authenticated, and ACLs are enforced")
+}
+
+// unenforcedACLs keeps the stored finding while the metadata is unknown, so that the condition does not turn True.
+func unenforcedACLs(in Input) string {
+	if in.State.Image != nil {
+		return acl.Unenforced(in.State.Image)
+	}
+	stored := meta.FindStatusCondition(in.RS.Status.Conditions, hwv1alpha1.ReplicaSetSecured)
+	if stored != nil && stored.Reason == hwv1alpha1.ReasonACLsNotEnforced {
+		return stored.Message
+	}
+	return ""
+}
+
+func hostRangeEvents(before, after bool, at string) []report.Event {
+	if before == after {
+		return nil
+	}
+	message := "ACLs for CIDR ranges are disabled"
+	if after {
+		message = "ACLs for CIDR ranges are in force, and releases without them can no longer run this cluster"
+	}
+	return []report.Event{{Reason: hwv1alpha1.EventACLHostRangesChanged, Key: at, Message: message}}
 }
 
 func portsWhere(listeners []specs.ServedListener, match func(specs.ServedListener) bool) string {

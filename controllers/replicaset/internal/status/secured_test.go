@@ -7,9 +7,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/clustertest"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 func TestSecuredIsTrueOnlyWhenEveryProtectionIsInForce(t *testing.T) {
@@ -19,8 +22,11 @@ func TestSecuredIsTrueOnlyWhenEveryProtectionIsInForce(t *testing.T) {
 		s.Listeners = &[]hwv1alpha1.Listener{{Name: "tls", Port: 9096, TLS: true, Authentication: []hwv1alpha1.AuthenticationMethod{hwv1alpha1.AuthenticationPlain}}}
 	}
 	none := func(s *spec) { s.TLS, s.Authorization, s.Listeners = nil, nil, nil }
+	var state cluster.State
+	var stored []metav1.Condition
 	check := func(pods, wanted func(*spec), reason string) {
 		rs := &hwv1alpha1.ReplicaSet{}
+		rs.Status.Conditions = stored
 		secure(&rs.Spec)
 		pods(&rs.Spec)
 		pod, err := specs.Pod(rs, specs.Node{Role: hwv1alpha1.RoleData}, specs.Identity{}, "image")
@@ -30,7 +36,7 @@ func TestSecuredIsTrueOnlyWhenEveryProtectionIsInForce(t *testing.T) {
 		secure(&rs.Spec)
 		wanted(&rs.Spec)
 		conditions := report.NewConditions(hwv1alpha1.KindReplicaSet, 1, nil, metav1.Time{})
-		setSecured(conditions, Input{Snapshot: observed.Snapshot{RS: rs, Pods: map[int32]*corev1.Pod{0: pod}}})
+		setSecured(conditions, Input{Snapshot: observed.Snapshot{RS: rs, Cluster: observed.Cluster{State: state}, Pods: map[int32]*corev1.Pod{0: pod}}})
 		if got := conditions.Get(hwv1alpha1.ReplicaSetSecured); got.Reason != reason {
 			t.Errorf("got %s (%s), want %s", got.Reason, got.Message, reason)
 		}
@@ -49,4 +55,15 @@ func TestSecuredIsTrueOnlyWhenEveryProtectionIsInForce(t *testing.T) {
 		check(weaken, secure, reason)
 		check(secure, weaken, reason)
 	}
+
+	c := clustertest.New()
+	c.Commit(&metadata.AccessControlEntryRecord{Principal: "User:a", Host: "10.0.0.0/8"})
+	state.Image = c.Image()
+	check(secure, secure, hwv1alpha1.ReasonACLsNotEnforced)
+	state.Image = nil
+	stored = []metav1.Condition{{Type: hwv1alpha1.ReplicaSetSecured, Reason: hwv1alpha1.ReasonACLsNotEnforced, Message: "1 Deny"}}
+	check(secure, secure, hwv1alpha1.ReasonACLsNotEnforced)
+	c.Commit(&metadata.FeatureLevelRecord{Name: metadata.FeatureACL, FeatureLevel: 1})
+	state.Image = c.Image()
+	check(secure, secure, hwv1alpha1.ReasonFullySecured)
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/operator/apiview"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 func enabled(snap observed.Snapshot) bool {
@@ -22,7 +23,7 @@ func requiredVersion(snap observed.Snapshot) int32 {
 	}
 	if snap.State.Image != nil {
 		for broker := range snap.State.Image.Brokers() {
-			if highestVersion(broker.Features) > 0 {
+			if highestVersion(broker.Features, metadata.FeatureTransaction) > 0 {
 				return 1
 			}
 		}
@@ -31,9 +32,12 @@ func requiredVersion(snap observed.Snapshot) int32 {
 }
 
 // Suspects returns the nodes whose release a rolling update must not spread. tooOld lack support for the cluster's
-// transactions. unverified are voters that do not respond, unless another node with their image shows what it supports.
+// features. unverified are voters that do not respond, unless another node with their image shows what it supports.
 func (s Support) Suspects(snap observed.Snapshot) (tooOld, unverified []int32) {
-	required := requiredVersion(snap)
+	name, required := metadata.FeatureTransaction, requiredVersion(snap)
+	if snap.ACLHostRanges() { // Every release with host ranges has transactions.
+		name, required = metadata.FeatureACL, 1
+	}
 	if s == nil || required == 0 {
 		return nil, nil
 	}
@@ -45,5 +49,5 @@ func (s Support) Suspects(snap observed.Snapshot) (tooOld, unverified []int32) {
 			unverified = append(unverified, node.ID)
 		}
 	}
-	return s.below(required), unverified
+	return s.below(name, required), unverified
 }

@@ -24,8 +24,8 @@ const (
 	queryRoundTrips = 4
 )
 
-// Support has the highest transaction.version that each node supports. A node is absent if that is not known.
-type Support map[int32]int32
+// Support has the feature levels that each node supports. A node is absent if that is not known.
+type Support map[int32][]metadata.SupportedFeature
 
 // Memory is what ReadSupport keeps between reconciliations. The zero value is ready for use.
 type Memory struct {
@@ -37,7 +37,7 @@ type query struct {
 	process  process
 	at       time.Time
 	answered bool
-	highest  int32
+	features []metadata.SupportedFeature
 }
 
 // process identifies one run of a node's container. It includes readiness, so that a node that did not respond while it
@@ -59,10 +59,10 @@ func processOf(pod *corev1.Pod) (p process, running bool) {
 	return p, running || p.ready
 }
 
-// ReadSupport returns what the running nodes support, if the cluster has transactions or its spec requests them. Voters do
+// ReadSupport returns what the running nodes support, if the cluster has a feature or its spec requests one. Voters do
 // not register, so it queries them. A broker accepts no connection until it has registered.
 func ReadSupport(ctx context.Context, notes *findings.Log, memory *Memory, snap observed.Snapshot) Support {
-	if snap.Features == nil || !enabled(snap) && wantedVersion(snap.RS) == 0 {
+	if snap.Features == nil || !enabled(snap) && !snap.ACLHostRanges() && len(pendingUpgrades(snap)) == 0 {
 		return nil
 	}
 	support, queries := Support{}, map[int32]*query{}
@@ -79,7 +79,7 @@ func ReadSupport(ctx context.Context, notes *findings.Log, memory *Memory, snap 
 			queries[node.ID] = q
 		case p.ready && snap.State.Image != nil:
 			if broker, registered := snap.State.Image.Broker(ident.NodeID(node.ID)); registered && broker.Active() {
-				support[node.ID] = highestVersion(broker.Features)
+				support[node.ID] = broker.Features
 			}
 		}
 	}
@@ -87,7 +87,7 @@ func ReadSupport(ctx context.Context, notes *findings.Log, memory *Memory, snap 
 	memory.queries = queries
 	for id, q := range queries {
 		if q.answered {
-			support[id] = q.highest
+			support[id] = q.features
 		} else {
 			notes.RecheckAfter(findings.BlockedPoll)
 		}
@@ -107,20 +107,20 @@ func (q *query) send(ctx context.Context, snap observed.Snapshot, node specs.Nod
 		log.FromContext(ctx).V(1).Info("failed to read a node's features", "node", node.ID, "error", err.Error())
 		return
 	}
-	q.answered, q.highest = true, highestVersion(features)
+	q.answered, q.features = true, features
 }
 
-func highestVersion(features []metadata.SupportedFeature) int32 {
-	if i := slices.IndexFunc(features, func(f metadata.SupportedFeature) bool { return f.Name == metadata.FeatureTransaction }); i >= 0 {
+func highestVersion(features []metadata.SupportedFeature, name string) int32 {
+	if i := slices.IndexFunc(features, func(f metadata.SupportedFeature) bool { return f.Name == name }); i >= 0 {
 		return int32(features[i].MaxSupportedVersion)
 	}
 	return 0
 }
 
 // below lists the nodes that are known not to support a level, in ascending order.
-func (s Support) below(version int32) (ids []int32) {
-	for id, highest := range s {
-		if highest < version {
+func (s Support) below(name string, version int32) (ids []int32) {
+	for id, features := range s {
+		if highestVersion(features, name) < version {
 			ids = append(ids, id)
 		}
 	}

@@ -21,7 +21,30 @@ func wantedVersion(rs *hwv1alpha1.ReplicaSet) int32 {
 	return 0
 }
 
-// Settle raises transaction.version to the level in the spec, and reports the parts of spec.transactions that are not in
+// upgrade is a feature level that the spec requests and the cluster does not have.
+type upgrade struct {
+	feature  string
+	from, to int32
+	// field is the one in the spec, and gap continues a sentence about it.
+	field, gap string
+}
+
+func pendingUpgrades(snap observed.Snapshot) (pending []upgrade) {
+	if from, to := snap.TransactionVersion(), wantedVersion(snap.RS); to > from {
+		pending = append(pending, upgrade{
+			feature: metadata.FeatureTransaction, from: from, to: to,
+			field: "spec.transactions.version", gap: fmt.Sprintf("is %d, but %d is still in force", to, from),
+		})
+	}
+	if a := snap.RS.Spec.Authorization; a != nil && a.HostRanges && !snap.ACLHostRanges() {
+		pending = append(pending, upgrade{
+			feature: metadata.FeatureACL, to: 1, field: "spec.authorization.hostRanges", gap: "is not in force yet",
+		})
+	}
+	return pending
+}
+
+// Settle raises the features to the levels in the spec, and reports the fields that depend on them and are not in
 // force. outdated lists the nodes that a rolling update has yet to restart. Only errors from the API server are returned.
 func Settle(ctx context.Context, api *kube.API, snap observed.Snapshot, support Support, outdated []int32) error {
 	want, current := wantedVersion(snap.RS), snap.TransactionVersion()
@@ -33,39 +56,48 @@ func Settle(ctx context.Context, api *kube.API, snap observed.Snapshot, support 
 		api.Notes.Skip("%s do not apply while %s is 0; set spec.transactions.version to 2, or remove them", limits, metadata.FeatureTransaction)
 	}
 	// The pods that replace the outdated ones may run an earlier release. The rolling update is reported meanwhile.
-	if want <= current || len(outdated) > 0 || snap.RS.Status.Rollout != nil {
+	if len(outdated) > 0 || snap.RS.Status.Rollout != nil {
 		return nil
 	}
-	if snap.Transactions() == nil { // A new cluster starts at the latest level, so a warning would be premature.
-		api.Notes.Report(hwv1alpha1.ReasonSpecNotApplied, "", "spec.transactions.version waits for the cluster's metadata")
+	for _, u := range pendingUpgrades(snap) {
+		if err := u.apply(ctx, api, snap, support); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (u upgrade) apply(ctx context.Context, api *kube.API, snap observed.Snapshot, support Support) error {
+	if snap.Transactions() == nil { // The levels of a new cluster are not known, so a warning would be premature.
+		api.Notes.Report(hwv1alpha1.ReasonSpecNotApplied, "", "%s waits for the cluster's metadata", u.field)
 		return nil
 	}
-	why := obstacle(snap, support, want)
+	why := u.obstacle(snap, support)
 	if why == "" {
 		if err := api.CheckCurrent(ctx); err != nil { // The change cannot be reverted.
 			return err
 		}
-		err := snap.Features.UpgradeFeature(ctx, metadata.FeatureTransaction, int16(want))
+		err := snap.Features.UpgradeFeature(ctx, u.feature, int16(u.to))
 		if err == nil {
-			log.FromContext(ctx).Info("raised "+metadata.FeatureTransaction, "from", current, "to", want)
+			log.FromContext(ctx).Info("raised "+u.feature, "from", u.from, "to", u.to)
 			// The ReplicaSet must not settle before its status has the new level.
-			api.Notes.Report(hwv1alpha1.ReasonSpecNotApplied, "", "raising %s to %d", metadata.FeatureTransaction, want)
+			api.Notes.Report(hwv1alpha1.ReasonSpecNotApplied, "", "raising %s to %d", u.feature, u.to)
 			api.Notes.RecheckAfter(findings.ActivePoll)
 			return nil
 		}
 		why = findings.ErrorText(err)
 	}
-	api.Notes.Skip("spec.transactions.version is %d, but %d is still in force: %s", want, current, why)
+	api.Notes.Skip("%s %s: %s", u.field, u.gap, why)
 	api.Notes.RecheckAfter(findings.BlockedPoll)
 	return nil
 }
 
 // obstacle explains why the level cannot be raised now, or returns "". The controller checks only itself and the brokers.
-func obstacle(snap observed.Snapshot, support Support, want int32) string {
+func (u upgrade) obstacle(snap observed.Snapshot, support Support) string {
 	if snap.Features == nil {
 		return "the operator's connection to the cluster cannot change feature levels"
 	}
-	if old := support.below(want); len(old) > 0 {
+	if old := support.below(u.feature, u.to); len(old) > 0 {
 		return fmt.Sprintf("nodes %s run a release that does not support it; upgrade spec.image, or remove the field", findings.ListIDs(old))
 	}
 	var unknown []int32

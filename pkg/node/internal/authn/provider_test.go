@@ -142,6 +142,29 @@ func TestProviderTokens(t *testing.T) {
 	}
 }
 
+// Amazon Cognito names the application in client_id of an access token, and in aud of an ID token.
+func TestAnotherClaimCanRestrictTheAudience(t *testing.T) {
+	f := newProviderFixture(t)
+	claims := f.claims()
+	claims.Audience = nil
+	access := func(client any) string { return f.key.Sign(claims, map[string]any{"client_id": client}) }
+	rejects := func(token, cause string) {
+		t.Helper()
+		session, err := f.login(token)
+		wantRejection(t, session, err, invalidToken, cause)
+	}
+	rejects(access("kafka"), "set oidc.audienceClaim")
+
+	f.config.AudienceClaim = "client_id"
+	f.writeConfig()
+	f.pollAfter(0)
+	session, err := f.login(access("kafka"))
+	wantSession(t, session, err, "client/orders")
+	rejects(access("other"), `the audience ["other"]`)
+	rejects(access(7), "no audience")
+	rejects(f.key.Sign(f.claims()), `no audience in the claim "client_id"`)
+}
+
 func TestANewKeyWorksAtOnceAndAWithdrawnOneEndsItsSessions(t *testing.T) {
 	f, second := newProviderFixture(t), tokentest.NewIssuer("second")
 	old := f.mustLogin(f.key)
@@ -217,6 +240,7 @@ func TestChangedSettingsEndOnlyTheSessionsThatTheyAffect(t *testing.T) {
 		"any audience":     {func(c *nodeapi.OIDCProvider) { c.Audiences, c.AllowAnyAudience = nil, true }, false},
 		"invalid file":     {func(c *nodeapi.OIDCProvider) { c.Issuer = "" }, false},
 		"other audience":   {func(c *nodeapi.OIDCProvider) { c.Audiences = []string{"other"} }, true},
+		"audience claim":   {func(c *nodeapi.OIDCProvider) { c.AudienceClaim = "client_id" }, true},
 		"other claim":      {func(c *nodeapi.OIDCProvider) { c.Principals = c.Principals[:1] }, true},
 		"other issuer":     {func(c *nodeapi.OIDCProvider) { c.Issuer += "/other" }, true},
 		"other keys":       {func(c *nodeapi.OIDCProvider) { c.KeysURL = c.Issuer + "/other" }, true},

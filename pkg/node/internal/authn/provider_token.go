@@ -1,6 +1,7 @@
 package authn
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -67,7 +68,7 @@ func (p *Provider) verifyToken(ctx context.Context, text string, serviceAccounts
 	if err != nil {
 		return nil, err
 	}
-	issuer, audience, principals := claims.Issuer, claims.Audience, state.config.Principals
+	issuer, audience, principals := claims.Issuer, claims.audience(state.config), state.config.Principals
 	return &wire.Session{Principal: user(name), Expires: claims.Expiry.Time(), Check: func() error {
 		if now := p.state.Load(); !now.keys.trusts(issuer, signer) || !acceptsAudience(now.config, audience) || !slices.Equal(now.config.Principals, principals) {
 			return errors.New("the token's signing key was withdrawn, or the listener's OIDC settings have changed")
@@ -92,6 +93,7 @@ func (s *providerState) verify(token *jwt.JSONWebToken) (claims providerClaims, 
 
 // admit validates the claims and returns the name of the principal.
 func (c providerClaims) admit(config nodeapi.OIDCProvider, now time.Time) (string, error) {
+	audience := c.audience(config)
 	// Keycloak signs ID and logout tokens with the same keys as access tokens, and tells them apart by this claim.
 	switch kind, typed := c.all["typ"].(string); {
 	case typed && !strings.EqualFold(kind, "Bearer"):
@@ -100,8 +102,11 @@ func (c providerClaims) admit(config nodeapi.OIDCProvider, now time.Time) (strin
 		return "", fmt.Errorf("the token of %q does not expire", c.Subject)
 	case !now.Before(c.Expiry.Time()):
 		return "", fmt.Errorf("the token of %q expired at %s", c.Subject, c.Expiry.Time().UTC().Format(time.RFC3339))
-	case !acceptsAudience(config, c.Audience):
-		return "", fmt.Errorf("the token of %q has the audience %q; request one for any of %q", c.Subject, []string(c.Audience), config.Audiences)
+	case !config.AllowAnyAudience && len(audience.values) == 0:
+		return "", fmt.Errorf("the token of %q has no audience in the claim %q; request an access token that has one, "+
+			"or set oidc.audienceClaim to another claim, such as client_id", c.Subject, audience.claim)
+	case !acceptsAudience(config, audience):
+		return "", fmt.Errorf("the token of %q has the audience %q; request one for any of %q", c.Subject, audience.values, config.Audiences)
 	}
 	if err := c.ValidateWithLeeway(jwt.Expected{Issuer: config.Issuer, Time: now}, clockSkew); err != nil {
 		return "", fmt.Errorf("the token of %q is invalid; check the clocks: %w", c.Subject, err)
@@ -114,8 +119,31 @@ func (c providerClaims) admit(config nodeapi.OIDCProvider, now time.Time) (strin
 	return "", fmt.Errorf("the token of %q has no string in the claim %q", c.Subject, config.Principals[0].Claim)
 }
 
-func acceptsAudience(config nodeapi.OIDCProvider, audience jwt.Audience) bool {
-	return config.AllowAnyAudience || slices.ContainsFunc(config.Audiences, audience.Contains)
+// tokenAudience is the audience of a token, and the claim from which it was read.
+type tokenAudience struct {
+	claim  string
+	values jwt.Audience
+}
+
+func audienceClaim(config nodeapi.OIDCProvider) string { return cmp.Or(config.AudienceClaim, "aud") }
+
+func (c providerClaims) audience(config nodeapi.OIDCProvider) tokenAudience {
+	a := tokenAudience{claim: audienceClaim(config)}
+	values, isList := c.all[a.claim].([]any)
+	if !isList {
+		values = []any{c.all[a.claim]}
+	}
+	for _, value := range values {
+		if text, is := value.(string); is {
+			a.values = append(a.values, text)
+		}
+	}
+	return a
+}
+
+func acceptsAudience(config nodeapi.OIDCProvider, a tokenAudience) bool {
+	return config.AllowAnyAudience ||
+		a.claim == audienceClaim(config) && slices.ContainsFunc(config.Audiences, a.values.Contains)
 }
 
 // checkPrincipal rejects names that stand for other clients, whose ACLs the token would get.

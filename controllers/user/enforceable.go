@@ -1,0 +1,39 @@
+package user
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/kafka/acl"
+)
+
+// unenforceable returns the ACLs of u that the cluster would not enforce, and describes the first. This cannot be left to
+// the controller: it would create the login grant without the denial next to it, and one of 0.3.0 accepts any host.
+func unenforceable(have stored, u *hwv1alpha1.User) (found []rule, first error) {
+	want := wantedRules(u)
+	for _, r := range slices.Concat(want.denies, want.allows) {
+		e := r.entry(u.Principal())
+		if err := acl.CheckEnforceable(&e, have.hostRanges); err != nil {
+			found = append(found, r)
+			first = cmp.Or(first, fmt.Errorf("spec.acls: %s cannot be enforced: %w", acl.Summary(&e), err))
+		}
+	}
+	return found, first
+}
+
+// planHold is planApply for a User with unenforceable ACLs. The principal gains no permission and loses no denial. It
+// loses the permissions that the spec withdraws, except for one whose host is to become an unenforceable one.
+func planHold(have stored, u *hwv1alpha1.User, verify verifier) plan {
+	waiting, _ := unenforceable(have, u)
+	want := wantedRules(u)
+	withdrawn := slices.DeleteFunc(without(have.allows, want.allows), func(old rule) bool {
+		return slices.ContainsFunc(waiting, func(r rule) bool {
+			r.host = old.host
+			return r == old
+		})
+	})
+	want.allows, want.denies = without(have.allows, withdrawn), have.denies
+	return planRules(have, want, u, verify)
+}
