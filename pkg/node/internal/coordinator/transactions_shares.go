@@ -4,6 +4,7 @@ import (
 	"sync"
 
 	"github.com/highwater-io/highwater/internal/membudget"
+	"github.com/highwater-io/highwater/internal/membudget/ledger"
 	"github.com/highwater-io/highwater/internal/txn"
 )
 
@@ -24,24 +25,24 @@ type transactionShares struct {
 
 	mu    sync.Mutex
 	total transactionUsage
-	held  map[string]transactionUsage
+	held  ledger.Ledger[string, transactionUsage]
 }
 
 // transactionUsage is in bytes.
 type transactionUsage struct{ ids, open int64 }
 
-func (u transactionUsage) plus(ids, open int64) transactionUsage {
-	return transactionUsage{u.ids + ids, u.open + open}
+func (u transactionUsage) Plus(other transactionUsage) transactionUsage {
+	return transactionUsage{u.ids + other.ids, u.open + other.open}
 }
 
 func newTransactionShares(quota *membudget.Quota) *transactionShares {
-	return &transactionShares{quota: quota, held: map[string]transactionUsage{}}
+	return &transactionShares{quota: quota}
 }
 
 func (s *transactionShares) Fits(owner string, bytes int64, purpose txn.Purpose) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	own, all, capacity, share := s.held[owner], s.total, s.quota.Capacity(), int64(idleShare)
+	own, all, capacity, share := s.held.Of(owner), s.total, s.quota.Capacity(), ledger.Share(idleShare)
 	var reserve int64
 	switch purpose {
 	case txn.NewID:
@@ -55,16 +56,15 @@ func (s *transactionShares) Fits(owner string, bytes int64, purpose txn.Purpose)
 		most := capacity / (idleShare + 1) * idleShare
 		own.ids, all.ids, share = min(own.ids, most), min(all.ids, most), runningShare
 	}
-	return bytes+reserve+(own.ids+own.open+bytes)/share <= capacity-all.ids-all.open
+	return share.Needs(own.ids+own.open, bytes)+reserve <= capacity-all.ids-all.open
 }
 
 func (s *transactionShares) Charge(owner string, ids, open int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.total = s.total.plus(ids, open)
-	if s.held[owner] = s.held[owner].plus(ids, open); s.held[owner] == (transactionUsage{}) {
-		delete(s.held, owner)
-	}
+	change := transactionUsage{ids, open}
+	s.total = s.total.Plus(change)
+	s.held.Add(owner, change)
 	if bytes := ids + open; bytes >= 0 {
 		s.quota.Overdraw(bytes)
 	} else {

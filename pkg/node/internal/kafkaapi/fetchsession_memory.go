@@ -5,16 +5,21 @@ import (
 
 	"github.com/highwater-io/highwater/internal/kafka/requestcost"
 	"github.com/highwater-io/highwater/internal/membudget"
+	"github.com/highwater-io/highwater/internal/membudget/ledger"
 	"github.com/highwater-io/highwater/pkg/replication"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
 // sessionShares holds the usage of each principal that has a session.
-type sessionShares map[wire.Principal]sessionUsage
+type sessionShares = ledger.Ledger[wire.Principal, sessionUsage]
 
 type sessionUsage struct {
 	bytes    int64
 	sessions int
+}
+
+func (u sessionUsage) Plus(other sessionUsage) sessionUsage {
+	return sessionUsage{u.bytes + other.bytes, u.sessions + other.sessions}
 }
 
 // sessionMemory is a fetch session's reservation. It never shrinks, because the session's map does not either.
@@ -23,13 +28,13 @@ type sessionMemory struct {
 	bytes       int64
 	longestName int
 	principal   wire.Principal
-	shares      sessionShares // nil if the principal may use the whole quota
+	shares      *sessionShares // nil if the principal may use the whole quota
 }
 
 func (b *Broker) newSessionMemory(req *wire.Request) sessionMemory {
 	switch {
 	case b.limitedToShare(req):
-		return sessionMemory{quota: b.memory.Clients.Sessions, principal: req.Principal, shares: b.sessions.shares}
+		return sessionMemory{quota: b.memory.Clients.Sessions, principal: req.Principal, shares: &b.sessions.shares}
 	case req.Listener == wire.External:
 		return sessionMemory{quota: b.memory.Clients.Sessions}
 	}
@@ -45,10 +50,7 @@ func (m *sessionMemory) grow(body *kmsg.FetchRequest, partitions int) bool {
 	if needed <= m.bytes {
 		return true
 	}
-	usage := m.usageWith(needed)
-	exceedsShare := usage.bytes > membudget.PrincipalShare(m.quota.Capacity()) ||
-		int64(usage.sessions) > membudget.PrincipalShare(replication.DefaultSessionSlots)
-	if m.shares != nil && exceedsShare || !m.quota.TryAcquire(needed-m.bytes) {
+	if !m.withinShare(needed) || !m.quota.TryAcquire(needed-m.bytes) {
 		return false
 	}
 	m.resize(needed)
@@ -60,19 +62,23 @@ func (m *sessionMemory) release() {
 	m.resize(0)
 }
 
-// usageWith returns what the principal would use if this reservation had the given size.
-func (m *sessionMemory) usageWith(bytes int64) sessionUsage {
-	usage := m.shares[m.principal]
-	usage.bytes += bytes - m.bytes
-	usage.sessions += int(min(bytes, 1) - min(m.bytes, 1)) // a session counts while it has a reservation
-	return usage
+// change returns what resizing this reservation adds to its principal's usage. An empty one counts as no session.
+func (m *sessionMemory) change(bytes int64) sessionUsage {
+	return sessionUsage{bytes: bytes - m.bytes, sessions: int(min(bytes, 1) - min(m.bytes, 1))}
+}
+
+func (m *sessionMemory) withinShare(bytes int64) bool {
+	if m.shares == nil {
+		return true
+	}
+	usage := m.shares.Of(m.principal).Plus(m.change(bytes))
+	return usage.bytes <= membudget.PrincipalShare(m.quota.Capacity()) &&
+		int64(usage.sessions) <= membudget.PrincipalShare(replication.DefaultSessionSlots)
 }
 
 func (m *sessionMemory) resize(bytes int64) {
-	if usage := m.usageWith(bytes); usage.sessions == 0 {
-		delete(m.shares, m.principal)
-	} else if m.shares != nil {
-		m.shares[m.principal] = usage
+	if m.shares != nil {
+		m.shares.Add(m.principal, m.change(bytes))
 	}
 	m.bytes = bytes
 }

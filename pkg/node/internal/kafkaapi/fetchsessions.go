@@ -24,7 +24,7 @@ type fetchSessions struct {
 }
 
 func newFetchSessions(c loop.Clock) *fetchSessions {
-	return &fetchSessions{clock: c, metrics: newFetchSessionMetrics(), cache: replication.NewSessionCache[*fetchReader](), shares: sessionShares{}}
+	return &fetchSessions{clock: c, metrics: newFetchSessionMetrics(), cache: replication.NewSessionCache[*fetchReader]()}
 }
 
 // add makes a reader's fetch the first of a session, if there is a slot and memory for one.

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
+	"github.com/highwater-io/highwater/internal/membudget/ledger"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/exec"
 	"github.com/highwater-io/highwater/pkg/wire"
@@ -89,18 +90,12 @@ func groupConfigBytes(groups []string) (n int64) {
 // principalBytes is a counter for each principal. The zero value is ready for concurrent use.
 type principalBytes struct {
 	mu    sync.Mutex
-	bytes map[wire.Principal]int64
+	bytes ledger.Ledger[wire.Principal, ledger.Bytes]
 }
 
 // add returns the principal's new count.
 func (p *principalBytes) add(principal wire.Principal, bytes int64) int64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.bytes == nil {
-		p.bytes = map[wire.Principal]int64{}
-	}
-	if p.bytes[principal] += bytes; p.bytes[principal] == 0 {
-		delete(p.bytes, principal)
-	}
-	return p.bytes[principal]
+	return int64(p.bytes.Add(principal, ledger.Bytes(bytes)))
 }

@@ -79,7 +79,7 @@ func TestOnePrincipalCannotFillTheBudgetForGroupConfigs(t *testing.T) {
 		for _, decide := range c.queue {
 			decide()
 		}
-		if c.queue = nil; responses != len(steps) || len(router.undecidedGroups.bytes) > 0 {
+		if c.queue = nil; responses != len(steps) || router.undecidedGroups.bytes.Len() > 0 {
 			t.Fatalf("round %d: %d responses, and the reservations %v remain", round, responses, router.undecidedGroups.bytes)
 		}
 	}

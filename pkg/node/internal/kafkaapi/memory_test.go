@@ -97,7 +97,7 @@ func TestPrincipalLeavesSessionsForOthers(t *testing.T) {
 				t.Error("a closed session still counts towards the share")
 			}
 			b.sessions.clock = b.sessions.clock.Advanced(replication.DefaultSessionEviction + time.Second)
-			if fetch("hog", 0, 0) == 0 || len(b.sessions.shares) != 1 {
+			if fetch("hog", 0, 0) == 0 || b.sessions.shares.Len() != 1 {
 				t.Errorf("idle sessions still count: %v", b.sessions.shares)
 			}
 		})
