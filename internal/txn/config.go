@@ -3,8 +3,10 @@ package txn
 import (
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+
 	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
-	"github.com/highwater-io/highwater/pkg/group"
+	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 // Topic is the compacted topic that stores transactional ids. group.PartitionFor selects an id's partition.
@@ -22,7 +24,13 @@ const (
 )
 
 // Time is one reading of both clocks. Timeouts use the monotonic clock, and the expiry of ids the wall clock.
-type Time = group.Time
+type Time struct {
+	Monotonic  ident.Instant
+	WallMillis int64
+}
+
+// Reply receives the outcome of a request, exactly once: a response or an error.
+type Reply[T any] = func(*T, *kerr.Error)
 
 // Version is a level of the feature transaction.version, or the protocol of a request or a marker.
 type Version int16

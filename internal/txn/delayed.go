@@ -6,7 +6,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -25,7 +24,7 @@ const maxDelayed = 256
 type delayedAddition struct {
 	request    Request
 	partitions []Partition
-	reply      group.Reply[struct{}]
+	reply      Reply[struct{}]
 	deadline   ident.Instant
 }
 

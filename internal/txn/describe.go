@@ -5,7 +5,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/kafka/journal"
-	"github.com/highwater-io/highwater/pkg/group"
 )
 
 // Description is the state of a transactional id.
@@ -25,7 +24,7 @@ func (e *entry) describe(id string) Description {
 }
 
 // Describe serves DescribeTransactions for one id.
-func (s *Shard) Describe(now Time, id string, reply group.Reply[Description]) {
+func (s *Shard) Describe(now Time, id string, reply Reply[Description]) {
 	s.now = now
 	switch e := s.entries[id]; {
 	case id == "":
@@ -39,7 +38,7 @@ func (s *Shard) Describe(now Time, id string, reply group.Reply[Description]) {
 
 // List calls visit with the ids in no particular order, until it returns false. visit must be fast and must not call the
 // shard. The caller may use what it has seen once reply reports no error, which means that all of it is committed.
-func (s *Shard) List(now Time, visit func(Description) bool, reply group.Reply[struct{}]) {
+func (s *Shard) List(now Time, visit func(Description) bool, reply Reply[struct{}]) {
 	s.now = now
 	for id, e := range s.entries {
 		if !visit(e.describe(id)) {

@@ -5,8 +5,6 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-
-	"github.com/highwater-io/highwater/pkg/group"
 )
 
 func TestDescribeAndListReportOnlyCommittedState(t *testing.T) {
@@ -17,7 +15,7 @@ func TestDescribeAndListReportOnlyCommittedState(t *testing.T) {
 	h.add(p, TV2, payments, orders)
 	var all []Description
 	collect := func(d Description) bool { all = append(all, d); return true }
-	listed := send(h, func(reply group.Reply[struct{}]) { h.shard.List(h.now, collect, reply) }).waits()
+	listed := send(h, func(reply Reply[struct{}]) { h.shard.List(h.now, collect, reply) }).waits()
 	described := h.describe(testID).waits()
 
 	h.stalled = false

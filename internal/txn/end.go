@@ -1,14 +1,10 @@
 package txn
 
-import (
-	"github.com/twmb/franz-go/pkg/kerr"
-
-	"github.com/highwater-io/highwater/pkg/group"
-)
+import "github.com/twmb/franz-go/pkg/kerr"
 
 // End commits or aborts the producer's transaction. It responds as soon as the decision is committed, with the identity
 // for the next transaction. The markers follow.
-func (s *Shard) End(now Time, r Request, commit bool, reply group.Reply[Producer]) {
+func (s *Shard) End(now Time, r Request, commit bool, reply Reply[Producer]) {
 	s.now = now
 	producer, err := s.end(r, commit)
 	respondAsLeader(s, r.ID, reply, producer, err)

@@ -9,7 +9,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/batch"
-	"github.com/highwater-io/highwater/pkg/group"
 )
 
 const (
@@ -173,7 +172,7 @@ type call[T any] struct {
 	err      *kerr.Error
 }
 
-func send[T any](h *harness, request func(group.Reply[T])) *call[T] {
+func send[T any](h *harness, request func(Reply[T])) *call[T] {
 	c := &call[T]{t: h.t}
 	request(func(response *T, err *kerr.Error) {
 		if c.done {
@@ -210,7 +209,7 @@ func (c *call[T]) waits() *call[T] {
 func (h *harness) initAs(r InitRequest) *call[Producer] {
 	r.Owner, r.Current = cmp.Or(r.Owner, testOwner), cmp.Or(r.Current, NoProducer)
 	r.TimeoutMillis = cmp.Or(r.TimeoutMillis, int32(testTimeout.Milliseconds()))
-	return send(h, func(reply group.Reply[Producer]) { h.shard.Init(h.now, r, reply) })
+	return send(h, func(reply Reply[Producer]) { h.shard.Init(h.now, r, reply) })
 }
 
 func (h *harness) init(current Producer) *call[Producer] {
@@ -218,23 +217,23 @@ func (h *harness) init(current Producer) *call[Producer] {
 }
 
 func (h *harness) add(p Producer, v Version, partitions ...Partition) *call[struct{}] {
-	return send(h, func(reply group.Reply[struct{}]) {
+	return send(h, func(reply Reply[struct{}]) {
 		h.shard.AddPartitions(h.now, Request{testID, p, v}, partitions, reply)
 	})
 }
 
 func (h *harness) verify(p Producer, partitions ...Partition) *call[[]Partition] {
-	return send(h, func(reply group.Reply[[]Partition]) {
+	return send(h, func(reply Reply[[]Partition]) {
 		h.shard.Verify(h.now, Request{testID, p, TV0}, partitions, reply)
 	})
 }
 
 func (h *harness) end(p Producer, v Version, commit bool) *call[Producer] {
-	return send(h, func(reply group.Reply[Producer]) { h.shard.End(h.now, Request{testID, p, v}, commit, reply) })
+	return send(h, func(reply Reply[Producer]) { h.shard.End(h.now, Request{testID, p, v}, commit, reply) })
 }
 
 func (h *harness) describe(id string) *call[Description] {
-	return send(h, func(reply group.Reply[Description]) { h.shard.Describe(h.now, id, reply) })
+	return send(h, func(reply Reply[Description]) { h.shard.Describe(h.now, id, reply) })
 }
 
 // begin returns a new client with an open transaction on orders.

@@ -5,8 +5,6 @@ import (
 	"unique"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-
-	"github.com/highwater-io/highwater/pkg/group"
 )
 
 // InitRequest is an InitProducerId request with a transactional id.
@@ -21,7 +19,7 @@ type InitRequest struct {
 
 // Init gives a client an identity that fences all earlier ones of its transactional id. If a transaction is open, it aborts
 // that and responds with CONCURRENT_TRANSACTIONS, which clients retry.
-func (s *Shard) Init(now Time, r InitRequest, reply group.Reply[Producer]) {
+func (s *Shard) Init(now Time, r InitRequest, reply Reply[Producer]) {
 	s.now = now
 	producer, err := s.initProducer(r)
 	respondAsLeader(s, r.ID, reply, producer, err)

@@ -6,8 +6,6 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-
-	"github.com/highwater-io/highwater/pkg/group"
 )
 
 func TestAnOwnerWithoutMemoryCanStillEndAndRestart(t *testing.T) {
@@ -79,13 +77,13 @@ func TestEstimatesCoverTheHeap(t *testing.T) {
 	}{
 		{"idle", func(r Request) { h.initAs(InitRequest{ID: r.ID}).ok() }},
 		{"open", func(r Request) {
-			send(h, func(reply group.Reply[struct{}]) {
+			send(h, func(reply Reply[struct{}]) {
 				h.shard.AddPartitions(h.now, r, []Partition{orders, payments}, reply)
 			}).ok()
 		}},
 		{"ending", func(r Request) {
 			h.holdMarkers = true
-			send(h, func(reply group.Reply[Producer]) { h.shard.End(h.now, r, commit, reply) }).ok()
+			send(h, func(reply Reply[Producer]) { h.shard.End(h.now, r, commit, reply) }).ok()
 		}},
 	} {
 		for i := range int64(ids) {

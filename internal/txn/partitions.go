@@ -6,8 +6,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-
-	"github.com/highwater-io/highwater/pkg/group"
 )
 
 // Request identifies the sender of a request within a transaction.
@@ -20,7 +18,7 @@ type Request struct {
 
 // AddPartitions adds partitions to the producer's transaction, and begins one if none is open. It serves
 // AddPartitionsToTxn and AddOffsetsToTxn. The arguments must stay valid until it responds.
-func (s *Shard) AddPartitions(now Time, r Request, partitions []Partition, reply group.Reply[struct{}]) {
+func (s *Shard) AddPartitions(now Time, r Request, partitions []Partition, reply Reply[struct{}]) {
 	s.now = now
 	if !s.delay(delayedAddition{request: r, partitions: partitions, reply: reply}) {
 		respondAsLeader(s, r.ID, reply, struct{}{}, s.addPartitions(r, partitions))
@@ -63,7 +61,7 @@ func (s *Shard) addPartitions(r Request, partitions []Partition) *kerr.Error {
 
 // Verify responds with those of the partitions that are not in the producer's open transaction. A leader must reject
 // their records, because no marker would follow them (KIP-890).
-func (s *Shard) Verify(now Time, r Request, partitions []Partition, reply group.Reply[[]Partition]) {
+func (s *Shard) Verify(now Time, r Request, partitions []Partition, reply Reply[[]Partition]) {
 	s.now = now
 	_, missing, err := s.missing(r, partitions)
 	if err != nil || len(missing) > 0 {

@@ -6,7 +6,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/highwater-io/highwater/internal/kafka/journal"
-	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -125,7 +124,7 @@ func (s *Shard) storeEncoded(id string, next *entry, value []byte) {
 
 // respond sends a response or an error once the id's state is committed. Errors wait too: a client must not give up because
 // of a change that a failover then undoes.
-func respond[T any](s *Shard, id string, reply group.Reply[T], response T, err *kerr.Error) {
+func respond[T any](s *Shard, id string, reply Reply[T], response T, err *kerr.Error) {
 	sequence := s.removed
 	if e := s.entries[id]; e != nil {
 		sequence = e.sequence
@@ -136,7 +135,7 @@ func respond[T any](s *Shard, id string, reply group.Reply[T], response T, err *
 // respondAsLeader is respond for a result that a producer acts on. Unless the producer will retry, it also waits for proof that
 // the shard is not deposed. Outdated state could fence the current producer. In the old protocol, it could also make a request of a
 // later transaction look like a retry, and so acknowledge a commit that has not happened.
-func respondAsLeader[T any](s *Shard, id string, reply group.Reply[T], response T, err *kerr.Error) {
+func respondAsLeader[T any](s *Shard, id string, reply Reply[T], response T, err *kerr.Error) {
 	switch err {
 	case nil, kerr.ProducerFenced, kerr.InvalidProducerIDMapping, kerr.InvalidTxnState:
 		barrier := s.journal.Barrier(s.now.Monotonic, barrierKey)
@@ -147,7 +146,7 @@ func respondAsLeader[T any](s *Shard, id string, reply group.Reply[T], response 
 	}
 }
 
-func respondAfter[T any](s *Shard, sequence journal.Sequence, reply group.Reply[T], response T, err *kerr.Error) {
+func respondAfter[T any](s *Shard, sequence journal.Sequence, reply Reply[T], response T, err *kerr.Error) {
 	if s.journal.Stalled(s.now.Monotonic) && !s.journal.IsCommitted(sequence) {
 		// Brokers verify many producers in one request, and all of them would wait.
 		sequence, err = 0, kerr.CoordinatorNotAvailable

@@ -52,8 +52,12 @@ func (m *txnMachine) settings() txn.Settings {
 	return txn.Settings{Level: levelOf(m.c.n.image), MaxTimeout: time.Minute, IDExpiration: 7 * 24 * time.Hour}
 }
 
-func (m *txnMachine) start(now txn.Time)       { m.Activate(now, m.settings()) }
-func (m *txnMachine) metadataChanged(txn.Time) { m.Configure(m.settings()) }
+func (m *txnMachine) Tick(now group.Time) { m.Shard.Tick(txn.Time(now)) }
+
+func (m *txnMachine) NextWrite(now group.Time) []byte { return m.Shard.NextWrite(txn.Time(now)) }
+
+func (m *txnMachine) start(now group.Time)       { m.Activate(txn.Time(now), m.settings()) }
+func (m *txnMachine) metadataChanged(group.Time) { m.Configure(m.settings()) }
 
 func (m *txnMachine) observe(kind txn.EventKind, id string) {
 	switch kind {
@@ -103,7 +107,7 @@ func (m *txnMachine) deliver(marker txn.Marker) {
 				if r.code != nil && r.code != kerr.InvalidProducerEpoch {
 					c.retry(func() { send(p) })
 				} else if remaining--; remaining == 0 {
-					c.after(0, func() { c.do(func(now txn.Time) { m.MarkerWritten(now, marker) }) })
+					c.after(0, func() { c.do(func(now group.Time) { m.MarkerWritten(txn.Time(now), marker) }) })
 				}
 			},
 		}
@@ -150,7 +154,9 @@ func noResult(*struct{}) txnResult { return txnResult{} }
 
 func (s *txnSim) serveInit(n *isrNode, app *txnApp, r txn.InitRequest, reply func(txnResult)) {
 	c, arrived := n.shard(app.log), s.w.Steps()
-	serveShard(c, reply, func(now txn.Time, reply group.Reply[txn.Producer]) { c.txns().Init(now, r, reply) }, func(p *txn.Producer) txnResult {
+	serveShard(c, reply, func(now group.Time, reply group.Reply[txn.Producer]) {
+		c.txns().Init(txn.Time(now), r, reply)
+	}, func(p *txn.Producer) txnResult {
 		if r.Current == txn.NoProducer {
 			app.fencedBefore = max(app.fencedBefore, arrived)
 		}
@@ -160,8 +166,8 @@ func (s *txnSim) serveInit(n *isrNode, app *txnApp, r txn.InitRequest, reply fun
 
 func (s *txnSim) serveAdd(n *isrNode, r txn.Request, p *isrPartition, reply func(txnResult)) {
 	c := n.shard(s.app(r.ID).log)
-	serveShard(c, reply, func(now txn.Time, reply group.Reply[struct{}]) {
-		c.txns().AddPartitions(now, r, []txn.Partition{p.name()}, reply)
+	serveShard(c, reply, func(now group.Time, reply group.Reply[struct{}]) {
+		c.txns().AddPartitions(txn.Time(now), r, []txn.Partition{p.name()}, reply)
 	}, noResult)
 }
 
@@ -172,8 +178,8 @@ func (s *txnSim) serveVerify(n *isrNode, r txn.Request, p *isrPartition, reply f
 		return
 	}
 	c := n.shard(s.app(r.ID).log)
-	serveShard(c, reply, func(now txn.Time, reply group.Reply[[]txn.Partition]) {
-		c.txns().Verify(now, r, []txn.Partition{p.name()}, reply)
+	serveShard(c, reply, func(now group.Time, reply group.Reply[[]txn.Partition]) {
+		c.txns().Verify(txn.Time(now), r, []txn.Partition{p.name()}, reply)
 	},
 		func(missing *[]txn.Partition) txnResult {
 			if len(*missing) > 0 {
@@ -191,6 +197,7 @@ func (s *txnSim) serveEnd(n *isrNode, a *txnAttempt, commit bool, reply func(txn
 		s.commitRequested(a)
 	}
 	c := n.shard(a.process.app.log)
-	serveShard(c, reply, func(now txn.Time, reply group.Reply[txn.Producer]) { c.txns().End(now, a.request, commit, reply) },
-		func(p *txn.Producer) txnResult { return txnResult{producer: *p} })
+	serveShard(c, reply, func(now group.Time, reply group.Reply[txn.Producer]) {
+		c.txns().End(txn.Time(now), a.request, commit, reply)
+	}, func(p *txn.Producer) txnResult { return txnResult{producer: *p} })
 }

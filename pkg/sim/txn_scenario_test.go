@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/txn"
+	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -189,7 +190,8 @@ func TestADelayedCommitTearsTheNextTransactionOnlyInTheOldProtocol(t *testing.T)
 		delayed := s.subject.lastAcked
 		s.hold("TxnOffsetCommit", false)
 		c, got := s.activeShard(s.subject.log), kerr.RequestTimedOut
-		c.do(func(now txn.Time) {
+		c.do(func(at group.Time) {
+			now := txn.Time(at)
 			c.txns().End(now, delayed.request, true, func(_ *txn.Producer, code *kerr.Error) { got = code })
 		})
 		s.w.Run(s.w.Now().Add(time.Second))

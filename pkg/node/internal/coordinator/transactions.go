@@ -7,6 +7,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/membudget"
 	"github.com/highwater-io/highwater/internal/txn"
+	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
@@ -74,12 +75,12 @@ func (t *Transactions) Do(id string, f func(*txn.Shard, txn.Time)) *kerr.Error {
 	if id == "" {
 		return kerr.InvalidRequest
 	}
-	return t.runtime.do(byID(id), func(m *transactionMachine, now txn.Time) { f(m.Shard, now) })
+	return t.runtime.do(byID(id), func(m *transactionMachine, now group.Time) { f(m.Shard, txn.Time(now)) })
 }
 
 // Each calls f with every loaded shard in turn, and returns the number of shards that are still loading.
 func (t *Transactions) Each(f func(*txn.Shard, txn.Time)) (loading int) {
-	return t.runtime.each(func(m *transactionMachine, now txn.Time) { f(m.Shard, now) })
+	return t.runtime.each(func(m *transactionMachine, now group.Time) { f(m.Shard, txn.Time(now)) })
 }
 
 // Add adds partitions to a client's transaction, and waits until that is committed. It first waits briefly for the markers of the
@@ -121,9 +122,15 @@ func (m *transactionMachine) current(v *view) txn.Settings {
 	return txn.Settings{Level: txn.Version(v.image.Feature(metadata.FeatureTransaction)), MaxTimeout: limits.MaxTimeout, IDExpiration: limits.IDExpiration}
 }
 
-func (m *transactionMachine) Start(now txn.Time, v *view) { m.Activate(now, m.current(v)) }
+func (m *transactionMachine) Start(now group.Time, v *view) { m.Activate(txn.Time(now), m.current(v)) }
 
-func (m *transactionMachine) MetadataChanged(_ txn.Time, v *view) { m.Configure(m.current(v)) }
+func (m *transactionMachine) MetadataChanged(_ group.Time, v *view) { m.Configure(m.current(v)) }
+
+func (m *transactionMachine) Tick(now group.Time) { m.Shard.Tick(txn.Time(now)) }
+
+func (m *transactionMachine) NextWrite(now group.Time) []byte {
+	return m.Shard.NextWrite(txn.Time(now))
+}
 
 // TakeReplies includes the sending of markers, which must not run under the partition's lock either.
 func (m *transactionMachine) TakeReplies() []func() {
@@ -134,7 +141,9 @@ func (m *transactionMachine) TakeReplies() []func() {
 	for _, marker := range m.TakeMarkers() {
 		due = append(due, func() {
 			m.markers.deliver(m.ctx, marker, m.partition.leaderEpoch, func() {
-				_ = m.partition.do(func(current *transactionMachine, now txn.Time) { current.MarkerWritten(now, marker) })
+				_ = m.partition.do(func(current *transactionMachine, now group.Time) {
+					current.MarkerWritten(txn.Time(now), marker)
+				})
 			})
 		})
 	}
