@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/highwater-io/highwater/pkg/group/internal/budget"
 )
 
 // overdraw loads the groups into a pool that they exceed, as after a failover or an upgrade.
@@ -68,7 +70,7 @@ func TestStoppedGroupsResumeInAnOverdrawnPool(t *testing.T) {
 			resumed++
 		}
 	}
-	if growth := h.memory.Used() - used; resumed < 10 || growth > minExcessBytes/2 {
+	if growth := h.memory.Used() - used; resumed < 10 || growth > budget.Allowance(0)/2 {
 		t.Errorf("%d groups resumed and took %d bytes", resumed, growth)
 	}
 }
@@ -84,7 +86,7 @@ func TestVacatedMemoryIsNotGrantedTwice(t *testing.T) {
 	h.consumerOf("second", "m", wide.Name).send(nil).expect(kerr.GroupMaxSizeReached)
 	h.leaveFree(35_000)
 	h.advance(DefaultTiming().RetentionCheckInterval)
-	expectEqual(t, "vacated bytes", h.tenants.memoryOf("User:a").vacated, 0)
+	expectEqual(t, "vacated bytes", h.tenants.memory.Of("User:a").Vacated, 0)
 }
 
 func TestOnlyTheNewPartitionsOfACommitAreRejected(t *testing.T) {

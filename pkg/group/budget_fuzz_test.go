@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/pkg/group/internal/budget"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -206,7 +207,7 @@ func (h *harness) runScript(script []byte) (groups []*scriptedGroup) {
 	h.setTopics()
 	for pair := range slices.Chunk(script[:min(len(script)/2, fuzzedSteps)*2], 2) {
 		step, size, topics := pair[0]%steps, int(pair[1]), slices.Clone(h.topics)
-		limit, excess := max(h.memory.Used(), h.memory.Capacity()), h.tenants.memoryOf(h.client.Principal).excess
+		limit, excess := max(h.memory.Used(), h.memory.Capacity()), h.tenants.memory.Of(h.client.Principal).Excess
 		switch step {
 		case stepCreateTopics:
 			for i := len(topics); i < min(size, fuzzedTopics); i++ {
@@ -234,7 +235,7 @@ func (h *harness) runScript(script []byte) (groups []*scriptedGroup) {
 		}
 		// A failover and a rebalance may overdraw the pool. New metadata, which heartbeats pick up, may do so only by what is
 		// left of half the principal's allowance.
-		allowed := max(h.tenants.memoryOf(h.client.Principal).bytes/excessDivisor, minExcessBytes) / 2
+		allowed := budget.Allowance(h.tenants.memory.Of(h.client.Principal).Bytes) / 2
 		limit += max(allowed-excess, 0)
 		if used := h.memory.Used(); used > limit && (step == stepHeartbeat || step == stepCreateTopics || step == stepGrowTopics) {
 			h.t.Errorf("step %d overdraws the pool by %d bytes", step, used-limit)

@@ -11,17 +11,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// The states of groups, by Kafka's names. Assigning and Reconciling occur only in consumer groups.
-const (
-	stateEmpty       = "Empty"
-	statePreparing   = "PreparingRebalance"
-	stateCompleting  = "CompletingRebalance"
-	stateStable      = "Stable"
-	stateAssigning   = "Assigning"
-	stateReconciling = "Reconciling"
-	stateDead        = "Dead"
-)
-
 // classicGroup is a group in which the members elect a leader that computes the assignment. It is stored at the end of
 // the join phase and with each assignment. After a failover, an unfinished rebalance starts again.
 type classicGroup struct {
@@ -70,6 +59,12 @@ func newClassicGroup() *classicGroup {
 	}
 }
 
+func (c *classicGroup) empty() bool { return c.state == stateEmpty }
+
+func (c *classicGroup) listing() kmsg.ListGroupsResponseGroup {
+	return kmsg.ListGroupsResponseGroup{GroupType: "classic", ProtocolType: c.protocolType, GroupState: c.state}
+}
+
 func (c *classicGroup) add(m *classicMember) {
 	c.put(m.id, m.instanceID, m)
 	countProtocols(c.support, m.protocols, 1)
@@ -99,7 +94,8 @@ func (c *classicGroup) selectProtocol() string {
 	votes, best := map[string]int{}, ""
 	for _, m := range c.sorted() {
 		if p := commonProtocol(c.support, len(c.members), m.protocols); p != nil {
-			if votes[p.Name]++; votes[p.Name] > votes[best] {
+			votes[p.Name]++
+			if votes[p.Name] > votes[best] {
 				best = p.Name
 			}
 		}
@@ -115,12 +111,19 @@ func (c *classicGroup) rebalanceTimeoutMillis() (longest int32) {
 	return longest
 }
 
-func (c *classicGroup) bytes(group string) int64 {
+func (c *classicGroup) bytes(group string) (members, derived int64) {
 	total := listingFactor*int64(len(c.protocolType)) + c.pendingBytes(group)
 	for id, m := range c.members {
 		total += idBytes(group, id) + m.bytes() + int64(len(m.assignment))
 	}
-	return total
+	return total, 0
+}
+
+func (*classicGroup) describeBytes(u usage) int64 { return u.members }
+
+func (c *classicGroup) shrink() {
+	c.roster.shrink()
+	c.support = rebuilt(c.support)
 }
 
 func (m *classicMetadata) bytes() int64 {
@@ -146,7 +149,8 @@ func (m *classicMetadata) sameProtocols(other []record.Protocol) bool {
 // countProtocols adds delta to the count of each protocol. The list has no duplicates.
 func countProtocols(support map[string]int, protocols []record.Protocol, delta int) {
 	for _, p := range protocols {
-		if support[p.Name] += delta; support[p.Name] == 0 {
+		support[p.Name] += delta
+		if support[p.Name] == 0 {
 			delete(support, p.Name)
 		}
 	}
@@ -162,35 +166,50 @@ func commonProtocol(support map[string]int, members int, protocols []record.Prot
 	return nil
 }
 
-func (s *Shard) setState(c *classicGroup, state string) {
-	c.state, c.stateMillis = state, s.now.WallMillis
+func (c *classicGroup) setState(g *group, state string) {
+	c.state, c.stateMillis = state, g.env.now.WallMillis
 }
 
 // keepAlive starts a new session for a member.
-func (s *Shard) keepAlive(g *group, m *classicMember) {
-	m.session = s.wakeAt(g, s.after(m.sessionTimeoutMillis))
+func (m *classicMember) keepAlive(g *group) {
+	m.session = g.wakeAt(g.env.after(m.sessionTimeoutMillis))
 }
 
-// failMember rejects the requests that a member has waiting.
-func (s *Shard) failMember(m *classicMember, code *kerr.Error) {
+// failWaiting rejects the requests that a member has waiting.
+func (m *classicMember) failWaiting(g *group, code *kerr.Error) {
 	if m.join != nil {
-		respond(s, 0, m.join, joinError(m.id, code))
+		respond(g.env, 0, m.join, joinError(m.id, code))
 	}
 	if m.sync != nil {
-		reject(s, m.sync, code)
+		reject(g.env, m.sync, code)
 	}
 	m.join, m.sync = nil, nil
 }
 
-func (s *Shard) failWaiting(c *classicGroup, code *kerr.Error) {
+func (c *classicGroup) failWaiting(g *group, code *kerr.Error) {
 	for _, m := range c.sorted() {
-		s.failMember(m, code)
+		m.failWaiting(g, code)
 	}
 }
 
 // evict removes a member. The caller continues the rebalance.
-func (s *Shard) evict(g *group, m *classicMember) {
-	s.failMember(m, kerr.UnknownMemberID)
-	g.classic.remove(m)
-	g.usage.stale = true
+func (c *classicGroup) evict(g *group, m *classicMember) {
+	m.failWaiting(g, kerr.UnknownMemberID)
+	c.remove(m)
+	g.resized()
+}
+
+func (c *classicGroup) describe(d *kmsg.DescribeGroupsResponseGroup) {
+	d.State, d.ProtocolType = c.state, c.protocolType
+	for _, m := range c.sorted() {
+		member := kmsg.DescribeGroupsResponseGroupMember{
+			MemberID: m.id, InstanceID: m.instanceID, ClientID: m.clientID, ClientHost: m.clientHost,
+			MemberAssignment: m.assignment,
+		}
+		if c.state == stateStable {
+			d.Protocol = c.protocol
+			member.ProtocolMetadata = m.subscription(c.protocol)
+		}
+		d.Members = append(d.Members, member)
+	}
 }

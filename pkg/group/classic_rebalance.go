@@ -18,10 +18,9 @@ type initialDelay struct {
 }
 
 // rebalance starts a rebalance, or completes the join phase of the current one if every member has joined.
-func (s *Shard) rebalance(g *group) {
-	c := g.classic
+func (c *classicGroup) rebalance(g *group) {
 	if c.state != statePreparing {
-		s.prepareRebalance(g)
+		c.prepareRebalance(g)
 	}
 	if c.initial != nil || len(c.pending) > 0 {
 		return
@@ -31,65 +30,63 @@ func (s *Shard) rebalance(g *group) {
 			return
 		}
 	}
-	s.completeJoin(g)
+	c.completeJoin(g)
 }
 
-func (s *Shard) prepareRebalance(g *group) {
-	c := g.classic
+func (c *classicGroup) prepareRebalance(g *group) {
 	for _, m := range c.sorted() {
 		m.mustSync = false
 		if m.sync != nil {
-			reject(s, m.sync, kerr.RebalanceInProgress)
+			reject(g.env, m.sync, kerr.RebalanceInProgress)
 			m.sync = nil
-			s.keepAlive(g, m)
+			m.keepAlive(g)
 		}
 	}
-	c.deadline = s.after(c.rebalanceTimeoutMillis())
+	c.deadline = g.env.after(c.rebalanceTimeoutMillis())
 	if c.state == stateEmpty {
 		c.initial = &initialDelay{limit: c.deadline}
-		c.deadline = s.now.Monotonic.Add(s.cfg.Timing.InitialRebalanceDelay)
+		c.deadline = g.env.now.Monotonic.Add(g.env.timing.InitialRebalanceDelay)
 	}
-	s.wakeAt(g, c.deadline)
-	s.setState(c, statePreparing)
+	g.wakeAt(c.deadline)
+	c.setState(g, statePreparing)
 }
 
 // completeJoin starts the next generation with the members that have joined. Static members that have not joined keep
 // their place until their session ends.
-func (s *Shard) completeJoin(g *group) {
-	c := g.classic
+func (c *classicGroup) completeJoin(g *group) {
 	c.initial = nil
 	var joined []*classicMember
 	for _, m := range c.sorted() {
 		if m.join != nil {
 			joined = append(joined, m)
 		} else if m.instanceID == nil {
-			s.expireClassic(g, m, "did not rejoin within the rebalance timeout")
+			c.expire(g, m, "did not rejoin within the rebalance timeout")
 		}
 	}
 	if len(joined) == 0 && len(c.members) > 0 {
-		c.deadline = s.wakeAt(g, max(s.after(c.rebalanceTimeoutMillis()), s.now.Monotonic.Add(time.Second)))
+		c.deadline = g.wakeAt(max(g.env.after(c.rebalanceTimeoutMillis()), g.env.now.Monotonic.Add(time.Second)))
 		return
 	}
 	c.generation++
 	if len(joined) == 0 {
 		c.protocol, c.leader, c.deadline = "", "", ident.Never
-		s.setState(c, stateEmpty)
-		s.storeClassic(g)
+		c.setState(g, stateEmpty)
+		c.store(g)
 		return
 	}
 	if leader := c.members[c.leader]; leader == nil || leader.join == nil {
 		c.leader = joined[0].id
 	}
 	c.protocol = c.selectProtocol()
-	c.deadline = s.wakeAt(g, s.after(c.rebalanceTimeoutMillis()))
-	s.setState(c, stateCompleting)
-	// Unlike Kafka, store the generation before announcing it. Otherwise the next coordinator could issue it again and accept
-	// its delayed commits, and would fence a static member that has just received a new id.
-	s.storeClassic(g)
+	c.deadline = g.wakeAt(g.env.after(c.rebalanceTimeoutMillis()))
+	c.setState(g, stateCompleting)
+	// Unlike Kafka, store the generation before announcing it. Otherwise the next coordinator could issue it again and
+	// accept its delayed commits, and would fence a static member that has just received a new id.
+	c.store(g)
 	for _, m := range joined {
-		respond(s, g.written, m.join, c.joinResponse(m))
+		respond(g.env, g.written, m.join, c.joinResponse(m))
 		m.join, m.mustSync = nil, true
-		s.keepAlive(g, m)
+		m.keepAlive(g)
 	}
 }
 
@@ -97,7 +94,8 @@ func (s *Shard) completeJoin(g *group) {
 func (c *classicGroup) joinResponse(m *classicMember) *kmsg.JoinGroupResponse {
 	resp := kmsg.NewPtrJoinGroupResponse()
 	resp.Generation, resp.MemberID, resp.LeaderID = c.generation, m.id, c.leader
-	resp.ProtocolType, resp.Protocol = kmsg.StringPtr(c.protocolType), nullIfEmpty(c.protocol)
+	resp.ProtocolType = kmsg.StringPtr(c.protocolType)
+	resp.Protocol = nullIfEmpty(c.protocol)
 	if m.id == c.leader {
 		for _, other := range c.sorted() {
 			resp.Members = append(resp.Members, kmsg.JoinGroupResponseMember{
@@ -108,38 +106,37 @@ func (c *classicGroup) joinResponse(m *classicMember) *kmsg.JoinGroupResponse {
 	return resp
 }
 
-func (s *Shard) expireClassic(g *group, m *classicMember, reason string) {
-	s.observe(MemberExpired, g.id, "member %s %s", m.id, reason)
-	s.evict(g, m)
+func (c *classicGroup) expire(g *group, m *classicMember, reason string) {
+	g.observe(MemberExpired, "member %s %s", m.id, reason)
+	c.evict(g, m)
 }
 
-// tickClassic acts on the deadlines of a classic group.
-func (s *Shard) tickClassic(g *group) {
-	c := g.classic
+// tick acts on the deadlines of a classic group.
+func (c *classicGroup) tick(g *group) {
 	members := len(c.members)
-	s.expirePending(g, c.pending)
-	syncOver := c.state != statePreparing && s.passed(g, c.deadline)
+	g.expirePending(c.pending)
+	syncOver := c.state != statePreparing && g.passed(c.deadline)
 	if syncOver {
 		c.deadline = ident.Never
 	}
 	for _, m := range c.sorted() {
 		switch {
 		case syncOver && m.mustSync:
-			s.expireClassic(g, m, "did not send SyncGroup within the rebalance timeout")
-		case m.join == nil && m.sync == nil && s.passed(g, m.session):
-			s.expireClassic(g, m, "sent no heartbeat within the session timeout")
+			c.expire(g, m, "did not send SyncGroup within the rebalance timeout")
+		case m.join == nil && m.sync == nil && g.passed(m.session):
+			c.expire(g, m, "sent no heartbeat within the session timeout")
 		}
 	}
 	if len(c.members) < members || c.state == statePreparing {
-		s.rebalance(g)
+		c.rebalance(g)
 	}
-	if c.state != statePreparing || !s.passed(g, c.deadline) {
+	if c.state != statePreparing || !g.passed(c.deadline) {
 		return
 	}
-	if delay := c.initial; delay != nil && delay.arrived && delay.limit > s.now.Monotonic {
+	if delay := c.initial; delay != nil && delay.arrived && delay.limit > g.env.now.Monotonic {
 		delay.arrived = false
-		c.deadline = s.wakeAt(g, min(s.now.Monotonic.Add(s.cfg.Timing.InitialRebalanceDelay), delay.limit))
+		c.deadline = g.wakeAt(min(g.env.now.Monotonic.Add(g.env.timing.InitialRebalanceDelay), delay.limit))
 		return
 	}
-	s.completeJoin(g)
+	c.completeJoin(g)
 }

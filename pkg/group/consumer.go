@@ -4,6 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/highwater-io/highwater/pkg/group/internal/record"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -13,8 +16,8 @@ import (
 // through its heartbeats, independently of the others.
 type consumerGroup struct {
 	roster[consumerMember]
-	// owners holds every partition that is assigned to a member or that it has yet to revoke. A partition is assigned only
-	// if it is absent here, so it never has two owners.
+	// owners holds every partition that is assigned to a member or that it has yet to revoke. A partition is assigned
+	// only if it is absent here, so it never has two owners.
 	owners map[ident.TopicPartition]*consumerMember
 
 	epoch           int32
@@ -31,7 +34,8 @@ type consumerGroup struct {
 	// topicsHash summarizes the topics of the target assignment as of the shard's topicsVersion.
 	topicsHash    int64
 	topicsVersion int
-	// covered has the number of partitions of each topic for which the group is charged, and coveredPartitions their sum.
+	// covered has the number of partitions of each topic for which the group is charged, and coveredPartitions their
+	// sum.
 	covered           map[ident.UUID]int32
 	coveredPartitions int
 	// withheld is the memory that the group lacks to assign all partitions to which it subscribes, or 0.
@@ -49,8 +53,8 @@ type consumerMember struct {
 	target   partitions
 	// subscription backs metadata.Topics while the member is in a group.
 	subscription *subscription
-	// joined is the group epoch that added the member. Until it reaches that epoch it has no partitions and cannot commit,
-	// because a removed member with the same id may have had its current epoch. It is not stored.
+	// joined is the group epoch that added the member. Until it reaches that epoch it has no partitions and cannot
+	// commit, because a removed member with the same id may have had its current epoch. It is not stored.
 	joined int32
 
 	session ident.Instant
@@ -68,8 +72,9 @@ const (
 
 func newConsumerGroup() *consumerGroup {
 	return &consumerGroup{
-		roster: newRoster[consumerMember](), owners: map[ident.TopicPartition]*consumerMember{}, subscriptions: newSubscriptions(),
-		regexes: map[string]*regex{}, support: map[string]int{}, topicsVersion: -1,
+		roster: newRoster[consumerMember](), owners: map[ident.TopicPartition]*consumerMember{},
+		subscriptions: newSubscriptions(),
+		regexes:       map[string]*regex{}, support: map[string]int{}, topicsVersion: -1,
 	}
 }
 
@@ -109,7 +114,8 @@ func (c *consumerGroup) count(m *consumerMember, delta int) {
 	}
 	if v.Regex != "" {
 		r := c.regexOf(v.Regex)
-		if r.members += delta; len(v.Topics) > 0 {
+		r.members += delta
+		if len(v.Topics) > 0 {
 			r.mixed += delta
 		}
 	}
@@ -146,18 +152,43 @@ func (c *consumerGroup) state() string {
 	return stateStable
 }
 
+func (c *consumerGroup) empty() bool { return len(c.members) == 0 }
+
+func (c *consumerGroup) listing() kmsg.ListGroupsResponseGroup {
+	return kmsg.ListGroupsResponseGroup{
+		GroupType: "consumer", ProtocolType: consumerProtocolType, GroupState: c.state(),
+	}
+}
+
+// failWaiting has nothing to do, because no request to a consumer group waits for other members.
+func (*consumerGroup) failWaiting(*group, *kerr.Error) {}
+
+func (c *consumerGroup) shrink() {
+	c.roster.shrink()
+	c.owners = rebuilt(c.owners)
+	c.support = rebuilt(c.support)
+	c.regexes = rebuilt(c.regexes)
+	c.subscriptions.lists = rebuilt(c.subscriptions.lists)
+}
+
+func (c *consumerGroup) describeBytes(u usage) int64 {
+	return u.members + u.derived + c.subscriptions.encodedBytes
+}
+
 func (c *consumerGroup) bytes(group string) (members, derived int64) {
-	members = c.pendingBytes(group) + c.memberBytes + int64(len(c.members))*(idBytes(group, "")-idBytes("", "")) + c.subscriptions.bytes
+	members = c.pendingBytes(group) + c.memberBytes + c.subscriptions.bytes
+	members += int64(len(c.members)) * (idBytes(group, "") - idBytes("", ""))
 	for _, r := range c.regexes {
 		members += r.bytes()
 	}
 	return members, coverageBytes(len(c.covered), max(c.coveredPartitions, len(c.owners)))
 }
 
-// metadataBytes omits the list of topics, which members share. A migration writes the lists of all classic members in one
-// change, so those count for MaxChangeBytes.
+// metadataBytes omits the list of topics, which members share. A migration writes the lists of all classic members in
+// one change, so those count for MaxChangeBytes.
 func metadataBytes(v *record.MemberValue) int64 {
-	total := int64(len(valueOf(v.InstanceID)) + len(valueOf(v.RackID)) + len(v.ClientID) + len(v.ClientHost) + len(v.Regex))
+	total := int64(len(valueOf(v.InstanceID)) + len(valueOf(v.RackID)))
+	total += int64(len(v.ClientID) + len(v.ClientHost) + len(v.Regex))
 	if v.Classic != nil {
 		total += protocolBytes(v.Classic.Protocols) + encodedNameBytes(v.Topics)
 	}
@@ -165,59 +196,94 @@ func metadataBytes(v *record.MemberValue) int64 {
 }
 
 // extendSession starts a new session for a member.
-func (s *Shard) extendSession(g *group, m *consumerMember) {
-	timeout, _ := s.session(g)
-	if m.session = s.now.Monotonic.Add(timeout); m.classic() {
-		m.session = s.after(m.metadata.Classic.SessionTimeoutMillis)
+func (m *consumerMember) extendSession(g *group) {
+	timeout, _ := g.session()
+	m.session = g.env.now.Monotonic.Add(timeout)
+	if m.classic() {
+		m.session = g.env.after(m.metadata.Classic.SessionTimeoutMillis)
 	}
-	s.wakeAt(g, m.session)
+	g.wakeAt(m.session)
 }
 
 // awaitStep gives a member its rebalance timeout to take the next step.
-func (s *Shard) awaitStep(g *group, m *consumerMember) {
-	m.step = s.wakeAt(g, s.after(m.metadata.RebalanceTimeoutMillis))
+func (m *consumerMember) awaitStep(g *group) {
+	m.step = g.wakeAt(g.env.after(m.metadata.RebalanceTimeoutMillis))
 }
 
 // removeMember deletes a member and releases its partitions. The caller then calls membersLeft.
-func (s *Shard) removeMember(g *group, m *consumerMember) {
-	g.consumer.remove(m)
-	s.eraseMember(g, m.id)
+func (c *consumerGroup) removeMember(g *group, m *consumerMember) {
+	c.remove(m)
+	m.erase(g)
 }
 
 // membersLeft starts the next epoch. If only classic members remain, the group becomes a classic group again.
-func (s *Shard) membersLeft(g *group) {
-	c := g.consumer
+func (c *consumerGroup) membersLeft(g *group) {
 	if len(c.members) > 0 && len(c.members) == c.classics {
-		s.downgrade(g)
+		c.downgrade(g)
 		return
 	}
-	s.dropUnusedRegexes(g)
+	c.dropUnusedRegexes(g)
 	if len(c.members) == 0 {
 		c.cover(nil)
 		c.topicsHash, c.withheld, c.nextRefresh = 0, 0, 0
 	}
-	s.bumpEpoch(g)
+	c.bumpEpoch(g)
 }
 
-// tickConsumer removes the members of a consumer group that have missed a deadline.
-func (s *Shard) tickConsumer(g *group) {
-	s.expirePending(g, g.consumer.pending)
+// tick removes the members of a consumer group that have missed a deadline.
+func (c *consumerGroup) tick(g *group) {
+	g.expirePending(c.pending)
 	var late []*consumerMember
-	for _, m := range g.consumer.members {
-		if s.passed(g, min(m.session, m.step)) {
+	for _, m := range c.members {
+		if g.passed(min(m.session, m.step)) {
 			late = append(late, m)
 		}
 	}
 	slices.SortFunc(late, func(a, b *consumerMember) int { return strings.Compare(a.id, b.id) })
 	for _, m := range late {
-		if m.session <= s.now.Monotonic {
-			s.observe(MemberExpired, g.id, "member %s sent no heartbeat within the session timeout", m.id)
+		if m.session <= g.env.now.Monotonic {
+			g.observe(MemberExpired, "member %s sent no heartbeat within the session timeout", m.id)
 		} else {
-			s.observe(MemberExpired, g.id, "member %s did not finish its part of a rebalance within the rebalance timeout", m.id)
+			g.observe(MemberExpired,
+				"member %s did not finish its part of a rebalance within the rebalance timeout", m.id)
 		}
-		s.removeMember(g, m)
+		c.removeMember(g, m)
 	}
 	if len(late) > 0 {
-		s.membersLeft(g)
+		c.membersLeft(g)
 	}
+}
+
+func (c *consumerGroup) describe(topics Topics, d *kmsg.ConsumerGroupDescribeResponseGroup) {
+	d.State = c.state()
+	d.Epoch = c.epoch
+	d.AssignmentEpoch = c.assignmentEpoch
+	d.AssignorName = c.assignor()
+	if len(c.members) == 0 {
+		d.AssignmentEpoch = c.epoch // no assignment is pending
+	}
+	for _, m := range c.sorted() {
+		v := &m.metadata
+		member := kmsg.ConsumerGroupDescribeResponseGroupMember{
+			MemberID: m.id, InstanceID: v.InstanceID, RackID: v.RackID, MemberEpoch: m.current.Epoch,
+			ClientID: v.ClientID, ClientHost: v.ClientHost,
+			SubscribedTopics: v.Topics, SubscribedTopicRegex: kmsg.StringPtr(v.Regex),
+			Assignment: describePartitions(topics, m.held()), TargetAssignment: describePartitions(topics, m.target),
+		}
+		if !m.classic() {
+			member.MemberType = 1 // KIP-1099
+		}
+		d.Members = append(d.Members, member)
+	}
+}
+
+func describePartitions(topics Topics, set partitions) (a kmsg.Assignment) {
+	for _, t := range record.ByTopic(set) {
+		if topic, exists := topics.ByID(t.Topic); exists {
+			a.TopicPartitions = append(a.TopicPartitions, kmsg.AssignmentTopicPartition{
+				TopicID: t.Topic, Topic: topic.Name, Partitions: t.Partitions,
+			})
+		}
+	}
+	return a
 }

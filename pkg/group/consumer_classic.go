@@ -1,6 +1,7 @@
 package group
 
 import (
+	"encoding/binary"
 	"errors"
 	"slices"
 
@@ -15,15 +16,16 @@ import (
 // partitions and returns the member epoch as the generation. SyncGroup returns the assignment, and Heartbeat requests a
 // rejoin whenever the member has a step to take. None of them is the leader.
 
-// joinConsumerGroup either takes over the reply or returns an error.
-func (s *Shard) joinConsumerGroup(g *group, r *joinRequest) *kerr.Error {
-	c := g.consumer
+func (c *consumerGroup) join(g *group, r *joinRequest) *kerr.Error {
+	if c.empty() {
+		return c.joinAsClassicGroup(g, r)
+	}
 	if r.protocolType != consumerProtocolType || !c.supportsClassic(r.metadata.protocols) {
 		return kerr.InconsistentGroupProtocol
 	}
 	subscription, err := parseSubscription(r.metadata.protocols[0].Metadata)
 	if errors.Is(err, errTooManyEntries) {
-		s.observe(LimitReached, g.id, "%v; split the group", err)
+		g.observe(LimitReached, "%v; split the group", err)
 		return kerr.GroupMaxSizeReached
 	}
 	if err != nil {
@@ -31,38 +33,40 @@ func (s *Shard) joinConsumerGroup(g *group, r *joinRequest) *kerr.Error {
 	}
 	id, previous := r.memberID, c.static(r.metadata.instanceID)
 	if _, pending := c.pending[id]; id == "" {
-		id = s.newMemberID(r.client, r.metadata.instanceID)
+		id = g.env.newMemberID(r.client, r.metadata.instanceID)
 	} else if !pending || r.metadata.instanceID != nil {
-		// Kafka admits any id here. A removed member would then never learn that it has lost its partitions, and could commit
-		// for them in its new generation.
+		// Kafka admits any id here. A removed member would then never learn that it has lost its partitions, and could
+		// commit for them in its new generation.
 		var code *kerr.Error
-		if previous, code = c.identify(id, r.metadata.instanceID); code != nil {
+		previous, code = c.identify(id, r.metadata.instanceID)
+		if code != nil {
 			return code
 		}
 	}
 	metadata := memberValue(r.metadata, subscription)
-	if !s.admit(g.id, c, id, previous, &metadata) {
+	if !c.admit(g, id, previous, &metadata) {
 		return kerr.GroupMaxSizeReached
 	}
 	if r.needsMemberID() {
-		s.issueMemberID(g, c.pending, id, r)
+		g.issueMemberID(c.pending, id, r)
 		return nil
 	}
 	if previous != nil && !previous.classic() && len(c.members)-c.classics == 1 {
 		// This replaces the last member that uses the consumer protocol, so the group becomes a classic group.
-		s.removeMember(g, previous)
-		s.membersLeft(g)
-		return s.join(r)
+		c.removeMember(g, previous)
+		c.membersLeft(g)
+		return g.protocol.join(g, r)
 	}
-	m := s.enroll(g, r.client, id, previous, metadata)
-	s.reconcile(g, m, ownership{reported: true, partitions: s.ownedPartitions(subscription)})
-	s.extendSession(g, m)
-	s.awaitStep(g, m)
+	m := c.enroll(g, r.client, id, previous, metadata)
+	c.reconcile(g, m, ownership{reported: true, partitions: ownedPartitions(g.env.topics, subscription)})
+	m.extendSession(g)
+	m.awaitStep(g)
 
 	resp := kmsg.NewPtrJoinGroupResponse()
 	resp.MemberID, resp.Generation = m.id, m.current.Epoch
-	resp.ProtocolType, resp.Protocol = kmsg.StringPtr(consumerProtocolType), kmsg.StringPtr(m.classicProtocol().Name)
-	respond(s, g.written, r.reply, resp)
+	resp.ProtocolType = kmsg.StringPtr(consumerProtocolType)
+	resp.Protocol = kmsg.StringPtr(m.classicProtocol().Name)
+	respond(g.env, g.written, r.reply, resp)
 	return nil
 }
 
@@ -87,41 +91,67 @@ func (c *consumerGroup) currentClassic(id string, instance *string, generation i
 	return m, nil
 }
 
-func (s *Shard) syncConsumerGroup(g *group, req *kmsg.SyncGroupRequest, reply Reply[kmsg.SyncGroupResponse]) *kerr.Error {
-	m, code := g.consumer.currentClassic(req.MemberID, req.InstanceID, req.Generation)
+func (c *consumerGroup) sync(g *group, req *kmsg.SyncGroupRequest, reply Reply[kmsg.SyncGroupResponse]) *kerr.Error {
+	m, code := c.currentClassic(req.MemberID, req.InstanceID, req.Generation)
 	switch {
 	case code != nil:
 		return code
 	case !sameProtocol(req, consumerProtocolType, m.classicProtocol().Name):
 		return kerr.InconsistentGroupProtocol
-	case g.consumer.assignmentEpoch > m.current.Epoch && m.current.State != record.Unrevoked:
-		return s.requestRejoin(g, m)
+	case c.assignmentEpoch > m.current.Epoch && m.current.State != record.Unrevoked:
+		return m.requestRejoin(g)
 	}
 	if m.current.State != record.Unrevoked {
 		m.step = ident.Never
 	}
-	respond(s, g.written, reply, syncResponse(consumerProtocolType, m.classicProtocol().Name, s.encodeAssignment(m)))
+	assignment := encodeAssignment(g.env.topics, m)
+	respond(g.env, g.written, reply, syncResponse(consumerProtocolType, m.classicProtocol().Name, assignment))
 	return nil
 }
 
-func (s *Shard) heartbeatToConsumerGroup(g *group, client Client, req *kmsg.HeartbeatRequest) *kerr.Error {
-	c := g.consumer
+func (c *consumerGroup) heartbeat(g *group, client Client, req *kmsg.HeartbeatRequest) *kerr.Error {
+	defer g.settle()
 	m, code := c.currentClassic(req.MemberID, req.InstanceID, req.Generation)
 	if code != nil {
 		return code
 	}
-	s.extendSession(g, m)
-	s.refresh(g, client, false)
+	m.extendSession(g)
+	c.refresh(g, client, false)
 	blocked := func(p ident.TopicPartition) bool { return !c.obtainable(m, p) }
-	if m.current.Epoch < c.assignmentEpoch || m.current.State == record.Unrevoked || m.current.State == record.Unreleased && !slices.ContainsFunc(m.target, blocked) {
-		return s.requestRejoin(g, m)
+	if m.current.Epoch < c.assignmentEpoch || m.current.State == record.Unrevoked ||
+		m.current.State == record.Unreleased && !slices.ContainsFunc(m.target, blocked) {
+		return m.requestRejoin(g)
 	}
 	return nil
 }
 
-func (s *Shard) requestRejoin(g *group, m *consumerMember) *kerr.Error {
+func (m *consumerMember) requestRejoin(g *group) *kerr.Error {
 	if m.step == ident.Never {
-		s.awaitStep(g, m)
+		m.awaitStep(g)
 	}
 	return kerr.RebalanceInProgress
+}
+
+func (c *consumerGroup) leave(g *group, id string, instance *string) *kerr.Error {
+	m, code := c.identifyLeaving(id, instance)
+	if code == nil {
+		c.removeMember(g, m)
+	}
+	return code
+}
+
+// encodeAssignment returns a classic member's current assignment in the version of its subscription.
+func encodeAssignment(topics Topics, m *consumerMember) []byte {
+	assignment := kmsg.NewConsumerMemberAssignment()
+	if metadata := m.classicProtocol().Metadata; len(metadata) >= 2 {
+		assignment.Version = int16(min(binary.BigEndian.Uint16(metadata), latestEmbeddedVersion))
+	}
+	for _, t := range record.ByTopic(m.current.Assigned) {
+		if topic, exists := topics.ByID(t.Topic); exists {
+			assignment.Topics = append(assignment.Topics, kmsg.ConsumerMemberAssignmentTopic{
+				Topic: topic.Name, Partitions: t.Partitions,
+			})
+		}
+	}
+	return assignment.AppendTo(nil)
 }

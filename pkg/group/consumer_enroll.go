@@ -5,20 +5,19 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// admit reports whether the limits allow enroll with the same arguments. c need not be the group's state yet.
-func (s *Shard) admit(group string, c *consumerGroup, id string, previous *consumerMember, metadata *record.MemberValue) bool {
+// admit reports whether the limits allow enroll with the same arguments. c need not be the group's protocol yet.
+func (c *consumerGroup) admit(g *group, id string, previous *consumerMember, metadata *record.MemberValue) bool {
 	members, derived := metadataBytes(metadata), int64(0)
 	if previous == nil {
-		members += idBytes(group, id) + c.subscriptions.growth(nil, metadata.Topics)
+		members += idBytes(g.id, id) + c.subscriptions.growth(nil, metadata.Topics)
 	} else {
 		members += c.subscriptions.growth(previous.subscription, metadata.Topics) - metadataBytes(&previous.metadata)
 	}
-	g := s.groups[group]
-	if g != nil && g.consumer != c {
-		converted, assignments := c.bytes(group)
+	if g.exists && g.protocol != c {
+		converted, assignments := c.bytes(g.id)
 		members, derived = members+converted-g.usage.members, assignments
 	} else if previous != nil && sameSubscription(metadata, &previous.metadata) {
-		return s.updateFits(g, members)
+		return g.rebalanceFits(members)
 	}
 	if len(c.members) == 0 {
 		derived += rosterOverhead
@@ -28,15 +27,18 @@ func (s *Shard) admit(group string, c *consumerGroup, id string, previous *consu
 	} else if r != nil && len(metadata.Topics) > 0 {
 		members += r.matches * topicIndexBytes
 	}
-	derived += s.uncoveredBytes(c, metadata.Topics)
-	return (previous != nil || s.roomForMember(group, len(c.members))) && s.membershipFits(group, members, derived)
+	derived += c.uncoveredBytes(g.env.topics, metadata.Topics)
+	return (previous != nil || g.roomForMember(len(c.members))) && g.memberFits(members, derived)
 }
 
-// enroll adds a member or updates previous, and brings the target assignment up to date. If previous has another id or has
-// left, it is an earlier process of a static member, whose partitions pass on without a rebalance.
-func (s *Shard) enroll(g *group, client Client, id string, previous *consumerMember, metadata record.MemberValue) *consumerMember {
-	c, m := g.consumer, previous
-	changed := m == nil || !sameSubscription(&m.metadata, &metadata) || valueOf(m.metadata.Assignor) != valueOf(metadata.Assignor)
+// enroll adds a member or updates previous, and brings the target assignment up to date. If previous has another id or
+// has left, it is an earlier process of a static member, whose partitions pass on without a rebalance.
+func (c *consumerGroup) enroll(
+	g *group, client Client, id string, previous *consumerMember, metadata record.MemberValue,
+) *consumerMember {
+	m := previous
+	changed := m == nil || !sameSubscription(&m.metadata, &metadata) ||
+		valueOf(m.metadata.Assignor) != valueOf(metadata.Assignor)
 	restarted := m != nil && (m.id != id || m.current.Epoch == staticLeaveEpoch)
 	modified := m == nil || restarted || !sameMetadata(&m.metadata, &metadata)
 	if m == nil {
@@ -45,20 +47,20 @@ func (s *Shard) enroll(g *group, client Client, id string, previous *consumerMem
 		c.remove(m)
 	}
 	if restarted {
-		s.eraseMember(g, m.id)
+		m.erase(g)
 		m.id, m.step = id, ident.Never
 		m.current = record.CurrentAssignmentValue{Assigned: m.current.Assigned}
 	}
 	m.metadata = metadata
 	c.add(m)
 	if modified {
-		s.storeMember(g, m)
+		m.storeMetadata(g)
 	}
 	if restarted {
-		s.storeTarget(g, m)
-		s.storeCurrent(g, m)
+		m.storeTarget(g)
+		m.storeCurrent(g)
 	}
-	s.refresh(g, client, changed)
+	c.refresh(g, client, changed)
 	if previous == nil {
 		m.joined = c.epoch
 	}

@@ -2,7 +2,6 @@ package group
 
 import (
 	"bytes"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -14,39 +13,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/group/internal/record"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
-
-// rejection is an error with a message for the client.
-type rejection struct {
-	code    *kerr.Error
-	message string
-}
-
-func rejectf(code *kerr.Error, format string, args ...any) *rejection {
-	return &rejection{code, fmt.Sprintf(format, args...)}
-}
-
-// ConsumerGroupHeartbeat joins, updates, reconciles or removes a member that uses the consumer protocol (KIP-848).
-func (s *Shard) ConsumerGroupHeartbeat(now Time, client Client, req *kmsg.ConsumerGroupHeartbeatRequest, reply Reply[kmsg.ConsumerGroupHeartbeatResponse]) {
-	s.begin(now, client, req.Group)
-	resp := kmsg.NewPtrConsumerGroupHeartbeatResponse()
-	rejected := validateHeartbeat(req)
-	switch {
-	case rejected != nil:
-	case req.MemberEpoch == joinEpoch:
-		rejected = s.joinConsumer(client, req, resp)
-	default:
-		rejected = s.continueConsumer(client, req, resp)
-	}
-	g := s.groups[req.Group]
-	if rejected != nil {
-		respond(s, 0, reply, &kmsg.ConsumerGroupHeartbeatResponse{ErrorCode: rejected.code.Code, ErrorMessage: &rejected.message})
-	} else {
-		respond(s, g.written, reply, resp)
-	}
-	if g != nil {
-		s.settle(g)
-	}
-}
 
 func validateHeartbeat(req *kmsg.ConsumerGroupHeartbeatRequest) *rejection {
 	blank := func(s *string) bool { return s != nil && strings.TrimSpace(*s) == "" }
@@ -74,29 +40,33 @@ func validateHeartbeat(req *kmsg.ConsumerGroupHeartbeatRequest) *rejection {
 	case req.MemberEpoch < staticLeaveEpoch:
 		return rejectf(kerr.InvalidRequest, "MemberEpoch %d is invalid.", req.MemberEpoch)
 	case req.ServerAssignor != nil && assignor.ByName(*req.ServerAssignor) == nil:
-		return rejectf(kerr.UnsupportedAssignor, "Assignor %.100q is not supported; use one of: %s.", *req.ServerAssignor, assignor.Names)
+		return rejectf(kerr.UnsupportedAssignor,
+			"Assignor %.100q is not supported; use one of: %s.", *req.ServerAssignor, assignor.Names)
 	}
 	return nil
 }
 
 // joinConsumer handles a heartbeat with epoch 0: from a new member, one that was fenced, or a restarted static member.
-func (s *Shard) joinConsumer(client Client, req *kmsg.ConsumerGroupHeartbeatRequest, resp *kmsg.ConsumerGroupHeartbeatResponse) *rejection {
-	if s.busy() {
+func joinConsumer(
+	g *group, client Client, req *kmsg.ConsumerGroupHeartbeatRequest, resp *kmsg.ConsumerGroupHeartbeatResponse,
+) *rejection {
+	if g.env.busy() {
 		return busyRejection
 	}
-	g := s.groups[req.Group]
-	c, rejected := s.asConsumerGroup(g)
+	c, rejected := g.protocol.asConsumerGroup(g)
 	if rejected != nil {
 		return rejected
 	}
 	id := req.MemberID
 	if id == "" {
-		id = s.cfg.NewID().String()
+		id = g.env.newID().String()
 	}
 	previous := c.members[id]
 	if holder := c.static(req.InstanceID); holder != nil && holder != previous {
 		if previous != nil || holder.current.Epoch != staticLeaveEpoch && !holder.classic() {
-			return rejectf(kerr.UnreleasedInstanceID, "Instance id %s is held by member %s; stop that member or wait for its session to end.", *req.InstanceID, holder.id)
+			return rejectf(kerr.UnreleasedInstanceID,
+				"Instance id %s is held by member %s; stop that member or wait for its session to end.",
+				*req.InstanceID, holder.id)
 		}
 		previous = holder
 	}
@@ -104,101 +74,118 @@ func (s *Shard) joinConsumer(client Client, req *kmsg.ConsumerGroupHeartbeatRequ
 	if rejected != nil {
 		return rejected
 	}
-	if !s.admit(req.Group, c, id, previous, &metadata) {
+	if !c.admit(g, id, previous, &metadata) {
 		return fullRejection
 	}
-	if g == nil {
-		g = s.create(req.Group)
+	g.exists = true
+	if g.protocol != c {
+		c.upgrade(g)
 	}
-	if g.consumer == nil {
-		s.upgrade(g, c)
-	}
-	m := s.enroll(g, client, id, previous, metadata)
-	s.heartbeatDone(g, m, ownership{reported: true}, true, resp)
+	m := c.enroll(g, client, id, previous, metadata)
+	c.heartbeatDone(g, m, ownership{reported: true}, true, resp)
 	return nil
 }
 
 var (
-	busyRejection = &rejection{kerr.CoordinatorNotAvailable, "The coordinator cannot write to " + OffsetsTopic + "; check its in-sync replicas."}
-	fullRejection = &rejection{kerr.GroupMaxSizeReached, "The group, or its principal's share of the coordinator's memory, is full; split the group, delete unused groups, or raise the broker's memory limit."}
+	busyRejection = &rejection{
+		kerr.CoordinatorNotAvailable,
+		"The coordinator cannot write to " + OffsetsTopic + "; check its in-sync replicas.",
+	}
+	fullRejection = &rejection{
+		kerr.GroupMaxSizeReached,
+		"The group, or its principal's share of the coordinator's memory, is full; " +
+			"split the group, delete unused groups, or raise the broker's memory limit.",
+	}
 )
 
 // continueConsumer handles a heartbeat from an existing member.
-func (s *Shard) continueConsumer(client Client, req *kmsg.ConsumerGroupHeartbeatRequest, resp *kmsg.ConsumerGroupHeartbeatResponse) *rejection {
-	g := s.groups[req.Group]
+func continueConsumer(
+	g *group, client Client, req *kmsg.ConsumerGroupHeartbeatRequest, resp *kmsg.ConsumerGroupHeartbeatResponse,
+) *rejection {
+	c, isConsumer := g.protocol.(*consumerGroup)
 	switch {
-	case g == nil:
+	case !g.exists:
 		return rejectf(kerr.GroupIDNotFound, "Group %s does not exist.", req.Group)
-	case g.consumer == nil && req.MemberEpoch > 0 && !g.empty():
+	case !isConsumer && req.MemberEpoch > 0 && !g.protocol.empty():
 		// The member's removal turned the group into a classic group. This error makes the client rejoin; Kafka's
 		// GROUP_ID_NOT_FOUND would end it.
 		return rejectf(kerr.UnknownMemberID, "Member %s is not in group %s.", req.MemberID, req.Group)
-	case g.consumer == nil:
+	case !isConsumer:
 		return rejectf(kerr.GroupIDNotFound, "Group %s is not a consumer group.", req.Group)
 	}
-	m, code := g.consumer.identify(req.MemberID, req.InstanceID)
+	m, code := c.identify(req.MemberID, req.InstanceID)
 	if code != nil {
-		return rejectf(code, "Member %s is not in group %s, or another member holds its instance id.", req.MemberID, req.Group)
+		return rejectf(code,
+			"Member %s is not in group %s, or another member holds its instance id.", req.MemberID, req.Group)
 	}
 	if req.MemberEpoch < 0 {
-		s.leaveConsumer(g, m, req.MemberEpoch)
+		c.leaveWithEpoch(g, m, req.MemberEpoch)
 		resp.MemberID, resp.MemberEpoch = &req.MemberID, req.MemberEpoch
 		return nil
 	}
 	owned := reportedOwnership(req)
 	// A member that missed one response is still safe if it owns nothing beyond its current assignment.
-	missedResponse := req.MemberEpoch == m.current.PreviousEpoch && m.current.Epoch > 0 && owned.reported && owned.partitions.within(m.current.Assigned)
+	missedResponse := req.MemberEpoch == m.current.PreviousEpoch && m.current.Epoch > 0 &&
+		owned.reported && owned.partitions.within(m.current.Assigned)
 	if req.MemberEpoch != m.current.Epoch && !missedResponse {
-		return rejectf(kerr.FencedMemberEpoch, "Member epoch %d is not the current one, %d; release all partitions and rejoin.", req.MemberEpoch, m.current.Epoch)
+		return rejectf(kerr.FencedMemberEpoch,
+			"Member epoch %d is not the current one, %d; release all partitions and rejoin.", req.MemberEpoch,
+			m.current.Epoch)
 	}
 	metadata, rejected := updatedMetadata(m, client, req)
 	if rejected != nil {
 		return rejected
 	}
 	if !sameMetadata(&m.metadata, &metadata) {
-		s.extendSession(g, m)
-		if s.busy() {
+		m.extendSession(g)
+		if g.env.busy() {
 			return busyRejection
 		}
-		if !s.admit(g.id, g.consumer, m.id, m, &metadata) {
+		if !c.admit(g, m.id, m, &metadata) {
 			return fullRejection
 		}
-		s.enroll(g, client, m.id, m, metadata)
+		c.enroll(g, client, m.id, m, metadata)
 	} else {
-		s.refresh(g, client, false)
+		c.refresh(g, client, false)
 	}
-	full := req.RebalanceTimeoutMillis != -1 && owned.reported && (req.SubscribedTopicNames != nil || req.SubscribedTopicRegex != nil)
-	s.heartbeatDone(g, m, owned, full || req.MemberEpoch != m.current.Epoch, resp)
+	full := req.RebalanceTimeoutMillis != -1 && owned.reported &&
+		(req.SubscribedTopicNames != nil || req.SubscribedTopicRegex != nil)
+	c.heartbeatDone(g, m, owned, full || req.MemberEpoch != m.current.Epoch, resp)
 	return nil
 }
 
-func (s *Shard) leaveConsumer(g *group, m *consumerMember, epoch int32) {
+func (c *consumerGroup) leaveWithEpoch(g *group, m *consumerMember, epoch int32) {
 	if epoch == leaveEpoch {
-		s.removeMember(g, m)
-		s.membersLeft(g)
+		c.removeMember(g, m)
+		c.membersLeft(g)
 	} else if m.current.Epoch != staticLeaveEpoch {
 		next := m.current
 		next.Epoch, next.Revoking = staticLeaveEpoch, nil
-		s.setCurrent(g, m, next)
+		c.setCurrent(g, m, next)
 	}
 }
 
 // heartbeatDone reconciles the member and fills in the response. The assignment is sent if it changed, or if the member
 // may have missed it.
-func (s *Shard) heartbeatDone(g *group, m *consumerMember, owned ownership, resend bool, resp *kmsg.ConsumerGroupHeartbeatResponse) {
+func (c *consumerGroup) heartbeatDone(
+	g *group, m *consumerMember, owned ownership, resend bool, resp *kmsg.ConsumerGroupHeartbeatResponse,
+) {
 	before := m.current.Assigned
-	s.reconcile(g, m, owned)
-	s.extendSession(g, m)
-	resp.MemberID, resp.MemberEpoch = kmsg.StringPtr(m.id), m.current.Epoch
-	_, interval := s.session(g)
-	if c := g.consumer; c.epoch > c.assignmentEpoch || c.matching {
+	c.reconcile(g, m, owned)
+	m.extendSession(g)
+	resp.MemberID = kmsg.StringPtr(m.id)
+	resp.MemberEpoch = m.current.Epoch
+	_, interval := g.session()
+	if c.epoch > c.assignmentEpoch || c.matching {
 		interval = min(interval, refreshInterval) // the next heartbeat continues the work
 	}
 	resp.HeartbeatIntervalMillis = int32(interval.Milliseconds())
 	if resend || !slices.Equal(before, m.current.Assigned) {
 		resp.Assignment = &kmsg.ConsumerGroupHeartbeatResponseAssignment{}
 		for _, t := range record.ByTopic(m.current.Assigned) {
-			resp.Assignment.Topics = append(resp.Assignment.Topics, kmsg.ConsumerGroupHeartbeatResponseAssignmentTopic{TopicID: t.Topic, Partitions: t.Partitions})
+			resp.Assignment.Topics = append(resp.Assignment.Topics, kmsg.ConsumerGroupHeartbeatResponseAssignmentTopic{
+				TopicID: t.Topic, Partitions: t.Partitions,
+			})
 		}
 	}
 }
@@ -213,9 +200,11 @@ func reportedOwnership(req *kmsg.ConsumerGroupHeartbeatRequest) ownership {
 	return ownership{reported: req.Topics != nil, partitions: newPartitions(list)}
 }
 
-// updatedMetadata applies a heartbeat to the metadata of a member, which may be nil. A null field means no change, except
-// that joining replaces the whole subscription.
-func updatedMetadata(m *consumerMember, client Client, req *kmsg.ConsumerGroupHeartbeatRequest) (record.MemberValue, *rejection) {
+// updatedMetadata applies a heartbeat to the metadata of a member, which may be nil. A null field means no change,
+// except that joining replaces the whole subscription.
+func updatedMetadata(
+	m *consumerMember, client Client, req *kmsg.ConsumerGroupHeartbeatRequest,
+) (record.MemberValue, *rejection) {
 	var v record.MemberValue
 	if m != nil && req.MemberEpoch != joinEpoch {
 		v = m.metadata
@@ -238,7 +227,8 @@ func updatedMetadata(m *consumerMember, client Client, req *kmsg.ConsumerGroupHe
 	}
 	if regex := req.SubscribedTopicRegex; regex != nil && *regex != v.Regex {
 		if err := topicregex.Validate(*regex); err != nil {
-			return v, rejectf(kerr.InvalidRegularExpression, "SubscribedTopicRegex is not a valid RE2 expression: %.200s.", err)
+			return v, rejectf(kerr.InvalidRegularExpression,
+				"SubscribedTopicRegex is not a valid RE2 expression: %.200s.", err)
 		}
 		v.Regex = *regex
 	}
@@ -254,6 +244,7 @@ func sameMetadata(a, b *record.MemberValue) bool {
 	if a.Classic != nil || b.Classic != nil {
 		return bytes.Equal(record.Encode(a), record.Encode(b))
 	}
-	return sameSubscription(a, b) && a.ClientID == b.ClientID && a.ClientHost == b.ClientHost && a.RebalanceTimeoutMillis == b.RebalanceTimeoutMillis &&
-		valueOf(a.InstanceID) == valueOf(b.InstanceID) && valueOf(a.RackID) == valueOf(b.RackID) && valueOf(a.Assignor) == valueOf(b.Assignor)
+	return sameSubscription(a, b) && a.ClientID == b.ClientID && a.ClientHost == b.ClientHost &&
+		a.RebalanceTimeoutMillis == b.RebalanceTimeoutMillis && valueOf(a.InstanceID) == valueOf(b.InstanceID) &&
+		valueOf(a.RackID) == valueOf(b.RackID) && valueOf(a.Assignor) == valueOf(b.Assignor)
 }

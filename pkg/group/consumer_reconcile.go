@@ -22,8 +22,7 @@ func (o ownership) mayInclude(set partitions) bool {
 // reconcile moves a member one step towards its target assignment. It first revokes what the target no longer contains.
 // Only then does it advance to the assignment's epoch, where it receives each partition once the previous owner has
 // released it.
-func (s *Shard) reconcile(g *group, m *consumerMember, owned ownership) {
-	c := g.consumer
+func (c *consumerGroup) reconcile(g *group, m *consumerMember, owned ownership) {
 	if c.reconciled(m) || m.current.State == record.Unrevoked && owned.mayInclude(m.current.Revoking) {
 		return
 	}
@@ -32,8 +31,8 @@ func (s *Shard) reconcile(g *group, m *consumerMember, owned ownership) {
 	if owned.mayInclude(lost) {
 		next.State, next.Revoking, next.Epoch = record.Unrevoked, lost, m.current.Epoch
 		if m.current.State == record.Unrevoked {
-			// The partitions of the first revocation pass on now, and a commit in the current epoch may name any partition. Kafka 4.4
-			// keeps the epoch, so a delayed commit can overwrite the next owner's offsets.
+			// The partitions of the first revocation pass on now, and a commit in the current epoch may name any
+			// partition. Kafka 4.4 keeps the epoch, so a delayed commit can overwrite the next owner's offsets.
 			next.Epoch++
 		}
 	} else {
@@ -49,7 +48,7 @@ func (s *Shard) reconcile(g *group, m *consumerMember, owned ownership) {
 		}
 		next.PreviousEpoch = m.current.PreviousEpoch // the member may not have received its current epoch yet
 	}
-	s.setCurrent(g, m, next)
+	c.setCurrent(g, m, next)
 }
 
 // obtainable reports whether no other member holds a partition.
@@ -58,8 +57,8 @@ func (c *consumerGroup) obtainable(m *consumerMember, p ident.TopicPartition) bo
 	return owner == nil || owner == m
 }
 
-// heldSince returns the epoch since which the member has held a partition, or 0 if it does not hold it. Where a record has no such
-// epochs, the member's current one is the earliest that is certain.
+// heldSince returns the epoch since which the member has held a partition, or 0 if it does not hold it. Where a record
+// has no such epochs, the member's current one is the earliest that is certain.
 func (m *consumerMember) heldSince(p ident.TopicPartition) int32 {
 	list, since := m.current.Assigned, m.current.AssignedSince
 	if !partitions(list).has(p) {
@@ -82,7 +81,8 @@ func (m *consumerMember) datePartitions(list partitions, epoch int32) []int32 {
 	}
 	since := make([]int32, len(list))
 	for i, p := range list {
-		if since[i] = m.heldSince(p); since[i] <= 0 {
+		since[i] = m.heldSince(p)
+		if since[i] <= 0 {
 			since[i] = max(epoch, 0)
 		}
 	}
@@ -90,14 +90,15 @@ func (m *consumerMember) datePartitions(list partitions, epoch int32) []int32 {
 }
 
 // setCurrent replaces a member's current assignment, and times a revocation.
-func (s *Shard) setCurrent(g *group, m *consumerMember, next record.CurrentAssignmentValue) {
-	g.consumer.disown(m)
+func (c *consumerGroup) setCurrent(g *group, m *consumerMember, next record.CurrentAssignmentValue) {
+	c.disown(m)
 	next.Assigned, next.Revoking = slices.Clone(next.Assigned), slices.Clone(next.Revoking) // without spare capacity
-	next.AssignedSince, next.RevokingSince = m.datePartitions(next.Assigned, next.Epoch), m.datePartitions(next.Revoking, next.Epoch)
+	next.AssignedSince = m.datePartitions(next.Assigned, next.Epoch)
+	next.RevokingSince = m.datePartitions(next.Revoking, next.Epoch)
 	m.current, m.step = next, ident.Never
-	g.consumer.own(m)
-	s.storeCurrent(g, m)
+	c.own(m)
+	m.storeCurrent(g)
 	if next.State == record.Unrevoked && next.Epoch != staticLeaveEpoch {
-		s.awaitStep(g, m)
+		m.awaitStep(g)
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/group/internal/record"
 )
 
-// Matching runs under the shard's lock, so it is metered in the steps of package topicregex. A heartbeat spends at most about
-// heartbeatSteps, from its principal's allowance, and later heartbeats continue from there.
+// Matching runs under the shard's lock, so it is metered in the steps of package topicregex. A heartbeat spends at most
+// about heartbeatSteps, from its principal's allowance, and later heartbeats continue from there.
 const (
 	heartbeatSteps = 2_000_000
 	// listSteps is the cost of listing a topic, and permissionSteps that of checking its ACLs.
@@ -54,14 +54,16 @@ func (r *regex) bytes() int64 {
 
 // measure updates the size of the regex for the matches of a scan.
 func (r *regex) measure(found []string) {
-	r.matches, r.matchBytes = int64(max(len(r.topics), len(found))), max(nameBytes(r.topics), nameBytes(found))
+	r.matches = int64(max(len(r.topics), len(found)))
+	r.matchBytes = max(nameBytes(r.topics), nameBytes(found))
 }
 
-func (s *Shard) dropUnusedRegexes(g *group) {
-	for _, r := range g.consumer.selectRegexes(func(r *regex) bool { return r.members == 0 }) {
-		delete(g.consumer.regexes, r.expression)
-		if g.usage.stale = true; r.stored {
-			s.erase(g, record.Regex, r.expression)
+func (c *consumerGroup) dropUnusedRegexes(g *group) {
+	for _, r := range c.selectRegexes(func(r *regex) bool { return r.members == 0 }) {
+		delete(c.regexes, r.expression)
+		g.resized()
+		if r.stored {
+			g.erase(record.Regex, r.expression)
 		}
 	}
 }
@@ -79,40 +81,36 @@ func (c *consumerGroup) selectRegexes(match func(*regex) bool) (list []*regex) {
 	return list
 }
 
-// resolveRegexes continues matching new expressions, and all expressions if the topics have changed. It reports whether any now
-// matches other topics. As in Kafka, the permissions are those of the member that happens to trigger it.
-func (s *Shard) resolveRegexes(g *group, client Client) (changed bool) {
-	c := g.consumer
-	s.dropUnusedRegexes(g)
+// resolveRegexes continues matching new expressions, and all expressions if the topics have changed. It reports whether
+// any now matches other topics. As in Kafka, the permissions are those of the member that happens to trigger it.
+func (c *consumerGroup) resolveRegexes(g *group, client Client) (changed bool) {
+	c.dropUnusedRegexes(g)
 	c.matching = false
-	outdated := c.selectRegexes(func(r *regex) bool { return r.version != s.topicsVersion || r.withheld > 0 })
+	outdated := c.selectRegexes(func(r *regex) bool { return r.version != g.env.topicsVersion || r.withheld > 0 })
 	if len(outdated) == 0 {
 		return false
 	}
-	budget, spent := min(heartbeatSteps, s.cfg.Tenants.steps(client.Principal, s.now.Monotonic)), 0
+	budget, spent := min(heartbeatSteps, g.env.tenants.steps(client.Principal, g.env.now.Monotonic)), 0
 	for _, r := range outdated {
-		waitsForMemory := r.scan == nil && r.version == s.topicsVersion && !s.matchesFit(g, r.withheld)
+		waitsForMemory := r.scan == nil && r.version == g.env.topicsVersion && !g.matchesFit(r.withheld)
 		if !waitsForMemory && spent < budget {
-			steps, done := s.continueScan(r, client, budget-spent)
+			steps, done := r.continueScan(g.env, client, budget-spent)
 			spent += steps
-			changed = s.applyScan(g, r, done) || changed
+			rematched := c.applyScan(g, r, done)
+			changed = changed || rematched
 		}
-		c.matching = c.matching || r.scan != nil || r.version != s.topicsVersion
+		c.matching = c.matching || r.scan != nil || r.version != g.env.topicsVersion
 		c.withheld = max(c.withheld, r.withheld)
 	}
-	s.cfg.Tenants.spend(client.Principal, s.now.Monotonic, spent)
+	g.env.tenants.spend(client.Principal, g.env.now.Monotonic, spent)
 	return changed
 }
 
-func (s *Shard) matchesFit(g *group, growth int64) bool {
-	return s.withinChangeLimit(g.id, growth) && s.topicsFit(g, growth)
-}
-
-// continueScan matches at least one more topic, and then stops when it has spent the budget. It checks permissions first, so
-// that the time it takes reveals nothing about the names of other topics.
-func (s *Shard) continueScan(r *regex, client Client, budget int) (steps int, done bool) {
+// continueScan matches at least one more topic, and then stops when it has spent the budget. It checks permissions
+// first, so that the time it takes reveals nothing about the names of other topics.
+func (r *regex) continueScan(e *env, client Client, budget int) (steps int, done bool) {
 	if r.scan == nil {
-		r.scan = &regexScan{version: s.topicsVersion}
+		r.scan = &regexScan{version: e.topicsVersion}
 	}
 	matcher, err := topicregex.Compile(r.expression)
 	if err != nil {
@@ -120,8 +118,9 @@ func (s *Shard) continueScan(r *regex, client Client, budget int) (steps int, do
 		return 0, true
 	}
 	var names []string
-	for topic := range s.topics.All() {
-		if steps += listSteps; topic.Name > r.scan.last {
+	for topic := range e.topics.All() {
+		steps += listSteps
+		if topic.Name > r.scan.last {
 			names = append(names, topic.Name)
 		}
 	}
@@ -129,35 +128,41 @@ func (s *Shard) continueScan(r *regex, client Client, budget int) (steps int, do
 	budget += steps + matcher.Steps() // preparing must not use up every budget
 	for len(names) > 0 && steps+matcher.Steps() < budget {
 		r.scan.last, names = names[0], names[1:]
-		if steps += permissionSteps; (client.CanDescribe == nil || client.CanDescribe(r.scan.last)) && matcher.Match(r.scan.last) {
+		steps += permissionSteps
+		if (client.CanDescribe == nil || client.CanDescribe(r.scan.last)) && matcher.Match(r.scan.last) {
 			r.scan.matches = append(r.scan.matches, r.scan.last)
 		}
 	}
 	return steps + matcher.Steps(), len(names) == 0
 }
 
-// applyScan accounts for the matches so far, and stores them once they are complete. If they do not fit, the previous ones
-// stay in effect. It reports whether the topics changed.
-func (s *Shard) applyScan(g *group, r *regex, done bool) (changed bool) {
-	g.usage.stale = true
-	s.account(g)
+// applyScan accounts for the matches so far, and stores them once they are complete. If they do not fit, the previous
+// ones stay in effect. It reports whether the topics changed.
+func (c *consumerGroup) applyScan(g *group, r *regex, done bool) (changed bool) {
+	g.resized()
+	g.charge()
 	scan, grown := r.scan, *r
 	grown.measure(scan.matches)
-	switch fits := s.matchesFit(g, grown.bytes()-r.bytes()); {
+	switch fits := g.matchesFit(grown.bytes() - r.bytes()); {
 	case !fits:
 		r.measure(nil)
-		r.scan, r.version, r.withheld = nil, scan.version, grown.bytes()-r.bytes()
+		r.scan = nil
+		r.version = scan.version
+		r.withheld = grown.bytes() - r.bytes()
 	case !done:
 		r.measure(scan.matches)
 	default:
-		if changed = !r.stored || !slices.Equal(scan.matches, r.topics); changed {
+		changed = !r.stored || !slices.Equal(scan.matches, r.topics)
+		if changed {
 			r.topics, r.stored = scan.matches, true
-			s.store(g, record.Regex, r.expression, record.Encode(&record.RegexValue{Topics: r.topics, TimestampMillis: s.now.WallMillis}))
+			g.store(record.Regex, r.expression, record.Encode(&record.RegexValue{
+				Topics: r.topics, TimestampMillis: g.env.now.WallMillis,
+			}))
 		}
 		r.measure(nil)
 		r.scan, r.version, r.withheld = nil, scan.version, 0
 	}
-	g.usage.stale = true
-	s.account(g)
+	g.resized()
+	g.charge()
 	return changed
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/group/internal/record"
 )
 
-// Computing a target assignment visits the whole group. A large group therefore does it at most once per refreshInterval, and
-// the changes in between share the next one.
+// Computing a target assignment visits the whole group. A large group therefore does it at most once per
+// refreshInterval, and the changes in between share the next one.
 const (
 	refreshInterval = time.Second
 	// A group is large above either of these. Entries are its partitions and the names in its distinct subscriptions.
@@ -22,8 +22,8 @@ func (c *consumerGroup) large() bool {
 	return len(c.members) > largeMembers || c.coveredPartitions+c.subscriptions.names > largeEntries
 }
 
-// subscribed returns the names of all members' topics.
-func (c *consumerGroup) subscribed() map[string]bool {
+// subscribedNames returns the names of all members' topics.
+func (c *consumerGroup) subscribedNames() map[string]bool {
 	names := map[string]bool{}
 	for _, list := range c.subscriptions.lists {
 		for _, name := range list.topics {
@@ -39,10 +39,10 @@ func (c *consumerGroup) subscribed() map[string]bool {
 }
 
 // subscribedTopics returns the subscribed topics that exist, sorted by id.
-func (s *Shard) subscribedTopics(c *consumerGroup) []Topic {
+func (c *consumerGroup) subscribedTopics(all Topics) []Topic {
 	var topics []Topic
-	for name := range c.subscribed() {
-		if topic, ok := s.topics.ByName(name); ok {
+	for name := range c.subscribedNames() {
+		if topic, ok := all.ByName(name); ok {
 			topics = append(topics, topic)
 		}
 	}
@@ -61,51 +61,51 @@ func hashTopics(topics []Topic) int64 {
 	return int64(hash.Sum64())
 }
 
-func (s *Shard) bumpEpoch(g *group) {
-	g.consumer.epoch++
-	s.storeGroupEpoch(g)
+func (c *consumerGroup) bumpEpoch(g *group) {
+	c.epoch++
+	c.storeGroupEpoch(g)
 }
 
-// refresh starts a new epoch if the caller changed a subscription or the subscribed topics have changed, and gives the current
-// epoch a target assignment unless the group has to wait for that. It does no work in a stable group.
-func (s *Shard) refresh(g *group, client Client, changed bool) {
-	c := g.consumer
-	if s.now.Monotonic < c.nextRefresh {
+// refresh starts a new epoch if the caller changed a subscription or the subscribed topics have changed, and gives the
+// current epoch a target assignment unless the group has to wait for that. It does no work in a stable group.
+func (c *consumerGroup) refresh(g *group, client Client, changed bool) {
+	if g.env.now.Monotonic < c.nextRefresh {
 		if changed {
-			s.dropUnusedRegexes(g)
-			s.bumpEpoch(g)
+			c.dropUnusedRegexes(g)
+			c.bumpEpoch(g)
 		}
 		return
 	}
-	outdated := changed || c.epoch > c.assignmentEpoch || c.topicsVersion != s.topicsVersion || c.matching
-	if !outdated && (c.withheld == 0 || !s.topicsFit(g, c.withheld)) {
+	outdated := changed || c.epoch > c.assignmentEpoch || c.topicsVersion != g.env.topicsVersion || c.matching
+	if !outdated && (c.withheld == 0 || !g.topicsFit(c.withheld)) {
 		return
 	}
-	c.withheld, c.topicsVersion = 0, s.topicsVersion
-	changed = s.resolveRegexes(g, client) || changed
-	topics := s.affordableTopics(g)
+	c.withheld, c.topicsVersion = 0, g.env.topicsVersion
+	rematched := c.resolveRegexes(g, client)
+	topics := c.affordableTopics(g)
 	previous := c.topicsHash
-	switch c.topicsHash = hashTopics(topics); {
-	case changed || c.topicsHash != previous && c.epoch == c.assignmentEpoch:
-		s.bumpEpoch(g)
+	c.topicsHash = hashTopics(topics)
+	switch {
+	case changed || rematched || c.topicsHash != previous && c.epoch == c.assignmentEpoch:
+		c.bumpEpoch(g)
 	case c.topicsHash != previous:
-		s.storeGroupEpoch(g) // the epoch has no target assignment yet
+		c.storeGroupEpoch(g) // the epoch has no target assignment yet
 	}
 	if c.epoch > c.assignmentEpoch {
-		s.computeTarget(g, topics)
+		c.computeTarget(g, topics)
 	}
 	if c.large() {
-		c.nextRefresh = s.now.Monotonic.Add(refreshInterval)
+		c.nextRefresh = g.env.now.Monotonic.Add(refreshInterval)
 	}
 }
 
-func (s *Shard) computeTarget(g *group, subscribed []Topic) {
-	c := g.consumer
+func (c *consumerGroup) computeTarget(g *group, subscribed []Topic) {
 	c.cover(subscribed)
 	var topics []assignor.Topic
 	indexes := map[string]int{}
 	for i, t := range subscribed {
-		topics, indexes[t.Name] = append(topics, assignor.Topic{ID: t.ID, Partitions: t.Partitions}), i
+		topics = append(topics, assignor.Topic{ID: t.ID, Partitions: t.Partitions})
+		indexes[t.Name] = i
 	}
 	type selection struct {
 		names *subscription
@@ -118,25 +118,28 @@ func (s *Shard) computeTarget(g *group, subscribed []Topic) {
 		key := selection{m.subscription, c.regexes[m.metadata.Regex]}
 		list, known := selected[key]
 		if !known {
-			if list = appendIndexes(nil, m.metadata.Topics, indexes); key.regex != nil {
+			list = appendIndexes(nil, m.metadata.Topics, indexes)
+			if key.regex != nil {
 				list = appendIndexes(list, key.regex.topics, indexes)
 			}
 			slices.Sort(list)
 			list = slices.Compact(list)
 			selected[key] = list
 		}
-		input[i] = assignor.Member{ID: m.id, InstanceID: valueOf(m.metadata.InstanceID), Topics: list, Current: m.target}
+		input[i] = assignor.Member{
+			ID: m.id, InstanceID: valueOf(m.metadata.InstanceID), Topics: list, Current: m.target,
+		}
 	}
 	name := c.assignor()
 	for i, target := range assignor.ByName(name)(topics, input) {
 		if m := members[i]; !slices.Equal(m.target, target) {
 			m.target = slices.Clone(target) // without spare capacity
-			s.storeTarget(g, m)
+			m.storeTarget(g)
 		}
 	}
 	c.assignmentEpoch = c.epoch
-	s.storeAssignmentEpoch(g)
-	s.observe(Rebalanced, g.id, "epoch %d has %d members and uses the %s assignor", c.epoch, len(members), name)
+	c.storeAssignmentEpoch(g)
+	g.observe(Rebalanced, "epoch %d has %d members and uses the %s assignor", c.epoch, len(members), name)
 }
 
 func appendIndexes(list []int, names []string, indexes map[string]int) []int {

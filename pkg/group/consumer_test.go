@@ -66,11 +66,11 @@ func TestCommitInAnEarlierEpochNeedsUninterruptedOwnership(t *testing.T) {
 	commit(1, 0).ok()
 
 	// Earlier releases and Kafka 4.1 store only the current epoch.
-	g := h.shard.groups[testGroup]
-	member := g.consumer.members["a"]
+	g := h.shard.groups.byID[testGroup]
+	member := g.protocol.(*consumerGroup).members["a"]
 	member.current.AssignedSince = nil
-	h.shard.storeCurrent(g, member)
-	h.shard.settle(g)
+	member.storeCurrent(g)
+	g.settle()
 	h.drain()
 	h.failover()
 	commit(3, 0).expect(kerr.StaleMemberEpoch)
@@ -218,7 +218,7 @@ func TestMatchesOfRegexesCountTowardsTheGroupsSize(t *testing.T) {
 	a := h.consumer("a")
 	a.request.SubscribedTopicRegex = new(".*")
 	a.heartbeat("epoch 1:")
-	if got := h.shard.groups[testGroup].usage.members; got < 300*nameOverhead {
+	if got := h.shard.groups.byID[testGroup].usage.members; got < 300*nameOverhead {
 		t.Errorf("the group counts as %d bytes", got)
 	}
 }

@@ -5,9 +5,23 @@
 // requests and the time, appends the batches from NextWrite, and calls the functions from TakeReplies. A response that
 // reports a new assignment or an offset is released only after the records behind it are committed.
 //
-// The files follow the protocols: classic*.go, consumer*.go and offsets*.go. migrate.go converts a group from one protocol
-// to the other. store.go writes the state in Kafka's record format, and load.go reads it back. memory.go estimates what a
-// group retains, and shares.go and allowance.go decide whether it may grow.
+// # Parts
+//
+// No part refers back to Shard, and test/imports checks what each may touch.
+//
+//   - Shard (shard*.go) validates a request, finds its group and delegates. It may touch every part.
+//   - groupTable (table.go) owns the set of groups. Only Shard and the loader (load.go) use it.
+//   - group owns one protocol, one offsetTable and one account. It uses env, and cannot look up another group.
+//   - env holds what groups have in common: the time, settings, topics, journal, timers and budget.
+//   - protocol is implemented by classicGroup (classic*.go) and consumerGroup (consumer*.go), which own the members and
+//     their records. They use the journal, timers and memory only through their group, and never touch offsets. Only
+//     migrate.go converts one to the other.
+//   - offsetTable (offsets.go, offsets_fetch.go, offsets_pending.go) and txnProducers (transactions.go) own the offsets
+//     and open transactions. They touch no other part.
+//   - Package internal/budget charges memory and decides whether a group may grow. It sees only sizes and counts, which
+//     memory.go estimates.
+//
+// A new type of group implements protocol, gets a case in restore, and adds its own requests to Shard.
 //
 // # Memory
 //
@@ -30,7 +44,7 @@
 //   - 7 times (7/8) for the first member of a group without offsets, or a group's first 4 KiB of offsets.
 //   - 15 times (15/16) for any other growth.
 //
-// Abandoned groups therefore stop new groups before they affect running ones. Beyond the share, allowance.go lets
+// Abandoned groups therefore stop new groups before they affect running ones. Beyond the share, an allowance lets
 // groups rebalance, and a shard always admits 256 KiB of pending offsets that replace committed ones.
 //
 // A broker that takes over groups after a failover loads them even if they do not fit. Each

@@ -1,7 +1,6 @@
 package group
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
@@ -20,10 +19,11 @@ const consumerProtocolType = "consumer"
 // latestEmbeddedVersion is the newest known version of the subscription and assignment. Newer ones only add fields.
 const latestEmbeddedVersion = 3
 
-var errTooManyEntries = fmt.Errorf("a member's subscription or assignment lists more than %d topics and partitions", MaxEmbeddedEntries)
+var errTooManyEntries = fmt.Errorf("a member's subscription or assignment lists more than %d topics and partitions",
+	MaxEmbeddedEntries)
 
-// embeddedReader decodes a subscription or an assignment. To the request decoder these are opaque bytes, so it is this reader
-// that bounds their decoded size: an empty name takes 2 bytes in the request and 16 in a list.
+// embeddedReader decodes a subscription or an assignment. To the request decoder these are opaque bytes, so it is this
+// reader that bounds their decoded size: an empty name takes 2 bytes in the request and 16 in a list.
 type embeddedReader struct {
 	kbin.Reader
 	entries int
@@ -31,7 +31,8 @@ type embeddedReader struct {
 
 func readList[T any](r *embeddedReader, element func() T) (list []T) {
 	n := max(int(r.ArrayLen()), 0)
-	if r.entries += n; r.entries > MaxEmbeddedEntries {
+	r.entries += n
+	if r.entries > MaxEmbeddedEntries {
 		return nil
 	}
 	for list = slices.Grow(list, n); len(list) < n && r.Ok(); {
@@ -82,7 +83,8 @@ func decodeAssignment(encoded []byte) (kmsg.ConsumerMemberAssignment, error) {
 	return assignment, r.err()
 }
 
-// sameTopics reports whether 2 subscriptions name the same topics. It cannot tell for unreadable ones, which count as the same.
+// sameTopics reports whether 2 subscriptions name the same topics. It cannot tell for unreadable ones, which count as
+// the same.
 func sameTopics(a, b []byte) bool {
 	first, errFirst := parseSubscription(a)
 	second, errSecond := parseSubscription(b)
@@ -126,8 +128,8 @@ func memberValue(m classicMetadata, subscription kmsg.ConsumerMemberMetadata) re
 }
 
 // appendExisting adds the partitions of a topic that exist.
-func (s *Shard) appendExisting(list []ident.TopicPartition, name string, indexes []int32) []ident.TopicPartition {
-	topic, _ := s.topics.ByName(name)
+func appendExisting(topics Topics, list []ident.TopicPartition, name string, indexes []int32) []ident.TopicPartition {
+	topic, _ := topics.ByName(name)
 	for _, index := range indexes {
 		if index >= 0 && index < topic.Partitions {
 			list = append(list, ident.TopicPartition{Topic: topic.ID, Index: index})
@@ -137,41 +139,10 @@ func (s *Shard) appendExisting(list []ident.TopicPartition, name string, indexes
 }
 
 // ownedPartitions returns what a cooperative member still consumes while it rejoins. An eager member owns nothing then.
-func (s *Shard) ownedPartitions(subscription kmsg.ConsumerMemberMetadata) partitions {
+func ownedPartitions(topics Topics, subscription kmsg.ConsumerMemberMetadata) partitions {
 	var list []ident.TopicPartition
 	for _, t := range subscription.OwnedPartitions {
-		list = s.appendExisting(list, t.Topic, t.Partitions)
+		list = appendExisting(topics, list, t.Topic, t.Partitions)
 	}
 	return newPartitions(list)
-}
-
-// encodeAssignment returns a classic member's current assignment in the version of its subscription.
-func (s *Shard) encodeAssignment(m *consumerMember) []byte {
-	assignment := kmsg.NewConsumerMemberAssignment()
-	if metadata := m.classicProtocol().Metadata; len(metadata) >= 2 {
-		assignment.Version = int16(min(binary.BigEndian.Uint16(metadata), latestEmbeddedVersion))
-	}
-	for _, t := range record.ByTopic(m.current.Assigned) {
-		if topic, exists := s.topics.ByID(t.Topic); exists {
-			assignment.Topics = append(assignment.Topics, kmsg.ConsumerMemberAssignmentTopic{Topic: topic.Name, Partitions: t.Partitions})
-		}
-	}
-	return assignment.AppendTo(nil)
-}
-
-// subscribed returns the existing topics of a classic consumer group, and false if they are unknown.
-func (c *classicGroup) subscribed(topics Topics) (map[string]bool, bool) {
-	names := map[string]bool{}
-	for _, m := range c.members {
-		subscription, err := parseSubscription(m.subscription(c.protocol))
-		if c.protocolType != consumerProtocolType || err != nil {
-			return nil, false
-		}
-		for _, name := range subscription.Topics {
-			if _, exists := topics.ByName(name); exists {
-				names[name] = true
-			}
-		}
-	}
-	return names, true
 }

@@ -108,7 +108,7 @@ func (h *harness) loadBatches() {
 func (h *harness) close() {
 	h.shard.Close()
 	h.deliver()
-	if used := h.memory.Used() - h.otherShards; used != 0 || len(h.tenants.memory) > 0 {
+	if used := h.memory.Used() - h.otherShards; used != 0 || h.tenants.memory.Len() > 0 {
 		h.t.Errorf("a closed shard holds %d bytes, and its tenants %v", used, h.tenants.memory)
 	}
 }

@@ -3,10 +3,12 @@ package group
 import (
 	"maps"
 
+	"github.com/highwater-io/highwater/pkg/group/internal/budget"
 	"github.com/highwater-io/highwater/pkg/group/internal/record"
 )
 
-// Estimates of the memory that state takes besides its strings and byte slices. They allow for maps that have just grown.
+// Estimates of the memory that state takes besides its strings and byte slices. They allow for maps that have just
+// grown.
 const (
 	groupOverhead        = 1024
 	rosterOverhead       = 1536 // the maps of a group with members, each of which has room for 8 entries
@@ -23,115 +25,59 @@ const (
 	partitionOverhead    = 136 // a partition in a target assignment, a current assignment and the map of owners
 )
 
-// listingFactor multiplies the strings that ListGroups returns. Charging for that response in advance keeps a list of all groups
-// below a third of Memory's capacity, which is less than the limit on responses.
+// listingFactor multiplies the strings that ListGroups returns. Charging for that response in advance keeps a list of
+// all groups below a third of Memory's capacity, which is less than the limit on responses.
 const listingFactor = 3
 
-// usage is a group's estimated memory.
+// usage is the estimated memory of a group's members.
 type usage struct {
 	// members covers the members' ids, metadata, matching topics and classic assignments, and derived their indexes and
 	// the assignments that the coordinator computes. Both are recomputed if stale is set.
 	members, derived int64
 	stale            bool
-	// granted is the size, and seats the number of members, as of loading or as of the latest change after which the owner's
-	// share was not used up.
-	granted int64
-	seats   int
-	offsets int64
-	// accounted is what the sums of the shard and the owner include, and peak the maximum of its bytes since the latest shrink.
-	accounted tenantMemory
-	peak      int64
+	// peak is the most that the group was charged since the latest shrink.
+	peak int64
 }
 
-// size is the memory that depends on the members.
-func (u *usage) size() int64 { return u.members + u.derived }
+// resized notes that the members' memory has changed. Storing a record implies it.
+func (g *group) resized() { g.usage.stale = true }
 
-// account brings the shard's memory up to date after a change to a group.
-func (s *Shard) account(g *group) {
+// footprint describes the group to its account. The members' bytes are those of the latest charge.
+func (g *group) footprint() budget.Group {
+	return budget.Group{
+		Exists: g.exists, Empty: g.protocol.empty(), Members: g.protocol.size(),
+		BaseBytes: groupBytes(g.id), MemberBytes: g.usage.members + g.usage.derived,
+		HasOffsets: len(g.offsets.committed) > 0, OffsetBytes: g.offsets.bytes,
+	}
+}
+
+// charge brings the group's account up to date.
+func (g *group) charge() {
 	u := &g.usage
 	if u.stale {
 		u.stale = false
-		if g.consumer != nil {
-			u.members, u.derived = g.consumer.bytes(g.id)
-		} else {
-			u.members, u.derived = g.classic.bytes(g.id), 0
-		}
-		if g.size() > 0 {
+		u.members, u.derived = g.protocol.bytes(g.id)
+		if g.protocol.size() > 0 {
 			u.derived += rosterOverhead
 		}
 	}
-	var now tenantMemory
-	exists := s.groups[g.id] == g
-	if exists {
-		now.bytes = groupBytes(g.id) + u.size() + u.offsets
-	}
-	s.groupBytes += now.bytes - u.accounted.bytes
-	s.charge()
-	if exists {
-		s.regrant(g, u.accounted.bytes == 0)
-		now.excess, now.vacated = max(u.size()-u.granted, 0), max(u.granted-u.size(), 0)
-	}
-	s.cfg.Tenants.replace(g.owner, u.accounted, now)
-	u.accounted, u.peak = now, max(u.peak, now.bytes)
+	g.account.Update(g.footprint())
+	u.peak = max(u.peak, g.account.Bytes())
 }
 
 // shrink rebuilds a group's maps once its estimate has halved, because a map keeps the memory of deleted entries.
 func (g *group) shrink() {
-	u := &g.usage
-	if u.accounted.bytes == 0 || u.accounted.bytes >= u.peak/2 {
+	charged := g.account.Bytes()
+	if charged == 0 || charged >= g.usage.peak/2 {
 		return
 	}
-	u.peak = u.accounted.bytes
-	g.offsets, g.pending = rebuilt(g.offsets), rebuilt(g.pending)
-	for topic, offsets := range g.offsets {
-		g.offsets[topic] = rebuilt(offsets)
-	}
-	if c := g.consumer; c != nil {
-		c.shrink()
-		c.owners, c.support, c.regexes, c.subscriptions.lists = rebuilt(c.owners), rebuilt(c.support), rebuilt(c.regexes), rebuilt(c.subscriptions.lists)
-	} else {
-		g.classic.shrink()
-		g.classic.support = rebuilt(g.classic.support)
-	}
+	g.usage.peak = charged
+	g.offsets.shrink()
+	g.protocol.shrink()
 }
 
 // rebuilt differs from maps.Clone, which keeps the capacity.
 func rebuilt[K comparable, V any](m map[K]V) map[K]V { return maps.Collect(maps.All(m)) }
-
-func (s *Shard) charge() {
-	total := s.groupBytes + s.journal.Backlog() + int64(len(s.producers.byID))*producerOverhead
-	if total > s.charged {
-		s.cfg.Memory.Overdraw(total - s.charged)
-	} else if total < s.charged {
-		s.cfg.Memory.Release(s.charged - total)
-	}
-	s.charged = total
-}
-
-// available reports whether memory is free. Memory can tell only by lending it, and a share's reserve can be all that is free, so
-// the shards take turns.
-func (s *Shard) available(bytes int64) bool {
-	s.cfg.Tenants.lock()
-	defer s.cfg.Tenants.unlock()
-	if !s.cfg.Memory.TryAcquire(bytes) {
-		return false
-	}
-	s.cfg.Memory.Release(bytes) // account charges what the change really took
-	return true
-}
-
-// roomForMember reports whether a group with the given number of members may have another.
-func (s *Shard) roomForMember(id string, members int) bool {
-	if members >= MaxMembers {
-		s.observe(LimitReached, id, "the group has the maximum of %d members; split the group", MaxMembers)
-	}
-	return members < MaxMembers
-}
-
-// busy reports whether requests that add records must be rejected, because the partition does not keep up.
-func (s *Shard) busy() bool {
-	return s.journal.Stalled(s.now.Monotonic) || s.journal.Backlogged() && !s.available(1)
-}
 
 func groupBytes(id string) int64 { return groupOverhead + listingFactor*int64(len(id)) }
 

@@ -11,33 +11,41 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// asConsumerGroup returns the consumer group that a joining member would be in. g may be nil. For a classic group it
-// returns a converted copy, which takes effect only with upgrade.
-func (s *Shard) asConsumerGroup(g *group) (*consumerGroup, *rejection) {
+func (c *consumerGroup) asConsumerGroup(*group) (*consumerGroup, *rejection) { return c, nil }
+
+// asConsumerGroup returns a converted copy, which takes effect only with upgrade.
+func (c *classicGroup) asConsumerGroup(g *group) (*consumerGroup, *rejection) {
 	switch {
-	case g != nil && g.consumer != nil:
-		return g.consumer, nil
-	case g == nil || g.empty():
+	case c.empty():
 		return newConsumerGroup(), nil
-	case g.classic.protocolType != consumerProtocolType:
-		return nil, rejectf(kerr.GroupIDNotFound, "Group %s has protocol type %.100q and cannot become a consumer group; use another group id.", g.id, g.classic.protocolType)
+	case c.protocolType != consumerProtocolType:
+		return nil, rejectf(kerr.GroupIDNotFound,
+			"Group %s has protocol type %.100q and cannot become a consumer group; use another group id.", g.id,
+			c.protocolType)
 	}
-	c, err := s.convert(g.classic)
+	converted, err := convert(g.env.topics, c)
 	if errors.Is(err, errUnknownPartition) {
-		return nil, rejectf(kerr.CoordinatorLoadInProgress, "Classic group %s cannot be migrated yet: %s. If its topic was deleted, restart a member to rebalance the group.", g.id, err)
+		return nil, rejectf(kerr.CoordinatorLoadInProgress,
+			"Classic group %s cannot be migrated yet: %s. "+
+				"If its topic was deleted, restart a member to rebalance the group.",
+			g.id, err)
 	}
 	if errors.Is(err, errTooManyEntries) || errors.Is(err, errTooLargeDecoded) {
-		s.observe(LimitReached, g.id, "the classic group cannot be migrated online: %v; stop its members first", err)
-		return nil, rejectf(kerr.GroupMaxSizeReached, "Classic group %s cannot be migrated online: %s. Stop its members first.", g.id, err)
+		g.observe(LimitReached, "the classic group cannot be migrated online: %v; stop its members first", err)
+		return nil, rejectf(kerr.GroupMaxSizeReached,
+			"Classic group %s cannot be migrated online: %s. Stop its members first.", g.id, err)
 	}
 	if err != nil {
-		return nil, rejectf(kerr.GroupIDNotFound, "Classic group %s cannot be migrated online: %s. Switch its members to a built-in assignor, or stop them first.", g.id, err)
+		return nil, rejectf(kerr.GroupIDNotFound,
+			"Classic group %s cannot be migrated online: %s. "+
+				"Switch its members to a built-in assignor, or stop them first.",
+			g.id, err)
 	}
-	return c, nil
+	return converted, nil
 }
 
-// errUnknownPartition postpones a migration. A classic leader can know of a new partition before the coordinator does, and
-// converting the group without it would give that partition a second owner.
+// errUnknownPartition postpones a migration. A classic leader can know of a new partition before the coordinator does,
+// and converting the group without it would give that partition a second owner.
 var errUnknownPartition = errors.New("a member consumes a partition that the coordinator does not know")
 
 // errTooLargeDecoded ends a migration whose decoded subscriptions would exceed the limits of a group.
@@ -50,11 +58,11 @@ func unreadable(what string, err error) error {
 	return fmt.Errorf("a member's %s is malformed", what)
 }
 
-func (s *Shard) knowsPartitions(name string, indexes []int32) bool {
-	return len(s.appendExisting(nil, name, indexes)) == len(indexes)
+func knowsPartitions(topics Topics, name string, indexes []int32) bool {
+	return len(appendExisting(topics, nil, name, indexes)) == len(indexes)
 }
 
-func (s *Shard) convert(classic *classicGroup) (*consumerGroup, error) {
+func convert(topics Topics, classic *classicGroup) (*consumerGroup, error) {
 	c := newConsumerGroup()
 	c.epoch, c.assignmentEpoch = classic.generation, classic.generation
 	members := classic.sorted()
@@ -65,16 +73,16 @@ func (s *Shard) convert(classic *classicGroup) (*consumerGroup, error) {
 			return nil, unreadable("subscription", err)
 		}
 		for _, t := range subscription.OwnedPartitions {
-			if !s.knowsPartitions(t.Topic, t.Partitions) {
+			if !knowsPartitions(topics, t.Topic, t.Partitions) {
 				return nil, errUnknownPartition
 			}
 		}
-		assigned, err := s.parseAssignment(old.assignment)
+		assigned, err := parseAssignment(topics, old.assignment)
 		if err != nil {
 			return nil, err
 		}
 		m := newConsumerMember(old.id)
-		m.metadata, owned[i] = memberValue(old.classicMetadata, subscription), s.ownedPartitions(subscription)
+		m.metadata, owned[i] = memberValue(old.classicMetadata, subscription), ownedPartitions(topics, subscription)
 		m.current = record.CurrentAssignmentValue{Epoch: c.epoch, PreviousEpoch: c.epoch}
 		c.add(m)
 		c.claim(m, assigned)
@@ -98,7 +106,7 @@ func (c *consumerGroup) claim(m *consumerMember, set partitions) {
 	c.own(m)
 }
 
-func (s *Shard) parseAssignment(encoded []byte) (partitions, error) {
+func parseAssignment(topics Topics, encoded []byte) (partitions, error) {
 	if len(encoded) == 0 {
 		return nil, nil
 	}
@@ -111,54 +119,63 @@ func (s *Shard) parseAssignment(encoded []byte) (partitions, error) {
 	}
 	var list []ident.TopicPartition
 	for _, t := range assignment.Topics {
-		if !s.knowsPartitions(t.Topic, t.Partitions) {
+		if !knowsPartitions(topics, t.Topic, t.Partitions) {
 			return nil, errUnknownPartition
 		}
-		list = s.appendExisting(list, t.Topic, t.Partitions)
+		list = appendExisting(topics, list, t.Topic, t.Partitions)
 	}
 	return newPartitions(list), nil
 }
 
 // upgrade replaces a classic group with the result of asConsumerGroup. The offsets stay.
-func (s *Shard) upgrade(g *group, c *consumerGroup) {
-	s.failWaiting(g.classic, kerr.RebalanceInProgress)
-	s.eraseMembership(g)
-	g.classic, g.consumer = nil, c
+func (c *consumerGroup) upgrade(g *group) {
+	g.switchTo(c)
 	if len(c.members) == 0 {
 		return
 	}
-	s.observe(Migrated, g.id, "the classic group with %d members became a consumer group", len(c.members))
+	g.observe(Migrated, "the classic group with %d members became a consumer group", len(c.members))
 	// The classic assignment can be incomplete. topicsHash stays unset, so that a new epoch follows even if the joining
 	// member only replaces a static one.
-	s.storeGroupEpoch(g)
+	c.storeGroupEpoch(g)
 	for _, m := range c.sorted() {
-		s.storeMember(g, m)
-		s.storeTarget(g, m)
-		s.storeCurrent(g, m)
-		s.extendSession(g, m)
+		m.storeMetadata(g)
+		m.storeTarget(g)
+		m.storeCurrent(g)
+		m.extendSession(g)
 	}
-	s.storeAssignmentEpoch(g)
+	c.storeAssignmentEpoch(g)
 }
 
 // downgrade replaces a consumer group that has only classic members with a classic group, and starts a rebalance.
-func (s *Shard) downgrade(g *group) {
+func (c *consumerGroup) downgrade(g *group) {
 	classic := newClassicGroup()
-	classic.protocolType, classic.generation = consumerProtocolType, g.consumer.epoch
-	for _, old := range g.consumer.sorted() {
+	classic.protocolType, classic.generation = consumerProtocolType, c.epoch
+	for _, old := range c.sorted() {
 		v := &old.metadata
-		m := &classicMember{id: old.id, assignment: s.encodeAssignment(old), classicMetadata: classicMetadata{
+		assignment := encodeAssignment(g.env.topics, old)
+		m := &classicMember{id: old.id, assignment: assignment, classicMetadata: classicMetadata{
 			instanceID: v.InstanceID, clientID: v.ClientID, clientHost: v.ClientHost, protocols: v.Classic.Protocols,
 			sessionTimeoutMillis: v.Classic.SessionTimeoutMillis, rebalanceTimeoutMillis: v.RebalanceTimeoutMillis,
 		}}
 		classic.add(m)
-		s.keepAlive(g, m)
+		m.keepAlive(g)
 	}
 	// The assignment is incomplete. Storing no leader makes the next coordinator rebalance too.
-	classic.protocol, classic.leader = classic.selectProtocol(), ""
-	s.setState(classic, stateStable)
-	s.eraseMembership(g)
-	g.classic, g.consumer = classic, nil
-	s.storeClassic(g)
-	s.observe(Migrated, g.id, "the consumer group with %d classic members became a classic group", len(classic.members))
-	s.rebalance(g)
+	classic.protocol = classic.selectProtocol()
+	classic.leader = ""
+	classic.setState(g, stateStable)
+	g.switchTo(classic)
+	classic.store(g)
+	g.observe(Migrated, "the consumer group with %d classic members became a classic group", len(classic.members))
+	classic.rebalance(g)
+}
+
+// joinAsClassicGroup replaces an empty consumer group with a classic group, if that admits the request.
+func (c *consumerGroup) joinAsClassicGroup(g *group, r *joinRequest) *kerr.Error {
+	if r.memberID != "" {
+		return kerr.UnknownMemberID
+	}
+	classic := newClassicGroup()
+	classic.stateMillis = c.epochMillis // the retention of the offsets counts from it
+	return classic.join(g, r)
 }

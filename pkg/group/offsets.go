@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -22,46 +24,73 @@ func (o committedOffset) bytes() int64 { return offsetOverhead + int64(len(o.met
 
 func topicBytes(topic string) int64 { return topicOverhead + int64(len(topic)) }
 
-// setOffset applies an offset that is not in a transaction.
-func (g *group) setOffset(topic string, partition int32, o committedOffset) {
-	supersede(g.pending[partitionName{topic, partition}])
-	g.putOffset(topic, partition, o)
+// offsetTable owns a group's committed and pending offsets and their size. The shard's lock guards it. It writes no
+// records and checks no limits, so its caller must. Producers point at it, so it must not be copied once it is in use.
+type offsetTable struct {
+	groupID string
+	// committed is by topic name and partition. A map can be more than half empty, so pointers take less memory than
+	// values.
+	committed map[string]map[int32]*committedOffset
+	// pending has the offsets of open transactions, in the order of their records.
+	pending map[partitionName][]pendingOffset
+	bytes   int64
 }
 
-func (g *group) putOffset(topic string, partition int32, o committedOffset) {
-	offsets := g.offsets[topic]
+func newOffsetTable(groupID string) offsetTable {
+	return offsetTable{groupID: groupID, committed: map[string]map[int32]*committedOffset{}}
+}
+
+func (t *offsetTable) empty() bool { return len(t.committed) == 0 && len(t.pending) == 0 }
+
+func (t *offsetTable) shrink() {
+	t.committed = rebuilt(t.committed)
+	t.pending = rebuilt(t.pending)
+	for topic, offsets := range t.committed {
+		t.committed[topic] = rebuilt(offsets)
+	}
+}
+
+// setOffset applies an offset that is not in a transaction.
+func (t *offsetTable) setOffset(topic string, partition int32, o committedOffset) {
+	supersede(t.pending[partitionName{topic, partition}])
+	t.putOffset(topic, partition, o)
+}
+
+func (t *offsetTable) putOffset(topic string, partition int32, o committedOffset) {
+	offsets := t.committed[topic]
 	if offsets == nil {
 		offsets = map[int32]*committedOffset{}
-		g.offsets[topic] = offsets
-		g.usage.offsets += topicBytes(topic)
+		t.committed[topic] = offsets
+		t.bytes += topicBytes(topic)
 	}
 	if previous := offsets[partition]; previous != nil {
-		g.usage.offsets -= previous.bytes()
+		t.bytes -= previous.bytes()
 		*previous = o
 	} else {
 		offsets[partition] = new(o)
 	}
-	g.usage.offsets += o.bytes()
+	t.bytes += o.bytes()
 }
 
 // unsetOffset reports whether there was an offset, committed or pending.
-func (g *group) unsetOffset(topic string, partition int32) bool {
-	dropped := g.dropPending(partitionName{topic, partition})
-	previous, ok := g.offsets[topic][partition]
+func (t *offsetTable) unsetOffset(topic string, partition int32) bool {
+	dropped := t.dropPending(partitionName{topic, partition})
+	previous, ok := t.committed[topic][partition]
 	if !ok {
 		return dropped
 	}
-	g.usage.offsets -= previous.bytes()
-	if delete(g.offsets[topic], partition); len(g.offsets[topic]) == 0 {
-		delete(g.offsets, topic)
-		g.usage.offsets -= topicBytes(topic)
+	t.bytes -= previous.bytes()
+	delete(t.committed[topic], partition)
+	if len(t.committed[topic]) == 0 {
+		delete(t.committed, topic)
+		t.bytes -= topicBytes(topic)
 	}
 	return true
 }
 
 // positions returns the offsets that match, sorted by topic and partition.
-func (g *group) positions(match func(topic string, o committedOffset) bool) (list []Position) {
-	for topic, offsets := range g.offsets {
+func (t *offsetTable) positions(match func(topic string, o committedOffset) bool) (list []Position) {
+	for topic, offsets := range t.committed {
 		for partition, o := range offsets {
 			if match(topic, *o) {
 				list = append(list, Position{topic, partition, o.offset})
@@ -76,34 +105,11 @@ func (g *group) positions(match func(topic string, o committedOffset) bool) (lis
 
 func everyOffset(string, committedOffset) bool { return true }
 
-// deleteOffsets deletes the offsets that match and returns their number. Each deletion is a change of its own, because a
-// group can have more offsets than fit into a batch.
-func (s *Shard) deleteOffsets(g *group, match func(topic string, o committedOffset) bool) int {
-	list := g.positions(match)
-	for _, p := range list {
-		s.eraseOffset(g, p.Topic, p.Partition)
-		s.journal.Seal(s.now.Monotonic)
-	}
-	return len(list)
-}
-
-// deleteOrphanedOffsets deletes the offsets of deleted topics, so that a new topic with the same name is read from its start.
-func (s *Shard) deleteOrphanedOffsets(g *group) {
-	orphaned := func(name string, o committedOffset) bool {
-		topic, exists := s.topics.ByName(name)
-		return !exists || !o.topicID.IsZero() && o.topicID != topic.ID
-	}
-	deleted := s.deleteOffsets(g, orphaned)
-	if s.deletePending(g, orphaned); deleted > 0 {
-		s.observe(OffsetsExpired, g.id, "deleted %d offsets of topics that no longer exist", deleted)
-	}
-}
-
-// adoptTopicIDs ties offsets from records without a topic id to the current topics. The shard then notices a recreated topic
-// even if it never sees the metadata in between.
-func (s *Shard) adoptTopicIDs(g *group) {
-	for name, offsets := range g.offsets {
-		topic, _ := s.topics.ByName(name)
+// adoptTopicIDs ties offsets from records without a topic id to the current topics. The shard then notices a recreated
+// topic even if it never sees the metadata in between.
+func (t *offsetTable) adoptTopicIDs(topics Topics) {
+	for name, offsets := range t.committed {
+		topic, _ := topics.ByName(name)
 		for _, o := range offsets {
 			if o.topicID.IsZero() {
 				o.topicID = topic.ID
@@ -112,44 +118,31 @@ func (s *Shard) adoptTopicIDs(g *group) {
 	}
 }
 
-// subscribed returns the topics that the members consume, and false if they are unknown.
-func (g *group) subscribed(topics Topics) (map[string]bool, bool) {
-	if g.consumer != nil {
-		unresolved := g.consumer.selectRegexes(func(r *regex) bool { return !r.stored || r.withheld > 0 })
-		return g.consumer.subscribed(), len(unresolved) == 0
+// growthBy returns the memory that commits add, and whether any is for a new partition.
+func (t *offsetTable) growthBy(commits []commit) (growth int64, adds bool) {
+	for i, c := range commits {
+		growth += c.value.bytes()
+		if previous, ok := t.committed[c.topic][c.partition]; ok {
+			growth -= previous.bytes()
+			continue
+		}
+		adds = true
+		if t.committed[c.topic] == nil && (i == 0 || commits[i-1].topic != c.topic) {
+			growth += topicBytes(c.topic)
+		}
 	}
-	return g.classic.subscribed(topics)
+	return growth, adds
 }
 
-// expireOffsets deletes the offsets that have been unused for the retention time (KIP-211), and then the group if nothing
-// is left of it. An offset is in use while a member subscribes to its topic, or an open transaction has offsets for that.
-func (s *Shard) expireOffsets(g *group) {
-	subscribed, known := g.subscribed(s.topics)
-	if !known || g.classic != nil && (g.classic.state == statePreparing || g.classic.state == stateCompleting) {
-		return
-	}
-	// Counting from the latest change of the members protects an idle topic's offsets when its last consumer restarts.
-	changed := int64(-1)
-	if g.consumer != nil && g.empty() {
-		changed = g.consumer.epochMillis
-	} else if g.empty() {
-		changed = g.classic.stateMillis
-	}
-	pending := map[string]bool{}
-	for name := range g.pending {
-		pending[name.topic] = true
-	}
-	deleted := s.deleteOffsets(g, func(topic string, o committedOffset) bool {
-		expires := o.expireMillis
-		if expires < 0 {
-			expires = max(o.commitMillis, changed) + s.cfg.Timing.OffsetRetention.Milliseconds()
+// rejectNewPartitions returns the commits that replace an offset, so that a member whose new partitions do not fit
+// keeps its progress in the others.
+func (t *offsetTable) rejectNewPartitions(commits []commit) (kept []commit) {
+	for _, c := range commits {
+		if t.committed[c.topic][c.partition] != nil {
+			kept = append(kept, c)
+		} else {
+			*c.code = kerr.InvalidCommitOffsetSize.Code
 		}
-		return !subscribed[topic] && !pending[topic] && s.now.WallMillis >= expires
-	})
-	if deleted > 0 {
-		s.observe(OffsetsExpired, g.id, "deleted %d offsets that were unused for their retention time", deleted)
 	}
-	if g.empty() && len(g.offsets) == 0 && len(g.pending) == 0 && (g.classic == nil || len(g.classic.pending) == 0) {
-		s.remove(g)
-	}
+	return kept
 }

@@ -1,11 +1,6 @@
 package group
 
-import (
-	"cmp"
-	"slices"
-
-	"github.com/twmb/franz-go/pkg/kerr"
-)
+import "slices"
 
 // Of the offsets for a partition that are outside of a transaction or in a committed one, the latest in the log counts,
 // whatever the order of the markers. That is also the record that compaction keeps.
@@ -17,7 +12,7 @@ type partitionName struct {
 
 // pendingKey locates a pending offset from its producer.
 type pendingKey struct {
-	group *group
+	table *offsetTable
 	name  partitionName
 }
 
@@ -32,15 +27,15 @@ type pendingOffset struct {
 func pendingBytes(o committedOffset) int64 { return pendingOverhead + o.bytes() }
 
 // addPending replaces any offset that the producer's transaction has for the partition.
-func (g *group) addPending(p *txnProducer, name partitionName, o committedOffset) {
-	g.resolvePending(p, name, false)
-	if g.pending == nil {
-		g.pending = map[partitionName][]pendingOffset{}
+func (t *offsetTable) addPending(p *txnProducer, name partitionName, o committedOffset) {
+	t.resolvePending(p, name, false)
+	if t.pending == nil {
+		t.pending = map[partitionName][]pendingOffset{}
 	}
 	p.open()
-	g.pending[name] = append(g.pending[name], pendingOffset{producer: p, value: o})
-	p.pending[pendingKey{g, name}] = struct{}{}
-	g.usage.offsets += pendingBytes(o)
+	t.pending[name] = append(t.pending[name], pendingOffset{producer: p, value: o})
+	p.pending[pendingKey{t, name}] = struct{}{}
+	t.bytes += pendingBytes(o)
 	p.all.pendingBytes += pendingBytes(o)
 }
 
@@ -51,21 +46,22 @@ func (p *txnProducer) open() {
 }
 
 // resolvePending removes a producer's pending offset, if it has one, and makes it take effect if commit is set.
-func (g *group) resolvePending(p *txnProducer, name partitionName, commit bool) {
-	list := g.pending[name]
+func (t *offsetTable) resolvePending(p *txnProducer, name partitionName, commit bool) {
+	list := t.pending[name]
 	i := slices.IndexFunc(list, func(o pendingOffset) bool { return o.producer == p })
 	if i < 0 {
 		return
 	}
 	if commit && !list[i].superseded {
 		supersede(list[:i])
-		g.putOffset(name.topic, name.partition, list[i].value)
+		t.putOffset(name.topic, name.partition, list[i].value)
 	}
-	g.usage.offsets -= pendingBytes(list[i].value)
+	t.bytes -= pendingBytes(list[i].value)
 	p.all.pendingBytes -= pendingBytes(list[i].value)
-	delete(p.pending, pendingKey{g, name})
-	if g.pending[name] = slices.Delete(list, i, i+1); len(list) == 1 {
-		delete(g.pending, name)
+	delete(p.pending, pendingKey{t, name})
+	t.pending[name] = slices.Delete(list, i, i+1)
+	if len(list) == 1 {
+		delete(t.pending, name)
 	}
 }
 
@@ -76,47 +72,9 @@ func supersede(earlier []pendingOffset) {
 }
 
 // dropPending removes all pending offsets of a partition, and reports whether there were any.
-func (g *group) dropPending(name partitionName) (dropped bool) {
-	for ; len(g.pending[name]) > 0; dropped = true {
-		g.resolvePending(g.pending[name][0].producer, name, false)
+func (t *offsetTable) dropPending(name partitionName) (dropped bool) {
+	for ; len(t.pending[name]) > 0; dropped = true {
+		t.resolvePending(t.pending[name][0].producer, name, false)
 	}
 	return dropped
-}
-
-// deletePending deletes the partitions with a pending offset that matches.
-func (s *Shard) deletePending(g *group, match func(topic string, o committedOffset) bool) {
-	var names []partitionName
-	for name, list := range g.pending {
-		if slices.ContainsFunc(list, func(o pendingOffset) bool { return match(name.topic, o.value) }) {
-			names = append(names, name)
-		}
-	}
-	slices.SortFunc(names, func(a, b partitionName) int {
-		return cmp.Or(cmp.Compare(a.topic, b.topic), cmp.Compare(a.partition, b.partition))
-	})
-	for _, name := range names {
-		s.eraseOffset(g, name.topic, name.partition)
-		s.journal.Seal(s.now.Monotonic)
-	}
-}
-
-// pendingAllowance is how many bytes of pending offsets a shard admits even without free memory, if they only replace offsets.
-// After a failover has overdrawn the memory, transactional consumers can thus continue like all others.
-const pendingAllowance = 256 << 10
-
-// admitPending is admitCommits for offsets that take memory besides the committed ones until their transaction ends.
-func (s *Shard) admitPending(id string, commits []commit) *kerr.Error {
-	g := s.groups[id]
-	growth, adds := g.growthBy(commits)
-	replaces := !adds && growth <= 0
-	for _, c := range commits {
-		growth += pendingBytes(c.value)
-	}
-	switch allowed := replaces && s.producers.pendingBytes+growth <= pendingAllowance; {
-	case !s.withinCommitLimit(id, commits):
-		return kerr.InvalidCommitOffsetSize
-	case s.busy(), !allowed && !s.fits(id, offsetsShare(g, growth, adds), growth):
-		return kerr.CoordinatorNotAvailable // Retriable, because other transactions free their memory when they end.
-	}
-	return nil
 }

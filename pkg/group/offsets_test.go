@@ -240,7 +240,7 @@ func TestGroupSizeIsLimited(t *testing.T) {
 	h := newHarness(t)
 	h.stableClassic()
 	for i := 2; i < MaxMembers; i++ {
-		h.shard.groups[testGroup].classic.pending[fmt.Sprint(i)] = ident.Never
+		h.shard.groups.byID[testGroup].protocol.(*classicGroup).pending[fmt.Sprint(i)] = ident.Never
 	}
 	h.classic().join().expect(kerr.GroupMaxSizeReached)
 }

@@ -4,43 +4,39 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/kafka/journal"
+	"github.com/highwater-io/highwater/pkg/group/internal/budget"
 )
 
-// A group counts towards its owner, the principal that created it. Each offset's record repeats the owner, so that abandoned
-// groups still count after a failover, whichever of their records compaction keeps.
+// A group counts towards its owner, the principal that created it. Each offset's record repeats the owner, so that
+// abandoned groups still count after a failover, whichever of their records compaction keeps.
 
 const (
-	// noOwner is the owner of a loaded group whose records name none, until a client uses it.
-	noOwner = ""
-	// anonymousOwner yields a group to an authenticated client. Otherwise all groups that predate authentication would keep
-	// using one share.
+	// anonymousOwner yields a group to an authenticated client. Otherwise all groups that predate authentication would
+	// keep using one share.
 	anonymousOwner = "User:ANONYMOUS"
 	// ownerFieldBytes bounds the encoded field.
 	ownerFieldBytes = 3 + journal.MaxOwnerBytes
 )
 
-// begin starts a client's request to a group that need not exist. A group without a known owner gets that client's principal.
-func (s *Shard) begin(now Time, client Client, id string) {
-	s.now, s.caller = now, journal.OwnerName(client.Principal)
-	if g := s.groups[id]; g != nil && (g.owner == noOwner || g.owner == anonymousOwner) && s.caller != noOwner && s.caller != g.owner {
-		s.cfg.Tenants.replace(g.owner, g.usage.accounted, tenantMemory{})
-		g.owner = s.caller
-		s.cfg.Tenants.replace(g.owner, tenantMemory{}, g.usage.accounted)
-	}
-}
-
 func (g *group) ownerTags() (tags kmsg.Tags) {
-	if g.owner != noOwner {
-		tags.Set(journal.OwnerTag, []byte(g.owner))
+	if owner := g.account.Owner(); owner != budget.NoOwner {
+		tags.Set(journal.OwnerTag, []byte(owner))
 	}
 	return tags
 }
 
-// loadOwner must precede the group's first accounting.
 func (g *group) loadOwner(tags kmsg.Tags) {
 	tags.Each(func(tag uint32, owner []byte) {
-		if tag == journal.OwnerTag && len(owner) <= journal.MaxOwnerBytes && g.owner != string(owner) {
-			g.owner = string(owner)
+		if tag == journal.OwnerTag && len(owner) <= journal.MaxOwnerBytes && g.account.Owner() != string(owner) {
+			g.account.Transfer(string(owner))
 		}
 	})
+}
+
+// offerTo makes a principal the owner of a group that has no known owner.
+func (g *group) offerTo(principal string) {
+	owner := g.account.Owner()
+	if (owner == budget.NoOwner || owner == anonymousOwner) && principal != budget.NoOwner && principal != owner {
+		g.account.Transfer(principal)
+	}
 }

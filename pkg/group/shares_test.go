@@ -123,7 +123,7 @@ func TestShardsDoNotSeeEachOthersReserves(t *testing.T) {
 		shards.Go(func() {
 			s := NewShard(cfg)
 			for range 100 {
-				if !s.hasRoom("User:a", bulkShare, 60) {
+				if !s.env.budget.Available(80) {
 					t.Error("a change was rejected although all memory is free")
 					return
 				}
@@ -155,7 +155,7 @@ func TestAnAuthenticatedClientTakesOverAnAnonymousGroup(t *testing.T) {
 		h.commit("", -1, 1).ok()
 		h.failover()
 	}
-	expectEqual(t, "memory of the first authenticated principal", h.tenants.memoryOf("User:a").bytes, h.memory.Used())
+	expectEqual(t, "memory of the first authenticated principal", h.tenants.memory.Of("User:a").Bytes, h.memory.Used())
 }
 
 func TestGroupsWithoutAStoredOwnerLeaveRoomForRunningGroups(t *testing.T) {
@@ -176,7 +176,7 @@ func TestGroupsWithoutAStoredOwnerLeaveRoomForRunningGroups(t *testing.T) {
 		h.failover()
 	}
 	h.consumer("b").heartbeat("epoch 2:")
-	expectEqual(t, "bytes of the principal that uses a loaded group", h.tenants.memoryOf("User:a").bytes, h.shard.groups[testGroup].usage.accounted.bytes)
+	expectEqual(t, "bytes of the principal that uses a loaded group", h.tenants.memory.Of("User:a").Bytes, h.shard.groups.byID[testGroup].account.Bytes())
 }
 
 func TestRebalancesExceedAShareOnlySlightly(t *testing.T) {

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/membudget/ledger"
+	"github.com/highwater-io/highwater/pkg/group/internal/budget"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -21,16 +23,9 @@ type Tenants struct {
 		Unlock()
 	}
 
-	memory map[string]tenantMemory
+	memory ledger.Ledger[string, budget.Usage]
 	// earned is the time at which a principal will have earned the steps that it has spent.
 	earned map[string]ident.Instant
-}
-
-type tenantMemory struct {
-	// excess is the part of bytes that comes from the principal's allowance.
-	bytes, excess int64
-	// vacated is memory that groups were granted and may take again, so the principal's other groups must leave it free.
-	vacated int64
 }
 
 func (t *Tenants) lock() {
@@ -45,27 +40,8 @@ func (t *Tenants) unlock() {
 	}
 }
 
-func (t *Tenants) memoryOf(principal string) tenantMemory {
-	t.lock()
-	defer t.unlock()
-	return t.memory[principal]
-}
-
-// replace updates the part of a principal's memory that one group takes.
-func (t *Tenants) replace(principal string, before, after tenantMemory) {
-	if before == after {
-		return
-	}
-	t.lock()
-	defer t.unlock()
-	if t.memory == nil {
-		t.memory = map[string]tenantMemory{}
-	}
-	m := t.memory[principal]
-	m = tenantMemory{m.bytes + after.bytes - before.bytes, m.excess + after.excess - before.excess, m.vacated + after.vacated - before.vacated}
-	if t.memory[principal] = m; m == (tenantMemory{}) {
-		delete(t.memory, principal)
-	}
+func (t *Tenants) pool(memory Memory) budget.Pool {
+	return budget.Pool{Memory: memory, Principals: &t.memory, Lock: t.lock, Unlock: t.unlock}
 }
 
 // steps returns how many steps a principal may spend. It is negative after an overrun.

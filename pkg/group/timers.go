@@ -7,64 +7,33 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// NextDeadline returns when Tick must be called next. Any call to the shard can change it.
-func (s *Shard) NextDeadline() ident.Instant {
-	next := min(s.journal.NextDeadline(), s.retentionCheck)
-	if len(s.timers) > 0 {
-		next = min(next, s.timers[0].wake)
-	}
-	return next
-}
-
-// Tick acts on the deadlines that have passed.
-func (s *Shard) Tick(now Time) {
-	s.now = now
-	s.journal.Tick(now.Monotonic)
-	var due []*group
-	for len(s.timers) > 0 && s.timers[0].wake <= now.Monotonic {
-		due = append(due, s.timers[0])
-		s.cancelTimer(s.timers[0])
-	}
-	for _, g := range due {
-		if g.consumer != nil {
-			s.tickConsumer(g)
-		} else {
-			s.tickClassic(g)
-		}
-		s.settle(g)
-	}
-	if s.retentionCheck <= now.Monotonic {
-		s.retentionCheck = now.Monotonic.Add(s.cfg.Timing.RetentionCheckInterval)
-		s.eachGroup(s.expireOffsets)
-	}
-}
-
 // wakeAt makes sure that the group is checked no later than deadline, and returns deadline. Extending or clearing a
-// deadline needs no call: the group wakes early and calls wakeAt for the deadlines that remain. A heartbeat therefore does
-// not touch the heap.
-func (s *Shard) wakeAt(g *group, deadline ident.Instant) ident.Instant {
+// deadline needs no call: the group wakes early and calls wakeAt for the deadlines that remain. A heartbeat therefore
+// does not touch the heap.
+func (g *group) wakeAt(deadline ident.Instant) ident.Instant {
 	if deadline < g.wake {
-		if g.wake = deadline; g.timer < 0 {
-			heap.Push(&s.timers, g)
+		g.wake = deadline
+		if g.timer < 0 {
+			heap.Push(&g.env.timers, g)
 		} else {
-			heap.Fix(&s.timers, g.timer)
+			heap.Fix(&g.env.timers, g.timer)
 		}
 	}
 	return deadline
 }
 
 // passed reports whether a deadline has passed, and otherwise keeps the group's timer running for it.
-func (s *Shard) passed(g *group, deadline ident.Instant) bool {
-	if deadline <= s.now.Monotonic {
+func (g *group) passed(deadline ident.Instant) bool {
+	if deadline <= g.env.now.Monotonic {
 		return true
 	}
-	s.wakeAt(g, deadline)
+	g.wakeAt(deadline)
 	return false
 }
 
-func (s *Shard) cancelTimer(g *group) {
+func (g *group) cancelTimer() {
 	if g.timer >= 0 {
-		heap.Remove(&s.timers, g.timer)
+		heap.Remove(&g.env.timers, g.timer)
 	}
 	g.wake = ident.Never
 }
@@ -95,4 +64,14 @@ func (h *timerHeap) Pop() any {
 	(*h)[last], g.timer = nil, -1
 	*h = (*h)[:last]
 	return g
+}
+
+// takeDue removes and returns the groups whose timers have expired.
+func (h *timerHeap) takeDue(now ident.Instant) (due []*group) {
+	for len(*h) > 0 && (*h)[0].wake <= now {
+		g := heap.Pop(h).(*group)
+		g.wake = ident.Never
+		due = append(due, g)
+	}
+	return due
 }

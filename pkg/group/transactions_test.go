@@ -127,7 +127,7 @@ func TestStableFetchWaitsForAWriteOfItsOwn(t *testing.T) {
 	h.drain()
 	expectEqual(t, "offset", fetch.ok().Topics[0].Partitions[0].Offset, 5)
 	h.replay()
-	expectEqual(t, "groups", len(h.shard.groups), 1)
+	expectEqual(t, "groups", len(h.shard.groups.byID), 1)
 }
 
 // KAFKA-17267

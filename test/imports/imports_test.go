@@ -87,9 +87,11 @@ var mayKnow = map[string][]string{
 	"internal/assignment/failover":       {},
 	"pkg/quorum/controller":              {"internal/kafka/terms", "internal/kafka/restoremark", "internal/kafka/mirrorlink", "internal/kafka/coordinatortopic", "internal/assignment/failover", "internal/assignment/placer", "internal/kafka/producerid", "internal/kafka/logposition", "internal/kafka/acl", "pkg/ident", "pkg/metadata", "pkg/placement", "pkg/topicconfig", "pkg/quorum/controller", "internal/kafka/brokerconfig", "internal/kafka/topicname", "internal/kafka/clientquota", "internal/kafka/scramcred"},
 	"pkg/quorum/observer":                {"pkg/ident", "pkg/batch", "pkg/metadata", "pkg/wire"},
-	"pkg/group":                          {"internal/kafka/topicregex", "internal/kafka/coordinatortopic", "internal/kafka/journal", "pkg/batch", "pkg/ident", "pkg/metadata"},
+	"pkg/group":                          {"internal/kafka/topicregex", "internal/kafka/coordinatortopic", "internal/kafka/journal", "internal/membudget/ledger", "pkg/batch", "pkg/ident", "pkg/metadata"},
+	"pkg/group/internal/budget":          {"internal/membudget/ledger"},
+	"internal/membudget/ledger":          {},
 	"internal/kafka/journal":             {"pkg/batch", "pkg/ident"},
-	"internal/txn":                       {"internal/kafka/coordinatortopic", "internal/kafka/journal", "pkg/batch", "pkg/group", "pkg/ident"},
+	"internal/txn":                       {"internal/kafka/coordinatortopic", "internal/kafka/journal", "pkg/batch", "pkg/ident"},
 	"pkg/replication":                    {"pkg/ident", "pkg/epoch"},
 	"pkg/node/exec":                      {"internal/tier/layout", "internal/tier/tierlog", "internal/kafka/mirrorlink", "internal/mirror", "internal/kafka/logposition", "internal/compression", "pkg/ident", "pkg/vfs", "pkg/batch", "pkg/epoch", "pkg/log", "pkg/metadata", "pkg/quorum/raft", "pkg/quorum/controller", "pkg/replication"},
 	"pkg/sim":                            {"internal/tier", "internal/kafka/mirrorlink", "internal/mirror", "internal/nodeapi", "internal/txn", "internal/kafka/coordinatortopic", "internal/kafka/journal", "internal/kafka/logposition", "pkg/ident", "pkg/vfs", "pkg/batch", "pkg/epoch", "pkg/log", "pkg/metadata", "pkg/quorum/raft", "pkg/quorum/controller", "pkg/replication", "pkg/node/exec", "pkg/topicconfig", "pkg/group", "pkg/sim"},
@@ -366,7 +368,7 @@ func TestCoresImportNothingThatMovesByItself(t *testing.T) {
 	for _, p := range list(t) {
 		path := strings.TrimPrefix(p.ImportPath, module)
 		switch {
-		case within(path, "pkg/quorum/raft"), within(path, "pkg/quorum/controller"), within(path, "pkg/replication"), path == "internal/mirror", path == "pkg/epoch", path == "internal/kafka/logposition", path == "pkg/metadata":
+		case within(path, "pkg/quorum/raft"), within(path, "pkg/quorum/controller"), within(path, "pkg/replication"), path == "internal/mirror", path == "internal/membudget/ledger", path == "pkg/epoch", path == "internal/kafka/logposition", path == "pkg/metadata":
 			for _, imported := range p.Imports {
 				if forbidden[imported] {
 					t.Errorf("%s imports %s", path, imported)

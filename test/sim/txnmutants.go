@@ -30,7 +30,7 @@ var transactionMutants = []overlay{
 	},
 	{
 		name: "offsets-unverified", mistake: "an offset commit is accepted after a marker has overtaken its verification", within: 1000,
-		file: "pkg/group/transactions.go", from: " || p != nil && p.lastMarker > v.markers && p.marked && p.epoch == epoch", to: "",
+		file: "pkg/group/transactions.go", from: ",\n\t\tp != nil && p.lastMarker > v.markers && p.marked && p.epoch == epoch", to: "",
 	},
 	{
 		name: "aborted-offsets-apply", mistake: "an abort marker commits the pending offsets", within: 200,
@@ -38,15 +38,15 @@ var transactionMutants = []overlay{
 	},
 	{
 		name: "unstable-offsets", mistake: "RequireStable ignores pending offsets", within: 200,
-		file: "pkg/group/offsets_fetch.go", from: "s.fetchOffsets(now, req, true, reply)", to: "s.fetchOffsets(now, req, false, reply)",
+		file: "pkg/group/shard_offsets.go", from: "s.fetchOffsets(now, req, true, reply)", to: "s.fetchOffsets(now, req, false, reply)",
 	},
 	{
 		name: "deposed-serves-offsets", mistake: "a deposed group coordinator serves stable offsets", within: 3000,
-		file: "pkg/group/offsets_fetch.go", from: "written = s.journal.Barrier(now.Monotonic, barrierKey)", to: "",
+		file: "pkg/group/shard_offsets.go", from: "written = s.env.journal.Barrier(now.Monotonic, barrierKey)", to: "",
 	},
 	{
 		name: "pending-load-applied", mistake: "a new group coordinator takes pending offsets for committed ones", within: 500,
-		file: "pkg/group/load.go", from: "s.loadOffset(key, r.Value, producer)", to: "s.loadOffset(key, r.Value, nil)",
+		file: "pkg/group/load.go", from: "l.loadOffset(key, r.Value, producer)", to: "l.loadOffset(key, r.Value, nil)",
 	},
 	{
 		name: "batch-unverified", mistake: "a batch is appended after a marker has overtaken its verification", within: 500,
