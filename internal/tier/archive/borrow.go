@@ -202,7 +202,7 @@ func (a *Archiver) copyObject(ctx context.Context, e layout.Extent) error {
 		return put(ctx, stores.Own, e.Key(), content)
 	}
 	body := &stream{size: e.Bytes + e.IndexBytes, open: func(position int64) (io.ReadCloser, error) { return stores.Source.Get(ctx, e.Key(), position, -1) }}
-	err := stores.Own.Put(ctx, e.Key(), body, body.size)
+	err := objstore.PutImmutable(ctx, stores.Own, e.Key(), body, body.size)
 	if readErr := body.close(); err != nil && readErr != nil {
 		return about(e, readErr)
 	}

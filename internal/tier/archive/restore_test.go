@@ -12,6 +12,7 @@ import (
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/tier/layout"
 	"github.com/highwater-io/highwater/internal/tier/objstore"
+	"github.com/highwater-io/highwater/internal/tier/objstore/storetest"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
@@ -207,5 +208,35 @@ func TestEmptiedPrefixHasNoCompleteBackupUntilItsObjectsAreBack(t *testing.T) {
 	restored.settle(time.Second)
 	if restored.committed() != "abc" {
 		t.Errorf("restored %q from a backup that was reported as complete", restored.committed())
+	}
+}
+
+func TestRestoreIntoAWriteOnceBucketSurvivesAFailedCommit(t *testing.T) {
+	for failing := 1; failing <= 3; failing++ {
+		l := newLeader(t, true, newLeader(t, true, nil).write("abc"))
+		l.store.Intercept = func(op storetest.Op, key string, do func() error) error {
+			if op == storetest.OpCreate && l.store.Requests(op) == failing {
+				return errors.New("timeout")
+			}
+			return l.store.WriteOnce(op, key, do)
+		}
+		l.settle(time.Second)
+		l.settle(time.Minute)
+		if s := l.Status(); s.Restoring || len(l.skipped) > 0 {
+			t.Errorf("after commit %d failed, skipped %q: %+v", failing, l.skipped, s)
+		}
+	}
+}
+
+func TestWriteOnceBucketAcceptsOnlyAnIdenticalRepetition(t *testing.T) {
+	store := storetest.NewMemory(time.Now)
+	store.Intercept = store.WriteOnce
+	for range 2 {
+		if err := put(t.Context(), store, "key", []byte("a")); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := put(t.Context(), store, "key", []byte("b")); !errors.Is(err, objstore.ErrDenied) {
+		t.Errorf("got %v for other content, want a denial", err)
 	}
 }

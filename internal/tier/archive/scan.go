@@ -180,5 +180,5 @@ func (s *scanner) largestTimestamp(h batch.Header) (largest int64, err error) {
 }
 
 func put(ctx context.Context, store objstore.Store, key string, content []byte) error {
-	return store.Put(ctx, key, bytes.NewReader(content), int64(len(content)))
+	return objstore.PutImmutable(ctx, store, key, bytes.NewReader(content), int64(len(content)))
 }

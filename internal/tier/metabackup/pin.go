@@ -18,7 +18,7 @@ func Pin(ctx context.Context, own objstore.Store, b Backup) error {
 	if err != nil {
 		return err
 	}
-	if err := own.Put(ctx, pinDir+b.name(), bytes.NewReader(data), int64(len(data))); err != nil {
+	if err := objstore.PutImmutable(ctx, own, pinDir+b.name(), bytes.NewReader(data), int64(len(data))); err != nil {
 		return fmt.Errorf("copy the source's metadata: %w", err)
 	}
 	return nil
