@@ -104,7 +104,8 @@ func (l *Log) appendParsed(batches []byte, epoch ident.Epoch) (AppendInfo, error
 		if failed != nil {
 			return AppendInfo{}, l.poison("read a producer's earlier batches", failed)
 		}
-		if l.producers.ForgetOutdated(l.headers, &l.replayer) || more {
+		forgot := l.producers.ForgetOutdated(l.headers, &l.replayer)
+		if forgot || more {
 			earlier, found, err = l.producers.CheckAll(l.headers)
 		}
 	}

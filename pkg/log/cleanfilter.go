@@ -46,7 +46,10 @@ type keyOffset struct {
 // errMapFull ends the mapping of keys.
 var errMapFull = errors.New("the offset map is full")
 
-func newCleanFilter(nowMs int64, settings Compaction, options CleanOptions, stats *CleanStats, epochs []epoch.Entry, producers *producerstate.State) cleanFilter {
+func newCleanFilter(
+	nowMs int64, settings Compaction, options CleanOptions, stats *CleanStats,
+	epochs []epoch.Entry, producers *producerstate.State,
+) cleanFilter {
 	options.Map.reset()
 	f := cleanFilter{
 		nowMs: nowMs, horizonMs: nowMs + min(settings.DeleteRetentionMs, math.MaxInt64-nowMs),

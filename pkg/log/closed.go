@@ -47,7 +47,8 @@ func (st *store) readSegments() ([]byte, error) {
 func (st *store) writeSegments() error {
 	old, err := st.readSegments()
 	now := append(st.describeSegments(), describeEpochs(st.epochs)...)
-	if err != nil || bytes.Equal(old, now) || old == nil && len(st.segments) == 1 && st.view.Load().size() < minDescribedBytes {
+	small := len(st.segments) == 1 && st.view.Load().size() < minDescribedBytes
+	if err != nil || bytes.Equal(old, now) || old == nil && small {
 		return err
 	}
 	return vfs.WriteFileAtomic(st.fsys, filepath.Join(st.dir, SegmentCheckpointFile), now)

@@ -80,7 +80,8 @@ func (c epochCheck) resolve(b *foundBatch) error {
 	if err != nil {
 		return err
 	}
-	if c.changed || c.contradicts(previous) || c.disprovedAt(b.segment, b.pos, b.segment.size) || b.NextOffset() <= c.corruption.start {
+	if c.changed || c.contradicts(previous) || c.disprovedAt(b.segment, b.pos, b.segment.size) ||
+		b.NextOffset() <= c.corruption.start {
 		return c.wrongAt(b.BaseOffset)
 	}
 	// Between gaps, a batch with a flipped base offset looks intact and may span the start of an epoch.

@@ -66,7 +66,8 @@ func (g *gapRules) load() error {
 
 // possible reports whether compaction, here or on a leader, may have removed batches.
 func (g *gapRules) possible() bool {
-	return !g.cfg.StopOnCorruption && (g.cfg.Compaction.Enabled || g.seen || max(g.compactor.clean, g.cfg.CleanOffset) > 0)
+	compacted := max(g.compactor.clean, g.cfg.CleanOffset) > 0
+	return !g.cfg.StopOnCorruption && (g.cfg.Compaction.Enabled || g.seen || compacted)
 }
 
 // mayFollow reports whether a batch may begin at base after one that ends at end. Compaction leaves gaps within

@@ -127,13 +127,13 @@ func (l *Log) closeCleanly() error {
 	return err
 }
 
-// StampsAppends says whether appends get the leader's time.
+// StampsAppends reports whether appends get the leader's time.
 func (l *Log) StampsAppends() bool { return l.cfg.LogAppendTime }
 
 // Settings are those in force. They belong to the owner.
 func (l *Log) Settings() Settings { return l.cfg.Settings }
 
-// Compacted says whether the log is compacted, so that every record needs a key. It belongs to the owner.
+// Compacted reports whether the log is compacted, so that every record needs a key. It belongs to the owner.
 func (l *Log) Compacted() bool { return l.cfg.Compaction.Enabled }
 
 // SetSettings replaces the settings for what is to come. One that is out of range is an error and changes nothing.

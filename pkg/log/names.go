@@ -60,11 +60,11 @@ func ParseDirName(name string) (topic string, index int32, err error) {
 	return name[:dash], int32(n), nil
 }
 
-// supersededSuffix names a file that keeps what cutReusedOffsets removes. Its stem is the first offset in it, so a second
-// repair of the same segment gets its own file. Only an administrator deletes it.
+// supersededSuffix names a file that keeps what cutReusedOffsets removes. Its stem is the first offset in it, so a
+// second repair of the same segment gets its own file. Only an administrator deletes it.
 const supersededSuffix = logSuffix + ".superseded"
 
-// segmentSuffixes are the files of a segment; the batches come last, for they say that the others are there.
+// segmentSuffixes are the files of a segment; the log file is last, because its presence implies the others.
 var segmentSuffixes = []string{indexSuffix, timeIndexSuffix, logSuffix}
 
 // indexSuffixes are the files that are derived from a segment's batches.

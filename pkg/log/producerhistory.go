@@ -49,7 +49,7 @@ func (rp *replayer) Contiguous(from, to ident.Offset) bool {
 	return from >= to
 }
 
-// How far back recall looks: at first, and at most.
+// How far back BatchesBefore searches: at first, and at most.
 const (
 	recallFirstBytes = 16 << 10
 	recallBytes      = 64 << 20

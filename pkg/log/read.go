@@ -247,7 +247,7 @@ func (l *Log) recentTail(v *view) tail {
 }
 
 // OffsetForTimestamp returns the first record, not before the log's start, that is not older than ts. ok is
-// false when there is none. Like Read it may run beside the owner. When damaged records lie directly before it, one of
+// false when there is none. Like Read it needs no lock. If corrupt records lie directly before it, one of
 // them may have been the first: ErrCorrupt.
 func (l *Log) OffsetForTimestamp(ts int64) (found TimestampOffset, ok bool, err error) {
 	return l.OffsetForTimestampLimited(ts, nil)
@@ -289,7 +289,9 @@ func (l *Log) MaxTimestamp(below ident.Offset) (found TimestampOffset, ok bool, 
 }
 
 // MaxTimestampLimited is MaxTimestamp within the limits of job.
-func (l *Log) MaxTimestampLimited(below ident.Offset, job *compression.Job) (found TimestampOffset, ok bool, err error) {
+func (l *Log) MaxTimestampLimited(
+	below ident.Offset, job *compression.Job,
+) (found TimestampOffset, ok bool, err error) {
 	var largest int64
 	err = l.onView(func(v *view) error {
 		largest = -1

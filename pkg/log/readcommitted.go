@@ -40,7 +40,9 @@ func (l *Log) ReadCommitted(from ident.Offset, maxBytes int, below ident.Offset,
 
 // abortedBetween returns the aborted transactions that overlap the offsets from one up to another, in the order of their
 // markers. If the range has more than limit such markers, it is shortened to end after that many, and the new end is returned.
-func (l *Log) abortedBetween(from, below ident.Offset, limit int) (found []abortindex.Transaction, end ident.Offset, err error) {
+func (l *Log) abortedBetween(
+	from, below ident.Offset, limit int,
+) (found []abortindex.Transaction, end ident.Offset, err error) {
 	for repaired := map[*abortindex.Index]bool{}; ; {
 		found, end, err = l.searchAborts(from, below, limit)
 		broken := abortindex.Broken(err)

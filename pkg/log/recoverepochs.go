@@ -12,7 +12,7 @@ import (
 // is made from the batches.
 func (r *recovery) loadEpochs(table *epoch.Table, scanFrom int) error {
 	if table != nil {
-		kept, err := epoch.New(table.Entries()) // recover still needs what goes
+		kept, err := epoch.New(table.Entries()) // a copy, because recover needs the truncated entries
 		if err != nil {
 			return err
 		}

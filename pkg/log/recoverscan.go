@@ -226,7 +226,8 @@ func (r *recovery) cut(i int, d *bad) error {
 		r.report.CutBytes += g.size
 		r.report.RemovedSegments = append(r.report.RemovedSegments, g.base)
 	}
-	r.report.note("truncated %d bytes at offset %d (segment %d, position %d, %d later segments): a write torn by a crash: %v",
+	r.report.note("truncated %d bytes at offset %d (segment %d, position %d, %d later segments): "+
+		"a write torn by a crash: %v",
 		r.report.CutBytes, d.from, s.base, d.pos, len(gone), d.err)
 	if err := r.removeSegments(gone); err != nil {
 		return err
@@ -267,7 +268,7 @@ func isTorn(s *segment, pos, size int64) (bool, error) {
 		runsOver = int64(h.Size()) > size-pos
 		end = min(size, pos+int64(h.Size()))
 	} else {
-		// Nothing reports how long it was; look at the sectors that hold the header.
+		// The batch's length is unknown, so check the sectors that hold the header.
 		end = min(size, (pos/sectorBytes+2)*sectorBytes)
 	}
 	if runsOver {

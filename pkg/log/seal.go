@@ -1,11 +1,9 @@
 package log
 
 import (
-	"path/filepath"
 	"sync"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/log/internal/logfile"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
@@ -64,7 +62,8 @@ func (l *Log) seal(s *segment) {
 	s.indexDirty = true
 	p := &seal{segment: s, indexes: x}
 	if l.producers.NoteSnapshot(s.next) {
-		p.snapshot, p.content = filepath.Join(l.dir, logfile.Name(s.next, snapshotSuffix)), l.producers.Encode()
+		p.snapshot = l.producers.SnapshotPath(s.next)
+		p.content = l.producers.Encode()
 	}
 	l.seals = append(l.seals, p)
 }

@@ -288,6 +288,7 @@ func (s *segment) loadTail(f vfs.File, x *indexes) error {
 	return last.err()
 }
 
+// segmentView is a segment with the extent that it had at one time, for use without the lock.
 type segmentView struct {
 	*segment
 	size int64

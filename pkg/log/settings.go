@@ -53,7 +53,7 @@ func setDefault(v *int64, to int64) {
 	}
 }
 
-// Compaction is what Settings say of it.
+// Compaction holds a log's compaction settings.
 type Compaction struct {
 	// Enabled: cleanup.policy holds compact.
 	Enabled bool

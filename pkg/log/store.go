@@ -137,7 +137,8 @@ func (st *store) headersBehind(s *segment, n int) (headers []batch.Header) {
 			if err != nil {
 				return headers
 			}
-			headers, pos = append(headers, h), pos+int64(h.Size())
+			headers = append(headers, h)
+			pos += int64(h.Size())
 		}
 	}
 	return headers

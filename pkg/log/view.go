@@ -6,7 +6,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// view is what readers see.
+// view is the state that readers use without a lock. It never changes once it is published.
 type view struct {
 	sealed []segmentView // shared by all views until a segment is added or goes
 	active segmentView

@@ -36,7 +36,7 @@ const (
 	FollowerServesAll                    // consumers read at a follower what it has, not what is committed
 )
 
-// mutated breaks the rule that Config.Mutant names from outside the logic: it falsifies what the Replica reads, or takes
+// mutated breaks the rule that Config.Mutant names from outside the logic: it falsifies the Replica's input, or takes
 // an action that the Replica withheld. ExpandOnHighWatermark and LatestBeforeEpochStart are conditions in their rules.
 // These switches are public API; write a new mutant as an overlay in test/sim.
 type mutated struct{ *Replica }

@@ -114,7 +114,7 @@ func (a *applier) applyDelta(delta *metadata.Delta, image *metadata.Image) {
 		}
 	}
 	if len(delta.ChangedBrokers()) > 0 {
-		// Who may join an ISR has changed, and with it perhaps what holds a high watermark back.
+		// The brokers that may join an ISR have changed, which can advance a high watermark.
 		a.hosted.each(func(r *Replica) {
 			r.do(func(now ident.Instant, p *exec.Partition) { p.BrokersChanged(now) })
 		})
@@ -143,7 +143,7 @@ func (a *applier) applyPartition(image *metadata.Image, id ident.TopicPartition)
 	switch {
 	case !mine && hosted:
 		a.removeReplica(r, exists)
-	case mine && !hosted && a.env.Dir.Offline() == nil: // else whoever asks for it is told KAFKA_STORAGE_ERROR
+	case mine && !hosted && a.env.Dir.Offline() == nil: // otherwise its requests get KAFKA_STORAGE_ERROR
 		a.openings.open(topic.Name, id)
 	}
 	if !mine || !hosted {
@@ -233,7 +233,7 @@ func (a *applier) firstOpened(image *metadata.Image) {
 	a.session.MetadataApplied(image, true)
 }
 
-// lostReplicas are those that have reported damaged records.
+// lostReplicas returns the replicas that have reported corrupt records.
 //
 // This node's replica also counts if it is the only one and was on a volume that has been replaced: it then assigns
 // itself to the new directory, and the controller elects it. With other replicas it must not, because an empty leader

@@ -15,7 +15,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas/host"
 )
 
-// checkpointer writes the replicas' offsets to the checkpoint files.
+// checkpointer writes the replicas' offsets to the checkpoint files. It is safe for concurrent use. At shutdown, stop
+// persisting after the replicas are closed, and then call checkpoint.
 type checkpointer struct {
 	env    *host.Env
 	hosted *hostedReplicas

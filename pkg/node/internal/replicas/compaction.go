@@ -49,7 +49,8 @@ func (r compactedReplica) Observe() (cleaner.Observation, error) {
 	r.do(func(now ident.Instant, p *exec.Partition) {
 		l := p.Log()
 		o.CleanState, _, err = p.Dirtiness(now, r.env.Clock.WallMillis())
-		o.Start, o.DirtyFrom = l.StartOffset(), max(l.CleanOffset(), l.StartOffset())
+		o.Start = l.StartOffset()
+		o.DirtyFrom = max(l.CleanOffset(), l.StartOffset())
 		minLagMs := min(l.Settings().Compaction.MinLagMs, int64(math.MaxInt64/time.Millisecond))
 		o.MinLag = time.Duration(minLagMs) * time.Millisecond
 		o.Hold, o.Holder = p.TombstoneHold(now)

@@ -108,8 +108,8 @@ func (c *copying) look() bool {
 			}
 			c.told[key] = toldCopy{percent, now}
 			c.env.Facts.Add(nodefact.Fact{
-				Kind: nodefact.ReplicaCopying, Time: c.env.Clock.Wall().UTC(), TopicID: id.Topic, Topic: r.topic,
-				Index:   id.Index,
+				Kind: nodefact.ReplicaCopying, Time: c.env.Clock.Wall().UTC(),
+				TopicID: id.Topic, Topic: r.topic, Index: id.Index,
 				Replica: replica, Percent: percent,
 			})
 		}

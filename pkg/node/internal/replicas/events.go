@@ -18,12 +18,13 @@ func (r *Replica) reportFact(f replication.Fact) {
 			"topic", r.topic, "index", r.id.Index, "from", f.From, "to", f.To)
 	case replication.MissedTombstones:
 		kind, f.Reason = nodefact.ReplicaReset, nodefact.MissedTombstones
-		r.env.Logger.Warn("emptied the replica to copy the leader's log, because the leader has removed tombstones that it never fetched",
+		r.env.Logger.Warn("emptied the replica to copy the leader's log, "+
+			"because the leader has removed tombstones that it never fetched",
 			"topic", r.topic, "index", r.id.Index, "from", f.From, "to", f.To)
 	case replication.KeptForCorruptLeader:
-		r.env.Logger.Error("stopped replicating instead of truncating, because the leader is corrupt and this replica may have the only intact copy; "+
-			"see the documentation on corrupt records", "topic", r.topic, "index", r.id.Index, "end", f.From,
-			"divergence", f.To)
+		r.env.Logger.Error("stopped replicating instead of truncating, because the leader is corrupt "+
+			"and this replica may have the only intact copy; see the documentation on corrupt records",
+			"topic", r.topic, "index", r.id.Index, "end", f.From, "divergence", f.To)
 		return
 	case replication.TruncatedBelowHW:
 		r.env.Logger.Warn("truncated records below the high watermark because the leader does not have them",

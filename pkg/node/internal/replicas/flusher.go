@@ -122,7 +122,8 @@ func (f *flusher) beginFlush(r *Replica, begin flushKind) (flush replicaFlush, o
 	if ok && waited {
 		flush.work = f.slowLeader.begin(replication.FlushWork, role)
 	}
-	flush.replica, flush.began = r, time.Now()
+	flush.replica = r
+	flush.began = time.Now()
 	return flush, ok
 }
 

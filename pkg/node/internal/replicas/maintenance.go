@@ -10,7 +10,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas/workqueue"
 )
 
-// maintenance runs the logs' background work and applies retention. A replica adds itself to the queue.
+// maintenance runs the logs' background work and applies retention. A replica adds itself to the queue, which is the
+// only state and has its own lock. At shutdown, stop the queue before closing the logs.
 type maintenance struct {
 	env    *host.Env
 	hosted *hostedReplicas

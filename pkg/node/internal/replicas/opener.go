@@ -83,9 +83,8 @@ func (l *logOpener) openReplica(o *opening, progress func(bytes int64) error) (*
 			Self: l.env.Config.NodeID, LagTimeMax: l.env.Config.ReplicaLagTimeMax,
 			HighWatermark: committed,
 		},
-		Cluster: l.env, MaxMessageBytes: int(values.MaxMessageBytes), Flush: flushPolicy(values), FlushApart: true,
-		ScrubApart:  true,
-		ChoresApart: true, CheckpointApart: true,
+		Cluster: l.env, MaxMessageBytes: int(values.MaxMessageBytes), Flush: flushPolicy(values),
+		FlushApart: true, ScrubApart: true, ChoresApart: true, CheckpointApart: true,
 		TimestampAfterMaxMs: values.TimestampAfterMaxMs,
 	})
 	if err != nil {
@@ -96,8 +95,8 @@ func (l *logOpener) openReplica(o *opening, progress func(bytes int64) error) (*
 			l.env.Logger.Warn("log recovery made a repair", "topic", o.topic, "index", o.id.Index, "repair", repair)
 		}
 		l.env.Facts.Add(nodefact.Fact{
-			Kind: nodefact.LogRecovered, Time: l.env.Clock.Wall().UTC(), TopicID: o.id.Topic, Topic: o.topic,
-			Index:   o.id.Index,
+			Kind: nodefact.LogRecovered, Time: l.env.Clock.Wall().UTC(),
+			TopicID: o.id.Topic, Topic: o.topic, Index: o.id.Index,
 			Replica: l.env.Config.NodeID, Message: fmt.Sprint(recovery.Repairs),
 		})
 	}
@@ -170,9 +169,10 @@ func (l *logOpener) noteMissingDirectory(o *opening) error {
 	if reached == 0 {
 		return nil // it was never written, or not yet checkpointed
 	}
-	l.env.Logger.Error("a replica's directory or its "+log.PartitionMetadataFile+" is missing or corrupt; absent records below this offset count as corrupt, "+
-		"so the replica leaves the ISR and re-replicates them from the leader", "topic", o.topic, "index", o.id.Index,
-		"dir", o.dir, "offset", reached)
+	l.env.Logger.Error("a replica's directory or its "+log.PartitionMetadataFile+" is missing or corrupt; "+
+		"absent records below this offset count as corrupt, "+
+		"so the replica leaves the ISR and re-replicates them from the leader",
+		"topic", o.topic, "index", o.id.Index, "dir", o.dir, "offset", reached)
 	return l.checkpoints.WriteFile(log.RecoveryPointCheckpointFile)
 }
 

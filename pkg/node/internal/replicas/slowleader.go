@@ -120,9 +120,11 @@ func (s *slowLeader) look() {
 	if !v.Changed {
 		return
 	}
-	fact := nodefact.Fact{Kind: nodefact.LeaderSlow, Time: s.env.Clock.Wall().UTC(), Index: -1,
-		Replica:         s.env.Config.NodeID,
-		OwnAppendMillis: v.Own.Milliseconds(), FollowersAppendMillis: v.Followers.Milliseconds(), DurationMillis: replication.SlowLeaderAfter.Milliseconds()}
+	fact := nodefact.Fact{
+		Kind: nodefact.LeaderSlow, Time: s.env.Clock.Wall().UTC(), Index: -1, Replica: s.env.Config.NodeID,
+		OwnAppendMillis: v.Own.Milliseconds(), FollowersAppendMillis: v.Followers.Milliseconds(),
+		DurationMillis: replication.SlowLeaderAfter.Milliseconds(),
+	}
 	if v.Slow {
 		s.metrics.slow.Set(1)
 		s.env.Logger.Warn("this node's disk is much slower than its followers'; requesting that its leaderships move to other replicas",

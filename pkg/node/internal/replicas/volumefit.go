@@ -49,7 +49,7 @@ func (t *topicSettings) fittedLogSettings(set topicconfig.Set, values topicconfi
 	return settings
 }
 
-// logSettings is what a topic's configuration says to the logs of its partitions.
+// logSettings converts a topic's configs to the settings of its logs.
 func logSettings(values topicconfig.Values) log.Settings {
 	maxLag := values.MaxCompactionLagMs
 	if maxLag == math.MaxInt64 {

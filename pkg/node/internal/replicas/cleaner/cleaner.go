@@ -70,7 +70,8 @@ func New(env *host.Env, eachReplica func(func(Replica))) *Cleaner {
 	c.pacer.rate = func() float64 {
 		return brokerconfig.CleanerBytesPerSecond(env.Image(), env.Config.NodeID, float64(env.Config.CleanerIOBytes))
 	}
-	c.long, c.short = newCleanWorker(c, mapBytes), newCleanWorker(c, mapBytes/shortMapShare)
+	c.long = newCleanWorker(c, mapBytes)
+	c.short = newCleanWorker(c, mapBytes/shortMapShare)
 	c.metrics = newCleanerMetrics(c)
 	env.Facts.SetCompaction(c.Problems)
 	return c
@@ -112,8 +113,8 @@ const minCleanerBackoff, maxCleanerBackoff = 100 * time.Millisecond, time.Hour
 
 // interval returns the time between the starts of two surveys.
 func (c *Cleaner) interval() time.Duration {
-	if backoff := brokerconfig.Duration(c.env.Image(), c.env.Config.NodeID, brokerconfig.CleanerBackoff,
-		-1); backoff >= 0 {
+	backoff := brokerconfig.Duration(c.env.Image(), c.env.Config.NodeID, brokerconfig.CleanerBackoff, -1)
+	if backoff >= 0 {
 		return min(max(backoff, minCleanerBackoff), maxCleanerBackoff)
 	}
 	return c.env.Config.Timing.CleanerInterval
@@ -185,8 +186,9 @@ func (c *Cleaner) ran(r Replica, w *cleanWorker, stats log.CleanStats, done bool
 	}
 }
 
-var severity = []string{nodefact.CompactionFailed, nodefact.CompactionNoRoom, nodefact.CompactionOverdue,
-	nodefact.TombstonesHeld}
+var severity = []string{
+	nodefact.CompactionFailed, nodefact.CompactionNoRoom, nodefact.CompactionOverdue, nodefact.TombstonesHeld,
+}
 
 // publish updates the problems, and notifies the operator if they have changed.
 func (c *Cleaner) publish() {

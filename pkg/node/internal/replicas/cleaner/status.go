@@ -106,7 +106,8 @@ func (s *cleanStatus) problem(now ident.Instant) (reason, message string) {
 	case s.target > 0 && !s.late && waited > ratioGrace:
 		return nodefact.CompactionOverdue, "the log has exceeded min.cleanable.dirty.ratio for over an hour, because " + o.delay()
 	case s.held && o.Holder != ident.NoNode && o.Hold.From <= s.firstHeld && s.firstHeld >= o.Start:
-		return nodefact.TombstonesHeld, fmt.Sprintf("expired tombstones are kept until the replica on broker %d has fetched them", o.Holder)
+		return nodefact.TombstonesHeld,
+			fmt.Sprintf("expired tombstones are kept until the replica on broker %d has fetched them", o.Holder)
 	}
 	return "", ""
 }

@@ -32,7 +32,8 @@ func (f *Fetchers) failed(l *fetchLoop, r Replica, code int16) {
 		f.failing[r] = failure
 	}
 	if failure.code != code {
-		failure.code, failure.logged = code, false
+		failure.code = code
+		failure.logged = false
 	}
 	report := !failure.logged && time.Since(failure.since) >= failureLogDelay
 	failure.logged = failure.logged || report

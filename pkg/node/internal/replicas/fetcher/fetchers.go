@@ -185,6 +185,7 @@ func (l *fetchLoop) changes() (changed, left []Replica) {
 	}
 	clear(l.changed)
 	clear(l.isChanged)
-	l.changed, l.handling = l.changed[:0], false
+	l.changed = l.changed[:0]
+	l.handling = false
 	return changed, left
 }

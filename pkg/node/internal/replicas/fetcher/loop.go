@@ -203,6 +203,7 @@ func (l *fetchLoop) next() (*fetchFlight, time.Duration) {
 		l.handle(flight, nil, err)
 		return nil, time.Until(l.pause)
 	}
-	flight.message, flight.timeout = l.message(&flight.request, maxBytes), l.timeout()
+	flight.message = l.message(&flight.request, maxBytes)
+	flight.timeout = l.timeout()
 	return flight, never
 }

@@ -166,8 +166,8 @@ func (q *Remover) run() {
 			q.env.Logger.Info("deleted the directory of a removed replica", "dir", r.name)
 			q.removePending(r.name)
 			q.env.Facts.Add(nodefact.Fact{
-				Kind: nodefact.ReplicaDeleted, Time: q.env.Clock.Wall().UTC(), TopicID: r.id.Topic, Topic: r.topic,
-				Index:          r.id.Index,
+				Kind: nodefact.ReplicaDeleted, Time: q.env.Clock.Wall().UTC(),
+				TopicID: r.id.Topic, Topic: r.topic, Index: r.id.Index,
 				PartitionEpoch: r.epoch, Replica: q.env.Config.NodeID, Reason: r.reason,
 			})
 			continue

@@ -15,16 +15,18 @@ type Metrics struct {
 // NewMetrics returns unregistered metrics.
 func NewMetrics() Metrics {
 	bySide := func(name, help string) *prometheus.CounterVec {
-		return prometheus.NewCounterVec(prometheus.CounterOpts{
-			Namespace: "highwater", Name: name, Help: help}, []string{"side"})
+		opts := prometheus.CounterOpts{Namespace: "highwater", Name: name, Help: help}
+		return prometheus.NewCounterVec(opts, []string{"side"})
 	}
 	return Metrics{
 		copyBytes: metric.NewCounter("reassignment_bytes_in_total",
 			"Bytes fetched for replicas that a reassignment adds to this node, until they have caught up."),
 		copySeconds: metric.NewCounter("reassignment_throttled_seconds_total",
 			"Time for which reassignment.maxBytesPerSecond throttled replication."),
-		bytes:   bySide("replication_throttled_bytes_total", "Bytes that counted against leader.replication.throttled.rate or follower.replication.throttled.rate."),
-		seconds: bySide("replication_throttled_seconds_total", "Time for which leader.replication.throttled.rate or follower.replication.throttled.rate delayed replication."),
+		bytes: bySide("replication_throttled_bytes_total",
+			"Bytes that counted against leader.replication.throttled.rate or follower.replication.throttled.rate."),
+		seconds: bySide("replication_throttled_seconds_total",
+			"Time for which leader.replication.throttled.rate or follower.replication.throttled.rate delayed replication."),
 	}
 }
 

@@ -32,9 +32,10 @@ func NewSet(env *host.Env, settings *config.Live) *Set {
 		rate := func() int64 { return bucketRate(brokerconfig.Rate(env.Image(), env.Config.NodeID, name)) }
 		return newThrottle(rate, metrics.bytes.WithLabelValues(side), metrics.seconds.WithLabelValues(side))
 	}
+	copyRate := func() int64 { return settings.Current().ReassignmentBytesPerSecond }
 	return &Set{
 		Metrics:  metrics,
-		Copies:   newThrottle(func() int64 { return settings.Current().ReassignmentBytesPerSecond }, metrics.copyBytes, metrics.copySeconds),
+		Copies:   newThrottle(copyRate, metrics.copyBytes, metrics.copySeconds),
 		Leader:   dynamic("leader", brokerconfig.LeaderRate),
 		Follower: dynamic("follower", brokerconfig.FollowerRate),
 	}
