@@ -35,6 +35,7 @@ func (a *applier) removeReplica(r *Replica, topicExists bool) {
 		a.deleteReplica(r, reason)
 		delete(a.openings.underWay, r.dir)
 		a.applyDirectory(a.env.Image(), r.topic, r.id)
+		a.noteProgress()
 	})
 }
 
