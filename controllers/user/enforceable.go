@@ -24,7 +24,8 @@ func unenforceable(have stored, u *hwv1alpha1.User) (found []rule, first error) 
 }
 
 // planHold is planApply for a User with unenforceable ACLs. The principal gains no permission and loses no denial. It
-// loses the permissions that the spec withdraws, except for one whose host is to become an unenforceable one.
+// gains the enforceable denials, and loses the permissions that the spec withdraws, except for one whose host is to
+// become an unenforceable one.
 func planHold(have stored, u *hwv1alpha1.User, verify verifier) plan {
 	waiting, _ := unenforceable(have, u)
 	want := wantedRules(u)
@@ -34,6 +35,7 @@ func planHold(have stored, u *hwv1alpha1.User, verify verifier) plan {
 			return r == old
 		})
 	})
-	want.allows, want.denies = without(have.allows, withdrawn), have.denies
+	want.allows = without(have.allows, withdrawn)
+	want.denies = slices.Concat(have.denies, without(want.denies, waiting))
 	return planRules(have, want, u, verify)
 }

@@ -25,3 +25,14 @@ func TestAUserWithAnUnenforceableACLOnlyLosesWhatItWithdraws(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestAnUnenforceableACLDoesNotDelayAnotherDenial(t *testing.T) {
+	b, u := newBench(t), newUser(hwv1alpha1.UserExternal, "1", allowRead("*"))
+	b.apply(u, "")
+	ranged := topicRule(hwv1alpha1.PermissionDeny, "ranged", hwv1alpha1.OperationRead)
+	ranged.Host = "10.0.0.0/8"
+	u.Spec.ACLs = append(u.Spec.ACLs, ranged, topicRule(hwv1alpha1.PermissionDeny, "secret", hwv1alpha1.OperationRead))
+	if p := planHold(b.stored(u), u, nil); p.String() != "added ACLs (1)" || p[0].create[0].name != "secret" {
+		t.Errorf("got %+v", []step(p))
+	}
+}
