@@ -11,8 +11,11 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/listeners"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 const (
@@ -88,5 +91,16 @@ func TestNothingIsHeldFromARequestedRestartOrARepair(t *testing.T) {
 		broken, changing(g, moved, plain, plain), changing(g, moved+", restartedAt: '2026-01-31T12:00:00Z', "+closed, plain, plain),
 	} {
 		g.Expect(Decide(&findings.Log{}, snap).ForPods(snap.RS)).To(Equal(snap.RS))
+	}
+}
+
+func TestALeaderThatAloneEnforcesACLsIsReported(t *testing.T) {
+	g := NewWithT(t)
+	const strict = scram + ", authorization: {}"
+	for rest, want := range map[string]int{scram: 1, acls: 1, strict: 0} {
+		snap, id, first := changing(g, strict, strict, rest), ident.UUID{77}, []ident.NodeID{0}
+		fixture.Commit(&snap, &metadata.TopicRecord{Name: "led", TopicID: id})
+		fixture.Commit(&snap, &metadata.PartitionRecord{TopicID: id, Replicas: first, ISR: first, Directories: make([]ident.UUID, 1)})
+		g.Expect(listeners.UnreachableLeaders(snap, nil)).To(HaveLen(want), rest)
 	}
 }

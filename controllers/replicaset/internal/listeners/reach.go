@@ -59,6 +59,9 @@ func unreachable(snap observed.Snapshot, id int32, earlier []specs.ServedListene
 	if port := droppedPort(pod, earlier); port != 0 {
 		return fmt.Sprintf("no longer serves port %d as other brokers do, because spec.listeners is partly applied", port)
 	}
+	if slices.ContainsFunc(snap.BrokerIDs(), func(other int32) bool { return stricter(pod, snap.Pods[other]) }) {
+		return "may deny requests that other brokers allow, because spec.authorization is partly applied"
+	}
 	for _, s := range statuses {
 		switch {
 		case s.Bootstrap == "" || !observed.IsLive(pod):
@@ -69,6 +72,17 @@ func unreachable(snap observed.Snapshot, id int32, earlier []specs.ServedListene
 		}
 	}
 	return ""
+}
+
+// stricter reports whether a pod enforces ACLs for a principal that the other one exempts.
+func stricter(pod, other *corev1.Pod) bool {
+	enforces := func(p *corev1.Pod) bool { return specs.AuthorizationOf(p) == hwv1alpha1.AuthorizationEnforce }
+	if !observed.IsLive(pod) || !observed.IsLive(other) || !enforces(pod) {
+		return false
+	}
+	exempt := specs.SuperUsersOf(pod)
+	isSubject := func(principal string) bool { return !slices.Contains(exempt, principal) }
+	return !enforces(other) || slices.ContainsFunc(specs.SuperUsersOf(other), isSubject)
 }
 
 func leads(snap observed.Snapshot, id int32) bool {
