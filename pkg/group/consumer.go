@@ -72,9 +72,12 @@ const (
 
 func newConsumerGroup() *consumerGroup {
 	return &consumerGroup{
-		roster: newRoster[consumerMember](), owners: map[ident.TopicPartition]*consumerMember{},
+		roster:        newRoster[consumerMember](),
+		owners:        map[ident.TopicPartition]*consumerMember{},
 		subscriptions: newSubscriptions(),
-		regexes:       map[string]*regex{}, support: map[string]int{}, topicsVersion: -1,
+		regexes:       map[string]*regex{},
+		support:       map[string]int{},
+		topicsVersion: -1,
 	}
 }
 

@@ -82,7 +82,8 @@ func convert(topics Topics, classic *classicGroup) (*consumerGroup, error) {
 			return nil, err
 		}
 		m := newConsumerMember(old.id)
-		m.metadata, owned[i] = memberValue(old.classicMetadata, subscription), ownedPartitions(topics, subscription)
+		m.metadata = memberValue(old.classicMetadata, subscription)
+		owned[i] = ownedPartitions(topics, subscription)
 		m.current = record.CurrentAssignmentValue{Epoch: c.epoch, PreviousEpoch: c.epoch}
 		c.add(m)
 		c.claim(m, assigned)

@@ -38,6 +38,7 @@ func (t *groupTable) settle(g *group) {
 	}
 }
 
+// getOrCreate adds a group without checking the limits, which only loading may do.
 func (t *groupTable) getOrCreate(id string) *group {
 	g := t.find(id)
 	if !g.exists {

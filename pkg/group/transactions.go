@@ -80,7 +80,9 @@ func (t *txnProducers) checkTransaction(producerID int64, epoch int16, v Verific
 func (t *txnProducers) applyMarker(m batch.Marker) []string {
 	t.markers++
 	p := t.advance(m.ProducerID, m.ProducerEpoch)
-	p.coordinatorEpoch, p.lastMarker, p.marked = m.CoordinatorEpoch, t.markers, p.marked || !m.RaisesEpoch
+	p.coordinatorEpoch = m.CoordinatorEpoch
+	p.lastMarker = t.markers
+	p.marked = p.marked || !m.RaisesEpoch
 	groups := map[string]bool{}
 	for key := range p.pending {
 		key.table.resolvePending(p, key.name, m.Commit)

@@ -24,7 +24,8 @@ func EstimateResponse(key kmsg.Key, version int16, response []byte) (int64, erro
 	w := walker{in: kbin.Reader{Src: response}, version: version, flexible: version >= l.FlexibleFrom, response: true}
 	w.in.Int32() // correlation id
 	w.skipTaggedFields()
-	if w.skipStruct(l.Fields); w.err == nil {
+	w.skipStruct(l.Fields)
+	if w.err == nil {
 		w.err = w.in.Complete()
 	}
 	return w.cost, w.err

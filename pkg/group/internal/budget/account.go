@@ -15,8 +15,8 @@ type Group struct {
 	BaseBytes, MemberBytes, OffsetBytes int64
 }
 
-// Account owns one group's part of a Budget and of its owner's usage. The caller asks an Admit method before the group
-// grows, which reserves nothing, and calls Update after every change.
+// Account owns one group's part of a Budget and of its owner's usage. The shard's lock guards it. Call an Admit method,
+// which reserves nothing, before the group grows, and Update after every change.
 type Account struct {
 	budget *Budget
 	owner  string

@@ -21,9 +21,12 @@ type tier struct {
 }
 
 var (
-	bulk     = tier{own: 3, unowned: 15}
+	// bulk is for more than smallOffsetsBytes of offsets in a group that has no members or no offsets yet.
+	bulk = tier{own: 3, unowned: 15}
+	// starting is for the first member of a group without offsets, and for the first few offsets of a group.
 	starting = tier{own: 7, unowned: 31}
-	running  = tier{own: 15}
+	// running is for a group with members, for a member that resumes from offsets, and for replacing offsets.
+	running = tier{own: 15}
 )
 
 const (
@@ -33,11 +36,17 @@ const (
 	resumeBytes = 16 << 10
 )
 
+// The allowance is 1/allowanceDivisor of a principal's memory, or minAllowanceBytes if that is more.
+const (
+	allowanceDivisor  = 32
+	minAllowanceBytes = 512 << 10
+)
+
 // The parts of an allowance, as divisors. Half of it is kept for rebalances.
 const wholeAllowance, halfAllowance = 1, 2
 
 // Allowance returns how far the groups of a principal that holds the given bytes may together exceed their grants.
-func Allowance(held int64) int64 { return max(held/32, 512<<10) }
+func Allowance(held int64) int64 { return max(held/allowanceDivisor, minAllowanceBytes) }
 
 // AdmitMember checks a new member or subscription. It may use the allowance only if the member replaces one that has
 // left, or resumes from the group's offsets.

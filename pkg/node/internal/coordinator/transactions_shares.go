@@ -42,7 +42,9 @@ func newTransactionShares(quota *membudget.Quota) *transactionShares {
 func (s *transactionShares) Fits(owner string, bytes int64, purpose txn.Purpose) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	own, all, capacity, share := s.held.Of(owner), s.total, s.quota.Capacity(), ledger.Share(idleShare)
+	own, all := s.held.Of(owner), s.total
+	capacity := s.quota.Capacity()
+	share := ledger.Share(idleShare)
 	var reserve int64
 	switch purpose {
 	case txn.NewID:
