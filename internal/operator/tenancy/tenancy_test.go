@@ -246,3 +246,15 @@ func TestATenantsPrefixMayFollowAnOIDCPrefix(t *testing.T) {
 	// A password would let the tenant log in as the provider's client.
 	expect(t, "password", grant.CheckPrincipal(user(t, "authentication: {type: Password}, username: sso/shop.app")), "prefix")
 }
+
+func TestAnAcceptedUserKeepsItsOIDCPrefixWhileBrokersServeTheListener(t *testing.T) {
+	set := replicaSet(t, `{namespace: shop, prefix: shop., users: {maxUsers: 9}}`)
+	set.Status.Listeners = *decode[[]hwv1alpha1.ListenerStatus](t, `[{port: 9096, security: {authentication: [OIDC]}}]`)
+	grant, _ := For(set, "shop")
+	u := user(t, "authentication: {type: External}, username: sso/shop.app")
+	expect(t, "new", grant.CheckPrincipal(u), "prefix")
+	u.Status = *decode[hwv1alpha1.UserStatus](t, `conditions: [{type: Accepted, status: "True"}]`)
+	expect(t, "accepted", grant.CheckPrincipal(u), "")
+	set.Status.Listeners = nil
+	expect(t, "removed", grant.CheckPrincipal(u), "prefix")
+}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/utils/ptr"
 
@@ -28,7 +29,7 @@ func (g Grant) CheckPrincipal(u *hwv1alpha1.User) error {
 	}
 	authorization, name := g.set.Spec.Authorization, u.EffectiveUsername()
 	if u.Spec.Authentication.Type == hwv1alpha1.UserExternal {
-		name = g.externalName(name)
+		name = g.externalName(u)
 	}
 	switch account := u.Spec.Authentication.ServiceAccountRef; {
 	case authorization == nil || authorization.Mode == hwv1alpha1.AuthorizationAudit:
@@ -50,11 +51,17 @@ func (g Grant) CheckPrincipal(u *hwv1alpha1.User) error {
 // externalName returns the part of an External User's name that must have the tenant's prefix: what follows CN=, or the
 // longest principal prefix of an OIDC listener. A name that already belongs to a tenant or a ServiceAccount is not read
 // in the second way, so that no choice of prefixes gives a principal 2 owners.
-func (g Grant) externalName(username string) string {
+func (g Grant) externalName(u *hwv1alpha1.User) string {
+	username := u.EffectiveUsername()
 	name := strings.TrimPrefix(username, "CN=")
 	owns := func(t hwv1alpha1.Tenant) bool { return strings.HasPrefix(name, t.Prefix) }
 	if slices.ContainsFunc(Tenants(g.set), owns) || strings.HasPrefix(username, "system:serviceaccount:") {
 		return name
+	}
+	// The spec no longer has the prefix with which such a User was accepted, but its clients still use the listener.
+	accepted := meta.IsStatusConditionTrue(u.Status.Conditions, hwv1alpha1.UserAccepted)
+	if i := strings.Index(username, g.tenant.Prefix); i > 0 && accepted && servesRemovedOIDC(g.set) {
+		return username[i:]
 	}
 	for _, l := range g.set.Spec.DeclaredListeners() {
 		provider := ptr.Deref(l.OIDC, hwv1alpha1.OIDCProvider{})
@@ -68,6 +75,15 @@ func (g Grant) externalName(username string) string {
 		}
 	}
 	return name
+}
+
+// servesRemovedOIDC reports whether brokers still accept OIDC tokens on a port for which the spec has no provider.
+func servesRemovedOIDC(set *hwv1alpha1.ReplicaSet) bool {
+	return slices.ContainsFunc(set.Status.Listeners, func(s hwv1alpha1.ListenerStatus) bool {
+		declared := func(l hwv1alpha1.Listener) bool { return l.Port == s.Port && l.OIDC != nil }
+		return s.Security != nil && slices.Contains(s.Security.Authentication, hwv1alpha1.AuthenticationOIDC) &&
+			!slices.ContainsFunc(set.Spec.DeclaredListeners(), declared)
+	})
 }
 
 // Confine returns the part of a User that is within the grant, with the grant's default quotas. The error describes the
