@@ -1,6 +1,7 @@
 package access
 
 import (
+	"fmt"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -10,6 +11,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/listeners"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/maintenance"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -61,13 +63,17 @@ func Decide(notes *findings.Log, snap observed.Snapshot) Plan {
 		return Plan{}
 	}
 
+	if len(brokers) == 0 && !snap.RS.Spec.Hibernate {
+		warnOfEarlyChange(notes, snap.RS)
+	}
+	// Only a broker is a model, so that new listeners never come without the authorization that was changed with them.
 	if pod := model(notes, snap, brokers, sameListeners); pod != nil && !servesSpec(snap.RS, pod) {
 		if served, complete := specs.ListenersOf(snap.RS, pod); complete {
 			p.listeners, p.stage = served, specs.StageOf(pod)
 			p.report(notes, snap, "the restart of nodes "+findings.ListIDs(snap.BrokerIDs())+" for spec.listeners")
 		}
 	}
-	if pod := model(notes, snap, nodes, sameAuthorization); pod != nil {
+	if pod := model(notes, snap, brokers, sameAuthorization); pod != nil && agree(nodes, sameAuthorization) {
 		running, wanted := authorizationOf(pod), specs.Authorization(snap.RS)
 		if !running.equal(authorization{wanted.Mode, wanted.SuperUsers}) {
 			p.authorization, p.stage = &running, specs.StageOf(pod)
@@ -75,6 +81,19 @@ func Decide(notes *findings.Log, snap observed.Snapshot) Plan {
 		}
 	}
 	return p
+}
+
+// warnOfEarlyChange reports the listeners whose change cannot wait, because no pod with their settings is left.
+func warnOfEarlyChange(notes *findings.Log, rs *hwv1alpha1.ReplicaSet) {
+	for _, l := range rs.Status.Listeners {
+		if l.State == hwv1alpha1.ListenerChanging || l.State == hwv1alpha1.ListenerRemoving {
+			notes.Emit(report.Event{
+				Reason: hwv1alpha1.EventOutageExpected, Warning: true, Key: fmt.Sprint(rs.Generation, l.Port),
+				Message: fmt.Sprintf("no broker pod is left, so the waiting change of listener %s on port %d applies now; "+
+					"update its clients, or revert spec.listeners and request a restart", l.Name, l.Port),
+			})
+		}
+	}
 }
 
 func (p Plan) report(notes *findings.Log, snap observed.Snapshot, what string) {

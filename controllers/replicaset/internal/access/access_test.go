@@ -104,3 +104,14 @@ func TestALeaderThatAloneEnforcesACLsIsReported(t *testing.T) {
 		g.Expect(listeners.UnreachableLeaders(snap, nil)).To(HaveLen(want), rest)
 	}
 }
+
+func TestWithoutABrokerTheWholeChangeAppliesWithAWarning(t *testing.T) {
+	g := NewWithT(t)
+	snap, notes := changing(g, acls+", "+closed, plain, plain), &findings.Log{}
+	snap.RS.Status.Listeners = []hwv1alpha1.ListenerStatus{{Name: "a", Port: 9092, State: hwv1alpha1.ListenerChanging}}
+	for _, id := range snap.BrokerIDs() {
+		delete(snap.Pods, id)
+	}
+	g.Expect(Decide(notes, snap).ForPods(snap.RS)).To(Equal(snap.RS))
+	g.Expect(notes.Events).To(ConsistOf(HaveField("Message", ContainSubstring("port 9092 applies now"))))
+}
