@@ -6,12 +6,13 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 )
 
-// annotationListenerSpecs records, on a broker's pod, the last spec of each of its listeners that has Services or
-// certificates of its own. Other pods can get those listeners from it after the ReplicaSet's spec has dropped them.
+// annotationListenerSpecs records, on a broker's pod, the last spec of each of its listeners that has Services,
+// certificates or NetworkPolicy peers. Other pods can get those listeners from it after the spec has dropped them.
 const annotationListenerSpecs = labelPrefix + "listener-specs"
 
 func (l ServedListener) needsSpec() bool { return l.External || l.TLS }
@@ -47,12 +48,14 @@ func ListenersOf(rs *hwv1alpha1.ReplicaSet, pod *corev1.Pod) (all []hwv1alpha1.L
 
 func recordListenerSpecs(rs *hwv1alpha1.ReplicaSet, pod *corev1.Pod) (changed bool) {
 	all, _ := ListenersOf(rs, pod)
-	all = slices.DeleteFunc(all, func(l hwv1alpha1.Listener) bool { return !Served(l).needsSpec() })
+	all = slices.DeleteFunc(all, func(l hwv1alpha1.Listener) bool {
+		return !Served(l).needsSpec() && len(l.NetworkPolicyPeers) == 0
+	})
 	content, _ := json.Marshal(all) // The type has no values that fail to encode.
-	if len(all) == 0 || pod.Annotations[annotationListenerSpecs] == string(content) {
+	if recorded := pod.Annotations[annotationListenerSpecs]; recorded == string(content) || recorded == "" && len(all) == 0 {
 		return false
 	}
-	pod.Annotations[annotationListenerSpecs] = string(content)
+	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, annotationListenerSpecs, string(content))
 	return true
 }
 

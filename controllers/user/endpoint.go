@@ -68,6 +68,20 @@ func selectListener(set *hwv1alpha1.ReplicaSet, u *hwv1alpha1.User) (*hwv1alpha1
 	return listener, endpoint{}
 }
 
+// stillServed reports whether the brokers accept a User at its previous endpoint, as while a listener's removal waits.
+func stillServed(set *hwv1alpha1.ReplicaSet, u *hwv1alpha1.User, previous endpoint) bool {
+	if wanted := secretSpec(u).Listener; previous.bootstrap == "" || wanted != "" && wanted != previous.listener {
+		return false
+	}
+	return slices.ContainsFunc(set.Status.Listeners, func(s hwv1alpha1.ListenerStatus) bool {
+		if s.Bootstrap != previous.bootstrap || s.Security == nil {
+			return false
+		}
+		_, accepted := mechanismFor(u, s.Security.Authentication)
+		return accepted
+	})
+}
+
 // endpoint returns the endpoint for a User's Secret, and the cause if that is not the wanted one. While a listener or its
 // CA is only temporarily unavailable, the Secret keeps the endpoint that it has.
 func (r *Reconciler) endpoint(ctx context.Context, o *observed, u *hwv1alpha1.User, current map[string][]byte) (e endpoint, problem string, err error) {
@@ -77,6 +91,9 @@ func (r *Reconciler) endpoint(ctx context.Context, o *observed, u *hwv1alpha1.Us
 		ca: string(current[hwv1alpha1.UserKeyCA]),
 	}
 	listener, e := selectListener(o.set, u)
+	if listener == nil && stillServed(o.set, u, previous) {
+		e = previous
+	}
 	switch method, wanted := methods[u.Spec.Authentication.Type][0].method, secretSpec(u).Listener; {
 	case listener == nil && wanted != "":
 		return e, fmt.Sprintf("ReplicaSet %s has no listener %s that accepts this User; change spec.secret.listener, or add %s to the listener's authentication",

@@ -115,3 +115,11 @@ func TestWithoutABrokerTheWholeChangeAppliesWithAWarning(t *testing.T) {
 	g.Expect(Decide(notes, snap).ForPods(snap.RS)).To(Equal(snap.RS))
 	g.Expect(notes.Events).To(ConsistOf(HaveField("Message", ContainSubstring("port 9092 applies now"))))
 }
+
+func TestAHeldListenerKeepsItsNetworkPolicyPeers(t *testing.T) {
+	g := NewWithT(t)
+	const before = "listeners: [{name: a, port: 9097, networkPolicyPeers: [{podSelector: {matchLabels: {a: b}}}]}]"
+	snap := changing(g, moved+", networkPolicy: {}, "+closed, before, before)
+	g.Expect(specs.Listeners(Decide(&findings.Log{}, snap).Provided(snap).RS)).To(ContainElement(And(
+		HaveField("Port", int32(9097)), HaveField("NetworkPolicyPeers", HaveLen(1)))))
+}

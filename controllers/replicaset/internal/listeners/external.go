@@ -52,7 +52,7 @@ const (
 func Reconcile(ctx context.Context, api *kube.API, cache *NodeCache, snap, provided observed.Snapshot,
 	operator *specs.OperatorPods,
 ) (Addresses, error) {
-	if err := reconcileNetworkPolicy(ctx, api, snap, operator); err != nil {
+	if err := reconcileNetworkPolicy(ctx, api, snap, provided, operator); err != nil {
 		return nil, err
 	}
 	assigned := Addresses{}

@@ -15,12 +15,14 @@ import (
 // +kubebuilder:rbac:groups=networking.k8s.io,resources=networkpolicies,verbs=get;list;watch;create;update;delete
 
 // reconcileNetworkPolicy maintains the NetworkPolicy while the spec asks for one. The rule of a listener that is changed
-// or removed stays until no pod serves its earlier form.
-func reconcileNetworkPolicy(ctx context.Context, api *kube.API, snap observed.Snapshot, operator *specs.OperatorPods) error {
+// or removed stays until no pod serves its earlier form, and a new policy has one while that change waits.
+func reconcileNetworkPolicy(ctx context.Context, api *kube.API, snap, provided observed.Snapshot,
+	operator *specs.OperatorPods,
+) error {
 	if snap.RS.Spec.NetworkPolicy == nil {
 		return deleteNetworkPolicy(ctx, api, snap)
 	}
-	wanted, err := specs.NetworkPolicy(snap.RS, operator)
+	wanted, err := specs.NetworkPolicy(provided.RS, operator)
 	if err != nil {
 		return err
 	}
