@@ -2,8 +2,11 @@ package checkpoint
 
 import (
 	"errors"
+	"fmt"
+	"io/fs"
 	"log/slog"
 	"maps"
+	"path/filepath"
 	"sync"
 
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -55,8 +58,28 @@ func Load(fsys vfs.FS, dir string, logger *slog.Logger) (*Store, error) {
 		}
 		c.files[name], c.forgotten[name] = offsets, map[log.TopicIndex]int{}
 	}
+	_, err := fsys.Stat(filepath.Join(dir, log.LogStartCheckpointFile))
+	if c.dirty[log.LogStartCheckpointFile] || errors.Is(err, fs.ErrNotExist) {
+		c.recoverLogStarts()
+	}
 	c.writtenStarts = maps.Clone(c.files[log.LogStartCheckpointFile])
 	return c, failed
+}
+
+// recoverLogStarts keeps deleted records from returning after the loss of the log start file. A log's first leader
+// epoch begins at its start, and is flushed before that start is checkpointed.
+func (c *Store) recoverLogStarts() {
+	for p := range c.Partitions() {
+		content, err := vfs.ReadFile(c.fs, filepath.Join(c.dir, log.DirName(p.Topic, p.Index), log.EpochCheckpointFile))
+		if err != nil {
+			continue
+		}
+		var entries, epoch int
+		var start ident.Offset
+		if _, err := fmt.Sscanf(string(content), "0\n%d\n%d %d\n", &entries, &epoch, &start); err == nil && start > 0 {
+			c.SetLogStart(p.Topic, p.Index, start)
+		}
+	}
 }
 
 func (c *Store) get(file, topic string, index int32) ident.Offset {

@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/highwater-io/highwater/internal/tier/tierlog"
 	"github.com/highwater-io/highwater/pkg/log"
+	"github.com/highwater-io/highwater/pkg/node/internal/checkpoint"
 	"github.com/highwater-io/highwater/pkg/node/internal/nodetest"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
@@ -35,5 +37,28 @@ func TestCorruptSmallFileCostsNoRecordAndNoOtherPartition(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+func TestDeletedRecordsStayDeletedWithoutTheLogStartCheckpoint(t *testing.T) {
+	path := filepath.Join(nodetest.DataDir, log.LogStartCheckpointFile)
+	for name, lose := range map[string]func(vfs.FS) error{
+		"empty":   func(fsys vfs.FS) error { return vfs.WriteFile(fsys, path, nil, true) },
+		"missing": func(fsys vfs.FS) error { return fsys.Remove(path) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			fsys := whileDown(t)
+			b := newTestBroker(t, fsys)
+			b.Apply(append(nodetest.TopicRecords("orders", nodetest.OrdersID, 2, nil), b.Registrations(1)...)...)
+			b.MustWrite("orders", 0, nodetest.OrdersID, "w")
+			wantDeleted(t, <-b.DeleteRecords("orders", 0, 1, time.Minute), nil, 1)
+			if err := lose(fsys); err != nil {
+				t.Fatal(err)
+			}
+			store, err := checkpoint.Load(fsys, nodetest.DataDir, b.env.Logger)
+			if err != nil || store.LogStart("orders", 0) != 1 || store.LogStart("orders", 1) != 0 {
+				t.Errorf("the logs start at %d and %d: %v", store.LogStart("orders", 0), store.LogStart("orders", 1), err)
+			}
+		})
 	}
 }
