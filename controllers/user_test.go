@@ -241,13 +241,15 @@ var _ = Describe("A User", func() {
 	})
 })
 
-var _ = It("A User with an ACL for a range gets no access until host ranges are enabled", func(ctx SpecContext) {
-	f := newUserFixture(ctx)
-	u := f.createUser(ctx, "orders", func(s *hwv1alpha1.UserSpec) { s.ACLs[0].Host = "10.0.0.0/8" })
-	eventuallyUser(ctx, u, hwv1alpha1.UserAccepted, hwv1alpha1.ReasonRefused)
-	Expect(f.aclsOf(u.Principal())).To(BeEmpty())
-	f.cluster.Commit(&metadata.FeatureLevelRecord{Name: metadata.FeatureACL, FeatureLevel: 1})
-	f.reconcilePrincipal(u.Principal())
-	eventuallyGranted(ctx, u)
-	Expect(f.aclsOf(u.Principal())).To(ConsistOf("grant", "orders"))
+var _ = Describe("The operator", func() {
+	It("A User with an ACL for a range gets no access until host ranges are enabled", func(ctx SpecContext) {
+		f := newUserFixture(ctx)
+		u := f.createUser(ctx, "orders", func(s *hwv1alpha1.UserSpec) { s.ACLs[0].Host = "10.0.0.0/8" })
+		eventuallyUser(ctx, u, hwv1alpha1.UserAccepted, hwv1alpha1.ReasonRefused)
+		Expect(f.aclsOf(u.Principal())).To(BeEmpty())
+		f.cluster.Commit(&metadata.FeatureLevelRecord{Name: metadata.FeatureACL, FeatureLevel: 1})
+		f.reconcilePrincipal(u.Principal())
+		eventuallyGranted(ctx, u)
+		Expect(f.aclsOf(u.Principal())).To(ConsistOf("grant", "orders"))
+	})
 })

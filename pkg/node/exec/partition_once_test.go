@@ -20,7 +20,10 @@ func TestChecksumIsCheckedByTheLogAlone(t *testing.T) {
 	if err != nil || len(files) < 5 {
 		t.Fatal(files, err)
 	}
-	for _, name := range []string{"kafkaapi/produce", "kafkaapi/fetch", "replicas/append", "replicas/read", "replicas/fetcher", "replicas/replica"} {
+	for _, name := range []string{
+		"kafkaapi/produce", "kafkaapi/fetch", "replicas/append", "replicas/read", "replicas/replica",
+		"replicas/follower", "replicas/fetcher/loop", "replicas/fetcher/response",
+	} {
 		files = append(files, "../internal/"+name+".go")
 	}
 	for _, name := range files {
