@@ -112,6 +112,8 @@ func invalidACLs(s *session) {
 	s.check("ACL code 0", deleteACLs(aclFilter{}))
 	try("empty host", func(b *binding) { b.Host = "" })
 	try("unmatchable host", func(b *binding) { b.Host = "localhost" })
+	try("unmatchable principal", func(b *binding) { b.Principal = "Group:*" })
+	s.must(deleteACLs(aclsOf("Group:*")))
 	try("unmatchable topic", func(b *binding) { b.ResourceName += "*" })
 	try("unmatchable denial", func(b *binding) {
 		b.Operation, b.PermissionType = kmsg.ACLOperationClusterAction, kmsg.ACLPermissionTypeDeny

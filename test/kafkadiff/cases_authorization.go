@@ -353,7 +353,7 @@ func probeDeleteTopics(p probe) {
 // severalPrincipals compares the authorized operations, which show every decision about a resource.
 func severalPrincipals(s *session) {
 	users := []*user{s.login("alice"), s.login("bob")}
-	principals := []string{users[0].principal, users[1].principal, "User:*", "Group:*"}
+	principals := []string{users[0].principal, users[1].principal, "User:*"}
 	names := []string{s.name("a"), s.name("a-1"), s.name("ab"), s.name("b"), s.name("c")}
 	for range 5 * aclSets {
 		s.setACLs(slices.Concat(s.randomBindings(principals...), s.randomBindings(principals...)), principals...)
