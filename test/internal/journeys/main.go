@@ -8,12 +8,15 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/testkit/program"
+	"github.com/highwater-io/highwater/pkg/vfs"
 	"github.com/highwater-io/highwater/test/devcluster"
 )
 
@@ -72,6 +75,10 @@ func (o *options) validate(context.Context) error {
 		return errors.New("there is nothing to run; give a seed and a positive duration")
 	case upgrades && (o.newBin == "" || len(o.seeds)*len(o.scripts) > 1):
 		return errors.New("the step upgrade needs -new-bin, 1 seed and 1 list of steps")
+	}
+	// Brokers then evict uploaded records immediately, so they cannot replace the objects that a journey deletes.
+	if space, err := vfs.SpaceOf(vfs.OS(), os.TempDir()); err == nil && space.FreeBytes < space.TotalBytes/5 {
+		return fmt.Errorf("%w: less than 20%% of %s is free; free space, or set TMPDIR", program.ErrNotRun, os.TempDir())
 	}
 	return nil
 }
