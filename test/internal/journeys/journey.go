@@ -129,7 +129,9 @@ func (j *journey) compare(ctx context.Context, s *site) error {
 			differences = append(differences, fmt.Errorf("%s of %s: %s", p, s.set.Name, d))
 			final = final || d.Kind.Final()
 		}
-		if s.mirror == nil { // A resync may copy a partition again, with values that only the copy had compacted.
+		// A resync may copy a partition again, with values that only the copy had compacted. A reported range was not
+		// read, so its absence does not mean that compaction has removed it.
+		if s.mirror == nil && len(reported) == 0 {
 			s.views[p] = view
 		}
 	}
