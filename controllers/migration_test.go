@@ -140,8 +140,9 @@ var _ = Describe("Changing the storage class", func() {
 	It("warns only of a PVC that it has not deleted itself", func(ctx SpecContext) {
 		stopFirstBroker(ctx)
 		fence()
+		Eventually(func() *metav1.Time { return f.claim(ctx, 0).DeletionTimestamp }).ShouldNot(BeNil())
+		f.settle(ctx)
 		f.eventuallyProgress(ctx, hwv1alpha1.ReasonReplacingVolumes, "waiting for pod logs-0 to be created")
-		Expect(f.claim(ctx, 0).DeletionTimestamp).NotTo(BeNil())
 		f.releaseClaim(ctx, 0)
 		f.startPod(ctx, 0)
 		f.eventuallyProgress(ctx, hwv1alpha1.ReasonReplacingVolumes, "waiting for broker 0 to rejoin")

@@ -174,6 +174,9 @@ func (f *fixture) reconcile(ctx context.Context) {
 // that something happens, use Eventually: settle triggers reconciliations, which would hide a missing watch.
 func (f *fixture) settle(ctx context.Context) {
 	GinkgoHelper()
+	if !clusters.canNotify() { // The first spec of a shard may start no cluster of its own.
+		newFixture(ctx).start(ctx, func(*hwv1alpha1.ReplicaSet) {})
+	}
 	Eventually(func(g Gomega) {
 		notifications, cached := f.cluster.Notifications(), f.watched(ctx, operator)
 		f.reconcile(ctx)

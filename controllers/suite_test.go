@@ -188,6 +188,13 @@ func (f *farm) notify(change cluster.Change) {
 	f.registry(change)
 }
 
+// canNotify reports whether the operator has connected to a cluster, which provides the function that notify calls.
+func (f *farm) canNotify() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.registry != nil
+}
+
 func (f *farm) openConnections() int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
