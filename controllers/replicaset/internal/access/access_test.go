@@ -60,7 +60,7 @@ func TestAChangeThatClientsDependOnReachesNoPodOrAll(t *testing.T) {
 		"mechanism":         {before: scram, after: strings.Replace(scram, "512", "256", 1)},
 		"authorization":     {before: scram, after: acls},
 		"super users":       {before: acls, after: scram + ", authorization: {}"},
-		"no more TLS":       {before: acls, after: plain},
+		"TLS removed":       {before: acls, after: plain},
 		"further listener":  {plain, "listeners: [{name: a, port: 9092}, {name: b, port: 9099}]", true},
 		"further mechanism": {scram, strings.Replace(scram, "512", "512, Plain", 1), true},
 	} {
