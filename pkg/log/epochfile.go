@@ -39,8 +39,9 @@ func decodeEpochs(data []byte) (*epoch.Table, error) {
 	return epoch.New(entries)
 }
 
-// readEpochs reads the table; it is nil, without error, when there is no file.
-func readEpochs(fsys vfs.FS, dir string) (*epoch.Table, error) {
+// ReadEpochCheckpoint reads the leader epochs of the log in dir without opening it. It returns nil if there is no file,
+// and ErrCorrupt if the file is invalid.
+func ReadEpochCheckpoint(fsys vfs.FS, dir string) (*epoch.Table, error) {
 	data, err := vfs.ReadFile(fsys, filepath.Join(dir, EpochCheckpointFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil

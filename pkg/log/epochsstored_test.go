@@ -30,7 +30,7 @@ func TestRecoveryRewritesLeaderEpochsOnlyIfTheyDiffer(t *testing.T) {
 		if l, _, err = Open(disk, "/p", Config{}); err != nil { // after a process crash
 			t.Fatal(err)
 		}
-		durable, err := readEpochs(mem.CrashClone(rand.New(rand.NewPCG(1, 2)), 0), "/p")
+		durable, err := ReadEpochCheckpoint(mem.CrashClone(rand.New(rand.NewPCG(1, 2)), 0), "/p")
 		if err != nil || durable == nil || !slices.Equal(durable.Entries(), want) || rewritten != newEpoch {
 			t.Fatalf("append %d: durable epochs %v, rewritten %t, error %v; want %v and %t", i, durable, rewritten, err, want, newEpoch)
 		}

@@ -32,7 +32,7 @@ func TestFlushBesideAnotherSyncsWhatThatOneHasNotYet(t *testing.T) {
 	if _, err := l.EndFlush(slow, slow.Sync()); err != nil {
 		t.Fatal(err)
 	}
-	table, err := readEpochs(mem, l.Dir())
+	table, err := ReadEpochCheckpoint(mem, l.Dir())
 	if err != nil {
 		t.Fatal(err)
 	}

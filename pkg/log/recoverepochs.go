@@ -88,6 +88,6 @@ func (r *recovery) epochsOf(
 // epochsStored reports whether the file already has the table, as it does for most logs after a crash. The file is
 // synced before it gets its name, so only its directory can still need a sync.
 func (r *recovery) epochsStored() bool {
-	stored, err := readEpochs(r.fsys, r.dir)
+	stored, err := ReadEpochCheckpoint(r.fsys, r.dir)
 	return err == nil && stored != nil && slices.Equal(stored.Entries(), r.epochs.Entries())
 }

@@ -72,7 +72,7 @@ func (r *recovery) run(discarded *epoch.Table) error {
 	if len(r.segments) == 0 {
 		return r.openEmpty()
 	}
-	table, err := readEpochs(r.fsys, r.dir)
+	table, err := ReadEpochCheckpoint(r.fsys, r.dir)
 	if errors.Is(err, ErrCorrupt) {
 		r.report.note("rebuilding leader epochs from the batches: %v", err)
 		table, err = nil, nil

@@ -2,7 +2,6 @@ package checkpoint
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"log/slog"
 	"maps"
@@ -67,17 +66,16 @@ func Load(fsys vfs.FS, dir string, logger *slog.Logger) (*Store, error) {
 }
 
 // recoverLogStarts keeps deleted records from returning after the loss of the log start file. A log's first leader
-// epoch begins at its start, and is flushed before that start is checkpointed.
+// epoch begins at its start, and is flushed before that start is checkpointed. This cannot wait until each log is
+// opened, because the next write of the file would record a start of 0 for the logs that are still closed.
 func (c *Store) recoverLogStarts() {
 	for p := range c.Partitions() {
-		content, err := vfs.ReadFile(c.fs, filepath.Join(c.dir, log.DirName(p.Topic, p.Index), log.EpochCheckpointFile))
-		if err != nil {
-			continue
+		epochs, err := log.ReadEpochCheckpoint(c.fs, filepath.Join(c.dir, log.DirName(p.Topic, p.Index)))
+		if err != nil || epochs == nil {
+			continue // opening the log reports it
 		}
-		var entries, epoch int
-		var start ident.Offset
-		if _, err := fmt.Sscanf(string(content), "0\n%d\n%d %d\n", &entries, &epoch, &start); err == nil && start > 0 {
-			c.SetLogStart(p.Topic, p.Index, start)
+		if entries := epochs.Entries(); len(entries) > 0 && entries[0].Start > 0 {
+			c.SetLogStart(p.Topic, p.Index, entries[0].Start)
 		}
 	}
 }
