@@ -421,6 +421,10 @@ type ReplicaSetStatus struct {
 	// +optional
 	Backup *BackupStatus `json:"backup,omitempty"`
 
+	// restorePoints describes the earlier states that the backup keeps. It is unset without any.
+	// +optional
+	RestorePoints *RestorePointsStatus `json:"restorePoints,omitempty"`
+
 	// restore describes the restore that the cluster started with.
 	// +optional
 	Restore *RestoreStatus `json:"restore,omitempty"`

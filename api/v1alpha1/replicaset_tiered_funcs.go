@@ -45,3 +45,12 @@ func (s *TieredStorageSpec) Source() *Bucket {
 		CredentialsSecretRef: cmp.Or(from.CredentialsSecretRef, own.CredentialsSecretRef),
 	}
 }
+
+// BackupKeep returns 0 if the backup creates no restore points. s may be nil.
+func (s *TieredStorageSpec) BackupKeep() time.Duration {
+	if s == nil || s.Backup == nil || s.Backup.Keep == nil {
+		return 0
+	}
+	keep, _ := s.Backup.Keep.Parse() // The schema admits only valid durations.
+	return keep
+}

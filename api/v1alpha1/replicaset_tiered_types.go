@@ -123,6 +123,69 @@ type BackupSpec struct {
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="self != '' && self.matches('^([0-9]{1,5}d)?([0-9]+([.][0-9]+)?(ms|s|m|h))*$') && duration(self.replace('d', 'h')) >= duration('1s') && duration(self.replace('d', 'h')).getSeconds() + (self.contains('d') ? int(self.split('d')[0]) : 0) * 23 * 3600 <= 86400",message="tieredStorage.backup.interval must be between 1s and 1d: write a duration like 30s, 5m or 1h"
 	Interval *Duration `json:"interval,omitempty"`
+
+	// keep adds a restore point after every interval, and keeps it for this long, such as 7d. Restore points are thinned
+	// to 1 per hour after an hour, and to 1 per day after a day. Lowering or removing keep does not shorten the life of
+	// those that exist. Release 0.3.0 does not support it.
+	// +optional
+	// +kubebuilder:validation:XValidation:rule="self != '' && self.matches('^([0-9]{1,5}d)?([0-9]+([.][0-9]+)?(ms|s|m|h))*$') && duration(self.replace('d', 'h')) >= duration('1m') && duration(self.replace('d', 'h')).getSeconds() + (self.contains('d') ? int(self.split('d')[0]) : 0) * 23 * 3600 <= 365 * 86400",message="tieredStorage.backup.keep must be between 1m and 365d: write a duration like 12h or 7d"
+	Keep *Duration `json:"keep,omitempty"`
+
+	// requestedAt requests a restore point that has every record acknowledged so far, and that is not thinned: set it to
+	// the current time. Each new value creates one. It needs keep, and restarts no node.
+	// +optional
+	RequestedAt *metav1.Time `json:"requestedAt,omitempty"`
+
+	// erase removes topics from restore points, for good. It changes neither the topics nor their current backup, and
+	// restarts no node.
+	// +optional
+	// +listType=map
+	// +listMapKey=topic
+	// +kubebuilder:validation:MaxItems=32
+	Erase *[]Erasure `json:"erase,omitempty"`
+}
+
+// Erasure removes a topic from restore points.
+type Erasure struct {
+	// topic is the name of a Kafka topic that is not internal.
+	// +required
+	// +kubebuilder:validation:MaxLength=249
+	// +kubebuilder:validation:Pattern=`^(_|_?[a-zA-Z0-9.-][a-zA-Z0-9._-]*)$`
+	Topic string `json:"topic"`
+
+	// before selects the restore points that were begun up to this time, so an entry that is left behind erases no later one.
+	// +required
+	Before metav1.Time `json:"before"`
+}
+
+// RestorePointsStatus describes the restore points in the bucket.
+type RestorePointsStatus struct {
+	// count is their number. Like newest, it is updated at most every 30s.
+	// +required
+	Count int32 `json:"count"`
+
+	// oldest is the earliest time that a restore can name.
+	// +required
+	Oldest metav1.Time `json:"oldest"`
+
+	// newest is the time of the latest one.
+	// +required
+	Newest metav1.Time `json:"newest"`
+
+	// requested is the time of the one that backup.requestedAt has requested. It is unset until that exists.
+	// +optional
+	Requested *metav1.Time `json:"requested,omitempty"`
+
+	// requestedAt is the value of backup.requestedAt that requested belongs to.
+	// +optional
+	RequestedAt *metav1.Time `json:"requestedAt,omitempty"`
+
+	// erased lists the topics in backup.erase that the selected restore points no longer offer.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=32
+	// +kubebuilder:validation:items:MaxLength=249
+	Erased []string `json:"erased,omitempty"`
 }
 
 // RestoreSpec selects the backup that a new cluster starts with.
@@ -131,6 +194,11 @@ type RestoreSpec struct {
 	// metadata is imported.
 	// +required
 	From RestoreSource `json:"from"`
+
+	// at selects the source's last restore point at or before a time, such as 2026-01-31T12:00:00Z. Defaults to its
+	// current backup. It can be corrected until the metadata is imported.
+	// +optional
+	At *metav1.Time `json:"at,omitempty"`
 }
 
 // RestoreSource is a Bucket whose fields default to those of tieredStorage. With another provider, only prefix does.
@@ -186,6 +254,15 @@ type RestoreStatus struct {
 	// backupTime is when the source uploaded the metadata that this cluster has imported. It is unset until the import.
 	// +optional
 	BackupTime *metav1.Time `json:"backupTime,omitempty"`
+
+	// restorePoint is the time of the restore point that restore.at has selected.
+	// +optional
+	RestorePoint *metav1.Time `json:"restorePoint,omitempty"`
+
+	// recoveryPoint is a time up to which the backup has all acknowledged records. Partitions can have later ones. It is
+	// unset for a backup of release 0.3.0.
+	// +optional
+	RecoveryPoint *metav1.Time `json:"recoveryPoint,omitempty"`
 
 	// completedAt is when the operator observed that the cluster no longer needs the source.
 	// +optional

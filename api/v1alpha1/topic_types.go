@@ -75,6 +75,11 @@ type TopicSpec struct {
 	// (Retain). Defaults to Retain. An adopted topic is always kept.
 	// +optional
 	DeletionPolicy *DeletionPolicy `json:"deletionPolicy,omitempty"`
+
+	// restore creates the topic with the records and offsets of one in a backup. It never overwrites or adopts a topic
+	// that exists. Once status.origin is set, it can be removed but not added.
+	// +optional
+	Restore *TopicRestore `json:"restore,omitempty"`
 }
 
 // TopicStatus is the observed state of a topic. It summarizes the status of the Topic's Partitions.
@@ -142,6 +147,10 @@ type TopicStatus struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=128
 	Selector string `json:"selector,omitempty"`
+
+	// restore is set once the topic has been created from a backup.
+	// +optional
+	Restore *TopicRestoreStatus `json:"restore,omitempty"`
 
 	// asOf is the metadata log position at which the operator observed topicId and partitions.
 	// +optional

@@ -41,6 +41,10 @@ func Routes() []Route {
 		{Method: http.MethodGet, Path: MirrorOmittedPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},
 		{Method: http.MethodGet, Path: MirrorSourcePath, Roles: operator},
 		{Method: http.MethodGet, Path: TieringPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},
+		{Method: http.MethodGet, Path: RestorePointsPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},
+		{Method: http.MethodGet, Path: RestorePointPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},
+		{Method: http.MethodGet, Path: RestorePointVerifyPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},
+		{Method: http.MethodGet, Path: RestoredOffsetsPath, Roles: operator},
 		{Method: http.MethodGet, Path: "/quorum/position", Roles: node},
 		{Method: http.MethodGet, Path: "/quorum/snapshot", Roles: node},
 	}

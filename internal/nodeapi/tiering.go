@@ -20,6 +20,9 @@ type Tiering struct {
 	Bucket Bucket `json:"bucket"`
 	// BackupIntervalMillis is how often all topics and the metadata are uploaded. 0 uploads only tiered topics.
 	BackupIntervalMillis int64 `json:"backupIntervalMillis,omitempty"`
+	// BackupKeepMillis is how long restore points are kept. 0 creates none. Release 0.3.0, which would delete their
+	// objects, rejects the field.
+	BackupKeepMillis int64 `json:"backupKeepMillis,omitempty"`
 	// DeletionDelayMillis is how long the objects of a deleted topic are kept. 0 is 1 hour.
 	DeletionDelayMillis int64    `json:"deletionDelayMillis,omitempty"`
 	Restore             *Restore `json:"restore,omitempty"`
@@ -29,6 +32,8 @@ type Tiering struct {
 type Restore struct {
 	// From is only read.
 	From Bucket `json:"from"`
+	// AtMs, in ms since 1970, selects the last restore point at or before it. 0 selects the current backup.
+	AtMs int64 `json:"atMs,omitempty"`
 	// Brokers is how many must be unfenced before the replicas are placed.
 	Brokers int `json:"brokers"`
 }
@@ -66,6 +71,8 @@ func ParseTiering(value string) (t Tiering, err error) {
 	switch {
 	case t.BackupIntervalMillis != 0 && t.BackupIntervalMillis < time.Second.Milliseconds():
 		return Tiering{}, errors.New("backupIntervalMillis must be at least 1000, or 0 for no backup")
+	case t.BackupKeepMillis < 0 || t.BackupKeepMillis > 0 && t.BackupIntervalMillis == 0:
+		return Tiering{}, errors.New("backupKeepMillis must not be negative, and needs backupIntervalMillis")
 	case t.DeletionDelayMillis < 0:
 		return Tiering{}, errors.New("deletionDelayMillis must not be negative")
 	case t.Restore == nil:
@@ -115,6 +122,10 @@ const (
 	ClusterNotEmpty = "ClusterNotEmpty"
 	// WaitingForBrokers means that a restore has too few brokers to place the replicas.
 	WaitingForBrokers = "WaitingForBrokers"
+	// NotInBackup means that the source of a restore has no restore point for the time, or that this lacks the topic.
+	NotInBackup = "NotInBackup"
+	// TopicMismatch means that a new topic cannot be created as requested, or could not keep the restored records.
+	TopicMismatch = "TopicMismatch"
 )
 
 // TieringProblem is a finding of a node. Its message contains no credentials.
@@ -135,6 +146,8 @@ type TieringReport struct {
 	// MetadataBackupAtMs is the time of the last metadata that this node has uploaded, and MetadataBackup why it has failed since.
 	MetadataBackupAtMs int64           `json:"metadataBackupAtMs,omitempty"`
 	MetadataBackup     *TieringProblem `json:"metadataBackup,omitempty"`
+	// RestorePoints is nil unless this broker maintains them.
+	RestorePoints *RestorePointReport `json:"restorePoints,omitempty"`
 	// Restore is why the active controller has not restored the metadata yet.
 	Restore *TieringProblem `json:"restore,omitempty"`
 	// RestoreLosses names what the cluster's restore has skipped. The reader's own metadata may be older than the

@@ -1,0 +1,54 @@
+package v1alpha1
+
+import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+// TopicRestore selects the records that a new topic starts with.
+type TopicRestore struct {
+	// topic is the name of the Kafka topic in the backup. Defaults to that of the new topic. A tenant can name only a
+	// topic that had its prefix at the time of the restore point.
+	// +optional
+	// +kubebuilder:validation:MaxLength=249
+	// +kubebuilder:validation:Pattern=`^[a-zA-Z0-9._-]+$`
+	Topic string `json:"topic,omitempty"`
+
+	// at selects the last restore point at or before a time, such as 2026-01-31T12:00:00Z. Defaults to the last restore
+	// point that has the topic, or to the current backup if there is no restore point.
+	// +optional
+	At *metav1.Time `json:"at,omitempty"`
+
+	// from selects another cluster's backup, which the nodes read with the provider, endpoint and credentials of their own
+	// bucket. A tenant cannot set it.
+	// +optional
+	From *TopicRestoreSource `json:"from,omitempty"`
+
+	// groups also restores the consumer groups' offsets for the topic; for a tenant, those of the groups with its prefix.
+	// A group gets them while it has no members, and keeps any that it has committed for the new topic.
+	// +optional
+	Groups bool `json:"groups,omitempty"`
+}
+
+// TopicRestoreSource locates another cluster's backup.
+type TopicRestoreSource struct {
+	// bucket defaults to that of the ReplicaSet. The provider Directory allows no other.
+	// +optional
+	Bucket BucketName `json:"bucket,omitempty"`
+
+	// prefix is that of the other cluster.
+	// +required
+	Prefix BucketPrefix `json:"prefix"`
+}
+
+// TopicRestoreStatus describes the restore that a topic started with.
+type TopicRestoreStatus struct {
+	// restorePoint is the time of the restore point, or of the metadata in a backup without restore points.
+	// +required
+	RestorePoint metav1.Time `json:"restorePoint"`
+
+	// recoveryPoint is a time up to which the backup has all acknowledged records. It is unset if that is unknown.
+	// +optional
+	RecoveryPoint *metav1.Time `json:"recoveryPoint,omitempty"`
+
+	// completedAt is when the operator observed that the topic no longer needs the backup.
+	// +optional
+	CompletedAt *metav1.Time `json:"completedAt,omitempty"`
+}

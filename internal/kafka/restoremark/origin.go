@@ -1,0 +1,78 @@
+package restoremark
+
+import (
+	"iter"
+
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+const originPrefix = "origin."
+
+// Origin is where the records of a single restored topic come from. The metadata keeps it for the life of the topic.
+type Origin struct {
+	// Requester is the UID of the Topic object.
+	Requester string `json:"requester"`
+	// Bucket and Prefix are empty if they are the cluster's own.
+	Bucket string `json:"bucket,omitempty"`
+	Prefix string `json:"prefix,omitempty"`
+	Source Source `json:"source"`
+	// Topic, TopicID and Partitions describe the topic in the source. The restored one has another id.
+	Topic      string     `json:"topic"`
+	TopicID    ident.UUID `json:"topicId"`
+	Partitions int32      `json:"partitions"`
+	// OffsetsID and OffsetsPartitions describe the source's __consumer_offsets, and are zero if it has none.
+	OffsetsID         ident.UUID `json:"offsetsId,omitzero"`
+	OffsetsPartitions int32      `json:"offsetsPartitions,omitempty"`
+}
+
+// OriginOf returns false for a topic that was created empty, or restored with the whole cluster.
+func OriginOf(image *metadata.Image, topic ident.UUID) (Origin, bool) {
+	if configs(image).Len() == 0 {
+		return Origin{}, false
+	}
+	return read[Origin](image, originPrefix+topic.String())
+}
+
+// WithOrigin iterates over the ids that have an Origin. That of a deleted topic remains until the controller removes it.
+func WithOrigin(image *metadata.Image) iter.Seq[ident.UUID] { return idsWith(image, originPrefix) }
+
+// Record returns the record that stores the origin of a topic.
+func (o Origin) Record(topic ident.UUID) *metadata.ConfigRecord {
+	return record(originPrefix+topic.String(), encode(o))
+}
+
+// OriginRemoval returns the records that remove the origin of a deleted topic, and its losses.
+func OriginRemoval(image *metadata.Image, topic ident.UUID) []metadata.Record {
+	records := []metadata.Record{record(originPrefix+topic.String(), nil)}
+	for _, loss := range Losses(image) {
+		if loss.Topic == topic {
+			records = append(records, record(loss.key(), nil))
+		}
+	}
+	return records
+}
+
+// SourceOf returns the source of a topic's own restore, or else of the cluster's. It is zero without either.
+func SourceOf(image *metadata.Image, topic string) Source {
+	if configs(image).Len() == 0 {
+		return Source{}
+	}
+	if t, exists := image.Topic(topic); exists {
+		if origin, restored := OriginOf(image, t.ID); restored {
+			return origin.Source
+		}
+	}
+	source, _ := Imported(image)
+	return source
+}
+
+// ClusterLosses returns the Losses without those of the topics that have an Origin.
+func ClusterLosses(image *metadata.Image) (losses []Loss) {
+	for _, loss := range Losses(image) {
+		if _, single := OriginOf(image, loss.Topic); !single {
+			losses = append(losses, loss)
+		}
+	}
+	return losses
+}
