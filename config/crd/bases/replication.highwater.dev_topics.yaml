@@ -143,6 +143,50 @@ spec:
                 maximum: 32
                 minimum: 1
                 type: integer
+              restore:
+                description: |-
+                  restore creates the topic with the records and offsets of one in a backup. It never overwrites or adopts a topic
+                  that exists. Once status.origin is set, it can be removed but not added.
+                properties:
+                  at:
+                    description: |-
+                      at selects the last restore point at or before a time, such as 2026-01-31T12:00:00Z. Defaults to the last restore
+                      point that has the topic, or to the current backup if there is no restore point.
+                    format: date-time
+                    pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    type: string
+                  from:
+                    description: |-
+                      from selects another cluster's backup, which the nodes read with the provider, endpoint and credentials of their own
+                      bucket. A tenant cannot set it.
+                    properties:
+                      bucket:
+                        description: bucket defaults to that of the ReplicaSet. The
+                          provider Directory allows no other.
+                        maxLength: 253
+                        pattern: ^[a-zA-Z0-9][a-zA-Z0-9._-]*$
+                        type: string
+                      prefix:
+                        description: prefix is that of the other cluster.
+                        maxLength: 256
+                        pattern: ^[a-zA-Z0-9_][a-zA-Z0-9._=-]*(/[a-zA-Z0-9_][a-zA-Z0-9._=-]*)*$
+                        type: string
+                    required:
+                    - prefix
+                    type: object
+                  groups:
+                    description: |-
+                      groups also restores the consumer groups' offsets for the topic; for a tenant, those of the groups with its prefix.
+                      A group gets them while it has no members, and keeps any that it has committed for the new topic.
+                    type: boolean
+                  topic:
+                    description: |-
+                      topic is the name of the Kafka topic in the backup. Defaults to that of the new topic. A tenant can name only a
+                      topic that had its prefix at the time of the restore point.
+                    maxLength: 249
+                    pattern: ^[a-zA-Z0-9._-]+$
+                    type: string
+                type: object
               retention:
                 description: retention limits the age and size of each partition's
                   log.
@@ -407,6 +451,31 @@ spec:
                 maximum: 2147483647
                 minimum: -2147483648
                 type: integer
+              restore:
+                description: restore is set once the topic has been created from a
+                  backup.
+                properties:
+                  completedAt:
+                    description: completedAt is when the operator observed that the
+                      topic no longer needs the backup.
+                    format: date-time
+                    pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    type: string
+                  recoveryPoint:
+                    description: recoveryPoint is a time up to which the backup has
+                      all acknowledged records. It is unset if that is unknown.
+                    format: date-time
+                    pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    type: string
+                  restorePoint:
+                    description: restorePoint is the time of the restore point, or
+                      of the metadata in a backup without restore points.
+                    format: date-time
+                    pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    type: string
+                required:
+                - restorePoint
+                type: object
               selector:
                 description: selector is the label selector of the Topic's Partitions.
                 maxLength: 128

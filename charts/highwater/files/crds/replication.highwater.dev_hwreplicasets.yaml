@@ -4366,6 +4366,35 @@ spec:
                       and untiered records stay in the bucket, even if the cluster deletes them, unless their topic is deleted or has
                       remote.log.delete.on.disable. That backup does not stay restorable.
                     properties:
+                      erase:
+                        description: |-
+                          erase removes topics from restore points, for good. It changes neither the topics nor their current backup, and
+                          restarts no node.
+                        items:
+                          description: Erasure removes a topic from restore points.
+                          properties:
+                            before:
+                              description: before selects the restore points that
+                                were begun up to this time, so an entry that is left
+                                behind erases no later one.
+                              format: date-time
+                              pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                              type: string
+                            topic:
+                              description: topic is the name of a Kafka topic that
+                                is not internal.
+                              maxLength: 249
+                              pattern: ^(_|_?[a-zA-Z0-9.-][a-zA-Z0-9._-]*)$
+                              type: string
+                          required:
+                          - before
+                          - topic
+                          type: object
+                        maxItems: 32
+                        type: array
+                        x-kubernetes-list-map-keys:
+                        - topic
+                        x-kubernetes-list-type: map
                       interval:
                         description: |-
                           interval is how often new records and the metadata are uploaded. Each partition with new records costs a few
@@ -4381,6 +4410,29 @@ spec:
                             && duration(self.replace(''d'', ''h'')).getSeconds() +
                             (self.contains(''d'') ? int(self.split(''d'')[0]) : 0)
                             * 23 * 3600 <= 86400'
+                      keep:
+                        description: |-
+                          keep adds a restore point after every interval, and keeps it for this long, such as 7d. Restore points are thinned
+                          to 1 per hour after an hour, and to 1 per day after a day. Lowering or removing keep does not shorten the life of
+                          those that exist. Release 0.3.0 does not support it.
+                        maxLength: 32
+                        minLength: 2
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'tieredStorage.backup.keep must be between 1m and
+                            365d: write a duration like 12h or 7d'
+                          rule: 'self != '''' && self.matches(''^([0-9]{1,5}d)?([0-9]+([.][0-9]+)?(ms|s|m|h))*$'')
+                            && duration(self.replace(''d'', ''h'')) >= duration(''1m'')
+                            && duration(self.replace(''d'', ''h'')).getSeconds() +
+                            (self.contains(''d'') ? int(self.split(''d'')[0]) : 0)
+                            * 23 * 3600 <= 365 * 86400'
+                      requestedAt:
+                        description: |-
+                          requestedAt requests a restore point that has every record acknowledged so far, and that is not thinned: set it to
+                          the current time. Each new value creates one. It needs keep, and restarts no node.
+                        format: date-time
+                        pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                        type: string
                     type: object
                   bucket:
                     description: bucket is the name of the bucket, of the container
@@ -4459,6 +4511,13 @@ spec:
                       brokers. A topic gets no new partitions until each of its replicated ones has 2 in-sync replicas. A source PVC
                       stays mounted until the nodes' next restart.
                     properties:
+                      at:
+                        description: |-
+                          at selects the source's last restore point at or before a time, such as 2026-01-31T12:00:00Z. Defaults to its
+                          current backup. It can be corrected until the metadata is imported.
+                        format: date-time
+                        pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                        type: string
                       from:
                         description: |-
                           from is the bucket and prefix of the source, which the nodes only read. Its location can be corrected until the
@@ -5753,8 +5812,68 @@ spec:
                     maxItems: 100
                     type: array
                     x-kubernetes-list-type: atomic
+                  recoveryPoint:
+                    description: |-
+                      recoveryPoint is a time up to which the backup has all acknowledged records. Partitions can have later ones. It is
+                      unset for a backup of release 0.3.0.
+                    format: date-time
+                    pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    type: string
+                  restorePoint:
+                    description: restorePoint is the time of the restore point that
+                      restore.at has selected.
+                    format: date-time
+                    pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    type: string
                 required:
                 - from
+                type: object
+              restorePoints:
+                description: restorePoints describes the earlier states that the backup
+                  keeps. It is unset without any.
+                properties:
+                  count:
+                    description: count is their number. Like newest, it is updated
+                      at most every 30s.
+                    format: int32
+                    maximum: 2147483647
+                    minimum: -2147483648
+                    type: integer
+                  erased:
+                    description: erased lists the topics in backup.erase that the
+                      selected restore points no longer offer.
+                    items:
+                      maxLength: 249
+                      type: string
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  newest:
+                    description: newest is the time of the latest one.
+                    format: date-time
+                    pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    type: string
+                  oldest:
+                    description: oldest is the earliest time that a restore can name.
+                    format: date-time
+                    pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    type: string
+                  requested:
+                    description: requested is the time of the one that backup.requestedAt
+                      has requested. It is unset until that exists.
+                    format: date-time
+                    pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    type: string
+                  requestedAt:
+                    description: requestedAt is the value of backup.requestedAt that
+                      requested belongs to.
+                    format: date-time
+                    pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    type: string
+                required:
+                - count
+                - newest
+                - oldest
                 type: object
               rollout:
                 description: rollout is the progress of the rolling update. It is
