@@ -7,6 +7,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/nodeapi"
@@ -21,6 +22,10 @@ type PodTiering struct {
 	// Source is that of a restore, which waits for Brokers brokers.
 	Source  *hwv1alpha1.Bucket `json:"source,omitempty"`
 	Brokers int32              `json:"brokers,omitempty"`
+	// AtMs selects a restore point of Source.
+	AtMs int64 `json:"atMs,omitempty"`
+	// KeepMillis is 0 for a pod that creates no restore points.
+	KeepMillis int64 `json:"keepMillis,omitempty"`
 }
 
 // TieringOf returns false for a pod without a bucket, and for nil.
@@ -56,10 +61,26 @@ func RestoreSource(rs *hwv1alpha1.ReplicaSet) *hwv1alpha1.Bucket {
 	return wanted
 }
 
+// RestoreAtMs returns the time that new pods get with a RestoreSource, or 0 for its current backup. Once the import has
+// begun, it is that of the imported restore point, whatever the spec has.
+func RestoreAtMs(rs *hwv1alpha1.ReplicaSet) int64 {
+	var at *metav1.Time
+	if restore := rs.Status.Restore; restore != nil && restore.BackupTime != nil {
+		at = restore.RestorePoint
+	} else if spec := rs.Spec.TieredStorage; spec != nil && spec.Restore != nil {
+		at = spec.Restore.At
+	}
+	if at == nil {
+		return 0
+	}
+	return max(at.UnixMilli(), 1) // A time up to 1970 must not select the current backup.
+}
+
 // tieringSettings is the part of a revision that concerns the bucket. It omits the restore, whose end restarts no node.
 type tieringSettings struct {
 	Bucket               hwv1alpha1.Bucket `json:"bucket"`
 	BackupIntervalMillis int64             `json:"backupIntervalMillis,omitempty"`
+	BackupKeepMillis     int64             `json:"backupKeepMillis,omitempty"`
 	DeletionDelayMillis  int64             `json:"deletionDelayMillis,omitempty"`
 }
 
@@ -68,7 +89,10 @@ func tieringSettingsOf(rs *hwv1alpha1.ReplicaSet) *tieringSettings {
 	if bucket == nil {
 		return nil
 	}
-	s := &tieringSettings{Bucket: *bucket, BackupIntervalMillis: spec.BackupInterval().Milliseconds()}
+	s := &tieringSettings{
+		Bucket:               *bucket,
+		BackupIntervalMillis: spec.BackupInterval().Milliseconds(), BackupKeepMillis: spec.BackupKeep().Milliseconds(),
+	}
 	if spec != nil && spec.DeletionDelay != nil {
 		if delay, _ := spec.DeletionDelay.Parse(); delay != hwv1alpha1.DefaultDeletionDelay { // The schema admits only valid durations.
 			s.DeletionDelayMillis = delay.Milliseconds()
@@ -77,16 +101,18 @@ func tieringSettingsOf(rs *hwv1alpha1.ReplicaSet) *tieringSettings {
 	return s
 }
 
-// restoreSettings is what the nodes must have for a restore to advance. brokers is 0 once the replicas are placed.
+// restoreSettings is what the nodes must have for a restore to advance. brokers and atMs are 0 once the
+// import has begun.
 type restoreSettings struct {
 	source  *hwv1alpha1.Bucket
 	brokers int32
+	atMs    int64
 }
 
 func restoreSettingsOf(rs *hwv1alpha1.ReplicaSet) restoreSettings {
 	s := restoreSettings{source: RestoreSource(rs)}
 	if s.source != nil && (rs.Status.Restore == nil || rs.Status.Restore.BackupTime == nil) {
-		s.brokers = rs.Spec.Replicas
+		s.brokers, s.atMs = rs.Spec.Replicas, RestoreAtMs(rs)
 	}
 	return s
 }
@@ -98,7 +124,8 @@ func restoreUpToDate(rs *hwv1alpha1.ReplicaSet, pod *corev1.Pod) bool {
 	}
 	has, _ := TieringOf(pod)
 	wanted := restoreSettingsOf(rs)
-	return equality.Semantic.DeepEqual(has.Source, wanted.source) && (wanted.brokers == 0 || has.Brokers == wanted.brokers)
+	return equality.Semantic.DeepEqual(has.Source, wanted.source) &&
+		(wanted.brokers == 0 || has.Brokers == wanted.brokers && has.AtMs == wanted.atMs)
 }
 
 // addTiering applies to voters too: the active controller admits tiered topics and imports the metadata of a restore.
@@ -107,14 +134,15 @@ func addTiering(rs *hwv1alpha1.ReplicaSet, pod *corev1.Pod) error {
 	if s == nil {
 		return nil
 	}
-	record := PodTiering{Bucket: s.Bucket, Source: RestoreSource(rs)}
+	record := PodTiering{Bucket: s.Bucket, Source: RestoreSource(rs), KeepMillis: s.BackupKeepMillis}
 	flag := nodeapi.Tiering{
 		Bucket:               mountBucket(&pod.Spec, s.Bucket, "bucket", false),
-		BackupIntervalMillis: s.BackupIntervalMillis, DeletionDelayMillis: s.DeletionDelayMillis,
+		BackupIntervalMillis: s.BackupIntervalMillis, BackupKeepMillis: s.BackupKeepMillis,
+		DeletionDelayMillis: s.DeletionDelayMillis,
 	}
 	if from := record.Source; from != nil {
-		record.Brokers = rs.Spec.Replicas
-		flag.Restore = &nodeapi.Restore{From: flag.Bucket, Brokers: int(rs.Spec.Replicas)}
+		record.Brokers, record.AtMs = rs.Spec.Replicas, RestoreAtMs(rs)
+		flag.Restore = &nodeapi.Restore{From: flag.Bucket, AtMs: record.AtMs, Brokers: int(rs.Spec.Replicas)}
 		if from.Provider == hwv1alpha1.ProviderDirectory && s.Bucket.Provider == from.Provider && s.Bucket.Bucket == from.Bucket {
 			flag.Restore.From.Prefix = string(from.Prefix) // A kubelet cannot mount one PVC as 2 volumes.
 		} else {

@@ -73,6 +73,10 @@ func TestARestoreRestartsPodsOnlyWhileTheyCanActOnIt(t *testing.T) {
 	rekeyed := func(rs *set) {
 		rs.Spec.TieredStorage.Restore.From.CredentialsSecretRef = &hwv1alpha1.SecretReference{Name: "keys"}
 	}
+	timed := func(rs *set) { rs.Spec.TieredStorage.Restore.At = new(metav1.Unix(9, 0)) }
+	kept := func(rs *set) { rs.Spec.TieredStorage.Backup.Keep = new(hwv1alpha1.Duration("7d")) }
+	requested := func(rs *set) { rs.Spec.TieredStorage.Backup.RequestedAt = new(metav1.Unix(9, 0)) }
+	erased := func(rs *set) { rs.Spec.TieredStorage.Backup.Erase = &[]hwv1alpha1.Erasure{{Topic: "t"}} }
 	for name, test := range map[string]struct {
 		stage, edit func(*set)
 		restarts    bool
@@ -84,6 +88,11 @@ func TestARestoreRestartsPodsOnlyWhileTheyCanActOnIt(t *testing.T) {
 		"a move after the import":      {imported, moved, false},
 		"a scale-up after the import":  {imported, scaled, false},
 		"credentials after the import": {imported, rekeyed, true},
+		"a corrected time":             {pending, timed, true},
+		"a time after the import":      {imported, timed, false},
+		"restore points":               {completed, kept, true},
+		"a requested restore point":    {completed, requested, false},
+		"an erasure":                   {completed, erased, false},
 		"the completion":               {completed, pending, false},
 		"a removal after completion":   {completed, removed, false},
 		"the default interval":         {completed, func(rs *set) { rs.Spec.TieredStorage.Backup.Interval = new(hwv1alpha1.Duration("300s")) }, false},
@@ -99,5 +108,22 @@ func TestARestoreRestartsPodsOnlyWhileTheyCanActOnIt(t *testing.T) {
 		if UpToDate(rs, tieredVoter, Identity{}, pod) == test.restarts || (causes != nil) != test.restarts {
 			t.Errorf("%s: the causes are %v, want a restart: %t", name, causes, test.restarts)
 		}
+	}
+}
+
+func TestAPodGetsKeepAndTheTimeOfItsRestore(t *testing.T) {
+	own := hwv1alpha1.Bucket{Provider: hwv1alpha1.ProviderGCS, Bucket: "acme", Prefix: "new"}
+	rs := restoringSet(own, hwv1alpha1.RestoreSource{Prefix: "old"})
+	rs.Spec.TieredStorage.Backup.Keep = new(hwv1alpha1.Duration("1m"))
+	for at, want := range map[int64]int64{0: 1, 9: 9000} {
+		rs.Spec.TieredStorage.Restore.At = new(metav1.Unix(at, 0))
+		if _, flag := tieredPod(t, rs); flag.BackupKeepMillis != 60_000 || flag.Restore.AtMs != want {
+			t.Errorf("got %+v with %+v, want the time %d", flag, flag.Restore, want)
+		}
+	}
+	imported := new(metav1.Unix(5, 0))
+	rs.Status.Restore = &hwv1alpha1.RestoreStatus{From: own, BackupTime: imported, RestorePoint: imported}
+	if _, flag := tieredPod(t, rs); flag.Restore.AtMs != 5000 {
+		t.Errorf("after the import, got %+v", flag.Restore)
 	}
 }
