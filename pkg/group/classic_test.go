@@ -83,7 +83,7 @@ func TestRebalanceCompletesAsSoonAsAllMembersRejoin(t *testing.T) {
 	a, b := h.stableClassic()
 	joining := h.classic().join()
 	a.heartbeat(kerr.RebalanceInProgress)
-	h.commit(a.id, 1, 7).ok() // members commit before they give up their partitions
+	h.commit(a.id, 1, 7).ok() // members commit before they revoke their partitions
 	expectEqual(t, "assignment during a rebalance", string(h.shard.DescribeGroup(testGroup, 6).Members[0].MemberAssignment), string(classicAssignment(0, 1)))
 	a.join()
 	joining.waits()

@@ -58,7 +58,8 @@ func DefaultTiming() Timing {
 // Config holds the dependencies of a Shard. All fields but Tenants and Observe are required.
 type Config struct {
 	Timing Timing
-	// Memory and Tenants are shared by the shards of a node. Without Tenants, a principal's share applies to each shard.
+	// Memory and Tenants are shared by the shards of a node. Without Tenants, a principal's share applies to each
+	// shard.
 	Memory  Memory
 	Tenants *Tenants
 	// NewID returns a random UUID for a member id.
@@ -118,7 +119,8 @@ type Client struct {
 // Reply receives the outcome of a request, exactly once: a response, or an error that applies to the whole request.
 type Reply[T any] func(*T, *kerr.Error)
 
-// PartitionFor returns the partition of OffsetsTopic that stores a group. It uses Java's String.hashCode, as Kafka does.
+// PartitionFor returns the partition of OffsetsTopic that stores a group. It uses Java's String.hashCode, as Kafka
+// does.
 func PartitionFor(group string, partitions int32) int32 {
 	var hash int32
 	for _, unit := range javaChars(group) {

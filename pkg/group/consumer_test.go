@@ -19,7 +19,7 @@ func TestPartitionMovesOnlyAfterItsOwnerReleasesIt(t *testing.T) {
 	a, b := h.consumer("a"), h.consumer("b")
 	a.heartbeat("epoch 1: orders[0 1 2 3]")
 	b.heartbeat("epoch 2:")
-	a.send(nil).ok() // asked to revoke, and still reports all 4
+	a.send(nil).ok() // must revoke, but still reports all 4
 	a.send(func(r *heartbeatRequest) { r.Topics = nil }).ok()
 	h.failover()
 	b.heartbeat("epoch 2:")
@@ -187,7 +187,7 @@ func TestStaticConsumerHandsItsPartitionsToItsSuccessor(t *testing.T) {
 func TestSubscriptionFollowsTheTopics(t *testing.T) {
 	h := newHarness(t)
 	a := h.consumer("a")
-	a.request.SubscribedTopicNames, a.request.SubscribedTopicRegex = nil, new("ord|pay.*") // it must match a whole name
+	a.request.SubscribedTopicNames, a.request.SubscribedTopicRegex = nil, new("ord|pay.*") // it must match the entire name
 	a.heartbeat("epoch 1: payments[0 1]")
 	payouts := Topic{ID: ident.UUID{3}, Name: "payouts", Partitions: 1}
 	h.setTopics(orders, payments, payouts)

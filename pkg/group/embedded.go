@@ -83,8 +83,7 @@ func decodeAssignment(encoded []byte) (kmsg.ConsumerMemberAssignment, error) {
 	return assignment, r.err()
 }
 
-// sameTopics reports whether 2 subscriptions name the same topics. It cannot tell for unreadable ones, which count as
-// the same.
+// sameTopics reports whether 2 subscriptions name the same topics. Unreadable ones count as the same.
 func sameTopics(a, b []byte) bool {
 	first, errFirst := parseSubscription(a)
 	second, errSecond := parseSubscription(b)

@@ -156,7 +156,7 @@ func (h *harness) drain() {
 	h.deliver()
 }
 
-// advance moves both clocks, and ticks only when the shard asks for it.
+// advance moves both clocks, and ticks only at the shard's deadlines.
 func (h *harness) advance(d time.Duration) {
 	for end := h.now.Monotonic.Add(d); h.now.Monotonic < end || h.shard.NextDeadline() <= end; {
 		next := max(min(h.shard.NextDeadline(), end), h.now.Monotonic)

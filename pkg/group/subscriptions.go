@@ -57,7 +57,8 @@ func (t *subscriptions) remove(list *subscription) {
 		return
 	}
 	t.encodedBytes -= encodedNameBytes(list.topics)
-	if list.members--; list.members == 0 {
+	list.members--
+	if list.members == 0 {
 		delete(t.lists, list.key)
 		t.names -= len(list.topics)
 		t.bytes -= subscriptionBytes(list.topics)

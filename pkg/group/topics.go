@@ -24,7 +24,8 @@ type Topics interface {
 // TopicsOf returns the topics of a metadata image.
 func TopicsOf(image *metadata.Image) Topics { return imageTopics{image} }
 
-// ChangesTopics reports whether a metadata change creates, grows or deletes a topic, and so calls for Shard.TopicsChanged.
+// ChangesTopics reports whether a metadata change creates, grows or deletes a topic, and so calls for
+// Shard.TopicsChanged.
 func ChangesTopics(before, after *metadata.Image, delta *metadata.Delta) (changed, deleted bool) {
 	if len(delta.DeletedTopics()) > 0 {
 		return true, true

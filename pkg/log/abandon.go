@@ -5,62 +5,61 @@ import (
 	"fmt"
 )
 
-// Abandoning is what the end of a log waits for whose directory is about to be deleted: the flush and the chores that
-// are under way.
+// Abandoning waits for the flush and the maintenance in progress on a log whose directory is about to be deleted.
 type Abandoning struct {
-	syncs  *syncs
-	chores *Chores
-	closed error
+	syncs       *syncs
+	maintenance *Chores
+	closed      error
 }
 
-// BeginAbandon has no chore begin any more. The owner calls nothing else of the log then but Abandon, and EndFlush,
-// EndChores, EndScrub and EndClean of what is under way.
+// BeginAbandon prevents further maintenance. Afterwards the owner may call only Abandon, and the EndFlush, EndChores,
+// EndScrub or EndClean of work in progress.
 func (l *Log) BeginAbandon() *Abandoning {
-	a := &Abandoning{&l.syncs, l.chores, fmt.Errorf("log %s: %w", l.dir, ErrClosed)}
-	if a.chores != nil {
-		a.chores.stopped.Store(true)
+	a := &Abandoning{&l.syncs, l.maintenance, fmt.Errorf("log %s: %w", l.dir, ErrClosed)}
+	if a.maintenance != nil {
+		a.maintenance.stopped.Store(true)
 	}
 	return a
 }
 
-// Over says whether Wait has nothing to wait for. A flush that has not come to the disk by now fails, as with Wait: else
-// it could begin before Wait does.
+// Over reports whether Wait would return immediately. Like Wait, it fails any flush that has not reached the disk yet,
+// which could otherwise start between the 2 calls.
 func (a *Abandoning) Over() bool {
 	if !a.syncs.mu.TryLock() {
 		return false
 	}
 	a.syncs.err = a.closed
 	a.syncs.mu.Unlock()
-	if a.chores == nil {
+	if a.maintenance == nil {
 		return true
 	}
-	if !a.chores.mu.TryLock() {
+	if !a.maintenance.mu.TryLock() {
 		return false
 	}
-	a.chores.mu.Unlock()
+	a.maintenance.mu.Unlock()
 	return true
 }
 
-// Wait ends when nothing writes to the directory any more: a flush that has not begun by now fails. It may take as long
-// as the disk does, and needs no lock of the owner's.
+// Wait returns when nothing writes to the directory any more. A flush that has not started yet fails. It blocks on the
+// disk, and does not need the owner's lock.
 func (a *Abandoning) Wait() {
 	a.syncs.mu.Lock()
 	a.syncs.err = a.closed
 	a.syncs.mu.Unlock()
-	if a.chores != nil {
-		a.chores.stop()
+	if a.maintenance != nil {
+		a.maintenance.stop()
 	}
 }
 
-// Abandon closes the files of a log that is about to be deleted and makes nothing durable. What is under way is waited
-// for, and nothing is written afterwards: the directory may belong to another log then.
+// Abandon closes the files of a log that is about to be deleted, without syncing them. It waits for work in progress
+// and writes nothing afterwards, because another log may reuse the directory.
 func (l *Log) Abandon() {
 	if errors.Is(l.err, ErrClosed) {
 		return
 	}
 	a := l.BeginAbandon()
 	a.Wait()
-	l.stopChores()
+	l.stopMaintenance()
 	for _, s := range l.segments {
 		s.drop()
 	}

@@ -5,8 +5,7 @@ import (
 	"testing"
 )
 
-// A flush that has begun and not yet come to the disk must not keep the disk's time from whoever was told that there is
-// nothing to wait for.
+// A flush that has begun but not reached the disk must fail once Over has reported that there is nothing to wait for.
 func TestFlushAfterAnAbandonThatIsOverFails(t *testing.T) {
 	l, _ := newLog(t, small)
 	mustAppend(t, l, 0, 1, 50)

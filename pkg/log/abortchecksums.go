@@ -9,9 +9,9 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// AbortChecksumsFile has a line "<base offset> <CRC-32>" for each abort index that had entries at the last clean shutdown,
-// because Kafka's format has no checksum. A wrong line only causes a rebuild. Its suffix makes Apache Kafka and earlier
-// releases, which would not update it, remove it as a leftover.
+// AbortChecksumsFile has a line "<base offset> <CRC-32>" for each abort index that had entries at the last clean
+// shutdown, because Kafka's format has no checksum. A wrong line only causes a rebuild. Its suffix makes Apache Kafka
+// and earlier releases, which would not update it, remove it as a leftover.
 const AbortChecksumsFile = "abort-checksums" + deletedSuffix
 
 func (st *store) abortChecksumsPath() string { return filepath.Join(st.dir, AbortChecksumsFile) }

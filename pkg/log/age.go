@@ -33,8 +33,8 @@ func (l *Log) isExpired(i int, nowMs, ms int64) (bool, error) {
 	if ms < 0 {
 		return false, nil
 	}
-	// Kafka's cleaner may leave a segment empty. One whose records are missing is not: deleting it would move the log start
-	// past records that other replicas still retain.
+	// Kafka's cleaner may leave a segment empty. One whose records are missing is not: deleting it would move the log
+	// start past records that other replicas still retain.
 	if s := l.segments[i]; s.size == 0 && len(s.damage()) == 0 {
 		return true, nil
 	}

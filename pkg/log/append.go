@@ -9,7 +9,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// AppendInfo says what an append did.
+// AppendInfo describes the result of an append.
 type AppendInfo struct {
 	// First and Last are the offsets of the first and the last record.
 	First, Last ident.Offset
@@ -17,20 +17,20 @@ type AppendInfo struct {
 	Bytes       int
 	// MaxTimestamp is the largest timestamp in ms, -1 when there is none.
 	MaxTimestamp int64
-	// LogAppendTime is the time that the records got from the leader, -1 when they have the producer's.
+	// LogAppendTime is the timestamp that the leader assigned, or -1 if the records keep the producer's.
 	LogAppendTime int64
-	// Duplicate says that a batch had been written before by the same producer, with the same sequence numbers:
-	// nothing was appended, First and Last are those of then.
+	// Duplicate is set if the producer had already written a batch with these sequence numbers. Nothing was appended,
+	// and First and Last are the original offsets.
 	Duplicate bool
 }
 
 // End is the log's end after the append.
 func (i AppendInfo) End() ident.Offset { return i.Last + 1 }
 
-// AppendAsLeader appends whole batches with one write. It gives them offsets, the leader epoch and, with
-// Settings.LogAppendTime, their time, by changing their headers in place. It checks each checksum once and no record; see AppendValidated. Batches
-// of idempotent producers are checked against what the producer wrote before: the errors are
-// ErrOutOfOrderSequence and ErrProducerFenced, and AppendInfo.Duplicate.
+// AppendAsLeader appends complete batches with one write. It sets their offsets, the leader epoch and, with
+// Settings.LogAppendTime, their timestamp in place. It verifies each checksum once, but no record; see AppendValidated.
+// Batches of idempotent producers are checked against the producer state, which can result in ErrOutOfOrderSequence,
+// ErrProducerFenced or AppendInfo.Duplicate.
 //
 // batch.ErrCorrupt, batch.ErrTruncated, ErrTooLarge and the producer errors leave the log as it was.
 func (l *Log) AppendAsLeader(batches []byte, epoch ident.Epoch) (AppendInfo, error) {
@@ -84,8 +84,8 @@ func (l *Log) trustTimestamps(info AppendInfo) {
 	}
 }
 
-// lowerEpoch accepts a leader epoch below the latest. A replica assigns only a higher one when it is elected, so the latest
-// has a wrong digit.
+// lowerEpoch accepts a leader epoch below the latest. A replica assigns only a higher one when it is elected, so the
+// latest has a wrong digit.
 func (l *Log) lowerEpoch(epoch ident.Epoch) error {
 	if latest, ok := l.epochs.Latest(); ok && epoch < latest {
 		return l.AssignEpoch(epoch)
@@ -139,7 +139,7 @@ func (l *Log) stampAndWrite(batches []byte, epoch ident.Epoch) (AppendInfo, erro
 		case stamp >= 0:
 			batch.SetLogAppendTime(batches[pos:], h, stamp)
 		case h.IsLogAppendTime():
-			batch.ClearLogAppendTime(batches[pos:], h) // that is not for the producer to say
+			batch.ClearLogAppendTime(batches[pos:], h) // only the leader may set that attribute
 		}
 		if h.NextOffset() <= next {
 			return AppendInfo{}, fmt.Errorf("log %s: offset overflow at %d", l.dir, next)
@@ -152,11 +152,10 @@ func (l *Log) stampAndWrite(batches []byte, epoch ident.Epoch) (AppendInfo, erro
 	return info, err
 }
 
-// AppendAsFollower appends whole batches as the leader has them, with one write unless they span more offsets than a
-// segment can. They must continue the log in rising
-// offsets and epochs: ErrNotContiguous. There may be gaps where the leader's log was compacted, but none in the
-// metadata log (Config.StopOnCorruption). Checksums are checked once more. An empty log also
-// takes a batch that begins before its start, when the leader's log start lies within that batch.
+// AppendAsFollower appends the leader's batches unchanged, with one write unless they span more offsets than a segment
+// can. It verifies their checksums, and returns ErrNotContiguous unless they continue the log with rising offsets and
+// epochs. Compaction gaps are allowed, except in the metadata log (Config.StopOnCorruption). An empty log also accepts
+// a batch that begins before its start, because the leader's log start can lie within a batch.
 func (l *Log) AppendAsFollower(batches []byte) (AppendInfo, error) {
 	if err := l.parse(batches); err != nil {
 		return AppendInfo{}, err
@@ -170,7 +169,8 @@ func (l *Log) AppendAsFollower(batches []byte) (AppendInfo, error) {
 	}
 	for _, h := range l.headers {
 		if !l.gaps.mayFollow(h.BaseOffset, next) {
-			return AppendInfo{}, fmt.Errorf("log %s: %w: batch at offset %d, the log ends at %d", l.dir, ErrNotContiguous, h.BaseOffset, next)
+			return AppendInfo{}, fmt.Errorf("log %s: %w: batch at offset %d, the log ends at %d",
+				l.dir, ErrNotContiguous, h.BaseOffset, next)
 		}
 		if h.LeaderEpoch < latest {
 			return AppendInfo{}, fmt.Errorf("log %s: %w: batch at offset %d has leader epoch %d, after epoch %d",
@@ -193,8 +193,8 @@ func (l *Log) AppendAsFollower(batches []byte) (AppendInfo, error) {
 	return l.writeParts(batches)
 }
 
-// writeParts is write, in as many parts as it takes: in a compacted log neighbours may lie further apart than the
-// offsets of one segment reach.
+// writeParts calls write as often as needed: in a compacted log, adjacent batches can be further apart than one
+// segment's offsets reach.
 func (l *Log) writeParts(batches []byte) (AppendInfo, error) {
 	all := l.headers
 	defer func() { l.headers = all }()
@@ -215,7 +215,8 @@ func (l *Log) writeParts(batches []byte) (AppendInfo, error) {
 		if err != nil {
 			return AppendInfo{}, err
 		}
-		if batches = batches[size:]; done == 0 {
+		batches = batches[size:]
+		if done == 0 {
 			sum = info
 			continue
 		}
@@ -251,7 +252,11 @@ func (l *Log) parse(batches []byte) error {
 // write appends the batches that l.headers describe.
 func (l *Log) write(batches []byte) (AppendInfo, error) {
 	first, last := l.headers[0], l.headers[len(l.headers)-1]
-	info := AppendInfo{First: first.BaseOffset, Last: last.LastOffset(), Batches: len(l.headers), Bytes: len(batches), MaxTimestamp: -1, LogAppendTime: -1}
+	info := AppendInfo{
+		First: first.BaseOffset, Last: last.LastOffset(),
+		Batches: len(l.headers), Bytes: len(batches),
+		MaxTimestamp: -1, LogAppendTime: -1,
+	}
 	for i := range l.headers {
 		info.MaxTimestamp = max(info.MaxTimestamp, l.headers[i].MaxTimestamp)
 	}
@@ -263,7 +268,8 @@ func (l *Log) write(batches []byte) (AppendInfo, error) {
 	}
 	a := l.active()
 	if last.LastOffset()-a.base > math.MaxInt32 {
-		return AppendInfo{}, fmt.Errorf("log %s: %w: offsets %d to %d", l.dir, ErrTooLarge, first.BaseOffset, last.LastOffset())
+		return AppendInfo{}, fmt.Errorf("log %s: %w: offsets %d to %d",
+			l.dir, ErrTooLarge, first.BaseOffset, last.LastOffset())
 	}
 	if n, err := a.file().WriteAt(batches, a.size); err != nil || n != len(batches) {
 		if err == nil {

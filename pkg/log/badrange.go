@@ -31,10 +31,10 @@ const maxOffset = ident.Offset(1<<63 - 1)
 // are never read, but the records before and after them are.
 type Damage struct {
 	From, To ident.Offset // To is exclusive
-	Err      error        // what is wrong; nil when it was found before the last start
+	Err      error        // the cause; nil if the range was found before the last restart
 }
 
-// String is for the node's log.
+// String formats the range for log messages.
 func (d Damage) String() string {
 	if d.Err == nil {
 		return fmt.Sprintf("offsets %d to %d are corrupt", d.From, d.To-1)
@@ -42,8 +42,8 @@ func (d Damage) String() string {
 	return fmt.Sprintf("offsets %d to %d are corrupt: %v", d.From, d.To-1, d.Err)
 }
 
-// CorruptError reports that a lookup found malformed bytes where a batch must be. It is ErrCorrupt. If the corruption
-// is new, Suspect has the segment checked.
+// CorruptError reports that a lookup found malformed bytes in place of a batch. It matches ErrCorrupt. Pass it to
+// Suspect to have the segment checked.
 type CorruptError struct {
 	Dir     string
 	Segment ident.Offset // base offset
@@ -92,8 +92,8 @@ func (s *segment) setDamage(list []bad) {
 	s.bad.Store(&list)
 }
 
-// hasDamage reports whether bytes of the segment are corrupt, as opposed to records missing after it.
-func (s *segment) hasDamage() bool {
+// hasCorruptBytes reports whether bytes of the segment are corrupt, as opposed to records missing after it.
+func (s *segment) hasCorruptBytes() bool {
 	return slices.ContainsFunc(s.damage(), func(b bad) bool { return b.pos < s.size })
 }
 
@@ -132,7 +132,7 @@ func skipBad(list []bad, pos int64) int64 {
 	return pos
 }
 
-// skipStray returns the position after any corrupt bytes that begin a segment and stand for no offset.
+// skipStray returns the position after any corrupt bytes that begin a segment and contain no offset.
 func skipStray(list []bad) (pos int64) {
 	for _, b := range list {
 		if b.pos == pos && b.stray() {

@@ -41,9 +41,13 @@ func (r *headerReader) withVerified(pos int64, h batch.Header, job *compression.
 
 // scanTimestamps calls visit for the records of the batch at pos, starting at offset from, until visit returns false.
 // The header represents records that are malformed or too large to decode.
-func (r *headerReader) scanTimestamps(pos int64, h batch.Header, from ident.Offset, job *compression.Job, visit func(ident.Offset, int64) bool) error {
+func (r *headerReader) scanTimestamps(
+	pos int64, h batch.Header, from ident.Offset, job *compression.Job, visit func(ident.Offset, int64) bool,
+) error {
 	return r.withVerified(pos, h, job, func(raw []byte) error {
-		err := batch.ScanTimestamps(raw, h, job, func(o ident.Offset, ts int64) bool { return o < from || visit(o, ts) })
+		err := batch.ScanTimestamps(raw, h, job, func(o ident.Offset, ts int64) bool {
+			return o < from || visit(o, ts)
+		})
 		if err == nil || errors.Is(err, compression.ErrBusy) {
 			return err
 		}
@@ -53,7 +57,7 @@ func (r *headerReader) scanTimestamps(pos int64, h batch.Header, from ident.Offs
 }
 
 // largestFrom returns the largest timestamp of a batch's records at or after an offset, or -1. It verifies the checksum
-// even if the header has the answer: a flipped bit must not expire records, because followers adopt the new log start.
+// even if the header suffices: a flipped bit must not expire records, because followers adopt the new log start.
 func (r *headerReader) largestFrom(pos int64, h batch.Header, from ident.Offset, job *compression.Job) (int64, error) {
 	if h.NumRecords == 0 || h.IsLogAppendTime() && from <= h.BaseOffset {
 		return largestOf(h), r.withVerified(pos, h, job, func([]byte) error { return nil })
@@ -67,9 +71,12 @@ func (r *headerReader) largestFrom(pos int64, h batch.Header, from ident.Offset,
 }
 
 // firstNotBefore returns the first record of a batch, at or after an offset, whose timestamp is at least target.
-func (r *headerReader) firstNotBefore(pos int64, h batch.Header, from ident.Offset, target int64, job *compression.Job) (found TimestampOffset, ok bool, err error) {
+func (r *headerReader) firstNotBefore(
+	pos int64, h batch.Header, from ident.Offset, target int64, job *compression.Job,
+) (found TimestampOffset, ok bool, err error) {
 	err = r.scanTimestamps(pos, h, from, job, func(o ident.Offset, ts int64) bool {
-		if ok = ts >= target; ok {
+		ok = ts >= target
+		if ok {
 			found = TimestampOffset{ts, o, h.LeaderEpoch}
 		}
 		return !ok

@@ -187,7 +187,7 @@ func BenchmarkCompaction(b *testing.B) {
 	}
 }
 
-// BenchmarkRoll measures what an append waits for when it rolls: with the chores run apart, as a node does, and without.
+// BenchmarkRoll measures the latency of an append that rolls, with separate maintenance as in a node, and without.
 func BenchmarkRoll(b *testing.B) {
 	for _, apart := range []bool{false, true} {
 		b.Run(fmt.Sprintf("apart=%v", apart), func(b *testing.B) {

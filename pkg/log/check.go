@@ -10,17 +10,18 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// A checker reads the batches of a segment one after the other and checks each: offsets and epochs that follow on,
-// the checksum. Where one is not as it must be it goes on at the next valid batch.
+// A checker reads a segment's batches in order, and verifies each one's offsets, leader epoch and checksum. After an
+// invalid batch, it continues at the next valid one.
 type checker struct {
-	f     vfsFile
-	base  ident.Offset // of the segment
-	size  int64        // bytes from here on are not part of the log
-	limit ident.Offset // the base of the segment that follows; of the last one where it was closed, noOffset when nobody knows
-	// Compaction leaves gaps between batches. noGaps: there are none in this log; gaps: there are, or it was met one that
-	// nothing else explains. While neither is known, one counts only when what follows confirms it.
+	f    vfsFile
+	base ident.Offset // of the segment
+	size int64        // bytes from here on are not part of the log
+	// limit is the next segment's base. For the last segment, it is the offset at which it was closed, or noOffset.
+	limit ident.Offset
+	// Compaction leaves gaps between batches. noGaps is set if this log can have none, and gaps if it is known to have
+	// some. If neither is set, a gap is accepted only when the next batch confirms it.
 	noGaps, gaps bool
-	// epochAt tells the leader epoch of an offset where that is known otherwise; nil: it is not.
+	// epochAt returns an offset's leader epoch from a source other than the batches. It is nil if there is none.
 	epochAt func(ident.Offset) (ident.Epoch, bool)
 
 	// following is the leader epoch that the segment's last batch cannot exceed, or UnknownEpoch. See epochBehind.
@@ -30,7 +31,7 @@ type checker struct {
 	start ident.Offset
 
 	pos   int64        // of the batch that step checks next
-	next  ident.Offset // that is expected there
+	next  ident.Offset // the offset expected at pos
 	epoch ident.Epoch  // of the batch before
 
 	buf   []byte
@@ -40,41 +41,45 @@ type checker struct {
 
 const checkBytes = 256 << 10
 
-// step checks the batch at pos, which must be below size, and moves on. damage is set instead of a header when
-// something is wrong there; its to is noOffset when nothing valid follows and nothing else tells. Errors are the disk's.
-func (c *checker) step() (h batch.Header, damage *bad, err error) {
+// step checks the batch at pos, which must be below size, and advances. If the batch is invalid, it returns a corrupt
+// range instead of a header; the range's to is noOffset if its end cannot be determined. err reports an I/O error.
+func (c *checker) step() (h batch.Header, corrupt *bad, err error) {
 	h, wrong, err := c.check(c.pos, c.next)
 	switch {
 	case err != nil:
 		return h, nil, err
 	case wrong == nil && h.BaseOffset > c.next && c.noGaps:
-		// Whole batches are missing; this one is right.
-		damage = &bad{c.pos, c.pos, c.next, h.BaseOffset, fmt.Errorf("%w: base offset is %d, expected %d", batch.ErrCorrupt, h.BaseOffset, c.next)}
+		// This batch is valid, but batches before it are missing.
+		cause := fmt.Errorf("%w: base offset is %d, expected %d", batch.ErrCorrupt, h.BaseOffset, c.next)
+		corrupt = &bad{c.pos, c.pos, c.next, h.BaseOffset, cause}
 		c.next = h.BaseOffset
-		return h, damage, nil
+		return h, corrupt, nil
 	case wrong == nil:
 		c.gaps = c.gaps || h.BaseOffset > c.next
 		c.pos, c.next, c.epoch = c.pos+int64(h.Size()), h.NextOffset(), h.LeaderEpoch
 		return h, nil, nil
 	}
-	damage = &bad{pos: c.pos, from: c.next, err: wrong}
-	if damage.end, damage.to, err = c.resync(); err != nil {
+	corrupt = &bad{pos: c.pos, from: c.next, err: wrong}
+	corrupt.end, corrupt.to, err = c.resync()
+	if err != nil {
 		return h, nil, err
 	}
-	c.pos, c.next = damage.end, damage.to
-	return h, damage, nil
+	c.pos, c.next = corrupt.end, corrupt.to
+	return h, corrupt, nil
 }
 
-// check checks one batch. wrong says what its bytes are at fault for, err that they could not be read.
+// check verifies one batch. wrong reports invalid content, and err a failed read.
 func (c *checker) check(pos int64, expected ident.Offset) (h batch.Header, wrong, err error) {
-	if h, wrong, err = c.header(pos); wrong != nil || err != nil {
+	h, wrong, err = c.header(pos)
+	if wrong != nil || err != nil {
 		return h, wrong, err
 	}
 	switch {
 	case h.BaseOffset < expected:
 		wrong = fmt.Errorf("%w: base offset is %d, expected %d", batch.ErrCorrupt, h.BaseOffset, expected)
 	case c.limit >= 0 && h.NextOffset() > c.limit:
-		wrong = fmt.Errorf("%w: offsets reach %d, but the log continued or was closed at %d", batch.ErrCorrupt, h.LastOffset(), c.limit)
+		wrong = fmt.Errorf("%w: offsets reach %d, but the log continued or was closed at %d",
+			batch.ErrCorrupt, h.LastOffset(), c.limit)
 	case h.LastOffset()-c.base > math.MaxInt32:
 		wrong = fmt.Errorf("%w: offset %d does not fit in segment %d", batch.ErrCorrupt, h.LastOffset(), c.base)
 	case h.LeaderEpoch < c.epoch && expected > c.start:
@@ -91,9 +96,9 @@ func (c *checker) check(pos int64, expected ident.Offset) (h batch.Header, wrong
 	return h, wrong, err
 }
 
-// checkJump tells a base offset that has become too high, which the checksum does not cover, from batches that are
-// missing before this one: what follows goes on from it only when it is right. In a log that is not known to have
-// gaps there is none before the last batch.
+// checkJump distinguishes a corrupt base offset, which the checksum does not cover, from missing batches: only a
+// correct offset is continued by the next batch. The last batch may follow a gap only in a log that is known to have
+// gaps.
 func (c *checker) checkJump(pos int64, h batch.Header, expected ident.Offset) (wrong, err error) {
 	right := c.gaps || c.limit >= 0 && (!c.noGaps || h.NextOffset() == c.limit)
 	if after := pos + int64(h.Size()); after < c.size {
@@ -110,15 +115,17 @@ func (c *checker) checkJump(pos int64, h batch.Header, expected ident.Offset) (w
 	if right {
 		return nil, nil
 	}
-	return fmt.Errorf("%w: base offset is %d, expected %d, and the next batch does not continue from it", batch.ErrCorrupt, h.BaseOffset, expected), nil
+	return fmt.Errorf("%w: base offset is %d, expected %d, and the next batch does not continue from it",
+		batch.ErrCorrupt, h.BaseOffset, expected), nil
 }
 
-// checkEpoch is for what the checksum does not cover: an epoch that has become too high would make all that follow it
-// look wrong.
+// checkEpoch verifies the leader epoch, which the checksum does not cover. An epoch that is too high would make all
+// later batches look invalid.
 func (c *checker) checkEpoch(pos int64, h batch.Header) (wrong, err error) {
 	if c.epochAt != nil {
 		if e, ok := c.epochAt(max(h.BaseOffset, c.start)); ok && e != h.LeaderEpoch {
-			return fmt.Errorf("%w: leader epoch is %d, but offset %d belongs to epoch %d", batch.ErrCorrupt, h.LeaderEpoch, h.BaseOffset, e), nil
+			return fmt.Errorf("%w: leader epoch is %d, but offset %d belongs to epoch %d",
+				batch.ErrCorrupt, h.LeaderEpoch, h.BaseOffset, e), nil
 		} else if ok {
 			return nil, nil
 		}
@@ -143,7 +150,8 @@ func (c *checker) checkEpoch(pos int64, h batch.Header) (wrong, err error) {
 		previous = ident.UnknownEpoch
 	}
 	if following >= max(previous, 0) && following < h.LeaderEpoch {
-		return fmt.Errorf("%w: leader epoch is %d, the next batch's is %d", batch.ErrCorrupt, h.LeaderEpoch, following), nil
+		return fmt.Errorf("%w: leader epoch is %d, the next batch's is %d",
+			batch.ErrCorrupt, h.LeaderEpoch, following), nil
 	}
 	return nil, nil
 }
@@ -152,13 +160,14 @@ func (c *checker) header(pos int64) (h batch.Header, wrong, err error) {
 	if err := c.fill(pos, batch.HeaderSize); err != nil {
 		return h, nil, err
 	}
-	if h, wrong = batch.ParseHeader(c.buf[pos-c.bufAt : c.bufN]); wrong == nil && int64(h.Size()) > c.size-pos {
+	h, wrong = batch.ParseHeader(c.buf[pos-c.bufAt : c.bufN])
+	if wrong == nil && int64(h.Size()) > c.size-pos {
 		wrong = fmt.Errorf("%w: %d of %d bytes", batch.ErrTruncated, c.size-pos, h.Size())
 	}
 	return h, wrong, nil
 }
 
-// checksum reads a batch in pieces: a length that is garbage must not cost memory.
+// checksum reads a batch in pieces, so that a corrupt length cannot cause a large allocation.
 func (c *checker) checksum(pos int64, h batch.Header) (wrong, err error) {
 	crc := uint32(0)
 	for at, end := pos+batch.CRCStart, pos+int64(h.Size()); at < end; {
@@ -172,7 +181,7 @@ func (c *checker) checksum(pos int64, h batch.Header) (wrong, err error) {
 	return batch.CheckCRC(crc, h), nil
 }
 
-// fill makes the bytes from pos on available, n of them or what the file has.
+// fill buffers n bytes from pos, or fewer at the end of the file.
 func (c *checker) fill(pos int64, n int) error {
 	n = int(min(int64(n), c.size-pos))
 	if pos >= c.bufAt && pos+int64(n) <= c.bufAt+int64(c.bufN) {
@@ -194,14 +203,14 @@ func (c *checker) fill(pos int64, n int) error {
 	return nil
 }
 
-// resync finds where the log goes on after what is wrong at pos: the position of the next valid batch and its base
-// offset, or the end of the segment.
+// resync skips the corruption at pos. It returns the position and base offset of the next valid batch, or the end of
+// the segment.
 func (c *checker) resync() (int64, ident.Offset, error) {
 	end := noOffset
 	if h, wrong, err := c.header(c.pos); err != nil {
 		return 0, 0, err
 	} else if wrong == nil {
-		// Most likely only what the header does not say is wrong, and the next batch is where it ends.
+		// Usually the length in the header is intact, and leads to the next batch.
 		expected := c.next
 		if h.BaseOffset == c.next && h.NumRecords == h.LastOffsetDelta+1 {
 			expected = h.NextOffset()
@@ -232,10 +241,10 @@ func (c *checker) resync() (int64, ident.Offset, error) {
 	return c.size, end, nil
 }
 
-// follows says whether a valid batch at pos can be one of this log after what is wrong. Records can hold batches too,
-// of other logs.
+// follows reports whether a valid batch at pos can belong to this log after the corruption. A record's value can
+// contain batches of other logs.
 func (c *checker) follows(pos int64, expected ident.Offset) (batch.Header, bool, error) {
-	const furthest = 1 << 31 // what a segment's offsets span at most
+	const furthest = 1 << 31 // the largest span of a segment's offsets
 	h, wrong, err := c.header(pos)
 	if err != nil || wrong != nil || h.BaseOffset < c.next || h.BaseOffset-c.next > furthest {
 		return h, false, err

@@ -32,8 +32,8 @@ type TopicIndex struct {
 	Index int32
 }
 
-// ReadOffsetCheckpoint reads one of the files; a missing one is empty. An error wraps ErrCorrupt when the
-// content is at fault.
+// ReadOffsetCheckpoint reads one of the files; a missing one is empty. Malformed content causes an error that wraps
+// ErrCorrupt.
 func ReadOffsetCheckpoint(fsys vfs.FS, dataDir, file string) (map[TopicIndex]ident.Offset, error) {
 	out := map[TopicIndex]ident.Offset{}
 	data, err := vfs.ReadFile(fsys, filepath.Join(dataDir, file))
@@ -91,7 +91,7 @@ func encodeOffsetCheckpoint(offsets map[TopicIndex]ident.Offset) []byte {
 	return []byte(b.String())
 }
 
-// parseCheckpoint reads Kafka's checkpoint format, version 0, and hands out the fields of each entry.
+// parseCheckpoint parses Kafka's checkpoint format, version 0, and calls entry with the fields of each line.
 func parseCheckpoint(data []byte, entry func(fields []string) error) error {
 	lines := strings.Split(strings.TrimRight(string(data), "\r\n"), "\n")
 	if len(lines) < 2 {
@@ -116,7 +116,7 @@ func parseCheckpoint(data []byte, entry func(fields []string) error) error {
 	return nil
 }
 
-// parseInts reads numbers that are not negative, of so many bits.
+// parseInts parses non-negative numbers with the given bit sizes.
 func parseInts(fields []string, bits ...int) ([]int64, error) {
 	if len(fields) != len(bits) {
 		return nil, fmt.Errorf("%d fields, want %d", len(fields), len(bits))

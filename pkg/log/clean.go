@@ -8,13 +8,13 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// ErrOffsetMapFull says that a single batch has more records than the offset map has room for.
+// ErrOffsetMapFull reports that a single batch has more records than the offset map has room for.
 var ErrOffsetMapFull = errors.New("a batch has more records than the cleaner's offset map can hold")
 
-// ErrCleanStopped is for CleanOptions.Pace to end a run that is not wanted any more.
+// ErrCleanStopped is returned by CleanOptions.Pace to cancel a run.
 var ErrCleanStopped = errors.New("compaction was stopped")
 
-// ErrNoRoom says that the volume has too little room for the compacted segments beside the old ones.
+// ErrNoRoom reports that the volume has too little room for the compacted segments in addition to the old ones.
 var ErrNoRoom = errors.New("not enough disk space for compaction")
 
 // errOvertaken ends a run whose segments were truncated.
@@ -22,10 +22,10 @@ var errOvertaken = errors.New("the log was truncated while it was compacted")
 
 // CleanOptions of one run.
 type CleanOptions struct {
-	// Map is what the run notes keys in; it needs no preparation.
+	// Map receives the keys of the dirty section. It needs no preparation.
 	Map *OffsetMap
-	// Pace is told how many bytes were read or written since the last time, and may wait. An error of it ends the run.
-	// Nil does not wait.
+	// Pace, unless nil, is called with the bytes read or written since its last call. It may block, and an error ends
+	// the run.
 	Pace func(bytes int) error
 	// MinFreeBytes are left free on the volume, in addition to a margin for concurrent appends.
 	MinFreeBytes int64
@@ -35,23 +35,25 @@ type CleanOptions struct {
 	Job *compression.Job
 }
 
-// CleanStats say what a compaction did.
+// CleanStats describe a compaction run.
 type CleanStats struct {
-	// From and To are the dirty section: what lies below To is compacted now.
+	// From and To bound the dirty section. The log is now compacted below To.
 	From, To ident.Offset
-	// SegmentsBefore were looked at; SegmentsAfter are in their place.
+	// SegmentsBefore were examined, and SegmentsAfter have replaced them.
 	SegmentsBefore, SegmentsAfter int
 	BytesBefore, BytesAfter       int64
 	BytesRead, BytesWritten       int64
-	// Records were in the segments that were rewritten or looked at; Removed of them are gone.
+	// Records counts the records in the examined segments, and Removed those that were dropped.
 	Records, Removed int64
 	// Keyless of those removed had no key.
 	Keyless int64
-	// Undecodable batches were left as they are: they are whole, but not even a consumer could read them.
+	// Undecodable counts the batches that were kept unchanged because their records cannot be decoded, although their
+	// checksums are valid.
 	Undecodable int
-	// MapFull: the offset map had no room for all that is dirty, so To is lower than it could be.
+	// MapFull is set if the offset map had no room for all dirty keys, so that the run stopped early at To.
 	MapFull bool
-	// HeldTombstones, which include transaction markers, had expired and were kept for Clean.HoldTombstones. FirstHeld is the offset of the first.
+	// HeldTombstones, which include transaction markers, had expired and were kept for Clean.HoldTombstones. FirstHeld
+	// is the offset of the first.
 	HeldTombstones int64
 	FirstHeld      ident.Offset
 }

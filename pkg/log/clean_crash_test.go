@@ -13,8 +13,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// cleanCrash drives a compacted log, and before each change of the file system loses power in many ways and looks at
-// what a restart finds.
+// cleanCrash drives a compacted log. Before each change of the file system, it simulates many power losses and checks
+// the log after a restart.
 type cleanCrash struct {
 	t         *testing.T
 	mem       *vfs.Mem
@@ -92,7 +92,7 @@ func (c *cleanCrash) verify(disk *vfs.Mem, rng *rand.Rand) error {
 	if l.segments[0].base == 0 && !maps.Equal(got, l.Producers().ends()) {
 		return fmt.Errorf("producers are %v, the batches say %v", got, l.Producers().ends())
 	}
-	// It goes on from there, with another compaction, and what that leaves survives a restart.
+	// The log continues with another compaction, whose result survives a restart.
 	raw := sequence(c.t, l, model.batchForEnd(l.EndOffset(), rng.IntN, c.now))
 	if _, err := l.AppendAsLeader(raw, 1); err != nil {
 		return err
@@ -289,7 +289,7 @@ func TestFailedExchangeLosesNothing(t *testing.T) {
 	}
 }
 
-// crashInRecovery lets the restart itself be cut off by another crash.
+// crashInRecovery interrupts the restart with another crash.
 func crashInRecovery(disk *vfs.Mem, cfg Config, rng *rand.Rand) *vfs.Mem {
 	left := rng.IntN(12)
 	power := errors.New("power lost")
@@ -303,7 +303,7 @@ func crashInRecovery(disk *vfs.Mem, cfg Config, rng *rand.Rand) *vfs.Mem {
 		return nil
 	}), "/data/t-0", cfg)
 	if err != nil && !errors.Is(err, power) {
-		return disk // the next Open says so
+		return disk // the next Open reports it
 	}
 	return disk.CrashClone(rng, 50)
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// A replica that was away keeps, of the epoch before, what nobody committed, unless the leader says where that epoch
-// ended. A leader that has copied a compacted log has to know it, too, though the records that began the epoch are gone.
+// A returning replica keeps uncommitted records of the previous epoch unless the leader reports where that epoch ended.
+// A leader that has copied a compacted log must know that too, although the epoch's first records are gone.
 func TestCompactionKeepsWhereLeaderEpochsBegin(t *testing.T) {
 	leader, _ := newLog(t, Config{Settings: cleanSettings(0)})
 	for _, r := range []struct {

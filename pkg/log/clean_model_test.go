@@ -157,7 +157,7 @@ func TestCompactionAgainstAModel(t *testing.T) {
 			"clean 2":    m.clean,
 			"restart": func(t *rapid.T) {
 				before := m.log.Producers().ends()
-				// The checkpoint may be an older one, and is none when its file is damaged.
+				// The checkpoint may be outdated, or missing if its file is corrupt.
 				m.cfg.CleanOffset = rapid.SampledFrom([]ident.Offset{0, m.log.CleanOffset() / 2, m.log.CleanOffset()}).Draw(t, "checkpoint")
 				m.cfg.RecoveryPoint = rapid.SampledFrom([]ident.Offset{0, m.log.FlushedOffset()}).Draw(t, "recovery point")
 				if m.cfg.CleanShutdown = rapid.Bool().Draw(t, "in order"); m.cfg.CleanShutdown {

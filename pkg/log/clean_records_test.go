@@ -82,8 +82,8 @@ func TestEmptiedBatchesHaveNoTimestampAndDoNotHoldUpRetention(t *testing.T) {
 	}
 }
 
-// An emptied batch keeps the largest timestamp of what was in it, which no entry of the time index tells of.
-func TestTimeLookUpPassesOverAnEmptiedBatch(t *testing.T) {
+// An emptied batch keeps its original largest timestamp, which has no entry in the time index.
+func TestTimestampLookupSkipsAnEmptiedBatch(t *testing.T) {
 	settings := cleanSettings(0)
 	settings.SegmentBytes, settings.IndexIntervalBytes = 1<<20, 600
 	l, _ := newLog(t, Config{Settings: settings})

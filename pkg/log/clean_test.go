@@ -79,7 +79,7 @@ func TestOnlyWhatIsOldCommittedFlushedAndSealedIsCompacted(t *testing.T) {
 	}
 }
 
-func TestReadersMayRunBesideACompaction(t *testing.T) {
+func TestReadersMayRunDuringCompaction(t *testing.T) {
 	l, _ := newLog(t, Config{Settings: cleanSettings(0)})
 	model := &keyed{cleaned: map[ident.Offset]int64{}}
 	rng := rand.New(rand.NewPCG(1, 1))
@@ -189,7 +189,7 @@ func TestMaxLagSealsAndIsOverdue(t *testing.T) {
 	}
 }
 
-func TestDamageStopsACompactionAndNothingIsDropped(t *testing.T) {
+func TestCorruptionStopsACompactionAndNothingIsDropped(t *testing.T) {
 	l, m := newLog(t, Config{Settings: cleanSettings(0)})
 	for range 8 {
 		put(t, l, batch.NewBuilder(0, -1, 1000).Append([]byte("k"), bytes.Repeat([]byte("v"), 300)))
@@ -213,7 +213,7 @@ func TestDamageStopsACompactionAndNothingIsDropped(t *testing.T) {
 	}
 }
 
-func TestBatchThatIsTooMuchForTheMapIsAnError(t *testing.T) {
+func TestBatchWithMoreKeysThanTheMapHoldsIsAnError(t *testing.T) {
 	l, _ := newLog(t, Config{Settings: cleanSettings(0)})
 	b := batch.NewBuilder(0, -1, 1000)
 	for i := range 800 {

@@ -14,17 +14,17 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// cleanedGroup is the segment that a group of segments becomes, while it is being written: to files with the suffix
-// .cleaned, until CommitClean swaps them in.
+// cleanedGroup is the compacted replacement of a group of segments. It is written to files with the suffix .cleaned,
+// which CommitClean swaps in.
 type cleanedGroup struct {
 	clean   *Clean
 	first   int // index of the first source in the run's segments
 	sources []segmentView
-	extent  *segment // of what is kept, with its indexes
+	extent  *segment // describes the kept batches, with their indexes
 	indexes *indexes
 	aborts  abortindex.Writer
 
-	// file is nil while all of a single segment stays as it is: then there is nothing to be written.
+	// file is nil as long as a single source segment is unchanged, because nothing needs to be written then.
 	file     vfs.File
 	changed  bool // file was created
 	written  int64
@@ -61,7 +61,7 @@ func (g *cleanedGroup) sourceBytes() (bytes int64) {
 	return bytes
 }
 
-// add takes what is kept of the batch that is at pos of its segment.
+// add appends the kept part of the batch at pos of its segment.
 func (g *cleanedGroup) add(raw, kept []byte, pos int64) error {
 	same := len(kept) == len(raw) && &kept[0] == &raw[0]
 	if g.file == nil && (!same || len(g.sources) > 1) {
@@ -122,7 +122,7 @@ func (g *cleanedGroup) releaseRoom() {
 	}
 }
 
-// begin makes the file, with what was kept up to the first change.
+// begin creates the file, and copies the unchanged bytes before upTo.
 func (g *cleanedGroup) begin(upTo int64) error {
 	if err := g.hasRoom(); err != nil {
 		return err
@@ -191,10 +191,11 @@ func (g *cleanedGroup) finish() error {
 		return err
 	}
 	g.extent.noteMaxTimestamp(g.indexes)
-	if err := vfs.WriteFile(g.clean.fsys, g.path(indexSuffix+cleanedSuffix), g.indexes.encodeOffsets(), true); err != nil {
+	offsets, times := g.indexes.encodeOffsets(), g.indexes.encodeTimes()
+	if err := vfs.WriteFile(g.clean.fsys, g.path(indexSuffix+cleanedSuffix), offsets, true); err != nil {
 		return err
 	}
-	if err := vfs.WriteFile(g.clean.fsys, g.path(timeIndexSuffix+cleanedSuffix), g.indexes.encodeTimes(), true); err != nil {
+	if err := vfs.WriteFile(g.clean.fsys, g.path(timeIndexSuffix+cleanedSuffix), times, true); err != nil {
 		return err
 	}
 	return g.clean.fsys.SyncDir(g.clean.dir)

@@ -11,17 +11,19 @@ import (
 	"github.com/highwater-io/highwater/pkg/log/internal/producerstate"
 )
 
-// cleanFilter decides which records a compaction run keeps. It does no I/O. Besides the last record of each key, it keeps:
-//   - a tombstone, for DeleteRetentionMs after the run that removed the values that it deletes. Its batch records the end
-//     of that time, the delete horizon (KIP-534). Only a run that finds it below the clean offset removes it, because
-//     those values are then durably gone.
+// cleanFilter decides which records a compaction run keeps. It does no I/O. It keeps the last record of each key, and:
+//   - a tombstone, for DeleteRetentionMs after the run that removed the values that it deletes. Its batch records the
+//     end of that time, the delete horizon (KIP-534). Only a run that finds it below the clean offset removes it,
+//     because those values are then durably gone.
 //   - the offsets, without records, of each known producer's last batches: see producerstate.Retention;
-//   - the offsets of the first batch of each leader epoch. A follower learns an epoch's start from the batches. If it took
-//     a later batch for the first, uncommitted records of the previous epoch on another replica would not look divergent.
+//   - the offsets of the first batch of each leader epoch. A follower learns an epoch's start from the batches. If it
+//     took a later batch for the first, uncommitted records of the previous epoch on another replica would not look
+//     divergent.
 //   - the offsets of each segment's last batch, so that a lost end is detected and a follower reaches the log end.
 //   - transaction markers, like tombstones: see cleanTransactions. Aborted records go, and replace no others.
 //
-// As in Kafka, records without a key are removed. A batch whose checksum is valid but whose records cannot be decoded stays.
+// As in Kafka, records without a key are removed. A batch whose checksum is valid but whose records cannot be decoded
+// stays.
 type cleanFilter struct {
 	nowMs, horizonMs int64
 	stats            *CleanStats // From and To bound the dirty section
@@ -72,7 +74,8 @@ func (f *cleanFilter) note(raw []byte, h batch.Header) error {
 	if !isAborted && !f.keys.fits(int(h.NumRecords)) {
 		f.stats.To, f.stats.MapFull = h.BaseOffset, true
 		if f.mappedBatches == 0 {
-			return fmt.Errorf("%w: batch at offset %d, room for %d keys: give the cleaner more memory", ErrOffsetMapFull, h.BaseOffset, f.keys.Capacity())
+			return fmt.Errorf("%w: batch at offset %d, room for %d keys: give the cleaner more memory",
+				ErrOffsetMapFull, h.BaseOffset, f.keys.Capacity())
 		}
 		return errMapFull
 	}

@@ -30,8 +30,8 @@ type Clean struct {
 
 	filter cleanFilter
 	mapped bool
-	// segments are the log's oldest at BeginClean. Retention may delete a prefix of them at any time. Those before next are
-	// staged, committed or deleted.
+	// segments are the log's oldest at BeginClean. Retention may delete a prefix of them at any time. Those before next
+	// are staged, committed or deleted.
 	segments []segmentView
 	next     int
 	// aborts describes the abort indexes of the segments.
@@ -40,11 +40,12 @@ type Clean struct {
 	staged  []*cleanedGroup
 	unpaced int // bytes not yet passed to Pace
 
-	// Stats say what the run did so far.
+	// Stats describe the run so far.
 	Stats CleanStats
 }
 
-// HoldTombstones makes later steps keep expired tombstones and markers from an offset on, for a replica that lacks them.
+// HoldTombstones makes later steps keep expired tombstones and markers from an offset on, for a replica that lacks
+// them.
 func (c *Clean) HoldTombstones(from ident.Offset) { c.filter.holdFrom = from }
 
 // basis returns the end of the history on which the run's decisions rest.
@@ -65,8 +66,8 @@ func (c *Clean) Run() error {
 }
 
 // Step maps the keys when it is first called, and then rewrites one group of segments in each call. more is false after
-// the last step or an error. ErrCorrupt reports corrupt records, ErrOffsetMapFull a map that is too small for one batch,
-// and ErrNoRoom too little free space.
+// the last step or an error. ErrCorrupt reports corrupt records, ErrOffsetMapFull a map that is too small for one
+// batch, and ErrNoRoom too little free space.
 func (c *Clean) Step() (more bool, err error) {
 	if !c.mapped {
 		c.mapped = true
@@ -120,7 +121,7 @@ func (c *Clean) pace(bytes int, all bool) error {
 	return c.options.Pace(bytes)
 }
 
-// each calls f for every batch of a segment, after checking it. last says that it is the segment's last.
+// each verifies every batch of a segment and calls f for it. last is set for the segment's last batch.
 func (c *Clean) each(s segmentView, f func(raw []byte, h batch.Header, pos int64, last bool) error) error {
 	file, err := s.acquire()
 	if err != nil {
@@ -153,7 +154,7 @@ func (c *Clean) each(s segmentView, f func(raw []byte, h batch.Header, pos int64
 	return nil
 }
 
-// cleanBytes is how much is read and written at once.
+// cleanBytes is the size of a read or write.
 const cleanBytes = 1 << 20
 
 // mapKeys fills the map from the dirty section. If the map becomes full, the run ends at that batch.
@@ -187,7 +188,8 @@ func (c *Clean) groupSize() (int, error) {
 		}
 		bytes += s.size
 		indexBytes += int64(max(len(*x.offsets.Load())*offsetEntryBytes, len(*x.times.Load())*timeEntryBytes))
-		if bytes > c.settings.SegmentBytes || indexBytes > c.settings.IndexBytes || s.next-1-rest[0].base > math.MaxInt32 {
+		full := bytes > c.settings.SegmentBytes || indexBytes > c.settings.IndexBytes
+		if full || s.next-1-rest[0].base > math.MaxInt32 {
 			return max(n, 1), nil
 		}
 	}

@@ -4,19 +4,19 @@ import "github.com/highwater-io/highwater/pkg/ident"
 
 // CleanState reports how dirty a log is.
 type CleanState struct {
-	// CleanBytes were compacted before, DirtyBytes could be now.
+	// CleanBytes are already compacted, and DirtyBytes could be compacted now.
 	CleanBytes, DirtyBytes int64
-	// Overdue: something has been dirty for longer than MaxLagMs.
+	// Overdue is set if a record has been dirty for longer than MaxLagMs.
 	Overdue bool
 	// DueBelow is the offset that compaction should reach because of MaxLagMs or MinDirtyRatio, or 0. If Late is set,
 	// MaxLagMs requires it, and it may lie beyond what can be compacted yet.
 	DueBelow ident.Offset
 	Late     bool
-	// Corrupt: sealed dirty records lie in or after a corrupt segment, which compaction does not pass.
+	// Corrupt is set if sealed dirty records lie in or after a corrupt segment, which compaction does not pass.
 	Corrupt bool
 }
 
-// Ratio is how much of what could be compacted is dirty, from 0 to 1.
+// Ratio returns the dirty share of the cleanable bytes, from 0 to 1.
 func (s CleanState) Ratio() float64 {
 	if s.DirtyBytes == 0 {
 		return 0
@@ -47,7 +47,8 @@ func (k *compactor) state(nowMs int64, upTo ident.Offset, pastMaxLag func(*segme
 		if !dirty || state.Late {
 			continue
 		}
-		if state.Late, err = pastMaxLag(s); err != nil {
+		state.Late, err = pastMaxLag(s)
+		if err != nil {
 			return state, err
 		}
 		if state.Late {
@@ -89,10 +90,11 @@ func (k *compactor) cleanable(nowMs int64, upTo ident.Offset) (int, error) {
 // flushed and below the high watermark, and no corruption lies before them.
 func (k *compactor) settledBelow(highWatermark ident.Offset) ident.Offset {
 	below := k.producers.SettledBelow(k.start, highWatermark)
-	if damage := k.damage(); len(damage) > 0 {
-		// A transaction whose commit marker is corrupt seems to be part of the producer's next one, which may be aborted.
+	if ranges := k.corruptRanges(); len(ranges) > 0 {
+		// A transaction whose commit marker is corrupt seems to be part of the producer's next one, which may be
+		// aborted.
 		for _, s := range k.segments {
-			below = min(below, s.aborts.LowestFirst(damage[0].From))
+			below = min(below, s.aborts.LowestFirst(ranges[0].From))
 		}
 	}
 	return below

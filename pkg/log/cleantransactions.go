@@ -41,7 +41,8 @@ func (f *cleanFilter) applyTransactional(raw []byte, h batch.Header, keepOffsets
 	case !t.aborted.Contains(h):
 		kept, err = f.applyRecords(raw, h, keepOffsets)
 	default:
-		if f.stats.Removed += int64(h.NumRecords); keepOffsets {
+		f.stats.Removed += int64(h.NumRecords)
+		if keepOffsets {
 			kept = h.Emptied(nil)
 		}
 	}

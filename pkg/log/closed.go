@@ -12,10 +12,10 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// SegmentCheckpointFile describes a log at its last clean shutdown, in the format of Kafka's checkpoints: "0", the number
-// of entries, "<base offset> <bytes>" for each sealed segment, then "epochs <CRC-32 of the leader epochs>". If the
-// directory still matches, no file is missing or truncated and the leader epochs are intact, so Open need not check
-// that. A different checksum tells Open to believe the batches if they contradict the epochs. It proves nothing alone,
+// SegmentCheckpointFile describes a log at its last clean shutdown, in the format of Kafka's checkpoints: "0", the
+// number of entries, "<base offset> <bytes>" for each sealed segment, then "epochs <CRC-32 of the leader epochs>". If
+// the directory still matches, no file is missing or truncated and the leader epochs are intact, so Open need not check
+// that. If the checksum differs, Open trusts batches that contradict the epochs. A difference proves nothing alone,
 // because Apache Kafka ignores the file and release 0.2.0 may leave it behind.
 const SegmentCheckpointFile = "segment-checkpoint"
 

@@ -16,57 +16,59 @@ type Config struct {
 	// ProducerBudget bounds the memory of producer state; nil means no limit.
 	ProducerBudget *ProducerBudget
 
-	// WallMillis is the calendar's time in ms since 1970, for what can't go by the records' own timestamps; nil when
-	// that is not wanted.
+	// WallMillis returns the wall clock in ms since 1970, for decisions that cannot use record timestamps. It may be
+	// nil.
 	WallMillis func() int64
 
-	// Files holds the open files of sealed segments, for all logs that share it; nil is one of the log's own.
+	// Files caches the open files of sealed segments, and can be shared by logs. If it is nil, the log gets its own.
 	Files *Files
 
-	// ChoresApart says that the owner runs the chores (BeginChores); else every call does those that it leaves.
+	// ChoresApart specifies that the owner runs background maintenance (BeginChores). Otherwise each call runs the
+	// maintenance that it causes.
 	ChoresApart bool
-	// VerifyTimestampsApart specifies that the owner calls VerifyTimestamps outside its lock. Records that have not been
-	// verified then count as recent. Otherwise retention and compaction read them as needed.
+	// VerifyTimestampsApart specifies that the owner calls VerifyTimestamps outside its lock. Records that have not
+	// been verified then count as recent. Otherwise retention and compaction read them as needed.
 	VerifyTimestampsApart bool
 
-	// StartOffset is the log start that was last known, from log-start-offset-checkpoint, which has what
-	// DurableStartOffset said. The log begins there or at its first segment, whichever is later; where the files show
-	// that it can't be right, the log begins where they say. An empty directory begins there.
+	// StartOffset is the last known log start: the DurableStartOffset in log-start-offset-checkpoint. The log begins
+	// there or at its first segment, whichever is later, unless the files contradict it. An empty directory begins
+	// there.
 	StartOffset ident.Offset
-	// RecoveryPoint is the offset up to which the log was flushed, from recovery-point-offset-checkpoint. What
-	// lies below it in whole segments is not scanned after a crash.
+	// RecoveryPoint is the offset up to which the log was flushed, from recovery-point-offset-checkpoint. Segments
+	// entirely below it are not scanned after a crash.
 	RecoveryPoint ident.Offset
-	// CleanOffset is the offset up to which the log was compacted, from cleaner-offset-checkpoint. 0 is right for
-	// every log: it is then compacted from its start.
+	// CleanOffset is the offset up to which the log was compacted, from cleaner-offset-checkpoint. 0 is always safe:
+	// the log is then compacted from its start.
 	CleanOffset ident.Offset
-	// LowerCheckpoints, unless nil, makes sure durably that no recovery point and no cleaner's offset above the one
-	// offset and no log start above the other is written down for this log. The log calls it before it is truncated,
-	// for after a crash a higher recovery point would call damaged what is torn of the records that come next, a higher
-	// start would hide them, and a higher cleaner's offset would call them compacted; and where what was written down
-	// proves wrong.
+	// LowerCheckpoints, unless nil, durably lowers this log's checkpointed recovery point and clean offset to at most
+	// recoveryPoint, and its log start to at most logStart. The log calls it when a checkpoint proves wrong, and before
+	// a truncation. After a crash, a higher recovery point would make a torn write of the next records look like
+	// corruption, a higher start would hide them, and a higher clean offset would count them as compacted.
 	LowerCheckpoints func(recoveryPoint, logStart ident.Offset) error
-	// CleanShutdown says that the directory's mark of a clean shutdown was found: nothing is scanned.
+	// CleanShutdown specifies that the data directory had a clean shutdown marker, so nothing is scanned.
 	CleanShutdown bool
-	// CoordinatorLog specifies that the log's producers have no sequence numbers, so that compaction removes them from the
-	// batches of finished transactions. Kafka's group coordinator would take any offset with a producer id for a pending one.
+	// CoordinatorLog specifies that the log's producers have no sequence numbers, so that compaction removes them from
+	// the batches of finished transactions. Kafka's group coordinator would take any offset with a producer id for a
+	// pending one.
 	CoordinatorLog bool
-	// IndexAborts makes Open read all batch headers and rebuild the abort indexes, once per log. It is for a log that may hold
-	// transactions which an earlier release has copied, without an index, from Apache Kafka.
+	// IndexAborts makes Open read all batch headers and rebuild the abort indexes, once per log. It is for a log that
+	// may hold transactions which an earlier release has copied, without an index, from Apache Kafka.
 	IndexAborts bool
-	// Progress is told while a log is recovered of the bytes that were read since the last time. An error that it
-	// returns ends Open with it; the records stay as they were found. Nil asks for nothing.
+	// Progress, unless nil, is called during recovery with the bytes read since its last call. If it returns an error,
+	// Open fails with it and leaves the records unchanged.
 	Progress func(bytes int64) error
-	// StopOnCorruption makes Open fail with ErrCorrupt when what is wrong can't be a write that was torn by a
-	// crash, instead of cutting the log there, and refuse gaps between batches. For the metadata log, where a vote
-	// rests on what was flushed, and which is never compacted.
+	// StopOnCorruption makes Open fail with ErrCorrupt on any corruption that a torn write cannot explain, and makes
+	// the log reject gaps between batches. It is for the metadata log, which is never compacted, and whose flushed
+	// records a vote relies on.
 	StopOnCorruption bool
-	// ServeDamaged breaks a rule on purpose, for the tests of the tests: Read looks at no damage.
+	// ServeDamaged makes Read ignore known corruption. It is a deliberate bug that tests must detect.
 	ServeDamaged bool
 }
 
 func (c Config) withDefaults() (Config, error) {
 	var err error
-	if c.Settings, err = c.Settings.withDefaults(); err != nil {
+	c.Settings, err = c.Settings.withDefaults()
+	if err != nil {
 		return c, err
 	}
 	setDefault(&c.ProducerExpirationMs, 24*60*60*1000)
@@ -74,27 +76,28 @@ func (c Config) withDefaults() (Config, error) {
 		c.Files = NewFiles(defaultOpenFiles, defaultIndexBytes)
 	}
 	if c.StartOffset < 0 || c.RecoveryPoint < 0 || c.CleanOffset < 0 {
-		return c, fmt.Errorf("start offset %d, recovery point %d, clean offset %d: want 0 or more", c.StartOffset, c.RecoveryPoint, c.CleanOffset)
+		return c, fmt.Errorf("start offset %d, recovery point %d, clean offset %d: want 0 or more",
+			c.StartOffset, c.RecoveryPoint, c.CleanOffset)
 	}
 	return c, nil
 }
 
-// Recovery says what Open found and repaired. Its zero value is: nothing was wrong.
+// Recovery describes the faults that Open found and repaired. The zero value means that there were none.
 type Recovery struct {
 	// Scanned is how many bytes of batches were read and checked.
 	Scanned int64
-	// CutBytes were removed from the end, behind CutAt: a write that a crash tore.
+	// CutBytes of a torn write were removed from the end, after CutAt.
 	CutBytes int64
 	CutAt    ident.Offset
-	// RemovedSegments are base offsets of segments that were removed whole with what was cut.
+	// RemovedSegments are the base offsets of the segments that were removed together with the torn write.
 	RemovedSegments []ident.Offset
 	// RebuiltIndexes are base offsets of segments whose indexes were missing or wrong.
 	RebuiltIndexes []ident.Offset
-	// Repairs tells all of it in words, for the node's log.
+	// Repairs describes each repair, for log messages.
 	Repairs []string
 }
 
-// Repaired says whether anything was wrong.
+// Repaired reports whether Open found any fault.
 func (r Recovery) Repaired() bool { return len(r.Repairs) > 0 }
 
 func (r *Recovery) note(format string, args ...any) {

@@ -12,9 +12,9 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// DamageCheckpointFile lies in the directory of a log that is damaged or being refilled. Its format is that of Kafka's
-// checkpoints: "0", the number of entries, then "damaged <from> <to>" or "refilling <from> <to>". Apache Kafka ignores
-// it.
+// DamageCheckpointFile is in the directory of a log that is corrupt or being re-replicated. Its format is that of
+// Kafka's checkpoints: "0", the number of entries, then "damaged <from> <to>" or "refilling <from> <to>". Apache Kafka
+// ignores it.
 const DamageCheckpointFile = "damage-checkpoint"
 
 // Refill is the range that a log lacks since Quarantine, or since a truncation that removed corrupt records. To is
@@ -30,9 +30,9 @@ type corruption struct {
 	*store
 	gaps *gapRules
 
-	refilling  *Refill // the range that must be replicated again, or nil
-	damageFile string  // the content of DamageCheckpointFile, empty if there is none
-	scrub      scrubState
+	toReplicate  *Refill // the range that must be replicated again, or nil
+	checkpointed string  // the content of DamageCheckpointFile, empty if there is none
+	scrub        scrubState
 }
 
 // save publishes the corrupt ranges and updates their file if they have changed. It must precede any report of them,
@@ -43,10 +43,10 @@ func (cr *corruption) save() error {
 	}
 	cr.publish(true)
 	content := ""
-	if damage := cr.damage(); len(damage) > 0 || cr.refilling != nil {
-		content = encodeDamage(damage, cr.refilling)
+	if ranges := cr.corruptRanges(); len(ranges) > 0 || cr.toReplicate != nil {
+		content = encodeCorruption(ranges, cr.toReplicate)
 	}
-	if content == cr.damageFile {
+	if content == cr.checkpointed {
 		return nil
 	}
 	name := filepath.Join(cr.dir, DamageCheckpointFile)
@@ -61,7 +61,7 @@ func (cr *corruption) save() error {
 	if err != nil {
 		return cr.poison("write "+DamageCheckpointFile, err)
 	}
-	cr.damageFile = content
+	cr.checkpointed = content
 	return nil
 }
 
@@ -75,36 +75,36 @@ func (cr *corruption) load(rec *Recovery) ([]Damage, error) {
 	if err != nil {
 		return nil, err
 	}
-	cr.damageFile = string(data)
-	damage, refill, err := decodeDamage(data)
+	cr.checkpointed = string(data)
+	ranges, refill, err := decodeCorruption(data)
 	if err != nil {
 		// The file may have listed missing records up to any offset, so the replica must reach its leader's end.
-		cr.refilling = &Refill{0, maxOffset}
+		cr.toReplicate = &Refill{0, maxOffset}
 		rec.note("cannot read %s; scanning the entire log and treating the replica as corrupt "+
 			"until it has caught up with its leader: %v", DamageCheckpointFile, err)
 		return []Damage{{From: 0, To: maxOffset}}, nil
 	}
-	cr.refilling = refill
-	return damage, nil
+	cr.toReplicate = refill
+	return ranges, nil
 }
 
-// beginRefill durably records a range that is about to be removed and must be replicated again.
-func (cr *corruption) beginRefill(r Refill) error {
-	if cr.refilling != nil {
-		r = Refill{min(r.From, cr.refilling.From), max(r.To, cr.refilling.To)}
+// beginReReplication durably records a range that is about to be removed and must be replicated again.
+func (cr *corruption) beginReReplication(r Refill) error {
+	if cr.toReplicate != nil {
+		r = Refill{min(r.From, cr.toReplicate.From), max(r.To, cr.toReplicate.To)}
 	}
-	cr.refilling = &r
+	cr.toReplicate = &r
 	return cr.save()
 }
 
-func encodeDamage(damage []Damage, r *Refill) string {
+func encodeCorruption(ranges []Damage, r *Refill) string {
 	var b strings.Builder
-	n := len(damage)
+	n := len(ranges)
 	if r != nil {
 		n++
 	}
 	fmt.Fprintf(&b, "0\n%d\n", n)
-	for _, d := range damage {
+	for _, d := range ranges {
 		fmt.Fprintf(&b, "damaged %d %d\n", d.From, d.To)
 	}
 	if r != nil {
@@ -113,7 +113,7 @@ func encodeDamage(damage []Damage, r *Refill) string {
 	return b.String()
 }
 
-func decodeDamage(data []byte) (damage []Damage, refill *Refill, err error) {
+func decodeCorruption(data []byte) (ranges []Damage, refill *Refill, err error) {
 	err = parseCheckpoint(data, func(fields []string) error {
 		if len(fields) != 3 {
 			return errors.New("want state, start offset and end offset")
@@ -125,7 +125,7 @@ func decodeDamage(data []byte) (damage []Damage, refill *Refill, err error) {
 		from, to := ident.Offset(n[0]), ident.Offset(n[1])
 		switch fields[0] {
 		case "damaged":
-			damage = append(damage, Damage{From: from, To: to})
+			ranges = append(ranges, Damage{From: from, To: to})
 		case "refilling":
 			refill = &Refill{from, to}
 		default:
@@ -133,5 +133,5 @@ func decodeDamage(data []byte) (damage []Damage, refill *Refill, err error) {
 		}
 		return nil
 	})
-	return damage, refill, err
+	return ranges, refill, err
 }

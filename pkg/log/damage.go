@@ -3,7 +3,7 @@ package log
 import "github.com/highwater-io/highwater/pkg/ident"
 
 // Damage returns the corrupt ranges in offset order. Like Read it needs no lock.
-func (l *Log) Damage() []Damage { return l.damage() }
+func (l *Log) Damage() []Damage { return l.corruptRanges() }
 
 // Damaged reports whether any record is corrupt.
 func (l *Log) Damaged() bool { return len(l.Damage()) > 0 }
@@ -27,20 +27,20 @@ func (l *Log) Suspects() bool { return l.corruption.hasSuspects() }
 // under the lock. It returns nil after the last segment, and the next call starts over.
 func (l *Log) BeginScrub(limitBytes int64) *Scrub { return l.corruption.beginScrub(limitBytes) }
 
-// EndScrub takes the result of Run. found reports new corruption.
+// EndScrub records the result of Run. found reports new corruption.
 func (l *Log) EndScrub(s *Scrub, runErr error) (found bool, err error) {
 	return l.corruption.endScrub(s, runErr, l.repairAborts)
 }
 
 // Refilling returns the range that must be replicated again, if there is one.
 func (l *Log) Refilling() (r Refill, ok bool) {
-	if l.corruption.refilling == nil {
+	if l.corruption.toReplicate == nil {
 		return Refill{}, false
 	}
-	return *l.corruption.refilling, true
+	return *l.corruption.toReplicate, true
 }
 
-// Quarantined describes what Quarantine removed from a log.
+// Quarantined describes the segments that Quarantine removed from a log.
 type Quarantined struct {
 	Refill
 	Segments []ident.Offset // base offsets
@@ -59,10 +59,10 @@ func (l *Log) Quarantine() (Quarantined, error) {
 		return Quarantined{}, nil
 	}
 	keep, end := l.corruption.intactPrefix()
-	if err := l.corruption.beginRefill(Refill{end, l.active().next}); err != nil {
+	if err := l.corruption.beginReReplication(Refill{end, l.active().next}); err != nil {
 		return Quarantined{}, err
 	}
-	q := Quarantined{Refill: *l.corruption.refilling}
+	q := Quarantined{Refill: *l.corruption.toReplicate}
 	if err := l.leaveJournal(); err != nil {
 		return q, err
 	}
@@ -83,7 +83,7 @@ func (l *Log) Quarantine() (Quarantined, error) {
 	l.segments = append(l.segments[:keep:keep], next)
 	l.flushed.Store(min(l.flushed.Load(), int64(end)))
 	l.compactor.truncated(end)
-	// Readers first: the names of the files that they use must not change.
+	// Update the view first, because files that readers can open must keep their names.
 	l.publish(true)
 	for i := len(gone) - 1; i >= 0; i-- { // the last first: a crash leaves a log without gaps
 		gone[i].drop()
@@ -133,4 +133,4 @@ func (l *Log) QuarantinedBytes() (int64, error) {
 
 // EndRefill records that the log again holds intact copies of all that Quarantine removed. It deletes the quarantined
 // files and returns their size. It does nothing unless the log is Refilling.
-func (l *Log) EndRefill() (bytes int64, err error) { return l.corruption.endRefill() }
+func (l *Log) EndRefill() (bytes int64, err error) { return l.corruption.endReReplication() }

@@ -13,15 +13,14 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// Names of the files that say whose a directory is.
+// The files that identify a directory and its state.
 const (
 	MetaPropertiesFile    = "meta.properties"
 	CleanShutdownFile     = ".kafka_cleanshutdown"
 	PartitionMetadataFile = "partition.metadata"
 )
 
-// ErrLaterVersion says that a file has a format that a later version of Highwater, or of Kafka, wrote. Nothing is wrong
-// with it.
+// ErrLaterVersion reports that a file is not corrupt, but has the format of a later version of Highwater or Kafka.
 var ErrLaterVersion = errors.New("written by a newer version")
 
 // knownVersion checks a file's version against the only one that is known.
@@ -36,14 +35,14 @@ func knownVersion(found, known string) error {
 	return fmt.Errorf("version is %q, only %s is known", found, known)
 }
 
-// MetaProperties says which node of which cluster a data directory belongs to: meta.properties, version 1.
+// MetaProperties identifies the cluster and node that a data directory belongs to: meta.properties, version 1.
 type MetaProperties struct {
 	ClusterID   string
 	NodeID      ident.NodeID
 	DirectoryID ident.UUID
 }
 
-// ReadMetaProperties reads the file. fs.ErrNotExist says that the directory was never formatted.
+// ReadMetaProperties reads the file. It returns fs.ErrNotExist if the directory was never formatted.
 func ReadMetaProperties(fsys vfs.FS, dataDir string) (MetaProperties, error) {
 	data, err := vfs.ReadFile(fsys, filepath.Join(dataDir, MetaPropertiesFile))
 	if err != nil {
@@ -85,7 +84,8 @@ func decodeMetaProperties(data []byte) (MetaProperties, error) {
 	m.NodeID = ident.NodeID(id)
 	// Directories from before KIP-858 have none.
 	if d := values["directory.id"]; d != "" {
-		if m.DirectoryID, err = ident.ParseUUID(d); err != nil {
+		m.DirectoryID, err = ident.ParseUUID(d)
+		if err != nil {
 			return m, fmt.Errorf("directory.id: %w", err)
 		}
 	}
@@ -94,19 +94,20 @@ func decodeMetaProperties(data []byte) (MetaProperties, error) {
 
 // WriteMetaProperties writes the file, durably.
 func WriteMetaProperties(fsys vfs.FS, dataDir string, m MetaProperties) error {
-	text := fmt.Sprintf("#\nnode.id=%d\ndirectory.id=%s\nversion=1\ncluster.id=%s\n", m.NodeID, m.DirectoryID, m.ClusterID)
+	text := fmt.Sprintf("#\nnode.id=%d\ndirectory.id=%s\nversion=1\ncluster.id=%s\n",
+		m.NodeID, m.DirectoryID, m.ClusterID)
 	return vfs.WriteFileAtomic(fsys, filepath.Join(dataDir, MetaPropertiesFile), []byte(text))
 }
 
-// CleanShutdown is the mark that a data directory's logs were all closed. BrokerEpoch is the node's last one,
-// -1 when unknown (KIP-966).
+// CleanShutdown is the marker that all logs of a data directory were closed. BrokerEpoch is the node's last broker
+// epoch, or -1 if that is unknown (KIP-966).
 type CleanShutdown struct {
 	Version     int   `json:"version"`
 	BrokerEpoch int64 `json:"brokerEpoch"`
 }
 
-// TakeCleanShutdown reads the mark and removes it, durably: a crash while the logs are being loaded must not
-// look clean (KAFKA-10471). ok is false when there is none, or none that can be read.
+// TakeCleanShutdown reads the marker and durably removes it, because a crash while the logs are loading must not look
+// clean (KAFKA-10471). ok is false if the marker is missing or unreadable.
 func TakeCleanShutdown(fsys vfs.FS, dataDir string) (mark CleanShutdown, ok bool, err error) {
 	name := filepath.Join(dataDir, CleanShutdownFile)
 	data, err := vfs.ReadFile(fsys, name)
@@ -128,7 +129,7 @@ func TakeCleanShutdown(fsys vfs.FS, dataDir string) (mark CleanShutdown, ok bool
 	return mark, true, nil
 }
 
-// WriteCleanShutdown writes the mark; all logs must be closed, and the checkpoints written, before.
+// WriteCleanShutdown writes the marker. The caller must have closed all logs and written the checkpoints.
 func WriteCleanShutdown(fsys vfs.FS, dataDir string, brokerEpoch int64) error {
 	data, err := json.Marshal(CleanShutdown{BrokerEpoch: brokerEpoch})
 	if err != nil {
@@ -137,8 +138,8 @@ func WriteCleanShutdown(fsys vfs.FS, dataDir string, brokerEpoch int64) error {
 	return vfs.WriteFileAtomic(fsys, filepath.Join(dataDir, CleanShutdownFile), data)
 }
 
-// ReadPartitionMetadata returns the id of the topic that a partition's directory belongs to. fs.ErrNotExist
-// says that there is no file. Other errors wrap ErrLaterVersion or ErrCorrupt when the content is at fault.
+// ReadPartitionMetadata returns the id of the topic that a partition's directory belongs to. It returns fs.ErrNotExist
+// if there is no file. Unusable content causes an error that wraps ErrLaterVersion or ErrCorrupt.
 func ReadPartitionMetadata(fsys vfs.FS, dir string) (ident.UUID, error) {
 	data, err := vfs.ReadFile(fsys, filepath.Join(dir, PartitionMetadataFile))
 	if err != nil {

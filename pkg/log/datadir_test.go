@@ -117,7 +117,7 @@ func TestPartitionMetadataIsKafkasText(t *testing.T) {
 	}
 }
 
-func TestDirNamesReadBackAndOthersAreRefused(t *testing.T) {
+func TestDirNamesRoundTripAndOthersAreRejected(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		topic := rapid.StringMatching(`[a-zA-Z0-9._-]{1,40}`).Draw(t, "topic")
 		index := rapid.Int32Min(0).Draw(t, "index")
@@ -152,13 +152,13 @@ func FuzzSmallFiles(f *testing.F) {
 				t.Fatalf("%v, %v", table.Entries(), err)
 			}
 		}
-		_, _, _ = decodeDamage(data)
+		_, _, _ = decodeCorruption(data)
 		_, _ = decodeMetaProperties(data)
 		_, _ = decodePartitionMetadata(data)
 	})
 }
 
-func TestFilesOfALaterVersionAreNotTakenForDamagedOnes(t *testing.T) {
+func TestFilesOfALaterVersionAreNotReportedAsCorrupt(t *testing.T) {
 	for version, later := range map[string]bool{"0": false, "1": false, "2": true, "17": true, "": false, "x": false, "-1": false} {
 		_, err := decodeMetaProperties([]byte("version=" + version + "\nnode.id=1\ncluster.id=c\n"))
 		if errors.Is(err, ErrLaterVersion) != later || (err == nil) != (version == "1") {
@@ -174,7 +174,7 @@ func TestFilesOfALaterVersionAreNotTakenForDamagedOnes(t *testing.T) {
 	}
 }
 
-// FuzzCleanShutdown: whatever the mark says, it is gone once it is taken, and a mark that is not Kafka's is none.
+// FuzzCleanShutdown checks that taking a marker removes it, and that only Kafka's format counts as a marker.
 func FuzzCleanShutdown(f *testing.F) {
 	f.Add([]byte(`{"version":0,"brokerEpoch":7}`))
 	f.Add([]byte(`{"version":1,"brokerEpoch":7}`))

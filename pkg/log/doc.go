@@ -6,7 +6,8 @@
 // concurrently with writes, because they use an immutable view that each change replaces. All I/O uses explicit
 // positions, without mmap. Sealed segments and their indexes are opened on demand, within the limits of [Files].
 //
-// Rolls, truncation and retention defer their slow work to Chores, which the owner may run outside its lock.
+// Rolls, truncation and retention defer their slow work to background maintenance ([Chores]), which the owner may run
+// outside its lock.
 //
 // A record is durable once Flush has returned a higher offset. After a failed write or sync, the state of the disk is
 // unknown, so every later write returns that first error.
@@ -27,7 +28,7 @@
 //	replayer                no state                                   rebuilds producer state and abort indexes
 //	corruption              scrub, quarantine, damage-checkpoint       marks ranges in segments; uses gapRules
 //	recovery                what it learns during Open                 all of the above, until Open returns
-//	Log                     flushes, journal, seals, chores            all of the above
+//	Log                     flushes, journal, seals, maintenance       all of the above
 //
 // Log orders the operations that span parts: append, roll, flush, truncation, retention and quarantine. Where a part
 // needs such an operation, it returns a request or takes a function for the duration of one call.

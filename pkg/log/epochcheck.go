@@ -14,8 +14,8 @@ import (
 // errEpochsWrong makes Open start again without the file of leader epochs.
 var errEpochsWrong = errors.New("they contradict " + EpochCheckpointFile)
 
-// laterEpochsWrongError is errEpochsWrong for a table that only batches above the log start contradict. A wrong recovery point
-// causes that too, and the table's first entry can still disprove a wrong log start.
+// laterEpochsWrongError is errEpochsWrong for a table that only batches above the log start contradict. A wrong
+// recovery point causes that too, and the table's first entry can still disprove a wrong log start.
 type laterEpochsWrongError struct{ table *epoch.Table }
 
 func (laterEpochsWrongError) Error() string { return errEpochsWrong.Error() }
@@ -26,11 +26,12 @@ func (laterEpochsWrongError) Unwrap() error { return errEpochsWrong }
 //
 // The leader epochs determine where followers truncate, so one wrong digit in their file could remove committed records
 // or hide a divergence. Kafka's format has no checksum, and a batch's checksum does not cover its epoch, so a
-// contradiction alone does not tell which of the two is wrong.
+// contradiction alone does not show which of the two is wrong.
 type epochCheck struct {
 	corruption *corruption
 	table      *epoch.Table
-	// segments are those that recovery does not scan. run searches them; the scan reports the others' contradictions itself.
+	// segments are those that recovery does not scan. run searches them; the scan reports the others' contradictions
+	// itself.
 	segments []*segment
 	// flushed is the offset up to which the table is complete. A crash may have lost its later entries.
 	flushed ident.Offset
@@ -53,7 +54,8 @@ func (c epochCheck) run() (err error) {
 	c.start = c.corruption.start
 	if entries := c.table.Entries(); len(entries) > 0 && entries[0].Start < c.start {
 		// weighStart would believe the table, and make the records from there on readable again.
-		if c.start = entries[0].Start; c.changed {
+		c.start = entries[0].Start
+		if c.changed {
 			return errEpochsWrong
 		}
 	}
@@ -61,7 +63,8 @@ func (c epochCheck) run() (err error) {
 	for again := true; again && err == nil; {
 		err = c.corruption.examineAnd(func() error {
 			b, err := c.firstContradiction()
-			if again = b != nil && err == nil; !again {
+			again = b != nil && err == nil
+			if !again {
 				return err
 			}
 			return c.resolve(b)
@@ -70,7 +73,8 @@ func (c epochCheck) run() (err error) {
 	return err
 }
 
-// resolve returns errEpochsWrong if one flipped bit in b cannot explain the contradiction. Otherwise it records corruption.
+// resolve returns errEpochsWrong if one flipped bit in b cannot explain the contradiction. Otherwise it records
+// corruption.
 func (c epochCheck) resolve(b *foundBatch) error {
 	// The batch's checksum or the offsets around it may show the flipped bit.
 	if found, err := c.corruption.examine(b.segment); err != nil || found {
@@ -89,13 +93,14 @@ func (c epochCheck) resolve(b *foundBatch) error {
 		return c.wrongAt(b.BaseOffset)
 	}
 	cause := fmt.Errorf("%w: leader epoch %d contradicts %s", batch.ErrCorrupt, b.LeaderEpoch, EpochCheckpointFile)
-	b.segment.setDamage(mergeBad(b.segment.damage(), []bad{{b.pos, b.pos + int64(b.Size()), b.BaseOffset, b.NextOffset(), cause}}))
+	corrupt := bad{b.pos, b.pos + int64(b.Size()), b.BaseOffset, b.NextOffset(), cause}
+	b.segment.setDamage(mergeBad(b.segment.damage(), []bad{corrupt}))
 	return nil
 }
 
-// wrongAt returns the error for a table that the batch at an offset has disproved. Below the log start, one wrong digit in the
-// first entry explains that, and believing the entry would bring back deleted records. The batch's epoch cannot rule this
-// out, because deleted batches may have any epoch.
+// wrongAt returns the error for a table that the batch at an offset has disproved. Below the log start, one wrong digit
+// in the first entry explains that, and believing the entry would bring back deleted records. The batch's epoch cannot
+// rule this out, because deleted batches may have any epoch.
 func (c epochCheck) wrongAt(o ident.Offset) error {
 	if c.changed || o < c.corruption.cfg.StartOffset {
 		return errEpochsWrong
@@ -103,8 +108,8 @@ func (c epochCheck) wrongAt(o ident.Offset) error {
 	return laterEpochsWrongError{c.table}
 }
 
-// firstContradiction checks the first and the last batch of each epoch. Epochs only rise, so the batches in between need
-// not be read.
+// firstContradiction checks the first and the last batch of each epoch. Epochs only rise, so the batches in between
+// need not be read.
 func (c epochCheck) firstContradiction() (*foundBatch, error) {
 	boundaries := []ident.Offset{c.corruption.start, c.segments[len(c.segments)-1].next}
 	for _, e := range c.table.Entries() {

@@ -10,7 +10,7 @@ var (
 	// ErrOffsetOutOfRange reports that an offset is below the log start or beyond its end. Kafka:
 	// OFFSET_OUT_OF_RANGE (1).
 	ErrOffsetOutOfRange = errors.New("offset out of range")
-	// ErrCorrupt reports that records which must be there and whole are not. Kafka: KAFKA_STORAGE_ERROR (56).
+	// ErrCorrupt reports that records are missing or corrupt. Kafka: KAFKA_STORAGE_ERROR (56).
 	ErrCorrupt = logfile.ErrCorrupt
 	// ErrNotContiguous reports that the batches of a follower don't continue its log; nothing was appended.
 	ErrNotContiguous = errors.New("batches do not continue the log")

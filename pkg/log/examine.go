@@ -31,17 +31,17 @@ func (cr *corruption) examine(s *segment) (found bool, err error) {
 	c := cr.checkerOf(s)
 	c.f = f.file
 	c.size = min(c.size, size)
-	var damage []bad
+	var ranges []bad
 	for c.pos < c.size {
 		_, b, err := c.step()
 		if err != nil {
 			return false, err
 		}
 		if b != nil {
-			damage = append(damage, *b)
+			ranges = append(ranges, *b)
 		}
 	}
-	return cr.checked(s, c.size, c.next, damage)
+	return cr.checked(s, c.size, c.next, ranges)
 }
 
 // examineAnd calls do, which reads batches. After a CorruptError it examines that segment and calls do again, which
@@ -67,10 +67,10 @@ func (cr *corruption) examineAnd(do func() error) error {
 
 // checked records the result of checking the first size bytes of a segment, which end at offset next. Known corruption
 // stays. It reports whether any is new.
-func (cr *corruption) checked(s *segment, size int64, next ident.Offset, damage []bad) (found bool, err error) {
+func (cr *corruption) checked(s *segment, size int64, next ident.Offset, ranges []bad) (found bool, err error) {
 	cr.scrub.suspects = slices.DeleteFunc(cr.scrub.suspects, func(x *segment) bool { return x == s })
-	for i := range damage {
-		if b := &damage[i]; b.to == noOffset { // of the active segment, whose end is known
+	for i := range ranges {
+		if b := &ranges[i]; b.to == noOffset { // of the active segment, whose end is known
 			b.to = s.next
 			next = s.next
 		}
@@ -79,21 +79,21 @@ func (cr *corruption) checked(s *segment, size int64, next ident.Offset, damage 
 	if i := slices.Index(cr.segments, s) + 1; i > 0 && i < len(cr.segments) {
 		until = cr.segments[i].base
 	}
-	if n := len(damage); n > 0 && size < s.size && damage[n-1].end == size {
+	if n := len(ranges); n > 0 && size < s.size && ranges[n-1].end == size {
 		// Keep one range, so that a truncation after it removes all of it.
-		damage[n-1].end = s.size
-		damage[n-1].to = until
+		ranges[n-1].end = s.size
+		ranges[n-1].to = until
 	} else if size == s.size && sealed && !cr.gaps.mayEnd(s, until, next) || size < s.size {
-		damage = append(damage, bad{size, s.size, next, until, missing(s.base, next, until)})
+		ranges = append(ranges, bad{size, s.size, next, until, missing(s.base, next, until)})
 		if size == s.size {
 			s.next = next
 		}
 	}
-	damage = slices.DeleteFunc(damage, func(b bad) bool { return b.stray() && b.pos == b.end })
+	ranges = slices.DeleteFunc(ranges, func(b bad) bool { return b.stray() && b.pos == b.end })
 	known := s.damage()
-	damage = mergeBad(known, damage)
-	s.setDamage(damage)
-	same := slices.EqualFunc(known, damage, func(a, b bad) bool {
+	ranges = mergeBad(known, ranges)
+	s.setDamage(ranges)
+	same := slices.EqualFunc(known, ranges, func(a, b bad) bool {
 		return a.pos == b.pos && a.end == b.end && a.from == b.from && a.to == b.to
 	})
 	return !same, cr.save()

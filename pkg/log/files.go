@@ -13,12 +13,12 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// Files are the open files and the indexes in memory of sealed segments, which are there only while they are read.
-// All logs of a node share one (Config.Files), so that its bounds are the node's. The least recently used go first;
-// what somebody still reads from stays open until it is released. Safe for concurrent use.
+// Files caches the open files and in-memory indexes of sealed segments. All logs of a node share one (Config.Files), so
+// its limits apply to the node. The least recently used entries are evicted first, but a file stays open until its
+// readers release it. It is safe for concurrent use.
 //
-// The active segment of a log, and those that hold what was not flushed, are not among them: their files stay open,
-// since the kernel tells of a page that it could not write only those who had the file open then.
+// Active segments and those with unflushed bytes are not in the cache. Their files stay open, because the kernel
+// reports a failed writeback only to descriptors that were open at the time.
 type Files struct {
 	mu      sync.Mutex
 	handles lru[*handle]
@@ -26,14 +26,14 @@ type Files struct {
 	opened  atomic.Int64
 }
 
-// What a log gets that has no Config.Files.
+// The limits for a log without Config.Files.
 const (
 	defaultOpenFiles  = 64
 	defaultIndexBytes = 16 << 20
 )
 
-// NewFiles bounds the files of sealed segments that stay open while nobody reads from them, and the bytes of indexes
-// in memory. Of both, one is kept in any case.
+// NewFiles returns a cache with limits on the idle open files and on the bytes of indexes. It always keeps at least one
+// file and one index.
 func NewFiles(openFiles int, indexBytes int64) *Files {
 	return &Files{
 		handles: lru[*handle]{limit: int64(openFiles), drop: func(s *segment, h *handle) {
@@ -47,15 +47,15 @@ func NewFiles(openFiles int, indexBytes int64) *Files {
 	}
 }
 
-// FilesStats is what is open now.
+// FilesStats describes the current use of files and memory.
 type FilesStats struct {
-	// SegmentFiles are the open files of segments, those of active segments and of readers among them.
+	// SegmentFiles counts the open segment files, including those of active segments and of readers.
 	SegmentFiles int64
 	// IndexBytes is the memory of the indexes of sealed segments.
 	IndexBytes int64
 }
 
-// Stats says what is open now.
+// Stats returns the current use.
 func (f *Files) Stats() FilesStats {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -66,8 +66,8 @@ func (f *Files) Stats() FilesStats {
 type handle struct {
 	file    vfs.File
 	files   *Files
-	segment *segment     // nil while it belongs to none
-	refs    atomic.Int32 // one of whom it belongs to, one of each range that is being read
+	segment *segment     // nil until it is assigned to a segment
+	refs    atomic.Int32 // 1 for its holder, and 1 for each range that is being read
 }
 
 // acquire takes a reference, unless the file is closed already.
@@ -86,7 +86,7 @@ func (h *handle) acquire() bool {
 func (h *handle) release() {
 	switch n := h.refs.Add(-1); {
 	case n == 0:
-		// Nobody is left to tell of an error, and nothing depends on it: what had to be durable was synced.
+		// The error has no receiver and no consequence: everything that had to be durable was synced.
 		_ = h.file.Close()
 		h.files.opened.Add(-1)
 		if h.segment != nil {
@@ -97,7 +97,7 @@ func (h *handle) release() {
 	}
 }
 
-// open opens a file of a segment, or one that is to be a segment's; the caller has the one reference.
+// open opens a segment's current or future file. The caller holds the only reference.
 func (f *Files) open(s *segment, fsys vfs.FS, name string, flag int) (*handle, error) {
 	file, err := fsys.OpenFile(name, flag, 0o644)
 	for tries := 0; tries < 8 && (errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)); tries++ {
@@ -118,15 +118,15 @@ func (f *Files) open(s *segment, fsys vfs.FS, name string, flag int) (*handle, e
 	return h, nil
 }
 
-// closeHalf closes half of the files that nobody reads from, because the process may open no more. It says whether
-// there were any.
+// closeHalf closes half of the idle files, because the process has run out of descriptors. It reports whether there
+// were any.
 func (f *Files) closeHalf() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.handles.shrink(f.handles.used / 2)
 }
 
-// acquire returns the file of a sealed segment, which the caller releases. errSegmentGone says that the segment was
+// acquire returns the file of a sealed segment, which the caller releases. It returns errSegmentGone if the segment was
 // dropped.
 func (f *Files) acquire(s *segment) (*handle, error) {
 	f.mu.Lock()
@@ -165,10 +165,10 @@ func (f *Files) acquire(s *segment) (*handle, error) {
 	return h, nil
 }
 
-// errFileMissing says that a segment that the log has is not in its directory.
+// errFileMissing reports that a segment of the log is not in its directory.
 var errFileMissing = errors.New("the segment's file is missing")
 
-// keep takes over a reference of the handle, so that the file stays open until others need the room.
+// keep takes over a reference to the handle, so that the file stays open until it is evicted.
 func (f *Files) keep(s *segment, h *handle) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -179,7 +179,7 @@ func (f *Files) keep(s *segment, h *handle) {
 	s.cachedFile = f.handles.add(s, h, 1)
 }
 
-// forget closes the file of a segment that is dropped, unless somebody reads from it, and counts its index no longer.
+// forget removes a dropped segment's file and index from the cache. The file closes once it has no reader.
 func (f *Files) forget(s *segment) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -190,7 +190,7 @@ func (f *Files) forget(s *segment) {
 	f.forgetIndexLocked(s)
 }
 
-// keepIndex counts the index that a sealed segment has loaded; it goes when others need the room.
+// keepIndex adds a sealed segment's loaded index to the cache, which may evict it.
 func (f *Files) keepIndex(s *segment, x *indexes) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -208,7 +208,7 @@ func (f *Files) touchIndex(s *segment) {
 	}
 }
 
-// forgetIndex counts a segment's index no longer, so that it stays. It says whether it had been counted.
+// forgetIndex removes a segment's index from the cache, so that it cannot be evicted. It reports whether it was there.
 func (f *Files) forgetIndex(s *segment) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -225,13 +225,13 @@ func (f *Files) forgetIndexLocked(s *segment) bool {
 	return true
 }
 
-// lru holds values of segments up to a limit of what they cost together, one in any case. The least recently used go
-// first.
+// lru holds a value for each segment, up to a limit on their total cost but at least one. It evicts the least recently
+// used first.
 type lru[T any] struct {
 	order list.List // of *lruEntry[T], the most recently used first
 	limit int64
 	used  int64
-	drop  func(*segment, T) // called for what goes
+	drop  func(*segment, T) // called for each evicted value
 }
 
 type lruEntry[T any] struct {
@@ -247,7 +247,7 @@ func (c *lru[T]) add(s *segment, value T, cost int64) *list.Element {
 	return e
 }
 
-// shrink drops the least recently used ones beyond a limit, all but the last, and says whether there were any.
+// shrink evicts down to a limit, but keeps one value. It reports whether it evicted any.
 func (c *lru[T]) shrink(limit int64) (shrunk bool) {
 	for c.used > limit && c.order.Len() > 1 {
 		e := c.order.Back()

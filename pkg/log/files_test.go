@@ -164,7 +164,7 @@ func TestIndexesInMemoryAreBoundedAndLoadedAgain(t *testing.T) {
 	if loaded == 0 || loaded > 3 {
 		t.Fatalf("%d indexes are in memory", loaded)
 	}
-	// A segment that is written again keeps its index, whoever else needs room.
+	// A segment that becomes active again keeps its index, even when the cache is full.
 	mustTruncate(t, l, 30)
 	for range 100 {
 		mustAppend(t, l, 2, 1, 50)

@@ -11,7 +11,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// Flush makes everything durable that was appended before, and returns the offset up to which that is.
+// Flush makes all appended records durable, and returns the flushed offset.
 func (l *Log) Flush() (ident.Offset, error) {
 	f, err := l.BeginFlush()
 	if err != nil {
@@ -42,20 +42,20 @@ type PendingFlush struct {
 	ticket      uint64
 }
 
-// syncs is what flushes of one log share, since the owner may have to flush while another flush runs.
+// syncs is the state that a log's flushes share, because the owner may have to flush while another flush runs.
 type syncs struct {
 	mu sync.Mutex
-	// epochsOf is the latest flush whose leader epochs, or later ones, are in the file: an older flush that comes
-	// to it later must not put its own there.
+	// epochsOf is the number of the latest flush whose leader epochs, or later ones, are in the file. An older flush
+	// that runs later must not overwrite them.
 	epochsOf int
-	// err is the first sync that failed. No later one may succeed, even before EndFlush has been told: the kernel
-	// reports a page that it could not write only once.
+	// err is the first sync error. No later sync may succeed, even before EndFlush has received it, because the kernel
+	// reports a failed writeback only once.
 	err error
 }
 
-// BeginFlush notes what has to be synced. The owner may let go of its lock, call Sync, which takes long, and
-// pass the outcome to EndFlush under the lock again; appends may go on meanwhile. One that begins while another is
-// under way takes over all that the other has to sync: whether that has happened yet is not known.
+// BeginFlush collects the files to sync. The owner may then release its lock, call Sync, and pass the outcome to
+// EndFlush under the lock; appends may continue meanwhile. A flush that begins while another is in progress also syncs
+// all files of the other, whose outcome is not known yet.
 func (l *Log) BeginFlush() (*PendingFlush, error) {
 	if l.err != nil {
 		return nil, l.err
@@ -104,13 +104,13 @@ func (l *Log) BeginFlush() (*PendingFlush, error) {
 	return f, nil
 }
 
-// Records and Bytes are how much of the log the flush makes durable; for metrics.
+// Records returns the number of records that the flush makes durable, for metrics.
 func (f *PendingFlush) Records() int64 { return f.records }
 
-// Bytes are those that were appended since the flush before it began.
+// Bytes returns the bytes that were appended since the previous flush began.
 func (f *PendingFlush) Bytes() int64 { return f.bytes }
 
-// Sync does the flush. It may run beside appends.
+// Sync performs the flush. It may run concurrently with appends.
 func (f *PendingFlush) Sync() error { return f.syncs.do(f.sync) }
 
 func (s *syncs) do(sync func() error) error {
@@ -137,7 +137,7 @@ func (f *PendingFlush) sync() error {
 		}
 	}
 	if f.epochs != nil && f.number > f.syncs.epochsOf {
-		// Before the offset is called flushed: recovery trusts the table below it.
+		// The table is written before the offset counts as flushed, because recovery trusts it below that offset.
 		f.syncs.epochsOf = f.number
 		if err := vfs.WriteFileAtomic(f.fsys, filepath.Join(f.dir, EpochCheckpointFile), f.epochs); err != nil {
 			return err
@@ -160,7 +160,7 @@ func (f *PendingFlush) syncSegments() error {
 	return nil
 }
 
-// EndFlush notes the outcome of Sync and returns the offset up to which the log is durable. An error poisons it.
+// EndFlush records the outcome of Sync and returns the flushed offset. An error poisons the log.
 func (l *Log) EndFlush(f *PendingFlush, syncErr error) (ident.Offset, error) {
 	l.pending = slices.DeleteFunc(l.pending, func(p *PendingFlush) bool { return p == f })
 	for _, h := range f.files {
@@ -191,7 +191,7 @@ func (l *Log) EndFlush(f *PendingFlush, syncErr error) (ident.Offset, error) {
 	return l.FlushedOffset(), nil
 }
 
-// syncing says whether a flush of the segment is under way.
+// syncing reports whether a flush of the segment is in progress.
 func (l *Log) syncing(s *segment) bool {
 	return slices.ContainsFunc(l.pending, func(f *PendingFlush) bool { return slices.Contains(f.segments, s) })
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-func TestFlushBesideAnotherSyncsWhatThatOneHasNotYet(t *testing.T) {
+func TestConcurrentFlushAlsoSyncsTheFilesOfTheEarlierOne(t *testing.T) {
 	mem := vfs.NewMem()
 	l, _ := mustOpen(t, mem, Config{})
 	mustAppend(t, l, 1, 2, 20)

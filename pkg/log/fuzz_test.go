@@ -56,7 +56,7 @@ func FuzzRecovery(f *testing.F) {
 				continue
 			}
 			if clean {
-				continue // what was closed is not read again, so nothing can be said of it
+				continue // a cleanly closed log is not scanned, so there is nothing to assert
 			}
 			if l.Size()+rec.CutBytes != int64(len(data)) {
 				t.Fatalf("%d bytes kept, %d cut, of %d", l.Size(), rec.CutBytes, len(data))
@@ -96,7 +96,7 @@ func FuzzIndex(f *testing.F) {
 	})
 }
 
-func TestIndexLookUpsEqualBruteForce(t *testing.T) {
+func TestIndexLookupsEqualBruteForce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		x := newIndexes(nil, nil)
 		var kept []offsetEntry

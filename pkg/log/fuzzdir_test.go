@@ -12,8 +12,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// fuzzedNames are the files that a directory of arbitrary bytes may hold: those of a log, of its compaction, of its
-// damage, and what a crash leaves of them.
+// fuzzedNames are the files that a directory of arbitrary bytes may hold: those of a log, its compaction and its
+// corruption, and the leftovers of a crash.
 var fuzzedNames = func() (names []string) {
 	for _, base := range []ident.Offset{0, 2, 3, 40} {
 		for _, suffix := range []string{logSuffix, indexSuffix, timeIndexSuffix, snapshotSuffix} {
@@ -100,19 +100,19 @@ func FuzzDirectory(f *testing.F) {
 	})
 }
 
-// useFuzzed reads all of a log that is not damaged, checks each batch unless check is nil, and appends to it.
+// useFuzzed reads all intact records of a log, checks each batch unless check is nil, and appends to it.
 func useFuzzed(l *Log, check func(batch []byte) error) error {
 	for o, steps := l.StartOffset(), 0; o < l.EndOffset() && steps < 10_000; steps++ {
 		c, err := l.Read(o, 1<<20, l.EndOffset(), true)
 		switch {
 		case errors.Is(err, ErrCorrupt):
-			o++ // damaged, and said so
+			o++ // corrupt, and reported as such
 			continue
 		case err != nil:
 			return err
 		case c.Next < o:
 			return fmt.Errorf("read at %d of %d: to %d", o, l.EndOffset(), c.Next)
-		case c.Next == o: // a segment without records below the recovery point, which nobody has looked at
+		case c.Next == o: // an empty segment below the recovery point, which was not scanned
 			o++
 			continue
 		}

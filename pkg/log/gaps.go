@@ -10,11 +10,10 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// GapsFile lies in the directory of a log that has, or once had, offsets missing between two of its batches, because
-// they were compacted away, here or on a leader. It is empty. The topic's settings don't tell: a topic that was
-// compacted may be one no more. Without the file the base offset of a log's last batch, which no checksum covers and
-// which nothing that follows confirms, counts as wrong when it lies beyond the offset that is expected. Apache Kafka
-// ignores it.
+// GapsFile is an empty file in the directory of a log that has, or once had, offsets missing between 2 batches because
+// of compaction, here or on a leader. The topic's configs cannot show that, because cleanup.policy can change. Without
+// the file, a gap before the last batch counts as corruption, because neither a checksum nor a later batch confirms
+// that batch's base offset. Apache Kafka ignores it.
 const GapsFile = "gaps"
 
 // gapRules decides whether missing offsets are the result of compaction or a loss. It owns GapsFile, and the owner's
@@ -27,7 +26,7 @@ type gapRules struct {
 	recorded bool // GapsFile exists
 }
 
-// observe takes the result of a scan.
+// observe records whether a scan has found gaps.
 func (g *gapRules) observe(gaps bool) { g.seen = g.seen || gaps }
 
 // record creates GapsFile durably.

@@ -14,9 +14,9 @@ func batchAt(o ident.Offset) []byte {
 	return batch.NewBuilder(o, 1, 1000).Append(nil, value(1, o, 50)).Build()
 }
 
-// A follower copies the gaps of a log that was compacted. By then the topic may have been switched to delete, so nothing
-// but the log itself says that they are right, and behind the last batch there is nothing that confirms its offset.
-func TestGapBeforeTheLastBatchOfAFollowerIsNoDamageAfterACrash(t *testing.T) {
+// A follower copies the gaps of a compacted log. The topic may have been switched to delete since, so only the log
+// itself can show that they are valid, and no later batch confirms the offset of the last one.
+func TestGapBeforeTheLastBatchOfAFollowerIsNotCorruptionAfterACrash(t *testing.T) {
 	rng := rand.New(rand.NewPCG(7, 7))
 	for _, restarts := range []int{0, 1} {
 		for _, flushed := range []bool{false, true} {

@@ -30,9 +30,9 @@ const (
 
 var lookUpBuffers = sync.Pool{New: func() any { b := make([]byte, lookUpBytes); return &b }}
 
-// at returns the header of the batch at pos. The batch must end within the file: batch.ErrTruncated if not. It must not
-// begin with an offset of a batch before it that was read: batch.ErrCorrupt.
-// io errors are wrapped; a file that is shorter than size, truncated meanwhile or damaged, is io.ErrUnexpectedEOF.
+// at returns the header of the batch at pos. It returns batch.ErrTruncated if the batch ends beyond the file, and
+// batch.ErrCorrupt if its offsets overlap an earlier batch that was read. I/O errors are wrapped; a file that is
+// shorter than size, after a concurrent truncation or corruption, causes io.ErrUnexpectedEOF.
 func (r *headerReader) at(pos int64) (batch.Header, error) {
 	want := int(min(batch.HeaderSize, r.size-pos))
 	if want < batch.HeaderSize {
@@ -58,7 +58,8 @@ func (r *headerReader) at(pos int64) (batch.Header, error) {
 	}
 	if pos >= r.seen {
 		if h.BaseOffset < r.least {
-			return h, fmt.Errorf("%s at %d: %w: base offset is %d, after offset %d", r.f.Name(), pos, batch.ErrCorrupt, h.BaseOffset, r.least-1)
+			return h, fmt.Errorf("%s at %d: %w: base offset is %d, after offset %d",
+				r.f.Name(), pos, batch.ErrCorrupt, h.BaseOffset, r.least-1)
 		}
 		r.least, r.seen = h.NextOffset(), pos+1
 	}
@@ -81,9 +82,10 @@ func (s *segment) headerAt(pos, size int64) (batch.Header, error) {
 	return readHeader(f.file, pos, size)
 }
 
-// eachHeader calls visit for the batches of the segment's first size bytes that are not damaged, from the one at pos on,
-// as long as it says so.
-func (s *segment) eachHeader(f vfs.File, pos, size int64, visit func(h batch.Header, pos int64) (more bool, err error)) error {
+// eachHeader calls visit for each intact batch from pos up to size, until visit returns false.
+func (s *segment) eachHeader(
+	f vfs.File, pos, size int64, visit func(h batch.Header, pos int64) (more bool, err error),
+) error {
 	r := headerReader{f: f, size: size, buf: make([]byte, scanBytes)}
 	list := s.damage()
 	for pos = skipBad(list, pos); pos < size; pos = skipBad(list, pos) {
@@ -114,7 +116,7 @@ type vfsFile interface {
 	Name() string
 }
 
-// batchReader reads whole batches through a buffer that grows with them, bounded by the file.
+// batchReader reads complete batches through a buffer that grows with them, bounded by the file.
 type batchReader struct {
 	f    vfsFile
 	size int64
@@ -140,7 +142,7 @@ func (r *batchReader) at(pos int64) ([]byte, batch.Header, error) {
 	return r.buf[pos-r.pos:][:h.Size()], h, nil
 }
 
-// fill makes the bytes from pos on available, n of them or what the file has.
+// fill buffers n bytes from pos, or fewer at the end of the file.
 func (r *batchReader) fill(pos int64, n int) error {
 	n = int(min(int64(n), r.size-pos))
 	if pos >= r.pos && pos+int64(n) <= r.pos+int64(r.n) {

@@ -24,7 +24,7 @@ func value(e ident.Epoch, o ident.Offset, size int) []byte {
 	return append([]byte(head), bytes.Repeat([]byte{'x'}, max(0, size-len(head)))...)
 }
 
-// records makes a batch as a client sends it, of n records, which say the offsets that they will get.
+// records builds a client's batch of n records, whose values contain their future offsets.
 func records(o ident.Offset, e ident.Epoch, n, size int) []byte {
 	b := batch.NewBuilder(0, -1, 1000+int64(o))
 	for i := range n {
@@ -93,7 +93,7 @@ func readAll(t tb, l *Log, maxBytes int) []byte {
 	return out
 }
 
-// check reads the whole log and checks that each record says its own offset and epoch, without gaps. It
+// check reads the entire log, and checks that it has no gaps and that each record contains its own offset and epoch. It
 // returns the values by offset.
 func check(t tb, l *Log) map[ident.Offset]string {
 	t.Helper()

@@ -16,21 +16,20 @@ const (
 	timeEntryBytes   = 12
 )
 
-// offsetEntry says that a batch that ends with the record base+rel, or begins there, starts at pos. Kafka notes
-// the last offset of the batch that starts at pos.
+// offsetEntry records that the batch at pos ends or begins with offset base+rel. Kafka stores the batch's last offset.
 type offsetEntry struct {
 	rel uint32
 	pos uint32
 }
 
-// timeEntry says that no record up to base+rel has a timestamp above ts.
+// timeEntry records that no record up to base+rel has a timestamp above ts.
 type timeEntry struct {
 	ts  int64
 	rel uint32
 }
 
-// indexes are the two sparse indexes of a segment, in memory. The owner appends; readers look up in what was
-// published last. Entries are only ever added behind what is published, so they can share the array.
+// indexes are a segment's 2 sparse indexes, in memory. The owner appends, and readers search the last published slices.
+// Entries are only added after the published ones, so both can share the array.
 type indexes struct {
 	offsets atomic.Pointer[[]offsetEntry]
 	times   atomic.Pointer[[]timeEntry]
@@ -43,7 +42,7 @@ func newIndexes(offsets []offsetEntry, times []timeEntry) *indexes {
 	return x
 }
 
-// bytes is about how much memory they take.
+// bytes estimates their memory.
 func (x *indexes) bytes() int64 {
 	const entry, fixed = 16, 200 // a time entry is padded
 	return int64(cap(*x.offsets.Load()))*offsetEntryBytes + int64(cap(*x.times.Load()))*entry + fixed
@@ -58,7 +57,7 @@ func (x *indexes) addOffset(e offsetEntry) {
 	x.offsets.Store(&entries)
 }
 
-// addTime notes a new largest timestamp. Entries must rise in both; one that doesn't says nothing new.
+// addTime records a new largest timestamp. It ignores an entry unless both its timestamp and its offset rise.
 func (x *indexes) addTime(e timeEntry) {
 	entries := *x.times.Load()
 	if n := len(entries); e.ts < 0 || n > 0 && (e.ts <= entries[n-1].ts || e.rel <= entries[n-1].rel) {
@@ -68,8 +67,8 @@ func (x *indexes) addTime(e timeEntry) {
 	x.times.Store(&entries)
 }
 
-// truncate drops what points at or beyond a relative offset or position. The arrays are copied, because a
-// reader may still look at the old ones when they are written again.
+// truncate drops the entries at or beyond a relative offset or position. It copies the arrays, because readers may
+// still use the old ones while new entries are appended.
 func (x *indexes) truncate(rel uint32, pos uint32) {
 	offsets := *x.offsets.Load()
 	keep := sort.Search(len(offsets), func(i int) bool { return offsets[i].rel >= rel || offsets[i].pos >= pos })
@@ -131,8 +130,8 @@ func (x *indexes) encodeTimes() []byte {
 	return out
 }
 
-// decodeOffsets reads an index file of a segment of so many bytes. Kafka leaves zeros behind the entries of an
-// index that it did not close; they end the list.
+// decodeOffsets parses the offset index of a segment with segmentBytes. A zero entry ends the list, because Kafka
+// preallocates the file and trims it only when it is closed.
 func decodeOffsets(data []byte, segmentBytes int64) ([]offsetEntry, error) {
 	if len(data)%offsetEntryBytes != 0 {
 		return nil, fmt.Errorf("offset index has %d bytes, not a multiple of %d", len(data), offsetEntryBytes)

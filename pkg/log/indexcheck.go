@@ -2,10 +2,10 @@ package log
 
 import "github.com/highwater-io/highwater/pkg/batch"
 
-// indexCheck compares index files with the batches that a scan finds, one after the other. Entries need not be those
-// that the scan would make: the interval may have been another one, and each clean shutdown adds a time entry.
+// indexCheck compares index files with the batches of a scan, in order. Their entries may differ from those that the
+// scan creates: the interval may have changed, and each clean shutdown adds a time entry.
 type indexCheck struct {
-	offsets []offsetEntry // not met yet
+	offsets []offsetEntry // not matched yet
 	times   []timeEntry
 	entries int // of the offset index
 	last    timeEntry
@@ -25,7 +25,7 @@ func newIndexCheck(s *segment, size int64) *indexCheck {
 	return c
 }
 
-// note takes the batch at pos, which s has noted.
+// note compares the entries with the batch at pos, which s has already recorded.
 func (c *indexCheck) note(s *segment, h batch.Header, pos int64) {
 	last := relative(s.base, h.LastOffset())
 	if len(c.offsets) > 0 && int64(c.offsets[0].pos) <= pos {
@@ -39,8 +39,8 @@ func (c *indexCheck) note(s *segment, h batch.Header, pos int64) {
 	}
 }
 
-// right says whether all entries were met, the last one tells the largest timestamp, and x, which the scan has made,
-// has not many more.
+// right reports whether all entries matched, the last one has the largest timestamp, and the scan's index x does not
+// have many more.
 func (c *indexCheck) right(x *indexes) bool {
 	made := *x.times.Load()
 	return !c.wrong && len(c.offsets) == 0 && len(c.times) == 0 && len(*x.offsets.Load()) <= 2*c.entries+1 &&

@@ -9,14 +9,16 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// maxJournaledBytes limits a shared flush. The journal writes the bytes a second time, which costs a larger one more than it saves.
+// maxJournaledBytes limits a shared flush. The journal writes the bytes a second time, which costs a larger one more
+// than it saves.
 const maxJournaledBytes = 64 << 10
 
-// Journal makes appends to many logs durable with one sync. Its owner must replay it after a crash, before it opens any log.
+// Journal makes appends to many logs durable with one sync. Its owner must replay it after a crash, before it opens any
+// log.
 //
-// An entry counts only while its guard, an empty file in the log's directory, exists. Open removes guards as leftovers, and so do
-// earlier releases and Apache Kafka. A log also removes its guard before it does anything to the active segment but append. So no
-// entry is ever replayed over other records.
+// An entry counts only while its guard, an empty file in the log's directory, exists. Open removes guards as leftovers,
+// and so do earlier releases and Apache Kafka. A log also removes its guard before it does anything to the active
+// segment but append. So no entry is ever replayed over other records.
 type Journal interface {
 	// NewID returns a number that no guard has had.
 	NewID() uint64
@@ -29,8 +31,8 @@ type Journal interface {
 // journaled is the part of a log that a Journal may have entries for. Both fields are empty or set.
 type journaled struct{ file, guard string }
 
-// BeginSharedFlush is BeginFlush through a journal, in which one Sync completes all flushes that have begun. Unless only a small
-// append has to be synced, it returns nil, and the caller continues with BeginFlush.
+// BeginSharedFlush is BeginFlush through a journal, in which one Sync completes all flushes that have begun. Unless
+// only a small append has to be synced, it returns nil, and the caller continues with BeginFlush.
 func (l *Log) BeginSharedFlush(j Journal) (*PendingFlush, error) {
 	a, n := l.active(), l.unflushedBytes
 	if l.err != nil || n == 0 || n > maxJournaledBytes {
@@ -43,7 +45,8 @@ func (l *Log) BeginSharedFlush(j Journal) (*PendingFlush, error) {
 		}
 		l.journaled, l.dirDirty = journaled{a.path(logSuffix), guard}, true
 	}
-	// An ordinary flush must have completed since the guard was created. It has made the guard and all earlier bytes durable.
+	// An ordinary flush must have completed since the guard was created. It has made the guard and all earlier bytes
+	// durable.
 	if n > a.size || l.dirDirty || len(l.pending) > 0 || l.epochsDirty || a.aborts.Dirty() {
 		return nil, nil
 	}

@@ -43,7 +43,7 @@ func (k *keyed) last(end ident.Offset) map[string]ident.Offset {
 	return last
 }
 
-// holds says whether a log has everything that a compacted log must have. clean is up to where it was compacted.
+// holds checks that a log has every record that compaction must keep. clean is its clean offset.
 func (k *keyed) holds(l *Log, now, retention int64, clean ident.Offset) error {
 	end := l.EndOffset()
 	if end > k.end() {

@@ -10,7 +10,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// Log is one partition's log. See the package comment for who may call what when.
+// Log is one partition's log. The package comment has the rules for concurrent use.
 type Log struct {
 	store
 
@@ -30,9 +30,9 @@ type Log struct {
 	syncs          syncs
 	journaled      journaled
 
-	seals    []*seal // of sealed segments, in offset order, to be written
-	prepared bool    // nextSegmentFile is there
-	chores   *Chores // between BeginChores and EndChores
+	seals       []*seal // of sealed segments, in offset order, to be written
+	prepared    bool    // nextSegmentFile exists
+	maintenance *Chores // between BeginChores and EndChores
 }
 
 // assemble connects the parts of a log that has no segments yet.
@@ -49,9 +49,10 @@ func assemble(fsys vfs.FS, dir string, cfg Config) *Log {
 // StartOffset is the first offset that can be read.
 func (l *Log) StartOffset() ident.Offset { return l.view.Load().start }
 
-// DurableStartOffset is the StartOffset that may be written down: the last one that a flush has covered. So what is
-// written down is never beyond what a crash leaves of the log, its leader epochs begin there, and no segment lies wholly
-// below; a start that contradicts one of them has come to be wrong. It belongs to the log's owner.
+// DurableStartOffset is the log start that may be checkpointed: the last StartOffset that a flush has covered. A
+// checkpointed start is therefore never beyond the log end after a crash, the leader epochs begin there, and no segment
+// lies entirely below it. Recovery treats a start that violates one of these rules as corrupt. It belongs to the log's
+// owner.
 func (l *Log) DurableStartOffset() ident.Offset { return l.durable }
 
 // EndOffset is the offset that the next record will get.
@@ -82,14 +83,14 @@ func (l *Log) ActiveBase() ident.Offset { return l.view.Load().active.base }
 // Err is the error that poisoned the log, nil while it is healthy.
 func (l *Log) Err() error { return l.err }
 
-// Close flushes everything, indexes and the state of the producers too, and closes the files, so that the log
-// can be opened with CleanShutdown. Chunks that are not yet released stay readable. A log that was poisoned is
-// closed as well, and the error returned: it was not a clean shutdown.
+// Close flushes the records, indexes and producer state, and closes the files, so that the log can be opened with
+// CleanShutdown. Unreleased chunks stay readable. A poisoned log is closed too, but returns its error, and the shutdown
+// is not clean.
 func (l *Log) Close() error {
 	if errors.Is(l.err, ErrClosed) {
 		return nil
 	}
-	l.stopChores()
+	l.stopMaintenance()
 	err := l.err
 	if err == nil {
 		err = l.closeCleanly()
@@ -120,7 +121,7 @@ func (l *Log) closeCleanly() error {
 	if err := l.producers.WriteSnapshot(a.next); err != nil {
 		return l.poison("write producer snapshot", err)
 	}
-	if err := l.finishChores(); err != nil {
+	if err := l.finishMaintenance(); err != nil {
 		return l.poison("unlink dropped segments", err)
 	}
 	_, err := l.Flush()
@@ -130,13 +131,13 @@ func (l *Log) closeCleanly() error {
 // StampsAppends reports whether appends get the leader's time.
 func (l *Log) StampsAppends() bool { return l.cfg.LogAppendTime }
 
-// Settings are those in force. They belong to the owner.
+// Settings returns the current settings. It belongs to the owner.
 func (l *Log) Settings() Settings { return l.cfg.Settings }
 
 // Compacted reports whether the log is compacted, so that every record needs a key. It belongs to the owner.
 func (l *Log) Compacted() bool { return l.cfg.Compaction.Enabled }
 
-// SetSettings replaces the settings for what is to come. One that is out of range is an error and changes nothing.
+// SetSettings replaces the settings for later operations. If one is out of range, it fails and changes nothing.
 func (l *Log) SetSettings(s Settings) error {
 	s, err := s.withDefaults()
 	if err == nil {

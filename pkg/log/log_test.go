@@ -108,7 +108,7 @@ func TestReadKeepsToItsLimits(t *testing.T) {
 	}
 }
 
-func TestFollowerKeepsTheLeadersBytesAndRefusesWhatDoesNotContinueThem(t *testing.T) {
+func TestFollowerKeepsTheLeadersBytesAndRejectsNonContiguousBatches(t *testing.T) {
 	leader, _ := newLog(t, small)
 	for i := range 10 {
 		mustAppend(t, leader, ident.Epoch(i/4), 2, 50)
@@ -138,7 +138,7 @@ func TestFollowerKeepsTheLeadersBytesAndRefusesWhatDoesNotContinueThem(t *testin
 	}
 }
 
-func TestOnlyTheMetadataLogRefusesGaps(t *testing.T) {
+func TestOnlyTheMetadataLogRejectsGaps(t *testing.T) {
 	for _, stop := range []bool{true, false} {
 		l, m := newLog(t, Config{StopOnCorruption: stop})
 		if _, err := l.AppendAsFollower(batchOf(0, 3, 1)); err != nil {
@@ -251,7 +251,7 @@ func batchOf(base ident.Offset, n int, e ident.Epoch) []byte {
 	return b.Build()
 }
 
-func TestBadBatchesAreRefusedAndLeaveTheLogAsItWas(t *testing.T) {
+func TestBadBatchesAreRejectedAndLeaveTheLogUnchanged(t *testing.T) {
 	l, _ := newLog(t, Config{})
 	mustAppend(t, l, 0, 1, 10)
 	flipped := records(1, 0, 1, 10)
@@ -327,7 +327,7 @@ func TestTruncationAtTheEndStillDropsEmptyEpochs(t *testing.T) {
 	}
 }
 
-func TestTruncateFullyStartsAnew(t *testing.T) {
+func TestTruncateFullyResetsTheLog(t *testing.T) {
 	l, m := newLog(t, small)
 	for range 20 {
 		mustAppend(t, l, 2, 2, 50)
@@ -467,7 +467,7 @@ func TestWriteAndSyncErrorsPoisonTheLog(t *testing.T) {
 	}
 }
 
-func TestFlushBesideAppendsCoversWhatWasThereWhenItBegan(t *testing.T) {
+func TestFlushDuringAppendsCoversOnlyEarlierRecords(t *testing.T) {
 	l, m := newLog(t, Config{})
 	mustAppend(t, l, 0, 2, 10)
 	f, err := l.BeginFlush()
@@ -534,7 +534,7 @@ func TestFailedSyncIsNotFollowedByOneThatSucceeds(t *testing.T) {
 	}
 	fail = true
 	firstErr := first.Sync()
-	fail = false // the kernel has said so once
+	fail = false // the kernel reports the error only once
 	if o, err := l.Flush(); !errors.Is(err, disk) || o != 0 {
 		t.Fatalf("flushed to %d, %v, beside a flush that failed", o, err)
 	}

@@ -20,8 +20,8 @@ func (l *Log) prepareEmpty(first batch.Header, batches []byte) error {
 	return l.dropDeleted()
 }
 
-// dropDeleted durably removes the segments of an empty log. Without a leader epoch, nothing prevents the next batch from
-// having a lower epoch than the deleted ones, as it can after an unclean election. Recovery would report that as
+// dropDeleted durably removes the segments of an empty log. Without a leader epoch, nothing prevents the next batch
+// from having a lower epoch than the deleted ones, as it can after an unclean election. Recovery would report that as
 // corruption.
 func (l *Log) dropDeleted() error {
 	if err := l.roll(); err != nil {

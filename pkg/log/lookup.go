@@ -14,12 +14,12 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// errIndexWrong says that an entry of an index leads to where it can't belong: a file of it is damaged.
+// errIndexWrong reports that an index entry contradicts the batch that it points to, so an index file is corrupt.
 var errIndexWrong = errors.New("index does not match the batches")
 
-// lookUp calls look with the segment's file and indexes and, when they prove wrong, once more with new ones that are made
-// from the batches. Index files have no checksum: whoever follows an entry checks that it leads to a batch that the
-// entry can mean. Safe beside the owner.
+// lookUp calls look with the segment's file and indexes. After errIndexWrong, it rebuilds the indexes from the batches
+// and calls look once more. Index files have no checksum, so look must check each entry that it follows against its
+// batch. It may run concurrently with the owner.
 func (s *segment) lookUp(size int64, look func(f vfs.File, x *indexes) error) error {
 	h, err := s.acquire()
 	if err != nil {
@@ -30,21 +30,23 @@ func (s *segment) lookUp(size int64, look func(f vfs.File, x *indexes) error) er
 	if err != nil {
 		return err
 	}
-	if err = look(h.file, x); !errors.Is(err, errIndexWrong) {
+	err = look(h.file, x)
+	if !errors.Is(err, errIndexWrong) {
 		return err
 	}
 	if x, err = s.scanIndexes(size); err != nil {
 		return err
 	}
 	s.replaceIndex(x)
-	if err = look(h.file, x); errors.Is(err, errIndexWrong) {
+	err = look(h.file, x)
+	if errors.Is(err, errIndexWrong) {
 		err = fmt.Errorf("%s: %w: %w", h.file.Name(), batch.ErrCorrupt, err)
 	}
 	return err
 }
 
-// fits says whether a batch's offsets are ones that its segment's indexes can hold. One whose base offset has a
-// flipped bit may have others: the checksum does not cover it.
+// fits reports whether the segment's indexes can hold a batch's offsets. A flipped bit in the base offset, which the
+// checksum does not cover, can put them out of range.
 func (s *segment) fits(h batch.Header) bool {
 	return h.BaseOffset >= s.base && h.LastOffset()-s.base <= math.MaxInt32
 }
@@ -59,7 +61,9 @@ func (s *segment) locate(size int64, o ident.Offset) (pos int64, base ident.Offs
 	return pos, base, err
 }
 
-func (s *segment) locateBy(f vfs.File, x *indexes, size int64, o ident.Offset) (pos int64, base ident.Offset, err error) {
+func (s *segment) locateBy(
+	f vfs.File, x *indexes, size int64, o ident.Offset,
+) (pos int64, base ident.Offset, err error) {
 	buf := lookUpBuffers.Get().(*[]byte)
 	defer lookUpBuffers.Put(buf)
 	r := headerReader{f: f, size: size, buf: *buf, least: s.base}
@@ -84,7 +88,7 @@ func (s *segment) locateBy(f vfs.File, x *indexes, size int64, o ident.Offset) (
 	return pos, o, nil
 }
 
-// endBefore returns the offset behind the last batch that lies before pos, a batch boundary; the segment's base when
+// endBefore returns the offset after the last batch before pos, which is a batch boundary, or the segment's base if
 // there is none.
 func (s *segment) endBefore(size, pos int64) (end ident.Offset, err error) {
 	err = s.lookUp(size, func(f vfs.File, x *indexes) error {

@@ -10,7 +10,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-func TestIndexWithAFlippedBitLeadsNobodyAstray(t *testing.T) {
+func TestIndexWithAFlippedBitMisleadsNoLookup(t *testing.T) {
 	whole, segments := filled(t)
 	for _, suffix := range []string{indexSuffix, timeIndexSuffix} {
 		name := "/data/t-0/" + logfile.Name(segments[1], suffix)

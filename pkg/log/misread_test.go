@@ -17,7 +17,7 @@ import (
 // The files are those that release 0.2.0 leaves when batches of epoch 0 follow deleted batches of epoch 2.
 func TestDeletedBatchesOfAHigherEpochAreNotCorruption(t *testing.T) {
 	skipSweepUnderRace(t)
-	const epochs, damage = EpochCheckpointFile, DamageCheckpointFile
+	const epochs, corrupt = EpochCheckpointFile, DamageCheckpointFile
 	segment := slices.Concat(fetched(0, 2, 2), fetched(2, 2, 3), fetched(5, 0, 1), fetched(6, 0, 4), fetched(10, 0, 10), fetched(20, 4, 1))
 	for name, c := range map[string]struct {
 		start, flushed, end ident.Offset
@@ -26,23 +26,23 @@ func TestDeletedBatchesOfAHigherEpochAreNotCorruption(t *testing.T) {
 		"as truncated":    {5, 21, 21, map[string]string{epochs: "0\n2\n0 5\n4 20\n"}},
 		"start has moved": {12, 21, 21, map[string]string{epochs: "0\n2\n0 12\n4 20\n"}},
 		"without epochs":  {5, 21, 21, map[string]string{epochs: "0\n0\n"}},
-		"misread":         {5, 21, 21, map[string]string{epochs: "0\n2\n2 5\n4 20\n", damage: "0\n1\ndamaged 5 20\n"}},
+		"misread":         {5, 21, 21, map[string]string{epochs: "0\n2\n2 5\n4 20\n", corrupt: "0\n1\ndamaged 5 20\n"}},
 		"misread to its end": {5, 6, 21, map[string]string{
-			epochs: "0\n2\n2 5\n7 6\n", damage: "0\n1\ndamaged 5 6\n", logfile.Name(6, logSuffix): "",
+			epochs: "0\n2\n2 5\n7 6\n", corrupt: "0\n1\ndamaged 5 6\n", logfile.Name(6, logSuffix): "",
 			logfile.Name(6, snapshotSuffix): string(producerstate.New(nil, "", nil, nil).Encode()),
 		}},
 		"misread to its end, and written again": {5, 13, 13, map[string]string{
-			epochs: "0\n2\n2 5\n7 10\n", damage: "0\n1\ndamaged 5 10\n", logfile.Name(10, logSuffix): string(fetched(10, 7, 3)),
+			epochs: "0\n2\n2 5\n7 10\n", corrupt: "0\n1\ndamaged 5 10\n", logfile.Name(10, logSuffix): string(fetched(10, 7, 3)),
 		}},
 		"written again after one batch": {5, 9, 9, map[string]string{
-			epochs: "0\n2\n2 5\n7 6\n", damage: "0\n1\ndamaged 5 6\n", logfile.Name(6, logSuffix): string(fetched(6, 7, 3)),
+			epochs: "0\n2\n2 5\n7 6\n", corrupt: "0\n1\ndamaged 5 6\n", logfile.Name(6, logSuffix): string(fetched(6, 7, 3)),
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.files[logfile.Name(0, logSuffix)] = string(segment)
 			for _, cfg := range []Config{{}, {RecoveryPoint: c.flushed}, {RecoveryPoint: c.flushed, CleanShutdown: true}} {
 				cfg.StartOffset = c.start
-				opensWhole := func(fsys vfs.FS, cfg Config) {
+				opensIntact := func(fsys vfs.FS, cfg Config) {
 					l, rec := mustOpen(t, fsys, cfg)
 					mustRoll(t, l)
 					scrubAll(t, l)
@@ -55,9 +55,9 @@ func TestDeletedBatchesOfAHigherEpochAreNotCorruption(t *testing.T) {
 					}
 				}
 				mem, rng := logDirWith(t, c.files), rand.New(rand.NewPCG(1, 2))
-				opensWhole(vfs.Inject(mem, func(string, string) error {
+				opensIntact(vfs.Inject(mem, func(string, string) error {
 					for range 8 {
-						opensWhole(mem.CrashClone(rng, 50), Config{StartOffset: c.start, RecoveryPoint: cfg.RecoveryPoint})
+						opensIntact(mem.CrashClone(rng, 50), Config{StartOffset: c.start, RecoveryPoint: cfg.RecoveryPoint})
 					}
 					return nil
 				}), cfg)

@@ -20,7 +20,7 @@ type modelBatch struct {
 	size       int
 }
 
-// logMachine runs a log beside a list of batches.
+// logMachine compares a log with a list of batches.
 type logMachine struct {
 	mem     *vfs.Mem
 	log     *Log
@@ -32,9 +32,9 @@ type logMachine struct {
 	batches []modelBatch
 	gaps    bool // as a follower of a compacted log has them
 
-	chores    *Chores
-	ran       bool
-	choresErr error
+	maintenance    *Chores
+	ran            bool
+	maintenanceErr error
 }
 
 func (m *logMachine) open(t *rapid.T, clean bool) {
@@ -50,7 +50,7 @@ func (m *logMachine) open(t *rapid.T, clean bool) {
 	if rec.CutBytes != 0 || clean && rec.Repaired() {
 		t.Fatalf("repaired: %+v", rec)
 	}
-	m.log, m.flushed, m.chores = l, m.end, nil
+	m.log, m.flushed, m.maintenance = l, m.end, nil
 	m.check(t)
 }
 
@@ -202,22 +202,22 @@ func (m *logMachine) actions() map[string]func(*rapid.T) {
 		},
 		"begin chores": func(t *rapid.T) {
 			if c := m.log.BeginChores(); c != nil {
-				m.chores, m.ran = c, false
+				m.maintenance, m.ran = c, false
 			}
 		},
 		"run chores": func(t *rapid.T) {
-			if m.chores != nil {
-				m.ran, m.choresErr = true, m.chores.Run()
+			if m.maintenance != nil {
+				m.ran, m.maintenanceErr = true, m.maintenance.Run()
 			}
 		},
 		"end chores": func(t *rapid.T) {
-			if m.chores == nil || !m.ran {
+			if m.maintenance == nil || !m.ran {
 				return
 			}
-			if err := m.log.EndChores(m.chores, m.choresErr); err != nil {
+			if err := m.log.EndChores(m.maintenance, m.maintenanceErr); err != nil {
 				t.Fatal(err)
 			}
-			m.chores = nil
+			m.maintenance = nil
 		},
 		"": m.verify,
 	}
@@ -325,7 +325,7 @@ func converge(t *rapid.T, leader, follower *Log) {
 	}
 }
 
-func TestReadersMayRunBesideTheWriter(t *testing.T) {
+func TestReadersMayRunConcurrentlyWithTheWriter(t *testing.T) {
 	l, _ := newLog(t, Config{Settings: Settings{SegmentBytes: 700, IndexIntervalBytes: 100}, Files: NewFiles(2, 500), ChoresApart: true})
 	done := make(chan struct{})
 	failed := make(chan error, 4)
@@ -366,8 +366,8 @@ func TestReadersMayRunBesideTheWriter(t *testing.T) {
 		}()
 	}
 	type outcome struct {
-		chores *Chores
-		err    error
+		maintenance *Chores
+		err         error
 	}
 	var running bool
 	ended := make(chan outcome, 1)
@@ -375,7 +375,7 @@ func TestReadersMayRunBesideTheWriter(t *testing.T) {
 		select {
 		case o := <-ended:
 			running = false
-			if err := l.EndChores(o.chores, o.err); err != nil {
+			if err := l.EndChores(o.maintenance, o.err); err != nil {
 				t.Fatal(err)
 			}
 		default:

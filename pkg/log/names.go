@@ -21,8 +21,8 @@ const (
 	snapshotSuffix  = producerstate.SnapshotSuffix
 	abortsSuffix    = abortindex.Suffix
 	deletedSuffix   = ".deleted" // Kafka renames a file before it removes it
-	cleanedSuffix   = ".cleaned" // a compacted segment, half made
-	swapSuffix      = ".swap"    // a compacted segment, made and not yet in place
+	cleanedSuffix   = ".cleaned" // a compacted segment that is being written
+	swapSuffix      = ".swap"    // a compacted segment that is complete but not yet in place
 	tempSuffix      = ".tmp"
 )
 
@@ -46,8 +46,8 @@ func parseFileName(name, suffix string) (ident.Offset, bool) {
 // DirName is the name of the directory of a partition, below the data directory.
 func DirName(topic string, index int32) string { return fmt.Sprintf("%s-%d", topic, index) }
 
-// ParseDirName takes a partition's directory name apart. Names that Kafka uses for other ends, like
-// "<topic>-<index>.<id>-delete", are not partitions.
+// ParseDirName parses the name of a partition's directory. It rejects the names that Kafka uses for other purposes,
+// such as "<topic>-<index>.<id>-delete".
 func ParseDirName(name string) (topic string, index int32, err error) {
 	dash := strings.LastIndexByte(name, '-')
 	if dash <= 0 {

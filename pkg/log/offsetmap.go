@@ -8,18 +8,17 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// OffsetMap holds the last offset of each key of what a compaction goes through. It takes no more memory than it was
-// made for, and for a moment half as much again while it grows. It keeps no keys but 16 bytes of their SHA-256: two
-// keys of the same hash would be one to the cleaner, and the older record would be lost. With a million million keys in
-// one log the odds of that are below one to 10^14, and nobody knows how to make two such keys on purpose; Kafka's map
-// rests on MD5, for which that is known. Not safe for concurrent use.
+// OffsetMap maps each key of a compaction's dirty section to its last offset. It stays within its memory limit, except
+// for a brief 50% more while it grows. It stores 16 bytes of each key's SHA-256, so a collision would lose the older
+// record. With 10^12 keys in one log, the probability is below 10^-14, and no way to construct a collision is known,
+// unlike for the MD5 in Kafka's map. It is not safe for concurrent use.
 type OffsetMap struct {
 	slots    []slot
 	used     int
 	maxSlots int
 }
 
-// slot is free while its offset is 0: that is kept one up.
+// slot stores its offset plus 1, so that 0 marks a free slot.
 type slot struct {
 	hash   keyHash
 	offset int64
@@ -32,7 +31,7 @@ const (
 	minSlots  = 1 << 10
 )
 
-// NewOffsetMap makes a map that takes at most maxBytes, or 24 KiB when that is more (log.cleaner.dedupe.buffer.size).
+// NewOffsetMap creates a map that uses at most maxBytes, or 24 KiB if that is more (log.cleaner.dedupe.buffer.size).
 func NewOffsetMap(maxBytes int64) *OffsetMap {
 	return &OffsetMap{maxSlots: int(max(minSlots, maxBytes/slotBytes))}
 }
@@ -40,7 +39,7 @@ func NewOffsetMap(maxBytes int64) *OffsetMap {
 // Capacity is how many keys it can hold.
 func (m *OffsetMap) Capacity() int { return m.maxSlots / 4 * 3 }
 
-// reset empties the map. Memory beyond the smallest goes back: a compaction is rare, and the next one may need little.
+// reset empties the map and shrinks it to its initial size, because compaction is rare and the next run may be small.
 func (m *OffsetMap) reset() {
 	m.used = 0
 	if len(m.slots) != minSlots {
@@ -50,10 +49,10 @@ func (m *OffsetMap) reset() {
 	clear(m.slots)
 }
 
-// fits says whether so many further keys have room.
+// fits reports whether the map has room for more keys.
 func (m *OffsetMap) fits(keys int) bool { return m.used+keys <= m.Capacity() }
 
-// put notes a record; offsets rise.
+// put records a key's offset. Offsets must rise.
 func (m *OffsetMap) put(h keyHash, o ident.Offset) {
 	if m.used >= len(m.slots)/4*3 {
 		m.grow()
@@ -84,7 +83,7 @@ func (m *OffsetMap) grow() {
 	}
 }
 
-// find returns the slot of a hash, or the free one that it would get. One in four at least is free.
+// find returns the slot of a hash, or the free one that it would get. At least a quarter of the slots are free.
 func find(slots []slot, h keyHash) *slot {
 	i, _ := bits.Mul64(h[0], uint64(len(slots)))
 	for {
@@ -92,7 +91,8 @@ func find(slots []slot, h keyHash) *slot {
 		if s.offset == 0 || s.hash == h {
 			return s
 		}
-		if i++; i == uint64(len(slots)) {
+		i++
+		if i == uint64(len(slots)) {
 			i = 0
 		}
 	}

@@ -10,12 +10,12 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// Open opens the log in dir, or makes one. Unless Config.CleanShutdown reports that it was closed, it is recovered:
-// segments from the recovery point on are read and checked, what a crash has torn is cut off at the end, indexes,
-// leader epochs and producer state are made again, and the result is synced. What is damaged in another way, and what
-// is missing before the recovery point, stays as it is and is noted: see Damage. Recovery says what was found.
+// Open opens or creates the log in dir. Without Config.CleanShutdown, it recovers the log: it verifies the segments
+// from the recovery point on, truncates a torn write at the end, rebuilds the indexes, leader epochs and producer
+// state, and syncs the result. Other corruption, and records that are missing below the recovery point, are recorded
+// but not repaired: see Damage. Recovery lists the findings.
 //
-// An error wraps ErrCorrupt when the log's content is at fault and not the disk.
+// An error wraps ErrCorrupt if the cause is the log's content rather than the disk.
 func Open(fsys vfs.FS, dir string, cfg Config) (*Log, Recovery, error) {
 	var rec Recovery
 	cfg, err := cfg.withDefaults()

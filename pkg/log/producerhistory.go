@@ -60,7 +60,7 @@ const (
 func (rp *replayer) BatchesBefore(
 	of producerstate.Epoch, before ident.Offset, n int,
 ) (older []producerstate.Batch, err error) {
-	// What was in flight together lies close together, and all writers of the partition wait meanwhile.
+	// Batches that were in flight together are close together. Start small, because the search blocks all appends.
 	for budget := int64(recallFirstBytes); ; budget *= 8 {
 		older, err = rp.batchesWithin(of, before, n, budget)
 		if err != nil || len(older) == n || len(older) > 0 && older[0].FirstSequence == 0 ||
@@ -100,7 +100,8 @@ func (s *segment) batchesOf(
 ) (found []producerstate.Batch, read int64, err error) {
 	end := s.size
 	if before < s.next {
-		if end, _, err = s.locate(s.size, before); err != nil {
+		end, _, err = s.locate(s.size, before)
+		if err != nil {
 			return nil, 0, err
 		}
 	}

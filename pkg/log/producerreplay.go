@@ -87,7 +87,8 @@ func (rp *replayer) replaySegment(
 	pos := int64(0)
 	if from > s.base {
 		var err error
-		if pos, _, err = s.locate(s.size, from); err != nil {
+		pos, _, err = s.locate(s.size, from)
+		if err != nil {
 			return err
 		}
 	}
@@ -132,11 +133,11 @@ func (rp *replayer) restore(n int, latest ident.Offset, rec *Recovery) (ident.Of
 // lostAborts returns the entries whose markers are corrupt. A replay must end their transactions nonetheless, or those
 // would take the outcomes of their producers' next ones.
 func (s *segment) lostAborts() (lost []abortindex.Transaction, err error) {
-	damage := s.damage()
-	if len(damage) == 0 {
+	ranges := s.damage()
+	if len(ranges) == 0 {
 		return nil, nil
 	}
 	return s.aborts.Select(func(marker ident.Offset) bool {
-		return slices.ContainsFunc(damage, func(b bad) bool { return b.from <= marker && marker < b.to })
+		return slices.ContainsFunc(ranges, func(b bad) bool { return b.from <= marker && marker < b.to })
 	})
 }

@@ -37,8 +37,7 @@ type ProducerState struct {
 	TransactionStart ident.Offset
 }
 
-// Producers is what a log knows of its idempotent producers: Kafka's ProducerStateManager. It belongs to the
-// log's owner.
+// Producers is a log's state of idempotent producers: Kafka's ProducerStateManager. It belongs to the log's owner.
 type Producers producerstate.State
 
 func (p *Producers) state() *producerstate.State { return (*producerstate.State)(p) }
@@ -46,9 +45,9 @@ func (p *Producers) state() *producerstate.State { return (*producerstate.State)
 // Len is the number of producers that are remembered.
 func (p *Producers) Len() int { return p.state().Len() }
 
-// Check reports whether a leader may append a batch with this header. duplicate is true when the producer has
-// written it before; info then has the offsets of then. A producer that is not known may begin with any
-// sequence number: it may have been forgotten (KIP-360), so UNKNOWN_PRODUCER_ID is never needed.
+// Check reports whether a leader may append a batch with this header. For a duplicate, info has the original offsets.
+// An unknown producer may begin with any sequence number, because its state may have expired (KIP-360), so
+// UNKNOWN_PRODUCER_ID is never needed.
 func (p *Producers) Check(h batch.Header) (info AppendInfo, duplicate bool, err error) {
 	b, duplicate, err := p.state().Check(h)
 	if duplicate {
@@ -124,8 +123,8 @@ func (l *Log) secureSnapshot(at ident.Offset) error {
 	if err := l.completeSeals(at); err != nil || l.producers.Len() == 0 || l.FlushedOffset() > at {
 		return err
 	}
-	// A crash can undo some of the removals. The segments that return must be whole, or recovery would truncate the log
-	// below this snapshot.
+	// A crash can undo some of the removals. The segments that return must be complete, or recovery would truncate the
+	// log below this snapshot.
 	if l.FlushedOffset() < at {
 		_, err := l.Flush()
 		return err

@@ -32,7 +32,7 @@ func produce(t *testing.T, l *Log, id int64, epoch int16, sequence int32, n int)
 	return info
 }
 
-func TestRepeatedBatchIsAnsweredWithItsFirstOffsets(t *testing.T) {
+func TestDuplicateBatchGetsItsOriginalOffsets(t *testing.T) {
 	l, _ := newLog(t, Config{})
 	for i := range int32(7) {
 		produce(t, l, 9, 0, 2*i, 2)
@@ -93,7 +93,7 @@ func TestBatchesOfOneAppendAreCheckedInOrder(t *testing.T) {
 	if l.EndOffset() != 4 {
 		t.Fatalf("end %d", l.EndOffset())
 	}
-	produce(t, l, 1, 0, 3, 1) // what was refused left no trace
+	produce(t, l, 1, 0, 3, 1) // the rejected batches left no state
 }
 
 func TestProducersSurviveRestartFollowAndTruncate(t *testing.T) {
@@ -225,7 +225,7 @@ func TestProducersOutliveTheirRecords(t *testing.T) {
 	if _, err := l.AppendAsLeader(idempotent(9, 0, 7, 1), 0); !errors.Is(err, ErrOutOfOrderSequence) {
 		t.Fatalf("a gap in the sequence: %v", err)
 	}
-	// A log that begins anew knows nothing of them.
+	// A fully truncated log has no producer state.
 	if err := l.TruncateFully(100); err != nil {
 		t.Fatal(err)
 	}
@@ -294,7 +294,7 @@ func stateAfter(id int64, sequence int32) []byte {
 	return p.Encode()
 }
 
-func TestLeaderGivesRecordsItsTimeWhereTheTopicSaysSo(t *testing.T) {
+func TestLeaderSetsTimestampsWithLogAppendTime(t *testing.T) {
 	wall := int64(50_000)
 	cfg := Config{Settings: Settings{LogAppendTime: true}, WallMillis: func() int64 { return wall }}
 	l, m := newLog(t, cfg)

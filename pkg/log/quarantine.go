@@ -11,8 +11,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/log/internal/logfile"
 )
 
-// quarantineSuffix is what segments get that were taken out of a damaged log and are kept until it is refilled. Apache
-// Kafka ignores such files.
+// quarantineSuffix marks the segments that were removed from a corrupt log, and are kept until it is re-replicated.
+// Apache Kafka ignores such files.
 const quarantineSuffix = ".quarantine"
 
 // quarantine renames the segment's file, with a number if the name is taken. It removes the indexes, which can be
@@ -38,30 +38,30 @@ func (s *segment) quarantine() error {
 	return nil
 }
 
-// endRefill deletes the quarantined files, and returns their size.
-func (cr *corruption) endRefill() (bytes int64, err error) {
+// endReReplication deletes the quarantined files, and returns their size.
+func (cr *corruption) endReReplication() (bytes int64, err error) {
 	if cr.err != nil {
 		return 0, cr.err
 	}
-	if cr.refilling == nil {
+	if cr.toReplicate == nil {
 		return 0, nil
 	}
 	bytes, err = cr.removeQuarantined()
 	if err != nil {
 		return bytes, cr.poison("remove quarantined segment", err)
 	}
-	cr.refilling = nil
+	cr.toReplicate = nil
 	return bytes, cr.save()
 }
 
 // intactPrefix returns the number of segments before the first corrupt one, and where they end.
 func (cr *corruption) intactPrefix() (keep int, end ident.Offset) {
-	damage := cr.damage()
-	for keep < len(cr.segments) && cr.segments[keep].next <= damage[0].From && !cr.segments[keep].hasDamage() {
+	ranges := cr.corruptRanges()
+	for keep < len(cr.segments) && cr.segments[keep].next <= ranges[0].From && !cr.segments[keep].hasCorruptBytes() {
 		keep++
 	}
 	for keep > 0 && cr.segments[keep-1].size == 0 {
-		keep-- // of no record
+		keep-- // that segment has no records
 	}
 	if keep == 0 || cr.segments[keep-1].next < cr.start {
 		return 0, cr.start

@@ -13,7 +13,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-func TestQuarantineRefillsByteForByte(t *testing.T) {
+func TestQuarantinedLogIsReReplicatedByteForByte(t *testing.T) {
 	whole, _ := filled(t)
 	leader, _ := mustOpen(t, whole, small)
 	want := readAll(t, leader, 1<<20)
@@ -77,7 +77,7 @@ func refill(t tb, l, leader *Log) {
 	}
 }
 
-func TestCrashAtEachStepOfAQuarantineLeavesItKnownAndRefillable(t *testing.T) {
+func TestCrashAtEachStepOfAQuarantineLeavesItKnownAndRepairable(t *testing.T) {
 	whole, segments := filled(t)
 	leader, _ := mustOpen(t, whole, small)
 	want := readAll(t, leader, 1<<20)
@@ -141,7 +141,7 @@ func TestQuarantineNeverEndsTheLogBelowItsStart(t *testing.T) {
 	m, segments := filled(t)
 	patch(t, m, logfile.Name(segments[2], logSuffix), flipAt(100))
 	l, _ := mustOpen(t, m, flushedSmall())
-	start := segments[2] + 1 // within the segment that is damaged
+	start := segments[2] + 1 // within the corrupt segment
 	if err := l.SetStartOffset(start); err != nil {
 		t.Fatal(err)
 	}
@@ -154,8 +154,8 @@ func TestQuarantineNeverEndsTheLogBelowItsStart(t *testing.T) {
 	}
 }
 
-// The refill happens without a restart, which would forget what is only in memory.
-func TestEveryKindOfCorruptionIsGoneAfterARefill(t *testing.T) {
+// The log is re-replicated without a restart, which would reset its in-memory state.
+func TestEveryKindOfCorruptionIsGoneAfterReReplication(t *testing.T) {
 	whole, segments := filled(t)
 	name := logfile.Name(segments[2], logSuffix)
 	for kind, corrupt := range map[string]func(*vfs.Mem){

@@ -13,13 +13,12 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// Chunk is a piece of a log: whole batches, as ranges of its files. The ranges stay readable until Release,
-// also when retention removes the segment meanwhile.
+// Chunk is a run of complete batches, as ranges of the log's files. The ranges stay readable until Release, even if
+// retention removes their segment.
 type Chunk struct {
 	Ranges []Range
-	// First is the base offset of the first batch, which may be below the offset that was asked for, or above it
-	// where compaction left a gap; Next is where to read on: behind the last batch. Both are the offset asked for
-	// when the chunk is empty.
+	// First is the base offset of the first batch. It can be below the requested offset, or above it after a compaction
+	// gap. Next is the offset after the last batch. In an empty chunk, both are the requested offset.
 	First, Next ident.Offset
 	Bytes       int
 }
@@ -33,7 +32,7 @@ type Range struct {
 	handle *handle
 }
 
-// Release gives the ranges back. It must be called once.
+// Release releases the files. It must be called once.
 func (c *Chunk) Release() {
 	for i := range c.Ranges {
 		c.Ranges[i].handle.release()
@@ -41,7 +40,7 @@ func (c *Chunk) Release() {
 	c.Ranges = nil
 }
 
-// AppendTo reads the chunk and appends it to dst. io.ErrUnexpectedEOF says that it was truncated away.
+// AppendTo reads the chunk and appends it to dst. It returns io.ErrUnexpectedEOF if a truncation has removed it.
 func (c *Chunk) AppendTo(dst []byte) ([]byte, error) {
 	for _, r := range c.Ranges {
 		n := len(dst)
@@ -53,12 +52,13 @@ func (c *Chunk) AppendTo(dst []byte) ([]byte, error) {
 	return dst, nil
 }
 
-// Read returns whole batches from the one that holds offset from on, or the next one after it, of at most maxBytes and with records below
-// the offset below only; with minOne the first batch is returned whatever its size. It is empty when there is
-// nothing to return yet. It may run beside the log's owner.
+// Read returns complete batches, starting with the one that contains from or else the next one. They have at most
+// maxBytes, except that minOne allows a first batch of any size, and all their offsets are less than below. The chunk
+// is empty if there are no such batches yet. Read may run concurrently with the log's owner.
 //
-// ErrOffsetOutOfRange says that from is below the log's start or beyond its end, ErrCorrupt that the log is
-// damaged there: a CorruptError when that is new. What is whole before and after damage is read.
+// It returns ErrOffsetOutOfRange if from is below the log start or beyond the log end, and ErrCorrupt if the records
+// there are corrupt. For newly found corruption, that error is a CorruptError. Intact records before and after a
+// corrupt range can be read.
 func (l *Log) Read(from ident.Offset, maxBytes int, below ident.Offset, minOne bool) (Chunk, error) {
 	var c Chunk
 	err := l.onView(func(v *view) (err error) {
@@ -68,7 +68,7 @@ func (l *Log) Read(from ident.Offset, maxBytes int, below ident.Offset, minOne b
 	return c, err
 }
 
-// onView calls f with what readers see, and again as long as that is overtaken while it runs.
+// onView calls f with the current view, and again if a concurrent change has invalidated the read.
 func (l *Log) onView(f func(v *view) error) error {
 	for short := 0; ; {
 		v := l.view.Load()
@@ -80,8 +80,8 @@ func (l *Log) onView(f func(v *view) error) error {
 				return fmt.Errorf("log %s: %w", l.dir, ErrClosed)
 			}
 		case errors.Is(err, io.ErrUnexpectedEOF) && short < 3 && l.view.Load() != v:
-			// A truncation shows the new view before it shortens the file. But appends change the view too: a file that
-			// has lost its end is short again.
+			// A truncation publishes the new view before it shortens the file, so retry. Appends change the view too,
+			// so limit the retries: a file that has really lost its end stays short.
 			short++
 		default:
 			return err
@@ -98,11 +98,11 @@ func (l *Log) read(v *view, from ident.Offset, maxBytes int64, below ident.Offse
 	if from >= below {
 		return c, nil
 	}
-	d, whole := v.damageAt(from, below)
+	d, intactBelow := v.corruptionAt(from, below)
 	if l.cfg.ServeDamaged {
-		d, whole = nil, below
+		d, intactBelow = nil, below
 	}
-	below = whole
+	below = intactBelow
 	if d != nil {
 		return c, fmt.Errorf("log %s: %w: %s", l.dir, ErrCorrupt, d)
 	}
@@ -140,7 +140,7 @@ func (l *Log) read(v *view, from ident.Offset, maxBytes int64, below ident.Offse
 		if err != nil || piece.end == piece.start {
 			h.release()
 			if err == nil && piece.start == s.size {
-				continue // nothing in it from there on: compaction, by Kafka, has dropped its end
+				continue // Kafka's cleaner has dropped the end of this segment
 			}
 			return c, s.readError(err)
 		}
@@ -157,7 +157,7 @@ func (l *Log) read(v *view, from ident.Offset, maxBytes int64, below ident.Offse
 	return c, nil
 }
 
-// piece is what one segment gives to a chunk.
+// piece is one segment's part of a chunk.
 type piece struct {
 	*segmentView
 	tail       tail
@@ -182,7 +182,7 @@ func (p *piece) findStart(from ident.Offset) error {
 
 // findEnd sets end to the last batch boundary within the limits.
 func (p *piece) findEnd() error {
-	// Only findEndBy stops at corrupt bytes that stand for no offset.
+	// Only findEndBy stops at corrupt bytes that contain no offset.
 	stray := slices.ContainsFunc(p.damage(), bad.stray)
 	if p.below >= p.segmentView.next && p.size-p.start <= p.maxBytes && !stray {
 		p.end, p.next = p.size, p.segmentView.next
@@ -195,13 +195,15 @@ func (p *piece) findEnd() error {
 	return p.lookUp(p.size, p.findEndBy)
 }
 
-// findEndBy is led by the index, so that few headers are read.
+// findEndBy uses the index, so that it reads few headers.
 func (p *piece) findEndBy(f vfs.File, x *indexes) error {
 	// All batches before an index entry end before its offset.
 	p.end, p.next = p.start, p.first
-	p.end = max(p.start, min(x.floorPos(p.start+p.maxBytes), x.floor(relative(p.base, min(p.below, p.segmentView.next)))))
+	lastByBytes := x.floorPos(p.start + p.maxBytes)
+	lastByOffset := x.floor(relative(p.base, min(p.below, p.segmentView.next)))
+	p.end = max(p.start, min(lastByBytes, lastByOffset))
 	list := p.damage()
-	// Corrupt bytes that stand for no offset do not lower p.below, so the index can lead past them.
+	// Corrupt bytes that contain no offset do not lower p.below, so the index can lead past them.
 	if i := slices.IndexFunc(list, func(b bad) bool { return b.stray() && b.pos > p.start }); i >= 0 {
 		p.end = min(p.end, list[i].pos)
 	}
@@ -221,7 +223,8 @@ func (p *piece) findEndBy(f vfs.File, x *indexes) error {
 			return err
 		}
 		if h.NextOffset() > p.segmentView.next {
-			return fmt.Errorf("%s at %d: %w: offsets %d to %d, but the segment ends at %d", f.Name(), p.end, batch.ErrCorrupt, h.BaseOffset, h.LastOffset(), p.segmentView.next)
+			return fmt.Errorf("%s at %d: %w: offsets %d to %d, but the segment ends at %d",
+				f.Name(), p.end, batch.ErrCorrupt, h.BaseOffset, h.LastOffset(), p.segmentView.next)
 		}
 		if p.end > p.start {
 			p.next = min(h.BaseOffset, p.below)
@@ -269,7 +272,7 @@ func (l *Log) OffsetForTimestampLimited(ts int64, job *compression.Job) (found T
 			if !ok {
 				continue
 			}
-			for _, d := range v.damage {
+			for _, d := range v.corrupt {
 				if d.To == found.Offset {
 					ok = false
 					return fmt.Errorf("log %s: lookup of timestamp %d: %w: %s", l.dir, ts, ErrCorrupt, d)
@@ -282,8 +285,8 @@ func (l *Log) OffsetForTimestampLimited(ts int64, job *compression.Job) (found T
 	return found, ok, err
 }
 
-// MaxTimestamp returns the first record that has the largest timestamp of those from the log's start up to, but not
-// including, an offset: what lies beyond the high watermark may yet go (ListOffsets -3, KIP-734).
+// MaxTimestamp returns the first record with the largest timestamp from the log start up to, but not including, below.
+// Records above the high watermark may still be truncated (ListOffsets -3, KIP-734).
 func (l *Log) MaxTimestamp(below ident.Offset) (found TimestampOffset, ok bool, err error) {
 	return l.MaxTimestampLimited(below, nil)
 }

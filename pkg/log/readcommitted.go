@@ -5,20 +5,23 @@ import (
 	"github.com/highwater-io/highwater/pkg/log/internal/abortindex"
 )
 
-// MaxAbortsPerRead limits the abort markers in the result of ReadCommitted. The list of aborted transactions can be longer
-// by those that were open at its end.
+// MaxAbortsPerRead limits the abort markers in the result of ReadCommitted. The list of aborted transactions can be
+// longer by those that were open at its end.
 const MaxAbortsPerRead = 1000
 
-// AbortedTransaction instructs a consumer to skip a producer's transactional records from an offset up to its next abort marker.
+// AbortedTransaction instructs a consumer to skip a producer's transactional records from an offset up to its next
+// abort marker.
 type AbortedTransaction struct {
 	ProducerID int64
 	First      ident.Offset
 }
 
 // ReadCommitted is Read for a read_committed consumer, for which below must not exceed the last stable offset. It also
-// returns the aborted transactions that overlap the chunk. Unlike Read it belongs to the owner, because compaction must not
-// remove a marker between the 2 lookups.
-func (l *Log) ReadCommitted(from ident.Offset, maxBytes int, below ident.Offset, minOne bool) (Chunk, []AbortedTransaction, error) {
+// returns the aborted transactions that overlap the chunk. Unlike Read it belongs to the owner, because compaction must
+// not remove a marker between the 2 lookups.
+func (l *Log) ReadCommitted(
+	from ident.Offset, maxBytes int, below ident.Offset, minOne bool,
+) (Chunk, []AbortedTransaction, error) {
 	chunk, err := l.Read(from, maxBytes, below, minOne)
 	if err != nil || chunk.Bytes == 0 {
 		return chunk, nil, err
@@ -31,15 +34,17 @@ func (l *Log) ReadCommitted(from ident.Offset, maxBytes int, below ident.Offset,
 	if err == nil && end == chunk.Next {
 		return chunk, aborted, nil
 	}
-	if chunk.Release(); err != nil {
+	chunk.Release()
+	if err != nil {
 		return Chunk{First: from, Next: from}, nil, err
 	}
 	chunk, err = l.Read(from, maxBytes, end, minOne)
 	return chunk, aborted, err
 }
 
-// abortedBetween returns the aborted transactions that overlap the offsets from one up to another, in the order of their
-// markers. If the range has more than limit such markers, it is shortened to end after that many, and the new end is returned.
+// abortedBetween returns the aborted transactions that overlap the offsets from one up to another, in the order of
+// their markers. If the range has more than limit such markers, it is shortened to end after that many, and the new end
+// is returned.
 func (l *Log) abortedBetween(
 	from, below ident.Offset, limit int,
 ) (found []abortindex.Transaction, end ident.Offset, err error) {

@@ -69,7 +69,12 @@ func (t *recordTimes) extend(prefix verifiedPrefix, h batch.Header, pos, largest
 		return
 	}
 	end := pos + int64(h.Size())
-	t.prefix = verifiedPrefix{prefix.generation, end, max(prefix.largest, largest), prefix.wrongHeaders || largest != largestOf(h)}
+	t.prefix = verifiedPrefix{
+		generation:   prefix.generation,
+		bytes:        end,
+		largest:      max(prefix.largest, largest),
+		wrongHeaders: prefix.wrongHeaders || largest != largestOf(h),
+	}
 	if n := len(t.spans); n == 0 || pos-t.spans[n-1].pos >= timeSpanBytes {
 		t.spans = append(t.spans, timeSpan{pos: pos, first: h.BaseOffset, largest: -1})
 	}
@@ -114,7 +119,8 @@ func (s *segmentView) verifyTimes(job *compression.Job, enough func(verifiedPref
 			}
 		}
 		// A truncation comes first, because it also explains an error.
-		if prefix = s.times.verified(); prefix.generation != generation {
+		prefix = s.times.verified()
+		if prefix.generation != generation {
 			return prefix, errTruncatedMeanwhile
 		}
 		if err != nil {

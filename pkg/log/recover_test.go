@@ -149,7 +149,7 @@ func TestFlippedLengthInTheMiddleOfTheMetadataLogIsCorruption(t *testing.T) {
 	}
 }
 
-func TestDamageBelowTheRecoveryPointIsCorruptionWhateverItLooksLike(t *testing.T) {
+func TestAnyFaultBelowTheRecoveryPointIsCorruption(t *testing.T) {
 	m, segments := filled(t)
 	last := segments[len(segments)-1]
 	patch(t, m, logfile.Name(last, logSuffix), func(f vfs.File, size int64) error { return f.Truncate(size - 1) })
@@ -195,19 +195,19 @@ func TestRecoveryPointBoundsWhatIsScanned(t *testing.T) {
 	}
 }
 
-func TestRecoveryTellsOfItsProgressAndCanBeGivenUp(t *testing.T) {
+func TestRecoveryReportsItsProgressAndCanBeAborted(t *testing.T) {
 	m, _ := filled(t)
 	for _, point := range []ident.Offset{0, 17, 40} {
 		expected, err := RecoveryBytes(m, "/data/t-0", point)
 		if err != nil {
 			t.Fatal(err)
 		}
-		cfg, told := small, int64(0)
+		cfg, reported := small, int64(0)
 		cfg.RecoveryPoint = point
-		cfg.Progress = func(bytes int64) error { told += bytes; return nil }
+		cfg.Progress = func(bytes int64) error { reported += bytes; return nil }
 		l, rec := mustOpen(t, m, cfg)
-		if told != rec.Scanned || told != expected || told == 0 {
-			t.Errorf("recovery point %d: told of %d bytes, scanned %d, expected %d", point, told, rec.Scanned, expected)
+		if reported != rec.Scanned || reported != expected || reported == 0 {
+			t.Errorf("recovery point %d: reported %d bytes, scanned %d, expected %d", point, reported, rec.Scanned, expected)
 		}
 		l.Abandon()
 	}
@@ -244,13 +244,13 @@ func TestAbandonedLogWritesNothingMore(t *testing.T) {
 	}
 }
 
-func TestIndexesAreMadeAgainWhenMissingOrWrong(t *testing.T) {
+func TestIndexesAreRebuiltWhenMissingOrWrong(t *testing.T) {
 	remove := func(m *vfs.Mem, name string) {
 		if err := m.Remove("/data/t-0/" + name); err != nil {
 			t.Fatal(err)
 		}
 	}
-	for name, damage := range map[string]func(m *vfs.Mem, segment ident.Offset){
+	for name, corrupt := range map[string]func(m *vfs.Mem, segment ident.Offset){
 		"missing": func(m *vfs.Mem, s ident.Offset) { remove(m, logfile.Name(s, indexSuffix)) },
 		"time index missing": func(m *vfs.Mem, s ident.Offset) {
 			remove(m, logfile.Name(s, timeIndexSuffix))
@@ -271,7 +271,7 @@ func TestIndexesAreMadeAgainWhenMissingOrWrong(t *testing.T) {
 		if err != nil || len(want) == 0 {
 			t.Fatalf("index of %d bytes, %v", len(want), err)
 		}
-		damage(m, segments[1])
+		corrupt(m, segments[1])
 		l, rec := mustOpen(t, m, small)
 		if !slices.Equal(rec.RebuiltIndexes, segments[1:2]) {
 			t.Errorf("%s: rebuilt %v", name, rec.RebuiltIndexes)
@@ -280,7 +280,7 @@ func TestIndexesAreMadeAgainWhenMissingOrWrong(t *testing.T) {
 		if got, err := vfs.ReadFile(m, "/data/t-0/"+logfile.Name(segments[1], indexSuffix)); err != nil || !slices.Equal(got, want) {
 			t.Errorf("%s: index differs from the one of the append, %v", name, err)
 		}
-		damage(m, segments[0])
+		corrupt(m, segments[0])
 		cfg := small
 		cfg.RecoveryPoint = 40 // the first segment is not scanned, and its index needed
 		l, _ = mustOpen(t, m, cfg)
@@ -288,7 +288,7 @@ func TestIndexesAreMadeAgainWhenMissingOrWrong(t *testing.T) {
 	}
 }
 
-func TestMissingIndexAfterCleanShutdownIsMadeAgain(t *testing.T) {
+func TestMissingIndexAfterCleanShutdownIsRebuilt(t *testing.T) {
 	m, segments := filled(t)
 	l, _ := mustOpen(t, m, small)
 	mustClose(t, l)
@@ -305,7 +305,7 @@ func TestMissingIndexAfterCleanShutdownIsMadeAgain(t *testing.T) {
 	check(t, l)
 }
 
-func TestDamageAfterCleanShutdownIsFoundInTheLastSegment(t *testing.T) {
+func TestCorruptionAfterCleanShutdownIsFoundInTheLastSegment(t *testing.T) {
 	m, segments := filled(t)
 	l, _ := mustOpen(t, m, small)
 	mustClose(t, l)
@@ -313,7 +313,7 @@ func TestDamageAfterCleanShutdownIsFoundInTheLastSegment(t *testing.T) {
 	cfg := small
 	cfg.CleanShutdown = true
 	l, rec := mustOpen(t, m, cfg)
-	if rec.CutBytes == 0 || l.EndOffset() != 38 { // without a recovery point that says that more was flushed
+	if rec.CutBytes == 0 || l.EndOffset() != 38 { // no recovery point shows that more was flushed
 		t.Fatalf("%+v, end %d", rec, l.EndOffset())
 	}
 	if l.Damaged() {
@@ -355,7 +355,7 @@ func TestLeftoversAreRemoved(t *testing.T) {
 		}
 	}
 	l, rec := mustOpen(t, m, small)
-	if len(rec.Repairs) != 2 { // what chores leave after any crash is not worth a word
+	if len(rec.Repairs) != 2 { // the usual leftovers of maintenance are not reported
 		t.Fatalf("repairs: %q", rec.Repairs)
 	}
 	for _, name := range names(t, m) {
@@ -374,21 +374,21 @@ func TestSwapFileTakesThePlaceOfWhatItReplaces(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	damaged := slices.Clone(replaced)
-	damaged[len(damaged)-1] ^= 1
+	corrupt := slices.Clone(replaced)
+	corrupt[len(corrupt)-1] ^= 1
 	for name, c := range map[string]struct {
 		swap    []byte
 		cleaned bool
 		gone    []ident.Offset // old segments that are removed already
 		first   ident.Offset
-		lost    ident.Offset // offsets from 0 that are damaged
+		lost    ident.Offset // the number of corrupt offsets from 0
 	}{
 		"nothing removed yet":      {swap: replaced, first: 2},
 		"the first removed":        {swap: replaced, gone: []ident.Offset{0}, first: 2},
 		"all removed":              {swap: replaced, gone: []ident.Offset{0, 3}, first: 2},
 		"another is still cleaned": {swap: replaced, cleaned: true, first: 0},
-		"damaged":                  {swap: damaged, first: 0},
-		"damaged, all removed":     {swap: damaged, gone: []ident.Offset{0, 3}, lost: 6},
+		"damaged":                  {swap: corrupt, first: 0},
+		"damaged, all removed":     {swap: corrupt, gone: []ident.Offset{0, 3}, lost: 6},
 	} {
 		m := vfs.NewMem()
 		if err := m.MkdirAll("/data/t-0", 0o755); err != nil {
@@ -478,7 +478,7 @@ func TestIndexOfAnEarlierLifeIsNotTrustedAtTheRecoveryPoint(t *testing.T) {
 	}
 }
 
-func TestEmptiedIndexIsMadeAgain(t *testing.T) {
+func TestEmptiedIndexIsRebuilt(t *testing.T) {
 	m, segments := filled(t)
 	l, _ := mustOpen(t, m, small)
 	mustClose(t, l)

@@ -15,7 +15,8 @@ const AbortsIndexedFile = "aborts-indexed" + deletedSuffix
 
 // loadAbortIndexes decides which indexes the replay rebuilds.
 func (r *recovery) loadAbortIndexes(clean bool) (err error) {
-	if r.indexAll, err = r.needsIndexing(); err != nil {
+	r.indexAll, err = r.needsIndexing()
+	if err != nil {
 		return err
 	}
 	var checksums abortindex.Checksums

@@ -28,7 +28,7 @@ func (r *recovery) loadClean() (bool, error) {
 			return r.endsAsClosed(), nil
 		}
 	}
-	// The indexes are at fault, or the batches. The scan will tell.
+	// Either the indexes or the batches are corrupt. Rebuilding the indexes shows which.
 	x, err := last.scanIndexes(last.size)
 	if err == nil {
 		err = last.loadTail(last.file(), x)
@@ -55,7 +55,7 @@ func (r *recovery) endsAsClosed() bool {
 	return false
 }
 
-// sinceClose is what has happened to a log's files since its clean shutdown.
+// sinceClose describes the changes to a log's files since its clean shutdown.
 type sinceClose uint8
 
 const (

@@ -93,8 +93,8 @@ func isLeftover(name string) bool {
 		name == nextSegmentFile || name == SegmentCheckpointFile+tempSuffix || name == DamageCheckpointFile+tempSuffix
 }
 
-// RecoveryBytes is how much of a log Open would have to read and check when it was not closed in order: the size of
-// its segments from the recovery point on. A directory that is not there has none.
+// RecoveryBytes returns how many bytes Open would have to verify after an unclean shutdown: the size of the segments
+// from the recovery point on, or 0 if the directory is missing.
 func RecoveryBytes(fsys vfs.FS, dir string, recoveryPoint ident.Offset) (int64, error) {
 	entries, err := fsys.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -8,8 +8,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// loadEpochs sets the table as it stood before the segment scanFrom; recovery adds the rest. Without a table it
-// is made from the batches.
+// loadEpochs keeps the table's entries before the segment scanFrom; the scan adds the rest. Without a table, it
+// rebuilds them from the batches.
 func (r *recovery) loadEpochs(table *epoch.Table, scanFrom int) error {
 	if table != nil {
 		kept, err := epoch.New(table.Entries()) // a copy, because recover needs the truncated entries
@@ -43,7 +43,8 @@ func (r *recovery) rebuildEpochs(segments []*segment) error {
 		}
 	}
 	if len(suspects) > 0 {
-		if table, _, err = r.epochsOf(segments, below); err != nil {
+		table, _, err = r.epochsOf(segments, below)
+		if err != nil {
 			return err
 		}
 	}

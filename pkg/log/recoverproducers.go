@@ -32,7 +32,7 @@ func (r *recovery) recoverSnapshots() error {
 
 // rewriteSnapshot rewinds the producer state to the base of segment i, and writes it.
 func (r *recovery) rewriteSnapshot(i int) error {
-	if len(r.damage()) > 0 {
+	if len(r.corruptRanges()) > 0 {
 		return nil
 	}
 	p, at := r.producers, r.segments[i].base

@@ -10,7 +10,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/log/internal/logfile"
 )
 
-// sectorBytes is what a disk writes whole or not at all; a sector that was allocated but never written is zero.
+// sectorBytes is the unit that a disk writes atomically. A sector that was allocated but never written is zero.
 const sectorBytes = 512
 
 // recover scans the segments from an index on. A torn write ends the log; other corruption is recorded and skipped. It
@@ -57,7 +57,7 @@ func (r *recovery) recover(from int, table *epoch.Table) error {
 			s.unpin()
 		}
 	}
-	return r.sealDamagedTail()
+	return r.sealCorruptTail()
 }
 
 // scan checks all batches of a pinned segment, and sets its extent to the valid and the corrupt ones. It returns the
@@ -89,7 +89,7 @@ func (r *recovery) scan(i int, x *indexes, files *indexCheck, table *epoch.Table
 		}
 	}
 	reported := int64(0)
-	var damage []bad
+	var ranges []bad
 	note := func(b bad) (bool, error) {
 		if isTorn, err := r.isTorn(s, b, size); isTorn || err != nil {
 			return isTorn, err
@@ -106,7 +106,7 @@ func (r *recovery) scan(i int, x *indexes, files *indexCheck, table *epoch.Table
 		s.size = b.end
 		s.next = b.to
 		s.sinceIndex = r.cfg.IndexIntervalBytes + 1
-		damage = append(damage, b)
+		ranges = append(ranges, b)
 		if table != nil {
 			for _, e := range table.Entries() {
 				if latest, _ := r.epochs.Latest(); e.Start >= b.from && e.Start < b.to && e.Epoch > latest {
@@ -124,8 +124,9 @@ func (r *recovery) scan(i int, x *indexes, files *indexCheck, table *epoch.Table
 		}
 		if b != nil {
 			var isTorn bool
-			if isTorn, err = note(*b); isTorn {
-				s.setDamage(damage)
+			isTorn, err = note(*b)
+			if isTorn {
+				s.setDamage(ranges)
 				return b, r.checkFileSize(s, size)
 			}
 		}
@@ -157,22 +158,22 @@ func (r *recovery) scan(i int, x *indexes, files *indexCheck, table *epoch.Table
 	if c.limit >= 0 && !r.gaps.mayEnd(s, c.limit, s.next) {
 		if b := (bad{size, size, s.next, c.limit, missing(s.base, s.next, c.limit)}); b.from < b.to {
 			if isTorn, err := note(b); isTorn || err != nil {
-				s.setDamage(damage)
+				s.setDamage(ranges)
 				return &b, err
 			}
 			s.next = b.from
 		}
 	}
-	s.setDamage(damage)
+	s.setDamage(ranges)
 	return nil, nil
 }
 
 // progressBytes is how much is read between two reports of progress.
 const progressBytes = 1 << 20
 
-// sealDamagedTail begins a new segment if the log ends with a corrupt range, so that new records do not reuse its
+// sealCorruptTail begins a new segment if the log ends with a corrupt range, so that new records do not reuse its
 // offsets.
-func (r *recovery) sealDamagedTail() error {
+func (r *recovery) sealCorruptTail() error {
 	r.missTail()
 	a := r.active()
 	list := a.damage()
@@ -340,7 +341,7 @@ func (r *recovery) checkIndexFiles(s *segment, files *indexCheck) error {
 	x := s.loaded.Load()
 	s.noteMaxTimestamp(x)
 	if files.right(x) {
-		s.indexDirty = true // right, but perhaps not yet on the disk
+		s.indexDirty = true // correct, but perhaps not synced yet
 		return nil
 	}
 	r.report.RebuiltIndexes = append(r.report.RebuiltIndexes, s.base)

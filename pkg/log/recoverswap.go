@@ -45,7 +45,7 @@ func (r *recovery) finishSwaps(names []string) ([]string, error) {
 			return nil, err
 		}
 		if wrong != nil && left[logfile.Name(base, logSuffix)] {
-			// The old segments go one after the other, the first one first: all of them are there still.
+			// The old segments are removed in order, and the first one still exists, so all of them do.
 			r.report.note("removed corrupt compaction output %s and kept the original segments: %v", name, wrong)
 			if err := remove(name); err != nil {
 				return nil, err
@@ -54,7 +54,8 @@ func (r *recovery) finishSwaps(names []string) ([]string, error) {
 		}
 		if wrong != nil {
 			// It is the only copy of these records. Without its index, this or a later start examines it.
-			r.report.note("compaction output %s is corrupt, and the original segments are already deleted: %v", name, wrong)
+			r.report.note("compaction output %s is corrupt, and the original segments are already deleted: %v",
+				name, wrong)
 			for _, suffix := range segmentSuffixes[:2] {
 				if index := logfile.Name(base, suffix+swapSuffix); left[index] {
 					if err := remove(index); err != nil {
@@ -64,8 +65,8 @@ func (r *recovery) finishSwaps(names []string) ([]string, error) {
 			}
 		}
 		r.exchanged = max(r.exchanged, end)
-		// Once the first old segment is gone, the abort index under its name is the new one, or the new one will replace
-		// it.
+		// Once the first old segment is gone, the abort index under its name is the new one, or the new one will
+		// replace it.
 		newAborts := ""
 		if !left[logfile.Name(base, logSuffix)] {
 			newAborts = logfile.Name(base, abortsSuffix)
@@ -131,12 +132,12 @@ func (r *recovery) verifySwap(base ident.Offset) (end ident.Offset, wrong, err e
 	}
 	end = base
 	for c.pos < size {
-		h, damage, err := c.step()
+		h, corrupt, err := c.step()
 		switch {
 		case err != nil:
 			return 0, nil, err
-		case damage != nil:
-			wrong = damage.err
+		case corrupt != nil:
+			wrong = corrupt.err
 		default:
 			end = h.NextOffset()
 		}

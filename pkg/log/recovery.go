@@ -119,7 +119,7 @@ func (r *recovery) run(discarded *epoch.Table) error {
 		return err
 	}
 	if clean {
-		err = r.sealDamagedTail()
+		err = r.sealCorruptTail()
 	} else {
 		err = r.recover(scanFrom, table)
 	}
@@ -163,7 +163,7 @@ func (r *recovery) openEmpty() error {
 		cause := fmt.Errorf("the log was flushed up to offset %d, but all its segments are missing", point)
 		s.setDamage([]bad{{0, 0, r.start, point, cause}})
 		r.report.note("all segments are missing, although offsets %d to %d were flushed", r.start, point)
-		if err := r.sealDamagedTail(); err != nil {
+		if err := r.sealCorruptTail(); err != nil {
 			return err
 		}
 		if err := r.active().file().Sync(); err != nil {
@@ -234,7 +234,7 @@ func (r *recovery) finish(clean bool, table *epoch.Table) error {
 	if err := r.corruption.save(); err != nil {
 		return err
 	}
-	for _, d := range r.damage() {
+	for _, d := range r.corruptRanges() {
 		r.report.note("%s", d)
 	}
 	if err := r.producers.RemoveStraySnapshots(r.isBase); err != nil {

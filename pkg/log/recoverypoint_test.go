@@ -36,9 +36,9 @@ func (f countedFile) ReadAt(p []byte, off int64) (int, error) {
 	return n, err
 }
 
-// What a start after a crash reads is bounded by what lies behind the recovery point, however long the log is. Of each
-// segment before, only the end is looked at, to which its index leads.
-func TestRecoveryReadsWhatLiesBehindTheRecoveryPoint(t *testing.T) {
+// Recovery reads the records after the recovery point, however long the log is. Of each earlier segment, it reads only
+// the end, which it finds through the index.
+func TestRecoveryScansOnlyFromTheRecoveryPoint(t *testing.T) {
 	const segments, segmentBytes = 200, 64 << 10
 	mem := vfs.NewMem()
 	cfg := Config{Settings: Settings{SegmentBytes: segmentBytes}}

@@ -6,21 +6,22 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// Limits of retention; a negative one does not limit.
+// Limits are the retention limits. A negative value means no limit.
 type Limits struct {
 	Ms    int64 // age of the youngest record of a segment (retention.ms)
 	Bytes int64 // size of the log (retention.bytes)
 }
 
-// SetStartOffset moves the log's start up to offset o: records below are no longer read, and segments that lie
-// wholly below are removed. A lower o than the start changes nothing. ErrOffsetOutOfRange when beyond the end.
-// Writing log-start-offset-checkpoint is the owner's.
+// SetStartOffset advances the log start to o, and removes the segments that lie entirely below it. It ignores an offset
+// below the current start, and returns ErrOffsetOutOfRange for one beyond the end. The owner must write
+// log-start-offset-checkpoint.
 func (l *Log) SetStartOffset(o ident.Offset) error {
 	switch {
 	case l.err != nil:
 		return l.err
 	case o > l.active().next:
-		return fmt.Errorf("log %s: %w: start offset %d beyond the end %d", l.dir, ErrOffsetOutOfRange, o, l.active().next)
+		return fmt.Errorf("log %s: %w: start offset %d beyond the end %d",
+			l.dir, ErrOffsetOutOfRange, o, l.active().next)
 	case o <= l.start:
 		return nil
 	}
@@ -34,12 +35,13 @@ func (l *Log) SetStartOffset(o ident.Offset) error {
 	return l.corruption.save()
 }
 
-// DeleteOldSegments removes the oldest segments that are beyond a limit, but none with records at or above
-// upTo, the high watermark: those may be needed to bring followers up (KAFKA-5634). The log's start moves with
-// them. The active segment is sealed and goes too when all its records are too old. It returns how many segments
-// were removed and how many bytes they had. nowMs is in ms since 1970.
+// DeleteOldSegments removes the oldest segments that exceed a limit, and advances the log start. It keeps those with
+// records at or above upTo, the high watermark, which followers may still need (KAFKA-5634). The active segment is
+// sealed and removed too if all its records have expired. It returns the number and size of the removed segments. nowMs
+// is in ms since 1970.
 func (l *Log) DeleteOldSegments(nowMs int64, limits Limits, upTo ident.Offset) (segments int, bytes int64, err error) {
-	if segments, bytes, err = l.oldSegments(nowMs, limits, upTo, l.isExpired); err != nil || segments == 0 {
+	segments, bytes, err = l.oldSegments(nowMs, limits, upTo, l.isExpired)
+	if err != nil || segments == 0 {
 		return 0, 0, err
 	}
 	if segments == len(l.segments) {
@@ -82,7 +84,9 @@ func (l *Log) endOfOldSegments(nowMs int64, limits Limits, upTo ident.Offset, is
 }
 
 // oldSegments counts the segments that DeleteOldSegments removes.
-func (l *Log) oldSegments(nowMs int64, limits Limits, upTo ident.Offset, isExpired expiry) (segments int, bytes int64, err error) {
+func (l *Log) oldSegments(
+	nowMs int64, limits Limits, upTo ident.Offset, isExpired expiry,
+) (segments int, bytes int64, err error) {
 	if l.err != nil {
 		return 0, 0, l.err
 	}
@@ -96,7 +100,7 @@ func (l *Log) oldSegments(nowMs int64, limits Limits, upTo ident.Offset, isExpir
 		if err != nil {
 			return 0, 0, err
 		}
-		// One below the start was the active one when the start came to its end.
+		// A segment can lie below the start if it was still active when the start reached its end.
 		belowStart := l.endOf(segments) <= l.start && s != l.active()
 		if !expired && !belowStart && (limits.Bytes < 0 || size-s.size < limits.Bytes) {
 			break
@@ -108,7 +112,8 @@ func (l *Log) oldSegments(nowMs int64, limits Limits, upTo ident.Offset, isExpir
 	return segments, bytes, nil
 }
 
-// dropFirst sets the log start and removes the first n segments, the oldest first, so that a crash leaves a log without gaps.
+// dropFirst sets the log start and removes the first n segments, the oldest first, so that a crash leaves a log without
+// gaps.
 func (l *Log) dropFirst(n int, start ident.Offset) error {
 	if n > 0 {
 		// This can flush, and a flush must not make the new start durable while the segments below it exist.

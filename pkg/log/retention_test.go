@@ -139,7 +139,7 @@ func TestMaxTimestampEqualsBruteForceBetweenStartAndHighWatermark(t *testing.T) 
 	}
 }
 
-func TestRecordsThatNobodyCanDecodeStandForTheirBatch(t *testing.T) {
+func TestUndecodableRecordsUseTheirBatchTimestamp(t *testing.T) {
 	l, _ := newLog(t, Config{})
 	mustAppend(t, l, 0, 1, 10)
 	raw := batch.NewBuilder(0, -1, 5000).Append(nil, []byte("v")).Build()

@@ -18,8 +18,8 @@ func (l *Log) Roll() error {
 	return l.settle()
 }
 
-// roll takes little: the files that belong to a sealed segment are written by a chore, unless the last one's are not
-// written yet. Only a log that has used a Journal waits for syncs here.
+// roll is fast, because it leaves the sealed segment's index files and snapshot to background maintenance, unless those
+// of the previous segment are still pending. Only a log that has used a Journal waits for syncs here.
 func (l *Log) roll() error {
 	if l.err != nil {
 		return l.err
@@ -48,7 +48,7 @@ func (l *Log) roll() error {
 	return nil
 }
 
-// rollFor rolls when bytes more, up to offset last and with timestamps up to ts, belong into a new segment.
+// rollFor rolls if an append of this size, last offset and largest timestamp belongs in a new segment.
 func (l *Log) rollFor(bytes int64, last ident.Offset, ts int64) error {
 	a := l.active()
 	if a.size == 0 {
@@ -68,7 +68,7 @@ func (l *Log) rollFor(bytes int64, last ident.Offset, ts int64) error {
 	return l.roll()
 }
 
-// isFull says whether bytes more, up to offset last, do not fit.
+// isFull reports whether an append of this size and last offset does not fit.
 func (l *Log) isFull(a *segment, bytes int64, last ident.Offset) bool {
 	entries := int64(len(*a.loaded.Load().offsets.Load()))
 	return a.size+bytes > l.cfg.SegmentBytes || last-a.base > math.MaxInt32 ||
@@ -109,7 +109,7 @@ func (l *Log) firstTimestamp(s *segment) (int64, error) {
 	return s.firstTS, nil
 }
 
-// jitter draws from Settings.SegmentJitterMs: a segment's own draw, the same on every replica and after a restart.
+// jitter returns a segment's share of Settings.SegmentJitterMs. It is the same on every replica and after a restart.
 func (l *Log) jitter(base ident.Offset) int64 {
 	limit := min(l.cfg.SegmentJitterMs, l.cfg.SegmentMs)
 	if limit == 0 {

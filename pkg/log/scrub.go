@@ -14,7 +14,7 @@ import (
 type scrubState struct {
 	suspects []*segment    // to be checked before all others
 	current  *segmentScrub // nil between segments
-	begun    bool          // a Scrub is out
+	begun    bool          // a Scrub is in progress
 	after    ident.Offset  // the scan continues with the first segment whose base is not below
 }
 
@@ -35,7 +35,8 @@ type Scrub struct {
 	*segmentScrub
 	limit int64
 	done  bool // the segment's end is reached
-	// after is where the scan continues once the segment is done. A suspect is checked out of turn and does not move it.
+	// after is where the scan continues once the segment is done. A suspect is checked out of turn and does not move
+	// it.
 	after ident.Offset
 
 	// Bytes is how many were read and checked.
@@ -58,13 +59,13 @@ func (s *Scrub) Run() error {
 	c.f = f.file
 	from := c.pos
 	for c.pos < c.size {
-		_, damage, err := c.step()
+		_, corrupt, err := c.step()
 		s.Bytes = c.pos - from
 		if err != nil {
 			return err
 		}
-		if damage != nil {
-			s.found = append(s.found, *damage)
+		if corrupt != nil {
+			s.found = append(s.found, *corrupt)
 		}
 		if s.Bytes >= s.limit {
 			break
@@ -150,7 +151,7 @@ func (cr *corruption) endScrub(s *Scrub, runErr error, repair func(*abortindex.I
 	}
 	if runErr != nil {
 		if errors.Is(runErr, io.ErrUnexpectedEOF) || errors.Is(runErr, errFileMissing) {
-			// The file is shorter than it was when it was opened, or gone: so is what was in it.
+			// The file has shrunk or disappeared since it was opened, so its records are lost.
 			st.after = s.after
 			return cr.examine(seg)
 		}

@@ -7,12 +7,12 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// seal is what is still to be written of a segment that gets no more batches: its index files and the producers' state
-// behind it. A chore writes them, or the flush that is to make the segment durable, whoever comes first.
+// seal has the pending files of a sealed segment: its indexes, and the producer snapshot at its end. Background
+// maintenance or the segment's flush writes them, whichever comes first.
 type seal struct {
 	segment  *segment
 	indexes  *indexes
-	snapshot string // a path; empty when the state is written already
+	snapshot string // a path; empty if the snapshot is already written
 	content  []byte
 
 	mu        sync.Mutex
@@ -21,8 +21,7 @@ type seal struct {
 	err       error
 }
 
-// write writes the files, once. They are durable with the next flush; until then a crash may lose them, and they are
-// made again.
+// write writes the files once. They are durable with the next flush; if a crash loses them earlier, they are rebuilt.
 func (s *seal) write() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -42,7 +41,7 @@ func (s *seal) writeFiles() error {
 	return vfs.WriteFile(s.segment.fsys, s.snapshot, s.content, false)
 }
 
-// cancel makes sure that nothing is written from now on: the segment goes, or is written again.
+// cancel prevents any later write, because the segment is being removed or becomes active again.
 func (s *seal) cancel() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -55,7 +54,7 @@ func (s *seal) state() (done, cancelled bool) {
 	return s.done, s.cancelled
 }
 
-// seal notes what is to be written of the active segment, which gets no more batches.
+// seal queues the files of the active segment, which gets no more batches.
 func (l *Log) seal(s *segment) {
 	x := s.loaded.Load()
 	s.noteMaxTimestamp(x)
@@ -68,7 +67,7 @@ func (l *Log) seal(s *segment) {
 	l.seals = append(l.seals, p)
 }
 
-// completeSeals writes what is pending of the segments below an offset.
+// completeSeals writes the pending files of the segments below an offset.
 func (l *Log) completeSeals(below ident.Offset) error {
 	for _, p := range l.seals {
 		if p.segment.base >= below {
@@ -83,8 +82,8 @@ func (l *Log) completeSeals(below ident.Offset) error {
 	return nil
 }
 
-// cancelSeals forgets what is pending of the segments at or above an offset. The producer snapshots behind them are
-// not written, and the owner forgets them.
+// cancelSeals drops the pending files of the segments at or above an offset. The caller must forget their producer
+// snapshots, which are never written.
 func (l *Log) cancelSeals(from ident.Offset) {
 	for _, p := range l.seals {
 		if p.segment.base >= from {
@@ -94,7 +93,7 @@ func (l *Log) cancelSeals(from ident.Offset) {
 	l.collectSeals()
 }
 
-// collectSeals forgets what has been written. From now on the indexes can be read again, and need not stay in memory.
+// collectSeals drops the seals that are written. Their indexes can be reloaded, so they need not stay in memory.
 func (l *Log) collectSeals() {
 	kept := l.seals[:0]
 	for _, p := range l.seals {

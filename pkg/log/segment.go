@@ -17,22 +17,22 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// segment is a file of batches and its indexes. What stands up to gone, and the loaded index, may be used beside the
-// owner; readers get size and end from the view.
+// segment is a file of batches and its indexes. The fields up to gone, and the loaded index, may be used concurrently
+// with the owner. Readers get the size and end offset from the view.
 type segment struct {
 	fsys     vfs.FS
 	files    *Files
 	dir      string
 	base     ident.Offset
 	interval int64 // Settings.IndexIntervalBytes when it was opened
-	// pinned is the file of the active segment, and of others as long as they are written or have unsynced bytes. It
-	// can be written, while what Files opens can only be read.
+	// pinned is the writable file of a segment that is active, is being written or has unsynced bytes. The handles that
+	// Files opens are read-only.
 	pinned atomic.Pointer[handle]
-	// gone: the segment is no longer in the view, and its files may go or be another segment's.
+	// gone is set once the segment has left the view. Its files may then be deleted, or belong to another segment.
 	gone atomic.Bool
 
-	opened                  atomic.Int32  // files of it that are open
-	cachedFile, cachedIndex *list.Element // Files'
+	opened                  atomic.Int32  // counts its open handles
+	cachedFile, cachedIndex *list.Element // its entries in Files
 
 	size        int64
 	next        ident.Offset // the offset after the last batch
@@ -41,12 +41,12 @@ type segment struct {
 	firstTS     int64        // timestamp of the first batch, when firstKnown
 	firstKnown  bool
 	openedMs    int64 // Config.WallMillis when it was opened
-	writtenBack int64 // up to where the kernel was told to write
+	writtenBack int64 // the position up to which writeback was started
 	sinceIndex  int64 // bytes since the last index entry
 	dirty       bool  // the file has unsynced bytes
 	indexDirty  bool  // the index files have unsynced bytes
 
-	bad atomic.Pointer[[]bad] // what is damaged of it, in order; nil: nothing that is known
+	bad atomic.Pointer[[]bad] // the known corrupt ranges in order, or nil
 
 	times  recordTimes
 	aborts abortindex.Index
@@ -59,8 +59,7 @@ func (s *segment) path(suffix string) string {
 	return filepath.Join(s.dir, logfile.Name(s.base, suffix))
 }
 
-// create makes the segment's file. One of this name is what a crash left of an earlier segment; Open has seen that it
-// is not needed.
+// create creates the segment's file. It overwrites any leftover of a crash, which Open has found to be unneeded.
 func (s *segment) create() error { return s.pinWith(os.O_RDWR | os.O_CREATE | os.O_TRUNC) }
 
 // pin opens the segment's file for the owner, who may then write it, until unpin.
@@ -81,7 +80,7 @@ func (s *segment) pinFile(name string, flag int) error {
 	return err
 }
 
-// unused says that nobody has the segment's file open.
+// unused reports whether the segment has no open handle.
 func (s *segment) unused() bool { return s.opened.Load() == 0 }
 
 // unpin gives the file to Files, once all of it is durable and nothing more will be written.
@@ -95,7 +94,7 @@ func (s *segment) unpin() {
 // file is the file of a pinned segment. It belongs to the owner.
 func (s *segment) file() vfs.File { return s.pinned.Load().file }
 
-// drop closes the segment's file, unless somebody reads from it. Nobody finds it in the view any more.
+// drop closes the segment's file once it has no reader. The segment must have left the view.
 func (s *segment) drop() {
 	s.gone.Store(true)
 	if h := s.pinned.Swap(nil); h != nil {
@@ -104,8 +103,8 @@ func (s *segment) drop() {
 	s.files.forget(s)
 }
 
-// acquire returns the segment's file, which the caller releases. It may run beside the owner. errSegmentGone says that
-// the segment was dropped.
+// acquire returns the segment's file, which the caller releases, or errSegmentGone if the segment was dropped. It may
+// run concurrently with the owner.
 func (s *segment) acquire() (*handle, error) {
 	if h := s.pinned.Load(); h != nil && h.acquire() {
 		return h, nil
@@ -113,8 +112,8 @@ func (s *segment) acquire() (*handle, error) {
 	return s.files.acquire(s)
 }
 
-// note takes a batch that was written at pos into the indexes and the segment's extent, by Kafka's rule: an
-// entry for the first batch that begins more than the interval after the last entry.
+// note adds the batch at pos to the segment's extent and indexes. As in Kafka, the first batch that begins more than
+// the interval after the last entry gets an entry.
 func (s *segment) note(x *indexes, h batch.Header, pos int64) {
 	if ts := largestOf(h); ts > s.maxTS {
 		s.maxTS, s.maxTSOffset = ts, h.LastOffset()
@@ -129,8 +128,8 @@ func (s *segment) note(x *indexes, h batch.Header, pos int64) {
 	s.next = h.NextOffset()
 }
 
-// largestOf is the largest timestamp of a batch's records. One that compaction has emptied has none, though its header
-// keeps that of what was there.
+// largestOf returns the largest timestamp of a batch's records. A batch that compaction has emptied has none, although
+// its header keeps the original value.
 func largestOf(h batch.Header) int64 {
 	if h.NumRecords == 0 {
 		return -1
@@ -144,8 +143,8 @@ func (s *segment) noteMaxTimestamp(x *indexes) {
 	}
 }
 
-// writeIndexes writes both index files as they belong to a segment that gets no more batches. They are synced
-// with the next flush; until then a crash may lose them, and they are made again.
+// writeIndexes writes both index files of a sealed segment. They are durable with the next flush; if a crash loses them
+// earlier, they are rebuilt.
 func (s *segment) writeIndexes() error {
 	x := s.loaded.Load()
 	s.noteMaxTimestamp(x)
@@ -180,8 +179,8 @@ func (s *segment) readIndexes(size int64) (*indexes, error) {
 	return newIndexes(offsets, times), nil
 }
 
-// index returns the indexes of a segment of this size, reading or making them at the first use. Safe beside
-// the owner.
+// index returns the indexes of a segment of this size, and reads or rebuilds them on first use. It may run concurrently
+// with the owner.
 func (s *segment) index(size int64) (*indexes, error) {
 	if x := s.loaded.Load(); x != nil {
 		if s.pinned.Load() == nil {
@@ -199,8 +198,8 @@ func (s *segment) index(size int64) (*indexes, error) {
 		return nil, errSegmentGone // what was read may be another segment's
 	}
 	if err != nil || size > s.interval && len(*x.offsets.Load()) == 0 {
-		// Whatever is wrong with the files, the batches say it better. Without an entry there can be but few headers
-		// to read, or the file has lost what it held.
+		// Rebuild unusable index files from the batches. An index without entries is rebuilt too: either the segment is
+		// small, or the file has lost its content.
 		if x, err = s.scanIndexes(size); err != nil {
 			return nil, err
 		}
@@ -210,8 +209,7 @@ func (s *segment) index(size int64) (*indexes, error) {
 	return x, nil
 }
 
-// pinIndex returns the segment's index for the owner to change; it is no longer one that may be read again from its
-// files.
+// pinIndex returns the segment's index for the owner to change, and prevents its eviction.
 func (s *segment) pinIndex() (*indexes, error) {
 	x, err := s.index(s.size)
 	if err != nil {
@@ -224,7 +222,7 @@ func (s *segment) pinIndex() (*indexes, error) {
 	return x, nil
 }
 
-// replaceIndex puts a better index in the place of one that proved wrong.
+// replaceIndex replaces an index that has proved wrong.
 func (s *segment) replaceIndex(x *indexes) {
 	s.loadMu.Lock()
 	defer s.loadMu.Unlock()
@@ -238,7 +236,7 @@ func (s *segment) replaceIndex(x *indexes) {
 // unpinIndex lets the index be dropped, once its files are written.
 func (s *segment) unpinIndex() { s.files.keepIndex(s, s.loaded.Load()) }
 
-// scanIndexes makes the indexes from the batch headers.
+// scanIndexes builds the indexes from the batch headers.
 func (s *segment) scanIndexes(size int64) (*indexes, error) {
 	f, err := s.acquire()
 	if err != nil {
@@ -257,8 +255,8 @@ func (s *segment) scanIndexes(size int64) (*indexes, error) {
 	return x, nil
 }
 
-// loadTail sets the segment's extent from its indexes and the batches behind their last entries. errIndexWrong says
-// that the last time entry is of no batch.
+// loadTail sets the segment's extent from its indexes and the batches after their last entries. It returns
+// errIndexWrong if the last time entry matches no batch.
 func (s *segment) loadTail(f vfs.File, x *indexes) error {
 	s.maxTS, s.maxTSOffset, s.next, s.sinceIndex = -1, 0, s.base, 0
 	from, last := int64(0), lastTime(x, s.base, math.MaxInt64)
@@ -273,7 +271,8 @@ func (s *segment) loadTail(f vfs.File, x *indexes) error {
 	}
 	if err := s.eachHeader(f, from, s.size, func(h batch.Header, pos int64) (bool, error) {
 		if h.BaseOffset < s.next || !s.fits(h) {
-			return false, fmt.Errorf("%s at %d: %w: base offset %d after offset %d", f.Name(), pos, batch.ErrCorrupt, h.BaseOffset, s.next)
+			return false, fmt.Errorf("%s at %d: %w: base offset %d after offset %d",
+				f.Name(), pos, batch.ErrCorrupt, h.BaseOffset, s.next)
 		}
 		last.meet(s.base, h)
 		if ts := largestOf(h); ts > s.maxTS {

@@ -8,17 +8,16 @@ import (
 // MinIndexBytes is the smallest Settings.IndexBytes: one entry.
 const MinIndexBytes = offsetEntryBytes
 
-// Settings are what may change while a log is open: what the configuration of a topic says. The zero value of
-// every field is usable.
+// Settings are the topic configs that may change while a log is open. The zero value of every field is usable.
 type Settings struct {
 	// SegmentBytes is the size beyond which the next append starts a new segment; 0 is 1 GiB (segment.bytes).
 	SegmentBytes int64
-	// SegmentMs is the age beyond which the next append starts a new segment: the timestamp of what is appended
-	// against that of the segment's first batch. Where that one has none, Config.WallMillis says how long the segment
-	// has been open. 0 is no limit (segment.ms).
+	// SegmentMs is the age beyond which the next append starts a new segment; 0 is no limit (segment.ms). The age is
+	// the appended timestamp minus that of the segment's first batch. If that batch has none, it is the time for which
+	// the segment has been open, by Config.WallMillis.
 	SegmentMs int64
-	// SegmentJitterMs is how much sooner than SegmentMs that may be: segments draw from it, so that logs which were
-	// begun together do not all roll at once (segment.jitter.ms).
+	// SegmentJitterMs is the most by which a segment rolls earlier than SegmentMs, so that logs which were created
+	// together do not roll simultaneously (segment.jitter.ms).
 	SegmentJitterMs int64
 	// IndexIntervalBytes is how much log lies between two index entries; 0 is 4096 (index.interval.bytes). A change
 	// counts from the next segment on.
@@ -55,17 +54,16 @@ func setDefault(v *int64, to int64) {
 
 // Compaction holds a log's compaction settings.
 type Compaction struct {
-	// Enabled: cleanup.policy holds compact.
+	// Enabled is set if cleanup.policy includes compact.
 	Enabled bool
-	// DeleteRetentionMs is how long a tombstone stays after the run that removed what it deletes
+	// DeleteRetentionMs is how long a tombstone stays after the run that removed its key's values
 	// (delete.retention.ms).
 	DeleteRetentionMs int64
-	// MinDirtyRatio is how much of the log, from 0 to 1, has to be dirty for a run to be worth it
-	// (min.cleanable.dirty.ratio).
+	// MinDirtyRatio is the dirty share of the log, from 0 to 1, at which a run is due (min.cleanable.dirty.ratio).
 	MinDirtyRatio float64
 	// MinLagMs is how long every record stays (min.compaction.lag.ms, KIP-58).
 	MinLagMs int64
-	// MaxLagMs is how long a record may stay dirty, also when little is; 0 is no limit (max.compaction.lag.ms,
+	// MaxLagMs is how long a record may stay dirty, regardless of the ratio; 0 is no limit (max.compaction.lag.ms,
 	// KIP-354).
 	MaxLagMs int64
 }

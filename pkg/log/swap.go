@@ -6,14 +6,14 @@ import (
 	"slices"
 )
 
-// Compacted segments take the place of the old ones in steps, Kafka's, each durable before the next:
+// Compacted segments replace the old ones in Kafka's 3 steps, each of which is durable before the next:
 //
-//  1. the new files, written and synced as .cleaned, become .swap. From now on the new content counts;
-//  2. the old files become .deleted;
-//  3. the .swap files get their names.
+//  1. The new files, written and synced as .cleaned, are renamed to .swap. This commits the new content.
+//  2. The old files are renamed to .deleted.
+//  3. The .swap files get their final names.
 //
-// What a start finds of it: .cleaned files only, and the old segments are all there; or .swap files, and it does what
-// is left to do. A .swap file whose like a .cleaned file still awaits goes, since step 2 had not begun.
+// If Open finds only .cleaned files, all old segments still exist. If it finds .swap files, it completes the remaining
+// steps. It removes a .swap file whose group still has a .cleaned file, because step 2 had not begun.
 //
 // A lost abort index could not be detected, so in steps 1 and 3 it is durably renamed before the batches are. If an old
 // segment has entries in one, the new segment has one too, even if it is empty.
@@ -23,8 +23,8 @@ func (k *compactor) swap(g *cleanedGroup) error {
 	if err := k.renameGroup(g, cleanedSuffix, swapSuffix); err != nil {
 		return err
 	}
-	// Readers first: the names of the files that they use must not change. The new segment stays open under its .swap
-	// name until it has its own.
+	// Update the view first, because files that readers can open must keep their names. The new segment stays open
+	// under its .swap name until it has its final one.
 	s, err := k.replace(g)
 	if err != nil {
 		return err
@@ -60,7 +60,7 @@ func (k *compactor) renameGroup(g *cleanedGroup, from, to string) error {
 	return k.fsys.SyncDir(k.dir)
 }
 
-// replace puts a group's new segment into the view. Readers keep what they have of the old ones.
+// replace puts a group's new segment into the view. Readers keep their handles to the old ones.
 func (k *compactor) replace(g *cleanedGroup) (*segment, error) {
 	s := k.newSegment(g.extent.base)
 	if err := s.pinFile(s.path(logSuffix+swapSuffix), os.O_RDONLY); err != nil {

@@ -13,8 +13,8 @@ const tailBatches = 8
 // reading their headers is what detects corruption or a failing disk in the active segment, which no scrub covers.
 const tailLifeMs = 1000
 
-// tail lists where the latest batches of the active segment start, so that readers who keep up need no index lookup and
-// read no headers. Views share its array, in which no entry ever changes.
+// tail lists where the latest batches of the active segment start, so that readers near the log end need no index
+// lookup and read no headers. Views share its array, in which no entry ever changes.
 type tail []batchStart
 
 type batchStart struct {

@@ -9,7 +9,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// This file has what an owner needs to keep older records elsewhere. The log itself knows only its own segments.
+// This file supports an owner that keeps older records in tiered storage. The log itself knows only its own segments.
 
 // Abort is an aborted transaction, from its first record to its marker.
 type Abort struct {
@@ -17,8 +17,8 @@ type Abort struct {
 	First, Marker ident.Offset
 }
 
-// Aborts returns the aborted transactions that overlap a range below the last stable offset. If the range has more than limit
-// markers, it is shortened. It belongs to the owner.
+// Aborts returns the aborted transactions that overlap a range below the last stable offset. If the range has more than
+// limit markers, it is shortened. It belongs to the owner.
 func (l *Log) Aborts(from, below ident.Offset, limit int) (aborts []Abort, end ident.Offset, err error) {
 	found, end, err := l.abortedBetween(from, below, limit)
 	for _, c := range found {
@@ -27,12 +27,14 @@ func (l *Log) Aborts(from, below ident.Offset, limit int) (aborts []Abort, end i
 	return aborts, end, err
 }
 
-// BytesFrom returns the size of the batches from an offset on. Like Read it needs no lock. Corruption makes it count a whole segment.
+// BytesFrom returns the size of the batches from an offset on. Like Read it needs no lock. Corruption makes it count a
+// whole segment.
 func (l *Log) BytesFrom(from ident.Offset) (bytes int64) {
 	v := l.view.Load()
 	for i := v.find(from); i < v.count() && from < v.end; i++ {
 		s := v.at(i)
-		if bytes += s.size; s.base < from {
+		bytes += s.size
+		if s.base < from {
 			if pos, _, err := s.locate(s.size, from); err == nil {
 				bytes -= pos
 			}
@@ -44,8 +46,8 @@ func (l *Log) BytesFrom(from ident.Offset) (bytes int64) {
 // MayHaveGaps reports whether compaction may have removed batches. It belongs to the owner.
 func (l *Log) MayHaveGaps() bool { return l.gaps.possible() }
 
-// HeadersHaveTimestamps reports whether the batch headers in a range have the largest timestamps of their records. Like Read it
-// needs no lock. It reads the records that this replica did not validate itself.
+// HeadersHaveTimestamps reports whether the batch headers in a range have the largest timestamps of their records. Like
+// Read it needs no lock. It reads the records that this replica did not validate itself.
 func (l *Log) HeadersHaveTimestamps(from, below ident.Offset, job *compression.Job) (right bool, err error) {
 	err = l.onView(func(v *view) error {
 		right = true
@@ -61,8 +63,8 @@ func (l *Log) HeadersHaveTimestamps(from, below ident.Offset, job *compression.J
 	return right, err
 }
 
-// SnapshotOffset returns the last segment base at or below an offset for which there is a producer snapshot, or else the log's
-// start. It belongs to the owner.
+// SnapshotOffset returns the last segment base at or below an offset for which there is a producer snapshot, or else
+// the log's start. It belongs to the owner.
 func (l *Log) SnapshotOffset(upTo ident.Offset) ident.Offset {
 	for _, o := range slices.Backward(l.producers.Snapshots()) {
 		if o <= upTo && o > l.start && l.holding(o).base == o {
@@ -72,8 +74,9 @@ func (l *Log) SnapshotOffset(upTo ident.Offset) ident.Offset {
 	return l.start
 }
 
-// ProducerSnapshot returns the state of the producers before an offset from SnapshotOffset, or nil if its file is missing or
-// corrupt. Beyond maxBytes, it omits the producers that have been idle the longest, and open transactions last. It belongs to the owner.
+// ProducerSnapshot returns the state of the producers before an offset from SnapshotOffset, or nil if its file is
+// missing or corrupt. Beyond maxBytes, it omits the producers that have been idle the longest, and open transactions
+// last. It belongs to the owner.
 func (l *Log) ProducerSnapshot(at ident.Offset, maxBytes int) ([]byte, error) {
 	if err := l.completeSeals(at); err != nil {
 		return nil, err
@@ -98,8 +101,8 @@ func TransactionSnapshot(open []ProducerState) []byte {
 	return producerstate.EncodeOpen(described)
 }
 
-// RestartAt is TruncateFully for a log that continues another replica's from an offset, with its ProducerSnapshot. A snapshot that
-// is empty or malformed is ignored.
+// RestartAt is TruncateFully for a log that continues another replica's from an offset, with its ProducerSnapshot. A
+// snapshot that is empty or malformed is ignored.
 func (l *Log) RestartAt(start ident.Offset, snapshot []byte) error {
 	if err := l.TruncateFully(start); err != nil || len(snapshot) == 0 {
 		return err

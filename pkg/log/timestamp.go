@@ -16,8 +16,8 @@ type TimestampOffset struct {
 	LeaderEpoch ident.Epoch
 }
 
-// timeMark follows a time entry on a walk over the batches: index files have no checksum, and only the batch that has
-// the timestamp says whether the entry is right.
+// timeMark verifies a time index entry during a walk over the batches. Index files have no checksum, so only the batch
+// with that timestamp can confirm the entry.
 type timeMark struct {
 	timeEntry
 	known, met, wrong bool
@@ -33,7 +33,7 @@ func lastTime(x *indexes, base, below ident.Offset) timeMark {
 	return timeMark{timeEntry: times[n-1], known: true}
 }
 
-// meet takes a batch of the segment that begins at base.
+// meet compares the entry with a batch of the segment that begins at base.
 func (m *timeMark) meet(base ident.Offset, h batch.Header) {
 	o := base + ident.Offset(m.rel)
 	switch {
@@ -45,7 +45,7 @@ func (m *timeMark) meet(base ident.Offset, h batch.Header) {
 	}
 }
 
-// err is errIndexWrong unless the batch was met, and right.
+// err returns errIndexWrong unless a batch has confirmed the entry.
 func (m *timeMark) err() error {
 	if m.known && (m.wrong || !m.met) {
 		return errIndexWrong
@@ -67,12 +67,15 @@ func (s *segmentView) largestBetween(from, below ident.Offset, job *compression.
 		return s.largestInSpans(from, below, job)
 	}
 	err = s.lookUp(size, func(f vfs.File, x *indexes) error {
-		// Entries of the time index tell of all records before them; those below from don't count here.
+		// A time index entry covers all records before it, including those below from, which must not count here.
 		last, start := timeMark{}, int64(0)
 		largest = -1
 		if from > s.base {
 			start = x.floor(relative(s.base, from))
-		} else if last = lastTime(x, s.base, below); last.known {
+		} else {
+			last = lastTime(x, s.base, below)
+		}
+		if last.known {
 			largest = last.ts
 			start = x.floor(last.rel)
 		}
@@ -107,7 +110,9 @@ func (s *segmentView) largestBetween(from, below ident.Offset, job *compression.
 	return largest, err
 }
 
-func (s *segmentView) firstNotBefore(ts int64, start ident.Offset, job *compression.Job) (found TimestampOffset, ok bool, err error) {
+func (s *segmentView) firstNotBefore(
+	ts int64, start ident.Offset, job *compression.Job,
+) (found TimestampOffset, ok bool, err error) {
 	switch wrong, err := s.hasWrongHeaders(job); {
 	case err != nil:
 		return found, false, err
@@ -121,7 +126,9 @@ func (s *segmentView) firstNotBefore(ts int64, start ident.Offset, job *compress
 	return found, ok, err
 }
 
-func (s *segmentView) firstNotBeforeBy(f vfs.File, x *indexes, ts int64, start ident.Offset, job *compression.Job) (TimestampOffset, bool, error) {
+func (s *segmentView) firstNotBeforeBy(
+	f vfs.File, x *indexes, ts int64, start ident.Offset, job *compression.Job,
+) (TimestampOffset, bool, error) {
 	buf := lookUpBuffers.Get().(*[]byte)
 	defer lookUpBuffers.Put(buf)
 	r := headerReader{f: f, size: s.size, buf: *buf}

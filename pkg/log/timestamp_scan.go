@@ -12,7 +12,9 @@ const timeSampleBytes = 256 << 10
 
 // hasWrongHeaders reports whether lookups must bypass the time index. If so, the segment's spans are complete.
 func (s *segmentView) hasWrongHeaders(job *compression.Job) (bool, error) {
-	prefix, err := s.verifyTimes(job, func(p verifiedPrefix) bool { return !p.wrongHeaders && p.bytes >= timeSampleBytes })
+	prefix, err := s.verifyTimes(job, func(p verifiedPrefix) bool {
+		return !p.wrongHeaders && p.bytes >= timeSampleBytes
+	})
 	if isCorrupt(err) && !prefix.wrongHeaders {
 		return false, nil // the lookup reports the corruption if it is affected
 	}
@@ -20,7 +22,9 @@ func (s *segmentView) hasWrongHeaders(job *compression.Job) (bool, error) {
 }
 
 // firstInSpans is firstNotBefore for a segment with wrong headers.
-func (s *segmentView) firstInSpans(ts int64, from ident.Offset, job *compression.Job) (found TimestampOffset, ok bool, err error) {
+func (s *segmentView) firstInSpans(
+	ts int64, from ident.Offset, job *compression.Job,
+) (found TimestampOffset, ok bool, err error) {
 	for _, span := range s.times.allSpans() {
 		if span.largest < ts || span.next <= from {
 			continue
@@ -62,7 +66,9 @@ func (s *segmentView) largestInSpans(from, below ident.Offset, job *compression.
 }
 
 // eachInSpan visits the batches of a span that end at or after an offset.
-func (s *segmentView) eachInSpan(span timeSpan, from ident.Offset, visit func(r *headerReader, h batch.Header, pos int64) (more bool, err error)) error {
+func (s *segmentView) eachInSpan(
+	span timeSpan, from ident.Offset, visit func(r *headerReader, h batch.Header, pos int64) (more bool, err error),
+) error {
 	f, err := s.acquire()
 	if err != nil {
 		return err

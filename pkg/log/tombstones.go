@@ -143,7 +143,8 @@ func (k *compactor) readTombstoneMarks(rec *Recovery) error {
 	if err != nil {
 		return err
 	}
-	if k.tombstones, err = decodeTombstoneMarks(data); err != nil {
+	k.tombstones, err = decodeTombstoneMarks(data)
+	if err != nil {
 		rec.note("ignoring corrupt %s: %v", TombstoneCheckpointFile, err)
 		k.tombstones = tombstoneMarks{removedBelow: k.cfg.CleanOffset, basis: CompactionBasis{End: k.cfg.CleanOffset}}
 	}

@@ -5,8 +5,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// ForgetStable frees the state of the transactions whose markers are below the high watermark. The owner calls it whenever that
-// has advanced.
+// ForgetStable frees the state of the transactions whose markers are below the high watermark. The owner calls it
+// whenever that has advanced.
 func (l *Log) ForgetStable(highWatermark ident.Offset) { l.producers.ForgetStable(highWatermark) }
 
 // LastStableOffset returns the offset below which a read_committed consumer may read: the first offset of the oldest
@@ -15,7 +15,7 @@ func (l *Log) LastStableOffset(highWatermark ident.Offset) ident.Offset {
 	return l.producers.LastStableOffset(l.start, highWatermark)
 }
 
-// UnstableTransaction is a transaction that holds back the last stable offset.
+// UnstableTransaction is a transaction that keeps the last stable offset from advancing.
 type UnstableTransaction struct {
 	// Its epochs are -1 if the producer has been forgotten since the marker.
 	ProducerState
@@ -23,7 +23,8 @@ type UnstableTransaction struct {
 	Marked bool
 }
 
-// OldestTransaction returns the transaction that determines the last stable offset, if there is one. It belongs to the owner.
+// OldestTransaction returns the transaction that determines the last stable offset, if there is one. It belongs to the
+// owner.
 func (l *Log) OldestTransaction(highWatermark ident.Offset) (UnstableTransaction, bool) {
 	state, marked, found := l.producers.OldestTransaction(highWatermark)
 	return UnstableTransaction{ProducerState(state), marked}, found

@@ -8,19 +8,21 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// Truncate removes the records from offset to on. A batch that holds it goes whole, so EndOffset may then be
-// lower; so it is where to lies in a gap that compaction left: the log ends behind its last batch, as it will after
-// a restart. Below the log's start it is TruncateFully(to); at or beyond the end only the leader epochs that start
-// there go. Where what lies right before is damaged, that goes as well, and the log is Refilling up to the offset. It is
-// durable when it returns; if no record goes, it does not use the disk. FlushedOffset may fall, see
-// Config.LowerCheckpoints.
+// Truncate removes the records at or above to. EndOffset can then be lower than to, because a batch that contains to is
+// removed entirely, and because the log ends after its last batch if to is in a compaction gap.
+//
+//   - Below the log start, it is TruncateFully(to).
+//   - At or beyond the log end, it removes only the leader epochs that start there, and does not use the disk.
+//   - Corrupt records directly below to are removed too, and the log is then Refilling up to that offset.
+//
+// It is durable when it returns. FlushedOffset may fall; see Config.LowerCheckpoints.
 func (l *Log) Truncate(to ident.Offset) error {
 	corrupt, err := l.corruption.corruptBelowCut(to)
 	if err != nil {
 		return err
 	}
 	if corrupt && l.cfg.StopOnCorruption {
-		// A voter cannot withdraw to refill its log: it would vote without records that it has acknowledged.
+		// A voter cannot withdraw to re-replicate its log: it would vote without records that it has acknowledged.
 		return l.poison("truncate", fmt.Errorf("%w: the records just below the truncation at %d", ErrCorrupt, to))
 	}
 	return l.truncate(to)
@@ -42,7 +44,7 @@ func (l *Log) truncate(to ident.Offset) error {
 		return l.TruncateFully(to)
 	}
 	if to >= l.active().next {
-		// Also now, or an epoch without records would make the search for the divergence endless (KAFKA-10706).
+		// An epoch without records must go too, or the search for the divergence would never end (KAFKA-10706).
 		l.dropEmptyEpochs(to)
 		return nil
 	}
@@ -74,7 +76,7 @@ func (l *Log) truncate(to ident.Offset) error {
 		return l.poison("truncate", err)
 	}
 	if end < l.start {
-		// The batch that goes holds the log's start, so nothing readable is left.
+		// The removed batch contains the log start, so nothing readable is left.
 		return l.TruncateFully(l.start)
 	}
 	if err := l.lower(end, l.start); err != nil {
@@ -84,12 +86,12 @@ func (l *Log) truncate(to ident.Offset) error {
 		return err
 	}
 	if last.corruptBetween(end, to) {
-		if err := l.corruption.beginRefill(Refill{end, to}); err != nil {
+		if err := l.corruption.beginReReplication(Refill{end, to}); err != nil {
 			return err
 		}
 	}
 	l.truncations++
-	// Readers first: they must not find what is being removed.
+	// Update the view first, so that readers cannot find the records that are being removed.
 	l.segments = l.segments[:keep:keep]
 	last.size, last.next = cut, end
 	last.setDamage(slices.DeleteFunc(slices.Clone(last.damage()), func(b bad) bool { return b.from >= end }))
@@ -100,7 +102,7 @@ func (l *Log) truncate(to ident.Offset) error {
 	if err := l.removeSegments(gone); err != nil {
 		return err
 	}
-	// Synced at once: else a crash may show old records behind new ones.
+	// Sync immediately, or a crash could leave old records after new ones.
 	if err := last.file().Truncate(cut); err != nil {
 		return l.poison("truncate", err)
 	}
@@ -116,7 +118,8 @@ func (l *Log) truncate(to ident.Offset) error {
 		return l.poison("truncate", err)
 	}
 	if last.next != end {
-		return l.poison("truncate", fmt.Errorf("%w: ends at offset %d after a truncation to %d", ErrCorrupt, last.next, end))
+		return l.poison("truncate", fmt.Errorf("%w: ends at offset %d after a truncation to %d",
+			ErrCorrupt, last.next, end))
 	}
 	if err := l.producers.RemoveSnapshotsAbove(end); err != nil {
 		return l.poison("truncate", err)
@@ -134,9 +137,9 @@ func (l *Log) truncate(to ident.Offset) error {
 	return l.settle()
 }
 
-// TruncateFully removes all records and makes the log begin and end at start, which may lie anywhere. Leader
-// epochs and producers are forgotten. It is durable when it returns; a crash on the way leaves a valid log that
-// has lost some or all of its end, or is empty and begins at Config.StartOffset.
+// TruncateFully removes all records, leader epochs and producer state, and makes the log begin and end at start, which
+// may be any offset. It is durable when it returns. A crash in between leaves a valid log that has lost part of its
+// end, or is empty and begins at Config.StartOffset.
 func (l *Log) TruncateFully(start ident.Offset) error {
 	if l.err != nil {
 		return l.err
@@ -147,7 +150,7 @@ func (l *Log) TruncateFully(start ident.Offset) error {
 	if err := l.leaveJournal(); err != nil {
 		return err
 	}
-	// A crash on the way may leave it empty from any older start on.
+	// A crash in between may leave the log empty at any older start.
 	if err := l.lower(0, start); err != nil {
 		return err
 	}
@@ -161,7 +164,7 @@ func (l *Log) TruncateFully(start ident.Offset) error {
 	l.epochs = &epoch.Table{}
 	l.producers.Reset()
 	l.compactor.emptied(start)
-	// Readers first: they must not find what is being removed.
+	// Update the view first, so that readers cannot find the records that are being removed.
 	l.publish(true)
 	if err := l.removeSegments(gone); err != nil {
 		return err

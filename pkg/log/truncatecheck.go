@@ -30,8 +30,8 @@ func (cr *corruption) verifiedEnd(s *segment, to ident.Offset) (ident.Offset, er
 	if err != nil || end == to || s.corruptBetween(end, to) {
 		return end, err
 	}
-	// Headers are read without their checksums. Before offsets below to are removed as part of a batch or of a gap, rule
-	// out a flipped bit that only makes it look so.
+	// Headers are read without their checksums. Before offsets below to are removed as part of a batch or of a gap,
+	// rule out a flipped bit that only makes it look so.
 	if found, err := cr.examine(s); err != nil || !found {
 		return end, err
 	}
@@ -49,7 +49,8 @@ func (cr *corruption) cutAt(s *segment, to ident.Offset) (cut int64, end ident.O
 				return nil
 			}
 		}
-		if cut, _, err = s.locate(s.size, to); err != nil {
+		cut, _, err = s.locate(s.size, to)
+		if err != nil {
 			return s.readError(err)
 		}
 		for _, b := range s.damage() {

@@ -46,15 +46,15 @@ func TestRecoveryPointWithAFlippedDigitMovesNoEnd(t *testing.T) {
 		if !slices.ContainsFunc(rec.Repairs, func(r string) bool { return strings.Contains(r, fmt.Sprint("recovery point ", c.point)) }) {
 			t.Errorf("%s: not said: %q", name, rec.Repairs)
 		}
-		// What can't be told from damage stays: the batch that was torn is called damaged, not cut off.
+		// A torn batch that is indistinguishable from corruption is checkpointed as corrupt, not truncated.
 		if end := l.EndOffset(); end > 40 || w.point != end || l.Damaged() != (c.keep > 0) {
 			t.Errorf("%s: ends at %d, written down %d, damaged %v", name, end, w.point, l.Damage())
 		}
-		readWhole(t, l)
+		readIntact(t, l)
 	}
 }
 
-func TestFlushedRecordsThatAreGoneAreDamage(t *testing.T) {
+func TestMissingFlushedRecordsAreCorruption(t *testing.T) {
 	m, segments := filled(t)
 	if err := m.Remove("/data/t-0/" + logfile.Name(segments[len(segments)-1], logSuffix)); err != nil {
 		t.Fatal(err)
@@ -65,7 +65,7 @@ func TestFlushedRecordsThatAreGoneAreDamage(t *testing.T) {
 	wantLost(t, "last file, again", again, segments[len(segments)-1], 40)
 }
 
-func TestLogOfWhichNoFileIsLeftIsDamage(t *testing.T) {
+func TestLogWithoutAnyFileLeftIsCorrupt(t *testing.T) {
 	m, segments := filled(t)
 	for _, s := range segments {
 		if err := m.Remove("/data/t-0/" + logfile.Name(s, logSuffix)); err != nil {
@@ -84,7 +84,7 @@ func TestLogOfWhichNoFileIsLeftIsDamage(t *testing.T) {
 func TestLogStartWithAFlippedDigitHidesNothing(t *testing.T) {
 	for _, clean := range []bool{false, true} {
 		for _, moved := range []ident.Offset{0, 12} {
-			for _, said := range []ident.Offset{13, 23, 92, 1 << 40} {
+			for _, checkpointed := range []ident.Offset{13, 23, 92, 1 << 40} {
 				m, segments := filled(t)
 				l, _ := mustOpen(t, m, flushedSmall())
 				if err := l.SetStartOffset(moved); err != nil {
@@ -94,18 +94,18 @@ func TestLogStartWithAFlippedDigitHidesNothing(t *testing.T) {
 				if l.DurableStartOffset() != moved {
 					t.Fatalf("start %d is durable, of %d", l.DurableStartOffset(), moved)
 				}
-				cfg, w := flushedSmall(), lowered{40, said}
-				cfg.StartOffset, cfg.CleanShutdown, cfg.LowerCheckpoints = said, clean, w.lower
+				cfg, w := flushedSmall(), lowered{40, checkpointed}
+				cfg.StartOffset, cfg.CleanShutdown, cfg.LowerCheckpoints = checkpointed, clean, w.lower
 				if clean {
 					mustClose(t, l)
 				}
 				l, rec := mustOpen(t, m, cfg)
-				advised := slices.ContainsFunc(rec.Repairs, func(r string) bool { return strings.Contains(r, fmt.Sprintf("up to offset %d", said)) })
-				if advised != (said <= 40) {
-					t.Errorf("start %d became %d: what to do is said: %v; %q", moved, said, advised, rec.Repairs)
+				advised := slices.ContainsFunc(rec.Repairs, func(r string) bool { return strings.Contains(r, fmt.Sprintf("up to offset %d", checkpointed)) })
+				if advised != (checkpointed <= 40) {
+					t.Errorf("start %d became %d: what to do is said: %v; %q", moved, checkpointed, advised, rec.Repairs)
 				}
 				if l.StartOffset() != moved || l.EndOffset() != 40 || !rec.Repaired() || w.start != moved {
-					t.Errorf("clean %v, start %d became %d: %d to %d, written down %d; %v; %v", clean, moved, said, l.StartOffset(), l.EndOffset(), w.start, rec.Repairs, segments)
+					t.Errorf("clean %v, start %d became %d: %d to %d, written down %d; %v; %v", clean, moved, checkpointed, l.StartOffset(), l.EndOffset(), w.start, rec.Repairs, segments)
 				}
 				check(t, l)
 			}
@@ -135,7 +135,7 @@ func TestWrongLogStartHidesNothingIfTheRecoveryPointIsWrongToo(t *testing.T) {
 	}
 }
 
-func TestLogStartIsWrittenDownOnceItIsFlushed(t *testing.T) {
+func TestLogStartIsDurableOnceItIsFlushed(t *testing.T) {
 	l, _ := newLog(t, small)
 	mustAppend(t, l, 1, 10, 50)
 	if err := l.SetStartOffset(5); err != nil || l.DurableStartOffset() != 0 {
@@ -199,7 +199,7 @@ func TestBaseOffsetThatRoseAtTheEndIsNoGap(t *testing.T) {
 	}
 }
 
-func TestGapsOfACompactedLeaderAreNotDamage(t *testing.T) {
+func TestGapsOfACompactedLeaderAreNotCorruption(t *testing.T) {
 	l, m := newLog(t, small)
 	for _, o := range []ident.Offset{0, 4, 6, 20, 21, 30} {
 		if _, err := l.AppendAsFollower(batchOf(o, 1, 1)); err != nil {

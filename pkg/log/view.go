@@ -8,11 +8,11 @@ import (
 
 // view is the state that readers use without a lock. It never changes once it is published.
 type view struct {
-	sealed []segmentView // shared by all views until a segment is added or goes
-	active segmentView
-	start  ident.Offset
-	end    ident.Offset
-	damage []Damage
+	sealed  []segmentView // shared by all views until a segment is added or removed
+	active  segmentView
+	start   ident.Offset
+	end     ident.Offset
+	corrupt []Damage
 
 	tail       tail  // of the active segment
 	appendedMs int64 // Config.WallMillis when the tail last grew
@@ -32,10 +32,11 @@ func (v *view) find(o ident.Offset) int {
 	return max(0, sort.Search(v.count(), func(i int) bool { return v.at(i).base > o })-1)
 }
 
-// damageAt returns the damage that covers o, and else where the next one begins, at most below.
-func (v *view) damageAt(o, below ident.Offset) (*Damage, ident.Offset) {
-	for i := range v.damage {
-		d := &v.damage[i]
+// corruptionAt returns the corrupt range that covers o. If there is none, it returns the start of the next one, at most
+// below.
+func (v *view) corruptionAt(o, below ident.Offset) (*Damage, ident.Offset) {
+	for i := range v.corrupt {
+		d := &v.corrupt[i]
 		switch {
 		case o >= d.To:
 		case o >= d.From:
@@ -59,9 +60,9 @@ func (st *store) publish(sealedChanged bool) {
 	}
 	if old := st.view.Load(); old != nil && !sealedChanged {
 		v.sealed = old.sealed
-		v.damage = old.damage
+		v.corrupt = old.corrupt
 	} else {
-		v.damage = st.allDamage()
+		v.corrupt = st.collectCorruptRanges()
 		for _, s := range st.segments[:len(st.segments)-1] {
 			v.sealed = append(v.sealed, segmentView{s, s.size, s.next})
 		}
@@ -69,8 +70,8 @@ func (st *store) publish(sealedChanged bool) {
 	st.view.Store(v)
 }
 
-// allDamage collects the corrupt ranges of all segments, clipped to the log.
-func (st *store) allDamage() []Damage {
+// collectCorruptRanges collects the corrupt ranges of all segments, clipped to the log.
+func (st *store) collectCorruptRanges() []Damage {
 	var out []Damage
 	end := st.active().next
 	for _, s := range st.segments {
@@ -97,5 +98,5 @@ func (v *view) size() int64 {
 	return n
 }
 
-// damage returns the corrupt ranges that were last published.
-func (st *store) damage() []Damage { return st.view.Load().damage }
+// corruptRanges returns the corrupt ranges that were last published.
+func (st *store) corruptRanges() []Damage { return st.view.Load().corrupt }

@@ -12,12 +12,12 @@ import (
 // MaxTailBatches limits the batch headers that one call of VisibleEnd reads.
 const MaxTailBatches = 2000
 
-// VisibleEnd returns the offset after the last record that a read_committed consumer receives between floor and stable, or
-// floor if it receives none. stable must not exceed the last stable offset. The result is too high if the search ends at
-// MaxTailBatches or at an error, but never too low.
+// VisibleEnd returns the offset after the last record that a read_committed consumer receives between floor and stable,
+// or floor if it receives none. stable must not exceed the last stable offset. The result is too high if the search
+// ends at MaxTailBatches or at an error, but never too low.
 //
-// It runs concurrently with the owner, and calls asOwner only to read the abort indexes. asOwner may skip the call if the
-// log is closed.
+// It runs concurrently with the owner, and calls asOwner only to read the abort indexes. asOwner may skip the call if
+// the log is closed.
 func (l *Log) VisibleEnd(floor, stable ident.Offset, asOwner func(func())) (ident.Offset, error) {
 	floor = max(floor, l.view.Load().start)
 	end, budget := stable, MaxTailBatches
@@ -28,7 +28,8 @@ func (l *Log) VisibleEnd(floor, stable ident.Offset, asOwner func(func())) (iden
 		if !complete {
 			return end, err
 		}
-		if budget -= len(headers); len(headers) > 0 {
+		budget -= len(headers)
+		if len(headers) > 0 {
 			from = min(from, headers[0].BaseOffset)
 		}
 		headers = slices.DeleteFunc(headers, func(h batch.Header) bool { return h.IsControl() || h.NumRecords == 0 })
@@ -43,8 +44,8 @@ func (l *Log) VisibleEnd(floor, stable ident.Offset, asOwner func(func())) (iden
 	return end, nil
 }
 
-// headersBetween returns the headers of the batches that hold the offsets from one up to another. complete is false if there
-// are more than limit, or if some cannot be read.
+// headersBetween returns the headers of the batches that hold the offsets from one up to another. complete is false if
+// there are more than limit, or if some cannot be read.
 func (l *Log) headersBetween(from, below ident.Offset, limit int) (headers []batch.Header, complete bool, err error) {
 	chunk, err := l.Read(from, math.MaxInt32, below, true)
 	if err != nil {

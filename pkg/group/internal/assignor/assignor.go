@@ -19,14 +19,15 @@ type Member struct {
 	ID string
 	// InstanceID is empty for a dynamic member.
 	InstanceID string
-	// Topics are indexes into the list of topics, in ascending order. Members with the same topics should share the slice.
+	// Topics are indexes into the list of topics, in ascending order. Members with the same topics should share the
+	// slice.
 	Topics []int
 	// Current is the member's previous target assignment.
 	Current []ident.TopicPartition
 }
 
-// Func assigns every partition to one subscriber of its topic. topics are sorted by id. It returns a sorted list for each
-// member.
+// Func assigns every partition to one subscriber of its topic. topics are sorted by id. It returns a sorted list for
+// each member.
 type Func func(topics []Topic, members []Member) [][]ident.TopicPartition
 
 // Default is the assignor of a group in which no member names one.
@@ -46,8 +47,8 @@ func ByName(name string) Func {
 	return nil
 }
 
-// subscribers finds the members that subscribe to a topic. Members that share their slice of topics form a class, so its size
-// does not grow with the product of members and topics.
+// subscribers finds the members that subscribe to a topic. Members that share their slice of topics form a class, so
+// its size does not grow with the product of members and topics.
 type subscribers struct {
 	classes [][]int // the members of each class
 	byTopic [][]int // the classes of each topic

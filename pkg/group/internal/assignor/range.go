@@ -6,11 +6,13 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// Range gives each subscriber a contiguous range of each topic. Topics with the same subscribers and partition count are
-// co-partitioned. Static members come first, by instance id, so that they keep their ranges across restarts.
+// Range gives each subscriber a contiguous range of each topic. Topics with the same subscribers and partition count
+// are co-partitioned. Static members come first, by instance id, so that they keep their ranges across restarts.
 func Range(topics []Topic, members []Member) [][]ident.TopicPartition {
 	assigned := make([][]ident.TopicPartition, len(members))
-	subscribers := newSubscribers(topics, members, func(a, b int) int { return compareForRange(&members[a], &members[b]) })
+	subscribers := newSubscribers(topics, members, func(a, b int) int {
+		return compareForRange(&members[a], &members[b])
+	})
 	for t := range topics {
 		list, next := subscribers.of(t), int32(0)
 		for i, m := range list[:min(len(list), int(topics[t].Partitions))] {

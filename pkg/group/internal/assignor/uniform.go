@@ -8,10 +8,15 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// Uniform balances the number of partitions per member while moving as few as possible. In the result, no partition could
-// go to a subscriber that has 2 fewer than its owner. With equal subscriptions, the counts therefore differ by at most 1.
+// Uniform balances the number of partitions per member while moving as few as possible. In the result, no partition
+// could go to a subscriber that has 2 fewer than its owner. With equal subscriptions, the counts therefore differ by at
+// most 1.
 func Uniform(topics []Topic, members []Member) [][]ident.TopicPartition {
-	u := &uniform{topics: topics, subscribers: newSubscribers(topics, members, cmp.Compare[int]), members: make([]holder, len(members))}
+	u := &uniform{
+		topics:      topics,
+		subscribers: newSubscribers(topics, members, cmp.Compare[int]),
+		members:     make([]holder, len(members)),
+	}
 	for m := range members {
 		u.members[m] = holder{topics: members[m].Topics, owned: map[int][]int32{}}
 	}
@@ -50,7 +55,8 @@ func (h *holder) add(topic int, index int32) {
 // take removes the partition of a topic that was added last.
 func (h *holder) take(topic int) int32 {
 	list := h.owned[topic]
-	if h.owned[topic] = list[:len(list)-1]; len(list) == 1 {
+	h.owned[topic] = list[:len(list)-1]
+	if len(list) == 1 {
 		delete(h.owned, topic)
 	}
 	h.load--
@@ -70,8 +76,11 @@ func (u *uniform) keepCurrent(members []Member) (taken [][]bool) {
 	}
 	for m := range members {
 		for _, p := range members[m].Current {
-			t, exists := slices.BinarySearchFunc(u.topics, p.Topic, func(t Topic, id ident.UUID) int { return t.ID.Compare(id) })
-			if exists && p.Index >= 0 && p.Index < u.topics[t].Partitions && !taken[t][p.Index] && u.members[m].subscribes(t) {
+			t, exists := slices.BinarySearchFunc(u.topics, p.Topic, func(t Topic, id ident.UUID) int {
+				return t.ID.Compare(id)
+			})
+			exists = exists && p.Index >= 0 && p.Index < u.topics[t].Partitions
+			if exists && !taken[t][p.Index] && u.members[m].subscribes(t) {
 				taken[t][p.Index] = true
 				u.members[m].add(t, p.Index)
 			}
@@ -80,13 +89,16 @@ func (u *uniform) keepCurrent(members []Member) (taken [][]bool) {
 	return taken
 }
 
-// assignRest gives each remaining partition to the least loaded subscriber. Topics with the fewest subscribers go first.
+// assignRest gives each remaining partition to the least loaded subscriber. Topics with the fewest subscribers go
+// first.
 func (u *uniform) assignRest(taken [][]bool) {
 	order := make([]int, len(u.topics))
 	for t := range order {
 		order[t] = t
 	}
-	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(u.subscribers.counts[a], u.subscribers.counts[b]) })
+	slices.SortStableFunc(order, func(a, b int) int {
+		return cmp.Compare(u.subscribers.counts[a], u.subscribers.counts[b])
+	})
 	for _, t := range order {
 		for index, done := range taken[t] {
 			if !done && u.subscribers.counts[t] > 0 {
@@ -100,8 +112,8 @@ func (u *uniform) leastLoaded(among []int) int {
 	return slices.MinFunc(among, func(a, b int) int { return cmp.Compare(u.members[a].load, u.members[b].load) })
 }
 
-// balance moves partitions away from the most loaded members until each of them has been unable to give one up. It reports
-// whether anything moved. Every move lowers the sum of the squared loads, so repeating it terminates.
+// balance moves partitions away from the most loaded members until none of them can release one. It reports whether
+// anything moved. Every move lowers the sum of the squared loads, so repeating it terminates.
 func (u *uniform) balance() (moved bool) {
 	var everyone []int
 	for m := range u.members {
@@ -126,8 +138,8 @@ func (u *uniform) balance() (moved bool) {
 	return moved
 }
 
-// relieve moves partitions from a donor to the least loaded subscribers of its topics, and reports whether it moved any. Finding
-// those can visit every subscription, so one search serves up to an eighth of the donor's partitions.
+// relieve moves partitions from a donor to the least loaded subscribers of its topics, and reports whether it moved
+// any. Finding those can visit every subscription, so one search serves up to an eighth of the donor's partitions.
 func (u *uniform) relieve(donor *holder) bool {
 	receivers, before := u.subscribers.ofAny(maps.Keys(donor.owned)), donor.load
 	for before-donor.load <= before/8 {

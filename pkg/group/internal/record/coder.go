@@ -43,7 +43,8 @@ func readTags(r *kbin.Reader, first func(*kbin.Reader)) {
 		if number != 0 || first == nil {
 			continue
 		}
-		if first(&field); !field.Ok() {
+		first(&field)
+		if !field.Ok() {
 			r.Span(-1) // fails the outer reader
 		}
 	}
@@ -103,8 +104,8 @@ func readPartitions(r *kbin.Reader) []ident.TopicPartition {
 	return slices.Clone(list) // without spare capacity
 }
 
-// appendHeld is appendPartitions with an epoch for each partition, in a tagged field of its topic. Without epochs, the field is
-// null: Kafka 4.4 logs an error if it is absent.
+// appendHeld is appendPartitions with an epoch for each partition, in a tagged field of its topic. Without epochs, the
+// field is null: Kafka 4.4 logs an error if it is absent.
 func appendHeld(b []byte, sorted []ident.TopicPartition, epochs []int32) []byte {
 	return appendArray(b, ByTopic(sorted), func(b []byte, t TopicPartitions) []byte {
 		field := kbin.AppendCompactNullableArrayLen(nil, 0, true)

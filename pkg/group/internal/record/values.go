@@ -73,7 +73,8 @@ func (v *MemberValue) appendTo(b []byte) []byte {
 
 func (v *MemberValue) readFrom(r *kbin.Reader) {
 	*v = MemberValue{
-		InstanceID: r.CompactNullableString(), RackID: r.CompactNullableString(), ClientID: r.CompactString(), ClientHost: r.CompactString(),
+		InstanceID: r.CompactNullableString(), RackID: r.CompactNullableString(),
+		ClientID: r.CompactString(), ClientHost: r.CompactString(),
 		Topics: readArray(r, (*kbin.Reader).CompactString),
 	}
 	slices.Sort(v.Topics)
@@ -85,10 +86,11 @@ func (v *MemberValue) readFrom(r *kbin.Reader) {
 		if r.Int8() <= 0 {
 			return
 		}
-		v.Classic = &ClassicMember{SessionTimeoutMillis: r.Int32(), Protocols: readArray(r, func(r *kbin.Reader) Protocol {
+		v.Classic = &ClassicMember{SessionTimeoutMillis: r.Int32()}
+		v.Classic.Protocols = readArray(r, func(r *kbin.Reader) Protocol {
 			defer readTags(r, nil)
 			return Protocol{Name: r.CompactString(), Metadata: bytes.Clone(r.CompactBytes())}
-		})}
+		})
 		readTags(r, nil)
 	})
 }
@@ -128,7 +130,7 @@ type MemberState int8
 const (
 	// Stable members own their target assignment of their epoch.
 	Stable MemberState = iota
-	// Unrevoked members must give up partitions before they advance to the next epoch.
+	// Unrevoked members must revoke partitions before they advance to the next epoch.
 	Unrevoked
 	// Unreleased members wait for partitions that others still own.
 	Unreleased
@@ -139,8 +141,8 @@ type CurrentAssignmentValue struct {
 	Epoch, PreviousEpoch int32
 	State                MemberState
 	Assigned, Revoking   []ident.TopicPartition // sorted
-	// AssignedSince and RevokingSince hold, for each of those partitions, the epoch from which the member has held it without
-	// interruption (KIP-1251). They are nil if that is unknown, as in the records of Kafka 4.1.
+	// AssignedSince and RevokingSince hold, for each of those partitions, the epoch from which the member has held it
+	// without interruption (KIP-1251). They are nil if that is unknown, as in the records of Kafka 4.1.
 	AssignedSince, RevokingSince []int32
 }
 
@@ -159,8 +161,8 @@ func (v *CurrentAssignmentValue) readFrom(r *kbin.Reader) {
 // RegexValue is Kafka's ConsumerGroupRegularExpressionValue: the topics that a regular expression matches.
 type RegexValue struct {
 	Topics []string // sorted
-	// Version is the metadata offset at which Kafka resolved the expression. Highwater writes 0, which makes Kafka resolve
-	// it again.
+	// Version is the metadata offset at which Kafka resolved the expression. Highwater writes 0, which makes Kafka
+	// resolve it again.
 	Version         int64
 	TimestampMillis int64
 }

@@ -20,7 +20,8 @@ func (x *Index) Load(end ident.Offset, corrupt bool, checksums Checksums) (fault
 	}
 	checksum, complete := uint32(0), true
 	if x.stored {
-		if checksum, complete, err = x.scan(end); err != nil {
+		checksum, complete, err = x.scan(end)
+		if err != nil {
 			return "", err
 		}
 	}

@@ -29,7 +29,7 @@ func (e *readError) Error() string {
 
 func (e *readError) Unwrap() error { return e.err }
 
-// isBroken tells a corrupt or missing file from a disk that fails.
+// isBroken distinguishes a corrupt or missing file from a failing disk.
 func isBroken(err error) bool {
 	return errors.Is(err, errCorrupt) || errors.Is(err, fs.ErrNotExist)
 }

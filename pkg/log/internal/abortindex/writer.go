@@ -42,7 +42,8 @@ func (w *Writer) Add(c Transaction) error {
 func (w *Writer) flush() (err error) {
 	if w.file == nil {
 		w.index.stored = true
-		if w.file, err = w.target.fsys.OpenFile(w.path(), os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o644); err != nil {
+		w.file, err = w.target.fsys.OpenFile(w.path(), os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o644)
+		if err != nil {
 			return err
 		}
 	}

@@ -16,8 +16,8 @@ type Retention struct {
 
 // retainedBatches identifies batches by their last offsets.
 type retainedBatches struct {
-	// remembered are the producer's last batches in the log, and noted its last ones in the run. Both are needed: batches
-	// beyond the run may be unflushed, and after a crash the producer continues from those before them.
+	// remembered are the producer's last batches in the log, and noted its last ones in the run. Both are needed:
+	// batches beyond the run may be unflushed, and after a crash the producer continues from those before them.
 	remembered, noted []ident.Offset
 	// partial is set if the state came from a snapshot, which may have only the last batch.
 	partial bool

@@ -1,6 +1,6 @@
-// Package producerstate owns what a log knows of its idempotent producers: their last batches, their open transactions,
-// their memory budget and their snapshot files. It is Kafka's ProducerStateManager. It never reads a segment: the
-// caller passes it batches, and answers its questions about earlier ones through [History].
+// Package producerstate owns a log's state of idempotent producers: their last batches, their open transactions, their
+// memory budget and their snapshot files. It is Kafka's ProducerStateManager. It never reads a segment: the caller
+// passes it batches, and provides earlier ones through [History].
 package producerstate
 
 import (
@@ -58,7 +58,7 @@ type producer struct {
 	noGapBelow       ident.Offset // the log has no gap between the last batch and this offset: see outdated
 }
 
-// Batch is what is remembered of a batch to recognize its retry.
+// Batch has the fields of a batch that are needed to recognize its retry.
 type Batch struct {
 	FirstSequence, LastSequence int32
 	First, Last                 ident.Offset
@@ -131,7 +131,8 @@ func newProducer(h batch.Header) *producer {
 
 func (s *producer) checkEpoch(h batch.Header) error {
 	if h.ProducerEpoch < s.epoch {
-		return fmt.Errorf("%w: producer %d has epoch %d, batch has %d", ErrProducerFenced, s.id, s.epoch, h.ProducerEpoch)
+		return fmt.Errorf("%w: producer %d has epoch %d, batch has %d",
+			ErrProducerFenced, s.id, s.epoch, h.ProducerEpoch)
 	}
 	return nil
 }

@@ -19,8 +19,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
-// alterPartitionManager sends the leaders' ISR proposals to the active controller: all that wait in one request, one request
-// at a time, as Kafka's AlterPartitionManager does.
+// alterPartitionManager sends the leaders' ISR proposals to the active controller. Like Kafka's AlterPartitionManager,
+// it batches all waiting proposals and has one request in flight.
 type alterPartitionManager struct {
 	env        *host.Env
 	controller Controller
@@ -32,7 +32,7 @@ type alterPartitionManager struct {
 	waiting map[*Replica]replication.Proposal
 	kick    chan struct{}
 
-	trouble string // that the log has already; the loop's
+	lastError string // the last logged error; used only by the loop
 }
 
 func newAlterPartitionManager(env *host.Env, c Controller, s Session, metrics *isrMetrics) *alterPartitionManager {
@@ -42,7 +42,7 @@ func newAlterPartitionManager(env *host.Env, c Controller, s Session, metrics *i
 	}
 }
 
-// propose queues a proposal; a newer one of the same replica takes the place of one that was not sent yet.
+// propose queues a proposal, and replaces an unsent one of the same replica.
 func (a *alterPartitionManager) propose(r *Replica, p replication.Proposal) {
 	a.mu.Lock()
 	a.waiting[r] = p
@@ -75,28 +75,30 @@ func (a *alterPartitionManager) send(ctx context.Context, batch map[*Replica]rep
 	a.settle(batch, resp, err)
 }
 
-// settle tells each replica what became of its proposal. One whose answer is not known is proposed again by the core,
-// unchanged, after a pause. No lock is held: what a replica completes may belong to a request that other replicas of the
-// batch answer, too (KAFKA-13254).
-func (a *alterPartitionManager) settle(batch map[*Replica]replication.Proposal, resp *kmsg.AlterPartitionResponse, err error) {
+// settle reports each proposal's outcome to its replica. If the outcome is unknown, the core repeats the proposal after
+// a pause. No lock is held, because a replica may complete a request that also waits for other replicas of the batch
+// (KAFKA-13254).
+func (a *alterPartitionManager) settle(
+	batch map[*Replica]replication.Proposal, resp *kmsg.AlterPartitionResponse, err error,
+) {
 	results := map[ident.TopicPartition]kmsg.AlterPartitionResponseTopicPartition{}
 	code := replication.None
 	switch {
 	case err != nil:
 		code = replication.NetworkException
-		if err.Error() != a.trouble { // it is tried again many times a second
-			a.trouble = err.Error()
+		if err.Error() != a.lastError { // retries occur many times a second
+			a.lastError = err.Error()
 			a.env.Logger.Info("AlterPartition failed; retrying", "error", err)
 		}
 	case resp.ErrorCode != 0:
 		code = replication.Code(resp.ErrorCode)
 		a.metrics.alterError(resp.ErrorCode)
 		if resp.ErrorCode == kerr.StaleBrokerEpoch.Code && a.session.Epoch() >= 0 {
-			// A heartbeat finds out now, and the life cycle registers anew.
+			// An immediate heartbeat detects the stale epoch, and the broker re-registers.
 			a.session.Wake()
 		}
 	default:
-		a.trouble = ""
+		a.lastError = ""
 		for _, topic := range resp.Topics {
 			for _, p := range topic.Partitions {
 				results[ident.TopicPartition{Topic: topic.TopidID, Index: p.Partition}] = p
@@ -115,7 +117,8 @@ func (a *alterPartitionManager) settle(batch map[*Replica]replication.Proposal, 
 			} else {
 				done.Code = replication.Code(result.ErrorCode)
 				done.NowLeader, done.NowLeaderEpoch = ident.NodeID(result.LeaderID), ident.Epoch(result.LeaderEpoch)
-				done.NowPartitionEpoch, done.NowRecovering = result.PartitionEpoch, result.LeaderRecoveryState == metadata.Recovering
+				done.NowPartitionEpoch = result.PartitionEpoch
+				done.NowRecovering = result.LeaderRecoveryState == metadata.Recovering
 				for _, id := range result.ISR {
 					done.NowISR = append(done.NowISR, ident.NodeID(id))
 				}
@@ -125,7 +128,9 @@ func (a *alterPartitionManager) settle(batch map[*Replica]replication.Proposal, 
 	}
 }
 
-func (a *alterPartitionManager) request(ctx context.Context, batch map[*Replica]replication.Proposal) (*kmsg.AlterPartitionResponse, error) {
+func (a *alterPartitionManager) request(
+	ctx context.Context, batch map[*Replica]replication.Proposal,
+) (*kmsg.AlterPartitionResponse, error) {
 	req := kmsg.NewPtrAlterPartitionRequest()
 	req.BrokerID, req.BrokerEpoch = int32(a.env.Config.NodeID), a.session.Epoch()
 	replicas := make([]*Replica, 0, len(batch))
@@ -151,11 +156,11 @@ func (a *alterPartitionManager) request(ctx context.Context, batch map[*Replica]
 		topic := &req.Topics[len(req.Topics)-1]
 		topic.Partitions = append(topic.Partitions, part)
 	}
-	answer, err := a.controller.Request(ctx, ctrlclient.LaneAlter, req)
+	response, err := a.controller.Request(ctx, ctrlclient.LaneAlter, req)
 	if err != nil {
 		return nil, err
 	}
-	resp, ok := answer.(*kmsg.AlterPartitionResponse)
+	resp, ok := response.(*kmsg.AlterPartitionResponse)
 	if !ok {
 		return nil, errors.New("unexpected response type for AlterPartition")
 	}

@@ -34,7 +34,7 @@ func (c *crowd) proposals(t *testing.T) map[*Replica]replication.Proposal {
 	t.Helper()
 	batch := map[*Replica]replication.Proposal{}
 	nodetest.Eventually(t, "every partition has a proposal", func() bool {
-		for r, p := range c.alterer.take() {
+		for r, p := range c.alterPartition.take() {
 			batch[r] = p
 		}
 		return len(batch) == int(c.partitions)
@@ -42,8 +42,8 @@ func (c *crowd) proposals(t *testing.T) map[*Replica]replication.Proposal {
 	return batch
 }
 
-// answer settles all of them in one answer.
-func (c *crowd) answer(batch map[*Replica]replication.Proposal, code replication.Code) {
+// respond settles all of them in one response.
+func (c *crowd) respond(batch map[*Replica]replication.Proposal, code replication.Code) {
 	resp := kmsg.NewPtrAlterPartitionResponse()
 	topic := kmsg.NewAlterPartitionResponseTopic()
 	topic.TopidID = c.topic
@@ -59,10 +59,10 @@ func (c *crowd) answer(batch map[*Replica]replication.Proposal, code replication
 		topic.Partitions = append(topic.Partitions, p)
 	}
 	resp.Topics = append(resp.Topics, topic)
-	c.alterer.settle(batch, resp, nil)
+	c.alterPartition.settle(batch, resp, nil)
 }
 
-// commit has the metadata bring an ISR to all partitions at once.
+// commit applies one metadata change that sets the ISR of all partitions.
 func (c *crowd) commit(isr ...ident.NodeID) {
 	var records []metadata.Record
 	for index := range c.partitions {
@@ -80,10 +80,10 @@ func (c *crowd) write() {
 	}
 }
 
-// ask hands a request to a handler. Who sends the answer may do what it likes meanwhile, here with every partition: an
-// answer that leaves under a replica's mutex never comes back from there.
-func (c *crowd) ask(body kmsg.Request) kmsg.Response {
-	answers := make(chan kmsg.Response, 1)
+// send passes a request to a handler. Sending the response locks every partition, so a response that is sent under a
+// replica's mutex deadlocks.
+func (c *crowd) send(body kmsg.Request) kmsg.Response {
+	responses := make(chan kmsg.Response, 1)
 	h := wire.Header{Key: body.Key(), Version: body.GetVersion(), CorrelationID: 1}
 	req := wire.NewRequest(c.T.Context(), h, body, wire.Anonymous, nil, func(raw []byte, err error) {
 		for index := range c.partitions {
@@ -98,11 +98,11 @@ func (c *crowd) ask(body kmsg.Request) kmsg.Response {
 		if _, parsed := wire.ParseResponse(raw, resp); err != nil || parsed != nil {
 			c.T.Errorf("%s: %v, %v", kmsg.NameForKey(body.Key()), err, parsed)
 		}
-		answers <- resp
+		responses <- resp
 	})
 	req.Listener = wire.External
 	c.API.Handle(req)
-	return <-answers
+	return <-responses
 }
 
 // shuffled is every partition, in an order of its own for each request: what two requests wait for, they meet in
@@ -129,7 +129,7 @@ func (c *crowd) produce() *kmsg.ProduceRequest {
 	return req
 }
 
-// fetch asks each partition for what is behind its end; as a follower when id is not negative.
+// fetch requests each partition from its log end, as a follower if id is not negative.
 func (c *crowd) fetch(id ident.NodeID, wait time.Duration) *kmsg.FetchRequest {
 	req := nodetest.FetchRequest(c.topic, wait, 1, 0)
 	if id >= 0 {
@@ -152,9 +152,9 @@ func (c *crowd) fetch(id ident.NodeID, wait time.Duration) *kmsg.FetchRequest {
 	return req
 }
 
-// KAFKA-13254: an answer to AlterPartition moves the high watermark, which completes produces and wakes fetches that
-// span many partitions of the same answer. Producers, consumers, a follower and timers go on meanwhile.
-func TestAnswersOfAlterPartitionStallNobody(t *testing.T) {
+// KAFKA-13254: an AlterPartition response advances the high watermark, which completes produces and wakes fetches that
+// span many partitions of the same response. Producers, consumers, a follower and timers run concurrently.
+func TestAlterPartitionResponsesCauseNoDeadlock(t *testing.T) {
 	t.Parallel()
 	c := &crowd{testBroker: newTestBroker(t, vfs.NewMem()), topic: ident.UUID{0: 3, 15: 1}, partitions: 32}
 	c.env.Config.ReplicaLagTimeMax = testscale.Duration(time.Second)
@@ -166,23 +166,23 @@ func TestAnswersOfAlterPartitionStallNobody(t *testing.T) {
 
 	clients, stop := context.WithCancel(t.Context())
 	var running sync.WaitGroup
-	var acknowledged, refused, fetched atomic.Int64
+	var acknowledged, rejected, fetched atomic.Int64
 	for range 4 {
 		running.Go(func() {
 			for clients.Err() == nil {
-				answer := c.ask(c.produce()).(*kmsg.ProduceResponse)
-				for _, p := range answer.Topics[0].Partitions {
+				resp := c.send(c.produce()).(*kmsg.ProduceResponse)
+				for _, p := range resp.Topics[0].Partitions {
 					if p.ErrorCode == 0 {
 						acknowledged.Add(1)
 					} else {
-						refused.Add(1)
+						rejected.Add(1)
 					}
 				}
 			}
 		})
 		running.Go(func() {
 			for clients.Err() == nil {
-				c.ask(c.fetch(-1, 50*time.Millisecond))
+				c.send(c.fetch(-1, 50*time.Millisecond))
 				fetched.Add(1)
 			}
 		})
@@ -202,7 +202,7 @@ func TestAnswersOfAlterPartitionStallNobody(t *testing.T) {
 			var fetching sync.WaitGroup
 			fetching.Go(func() {
 				for follows.Err() == nil {
-					c.ask(c.fetch(1, 0))
+					c.send(c.fetch(1, 0))
 				}
 			})
 			defer fetching.Wait()
@@ -210,26 +210,26 @@ func TestAnswersOfAlterPartitionStallNobody(t *testing.T) {
 			return c.proposals(t)
 		}
 		for range 2 {
-			// The follower stands still: whoever produces waits for it until the metadata has it out.
+			// The follower stalls, so producers wait until the metadata removes it from the ISR.
 			c.write()
-			c.answer(c.proposals(t), replication.None)
+			c.respond(c.proposals(t), replication.None)
 			c.commit(0)
 			acknowledging()
-			// It is proposed, stands still again, and is fenced: all wait for it until the answer that refuses it.
+			// It is proposed, stalls again and is fenced, so producers wait until the controller rejects the proposal.
 			proposals := following()
 			c.write()
 			c.Apply(&metadata.BrokerRegistrationChangeRecord{BrokerID: 1, BrokerEpoch: 101, Fenced: metadata.Fence})
-			c.answer(proposals, replication.IneligibleReplica)
+			c.respond(proposals, replication.IneligibleReplica)
 			acknowledging()
 			c.Apply(&metadata.BrokerRegistrationChangeRecord{BrokerID: 1, BrokerEpoch: 101, Fenced: metadata.Unfence})
-			c.answer(following(), replication.None)
+			c.respond(following(), replication.None)
 			c.commit(0, 1)
 		}
 		c.write()
-		c.answer(c.proposals(t), replication.None)
-		c.commit(0) // so that nobody waits for the follower any more
+		c.respond(c.proposals(t), replication.None)
+		c.commit(0) // so that no request waits for the follower any more
 	}()
-	// A broker with a deadlock can't be closed either: this ends the process, and shows who waits for whom.
+	// A deadlocked broker cannot be closed either, so end the process and print the goroutines.
 	stalled := func(what string) {
 		debug.SetTraceback("all")
 		panic(what)
@@ -247,8 +247,8 @@ func TestAnswersOfAlterPartitionStallNobody(t *testing.T) {
 	case <-time.After(testscale.Duration(20 * time.Second)):
 		stalled("the clients wait for ever")
 	}
-	if refused.Load() > 0 || fetched.Load() == 0 {
-		t.Errorf("%d acknowledged, %d refused, %d fetches", acknowledged.Load(), refused.Load(), fetched.Load())
+	if rejected.Load() > 0 || fetched.Load() == 0 {
+		t.Errorf("%d acknowledged, %d rejected, %d fetches", acknowledged.Load(), rejected.Load(), fetched.Load())
 	}
 	t.Logf("%d acknowledged, %d fetches", acknowledged.Load(), fetched.Load())
 }

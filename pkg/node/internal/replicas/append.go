@@ -31,15 +31,16 @@ type AppendOptions struct {
 	waitUntil   ident.Instant // the end of the wait for leadership; 0 before the first wait
 }
 
-// AppendWaiter receives the results of appends. It is an interface with a slot number, rather than a closure, so that an
-// append allocates nothing.
+// AppendWaiter receives the results of appends. It is an interface with a slot number, rather than a closure, so that
+// an append allocates nothing.
 type AppendWaiter interface {
 	// Appended is called once per append, from any goroutine, with no replica locked. in belongs to that goroutine and
 	// may be nil.
 	Appended(slot int, result exec.Produced, in *loop.Inline)
 }
 
-// UncheckedBatch is a batch that continues a producer's sequence, of which the leader's log does not have the previous batch.
+// UncheckedBatch is a batch that continues a producer's sequence, of which the leader's log does not have the previous
+// batch.
 type UncheckedBatch struct {
 	Header batch.Header
 	Topic  string
@@ -71,7 +72,9 @@ func (r *Replica) ProduceRules() batch.Rules {
 // Append writes a batch to the log before it returns, and reports the result to w once opts.Acks is satisfied. An
 // in-sync follower first waits up to 100 ms in case it is about to become leader. The batch is not retained.
 // Append reports whether the log grew, which it does not for a rejected or duplicate batch.
-func (r *Replica) Append(ctx context.Context, opts *AppendOptions, records batch.Validated, w AppendWaiter, slot int) (appended bool) {
+func (r *Replica) Append(
+	ctx context.Context, opts *AppendOptions, records batch.Validated, w AppendWaiter, slot int,
+) (appended bool) {
 	return r.append(ctx, opts, produceWaiter{w, slot}, records.Header(),
 		func(now ident.Instant, ev replication.Produce) { r.partition.ProduceValidated(now, ev, records) })
 }
@@ -92,12 +95,16 @@ func (r *Replica) AppendMarker(ctx context.Context, opts *AppendOptions, m batch
 }
 
 // append checks the producer of a client's batch, whose header is h, and calls produce with the replica locked.
-func (r *Replica) append(ctx context.Context, opts *AppendOptions, w produceWaiter, h batch.Header, produce func(ident.Instant, replication.Produce)) (appended bool) {
+func (r *Replica) append(
+	ctx context.Context, opts *AppendOptions, w produceWaiter, h batch.Header,
+	produce func(ident.Instant, replication.Produce),
+) (appended bool) {
 	r.mu.Lock()
 	r.awaitLeadership(ctx, opts)
 	if r.closed || opts.leaderEpoch != nil && *opts.leaderEpoch != r.partition.Core().LeaderEpoch() {
 		r.mu.Unlock()
-		w.Appended(w.slot, exec.Produced{Code: replication.NotLeaderOrFollower, Base: -1, LogStart: -1, LogAppendTime: -1}, opts.Inline)
+		result := exec.Produced{Code: replication.NotLeaderOrFollower, Base: -1, LogStart: -1, LogAppendTime: -1}
+		w.Appended(w.slot, result, opts.Inline)
 		return false
 	}
 	now := r.env.Clock.Now()
@@ -110,7 +117,8 @@ func (r *Replica) append(ctx context.Context, opts *AppendOptions, w produceWait
 	if code != replication.None {
 		start := r.partition.StartOffset()
 		r.mu.Unlock()
-		w.Appended(w.slot, exec.Produced{Code: code, Base: -1, LogStart: start, LogAppendTime: -1, Message: message}, opts.Inline)
+		result := exec.Produced{Code: code, Base: -1, LogStart: start, LogAppendTime: -1, Message: message}
+		w.Appended(w.slot, result, opts.Inline)
 		return false
 	}
 	ev := replication.Produce{Token: r.token(), Acks: opts.Acks, Timeout: opts.Timeout}
@@ -126,12 +134,18 @@ func (r *Replica) append(ctx context.Context, opts *AppendOptions, w produceWait
 	return appended
 }
 
-func (r *Replica) checkSequence(now ident.Instant, checker SequenceChecker, h batch.Header, slot int) (replication.Code, string) {
+func (r *Replica) checkSequence(
+	now ident.Instant, checker SequenceChecker, h batch.Header, slot int,
+) (replication.Code, string) {
 	core, l := r.partition.Core(), r.partition.Log()
-	if checker == nil || !h.HasProducer() || h.BaseSequence == 0 || core.Role() != replication.Leader || r.partition.Mirrored() || l.ChecksSequence(h) {
+	if checker == nil || !h.HasProducer() || h.BaseSequence == 0 {
+		return replication.None, ""
+	}
+	if core.Role() != replication.Leader || r.partition.Mirrored() || l.ChecksSequence(h) {
 		return replication.None, ""
 	}
 	return checker.CheckSequence(slot, UncheckedBatch{
-		Header: h, Topic: r.topic, EmptyLog: l.EndOffset() == 0, Elected: core.LeaderEpoch() > 0, LeaderFor: now.Sub(r.leadershipWait.leadsSince),
+		Header: h, Topic: r.topic, EmptyLog: l.EndOffset() == 0,
+		Elected: core.LeaderEpoch() > 0, LeaderFor: now.Sub(r.leadershipWait.leadsSince),
 	})
 }

@@ -189,7 +189,7 @@ func (a *applier) opened(o *opening, r *Replica, err error) {
 	defer a.mu.Unlock()
 	defer a.noteProgress()
 	q := a.openings
-	delete(q.underWay, o.dir)
+	delete(q.inProgress, o.dir)
 	if o.first {
 		q.waiting--
 	}
@@ -249,14 +249,14 @@ func (a *applier) lostReplicas(p *metadata.Partition) (lost []ident.NodeID) {
 }
 
 // noteProgress is called with applier.mu held.
-func (a *applier) noteProgress() { a.progress.advance(a.following && len(a.openings.underWay) == 0) }
+func (a *applier) noteProgress() { a.progress.advance(a.following && len(a.openings.inProgress) == 0) }
 
 // checkFlushed lets the broker epoch file record that all acknowledged records are flushed, if they are.
 func (a *applier) checkFlushed() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	steady := func(epoch int64) bool {
-		return epoch == a.session.Epoch() && a.following && a.openings.firstDone() && len(a.openings.underWay) == 0
+		return epoch == a.session.Epoch() && a.following && a.openings.firstDone() && len(a.openings.inProgress) == 0
 	}
 	a.keptEpoch.checkFlushed(a.hosted, steady, a.allFlushAlways)
 }

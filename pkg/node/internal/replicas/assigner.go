@@ -20,51 +20,52 @@ import (
 // maxAssignments is how many replicas one AssignReplicasToDirs names, as in Kafka.
 const maxAssignments = 2250
 
-// assigner tells the active controller which replicas are damaged and which are whole again (AssignReplicasToDirs,
-// KIP-858): all that is to be said in one request, one request at a time, again until the controller has taken it.
+// assigner reports to the active controller which replicas are corrupt and which are intact again
+// (AssignReplicasToDirs, KIP-858). It batches all waiting assignments, has one request in flight, and retries until the
+// controller accepts them.
 type assigner struct {
 	env        *host.Env
 	controller Controller
 	session    Session
 
-	mu      sync.Mutex
-	waiting map[*Replica]int // and which of all the times it was that the replica asked last
-	asked   int
-	kick    chan struct{}
+	mu       sync.Mutex
+	waiting  map[*Replica]int // with the sequence number of each one's latest request
+	sequence int
+	kick     chan struct{}
 
-	trouble string // that the log has already; the loop's
+	lastError string // the last logged error; used only by the loop
 }
 
 func newAssigner(env *host.Env, c Controller, s Session) *assigner {
 	return &assigner{env: env, controller: c, session: s, waiting: map[*Replica]int{}, kick: make(chan struct{}, 1)}
 }
 
-// want has the replica's wish looked at. The replica's mutex is held.
+// want queues the replica's directory assignment. The replica's mutex is held.
 func (a *assigner) want(r *Replica) {
 	a.mu.Lock()
-	a.asked++
-	a.waiting[r] = a.asked
+	a.sequence++
+	a.waiting[r] = a.sequence
 	a.mu.Unlock()
 	loop.Wake(a.kick)
 }
 
-// settled says that nothing more is to be said for the replica, unless it has asked anew since: while a request was
-// under way it may have been refilled and want something else.
-func (a *assigner) settled(w waitingWish) {
+// settled removes the replica from the queue, unless it has been queued again since. It may have been re-replicated
+// while the request was in flight, and then needs another assignment.
+func (a *assigner) settled(w queuedAssignment) {
 	a.mu.Lock()
-	if a.waiting[w.Replica] == w.asked {
+	if a.waiting[w.Replica] == w.sequence {
 		delete(a.waiting, w.Replica)
 	}
 	a.mu.Unlock()
 }
 
-// waitingWish is a replica and which time it was that it asked.
-type waitingWish struct {
+// queuedAssignment is a queued replica with the sequence number of its request.
+type queuedAssignment struct {
 	*Replica
-	asked int
+	sequence int
 }
 
-// count is how many replicas wait.
+// count returns the number of queued replicas.
 func (a *assigner) count() int {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -87,18 +88,18 @@ func (a *assigner) run(ctx context.Context) {
 	}
 }
 
-// wishes are what is to be said now, by directory.
-func (a *assigner) wishes() map[ident.UUID][]waitingWish {
+// assignments returns the assignments to send now, by directory.
+func (a *assigner) assignments() map[ident.UUID][]queuedAssignment {
 	a.mu.Lock()
-	var asking []waitingWish
-	for r, asked := range a.waiting {
-		asking = append(asking, waitingWish{r, asked})
+	var queued []queuedAssignment
+	for r, sequence := range a.waiting {
+		queued = append(queued, queuedAssignment{r, sequence})
 	}
 	a.mu.Unlock()
-	slices.SortFunc(asking, func(x, y waitingWish) int { return x.id.Compare(y.id) })
-	out := map[ident.UUID][]waitingWish{}
+	slices.SortFunc(queued, func(x, y queuedAssignment) int { return x.id.Compare(y.id) })
+	out := map[ident.UUID][]queuedAssignment{}
 	n := 0
-	for _, r := range asking {
+	for _, r := range queued {
 		switch wish := r.directoryWish(); {
 		case wish == replication.NoWish:
 			a.settled(r)
@@ -114,7 +115,7 @@ func (a *assigner) wishes() map[ident.UUID][]waitingWish {
 	return out
 }
 
-// directoryWish is what the replica wants to have said.
+// directoryWish returns the directory assignment that the replica needs.
 func (r *Replica) directoryWish() replication.DirectoryWish {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -124,30 +125,30 @@ func (r *Replica) directoryWish() replication.DirectoryWish {
 	return r.partition.Core().DirectoryWish()
 }
 
-// send says what is to be said. It returns true when something is left to be said again.
+// send sends the waiting assignments, and reports whether any must be retried.
 func (a *assigner) send(ctx context.Context) (again bool) {
-	wishes := a.wishes()
-	if len(wishes) == 0 {
+	assignments := a.assignments()
+	if len(assignments) == 0 {
 		return false
 	}
 	if a.session.Epoch() < 0 {
 		return true
 	}
-	resp, err := a.request(ctx, wishes)
+	resp, err := a.request(ctx, assignments)
 	if err == nil {
 		err = kerr.ErrorForCode(resp.ErrorCode)
 		if errors.Is(err, kerr.StaleBrokerEpoch) {
-			a.session.Wake() // a heartbeat finds out, and the life cycle registers anew
+			a.session.Wake() // a heartbeat detects the stale epoch, and the broker re-registers
 		}
 	}
 	if err != nil {
-		if err.Error() != a.trouble && ctx.Err() == nil {
-			a.trouble = err.Error()
+		if err.Error() != a.lastError && ctx.Err() == nil {
+			a.lastError = err.Error()
 			a.env.Logger.Info("AssignReplicasToDirs failed; retrying", "error", err)
 		}
 		return true
 	}
-	a.trouble = ""
+	a.lastError = ""
 	codes := map[ident.TopicPartition]int16{}
 	for _, dir := range resp.Directories {
 		for _, topic := range dir.Topics {
@@ -156,14 +157,16 @@ func (a *assigner) send(ctx context.Context) (again bool) {
 			}
 		}
 	}
-	for _, replicas := range wishes {
+	for _, replicas := range assignments {
 		for _, r := range replicas {
-			code, answered := codes[r.id]
+			code, responded := codes[r.id]
 			switch {
-			case !answered:
+			case !responded:
 				again = true
-			case code == 0, code == kerr.UnknownTopicID.Code, code == kerr.UnknownTopicOrPartition.Code, code == kerr.NotLeaderForPartition.Code:
-				// Taken, or there is no such replica any more: metadata tells, and what the replica wants then it says anew.
+			case code == 0, code == kerr.UnknownTopicID.Code, code == kerr.UnknownTopicOrPartition.Code,
+				code == kerr.NotLeaderForPartition.Code:
+				// Accepted, or the replica no longer exists. After the metadata update, it queues itself again if
+				// necessary.
 				a.settled(r)
 			default:
 				again = true
@@ -173,10 +176,12 @@ func (a *assigner) send(ctx context.Context) (again bool) {
 	return again
 }
 
-func (a *assigner) request(ctx context.Context, wishes map[ident.UUID][]waitingWish) (*kmsg.AssignReplicasToDirsResponse, error) {
+func (a *assigner) request(
+	ctx context.Context, assignments map[ident.UUID][]queuedAssignment,
+) (*kmsg.AssignReplicasToDirsResponse, error) {
 	req := kmsg.NewPtrAssignReplicasToDirsRequest()
 	req.BrokerID, req.BrokerEpoch = int32(a.env.Config.NodeID), a.session.Epoch()
-	for id, replicas := range wishes {
+	for id, replicas := range assignments {
 		dir := kmsg.NewAssignReplicasToDirsRequestDirectory()
 		dir.ID = id
 		for _, r := range replicas { // in the order of their topics
@@ -192,11 +197,11 @@ func (a *assigner) request(ctx context.Context, wishes map[ident.UUID][]waitingW
 		}
 		req.Directories = append(req.Directories, dir)
 	}
-	answer, err := a.controller.Request(ctx, ctrlclient.LaneDirectories, req)
+	response, err := a.controller.Request(ctx, ctrlclient.LaneDirectories, req)
 	if err != nil {
 		return nil, err
 	}
-	resp, ok := answer.(*kmsg.AssignReplicasToDirsResponse)
+	resp, ok := response.(*kmsg.AssignReplicasToDirsResponse)
 	if !ok {
 		return nil, errors.New("unexpected response type for AssignReplicasToDirs")
 	}

@@ -72,7 +72,7 @@ func TestCheckpointsAreWrittenWhenSomethingHasChangedAndAtACleanStop(t *testing.
 	}
 }
 
-// Somebody else fills the volume up: a node that has room for long by what it saw last notices soon.
+// A node soon notices that another process has filled its volume, even if there was ample room at the last check.
 func TestNodeNoticesThatOthersFillItsVolume(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		mem := vfs.NewMem()

@@ -39,7 +39,7 @@ func keyedBatch(pairs ...string) []byte {
 	return b.Build()
 }
 
-func TestCompactedTopicRefusesRecordsWithoutAKey(t *testing.T) {
+func TestCompactedTopicRejectsRecordsWithoutAKey(t *testing.T) {
 	b := newTestBroker(t, vfs.NewMem())
 	b.Register()
 	b.Apply(append(nodetest.TopicRecords("orders", nodetest.OrdersID, 1, nil), topicConfigs("orders", "cleanup.policy", "compact")...)...)
@@ -85,7 +85,7 @@ func (b *testBroker) records(r *Replica) map[ident.Offset]string {
 	return out
 }
 
-// counter reads a counter or a gauge, of the one label value that it is asked for.
+// counter reads a counter or a gauge with the given label value.
 func (b *testBroker) counter(name, label string) float64 {
 	b.T.Helper()
 	families, err := b.registry.Gather()
@@ -148,7 +148,7 @@ func TestCleanerCompactsAndItsCheckpointSurvivesARestart(t *testing.T) {
 	if again.counter("highwater_log_cleaner_runs_total", "done") != 0 {
 		t.Fatal("compacted again")
 	}
-	// Both policies: retention goes on as well.
+	// With both policies, retention applies too.
 	again.Apply(topicConfigs("orders", "cleanup.policy", "compact,delete")...)
 	r = again.hostedReplica(nodetest.OrdersID, 0)
 	again.maintenance.retain(b.T.Context(), r)
@@ -249,7 +249,7 @@ func TestLogsTakeTurns(t *testing.T) {
 	}
 }
 
-func TestReplicaThatGoesEndsItsCompaction(t *testing.T) {
+func TestRemovingAReplicaEndsItsCompaction(t *testing.T) {
 	mem := vfs.NewMem()
 	b := newTestBroker(t, mem)
 	b.Register()

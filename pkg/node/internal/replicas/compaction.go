@@ -71,7 +71,7 @@ func (r compactedReplica) Compact(options log.CleanOptions) (stats *log.CleanSta
 		more, err = run.Step()
 		if more {
 			r.doEvenIfClosed(func(now ident.Instant, p *exec.Partition) { err = p.CommitClean(now, run) })
-			r.runChores() // frees the replaced segments before the next step needs room
+			r.runMaintenance() // frees the replaced segments before the next step needs room
 		}
 	}
 	r.doEvenIfClosed(func(now ident.Instant, p *exec.Partition) { done, err = p.EndClean(now, run, err) })

@@ -16,23 +16,23 @@ import (
 )
 
 const (
-	// copyLook is how often a leader looks how far the replicas are that are being added.
-	copyLook = time.Second
-	// copyPause is the least time between two facts about one of them: each may be a write of a status.
+	// copyCheckInterval is how often a leader checks the progress of the replicas that are being added.
+	copyCheckInterval = time.Second
+	// copyPause is the minimum time between 2 node events for one of them, because each can cause a status update.
 	copyPause = 3 * time.Second
 )
 
-// copying tells how much replicas have of the partitions that this node leads and a reassignment adds them to. Nothing
-// runs while there are none.
+// copying reports the progress of the replicas that reassignments add to the partitions that this node leads. It is
+// idle while there are none.
 type copying struct {
 	env    *host.Env
 	hosted *hostedReplicas
 	kick   chan struct{}
 
-	told map[copyKey]toldCopy // belongs to run
+	reported map[copyKey]reportedCopy // belongs to run
 
 	mu     sync.Mutex
-	adding map[ident.TopicPartition][]ident.NodeID // who is being added and not in sync yet, where this node leads
+	adding map[ident.TopicPartition][]ident.NodeID // the new replicas that are not in sync yet
 }
 
 type copyKey struct {
@@ -40,7 +40,7 @@ type copyKey struct {
 	replica ident.NodeID
 }
 
-type toldCopy struct {
+type reportedCopy struct {
 	percent int
 	at      ident.Instant
 }
@@ -48,11 +48,11 @@ type toldCopy struct {
 func newCopying(env *host.Env, hosted *hostedReplicas) *copying {
 	return &copying{
 		env: env, hosted: hosted, kick: make(chan struct{}, 1), adding: map[ident.TopicPartition][]ident.NodeID{},
-		told: map[copyKey]toldCopy{},
+		reported: map[copyKey]reportedCopy{},
 	}
 }
 
-// note takes what metadata says of a partition, nil when this node has no replica of it.
+// note records a partition's metadata, which is nil if this node has no replica of it.
 func (c *copying) note(id ident.TopicPartition, state *metadata.Partition) {
 	var adding []ident.NodeID
 	if state != nil && state.Leader == c.env.Config.NodeID {
@@ -74,8 +74,8 @@ func (c *copying) note(id ident.TopicPartition, state *metadata.Partition) {
 
 func (c *copying) run(ctx context.Context) {
 	for loop.Wait(ctx, c.kick) {
-		ticker := time.NewTicker(copyLook)
-		for c.look() {
+		ticker := time.NewTicker(copyCheckInterval)
+		for c.check() {
 			select {
 			case <-ctx.Done():
 				ticker.Stop()
@@ -87,12 +87,14 @@ func (c *copying) run(ctx context.Context) {
 	}
 }
 
-// look tells what is worth it, and says whether there is anything to be looked at again.
-func (c *copying) look() bool {
+// check emits node events for significant progress, and reports whether any replica must be checked again.
+func (c *copying) check() bool {
 	c.mu.Lock()
 	adding := maps.Clone(c.adding)
 	c.mu.Unlock()
-	maps.DeleteFunc(c.told, func(key copyKey, _ toldCopy) bool { return !slices.Contains(adding[key.TopicPartition], key.replica) })
+	maps.DeleteFunc(c.reported, func(key copyKey, _ reportedCopy) bool {
+		return !slices.Contains(adding[key.TopicPartition], key.replica)
+	})
 	now := c.env.Clock.Now()
 	for id, replicas := range adding {
 		r, ok := c.hosted.get(id)
@@ -102,11 +104,11 @@ func (c *copying) look() bool {
 		for _, replica := range replicas {
 			percent, known := r.copied(now, replica)
 			key := copyKey{id, replica}
-			before, told := c.told[key]
-			if !known || told && (percent/10 == before.percent/10 || now.Sub(before.at) < copyPause) {
+			before, reported := c.reported[key]
+			if !known || reported && (percent/10 == before.percent/10 || now.Sub(before.at) < copyPause) {
 				continue
 			}
-			c.told[key] = toldCopy{percent, now}
+			c.reported[key] = reportedCopy{percent, now}
 			c.env.Facts.Add(nodefact.Fact{
 				Kind: nodefact.ReplicaCopying, Time: c.env.Clock.Wall().UTC(),
 				TopicID: id.Topic, Topic: r.topic, Index: id.Index,
@@ -117,7 +119,7 @@ func (c *copying) look() bool {
 	return len(adding) > 0
 }
 
-// copied is how much of this leader's log a follower has, in percent of its offsets; not known before it has fetched.
+// copied returns the percentage of this leader's offsets that a follower has. It is unknown before its first fetch.
 func (r *Replica) copied(now ident.Instant, follower ident.NodeID) (percent int, known bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

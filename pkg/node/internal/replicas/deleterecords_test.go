@@ -22,7 +22,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// wantDeleted wants code and low watermark of an answer.
+// wantDeleted checks a response's error code and low watermark.
 func wantDeleted(t *testing.T, got kmsg.DeleteRecordsResponseTopicPartition, code *kerr.Error, low int64) {
 	t.Helper()
 	want := int16(0)
@@ -60,7 +60,7 @@ func TestDeletedRecordsStayDeletedWhateverCrashes(t *testing.T) {
 	wantDeleted(t, <-b.DeleteRecords("orders", 0, -1, time.Minute), nil, 5)
 }
 
-func TestDeleteRecordsIsRefusedWhereItMustNotBe(t *testing.T) {
+func TestInvalidDeleteRecordsIsRejected(t *testing.T) {
 	b := newTestBroker(t, vfs.NewMem())
 	b.Register(1)
 	b.Apply(nodetest.TopicRecords("orders", nodetest.OrdersID, 2, func(p *metadata.PartitionRecord) {
@@ -103,10 +103,10 @@ func TestDeleteRecordsWaitsForTheFollowerOrTheTime(t *testing.T) {
 		}
 		fetch(0)
 		wantDeleted(t, <-b.DeleteRecords("orders", 0, 1, 10*time.Millisecond), kerr.RequestTimedOut, 0)
-		answer := b.DeleteRecords("orders", 0, 1, time.Hour)
+		response := b.DeleteRecords("orders", 0, 1, time.Hour)
 		nodetest.Eventually(t, "the request waits", func() bool { r.mu.Lock(); defer r.mu.Unlock(); return len(r.deletes) == 1 })
 		fetch(1)
-		wantDeleted(t, <-answer, nil, 1)
+		wantDeleted(t, <-response, nil, 1)
 	})
 }
 

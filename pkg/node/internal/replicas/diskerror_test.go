@@ -38,12 +38,12 @@ type faultyDisk struct {
 	failed string
 	after  []string // changes that reached the disk though its directory was offline
 
-	dir atomic.Pointer[logdir.Dir] // once it is known; until then nobody works side by side
+	dir atomic.Pointer[logdir.Dir] // nil until it is known; no concurrent work runs before then
 }
 
 func (d *faultyDisk) hook(op, path string) error {
-	// Flushes and chores run side by side: one may be under way while the other's change fails. It is what comes once
-	// the directory is offline that nobody may do, so that is looked at before this waits for the other to be through.
+	// Flushes and maintenance run concurrently, so one may be in progress when the other fails. Only a change that
+	// starts after the directory went offline is forbidden, so check that before waiting for the other one.
 	dir := d.dir.Load()
 	offline := dir == nil || dir.Offline() != nil
 	d.mu.Lock()
@@ -153,8 +153,8 @@ func diskWork(b *testBroker) map[string]int {
 	return acked
 }
 
-// TestEveryDiskErrorTakesTheDirectoryOffline breaks each change that a broker makes on its disk, one after the other:
-// nobody may go on as if nothing had happened, whoever the writer is.
+// TestEveryDiskErrorTakesTheDirectoryOffline fails each of a broker's disk changes in turn. No writer may ignore the
+// error.
 func TestEveryDiskErrorTakesTheDirectoryOffline(t *testing.T) {
 	t.Parallel()
 	clean := &faultyDisk{}
@@ -171,7 +171,7 @@ func TestEveryDiskErrorTakesTheDirectoryOffline(t *testing.T) {
 			t.Errorf("the work does not reach %q", writer)
 		}
 	}
-	// The file of the next segment is made ahead by the chores, or by whoever rolls before they come to it.
+	// Maintenance creates the next segment's file in advance, unless a roll comes first.
 	if !strings.Contains(all, "create /orders-0/00000000000000000003.log") && !strings.Contains(all, "rename /orders-0/next-segment.tmp") {
 		t.Error("the work begins no second segment")
 	}
@@ -195,7 +195,7 @@ func breakChange(t *testing.T, at int, errno syscall.Errno) {
 	defer disk.mu.Unlock()
 	op, path, _ := strings.Cut(disk.failed, " ")
 	if disk.failed == "" {
-		// Chores that come late leave some changes out: whoever rolls makes the next segment's file in their place.
+		// Late maintenance skips some changes, because the roll has then created the next segment's file.
 		if len(disk.seen) < at-10 {
 			t.Fatalf("the work has only %d changes", len(disk.seen))
 		}
@@ -251,7 +251,7 @@ func breakChange(t *testing.T, at int, errno syscall.Errno) {
 	}
 }
 
-func TestOfflineDirectoryFailsReplicasAndTellsAFact(t *testing.T) {
+func TestOfflineDirectoryFailsReplicasAndEmitsAnEvent(t *testing.T) {
 	mem := vfs.NewMem()
 	b := newTestBroker(t, mem)
 	b.Register()
@@ -264,8 +264,8 @@ func TestOfflineDirectoryFailsReplicasAndTellsAFact(t *testing.T) {
 	nodetest.Eventually(t, "the other replica is failed too", func() bool {
 		return b.Write("orders", 1, nodetest.OrdersID, "v").ErrorCode == kerr.KafkaStorageError.Code
 	})
-	answer := <-b.Send(t.Context(), nodetest.FetchRequest(nodetest.OrdersID, 0, 0, 0, 0))
-	for _, p := range answer.(*kmsg.FetchResponse).Topics[0].Partitions {
+	response := <-b.Send(t.Context(), nodetest.FetchRequest(nodetest.OrdersID, 0, 0, 0, 0))
+	for _, p := range response.(*kmsg.FetchResponse).Topics[0].Partitions {
 		if p.ErrorCode != kerr.KafkaStorageError.Code {
 			t.Errorf("fetch: code %d", p.ErrorCode)
 		}
@@ -303,7 +303,7 @@ func TestUnreadableCheckpointTakesTheDirectoryOfflineAndNotTheNode(t *testing.T)
 	}
 }
 
-// Who starts on a full disk opens no log. Deleting topics makes room nevertheless.
+// A broker that starts on a full disk opens no log. Deleting topics still frees space.
 func TestDeletedTopicLeavesAFullDiskOnWhichItsLogsWereNotOpened(t *testing.T) {
 	fsys := killedBroker(t, 3)
 	fsys.SetCapacity(nodetest.DataDir, 1)
@@ -340,7 +340,7 @@ func TestDeletedTopicLeavesAFullDiskOnWhichItsLogsWereNotOpened(t *testing.T) {
 }
 
 // Deleting is what makes room, so one directory that can't be removed must not end it for all others.
-func TestFullDiskGoesOnRemovingAfterARemovalThatFailed(t *testing.T) {
+func TestFullDiskContinuesRemovingAfterAFailedRemoval(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fsys := killedBroker(t, 2)
 		failed := false

@@ -39,5 +39,5 @@
 //
 // The mutexes of the applier and of a fetch loop are taken before a Replica's, and only one Replica is locked at a
 // time. The mutexes that guard the queues of its services are taken after it, so a worker releases its own before it
-// calls a Replica. Callbacks run with no Replica locked, unless their comment says otherwise.
+// calls a Replica. Callbacks run with no Replica locked, unless their comment specifies otherwise.
 package replicas

@@ -31,7 +31,7 @@ func (r *Replica) reportFact(f replication.Fact) {
 			"topic", r.topic, "index", r.id.Index, "from", f.From, "to", f.To)
 		return
 	case replication.ISRChangeRefused:
-		r.services.metrics.isr.refused.Inc()
+		r.services.metrics.isr.rejected.Inc()
 		r.env.Logger.Info("the controller rejected an ISR change", "topic", r.topic, "index", r.id.Index,
 			"replica", f.Replica, "code", kerr.ErrorForCode(int16(f.Code)))
 		return

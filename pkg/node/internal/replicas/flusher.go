@@ -16,11 +16,12 @@ import (
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
-// flushWorkers bounds the flushes that are under way at once. Each occupies a thread while the disk works, and a disk
-// gains little from more.
+// flushWorkers limits the concurrent flushes. Each occupies a thread while the disk works, and a disk gains little from
+// more.
 const flushWorkers = 16
 
-// One worker completes its shared flushes while the other waits for the journal. The batch limits how long the last one waits.
+// One worker completes its shared flushes while the other waits for the journal. The batch limits how long the last one
+// waits.
 const sharedFlushWorkers, sharedFlushBatch = 2, 256
 
 // flusher syncs the logs, and owns the flush journal. A log has one flush at a time, which all its waiters share (group
@@ -70,8 +71,8 @@ func (f *flusher) flush(r *Replica, begin flushKind) {
 	}
 }
 
-// flushShared begins all flushes before it waits for the first, so that one sync of the journal covers them. A replica whose mutex is
-// taken gets its own goroutine, because a roll or a truncation can hold that for several syncs.
+// flushShared begins all flushes before it waits for the first, so that one sync of the journal covers them. A replica
+// whose mutex is taken gets its own goroutine, because a roll or a truncation can hold that for several syncs.
 func (f *flusher) flushShared(batch []*Replica) {
 	flushes, begin := make([]replicaFlush, 0, len(batch)), f.beginSharedFlush
 	for _, r := range batch {
@@ -135,10 +136,10 @@ func (f *flusher) finish(flush replicaFlush) {
 	flush.replica.doEvenIfClosed(func(now ident.Instant, p *exec.Partition) { p.EndFlush(now, flush.pending, err) })
 }
 
-// flushSealed makes durable what was written when a segment was sealed since the last time.
+// flushSealed flushes a log if it has sealed a segment since its last flush.
 func (f *flusher) flushSealed(r *Replica) { f.flush(r, (*exec.Partition).BeginSealedFlush) }
 
-// flushPolicy is what a topic's flush.messages and flush.ms ask for.
+// flushPolicy converts a topic's flush.messages and flush.ms.
 func flushPolicy(v topicconfig.Values) exec.FlushPolicy {
 	policy := exec.FlushPolicy{Always: v.FlushMessages == 1}
 	if v.FlushMessages > 1 && v.FlushMessages != math.MaxInt64 {

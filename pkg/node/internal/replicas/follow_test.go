@@ -28,8 +28,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
-// followTest is a broker that leads, node 0, and one that follows it over a socket, node 1. The leader holds back a
-// fetch for an hour: what comes sooner did not wait for that.
+// followTest has a leader, node 0, and a follower, node 1, connected by a socket. The leader delays a fetch for an
+// hour, so any earlier result did not wait for that fetch.
 type followTest struct {
 	t                *testing.T
 	leader, follower *testBroker
@@ -42,7 +42,7 @@ type followTest struct {
 
 func newFollowTest(t *testing.T) *followTest { return newFollowTestWith(t, time.Hour) }
 
-// newFollowTestWith is newFollowTest with fetches that are held back for another time.
+// newFollowTestWith is newFollowTest with another fetch delay.
 func newFollowTestWith(t *testing.T, maxWait time.Duration) *followTest {
 	f := &followTest{t: t, address: testaddr.Free(t)}
 	f.leader = newTestBroker(t, vfs.NewMem())
@@ -128,7 +128,7 @@ func (f *followTest) handle(req *wire.Request) {
 	}()
 }
 
-// polls is how many requests that the leader may hold back there were.
+// polls counts the requests that the leader may delay.
 func (f *followTest) polls() (n int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -140,7 +140,7 @@ func (f *followTest) polls() (n int) {
 	return n
 }
 
-// followed says how far the leader knows a partition's follower, -1 before its first fetch.
+// followed returns the leader's view of a follower's offset, or -1 before its first fetch.
 func (f *followTest) followed(topic ident.UUID, index int32) ident.Offset {
 	r, ok := f.leader.hosted.get(ident.TopicPartition{Topic: topic, Index: index})
 	if !ok {
@@ -169,7 +169,7 @@ var (
 	auditID    = ident.UUID{0: 3, 15: 8}
 )
 
-func TestNewlyFollowedPartitionDoesNotWaitForTheFetchThatIsHeldBack(t *testing.T) {
+func TestNewlyFollowedPartitionDoesNotWaitForADelayedFetch(t *testing.T) {
 	f := newFollowTest(t)
 	f.apply(f.topic("orders", nodetest.OrdersID, 3, nil)...)
 	f.waitFollowed(nodetest.OrdersID, 2, 0)
@@ -183,12 +183,12 @@ func TestNewlyFollowedPartitionDoesNotWaitForTheFetchThatIsHeldBack(t *testing.T
 	slices.Sort(took)
 	t.Logf("from the metadata to the leader's knowledge of the follower: median %v, slowest %v", took[len(took)/2], took[len(took)-1])
 	f.leader.MustWrite("orders", 1, nodetest.OrdersID, "v")
-	f.waitFollowed(nodetest.OrdersID, 1, 1) // the others are still asked for
+	f.waitFollowed(nodetest.OrdersID, 1, 1) // the others are still fetched
 }
 
-// With flush: Always a follower has its next question only when its log is flushed; by then the fetch for the others,
-// which have nothing new, is held back.
-func TestFollowerThatFlushesDoesNotWaitForTheFetchThatIsHeldBack(t *testing.T) {
+// With flush: Always, a follower has its next fetch position only after its flush. By then, the fetch for the other
+// partitions, which have no new records, is delayed.
+func TestFollowerThatFlushesDoesNotWaitForADelayedFetch(t *testing.T) {
 	f := newFollowTest(t)
 	f.apply(f.topic("orders", nodetest.OrdersID, 5, nil)...)
 	f.apply(append(f.topic("payments", paymentsID, 2, nil),
@@ -250,7 +250,7 @@ func TestFollowerSendsOnlyWhatHasChanged(t *testing.T) {
 	}
 }
 
-func TestFollowerBeginsAnewWhenTheLeaderForgetsItsSession(t *testing.T) {
+func TestFollowerRecreatesASessionThatTheLeaderHasLost(t *testing.T) {
 	f := newFollowTest(t)
 	f.apply(f.topic("orders", nodetest.OrdersID, 3, nil)...)
 	f.waitFollowed(nodetest.OrdersID, 2, 0)
@@ -276,8 +276,8 @@ func (f *followTest) sessionID() int32 {
 	return f.requests[len(f.requests)-1].SessionID
 }
 
-// A replica that catches up has large answers that take their time; those in sync don't wait behind them.
-func TestRecoveringReplicaDoesNotHoldBackThoseInSync(t *testing.T) {
+// A replica that is catching up gets large, slow responses. In-sync replicas do not wait behind them.
+func TestRecoveringReplicaDoesNotDelayThoseInSync(t *testing.T) {
 	f := newFollowTest(t)
 	release := make(chan struct{})
 	f.hold = func(r *kmsg.FetchRequest) <-chan struct{} {
@@ -300,7 +300,7 @@ func TestRecoveringReplicaDoesNotHoldBackThoseInSync(t *testing.T) {
 	f.waitFollowed(auditID, 2, 0)
 }
 
-// A partition whose leader answers with an error is asked for alone and with pauses; the others go on.
+// A partition whose leader returns an error is retried alone with a backoff, while the others continue.
 func TestFailingPartitionIsRetriedAloneWithPauses(t *testing.T) {
 	f := newFollowTest(t)
 	f.follower.runTimers()
@@ -369,7 +369,7 @@ func TestFetcherReachesAReplicaWithoutAllocations(t *testing.T) {
 }
 
 // Copies for a reassignment keep to their limit, which may change at any time; what is in sync does not.
-func TestCopiesKeepToTheirLimitAndNobodyElseDoes(t *testing.T) {
+func TestReassignmentThrottleLimitsOnlyAddedReplicas(t *testing.T) {
 	f := newFollowTest(t)
 	limit := func(bytesPerSecond int64) {
 		f.follower.settings.Set(config.Settings{ReassignmentBytesPerSecond: bytesPerSecond})
@@ -397,7 +397,7 @@ func TestCopiesKeepToTheirLimitAndNobodyElseDoes(t *testing.T) {
 		f.leader.MustWrite("orders", 0, nodetest.OrdersID, "v")
 		f.waitFollowed(nodetest.OrdersID, 0, ident.Offset(i+1))
 	}
-	// A second's worth for a start, then the rate; one batch is always sent whole.
+	// The burst is 1 s of the rate, and a batch is never split.
 	if got, most := copied(), rate*(1+time.Since(began).Seconds())+size+100; got > most {
 		t.Fatalf("%v bytes copied, at most %v may", got, most)
 	}
@@ -424,7 +424,7 @@ func TestCopyThatHasCaughtUpIsNotThrottled(t *testing.T) {
 	f.waitFollowed(auditID, 0, 2)
 }
 
-func TestFollowerGetsRecordsThoughEveryAnswerTakesLongerThanItWaitsAtFirst(t *testing.T) {
+func TestFollowerGetsRecordsThoughEveryResponseExceedsItsInitialTimeout(t *testing.T) {
 	t.Parallel()
 	timing := config.DefaultTiming()
 	timing.FetchMaxWait, timing.RequestTimeout = 100*time.Millisecond, 300*time.Millisecond
@@ -438,8 +438,8 @@ func TestFollowerGetsRecordsThoughEveryAnswerTakesLongerThanItWaitsAtFirst(t *te
 	f.waitFollowed(nodetest.OrdersID, 0, 1)
 }
 
-// Whatever interrupts a follower (elections that one of the two hears of first, lost sessions and connections, replicas that
-// leave the ISR and return, and so change lanes), in the end it has what its leaders have.
+// A follower eventually has all of its leaders' records despite interruptions: elections that either side learns of
+// first, lost sessions and connections, and replicas that change fetcher class as they leave and rejoin the ISR.
 func TestFollowerHasEverythingInTheEndWhateverInterruptsIt(t *testing.T) {
 	f := newFollowTest(t)
 	f.follower.runTimers()

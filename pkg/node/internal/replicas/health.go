@@ -8,7 +8,8 @@ func (m *Manager) PreviousEpoch() int64 { return m.opener.previousEpoch }
 // SaveEpoch persists the broker epoch for the next process's PreviousEpoch.
 func (m *Manager) SaveEpoch(epoch int64) { m.keptEpoch.keep(epoch) }
 
-// MarkRecordsLost records that the disk may have lost writes, so that the next registration reports an unclean shutdown.
+// MarkRecordsLost records that the disk may have lost writes, so that the next registration reports an unclean
+// shutdown.
 func (m *Manager) MarkRecordsLost() { m.keptEpoch.forget() }
 
 // NeedsFence reports whether the controller could elect a replica on this broker without knowing that it lost records.
@@ -17,8 +18,9 @@ func (m *Manager) NeedsFence(fenced bool) bool {
 	return m.keptEpoch.lost.Load() || fenced && m.assigner.count() > 0
 }
 
-// SlowDisk reports whether the disk is so much slower than the followers' that the broker should give up its leaderships.
-func (m *Manager) SlowDisk() bool { return m.slowLeader.asking() }
+// SlowDisk reports whether the disk is so much slower than the followers' that the broker should hand over its
+// leaderships.
+func (m *Manager) SlowDisk() bool { return m.slowLeader.requestsHandover() }
 
 // RecoveryProgress describes how many of the logs found at startup are open.
 func (m *Manager) RecoveryProgress() string { return m.openings.progress.String() }
@@ -26,7 +28,7 @@ func (m *Manager) RecoveryProgress() string { return m.openings.progress.String(
 // WatchLoops registers the manager's loops with w, and suspends w while a restart would repeat log recovery.
 func (m *Manager) WatchLoops(w *loop.Watchdog) {
 	w.Watch("broker metadata", &m.applier.activity)
-	w.Watch("ISR updates", &m.alterer.activity)
+	w.Watch("ISR updates", &m.alterPartition.activity)
 	w.Watch("replica checkpoints", &m.checkpointer.activity)
 	w.Watch("replica timers", &m.timers.activity)
 	w.SuspendWhile(func() bool {

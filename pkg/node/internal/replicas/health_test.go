@@ -35,7 +35,7 @@ func TestWatchdogIsSuspendedDuringLogRecovery(t *testing.T) {
 	nodetest.ExpectSuspended(t, w, func() { b.openings.progress.begin(1, 1<<40) })
 }
 
-func TestOfflineNodeAsksToBeFenced(t *testing.T) {
+func TestOfflineNodeRequestsFencing(t *testing.T) {
 	b := newTestBroker(t, vfs.NewMem())
 	b.Register()
 	req := b.lifecycle.HeartbeatRequest()
@@ -61,8 +61,8 @@ func TestOfflineNodeAsksToBeFenced(t *testing.T) {
 	}
 }
 
-// A node that installs a snapshot knows only an old state of the cluster: it serves nobody until it has caught up.
-func TestInstallingNodeAsksToBeFenced(t *testing.T) {
+// A node that installs a snapshot has outdated metadata, so it serves no client until it has caught up.
+func TestInstallingNodeRequestsFencing(t *testing.T) {
 	b := newTestBroker(t, vfs.NewMem())
 	b.Register()
 	b.installing = true

@@ -10,7 +10,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
 )
 
-// Each of the journal's 2 files holds journalFileBytes, or a share of a small volume. Recycling one costs a sync for each partition in it.
+// Each of the journal's 2 files holds journalFileBytes, or a share of a small volume. Recycling one costs a sync for
+// each partition in it.
 const journalFileBytes, journalVolumeShare = 32 << 20, 64
 
 const (
@@ -20,7 +21,8 @@ const (
 	journalReplaySyncs = 16
 )
 
-// openJournal replays the flush journal. If that fails, the directory goes offline, because opening a log would void its entries.
+// openJournal replays the flush journal. If that fails, the directory goes offline, because opening a log would void
+// its entries.
 func (f *flusher) openJournal() {
 	f.journalFull = make(chan struct{}, 1)
 	f.journal = flushjournal.New(flushjournal.Options{

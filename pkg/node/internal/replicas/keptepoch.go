@@ -20,24 +20,25 @@ import (
 // KeptEpochFile is the file in the data directory that holds the broker epoch and the host's boot id.
 const KeptEpochFile = "broker-epoch"
 
-// keptEpoch tells a process that crashed from a machine that did. A process that is killed loses nothing of what it has
-// written: that is in the page cache of a machine that goes on. A machine that dies loses what it had not flushed, and
-// so may have less than was acknowledged. The node tells the controller which broker epoch it had only when nothing was
-// lost since (KIP-966): after a clean stop, in the same boot of the same machine, or when all that it answered for had
-// been flushed (see checkFlushed). Whatever is in doubt, such as a file that can't be read, counts as lost.
+// keptEpoch distinguishes a process crash from a host crash. A killed process loses no writes, because the page cache
+// survives. A host crash loses unflushed writes, which may have been acknowledged.
+//
+// The node reports its previous broker epoch to the controller only if nothing was lost since (KIP-966): after a clean
+// shutdown, within the same boot of the host, or if all acknowledged records were flushed (see checkFlushed). Any
+// doubt, such as an unreadable file, counts as a loss.
 type keptEpoch struct {
 	dir    *logdir.Dir
-	bootID string // empty: not known, and nothing is kept
+	bootID string // empty if unknown, in which case no epoch is stored
 	logger *slog.Logger
 
-	// lost says that this life of the node vouches for nothing any more: see forget.
+	// lost is set once this process may have lost records: see forget.
 	lost atomic.Bool
 
 	mu      sync.Mutex
-	epoch   int64 // that the file has, -1 when it has none that counts
-	flushed bool  // so does this
+	epoch   int64 // in the file, or -1 if it has no valid one
+	flushed bool  // in the file
 
-	// ends is for checkFlushed: where the logs ended when it last looked.
+	// ends are the log end offsets at the previous checkFlushed.
 	ends map[*Replica]ident.Offset
 }
 
@@ -45,19 +46,21 @@ type keptEpochFile struct {
 	Version     int    `json:"version"`
 	BrokerEpoch int64  `json:"brokerEpoch"`
 	BootID      string `json:"bootId"`
-	// Flushed: every replica of the node has flush: Always, and all in their logs was flushed once since.
-	// Its key differs from that of releases without the flush journal, which would not replay it after a rollback.
+	// Flushed is set if every replica has flush: Always, and has flushed its log since that took effect. Its key
+	// differs from that of releases without the flush journal, which would not replay it after a rollback.
 	Flushed bool `json:"journaled,omitempty"`
 	// LegacyFlushed is Flushed as those releases write it.
 	LegacyFlushed bool `json:"flushed,omitempty"`
 }
 
-// openKeptEpoch reads the machine's boot id. Without it every restart counts as one of the machine.
+// openKeptEpoch reads the host's boot id. Without it, every crash counts as a host crash.
 func openKeptEpoch(dir *logdir.Dir, bootIDFile string, logger *slog.Logger) *keptEpoch {
 	k := &keptEpoch{dir: dir, logger: logger, epoch: -1}
 	id, err := readBootID(bootIDFile)
 	if err != nil {
-		logger.Warn("failed to read the host's boot id; every crash will count as a host crash, leaving this node's replicas ineligible for leadership until they catch up; check --boot-id-file", "file", bootIDFile, "error", err)
+		logger.Warn("failed to read the host's boot id; every crash will count as a host crash, "+
+			"leaving this node's replicas ineligible for leadership until they catch up; check --boot-id-file",
+			"file", bootIDFile, "error", err)
 	}
 	k.bootID = id
 	return k
@@ -65,7 +68,7 @@ func openKeptEpoch(dir *logdir.Dir, bootIDFile string, logger *slog.Logger) *kep
 
 func (k *keptEpoch) file() string { return filepath.Join(k.dir.Path(), KeptEpochFile) }
 
-// maxBootIDBytes is more than any boot id has.
+// maxBootIDBytes exceeds the size of any boot id.
 const maxBootIDBytes = 256
 
 func readBootID(file string) (string, error) {
@@ -83,7 +86,7 @@ func readBootID(file string) (string, error) {
 	return id, nil
 }
 
-// read returns the broker epoch since whose registration nothing was lost, -1 when something may have been.
+// read returns the stored broker epoch, or -1 if records may have been lost since its registration.
 func (k *keptEpoch) read() int64 {
 	data, err := vfs.ReadFile(k.dir.Unguarded(), k.file())
 	var kept keptEpochFile
@@ -95,7 +98,8 @@ func (k *keptEpoch) read() int64 {
 	}
 	switch {
 	case err != nil:
-		k.logger.Warn("failed to read the broker epoch file; assuming a host crash that may have lost records", "file", KeptEpochFile, "error", err)
+		k.logger.Warn("failed to read the broker epoch file; assuming a host crash that may have lost records",
+			"file", KeptEpochFile, "error", err)
 		return -1
 	case kept.Version != 0 || kept.BootID != k.bootID && !kept.Flushed && !kept.LegacyFlushed:
 		return -1
@@ -106,7 +110,7 @@ func (k *keptEpoch) read() int64 {
 	return kept.BrokerEpoch
 }
 
-// keep notes an epoch. What can't be noted costs nothing but that the next crash counts as one of the machine.
+// keep stores an epoch. If that fails, the next crash merely counts as a host crash.
 func (k *keptEpoch) keep(brokerEpoch int64) {
 	if k.bootID == "" || brokerEpoch < 0 {
 		return
@@ -118,24 +122,25 @@ func (k *keptEpoch) keep(brokerEpoch int64) {
 	}
 }
 
-// write is called with the mutex held. What it can't write it does not remember.
+// write is called with the mutex held. It updates the fields only if the file was written.
 func (k *keptEpoch) write(epoch int64, flushed bool) {
 	data, err := json.Marshal(keptEpochFile{BrokerEpoch: epoch, BootID: k.bootID, Flushed: flushed})
 	var disk vfs.FS = k.dir
 	if failure := k.dir.Offline(); failure != nil && !failure.MayHaveLostWrites() {
-		disk = k.dir.Unguarded() // full: what is kept free has room for it, and the node stays eligible over a restart
+		disk = k.dir.Unguarded() // a full disk's reserve has room for it, so the node stays eligible after a restart
 	}
 	if err == nil {
 		err = vfs.WriteFileAtomic(disk, k.file(), data)
 	}
 	if err != nil {
-		k.logger.Warn("failed to write the broker epoch file; the next crash may count as a host crash", "file", KeptEpochFile, "error", err)
+		k.logger.Warn("failed to write the broker epoch file; the next crash may count as a host crash",
+			"file", KeptEpochFile, "error", err)
 		return
 	}
 	k.epoch, k.flushed = epoch, flushed
 }
 
-// unflushed is called before a replica answers for what is not flushed. The file says so before it does.
+// unflushed clears the file's Flushed. It must be called before a replica acknowledges unflushed records.
 func (k *keptEpoch) unflushed() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -144,7 +149,7 @@ func (k *keptEpoch) unflushed() {
 		return
 	}
 	k.write(k.epoch, false)
-	if k.flushed { // the disk does not take it; it is offline by that, and what stands on it must go
+	if k.flushed { // the write failed and took the directory offline, so remove the outdated file
 		k.flushed = false
 		k.remove()
 	}
@@ -179,7 +184,7 @@ func (k *keptEpoch) checkFlushed(hosted *hostedReplicas, steady func(epoch int64
 	}
 }
 
-// forget is for a disk that failed: what was written to it may not be there, whatever the machine.
+// forget is for a failed disk, which may have lost writes even without a host crash.
 func (k *keptEpoch) forget() {
 	k.lost.Store(true)
 	k.mu.Lock()
@@ -188,13 +193,15 @@ func (k *keptEpoch) forget() {
 	k.remove()
 }
 
-// remove is called with the mutex held. It goes below the log directory, which takes nothing any more once it is offline.
+// remove is called with the mutex held. It bypasses the log directory, which rejects all writes once it is offline.
 func (k *keptEpoch) remove() {
 	err := k.dir.Unguarded().Remove(k.file())
 	if err == nil {
 		err = k.dir.Unguarded().SyncDir(k.dir.Path())
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		k.logger.Error("failed to remove the broker epoch file; a restart may not detect lost records, so check the disk before restarting this node", "file", KeptEpochFile, "error", err)
+		k.logger.Error("failed to remove the broker epoch file; "+
+			"a restart may not detect lost records, so check the disk before restarting this node",
+			"file", KeptEpochFile, "error", err)
 	}
 }

@@ -97,8 +97,8 @@ func TestFailedDiskIsNotedOnItAndAFullOneIsNot(t *testing.T) {
 	}
 }
 
-// What the file says of flushed logs is taken back before any replica answers for what is not.
-func TestNoteThatAllIsFlushedGoesBeforeAPolicyThatDoesNotFlush(t *testing.T) {
+// The file's Flushed is cleared before any replica acknowledges unflushed records.
+func TestFlushedFlagIsClearedBeforeAPolicyThatDoesNotFlush(t *testing.T) {
 	boot := filepath.Join(t.TempDir(), "boot")
 	if err := os.WriteFile(boot, []byte("first"), 0o644); err != nil {
 		t.Fatal(err)
@@ -116,7 +116,7 @@ func TestNoteThatAllIsFlushedGoesBeforeAPolicyThatDoesNotFlush(t *testing.T) {
 		}
 		return f
 	}
-	look := func() {
+	check := func() {
 		b.applier.checkFlushed()
 	}
 	b.Register()
@@ -125,11 +125,11 @@ func TestNoteThatAllIsFlushedGoesBeforeAPolicyThatDoesNotFlush(t *testing.T) {
 	always := "1"
 	b.Apply(append(nodetest.TopicRecords("orders", nodetest.OrdersID, 1, nil), &metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: "orders", Name: "flush.messages", Value: &always})...)
 	b.hostedReplica(nodetest.OrdersID, 0)
-	look()
+	check()
 	if kept().Flushed {
 		t.Error("noted at first sight: what was there before may not be flushed")
 	}
-	look()
+	check()
 	if f := kept(); !f.Flushed || f.BrokerEpoch != 100 {
 		t.Errorf("not noted: %+v", f)
 	}
@@ -137,8 +137,8 @@ func TestNoteThatAllIsFlushedGoesBeforeAPolicyThatDoesNotFlush(t *testing.T) {
 	if f := kept(); f.Flushed || f.BrokerEpoch != 100 {
 		t.Errorf("not taken back: %+v", f)
 	}
-	look()
-	look()
+	check()
+	check()
 	if kept().Flushed {
 		t.Error("noted though a replica does not flush")
 	}

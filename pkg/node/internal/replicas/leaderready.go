@@ -10,8 +10,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/exec"
 )
 
-// imageProgress tracks whether the replicas have caught up with the manager's image. Metadata responses name this broker
-// as a leader as soon as the image does, which is before the replica is open and has applied the image.
+// imageProgress tracks whether the replicas have caught up with the manager's image. Metadata responses name this
+// broker as a leader as soon as the image does, which is before the replica is open and has applied the image.
 type imageProgress struct {
 	settled atomic.Bool
 

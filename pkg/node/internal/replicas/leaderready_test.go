@@ -64,7 +64,7 @@ func TestBrokerThatNamesItselfLeaderServesTheRequest(t *testing.T) {
 				b.expectResponse(request, 0, time.Second)
 			})
 			synctest.Test(t, func(t *testing.T) { // the replica is open, and a follower until it applies the image
-				b := successionBroker(t, 1, 0, 2)
+				b := leadershipWaitBroker(t, 1, 0, 2)
 				delta := metadata.NewDelta(b.Committed)
 				if err := delta.Replay(leads(0)); err != nil {
 					t.Fatal(err)

@@ -17,21 +17,21 @@ type leadershipWait struct {
 	led         bool
 	ledUntil    ident.Instant
 	leadsSince  ident.Instant
-	first, last ident.Instant // when it was asked in vain: the first of a row, and the last one
-	told        chan struct{} // closed when metadata changes the partition; nil when nobody waits
+	first, last ident.Instant // the first and last of a series of produces to this follower
+	updated     chan struct{} // closed when metadata changes the partition; nil without waiters
 }
 
 const (
-	// successionWait is less than what a client waits by itself, and longer than metadata takes from node to node.
-	successionWait = 100 * time.Millisecond
-	// successionRow is how far apart produces in vain are of which only the first ones wait.
-	successionRow = time.Second
-	// ledLately is how long clients that write ask the former leader still: they hear of the next one with their next
-	// produce. One that was idle for longer waits once.
-	ledLately = 200 * time.Millisecond
+	// maxLeadershipWait is shorter than a client's backoff, and longer than the propagation of metadata.
+	maxLeadershipWait = 100 * time.Millisecond
+	// produceSeriesGap is the largest gap between the produces of one series, which share one maxLeadershipWait.
+	produceSeriesGap = time.Second
+	// formerLeaderWindow is how long a former leader rejects produces without waiting. Active clients learn the new
+	// leader within that time; one that was idle for longer waits once.
+	formerLeaderWindow = 200 * time.Millisecond
 )
 
-// changed is told after metadata has changed the partition.
+// changed is called after metadata has changed the partition.
 func (s *leadershipWait) changed(now ident.Instant, before, after replication.Role) {
 	if before == replication.Leader && after != replication.Leader {
 		s.led, s.ledUntil = true, now
@@ -40,30 +40,30 @@ func (s *leadershipWait) changed(now ident.Instant, before, after replication.Ro
 		s.leadsSince = now
 	}
 	if before != after {
-		s.last = 0 // who waited until now did not wait in vain
+		s.last = 0 // the waits succeeded, so the series ends
 	}
 	s.release()
 }
 
-// release lets everybody who waits look again.
+// release wakes all waiters.
 func (s *leadershipWait) release() {
-	if s.told != nil {
-		close(s.told)
-		s.told = nil
+	if s.updated != nil {
+		close(s.updated)
+		s.updated = nil
 	}
 }
 
-// asked notes a produce at a follower and says until when it may wait.
-func (s *leadershipWait) asked(now ident.Instant) ident.Instant {
-	if s.last == 0 || now.Sub(s.last) > successionRow {
+// noteProduce records a produce at a follower, and returns the time until which it may wait.
+func (s *leadershipWait) noteProduce(now ident.Instant) ident.Instant {
+	if s.last == 0 || now.Sub(s.last) > produceSeriesGap {
 		s.first = now
 	}
 	s.last = now
-	return s.first.Add(successionWait)
+	return s.first.Add(maxLeadershipWait)
 }
 
-// awaitLeadership returns when the replica leads, or when it isn't likely to within a moment. It lets go of the mutex
-// while it waits, and with it waits the connection that the produce came by: what comes after it is appended after it.
+// awaitLeadership returns when the replica leads, or is unlikely to lead soon. It releases the mutex while it waits. It
+// blocks the client's connection, so later produces on it keep their order.
 func (r *Replica) awaitLeadership(ctx context.Context, opts *AppendOptions) {
 	core := r.partition.Core()
 	if r.closed || core.Role() != replication.Follower {
@@ -73,20 +73,21 @@ func (r *Replica) awaitLeadership(ctx context.Context, opts *AppendOptions) {
 	if !r.mayLeadSoon(now) {
 		return
 	}
-	until := r.leadershipWait.asked(now)
+	until := r.leadershipWait.noteProduce(now)
 	if opts.waitUntil == 0 {
-		opts.waitUntil = now.Add(successionWait)
+		opts.waitUntil = now.Add(maxLeadershipWait)
 	}
-	until = min(until, opts.waitUntil) // however many partitions of one request are led elsewhere
-	for until > now && !r.closed && core.Role() == replication.Follower && core.LeaderEpoch() == epoch && ctx.Err() == nil {
-		if r.leadershipWait.told == nil {
-			r.leadershipWait.told = make(chan struct{})
+	until = min(until, opts.waitUntil) // all partitions of one request share one wait
+	for until > now && !r.closed && ctx.Err() == nil &&
+		core.Role() == replication.Follower && core.LeaderEpoch() == epoch {
+		if r.leadershipWait.updated == nil {
+			r.leadershipWait.updated = make(chan struct{})
 		}
-		told, timer := r.leadershipWait.told, time.NewTimer(until.Sub(now))
+		updated, timer := r.leadershipWait.updated, time.NewTimer(until.Sub(now))
 		r.mu.Unlock()
 		opts.Inline.Spill()
 		select {
-		case <-told:
+		case <-updated:
 		case <-timer.C:
 		case <-ctx.Done():
 		}
@@ -97,13 +98,14 @@ func (r *Replica) awaitLeadership(ctx context.Context, opts *AppendOptions) {
 	r.leadershipWait.last = now
 }
 
-// mayLeadSoon says whether a follower is asked as one that will lead. An image that has it lead already is ahead of the
-// replicas, which take it over one by one.
+// mayLeadSoon reports whether a produce should wait for this follower to become leader. The image may name it as the
+// leader already, because the replicas apply an image one at a time.
 func (r *Replica) mayLeadSoon(now ident.Instant) bool {
 	self := r.env.Config.NodeID
 	if p, ok := r.env.Image().Partition(r.id); ok && p.Leader == self {
 		return true
 	}
 	s := &r.leadershipWait
-	return slices.Contains(r.partition.Core().Metadata().ISR, self) && (!s.led || now.Sub(s.ledUntil) > ledLately)
+	ledRecently := s.led && now.Sub(s.ledUntil) <= formerLeaderWindow
+	return slices.Contains(r.partition.Core().Metadata().ISR, self) && !ledRecently
 }

@@ -24,7 +24,8 @@ func (a *applier) leftovers() (list []nodefact.Leftover, asOf ident.Offset) {
 			list = append(list, nodefact.Leftover{TopicID: id.Topic, Index: id.Index})
 		}
 	}
-	for _, o := range a.openings.underWay { // a log that is still being opened goes when it is open, or its flush is over
+	// A log that is being opened or flushed is removed once that has finished.
+	for _, o := range a.openings.inProgress {
 		if !a.env.Assigned(image, o.id) {
 			add(o.id)
 		}

@@ -14,8 +14,8 @@ import (
 
 // Coordinators load a partition with the methods in this file. Unlike a fetch, loading verifies checksums.
 
-// Bounds returns the log start offset, the high watermark and the log end offset. The replica must be leader in the given
-// epoch.
+// Bounds returns the log start offset, the high watermark and the log end offset. The replica must be leader in the
+// given epoch.
 func (r *Replica) Bounds(epoch ident.Epoch) (start, committed, end ident.Offset, err error) {
 	code := replication.NotLeaderOrFollower
 	r.do(func(_ ident.Instant, p *exec.Partition) {
@@ -37,7 +37,8 @@ func (r *Replica) Bounds(epoch ident.Epoch) (start, committed, end ident.Offset,
 // leadership to an intact replica. If the partition has no other replica, later calls skip the corrupt records.
 func (r *Replica) Read(dst []byte, epoch ident.Epoch, from ident.Offset, maxBytes int) ([]byte, ident.Offset, error) {
 	request := exec.Fetch{MaxBytes: maxBytes, MinOne: true, Fetch: replication.Fetch{
-		Replica: ident.NoNode, BrokerEpoch: -1, LeaderEpoch: epoch, Offset: from, LastFetchedEpoch: ident.UnknownEpoch, LogStart: ident.UnknownOffset,
+		Replica: ident.NoNode, BrokerEpoch: -1, LeaderEpoch: epoch, Offset: from,
+		LastFetchedEpoch: ident.UnknownEpoch, LogStart: ident.UnknownOffset,
 	}}
 	var result exec.FetchResult
 	if !r.do(func(now ident.Instant, p *exec.Partition) {
@@ -47,7 +48,8 @@ func (r *Replica) Read(dst []byte, epoch ident.Epoch, from ident.Offset, maxByte
 		result.Code = replication.NotLeaderOrFollower
 	}
 	if result.Code != replication.None {
-		return dst, from, fmt.Errorf("read %s-%d at offset %d: %w", r.topic, r.id.Index, from, kafkaError(int16(result.Code)))
+		return dst, from, fmt.Errorf("read %s-%d at offset %d: %w",
+			r.topic, r.id.Index, from, kafkaError(int16(result.Code)))
 	}
 	if result.Remote {
 		batches, next, err := r.services.tiers.read(context.Background(), r.id, from, maxBytes)
@@ -70,7 +72,8 @@ func (r *Replica) Read(dst []byte, epoch ident.Epoch, from ident.Offset, maxByte
 			p.Log().SuspectOffset(request.Offset)
 			p.Log().SuspectOffset(result.Records.Next - 1)
 		})
-		return dst, from, fmt.Errorf("read %s-%d at offset %d: %w: %w", r.topic, r.id.Index, from, kerr.KafkaStorageError, err)
+		return dst, from, fmt.Errorf("read %s-%d at offset %d: %w: %w",
+			r.topic, r.id.Index, from, kerr.KafkaStorageError, err)
 	}
 	return records, result.Records.Next, nil
 }

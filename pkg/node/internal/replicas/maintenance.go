@@ -22,49 +22,53 @@ type maintenance struct {
 
 func newMaintenance(env *host.Env, hosted *hostedReplicas, topics *topicSettings, tiers *tiers) *maintenance {
 	m := &maintenance{env: env, hosted: hosted, topics: topics, tiers: tiers}
-	m.queue = workqueue.New(choreWorkers, m.maintain)
+	m.queue = workqueue.New(maintenanceWorkers, m.maintain)
 	return m
 }
 
 // maintain runs a log's background maintenance, which every segment roll requests, and then size retention: a producer
 // can fill a small volume within one RetentionInterval.
 func (m *maintenance) maintain(r *Replica) {
-	r.runChores()
+	r.runMaintenance()
 	m.applyRetention(r, false)
 	m.tiers.rolled(r.id)
 }
 
-// choreWorkers bounds the logs whose chores run at once: they must not take the disk from those who wait for it.
-const choreWorkers = 2
+// maintenanceWorkers limits the logs whose maintenance runs concurrently, so that it leaves the disk to appends and
+// flushes.
+const maintenanceWorkers = 2
 
-// runChores does what the log has left to be done (log.Chores); the disk works without the mutex.
-func (r *Replica) runChores() {
+// runMaintenance runs the log's pending maintenance (log.Chores). The disk I/O happens outside the mutex.
+func (r *Replica) runMaintenance() {
 	r.mu.Lock()
 	if r.closed {
 		r.mu.Unlock()
 		return
 	}
-	chores := r.partition.BeginChores()
+	maintenance := r.partition.BeginChores()
 	r.mu.Unlock()
-	if chores == nil {
+	if maintenance == nil {
 		return
 	}
-	err := chores.Run()
-	r.services.metrics.chores.ran(err)
-	r.doEvenIfClosed(func(now ident.Instant, p *exec.Partition) { p.EndChores(now, chores, err) })
+	err := maintenance.Run()
+	r.services.metrics.logMaintenance.ran(err)
+	r.doEvenIfClosed(func(now ident.Instant, p *exec.Partition) { p.EndChores(now, maintenance, err) })
 }
 
-// choreMetrics count the runs of chores.
-type choreMetrics struct{ runs, failures prometheus.Counter }
+// maintenanceMetrics count the runs of background log maintenance.
+type maintenanceMetrics struct{ runs, failures prometheus.Counter }
 
-func newChoreMetrics() choreMetrics {
-	return choreMetrics{
-		runs:     metric.NewCounter("log_chores_total", "Runs of background log maintenance: writing indexes, deleting dropped segments, preparing the next segment and starting writeback."),
-		failures: metric.NewCounter("log_chore_failures_total", "Runs of background log maintenance that failed. A failure takes the data directory offline."),
+func newMaintenanceMetrics() maintenanceMetrics {
+	return maintenanceMetrics{
+		runs: metric.NewCounter("log_chores_total",
+			"Runs of background log maintenance: writing indexes, deleting dropped segments, "+
+				"preparing the next segment and starting writeback."),
+		failures: metric.NewCounter("log_chore_failures_total",
+			"Runs of background log maintenance that failed. A failure takes the data directory offline."),
 	}
 }
 
-func (m choreMetrics) ran(err error) {
+func (m maintenanceMetrics) ran(err error) {
 	m.runs.Inc()
 	if err != nil {
 		m.failures.Inc()

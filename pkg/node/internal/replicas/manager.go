@@ -75,7 +75,7 @@ func Open(o Options) (*Manager, error) {
 	previous := mark.BrokerEpoch
 	m.keptEpoch = openKeptEpoch(dir, cfg.BootIDFile, logger)
 	if clean {
-		m.keptEpoch.keep(previous) // the mark is gone, and this process may crash before it is registered
+		m.keptEpoch.keep(previous) // the clean shutdown marker is gone, and a crash may precede the registration
 	} else {
 		previous = m.keptEpoch.read()
 	}
@@ -101,16 +101,16 @@ func Open(o Options) (*Manager, error) {
 // openServices creates the parts that replicas call, and replays the flush journal.
 func openServices(o Options, env *host.Env, hosted *hostedReplicas, checkpoints *checkpoint.Store) *services {
 	s := &services{
-		timers:       newTimers(o.Clock),
-		alterer:      newAlterPartitionManager(env, o.Controller, o.Session, &o.Metrics.isr),
-		assigner:     newAssigner(env, o.Controller, o.Session),
-		scrubber:     newScrubber(env, hosted, o.Metrics.scrubbed),
-		checkpointer: newCheckpointer(env, hosted, checkpoints),
-		slowLeader:   newSlowLeader(env, o.Settings),
-		throttles:    throttle.NewSet(env, o.Settings),
-		topics:       &topicSettings{env: env, hosted: hosted},
-		tiers:        newTiers(env, hosted, o.Metrics.evicted),
-		metrics:      o.Metrics,
+		timers:         newTimers(o.Clock),
+		alterPartition: newAlterPartitionManager(env, o.Controller, o.Session, &o.Metrics.isr),
+		assigner:       newAssigner(env, o.Controller, o.Session),
+		scrubber:       newScrubber(env, hosted, o.Metrics.scrubbed),
+		checkpointer:   newCheckpointer(env, hosted, checkpoints),
+		slowLeader:     newSlowLeader(env, o.Settings),
+		throttles:      throttle.NewSet(env, o.Settings),
+		topics:         &topicSettings{env: env, hosted: hosted},
+		tiers:          newTiers(env, hosted, o.Metrics.evicted),
+		metrics:        o.Metrics,
 	}
 	s.flusher = openFlusher(env, hosted, s.slowLeader, &o.Metrics.logFlush)
 	s.maintenance = newMaintenance(env, hosted, s.topics, s.tiers)
@@ -124,7 +124,7 @@ func openServices(o Options, env *host.Env, hosted *hostedReplicas, checkpoints 
 // Start runs the manager's loops until ctx ends.
 func (m *Manager) Start(ctx context.Context, running *sync.WaitGroup) {
 	for _, loop := range []func(context.Context){
-		m.offlineLoop, m.timers.run, m.alterer.run, m.assigner.run, m.scrubber.run, m.scrubber.suspectLoop,
+		m.offlineLoop, m.timers.run, m.alterPartition.run, m.assigner.run, m.scrubber.run, m.scrubber.suspectLoop,
 		func(ctx context.Context) { m.checkpointer.run(ctx, m.applier.checkFlushed) },
 		m.flusher.sealedFlushLoop, m.maintenance.retentionLoop, m.openings.recoveryLoop, m.producers.run,
 		m.cleaner.Run, m.copying.run, m.slowLeader.run, m.tiers.pressureLoop, m.flusher.journalLoop,
@@ -159,8 +159,8 @@ func (m *Manager) Hosted(topic *metadata.Topic, index int32) (*Replica, *kerr.Er
 	return nil, kerr.NotLeaderForPartition
 }
 
-// offlineLoop waits until the data directory is offline. The controller is told by the next heartbeat, which goes
-// out at once, and moves the leaders away; no replica serves any more.
+// offlineLoop waits until the data directory is offline, and then fails all replicas. An immediate heartbeat notifies
+// the controller, which moves the leaderships.
 func (m *Manager) offlineLoop(ctx context.Context) {
 	select {
 	case <-ctx.Done():
@@ -195,33 +195,32 @@ func (m *Manager) Close() error {
 	m.flusher.stop()
 	m.maintenance.queue.Stop()
 	if m.env.Dir.Offline() != nil {
-		_ = m.closeAll() // the files; there is nothing to be said of what is in them
+		_ = m.closeAll() // only to release the files, whose content is unknown
 		_ = m.flusher.journal.Close(false)
 		m.checkpointer.persisting.Stop()
 		return nil
 	}
 	err := m.closeAll()
-	m.checkpointer.persisting.Stop() // closing has answered the last ones
+	m.checkpointer.persisting.Stop() // closing the replicas has completed the last requests
 	m.checkpointer.store.MarkDirty()
 	if err := errors.Join(err, m.flusher.journal.Close(err == nil), m.checkpointer.checkpoint()); err != nil {
 		return fmt.Errorf("close the logs in %s: %w", filepath.Base(m.env.Config.DataDir), err)
 	}
 	if !m.opener.cleanStart && !m.openings.firstDone() {
-		// The logs were not closed in order before this start, and not all of them were opened since: nobody has
-		// looked at the others yet.
+		// The previous shutdown was unclean, and some logs have not been recovered since.
 		return nil
 	}
 	epoch := m.session.Epoch()
 	if epoch < 0 {
-		epoch = m.opener.previousEpoch // it was not registered since
+		epoch = m.opener.previousEpoch // the broker has not registered since
 	}
 	if m.keptEpoch.lost.Load() {
-		epoch = -1 // the logs are in order, but shorter than they were
+		epoch = -1 // the logs are consistent, but may have lost records
 	}
 	return log.WriteCleanShutdown(m.env.Dir, m.env.Config.DataDir, epoch)
 }
 
-// closeAll closes every replica in order, for a clean stop, and notes where they end.
+// closeAll closes every replica for a clean shutdown, and records its offsets.
 func (m *Manager) closeAll() error {
 	var errs []error
 	m.hosted.each(func(r *Replica) {

@@ -20,16 +20,16 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-func TestNamesakeOfATopicDeletedWhileTheNodeWasDownBeginsAnew(t *testing.T) {
+func TestTopicRecreatedWhileTheNodeWasDownStartsEmpty(t *testing.T) {
 	t.Run("in the first image", func(t *testing.T) {
-		namesakeBeginsAnew(t, func(b *testBroker, topic []metadata.Record) { b.Apply(append(b.Registrations(), topic...)...) })
+		recreatedTopicStartsEmpty(t, func(b *testBroker, topic []metadata.Record) { b.Apply(append(b.Registrations(), topic...)...) })
 	})
 	t.Run("after the strays are cleared", func(t *testing.T) {
-		namesakeBeginsAnew(t, func(b *testBroker, topic []metadata.Record) { b.Register(); b.Apply(topic...) })
+		recreatedTopicStartsEmpty(t, func(b *testBroker, topic []metadata.Record) { b.Register(); b.Apply(topic...) })
 	})
 }
 
-func namesakeBeginsAnew(t *testing.T, hear func(b *testBroker, topic []metadata.Record)) {
+func recreatedTopicStartsEmpty(t *testing.T, hear func(b *testBroker, topic []metadata.Record)) {
 	fsys := vfs.NewMem()
 	before := newTestBroker(t, fsys)
 	before.Register()
@@ -44,14 +44,14 @@ func namesakeBeginsAnew(t *testing.T, hear func(b *testBroker, topic []metadata.
 		t.Fatal(err)
 	}
 
-	namesake := ident.UUID{0: 3, 15: 2}
+	recreated := ident.UUID{0: 3, 15: 2}
 	b := newTestBroker(t, fsys)
-	hear(b, nodetest.TopicRecords("orders", namesake, 1, nil))
-	l := b.hostedReplica(namesake, 0).partition.Log()
+	hear(b, nodetest.TopicRecords("orders", recreated, 1, nil))
+	l := b.hostedReplica(recreated, 0).partition.Log()
 	if l.StartOffset() != 0 || l.EndOffset() != 0 {
 		t.Fatalf("the new topic's log holds %d to %d", l.StartOffset(), l.EndOffset())
 	}
-	if got := b.Write("orders", 0, namesake, "v"); got.ErrorCode != 0 || got.BaseOffset != 0 {
+	if got := b.Write("orders", 0, recreated, "v"); got.ErrorCode != 0 || got.BaseOffset != 0 {
 		t.Fatalf("code %d, offset %d", got.ErrorCode, got.BaseOffset)
 	}
 	// The old records are moved aside first, and deleted later.
@@ -62,16 +62,16 @@ func namesakeBeginsAnew(t *testing.T, hear func(b *testBroker, topic []metadata.
 
 func TestDeletionThatACrashCutShortIsFinished(t *testing.T) {
 	fsys := vfs.NewMem()
-	doomed := "orders-0." + nodetest.OrdersID.String() + "-delete"
+	toDelete := "orders-0." + nodetest.OrdersID.String() + "-delete"
 	keep := []string{"my.topic-delete", "orders-delete", "a." + nodetest.OrdersID.String() + "-delete", "orders-1." + nodetest.OrdersID.String() + "-stray"}
-	for _, name := range append([]string{doomed}, keep...) {
+	for _, name := range append([]string{toDelete}, keep...) {
 		if err := fsys.MkdirAll(filepath.Join(nodetest.DataDir, name), 0o755); err != nil {
 			t.Fatal(err)
 		}
 	}
 	newTestBroker(t, fsys).removals.Wait()
-	if _, err := fsys.Stat(filepath.Join(nodetest.DataDir, doomed)); err == nil {
-		t.Errorf("%s is still there", doomed)
+	if _, err := fsys.Stat(filepath.Join(nodetest.DataDir, toDelete)); err == nil {
+		t.Errorf("%s is still there", toDelete)
 	}
 	for _, name := range keep {
 		if _, err := fsys.Stat(filepath.Join(nodetest.DataDir, name)); err != nil {
@@ -152,7 +152,7 @@ func TestDiskErrorTakesAllReplicasOfTheNodeOffline(t *testing.T) {
 	}
 }
 
-func TestDamagedCheckpointCountsAsMissing(t *testing.T) {
+func TestCorruptCheckpointCountsAsMissing(t *testing.T) {
 	fsys := vfs.NewMem()
 	if err := fsys.MkdirAll(nodetest.DataDir, 0o755); err != nil {
 		t.Fatal(err)
@@ -265,7 +265,7 @@ func TestRecoveryPointFollowsSealedSegmentsWithoutHoldingUpAppends(t *testing.T)
 		t.Fatalf("recovery point %d, want what the flush covered", at)
 	}
 
-	// One that is under way when the replica goes ends in order.
+	// One that is in progress when the replica is removed ends cleanly.
 	b.MustWrite("orders", 0, nodetest.OrdersID, value)
 	goOn = make(chan struct{})
 	hold.Store(true)

@@ -13,7 +13,7 @@ import (
 type Metrics struct {
 	isr              isrMetrics
 	logFlush         flushMetrics
-	chores           choreMetrics
+	logMaintenance   maintenanceMetrics
 	fetcher          fetcher.Metrics
 	evicted          *prometheus.CounterVec
 	scrubbed         prometheus.Counter
@@ -23,17 +23,22 @@ type Metrics struct {
 // NewMetrics creates and registers the metrics.
 func NewMetrics(registry prometheus.Registerer) *Metrics {
 	m := &Metrics{
-		isr: newISRMetrics(), logFlush: newFlushMetrics(), chores: newChoreMetrics(),
+		isr: newISRMetrics(), logFlush: newFlushMetrics(), logMaintenance: newMaintenanceMetrics(),
 		fetcher: fetcher.NewMetrics(registry),
 		scrubbed: metric.NewCounter("log_scrubbed_bytes_total",
 			"Bytes of sealed segments read to verify checksums."),
 		producersEvicted: metric.NewCounter("producer_state_evictions_total",
-			"Entries of idempotent producer state that were dropped before they expired, to stay within the memory budget."),
-		evicted: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "highwater_tiered_evicted_bytes_total",
-			Help: "Bytes of uploaded segments that were dropped from the volume, because of local retention or disk pressure."}, []string{"cause"}),
+			"Entries of idempotent producer state that were dropped before they expired, "+
+				"to stay within the memory budget."),
+		evicted: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "highwater_tiered_evicted_bytes_total",
+			Help: "Bytes of uploaded segments that were dropped from the volume, " +
+				"because of local retention or disk pressure.",
+		}, []string{"cause"}),
 	}
 	registry.MustRegister(m.evicted, m.scrubbed, m.producersEvicted)
-	registry.MustRegister(m.chores.runs, m.chores.failures, m.logFlush.seconds, m.logFlush.records, m.logFlush.bytes, m.logFlush.shared)
+	registry.MustRegister(m.logMaintenance.runs, m.logMaintenance.failures)
+	registry.MustRegister(m.logFlush.seconds, m.logFlush.records, m.logFlush.bytes, m.logFlush.shared)
 	registry.MustRegister(m.isr.collectors()...)
 	return m
 }
@@ -41,12 +46,12 @@ func NewMetrics(registry prometheus.Registerer) *Metrics {
 // Collectors returns the metrics that exist only while the manager is open.
 func (m *Manager) Collectors() []prometheus.Collector {
 	return append(m.slowLeader.metrics.collectors(), m.cleaner.Collector(), m.throttles.Metrics,
-		bounded(partitionCollector{m.env, m.hosted, m.assigner}, damageCollector{m.hosted}),
+		bounded(partitionCollector{m.env, m.hosted, m.assigner}, corruptionCollector{m.hosted}),
 		recoveryCollector{m.openings.progress}, logCollector{m.opener.files}, m.fetchers)
 }
 
 // Describers returns a manager's collectors in a form that supports only Describe.
 func Describers() []prometheus.Collector {
 	return append(newSlowLeaderMetrics().collectors(), cleaner.Describer(), throttle.NewMetrics(),
-		partitionCollector{}, damageCollector{}, recoveryCollector{}, logCollector{}, new(fetcher.Fetchers))
+		partitionCollector{}, corruptionCollector{}, recoveryCollector{}, logCollector{}, new(fetcher.Fetchers))
 }

@@ -12,22 +12,22 @@ import (
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
-// isrMetrics are about changes of the ISRs that this node leads, and about what they cost.
+// isrMetrics describe the ISR changes of the partitions that this node leads, and their latency.
 type isrMetrics struct {
 	shrinks, expands *prometheus.CounterVec
-	refused          prometheus.Counter
+	rejected         prometheus.Counter
 	alterSeconds     prometheus.Histogram
 	alterFailures    prometheus.Counter
 	alterErrors      *prometheus.CounterVec
 	commitSeconds    prometheus.Histogram
 }
 
-// Reasons of a replica that left or joined an ISR, beside replication.LagTimeExceeded and replication.CaughtUp. Those
-// that the Partition's status has too have its words.
+// Reasons for leaving or joining an ISR, in addition to replication.LagTimeExceeded and replication.CaughtUp. They
+// match those in the Partition's status where it has them.
 const (
 	leftNodeFenced       = "NodeFenced"
 	leftNodeShuttingDown = "NodeShuttingDown"
-	leftReplicaDamaged   = "ReplicaDamaged"
+	leftReplicaCorrupt   = "ReplicaDamaged"
 	leftReassigned       = "Reassigned"
 	leftOther            = "Other"
 	joinedElected        = "Elected"
@@ -41,25 +41,32 @@ func newISRMetrics() isrMetrics {
 		}, []string{"reason"}),
 		expands: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Namespace: "highwater", Name: "isr_expands_total",
-			Help: "Replicas added to the ISR of a partition that this node leads, by reason: CaughtUp, or Elected as leader from outside the ISR.",
+			Help: "Replicas added to the ISR of a partition that this node leads, by reason: " +
+				"CaughtUp, or Elected as leader from outside the ISR.",
 		}, []string{"reason"}),
-		refused: metric.NewCounter("isr_changes_refused_total", "ISR changes that the controller rejected."),
+		rejected: metric.NewCounter("isr_changes_refused_total", "ISR changes that the controller rejected."),
 		alterSeconds: prometheus.NewHistogram(prometheus.HistogramOpts{
-			Namespace: "highwater", Name: "alter_partition_seconds", Help: "Duration of AlterPartition requests, including failed ones.",
+			Namespace: "highwater", Name: "alter_partition_seconds",
+			Help:    "Duration of AlterPartition requests, including failed ones.",
 			Buckets: prometheus.ExponentialBuckets(0.001, 2, 13),
 		}),
-		alterFailures: metric.NewCounter("alter_partition_failures_total", "AlterPartition requests that received no response."),
+		alterFailures: metric.NewCounter("alter_partition_failures_total",
+			"AlterPartition requests that received no response."),
 		alterErrors: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Namespace: "highwater", Name: "alter_partition_errors_total",
 			Help: "Top-level and partition errors in AlterPartition responses.",
 		}, []string{"code"}),
 		commitSeconds: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Namespace: "highwater", Name: "high_watermark_seconds",
-			Help:    "Time from an append on the leader until the high watermark passes it. Samples one append per partition at a time.",
+			Help: "Time from an append on the leader until the high watermark passes it. " +
+				"Samples one append per partition at a time.",
 			Buckets: prometheus.ExponentialBuckets(0.0005, 2, 16),
 		}),
 	}
-	for _, reason := range []string{string(replication.LagTimeExceeded), leftNodeFenced, leftNodeShuttingDown, leftReplicaDamaged, leftReassigned, leftOther} {
+	for _, reason := range []string{
+		string(replication.LagTimeExceeded), leftNodeFenced, leftNodeShuttingDown, leftReplicaCorrupt,
+		leftReassigned, leftOther,
+	} {
 		m.shrinks.WithLabelValues(reason)
 	}
 	for _, reason := range []string{string(replication.CaughtUp), joinedElected} {
@@ -69,10 +76,12 @@ func newISRMetrics() isrMetrics {
 }
 
 func (m isrMetrics) collectors() []prometheus.Collector {
-	return []prometheus.Collector{m.shrinks, m.expands, m.refused, m.alterSeconds, m.alterFailures, m.alterErrors, m.commitSeconds}
+	return []prometheus.Collector{
+		m.shrinks, m.expands, m.rejected, m.alterSeconds, m.alterFailures, m.alterErrors, m.commitSeconds,
+	}
 }
 
-// altered notes one AlterPartition.
+// altered records one AlterPartition request.
 func (m isrMetrics) altered(took time.Duration, err error) {
 	m.alterSeconds.Observe(took.Seconds())
 	if err != nil {
@@ -86,12 +95,12 @@ func (m isrMetrics) alterError(code int16) {
 	}
 }
 
-// isrSeen is what the metrics have seen of a replica.
+// isrSeen is the state of a replica at its last measurement.
 type isrSeen struct {
 	isr            []ident.NodeID // never changed, only replaced
 	partitionEpoch int32
-	leaderEpoch    ident.Epoch   // of the leadership since which
-	ledSince       ident.Instant // this replica leads
+	leaderEpoch    ident.Epoch   // of the current leadership
+	ledSince       ident.Instant // when that leadership began
 	// uncommitted is one append that the high watermark has not reached yet; its end is 0 when there is none.
 	uncommitted struct {
 		end   ident.Offset
@@ -100,7 +109,7 @@ type isrSeen struct {
 	}
 }
 
-// measure looks at the replica after every call. The mutex is held.
+// measure updates the metrics after every call of the replica. The mutex is held.
 func (r *Replica) measure(now ident.Instant, facts []replication.Fact) {
 	core := r.partition.Core()
 	if epoch := core.PartitionEpoch(); epoch != r.seen.partitionEpoch {
@@ -130,8 +139,8 @@ func (r *Replica) measure(now ident.Instant, facts []replication.Fact) {
 	}
 }
 
-// countISRChange counts a committed change, whether the answer to a proposal or the metadata told of it first. facts
-// tell of what this leader proposed; the rest was the controller's decision, and the metadata shows why.
+// countISRChange counts a committed change, whether the AlterPartition response or the metadata reported it first.
+// facts describe this leader's proposals. Any other change was the controller's decision, and the metadata shows why.
 func (r *Replica) countISRChange(before []ident.NodeID, facts []replication.Fact) {
 	meta := r.partition.Core().Metadata()
 	proposed := func(kind replication.FactKind, id ident.NodeID) (string, bool) {
@@ -169,7 +178,7 @@ func (r *Replica) whyItLeft(id ident.NodeID, meta replication.MetadataChanged) s
 	case !slices.Contains(meta.Replicas, id):
 		return leftReassigned
 	case slices.Contains(meta.Lost, id):
-		return leftReplicaDamaged
+		return leftReplicaCorrupt
 	case registered.ShuttingDown: // A controlled shutdown ends with fencing.
 		return leftNodeShuttingDown
 	case !known || registered.Fenced:

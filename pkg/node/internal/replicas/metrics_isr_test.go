@@ -46,7 +46,7 @@ func newMeasured(t *testing.T, replicas, isr []ident.NodeID, minISR string) *mea
 	return m
 }
 
-// want is what is served of a metric at once.
+// want checks a metric's current value, without waiting.
 func (m *measured) want(name string, want float64) {
 	m.T.Helper()
 	if got := m.value(name); got != want {
@@ -106,17 +106,17 @@ func (m *measured) change(edit func(*metadata.PartitionChangeRecord)) {
 	m.Apply(r)
 }
 
-// proposal is what the leader has to say to the controller.
+// proposal returns the leader's pending ISR proposal.
 func (m *measured) proposal() replication.Proposal {
 	m.T.Helper()
-	p, proposed := m.alterer.take()[m.leader()]
+	p, proposed := m.alterPartition.take()[m.leader()]
 	if !proposed {
 		m.T.Fatal("nothing is proposed")
 	}
 	return p
 }
 
-// accept answers a proposal.
+// accept responds to a proposal with success.
 func (m *measured) accept(p replication.Proposal) (isr []ident.NodeID) {
 	for _, member := range p.ISR {
 		isr = append(isr, member.ID)
@@ -129,7 +129,8 @@ func (m *measured) accept(p replication.Proposal) (isr []ident.NodeID) {
 	return isr
 }
 
-// Whether the answer to a proposal or the metadata tells of a change first, and whoever decided it, it counts once.
+// A change counts once, whether the AlterPartition response or the metadata reports it first, and whether the leader or
+// the controller decided it.
 func TestISRChangesAreCountedOnceAndByReason(t *testing.T) {
 	m := newMeasured(t, []ident.NodeID{0, 1, 2, 3, 4}, []ident.NodeID{0, 1, 2, 3, 4}, "1")
 	shrinks := map[string]float64{}
@@ -222,7 +223,7 @@ func TestMetricsOfALeaderWhoseFollowerLags(t *testing.T) {
 	}
 	m.want(`partitions{role="Leader"}`, 1)
 
-	answer := m.produceAll(10 * time.Second)
+	response := m.produceAll(10 * time.Second)
 	m.follow(1, 1)
 	m.later(4 * time.Second)
 	m.want(`purgatory_size{operation="Produce"}`, 1)
@@ -233,7 +234,7 @@ func TestMetricsOfALeaderWhoseFollowerLags(t *testing.T) {
 	m.between(`replica_lag_seconds{follower="2"}`, 4, 9)
 	m.want("produce_expirations_total", 0)
 	m.later(7 * time.Second)
-	if code := (<-answer).(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode; code != int16(replication.RequestTimedOut) {
+	if code := (<-response).(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode; code != int16(replication.RequestTimedOut) {
 		t.Fatalf("code %d", code)
 	}
 	m.want("produce_expirations_total", 1)

@@ -11,7 +11,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
-// partitionCollector looks at the replicas of a broker when it is asked to.
+// partitionCollector reads the state of a broker's replicas at each scrape.
 type partitionCollector struct {
 	env      *host.Env
 	hosted   *hostedReplicas
@@ -24,43 +24,65 @@ func partitionDesc(name, help string, labels ...string) *prometheus.Desc {
 
 var (
 	hostedDesc          = partitionDesc("partitions", "Replicas on this node, by role.", "role")
-	offlineReplicasDesc = partitionDesc("offline_replicas", "Replicas assigned to this node that are unavailable because its data directory is offline.")
-	underReplicatedDesc = partitionDesc("under_replicated_partitions", "Partitions that this node leads with a replica outside the ISR. Replicas being added by a reassignment are ignored.")
-	underMinISRDesc     = partitionDesc("under_min_isr_partitions", "Partitions that this node leads with fewer in-sync replicas than min.insync.replicas. They reject acks=all writes.")
-	atMinISRDesc        = partitionDesc("at_min_isr_partitions", "Partitions that this node leads with exactly min.insync.replicas in sync. Losing another replica blocks acks=all writes.")
-	reassigningDesc     = partitionDesc("reassigning_partitions", "Partitions that this node leads and that are being reassigned.")
-	isrChangesDesc      = partitionDesc("isr_changes_in_flight", "Pending ISR changes proposed by this node.")
-	isrChangeDesc       = partitionDesc("isr_change_in_flight_seconds", "Age of this node's oldest pending ISR change, including retries, or 0 if none. It blocks further proposals for that partition.")
-	outOfSyncDesc       = partitionDesc("out_of_sync_replicas", "A follower's out-of-sync replicas among the partitions that this node leads.", "follower")
-	lagRecordsDesc      = partitionDesc("replica_lag_records", "A follower's maximum lag in records across the partitions that this node leads.", "follower")
-	lagSecondsDesc      = partitionDesc("replica_lag_seconds", "Maximum time since a follower was last caught up, across the partitions that this node leads, or 0 if it is caught up. Measured from the start of the leadership if it has not caught up since.", "follower")
-	followerMaxLagDesc  = partitionDesc("follower_max_lag_records", "Maximum lag in records of this node's follower replicas behind the high watermarks in their last fetch responses. It does not grow while a leader is unreachable.")
-	stallDesc           = partitionDesc("high_watermark_stall_seconds", "Longest current wait of an append for the high watermark across the partitions that this node leads, or 0 if all records are committed.")
-	producerIDsDesc     = partitionDesc("producer_ids", "Idempotent producers with state on this node, counted once per partition.")
-	logBytesDesc        = partitionDesc("log_bytes", "Bytes of records in the logs of this node's replicas.")
-	logSegmentsDesc     = partitionDesc("log_segments", "Log segments of this node's replicas.")
-	assignmentsDesc     = partitionDesc("directory_assignments_waiting", "Replicas whose directory assignment has yet to be reported to the controller.")
+	offlineReplicasDesc = partitionDesc("offline_replicas",
+		"Replicas assigned to this node that are unavailable because its data directory is offline.")
+	underReplicatedDesc = partitionDesc("under_replicated_partitions",
+		"Partitions that this node leads with a replica outside the ISR. "+
+			"Replicas being added by a reassignment are ignored.")
+	underMinISRDesc = partitionDesc("under_min_isr_partitions",
+		"Partitions that this node leads with fewer in-sync replicas than min.insync.replicas. "+
+			"They reject acks=all writes.")
+	atMinISRDesc = partitionDesc("at_min_isr_partitions",
+		"Partitions that this node leads with exactly min.insync.replicas in sync. "+
+			"Losing another replica blocks acks=all writes.")
+	reassigningDesc = partitionDesc("reassigning_partitions",
+		"Partitions that this node leads and that are being reassigned.")
+	isrChangesDesc = partitionDesc("isr_changes_in_flight", "Pending ISR changes proposed by this node.")
+	isrChangeDesc  = partitionDesc("isr_change_in_flight_seconds",
+		"Age of this node's oldest pending ISR change, including retries, or 0 if none. "+
+			"It blocks further proposals for that partition.")
+	outOfSyncDesc = partitionDesc("out_of_sync_replicas",
+		"A follower's out-of-sync replicas among the partitions that this node leads.", "follower")
+	lagRecordsDesc = partitionDesc("replica_lag_records",
+		"A follower's maximum lag in records across the partitions that this node leads.", "follower")
+	lagSecondsDesc = partitionDesc("replica_lag_seconds",
+		"Maximum time since a follower was last caught up, across the partitions that this node leads, "+
+			"or 0 if it is caught up. Measured from the start of the leadership if it has not caught up since.",
+		"follower")
+	followerMaxLagDesc = partitionDesc("follower_max_lag_records",
+		"Maximum lag in records of this node's follower replicas behind the high watermarks in their last fetch "+
+			"responses. It does not grow while a leader is unreachable.")
+	stallDesc = partitionDesc("high_watermark_stall_seconds",
+		"Longest current wait of an append for the high watermark across the partitions that this node leads, "+
+			"or 0 if all records are committed.")
+	producerIDsDesc = partitionDesc("producer_ids",
+		"Idempotent producers with state on this node, counted once per partition.")
+	logBytesDesc    = partitionDesc("log_bytes", "Bytes of records in the logs of this node's replicas.")
+	logSegmentsDesc = partitionDesc("log_segments", "Log segments of this node's replicas.")
+	assignmentsDesc = partitionDesc("directory_assignments_waiting",
+		"Replicas whose directory assignment has yet to be reported to the controller.")
 )
 
-// Describe is prometheus.Collector's.
+// Describe implements prometheus.Collector.
 func (c partitionCollector) Describe(out chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
-		hostedDesc, offlineReplicasDesc, underReplicatedDesc, underMinISRDesc, atMinISRDesc, reassigningDesc, isrChangesDesc, isrChangeDesc,
-		outOfSyncDesc, lagRecordsDesc, lagSecondsDesc, followerMaxLagDesc, stallDesc, producerIDsDesc, logBytesDesc, logSegmentsDesc, assignmentsDesc,
+		hostedDesc, offlineReplicasDesc, underReplicatedDesc, underMinISRDesc, atMinISRDesc, reassigningDesc,
+		isrChangesDesc, isrChangeDesc, outOfSyncDesc, lagRecordsDesc, lagSecondsDesc, followerMaxLagDesc, stallDesc,
+		producerIDsDesc, logBytesDesc, logSegmentsDesc, assignmentsDesc,
 	} {
 		out <- d
 	}
 }
 
-// followerSeen is how one other node does, over all partitions that this one leads. The label grows with the nodes, not
-// with the partitions: which partitions it is about stands on the Partitions.
+// followerSeen summarizes one follower across all partitions that this node leads, so that the number of series grows
+// with the nodes and not with the partitions. The Partitions' status shows which ones are affected.
 type followerSeen struct {
 	outOfSync  int
 	lagRecords int64
 	lag        time.Duration
 }
 
-// partitionsSeen is what a scrape sees.
+// partitionsSeen is the result of one scrape.
 type partitionsSeen struct {
 	roles                                             map[replication.Role]int
 	underReplicated, underMinISR, atMinISR, moving    int
@@ -72,7 +94,9 @@ type partitionsSeen struct {
 
 func (c partitionCollector) see() partitionsSeen {
 	s := partitionsSeen{
-		roles:     map[replication.Role]int{replication.Leader: 0, replication.Follower: 0, replication.Idle: 0, replication.Failed: 0},
+		roles: map[replication.Role]int{
+			replication.Leader: 0, replication.Follower: 0, replication.Idle: 0, replication.Failed: 0,
+		},
 		followers: map[ident.NodeID]*followerSeen{},
 	}
 	now, image := c.env.Clock.Now(), c.env.Image()
@@ -147,7 +171,7 @@ func (s *partitionsSeen) follower(f replication.FollowerState) {
 	}
 }
 
-// Collect is prometheus.Collector's.
+// Collect implements prometheus.Collector.
 func (c partitionCollector) Collect(out chan<- prometheus.Metric) {
 	s := c.see()
 	gauge := func(desc *prometheus.Desc, v float64, labels ...string) {

@@ -7,34 +7,34 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// scrapePatience is how long a scrape waits for the replicas; Prometheus gives up on all of it after 10 s.
+// scrapePatience is how long a scrape waits for the replicas. Prometheus aborts the whole scrape after 10 s.
 const scrapePatience = 2 * time.Second
 
-// boundedCollector is for collectors that take the mutex of each replica, which a write to a slow disk holds. When they
-// take too long it shows what they found last, so that a node's metrics are there when its disk is the problem.
+// boundedCollector wraps collectors that take each replica's mutex, which a write to a slow disk can hold. If they take
+// too long, it returns their previous result, so that a node still has metrics when its disk is the problem.
 type boundedCollector struct {
 	of []prometheus.Collector
 
 	mu      sync.Mutex
 	last    []prometheus.Metric
-	running chan struct{} // closed when the look under way has ended, nil without one
+	running chan struct{} // closed when the collection in progress ends; nil without one
 }
 
 func bounded(of ...prometheus.Collector) *boundedCollector { return &boundedCollector{of: of} }
 
-// Describe is prometheus.Collector's.
+// Describe implements prometheus.Collector.
 func (c *boundedCollector) Describe(out chan<- *prometheus.Desc) {
 	for _, one := range c.of {
 		one.Describe(out)
 	}
 }
 
-// Collect is prometheus.Collector's.
+// Collect implements prometheus.Collector.
 func (c *boundedCollector) Collect(out chan<- prometheus.Metric) {
 	c.mu.Lock()
 	if c.running == nil {
 		c.running = make(chan struct{})
-		go c.look()
+		go c.refresh()
 	}
 	running := c.running
 	c.mu.Unlock()
@@ -50,7 +50,7 @@ func (c *boundedCollector) Collect(out chan<- prometheus.Metric) {
 	}
 }
 
-func (c *boundedCollector) look() {
+func (c *boundedCollector) refresh() {
 	found := make(chan prometheus.Metric)
 	go func() {
 		defer close(found)

@@ -6,8 +6,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/exec"
 )
 
-// Mirror calls f with the replica locked. It returns mirror.ErrNotLeader unless this broker leads the mirrored partition in
-// that epoch.
+// Mirror calls f with the replica locked. It returns mirror.ErrNotLeader unless this broker leads the mirrored
+// partition in that epoch.
 func (m *Manager) Mirror(id ident.TopicPartition, epoch ident.Epoch, f func(exec.MirrorLog) error) error {
 	err := mirror.ErrNotLeader
 	if r, hosted := m.hosted.get(id); hosted {

@@ -27,7 +27,9 @@ const (
 
 // ListOffset returns the first offset at or after a timestamp, or the offset that a special timestamp stands for. All
 // fields are -1 if there is none. current is the leader epoch known to the caller.
-func (r *Replica) ListOffset(ctx context.Context, current ident.Epoch, timestamp int64, isolation Isolation, job *compression.Job) (log.TimestampOffset, *kerr.Error) {
+func (r *Replica) ListOffset(
+	ctx context.Context, current ident.Epoch, timestamp int64, isolation Isolation, job *compression.Job,
+) (log.TimestampOffset, *kerr.Error) {
 	none := log.TimestampOffset{Timestamp: -1, Offset: ident.UnknownOffset, LeaderEpoch: ident.UnknownEpoch}
 	r.mu.Lock()
 	if r.closed {
@@ -65,7 +67,8 @@ func (r *Replica) ListOffset(ctx context.Context, current ident.Epoch, timestamp
 	}
 	if timestamp != TimestampLatest && err == nil {
 		var remoteErr error
-		if found, ok, remoteErr = r.searchRemote(ctx, timestamp, found, ok, job); errors.Is(remoteErr, layout.ErrInvalid) {
+		found, ok, remoteErr = r.searchRemote(ctx, timestamp, found, ok, job)
+		if errors.Is(remoteErr, layout.ErrInvalid) {
 			err = remoteErr
 		} else if remoteErr != nil {
 			return none, kerr.RequestTimedOut
@@ -82,15 +85,16 @@ func (r *Replica) ListOffset(ctx context.Context, current ident.Epoch, timestamp
 	case ok:
 		return found, nil
 	case !available:
-		// Clients saw an end before the election that the high watermark has not reached again yet (KIP-207); what
-		// is not found may lie between.
+		// The high watermark has not yet reached the offset that clients may have seen before the election, and the
+		// record may lie in between (KIP-207).
 		return none, kerr.OffsetNotAvailable
 	}
 	return none, nil
 }
 
-// boundary returns the offset that a timestamp for the start of a tier or the end of uploads stands for. As in Kafka, there is no
-// tiered offset before the first upload, and the first record is then the one that is pending. The mutex is held.
+// boundary returns the offset that a timestamp for the start of a tier or the end of uploads stands for. As in Kafka,
+// there is no tiered offset before the first upload, and the first record is then the one that is pending. The mutex is
+// held.
 func (r *Replica) boundary(timestamp int64) log.TimestampOffset {
 	p, offset := r.partition, ident.UnknownOffset
 	uploaded := max(p.Core().Uploaded(), p.Log().StartOffset())
@@ -110,7 +114,8 @@ func (r *Replica) boundary(timestamp int64) log.TimestampOffset {
 	return log.TimestampOffset{Timestamp: -1, Offset: offset, LeaderEpoch: epoch}
 }
 
-// Tail describes the end of the log, and returns false if the replica is closed. floor bounds the search for its visible end.
+// Tail describes the end of the log, and returns false if the replica is closed. floor bounds the search for its
+// visible end.
 func (r *Replica) Tail(floor ident.Offset) (nodeapi.Tail, bool) {
 	var l *log.Log
 	var highWatermark, stable ident.Offset
@@ -144,7 +149,7 @@ func (r *Replica) EpochEnd(current, epoch ident.Epoch) (replication.EpochEnd, re
 	return r.partition.EpochEnd(current, epoch)
 }
 
-// Timestamps with a meaning of their own in ListOffsets.
+// The special timestamps of ListOffsets.
 const (
 	TimestampLatest                = -1
 	TimestampEarliest              = -2

@@ -67,8 +67,8 @@ func (l *logOpener) openReplica(o *opening, progress func(bytes int64) error) (*
 			StartOffset:   start,
 			RecoveryPoint: recoveryPoint,
 			CleanOffset:   l.checkpoints.CleanOffset(o.topic, o.id.Index),
-			// A clean stop leaves the recovery point of every log that it closed. One without was not open then, and
-			// its state is unknown. So is that of a log whose directory had to be claimed.
+			// A clean shutdown checkpoints the recovery point of every open log. The state of a log without one is
+			// unknown, as is that of a log whose directory had to be claimed.
 			CleanShutdown: l.cleanStart && known && !claimed,
 			LowerCheckpoints: func(recoveryPoint, logStart ident.Offset) error {
 				return l.checkpoints.Lower(o.topic, o.id.Index, recoveryPoint, logStart)
@@ -103,7 +103,7 @@ func (l *logOpener) openReplica(o *opening, progress func(bytes int64) error) (*
 	// Under flush: Always a follower may know of a high watermark beyond what it has flushed, but did not acknowledge
 	// it.
 	if end := partition.Log().EndOffset(); end < committed && l.previousEpoch >= 0 && !flushPolicy(values).Always {
-		// The volume has lost its page cache though the machine ran on, so any other log may lack its end too.
+		// The volume has lost its page cache although the host did not reboot, so other logs may lack their ends too.
 		l.restartUnclean("a log ends below its high watermark", "topic", o.topic, "index", o.id.Index, "end", end,
 			"highWatermark", committed)
 	}

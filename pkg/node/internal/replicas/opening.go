@@ -13,7 +13,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas/host"
 )
 
-// A log that is new or has little to scan mostly waits for syncs, which the file system and the disk combine if they are concurrent.
+// A log that is new or has little to scan mostly waits for syncs, which the file system and the disk combine if they
+// are concurrent.
 const smallLogBytes, smallLogWorkers = 256 << 10, 16
 
 // opening is a replica whose log is being opened.
@@ -21,14 +22,14 @@ type opening struct {
 	topic string
 	id    ident.TopicPartition
 	dir   string
-	first bool  // one of those that the node waits for before it asks to be unfenced
-	bytes int64 // that a recovery will read, as far as the sizes of the files tell
+	first bool  // must be open before the broker requests unfencing
+	bytes int64 // that recovery will read, estimated from the file sizes
 	small bool  // known to be new, or to have at most smallLogBytes to scan
 }
 
-// openings opens logs, a few at a time (see limit), in goroutines that live as long as there
-// are any to be opened. Nothing else waits for it: after an unclean stop a log may have to be read for minutes.
-// Meanwhile metadata is followed; a replica that is not wanted any more goes as soon as it is open.
+// openings opens logs in the background, a few at a time (see limit), because recovery after an unclean shutdown can
+// take minutes. Its goroutines live only while there is work. Metadata is applied meanwhile, and a replica that is no
+// longer assigned is removed as soon as it is open.
 type openings struct {
 	env      *host.Env
 	opener   *logOpener
@@ -38,11 +39,10 @@ type openings struct {
 	cancel   context.CancelFunc
 	working  sync.WaitGroup
 
-	// Guarded by applier.mu. The directory names the opening: a topic that is deleted and made again under the
-	// same name waits for it.
-	underWay map[string]*opening
-	waiting  int  // of the first ones
-	allFirst bool // they have all been named
+	// Guarded by applier.mu. The key is the directory, so that a recreated topic waits for its predecessor.
+	inProgress map[string]*opening
+	waiting    int  // initial logs that are not open yet
+	allFirst   bool // all initial logs have been queued
 
 	mu      sync.Mutex
 	queue   []*opening
@@ -53,11 +53,11 @@ func newOpenings(env *host.Env, opener *logOpener, opened func(*opening, *Replic
 	ctx, cancel := context.WithCancel(context.Background())
 	return &openings{
 		env: env, opener: opener, opened: opened,
-		progress: newRecoveryProgress(), ctx: ctx, cancel: cancel, underWay: map[string]*opening{},
+		progress: newRecoveryProgress(), ctx: ctx, cancel: cancel, inProgress: map[string]*opening{},
 	}
 }
 
-// stop ends the workers, in the middle of a recovery too. Nothing may be opened any more.
+// stop ends the workers, and aborts any recovery. No log may be opened afterwards.
 func (q *openings) stop() {
 	q.mu.Lock() // enqueue checks the context and starts a worker in one step
 	q.cancel()
@@ -65,13 +65,13 @@ func (q *openings) stop() {
 	q.working.Wait()
 }
 
-// open has a partition's log opened, or created. applier.mu is held.
+// open queues a partition's log to be opened or created. applier.mu is held.
 func (q *openings) open(topic string, id ident.TopicPartition) {
 	o := &opening{topic: topic, id: id, dir: filepath.Join(q.env.Config.DataDir, log.DirName(topic, id.Index))}
-	if q.underWay[o.dir] != nil {
-		return // opened looks at what metadata says then
+	if q.inProgress[o.dir] != nil {
+		return // opened applies the metadata that is current by then
 	}
-	q.underWay[o.dir] = o
+	q.inProgress[o.dir] = o
 	if !q.allFirst {
 		o.first = true
 		q.waiting++
@@ -81,18 +81,18 @@ func (q *openings) open(topic string, id ident.TopicPartition) {
 	q.enqueue(o)
 }
 
-// occupy has openings of the directory wait; whoever frees it looks at what metadata says then. applier.mu is held.
+// occupy blocks openings of the directory. The caller applies the current metadata when it frees it. applier.mu is
+// held.
 func (q *openings) occupy(topic string, id ident.TopicPartition, dir string) {
-	q.underWay[dir] = &opening{topic: topic, id: id, dir: dir}
+	q.inProgress[dir] = &opening{topic: topic, id: id, dir: dir}
 }
 
-// startFirst begins with the logs that are there when the node starts. After an unclean stop it measures first what
-// is to be read, and takes the largest first, so that the last one does not keep everybody waiting. applier.mu
-// is held.
+// startFirst starts to open the logs that exist at startup. After an unclean shutdown, it takes those with the most
+// bytes to scan first, so that no large log starts last and delays the broker. applier.mu is held.
 func (q *openings) startFirst() {
 	q.allFirst = true
 	var first []*opening
-	for _, o := range q.underWay {
+	for _, o := range q.inProgress {
 		first = append(first, o)
 	}
 	if len(first) == 0 {
@@ -125,7 +125,7 @@ func (q *openings) measure(first []*opening) {
 	}
 }
 
-// firstDone says whether all logs are open that the node had to open when it started. applier.mu is held.
+// firstDone reports whether all initial logs are open. applier.mu is held.
 func (q *openings) firstDone() bool { return q.allFirst && q.waiting == 0 }
 
 func (q *openings) enqueue(list ...*opening) {
@@ -186,5 +186,5 @@ func (q *openings) work() {
 	}
 }
 
-// errOffline says that nothing is opened in a directory that is offline.
+// errOffline reports that a log cannot be opened because the data directory is offline.
 var errOffline = errors.New("the data directory is offline")

@@ -20,7 +20,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// gate is a disk on which reading one partition's records waits until the test lets it go on.
+// gate is a disk on which reads of one partition's records block until the test releases them.
 type gate struct {
 	vfs.FS
 	once    sync.Once
@@ -70,7 +70,7 @@ func TestNodeFollowsMetadataAndStaysFencedWhileItRecoversItsLogs(t *testing.T) {
 		}
 		return true
 	})
-	// Metadata goes on: a log that is open hears of a new leader.
+	// Metadata is still applied: an open log learns of a new leader.
 	b.Commit(&metadata.PartitionChangeRecord{PartitionID: 0, TopicID: nodetest.OrdersID, Leader: 1, Replicas: []ident.NodeID{0, 1}, ISR: []ident.NodeID{0, 1}})
 	if got := b.hostedReplica(nodetest.OrdersID, 0).partition.Core(); got.Role() != replication.Follower || got.CurrentLeader() != 1 {
 		t.Errorf("%v of leader %d", got.Role(), got.CurrentLeader())
@@ -103,18 +103,18 @@ func TestNodeFollowsMetadataAndStaysFencedWhileItRecoversItsLogs(t *testing.T) {
 	}
 }
 
-func TestReplicaThatGoesWhileItIsOpenedLeavesRoomForItsNamesake(t *testing.T) {
+func TestReplicaRemovedWhileOpeningFreesItsDirectoryForARecreatedTopic(t *testing.T) {
 	fsys := killedBroker(t, 1)
 	g := newGate(fsys, "orders-0")
 	b := newTestBroker(t, g)
 	b.Commit(append(nodetest.TopicRecords("orders", nodetest.OrdersID, 1, nil), b.Registrations()...)...)
 	<-g.reached
-	namesake := ident.UUID{0: 3, 15: 2}
-	b.Commit(append([]metadata.Record{&metadata.RemoveTopicRecord{TopicID: nodetest.OrdersID}}, nodetest.TopicRecords("orders", namesake, 1, nil)...)...)
+	recreated := ident.UUID{0: 3, 15: 2}
+	b.Commit(append([]metadata.Record{&metadata.RemoveTopicRecord{TopicID: nodetest.OrdersID}}, nodetest.TopicRecords("orders", recreated, 1, nil)...)...)
 	close(g.goOn)
 	b.openings.working.Wait()
 	b.removals.Wait()
-	if got := b.Write("orders", 0, namesake, "v"); got.ErrorCode != 0 || got.BaseOffset != 0 {
+	if got := b.Write("orders", 0, recreated, "v"); got.ErrorCode != 0 || got.BaseOffset != 0 {
 		t.Errorf("code %d, offset %d in the new topic", got.ErrorCode, got.BaseOffset)
 	}
 	if _, ok := b.hosted.get(ident.TopicPartition{Topic: nodetest.OrdersID}); ok {
@@ -173,8 +173,8 @@ func TestLogThatWasNotOpenAtTheCleanStopIsRecovered(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	// The partition is not assigned to the node any more when it comes back; nobody opens its log, nor deletes it, since
-	// it does not say of which topic it is.
+	// The partition is no longer assigned to the node when it returns. Its log is neither opened nor deleted, because
+	// its directory does not identify its topic.
 	if err := fsys.Remove(filepath.Join(nodetest.DataDir, "orders-0", log.PartitionMetadataFile)); err != nil {
 		t.Fatal(err)
 	}

@@ -101,7 +101,8 @@ func (e *producerExpirer) evict() {
 		r.do(func(_ ident.Instant, p *exec.Partition) { evicted += p.Log().Producers().Evict(keep) })
 	})
 	if evicted > 0 {
-		e.env.Logger.Warn("producer state exceeded its memory budget, so retries of the least recent producers are no longer deduplicated; "+
+		e.env.Logger.Warn("producer state exceeded its memory budget, "+
+			"so retries of the least recent producers are no longer deduplicated; "+
 			"reuse producer instances or raise the memory limit", "evicted", evicted, "keptPerPartition", keep)
 	}
 }

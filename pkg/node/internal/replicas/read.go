@@ -17,8 +17,8 @@ type Watcher interface {
 	Session() replication.Reader
 }
 
-// Watch is one reader's registration at one partition. It remains valid across the requests of a fetch session. The zero
-// value is ready; it must not be used concurrently.
+// Watch is one reader's registration at one partition. It remains valid across the requests of a fetch session. The
+// zero value is ready; it must not be used concurrently.
 type Watch struct {
 	replica *Replica          // of the latest Fetch
 	token   replication.Token // 0 until the first delay at that replica
@@ -26,10 +26,12 @@ type Watch struct {
 	seen    ident.Offset
 }
 
-// Fetch reads from r, and returns false if r is closed. The caller releases the records. idle is called with r locked; if
-// it returns true, the fetch is delayed on behalf of the watcher's session within the same critical section. in receives
-// the tasks of the requests that the fetch completes or wakes.
-func (w *Watch) Fetch(r *Replica, request exec.Fetch, watcher Watcher, in *loop.Inline, idle func(replication.FetchAnswer) bool) (result exec.FetchResult, open bool) {
+// Fetch reads from r, and returns false if r is closed. The caller releases the records. idle is called with r locked;
+// if it returns true, the fetch is delayed on behalf of the watcher's session within the same critical section. in
+// receives the tasks of the requests that the fetch completes or wakes.
+func (w *Watch) Fetch(
+	r *Replica, request exec.Fetch, watcher Watcher, in *loop.Inline, idle func(replication.FetchAnswer) bool,
+) (result exec.FetchResult, open bool) {
 	if w.replica != r {
 		w.Cancel()
 		w.replica = r
@@ -54,7 +56,8 @@ func (w *Watch) Delay(request exec.Fetch, seen ident.Offset, watcher Watcher) bo
 func (w *Watch) delay(now ident.Instant, request exec.Fetch, seen ident.Offset, watcher Watcher) {
 	r := w.replica
 	if _, waits := r.fetches[w.token]; waits {
-		same := request.Again && w.delayed.Offset == request.Offset && w.delayed.LeaderEpoch == request.LeaderEpoch && w.delayed.LogStart == request.LogStart
+		same := request.Again && w.delayed.Offset == request.Offset &&
+			w.delayed.LeaderEpoch == request.LeaderEpoch && w.delayed.LogStart == request.LogStart
 		if same && w.seen == seen {
 			return
 		}

@@ -39,7 +39,7 @@ func TestRequestThatHasNotBegunIsNotOvertaken(t *testing.T) {
 	}
 }
 
-// A follower that has registered anew goes on in its session, and is then known by its new epoch at every partition.
+// A follower that has re-registered continues its session, and its new broker epoch applies to every partition.
 func TestSessionTakesItsFollowersNewBrokerEpoch(t *testing.T) {
 	b := newTestBroker(t, vfs.NewMem())
 	session := b.OpenSession(3, 1)
@@ -54,8 +54,8 @@ func TestSessionTakesItsFollowersNewBrokerEpoch(t *testing.T) {
 	})
 }
 
-// KAFKA-9731: the fetch of a follower that consumers read from is answered when the high watermark moves.
-func TestFollowerThatServesIsToldOfTheHighWatermarkWithoutRecords(t *testing.T) {
+// KAFKA-9731: the fetch of a follower that serves consumers completes when the high watermark advances.
+func TestFollowerThatServesGetsTheHighWatermarkWithoutRecords(t *testing.T) {
 	b := newTestBroker(t, vfs.NewMem())
 	session := b.OpenSession(1, 1)
 	for id, rack := range map[ident.NodeID]string{1: "b", 2: "c"} {
@@ -89,17 +89,17 @@ func TestFollowerThatServesIsToldOfTheHighWatermarkWithoutRecords(t *testing.T) 
 	}
 }
 
-func TestParkedFetchLeavesNothingWhenItsConnectionGoes(t *testing.T) {
+func TestDelayedFetchLeavesNothingWhenItsConnectionCloses(t *testing.T) {
 	b := newTestBroker(t, vfs.NewMem())
 	b.Register()
 	b.Apply(nodetest.TopicRecords("orders", nodetest.OrdersID, 2, nil)...)
 	ctx, cancel := context.WithCancel(t.Context())
-	answers := b.Send(ctx, nodetest.FetchRequest(nodetest.OrdersID, time.Hour, 1, 0, 0))
+	responses := b.Send(ctx, nodetest.FetchRequest(nodetest.OrdersID, time.Hour, 1, 0, 0))
 	nodetest.Eventually(t, "the fetch waits at both partitions", func() bool {
 		return b.hostedReplica(nodetest.OrdersID, 0).DelayedFetches() == 1 && b.hostedReplica(nodetest.OrdersID, 1).DelayedFetches() == 1
 	})
 	cancel()
-	<-answers
+	<-responses
 	for i := range int32(2) {
 		r := b.hostedReplica(nodetest.OrdersID, i)
 		if r.DelayedFetches() != 0 {

@@ -11,13 +11,13 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
 )
 
-// recoveryProgress is how far the logs are opened that were there at the start. Safe for concurrent use.
+// recoveryProgress tracks the opening of the logs that existed at startup. It is safe for concurrent use.
 type recoveryProgress struct {
 	mu                   sync.Mutex
 	active               bool
 	started              time.Time
 	logs, logsDone       int
-	bytes, bytesDone     int64 // what is to be read; what was, or need not be after all
+	bytes, bytesDone     int64 // to be read in total; read or skipped so far
 	read, readBeforeNote int64 // since the process started
 	noted                time.Time
 }
@@ -39,7 +39,7 @@ func (p *recoveryProgress) scanned(bytes int64) {
 	p.bytesDone += bytes
 }
 
-// done counts a log that is open; rest is what it was expected to have read and did not.
+// done counts a log that is open. rest is the part of its estimate that it did not read.
 func (p *recoveryProgress) done(rest int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -47,7 +47,7 @@ func (p *recoveryProgress) done(rest int64) {
 	p.bytesDone += rest
 }
 
-// end says what it was all together.
+// end returns the totals.
 func (p *recoveryProgress) end() (logs int, bytes int64, took time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -58,7 +58,7 @@ func (p *recoveryProgress) end() (logs int, bytes int64, took time.Duration) {
 	return p.logs, p.read, time.Since(p.started)
 }
 
-// remaining is what metrics show.
+// remaining returns the values for the metrics.
 func (p *recoveryProgress) remaining() (logs int, bytes, read int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -68,7 +68,7 @@ func (p *recoveryProgress) remaining() (logs int, bytes, read int64) {
 	return logs, bytes, p.read
 }
 
-// String is for people: "12 of 40 logs, 3.2 GiB of 12.0 GiB".
+// String formats the progress, such as "12 of 40 logs, 3.2 GiB of 12.0 GiB".
 func (p *recoveryProgress) String() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -79,7 +79,7 @@ func (p *recoveryProgress) String() string {
 	return text
 }
 
-// rate returns the bytes read per second since it was last asked, and false when nothing is under way.
+// rate returns the bytes read per second since its last call, and false if no recovery is in progress.
 func (p *recoveryProgress) rate() (perSecond int64, active bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -92,7 +92,7 @@ func (p *recoveryProgress) rate() (perSecond int64, active bool) {
 	return perSecond, true
 }
 
-// byteSize writes a number of bytes as people read it.
+// byteSize formats a size with a binary unit.
 func byteSize(n int64) string {
 	const units = "KMGTPE"
 	size, unit := float64(n), -1
@@ -105,32 +105,36 @@ func byteSize(n int64) string {
 	return fmt.Sprintf("%.1f %ciB", size, units[unit])
 }
 
-// RemainingRecovery returns the number of logs that the broker has yet to open at startup, and the bytes to verify in them.
+// RemainingRecovery returns the number of logs that the broker has yet to open at startup, and the bytes to verify in
+// them.
 func (m *Manager) RemainingRecovery() (logs, bytes int64) {
 	count, bytes, _ := m.openings.progress.remaining()
 	return int64(count), bytes
 }
 
-// recoveryLogInterval is how often a node that recovers says how far it is.
+// recoveryLogInterval is how often a recovering node logs its progress.
 const recoveryLogInterval = 5 * time.Second
 
-// recoveryCollector shows the progress when it is asked to.
+// recoveryCollector reports the progress at each scrape.
 type recoveryCollector struct{ progress *recoveryProgress }
 
 var (
-	recoveryLogsDesc  = prometheus.NewDesc("highwater_log_recovery_logs_remaining", "Logs still to be opened at startup. The broker stays fenced until this is 0.", nil, nil)
-	recoveryBytesDesc = prometheus.NewDesc("highwater_log_recovery_bytes_remaining", "Log bytes still to be verified after an unclean shutdown.", nil, nil)
-	recoveryReadDesc  = prometheus.NewDesc("highwater_log_recovery_scanned_bytes_total", "Log bytes verified after an unclean shutdown.", nil, nil)
+	recoveryLogsDesc = prometheus.NewDesc("highwater_log_recovery_logs_remaining",
+		"Logs still to be opened at startup. The broker stays fenced until this is 0.", nil, nil)
+	recoveryBytesDesc = prometheus.NewDesc("highwater_log_recovery_bytes_remaining",
+		"Log bytes still to be verified after an unclean shutdown.", nil, nil)
+	recoveryReadDesc = prometheus.NewDesc("highwater_log_recovery_scanned_bytes_total",
+		"Log bytes verified after an unclean shutdown.", nil, nil)
 )
 
-// Describe is prometheus.Collector's.
+// Describe implements prometheus.Collector.
 func (c recoveryCollector) Describe(out chan<- *prometheus.Desc) {
 	out <- recoveryLogsDesc
 	out <- recoveryBytesDesc
 	out <- recoveryReadDesc
 }
 
-// Collect is prometheus.Collector's.
+// Collect implements prometheus.Collector.
 func (c recoveryCollector) Collect(out chan<- prometheus.Metric) {
 	logs, bytes, read := c.progress.remaining()
 	out <- prometheus.MustNewConstMetric(recoveryLogsDesc, prometheus.GaugeValue, float64(logs))

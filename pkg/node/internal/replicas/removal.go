@@ -33,7 +33,7 @@ func (a *applier) removeReplica(r *Replica, topicExists bool) {
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		a.deleteReplica(r, reason)
-		delete(a.openings.underWay, r.dir)
+		delete(a.openings.inProgress, r.dir)
 		a.applyDirectory(a.env.Image(), r.topic, r.id)
 		a.noteProgress()
 	})
@@ -42,7 +42,7 @@ func (a *applier) removeReplica(r *Replica, topicExists bool) {
 // deleteReplica queues the deletion of a discarded replica's directory. applier.mu is held.
 func (a *applier) deleteReplica(r *Replica, reason string) {
 	if err := a.removals.Delete(r.dir, r.topic, r.id, reason); err != nil {
-		// What can't be renamed can't be written either.
+		// A disk that fails a rename cannot be trusted with writes.
 		a.env.TakeOffline(fmt.Errorf("remove the replica %s-%d: %w", r.topic, r.id.Index, err))
 	}
 }
@@ -55,7 +55,7 @@ func (a *applier) removeUnopened(image *metadata.Image, topic string, id ident.T
 		return
 	}
 	dir := filepath.Join(a.env.Config.DataDir, log.DirName(topic, id.Index))
-	if _, hosted := a.hosted.get(id); hosted || a.openings.underWay[dir] != nil {
+	if _, hosted := a.hosted.get(id); hosted || a.openings.inProgress[dir] != nil {
 		return
 	}
 	if a.env.Assigned(image, id) {

@@ -27,7 +27,7 @@ func (b *testBroker) flushLog(topic ident.UUID) {
 
 // A node comes back, and the directory of a replica is gone that metadata has in the ISR. As empty and in sync it would
 // have the others cut their logs when it leads, and count for acknowledgements of what it does not have.
-func TestReplicaWhoseDirectoryWasRemovedByHandIsDamagedNotEmpty(t *testing.T) {
+func TestReplicaWhoseDirectoryWasRemovedByHandIsCorruptNotEmpty(t *testing.T) {
 	for name, flushed := range map[string]bool{"flushed": true, "committed, not flushed": false} {
 		t.Run(name, func(t *testing.T) {
 			fsys := vfs.NewMem()
@@ -138,8 +138,8 @@ func TestMissingSegmentsOfATieredReplicaMakeTheRestartAfterACleanStopUnclean(t *
 	}
 }
 
-// What a removal leaves in the checkpoints when the node is killed in the middle says nothing of a later topic.
-func TestCheckpointsOfARemovedReplicaDamageNoNamesake(t *testing.T) {
+// The checkpoints that an interrupted removal leaves behind do not apply to a recreated topic.
+func TestCheckpointsOfARemovedReplicaDoNotAffectARecreatedTopic(t *testing.T) {
 	for _, killed := range []string{"before the directory is deleted", "after it was deleted"} {
 		t.Run(killed, func(t *testing.T) {
 			fsys := vfs.NewMem()
@@ -157,17 +157,17 @@ func TestCheckpointsOfARemovedReplicaDamageNoNamesake(t *testing.T) {
 			before.Apply(&metadata.RemoveTopicRecord{TopicID: nodetest.OrdersID})
 			before.removals.Stop()
 
-			namesake := ident.UUID{0: 3, 15: 2}
+			recreated := ident.UUID{0: 3, 15: 2}
 			b := newTestBroker(t, fsys)
-			b.Apply(append(b.Registrations(), nodetest.TopicRecords("orders", namesake, 1, nil)...)...)
-			if l := b.hostedReplica(namesake, 0).partition.Log(); l.Damaged() || l.EndOffset() != 0 {
+			b.Apply(append(b.Registrations(), nodetest.TopicRecords("orders", recreated, 1, nil)...)...)
+			if l := b.hostedReplica(recreated, 0).partition.Log(); l.Damaged() || l.EndOffset() != 0 {
 				t.Fatalf("the new topic's log ends at %d, damaged: %v", l.EndOffset(), l.Damage())
 			}
 		})
 	}
 }
 
-// Nor does what they say of a partition that is nowhere.
+// Nor do the checkpoints of a partition that has no directory.
 func TestCheckpointsForgetWhatIsNotHere(t *testing.T) {
 	fsys := vfs.NewMem()
 	before := newTestBroker(t, fsys)

@@ -36,10 +36,10 @@ type Replica struct {
 	produces  map[replication.Token]produceWaiter
 	deletes   map[replication.Token]func(replication.Deletion)
 	fetches   map[replication.Token]Watcher
-	// succession is of the produces that come before this replica leads.
+	// leadershipWait delays the produces that arrive just before this replica leads.
 	leadershipWait leadershipWait
-	// toldHighWatermark and toldLogStart are those that the readers that are parked here were told of.
-	toldHighWatermark, toldLogStart ident.Offset
+	// notifiedHighWatermark and notifiedLogStart are the last values that delayed fetches were notified of.
+	notifiedHighWatermark, notifiedLogStart ident.Offset
 	// uploaded and lostBelow are the state of the bucket that the readers and maintenance were last notified of.
 	uploaded, lostBelow ident.Offset
 }
@@ -48,14 +48,14 @@ type Replica struct {
 // Replica's own methods use it, so a worker cannot reach another one through a replica.
 type services struct {
 	// drain queues work for these, with the replica locked.
-	timers       *timers
-	fetchers     *fetcher.Fetchers
-	alterer      *alterPartitionManager
-	assigner     *assigner
-	scrubber     *scrubber
-	flusher      *flusher
-	maintenance  *maintenance
-	checkpointer *checkpointer
+	timers         *timers
+	fetchers       *fetcher.Fetchers
+	alterPartition *alterPartitionManager
+	assigner       *assigner
+	scrubber       *scrubber
+	flusher        *flusher
+	maintenance    *maintenance
+	checkpointer   *checkpointer
 
 	// Reads and writes use these.
 	slowLeader *slowLeader
@@ -69,7 +69,9 @@ func newReplica(env *host.Env, s *services, topic, dir string, p *exec.Partition
 	return &Replica{
 		id: p.ID(), topic: topic, dir: dir, env: env, services: s, partition: p,
 		seen:     isrSeen{partitionEpoch: -1, leaderEpoch: -1},
-		produces: map[replication.Token]produceWaiter{}, deletes: map[replication.Token]func(replication.Deletion){}, fetches: map[replication.Token]Watcher{},
+		produces: map[replication.Token]produceWaiter{},
+		deletes:  map[replication.Token]func(replication.Deletion){},
+		fetches:  map[replication.Token]Watcher{},
 	}
 }
 
@@ -81,14 +83,14 @@ func (r *Replica) Topic() string { return r.topic }
 
 // deferredEffects are the results of a call that are acted on after the mutex is released.
 type deferredEffects struct {
-	completed []completedProduce
-	deleted   []completedDelete
-	woken     []Watcher
-	news      []Watcher // of sessions, which the next answer tells of a high watermark or log start
-	facts     []replication.Fact
-	damage    damageNews
-	refused   error
-	failed    error
+	completed  []completedProduce
+	deleted    []completedDelete
+	woken      []Watcher
+	updated    []Watcher // sessions whose next response must carry a new high watermark or log start
+	facts      []replication.Fact
+	corruption corruptionUpdate
+	rejected   error
+	failed     error
 }
 
 type completedProduce struct {
@@ -98,19 +100,22 @@ type completedProduce struct {
 
 var deferredEffectsPool = sync.Pool{New: func() any { return new(deferredEffects) }}
 
-// forget gives the memory back for another one.
+// forget returns the value to its pool.
 func (a *deferredEffects) forget() {
 	clear(a.completed)
 	clear(a.deleted)
 	clear(a.woken)
-	clear(a.news)
+	clear(a.updated)
 	clear(a.facts)
-	*a = deferredEffects{completed: a.completed[:0], deleted: a.deleted[:0], woken: a.woken[:0], news: a.news[:0], facts: a.facts[:0]}
+	*a = deferredEffects{
+		completed: a.completed[:0], deleted: a.deleted[:0], woken: a.woken[:0],
+		updated: a.updated[:0], facts: a.facts[:0],
+	}
 	deferredEffectsPool.Put(a)
 }
 
-// do calls f under the mutex and then acts on what it brought about. It returns false, without calling f, when
-// the replica is closed.
+// do calls f under the mutex, and then acts on its effects. It returns false, without calling f, if the replica is
+// closed.
 func (r *Replica) do(f func(now ident.Instant, p *exec.Partition)) bool { return r.doInline(nil, f) }
 
 // doInline is do for a caller that runs the tasks of the requests that f completes or wakes.
@@ -138,12 +143,12 @@ func (r *Replica) doEvenIfClosed(f func(now ident.Instant, p *exec.Partition)) {
 	r.act(after, nil)
 }
 
-// drain collects the executor's output and passes on what must not be overtaken. The mutex is held.
+// drain collects the executor's output, and passes on the updates whose order matters. The mutex is held.
 func (r *Replica) drain(now ident.Instant) *deferredEffects {
 	r.partition.Drain(now, &r.output)
 	out := &r.output
 	after := deferredEffectsPool.Get().(*deferredEffects)
-	after.refused, after.failed = out.Refused, out.Failed
+	after.rejected, after.failed = out.Refused, out.Failed
 	r.measure(now, out.Facts)
 	deadline := ident.Never
 	if !r.closed {
@@ -155,7 +160,7 @@ func (r *Replica) drain(now ident.Instant) *deferredEffects {
 		r.services.fetchers.Follow(followerReplica{r}, r.route())
 	}
 	if out.Proposal != nil && !r.closed {
-		r.services.alterer.propose(r, *out.Proposal)
+		r.services.alterPartition.propose(r, *out.Proposal)
 	}
 	if out.Directory {
 		r.services.assigner.want(r)
@@ -163,7 +168,7 @@ func (r *Replica) drain(now ident.Instant) *deferredEffects {
 	if out.Scrub {
 		r.services.scrubber.want(r)
 	}
-	after.damage = damageNews{damage: out.Damage, quarantined: out.Quarantined, refilled: out.Refilled}
+	after.corruption = corruptionUpdate{ranges: out.Damage, quarantined: out.Quarantined, reReplicated: out.Refilled}
 	if out.SharedFlush {
 		r.services.flusher.shared.Add(r)
 	} else if out.Flush {
@@ -195,11 +200,13 @@ func (r *Replica) drain(now ident.Instant) *deferredEffects {
 		}
 	}
 	hw, start := r.partition.HighWatermark(), r.partition.StartOffset()
-	if hw != r.toldHighWatermark || start != r.toldLogStart || uploaded != r.uploaded || lostBelow != r.lostBelow {
-		r.toldHighWatermark, r.toldLogStart, r.uploaded, r.lostBelow = hw, start, uploaded, lostBelow
+	offsetsMoved := hw != r.notifiedHighWatermark || start != r.notifiedLogStart
+	if offsetsMoved || uploaded != r.uploaded || lostBelow != r.lostBelow {
+		r.notifiedHighWatermark, r.notifiedLogStart = hw, start
+		r.uploaded, r.lostBelow = uploaded, lostBelow
 		for _, w := range r.fetches {
 			if w.Session() != nil {
-				after.news = append(after.news, w)
+				after.updated = append(after.updated, w)
 			}
 		}
 	}
@@ -213,10 +220,10 @@ func (r *Replica) act(after *deferredEffects, in *loop.Inline) {
 	for _, f := range after.facts {
 		r.reportFact(f)
 	}
-	r.reportCorruption(after.damage)
-	if after.refused != nil {
+	r.reportCorruption(after.corruption)
+	if after.rejected != nil {
 		r.env.Logger.Error("received corrupt records from the leader",
-			"topic", r.topic, "index", r.id.Index, "error", after.refused)
+			"topic", r.topic, "index", r.id.Index, "error", after.rejected)
 	}
 	if after.failed != nil {
 		r.env.TakeOffline(after.failed)
@@ -227,7 +234,7 @@ func (r *Replica) act(after *deferredEffects, in *loop.Inline) {
 	for _, d := range after.deleted {
 		d.done(d.result)
 	}
-	for _, w := range after.news {
+	for _, w := range after.updated {
 		w.Changed(false, in)
 	}
 	for _, w := range after.woken {
@@ -235,7 +242,7 @@ func (r *Replica) act(after *deferredEffects, in *loop.Inline) {
 	}
 }
 
-// token names a request that may wait here. The mutex is held.
+// token returns a new identifier for a waiting request. The mutex is held.
 func (r *Replica) token() replication.Token {
 	r.nextToken++
 	return r.nextToken
@@ -246,14 +253,14 @@ func (r *Replica) tick() {
 	r.do(func(now ident.Instant, p *exec.Partition) { p.Tick(now) })
 }
 
-// close ends the replica in order; whoever waits at it is answered.
+// close closes the replica cleanly, and completes the requests that wait on it.
 func (r *Replica) close() (err error) {
 	r.end(func(now ident.Instant, p *exec.Partition) { err = p.Close(now) })
 	return err
 }
 
-// discard ends a replica whose directory is to be deleted. The directory is free when rest, unless nil, has returned,
-// which waits for the disk and may be called without a lock.
+// discard closes a replica whose directory is to be deleted. If rest is not nil, the directory is free only once rest
+// has returned. It waits for the disk, and needs no lock.
 func (r *Replica) discard() (rest func()) {
 	r.end(func(now ident.Instant, p *exec.Partition) {
 		abandoning := p.BeginDiscard(now)
@@ -287,7 +294,7 @@ func (r *Replica) end(how func(now ident.Instant, p *exec.Partition)) {
 	r.act(after, nil)
 }
 
-// failDir tells the replica that its directory is lost.
+// failDir notifies the replica that its directory is offline.
 func (r *Replica) failDir(err error) {
 	r.do(func(now ident.Instant, p *exec.Partition) { p.FailDir(now, err) })
 }

@@ -11,9 +11,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// The deadline, the leader and the proposal that a replica told last must be those that count, whoever was in the
-// replica at the same time.
-func TestNewestWordOfAReplicaIsTheOneThatStays(t *testing.T) {
+// A replica's latest deadline, leader and proposal must take effect, even with concurrent callers.
+func TestLatestUpdateOfAReplicaTakesEffect(t *testing.T) {
 	b := newTestBroker(t, vfs.NewMem())
 	b.Register(1, 2)
 	b.Apply(nodetest.TopicRecords("orders", nodetest.OrdersID, 1, func(p *metadata.PartitionRecord) {
@@ -30,7 +29,7 @@ func TestNewestWordOfAReplicaIsTheOneThatStays(t *testing.T) {
 					b.Apply(&metadata.PartitionChangeRecord{PartitionID: 0, TopicID: nodetest.OrdersID, Leader: leader})
 					return
 				}
-				// Answers of the leader make the replica back off, and so say whom it follows and when to call it.
+				// The leader's responses make the replica back off, which updates its route and its deadline.
 				for range 20 {
 					r.do(func(now ident.Instant, p *exec.Partition) {
 						position, _ := p.NextFetch()

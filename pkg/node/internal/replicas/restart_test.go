@@ -19,7 +19,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// closeInOrder stops a broker as a node that is told to stop does.
+// closeInOrder shuts a broker down cleanly.
 func (b *testBroker) closeInOrder() {
 	b.T.Helper()
 	if err := b.Close(); err != nil {
@@ -36,7 +36,7 @@ func setCheckpoint(t *testing.T, fsys vfs.FS, file, offset string) {
 }
 
 // KAFKA-3978: a checkpointed high watermark that the log does not have.
-func TestHighWatermarkIsWithinTheLogWhateverTheCheckpointSays(t *testing.T) {
+func TestHighWatermarkIsWithinTheLogDespiteAWrongCheckpoint(t *testing.T) {
 	for offset, want := range map[string]ident.Offset{"-1": 2, "0": 2, "3": 3, "1000": 5} {
 		fsys := vfs.NewMem()
 		b := newTestBroker(t, fsys)
@@ -98,8 +98,8 @@ func TestLeaderWithoutHighWatermarkCheckpointServesItsFollowers(t *testing.T) {
 	b.ExpectOffset(TimestampLatest, 5, nil)
 }
 
-// KAFKA-9491: a follower that restarts at its leader's log start, and is leader at once.
-func TestFollowerResetToTheLeadersLogStartCanLeadAtOnce(t *testing.T) {
+// KAFKA-9491: a follower restarts at its leader's log start, and immediately becomes leader.
+func TestFollowerResetToTheLeadersLogStartCanLeadImmediately(t *testing.T) {
 	fsys := vfs.NewMem()
 	b := newTestBroker(t, fsys)
 	b.Register(1)
@@ -130,7 +130,7 @@ func TestFollowerResetToTheLeadersLogStartCanLeadAtOnce(t *testing.T) {
 	if got := b.Write("orders", 0, nodetest.OrdersID, "v"); got.ErrorCode != 0 || got.BaseOffset != 40 || got.LogStartOffset != 40 {
 		t.Fatalf("as leader: code %d, offset %d, log start %d", got.ErrorCode, got.BaseOffset, got.LogStartOffset)
 	}
-	// The checkpoints say so too.
+	// The checkpoints agree.
 	if err := b.checkpointer.checkpoint(); err != nil {
 		t.Fatal(err)
 	}
@@ -207,7 +207,7 @@ func TestIdleProducersAreForgottenByTheNode(t *testing.T) {
 }
 
 // The files of checkpoints name a deleted topic until they are written again. Kafka writes them as it deletes.
-func TestNamesakeOfADeletedTopicDoesNotBeginWithItsOffsetsAfterACrash(t *testing.T) {
+func TestRecreatedTopicDoesNotInheritOffsetsAfterACrash(t *testing.T) {
 	fsys := vfs.NewMem()
 	b := newTestBroker(t, fsys)
 	b.Register()
@@ -233,7 +233,7 @@ func TestNamesakeOfADeletedTopicDoesNotBeginWithItsOffsetsAfterACrash(t *testing
 	}
 }
 
-func TestLogsThatNobodyLookedAtAreNotCalledClean(t *testing.T) {
+func TestUnrecoveredLogsAreNotMarkedClean(t *testing.T) {
 	fsys := vfs.NewMem()
 	mark := func() (log.CleanShutdown, bool) {
 		t.Helper()

@@ -41,8 +41,8 @@ func (m *maintenance) retain(ctx context.Context, r *Replica) (unfinished bool) 
 	return unfinished
 }
 
-// applyRetention deletes the segments below the high watermark that exceed the topic's limits. It also refits the segment
-// size to the current volume size and replica count.
+// applyRetention deletes the segments below the high watermark that exceed the topic's limits. It also refits the
+// segment size to the current volume size and replica count.
 func (m *maintenance) applyRetention(r *Replica, byTime bool) {
 	r.do(func(now ident.Instant, p *exec.Partition) {
 		// The image is read under the replica's mutex so that these settings cannot overwrite newer ones.

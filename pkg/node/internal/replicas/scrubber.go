@@ -15,16 +15,16 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas/host"
 )
 
-// scrubber reads the sealed segments of all replicas and checks their checksums, which nobody else does: records go
-// from the disk to the socket unseen. A pass over everything takes an interval (--scrub-interval); segments that a
-// look-up found suspicious are checked at once.
+// scrubber verifies the checksums of all replicas' sealed segments, because fetches send records from the disk to the
+// socket without reading them. A full scan takes one --scrub-interval. Segments in which a lookup has found an error
+// are checked immediately.
 type scrubber struct {
 	env      *host.Env
 	hosted   *hostedReplicas
 	scrubbed prometheus.Counter
 
-	// reading is held by the loop that reads: a log has one scrub at a time, and who finds it taken waits here and
-	// neither leaves the rest of that log out nor tries again and again.
+	// reading is held by the loop that is reading. A log allows one scrub at a time, so the other loop waits here
+	// instead of skipping that log or retrying.
 	reading sync.Mutex
 
 	mu       sync.Mutex
@@ -34,14 +34,14 @@ type scrubber struct {
 
 const (
 	scrubStepBytes = 1 << 20   // between two pauses
-	scrubMinRate   = 256 << 10 // bytes per second, however little there is to be read
+	scrubMinRate   = 256 << 10 // bytes per second
 )
 
 func newScrubber(env *host.Env, hosted *hostedReplicas, scrubbed prometheus.Counter) *scrubber {
 	return &scrubber{env: env, hosted: hosted, scrubbed: scrubbed, kick: make(chan struct{}, 1)}
 }
 
-// want has the suspect segments of a replica checked now. The replica's mutex is held.
+// want requests an immediate check of a replica's suspect segments. The replica's mutex is held.
 func (s *scrubber) want(r *Replica) {
 	s.mu.Lock()
 	if !slices.Contains(s.suspects, r) {
@@ -62,7 +62,7 @@ func (s *scrubber) nextSuspect() *Replica {
 	return r
 }
 
-// suspectLoop checks what is suspect, without a pause.
+// suspectLoop checks the suspect segments, without a rate limit.
 func (s *scrubber) suspectLoop(ctx context.Context) {
 	for {
 		for r := s.nextSuspect(); r != nil && ctx.Err() == nil; r = s.nextSuspect() {
@@ -75,8 +75,8 @@ func (s *scrubber) suspectLoop(ctx context.Context) {
 	}
 }
 
-// run makes one pass after the other, the first when the node starts. Each begins an interval after the one before, or
-// later when that took longer.
+// run scans repeatedly, starting immediately. Each scan begins one interval after the previous one began, or when that
+// one ends.
 func (s *scrubber) run(ctx context.Context) {
 	interval := s.env.Config.ScrubInterval
 	for interval > 0 {
@@ -90,7 +90,7 @@ func (s *scrubber) run(ctx context.Context) {
 	}
 }
 
-// pass checks all replicas once, spread over nine tenths of the interval.
+// pass checks all replicas once, spread over 90% of the interval.
 func (s *scrubber) pass(ctx context.Context, interval time.Duration) {
 	var replicas []*Replica
 	total := int64(0)

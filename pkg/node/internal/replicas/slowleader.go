@@ -17,27 +17,27 @@ import (
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
-// slowLeader watches how long this node's disk takes for what it leads, and has the node ask to lead nothing that others
-// can lead while it takes much longer than its followers' disks (docs/adr/0021).
+// slowLeader measures this node's append latency as a leader. While that is much higher than its followers', the node
+// requests that its leaderships move to other replicas (docs/adr/0021).
 type slowLeader struct {
 	env      *host.Env
 	settings *config.Live
 	metrics  slowLeaderMetrics
 
-	mu   sync.Mutex // never held while anything else is locked
-	core *replication.SlowLeader
-	slow bool // was found
-	asks bool // heartbeats say so
+	mu       sync.Mutex // never held while anything else is locked
+	core     *replication.SlowLeader
+	slow     bool // the disk was found to be slow
+	handover bool // heartbeats carry the request
 }
 
-// slowLeaderInterval is how often it looks.
+// slowLeaderInterval is the time between checks.
 const slowLeaderInterval = time.Second
 
 func newSlowLeader(env *host.Env, settings *config.Live) *slowLeader {
 	return &slowLeader{env: env, settings: settings, metrics: newSlowLeaderMetrics(), core: replication.NewSlowLeader()}
 }
 
-// on says whether anything is watched at all.
+// on reports whether the detection is enabled.
 func (s *slowLeader) on() bool {
 	return !s.settings.Current().SlowLeaderDetectionDisabled
 }
@@ -60,8 +60,8 @@ func (s *slowLeader) end(t replication.DiskTicket, counts bool) {
 	s.core.End(s.env.Clock.Now(), t, counts)
 }
 
-// inSync says whether a follower is in the ISR of a partition that this node leads. Others can't take the leadership, and
-// are slow for reasons of their own: throttled, catching up, or dead.
+// inSync reports whether a follower is in the ISR of a partition that this node leads. Other followers cannot take
+// over, and have their own reasons to be slow: they are throttled, catching up or down.
 func (s *slowLeader) inSync(id ident.TopicPartition, follower ident.NodeID) bool {
 	p, ok := s.env.Image().Partition(id)
 	return ok && p.Leader == s.env.Config.NodeID && slices.Contains(p.ISR, follower)
@@ -89,23 +89,24 @@ func (s *slowLeader) requested(follower ident.NodeID, body *kmsg.FetchRequest) {
 		t := &body.Topics[i]
 		for j := range t.Partitions {
 			p := &t.Partitions[j]
-			s.core.Asked(now, follower, ident.TopicPartition{Topic: t.TopicID, Index: p.Partition}, ident.Offset(p.FetchOffset))
+			id := ident.TopicPartition{Topic: t.TopicID, Index: p.Partition}
+			s.core.Asked(now, follower, id, ident.Offset(p.FetchOffset))
 		}
 	}
 }
 
-// asking says whether the node asks to lead nothing.
-func (s *slowLeader) asking() bool {
+// requestsHandover reports whether the node requests that its leaderships move.
+func (s *slowLeader) requestsHandover() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.asks
+	return s.handover
 }
 
-func (s *slowLeader) run(ctx context.Context) { loop.Every(ctx, slowLeaderInterval, s.look) }
+func (s *slowLeader) run(ctx context.Context) { loop.Every(ctx, slowLeaderInterval, s.check) }
 
-// look asks the controller, by the next heartbeat, a second after it has told why: whoever sees that leadership moves
-// shall know by then.
-func (s *slowLeader) look() {
+// check evaluates the latencies. It reports a slow disk 1 s before heartbeats request the move, so that the cause is
+// visible by the time that leadership changes.
+func (s *slowLeader) check() {
 	on := s.on()
 	s.mu.Lock()
 	var v replication.SlowLeaderVerdict
@@ -113,9 +114,9 @@ func (s *slowLeader) look() {
 		v = s.core.Look(s.env.Clock.Now(), s.inSync)
 	} else {
 		v.Changed = s.slow
-		s.core = replication.NewSlowLeader() // what it knows is of no use by the time that it is on again
+		s.core = replication.NewSlowLeader() // the measurements would be stale when it is enabled again
 	}
-	s.slow, s.asks = v.Slow, v.Slow && !v.Changed
+	s.slow, s.handover = v.Slow, v.Slow && !v.Changed
 	s.mu.Unlock()
 	if !v.Changed {
 		return
@@ -127,7 +128,8 @@ func (s *slowLeader) look() {
 	}
 	if v.Slow {
 		s.metrics.slow.Set(1)
-		s.env.Logger.Warn("this node's disk is much slower than its followers'; requesting that its leaderships move to other replicas",
+		s.env.Logger.Warn("this node's disk is much slower than its followers'; "+
+			"requesting that its leaderships move to other replicas",
 			"append", v.Own, "followers", v.Followers, "for", replication.SlowLeaderAfter)
 	} else {
 		s.metrics.slow.Set(0)
@@ -137,16 +139,17 @@ func (s *slowLeader) look() {
 	s.env.Facts.Add(fact)
 }
 
-// metadataChanged counts what the node gave up: what it led and is still in sync for.
+// metadataChanged counts the leaderships that have moved away while this node's replica stayed in sync.
 func (s *slowLeader) metadataChanged(delta *metadata.Delta, image *metadata.Image) {
-	if !s.asking() {
+	if !s.requestsHandover() {
 		return
 	}
 	self := s.env.Config.NodeID
 	for _, id := range delta.ChangedPartitions() {
 		before, was := delta.Base().Partition(id)
 		now, is := image.Partition(id)
-		if was && is && before.Leader == self && now.Leader != self && now.Leader != ident.NoNode && slices.Contains(now.ISR, self) {
+		lostLeadership := was && is && before.Leader == self && now.Leader != self && now.Leader != ident.NoNode
+		if lostLeadership && slices.Contains(now.ISR, self) {
 			s.metrics.moved.Inc()
 		}
 	}

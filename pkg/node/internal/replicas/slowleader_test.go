@@ -25,13 +25,15 @@ func (m *measured) slowSecond(n int) {
 	m.slowLeader.core.Sent(now, 1, id, ident.Offset(n))
 	m.slowLeader.core.Asked(now.Add(time.Millisecond), 1, id, ident.Offset(n+1))
 	m.slowLeader.mu.Unlock()
-	m.slowLeader.look()
+	m.slowLeader.check()
 }
 
-// asks says what the next heartbeat says.
-func (m *measured) asks() bool { return controller.SaysSlow(m.lifecycle.HeartbeatRequest()) }
+// requestsHandover reports whether the next heartbeat requests that leaderships move.
+func (m *measured) requestsHandover() bool {
+	return controller.SaysSlow(m.lifecycle.HeartbeatRequest())
+}
 
-// slowFacts returns the LeaderSlow and LeaderSlowOver facts.
+// slowFacts returns the LeaderSlow and LeaderSlowOver events.
 func (m *measured) slowFacts() (facts []nodefact.Fact) {
 	ctx, cancel := context.WithCancel(m.T.Context())
 	cancel()
@@ -43,11 +45,11 @@ func (m *measured) slowFacts() (facts []nodefact.Fact) {
 	return facts
 }
 
-func TestSlowNodeTellsWhyAndThenAsksToLeadNothing(t *testing.T) {
+func TestSlowNodeReportsTheCauseBeforeItRequestsAHandover(t *testing.T) {
 	m := newMeasured(t, []ident.NodeID{0, 1}, []ident.NodeID{0, 1}, "1")
 	began := time.Now()
 	for n := 0; len(m.slowFacts()) == 0; n++ {
-		if m.asks() {
+		if m.requestsHandover() {
 			t.Fatal("it asks before it has told why")
 		}
 		if n == 60 {
@@ -56,8 +58,8 @@ func TestSlowNodeTellsWhyAndThenAsksToLeadNothing(t *testing.T) {
 		m.slowSecond(n)
 	}
 	facts := m.slowFacts()
-	if m.asks() || len(facts) != 1 || facts[0].Kind != nodefact.LeaderSlow || facts[0].FollowersAppendMillis != 1 {
-		t.Fatalf("asks %v, tells %v", m.asks(), facts)
+	if m.requestsHandover() || len(facts) != 1 || facts[0].Kind != nodefact.LeaderSlow || facts[0].FollowersAppendMillis != 1 {
+		t.Fatalf("asks %v, tells %v", m.requestsHandover(), facts)
 	}
 	// The broker's clock also advances with real time.
 	if own, most := facts[0].OwnAppendMillis, 1000+time.Since(began).Milliseconds(); own < 1000 || own > most {
@@ -65,39 +67,39 @@ func TestSlowNodeTellsWhyAndThenAsksToLeadNothing(t *testing.T) {
 	}
 	m.want("slow_leader", 1)
 	m.slowSecond(100)
-	if !m.asks() {
+	if !m.requestsHandover() {
 		t.Fatal("it does not ask")
 	}
 	m.want("slow_leader_moves_total", 0)
 	m.change(func(r *metadata.PartitionChangeRecord) { r.Leader = 1 })
 	m.want("slow_leader_moves_total", 1)
 
-	// Who is told to leave it takes all back.
+	// Disabling the detection withdraws the request.
 	m.settings.Set(config.Settings{SlowLeaderDetectionDisabled: true})
-	m.slowLeader.look()
-	if facts := m.slowFacts(); m.asks() || len(facts) != 1 || facts[0].Kind != nodefact.LeaderSlowOver {
-		t.Fatalf("disabled: asks %v, tells %v", m.asks(), facts)
+	m.slowLeader.check()
+	if facts := m.slowFacts(); m.requestsHandover() || len(facts) != 1 || facts[0].Kind != nodefact.LeaderSlowOver {
+		t.Fatalf("disabled: asks %v, tells %v", m.requestsHandover(), facts)
 	}
 	m.want("slow_leader", 0)
 	m.change(func(r *metadata.PartitionChangeRecord) { r.Leader = 0 })
 	for n := range 60 {
-		if m.slowSecond(200 + n); m.asks() {
+		if m.slowSecond(200 + n); m.requestsHandover() {
 			t.Fatal("disabled, it asks")
 		}
 	}
 }
 
-// Nobody looks at what is noted, and nobody would ever drop it.
+// While the detection is off, nothing would read or drop the measurements.
 func TestNothingIsNotedWhileSlowLeaderDetectionIsOff(t *testing.T) {
 	m := newMeasured(t, []ident.NodeID{0, 1}, []ident.NodeID{0, 1}, "1")
 	m.settings.Set(config.Settings{SlowLeaderDetectionDisabled: true})
-	m.slowLeader.core = nil // whoever notes something panics
+	m.slowLeader.core = nil // any measurement now panics
 	m.MustWrite("t", 0, m.topic, "v")
 	m.follow(1, 0)
 	m.follow(1, 1)
 	work := m.slowLeader.begin(replication.WriteWork, replication.Leader)
 	m.slowLeader.end(work, true)
-	if m.slowLeader.look(); m.slowLeader.core == nil {
+	if m.slowLeader.check(); m.slowLeader.core == nil {
 		t.Fatal("it can't be switched on again")
 	}
 }

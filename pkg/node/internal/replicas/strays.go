@@ -37,7 +37,7 @@ func (a *applier) clearStrays(image *metadata.Image) {
 		topic, index, err := log.ParseDirName(entry.Name())
 		dir := filepath.Join(a.env.Config.DataDir, entry.Name())
 		if err != nil || !entry.IsDir() || topic == ident.MetadataTopic || known[entry.Name()] ||
-			a.openings.underWay[dir] != nil {
+			a.openings.inProgress[dir] != nil {
 			continue
 		}
 		a.activity.Advance()
@@ -61,13 +61,13 @@ func (a *applier) forgetAbsent(entries []fs.DirEntry) {
 	}
 	for key := range a.checkpoints.Partitions() {
 		name := log.DirName(key.Topic, key.Index)
-		if !there[name] && a.openings.underWay[filepath.Join(a.env.Config.DataDir, name)] == nil {
+		if !there[name] && a.openings.inProgress[filepath.Join(a.env.Config.DataDir, name)] == nil {
 			a.checkpoints.Remove(key.Topic, key.Index)
 		}
 	}
 }
 
-// clearStray deals with the directory of a partition that is not open here. It returns one that is to be deleted later.
+// clearStray handles the directory of a partition that is not open here. It returns it if it is to be deleted later.
 func (a *applier) clearStray(image *metadata.Image, dir, topic string, index int32) (stray removal.Dir, ok bool) {
 	found, err := log.ReadPartitionMetadata(a.env.Dir, dir)
 	id := ident.TopicPartition{Topic: found, Index: index}

@@ -60,7 +60,7 @@ func (b *testBroker) factKinds() (kinds []string) {
 	return kinds
 }
 
-func TestReplicaThatWasGivenAwayWhileItsNodeWasDownIsDeleted(t *testing.T) {
+func TestReplicaThatWasReassignedWhileItsNodeWasDownIsDeleted(t *testing.T) {
 	fsys := whileDown(t)
 	b := newTestBroker(t, fsys)
 	records := append(b.Registrations(1), nodetest.TopicRecords("orders", nodetest.OrdersID, 2, func(p *metadata.PartitionRecord) {
@@ -110,7 +110,7 @@ func TestReplicaWhoseTopicIsUnknownIsMovedAsideAndDeletedLater(t *testing.T) {
 	}
 }
 
-func TestDirectoryThatDoesNotSayWhoseItIsStays(t *testing.T) {
+func TestDirectoryWithoutATopicIDIsKept(t *testing.T) {
 	fsys := whileDown(t)
 	if err := fsys.Remove(filepath.Join(nodetest.DataDir, "orders-0", log.PartitionMetadataFile)); err != nil {
 		t.Fatal(err)
@@ -154,17 +154,17 @@ func TestRemovalDuringALongFsyncHoldsUpNoMetadata(t *testing.T) {
 		_, _ = r.partition.Log().EndFlush(f, err)
 	})
 	<-began
-	namesake := ident.UUID{0: 3, 15: 2}
+	recreated := ident.UUID{0: 3, 15: 2}
 	b.Apply(&metadata.RemoveTopicRecord{TopicID: nodetest.OrdersID})
-	b.Apply(nodetest.TopicRecords("orders", namesake, 1, nil)...)
-	if _, hosted := b.hosted.get(ident.TopicPartition{Topic: namesake}); hosted {
+	b.Apply(nodetest.TopicRecords("orders", recreated, 1, nil)...)
+	if _, hosted := b.hosted.get(ident.TopicPartition{Topic: recreated}); hosted {
 		t.Fatal("two logs have one directory")
 	}
 	close(release)
 	flushing.Wait()
 	b.removals.Wait()
 	b.openings.working.Wait()
-	if l := b.hostedReplica(namesake, 0).partition.Log(); l.EndOffset() != 0 {
+	if l := b.hostedReplica(recreated, 0).partition.Log(); l.EndOffset() != 0 {
 		t.Fatalf("the new topic's log ends at %d", l.EndOffset())
 	}
 	if dirs := partitionDirs(t, mem); !slices.Equal(dirs, []string{"orders-0"}) {
@@ -172,7 +172,7 @@ func TestRemovalDuringALongFsyncHoldsUpNoMetadata(t *testing.T) {
 	}
 }
 
-func TestNodeThatStartsOnAFullDiskDeletesWhatWasGivenAway(t *testing.T) {
+func TestNodeThatStartsOnAFullDiskDeletesReassignedReplicas(t *testing.T) {
 	fsys := whileDown(t)
 	b := newTestBroker(t, fsys)
 	b.env.TakeOffline(syscall.ENOSPC)
@@ -187,7 +187,7 @@ func TestNodeThatStartsOnAFullDiskDeletesWhatWasGivenAway(t *testing.T) {
 	}
 }
 
-func TestNodeStaysFencedUntilItHasToldOfADirectoryThatIsGone(t *testing.T) {
+func TestNodeStaysFencedUntilItHasReportedAMissingDirectory(t *testing.T) {
 	fsys := whileDown(t)
 	if err := fsys.RemoveAll(filepath.Join(nodetest.DataDir, "orders-0")); err != nil {
 		t.Fatal(err)
@@ -197,7 +197,7 @@ func TestNodeStaysFencedUntilItHasToldOfADirectoryThatIsGone(t *testing.T) {
 	if !b.lifecycle.HeartbeatRequest().WantFence {
 		t.Fatal("it may be elected as a whole one")
 	}
-	for _, told := range b.assigner.wishes()[ident.LostDirectory] {
+	for _, told := range b.assigner.assignments()[ident.LostDirectory] {
 		b.assigner.settled(told)
 	}
 	if b.lifecycle.HeartbeatRequest().WantFence {

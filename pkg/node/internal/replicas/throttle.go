@@ -10,8 +10,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
-// setThrottled applies a change of the lists immediately, because a throttled route may not fetch again for a long time.
-// The mutex is held.
+// setThrottled applies a change of the lists immediately, because a throttled route may not fetch again for a long
+// time. The mutex is held.
 func (r *Replica) setThrottled(as throttle.Listed) {
 	if r.throttled != as {
 		r.throttled = as
@@ -19,8 +19,8 @@ func (r *Replica) setThrottled(as throttle.Listed) {
 	}
 }
 
-// throttledFetch reads for a fetch, subject to the leader throttle. A fetch that gets no records because of it is delayed
-// like any other empty one, and evaluated again by its deadline. The mutex is held.
+// throttledFetch reads for a fetch, subject to the leader throttle. A fetch that gets no records because of it is
+// delayed like any other empty one, and evaluated again by its deadline. The mutex is held.
 func (r *Replica) throttledFetch(now ident.Instant, request exec.Fetch) exec.FetchResult {
 	if !r.throttled.AsLeader || request.Replica < 0 || !lagging(r.partition.Core(), now, request.Fetch) {
 		return r.partition.Fetch(now, request)
@@ -39,5 +39,7 @@ func lagging(core *replication.Replica, now ident.Instant, fetch replication.Fet
 	if fetch.Offset >= core.HighWatermark() || slices.Contains(core.MaximalISR(), fetch.Replica) {
 		return false
 	}
-	return slices.ContainsFunc(core.Followers(now), func(f replication.FollowerState) bool { return f.ID == fetch.Replica && !f.CaughtUp })
+	return slices.ContainsFunc(core.Followers(now), func(f replication.FollowerState) bool {
+		return f.ID == fetch.Replica && !f.CaughtUp
+	})
 }

@@ -57,7 +57,8 @@ func (t *tiers) rolled(id ident.TopicPartition) {
 // UseBucket must precede the first image.
 func (m *Manager) UseBucket(bucket Bucket) { m.tiers.bucket = bucket }
 
-// Archive calls f with the replica locked. It returns archive.ErrNotLeader unless this broker leads the partition in that epoch.
+// Archive calls f with the replica locked. It returns archive.ErrNotLeader unless this broker leads the partition in
+// that epoch.
 func (m *Manager) Archive(id ident.TopicPartition, epoch ident.Epoch, f func(exec.Archive) error) error {
 	err := archive.ErrNotLeader
 	if r, hosted := m.hosted.get(id); hosted {
@@ -109,15 +110,18 @@ func (t *tiers) read(
 	ctx context.Context, id ident.TopicPartition, from ident.Offset, maxBytes int,
 ) (batches []byte, next ident.Offset, err error) {
 	err = t.withHistory(ctx, id, func(ctx context.Context, h archive.History) (err error) {
-		batches, next, _, err = h.Read(ctx, layout.Selection{From: from, Below: h.End, MaxBytes: maxBytes, MinOne: true})
+		selection := layout.Selection{From: from, Below: h.End, MaxBytes: maxBytes, MinOne: true}
+		batches, next, _, err = h.Read(ctx, selection)
 		return err
 	})
 	return batches, next, err
 }
 
-// searchRemote extends a search of the local log by timestamp to the records before it, which take precedence. It reads the local
-// start only now, so that it covers segments that were dropped during the local search.
-func (r *Replica) searchRemote(ctx context.Context, timestamp int64, local log.TimestampOffset, hit bool, job *compression.Job) (log.TimestampOffset, bool, error) {
+// searchRemote extends a search of the local log by timestamp to the records before it, which take precedence. It reads
+// the local start only now, so that it covers segments that were dropped during the local search.
+func (r *Replica) searchRemote(
+	ctx context.Context, timestamp int64, local log.TimestampOffset, hit bool, job *compression.Job,
+) (log.TimestampOffset, bool, error) {
 	var start, localStart ident.Offset
 	r.do(func(_ ident.Instant, p *exec.Partition) { start, localStart = p.StartOffset(), p.Log().StartOffset() })
 	if start == localStart {
@@ -129,7 +133,8 @@ func (r *Replica) searchRemote(ctx context.Context, timestamp int64, local log.T
 		}
 		search := h.OffsetForTimestamp
 		if timestamp == TimestampMax {
-			if search, timestamp = h.MaxTimestamp, 0; hit {
+			search, timestamp = h.MaxTimestamp, 0
+			if hit {
 				timestamp = local.Timestamp
 			}
 		}
@@ -148,13 +153,15 @@ func (t *tiers) evict(now ident.Instant, p *exec.Partition, limits log.Limits) {
 	t.evicted.WithLabelValues("retention").Add(float64(bytes))
 }
 
-// A volume is under pressure below lowFreePercent of free space beyond the reserve, and is then relieved up to highFreePercent.
+// A volume is under pressure below lowFreePercent of free space beyond the reserve, and is then relieved up to
+// highFreePercent.
 const (
 	lowFreePercent, highFreePercent = 20, 30
 	pressureInterval                = time.Second
 )
 
-// pressureLoop drops uploaded segments regardless of local retention before the volume is full. Every segment roll wakes it.
+// pressureLoop drops uploaded segments regardless of local retention before the volume is full. Every segment roll
+// wakes it.
 func (t *tiers) pressureLoop(ctx context.Context) {
 	if t.bucket == nil {
 		return

@@ -33,8 +33,8 @@ func newTimers(c loop.Clock) *timers {
 	return &timers{clock: c, armed: ident.Never, byRep: map[*Replica]*deadline{}, kick: make(chan struct{}, 1)}
 }
 
-// coarse delays a distant deadline by less than 2%, to a time that it shares with others. Thousands of idle leaders would otherwise
-// each wake the process for their check of the ISR.
+// coarse delays a distant deadline by less than 2%, to a time that it shares with others. Thousands of idle leaders
+// would otherwise each wake the process for their check of the ISR.
 func coarse(now, at ident.Instant) ident.Instant {
 	const distant, step = 5 * time.Second, ident.Instant(100 * time.Millisecond)
 	if at > ident.Never-step || at.Sub(now) < distant {
@@ -81,7 +81,8 @@ func (t *timers) due() (due []*Replica, next ident.Instant) {
 		delete(t.byRep, entry.replica)
 		due = append(due, entry.replica)
 	}
-	if t.armed = ident.Never; len(t.heap) > 0 {
+	t.armed = ident.Never
+	if len(t.heap) > 0 {
 		t.armed = t.heap[0].at
 	}
 	return due, t.armed
@@ -120,14 +121,14 @@ func (h deadlineHeap) Swap(i, j int) {
 	h[i].index, h[j].index = i, j
 }
 
-// Push is heap.Interface's.
+// Push implements heap.Interface.
 func (h *deadlineHeap) Push(x any) {
 	d := x.(*deadline)
 	d.index = len(*h)
 	*h = append(*h, d)
 }
 
-// Pop is heap.Interface's.
+// Pop implements heap.Interface.
 func (h *deadlineHeap) Pop() any {
 	old := *h
 	last := old[len(old)-1]

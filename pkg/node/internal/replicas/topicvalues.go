@@ -23,7 +23,8 @@ type parsedValues struct {
 	retentionStartsAtMs int64
 }
 
-// valuesCache spares each partition the parsing of its topic's configs, which every ISR change and retention check needs.
+// valuesCache spares each partition the parsing of its topic's configs, which every ISR change and retention check
+// needs.
 type valuesCache struct {
 	mu      sync.Mutex // may be taken with any other lock held
 	entries map[brokerconfig.TopicSources]parsedValues
@@ -65,7 +66,10 @@ func (t *topicSettings) parse(image *metadata.Image, topic string) (topicconfig.
 
 func underPressure(dir *logdir.Dir) bool {
 	space, err := dir.Space(dir.Path())
-	return err == nil && space.TotalBytes > 0 && space.FreeBytes-dir.MinFreeBytes() < space.TotalBytes/100*lowFreePercent
+	if err != nil || space.TotalBytes <= 0 {
+		return false
+	}
+	return space.FreeBytes-dir.MinFreeBytes() < space.TotalBytes/100*lowFreePercent
 }
 
 func (c *valuesCache) get(key brokerconfig.TopicSources, parse func() parsedValues) parsedValues {

@@ -28,8 +28,8 @@ func (m *Manager) View(selected func(topic string, index int32) bool) nodeapi.Br
 	return view
 }
 
-// InTransaction describes the replicas whose views have a transaction, in no particular order. It omits mirrored ones, whose
-// transactions belong to the source's coordinators.
+// InTransaction describes the replicas whose views have a transaction, in no particular order. It omits mirrored ones,
+// whose transactions belong to the source's coordinators.
 func (m *Manager) InTransaction() (views []nodeapi.Replica) {
 	m.hosted.each(func(r *Replica) {
 		r.mu.Lock()
@@ -53,13 +53,21 @@ func (r *Replica) view() nodeapi.Replica {
 		Leader: meta.Leader, LeaderEpoch: meta.LeaderEpoch, PartitionEpoch: meta.PartitionEpoch,
 		Replicas: slices.Clone(meta.Replicas), ISR: slices.Clone(meta.ISR), MinISR: meta.MinISR,
 		LogStartOffset: r.partition.StartOffset(), HighWatermark: core.HighWatermark(), LogEndOffset: log.EndOffset(),
-		Bytes: log.Size(), Compacted: log.Compacted(), Corrupt: log.Damaged(), LastStableOffset: new(r.partition.LastStableOffset()),
+		Bytes: log.Size(), Compacted: log.Compacted(), Corrupt: log.Damaged(),
+		LastStableOffset: new(r.partition.LastStableOffset()),
 	}
 	if p, found := log.OldestTransaction(view.HighWatermark); found {
-		view.Transaction = &nodeapi.Transaction{ProducerID: p.ID, ProducerEpoch: p.Epoch, FirstOffset: p.TransactionStart, CoordinatorEpoch: p.CoordinatorEpoch, Marked: p.Marked}
+		view.Transaction = &nodeapi.Transaction{
+			ProducerID: p.ID, ProducerEpoch: p.Epoch, FirstOffset: p.TransactionStart,
+			CoordinatorEpoch: p.CoordinatorEpoch, Marked: p.Marked,
+		}
 	}
 	if r.partition.Tiered() {
-		view.Tier = &nodeapi.ReplicaTier{LocalStartOffset: log.StartOffset(), UploadedEnd: max(core.Uploaded(), log.StartOffset()), TailBytes: log.BytesFrom(core.SeedOffset())}
+		view.Tier = &nodeapi.ReplicaTier{
+			LocalStartOffset: log.StartOffset(),
+			UploadedEnd:      max(core.Uploaded(), log.StartOffset()),
+			TailBytes:        log.BytesFrom(core.SeedOffset()),
+		}
 	}
 	if view.Corrupt {
 		position := r.partition.Position()

@@ -11,8 +11,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
-// Retention deletes only whole segments, so Kafka's default segment of 1 GiB fills a small volume before anything can be
-// deleted. The functions here scale the defaults to the volume; docs/storage.md lists the results.
+// Retention deletes only whole segments, so Kafka's default segment of 1 GiB fills a small volume before anything can
+// be deleted. The functions here scale the defaults to the volume; docs/storage.md lists the results.
 const (
 
 	// segmentsPerReplica is the number of segments in a replica's equal share of the volume.
@@ -30,7 +30,8 @@ func fitSegmentBytes(values topicconfig.Values, volumeBytes, replicas int64) int
 		size = min(size, values.RetentionBytes/segmentsPerRetention)
 	}
 	if values.RemoteStorage { // A new replica copies at least the active segment.
-		if size = min(size, archive.DefaultObjectBytes); values.LocalRetentionBytes >= 0 {
+		size = min(size, archive.DefaultObjectBytes)
+		if values.LocalRetentionBytes >= 0 {
 			size = min(size, values.LocalRetentionBytes/segmentsPerRetention)
 		}
 	}

@@ -12,18 +12,21 @@ import (
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
-// Write validates and appends record batches with acks=all, waits until they are committed and returns their first offset.
-// It is for coordinators, which pass the leader epoch in which they loaded their state: in any other epoch it fails with
-// NOT_LEADER_OR_FOLLOWER. Errors wrap a *kerr.Error or ctx's error.
+// Write validates and appends record batches with acks=all, waits until they are committed and returns their first
+// offset. It is for coordinators, which pass the leader epoch in which they loaded their state: in any other epoch it
+// fails with NOT_LEADER_OR_FOLLOWER. Errors wrap a *kerr.Error or ctx's error.
 //
-// With a *kerr.Error, the offset is ident.UnknownOffset if nothing was appended. Otherwise all batches are in the log, and
-// will be committed if this replica stays the leader.
-func (r *Replica) Write(ctx context.Context, epoch ident.Epoch, batches []byte, timeout time.Duration) (ident.Offset, error) {
+// With a *kerr.Error, the offset is ident.UnknownOffset if nothing was appended. Otherwise all batches are in the log,
+// and will be committed if this replica stays the leader.
+func (r *Replica) Write(
+	ctx context.Context, epoch ident.Epoch, batches []byte, timeout time.Duration,
+) (ident.Offset, error) {
 	done := make(appendResult, 1)
 	if prepared, err := r.prepare(ctx, batches); err != nil {
 		done <- exec.Rejected(err)
 	} else {
-		r.append(ctx, &AppendOptions{Acks: -1, Timeout: timeout, leaderEpoch: &epoch}, produceWaiter{done, 0}, batch.Header{ProducerID: -1},
+		opts := &AppendOptions{Acks: -1, Timeout: timeout, leaderEpoch: &epoch}
+		r.append(ctx, opts, produceWaiter{done, 0}, batch.Header{ProducerID: -1},
 			func(now ident.Instant, ev replication.Produce) { r.partition.ProduceAsCoordinator(now, ev, prepared) })
 	}
 	select {
@@ -50,7 +53,8 @@ func (r *Replica) prepare(ctx context.Context, batches []byte) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		if batches = rest; h.IsControl() {
+		batches = rest
+		if h.IsControl() {
 			prepared = append(prepared, one...)
 			continue
 		}

@@ -50,8 +50,8 @@ type Cleaner struct {
 
 	mu       sync.Mutex // never held with a replica's
 	statuses map[Replica]*cleanStatus
-	// busy are the directories of the replicas that are queued or being compacted. A recreated topic reuses the directory,
-	// and its run must not meet the temporary files of its predecessor's.
+	// busy are the directories of the replicas that are queued or being compacted. A recreated topic reuses the
+	// directory, and its run must not meet the temporary files of its predecessor's.
 	busy     map[string]bool
 	problems []nodefact.CompactionProblem // sorted; replaced, never modified
 	lastRun  time.Time

@@ -31,7 +31,8 @@ func newCleanerMetrics(c *Cleaner) *cleanerMetrics {
 		cleaner: c,
 		runs: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Namespace: "highwater", Name: "log_cleaner_runs_total",
-			Help: "Log compactions, by result: done, given_up (the log was truncated, closed or reconfigured during compaction) or failed.",
+			Help: "Log compactions, by result: done, given_up " +
+				"(the log was truncated, closed or reconfigured during compaction) or failed.",
 		}, []string{"result"}),
 		read:    metric.NewCounter("log_cleaner_read_bytes_total", "Bytes read by log compaction."),
 		written: metric.NewCounter("log_cleaner_written_bytes_total", "Bytes written by log compaction."),
@@ -47,7 +48,7 @@ func newCleanerMetrics(c *Cleaner) *cleanerMetrics {
 	return m
 }
 
-// ran notes one compaction.
+// ran records one compaction run.
 func (m *cleanerMetrics) ran(s log.CleanStats, done bool, err error, took time.Duration) {
 	result := "given_up"
 	switch {
@@ -71,12 +72,14 @@ var (
 	sinceRunDesc = prometheus.NewDesc("highwater_log_cleaner_seconds_since_last_run",
 		"Time since the last successful compaction, or since the node started.", nil, nil)
 	overdueDesc = prometheus.NewDesc("highwater_log_cleaner_overdue_partitions",
-		"Partitions with records that have been due for compaction for 5 minutes by max.compaction.lag.ms, or for 1 hour by min.cleanable.dirty.ratio.", nil, nil)
+		"Partitions with records that have been due for compaction for 5 minutes by max.compaction.lag.ms, "+
+			"or for 1 hour by min.cleanable.dirty.ratio.", nil, nil)
 	tombstonesHeldDesc = prometheus.NewDesc("highwater_log_cleaner_tombstones_held_partitions",
-		"Partitions that this broker leads and whose expired tombstones are kept until a follower has fetched them.", nil, nil)
+		"Partitions that this broker leads and whose expired tombstones are kept until a follower has fetched them.",
+		nil, nil)
 )
 
-// Describe is prometheus.Collector's.
+// Describe implements prometheus.Collector.
 func (m *cleanerMetrics) Describe(out chan<- *prometheus.Desc) {
 	for _, c := range []prometheus.Collector{m.runs, m.read, m.written, m.removed, m.seconds} {
 		c.Describe(out)
@@ -88,7 +91,7 @@ func (m *cleanerMetrics) Describe(out chan<- *prometheus.Desc) {
 	out <- tombstonesHeldDesc
 }
 
-// Collect is prometheus.Collector's.
+// Collect implements prometheus.Collector.
 func (m *cleanerMetrics) Collect(out chan<- prometheus.Metric) {
 	for _, c := range []prometheus.Collector{m.runs, m.read, m.written, m.removed, m.seconds} {
 		c.Collect(out)

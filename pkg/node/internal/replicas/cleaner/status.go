@@ -25,7 +25,7 @@ const (
 	shortRunBytes = 256 << 20
 )
 
-// Observation is what the cleaner reads from a compacted replica, under its mutex.
+// Observation is the state that the cleaner reads from a compacted replica, under its mutex.
 type Observation struct {
 	log.CleanState
 	Start, DirtyFrom ident.Offset
@@ -46,9 +46,9 @@ type cleanStatus struct {
 
 	failure error // of the last run
 	retryAt ident.Instant
-	// manyKeys: the last run filled its map, so the next one needs the large map.
+	// manyKeys is set if the last run filled its map, so the next one needs the large map.
 	manyKeys bool
-	// held: the last run kept expired tombstones, the first at firstHeld.
+	// held is set if the last run kept expired tombstones, the first at firstHeld.
 	held      bool
 	firstHeld ident.Offset
 }
@@ -104,7 +104,8 @@ func (s *cleanStatus) problem(now ident.Instant) (reason, message string) {
 	case s.target > 0 && s.late && waited-o.MinLag > maxLagGrace:
 		return nodefact.CompactionOverdue, "records are older than max.compaction.lag.ms, because " + o.delay()
 	case s.target > 0 && !s.late && waited > ratioGrace:
-		return nodefact.CompactionOverdue, "the log has exceeded min.cleanable.dirty.ratio for over an hour, because " + o.delay()
+		return nodefact.CompactionOverdue,
+			"the log has exceeded min.cleanable.dirty.ratio for over an hour, because " + o.delay()
 	case s.held && o.Holder != ident.NoNode && o.Hold.From <= s.firstHeld && s.firstHeld >= o.Start:
 		return nodefact.TombstonesHeld,
 			fmt.Sprintf("expired tombstones are kept until the replica on broker %d has fetched them", o.Holder)

@@ -83,10 +83,10 @@ func (r Route) Throttles(set *throttle.Set) (all []*throttle.Throttle) {
 	return all
 }
 
-// Lane separates replicas that must not wait for each other.
+// Lane is a fetcher class. It separates replicas that must not wait for each other.
 type Lane string
 
-// The lanes.
+// The fetcher classes.
 const (
 	LaneInSync  Lane = "in-sync"  // acks=all waits for these
 	LaneFlushed Lane = "flushed"  // in sync with flush: Always: a request waits for the flushes of the last response

@@ -40,10 +40,10 @@ const (
 // The goroutine that reads a response also appends it and sends the next request. The loop's own goroutine runs only
 // for timers and for changes from elsewhere.
 type fetchLoop struct {
-	owner *Fetchers
-	route Route
-	lanes [2]string // of the two connections in the pool
-	kick  chan struct{}
+	owner       *Fetchers
+	route       Route
+	connections [2]string // the names of its 2 connections in the pool
+	kick        chan struct{}
 	// throttles all limit the route.
 	throttles []*throttle.Throttle
 
@@ -79,12 +79,12 @@ type fetchFlight struct {
 }
 
 func newFetchLoop(f *Fetchers, route Route) *fetchLoop {
-	lane := wire.LaneFetch + "/" + route.String()
+	name := wire.LaneFetch + "/" + route.String()
 	return &fetchLoop{
 		owner: f, route: route, throttles: route.Throttles(f.Throttles), kick: make(chan struct{}, 1),
 		isChanged: map[Replica]bool{},
 		session:   replication.NewReaderSession[Replica](), flushing: map[Replica]bool{},
-		lanes: [2]string{lane + "/0", lane + "/1"},
+		connections: [2]string{name + "/0", name + "/1"},
 	}
 }
 
@@ -179,7 +179,8 @@ func (l *fetchLoop) next() (*fetchFlight, time.Duration) {
 	}
 	maxBytes := replicaFetchResponseMaxBytes
 	for _, t := range l.throttles {
-		if maxBytes, wait = t.Allow(l.owner.Env.Clock.Now(), maxBytes); wait > 0 {
+		maxBytes, wait = t.Allow(l.owner.Env.Clock.Now(), maxBytes)
+		if wait > 0 {
 			return nil, wait
 		}
 	}
@@ -199,7 +200,8 @@ func (l *fetchLoop) next() (*fetchFlight, time.Duration) {
 	l.lastSent = now
 	clear(l.flushing) // a slow flush or a backoff delays only one request
 	var err error
-	if flight.peer, err = l.peer(connection); err != nil {
+	flight.peer, err = l.peer(connection)
+	if err != nil {
 		l.handle(flight, nil, err)
 		return nil, time.Until(l.pause)
 	}

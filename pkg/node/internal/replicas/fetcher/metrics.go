@@ -17,7 +17,8 @@ func NewMetrics(registry prometheus.Registerer) Metrics {
 	m := Metrics{
 		errors: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Namespace: "highwater", Name: "replica_fetch_errors_total",
-			Help: "Partition errors in replica fetch responses, by Kafka error name. A few are normal during leader changes.",
+			Help: "Partition errors in replica fetch responses, by Kafka error name. " +
+				"A few are normal during leader changes.",
 		}, []string{"error"}),
 		received: metric.NewCounter("replication_received_bytes_total",
 			"Bytes of records that this node received from leaders, including reassignment traffic."),

@@ -33,7 +33,7 @@ func (l *fetchLoop) peer(connection int) (*wire.Peer, error) {
 		return nil, errors.New("the leader has no INTERNAL listener")
 	}
 	address := net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port)))
-	return l.owner.Pool.Peer(address, l.lanes[connection]), nil
+	return l.owner.Pool.Peer(address, l.connections[connection]), nil
 }
 
 // message builds the Fetch request. One that creates a session has no wait time, because it cannot be overtaken.

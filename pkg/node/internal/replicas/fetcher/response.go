@@ -94,7 +94,7 @@ func (l *fetchLoop) take(flight *fetchFlight, id ident.TopicPartition, part *kms
 	if !ok {
 		return
 	}
-	asked, ok := l.session.Question(&flight.request, r)
+	requested, ok := l.session.Question(&flight.request, r)
 	if !ok {
 		return
 	}
@@ -110,7 +110,7 @@ func (l *fetchLoop) take(flight *fetchFlight, id ident.TopicPartition, part *kms
 		}
 	}
 	r.HandleResponse(exec.FetchResponse{
-		Asked: asked, Code: replication.Code(part.ErrorCode),
+		Asked: requested, Code: replication.Code(part.ErrorCode),
 		HighWatermark: ident.Offset(part.HighWatermark), LeaderLogStart: ident.Offset(part.LogStartOffset),
 		Diverging: diverging, Records: part.RecordBatches, LeaderLog: fetchtag.LeaderLog(&part.UnknownTags),
 	})

@@ -196,7 +196,7 @@ func (q *Remover) run() {
 	}
 }
 
-// deleteFiles removes a directory and what is in it, file by file so that a stop need not wait for all.
+// deleteFiles removes a directory file by file, so that Stop need not wait for all of it.
 func (q *Remover) deleteFiles(r Dir) error {
 	dir := filepath.Join(q.env.Config.DataDir, r.name)
 	// While the checkpoints may name the partition, this directory is the evidence of its removal. On a full disk they

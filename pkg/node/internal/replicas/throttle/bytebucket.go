@@ -14,7 +14,7 @@ type byteBucket struct {
 	at    ident.Instant
 }
 
-// setRate changes the limit. A new one begins with what it allows in a second.
+// setRate changes the limit. A bucket that had no limit starts full.
 func (b *byteBucket) setRate(now ident.Instant, rate int64) {
 	if b.rate == rate {
 		return
@@ -24,7 +24,7 @@ func (b *byteBucket) setRate(now ident.Instant, rate int64) {
 		b.level = rate
 	}
 	b.rate = rate
-	b.level = max(min(b.level, rate), -rate) // an old debt is not waited for longer than a second of the new rate
+	b.level = max(min(b.level, rate), -rate) // an old debt delays by at most 1 s at the new rate
 }
 
 func (b *byteBucket) fill(now ident.Instant) {
@@ -34,7 +34,7 @@ func (b *byteBucket) fill(now ident.Instant) {
 		} else {
 			add := int64(float64(b.rate) * now.Sub(b.at).Seconds())
 			if add == 0 {
-				return // too short a time for a byte: it is not lost
+				return // less than 1 byte has accrued, so the time counts towards the next call
 			}
 			b.level += add
 		}
@@ -60,5 +60,6 @@ func (b *byteBucket) available(now ident.Instant) (n int64, wait time.Duration) 
 	if b.level >= least {
 		return b.level, 0
 	}
-	return 0, max(time.Millisecond, time.Duration(float64(least-b.level)/float64(b.rate)*float64(time.Second))+time.Microsecond)
+	missing := float64(least - b.level)
+	return 0, max(time.Millisecond, time.Duration(missing/float64(b.rate)*float64(time.Second))+time.Microsecond)
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// Over any span a bucket lets pass what its rate allows in it, a second's worth for a start, and one answer too many;
-// and whoever waits as long as he is told is served.
+// In any period, a bucket passes at most its rate, a burst of 1 s and one extra response. A caller that waits for the
+// returned time is served.
 func TestBucketLetsPassWhatItsRateAllows(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rate := int64(rapid.IntRange(1, 10_000_000).Draw(t, "rate"))
@@ -41,7 +41,7 @@ func TestBucketLetsPassWhatItsRateAllows(t *testing.T) {
 	})
 }
 
-func TestBucketTakesAnotherRateAtOnce(t *testing.T) {
+func TestBucketAppliesANewRateImmediately(t *testing.T) {
 	var b byteBucket
 	now := ident.Instant(time.Second)
 	if n, wait := b.available(now); n < 1<<60 || wait != 0 {

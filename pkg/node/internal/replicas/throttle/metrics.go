@@ -26,7 +26,8 @@ func NewMetrics() Metrics {
 		bytes: bySide("replication_throttled_bytes_total",
 			"Bytes that counted against leader.replication.throttled.rate or follower.replication.throttled.rate."),
 		seconds: bySide("replication_throttled_seconds_total",
-			"Time for which leader.replication.throttled.rate or follower.replication.throttled.rate delayed replication."),
+			"Time for which leader.replication.throttled.rate or follower.replication.throttled.rate "+
+				"delayed replication."),
 	}
 }
 

@@ -99,7 +99,7 @@ func newThrottle(rate func() int64, bytes, seconds prometheus.Counter) *Throttle
 	return &Throttle{rate: rate, bytes: bytes, seconds: seconds, delayed: ident.Never}
 }
 
-// Allow returns how many bytes a response may have, at most limit, or how long to wait before asking again.
+// Allow returns how many bytes a response may have, at most limit, or how long to wait before the next call.
 func (t *Throttle) Allow(now ident.Instant, limit int) (bytes int, wait time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

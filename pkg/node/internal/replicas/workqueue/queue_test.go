@@ -23,7 +23,7 @@ func TestQueueLimitsItsWorkersAndMergesDuplicates(t *testing.T) {
 	})
 	for range items {
 		r := new(int)
-		for range 3 { // asking again before it has begun changes nothing
+		for range 3 { // adding an item again before it has started changes nothing
 			q.Add(r)
 		}
 	}
@@ -39,7 +39,7 @@ func TestQueueLimitsItsWorkersAndMergesDuplicates(t *testing.T) {
 		t.Fatalf("%d items done, %d at once", len(done), most)
 	}
 	for _, times := range done {
-		if times > 2 { // one that had begun may have asked once more
+		if times > 2 { // an item that had started may have been added once more
 			t.Errorf("done %d times", times)
 		}
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// TestTruncationIntoASegmentThatVanishedIsDamage: of this replica, which lacks then what it had, and not of the disk.
-func TestTruncationIntoASegmentThatVanishedIsDamage(t *testing.T) {
+// A missing segment makes this replica corrupt, but does not fail the disk.
+func TestTruncationIntoAMissingSegmentIsCorruption(t *testing.T) {
 	m, segments := filled(t)
 	leader, _ := mustOpen(t, m.CrashClone(nil, 100), small)
 	l, _ := mustOpen(t, m, flushedSmall())
@@ -35,7 +35,7 @@ func TestTruncationIntoASegmentThatVanishedIsDamage(t *testing.T) {
 	}
 }
 
-func TestScrubFindsMoreDamageInADamagedSegment(t *testing.T) {
+func TestScrubFindsMoreCorruptionInACorruptSegment(t *testing.T) {
 	m, segments := filled(t)
 	l, _ := mustOpen(t, m, flushedSmall())
 	name := logfile.Name(segments[1], logSuffix)
@@ -55,13 +55,13 @@ func TestScrubFindsMoreDamageInADamagedSegment(t *testing.T) {
 	}
 }
 
-func TestDamageCheckpointThatCannotBeReadCountsAsRefilling(t *testing.T) {
+func TestUnreadableDamageCheckpointRequiresReReplication(t *testing.T) {
 	m, _ := filled(t)
 	name := "/data/t-0/" + DamageCheckpointFile
 	if err := vfs.WriteFileAtomic(m, name, []byte("0\n1\nrefillinh 3 90\n")); err != nil {
 		t.Fatal(err)
 	}
-	for range 2 { // what it says from now on can be read
+	for range 2 { // the rewritten file is readable
 		l, rec := mustOpen(t, m, flushedSmall())
 		if r, ok := l.Refilling(); !ok || r.To < 90 || l.Damaged() {
 			t.Fatalf("refilling %v, %v; damaged %v; %v", r, ok, l.Damage(), rec.Repairs)
@@ -106,9 +106,9 @@ func TestSecondQuarantineKeepsTheFirst(t *testing.T) {
 	}
 }
 
-// Kafka's cleaner leaves sealed segments without a record, with empty indexes. Of one that was emptied by a disk the index
-// still tells.
-func TestEmptySealedSegmentBelowTheCleanersOffsetIsMissed(t *testing.T) {
+// Kafka's cleaner leaves sealed segments without records, with empty indexes. A segment that a disk fault has emptied
+// still has index entries.
+func TestEmptiedSealedSegmentBelowTheCleanOffsetIsDetected(t *testing.T) {
 	for _, clean := range []bool{false, true} {
 		m, segments := filled(t)
 		l, _ := mustOpen(t, m, flushedSmall())

@@ -9,21 +9,20 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// What a log leaves to be done beside its owner, so that no append waits for it: the index files and producer snapshots
-// of sealed segments are written, the files of dropped ones are unlinked, the file of the next segment is made ahead,
-// and the kernel is told to begin with writing what was appended.
+// Background maintenance, which the API calls Chores, is the work that no append should wait for: writing the index
+// files and producer snapshots of sealed segments, unlinking dropped segments, creating the next segment's file in
+// advance, and starting the kernel's writeback.
 //
-// With Config.ChoresApart the owner runs them: BeginChores under its lock, Run without it, EndChores under it again, when
-// ChoresWanted says so. Else every call does those that it leaves, at its end.
+// With Config.ChoresApart, the owner runs it whenever ChoresWanted reports work: BeginChores under its lock, Run
+// without it, and EndChores under it again. Otherwise each call ends by running the maintenance that it has caused.
 //
-// Whatever the order, nothing is lost: a flush writes what is pending of the segments that it covers, a truncation
-// completes or cancels it, Close does all that is left, and a start removes what a crash has left.
+// It is safe to delay: a flush writes the pending files of the segments that it covers, a truncation completes or
+// cancels them, Close does all remaining work, and Open removes the leftovers of a crash.
 
-// writeBackBytes is how much may be appended before the kernel is told to begin writing it, so that it never has
-// gigabytes to write when somebody waits.
+// writeBackBytes is how much may be appended before writeback is started, so that a sync never has to write gigabytes.
 const writeBackBytes = 8 << 20
 
-// Chores are between BeginChores and EndChores.
+// Chores is a run of background maintenance, between BeginChores and EndChores.
 type Chores struct {
 	fsys      vfs.FS
 	dir       string
@@ -31,7 +30,7 @@ type Chores struct {
 	deletions []*deletion
 	prepare   bool
 	writeBack *handle // of the active segment, one reference
-	from, to  int64   // what is to be written of it
+	from, to  int64   // its byte range to write back
 
 	prepared bool
 	mu       sync.Mutex // held by Run
@@ -39,18 +38,19 @@ type Chores struct {
 	err      error // the outcome of Run
 }
 
-// ChoresWanted says whether BeginChores has something to do.
+// ChoresWanted reports whether BeginChores has work to do.
 func (l *Log) ChoresWanted() bool {
-	if l.chores != nil || l.err != nil {
+	if l.maintenance != nil || l.err != nil {
 		return false
 	}
 	return len(l.seals) > 0 || l.wantsNext() || l.writeBackDue() > 0 || l.deletions.firstUnused() != nil
 }
 
-// HasOldSegments reports whether the log has a sealed segment, or a dropped one that is not unlinked yet. It belongs to the owner.
+// HasOldSegments reports whether the log has a sealed segment, or a dropped one that is not unlinked yet. It belongs to
+// the owner.
 func (l *Log) HasOldSegments() bool { return len(l.segments) > 1 || len(l.deletions) > 0 }
 
-// BeginChores takes what there is to do; it is nil when there is nothing, or when chores are under way.
+// BeginChores collects the pending maintenance. It returns nil if there is none, or if a run is in progress.
 func (l *Log) BeginChores() *Chores {
 	if !l.ChoresWanted() {
 		return nil
@@ -67,11 +67,11 @@ func (l *Log) BeginChores() *Chores {
 		c.writeBack.refs.Add(1)
 		a.writtenBack = a.size
 	}
-	l.chores = c
+	l.maintenance = c
 	return c
 }
 
-// Run does the chores. It may run beside everything the owner does.
+// Run performs the maintenance. It may run concurrently with any call of the owner.
 func (c *Chores) Run() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -109,29 +109,29 @@ func (c *Chores) run() error {
 	return nil
 }
 
-// stop makes sure that no chore runs from now on.
+// stop cancels the work that has not started yet.
 func (c *Chores) stop() {
 	c.stopped.Store(true)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 }
 
-// EndChores takes the outcome of Run. An error poisons the log.
+// EndChores records the outcome of Run. An error poisons the log.
 func (l *Log) EndChores(c *Chores, runErr error) error {
-	if l.chores != c {
+	if l.maintenance != c {
 		return l.err // it was closed meanwhile
 	}
-	l.takeChores()
+	l.collectMaintenance()
 	if runErr != nil {
-		return l.poison("chores", runErr)
+		return l.poison("background maintenance", runErr)
 	}
 	return l.err
 }
 
-// takeChores takes over what the chores under way have done.
-func (l *Log) takeChores() {
-	c := l.chores
-	l.chores = nil
+// collectMaintenance applies the results of the current run to the log.
+func (l *Log) collectMaintenance() {
+	c := l.maintenance
+	l.maintenance = nil
 	if c.writeBack != nil {
 		c.writeBack.release()
 	}
@@ -143,7 +143,7 @@ func (l *Log) takeChores() {
 	l.deletions.collect()
 }
 
-// RunChores does the chores that there are, here and now.
+// RunChores performs all pending maintenance synchronously.
 func (l *Log) RunChores() error {
 	if c := l.BeginChores(); c != nil {
 		return l.EndChores(c, c.Run())
@@ -151,7 +151,7 @@ func (l *Log) RunChores() error {
 	return l.err
 }
 
-// settle does the chores that a call has left, unless somebody else does.
+// settle runs the maintenance that a call has caused, unless Config.ChoresApart leaves that to the owner.
 func (l *Log) settle() error {
 	if l.cfg.ChoresApart {
 		return nil
@@ -159,12 +159,12 @@ func (l *Log) settle() error {
 	return l.RunChores()
 }
 
-// wantsNext says whether the file of the next segment is worth making: when that is likely to come soon.
+// wantsNext reports whether a roll is near enough to create the next segment's file in advance.
 func (l *Log) wantsNext() bool {
 	return l.cfg.ChoresApart && !l.prepared && l.active().size > l.cfg.SegmentBytes/2
 }
 
-// writeBackDue is how much was appended since the kernel was told to write, once that is enough.
+// writeBackDue returns the bytes appended since the last writeback, or 0 if they are too few.
 func (l *Log) writeBackDue() int64 {
 	a := l.active()
 	if n := a.size - a.writtenBack; l.cfg.ChoresApart && n >= writeBackBytes {
@@ -173,7 +173,7 @@ func (l *Log) writeBackDue() int64 {
 	return 0
 }
 
-// createNext makes the file of a new active segment, from the one that is prepared when there is one.
+// createNext creates the file of a new active segment, and uses the prepared file if there is one.
 func (l *Log) createNext(s *segment) error {
 	if !l.prepared {
 		return s.create()
@@ -185,19 +185,19 @@ func (l *Log) createNext(s *segment) error {
 	return s.pin()
 }
 
-// stopChores ends the chores under way, for a log that is being closed.
-func (l *Log) stopChores() {
-	if c := l.chores; c != nil {
+// stopMaintenance ends the run in progress, for a log that is being closed.
+func (l *Log) stopMaintenance() {
+	if c := l.maintenance; c != nil {
 		c.stop()
-		l.takeChores()
+		l.collectMaintenance()
 		if c.err != nil {
-			_ = l.poison("chores", c.err)
+			_ = l.poison("background maintenance", c.err)
 		}
 	}
 }
 
-// finishChores does all that is left, for a log that is closed in order.
-func (l *Log) finishChores() error {
+// finishMaintenance performs all remaining maintenance, for a clean shutdown.
+func (l *Log) finishMaintenance() error {
 	if l.prepared {
 		if err := logfile.RemoveIfThere(l.fsys, filepath.Join(l.dir, nextSegmentFile)); err != nil {
 			return err

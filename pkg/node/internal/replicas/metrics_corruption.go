@@ -2,25 +2,25 @@ package replicas
 
 import "github.com/prometheus/client_golang/prometheus"
 
-// damageCollector counts the replicas whose records are damaged when it is asked.
-type damageCollector struct{ hosted *hostedReplicas }
+// corruptionCollector counts the replicas with corrupt records at each scrape.
+type corruptionCollector struct{ hosted *hostedReplicas }
 
 var (
-	damagedDesc = prometheus.NewDesc("highwater_log_damaged_replicas",
+	corruptReplicasDesc = prometheus.NewDesc("highwater_log_damaged_replicas",
 		"Replicas on this node with corrupt records, including those being re-replicated.", nil, nil)
 	quarantinedDesc = prometheus.NewDesc("highwater_log_quarantined_bytes",
 		"Bytes of segments quarantined until re-replication completes.", nil, nil)
 )
 
-// Describe is prometheus.Collector's.
-func (c damageCollector) Describe(ch chan<- *prometheus.Desc) {
-	ch <- damagedDesc
+// Describe implements prometheus.Collector.
+func (c corruptionCollector) Describe(ch chan<- *prometheus.Desc) {
+	ch <- corruptReplicasDesc
 	ch <- quarantinedDesc
 }
 
-// Collect is prometheus.Collector's.
-func (c damageCollector) Collect(ch chan<- prometheus.Metric) {
-	damaged, bytes := 0, int64(0)
+// Collect implements prometheus.Collector.
+func (c corruptionCollector) Collect(ch chan<- prometheus.Metric) {
+	corrupt, bytes := 0, int64(0)
 	c.hosted.each(func(r *Replica) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
@@ -29,7 +29,7 @@ func (c damageCollector) Collect(ch chan<- prometheus.Metric) {
 		}
 		state := r.partition.Core().Damage()
 		if state.Damaged || state.Refilling {
-			damaged++
+			corrupt++
 		}
 		if state.Refilling {
 			if n, err := r.partition.Log().QuarantinedBytes(); err == nil {
@@ -37,6 +37,6 @@ func (c damageCollector) Collect(ch chan<- prometheus.Metric) {
 			}
 		}
 	})
-	ch <- prometheus.MustNewConstMetric(damagedDesc, prometheus.GaugeValue, float64(damaged))
+	ch <- prometheus.MustNewConstMetric(corruptReplicasDesc, prometheus.GaugeValue, float64(corrupt))
 	ch <- prometheus.MustNewConstMetric(quarantinedDesc, prometheus.GaugeValue, float64(bytes))
 }

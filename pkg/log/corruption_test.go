@@ -34,9 +34,9 @@ func scrubAll(t tb, l *Log) (found bool) {
 	return found
 }
 
-// readWhole reads everything that is not damaged, as a consumer does that is told where to go on, and checks every
-// record. It returns the offsets that were read.
-func readWhole(t tb, l *Log) map[ident.Offset]bool {
+// readIntact reads and checks every intact record, like a consumer that skips the corrupt ranges. It returns the
+// offsets that were read.
+func readIntact(t tb, l *Log) map[ident.Offset]bool {
 	t.Helper()
 	seen := map[ident.Offset]bool{}
 	for o := l.StartOffset(); o < l.EndOffset(); {
@@ -67,7 +67,7 @@ func readWhole(t tb, l *Log) map[ident.Offset]bool {
 				err = batch.Verify(one)
 			}
 			if err != nil {
-				return nil // sendfile looks at no record; the scrub will
+				return nil // sendfile checks no record; the scrub will
 			}
 			for r, err := range batch.Records(one) {
 				if err != nil || !bytes.HasPrefix(r.Value, value(ident.Epoch(r.Offset/10), r.Offset, 0)) {
@@ -89,7 +89,7 @@ func wantLost(t *testing.T, what string, l *Log, from, to ident.Offset) {
 	if len(d) != 1 || d[0].From != from || d[0].To != to {
 		t.Fatalf("%s: damaged %v, want %d to %d; epochs %v, segments %v", what, d, from, to-1, l.Epochs(), l.Segments())
 	}
-	seen := readWhole(t, l)
+	seen := readIntact(t, l)
 	for o := l.StartOffset(); o < l.EndOffset(); o++ {
 		if lost := o >= from && o < to; seen[o] == lost {
 			t.Fatalf("%s: offset %d read: %v; %v", what, o, seen[o], d)
@@ -132,7 +132,7 @@ func TestEveryFlippedBitOfASealedSegmentCostsItsBatchOnly(t *testing.T) {
 			what := fmt.Sprintf("bit flipped at %d, recovery point %d", pos, cfg.RecoveryPoint)
 			l, _ := mustOpen(t, m, cfg)
 			if point == 40 {
-				readWhole(t, l)
+				readIntact(t, l)
 				scrubAll(t, l)
 			}
 			wantLost(t, what, l, from, from+2)
@@ -193,7 +193,7 @@ func TestZeroedBlocksAndForeignBytesAreFoundByTheScrub(t *testing.T) {
 
 func TestMissingAndShortFilesAreFoundAtTheStart(t *testing.T) {
 	for _, clean := range []bool{false, true} {
-		for name, damage := range map[string]func(m *vfs.Mem, segments []ident.Offset) (from, to ident.Offset){
+		for name, corrupt := range map[string]func(m *vfs.Mem, segments []ident.Offset) (from, to ident.Offset){
 			"missing": func(m *vfs.Mem, s []ident.Offset) (ident.Offset, ident.Offset) {
 				if err := m.Remove("/data/t-0/" + logfile.Name(s[1], logSuffix)); err != nil {
 					t.Fatal(err)
@@ -216,7 +216,7 @@ func TestMissingAndShortFilesAreFoundAtTheStart(t *testing.T) {
 				mustClose(t, l)
 				cfg.CleanShutdown = true
 			}
-			from, to := damage(m, segments)
+			from, to := corrupt(m, segments)
 			l, rec := mustOpen(t, m, cfg)
 			if !rec.Repaired() {
 				t.Fatalf("%s: nothing is said of it", name)
@@ -228,7 +228,7 @@ func TestMissingAndShortFilesAreFoundAtTheStart(t *testing.T) {
 	}
 }
 
-func TestLastFileThatIsGoneAfterACleanShutdownIsMissed(t *testing.T) {
+func TestMissingLastFileIsDetectedAfterACleanShutdown(t *testing.T) {
 	m, segments := filled(t)
 	l, _ := mustOpen(t, m, flushedSmall())
 	mustClose(t, l)
@@ -244,7 +244,7 @@ func TestLastFileThatIsGoneAfterACleanShutdownIsMissed(t *testing.T) {
 	}
 }
 
-func TestDamagedEndIsNotWrittenOver(t *testing.T) {
+func TestCorruptEndIsNotOverwritten(t *testing.T) {
 	m, segments := filled(t)
 	patch(t, m, logfile.Name(segments[len(segments)-1], logSuffix), flipAt(-1))
 	for _, point := range []ident.Offset{0, 40} {
@@ -266,7 +266,7 @@ func TestDamagedEndIsNotWrittenOver(t *testing.T) {
 	}
 }
 
-func TestTimestampBehindDamageIsNotGuessed(t *testing.T) {
+func TestTimestampAfterCorruptionIsNotGuessed(t *testing.T) {
 	m, segments := filled(t)
 	patch(t, m, logfile.Name(segments[1], logSuffix), flipAt(70)) // the first batch of the segment
 	l, _ := mustOpen(t, m, flushedSmall())
@@ -294,7 +294,7 @@ func TestCleanStateShowsThatCorruptionBlocksCompaction(t *testing.T) {
 	}
 }
 
-func TestDamageGoesWithTheRecords(t *testing.T) {
+func TestCorruptRangeIsRemovedWithItsRecords(t *testing.T) {
 	for name, remove := range map[string]func(l *Log) error{
 		"log start":       func(l *Log) error { return l.SetStartOffset(l.Damage()[0].To) },
 		"truncation":      func(l *Log) error { return l.Truncate(l.Damage()[0].From) },
@@ -315,20 +315,20 @@ func TestDamageGoesWithTheRecords(t *testing.T) {
 		if l.Damaged() {
 			t.Errorf("%s: still %v", name, l.Damage())
 		}
-		_, refilling := l.Refilling()
-		if _, err := m.Stat("/data/t-0/" + DamageCheckpointFile); (err == nil) != refilling || refilling != (name == "within") {
-			t.Errorf("%s: the file still says so, or not that the log lacks something: %v", name, refilling)
+		_, toReplicate := l.Refilling()
+		if _, err := m.Stat("/data/t-0/" + DamageCheckpointFile); (err == nil) != toReplicate || toReplicate != (name == "within") {
+			t.Errorf("%s: the file still says so, or not that the log lacks something: %v", name, toReplicate)
 		}
 		if strings.HasPrefix(name, "trunc") || name == "within" {
 			if l.EndOffset() != from {
 				t.Errorf("%s: ends at %d, not %d", name, l.EndOffset(), from)
 			}
 		}
-		readWhole(t, l)
+		readIntact(t, l)
 	}
 }
 
-func TestScrubBesideTruncationFindsNothing(t *testing.T) {
+func TestScrubDuringTruncationFindsNothing(t *testing.T) {
 	l, _ := newLog(t, small)
 	for range 20 {
 		mustAppend(t, l, 0, 2, 50)
@@ -344,7 +344,7 @@ func TestScrubBesideTruncationFindsNothing(t *testing.T) {
 	check(t, l)
 }
 
-func TestDamageCheckpointThatCannotBeReadHasAllChecked(t *testing.T) {
+func TestUnreadableDamageCheckpointCausesAFullCheck(t *testing.T) {
 	m, segments := filled(t)
 	patch(t, m, logfile.Name(segments[1], logSuffix), flipAt(100))
 	if err := vfs.WriteFileAtomic(m, "/data/t-0/"+DamageCheckpointFile, []byte("0\n1\nrotten\n")); err != nil {
@@ -356,7 +356,7 @@ func TestDamageCheckpointThatCannotBeReadHasAllChecked(t *testing.T) {
 	}
 }
 
-func TestDamageBeforeATornTailIsKept(t *testing.T) {
+func TestCorruptionBeforeATornTailIsKept(t *testing.T) {
 	l, m := newLog(t, Config{})
 	for range 10 {
 		mustAppend(t, l, 0, 2, 400)
@@ -388,7 +388,7 @@ func TestFileThatLostItsEndMeanwhileIsCorruption(t *testing.T) {
 	if !l.Suspect(err) || !scrubAll(t, l) || !l.Damaged() {
 		t.Fatalf("not found: %v", l.Damage())
 	}
-	readWhole(t, l)
+	readIntact(t, l)
 	if got, ok, err := l.MaxTimestamp(40); err != nil || !ok || got.Offset != 39 {
 		t.Fatalf("%+v, %v, %v", got, ok, err)
 	}
@@ -428,7 +428,7 @@ func TestFileThatIsGoneMeanwhileHoldsNothingUp(t *testing.T) {
 	}
 }
 
-func TestBatchesWithoutALeaderEpochAreNotDamaged(t *testing.T) {
+func TestBatchesWithoutALeaderEpochAreNotCorrupt(t *testing.T) {
 	l, _ := newLog(t, small)
 	for range 20 {
 		if _, err := l.AppendAsFollower(batchOf(l.EndOffset(), 2, ident.UnknownEpoch)); err != nil {
@@ -459,7 +459,7 @@ func TestASuspectWhoseFileIsGoneIsCheckedOnce(t *testing.T) {
 	}
 }
 
-func TestTruncationBehindAFileThatLostItsEndCutsThatOff(t *testing.T) {
+func TestTruncationAfterAShortenedFileRemovesItsLostRange(t *testing.T) {
 	l, m := newLog(t, small)
 	for i := range 20 {
 		mustAppend(t, l, ident.Epoch(i/5), 2, 50)

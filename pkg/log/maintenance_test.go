@@ -13,7 +13,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// apart is small, with chores that the owner runs.
+// apart is small, with maintenance that the owner runs.
 func apart() Config {
 	cfg := small
 	cfg.ChoresApart = true
@@ -53,7 +53,7 @@ func names(t *testing.T, fsys vfs.FS) []string {
 	return out
 }
 
-func runChores(t tb, l *Log) {
+func runMaintenance(t tb, l *Log) {
 	t.Helper()
 	if err := l.RunChores(); err != nil {
 		t.Fatal(err)
@@ -67,7 +67,7 @@ func TestARollWithPreparedFileOnlyRenames(t *testing.T) {
 	if !l.ChoresWanted() {
 		t.Fatal("the next segment's file is not to be made")
 	}
-	runChores(t, l)
+	runMaintenance(t, l)
 	if l.ChoresWanted() {
 		t.Fatal("there is still something to do")
 	}
@@ -78,7 +78,7 @@ func TestARollWithPreparedFileOnlyRenames(t *testing.T) {
 		t.Fatalf("the roll did %v, want %v", rec.ops, want)
 	}
 	rec.ops = nil
-	runChores(t, l)
+	runMaintenance(t, l)
 	for _, name := range []string{"create 00000000000000000000.index", "create 00000000000000000000.timeindex",
 		"create 00000000000000000001.snapshot", "create " + nextSegmentFile} {
 		if !slices.Contains(rec.ops, name) {
@@ -89,13 +89,13 @@ func TestARollWithPreparedFileOnlyRenames(t *testing.T) {
 	mustClose(t, l)
 }
 
-func TestRetentionOnlyRenamesAndAChoreUnlinks(t *testing.T) {
+func TestRetentionOnlyRenamesAndMaintenanceUnlinks(t *testing.T) {
 	var rec recorder
 	mem := vfs.NewMem()
 	l, _ := mustOpen(t, vfs.Inject(mem, rec.hook), apart())
 	for range 8 {
 		mustAppend(t, l, 1, 1, 600)
-		runChores(t, l)
+		runMaintenance(t, l)
 	}
 	mustFlush(t, l)
 	rec.ops = nil
@@ -121,7 +121,7 @@ func TestRetentionOnlyRenamesAndAChoreUnlinks(t *testing.T) {
 	if n := deleted(); n != 15 {
 		t.Errorf("%d files wait to be unlinked, want 15", n)
 	}
-	runChores(t, l)
+	runMaintenance(t, l)
 	if n := deleted(); n != 0 {
 		t.Errorf("%d files are left", n)
 	}
@@ -129,20 +129,20 @@ func TestRetentionOnlyRenamesAndAChoreUnlinks(t *testing.T) {
 	mustClose(t, l)
 }
 
-func TestADroppedSegmentIsUnlinkedOnceNobodyReadsIt(t *testing.T) {
+func TestDroppedSegmentIsUnlinkedOnceItHasNoReader(t *testing.T) {
 	mem := vfs.NewMem()
 	l, _ := mustOpen(t, mem, apart())
 	for range 4 {
 		mustAppend(t, l, 1, 1, 600)
 	}
 	mustFlush(t, l)
-	runChores(t, l)
+	runMaintenance(t, l)
 	held := readAt(t, l, 0)
 	again := readAt(t, l, 1)
 	if err := l.SetStartOffset(2); err != nil {
 		t.Fatal(err)
 	}
-	runChores(t, l)
+	runMaintenance(t, l)
 	for _, c := range []*Chunk{&held, &again} {
 		raw, err := c.AppendTo(nil)
 		if err != nil || len(raw) < 600 {
@@ -150,7 +150,7 @@ func TestADroppedSegmentIsUnlinkedOnceNobodyReadsIt(t *testing.T) {
 		}
 	}
 	again.Release()
-	runChores(t, l)
+	runMaintenance(t, l)
 	left := slices.DeleteFunc(names(t, mem), func(name string) bool { return !strings.HasSuffix(name, logSuffix+deletedSuffix) })
 	if want := []string{"00000000000000000000.log.deleted"}; !slices.Equal(left, want) {
 		t.Fatalf("left is %v, want %v", left, want)
@@ -162,7 +162,7 @@ func TestADroppedSegmentIsUnlinkedOnceNobodyReadsIt(t *testing.T) {
 	if !l.ChoresWanted() {
 		t.Fatal("there is nothing to do though nobody reads any more")
 	}
-	runChores(t, l)
+	runMaintenance(t, l)
 	if slices.Contains(names(t, mem), left[0]) {
 		t.Fatal("it is still there")
 	}
@@ -187,7 +187,7 @@ func TestSegmentsOfOneNameWaitToBeUnlinkedTogether(t *testing.T) {
 	if n != 3 {
 		t.Fatalf("%v: want three of segment 3", names(t, mem))
 	}
-	runChores(t, l)
+	runMaintenance(t, l)
 	for _, name := range names(t, mem) {
 		if strings.HasSuffix(name, deletedSuffix) {
 			t.Errorf("%s is left", name)
@@ -235,7 +235,7 @@ func TestWriteBackFollowsWhatIsAppended(t *testing.T) {
 	}
 	batch()
 	rec.ops = nil
-	runChores(t, l)
+	runMaintenance(t, l)
 	if want := []string{"writeback 00000000000000000000.log"}; !slices.Equal(rec.ops, want) {
 		t.Fatalf("did %v, want %v", rec.ops, want)
 	}
@@ -250,7 +250,7 @@ func TestWriteBackFollowsWhatIsAppended(t *testing.T) {
 	}
 }
 
-func TestChoresOfALogThatEndsMeanwhile(t *testing.T) {
+func TestMaintenanceOfALogThatEndsMeanwhile(t *testing.T) {
 	for _, end := range []struct {
 		name string
 		do   func(*testing.T, *Log)
@@ -311,7 +311,7 @@ func TestChoresOfALogThatEndsMeanwhile(t *testing.T) {
 	}
 }
 
-func TestAFailedChorePoisonsTheLog(t *testing.T) {
+func TestFailedMaintenancePoisonsTheLog(t *testing.T) {
 	disk := errors.New("input/output error")
 	rec := recorder{}
 	l, _ := mustOpen(t, vfs.Inject(vfs.NewMem(), rec.hook), apart())
@@ -337,8 +337,8 @@ func TestAFailedChorePoisonsTheLog(t *testing.T) {
 	}
 }
 
-// A flush that covers a sealed segment writes what no chore has written of it: afterwards no start scans it.
-func TestAFlushCompletesWhatNoChoreHasDone(t *testing.T) {
+// A flush that covers a sealed segment writes its pending files, because no later start scans it.
+func TestFlushCompletesPendingMaintenance(t *testing.T) {
 	mem := vfs.NewMem()
 	l, _ := mustOpen(t, mem, apart())
 	for range 4 {

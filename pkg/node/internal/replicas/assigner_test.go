@@ -7,8 +7,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// What a replica wants may change while the controller is asked: the answer is to what it wanted before.
-func TestWishThatComesWhileAnotherIsAnsweredIsStillSaid(t *testing.T) {
+// A replica's assignment may change while a request is in flight. The response applies only to the earlier one.
+func TestAssignmentQueuedDuringARequestIsStillSent(t *testing.T) {
 	b := newTestBroker(t, vfs.NewMem())
 	b.Register()
 	b.Apply(nodetest.TopicRecords("orders", nodetest.OrdersID, 1, nil)...)
@@ -20,12 +20,12 @@ func TestWishThatComesWhileAnotherIsAnsweredIsStillSaid(t *testing.T) {
 		return waits
 	}
 	a.want(r)
-	earlier := waitingWish{r, a.waiting[r]}
+	earlier := queuedAssignment{r, a.waiting[r]}
 	a.want(r)
 	if a.settled(earlier); !waits() {
 		t.Error("the newer wish is forgotten")
 	}
-	if a.wishes(); waits() { // it wants nothing any more
+	if a.assignments(); waits() { // it wants nothing any more
 		t.Error("it waits for ever")
 	}
 }
