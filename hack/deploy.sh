@@ -32,7 +32,7 @@ case $mode in
     command -v kind >/dev/null || fail "kind is not in PATH; install it from https://kind.sigs.k8s.io"
     cluster=${KIND_CLUSTER:-kind}
     clusters=$(kind get clusters)
-    grep -qxF -- "$cluster" <<<"$clusters" || kind create cluster --name "$cluster"
+    grep -qxF -- "$cluster" <<<"$clusters" || kind create cluster --name "$cluster" --config hack/kind.yaml
     image=$(dist image -platforms "${PLATFORMS:-linux/$(go env GOHOSTARCH)}")
     { read -r archive && read -r tag; } <<<"$image"
     kind load image-archive "$archive" --name "$cluster"

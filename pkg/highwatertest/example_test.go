@@ -23,6 +23,7 @@ func ExampleStart() {
 	log.SetLogger(logr.Discard())
 
 	env := &envtest.Environment{ControlPlaneStartTimeout: 2 * time.Minute, ControlPlaneStopTimeout: 2 * time.Minute}
+	env.ControlPlane.GetAPIServer().Configure().Set("enable-admission-plugins", "OwnerReferencesPermissionEnforcement") // As on OpenShift.
 	_, err := env.Start()
 	check(err)
 	defer func() { check(env.Stop()) }()
