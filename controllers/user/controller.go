@@ -185,7 +185,10 @@ func (r *Reconciler) manage(ctx context.Context, o *observed, u *hwv1alpha1.User
 	}
 	planner := planApply
 	if violation != nil {
-		planner, result.rejected = planConfine, reject(hwv1alpha1.ReasonOutsideGrant, "%v", violation)
+		planner = func(have stored, confined *hwv1alpha1.User, verify verifier) plan {
+			return planConfine(have, u, confined, verify)
+		}
+		result.rejected = reject(hwv1alpha1.ReasonOutsideGrant, "%v", violation)
 	}
 	if o.state.AwaitsImport {
 		result.pending = o.state.UnreadText()
@@ -195,7 +198,11 @@ func (r *Reconciler) manage(ctx context.Context, o *observed, u *hwv1alpha1.User
 		result.unreachable = true
 		return result, nil
 	}
-	if _, problem := unenforceable(o.stored, confined); problem != nil && violation == nil {
+	if violation != nil {
+		if _, omitted := addedDenials(o.stored, u); omitted != nil {
+			result.rejected = reject(hwv1alpha1.ReasonOutsideGrant, "%v; %v", violation, omitted)
+		}
+	} else if _, problem := unenforceable(o.stored, confined); problem != nil {
 		planner, result.rejected = planHold, reject(hwv1alpha1.ReasonRefused, "%v", problem)
 	}
 	// A problem with the credentials must not keep a permission from being withdrawn. It does keep a User from taking

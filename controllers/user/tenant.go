@@ -15,6 +15,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/kafka/acl"
 	"github.com/highwater-io/highwater/internal/kafka/login"
 	"github.com/highwater-io/highwater/internal/operator/tenancy"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -137,9 +138,33 @@ func countPrincipals(image *metadata.Image, namespace string) int {
 }
 
 // planConfine is planApply for a User whose spec exceeds its grant, given the part that does not. The principal loses the
-// permissions outside that part, and gains none.
-func planConfine(have stored, confined *hwv1alpha1.User, verify verifier) plan {
+// permissions outside that part, gains none, and loses no denial. It gains the denials that addedDenials returns.
+func planConfine(have stored, u, confined *hwv1alpha1.User, verify verifier) plan {
 	want := wantedRules(confined)
-	want.allows, want.denies = without(have.allows, without(have.allows, want.allows)), have.denies
+	added, _ := addedDenials(have, u)
+	want.allows, want.denies = without(have.allows, without(have.allows, want.allows)), slices.Concat(have.denies, added)
 	return planRules(have, want, confined, verify)
+}
+
+// addedDenials returns the new denials of a User whose spec exceeds its grant, and describes any that it leaves out. A
+// denial restricts only the User's own principal, so it may name any resource. Their number is limited, because they
+// accumulate until the spec complies.
+func addedDenials(have stored, u *hwv1alpha1.User) (added []rule, omitted error) {
+	wanted := without(wantedRules(u).denies, have.denies)
+	for _, r := range wanted {
+		e := r.entry(u.Principal())
+		err := acl.CheckEnforceable(&e, have.hostRanges)
+		if err == nil && len(have.denies)+len(added) >= hwv1alpha1.MaxTenantACLs {
+			err = fmt.Errorf("the principal has reached the limit of %d denials", hwv1alpha1.MaxTenantACLs)
+		}
+		if err == nil {
+			added = append(added, r)
+		} else if omitted == nil {
+			omitted = fmt.Errorf("%s: %w", acl.Summary(&e), err)
+		}
+	}
+	if omitted != nil {
+		omitted = fmt.Errorf("%d of its Deny ACLs cannot be enforced, starting with %w", len(wanted)-len(added), omitted)
+	}
+	return added, omitted
 }
