@@ -72,6 +72,8 @@ var _ = Describe("An external listener", func() {
 		Eventually(advertised).WithArguments(ctx).Should(HaveExactElements("new.example:9097", "one.example:9097", "two.example:9097"))
 		Eventually(listeners).WithArguments(ctx).Should(ContainElement(hwv1alpha1.ListenerStatus{
 			Name: "outside", Bootstrap: "all.example:9097", Port: 9097, Type: hwv1alpha1.ListenerLoadBalancer, State: hwv1alpha1.ListenerReady,
+			Applied: `{"name":"outside","port":9097,"type":"LoadBalancer","tls":false,` +
+				`"service":{"externalTrafficPolicy":"Local","loadBalancerSourceRanges":["192.0.2.0/24"]}}`,
 		}))
 
 		By("changing the type")

@@ -1,6 +1,8 @@
 package v1alpha1
 
 import (
+	"encoding/json"
+
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
@@ -313,6 +315,26 @@ type ListenerStatus struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=1024
 	OIDCProblem string `json:"oidcProblem,omitempty"`
+
+	// brokersWithStaleKeys lists the brokers that cannot fetch the OIDC provider's keys, and use those on their volumes.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=1024
+	BrokersWithStaleKeys []int32 `json:"brokersWithStaleKeys,omitempty"`
+
+	// brokersWithoutKeys lists the brokers that have never been able to fetch the OIDC provider's keys.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=1024
+	BrokersWithoutKeys []int32 `json:"brokersWithoutKeys,omitempty"`
+
+	// applied is the entry of spec.listeners that is in force, as JSON. While state is Changing or Removing, it is the
+	// previous entry, which new pods get for as long as restarts wait.
+	// ---
+	// An object would repeat the rules of Listener, for which the CRD's CEL cost budget has no room.
+	// +optional
+	// +kubebuilder:validation:MaxLength=1572864
+	Applied string `json:"applied,omitempty"`
 }
 
 // PartitionCounts counts all partitions in the cluster, including those of topics created by clients. Counts that
@@ -461,6 +483,18 @@ type ReplicaSetStatus struct {
 	// asOf is the metadata log position that this status reflects. It advances only when the status changes.
 	// +optional
 	AsOf *MetadataPosition `json:"asOf,omitempty"`
+}
+
+// AppliedListeners returns the listeners that are in force, including those whose change or removal waits for restarts.
+// It omits one that changed under release 0.3.0 or earlier, which kept no record.
+func (s *ReplicaSetStatus) AppliedListeners() (all []Listener) {
+	for _, l := range s.Listeners {
+		var applied Listener
+		if json.Unmarshal([]byte(l.Applied), &applied) == nil {
+			all = append(all, applied)
+		}
+	}
+	return all
 }
 
 // ReplicaSet is a Kafka-compatible cluster of brokers and a KRaft metadata quorum. It is unrelated to the apps/v1

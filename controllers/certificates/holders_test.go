@@ -1,11 +1,9 @@
 package certificates
 
 import (
-	"encoding/json"
 	"slices"
 	"testing"
 
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -20,13 +18,15 @@ func TestAnIssuersCertificateKeepsTheServedNamesWhileTheTypeChanges(t *testing.T
 		served, wanted hwv1alpha1.Listener
 		namesPod       bool
 	}{{external, internal, true}, {internal, external, true}, {external, external, false}} {
-		served, err := json.Marshal([]specs.ServedListener{specs.Served(c.served)})
+		broker, before := specs.Node{Role: hwv1alpha1.RoleData}, rs.DeepCopy()
+		before.Spec.Listeners = &[]hwv1alpha1.Listener{c.served}
+		pod, err := specs.Pod(before, broker, specs.Identity{}, "image")
 		if err != nil {
 			t.Fatal(err)
 		}
 		hosts := hostsForIssuer(rs, Node{
-			Node:              specs.Node{Role: hwv1alpha1.RoleData},
-			Pod:               &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{specs.AnnotationListeners: string(served)}}},
+			Node:              broker,
+			Pod:               pod,
 			ClientHostsByPort: map[int32][]string{9096: {"kafka.corp.example"}},
 		}, c.wanted)
 		if !slices.Contains(hosts, "kafka.corp.example") || slices.Contains(hosts, specs.Host(rs, 0)) != c.namesPod {

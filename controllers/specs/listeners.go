@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -15,7 +16,10 @@ import (
 )
 
 // AnnotationListeners records, on a broker's pod, the listeners that it serves. A pod without it has the default one.
+// It is for a rollback to release 0.3.0 or earlier. Because it can be edited, ServedListeners does not read it.
 const AnnotationListeners = labelPrefix + "listeners"
+
+const clientListenerFlag = "--client-listener="
 
 // AdvertisedAnnotation names the annotation of a broker's pod that holds the host:port of an external listener, or
 // "pending". The broker follows it while it runs.
@@ -83,16 +87,46 @@ func (l ServedListener) Equal(other ServedListener) bool {
 	return l.Port == other.Port && l.External == other.External && l.TLS == other.TLS && slices.Equal(l.Authentication, other.Authentication)
 }
 
-// ServedListeners returns the client listeners of an existing pod, ordered by port.
-func ServedListeners(pod *corev1.Pod) []ServedListener {
-	if pod == nil || pod.Labels[LabelRole] == component(hwv1alpha1.RoleVoter) {
+// ServedListeners returns the client listeners in the command of an existing pod, ordered by port.
+func ServedListeners(pod *corev1.Pod) (served []ServedListener) {
+	if pod == nil {
 		return nil
 	}
-	var served []ServedListener
-	if err := json.Unmarshal([]byte(pod.Annotations[AnnotationListeners]), &served); err != nil {
+	for _, value := range flagValues(pod, clientListenerFlag) {
+		served = append(served, parseListenerFlag(value))
+	}
+	if served == nil && pod.Labels[LabelRole] != component(hwv1alpha1.RoleVoter) {
 		return []ServedListener{{Port: PortExternal}}
 	}
 	return served
+}
+
+// parseListenerFlag is the inverse of listenerFlags, of this and all earlier releases.
+func parseListenerFlag(flag string) ServedListener {
+	l := ServedListener{Port: PortExternal}
+	for pair := range strings.SplitSeq(flag, ",") {
+		switch key, value, _ := strings.Cut(pair, "="); key {
+		case "name":
+			if port, err := strconv.ParseUint(strings.TrimPrefix(value, "CLIENT_"), 10, 16); err == nil {
+				l.Port = int32(port)
+			}
+		case "advertised-file":
+			l.External = true
+		case "tls":
+			l.TLS = true
+		case "client-certificates":
+			l.Authentication = append(l.Authentication, hwv1alpha1.AuthenticationCertificate)
+		case "oidc-file":
+			l.Authentication = append(l.Authentication, hwv1alpha1.AuthenticationOIDC)
+		case "mechanism":
+			for method, mechanism := range saslMechanisms {
+				if mechanism == value {
+					l.Authentication = append(l.Authentication, method)
+				}
+			}
+		}
+	}
+	return l
 }
 
 // customListeners returns the listeners of a new pod, ordered by port. It returns nil for a voter and for the default
@@ -115,7 +149,6 @@ func recordListeners(rs *hwv1alpha1.ReplicaSet, node Node, pod *corev1.Pod) {
 		content, _ := json.Marshal(served) // The type has no values that fail to encode.
 		pod.Annotations[AnnotationListeners] = string(content)
 		maps.Copy(pod.Labels, listenerLabels(pod))
-		recordListenerSpecs(rs, pod)
 	}
 }
 
@@ -168,7 +201,7 @@ func listenerFlags(rs *hwv1alpha1.ReplicaSet, node Node) []string {
 				pairs = append(pairs, "mechanism="+saslMechanisms[method])
 			}
 		}
-		args = append(args, "--client-listener="+strings.Join(pairs, ","))
+		args = append(args, clientListenerFlag+strings.Join(pairs, ","))
 	}
 	return args
 }

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -88,6 +89,18 @@ func TestOnlyWhatAPodServesRestartsIt(t *testing.T) {
 		if restarts != c.restarts || slices.Contains(causes, "spec.listeners") != c.restarts {
 			t.Errorf("%s to %s: restarts %t, causes %v", c.before, c.after, restarts, causes)
 		}
+	}
+}
+
+func TestAPodsCommandShowsTheListenersThatItServes(t *testing.T) {
+	rs := with(t, set(nil), `tls: {}, listeners: [{name: a, port: 9092, tls: false, authentication: [ScramSHA256]},
+		{name: b, port: 9093, type: NodePort, tls: true, authentication: [Certificate]}, {name: c, port: 9099, tls: false},
+		{name: d, port: 65535, tls: true, authentication: [ServiceAccount, ScramSHA512, Plain, OIDC]}]`)
+	broker := pod(t, rs, 0, true)
+	clear(broker.Annotations)
+	got := specs.ServedListeners(broker)
+	if !slices.EqualFunc(got, specs.Listeners(rs), func(s specs.ServedListener, l hwv1alpha1.Listener) bool { return s.Equal(specs.Served(l)) }) {
+		t.Errorf("got %+v", got)
 	}
 }
 

@@ -37,10 +37,9 @@ func RestartRequested(rs *hwv1alpha1.ReplicaSet, pod *corev1.Pod) bool {
 	return at != "" && at != pod.Annotations[AnnotationRestartedAt]
 }
 
-// Repair restores the operator's labels on a pod of rs, updates the record of its listeners and converts a legacy
-// revision that matches the spec. It keeps the role label, which describes the running process.
+// Repair restores the operator's labels on a pod of rs and converts a legacy revision that matches the spec. It keeps the
+// role label, which describes the running process.
 func Repair(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity, pod *corev1.Pod) (changed bool) {
-	changed = recordListenerSpecs(rs, pod)
 	labels := operatorLabels(rs, node)
 	maps.Copy(labels, listenerLabels(pod))
 	delete(labels, LabelRole)

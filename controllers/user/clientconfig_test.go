@@ -97,11 +97,11 @@ func TestSelectListener(t *testing.T) {
 }
 
 func TestASecretKeepsItsEndpointUntilTheListenerIsRemoved(t *testing.T) {
-	scram := []hwv1alpha1.AuthenticationMethod{hwv1alpha1.AuthenticationScramSHA512}
 	set, u := &hwv1alpha1.ReplicaSet{}, newUser(hwv1alpha1.UserPassword, "1")
 	set.Status.Listeners = []hwv1alpha1.ListenerStatus{
-		{Bootstrap: "a:1", State: hwv1alpha1.ListenerRemoving, Security: &hwv1alpha1.ListenerSecurity{Authentication: scram}},
+		{Name: "port-9096", State: hwv1alpha1.ListenerRemoving, Applied: `{"name":"a","authentication":["ScramSHA512"]}`},
 	}
+	u.Status.Listener = "a"
 	secret := map[string][]byte{hwv1alpha1.UserKeyBootstrapServers: []byte("a:1")}
 	for _, want := range []string{"a:1", ""} {
 		e, problem, err := new(Reconciler).endpoint(t.Context(), &observed{set: set}, u, secret)

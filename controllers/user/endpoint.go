@@ -46,14 +46,17 @@ func mechanismFor(u *hwv1alpha1.User, offered []hwv1alpha1.AuthenticationMethod)
 	return "", false
 }
 
+// suits reports whether a listener accepts the User, and is one that its Secret may describe.
+func suits(l hwv1alpha1.Listener, u *hwv1alpha1.User) bool {
+	_, accepted := mechanismFor(u, l.Authentication)
+	wanted := secretSpec(u).Listener
+	return accepted && (wanted == "" || l.Name == wanted)
+}
+
 // selectListener returns the listener that the User's Secret describes, or nil if the ReplicaSet has none for it. The
 // endpoint has no CA, and is zero while the brokers do not serve the listener.
 func selectListener(set *hwv1alpha1.ReplicaSet, u *hwv1alpha1.User) (*hwv1alpha1.Listener, endpoint) {
-	wanted := secretSpec(u).Listener
-	i := slices.IndexFunc(set.Spec.DeclaredListeners(), func(l hwv1alpha1.Listener) bool {
-		_, accepted := mechanismFor(u, l.Authentication)
-		return accepted && (wanted == "" || l.Name == wanted)
-	})
+	i := slices.IndexFunc(set.Spec.DeclaredListeners(), func(l hwv1alpha1.Listener) bool { return suits(l, u) })
 	if i < 0 {
 		return nil, endpoint{}
 	}
@@ -68,20 +71,6 @@ func selectListener(set *hwv1alpha1.ReplicaSet, u *hwv1alpha1.User) (*hwv1alpha1
 	return listener, endpoint{}
 }
 
-// stillServed reports whether the brokers accept a User at its previous endpoint, as while a listener's removal waits.
-func stillServed(set *hwv1alpha1.ReplicaSet, u *hwv1alpha1.User, previous endpoint) bool {
-	if wanted := secretSpec(u).Listener; previous.bootstrap == "" || wanted != "" && wanted != previous.listener {
-		return false
-	}
-	return slices.ContainsFunc(set.Status.Listeners, func(s hwv1alpha1.ListenerStatus) bool {
-		if s.Bootstrap != previous.bootstrap || s.Security == nil {
-			return false
-		}
-		_, accepted := mechanismFor(u, s.Security.Authentication)
-		return accepted
-	})
-}
-
 // endpoint returns the endpoint for a User's Secret, and the cause if that is not the wanted one. While a listener or its
 // CA is only temporarily unavailable, the Secret keeps the endpoint that it has.
 func (r *Reconciler) endpoint(ctx context.Context, o *observed, u *hwv1alpha1.User, current map[string][]byte) (e endpoint, problem string, err error) {
@@ -91,8 +80,9 @@ func (r *Reconciler) endpoint(ctx context.Context, o *observed, u *hwv1alpha1.Us
 		ca: string(current[hwv1alpha1.UserKeyCA]),
 	}
 	listener, e := selectListener(o.set, u)
-	if listener == nil && stillServed(o.set, u, previous) {
-		e = previous
+	held := func(l hwv1alpha1.Listener) bool { return l.Name == previous.listener && suits(l, u) }
+	if listener == nil && slices.ContainsFunc(o.set.Status.AppliedListeners(), held) {
+		e = previous // The listener's change or removal waits.
 	}
 	switch method, wanted := methods[u.Spec.Authentication.Type][0].method, secretSpec(u).Listener; {
 	case listener == nil && wanted != "":

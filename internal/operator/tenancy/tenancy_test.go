@@ -247,14 +247,14 @@ func TestATenantsPrefixMayFollowAnOIDCPrefix(t *testing.T) {
 	expect(t, "password", grant.CheckPrincipal(user(t, "authentication: {type: Password}, username: sso/shop.app")), "prefix")
 }
 
-func TestAnAcceptedUserKeepsItsOIDCPrefixWhileBrokersServeTheListener(t *testing.T) {
+func TestAnOIDCPrefixCountsWhileBrokersServeItsListener(t *testing.T) {
 	set := replicaSet(t, `{namespace: shop, prefix: shop., users: {maxUsers: 9}}`)
-	set.Status.Listeners = *decode[[]hwv1alpha1.ListenerStatus](t, `[{port: 9096, security: {authentication: [OIDC]}}]`)
+	set.Status.Listeners = *decode[[]hwv1alpha1.ListenerStatus](t, `[{state: Removing, applied: '{"oidc": {"principal": {"prefix": "sso/"}}}'}, {applied: '{'}]`)
 	grant, _ := For(set, "shop")
-	u := user(t, "authentication: {type: External}, username: sso/shop.app")
-	expect(t, "new", grant.CheckPrincipal(u), "prefix")
-	u.Status = *decode[hwv1alpha1.UserStatus](t, `conditions: [{type: Accepted, status: "True"}]`)
-	expect(t, "accepted", grant.CheckPrincipal(u), "")
+	u, other := user(t, "authentication: {type: External}, username: sso/shop.app"), user(t, "authentication: {type: External}, username: old/shop.app")
+	other.Status = *decode[hwv1alpha1.UserStatus](t, `conditions: [{type: Accepted, status: "True"}]`)
+	expect(t, "held", grant.CheckPrincipal(u), "")
+	expect(t, "another prefix", grant.CheckPrincipal(other), "prefix")
 	set.Status.Listeners = nil
 	expect(t, "removed", grant.CheckPrincipal(u), "prefix")
 }

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/utils/ptr"
 
@@ -58,12 +57,8 @@ func (g Grant) externalName(u *hwv1alpha1.User) string {
 	if slices.ContainsFunc(Tenants(g.set), owns) || strings.HasPrefix(username, "system:serviceaccount:") {
 		return name
 	}
-	// The spec no longer has the prefix with which such a User was accepted, but its clients still use the listener.
-	accepted := meta.IsStatusConditionTrue(u.Status.Conditions, hwv1alpha1.UserAccepted)
-	if i := strings.Index(username, g.tenant.Prefix); i > 0 && accepted && servesRemovedOIDC(g.set) {
-		return username[i:]
-	}
-	for _, l := range g.set.Spec.DeclaredListeners() {
+	// Clients still use a listener whose change or removal waits.
+	for _, l := range slices.Concat(g.set.Spec.DeclaredListeners(), g.set.Status.AppliedListeners()) {
 		provider := ptr.Deref(l.OIDC, hwv1alpha1.OIDCProvider{})
 		for _, p := range []*hwv1alpha1.OIDCPrincipal{provider.Principal, provider.FallbackPrincipal} {
 			if p == nil {
@@ -75,15 +70,6 @@ func (g Grant) externalName(u *hwv1alpha1.User) string {
 		}
 	}
 	return name
-}
-
-// servesRemovedOIDC reports whether brokers still accept OIDC tokens on a port for which the spec has no provider.
-func servesRemovedOIDC(set *hwv1alpha1.ReplicaSet) bool {
-	return slices.ContainsFunc(set.Status.Listeners, func(s hwv1alpha1.ListenerStatus) bool {
-		declared := func(l hwv1alpha1.Listener) bool { return l.Port == s.Port && l.OIDC != nil }
-		return s.Security != nil && slices.Contains(s.Security.Authentication, hwv1alpha1.AuthenticationOIDC) &&
-			!slices.ContainsFunc(set.Spec.DeclaredListeners(), declared)
-	})
 }
 
 // Confine returns the part of a User that is within the grant, with the grant's default quotas. The error describes the

@@ -5240,12 +5240,40 @@ spec:
                 items:
                   description: ListenerStatus describes a client listener.
                   properties:
+                    applied:
+                      description: |-
+                        applied is the entry of spec.listeners that is in force, as JSON. While state is Changing or Removing, it is the
+                        previous entry, which new pods get for as long as restarts wait.
+                      maxLength: 1572864
+                      type: string
                     bootstrap:
                       description: |-
                         bootstrap is the comma-separated host:port list to use as bootstrap.servers. It is empty until all brokers serve
                         the listener and it has an address.
                       maxLength: 1024
                       type: string
+                    brokersWithStaleKeys:
+                      description: brokersWithStaleKeys lists the brokers that cannot
+                        fetch the OIDC provider's keys, and use those on their volumes.
+                      items:
+                        format: int32
+                        maximum: 2147483647
+                        minimum: -2147483648
+                        type: integer
+                      maxItems: 1024
+                      type: array
+                      x-kubernetes-list-type: atomic
+                    brokersWithoutKeys:
+                      description: brokersWithoutKeys lists the brokers that have
+                        never been able to fetch the OIDC provider's keys.
+                      items:
+                        format: int32
+                        maximum: 2147483647
+                        minimum: -2147483648
+                        type: integer
+                      maxItems: 1024
+                      type: array
+                      x-kubernetes-list-type: atomic
                     name:
                       description: name of the listener.
                       maxLength: 63

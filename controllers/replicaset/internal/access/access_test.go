@@ -44,7 +44,11 @@ func changing(g *WithT, spec, first, rest string) observed.Snapshot {
 		pod.Status = snap.Pods[node.ID].Status
 		snap.Pods[node.ID] = pod
 	}
-	snap.RS = with(spec)
+	next := with(spec)
+	snap.RS = with(rest)
+	next.Status.Listeners = listeners.Statuses(snap, nil)
+	snap.RS = next
+	snap.RS.Status.Listeners = listeners.Statuses(snap, nil)
 	return snap
 }
 
@@ -122,4 +126,26 @@ func TestAHeldListenerKeepsItsNetworkPolicyPeers(t *testing.T) {
 	snap := changing(g, moved+", networkPolicy: {}, "+closed, before, before)
 	g.Expect(specs.Listeners(Decide(&findings.Log{}, snap).Provided(snap).RS)).To(ContainElement(And(
 		HaveField("Port", int32(9097)), HaveField("NetworkPolicyPeers", HaveLen(1)))))
+}
+
+func TestEditedPodMetadataDoesNotChangeWhatIsHeld(t *testing.T) {
+	const before = "tls: {}, listeners: [{name: a, port: 9097, type: NodePort, tls: true, authentication: [Certificate], clientCA: {name: ours}}]"
+	for name, edit := range map[string]func(*corev1.Pod){
+		"other listener": func(pod *corev1.Pod) { pod.Annotations[specs.AnnotationListeners] = `[{"port":9097}]` },
+		"malformed":      func(pod *corev1.Pod) { pod.Annotations[specs.AnnotationListeners] = "{" },
+		"removed":        func(pod *corev1.Pod) { delete(pod.Annotations, specs.AnnotationListeners) },
+		"role":           func(pod *corev1.Pod) { pod.Labels[specs.LabelRole] = "voter" },
+	} {
+		for _, spec := range []string{before, "tls: {}, " + moved} {
+			g := NewWithT(t)
+			snap := changing(g, spec+", "+closed, before, before)
+			for _, id := range snap.BrokerIDs() {
+				edit(snap.Pods[id])
+			}
+			snap.RS.Status.Listeners = listeners.Statuses(snap, nil)
+			plan := Decide(&findings.Log{}, snap)
+			g.Expect(plan.Window.Closed).To(BeTrue(), name)
+			g.Expect(specs.Listeners(plan.ForPods(snap.RS))).To(Equal(specs.Listeners(changing(g, before, before, before).RS)), name)
+		}
+	}
 }

@@ -3,4 +3,6 @@
 //
 // While restarts wait, a new pod gets the settings of the existing pods. Once pods disagree, the rolling update no longer
 // waits for a maintenance window. Nodes may differ in every other setting, including adjacent TLS stages.
+//
+// Those settings come from the pods' commands and from status.listeners, never from metadata that a pod's editor can change.
 package access

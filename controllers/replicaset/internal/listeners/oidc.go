@@ -32,6 +32,22 @@ func oidcProblem(snap observed.Snapshot, l hwv1alpha1.Listener) (message string,
 	return message, false
 }
 
+// failingBrokers returns the brokers that cannot fetch the keys of the provider of a port, by whether they have earlier ones.
+func failingBrokers(snap observed.Snapshot, port int32) (stale, without []int32) {
+	for _, id := range snap.BrokerIDs() {
+		for _, p := range snap.OIDC[id] {
+			switch {
+			case p.Pending || p.Listener != specs.KafkaListenerName(port) || !observed.IsLive(snap.Pods[id]):
+			case p.HasKeys:
+				stale = append(stale, id)
+			default:
+				without = append(without, id)
+			}
+		}
+	}
+	return stale, without
+}
+
 // Warnings returns an event for each listener whose OIDC provider has become unavailable.
 func Warnings(snap observed.Snapshot) (events []report.Event) {
 	for _, l := range specs.Listeners(snap.RS) {

@@ -2,6 +2,7 @@ package listeners
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -37,6 +38,9 @@ func Statuses(snap observed.Snapshot, assigned Addresses) []hwv1alpha1.ListenerS
 	if len(snap.RS.Spec.DeclaredListeners()) == 0 && len(all) == 1 && all[0].State == hwv1alpha1.ListenerReady {
 		return []hwv1alpha1.ListenerStatus{{Name: all[0].Name, Bootstrap: all[0].Bootstrap}}
 	}
+	for i := range all {
+		all[i].BrokersWithStaleKeys, all[i].BrokersWithoutKeys = failingBrokers(snap, all[i].Port)
+	}
 	// Tools and the Bootstrap column read the first entry.
 	slices.SortStableFunc(all, func(a, b hwv1alpha1.ListenerStatus) int { return min(len(b.Bootstrap), 1) - min(len(a.Bootstrap), 1) })
 	return all[:min(len(all), maxListenerStatuses)]
@@ -48,7 +52,10 @@ func listenerStatus(snap observed.Snapshot, assigned Addresses, l hwv1alpha1.Lis
 		s.Name = l.Name
 		return s
 	}
-	s := hwv1alpha1.ListenerStatus{Name: l.Name, Port: l.Port, Type: l.Type, Security: securityOf(specs.Served(l)), State: hwv1alpha1.ListenerPending}
+	applied, _ := json.Marshal(l) // The type has no values that fail to encode.
+	s := hwv1alpha1.ListenerStatus{
+		Name: l.Name, Port: l.Port, Type: l.Type, Security: securityOf(specs.Served(l)), State: hwv1alpha1.ListenerPending, Applied: string(applied),
+	}
 	for _, pod := range snap.Pods {
 		served := specs.ServedListeners(pod)
 		if len(served) > 0 && !slices.ContainsFunc(served, func(s specs.ServedListener) bool { return s.Port == l.Port }) {
@@ -74,7 +81,8 @@ func outdatedListener(snap observed.Snapshot, port int32) (specs.ServedListener,
 	return specs.ServedListener{}, false
 }
 
-// outdatedStatus describes a listener that only the pods and the previous status know.
+// outdatedStatus describes a listener that only the pods and the previous status know. It keeps Applied, which is the only
+// record of the listener's other settings.
 func outdatedStatus(rs *hwv1alpha1.ReplicaSet, served specs.ServedListener, state hwv1alpha1.ListenerState) hwv1alpha1.ListenerStatus {
 	s := previousListener(rs, served.Port)
 	s.Port, s.Security, s.State = served.Port, securityOf(served), state

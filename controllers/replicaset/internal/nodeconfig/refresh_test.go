@@ -1,7 +1,6 @@
 package nodeconfig
 
 import (
-	"encoding/json"
 	"testing"
 
 	. "github.com/onsi/gomega"
@@ -9,16 +8,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
-	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
 func TestOnlyBrokersThatVerifyTokensAreRefreshedForNewKeys(t *testing.T) {
 	g, snap, server := NewWithT(t), fixture.Healthy(), fake.NewClientBuilder().Build()
-	served, err := json.Marshal([]specs.ServedListener{{Authentication: []hwv1alpha1.AuthenticationMethod{hwv1alpha1.AuthenticationServiceAccount}}})
-	g.Expect(err).NotTo(HaveOccurred())
-	snap.Pods[1].Annotations = map[string]string{specs.AnnotationListeners: string(served)}
+	snap.Pods[1].Spec.Containers = []corev1.Container{{Name: specs.ContainerName, Command: []string{"--client-listener=name=EXTERNAL,mechanism=OAUTHBEARER"}}}
 	for id, pod := range snap.Pods {
 		pod.Name = specs.PodName(snap.RS, id)
 		g.Expect(server.Create(t.Context(), pod)).To(Succeed())
