@@ -196,6 +196,7 @@ func (s *simulation) round(ctx context.Context) error {
 		return err
 	}
 	s.askReplacedLocations()
+	s.reportOIDCKeys()
 	s.kafka.replicate()
 	s.kafka.cause = s.causeOfMove
 	if err := s.reconcile(ctx, s.current); err != nil {
