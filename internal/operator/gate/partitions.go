@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -16,6 +17,9 @@ type Replica struct {
 	Index int32
 	*metadata.Partition
 	minISR int
+	// AwaitsRestore means that the topic is being restored by itself, and this partition serves no clients yet. The backup
+	// has all of its records, so no restart waits for it: one stalled Topic would otherwise block every rolling update.
+	AwaitsRestore bool
 }
 
 // String returns the partition's name as Kafka prints it.
@@ -42,9 +46,12 @@ func indexPartitions(c Cluster) map[ident.NodeID][]Replica {
 	defaults := topicconfig.Defaults{topicconfig.MinInsyncReplicas: strconv.Itoa(int(c.DefaultMinISR))}
 	for topic := range c.Image.Topics() {
 		minISR := defaults.MinISR(topicconfig.In(c.Image, topic.Name))
+		_, single := restoremark.OriginOf(c.Image, topic.ID)
+		_, marked := restoremark.Of(c.Image, topic.Name)
 		for index, p := range topic.Partitions() {
+			awaitsRestore := single && marked && p.RecoveryState == metadata.Recovering
 			for _, id := range p.Replicas {
-				hosted[id] = append(hosted[id], Replica{topic.Name, index, p, minISR})
+				hosted[id] = append(hosted[id], Replica{topic.Name, index, p, minISR, awaitsRestore})
 			}
 		}
 	}
@@ -66,6 +73,9 @@ func (g *Gate) inSync(r Replica, stopped []ident.NodeID) (n int) {
 
 func (g *Gate) isrObstacle(broker ident.NodeID, stopped []ident.NodeID) string {
 	for _, r := range g.Hosted(broker) {
+		if r.AwaitsRestore {
+			continue
+		}
 		// Stopping a replica that is out of sync makes nothing worse, and may be what repairs it. But it could join the
 		// ISR and complete a reassignment just before it stops, so the target is checked in any case.
 		if left, need := g.inSync(r, stopped), r.required(r.established()); slices.Contains(r.ISR, broker) && left < need {

@@ -140,6 +140,9 @@ func (r Records) Awaited(view View, id int32) string {
 	}
 	broker := ident.NodeID(id)
 	for _, p := range view.Hosted(broker) {
+		if p.AwaitsRestore {
+			continue
+		}
 		if p.Leader != ident.NoNode && !slices.Contains(p.ISR, broker) && !slices.Contains(p.Adding, broker) && !p.Corrupt(broker) {
 			return fmt.Sprintf("broker %d to rejoin the ISR of partition %s", id, p)
 		}
