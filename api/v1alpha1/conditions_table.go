@@ -99,6 +99,7 @@ var ConditionTable = append([]ConditionRow{
 	{KindReplicaSet, ReplicaSetReady, no, ReasonNameTaken},
 	{KindReplicaSet, ReplicaSetReady, no, ReasonResourceRejected},
 	{KindReplicaSet, ReplicaSetReady, no, ReasonCertificateUnavailable},
+	{KindReplicaSet, ReplicaSetReady, no, ReasonForeignBucket},
 	{KindReplicaSet, ReplicaSetReady, no, ReasonStarting},
 	{KindReplicaSet, ReplicaSetReady, no, ReasonHibernated},
 	{KindReplicaSet, ReplicaSetReady, unknown, ReasonMetadataUnavailable},
@@ -165,6 +166,7 @@ var ConditionTable = append([]ConditionRow{
 	{KindReplicaSet, ReplicaSetBalanced, unknown, ReasonStarting},
 
 	{KindReplicaSet, ReplicaSetSecured, yes, ReasonFullySecured},
+	{KindReplicaSet, ReplicaSetSecured, no, ReasonRestoredUnprotected},
 	{KindReplicaSet, ReplicaSetSecured, no, ReasonTLSDisabled},
 	{KindReplicaSet, ReplicaSetSecured, no, ReasonTLSMigrating},
 	{KindReplicaSet, ReplicaSetSecured, no, ReasonPlaintextListener},

@@ -2,7 +2,7 @@ package v1alpha1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// Condition types of a ReplicaSet with spec.tieredStorage. None of them affects readiness.
+// Condition types of a ReplicaSet with spec.tieredStorage. Only ForeignBucket on a new cluster affects readiness.
 const (
 	// ReplicaSetBucketAvailable indicates whether the brokers can use the bucket. Each checks it every 30s.
 	ReplicaSetBucketAvailable = "BucketAvailable"
@@ -12,6 +12,9 @@ const (
 	// ReplicaSetRestored indicates whether the restore is complete, so that its source can be deleted. It is present only
 	// if the cluster started with a restore.
 	ReplicaSetRestored = "Restored"
+	// ReplicaSetRestorePointsValid indicates whether restore points are created on time and complete, and none is known to
+	// lack an object. It is present only with backup.keep, or while restore points remain.
+	ReplicaSetRestorePointsValid = "RestorePointsValid"
 )
 
 // PartitionUploadsCurrent indicates whether the leader's uploads to the bucket keep up. It is present only if the
@@ -37,7 +40,7 @@ const (
 	// Remedy: renew them, or allow them to read, write, list and delete under the prefix.
 	ReasonAccessDenied = "AccessDenied"
 	// ReasonForeignBucket: the prefix belongs to another cluster. Nothing is written there.
-	// Remedy: choose an unused prefix.
+	// Remedy: choose an unused prefix. To get that cluster's records, restore them into a new ReplicaSet.
 	ReasonForeignBucket = "ForeignBucket"
 	// ReasonBucketAhead: the cluster has started on volumes that are older than its bucket, which it leaves unchanged.
 	// Remedy: restore from the bucket, or discard its newer state. See docs/backup.md#volumes-older-than-the-bucket.
@@ -78,12 +81,35 @@ const (
 	// Remedy: correct restore.from, put the object back, or accept the loss.
 	// See docs/backup.md#missing-or-corrupt-objects.
 	ReasonBackupInvalid = "BackupInvalid"
+	// ReasonNotInBackup: the backup has no restore point at or before restore.at, or that one lacks the topic.
+	// Remedy: choose a time that kubectl highwater backup list shows.
+	ReasonNotInBackup = "NotInBackup"
 	// ReasonClusterNotEmpty: the cluster already has topics, so nothing is restored. Its Topics and Users wait.
 	// Remedy: remove restore, and restore under another name.
 	ReasonClusterNotEmpty = "ClusterNotEmpty"
 	// ReasonCopying: all restored partitions serve clients, but some still copy objects from the source,
 	// or wait for their followers.
 	ReasonCopying = "Copying"
+	// ReasonRestoredUnprotected: the source of a restore had ACLs or passwords, but this cluster does not enforce ACLs or has
+	// a listener without authentication. Remedy: copy authorization and listeners from the source's spec.
+	ReasonRestoredUnprotected = "RestoredUnprotected"
+
+	// ReasonRestorePointsIntact: no restore point is overdue, or known to lack an object.
+	ReasonRestorePointsIntact = "RestorePointsIntact"
+	// ReasonRestorePointsOverdue: the newest restore point is older than 3 backup intervals and 1 minute.
+	// Remedy: see docs/runbooks.md#highwaterrestorepointsoverdue.
+	ReasonRestorePointsOverdue = "RestorePointsOverdue"
+	// ReasonRequestDelayed: the restore point that backup.requestedAt requests is not complete after 1 minute.
+	// Remedy: remove the obstacle in the message. The request stays in force.
+	ReasonRequestDelayed = "RequestDelayed"
+	// ReasonRestorePointsFailing: the last attempt to create or check restore points has failed. The broker retries.
+	ReasonRestorePointsFailing = "RestorePointsFailing"
+	// ReasonRestorePointIncomplete: the newest restore point omits partitions or offsets that the bucket lacked.
+	// Remedy: see the condition UploadsCurrent of their Partitions.
+	ReasonRestorePointIncomplete = "RestorePointIncomplete"
+	// ReasonRestorePointDamaged: an object of a restore point is missing or corrupt.
+	// Remedy: put it back. See docs/runbooks.md#highwaterrestorepointdamaged.
+	ReasonRestorePointDamaged = "RestorePointDamaged"
 )
 
 func tieredRows() (rows []ConditionRow) {
@@ -115,7 +141,13 @@ func tieredRows() (rows []ConditionRow) {
 	add(KindReplicaSet, ReplicaSetRestored, yes, ReasonRestoreComplete, ReasonRestoredWithLoss)
 	add(KindReplicaSet, ReplicaSetRestored, no, ReasonPending, ReasonWaitingForBrokers, ReasonRecovering, ReasonCopying)
 	add(KindReplicaSet, ReplicaSetRestored, no, ReasonBackupInvalid, ReasonClusterNotEmpty, ReasonManifestInvalid, ReasonCredentialsUnavailable)
+	add(KindReplicaSet, ReplicaSetRestored, no, ReasonNotInBackup)
 	add(KindReplicaSet, ReplicaSetRestored, no, store...)
+
+	add(KindReplicaSet, ReplicaSetRestorePointsValid, yes, ReasonRestorePointsIntact)
+	add(KindReplicaSet, ReplicaSetRestorePointsValid, no,
+		ReasonRestorePointsOverdue, ReasonRequestDelayed, ReasonRestorePointsFailing, ReasonRestorePointIncomplete, ReasonRestorePointDamaged)
+	add(KindReplicaSet, ReplicaSetRestorePointsValid, unknown, ReasonPending, ReasonHibernated)
 
 	add(KindPartition, PartitionUploadsCurrent, yes, ReasonUpToDate)
 	add(KindPartition, PartitionUploadsCurrent, no, uploads...)

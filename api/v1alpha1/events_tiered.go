@@ -18,6 +18,16 @@ const (
 	EventRestoreCompleted = "RestoreCompleted"
 	// EventRestoredWithLoss (ReplicaSet, Warning): the restore ended without the data that the message names.
 	EventRestoredWithLoss = "RestoredWithLoss"
+	// EventRestoredUnprotected (ReplicaSet, Warning): the cluster has restored records without the protection that their source had.
+	EventRestoredUnprotected = "RestoredUnprotected"
+	// EventRestorePointsValid (ReplicaSet, Normal): the cluster has its first restore point, or their problem has ended.
+	EventRestorePointsValid = "RestorePointsValid"
+	// EventRestorePointsInvalid (ReplicaSet, Warning): the condition RestorePointsValid became False or changed its reason.
+	EventRestorePointsInvalid = "RestorePointsInvalid"
+	// EventRestorePointCreated (ReplicaSet, Normal): the restore point that backup.requestedAt requests exists; the message gives its time.
+	EventRestorePointCreated = "RestorePointCreated"
+	// EventTopicErased (ReplicaSet, Normal): the restore points that an entry of backup.erase selects no longer offer its topic.
+	EventTopicErased = "TopicErased"
 	// EventUploadsBehind (Partition, Warning): the condition UploadsCurrent became False or changed its reason. A problem of
 	// the whole bucket has an event only on the ReplicaSet.
 	EventUploadsBehind = "UploadsBehind"

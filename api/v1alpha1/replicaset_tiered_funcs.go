@@ -54,3 +54,11 @@ func (s *TieredStorageSpec) BackupKeep() time.Duration {
 	keep, _ := s.Backup.Keep.Parse() // The schema admits only valid durations.
 	return keep
 }
+
+// Erasures returns the entries of backup.erase. s may be nil.
+func (s *TieredStorageSpec) Erasures() []Erasure {
+	if s == nil || s.Backup == nil || s.Backup.Erase == nil {
+		return nil
+	}
+	return *s.Backup.Erase
+}

@@ -172,6 +172,10 @@ type RestorePointsStatus struct {
 	// +required
 	Newest metav1.Time `json:"newest"`
 
+	// damaged is the number of those in which the last check has found missing or corrupt objects.
+	// +optional
+	Damaged int32 `json:"damaged,omitempty"`
+
 	// requested is the time of the one that backup.requestedAt has requested. It is unset until that exists.
 	// +optional
 	Requested *metav1.Time `json:"requested,omitempty"`
@@ -241,6 +245,7 @@ type BackupStatus struct {
 	// recoveryPoint is a time up to which the bucket has the metadata, the group offsets and all acknowledged records, by
 	// the brokers' clocks. It never decreases, and is updated at most every 30s.
 	// It does not cover a tenant's topic while it has remote.log.copy.disable, and until its uploads have caught up afterwards.
+	// Nor does it cover a topic while that is being restored by itself.
 	// +required
 	RecoveryPoint metav1.Time `json:"recoveryPoint"`
 }

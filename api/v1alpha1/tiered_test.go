@@ -17,6 +17,9 @@ func init() {
 	tiered := func(fields string) string { return replicaSet + ", tieredStorage: {" + fields + "}" }
 	const s3, azure = "provider: S3, bucket: acme, prefix: kafka/a", "provider: Azure, account: acme, bucket: logs, prefix: a"
 	from := func(fields string) string { return tiered(s3 + ", restore: {from: {" + fields + "}}") }
+	erase := func(entry string) string { return tiered(s3 + ", backup: {erase: [" + entry + "]}") }
+	at := func(time string) string { return tiered(s3 + ", restore: {from: {prefix: old}, at: '" + time + "'}") }
+	const before = "before: '2026-01-31T12:00:00Z'"
 	const owned, moved, sameSource = "bucket: {" + s3 + "}", "cannot be removed", "never writes to its source"
 	add(hwv1alpha1.KindReplicaSet,
 		row{rule: "all of S3", spec: tiered(s3 + ", endpoint: 'https://s3.example:9000/x', region: eu-1, pathStyle: true, credentialsSecretRef: {name: s}, backup: {interval: 1d}, deletionDelay: 30d")},
@@ -35,6 +38,13 @@ func init() {
 		row{rule: "an endpoint has no variable", spec: tiered(s3 + ", endpoint: 'https://s3.example/$(KEY)'"), wantError: "tieredStorage.endpoint"},
 		row{rule: "the interval is at least 1s", spec: tiered(s3 + ", backup: {interval: 500ms}"), wantError: "between 1s and 1d"},
 		row{rule: "the interval is at most 1d", spec: tiered(s3 + ", backup: {interval: 1d1s}"), wantError: "between 1s and 1d"},
+		row{rule: "restore points", spec: tiered(s3 + ", backup: {keep: 365d, requestedAt: '2026-01-31T12:00:00Z'}")},
+		row{rule: "keep is at least 1m", spec: tiered(s3 + ", backup: {keep: 59s}"), wantError: "between 1m and 365d"},
+		row{rule: "keep is at most 365d", spec: tiered(s3 + ", backup: {keep: 365d1s}"), wantError: "between 1m and 365d"},
+		row{rule: "a request is a time", spec: tiered(s3 + ", backup: {keep: 1m, requestedAt: now}"), wantError: "backup.requestedAt"},
+		row{rule: "an erasure", spec: erase("{topic: _orders, " + before + "}")},
+		row{rule: "an erasure has a time", spec: erase("{topic: orders}"), wantError: "before: Required"},
+		row{rule: "no internal topic is erased", spec: erase("{topic: __consumer_offsets, " + before + "}"), wantError: "erase[0].topic"},
 		row{rule: "the delay fits a duration", spec: tiered(s3 + ", deletionDelay: 99999d"), wantError: "between 1s and 3650d"},
 		row{rule: "no variable replaces the field", spec: replicaSet + ", pods: {env: [{name: HIGHWATER_TIERED_STORAGE, value: x}]}", wantError: "reserved"},
 
@@ -61,6 +71,8 @@ func init() {
 		row{rule: "a restore is not added", spec: tiered(s3), updated: from("prefix: old"), wantError: "only when the ReplicaSet is created"},
 		row{rule: "a restore is not added with the bucket", spec: replicaSet, updated: from("prefix: old"), wantError: "only when the ReplicaSet is created"},
 		row{rule: "a source is corrected", spec: from("prefix: old"), updated: from("prefix: older")},
+		row{rule: "a time is corrected", spec: at("2026-01-31T12:00:00Z"), updated: at("2026-01-31T12:00:00+01:00")},
+		row{rule: "a date is no time", spec: at("2026-01-31"), wantError: "restore.at"},
 		row{rule: "a restore is removed", spec: from("prefix: old"), status: owned, updated: tiered(s3)},
 		row{rule: "a removed restore returns", spec: tiered(s3), status: "restore: {from: {" + azure + "}}", updated: from("prefix: old")},
 	)

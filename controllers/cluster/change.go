@@ -2,10 +2,12 @@ package cluster
 
 import (
 	"cmp"
+	"reflect"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/highwater-io/highwater/internal/kafka/backupmark"
 	"github.com/highwater-io/highwater/internal/kafka/terms"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -81,10 +83,18 @@ func changeOf(replicaSet types.NamespacedName, s observer.Step) (Change, bool) {
 		case metadata.ResourceTopic:
 			change.Topics = append(change.Topics, resource.Name)
 		case metadata.ResourceBroker: // what holds for topics that don't say
-			change.Everything = change.Everything || resource.Name != terms.ResourceName
+			change.Everything = change.Everything || concernsPartitions(s, resource.Name)
 		}
 	}
 	return change, s.Delta.Changed() || s.VotersChanged
+}
+
+// concernsPartitions is false for the broker resources that change regularly, such as with each recovery point.
+func concernsPartitions(s observer.Step, resource string) bool {
+	if resource == backupmark.ResourceName {
+		return !reflect.DeepEqual(backupmark.TopicRestores(s.Old), backupmark.TopicRestores(s.New))
+	}
+	return resource != terms.ResourceName
 }
 
 // rejoining counts the partitions with a replica on a broker that the step unfences.

@@ -5,6 +5,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/highwater-io/highwater/internal/kafka/backupmark"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/quorum/observer"
@@ -52,5 +53,22 @@ func TestChangeCountsChangedAndRejoiningPartitions(t *testing.T) {
 	}
 	if total.Partitions != 5 {
 		t.Errorf("the merged change has %d partitions, want 5", total.Partitions)
+	}
+}
+
+func TestARecoveryPointConcernsNoPartition(t *testing.T) {
+	for everything, changes := range map[bool]backupmark.Changes{
+		false: backupmark.State{RecoveryPointMs: 1}.ChangesFrom(backupmark.State{}),
+		true:  backupmark.TopicRestore{Name: "t"}.Set(),
+	} {
+		old := metadata.Empty()
+		delta := metadata.NewDelta(old)
+		if err := delta.Replay(backupmark.Records(old, &changes.Request().Resources[0])[0]); err != nil {
+			t.Fatal(err)
+		}
+		change, _ := changeOf(types.NamespacedName{}, observer.Step{Old: old, New: delta.Image(1, 1), Delta: delta})
+		if change.Everything != everything {
+			t.Errorf("%v: got %+v", changes, change)
+		}
 	}
 }

@@ -55,7 +55,11 @@ func (t NodeTiering) reasons() []any {
 	if t.Report == nil {
 		return []any{t.Pod}
 	}
-	return []any{t.Pod, t.Report.Checked, reasonOf(t.Report.Bucket), reasonOf(t.Report.MetadataBackup), reasonOf(t.Report.Restore)}
+	all := []any{t.Pod, t.Report.Checked, reasonOf(t.Report.Bucket), reasonOf(t.Report.MetadataBackup), reasonOf(t.Report.Restore)}
+	if points := t.Report.RestorePoints; points != nil {
+		all = append(all, points.Count > 0, points.Requested, points.Damaged, points.Erased, reasonOf(points.Problem))
+	}
+	return all
 }
 
 func reasonOf(problem *nodeapi.TieringProblem) string {

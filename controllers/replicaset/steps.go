@@ -123,8 +123,10 @@ func (r *Reconciler) prepare(ctx context.Context, api *kube.API, past *history) 
 	}
 	// The location of the bucket is pinned before a pod can get another one.
 	p.Tiering = evaluateTiering(api.Notes, p.Snapshot, missing)
-	p.Claims, err = volumes.RecordBucket(ctx, api, p.Snapshot, p.Tiering.Bucket, p.Tiering.Restore)
-	return p, err
+	if p.Claims, err = volumes.RecordBucket(ctx, api, p.Snapshot, p.Tiering.Bucket, p.Tiering.Restore); err != nil {
+		return none, err
+	}
+	return p, tiering.Record(ctx, api, &past.tiering, p.Snapshot, p.Tiering.Marks)
 }
 
 // prepareCluster is the part of prepare that hibernation skips.

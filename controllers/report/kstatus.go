@@ -35,6 +35,7 @@ var stallingReasons = []string{
 	hwv1alpha1.ReasonConditionalWritesIgnored,
 	hwv1alpha1.ReasonBackupInvalid,
 	hwv1alpha1.ReasonClusterNotEmpty,
+	hwv1alpha1.ReasonNotInBackup,
 }
 
 // How long an obstacle that may pass by itself must last before it stalls an object.

@@ -25,18 +25,18 @@ const (
 	unlistedProblem = unlistedText + ", and spec.resync copies the whole topic again"
 )
 
-// addRestoreLosses extends each partition's MissingHead to span the offsets that the cluster's restore has skipped.
+// addRestoreLosses extends each partition's MissingHead to span the offsets that a restore has skipped.
 // Leaders cannot report those, because compaction leaves the same holes.
 func (o Observed) addRestoreLosses() {
-	backup, _ := restoremark.Imported(o.Image)
 	copiedSince := func(topic *metadata.Topic) bool {
 		link := mirrorlink.Of(o.Image, topic.Name)
-		return link.Recopy && link.State == mirrorlink.Discarding || link.SeededAtMs > backup.AtMs
+		return link.Recopy && link.State == mirrorlink.Discarding || link.SeededAtMs > restoremark.SourceOf(o.Image, topic.Name).AtMs
 	}
 	losses := restoremark.Losses(o.Image)
 	if len(losses) >= restoremark.MaxLosses {
 		for topic := range o.Image.Topics() {
-			if !copiedSince(topic) {
+			// The losses of single topics can fill the list of a cluster that was never restored.
+			if restoremark.SourceOf(o.Image, topic.Name) != (restoremark.Source{}) && !copiedSince(topic) {
 				o.holes[topic.ID] = unlistedHoles
 			}
 		}

@@ -15,6 +15,10 @@ func TestHolesAreReportedUntilAResync(t *testing.T) {
 	for index := range restoremark.MaxLosses {
 		full = append(full, fmt.Sprintf("other-%d offsets 1-2", index))
 	}
+	others := newWorld(finishing, planned, func(w *world) { w.skipped, w.restoredAlone = full, true })
+	if gaps := others.plan(t).Gaps(); len(gaps) > 0 {
+		t.Errorf("a topic that was never restored has the gaps %+v", gaps)
+	}
 	for name, skipped := range map[string][]string{"listed": {"orders-1 offsets 5-9"}, "the list is full": full} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(finishing, planned, func(w *world) { w.skipped = skipped })

@@ -40,6 +40,7 @@ type world struct {
 	reported, gaps   []hwv1alpha1.MirrorFinding
 	specAt           time.Time
 	skipped          []string // by a restore
+	restoredAlone    bool     // another topic, and not the cluster
 	bucket           bool
 	configs          map[string]string
 }
@@ -95,6 +96,9 @@ func (w *world) image(t *testing.T) *metadata.Image {
 	}
 	if w.link.State != "" {
 		add(&metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: "orders", Name: mirrorlink.ConfigName, Value: new(w.link.String())})
+	}
+	if len(w.skipped) > 0 && !w.restoredAlone {
+		add(restoremark.Progress{Source: restoremark.Source{ClusterID: "old"}, Done: true}.Record())
 	}
 	for _, text := range w.skipped {
 		loss := restoremark.Loss{Text: text}

@@ -42,6 +42,17 @@ func Tenants(set *hwv1alpha1.ReplicaSet) []hwv1alpha1.Tenant {
 	return slices.DeleteFunc(slices.Clone(declared(set)), func(t hwv1alpha1.Tenant) bool { return t.Namespace == set.Namespace })
 }
 
+// Prefixes returns the prefix of each of the Tenants whose grant is not suspended, by namespace.
+func Prefixes(set *hwv1alpha1.ReplicaSet) map[string]string {
+	prefixes := map[string]string{}
+	for _, tenant := range Tenants(set) {
+		if _, suspended := (Grant{set: set, tenant: tenant}).overlap(); !suspended {
+			prefixes[tenant.Namespace] = tenant.Prefix
+		}
+	}
+	return prefixes
+}
+
 func declared(set *hwv1alpha1.ReplicaSet) []hwv1alpha1.Tenant {
 	if set == nil || set.Spec.Tenants == nil {
 		return nil

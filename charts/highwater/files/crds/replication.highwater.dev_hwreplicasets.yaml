@@ -5014,6 +5014,7 @@ spec:
                       recoveryPoint is a time up to which the bucket has the metadata, the group offsets and all acknowledged records, by
                       the brokers' clocks. It never decreases, and is updated at most every 30s.
                       It does not cover a tenant's topic while it has remote.log.copy.disable, and until its uploads have caught up afterwards.
+                      Nor does it cover a topic while that is being restored by itself.
                     format: date-time
                     pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                     type: string
@@ -5863,6 +5864,13 @@ spec:
                   count:
                     description: count is their number. Like newest, it is updated
                       at most every 30s.
+                    format: int32
+                    maximum: 2147483647
+                    minimum: -2147483648
+                    type: integer
+                  damaged:
+                    description: damaged is the number of those in which the last
+                      check has found missing or corrupt objects.
                     format: int32
                     maximum: 2147483647
                     minimum: -2147483648

@@ -13,6 +13,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/operator/gate"
 	"github.com/highwater-io/highwater/internal/operator/roll"
 )
@@ -98,10 +99,32 @@ func (o *operation) failedStart(plan roll.Plan) (problem, remedy string) {
 			return fmt.Sprintf("the kubelet does not start pod %s", pod.Name), "check the pod's events, volume and init containers"
 		default:
 			return fmt.Sprintf("pod %s does not start with the current spec (%s)", pod.Name, cmp.Or(cause, "not ready")),
-				"correct or revert the spec" + limitsRemedy(o.Snapshot, container)
+				"correct or revert the spec" + limitsRemedy(o.Snapshot, container) + pointsRemedy(pod, container)
 		}
 	}
 	return "", ""
+}
+
+// rejectedConfig reports whether a container, which may be nil, has exited because of its flags or node.yaml.
+func rejectedConfig(container *corev1.ContainerStatus) bool {
+	if container == nil {
+		return false
+	}
+	crash := cmp.Or(container.State.Terminated, container.LastTerminationState.Terminated)
+	return crash != nil && crash.ExitCode == exitBadConfig
+}
+
+// pointsRemedy returns what to add to the remedy for a container that may have rejected restore points, or "".
+func pointsRemedy(pod *corev1.Pod, container *corev1.ContainerStatus) string {
+	switch given, _ := specs.TieringOf(pod); {
+	case !rejectedConfig(container):
+	case given.AtMs != 0:
+		return "; 0.3.0 cannot restore a restore point, so if the pod's log names atMs, set spec.image to a later release"
+	case given.KeepMillis != 0:
+		return "; 0.3.0 rejects spec.tieredStorage.backup.keep, so if the pod's log names backupKeepMillis, set spec.image to a later release, " +
+			"or remove keep, which lets 0.3.0 delete the objects of the restore points"
+	}
+	return ""
 }
 
 // unmetGate describes a pod that has waited for a readiness gate for gateDelay.

@@ -1,7 +1,6 @@
 package rollout
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -51,10 +50,7 @@ func (o *operation) reportUnverified(plan roll.Plan) bool {
 // limitsRemedy returns what to add to the remedy for a container that may have rejected the limits of spec.transactions in node.yaml, or "".
 func limitsRemedy(snap observed.Snapshot, container *corev1.ContainerStatus) string {
 	limits, status := clusterconfig.Transactions(&snap.RS.Spec), snap.Transactions()
-	if container == nil || limits.MaxTimeout == nil && limits.IDExpiration == nil || status != nil && status.Version == 0 {
-		return ""
-	}
-	if crash := cmp.Or(container.State.Terminated, container.LastTerminationState.Terminated); crash == nil || crash.ExitCode != exitBadConfig {
+	if !rejectedConfig(container) || limits.MaxTimeout == nil && limits.IDExpiration == nil || status != nil && status.Version == 0 {
 		return ""
 	}
 	remedy := "; 0.2.0 and earlier releases reject the limits in spec.transactions, so if the pod's log names them, " + useLaterRelease

@@ -29,7 +29,7 @@ func events(in Input, before, after *hwv1alpha1.ReplicaSetStatus) []report.Event
 	}
 	return slices.Concat(quorumEvents(before.Quorum, after.Quorum), voterEvents(before.Quorum, after.Quorum, at), nodeEvents(in, before, after, at),
 		logDirEvents(before, after, in.Offline, at), installEvents(before, after, in.Metadata), transactionEvents(before.Transactions, after.Transactions, at),
-		hostRangeEvents(before.ACLHostRanges, after.ACLHostRanges, at))
+		hostRangeEvents(before.ACLHostRanges, after.ACLHostRanges, at), exposureEvents(before, after))
 }
 
 // transactionEvents reports a change of the feature level. The first level that the operator reads is not a change.

@@ -50,11 +50,53 @@ func setSecured(c *report.Conditions, in Input) {
 	unenforced := unenforcedACLs(in)
 	gap(modes[0] != "" && unenforced != "", hwv1alpha1.ReasonACLsNotEnforced, "%s", unenforced)
 
+	if exposed := restoreExposure(in, modes, anonymous); exposed != "" {
+		reasons, messages = slices.Insert(reasons, 0, hwv1alpha1.ReasonRestoredUnprotected), slices.Insert(messages, 0, exposed)
+	}
 	if len(reasons) > 0 {
 		c.Set(condition, metav1.ConditionFalse, reasons[0], strings.Join(messages, "; "))
 		return
 	}
 	c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonFullySecured, "all connections are encrypted and authenticated, and ACLs are enforced")
+}
+
+// restoreExposure describes the protection of a restore's source that this cluster lacks, or returns "". It ends with
+// the restore's removal from the spec, because later ACLs and credentials cannot be told from the imported ones.
+func restoreExposure(in Input, modes []hwv1alpha1.AuthorizationMode, anonymousPorts string) string {
+	restore, image := in.Tiering.Restore, in.State.Image
+	if restore == nil || restore.BackupTime == nil || restore.CompletedAt != nil && in.RS.Spec.TieredStorage.Source() == nil {
+		return ""
+	}
+	if image == nil {
+		stored := meta.FindStatusCondition(in.RS.Status.Conditions, hwv1alpha1.ReplicaSetSecured)
+		if stored == nil || stored.Reason != hwv1alpha1.ReasonRestoredUnprotected {
+			return ""
+		}
+		exposure, _, _ := strings.Cut(stored.Message, "; ")
+		return exposure
+	}
+	acls, _ := image.ACLSize()
+	switch {
+	case acls > 0 && (slices.Contains(modes, "") || slices.Contains(modes, hwv1alpha1.AuthorizationAudit)):
+		return "the source of the restore had ACLs, which this cluster does not enforce, so every client can read the restored records: " +
+			"copy spec.authorization and spec.listeners from the source"
+	case acls+image.NumScramCredentials() > 0 && anonymousPorts != "":
+		return "the source of the restore had ACLs or passwords, but this cluster admits anonymous clients: copy spec.listeners from the source"
+	}
+	return ""
+}
+
+func exposureEvents(before, after *hwv1alpha1.ReplicaSetStatus) []report.Event {
+	exposed := func(s *hwv1alpha1.ReplicaSetStatus) *metav1.Condition {
+		if c := meta.FindStatusCondition(s.Conditions, hwv1alpha1.ReplicaSetSecured); c != nil && c.Reason == hwv1alpha1.ReasonRestoredUnprotected {
+			return c
+		}
+		return nil
+	}
+	if is := exposed(after); is != nil && exposed(before) == nil {
+		return []report.Event{{Reason: hwv1alpha1.EventRestoredUnprotected, Warning: true, Key: fmt.Sprint(after.ObservedGeneration), Message: is.Message}}
+	}
+	return nil
 }
 
 // unenforcedACLs keeps the stored finding while the metadata is unknown, so that the condition does not turn True.

@@ -67,3 +67,47 @@ func TestSecuredIsTrueOnlyWhenEveryProtectionIsInForce(t *testing.T) {
 	state.Image = c.Image()
 	check(secure, secure, hwv1alpha1.ReasonFullySecured)
 }
+
+func TestARestoreWithoutItsSourcesProtectionIsReported(t *testing.T) {
+	type modes = []hwv1alpha1.AuthorizationMode
+	enforced := modes{hwv1alpha1.AuthorizationEnforce}
+	acl, password := &metadata.AccessControlEntryRecord{Principal: "User:a"}, &metadata.UserScramCredentialRecord{Name: "a", Mechanism: 1}
+	for name, c := range map[string]struct {
+		imported  metadata.Record
+		modes     modes
+		anonymous string
+		exposed   bool
+	}{
+		"ACLs without authorization":      {acl, modes{""}, "", true},
+		"ACLs that are only audited":      {acl, modes{hwv1alpha1.AuthorizationAudit}, "", true},
+		"enforced ACLs":                   {acl, enforced, "", false},
+		"passwords and an open listener":  {password, enforced, "9092", true},
+		"passwords without authorization": {password, modes{""}, "", false},
+		"an open source":                  {&metadata.TopicRecord{Name: "t", TopicID: [16]byte{1}}, modes{""}, "9092", false},
+	} {
+		source := clustertest.New()
+		source.Commit(c.imported)
+		in := Input{Snapshot: observed.Snapshot{RS: &hwv1alpha1.ReplicaSet{}, Cluster: observed.Cluster{State: cluster.State{Image: source.Image()}}}}
+		if got := restoreExposure(in, c.modes, c.anonymous); got != "" {
+			t.Errorf("%s: without a restore, got %q", name, got)
+		}
+		in.Tiering.Restore = &hwv1alpha1.RestoreStatus{BackupTime: new(metav1.Unix(1, 0))}
+		if got := restoreExposure(in, c.modes, c.anonymous); (got != "") != c.exposed {
+			t.Errorf("%s: got %q", name, got)
+		}
+		if name != "ACLs without authorization" {
+			continue
+		}
+		secured := func() *hwv1alpha1.ReplicaSetStatus {
+			conditions := report.NewConditions(hwv1alpha1.KindReplicaSet, 1, nil, metav1.Time{})
+			setSecured(conditions, in)
+			return &hwv1alpha1.ReplicaSetStatus{Conditions: []metav1.Condition{conditions.Get(hwv1alpha1.ReplicaSetSecured)}}
+		}
+		first := secured()
+		events := exposureEvents(&in.RS.Status, first)
+		in.RS.Status, in.State.Image = *first, nil // The operator restarts.
+		if again := secured(); len(events) != 1 || again.Conditions[0] != first.Conditions[0] || exposureEvents(first, again) != nil {
+			t.Errorf("got the events %v, and %v after %v", events, again.Conditions, first.Conditions)
+		}
+	}
+}

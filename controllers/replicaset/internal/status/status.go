@@ -75,6 +75,7 @@ func Compute(in Input) hwv1alpha1.ReplicaSetStatus {
 		Bucket:             in.Tiering.Bucket,
 		Backup:             in.Tiering.Backup,
 		Restore:            in.Tiering.Restore,
+		RestorePoints:      in.Tiering.Points,
 		AsOf:               before.AsOf,
 		Disruptions:        in.Operations.Disruptions,
 		Rollout:            in.Operations.Rollout,
@@ -279,11 +280,14 @@ func setReady(c *report.Conditions, in Input) {
 	quorum, replicas := c.Get(hwv1alpha1.ReplicaSetQuorumAvailable), c.Get(hwv1alpha1.ReplicaSetReplicasAvailable)
 	reason, message, has := in.Notes.FirstProblem()
 	rejected := in.Notes.RejectionText(findings.Write.BlocksService)
+	bucketReason, bucketMessage := in.Tiering.NotReady()
 	switch {
 	case rejected != "" && (!has || reason == hwv1alpha1.ReasonStarting):
 		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonResourceRejected, rejected)
 	case has:
 		c.Set(condition, metav1.ConditionFalse, reason, message)
+	case bucketReason == hwv1alpha1.ReasonForeignBucket:
+		c.Set(condition, metav1.ConditionFalse, bucketReason, bucketMessage)
 	case quorum.Reason == hwv1alpha1.ReasonStarting || replicas.Reason == hwv1alpha1.ReasonStarting:
 		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonStarting, quorum.Message+"; "+replicas.Message)
 	case quorum.Status == metav1.ConditionFalse:
@@ -292,6 +296,8 @@ func setReady(c *report.Conditions, in Input) {
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonMetadataUnavailable, quorum.Message)
 	case replicas.Status != metav1.ConditionTrue:
 		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonReplicasUnavailable, replicas.Message)
+	case bucketReason != "":
+		c.Set(condition, metav1.ConditionFalse, bucketReason, bucketMessage)
 	default:
 		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonAllServing, "the metadata quorum and all brokers are available")
 	}

@@ -13,6 +13,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/operator/apiview"
 	"github.com/highwater-io/highwater/internal/operator/tenancy"
@@ -35,11 +36,10 @@ func (in Input) backup(available finding) (*hwv1alpha1.BackupStatus, finding) {
 	if !voidsBackup(available) && voidsBackup(in.stored(condition, finding{})) {
 		status = nil // The backup that had this recovery point may have been discarded.
 	}
-	limit := 3*interval + reportSlack
-	point := in.recoveryPoint()
+	limit, point := in.ageLimit(), timeOf(in.recoveryPointMs())
 	current := func(point time.Time) bool { return in.Now.Sub(point) <= limit }
-	if !point.IsZero() && (status == nil || point.Sub(status.RecoveryPoint.Time) >= max(minAdvance, interval/2) || current(point) && !current(status.RecoveryPoint.Time)) {
-		status = &hwv1alpha1.BackupStatus{RecoveryPoint: metav1.NewTime(point)}
+	if point != nil && (status == nil || point.Sub(status.RecoveryPoint.Time) >= max(minAdvance, interval/2) || current(point.Time) && !current(status.RecoveryPoint.Time)) {
+		status = &hwv1alpha1.BackupStatus{RecoveryPoint: *point}
 	}
 	pending := finding{metav1.ConditionUnknown, hwv1alpha1.ReasonPending, "the first backup is not complete yet"}
 	before := meta.FindStatusCondition(in.RS.Status.Conditions, condition)
@@ -64,6 +64,11 @@ func (in Input) backup(available finding) (*hwv1alpha1.BackupStatus, finding) {
 	return status, in.steady(condition, cause)
 }
 
+// ageLimit is how old the recovery point and the newest restore point may be.
+func (in Input) ageLimit() time.Duration {
+	return 3*in.RS.Spec.TieredStorage.BackupInterval() + reportSlack
+}
+
 // voidsBackup reports whether the prefix no longer has what this cluster uploaded, as after it was emptied. An outage
 // of the store only lets the recovery point age.
 func voidsBackup(f finding) bool {
@@ -79,7 +84,7 @@ func (in Input) backupGaps() finding {
 	if known {
 		for p := range in.partitions() {
 			known = known && (!in.backedUp(p) || p.valid && p.entry.UploadedEnd >= 0)
-			if p.entry.Missing != "" && !p.entry.Restoring {
+			if p.entry.Missing != "" && !p.entry.Restoring && !in.restoresAlone(p) {
 				missing = append(missing, p.entry.Missing)
 			}
 		}
@@ -95,10 +100,10 @@ func (in Input) backupGaps() finding {
 	return finding{}
 }
 
-// recoveryPoint returns the zero time unless the metadata and every partition have one.
-func (in Input) recoveryPoint() time.Time {
+// recoveryPointMs returns 0 unless the metadata and every partition have one.
+func (in Input) recoveryPointMs() int64 {
 	if in.State.Image == nil || in.State.Reach != cluster.Following || apiview.AwaitsImport(in.RS, in.State.Image) {
-		return time.Time{}
+		return 0
 	}
 	oldest := in.metadataBackupAtMs()
 	for p := range in.partitions() {
@@ -106,10 +111,7 @@ func (in Input) recoveryPoint() time.Time {
 			oldest = min(oldest, completeAtMs(p))
 		}
 	}
-	if oldest <= 0 {
-		return time.Time{}
-	}
-	return time.UnixMilli(oldest).Truncate(time.Second)
+	return max(oldest, 0)
 }
 
 func (in Input) metadataBackupAtMs() (newest int64) {
@@ -122,12 +124,24 @@ func (in Input) metadataBackupAtMs() (newest int64) {
 }
 
 // backedUp reports whether the recovery point covers a partition. A tenant's client can turn off the uploads of its own topics, which
-// must not stop the recovery point of all others.
+// must not stop the recovery point of all others. Nor must the restore of a single topic.
 func (in Input) backedUp(p partition) bool {
+	if in.restoresAlone(p) {
+		return false
+	}
 	if p.valid && !p.entry.Restoring && p.entry.Behind != nil && p.entry.Behind.Reason == nodeapi.CopyDisabled {
 		return len(tenancy.NamespacesOf(in.RS, p.topic.Name)) == 0
 	}
 	return coordinatortopic.Of(p.topic.Name).Backup != coordinatortopic.BackupNothing
+}
+
+// restoresAlone reports whether the restore of a single topic is known to be in progress for a partition.
+func (in Input) restoresAlone(p partition) bool {
+	if !p.single {
+		return false
+	}
+	_, marked := restoremark.Of(in.State.Image, p.topic.Name)
+	return marked || p.entry.Restoring
 }
 
 // completeAtMs is 0 while a restore still needs its source, which a restore of this cluster would not have.

@@ -1,7 +1,9 @@
 package tiering
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -36,6 +38,8 @@ func Events(before, after *hwv1alpha1.ReplicaSetStatus) (events []report.Event) 
 	}
 	transition(hwv1alpha1.ReplicaSetBucketAvailable, hwv1alpha1.EventBucketAvailable, hwv1alpha1.EventBucketUnavailable, true)
 	transition(hwv1alpha1.ReplicaSetBackupCurrent, hwv1alpha1.EventBackupCurrent, hwv1alpha1.EventBackupBehind, false)
+	transition(hwv1alpha1.ReplicaSetRestorePointsValid, hwv1alpha1.EventRestorePointsValid, hwv1alpha1.EventRestorePointsInvalid, true)
+	events = append(events, requestEvents(before.RestorePoints, after)...)
 	if is := after.Restore; is != nil && is.BackupTime != nil && (before.Restore == nil || before.Restore.BackupTime == nil) {
 		events = append(events, report.Event{
 			Reason:  hwv1alpha1.EventMetadataRestored,
@@ -43,5 +47,28 @@ func Events(before, after *hwv1alpha1.ReplicaSetStatus) (events []report.Event) 
 		})
 	}
 	transition(hwv1alpha1.ReplicaSetRestored, hwv1alpha1.EventRestoreCompleted, hwv1alpha1.EventRestoreBlocked, true)
+	return events
+}
+
+// requestEvents reports the requested restore point and the erasures that have completed.
+func requestEvents(before *hwv1alpha1.RestorePointsStatus, after *hwv1alpha1.ReplicaSetStatus) (events []report.Event) {
+	was, is := cmp.Or(before, &hwv1alpha1.RestorePointsStatus{}), after.RestorePoints
+	if is == nil {
+		return nil
+	}
+	if is.Requested != nil && !is.Requested.Equal(was.Requested) {
+		events = append(events, report.Event{
+			Reason: hwv1alpha1.EventRestorePointCreated, Key: timeText(is.Requested),
+			Message: fmt.Sprintf("created the restore point of %s, as requested at %s", timeText(is.Requested), timeText(is.RequestedAt)),
+		})
+	}
+	for _, topic := range is.Erased {
+		if !slices.Contains(was.Erased, topic) {
+			events = append(events, report.Event{
+				Reason: hwv1alpha1.EventTopicErased, Key: fmt.Sprintf("%s/%d", topic, after.ObservedGeneration),
+				Message: fmt.Sprintf("erased topic %s from the restore points that backup.erase selects", topic),
+			})
+		}
+	}
 	return events
 }

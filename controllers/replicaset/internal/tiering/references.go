@@ -30,10 +30,13 @@ func (m Missing) Claim() string {
 	return ""
 }
 
-// Memory is what FindMissing keeps between reconciliations of one spec. The zero value is ready for use.
+// Memory is what FindMissing and Record keep between reconciliations of one spec. The zero value is ready for use.
 type Memory struct {
 	missing Missing
 	at      time.Time
+
+	rejection rejection
+	orphansAt time.Time
 }
 
 // FindMissing sends no request for a ReplicaSet without a bucket.
@@ -47,7 +50,7 @@ func FindMissing(ctx context.Context, api *kube.API, memory *Memory) (m Missing,
 	if m.source, err = findMissing(ctx, api, specs.RestoreSource(api.Owner), "spec.tieredStorage.restore.from"); err != nil {
 		return m, err
 	}
-	*memory = Memory{m, api.Now}
+	memory.missing, memory.at = m, api.Now
 	return m, nil
 }
 

@@ -48,18 +48,28 @@ func (in Input) restore() (*hwv1alpha1.RestoreStatus, finding) {
 	if len(missing) > 0 {
 		reason, outcome = hwv1alpha1.ReasonRestoredWithLoss, "without "+nodeapi.JoinRanges(missing)
 	}
-	message := fmt.Sprintf("restored the backup of %s from %s, %s",
-		status.BackupTime.UTC().Format(time.RFC3339), status.From.Location(), outcome)
+	message := fmt.Sprintf("restored %s from %s, %s", restoredState(status), status.From.Location(), outcome)
+	if status.RecoveryPoint != nil {
+		message = "the recovery point is " + timeText(status.RecoveryPoint) + "; " + message
+	}
 	if in.RS.Spec.TieredStorage.Source() != nil {
 		message += "; restored principals keep their access without a User until spec.tieredStorage.restore is removed"
 	}
 	return status, finding{metav1.ConditionTrue, reason, message}
 }
 
+// restoredState names what a restore has imported.
+func restoredState(status *hwv1alpha1.RestoreStatus) string {
+	if status.RestorePoint != nil {
+		return "the restore point of " + timeText(status.RestorePoint)
+	}
+	return "the backup of " + timeText(status.BackupTime)
+}
+
 // restoreLosses adds those in the metadata and in the brokers' reports, because either can show progress first.
 func (in Input) restoreLosses(known []string) []string {
 	if in.State.Image != nil {
-		for _, loss := range restoremark.Losses(in.State.Image) {
+		for _, loss := range restoremark.ClusterLosses(in.State.Image) {
 			known = append(known, loss.Text)
 		}
 	}
@@ -78,7 +88,7 @@ func (in Input) sourceGaps() (gaps finding) {
 	var others []string
 	for p := range in.partitions() {
 		switch behind := p.entry.Behind; {
-		case behind == nil || behind.Reason != nodeapi.BackupInvalid || p.entry.Missing == "":
+		case p.single || behind == nil || behind.Reason != nodeapi.BackupInvalid || p.entry.Missing == "":
 		case gaps == finding{}:
 			gaps = failed(hwv1alpha1.ReasonBackupInvalid, "%s", behind.Message)
 		default:
@@ -105,6 +115,7 @@ func (in Input) restoreStatus() *hwv1alpha1.RestoreStatus {
 			active, _ := specs.TieringOf(in.Pods[int32(in.State.Leader)])
 			from = cmp.Or(active.Source, from)
 			status.BackupTime = new(metav1.NewTime(time.UnixMilli(progress.Source.AtMs).Truncate(time.Second)))
+			status.RestorePoint, status.RecoveryPoint = timeOf(progress.Source.PointAtMs), timeOf(progress.Source.RecoveryPointMs)
 		}
 	}
 	switch {
@@ -123,11 +134,18 @@ func (in Input) importProgress() (restoremark.Progress, bool) {
 	return restoremark.Started(in.State.Image)
 }
 
-func (in Input) unrestoredTopics() int {
+// unrestoredTopics omits those that are restored by themselves.
+func (in Input) unrestoredTopics() (n int) {
 	if in.State.Image == nil {
 		return 0
 	}
-	return restoremark.Pending(in.State.Image)
+	for id := range restoremark.Marked(in.State.Image) {
+		_, exists := in.State.Image.TopicByID(id)
+		if _, single := restoremark.OriginOf(in.State.Image, id); exists && !single {
+			n++
+		}
+	}
+	return n
 }
 
 func (in Input) importObstacle(pending finding) finding {
@@ -136,7 +154,8 @@ func (in Input) importObstacle(pending finding) finding {
 	switch {
 	case wanted == nil:
 		return failed(hwv1alpha1.ReasonPending, "the restore is cancelled once all nodes have restarted")
-	case r == nil || r.Restore == nil || given.Source == nil || given.Source.Location() != wanted.Location():
+	case r == nil || r.Restore == nil || given.Source == nil || given.Source.Location() != wanted.Location(),
+		given.AtMs != specs.RestoreAtMs(in.RS):
 		return pending
 	}
 	if problem, known := reported(hwv1alpha1.ReplicaSetRestored, "cannot import the metadata of "+wanted.Location(), r.Restore); known {
@@ -151,6 +170,9 @@ func (in Input) dataProgress() finding {
 	var obstacle finding
 	var detail string
 	for p := range in.partitions() {
+		if p.single {
+			continue
+		}
 		total++
 		switch {
 		case cluster.AwaitsRestore(in.State.Image, ident.TopicPartition{Topic: p.topic.ID, Index: p.index}):

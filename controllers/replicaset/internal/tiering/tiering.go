@@ -13,9 +13,11 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -23,8 +25,9 @@ import (
 
 // The reports change continuously without a notification, and the referenced objects are not watched.
 const (
-	steadyRecheck = 15 * time.Second
-	activeRecheck = 5 * time.Second
+	steadyRecheck  = 15 * time.Second
+	activeRecheck  = 5 * time.Second
+	requestRecheck = 2 * time.Second
 )
 
 // Result has the fields and conditions of the status.
@@ -32,6 +35,9 @@ type Result struct {
 	Bucket  *hwv1alpha1.Bucket
 	Backup  *hwv1alpha1.BackupStatus
 	Restore *hwv1alpha1.RestoreStatus
+	Points  *hwv1alpha1.RestorePointsStatus
+	// Marks is for Record.
+	Marks Marks
 	// Held is the bucket that new pods get instead of the spec's, while running pods may have verified it unobserved.
 	Held *hwv1alpha1.Bucket
 	// Skipped describes the parts of the spec that are not in force.
@@ -39,7 +45,7 @@ type Result struct {
 	// Recheck is when to evaluate again, or 0 without a bucket and during hibernation.
 	Recheck time.Duration
 
-	available, current, restored finding
+	available, current, restored, valid, ready finding
 }
 
 // finding is the value of a condition. The zero value omits it.
@@ -109,13 +115,17 @@ func Evaluate(in Input) (r Result) {
 	r.Restore, r.restored = in.restore()
 	staged.Status.Restore = r.Restore
 	r.Backup, r.current = in.backup(r.available)
-	r.Skipped = in.skipped()
+	points := in.points()
+	r.Points = points.status()
+	r.valid, r.Marks = points.validity(r.Points, r.available), points.marks(r.available)
+	staged.Status.RestorePoints = r.Points
+	r.Skipped, r.ready = in.skipped(), in.readiness(r.available)
 	switch {
 	case in.RS.Spec.Hibernate && len(in.Pods) == 0:
 	case r.restored.status == metav1.ConditionFalse || r.current.status == metav1.ConditionUnknown:
-		r.Recheck = activeRecheck
+		r.Recheck = findings.Earliest(activeRecheck, points.recheck(r.Points))
 	default:
-		r.Recheck = steadyRecheck
+		r.Recheck = findings.Earliest(steadyRecheck, points.recheck(r.Points))
 	}
 	return r
 }
@@ -127,10 +137,14 @@ func (r Result) Apply(rs *hwv1alpha1.ReplicaSet) *hwv1alpha1.ReplicaSet {
 	return &staged
 }
 
-// SetConditions sets or omits the 3 conditions.
+// NotReady returns why the bucket keeps a new cluster from being ready. The reason is "" if it does not.
+func (r Result) NotReady() (reason, message string) { return r.ready.reason, r.ready.message }
+
+// SetConditions sets or omits the 4 conditions.
 func (r Result) SetConditions(c *report.Conditions, hibernated bool) {
 	for condition, f := range map[string]finding{
 		hwv1alpha1.ReplicaSetBucketAvailable: r.available, hwv1alpha1.ReplicaSetBackupCurrent: r.current, hwv1alpha1.ReplicaSetRestored: r.restored,
+		hwv1alpha1.ReplicaSetRestorePointsValid: r.valid,
 	} {
 		switch {
 		case f == finding{}:
@@ -150,6 +164,14 @@ func (in Input) skipped() (texts []string) {
 	}
 	if wanted, used := spec.Source(), specs.RestoreSource(in.RS); wanted != nil && used != nil && wanted.Location() != used.Location() {
 		texts = append(texts, fmt.Sprintf("the restore has imported the metadata of %s and continues from there: revert spec.tieredStorage.restore.from", used.Location()))
+	}
+	if restore := status.Restore; spec.Source() != nil && restore != nil && restore.BackupTime != nil && restore.CompletedAt == nil {
+		if at, used := spec.Restore.At, restore.RestorePoint; (at == nil) != (used == nil) || at.Before(used) {
+			texts = append(texts, fmt.Sprintf("the restore has imported %s and continues from there: revert spec.tieredStorage.restore.at", restoredState(restore)))
+		}
+	}
+	if at := backupSpec(in.RS).RequestedAt; at != nil && spec.BackupKeep() == 0 && !fulfilled(at, status.RestorePoints) {
+		texts = append(texts, "spec.tieredStorage.backup.requestedAt creates no restore point without keep: set keep, or remove requestedAt")
 	}
 	if n := in.unrestoredTopics(); n > 0 && status.Restore == nil {
 		texts = append(texts, fmt.Sprintf("%d topics need the source of their restore: recreate the ReplicaSet on its volumes with spec.tieredStorage.restore", n))
@@ -185,6 +207,8 @@ type partition struct {
 	// entry is valid if the current leader has reported it in the current leader epoch.
 	entry nodeapi.TieredPartition
 	valid bool
+	// single is set if the topic was restored by itself, instead of with the cluster.
+	single bool
 }
 
 func (p partition) String() string { return fmt.Sprintf("partition %s-%d", p.topic.Name, p.index) }
@@ -193,8 +217,9 @@ func (p partition) String() string { return fmt.Sprintf("partition %s-%d", p.top
 func (in Input) partitions() iter.Seq[partition] {
 	return func(yield func(partition) bool) {
 		for _, topic := range slices.SortedFunc(in.State.Image.Topics(), func(a, b *metadata.Topic) int { return strings.Compare(a.Name, b.Name) }) {
+			_, single := restoremark.OriginOf(in.State.Image, topic.ID)
 			for index, committed := range topic.Partitions() {
-				p := partition{Partition: committed, topic: topic, index: index}
+				p := partition{Partition: committed, topic: topic, index: index, single: single}
 				p.entry, p.valid = in.Reports[committed.Leader].Of(ident.TopicPartition{Topic: topic.ID, Index: index}, committed)
 				if !yield(p) {
 					return

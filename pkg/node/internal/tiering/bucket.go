@@ -66,7 +66,8 @@ func checkOwner(ctx context.Context, store objstore.Store, cluster ident.UUID) *
 		return problemOf(err)
 	case owner != cluster.String():
 		return &nodeapi.TieringProblem{Reason: nodeapi.ForeignBucket, Message: fmt.Sprintf(
-			"the prefix belongs to cluster %q, and this is %q; use another prefix, and put this one in restore.from if you want to restore it", owner, cluster.String())}
+			"the prefix belongs to cluster %q, and this is %q; use another prefix, "+
+				"or restore that cluster into a new ReplicaSet that has another prefix, and this one in restore.from", owner, cluster.String())}
 	}
 	return nil
 }

@@ -1,0 +1,236 @@
+package tiering
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/kafka/backupmark"
+	"github.com/highwater-io/highwater/internal/nodeapi"
+)
+
+// andDamage separates, in a message, the damage from a problem with new restore points.
+const andDamage = "; in addition, "
+
+// points is what is known of the restore points.
+type points struct {
+	Input
+	// keeper is the report of the broker that maintains them. It is zero without one.
+	keeper nodeapi.RestorePointReport
+	// recorded is zero while the metadata is unknown.
+	recorded backupmark.State
+}
+
+func (in Input) points() points {
+	p := points{Input: in}
+	// Of 2 keepers, the deposed one has the older list.
+	for _, id := range slices.Backward(slices.Sorted(maps.Keys(in.Reports))) {
+		if r := in.Reports[id].Report; r != nil && r.RestorePoints != nil && r.RestorePoints.Sequence >= p.keeper.Sequence {
+			p.keeper = *r.RestorePoints
+		}
+	}
+	if in.State.Image != nil {
+		p.recorded = backupmark.Of(in.State.Image)
+	}
+	return p
+}
+
+func (p points) listed() bool { return p.keeper.Sequence > 0 && p.allAsked() }
+
+func (p points) status() *hwv1alpha1.RestorePointsStatus {
+	stored, keeper := p.RS.Status.RestorePoints, p.keeper
+	switch {
+	case !p.listed():
+		return stored
+	case keeper.Oldest == nil || keeper.Newest == nil:
+		return nil
+	}
+	next := &hwv1alpha1.RestorePointsStatus{
+		Count: int32(keeper.Count), Damaged: int32(keeper.Damaged), //nolint:gosec // Thinning leaves hundreds.
+		Oldest: *timeOf(keeper.Oldest.AtMs), Newest: *timeOf(keeper.Newest.AtMs), Erased: p.erased(),
+	}
+	switch at := backupSpec(p.RS).RequestedAt; {
+	case at == nil:
+	case keeper.Requested != nil && keeper.Requested.RequestedAtMs == requestID(at):
+		next.Requested, next.RequestedAt = timeOf(keeper.Requested.AtMs), at
+	case fulfilled(at, stored): // It has expired since.
+		next.Requested, next.RequestedAt = stored.Requested, at
+	}
+	if stored != nil && p.Now.Sub(stored.Newest.Time) < minAdvance {
+		paced := *next
+		paced.Count, paced.Oldest, paced.Newest = stored.Count, stored.Oldest, stored.Newest
+		if equality.Semantic.DeepEqual(&paced, stored) {
+			return stored
+		}
+	}
+	return next
+}
+
+func fulfilled(requestedAt *metav1.Time, status *hwv1alpha1.RestorePointsStatus) bool {
+	return status != nil && requestedAt.Equal(status.RequestedAt)
+}
+
+// erased omits a topic whose entry in the spec is not the recorded one, to which the keeper's report refers.
+func (p points) erased() (topics []string) {
+	if stored := p.RS.Status.RestorePoints; p.State.Image == nil && stored != nil {
+		return stored.Erased
+	}
+	for _, e := range erasures(p.RS) {
+		if slices.Contains(p.recorded.Erasures, e) && slices.Contains(p.keeper.Erased, e.Topic) {
+			topics = append(topics, e.Topic)
+		}
+	}
+	return topics
+}
+
+// requestAge returns for how long the requested restore point has been due, if it has yet to be created.
+func (p points) requestAge(status *hwv1alpha1.RestorePointsStatus) (age time.Duration, pending bool) {
+	at, request := backupSpec(p.RS).RequestedAt, p.recorded.Request
+	if at == nil || request.AtMs != requestID(at) || fulfilled(at, status) {
+		return 0, false
+	}
+	if oldest := p.keeper.Oldest; oldest != nil && oldest.RecoveryPointMs >= request.CompleteByMs {
+		return 0, false // It has expired, and the status that had it was lost.
+	}
+	return p.Now.Sub(time.UnixMilli(request.CompleteByMs)), true
+}
+
+// validity is the condition RestorePointsValid. A problem with new restore points determines the reason, because damage
+// can last until a restore point expires.
+func (p points) validity(status *hwv1alpha1.RestorePointsStatus, available finding) finding {
+	keeps := p.RS.Spec.TieredStorage.BackupKeep() > 0
+	if !keeps && status == nil {
+		return finding{}
+	}
+	pending := finding{metav1.ConditionUnknown, hwv1alpha1.ReasonPending, "waiting for a new restore point"}
+	stored := p.stored(hwv1alpha1.ReplicaSetRestorePointsValid, pending)
+	if !p.allAsked() || p.State.Reach == cluster.Starting && p.Now.Sub(p.State.Since) < reportSlack {
+		return stored
+	}
+	cause, damage := p.creationProblem(status, available, stored), p.damage(status)
+	// A node's details change with most reports.
+	if subject, _, _ := strings.Cut(cause.message, ": "); cause.reason == stored.reason && strings.HasPrefix(stored.message, subject+": ") {
+		cause.message, _, _ = strings.Cut(stored.message, andDamage)
+	}
+	switch {
+	case cause != finding{} && damage != finding{}:
+		cause.message += andDamage + damage.message
+		return cause
+	case cause != finding{}:
+		return cause
+	case !p.listed() && stored.status == metav1.ConditionFalse && status != nil: // The keeper is changing.
+		return stored
+	case damage != finding{}:
+		return damage
+	case keeps && p.stale(status):
+		return pending
+	case !keeps:
+		return finding{metav1.ConditionTrue, hwv1alpha1.ReasonRestorePointsIntact,
+			"no restore point is known to lack an object; without backup.keep, no new one is created"}
+	}
+	return finding{metav1.ConditionTrue, hwv1alpha1.ReasonRestorePointsIntact,
+		fmt.Sprintf("no restore point is known to lack an object, and the newest is at most %s old", p.ageLimit())}
+}
+
+func (p points) stale(status *hwv1alpha1.RestorePointsStatus) bool {
+	return status == nil || p.Now.Sub(status.Newest.Time) > p.ageLimit()
+}
+
+// creationProblem returns the zero value unless new restore points are missing or incomplete.
+func (p points) creationProblem(status *hwv1alpha1.RestorePointsStatus, available, stored finding) finding {
+	newestPod, allKeep := p.keepers()
+	age, requested := p.requestAge(status)
+	// The first restore point after a rolling update or hibernation has the full time.
+	due := stored.status != metav1.ConditionUnknown || p.Now.Sub(newestPod) > p.ageLimit()
+	switch newest := p.keeper.Newest; {
+	case allKeep && due && p.stale(status):
+		return failed(hwv1alpha1.ReasonRestorePointsOverdue, "no restore point was created in the last %s; %s", p.ageLimit(), p.keeperObstacle(available))
+	case requested && age > reportSlack:
+		return failed(hwv1alpha1.ReasonRequestDelayed, "the restore point that backup.requestedAt requests is not complete; %s", p.requestObstacle(available, allKeep))
+	case p.keeper.Problem != nil:
+		return failed(hwv1alpha1.ReasonRestorePointsFailing, "%s", p.keeperObstacle(available))
+	case newest != nil && newest.Omitted != "":
+		return failed(hwv1alpha1.ReasonRestorePointIncomplete, "the newest restore point omits %s", newest.Omitted)
+	}
+	return finding{}
+}
+
+// keepers reports whether the spec and every broker have backup.keep, and when the last of their pods was created.
+func (p points) keepers() (newestPod time.Time, allKeep bool) {
+	allKeep = p.RS.Spec.TieredStorage.BackupKeep() > 0
+	for _, id := range p.BrokerIDs() {
+		if pod := p.Pods[id]; pod != nil {
+			given, _ := specs.TieringOf(pod)
+			if allKeep = allKeep && given.KeepMillis > 0; pod.CreationTimestamp.After(newestPod) {
+				newestPod = pod.CreationTimestamp.Time
+			}
+		}
+	}
+	return newestPod, allKeep
+}
+
+func (p points) keeperObstacle(available finding) string {
+	switch problem := p.keeper.Problem; {
+	case problem != nil:
+		return fmt.Sprintf("the last attempt to create or check restore points has failed (%s): %s", problem.Reason, problem.Message)
+	case available.status == metav1.ConditionFalse:
+		return "see the condition " + hwv1alpha1.ReplicaSetBucketAvailable
+	case !p.listed():
+		return "no broker reports the restore points"
+	}
+	return "check the log of the unfenced broker with the lowest ID"
+}
+
+func (p points) requestObstacle(available finding, allKeep bool) string {
+	switch {
+	case !allKeep:
+		return "the rolling update has yet to give backup.keep to all brokers"
+	case p.recorded.RecoveryPointMs >= p.recorded.Request.CompleteByMs:
+		return p.keeperObstacle(available)
+	}
+	return cmp.Or(p.backupGaps(), p.backupObstacle(available)).message
+}
+
+func (p points) damage(status *hwv1alpha1.RestorePointsStatus) finding {
+	if status == nil || status.Damaged == 0 {
+		return finding{}
+	}
+	f := failed(hwv1alpha1.ReasonRestorePointDamaged, "objects are missing or corrupt in %d of the restore points", status.Damaged)
+	if newest := p.keeper.NewestDamaged; newest != nil {
+		f.message += fmt.Sprintf(", such as that of %s: %s", timeText(timeOf(newest.AtMs)), newest.Damage)
+	}
+	return f
+}
+
+// recheck returns when the next recovery point is to be recorded for the restore points, or 0 without backup.keep.
+func (p points) recheck(status *hwv1alpha1.RestorePointsStatus) time.Duration {
+	spec := p.RS.Spec.TieredStorage
+	switch age, requested := p.requestAge(status); {
+	case spec.BackupKeep() == 0:
+		return 0
+	case requested && age > reportSlack:
+		return activeRecheck
+	case requested && age > -steadyRecheck:
+		return requestRecheck
+	}
+	return max(spec.BackupInterval()/2, activeRecheck)
+}
+
+// timeOf has the precision that the API server stores. It returns nil for an unknown time.
+func timeOf(ms int64) *metav1.Time {
+	if ms == 0 {
+		return nil
+	}
+	return new(metav1.NewTime(time.UnixMilli(ms).Truncate(time.Second)))
+}
+
+func timeText(t *metav1.Time) string { return t.UTC().Format(time.RFC3339) }
