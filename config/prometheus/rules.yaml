@@ -280,6 +280,21 @@ groups:
           summary: "The recovery point of {{ $labels.replicaset }} is too old"
           description: A restore would lose everything since status.backup.recoveryPoint. The ReplicaSet's BackupCurrent condition has the cause.
           runbook_url: docs/runbooks.md#highwaterbackupbehind
+      - alert: HighwaterRestorePointsOverdue
+        expr: max by (namespace, replicaset) (highwater_operator_restore_points_behind) == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The restore points of {{ $labels.replicaset }} are overdue or incomplete"
+          description: A mistake could be undone only to an earlier time. The ReplicaSet's RestorePointsValid condition has the cause.
+          runbook_url: docs/runbooks.md#highwaterrestorepointsoverdue
+      - alert: HighwaterRestorePointDamaged
+        expr: max by (namespace, replicaset) (highwater_operator_restore_points_damaged) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} restore points of {{ $labels.replicaset }} no longer verify"
+          description: Their objects are missing or corrupt. The ReplicaSet's RestorePointsValid condition names the newest.
+          runbook_url: docs/runbooks.md#highwaterrestorepointdamaged
   - name: highwater-nodes
     rules:
       - alert: HighwaterNodeDown

@@ -277,6 +277,20 @@ tests:
       - expr: count by (replicaset) (ALERTS{alertname="HighwaterBackupBehind", alertstate="firing"})
         eval_time: 6m
         exp_samples: [{labels: '{replicaset="a"}', value: 1}]
+  - name: damaged restore points alert immediately, and overdue ones unless they catch up
+    interval: 1m
+    input_series:
+      - {series: 'highwater_operator_restore_points_damaged{namespace="n", replicaset="a"}', values: 0+0x15 2+0x4}
+      - {series: 'highwater_operator_restore_points_damaged{namespace="n", replicaset="b"}', values: 0+0x20}
+      - {series: 'highwater_operator_restore_points_behind{namespace="n", replicaset="a", reason="RequestDelayed"}', values: 1+0x9 stale}
+      - {series: 'highwater_operator_restore_points_behind{namespace="n", replicaset="b", reason="RestorePointsFailing"}', values: 1+0x3 stale}
+      - {series: 'highwater_operator_restore_points_behind{namespace="n", replicaset="b", reason="RestorePointsOverdue"}', values: _x4 1+0x15}
+    promql_expr_test:
+      - expr: count by (alertname, replicaset) (ALERTS{alertname=~"HighwaterRestorePoint.*", alertstate="firing"})
+        eval_time: 16m
+        exp_samples:
+          - {labels: '{alertname="HighwaterRestorePointDamaged", replicaset="a"}', value: 1}
+          - {labels: '{alertname="HighwaterRestorePointsOverdue", replicaset="b"}', value: 1}
   - name: an OIDC provider alerts once for all brokers, unless its outage is short
     interval: 1m
     input_series:

@@ -21,9 +21,17 @@ func TestOnlyReplicaSetsWithABackupAreExported(t *testing.T) {
 	current := func(status metav1.ConditionStatus, reason string) []metav1.Condition {
 		return []metav1.Condition{{Type: hwv1alpha1.ReplicaSetBackupCurrent, Status: status, Reason: reason}}
 	}
+	invalid := func(reason string) []metav1.Condition {
+		return []metav1.Condition{{Type: hwv1alpha1.ReplicaSetRestorePointsValid, Status: metav1.ConditionFalse, Reason: reason}}
+	}
 	cache := fake.NewClientBuilder().WithScheme(scheme)
 	for name, status := range map[string]hwv1alpha1.ReplicaSetStatus{
 		"plain":   {},
+		"overdue": {Conditions: invalid(hwv1alpha1.ReasonRestorePointsOverdue)},
+		"damaged": {
+			RestorePoints: &hwv1alpha1.RestorePointsStatus{Oldest: metav1.Unix(1, 0), Newest: metav1.Unix(9, 0), Damaged: 2},
+			Conditions:    invalid(hwv1alpha1.ReasonRestorePointDamaged),
+		},
 		"current": {Backup: &hwv1alpha1.BackupStatus{RecoveryPoint: metav1.Unix(500, 0)}, Conditions: current(metav1.ConditionTrue, hwv1alpha1.ReasonUpToDate)},
 		"never":   {Conditions: current(metav1.ConditionFalse, hwv1alpha1.ReasonAccessDenied)},
 	} {
@@ -45,7 +53,14 @@ func TestOnlyReplicaSetsWithABackupAreExported(t *testing.T) {
 			got = append(got, fmt.Sprint(text, " ", metric.GetGauge().GetValue()))
 		}
 	}
-	want := []string{"highwater_operator_backup_behind n AccessDenied never 1", "highwater_operator_backup_recovery_point_timestamp_seconds n current 500"}
+	want := []string{
+		"highwater_operator_backup_behind n AccessDenied never 1",
+		"highwater_operator_backup_recovery_point_timestamp_seconds n current 500",
+		"highwater_operator_restore_point_newest_timestamp_seconds n damaged 9",
+		"highwater_operator_restore_point_oldest_timestamp_seconds n damaged 1",
+		"highwater_operator_restore_points_behind n RestorePointsOverdue overdue 1",
+		"highwater_operator_restore_points_damaged n damaged 2",
+	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -26,11 +26,23 @@ var (
 	behindDesc = prometheus.NewDesc("highwater_operator_backup_behind",
 		"1 while a ReplicaSet has BackupCurrent=False, with the condition's reason, and absent otherwise. Every operator pod exports the same value.",
 		[]string{"namespace", "replicaset", "reason"}, nil)
+	oldestPointDesc = prometheus.NewDesc("highwater_operator_restore_point_oldest_timestamp_seconds",
+		"A ReplicaSet's status.restorePoints.oldest, as Unix time."+pointsHelp, []string{"namespace", "replicaset"}, nil)
+	newestPointDesc = prometheus.NewDesc("highwater_operator_restore_point_newest_timestamp_seconds",
+		"A ReplicaSet's status.restorePoints.newest, as Unix time."+pointsHelp, []string{"namespace", "replicaset"}, nil)
+	damagedPointsDesc = prometheus.NewDesc("highwater_operator_restore_points_damaged",
+		"The number of a ReplicaSet's restore points with missing or corrupt objects."+pointsHelp, []string{"namespace", "replicaset"}, nil)
+	pointsBehindDesc = prometheus.NewDesc("highwater_operator_restore_points_behind",
+		"1 while a ReplicaSet has RestorePointsValid=False for another reason than RestorePointDamaged, and absent otherwise. "+
+			"Every operator pod exports the same value.",
+		[]string{"namespace", "replicaset", "reason"}, nil)
 )
+
+const pointsHelp = " It is absent without restore points. Every operator pod exports the same value."
 
 // Metrics describes those of a Collector.
 func Metrics() []*prometheus.Desc {
-	return []*prometheus.Desc{stalledDesc, recoveryPointDesc, behindDesc}
+	return []*prometheus.Desc{stalledDesc, recoveryPointDesc, behindDesc, oldestPointDesc, newestPointDesc, damagedPointsDesc, pointsBehindDesc}
 }
 
 // Collector reads the ReplicaSets' statuses.
@@ -67,5 +79,20 @@ func (c Collector) Collect(out chan<- prometheus.Metric) {
 		if current := meta.FindStatusCondition(rs.Status.Conditions, hwv1alpha1.ReplicaSetBackupCurrent); current != nil && current.Status == metav1.ConditionFalse {
 			out <- prometheus.MustNewConstMetric(behindDesc, prometheus.GaugeValue, 1, rs.Namespace, rs.Name, current.Reason)
 		}
+		collectRestorePoints(out, rs)
+	}
+}
+
+func collectRestorePoints(out chan<- prometheus.Metric, rs *hwv1alpha1.ReplicaSet) {
+	if points := rs.Status.RestorePoints; points != nil {
+		for desc, value := range map[*prometheus.Desc]int64{
+			oldestPointDesc: points.Oldest.Unix(), newestPointDesc: points.Newest.Unix(), damagedPointsDesc: int64(points.Damaged),
+		} {
+			out <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, float64(value), rs.Namespace, rs.Name)
+		}
+	}
+	valid := meta.FindStatusCondition(rs.Status.Conditions, hwv1alpha1.ReplicaSetRestorePointsValid)
+	if valid != nil && valid.Status == metav1.ConditionFalse && valid.Reason != hwv1alpha1.ReasonRestorePointDamaged {
+		out <- prometheus.MustNewConstMetric(pointsBehindDesc, prometheus.GaugeValue, 1, rs.Namespace, rs.Name, valid.Reason)
 	}
 }
