@@ -12,10 +12,11 @@
 // These changes are losses:
 //
 //   - RecordsDeleted: a shorter retention time or offsets.retention.minutes, a lower retention size, a cleanup.policy
-//     that starts to delete or compact, tiering.mode DeleteRemoteData, or a Mirror's resync.
+//     that starts to delete or compact, tiering.mode DeleteRemoteData, a Mirror's resync, or backup.erase.
 //   - RecordsLeftBehind: a forced promotion.
 //   - DurabilityLowered: fewer replicas or voters, a lower min ISR, acknowledgements before fsync, unclean elections,
-//     no rack, no backup or a longer interval, tiering.mode ReadOnly with a backup, or a policy that becomes Delete.
+//     no rack, no backup, a longer interval or a lower keep, tiering.mode ReadOnly with a backup, or a policy that
+//     becomes Delete.
 //   - AccessOpened: ACLs, TLS or the NetworkPolicy turned off; a new listener, authentication method, OIDC issuer,
 //     audience or principal, super user or network source; a listener that becomes external; a new Allow or a removed
 //     Deny.

@@ -102,6 +102,7 @@ func (s *simulation) losses(in Input) []Notice {
 	rs := s.replicaSet()
 	l := losses{object: idOf(rs, rs.Name)}
 	l.compareDurability(s.current, rs)
+	l.compareRestorePoints(s.current, rs)
 	l.compareAccess(s.current, rs)
 	l.compareTenants(s.current, rs, in.Observed.Image)
 	l.compareBrokerConfigs(s, in.Observed.Image)

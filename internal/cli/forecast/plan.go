@@ -24,6 +24,9 @@ const (
 	CreateMirror    Action = "CreateMirror"
 	PromoteTopic    Action = "PromoteTopic"
 	Restore         Action = "Restore"
+
+	CreateRestorePoint Action = "CreateRestorePoint"
+	EraseTopic         Action = "EraseTopic"
 )
 
 // Plan is what the operator would do to one ReplicaSet and its topics.
@@ -49,7 +52,7 @@ type Step struct {
 	// Stage counts from 1. The steps of one stage start together.
 	Stage  int    `json:"stage"`
 	Action Action `json:"action"`
-	// Target names a pod, PVC, ConfigMap, voter, topic, Mirror or the source of a restore. For Reassign, it is the number of partitions.
+	// Target names a pod, PVC, ConfigMap, voter, topic, Mirror or bucket. For Reassign, it is the number of partitions.
 	Target string `json:"target"`
 	Detail string `json:"detail,omitempty"`
 }

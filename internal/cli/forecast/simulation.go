@@ -76,6 +76,7 @@ func Change(ctx context.Context, in Input) (*Plan, error) {
 	s.warnOfMissingClasses(ctx)
 	s.reportBucket()
 	s.reportRestore()
+	s.reportRestorePoints()
 	plan := s.rec.finish(s.kafka.copiedBytes)
 	plan.Losses = s.losses(in)
 	s.reportAssumptions(plan)

@@ -110,13 +110,19 @@ func (s *simulation) reportRestore() {
 		notice.Message = "the restore stays blocked unless this change removes the cause: " + notice.Message
 		s.rec.plan.Warnings = append(s.rec.plan.Warnings, notice)
 	}
+	s.warnOfUnprotectedRestore(rs)
 	s.rec.stageOpen = false
 	if !apiview.AwaitsImport(rs, s.kafka.State().Image) {
 		s.rec.step(Restore, source.Location(), "the remaining records; the metadata is imported")
 		return
 	}
-	s.rec.step(Restore, source.Location(), "the metadata, and then the records and group offsets")
-	s.rec.assume("%s has a usable backup: a plan does not read it", source.Location())
+	detail, needed := "the metadata, and then the records and group offsets", "a usable backup"
+	if spec := rs.Spec.TieredStorage; spec.Source() != nil && spec.Restore.At != nil {
+		point := "restore point at or before " + timeText(*spec.Restore.At)
+		detail, needed = detail+" of the last "+point, "a "+point
+	}
+	s.rec.step(Restore, source.Location(), detail)
+	s.rec.assume("%s has %s: a plan does not read it", source.Location(), needed)
 	if len(s.changed) > 0 {
 		s.rec.assume("the Topics and Partitions suit the restored topics, which they adopt after the import; their changes and losses are not planned")
 	}

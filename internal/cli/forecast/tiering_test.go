@@ -161,7 +161,8 @@ func TestARestoreIsAStepAndItsTopicsAreNotCreated(t *testing.T) {
 	rs.Spec.TieredStorage.Restore = &hwv1alpha1.RestoreSpec{From: hwv1alpha1.RestoreSource{Prefix: "old"}}
 	plan := f.plan(pinned("orders", 0, 1, 2), rs)
 	f.equal([]any{6, 0, []string{"S3:acme/old"}}, []any{len(plan.Targets(AddPod)), len(plan.Targets(CreateTopic)), plan.Targets(Restore)})
-	f.equal([]Notice{}, slices.Concat(plan.Blockers, plan.Warnings))
+	f.equal([]int{0, 1}, []int{len(plan.Blockers), len(plan.Warnings)})
+	f.expectText(lossTexts(plan.Warnings), "RestoredUnprotected: this cluster enforces no ACLs")
 	f.expectText(plan.Assumptions, "adopt after the import")
 
 	f.apply(rs)
@@ -170,5 +171,37 @@ func TestARestoreIsAStepAndItsTopicsAreNotCreated(t *testing.T) {
 	status.Conditions[i].Reason, status.Conditions[i].Message = hwv1alpha1.ReasonBackupInvalid, "no backup"
 	plan = f.plan(f.spec(func(s *spec) { s.TieredStorage.Restore.From.Prefix = "older" }))
 	f.equal([]any{6, 0, []string{"S3:acme/older"}}, []any{len(plan.Targets(RestartPod)), len(plan.Blockers), plan.Targets(Restore)})
-	f.equal([]string{"BackupInvalid: the restore stays blocked unless this change removes the cause: no backup"}, lossTexts(plan.Warnings))
+	f.equal([]string{"BackupInvalid: the restore stays blocked unless this change removes the cause: no backup"}, lossTexts(plan.Warnings[:1]))
+
+	plan = f.plan(f.spec(func(s *spec) { s.TieredStorage.Restore.At = new(metav1.Unix(9, 0)) }))
+	f.equal(6, len(plan.Targets(RestartPod)))
+	f.expectText(plan.Assumptions, "has a restore point at or before 1970-01-01T00:00:09Z")
+}
+
+func TestChangesOfRestorePoints(t *testing.T) {
+	type backup = hwv1alpha1.BackupSpec
+	f := newTieredFixture(t)
+	edit := func(change func(*backup)) client.Object {
+		return f.spec(func(s *spec) { change(s.TieredStorage.Backup) })
+	}
+	request := func(b *backup) { b.RequestedAt = new(metav1.Unix(9, 0)) }
+	erase := func(before int64) func(*backup) {
+		return func(b *backup) { b.Erase = &[]hwv1alpha1.Erasure{{Topic: "plain", Before: metav1.Unix(before, 0)}} }
+	}
+	keep := func(d hwv1alpha1.Duration) func(*backup) { return func(b *backup) { b.Keep = &d } }
+	f.expectText(lossTexts(f.plan(edit(request)).Blockers), "creates no restore point without keep")
+	plan := f.plan(edit(keep("7d")))
+	f.equal([]int{7, 0}, []int{len(plan.Targets(RestartPod)), len(plan.Losses)})
+	f.expectText(lossTexts(plan.Warnings), RollbackPrevented)
+
+	f.apply(edit(func(b *backup) { keep("7d")(b); erase(5)(b) }))
+	plan = f.plan(edit(request))
+	f.equal([]any{1, []string{"S3:acme/prod"}}, []any{len(plan.Steps), plan.Targets(CreateRestorePoint)})
+	plan = f.plan(edit(erase(9)))
+	f.equal([]any{1, []string{"plain"}}, []any{len(plan.Steps), plan.Targets(EraseTopic)})
+	f.expectText(lossTexts(plan.Losses), "RecordsDeleted: topic plain is erased")
+	f.expect(f.plan(edit(erase(4))))
+	f.expectText(lossTexts(f.plan(edit(keep("1h"))).Losses), "DurabilityLowered: new restore points are kept for 1h instead of 7d")
+	f.expectText(lossTexts(f.plan(edit(func(b *backup) { b.Keep = nil })).Losses), "DurabilityLowered: no new restore point")
+	f.expectText(f.plan(f.spec(func(s *spec) { s.Image = "other" })).Assumptions, "unless backup.keep is removed")
 }

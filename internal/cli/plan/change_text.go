@@ -157,6 +157,12 @@ func summarize(plan *forecast.Plan) string {
 	if len(plan.Targets(forecast.Restore)) > 0 {
 		parts = append(parts, "restore a backup")
 	}
+	if len(plan.Targets(forecast.CreateRestorePoint)) > 0 {
+		parts = append(parts, "create a restore point")
+	}
+	if n := len(plan.Targets(forecast.EraseTopic)); n > 0 {
+		parts = append(parts, "erase "+session.Count(n, "topic")+" from restore points")
+	}
 	replicas, bytes, known := plan.Copied()
 	if len(mirrors) == 0 {
 		parts = append(parts, "copy "+session.Count(replicas, "replica"))

@@ -147,6 +147,9 @@ type TieredStorage struct {
 	BackupCurrent   metav1.Condition          `json:"backupCurrent,omitzero"`
 	Restore         *hwv1alpha1.RestoreStatus `json:"restore,omitempty"`
 	Restored        metav1.Condition          `json:"restored,omitzero"`
+
+	RestorePoints      *hwv1alpha1.RestorePointsStatus `json:"restorePoints,omitempty"`
+	RestorePointsValid metav1.Condition                `json:"restorePointsValid,omitzero"`
 	// UploadsBehind is ordered by topic and index, with internal topics last.
 	UploadsBehind []UploadProblem `json:"uploadsBehind,omitempty"`
 }

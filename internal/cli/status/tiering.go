@@ -29,6 +29,7 @@ func tieredStorage(o *observed) *TieredStorage {
 		Bucket: bucket.Location(), BucketAvailable: condition(o.rs, hwv1alpha1.ReplicaSetBucketAvailable),
 		Backup: o.rs.Status.Backup, BackupCurrent: condition(o.rs, hwv1alpha1.ReplicaSetBackupCurrent),
 		Restore: o.rs.Status.Restore, Restored: condition(o.rs, hwv1alpha1.ReplicaSetRestored), UploadsBehind: uploadsBehind(o),
+		RestorePoints: o.rs.Status.RestorePoints, RestorePointsValid: condition(o.rs, hwv1alpha1.ReplicaSetRestorePointsValid),
 	}
 }
 
@@ -98,6 +99,7 @@ func (t *TieredStorage) degradations() (problems []string) {
 		add("The restore is blocked", t.Restored)
 	}
 	add("The backup is behind", t.BackupCurrent)
+	add("The restore points need attention", t.RestorePointsValid)
 	return problems
 }
 
@@ -116,16 +118,31 @@ func (l layout) tieredStorage(w io.Writer, r *Report) {
 	} else if t.BackupCurrent.Status != "" {
 		session.Field(w, "Backup", withReason("no recovery point", t.BackupCurrent))
 	}
+	if points := t.RestorePoints; points != nil {
+		text := fmt.Sprintf("%s from %s to %s", session.Count(int(points.Count), "restore point"), timeText(points.Oldest), timeText(points.Newest))
+		if points.Requested != nil {
+			text += "; the requested one is at " + timeText(*points.Requested)
+		}
+		session.Field(w, "History", withReason(text, t.RestorePointsValid))
+	} else if t.RestorePointsValid.Status != "" {
+		session.Field(w, "History", withReason("no restore point", t.RestorePointsValid))
+	}
 	switch restore := t.Restore; {
 	case restore == nil:
 	case restore.CompletedAt != nil:
-		session.Field(w, "Restore", fmt.Sprintf("from %s; completed %s ago", restore.From.Location(), session.Age(restore.CompletedAt.Time, r.ObservedAt)))
+		text := fmt.Sprintf("from %s; completed %s ago", restore.From.Location(), session.Age(restore.CompletedAt.Time, r.ObservedAt))
+		if restore.RecoveryPoint != nil {
+			text += "; recovery point " + timeText(*restore.RecoveryPoint)
+		}
+		session.Field(w, "Restore", text)
 	case apiview.RestoreAdvances(t.Restored.Reason):
 		session.Field(w, "Restore", l.shorten(withReason("from "+restore.From.Location(), t.Restored)+": "+t.Restored.Message))
 	default: // The problems have the message.
 		session.Field(w, "Restore", withReason("from "+restore.From.Location(), t.Restored))
 	}
 }
+
+func timeText(t metav1.Time) string { return t.UTC().Format(time.RFC3339) }
 
 // uploadTexts describes the partitions whose uploads are behind. t may be nil.
 func (t *TieredStorage) uploadTexts() (items []string) {

@@ -41,6 +41,13 @@ func TestTieredStorageIsShown(t *testing.T) {
 		}, Healthy, "Backup: recovery point 90s ago, at 20", 0},
 		{"no backup yet", func(o *observed) { o.set(hwv1alpha1.ReplicaSetBackupCurrent, no, hwv1alpha1.ReasonBacklog, "slow") },
 			Degraded, "no recovery point (Backlog) Operation: none Problems: - The backup is behind (Backlog): slow", 0},
+		{"restore points", func(o *observed) {
+			o.rs.Status.RestorePoints = &hwv1alpha1.RestorePointsStatus{Count: 2, Oldest: metav1.Unix(1, 0), Newest: metav1.Unix(9, 0)}
+			o.set(hwv1alpha1.ReplicaSetRestorePointsValid, metav1.ConditionTrue, hwv1alpha1.ReasonRestorePointsIntact, "")
+		}, Healthy, "History: 2 restore points from 1970-01-01T00:00:01Z to 1970-01-01T00:00:09Z (RestorePointsIntact)", 0},
+		{"overdue restore points", func(o *observed) {
+			o.set(hwv1alpha1.ReplicaSetRestorePointsValid, no, hwv1alpha1.ReasonRestorePointsOverdue, "none")
+		}, Degraded, "The restore points need attention (RestorePointsOverdue): none", 0},
 		{"access denied", func(o *observed) {
 			o.set(hwv1alpha1.ReplicaSetBucketAvailable, no, hwv1alpha1.ReasonAccessDenied, "403\x1b[2J")
 		},

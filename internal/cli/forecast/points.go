@@ -1,0 +1,75 @@
+package forecast
+
+import (
+	"slices"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/specs"
+)
+
+// reportRestorePoints adds the steps that the brokers carry out for backup.requestedAt and backup.erase, and what
+// backup.keep means for a rollback.
+func (s *simulation) reportRestorePoints() {
+	rs := s.replicaSet()
+	was, is := s.current.Spec.TieredStorage, rs.Spec.TieredStorage
+	s.rec.stageOpen = false
+	for _, e := range newErasures(s.current, rs) {
+		s.rec.step(EraseTopic, e.Topic, "from the restore points up to "+timeText(e.Before))
+	}
+	if is.BackupKeep() == 0 {
+		return
+	}
+	if at := is.Backup.RequestedAt; at != nil && (was.BackupKeep() == 0 || !at.Equal(was.Backup.RequestedAt)) {
+		s.rec.step(CreateRestorePoint, is.Location(), "as requested at "+timeText(*at)+", once the bucket has all records")
+	}
+	if was.BackupKeep() == 0 {
+		s.rec.plan.Warnings = append(s.rec.plan.Warnings, Notice{
+			Object: idOf(rs, rs.Name), Reason: RollbackPrevented,
+			Message: "release 0.3.0 does not start with backup.keep, and without it deletes objects that the restore points need",
+		})
+	}
+	if rs.Spec.Image != s.current.Spec.Image {
+		s.rec.assume("the new image supports restore points; 0.3.0 stalls the rolling update unless backup.keep is removed")
+	}
+}
+
+// newErasures returns the entries of backup.erase that select more restore points than before.
+func newErasures(before, after *hwv1alpha1.ReplicaSet) []hwv1alpha1.Erasure {
+	return slices.DeleteFunc(slices.Clone(after.Spec.TieredStorage.Erasures()), func(e hwv1alpha1.Erasure) bool {
+		return slices.ContainsFunc(before.Spec.TieredStorage.Erasures(), func(old hwv1alpha1.Erasure) bool {
+			return old.Topic == e.Topic && !old.Before.Before(&e.Before)
+		})
+	})
+}
+
+func (l *losses) compareRestorePoints(before, after *hwv1alpha1.ReplicaSet) {
+	from, to := before.Spec.TieredStorage.BackupKeep(), after.Spec.TieredStorage.BackupKeep()
+	l.add(from > 0 && to == 0, DurabilityLowered, "no new restore point is created; the existing ones stay until they expire")
+	l.add(to > 0 && to < from, DurabilityLowered, "new restore points are kept for %s instead of %s",
+		period(to.Milliseconds()), period(from.Milliseconds()))
+	for _, e := range newErasures(before, after) {
+		l.add(true, RecordsDeleted, "topic %s is erased from the restore points up to %s, which cannot be undone", e.Topic, timeText(e.Before))
+	}
+}
+
+// warnOfUnprotectedRestore goes by the spec alone, because a plan cannot read whether the source had ACLs or passwords.
+func (s *simulation) warnOfUnprotectedRestore(rs *hwv1alpha1.ReplicaSet) {
+	var gap string
+	switch {
+	case !enforcesACLs(rs.Spec):
+		gap = "enforces no ACLs, so every client can read the restored records"
+	case slices.ContainsFunc(specs.Listeners(rs), func(l hwv1alpha1.Listener) bool { return len(l.Authentication) == 0 }):
+		gap = "admits anonymous clients"
+	default:
+		return
+	}
+	s.rec.plan.Warnings = append(s.rec.plan.Warnings, Notice{
+		Object: idOf(rs, rs.Name), Reason: hwv1alpha1.ReasonRestoredUnprotected,
+		Message: "this cluster " + gap + ": if the source was protected, copy its spec.authorization and spec.listeners",
+	})
+}
+
+func timeText(t metav1.Time) string { return t.UTC().Format(time.RFC3339) }
