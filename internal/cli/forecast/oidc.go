@@ -54,7 +54,9 @@ func (s *simulation) reportOIDCKeys() {
 
 // oidcProblems returns what a broker reports. Its keys are on its volume, and a broker that the change adds fails only
 // if all existing ones do. before is zero for such a broker.
-func oidcProblems(failing []hwv1alpha1.ListenerStatus, broker *metadata.Broker, before hwv1alpha1.NodeStatus, existing int32) (problems []nodefact.OIDCProblem) {
+func oidcProblems(failing []hwv1alpha1.ListenerStatus, broker *metadata.Broker, before hwv1alpha1.NodeStatus,
+	existing int32,
+) (problems []nodefact.OIDCProblem) {
 	sameVolume := len(broker.LogDirs) > 0 && broker.LogDirs[0].String() == before.DirectoryID
 	for _, l := range failing {
 		listed := slices.Concat(l.BrokersWithStaleKeys, l.BrokersWithoutKeys)
