@@ -140,6 +140,10 @@ var routeRules = map[string][]standing{
 	"GET /mirrors/omitted":     {asOperator, asViewer},
 	"GET /mirrors/source":      {asOperator},
 	"GET /tiering":             {asOperator, asViewer},
+	"GET /backup/points":       {asOperator, asViewer},
+	"GET /backup/point":        {asOperator, asViewer},
+	"GET /backup/verify":       {asOperator, asViewer},
+	"GET /backup/offsets":      {asOperator},
 	"GET /quorum/position":     {asNamedNode, asOtherNode},
 	"GET /quorum/snapshot":     {asNamedNode, asOtherNode},
 }

@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -47,7 +48,8 @@ func (c *caller) call(ctx context.Context, route nodeapi.Route) verdict {
 	}
 	defer response.Body.Close()
 	// The cluster has neither a Mirror nor a bucket.
-	if (route.Path == nodeapi.MirrorSourcePath || route.Path == nodeapi.TieringPath) && response.StatusCode == http.StatusNotFound {
+	needsBucket := route.Path == nodeapi.TieringPath || strings.HasPrefix(route.Path, "/backup/")
+	if (route.Path == nodeapi.MirrorSourcePath || needsBucket) && response.StatusCode == http.StatusNotFound {
 		return allowed
 	}
 	switch response.StatusCode {
