@@ -84,59 +84,59 @@ var _ = Describe("the plugin, with the documented roles on a cluster without a p
 
 	It("falls back to the objects without the viewer certificate, and prints the remedy", limit, func(ctx SpecContext) {
 		const remedy = "--verb=get --resource=secrets --resource-name=logs-viewer-tls\n"
-		eventually(ctx, "status").Should(exitWith(0, "Healthy", "Showing what the operator last reported", remedy))
-		eventually(ctx, "partition orders").Should(exitWith(0, "The metadata cannot be read", remedy))
-		Expect(t.plugin(ctx, "audit")).To(exitWith(1, remedy))
-		Expect(t.plugin(ctx, "plan --lose 0")).To(exitWith(1, remedy))
+		eventually(ctx, "status").Should(fw.ExitWith(0, "Healthy", "Showing what the operator last reported", remedy))
+		eventually(ctx, "partition orders").Should(fw.ExitWith(0, "The metadata cannot be read", remedy))
+		Expect(t.plugin(ctx, "audit")).To(fw.ExitWith(1, remedy))
+		Expect(t.plugin(ctx, "plan --lose 0")).To(fw.ExitWith(1, remedy))
 	})
 
 	It("reads the cluster with the viewer certificate, and no other Secret", limit, func(ctx SpecContext) {
-		Expect(t.script(ctx, strings.ReplaceAll(t.documented("docs/cli.md", "The viewer certificate"), "--group=", "--user="))).To(exitWith(0))
-		eventually(ctx, "status -o json").Should(exitWith(0, `"live": true`, `"usedBytes"`))
-		eventually(ctx, "status").Should(exitWith(0, "Secured:     yes", "certificates valid", "Listener:    sasl at", "(TLS, Certificate)"))
-		eventually(ctx, "partition orders -o json").Should(And(exitWith(0, `"source": "Metadata"`, `"logEndOffset"`), Not(ContainSubstring("may be incomplete"))))
-		eventually(ctx, "audit").Should(exitWith(0, "Consistent", "3 replicas on 3 brokers"))
+		Expect(t.Script(ctx, strings.ReplaceAll(t.documented("docs/cli.md", "The viewer certificate"), "--group=", "--user="))).To(fw.ExitWith(0))
+		eventually(ctx, "status -o json").Should(fw.ExitWith(0, `"live": true`, `"usedBytes"`))
+		eventually(ctx, "status").Should(fw.ExitWith(0, "Secured:     yes", "certificates valid", "Listener:    sasl at", "(TLS, Certificate)"))
+		eventually(ctx, "partition orders -o json").Should(And(fw.ExitWith(0, `"source": "Metadata"`, `"logEndOffset"`), Not(ContainSubstring("may be incomplete"))))
+		eventually(ctx, "audit").Should(fw.ExitWith(0, "Consistent", "3 replicas on 3 brokers"))
 		for _, secret := range []string{"secrets", "secret/logs-operator-tls", "secret/logs-cluster-ca", "secret/writer"} {
-			Expect(t.script(ctx, "kubectl get "+secret+" --as "+pluginUser+" -n "+c.Namespace)).To(exitWith(1, "Forbidden"))
+			Expect(t.Script(ctx, "kubectl get "+secret+" --as "+pluginUser+" -n "+c.Namespace)).To(fw.ExitWith(1, "Forbidden"))
 		}
 	})
 
 	It("plans changes, also with Users among the manifests", limit, func(ctx SpecContext) {
-		eventually(ctx, "plan --lose 0").Should(exitWith(0))
+		eventually(ctx, "plan --lose 0").Should(fw.ExitWith(0))
 		rs := c.ReplicaSet(ctx)
 		rs.Spec.Replicas++
 		manifest := fw.Must(yaml.Marshal(map[string]any{
 			"apiVersion": hwv1alpha1.GroupVersion.String(), "kind": hwv1alpha1.KindReplicaSet, "metadata": map[string]string{"name": rs.Name}, "spec": rs.Spec,
 		}))
 		users := strings.Replace(pluginUsers, "[Write]", "[Write, Read]", 1)
-		eventually(ctx, "plan -f "+writeFile(append(manifest, "---"+users...))).Should(exitWith(0, "writer", "spec.replicas"))
-		eventually(ctx, "restart --dry-run").Should(exitWith(0))
+		eventually(ctx, "plan -f "+writeFile(append(manifest, "---"+users...))).Should(fw.ExitWith(0, "writer", "spec.replicas"))
+		eventually(ctx, "restart --dry-run").Should(fw.ExitWith(0))
 	})
 
 	It("produces and consumes as each type of User", limit, func(ctx SpecContext) {
-		Expect(t.plugin(ctx, "produce orders --value none")).To(exitWith(2, "accepts anonymous clients; pass --user", "outside (TLS, Certificate)"))
-		Expect(t.plugin(ctx, "consume orders --user writer --listener outside")).To(exitWith(1, "--resource-name=writer\n"))
+		Expect(t.plugin(ctx, "produce orders --value none")).To(fw.ExitWith(2, "accepts anonymous clients; pass --user", "outside (TLS, Certificate)"))
+		Expect(t.plugin(ctx, "consume orders --user writer --listener outside")).To(fw.ExitWith(1, "--resource-name=writer\n"))
 		for _, user := range []string{"writer", "reader", "outsider"} {
 			t.applyRemedy(ctx, "groups --user "+user)
 		}
-		eventually(ctx, "consume orders --user writer --listener outside").Should(exitWith(2, "listener outside does not accept the credentials of User writer"))
-		eventually(ctx, "produce orders --value password --user writer").Should(exitWith(0, "Wrote 1 record"))
-		eventually(ctx, "produce orders --value certificate --user outsider").Should(exitWith(0, "Wrote 1 record"))
-		eventually(ctx, "consume orders --user outsider").Should(exitWith(0, "password\ncertificate\n"))
-		eventually(ctx, "consume orders --user reader --group billing --follow --count 1").Should(exitWith(0, "password\n"))
-		eventually(ctx, "consume orders --user reader --group billing").Should(exitWith(0, "certificate\n"))
-		eventually(ctx, "groups billing --user reader").Should(exitWith(0, "orders"))
+		eventually(ctx, "consume orders --user writer --listener outside").Should(fw.ExitWith(2, "listener outside does not accept the credentials of User writer"))
+		eventually(ctx, "produce orders --value password --user writer").Should(fw.ExitWith(0, "Wrote 1 record"))
+		eventually(ctx, "produce orders --value certificate --user outsider").Should(fw.ExitWith(0, "Wrote 1 record"))
+		eventually(ctx, "consume orders --user outsider").Should(fw.ExitWith(0, "password\ncertificate\n"))
+		eventually(ctx, "consume orders --user reader --group billing --follow --count 1").Should(fw.ExitWith(0, "password\n"))
+		eventually(ctx, "consume orders --user reader --group billing").Should(fw.ExitWith(0, "certificate\n"))
+		eventually(ctx, "groups billing --user reader").Should(fw.ExitWith(0, "orders"))
 	})
 
 	It("takes a client properties file", limit, func(ctx SpecContext) {
 		for _, user := range []string{"writer", "outsider"} {
 			file := writeFile(readSecret(ctx, c, user).Data[hwv1alpha1.UserKeyJavaConfig])
-			Expect(t.plugin(ctx, "produce orders --value file --command-config "+file)).To(exitWith(0, "Wrote 1 record"))
+			Expect(t.plugin(ctx, "produce orders --value file --command-config "+file)).To(fw.ExitWith(0, "Wrote 1 record"))
 		}
 		secret := readSecret(ctx, c, "writer").Data
 		wrong := strings.ReplaceAll(string(secret[hwv1alpha1.UserKeyJavaConfig]), string(secret[hwv1alpha1.UserKeyPassword]), "hunter2")
 		Expect(t.plugin(ctx, "consume orders --follow --command-config "+writeFile([]byte(wrong)))).
-			To(And(exitWith(1, "listener sasl rejected the credentials"), Not(ContainSubstring("hunter2"))))
+			To(And(fw.ExitWith(1, "listener sasl rejected the credentials"), Not(ContainSubstring("hunter2"))))
 	})
 
 	It("names the missing ACL instead of retrying", limit, func(ctx SpecContext) {
@@ -150,9 +150,9 @@ var _ = Describe("the plugin, with the documented roles on a cluster without a p
 			"consume orders --group other --follow --group-protocol consumer --user reader": `{type: Group, name: "other"}, operations: [Read]`,
 			"groups billing --user writer":                                                  `{type: Group, name: "billing"}, operations: [Describe]`,
 		} {
-			Expect(t.plugin(ctx, args)).To(exitWith(1, rule), args)
+			Expect(t.plugin(ctx, args)).To(fw.ExitWith(1, rule), args)
 		}
-		Expect(t.plugin(ctx, "groups --user outsider")).To(exitWith(4, `User:CN=outsider is not allowed to Describe the Group "billing"`))
+		Expect(t.plugin(ctx, "groups --user outsider")).To(fw.ExitWith(4, `User:CN=outsider is not allowed to Describe the Group "billing"`))
 	})
 
 	It("passes the chart's test, which cleans up its User", fw.NeedsLocal, limit, func(ctx SpecContext) {
@@ -173,9 +173,9 @@ var _ = Describe("the plugin, with the documented roles on a cluster without a p
 	})
 
 	It("restarts and rebalances, and waits for both", fw.Limit(10*time.Minute), func(ctx SpecContext) {
-		Expect(t.plugin(ctx, "restart --wait")).To(exitWith(0, "complete"))
-		Expect(t.plugin(ctx, "rebalance --wait")).To(exitWith(0, "complete"))
-		eventually(ctx, "audit").Should(exitWith(0, "Consistent"))
+		Expect(t.plugin(ctx, "restart --wait")).To(fw.ExitWith(0, "complete"))
+		Expect(t.plugin(ctx, "rebalance --wait")).To(fw.ExitWith(0, "complete"))
+		eventually(ctx, "audit").Should(fw.ExitWith(0, "Consistent"))
 	})
 
 	It("ends consume --follow when its User is deleted", limit, func(ctx SpecContext) {
@@ -199,7 +199,7 @@ var _ = Describe("the plugin during a migration to mutual TLS", Ordered, label, 
 		rs.Spec.TLS = nil
 		start(ctx, c, rs)
 		t.bindRoles(ctx)
-		Expect(t.script(ctx, strings.ReplaceAll(t.documented("docs/cli.md", "The viewer certificate"), "--group=", "--user="))).To(exitWith(0))
+		Expect(t.Script(ctx, strings.ReplaceAll(t.documented("docs/cli.md", "The viewer certificate"), "--group=", "--user="))).To(fw.ExitWith(0))
 		editReplicaSet(ctx, c, func(spec *hwv1alpha1.ReplicaSetSpec) { spec.TLS = &hwv1alpha1.TLSSpec{} })
 
 		liveIn := map[hwv1alpha1.TLSStage]bool{}
@@ -213,8 +213,8 @@ var _ = Describe("the plugin during a migration to mutual TLS", Ordered, label, 
 			g.Expect(c.ReplicaSet(ctx)).To(fw.HaveFalse(hwv1alpha1.ReplicaSetSecured).WithReason(hwv1alpha1.ReasonPlaintextListener))
 		}).Within(fw.Seconds(600)).Should(Succeed())
 		Expect(liveIn).To(And(HaveKey(hwv1alpha1.TLSAccept), HaveKey(hwv1alpha1.TLSPrefer), HaveKey(hwv1alpha1.TLSRequire)))
-		Eventually(ctx, t.plugin).WithArguments("audit").Should(exitWith(0, "Consistent"))
-		Eventually(ctx, t.plugin).WithArguments("produce orders --value anonymous").Should(exitWith(0))
+		Eventually(ctx, t.plugin).WithArguments("audit").Should(fw.ExitWith(0, "Consistent"))
+		Eventually(ctx, t.plugin).WithArguments("produce orders --value anonymous").Should(fw.ExitWith(0))
 	})
 })
 
@@ -223,6 +223,6 @@ var _ = Describe("the install guide", Ordered, label, pluginLabel, func() {
 	t := newTerminal(c)
 
 	It("leads from the production sample to a first authenticated record", fw.Limit(10*time.Minute), func(ctx SpecContext) {
-		Expect(t.script(ctx, t.documented("docs/install.md", "Create a production cluster"))).To(exitWith(0, "Wrote 1 record", "\nhello\n"))
+		Expect(t.Script(ctx, t.documented("docs/install.md", "Create a production cluster"))).To(fw.ExitWith(0, "Wrote 1 record", "\nhello\n"))
 	})
 })

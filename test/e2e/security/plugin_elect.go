@@ -3,7 +3,6 @@ package security
 import (
 	"context"
 	"io"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -45,7 +44,7 @@ var _ = Describe("electing a leader with the plugin, under mutual TLS and ACLs",
 	t := newTerminal(c)
 	limit := fw.Limit(5 * time.Minute)
 	run := func(ctx context.Context, args string) string {
-		return t.script(ctx, "kubectl highwater "+args+" -n "+c.Namespace+" </dev/null")
+		return t.Script(ctx, "kubectl highwater "+args+" -n "+c.Namespace+" </dev/null")
 	}
 	ledger := func(ctx context.Context) hwv1alpha1.PartitionStatus { return c.Partition(ctx, "ledger").Status }
 	reported := func(id int32, end, lost int64) hwv1alpha1.CandidateStatus {
@@ -65,22 +64,22 @@ var _ = Describe("electing a leader with the plugin, under mutual TLS and ACLs",
 	})
 
 	It("lists the candidates once the only in-sync replica is gone", limit, func(ctx SpecContext) {
-		Expect(run(ctx, "elect ledger --user admin --yes")).To(exitWith(1, "needs no election"))
+		Expect(run(ctx, "elect ledger --user admin --yes")).To(fw.ExitWith(1, "needs no election"))
 		for i, isr := range [][]int32{{0, 2}, {0}, nil} {
-			Expect(run(ctx, "produce ledger --user app --value "+[]string{"first", "second", "third"}[i])).To(exitWith(0))
+			Expect(run(ctx, "produce ledger --user app --value "+[]string{"first", "second", "third"}[i])).To(fw.ExitWith(0))
 			if isr != nil {
 				fw.Must(localkube.Signal(c.Local.Dir(), []string{"logs-1", "logs-2"}[i], localkube.Pause))
 				Eventually(ctx, ledger).Should(HaveField("ISR", ConsistOf(isr)))
 			}
 		}
-		Expect(t.script(ctx, "kubectl cordon $(kubectl get nodes -o name); kubectl delete pod logs-0 --wait=false -n "+c.Namespace)).To(exitWith(0))
+		Expect(t.Script(ctx, "kubectl cordon $(kubectl get nodes -o name); kubectl delete pod logs-0 --wait=false -n "+c.Namespace)).To(fw.ExitWith(0))
 		Eventually(ctx, ledger).Should(HaveField("Leader", HaveValue(BeEquivalentTo(-1))))
 		fw.Must(localkube.Signal(c.Local.Dir(), "logs-1", localkube.Resume))
 		Eventually(ctx, ledger).Should(HaveField("Candidates", ContainElement(reported(1, 1, 0))))
 	})
 
 	It("elects no replica if a better one returns during the prompt", limit, func(ctx SpecContext) {
-		cmd := t.command(ctx, filepath.Join(t.bin, "kubectl-highwater"), strings.Fields("elect ledger --user admin -n "+c.Namespace)...)
+		cmd := t.Command(ctx, t.Plugin(), strings.Fields("elect ledger --user admin -n "+c.Namespace)...)
 		input := fw.Must(cmd.StdinPipe())
 		prompt := fw.Must(gexec.Start(cmd, GinkgoWriter, GinkgoWriter))
 		Eventually(ctx, prompt.Err).Should(gbytes.Say(`Elect broker 1\?`))
@@ -93,16 +92,16 @@ var _ = Describe("electing a leader with the plugin, under mutual TLS and ACLs",
 	})
 
 	It("needs confirmation and Alter on the cluster", limit, func(ctx SpecContext) {
-		Expect(run(ctx, "elect ledger --broker 1 --dry-run")).To(exitWith(0, "discards 1 offset"))
-		Expect(run(ctx, "elect ledger --user admin")).To(exitWith(1, "not confirmed"))
-		Expect(run(ctx, "elect ledger --user app --yes")).To(exitWith(1, "{resource: {type: Cluster}, operations: [Alter]}"))
+		Expect(run(ctx, "elect ledger --broker 1 --dry-run")).To(fw.ExitWith(0, "discards 1 offset"))
+		Expect(run(ctx, "elect ledger --user admin")).To(fw.ExitWith(1, "not confirmed"))
+		Expect(run(ctx, "elect ledger --user app --yes")).To(fw.ExitWith(1, "{resource: {type: Cluster}, operations: [Alter]}"))
 	})
 
 	It("elects the longest log, and reports an unclean election", limit, func(ctx SpecContext) {
-		Expect(run(ctx, "elect ledger --user admin --yes")).To(exitWith(0, "Elected broker 2"))
+		Expect(run(ctx, "elect ledger --user admin --yes")).To(fw.ExitWith(0, "Elected broker 2"))
 		Eventually(ctx, ledger).Should(And(HaveField("ISR", ConsistOf(int32(1), int32(2))), HaveField("Candidates", BeEmpty()),
 			HaveField("Config", Not(HaveKeyWithValue("unclean.leader.election.enable", "true")))))
-		Eventually(ctx, run).WithArguments("consume ledger --user app").Should(And(exitWith(0, "first\nsecond\n"), Not(ContainSubstring("third"))))
+		Eventually(ctx, run).WithArguments("consume ledger --user app").Should(And(fw.ExitWith(0, "first\nsecond\n"), Not(ContainSubstring("third"))))
 		Eventually(ctx, c.Events).WithArguments(hwv1alpha1.EventUncleanLeaderElected).Should(ConsistOf(HaveField("Note", ContainSubstring("elected broker 2"))))
 	})
 })
