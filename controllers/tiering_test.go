@@ -15,6 +15,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/kafka/login"
+	"github.com/highwater-io/highwater/internal/kafka/backupmark"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -116,6 +117,30 @@ var _ = Describe("Tiered storage", func() {
 		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetReady, metav1.ConditionTrue, hwv1alpha1.ReasonAllServing)
 		f.settle(ctx)
 		Expect(f.getSet(ctx).Status).To(And(HaveField("ClusterID", former.Status.ClusterID), HaveField("Bucket", Not(BeNil()))))
+	})
+
+	It("is not ready on a lost cluster's prefix, and passes a request for a restore point to the metadata", func(ctx SpecContext) {
+		f := newFixture(ctx)
+		f.start(ctx, func(rs *hwv1alpha1.ReplicaSet) {
+			rs.Spec.TieredStorage = newBucket()
+			rs.Spec.TieredStorage.Backup = &hwv1alpha1.BackupSpec{Keep: new(hwv1alpha1.Duration("7d"))}
+		})
+		f.reportTiering(ctx, nodeapi.TieringReport{Checked: true, Bucket: &nodeapi.TieringProblem{Reason: nodeapi.ForeignBucket}})
+		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetReady, metav1.ConditionFalse, hwv1alpha1.ReasonForeignBucket)
+		f.reportTiering(ctx, nodeapi.TieringReport{Checked: true})
+		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetReady, metav1.ConditionTrue, hwv1alpha1.ReasonAllServing)
+
+		replaced, at := f.replacedSince(ctx), new(metav1.Unix(9, 0))
+		f.edit(ctx, func(spec *hwv1alpha1.ReplicaSetSpec) { spec.TieredStorage.Backup.RequestedAt = at })
+		Eventually(ctx, func() int64 { return backupmark.RequestOf(f.cluster.Image()).AtMs }).Should(Equal(at.UnixMilli()))
+		point := &nodeapi.RestorePoint{AtMs: time.Now().UnixMilli(), RequestedAtMs: at.UnixMilli()}
+		f.reportTiering(ctx, nodeapi.TieringReport{
+			Checked: true, RestorePoints: &nodeapi.RestorePointReport{Sequence: 1, Count: 1, Oldest: point, Newest: point, Requested: point},
+		})
+		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetRestorePointsValid, metav1.ConditionTrue, hwv1alpha1.ReasonRestorePointsIntact)
+		Expect(f.getSet(ctx).Status.RestorePoints.RequestedAt.Equal(at)).To(BeTrue())
+		f.restartOperatorSilently(ctx)
+		Expect(replaced()).To(BeEmpty())
 	})
 
 	It("shows a topic's uploads, and deletes its remote data only on request", func(ctx SpecContext) {
