@@ -3,7 +3,7 @@ package nodeapi
 import "github.com/highwater-io/highwater/pkg/ident"
 
 // The routes with which a node reads its cluster's backup. A node without a bucket responds with 404, and one whose
-// store fails with 502.
+// store fails with 502. A restore point that no longer exists yields 410.
 const (
 	// RestorePointsPath returns RestorePoints.
 	RestorePointsPath = "/backup/points"

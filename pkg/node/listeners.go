@@ -60,7 +60,7 @@ func (n *Node) listen(ctx context.Context, started <-chan struct{}) error {
 	if n.broker != nil {
 		server.WithReplicas(n.broker.overdue).WithMirrors(n.broker.mirrors)
 	}
-	server.WithTiering(n.tieringReport)
+	server.WithTiering(n.tieringReport).WithBackup(n.backupRoutes())
 	n.tls.secureHTTP(server)
 	n.running.Go(func() {
 		if err := server.Serve(ctx, http); err != nil {

@@ -13,14 +13,22 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/internal/restore"
 )
 
-// startRestore runs the import of the source's metadata, on a voter whose configuration names one.
+// startRestore runs the restores of single topics on a voter with a bucket, and the import of the source's metadata if
+// its configuration names one.
 func (n *Node) startRestore(ctx context.Context) {
-	if !n.cfg.Voter || n.bucket == nil || n.bucket.source == nil {
+	if !n.cfg.Voter || n.bucket == nil {
+		return
+	}
+	topics := restore.NewTopics(restore.TopicOptions{
+		Logger: n.logger, Voter: n.quorum, Open: n.bucket.at, NowMs: n.clock.WallMillis,
+	})
+	n.running.Go(func() { topics.Run(ctx) })
+	if n.bucket.source == nil {
 		return
 	}
 	importer := restore.New(restore.Options{
 		Logger: n.logger, Voter: n.quorum, Brokers: n.bucket.config.Restore.Brokers, Own: n.bucket.own, Source: n.bucket.source, Claim: n.bucket.claim,
-		RecordLoss: n.recordRestoreLoss,
+		RecordLoss: n.recordRestoreLoss, AtMs: n.bucket.config.Restore.AtMs, NowMs: n.clock.WallMillis,
 	})
 	n.importer.Store(importer)
 	n.running.Go(func() { importer.Run(ctx) })

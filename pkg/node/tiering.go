@@ -1,8 +1,11 @@
 package node
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"sync"
 
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/tier/lineage"
@@ -12,6 +15,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/node/internal/httpapi"
 	"github.com/highwater-io/highwater/pkg/node/internal/tiering"
 )
 
@@ -22,6 +26,8 @@ type bucket struct {
 	// source is nil without a restore.
 	own, source objstore.Store
 	metrics     *tiering.Metrics
+	// others has the locations that single topics are restored from.
+	others sync.Map // nodeapi.Bucket -> objstore.Store
 }
 
 // openBucket makes no request, so a node starts while its store is down.
@@ -53,6 +59,27 @@ func (b *bucket) open(location nodeapi.Bucket) (objstore.Store, error) {
 	return tiering.Supervise(store, b.metrics), nil
 }
 
+// at returns a location that the cluster's own credentials may read. Empty arguments default to the cluster's own.
+func (b *bucket) at(name, prefix string) (objstore.Store, error) {
+	own := b.config.Bucket
+	if name != "" && own.Provider == nodeapi.ProviderDirectory {
+		return nil, errors.New("the provider Directory can read only its own volume; remove from.bucket")
+	}
+	location := own
+	location.Bucket, location.Prefix = cmp.Or(name, own.Bucket), cmp.Or(prefix, own.Prefix)
+	if location == own {
+		return b.own, nil
+	}
+	if store, opened := b.others.Load(location); opened {
+		return store.(objstore.Store), nil
+	}
+	store, err := b.open(location)
+	if err == nil {
+		b.others.Store(location, store)
+	}
+	return store, err
+}
+
 func (b *bucket) claim(ctx context.Context) *nodeapi.TieringProblem {
 	return tiering.Claim(ctx, b.own, b.cluster)
 }
@@ -63,7 +90,7 @@ func (n *Node) openTiering(b *broker) {
 		NodeID: n.cfg.NodeID, ClusterID: n.bucket.cluster, Incarnation: n.incarnation, Config: n.bucket.config, Own: n.bucket.own, Source: n.bucket.source,
 		Logger: n.logger, Clock: n.clock, Memory: n.memory, Metrics: n.bucket.metrics, Replicas: b.replicas,
 		Directory: n.cfg.DirectoryID, Volume: lineage.OpenVolume(n.dataDir.Unguarded(), n.dataDir.Path()),
-		RecordLoss: n.recordRestoreLoss,
+		RecordLoss: n.recordRestoreLoss, Open: n.bucket.at,
 		History: func(topic *metadata.Topic, index int32) (*log.Log, []epoch.Entry) {
 			if replica, code := b.replicas.Hosted(topic, index); code == nil {
 				return replica.History()
@@ -85,4 +112,15 @@ func (n *Node) tieringReport() (report nodeapi.TieringReport, hasBucket bool) {
 	}
 	report.Restore = n.restoreProblem()
 	return report, true
+}
+
+// backupRoutes returns what the routes for the backup read. Its fields are nil where the node has none.
+func (n *Node) backupRoutes() (routes httpapi.Backup) {
+	if n.bucket != nil {
+		routes.Store = n.bucket.own
+		if n.broker != nil {
+			routes.RestoredOffsets = n.broker.tiering.RestoredOffsets
+		}
+	}
+	return routes
 }

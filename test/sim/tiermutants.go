@@ -3,8 +3,24 @@ package main
 // tierMutants break tiered storage, backups and restores.
 var tierMutants = []overlay{
 	{
+		name: "pin-unconfirmed", mistake: "a keeper uses a pin although a sweep began while it was written", within: 2000,
+		file: "internal/tier/points/draft.go", from: "now == nil || now.Sweep != m.Sweep {", to: "now == nil {",
+	},
+	{
+		name: "sweep-misses-new-pins", mistake: "a sweep lists the pins only before it announces itself", within: 2000,
+		file: "internal/tier/archive/pins.go", from: "slices.DeleteFunc(garbage, pins.has)", to: "slices.Clone(garbage)",
+	},
+	{
+		name: "commit-deletes-pinned", mistake: "a commit deletes the objects that it drops, although a pin may list them", within: 200,
+		file: "internal/tier/archive/archiver.go", from: "if next.Sweep > 0 {", to: "if next.Sweep < 0 {",
+	},
+	{
+		name: "collects-drafts", mistake: "a keeper deletes the objects of a point that is about to be listed", within: 1000,
+		file: "internal/tier/points/collect.go", from: " && number <= c.catalog.head.Sequence", to: "",
+	},
+	{
 		name: "manifest-unlisted", mistake: "a writer trusts create-if-absent, and does not check the listing after it", within: 500,
-		file: "internal/tier/archive/journal.go", from: "err == nil && latest != sequence {", to: "err == nil && latest < sequence {",
+		file: "internal/tier/numbered/numbered.go", from: "err == nil && latest != sequence {", to: "err == nil && latest < sequence {",
 	},
 	{
 		name: "evicts-early", mistake: "replicas may drop records before a manifest lists them", within: 200,

@@ -42,15 +42,15 @@ func (o Origin) Record(topic ident.UUID) *metadata.ConfigRecord {
 	return record(originPrefix+topic.String(), encode(o))
 }
 
-// OriginRemoval returns the records that remove the origin of a deleted topic, and its losses.
+// OriginRemoval returns the records that remove the losses of a deleted topic, and then its origin.
 func OriginRemoval(image *metadata.Image, topic ident.UUID) []metadata.Record {
-	records := []metadata.Record{record(originPrefix+topic.String(), nil)}
+	var records []metadata.Record
 	for _, loss := range Losses(image) {
 		if loss.Topic == topic {
 			records = append(records, record(loss.key(), nil))
 		}
 	}
-	return records
+	return append(records, record(originPrefix+topic.String(), nil))
 }
 
 // SourceOf returns the source of a topic's own restore, or else of the cluster's. It is zero without either.

@@ -53,6 +53,10 @@ type Policy struct {
 	CopyDisabled bool
 	// Interval is how long a record may wait in the active segment. Sealed segments are uploaded immediately.
 	Interval time.Duration
+	// CompleteByMs makes an upload due as soon as the wall clock has reached it, for a requested restore point.
+	CompleteByMs int64
+	// PinnedSweep is how often to sweep while the cluster creates restore points, and otherwise 0.
+	PinnedSweep time.Duration
 	// Retention applies to both tiers together.
 	Retention log.Limits
 	// Restore is set while the topic is being restored.
@@ -199,7 +203,7 @@ func (a *Archiver) state() (s exec.ArchiveState, l *log.Log, err error) {
 	return s, l, err
 }
 
-// commit makes a manifest the current one, and then deletes the objects that it has dropped.
+// commit makes a manifest the current one, and then deletes the objects that it has dropped, unless that is left to sweeps.
 func (a *Archiver) commit(ctx context.Context, now Time, next *layout.Manifest, dropped []layout.Extent) error {
 	previous := a.manifest
 	a.manifest = nil
@@ -214,6 +218,9 @@ func (a *Archiver) commit(ctx context.Context, now Time, next *layout.Manifest, 
 		a.inform(r, r.State())
 		return nil
 	})
+	if next.Sweep > 0 { // A pin may list them.
+		return nil
+	}
 	for _, e := range dropped {
 		if !previous.Borrows(e) && !next.Keeps(e, now.WallMillis) && a.o.Stores.Own.Delete(ctx, e.Key()) != nil {
 			a.sweepSoon(now)

@@ -28,7 +28,7 @@ func (a *Archiver) borrow(ctx context.Context, p Policy) (*layout.Manifest, erro
 		return nil, a.recordSkipped(ctx, allOffsets)
 	}
 	m := *source.Manifest
-	m.BorrowedBelow, m.KeepUntilMs, m.Superseded = m.End, 0, ""
+	m.BorrowedBelow, m.KeepUntilMs, m.Superseded, m.Sweep = m.End, 0, "", 0
 	for i, e := range m.Extents {
 		if !e.IsPage() && i < len(m.Extents)-1 {
 			continue
@@ -157,14 +157,14 @@ func (a *Archiver) copyVerified(ctx context.Context, e layout.Extent) error {
 		return errNoSource
 	}
 	source := History{&layout.Manifest{}, a.sourceStores()}
-	if err := source.verify(ctx, e); err != nil {
+	if err := source.Verify(ctx, e); err != nil {
 		return err
 	}
 	return a.copyObject(ctx, e)
 }
 
-// verify checks the checksums of a page, or of an object's index and listed blocks.
-func (h History) verify(ctx context.Context, e layout.Extent) error {
+// Verify checks the checksums of a page, or of an object's index and listed blocks.
+func (h History) Verify(ctx context.Context, e layout.Extent) error {
 	if e.IsPage() {
 		_, err := h.Page(ctx, e)
 		return err

@@ -9,7 +9,7 @@
 //     before anything else, so its predecessor's next write fails.
 //   - A manifest lists only records that were committed and stable in its writer's log. It has no gap.
 //   - Replicas learn that records are uploaded only after a manifest lists them, and objects are deleted only after one no
-//     longer does.
+//     longer does. No object is deleted while a pin of a restore point lists it (ADR 47).
 //   - No replica drops a record that the bucket is known to have lost, and the leader checks before it drops any.
 //   - A transaction whose records are listed keeps its outcome in every log that continues the manifest.
 //   - A leader that may lack committed records continues the bucket's history before it serves. Any other difference between its

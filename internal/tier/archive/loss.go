@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/highwater-io/highwater/internal/tier/layout"
+	"github.com/highwater-io/highwater/internal/tier/numbered"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/exec"
 )
@@ -80,7 +81,7 @@ func (a *Archiver) recordMissing(ctx context.Context, now Time, missing layout.R
 // checkManifest writes the manifest again if the bucket has lost it. current is false if another one has superseded it.
 func (a *Archiver) checkManifest(ctx context.Context, now Time) (current bool, err error) {
 	// A fenced writer can leave a manifest behind, and an idle partition has no commit that would remove it.
-	latest, err := pruneManifests(ctx, a.o.Stores.Own, a.sequence)
+	latest, err := numbered.Prune(ctx, a.o.Stores.Own, a.sequence)
 	if err != nil || latest > a.sequence || a.sequence == 0 {
 		return false, err
 	}

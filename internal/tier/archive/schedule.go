@@ -34,6 +34,8 @@ type schedule struct {
 	lastUpload   ident.Instant
 	pausedUntil  ident.Instant
 	completeAtMs int64
+	// hurriedForMs is the last Policy.CompleteByMs for which a goal was set.
+	hurriedForMs int64
 	// state and policy are those of the last observation.
 	state  exec.ArchiveState
 	policy Policy
@@ -99,6 +101,8 @@ func (c *schedule) observe(now Time, p Policy, s exec.ArchiveState, m *layout.Ma
 	case c.goal != nil:
 	case now.Monotonic.Sub(c.pendingSince) >= p.Interval, p.Backup && c.lastUpload == 0 && c.completeAtMs == 0:
 		c.goal = &goal{end: s.End, at: now, complete: true, since: since}
+	case max(c.completeAtMs, c.hurriedForMs) < p.CompleteByMs && now.WallMillis >= p.CompleteByMs:
+		c.goal, c.hurriedForMs = &goal{end: s.End, at: now, complete: true, since: since}, p.CompleteByMs
 	case s.Sealed > m.End && !s.Compacted:
 		c.goal = &goal{end: s.Sealed, at: now, since: since}
 	}

@@ -25,9 +25,9 @@ const (
 
 func (a *Archiver) sweepSoon(now Time) { a.sweepAt = min(a.sweepAt, now.Monotonic.Add(sweepDelay)) }
 
-// sweep compares the bucket with the manifest. It deletes unreferenced objects, which needs no grace period and is safe in a deposed
-// leader: a later manifest lists only objects of this one and objects of later claims.
-func (a *Archiver) sweep(ctx context.Context, now Time, _ Policy) error {
+// sweep compares the bucket with the manifest. It deletes the objects that neither it nor a pin lists, which needs no grace
+// period and is safe in a deposed leader: a later manifest lists only objects of this one and objects of later claims.
+func (a *Archiver) sweep(ctx context.Context, now Time, p Policy) error {
 	if now.Monotonic < a.sweepAt {
 		return nil
 	}
@@ -35,10 +35,16 @@ func (a *Archiver) sweep(ctx context.Context, now Time, _ Policy) error {
 	if err != nil {
 		return err
 	}
-	garbage, missing, err := a.compare(ctx, now)
+	// Even a manifest without a sweep number can have pins, if it replaces one that was lost.
+	pins := newPinned(a.o.Stores.Own)
+	if err := pins.update(ctx); err != nil {
+		return err
+	}
+	garbage, missing, err := a.compare(ctx, now, pins)
 	if err != nil {
 		return err
 	}
+	more := len(garbage) == maxSwept
 	if current { // Otherwise a successor may have removed the missing objects.
 		corrupt, err := a.readSuspects(ctx)
 		if err != nil {
@@ -48,6 +54,9 @@ func (a *Archiver) sweep(ctx context.Context, now Time, _ Policy) error {
 			return err
 		}
 	}
+	if garbage, err = a.unpinned(ctx, now, garbage, pins); err != nil {
+		return err
+	}
 	for i := 0; i < len(garbage) && err == nil; i++ {
 		err = a.o.Stores.Own.Delete(ctx, garbage[i])
 	}
@@ -55,7 +64,7 @@ func (a *Archiver) sweep(ctx context.Context, now Time, _ Policy) error {
 	switch {
 	case err != nil && !denied:
 		return err
-	case len(garbage) == maxSwept && !denied:
+	case more && !denied:
 	case len(a.schedule.missing) > 0:
 		a.sweepAt = now.Monotonic.Add(recheckInterval)
 	case denied:
@@ -63,14 +72,17 @@ func (a *Archiver) sweep(ctx context.Context, now Time, _ Policy) error {
 	default:
 		a.sweepAt = now.Monotonic.Add(sweepInterval)
 	}
+	if p.PinnedSweep > 0 && !denied {
+		a.sweepAt = min(a.sweepAt, now.Monotonic.Add(p.PinnedSweep))
+	}
 	return nil
 }
 
 // compare returns the keys of objects to delete, and the offsets of the listed objects that are absent or too short.
-func (a *Archiver) compare(ctx context.Context, now Time) (garbage []string, missing layout.Ranges, err error) {
+func (a *Archiver) compare(ctx context.Context, now Time, pins *pinned) (garbage []string, missing layout.Ranges, err error) {
 	m, unseen := a.manifest, map[string]layout.Extent{}
 	for _, e := range m.Extents {
-		objects, err := a.history(m).objects(ctx, e)
+		objects, err := pins.pages.Objects(ctx, e)
 		if errors.Is(err, layout.ErrInvalid) {
 			missing = append(missing, e.Range())
 		} else if err != nil {
@@ -88,7 +100,7 @@ func (a *Archiver) compare(ctx context.Context, now Time) (garbage []string, mis
 			delete(unseen, name)
 		}
 		writer, ours := layout.ParseName(name)
-		if ours && !writer.After(a.writer) && !referenced && mayDelete && len(garbage) < maxSwept {
+		if ours && !writer.After(a.writer) && !referenced && !pins.has(o.Key) && mayDelete && len(garbage) < maxSwept {
 			garbage = append(garbage, o.Key)
 		}
 		return true

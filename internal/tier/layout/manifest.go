@@ -1,10 +1,6 @@
 package layout
 
 import (
-	"bytes"
-	"encoding/json"
-	"fmt"
-	"hash/crc32"
 	"sort"
 	"strings"
 
@@ -25,6 +21,7 @@ const (
 	MaxPageBytes = 32 << 10
 	// maxExtentBytes keeps sums of sizes from overflowing.
 	maxExtentBytes = 1 << 40
+	maxElements    = 10 * MaxExtents
 
 	manifestMagic = "highwater-manifest 1"
 	pageMagic     = "highwater-page 1"
@@ -57,6 +54,8 @@ type Manifest struct {
 	CompactedBelow ident.Offset `json:"compactedBelow,omitempty"`
 	// BorrowedBelow ends the records whose objects are still in the source of a restore.
 	BorrowedBelow ident.Offset `json:"borrowedBelow,omitempty"`
+	// Sweep is positive once restore points may pin the manifest. Only sweeps then delete objects, and each raises it first.
+	Sweep int64 `json:"sweep,omitempty"`
 	// KeepUntilMs suspends the removal of unreferenced objects, which a restore may still need.
 	KeepUntilMs int64 `json:"keepUntilMs,omitempty"`
 	// Superseded names the copy of the manifest from before the log last lost uploaded records. It is unreferenced too.
@@ -158,12 +157,12 @@ func (m *Manifest) Encode() []byte {
 	if len(stored.Open) > MaxOpenTransactions {
 		stored.Open = nil
 	}
-	return seal(manifestMagic, stored)
+	return Seal(manifestMagic, stored)
 }
 
 // ParseManifest decodes and validates a manifest.
 func ParseManifest(data []byte) (*Manifest, error) {
-	m, err := unseal[Manifest](manifestMagic, data)
+	m, err := Unseal[Manifest](manifestMagic, data, maxElements)
 	if err != nil {
 		return nil, err
 	}
@@ -190,12 +189,12 @@ func Fold(name string, objects []Extent) (Extent, []byte) {
 		page.Bytes, page.MaxTimestamp = page.Bytes+e.Bytes, max(page.MaxTimestamp, e.MaxTimestamp)
 		page.LowerTransactionsFrom(e.TransactionsFrom)
 	}
-	return page, seal(pageMagic+" "+name, objects)
+	return page, Seal(pageMagic+" "+name, objects)
 }
 
 // ParsePage returns the objects of a page.
 func ParsePage(page Extent, data []byte) ([]Extent, error) {
-	objects, err := unseal[[]Extent](pageMagic+" "+page.Name, data)
+	objects, err := Unseal[[]Extent](pageMagic+" "+page.Name, data, maxElements)
 	if err != nil {
 		return nil, err
 	}
@@ -223,28 +222,4 @@ func checkExtents(extents []Extent) error {
 		}
 	}
 	return nil
-}
-
-func header(magic string, body []byte) []byte {
-	return fmt.Appendf(nil, "%s %08x\n", magic, crc32.Checksum(body, Castagnoli))
-}
-
-func seal[T any](magic string, value T) []byte {
-	body, _ := json.Marshal(value) // The types of this package always encode.
-	return append(header(magic, body), body...)
-}
-
-func unseal[T any](magic string, data []byte) (value T, err error) {
-	_, body, _ := bytes.Cut(data, []byte("\n"))
-	switch {
-	case !bytes.HasPrefix(data, []byte(magic+" ")):
-		return value, invalidf("it does not begin with %q; it is another object, or a later release has written it", magic)
-	case !bytes.HasPrefix(data, header(magic, body)):
-		return value, invalidf("wrong checksum")
-	case bytes.Count(body, []byte(",")) > 10*MaxExtents: // Empty elements would decode to many times their size.
-		return value, invalidf("too many elements")
-	case json.Unmarshal(body, &value) != nil:
-		return value, invalidf("malformed JSON")
-	}
-	return value, nil
 }

@@ -46,7 +46,7 @@ func wantLatest(t *testing.T, store objstore.Store, offset ident.Offset, atMs in
 		t.Fatal(err)
 	}
 	if !b.Image.Equal(imageAt(t, offset)) || b.AtMs != atMs || b.ClusterID != cluster {
-		t.Fatalf("got %s of cluster %s, want %s", b.name(), b.ClusterID, name(offset, atMs))
+		t.Fatalf("got %s of cluster %s, want %s", b.name(), b.ClusterID, Name(offset, atMs))
 	}
 }
 
@@ -80,14 +80,14 @@ func TestLatestSkipsInvalidObjects(t *testing.T) {
 	}
 	upload(t, store, 20, 2)
 	upload(t, store, 30, 3)
-	store.Corrupt(snapshotDir+name(30, 3), 10)
-	for key, data := range map[string][]byte{name(40, 4): encoded(t), name(50, 5): {}, "notes.txt": {1}} {
+	store.Corrupt(snapshotDir+Name(30, 3), 10)
+	for key, data := range map[string][]byte{Name(40, 4): encoded(t), Name(50, 5): {}, "notes.txt": {1}} {
 		if err := store.Create(t.Context(), snapshotDir+key, data); err != nil {
 			t.Fatal(err)
 		}
 	}
 	wantLatest(t, store, 20, 2)
-	store.Corrupt(snapshotDir+name(20, 2), 100)
+	store.Corrupt(snapshotDir+Name(20, 2), 100)
 	if _, err := Latest(t.Context(), store); !errors.Is(err, ErrNoBackup) {
 		t.Fatalf("only invalid objects: %v", err)
 	}
@@ -99,7 +99,7 @@ func TestOutageDoesNotSelectOlderMetadata(t *testing.T) {
 	upload(t, store, 30, 3)
 	outage := errors.New("timeout")
 	store.Intercept = func(_ storetest.Op, key string, do func() error) error {
-		if strings.HasSuffix(key, name(30, 3)) {
+		if strings.HasSuffix(key, Name(30, 3)) {
 			return outage
 		}
 		return do()
@@ -119,7 +119,7 @@ func TestPinnedCopyIsSeparateFromTheOwnBackups(t *testing.T) {
 	if b, err := Pinned(t.Context(), store, 900, 9); err != nil || !b.Image.Equal(imageAt(t, 900)) {
 		t.Fatalf("the pinned copy: %+v, %v", b, err)
 	}
-	if err := Unpin(t.Context(), store); err != nil || !slices.Equal(store.Keys(), []string{snapshotDir + name(20, 2)}) {
+	if err := Unpin(t.Context(), store); err != nil || !slices.Equal(store.Keys(), []string{snapshotDir + Name(20, 2)}) {
 		t.Fatalf("after Unpin: %v, %v", store.Keys(), err)
 	}
 }

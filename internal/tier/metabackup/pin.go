@@ -26,12 +26,12 @@ func Pin(ctx context.Context, own objstore.Store, b Backup) error {
 
 // Pinned returns the copy with that last offset and time, or ErrNoBackup.
 func Pinned(ctx context.Context, own objstore.Store, offset ident.Offset, atMs int64) (Backup, error) {
-	return newestValid(ctx, own, pinDir, name(offset, atMs))
+	return In(ctx, own, pinDir, offset, atMs)
 }
 
 // At returns the uploaded snapshot with that last offset and time, or ErrNoBackup.
 func At(ctx context.Context, store objstore.Store, offset ident.Offset, atMs int64) (Backup, error) {
-	return newestValid(ctx, store, snapshotDir, name(offset, atMs))
+	return In(ctx, store, snapshotDir, offset, atMs)
 }
 
 // Unpin deletes the copies.

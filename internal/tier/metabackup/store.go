@@ -8,6 +8,8 @@ import (
 	"path"
 	"regexp"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/highwater-io/highwater/internal/tier/objstore"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -27,26 +29,49 @@ var ErrNoBackup = errors.New("no valid metadata backup")
 
 var namePattern = regexp.MustCompile(`^\d{20}-\d{20}$`)
 
-func name(offset ident.Offset, atMs int64) string { return fmt.Sprintf("%020d-%020d", offset, atMs) }
+// Name returns the last part of the key of a backup.
+func Name(offset ident.Offset, atMs int64) string { return fmt.Sprintf("%020d-%020d", offset, atMs) }
 
 func (b Backup) name() string {
 	offset, _ := b.Image.Position()
-	return name(offset, b.AtMs)
+	return Name(offset, b.AtMs)
 }
 
 // Upload stores a committed image, and tries to delete all but the newest snapshots.
 func Upload(ctx context.Context, store objstore.Store, image *metadata.Image, clusterID ident.UUID, nowMs int64) error {
-	b := Backup{Image: image, ClusterID: clusterID, AtMs: nowMs}
+	if err := Save(ctx, store, snapshotDir, Backup{Image: image, ClusterID: clusterID, AtMs: nowMs}); err != nil {
+		return err
+	}
+	_ = prune(ctx, store, snapshotDir, kept) // The backup is stored, and the next upload prunes again.
+	return nil
+}
+
+// Save stores a backup in a directory.
+func Save(ctx context.Context, store objstore.Store, dir string, b Backup) error {
 	data, err := b.encode()
 	if err != nil {
 		return err
 	}
 	// An existing object has the same offset and time, and therefore the same content.
-	if err := store.Create(ctx, snapshotDir+b.name(), data); err != nil && !errors.Is(err, objstore.ErrExists) {
+	if err := store.Create(ctx, dir+b.name(), data); err != nil && !errors.Is(err, objstore.ErrExists) {
 		return fmt.Errorf("upload the metadata: %w", err)
 	}
-	_ = prune(ctx, store, snapshotDir, kept) // The backup is stored, and the next upload prunes again.
 	return nil
+}
+
+// In returns the backup in a directory with that last offset and time, or ErrNoBackup.
+func In(ctx context.Context, store objstore.Store, dir string, offset ident.Offset, atMs int64) (Backup, error) {
+	return newestValid(ctx, store, dir, Name(offset, atMs))
+}
+
+// LatestTime returns the time of the snapshot with the highest offset without reading it, or 0 if there is none.
+func LatestTime(ctx context.Context, store objstore.Store) (atMs int64, err error) {
+	objects, err := list(ctx, store, snapshotDir, "")
+	if len(objects) == 0 {
+		return 0, err
+	}
+	_, text, _ := strings.Cut(path.Base(objects[len(objects)-1].Key), "-")
+	return strconv.ParseInt(text, 10, 64)
 }
 
 // Latest returns the valid snapshot with the highest offset, or ErrNoBackup. It skips a corrupt one, but not one that the store
@@ -60,7 +85,7 @@ func LatestAfter(ctx context.Context, store objstore.Store, offset ident.Offset)
 	objects, err := list(ctx, store, snapshotDir, "")
 	if err != nil {
 		return Backup{}, err
-	} else if len(objects) == 0 || objects[len(objects)-1].Key < snapshotDir+name(offset+1, 0) {
+	} else if len(objects) == 0 || objects[len(objects)-1].Key < snapshotDir+Name(offset+1, 0) {
 		return Backup{}, ErrNoBackup
 	}
 	return Latest(ctx, store)

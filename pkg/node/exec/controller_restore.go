@@ -14,3 +14,12 @@ func (c *Controller) Restore(now ident.Instant, backup *controller.Backup) error
 	}
 	return err
 }
+
+// RestoreTopic is Restore for a single topic.
+func (c *Controller) RestoreTopic(now ident.Instant, topic controller.TopicBackup) error {
+	decision, err := c.core.RestoreTopic(now, topic)
+	if err == nil {
+		c.appendAll([]controller.Decision{decision})
+	}
+	return err
+}

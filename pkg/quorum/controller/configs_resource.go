@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/kafka/backupmark"
 	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
@@ -32,6 +33,9 @@ func (c *Controller) alterConfigs(resource *kmsg.IncrementalAlterConfigsRequestR
 			return nil, nil
 		}
 		return []metadata.Record{loss.Record()}, nil
+	}
+	if backupmark.Names(*resource) && !replace {
+		return backupmark.Records(image, resource), nil
 	}
 	target := configTarget{
 		ConfigResource: metadata.ConfigResource{Type: int8(resource.ResourceType), Name: resource.ResourceName},

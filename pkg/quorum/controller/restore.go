@@ -140,11 +140,15 @@ func (c *Controller) unmark() []Decision {
 			c.nextUnmark = c.now.Add(c.cfg.MaxIdleInterval)
 		}
 	}
+	t.forgetDeletedOrigins()
+	if !t.room() {
+		c.nextUnmark = c.now.Add(c.cfg.MaxIdleInterval)
+	}
 	if len(t.records) == 0 {
 		return nil
 	}
 	d := t.commit(nil)
-	d.Reason = fmt.Sprintf("%d topics are no longer being restored", len(d.Records))
+	d.Reason = fmt.Sprintf("removing %d records of restores that have ended", len(d.Records))
 	return []Decision{d}
 }
 

@@ -70,6 +70,13 @@ func NewBackup(image *metadata.Image, clusterID string, atMs int64) (*Backup, er
 // Source identifies the backup.
 func (b *Backup) Source() restoremark.Source { return b.source }
 
+// WithSource returns the same backup with a fuller description, which the import records.
+func (b *Backup) WithSource(source restoremark.Source) *Backup {
+	described := *b
+	described.source = source
+	return &described
+}
+
 func (b *Backup) add(valid bool, restore func(t *tx)) {
 	b.items = append(b.items, func(t *tx, _ int32) int32 {
 		if valid {
@@ -141,20 +148,31 @@ func (b *Backup) addTopic(image *metadata.Image, topic *metadata.Topic) error {
 		}
 		return name == mirrorlink.ConfigName || topicconfig.Validate(name, value) == nil
 	})}
-	var epoch ident.Epoch
-	for index, p := range topic.Partitions() {
-		if int(index) != len(restored.factors) {
-			return fmt.Errorf("partition %d is missing", len(restored.factors))
-		}
-		epoch = max(epoch, p.LeaderEpoch)
+	var err error
+	if restored.mark, err = markFor(topic); err != nil {
+		return err
+	}
+	for _, p := range topic.Partitions() {
 		restored.factors = append(restored.factors, max(1, len(p.Replicas)-len(p.Removing)))
 	}
-	if epoch > math.MaxInt32-2*restoreEpochGap {
-		return errors.New("its leader epochs are exhausted")
-	}
-	restored.mark = restoremark.Mark{Epoch: epoch + restoreEpochGap, Partitions: int32(topic.NumPartitions())}
 	b.items = append(b.items, restored.restore)
 	return nil
+}
+
+// markFor returns the mark with which a topic of a backup is restored.
+func markFor(topic *metadata.Topic) (mark restoremark.Mark, err error) {
+	for index, p := range topic.Partitions() {
+		if index != mark.Partitions {
+			return mark, fmt.Errorf("partition %d is missing", mark.Partitions)
+		}
+		mark.Epoch = max(mark.Epoch, p.LeaderEpoch)
+		mark.Partitions++
+	}
+	if mark.Epoch > math.MaxInt32-2*restoreEpochGap {
+		return mark, errors.New("its leader epochs are exhausted")
+	}
+	mark.Epoch += restoreEpochGap
+	return mark, nil
 }
 
 type configValue struct{ name, value string }

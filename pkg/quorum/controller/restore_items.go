@@ -79,7 +79,12 @@ type restoredTopic struct {
 	factors []int // the replication factor of each partition
 }
 
-// restore is a restoreItem. Only the leader is in sync, and it is Recovering until it has taken over the records in the bucket.
+// awaitRestore leaves only the leader of a new partition in sync. It is Recovering until it has the records in the bucket.
+func awaitRestore(p *metadata.PartitionRecord, mark restoremark.Mark) {
+	p.ISR, p.LeaderEpoch, p.LeaderRecoveryState = []ident.NodeID{p.Leader}, mark.FirstEpoch(), metadata.Recovering
+}
+
+// restore is a restoreItem.
 func (r *restoredTopic) restore(t *tx, from int32) (next int32) {
 	s, existing := *t.state(), placer.Load{}
 	_, nameTaken := s.image.Topic(r.name)
@@ -100,7 +105,7 @@ func (r *restoredTopic) restore(t *tx, from int32) (next int32) {
 			return index
 		}
 		p := s.newPartition(ident.TopicPartition{Topic: r.id, Index: index}, place.Place(min(r.factors[index], len(brokers))))
-		p.ISR, p.LeaderEpoch, p.LeaderRecoveryState = []ident.NodeID{p.Leader}, r.mark.FirstEpoch(), metadata.Recovering
+		awaitRestore(p, r.mark)
 		t.add(p)
 	}
 	return 0

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -78,7 +79,7 @@ func (c *Controller) CreateTopics(now ident.Instant, request *kmsg.CreateTopicsR
 		refused := c.checkNewTopic(topic.Topic, names)
 		var created kmsg.CreateTopicsResponseTopic
 		if refused == nil {
-			created, refused = t.createTopic(topic)
+			created, refused = t.createTopic(topic, nil)
 		}
 		if refused != nil {
 			created = refusedTopic(topic.Topic, refused)
@@ -128,8 +129,8 @@ func (c *Controller) checkNewTopic(name string, names collisions) *refusal {
 	return nil
 }
 
-// createTopic adds the records of one topic, or says why it can't be.
-func (t *tx) createTopic(topic *kmsg.CreateTopicsRequestTopic) (kmsg.CreateTopicsResponseTopic, *refusal) {
+// createTopic adds the records of one topic, or returns why it cannot. restored is nil for a topic that starts empty.
+func (t *tx) createTopic(topic *kmsg.CreateTopicsRequestTopic, restored *restoremark.Mark) (kmsg.CreateTopicsResponseTopic, *refusal) {
 	answer := kmsg.NewCreateTopicsResponseTopic()
 	configs, why := creationConfigs(t.state().image, topic)
 	if why != nil {
@@ -159,6 +160,9 @@ func (t *tx) createTopic(topic *kmsg.CreateTopicsRequestTopic) (kmsg.CreateTopic
 		r := s.newPartition(ident.TopicPartition{Topic: id, Index: int32(i)}, replicas)
 		switch {
 		case r != nil:
+			if restored != nil {
+				awaitRestore(r, *restored)
+			}
 			partitions[i] = r
 		case len(topic.ReplicaAssignment) > 0:
 			return answer, refuse(kerr.InvalidReplicaAssignment, *text("All brokers specified in the manual partition assignment for partition %d are fenced or in controlled shutdown.", i))

@@ -69,6 +69,7 @@ func (c *Controller) DeleteTopics(now ident.Instant, request *kmsg.DeleteTopicsR
 	if code, why := t.refused(); code != nil {
 		return c.answer(all(refuse(code, why)))
 	}
+	c.nextUnmark = c.now // A restored topic leaves records behind.
 	return t.commit(response)
 }
 

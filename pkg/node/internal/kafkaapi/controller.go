@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/kafka/backupmark"
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/pkg/node/exec"
@@ -71,7 +72,7 @@ func (r *Router) envelope(req *wire.Request) {
 	case errors.Is(err, wire.ErrUnsupportedVersion):
 		req.Reply(&kmsg.EnvelopeResponse{ErrorCode: kerr.UnsupportedVersion.Code})
 		return
-	case err != nil, addressErr != nil, inner.forwarded == nil, restoremark.ReportsLoss(body):
+	case err != nil, addressErr != nil, inner.forwarded == nil, restoremark.ReportsLoss(body), backupmark.Alters(body):
 		req.Reply(&kmsg.EnvelopeResponse{ErrorCode: kerr.InvalidRequest.Code})
 		return
 	case req.AuthorizationEnabled() && !r.backends.Controller.ControllerActive():

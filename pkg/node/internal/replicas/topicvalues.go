@@ -7,6 +7,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/logdir"
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas/host"
@@ -43,7 +44,8 @@ type topicSettings struct {
 func (t *topicSettings) measureVolume() { t.volumeBytes.Store(t.env.Dir.VolumeBytes()) }
 
 // values returns the configs on which this broker acts for a topic. They differ from those that are set while a
-// Mirror copies the topic, and for mirrorlink.RetentionDelay afterwards. applyPartition logs invalid ones.
+// Mirror copies the topic, and for mirrorlink.RetentionDelay afterwards, and after a restore to an earlier time.
+// applyPartition logs invalid ones.
 func (t *topicSettings) values(image *metadata.Image, topic string) topicconfig.Values {
 	values, _ := t.parse(image, topic)
 	return values
@@ -56,8 +58,14 @@ func (t *topicSettings) parse(image *metadata.Image, topic string) (topicconfig.
 		link := mirrorlink.Of(image, topic)
 		return parsedValues{link.Effective(values), invalid, link.RetentionStartsAtMs()}
 	})
+	nowMs := t.env.Clock.WallMillis()
+	if source := restoremark.SourceOf(image, topic); source.StartedAtMs > 0 {
+		entry.values.RetentionMs = source.Retention(entry.values.RetentionMs, nowMs)
+		// Like a Mirror's copy, a restored log has other segments than its source.
+		entry.retentionStartsAtMs = max(entry.retentionStartsAtMs, source.StartedAtMs+mirrorlink.RetentionDelay.Milliseconds())
+	}
 	// The delay must not let producers fill the volume. For a tiered topic, eviction prevents that.
-	if t.env.Clock.WallMillis() < entry.retentionStartsAtMs &&
+	if nowMs < entry.retentionStartsAtMs &&
 		(entry.values.RemoteStorage || !underPressure(t.env.Dir)) {
 		entry.values.RetentionMs, entry.values.RetentionBytes = -1, -1
 	}

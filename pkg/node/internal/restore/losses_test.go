@@ -10,6 +10,7 @@ import (
 	"github.com/highwater-io/highwater/internal/tier/layout"
 	"github.com/highwater-io/highwater/internal/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/tier/objstore/storetest"
+	"github.com/highwater-io/highwater/internal/tier/points"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -38,7 +39,7 @@ func TestOnlyTheHolesThatTheSourceStillHasAreInherited(t *testing.T) {
 		got = append(got, loss)
 		return nil
 	}})
-	err := importer.recordLosses(t.Context(), metabackup.Backup{Image: delta.Image(1, 1)})
+	err := importer.recordLosses(t.Context(), newState(source, metabackup.Backup{Image: delta.Image(1, 1)}, points.Point{}))
 	if err != nil || !slices.Equal(got, []restoremark.Loss{remaining}) {
 		t.Errorf("got %v, %v", got, err)
 	}

@@ -1,4 +1,4 @@
-// Package restore feeds the metadata backup of another cluster to the active controller.
+// Package restore feeds the metadata in a backup to the active controller: all of it for a new cluster, or one topic.
 package restore
 
 import (
@@ -11,8 +11,10 @@ import (
 
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/tier/layout"
 	"github.com/highwater-io/highwater/internal/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/tier/objstore"
+	"github.com/highwater-io/highwater/internal/tier/points"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/quorum/controller"
 )
@@ -39,6 +41,10 @@ type Options struct {
 	Voter  Voter
 	// Brokers is how many must be unfenced.
 	Brokers int
+	// AtMs selects a restore point of the source. 0 selects its current backup.
+	AtMs int64
+	// NowMs reads the wall clock.
+	NowMs func() int64
 	// Source is only read. Own is written only after Claim has returned nil.
 	Own, Source objstore.Store
 	Claim       func(context.Context) *nodeapi.TieringProblem
@@ -123,29 +129,39 @@ func (i *Importer) step(ctx context.Context) (pause time.Duration, problem *node
 	}
 }
 
-// begin chooses the source's newest backup, and copies it before any record refers to it, because a live source prunes it.
+// begin chooses the source's metadata, and copies it before any record refers to it, because a live source prunes it.
 func (i *Importer) begin(ctx context.Context) (*controller.Backup, *nodeapi.TieringProblem) {
 	if problem := i.options.Claim(ctx); problem != nil {
 		return nil, problem
 	}
-	latest, err := metabackup.Latest(ctx, i.options.Source)
-	if errors.Is(err, metabackup.ErrNoBackup) {
-		err = fmt.Errorf("%w; restore.from must name the prefix of a cluster with a backup", err)
-	}
+	chosen, err := i.choose(ctx)
 	if err != nil {
 		return nil, problemOf(fmt.Errorf("the source of the restore: %w", err))
 	}
-	backup, problem := validate(latest)
+	backup, problem := validate(chosen.Backup, chosen.source)
 	if problem != nil {
 		return nil, problem
 	}
-	if err := i.recordLosses(ctx, latest); err != nil {
+	if err := i.recordLosses(ctx, chosen); err != nil {
 		return nil, problemOf(err)
 	}
-	if err := metabackup.Pin(ctx, i.options.Own, latest); err != nil {
+	if err := metabackup.Pin(ctx, i.options.Own, chosen.Backup); err != nil {
 		return nil, problemOf(err)
 	}
 	return backup, nil
+}
+
+func (i *Importer) choose(ctx context.Context) (state, error) {
+	if i.options.AtMs == 0 {
+		chosen, err := currentState(ctx, i.options.Source)
+		if errors.Is(err, metabackup.ErrNoBackup) {
+			err = fmt.Errorf("%w; restore.from must name the prefix of a cluster with a backup", err)
+		}
+		return chosen, err
+	}
+	chosen, err := stateAt(ctx, i.options.Source, i.options.AtMs)
+	chosen.source.StartedAtMs = i.options.NowMs()
+	return chosen, err
 }
 
 // resume loads the backup with which an earlier controller began.
@@ -160,15 +176,15 @@ func (i *Importer) resume(ctx context.Context, source restoremark.Source) (*cont
 	if err != nil {
 		return nil, problemOf(fmt.Errorf("the backup with which the restore began: %w", err))
 	}
-	return validate(stored)
+	return validate(stored, source)
 }
 
-func validate(stored metabackup.Backup) (*controller.Backup, *nodeapi.TieringProblem) {
+func validate(stored metabackup.Backup, source restoremark.Source) (*controller.Backup, *nodeapi.TieringProblem) {
 	backup, err := controller.NewBackup(stored.Image, stored.ClusterID.String(), stored.AtMs)
 	if err != nil {
 		return nil, &nodeapi.TieringProblem{Reason: nodeapi.BackupInvalid, Message: "the source's metadata cannot be restored: " + err.Error()}
 	}
-	return backup, nil
+	return backup.WithSource(source), nil
 }
 
 // cleanUp reports whether the copies of the backup are deleted. Every voter does it, since the one that finished may have crashed.
@@ -191,8 +207,13 @@ func problemOf(err error) *nodeapi.TieringProblem {
 		reason = nodeapi.ClusterNotEmpty
 	case errors.Is(err, controller.ErrTooFewBrokers):
 		reason = nodeapi.WaitingForBrokers
-	case errors.Is(err, controller.ErrBackupTooLarge), errors.Is(err, metabackup.ErrNoBackup):
+	case errors.Is(err, controller.ErrBackupTooLarge), errors.Is(err, metabackup.ErrNoBackup),
+		errors.Is(err, layout.ErrInvalid):
 		reason = nodeapi.BackupInvalid
+	case errors.Is(err, points.ErrNotInBackup):
+		reason = nodeapi.NotInBackup
+	case errors.Is(err, controller.ErrTopicMismatch):
+		reason = nodeapi.TopicMismatch
 	case errors.Is(err, objstore.ErrDenied):
 		reason = nodeapi.AccessDenied
 	}

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/kafka/backupmark"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/tier/archive"
@@ -22,7 +23,6 @@ const (
 	// maxScanInterval is the longest pause between listings of the topics.
 	maxScanInterval = 10 * time.Minute
 	keeperRetry     = 5 * time.Second
-	deletionBatch   = 1000
 )
 
 // isKeeper selects the unfenced broker with the lowest id. Its tasks are safe even if several brokers believe to be that one.
@@ -65,6 +65,8 @@ type backupMark struct {
 type absence struct {
 	since  ident.Instant
 	offset ident.Offset
+	// pinnedUntil delays the next attempt while restore points use some of its objects.
+	pinnedUntil ident.Instant
 }
 
 func newKeeper(o *Options) *keeper {
@@ -80,9 +82,10 @@ func (k *keeper) forgetBackup() { k.backedUp.Store(&backupMark{offset: ident.Unk
 // the quorum cannot advance the recovery point.
 func (k *keeper) backUpMetadata(ctx context.Context, image *observedImage) {
 	interval, now := time.Duration(k.o.Config.BackupIntervalMillis)*time.Millisecond, k.o.Clock.Now()
-	last := k.backedUp.Load().offset
-	due := now >= k.backUpAt || last == ident.UnknownOffset && k.backupProblem.Load() == nil
-	if interval == 0 || !due || image.offset == last || restoremark.AwaitsImport(image.Image, k.o.Config.Restore != nil) {
+	last, completeBy := k.backedUp.Load(), backupmark.RequestOf(image.Image).CompleteByMs
+	urgent := last.offset == ident.UnknownOffset || last.atMs < completeBy && completeBy <= image.atMs
+	due := now >= k.backUpAt || urgent && k.backupProblem.Load() == nil
+	if interval == 0 || !due || image.offset == last.offset || restoremark.AwaitsImport(image.Image, k.o.Config.Restore != nil) {
 		return
 	}
 	if err := metabackup.Upload(ctx, k.o.Own, image.Image, k.o.ClusterID, image.atMs); err != nil {
@@ -112,46 +115,52 @@ func (k *keeper) removeDeletedTopics(ctx context.Context, image *observedImage) 
 	for _, dir := range dirs {
 		if id, err := ident.ParseUUID(dir); err == nil {
 			if _, exists := image.TopicByID(id); !exists {
-				absent[id] = cmp.Or(k.absent[id], absence{now, image.offset})
+				absent[id] = cmp.Or(k.absent[id], absence{since: now, offset: image.offset})
 			}
 		}
 	}
 	k.absent = absent
 	for id, missed := range absent {
-		if now.Sub(missed.since) < delay || k.o.Config.BackupIntervalMillis > 0 && k.backedUp.Load().offset < missed.offset {
+		inBackup := k.o.Config.BackupIntervalMillis > 0 && k.backedUp.Load().offset < missed.offset
+		if now.Sub(missed.since) < delay || inBackup || now < missed.pinnedUntil {
 			continue
 		}
-		if err := k.removeTopic(ctx, id, image.offset); err != nil && ctx.Err() == nil {
+		pinned, err := k.removeTopic(ctx, id, image.offset)
+		if err != nil && ctx.Err() == nil {
 			k.o.Logger.Warn("failed to remove the objects of a deleted topic; retrying", "topicID", id, "error", err)
+		} else if pinned {
+			missed.pinnedUntil = now.Add(k.o.pointKeeper().Period())
+			absent[id] = missed
 		}
 	}
 }
 
-// removeTopic deletes the objects of a topic that the metadata lacks at an offset.
-func (k *keeper) removeTopic(ctx context.Context, id ident.UUID, offset ident.Offset) error {
-	store := objstore.WithPrefix(k.o.Own, layout.TopicDir(id))
-	if deleted, err := existedBy(ctx, store, offset); !deleted {
-		return err
+// removeTopic deletes the objects of a topic that the metadata lacks at an offset, and reports whether restore points
+// keep some.
+func (k *keeper) removeTopic(ctx context.Context, id ident.UUID, offset ident.Offset) (pinned bool, err error) {
+	topic := objstore.WithPrefix(k.o.Own, layout.TopicDir(id))
+	partitions, err := topic.Dirs(ctx, "")
+	if err != nil {
+		return false, err
 	}
-	for {
-		var keys []string
-		err := store.List(ctx, "", func(o objstore.Object) bool { keys = append(keys, o.Key); return len(keys) < deletionBatch })
-		for i := 0; i < len(keys) && err == nil; i++ {
-			err = store.Delete(ctx, keys[i])
-		}
-		if err != nil || len(keys) == 0 { // Some stores keep listing an emptied directory.
-			return err
-		} else if len(keys) < deletionBatch {
-			k.o.Logger.Info("removed the objects of a deleted topic", "topicID", id)
-			return nil
-		}
+	if deleted, err := existedBy(ctx, topic, partitions, offset); !deleted {
+		return false, err
 	}
+	for _, dir := range partitions {
+		remains, err := archive.Remove(ctx, objstore.WithPrefix(topic, dir))
+		if err != nil {
+			return false, err
+		}
+		pinned = pinned || remains
+	}
+	k.o.Logger.Debug("removed the objects of a deleted topic", "topicID", id, "keptForRestorePoints", pinned)
+	return pinned, nil
 }
 
 // existedBy tells a deleted topic from one that is newer than this broker's metadata. A leader writes a manifest before any other
-// object, so a topic without one has only what an interrupted removal or a deposed leader has left.
-func existedBy(ctx context.Context, topic objstore.Store, offset ident.Offset) (bool, error) {
-	partitions, err := topic.Dirs(ctx, "")
+// object, so a topic without one has only what restore points, an interrupted removal or a deposed leader have left.
+func existedBy(ctx context.Context, topic objstore.Store, partitions []string, offset ident.Offset) (bool, error) {
+	var err error
 	for _, dir := range partitions {
 		m, _, latestErr := archive.Latest(ctx, objstore.WithPrefix(topic, dir+"/"))
 		if m != nil {

@@ -58,13 +58,7 @@ func (s *Service) newOffsetClamp() offsetClamp {
 // rewrite returns batches of __consumer_offsets with clamped offsets, and without compression.
 func (c offsetClamp) rewrite(ctx context.Context, batches []byte) (out []byte, err error) {
 	for len(batches) > 0 {
-		one, rest, h, err := batch.Next(batches)
-		if err == nil {
-			err = batch.VerifyCRC(one, h)
-		}
-		if err == nil && h.Compression() != batch.None {
-			one, err = batch.Uncompressed(one, h, maxRewrittenBytes-len(out))
-		}
+		one, rest, h, err := nextUncompressed(batches, maxRewrittenBytes-len(out))
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", layout.ErrInvalid, err)
 		}
@@ -78,6 +72,24 @@ func (c offsetClamp) rewrite(ctx context.Context, batches []byte) (out []byte, e
 	return out, nil
 }
 
+// nextUncompressed is batch.Next with the first batch verified and decompressed.
+func nextUncompressed(batches []byte, maxBytes int) (one, rest []byte, h batch.Header, err error) {
+	one, rest, h, err = batch.Next(batches)
+	if err == nil {
+		err = batch.VerifyCRC(one, h)
+	}
+	if err == nil && h.Compression() != batch.None {
+		one, err = batch.Uncompressed(one, h, maxBytes)
+	}
+	return one, rest, h, err
+}
+
+// parseOffsetKey returns false for the other records of __consumer_offsets.
+func parseOffsetKey(raw []byte) (key kmsg.OffsetCommitKey, isOffset bool) {
+	isOffset = len(raw) >= 2 && binary.BigEndian.Uint16(raw) <= 1 && key.ReadFrom(raw) == nil
+	return key, isOffset
+}
+
 // clampBatch changes an uncompressed batch in place.
 func (c offsetClamp) clampBatch(ctx context.Context, one []byte) error {
 	for record, err := range batch.Records(one) {
@@ -88,7 +100,7 @@ func (c offsetClamp) clampBatch(ctx context.Context, one []byte) error {
 			return err
 		}
 	}
-	binary.BigEndian.PutUint32(one[batch.CRCStart-4:], batch.UpdateCRC(0, one[batch.CRCStart:]))
+	updateCRC(one)
 	return nil
 }
 
@@ -96,9 +108,9 @@ func (c offsetClamp) clampBatch(ctx context.Context, one []byte) error {
 // version 3 on.
 func (c offsetClamp) clamp(ctx context.Context, rawKey, value []byte) error {
 	const offsetAt, epochAt, epochEnd = 2, 10, 14
-	var key kmsg.OffsetCommitKey
 	be := binary.BigEndian
-	if len(rawKey) < 2 || be.Uint16(rawKey) > 1 || len(value) < epochEnd || key.ReadFrom(rawKey) != nil {
+	key, isOffset := parseOffsetKey(rawKey)
+	if !isOffset || len(value) < epochEnd {
 		return nil
 	}
 	end, err := c.end(ctx, key.Topic, key.Partition)

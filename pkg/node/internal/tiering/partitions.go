@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"github.com/highwater-io/highwater/internal/kafka/backupmark"
 	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/tier/archive"
@@ -95,10 +96,15 @@ func (s *Service) policy(image *metadata.Image, topic *metadata.Topic) *archive.
 	if p.Backup {
 		p.Interval = min(p.Interval, backupInterval)
 	}
+	if keeper := s.o.pointKeeper(); keeper.Keep > 0 {
+		p.PinnedSweep, p.CompleteByMs = keeper.Period(), backupmark.RequestOf(image).CompleteByMs
+	}
 	if mark, restoring := restoremark.Of(image, topic.Name); restoring {
 		p.Restore = &archive.Restore{FirstEpoch: mark.FirstEpoch()}
 		if backup == coordinatortopic.BackupOffsets {
 			p.Restore.Rewrite = s.newOffsetClamp().rewrite
+		} else if _, single := restoremark.OriginOf(image, topic.ID); single {
+			p.Restore.Rewrite = withoutSequences
 		}
 	}
 	deleteOnDisable, _ := image.Config(metadata.ResourceTopic, topic.Name).Get(topicconfig.RemoteLogDeleteOnDisable)
@@ -109,11 +115,10 @@ func (s *Service) policy(image *metadata.Image, topic *metadata.Topic) *archive.
 }
 
 func (s *Service) stores(id ident.TopicPartition) archive.Stores {
-	stores := archive.Stores{Own: objstore.WithPrefix(s.o.Own, layout.PartitionDir(id)), MaxBlockBytes: s.o.Memory.Limit / 4}
-	if s.o.Source != nil {
-		stores.Source = objstore.WithPrefix(s.o.Source, layout.PartitionDir(id))
+	return archive.Stores{
+		Own: objstore.WithPrefix(s.o.Own, layout.PartitionDir(id)), Source: s.sources.of(s.image.Load().Image, id),
+		MaxBlockBytes: s.o.Memory.Limit / 4,
 	}
-	return stores
 }
 
 func (s *Service) newPartition(image *observedImage, topic string, id ident.TopicPartition, epoch ident.Epoch) *partition {

@@ -16,6 +16,7 @@ func (s *Service) Report() nodeapi.TieringReport {
 	report := nodeapi.TieringReport{MetadataBackupAtMs: s.keeper.backedUp.Load().atMs}
 	if s.o.isKeeper(s.image.Load().Image) {
 		report.MetadataBackup = s.keeper.backupProblem.Load()
+		report.RestorePoints = s.points.report(s.image.Load().Image)
 	}
 	report.DeletionsRejected = s.deletions.rejectedRecently()
 	s.mu.RLock()
@@ -53,7 +54,7 @@ func (s *Service) Report() nodeapi.TieringReport {
 		return cmp.Or(slices.Compare(a.TopicID[:], b.TopicID[:]), cmp.Compare(a.Index, b.Index))
 	})
 	// The losses are read last, so that they cover the progress that is reported.
-	for _, loss := range restoremark.Losses(s.image.Load().Image) {
+	for _, loss := range restoremark.ClusterLosses(s.image.Load().Image) {
 		report.RestoreLosses = append(report.RestoreLosses, loss.Text)
 	}
 	return report

@@ -50,11 +50,13 @@ type Options struct {
 	Config                 nodeapi.Tiering
 	// Own has the cluster's prefix as its root. Source has that of a restore, or is nil.
 	Own, Source objstore.Store
-	Logger      *slog.Logger
-	Clock       loop.Clock
-	Memory      *membudget.Budget
-	Metrics     *Metrics
-	Replicas    Replicas
+	// Open returns the location from which a single topic is restored.
+	Open     func(bucket, prefix string) (objstore.Store, error)
+	Logger   *slog.Logger
+	Clock    loop.Clock
+	Memory   *membudget.Budget
+	Metrics  *Metrics
+	Replicas Replicas
 	// RecordLoss returns once the controller has committed a loss.
 	RecordLoss func(context.Context, restoremark.Loss) error
 	// Directory is the id of Volume. History is lineage.Options.Replica.
@@ -78,6 +80,8 @@ type Service struct {
 	claims, restores, transfers, lookups, loads *semaphore.Weighted
 	cache                                       *cache
 	keeper                                      *keeper
+	points                                      *restorePoints
+	sources                                     *sources
 	invalidLog                                  rate.Sometimes
 
 	image   atomic.Pointer[observedImage]
@@ -116,6 +120,7 @@ func New(o Options) *Service {
 	s.deletions = &watchedDeletions{Store: s.guard.Marking(), clock: o.Clock}
 	s.unmarked, s.o.Own = o.Own, s.deletions
 	s.keeper, s.invalidLog.Interval = newKeeper(&s.o), 10*time.Second
+	s.points, s.sources = newRestorePoints(&s.o, &s.running), newSources(&s.o)
 	s.image.Store(&observedImage{Image: metadata.Empty()})
 	return s
 }
@@ -124,6 +129,9 @@ func New(o Options) *Service {
 func (s *Service) MetadataChanged(delta *metadata.Delta, image *metadata.Image) {
 	offset, _ := image.Position()
 	s.image.Store(&observedImage{image, offset, s.o.Clock.WallMillis()})
+	for _, topic := range delta.DeletedTopics() {
+		s.sources.forget(topic.ID)
+	}
 	if len(delta.ChangedPartitions())+len(delta.ChangedConfigs())+len(delta.DeletedTopics())+len(delta.ChangedBrokers()) > 0 {
 		loop.Wake(s.changed)
 	}
@@ -137,7 +145,8 @@ func (s *Service) Run(ctx context.Context) {
 		s.cache.dropUnused(0)
 	}()
 	s.running.Go(s.watchBucket)
-	for _, task := range []func(context.Context, *observedImage){s.keeper.backUpMetadata, s.keeper.removeDeletedTopics} {
+	tasks := []func(context.Context, *observedImage){s.keeper.backUpMetadata, s.keeper.removeDeletedTopics, s.points.maintain}
+	for _, task := range tasks {
 		s.running.Go(func() {
 			loop.Every(s.ctx, pollInterval/4, func() {
 				if image := s.image.Load(); s.owned.Load() && s.o.isKeeper(image.Image) {

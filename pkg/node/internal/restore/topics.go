@@ -1,0 +1,196 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/highwater-io/highwater/internal/kafka/backupmark"
+	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/tier/archive"
+	"github.com/highwater-io/highwater/internal/tier/layout"
+	"github.com/highwater-io/highwater/internal/tier/objstore"
+	"github.com/highwater-io/highwater/internal/tier/points"
+	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/quorum/controller"
+)
+
+const (
+	topicPollInterval = 500 * time.Millisecond
+	// maxTopicBackoff ends the doubling of the pause after each failed attempt, which downloads the backup's metadata.
+	maxTopicBackoff = 5 * time.Minute
+	maxProblemBytes = 1024
+)
+
+// TopicVoter is the part of a voter that restores single topics.
+type TopicVoter interface {
+	ControllerActive() bool
+	DecidedImage() *metadata.Image
+	RestoreTopic(controller.TopicBackup) error
+}
+
+// TopicOptions are the dependencies of Topics.
+type TopicOptions struct {
+	Logger *slog.Logger
+	Voter  TopicVoter
+	// Open returns a location, which is only read. Empty arguments select the cluster's own.
+	Open func(bucket, prefix string) (objstore.Store, error)
+	// NowMs reads the wall clock.
+	NowMs func() int64
+}
+
+// Topics begins the restores of single topics that the metadata requests. It runs on every voter, and acts while that
+// is the active controller. The partitions' leaders do the rest.
+type Topics struct {
+	options TopicOptions
+	// failed has the last attempt for each new topic's name.
+	failed map[string]attempt
+}
+
+type attempt struct {
+	request backupmark.TopicRestore
+	backoff time.Duration
+	retryAt time.Time
+}
+
+// NewTopics returns a value that does nothing until Run.
+func NewTopics(o TopicOptions) *Topics { return &Topics{options: o} }
+
+// Run returns when ctx ends.
+func (t *Topics) Run(ctx context.Context) {
+	for ctx.Err() == nil {
+		if request, found := t.next(); found {
+			t.try(ctx, request)
+			continue
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(topicPollInterval):
+		}
+	}
+}
+
+// next returns the request that has been due for longest. A new or changed one precedes all retries.
+func (t *Topics) next() (next backupmark.TopicRestore, found bool) {
+	if !t.options.Voter.ControllerActive() {
+		t.failed = nil
+		return next, false
+	}
+	image, failed, dueBefore := t.options.Voter.DecidedImage(), map[string]attempt{}, time.Now()
+	for _, request := range backupmark.TopicRestores(image) {
+		if _, exists := image.Topic(request.Name); exists || request.Begun() {
+			continue
+		}
+		if last := t.failed[request.Name]; last.request.SameRequest(request) {
+			failed[request.Name] = last
+		}
+		if retryAt := failed[request.Name].retryAt; retryAt.Before(dueBefore) {
+			next, found, dueBefore = request, true, retryAt
+		}
+	}
+	t.failed = failed
+	return next, found
+}
+
+func (t *Topics) try(ctx context.Context, request backupmark.TopicRestore) {
+	step, cancel := context.WithTimeout(ctx, stepTimeout)
+	defer cancel()
+	backup, err := t.find(step, request)
+	if err == nil {
+		err = t.options.Voter.RestoreTopic(backup)
+	}
+	// Even a success pauses, because its batch can be lost.
+	backoff := min(max(2*t.failed[request.Name].backoff, time.Second), maxTopicBackoff)
+	t.failed[request.Name] = attempt{request, backoff, time.Now().Add(backoff)}
+	if err == nil || errors.Is(err, controller.ErrRestoreOutdated) || ctx.Err() != nil {
+		return
+	}
+	problem := problemOf(err)
+	if problem.Reason == nodeapi.StoreUnreachable && request.Problem.Reason == problem.Reason {
+		return // Its message varies.
+	}
+	reported := backupmark.Problem{Reason: problem.Reason, Message: fmt.Sprintf("%.*s", maxProblemBytes, problem.Message)}
+	if reported != request.Problem {
+		t.options.Logger.Warn("the topic is not restored", "topic", request.Name, "reason", reported.Reason, "error", err)
+		request.Problem = reported
+		_ = t.options.Voter.RestoreTopic(controller.TopicBackup{Request: request}) // The next attempt reports it again.
+	}
+}
+
+// find locates the topic of a request in the backup.
+func (t *Topics) find(ctx context.Context, request backupmark.TopicRestore) (controller.TopicBackup, error) {
+	store, err := t.options.Open(request.Bucket, request.Prefix)
+	if err != nil {
+		return controller.TopicBackup{}, fmt.Errorf("%w: %w", points.ErrNotInBackup, err)
+	}
+	s, err := stateWith(ctx, store, request.TopicSource)
+	if err != nil {
+		return controller.TopicBackup{}, err
+	}
+	topic, exists := s.Image.Topic(request.Topic)
+	when := "the current backup"
+	if s.source.Point != "" {
+		when = "the restore point of " + points.FormatTime(s.source.PointAtMs)
+	}
+	switch {
+	case request.Tenant != "" && (!exists || !backupmark.Of(s.Image).Owns(request.Tenant, request.Topic)):
+		// The message must not depend on whether or when another namespace had that topic.
+		return controller.TopicBackup{}, fmt.Errorf("%w: this namespace had no topic %s at that time; check restore.topic and restore.at",
+			points.ErrNotInBackup, request.Topic)
+	case slices.Contains(s.erased, request.Topic):
+		return controller.TopicBackup{}, fmt.Errorf("%w: topic %s was erased from %s", points.ErrNotInBackup, request.Topic, when)
+	case !exists:
+		return controller.TopicBackup{}, fmt.Errorf("%w: %s has no topic %s; kubectl highwater backup list shows what can be restored",
+			points.ErrNotInBackup, when, request.Topic)
+	}
+	origin := restoremark.Origin{
+		Requester: request.Requester, Bucket: request.Bucket, Prefix: request.Prefix, Source: s.source,
+		Topic: topic.Name, TopicID: topic.ID, Partitions: int32(topic.NumPartitions()),
+	}
+	origin.Source.StartedAtMs = t.options.NowMs()
+	if offsets, found := s.Image.Topic(coordinatortopic.Offsets); found {
+		origin.OffsetsID, origin.OffsetsPartitions = offsets.ID, int32(offsets.NumPartitions())
+	}
+	losses, err := s.holesOf(ctx, topic, request.Name)
+	return controller.TopicBackup{Request: request, Image: s.Image, Origin: origin, Losses: losses}, err
+}
+
+// stateWith returns the state that a request selects. Without a time, that is the current backup if no restore point
+// has the topic.
+func stateWith(ctx context.Context, store objstore.Store, source backupmark.TopicSource) (state, error) {
+	if source.AtMs != 0 {
+		return stateAt(ctx, store, source.AtMs)
+	}
+	catalog, err := points.Load(ctx, store)
+	if err != nil {
+		return state{}, err
+	}
+	point, err := catalog.LastWith(ctx, store, source.Topic)
+	if errors.Is(err, points.ErrNotInBackup) {
+		return currentState(ctx, store)
+	} else if err != nil {
+		return state{}, err
+	}
+	return stateOf(ctx, store, catalog, point)
+}
+
+// holesOf describes what a topic lacks from an earlier restore, under another name.
+func (s state) holesOf(ctx context.Context, topic *metadata.Topic, name string) (holes []string, err error) {
+	for _, loss := range restoremark.Losses(s.Image) {
+		if loss.Topic != topic.ID {
+			continue
+		}
+		if remains, err := s.holeRemains(ctx, loss); err != nil {
+			return nil, err
+		} else if remains {
+			index, hole, _ := nodeapi.ParseRestoreLoss(loss.Text)
+			holes = append(holes, archive.Describe(name, index, layout.Range{From: hole.From, Below: hole.To}))
+		}
+	}
+	return holes, nil
+}

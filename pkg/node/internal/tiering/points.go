@@ -1,0 +1,204 @@
+package tiering
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/highwater-io/highwater/internal/kafka/backupmark"
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/tier/archive"
+	"github.com/highwater-io/highwater/internal/tier/metabackup"
+	"github.com/highwater-io/highwater/internal/tier/points"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/node/internal/loop"
+)
+
+const (
+	// pinPatience is how long a restore point waits for a partition before it omits it.
+	pinPatience = 30 * time.Second
+	// catalogLifetime bounds how long this broker can miss the work of another keeper.
+	catalogLifetime = time.Minute
+	// maxPinned limits the partitions that are pinned at a time, and likewise those that are checked.
+	maxPinned = 16
+)
+
+func (o *Options) pointKeeper() points.Keeper {
+	return points.Keeper{
+		Store: o.Own, Concurrency: maxPinned,
+		Keep:     time.Duration(o.Config.BackupKeepMillis) * time.Millisecond,
+		Interval: time.Duration(o.Config.BackupIntervalMillis) * time.Millisecond,
+	}
+}
+
+// restorePoints is the keeper's schedule for restore points. One goroutine calls maintain, and report is safe for
+// concurrent use. A collection runs in the background, because it can take longer than the interval.
+type restorePoints struct {
+	o       *Options
+	running *loop.Group
+
+	loadAt, retryAt ident.Instant
+	collectAt       atomic.Int64 // an ident.Instant
+	collecting      atomic.Bool
+
+	mu      sync.Mutex
+	catalog points.Catalog
+	// problem is that of the last pass, and collectProblem that of the last collection.
+	problem, collectProblem *nodeapi.TieringProblem
+}
+
+func newRestorePoints(o *Options, running *loop.Group) *restorePoints {
+	return &restorePoints{o: o, running: running}
+}
+
+func (r *restorePoints) maintain(ctx context.Context, image *observedImage) {
+	if r.o.Clock.Now() < r.retryAt || restoremark.AwaitsImport(image.Image, r.o.Config.Restore != nil) {
+		return
+	}
+	err := r.pass(ctx, image)
+	if err != nil {
+		r.loadAt, r.retryAt = 0, r.o.Clock.Now().Add(keeperRetry)
+	}
+	r.note(ctx, &r.problem, err)
+}
+
+func (r *restorePoints) pass(ctx context.Context, image *observedImage) error {
+	keeper, now := r.o.pointKeeper(), r.o.Clock.Now()
+	if now >= r.loadAt {
+		catalog, err := points.Load(ctx, keeper.Store)
+		if err != nil {
+			return err
+		}
+		r.remember(catalog)
+		r.loadAt = now.Add(catalogLifetime)
+		if keeper.Keep == 0 && !catalog.Exists() {
+			r.loadAt = now.Add(keeper.Period())
+		}
+	}
+	catalog, state := r.current(), backupmark.Of(image.Image)
+	// Each is attempted even if the other fails, so that neither starves.
+	var retireErr, createErr error
+	erasing := slices.ContainsFunc(state.Erasures, func(e backupmark.Erasure) bool { return !catalog.Applies(e) })
+	if erasing || catalog.Exists() && int64(now) >= r.collectAt.Load() && !r.collecting.Load() {
+		retireErr = r.retire(ctx, image.Image, state)
+	}
+	if keeper.Keep > 0 && (catalog.Serves(state) || isDue(catalog, image.atMs, keeper.Interval)) {
+		createErr = r.create(ctx, image)
+	}
+	return errors.Join(retireErr, createErr)
+}
+
+// isDue goes by the time of the metadata, so a broker that has lost the quorum creates no points. A point from the
+// future, by a wrong clock, delays no other.
+func isDue(catalog points.Catalog, imageAtMs int64, interval time.Duration) bool {
+	n := len(catalog.Points)
+	return n == 0 || (time.Duration(imageAtMs-catalog.Points[n-1].BeganAtMs)*time.Millisecond).Abs() >= interval
+}
+
+func (r *restorePoints) create(ctx context.Context, image *observedImage) error {
+	backup := metabackup.Backup{Image: image.Image, ClusterID: r.o.ClusterID, AtMs: image.atMs}
+	draft, err := r.o.pointKeeper().Begin(ctx, backup)
+	if err != nil {
+		return err
+	}
+	var deadline ident.Instant
+	for {
+		pending, err := draft.Pin(ctx)
+		deadline = cmp.Or(deadline, r.o.Clock.Now().Add(pinPatience))
+		if expired := r.o.Clock.Now() >= deadline; expired && err != nil {
+			return err
+		} else if expired || !pending && err == nil {
+			break
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(pollInterval):
+		}
+	}
+	catalog, err := draft.Commit(ctx, r.o.Clock.WallMillis())
+	if err == nil {
+		r.remember(catalog)
+	}
+	return err
+}
+
+// retire changes the catalog, which would fail a draft in progress, and leaves the slow part to the background.
+func (r *restorePoints) retire(ctx context.Context, image *metadata.Image, state backupmark.State) error {
+	var held []string
+	for _, request := range backupmark.TopicRestores(image) {
+		if origin, begun := restoremark.OriginOf(image, request.TopicID); begun {
+			held = append(held, origin.Source.Point)
+		}
+	}
+	keeper := r.o.pointKeeper()
+	catalog, err := keeper.Retire(ctx, r.o.Clock.WallMillis(), state.Erasures, held)
+	if err != nil {
+		return err
+	}
+	r.remember(catalog)
+	if !r.collecting.CompareAndSwap(false, true) {
+		r.collectAt.Store(0) // The running one does not know of this erasure.
+		return nil
+	}
+	r.collectAt.Store(int64(r.o.Clock.Now().Add(keeper.Period())))
+	r.running.Go(func() {
+		defer r.collecting.Store(false)
+		checked, err := keeper.Collect(ctx, catalog)
+		if err == nil {
+			r.remember(checked)
+		} else {
+			r.collectAt.Store(int64(r.o.Clock.Now().Add(min(keeper.Period(), catalogLifetime))))
+		}
+		r.note(ctx, &r.collectProblem, err)
+	})
+	return nil
+}
+
+// note records the outcome of a task. Losing a race with another writer is no problem.
+func (r *restorePoints) note(ctx context.Context, problem **nodeapi.TieringProblem, err error) {
+	if ctx.Err() != nil || errors.Is(err, archive.ErrOvertaken) {
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if err == nil {
+		*problem = nil
+		return
+	}
+	if *problem == nil {
+		r.o.Logger.Warn("failed to maintain the restore points; retrying", "error", err)
+	}
+	*problem = problemOf(err)
+}
+
+func (r *restorePoints) remember(catalog points.Catalog) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.catalog = catalog
+}
+
+func (r *restorePoints) current() points.Catalog {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.catalog
+}
+
+// report returns nil until the catalog or a problem is known, and for a cluster that has never had restore points.
+func (r *restorePoints) report(image *metadata.Image) *nodeapi.RestorePointReport {
+	r.mu.Lock()
+	catalog, problem := r.catalog, cmp.Or(r.problem, r.collectProblem)
+	r.mu.Unlock()
+	if !catalog.Exists() && (problem == nil || r.o.Config.BackupKeepMillis == 0) {
+		return nil
+	}
+	report := catalog.Report(backupmark.Of(image).Erasures)
+	report.Problem = problem
+	return &report
+}
