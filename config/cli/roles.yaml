@@ -29,7 +29,8 @@ rules:
     resources: [configmaps]
     verbs: [get]
 ---
-# Changes specs, for restart and rebalance. The server-side dry runs of plan -f need the same verbs as an apply.
+# Changes specs, for restart, rebalance, backup create and backup erase.
+# The server-side dry runs of plan -f need the same verbs as an apply.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

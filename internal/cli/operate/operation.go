@@ -66,7 +66,7 @@ func (op operation) run(ctx context.Context, s *session.Session, name string, o 
 	if err != nil {
 		return err
 	}
-	at, rs := nextTimestamp(op.requested(before), time.Now()), before.DeepCopy()
+	at, rs := NextTimestamp(op.requested(before), time.Now()), before.DeepCopy()
 	patch := client.RawPatch(types.MergePatchType, fmt.Appendf(nil, op.patch, at.Format(time.RFC3339)))
 	var patchOptions []client.PatchOption
 	if o.dryRun {
@@ -106,8 +106,8 @@ func obstacle(rs *hwv1alpha1.ReplicaSet) string {
 	return ""
 }
 
-// nextTimestamp returns the current time, or a later one if that would not be a new value. The API keeps whole seconds.
-func nextTimestamp(previous *metav1.Time, now time.Time) time.Time {
+// NextTimestamp returns the current time, or a later one if that would not be a new value. The API keeps whole seconds.
+func NextTimestamp(previous *metav1.Time, now time.Time) time.Time {
 	now = now.UTC().Truncate(time.Second)
 	if previous != nil && !now.After(previous.Time) {
 		return previous.UTC().Truncate(time.Second).Add(time.Second)

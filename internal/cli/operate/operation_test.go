@@ -12,7 +12,7 @@ import (
 func TestEachRequestHasANewTimestamp(t *testing.T) {
 	now := time.Unix(1000, 5e8)
 	for previous, want := range map[int64]int64{999: 1000, 1000: 1001, 5000: 5001} {
-		if got := nextTimestamp(new(metav1.Unix(previous, 0)), now); !got.Equal(time.Unix(want, 0)) {
+		if got := NextTimestamp(new(metav1.Unix(previous, 0)), now); !got.Equal(time.Unix(want, 0)) {
 			t.Errorf("after %d: got %s, want %d", previous, got, want)
 		}
 	}

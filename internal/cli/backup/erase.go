@@ -1,0 +1,203 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/internal/nodeapi"
+)
+
+// maxErasures is the schema's limit on backup.erase.
+const maxErasures = 32
+
+// Erasure is the output of erase.
+type Erasure struct {
+	Topic  string    `json:"topic"`
+	Before time.Time `json:"before"`
+	// Points has the times of the restore points that had the topic, or whose topics cannot be read.
+	Points []time.Time `json:"points"`
+	// TopicExists is set if the cluster still has a topic of that name.
+	TopicExists bool `json:"topicExists"`
+	// Erased is false for a dry run.
+	Erased bool `json:"erased"`
+}
+
+type eraseOptions struct {
+	topic       string
+	before      moment
+	yes, dryRun bool
+	// exists reports whether the cluster has the topic.
+	exists func(context.Context) (bool, error)
+}
+
+func eraseCommand(s *session.Session) *cobra.Command {
+	var r request
+	var o eraseOptions
+	cmd := &cobra.Command{
+		Use:   "erase REPLICASET TOPIC",
+		Short: "Remove a topic from the restore points, permanently",
+		Long: `Remove a Kafka topic from the restore points, by adding it to spec.tieredStorage.backup.erase, and wait until none offers it.
+This cannot be undone. The objects leave the bucket later, with the periodic sweeps.
+
+It changes neither the topic nor its current backup, so delete the topic or its records first.`,
+		Example: fmt.Sprintf(`  %[1]s backup erase logs customers --dry-run
+  %[1]s backup erase logs customers --before 2026-01-31T12:00:00Z`, s.Program),
+		Args: cobra.ExactArgs(2), ValidArgsFunction: s.CompleteReplicaSet(),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			o.topic = args[1]
+			o.exists = func(ctx context.Context) (bool, error) { return topicExists(ctx, s, r.rs, o.topic) }
+			return r.run(cmd.Context(), s, args[0], func() error { return r.erase(cmd.Context(), o, time.Now()) })
+		},
+	}
+	cmd.Flags().Var(&o.before, "before", "erase the topic only from the restore points up to this time (default: from all)")
+	cmd.Flags().BoolVarP(&o.yes, "yes", "y", false, "erase without asking for confirmation")
+	cmd.Flags().BoolVar(&o.dryRun, "dry-run", false, "count the restore points and change nothing")
+	utilruntime.Must(cmd.RegisterFlagCompletionFunc("before", cobra.NoFileCompletions))
+	r.addFlags(cmd)
+	return s.Bind(cmd)
+}
+
+func topicExists(ctx context.Context, s *session.Session, rs *hwv1alpha1.ReplicaSet, topic string) (bool, error) {
+	ctx, cancel := s.WithTimeout(ctx)
+	defer cancel()
+	c, err := s.ConnectTo(ctx, rs)
+	if err != nil {
+		return false, err
+	}
+	defer c.Close()
+	m, err := c.Metadata(ctx)
+	if err != nil {
+		return false, fmt.Errorf("check whether topic %s exists: %w", topic, err)
+	}
+	_, exists := m.Image.Topic(topic)
+	return exists, nil
+}
+
+func (r *request) erase(ctx context.Context, o eraseOptions, now time.Time) error {
+	if o.topic == "" || strings.HasPrefix(o.topic, "__") {
+		return session.Usagef("cannot erase %q; name a Kafka topic that is not internal", o.topic)
+	}
+	if err := r.obstacle(r.rs); err != nil {
+		return err
+	}
+	e, affected, err := planErasure(ctx, r.backup, o, now)
+	if err != nil {
+		return err
+	}
+	if len(affected) == 0 || o.dryRun {
+		e.Erased = len(affected) == 0
+		return r.format.Print(r.Out, e, e.writePlan)
+	}
+	e.writePlan(r.ErrOut)
+	if !o.yes && !session.Confirm(ctx, r.In, r.ErrOut, fmt.Sprintf("Erase %s permanently? Type yes to continue: ", session.Text(e.Topic))) {
+		return errors.New("the erasure was not confirmed, and nothing was changed; type yes at the prompt, or pass --yes in a script")
+	}
+	if err := r.change(ctx, func(spec *hwv1alpha1.BackupSpec) error { return addErasure(spec, e) }); err != nil {
+		return err
+	}
+	if err := r.await(ctx, "the erasure", func(ctx context.Context, rs *hwv1alpha1.ReplicaSet) (bool, error) {
+		return r.erased(ctx, rs, e, affected[len(affected)-1])
+	}); err != nil {
+		return err
+	}
+	e.Erased = true
+	return r.format.Print(r.Out, e, func(w io.Writer) {
+		fmt.Fprintf(w, "Erased %s from %s.\n", session.Text(e.Topic), session.Count(len(e.Points), "restore point"))
+	})
+}
+
+// planErasure also returns the points that still have the topic, or may have it.
+func planErasure(ctx context.Context, r reader, o eraseOptions, now time.Time) (e Erasure, affected []nodeapi.RestorePoint, _ error) {
+	all, err := listPoints(ctx, r)
+	if err != nil {
+		return e, nil, err
+	}
+	newest, err := choose(all.Points, time.Time{})
+	if err != nil {
+		return e, nil, err
+	}
+	// The default covers a point that is being created, and all listed ones even if this machine's clock is behind.
+	e = Erasure{Topic: o.topic, Before: timeOf(max(now.Add(time.Second).UnixMilli(), newest.AtMs)), Points: []time.Time{}}
+	if o.before.After(e.Before) {
+		return e, nil, session.Usagef("--before=%s is in the future; omit it to erase the topic from all restore points", stamp(o.before.Time))
+	} else if !o.before.IsZero() {
+		e.Before = timeOf(o.before.UnixMilli())
+	}
+	if _, err := choose(all.Points, e.Before); err != nil {
+		return e, nil, err
+	}
+	selected := upTo(all.Points, e.Before)
+	contents, err := history(ctx, r, selected, o.topic)
+	if err != nil {
+		return e, nil, err
+	}
+	if !slices.ContainsFunc(contents, func(c nodeapi.RestorePointContent) bool { return len(c.Content) > 0 }) {
+		return e, nil, unknownTopic(selected, o.topic)
+	}
+	for _, c := range contents {
+		if offers(c, o.topic) || len(c.Content) == 0 {
+			affected, e.Points = append(affected, c.RestorePoint), append(e.Points, timeOf(c.AtMs))
+		}
+	}
+	e.TopicExists, err = o.exists(ctx)
+	return e, affected, err
+}
+
+func (e Erasure) writePlan(w io.Writer) {
+	session.Field(w, "Topic", e.Topic)
+	if n := len(e.Points); n == 0 {
+		session.Field(w, "Kept in", "no restore point up to "+stamp(e.Before)+"; it is already erased")
+	} else {
+		session.Field(w, "Kept in", fmt.Sprintf("%s, from %s to %s", session.Count(n, "restore point"), stamp(e.Points[0]), stamp(e.Points[n-1])))
+	}
+	if e.TopicExists {
+		session.Section(w, "Warnings", []string{"The topic still exists, so the current backup and later restore points will have its records. " +
+			"Delete the topic or the records first, and wait until the recovery point is later than that."})
+	}
+}
+
+// addErasure never narrows an entry, which may not have been applied yet.
+func addErasure(spec *hwv1alpha1.BackupSpec, e Erasure) error {
+	if spec.Erase == nil {
+		spec.Erase = &[]hwv1alpha1.Erasure{}
+	}
+	entries := *spec.Erase
+	switch i := slices.IndexFunc(entries, func(entry hwv1alpha1.Erasure) bool { return entry.Topic == e.Topic }); {
+	case i < 0 && len(entries) >= maxErasures:
+		return fmt.Errorf("spec.tieredStorage.backup.erase has its maximum of %d entries; remove those in status.restorePoints.erased", maxErasures)
+	case i < 0:
+		*spec.Erase = append(entries, hwv1alpha1.Erasure{Topic: e.Topic, Before: metav1.NewTime(e.Before)})
+	case entries[i].Before.Time.Before(e.Before):
+		entries[i].Before.Time = e.Before
+	}
+	return nil
+}
+
+// erased also reads the newest affected point, because the status may still confirm an earlier entry for the topic.
+func (r *request) erased(ctx context.Context, rs *hwv1alpha1.ReplicaSet, e Erasure, newest nodeapi.RestorePoint) (bool, error) {
+	entries, status := rs.Spec.TieredStorage.Backup.Erase, rs.Status.RestorePoints
+	switch {
+	case entries == nil || !slices.ContainsFunc(*entries, func(entry hwv1alpha1.Erasure) bool {
+		return entry.Topic == e.Topic && !entry.Before.Time.Before(e.Before)
+	}):
+		return false, errors.New("the request was removed from the spec, perhaps by a GitOps tool")
+	case rs.Status.ObservedGeneration != rs.Generation || status == nil || !slices.Contains(status.Erased, e.Topic):
+		return false, nil
+	}
+	content, err := describe(ctx, r.backup, newest)
+	if errors.Is(err, errRemoved) {
+		return true, nil
+	}
+	return err == nil && !offers(content, e.Topic), err
+}

@@ -1,0 +1,132 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/tier/objstore"
+	"github.com/highwater-io/highwater/internal/tier/points"
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+// withVerifyTimeout bounds a step of a verification, which can download 200 MB.
+func withVerifyTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(ctx, 5*time.Minute)
+}
+
+// reader reads one cluster's backup. It bounds the time of each request, and is safe for concurrent use.
+type reader interface {
+	list(ctx context.Context) (nodeapi.RestorePoints, error)
+	describe(ctx context.Context, id string) (nodeapi.RestorePointContent, error)
+	verify(ctx context.Context, id ident.TopicPartition, pin string, from ident.Offset) (nodeapi.PinVerification, error)
+}
+
+// bucketReader reads the bucket itself.
+type bucketReader struct {
+	s     *session.Session
+	store objstore.Store
+}
+
+func (b bucketReader) list(ctx context.Context) (nodeapi.RestorePoints, error) {
+	ctx, cancel := b.s.WithTimeout(ctx)
+	defer cancel()
+	return points.List(ctx, b.store)
+}
+
+func (b bucketReader) describe(ctx context.Context, id string) (nodeapi.RestorePointContent, error) {
+	ctx, cancel := b.s.WithTimeout(ctx)
+	defer cancel()
+	return points.Describe(ctx, b.store, id)
+}
+
+func (b bucketReader) verify(ctx context.Context, id ident.TopicPartition, pin string, from ident.Offset) (nodeapi.PinVerification, error) {
+	ctx, cancel := withVerifyTimeout(ctx)
+	defer cancel()
+	return points.VerifyPin(ctx, b.store, id, pin, from)
+}
+
+// brokerAttempts limits the brokers that get one request, because a failure of the store is the same on all of them.
+const brokerAttempts = 3
+
+// brokerReader has a broker read the bucket, so the user needs no credentials for it.
+type brokerReader struct {
+	s       *session.Session
+	cluster *session.Cluster
+	brokers []int32
+	// current is the index of the broker that last responded.
+	current atomic.Int32
+}
+
+// connect returns a reader for a running cluster. The caller closes its cluster.
+func connect(ctx context.Context, s *session.Session, name string) (*brokerReader, error) {
+	ctx, cancel := s.WithTimeout(ctx)
+	defer cancel()
+	c, err := s.Connect(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	switch rs := c.ReplicaSet; {
+	case rs.Spec.TieredStorage == nil:
+		return nil, fmt.Errorf("ReplicaSet %s has no bucket; set spec.tieredStorage with backup.keep", rs.Name)
+	case session.Hibernated(rs):
+		return nil, fmt.Errorf("ReplicaSet %s is hibernated; set spec.hibernate to false, or list and verify its bucket with -f", rs.Name)
+	}
+	return &brokerReader{s: s, cluster: c, brokers: brokersOf(c.ReplicaSet)}, nil
+}
+
+// brokersOf returns the ready brokers first.
+func brokersOf(rs *hwv1alpha1.ReplicaSet) []int32 {
+	var ready, others []int32
+	for _, node := range specs.Nodes(rs) {
+		switch {
+		case !node.Role.HoldsData():
+		case slices.ContainsFunc(rs.Status.Nodes, func(n hwv1alpha1.NodeStatus) bool { return n.ID == node.ID && n.PodReady }):
+			ready = append(ready, node.ID)
+		default:
+			others = append(others, node.ID)
+		}
+	}
+	return append(ready, others...)
+}
+
+func get[T any](
+	ctx context.Context, b *brokerReader, bound func(context.Context) (context.Context, context.CancelFunc), path string, query url.Values,
+) (value T, err error) {
+	err = errors.New("the ReplicaSet has no broker")
+	first := int(b.current.Load())
+	for attempt := range min(len(b.brokers), brokerAttempts) {
+		i := (first + attempt) % len(b.brokers)
+		step, cancel := bound(ctx)
+		response, failure := session.Getter[T](step, b.cluster, path, query)(step, b.brokers[i])
+		cancel()
+		if failure == nil {
+			b.current.Store(int32(i))
+			return response, nil
+		} else if attempt == 0 {
+			err = fmt.Errorf("broker %d: %w", b.brokers[i], failure)
+		}
+	}
+	return value, err
+}
+
+func (b *brokerReader) list(ctx context.Context) (nodeapi.RestorePoints, error) {
+	return get[nodeapi.RestorePoints](ctx, b, b.s.WithTimeout, nodeapi.RestorePointsPath, nil)
+}
+
+func (b *brokerReader) describe(ctx context.Context, id string) (nodeapi.RestorePointContent, error) {
+	return get[nodeapi.RestorePointContent](ctx, b, b.s.WithTimeout, nodeapi.RestorePointPath, url.Values{"id": {id}})
+}
+
+func (b *brokerReader) verify(ctx context.Context, id ident.TopicPartition, pin string, from ident.Offset) (nodeapi.PinVerification, error) {
+	query := url.Values{"topicId": {id.Topic.String()}, "index": {fmt.Sprint(id.Index)}, "pin": {pin}, "from": {fmt.Sprint(int64(from))}}
+	return get[nodeapi.PinVerification](ctx, b, withVerifyTimeout, nodeapi.RestorePointVerifyPath, query)
+}
