@@ -236,6 +236,12 @@ bench-tiered: # Measure remote reads, new replicas, memory and requests of tiere
 	go build -o $(BIN)/proofs/ ./hack/benchtiered
 	baseline=$$(BASELINE=0.2.0 hack/baseline-node.sh); $(BIN)/proofs/benchtiered -bin=$(BIN) -baseline="$$baseline" $(BENCH_ARGS)
 
+.PHONY: bench-restore
+bench-restore: # Measure how soon a restored tiered topic serves, for 1 and 10 GB (needs 15 GB).
+	go build -ldflags '$(LDFLAGS)' -o $(BIN)/highwater-node ./cmd/node
+	go build -o $(BIN)/proofs/ ./hack/benchtiered
+	$(BIN)/proofs/benchtiered -bin=$(BIN) -part=restore $(BENCH_ARGS)
+
 .PHONY: bench-log
 bench-log: # Benchmark the log and check its allocation bounds.
 	go test -count=1 -run Allocations ./pkg/log ./pkg/wire ./pkg/node/exec

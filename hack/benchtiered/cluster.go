@@ -28,7 +28,7 @@ const (
 	patience     = 10 * time.Minute
 )
 
-// cluster has a voter, and brokers 0 and 1. Broker 0 leads every topic.
+// cluster has a voter and its brokers. Broker 0 leads every topic.
 type cluster struct {
 	*nodes.Cluster
 	store  objstore.Store
@@ -41,20 +41,22 @@ type topic struct {
 	id   ident.UUID
 	// remoteEnd ends the offsets that only the bucket has.
 	remoteEnd int64
+	records   int64
 	bytes     int64
+	configs   map[string]string
 }
 
-func startCluster(ctx context.Context, bin, dir string, bucket cloud.Config) (c *cluster, err error) {
+func startCluster(ctx context.Context, bin, dir string, tiering nodeapi.Tiering, brokers ...int32) (c *cluster, err error) {
 	c = &cluster{}
-	tiering, _ := json.Marshal(nodeapi.Tiering{Bucket: nodeapi.Bucket(bucket)})
+	encoded, _ := json.Marshal(tiering)
 	c.Cluster, err = nodes.Prepare(nodes.Options{
-		Bin: bin, Dir: dir, Voters: []int32{100}, Brokers: []int32{0, 1},
-		Flags: []string{"--tiered-storage=" + string(tiering), fmt.Sprint("--memory-limit-bytes=", memoryLimit)},
+		Bin: bin, Dir: dir, Voters: []int32{100}, Brokers: brokers,
+		Flags: []string{"--tiered-storage=" + string(encoded), fmt.Sprint("--memory-limit-bytes=", memoryLimit)},
 	})
 	if err != nil {
 		return nil, err
 	}
-	if c.store, err = cloud.Open(ctx, bucket); err != nil {
+	if c.store, err = cloud.Open(ctx, cloud.Config(tiering.Bucket)); err != nil {
 		return nil, err
 	}
 	if c.client, err = c.connect(); err != nil {
@@ -77,13 +79,14 @@ func (c *cluster) close() {
 	c.Stop()
 }
 
-// fill creates a tiered topic with a history of some GB and a tail of half a segment, and waits until the history is evicted.
-func (c *cluster) fill(ctx context.Context, name string, gigabytes int64) (t topic, err error) {
-	t = topic{name: name, bytes: gigabytes * gigabyte}
+// fill creates a tiered topic with a history of some bytes and a tail of half a segment, and waits until the history is evicted.
+func (c *cluster) fill(ctx context.Context, name string, bytes, segment int64) (t topic, err error) {
+	t = topic{name: name, bytes: bytes, records: (bytes + segment/2) / recordBytes}
+	t.configs = map[string]string{"remote.storage.enable": "true", "local.retention.bytes": "1", "segment.bytes": fmt.Sprint(segment)}
 	create := kmsg.NewCreateTopicsRequestTopic()
 	create.Topic, create.NumPartitions, create.ReplicationFactor = name, -1, -1
 	create.ReplicaAssignment = []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: []int32{0}}}
-	for key, value := range map[string]string{"remote.storage.enable": "true", "local.retention.bytes": "1", "segment.bytes": fmt.Sprint(int(segmentBytes))} {
+	for key, value := range t.configs {
 		create.Configs = append(create.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: key, Value: &value})
 	}
 	if err := nodes.WaitFor(ctx, time.Minute, func(ctx context.Context) error {
@@ -98,7 +101,7 @@ func (c *cluster) fill(ctx context.Context, name string, gigabytes int64) (t top
 	}
 	value := make([]byte, recordBytes)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(value) // The store must not be able to compress the records. Read never fails.
-	records, failure := (t.bytes+segmentBytes/2)/recordBytes, kgo.AbortingFirstErrPromise(c.client)
+	records, failure := t.records, kgo.AbortingFirstErrPromise(c.client)
 	for range records {
 		c.client.Produce(ctx, &kgo.Record{Topic: name, Value: value}, failure.Promise())
 	}
@@ -107,7 +110,7 @@ func (c *cluster) fill(ctx context.Context, name string, gigabytes int64) (t top
 	}
 	return t, nodes.WaitFor(ctx, patience, func(ctx context.Context) error {
 		offsets, err := kadm.NewClient(c.client).ListLocalLogStartOffsets(ctx, name)
-		if t.remoteEnd = offsets[name][0].Offset; err == nil && (records-t.remoteEnd)*recordBytes > segmentBytes {
+		if t.remoteEnd = offsets[name][0].Offset; err == nil && (records-t.remoteEnd)*recordBytes > segment {
 			err = fmt.Errorf("%s is local from offset %d of %d", name, t.remoteEnd, records)
 		}
 		return err

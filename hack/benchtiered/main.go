@@ -1,5 +1,5 @@
-// Command benchtiered measures tiered storage on SeaweedFS, and fails if a figure is outside its bound.
-// docs/benchmarks.md describes the rows.
+// Command benchtiered measures tiered storage on SeaweedFS, or the restore of a topic from a directory, and fails if a
+// figure is outside its bound. docs/benchmarks.md describes the rows.
 package main
 
 import (
@@ -9,12 +9,14 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/testkit/benchpage"
 	"github.com/highwater-io/highwater/internal/testkit/program"
 	"github.com/highwater-io/highwater/internal/tier/objstore/storeserver"
 )
 
 const (
+	megabyte = 1e6
 	gigabyte = 1e9
 	rounds   = 5
 )
@@ -32,17 +34,29 @@ func run(ctx context.Context) error {
 	flag.StringVar(&b.bin, "bin", "bin", "absolute path of the directory with highwater-node")
 	flag.StringVar(&b.baseline, "baseline", "", "absolute path of the directory with the highwater-node of a release without tiered storage")
 	history := flag.Int64("history", 10, "GB in the larger topic")
+	part := flag.String("part", "storage", "what to measure: storage or restore")
+	small := flag.Int64("restore-small", 1000, "MB in the smaller restored topic")
+	large := flag.Int64("restore-large", 10_000, "MB in the larger restored topic")
 	write := flag.Bool("write", false, "put the table into "+benchpage.Page)
-	if flag.Parse(); b.baseline == "" || *history < 2 {
+	flag.Parse()
+	target, measure := "bench-tiered", func() error { return errors.Join(b.idleMemory(ctx), b.withBucket(ctx, *history)) }
+	switch {
+	case *part == "restore" && (*small < 10 || *large <= *small):
+		return errors.New("-restore-small must be at least 10, and -restore-large above it")
+	case *part == "restore":
+		target, measure = "bench-restore", func() error { return b.restoreTopics(ctx, *small*megabyte, *large*megabyte) }
+	case *part != "storage":
+		return errors.New("-part must be storage or restore")
+	case b.baseline == "" || *history < 2:
 		return errors.New("-baseline is required, and -history must be at least 2")
 	}
-	if err := benchpage.InTempDir(ctx, "bench-tiered", func(dir string) error {
+	if err := benchpage.InTempDir(ctx, target, func(dir string) error {
 		b.dir = dir
-		return errors.Join(b.idleMemory(ctx), b.withBucket(ctx, *history))
+		return measure()
 	}); err != nil {
 		return err
 	}
-	return benchpage.Report("bench-tiered", *write, b.table.String(), b.failures)
+	return benchpage.Report(target, *write, b.table.String(), b.failures)
 }
 
 func (b *bench) withBucket(ctx context.Context, history int64) error {
@@ -53,18 +67,18 @@ func (b *bench) withBucket(ctx context.Context, history int64) error {
 		return err
 	}
 	defer server.Stop()
-	c, err := startCluster(ctx, b.bin, filepath.Join(b.dir, "cluster"), server.Config)
+	c, err := startCluster(ctx, b.bin, filepath.Join(b.dir, "cluster"), nodeapi.Tiering{Bucket: nodeapi.Bucket(server.Config)}, 0, 1)
 	if err != nil {
 		return err
 	}
 	defer c.close()
-	small, err := c.fill(ctx, "small", 1)
+	small, err := c.fill(ctx, "small", gigabyte, segmentBytes)
 	if err != nil {
 		return err
 	}
 	var large topic
 	if err := b.countRequests(ctx, c, "Requests per GB uploaded", func() (int64, error) {
-		large, err = c.fill(ctx, "large", history)
+		large, err = c.fill(ctx, "large", history*gigabyte, segmentBytes)
 		return large.bytes, err
 	}); err != nil {
 		return err
