@@ -17,6 +17,8 @@ import (
 // The API server only warns about an unknown field in a patch.
 const dryRun = " --dry-run=server --warnings-as-errors"
 
+const backupGuide = "docs/backup.md"
+
 // patchCommand captures a kubectl patch without its namespace, so that it applies to the quick start's objects.
 var patchCommand = regexp.MustCompile(`(?m)^kubectl (?:-n \S+ )?(patch .*')`)
 
@@ -40,6 +42,9 @@ func (s session) checkExamples(ctx context.Context, pages []*page) error {
 			}
 			if b.language == "yaml" {
 				record(s.checkYAML(ctx, b.text))
+			}
+			if p.path == backupGuide {
+				continue // Its patches need a cluster with a bucket, on which the end-to-end tests run them.
 			}
 			for _, match := range patchCommand.FindAllStringSubmatch(b.text, -1) {
 				record(s.kubectl(ctx, match[1]+dryRun, ""))
