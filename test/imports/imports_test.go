@@ -257,7 +257,7 @@ var replicaSetLayers = map[string][]string{
 	"migration":     {"disruption", "findings", "kube", "maintenance", "moves", "observed", "retention", "volumes"},
 	"scaledown":     {"disruption", "findings", "kube", "moves", "observed", "offsets", "retention"},
 	"rebalancing":   {"disruption", "findings", "leaders", "moves", "observed"},
-	"tiering":       {"kube", "observed"},
+	"tiering":       {"findings", "kube", "observed"},
 	"status":        {"brokerconfigs", "findings", "listeners", "observed", "tiering", "tls", "volumes", "voters"},
 	"fixture":       {"findings", "kube", "leaders", "observed"},
 }

@@ -88,13 +88,16 @@ func restoreExposure(in Input, modes []hwv1alpha1.AuthorizationMode, anonymousPo
 
 func exposureEvents(before, after *hwv1alpha1.ReplicaSetStatus) []report.Event {
 	exposed := func(s *hwv1alpha1.ReplicaSetStatus) *metav1.Condition {
-		if c := meta.FindStatusCondition(s.Conditions, hwv1alpha1.ReplicaSetSecured); c != nil && c.Reason == hwv1alpha1.ReasonRestoredUnprotected {
+		c := meta.FindStatusCondition(s.Conditions, hwv1alpha1.ReplicaSetSecured)
+		if c != nil && c.Reason == hwv1alpha1.ReasonRestoredUnprotected {
 			return c
 		}
 		return nil
 	}
 	if is := exposed(after); is != nil && exposed(before) == nil {
-		return []report.Event{{Reason: hwv1alpha1.EventRestoredUnprotected, Warning: true, Key: fmt.Sprint(after.ObservedGeneration), Message: is.Message}}
+		return []report.Event{{
+			Reason: hwv1alpha1.EventRestoredUnprotected, Warning: true, Key: fmt.Sprint(after.ObservedGeneration), Message: is.Message,
+		}}
 	}
 	return nil
 }

@@ -130,7 +130,8 @@ func Record(ctx context.Context, api *kube.API, memory *Memory, snap observed.Sn
 		err := admin.AlterBackupMarks(ctx, changes)
 		if err == nil {
 			if requests {
-				log.FromContext(ctx).Info("recorded the backup's requests", "requestedAtMs", m.wanted.Request.AtMs, "erasures", m.wanted.Erasures)
+				log.FromContext(ctx).Info("recorded the backup's requests",
+					"requestedAtMs", m.wanted.Request.AtMs, "erasures", m.wanted.Erasures)
 				api.Notes.RecheckAfter(requestRecheck)
 			}
 			return nil
@@ -143,7 +144,8 @@ func Record(ctx context.Context, api *kube.API, memory *Memory, snap observed.Sn
 		memory.rejection = rejection{api.Now, snap.State.Epoch, findings.ErrorText(err)}
 	}
 	if requests && snap.RS.Status.Rollout == nil {
-		api.Notes.Skip("requestedAt and erase in spec.tieredStorage.backup need a release after 0.3.0 in spec.image: %s", memory.rejection.text)
+		api.Notes.Skip("requestedAt and erase in spec.tieredStorage.backup need a release after 0.3.0 in spec.image: %s",
+			memory.rejection.text)
 	}
 	return nil
 }
@@ -166,7 +168,9 @@ func orphans(ctx context.Context, api *kube.API, requests []backupmark.TopicRest
 			}
 			topics[namespace] = found
 		}
-		wanted := slices.ContainsFunc(topics[namespace], func(t *hwv1alpha1.Topic) bool { return string(t.UID) == r.Requester })
+		wanted := slices.ContainsFunc(topics[namespace], func(t *hwv1alpha1.Topic) bool {
+			return string(t.UID) == r.Requester && t.EffectiveTopic() == r.Name // A rejected Topic can change spec.topic.
+		})
 		if !wanted && (granted || api.CheckCurrent(ctx) == nil) {
 			maps.Copy(removals, r.Remove())
 		}

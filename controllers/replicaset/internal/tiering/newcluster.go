@@ -27,7 +27,8 @@ func (in Input) readiness(available finding) finding {
 		if empty || in.createdWithBucket() || ready.reason == hwv1alpha1.ReasonForeignBucket {
 			return failed(hwv1alpha1.ReasonForeignBucket, "%s belongs to another cluster, and this new one has none of its records. "+
 				"To restore them, create a ReplicaSet with a new prefix and this one in spec.tieredStorage.restore.from: use another name, "+
-				"or first delete this ReplicaSet and its PVCs. To continue without them, change spec.tieredStorage.prefix", specs.Bucket(in.RS).Location())
+				"or first delete this ReplicaSet and its PVCs. To continue without them, change spec.tieredStorage.prefix",
+				specs.Bucket(in.RS).Location())
 		}
 	case hwv1alpha1.ReasonPending:
 		if ready.status != metav1.ConditionTrue && len(in.Reports) > 0 && in.createdWithBucket() && in.justStarted() {

@@ -153,9 +153,11 @@ func (p points) creationProblem(status *hwv1alpha1.RestorePointsStatus, availabl
 	due := stored.status != metav1.ConditionUnknown || p.Now.Sub(newestPod) > p.ageLimit()
 	switch newest := p.keeper.Newest; {
 	case allKeep && due && p.stale(status):
-		return failed(hwv1alpha1.ReasonRestorePointsOverdue, "no restore point was created in the last %s; %s", p.ageLimit(), p.keeperObstacle(available))
+		return failed(hwv1alpha1.ReasonRestorePointsOverdue, "no restore point was created in the last %s; %s",
+			p.ageLimit(), p.keeperObstacle(available))
 	case requested && age > reportSlack:
-		return failed(hwv1alpha1.ReasonRequestDelayed, "the restore point that backup.requestedAt requests is not complete; %s", p.requestObstacle(available, allKeep))
+		return failed(hwv1alpha1.ReasonRequestDelayed, "the restore point that backup.requestedAt requests is not complete; %s",
+			p.requestObstacle(available, allKeep))
 	case p.keeper.Problem != nil:
 		return failed(hwv1alpha1.ReasonRestorePointsFailing, "%s", p.keeperObstacle(available))
 	case newest != nil && newest.Omitted != "":

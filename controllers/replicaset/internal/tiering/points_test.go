@@ -292,13 +292,14 @@ func TestTheRestoreOfOneTopicLeavesTheClustersStatusAlone(t *testing.T) {
 
 func TestOnlyIdleRequestsWithoutATopicAreRemoved(t *testing.T) {
 	k := newKeeping(t)
-	owner := hwv1alpha1.Topic{ObjectMeta: metav1.ObjectMeta{Namespace: "n", UID: "exists"}}
+	owner := hwv1alpha1.Topic{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "wanted", UID: "exists"}}
 	owner.Spec.ReplicaSetRef.Name = "logs"
 	k.topics = []hwv1alpha1.Topic{owner}
 	for _, r := range []backupmark.TopicRestore{
 		{Name: "copy", TopicID: k.restoreAlone()},
 		{Name: "t", TopicID: topicID},
 		{Name: "orphan"},
+		{Name: "renamed", TopicSource: backupmark.TopicSource{Requester: "exists"}},
 		{Name: "revoked", TopicSource: backupmark.TopicSource{Requester: "exists", Tenant: "shop"}},
 		{Name: "wanted", TopicSource: backupmark.TopicSource{Requester: "exists"}},
 	} {

@@ -167,7 +167,8 @@ func (in Input) skipped() (texts []string) {
 	}
 	if restore := status.Restore; spec.Source() != nil && restore != nil && restore.BackupTime != nil && restore.CompletedAt == nil {
 		if at, used := spec.Restore.At, restore.RestorePoint; (at == nil) != (used == nil) || at.Before(used) {
-			texts = append(texts, fmt.Sprintf("the restore has imported %s and continues from there: revert spec.tieredStorage.restore.at", restoredState(restore)))
+			texts = append(texts, fmt.Sprintf("the restore has imported %s and continues from there: revert spec.tieredStorage.restore.at",
+				restoredState(restore)))
 		}
 	}
 	if at := backupSpec(in.RS).RequestedAt; at != nil && spec.BackupKeep() == 0 && !fulfilled(at, status.RestorePoints) {
