@@ -34,6 +34,7 @@ type TierCounts struct {
 	Evictions, Deletions, Expirations, Compactions, Switches            int
 	RemoteReads, RemoteAborts, Lookups                                  int
 	Downloads, Borrows                                                  int // restores of untiered and of tiered topics
+	Points, PointRestores                                               int
 }
 
 // Add adds o to c.
@@ -44,9 +45,10 @@ const (
 
 	traitStore, traitCrash, traitBackup, traitUntiered = "store", "crash", "backup", "untiered"
 	traitSwitch, traitByTime, traitBySize              = "switch", "by-time", "by-size"
+	traitPoints                                        = "points"
 )
 
-var tierTraitNames = []string{traitStore, traitCrash, traitUnclean, traitDelete, traitByTime, traitBySize, traitBackup, traitUntiered, traitCompact, traitSwitch}
+var tierTraitNames = []string{traitStore, traitCrash, traitUnclean, traitDelete, traitByTime, traitBySize, traitBackup, traitUntiered, traitCompact, traitSwitch, traitPoints}
 
 var noLimits = log.Limits{Ms: -1, Bytes: -1}
 
@@ -59,6 +61,8 @@ type tierSim struct {
 	source *tierCluster
 	// restore is the one in progress, or nil.
 	restore *tierRestore
+	// points is nil if the source keeps none.
+	points *tierPoints
 
 	objectBytes int64
 	interval    time.Duration
@@ -70,9 +74,10 @@ func newTierSim(o TierOptions) *tierSim {
 	s := &tierSim{scene: scene{w: NewWorld(o.Seed), plan: &schedule{faultTime: tierFaultTime}}, model: newTierModel()}
 	s.w.Verbose = o.Verbose
 	d := NewDice(o.Seed, planStream)
-	s.plan.drawTraits(d, tierTraitNames, []int{750, 700, 550, 400, 250, 250, 500, 350, 550, 300}, o.Skip)
+	s.plan.drawTraits(d, tierTraitNames, []int{750, 700, 550, 400, 250, 250, 500, 350, 550, 300, 600}, o.Skip)
 	traits := s.plan.traits
 	traits[traitBackup] = traits[traitBackup] || traits[traitUntiered] && !traits[traitSwitch]
+	traits[traitPoints] = traits[traitPoints] && traits[traitBackup]
 	// After an unclean election or a deletion, a compacted log need not have the table of its history.
 	if traits[traitCompact] = traits[traitCompact] && traits[traitUntiered]; traits[traitCompact] {
 		traits[traitUnclean], traits[traitDelete], traits[traitByTime], traits[traitBySize] = false, false, false, false
@@ -110,6 +115,9 @@ func (s *tierSim) start() {
 	traits := s.plan.traits
 	s.store = newTierStore(s)
 	s.source = newTierCluster(s, "source", tierConfig{tiered: !traits[traitUntiered], compacted: traits[traitCompact], backup: traits[traitBackup], retention: s.model.retention})
+	if traits[traitPoints] {
+		s.points = newTierPoints(s, s.w.Dice)
+	}
 	s.model.everUntiered = traits[traitUntiered]
 	s.source.drained = s.noteAcknowledgements
 	s.source.start(0, 0, 1, 2)
@@ -120,6 +128,9 @@ func (s *tierSim) runFor(d time.Duration, done func() bool) bool {
 	for end := s.w.Now().Add(d); s.failed == "" && s.w.Now() < end; {
 		s.w.Run(s.w.Now().Add(tierTick))
 		s.source.tick()
+		if s.points != nil {
+			s.points.tick()
+		}
 		s.checkOffsets()
 		if s.stepRestore(); done != nil && done() {
 			return true
@@ -143,6 +154,7 @@ func (s *tierSim) fault(e plannedEvent) {
 		{3, "", func() { c.flush(id) }},
 		{4, "", func() { s.checkLeader(d) }},
 		{2, "", func() { s.beginRestore() }},
+		{4, traitPoints, func() { s.beginRestore() }},
 		{4, "", func() { s.counts.Elections++; elect(c.meta.ISR[d.IntN(len(c.meta.ISR))]) }},
 		{1, "", func() { c.restart(id) }},
 		{5, "", func() { c.pausedUntil[id] = until }},

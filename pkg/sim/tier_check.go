@@ -3,7 +3,6 @@ package sim
 import (
 	"context"
 	"errors"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -30,7 +29,7 @@ import (
 //     the store has only the latest manifest and its objects.
 //   - OneOutcome: a log that continues the bucket has the true marker of each uploaded transaction.
 //   - Repairs: the leader uploads a lost object or manifest again before it drops its own copy.
-//   - Restores: see tier_restore.go.
+//   - Restores: see tier_restore.go. tier_points.go has those of restore points.
 
 // checkWrite runs after each change of the store.
 func (s *tierSim) checkWrite(c *tierCluster, op storetest.Op, key string) {
@@ -60,7 +59,7 @@ func (s *tierSim) checkManifest(c *tierCluster) {
 		for _, object := range append(c.pages[e.Name], e) {
 			// A live source can delete expired objects before a restore has copied them.
 			c.listed[object.Key()] = true
-			absent := !s.store.objects[c.name+"/"+object.Key()] && !c.lost[object.Key()]
+			absent := !s.store.objects[c.key(object.Key())] && !c.lost[object.Key()]
 			if absent && !m.Borrows(object) && (c == s.source || s.restore.needs(object)) {
 				s.fail("ListedExists: manifest %d of %s lists the missing %s", sequence, c.name, object.Name)
 			}
@@ -200,12 +199,18 @@ func (s *tierSim) checkSwept() {
 	c := s.source
 	c.config.retention = noLimits
 	c.publish()
+	if s.points != nil {
+		s.points.expire()
+	}
 	s.w.Run(s.w.Now().Add(8 * 24 * time.Hour))
 	if !s.runFor(tierHealTime, s.caughtUp) {
 		s.fail("CatchesUp: the archiver does not come to rest: %+v", c.archivers[c.meta.Leader].Status())
 	}
-	for _, key := range slices.Sorted(maps.Keys(s.store.objects)) {
-		if key, ours := strings.CutPrefix(key, c.name+"/"); ours && !c.listed[key] && key != layout.ManifestKey(c.sequence) {
+	for _, key := range s.store.Keys() {
+		inPartition := strings.TrimPrefix(key, c.key(""))
+		current := c.listed[inPartition] || inPartition == layout.ManifestKey(c.sequence) ||
+			strings.HasPrefix(key, c.name+"/points/"+layout.ManifestsDir)
+		if strings.HasPrefix(key, c.name+"/") && !current {
 			s.fail("Swept: %s remains", key)
 		}
 	}

@@ -18,6 +18,7 @@ import (
 // tierConfig is what the topic's configs and the cluster's settings specify.
 type tierConfig struct {
 	tiered, compacted, backup bool
+	fromPoint                 bool
 	retention                 log.Limits
 	restore                   *archive.Restore
 }
@@ -62,13 +63,21 @@ type tierArchiver struct {
 
 func newTierCluster(s *tierSim, name string, config tierConfig) *tierCluster {
 	c := &tierCluster{trio: trio{scene: &s.scene, name: name}, s: s, config: config, pages: map[string][]layout.Extent{}}
-	c.stores.Own = objstore.WithPrefix(s.store, name+"/")
+	c.stores.Own = objstore.WithPrefix(s.store, c.key(""))
 	c.settings = log.Settings{SegmentBytes: 1 << 10, IndexBytes: log.MinIndexBytes, IndexIntervalBytes: 200, Compaction: log.Compaction{Enabled: config.compacted, DeleteRetentionMs: 200}}
 	c.lost = map[string]bool{}
 	c.apply = c.applyImage
 	s.store.clusters[name] = c
 	return c
 }
+
+// tierPartition is the same in every cluster.
+var tierPartition = ident.TopicPartition{Topic: ident.UUID{0: 1}}
+
+var tierPartitionDir = layout.PartitionDir(tierPartition)
+
+// key returns that of the store for one of the partition.
+func (c *tierCluster) key(key string) string { return c.name + "/" + tierPartitionDir + key }
 
 func (c *tierCluster) applyImage(id ident.NodeID, p *exec.Partition) {
 	config, settings := c.config, c.settings
@@ -124,10 +133,15 @@ func (a *tierArchiver) now() archive.Time {
 
 func (a *tierArchiver) policy() archive.Policy {
 	config := a.cluster.known[a.id]
+	var pinnedSweep time.Duration
+	if s := a.cluster.s; s.points != nil && a.cluster == s.source {
+		pinnedSweep = s.points.sweep
+	}
 	return archive.Policy{
-		Backup: config.backup, Interval: a.cluster.s.interval, Retention: config.retention, Restore: config.restore,
+		PinnedSweep: pinnedSweep,
+		Backup:      config.backup, Interval: a.cluster.s.interval, Retention: config.retention, Restore: config.restore,
 		// An unclean election in a live source can discard objects that a restore has borrowed.
-		SkipInvalid: config.tiered,
+		SkipInvalid: config.tiered && !config.fromPoint,
 	}
 }
 

@@ -260,7 +260,7 @@ func TestTierManifestOfADeposedLeaderIsRemovedFromAnIdlePartition(t *testing.T) 
 	s := newTierScenario(t)
 	s.fill(10)
 	s.awaitUpload()
-	late := "source/" + layout.ManifestKey(1)
+	late := s.source.key(layout.ManifestKey(1))
 	s.must(s.store.Create(context.Background(), late, s.source.manifest.Encode()))
 	s.runFor(2*time.Minute, func() bool { return !s.store.objects[late] })
 	s.expect(!s.store.objects[late], "%s remains", late)
@@ -322,7 +322,7 @@ func TestTierDamagedObjectFailsOnlyItsOwnRange(t *testing.T) {
 }
 
 func (s tierScenario) get(e layout.Extent) (key string, content []byte) {
-	key, content = "source/"+e.Key(), make([]byte, e.Bytes+e.IndexBytes)
+	key, content = s.source.key(e.Key()), make([]byte, e.Bytes+e.IndexBytes)
 	body, err := s.store.Get(context.Background(), key, 0, -1)
 	s.expect(err == nil, "%v", err)
 	_, err = body.Read(content)

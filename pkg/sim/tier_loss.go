@@ -15,7 +15,7 @@ func (s *tierSim) lose(key string) {
 	s.w.Trace("the bucket loses %s", key)
 	s.counts.Losses++
 	s.source.lost[key] = true
-	delete(s.store.objects, s.source.name+"/"+key)
+	delete(s.store.objects, s.source.key(key))
 	s.store.Intercept = nil
 	s.must(s.source.stores.Own.Delete(context.Background(), key))
 	s.store.Intercept = s.store.intercept

@@ -5,6 +5,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/tier/archive"
 	"github.com/highwater-io/highwater/internal/tier/layout"
+	"github.com/highwater-io/highwater/internal/tier/points"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -15,6 +16,8 @@ type tierRestore struct {
 	// acknowledged is the last batch before the recovery point.
 	acknowledged tierAck
 	deadline     ident.Instant
+	// point is nil if the source's current backup is restored.
+	point *tierPoint
 }
 
 func (s *tierSim) beginRestore() {
@@ -24,10 +27,22 @@ func (s *tierSim) beginRestore() {
 	}
 	config := source.config
 	config.retention, config.restore = noLimits, &archive.Restore{FirstEpoch: source.meta.LeaderEpoch + 10_000}
-	r := &tierRestore{tierCluster: newTierCluster(s, fmt.Sprint("restore", len(s.store.clusters)), config), deadline: s.w.Now().Add(tierHealTime)}
+	var point *tierPoint
+	if s.points != nil {
+		point = s.points.choose()
+	}
+	if point != nil {
+		config.fromPoint = true
+		config.tiered = point.manifest.Tiered
+		config.compacted = s.plan.traits[traitCompact] && !config.tiered
+	}
+	r := &tierRestore{point: point, tierCluster: newTierCluster(s, fmt.Sprint("restore", len(s.store.clusters)), config), deadline: s.w.Now().Add(tierHealTime)}
 	r.stores.Source = source.stores.Own
+	if point != nil {
+		r.stores.Source = points.NewSource(s.points.keeper.Store, point.id).Partition(tierPartition)
+	}
 	for _, ack := range m.acknowledged {
-		if ack.atMs < m.complete.atMs && min(ack.epoch, m.complete.epoch) >= source.uncleanEpoch && ack.end > r.acknowledged.end {
+		if point == nil && ack.atMs < m.complete.atMs && min(ack.epoch, m.complete.epoch) >= source.uncleanEpoch && ack.end > r.acknowledged.end {
 			r.acknowledged = ack
 		}
 	}
@@ -37,7 +52,7 @@ func (s *tierSim) beginRestore() {
 
 // needs reports whether a restore must get an object. The source may have deleted it, or discarded it after an unclean election.
 func (r *tierRestore) needs(object layout.Extent) bool {
-	return r != nil && r.acknowledged.epoch >= r.s.source.uncleanEpoch && !r.s.mayStartAt(object.End)
+	return r != nil && (r.point != nil || r.acknowledged.epoch >= r.s.source.uncleanEpoch && !r.s.mayStartAt(object.End))
 }
 
 func (s *tierSim) stepRestore() {
@@ -66,6 +81,10 @@ func (s *tierSim) checkRestored(r *tierRestore, a *tierArchiver) {
 	if !s.mayStartAt(start) {
 		s.fail("Restores: the log starts at %d, but only the offsets below %d may be deleted", start, m.mayDelete)
 	}
+	if r.point != nil {
+		s.checkPointRestored(r, a)
+		return
+	}
 	if r.config.tiered {
 		s.counts.Borrows++
 		s.mayStartAt(end)
@@ -87,15 +106,35 @@ func (s *tierSim) checkRestored(r *tierRestore, a *tierArchiver) {
 	if r.acknowledged.epoch >= s.source.uncleanEpoch && end < r.acknowledged.end && !s.mayStartAt(r.acknowledged.end) {
 		s.fail("Restores: the log ends at %d, but the records below %d were acknowledged before the recovery point", end, r.acknowledged.end)
 	}
-	if epoch, known := p.EpochAt(end - 1); known && end > start {
-		branch := m.branches[epoch]
-		for later := epoch; later <= s.source.meta.LeaderEpoch; later++ { // A later epoch can have the markers.
-			if other := m.branches[later]; int(end) <= min(len(branch), len(other)) && other[end-1] == branch[end-1] {
-				branch = other
-			}
-		}
-		s.compare("Restores", read, end, branch)
+	s.compareRestored("Restores", a, read, end)
+}
+
+// checkPointRestored allows for nothing that the source has done since the point was created.
+func (s *tierSim) checkPointRestored(r *tierRestore, a *tierArchiver) {
+	s.counts.PointRestores++
+	pinned, start, end := r.point.manifest, a.replica.StartOffset(), a.replica.Log().EndOffset()
+	read, err := s.consume(a, start, s.w.Dice)
+	if err != nil || start != pinned.Start || end < pinned.End {
+		s.fail("PointRestores: the log spans %d to %d instead of %d to %d: %v", start, end, pinned.Start, pinned.End, err)
+		return
 	}
+	s.checkMarkers(read)
+	s.compareRestored("PointRestores", a, read, pinned.End)
+}
+
+// compareRestored compares the records below end with the history of the source's leader that wrote the last one.
+func (s *tierSim) compareRestored(invariant string, a *tierArchiver, read tierRead, end ident.Offset) {
+	epoch, known := a.replica.EpochAt(end - 1)
+	if !known || end <= read.from {
+		return
+	}
+	branch := s.model.branches[epoch]
+	for later := epoch; later <= s.source.meta.LeaderEpoch; later++ { // A later epoch can have the markers.
+		if other := s.model.branches[later]; int(end) <= min(len(branch), len(other)) && other[end-1] == branch[end-1] {
+			branch = other
+		}
+	}
+	s.compare(invariant, read, end, branch)
 }
 
 // wrote reports whether a leader of the source has written a marker at an offset.

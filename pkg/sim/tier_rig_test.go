@@ -128,7 +128,7 @@ func (s tierScenario) compactAll() {
 
 func (s tierScenario) unlisted() (keys []string) {
 	for _, key := range s.store.Keys() {
-		if key = strings.TrimPrefix(key, "source/"); strings.HasPrefix(key, layout.DataDir) && !s.source.listed[key] {
+		if key = strings.TrimPrefix(key, s.source.key("")); strings.HasPrefix(key, layout.DataDir) && !s.source.listed[key] {
 			keys = append(keys, key)
 		}
 	}

@@ -132,7 +132,12 @@ func (b *tierStore) apply(op storetest.Op, key string, do func() error) error {
 	name, rest, _ := strings.Cut(key, "/")
 	running := b.running
 	b.running = nil
-	b.s.checkWrite(b.clusters[name], op, rest)
+	if rest, ofPartition := strings.CutPrefix(rest, tierPartitionDir); ofPartition {
+		b.s.checkWrite(b.clusters[name], op, rest)
+	}
+	if b.s.points != nil {
+		b.s.points.checkWrite(key, op == storetest.OpDelete)
+	}
 	b.running = running
 	return nil
 }

@@ -1,0 +1,188 @@
+package points
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/highwater-io/highwater/internal/kafka/backupmark"
+	"github.com/highwater-io/highwater/internal/tier/archive"
+	"github.com/highwater-io/highwater/internal/tier/layout"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+// large is a record that is not uploaded again together with the next one.
+const large = 300 << 10
+
+func offers(c Catalog, p Point) bool {
+	return slices.ContainsFunc(c.Offered(), func(o Point) bool { return o.ID == p.ID })
+}
+
+func TestThinningKeepsFewerPointsWithAgeAndTheSpecialOnes(t *testing.T) {
+	c := newCluster(t, 3*day)
+	var requested, beforeLoss Point
+	for i := range 4 * day / interval {
+		switch i {
+		case 400:
+			at := c.now.UnixMilli()
+			c.record(backupmark.State{RecoveryPointMs: at, Request: backupmark.Request{AtMs: at, CompleteByMs: at}})
+			requested = c.point()
+		case 500:
+			beforeLoss = c.point()
+			c.apply(&metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: "orders", Name: "retention.ms", Value: new("1")})
+		default:
+			c.point()
+		}
+		if i%50 == 0 {
+			c.collect(0)
+		}
+	}
+	catalog := c.collect(0)
+	offered := catalog.Offered()
+	if !offers(catalog, requested) || !offers(catalog, beforeLoss) || requested.RequestedAtMs == 0 {
+		t.Errorf("%+v or %+v is not among %+v", requested, beforeLoss, offered)
+	}
+	if n := len(offered); n < 12+23+2 || n > 13+24+3+2 {
+		t.Errorf("%d points are offered", n)
+	}
+	for i, p := range offered[1:] {
+		age, gap := c.now.Sub(time.UnixMilli(offered[i].AtMs)), time.Duration(p.AtMs-offered[i].AtMs)*time.Millisecond
+		if age > 3*day || gap > spacing(age) {
+			t.Errorf("the point of age %s is followed by a gap of %s", age, gap)
+		}
+	}
+	if pins := c.keys(layout.PinsDir); len(pins) != 1 {
+		t.Errorf("the idle partition has the pins %v", pins)
+	}
+}
+
+func TestPointOutlivesRetentionAndAShorterKeepUntilItExpires(t *testing.T) {
+	c := newCluster(t, 7*day)
+	c.write(large)
+	p := c.point()
+	c.expire(0)
+	c.keeper.Keep = time.Minute
+	for range 6 {
+		c.point()
+		c.collect(day)
+	}
+	if invalid := c.verify(p); len(invalid) > 0 || !offers(c.collect(0), p) {
+		t.Fatalf("after 6 days, the point is gone or lacks %v", invalid)
+	}
+	c.collect(day)
+	c.collect(time.Hour, p.ID)
+	if catalog := c.collect(time.Hour, p.ID); offers(catalog, p) || len(c.verify(p)) > 0 {
+		t.Fatalf("a point that a restore holds must expire but stay whole: %+v", catalog)
+	}
+	c.collect(time.Hour)
+	if left := c.keys(layout.DataDir + "0"); slices.ContainsFunc(left, func(key string) bool { return strings.HasPrefix(key, layout.TopicsDir) }) {
+		t.Errorf("%v remain", left)
+	}
+}
+
+func TestWrongClockExpiresNoPoint(t *testing.T) {
+	c := newCluster(t, 7*day)
+	p := c.point()
+	c.point()
+	for _, ahead := range []time.Duration{365 * day, 366 * day} {
+		catalog, err := c.keeper.Retire(t.Context(), c.now.Add(ahead).UnixMilli(), nil, nil)
+		if err != nil || !offers(catalog, p) {
+			t.Fatalf("got %+v, %v", catalog, err)
+		}
+	}
+}
+
+func TestDeletedTopicKeepsOnlyWhatPointsNeed(t *testing.T) {
+	c := newCluster(t, day)
+	c.write(large)
+	p := c.point()
+	c.write(large)
+	pinned, err := archive.Remove(t.Context(), partitionStore(c.store, orders))
+	if left := c.keys(layout.TopicsDir); err != nil || !pinned || len(left) != 2 || len(c.verify(p)) > 0 {
+		t.Errorf("got %t, %v and the objects %v; want the pin and its object", pinned, err, left)
+	}
+}
+
+func TestErasureRemovesATopicFromEarlierPointsOnly(t *testing.T) {
+	c := newCluster(t, 7*day)
+	c.write(large)
+	erased := c.point()
+	c.expire(0)
+	erasure := backupmark.Erasure{Topic: "orders", BeforeMs: c.now.UnixMilli()}
+	c.record(backupmark.State{Erasures: []backupmark.Erasure{erasure}})
+	c.write(10)
+	later := c.point()
+	c.record(backupmark.State{})
+	catalog := c.collect(c.keeper.Period())
+	backup, names, err := catalog.Metadata(t.Context(), c.store, erased)
+	if _, exists := backup.Image.Topic("orders"); err != nil || exists || !slices.Equal(names, []string{"orders"}) {
+		t.Errorf("the erased point has the topic: %t, %v, %v", exists, names, err)
+	}
+	last, err := catalog.LastWith(t.Context(), c.store, "orders")
+	if objects := c.keys(".records"); err != nil || last.ID != later.ID || len(objects) != 1 || len(c.verify(later)) > 0 {
+		t.Errorf("got the point %+v, %v and the objects %v", last, err, objects)
+	}
+}
+
+func TestLostObjectIsReportedAndCostsNothingElse(t *testing.T) {
+	for lost, damage := range map[string]string{
+		".records": "orders-0 offsets 0-0", layout.PinsDir: "orders-0 all offsets", indexDir: "its index",
+		metadataDir: "its metadata", catalogDir + layout.ManifestsDir: "",
+	} {
+		t.Run(lost, func(t *testing.T) {
+			c := newCluster(t, 7*day)
+			c.write(large)
+			p := c.point()
+			c.expire(0)
+			c.point()
+			key, before := c.keys(lost)[0], c.keys(layout.TopicsDir)
+			c.must(c.store.Delete(t.Context(), key))
+			got := c.collect(c.keeper.Period()).Points[0]
+			if got.ID != p.ID || got.Damage != damage || (len(c.verify(p)) > 0) != (damage != "") {
+				t.Errorf("got %+v and %v, want the damage %q", got, c.verify(p), damage)
+			}
+			for _, other := range before {
+				needed := other != key && !strings.Contains(other, layout.ManifestsDir) && lost != layout.PinsDir
+				if needed && !slices.Contains(c.store.Keys(), other) {
+					t.Errorf("%s was deleted too", other)
+				}
+			}
+		})
+	}
+}
+
+func TestPointDoesNotShareALostPin(t *testing.T) {
+	c := newCluster(t, 7*day)
+	c.write(10)
+	c.point()
+	c.must(c.store.Delete(t.Context(), c.keys(layout.PinsDir)[0]))
+	c.collect(0)
+	if invalid := c.verify(c.point()); len(invalid) > 0 {
+		t.Errorf("the next point lacks %v", invalid)
+	}
+}
+
+func TestPointOmitsAPartitionWhoseLeaderDoesNotProtectPins(t *testing.T) {
+	c := newCluster(t, 0)
+	c.write(10)
+	c.keeper.Keep = day
+	p := c.point()
+	_, err := c.collect(0).LastWith(t.Context(), c.store, "orders")
+	m, _, sourceErr := archive.Latest(t.Context(), NewSource(c.store, p.ID).Partition(orders))
+	if p.Omitted != "orders-0" || !errors.Is(err, ErrNotInBackup) || m != nil || sourceErr != nil {
+		t.Errorf("got %+v, %v, and the manifest %+v, %v", p, err, m, sourceErr)
+	}
+}
+
+func TestTimeSelectsTheLastPointAtOrBeforeIt(t *testing.T) {
+	c := newCluster(t, day)
+	first, second := c.point(), c.point()
+	catalog := c.collect(0)
+	for atMs, want := range map[int64]string{first.AtMs - 1: "", first.AtMs: first.ID, second.AtMs - 1: first.ID, second.AtMs + 1: second.ID} {
+		if got, err := catalog.At(atMs); got.ID != want || errors.Is(err, ErrNotInBackup) != (want == "") {
+			t.Errorf("at %s: got %q, %v; want %q", FormatTime(atMs), got.ID, err, want)
+		}
+	}
+}

@@ -1,0 +1,115 @@
+package node
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/internal/kafka/backupmark"
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
+	"github.com/highwater-io/highwater/pkg/group"
+	"github.com/highwater-io/highwater/pkg/quorum/observer"
+)
+
+func withPoints(t *nodeapi.Tiering) {
+	withBackup(t)
+	t.BackupKeepMillis = time.Hour.Milliseconds()
+}
+
+// pointsCluster does the operator's part for restore points.
+type pointsCluster struct {
+	*tieredCluster
+	metadata *observer.Observer
+}
+
+func (c pointsCluster) record(changes backupmark.Changes) {
+	c.t.Helper()
+	if r := c.askController(1000, changes.Request()).(*kmsg.IncrementalAlterConfigsResponse); r.Resources[0].ErrorCode != 0 {
+		c.t.Fatalf("got %+v", r)
+	}
+}
+
+// requestPoint returns the time of a restore point that has everything written so far.
+func (c pointsCluster) requestPoint(partitions int, tenants map[string]string) (atMs int64) {
+	c.t.Helper()
+	now := time.Now().UnixMilli()
+	c.awaitBackup(partitions)
+	state := backupmark.State{RecoveryPointMs: now, Request: backupmark.Request{AtMs: now, CompleteByMs: now}, Tenants: tenants}
+	c.record(state.ChangesFrom(backupmark.Of(c.metadata.Image())))
+	c.awaitReport(0, "the requested point exists", func(r nodeapi.TieringReport) bool {
+		if r.RestorePoints != nil && r.RestorePoints.Requested != nil && r.RestorePoints.Requested.RequestedAtMs == now {
+			atMs = r.RestorePoints.Requested.AtMs
+		}
+		return atMs != 0
+	})
+	return atMs
+}
+
+// restoreTopic returns the request once the controller has created the topic or reported a problem.
+func (c pointsCluster) restoreTopic(name string, source backupmark.TopicSource, configs map[string]string) (r backupmark.TopicRestore) {
+	c.t.Helper()
+	c.record(backupmark.TopicRestore{TopicSource: source, Name: name, MaxPartitions: 1, ReplicationFactor: 1, Configs: configs}.Set())
+	c.eventually("the controller decides the restore of "+name, wait.True(func() bool {
+		r, _ = backupmark.TopicRestoreOf(c.metadata.Image(), name)
+		return r.Begun() || r.Problem.Reason != ""
+	}))
+	return r
+}
+
+func TestRestorePointsUndoADeletedTopicAndABadRetention(t *testing.T) {
+	t.Parallel()
+	source := prepareTiered(t, 1, withPoints).run()
+	c := pointsCluster{source, source.observe()}
+	c.createOn(group.OffsetsTopic, 0)
+	c.createTiered(0)
+	c.createOn("plain", 0)
+	producer := c.producer()
+	c.fill(producer, "orders", 0, 300)
+	c.fill(producer, "plain", 0, 1)
+	c.commitOffset("readers", 133)
+	at := c.requestPoint(3, map[string]string{"shop": "pla"})
+	c.commitOffset("readers", 250)
+	c.configure("plain", "retention.ms", "1")
+	_, err := kadm.NewClient(c.client()).DeleteTopic(c.deadline(), "orders")
+	c.must(err)
+	c.requestPoint(2, map[string]string{"shop": "ord"})
+
+	tiered := map[string]string{"remote.storage.enable": "true"}
+	for reason, r := range map[string]backupmark.TopicRestore{
+		"NotInBackup its oldest restore point":   c.restoreTopic("a", backupmark.TopicSource{Topic: "orders", AtMs: 1}, nil),
+		"NotInBackup this namespace had no":      c.restoreTopic("b", backupmark.TopicSource{Topic: "orders", AtMs: at, Tenant: "shop"}, nil),
+		"TopicMismatch it had retention.ms=6048": c.restoreTopic("c", backupmark.TopicSource{Topic: "plain", AtMs: at}, map[string]string{"retention.ms": "1"}),
+	} {
+		if reason, text, _ := strings.Cut(reason, " "); r.Begun() || r.Problem.Reason != reason || !strings.Contains(r.Problem.Message, text) {
+			t.Errorf("got %+v, want %s: %s", r, reason, text)
+		}
+	}
+	restored := c.restoreTopic("orders", backupmark.TopicSource{Topic: "orders", AtMs: at}, tiered)
+	c.restoreTopic("plain-2", backupmark.TopicSource{Topic: "plain", AtMs: at, Tenant: "shop"}, nil)
+	c.expect("orders", 0, 300)
+	// The restored batch has this producer's id, and the sequence number with which it begins in a new topic.
+	c.fill(producer, "plain-2", 1, 2)
+	c.expect("plain-2", 0, 2, kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
+
+	var offsets nodeapi.RestoredOffsets
+	_, body := c.probe(0, fmt.Sprintf("%s?topicId=%s&index=0", nodeapi.RestoredOffsetsPath, restored.TopicID))
+	if err := json.Unmarshal([]byte(body), &offsets); err != nil || len(offsets.Offsets) != 1 || offsets.Offsets[0].Offset != 133 {
+		t.Errorf("got the offsets %s, want 133", body)
+	}
+
+	// A new cluster gets the same time.
+	clone := prepareTiered(t, 1, func(t *nodeapi.Tiering) {
+		t.Restore = &nodeapi.Restore{From: c.tiering.Bucket, AtMs: at, Brokers: 1}
+	})
+	clone.shared.ClusterID[0], clone.firstMs = c.shared.ClusterID[0]+1, c.firstMs
+	clone.run()
+	clone.expect("orders", 133, 300, kgo.ConsumerGroup("readers"))
+	clone.expect("plain", 0, 1)
+}
