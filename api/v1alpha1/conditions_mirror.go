@@ -68,8 +68,9 @@ const (
 	ReasonInvalidSourceData = "InvalidSourceData"
 	// ReasonLocalError: a broker cannot store what it has fetched. Remedy: check the ReplicaSet and its volumes.
 	ReasonLocalError = "LocalError"
-	// ReasonTopicExists: the ReplicaSet has a topic of that name, which the Mirror may not take over. Remedy: exclude
-	// it in spec.topics, delete it, or set existingTopics to TakeOver.
+	// ReasonTopicExists: the ReplicaSet has a topic of that name, which the Mirror may not take over, or which a Topic's
+	// restore would overwrite. Remedy: for a Mirror, exclude it in spec.topics, delete it, or set existingTopics to TakeOver.
+	// For a Topic, set another spec.topic, or remove spec.restore to adopt it.
 	ReasonTopicExists = "TopicExists"
 	// ReasonNeverCopied: a forced promotion selects a topic of the source that has no copy. Remedy: exclude it in
 	// spec.topics, or list it in promotion.exclude to copy it.

@@ -1,6 +1,8 @@
 package v1alpha1
 
 import (
+	"slices"
+
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
@@ -197,6 +199,7 @@ var ConditionTable = append([]ConditionRow{
 	{KindTopic, TopicAccepted, no, ReasonAlreadyClaimed},
 	{KindTopic, TopicAccepted, no, ReasonTooManyPartitions},
 	{KindTopic, TopicAccepted, no, ReasonTopicDeletedElsewhere},
+	{KindTopic, TopicAccepted, no, ReasonTopicExists},
 	{KindTopic, TopicAccepted, no, ReasonRefused},
 	{KindTopic, TopicAccepted, no, ReasonConflictingConfig},
 	{KindTopic, TopicAccepted, no, ReasonNameTaken},
@@ -279,7 +282,7 @@ var ConditionTable = append([]ConditionRow{
 
 	{KindUser, ConditionStalled, no, ReasonNotStalled},
 	{KindUser, ConditionStalled, yes, ReasonActionRequired},
-}, append(mirrorRows(), tieredRows()...)...)
+}, slices.Concat(mirrorRows(), tieredRows(), topicRestoreRows())...)
 
 // ConditionTypes returns the condition types of a kind, in the order of ConditionTable.
 func ConditionTypes(kind string) []string {

@@ -70,9 +70,10 @@ const (
 	// ReasonNotReported: a partition's leader does not report its uploads, for example because its pod is outdated.
 	ReasonNotReported = "NotReported"
 
-	// ReasonRestoreComplete: the cluster no longer needs the source.
+	// ReasonRestoreComplete: the cluster or topic no longer needs the source.
 	ReasonRestoreComplete = "RestoreComplete"
-	// ReasonRestoredWithLoss: the restore has ended without the data in status.restore.missing.
+	// ReasonRestoredWithLoss: the restore has ended without the data that the message names. A ReplicaSet lists it in
+	// status.restore.missing.
 	ReasonRestoredWithLoss = "RestoredWithLoss"
 	// ReasonWaitingForBrokers: the restore places the replicas once all brokers are unfenced.
 	// Remedy: check their pods.

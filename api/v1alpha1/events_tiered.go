@@ -10,13 +10,15 @@ const (
 	EventBackupBehind = "BackupBehind"
 	// EventBackupCurrent (ReplicaSet, Normal): the backup has its first recovery point, or has caught up.
 	EventBackupCurrent = "BackupCurrent"
-	// EventRestoreBlocked (ReplicaSet, Warning): the condition Restored has a new reason that keeps the restore from advancing.
+	// EventRestoreBlocked (ReplicaSet and Topic, Warning): the condition Restored has a new reason that keeps the restore from advancing.
 	EventRestoreBlocked = "RestoreBlocked"
 	// EventMetadataRestored (ReplicaSet, Normal): the cluster imported the metadata of a backup; the message gives its time.
 	EventMetadataRestored = "MetadataRestored"
-	// EventRestoreCompleted (ReplicaSet, Normal): the cluster no longer needs the source of its restore.
+	// EventRestoreStarted (Topic, Normal): the Kafka topic was created from a backup; the message gives its time.
+	EventRestoreStarted = "RestoreStarted"
+	// EventRestoreCompleted (ReplicaSet and Topic, Normal): the cluster or topic no longer needs the source of its restore.
 	EventRestoreCompleted = "RestoreCompleted"
-	// EventRestoredWithLoss (ReplicaSet, Warning): the restore ended without the data that the message names.
+	// EventRestoredWithLoss (ReplicaSet and Topic, Warning): the restore ended without the data that the message names.
 	EventRestoredWithLoss = "RestoredWithLoss"
 	// EventRestoredUnprotected (ReplicaSet, Warning): the cluster has restored records without the protection that their source had.
 	EventRestoredUnprotected = "RestoredUnprotected"

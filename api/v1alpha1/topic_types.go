@@ -77,7 +77,8 @@ type TopicSpec struct {
 	DeletionPolicy *DeletionPolicy `json:"deletionPolicy,omitempty"`
 
 	// restore creates the topic with the records and offsets of one in a backup. It never overwrites or adopts a topic
-	// that exists. Once status.origin is set, it can be removed but not added.
+	// that exists. Once status.origin is set, it can be removed but not added. Once status.restore is set, only groups can
+	// change.
 	// +optional
 	Restore *TopicRestore `json:"restore,omitempty"`
 }
@@ -90,6 +91,7 @@ type TopicStatus struct {
 
 	// conditions has the types Accepted, Ready, InSync, MinISRSatisfied, Intact, Reassigning, Reconciling and Stalled.
 	// A compacted topic also has Compacted, and one that is tiered or backed up has UploadsCurrent.
+	// One with a restore has Restored.
 	// +optional
 	// +listType=map
 	// +listMapKey=type
@@ -178,6 +180,9 @@ type TopicStatus struct {
 // +kubebuilder:validation:XValidation:rule="(has(self.spec.topic) == has(oldSelf.spec.topic) && (!has(self.spec.topic) || self.spec.topic == oldSelf.spec.topic)) || (oldSelf.?status.observedGeneration.orValue(0) > 0 && !has(oldSelf.status.origin))",fieldPath=".spec.topic",message="topic is immutable once status.origin is set: create a Topic with another name and delete this one, which applies its deletionPolicy"
 // +kubebuilder:validation:XValidation:rule="self.spec.partitions >= oldSelf.spec.partitions || (oldSelf.?status.observedGeneration.orValue(0) > 0 && !has(oldSelf.status.origin)) || (has(oldSelf.status) && has(oldSelf.status.partitions) && self.spec.partitions >= oldSelf.status.partitions && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.type == 'Accepted' && c.reason in ['Refused', 'InvalidSpec', 'ReplicaSetNotFound', 'OutsideGrant', 'MetadataUnavailable']))",fieldPath=".spec.partitions",message="partitions cannot be decreased: Kafka cannot remove a partition, and its records would be lost; create a new Topic with fewer partitions and copy the records"
 // +kubebuilder:validation:XValidation:rule="(has(self.spec.replicaSetRef.__namespace__) ? has(oldSelf.spec.replicaSetRef.__namespace__) && self.spec.replicaSetRef.__namespace__ == oldSelf.spec.replicaSetRef.__namespace__ : !has(oldSelf.spec.replicaSetRef.__namespace__)) || (oldSelf.?status.observedGeneration.orValue(0) > 0 && !has(oldSelf.status.origin)) || (!has(oldSelf.spec.replicaSetRef.__namespace__) && oldSelf.?status.conditions.hasValue() && oldSelf.status.conditions.exists(c, c.type == 'Accepted' && c.reason == 'ReplicaSetNotFound'))",fieldPath=".spec.replicaSetRef.namespace",message="replicaSetRef.namespace is immutable once status.origin is set: create a Topic with another name and delete this one, which applies its deletionPolicy"
+// +kubebuilder:validation:XValidation:rule="!has(self.spec.restore) || has(oldSelf.spec.restore) || !oldSelf.?status.origin.hasValue()",fieldPath=".spec.restore",message="restore cannot be added once status.origin is set: create another Topic with it, or delete this one, which applies its deletionPolicy, and apply it again"
+// +kubebuilder:validation:XValidation:rule="!has(self.spec.restore) || !has(oldSelf.spec.restore) || !oldSelf.?status.restore.hasValue() || ((has(self.spec.restore.topic) ? has(oldSelf.spec.restore.topic) && self.spec.restore.topic == oldSelf.spec.restore.topic : !has(oldSelf.spec.restore.topic)) && (has(self.spec.restore.at) ? has(oldSelf.spec.restore.at) && self.spec.restore.at == oldSelf.spec.restore.at : !has(oldSelf.spec.restore.at)) && (has(self.spec.restore.from) ? has(oldSelf.spec.restore.from) && self.spec.restore.from.prefix == oldSelf.spec.restore.from.prefix && (has(self.spec.restore.from.bucket) ? has(oldSelf.spec.restore.from.bucket) && self.spec.restore.from.bucket == oldSelf.spec.restore.from.bucket : !has(oldSelf.spec.restore.from.bucket)) : !has(oldSelf.spec.restore.from)))",fieldPath=".spec.restore",message="restore.topic, restore.at and restore.from are immutable once the restore has begun: create another Topic for another source"
+// +kubebuilder:validation:XValidation:rule="!self.spec.?restore.groups.orValue(false) || oldSelf.spec.?restore.groups.orValue(false) || !oldSelf.?status.restore.completedAt.hasValue()",fieldPath=".spec.restore",message="restore.groups cannot be set once the restore is complete: create another Topic with it, or reset the groups' offsets"
 type Topic struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`

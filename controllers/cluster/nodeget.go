@@ -15,16 +15,20 @@ import (
 
 // statusError is a response other than 200.
 type statusError struct {
-	url, status string
-	code        int
+	method, url, status string
+	code                int
 }
 
-func (e *statusError) Error() string { return "GET " + e.url + ": " + e.status }
+func (e *statusError) Error() string { return e.method + " " + e.url + ": " + e.status }
 
 // getJSON decodes a response of at most limit bytes from a node's HTTP listener.
 func (l *live) getJSON(ctx context.Context, target url.URL, limit int64, into any) error {
+	return l.requestJSON(ctx, http.MethodGet, target, http.NoBody, limit, into)
+}
+
+func (l *live) requestJSON(ctx context.Context, method string, target url.URL, body io.Reader, limit int64, into any) error {
 	target.Scheme = "http"
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, target.String(), http.NoBody)
+	request, err := http.NewRequestWithContext(ctx, method, target.String(), body)
 	if err != nil {
 		return err
 	}
@@ -34,7 +38,7 @@ func (l *live) getJSON(ctx context.Context, target url.URL, limit int64, into an
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		return &statusError{target.String(), response.Status, response.StatusCode}
+		return &statusError{method, target.String(), response.Status, response.StatusCode}
 	}
 	if err := json.NewDecoder(io.LimitReader(response.Body, limit)).Decode(into); err != nil {
 		return fmt.Errorf("decode the response of %s: %w", target.String(), err)

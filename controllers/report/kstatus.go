@@ -20,6 +20,8 @@ var stallingReasons = []string{
 	hwv1alpha1.ReasonConflictingConfig,
 	hwv1alpha1.ReasonTooManyPartitions,
 	hwv1alpha1.ReasonTopicDeletedElsewhere,
+	hwv1alpha1.ReasonTopicExists,
+	hwv1alpha1.ReasonTopicMismatch,
 	hwv1alpha1.ReasonNameTaken,
 	hwv1alpha1.ReasonCredentialExists,
 	hwv1alpha1.ReasonResourceRejected,
@@ -94,13 +96,18 @@ func (c *Conditions) SummarizeReplicaSet() {
 	}
 }
 
-// SummarizeAccepted derives Reconciling and Stalled of a Topic or Partition from Accepted and Reassigning. A rejection
-// by the cluster stalls the object only if the cluster has settled: until then, the missing brokers may still arrive.
+// SummarizeAccepted derives Reconciling and Stalled of a Topic or Partition from Accepted, Reassigning and Restored. A
+// rejection by the cluster stalls the object only if the cluster has settled: until then, the missing brokers may still arrive.
 func (c *Conditions) SummarizeAccepted(clusterSettled bool) {
 	accepted, reassigning := c.Get(hwv1alpha1.PartitionAccepted), c.Get(hwv1alpha1.PartitionReassigning)
+	restored := c.Get(hwv1alpha1.TopicRestored)
 	switch {
 	case c.stalls(accepted.Reason), accepted.Reason == hwv1alpha1.ReasonRefused && clusterSettled && !slices.Contains(c.tolerated, accepted.Reason):
 		c.summarize(&accepted, nil)
+	case c.stalls(restored.Reason):
+		c.summarize(&restored, nil)
+	case restored.Status == metav1.ConditionFalse && accepted.Status != metav1.ConditionFalse:
+		c.summarize(nil, &restored)
 	case accepted.Status != metav1.ConditionTrue:
 		c.summarize(nil, &accepted)
 	case reassigning.Status != metav1.ConditionFalse:

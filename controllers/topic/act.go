@@ -21,13 +21,15 @@ type outcome struct {
 	unknown bool
 }
 
-// send sends a request, if there is one, and updates o.state to metadata that includes its effect. Both requests are
+// send sends a request, if there is one, and updates o.state to metadata that includes its effect. All requests are
 // safe to repeat: the controller rejects an existing topic, and a count that is not higher than the current one.
 func send(ctx context.Context, connection cluster.Connection, o *observed, planned request) (result outcome) {
 	name := o.t.EffectiveTopic()
 	var err error
 	var lastIndex int32
 	switch {
+	case planned.restore != nil:
+		return sendRestore(ctx, connection, o, *planned.restore)
 	case planned.create != nil:
 		err = connection.Admin().CreateTopic(ctx, *planned.create)
 		result.created, result.exists = err == nil, errors.Is(err, kerr.TopicAlreadyExists)

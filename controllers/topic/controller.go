@@ -47,7 +47,9 @@ type Reconciler struct {
 
 	// deletionStarts maps the UID of a terminating Topic to the time of the first attempt to finalize it.
 	deletionStarts sync.Map
-	tenantLocks    tenants.Locks
+	// groupRestores maps the UID of a Topic to its *groupRestore.
+	groupRestores sync.Map
+	tenantLocks   tenants.Locks
 }
 
 // +kubebuilder:rbac:groups=replication.highwater.dev,resources=topics,verbs=get;list;watch;patch
@@ -103,6 +105,12 @@ func (r *Reconciler) reconcile(ctx context.Context, t *hwv1alpha1.Topic) (again 
 		}
 	}
 	rejected := o.judge()
+	if o.requestObsolete(rejected) {
+		if !withdrawObsolete(ctx, connection, &o) {
+			again = afterRequest
+		}
+		rejected = o.judge()
+	}
 	if rejected.reason == "" && tenancy.IsTenant(t) && o.plan() != (request{}) {
 		// The lock lasts until the metadata has the new partitions, which the next Topic then counts.
 		unlock := r.tenantLocks.TryLock(t)
@@ -126,19 +134,22 @@ func (r *Reconciler) reconcile(ctx context.Context, t *hwv1alpha1.Topic) (again 
 			again, rejected = afterRequest, o.judge()
 		}
 	}
+	o.groups = r.restoreGroups(ctx, connection, o)
 	// The status is written even if a Partition cannot be, so that a recorded claim or count is not delayed.
 	obstacle, syncErr := r.syncChildren(ctx, o)
 	now := time.Now().Truncate(time.Second)
 	next := status(o, rejected, sent, obstacle, metav1.NewTime(now))
 	// The deletion of another topic can make room within the tenant's limit.
-	if sent.refused != nil || obstacle.reason != "" || rejected.reason == hwv1alpha1.ReasonOutsideGrant && connection != nil {
+	if sent.refused != nil || rejected.reason == hwv1alpha1.ReasonRefused || obstacle.reason != "" || rejected.reason == hwv1alpha1.ReasonOutsideGrant && connection != nil {
 		again = afterRejection
 	}
 	if o.state.AwaitsImport {
 		again = cmp.Or(again, cluster.ImportRecheck)
 	}
-	if after := stall.Recheck(next.Conditions, now); after > 0 {
-		again = min(cmp.Or(again, after), after)
+	for _, after := range []time.Duration{stall.Recheck(next.Conditions, now), restoreRecheck(o, &next)} {
+		if after > 0 {
+			again = min(cmp.Or(again, after), after)
+		}
 	}
 	return again, cmp.Or(r.writeStatus(ctx, t, &next), syncErr)
 }

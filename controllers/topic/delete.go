@@ -44,6 +44,11 @@ func (r *Reconciler) finalize(ctx context.Context, cached *hwv1alpha1.Topic) (ag
 	}
 	started, _ := r.deletionStarts.LoadOrStore(t.UID, time.Now())
 	d := deletion{observed: o, waited: time.Since(started.(time.Time))}
+	r.forgetGroups(t)
+	// After deletePatience, the request is left to the ReplicaSet's reconciler.
+	if connection != nil && d.mayHaveRequest() && d.waited <= deletePatience && (!d.reachable() || !withdrawObsolete(ctx, connection, &d.observed)) {
+		return time.Second, nil
+	}
 	planned := d.plan()
 	if planned.topic != nil {
 		if planned, err = r.deleteKafkaTopic(ctx, connection.Admin(), d, planned.topic.ID); err != nil {

@@ -85,6 +85,8 @@ func (d deletion) retainCause() string {
 		return "its Partitions are orphaned and continue to manage it"
 	case len(d.foreign) > 0:
 		return "standalone Partitions name it: " + abbreviate(d.foreign)
+	case rival >= 0 && d.rivals[rival].Spec.Restore != nil:
+		return fmt.Sprintf("Topic %s names it, and restores only once it is gone", d.rivals[rival].Name)
 	case rival >= 0:
 		return fmt.Sprintf("Topic %s names it and adopts it", d.rivals[rival].Name)
 	case d.successor != nil:

@@ -2,6 +2,8 @@ package topic
 
 import (
 	"fmt"
+	"strings"
+	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 
@@ -18,6 +20,9 @@ func events(t *hwv1alpha1.Topic, next *hwv1alpha1.TopicStatus) (all []report.Eve
 	before := &t.Status
 	switch {
 	case next.TopicID == "":
+	case before.TopicID == "" && next.Origin == hwv1alpha1.OriginCreated && next.Restore != nil:
+		add(hwv1alpha1.EventRestoreStarted, false, next.TopicID, "created topic %s (partitions: %d) from the backup of %s",
+			next.Topic, next.Partitions, next.Restore.RestorePoint.UTC().Format(time.RFC3339))
 	case before.TopicID == "" && next.Origin == hwv1alpha1.OriginCreated:
 		add(hwv1alpha1.EventTopicCreated, false, next.TopicID, "created topic %s (partitions: %d)", next.Topic, next.Partitions)
 	case before.TopicID == "":
@@ -29,12 +34,12 @@ func events(t *hwv1alpha1.Topic, next *hwv1alpha1.TopicStatus) (all []report.Eve
 	}
 	edited := before.ObservedGeneration != t.Generation
 	stalled := meta.FindStatusCondition(next.Conditions, hwv1alpha1.ConditionStalled)
-	if reason := meta.FindStatusCondition(next.Conditions, hwv1alpha1.TopicAccepted).Reason; stalled.Reason == hwv1alpha1.ReasonActionRequired &&
+	if reason := meta.FindStatusCondition(next.Conditions, hwv1alpha1.TopicAccepted).Reason; strings.HasPrefix(stalled.Message, reason+": ") &&
 		(edited || reason != acceptedReason(t) || !meta.IsStatusConditionTrue(before.Conditions, hwv1alpha1.ConditionStalled)) {
 		add(hwv1alpha1.EventSpecNotApplied, true, fmt.Sprint(t.Generation, reason), "%s", stalled.Message)
 	}
 	if deletionRequested(t) && next.TopicID != "" && next.Origin == hwv1alpha1.OriginAdopted && (edited || before.TopicID == "") {
 		add(hwv1alpha1.EventSpecNotApplied, true, fmt.Sprint(t.Generation, "deletionPolicy"), "deletionPolicy Delete has no effect on topic %s: %s", next.Topic, adoptedText)
 	}
-	return all
+	return append(all, restoreEvents(t, next)...)
 }

@@ -36,6 +36,9 @@ type observed struct {
 	outranked bool
 	// successor is a tenant's Topic that t outranks. Only observeLive sets it.
 	successor *hwv1alpha1.Topic
+	// facts is nil without a connection.
+	facts  *cluster.FactBook
+	groups groupsProgress
 }
 
 // observe reads the cache. The connection is nil if the operator has none to t's cluster, or t's namespace may
@@ -54,7 +57,7 @@ func (r *Reconciler) observe(ctx context.Context, t *hwv1alpha1.Topic) (o observ
 		}
 	}
 	if connection != nil {
-		o.state = connection.State().AfterImport(o.set)
+		o.state, o.facts = connection.State().AfterImport(o.set), connection.Facts()
 	}
 	partitions, err := indexes.PartitionsOfTopic(ctx, indexes.In(r.Client, t.Namespace), t.ReplicaSetKey(), t.EffectiveTopic())
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/partition"
+	"github.com/highwater-io/highwater/internal/kafka/backupmark"
 	"github.com/highwater-io/highwater/internal/operator/tenancy"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -48,6 +49,9 @@ func (o observed) judge() rejection {
 			"topic %s with id %s no longer exists and is not recreated automatically: delete and re-apply this Topic to start with a new topic",
 			t.EffectiveTopic(), t.Status.TopicID)
 	}
+	if rejected := o.judgeRestore(); rejected.reason != "" {
+		return rejected
+	}
 	if n := o.count(); n > t.Spec.Partitions {
 		remedy := fmt.Sprintf("set spec.partitions to %d", n)
 		if n > hwv1alpha1.MaxTopicPartitions {
@@ -84,8 +88,9 @@ func (o observed) claimPending() bool { return o.t.Status.Origin != "" && o.t.St
 
 // request is an admin request. At most one field is set.
 type request struct {
-	create *cluster.NewTopic
-	growTo int32
+	create  *cluster.NewTopic
+	restore *backupmark.TopicRestore
+	growTo  int32
 }
 
 // plan returns the request that an accepted spec needs. The count always comes from the spec.
@@ -94,11 +99,14 @@ func (o observed) plan() request {
 	switch {
 	case !o.reachable():
 	case t.Status.TopicID == "" && t.Status.Origin == hwv1alpha1.OriginCreated && o.kafkaTopic() == nil:
+		if t.Spec.Restore != nil {
+			return o.planRestore()
+		}
 		configs, _ := partition.TopicConfigs(t) // validated by judge
 		return request{create: &cluster.NewTopic{
 			Name: t.EffectiveTopic(), Partitions: t.Spec.Partitions, ReplicationFactor: *t.Spec.ReplicationFactor, Configs: configs,
 		}}
-	case t.Status.TopicID != "" && o.count() < t.Spec.Partitions:
+	case t.Status.TopicID != "" && o.count() < t.Spec.Partitions && !o.restoring():
 		return request{growTo: t.Spec.Partitions}
 	}
 	return request{}
@@ -109,6 +117,9 @@ func (o observed) plan() request {
 // deleted.
 func (o observed) createdEarlier(topic *metadata.Topic) bool {
 	t := o.t
+	if restored := o.restoredForTopic(); restored || t.Spec.Restore != nil {
+		return restored
+	}
 	first, found := topic.Partition(0)
 	if !found || t.Status.Origin != hwv1alpha1.OriginCreated || o.clusterReplaced() || acceptedReason(t) == hwv1alpha1.ReasonRefused {
 		return false

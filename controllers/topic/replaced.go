@@ -29,6 +29,11 @@ func (r *Reconciler) startOver(ctx context.Context, o *observed) (again time.Dur
 		}
 	}
 	o.children, o.duplicates = nil, nil
-	t.Status = hwv1alpha1.TopicStatus{ObservedGeneration: t.Status.ObservedGeneration, Conditions: t.Status.Conditions}
+	fresh := hwv1alpha1.TopicStatus{ObservedGeneration: t.Status.ObservedGeneration, Conditions: t.Status.Conditions}
+	// A cluster that was restored from the replaced one has the same topic, so spec.restore stays without effect.
+	if t.Status.TopicID != "" && !o.vanished() && restoreCompleted(t) {
+		fresh.Restore = t.Status.Restore
+	}
+	t.Status = fresh
 	return 0, nil
 }

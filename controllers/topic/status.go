@@ -41,6 +41,7 @@ func status(o observed, rejected rejection, sent outcome, obstacle rejection, no
 			c.Tolerate(inherited.reason)
 		}
 	}
+	next.Restore = setRestored(c, o, now)
 	next.ReadyPartitions = setReady(c, o).count(metav1.ConditionTrue)
 	next.OnlinePartitions = online(o)
 	next.InSyncPartitions = inSync.set(c, o).count(metav1.ConditionTrue)
@@ -70,6 +71,10 @@ func claim(o observed, rejected rejection, sent outcome) (origin hwv1alpha1.Orig
 		return before.Origin, before.TopicID
 	case rejected.reason != "":
 		return "", ""
+	case o.restoredForTopic() && before.Origin == "":
+		return hwv1alpha1.OriginCreated, ""
+	case o.restoredForTopic():
+		return hwv1alpha1.OriginCreated, topic.ID.String()
 	case topic != nil && before.Origin != "" && (sent.created || !sent.exists && o.createdEarlier(topic)):
 		return hwv1alpha1.OriginCreated, topic.ID.String()
 	case topic != nil && before.Origin != "":
@@ -121,6 +126,8 @@ func setAccepted(c *report.Conditions, o observed, children tally, rejected reje
 		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonAccepted, "")
 	case o.state.Image == nil:
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonMetadataUnavailable, o.state.UnreadText())
+	case o.wantsRestore(), o.restoring() && o.count() < t.Spec.Partitions:
+		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, "the topic is being restored; see the Restored condition")
 	case t.Status.TopicID == "":
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, "the topic is being created or adopted")
 	case o.count() < t.Spec.Partitions:
@@ -138,6 +145,8 @@ func setReady(c *report.Conditions, o observed) tally {
 		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonNotAccepted, accepted.Message)
 	case len(offline) > 0:
 		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonNoLeader, children.describe(offline, "without a leader"))
+	case o.groups.pending && !meta.IsStatusConditionTrue(o.t.Status.Conditions, condition):
+		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, "the group offsets are being restored; see the Restored condition")
 	case children.count(metav1.ConditionTrue) == o.t.Spec.Partitions:
 		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonLeaderElected, "every partition has a leader")
 	case accepted.Reason == hwv1alpha1.ReasonMetadataUnavailable || len(children.withReason(hwv1alpha1.ReasonMetadataUnavailable)) > 0:

@@ -28,7 +28,7 @@ func (o observed) outsideGrant() error {
 func (o observed) judgeLimits() rejection {
 	err := o.outsideGrant()
 	if err == nil && o.state.Image != nil {
-		err = o.grant().CheckGrowth(o.state.Image, o.t.Spec.Partitions-o.count())
+		err = o.grant().CheckGrowth(o.state.Image, o.t.EffectiveTopic(), o.t.Spec.Partitions-o.count())
 	}
 	if err != nil {
 		return reject(hwv1alpha1.ReasonOutsideGrant, "%v", err)

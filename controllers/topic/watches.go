@@ -92,6 +92,7 @@ func replicaSetChanged(e event.UpdateEvent) bool {
 func (r *Reconciler) forget(e event.DeleteEvent) bool {
 	r.Statuses.Forget(e.Object.GetUID())
 	r.deletionStarts.Delete(e.Object.GetUID())
+	r.forgetGroups(e.Object)
 	return true
 }
 

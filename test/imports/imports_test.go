@@ -149,7 +149,7 @@ var mayKnow = map[string][]string{
 	"internal/operator/childcache":       {"api", "controllers/specs"},
 	"internal/operator/salvage":          {"api"},
 	"internal/operator/statusmetric":     {"api"},
-	"internal/operator/tenancy":          {"api", "pkg/metadata", "pkg/topicconfig"},
+	"internal/operator/tenancy":          {"api", "internal/kafka/backupmark", "pkg/metadata", "pkg/topicconfig"},
 	"internal/operator/teardown":         {"api", "controllers/specs"},
 	"internal/cli/forecast":              {"internal/kafka/mirrorlink", "internal/operator/mirrorplan", "internal/operator/tenancy", "internal/operator/apiview", "internal/operator/clusterconfig", "internal/kafka/brokerconfig", "api", "controllers", "internal/nodeapi", "internal/kafka/topicname", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/quorum/controller", "pkg/topicconfig"},
 	"internal/cli/backup":                {"api", "controllers/specs", "internal/cli", "internal/nodeapi", "internal/tier/objstore", "internal/tier/points", "pkg/ident"},

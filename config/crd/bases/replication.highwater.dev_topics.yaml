@@ -146,7 +146,8 @@ spec:
               restore:
                 description: |-
                   restore creates the topic with the records and offsets of one in a backup. It never overwrites or adopts a topic
-                  that exists. Once status.origin is set, it can be removed but not added.
+                  that exists. Once status.origin is set, it can be removed but not added. Once status.restore is set, only groups can
+                  change.
                 properties:
                   at:
                     description: |-
@@ -337,6 +338,7 @@ spec:
                 description: |-
                   conditions has the types Accepted, Ready, InSync, MinISRSatisfied, Intact, Reassigning, Reconciling and Stalled.
                   A compacted topic also has Compacted, and one that is tiered or backed up has UploadsCurrent.
+                  One with a restore has Restored.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -534,6 +536,28 @@ spec:
             > 0 && !has(oldSelf.status.origin)) || (!has(oldSelf.spec.replicaSetRef.__namespace__)
             && oldSelf.?status.conditions.hasValue() && oldSelf.status.conditions.exists(c,
             c.type == ''Accepted'' && c.reason == ''ReplicaSetNotFound''))'
+        - fieldPath: .spec.restore
+          message: 'restore cannot be added once status.origin is set: create another
+            Topic with it, or delete this one, which applies its deletionPolicy, and
+            apply it again'
+          rule: '!has(self.spec.restore) || has(oldSelf.spec.restore) || !oldSelf.?status.origin.hasValue()'
+        - fieldPath: .spec.restore
+          message: 'restore.topic, restore.at and restore.from are immutable once
+            the restore has begun: create another Topic for another source'
+          rule: '!has(self.spec.restore) || !has(oldSelf.spec.restore) || !oldSelf.?status.restore.hasValue()
+            || ((has(self.spec.restore.topic) ? has(oldSelf.spec.restore.topic) &&
+            self.spec.restore.topic == oldSelf.spec.restore.topic : !has(oldSelf.spec.restore.topic))
+            && (has(self.spec.restore.at) ? has(oldSelf.spec.restore.at) && self.spec.restore.at
+            == oldSelf.spec.restore.at : !has(oldSelf.spec.restore.at)) && (has(self.spec.restore.from)
+            ? has(oldSelf.spec.restore.from) && self.spec.restore.from.prefix == oldSelf.spec.restore.from.prefix
+            && (has(self.spec.restore.from.bucket) ? has(oldSelf.spec.restore.from.bucket)
+            && self.spec.restore.from.bucket == oldSelf.spec.restore.from.bucket :
+            !has(oldSelf.spec.restore.from.bucket)) : !has(oldSelf.spec.restore.from)))'
+        - fieldPath: .spec.restore
+          message: 'restore.groups cannot be set once the restore is complete: create
+            another Topic with it, or reset the groups'' offsets'
+          rule: '!self.spec.?restore.groups.orValue(false) || oldSelf.spec.?restore.groups.orValue(false)
+            || !oldSelf.?status.restore.completedAt.hasValue()'
     served: true
     storage: true
     subresources:

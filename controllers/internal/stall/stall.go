@@ -47,7 +47,7 @@ func Patience(rejection error) time.Duration {
 
 func isConflict(reason string) bool {
 	return reason == hwv1alpha1.ReasonAlreadyClaimed || reason == hwv1alpha1.ReasonNameTaken || reason == hwv1alpha1.ReasonConflictingConfig ||
-		reason == hwv1alpha1.ReasonOutsideGrant
+		reason == hwv1alpha1.ReasonOutsideGrant || reason == hwv1alpha1.ReasonTopicExists
 }
 
 // Delay tolerates the reason of Accepted while it may still pass by itself. rejection is the error behind a

@@ -77,6 +77,7 @@ func Change(ctx context.Context, in Input) (*Plan, error) {
 	s.reportBucket()
 	s.reportRestore()
 	s.reportRestorePoints()
+	s.reportTopicRestores()
 	plan := s.rec.finish(s.kafka.copiedBytes)
 	plan.Losses = s.losses(in)
 	s.reportAssumptions(plan)

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/kafka/backupmark"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -69,8 +70,9 @@ func (g Grant) effective(configs map[string]string, name string) (string, bool) 
 	return string(value), set
 }
 
-// CheckGrowth returns an error unless the namespace may add partitions to the cluster.
-func (g Grant) CheckGrowth(image *metadata.Image, added int32) error {
+// CheckGrowth returns an error unless the namespace may add partitions to a topic. The restore of another topic
+// counts with the most partitions that it may create.
+func (g Grant) CheckGrowth(image *metadata.Image, name string, added int32) error {
 	if g.own || added <= 0 {
 		return nil
 	}
@@ -83,12 +85,28 @@ func (g Grant) CheckGrowth(image *metadata.Image, added int32) error {
 			used += topic.NumPartitions()
 		}
 	}
+	for _, restore := range backupmark.TopicRestores(image) {
+		if _, exists := image.Topic(restore.Name); !exists && restore.Name != name && g.covers(restore.Name) {
+			used += int(restore.MaxPartitions)
+		}
+	}
 	if used+int(added) > limit {
 		return fmt.Errorf("spec.partitions adds %d, but the topics with the prefix %q have %d of this namespace's %d partitions: lower it, or delete a topic",
 			added, g.tenant.Prefix, used, limit)
 	}
 	return nil
 }
+
+// CheckRestore returns an error unless the namespace may request a restore. The controller checks that the source was its own.
+func (g Grant) CheckRestore(restore *hwv1alpha1.TopicRestore) error {
+	if !g.own && restore.From != nil {
+		return errors.New("a tenant can restore only from the cluster's own backup: remove spec.restore.from")
+	}
+	return nil
+}
+
+// CoversGroup reports whether a consumer group is the namespace's.
+func (g Grant) CoversGroup(id string) bool { return g.own || g.tenant.Prefix != "" && g.covers(id) }
 
 // NamespacesOf returns the tenants whose prefixes cover a Kafka topic: at most 1, unless they overlap. set may be nil.
 func NamespacesOf(set *hwv1alpha1.ReplicaSet, topic string) (namespaces []string) {

@@ -1,0 +1,162 @@
+// Package restoring decides how far restored partitions are, for the Restored condition of a ReplicaSet or a Topic.
+package restoring
+
+import (
+	"cmp"
+	"fmt"
+	"iter"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+// Finding is why a restore is not complete. The zero value means that there is no such cause.
+type Finding struct{ Reason, Message string }
+
+// Findingf formats the message of a Finding.
+func Findingf(reason, format string, args ...any) Finding {
+	return Finding{reason, fmt.Sprintf(format, args...)}
+}
+
+// Steady returns before while the reason and the subject stay. A node's details change with most reports.
+func (f Finding) Steady(before Finding) Finding {
+	if subject, _, _ := strings.Cut(f.Message, ": "); before.Reason == f.Reason && strings.HasPrefix(before.Message, subject+": ") {
+		return before
+	}
+	return f
+}
+
+// Topics are restored together.
+type Topics struct {
+	// Kind is that of the object with the condition.
+	Kind  string
+	Image *metadata.Image
+	// Sorted has a stable order, so that a message names the same partition each time.
+	Sorted []*metadata.Topic
+	// Report returns a leader's report, or the zero value.
+	Report func(ident.NodeID) cluster.NodeTiering
+}
+
+type partition struct {
+	*metadata.Partition
+	topic *metadata.Topic
+	index int32
+	// entry is valid if the current leader has reported it in the current leader epoch.
+	entry nodeapi.TieredPartition
+	valid bool
+}
+
+func (p partition) id() ident.TopicPartition {
+	return ident.TopicPartition{Topic: p.topic.ID, Index: p.index}
+}
+
+func (p partition) String() string { return fmt.Sprintf("partition %s-%d", p.topic.Name, p.index) }
+
+func (t Topics) partitions() iter.Seq[partition] {
+	return func(yield func(partition) bool) {
+		for _, topic := range t.Sorted {
+			for index, committed := range topic.Partitions() {
+				p := partition{Partition: committed, topic: topic, index: index}
+				p.entry, p.valid = t.Report(committed.Leader).Of(p.id(), committed)
+				if !yield(p) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// Gaps names the records that the restore is waiting for.
+func (t Topics) Gaps() (gaps Finding) {
+	var others []string
+	for p := range t.partitions() {
+		switch behind := p.entry.Behind; {
+		case behind == nil || behind.Reason != nodeapi.BackupInvalid || p.entry.Missing == "":
+		case gaps == Finding{}:
+			gaps = Finding{hwv1alpha1.ReasonBackupInvalid, behind.Message}
+		default:
+			others = append(others, p.entry.Missing)
+		}
+	}
+	if len(others) > 0 {
+		gaps.Message += "; it also lacks " + nodeapi.JoinRanges(others)
+	}
+	return gaps
+}
+
+// Progress returns the zero value once no partition needs the source.
+func (t Topics) Progress() Finding {
+	var total, recovering, copying int
+	var obstacle Finding
+	var detail string
+	for p := range t.partitions() {
+		total++
+		switch {
+		case cluster.AwaitsRestore(t.Image, p.id()):
+			recovering++
+		case t.mayNeedSource(p), t.lacksCopies(p):
+			copying++
+		default:
+			continue
+		}
+		switch problem, known := t.reported(p); {
+		case known && problem.Reason != hwv1alpha1.ReasonRecovering:
+			obstacle = cmp.Or(obstacle, problem)
+		case p.Leader == ident.NoNode:
+			detail = cmp.Or(detail, fmt.Sprintf("; %s has no leader", p))
+		case known && p.entry.Behind.Retrying:
+			detail = cmp.Or(detail, "; "+problem.Message)
+		}
+	}
+	// Steps of 10% limit the status writes.
+	percent := func(remaining int) int { return (total - remaining) * 10 / max(total, 1) * 10 }
+	switch {
+	case obstacle != Finding{}:
+		return obstacle
+	case recovering > 0:
+		return Findingf(hwv1alpha1.ReasonRecovering, "%d%% of %d partitions have their records%s", percent(recovering), total, detail)
+	case copying > 0:
+		return Findingf(hwv1alpha1.ReasonCopying, "all %d partitions have their records, and %d%% no longer need the source%s", total, percent(copying), detail)
+	case slices.ContainsFunc(t.Sorted, t.marked):
+		return Findingf(hwv1alpha1.ReasonCopying, "all %d partitions have their records; waiting until each replicated one has a second in-sync replica", total)
+	}
+	return Finding{}
+}
+
+func (t Topics) marked(topic *metadata.Topic) bool {
+	_, marked := restoremark.Of(t.Image, topic.Name)
+	return marked
+}
+
+// reported returns the leader's problem, or false if the condition does not have its reason.
+func (t Topics) reported(p partition) (Finding, bool) {
+	problem := p.entry.Behind
+	if problem == nil {
+		return Finding{}, false
+	}
+	row := hwv1alpha1.ConditionRow{Kind: t.Kind, Type: hwv1alpha1.ReplicaSetRestored, Status: metav1.ConditionFalse, Reason: problem.Reason}
+	return Findingf(problem.Reason, "%s: %s", p, problem.Message), slices.Contains(hwv1alpha1.ConditionTable, row)
+}
+
+// mayNeedSource is true in doubt, because a complete restore invites the deletion of the source. A tiered partition copies after
+// its topic has lost the mark.
+func (t Topics) mayNeedSource(p partition) bool {
+	if p.valid {
+		return p.entry.MayNeedSource()
+	}
+	return apiview.Tiered(t.Image, p.topic.Name)
+}
+
+// lacksCopies reports whether the source may have the only other copy of an untiered partition, which its leader alone downloads.
+func (t Topics) lacksCopies(p partition) bool {
+	return len(p.ISR) < len(p.Replicas) && p.entry.CompleteAtMs <= 0 && !apiview.Tiered(t.Image, p.topic.Name)
+}

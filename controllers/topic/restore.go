@@ -1,0 +1,151 @@
+package topic
+
+import (
+	"cmp"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/partition"
+	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/kafka/backupmark"
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
+	"github.com/highwater-io/highwater/internal/kafka/topicname"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+// restoreOrigin returns the source of the Kafka topic, if that was restored for t.
+func (o observed) restoreOrigin() (restoremark.Origin, bool) {
+	topic := o.kafkaTopic()
+	if topic == nil || o.vanished() {
+		return restoremark.Origin{}, false
+	}
+	origin, restored := restoremark.OriginOf(o.state.Image, topic.ID)
+	// A Topic that was itself restored with its status has another UID.
+	return origin, restored && (origin.Requester == string(o.t.UID) || o.t.Status.TopicID != "" && o.t.Status.Restore != nil)
+}
+
+func (o observed) restoredForTopic() bool {
+	_, own := o.restoreOrigin()
+	return own
+}
+
+func restoreCompleted(t *hwv1alpha1.Topic) bool {
+	return t.Status.Restore != nil && t.Status.Restore.CompletedAt != nil
+}
+
+// wantsRestore reports whether t may get its Kafka topic only from a backup. It may adopt the one that it had restored in
+// a replaced cluster; see startOver.
+func (o observed) wantsRestore() bool {
+	t := o.t
+	return t.Spec.Restore != nil && t.Status.TopicID == "" && (!restoreCompleted(t) || o.state.Image != nil && o.kafkaTopic() == nil)
+}
+
+// restoring reports whether the controller still rejects more partitions.
+func (o observed) restoring() bool {
+	if o.state.Image == nil {
+		return false
+	}
+	_, marked := restoremark.Of(o.state.Image, o.t.EffectiveTopic())
+	return marked
+}
+
+// judgeRestore returns why a restore cannot begin.
+func (o observed) judgeRestore() rejection {
+	if !o.wantsRestore() || o.restoredForTopic() {
+		return rejection{}
+	}
+	t, bucket := o.t, specs.Bucket(o.set)
+	if err := o.grant().CheckRestore(t.Spec.Restore); err != nil {
+		return reject(hwv1alpha1.ReasonOutsideGrant, "%v", err)
+	}
+	stored := meta.FindStatusCondition(t.Status.Conditions, hwv1alpha1.TopicAccepted)
+	existed := stored != nil && stored.Reason == hwv1alpha1.ReasonTopicExists && stored.ObservedGeneration == t.Generation
+	switch source := o.restoreSource(); {
+	case topicname.IsInternal(source.Topic) || source.Topic == ident.MetadataTopic:
+		return reject(hwv1alpha1.ReasonInvalidSpec, "spec.restore.topic names the internal topic %s: name another, and set spec.restore.groups for its group offsets", source.Topic)
+	case o.kafkaTopic() != nil, o.state.Image == nil && existed:
+		return reject(hwv1alpha1.ReasonTopicExists,
+			"topic %s exists, and a restore never overwrites a topic: set another spec.topic and name the source in spec.restore.topic, or remove spec.restore to adopt the existing topic",
+			t.EffectiveTopic())
+	case bucket == nil:
+		return reject(hwv1alpha1.ReasonRefused, "ReplicaSet %s has no bucket to restore from: its spec.tieredStorage must be set, or remove spec.restore for an empty topic", o.set.Name)
+	case source.Bucket != "" && bucket.Provider == hwv1alpha1.ProviderDirectory:
+		return reject(hwv1alpha1.ReasonInvalidSpec, "the nodes mount only their own PVC for the provider Directory: remove spec.restore.from.bucket, and copy the backup to another prefix there")
+	}
+	return rejection{}
+}
+
+// restoreSource requires spec.restore. It omits a location that is the cluster's own, whose restore points a request holds.
+func (o observed) restoreSource() backupmark.TopicSource {
+	t, spec := o.t, o.t.Spec.Restore
+	source := backupmark.TopicSource{Requester: string(t.UID), Topic: cmp.Or(spec.Topic, t.EffectiveTopic())}
+	if tenancy.IsTenant(t) {
+		source.Tenant = t.Namespace
+	}
+	if spec.At != nil {
+		source.AtMs = max(spec.At.UnixMilli(), time.Second.Milliseconds()) // 0 would select the newest point.
+	}
+	if own, from := specs.Bucket(o.set), spec.From; own != nil && from != nil {
+		if from.Bucket != own.Bucket {
+			source.Bucket = string(from.Bucket)
+		}
+		if source.Bucket != "" || from.Prefix != own.Prefix {
+			source.Prefix = string(from.Prefix)
+		}
+	}
+	return source
+}
+
+// restoreRequest is the request for an accepted spec.
+func (o observed) restoreRequest() backupmark.TopicRestore {
+	t := o.t
+	configs, _ := partition.TopicConfigs(t) // validated by judge
+	return backupmark.TopicRestore{
+		TopicSource: o.restoreSource(), Name: t.EffectiveTopic(), MaxPartitions: t.Spec.Partitions,
+		ReplicationFactor: int16(*t.Spec.ReplicationFactor), Configs: configs, //nolint:gosec // the schema allows 32
+	}
+}
+
+// storedRequest returns t's request in the metadata.
+func (o observed) storedRequest() (backupmark.TopicRestore, bool) {
+	if o.state.Image == nil {
+		return backupmark.TopicRestore{}, false
+	}
+	stored, found := backupmark.TopicRestoreOf(o.state.Image, o.t.EffectiveTopic())
+	return stored, found && stored.Requester == string(o.t.UID)
+}
+
+// planRestore keeps the request equal to the spec while the topic does not exist.
+func (o observed) planRestore() request {
+	wanted := o.restoreRequest()
+	if stored, found := o.storedRequest(); found && (stored.Begun() || stored.SameRequest(wanted)) {
+		return request{}
+	}
+	return request{restore: &wanted}
+}
+
+// requestObsolete reports whether t's request is to be removed. One that has begun holds its restore point until the stored
+// status has the completion, even if the spec is rejected or no longer has the restore.
+func (o observed) requestObsolete(rejected rejection) bool {
+	switch stored, found := o.storedRequest(); {
+	case !found || !o.reachable():
+		return false
+	case stored.Begun():
+		return restoreCompleted(o.t) || !o.restoredForTopic()
+	}
+	return rejected.reason != "" || !o.wantsRestore()
+}
+
+// mayHaveRequest is for a deleted Topic, whose last request may be newer than the metadata.
+func (o observed) mayHaveRequest() bool {
+	t := o.t
+	if o.state.Image != nil {
+		if stored, found := backupmark.TopicRestoreOf(o.state.Image, t.EffectiveTopic()); found {
+			return stored.Requester == string(t.UID)
+		}
+	}
+	return t.Spec.Restore != nil && t.Status.Origin == hwv1alpha1.OriginCreated && t.Status.TopicID == ""
+}
