@@ -116,8 +116,8 @@ func setBegun(c *report.Conditions, o observed, origin restoremark.Origin, now m
 // remainingWork returns the zero value once the restore is complete. What needs an action comes first.
 func (o observed) remainingWork() restoring.Finding {
 	topics := restoring.Topics{Kind: hwv1alpha1.KindTopic, Image: o.state.Image, Sorted: []*metadata.Topic{o.kafkaTopic()}, Report: o.report}
-	records := cmp.Or(topics.Gaps(), o.steady(topics.Progress()))
 	stored := o.storedRestored()
+	records := topics.Remaining(stored)
 	if records.Reason != "" && stored.Reason != "" && stored.Reason != hwv1alpha1.ReasonPending && !o.leadersAsked() {
 		return stored
 	}
@@ -137,7 +137,7 @@ func (o observed) groupsWork() restoring.Finding {
 	case len(g.active) > 0:
 		return restoring.Findingf(hwv1alpha1.ReasonGroupsActive, "these groups get their offsets once they have no members: %s; stop their members, or %s", groupsText(g.active), remedy)
 	case g.pending && g.failure != nil && !tenant:
-		return o.steady(restoring.Findingf(hwv1alpha1.ReasonPending, "retrying the group offsets: %v", g.failure))
+		return restoring.Findingf(hwv1alpha1.ReasonPending, "retrying the group offsets: %v", g.failure).Steady(o.storedRestored())
 	case g.pending:
 		return restoring.Finding{Reason: hwv1alpha1.ReasonPending, Message: "restoring the group offsets"}
 	}
@@ -166,10 +166,6 @@ func (o observed) storedRestored() restoring.Finding {
 		return restoring.Finding{Reason: c.Reason, Message: c.Message}
 	}
 	return restoring.Finding{}
-}
-
-func (o observed) steady(next restoring.Finding) restoring.Finding {
-	return next.Steady(o.storedRestored())
 }
 
 func (o observed) losses() (texts []string) {

@@ -75,8 +75,13 @@ func (t Topics) partitions() iter.Seq[partition] {
 	}
 }
 
-// Gaps names the records that the restore is waiting for.
-func (t Topics) Gaps() (gaps Finding) {
+// Remaining returns the zero value once no partition needs the source. before is the stored finding.
+func (t Topics) Remaining(before Finding) Finding {
+	return cmp.Or(t.gaps(), t.progress().Steady(before))
+}
+
+// gaps names the records that the restore is waiting for.
+func (t Topics) gaps() (gaps Finding) {
 	var others []string
 	for p := range t.partitions() {
 		switch behind := p.entry.Behind; {
@@ -93,8 +98,7 @@ func (t Topics) Gaps() (gaps Finding) {
 	return gaps
 }
 
-// Progress returns the zero value once no partition needs the source.
-func (t Topics) Progress() Finding {
+func (t Topics) progress() Finding {
 	var total, recovering, copying int
 	var obstacle Finding
 	var detail string
@@ -103,7 +107,7 @@ func (t Topics) Progress() Finding {
 		switch {
 		case cluster.AwaitsRestore(t.Image, p.id()):
 			recovering++
-		case t.mayNeedSource(p), t.lacksCopies(p):
+		case MayNeedSource(t.Image, p.topic.Name, p.entry, p.valid), t.lacksCopies(p):
 			copying++
 		default:
 			continue
@@ -147,13 +151,13 @@ func (t Topics) reported(p partition) (Finding, bool) {
 	return Findingf(problem.Reason, "%s: %s", p, problem.Message), slices.Contains(hwv1alpha1.ConditionTable, row)
 }
 
-// mayNeedSource is true in doubt, because a complete restore invites the deletion of the source. A tiered partition copies after
+// MayNeedSource is true in doubt, because a complete restore invites the deletion of the source. A tiered partition copies after
 // its topic has lost the mark.
-func (t Topics) mayNeedSource(p partition) bool {
-	if p.valid {
-		return p.entry.MayNeedSource()
+func MayNeedSource(image *metadata.Image, topic string, entry nodeapi.TieredPartition, reported bool) bool {
+	if reported {
+		return entry.MayNeedSource()
 	}
-	return apiview.Tiered(t.Image, p.topic.Name)
+	return apiview.Tiered(image, topic)
 }
 
 // lacksCopies reports whether the source may have the only other copy of an untiered partition, which its leader alone downloads.

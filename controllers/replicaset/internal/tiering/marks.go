@@ -16,6 +16,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/indexes"
+	"github.com/highwater-io/highwater/controllers/internal/restoring"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
@@ -73,7 +74,7 @@ func (p points) idleRestores() []backupmark.TopicRestore {
 	}
 	reading := map[ident.UUID]bool{}
 	for part := range p.partitions() {
-		if part.single && (p.restoresAlone(part) || p.mayNeedSource(part)) {
+		if part.single && (p.restoresAlone(part) || restoring.MayNeedSource(p.State.Image, part.topic.Name, part.entry, part.valid)) {
 			reading[part.topic.ID] = true
 		}
 	}

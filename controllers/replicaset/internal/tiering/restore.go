@@ -10,11 +10,12 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/internal/restoring"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/nodeapi"
-	"github.com/highwater-io/highwater/internal/operator/apiview"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 func (in Input) restore() (*hwv1alpha1.RestoreStatus, finding) {
@@ -35,7 +36,7 @@ func (in Input) restore() (*hwv1alpha1.RestoreStatus, finding) {
 		progress = in.stored(condition, pending)
 	default:
 		if _, done := restoremark.Imported(in.State.Image); done {
-			progress = cmp.Or(in.sourceGaps(), in.steady(condition, in.dataProgress()))
+			progress = in.dataProgress()
 		} else {
 			progress = in.importObstacle(pending)
 		}
@@ -81,24 +82,6 @@ func (in Input) restoreLosses(known []string) []string {
 	slices.Sort(known)
 	known = slices.Compact(known)
 	return known[:min(len(known), restoremark.MaxLosses)]
-}
-
-// sourceGaps names the records that the restore is waiting for, or returns the zero value.
-func (in Input) sourceGaps() (gaps finding) {
-	var others []string
-	for p := range in.partitions() {
-		switch behind := p.entry.Behind; {
-		case p.single || behind == nil || behind.Reason != nodeapi.BackupInvalid || p.entry.Missing == "":
-		case gaps == finding{}:
-			gaps = failed(hwv1alpha1.ReasonBackupInvalid, "%s", behind.Message)
-		default:
-			others = append(others, p.entry.Missing)
-		}
-	}
-	if len(others) > 0 {
-		gaps.message += "; it also lacks " + nodeapi.JoinRanges(others)
-	}
-	return gaps
 }
 
 // restoreStatus returns a new value, or nil if there is no restore or it has been cancelled.
@@ -164,58 +147,20 @@ func (in Input) importObstacle(pending finding) finding {
 	return failed(hwv1alpha1.ReasonPending, "%s: %s", r.Restore.Reason, r.Restore.Message)
 }
 
-// dataProgress returns the zero value once no partition needs the source.
+// dataProgress returns the zero value once no partition needs the source. It omits the topics that are restored by themselves.
 func (in Input) dataProgress() finding {
-	var total, recovering, copying int
-	var obstacle finding
-	var detail string
-	for p := range in.partitions() {
-		if p.single {
-			continue
-		}
-		total++
-		switch {
-		case cluster.AwaitsRestore(in.State.Image, ident.TopicPartition{Topic: p.topic.ID, Index: p.index}):
-			recovering++
-		case in.mayNeedSource(p), in.lacksCopies(p):
-			copying++
-		default:
-			continue
-		}
-		switch problem, known := reported(hwv1alpha1.ReplicaSetRestored, p.String(), p.entry.Behind); {
-		case known && problem.reason != hwv1alpha1.ReasonRecovering:
-			obstacle = cmp.Or(obstacle, problem)
-		case p.Leader == ident.NoNode:
-			detail = cmp.Or(detail, fmt.Sprintf("; %s has no leader", p))
-		case known && p.entry.Behind.Retrying:
-			detail = cmp.Or(detail, "; "+problem.message)
+	topics := restoring.Topics{
+		Kind: hwv1alpha1.KindReplicaSet, Image: in.State.Image, Report: func(leader ident.NodeID) cluster.NodeTiering { return in.Reports[leader] },
+	}
+	for topic := range in.State.Image.Topics() {
+		if _, single := restoremark.OriginOf(in.State.Image, topic.ID); !single {
+			topics.Sorted = append(topics.Sorted, topic)
 		}
 	}
-	// Steps of 10% limit the status writes.
-	percent := func(remaining int) int { return (total - remaining) * 10 / max(total, 1) * 10 }
-	switch {
-	case obstacle != finding{}:
-		return obstacle
-	case recovering > 0:
-		return failed(hwv1alpha1.ReasonRecovering, "%d%% of %d partitions have their records%s", percent(recovering), total, detail)
-	case copying > 0:
-		return failed(hwv1alpha1.ReasonCopying, "all %d partitions have their records, and %d%% no longer need the source%s", total, percent(copying), detail)
-	case in.unrestoredTopics() > 0:
-		return failed(hwv1alpha1.ReasonCopying, "all %d partitions have their records; waiting until each replicated one has a second in-sync replica", total)
+	slices.SortFunc(topics.Sorted, func(a, b *metadata.Topic) int { return cmp.Compare(a.Name, b.Name) })
+	stored := in.stored(hwv1alpha1.ReplicaSetRestored, finding{})
+	if found := topics.Remaining(restoring.Finding{Reason: stored.reason, Message: stored.message}); found.Reason != "" {
+		return failed(found.Reason, "%s", found.Message)
 	}
 	return finding{}
-}
-
-// mayNeedSource is true in doubt, because a complete restore invites the deletion of the source. A tiered partition copies after
-// its topic has lost the mark.
-func (in Input) mayNeedSource(p partition) bool {
-	if p.valid {
-		return p.entry.MayNeedSource()
-	}
-	return apiview.Tiered(in.State.Image, p.topic.Name)
-}
-
-// lacksCopies reports whether the source may have the only other copy of an untiered partition, which its leader alone downloads.
-func (in Input) lacksCopies(p partition) bool {
-	return len(p.ISR) < len(p.Replicas) && p.entry.CompleteAtMs <= 0 && !apiview.Tiered(in.State.Image, p.topic.Name)
 }
