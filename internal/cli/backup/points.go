@@ -14,8 +14,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// concurrentReads limits the requests of one command to a broker or to the store.
-const concurrentReads = 4
+// concurrentReads is how many requests a broker serves on each route.
+const concurrentReads = 2
 
 // Point is a restore point in a report.
 type Point struct {

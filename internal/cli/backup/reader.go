@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,8 @@ import (
 	"slices"
 	"sync/atomic"
 	"time"
+
+	"k8s.io/apimachinery/pkg/util/wait"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
@@ -57,6 +60,8 @@ func (b bucketReader) verify(ctx context.Context, id ident.TopicPartition, pin s
 // brokerAttempts limits the brokers that get one request, because a failure of the store is the same on all of them.
 const brokerAttempts = 3
 
+const busyInterval = 200 * time.Millisecond
+
 // brokerReader has a broker read the bucket, so the user needs no credentials for it.
 type brokerReader struct {
 	s       *session.Session
@@ -98,19 +103,31 @@ func brokersOf(rs *hwv1alpha1.ReplicaSet) []int32 {
 	return append(ready, others...)
 }
 
-func get[T any](
-	ctx context.Context, b *brokerReader, bound func(context.Context) (context.Context, context.CancelFunc), path string, query url.Values,
-) (value T, err error) {
+// bound limits the time of a request.
+type bound = func(context.Context) (context.Context, context.CancelFunc)
+
+func get[T any](ctx context.Context, b *brokerReader, limit bound, path string, query url.Values) (T, error) {
+	return fromAny(ctx, b, limit, func(ctx context.Context, broker int32) (T, error) {
+		return session.Getter[T](ctx, b.cluster, path, query)(ctx, broker)
+	})
+}
+
+// fromAny waits for a busy broker, and passes over one that fails. It returns the first error.
+func fromAny[T any](ctx context.Context, b *brokerReader, limit bound, request func(context.Context, int32) (T, error)) (value T, err error) {
 	err = errors.New("the ReplicaSet has no broker")
 	first := int(b.current.Load())
 	for attempt := range min(len(b.brokers), brokerAttempts) {
 		i := (first + attempt) % len(b.brokers)
-		step, cancel := bound(ctx)
-		response, failure := session.Getter[T](step, b.cluster, path, query)(step, b.brokers[i])
+		var failure error
+		step, cancel := limit(ctx)
+		timeout := wait.PollUntilContextCancel(step, busyInterval, true, func(ctx context.Context) (bool, error) {
+			value, failure = request(ctx, b.brokers[i])
+			return !errors.Is(failure, session.ErrBusy), nil
+		})
 		cancel()
-		if failure == nil {
+		if failure = cmp.Or(failure, timeout); failure == nil {
 			b.current.Store(int32(i))
-			return response, nil
+			return value, nil
 		} else if attempt == 0 {
 			err = fmt.Errorf("broker %d: %w", b.brokers[i], failure)
 		}

@@ -24,6 +24,9 @@ const (
 	maxViewBytes = 256 << 20
 )
 
+// ErrBusy means that a broker serves its maximum of concurrent requests for a route.
+var ErrBusy = errors.New("the broker has too many such requests in progress; try again")
+
 // NodeResult is the response of one node, or why there is none.
 type NodeResult[T any] struct {
 	Value T
@@ -88,6 +91,8 @@ func Getter[T any](ctx context.Context, c *Cluster, path string, query url.Value
 		case http.StatusOK:
 			err = json.NewDecoder(io.LimitReader(response.Body, maxViewBytes)).Decode(&view)
 			return view, err
+		case http.StatusTooManyRequests:
+			return view, ErrBusy
 		case http.StatusNotFound:
 			return view, fmt.Errorf("the broker does not serve %s; it is still starting, or its image predates the plugin", path)
 		default:
